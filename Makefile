@@ -17,7 +17,7 @@ say      = $(if $(V),,@printf '  %-3s %s\n' $(1) $(2))
 
 WARN    := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes $(if $(WERROR),-Werror)
 CFLAGS  ?= $(if $(COV),-O0,-O2) -g
-# lib/wire/shuffle.h; every x86-64 made since 2011 has it. SIMD= builds for older ones.
+# lib/wire/message/shuffle.h; every x86-64 made since 2011 has it. SIMD= builds for older ones.
 SIMD    ?= $(if $(filter x86_64%,$(shell $(CC) -dumpmachine)),-mssse3)
 # What every file needs, whatever CFLAGS a user gives.
 KCFLAGS := $(SIMD) -std=c11 -D_GNU_SOURCE -DKASSAY_VERSION='"$(VERSION)"' $(WARN) -I. -I$(BUILD)/gen -pthread \
@@ -118,7 +118,7 @@ SCHEMA := $(sort $(wildcard lib/wire/schema/*.msg))
 GEN    := $(BUILD)/gen/kw_messages.h $(BUILD)/gen/kw_tables.c
 
 # A tool of the build: without sanitizers and coverage.
-$(BUILD)/schemac: $(SCHEMAC) lib/wire/schemac.h $(BUILD)/FLAGS.words | deps
+$(BUILD)/schemac: $(SCHEMAC) lib/wire/schemac/schemac.h $(BUILD)/FLAGS.words | deps
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(CFLAGS) -std=c11 -D_GNU_SOURCE $(WARN) -I. -o $@ $(SCHEMAC)

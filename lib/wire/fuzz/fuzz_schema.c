@@ -13,9 +13,9 @@ int schemac_main(int argc, char **argv);
 #define main schemac_main
 #define exit(status) longjmp(refused, 1)
 #define stderr complaints
-#include "lib/wire/schemac.c"
-#include "lib/wire/schemac_read.c"
-#include "lib/wire/schemac_write.c"
+#include "lib/wire/schemac/schemac.c"
+#include "lib/wire/schemac/schemac_read.c"
+#include "lib/wire/schemac/schemac_write.c"
 #undef stderr
 #undef exit
 #undef main

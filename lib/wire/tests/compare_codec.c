@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "lib/text/base64.h"
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 #include "lib/wire/tests/length_sites.h"
 #include "lib/wire/tests/oracle.h"
 #include "lib/wire/tests/random_message.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "lib/wire/map.h"
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 #include "lib/wire/varint.h"
 
 struct finder {

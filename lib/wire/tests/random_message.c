@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 struct filler {
 	struct random_source *src;

@@ -8,7 +8,7 @@
 
 #include "kw_messages.h"
 #include "lib/wire/batch.h"
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 static unsigned long allocations;
 

@@ -4,13 +4,13 @@ set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 2
 passed=0 failed=0
 
-members() { sed -n "s/^KW_EDIT([a-z_]*, *\"$1\", *\"\([^\"]*\)\".*/\1/p" lib/wire/edits.def; }
+members() { sed -n "s/^KW_EDIT([a-z_]*, *\"$1\", *\"\([^\"]*\)\".*/\1/p" lib/wire/edit/edits.def; }
 check() { if [ "$1" = 0 ]; then passed=$((passed + 1)); else failed=$((failed + 1)); echo "FAIL $2"; fi; }
 
 while read -r name; do
 	grep -q "^| \`$name\` | \`{\"edit\": \"$name\"" docs/edits.md
 	check $? "docs/edits.md has no example of $name"
-done < <(sed -n 's/^KW_EDIT([a-z_]*, *"\([a-z-]*\)".*/\1/p' lib/wire/edits.def)
+done < <(sed -n 's/^KW_EDIT([a-z_]*, *"\([a-z-]*\)".*/\1/p' lib/wire/edit/edits.def)
 while read -r example; do
 	name=$(jq -r .edit <<<"$example")
 	known=" edit $(members "$name" | tr -d '[]') "

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 #include "lib/wire/tests/length_sites.h"
 #include "lib/wire/tests/random_message.h"
 

@@ -1,5 +1,5 @@
 /* Messages of magic 0 and 1 from their JSON form; see kw_batches_from_json in batch.h. */
-#include "lib/wire/batch_json.h"
+#include "lib/wire/edit/batch_json.h"
 
 /* A set that is being put together. */
 struct messages {

@@ -3,7 +3,7 @@
  * with the last data, and Kafka hands those out before it looks at the trailer. */
 #include <zlib.h>
 
-#include "lib/wire/codec.h"
+#include "lib/wire/compress/codec.h"
 
 enum { RAW = -MAX_WBITS, GZIP = MAX_WBITS + 16, HEADER = 10, TRAILER = 8, XFL = 8, SMALLEST_MEMBER_LOOKED_FOR = 19 };
 enum { UNKNOWN_OS = 255 };   /* as java.util.zip.GZIPOutputStream says since Java 16 */

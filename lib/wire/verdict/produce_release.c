@@ -7,7 +7,7 @@
 
 const struct kw_release kw_releases[] = {
 #define KW_RELEASE(name, measured, min, max, after, decompressed) {name, measured, min, max, after, decompressed},
-#include "lib/wire/produce_releases.def"
+#include "lib/wire/verdict/produce_releases.def"
 #undef KW_RELEASE
 };
 

@@ -5,7 +5,7 @@
 #include <lz4frame.h>
 #include <lz4hc.h>
 
-#include "lib/wire/codec.h"
+#include "lib/wire/compress/codec.h"
 
 enum { MAGIC = 0x184d2204, SMALLEST_HEADER = 7, RAW_BLOCK = INT32_MIN, BLOCK = 64 << 10 };
 /* Bits of the two descriptor bytes. */

@@ -3,7 +3,7 @@
  * the whole magic makes it framed: a raw block begins with its length, which may well be 0x82. */
 #include <snappy-c.h>
 
-#include "lib/wire/codec.h"
+#include "lib/wire/compress/codec.h"
 
 static const uint8_t magic[8] = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
 

@@ -3,7 +3,7 @@
 
 #include "lib/text/number.h"
 #include "lib/wire/batch.h"
-#include "lib/wire/edit_steps.h"
+#include "lib/wire/edit/edit_steps.h"
 #include "lib/wire/varint.h"
 
 enum { VARINT_LONGEST = 16, SIZE_FIELD = 4 };

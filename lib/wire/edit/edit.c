@@ -6,7 +6,7 @@
 
 #include "lib/text/base64.h"
 #include "lib/text/near.h"
-#include "lib/wire/edit_steps.h"
+#include "lib/wire/edit/edit_steps.h"
 
 enum { SIZE_FIELD = 4, HEX_MAX = 128 << 20, WORD_MAX = 32 };
 
@@ -16,7 +16,7 @@ static const struct row {
 	const char *help;
 } rows[] = {
 #define KW_EDIT(fn, name, members, help) {name, members, kw_edit_##fn, help},
-#include "lib/wire/edits.def"
+#include "lib/wire/edit/edits.def"
 #undef KW_EDIT
 };
 

@@ -14,7 +14,7 @@ struct kw_place {
 typedef void kw_edit_fn(struct kw_editing *editing, struct kt_obj *obj);
 
 #define KW_EDIT(fn, name, members, help) kw_edit_fn kw_edit_##fn;
-#include "lib/wire/edits.def"
+#include "lib/wire/edit/edits.def"
 #undef KW_EDIT
 
 /* The place that a member names, or json, which stands in the member. False with a failure in obj. `extra`: how many

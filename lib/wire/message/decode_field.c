@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 
-#include "lib/wire/decode.h"
+#include "lib/wire/message/decode.h"
 #include "lib/wire/varint.h"
 
 static const uint8_t *fail(struct kw_dec *d, const uint8_t *p, const struct kw_frame *frame, int code, const char *what)

@@ -1,7 +1,7 @@
 #include "lib/wire/java_utf8.h"
 
 #include "lib/wire/batch.h"
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 /* Bytes that a sequence with this first byte should have; 1 with *good false if it starts none. */
 static size_t wanted(uint8_t first, bool *good)

@@ -4,7 +4,7 @@
 #include "lib/text/base64.h"
 #include "lib/text/near.h"
 #include "lib/wire/batch.h"
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 struct in {
 	const struct kw_msg *msg;

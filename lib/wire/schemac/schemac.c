@@ -2,7 +2,7 @@
  *
  * The text form is described in docs/messages.md. Every error names file and line.
  */
-#include "lib/wire/schemac.h"
+#include "lib/wire/schemac/schemac.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

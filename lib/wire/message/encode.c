@@ -1,5 +1,5 @@
 /* Encode: one interpreter for every message and version. */
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 struct enc {
 	struct kw_buf *buf;

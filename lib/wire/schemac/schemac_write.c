@@ -1,5 +1,5 @@
 /* schemac: writes C structs and field tables. */
-#include "lib/wire/schemac.h"
+#include "lib/wire/schemac/schemac.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -258,7 +258,7 @@ void schemac_put_source(FILE *c, struct msg *msgs, int n)
 	int id = 0;
 
 	fprintf(c, "/* Made by schemac from lib/wire/schema. */\n"
-		   "#include \"kw_messages.h\"\n#include \"lib/wire/plan.h\"\n\n");
+		   "#include \"kw_messages.h\"\n#include \"lib/wire/message/plan.h\"\n\n");
 	for (int i = 0; i < n; i++) {
 		struct msg *m = &msgs[i];
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 static const struct {
 	const char *name;

@@ -1,5 +1,5 @@
 /* schemac: reads .msg files (docs/messages.md). */
-#include "lib/wire/schemac.h"
+#include "lib/wire/schemac/schemac.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "lib/wire/codec.h"
+#include "lib/wire/compress/codec.h"
 
 uint8_t *kw_sink_room(struct kw_sink *sink, size_t want)
 {

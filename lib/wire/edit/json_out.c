@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/text/base64.h"
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 struct out {
 	const struct kw_msg *msg;

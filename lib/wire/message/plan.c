@@ -1,4 +1,4 @@
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 #include <pthread.h>
 #include <stdarg.h>

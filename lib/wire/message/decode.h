@@ -8,7 +8,7 @@
 #define KASSAY_WIRE_DECODE_H
 
 #include "lib/wire/map.h"
-#include "lib/wire/plan.h"
+#include "lib/wire/message/plan.h"
 
 struct kw_dec {
 	const uint8_t *base, *end;

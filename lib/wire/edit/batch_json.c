@@ -2,7 +2,7 @@
 #include <limits.h>
 #include <time.h>
 
-#include "lib/wire/batch_json.h"
+#include "lib/wire/edit/batch_json.h"
 #include "lib/wire/edit.h"
 
 /* Header fields that are written as given, whatever the batch holds. */

@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 
 #include "lib/wire/message.h"
-#include "lib/wire/shuffle.h"
+#include "lib/wire/message/shuffle.h"
 
 struct kw_plan;
 

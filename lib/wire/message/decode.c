@@ -5,7 +5,7 @@
  * step and struct stay in registers, and none are saved. Without optimization the stack holds the steps of one struct
  * and of those around it, no more. What is not common, and what is broken, is left to decode_field.c.
  */
-#include "lib/wire/decode.h"
+#include "lib/wire/message/decode.h"
 
 /* What a kw_read_fn has, how it goes on, and what it leaves to the general way. */
 #define STEP struct kw_dec *d, const uint8_t *p, const struct kw_step *step, char *out, struct kw_frame *frame

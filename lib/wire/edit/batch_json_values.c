@@ -1,7 +1,7 @@
 /* Values of the JSON form of batches and messages; see batch_json.h. */
 #include "lib/text/base64.h"
 #include "lib/text/number.h"
-#include "lib/wire/batch_json.h"
+#include "lib/wire/edit/batch_json.h"
 
 /* Most milliseconds away from "now": some 30 years. */
 #define BY_MAX INT64_C(1000000000000)

@@ -3,7 +3,7 @@
 #include <zstd.h>
 #include <zstd_errors.h>
 
-#include "lib/wire/codec.h"
+#include "lib/wire/compress/codec.h"
 
 enum { EMPTY_BLOCK = 3 };
 
