@@ -2,18 +2,18 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/control/recorder.h"
-#include "fakebroker/control/rules.h"
-#include "fakebroker/mutant_frames.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
-#include "fakebroker/sasl.h"
+#include "fakebroker/request/recorder.h"
+#include "fakebroker/rules/rules.h"
+#include "fakebroker/request/mutant_frames.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
+#include "fakebroker/request/sasl.h"
 
 enum { ARENA_LIMIT = 1 << 28, SLOW_NS = 15000000 };
 
 static const struct fb_api apis[] = {
 #define X(key, name, min, max, adv, listeners, by, handler) {key, min, max, adv, listeners, by, handler},
-#include "fakebroker/apis.def"
+#include "fakebroker/request/apis.def"
 #undef X
 };
 
@@ -21,7 +21,7 @@ enum { NAPIS = sizeof apis / sizeof apis[0] };
 
 enum {
 #define X(key, name, min, max, adv, listeners, by, handler) KEY_##name = (key),
-#include "fakebroker/apis.def"
+#include "fakebroker/request/apis.def"
 #undef X
 };
 
@@ -46,7 +46,7 @@ struct fb_api_versions fb_api_versions_in(const struct fb_release *release, cons
 		struct fb_api_versions versions;
 	} earlier[] = {
 #define X(release, name, min, max) {release, KEY_##name, {min, max, min}},
-#include "fakebroker/apis_earlier.def"
+#include "fakebroker/request/apis_earlier.def"
 #undef X
 	};
 

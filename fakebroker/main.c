@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "fakebroker/check.h"
+#include "fakebroker/cli/check.h"
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/control/rules.h"
-#include "fakebroker/thread.h"
+#include "fakebroker/rules/rules.h"
+#include "fakebroker/base/thread.h"
 #include "lib/text/address.h"
 
 enum {

@@ -7,7 +7,7 @@
 #include "fakebroker/config/twins.h"
 #include "fakebroker/log/lax.h"
 #include "fakebroker/log/mutant_verdict.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 /* ---- the request's partitions ---- */

@@ -1,7 +1,7 @@
 /* Fetch (1): batches by offset; waits for minBytes as long as maxWaitMs. */
 #include "fakebroker/api/fetch_old.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum { READ_UNCOMMITTED = 0, READ_COMMITTED = 1, NS_PER_MS = 1000000 };

@@ -1,8 +1,8 @@
 /* ListOffsets (2): by the special timestamps, and by time; in version 0 by when segments were written. */
 #include "fakebroker/api/grouping.h"
 #include "fakebroker/log/write_times.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum { READ_UNCOMMITTED = 0, READ_COMMITTED = 1 };

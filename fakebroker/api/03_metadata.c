@@ -2,8 +2,8 @@
 #include "fakebroker/cluster/on_demand.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 static const struct kw_uuid no_id;

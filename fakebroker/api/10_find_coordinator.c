@@ -1,7 +1,7 @@
 /* FindCoordinator (10): that of a group or a transactional id is one of our brokers; share groups have none here. */
 #include "fakebroker/cluster/transactions.h"
 #include "fakebroker/config/java_hash.h"
-#include "fakebroker/request.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum { GROUP = 0, TRANSACTION = 1, SHARE = 2, FIRST_BATCHED = 4 };

@@ -1,5 +1,5 @@
 /* SaslHandshake (17): the mechanism by which the client will say who it is. */
-#include "fakebroker/sasl.h"
+#include "fakebroker/request/sasl.h"
 #include "lib/wire/errors.h"
 
 static int16_t shake(struct fb_request *req, struct kw_SaslHandshakeResponse *response)

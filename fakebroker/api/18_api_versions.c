@@ -1,6 +1,6 @@
 /* ApiVersions (18): what is served, from the table that serves it; features supported and finalized. */
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 static uint8_t side(const struct fb_request *req)

@@ -1,6 +1,6 @@
 /* CreateTopics (19). */
 #include "fakebroker/cluster/create_topics.h"
-#include "fakebroker/request.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum fb_outcome fb_create_topics(struct fb_request *req)

@@ -1,7 +1,7 @@
 /* DeleteRecords (21): moves the start of a log. */
 #include "fakebroker/api/grouping.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum { HIGH_WATERMARK = -1 };

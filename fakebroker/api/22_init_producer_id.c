@@ -1,6 +1,6 @@
 /* InitProducerId (22): a producer's id and epoch; those of a transactional producer from its coordinator. */
 #include "fakebroker/api/txn.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 /* The first version that knows PRODUCER_FENCED; an id or epoch that is not named. */

@@ -1,6 +1,6 @@
 /* OffsetForLeaderEpoch (23): where the log of an epoch ends. */
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 static int16_t judge(const struct fb_request *req, const struct fb_partition *partition, int32_t currentLeaderEpoch)

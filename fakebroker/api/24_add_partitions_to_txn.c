@@ -3,7 +3,7 @@
 
 #include "fakebroker/api/txn.h"
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 /* The first version that knows PRODUCER_FENCED, and the first with several transactions. */

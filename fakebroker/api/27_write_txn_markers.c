@@ -1,7 +1,7 @@
 /* WriteTxnMarkers (27): what a transaction coordinator sends to the leaders of a transaction's partitions. Here only
  * others send it: our own coordinator writes its markers itself. */
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum { BUMPED_EPOCH = 2 };

@@ -1,6 +1,6 @@
 /* DescribeConfigs (32). */
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 
 /* Copies: what config/ returns may move with the next change, and the response is encoded after the lock is
  * released. */

@@ -1,5 +1,5 @@
 /* DescribeQuorum (55): one controller, which is also where its listener is told (version 2). */
-#include "fakebroker/request.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 static bool fill(struct fb_request *req, int32_t index, struct kw_DescribeQuorumResponse_PartitionData *out)

@@ -2,8 +2,8 @@
  * metadata.version (KIP-1294). */
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cluster/metadata_records.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 static struct fb_feature_update *updates_of(struct fb_request *req)

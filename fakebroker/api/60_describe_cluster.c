@@ -1,6 +1,6 @@
 /* DescribeCluster (60): the brokers on a broker's listener, the controller on its own. */
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum { BROKERS = 1, CONTROLLERS = 2 };

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "fakebroker/config/topicname.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 static void describe(const struct fb_producer *producer, struct kw_DescribeProducersResponse_ProducerState *out)

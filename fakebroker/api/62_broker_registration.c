@@ -1,8 +1,8 @@
 /* BrokerRegistration (62): foreign brokers join, or are told why not. Version 5 with static configurations is
  * KIP-1294's. */
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 static struct fb_static_config static_of(const struct kw_BrokerRegistrationRequest_BrokerStaticConfig *config)

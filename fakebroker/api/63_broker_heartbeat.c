@@ -1,6 +1,6 @@
 /* BrokerHeartbeat (63): fencing, unfencing and controlled shutdown of foreign brokers. */
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum fb_outcome fb_broker_heartbeat(struct fb_request *req)

@@ -1,6 +1,6 @@
 /* UnregisterBroker (64). */
-#include "fakebroker/mutants.h"
-#include "fakebroker/request.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum fb_outcome fb_unregister_broker(struct fb_request *req)

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/api/txn.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 static int by_topic(const void *a, const void *b)

@@ -1,6 +1,6 @@
 /* ListTransactions (66): the transactional ids that this node coordinates (KIP-664). */
 #include "fakebroker/api/txn.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/text/regex.h"
 #include "lib/wire/errors.h"
 

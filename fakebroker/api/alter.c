@@ -1,6 +1,6 @@
 #include "fakebroker/api/alter.h"
 #include "fakebroker/cluster/metadata_records.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 static void refuse(struct fb_request *req, struct fb_alter_result *result, const struct kt_err *err)

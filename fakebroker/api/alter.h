@@ -2,7 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_API_ALTER_H
 #define KASSAY_FAKEBROKER_API_ALTER_H
 
-#include "fakebroker/request.h"
+#include "fakebroker/request/request.h"
 
 /* Checks and, unless validateOnly, applies, resource by resource. The results are in the order of the answer. Under no
  * lock. 0 or KT_ENOMEM. */

@@ -4,7 +4,7 @@
 #define KASSAY_FAKEBROKER_API_FETCH_OLD_H
 
 #include "fakebroker/cluster/fetch_sessions.h"
-#include "fakebroker/request.h"
+#include "fakebroker/request/request.h"
 
 /* The first version whose records are of magic 1; the last that is sent nothing beyond what it takes; the last that is
  * sent old magics. */

@@ -2,7 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_API_PRODUCE_H
 #define KASSAY_FAKEBROKER_API_PRODUCE_H
 
-#include "fakebroker/request.h"
+#include "fakebroker/request/request.h"
 #include "lib/wire/verdict.h"
 
 /* One partition of the request. */

@@ -1,7 +1,7 @@
 /* Produce in transactions: is the partition part of the one that the batch says it is of? */
 #include "fakebroker/api/produce.h"
 #include "fakebroker/cluster/transactions.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 /* The first version that adds partitions to the transaction by itself (KIP-890), and the first that knows an error for

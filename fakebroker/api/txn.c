@@ -1,6 +1,6 @@
 #include "fakebroker/api/txn.h"
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 int16_t fb_txn_judge(const struct fb_request *req, struct kw_str transactionalId)

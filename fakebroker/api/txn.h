@@ -3,7 +3,7 @@
 #define KASSAY_FAKEBROKER_API_TXN_H
 
 #include "fakebroker/cluster/transactions.h"
-#include "fakebroker/request.h"
+#include "fakebroker/request/request.h"
 
 /* Can this node answer for the transactional id? 0, INVALID_REQUEST for an empty one, NOT_COORDINATOR. Under the
  * cluster's lock. */

@@ -14,9 +14,9 @@
 
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/net/loop.h"
-#include "fakebroker/request.h"
-#include "fakebroker/session.h"
-#include "fakebroker/start.h"
+#include "fakebroker/request/request.h"
+#include "fakebroker/request/session.h"
+#include "fakebroker/cli/start.h"
 #include "lib/text/bench/pairs.h"
 #include "lib/wire/batch.h"
 

@@ -2,7 +2,7 @@
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/transactions.h"
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 #include <stdio.h>
 #include <stdlib.h>

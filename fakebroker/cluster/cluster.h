@@ -11,7 +11,7 @@
 #include <stdatomic.h>
 
 #include "fakebroker/auth/auth.h"
-#include "fakebroker/cluster/clock.h"
+#include "fakebroker/base/clock.h"
 #include "fakebroker/cluster/metadata_log.h"
 #include "fakebroker/config/register.h"
 #include "fakebroker/hooks/observer.h"

@@ -4,7 +4,7 @@
 
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/produce_release.h"
 
 /* Configuration as the validators of a topic see it: the topic's own value, then that of a broker. In Kafka each

@@ -5,7 +5,7 @@
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 typedef struct kw_CreateTopicsRequest_CreatableTopic creatable;

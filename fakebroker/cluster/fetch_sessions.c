@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 enum {

@@ -5,7 +5,7 @@
  */
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cluster/metadata_records.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "kw_messages.h"
 
 static bool silent(const struct fb_cluster *cluster, const struct fb_broker *broker)

@@ -1,8 +1,8 @@
 /* The brokers' observers: made at the start, exchanged while requests pass, closed at the end. */
 #include "fakebroker/cluster/cluster.h"
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/thread.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/base/thread.h"
 
 /* Configuration as the observer of a node sees it. The lock is taken for each question, so that create() of a plugin
  * may take its time. */

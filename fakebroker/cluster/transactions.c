@@ -5,7 +5,7 @@
 
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/config/java_hash.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 

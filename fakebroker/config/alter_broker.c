@@ -6,7 +6,7 @@
 #include "fakebroker/config/effective.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 /* ---- BROKER ---- */

@@ -6,7 +6,7 @@
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 /* Does a mutant take the unknown key? */

@@ -7,7 +7,7 @@
 
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 struct kw_str *fb_java_split(struct kw_str text, struct kw_arena *arena, size_t *n)

@@ -4,7 +4,7 @@
 #include "fakebroker/config/effective.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/topicname.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 struct describe {

@@ -2,7 +2,7 @@
 
 #include "fakebroker/config/levels.h"
 #include "fakebroker/config/parse.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 const struct fb_mv_rule *fb_mv_rule_at(const struct fb_configdef *def, int16_t level)
 {

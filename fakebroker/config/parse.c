@@ -1,6 +1,6 @@
 #include "fakebroker/config/parse.h"
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "fakebroker/config/message.h"
 #include "fakebroker/config/mvrules.h"
 #include "fakebroker/config/parse.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 

@@ -1,6 +1,6 @@
 #include "fakebroker/config/topicname.h"
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 #include <ctype.h>
 

@@ -5,7 +5,7 @@
 #include "fakebroker/config/message.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 /* Level of eligible.leader.replicas.version that needs a metadata.version (EligibleLeaderReplicasVersion). */

@@ -6,7 +6,7 @@
 #include "fakebroker/config/message.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/twins.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 struct call {
 	const struct fb_configdef *def;

@@ -2,7 +2,7 @@
 #include "fakebroker/config/mvrules.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/upgrade.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 struct sweep {
 	const struct fb_cluster_view *cluster;

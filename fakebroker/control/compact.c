@@ -1,6 +1,6 @@
 /* POST /v1/partitions/TOPIC/N/compact: one round of Kafka's log cleaner, now. */
 #include "fakebroker/control/endpoints.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 enum { CONFLICT = 409 };
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/control/tasks.h"
-#include "fakebroker/thread.h"
+#include "fakebroker/base/thread.h"
 #include "lib/text/address.h"
 
 /* libevent reads no further than MAX_READ, and answers in HTML then. */

@@ -5,7 +5,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-#include "fakebroker/control/rules.h"
+#include "fakebroker/rules/rules.h"
 #include "fakebroker/control/validators.h"
 #include "lib/text/near.h"
 #include "lib/text/number.h"

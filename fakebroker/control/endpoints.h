@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "fakebroker/control/recorder_json.h"
+#include "fakebroker/request/recorder_json.h"
 #include "lib/text/json.h"
 #include "lib/wire/buf.h"
 

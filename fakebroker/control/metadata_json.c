@@ -3,7 +3,7 @@
 
 #include "fakebroker/cluster/cluster.h"
 #include "fakebroker/control/endpoints.h"
-#include "fakebroker/control/listing.h"
+#include "fakebroker/request/listing.h"
 
 /* "RegisterBrokerRecord" becomes "REGISTER_BROKER_RECORD" (MetadataRecordType). */
 static void type_name(const char *name, char out[64])

@@ -2,8 +2,8 @@
 #include <unistd.h>
 
 #include "fakebroker/control/endpoints.h"
-#include "fakebroker/control/rules.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/rules/rules.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/text/process.h"
 
 static json_t *node_json(const struct fb_node *node)

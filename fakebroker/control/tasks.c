@@ -4,7 +4,7 @@
 #include <event2/http.h>
 #include <stdlib.h>
 
-#include "fakebroker/thread.h"
+#include "fakebroker/base/thread.h"
 
 struct fb_task *fb_task_new(struct fb_tasks *tasks, struct evhttp_request *http, struct fb_cluster *cluster)
 {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/api/alter.h"
-#include "fakebroker/control/listing.h"
+#include "fakebroker/request/listing.h"
 #include "fakebroker/hooks/utf8.h"
 #include "lib/text/base64.h"
 

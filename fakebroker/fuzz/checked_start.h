@@ -2,7 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_FUZZ_CHECKED_START_H
 #define KASSAY_FAKEBROKER_FUZZ_CHECKED_START_H
 
-#include "fakebroker/start.h"
+#include "fakebroker/cli/start.h"
 #include "lib/text/fuzz/fuzz.h"
 
 /* scenario: a file, or NULL. 0, or why it cannot start. fb_stop() whatever the outcome. */

@@ -2,7 +2,7 @@
  * Then the same bytes as a record's value, which PayloadSchema and AvroSchema judge. */
 #include <avro.h>
 
-#include "fakebroker/hooks/avro_value.h"
+#include "fakebroker/hooks/validators/avro_value.h"
 #include "fakebroker/hooks/validators.h"
 #include "lib/text/fuzz/fuzz.h"
 #include "lib/wire/errors.h"

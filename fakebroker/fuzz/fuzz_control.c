@@ -3,7 +3,7 @@
 #include <event2/keyvalq_struct.h>
 
 #include "fakebroker/control/endpoints.h"
-#include "fakebroker/control/rules.h"
+#include "fakebroker/rules/rules.h"
 #include "fakebroker/fuzz/checked_start.h"
 
 FUZZ_TARGET

@@ -1,6 +1,6 @@
 /* What kafka-configs.sh --describe prints: values lie in the text, under a heading of their scope, or a fault has its
  * line. */
-#include "fakebroker/describe_output.h"
+#include "fakebroker/cli/describe_output.h"
 #include "lib/text/fuzz/fuzz.h"
 
 FUZZ_TARGET

@@ -1,5 +1,5 @@
 /* A JSON array of rules; those that are taken are held against requests and told again. */
-#include "fakebroker/control/rules.h"
+#include "fakebroker/rules/rules.h"
 #include "lib/text/fuzz/fuzz.h"
 #include "lib/text/json.h"
 

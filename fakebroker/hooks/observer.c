@@ -7,15 +7,15 @@
 #include <string.h>
 #include <time.h>
 
-#include "fakebroker/hooks/builtin_observers.h"
+#include "fakebroker/hooks/observers/builtin_observers.h"
 #include "fakebroker/hooks/callers.h"
 #include "fakebroker/hooks/observer_metrics.h"
 #include "fakebroker/hooks/observer_queue.h"
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/plugin.h"
 #include "fakebroker/hooks/utf8.h"
-#include "fakebroker/mutants.h"
-#include "fakebroker/thread.h"
+#include "fakebroker/base/mutants.h"
+#include "fakebroker/base/thread.h"
 #include "lib/text/number.h"
 
 /* One observer of the list. */

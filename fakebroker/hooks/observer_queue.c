@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "fakebroker/thread.h"
+#include "fakebroker/base/thread.h"
 
 enum { DOZE_NS = 2000000 };
 

@@ -10,7 +10,7 @@
 #include "fakebroker/hooks/plugin.h"
 #include "fakebroker/hooks/utf8.h"
 #include "fakebroker/hooks/workers.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/text/number.h"
 #include "lib/wire/errors.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "fakebroker/thread.h"
+#include "fakebroker/base/thread.h"
 
 struct worker {
 	pthread_t thread;

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/control.h"
 
 enum { FIRST_CAP = 16 };

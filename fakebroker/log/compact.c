@@ -4,7 +4,7 @@
 
 #include "fakebroker/log/cleaned_txns.h"
 #include "fakebroker/log/thin.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/control.h"
 
 /* A round. */

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 enum { FIRST_CAP = 64, CUT = 8 };
 

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/record_time.h"
 #include "lib/wire/set.h"
 

@@ -8,7 +8,7 @@
 #ifndef KASSAY_FAKEBROKER_LOG_LOG_H
 #define KASSAY_FAKEBROKER_LOG_LOG_H
 
-#include "fakebroker/log/frame.h"
+#include "fakebroker/base/frame.h"
 #include "lib/text/err.h"
 #include "lib/wire/batch.h"
 

@@ -1,6 +1,6 @@
 #include "fakebroker/log/mutant_checks.h"
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/java_utf8.h"
 
 static int codec_of(const struct kw_batch *batch)

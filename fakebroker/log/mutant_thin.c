@@ -1,6 +1,6 @@
 #include "fakebroker/log/mutant_thin.h"
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 /* ---- which records stay ---- */
 

@@ -1,7 +1,7 @@
 #include "fakebroker/log/mutant_verdict.h"
 
 #include "fakebroker/log/mutant_checks.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/next_batch.h"
 #include "lib/wire/record_time.h"

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 enum { NO_EPOCH = -1, NO_SEQUENCE = -1, FIRST_CAP = 4 };

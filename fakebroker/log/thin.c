@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "fakebroker/log/mutant_thin.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/java_utf8.h"
 #include "lib/wire/legacy.h"
 #include "lib/wire/record_time.h"

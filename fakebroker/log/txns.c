@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "kw_messages.h"
 #include "lib/wire/control.h"
 #include "lib/wire/errors.h"

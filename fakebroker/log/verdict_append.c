@@ -1,6 +1,6 @@
 /* Stages I to K with the partition's validators; stage L: what depends on what it has seen before, and the append. */
 #include "fakebroker/log/mutant_verdict.h"
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 static struct kw_leader leader_of(const struct fb_append *a)

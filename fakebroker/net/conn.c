@@ -8,7 +8,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/net/loop.h"
 
 enum {

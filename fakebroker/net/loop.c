@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fakebroker/thread.h"
+#include "fakebroker/base/thread.h"
 
 enum { MAX_CONNECTIONS = 10000, SPARE_DESCRIPTORS = 64 };
 

@@ -10,7 +10,7 @@
 #ifndef KASSAY_FAKEBROKER_NET_SERVER_H
 #define KASSAY_FAKEBROKER_NET_SERVER_H
 
-#include "fakebroker/log/frame.h"
+#include "fakebroker/base/frame.h"
 #include "fakebroker/net/capture.h"
 #include "lib/text/err.h"
 #include "lib/wire/buf.h"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "fakebroker/start.h"
+#include "fakebroker/cli/start.h"
 #include "kw_messages.h"
 #include "lib/client/client.h"
 

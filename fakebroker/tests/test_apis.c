@@ -1,6 +1,6 @@
 /* Every API in every version that is advertised: it answers, and its answer can be read in that version; and with a
  * rule that wants an error it answers with that. */
-#include "fakebroker/control/rules.h"
+#include "fakebroker/rules/rules.h"
 #include "fakebroker/tests/running.h"
 
 enum { BROKER = 1, OTHER = 2 };

@@ -15,10 +15,10 @@
  */
 #include <unistd.h>
 
-#include "fakebroker/check.h"
+#include "fakebroker/cli/check.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/config/parse.h"
-#include "fakebroker/describe_output.h"
+#include "fakebroker/cli/describe_output.h"
 #include "fakebroker/tests/running.h"
 #include "lib/text/file.h"
 

@@ -1,6 +1,6 @@
 /* The control API over HTTP, beside a broker that serves. */
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/control/recorder.h"
+#include "fakebroker/request/recorder.h"
 #include <unistd.h>
 
 #include "fakebroker/tests/control_fixture.h"

@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "fakebroker/request.h"
+#include "fakebroker/request/request.h"
 #include "fakebroker/tests/running.h"
 
 static struct running run;

@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fakebroker/mutants.h"
+#include "fakebroker/base/mutants.h"
 
 static const char *const symbols[FB_NMUTANTS] = {
 #define X(sym, name, place, breaks) [sym] = #sym,
-#include "fakebroker/mutants.def"
+#include "fakebroker/base/mutants.def"
 #undef X
 };
 

@@ -1,5 +1,5 @@
 /* Validators over the control API: changing them, and what they refused. */
-#include "fakebroker/control/listing.h"
+#include "fakebroker/request/listing.h"
 #include "fakebroker/control/validators.h"
 #include "fakebroker/hooks/refused.h"
 #include "fakebroker/tests/http.h"

@@ -1,6 +1,6 @@
 /* The control API tells what arrived: every request with its answer, in pages, and what became of those without. */
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/control/recorder.h"
+#include "fakebroker/request/recorder.h"
 #include "fakebroker/tests/control_fixture.h"
 
 static void produced_records_are_readable(void **state)

@@ -1,6 +1,6 @@
 /* What goes by the clock: retention by time and size, segments, DeleteRecords. The clock is moved through the control
  * API. */
-#include "fakebroker/cluster/clock.h"
+#include "fakebroker/base/clock.h"
 #include "fakebroker/tests/http.h"
 #include "fakebroker/tests/talk.h"
 

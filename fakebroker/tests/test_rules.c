@@ -1,6 +1,6 @@
 /* Rules: put, counted and deleted over HTTP, and what a client sees of them. */
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/control/rules.h"
+#include "fakebroker/rules/rules.h"
 #include "fakebroker/tests/http.h"
 #include "fakebroker/tests/talk.h"
 

@@ -1,5 +1,5 @@
 /* SASL/PLAIN: byte for byte what Kafka answers, and who is then known to rules and observers. */
-#include "fakebroker/control/rules.h"
+#include "fakebroker/rules/rules.h"
 #include "fakebroker/tests/talk.h"
 #include "lib/client/login.h"
 #include "lib/text/base64.h"

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/control/rules.h"
+#include "fakebroker/rules/rules.h"
 #include "fakebroker/tests/running.h"
 #include "lib/text/file.h"
 

@@ -3,8 +3,8 @@
 
 #include <avro.h>
 
-#include "fakebroker/hooks/avro_value.h"
-#include "fakebroker/hooks/schema_folder.h"
+#include "fakebroker/hooks/validators/avro_value.h"
+#include "fakebroker/hooks/validators/schema_folder.h"
 #include "lib/text/base64.h"
 
 #define SCHEMAS "fixtures/schemas/"

@@ -1,7 +1,7 @@
 /* TrafficObserver, and what is exported of it. */
 #include "fakebroker/tests/hook_fixtures.h"
 
-#include "fakebroker/hooks/traffic_table.h"
+#include "fakebroker/hooks/observers/traffic_table.h"
 #include "fakebroker/tests/show_exchange.h"
 
 /* ---- helpers ---- */
