@@ -1,5 +1,5 @@
 /* conformance: does a Kafka broker answer as it must? */
-#include "conformance/command.h"
+#include "conformance/cli/command.h"
 
 static const struct kt_command commands[] = {
 #define CF_X(name, fn, help) {#name, help, fn},

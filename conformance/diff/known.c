@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "conformance/data.h"
-#include "conformance/match.h"
+#include "conformance/base/data.h"
+#include "conformance/base/match.h"
 
 static int read_rows(struct cf_known *known, struct kt_err *err)
 {

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "conformance/judge.h"
-#include "conformance/result.h"
-#include "conformance/vars.h"
+#include "conformance/run/judge.h"
+#include "conformance/run/result.h"
+#include "conformance/base/vars.h"
 #include "lib/client/cluster.h"
 #include "lib/text/base64.h"
 #include "lib/wire/errors.h"

@@ -3,7 +3,7 @@
 #define KASSAY_CONFORMANCE_DIFF_SIDE_H
 
 #include "conformance/diff/mutation.h"
-#include "conformance/link.h"
+#include "conformance/target/link.h"
 
 struct cf_side {
 	const char *label;         /* "a", "b" */

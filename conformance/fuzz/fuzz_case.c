@@ -1,7 +1,7 @@
 /* A case: refused with a line of its text, or it has instances, and its steps can be expanded and matched. */
-#include "conformance/case.h"
-#include "conformance/match.h"
-#include "conformance/vars.h"
+#include "conformance/suite/case.h"
+#include "conformance/base/match.h"
+#include "conformance/base/vars.h"
 #include "lib/text/fuzz/fuzz.h"
 
 FUZZ_TARGET

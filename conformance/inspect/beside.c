@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "conformance/data.h"
+#include "conformance/base/data.h"
 #include "conformance/inspect/indexes.h"
 #include "lib/text/file.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "conformance/inspect/inspect.h"
-#include "conformance/vars.h"
+#include "conformance/base/vars.h"
 #include "lib/text/base64.h"
 #include "lib/wire/batch.h"
 #include "lib/wire/message.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "conformance/data.h"
+#include "conformance/base/data.h"
 #include "conformance/inspect/hex.h"
 #include "conformance/inspect/indexes.h"
 #include "conformance/pcap/pcap.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "conformance/case.h"
+#include "conformance/suite/case.h"
 
 #define STEPS "\"steps\": [{\"probe\": {}}]"
 

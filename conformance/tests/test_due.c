@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "conformance/due.h"
+#include "conformance/target/due.h"
 #include "lib/text/base64.h"
 
 static struct cf_due due;

@@ -2,8 +2,8 @@
  * those that cannot be read, those that never come to an end. */
 #include "conformance/tests/faulty.h"
 
-#include "conformance/run.h"
-#include "conformance/verdict.h"
+#include "conformance/run/run.h"
+#include "conformance/base/verdict.h"
 #include "lib/wire/record_time.h"
 
 enum { PATIENCE = 20000, METADATA = 3, FETCH = 1, CREATE_TOPICS = 19, LIST_GROUPS = 16, UPDATE_FEATURES = 57 };

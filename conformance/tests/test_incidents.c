@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "conformance/data.h"
-#include "conformance/incident.h"
+#include "conformance/base/data.h"
+#include "conformance/suite/incident.h"
 #include "lib/text/base64.h"
 #include "lib/wire/set.h"
 

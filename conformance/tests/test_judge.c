@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "conformance/case.h"
-#include "conformance/judge.h"
+#include "conformance/suite/case.h"
+#include "conformance/run/judge.h"
 
 /* Judges an answer (JSON, or NULL for none) by the expectation of a made-up step. */
 static struct cf_judgement judge_evidence(const char *expect, const char *answer, enum cf_fate fate, json_t *evidence)

@@ -5,7 +5,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "conformance/match.h"
+#include "conformance/base/match.h"
 
 static json_t *parse(const char *text)
 {

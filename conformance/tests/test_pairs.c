@@ -4,7 +4,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "conformance/pairs.h"
+#include "conformance/base/pairs.h"
 
 /* A row for each left one, with a bit for each right one that fits. */
 static bool fits(void *arg, size_t left, size_t right)

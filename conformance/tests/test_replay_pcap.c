@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "conformance/replay_pcap.h"
+#include "conformance/replay/replay_pcap.h"
 #include "lib/client/tests/peer.h"
 #include "lib/text/opt.h"
 

@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "conformance/incident.h"
-#include "conformance/lint.h"
-#include "conformance/runner.h"
+#include "conformance/suite/incident.h"
+#include "conformance/suite/lint.h"
+#include "conformance/run/runner.h"
 
 #define DATA "conformance"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "conformance/vars.h"
+#include "conformance/base/vars.h"
 
 static json_t *vars;
 

@@ -5,7 +5,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "conformance/verdict.h"
+#include "conformance/base/verdict.h"
 
 static int exit_of(const enum cf_verdict *verdicts, size_t n)
 {
