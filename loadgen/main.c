@@ -1,6 +1,6 @@
 #include "lib/text/opt.h"
-#include "loadgen/clock.h"
-#include "loadgen/commands.h"
+#include "loadgen/workload/clock.h"
+#include "loadgen/cli/commands.h"
 
 int main(int argc, char **argv)
 {

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "lib/text/opt.h"
-#include "loadgen/cost.h"
+#include "loadgen/cost/cost.h"
 
 static void exit_codes(void **state)
 {

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "loadgen/cost.h"
+#include "loadgen/cost/cost.h"
 
 static struct lg_cost_spec spec;
 static struct lg_cost_target target;

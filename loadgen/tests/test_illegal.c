@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "lib/wire/message.h"
-#include "loadgen/illegal.h"
+#include "loadgen/workload/illegal.h"
 
 static const struct lg_shape shape = {.size_min = 64, .size_max = 64, .key_mode = LG_KEY_SEQUENCE, .nheaders = 1,
 				      .headers = {{"trace-id", "1"}}};

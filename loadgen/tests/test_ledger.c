@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "loadgen/ledger.h"
+#include "loadgen/measure/ledger.h"
 
 static struct lg_ledger *ledger;
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "loadgen/parcel.h"
+#include "loadgen/engine/parcel.h"
 
 #define ERROR_MAX 8
 

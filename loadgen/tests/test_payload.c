@@ -8,8 +8,8 @@
 #include <cmocka.h>
 #include <zlib.h>
 
-#include "loadgen/payload.h"
-#include "loadgen/record.h"
+#include "loadgen/workload/payload.h"
+#include "loadgen/workload/record.h"
 
 static const struct lg_stamp stamp = {
 	.run = UINT64_C(0x0123456789abcdef), .producer = 3, .topic = 0xdeadbeef, .partition = 2, .sequence = 77,

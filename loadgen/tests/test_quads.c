@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "lib/text/opt.h"
-#include "loadgen/quads.h"
-#include "loadgen/schedule.h"
+#include "loadgen/cost/quads.h"
+#include "loadgen/workload/schedule.h"
 
 static void assert_near(double is, double due, double tolerance)
 {

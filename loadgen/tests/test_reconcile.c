@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "loadgen/reconcile.h"
+#include "loadgen/run/reconcile.h"
 
 static char a[] = "/tmp/kassay-audit-a-XXXXXX", b[] = "/tmp/kassay-audit-b-XXXXXX";
 

@@ -12,7 +12,7 @@
 #include <librdkafka/rdkafka_mock.h>
 
 #include "lib/text/opt.h"
-#include "loadgen/report.h"
+#include "loadgen/run/report.h"
 
 static rd_kafka_t *host;
 static rd_kafka_mock_cluster_t *cluster;

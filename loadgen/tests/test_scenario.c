@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "loadgen/plan.h"
+#include "loadgen/workload/plan.h"
 
 static struct lg_plan plan;
 

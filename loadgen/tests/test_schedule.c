@@ -6,8 +6,8 @@
 #include <cmocka.h>
 #include <math.h>
 
-#include "loadgen/clock.h"
-#include "loadgen/schedule.h"
+#include "loadgen/workload/clock.h"
+#include "loadgen/workload/schedule.h"
 
 static struct lg_schedule made(double from, double to, double seconds, int64_t count, bool poisson)
 {

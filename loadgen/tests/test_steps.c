@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "lib/wire/errors.h"
-#include "loadgen/step_node.h"
+#include "loadgen/run/step_node.h"
 
 static struct lg_property changes[] = {{"retention.ms", "1000"}, {"segment.ms", NULL}};
 

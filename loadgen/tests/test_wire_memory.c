@@ -14,8 +14,8 @@
 #include "kw_messages.h"
 #include "lib/wire/batch.h"
 #include "lib/wire/tests/failing_malloc.h"
-#include "loadgen/load.h"
-#include "loadgen/wire_fetch.h"
+#include "loadgen/measure/load.h"
+#include "loadgen/engine/wire_fetch.h"
 
 enum { PRODUCE = 0, METADATA = 3, API_VERSIONS = 18, VERSION = 4, PRODUCE_VERSION = 9, RECORDS = 2 };
 
