@@ -201,7 +201,7 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 .PHONY: check
 check: all tests
 	@BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
-		fixtures/launchers/run-tests.sh $(SH_TESTS) $(TESTS)
+		fixtures/scripts/run-tests.sh $(SH_TESTS) $(TESTS)
 
 .PHONY: tests
 tests: $(TESTS)
@@ -224,14 +224,14 @@ FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,u
 fuzz-smoke:
 	@command -v $(CLANG) >/dev/null || { echo 'make fuzz-smoke needs clang (package clang)'; exit 2; }
 	$(MAKE) $(FUZZ_BUILD) fuzzers
-	@FUZZ_SECONDS=$(FUZZ_SECONDS) fixtures/launchers/fuzz.sh $(FUZZERS:$(BUILD)/%=build-fuzz/%)
+	@FUZZ_SECONDS=$(FUZZ_SECONDS) fixtures/scripts/fuzz/fuzz.sh $(FUZZERS:$(BUILD)/%=build-fuzz/%)
 fuzzers: $(FUZZERS)
 
 # Writes the seeds of all targets, which are checked in.
 SEEDS := $(OBJ)/lib/wire/fuzz/seeds
 .PHONY: fuzz-seeds
 fuzz-seeds: $(SEEDS)
-	@SEEDS=$(SEEDS) fixtures/launchers/fuzz-seeds.sh
+	@SEEDS=$(SEEDS) fixtures/scripts/fuzz/fuzz-seeds.sh
 $(SEEDS): $(SEEDS).o $(OBJ)/lib/wire/tests/random_message.o $(LIB_A)
 	$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $^ $(LIB_LIBS)
 
@@ -248,7 +248,7 @@ $(MEASURE_OLD): $(MEASURE_OLD).o $(LIB_A)
 # Limits are for plain gcc or clang with CFLAGS as they are above.
 .PHONY: bench
 bench: $(BENCHES)
-	@fixtures/launchers/bench.sh $(BENCHES)
+	@fixtures/scripts/bench/bench.sh $(BENCHES)
 
 IDLE  := $(OBJ)/fakebroker/bench/bench_idle
 LOAD  := $(OBJ)/fakebroker/bench/bench_load
@@ -262,7 +262,7 @@ BENCH_VALIDATORS := $(OBJ)/fakebroker/bench/bench_validators.o $(OBJ)/lib/text/b
 .PHONY: bench-validators
 bench-validators: $(BENCH_VALIDATORS) $(BUILD)/libfakebroker.a $(LIB_A)
 	@COMPILE='$(subst ','\'',$(CC) $(CFLAGS) $(KCFLAGS))' LINK='$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -rdynamic' \
-		LIBS='$(fakebroker_LIBS) $(LIB_LIBS)' fixtures/launchers/bench-validators.sh $(BENCH_VALIDATORS) -- \
+		LIBS='$(fakebroker_LIBS) $(LIB_LIBS)' fixtures/scripts/bench/bench-validators.sh $(BENCH_VALIDATORS) -- \
 		$(BUILD)/libfakebroker.a $(LIB_A)
 
 .PHONY: bench-broker
@@ -279,7 +279,7 @@ bench-observer: $(OBSERVER)
 	@$(OBSERVER)
 .PHONY: bench-observer-cpu
 bench-observer-cpu: $(BUILD)/fakebroker $(BUILD)/loadgen
-	@BUILD=$(BUILD) fixtures/launchers/observer-cost.sh
+	@BUILD=$(BUILD) fixtures/scripts/bench/observer-cost.sh
 $(OBSERVER): $(OBSERVER).o $(OBJ)/lib/text/bench/pairs.o $(BUILD)/libfakebroker.a $(LIB_A)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -rdynamic -o $@ $^ $(fakebroker_LIBS) $(LIB_LIBS)
@@ -304,14 +304,14 @@ $(OBJ)/lib/wire/tests/test_no_memory: LDFLAGS += -Wl,--wrap=inflate
 
 .PHONY: check-kafka
 check-kafka: all $(COMPARE_CONFIGS)
-	@BUILD=$(BUILD) fixtures/launchers/check-kafka.sh
-	@BUILD=$(BUILD) fixtures/launchers/check-metadata-log.sh
-	@BUILD=$(BUILD) fixtures/launchers/check-configs.sh
+	@BUILD=$(BUILD) fixtures/scripts/check/check-kafka.sh
+	@BUILD=$(BUILD) fixtures/scripts/check/check-metadata-log.sh
+	@BUILD=$(BUILD) fixtures/scripts/check/check-configs.sh
 
 # Clients of other languages; CLIENTS names those that are wanted.
 .PHONY: check-clients
 check-clients: all
-	@BUILD=$(BUILD) fixtures/launchers/check-clients.sh
+	@BUILD=$(BUILD) fixtures/scripts/check/check-clients.sh
 
 # Every message of Kafka 3.9 and 4.4 against Kafka's own codec; KAFKA_LIBS_39 and KAFKA_LIBS_44 name folders of jars.
 COMPARE := $(OBJ)/lib/wire/tests/compare_codec
@@ -340,11 +340,11 @@ $(MEASURE): $(MEASURE).o $(LIB_A)
 
 .PHONY: check-schema
 check-schema: $(COMPARE)
-	@COMPARE=$(COMPARE) fixtures/launchers/check-schema.sh
+	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
 
 .PHONY: demo
 demo: all
-	@BUILD=$(BUILD) fixtures/launchers/demo.sh
+	@BUILD=$(BUILD) fixtures/scripts/demo.sh
 
 .PHONY: cov
 cov:
@@ -355,7 +355,7 @@ cov:
 
 .PHONY: lint
 lint:
-	@fixtures/launchers/lint.sh
+	@fixtures/scripts/lint.sh
 
 # ---- install ---------------------------------------------------------------------------------------------------------
 

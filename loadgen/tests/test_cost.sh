@@ -164,11 +164,11 @@ expect 3 'nobody there' cost --scenario "$dir/two.json" --a 127.0.0.1:1 --b 127.
 # ---- the table of all observers -------------------------------------------------------------------------------------
 
 for setting in QUADS=abc QUADS=5 SIZE=abc SIZE=0 'ONLY=(' ONLY=Nope; do
-	expect 2 "the table with $setting" env "$setting" BUILD="$build" fixtures/launchers/observer-cost.sh
+	expect 2 "the table with $setting" env "$setting" BUILD="$build" fixtures/scripts/bench/observer-cost.sh
 	equal 'in one line' "$(grep -c '^observer-cost.sh: .*[A-Z]' "$dir/log") $(wc -l <"$dir/log")" '1 1'
 done
 expect '0 3' 'one line of the table' env QUADS=20 ONLY='TrafficObserver inline fetch 100' BUILD="$build" \
-	fixtures/launchers/observer-cost.sh
+	fixtures/scripts/bench/observer-cost.sh
 says '^TrafficObserver +inline +fetch +100 '
 
 finish
