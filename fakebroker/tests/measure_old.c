@@ -5,7 +5,7 @@
  *   measure_old HOST:PORT TABLE.json [COMMAND] > ANSWERED.json */
 #include <stdlib.h>
 
-#include "fakebroker/tests/conversation.h"
+#include "fakebroker/tests/support/conversation.h"
 
 int main(int argc, char **argv)
 {
