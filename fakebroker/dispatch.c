@@ -11,59 +11,11 @@
 
 enum { ARENA_LIMIT = 1 << 28, SLOW_NS = 15000000 };
 
-static const struct fb_api apis[] = {
-#define X(key, name, min, max, adv, listeners, by, handler) {key, min, max, adv, listeners, by, handler},
+static fb_handler *const handlers[] = {
+#define X(key, name, min, max, adv, listeners, by, handler) [key] = handler,
 #include "fakebroker/request/apis.def"
 #undef X
 };
-
-enum { NAPIS = sizeof apis / sizeof apis[0] };
-
-enum {
-#define X(key, name, min, max, adv, listeners, by, handler) KEY_##name = (key),
-#include "fakebroker/request/apis.def"
-#undef X
-};
-
-const struct fb_api *fb_api_at(size_t index)
-{
-	return index < NAPIS ? &apis[index] : NULL;
-}
-
-const struct fb_api *fb_api_find(int api_key)
-{
-	for (size_t i = 0; i < NAPIS; i++)
-		if (apis[i].key == api_key)
-			return &apis[i];
-	return NULL;
-}
-
-struct fb_api_versions fb_api_versions_in(const struct fb_release *release, const struct fb_api *api)
-{
-	static const struct {
-		const char *release;
-		int key;
-		struct fb_api_versions versions;
-	} earlier[] = {
-#define X(release, name, min, max) {release, KEY_##name, {min, max, min}},
-#include "fakebroker/request/apis_earlier.def"
-#undef X
-	};
-
-	for (size_t i = 0; i < sizeof earlier / sizeof *earlier; i++)
-		if (earlier[i].key == api->key && strcmp(earlier[i].release, release->name) == 0)
-			return earlier[i].versions;
-	return (struct fb_api_versions){api->min, api->max, api->advertised_min};
-}
-
-struct fb_api_versions fb_api_versions_of(const struct fb_cluster *cluster, const struct fb_api *api)
-{
-	struct fb_api_versions versions = fb_api_versions_in(cluster->release, api);
-
-	if (api->key == KEY_BrokerRegistration && cluster->registrationVersion < versions.max)
-		versions.max = (int16_t)cluster->registrationVersion;
-	return versions;
-}
 
 /* ---- the request's life ---- */
 
@@ -75,26 +27,6 @@ static void request_free(struct fb_request *req)
 	fb_frame_unref(req->frame);
 	kw_arena_fini(&req->arena);
 	free(req);
-}
-
-int fb_request_keep_take(struct fb_request *req, struct fb_frame **frames, size_t n)
-{
-	if (req->nframes + n > req->capframes) {
-		size_t cap = req->nframes + n + 16;
-		struct fb_frame **v = realloc(req->frames, cap * sizeof *v);
-
-		if (!v) {
-			for (size_t i = 0; i < n; i++)
-				fb_frame_unref(frames[i]);
-			return KT_ENOMEM;
-		}
-		req->frames = v;
-		req->capframes = cap;
-	}
-	if (n)
-		memcpy(req->frames + req->nframes, frames, n * sizeof *frames);
-	req->nframes += n;
-	return 0;
 }
 
 /* ---- parsing ---- */
@@ -178,7 +110,7 @@ static enum fb_outcome parse_body(struct fb_request *req, size_t at)
 
 	kt_err_init(&err);
 	if (req->version < versions.min || req->version > versions.max) {
-		if (api->key != KEY_ApiVersions)
+		if (api->key != KW_API_ApiVersions)
 			return ignored(FB_M_VERSION_IGNORED, unparsed(req, "%s has no version %d here",
 								      kw_api_name(api->key), req->version));
 		if (fb_mutant(FB_M_API_VERSIONS_CLOSES))
@@ -310,7 +242,7 @@ static enum fb_outcome call(struct fb_request *req)
 	}
 	if (req->muted)
 		return FB_CLOSE;
-	return fb_request_lead(req) == FB_WAIT ? FB_WAIT : req->api->handler(req);
+	return fb_request_lead(req) == FB_WAIT ? FB_WAIT : handlers[req->api->key](req);
 }
 
 /* Rules come before the handler. */

@@ -28,7 +28,6 @@ struct fb_api {
 	int16_t advertised_min;      /* what ApiVersions says; lower than min only for Produce, as in Kafka */
 	uint8_t listeners;           /* FB_ON_BROKER | FB_ON_CONTROLLER */
 	enum fb_answered_by answered_by;
-	fb_handler *handler;
 };
 
 /* NULL if it is not served. */

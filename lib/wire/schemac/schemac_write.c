@@ -235,10 +235,24 @@ static void finish(FILE *f)
 		schemac_die("cannot be written");
 }
 
+/* KW_API_Produce = 0, and so on. */
+static void emit_api_keys(FILE *h, const struct msg *msgs, int n)
+{
+	fprintf(h, "enum kw_api {\n\tKW_API_NONE = -1,\n");
+	for (int i = 0; i < n; i++) {
+		const char *suffix = strstr(msgs[i].name, "Request");
+
+		if (suffix && strcmp(msgs[i].kind, "KW_REQUEST") == 0)
+			fprintf(h, "\tKW_API_%.*s = %d,\n", (int)(suffix - msgs[i].name), msgs[i].name, msgs[i].key);
+	}
+	fprintf(h, "};\n\n");
+}
+
 void schemac_put_header(FILE *h, struct msg *msgs, int n)
 {
 	fprintf(h, "/* Made by schemac from lib/wire/schema. */\n#ifndef KW_MESSAGES_H\n#define KW_MESSAGES_H\n\n"
 		   "#include \"lib/wire/message.h\"\n\n");
+	emit_api_keys(h, msgs, n);
 	for (int i = 0; i < n; i++) {
 		for (int k = 0; k < msgs[i].ns; k++)
 			emit_struct(h, &msgs[i], &msgs[i].s[k]);

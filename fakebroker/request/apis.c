@@ -1,0 +1,50 @@
+/* The table of served APIs and their versions. */
+#include "fakebroker/request/request.h"
+
+static const struct fb_api apis[] = {
+#define X(key, name, min, max, adv, listeners, by, handler) {key, min, max, adv, listeners, by},
+#include "fakebroker/request/apis.def"
+#undef X
+};
+
+enum { NAPIS = sizeof apis / sizeof apis[0] };
+
+const struct fb_api *fb_api_at(size_t index)
+{
+	return index < NAPIS ? &apis[index] : NULL;
+}
+
+const struct fb_api *fb_api_find(int api_key)
+{
+	for (size_t i = 0; i < NAPIS; i++)
+		if (apis[i].key == api_key)
+			return &apis[i];
+	return NULL;
+}
+
+struct fb_api_versions fb_api_versions_in(const struct fb_release *release, const struct fb_api *api)
+{
+	static const struct {
+		const char *release;
+		int key;
+		struct fb_api_versions versions;
+	} earlier[] = {
+#define X(release, name, min, max) {release, KW_API_##name, {min, max, min}},
+#include "fakebroker/request/apis_earlier.def"
+#undef X
+	};
+
+	for (size_t i = 0; i < sizeof earlier / sizeof *earlier; i++)
+		if (earlier[i].key == api->key && strcmp(earlier[i].release, release->name) == 0)
+			return earlier[i].versions;
+	return (struct fb_api_versions){api->min, api->max, api->advertised_min};
+}
+
+struct fb_api_versions fb_api_versions_of(const struct fb_cluster *cluster, const struct fb_api *api)
+{
+	struct fb_api_versions versions = fb_api_versions_in(cluster->release, api);
+
+	if (api->key == KW_API_BrokerRegistration && cluster->registrationVersion < versions.max)
+		versions.max = (int16_t)cluster->registrationVersion;
+	return versions;
+}
