@@ -8,6 +8,11 @@ BUILD   ?= build$(if $(SAN),-$(subst $(comma),-,$(SAN)))$(if $(COV),-cov)
 OBJ     := $(BUILD)/obj
 PREFIX  ?= /usr/local
 CC      ?= cc
+HOST_CC ?= cc
+
+# Builds run in parallel unless -j is given. `clean` must finish before other goals start.
+JOBS    ?= $(shell nproc)
+MAKEFLAGS += $(if $(filter 0,$(MAKELEVEL)),$(if $(filter clean,$(MAKECMDGOALS)),,-j$(JOBS)))
 
 VERSION := 0.1.0
 
@@ -20,17 +25,23 @@ CFLAGS  ?= $(if $(COV),-O0,-O2) -g
 # lib/wire/message/shuffle.h; every x86-64 made since 2011 has it. SIMD= builds for older ones.
 SIMD    ?= $(if $(filter x86_64%,$(shell $(CC) -dumpmachine)),-mssse3)
 # What every file needs, whatever CFLAGS a user gives.
-KCFLAGS := $(SIMD) -std=c11 -D_GNU_SOURCE -DKASSAY_VERSION='"$(VERSION)"' $(WARN) -I. -I$(BUILD)/gen -pthread \
+KCFLAGS := $(CPPFLAGS) $(SIMD) -std=c11 -D_GNU_SOURCE -DKASSAY_VERSION='"$(VERSION)"' $(WARN) -I. -I$(BUILD)/gen -pthread \
            $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(if $(COV),--coverage)
-KLDFLAGS := -pthread $(if $(SAN),-fsanitize=$(SAN)) $(if $(COV),--coverage)
+KLDFLAGS := -pthread -Wl,--as-needed $(if $(SAN),-fsanitize=$(SAN)) $(if $(COV),--coverage)
 
 PACKAGES := $(shell sed 's/\#.*//' fixtures/packages/debian.txt)
 
-LIB_LIBS := -ljansson -lz -llz4 -lzstd -lsnappy -lisal -lpcre2-8 -lm
+LIB_LIBS := -ljansson -lz -llz4 -lzstd -lsnappy -lisal -lpcre2-8 -lm -lssl -lcrypto -lcurl
 fakebroker_LIBS  := -lavro -levent_core -levent_extra -levent_pthreads -ldl
 loadgen_LIBS     := -lrdkafka
 conformance_LIBS := -lpcap
 TEST_LIBS := -lcmocka
+
+# $(call link,FLAGS): links the prerequisites, objects before archives.
+define link
+$(call say,LD,$@)
+$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(1) $(LIB_LIBS)
+endef
 
 PROGRAMS := fakebroker loadgen conformance
 
@@ -49,7 +60,9 @@ BINS     := $(foreach p,$(PROGRAMS),$(if $(wildcard $(p)/main.c),$(BUILD)/$(p)))
 HOOKS    := $(wildcard fakebroker/hooks/kassay_*.h)
 # What a program that links libkassay.a may include; the other headers of lib/wire are its own.
 LIB_HEADERS := lib/text/base64.h lib/text/err.h lib/text/json.h lib/text/members.h lib/wire/errors.def lib/wire/rules.def \
-	$(filter-out $(addprefix lib/wire/,batch_json.h codec.h decode.h edit_steps.h plan.h schemac.h shuffle.h),$(wildcard lib/wire/*.h))
+	$(addprefix lib/wire/,arena.h batch.h buf.h check.h compress.h control.h convert.h edit.h entry.h errors.h \
+	index_file.h java_utf8.h legacy.h map.h message.h next_batch.h packet.h produce_release.h record_time.h \
+	rules.h set.h tally.h tcp.h types.h varint.h verdict.h verdict_steps.h walk.h)
 PLUGINS  := $(patsubst fixtures/plugins/%.c,$(BUILD)/plugins/%.so,$(wildcard fixtures/plugins/*.c))
 
 LIB_TESTS  := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/tests/test_*.c))
@@ -67,7 +80,7 @@ FUZZ_LINK  := $(if $(FUZZ),-fsanitize=fuzzer)
 all: $(BINS) $(PLUGINS)
 
 .PHONY: help
-help:
+help::
 	@echo 'make              build fakebroker, loadgen, conformance and the example plugins into $(BUILD)/'
 	@echo 'make demo         build and run the main job; leaves out/demo/demo.html and report.html'
 	@echo 'make check        build and pass the tests (Debian packages alone, a few minutes)'
@@ -86,18 +99,15 @@ help:
 	@echo 'make bench-observer instructions per request of every observer, with limits (needs valgrind)'
 	@echo 'make bench-observer-cpu  CPU per request of every observer, in pairs; QUADS=300, SIZE=100, ONLY=lines that match (half an hour)'
 	@echo 'make cov          the tests with a coverage report in out/cov/ (needs gcovr)'
-	@echo 'make lint         rules of the sources that no compiler checks'
 	@echo 'make install      DESTDIR= and PREFIX=$(PREFIX): programs, plugin headers, libkassay.a and its headers, data'
-	@echo 'make deps         install the Debian packages that are missing (all building targets do this first)'
+	@echo 'make deps         install the Debian packages that are missing (demo and check do so too; other targets ask)'
 	@echo 'make clean        remove build output'
-	@echo 'Variables: CC=gcc|clang  SAN=address,undefined|thread  WERROR=1  COV=1  SIMD=  CFLAGS=...  LDFLAGS=...  BUILD=dir  V=1'
-	@echo 'Other flags rebuild what they concern; SAN and COV have build directories of their own.'
 
 # ---- Debian packages -------------------------------------------------------------------------------------------------
 
 .PHONY: deps
 deps:
-	@fixtures/packages/install.sh $(PACKAGES)
+	@$(if $(NO_DEPS),:,fixtures/packages/install.sh $(if $(filter deps demo check,$(MAKECMDGOALS)),,--ask) $(PACKAGES))
 
 # ---- what was built with what ----------------------------------------------------------------------------------------
 
@@ -121,7 +131,7 @@ GEN    := $(BUILD)/gen/kw_messages.h $(BUILD)/gen/kw_tables.c
 $(BUILD)/schemac: $(SCHEMAC) lib/wire/schemac/schemac.h $(BUILD)/FLAGS.words | deps
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) -std=c11 -D_GNU_SOURCE $(WARN) -I. -o $@ $(SCHEMAC)
+	$(Q)$(HOST_CC) -O1 -std=c11 -D_GNU_SOURCE $(WARN) -I. -o $@ $(SCHEMAC)
 
 $(BUILD)/gen/stamp: $(BUILD)/schemac $(SCHEMA)
 	@mkdir -p $(@D)
@@ -157,35 +167,29 @@ define program
 $(BUILD)/lib$(1).a: $(call obj_of,$(1))
 
 $(BUILD)/$(1): $(OBJ)/$(1)/main.o $(BUILD)/lib$(1).a $(LIB_A)
-	$$(call say,LD,$$@)
-	$$(Q)$$(CC) $$(CFLAGS) $$(KLDFLAGS) $$(LDFLAGS) -rdynamic -o $$@ $$^ $$($(1)_LIBS) $$(LIB_LIBS)
+	$$(call link,-rdynamic $$($(1)_LIBS))
 
 $(filter $(OBJ)/$(1)/%,$(PROG_TESTS)): %: %.o $(BUILD)/lib$(1).a $(LIB_A)
-	$$(call say,LD,$$@)
-	$$(Q)$$(CC) $$(CFLAGS) $$(KLDFLAGS) $$(LDFLAGS) -rdynamic -o $$@ $$^ $$(TEST_LIBS) $$($(1)_LIBS) $$(LIB_LIBS)
+	$$(call link,-rdynamic $$(TEST_LIBS) $$($(1)_LIBS))
 
 $(OBJ)/$(1)/fuzz/fuzz_%: $(OBJ)/$(1)/fuzz/fuzz_%.o $(FUZZ_MAIN) $(BUILD)/lib$(1).a $(LIB_A)
-	$$(call say,LD,$$@)
-	$$(Q)$$(CC) $$(CFLAGS) $$(KLDFLAGS) $$(LDFLAGS) $(FUZZ_LINK) -rdynamic -o $$@ $$^ $$($(1)_LIBS) $$(LIB_LIBS)
+	$$(call link,$(FUZZ_LINK) -rdynamic $$($(1)_LIBS))
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program,$(p))))
 
 define libtest
 $(OBJ)/$(1)tests/test_%: $(OBJ)/$(1)tests/test_%.o $(LIB_A)
-	$$(call say,LD,$$@)
-	$$(Q)$$(CC) $$(CFLAGS) $$(KLDFLAGS) $$(LDFLAGS) -o $$@ $$(filter %.o,$$^) $$(LIB_A) $$(TEST_LIBS) $$(LIB_LIBS)
+	$$(call link,$$(TEST_LIBS))
 
 $(OBJ)/$(1)fuzz/fuzz_%: $(OBJ)/$(1)fuzz/fuzz_%.o $(FUZZ_MAIN) $(LIB_A)
-	$$(call say,LD,$$@)
-	$$(Q)$$(CC) $$(CFLAGS) $$(KLDFLAGS) $$(LDFLAGS) $(FUZZ_LINK) -o $$@ $$^ $$(LIB_LIBS)
+	$$(call link,$(FUZZ_LINK))
 endef
 $(foreach d,$(sort $(dir $(wildcard lib/*/*.c))),$(eval $(call libtest,$(d))))
 
 # A benchmark has all of its folder's other sources, and the pairs of lib/text/bench.
 define bench
 $(OBJ)/$(1)bench/bench_%: $(OBJ)/$(1)bench/bench_%.o $(call bench_obj,$(1)) $(LIB_A)
-	$$(call say,LD,$$@)
-	$$(Q)$$(CC) $$(CFLAGS) $$(KLDFLAGS) $$(LDFLAGS) -o $$@ $$^ $$(LIB_LIBS)
+	$$(call link)
 endef
 bench_obj = $(patsubst %.c,$(OBJ)/%.o,$(filter-out $(wildcard $(1)bench/bench_*.c),$(wildcard $(1)bench/*.c lib/text/bench/*.c)))
 $(foreach d,$(sort $(dir $(wildcard lib/*/*.c))),$(eval $(call bench,$(d))))
@@ -208,7 +212,9 @@ tests: $(TESTS)
 
 # They slow the suites down several times, so that a test may take longer.
 .PHONY: check-san check-address check-thread
-check-san: check-address check-thread
+check-san:
+	$(MAKE) check-address
+	$(MAKE) check-thread
 check-address:
 	TEST_TIMEOUT=900 $(MAKE) check SAN=address,undefined
 # ThreadSanitizer of gcc 12 cannot place its shadow where addresses are randomized by more than 28 bits.
@@ -233,17 +239,17 @@ SEEDS := $(OBJ)/lib/wire/fuzz/seeds
 fuzz-seeds: $(SEEDS)
 	@SEEDS=$(SEEDS) fixtures/scripts/fuzz/fuzz-seeds.sh
 $(SEEDS): $(SEEDS).o $(OBJ)/lib/wire/tests/random_message.o $(LIB_A)
-	$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $^ $(LIB_LIBS)
+	$(call link)
 
 # Two brokers' configurations, key by key.
 COMPARE_CONFIGS := $(OBJ)/fakebroker/tests/compare_configs
 $(COMPARE_CONFIGS): $(COMPARE_CONFIGS).o $(LIB_A)
-	$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $^ $(LIB_LIBS)
+	$(call link)
 
 # What a running Kafka 3.9 answers to a table of old requests; the program says how.
 MEASURE_OLD := $(OBJ)/fakebroker/tests/measure_old
 $(MEASURE_OLD): $(MEASURE_OLD).o $(LIB_A)
-	$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $^ $(LIB_LIBS)
+	$(call link)
 
 # Limits are for plain gcc or clang with CFLAGS as they are above.
 .PHONY: bench
@@ -271,8 +277,7 @@ bench-broker: $(BUILD)/fakebroker $(IDLE) $(LOAD) $(EMPTY) $(SINK)
 	@$(IDLE) $(BUILD)/fakebroker $(EMPTY); idle=$$?; \
 		$(LOAD) $(BUILD)/fakebroker $(SINK) $$(ls $(KFAKE) 2>/dev/null) && exit $$idle
 $(IDLE): $(IDLE).o $(PROGRAM) $(OBJ)/lib/text/bench/pairs.o
-	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $^ -lm
+	$(call link)
 OBSERVER := $(OBJ)/fakebroker/bench/bench_observer
 .PHONY: bench-observer
 bench-observer: $(OBSERVER)
@@ -281,17 +286,14 @@ bench-observer: $(OBSERVER)
 bench-observer-cpu: $(BUILD)/fakebroker $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/bench/observer-cost.sh
 $(OBSERVER): $(OBSERVER).o $(OBJ)/lib/text/bench/pairs.o $(BUILD)/libfakebroker.a $(LIB_A)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -rdynamic -o $@ $^ $(fakebroker_LIBS) $(LIB_LIBS)
+	$(call link,-rdynamic $(fakebroker_LIBS))
 $(LOAD): $(LOAD).o $(OBJ)/fakebroker/bench/client.o $(PROGRAM) $(OBJ)/lib/text/bench/pairs.o
-	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $^ -lm -lrdkafka
+	$(call link,-lrdkafka)
 $(SINK): $(SINK).o $(PROGRAM) $(LIB_A)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $^ $(LIB_LIBS)
+	$(call link)
 $(EMPTY): $(EMPTY).o
 	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -Wl,--no-as-needed -o $@ $^ $(fakebroker_LIBS) $(LIB_LIBS)
+	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -Wl,--no-as-needed -o $@ $^ $(fakebroker_LIBS) $(filter-out -lcurl,$(LIB_LIBS))
 
 # Counts the allocations of the library.
 $(OBJ)/lib/wire/tests/test_allocations: LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
@@ -319,8 +321,7 @@ $(COMPARE) $(addprefix $(OBJ)/lib/wire/tests/test_,message lengths tally): $(OBJ
 $(addprefix $(OBJ)/lib/wire/tests/test_,walk tally): $(OBJ)/lib/wire/tests/check_tally.o
 $(COMPARE) $(OBJ)/lib/wire/tests/test_lengths: $(OBJ)/lib/wire/tests/length_sites.o
 $(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(LIB_A) $(LIB_LIBS)
+	$(call link)
 
 # The suite against mutants of the fakebroker: each must turn exactly its listed cases red. Most of the time goes into waiting
 # for what must not come, so that there are six times as many at a time as processors. All of them take long, so that by
@@ -335,8 +336,7 @@ MEASURE := $(OBJ)/lib/client/tests/measure_produce
 .PHONY: measure-produce
 measure-produce: $(MEASURE)
 $(MEASURE): $(MEASURE).o $(LIB_A)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $^ $(LIB_LIBS)
+	$(call link)
 
 .PHONY: check-schema
 check-schema: $(COMPARE)
@@ -352,10 +352,6 @@ cov:
 	@mkdir -p out/cov
 	gcovr -r . --object-directory build-cov --exclude '.*/tests/.*' --exclude 'build.*' \
 		--html-details out/cov/index.html --txt out/cov/summary.txt --print-summary
-
-.PHONY: lint
-lint:
-	@fixtures/scripts/lint.sh
 
 # ---- install ---------------------------------------------------------------------------------------------------------
 
@@ -377,6 +373,13 @@ install: $(BINS) $(LIB_A)
 .PHONY: clean
 clean:
 	rm -rf build build-* out
+
+include $(sort $(wildcard mk/*.mk))
+
+help::
+	@echo 'Variables: CC=gcc|clang  SAN=address,undefined|thread  WERROR=1  COV=1  SIMD=  CFLAGS=...  LDFLAGS=...  BUILD=dir  V=1'
+	@echo 'Other flags rebuild what they concern; SAN and COV have build directories of their own.'
+	@echo 'NO_DEPS=1 never installs packages; HOST_CC= builds the schema compiler when cross-compiling; JOBS= sets -j.'
 
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
 .SECONDARY:

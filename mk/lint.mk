@@ -1,0 +1,31 @@
+# The formatter and the linters. They check the files that fixtures/scripts/lint/exempt.txt does not list.
+
+linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' | grep -vxFf fixtures/scripts/lint/exempt.txt | sort)
+FILES ?= $(call linted,*.c)
+
+help::
+	@echo 'make lint         folder order, size limits, clang-format and shellcheck'
+	@echo 'make format       apply clang-format'
+	@echo 'make tidy         clang-tidy; FILES= selects files'
+	@echo 'make lint-python  ruff and mypy, installed into $(BUILD)/lint-env'
+
+.PHONY: lint format tidy lint-python
+lint:
+	@fixtures/scripts/lint.sh
+	@clang-format --dry-run --Werror $(call linted,*.[ch])
+
+format:
+	@clang-format -i $(call linted,*.[ch])
+
+tidy: $(GEN)
+	@printf '%s\n' $(FILES) | xargs -P $(JOBS) -I{} \
+		clang-tidy --quiet {} -- $(KCFLAGS) -Ifakebroker/hooks -fno-caret-diagnostics
+
+$(BUILD)/lint-env/bin/mypy:
+	python3 -m venv $(BUILD)/lint-env
+	$(BUILD)/lint-env/bin/pip install --quiet ruff==0.6.9 mypy==1.11.2 pytest==8.3.3
+
+lint-python: $(BUILD)/lint-env/bin/mypy
+	@echo $(call linted,*.py) | xargs -r $(<D)/ruff check --no-cache --line-length 120
+	@printf '%s\n' $(call linted,*.py) | grep -vE '/tests/|/test_' | xargs -r $< --cache-dir $(BUILD)/mypy \
+		--disallow-untyped-defs --ignore-missing-imports --follow-imports silent
