@@ -2,7 +2,7 @@
  *
  * GET /v1/status, GET|PUT|DELETE /v1/rules[/NAME], GET /v1/requests, POST /v1/wait, GET /v1/partitions/TOPIC/N,
  * POST /v1/partitions/TOPIC/N/append, POST /v1/nodes/ID/{stop,start}, GET|PUT /v1/observer, GET /v1/validators,
- * GET /metrics; see docs/fakebroker.md.
+ * GET /metrics; see docs/control-api.md.
  */
 #ifndef KASSAY_FAKEBROKER_CONTROL_CONTROL_H
 #define KASSAY_FAKEBROKER_CONTROL_CONTROL_H
