@@ -12,7 +12,5 @@ int lg_cmd_report(int argc, char **argv);
 
 /* Runs a plan, prints the report, writes result.json to out if not NULL. */
 int lg_execute(const char *program, struct lg_plan *plan, const char *out, bool tell_steps);
-/* Exit code of an error that kept a run from starting. */
-int lg_exit_of(const struct kt_err *err);
 
 #endif

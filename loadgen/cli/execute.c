@@ -7,19 +7,6 @@
 #include "loadgen/run/report.h"
 #include "loadgen/measure/ticker.h"
 
-int lg_exit_of(const struct kt_err *err)
-{
-	switch (err->code) {
-	case KT_EUSAGE:
-	case KT_EFILE:
-	case KT_ESYNTAX:
-	case KT_ERANGE:
-		return KT_EXIT_USAGE;
-	default:
-		return KT_EXIT_ENGINE;
-	}
-}
-
 static int write_result(const char *program, const struct lg_run *run, const char *out)
 {
 	struct kt_err err = {0};

@@ -4,7 +4,7 @@
 
 #include "lib/text/opt.h"
 #include "loadgen/workload/clock.h"
-#include "loadgen/cli/commands.h"
+#include "loadgen/run/run.h"
 #include "loadgen/cost/ruler.h"
 
 enum {
