@@ -578,9 +578,9 @@ enum fb_outcome fb_produce(struct fb_request *req)
 		outcome = conclude(&all);
 	}
 	for (int32_t i = 0; i < all.n; i++) {
+		fb_server_wake(req->cluster->server, all.v[i].partition);
 		fb_chain_unref(all.v[i].chain);
 		fb_topic_unref(all.v[i].ref);
 	}
-	fb_server_poke(req->cluster->server);
 	return outcome;
 }

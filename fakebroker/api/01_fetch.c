@@ -427,6 +427,12 @@ static bool must_wait(struct fetch *f)
 		return true;
 	fb_conn_wait(req->conn, f->body->maxWaitMs);
 	req->waited = true;
+	for (size_t i = 0; i < f->context->n; i++) {
+		int16_t error;
+
+		if (!fb_conn_watch(req->conn, find(f, &f->context->wants[i], &error)))
+			return false;
+	}
 	return !enough(f);
 }
 

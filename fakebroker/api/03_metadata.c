@@ -48,13 +48,13 @@ static void sort_replicas(const struct fb_cluster *cluster, const struct fb_part
 static bool fill_partition(struct fb_request *req, const struct fb_topic *topic, int32_t index,
 			   struct kw_MetadataResponse_MetadataResponsePartition *out)
 {
-	const struct fb_partition *partition = &topic->partitions[index];
-	int32_t rf = topic->replicationFactor;
+	const struct fb_partition *partition = topic->partitions[index];
+	int32_t rf = partition->replicas.n;
 	int32_t *replicas = kw_alloc(&req->arena, 3 * (size_t)rf * sizeof *replicas);
 
 	if (!replicas)
 		return false;
-	memcpy(replicas, topic->replicas + index * rf, (size_t)rf * sizeof *replicas);
+	memcpy(replicas, partition->replicas.v, (size_t)rf * sizeof *replicas);
 	out->partitionIndex = index;
 	out->leaderId = partition->leader;
 	out->leaderEpoch = partition->leaderEpoch;

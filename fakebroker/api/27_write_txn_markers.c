@@ -1,6 +1,7 @@
 /* WriteTxnMarkers (27): what a transaction coordinator sends to the leaders of a transaction's partitions. Here only
  * others send it: our own coordinator writes its markers itself. */
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/cluster/transactions.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
@@ -29,6 +30,8 @@ static int16_t mark(struct fb_request *req, struct fb_topic *topic, int32_t inde
 	pthread_mutex_lock(&partition->lock);
 	error = fb_txns_mark(&partition->txns, &partition->log, &partition->producers, marker, partition->leaderEpoch);
 	pthread_mutex_unlock(&partition->lock);
+	if (!error)
+		fb_txn_marked(req->cluster, partition, marker);
 	return error;
 }
 
@@ -83,6 +86,5 @@ enum fb_outcome fb_write_txn_markers(struct fb_request *req)
 		response->markers.n += ok && response->markers.v[response->markers.n].topics.n > 0;
 	}
 	pthread_rwlock_unlock(&req->cluster->lock);
-	fb_server_poke(req->cluster->server);
 	return ok ? FB_REPLY : FB_CLOSE;
 }

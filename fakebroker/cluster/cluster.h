@@ -82,6 +82,7 @@ struct fb_partition {
 	/* Change under the cluster's lock and the partition's: either is enough to read them. */
 	int32_t leader;              /* FB_NO_LEADER while none runs that may lead */
 	int32_t leaderEpoch;
+	struct fb_ids replicas;      /* the preferred leader first */
 	struct fb_ids isr, elr;      /* in sync; eligible leaders besides (KIP-966) */
 	int32_t lastKnown;           /* who led last, while the ISR is empty; else FB_NO_LEADER */
 	pthread_mutex_t lock;        /* guards what follows */
@@ -89,6 +90,7 @@ struct fb_partition {
 	struct fb_producers producers;
 	struct fb_txns txns;
 	struct fb_epochs epochs;
+	int32_t ids[];               /* storage of replicas, isr and elr; each has room for all brokers */
 };
 
 struct fb_topic {
@@ -96,10 +98,9 @@ struct fb_topic {
 	char *name;
 	struct kw_uuid id;
 	bool internal;
-	int32_t npartitions, replicationFactor;
-	struct fb_partition *partitions;
-	int32_t *replicas;           /* npartitions x replicationFactor node ids, the leader first */
-	int32_t *in_sync;            /* room for ISR and ELR of all partitions */
+	/* The array grows under the cluster's lock; a partition keeps its address for the life of the topic. */
+	int32_t npartitions;
+	struct fb_partition **partitions;
 	atomic_llong producers_seen_ms; /* when it was last looked which producers are too old; at first: made */
 	/* What the topic's configuration comes to; guarded by the cluster's lock. */
 	struct kw_topic_conf conf;
@@ -107,6 +108,17 @@ struct fb_topic {
 	struct fb_compaction compaction;
 	struct fb_chain *chain;      /* NULL: no validators */
 	char *chain_key;             /* what the chain was made of: class list and options */
+};
+
+struct fb_cluster;
+
+/* Callbacks into the group coordinator, which is a higher layer. All but destroy() run under the cluster's lock. */
+struct fb_cluster_events {
+	void (*tick)(struct fb_cluster *cluster, bool clock_moved);
+	void (*marker_written)(struct fb_cluster *cluster, const struct fb_partition *partition,
+			       const struct fb_marker *marker);
+	void (*topic_deleted)(struct fb_cluster *cluster, const struct fb_topic *topic);
+	void (*destroy)(struct fb_cluster *cluster);
 };
 
 struct fb_cluster {
@@ -125,6 +137,7 @@ struct fb_cluster {
 	struct fb_topic **topics_by_id;
 	struct fb_topic **topics_alike; /* by name, as if '.' were '_' */
 	size_t ntopics;
+	uint64_t topics_version;     /* changes when a topic is created, deleted or gets more partitions */
 	struct fb_configdefs *defs;
 	struct fb_configs *configs;
 	struct fb_levels levels;
@@ -136,6 +149,8 @@ struct fb_cluster {
 	struct fb_metadata_log metadata;
 	atomic_llong next_producer_id;
 	struct fb_transactions *transactions; /* has a lock of its own: transactions.h */
+	struct fb_groups *groups;    /* has a lock of its own: group/groups.h */
+	const struct fb_cluster_events *events; /* or NULL */
 	pthread_mutex_t meters_lock;
 	struct kw_meters meters;
 	struct fb_server *server;    /* poked when something changed */
@@ -245,6 +260,7 @@ bool fb_node_runs(const struct fb_cluster *cluster, int32_t id);
 int fb_node_join(struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err);
 /* ---- leaders (leaders.c) ---- */
 
+bool fb_ids_contain(const struct fb_ids *ids, int32_t id);
 /* A new partition: the replicas that run are in sync, the first of them leads. */
 void fb_partition_begin(const struct fb_cluster *cluster, struct fb_partition *partition);
 bool fb_broker_leads(const struct fb_cluster *cluster, int32_t id);
@@ -276,6 +292,7 @@ struct fb_config_facts fb_cluster_facts(struct fb_cluster *cluster, const struct
  * larger than the controller writes, KT_ENOMEM: nothing is changed then. */
 int fb_cluster_register(struct fb_cluster *cluster, const struct fb_register_view *request, bool keep_statics,
 			bool amends, int64_t *epoch);
+void fb_broker_free(struct fb_broker *broker);
 void fb_cluster_unregister(struct fb_cluster *cluster, int32_t id);
 
 /* Topics. find: NULL if there is none; no reference is taken. */
@@ -283,6 +300,9 @@ struct fb_topic *fb_topic_find(const struct fb_cluster *cluster, struct kw_str n
 struct fb_topic *fb_topic_find_id(const struct fb_cluster *cluster, struct kw_uuid id);
 /* One whose name differs in nothing but '.' and '_', if in that: the first, for there can be several. */
 struct fb_topic *fb_topic_find_alike(const struct fb_cluster *cluster, struct kw_str name);
+/* Add a topic to the indexes that those functions search (0 or KT_ENOMEM), and remove it. */
+int fb_topic_index_add(struct fb_cluster *cluster, struct fb_topic *topic);
+void fb_topic_index_remove(struct fb_cluster *cluster, struct fb_topic *topic);
 struct fb_topic *fb_topic_ref(struct fb_topic *topic);
 void fb_topic_unref(struct fb_topic *topic);
 /* The partition, or NULL. */
@@ -293,6 +313,9 @@ int16_t fb_partition_judge_epoch(const struct fb_partition *partition, int32_t c
 /* replicas: npartitions x rf node ids, or NULL to assign them round robin. */
 int fb_topic_create(struct fb_cluster *cluster, struct kw_str name, int32_t npartitions, int32_t rf,
 		    const int32_t *replicas, struct fb_topic **out, struct kt_err *err);
+/* Adds partitions up to a total of npartitions; replicas as above, for the new ones. 0, or KT_ENOMEM and no change. */
+int fb_topic_grow(struct fb_cluster *cluster, struct fb_topic *topic, int32_t npartitions, int32_t rf,
+		  const int32_t *replicas);
 void fb_topic_delete(struct fb_cluster *cluster, struct fb_topic *topic);
 
 /* Applies changes of configuration and all that follows: topics' values and chains, observers; and writes them (see

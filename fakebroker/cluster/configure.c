@@ -220,7 +220,7 @@ static void discard(struct outcome *outcome)
 static void install_segments(const struct outcome *outcome)
 {
 	for (int32_t i = 0; i < outcome->topic->npartitions; i++) {
-		struct fb_partition *partition = &outcome->topic->partitions[i];
+		struct fb_partition *partition = outcome->topic->partitions[i];
 
 		pthread_mutex_lock(&partition->lock);
 		partition->log.segmentBytes = (size_t)outcome->conf.segmentBytes;
@@ -297,7 +297,7 @@ static int work_out(struct fb_cluster *cluster, struct fb_topic *topic, bool ane
 	int code;
 
 	*outcome = (struct outcome){.topic = topic};
-	lookup_init(&lookup, cluster, kw_str(topic->name), topic->replicas[0]);
+	lookup_init(&lookup, cluster, kw_str(topic->name), topic->partitions[0]->replicas.v[0]);
 	read_conf(&lookup, &outcome->conf);
 	read_retention(&lookup, &outcome->retention);
 	read_compaction(&lookup, &outcome->conf, &outcome->compaction);

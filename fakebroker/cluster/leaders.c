@@ -11,7 +11,7 @@
 /* From here on the leader keeps its epoch when a follower leaves the ISR (3.6-IV0). */
 enum { LEVEL_KEEPS_EPOCH = 12 };
 
-static bool contains(const struct fb_ids *ids, int32_t id)
+bool fb_ids_contain(const struct fb_ids *ids, int32_t id)
 {
 	for (int32_t i = 0; i < ids->n; i++)
 		if (ids->v[i] == id)
@@ -34,33 +34,26 @@ static void take_out(struct fb_ids *ids, int32_t id)
 	ids->n = n;
 }
 
-static struct fb_ids replicas_of(const struct fb_partition *partition)
-{
-	const struct fb_topic *topic = partition->topic;
-
-	return (struct fb_ids){topic->replicas + partition->index * topic->replicationFactor, topic->replicationFactor};
-}
-
 bool fb_partition_is_at(const struct fb_partition *partition, int32_t id)
 {
-	struct fb_ids replicas = replicas_of(partition);
+	struct fb_ids replicas = partition->replicas;
 
-	return contains(&replicas, id);
+	return fb_ids_contain(&replicas, id);
 }
 
-static int32_t min_isr(const struct fb_cluster *cluster, const struct fb_topic *topic)
+static int32_t min_isr(const struct fb_cluster *cluster, const struct fb_partition *partition)
 {
-	int64_t n = fb_configs_long(cluster->configs, FB_TOPIC, kw_str(topic->name), FB_CONTROLLER_ID,
+	int64_t n = fb_configs_long(cluster->configs, FB_TOPIC, kw_str(partition->topic->name), FB_CONTROLLER_ID,
 				    "min.insync.replicas", 1);
 
-	return n < topic->replicationFactor ? (int32_t)n : topic->replicationFactor;
+	return n < partition->replicas.n ? (int32_t)n : partition->replicas.n;
 }
 
 /* The ISR is as it shall be; eligible is who else has all that was acknowledged. */
 static void settle_eligible(const struct fb_cluster *cluster, struct fb_partition *partition,
 			    struct fb_partition_change *change)
 {
-	if (partition->isr.n < min_isr(cluster, partition->topic) || partition->elr.n == 0)
+	if (partition->isr.n < min_isr(cluster, partition) || partition->elr.n == 0)
 		return;
 	partition->elr.n = 0;
 	change->elr = true;
@@ -70,12 +63,12 @@ static void settle_eligible(const struct fb_cluster *cluster, struct fb_partitio
 static int32_t choose(const struct fb_cluster *cluster, const struct fb_partition *partition)
 {
 	const struct fb_ids *electable = partition->isr.n ? &partition->isr : &partition->elr,
-			    replicas = replicas_of(partition);
+			    replicas = partition->replicas;
 
-	if (fb_node_runs(cluster, partition->leader) && contains(electable, partition->leader))
+	if (fb_node_runs(cluster, partition->leader) && fb_ids_contain(electable, partition->leader))
 		return partition->leader;
 	for (int32_t i = 0; i < replicas.n; i++)
-		if (fb_node_runs(cluster, replicas.v[i]) && contains(electable, replicas.v[i]))
+		if (fb_node_runs(cluster, replicas.v[i]) && fb_ids_contain(electable, replicas.v[i]))
 			return replicas.v[i];
 	return FB_NO_LEADER;
 }
@@ -100,7 +93,7 @@ static void elect(const struct fb_cluster *cluster, struct fb_partition *partiti
 	begin_epoch(partition, leader, change);
 	if (leader == FB_NO_LEADER)
 		return;
-	if (!contains(&partition->isr, leader)) {
+	if (!fb_ids_contain(&partition->isr, leader)) {
 		append(&partition->isr, leader);
 		take_out(&partition->elr, leader);
 		change->isr = change->elr = true;
@@ -120,7 +113,7 @@ static void shrink(const struct fb_cluster *cluster, struct fb_partition *partit
 		return;
 	take_out(&partition->isr, id);
 	change->isr = true;
-	if (elr && partition->isr.n < min_isr(cluster, partition->topic)) {
+	if (elr && partition->isr.n < min_isr(cluster, partition)) {
 		append(&partition->elr, id);
 		change->elr = true;
 	}
@@ -135,7 +128,7 @@ static void leave(struct fb_cluster *cluster, struct fb_partition *partition, in
 {
 	struct fb_partition_change change = {0};
 
-	if (!contains(&partition->isr, id))
+	if (!fb_ids_contain(&partition->isr, id))
 		return;
 	pthread_mutex_lock(&partition->lock);
 	shrink(cluster, partition, id, &change);
@@ -160,16 +153,16 @@ static void lead_again(struct fb_cluster *cluster, struct fb_partition *partitio
 
 static void catch_up(struct fb_cluster *cluster, struct fb_partition *partition)
 {
-	struct fb_ids replicas = replicas_of(partition);
+	struct fb_ids replicas = partition->replicas;
 	struct fb_partition_change change = {0};
 
 	pthread_mutex_lock(&partition->lock);
 	for (int32_t i = 0; i < replicas.n; i++) {
-		if (!fb_node_runs(cluster, replicas.v[i]) || contains(&partition->isr, replicas.v[i]))
+		if (!fb_node_runs(cluster, replicas.v[i]) || fb_ids_contain(&partition->isr, replicas.v[i]))
 			continue;
 		append(&partition->isr, replicas.v[i]);
 		change.isr = true;
-		change.elr = change.elr || contains(&partition->elr, replicas.v[i]);
+		change.elr = change.elr || fb_ids_contain(&partition->elr, replicas.v[i]);
 		take_out(&partition->elr, replicas.v[i]);
 	}
 	if (change.isr)
@@ -180,7 +173,7 @@ static void catch_up(struct fb_cluster *cluster, struct fb_partition *partition)
 
 void fb_partition_begin(const struct fb_cluster *cluster, struct fb_partition *partition)
 {
-	struct fb_ids replicas = replicas_of(partition);
+	struct fb_ids replicas = partition->replicas;
 
 	for (int32_t i = 0; i < replicas.n; i++)
 		if (fb_node_runs(cluster, replicas.v[i]))
@@ -193,7 +186,7 @@ bool fb_broker_leads(const struct fb_cluster *cluster, int32_t id)
 {
 	for (size_t i = 0; i < cluster->ntopics; i++)
 		for (int32_t p = 0; p < cluster->topics[i]->npartitions; p++)
-			if (cluster->topics[i]->partitions[p].leader == id)
+			if (cluster->topics[i]->partitions[p]->leader == id)
 				return true;
 	return false;
 }
@@ -202,14 +195,14 @@ void fb_broker_leaves(struct fb_cluster *cluster, int32_t id)
 {
 	for (size_t i = 0; i < cluster->ntopics; i++)
 		for (int32_t p = 0; p < cluster->topics[i]->npartitions; p++)
-			leave(cluster, &cluster->topics[i]->partitions[p], id);
+			leave(cluster, cluster->topics[i]->partitions[p], id);
 }
 
 void fb_leaderless_elect(struct fb_cluster *cluster)
 {
 	for (size_t i = 0; i < cluster->ntopics; i++)
 		for (int32_t p = 0; p < cluster->topics[i]->npartitions; p++)
-			lead_again(cluster, &cluster->topics[i]->partitions[p]);
+			lead_again(cluster, cluster->topics[i]->partitions[p]);
 }
 
 /* Each leader tells the controller (AlterPartition) of those that caught up. */
@@ -218,8 +211,8 @@ void fb_replicas_catch_up(struct fb_cluster *cluster)
 	for (size_t n = 0; n + 1 < cluster->nnodes; n++) {
 		for (size_t i = 0; i < cluster->ntopics; i++)
 			for (int32_t p = 0; p < cluster->topics[i]->npartitions; p++)
-				if (cluster->topics[i]->partitions[p].leader == cluster->nodes[n].id)
-					catch_up(cluster, &cluster->topics[i]->partitions[p]);
+				if (cluster->topics[i]->partitions[p]->leader == cluster->nodes[n].id)
+					catch_up(cluster, cluster->topics[i]->partitions[p]);
 		fb_wrote(cluster);
 	}
 }

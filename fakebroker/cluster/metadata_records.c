@@ -198,7 +198,7 @@ static int partition_version(const struct fb_cluster *cluster)
 static void write_partition(struct fb_cluster *cluster, const struct fb_topic *topic, int32_t index)
 {
 	int version = partition_version(cluster);
-	int32_t *replicas = &topic->replicas[index * topic->replicationFactor], n = topic->replicationFactor;
+	int32_t *replicas = topic->partitions[index]->replicas.v, n = topic->partitions[index]->replicas.n;
 	struct kw_uuid directories[FB_MAX_NODES];
 
 	for (int32_t i = 0; i < n; i++)
@@ -209,10 +209,10 @@ static void write_partition(struct fb_cluster *cluster, const struct fb_topic *t
 	record.topicId = topic->id;
 	record.replicas.v = replicas;
 	record.replicas.n = n;
-	record.isr.v = topic->partitions[index].isr.v;
-	record.isr.n = topic->partitions[index].isr.n;
-	record.leader = topic->partitions[index].leader;
-	record.leaderEpoch = topic->partitions[index].leaderEpoch;
+	record.isr.v = topic->partitions[index]->isr.v;
+	record.isr.n = topic->partitions[index]->isr.n;
+	record.leader = topic->partitions[index]->leader;
+	record.leaderEpoch = topic->partitions[index]->leaderEpoch;
 	record.partitionEpoch = 0;
 	record.directories.v = directories;
 	record.directories.n = version > 0 ? n : 0;

@@ -3,6 +3,7 @@
 #include "fakebroker/cluster/create_topics.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/config/parse.h"
+#include "fakebroker/config/topicname.h"
 
 typedef struct kw_CreateTopicsRequest_CreatableTopic creatable;
 typedef struct kw_CreateTopicsRequest_CreatableTopicConfig config;
@@ -15,17 +16,17 @@ static const struct internal {
 		const char *setting;                /* or the broker configuration that has the value */
 	} configs[5];                               /* in the order in which Kafka writes them */
 } internals[] = {
-	{"__consumer_offsets", "offsets.topic.num.partitions", "offsets.topic.replication.factor",
+	{FB_OFFSETS_TOPIC, "offsets.topic.num.partitions", "offsets.topic.replication.factor",
 	 {{"compression.type", "producer", NULL},
 	  {"cleanup.policy", "compact", NULL},
 	  {"segment.bytes", NULL, "offsets.topic.segment.bytes"}}},
-	{"__transaction_state", "transaction.state.log.num.partitions", "transaction.state.log.replication.factor",
+	{FB_TRANSACTIONS_TOPIC, "transaction.state.log.num.partitions", "transaction.state.log.replication.factor",
 	 {{"compression.type", "uncompressed", NULL},
 	  {"cleanup.policy", "compact", NULL},
 	  {"min.insync.replicas", NULL, "transaction.state.log.min.isr"},
 	  {"segment.bytes", NULL, "transaction.state.log.segment.bytes"},
 	  {"unclean.leader.election.enable", "false", NULL}}},
-	{"__share_group_state", "share.coordinator.state.topic.num.partitions",
+	{FB_SHARE_TOPIC, "share.coordinator.state.topic.num.partitions",
 	 "share.coordinator.state.topic.replication.factor",
 	 {{"compression.type", "producer", NULL},
 	  {"cleanup.policy", "delete", NULL},
@@ -42,11 +43,6 @@ static const struct internal *find(struct kw_str name)
 		if (kw_str_is(name, internals[i].name))
 			return &internals[i];
 	return NULL;
-}
-
-bool fb_topic_is_internal(struct kw_str name)
-{
-	return find(name) != NULL;
 }
 
 /* ---- what the broker asks for ---- */

@@ -8,9 +8,6 @@
 
 #include "fakebroker/cluster/cluster.h"
 
-/* Kafka's Topic.isInternal. */
-bool fb_topic_is_internal(struct kw_str name);
-
 /* Asks the controller for n topics, of legal names that differ, as the node would have them: with its num.partitions
  * and default.replication.factor, an internal one as it is configured for that. Which are refused is logged. Nothing
  * happens while the controller does not lead: whoever asked asks again. Internal topics get fewer replicas than they

@@ -7,33 +7,6 @@
 
 enum { CLOSE_MS = 2000 };
 
-bool fb_node_runs(const struct fb_cluster *cluster, int32_t id)
-{
-	const struct fb_node *node = fb_cluster_node(cluster, id);
-
-	return node && !node->controller && !node->stopped;
-}
-
-const struct fb_node *fb_cluster_running(const struct fb_cluster *cluster, size_t from)
-{
-	size_t brokers = cluster->nnodes - 1;
-
-	for (size_t i = 0; i < brokers; i++) {
-		const struct fb_node *node = &cluster->nodes[(from + i) % brokers];
-
-		if (!node->stopped)
-			return node;
-	}
-	return NULL;
-}
-
-int32_t fb_cluster_any(const struct fb_cluster *cluster)
-{
-	const struct fb_node *node = fb_cluster_running(cluster, 0);
-
-	return node ? node->id : -1;
-}
-
 /* ---- stopping ---- */
 
 /* What the controller does of a broker that wants to go: if it leads anything, others do first. It is registered still,

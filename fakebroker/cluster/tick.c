@@ -29,7 +29,7 @@ static size_t retain(struct fb_topic *topic, int64_t now)
 	size_t all = 0;
 
 	for (int32_t i = 0; i < topic->npartitions; i++) {
-		struct fb_partition *partition = &topic->partitions[i];
+		struct fb_partition *partition = topic->partitions[i];
 		int64_t start;
 		size_t n;
 
@@ -68,7 +68,7 @@ static void expire_producers(struct fb_topic *topic, int64_t now, int64_t every,
 	if (!atomic_compare_exchange_strong(&topic->producers_seen_ms, &since, now))
 		return;   /* another thread does it */
 	for (int32_t i = 0; i < topic->npartitions; i++) {
-		struct fb_partition *partition = &topic->partitions[i];
+		struct fb_partition *partition = topic->partitions[i];
 
 		pthread_mutex_lock(&partition->lock);
 		fb_producers_expire(&partition->producers, now, expirationMs);
@@ -110,6 +110,11 @@ void fb_cluster_tick(struct fb_cluster *cluster, bool at_once)
 	if (txns) {
 		pthread_rwlock_rdlock(&cluster->lock);
 		fb_txn_expire(cluster);
+		pthread_rwlock_unlock(&cluster->lock);
+	}
+	if (cluster->events) {
+		pthread_rwlock_rdlock(&cluster->lock);
+		cluster->events->tick(cluster, at_once);
 		pthread_rwlock_unlock(&cluster->lock);
 	}
 	if (retention)

@@ -65,7 +65,7 @@ const struct fb_node *fb_txn_coordinator(struct fb_cluster *cluster, struct kw_s
 
 	if (!topic)
 		return NULL;
-	return fb_cluster_node(cluster, topic->partitions[fb_java_slot(id, topic->npartitions)].leader);
+	return fb_cluster_node(cluster, topic->partitions[fb_java_slot(id, topic->npartitions)]->leader);
 }
 
 void fb_txn_topic(struct fb_cluster *cluster, const struct fb_node *node)
@@ -142,9 +142,16 @@ static struct fb_txn *add(struct fb_transactions *transactions, struct kw_str id
 
 /* ---- the end of a transaction ---- */
 
+void fb_txn_marked(struct fb_cluster *cluster, const struct fb_partition *partition, const struct fb_marker *marker)
+{
+	if (cluster->events && partition->topic->internal)
+		cluster->events->marker_written(cluster, partition, marker);
+	fb_server_wake(cluster->server, partition);
+}
+
 /* A partition may have heard of a later coordinator, by WriteTxnMarkers of somebody else: it is still ours that ends
  * what it began. */
-static int16_t mark(const struct fb_txn_partition *at, struct fb_marker marker)
+static int16_t mark(struct fb_cluster *cluster, const struct fb_txn_partition *at, struct fb_marker marker)
 {
 	struct fb_partition *partition = fb_topic_partition(at->topic, at->index);
 	const struct fb_producer *producer;
@@ -160,6 +167,8 @@ static int16_t mark(const struct fb_txn_partition *at, struct fb_marker marker)
 	if (error)
 		fb_log_repeated(KASSAY_ERROR, "%s-%d: no marker for producer %lld: %s", at->topic->name, at->index,
 				(long long)marker.producerId, kw_error_name(error));
+	else
+		fb_txn_marked(cluster, partition, &marker);
 	return error;
 }
 
@@ -175,12 +184,10 @@ static int16_t complete(struct fb_cluster *cluster, struct fb_txn *txn, bool com
 	int16_t error = 0;
 
 	for (size_t i = 0; i < txn->n; i++) {
-		int16_t code = mark(&txn->partitions[i], marker);
+		int16_t code = mark(cluster, &txn->partitions[i], marker);
 
 		error = error ? error : code;
 	}
-	if (txn->n > 0)
-		fb_server_poke(cluster->server);
 	forget_partitions(txn);
 	txn->state = commit ? FB_TXN_COMPLETE_COMMIT : FB_TXN_COMPLETE_ABORT;
 	txn->bumped = bumped;

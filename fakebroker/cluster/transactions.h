@@ -89,6 +89,8 @@ void fb_txn_verify(struct fb_cluster *cluster, const struct fb_txn_producer *pro
 /* EndTxn. bump: transaction.version 2 (EndTxn 5): *producer gets the epoch, or once epochs are exhausted the id, to go
  * on with. What a partition said to its marker, if it took none: the transaction has ended all the same. */
 int16_t fb_txn_end(struct fb_cluster *cluster, struct fb_txn_producer *producer, bool commit, bool bump);
+/* Notifies waiting fetches and the group coordinator of a marker. Not under the partition's lock. */
+void fb_txn_marked(struct fb_cluster *cluster, const struct fb_partition *partition, const struct fb_marker *marker);
 /* Aborts what has been ongoing for longer than its time-out. */
 void fb_txn_expire(struct fb_cluster *cluster);
 /* Sets a transactional id's producer, for scenarios. 0 or KT_ENOMEM. */

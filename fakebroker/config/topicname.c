@@ -39,3 +39,9 @@ int fb_topic_name_cmp_alike(struct kw_str a, struct kw_str b)
 			return alike(a.s[i]) - alike(b.s[i]);
 	return (a.n > b.n) - (a.n < b.n);
 }
+
+bool fb_topic_is_internal(struct kw_str name)
+{
+	return kw_str_is(name, FB_OFFSETS_TOPIC) || kw_str_is(name, FB_TRANSACTIONS_TOPIC) ||
+	       kw_str_is(name, FB_SHARE_TOPIC);
+}

@@ -42,9 +42,9 @@ static json_t *topic_json(const struct fb_topic *topic)
 
 	kw_uuid_text(topic->id, id);
 	for (int32_t i = 0; i < topic->npartitions; i++)
-		json_array_append_new(leaders, json_integer(topic->partitions[i].leader));
+		json_array_append_new(leaders, json_integer(topic->partitions[i]->leader));
 	return json_pack("{s:s, s:s, s:i, s:i, s:o, s:s}", "name", topic->name, "topicId", id, "partitions",
-			 topic->npartitions, "replicationFactor", topic->replicationFactor, "leaders", leaders,
+			 topic->npartitions, "replicationFactor", topic->partitions[0]->replicas.n, "leaders", leaders,
 			 "validators", topic->chain ? fb_chain_classes(topic->chain) : "");
 }
 

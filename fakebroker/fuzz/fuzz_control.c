@@ -71,7 +71,7 @@ static void ask_all(struct fb_cluster *cluster, char *text)
 /* Whatever was appended is there, in rising order, and can be searched. */
 static void check_log(struct fb_cluster *cluster)
 {
-	struct fb_log *log = &fb_topic_find(cluster, kw_str("t"))->partitions[0].log;
+	struct fb_log *log = &fb_topic_find(cluster, kw_str("t"))->partitions[0]->log;
 	int64_t end = 0;
 	struct kw_arena arena;
 	struct fb_read read;

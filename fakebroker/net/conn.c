@@ -36,6 +36,8 @@ static void set_waiting(struct fb_conn *conn, bool waiting)
 	if (conn->waiting != waiting)
 		atomic_fetch_add(&conn->loop->waiting, waiting ? 1 : -1);
 	conn->waiting = waiting;
+	if (!waiting)
+		fb_wait_leave(conn);
 }
 
 static void release(struct fb_conn *conn)

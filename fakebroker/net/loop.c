@@ -51,6 +51,7 @@ static void on_wake(evutil_socket_t fd, short what, void *arg)
 		event_base_loopbreak(loop->base);
 		return;
 	}
+	fb_wait_run(loop);
 	if (!atomic_exchange(&loop->poked, false))
 		return;
 	for (conn = loop->conns; conn; conn = next) {
@@ -139,7 +140,16 @@ static int start_ticking(struct fb_server *server)
 	if (!server->ops.tick)
 		return 0;
 	server->tick = event_new(server->loops[0].base, -1, EV_PERSIST, on_tick, server);
-	return server->tick && event_add(server->tick, &every) == 0 ? 0 : KT_ENOMEM;
+	server->extra_tick = evtimer_new(server->loops[0].base, on_tick, server);
+	return server->tick && server->extra_tick && event_add(server->tick, &every) == 0 ? 0 : KT_ENOMEM;
+}
+
+void fb_server_tick_in(struct fb_server *server, int64_t ms)
+{
+	struct timeval delay = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000 * 1000)};
+
+	if (server && server->extra_tick)
+		event_add(server->extra_tick, &delay);
 }
 
 int fb_server_new(const struct fb_server_opts *opts, const struct fb_server_ops *ops, struct fb_server **out,
@@ -239,6 +249,8 @@ void fb_server_free(struct fb_server *server)
 	}
 	if (server->tick)
 		event_free(server->tick);
+	if (server->extra_tick)
+		event_free(server->extra_tick);
 	for (int i = 0; server->loops && i < server->opts.threads; i++)
 		loop_fini(&server->loops[i]);
 	free(server->loops);

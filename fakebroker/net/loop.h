@@ -29,7 +29,10 @@ struct fb_loop {
 	struct event *wake;        /* activated from other threads */
 	pthread_t thread;
 	bool running;
-	pthread_mutex_t lock;      /* guards accepted */
+	pthread_mutex_t lock;      /* guards wait lists, woken connections and accepted */
+	struct fb_wait_list *wait_lists;
+	struct fb_conn *woken;     /* to be retried */
+	size_t nwoken;
 	struct fb_conn *accepted;  /* handed over by the accepting loop */
 	struct fb_conn *conns;
 	atomic_int waiting;        /* connections whose request waits for a poke */
@@ -75,6 +78,8 @@ struct fb_conn {
 	bool dead;                 /* to be freed when the stack has unwound */
 	int depth;                 /* calls on the stack that still use it */
 	void *state;
+	struct fb_watch *watches;  /* keys that the waiting request watches */
+	struct fb_conn *prev_woken, *next_woken; /* in loop->woken; prev_woken is NULL outside it */
 
 	struct fb_out *out, **out_tail;
 	size_t queued;             /* bytes not written yet */
@@ -98,6 +103,7 @@ struct fb_server {
 	struct fb_loop *loops;
 	struct fb_listener *listeners;
 	struct event *tick;        /* or NULL */
+	struct event *extra_tick;  /* fb_server_tick_in(); or NULL */
 	atomic_uint next_loop;
 	atomic_ullong next_id;
 	atomic_int connections;
@@ -118,6 +124,10 @@ void fb_conn_close(struct fb_conn *conn);
 bool fb_conn_may_send(const struct fb_conn *conn);
 /* The waiting request is tried again. */
 void fb_conn_retry(struct fb_conn *conn, bool expired);
+
+/* wait.c, on the loop: removes a connection from all wait lists; retries the woken connections. */
+void fb_wait_leave(struct fb_conn *conn);
+void fb_wait_run(struct fb_loop *loop);
 
 /* idle.c, on the loop. */
 int fb_idle_init(struct fb_loop *loop);

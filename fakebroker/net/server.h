@@ -73,8 +73,12 @@ int fb_server_reopen(struct fb_server *server, const void *tag, struct kt_err *e
 /* Stops accepting, closes all connections, joins the threads. */
 void fb_server_stop(struct fb_server *server);
 void fb_server_free(struct fb_server *server);
-/* Something changed that a waiting request may wait for. From any thread; cheap when nothing waits. */
+/* Retries the requests that watch `key`; see fb_conn_watch(). From any thread, under any lock. server may be NULL. */
+void fb_server_wake(struct fb_server *server, const void *key);
+/* Retries every waiting request: for rare, cluster-wide changes. From any thread. */
 void fb_server_poke(struct fb_server *server);
+/* Schedules one extra tick() in ms >= 0, replacing an earlier such request. From any thread. server may be NULL. */
+void fb_server_tick_in(struct fb_server *server, int64_t ms);
 /* Connections open now. */
 int fb_server_connections(const struct fb_server *server);
 
@@ -112,6 +116,9 @@ enum { FB_SCRATCH_KEPT = 2 << 20 };
 struct kw_buf *fb_conn_scratch(struct fb_conn *conn);
 /* How long the request at hand may wait: ms from now. */
 void fb_conn_wait(struct fb_conn *conn, int64_t ms);
+/* After fb_conn_wait(): fb_server_wake() of `key`, any address, retries the request until it ends or sleeps. Check the
+ * condition again afterwards, or hold the lock that guards it. Retries can be spurious. False without memory. */
+bool fb_conn_watch(struct fb_conn *conn, const void *key);
 /* The wait is a plain delay: pokes do not wake it. */
 void fb_conn_sleep(struct fb_conn *conn, int64_t ms);
 

@@ -473,7 +473,7 @@ static void a_fetch_does_not_wait_behind_a_segment(void **state)
 
 	(void)state;
 	fill("rolled");
-	partition = &fb_topic_find(run.process.cluster, kw_str("rolled"))->partitions[0];
+	partition = fb_topic_find(run.process.cluster, kw_str("rolled"))->partitions[0];
 	pthread_mutex_lock(&partition->lock);
 	fb_log_roll(&partition->log);
 	pthread_mutex_unlock(&partition->lock);
@@ -521,7 +521,7 @@ static void a_reader_is_told_where_its_epoch_ended(void **state)
 	divergence(0, 1, KW_ERR_OFFSET_OUT_OF_RANGE, -1, -1);
 	divergence(6, 1, KW_ERR_OFFSET_OUT_OF_RANGE, -1, -1);
 	divergence(-1, 0, KW_ERR_OFFSET_OUT_OF_RANGE, -1, -1);
-	partition = &fb_topic_find(run.process.cluster, kw_str("apart"))->partitions[0];
+	partition = fb_topic_find(run.process.cluster, kw_str("apart"))->partitions[0];
 	pthread_mutex_lock(&partition->lock);
 	partition->leaderEpoch = 2;
 	assert_int_equal(fb_epochs_begin(&partition->epochs, 2, 5), 0);

@@ -86,7 +86,7 @@ static void topics_come_when_both_sides_want_them(void **state)
 	json_decref(talk(&run, conn, "Metadata", 0, "{'topics': [{'name': 'auto0'}]}"));   /* had no such flag */
 	topic = fb_topic_find(run.process.cluster, kw_str("auto0"));
 	assert_non_null(topic);
-	assert_int_equal(topic->replicationFactor, 1);
+	assert_int_equal(topic->partitions[0]->replicas.n, 1);
 }
 
 static void a_broker_can_forbid_creation(void **state)
@@ -122,7 +122,7 @@ static int32_t partitions_on_demand(const char **sets, size_t nsets, const char 
 	json_decref(talk(&other, c, "Metadata", 4, "{'topics': [{'name': '%s'}]}", topic));
 	made = fb_topic_find(other.process.cluster, kw_str(topic));
 	n = made ? made->npartitions : 0;
-	assert_true(!made || made->replicationFactor == 2);
+	assert_true(!made || made->partitions[0]->replicas.n == 2);
 	kc_free(c);
 	running_stop(&other);
 	return n;
@@ -244,7 +244,7 @@ static void internal_topics_are_kafkas(void **state)
 		assert_string_equal(records, rows[i].written);
 		topic = fb_topic_find(run.process.cluster, kw_str(rows[i].name));
 		assert_int_equal(topic->npartitions, 50);
-		assert_int_equal(topic->replicationFactor, 3);
+		assert_int_equal(topic->partitions[0]->replicas.n, 3);
 		own_configs(rows[i].name, configs);
 		assert_string_equal(configs, rows[i].configs);
 		json_decref(talk(&run, conn, "DeleteTopics", 5, "{'topicNames': ['%s'], 'timeoutMs': 5000}",

@@ -492,7 +492,7 @@ static void a_new_topic_has_nothing_of_the_old(void **state)
 	json_decref(talk(&run, conn, "CreateTopics", 7, "{'topics': [" TOPIC("again") "]}"));
 	assert_false(kw_uuid_eq(fb_topic_find(cluster, kw_str("again"))->id, id));
 	assert_false(fb_topic_find(cluster, kw_str("again"))->conf.compact);
-	assert_int_equal(fb_topic_find(cluster, kw_str("again"))->partitions[0].log.logEndOffset, 0);
+	assert_int_equal(fb_topic_find(cluster, kw_str("again"))->partitions[0]->log.logEndOffset, 0);
 }
 
 /* ---- where partitions go ---- */
@@ -555,7 +555,7 @@ static void topics_need_brokers(void **state)
 				 "{'topics': [" SIZED("two", 4, 2) "]}"), 0);
 	topic = fb_topic_find(run.process.cluster, kw_str("two"));
 	for (int i = 0; i < 8; i++)
-		assert_in_range(topic->replicas[i], 1, 2);
+		assert_in_range(topic->partitions[i / 2]->replicas.v[i % 2], 1, 2);
 	post("/v1/nodes/1/stop");
 	post("/v1/nodes/2/stop");
 	expect_38(controller, TOPIC("none"), fenced);

@@ -93,7 +93,7 @@ static void members_take_effect(void **state)
 	orders = fb_topic_find(cluster, kw_str("orders"));
 	payments = fb_topic_find(cluster, kw_str("payments"));
 	assert_int_equal(orders->npartitions, 3);
-	assert_int_equal(orders->replicationFactor, 2);
+	assert_int_equal(orders->partitions[0]->replicas.n, 2);
 	assert_true(orders->conf.compact);
 	assert_null(orders->chain);
 	assert_int_equal(payments->npartitions, 1);

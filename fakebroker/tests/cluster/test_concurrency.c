@@ -310,7 +310,7 @@ static void *watcher(void *arg)
 
 static void compare(struct client *client, const char *topic)
 {
-	const struct fb_log *log = &fb_topic_find(run.process.cluster, kw_str(topic))->partitions[0].log;
+	const struct fb_log *log = &fb_topic_find(run.process.cluster, kw_str(topic))->partitions[0]->log;
 	struct reading *reading = calloc(1, sizeof *reading);
 
 	while (reading->next < log->logEndOffset)
@@ -355,7 +355,7 @@ static void all_at_once(void **state)
 	for (int i = 0; i < MAX_RECORDS; i++)
 		all += accepted[0][i];
 	assert_in_range(all, ROUNDS / 2, MAX_RECORDS);   /* some were refused, and some were not */
-	assert_int_equal(fb_topic_find(run.process.cluster, kw_str("free"))->partitions[0].log.logEndOffset,
+	assert_int_equal(fb_topic_find(run.process.cluster, kw_str("free"))->partitions[0]->log.logEndOffset,
 			 ROUNDS / MAX_BATCH * (1 + 2 + 3 + 4));
 }
 

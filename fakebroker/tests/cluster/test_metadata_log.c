@@ -418,7 +418,7 @@ static void a_follower_goes_as_in_kafka(void **state)
 		stop(3);
 		snprintf(when, sizeof when, "follower at level %s", levels[i]);
 		check(when, 0, "PARTITION_CHANGE_RECORD");
-		assert_int_equal(run.process.cluster->topics[0]->partitions[0].leaderEpoch, 1 - i);
+		assert_int_equal(run.process.cluster->topics[0]->partitions[0]->leaderEpoch, 1 - i);
 		end();
 	}
 }

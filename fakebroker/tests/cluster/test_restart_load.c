@@ -34,7 +34,7 @@ static bool produce_one(struct producer *producer, struct kc_conn **conn, int32_
 		int port;
 
 		pthread_rwlock_rdlock(&cluster->lock);
-		*at_node = fb_topic_find(cluster, kw_str("three"))->partitions[1].leader;
+		*at_node = fb_topic_find(cluster, kw_str("three"))->partitions[1]->leader;
 		port = fb_cluster_node(cluster, *at_node)->port;
 		pthread_rwlock_unlock(&cluster->lock);
 		if (kc_connect("127.0.0.1", port, "test", soon(), conn, NULL) < 0)
@@ -106,7 +106,7 @@ static void brokers_stop_and_start_under_load(void **state)
 		pthread_join(producers[i].thread, NULL);
 		acked += producers[i].acked;
 	}
-	end = fb_topic_find(run.process.cluster, kw_str("three"))->partitions[1].log.logEndOffset;
+	end = fb_topic_find(run.process.cluster, kw_str("three"))->partitions[1]->log.logEndOffset;
 	assert_int_equal(atomic_load(&failures), 0);
 	assert_true(acked > 0);
 	assert_in_range(end, acked, acked + CYCLES * PRODUCERS);

@@ -243,7 +243,7 @@ static void never_is_not_at_once(void **state)
 				 "{'batches': [{'baseTimestamp': 1000, 'records': [{'value': 'a'}]}]}"), 0);
 	for (int i = 0; i < 3; i++)
 		fb_cluster_tick(other.process.cluster, false);
-	assert_int_equal(fb_topic_find(other.process.cluster, kw_str("kept"))->partitions[0].log.logStartOffset, 0);
+	assert_int_equal(fb_topic_find(other.process.cluster, kw_str("kept"))->partitions[0]->log.logStartOffset, 0);
 	kc_free(c);
 	running_stop(&other);
 }

@@ -180,7 +180,7 @@ static inline int64_t produce(struct running *r, struct kc_conn *conn, const cha
 
 static inline int64_t end_of(struct running *r, const char *topic)
 {
-	return fb_topic_find(r->process.cluster, kw_str(topic))->partitions[0].log.logEndOffset;
+	return fb_topic_find(r->process.cluster, kw_str(topic))->partitions[0]->log.logEndOffset;
 }
 
 #endif
