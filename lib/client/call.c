@@ -1,10 +1,13 @@
+#include <poll.h>
+
 #include "lib/client/conn.h"
 #include "lib/client/login.h"
+#include "lib/client/retry.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 #include "kw_messages.h"
 
-enum { API_VERSIONS = 18 };
+enum { API_VERSIONS = 18, THROTTLE_MAX_MS = 30000 };
 
 /* ---- frames ---- */
 
@@ -88,16 +91,38 @@ static int exchange(struct kc_conn *conn, int api_key, int version, const void *
 	return 0;
 }
 
+/* Returns the deadline, extended by the time waited. */
+static int64_t wait_out_throttle(const struct kc_conn *conn, int64_t deadline)
+{
+	int64_t ms = conn->throttled_until - kc_now_ms();
+
+	if (ms <= 0)
+		return deadline;
+	if (ms > THROTTLE_MAX_MS)
+		ms = THROTTLE_MAX_MS;
+	poll(NULL, 0, (int)ms);
+	return deadline > INT64_MAX - ms ? deadline : deadline + ms;
+}
+
 int kc_call(struct kc_conn *conn, int api_key, int version, const void *request, int64_t deadline,
 	    struct kw_arena *arena, void **response, struct kt_err *err)
 {
 	const uint8_t *p;
 	size_t n;
-	int rc = exchange(conn, api_key, version, request, deadline, &p, &n, err);
+	int rc;
 
-	if (rc < 0)
+	deadline = wait_out_throttle(conn, deadline);
+	rc = kc_reauth_due(conn) ? kc_log_in(conn, deadline, err) : 0;
+	if (rc == 0)
+		rc = exchange(conn, api_key, version, request, deadline, &p, &n, err);
+	if (rc) {
 		kc_explain_close(conn, err);
-	return rc < 0 ? rc : kc_decode(api_key, version, p, n, arena, NULL, response, err);
+		return rc;
+	}
+	rc = kc_decode(api_key, version, p, n, arena, NULL, response, err);
+	if (rc == 0)
+		conn->throttled_until = kc_now_ms() + kc_throttle_ms(api_key, *response);
+	return rc;
 }
 
 /* ---- versions ---- */
@@ -128,8 +153,8 @@ static int common(const struct kw_ApiVersionsResponse *versions, int api_key, in
 }
 
 /* Asks ApiVersions once. A refusal comes in the shape of version 0, whatever was asked (KIP-511). */
-static int ask_versions(struct kc_conn *conn, int version, int64_t deadline, struct kw_ApiVersionsResponse **response,
-			struct kt_err *err)
+static int ask_versions(struct kc_conn *conn, int version, int64_t deadline,
+			const struct kw_ApiVersionsResponse **response, struct kt_err *err)
 {
 	struct kw_ApiVersionsRequest *request = kw_new(&kw_msg_ApiVersionsRequest, &conn->arena);
 	const uint8_t *p;
@@ -144,8 +169,14 @@ static int ask_versions(struct kc_conn *conn, int version, int64_t deadline, str
 	rc = exchange(conn, API_VERSIONS, version, request, deadline, &p, &n, err);
 	if (rc < 0)
 		return rc;
-	if (n >= 6 && kw_rd16(p + 4) == KW_ERR_UNSUPPORTED_VERSION)
-		version = 0;
+	if (n >= 6 && kw_rd16(p + 4) == KW_ERR_UNSUPPORTED_VERSION) {
+		static const struct kw_ApiVersionsResponse no_offer = {.errorCode = KW_ERR_UNSUPPORTED_VERSION};
+		bool malformed = kc_decode(API_VERSIONS, 0, p, n, &conn->arena, NULL, &decoded, NULL) < 0;
+
+		conn->malformed_versions |= malformed;
+		*response = malformed ? &no_offer : decoded;
+		return 0;
+	}
 	rc = kc_decode(API_VERSIONS, version, p, n, &conn->arena, NULL, &decoded, err);
 	if (rc == 0)
 		*response = decoded;
@@ -154,7 +185,7 @@ static int ask_versions(struct kc_conn *conn, int version, int64_t deadline, str
 
 int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 {
-	struct kw_ApiVersionsResponse *response = NULL;
+	const struct kw_ApiVersionsResponse *response = NULL;
 	int version = kw_request(API_VERSIONS)->versions.max, next, rc;
 
 	conn->versions = NULL;
@@ -174,6 +205,11 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 	conn->versions = response;
 	conn->answered = false;
 	return kc_log_in(conn, deadline, err);
+}
+
+bool kc_versions_were_malformed(const struct kc_conn *conn)
+{
+	return conn->malformed_versions;
 }
 
 const void *kc_api_versions(const struct kc_conn *conn)

@@ -16,9 +16,11 @@ struct kc_conn;
 /* Monotonic milliseconds. */
 int64_t kc_now_ms(void);
 
-/* "host:port", "[::1]:9092"; the first of a comma-separated list if several. KT_ESYNTAX when it is none or the host
- * does not fit into size bytes. */
-int kc_parse_address(const char *address, char *host, size_t size, int *port, struct kt_err *err);
+/* Parses the first address of a list: "host:port", "[::1]:9092" or "LISTENER://host:port", separated by commas or
+ * blanks. KT_ESYNTAX when it is none or the host does not fit into size bytes. */
+int kc_parse_address(const char *list, char *host, size_t size, int *port, struct kt_err *err);
+/* The list without its first address; NULL if that was the last. */
+const char *kc_next_address(const char *list);
 
 /* Connects to one of the addresses that the name resolves to, the time left shared among them (looking up the name
  * itself knows no deadline). client_id NULL is Kafka's null. *out is NULL on failure. */
@@ -37,6 +39,8 @@ enum kc_fate kc_wait_close(struct kc_conn *conn, int64_t deadline);
  * offers, then 0 (KIP-511). A second call asks again. At its end the first call logs in, if the connection has a
  * login (login.h). */
 int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err);
+/* True if the peer's UNSUPPORTED_VERSION response could not be decoded, so that kc_negotiate() fell back to v0. */
+bool kc_versions_were_malformed(const struct kc_conn *conn);
 /* The answer, struct kw_ApiVersionsResponse, valid until the next kc_negotiate; NULL before the first that
  * succeeded. */
 const void *kc_api_versions(const struct kc_conn *conn);
@@ -70,7 +74,8 @@ int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_ar
 
 /* Encodes, writes, reads the answer with the same correlation id (any other is KT_ECORRUPT), decodes. *response is
  * struct kw_<Api>Response in the arena. After KT_ETIMEOUT the late answer may still come: the connection is of no more
- * use for calls. For Produce with acks=0 use kc_encode and kc_write. */
+ * use for calls. For Produce with acks=0 use kc_encode and kc_write. It first waits out the throttle time of the
+ * previous call (at most 30 s, added to the deadline) and renews an expiring SASL session. */
 int kc_call(struct kc_conn *conn, int api_key, int version, const void *request, int64_t deadline,
 	    struct kw_arena *arena, void **response, struct kt_err *err);
 

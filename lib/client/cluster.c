@@ -73,7 +73,8 @@ static int connect_link(const struct kc_cluster *cluster, struct link *link, int
 		kc_free(link->conn);
 		rc = kc_connect(link->host, link->port, cluster->client_id, deadline, &link->conn, err);
 		if (rc == 0) {
-			kc_use_login(link->conn, cluster->login);
+			kc_use_login(link->conn,
+				     link->controller ? kc_login_for_controller(cluster->login) : cluster->login);
 			rc = kc_negotiate(link->conn, deadline, err);
 		}
 		if (rc < 0) {
@@ -381,15 +382,12 @@ static int take_bootstrap(struct kc_cluster *cluster, const char *list, struct k
 	char host[256];
 	int port, rc;
 
-	for (;; list++) {
+	for (; list; list = kc_next_address(list)) {
 		rc = kc_parse_address(list, host, sizeof host, &port, err);
 		if (rc < 0)
 			return rc;
 		if (!link_to(cluster, host, port))
 			return fail_memory(err);
-		list += strcspn(list, ",");
-		if (!*list)
-			break;
 	}
 	cluster->nbootstrap = cluster->nlinks;
 	return 0;

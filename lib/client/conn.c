@@ -13,12 +13,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/client/login.h"
 #include "lib/text/number.h"
 
 enum {
 	SIZE_FIELD = 4,
 	LARGEST_FRAME = 128 << 20,
 	FIRST_READ = 16 << 10,
+	TLS_ALERT = 0x1503,   /* record type and major version */
 };
 
 int64_t kc_now_ms(void)
@@ -31,9 +33,28 @@ int64_t kc_now_ms(void)
 
 /* ---- addresses ---- */
 
-int kc_parse_address(const char *address, char *host, size_t size, int *port, struct kt_err *err)
+#define SEPARATORS ", \t\r\n"
+
+const char *kc_next_address(const char *list)
 {
-	size_t n = strcspn(address, ",");
+	list += strspn(list, SEPARATORS);
+	list += strcspn(list, SEPARATORS);
+	list += strspn(list, SEPARATORS);
+	return *list ? list : NULL;
+}
+
+/* Skips separators and a listener name such as "SASL_SSL://". */
+static const char *address_start(const char *list)
+{
+	const char *start = list + strspn(list, SEPARATORS), *colon = start + strcspn(start, ":" SEPARATORS);
+
+	return strncmp(colon, "://", 3) == 0 ? colon + 3 : start;
+}
+
+int kc_parse_address(const char *list, char *host, size_t size, int *port, struct kt_err *err)
+{
+	const char *address = address_start(list);
+	size_t n = strcspn(address, SEPARATORS);
 	const char *colon = memrchr(address, ':', n), *from = address, *to = colon;
 	bool bracketed = colon && colon - address >= 2 && address[0] == '[' && colon[-1] == ']';
 	char digits[8];
@@ -132,7 +153,8 @@ static struct kc_conn *new_conn(const char *host, int port, const char *client_i
 
 	if (!conn)
 		return NULL;
-	conn->fd = -1;
+	ks_transport_init(&conn->transport, -1);
+	snprintf(conn->host, sizeof conn->host, "%s", host);
 	kt_address(conn->peer, sizeof conn->peer, host, port);
 	kw_buf_init(&conn->out, 0);
 	kw_arena_init(&conn->arena, 0);
@@ -160,10 +182,10 @@ int kc_connect(const char *host, int port, const char *client_id, int64_t deadli
 		rc = kt_fail(err, KT_ENET, "cannot look up %s: %s", host, gai_strerror(rc));
 		goto out;
 	}
-	conn->fd = connect_any(list, deadline);
-	if (conn->fd < 0)
-		rc = kt_fail(err, conn->fd == -ETIMEDOUT ? KT_ETIMEOUT : KT_ENET, "cannot connect to %s: %s",
-			     conn->peer, strerror(-conn->fd));
+	conn->transport.fd = connect_any(list, deadline);
+	if (conn->transport.fd < 0)
+		rc = kt_fail(err, conn->transport.fd == -ETIMEDOUT ? KT_ETIMEOUT : KT_ENET, "cannot connect to %s: %s",
+			     conn->peer, strerror(-conn->transport.fd));
 	freeaddrinfo(list);
 out:
 	if (rc < 0)
@@ -177,8 +199,10 @@ void kc_free(struct kc_conn *conn)
 {
 	if (!conn)
 		return;
-	if (conn->fd >= 0)
-		close(conn->fd);
+	conn->transport.ops->finish(&conn->transport);
+	conn->transport.ops->fini(&conn->transport);
+	if (conn->transport.fd >= 0)
+		close(conn->transport.fd);
 	kw_buf_fini(&conn->out);
 	kw_arena_fini(&conn->arena);
 	free(conn->client_id);
@@ -188,7 +212,7 @@ void kc_free(struct kc_conn *conn)
 
 int kc_fd(const struct kc_conn *conn)
 {
-	return conn->fd;
+	return conn->transport.fd;
 }
 
 /* ---- fate ---- */
@@ -216,11 +240,22 @@ static int fail_memory(const struct kc_conn *conn, struct kt_err *err)
 	return kt_fail(err, KT_ENOMEM, "out of memory with %zu bytes of %s unread", unread(conn), conn->peer);
 }
 
+static const char *certificate_hint(const struct kc_conn *conn)
+{
+	if (conn->versions || conn->answered || !ks_tls_certificate_requested(&conn->transport))
+		return "";
+	return conn->login->identity ? "; it may not trust the client certificate"
+				     : "; it asks for a client certificate (see ssl.keystore.location)";
+}
+
 static int fail_ended(const struct kc_conn *conn, const char *when, struct kt_err *err)
 {
+	const char *tls = ks_tls_failure(&conn->transport), *hint = certificate_hint(conn);
+
 	if (conn->fate == KC_CLOSED)
-		return kt_fail(err, KT_ECLOSED, "%s closed the connection%s", conn->peer, when);
-	return kt_fail(err, KT_ENET, "connection to %s failed%s: %s", conn->peer, when, strerror(conn->fate_errno));
+		return kt_fail(err, KT_ECLOSED, "%s closed the connection%s%s", conn->peer, when, hint);
+	return kt_fail(err, KT_ENET, "connection to %s failed%s: %s%s", conn->peer, when,
+		       tls ? tls : strerror(conn->fate_errno), hint);
 }
 
 /* ---- receiving ---- */
@@ -259,7 +294,7 @@ static int receive(struct kc_conn *conn)
 	if (!make_room(conn))
 		return KT_ENOMEM;
 	do
-		n = recv(conn->fd, conn->in + conn->arrived, conn->incap - conn->arrived, 0);
+		n = conn->transport.ops->read(&conn->transport, conn->in + conn->arrived, conn->incap - conn->arrived);
 	while (n < 0 && errno == EINTR);
 	if (n > 0)
 		conn->arrived += (size_t)n;
@@ -267,6 +302,8 @@ static int receive(struct kc_conn *conn)
 		end(conn, KC_CLOSED, 0);
 	else if (errno != EAGAIN)
 		end(conn, KC_RESET, errno);
+	if (n > 0 && conn->transport.ops->pending(&conn->transport))   /* poll() would not report the rest */
+		return receive(conn);
 	return n >= 0 || errno != EAGAIN;
 }
 
@@ -276,7 +313,7 @@ static int await(struct kc_conn *conn, int64_t deadline)
 	int rc;
 
 	while ((rc = receive(conn)) == 0) {
-		if (wait_for(conn->fd, POLLIN, deadline) == 0)
+		if (wait_for(conn->transport.fd, POLLIN, deadline) == 0)
 			return KT_ETIMEOUT;
 	}
 	return rc < 0 ? rc : 0;
@@ -309,6 +346,9 @@ int kc_read_frame(struct kc_conn *conn, int64_t deadline, const uint8_t **p, siz
 	while (!kc_has_frame(conn)) {
 		int32_t size = unread(conn) >= SIZE_FIELD ? announced(conn) : 0;
 
+		if (size >> 16 == TLS_ALERT && !conn->versions)
+			return kt_fail(err, KT_EPEER, "%s responded with a TLS alert: set security.protocol to SSL or "
+				       "SASL_SSL in --command-config", conn->peer);
 		if (size < 0)
 			return kt_fail(err, KT_ECORRUPT, "%s sent a frame size of %d", conn->peer, (int)size);
 		if (size > LARGEST_FRAME)
@@ -328,35 +368,35 @@ int kc_read_frame(struct kc_conn *conn, int64_t deadline, const uint8_t **p, siz
 	return 0;
 }
 
-int kc_read_all(struct kc_conn *conn, size_t max, int64_t deadline, const uint8_t **p, size_t *n, struct kt_err *err)
-{
-	while (conn->fate == KC_OPEN && unread(conn) <= max) {
-		int rc = await(conn, deadline);
-
-		if (rc == KT_ETIMEOUT)
-			return kt_fail(err, rc, "no answer from %s in time", conn->peer);
-		if (rc < 0)
-			return fail_memory(conn, err);
-	}
-	if (unread(conn) > max)
-		return kt_fail(err, KT_ELIMIT, "%s sends more than %zu bytes", conn->peer, max);
-	if (conn->fate == KC_RESET)
-		return fail_ended(conn, "", err);
-	*p = conn->in + conn->taken;
-	*n = unread(conn);
-	conn->taken = conn->arrived;
-	return 0;
-}
-
 /* ---- sending ---- */
+
+static int start_tls(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
+{
+	struct ks_transport *transport = &conn->transport;
+	struct kt_err why = {0};
+	int rc;
+
+	if (ks_tls_connect(transport, conn->login->context, conn->host, ks_verifies_host(&conn->login->ssl)))
+		return kt_fail(err, KT_ENOMEM, "cannot set up TLS for %s", conn->peer);
+	while ((rc = transport->ops->handshake(transport, &why)) > 0)
+		if (wait_for(transport->fd, rc, deadline) == 0)
+			return kt_fail(err, KT_ETIMEOUT, "TLS handshake with %s timed out", conn->peer);
+	if (rc == 0)
+		return 0;
+	end(conn, KC_RESET, EPROTO);
+	return kt_fail(err, rc, "TLS handshake with %s failed: %s%s", conn->peer, why.text, certificate_hint(conn));
+}
 
 int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, struct kt_err *err)
 {
 	const uint8_t *from = p;
+	int rc = conn->login && conn->login->tls && !conn->transport.tls ? start_tls(conn, deadline, err) : 0;
 
+	if (rc)
+		return rc;
 	while (n > 0) {
 		bool listening = conn->fate == KC_OPEN && !is_full(conn);
-		ssize_t sent = send(conn->fd, from, n, MSG_NOSIGNAL);
+		ssize_t sent = conn->transport.ops->writev(&conn->transport, &(struct iovec){(void *)from, n}, 1);
 		int ready;
 
 		if (sent >= 0) {
@@ -371,7 +411,7 @@ int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, st
 			end(conn, errno == EPIPE ? KC_CLOSED : KC_RESET, errno);
 			return fail_ended(conn, " before it had read all", err);
 		}
-		ready = wait_for(conn->fd, listening ? POLLIN | POLLOUT : POLLOUT, deadline);
+		ready = wait_for(conn->transport.fd, listening ? POLLIN | POLLOUT : POLLOUT, deadline);
 		if (ready == 0)
 			return kt_fail(err, KT_ETIMEOUT, "%s did not take all bytes in time", conn->peer);
 		if ((ready & POLLIN) && receive(conn) < 0)
@@ -382,5 +422,6 @@ int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, st
 
 void kc_shutdown_write(struct kc_conn *conn)
 {
-	shutdown(conn->fd, SHUT_WR);
+	conn->transport.ops->finish(&conn->transport);
+	shutdown(conn->transport.fd, SHUT_WR);
 }

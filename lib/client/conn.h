@@ -3,6 +3,7 @@
 #define KASSAY_CLIENT_CONN_H
 
 #include "lib/client/client.h"
+#include "lib/security/transport.h"
 #include "lib/text/address.h"
 #include "lib/wire/arena.h"
 #include "lib/wire/buf.h"
@@ -11,13 +12,17 @@ struct kw_ApiVersionsResponse;
 struct kc_login;
 
 struct kc_conn {
-	int fd;
+	struct ks_transport transport;
 	enum kc_fate fate;
 	int fate_errno;              /* of KC_RESET */
 	char peer[KT_ADDRESS_MAX];   /* "host:port" */
+	char host[KT_HOST_MAX];
 	char *client_id;             /* or NULL */
 	const struct kc_login *login;   /* or NULL */
 	bool logged_in;
+	int64_t reauth_at;           /* when the SASL session must be renewed; 0 = never */
+	int64_t throttled_until;     /* kc_call() sends nothing before this time */
+	bool malformed_versions;     /* see kc_versions_were_malformed() */
 	bool answered;               /* since ApiVersions, anything */
 	int32_t correlation;         /* of the next request */
 
@@ -28,9 +33,5 @@ struct kc_conn {
 	struct kw_arena arena;       /* of versions */
 	const struct kw_ApiVersionsResponse *versions;
 };
-
-/* All that comes until the peer closes; *p is valid until the next call on conn. KT_ELIMIT above max bytes,
- * KT_ETIMEOUT. */
-int kc_read_all(struct kc_conn *conn, size_t max, int64_t deadline, const uint8_t **p, size_t *n, struct kt_err *err);
 
 #endif

@@ -1,20 +1,23 @@
 #include "lib/client/http.h"
 
+#include <curl/curl.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/client/conn.h"
+#include "lib/client/client.h"
 
 #define SCHEME "http://"
 
-enum { ANSWER_MAX = 16 << 20 };
+enum { ANSWER_MAX = 16 << 20, UNAUTHORIZED = 401 };
 
 int kc_http_server(const char *given, char *url, size_t size, struct kt_err *err)
 {
-	bool has_scheme = strncmp(given, SCHEME, strlen(SCHEME)) == 0;
-	const char *address = has_scheme ? given + strlen(SCHEME) : given;
+	const char *scheme = strncmp(given, "https:", strlen("https:")) == 0 ? "https://" : SCHEME;
+	bool has_scheme = strncmp(given, scheme, strlen(scheme)) == 0;
+	const char *address = has_scheme ? given + strlen(scheme) : given;
 	size_t n = strlen(address);
 	char host[256], text[300];
 	int port;
@@ -22,74 +25,111 @@ int kc_http_server(const char *given, char *url, size_t size, struct kt_err *err
 	if (n > 0 && address[n - 1] == '/')
 		n--;
 	snprintf(text, sizeof text, "%.*s", (int)n, address);
-	if (n >= sizeof text || strpbrk(text, "/,") || kc_parse_address(text, host, sizeof host, &port, NULL) < 0)
+	if (n >= sizeof text || strpbrk(text, "/, ") || kc_parse_address(text, host, sizeof host, &port, NULL) < 0)
 		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not an address as " SCHEME "host:port", given);
 	if (!has_scheme)
 		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not an address as " SCHEME "host:port; did you mean \""
 			       SCHEME "%s\"?", given, text);
-	if ((size_t)snprintf(url, size, SCHEME "%s", text) >= size)
+	if ((size_t)snprintf(url, size, "%s%s", scheme, text) >= size)
 		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is too long", given);
 	return 0;
 }
 
-int kc_http_answer(const char *text, int *status, char **answer, struct kt_err *err)
-{
-	const char *end = strstr(text, "\r\n\r\n");
+static const char *given_token;
 
-	if (!end || sscanf(text, "HTTP/1.%*1d %3d", status) != 1 || *status < 100)
-		return kt_fail(err, KT_ESYNTAX, "the answer is not HTTP");
-	if (strcasestr(text, "\r\ntransfer-encoding: chunked") &&
-	    strcasestr(text, "\r\ntransfer-encoding: chunked") < end)
-		return kt_fail(err, KT_ESYNTAX, "the answer comes in chunks, which are not read here");
-	*answer = strdup(end + 4);
-	return *answer ? 0 : kt_fail(err, KT_ENOMEM, "out of memory");
+void kc_http_set_token(const char *token)
+{
+	given_token = token;
 }
 
-/* Sends the request and takes what comes until the server closes behind its answer. */
-static int exchange(struct kc_conn *conn, const char *request, size_t size, int64_t deadline, int *status,
-		    char **answer, struct kt_err *err)
+/* Appends to the response's stream; a short count aborts the transfer. */
+static size_t on_data(char *p, size_t size, size_t n, void *stream)
 {
-	const uint8_t *p;
-	char *text;
-	size_t n;
+	return (size_t)ftell(stream) + size * n > ANSWER_MAX ? 0 : fwrite(p, size, n, stream);
+}
 
-	if (kc_write(conn, request, size, deadline, err) < 0 ||
-	    kc_read_all(conn, ANSWER_MAX, deadline, &p, &n, err) < 0)
-		return err->code;
-	text = malloc(n + 1);
-	if (!text)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	memcpy(text, p, n);
-	text[n] = '\0';
-	kc_http_answer(text, status, answer, err);
-	free(text);
-	return err->code;
+static int fail_transfer(CURL *curl, CURLcode code, const char *url, struct kt_err *err)
+{
+	const char *scheme_end = strstr(url, "://"), *host = scheme_end ? scheme_end + 3 : url;
+	int n = (int)strcspn(host, "/");
+	long system_error = 0;
+
+	switch (code) {
+	case CURLE_COULDNT_CONNECT:
+		curl_easy_getinfo(curl, CURLINFO_OS_ERRNO, &system_error);
+		return kt_fail(err, KT_ENET, "cannot connect to %.*s: %s", n, host, strerror((int)system_error));
+	case CURLE_OPERATION_TIMEDOUT:
+		return kt_fail(err, KT_ETIMEOUT, "no answer from %.*s in time", n, host);
+	case CURLE_WRITE_ERROR:
+		return kt_fail(err, KT_ELIMIT, "%.*s sends more than %d bytes", n, host, ANSWER_MAX);
+	case CURLE_URL_MALFORMAT:
+		return kt_fail(err, KT_EUSAGE, "\"%s\" is not an address as http://host:port/path", url);
+	default:
+		return kt_fail(err, KT_ENET, "HTTP request to %.*s failed: %s", n, host, curl_easy_strerror(code));
+	}
+}
+
+static int transfer(CURL *curl, const char *url, int *status, struct kt_err *err)
+{
+	const char *token = given_token ? given_token : getenv(KC_TOKEN_VARIABLE);
+	long response_code = 0;
+	CURLcode code;
+
+	curl_easy_setopt(curl, CURLOPT_URL, url);
+	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+	curl_easy_setopt(curl, CURLOPT_PROXY, "");   /* direct, like the Kafka connections */
+	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+	if (token && *token) {
+		curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+		curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token);
+	}
+	code = curl_easy_perform(curl);
+	if (code != CURLE_OK)
+		return fail_transfer(curl, code, url, err);
+	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response_code);
+	*status = (int)response_code;
+	if (*status == UNAUTHORIZED)
+		return kt_fail(err, KT_EUSAGE, "the control token is %s: set --control-token or " KC_TOKEN_VARIABLE,
+			       token && *token ? "wrong" : "missing");
+	return 0;
+}
+
+static void init_curl(void)
+{
+	curl_global_init(CURL_GLOBAL_DEFAULT);
 }
 
 int kc_http(const char *method, const char *url, const char *body, int timeout, int *status, char **answer,
 	    struct kt_err *err)
 {
-	const char *rest = strncmp(url, "http://", 7) == 0 ? url + 7 : NULL, *path = rest ? strchr(rest, '/') : NULL;
-	int64_t deadline = kc_now_ms() + timeout;
-	char address[300], host[256], *request;
-	struct kc_conn *conn;
-	int port, n;
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	struct curl_slist no_expect = {"Expect:", NULL}, headers = {"Content-Type: application/json", &no_expect};
+	FILE *stream;
+	CURL *curl;
+	size_t n;
+	int rc;
 
+	pthread_once(&once, init_curl);
 	*answer = NULL;
-	if (!path || (size_t)(path - rest) >= sizeof address)
-		return kt_fail(err, KT_EUSAGE, "\"%s\" is not an address as http://host:port/path", url);
-	snprintf(address, sizeof address, "%.*s", (int)(path - rest), rest);
-	if (kc_parse_address(address, host, sizeof host, &port, err) < 0 ||
-	    kc_connect(host, port, NULL, deadline, &conn, err) < 0)
-		return err->code;
-	n = asprintf(&request, "%s %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\nContent-Type: application/json\r\n"
-		     "Content-Length: %zu\r\n\r\n%s", method, path, address, body ? strlen(body) : 0, body ? body : "");
-	if (n < 0) {
-		kt_fail(err, KT_ENOMEM, "out of memory");
-	} else {
-		exchange(conn, request, (size_t)n, deadline, status, answer, err);
-		free(request);
+	curl = curl_easy_init();
+	stream = curl ? open_memstream(answer, &n) : NULL;
+	if (!stream) {
+		curl_easy_cleanup(curl);
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	}
-	kc_free(conn);
-	return err->code;
+	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
+	curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body ? body : "");
+	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, &headers);
+	curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)(timeout > 0 ? timeout : 1));
+	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
+	curl_easy_setopt(curl, CURLOPT_WRITEDATA, stream);
+	rc = transfer(curl, url, status, err);
+	curl_easy_cleanup(curl);
+	if (fclose(stream) != 0 && rc == 0)
+		rc = kt_fail(err, KT_ENOMEM, "out of memory");
+	if (rc) {
+		free(*answer);
+		*answer = NULL;
+	}
+	return rc;
 }

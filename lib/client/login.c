@@ -1,15 +1,25 @@
 #include "lib/client/login.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/mman.h>
 
-#include "lib/client/conn.h"
+#include "lib/security/keystore.h"
 #include "lib/text/jaas.h"
-#include "lib/wire/errors.h"
-#include "kw_messages.h"
+#include "lib/text/textfile.h"
 
-enum { SASL_HANDSHAKE = 17, SASL_AUTHENTICATE = 36 };
+enum { TOKEN_MAX = 1 << 20 };
+
+static const char *const protocols[2][2] = {{"PLAINTEXT", "SSL"}, {"SASL_PLAINTEXT", "SASL_SSL"}}; /* [sasl][tls] */
+
+const char *kc_mechanism_name(enum kc_mechanism mechanism)
+{
+	static const char *const names[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"};
+
+	return names[mechanism];
+}
 
 /* ---- properties ---- */
 
@@ -26,18 +36,33 @@ static int keep(char **at, const char *value, struct kt_err *err)
 
 static int set_protocol(struct kc_login *login, const char *value, struct kt_err *err)
 {
-	login->sasl = strcasecmp(value, "sasl_plaintext") == 0;
-	if (!login->sasl && strcasecmp(value, "plaintext") != 0)
-		return kt_fail(err, KT_ERANGE, "security.protocol is plaintext or sasl_plaintext, not \"%s\"", value);
+	login->sasl = strncasecmp(value, "SASL_", strlen("SASL_")) == 0;
+	login->tls = strcasecmp(value, protocols[login->sasl][true]) == 0;
+	if (strcasecmp(value, protocols[login->sasl][login->tls]) != 0)
+		return kt_fail(err, KT_ERANGE,
+			       "security.protocol is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"%s\"", value);
 	return 1;
 }
 
 static int set_mechanism(struct kc_login *login, const char *value, struct kt_err *err)
 {
-	(void)login;   /* one is all there is */
-	if (strcmp(value, "PLAIN") != 0)
-		return kt_fail(err, KT_ERANGE, "the only SASL mechanism here is PLAIN, not \"%s\"", value);
-	return 1;
+	for (enum kc_mechanism mechanism = KC_PLAIN; mechanism <= KC_OAUTHBEARER; mechanism++) {
+		if (strcasecmp(value, kc_mechanism_name(mechanism)) == 0) {
+			login->mechanism = mechanism;
+			return 1;
+		}
+	}
+	return kt_fail(err, KT_ERANGE,
+		       "sasl.mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"%s\"", value);
+}
+
+static int set_token_url(struct kc_login *login, const char *value, struct kt_err *err)
+{
+	if (strncmp(value, "file:", strlen("file:")) != 0)
+		return kt_fail(err, KT_ERANGE, "sasl.oauthbearer.token.endpoint.url must be a file: URL; "
+			       "fetch the token into a file first");
+	value += strlen("file:");
+	return keep(&login->token_file, strncmp(value, "//", 2) == 0 ? value + 2 : value, err);
 }
 
 static int set_user(struct kc_login *login, const char *value, struct kt_err *err)
@@ -54,10 +79,14 @@ static int set_jaas(struct kc_login *login, const char *value, struct kt_err *er
 {
 	struct kt_jaas jaas;
 	struct kt_err why = {0};
-	const char *user, *password;
+	const char *user, *password, *tokenauth;
 	int rc = kt_jaas_parse(&jaas, value, strlen(value), &why);
 
-	if (rc == 0) {
+	if (rc == 0 && strstr(jaas.module, "OAuthBearer")) {
+		rc = 1;
+	} else if (rc == 0) {
+		tokenauth = kt_jaas_find(&jaas, "tokenauth");
+		login->delegation_token = tokenauth && strcasecmp(tokenauth, "true") == 0;
 		user = kt_jaas_find(&jaas, "username");
 		password = kt_jaas_find(&jaas, "password");
 		if (!user || !password)
@@ -78,139 +107,149 @@ int kc_login_set(struct kc_login *login, const char *name, const char *value, st
 		{"security.protocol", set_protocol}, {"sasl.mechanism", set_mechanism},
 		{"sasl.mechanisms", set_mechanism},  {"sasl.username", set_user},
 		{"sasl.password", set_password},     {"sasl.jaas.config", set_jaas},
+		{"sasl.oauthbearer.token.endpoint.url", set_token_url},
 	};
 
 	for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
 		if (strcmp(properties[i].name, name) == 0)
 			return properties[i].set(login, value, err);
-	return 0;
+	return ks_settings_set(&login->ssl, name, value, err);
 }
 
-int kc_login_check(const struct kc_login *login, struct kt_err *err)
+const struct kc_login *kc_login_for_controller(const struct kc_login *login)
 {
-	if (login->sasl && (!login->user || !login->password))
-		return kt_fail(err, KT_EUSAGE, "security.protocol=sasl_plaintext needs a user name and a password");
-	return 0;
+	return login && login->controller ? login->controller : login;
+}
+
+int kc_login_token(const struct kc_login *login, char **token, struct kt_err *err)
+{
+	const char *trimmed;
+	size_t n;
+	int rc;
+
+	if (!login->token_file)
+		return kt_fail(err, KT_EUSAGE, "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url=file:PATH");
+	rc = kt_text_read(login->token_file, TOKEN_MAX, token, &n, err);
+	if (rc)
+		return rc;
+	trimmed = kt_trim(*token);
+	memmove(*token, trimmed, strlen(trimmed) + 1);
+	if (**token && !strpbrk(*token, " \n\"\1"))
+		return 0;
+	free(*token);
+	*token = NULL;
+	return kt_fail(err, KT_EUSAGE, "%s must contain a bearer token and nothing else", login->token_file);
+}
+
+/* ---- checking ---- */
+
+static int check_sasl(const struct kc_login *login, struct kt_err *err)
+{
+	char *token = NULL;
+	int rc = 0;
+
+	if (login->mechanism == KC_OAUTHBEARER)
+		rc = kc_login_token(login, &token, err);
+	else if (!login->user || !login->password)
+		rc = kt_fail(err, KT_EUSAGE, "security.protocol=%s needs a user name and a password",
+			     login->tls ? "sasl_ssl" : "sasl_plaintext");
+	free(token);
+	return rc;
+}
+
+/* librdkafka sends intermediate certificates only from a PEM file. This one never reaches a disk. */
+static int write_identity(struct kc_login *login, struct kt_err *err)
+{
+	struct ks_store store;
+	int rc = ks_keystore_load(&store, &login->ssl, err);
+
+	if (rc == 0 && store.key) {
+		char *pem = ks_store_pem(&store);
+
+		login->identity = fdopen(memfd_create("keystore", MFD_CLOEXEC), "w");
+		if (!pem || !login->identity || fputs(pem, login->identity) < 0 || fflush(login->identity))
+			rc = kt_fail(err, KT_ESYS, "cannot keep the keystore in memory: %s", strerror(errno));
+		free(pem);
+	}
+	ks_store_fini(&store);
+	return rc;
+}
+
+static void unload_stores(struct kc_login *login)
+{
+	ks_tls_context_free(login->context);
+	if (login->identity)
+		fclose(login->identity);
+	login->context = NULL;
+	login->identity = NULL;
+}
+
+int kc_login_check(struct kc_login *login, struct kt_err *err)
+{
+	int rc = login->sasl ? check_sasl(login, err) : 0;
+
+	unload_stores(login);
+	if (rc == 0 && login->tls) {
+		login->context = ks_tls_client_context(&login->ssl, err);
+		rc = login->context ? write_identity(login, err) : KT_EUSAGE;
+	}
+	return rc == 0 && login->controller ? kc_login_check(login->controller, err) : rc;
 }
 
 void kc_login_fini(struct kc_login *login)
 {
+	if (login->controller)
+		kc_login_fini(login->controller);
+	unload_stores(login);
+	ks_settings_fini(&login->ssl);
+	free(login->controller);
+	free(login->token_file);
 	free(login->user);
 	free(login->password);
 	memset(login, 0, sizeof *login);
 }
 
-/* ---- logging in ---- */
+/* ---- librdkafka's properties ---- */
 
-static int shake(struct kc_conn *conn, int version, int64_t deadline, struct kw_arena *arena, struct kt_err *err)
+static int export_properties(const struct kc_login *login, const char *ca_directory, const char *ca_pem,
+			     kc_property_fn *set, void *arg, struct kt_err *err)
 {
-	struct kw_SaslHandshakeRequest request = {.mechanism = kw_str("PLAIN")};
-	struct kw_SaslHandshakeResponse *response;
-	void *decoded;
-	int rc = kc_call(conn, SASL_HANDSHAKE, version, &request, deadline, arena, &decoded, err);
+	char identity[32];
+	const char *const properties[][2] = {
+		{"security.protocol", protocols[login->sasl][login->tls]},
+		{"sasl.mechanism", login->sasl ? kc_mechanism_name(login->mechanism) : NULL},
+		{"sasl.username", login->sasl ? login->user : NULL},
+		{"sasl.password", login->sasl ? login->password : NULL},
+		{"ssl.ca.location", ca_directory},
+		{"ssl.ca.pem", ca_pem},
+		{"ssl.certificate.location", login->identity ? identity : NULL},
+		{"ssl.key.location", login->identity ? identity : NULL},
+		{"ssl.endpoint.identification.algorithm", ks_verifies_host(&login->ssl) ? "https" : "none"},
+		{"enable.ssl.certificate.verification", ks_verifies_peer(&login->ssl) ? "true" : "false"},
+	};
+	int rc = 0;
 
-	if (rc < 0)
-		return rc;
-	response = decoded;
-	if (response->errorCode != 0)
-		return kt_fail(err, KT_EPEER, "%s answers SaslHandshake with %s (%d)", conn->peer,
-			       kw_error_name(response->errorCode), response->errorCode);
-	return 0;
-}
-
-static int authenticate(struct kc_conn *conn, int version, struct kw_bytes token, int64_t deadline,
-			struct kw_arena *arena, struct kt_err *err)
-{
-	struct kw_SaslAuthenticateRequest request = {.authBytes = token};
-	struct kw_SaslAuthenticateResponse *response;
-	char why[400];
-	void *decoded;
-	int rc = kc_call(conn, SASL_AUTHENTICATE, version, &request, deadline, arena, &decoded, err);
-
-	if (rc < 0)
-		return rc;
-	response = decoded;
-	if (response->errorCode != 0)
-		return kt_fail(err, KT_EPEER, "%s answers SaslAuthenticate with %s", conn->peer,
-			       kw_error_text(response->errorCode, response->errorMessage, why, sizeof why));
-	return 0;
-}
-
-/* After SaslHandshake 0 tokens are frames of their own, and a refusal is the end of the connection. The server's token
- * of PLAIN is empty (PlainSaslServer.evaluateResponse). */
-static int send_token(struct kc_conn *conn, struct kw_bytes token, int64_t deadline, struct kt_err *err)
-{
-	const uint8_t *p;
-	uint8_t size[4];
-	size_t n;
-	int rc;
-
-	kw_wr32(size, (uint32_t)token.n);
-	rc = kc_write(conn, size, sizeof size, deadline, err);
-	if (rc == 0)
-		rc = kc_write(conn, token.p, (size_t)token.n, deadline, err);
-	if (rc == 0)
-		rc = kc_read_frame(conn, deadline, &p, &n, err);
-	if (rc == 0 && n > 0)
-		rc = kt_fail(err, KT_EPEER,
-			     "%s answers the token with %zu bytes, but PLAIN has none to say", conn->peer, n);
+	if (login->identity)
+		snprintf(identity, sizeof identity, "/proc/self/fd/%d", fileno(login->identity));
+	for (size_t i = 0; rc == 0 && i < sizeof properties / sizeof *properties; i++)
+		if (properties[i][1])
+			rc = set(arg, properties[i][0], properties[i][1], err);
 	return rc;
 }
 
-int kc_log_in_as(struct kc_conn *conn, const char *user, const char *password, int64_t deadline, struct kt_err *err)
+int kc_login_export(const struct kc_login *login, kc_property_fn *set, void *arg, struct kt_err *err)
 {
-	size_t nuser = strlen(user), npassword = strlen(password), n = nuser + npassword + 2;
-	int version = kc_version(conn, SASL_AUTHENTICATE, -1), rc;
-	struct kw_arena arena;
-	uint8_t *token;
+	struct ks_store trusted = {0};
+	char *pem = NULL;
+	int rc = login->tls ? ks_truststore_load(&trusted, &login->ssl, err) : 0;
 
-	if (n > INT32_MAX)
-		return kt_fail(err, KT_ELIMIT, "a token of %zu bytes is too long", n);
-	kw_arena_init(&arena, 0);
-	token = kw_alloc(&arena, n);
-	rc = token ? shake(conn, version < 0 ? 0 : 1, deadline, &arena, err) : kt_fail(err, KT_ENOMEM, "out of memory");
-	if (rc == 0) {
-		struct kw_bytes bytes = {token, (int32_t)n};
-
-		token[0] = '\0';
-		memcpy(token + 1, user, nuser + 1);
-		memcpy(token + nuser + 2, password, npassword);
-		rc = version < 0 ? send_token(conn, bytes, deadline, err)
-				 : authenticate(conn, version, bytes, deadline, &arena, err);
-	}
-	kw_arena_fini(&arena);
+	if (rc == 0 && login->delegation_token)
+		rc = kt_fail(err, KT_EUSAGE, "librdkafka does not support delegation tokens");
+	if (rc == 0 && trusted.certificates && !(pem = ks_store_pem(&trusted)))
+		rc = kt_fail(err, KT_ENOMEM, "out of memory");
 	if (rc == 0)
-		conn->logged_in = true;
+		rc = export_properties(login, trusted.directory, pem, set, arg, err);
+	free(pem);
+	ks_store_fini(&trusted);
 	return rc;
-}
-
-void kc_use_login(struct kc_conn *conn, const struct kc_login *login)
-{
-	conn->login = login;
-}
-
-int kc_log_in(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
-{
-	const struct kc_login *login = conn->login;
-
-	if (!login || !login->sasl || conn->logged_in)
-		return 0;
-	if (kc_login_check(login, err) < 0)
-		return KT_EUSAGE;
-	return kc_log_in_as(conn, login->user, login->password, deadline, err);
-}
-
-void kc_explain_close(const struct kc_conn *conn, struct kt_err *err)
-{
-	const char *how = conn->login ? conn->login->how : NULL;
-	int min, max;
-	size_t n;
-
-	if (!err || err->code == KT_OK || conn->fate == KC_OPEN || conn->logged_in || conn->answered ||
-	    !kc_advertised(conn, SASL_HANDSHAKE, &min, &max))
-		return;
-	n = strlen(err->text);
-	snprintf(err->text + n, sizeof err->text - n,
-		 " at the first request after ApiVersions, as a listener does that wants a SASL login%s%s",
-		 how ? "; " : "", how ? how : "");
 }

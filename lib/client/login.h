@@ -1,37 +1,56 @@
-/* Who a program says it is: SASL/PLAIN, by the properties that librdkafka and Kafka's own clients have for it. */
+/* A client's security settings, by the property names of Kafka and librdkafka. docs/connecting.md lists them. */
 #ifndef KASSAY_CLIENT_LOGIN_H
 #define KASSAY_CLIENT_LOGIN_H
 
 #include "lib/client/client.h"
+#include "lib/security/tls.h"
 
-/* All zero is nobody: plaintext. */
+enum kc_mechanism { KC_PLAIN, KC_SCRAM_SHA_256, KC_SCRAM_SHA_512, KC_OAUTHBEARER };
+
+/* All zero is plaintext without authentication. Strings are owned, and NULL until set. */
 struct kc_login {
-	bool sasl;
-	char *user, *password;       /* owned; NULL until they are set */
+	bool sasl, tls;
+	enum kc_mechanism mechanism;
+	char *user, *password;
+	bool delegation_token;       /* user and password are a token's id and HMAC */
+	char *token_file;            /* OAUTHBEARER */
+	struct ks_settings ssl;
+	SSL_CTX *context;            /* made by kc_login_check() */
+	FILE *identity;              /* the keystore as an in-memory PEM file, for kc_login_export() */
+	struct kc_login *controller; /* NULL if controllers take the same settings */
 	const char *how;             /* how a user of the program gives a login, for the text of errors; may be NULL */
 };
 
-/* Takes a property:
- *
- *	security.protocol               plaintext (default), or sasl_plaintext, in any case
- *	sasl.mechanism, sasl.mechanisms PLAIN
- *	sasl.username, sasl.password    as librdkafka has them
- *	sasl.jaas.config                as Kafka has it, with username and password
- *
- * Returns 1 if name is one of them, 0 if it is not, or KT_ERANGE, KT_ESYNTAX, KT_ENOMEM. */
+/* Returns 1 if name is a security property, 0 if it is not, or KT_ERANGE, KT_ESYNTAX, KT_ENOMEM. */
 int kc_login_set(struct kc_login *login, const char *name, const char *value, struct kt_err *err);
-/* Is the login, as far as it is set, complete? KT_EUSAGE names what lacks. */
-int kc_login_check(const struct kc_login *login, struct kt_err *err);
+/* Sets the security properties of a --command-config file. "controller.NAME" overrides NAME for controllers. Other
+ * properties are ignored, with a warning on stderr if they concern security. */
+int kc_login_load(struct kc_login *login, const char *file, struct kt_err *err);
+/* Call this after the last property is set. It checks that the settings are complete and loads the stores. */
+int kc_login_check(struct kc_login *login, struct kt_err *err);
 /* Forgets it all. */
 void kc_login_fini(struct kc_login *login);
 
-/* Who kc_negotiate() logs in as; login, which may be NULL, outlives conn and does not change. */
+/* The settings for a controller listener. login may be NULL. */
+const struct kc_login *kc_login_for_controller(const struct kc_login *login);
+const char *kc_mechanism_name(enum kc_mechanism mechanism);
+/* Reads the current OAUTHBEARER token, which the caller frees. */
+int kc_login_token(const struct kc_login *login, char **token, struct kt_err *err);
+
+/* Calls set with each librdkafka property that a checked login amounts to; set must copy the value. OAUTHBEARER
+ * also needs a refresh callback that calls kc_login_token(). */
+typedef int kc_property_fn(void *arg, const char *name, const char *value, struct kt_err *err);
+int kc_login_export(const struct kc_login *login, kc_property_fn *set, void *arg, struct kt_err *err);
+
+/* Sets the connection's security; login, which may be NULL, outlives conn and does not change. The first write does the
+ * TLS handshake, and kc_negotiate() authenticates. */
 void kc_use_login(struct kc_conn *conn, const struct kc_login *login);
-/* What kc_negotiate() does at its end: says who the program is, once for a connection, if the protocol asks for it.
- * SaslHandshake 1 and SaslAuthenticate, or where the peer does not list the latter SaslHandshake 0 and a bare token.
- * KT_EPEER with the peer's code and message when it refuses. */
+/* Authenticates if the login asks for it and the connection has no session, or one that is about to expire (KIP-368).
+ * No request may be in flight. kc_negotiate() and kc_call() do this by themselves. KT_EPEER if the peer rejects it. */
 int kc_log_in(struct kc_conn *conn, int64_t deadline, struct kt_err *err);
-/* The same as someone in particular; user and password have no NUL byte. */
+/* True when a caller that pipelines must wait for its responses and call kc_log_in(). */
+bool kc_reauth_due(const struct kc_conn *conn);
+/* Authenticates by PLAIN; user and password have no NUL byte. */
 int kc_log_in_as(struct kc_conn *conn, const char *user, const char *password, int64_t deadline, struct kt_err *err);
 
 /* After a request of which nothing was amiss failed with err: appends to its text that the listener may want a login,

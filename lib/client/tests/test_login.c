@@ -145,9 +145,10 @@ static void properties(void **state)
 {
 	static const struct { const char *name, *value; int code; const char *why;
 	} rows[] = {
-		{"security.protocol", "SSL", KT_ERANGE,
-		 "security.protocol is plaintext or sasl_plaintext, not \"SSL\""},
-		{"sasl.mechanisms", "GSSAPI", KT_ERANGE, "the only SASL mechanism here is PLAIN, not \"GSSAPI\""},
+		{"security.protocol", "TLS", KT_ERANGE,
+		 "security.protocol is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"TLS\""},
+		{"sasl.mechanisms", "GSSAPI", KT_ERANGE,
+		 "sasl.mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"GSSAPI\""},
 		{"sasl.jaas.config", "M required;", KT_ERANGE, "sasl.jaas.config: username and password are expected"},
 		{"sasl.jaas.config", "M", KT_ESYNTAX,
 		 "sasl.jaas.config: the login module is followed by required, requisite, "

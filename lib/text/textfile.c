@@ -1,0 +1,98 @@
+#include "lib/text/textfile.h"
+
+#include <ctype.h>
+#include <iconv.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/text/file.h"
+
+#define STARTS_WITH(text, n, mark) ((n) >= sizeof(mark) - 1 && memcmp(text, mark, sizeof(mark) - 1) == 0)
+
+/* NULL for UTF-8 and single-byte encodings. UTF-16 without a mark is recognized by two leading ASCII characters. */
+static const char *wide_encoding(const char *s, size_t n)
+{
+	if (STARTS_WITH(s, n, "\xff\xfe\0\0"))
+		return "UTF-32LE";
+	if (STARTS_WITH(s, n, "\0\0\xfe\xff"))
+		return "UTF-32BE";
+	if (STARTS_WITH(s, n, "\xff\xfe") || (n >= 4 && s[0] && !s[1] && s[2] && !s[3]))
+		return "UTF-16LE";
+	if (STARTS_WITH(s, n, "\xfe\xff") || (n >= 4 && !s[0] && s[1] && !s[2] && s[3]))
+		return "UTF-16BE";
+	return NULL;
+}
+
+static int to_utf8(const char *encoding, char **text, size_t *n, struct kt_err *err)
+{
+	iconv_t converter = iconv_open("UTF-8", encoding);
+	size_t left = *n, room = *n / 2 * 3;
+	char *in = *text, *utf8, *out;
+	int rc = 0;
+
+	if ((intptr_t)converter == -1)
+		return kt_fail(err, KT_ESYNTAX, "this system cannot convert %s; save the file as UTF-8", encoding);
+	out = utf8 = malloc(room + 1);
+	if (!utf8)
+		rc = kt_fail(err, KT_ENOMEM, "out of memory");
+	else if (iconv(converter, &in, &left, &out, &room) == (size_t)-1)
+		rc = kt_fail(err, KT_ESYNTAX, "invalid %s at byte %zu", encoding, *n - left);
+	iconv_close(converter);
+	if (rc) {
+		free(utf8);
+		return rc;
+	}
+	free(*text);
+	*out = '\0';
+	*text = utf8;
+	*n = (size_t)(out - utf8);
+	return 0;
+}
+
+int kt_text_normalize(char **text, size_t *n, struct kt_err *err)
+{
+	const char *encoding = wide_encoding(*text, *n);
+	int rc = encoding ? to_utf8(encoding, text, n, err) : 0;
+	char *s = *text;
+	size_t kept = 0;
+
+	if (rc)
+		return rc;
+	for (size_t i = STARTS_WITH(s, *n, "\xef\xbb\xbf") ? 3 : 0; i < *n; i++) {
+		if (s[i] != '\r')
+			s[kept++] = s[i];
+		else if (s[i + 1] != '\n')
+			s[kept++] = '\n';
+	}
+	s[kept] = '\0';
+	*n = kept;
+	return 0;
+}
+
+int kt_text_read(const char *file, size_t max, char **text, size_t *n, struct kt_err *err)
+{
+	int rc = kt_file_read(file, max, text, n, err);
+
+	if (rc)
+		return rc;
+	rc = kt_text_normalize(text, n, err);
+	if (rc) {
+		free(*text);
+		*text = NULL;
+		if (err && !*err->file)
+			snprintf(err->file, sizeof err->file, "%s", file);
+	}
+	return rc;
+}
+
+char *kt_trim(char *s)
+{
+	size_t n = strlen(s);
+
+	while (n > 0 && isspace((unsigned char)s[n - 1]))
+		s[--n] = '\0';
+	while (isspace((unsigned char)*s))
+		s++;
+	return s;
+}
