@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/run/run.h"
 #include "conformance/suite/globs.h"
 #include "conformance/suite/lint.h"
 #include "conformance/suite/mutants.h"
@@ -21,7 +22,7 @@ int cf_load_or_complain(struct cf_suite *suite, const char *data, const char *pr
 {
 	struct kt_err err = {0};
 
-	if (cf_suite_load(suite, data, complain, (void *)(uintptr_t)program, &err) == 0)
+	if (cf_suite_load(suite, cf_verbs, data, complain, (void *)(uintptr_t)program, &err) == 0)
 		return 0;
 	if (!err.file[0])
 		kt_complain(program, &err);

@@ -278,7 +278,7 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 	struct kt_err err = {0};
 	int status;
 
-	if (cf_incident_load(&incident, file, &err)) {
+	if (cf_incident_load(&incident, cf_verbs, file, &err)) {
 		kt_complain(PROGRAM, &err);
 		status = KT_EXIT_USAGE;
 	} else {
@@ -326,7 +326,7 @@ static int replay_failure(struct cf_setup *setup, const char *dir)
 	}
 	if (!cf_path(file, sizeof file, "%s/result.json", dir) || kt_json_load(&doc, file, &err) ||
 	    !cf_path(file, sizeof file, "%s/case.json", dir) ||
-	    cf_case_load_foreign(file, &setup->suite.reg, &cas, &err)) {
+	    cf_case_load_foreign(file, &setup->suite, &cas, &err)) {
 		kt_fail(&err, KT_EFILE, "%s: the path is too long", dir);
 		goto out;
 	}
@@ -387,7 +387,7 @@ static int replay_case(struct cf_setup *setup, const char *file)
 	struct kt_err err = {0};
 	int status = KT_EXIT_USAGE;
 
-	if (cf_case_load_foreign(file, &setup->suite.reg, &cas, &err))
+	if (cf_case_load_foreign(file, &setup->suite, &cas, &err))
 		kt_complain(PROGRAM, &err);
 	else
 		status = reach_target(setup);

@@ -2,6 +2,7 @@
 #include "conformance/suite/case.h"
 #include "conformance/base/match.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/run.h"
 #include "lib/text/fuzz/fuzz.h"
 
 FUZZ_TARGET
@@ -51,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 
 	for (const char *at = text; *at; at++)
 		lines += *at == '\n';
-	code = cf_case_parse("fuzz.json", text, &cas, &err);
+	code = cf_case_parse(cf_verbs, "fuzz.json", text, &cas, &err);
 	FUZZ_CHECK(code == err.code && !cas == !!code);
 	FUZZ_CHECK(code == 0 || (err.text[0] && err.line >= 0 && err.line <= lines));
 	if (cas)

@@ -6,13 +6,6 @@
 
 enum { FORMAT = 1 };
 
-const char *cf_text(json_t *object, const char *name)
-{
-	const char *s = json_string_value(json_object_get(object, name));
-
-	return s ? s : "";
-}
-
 json_t *cf_clean_json(const char *s)
 {
 	char *text = strdup(s);

@@ -14,6 +14,7 @@
 #define KASSAY_CONFORMANCE_RESULT_H
 
 #include "conformance/suite/case.h"
+#include "conformance/base/member.h"
 #include "conformance/base/verdict.h"
 #include "lib/text/json.h"
 
@@ -22,8 +23,6 @@ void cf_row_describe(json_t *row, const struct cf_instance *instance);
 /* Cuts hex of more than max bytes, and says so in the row. */
 void cf_row_trim(json_t *row, size_t max);
 
-/* A member's text; "" if it is not there. */
-const char *cf_text(json_t *object, const char *name);
 /* The value of any bytes, as kt_clean() leaves them: of a text that was cut, a path, a word of a command line. */
 json_t *cf_clean_json(const char *s);
 /* Of a row of "cases". */

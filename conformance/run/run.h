@@ -5,6 +5,9 @@
 #include "conformance/suite/case.h"
 #include "conformance/target/target.h"
 
+/* The verbs for the step parser. Ends with a NULL name. */
+extern const struct cf_verb cf_verbs[];
+
 enum { CF_LINKS = 6 };
 
 struct cf_run {

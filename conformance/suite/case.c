@@ -46,6 +46,7 @@ static int read_id(struct cf_case *cas, struct kt_obj *obj)
 
 /* What the requirements of a case are looked up in. */
 struct lookup {
+	const struct cf_verb *verbs;
 	const struct cf_register *reg;   /* NULL: they are not */
 	bool foreign;                    /* those that it does not have are left out */
 };
@@ -192,7 +193,7 @@ static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct looku
 	kt_obj_bool(obj, "destructive", &cas->destructive);
 	kt_obj_array(obj, "steps", &steps);
 	kt_obj_array(obj, "cleanup", &cleanup);
-	if (cf_steps_read(&cas->steps, &steps) || cf_steps_read(&cas->cleanup, &cleanup))
+	if (cf_steps_read(&cas->steps, lookup->verbs, &steps) || cf_steps_read(&cas->cleanup, lookup->verbs, &cleanup))
 		return obj->err->code;
 	if (steps.n == 0)
 		return kt_obj_fail(obj, "steps", KT_EUSAGE, "a case has at least one step");
@@ -236,19 +237,20 @@ static int load(const char *name, const char *text, const struct lookup *lookup,
 	return 0;
 }
 
-int cf_case_load(const char *file, const struct cf_register *reg, struct cf_case **out, struct kt_err *err)
+int cf_case_load(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err)
 {
-	return load(file, NULL, &(struct lookup){.reg = reg}, out, err);
+	return load(file, NULL, &(struct lookup){suite->verbs, &suite->reg, false}, out, err);
 }
 
-int cf_case_load_foreign(const char *file, const struct cf_register *reg, struct cf_case **out, struct kt_err *err)
+int cf_case_load_foreign(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err)
 {
-	return load(file, NULL, &(struct lookup){.reg = reg, .foreign = true}, out, err);
+	return load(file, NULL, &(struct lookup){suite->verbs, &suite->reg, true}, out, err);
 }
 
-int cf_case_parse(const char *name, const char *text, struct cf_case **out, struct kt_err *err)
+int cf_case_parse(const struct cf_verb *verbs, const char *name, const char *text, struct cf_case **out,
+		  struct kt_err *err)
 {
-	return load(name, text, &(struct lookup){0}, out, err);
+	return load(name, text, &(struct lookup){.verbs = verbs}, out, err);
 }
 
 void cf_case_free(struct cf_case *cas)
@@ -320,7 +322,7 @@ static int add_case(struct cf_suite *suite, const char *file, struct kt_err *err
 	const struct cf_case *other;
 	struct cf_case *cas;
 
-	if (cf_case_load(file, &suite->reg, &cas, err))
+	if (cf_case_load(file, suite, &cas, err))
 		return err->code;
 	other = find_case(suite, cas->id);
 	if (other) {
@@ -362,12 +364,13 @@ out:
 	return err->code;
 }
 
-int cf_suite_load(struct cf_suite *suite, const char *data_option, cf_complain_fn *complain, void *arg,
-		  struct kt_err *err)
+int cf_suite_load(struct cf_suite *suite, const struct cf_verb *verbs, const char *data_option,
+		  cf_complain_fn *complain, void *arg, struct kt_err *err)
 {
 	char dir[PATH_MAX + 16];
 
 	memset(suite, 0, sizeof *suite);
+	suite->verbs = verbs;
 	if (cf_data_find(&suite->data, data_option, err))
 		return err->code;
 	snprintf(dir, sizeof dir, "%s/requirements", suite->data.dir);

@@ -38,6 +38,7 @@ struct cf_instance {
 };
 
 struct cf_suite {
+	const struct cf_verb *verbs;
 	struct cf_data data;
 	struct cf_register reg;
 	struct cf_case **cases;
@@ -47,11 +48,12 @@ struct cf_suite {
 };
 
 /* One case from a file. Errors carry file, line and path. */
-int cf_case_load(const char *file, const struct cf_register *reg, struct cf_case **out, struct kt_err *err);
+int cf_case_load(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err);
 /* The same for one that is none of the suite: requirements that the register does not have are left out. */
-int cf_case_load_foreign(const char *file, const struct cf_register *reg, struct cf_case **out, struct kt_err *err);
+int cf_case_load_foreign(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err);
 /* One from text, for cases that are made up; it proves no requirement. */
-int cf_case_parse(const char *name, const char *text, struct cf_case **out, struct kt_err *err);
+int cf_case_parse(const struct cf_verb *verbs, const char *name, const char *text, struct cf_case **out,
+		  struct kt_err *err);
 void cf_case_free(struct cf_case *cas);
 
 /* The requirement that weighs most, the first of several; NULL if none is registered. */
@@ -67,8 +69,8 @@ int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t 
 typedef void cf_complain_fn(void *arg, const struct kt_err *err);
 
 /* The register and all cases. Returns the first failure. cf_suite_fini() may be called whatever the outcome. */
-int cf_suite_load(struct cf_suite *suite, const char *data_option, cf_complain_fn *complain, void *arg,
-		  struct kt_err *err);
+int cf_suite_load(struct cf_suite *suite, const struct cf_verb *verbs, const char *data_option,
+		  cf_complain_fn *complain, void *arg, struct kt_err *err);
 void cf_suite_fini(struct cf_suite *suite);
 
 #endif

@@ -231,7 +231,7 @@ static int make_case(const struct cf_incident *incident, json_t *json, struct cf
 	char *text = json ? json_dumps(json, 0) : NULL;
 
 	if (text)
-		cf_case_parse(incident->doc.name, text, out, err);
+		cf_case_parse(incident->verbs, incident->doc.name, text, out, err);
 	else
 		kt_fail(err, KT_ETYPE, "\"answer\" needs \"api\" and \"version\"");
 	free(text);
@@ -251,9 +251,10 @@ static int make_cases(struct cf_incident *incident, struct kt_err *err)
 	return err->code;
 }
 
-int cf_incident_load(struct cf_incident *incident, const char *file, struct kt_err *err)
+int cf_incident_load(struct cf_incident *incident, const struct cf_verb *verbs, const char *file, struct kt_err *err)
 {
 	memset(incident, 0, sizeof *incident);
+	incident->verbs = verbs;
 	if (kt_json_load(&incident->doc, file, err) || read_incident(incident, err))
 		return err->code;
 	return make_cases(incident, err);

@@ -174,11 +174,11 @@ static int read_expect(struct cf_step *step, struct kt_obj *obj)
 
 /* ---- steps ---- */
 
-static const struct cf_verb *find_verb(struct kt_obj *obj)
+static const struct cf_verb *find_verb(const struct cf_verb *verbs, struct kt_obj *obj)
 {
 	const struct cf_verb *found = NULL;
 
-	for (const struct cf_verb *verb = cf_verbs; verb->name; verb++) {
+	for (const struct cf_verb *verb = verbs; verb->name; verb++) {
 		if (!json_object_get(obj->json, verb->name))
 			continue;
 		if (found) {
@@ -192,7 +192,7 @@ static const struct cf_verb *find_verb(struct kt_obj *obj)
 }
 
 /* Says which member of a step without a verb was meant to be one. */
-static int no_verb(struct kt_obj *obj)
+static int no_verb(const struct cf_verb *verbs, struct kt_obj *obj)
 {
 	char known[200] = "";
 	const char *name;
@@ -202,14 +202,14 @@ static int no_verb(struct kt_obj *obj)
 		struct kt_near near;
 
 		kt_near_init(&near, name);
-		for (const struct cf_verb *verb = cf_verbs; verb->name; verb++)
+		for (const struct cf_verb *verb = verbs; verb->name; verb++)
 			kt_near_offer(&near, verb->name);
 		if (near.best)
 			return kt_obj_fail(obj, name, KT_EUNKNOWN,
 					   "unknown verb \"%s\"; did you mean \"%s\"?", name, near.best);
 	}
-	for (const struct cf_verb *verb = cf_verbs; verb->name; verb++) {
-		strncat(known, verb == cf_verbs ? "" : ", ", sizeof known - strlen(known) - 1);
+	for (const struct cf_verb *verb = verbs; verb->name; verb++) {
+		strncat(known, verb == verbs ? "" : ", ", sizeof known - strlen(known) - 1);
 		strncat(known, verb->name, sizeof known - strlen(known) - 1);
 	}
 	return kt_obj_fail(obj, NULL, KT_EUSAGE, "a step needs a verb: one of %s", known);
@@ -228,13 +228,13 @@ static int read_capture(struct cf_step *step, struct kt_obj *obj)
 	return kt_obj_done(&capture);
 }
 
-static int read_step(struct cf_step *step, struct kt_obj *obj)
+static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct kt_obj *obj)
 {
 	struct kt_obj args;
 
-	step->verb = find_verb(obj);
+	step->verb = find_verb(verbs, obj);
 	if (!step->verb)
-		return obj->err->code ? obj->err->code : no_verb(obj);
+		return obj->err->code ? obj->err->code : no_verb(verbs, obj);
 	if (kt_obj_object(obj, step->verb->name, &args)) {
 		step->args = args.json;
 		cf_args_check(step->verb, &args, false);
@@ -249,7 +249,7 @@ static int read_step(struct cf_step *step, struct kt_obj *obj)
 	return 0;
 }
 
-int cf_steps_read(struct cf_steps *steps, struct kt_arr *arr)
+int cf_steps_read(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_arr *arr)
 {
 	struct kt_obj obj;
 
@@ -260,7 +260,7 @@ int cf_steps_read(struct cf_steps *steps, struct kt_arr *arr)
 		struct cf_step *step = &steps->v[steps->n++];
 
 		snprintf(step->path, sizeof step->path, "%.39s", obj.path);
-		if (read_step(step, &obj))
+		if (read_step(step, verbs, &obj))
 			break;
 	}
 	return arr->err->code;

@@ -39,7 +39,7 @@ struct cf_steps {
 };
 
 /* Reads all elements of arr. */
-int cf_steps_read(struct cf_steps *steps, struct kt_arr *arr);
+int cf_steps_read(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_arr *arr);
 void cf_steps_fini(struct cf_steps *steps);
 
 /* The pattern of errorCode for the short form of `error`; a new value. KT_EUNKNOWN, KT_ETYPE. */

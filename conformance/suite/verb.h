@@ -56,9 +56,6 @@ struct cf_verb {
 	const char *help;
 };
 
-/* Ends with a NULL name. */
-extern const struct cf_verb cf_verbs[];
-
 /* Are all members known, those that are needed there, and of the right type? A string that is a variable passes for any
  * type unless expanded is set. obj is the verb's object. */
 int cf_args_check(const struct cf_verb *verb, struct kt_obj *obj, bool expanded);

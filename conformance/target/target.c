@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/match.h"
-#include "conformance/run/result.h"
+#include "conformance/base/member.h"
 #include "conformance/base/vars.h"
 #include "lib/text/address.h"
 

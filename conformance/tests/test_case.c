@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "conformance/suite/case.h"
+#include "conformance/run/run.h"
 
 #define STEPS "\"steps\": [{\"probe\": {}}]"
 
@@ -16,7 +17,7 @@ static void check_fault(const char *text, int line, const char *path, const char
 	struct cf_case *cas = NULL;
 	struct kt_err err = {0};
 
-	assert_int_not_equal(cf_case_parse("x.json", text, &cas, &err), 0);
+	assert_int_not_equal(cf_case_parse(cf_verbs, "x.json", text, &cas, &err), 0);
 	assert_null(cas);
 	assert_string_equal(err.file, "x.json");
 	assert_string_equal(err.path, path);
@@ -102,7 +103,7 @@ static void a_case_is_read(void **state)
 	size_t n = 0;
 
 	(void)state;
-	assert_int_equal(cf_case_parse("x.json", text, &cas, &err), 0);
+	assert_int_equal(cf_case_parse(cf_verbs, "x.json", text, &cas, &err), 0);
 	assert_string_equal(cas->family, "records");
 	assert_int_equal(cas->api, 0);
 	assert_true(cas->exclusive);
@@ -166,7 +167,7 @@ static void a_suite_tells_every_fault(void **state)
 		   "{\"id\": \"a.y\", \"title\": \"t\", \"requirements\": [\"a.one\"], " STEPS "}");
 	write_file(dir, "cases/3.json",
 		   "{\"id\": \"a.y\", \"title\": \"t\", \"requirements\": [\"a.one\"], " STEPS "}");
-	assert_int_not_equal(cf_suite_load(&suite, dir, complain, &complaints, &err), 0);
+	assert_int_not_equal(cf_suite_load(&suite, cf_verbs, dir, complain, &complaints, &err), 0);
 	assert_int_equal(complaints.n, 2);
 	assert_string_equal(complaints.first, "unknown requirement \"a.on\"; did you mean \"a.one\"?");
 	assert_int_equal(suite.ncases, 1);

@@ -25,7 +25,7 @@ static void run_case(int api, enum faulty_fault fault, int timeout, const char *
 	for (char *p = text; *p; p++)
 		if (*p == '\'')
 			*p = '"';
-	if (cf_case_parse("x.json", text, &cas, &err))
+	if (cf_case_parse(cf_verbs, "x.json", text, &cas, &err))
 		fail_msg("%s: %s", err.path, err.text);
 	faulty.api = api;
 	faulty.fault = fault;

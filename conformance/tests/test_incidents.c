@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "conformance/base/data.h"
+#include "conformance/run/run.h"
 #include "conformance/suite/incident.h"
 #include "lib/text/base64.h"
 #include "lib/wire/set.h"
@@ -22,7 +23,7 @@ static void load(struct cf_incident *incident, const char *id)
 	char file[100], line[1280];
 
 	snprintf(file, sizeof file, DIR "/%s.json", id);
-	if (cf_incident_load(incident, file, &err))
+	if (cf_incident_load(incident, cf_verbs, file, &err))
 		fail_msg("%s", kt_err_line(&err, line, sizeof line));
 }
 
@@ -290,7 +291,7 @@ static void faulty_files_are_refused(void **state)
 
 		assert_int_equal(pwrite(fd, text, (size_t)n, 0), n);
 		assert_int_equal(ftruncate(fd, n), 0);
-		assert_true(cf_incident_load(&incident, file, &err) < 0);
+		assert_true(cf_incident_load(&incident, cf_verbs, file, &err) < 0);
 		assert_string_equal(err.text, faulty[i].text);
 		cf_incident_fini(&incident);
 	}

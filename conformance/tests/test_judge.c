@@ -8,6 +8,7 @@
 
 #include "conformance/suite/case.h"
 #include "conformance/run/judge.h"
+#include "conformance/run/run.h"
 
 /* Judges an answer (JSON, or NULL for none) by the expectation of a made-up step. */
 static struct cf_judgement judge_evidence(const char *expect, const char *answer, enum cf_fate fate, json_t *evidence)
@@ -21,7 +22,7 @@ static struct cf_judgement judge_evidence(const char *expect, const char *answer
 
 	snprintf(text, sizeof text,
 		 "{\"id\": \"a.b\", \"title\": \"t\", \"steps\": [{\"probe\": {}, \"expect\": %s}]}", expect);
-	if (cf_case_parse("x.json", text, &cas, &err))
+	if (cf_case_parse(cf_verbs, "x.json", text, &cas, &err))
 		fail_msg("%s: %s", err.path, err.text);
 	out.evidence = evidence ? evidence : json_object();
 	out.subject = answer ? json_loads(answer, 0, NULL) : NULL;

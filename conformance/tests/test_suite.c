@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "conformance/suite/incident.h"
+#include "conformance/run/run.h"
 #include "conformance/suite/lint.h"
 #include "conformance/run/runner.h"
 
@@ -30,7 +31,7 @@ static int load(void **state)
 	struct kt_err err = {0};
 
 	(void)state;
-	return cf_suite_load(&suite, DATA, print_fault, NULL, &err);
+	return cf_suite_load(&suite, cf_verbs, DATA, print_fault, NULL, &err);
 }
 
 static int unload(void **state)
@@ -161,11 +162,11 @@ static void foreign_cases_are_weighed(void **state)
 		fprintf(f, "{\"id\": \"a.b\", \"title\": \"t\", \"requirements\": %s, \"steps\": [{\"probe\": {}}]}",
 			rows[i].requirements);
 		fclose(f);
-		assert_int_equal(cf_case_load_foreign(file, &suite.reg, &cas, &err), 0);
+		assert_int_equal(cf_case_load_foreign(file, &suite, &cas, &err), 0);
 		assert_int_equal(cas->nrequirements, rows[i].known);
 		assert_int_equal(cf_case_level(cas), rows[i].level);
 		cf_case_free(cas);
-		assert_int_equal(cf_case_load(file, &suite.reg, &cas, &err), rows[i].code);
+		assert_int_equal(cf_case_load(file, &suite, &cas, &err), rows[i].code);
 		cf_case_free(cas);
 	}
 	close(fd);
@@ -215,7 +216,7 @@ static void incidents_load(void **state)
 	struct kt_err err = {0};
 
 	(void)state;
-	if (cf_incident_load(&incident, "fixtures/incidents/S03.json", &err))
+	if (cf_incident_load(&incident, cf_verbs, "fixtures/incidents/S03.json", &err))
 		fail_msg("%s: %s", err.path, err.text);
 	assert_string_equal(incident.id, "S03");
 	assert_int_equal(incident.cas->steps.n, 4);

@@ -1,0 +1,17 @@
+/* Typed access to members of JSON objects. Every function accepts NULL. */
+#ifndef KASSAY_CONFORMANCE_MEMBER_H
+#define KASSAY_CONFORMANCE_MEMBER_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Returns "" if the member is missing or not a string. */
+const char *cf_text(json_t *object, const char *name);
+/* Returns `fallback` if the member is missing or not an integer. */
+json_int_t cf_integer(json_t *object, const char *name, json_int_t fallback);
+/* True only if the member is the boolean true. */
+bool cf_flag(json_t *object, const char *name);
+/* Appends value to array unless an equal element exists. Takes the reference. */
+void cf_append_unique(json_t *array, json_t *value);
+
+#endif
