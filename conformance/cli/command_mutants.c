@@ -9,6 +9,7 @@
 
 #include "conformance/cli/command.h"
 #include "conformance/run/evidence.h"
+#include "conformance/suite/globs.h"
 #include "conformance/target/fake.h"
 #include "conformance/run/kill.h"
 #include "conformance/suite/mutants.h"
@@ -23,7 +24,7 @@ enum { JOBS_MAX = 64, CASES_AT_A_TIME = 4, ANSWER_MS = 2000, PATIENCE_MS = 2000 
 
 static struct {
 	const char *data, *fakebroker, *scenario;
-	struct kt_list only;
+	struct kt_list only, cases;
 	bool json, write;
 	int jobs, sample;
 	int64_t seed;
@@ -33,6 +34,8 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "fakebroker", "PATH", &given.fakebroker, "the program (the one beside this one)"),
 	KT_STR(0, "scenario", "FILE", &given.scenario, "what it is started with (fixtures/scenarios/demo.json)"),
 	KT_LIST(0, "only", "GLOB", &given.only, "mutants whose name fits (records.*); may be given again"),
+	KT_LIST(0, "cases", "GLOB", &given.cases,
+		"run only these cases and take the others as listed; may be given again"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "mutants at a time (2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "only N of them, drawn by the seed (0: all)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "of --sample (random, and told at the end)"),
@@ -193,6 +196,17 @@ static void finish(struct matrix *matrix, struct trial *trial)
 	pthread_mutex_unlock(&matrix->lock);
 }
 
+/* Cases outside --cases keep their listed outcome. */
+static void assume_listed(const struct matrix *matrix, struct trial *trial)
+{
+	const struct cf_mutant_list *list = cf_mutant_find(&matrix->book, trial->mutant);
+	const struct cf_suite *suite = &matrix->setup.suite;
+
+	for (size_t i = 0; i < suite->ninstances; i++)
+		if (!cf_killer_runs(&matrix->killer, i))
+			trial->red[i] = cf_mutant_lists(list, &suite->instances[i]);
+}
+
 static void *work_off(void *arg)
 {
 	struct matrix *matrix = arg;
@@ -206,6 +220,7 @@ static void *work_off(void *arg)
 		if (!trial || interrupted)
 			return NULL;
 		cf_kill(&matrix->killer, trial->mutant, trial->red, &trial->mishap);
+		assume_listed(matrix, trial);
 		if (!interrupted)
 			finish(matrix, trial);
 	}
@@ -319,13 +334,15 @@ static int prepare(struct matrix *matrix, struct cf_mishap *mishap)
 		return KT_EXIT_USAGE;
 	if (find_program(matrix, err))
 		return KT_EXIT_ENGINE;
-	if (check_globs(matrix, err) || choose(matrix, err))
+	if (check_globs(matrix, err) || cf_globs_check(&given.cases, "--cases", &matrix->setup.suite, err) ||
+	    choose(matrix, err))
 		return KT_EXIT_USAGE;
 	matrix->setup.profile.timeout = ANSWER_MS;   /* the fakebroker does at once what others need time for */
 	matrix->setup.profile.patience = PATIENCE_MS;
 	matrix->killer = (struct cf_killer){
 		.suite = &matrix->setup.suite, .profile = &matrix->setup.profile, .program = matrix->program,
 		.scenario = matrix->scenario, .jobs = CASES_AT_A_TIME, .seed = 1, .stop = &interrupted,
+		.cases = &given.cases,
 	};
 	if (cf_killer_init(&matrix->killer, mishap) == 0)
 		return 0;
@@ -487,6 +504,8 @@ static void print_outcome(const struct matrix *matrix)
 	       given.write ? "the lists are written" :
 	       matrix->status == KT_EXIT_OK ? "each turns exactly its listed cases red" :
 	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "not as listed");
+	if (given.cases.n)
+		puts("only the cases selected by --cases were run");
 	if (matrix->n < matrix->of)
 		printf("a sample, drawn by --seed %lld: the others were not run\n", (long long)given.seed);
 }
@@ -516,6 +535,7 @@ static void matrix_fini(struct matrix *matrix)
 	cf_setup_fini(&matrix->setup);
 	pthread_mutex_destroy(&matrix->lock);
 	kt_list_fini(&given.only);
+	kt_list_fini(&given.cases);
 }
 
 int cf_command_mutants(int argc, char **argv)

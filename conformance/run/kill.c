@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/suite/globs.h"
+
 static void no_row(void *arg, json_t *row, size_t done, size_t of)
 {
 	(void)arg;
@@ -62,7 +64,7 @@ out:
 static json_t *run_all(const struct cf_killer *killer, const char *mutant, struct cf_mishap *mishap)
 {
 	static const struct kt_list all;
-	static const struct cf_selection selection = {.only = &all, .skip = &all, .destructive = true};
+	const struct cf_selection selection = {.only = killer->cases, .skip = &all, .destructive = true};
 	struct cf_items items = {0};
 	json_t *rows = NULL;
 
@@ -139,6 +141,11 @@ static int observe(struct cf_killer *killer, size_t i, json_t *rows, struct cf_m
 	return mishap->err.code;
 }
 
+bool cf_killer_runs(const struct cf_killer *killer, size_t index)
+{
+	return killer->cases->n == 0 || cf_globs_fit(killer->cases, &killer->suite->instances[index]);
+}
+
 int cf_killer_init(struct cf_killer *killer, struct cf_mishap *mishap)
 {
 	size_t n = killer->suite->ninstances;
@@ -150,7 +157,8 @@ int cf_killer_init(struct cf_killer *killer, struct cf_mishap *mishap)
 		return kt_fail(&mishap->err, KT_ENOMEM, "out of memory");
 	rows = run_all(killer, NULL, mishap);
 	for (size_t i = 0; rows && i < n && !mishap->err.code && !*killer->stop; i++)
-		observe(killer, i, rows, mishap);
+		if (cf_killer_runs(killer, i))
+			observe(killer, i, rows, mishap);
 	json_decref(rows);
 	return mishap->err.code;
 }
@@ -171,7 +179,7 @@ int cf_kill(const struct cf_killer *killer, const char *mutant, bool *red, struc
 	json_t *rows = run_all(killer, mutant, mishap);
 
 	for (size_t i = 0; rows && i < suite->ninstances; i++)
-		red[i] = killer->levels[i] || is_red(killer, i, rows);
+		red[i] = cf_killer_runs(killer, i) && (killer->levels[i] || is_red(killer, i, rows));
 	json_decref(rows);
 	for (size_t i = 0; i < suite->ninstances && !mishap->err.code && !*killer->stop; i++) {
 		if (!red[i])

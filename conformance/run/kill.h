@@ -16,6 +16,7 @@ struct cf_killer {
 	const struct cf_suite *suite;
 	const struct cf_profile *profile;
 	const char *program, *scenario;      /* the fakebroker and what it is started with */
+	const struct kt_list *cases;         /* globs of the cases to run; empty means all */
 	int jobs;                            /* cases at a time */
 	uint64_t seed;
 	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
@@ -29,6 +30,9 @@ struct cf_killer {
  * and names the first that does not. cf_killer_fini() may be called whatever the outcome. */
 int cf_killer_init(struct cf_killer *killer, struct cf_mishap *mishap);
 void cf_killer_fini(struct cf_killer *killer);
+
+/* Whether the instance with this index in the suite is selected. */
+bool cf_killer_runs(const struct cf_killer *killer, size_t index);
 
 /* red has an element for each instance of the suite: did it notice the mutant?
  *
