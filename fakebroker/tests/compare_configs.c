@@ -37,6 +37,16 @@ static void give_up(const struct kt_err *err)
 	exit(3);
 }
 
+static void need_one_result(int32_t count)
+{
+	struct kt_err err = {0};
+
+	if (count != 1) {
+		kt_fail(&err, KT_EPEER, "expected one result in the response, got %d", count);
+		give_up(&err);
+	}
+}
+
 static void open_side(struct side *side, const char *address)
 {
 	struct kt_err err = {0};
@@ -91,6 +101,7 @@ set_value(struct side *side, const struct scope *scope, struct kw_str name, cons
 								  .validateOnly = validateOnly};
 	const struct kw_IncrementalAlterConfigsResponse *response = call(side, 44, &request);
 
+	need_one_result(response->responses.n);
 	return response->responses.v;
 }
 
@@ -127,6 +138,7 @@ static struct entries describe(struct side *side, const struct scope *scope)
 	const struct kw_DescribeConfigsResponse_DescribeConfigsResult *result = response->results.v;
 	struct kt_err err = {0};
 
+	need_one_result(response->results.n);
 	if (result->errorCode) {
 		kt_fail(&err, KT_EPEER, "%s cannot be described: %s", scope->title, kw_error_name(result->errorCode));
 		give_up(&err);
@@ -236,7 +248,7 @@ static void compare_scope(struct side *a, struct side *b, const struct scope *sc
 
 int main(int argc, char **argv)
 {
-	struct side a, b;
+	struct side a = {0}, b = {0};
 
 	if (argc != 3) {
 		fprintf(stderr, "usage: compare_configs HOST:PORT HOST:PORT\n");
