@@ -1,15 +1,14 @@
 /* FindCoordinator (10): that of a group or a transactional id is one of our brokers; share groups have none here. */
-#include "fakebroker/cluster/transactions.h"
-#include "fakebroker/config/java_hash.h"
+#include "fakebroker/cluster/on_demand.h"
+#include "fakebroker/config/topicname.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum { GROUP = 0, TRANSACTION = 1, SHARE = 2, FIRST_BATCHED = 4 };
 
-/* One that runs; NULL if none does. */
-static const struct fb_node *group_coordinator(const struct fb_cluster *cluster, struct kw_str key)
+static const char *topic_of(int8_t type)
 {
-	return fb_cluster_running(cluster, (size_t)fb_java_slot(key, (int32_t)cluster->nnodes - 1));
+	return type == TRANSACTION ? FB_TRANSACTIONS_TOPIC : FB_OFFSETS_TOPIC;
 }
 
 static int16_t judge(const struct fb_request *req, int8_t type)
@@ -39,8 +38,8 @@ static const char *message_of(const struct fb_request *req, int8_t type, int16_t
 static void find(struct fb_request *req, struct kw_str key, int8_t type,
 		 struct kw_FindCoordinatorResponse_Coordinator *out)
 {
-	const struct fb_node *node = type == TRANSACTION ? fb_txn_coordinator(req->cluster, key)
-							 : group_coordinator(req->cluster, key);
+	const struct fb_partition *partition = fb_coordinator_partition(req->cluster, topic_of(type), key);
+	const struct fb_node *node = partition ? fb_cluster_node(req->cluster, partition->leader) : NULL;
 
 	out->key = key;
 	out->errorCode = judge(req, type);
@@ -51,21 +50,6 @@ static void find(struct fb_request *req, struct kw_str key, int8_t type,
 	out->port = out->errorCode ? -1 : node->port;
 	if (!out->errorCode)
 		out->host = kw_str(node->host);
-}
-
-/* The first question after a transactional id makes the topic that transactions are kept in, as in Kafka. */
-static void make_topic(struct fb_cluster *cluster, const struct fb_node *node)
-{
-	bool there;
-
-	pthread_rwlock_rdlock(&cluster->lock);
-	there = fb_txn_coordinator(cluster, kw_str("")) != NULL;
-	pthread_rwlock_unlock(&cluster->lock);
-	if (there)
-		return;
-	pthread_rwlock_wrlock(&cluster->lock);
-	fb_txn_topic(cluster, node);
-	pthread_rwlock_unlock(&cluster->lock);
 }
 
 static void answer_one(struct fb_request *req)
@@ -101,8 +85,8 @@ enum fb_outcome fb_find_coordinator(struct fb_request *req)
 	const struct kw_FindCoordinatorRequest *body = req->body;
 	bool ok = true;
 
-	if (body->keyType == TRANSACTION && !req->forced)
-		make_topic(req->cluster, req->node);
+	if ((body->keyType == GROUP || body->keyType == TRANSACTION) && !req->forced)
+		fb_topic_ensure(req->cluster, req->node, topic_of(body->keyType));
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	if (req->version < FIRST_BATCHED)
 		answer_one(req);

@@ -7,6 +7,7 @@
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/request/recorder.h"
 #include "fakebroker/rules/rules.h"
+#include "fakebroker/group/groups.h"
 #include "fakebroker/hooks/plugin.h"
 #include "fakebroker/hooks/workers.h"
 #include "fakebroker/base/mutants.h"
@@ -278,7 +279,7 @@ static int bring_up(struct fb_broker_process *process, const struct fb_settings 
 {
 	struct fb_cluster *cluster = process->cluster;
 
-	if (fb_cluster_format(cluster, err) < 0)
+	if (fb_groups_attach(cluster, err) < 0 || fb_cluster_format(cluster, err) < 0)
 		return err->code;
 	if (fb_cluster_join(cluster, err) < 0) {
 		blame_violation(process, err);

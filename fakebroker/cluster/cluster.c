@@ -73,6 +73,7 @@ void fb_cluster_free(struct fb_cluster *cluster)
 {
 	if (!cluster)
 		return;
+	cluster->server = NULL;   /* already freed */
 	if (cluster->events)
 		cluster->events->destroy(cluster);
 	fb_transactions_free(cluster->transactions);

@@ -114,10 +114,10 @@ struct fb_cluster;
 
 /* Callbacks into the group coordinator, which is a higher layer. All but destroy() run under the cluster's lock. */
 struct fb_cluster_events {
-	void (*tick)(struct fb_cluster *cluster, bool clock_moved);
+	void (*tick)(struct fb_cluster *cluster);
 	void (*marker_written)(struct fb_cluster *cluster, const struct fb_partition *partition,
 			       const struct fb_marker *marker);
-	void (*topic_deleted)(struct fb_cluster *cluster, const struct fb_topic *topic);
+	void (*topic_deleting)(struct fb_cluster *cluster, const struct fb_topic *topic);
 	void (*destroy)(struct fb_cluster *cluster);
 };
 
@@ -300,6 +300,10 @@ struct fb_topic *fb_topic_find(const struct fb_cluster *cluster, struct kw_str n
 struct fb_topic *fb_topic_find_id(const struct fb_cluster *cluster, struct kw_uuid id);
 /* One whose name differs in nothing but '.' and '_', if in that: the first, for there can be several. */
 struct fb_topic *fb_topic_find_alike(const struct fb_cluster *cluster, struct kw_str name);
+/* NULL if the topic or the partition does not exist. */
+struct fb_partition *fb_partition_find(const struct fb_cluster *cluster, struct kw_str topic, int32_t index);
+/* The partition of an internal topic whose leader coordinates a group or transactional id; NULL without the topic. */
+struct fb_partition *fb_coordinator_partition(const struct fb_cluster *cluster, const char *topic, struct kw_str key);
 /* Add a topic to the indexes that those functions search (0 or KT_ENOMEM), and remove it. */
 int fb_topic_index_add(struct fb_cluster *cluster, struct fb_topic *topic);
 void fb_topic_index_remove(struct fb_cluster *cluster, struct fb_topic *topic);

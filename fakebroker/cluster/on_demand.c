@@ -137,3 +137,19 @@ void fb_topics_on_demand(struct fb_cluster *cluster, const struct fb_node *node,
 	ask(&demand, &body);
 	kw_arena_fini(&demand.arena);
 }
+
+void fb_topic_ensure(struct fb_cluster *cluster, const struct fb_node *node, const char *topic)
+{
+	const struct kw_str name = kw_str(topic);
+	bool exists;
+
+	pthread_rwlock_rdlock(&cluster->lock);
+	exists = fb_topic_find(cluster, name) != NULL;
+	pthread_rwlock_unlock(&cluster->lock);
+	if (exists)
+		return;
+	pthread_rwlock_wrlock(&cluster->lock);
+	if (!fb_topic_find(cluster, name))
+		fb_topics_on_demand(cluster, node, &name, 1);
+	pthread_rwlock_unlock(&cluster->lock);
+}

@@ -14,5 +14,7 @@
  * are to have where there are fewer brokers, which is the kit's: Kafka refuses. Under the cluster's lock, for
  * writing. */
 void fb_topics_on_demand(struct fb_cluster *cluster, const struct fb_node *node, const struct kw_str *names, int32_t n);
+/* Creates one topic in that way unless it exists. Under no lock. */
+void fb_topic_ensure(struct fb_cluster *cluster, const struct fb_node *node, const char *topic);
 
 #endif

@@ -114,7 +114,7 @@ void fb_cluster_tick(struct fb_cluster *cluster, bool at_once)
 	}
 	if (cluster->events) {
 		pthread_rwlock_rdlock(&cluster->lock);
-		cluster->events->tick(cluster, at_once);
+		cluster->events->tick(cluster);
 		pthread_rwlock_unlock(&cluster->lock);
 	}
 	if (retention)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/cluster.h"
+#include "fakebroker/config/java_hash.h"
 #include "fakebroker/config/topicname.h"
 
 /* How a topic stands to what is looked for: below 0, 0, above 0. */
@@ -59,6 +60,25 @@ struct fb_topic *fb_topic_find_id(const struct fb_cluster *cluster, struct kw_uu
 struct fb_topic *fb_topic_find_alike(const struct fb_cluster *cluster, struct kw_str name)
 {
 	return find(cluster->topics_alike, cluster->ntopics, by_name_alike, &name);
+}
+
+struct fb_partition *fb_topic_partition(struct fb_topic *topic, int32_t index)
+{
+	return index >= 0 && index < topic->npartitions ? topic->partitions[index] : NULL;
+}
+
+struct fb_partition *fb_partition_find(const struct fb_cluster *cluster, struct kw_str topic, int32_t index)
+{
+	struct fb_topic *found = fb_topic_find(cluster, topic);
+
+	return found ? fb_topic_partition(found, index) : NULL;
+}
+
+struct fb_partition *fb_coordinator_partition(const struct fb_cluster *cluster, const char *topic, struct kw_str key)
+{
+	const struct fb_topic *found = fb_topic_find(cluster, kw_str(topic));
+
+	return found ? found->partitions[fb_java_slot(key, found->npartitions)] : NULL;
 }
 
 static int reserve(struct fb_topic ***topics, size_t n)

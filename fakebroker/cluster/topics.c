@@ -34,11 +34,6 @@ void fb_topic_unref(struct fb_topic *topic)
 	free(topic);
 }
 
-struct fb_partition *fb_topic_partition(struct fb_topic *topic, int32_t index)
-{
-	return index >= 0 && index < topic->npartitions ? topic->partitions[index] : NULL;
-}
-
 int16_t fb_partition_judge_epoch(const struct fb_partition *partition, int32_t currentLeaderEpoch)
 {
 	if (currentLeaderEpoch == -1 || currentLeaderEpoch == partition->leaderEpoch)
@@ -172,9 +167,9 @@ int fb_topic_create(struct fb_cluster *cluster, struct kw_str name, int32_t npar
 
 void fb_topic_delete(struct fb_cluster *cluster, struct fb_topic *topic)
 {
+	if (cluster->events)
+		cluster->events->topic_deleting(cluster, topic);
 	fb_topic_index_remove(cluster, topic);
 	fb_configs_forget(cluster->configs, FB_TOPIC, kw_str(topic->name));
-	if (cluster->events)
-		cluster->events->topic_deleted(cluster, topic);
 	fb_topic_unref(topic);
 }

@@ -4,14 +4,14 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/java_hash.h"
+#include "fakebroker/config/topicname.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 
 enum { NO_EPOCH = -1, LAST_EPOCH = INT16_MAX - 1, COORDINATOR_EPOCH = 0, FIRST_CAP = 8, MOST_IDS = 100000 };
 
-static const char topic_name[] = "__transaction_state";
+static const char topic_name[] = FB_TRANSACTIONS_TOPIC;
 
 const char *fb_txn_state_name(enum fb_txn_state state)
 {
@@ -61,11 +61,9 @@ void fb_transactions_free(struct fb_transactions *transactions)
 
 const struct fb_node *fb_txn_coordinator(struct fb_cluster *cluster, struct kw_str id)
 {
-	struct fb_topic *topic = fb_topic_find(cluster, kw_str(topic_name));
+	const struct fb_partition *partition = fb_coordinator_partition(cluster, topic_name, id);
 
-	if (!topic)
-		return NULL;
-	return fb_cluster_node(cluster, topic->partitions[fb_java_slot(id, topic->npartitions)]->leader);
+	return partition ? fb_cluster_node(cluster, partition->leader) : NULL;
 }
 
 void fb_txn_topic(struct fb_cluster *cluster, const struct fb_node *node)
@@ -432,6 +430,15 @@ void fb_txn_verify(struct fb_cluster *cluster, const struct fb_txn_producer *pro
 		errors[i] = error || has(txn, &partitions[i]) || fb_mutant(FB_M_VERIFY_ALWAYS)
 			  ? error : KW_ERR_TRANSACTION_ABORTABLE;
 	pthread_mutex_unlock(&transactions->lock);
+}
+
+int16_t fb_txn_check_open(const struct fb_transactions *transactions, const struct fb_txn_producer *producer,
+			  const struct fb_txn_partition *partition)
+{
+	const struct fb_txn *txn = find(transactions, producer->transactionalId);
+	int16_t error = judge(txn, producer);
+
+	return error || has(txn, partition) ? error : KW_ERR_TRANSACTION_ABORTABLE;
 }
 
 /* ---- EndTxn ---- */

@@ -98,5 +98,8 @@ int fb_txn_set(struct fb_cluster *cluster, const struct fb_txn_producer *produce
 
 /* For those who list them, with transactions->lock held. NULL if the id is not known. */
 const struct fb_txn *fb_txn_find(const struct fb_transactions *transactions, struct kw_str id);
+/* fb_txn_verify() for one partition, with transactions->lock held. */
+int16_t fb_txn_check_open(const struct fb_transactions *transactions, const struct fb_txn_producer *producer,
+			  const struct fb_txn_partition *partition);
 
 #endif

@@ -1,0 +1,52 @@
+#include "fakebroker/group/memory.h"
+
+#include <stdlib.h>
+
+#include "fakebroker/cluster/log_line.h"
+
+/* Precedes each allocation. No stored type needs more than 8-byte alignment. */
+struct header {
+	uint64_t size;
+};
+
+void *fb_group_alloc(struct fb_group_memory *memory, size_t size)
+{
+	struct header *header;
+
+	size += sizeof *header;
+	header = size <= memory->limit - memory->used ? calloc(1, size) : NULL;
+	if (!header) {
+		fb_log_repeated(KASSAY_ERROR, "the group coordinator is out of memory; kit.groups.max.bytes is %zu",
+				memory->limit);
+		return NULL;
+	}
+	header->size = size;
+	memory->used += size;
+	return header + 1;
+}
+
+void fb_group_release(struct fb_group_memory *memory, const void *p)
+{
+	struct header *header;
+
+	if (!p)
+		return;
+	header = (struct header *)p - 1;
+	memory->used -= header->size;
+	free(header);
+}
+
+bool fb_group_set_str(struct fb_group_memory *memory, struct kw_str *owned, struct kw_str value)
+{
+	char *copy = NULL;
+
+	if (owned->s && kw_str_eq(*owned, value))
+		return true;
+	if (value.n >= 0 && !(copy = fb_group_alloc(memory, (size_t)value.n)))
+		return false;
+	if (value.n > 0)
+		memcpy(copy, value.s, (size_t)value.n);
+	fb_group_release(memory, owned->s);
+	*owned = (struct kw_str){copy, value.n};
+	return true;
+}
