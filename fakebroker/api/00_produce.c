@@ -103,6 +103,8 @@ static void resolve(struct fb_request *req, struct fb_produce_item *item)
 	item->ref = fb_topic_ref(topic);
 	item->leader = item->partition->leader;
 	item->leaderEpoch = item->partition->leaderEpoch;
+	item->underMinIsr = item->partition->isr.n < topic->minInsyncReplicas &&
+			    item->partition->isr.n < item->partition->replicas.n;
 	item->conf = topic->conf;
 	item->chain = topic->chain ? fb_chain_ref(topic->chain) : NULL;
 }
@@ -117,6 +119,8 @@ static void judge_place(struct fb_produce_items *all, struct fb_produce_item *it
 		fb_item_refuse(item, 17, NULL);
 	else if (item->leader != req->node->id)
 		fb_item_refuse(item, 6, NULL);
+	else if (item->underMinIsr && all->body->acks == -1)
+		fb_item_refuse(item, KW_ERR_NOT_ENOUGH_REPLICAS, NULL);
 }
 
 static struct fb_append append_of(const struct fb_produce_items *all, struct fb_produce_item *item,

@@ -5,7 +5,7 @@
 #include "lib/wire/errors.h"
 
 enum { READ_UNCOMMITTED = 0, READ_COMMITTED = 1, NS_PER_MS = 1000000 };
-enum { FIRST_BY_ID = 13, FIRST_WITH_REPLICA_STATE = 15, FIRST_WITH_LEADER = 12 };
+enum { FIRST_BY_ID = 13, FIRST_WITH_REPLICA_STATE = 15, FIRST_WITH_LEADER = 12, FIRST_WITH_RACK = 11 };
 
 struct fetch {
 	struct fb_request *req;
@@ -29,6 +29,22 @@ static int32_t replica_id(const struct fetch *f)
 	return f->req->version >= FIRST_WITH_REPLICA_STATE ? f->body->replicaState.replicaId : f->body->replicaId;
 }
 
+/* KIP-392: consumers may read from followers. */
+static bool may_read(const struct fetch *f, const struct fb_partition *partition)
+{
+	return partition->leader == f->req->node->id ||
+	       (f->req->version >= FIRST_WITH_RACK && fb_partition_is_at(partition, f->req->node->id) &&
+		partition->leader != FB_NO_LEADER);
+}
+
+/* The follower to which the leader redirects the consumer, or -1. */
+static int32_t preferred_replica(const struct fetch *f, const struct fb_partition *partition)
+{
+	if (!f->req->node->rack_aware || f->body->rackId.n <= 0 || partition->leader != f->req->node->id)
+		return -1;
+	return fb_partition_follower_in(f->req->cluster, partition, f->body->rackId);
+}
+
 static struct fb_partition *find(const struct fetch *f, const struct fb_fetch_want *want, int16_t *error)
 {
 	struct fb_cluster *cluster = f->req->cluster;
@@ -43,7 +59,7 @@ static struct fb_partition *find(const struct fetch *f, const struct fb_fetch_wa
 		*error = KW_ERR_OFFSET_OUT_OF_RANGE;
 	else if (!partition)
 		*error = by_id(f) && !t ? KW_ERR_UNKNOWN_TOPIC_ID : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
-	else if (partition->leader != f->req->node->id || replica_id(f) >= 0)   /* no replica of ours fetches */
+	else if (!may_read(f, partition) || replica_id(f) >= 0)   /* no replica of ours fetches */
 		*error = KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	return partition;
 }
@@ -141,7 +157,7 @@ static bool is_ready(const struct fetch *f, const struct fb_fetch_want *want, in
 	int64_t end;
 
 	*bytes = 0;
-	if (error || judge_epoch(partition, want->data.currentLeaderEpoch))
+	if (error || judge_epoch(partition, want->data.currentLeaderEpoch) || preferred_replica(f, partition) >= 0)
 		return true;
 	pthread_mutex_lock(&partition->lock);
 	end = readable_end(f, partition);
@@ -236,8 +252,9 @@ static bool read_log(struct fetch *f, struct fb_partition *partition, const stru
 		out->highWatermark = partition->log.logEndOffset;
 		out->lastStableOffset = fb_last_stable_offset(&partition->log, &partition->producers);
 		out->logStartOffset = partition->log.logStartOffset;
+		out->preferredReadReplica = preferred_replica(f, partition);
 	}
-	if (!out->errorCode && !apart) {
+	if (!out->errorCode && !apart && out->preferredReadReplica < 0) {
 		end = readable_end(f, partition);
 		code = fb_log_read(&partition->log, from, end, max > 0 ? (size_t)max : 0,
 				   f->first && !fb_mutant(FB_M_FETCH_FIRST_BOUNDED), &f->req->arena, read);
@@ -316,7 +333,7 @@ static bool answer_partition(struct fetch *f, const struct fb_fetch_want *want,
 static bool is_news(const struct fetch *f, struct fb_fetch_want *want, const struct kw_FetchResponse_PartitionData *out)
 {
 	bool news = !f->context->incremental || fb_mutant(FB_M_SESSION_TELLS_ALL) || out->errorCode ||
-		    out->records.n > 0 || out->divergingEpoch.epoch >= 0 ||
+		    out->records.n > 0 || out->divergingEpoch.epoch >= 0 || out->preferredReadReplica >= 0 ||
 		    out->highWatermark != want->toldHighWatermark || out->logStartOffset != want->toldLogStartOffset;
 
 	want->toldHighWatermark = out->errorCode ? -1 : out->highWatermark;

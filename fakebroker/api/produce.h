@@ -13,6 +13,7 @@ struct fb_produce_item {
 	struct fb_topic *ref;               /* NULL: there is no such topic */
 	struct fb_partition *partition;     /* NULL: there is no such partition */
 	int32_t leader, leaderEpoch;        /* of the partition when it was looked up */
+	bool underMinIsr;
 	struct kw_topic_conf conf;
 	struct fb_chain *chain;
 	struct kw_verdict verdict;

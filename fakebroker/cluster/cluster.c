@@ -1,5 +1,6 @@
 /* Construction and destruction of the cluster. */
 #include "fakebroker/cluster/fetch_sessions.h"
+#include "fakebroker/cluster/quotas.h"
 #include "fakebroker/cluster/transactions.h"
 
 #include <stdio.h>
@@ -94,6 +95,7 @@ void fb_cluster_free(struct fb_cluster *cluster)
 		free(cluster->nodes[i].whyStopped);
 	}
 	free(cluster->nodes);
+	fb_quotas_free(cluster->quotas);
 	fb_metadata_fini(&cluster->metadata);
 	fb_configs_free(cluster->configs);
 	fb_configdefs_free(cluster->defs);

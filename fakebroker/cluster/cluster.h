@@ -36,6 +36,7 @@ struct fb_node {
 	char host[256];              /* advertised */
 	int port;
 	char *rack;                  /* NULL = null */
+	bool rack_aware;             /* replica.selector.class is RackAwareReplicaSelector */
 	struct kw_uuid incarnationId, logDir;
 	atomic_bool imitates;        /* kit.imitate.faults: what Kafka falls over, it falls over */
 	/* Guarded by the cluster's lock. */
@@ -104,6 +105,7 @@ struct fb_topic {
 	atomic_llong producers_seen_ms; /* when it was last looked which producers are too old; at first: made */
 	/* What the topic's configuration comes to; guarded by the cluster's lock. */
 	struct kw_topic_conf conf;
+	int32_t minInsyncReplicas;
 	struct fb_retention retention;
 	struct fb_compaction compaction;
 	struct fb_chain *chain;      /* NULL: no validators */
@@ -140,6 +142,7 @@ struct fb_cluster {
 	uint64_t topics_version;     /* changes when a topic is created, deleted or gets more partitions */
 	struct fb_configdefs *defs;
 	struct fb_configs *configs;
+	struct fb_quota *quotas;
 	struct fb_levels levels;
 	int registrationVersion;     /* the newest BrokerRegistration that the controller knows:
 					kit.registration.version */
@@ -273,6 +276,18 @@ void fb_broker_leaves(struct fb_cluster *cluster, int32_t id);
 void fb_leaderless_elect(struct fb_cluster *cluster);
 /* All replicas that run come to be in sync. Writes whole batches. */
 void fb_replicas_catch_up(struct fb_cluster *cluster);
+/* The next four write their change, but leave the batch open. */
+void fb_partition_catch_up(struct fb_cluster *cluster, struct fb_partition *partition);
+/* Starts an epoch with a running broker or FB_NO_LEADER. The broker joins the ISR and, if it holds no replica, takes
+ * over the old leader's. The caller also holds the partition's lock. */
+void fb_partition_set_leader(struct fb_cluster *cluster, struct fb_partition *partition, int32_t id);
+/* isr: distinct replicas, including the leader. */
+void fb_partition_set_isr(struct fb_cluster *cluster, struct fb_partition *partition, const struct fb_ids *isr);
+/* replicas: distinct brokers, at least one of them running. The leader stays if it is among them. */
+void fb_partition_reassign(struct fb_cluster *cluster, struct fb_partition *partition, const struct fb_ids *replicas);
+/* The in-sync follower in a consumer's rack (KIP-392); -1 if there is none or the leader is in that rack. */
+int32_t fb_partition_follower_in(const struct fb_cluster *cluster, const struct fb_partition *partition,
+				 struct kw_str rack);
 
 /* ---- sessions (heartbeats.c) ---- */
 

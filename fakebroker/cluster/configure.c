@@ -207,6 +207,7 @@ struct outcome {
 	struct fb_retention retention;
 	struct fb_compaction compaction;
 	int64_t segmentMs;
+	int32_t minInsyncReplicas;
 	struct fb_chain *chain;
 	char *key;                 /* NULL: the topic has that chain already, and keeps it */
 };
@@ -234,6 +235,7 @@ static void install(struct outcome *outcome)
 	struct fb_topic *topic = outcome->topic;
 
 	topic->conf = outcome->conf;
+	topic->minInsyncReplicas = outcome->minInsyncReplicas;
 	topic->retention = outcome->retention;
 	topic->compaction = outcome->compaction;
 	install_segments(outcome);
@@ -299,6 +301,7 @@ static int work_out(struct fb_cluster *cluster, struct fb_topic *topic, bool ane
 	*outcome = (struct outcome){.topic = topic};
 	lookup_init(&lookup, cluster, kw_str(topic->name), topic->partitions[0]->replicas.v[0]);
 	read_conf(&lookup, &outcome->conf);
+	outcome->minInsyncReplicas = (int32_t)number(&lookup, "min.insync.replicas", 1);
 	read_retention(&lookup, &outcome->retention);
 	read_compaction(&lookup, &outcome->conf, &outcome->compaction);
 	outcome->segmentMs = read_segment_ms(&lookup, outcome->compaction.compacts);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/metadata_records.h"
+#include "fakebroker/cluster/placement.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/config/twins.h"
 #include "fakebroker/base/mutants.h"
@@ -67,51 +68,14 @@ struct layout {
 	int32_t *replicas;         /* NULL: as the broker likes */
 };
 
-static int by_id(const void *a, const void *b)
-{
-	int32_t x = *(const int32_t *)a, y = *(const int32_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 /* rf 0: this is the first partition. */
 static bool judge_replicas(const struct fb_creation *creation, const assignment *a, int32_t rf, result *out)
 {
-	int32_t n = a->brokerIds.n, *ids = kw_alloc(creation->arena, (size_t)n * sizeof *ids);
+	const struct fb_ids ids = {a->brokerIds.v, a->brokerIds.n};
+	const char *message;
+	int16_t error = fb_check_replicas(creation->cluster, a->partitionIndex, &ids, rf, creation->arena, &message);
 
-	if (!ids)
-		return fail(out, KW_ERR_UNKNOWN_SERVER_ERROR, NULL);
-	if (n == 0)
-		return fail(out, KW_ERR_INVALID_REPLICA_ASSIGNMENT,
-		            "The manual partition assignment includes an empty replica list.");
-	memcpy(ids, a->brokerIds.v, (size_t)n * sizeof *ids);
-	qsort(ids, (size_t)n, sizeof *ids, by_id);
-	for (int32_t i = 0; i < n; i++) {
-		if (!fb_cluster_node(creation->cluster, ids[i]) || !fb_cluster_broker(creation->cluster, ids[i]))
-			return fail(out, KW_ERR_INVALID_REPLICA_ASSIGNMENT,
-				    kw_sprintf(creation->arena,
-					       "The manual partition assignment includes broker %d, but "
-					       "no such broker is registered.", ids[i]));
-		if (i && ids[i] == ids[i - 1])
-			return fail(out, KW_ERR_INVALID_REPLICA_ASSIGNMENT,
-				    kw_sprintf(creation->arena,
-					       "The manual partition assignment includes the broker %d "
-					       "more than once.", ids[i]));
-	}
-	if (rf && n != rf)
-		return fail(out, KW_ERR_INVALID_REPLICA_ASSIGNMENT,
-			    kw_sprintf(creation->arena, "The manual partition assignment includes a partition with %d "
-				       "replica(s), but this is not consistent with previous partitions, which have "
-				       "%d replica(s).", n, rf));
-	return true;
-}
-
-static bool any_runs(const struct fb_cluster *cluster, const assignment *a)
-{
-	for (int32_t i = 0; i < a->brokerIds.n; i++)
-		if (fb_node_runs(cluster, a->brokerIds.v[i]))
-			return true;
-	return false;
+	return !error || fail(out, error, message);
 }
 
 /* Kafka walks the partitions in the order of the request, and only then looks for gaps. */
@@ -136,12 +100,6 @@ static bool judge_assignments(const struct fb_creation *creation, const creatabl
 					       a->partitionIndex));
 		if (!judge_replicas(creation, a, rf, out))
 			return false;
-		if (!any_runs(creation->cluster, a))
-			return fail(out, KW_ERR_INVALID_REPLICA_ASSIGNMENT,
-				    kw_sprintf(creation->arena,
-					       "All brokers specified in the manual partition assignment "
-					       "for partition %d are fenced or in controlled shutdown.",
-					       a->partitionIndex));
 		rf = a->brokerIds.n;
 	}
 	for (int32_t i = 0; i < topic->assignments.n; i++)
@@ -183,47 +141,14 @@ static int32_t setting(const struct fb_creation *creation, const char *name)
 	return (int32_t)fb_configs_long(creation->cluster->configs, FB_BROKER, KW_NULL_STR, FB_CONTROLLER_ID, name, 1);
 }
 
-/* Our brokers that are registered; *running of them run. Others cannot have replicas here. */
-static int32_t count_brokers(const struct fb_creation *creation, int32_t *running)
-{
-	struct fb_cluster *cluster = creation->cluster;
-	int32_t registered = 0;
-
-	*running = 0;
-	for (size_t i = 0; i + 1 < cluster->nnodes; i++) {
-		int32_t id = cluster->nodes[i].id;
-
-		registered += fb_cluster_broker(cluster, id) != NULL;
-		*running += fb_node_runs(cluster, id);
-	}
-	return registered;
-}
-
-static bool cannot_place(const struct fb_creation *creation, const struct layout *layout, result *out, const char *why)
-{
-	return fail(out, KW_ERR_INVALID_REPLICATION_FACTOR,
-		    kw_sprintf(creation->arena, "Unable to replicate the partition %d time(s): %s", layout->rf, why));
-}
-
-/* StripedReplicaPlacer. What it says besides, since directories can be cordoned. */
 static bool judge_place(const struct fb_creation *creation, const struct layout *layout, result *out)
 {
-	bool cordons = fb_configdef_find(creation->cluster->defs, FB_BROKER, kw_str("cordoned.log.dirs"));
-	int32_t running, brokers = count_brokers(creation, &running);
+	const char *why = NULL;
+	int16_t error = fb_check_replication_factor(creation->cluster, layout->rf, creation->arena, &why);
 
-	if (layout->rf <= 0)
-		return cannot_place(creation, layout, out, kw_sprintf(creation->arena, "Invalid replication factor %d: "
-				    "the replication factor must be positive.", layout->rf));
-	if (running == 0)
-		return cannot_place(creation, layout, out, cordons ? "All brokers are currently fenced, or have all "
-				    "their log directories cordoned." : "All brokers are currently fenced.");
-	if (layout->rf > brokers)
-		return cannot_place(creation, layout, out,
-				    kw_sprintf(creation->arena, "The target replication factor of %d cannot be reached "
-					       "because only %d broker(s) are registered%s.", layout->rf, brokers,
-					       cordons ? " or some brokers have all their log directories cordoned"
-						       : ""));
-	return true;
+	if (why)
+		why = kw_sprintf(creation->arena, "Unable to replicate the partition %d time(s): %s", layout->rf, why);
+	return !error || fail(out, error, why);
 }
 
 static bool judge_layout(const struct fb_creation *creation, const creatable *topic, struct layout *layout, result *out)
@@ -261,6 +186,10 @@ static bool describe(const struct fb_creation *creation, const struct fb_topic *
 
 	if (n < 0)
 		return false;
+	for (int i = 0; i < n; i++)   /* the request's values are echoed as typed */
+		if (d[i].source == FB_SRC_TOPIC && !d[i].isSensitive)
+			d[i].value = fb_configs_dynamic(creation->cluster->configs, FB_TOPIC, kw_str(topic->name),
+							d[i].name);
 	out->configs.v = kw_new_array(&kw_CreateTopicsResponse_CreatableTopicConfigs_struct, n, creation->arena);
 	out->configs.n = out->configs.v ? n : 0;
 	for (int i = 0; i < out->configs.n; i++)

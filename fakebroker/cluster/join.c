@@ -1,5 +1,6 @@
 /* Our own brokers register at our own controller: the same check as for any other broker. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "fakebroker/cluster/metadata_records.h"
 
@@ -91,11 +92,41 @@ static void read_imitates(const struct fb_cluster *cluster, struct fb_node *node
 		     fb_configs_bool(cluster->configs, FB_BROKER, KW_NULL_STR, node->id, "kit.imitate.faults", false));
 }
 
+static int default_static(struct fb_cluster *cluster, int32_t node, const char *name, const char *value,
+			  struct kt_err *err)
+{
+	if (fb_configs_static(cluster->configs, node, kw_str(name)).n >= 0)
+		return 0;
+	return fb_configs_set_static(cluster->configs, node, kw_str(name), kw_str(value), err);
+}
+
+/* A node's id is a static config. broker.rack overrides the rack of a scenario. */
+static int read_identity(struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err)
+{
+	struct kw_str rack, selector;
+	char id[12];
+
+	snprintf(id, sizeof id, "%d", node->id);
+	if (default_static(cluster, node->id, "node.id", id, err) < 0 ||
+	    default_static(cluster, node->id, "broker.id", id, err) < 0)
+		return err->code;
+	selector = fb_configs_static(cluster->configs, node->id, kw_str("replica.selector.class"));
+	node->rack_aware = kw_str_is(selector, "org.apache.kafka.common.replica.RackAwareReplicaSelector");
+	rack = fb_configs_static(cluster->configs, node->id, kw_str("broker.rack"));
+	if (rack.n < 0)
+		return 0;
+	free(node->rack);
+	node->rack = strndup(rack.s, (size_t)rack.n);
+	return node->rack ? 0 : kt_fail(err, KT_ENOMEM, "out of memory");
+}
+
 int fb_node_join(struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err)
 {
 	struct kw_arena arena;
 	int code;
 
+	if (read_identity(cluster, node, err) < 0)
+		return err->code;
 	read_imitates(cluster, node);
 	kw_arena_init(&arena, 0);
 	code = join(cluster, node, &arena, err);
@@ -123,6 +154,8 @@ int fb_cluster_format(struct fb_cluster *cluster, struct kt_err *err)
 
 	cluster->registrationVersion = (int)fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, FB_CONTROLLER_ID,
 							    "kit.registration.version", FB_STATICS_VERSION);
+	if (read_identity(cluster, fb_cluster_controller(cluster), err) < 0)
+		return err->code;
 	read_imitates(cluster, fb_cluster_controller(cluster));
 	kw_arena_init(&arena, 0);
 	if (cluster->levels.v[FB_ELR_VERSION] > 0) {

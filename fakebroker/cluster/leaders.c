@@ -70,6 +70,12 @@ static int32_t choose(const struct fb_cluster *cluster, const struct fb_partitio
 	for (int32_t i = 0; i < replicas.n; i++)
 		if (fb_node_runs(cluster, replicas.v[i]) && fb_ids_contain(electable, replicas.v[i]))
 			return replicas.v[i];
+	if (!fb_configs_bool(cluster->configs, FB_TOPIC, kw_str(partition->topic->name), FB_CONTROLLER_ID,
+			     "unclean.leader.election.enable", false))
+		return FB_NO_LEADER;
+	for (int32_t i = 0; i < replicas.n; i++)
+		if (fb_node_runs(cluster, replicas.v[i]))
+			return replicas.v[i];
 	return FB_NO_LEADER;
 }
 
@@ -94,6 +100,7 @@ static void elect(const struct fb_cluster *cluster, struct fb_partition *partiti
 	if (leader == FB_NO_LEADER)
 		return;
 	if (!fb_ids_contain(&partition->isr, leader)) {
+		partition->isr.n = 0;
 		append(&partition->isr, leader);
 		take_out(&partition->elr, leader);
 		change->isr = change->elr = true;
@@ -151,7 +158,7 @@ static void lead_again(struct fb_cluster *cluster, struct fb_partition *partitio
 	fb_write_partition_change(cluster, partition, &change);
 }
 
-static void catch_up(struct fb_cluster *cluster, struct fb_partition *partition)
+void fb_partition_catch_up(struct fb_cluster *cluster, struct fb_partition *partition)
 {
 	struct fb_ids replicas = partition->replicas;
 	struct fb_partition_change change = {0};
@@ -212,7 +219,96 @@ void fb_replicas_catch_up(struct fb_cluster *cluster)
 		for (size_t i = 0; i < cluster->ntopics; i++)
 			for (int32_t p = 0; p < cluster->topics[i]->npartitions; p++)
 				if (cluster->topics[i]->partitions[p]->leader == cluster->nodes[n].id)
-					catch_up(cluster, cluster->topics[i]->partitions[p]);
+					fb_partition_catch_up(cluster, cluster->topics[i]->partitions[p]);
 		fb_wrote(cluster);
 	}
+}
+
+/* ---- changes on request ---- */
+
+static void copy_ids(struct fb_ids *to, const struct fb_ids *from)
+{
+	memcpy(to->v, from->v, (size_t)from->n * sizeof *from->v);
+	to->n = from->n;
+}
+
+/* Requests that wait on a coordinator watch their group, not its partition, so all are retried. */
+static void publish(struct fb_cluster *cluster, struct fb_partition *partition, struct fb_partition_change *change)
+{
+	if (change->isr) {
+		change->elr = partition->elr.n > 0;
+		change->lastKnown = partition->lastKnown != FB_NO_LEADER;
+		partition->elr.n = 0;
+		partition->lastKnown = FB_NO_LEADER;
+	}
+	fb_write_partition_change(cluster, partition, change);
+	if (partition->topic->internal && cluster->server)
+		fb_server_poke(cluster->server);
+	else
+		fb_server_wake(cluster->server, partition);
+}
+
+void fb_partition_set_leader(struct fb_cluster *cluster, struct fb_partition *partition, int32_t id)
+{
+	struct fb_partition_change change = {0};
+
+	if (id != FB_NO_LEADER && !fb_partition_is_at(partition, id)) {
+		int32_t slot = partition->replicas.n - 1;
+
+		while (slot > 0 && partition->replicas.v[slot] != partition->leader)
+			slot--;
+		take_out(&partition->isr, partition->replicas.v[slot]);
+		partition->replicas.v[slot] = id;
+		change.replicas = true;
+	}
+	if (id != FB_NO_LEADER && !fb_ids_contain(&partition->isr, id)) {
+		if (partition->isr.n == 1 && !fb_node_runs(cluster, partition->isr.v[0]))
+			partition->isr.n = 0;
+		append(&partition->isr, id);
+		change.isr = true;
+	}
+	begin_epoch(partition, id, &change);
+	publish(cluster, partition, &change);
+}
+
+void fb_partition_set_isr(struct fb_cluster *cluster, struct fb_partition *partition, const struct fb_ids *isr)
+{
+	pthread_mutex_lock(&partition->lock);
+	copy_ids(&partition->isr, isr);
+	publish(cluster, partition, &(struct fb_partition_change){.isr = true});
+	pthread_mutex_unlock(&partition->lock);
+}
+
+void fb_partition_reassign(struct fb_cluster *cluster, struct fb_partition *partition, const struct fb_ids *replicas)
+{
+	struct fb_partition_change change = {.replicas = true, .isr = true};
+	bool removes = false;
+
+	for (int32_t i = 0; i < partition->replicas.n; i++)
+		removes |= !fb_ids_contain(replicas, partition->replicas.v[i]);
+	pthread_mutex_lock(&partition->lock);
+	copy_ids(&partition->replicas, replicas);
+	partition->isr.n = 0;
+	for (int32_t i = 0; i < replicas->n; i++)
+		if (fb_node_runs(cluster, replicas->v[i]))
+			append(&partition->isr, replicas->v[i]);
+	if (removes || partition->leader == FB_NO_LEADER)
+		begin_epoch(partition, choose(cluster, partition), &change);
+	publish(cluster, partition, &change);
+	pthread_mutex_unlock(&partition->lock);
+}
+
+int32_t fb_partition_follower_in(const struct fb_cluster *cluster, const struct fb_partition *partition,
+				 struct kw_str rack)
+{
+	int32_t follower = -1;
+
+	for (int32_t i = 0; i < partition->isr.n; i++) {
+		if (!kw_str_is(rack, fb_cluster_node(cluster, partition->isr.v[i])->rack))
+			continue;
+		if (partition->isr.v[i] == partition->leader)
+			return -1;
+		follower = partition->isr.v[i];
+	}
+	return follower;
 }

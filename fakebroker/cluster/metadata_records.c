@@ -180,6 +180,22 @@ void fb_write_configs(struct fb_cluster *cluster, const struct fb_change *change
 	}
 }
 
+void fb_write_quota(struct fb_cluster *cluster, const struct fb_quota_entity *entity, int key, double value)
+{
+	struct kw_ClientQuotaRecord_EntityData parts[FB_QUOTA_NTYPES];
+	RECORD(ClientQuotaRecord);
+
+	record.entity.v = parts;
+	for (int i = 0; i < FB_QUOTA_NTYPES; i++)
+		if (entity->has[i])
+			parts[record.entity.n++] = (struct kw_ClientQuotaRecord_EntityData){
+				.entityType = kw_str(fb_quota_types[i]), .entityName = entity->names[i]};
+	record.key = kw_str(fb_quota_keys[key].name);
+	record.value = value;
+	record.remove = value == 0;
+	ADD(cluster, ClientQuotaRecord, 0);
+}
+
 /* ---- topics ---- */
 
 /* The directory that a replica is put in: the broker's, if it has only one. */
@@ -240,7 +256,12 @@ void fb_write_topic(struct fb_cluster *cluster, const struct fb_topic *topic, co
 	ADD(cluster, TopicRecord, 0);
 	fb_write_configs(cluster, configs, n);
 	write_clear_elr(cluster, topic, configs, n);
-	for (int32_t i = 0; i < topic->npartitions; i++)
+	fb_write_partitions(cluster, topic, 0);
+}
+
+void fb_write_partitions(struct fb_cluster *cluster, const struct fb_topic *topic, int32_t first)
+{
+	for (int32_t i = first; i < topic->npartitions; i++)
 		write_partition(cluster, topic, i);
 }
 
@@ -256,6 +277,7 @@ void fb_write_partition_change(struct fb_cluster *cluster, const struct fb_parti
 			       const struct fb_partition_change *change)
 {
 	int32_t lastKnown = partition->lastKnown;
+	struct kw_uuid directories[FB_MAX_NODES];
 
 	if (!change->isr && !change->leader && !change->elr)
 		return;
@@ -263,6 +285,16 @@ void fb_write_partition_change(struct fb_cluster *cluster, const struct fb_parti
 
 	record.partitionId = partition->index;
 	record.topicId = partition->topic->id;
+	if (change->replicas) {
+		record.replicas.v = partition->replicas.v;
+		record.replicas.n = partition->replicas.n;
+	}
+	if (change->replicas && partition_version(cluster) > 0) {
+		for (int32_t i = 0; i < partition->replicas.n; i++)
+			directories[i] = directory_of(cluster, partition->replicas.v[i]);
+		record.directories.v = directories;
+		record.directories.n = partition->replicas.n;
+	}
 	if (change->isr) {
 		record.isr.v = partition->isr.v;
 		record.isr.n = partition->isr.n;

@@ -9,6 +9,7 @@
 #define KASSAY_FAKEBROKER_CLUSTER_METADATA_RECORDS_H
 
 #include "fakebroker/cluster/cluster.h"
+#include "fakebroker/cluster/quotas.h"
 
 /* Ends the batch of what was written since the last call. */
 void fb_wrote(struct fb_cluster *cluster);
@@ -29,13 +30,17 @@ void fb_write_voters(struct fb_cluster *cluster);
 void fb_write_feature(struct fb_cluster *cluster, enum fb_feature feature, int16_t level);
 /* BROKER_LOGGER changes are a node's own and not written. */
 void fb_write_configs(struct fb_cluster *cluster, const struct fb_change *changes, size_t n);
+/* A value of 0 is a removal. */
+void fb_write_quota(struct fb_cluster *cluster, const struct fb_quota_entity *entity, int key, double value);
 /* configs: the topic's own. */
 void fb_write_topic(struct fb_cluster *cluster, const struct fb_topic *topic, const struct fb_change *configs,
 		    size_t n);
+/* The partitions from `first` on. */
+void fb_write_partitions(struct fb_cluster *cluster, const struct fb_topic *topic, int32_t first);
 void fb_write_topic_removal(struct fb_cluster *cluster, const struct fb_topic *topic);
 /* What of a partition is not as it was. */
 struct fb_partition_change {
-	bool isr, leader, elr, lastKnown;
+	bool replicas, isr, leader, elr, lastKnown;
 };
 
 /* Its new state, in what has changed; nothing, when nothing has. */

@@ -122,6 +122,8 @@ static bool reportable(const struct fb_configs *configs, int32_t node, const str
 {
 	struct kw_str value = fb_configs_static(configs, node, kw_str(def->name));
 
+	if (strcmp(def->name, "node.id") == 0 || strcmp(def->name, "broker.id") == 0)
+		return false;   /* the registration has a field for it */
 	if (value.n < 0)
 		return false;
 	return !def->def || !kw_str_eq(fb_canonical(def, value, arena), fb_canonical(def, kw_str(def->def), arena));

@@ -57,13 +57,16 @@ static struct fb_frame *copy_out(const uint8_t *header, const uint8_t *body, siz
 	return frame;
 }
 
-static void drop_first(struct fb_log *log)
+static void release(struct fb_log *log, const struct fb_entry *entry)
 {
-	struct fb_entry *entry = &log->entries[log->first++];
-
 	log->bytes -= entry->size;
 	log->pinned -= pinned_by(entry);
 	fb_frame_unref(entry->frame);
+}
+
+static void drop_first(struct fb_log *log)
+{
+	release(log, &log->entries[log->first++]);
 }
 
 static void obey_limit(struct fb_log *log)
@@ -495,6 +498,22 @@ void fb_log_trim(struct fb_log *log, int64_t offset)
 	log->logStartOffset = offset;
 	while (log->first < log->n && log->entries[log->first].lastOffset < offset)
 		drop_first(log);
+}
+
+void fb_log_truncate(struct fb_log *log, int64_t offset)
+{
+	size_t end = fb_log_find(log, offset);
+
+	if (end < log->n && log->entries[end].baseOffset < offset)
+		offset = log->entries[end].baseOffset;
+	while (log->n > end)
+		release(log, &log->entries[--log->n]);
+	log->logEndOffset = offset;
+	if (log->logStartOffset > offset)
+		log->logStartOffset = offset;
+	if (log->cleanedTo > offset)
+		log->cleanedTo = offset;
+	fb_log_roll(log);
 }
 
 void fb_log_fini(struct fb_log *log)

@@ -141,5 +141,7 @@ void fb_log_roll_for(struct fb_log *log, size_t size, int64_t maxTimestamp);
 void fb_log_replace(struct fb_log *log, size_t end, const struct fb_entry *entries, size_t n);
 /* DeleteRecords: moves logStartOffset up to offset (at most logEndOffset) and drops whole batches below it. */
 void fb_log_trim(struct fb_log *log, int64_t offset);
+/* Drops the batch that holds offset and all later ones. See truncate.h for the state that depends on them. */
+void fb_log_truncate(struct fb_log *log, int64_t offset);
 
 #endif

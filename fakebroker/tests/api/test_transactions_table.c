@@ -6,38 +6,6 @@
 
 #define TABLE "fakebroker/tests/data/transactions_kafka_4.4.0.json"
 
-enum { PRINT = JSON_COMPACT | JSON_ENCODE_ANY | JSON_SORT_KEYS };
-
-static int by_text(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
-/* The same with every array in the order of its elements' texts. */
-static json_t *sorted(json_t *json)
-{
-	size_t n = json_array_size(json), i;
-	char **texts = calloc(n + 1, sizeof *texts);
-	const char *name;
-	json_t *value;
-	void *next;
-
-	json_object_foreach_safe(json, next, name, value) json_object_set_new(json, name, sorted(value));
-	json_array_foreach(json, i, value) {
-		json_t *element = sorted(value);
-
-		texts[i] = json_dumps(element, PRINT);
-		json_decref(element);
-	}
-	qsort(texts, n, sizeof *texts, by_text);
-	for (i = 0; i < n; i++) {
-		json_array_set_new(json, i, json_loads(texts[i], JSON_DECODE_ANY, NULL));
-		free(texts[i]);
-	}
-	free(texts);
-	return json_incref(json);
-}
-
 static void print(const char *what, json_t *json)
 {
 	printf("%s ", what);
