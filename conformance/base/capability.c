@@ -65,13 +65,28 @@ bool cf_need_level(const char *need, int *level)
 	return true;
 }
 
+bool cf_need_setting(const char *need, struct cf_setting_need *setting)
+{
+	int64_t number;
+	int end = 0;
+
+	if (sscanf(need, "setting:%99[^<>=]%c%n", setting->name, &setting->relation, &end) != 2)
+		return false;
+	setting->value = need + end;
+	if (setting->relation == '=')
+		return true;
+	return strchr("<>", setting->relation) && *setting->value++ == '=' &&
+	       kt_parse_int(setting->value, INT64_MIN, INT64_MAX, &number, NULL) == 0;
+}
+
 int cf_need_check(const char *need, struct kt_err *err)
 {
+	struct cf_setting_need setting;
 	struct kt_near near;
 	int api, version, level;
 
 	if (cf_capability_find(need) < CF_NCAPABILITIES || cf_need_api(need, &api, &version) ||
-	    cf_need_level(need, &level))
+	    cf_need_level(need, &level) || cf_need_setting(need, &setting))
 		return 0;
 	kt_near_init(&near, need);
 	for (int i = 0; i < CF_NCAPABILITIES; i++)

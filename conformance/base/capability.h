@@ -35,6 +35,7 @@ enum cf_capability {
 
 struct cf_ability {
 	bool present;
+	bool uncertain;           /* the probe failed, so absence is not established */
 	char evidence[400];       /* what was asked and answered */
 };
 
@@ -52,5 +53,15 @@ int cf_need_check(const char *need, struct kt_err *err);
 bool cf_need_api(const char *need, int *api, int *version);
 /* The level of "level:N", 1-32767. False when need is none of that form. */
 bool cf_need_level(const char *need, int *level);
+
+/* A condition on a broker config, a topic default or a finalized feature level. */
+struct cf_setting_need {
+	char name[100];
+	char relation; /* '=', '<' for <=, '>' for >= */
+	const char *value;
+};
+
+/* Parses "setting:NAME=TEXT", "setting:NAME<=N" or "setting:NAME>=N". False for any other need. */
+bool cf_need_setting(const char *need, struct cf_setting_need *setting);
 
 #endif

@@ -11,6 +11,11 @@ const char *cf_text(json_t *object, const char *name);
 json_int_t cf_integer(json_t *object, const char *name, json_int_t fallback);
 /* True only if the member is the boolean true. */
 bool cf_flag(json_t *object, const char *name);
+/* Returns a new array of the non-null values at a dotted path. Arrays on the way are flattened, so
+ * "topics.partitions" yields the partitions of all topics. */
+json_t *cf_collect(json_t *json, const char *path);
+/* Whether array has an element equal to value. */
+bool cf_contains(json_t *array, json_t *value);
 /* Appends value to array unless an equal element exists. Takes the reference. */
 void cf_append_unique(json_t *array, json_t *value);
 

@@ -8,6 +8,7 @@
 /* X(name, function, help) */
 #define CF_COMMANDS(X)                                                                                        \
 	X(run, cf_command_run, "run the suite against a broker")                                              \
+	X(cleanup, cf_command_cleanup, "list and remove what a killed run left on a cluster")                 \
 	X(list, cf_command_list, "the cases, one a line")                                                     \
 	X(show, cf_command_show, "a case: what it sends, what may come back, which requirement it proves")    \
 	X(requirements, cf_command_requirements, "the register, with the cases that prove each requirement")  \
@@ -26,6 +27,9 @@ CF_COMMANDS(CF_X)
 
 /* The option --data, for a table of options. */
 #define CF_DATA_OPTION(to) KT_STR(0, "data", "DIR", (to), "directory with requirements/, cases/ and profiles/")
+
+#define CF_COMMAND_CONFIG_OPTION(to) \
+	KT_STR(0, "command-config", "FILE", (to), "client properties for TLS and SASL, as for Kafka's tools")
 
 /* Loads the suite and tells on stderr, as `program`, of every file that is not right. Returns 0 or the exit code. */
 int cf_load_or_complain(struct cf_suite *suite, const char *data, const char *program);

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "conformance/cli/command.h"
+#include "conformance/cli/setup.h"
 #include "kw_messages.h"
 #include "lib/client/cluster.h"
 #include "lib/client/login.h"
@@ -19,13 +19,14 @@ enum { FETCH = 1, FETCH_BY_NAME = 12 };
 enum { TIMEOUT_MS = 10000, APPEARS_MS = 3000, WAIT_MS = 500, ANSWER_MAX = 64 << 20, TOPIC_MAX = 249 };
 
 static struct {
-	const char *bootstrap, *topic, *out;
+	const char *bootstrap, *topic, *out, *command_config;
 	int partition, batches;
 	int64_t offset;
 } given = {.batches = 1, .offset = -1};
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
+	CF_COMMAND_CONFIG_OPTION(&given.command_config),
 	KT_STR(0, "topic", "NAME", &given.topic, "whose batches (required)"),
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "of that partition (0)"),
 	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX, "from the batch on that holds this offset (required)"),
@@ -174,13 +175,15 @@ static int capture(struct kc_cluster *cluster, FILE **f, struct kt_err *err)
 
 static int capture_to_file(struct kt_err *err)
 {
-	static const struct kc_login nobody = {.how = "capture has none to give: name a listener without"};
+	struct kc_login login = {0};
 	struct kc_cluster *cluster = NULL;
 	int status = KT_EXIT_ENGINE;
 	FILE *f = NULL;
 
-	if (kc_cluster_open(given.bootstrap, "kassay-conformance", &nobody, kc_now_ms() + TIMEOUT_MS, &cluster,
-			    err) == 0)
+	if (cf_login_load(&login, given.command_config, err))
+		status = KT_EXIT_USAGE;
+	else if (kc_cluster_open(given.bootstrap, "kassay-conformance", &login, kc_now_ms() + TIMEOUT_MS, &cluster,
+				 err) == 0)
 		status = capture(cluster, &f, err);
 	else if (err->code == KT_ESYNTAX)
 		status = KT_EXIT_USAGE;
@@ -191,6 +194,7 @@ static int capture_to_file(struct kt_err *err)
 	if (f && f != stdout)
 		fclose(f);
 	kc_cluster_free(cluster);
+	kc_login_fini(&login);
 	return status;
 }
 

@@ -6,7 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "conformance/cli/command.h"
+#include "conformance/cli/setup.h"
+#include "conformance/base/run_name.h"
 #include "conformance/diff/known.h"
 #include "conformance/diff/shrink.h"
 #include "conformance/diff/side.h"
@@ -22,7 +23,7 @@ enum { MOST_QUESTIONS = 120, MOST_SHOWN = 20 };
 static const char *const families[] = {"produce", NULL};
 
 static struct {
-	const char *a, *b, *out, *data;
+	const char *a, *b, *out, *data, *config, *config_b;
 	int64_t seed;
 	int count, family;
 } given = {.seed = -1, .count = 1000};
@@ -31,6 +32,8 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Brokers"),
 	KT_STR(0, "a", "HOST:PORT", &given.a, "the reference (required)"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "the one that is held against it (required)"),
+	CF_COMMAND_CONFIG_OPTION(&given.config),
+	KT_STR(0, "command-config-b", "FILE", &given.config_b, "the same for --b, if it differs"),
 	KT_GROUP("Requests"),
 	KT_CHOICE(0, "family", "NAME", &given.family, families, "what is sent: produce (produce)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "the same seed sends the same (random)"),
@@ -57,16 +60,9 @@ static const struct kt_cli cli = {
 	},
 };
 
-static volatile sig_atomic_t interrupted;
-
-static void on_signal(int number)
-{
-	(void)number;
-	interrupted = 1;
-}
-
 struct session {
 	struct cf_side a, b;
+	struct kc_login login_a, login_b;
 	struct cf_known known;
 	bool old;                  /* both serve Produce 0 to 2 */
 	int newest;                /* version of Produce that both list: of a newer one they could only differ */
@@ -110,7 +106,7 @@ static bool differs(void *arg, json_t *mutation)
 	json_t *a, *b;
 	bool differ = false;
 
-	if (interrupted || session->err.code || is_too_new(session, mutation) || !renew(session, mutation))
+	if (cf_interrupted || session->err.code || is_too_new(session, mutation) || !renew(session, mutation))
 		return false;
 	if (ask(session, mutation, &a, &b))
 		differ = !json_equal(a, b);
@@ -264,7 +260,7 @@ static void run(struct session *session)
 	bool progress = isatty(STDERR_FILENO);
 	int64_t now_ms = (int64_t)time(NULL) * 1000;
 
-	while (session->sent < given.count && session->shown < MOST_SHOWN && !interrupted)
+	while (session->sent < given.count && session->shown < MOST_SHOWN && !cf_interrupted)
 		if (!send_one(session, &dice, now_ms))
 			break;
 		else if (progress && session->sent % 50 == 0)
@@ -285,7 +281,7 @@ static int tell(struct session *session)
 	printf(session->old ? "; Produce 0 to 2 among them\n" : "\n");
 	if (session->shown == MOST_SHOWN)
 		printf("ended after %d differences\n", MOST_SHOWN);
-	if (interrupted)
+	if (cf_interrupted)
 		return KT_EXIT_INCOMPLETE;
 	return session->shown ? KT_EXIT_VERDICT : KT_EXIT_OK;
 }
@@ -293,15 +289,18 @@ static int tell(struct session *session)
 static int open_all(struct session *session, struct kt_err *err)
 {
 	struct cf_data data;
-	char prefix[64];
+	char prefix[64], name[CF_RUN_NAME_SIZE];
 	int a, b;
 
-	snprintf(prefix, sizeof prefix, "kassay-diff-%lld-%d", (long long)given.seed, (int)getpid());
+	cf_run_name_new(name);
+	snprintf(prefix, sizeof prefix, "kassay-%s-diff", name);
 	if (cf_data_find(&data, given.data, err) || cf_known_load(&session->known, data.dir, err) ||
+	    cf_login_load(&session->login_a, given.config, err) ||
+	    cf_login_load(&session->login_b, given.config_b ? given.config_b : given.config, err) ||
 	    (given.out && kt_file_make_dir(given.out, err)))
 		return KT_EXIT_USAGE;
-	if (cf_side_open(&session->a, "a", given.a, prefix, err) ||
-	    cf_side_open(&session->b, "b", given.b, prefix, err))
+	if (cf_side_open(&session->a, "a", given.a, &session->login_a, prefix, err) ||
+	    cf_side_open(&session->b, "b", given.b, &session->login_b, prefix, err))
 		return err->code == KT_ESYNTAX || err->code == KT_ERANGE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
 	session->old = cf_side_serves_old(&session->a) && cf_side_serves_old(&session->b);
 	if ((a = cf_side_newest(&session->a, err)) < 0 || (b = cf_side_newest(&session->b, err)) < 0)
@@ -314,7 +313,6 @@ static int open_all(struct session *session, struct kt_err *err)
 
 int cf_command_diff(int argc, char **argv)
 {
-	struct sigaction action = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
 	struct session session = {0};
 	struct kt_err err = {0};
 	int status;
@@ -327,8 +325,7 @@ int cf_command_diff(int argc, char **argv)
 	}
 	if (given.seed < 0)
 		given.seed = cf_random_seed();
-	sigaction(SIGINT, &action, NULL);
-	sigaction(SIGTERM, &action, NULL);
+	cf_catch_signals();
 	status = open_all(&session, &err);
 	if (status) {
 		kt_complain(PROGRAM, &err);
@@ -338,6 +335,8 @@ int cf_command_diff(int argc, char **argv)
 	}
 	cf_side_close(&session.a);
 	cf_side_close(&session.b);
+	kc_login_fini(&session.login_a);
+	kc_login_fini(&session.login_b);
 	cf_known_free(&session.known);
 	return status;
 }

@@ -178,17 +178,29 @@ static const struct cf_case *find(const struct cf_suite *suite, const char *id)
 	return NULL;
 }
 
+static void put_clean(const char *text, const char *after)
+{
+	kt_put_clean(stdout, text);
+	fputs(after, stdout);
+}
+
 static void print_case(const struct cf_case *cas)
 {
-	printf("%s\n%s\n\n", cas->id, cas->title);
+	put_clean(cas->id, "\n");
+	put_clean(cas->title, "\n\n");
 	for (size_t i = 0; i < cas->nrequirements; i++) {
 		const struct cf_requirement *row = cas->requirements[i];
 
-		printf("%s  %s\n    %s\n    %s: %s\n", cf_level_words[row->level], row->id, row->text,
-		       cf_origin_words[row->origin], row->source);
+		put_clean(cf_level_words[row->level], "  ");
+		put_clean(row->id, "\n    ");
+		put_clean(row->text, "\n    ");
+		put_clean(cf_origin_words[row->origin], ": ");
+		put_clean(row->source, "\n");
 	}
-	for (size_t i = 0; i < cas->nneeds; i++)
-		printf("needs  %s\n", cas->needs[i]);
+	for (size_t i = 0; i < cas->nneeds; i++) {
+		put_clean("needs", "  ");
+		put_clean(cas->needs[i], "\n");
+	}
 	putchar('\n');
 	kt_put_clean(stdout, cas->file);
 	putchar('\n');
@@ -317,7 +329,8 @@ static const struct kt_cli lint_cli = {
 static void finding(void *arg, const char *where, const char *text)
 {
 	(void)arg;
-	printf("%s: %s\n", where, text);
+	put_clean(where, ": ");
+	put_clean(text, "\n");
 }
 
 static size_t lint_mutants(const struct cf_suite *suite)

@@ -11,12 +11,15 @@
 
 static struct {
 	const char *bootstrap, *profile, *data, *write;
+	struct cf_target_options target;
 	bool json;
 } given;
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
 	KT_STR(0, "profile", "FILE", &given.profile, "names and addresses to ask with"),
+	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
+	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "json", &given.json, "print everything that was found, API versions and features included"),
 	KT_STR(0, "write", "FILE", &given.write, "write a profile that claims what was found"),
 	CF_DATA_OPTION(&given.data),
@@ -105,6 +108,8 @@ int cf_command_probe(int argc, char **argv)
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	status = cf_setup_load(&setup, given.data, given.profile, PROGRAM);
+	if (status == 0)
+		status = cf_setup_options(&setup, &given.target, PROGRAM);
 	if (status == 0)
 		status = cf_setup_target(&setup, given.bootstrap, PROGRAM);
 	if (status == 0)

@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/base/run_name.h"
+#include "conformance/suite/access.h"
 #include "conformance/suite/incident.h"
 #include "conformance/inspect/input.h"
 #include "conformance/replay/replay_pcap.h"
@@ -21,18 +23,20 @@ static struct {
 	const char *bootstrap, *profile, *data;
 	int64_t seed;
 	int port, timeout_ms;
-	bool destructive, strict;
+	struct cf_target_options target;
+	bool strict;
 } given = {.seed = 1, .timeout_ms = 30000};
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
 	KT_STR(0, "profile", "FILE", &given.profile, "what is known of the target"),
+	CF_TARGET_OPTIONS(&given.target),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for what is made up (1)"),
 	KT_INT(0, "port", "N", &given.port, 1, 65535,
 	       "of a capture: the recorded broker's; unless given, it is found by content"),
 	KT_INT(0, "timeout-ms", "N", &given.timeout_ms, 1, 3600000,
 	       "of a capture: how long an answer is waited for (30000)"),
-	KT_FLAG(0, "destructive", &given.destructive,
+	KT_FLAG(0, "destructive", &given.target.destructive,
 		"run a case also if it leaves the target changed or can topple it (else it is disabled)"),
 	KT_FLAG(0, "strict", &given.strict, "fail also what is merely allowed, and what should but need not be so"),
 	CF_DATA_OPTION(&given.data),
@@ -71,6 +75,8 @@ static int reach_target(struct cf_setup *setup)
 
 	if (status == 0 && setup->target.note[0])
 		fprintf(stderr, "%s: %s\n", PROGRAM, setup->target.note);
+	if (status == 0)
+		cf_setup_begin(setup, PROGRAM);
 	return status;
 }
 
@@ -235,14 +241,16 @@ static int replay(struct cf_setup *setup, const struct cf_case *cas, const char 
 		  json_t **row)
 {
 	static const struct kt_list all;
-	struct cf_selection selection = {.only = &all, .skip = &all, .destructive = given.destructive};
+	struct cf_selection selection = {.only = &all, .skip = &all, .destructive = given.target.destructive};
 	struct cf_item item = {.instance = {.cas = cas, .version = version}};
-	char name[24];
+	char name[CF_RUN_NAME_SIZE];
 
 	snprintf(item.instance.id, sizeof item.instance.id, "%.119s", id);
 	item.disabled_by = cf_left_out_by(&selection, &setup->profile, &item.instance);
 	item.disabled = item.disabled_by != NULL;
-	snprintf(name, sizeof name, "replay-%06llx", (unsigned long long)kc_now_ms() & 0xffffff);
+	if (!item.disabled && cf_case_declares_cluster_wide(cas))
+		cf_setup_imply_cluster_wide(setup, PROGRAM);
+	cf_run_name_new(name);
 	*row = cf_item_run(&item, &setup->target, name, index, (uint64_t)given.seed, given.strict);
 	return status_of(*row);
 }
@@ -301,10 +309,21 @@ static void print_steps(json_t *row)
 		print_step(cf_text(step, "verb"), step);
 }
 
-static void print_case(json_t *row)
+/* Prints and counts the verdict, and the invariants that the case found violated. */
+static void print_case(const struct cf_setup *setup, json_t *row, int counts[CF_NVERDICTS])
 {
+	json_t *rows = json_pack("[O*]", row);
+	json_t *violations = cf_invariant_rows(rows, &setup->profile, &(struct kt_list){0});
+	size_t i;
+
 	print_steps(row);
-	cf_text_row(stdout, row, false);
+	json_array_extend(rows, violations);
+	json_array_foreach(rows, i, row) {
+		cf_text_row(stdout, row, false);
+		count_verdict(row, counts);
+	}
+	json_decref(violations);
+	json_decref(rows);
 }
 
 static int replay_failure(struct cf_setup *setup, const char *dir)
@@ -335,8 +354,12 @@ static int replay_failure(struct cf_setup *setup, const char *dir)
 	status = reach_target(setup);
 	if (status == 0)
 		status = replay(setup, cas, id, at ? (int)strtol(at + 2, NULL, 10) : -1, 0, &row);
-	if (row)
-		print_case(row);
+	if (row) {
+		int counts[CF_NVERDICTS] = {0};
+
+		print_case(setup, row, counts);
+		status = cf_exit_code(counts);
+	}
 out:
 	if (err.code)
 		kt_complain(PROGRAM, &err);
@@ -369,15 +392,15 @@ static int replay_instances(struct cf_setup *setup, const struct cf_case *cas)
 		fprintf(stderr, "%s: out of memory\n", PROGRAM);
 		return KT_EXIT_ENGINE;
 	}
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < n && !cf_interrupted; i++) {
 		json_t *row = NULL;
 
 		replay(setup, cas, instances[i].id, instances[i].version, i, &row);
-		count_verdict(row, counts);
-		print_case(row);
+		print_case(setup, row, counts);
 		json_decref(row);
 	}
 	free(instances);
+	counts[CF_INCONCLUSIVE] += cf_interrupted;
 	return cf_exit_code(counts);
 }
 
@@ -403,7 +426,8 @@ static int replay_capture(const struct cf_setup *setup, const struct cf_input *i
 {
 	const char *bootstrap = given.bootstrap ? given.bootstrap : setup->profile.bootstrap;
 	struct kt_err err = {0};
-	int status = cf_replay_pcap(&input->bytes, bootstrap, given.port, given.timeout_ms, &err);
+	int status = cf_replay_pcap(&input->bytes, bootstrap, &setup->profile.login, given.port, given.timeout_ms,
+				    &err);
 
 	if (err.code && !err.file[0] && status == KT_EXIT_USAGE)
 		snprintf(err.file, sizeof err.file, "%s", file);
@@ -473,6 +497,8 @@ int cf_command_replay(int argc, char **argv)
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	status = cf_setup_load(&setup, given.data, given.profile, PROGRAM);
+	if (status == 0)
+		status = cf_setup_options(&setup, &given.target, PROGRAM);
 	if (status == 0)
 		status = replay_named(&setup, argv[1]);
 	cf_setup_fini(&setup);

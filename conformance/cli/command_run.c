@@ -7,12 +7,16 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/report/plan.h"
 #include "conformance/run/evidence.h"
 #include "conformance/run/hints.h"
 #include "conformance/report/report.h"
+#include "conformance/run/journal.h"
+#include "conformance/run/leftovers.h"
 #include "conformance/run/runner.h"
 #include "conformance/base/seed.h"
 #include "conformance/cli/setup.h"
+#include "conformance/suite/access.h"
 #include "lib/text/file.h"
 
 #define PROGRAM "conformance run"
@@ -22,7 +26,8 @@ enum { KEPT_BYTES = 2048, JOBS_MAX = 64 };
 static struct {
 	const char *bootstrap, *profile, *name, *data, *out, *rerun;
 	struct kt_list only, skip, formats;
-	bool strict, destructive;
+	struct cf_target_options target;
+	bool strict, dry_run;
 	int jobs;
 	int64_t seed;
 } given = {.jobs = 4, .seed = -1};
@@ -36,16 +41,19 @@ static int add_format(void *arg, const char *value, struct kt_err *err)
 
 static const struct kt_opt options[] = {
 	KT_GROUP("Target"),
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster under test"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap,
+	       "brokers of the cluster; the first one that responds is tested"),
 	KT_STR(0, "profile", "FILE", &given.profile,
 	       "what is known of the target: address, claims, names, expected failures"),
 	KT_STR(0, "name", "TEXT", &given.name, "what reports call the target (its address)"),
+	CF_TARGET_OPTIONS(&given.target),
+	KT_FLAG(0, "dry-run", &given.dry_run, "print what the run would change and the ACLs it needs, and stop"),
 	KT_GROUP("Cases"),
 	KT_LIST(0, "only", "GLOB", &given.only, "cases whose id fits (records.codec.*, *@v9); may be given again"),
 	KT_LIST(0, "skip", "GLOB", &given.skip, "cases to leave out; they are counted as disabled"),
 	KT_STR(0, "rerun", "result.json", &given.rerun,
 	       "only what was not as expected in that result, or not run when it was interrupted"),
-	KT_FLAG(0, "destructive", &given.destructive,
+	KT_FLAG(0, "destructive", &given.target.destructive,
 		"run also the cases that leave the target changed or can topple it (else they are counted as "
 		"disabled)"),
 	KT_FLAG(0, "strict", &given.strict, "fail also what is merely allowed, and what should but need not be so"),
@@ -64,10 +72,12 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.about = "Finds out what the broker can do, runs every case that this allows, and says of each whether the "
-		 "broker answered as it must. Topics are made under names of their own and deleted again.",
+		 "broker answered as it must. By default it changes only its own topics, groups and "
+		 "transactions, and removes them again.",
 	.options = options,
 	.examples =
 		"  conformance run --bootstrap-server localhost:9092\n"
+		"  conformance run --bootstrap-server kafka:9093 --command-config client.properties --dry-run\n"
 		"  conformance run --bootstrap-server localhost:9092 --only 'configs.*' --strict\n"
 		"  conformance run --bootstrap-server localhost:9092 --out out/kafka --format tap --format junit\n"
 		"  conformance run --bootstrap-server localhost:9092 --rerun out/kafka/result.json",
@@ -82,30 +92,13 @@ static const struct kt_cli cli = {
 
 /* ---- while it runs ---- */
 
-static volatile sig_atomic_t interrupted;
-
-/* The cases that are running end and clean up; a second signal ends the program at once. */
-static void on_signal(int number)
-{
-	(void)number;
-	interrupted = 1;
-}
-
-static void catch_signals(void)
-{
-	struct sigaction action = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
-
-	sigaction(SIGINT, &action, NULL);
-	sigaction(SIGTERM, &action, NULL);
-}
-
 struct session {
 	struct cf_setup setup;
 	struct cf_items items;
 	json_t *result;
 	char seed[24];
 	struct kt_list repeat;           /* the options, but for the address and the cases */
-	char profile[PATH_MAX], data[PATH_MAX];   /* words of it */
+	char profile[PATH_MAX], data[PATH_MAX], command_config[PATH_MAX], factor[12];   /* words of it */
 	bool lines, color, progress;     /* on standard output; on a terminal's standard error */
 	bool nothing;                    /* to run again */
 	bool lost;                       /* no memory for a row or the result */
@@ -133,6 +126,7 @@ static void on_row(void *arg, json_t *row, size_t done, size_t of)
 		fputs("\r\033[K", stderr);
 	if (session->lines)
 		cf_text_row(stdout, row, session->color);
+	fflush(stdout);
 	if (given.out && worth_a_folder(cf_row_verdict(row)))
 		cf_evidence_write(given.out, row, case_of(session, row), &session->repeat,
 				  cf_text(json_object_get(session->result, "target"), "bootstrap"), &session->err);
@@ -230,8 +224,17 @@ static int make_repeat(struct session *session)
 	const char *env = getenv("KASSAY_DATA");
 	int failed = 0;
 
-	if (given.destructive)
+	if (given.target.destructive)
 		failed |= kt_list_add(words, "--destructive");
+	if (given.target.cluster_wide)
+		failed |= kt_list_add(words, "--cluster-wide");
+	if (given.target.command_config)
+		failed |= add_path(words, "--command-config", given.target.command_config, session->command_config);
+	if (given.target.topic_prefix)
+		failed |= kt_list_add(words, "--topic-prefix") || kt_list_add(words, given.target.topic_prefix);
+	snprintf(session->factor, sizeof session->factor, "%d", given.target.replication_factor);
+	if (given.target.replication_factor)
+		failed |= kt_list_add(words, "--replication-factor") || kt_list_add(words, session->factor);
 	if (given.strict)
 		failed |= kt_list_add(words, "--strict");
 	if (given.profile)
@@ -261,29 +264,69 @@ static bool describe_run(struct session *session)
 	return session->result != NULL;
 }
 
+static void add_violations(const struct session *session, json_t *rows)
+{
+	json_t *failures = cf_invariant_rows(rows, &session->setup.profile, &given.skip);
+
+	for (size_t i = 0; session->lines && i < json_array_size(failures); i++)
+		cf_text_row(stdout, json_array_get(failures, i), session->color);
+	json_array_extend(rows, failures);
+	json_decref(failures);
+}
+
+static json_t *run_note(const struct cf_runner *runner, json_t *rows)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+		if (cf_flag(row, "crashed"))
+			return json_sprintf("%s Restart it, run `conformance cleanup`, and continue with --skip '%s'.",
+					    runner->stopped, cf_text(row, "case"));
+	if (runner->stopped[0])
+		return json_string(runner->stopped);
+	if (cf_interrupted)
+		return json_sprintf("The run was interrupted: %zu of %zu cases were run.", json_array_size(rows),
+				    runner->items.n);
+	return json_string(sanity_note(rows));
+}
+
+static void warn_of_leftovers(const struct cf_target *target)
+{
+	struct kt_err ignored = {0};
+	json_t *topics = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored), *journals = cf_journal_find(target);
+
+	if (json_array_size(topics) || json_object_size(journals))
+		fprintf(stderr, PROGRAM ": warning: other runs have left topics (%zu) or cluster-wide changes (%zu); "
+			"see `conformance cleanup --dry-run`\n", json_array_size(topics), json_object_size(journals));
+	json_decref(topics);
+	json_decref(journals);
+}
+
 static void run_cases(struct session *session)
 {
 	struct cf_runner runner = {
 		.suite = &session->setup.suite, .target = &session->setup.target, .items = session->items,
-		.jobs = given.jobs, .seed = (uint64_t)given.seed, .strict = given.strict, .stop = &interrupted,
-		.on_row = on_row, .arg = session,
+		.jobs = given.jobs, .seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
+		.on_row = on_row, .arg = session, .supervised = true,
 	};
 	int64_t start = kc_now_ms();
 	json_t *rows;
 	size_t done;
+	bool interrupted;
 
+	warn_of_leftovers(runner.target);
+	cf_setup_begin(&session->setup, PROGRAM);
 	session->lost = !describe_run(session);
 	if (session->lost)
 		return;
-	catch_signals();
 	rows = cf_runner_run(&runner);
 	done = json_array_size(rows);
+	interrupted = cf_interrupted || runner.stopped[0];
 	session->lost = !interrupted && done < session->items.n;
+	json_object_set_new(session->result, "note", run_note(&runner, rows));
+	add_violations(session, rows);
 	add_claims(session, rows);
-	json_object_set_new(session->result, "note",
-			    interrupted ? json_sprintf("The run was interrupted: %zu of %zu cases were run.", done,
-						       session->items.n)
-					: json_string(sanity_note(rows)));
 	json_object_set_new(session->result, "interrupted", json_boolean(interrupted));
 	json_object_set_new(session->result, "notRun", not_run_json(session, done));
 	json_object_set_new(session->result, "cases", rows);
@@ -387,12 +430,30 @@ static void print_nothing(void)
 	printf(" was run and was as expected: there is nothing to run again\n");
 }
 
+/* Whether --only selects cases that change the cluster, and none that does not announce it. */
+static bool selects_only_cluster_wide(const struct cf_items *items)
+{
+	for (size_t i = 0; i < items->n; i++) {
+		const struct cf_case *cas = items->v[i].instance.cas;
+
+		if (strcmp(cas->family, "sanity") != 0 && !cf_case_declares_cluster_wide(cas))
+			return false;
+	}
+	for (size_t i = 0; i < items->n; i++)
+		if (!items->v[i].disabled && cf_case_declares_cluster_wide(items->v[i].instance.cas))
+			return given.only.n > 0;
+	return false;
+}
+
 static int prepare(struct session *session)
 {
-	struct cf_selection selection = {.only = &given.only, .skip = &given.skip, .destructive = given.destructive};
+	struct cf_selection selection = {.only = &given.only, .skip = &given.skip,
+					 .destructive = given.target.destructive};
 	struct kt_err err = {0};
 	int status = cf_setup_load(&session->setup, given.data, given.profile, PROGRAM);
 
+	if (status == 0)
+		status = cf_setup_options(&session->setup, &given.target, PROGRAM);
 	if (status)
 		return status;
 	if (!given.out && given.formats.n > 1)
@@ -409,14 +470,17 @@ static int prepare(struct session *session)
 	}
 	if (err.code == KT_OK)
 		cf_select(&session->setup.suite, &session->setup.profile, &selection, &session->items, &err);
-	if (err.code == KT_OK && given.out)
+	if (err.code == KT_OK && given.out && !given.dry_run)
 		kt_file_make_dir(given.out, &err);
 	json_decref(selection.rerun);
 	if (err.code) {
 		kt_complain(PROGRAM, &err);
 		return KT_EXIT_USAGE;
 	}
-	return cf_setup_target(&session->setup, given.bootstrap, PROGRAM);
+	status = cf_setup_target(&session->setup, given.bootstrap, PROGRAM);
+	if (status == 0 && selects_only_cluster_wide(&session->items))
+		cf_setup_imply_cluster_wide(&session->setup, PROGRAM);
+	return status;
 }
 
 int cf_command_run(int argc, char **argv)
@@ -433,7 +497,9 @@ int cf_command_run(int argc, char **argv)
 	session.color = isatty(STDOUT_FILENO) && !getenv("NO_COLOR");
 	session.progress = isatty(STDERR_FILENO) != 0;
 	status = prepare(&session);
-	if (status == 0 && !session.nothing) {
+	if (status == 0 && !session.nothing && given.dry_run) {
+		cf_plan_print(stdout, &session.items, &session.setup.target);
+	} else if (status == 0 && !session.nothing) {
 		run_cases(&session);
 		status = tell(&session);
 	}

@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/run/calibrate.h"
 #include "conformance/suite/globs.h"
+#include "lib/client/http.h"
 
 int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program)
 {
@@ -23,6 +25,46 @@ int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile,
 	return KT_EXIT_USAGE;
 }
 
+int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err)
+{
+	if (file)
+		kc_login_fini(login);
+	if (!login->how)
+		login->how = "--command-config gives it";
+	return file && kc_login_load(login, file, err) == 0 ? kc_login_check(login, err) : err->code;
+}
+
+int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program)
+{
+	struct cf_profile *profile = &setup->profile;
+	struct kt_err err = {0};
+
+	kc_http_set_token(options->control_token);
+	profile->replication_factor = options->replication_factor;
+	if (options->cluster_wide || options->destructive)
+		profile->cluster_wide = CF_CLAIMS_PRESENT;
+	if (options->topic_prefix)
+		profile->topicPrefix = options->topic_prefix;
+	if (!cf_prefix_is_valid(profile->topicPrefix))
+		kt_fail(&err, KT_EUSAGE, "--topic-prefix: must be at most 60 letters, digits, '.', '_' or '-'");
+	else if (cf_login_load(&profile->login, options->command_config, &err) == 0)
+		return 0;
+	kt_complain(program, &err);
+	return KT_EXIT_USAGE;
+}
+
+static int fit_profile(struct cf_setup *setup, struct kt_err *err)
+{
+	char dir[PATH_MAX];
+
+	if (setup->profile.replication_factor > setup->target.brokers)
+		return kt_fail(err, KT_EUSAGE, "--replication-factor %d exceeds the number of brokers, %d",
+			       setup->profile.replication_factor, setup->target.brokers);
+	cf_path(dir, sizeof dir, "%s/profiles", setup->suite.data.dir);
+	cf_profile_adopt_release(&setup->profile, dir, setup->target.max_level);
+	return 0;
+}
+
 int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *program)
 {
 	struct kt_err err = {0};
@@ -33,11 +75,51 @@ int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *p
 		fprintf(stderr, "%s: which broker? Give --bootstrap-server HOST:PORT\n", program);
 		return KT_EXIT_USAGE;
 	}
-	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) == 0)
+	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) == 0 && fit_profile(setup, &err) == 0)
 		return 0;
 	kt_complain(program, &err);
 	return err.code == KT_EUSAGE || err.code == KT_ESYNTAX || err.code == KT_ERANGE
 	       ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+}
+
+void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program)
+{
+	if (setup->target.cluster_wide || setup->profile.cluster_wide == CF_CLAIMS_ABSENT)
+		return;
+	setup->target.cluster_wide = true;
+	fprintf(stderr, "%s: warning: only cluster-wide cases are selected, which implies --cluster-wide; they can "
+		"affect other users of the cluster\n", program);
+}
+
+volatile sig_atomic_t cf_interrupted;
+
+static void on_signal(int number)
+{
+	(void)number;
+	cf_interrupted = 1;
+}
+
+/* A second SIGINT or SIGTERM ends the program at once. A lost terminal can send the other two repeatedly. */
+void cf_catch_signals(void)
+{
+	struct sigaction once = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
+	struct sigaction always = {.sa_handler = on_signal}, hangup;
+
+	sigaction(SIGINT, &once, NULL);
+	sigaction(SIGTERM, &once, NULL);
+	sigaction(SIGPIPE, &always, NULL);
+	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN) /* nohup */
+		sigaction(SIGHUP, &always, NULL);
+}
+
+void cf_setup_begin(struct cf_setup *setup, const char *program)
+{
+	cf_catch_signals();
+	setup->target.journaled = true;
+	cf_calibrate(&setup->target);
+	if (setup->target.keeps_topics)
+		fprintf(stderr, "%s: warning: topics cannot be deleted, so every topic of this run stays (%s*)\n",
+			program, setup->profile.topicPrefix);
 }
 
 void cf_setup_fini(struct cf_setup *setup)

@@ -2,6 +2,8 @@
 #ifndef KASSAY_CONFORMANCE_SETUP_H
 #define KASSAY_CONFORMANCE_SETUP_H
 
+#include <signal.h>
+
 #include "conformance/cli/command.h"
 #include "conformance/target/target.h"
 
@@ -11,11 +13,44 @@ struct cf_setup {
 	struct cf_target target;
 };
 
+/* Options that override the profile. */
+struct cf_target_options {
+	const char *command_config, *control_token, *topic_prefix;
+	int replication_factor;
+	bool cluster_wide, destructive;
+};
+
+#define CF_PREFIX_OPTION(to) \
+	KT_STR(0, "topic-prefix", "TEXT", &(to)->topic_prefix, "of topics, groups and transactional ids (kassay-)")
+
+/* For commands that run cases. */
+#define CF_TARGET_OPTIONS(to)                                                                                   \
+	CF_COMMAND_CONFIG_OPTION(&(to)->command_config), CF_PREFIX_OPTION(to),                                  \
+	KT_STR(0, "control-token", "TOKEN", &(to)->control_token,                                               \
+	       "of a fakebroker's control API ($KASSAY_CONTROL_TOKEN)"),                                        \
+	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX, "of the topics (1)"),     \
+	KT_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                         \
+		"let cases register brokers and change broker configs and feature levels; this can damage the " \
+		"topics of other users. Implied by --destructive and on a fakebroker")
+
+/* Replaces login by the settings of a --command-config file, unless file is NULL. */
+int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);
+
 /* Loads suite and profile; the latter's file may be NULL. Tells what is wrong on stderr. 0 or the exit code.
  * cf_setup_fini() may be called whatever the outcome. */
 int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program);
 /* Finds out about the target, by bootstrap or as the profile says. 0 or the exit code. */
 int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *program);
+/* Applies options to the profile; call it before cf_setup_target(). 0 or the exit code. */
+int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program);
+/* Allows cluster-wide changes, with a warning, because the user has asked for such cases by name. */
+void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program);
+/* Prepares to run cases: catches signals, starts the undo journal and calibrates the target. */
+void cf_setup_begin(struct cf_setup *setup, const char *program);
+/* Set by SIGINT, SIGTERM, SIGHUP and SIGPIPE after cf_catch_signals(). Running cases end and clean up. */
+extern volatile sig_atomic_t cf_interrupted;
+void cf_catch_signals(void);
+
 void cf_setup_fini(struct cf_setup *setup);
 
 #endif

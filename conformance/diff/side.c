@@ -44,7 +44,7 @@ static int create(struct cf_side *side, const char *name, const char *kind, stru
 	for (int i = 0; i < CF_DIFF_PARTITIONS; i++)
 		json_array_append_new(assignments,
 				      json_pack("{s:i, s:[i]}", "partitionIndex", i, "brokerIds", side->broker_id));
-	if (cf_link_ask(&side->link, "CreateTopics", CF_LATEST,
+	if (cf_link_call(&side->link, KW_API_CreateTopics, CF_LATEST,
 			json_pack("{s:[{s:s, s:i, s:i, s:o, s:o}], s:i}", "topics", "name", name, "numPartitions", -1,
 				  "replicationFactor", -1, "assignments", assignments, "configs", config_rows(kind),
 				  "timeoutMs", 10000), &answer, err))
@@ -169,14 +169,15 @@ int cf_side_renew(struct cf_side *side, json_t *kinds, struct kt_err *err)
 
 /* ---- life ---- */
 
-int cf_side_open(struct cf_side *side, const char *label, const char *address, const char *prefix, struct kt_err *err)
+int cf_side_open(struct cf_side *side, const char *label, const char *address, const struct kc_login *login,
+		 const char *prefix, struct kt_err *err)
 {
 	json_t *answer = NULL;
 
-	*side = (struct cf_side){.label = label, .link = {.timeout = PATIENCE_MS}};
+	*side = (struct cf_side){.label = label, .link = {.timeout = PATIENCE_MS, .login = login}};
 	snprintf(side->prefix, sizeof side->prefix, "%s", prefix);
 	side->topics = json_object();
-	if (kc_parse_address(address, side->link.host, sizeof side->link.host, &side->link.port, err) ||
+	if (cf_link_bootstrap(&side->link, address, err) ||
 	    cf_link_ask(&side->link, "Metadata", CF_LATEST, json_pack("{s:[]}", "topics"), &answer, err))
 		return err->code;
 	/* The broker that answers; of several, the one with this port. */

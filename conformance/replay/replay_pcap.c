@@ -6,6 +6,7 @@
 
 #include "conformance/pcap/answer.h"
 #include "conformance/replay/replay_nodes.h"
+#include "kw_messages.h"
 #include "lib/client/client.h"
 #include "lib/text/opt.h"
 
@@ -50,6 +51,7 @@ struct live {
 struct replay {
 	char host[256];
 	int port, timeout_ms;
+	const struct kc_login *login;
 	struct live *lives;
 	struct cf_node_pairs nodes;
 	uint64_t counts[NFATES];
@@ -71,6 +73,11 @@ static void end_live(struct live *live)
 static int64_t deadline(const struct replay *replay)
 {
 	return kc_now_ms() + (replay->timeouts ? replay->timeout_ms / LATER : replay->timeout_ms);
+}
+
+static bool uses_sasl(const struct replay *replay)
+{
+	return replay->login && replay->login->sasl;
 }
 
 static struct live *live_of(struct replay *replay, const struct cf_exchange *x)
@@ -95,7 +102,8 @@ static struct live *live_of(struct replay *replay, const struct cf_exchange *x)
 	}
 	live->next = replay->lives;
 	replay->lives = live;
-	return live;
+	kc_use_login(live->conn, replay->login);
+	return uses_sasl(replay) && kc_negotiate(live->conn, deadline(replay), replay->err) ? NULL : live;
 }
 
 static void on_ended(void *arg, const struct cf_talked *talked)
@@ -330,6 +338,8 @@ static void on_exchange(void *arg, const struct cf_exchange *x)
 	char text[600] = "";
 	enum fate fate;
 
+	if (uses_sasl(replay) && (x->token || x->api == KW_API_SaslHandshake || x->api == KW_API_SaslAuthenticate))
+		return;
 	if (!x->request || replay->status)
 		return;
 	fate = send_request(replay, x, text, sizeof text);
@@ -378,9 +388,10 @@ static int print_summary(const struct replay *replay, const struct cf_pcap_total
 	return replay->counts[NOT_SENT] || first || lacks ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
-int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, int port, int timeout_ms, struct kt_err *err)
+int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, const struct kc_login *login, int port,
+		   int timeout_ms, struct kt_err *err)
 {
-	struct replay replay = {.timeout_ms = timeout_ms, .err = err};
+	struct replay replay = {.login = login, .timeout_ms = timeout_ms, .err = err};
 	struct cf_pcap_ops ops = {on_exchange, on_ended, NULL, &replay, port};
 	struct cf_pcap_totals totals;
 	int status = KT_EXIT_USAGE;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/report/report.h"
+#include "conformance/report/overview.h"
 #include "conformance/report/xml.h"
 #include "lib/wire/message.h"
 
@@ -120,14 +121,69 @@ static void put_versions(FILE *out, json_t *target)
 	fputs("</ul></details>", out);
 }
 
-static void put_target(FILE *out, json_t *result)
+static void put_harms(FILE *out, json_t *result, size_t r)
+{
+	fputs("<div class=\"harms\">", out);
+	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++) {
+		size_t count = cf_harm_count(result, harm);
+
+		fputs("<a", out);
+		if (count)
+			fprintf(out, " class=\"fail\" href=\"#harm-%zu-%d\"", r, (int)harm);
+		fprintf(out, "><b>%zu</b> %s</a>", count, cf_harm_title(harm));
+	}
+	fputs("</div>", out);
+}
+
+static void put_family_counts(FILE *out, json_t *result)
+{
+	json_t *families = cf_count_by_family(result), *counts;
+	const char *family;
+
+	fputs("<table><tr><th scope=\"col\">family</th>", out);
+	for (const char *const *column = cf_family_columns; *column; column++)
+		put(out, "<th scope=\"col\">", *column, "</th>");
+	json_object_foreach(families, family, counts) {
+		put(out, "</tr>\n<tr><th scope=\"row\"><a href=\"#family-", family, "\">");
+		put(out, "", family, "</a></th>");
+		for (const char *const *column = cf_family_columns; *column; column++) {
+			json_int_t count = cf_integer(counts, *column, 0);
+
+			fprintf(out, "<td data-count=\"%s\">%lld</td>", count ? *column : "zero", count);
+		}
+	}
+	fputs("</tr></table>", out);
+	json_decref(families);
+}
+
+static void put_untested(FILE *out, json_t *result)
+{
+	json_t *reasons = cf_untested(result), *entry;
+	size_t i;
+
+	fprintf(out, "<div><h3>%s</h3><ul>", json_array_size(reasons) ? "Not tested" : "Every selected case ran");
+	json_array_foreach(reasons, i, entry) {
+		fprintf(out, "<li><b>%lld</b>", cf_integer(entry, "count", 0));
+		put(out, " ", cf_text(entry, "reason"), "</li>");
+	}
+	fputs("</ul></div>", out);
+	json_decref(reasons);
+}
+
+static void put_target(FILE *out, json_t *result, size_t r)
 {
 	json_t *target = json_object_get(result, "target");
 	char text[64];
 
 	put(out, "<section class=\"target\"><h2>", cf_text(target, "name"), "</h2>");
+	put_harms(out, result, r);
+	if (*cf_text(result, "note"))
+		put(out, "<p class=\"note\">", cf_text(result, "note"), "</p>");
 	put_counts(out, result);
-	fputs("<dl>", out);
+	fputs("<div class=\"overview\">", out);
+	put_family_counts(out, result);
+	put_untested(out, result);
+	fputs("</div><details><summary>Run</summary><dl>", out);
 	put_fact(out, "bootstrap", cf_text(target, "bootstrap"));
 	put_fact(out, "cluster", cf_text(target, "clusterId"));
 	snprintf(text, sizeof text, "%d", (int)json_integer_value(json_object_get(target, "metadataVersion")));
@@ -139,9 +195,7 @@ static void put_target(FILE *out, json_t *result)
 	put_fact(out, "kassay", cf_text(result, "kassay"));
 	if (json_is_true(json_object_get(result, "strict")))
 		put_fact(out, "strict", "yes");
-	fputs("</dl>", out);
-	if (*cf_text(result, "note"))
-		put(out, "<p class=\"note\">", cf_text(result, "note"), "</p>");
+	fputs("</dl></details>", out);
 	if (*cf_text(target, "note"))
 		put(out, "<p class=\"note\">", cf_text(target, "note"), "</p>");
 	put_abilities(out, target);
@@ -162,20 +216,30 @@ static void put_finding(FILE *out, size_t r, size_t c, json_t *row)
 	put(out, "<span class=\"why\">", cf_text(row, "reason"), "</span></li>\n");
 }
 
+static void put_harm_findings(FILE *out, json_t *result, size_t r, enum cf_harm harm)
+{
+	size_t count = cf_harm_count(result, harm), c;
+	json_t *row;
+
+	if (count == 0)
+		return;
+	fprintf(out, "<h3 id=\"harm-%zu-%d\">%s (%zu)</h3><ul>\n", r, (int)harm, cf_harm_title(harm), count);
+	json_array_foreach(json_object_get(result, "cases"), c, row)
+		if (cf_row_red(row) && cf_row_harm(row) == harm)
+			put_finding(out, r, c, row);
+	fputs("</ul>", out);
+}
+
 static void put_findings(FILE *out, const struct matrix *m)
 {
 	for (size_t r = 0; r < m->n; r++) {
-		json_t *row;
-		size_t c;
-
 		if (!cf_result_red(m->results[r]))
 			continue;
 		put(out, "<section class=\"findings\"><h2>Not as expected on ",
-		    cf_text(json_object_get(m->results[r], "target"), "name"), "</h2><ul>\n");
-		json_array_foreach(json_object_get(m->results[r], "cases"), c, row)
-			if (cf_row_red(row))
-				put_finding(out, r, c, row);
-		fputs("</ul></section>\n", out);
+		    cf_text(json_object_get(m->results[r], "target"), "name"), "</h2>\n");
+		for (enum cf_harm harm = 0; harm <= CF_HARM_NONE; harm++)
+			put_harm_findings(out, m->results[r], r, harm);
+		fputs("</section>\n", out);
 	}
 }
 
@@ -403,7 +467,7 @@ bool cf_write_html_matrix(FILE *out, json_t *const *results, size_t n)
 	fputs(cf_page_css, out);
 	fputs("</style></head>\n<body><header><h1>Kafka broker conformance</h1><div class=\"targets\">", out);
 	for (size_t r = 0; r < n; r++)
-		put_target(out, results[r]);
+		put_target(out, results[r], r);
 	fputs("</div>\n", out);
 	put_findings(out, &m);
 	put_legend(out);

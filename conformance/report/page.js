@@ -75,7 +75,7 @@
 
   /* Claims of the profile are judged by every run. */
   function repeatOf(result, row) {
-    const cases = row.family === "profile" ? "sanity.*" : row.id.replace(/@end$/, "");
+    const cases = row.family === "profile" ? "sanity.*" : (row.foundIn || row.id).replace(/@end$/, "");
     const words = ["conformance", "run", ...result.repeat, "--bootstrap-server", result.target.bootstrap, "--only", cases];
     return words.map(word => quoted(String(word))).join(" ");
   }
@@ -124,7 +124,7 @@
     const words = find.value.toLowerCase().split(/\s+/).filter(Boolean);
     const wanted = new Set(boxes.filter(box => box.checked).map(box => box.value));
     let shown = 0;
-    for (const group of document.querySelectorAll("tbody")) {
+    for (const group of document.querySelectorAll(".family tbody")) {
       const head = group.querySelector(".req");
       const text = head ? head.textContent.toLowerCase() : "";
       let any = false;

@@ -8,7 +8,7 @@
 
 /* X(name, file in the output directory, function, help) */
 #define CF_FORMATS(X)                                                                                         \
-	X(tap, "result.tap", cf_write_tap, "Test Anything Protocol, version 14")                              \
+	X(tap, "result.tap", cf_write_tap, "Test Anything Protocol, version 13")                              \
 	X(junit, "junit.xml", cf_write_junit, "JUnit's XML, as build servers read it")                        \
 	X(json, "result.json", cf_write_json, "everything; the other formats are drawn from it")              \
 	X(html, "report.html", cf_write_html, "one page with every case, requirement and byte behind a verdict")

@@ -1,4 +1,4 @@
-/* TAP 14: https://testanything.org/tap-version-14-specification.html */
+/* TAP 13: the `prove` of Debian 12 rejects version 14. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,7 +59,7 @@ bool cf_write_tap(FILE *out, json_t *result)
 	json_t *rows = json_object_get(result, "cases"), *row;
 	size_t i;
 
-	fprintf(out, "TAP version 14\n1..%zu\n", json_array_size(rows));
+	fprintf(out, "TAP version 13\n1..%zu\n", json_array_size(rows));
 	fputs("# target ", out);
 	kt_put_clean(out, cf_text(json_object_get(result, "target"), "name"));
 	fputc('\n', out);

@@ -1,6 +1,10 @@
 #include "conformance/report/report.h"
 
-#include <string.h>
+#include "conformance/report/overview.h"
+#include "lib/text/table.h"
+
+/* Rows of each kind that the summary repeats. */
+enum { EXAMPLES = 3, WORST = 8 };
 
 static const char *const colors[CF_NVERDICTS] = {
 	[CF_PASS] = "32", [CF_PASS_LENIENT] = "33", [CF_FAIL] = "1;31", [CF_XFAIL] = "36", [CF_XPASS] = "1;35",
@@ -44,41 +48,84 @@ static void print_counts(FILE *out, json_t *result)
 	}
 }
 
-static int same_reason(json_t *rows, size_t from, const char *reason)
+static void print_harm(FILE *out, json_t *result, enum cf_harm harm, bool color)
 {
-	int n = 0;
+	size_t count = cf_harm_count(result, harm);
 
-	for (size_t i = from; i < json_array_size(rows); i++) {
-		json_t *row = json_array_get(rows, i);
-
-		if (cf_row_verdict(row) == CF_UNSUPPORTED && strcmp(cf_text(row, "reason"), reason) == 0)
-			n++;
-	}
-	return n;
+	fprintf(out, color && count ? "\033[1;31m%5zu  %s\033[m\n" : "%5zu  %s\n", count, cf_harm_title(harm));
 }
 
-/* Each reason once, with the number of cases that it keeps from running. */
-static void print_unsupported(FILE *out, json_t *rows)
+static void print_families(FILE *out, json_t *result)
 {
-	json_t *row;
+	const char *const *columns = cf_family_columns;
+	json_t *families = cf_count_by_family(result), *counts;
+	struct kt_table table;
+	const char *family;
+
+	kt_table_init(&table, "family", columns[0], columns[1], columns[2], columns[3], columns[4], columns[5], NULL);
+	json_object_foreach(families, family, counts) {
+		kt_table_add(&table, "%s", family);
+		for (size_t i = 0; columns[i]; i++)
+			kt_table_add(&table, "%lld", cf_integer(counts, columns[i], 0));
+	}
+	fputc('\n', out);
+	kt_table_print(&table, out, 0);
+	kt_table_fini(&table);
+	json_decref(families);
+}
+
+static void print_untested(FILE *out, json_t *result)
+{
+	json_t *reasons = cf_untested(result), *entry;
 	size_t i;
 
-	json_array_foreach(rows, i, row) {
-		const char *reason = cf_text(row, "reason");
-		int n = same_reason(rows, 0, reason);
+	json_array_foreach(reasons, i, entry) {
+		json_int_t count = cf_integer(entry, "count", 0);
 
-		if (cf_row_verdict(row) != CF_UNSUPPORTED || same_reason(rows, i, reason) != n)
-			continue;
-		fprintf(out, "unsupported, %d %s", n, n == 1 ? "case" : "cases");
-		put(out, ": ", reason, "\n");
+		fprintf(out, "%s%s, %lld %s", i ? "" : "\nnot tested:\n", cf_text(entry, "verdict"), count,
+			count == 1 ? "case" : "cases");
+		put(out, ": ", cf_text(entry, "reason"), "\n");
 	}
+	json_decref(reasons);
+}
+
+static void print_worst(FILE *out, json_t *result, bool color)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	if (cf_result_red(result))
+		fputs("\nnot as expected:\n", out);
+	for (enum cf_harm harm = 0; harm <= CF_HARM_NONE; harm++)
+		json_array_foreach(json_object_get(result, "cases"), i, row)
+			if (cf_row_red(row) && cf_row_harm(row) == harm && count++ < WORST)
+				cf_text_row(out, row, color);
+	if (count > WORST)
+		fprintf(out, "and %zu more\n", count - WORST);
+}
+
+static void print_left_behind(FILE *out, json_t *result)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach(json_object_get(result, "cases"), i, row) {
+		if (!*cf_text(row, "leftBehind") || count++ >= EXAMPLES)
+			continue;
+		put(out, "left behind by ", cf_text(row, "id"), ": ");
+		put(out, "", cf_text(row, "leftBehind"), "\n");
+	}
+	if (count > EXAMPLES)
+		fprintf(out, "%zu more cases left something behind; see `conformance cleanup`\n", count - EXAMPLES);
+	if (cf_flag(json_object_get(result, "target"), "keepsTopics"))
+		fputs("left behind: every topic of this run, because topics cannot be deleted\n", out);
 }
 
 void cf_text_summary(FILE *out, json_t *result, bool color)
 {
-	json_t *rows = json_object_get(result, "cases"), *target = json_object_get(result, "target"), *row;
+	json_t *rows = json_object_get(result, "cases"), *target = json_object_get(result, "target");
 	const char *note = cf_text(result, "note");
-	size_t i, n = json_array_size(rows), red = 0;
+	size_t n = json_array_size(rows);
 
 	fprintf(out, "\n%zu %s", n, n == 1 ? "case" : "cases");
 	put(out, " on ", cf_text(target, "name"), ": ");
@@ -90,19 +137,15 @@ void cf_text_summary(FILE *out, json_t *result, bool color)
 	put(out, ", seed ", cf_text(result, "seed"), "\n");
 	if (*cf_text(target, "note"))
 		put(out, "", cf_text(target, "note"), "\n");
-	print_unsupported(out, rows);
-	json_array_foreach(rows, i, row)
-		if (cf_row_red(row) && red++ == 0)
-			fprintf(out, "\nnot as expected:\n");
-	json_array_foreach(rows, i, row)
-		if (cf_row_red(row))
-			cf_text_row(out, row, color);
-	json_array_foreach(rows, i, row) {
-		if (!*cf_text(row, "leftBehind"))
-			continue;
-		put(out, "left behind by ", cf_text(row, "id"), ": ");
-		put(out, "", cf_text(row, "leftBehind"), "\n");
-	}
+	if (*cf_text(target, "releaseProfile"))
+		put(out, "known differences of this Kafka release: ", cf_text(target, "releaseProfile"), "\n");
 	if (*note)
 		put(out, "", note, "\n");
+	fputc('\n', out);
+	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
+		print_harm(out, result, harm, color);
+	print_families(out, result);
+	print_untested(out, result);
+	print_worst(out, result, color);
+	print_left_behind(out, result);
 }

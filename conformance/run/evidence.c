@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "conformance/run/redact.h"
 #include "conformance/run/result.h"
 #include "conformance/run/runner.h"
 #include "lib/text/base64.h"
@@ -106,7 +107,10 @@ static int write_json(const char *dir, const char *name, json_t *json, struct kt
 	char path[PATH_MAX];
 
 	cf_path(path, sizeof path, "%s/%s", dir, name);
-	return kt_json_write(path, json, JSON_INDENT(1), err);
+	json = cf_redact_take(json_incref(json));
+	kt_json_write(path, json, JSON_INDENT(1), err);
+	json_decref(json);
+	return err->code;
 }
 
 /* As a word for a shell: in single quotes unless there is nothing in it that means something. */

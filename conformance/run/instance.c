@@ -1,14 +1,26 @@
 /* Runs one instance of a case and judges it. */
 #include <stdio.h>
+#include <poll.h>
 #include <string.h>
 #include <time.h>
 
 #include "conformance/run/judge.h"
+#include "conformance/run/redact.h"
 #include "conformance/run/result.h"
 #include "conformance/run/run.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/watch.h"
+#include "conformance/suite/access.h"
 
-enum { POLL = 25 };
+enum { POLL = 25, REPLICATION_MS = 5000, ATTEMPTS = 3, RETRY_PAUSE_MS = 300 };
+
+static struct cf_judgement judgement(enum cf_verdict verdict, const char *reason)
+{
+	struct cf_judgement j = {.verdict = verdict};
+
+	snprintf(j.reason, sizeof j.reason, "%s", reason);
+	return j;
+}
 
 /* A question that could not be put says nothing about what was to be asked. */
 static struct cf_judgement not_put(const struct kt_err *err)
@@ -24,6 +36,22 @@ static struct cf_judgement not_put(const struct kt_err *err)
 	return j;
 }
 
+/* A blocked, denied or throttled request says nothing about the broker's conformance. */
+static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct cf_judgement j)
+{
+	const struct cf_obstacles *seen = &run->obstacles;
+
+	if (*seen->blocked)
+		return judgement(CF_DISABLED, seen->blocked);
+	if (j.verdict == CF_PASS || j.verdict == CF_ERROR)
+		return j;
+	if (*seen->denied)
+		return judgement(CF_UNSUPPORTED, seen->denied);
+	if (j.verdict == CF_FAIL && seen->throttled)
+		return judgement(CF_INCONCLUSIVE, "the request was throttled by a quota");
+	return j;
+}
+
 static int ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *args = cf_expand(step->args, run->vars, err);
@@ -33,6 +61,7 @@ static int ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome
 		return err->code;
 	kt_obj_open(&obj, NULL, args, step->path, err);
 	run->used = NULL;
+	run->obstacles = (struct cf_obstacles){0};
 	json_object_clear(run->asked);
 	if (cf_args_check(step->verb, &obj, true) == 0)
 		step->verb->run(run, args, out, err);
@@ -101,10 +130,18 @@ static bool may_change(enum cf_verdict verdict)
 	return verdict == CF_FAIL || verdict == CF_INCONCLUSIVE;
 }
 
+/* Followers delay the high watermark, so reads of a replicated topic may have to be repeated. */
+static int patience_ms(const struct cf_run *run, const struct cf_step *step)
+{
+	bool reads = strcmp(step->verb->name, "fetch") == 0 || strcmp(step->verb->name, "endOffset") == 0;
+
+	return reads && !step->within && run->target->profile->replication_factor > 1 ? REPLICATION_MS : step->within;
+}
+
 /* Runs a step until it is as expected, cannot become so, or its time is up, and adds its row. */
 static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *step, json_t *rows)
 {
-	int64_t start = kc_now_ms(), deadline = start + cf_profile_wait(run->target->profile, step->within);
+	int64_t start = kc_now_ms(), deadline = start + cf_profile_wait(run->target->profile, patience_ms(run, step));
 	json_t *row = json_pack("{s:s, s:s}", "verb", step->verb->name, "path", step->path);
 	struct cf_outcome out = {0};
 	struct cf_judgement j;
@@ -113,7 +150,7 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 		struct timespec ts = {.tv_nsec = POLL * 1000000L};
 
 		cf_outcome_fini(&out);
-		j = ask_and_judge(run, step, &out);
+		j = allow_for_obstacles(run, ask_and_judge(run, step, &out));
 		if (!may_change(j.verdict) || kc_now_ms() >= deadline)
 			break;
 		nanosleep(&ts, NULL);
@@ -139,14 +176,6 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 
 /* ---- one case ---- */
 
-static struct cf_judgement unsupported(const char *why)
-{
-	struct cf_judgement j = {.verdict = CF_UNSUPPORTED};
-
-	snprintf(j.reason, sizeof j.reason, "%s", why);
-	return j;
-}
-
 struct missing_name {
 	json_t *names;
 	char name[100];
@@ -162,7 +191,15 @@ static int find_missing(void *arg, const char *name)
 	return 1;
 }
 
-static bool has_all(const struct cf_instance *instance, const struct cf_target *target, struct cf_judgement *j)
+/* A capability whose probe failed may well be present. */
+static enum cf_verdict verdict_without(const struct cf_target *target, const char *need)
+{
+	enum cf_capability capability = cf_capability_find(need);
+
+	return capability < CF_NCAPABILITIES && target->can[capability].uncertain ? CF_INCONCLUSIVE : CF_UNSUPPORTED;
+}
+
+bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_target *target, struct cf_judgement *j)
 {
 	const struct cf_case *cas = instance->cas;
 	struct missing_name missing = {.names = target->profile->names};
@@ -170,33 +207,32 @@ static bool has_all(const struct cf_instance *instance, const struct cf_target *
 
 	for (size_t i = 0; i < cas->nneeds; i++)
 		if (!cf_target_has(target, cas->needs[i], why, sizeof why))
-			return *j = unsupported(why), false;
+			return *j = judgement(verdict_without(target, cas->needs[i]), why), false;
 	if (instance->version >= 0) {
 		snprintf(need, sizeof need, "api:%s@%d", kw_api_name(cas->api), instance->version);
 		if (!cf_target_has(target, need, why, sizeof why))
-			return *j = unsupported(why), false;
+			return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
 	if (cas->min_level >= 0 && (target->level < cas->min_level || target->level > cas->max_level)) {
 		snprintf(why, sizeof why,
 			 "metadata.version is %d, the case needs %d to %d", target->level, cas->min_level,
 			 cas->max_level);
-		return *j = unsupported(why), false;
+		return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
 	if (cf_each_variable(cas->doc.root, find_missing, &missing)) {
 		snprintf(why, sizeof why, "the profile has no name for %s", missing.name);
-		return *j = unsupported(why), false;
+		return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
+	if (!target->cluster_wide && cf_case_changes_cluster(cas))
+		return *j = judgement(CF_DISABLED, CF_NOT_CLUSTER_WIDE), false;
 	return true;
 }
 
-static void set_variables(struct cf_run *run, const char *run_name, size_t index)
+static void set_variables(struct cf_run *run)
 {
 	const struct cf_target *target = run->target;
-	char name[128];
 	json_t *names;
 
-	snprintf(name, sizeof name, "%s%s-%zu", target->profile->topicPrefix, run_name, index);
-	cf_run_set(run, "run", json_string(name));
 	cf_run_set(run, "broker", json_sprintf("%d", target->broker_id));
 	cf_run_set(run, "brokerId", json_integer(target->broker_id));
 	cf_run_set(run, "newBroker", json_integer(1000000 + (json_int_t)(cf_random(run) % 1000000000)));
@@ -214,7 +250,8 @@ static void set_variables(struct cf_run *run, const char *run_name, size_t index
 	json_decref(names);
 }
 
-static struct cf_judgement run_steps(struct cf_run *run, json_t *rows)
+/* *transient: a step that did not pass met a retriable error or a quota. */
+static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *transient)
 {
 	const struct cf_steps *steps = &run->instance->cas->steps;
 	struct cf_judgement whole = {.verdict = CF_PASS};
@@ -222,18 +259,21 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows)
 	for (size_t i = 0; i < steps->n; i++) {
 		struct cf_judgement j = run_step(run, &steps->v[i], rows);
 
+		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
+			return j;
+		*transient |= j.verdict != CF_PASS && (run->obstacles.retriable || run->obstacles.throttled);
 		if (j.verdict > CF_PASS_LENIENT) {
 			snprintf(whole.reason, sizeof whole.reason, "step %zu %s: %.900s", i + 1,
 				 steps->v[i].verb->name, j.reason);
 			whole.verdict = j.verdict;
 			return whole;
 		}
-		if (j.verdict > whole.verdict || (whole.alternative[0] == '\0' && j.alternative[0]))
-			memcpy(whole.alternative, j.alternative, sizeof whole.alternative);
 		if (j.verdict > whole.verdict)
-			whole.verdict = j.verdict;
+			whole = j;
+		else if (whole.alternative[0] == '\0')
+			memcpy(whole.alternative, j.alternative, sizeof whole.alternative);
 	}
-	if (whole.verdict == CF_PASS_LENIENT)
+	if (whole.verdict == CF_PASS_LENIENT && !whole.reason[0])
 		snprintf(whole.reason, sizeof whole.reason, "%s", whole.alternative);
 	return whole;
 }
@@ -242,6 +282,7 @@ static void run_cleanup(struct cf_run *run, json_t *result)
 {
 	const struct cf_steps *steps = &run->instance->cas->cleanup;
 	json_t *rows = json_array();
+	bool denied = *run->obstacles.denied;
 	char note[500] = "";
 
 	for (size_t i = 0; i < steps->n; i++)
@@ -250,7 +291,8 @@ static void run_cleanup(struct cf_run *run, json_t *result)
 		json_object_set(result, "cleanup", rows);
 	json_decref(rows);
 	cf_run_undo(run, note, sizeof note);
-	if (note[0])
+	/* A case that was denied access has not created what it is now denied to delete. */
+	if (note[0] && !(denied && strstr(note, "_AUTHORIZATION_FAILED")))
 		json_object_set_new(result, "leftBehind", cf_clean_json(note));
 }
 
@@ -266,7 +308,7 @@ static uint64_t hash(const char *s)
 /* What came of making the topics is told when an answer to that cannot be read. */
 static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *err, json_t *rows)
 {
-	struct cf_judgement j = not_put(err);
+	struct cf_judgement j = allow_for_obstacles(run, not_put(err));
 	json_t *row;
 
 	if (json_object_size(run->asked) == 0)
@@ -279,46 +321,72 @@ static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *e
 	return j;
 }
 
-static struct cf_judgement run_all(struct cf_run *run, const char *run_name, size_t index, json_t *result, json_t *rows)
+/* A failure is not established if the case depends on a setting that an ACL hides. */
+static struct cf_judgement allow_for_hidden_settings(const struct cf_run *run, struct cf_judgement j)
 {
+	const struct cf_case *cas = run->instance->cas;
+	struct cf_setting_need need;
+	char why[300];
+
+	for (size_t i = 0; j.verdict == CF_FAIL && run->target->settings_denied && i < cas->nneeds; i++) {
+		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
+			continue;
+		snprintf(why, sizeof why, "missing ACL: DescribeConfigs on Cluster; %s could explain a difference",
+			 need.name);
+		return judgement(CF_UNSUPPORTED, why);
+	}
+	return j;
+}
+
+static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *rows, bool *transient)
+{
+	const struct cf_watcher watcher = cf_watch(run);
 	struct kt_err err = {0};
 	struct cf_judgement j;
 
-	if (!has_all(run->instance, run->target, &j))
+	if (!cf_instance_can_run(run->instance, run->target, &j))
 		return j;
-	run->vars = json_object();
-	run->topics = json_array();
-	run->topic_ids = json_object();
-	run->brokers = json_array();
-	run->configs = json_array();
-	run->asked = json_object();
-	run->observed_from = -1;
-	set_variables(run, run_name, index);
-	j = cf_topics_create(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows);
+	run->watcher = &watcher;
+	set_variables(run);
+	j = cf_topics_create(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
 	run_cleanup(run, result);
-	for (size_t i = 0; i < run->nlinks; i++)
-		cf_link_close(&run->links[i]);
-	json_decref(run->vars);
-	json_decref(run->topics);
-	json_decref(run->topic_ids);
-	json_decref(run->brokers);
-	json_decref(run->configs);
-	json_decref(run->asked);
-	return j;
+	run->watcher = NULL;
+	if (json_object_size(run->violations))
+		json_object_set(result, "violations", run->violations);
+	return allow_for_hidden_settings(run, j);
 }
 
 json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_target *target, const char *run_name,
 			size_t index, uint64_t seed)
 {
-	struct cf_run run = {.target = target, .instance = instance, .random = seed ^ hash(instance->id), .level = -1};
 	json_t *result = json_pack("{s:s}", "id", instance->id), *rows = json_array();
 	int64_t start = kc_now_ms();
-	struct cf_judgement j = run_all(&run, run_name, index, result, rows);
+	int attempts = target->profile->patience || instance->cas->destructive ? 1 : ATTEMPTS;
+	struct cf_judgement j;
+	char name[64];
 
+	/* Steps are not idempotent, so a retriable error repeats the whole case under new names. */
+	snprintf(name, sizeof name, "%s", run_name);
+	for (int attempt = 1;; attempt++) {
+		bool transient = false;
+		struct cf_run run;
+
+		cf_run_init(&run, target, name, index);
+		run.instance = instance;
+		run.random = seed ^ hash(instance->id);
+		j = run_all(&run, result, rows, &transient);
+		cf_run_fini(&run);
+		if (!transient || attempt == attempts)
+			break;
+		json_object_set_new(result, "retriedAfter", cf_clean_json(j.reason));
+		json_array_clear(rows);
+		snprintf(name, sizeof name, "%s-retry%d", run_name, attempt);
+		poll(NULL, 0, RETRY_PAUSE_MS * attempt);
+	}
 	json_object_set_new(result, "verdict", json_string(cf_verdict_word(j.verdict)));
 	json_object_set_new(result, "reason", cf_clean_json(j.reason));
 	json_object_set_new(result, "alternative", cf_clean_json(j.alternative));
 	json_object_set_new(result, "ms", json_integer(kc_now_ms() - start));
 	json_object_set_new(result, "steps", rows);
-	return result;
+	return cf_redact_take(result);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "conformance/base/match.h"
+#include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
 
 const char *const cf_fate_words[] = {"kept", "closed", "silent", "unasked", ""};
@@ -48,6 +49,34 @@ static bool error_fits(json_t *error, json_t *subject, struct cf_mismatch *why)
 	return ok;
 }
 
+static bool elapsed_fits(json_t *pattern, const struct cf_outcome *out, struct cf_mismatch *why)
+{
+	json_t *timing = json_pack("{s:I}", "elapsedMs", (json_int_t)out->elapsed_ms);
+	bool fits = !pattern || member_fits(pattern, timing, "elapsedMs", why);
+
+	json_decref(timing);
+	return fits;
+}
+
+/* Removes an alternative's demands on fields that the response's version does not have. */
+static void adapt(json_t *expanded, const struct cf_outcome *out)
+{
+	const struct kw_msg *response = kw_response(kw_api_key(cf_text(out->evidence, "api")));
+	int version = (int)cf_integer(out->evidence, "version", -1);
+	json_t *fields;
+
+	if (!response || version < 0)
+		return;
+	/* The body may share values with variables. */
+	json_object_set_new(expanded, "body", json_deep_copy(json_object_get(expanded, "body")));
+	fields = json_pack("{s:O*, s:O*}", "errorMessage", json_object_get(expanded, "message"), "body",
+			   json_object_get(expanded, "body"));
+	cf_adapt_pattern(response->root, version, fields);
+	if (!json_object_get(fields, "errorMessage"))
+		json_object_del(expanded, "message");
+	json_decref(fields);
+}
+
 /* expanded: the alternative as it was written, with its variables' values. */
 static bool frame_fits(const struct cf_alternative *alt, json_t *expanded, const struct cf_outcome *out,
 		       struct cf_mismatch *why)
@@ -63,9 +92,12 @@ static bool frame_fits(const struct cf_alternative *alt, json_t *expanded, const
 	}
 	if (alt->error && !error_fits(alt->error, out->subject, why))
 		return false;
-	if (alt->message && !member_fits(json_object_get(expanded, "message"), out->subject, "errorMessage", why))
+	if (json_object_get(expanded, "message") &&
+	    !member_fits(json_object_get(expanded, "message"), out->subject, "errorMessage", why))
 		return false;
-	return !alt->body || cf_match(json_object_get(expanded, "body"), out->subject, why);
+	if (alt->body && !cf_match(json_object_get(expanded, "body"), out->subject, why))
+		return false;
+	return elapsed_fits(json_object_get(expanded, "elapsedMs"), out, why);
 }
 
 /* ---- all alternatives ---- */
@@ -107,6 +139,17 @@ static void set_reason(struct cf_judgement *j, const char *path, const char *tex
 	kt_clean(j->reason);
 }
 
+/* A lenient alternative for "any other code" also fits the right code with a wrong field. Its name would mislead, so
+ * the difference from the first alternative is reported. */
+static bool hides_difference(const struct cf_alternative *alt, const struct cf_alternative *first,
+			     const struct cf_outcome *out)
+{
+	struct cf_mismatch why;
+
+	return alt->grade == CF_LENIENT && alt->error && first->error && !json_equal(alt->error, first->error) &&
+	       error_fits(first->error, out->subject, &why);
+}
+
 struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome *out, json_t *vars)
 {
 	static const enum cf_verdict by_grade[] = {CF_PASS, CF_PASS_LENIENT, CF_PASS};
@@ -123,6 +166,8 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 		set_reason(&j, err.path, err.text);
 		return j;
 	}
+	for (size_t i = 0; i < step->nalternatives; i++)
+		adapt(json_array_get(expected, i), out);
 	for (size_t i = 0; i < n; i++) {
 		const struct cf_alternative *alt = &alternatives[i];
 		struct cf_mismatch why = {0};
@@ -133,7 +178,8 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 			j.verdict = by_grade[alt->grade];
 			snprintf(j.alternative, sizeof j.alternative, "%s", alt->name ? alt->name : "");
 			j.grade = step->nalternatives ? cf_grade_words[alt->grade] : NULL;
-			j.reason[0] = '\0';
+			if (!hides_difference(alt, alternatives, out))
+				j.reason[0] = '\0';
 			break;
 		}
 		if (frame && !connection)

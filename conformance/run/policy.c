@@ -22,6 +22,8 @@ static bool can_be_red(json_t *row)
 static const char *only_allowed(json_t *row, char *buf, size_t size)
 {
 	snprintf(buf, size, "only allowed, and --strict asks for the right answer: %s", cf_text(row, "alternative"));
+	if (*cf_text(row, "reason") && strcmp(cf_text(row, "reason"), cf_text(row, "alternative")) != 0)
+		snprintf(buf + strlen(buf), size - strlen(buf), " (%s)", cf_text(row, "reason"));
 	return buf;
 }
 
@@ -121,6 +123,8 @@ void cf_policy(json_t *row, const struct cf_profile *profile, bool strict)
 {
 	const struct cf_expected_failure *failure = cf_policy_failure(row, profile);
 
+	if (profile->automatic && cf_row_verdict(row) != CF_FAIL)
+		failure = NULL;
 	if (!failure || !expect_failure(row, failure, strict))
 		weigh(row, strict);
 }

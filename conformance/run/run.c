@@ -1,6 +1,5 @@
 #include "conformance/run/run.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -8,7 +7,7 @@
 #include "lib/wire/errors.h"
 
 /* FindCoordinator: the last version with one key, and its type for a transactional id. */
-enum { FIND_BY_KEY = 3, TRANSACTION = 1, COORDINATOR_MS = 10000, RETRY_MS = 50 };
+enum { FIND_BY_KEY = 3, GROUP = 0, TRANSACTION = 1 };
 
 /* splitmix64 */
 uint64_t cf_random(struct cf_run *run)
@@ -23,6 +22,28 @@ uint64_t cf_random(struct cf_run *run)
 void cf_run_set(struct cf_run *run, const char *name, json_t *value)
 {
 	json_object_set_new(run->vars, name, value);
+}
+
+void cf_run_init(struct cf_run *run, const struct cf_target *target, const char *run_name, size_t index)
+{
+	*run = (struct cf_run){
+		.target = target, .vars = json_object(), .asked = json_object(), .topics = json_array(),
+		.topic_ids = json_object(), .brokers = json_array(), .configs = json_object(),
+		.transactions = json_array(), .groups = json_array(), .violations = json_object(),
+		.observed_from = -1, .level = -1,
+	};
+	cf_run_set(run, "run", json_sprintf("%s%s-%zu", target->profile->topicPrefix, run_name, index));
+}
+
+void cf_run_fini(struct cf_run *run)
+{
+	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
+			   run->transactions, run->groups, run->violations};
+
+	for (size_t i = 0; i < run->nlinks; i++)
+		cf_link_close(&run->links[i]);
+	for (size_t i = 0; i < sizeof owned / sizeof *owned; i++)
+		json_decref(owned[i]);
 }
 
 /* ---- links ---- */
@@ -43,6 +64,7 @@ static struct cf_link *keep_link(struct cf_run *run, const struct cf_link *wante
 		*link = *wanted;
 	}
 	link->evidence = run->asked;
+	link->watcher = run->watcher;
 	run->used = link;
 	return cf_link_open(link, err) ? NULL : link;
 }
@@ -56,10 +78,12 @@ static bool leader_of(struct cf_run *run, const char *topic, struct cf_link *lin
 
 	*link = broker;
 	broker.evidence = run->asked;
+	broker.watcher = run->watcher;
 	if (run->target->brokers < 2)
 		return true;
-	if (cf_link_ask(&broker, "Metadata", 4, json_pack("{s:[{s:s}], s:b}", "topics", "name", topic,
-							  "allowAutoTopicCreation", 0), &metadata, err))
+	if (cf_link_call(&broker, KW_API_Metadata, 4,
+			 json_pack("{s:[{s:s}], s:b}", "topics", "name", topic, "allowAutoTopicCreation", 0), &metadata,
+			 err))
 		goto out;
 	snprintf(path, sizeof path, "brokers[nodeId=%d]",
 		 (int)json_integer_value(cf_at(metadata, "topics[0].partitions[partitionIndex=0].leaderId")));
@@ -76,32 +100,23 @@ out:
 	return found;
 }
 
-/* Asks until there is one: Kafka makes the topic that transactions are kept in when it is first asked. */
-static bool coordinator_of(struct cf_run *run, const char *id, struct cf_link *link, struct kt_err *err)
+/* Kafka creates the coordinator's internal topic at the first request, and returns retriable errors meanwhile. */
+static bool coordinator_of(struct cf_run *run, int type, const char *id, struct cf_link *link, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + COORDINATOR_MS;
 	json_t *answer = NULL;
-	int code = KW_ERR_COORDINATOR_NOT_AVAILABLE;
 	char why[400];
 
 	*link = cf_target_broker(run->target);
 	link->evidence = run->asked;
-	while (code == KW_ERR_COORDINATOR_NOT_AVAILABLE && kc_now_ms() < deadline) {
-		json_decref(answer);
-		answer = NULL;
-		if (cf_link_ask(link, "FindCoordinator", FIND_BY_KEY,
-				json_pack("{s:s, s:i}", "key", id, "keyType", TRANSACTION), &answer, err))
-			break;
-		code = cf_error_code(answer);
-		if (code == KW_ERR_COORDINATOR_NOT_AVAILABLE)
-			poll(NULL, 0, RETRY_MS);
-	}
+	link->watcher = run->watcher;
+	cf_link_call(link, KW_API_FindCoordinator, FIND_BY_KEY, json_pack("{s:s, s:i}", "key", id, "keyType", type),
+		     &answer, err);
 	cf_link_close(link);
-	if (code == 0)
-		cf_node_address(answer, link->host, &link->port, err);
-	else if (err->code == KT_OK)
+	if (cf_error_code(answer))
 		kt_fail(err, KT_ENET, "FindCoordinator for \"%s\" was answered with %s", id,
 			cf_error_text(answer, why, sizeof why));
+	else if (answer)
+		cf_node_address(answer, link->host, &link->port, err);
 	json_decref(answer);
 	return err->code == KT_OK;
 }
@@ -122,13 +137,15 @@ static bool find_link(struct cf_run *run, const char *to, const char *of, struct
 	}
 	if (strcmp(to, "controller") == 0)
 		return controller_of(run, link, err);
+	if (strcmp(to, "group") == 0 && of)
+		return coordinator_of(run, GROUP, of, link, err);
 	if (strcmp(to, "leader") != 0 && strcmp(to, "coordinator") != 0)
 		kt_fail(err, KT_EUSAGE,
 			"to is \"broker\", \"leader\", \"coordinator\" or \"controller\", not \"%s\"", to);
 	else if (!of)
 		kt_fail(err, KT_EUSAGE, "to \"leader\" needs \"topic\", to \"coordinator\" needs \"transactionalId\"");
 	else
-		return *to == 'l' ? leader_of(run, of, link, err) : coordinator_of(run, of, link, err);
+		return *to == 'l' ? leader_of(run, of, link, err) : coordinator_of(run, TRANSACTION, of, link, err);
 	return false;
 }
 
@@ -176,6 +193,7 @@ int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_out
 		json_object_set_new(out->evidence, "unreadable", json_string(why.text));
 	}
 	out->answered = true;
+	out->elapsed_ms = kc_now_ms() - link->sent_at;
 	if (out->body)
 		json_object_set(out->evidence, "response", out->body);
 	out->subject = json_incref(out->body);

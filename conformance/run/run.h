@@ -3,12 +3,24 @@
 #define KASSAY_CONFORMANCE_RUN_H
 
 #include "conformance/suite/case.h"
+#include "conformance/run/judge.h"
 #include "conformance/target/target.h"
 
 /* The verbs for the step parser. Ends with a NULL name. */
 extern const struct cf_verb cf_verbs[];
 
 enum { CF_LINKS = 6 };
+
+/* Prefix of the reason of a case that needs --cluster-wide. */
+#define CF_NOT_CLUSTER_WIDE "cluster-wide: runs only with --cluster-wide"
+
+/* Circumstances of the current step that can override its verdict; set by watch.c. */
+struct cf_obstacles {
+	char blocked[400];               /* why the send guard stopped a request, or "" */
+	char denied[300];                /* the ACL or policy that denied a request, or "" */
+	int retriable;                   /* a retriable error code in the last response, or 0 */
+	bool throttled;                  /* the last response had a throttle time */
+};
 
 struct cf_run {
 	const struct cf_target *target;
@@ -22,16 +34,26 @@ struct cf_run {
 	json_t *topics;                  /* names of topics that were created */
 	json_t *topic_ids;               /* name -> id as text */
 	json_t *brokers;                 /* ids that were registered */
-	json_t *configs;                 /* [resource name, config] of brokers that were set */
+	json_t *configs;                 /* broker resource name -> config -> dynamic value before the case, or null */
+	json_t *transactions, *groups;   /* ids that were used */
+	json_t *violations;              /* invariant id -> the first exchange that broke it */
+	const struct cf_watcher *watcher;   /* of all links, or NULL */
+	struct cf_obstacles obstacles;
+	FILE *journal;                   /* see journal.h; NULL until the case changes the cluster */
 	int64_t observed_from;           /* where in the observation channel the case begins, -1 = it does not look */
 	int level;                       /* of metadata.version before the case, -1 = it did not move it */
 };
+
+/* Prepares the state of a run; its names begin with the topic prefix, run_name and index. */
+void cf_run_init(struct cf_run *run, const struct cf_target *target, const char *run_name, size_t index);
+void cf_run_fini(struct cf_run *run);
 
 /* A number in 0..2^64-1; the sequence depends on the seed of the run and the instance alone. */
 uint64_t cf_random(struct cf_run *run);
 
 /* Links that last as long as the instance. They are opened; NULL on failure. to: "broker", "controller", "leader" of
- * partition 0 of the topic `of`, or "coordinator" of the transactional id `of`. The link becomes run->used. */
+ * partition 0 of the topic `of`, "coordinator" of the transactional id `of`, or "group", the coordinator of the
+ * group `of`. The link becomes run->used. */
 struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, struct kt_err *err);
 
 /* The version for a step that uses api: `version` of args (a number or "latest") if there, else that of the instance if
@@ -56,8 +78,10 @@ void cf_run_set(struct cf_run *run, const char *name, json_t *value);
 
 /* Creates the topics of the case and waits until their leaders serve them. */
 int cf_topics_create(struct cf_run *run, struct kt_err *err);
-/* Takes back what the instance did: registrations, configs, the level, topics. note gets the first thing that
- * failed. */
+/* Creates one topic. spec is {"partitions", "configs"}; pins, which may be NULL, are further configs. */
+int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err);
+/* Ends the run's transactions, deletes its groups and topics, and restores registrations, configs and the level. note
+ * gets the first failure. */
 void cf_run_undo(struct cf_run *run, char *note, size_t size);
 /* Moves metadata.version to level, and waits until broker and controller say so. */
 int cf_level_move(struct cf_run *run, int level, struct kt_err *err);
@@ -68,6 +92,9 @@ json_t *cf_features_told(json_t *answer);
 int cf_level_await(struct cf_run *run, int level, struct kt_err *err);
 /* The finalized level as one node shows it; -1 if it shows none. */
 int cf_level_at(struct cf_link *link);
+
+/* Whether the target has and allows everything that the instance needs. If not, *j gets the verdict. */
+bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_target *target, struct cf_judgement *j);
 
 /* Runs an instance on a target and gives its row of result.json: id, verdict, reason, steps. evidence of the steps has
  * all bytes. index makes names unique in a run. */

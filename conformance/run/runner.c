@@ -1,32 +1,28 @@
 #include "conformance/run/runner.h"
 
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
+
+#include "conformance/base/run_name.h"
+#include "conformance/run/crash.h"
+
+enum { STALLED_MS = 300, POLL_MS = 2 };
 
 struct work {
 	const struct cf_runner *runner;
-	char name[16];               /* of this run, in names of topics */
+	char name[CF_RUN_NAME_SIZE]; /* of this run, in names of topics */
 	pthread_mutex_t lock;        /* guards all below */
 	size_t next;                 /* item that the next free thread takes */
 	size_t told;                 /* rows that on_row has seen */
-	size_t end;                  /* items from here on run alone */
+	size_t end;                  /* of the items that now run side by side */
+	int64_t last_start;          /* kc_now_ms() when item next - 1 began */
+	bool lost;                   /* the target is gone; rows are held back until the culprit is known */
+	bool *suspect;               /* of each item: it was running when the target was lost */
 	json_t **rows;
 };
-
-static void name_run(char *name, size_t size)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_REALTIME, &ts);
-	snprintf(name, size, "%06llx",
-		 (unsigned long long)((uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000 +
-				      (uint64_t)getpid() * 86400000) &
-			 0xffffff);
-}
 
 static json_t *disabled_row(const struct cf_item *item)
 {
@@ -58,38 +54,80 @@ static json_t *run_item(const struct work *work, size_t i)
 	return cf_item_run(&runner->items.v[i], runner->target, work->name, i, runner->seed, runner->strict);
 }
 
-static void finish(struct work *work, size_t i, json_t *row)
+static void report_rows(struct work *work)
 {
 	const struct cf_runner *runner = work->runner;
 
-	pthread_mutex_lock(&work->lock);
-	work->rows[i] = row;
 	while (work->told < runner->items.n && work->rows[work->told]) {
 		runner->on_row(runner->arg, work->rows[work->told], work->told + 1, runner->items.n);
 		work->told++;
 	}
+}
+
+/* A crash looks like a closed connection, which is what many frame cases expect, so those are checked too. */
+static bool target_is_lost(const struct cf_runner *runner, size_t i, json_t *row)
+{
+	const struct cf_item *item = &runner->items.v[i];
+	enum cf_verdict verdict = cf_row_verdict(row);
+
+	if (!runner->supervised || verdict == CF_UNSUPPORTED || verdict == CF_DISABLED)
+		return false;
+	return (verdict != CF_PASS || item->staggered || item->alone || json_object_get(row, "leftBehind")) &&
+	       !cf_target_is_alive(runner->target);
+}
+
+static void finish(struct work *work, size_t i, json_t *row)
+{
+	bool lost = target_is_lost(work->runner, i, row);
+
+	pthread_mutex_lock(&work->lock);
+	work->rows[i] = row;
+	work->suspect[i] = lost;
+	work->lost |= lost;
+	if (!work->lost)
+		report_rows(work);
 	pthread_mutex_unlock(&work->lock);
+}
+
+static bool must_wait(const struct work *work)
+{
+	return work->runner->supervised && work->next > 0 && work->next < work->end &&
+	       work->runner->items.v[work->next].staggered && !work->rows[work->next - 1] &&
+	       kc_now_ms() - work->last_start < STALLED_MS;
+}
+
+static bool take_item(struct work *work, size_t *i)
+{
+	bool taken;
+
+	pthread_mutex_lock(&work->lock);
+	while (must_wait(work)) {
+		pthread_mutex_unlock(&work->lock);
+		poll(NULL, 0, POLL_MS);
+		pthread_mutex_lock(&work->lock);
+	}
+	taken = work->next < work->end && !work->lost && !*work->runner->stop;
+	if (taken) {
+		*i = work->next++;
+		work->last_start = kc_now_ms();
+	}
+	pthread_mutex_unlock(&work->lock);
+	return taken;
 }
 
 static void *work_off(void *arg)
 {
 	struct work *work = arg;
+	size_t i;
 
-	for (;;) {
-		size_t i;
-
-		pthread_mutex_lock(&work->lock);
-		i = work->next++;
-		pthread_mutex_unlock(&work->lock);
-		if (i >= work->end || *work->runner->stop)
-			return NULL;
+	while (take_item(work, &i))
 		finish(work, i, run_item(work, i));
-	}
+	return NULL;
 }
 
 static void run_shared(struct work *work)
 {
-	int jobs = work->runner->jobs, started = 0;
+	int jobs = work->end - work->next > 1 ? work->runner->jobs : 1, started = 0;
 	pthread_t *threads = jobs > 1 ? calloc((size_t)jobs, sizeof *threads) : NULL;
 
 	while (threads && started < jobs && pthread_create(&threads[started], NULL, work_off, work) == 0)
@@ -101,37 +139,57 @@ static void run_shared(struct work *work)
 	free(threads);
 }
 
-/* Where the items begin that run alone. */
-static size_t first_alone(const struct cf_items *items)
+/* The end of the items that may run side by side with item `first`. */
+static size_t end_of_batch(const struct cf_items *items, size_t first)
 {
-	size_t i = 1;
+	size_t end = first + 1;
 
-	while (i < items->n && !items->v[i].alone)
-		i++;
-	return i;
+	while (!items->v[first].alone && end < items->n && !items->v[end].alone &&
+	       items->v[end].staggered == items->v[first].staggered)
+		end++;
+	return end;
 }
 
-/* The first item alone, then those that may run side by side, then the others one by one. */
+static void supervise(struct cf_runner *runner, struct work *work)
+{
+	json_t *first = work->rows[0];
+
+	if (work->lost) {
+		json_t *suspects = json_array();
+
+		for (size_t i = 0; i < work->next; i++)
+			if (work->suspect[i])
+				json_array_append(suspects, work->rows[i]);
+		cf_blame_crash(suspects, runner->items.v[work->end - 1].staggered, runner->stopped,
+			       sizeof runner->stopped);
+		json_decref(suspects);
+		report_rows(work);
+	} else if (strcmp(cf_text(first, "family"), "sanity") == 0 && strstr(cf_text(first, "reason"), "missing ACL")) {
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "Nothing can be tested: %s. Choose --topic-prefix, or grant the ACLs that --dry-run lists.",
+			 cf_text(first, "reason"));
+	}
+}
+
 json_t *cf_runner_run(struct cf_runner *runner)
 {
-	struct work work = {.runner = runner, .next = 1, .end = first_alone(&runner->items)};
-	json_t *rows = json_array();
 	size_t n = runner->items.n;
+	struct work work = {.runner = runner, .rows = calloc(n + 1, sizeof(json_t *)),
+			    .suspect = calloc(n + 1, sizeof(bool))};
+	json_t *rows = json_array();
 
-	name_run(work.name, sizeof work.name);
+	cf_run_name_new(work.name);
 	pthread_mutex_init(&work.lock, NULL);
-	work.rows = calloc(n + 1, sizeof(json_t *));
-	if (!work.rows)
-		goto out;
-	if (n > 0)
-		finish(&work, 0, run_item(&work, 0));
-	run_shared(&work);
-	for (size_t i = work.end; i < n && !*runner->stop; i++)
-		finish(&work, i, run_item(&work, i));
-	for (size_t i = 0; i < n && work.rows[i]; i++)
+	while (work.rows && work.suspect && work.next < n && !*runner->stop && !runner->stopped[0]) {
+		work.end = end_of_batch(&runner->items, work.next);
+		run_shared(&work);
+		if (runner->supervised)
+			supervise(runner, &work);
+	}
+	for (size_t i = 0; i < work.told; i++)
 		json_array_append_new(rows, work.rows[i]);
-out:
 	free(work.rows);
+	free(work.suspect);
 	pthread_mutex_destroy(&work.lock);
 	return rows;
 }

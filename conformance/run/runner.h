@@ -26,6 +26,7 @@ struct cf_item {
 	struct cf_instance instance;
 	bool disabled;
 	bool alone;                          /* not beside others: sanity, and what changes the cluster */
+	bool staggered;                      /* starts when the one before has ended or stalled */
 	const char *disabled_by;             /* why: cf_left_out_by() */
 };
 
@@ -38,8 +39,8 @@ struct cf_items {
 const char *cf_left_out_by(const struct cf_selection *selection, const struct cf_profile *profile,
 			   const struct cf_instance *instance);
 
-/* What is to run: the sanity case, then the others in the order of the suite, those that run alone behind the rest,
- * those that are destructive last, then the sanity case again. KT_EUSAGE when no case is selected, or a glob fits
+/* What is to run: the sanity case, record cases, the others in the order of the suite, those that run alone, frame
+ * cases, the destructive ones, then the sanity case again. KT_EUSAGE when no case is selected, or a glob fits
  * none. items->v is the caller's to free, whatever the outcome. */
 int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, const struct cf_selection *selection,
 	      struct cf_items *items, struct kt_err *err);
@@ -57,6 +58,8 @@ struct cf_runner {
 	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;
 	void *arg;
+	bool supervised;                     /* stop when the target is gone, or denies the sanity case */
+	char stopped[1200];                  /* out: why a supervised run stopped, or "" */
 };
 
 /* The rows of result.json, without those that were not begun when it had to stop; a new array. */
@@ -66,6 +69,9 @@ json_t *cf_runner_run(struct cf_runner *runner);
  * was found. run_name, index and seed as for cf_instance_run(). */
 json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, const char *run_name, size_t index,
 		    uint64_t seed, bool strict);
+
+/* Returns a new array with one row for each invariant that the cases of `rows` violated, unless it is skipped. */
+json_t *cf_invariant_rows(json_t *rows, const struct cf_profile *profile, const struct kt_list *skip);
 
 /* What profile and options make of a row's verdict: expected failures, requirements that are no must, --strict. */
 void cf_policy(json_t *row, const struct cf_profile *profile, bool strict);

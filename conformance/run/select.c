@@ -29,6 +29,7 @@ static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
 
 	json_array_foreach(json_object_get(result, "cases"), i, row)
 		if (cf_row_red(row) && (is_of(cf_text(row, "id"), instance) ||
+					is_of(cf_text(row, "foundIn"), instance) ||
 					(is_sanity(instance) && strcmp(cf_text(row, "family"), CF_CLAIMS) == 0)))
 			return true;
 	json_array_foreach(json_object_get(result, "notRun"), i, row)
@@ -56,12 +57,18 @@ const char *cf_left_out_by(const struct cf_selection *selection, const struct cf
 	return instance->cas->destructive && !selection->destructive ? CF_NOT_DESTRUCTIVE : NULL;
 }
 
-/* Cases run at three times: many at once, alone, and when nothing is to come. */
-enum turn { TOGETHER, ALONE, LAST };
+/* The order of a run. Malformed frames are the likeliest to crash a broker, so they follow everything harmless. */
+enum turn { RECORDS, TOGETHER, ALONE, FRAMES, DESTRUCTIVE, TURNS };
 
 static enum turn turn_of(const struct cf_case *cas)
 {
-	return cas->destructive ? LAST : cas->exclusive ? ALONE : TOGETHER;
+	if (cas->destructive)
+		return DESTRUCTIVE;
+	if (cas->exclusive)
+		return ALONE;
+	if (strcmp(cas->family, "records") == 0)
+		return RECORDS;
+	return strcmp(cas->family, "frames") == 0 ? FRAMES : TOGETHER;
 }
 
 static void add(struct cf_items *items, const struct cf_instance *instance, const char *why_not)
@@ -71,7 +78,8 @@ static void add(struct cf_items *items, const struct cf_instance *instance, cons
 	item->instance = *instance;
 	item->disabled_by = why_not;
 	item->disabled = why_not != NULL;
-	item->alone = turn_of(instance->cas) != TOGETHER || is_sanity(instance);
+	item->alone = instance->cas->destructive || instance->cas->exclusive || is_sanity(instance);
+	item->staggered = turn_of(instance->cas) == FRAMES;
 }
 
 static void add_sanity(const struct cf_suite *suite, const struct cf_profile *profile,
@@ -109,7 +117,7 @@ static size_t add_cases(const struct cf_suite *suite, const struct cf_profile *p
 int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, const struct cf_selection *selection,
 	      struct cf_items *items, struct kt_err *err)
 {
-	size_t chosen;
+	size_t chosen = 0;
 
 	items->n = 0;
 	items->v = NULL;
@@ -120,9 +128,10 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 	if (!items->v)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	add_sanity(suite, profile, selection, items, "");
-	chosen = add_cases(suite, profile, selection, items, TOGETHER);
-	chosen += add_cases(suite, profile, selection, items, ALONE);
-	chosen += add_cases(suite, profile, selection, items, LAST);
+	for (enum turn turn = RECORDS; turn < TURNS; turn++)
+		chosen += add_cases(suite, profile, selection, items, turn);
+	if (chosen == 0 && !selection->rerun)
+		return kt_fail(err, KT_EUSAGE, "no case is selected: invariants are checked while other cases run");
 	if (chosen == 0)
 		return kt_fail(err, KT_EUSAGE, "no case is selected: of what failed in that result %s",
 			       selection->only->n ? "nothing fits --only" : "the suite has nothing");

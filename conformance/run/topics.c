@@ -5,6 +5,7 @@
 
 #include "conformance/run/run.h"
 #include "conformance/base/vars.h"
+#include "conformance/suite/access.h"
 
 enum { READY_WAIT = 15000, POLL = 20, LAST_BY_NAME = 12 };
 
@@ -15,13 +16,14 @@ static void pause_ms(int ms)
 	nanosleep(&ts, NULL);
 }
 
-static json_t *config_rows(json_t *configs, json_t *vars, struct kt_err *err)
+static json_t *config_rows(json_t *configs, json_t *pins, json_t *vars, struct kt_err *err)
 {
 	json_t *expanded = configs ? cf_expand(configs, vars, err) : json_object(), *rows, *value;
 	const char *name;
 
 	if (!expanded)
 		return NULL;
+	json_object_update_missing(expanded, pins);
 	rows = json_array();
 	json_object_foreach(expanded, name, value)
 		json_array_append_new(rows, json_pack("{s:s, s:O}", "name", name, "value", value));
@@ -29,18 +31,30 @@ static json_t *config_rows(json_t *configs, json_t *vars, struct kt_err *err)
 	return rows;
 }
 
+static json_t *replicas(const struct cf_target *target)
+{
+	json_t *ids = json_pack("[i]", target->broker_id), *broker;
+	size_t i;
+
+	json_array_foreach(json_object_get(target->metadata, "brokers"), i, broker)
+		if ((int)json_array_size(ids) < target->profile->replication_factor)
+			cf_append_unique(ids, json_integer(cf_integer(broker, "nodeId", -1)));
+	return ids;
+}
+
 /* The broker under test leads all partitions, so that one request can name several topics. A target that takes no
  * manual assignment may place them as it likes. */
 static json_t *request(struct cf_run *run, const char *name, json_t *configs, int partitions, bool assign)
 {
 	json_t *assignments = json_array();
+	int factor = run->target->profile->replication_factor;
 
 	for (int i = 0; assign && i < partitions; i++)
-		json_array_append_new(assignments, json_pack("{s:i, s:[i]}", "partitionIndex", i, "brokerIds",
-							     run->target->broker_id));
+		json_array_append_new(assignments, json_pack("{s:i, s:o}", "partitionIndex", i, "brokerIds",
+							     replicas(run->target)));
 	return json_pack("{s:[{s:s, s:i, s:i, s:o, s:O}], s:i, s:b}", "topics", "name", name, "numPartitions",
-			 assign ? -1 : partitions, "replicationFactor", -1, "assignments", assignments, "configs",
-			 configs, "timeoutMs", 10000, "validateOnly", 0);
+			 assign ? -1 : partitions, "replicationFactor", assign || !factor ? -1 : factor, "assignments",
+			 assignments, "configs", configs, "timeoutMs", 10000, "validateOnly", 0);
 }
 
 static int create_once(struct cf_run *run, const char *name, json_t *configs, int partitions, bool assign,
@@ -50,29 +64,50 @@ static int create_once(struct cf_run *run, const char *name, json_t *configs, in
 	json_t *answer = NULL, *row;
 	char why[400];
 
-	if (!link ||
-	    cf_link_ask(link, "CreateTopics", CF_LATEST, request(run, name, configs, partitions, assign), &answer, err))
+	if (!link || cf_link_call(link, KW_API_CreateTopics, CF_LATEST,
+				  request(run, name, configs, partitions, assign), &answer, err))
 		return err->code;
 	row = cf_at(answer, "topics[0]");
-	if (cf_error_code(row) == 0)
-		json_array_append_new(run->topics, json_string(name));
+	/* The name is unique, so an existing topic comes from an attempt that timed out. */
+	if (cf_error_code(row) == 0 || cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
+		cf_append_unique(run->topics, json_string(name));
 	else
 		kt_fail(err, KT_ENET, "topic %s cannot be created: %s", name, cf_error_text(row, why, sizeof why));
 	json_decref(answer);
 	return err->code;
 }
 
-/* *led: how many of its partitions, from the first one on, are known to have one leader. */
-static int create(struct cf_run *run, const char *name, json_t *spec, int *led, struct kt_err *err)
+/* For a target without CreateTopics. */
+static int auto_create(struct cf_run *run, const char *name, json_t *configs, int partitions, struct kt_err *err)
 {
-	json_t *configs = config_rows(json_object_get(spec, "configs"), run->vars, err);
+	struct cf_link *link = cf_run_link(run, "broker", NULL, err);
+	json_t *response = NULL;
+
+	if (json_array_size(configs) > 0)
+		return kt_fail(err, KT_EABSENT, "the target does not list CreateTopics, so topics cannot have configs");
+	if (link && cf_link_call(link, KW_API_Metadata, CF_LATEST, json_pack("{s:[{s:s}]}", "topics", "name", name),
+				 &response, err) == 0 &&
+	    (int)json_array_size(cf_at(response, "topics[0].partitions")) < partitions)
+		kt_fail(err, KT_EABSENT, "the target does not list CreateTopics, and auto-creates too few partitions");
+	cf_append_unique(run->topics, json_string(name));
+	json_decref(response);
+	return err->code;
+}
+
+/* *led: how many of its partitions, from the first one on, are known to have one leader. */
+static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, int *led, struct kt_err *err)
+{
+	json_t *configs = config_rows(json_object_get(spec, "configs"), pins, run->vars, err);
 	json_t *given = json_object_get(spec, "partitions");
 	int partitions = given ? (int)json_integer_value(given) : 1;
 	struct kt_err first = {0};
 
 	*led = partitions;
 	if (configs && create_once(run, name, configs, partitions, true, &first)) {
-		create_once(run, name, configs, partitions, false, err);
+		if (first.code == KT_EABSENT)
+			auto_create(run, name, configs, partitions, err);
+		else
+			create_once(run, name, configs, partitions, false, err);
 		*led = 1;
 	}
 	json_decref(configs);
@@ -80,28 +115,28 @@ static int create(struct cf_run *run, const char *name, json_t *spec, int *led, 
 }
 
 /* The leader serves a partition a moment after Metadata names it, each for itself. */
-static bool serves(struct cf_run *run, const char *name, int partitions)
+static bool serves(struct cf_run *run, const char *name, int partitions, struct kt_err *err)
 {
-	struct kt_err err = {0};
-	struct cf_link *link = cf_run_link(run, "leader", name, &err);
+	struct cf_link *link = cf_run_link(run, "leader", name, err);
+	int version = link ? cf_link_version(link, KW_API_ListOffsets, CF_LATEST, 4, err) : -1;
 	json_t *asked, *answer = NULL, *row;
-	bool ok = true;
 	size_t i;
 
-	if (!link)
+	if (version < 0)
 		return false;
 	asked = json_array();
 	for (int index = 0; index < partitions; index++)
 		json_array_append_new(asked, json_pack("{s:i, s:i, s:I}", "partitionIndex", index, "currentLeaderEpoch",
 						       -1, "timestamp", (json_int_t)-1));
-	if (cf_link_ask(link, "ListOffsets", 4,
-			json_pack("{s:i, s:i, s:[{s:s, s:o}]}", "replicaId", -1, "isolationLevel", 0, "topics", "name",
-				  name, "partitions", asked), &answer, &err))
+	if (cf_link_ask(link, "ListOffsets", version,
+			json_pack("{s:i, s:[{s:s, s:o}]}", "replicaId", -1, "topics", "name", name, "partitions",
+				  asked), &answer, err))
 		return false;
 	json_array_foreach(cf_at(answer, "topics[0].partitions"), i, row)
-		ok = ok && cf_error_code(row) == 0;
+		if (cf_error_code(row))
+			kt_fail(err, KT_EPEER, "ListOffsets returned %s", kw_error_name(cf_error_code(row)));
 	json_decref(answer);
-	return ok;
+	return err->code == KT_OK;
 }
 
 static void learn_id(struct cf_run *run, const char *name)
@@ -110,7 +145,7 @@ static void learn_id(struct cf_run *run, const char *name)
 	struct cf_link *link = cf_run_link(run, "broker", NULL, &err);
 	json_t *answer = NULL, *id;
 
-	if (!link || cf_link_ask(link, "Metadata", CF_LATEST,
+	if (!link || cf_link_call(link, KW_API_Metadata, CF_LATEST,
 				 json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0),
 				 &answer, &err))
 		return;
@@ -123,35 +158,53 @@ static void learn_id(struct cf_run *run, const char *name)
 static int await(struct cf_run *run, const char *name, int partitions, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + cf_profile_wait(run->target->profile, READY_WAIT);
+	struct kt_err why = {0};
 
-	while (!serves(run, name, partitions)) {
-		if (kc_now_ms() > deadline)
-			return kt_fail(err, KT_ETIMEOUT, "topic %s has no leader that serves it", name);
+	run->obstacles.denied[0] = '\0';
+	while (!serves(run, name, partitions, &why)) {
+		if (why.code == KT_EABSENT || run->obstacles.denied[0])
+			return kt_fail(err, KT_EABSENT, "%s", why.text);
+		if (kc_now_ms() > deadline || (why.code == KT_ENET && !cf_target_is_alive(run->target)))
+			return kt_fail(err, KT_ETIMEOUT, "topic %s has no leader that serves it: %s", name, why.text);
+		kt_err_init(&why);
 		pause_ms(POLL);
 	}
 	learn_id(run, name);
 	return 0;
 }
 
-int cf_topics_create(struct cf_run *run, struct kt_err *err)
+int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err)
 {
-	const char *variable, *base = json_string_value(json_object_get(run->vars, "run"));
-	json_t *spec, *created = json_object(), *led;
 	int partitions;
 
-	json_object_foreach(run->instance->cas->topics, variable, spec) {
-		char name[200];
+	return create(run, name, spec, pins, &partitions, err) ? err->code : await(run, name, partitions, err);
+}
 
-		snprintf(name, sizeof name, "%s-%s", base, variable);
-		if (create(run, name, spec, &partitions, err))
-			goto out;
-		json_object_set_new(created, name, json_integer(partitions));
+static void find_append(void *found, const struct cf_access *access)
+{
+	*(bool *)found |= access->api == KW_API_Produce || access->api == KW_API_WriteTxnMarkers ||
+			  access->api == KW_API_DeleteRecords;
+}
+
+/* Only cases that write to a log get the pins; cases about configs must see the broker's own defaults. */
+int cf_topics_create(struct cf_run *run, struct kt_err *err)
+{
+	const char *variable;
+	bool appends = false;
+	json_t *spec;
+
+	cf_case_access(run->instance->cas, find_append, &appends);
+	json_object_foreach(run->instance->cas->topics, variable, spec) {
+		char name[200], id_variable[200];
+		const char *id;
+
+		snprintf(name, sizeof name, "%s-%s", cf_text(run->vars, "run"), variable);
 		cf_run_set(run, variable, json_string(name));
+		if (cf_topic_create(run, name, spec, appends ? run->target->pins : NULL, err))
+			break;
+		id = cf_text(run->topic_ids, name);
+		snprintf(id_variable, sizeof id_variable, "%s.id", variable);
+		cf_run_set(run, id_variable, json_string(*id ? id : CF_ZERO_UUID));
 	}
-	json_object_foreach(created, variable, led)
-		if (await(run, variable, (int)json_integer_value(led), err))
-			goto out;
-out:
-	json_decref(created);
 	return err->code;
 }

@@ -6,12 +6,15 @@
 
 #include "conformance/run/run.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/broker_configs.h"
+#include "conformance/run/coordinators.h"
+#include "conformance/run/journal.h"
 #include "lib/text/address.h"
 #include "lib/wire/errors.h"
 
-enum { SETTLE_WAIT = 10000, POLL = 20, BROKER = 4, DELETE = 1, UPGRADE = 1, SAFE_DOWNGRADE = 2 };
+enum { SETTLE_WAIT = 10000, POLL = 20, UPGRADE = 1, SAFE_DOWNGRADE = 2 };
 /* The last version that names topics. */
-enum { DELETE_TOPICS = 20, DELETE_BY_NAME = 5 };
+enum { DELETE_BY_NAME = 5 };
 
 __attribute__((format(printf, 3, 4)))
 static void note_first(char *note, size_t size, const char *fmt, ...)
@@ -64,7 +67,7 @@ static int await_level_everywhere(struct cf_run *run, struct cf_link *link, int 
 {
 	struct cf_link controller = cf_target_controller(run->target);
 
-	if (await_level(run, link, level, err) == 0 && controller.host[0])
+	if (await_level(run, link, level, err) == 0 && run->target->can[CF_CAN_CONTROLLER].present)
 		await_level(run, &controller, level, err);
 	cf_link_close(&controller);
 	return err->code;
@@ -96,14 +99,15 @@ int cf_level_move(struct cf_run *run, int level, struct kt_err *err)
 	now = cf_level_at(link);
 	if (now == level)
 		return 0;
+	if (run->level < 0)
+		run->level = now;
+	cf_journal_save(run, NULL);
 	if (cf_link_ask(link, "UpdateFeatures", CF_LATEST,
 			json_pack("{s:i, s:[{s:s, s:i, s:i}], s:b}", "timeoutMs", 10000, "featureUpdates", "feature",
 				  "metadata.version", "maxVersionLevel", level, "upgradeType",
 				  now < level ? UPGRADE : SAFE_DOWNGRADE, "validateOnly", 0),
 			&answer, err))
 		return err->code;
-	if (run->level < 0)
-		run->level = now;
 	told = cf_features_told(answer);
 	if (cf_error_code(told))
 		kt_fail(err, KT_ENET, "metadata.version cannot be moved from %d to %d: %s", now, level,
@@ -150,25 +154,6 @@ static void unregister(struct cf_run *run, json_t *id, char *note, size_t size)
 	json_decref(answer);
 }
 
-static void delete_config(struct cf_run *run, json_t *pair, char *note, size_t size)
-{
-	const char *resource = json_string_value(json_array_get(pair, 0)),
-		   *name = json_string_value(json_array_get(pair, 1));
-	struct kt_err err = {0};
-	struct cf_link *link = cf_run_link(run, "broker", NULL, &err);
-	char what[200];
-	json_t *answer = NULL;
-
-	snprintf(what, sizeof what, "%s of broker \"%s\" cannot be deleted", name, resource);
-	if (link)
-		cf_link_ask(link, "IncrementalAlterConfigs", CF_LATEST,
-			    json_pack("{s:[{s:i, s:s, s:[{s:s, s:i, s:n}]}], s:b}", "resources", "resourceType", BROKER,
-				      "resourceName", resource, "configs", "name", name, "configOperation", DELETE,
-				      "value", "validateOnly", 0), &answer, &err);
-	check_undone(cf_at(answer, "responses[0]"), &err, what, note, size);
-	json_decref(answer);
-}
-
 static void delete_topic(struct cf_run *run, const char *name, char *note, size_t size)
 {
 	struct kt_err err = {0};
@@ -178,22 +163,44 @@ static void delete_topic(struct cf_run *run, const char *name, char *note, size_
 
 	snprintf(what, sizeof what, "topic %s cannot be deleted", name);
 	if (link)
-		cf_link_ask(link, "DeleteTopics", cf_link_version(link, DELETE_TOPICS, CF_LATEST, DELETE_BY_NAME, &err),
-			    json_pack("{s:[s], s:i}", "topicNames", name, "timeoutMs", 10000), &answer, &err);
-	check_undone(cf_at(answer, "responses[0]"), &err, what, note, size);
+		cf_link_call(link, KW_API_DeleteTopics, DELETE_BY_NAME,
+ 			    json_pack("{s:[s], s:i}", "topicNames", name, "timeoutMs", 10000), &answer, &err);
+	if (cf_error_code(cf_at(answer, "responses[0]")) != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)
+		check_undone(cf_at(answer, "responses[0]"), &err, what, note, size);
 	json_decref(answer);
+}
+
+static void release_each(struct cf_run *run, json_t *ids,
+			 int (*release)(struct cf_run *, const char *, struct kt_err *), char *note, size_t size)
+{
+	for (size_t i = 0; i < json_array_size(ids); i++) {
+		struct kt_err err = {0};
+
+		if (release(run, json_string_value(json_array_get(ids, i)), &err) && err.code != KT_EABSENT)
+			note_first(note, size, "%s", err.text);
+	}
 }
 
 void cf_run_undo(struct cf_run *run, char *note, size_t size)
 {
+	const char *resource;
 	json_t *item;
 	size_t i;
 
+	run->watcher = NULL;
 	json_array_foreach(run->brokers, i, item)
 		unregister(run, item, note, size);
-	json_array_foreach(run->configs, i, item)
-		delete_config(run, item, note, size);
+	json_object_foreach(run->configs, resource, item) {
+		struct kt_err err = {0};
+
+		if (cf_broker_configs_restore(run->target, resource, item, &err))
+			note_first(note, size, "%s", err.text);
+	}
+	release_each(run, run->transactions, cf_transaction_abort, note, size);
+	release_each(run, run->groups, cf_group_delete, note, size);
 	json_array_foreach(run->topics, i, item)
-		delete_topic(run, json_string_value(item), note, size);
+		if (!run->target->keeps_topics)
+			delete_topic(run, json_string_value(item), note, size);
 	restore_level(run, note, size);   /* last: what the others had may be illegal there */
+	cf_journal_close(run, !note[0]);
 }

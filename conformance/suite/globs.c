@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/suite/invariant.h"
 #include "lib/text/near.h"
 
 enum { ID_MAX = 120, HINT_MAX = 180 };
@@ -23,6 +24,9 @@ bool cf_globs_fit(const struct kt_list *globs, const struct cf_instance *instanc
 
 static bool fits_any(const char *glob, const struct cf_suite *suite)
 {
+	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++)
+		if (fnmatch(glob, invariant->id, 0) == 0)
+			return true;
 	for (size_t i = 0; i < suite->ninstances; i++)
 		if (cf_glob_fits(glob, &suite->instances[i]))
 			return true;

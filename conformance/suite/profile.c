@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/data.h"
+#include "conformance/base/member.h"
 #include "lib/client/client.h"
 
 enum { TIMEOUT = 5000, PREFIX_MAX = 60 };
@@ -105,12 +107,16 @@ static int read_address(struct kt_obj *obj, const char *name, const char **text,
 }
 
 /* Names of topics begin with it, and are long enough without. */
-static int read_prefix(struct kt_obj *obj, const char **prefix)
+bool cf_prefix_is_valid(const char *prefix)
 {
 	static const char legal[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
-	if (kt_obj_str(obj, "topicPrefix", prefix) &&
-	    (strlen(*prefix) > PREFIX_MAX || (*prefix)[strspn(*prefix, legal)]))
+	return strlen(prefix) <= PREFIX_MAX && !prefix[strspn(prefix, legal)];
+}
+
+static int read_prefix(struct kt_obj *obj, const char **prefix)
+{
+	if (kt_obj_str(obj, "topicPrefix", prefix) && !cf_prefix_is_valid(*prefix))
 		return kt_obj_fail(obj, "topicPrefix", KT_ERANGE,
 				   "must be at most %d of the characters that names of topics have", PREFIX_MAX);
 	return obj->err->code;
@@ -120,6 +126,7 @@ static int read_profile(struct cf_profile *profile, struct kt_json *doc, bool us
 {
 	char host[KT_HOST_MAX];
 	struct kt_obj obj;
+	bool allowed;
 	int port;
 
 	kt_obj_root(&obj, doc, err);
@@ -129,6 +136,9 @@ static int read_profile(struct cf_profile *profile, struct kt_json *doc, bool us
 	kt_obj_str(&obj, "observations", &profile->observations);
 	read_prefix(&obj, &profile->topicPrefix);
 	kt_obj_int(&obj, "timeoutMs", 100, 600000, &profile->timeout);
+	kt_obj_int(&obj, "newestLevel", 1, INT16_MAX, &profile->newest_level);
+	if (kt_obj_bool(&obj, "clusterWide", &allowed))
+		profile->cluster_wide = allowed ? CF_CLAIMS_PRESENT : CF_CLAIMS_ABSENT;
 	if (read_login(profile, &obj) || read_claims(profile, &obj) || read_names(profile, &obj, user) ||
 	    read_disabled(profile, &obj) || read_failures(profile, &obj))
 		return err->code;
@@ -141,12 +151,34 @@ int cf_profile_load(struct cf_profile *profile, const char *defaults, const char
 	profile->timeout = TIMEOUT;
 	profile->topicPrefix = "kassay-";
 	profile->names = json_object();
-	profile->login.how = "\"login\" in a --profile gives it";
+	profile->login.how = "--command-config, or \"login\" in a --profile gives it";
 	if (kt_json_load(&profile->defaults, defaults, err) || read_profile(profile, &profile->defaults, false, err))
 		return err->code;
 	if (file && kt_json_load(&profile->doc, file, err) == 0)
 		read_profile(profile, &profile->doc, true, err);
 	return err->code;
+}
+
+void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int newest_level)
+{
+	struct kt_err ignored = {0};
+	struct cf_files files;
+
+	cf_files_find(&files, dir, &ignored);
+	for (size_t i = 0; i < files.n && !profile->failures; i++) {
+		struct kt_err err = {0};
+		struct kt_obj obj;
+
+		kt_json_fini(&profile->release);
+		if (kt_json_load(&profile->release, files.v[i], &err) ||
+		    cf_integer(profile->release.root, "newestLevel", 0) != newest_level)
+			continue;
+		kt_obj_root(&obj, &profile->release, &err);
+		profile->automatic = read_failures(profile, &obj) == 0;
+		if (!profile->automatic)
+			profile->nfailures = 0;
+	}
+	cf_files_fini(&files);
 }
 
 void cf_profile_fini(struct cf_profile *profile)
@@ -157,5 +189,6 @@ void cf_profile_fini(struct cf_profile *profile)
 	free(profile->failures);
 	kt_json_fini(&profile->defaults);
 	kt_json_fini(&profile->doc);
+	kt_json_fini(&profile->release);
 	memset(profile, 0, sizeof *profile);
 }

@@ -26,13 +26,17 @@ struct cf_expected_failure {
 };
 
 struct cf_profile {
-	struct kt_json doc, defaults;
+	struct kt_json doc, defaults, release;
 	const char *name, *bootstrap, *topicPrefix;
 	const char *controller;                  /* as it is written, or NULL */
 	char controller_host[KT_HOST_MAX];
 	int controller_port;
 	struct kc_login login;
 	const char *observations;                /* file of the observation channel, or NULL */
+	int cluster_wide;                        /* enum cf_claim: whether cases may change the whole cluster */
+	int replication_factor;                  /* of the topics of cases; 0 means 1 */
+	int newest_level;                        /* identifies the Kafka release of a shipped profile, or 0 */
+	bool automatic;                          /* failures are from a shipped profile, so passing is no surprise */
 	int timeout;                             /* ms for one answer */
 	int patience;                            /* ms that anything may take to come true at most; 0 = as
 						    the case says */
@@ -48,6 +52,12 @@ struct cf_profile {
  * called whatever the outcome. */
 int cf_profile_load(struct cf_profile *profile, const char *defaults, const char *file, struct kt_err *err);
 void cf_profile_fini(struct cf_profile *profile);
+
+/* Whether topic names may begin with this text. */
+bool cf_prefix_is_valid(const char *prefix);
+/* Unless the profile expects failures of its own, takes those of the profile in `dir` whose "newestLevel" is the
+ * highest metadata.version that the target supports. profile->release.name is then that file. */
+void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int newest_level);
 
 /* How long to wait for what a case, or the kit itself, gives ms. */
 static inline int cf_profile_wait(const struct cf_profile *profile, int ms)

@@ -138,6 +138,7 @@ static int read_alternative(struct cf_alternative *alt, struct kt_obj *obj)
 		json_decref(pattern);
 	}
 	alt->message = read_pattern(obj, "message");
+	read_pattern(obj, "elapsedMs");
 	alt->body = read_pattern(obj, "body");
 	return kt_obj_done(obj);
 }

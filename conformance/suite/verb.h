@@ -28,6 +28,7 @@ enum cf_fate {
 /* What a verb found out. All JSON is owned. */
 struct cf_outcome {
 	bool answered;
+	int64_t elapsed_ms;   /* from the request to its response */
 	enum cf_fate fate;
 	json_t *body;         /* whole answer, NULL if there is none */
 	json_t *subject;      /* what the expectation is matched against; part of body or of its own */

@@ -42,6 +42,8 @@ static bool wants_no_answer(const uint8_t *p, size_t n)
 /* A frame without its size field. */
 static int add_frame(struct cf_due *due, const uint8_t *p, size_t n, struct kt_err *err)
 {
+	if (due->inspect && due->inspect(due->arg, p, n, err))
+		return err->code;
 	if (n < LEAST_HEADER || wants_no_answer(p, n))
 		return 0;
 	if (due->n == due->cap) {

@@ -13,6 +13,9 @@ struct cf_due {
 	int32_t *ids;            /* correlation ids, those of the oldest requests first */
 	size_t n, cap;
 	struct kw_buf rest;      /* of a frame that is not whole yet, its size field in front */
+	/* Optional. Sees each frame, without its size field, when its last byte is about to be sent; may veto it. */
+	int (*inspect)(void *arg, const uint8_t *frame, size_t size, struct kt_err *err);
+	void *arg;
 };
 
 /* Forgets it all. */

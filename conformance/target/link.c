@@ -1,15 +1,18 @@
 #include "conformance/target/link.h"
 
 #include <stdio.h>
+#include <poll.h>
 #include <string.h>
 
 #include "lib/client/login.h"
+#include "lib/client/retry.h"
 #include "lib/text/base64.h"
 #include "lib/wire/edit.h"
 
 #define CLIENT_ID "kassay-conformance"
 
 enum { API_VERSIONS = 18, PIECE_GAP_MS = 5, CORRELATION_AT = 8 /* in a frame with its size */ };
+enum { THROTTLE_MAX_MS = 30000, RETRY_TIMEOUTS = 3, RETRY_PAUSE_MS = 50 };
 
 /* ---- whose fault ---- */
 
@@ -37,6 +40,22 @@ static int blame(int api, int version, struct kt_err *err)
 
 /* ---- opening ---- */
 
+static void wait_out_throttle(const struct cf_link *link)
+{
+	int64_t left;
+
+	while ((left = link->throttled_until - kc_now_ms()) > 0)
+		poll(NULL, 0, (int)left);
+}
+
+/* Renews a SASL session that is about to expire, unless a request is in flight. */
+static int renew_session(struct cf_link *link, struct kt_err *err)
+{
+	if (link->due.n > 0 || link->due.rest.n > 0 || !kc_reauth_due(link->conn))
+		return 0;
+	return kc_log_in(link->conn, kc_now_ms() + link->timeout, err);
+}
+
 int cf_link_open(struct cf_link *link, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + link->timeout;
@@ -54,12 +73,25 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 	return err->code;
 }
 
+int cf_link_bootstrap(struct cf_link *link, const char *list, struct kt_err *err)
+{
+	while (!kc_parse_address(list, link->host, sizeof link->host, &link->port, err) && cf_link_open(link, err)) {
+		list = kc_next_address(list);
+		if (!list || (err->code != KT_ENET && err->code != KT_ETIMEOUT && err->code != KT_ECLOSED))
+			break;
+		kt_err_init(err);
+	}
+	return err->code;
+}
+
 void cf_link_close(struct cf_link *link)
 {
 	kc_free(link->conn);
 	link->conn = NULL;
 	cf_due_fini(&link->due);
 	link->unasked = false;
+	json_decref(link->request.body);
+	link->request = (struct cf_sent_request){.api = -1};
 }
 
 int cf_link_version(struct cf_link *link, int api, int version, int max, struct kt_err *err)
@@ -99,10 +131,27 @@ static void note_bytes(json_t *evidence, const char *way, const uint8_t *p, size
 
 /* ---- requests ---- */
 
+static int inspect_frame(void *arg, const uint8_t *frame, size_t size, struct kt_err *err)
+{
+	struct cf_link *link = arg;
+
+	json_decref(link->request.body);
+	link->request = cf_request_decode(frame, size);
+	if (link->watcher->before_send(link->watcher->arg, link, err))
+		link->unasked = true; /* Part of the frame may be out already, so the connection is unusable. */
+	return err->code;
+}
+
+/* Every byte of a case passes through here, after all edits. */
 static int put(struct cf_link *link, const void *p, size_t n, struct kt_err *err)
 {
-	return cf_due_sent(&link->due, p, n, err)
-		? err->code : kc_write(link->conn, p, n, kc_now_ms() + link->timeout, err);
+	link->due.inspect = link->watcher ? inspect_frame : NULL;
+	link->due.arg = link;
+	wait_out_throttle(link);
+	if (renew_session(link, err) || cf_due_sent(&link->due, p, n, err))
+		return err->code;
+	link->sent_at = kc_now_ms();
+	return kc_write(link->conn, p, n, link->sent_at + link->timeout, err);
 }
 
 int cf_link_send(struct cf_link *link, const void *p, size_t n, json_t *evidence, struct kt_err *err)
@@ -227,6 +276,15 @@ static int check_correlation(struct cf_link *link, int32_t got, struct kt_err *e
 	return 0;
 }
 
+static void note_response(struct cf_link *link, int api, int version, json_t *response)
+{
+	json_int_t throttle = cf_integer(response, "throttleTimeMs", 0);
+
+	link->throttled_until = kc_now_ms() + (throttle < THROTTLE_MAX_MS ? throttle : THROTTLE_MAX_MS);
+	if (link->watcher && link->due.n == 0 && link->request.api == api && link->request.version == version)
+		link->watcher->on_response(link->watcher->arg, link, response);
+}
+
 int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence, json_t **body, struct kt_err *err)
 {
 	struct kw_arena arena;
@@ -240,6 +298,8 @@ int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence
 	    kc_decode(api, version, frame.p, frame.n, &arena, NULL, &response, err) == 0)
 		*body = kw_to_json(kw_response(api), version, response, err);
 	kw_arena_fini(&arena);
+	if (*body)
+		note_response(link, api, version, *body);
 	return blame(api, version, err);
 }
 
@@ -278,6 +338,23 @@ int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body
 out:
 	kw_buf_fini(&frame);
 	json_decref(evidence);
+	json_decref(body);
+	return err->code;
+}
+
+int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + (int64_t)RETRY_TIMEOUTS * link->timeout;
+	int version = cf_link_open(link, err) ? -1 : cf_link_version(link, api, CF_LATEST, max, err);
+
+	*response = NULL;
+	if (version >= 0)
+		cf_adapt_body(kw_request(api)->root, version, body);
+	while (version >= 0 && cf_link_ask(link, kw_api_name(api), version, json_incref(body), response, err) == 0 &&
+	       cf_find_error(*response, kc_is_retriable) && kc_now_ms() < deadline) {
+		json_decref(*response);
+		poll(NULL, 0, RETRY_PAUSE_MS);
+	}
 	json_decref(body);
 	return err->code;
 }

@@ -3,10 +3,21 @@
 #define KASSAY_CONFORMANCE_LINK_H
 
 #include "conformance/target/due.h"
+#include "conformance/base/protocol.h"
 #include "conformance/suite/verb.h"
 #include "lib/client/client.h"
 
 enum { CF_LATEST = -1 };
+
+struct cf_link;
+
+/* Sees the traffic of a link. The request in question is link->request. */
+struct cf_watcher {
+	/* An error keeps the request from being sent. */
+	int (*before_send)(void *arg, const struct cf_link *link, struct kt_err *err);
+	void (*on_response)(void *arg, const struct cf_link *link, json_t *response);
+	void *arg;
+};
 
 struct cf_link {
 	char host[256];
@@ -18,6 +29,10 @@ struct cf_link {
 	struct kc_conn *conn;    /* NULL while there is none */
 	struct cf_due due;       /* what is still to come on it */
 	bool unasked;            /* a frame came on it that answers nothing that was sent */
+	const struct cf_watcher *watcher;   /* or NULL */
+	struct cf_sent_request request;          /* the last one, if there is a watcher */
+	int64_t throttled_until;            /* kc_now_ms() before which the broker wants no request (KIP-219) */
+	int64_t sent_at;                    /* kc_now_ms() of the last write */
 };
 
 /* Errors: KT_ENET, KT_ECLOSED, KT_ETIMEOUT, KT_ENOMEM as in lib/client; KT_EPEER when the peer refuses ApiVersions or
@@ -26,6 +41,8 @@ struct cf_link {
 
 /* Connects and asks ApiVersions unless the link is open. */
 int cf_link_open(struct cf_link *link, struct kt_err *err);
+/* Opens the link to the first address of a bootstrap list that responds. */
+int cf_link_bootstrap(struct cf_link *link, const char *list, struct kt_err *err);
 void cf_link_close(struct cf_link *link);
 
 /* The version that is used for a request: `version`, or with CF_LATEST the highest that both sides know, but not above
@@ -50,6 +67,9 @@ int cf_link_receive_any(struct cf_link *link, json_t *evidence, int32_t *correla
 /* Sends a request by name and returns the answer as JSON; body is taken. For the kit's own questions. Closes the link
  * on failure. */
 int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body, json_t **answer, struct kt_err *err);
+/* Like cf_link_ask(), but behaves as a client does: uses the highest common version up to max (or CF_LATEST), drops
+ * the fields that this version lacks, and retries retriable errors for up to three timeouts. */
+int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err);
 /* errorCode of an answer or a part of it; 0 if it has none. */
 int cf_error_code(json_t *answer);
 /* The same for people, with errorMessage: "INVALID_CONFIG (40): words" (kw_error_text). Returns buf. */

@@ -1,12 +1,14 @@
 /* Who is the target, and what can it do? Everything here is asked with requests that change nothing. */
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "conformance/base/member.h"
 #include "conformance/target/target.h"
 #include "conformance/base/vars.h"
+#include "lib/client/retry.h"
 #include "lib/text/address.h"
 
 enum { METADATA = 3, BROKER = 4, BROKER_REGISTRATION = 62, UPDATE_FEATURES = 57, STATIC_CONFIGS_VERSION = 5 };
@@ -84,17 +86,21 @@ static int refuse_controller(const struct cf_target *target, struct kt_err *err)
 		       kt_address(address, sizeof address, target->host, target->port));
 }
 
-static int probe_broker(struct cf_target *target, struct kt_err *err)
+static int probe_broker(struct cf_target *target, const char *bootstrap, struct kt_err *err)
 {
 	struct cf_link link = cf_target_broker(target);
 
+	if (cf_link_bootstrap(&link, bootstrap, err))
+		return err->code;
+	memcpy(target->host, link.host, sizeof target->host);
+	target->port = link.port;
 	if (cf_link_ask(&link, "ApiVersions", CF_LATEST,
 			json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion",
 				  KASSAY_VERSION),
 			&target->apis, err) ||
 	    refuse_controller(target, err) ||
-	    cf_link_ask(&link, "Metadata", CF_LATEST, json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0),
-			&target->metadata, err) ||
+	    cf_link_call(&link, KW_API_Metadata, CF_LATEST,
+			 json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0), &target->metadata, err) ||
 	    choose_broker(target, err))
 		goto out;
 	target->cluster_id = cf_text(target->metadata, "clusterId");
@@ -193,53 +199,58 @@ static void probe_controller(struct cf_target *target)
 		found(target, CF_CAN_CONTROLLER, false, "%s does not answer ApiVersions: %s",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text);
 	cf_link_close(&link);
+	if (err.code) {
+		target->can[CF_CAN_REGISTRATION] = target->can[CF_CAN_CONTROLLER];
+		target->can[CF_CAN_STATIC_CONFIGS] = target->can[CF_CAN_CONTROLLER];
+		return;
+	}
 	probe_registration(target);
 }
 
 /* ---- configuration ---- */
 
-/* Would a topic with this config be created? *answer gets the result's text. */
-static bool topic_takes(struct cf_link *link, const char *prefix, const char *name, const char *value, char *answer,
-			size_t size)
+/* Asks whether a topic with this config could be created. Only a clear rejection means that the config is unknown. */
+static struct cf_ability topic_takes(const struct cf_target *target, struct cf_link *link, const char *name,
+				     const char *value)
 {
-	char topic[128], text[300];
+	struct cf_ability ability = {0};
 	json_t *created = NULL;
 	struct kt_err err = {0};
-	bool ok = false;
+	char text[300];
 
-	snprintf(topic, sizeof topic, "%sprobe", prefix);
-	if (cf_link_ask(link, "CreateTopics", CF_LATEST,
-			json_pack("{s:[{s:s, s:i, s:i, s:[], s:[{s:s, s:s}]}], s:i, s:b}", "topics", "name", topic,
-				  "numPartitions", 1, "replicationFactor", 1, "assignments", "configs", "name", name,
-				  "value", value, "timeoutMs", 5000, "validateOnly", 1), &created, &err)) {
-		snprintf(answer, size, "CreateTopics: %.300s", err.text);
+	if (cf_link_call(link, KW_API_CreateTopics, CF_LATEST,
+			 json_pack("{s:[{s:s+, s:i, s:i, s:[{s:s, s:s}]}], s:i, s:b}", "topics", "name",
+				   target->profile->topicPrefix, "probe", "numPartitions", 1, "replicationFactor", 1,
+				   "configs", "name", name, "value", value, "timeoutMs", 5000, "validateOnly", 1),
+			 &created, &err)) {
+		ability.uncertain = err.code != KT_EABSENT;
+		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics: %.300s", err.text);
 	} else {
-		ok = cf_error_code(cf_at(created, "topics[0]")) == 0;
-		snprintf(answer, size, "CreateTopics with %s answered %s", name,
+		int code = cf_error_code(cf_at(created, "topics[0]"));
+
+		ability.present = code == KW_ERR_NONE;
+		ability.uncertain = kc_is_retriable(code) || code == KW_ERR_UNKNOWN_SERVER_ERROR;
+		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics with %s answered %s", name,
 			 cf_error_text(cf_at(created, "topics[0]"), text, sizeof text));
 	}
+	kt_clean(ability.evidence);
 	json_decref(created);
-	return ok;
+	return ability;
 }
 
 /* A target that takes any name says nothing by taking ours. */
 static void probe_topic_configs(struct cf_target *target, struct cf_link *link)
 {
 	const char *topic_config = json_string_value(json_object_get(target->profile->names, "mv.topic-config"));
-	char answer[360];
 
-	if (topic_takes(link, target->profile->topicPrefix, "kassay.no.such.config", "1", answer, sizeof answer)) {
+	if (topic_takes(target, link, "kassay.no.such.config", "1").present) {
 		found(target, CF_CAN_VALIDATORS, false, "the target takes topic configs of any name");
 		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "the target takes topic configs of any name");
 		return;
 	}
-	found(target, CF_CAN_VALIDATORS,
-	      topic_takes(link, target->profile->topicPrefix, "record.validator.classes", "", answer, sizeof answer),
-	      "%s", answer);
+	target->can[CF_CAN_VALIDATORS] = topic_takes(target, link, "record.validator.classes", "");
 	if (topic_config)
-		found(target, CF_CAN_MV_TOPIC_CONFIG,
-		      topic_takes(link, target->profile->topicPrefix, topic_config, "4096", answer, sizeof answer),
-		      "%s", answer);
+		target->can[CF_CAN_MV_TOPIC_CONFIG] = topic_takes(target, link, topic_config, "4096");
 	else
 		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "the profile names no such config");
 }
@@ -295,7 +306,7 @@ static json_t *describe_broker(struct cf_target *target, struct cf_link *link, s
 	char broker[16], why[400];
 
 	snprintf(broker, sizeof broker, "%d", target->broker_id);
-	if (cf_link_ask(link, "DescribeConfigs", CF_LATEST,
+	if (cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
 			json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", BROKER, "resourceName", broker,
 				  "configurationKeys"), &described, err) == 0 &&
 	    cf_error_code(cf_at(described, "results[0]")))
@@ -311,6 +322,8 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	json_t *described = describe_broker(target, link, &err);
 	const char *url;
 
+	target->settings_denied = cf_find_error(described, cf_is_denial) != 0;
+	cf_target_add_settings(target, described);
 	if (err.code) {
 		for (size_t i = 0; i < sizeof asked / sizeof *asked; i++)
 			found(target, asked[i], false, "DescribeConfigs of broker %d: %s", target->broker_id, err.text);
@@ -329,10 +342,26 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	json_decref(described);
 }
 
+/* A supported feature that is not finalized is at level 0. */
+static void add_feature_settings(struct cf_target *target)
+{
+	int min, max, level;
+	json_t *feature;
+	size_t i;
+
+	json_array_foreach(json_object_get(target->apis, "supportedFeatures"), i, feature) {
+		const char *name = cf_text(feature, "name");
+
+		cf_feature(target->apis, name, &min, &max, &level);
+		json_object_set_new(target->settings, name, json_sprintf("%d", level < 0 ? 0 : level));
+	}
+}
+
 static void probe_features(struct cf_target *target)
 {
 	int min, max, elr;
 
+	add_feature_settings(target);
 	if (target->level < 0)
 		found(target, CF_CAN_FEATURES, false, "ApiVersions names no finalized metadata.version");
 	else if (!cf_target_lists(target->apis, UPDATE_FEATURES, &min, &max))
@@ -358,8 +387,9 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	target->profile = profile;
 	target->cluster_id = "";
 	target->broker_id = target->controller_id = target->level = target->min_level = target->max_level = -1;
-	if (kc_parse_address(bootstrap, target->host, sizeof target->host, &target->port, err) ||
-	    probe_broker(target, err))
+	target->settings = json_object();
+	target->compaction = calloc(1, sizeof *target->compaction);
+	if (probe_broker(target, bootstrap, err))
 		return err->code;
 	link = cf_target_broker(target);
 	if (cf_link_open(&link, err))
@@ -371,5 +401,8 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	probe_topic_configs(target, &link);
 	probe_broker_configs(target, &link);
 	cf_link_close(&link);
+	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */
+	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->can[CF_CAN_CONTROL].present
+									  : profile->cluster_wide == CF_CLAIMS_PRESENT;
 	return 0;
 }

@@ -1,6 +1,8 @@
 #include "conformance/target/target.h"
 
 #include <stdio.h>
+#include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/base/match.h"
@@ -36,10 +38,50 @@ struct cf_link cf_target_broker(const struct cf_target *target)
 struct cf_link cf_target_controller(const struct cf_target *target)
 {
 	struct cf_link link = {.port = target->controller_port, .timeout = target->profile->timeout,
-			       .login = &target->profile->login};
+			       .login = kc_login_for_controller(&target->profile->login)};
 
 	memcpy(link.host, target->controller_host, sizeof link.host);
 	return link;
+}
+
+struct cf_link cf_target_node(const struct cf_target *target, const char *id)
+{
+	struct cf_link link = cf_target_broker(target);
+	char path[64];
+
+	snprintf(path, sizeof path, "brokers[nodeId=%.20s]", id);
+	cf_node_address(cf_at(target->metadata, path), link.host, &link.port, NULL);
+	return link;
+}
+
+bool cf_target_is_alive(const struct cf_target *target)
+{
+	enum { ATTEMPTS = 4, PAUSE_MS = 250 };
+
+	for (int i = 0; i < ATTEMPTS; i++) {
+		struct cf_link link = cf_target_broker(target);
+		struct kt_err err = {0};
+
+		cf_link_open(&link, &err);
+		cf_link_close(&link);
+		if (err.code != KT_ENET && err.code != KT_ECLOSED && err.code != KT_ETIMEOUT)
+			return true;
+		poll(NULL, 0, PAUSE_MS);
+	}
+	return false;
+}
+
+void cf_target_add_settings(struct cf_target *target, json_t *described)
+{
+	json_t *config;
+	size_t i;
+
+	json_array_foreach(cf_at(described, "results[0].configs"), i, config) {
+		json_t *value = json_object_get(config, "value");
+
+		if (json_is_string(value) && !cf_flag(config, "isSensitive"))
+			json_object_set(target->settings, cf_text(config, "name"), value);
+	}
 }
 
 bool cf_target_lists(json_t *apis, int api, int *min, int *max)
@@ -102,11 +144,30 @@ static bool has_level(const struct cf_target *target, int level, char *why, size
 	return level >= target->min_level && level <= target->max_level;
 }
 
+/* A setting that the target does not report is assumed to fit. */
+static bool has_setting(const struct cf_target *target, const struct cf_setting_need *need, char *why, size_t size)
+{
+	const char *actual = json_string_value(json_object_get(target->settings, need->name));
+	long long bound = strtoll(need->value, NULL, 10);
+
+	if (!actual)
+		return true;
+	if (need->relation == '=') {
+		snprintf(why, size, "setting: %s is %s, the case needs %s", need->name, actual, need->value);
+		return strcasecmp(actual, need->value) == 0;
+	}
+	snprintf(why, size, "setting: %s is %s, the case needs %c= %lld", need->name, actual, need->relation, bound);
+	return need->relation == '<' ? strtoll(actual, NULL, 10) <= bound : strtoll(actual, NULL, 10) >= bound;
+}
+
 bool cf_target_has(const struct cf_target *target, const char *need, char *why, size_t size)
 {
 	enum cf_capability capability = cf_capability_find(need);
+	struct cf_setting_need setting;
 	int api, version, level;
 
+	if (cf_need_setting(need, &setting))
+		return has_setting(target, &setting, why, size);
 	if (cf_need_api(need, &api, &version))
 		return has_api(target, api, version, why, size);
 	if (cf_need_level(need, &level))
@@ -210,13 +271,15 @@ json_t *cf_target_json(const struct cf_target *target)
 	kt_address(address, sizeof address, target->host, target->port);
 	if (target->controller_host[0])
 		kt_address(controller, sizeof controller, target->controller_host, target->controller_port);
-	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:o, s:o, s:o, s:o}",
+	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:o, s:o, s:o, s:o, s:b, s:b, s:O*, s:s*}",
 			 "name", target->profile->name ? target->profile->name : address, "bootstrap", address,
 			 "note", target->note,
 			 "clusterId", target->cluster_id, "controller", controller, "brokerId", target->broker_id,
 			 "brokers", target->brokers, "metadataVersion", target->level,
 			 "capabilities", abilities_json(target), "features", features_json(target->apis),
-			 "apis", versions_json(target->apis), "controllerApis", versions_json(target->controller_apis));
+			 "apis", versions_json(target->apis), "controllerApis", versions_json(target->controller_apis),
+			 "clusterWide", target->cluster_wide, "keepsTopics", target->keeps_topics, "pins", target->pins,
+			 "releaseProfile", target->profile->automatic ? basename(target->profile->release.name) : NULL);
 }
 
 void cf_target_fini(struct cf_target *target)
@@ -224,5 +287,10 @@ void cf_target_fini(struct cf_target *target)
 	json_decref(target->metadata);
 	json_decref(target->apis);
 	json_decref(target->controller_apis);
+	json_decref(target->settings);
+	json_decref(target->pins);
+	free(target->compaction);
+	target->compaction = NULL;
+	target->settings = target->pins = NULL;
 	target->metadata = target->apis = target->controller_apis = NULL;
 }

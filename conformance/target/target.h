@@ -2,9 +2,13 @@
 #ifndef KASSAY_CONFORMANCE_TARGET_H
 #define KASSAY_CONFORMANCE_TARGET_H
 
+#include <stdatomic.h>
+
 #include "conformance/base/capability.h"
 #include "conformance/target/link.h"
 #include "conformance/suite/profile.h"
+
+enum cf_compaction { CF_COMPACTION_UNKNOWN, CF_COMPACTION_SEEN, CF_COMPACTION_ABSENT };
 
 struct cf_target {
 	const struct cf_profile *profile;
@@ -21,6 +25,13 @@ struct cf_target {
 	char control_url[256];           /* of the kit's control API, or "" */
 	char observations[512];          /* file of the observation channel, or "" */
 	struct cf_ability can[CF_NCAPABILITIES];
+	bool cluster_wide;               /* cases may change more than their own topics, groups and transactions */
+	bool journaled;                  /* cluster-wide changes are written to the undo journal */
+	bool keeps_topics;               /* topics cannot be deleted */
+	bool settings_denied;            /* an ACL hides the broker's configs */
+	json_t *settings;                /* name -> text: broker configs, topic defaults, feature levels; owned */
+	json_t *pins;                    /* topic configs that restore the defaults which cases assume; owned */
+	atomic_int *compaction;          /* enum cf_compaction, shared by running cases; owned, may be NULL */
 };
 
 /* Asks the target at "host:port" who it is and what it can do. Fails when it cannot be reached, or does not answer
@@ -36,6 +47,13 @@ int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_e
 /* Links to the broker and the controller of the target, not yet open. */
 struct cf_link cf_target_broker(const struct cf_target *target);
 struct cf_link cf_target_controller(const struct cf_target *target);
+
+/* A link to the broker with this id, or to the target's broker if Metadata lists none. */
+struct cf_link cf_target_node(const struct cf_target *target, const char *id);
+/* Whether the broker still answers on a new connection, within a few attempts. */
+bool cf_target_is_alive(const struct cf_target *target);
+/* Adds the non-sensitive values of a DescribeConfigs response to target->settings. */
+void cf_target_add_settings(struct cf_target *target, json_t *described);
 
 /* Versions of an API that ApiVersions listed; false if none. */
 bool cf_target_lists(json_t *apis, int api, int *min, int *max);

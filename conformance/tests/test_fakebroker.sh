@@ -201,7 +201,10 @@ says '^[0-9]+ cases failed with INVALID_TIMESTAMP: do the clocks of this machine
 stop "$pid"
 start --port 0 --controller-port 0 --release 3.9 || exit 1
 at=$bootstrap
-expect 1 'an earlier release' run --only 'transactions.init.*'
+expect 0 'an earlier release' run --only 'transactions.init.*'
+says '^known differences of this Kafka release: kafka-3.9.json$'
+echo '{"expectedFailures": []}' >"$dir/exact.json"
+expect 1 'unless a profile expects otherwise' run --only 'transactions.init.*' --profile "$dir/exact.json"
 says '^1 of the 1 failures is as --profile .*/profiles/kafka-3.9.json expects$'
 expect 0 'with its profile' run --only 'transactions.init.*' --profile conformance/profiles/kafka-3.9.json
 equal 'no hint' "$(grep -c 'as --profile' "$dir/log")" 0

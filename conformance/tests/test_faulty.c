@@ -15,7 +15,8 @@ static json_t *row;              /* of result.json */
 static void run_case(int api, enum faulty_fault fault, int timeout, const char *head, const char *steps)
 {
 	struct cf_profile profile = {.timeout = timeout, .patience = timeout, .topicPrefix = "t-"};
-	struct cf_target target = {.profile = &profile, .host = "127.0.0.1", .broker_id = 1, .brokers = 1, .level = -1};
+	struct cf_target target = {.profile = &profile, .host = "127.0.0.1", .broker_id = 1, .brokers = 1, .level = -1,
+				   .cluster_wide = true};
 	struct cf_instance instance = {.version = -1, .id = "a.b"};
 	struct kt_err err = {0};
 	struct cf_case *cas;

@@ -80,19 +80,6 @@ static void a_broker_that_stays_registered(void **state)
 	finish();
 }
 
-static void a_config_that_stays_set(void **state)
-{
-	(void)state;
-	start("IncrementalAlterConfigs", 1, 1,
-	      "{\"throttleTimeMs\": 0, \"responses\": [{\"errorCode\": 40, \"errorMessage\": \"The default is "
-	      "illegal.\", \"resourceType\": 4, \"resourceName\": \"1\"}]}");
-	run.configs = json_pack("[[s, s]]", "1", "num.io.threads");
-	cf_run_undo(&run, note, sizeof note);
-	assert_string_equal(note, "num.io.threads of broker \"1\" cannot be deleted: INVALID_CONFIG (40): The "
-				  "default is illegal.");
-	finish();
-}
-
 static void a_topic_that_stays(void **state)
 {
 	(void)state;
@@ -158,7 +145,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_broker_that_stays_registered),
-		cmocka_unit_test(a_config_that_stays_set),
 		cmocka_unit_test(a_topic_that_stays),
 		cmocka_unit_test(a_topic_that_stays_without_words),
 		cmocka_unit_test(a_level_that_stays),

@@ -50,7 +50,7 @@ static void tap(void **state)
 
 	(void)state;
 	assert_string_equal(text,
-		"TAP version 14\n"
+		"TAP version 13\n"
 		"1..5\n"
 		"# target my broker\n"
 		"ok 1 - records.a\n"
@@ -192,6 +192,17 @@ static void text_for_people(void **state)
 		"\n"
 		"5 cases on my broker: 1 pass, 1 pass-lenient, 1 fail, 1 xfail, 1 unsupported\n"
 		"cluster c, metadata.version 33, 1.2 s, seed 7\n"
+		"\n"
+		"    0  crashed\n"
+		"    0  accepted invalid data\n"
+		"    0  lost or changed data\n"
+		"    0  rejected valid data\n"
+		"    1  different code or field\n"
+		"\n"
+		"family   pass  lenient  fail  xfail  inconclusive  not tested\n"
+		"records     1        1     1      1             0           1\n"
+		"\n"
+		"not tested:\n"
 		"unsupported, 1 case: no such thing\n"
 		"\n"
 		"not as expected:\n"

@@ -124,6 +124,33 @@ static int must_be_within(struct cf_run *run, json_t *args, struct kt_err *err)
 	return err->code;
 }
 
+/* A cleaner that is slow cannot be told from one that is wrong, so a timeout is inconclusive. If no case has seen a
+ * compaction by then, later cases do not wait again. */
+static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf_outcome *out, struct kt_err *err)
+{
+	static const char *const needs[] = {"setting:log.cleaner.enable=true", "setting:log.cleaner.threads>=1",
+					    "setting:log.cleaner.backoff.ms<=30000"};
+	atomic_int *state = run->target->compaction;
+	const char *topic = cf_text(args, "topic");
+	int unknown = CF_COMPACTION_UNKNOWN;
+	char why[300];
+
+	for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)
+		if (!cf_target_has(run->target, needs[i], why, sizeof why))
+			return kt_fail(err, KT_EABSENT, "%s", why);
+	if (state && *state == CF_COMPACTION_ABSENT)
+		return kt_fail(err, KT_ETIMEOUT, "not awaited: the target has compacted nothing in this run");
+	if (set_ratio(run, topic, "0", err) || await(run, args, kc_now_ms() + ms, out, err))
+		return err->code;
+	if (cf_flag(out->subject, "gone") && state)
+		*state = CF_COMPACTION_SEEN;
+	if (cf_flag(out->subject, "gone") || cf_error_code(out->subject))
+		return set_ratio(run, topic, "1", err);
+	if (state)
+		atomic_compare_exchange_strong(state, &unknown, CF_COMPACTION_ABSENT);
+	return kt_fail(err, KT_ETIMEOUT, "not compacted within %lld s", (long long)ms / 1000);
+}
+
 int cf_verb_compact(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *topic = json_string_value(json_object_get(args, "topic"));
@@ -135,8 +162,8 @@ int cf_verb_compact(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	if (run->target->can[CF_CAN_CONTROL].present) {
 		if (ask_control(run, topic, json_integer_value(json_object_get(args, "partition")), err) == 0)
 			await(run, args, 0, out, err);
-	} else if (set_ratio(run, topic, "0", err) == 0 && await(run, args, kc_now_ms() + ms, out, err) == 0) {
-		set_ratio(run, topic, "1", err);
+	} else {
+		await_cleaner(run, args, ms, out, err);
 	}
 	return err->code;
 }

@@ -5,7 +5,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
 
-enum { INCREMENTAL_ALTER_CONFIGS = 44, DESCRIBE_CONFIGS = 32, RESOURCE_BROKER = 4 };
+enum { INCREMENTAL_ALTER_CONFIGS = 44, DESCRIBE_CONFIGS = 32 };
 
 const struct cf_arg cf_args_alter[] = {
 	{"resource", CF_ARG_STR, true,
@@ -71,19 +71,6 @@ static json_t *alterations(json_t *args)
 	return out;
 }
 
-/* What was set on brokers outlives the topics of the case. */
-static void remember(struct cf_run *run, json_t *args, const char *resource, json_t *subject)
-{
-	const char *name;
-	json_t *value;
-
-	if (cf_error_code(subject) != 0 ||
-	    json_is_true(json_object_get(args, "validateOnly")))
-		return;
-	json_object_foreach(json_object_get(args, "set"), name, value)
-		json_array_append_new(run->configs, json_pack("[s, s]", resource, name));
-}
-
 int cf_verb_alter(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_link *link = cf_run_link(run, json_string_value(json_object_get(args, "to")), NULL, err);
@@ -103,8 +90,6 @@ int cf_verb_alter(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		return err->code;
 	json_decref(out->subject);
 	out->subject = json_incref(cf_at(out->body, "responses[0]"));
-	if (type == RESOURCE_BROKER && out->subject)
-		remember(run, args, name, out->subject);
 	return 0;
 }
 

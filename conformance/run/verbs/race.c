@@ -27,6 +27,7 @@ static int prepare(struct cf_run *run, json_t *request, struct runner *runner, s
 		return kt_fail(err, KT_EUSAGE, "requests: \"api\" must be the name of a request");
 	runner->link = to && strcmp(to, "controller") == 0 ? cf_target_controller(run->target)
 							   : cf_target_broker(run->target);
+	runner->link.watcher = run->watcher;
 	if (cf_link_open(&runner->link, err))
 		return err->code;
 	runner->version = cf_link_version(&runner->link, runner->api, CF_LATEST, -1, err);

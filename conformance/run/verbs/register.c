@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/run/journal.h"
 #include "lib/text/base64.h"
 
 enum { BROKER_REGISTRATION = 62, FIRST_ZK = 1, FIRST_LOG_DIRS = 2, FIRST_EPOCH = 3, KAFKAS_LATEST = 4,
@@ -98,19 +99,14 @@ static json_t *request(struct cf_run *run, json_t *args, int version)
 	return body;
 }
 
-/* What the controller took is to be unregistered, once. */
+/* Records a registration for undo. One without a response may have succeeded, so the case's own id is recorded then. */
 static void remember(struct cf_run *run, json_t *id, json_t *answer)
 {
-	json_t *known;
-	size_t i;
+	bool registered = answer ? cf_error_code(answer) == 0 : json_equal(id, json_object_get(run->vars, "newBroker"));
 
-	if (!answer || cf_error_code(answer) != 0 ||
-	    json_integer_value(id) == run->target->broker_id)
-		return;
-	json_array_foreach(run->brokers, i, known)
-		if (json_equal(known, id))
-			return;
-	json_array_append(run->brokers, id);
+	if (registered && json_integer_value(id) != run->target->broker_id)
+		cf_append_unique(run->brokers, json_incref(id));
+	cf_journal_save(run, NULL);
 }
 
 int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -125,6 +121,7 @@ int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	if (err->code)
 		return err->code;
 	body = request(run, args, version);
+	cf_journal_save(run, json_object_get(run->vars, "newBroker"));
 	if (cf_run_exchange(link, BROKER_REGISTRATION, version, json_incref(body), json_object_get(args, "tags"), false,
 			    out, err) == 0)
 		remember(run, json_object_get(body, "brokerId"), out->body);

@@ -1,0 +1,102 @@
+#include "conformance/base/protocol.h"
+
+#include <string.h>
+
+int cf_find_error(json_t *response, bool (*wanted)(int code))
+{
+	int code = (int)cf_integer(response, "errorCode", cf_integer(response, "partitionErrorCode", 0));
+	const char *name;
+	json_t *child;
+
+	if (code && wanted(code))
+		return code;
+	code = 0;
+	for (size_t i = 0; !code && i < json_array_size(response); i++)
+		code = cf_find_error(json_array_get(response, i), wanted);
+	json_object_foreach (response, name, child)
+		if (!code)
+			code = cf_find_error(child, wanted);
+	return code;
+}
+
+bool cf_is_denial(int code)
+{
+	return code == KW_ERR_TOPIC_AUTHORIZATION_FAILED || code == KW_ERR_GROUP_AUTHORIZATION_FAILED ||
+	       code == KW_ERR_CLUSTER_AUTHORIZATION_FAILED || code == KW_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED ||
+	       code == KW_ERR_POLICY_VIOLATION || code == KW_ERR_TOPIC_DELETION_DISABLED;
+}
+
+static bool in_version(const struct kw_field *field, int version)
+{
+	return version >= field->versions.min && version <= field->versions.max;
+}
+
+void cf_adapt_body(const struct kw_struct *schema, int version, json_t *body)
+{
+	for (size_t i = 0; i < json_array_size(body); i++)
+		cf_adapt_body(schema, version, json_array_get(body, i));
+	for (uint32_t i = 0; json_is_object(body) && i < schema->nfields; i++) {
+		const struct kw_field *field = &schema->fields[i];
+
+		if (!in_version(field, version) && strcmp(field->name, "validateOnly") != 0)
+			json_object_del(body, field->name);
+		else if (field->sub)
+			cf_adapt_body(field->sub, version, json_object_get(body, field->name));
+	}
+}
+
+enum { ANY_VERSION = -1 };
+
+static bool has_field(const struct kw_struct *schema, int version, const char *name)
+{
+	for (uint32_t i = 0; i < schema->nfields; i++) {
+		const struct kw_field *field = &schema->fields[i];
+
+		if (version != ANY_VERSION && !in_version(field, version))
+			continue;
+		if (strcmp(field->name, name) == 0 || (field->sub && has_field(field->sub, version, name)))
+			return true;
+	}
+	return false;
+}
+
+void cf_adapt_pattern(const struct kw_struct *schema, int version, json_t *pattern)
+{
+	const char *name;
+	json_t *child;
+	void *next;
+
+	for (size_t i = 0; i < json_array_size(pattern); i++)
+		cf_adapt_pattern(schema, version, json_array_get(pattern, i));
+	json_object_foreach_safe (pattern, next, name, child) {
+		if (!has_field(schema, version, name) && has_field(schema, ANY_VERSION, name))
+			json_object_del(pattern, name);
+		else if (strcmp(name, "$not") != 0) /* Removing a field there would make the pattern stricter. */
+			cf_adapt_pattern(schema, version, child);
+	}
+}
+
+struct cf_sent_request cf_request_decode(const uint8_t *frame, size_t size)
+{
+	struct cf_sent_request request = {.api = -1, .version = -1};
+	const struct kw_msg *message;
+	struct kt_err err = {0};
+	struct kw_arena arena;
+	void *header, *body;
+	int header_version;
+	size_t used;
+
+	if (size < 2 * sizeof(int16_t))
+		return request;
+	request.api = (int16_t)kw_rd16(frame);
+	request.version = (int16_t)kw_rd16(frame + sizeof(int16_t));
+	message = kw_request(request.api);
+	header_version = kw_request_header_version(request.api, request.version);
+	kw_arena_init(&arena, 0);
+	if (message &&
+	    kw_decode(&kw_msg_RequestHeader, header_version, frame, size, &arena, &header, &used, &err) == 0 &&
+	    kw_decode(message, request.version, frame + used, size - used, &arena, &body, NULL, &err) == 0)
+		request.body = kw_to_json(message, request.version, body, &err);
+	kw_arena_fini(&arena);
+	return request;
+}

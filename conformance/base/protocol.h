@@ -1,0 +1,35 @@
+/* Kafka messages in their JSON form: protocol constants, error codes and differences between versions. */
+#ifndef KASSAY_CONFORMANCE_PROTOCOL_H
+#define KASSAY_CONFORMANCE_PROTOCOL_H
+
+#include "conformance/base/member.h"
+#include "kw_messages.h"
+#include "lib/wire/errors.h"
+#include "lib/wire/message.h"
+
+#define CF_ZERO_UUID "AAAAAAAAAAAAAAAAAAAAAA"
+
+enum cf_config_resource { CF_CONFIG_TOPIC = 2, CF_CONFIG_BROKER = 4, CF_CONFIG_GROUP = 32 };
+enum cf_config_operation { CF_CONFIG_SET, CF_CONFIG_DELETE };
+enum cf_config_source { CF_SOURCE_DYNAMIC_BROKER = 2, CF_SOURCE_DYNAMIC_DEFAULT = 3, CF_SOURCE_BUILT_IN = 5 };
+
+/* Returns the first non-zero error code at any depth of a response for which `wanted` is true, or 0. */
+int cf_find_error(json_t *response, bool (*wanted)(int code));
+/* True for errors caused by an ACL or an operator's policy. They say nothing about conformance. */
+bool cf_is_denial(int code);
+
+/* Removes the fields that `version` lacks from a message body, except validateOnly: a dry run must never become
+ * a real change. */
+void cf_adapt_body(const struct kw_struct *schema, int version, json_t *body);
+/* The same for a pattern. A pattern can describe any part of the message, so fields are identified by name. */
+void cf_adapt_pattern(const struct kw_struct *schema, int version, json_t *pattern);
+
+struct cf_sent_request {
+	int api, version; /* -1 if the frame is too short to have them */
+	json_t *body;	  /* owned; NULL if the frame is malformed */
+};
+
+/* Decodes a frame without its size field. Bytes after the body are ignored, as Kafka ignores them. */
+struct cf_sent_request cf_request_decode(const uint8_t *frame, size_t size);
+
+#endif

@@ -1,0 +1,169 @@
+/* cleanup: removes what killed runs left on a cluster. */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "conformance/cli/setup.h"
+#include "conformance/run/journal.h"
+#include "conformance/run/leftovers.h"
+
+#define PROGRAM "conformance cleanup"
+
+static struct {
+	const char *bootstrap, *profile, *data;
+	struct cf_target_options target;
+	bool dry_run;
+} given;
+
+static const struct kt_opt options[] = {
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
+	KT_STR(0, "profile", "FILE", &given.profile, "the profile of the run"),
+	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
+	CF_PREFIX_OPTION(&given.target),
+	KT_FLAG(0, "dry-run", &given.dry_run, "list the leftovers and change nothing"),
+	CF_DATA_OPTION(&given.data),
+	KT_END,
+};
+
+static const struct kt_cli cli = {
+	.program = PROGRAM,
+	.options = options,
+	.about = "Aborts the transactions and deletes the groups and topics that runs with this prefix created, "
+		 "including those of a run in progress. Other names under the prefix are left alone. "
+		 "Also reverts the cluster-wide changes of runs that were killed on this machine.",
+	.examples = "  conformance cleanup --bootstrap-server localhost:9092 --dry-run",
+	.exits =
+		{
+			[KT_EXIT_OK] = "nothing is left, or --dry-run listed it",
+			[KT_EXIT_USAGE] = "wrong usage, or an invalid file",
+			[KT_EXIT_ENGINE] = "the target cannot be reached",
+			[KT_EXIT_INCOMPLETE] = "something could not be listed or removed",
+		},
+};
+
+struct cleanup {
+	const struct cf_target *target;
+	size_t found, failed;
+};
+
+static void print_line(const char *label, const char *text)
+{
+	printf("%-12s ", label);
+	kt_put_clean(stdout, text);
+	putchar('\n');
+}
+
+/* Undoes and finishes the run. Returns true if the leftover is gone. */
+static bool undo(struct cleanup *cleanup, struct cf_run *run)
+{
+	char failure[500] = "";
+
+	if (!given.dry_run)
+		cf_run_undo(run, failure, sizeof failure);
+	cf_run_fini(run);
+	cleanup->found++;
+	if (*failure) {
+		print_line("  failed:", failure);
+		cleanup->failed++;
+	}
+	return !given.dry_run && !*failure;
+}
+
+static void remove_one(struct cleanup *cleanup, enum cf_leftover kind, json_t *name)
+{
+	static const char *const labels[CF_LEFTOVER_KINDS] = {"transaction", "group", "topic"};
+	struct cf_run run;
+	json_t **lists[CF_LEFTOVER_KINDS] = {&run.transactions, &run.groups, &run.topics};
+
+	print_line(labels[kind], json_string_value(name));
+	cf_run_init(&run, cleanup->target, "", 0);
+	json_array_append(*lists[kind], name);
+	undo(cleanup, &run);
+}
+
+static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
+{
+	struct kt_err err = {0};
+	json_t *names = cf_leftovers_find(cleanup->target, kind, &err), *name;
+	size_t i;
+
+	json_array_foreach (names, i, name)
+		remove_one(cleanup, kind, name);
+	json_decref(names);
+	if (err.code) {
+		kt_complain(PROGRAM, &err);
+		cleanup->failed++;
+	}
+}
+
+static void print_changes(const struct cf_run *run)
+{
+	const char *resource, *name;
+	json_t *saved, *value;
+	char text[400];
+	size_t i;
+
+	json_array_foreach (run->brokers, i, value)
+		printf("%-12s %lld\n", "broker", json_integer_value(value));
+	json_object_foreach (run->configs, resource, saved) {
+		json_object_foreach (saved, name, value) {
+			snprintf(text, sizeof text, "%s of broker %s", name, *resource ? resource : "defaults");
+			print_line("config", text);
+		}
+	}
+	if (run->level >= 0)
+		printf("%-12s metadata.version, back to %d\n", "feature", run->level);
+}
+
+static void revert_journals(struct cleanup *cleanup)
+{
+	json_t *journals = cf_journal_find(cleanup->target), *entry;
+	const char *path;
+
+	json_object_foreach (journals, path, entry) {
+		struct cf_run run;
+
+		cf_run_init(&run, cleanup->target, "", 0);
+		json_array_extend(run.brokers, json_object_get(entry, "brokers"));
+		json_object_update(run.configs, json_object_get(entry, "configs"));
+		run.level = (int)cf_integer(entry, "level", -1);
+		print_line("journal", path);
+		print_changes(&run);
+		if (undo(cleanup, &run))
+			unlink(path);
+	}
+	json_decref(journals);
+}
+
+static int clean(const struct cf_target *target)
+{
+	struct cleanup cleanup = {.target = target};
+
+	for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
+		remove_all(&cleanup, kind);
+	revert_journals(&cleanup);
+	printf("leftovers under \"%s\": %zu found", target->profile->topicPrefix, cleanup.found);
+	if (cleanup.failed)
+		printf(", %zu failed", cleanup.failed);
+	else if (cleanup.found)
+		printf(", %s", given.dry_run ? "none removed (--dry-run)" : "all removed");
+	putchar('\n');
+	return cleanup.failed ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+}
+
+int cf_command_cleanup(int argc, char **argv)
+{
+	struct cf_setup setup;
+	int status;
+
+	if (!kt_cli_begin(&cli, &argc, argv, &status))
+		return status;
+	status = cf_setup_load(&setup, given.data, given.profile, PROGRAM);
+	if (status == 0)
+		status = cf_setup_options(&setup, &given.target, PROGRAM);
+	if (status == 0)
+		status = cf_setup_target(&setup, given.bootstrap, PROGRAM);
+	if (status == 0)
+		status = clean(&setup.target);
+	cf_setup_fini(&setup);
+	return status;
+}

@@ -1,0 +1,143 @@
+#include "conformance/report/overview.h"
+
+#include <string.h>
+
+const char *const cf_family_columns[] = {"pass", "lenient", "fail", "xfail", "inconclusive", "not tested", NULL};
+
+const char *cf_harm_title(enum cf_harm harm)
+{
+	static const char *const titles[] = {"crashed",
+					     "accepted invalid data",
+					     "lost or changed data",
+					     "rejected valid data",
+					     "different code or field",
+					     "inconclusive, error or unexpected pass"};
+
+	return titles[harm];
+}
+
+static bool is(json_t *object, const char *name, const char *value)
+{
+	return strcmp(cf_text(object, name), value) == 0;
+}
+
+static bool differs_at(json_t *step, const char *field)
+{
+	return strncmp(cf_text(step, "reason"), field, strlen(field)) == 0;
+}
+
+/* Whether the request submits records or configs. */
+static bool submits_data(json_t *step)
+{
+	return is(step, "verb", "frame") || is(step, "api", "Produce") || is(step, "api", "CreateTopics") ||
+	       strstr(cf_text(step, "api"), "AlterConfigs");
+}
+
+static enum cf_harm step_harm(json_t *step)
+{
+	json_t *expected = json_array_get(json_object_get(step, "expected"), 0), *got = json_object_get(step, "got");
+	const char *reason = cf_text(step, "reason");
+	bool wrong_code = strstr(reason, "rrorCode: expected");
+	bool succeeded = strstr(reason, "got NONE") || strstr(reason, ", got 0");
+
+	if (wrong_code && succeeded)
+		return submits_data(step) ? CF_ACCEPTED_INVALID : CF_DIFFERENT;
+	if (wrong_code ? strstr(reason, "expected NONE") || strstr(reason, "expected 0,")
+		       : !got && is(expected, "error", "NONE"))
+		return CF_REJECTED_VALID;
+	if (is(step, "verb", "endOffset") && differs_at(step, "offset")) {
+		json_int_t wanted = cf_integer(json_object_get(expected, "body"), "offset", 0);
+
+		return cf_integer(got, "offset", 0) > wanted ? CF_ACCEPTED_INVALID : CF_LOST_DATA;
+	}
+	return is(step, "verb", "fetch") && differs_at(step, "records") ? CF_LOST_DATA : CF_DIFFERENT;
+}
+
+enum cf_harm cf_row_harm(json_t *row)
+{
+	json_t *steps = json_object_get(row, "steps");
+
+	if (cf_row_verdict(row) != CF_FAIL)
+		return CF_HARM_NONE;
+	if (cf_flag(row, "crashed"))
+		return CF_CRASHED;
+	if (is(row, "id", "invariants.batches"))
+		return CF_LOST_DATA;
+	return step_harm(json_array_get(steps, json_array_size(steps) - 1));
+}
+
+size_t cf_harm_count(json_t *result, enum cf_harm harm)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += cf_row_red(row) && cf_row_harm(row) == harm;
+	return count;
+}
+
+static void increment(json_t *object, const char *name)
+{
+	json_object_set_new(object, name, json_integer(cf_integer(object, name, 0) + 1));
+}
+
+json_t *cf_count_by_family(json_t *result)
+{
+	static const char *const columns[CF_NVERDICTS + 1] = {
+		[CF_PASS] = "pass",	      [CF_PASS_LENIENT] = "lenient",
+		[CF_FAIL] = "fail",	      [CF_XPASS] = "fail",
+		[CF_XFAIL] = "xfail",	      [CF_UNSUPPORTED] = "not tested",
+		[CF_DISABLED] = "not tested", [CF_INCONCLUSIVE] = "inconclusive",
+		[CF_ERROR] = "inconclusive",
+	};
+	json_t *families = json_object(), *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		const char *family = cf_text(row, "family");
+
+		if (!json_object_get(families, family))
+			json_object_set_new(families, family, json_object());
+		increment(json_object_get(families, family), columns[cf_row_verdict(row)]);
+	}
+	return families;
+}
+
+static void insert_by_count(json_t *list, json_t *entry)
+{
+	size_t at = 0;
+
+	while (cf_integer(json_array_get(list, at), "count", -1) >= cf_integer(entry, "count", 0))
+		at++;
+	json_array_insert(list, at, entry);
+}
+
+/* "lists Fetch 0 to 11, not 12" and "..., not 13" are one reason. */
+static void count_reason(json_t *reasons, const char *verdict, const char *reason)
+{
+	const char *version = strstr(reason, " lists ") ? strstr(reason, ", not ") : NULL;
+	size_t length = version ? (size_t)(version - reason) : strlen(reason);
+
+	if (!json_object_getn(reasons, reason, length))
+		json_object_setn_new(reasons, reason, length,
+				     json_pack("{s:s, s:s%+}", "verdict", verdict, "reason", reason, length,
+					       version ? " only" : ""));
+	increment(json_object_getn(reasons, reason, length), "count");
+}
+
+json_t *cf_untested(json_t *result)
+{
+	json_t *reasons = json_object(), *list = json_array(), *row;
+	const char *reason;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		if (cf_row_verdict(row) == CF_UNSUPPORTED || cf_row_verdict(row) == CF_DISABLED)
+			count_reason(reasons, cf_text(row, "verdict"), cf_text(row, "reason"));
+	for (i = 0; i < json_array_size(json_object_get(result, "notRun")); i++)
+		count_reason(reasons, "not run", "the run stopped early");
+	json_object_foreach (reasons, reason, row)
+		insert_by_count(list, row);
+	json_decref(reasons);
+	return list;
+}

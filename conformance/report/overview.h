@@ -1,0 +1,22 @@
+/* The first screen of a report: failures by harm, counts by family, and the reasons for untested cases. */
+#ifndef KASSAY_CONFORMANCE_OVERVIEW_H
+#define KASSAY_CONFORMANCE_OVERVIEW_H
+
+#include "conformance/run/result.h"
+
+/* Worst first. CF_HARM_NONE is for rows that did not fail. */
+enum cf_harm { CF_CRASHED, CF_ACCEPTED_INVALID, CF_LOST_DATA, CF_REJECTED_VALID, CF_DIFFERENT, CF_HARM_NONE };
+
+const char *cf_harm_title(enum cf_harm harm);
+/* Classifies a row by the first difference of its last step. */
+enum cf_harm cf_row_harm(json_t *row);
+size_t cf_harm_count(json_t *result, enum cf_harm harm);
+
+/* The columns of the family table; NULL-terminated. */
+extern const char *const cf_family_columns[];
+/* Returns a new object: family -> column -> count. */
+json_t *cf_count_by_family(json_t *result);
+/* Returns a new array of {"verdict", "reason", "count"}, the most frequent first. */
+json_t *cf_untested(json_t *result);
+
+#endif

@@ -1,0 +1,104 @@
+#include "conformance/report/plan.h"
+
+#include "conformance/suite/access.h"
+#include "lib/text/table.h"
+
+struct plan {
+	const char *id;			    /* of the case being added */
+	json_t *operations[CF_CLUSTER + 1]; /* by resource: ACL operation -> ids of the cases that need it */
+	json_t *cluster_changes;	    /* case id -> APIs */
+	size_t running, withheld, topics;
+};
+
+static void add_to_set(json_t *sets, const char *key, const char *element)
+{
+	if (!json_object_get(sets, key))
+		json_object_set_new(sets, key, json_object());
+	json_object_set_new(json_object_get(sets, key), element, json_true());
+}
+
+static void add_access(void *arg, const struct cf_access *access)
+{
+	struct plan *plan = arg;
+	json_t *operations = plan->operations[access->resource == CF_TOPIC_ID ? CF_TOPIC : access->resource];
+
+	add_to_set(operations, access->operation, plan->id);
+	if (!access->writes)
+		return;
+	if (access->resource == CF_CLUSTER)
+		add_to_set(plan->cluster_changes, plan->id, access->api < 0 ? "control API" : kw_api_name(access->api));
+	else if (access->resource == CF_GROUP)
+		add_to_set(operations, "Delete", plan->id);
+	else if (access->api == KW_API_CreateTopics)
+		plan->topics++;
+}
+
+static void add_item(struct plan *plan, const struct cf_item *item, const struct cf_target *target)
+{
+	struct cf_judgement why_not;
+
+	if (item->disabled)
+		return;
+	if (!cf_instance_can_run(&item->instance, target, &why_not)) {
+		plan->withheld += why_not.verdict == CF_DISABLED;
+		return;
+	}
+	plan->id = item->instance.id;
+	plan->running++;
+	cf_case_access(item->instance.cas, add_access, plan);
+}
+
+static void print_cluster_changes(FILE *out, const struct plan *plan)
+{
+	const char *id, *api;
+	json_t *apis, *unused;
+
+	fprintf(out, "Cluster-wide changes:%s\n", json_object_size(plan->cluster_changes) ? "" : " none");
+	json_object_foreach (plan->cluster_changes, id, apis) {
+		fprintf(out, "  %s:", id);
+		json_object_foreach (apis, api, unused)
+			fprintf(out, " %s", api);
+		fputc('\n', out);
+	}
+	if (plan->withheld)
+		fprintf(out, "%zu more would run with --cluster-wide.\n", plan->withheld);
+}
+
+static void print_acls(FILE *out, const struct plan *plan, const char *prefix)
+{
+	struct kt_table table;
+	const char *operation;
+	json_t *cases;
+
+	fputs("\nACLs needed (a case that lacks one is not judged):\n", out);
+	kt_table_init(&table, "resource", "prefix", "operation", "cases", NULL);
+	for (enum cf_resource resource = CF_TOPIC; resource <= CF_CLUSTER; resource++) {
+		json_object_foreach (plan->operations[resource], operation, cases) {
+			kt_table_add(&table, "%s", cf_resource_name(resource));
+			kt_table_add(&table, "%s", resource == CF_CLUSTER ? "-" : prefix);
+			kt_table_add(&table, "%s", operation);
+			kt_table_add(&table, "%zu", json_object_size(cases));
+		}
+	}
+	kt_table_print(&table, out, 0);
+	kt_table_fini(&table);
+}
+
+void cf_plan_print(FILE *out, const struct cf_items *items, const struct cf_target *target)
+{
+	const char *prefix = target->profile->topicPrefix;
+	struct plan plan = {.cluster_changes = json_object()};
+
+	for (int i = 0; i <= CF_CLUSTER; i++)
+		plan.operations[i] = json_object();
+	for (size_t i = 0; i < items->n; i++)
+		add_item(&plan, &items->v[i], target);
+	fprintf(out, "Dry run: %zu of %zu cases would run. Nothing was changed.\n", plan.running, items->n);
+	fprintf(out, "About %zu topics would be created and deleted, a few at a time.\n", plan.topics);
+	fprintf(out, "Names of topics, groups and transactional ids begin with \"%s\".\n", prefix);
+	print_cluster_changes(out, &plan);
+	print_acls(out, &plan, prefix);
+	for (int i = 0; i <= CF_CLUSTER; i++)
+		json_decref(plan.operations[i]);
+	json_decref(plan.cluster_changes);
+}

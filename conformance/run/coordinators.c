@@ -1,0 +1,82 @@
+#include "conformance/run/coordinators.h"
+
+#include <string.h>
+
+#include "conformance/base/vars.h"
+
+enum { TRANSACTION_TIMEOUT_MS = 1000, LEAVE_EPOCH = -1, LAST_SINGLE_LEAVE_VERSION = 2 };
+
+/* Sends a request whose failure is not an error in itself. Returns the response or NULL. */
+static json_t *try_call(struct cf_link *link, int api, int max, json_t *body)
+{
+	struct kt_err ignored = {0};
+	json_t *response;
+
+	cf_link_call(link, api, max, body, &response, &ignored);
+	return response;
+}
+
+static bool may_be_open(struct cf_link *link, const char *id)
+{
+	json_t *response =
+		try_call(link, KW_API_DescribeTransactions, CF_LATEST, json_pack("{s:[s]}", "transactionalIds", id));
+	bool open = !response ||
+		    strcmp(cf_text(cf_at(response, "transactionStates[0]"), "transactionState"), "Ongoing") == 0;
+
+	json_decref(response);
+	return open;
+}
+
+int cf_transaction_abort(struct cf_run *run, const char *id, struct kt_err *err)
+{
+	struct cf_link *link = cf_run_link(run, "coordinator", id, err);
+	json_t *response = NULL;
+	int code;
+
+	/* A new producer epoch aborts the transaction; CONCURRENT_TRANSACTIONS says that the abort has begun. */
+	if (link && may_be_open(link, id))
+		cf_link_ask(
+			link, "InitProducerId", CF_LATEST,
+			json_pack("{s:s, s:i}", "transactionalId", id, "transactionTimeoutMs", TRANSACTION_TIMEOUT_MS),
+			&response, err);
+	code = cf_error_code(response);
+	if (code && code != KW_ERR_CONCURRENT_TRANSACTIONS)
+		kt_fail(err, KT_EPEER, "transaction %s cannot be aborted: %s", id, kw_error_name(code));
+	json_decref(response);
+	return err->code;
+}
+
+static void remove_members(struct cf_link *link, const char *id)
+{
+	json_t *classic = try_call(link, KW_API_DescribeGroups, CF_LATEST, json_pack("{s:[s]}", "groups", id));
+	json_t *modern = try_call(link, KW_API_ConsumerGroupDescribe, CF_LATEST, json_pack("{s:[s]}", "groupIds", id));
+	json_t *member;
+	size_t i;
+
+	json_array_foreach (cf_at(classic, "groups[0].members"), i, member)
+		json_decref(try_call(link, KW_API_LeaveGroup, LAST_SINGLE_LEAVE_VERSION,
+				     json_pack("{s:s, s:s}", "groupId", id, "memberId", cf_text(member, "memberId"))));
+	json_array_foreach (cf_at(modern, "groups[0].members"), i, member)
+		json_decref(try_call(link, KW_API_ConsumerGroupHeartbeat, CF_LATEST,
+				     json_pack("{s:s, s:s, s:i}", "groupId", id, "memberId",
+					       cf_text(member, "memberId"), "memberEpoch", LEAVE_EPOCH)));
+	json_decref(classic);
+	json_decref(modern);
+}
+
+int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
+{
+	struct cf_link *link = cf_run_link(run, "group", id, err);
+	json_t *response;
+	int code;
+
+	if (!link)
+		return err->code;
+	remove_members(link, id);
+	cf_link_call(link, KW_API_DeleteGroups, CF_LATEST, json_pack("{s:[s]}", "groupsNames", id), &response, err);
+	code = cf_error_code(cf_at(response, "results[0]"));
+	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND)
+		kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s", id, kw_error_name(code));
+	json_decref(response);
+	return err->code;
+}

@@ -1,0 +1,12 @@
+/* Keeps the values of sensitive configs out of results and failure folders. */
+#ifndef KASSAY_CONFORMANCE_REDACT_H
+#define KASSAY_CONFORMANCE_REDACT_H
+
+#include <jansson.h>
+
+/* Finds the configs in json that are marked sensitive or have a secret's name, and overwrites their values with
+ * asterisks wherever they occur: in fields, in messages and in hex dumps. Takes json and returns a new reference;
+ * values that json shares with others are not modified. */
+json_t *cf_redact_take(json_t *json);
+
+#endif

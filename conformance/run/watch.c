@@ -1,0 +1,232 @@
+#include "conformance/run/watch.h"
+
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/broker_configs.h"
+#include "conformance/suite/access.h"
+#include "conformance/suite/invariant.h"
+#include "lib/client/retry.h"
+
+/* ---- requests ---- */
+
+static bool is_own(const struct cf_run *run, const char *name)
+{
+	const char *prefix = cf_text(run->vars, "run");
+
+	return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+static bool is_topic_name(const char *name)
+{
+	static const char valid[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+
+	return *name && !name[strspn(name, valid)];
+}
+
+/* An id that the case's topics do not have is looked up. It is foreign unless the broker shows otherwise. */
+static bool is_foreign_id(const struct cf_run *run, const char *id)
+{
+	struct cf_link link = cf_target_broker(run->target);
+	json_t *response, *topic;
+	struct kt_err err = {0};
+	const char *name;
+	bool foreign;
+
+	if (strcmp(id, CF_ZERO_UUID) == 0)
+		return false;
+	json_object_foreach (run->topic_ids, name, topic)
+		if (strcmp(json_string_value(topic), id) == 0)
+			return false;
+	cf_link_call(&link, KW_API_Metadata, CF_LATEST,
+		     json_pack("{s:[{s:s, s:n}], s:b}", "topics", "topicId", id, "name", "allowAutoTopicCreation", 0),
+		     &response, &err);
+	topic = cf_at(response, "topics[0]");
+	foreign = cf_error_code(topic) != KW_ERR_UNKNOWN_TOPIC_ID && !is_own(run, cf_text(topic, "name"));
+	json_decref(response);
+	cf_link_close(&link);
+	return foreign;
+}
+
+/* Invalid names belong to nobody. The empty group id is valid, but only for storing offsets. */
+static bool is_foreign(const struct cf_run *run, const struct cf_access *access)
+{
+	switch (access->resource) {
+	case CF_TOPIC:
+		return is_topic_name(access->name) && !is_own(run, access->name);
+	case CF_TOPIC_ID:
+		return is_foreign_id(run, access->name);
+	case CF_GROUP:
+		if (!*access->name)
+			return access->api == KW_API_DeleteGroups || strstr(kw_api_name(access->api), "Offset");
+		return !is_own(run, access->name);
+	case CF_TRANSACTIONAL_ID:
+		return *access->name && !is_own(run, access->name);
+	default:
+		return true;
+	}
+}
+
+static void guard_access(void *arg, const struct cf_access *access)
+{
+	struct cf_run *run = arg;
+	struct cf_obstacles *seen = &run->obstacles;
+
+	if (access->writes && is_foreign(run, access))
+		snprintf(seen->blocked, sizeof seen->blocked, CF_NOT_CLUSTER_WIDE " (blocked %s on %s%s%.200s)",
+			 kw_api_name(access->api), cf_resource_name(access->resource), *access->name ? " " : "",
+			 access->name);
+}
+
+/* The effect of a frame that cannot be decoded is unknown. It may be sent if the listener does not serve it, if it is
+ * a read, or if it is a malformed Produce, which the suite exists to send. */
+static bool may_send_malformed(const struct cf_link *link)
+{
+	int api = link->request.api, version = link->request.version, min, max;
+
+	if (!kc_advertised(link->conn, api, &min, &max) || version < min || version > max)
+		return true;
+	return cf_api_is_read_only(api) || (api == KW_API_Produce && version <= kw_request(api)->versions.max);
+}
+
+static void guard(struct cf_run *run, const struct cf_link *link)
+{
+	if (link->request.body)
+		cf_request_access(link->request.api, link->request.body, guard_access, run);
+	else if (!may_send_malformed(link))
+		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
+			 CF_NOT_CLUSTER_WIDE " (blocked an undecodable request with API key %d)", link->request.api);
+}
+
+/* Topics are recorded even for validateOnly, in case the broker ignores the flag. */
+static void record_access(void *arg, const struct cf_access *access)
+{
+	struct cf_run *run = arg;
+	bool creates = access->api == KW_API_CreateTopics || (access->api == KW_API_Metadata && access->writes);
+
+	if (!is_own(run, access->name))
+		return;
+	if (creates && is_topic_name(access->name))
+		cf_append_unique(run->topics, json_string(access->name));
+	else if (access->api == KW_API_InitProducerId)
+		cf_append_unique(run->transactions, json_string(access->name));
+	else if (access->resource == CF_GROUP && access->writes)
+		cf_append_unique(run->groups, json_string(access->name));
+}
+
+static int before_send(void *arg, const struct cf_link *link, struct kt_err *err)
+{
+	struct cf_run *run = arg;
+
+	if (!run->target->cluster_wide)
+		guard(run, link);
+	if (!*run->obstacles.blocked)
+		cf_broker_configs_save(run, &link->request);
+	if (*run->obstacles.blocked)
+		return kt_fail(err, KT_EUSAGE, "%s", run->obstacles.blocked);
+	cf_request_access(link->request.api, link->request.body, record_access, run);
+	return 0;
+}
+
+/* ---- responses ---- */
+
+struct denial {
+	const struct cf_run *run;
+	enum cf_resource resource;
+	const char *operation;
+	bool outside_prefix;
+};
+
+static void find_operation(void *arg, const struct cf_access *access)
+{
+	struct denial *denied = arg;
+	bool by_id = access->resource == CF_TOPIC_ID;
+
+	if (denied->resource != (by_id ? CF_TOPIC : access->resource))
+		return;
+	denied->operation = access->operation;
+	denied->outside_prefix |= !by_id && !is_own(denied->run, access->name);
+}
+
+static void describe_denial(struct cf_run *run, const struct cf_sent_request *request, int code)
+{
+	struct denial denied = {.run = run, .resource = CF_CLUSTER, .operation = "Describe"};
+	struct cf_obstacles *seen = &run->obstacles;
+	char pattern[80] = "";
+
+	if (code == KW_ERR_POLICY_VIOLATION || code == KW_ERR_TOPIC_DELETION_DISABLED) {
+		snprintf(seen->denied, sizeof seen->denied, "policy: %s returned %s", kw_api_name(request->api),
+			 kw_error_name(code));
+		return;
+	}
+	if (code == KW_ERR_TOPIC_AUTHORIZATION_FAILED)
+		denied.resource = CF_TOPIC;
+	else if (code == KW_ERR_GROUP_AUTHORIZATION_FAILED)
+		denied.resource = CF_GROUP;
+	else if (code == KW_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+		denied.resource = CF_TRANSACTIONAL_ID;
+	cf_request_access(request->api, request->body, find_operation, &denied);
+	if (denied.resource != CF_CLUSTER)
+		snprintf(pattern, sizeof pattern, " %s*",
+			 denied.outside_prefix ? "" : run->target->profile->topicPrefix);
+	snprintf(seen->denied, sizeof seen->denied, "missing ACL: %s on %s%s", denied.operation,
+		 cf_resource_name(denied.resource), pattern);
+}
+
+/* Limits that an operator may set below the ordinary values which cases use. */
+static const struct {
+	int error;
+	const char *field, *condition;
+} limits[] = {
+	{KW_ERR_INVALID_TRANSACTION_TIMEOUT, "transactionTimeoutMs", "transaction.max.timeout.ms>="},
+	{KW_ERR_INVALID_SESSION_TIMEOUT, "sessionTimeoutMs", "group.max.session.timeout.ms>="},
+	{KW_ERR_INVALID_SESSION_TIMEOUT, "sessionTimeoutMs", "group.min.session.timeout.ms<="},
+};
+
+static void check_limits(struct cf_run *run, json_t *request, int error)
+{
+	char need[100], why[sizeof run->obstacles.denied];
+
+	for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
+		if (limits[i].error != error)
+			continue;
+		snprintf(need, sizeof need, "setting:%s%lld", limits[i].condition,
+			 cf_integer(request, limits[i].field, 0));
+		if (!cf_target_has(run->target, need, why, sizeof why))
+			memcpy(run->obstacles.denied, why, sizeof why);
+	}
+}
+
+static void check_invariants(struct cf_run *run, const struct cf_sent_request *request, json_t *response)
+{
+	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++) {
+		struct kt_err why = {0};
+
+		if (json_object_get(run->violations, invariant->id) ||
+		    !cf_invariant_check(invariant, request, response, &why))
+			continue;
+		json_object_set_new(run->violations, invariant->id,
+				    json_pack("{s:s, s:s, s:i, s:O, s:O}", "reason", why.text, "api",
+					      kw_api_name(request->api), "version", request->version, "request",
+					      request->body, "response", response));
+	}
+}
+
+static void on_response(void *arg, const struct cf_link *link, json_t *response)
+{
+	int denial = cf_find_error(response, cf_is_denial);
+	struct cf_run *run = arg;
+
+	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
+	run->obstacles.throttled = cf_integer(response, "throttleTimeMs", 0) > 0;
+	check_limits(run, link->request.body, cf_error_code(response));
+	if (denial)
+		describe_denial(run, &link->request, denial);
+	else if (link->request.body)
+		check_invariants(run, &link->request, response);
+}
+
+struct cf_watcher cf_watch(struct cf_run *run)
+{
+	return (struct cf_watcher){before_send, on_response, run};
+}

@@ -1,0 +1,13 @@
+/* Watches every request and response of a case.
+ *
+ * The send guard decodes each frame after all edits and blocks writes to anything outside the case's own names,
+ * unless the target allows cluster-wide changes. Permitted writes are recorded for undo before they are sent.
+ * Responses are checked for denials, retriable errors and broken invariants. */
+#ifndef KASSAY_CONFORMANCE_WATCH_H
+#define KASSAY_CONFORMANCE_WATCH_H
+
+#include "conformance/run/run.h"
+
+struct cf_watcher cf_watch(struct cf_run *run);
+
+#endif

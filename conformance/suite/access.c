@@ -1,0 +1,252 @@
+#include "conformance/suite/access.h"
+
+#include <string.h>
+
+/* `name` is the path of the resource names in the request. */
+static const struct cf_access rules[] = {
+	{KW_API_Produce, CF_TOPIC, "topicData.name", "Write", true},
+	{KW_API_Produce, CF_TOPIC_ID, "topicData.topicId", "Write", true},
+	{KW_API_Produce, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
+	{KW_API_Fetch, CF_TOPIC, "topics.topic", "Read", false},
+	{KW_API_Fetch, CF_TOPIC_ID, "topics.topicId", "Read", false},
+	{KW_API_ListOffsets, CF_TOPIC, "topics.name", "Describe", false},
+	{KW_API_OffsetForLeaderEpoch, CF_TOPIC, "topics.topic", "Describe", false},
+	{KW_API_DescribeProducers, CF_TOPIC, "topics.name", "Read", false},
+	{KW_API_Metadata, CF_TOPIC, "topics.name", "Describe", false},
+	{KW_API_CreateTopics, CF_TOPIC, "topics.name", "Create", true},
+	{KW_API_CreatePartitions, CF_TOPIC, "topics.name", "Alter", true},
+	{KW_API_DeleteTopics, CF_TOPIC, "topicNames", "Delete", true},
+	{KW_API_DeleteTopics, CF_TOPIC, "topics.name", "Delete", true},
+	{KW_API_DeleteTopics, CF_TOPIC_ID, "topics.topicId", "Delete", true},
+	{KW_API_DeleteRecords, CF_TOPIC, "topics.name", "Delete", true},
+	{KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
+	{KW_API_AddPartitionsToTxn, CF_TRANSACTIONAL_ID, "v3AndBelowTransactionalId", "Write", true},
+	{KW_API_AddPartitionsToTxn, CF_TOPIC, "v3AndBelowTopics.name", "Write", true},
+	{KW_API_AddPartitionsToTxn, CF_TRANSACTIONAL_ID, "transactions.transactionalId", "Write", true},
+	{KW_API_AddPartitionsToTxn, CF_TOPIC, "transactions.topics.name", "Write", true},
+	{KW_API_AddPartitionsToTxn, CF_CLUSTER, "transactions", "ClusterAction", false},
+	{KW_API_AddOffsetsToTxn, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
+	{KW_API_AddOffsetsToTxn, CF_GROUP, "groupId", "Read", true},
+	{KW_API_TxnOffsetCommit, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
+	{KW_API_TxnOffsetCommit, CF_GROUP, "groupId", "Read", true},
+	{KW_API_EndTxn, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
+	{KW_API_DescribeTransactions, CF_TRANSACTIONAL_ID, "transactionalIds", "Describe", false},
+	{KW_API_WriteTxnMarkers, CF_TOPIC, "markers.topics.name", "Write", true},
+	{KW_API_WriteTxnMarkers, CF_CLUSTER, "", "ClusterAction", false},
+	{KW_API_OffsetCommit, CF_GROUP, "groupId", "Read", true},
+	{KW_API_OffsetFetch, CF_GROUP, "groupId", "Describe", false},
+	{KW_API_OffsetFetch, CF_GROUP, "groups.groupId", "Describe", false},
+	{KW_API_OffsetDelete, CF_GROUP, "groupId", "Delete", true},
+	{KW_API_JoinGroup, CF_GROUP, "groupId", "Read", true},
+	{KW_API_SyncGroup, CF_GROUP, "groupId", "Read", true},
+	{KW_API_Heartbeat, CF_GROUP, "groupId", "Read", true},
+	{KW_API_LeaveGroup, CF_GROUP, "groupId", "Read", true},
+	{KW_API_ConsumerGroupHeartbeat, CF_GROUP, "groupId", "Read", true},
+	{KW_API_ConsumerGroupDescribe, CF_GROUP, "groupIds", "Describe", false},
+	{KW_API_DescribeGroups, CF_GROUP, "groups", "Describe", false},
+	{KW_API_DeleteGroups, CF_GROUP, "groupsNames", "Delete", true},
+	{KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true},
+	{KW_API_BrokerHeartbeat, CF_CLUSTER, "", "ClusterAction", true},
+};
+
+const char *cf_resource_name(enum cf_resource resource)
+{
+	static const char *const names[] = {"Topic", "Topic", "Group", "TransactionalId", "Cluster"};
+
+	return names[resource];
+}
+
+static bool starts_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+bool cf_api_is_read_only(int api)
+{
+	const char *name = kw_api_name(api);
+
+	switch (api) {
+	case KW_API_ApiVersions:
+	case KW_API_Fetch:
+	case KW_API_FindCoordinator:
+	case KW_API_Metadata:
+	case KW_API_OffsetFetch:
+	case KW_API_OffsetForLeaderEpoch:
+	case KW_API_SaslAuthenticate:
+	case KW_API_SaslHandshake:
+		return true;
+	default:
+		return name && (strstr(name, "Describe") || starts_with(name, "List"));
+	}
+}
+
+/* Metadata can create topics, and a follower's Fetch can move the high watermark. */
+static bool writes(const struct cf_access *rule, json_t *body)
+{
+	if (rule->api == KW_API_Metadata)
+		return !json_is_false(json_object_get(body, "allowAutoTopicCreation"));
+	if (rule->api == KW_API_Fetch)
+		return cf_integer(body, "replicaId",
+				  cf_integer(json_object_get(body, "replicaState"), "replicaId", -1)) >= 0;
+	return rule->writes && !cf_flag(body, "validateOnly");
+}
+
+static void apply_rule(const struct cf_access *rule, json_t *body, cf_access_fn *visit, void *arg)
+{
+	json_t *names = cf_collect(body, rule->name), *name;
+	struct cf_access access = *rule;
+	size_t i;
+
+	access.writes = writes(rule, body);
+	access.name = "";
+	json_array_foreach (names, i, name) {
+		if (rule->resource != CF_CLUSTER)
+			access.name = json_is_string(name) ? json_string_value(name) : "(not UTF-8)";
+		visit(arg, &access);
+	}
+	json_decref(names);
+}
+
+static struct cf_access config_access(int api, json_int_t type, const char *name, json_t *request)
+{
+	struct cf_access access = {api, CF_CLUSTER, "", "DescribeConfigs", false};
+
+	if (type == CF_CONFIG_TOPIC || type == CF_CONFIG_GROUP) {
+		access.resource = type == CF_CONFIG_TOPIC ? CF_TOPIC : CF_GROUP;
+		access.name = name;
+	}
+	if (api != KW_API_DescribeConfigs) {
+		access.operation = "AlterConfigs";
+		/* Resource types are single bits; any other number names nothing. */
+		access.writes = !cf_flag(request, "validateOnly") && __builtin_popcountll((uint64_t)type) == 1;
+	}
+	return access;
+}
+
+void cf_request_access(int api, json_t *body, cf_access_fn *visit, void *arg)
+{
+	bool known = cf_api_is_read_only(api);
+	json_t *resource;
+	size_t i;
+
+	if (api == KW_API_AlterConfigs || api == KW_API_IncrementalAlterConfigs || api == KW_API_DescribeConfigs) {
+		json_array_foreach (json_object_get(body, "resources"), i, resource) {
+			struct cf_access access = config_access(api, cf_integer(resource, "resourceType", 0),
+								cf_text(resource, "resourceName"), body);
+
+			visit(arg, &access);
+		}
+		return;
+	}
+	for (i = 0; i < sizeof rules / sizeof *rules; i++) {
+		if (rules[i].api == api) {
+			known = true;
+			apply_rule(&rules[i], body, visit, arg);
+		}
+	}
+	if (!known)
+		visit(arg, &(struct cf_access){api, CF_CLUSTER, "", "Alter", !cf_flag(body, "validateOnly")});
+}
+
+/* ---- cases ---- */
+
+/* Verbs whose access does not depend on their arguments, apart from the topic. */
+static const struct {
+	const char *verb;
+	struct cf_access access;
+} verb_rules[] = {
+	{"produce", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
+	{"frame", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
+	{"fetch", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
+	{"endOffset", {KW_API_ListOffsets, CF_TOPIC, "topic", "Describe", false}},
+	{"compact", {KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}},
+	{"register", {KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true}},
+	{"register", {KW_API_UnregisterBroker, CF_CLUSTER, "", "Alter", true}},
+	{"level", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
+	{"walk", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
+	{"observing", {KW_API_IncrementalAlterConfigs, CF_CLUSTER, "class", "AlterConfigs", true}},
+};
+
+static void config_verb_access(int api, json_t *args, cf_access_fn *visit, void *arg)
+{
+	const char *resource = cf_text(args, "resource"), *colon = strchr(resource, ':');
+	int type = CF_CONFIG_BROKER;
+	struct cf_access access;
+
+	if (starts_with(resource, "topic:"))
+		type = CF_CONFIG_TOPIC;
+	else if (starts_with(resource, "group:"))
+		type = CF_CONFIG_GROUP;
+	access = config_access(api, type, colon ? colon + 1 : "", args);
+	visit(arg, &access);
+}
+
+static void send_access(json_t *args, cf_access_fn *visit, void *arg)
+{
+	int api = kw_api_key(cf_text(args, "api"));
+
+	if (api >= 0)
+		cf_request_access(api, json_object_get(args, "body"), visit, arg);
+}
+
+static bool control_changes_cluster(json_t *args)
+{
+	const char *method = cf_text(args, "method");
+
+	return *method && strcmp(method, "GET") != 0 && !starts_with(cf_text(args, "path"), "/v1/partitions/${");
+}
+
+static void step_access(const struct cf_step *step, cf_access_fn *visit, void *arg)
+{
+	const char *verb = step->verb->name;
+	json_t *request;
+	size_t i;
+
+	for (i = 0; i < sizeof verb_rules / sizeof *verb_rules; i++)
+		if (strcmp(verb, verb_rules[i].verb) == 0)
+			apply_rule(&verb_rules[i].access, step->args, visit, arg);
+	if (strcmp(verb, "send") == 0)
+		send_access(step->args, visit, arg);
+	else if (strcmp(verb, "alter") == 0)
+		config_verb_access(KW_API_IncrementalAlterConfigs, step->args, visit, arg);
+	else if (strcmp(verb, "describe") == 0)
+		config_verb_access(KW_API_DescribeConfigs, step->args, visit, arg);
+	else if (strcmp(verb, "control") == 0 && control_changes_cluster(step->args))
+		visit(arg, &(struct cf_access){-1, CF_CLUSTER, "", "Alter", true});
+	json_array_foreach (json_object_get(step->args, "requests"), i, request)
+		send_access(request, visit, arg);
+}
+
+void cf_case_access(const struct cf_case *cas, cf_access_fn *visit, void *arg)
+{
+	for (size_t i = 0; i < json_object_size(cas->topics); i++) {
+		visit(arg, &(struct cf_access){KW_API_CreateTopics, CF_TOPIC, "$run", "Create", true});
+		visit(arg, &(struct cf_access){KW_API_DescribeConfigs, CF_TOPIC, "$run", "DescribeConfigs", false});
+		visit(arg, &(struct cf_access){KW_API_DeleteTopics, CF_TOPIC, "$run", "Delete", true});
+	}
+	for (size_t i = 0; i < cas->steps.n; i++)
+		step_access(&cas->steps.v[i], visit, arg);
+	for (size_t i = 0; i < cas->cleanup.n; i++)
+		step_access(&cas->cleanup.v[i], visit, arg);
+}
+
+static void find_cluster_write(void *found, const struct cf_access *access)
+{
+	*(bool *)found |= access->writes && access->resource == CF_CLUSTER;
+}
+
+bool cf_case_changes_cluster(const struct cf_case *cas)
+{
+	bool found = false;
+
+	cf_case_access(cas, find_cluster_write, &found);
+	return found;
+}
+
+bool cf_case_declares_cluster_wide(const struct cf_case *cas)
+{
+	for (size_t i = 0; i < cas->nneeds; i++)
+		if (strcmp(cas->needs[i], "registration") == 0 || strcmp(cas->needs[i], "controller") == 0)
+			return true;
+	return cas->exclusive || cas->destructive;
+}

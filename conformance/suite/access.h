@@ -1,0 +1,35 @@
+/* The resources that a request or a case touches, and the ACL operation that each access needs.
+ *
+ * One table serves the send guard, undo, --dry-run and the messages about missing ACLs. An API that is not known to
+ * be harmless counts as a write to the cluster. */
+#ifndef KASSAY_CONFORMANCE_ACCESS_H
+#define KASSAY_CONFORMANCE_ACCESS_H
+
+#include "conformance/base/protocol.h"
+#include "conformance/suite/case.h"
+
+enum cf_resource { CF_TOPIC, CF_TOPIC_ID, CF_GROUP, CF_TRANSACTIONAL_ID, CF_CLUSTER };
+
+struct cf_access {
+	int api; /* -1 for the control API */
+	enum cf_resource resource;
+	const char *name;      /* "" for the cluster */
+	const char *operation; /* Kafka's name of the ACL operation */
+	bool writes;
+};
+
+typedef void cf_access_fn(void *arg, const struct cf_access *access);
+
+void cf_request_access(int api, json_t *body, cf_access_fn *visit, void *arg);
+/* Predicts the accesses of a case. Names are not expanded, and bytes given as hex are not decoded. */
+void cf_case_access(const struct cf_case *cas, cf_access_fn *visit, void *arg);
+
+/* Kafka's name of the ACL resource type. */
+const char *cf_resource_name(enum cf_resource resource);
+bool cf_api_is_read_only(int api);
+/* Whether a step is predicted to change brokers, broker configs or feature levels. */
+bool cf_case_changes_cluster(const struct cf_case *cas);
+/* Whether the case announces such changes: it is exclusive or destructive, or needs the controller. */
+bool cf_case_declares_cluster_wide(const struct cf_case *cas);
+
+#endif

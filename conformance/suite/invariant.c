@@ -1,0 +1,264 @@
+#include "conformance/suite/invariant.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/base/match.h"
+#include "lib/text/base64.h"
+#include "lib/wire/record_time.h"
+#include "lib/wire/set.h"
+
+#define REQUIRE(condition, ...) ((condition) ? 0 : kt_fail(why, KT_EPEER, __VA_ARGS__))
+
+enum { ANY_API = -1, READ_COMMITTED = 1, BRIEF = 160 };
+
+static bool succeeded(json_t *part)
+{
+	return cf_integer(part, "errorCode", 0) == KW_ERR_NONE;
+}
+
+static void require_subset(json_t *part, json_t *whole, const char *problem, struct kt_err *why)
+{
+	char text[BRIEF];
+	json_t *element;
+	size_t i;
+
+	json_array_foreach (part, i, element)
+		REQUIRE(cf_contains(whole, element), "%s %s", cf_brief(element, text, sizeof text), problem);
+}
+
+static void require_unique(json_t *parent, const char *path, struct kt_err *why)
+{
+	json_t *values = cf_collect(parent, path), *seen = json_object(), *value;
+	char text[512];
+	size_t i;
+
+	json_array_foreach (values, i, value) {
+		REQUIRE(!json_object_get(seen, cf_brief(value, text, sizeof text)), "%s has %s twice", path, text);
+		json_object_set_new(seen, text, json_true());
+	}
+	json_decref(values);
+	json_decref(seen);
+}
+
+/* ---- one result for each requested item ---- */
+
+struct item_fields {
+	const char *list, *name, *partitions;
+};
+
+static const struct {
+	int api;
+	struct item_fields request, response;
+} item_lists[] = {
+	{KW_API_Produce,
+	 {"topicData", "name", "partitionData.index"},
+	 {"responses", "name", "partitionResponses.index"}},
+	{KW_API_Fetch,
+	 {"topics", "topic", "partitions.partition"},
+	 {"responses", "topic", "partitions.partitionIndex"}},
+	{KW_API_ListOffsets,
+	 {"topics", "name", "partitions.partitionIndex"},
+	 {"topics", "name", "partitions.partitionIndex"}},
+	{KW_API_DeleteRecords,
+	 {"topics", "name", "partitions.partitionIndex"},
+	 {"topics", "name", "partitions.partitionIndex"}},
+	{KW_API_OffsetCommit,
+	 {"topics", "name", "partitions.partitionIndex"},
+	 {"topics", "name", "partitions.partitionIndex"}},
+	{KW_API_CreateTopics, {"topics", "name", NULL}, {"topics", "name", NULL}},
+	{KW_API_DescribeConfigs, {"resources", "resourceName", NULL}, {"results", "resourceName", NULL}},
+	{KW_API_IncrementalAlterConfigs, {"resources", "resourceName", NULL}, {"responses", "resourceName", NULL}},
+};
+
+/* Returns the names, or [name, partition] pairs, of a message. */
+static json_t *items_of(json_t *message, const struct item_fields *fields)
+{
+	json_t *items = json_array(), *entry, *index;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(message, fields->list), i, entry) {
+		json_t *name = json_object_get(entry, json_object_get(entry, fields->name) ? fields->name : "topicId");
+		json_t *partitions = fields->partitions ? cf_collect(entry, fields->partitions) : NULL;
+
+		if (!partitions)
+			json_array_append(items, name);
+		json_array_foreach (partitions, k, index)
+			json_array_append_new(items, json_pack("[O, O]", name, index));
+		json_decref(partitions);
+	}
+	return items;
+}
+
+static void check_complete(const struct cf_sent_request *request, json_t *response, struct kt_err *why)
+{
+	/* Incremental and throttled fetches omit partitions. */
+	if (!succeeded(response) || cf_integer(request->body, "sessionEpoch", 0) > 0 ||
+	    cf_integer(response, "throttleTimeMs", 0) > 0)
+		return;
+	for (size_t i = 0; i < sizeof item_lists / sizeof *item_lists; i++) {
+		json_t *requested, *returned;
+
+		if (item_lists[i].api != request->api)
+			continue;
+		requested = items_of(request->body, &item_lists[i].request);
+		returned = items_of(response, &item_lists[i].response);
+		require_subset(requested, returned, "was requested but has no result", why);
+		require_subset(returned, requested, "has a result but was not requested", why);
+		json_decref(requested);
+		json_decref(returned);
+	}
+}
+
+/* ---- fields ---- */
+
+static void check_throttle(const struct cf_sent_request *request, json_t *response, struct kt_err *why)
+{
+	json_int_t throttle = cf_integer(response, "throttleTimeMs", 0);
+
+	(void)request;
+	REQUIRE(throttle >= 0, "throttleTimeMs is %lld", throttle);
+}
+
+static void check_produce(const struct cf_sent_request *request, json_t *partition, struct kt_err *why)
+{
+	json_int_t offset = cf_integer(partition, "baseOffset", 0);
+
+	(void)request;
+	if (!succeeded(partition))
+		return;
+	REQUIRE(offset >= 0, "a successful write has baseOffset %lld", offset);
+	REQUIRE(json_array_size(json_object_get(partition, "recordErrors")) == 0,
+		"a successful write has recordErrors");
+}
+
+static void check_watermarks(const struct cf_sent_request *request, json_t *partition, struct kt_err *why)
+{
+	json_int_t high = cf_integer(partition, "highWatermark", 0), start = cf_integer(partition, "logStartOffset", 0);
+	json_int_t stable = cf_integer(partition, "lastStableOffset", high);
+
+	(void)request;
+	REQUIRE(!succeeded(partition) || (start >= 0 && start <= stable && stable <= high),
+		"logStartOffset %lld, lastStableOffset %lld and highWatermark %lld are not in order", start, stable,
+		high);
+}
+
+static void check_record_set(struct kw_set *set, json_int_t end, struct kt_err *why)
+{
+	struct kt_err err = {0};
+	struct kw_entry entry;
+	struct kw_batch batch;
+	json_int_t next = 0;
+
+	while (kw_set_next(set, &entry, &err) > 0 && kw_entry_check(&entry, &err) == 0) {
+		json_int_t offset = entry.offset;
+
+		REQUIRE(offset >= next, "the batch at offset %lld begins before offset %lld", offset, next);
+		REQUIRE(offset < end, "the batch at offset %lld is beyond the readable end, %lld", offset, end);
+		next = entry.magic == 2 && kw_batch_parse(entry.p, entry.size, &batch, NULL) == 0
+			       ? kw_next_offset(&batch)
+			       : kw_wrap_add(offset, 1);
+	}
+	REQUIRE(err.code != KT_ECORRUPT, "a batch is corrupt: %s", err.text);
+}
+
+static void check_batches(const struct cf_sent_request *request, json_t *partition, struct kt_err *why)
+{
+	bool committed = cf_integer(request->body, "isolationLevel", 0) == READ_COMMITTED;
+	const char *base64 = cf_text(partition, "records");
+	size_t length = strlen(base64);
+	uint8_t *bytes = malloc(length + 1);
+	long size = bytes ? kt_base64_decode(base64, length, bytes) : 0;
+
+	if (size > 0)
+		check_record_set(&(struct kw_set){.p = bytes, .n = (size_t)size},
+				 cf_integer(partition, committed ? "lastStableOffset" : "highWatermark", 0), why);
+	free(bytes);
+}
+
+static void check_offset(const struct cf_sent_request *request, json_t *partition, struct kt_err *why)
+{
+	json_int_t offset = cf_integer(partition, "offset", 0), timestamp = cf_integer(partition, "timestamp", -1);
+
+	(void)request;
+	REQUIRE(!succeeded(partition) || offset >= 0 || (offset == -1 && timestamp == -1),
+		"offset %lld has timestamp %lld", offset, timestamp);
+}
+
+static void check_brokers(const struct cf_sent_request *request, json_t *response, struct kt_err *why)
+{
+	json_t *ids = cf_collect(response, "brokers.nodeId");
+	json_int_t controller = cf_integer(response, "controllerId", -1);
+
+	(void)request;
+	require_unique(response, "brokers.nodeId", why);
+	REQUIRE(controller == -1 || cf_contains(ids, json_object_get(response, "controllerId")),
+		"controllerId %lld is not among the brokers", controller);
+	json_decref(ids);
+}
+
+static void check_partitions(const struct cf_sent_request *request, json_t *topic, struct kt_err *why)
+{
+	json_t *partitions = json_object_get(topic, "partitions"), *partition;
+	size_t i;
+
+	(void)request;
+	require_unique(topic, "partitions.partitionIndex", why);
+	json_array_foreach (partitions, i, partition) {
+		json_int_t index = cf_integer(partition, "partitionIndex", 0);
+		json_t *replicas = json_object_get(partition, "replicaNodes");
+
+		REQUIRE((size_t)index < json_array_size(partitions), "partition %lld leaves a gap", index);
+		REQUIRE(!succeeded(partition) || cf_contains(replicas, json_object_get(partition, "leaderId")),
+			"the leader of partition %lld is not a replica", index);
+		require_subset(json_object_get(partition, "isrNodes"), replicas, "is in the ISR but not a replica",
+			       why);
+	}
+}
+
+static void check_configs(const struct cf_sent_request *request, json_t *result, struct kt_err *why)
+{
+	json_t *config;
+	size_t i;
+
+	(void)request;
+	require_unique(result, "configs.name", why);
+	json_array_foreach (json_object_get(result, "configs"), i, config)
+		REQUIRE(!cf_flag(config, "isSensitive") || !*cf_text(config, "value"),
+			"the value of the sensitive config %s is disclosed", cf_text(config, "name"));
+}
+
+const struct cf_invariant cf_invariants[] = {
+	{"invariants.complete", "A response has results for exactly the requested items", ANY_API, "", check_complete},
+	{"invariants.throttle", "Throttle time is not negative", ANY_API, "", check_throttle},
+	{"invariants.produce", "A successful write has an offset and no record errors", KW_API_Produce,
+	 "responses.partitionResponses", check_produce},
+	{"invariants.watermarks", "0 <= log start offset <= last stable offset <= high watermark", KW_API_Fetch,
+	 "responses.partitions", check_watermarks},
+	{"invariants.batches", "Fetched batches have valid CRCs and rising offsets below the readable end",
+	 KW_API_Fetch, "responses.partitions", check_batches},
+	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
+	 "topics.partitions", check_offset},
+	{"invariants.brokers", "Broker ids are unique and include the controller id", KW_API_Metadata, "",
+	 check_brokers},
+	{"invariants.partitions", "Partitions are numbered from 0; leader and ISR are replicas", KW_API_Metadata,
+	 "topics", check_partitions},
+	{"invariants.configs", "Config names are unique and sensitive values are withheld", KW_API_DescribeConfigs,
+	 "results", check_configs},
+	{0},
+};
+
+int cf_invariant_check(const struct cf_invariant *invariant, const struct cf_sent_request *request, json_t *response,
+		       struct kt_err *why)
+{
+	json_t *parts, *part;
+	size_t i;
+
+	if (invariant->api != ANY_API && invariant->api != request->api)
+		return 0;
+	parts = cf_collect(response, invariant->path);
+	json_array_foreach (parts, i, part)
+		invariant->check(request, part, why);
+	json_decref(parts);
+	return why->code;
+}

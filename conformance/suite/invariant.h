@@ -1,0 +1,26 @@
+/* Properties that every response must have, whatever its case expects.
+ *
+ * A violation does not change the case's verdict. It becomes one failure of the run, so that a wrong field in a common
+ * response does not hide all other findings. */
+#ifndef KASSAY_CONFORMANCE_INVARIANT_H
+#define KASSAY_CONFORMANCE_INVARIANT_H
+
+#include "conformance/base/protocol.h"
+
+#define CF_INVARIANTS "invariants"
+
+struct cf_invariant {
+	const char *id, *title;
+	int api;	  /* or -1 for all */
+	const char *path; /* the parts of the response to check, as for cf_collect() */
+	void (*check)(const struct cf_sent_request *request, json_t *part, struct kt_err *why);
+};
+
+/* Ends with a NULL id. */
+extern const struct cf_invariant cf_invariants[];
+
+/* Returns 0, or KT_EPEER with the first violation in why. */
+int cf_invariant_check(const struct cf_invariant *invariant, const struct cf_sent_request *request, json_t *response,
+		       struct kt_err *why);
+
+#endif
