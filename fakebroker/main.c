@@ -9,6 +9,7 @@
 
 #include "fakebroker/cli/check.h"
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/control/endpoints.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/base/thread.h"
 #include "lib/text/address.h"
@@ -30,11 +31,12 @@ static int exit_of(const struct kt_err *err)
 	return err->code == KT_ENOMEM || err->code == KT_ESYS ? KT_EXIT_ENGINE : KT_EXIT_USAGE;
 }
 
-static int write_port_file(const char *file, const char *bootstrap, const char *controller, const char *control,
-			   struct kt_err *err)
+static int write_port_file(const char *file, const char *bootstrap, const char *controller,
+			   const struct fb_cluster *cluster, struct kt_err *err)
 {
-	json_t *json = json_pack("{s:s, s:s, s:s, s:i}", "bootstrap", bootstrap, "controller", controller, "control",
-				 control, "pid", (int)getpid());
+	json_t *json = json_pack("{s:s, s:s, s:s, s:i, s:o}", "bootstrap", bootstrap, "controller", controller,
+				 "control", cluster->control_url, "pid", (int)getpid(), "listeners",
+				 fb_listeners_json(cluster));
 	int code = kt_json_write(file, json, JSON_COMPACT, err);
 
 	json_decref(json);
@@ -52,7 +54,7 @@ static int announce(const struct fb_broker_process *process, const struct fb_set
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	kt_address(controller, sizeof controller, node->host, node->port);
 	if (settings->port_file)
-		code = write_port_file(settings->port_file, bootstrap, controller, process->cluster->control_url, err);
+		code = write_port_file(settings->port_file, bootstrap, controller, process->cluster, err);
 	if (!code)
 		printf("ready bootstrap=%s controller=%s control=%s\n", bootstrap, controller,
 		       process->cluster->control_url);

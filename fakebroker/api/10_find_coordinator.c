@@ -47,7 +47,7 @@ static void find(struct fb_request *req, struct kw_str key, int8_t type,
 		out->errorCode = KW_ERR_COORDINATOR_NOT_AVAILABLE;
 	out->errorMessage = kw_str(message_of(req, type, out->errorCode));
 	out->nodeId = out->errorCode ? -1 : node->id;
-	out->port = out->errorCode ? -1 : node->port;
+	out->port = out->errorCode ? -1 : fb_request_node_port(req, node);
 	if (!out->errorCode)
 		out->host = kw_str(node->host);
 }

@@ -26,7 +26,7 @@ static bool list_brokers(struct fb_request *req, struct kw_DescribeClusterRespon
 		out->brokerId = broker->view.id;
 		out->host = kw_str(
 			kw_strndup(&req->arena, broker->listeners[0].host, strlen(broker->listeners[0].host)));
-		out->port = broker->listeners[0].port;
+		out->port = fb_request_broker_port(req, broker);
 		out->rack = broker->rack ? kw_str(kw_strndup(&req->arena, broker->rack, strlen(broker->rack)))
 					 : KW_NULL_STR;
 		out->isFenced = fenced;

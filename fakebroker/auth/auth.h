@@ -1,33 +1,52 @@
-/* Who a client is: SASL/PLAIN on the brokers' listener, as Kafka's SaslServerAuthenticator has it.
+/* A broker's listeners and their security, by Kafka's config names.
  *
- * A listener whose security protocol is SASL_PLAINTEXT takes ApiVersions and SaslHandshake first, then the client's
- * token: in a SaslAuthenticate request after SaslHandshake 1, as a bare frame after SaslHandshake 0. Everything else
- * before that ends the connection. Other listeners know everybody as User:ANONYMOUS.
+ * A SASL listener accepts ApiVersions and SaslHandshake first, then the client's tokens: in SaslAuthenticate requests
+ * after SaslHandshake 1, as bare frames after SaslHandshake 0. Any other request before that closes the connection. On
+ * an SSL listener the principal is the subject of the client's certificate. All other clients are User:ANONYMOUS.
  */
 #ifndef KASSAY_FAKEBROKER_AUTH_AUTH_H
 #define KASSAY_FAKEBROKER_AUTH_AUTH_H
 
 #include "fakebroker/config/values.h"
+#include "lib/security/tls.h"
 #include "lib/text/jaas.h"
 
 #define FB_ANONYMOUS "User:ANONYMOUS"
-#define FB_MECHANISM "PLAIN"
 
 /* SecurityProtocol's ids, as brokers register them. */
-enum fb_protocol { FB_PLAINTEXT = 0, FB_SASL_PLAINTEXT = 2 };
+enum fb_protocol { FB_PLAINTEXT, FB_SSL, FB_SASL_PLAINTEXT, FB_SASL_SSL };
+
+/* The SCRAM mechanisms have the values of enum ks_scram_hash. */
+enum fb_mechanism { FB_PLAIN, FB_SCRAM_SHA_256, FB_SCRAM_SHA_512, FB_NMECHANISMS };
+
+extern const char *const fb_mechanism_names[FB_NMECHANISMS];
+/* FB_NMECHANISMS if it is not served. */
+enum fb_mechanism fb_mechanism_find(struct kw_str name);
+
+enum { FB_MAX_LISTENERS = 8 };
 
 /* A broker's listener; read at the start and never changed. */
 struct fb_auth {
 	char name[64];               /* of the listener */
+	int port;                    /* as configured, then as bound */
 	enum fb_protocol protocol;
+	SSL_CTX *tls;                /* or NULL */
+	bool needs_certificate;      /* ssl.client.auth=required */
 	int32_t max_token;           /* sasl.server.max.receive.size */
-	struct kt_jaas users;        /* option user_NAME is NAME's password; FB_SASL_PLAINTEXT only */
+	int64_t session_ms;          /* connections.max.reauth.ms; 0 = unlimited */
+	bool enabled[FB_NMECHANISMS];
+	struct kt_jaas jaas[FB_NMECHANISMS];   /* option user_NAME is NAME's password */
 };
 
-/* Reads `listeners` (name of the first that is no controller's), `listener.security.protocol.map`,
- * `sasl.enabled.mechanisms` and `listener.name.NAME.plain.sasl.jaas.config` of a broker. KT_ERANGE or KT_ESYNTAX names
- * the configuration; fb_auth_fini() may be called whatever the outcome. */
-int fb_auth_init(struct fb_auth *auth, const struct fb_configs *configs, int32_t node, struct kt_err *err);
+static inline bool fb_auth_has_sasl(const struct fb_auth *auth)
+{
+	return auth->protocol == FB_SASL_PLAINTEXT || auth->protocol == FB_SASL_SSL;
+}
+
+/* Reads entry `index` of a broker's `listeners`, not counting the controller's, and loads its stores. KT_EABSENT past
+ * the last; other errors name the configuration. fb_auth_fini() may be called whatever the outcome. */
+int fb_auth_init(struct fb_auth *auth, const struct fb_configs *configs, int32_t node, size_t index,
+		 struct kt_err *err);
 void fb_auth_fini(struct fb_auth *auth);
 
 /* Judges a PLAIN token. NULL and *user, in arena, when it is good; otherwise Kafka's message, in arena or constant. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cli/listeners.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/cli/describe_output.h"

@@ -19,6 +19,7 @@ struct fb_settings {
 	const char *metadata_version;
 	struct kt_list properties;     /* [ID:]FILE */
 	struct kt_list set, node_set, plugins, mutants;
+	struct kt_list scram;          /* --add-scram */
 	struct kt_list described;      /* files, for check */
 	const char *record;            /* file, or NULL */
 	int threads;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cli/listeners.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/request/recorder.h"
@@ -56,7 +57,7 @@ static void on_tick(void *arg)
 static void on_warning(void *arg, const char *text)
 {
 	(void)arg;
-	fb_log_line(KASSAY_WARN, "%s", text);
+	fb_log_repeated(KASSAY_WARN, "%s", text);
 }
 
 static int open_ports(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
@@ -65,6 +66,7 @@ static int open_ports(struct fb_broker_process *process, const struct fb_setting
 	const struct fb_server_ops ops = {
 		.handle = fb_dispatch, .again = fb_dispatch_again, .drop = fb_dispatch_drop, .began = fb_session_began,
 		.ended = fb_session_ended, .tick = on_tick, .warn = on_warning, .arg = cluster,
+		.secured = fb_session_secured,
 	};
 	struct fb_server_opts opts = {
 		.threads = settings->threads,
@@ -80,17 +82,7 @@ static int open_ports(struct fb_broker_process *process, const struct fb_setting
 	opts.capture = process->capture;
 	code = fb_server_new(&opts, &ops, &process->server, err);
 	cluster->server = process->server;
-	for (size_t i = 0; !code && i < cluster->nnodes; i++) {
-		struct fb_node *node = &cluster->nodes[i];
-		int port = node->controller ? settings->controller_port : settings->port ? settings->port + (int)i : 0;
-
-		if (port > 65535)
-			return kt_fail(err, KT_ERANGE,
-				       "--port %d leaves no port for broker %d", settings->port, node->id);
-		snprintf(node->host, sizeof node->host, "%s", settings->advertise);
-		code = fb_server_listen(process->server, settings->host, port, node, &node->port, err);
-	}
-	return code;
+	return code ? code : fb_open_listeners(cluster, settings, err);
 }
 
 static int open_control(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
@@ -217,6 +209,8 @@ static void pretend_ports(struct fb_cluster *cluster)
 	for (size_t i = 0; i < cluster->nnodes; i++) {
 		snprintf(cluster->nodes[i].host, sizeof cluster->nodes[i].host, "127.0.0.1");
 		cluster->nodes[i].port = 1;
+		for (size_t k = 0; k < cluster->nodes[i].nlisteners; k++)
+			cluster->nodes[i].listeners[k].port = 1 + (int)k;
 	}
 }
 
@@ -320,15 +314,6 @@ int fb_prepare(struct fb_broker_process *process, const struct fb_settings *sett
 	return code || !settings->scenario ? code : fb_scenario_configure(&process->scenario, process->cluster, err);
 }
 
-int fb_read_listeners(struct fb_cluster *cluster, struct kt_err *err)
-{
-	int code = 0;
-
-	for (size_t i = 0; i + 1 < cluster->nnodes && !code; i++)
-		code = fb_auth_init(&cluster->nodes[i].auth, cluster->configs, cluster->nodes[i].id, err);
-	return code;
-}
-
 int fb_start(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
 {
 	int code = fb_prepare(process, settings, err);
@@ -337,6 +322,8 @@ int fb_start(struct fb_broker_process *process, const struct fb_settings *settin
 		code = fb_configure(process->cluster, settings, err);
 	if (!code)
 		code = fb_read_listeners(process->cluster, err);
+	if (!code)
+		code = fb_add_scram_users(process->cluster, settings, err);
 	if (!code)
 		code = keep_refused(process->cluster, err);
 	if (!code)

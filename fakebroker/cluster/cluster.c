@@ -1,4 +1,5 @@
 /* Construction and destruction of the cluster. */
+#include "fakebroker/auth/credentials.h"
 #include "fakebroker/cluster/fetch_sessions.h"
 #include "fakebroker/cluster/quotas.h"
 #include "fakebroker/cluster/transactions.h"
@@ -15,6 +16,7 @@ static int nodes_init(struct fb_cluster *cluster, int nbrokers)
 	for (size_t i = 0; i < cluster->nnodes; i++) {
 		struct fb_node *node = &cluster->nodes[i];
 
+		node->nlisteners = 1;
 		node->controller = i == (size_t)nbrokers;
 		node->id = node->controller ? FB_CONTROLLER_ID : (int32_t)i + 1;
 		kw_uuid_random(&node->incarnationId);
@@ -89,11 +91,13 @@ void fb_cluster_free(struct fb_cluster *cluster)
 	for (size_t i = 0; i < cluster->nnodes; i++) {
 		if (cluster->nodes[i].observer)
 			fb_observer_unref(cluster->nodes[i].observer);
-		fb_auth_fini(&cluster->nodes[i].auth);
+		for (size_t k = 0; k < cluster->nodes[i].nlisteners; k++)
+			fb_auth_fini(&cluster->nodes[i].listeners[k]);
 		fb_fetch_sessions_free(cluster->nodes[i].fetch_sessions);
 		free(cluster->nodes[i].rack);
 		free(cluster->nodes[i].whyStopped);
 	}
+	fb_scram_clear(&cluster->scram_users);
 	free(cluster->nodes);
 	fb_quotas_free(cluster->quotas);
 	fb_metadata_fini(&cluster->metadata);

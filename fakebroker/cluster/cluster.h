@@ -32,9 +32,10 @@ enum { FB_NO_LEADER = -1, FB_CONTROLLER_ID = 1000, FB_MAX_NODES = 100, FB_MAX_PA
 struct fb_node {
 	int32_t id;
 	bool controller;
-	struct fb_auth auth;         /* of the brokers' listener; zeroed for the controller */
+	struct fb_auth listeners[FB_MAX_LISTENERS];
+	size_t nlisteners;           /* at least 1; the controller's is plaintext and has no name */
 	char host[256];              /* advertised */
-	int port;
+	int port;                    /* of the first listener */
 	char *rack;                  /* NULL = null */
 	bool rack_aware;             /* replica.selector.class is RackAwareReplicaSelector */
 	struct kw_uuid incarnationId, logDir;
@@ -143,6 +144,7 @@ struct fb_cluster {
 	struct fb_configdefs *defs;
 	struct fb_configs *configs;
 	struct fb_quota *quotas;
+	struct fb_scram_user *scram_users; /* auth/credentials.h */
 	struct fb_levels levels;
 	int registrationVersion;     /* the newest BrokerRegistration that the controller knows:
 					kit.registration.version */

@@ -43,16 +43,24 @@ static void unfence(struct fb_cluster *cluster, struct fb_broker *broker)
 	fb_replicas_catch_up(cluster);
 }
 
+static size_t own_listeners(const struct fb_node *node, struct fb_listener_view *out)
+{
+	for (size_t i = 0; i < node->nlisteners; i++)
+		out[i] = (struct fb_listener_view){kw_str(node->listeners[i].name), kw_str(node->host),
+						   (uint16_t)(i ? node->listeners[i].port : node->port),
+						   (int16_t)node->listeners[i].protocol};
+	return node->nlisteners;
+}
+
 static int join(struct fb_cluster *cluster, struct fb_node *node, struct kw_arena *arena, struct kt_err *err)
 {
 	struct fb_feature_range features[FB_NFEATURES];
-	struct fb_listener_view listener = {kw_str(node->auth.name), kw_str(node->host), (uint16_t)node->port,
-					      (int16_t)node->auth.protocol};
+	struct fb_listener_view listeners[FB_MAX_LISTENERS];
 	struct fb_static_config *statics = NULL;
 	struct fb_register_view request = {
 		.version = (int16_t)cluster->registrationVersion, .brokerId = node->id,
 		.clusterId = kw_str(cluster->id), .incarnationId = node->incarnationId, .rack = kw_str(node->rack),
-		.listeners = &listener, .nlisteners = 1, .features = features,
+		.listeners = listeners, .nlisteners = own_listeners(node, listeners), .features = features,
 		.nfeatures = own_features(cluster->release, features), .logDirs = &node->logDir, .nlogDirs = 1,
 	};
 	struct fb_cluster_view *view = fb_cluster_view(cluster, arena);

@@ -64,6 +64,8 @@ bool fb_is_node_path(const char *rest);
 void fb_answer_err(struct fb_answer *answer, const struct kt_err *err);
 /* status.c */
 json_t *fb_status_json(struct fb_cluster *cluster);
+/* The bootstrap list of each listener, by name. */
+json_t *fb_listeners_json(const struct fb_cluster *cluster);
 json_t *fb_node_json(struct fb_cluster *cluster, const struct fb_node *node);
 /* NULL if there is no such partition. */
 json_t *fb_partition_json(struct fb_cluster *cluster, const char *topic, int32_t index);

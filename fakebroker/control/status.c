@@ -4,6 +4,7 @@
 #include "fakebroker/control/endpoints.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/base/mutants.h"
+#include "lib/text/address.h"
 #include "lib/text/process.h"
 
 static json_t *node_json(const struct fb_node *node)
@@ -88,6 +89,24 @@ static json_t *clock_json(struct fb_clock *clock)
 			 "ahead", (json_int_t)fb_clock_ahead(clock));
 }
 
+json_t *fb_listeners_json(const struct fb_cluster *cluster)
+{
+	json_t *json = json_object();
+	char address[KT_ADDRESS_MAX];
+
+	for (const struct fb_node *node = cluster->nodes; !node->controller; node++) {
+		for (size_t i = 0; i < node->nlisteners; i++) {
+			const char *name = node->listeners[i].name;
+			const char *list = json_string_value(json_object_get(json, name));
+
+			kt_address(address, sizeof address, node->host, node->listeners[i].port);
+			json_object_set_new(json, name,
+					    list ? json_sprintf("%s,%s", list, address) : json_string(address));
+		}
+	}
+	return json;
+}
+
 json_t *fb_node_json(struct fb_cluster *cluster, const struct fb_node *node)
 {
 	json_t *json;
@@ -121,6 +140,7 @@ json_t *fb_status_json(struct fb_cluster *cluster)
 			 "mutants", mutants_json(), "clock", clock_json(cluster->clock), "nodes", nodes,
 			 "registrations", brokers, "topics", topics, "meters", meters_json(cluster), "connections",
 			 cluster->server ? fb_server_connections(cluster->server) : 0);
+	json_object_set_new(json, "listeners", fb_listeners_json(cluster));
 	pthread_rwlock_unlock(&cluster->lock);
 	return json;
 }

@@ -60,7 +60,8 @@ static void release(struct fb_conn *conn)
 	}
 	fb_frame_unref(conn->frame);
 	free(conn->backlog);
-	close(conn->fd);
+	conn->transport.ops->fini(&conn->transport);
+	close(conn->transport.fd);
 	atomic_fetch_sub(&server->connections, 1);
 	free(conn);
 }
@@ -97,6 +98,15 @@ static void broken(struct fb_conn *conn)
 	if (capture)
 		fb_capture_client_closed(capture, &conn->captured, true);
 	fb_conn_close(conn);
+}
+
+static void out_of_memory(struct fb_conn *conn)
+{
+	const struct fb_server_ops *ops = &conn->loop->server->ops;
+
+	if (ops->warn)
+		ops->warn(ops->arg, "out of memory: closing a connection");
+	conn->closing = true;
 }
 
 /* Pairs of these surround whatever may close the connection while its caller still uses it. */
@@ -159,7 +169,7 @@ static void flush(struct fb_conn *conn)
 	struct iovec iov[IOVS];
 
 	while (conn->out && !conn->dead) {
-		ssize_t n = writev(conn->fd, iov, (int)gather(conn, iov));
+		ssize_t n = conn->transport.ops->writev(&conn->transport, iov, gather(conn, iov));
 
 		if (n < 0 && errno == EINTR)
 			continue;
@@ -176,8 +186,10 @@ static void flush(struct fb_conn *conn)
 		written(conn, (size_t)n);
 		fb_idle_touch(conn, roughly_now_ns());
 	}
-	if (conn->closing && !conn->dead)
+	if (conn->closing && !conn->dead) {
+		conn->transport.ops->finish(&conn->transport);
 		fb_conn_close(conn);
+	}
 }
 
 static struct fb_out *out_new_take(struct kw_buf *buf, struct fb_frame **frames, size_t nframes)
@@ -204,7 +216,7 @@ void fb_conn_send_take(struct fb_conn *conn, struct kw_buf *buf, struct fb_frame
 		for (size_t i = 0; i < nframes; i++)
 			fb_frame_unref(frames[i]);
 		kw_buf_fini(buf);
-		conn->closing = true;
+		out_of_memory(conn);
 		return;
 	}
 	conn->queued += kw_buf_len(&out->buf);
@@ -269,15 +281,18 @@ static void pump(struct fb_conn *conn)
 		kw_buf_fini(&conn->loop->scratch);
 	if (conn->dead)
 		return;
-	if (paused(conn))
+	if (paused(conn)) {
 		event_del(conn->readable);
-	else
-		event_add(conn->readable, NULL);
+		return;
+	}
+	event_add(conn->readable, NULL);
+	if (conn->transport.ops->pending(&conn->transport))
+		event_active(conn->readable, EV_READ, 0);
 }
 
 bool fb_conn_may_send(const struct fb_conn *conn)
 {
-	struct pollfd poller = {.fd = conn->fd, .events = POLLRDHUP};
+	struct pollfd poller = {.fd = conn->transport.fd, .events = POLLRDHUP};
 
 	return poll(&poller, 1, 0) == 0;
 }
@@ -336,14 +351,14 @@ static size_t take(struct fb_conn *conn, const uint8_t *p, size_t n)
 		}
 		conn->frame = fb_frame_new(conn->want < FIRST_CAP ? (size_t)conn->want : FIRST_CAP);
 		if (!conn->frame)
-			bad_size(conn);
+			out_of_memory(conn);
 		return conn->frame ? k : n;
 	}
 	k = (size_t)conn->want - conn->frame->n;
 	k = n < k ? n : k;
 	if (conn->frame->n + k > conn->frame->cap &&
 	    fb_frame_grow(conn->frame, conn->frame->n + k) < 0) {
-		bad_size(conn);
+		out_of_memory(conn);
 		return n;
 	}
 	memcpy(conn->frame->p + conn->frame->n, p, k);
@@ -375,7 +390,7 @@ static void feed(struct fb_conn *conn, const uint8_t *p, size_t n)
 		return;
 	conn->backlog = malloc(n);
 	if (!conn->backlog) {
-		conn->closing = true;
+		out_of_memory(conn);
 		return;
 	}
 	memcpy(conn->backlog, p, n);
@@ -420,7 +435,7 @@ static bool read_some(struct fb_conn *conn)
 	if (!direct || conn->frame->n + direct == (size_t)conn->want)
 		iov[niov++] = (struct iovec){conn->loop->spill, spill(conn)};
 	most += niov > (direct ? 1 : 0) ? iov[niov - 1].iov_len : 0;
-	n = readv(conn->fd, iov, niov);
+	n = conn->transport.ops->readv(&conn->transport, iov, (size_t)niov);
 	if (n < 0)
 		return errno == EINTR || (errno != EAGAIN && errno != EWOULDBLOCK && (broken(conn), false));
 	if (n == 0) {
@@ -452,6 +467,8 @@ static void on_readable(evutil_socket_t fd, short what, void *arg)
 
 	(void)fd;
 	(void)what;
+	if (conn->handshaking && !fb_conn_handshake(conn))
+		return;
 	enter(conn);
 	for (int i = 0; i < READS && !paused(conn); i++)
 		if (!read_some(conn))
@@ -466,6 +483,8 @@ static void on_writable(evutil_socket_t fd, short what, void *arg)
 
 	(void)fd;
 	(void)what;
+	if (conn->handshaking && !fb_conn_handshake(conn))
+		return;
 	enter(conn);
 	pump(conn);
 	leave(conn);
@@ -526,7 +545,7 @@ struct fb_conn *fb_conn_new(struct fb_loop *loop, int fd, struct fb_listener *li
 	}
 	conn->loop = loop;
 	conn->listener = listener;
-	conn->fd = fd;
+	ks_transport_init(&conn->transport, fd);
 	conn->id = atomic_fetch_add(&loop->server->next_id, 1) + 1;
 	conn->out_tail = &conn->out;
 	conn->max_frame = loop->server->opts.max_frame;
@@ -542,9 +561,9 @@ void fb_conn_adopt(struct fb_conn *conn)
 	const struct fb_server_ops *ops = &loop->server->ops;
 
 	if (loop->server->opts.capture)
-		fb_capture_opened(loop->server->opts.capture, &conn->captured, conn->fd);
-	conn->readable = event_new(loop->base, conn->fd, EV_READ | EV_PERSIST, on_readable, conn);
-	conn->writable = event_new(loop->base, conn->fd, EV_WRITE, on_writable, conn);
+		fb_capture_opened(loop->server->opts.capture, &conn->captured, conn->transport.fd);
+	conn->readable = event_new(loop->base, conn->transport.fd, EV_READ | EV_PERSIST, on_readable, conn);
+	conn->writable = event_new(loop->base, conn->transport.fd, EV_WRITE, on_writable, conn);
 	conn->timer = evtimer_new(loop->base, on_timer, conn);
 	conn->next = loop->conns;
 	conn->prev = &loop->conns;

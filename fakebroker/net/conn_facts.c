@@ -6,6 +6,11 @@ void *fb_conn_tag(const struct fb_conn *conn)
 	return conn->listener->tag;
 }
 
+int fb_conn_local_port(const struct fb_conn *conn)
+{
+	return conn->listener->port;
+}
+
 void *fb_conn_session(const struct fb_conn *conn)
 {
 	return conn->session;

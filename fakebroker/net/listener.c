@@ -129,7 +129,7 @@ int fb_server_listen(struct fb_server *server, const char *host, int port, void 
 		return code;
 	}
 	getsockname(evconnlistener_get_fd(listener->evl), (struct sockaddr *)&listener->address, &listener->naddress);
-	*bound = port_of(listener);
+	*bound = listener->port = port_of(listener);
 	listener->resume = evtimer_new(server->loops[0].base, on_resume, listener);
 	if (!listener->resume || evconnlistener_enable(listener->evl) < 0) {
 		fb_listener_free(listener);
@@ -257,15 +257,6 @@ static bool all_swept(const struct fb_server *server)
 	return true;
 }
 
-static struct fb_listener *listener_of(struct fb_server *server, const void *tag)
-{
-	struct fb_listener *listener = server->listeners;
-
-	while (listener && listener->tag != tag)
-		listener = listener->next;
-	return listener;
-}
-
 static int held_up(struct kt_err *err)
 {
 	return kt_fail(err, KT_ETIMEOUT, "a request holds up a thread; its connections close when it is over");
@@ -273,7 +264,9 @@ static int held_up(struct kt_err *err)
 
 void fb_server_close_soon(struct fb_server *server, const void *tag)
 {
-	atomic_store(&listener_of(server, tag)->closed, true);
+	for (struct fb_listener *listener = server->listeners; listener; listener = listener->next)
+		if (listener->tag == tag)
+			atomic_store(&listener->closed, true);
 	pthread_mutex_lock(&server->lock);
 	server->closings++;
 	event_active(server->loops[0].wake, 0, 0);
@@ -300,16 +293,8 @@ int fb_server_close(struct fb_server *server, const void *tag, int64_t ms, struc
 	return code ? held_up(err) : 0;
 }
 
-int fb_server_reopen(struct fb_server *server, const void *tag, struct kt_err *err)
+static int reopen(struct fb_listener *listener, struct kt_err *err)
 {
-	struct fb_listener *listener = listener_of(server, tag);
-	bool ready;
-
-	pthread_mutex_lock(&server->lock);
-	ready = all_swept(server);
-	pthread_mutex_unlock(&server->lock);
-	if (!ready)
-		return held_up(err);
 	if (listener->placeholder >= 0)
 		share(listener->placeholder, true);
 	if (open_listener(listener) < 0) {
@@ -323,4 +308,22 @@ int fb_server_reopen(struct fb_server *server, const void *tag, struct kt_err *e
 	listener->placeholder = -1;
 	atomic_store(&listener->closed, false);
 	return evconnlistener_enable(listener->evl) < 0 ? kt_fail(err, KT_ENOMEM, "out of memory") : 0;
+}
+
+int fb_server_reopen(struct fb_server *server, const void *tag, struct kt_err *err)
+{
+	int code = 0;
+	bool ready;
+
+	pthread_mutex_lock(&server->lock);
+	ready = all_swept(server);
+	pthread_mutex_unlock(&server->lock);
+	if (!ready)
+		return held_up(err);
+	for (struct fb_listener *listener = server->listeners; listener && !code; listener = listener->next)
+		if (listener->tag == tag)
+			code = reopen(listener, err);
+	if (code)
+		fb_server_close_soon(server, tag);
+	return code;
 }

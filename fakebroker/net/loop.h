@@ -51,7 +51,7 @@ struct fb_conn {
 	struct fb_listener *listener; /* through which it came */
 	void *session;
 	uint64_t id;
-	int fd;
+	struct ks_transport transport;
 	int32_t max_frame;
 	char address[64];
 	int port;
@@ -74,6 +74,7 @@ struct fb_conn {
 	bool busy;                 /* a request waits: nothing is read, not even that the client is gone */
 	bool sleeping;             /* ... for its time only */
 	bool waiting;              /* counted in loop->waiting */
+	bool handshaking;          /* the transport is not ready for frames yet */
 	bool closing;              /* when what is queued is written */
 	bool dead;                 /* to be freed when the stack has unwound */
 	int depth;                 /* calls on the stack that still use it */
@@ -91,6 +92,7 @@ struct fb_listener {
 	struct evconnlistener *evl; /* NULL while it is closed */
 	struct event *resume;      /* when no descriptor was left */
 	void *tag;
+	int port;
 	struct sockaddr_storage address;
 	socklen_t naddress;
 	atomic_bool closed;        /* its connections are to be closed, or were */
@@ -124,6 +126,9 @@ void fb_conn_close(struct fb_conn *conn);
 bool fb_conn_may_send(const struct fb_conn *conn);
 /* The waiting request is tried again. */
 void fb_conn_retry(struct fb_conn *conn, bool expired);
+
+/* handshake.c: continues the handshake. False while it is incomplete, or if it failed and conn is gone. */
+bool fb_conn_handshake(struct fb_conn *conn);
 
 /* wait.c, on the loop: removes a connection from all wait lists; retries the woken connections. */
 void fb_wait_leave(struct fb_conn *conn);

@@ -12,6 +12,7 @@
 
 #include "fakebroker/base/frame.h"
 #include "fakebroker/net/capture.h"
+#include "lib/security/tls.h"
 #include "lib/text/err.h"
 #include "lib/wire/buf.h"
 
@@ -39,6 +40,8 @@ struct fb_server_ops {
 	 * Either may be NULL. */
 	bool (*began)(void *arg, struct fb_conn *conn);
 	void (*ended)(void *arg, struct fb_conn *conn);
+	/* The handshake of fb_conn_start_tls() is over; err is set if it failed. False closes the connection. */
+	bool (*secured)(struct fb_conn *conn, const struct ks_transport *transport, const struct kt_err *err);
 	/* Called every tick_ms on the first loop, for what happens without a request; or NULL. */
 	void (*tick)(void *arg);
 	/* Something that nobody waits to be told of, in a sentence; or NULL. */
@@ -61,7 +64,7 @@ int fb_server_new(const struct fb_server_opts *opts, const struct fb_server_ops 
  * KT_ENET names address and reason. Only before fb_server_start. */
 int fb_server_listen(struct fb_server *server, const char *host, int port, void *tag, int *bound, struct kt_err *err);
 int fb_server_start(struct fb_server *server, struct kt_err *err);
-/* While it serves: closes the listener of this tag and all connections that came through it. Its port stays taken, so
+/* While it serves: closes the listeners of this tag and all their connections. Each port stays taken, so
  * that fb_server_reopen() gets it again; if the system does not let that be, warn() is told. Waits at most ms
  * for the loops to do it: KT_ETIMEOUT when one is held up by a request, and does it as soon as that is over. Not from a
  * loop. */
@@ -85,6 +88,10 @@ int fb_server_connections(const struct fb_server *server);
 /* ---- for the handler, on the connection's loop ---- */
 
 void *fb_conn_tag(const struct fb_conn *conn);
+/* The port of the listener that accepted the connection. */
+int fb_conn_local_port(const struct fb_conn *conn);
+/* In began(): the connection starts with a TLS handshake. False without memory. */
+bool fb_conn_start_tls(struct fb_conn *conn, SSL_CTX *context);
 /* What the handler keeps for the connection; NULL until it is set. */
 void *fb_conn_session(const struct fb_conn *conn);
 void fb_conn_set_session(struct fb_conn *conn, void *session);

@@ -1,4 +1,4 @@
-/* Resources that a request owns. */
+/* Services of a request for its handler. */
 #include "fakebroker/request/request.h"
 
 #include <stdlib.h>
@@ -21,4 +21,19 @@ int fb_request_keep_take(struct fb_request *req, struct fb_frame **frames, size_
 		memcpy(req->frames + req->nframes, frames, n * sizeof *frames);
 	req->nframes += n;
 	return 0;
+}
+
+int fb_request_node_port(const struct fb_request *req, const struct fb_node *node)
+{
+	for (size_t i = 1; i < node->nlisteners; i++)
+		if (strcmp(node->listeners[i].name, req->session->auth->name) == 0)
+			return node->listeners[i].port;
+	return node->port;
+}
+
+int fb_request_broker_port(const struct fb_request *req, const struct fb_broker *broker)
+{
+	const struct fb_node *node = broker->own ? fb_cluster_node(req->cluster, broker->view.id) : NULL;
+
+	return node ? fb_request_node_port(req, node) : broker->listeners[0].port;
 }

@@ -79,6 +79,10 @@ struct fb_request {
 	struct kassay_partition few[]; /* FB_FEW_PARTITIONS, not initialised: where partitions are if they fit */
 };
 
+/* The port to advertise to this client: that of the listener with the same name as its own, or else of the first. */
+int fb_request_node_port(const struct fb_request *req, const struct fb_node *node);
+int fb_request_broker_port(const struct fb_request *req, const struct fb_broker *broker);
+
 /* Remembers frames until the response is sent; takes the references. 0 or KT_ENOMEM (references dropped). */
 int fb_request_keep_take(struct fb_request *req, struct fb_frame **frames, size_t n);
 

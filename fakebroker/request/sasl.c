@@ -1,5 +1,6 @@
 #include "fakebroker/request/sasl.h"
 
+#include "fakebroker/auth/credentials.h"
 #include "fakebroker/cluster/log_line.h"
 #include "lib/wire/errors.h"
 
@@ -7,19 +8,63 @@ enum { SASL_HANDSHAKE = 17, API_VERSIONS = 18, SASL_AUTHENTICATE = 36 };
 
 /* ---- tokens ---- */
 
-const char *fb_sasl_log_in(struct fb_request *req, const uint8_t *token, size_t n)
+static bool scram_first(struct fb_request *req, const char *token)
 {
-	const char *user = NULL, *message = fb_auth_plain(&req->node->auth, token, n, &req->arena, &user);
+	enum ks_scram_hash hash = (enum ks_scram_hash)req->session->mechanism;
+	struct ks_scram *scram = req->session->scram = malloc(sizeof *scram);
+	const struct ks_scram_credential *credential;
 
-	if (!message && fb_session_log_in(req->session, user) < 0)
-		message = "out of memory";
-	if (message) {
+	if (!scram || ks_scram_init(scram, hash, NULL) || ks_scram_server_user(scram, token, NULL))
+		return false;
+	pthread_rwlock_rdlock(&req->cluster->lock);
+	credential = fb_scram_find(req->cluster->scram_users, kw_str(scram->user), hash);
+	if (credential)
+		scram->credential = *credential;
+	pthread_rwlock_unlock(&req->cluster->lock);
+	return scram->credential.iterations && ks_scram_server_first(scram, NULL) == 0;
+}
+
+/* Sets *user after the second token. */
+static const char *scram_step(struct fb_request *req, const uint8_t *token, size_t n, struct kw_str *reply,
+			      const char **user)
+{
+#define INVALID "Authentication failed during authentication due to invalid credentials with SASL mechanism "
+	struct fb_session *session = req->session;
+	const char *text = kw_strndup(&req->arena, (const char *)token, n);
+	bool first = !session->scram;
+
+	if (!text || !(first ? scram_first(req, text) : ks_scram_server_final(session->scram, text, NULL) == 0))
+		return session->mechanism == FB_SCRAM_SHA_256 ? INVALID "SCRAM-SHA-256" : INVALID "SCRAM-SHA-512";
+	*reply = kw_str_dup(&req->arena, kw_str(session->scram->out));
+	if (!first) {
+		*user = kw_sprintf(&req->arena, "%s", session->scram->user);
+		free(session->scram);
+		session->scram = NULL;
+	}
+	return req->arena.failed ? "out of memory" : NULL;
+}
+
+static const char *accept_user(struct fb_request *req, const char *user)
+{
+	if (req->session->user && strcmp(req->session->user + strlen("User:"), user) != 0)
+		return "Cannot change principals during re-authentication";
+	fb_conn_set_max_frame(req->conn, INT32_MAX);
+	return fb_session_log_in(req->session, user) < 0 ? "out of memory" : NULL;
+}
+
+const char *fb_sasl_log_in(struct fb_request *req, const uint8_t *token, size_t n, struct kw_str *reply)
+{
+	const char *user = NULL, *message;
+
+	*reply = kw_str("");
+	message = req->session->mechanism == FB_PLAIN ? fb_auth_plain(req->session->auth, token, n, &req->arena, &user)
+						      : scram_step(req, token, n, reply, &user);
+	if (!message && user)
+		message = accept_user(req, user);
+	if (message)
 		fb_log_line(KASSAY_INFO, "node %d: connection %llu of %s: %s", req->node->id,
 			    (unsigned long long)fb_conn_id(req->conn), fb_conn_address(req->conn), message);
-		return message;
-	}
-	fb_conn_set_max_frame(req->conn, INT32_MAX);
-	return NULL;
+	return message;
 }
 
 bool fb_sasl_wants_token(const struct fb_request *req)
@@ -29,12 +74,14 @@ bool fb_sasl_wants_token(const struct fb_request *req)
 
 enum fb_outcome fb_sasl_token(struct fb_request *req)
 {
+	struct kw_str reply;
 	struct kw_buf buf;
 
-	if (fb_sasl_log_in(req, req->frame->p, req->frame->n))
+	if (fb_sasl_log_in(req, req->frame->p, req->frame->n, &reply))
 		return FB_CLOSE;
 	kw_buf_init(&buf, 0);
-	kw_put_u32(&buf, 0);
+	kw_put_u32(&buf, (uint32_t)reply.n);
+	kw_put(&buf, reply.s, (size_t)reply.n);
 	fb_conn_send_take(req->conn, &buf, NULL, 0);
 	return FB_REPLY;
 }
@@ -57,11 +104,22 @@ static enum fb_outcome refuse(struct fb_request *req)
 	return FB_REPLY;
 }
 
+static bool has_expired(const struct fb_request *req)
+{
+	int64_t lifetime = req->session->auth->session_ms;
+
+	return lifetime && (req->started_ns - req->session->logged_in_ns) / 1000000 > lifetime;
+}
+
 enum fb_outcome fb_sasl_gate(struct fb_request *req, const char **why)
 {
 	enum fb_auth_state state = req->session->state;
 	int key = req->api->key;
 
+	if (state == FB_AUTH_DONE && has_expired(req) && key != SASL_HANDSHAKE) {
+		*why = "the session has expired (connections.max.reauth.ms)";
+		return FB_CLOSE;
+	}
 	if (state == FB_AUTH_DONE)
 		return FB_REPLY;
 	if (state == FB_AUTH_REQUEST)

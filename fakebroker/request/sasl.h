@@ -6,11 +6,11 @@
 
 /* Is the frame at hand a bare token? Then fb_sasl_token() answers it. */
 bool fb_sasl_wants_token(const struct fb_request *req);
-/* Judges the frame as a token: an empty frame answers a good one, the connection ends after a bad one. */
+/* Handles the frame as a token: the server's token answers a good one, the connection ends after a bad one. */
 enum fb_outcome fb_sasl_token(struct fb_request *req);
-/* NULL when the token is good: the client is known from now on. Otherwise Kafka's message. Only while a token is
- * expected. */
-const char *fb_sasl_log_in(struct fb_request *req, const uint8_t *token, size_t n);
+/* Handles the next token, while one is expected. Returns NULL and the server's token in *reply, or Kafka's error
+ * message. After the mechanism's last token the session's state is FB_AUTH_DONE. */
+const char *fb_sasl_log_in(struct fb_request *req, const uint8_t *token, size_t n, struct kw_str *reply);
 
 /* May this parsed request be handled now? FB_REPLY: yes, unless req->response is set: that is the answer then.
  * FB_CLOSE: the connection ends without an answer, for the reason in *why. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cluster/log_line.h"
 #include "fakebroker/request/request.h"
 
 static struct kassay_str str_of(const char *s)
@@ -20,9 +21,19 @@ int64_t fb_session_max_idle(struct fb_cluster *cluster, struct fb_node *node)
 	return ms;
 }
 
+static const struct fb_auth *listener_at(const struct fb_node *node, int port)
+{
+	size_t i = node->nlisteners - 1;
+
+	while (i > 0 && node->listeners[i].port != port)
+		i--;
+	return &node->listeners[i];
+}
+
 bool fb_session_began(void *arg, struct fb_conn *conn)
 {
 	struct fb_node *node = fb_conn_tag(conn);
+	const struct fb_auth *auth = listener_at(node, fb_conn_local_port(conn));
 	struct fb_session *session = malloc(sizeof *session);
 
 	if (!session)
@@ -30,13 +41,28 @@ bool fb_session_began(void *arg, struct fb_conn *conn)
 	fb_conn_set_session(conn, session);
 	fb_conn_set_max_idle(conn, fb_session_max_idle(arg, node));
 	*session = (struct fb_session){
-		.state = FB_AUTH_DONE, .listener = str_of(node->auth.name), .address = str_of(fb_conn_address(conn)),
-		.principal = str_of(FB_ANONYMOUS),
+		.state = FB_AUTH_DONE, .listener = str_of(auth->name), .address = str_of(fb_conn_address(conn)),
+		.principal = str_of(FB_ANONYMOUS), .auth = auth,
 	};
-	if (node->auth.protocol == FB_SASL_PLAINTEXT) {
+	if (fb_auth_has_sasl(auth)) {
 		session->state = FB_AUTH_FIRST;
-		fb_conn_set_max_frame(conn, node->auth.max_token);
+		fb_conn_set_max_frame(conn, auth->max_token);
 	}
+	return !auth->tls || fb_conn_start_tls(conn, auth->tls);
+}
+
+bool fb_session_secured(struct fb_conn *conn, const struct ks_transport *transport, const struct kt_err *err)
+{
+	struct fb_session *session = fb_conn_session(conn);
+	char subject[1024];
+
+	if (err->code) {
+		fb_log_repeated(KASSAY_WARN, "listener %s: TLS handshake with %s failed: %s", session->auth->name,
+				fb_conn_address(conn), err->text);
+		return false;
+	}
+	if (session->auth->protocol == FB_SSL && ks_tls_peer_subject(transport, subject, sizeof subject))
+		return fb_session_log_in(session, subject) == 0;
 	return true;
 }
 
@@ -47,6 +73,7 @@ void fb_session_ended(void *arg, struct fb_conn *conn)
 	(void)arg;
 	if (!session)
 		return;
+	free(session->scram);
 	free(session->user);
 	free(session);
 	fb_conn_set_session(conn, NULL);
@@ -54,11 +81,12 @@ void fb_session_ended(void *arg, struct fb_conn *conn)
 
 int fb_session_log_in(struct fb_session *session, const char *user)
 {
-	if (asprintf(&session->user, "User:%s", user) < 0) {
+	if (!session->user && asprintf(&session->user, "User:%s", user) < 0) {
 		session->user = NULL;
 		return KT_ENOMEM;
 	}
 	session->principal = str_of(session->user);
+	session->logged_in_ns = fb_now_ns();
 	session->state = FB_AUTH_DONE;
 	return 0;
 }

@@ -10,14 +10,19 @@ struct fb_cluster;
 struct fb_node;
 
 struct fb_session {
+	const struct fb_auth *auth;  /* the listener */
 	enum fb_auth_state state;
+	enum fb_mechanism mechanism; /* chosen by SaslHandshake */
+	struct ks_scram *scram;      /* between the two tokens of SCRAM, else NULL */
+	int64_t logged_in_ns;        /* by fb_now_ns() */
 	/* As observers are shown them. The principal, "User:alice", has a NUL behind, and changes with a login. */
 	struct kassay_str listener, address, principal;
 	char *user;                  /* the principal of one that has logged in, else NULL */
 };
 
-/* fb_server_ops.began and .ended. A connection has its session in fb_conn_session(). */
+/* fb_server_ops.began, .secured and .ended. A connection has its session in fb_conn_session(). */
 bool fb_session_began(void *arg, struct fb_conn *conn);
+bool fb_session_secured(struct fb_conn *conn, const struct ks_transport *transport, const struct kt_err *err);
 void fb_session_ended(void *arg, struct fb_conn *conn);
 
 /* connections.max.idle.ms of a broker. Takes the cluster's lock. */

@@ -289,12 +289,14 @@ static bool make_room(struct kc_conn *conn)
 /* Takes what has arrived, without waiting. Returns 1 if there was something (bytes, or the end), 0, or KT_ENOMEM. */
 static int receive(struct kc_conn *conn)
 {
+	struct iovec room;
 	ssize_t n;
 
 	if (!make_room(conn))
 		return KT_ENOMEM;
+	room = (struct iovec){conn->in + conn->arrived, conn->incap - conn->arrived};
 	do
-		n = conn->transport.ops->read(&conn->transport, conn->in + conn->arrived, conn->incap - conn->arrived);
+		n = conn->transport.ops->readv(&conn->transport, &room, 1);
 	while (n < 0 && errno == EINTR);
 	if (n > 0)
 		conn->arrived += (size_t)n;

@@ -107,10 +107,16 @@ static ssize_t io_failure(struct ks_tls *tls, bool reading)
 	}
 }
 
-static ssize_t tls_read(struct ks_transport *transport, void *p, size_t n)
+/* Reads from one TLS record into the first buffer. */
+static ssize_t tls_readv(struct ks_transport *transport, const struct iovec *iov, size_t niov)
 {
+	size_t n;
+
+	(void)niov;
 	ERR_clear_error();
-	return SSL_read_ex(transport->tls->ssl, p, n, &n) ? (ssize_t)n : io_failure(transport->tls, true);
+	if (!SSL_read_ex(transport->tls->ssl, iov->iov_base, iov->iov_len, &n))
+		return io_failure(transport->tls, true);
+	return (ssize_t)n;
 }
 
 /* Writes one TLS record, gathered from as many buffers as fit. */
@@ -154,7 +160,7 @@ static void tls_fini(struct ks_transport *transport)
 
 static SSL *attach(struct ks_transport *transport, SSL_CTX *context)
 {
-	static const struct ks_transport_ops ops = {tls_handshake, tls_read,   tls_writev,
+	static const struct ks_transport_ops ops = {tls_handshake, tls_readv,  tls_writev,
 						    tls_pending,   tls_finish, tls_fini};
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct ks_tls *tls = calloc(1, sizeof *tls);

@@ -10,9 +10,9 @@ static int plain_handshake(struct ks_transport *transport, struct kt_err *err)
 	return 0;
 }
 
-static ssize_t plain_read(struct ks_transport *transport, void *p, size_t n)
+static ssize_t plain_readv(struct ks_transport *transport, const struct iovec *iov, size_t niov)
 {
-	return recv(transport->fd, p, n, 0);
+	return readv(transport->fd, iov, (int)niov);
 }
 
 static ssize_t plain_writev(struct ks_transport *transport, const struct iovec *iov, size_t niov)
@@ -37,8 +37,8 @@ static void do_nothing(struct ks_transport *transport)
 
 void ks_transport_init(struct ks_transport *transport, int fd)
 {
-	static const struct ks_transport_ops ops = {plain_handshake, plain_read, plain_writev,
-						    plain_pending,   do_nothing, do_nothing};
+	static const struct ks_transport_ops ops = {plain_handshake, plain_readv, plain_writev,
+						    plain_pending,   do_nothing,  do_nothing};
 
 	*transport = (struct ks_transport){.ops = &ops, .fd = fd};
 }

@@ -59,10 +59,11 @@ static void reads_addresses(void **state)
 	static const struct { const char *text, *host; int port; } good[] = {
 		{"localhost:9092", "localhost", 9092}, {"127.0.0.1:1", "127.0.0.1", 1}, {"[::1]:65535", "::1", 65535},
 		{"a:1,b:2", "a", 1}, {"[fe80::1%lo]:9", "fe80::1%lo", 9},
+		{", SASL_SSL://a:1 b:2", "a", 1}, {"PLAINTEXT://[::1]:2,", "::1", 2},
 	};
 	static const char *const bad[] = {
 		"", "host", "host:", ":9092", "host:0", "host:65536", "host:12x", "host:-1", "host: 1",
-		"host:+1", "host:00000080", "host:99999999999", "::1:9092", "[]:9092", "[::1]", ",a:1",
+		"host:+1", "host:00000080", "host:99999999999", "::1:9092", "[]:9092", "[::1]", " , ",
 	};
 	char host[32];
 	int port;
@@ -351,7 +352,7 @@ static void servers_of_http(void **state)
 		{"http://[::1]:80", "http://[::1]:80", NULL},
 		{"127.0.0.1:8080", NULL, "\"127.0.0.1:8080\" is not an address as http://host:port; did you mean "
 		 "\"http://127.0.0.1:8080\"?"},
-		{"https://host:1", NULL, "\"https://host:1\" is not an address as http://host:port"},
+		{"https://host:1/", "https://host:1", NULL},
 		{"http://host:1/v1", NULL, "\"http://host:1/v1\" is not an address as http://host:port"},
 		{"http://host/x:1", NULL, "\"http://host/x:1\" is not an address as http://host:port"},
 		{"http://host:1,other:1", NULL, "\"http://host:1,other:1\" is not an address as http://host:port"},

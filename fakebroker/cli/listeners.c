@@ -1,0 +1,157 @@
+#include "fakebroker/cli/listeners.h"
+
+#include "fakebroker/auth/credentials.h"
+#include "fakebroker/cluster/log_line.h"
+#include "lib/text/textfile.h"
+
+static int read_listeners(const struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err)
+{
+	int rc = fb_auth_init(&node->listeners[0], cluster->configs, node->id, 0, err);
+
+	for (size_t i = 1; rc == 0; i++) {
+		struct fb_auth listener;
+		struct kt_err why = {0};
+		char line[1024];
+
+		if (fb_auth_init(&listener, cluster->configs, node->id, i, &why) == KT_EABSENT)
+			break;
+		if (node->nlisteners == FB_MAX_LISTENERS)
+			kt_fail(&why, KT_ELIMIT, "a broker has at most %d listeners", FB_MAX_LISTENERS);
+		if (why.code) {
+			fb_log_line(KASSAY_WARN, "node %d: skipping a listener: %s", node->id,
+				    kt_err_line(&why, line, sizeof line));
+			fb_auth_fini(&listener);
+		} else {
+			node->listeners[node->nlisteners++] = listener;
+		}
+	}
+	return rc;
+}
+
+int fb_read_listeners(struct fb_cluster *cluster, struct kt_err *err)
+{
+	int rc = 0;
+
+	for (struct fb_node *node = cluster->nodes; rc == 0 && !node->controller; node++)
+		rc = read_listeners(cluster, node, err);
+	return rc;
+}
+
+/* ---- SCRAM users ---- */
+
+static int add_jaas_user(struct fb_cluster *cluster, const char *name, enum ks_scram_hash hash, const char *password)
+{
+	if (!name || !password || fb_scram_find(cluster->scram_users, kw_str(name), hash))
+		return 0;
+	return fb_scram_put_password(&cluster->scram_users, name, hash, password);
+}
+
+static int add_jaas_users(struct fb_cluster *cluster, const struct fb_auth *listener, enum ks_scram_hash hash)
+{
+	const struct kt_jaas *jaas = &listener->jaas[hash];
+	int rc = add_jaas_user(cluster, kt_jaas_find(jaas, "username"), hash, kt_jaas_find(jaas, "password"));
+
+	for (size_t i = 0; rc == 0 && i < jaas->n; i++)
+		if (strncmp(jaas->v[i].name, "user_", strlen("user_")) == 0)
+			rc = add_jaas_user(cluster, jaas->v[i].name + strlen("user_"), hash, jaas->v[i].value);
+	return rc;
+}
+
+/* Strips `open` and `close` if they enclose the text. */
+static char *unwrap(char *text, char open, char close)
+{
+	size_t n = strlen(text);
+
+	if (n < 2 || text[0] != open || text[n - 1] != close)
+		return text;
+	text[n - 1] = '\0';
+	return text + 1;
+}
+
+/* Parses MECHANISM=[name=NAME,password=PASSWORD] in place. */
+static int add_option_user(struct fb_cluster *cluster, char *text)
+{
+	enum fb_mechanism mechanism = fb_mechanism_find(kw_str(strsep(&text, "=")));
+	const char *name = NULL, *password = NULL;
+	char *value;
+
+	if (!text || (mechanism != FB_SCRAM_SHA_256 && mechanism != FB_SCRAM_SHA_512))
+		return KT_ESYNTAX;
+	text = unwrap(text, '[', ']');
+	while ((value = strsep(&text, ","))) {
+		const char *key = kt_trim(strsep(&value, "="));
+
+		if (value && strcmp(key, "name") == 0)
+			name = unwrap(value, '"', '"');
+		else if (value && strcmp(key, "password") == 0)
+			password = unwrap(value, '"', '"');
+		else
+			return KT_ESYNTAX;
+	}
+	if (!name || !*name || !password)
+		return KT_ESYNTAX;
+	return fb_scram_put_password(&cluster->scram_users, name, (enum ks_scram_hash)mechanism, password);
+}
+
+int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < settings->scram.n; i++) {
+		char *copy = strdup(settings->scram.v[i]);
+
+		rc = copy ? add_option_user(cluster, copy) : KT_ENOMEM;
+		free(copy);
+	}
+	if (rc == KT_ESYNTAX)
+		return kt_fail(err, rc, "--add-scram: expected SCRAM-SHA-256=[name=NAME,password=PASSWORD], or -512");
+	for (const struct fb_node *node = cluster->nodes; !node->controller; node++)
+		for (size_t i = 0; i < node->nlisteners; i++)
+			for (enum ks_scram_hash hash = KS_SHA_256; rc == 0 && hash <= KS_SHA_512; hash++)
+				rc = add_jaas_users(cluster, &node->listeners[i], hash);
+	return rc ? kt_fail(err, rc, "cannot add a SCRAM user: %s", kt_strerror(rc)) : 0;
+}
+
+/* ---- ports ---- */
+
+static int open_first(struct fb_cluster *cluster, struct fb_node *node, const struct fb_settings *settings,
+		      struct kt_err *err)
+{
+	int port = node->controller ? settings->controller_port : settings->port ? settings->port + node->id - 1 : 0;
+	int rc;
+
+	if (port > UINT16_MAX)
+		return kt_fail(err, KT_ERANGE, "--port %d leaves no port for broker %d", settings->port, node->id);
+	snprintf(node->host, sizeof node->host, "%s", settings->advertise);
+	rc = fb_server_listen(cluster->server, settings->host, port, node, &node->port, err);
+	node->listeners[0].port = node->port;
+	return rc;
+}
+
+/* Brokers often share one `listeners` value, so a configured port that is taken is no error. */
+static int open_further(struct fb_cluster *cluster, struct fb_node *node, struct fb_auth *listener,
+			const struct fb_settings *settings, struct kt_err *err)
+{
+	int port = settings->port ? listener->port : 0, rc;
+
+	if (port && port != settings->control_port &&
+	    fb_server_listen(cluster->server, settings->host, port, node, &listener->port, NULL) == 0)
+		return 0;
+	rc = fb_server_listen(cluster->server, settings->host, 0, node, &listener->port, err);
+	if (rc == 0 && port)
+		fb_log_line(KASSAY_WARN, "node %d: port %d is taken; listener %s uses port %d", node->id, port,
+			    listener->name, listener->port);
+	return rc;
+}
+
+int fb_open_listeners(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < cluster->nnodes; i++)
+		rc = open_first(cluster, &cluster->nodes[i], settings, err);
+	for (struct fb_node *node = cluster->nodes; !node->controller; node++)
+		for (size_t i = 1; rc == 0 && i < node->nlisteners; i++)
+			rc = open_further(cluster, node, &node->listeners[i], settings, err);
+	return rc;
+}

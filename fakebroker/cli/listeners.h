@@ -1,0 +1,15 @@
+/* Sets up the listeners of all nodes from their configuration. */
+#ifndef KASSAY_FAKEBROKER_CLI_LISTENERS_H
+#define KASSAY_FAKEBROKER_CLI_LISTENERS_H
+
+#include "fakebroker/cli/settings.h"
+#include "fakebroker/cluster/cluster.h"
+
+/* A broker's first listener must be usable; a further one that is not is skipped with a warning. */
+int fb_read_listeners(struct fb_cluster *cluster, struct kt_err *err);
+/* Creates the SCRAM users of the listeners' JAAS entries and of --add-scram. */
+int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err);
+/* Binds their ports on cluster->server. */
+int fb_open_listeners(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err);
+
+#endif
