@@ -4,6 +4,7 @@
 #include "fakebroker/api/hash_order.h"
 #include "fakebroker/api/produce.h"
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/cluster/memory.h"
 #include "fakebroker/config/twins.h"
 #include "fakebroker/log/lax.h"
 #include "fakebroker/log/mutant_verdict.h"
@@ -586,5 +587,6 @@ enum fb_outcome fb_produce(struct fb_request *req)
 		fb_chain_unref(all.v[i].chain);
 		fb_topic_unref(all.v[i].ref);
 	}
+	fb_memory_enforce(req->cluster);
 	return outcome;
 }

@@ -8,7 +8,7 @@ enum fb_outcome fb_create_topics(struct fb_request *req)
 	struct kw_CreateTopicsResponse *response = req->response;
 	const struct kw_CreateTopicsRequest *body = req->body;
 	struct fb_creation creation = {
-		.cluster = req->cluster, .node = req->node, .arena = &req->arena,
+		.cluster = req->cluster, .node = req->node, .arena = &req->arena, .trust = fb_request_trust(req),
 		.forced = req->forced, .why = req->why,
 	};
 	bool ok;

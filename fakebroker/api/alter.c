@@ -9,6 +9,19 @@ static void refuse(struct fb_request *req, struct fb_alter_result *result, const
 	result->errorMessage = kw_sprintf(&req->arena, "%s", err->text);
 }
 
+/* Without a connection the request comes from the control API, which has checked its paths. */
+static void check_paths(struct fb_request *req, struct fb_alter_result *result)
+{
+	struct kt_err err = {0};
+
+	for (size_t i = 0; req->conn && !err.code && i < result->nchanges; i++)
+		fb_paths_check(fb_request_trust(req), result->changes[i].name, result->changes[i].value, &err);
+	if (err.code) {
+		refuse(req, result, &err);
+		result->nchanges = 0;
+	}
+}
+
 /* A value can be legal by itself and still not work: a validator's class that does not load. */
 static void apply(struct fb_request *req, struct fb_alter_result *result, bool validateOnly)
 {
@@ -148,6 +161,8 @@ int fb_alter(struct fb_request *req, const struct fb_alter_request *alter, bool 
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	facts = fb_cluster_facts(req->cluster, req->node);
 	code = fb_alter_check(req->cluster->configs, &facts, alter, &req->arena, answer);
+	for (size_t i = 0; !code && i < answer->nresults; i++)
+		check_paths(req, &answer->results[i]);
 	mutate(answer, validateOnly);
 	if (!code) {
 		judge_batch(req, answer, validateOnly);

@@ -7,7 +7,7 @@
 #include "fakebroker/config/parse.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/cli/describe_output.h"
-#include "lib/text/file.h"
+#include "lib/text/textfile.h"
 
 enum { MAX_OUTPUT = 64 * 1024 * 1024 };
 
@@ -267,7 +267,7 @@ static int read_outputs(struct gather *g, const struct kt_list *files)
 		size_t n;
 
 		g->file = files->v[i];
-		code = kt_file_read(g->file, MAX_OUTPUT, &text, &n, g->err);
+		code = kt_text_read(g->file, MAX_OUTPUT, &text, &n, g->err);
 		if (!code)
 			code = fb_output_read(g->file, text, n, &ops, g->err);
 		free(text);

@@ -3,7 +3,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cluster/log_line.h"
+#include "fakebroker/hooks/paths.h"
 #include "lib/text/number.h"
+#include "lib/text/secret.h"
+
+#define BOM_AS_LATIN1 "\u00ef\u00bb\u00bf"
 
 /* ---- files ---- */
 
@@ -78,6 +83,9 @@ static int load(struct fb_properties *file, const char *given, bool by_id, bool 
 	code = kt_props_load(&file->props, file->file, err);
 	if (code)
 		return code;
+	if (file->props.n > 0 && strncmp(file->props.v[0].name, BOM_AS_LATIN1, strlen(BOM_AS_LATIN1)) == 0)
+		fb_log_line(KASSAY_WARN, "%s starts with a byte order mark (BOM); as in Kafka, it becomes part of the "
+			    "first property's name", file->file);
 	read_roles(file);
 	file->node = id;
 	if (id >= 0 || (only && !by_id))
@@ -146,7 +154,8 @@ static int option(const char *name, const char *given, const char *text, int32_t
 
 	if (!equals || equals == text)
 		return kt_fail(err, KT_EUSAGE, "%s %s: NAME=VALUE is expected", name, given);
-	snprintf(shown, sizeof shown, "%s %s", name, given);
+	snprintf(shown, sizeof shown, "%s %.*s=%s", name, (int)(equals - given), given,
+		 kt_is_secret_name(text, (size_t)(equals - text)) ? KT_HIDDEN : equals + 1);
 	code = take(arg, &(struct fb_given){node, {text, (int32_t)(equals - text)}, equals + 1, NULL, 0, shown}, &why);
 	return code ? kt_fail(err, code, "%s: %s", shown, why.text) : 0;
 }
@@ -157,7 +166,8 @@ static int node_option(const char *given, fb_given_fn *take, void *arg, struct k
 	int32_t id = id_prefix(given, &rest);
 
 	if (id < 0)
-		return kt_fail(err, KT_EUSAGE, "--node-set %s: ID:NAME=VALUE is expected", given);
+		return kt_fail(err, KT_EUSAGE, "--node-set %.*s: ID:NAME=VALUE is expected", (int)strcspn(given, "="),
+			       given);
 	return option("--node-set", given, rest, id, take, arg, err);
 }
 
@@ -210,6 +220,8 @@ static int set(void *arg, const struct fb_given *given, struct kt_err *err)
 	int code = fb_given_check(cluster, given, err);
 	char where[300];
 
+	if (!code)
+		code = fb_paths_check(FB_TRUST_STARTUP, given->name, kw_str(given->value), err);
 	if (code)
 		return code;
 	code = fb_cluster_set_static(cluster, given->node, given->name, kw_str(given->value),

@@ -1,9 +1,11 @@
 #include "fakebroker/cli/describe_output.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 
 #include "fakebroker/config/message.h"
 #include "fakebroker/config/parse.h"
+#include "lib/text/secret.h"
 
 struct reader {
 	const char *file;
@@ -19,7 +21,10 @@ struct reader {
 static int fail(struct reader *r, const char *text, struct kw_str line)
 {
 	enum { SHOWN = 80 };
+	const char *equals = memchr(line.s, '=', (size_t)line.n);
 
+	if (equals && kt_is_secret_name(line.s, (size_t)(equals - line.s)))
+		line.n = (int32_t)(equals - line.s);
 	kt_fail(r->err, KT_ESYNTAX, "%s: %.*s%s", text, line.n < SHOWN ? line.n : SHOWN, line.s,
 		line.n < SHOWN ? "" : "...");
 	r->err->line = r->line;
@@ -201,20 +206,44 @@ static int read_entry(struct reader *r, struct kw_str line)
 	return code;
 }
 
-static int read_line(struct reader *r, struct kw_str line)
+/* A log line or a shell prompt that was pasted along. */
+static bool is_noise(struct kw_str line)
 {
+	static const char *const patterns[] = {
+		"\\[[0-9][0-9][0-9][0-9]-*", "[0-9][0-9][0-9][0-9]-[0-9][0-9]-*", "[0-9][0-9]:[0-9][0-9]:*",
+		"\\[*] [IWD][NAE][FRB]*", "SLF4J*", "log4j*", "WARN*", "INFO*", "Warning:*", "Picked up *",
+		"OpenJDK *", "Defaulted container *", "*kafka-configs*--*", "*[$#>]",
+	};
+	char text[256];
+
+	snprintf(text, sizeof text, "%.*s", line.n, line.s);
+	if (strstr(text, " configs for ") || strstr(text, " ERROR ") || find_last(line, " sensitive=") >= 0)
+		return false;
+	for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+		if (fnmatch(patterns[i], text, 0) == 0)
+			return true;
+	return false;
+}
+
+static int read_line(struct reader *r, struct kw_str given)
+{
+	struct kw_str line = fb_trim(given), start = line;
+	bool skipped = r->skips;
 	int code;
 
 	r->line++;
-	cut_back(&line, "\r");
-	if (line.n == 0)
+	if (line.n == 0 || is_noise(line))
 		return 0;
-	if (cut_front(&line, "  "))
-		return r->skips ? 0 : read_entry(r, line);
-	if (!read_heading(r, line, &code))
+	if (read_heading(r, line, &code)) {
+		r->headed = true;
+		return code;
+	}
+	r->skips = skipped;
+	if (cut_front(&start, "Topic:"))
+		return fail(r, "this is from kafka-topics.sh; use kafka-configs.sh --describe --all", line);
+	if (line.s == given.s && find_last(line, " sensitive=") < 0)
 		return fail(r, "neither a heading nor a configuration", line);
-	r->headed = true;
-	return code;
+	return r->skips ? 0 : read_entry(r, line);
 }
 
 int fb_output_read(const char *file, const char *text, size_t n, const struct fb_output_ops *ops, struct kt_err *err)

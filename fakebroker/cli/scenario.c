@@ -110,7 +110,7 @@ static int read_static(struct kt_obj *config, struct fb_cluster *cluster, int32_
 		struct kt_err why = {0};
 		char where[300];
 
-		if (!kt_obj_str(config, name, &value))
+		if (!kt_obj_config(config, name, &value))
 			continue;
 		if (fb_cluster_set_static(cluster, node, kw_str(name), kw_str(value),
 					  line_of(config, name, where, sizeof where), &why) < 0)
@@ -314,7 +314,7 @@ static void read_topic_configs(struct kt_obj *config, struct topic *topic, struc
 
 	topic->configs = kw_alloc(arena, n * sizeof *topic->configs);
 	while (topic->configs && kt_obj_each(config, &name))
-		if (kt_obj_str(config, name, &value))
+		if (kt_obj_config(config, name, &value))
 			topic->configs[topic->nconfigs++] = (struct fb_alter_config){kw_str(name), FB_SET,
 										     kw_str(value)};
 	kt_obj_done(config);

@@ -1,5 +1,6 @@
 #include "fakebroker/cli/settings.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "fakebroker/hooks/kassay_validator.h"
@@ -40,6 +41,12 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Security"),
 	KT_LIST(0, "add-scram", "SPEC", &given.scram,
 		"create a SCRAM user, as kafka-storage does: SCRAM-SHA-256=[name=alice,password=secret]"),
+	KT_LIST(0, "allow-path", "DIR", &given.allowed_paths,
+		"clients may name plugins, schemas and output files below this directory"),
+	KT_STR(0, "control-host", "ADDR", &given.control_host, "listen address of the control API (that of --host)"),
+	KT_STR(0, "control-token", "T", &given.control_token,
+	       "bearer token that the control API requires ($KASSAY_CONTROL_TOKEN, or none)"),
+	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask passwords and sensitive configs"),
 	KT_GROUP("Running"),
 	KT_INT(0, "threads", "N", &given.threads, 1, 64, "event loops; with 1 everything happens in one order (1)"),
 	KT_FLAG(0, "lax", &given.lax,
@@ -92,8 +99,7 @@ static const struct kt_cli cli = {
 	},
 };
 
-/* Clients that are told "any address" cannot connect. */
-static bool is_any(const char *host)
+bool fb_is_any_address(const char *host)
 {
 	return !*host || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
 }
@@ -104,7 +110,9 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--json is for --list and --check");
 	if (settings->described.n && !settings->check)
 		return kt_fail(err, KT_EUSAGE, "--describe-output is for --check");
-	if (is_any(settings->advertise))
+	if (settings->control_token && !*settings->control_token)
+		return kt_fail(err, KT_EUSAGE, "--control-token must not be empty");
+	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
 			       "--host %s needs --advertise: the address that clients are told", settings->host);
 	return 0;
@@ -112,12 +120,15 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 
 bool fb_settings_read(struct fb_settings *settings, int argc, char **argv, int *status)
 {
+	const char *token = getenv("KASSAY_CONTROL_TOKEN");
 	struct kt_err err = {0};
 
 	if (!kt_cli_begin(&cli, &argc, argv, status))
 		return false;
 	*settings = given;
 	settings->scenario = argc > 1 ? argv[1] : NULL;
+	if (!settings->control_token && token && *token)
+		settings->control_token = token;
 	if (!settings->advertise)
 		settings->advertise = settings->host;
 	if (judge(settings, &err) == 0)

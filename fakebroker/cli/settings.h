@@ -19,18 +19,23 @@ struct fb_settings {
 	const char *metadata_version;
 	struct kt_list properties;     /* [ID:]FILE */
 	struct kt_list set, node_set, plugins, mutants;
+	const char *control_host;      /* NULL = host */
+	const char *control_token;     /* or NULL */
+	struct kt_list allowed_paths;
 	struct kt_list scram;          /* --add-scram */
 	struct kt_list described;      /* files, for check */
 	const char *record;            /* file, or NULL */
 	int threads;
 	int64_t seed;
 	int log_level;                 /* enum kassay_level */
-	bool check, json, lax;
+	bool check, json, lax, show_secrets;
 	int list;                      /* enum fb_list_kind */
 };
 
 /* Fills settings from argv. False: print nothing more and exit with *status. */
 bool fb_settings_read(struct fb_settings *settings, int argc, char **argv, int *status);
+/* True for a wildcard address, which clients cannot connect to. */
+bool fb_is_any_address(const char *host);
 /* Prints a table or JSON of what --list names. */
 int fb_list(const struct fb_settings *settings);
 

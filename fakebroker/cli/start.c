@@ -6,6 +6,7 @@
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cli/configure.h"
+#include "fakebroker/cluster/memory.h"
 #include "fakebroker/request/recorder.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/group/groups.h"
@@ -87,13 +88,17 @@ static int open_ports(struct fb_broker_process *process, const struct fb_setting
 
 static int open_control(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
 {
+	const char *host = settings->control_host;
+	const struct fb_guard guard = {host ? host : settings->host,
+				       host && !fb_is_any_address(host) ? host : settings->advertise,
+				       settings->control_token};
 	char url[330], address[KT_ADDRESS_MAX];
-	int code = fb_control_new(process->cluster, settings->host, settings->control_port, &process->control,
+	int code = fb_control_new(process->cluster, &guard, settings->control_port, &process->control,
 				  &process->control_port, err);
 
 	if (code)
 		return code;
-	kt_address(address, sizeof address, settings->advertise, process->control_port);
+	kt_address(address, sizeof address, guard.advertised, process->control_port);
 	snprintf(url, sizeof url, "http://%s", address);
 	process->cluster->control_url = strdup(url);
 	if (!process->cluster->control_url)
@@ -171,6 +176,7 @@ static int add_hooks(struct fb_broker_process *process, const struct fb_settings
 
 	process->plugins = calloc(settings->plugins.n + 1, sizeof *process->plugins);
 	cluster->lax = settings->lax;
+	cluster->shows_secrets = settings->show_secrets;
 	cluster->rules = fb_rules_new(cluster, (uint64_t)settings->seed);
 	cluster->recorder = fb_recorder_new(FB_RECORDED_REQUESTS, RECORDED_BYTES);
 	if (!process->plugins || !cluster->rules || !cluster->recorder)
@@ -184,6 +190,17 @@ static int add_hooks(struct fb_broker_process *process, const struct fb_settings
 	}
 	cluster->plugins = process->plugins;
 	return 0;
+}
+
+static int allow_paths(const struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
+{
+	int code = fb_paths_check_json(FB_TRUST_STARTUP, process->scenario.doc.root, err);
+
+	for (size_t i = 0; !code && i < settings->allowed_paths.n; i++)
+		code = fb_paths_allow_tree(settings->allowed_paths.v[i], err);
+	for (size_t i = 0; !code && i < settings->plugins.n; i++)
+		code = fb_paths_allow_plugin(settings->plugins.v[i], err);
+	return code;
 }
 
 static int keep_refused(struct fb_cluster *cluster, struct kt_err *err)
@@ -273,6 +290,7 @@ static int bring_up(struct fb_broker_process *process, const struct fb_settings 
 {
 	struct fb_cluster *cluster = process->cluster;
 
+	fb_memory_configure(cluster);
 	if (fb_groups_attach(cluster, err) < 0 || fb_cluster_format(cluster, err) < 0)
 		return err->code;
 	if (fb_cluster_join(cluster, err) < 0) {
@@ -319,6 +337,8 @@ int fb_start(struct fb_broker_process *process, const struct fb_settings *settin
 	int code = fb_prepare(process, settings, err);
 
 	if (!code)
+		code = allow_paths(process, settings, err);
+	if (!code)
 		code = fb_configure(process->cluster, settings, err);
 	if (!code)
 		code = fb_read_listeners(process->cluster, err);
@@ -333,8 +353,10 @@ int fb_start(struct fb_broker_process *process, const struct fb_settings *settin
 
 int fb_serve(struct fb_broker_process *process, struct kt_err *err)
 {
-	int code = fb_control_serve(process->control, err);
+	int code;
 
+	fb_paths_seal();
+	code = fb_control_serve(process->control, err);
 	return code ? code : fb_server_start(process->server, err);
 }
 
@@ -357,6 +379,7 @@ void fb_stop(struct fb_broker_process *process)
 		fb_refused_free(process->cluster->refused);
 	}
 	fb_workers_stop();
+	fb_paths_reset();
 	fb_cluster_free(process->cluster);
 	fb_scenario_fini(&process->scenario);
 	free(process->plugins);

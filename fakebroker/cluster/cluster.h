@@ -132,6 +132,9 @@ struct fb_cluster {
 	int64_t txns_due, retention_due; /* ms by the clock */
 	const struct fb_release *release;
 	bool lax;                    /* what is produced is stored unjudged; set before anything is served */
+	bool shows_secrets;          /* --show-secrets */
+	size_t log_limit;            /* memory.h; 0 = none */
+	atomic_size_t evicted_batches; /* because of that limit */
 	struct fb_node *nodes;       /* brokers by id, then the controller */
 	size_t nnodes;
 	struct fb_broker **brokers;  /* registered, by id */

@@ -52,7 +52,11 @@ static bool judge_configs(const struct fb_creation *creation, const creatable *t
 {
 	struct fb_config_facts facts = fb_cluster_facts(creation->cluster, creation->node);
 	struct fb_alter_config *named = kw_alloc(creation->arena, (size_t)topic->configs.n * sizeof *named);
+	struct kt_err err = {0};
 
+	for (int32_t i = 0; i < topic->configs.n; i++)
+		if (fb_paths_check(creation->trust, topic->configs.v[i].name, topic->configs.v[i].value, &err))
+			return fail(out, KW_ERR_INVALID_CONFIG, kw_sprintf(creation->arena, "%s", err.text));
 	for (int32_t i = 0; named && i < topic->configs.n; i++)
 		named[i] = (struct fb_alter_config){topic->configs.v[i].name, FB_SET, topic->configs.v[i].value};
 	if (!named || fb_create_check(creation->cluster->configs, &facts, topic->name, named, topic->configs.n,

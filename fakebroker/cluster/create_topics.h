@@ -8,12 +8,14 @@
 #define KASSAY_FAKEBROKER_CLUSTER_CREATE_TOPICS_H
 
 #include "fakebroker/cluster/cluster.h"
+#include "fakebroker/hooks/paths.h"
 #include "kw_messages.h"
 
 struct fb_creation {
 	struct fb_cluster *cluster;
 	const struct fb_node *node;      /* who was asked */
 	struct kw_arena *arena;          /* for the answer */
+	enum fb_trust trust;             /* which paths the configs may name */
 	int16_t forced;                  /* what all are answered with instead, or 0; nothing is made then */
 	const char *why;                 /* goes with it, or NULL */
 	enum fb_fault fault;             /* set: what Kafka's controller does besides */

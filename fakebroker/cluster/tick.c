@@ -1,5 +1,6 @@
 /* What happens by itself as time goes by. */
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/cluster/memory.h"
 #include "fakebroker/cluster/transactions.h"
 
 static int64_t interval(const struct fb_cluster *cluster, const char *name, int64_t fallback)
@@ -106,6 +107,7 @@ void fb_cluster_tick(struct fb_cluster *cluster, bool at_once)
 	retention = is_due(&cluster->retention_due, now, every_retention) || at_once;
 	pthread_mutex_unlock(&cluster->tick_lock);
 	fb_sessions_expire(cluster);
+	fb_memory_enforce(cluster);
 	expire_all_producers(cluster, now, at_once);
 	if (txns) {
 		pthread_rwlock_rdlock(&cluster->lock);

@@ -5,15 +5,17 @@
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/thread.h>
+#include <netdb.h>
 #include <stddef.h>
 #include <stdlib.h>
 
+#include "fakebroker/cluster/log_line.h"
 #include "fakebroker/control/tasks.h"
 #include "fakebroker/base/thread.h"
 #include "lib/text/address.h"
 
 /* libevent reads no further than MAX_READ, and answers in HTML then. */
-enum { MAX_BODY = 16 * 1024 * 1024, MAX_READ = 2 * MAX_BODY, TIMEOUT_S = 60 };
+enum { MAX_BODY = 16 * 1024 * 1024, MAX_READ = 2 * MAX_BODY, MAX_VALUES = 500000, TIMEOUT_S = 60 };
 
 /* A POST /v1/wait that is not answered yet. */
 struct waiter {
@@ -27,6 +29,8 @@ struct waiter {
 
 struct fb_control {
 	struct fb_cluster *cluster;
+	struct fb_guard guard;
+	bool on_loopback;
 	struct event_base *base;
 	struct evhttp *http;
 	struct event *stop;
@@ -43,10 +47,16 @@ static int read_body(struct evhttp_request *http, struct kt_json *doc, struct kt
 {
 	struct evbuffer *in = evhttp_request_get_input_buffer(http);
 	size_t n = evbuffer_get_length(in);
+	const char *text;
 
 	if (n == 0)
 		return 0;
-	return kt_json_parse(doc, "body", (const char *)evbuffer_pullup(in, -1), n, err);
+	text = (const char *)evbuffer_pullup(in, -1);
+	if (!text)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (kt_json_parse_within(doc, "body", text, n, MAX_VALUES, err) < 0)
+		return err->code;
+	return fb_paths_check_json(fb_guard_trust(http), doc->root, err);
 }
 
 /* All that evhttp knows, so that a wrong one is answered by us. */
@@ -208,7 +218,6 @@ static bool read_ask(struct evhttp_request *http, struct fb_ask *ask, struct fb_
 	const char *path = evhttp_uri_get_path(uri), *query = evhttp_uri_get_query(uri);
 	struct kt_err err = {0};
 	size_t n = 0;
-	char line[1024];
 
 	ask->method = method_of(http);
 	ask->path = path ? evhttp_uridecode(path, 0, &n) : NULL;
@@ -221,7 +230,7 @@ static bool read_ask(struct evhttp_request *http, struct fb_ask *ask, struct fb_
 	else if (query && evhttp_parse_query_str(query, ask->params) < 0)
 		fb_answer_error(answer, 400, "the query cannot be read: NAME=VALUE&... is expected");
 	else if (read_body(http, &ask->body, &err) < 0)
-		fb_answer_error(answer, 400, "%s", kt_err_line(&err, line, sizeof line));
+		fb_answer_err(answer, &err);
 	return !answer->json;
 }
 
@@ -247,7 +256,8 @@ static void on_request(struct evhttp_request *http, void *arg)
 		evhttp_send_reply(http, 500, NULL, NULL);
 		return;
 	}
-	if (read_ask(http, &task->ask, &task->answer)) {
+	if (fb_guard_admits(&control->guard, control->on_loopback, http, &task->answer) &&
+	    read_ask(http, &task->ask, &task->answer)) {
 		if (fb_endpoint_is_slow(&task->ask)) {
 			fb_tasks_put(&control->tasks, task);
 			return;
@@ -274,20 +284,23 @@ static void *run(void *arg)
 	return NULL;
 }
 
-static int port_of(struct evhttp_bound_socket *bound)
+/* Writes the numeric host and returns the port. */
+static int bound_address(struct evhttp_bound_socket *bound, char *host, socklen_t size)
 {
 	struct sockaddr_storage ss;
 	socklen_t n = sizeof ss;
 
+	*host = '\0';
 	if (getsockname(evhttp_bound_socket_get_fd(bound), (struct sockaddr *)&ss, &n) < 0)
 		return 0;
+	getnameinfo((struct sockaddr *)&ss, n, host, size, NULL, 0, NI_NUMERICHOST);
 	if (ss.ss_family == AF_INET6)
 		return ntohs(((struct sockaddr_in6 *)(void *)&ss)->sin6_port);
 	return ntohs(((struct sockaddr_in *)(void *)&ss)->sin_port);
 }
 
-int fb_control_new(struct fb_cluster *cluster, const char *host, int port, struct fb_control **out, int *bound,
-		   struct kt_err *err)
+int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int port, struct fb_control **out,
+		   int *bound, struct kt_err *err)
 {
 	struct fb_control *control = calloc(1, sizeof *control);
 	struct evhttp_bound_socket *socket = NULL;
@@ -297,6 +310,7 @@ int fb_control_new(struct fb_cluster *cluster, const char *host, int port, struc
 	if (!control)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	control->cluster = cluster;
+	control->guard = *guard;
 	evthread_use_pthreads();
 	control->base = event_base_new();
 	control->http = control->base ? evhttp_new(control->base) : NULL;
@@ -310,11 +324,15 @@ int fb_control_new(struct fb_cluster *cluster, const char *host, int port, struc
 	evhttp_set_max_headers_size(control->http, 64 * 1024);
 	evhttp_set_timeout(control->http, TIMEOUT_S);
 	evhttp_set_gencb(control->http, on_request, control);
-	socket = evhttp_bind_socket_with_handle(control->http, host, (uint16_t)port);
+	socket = evhttp_bind_socket_with_handle(control->http, guard->host, (uint16_t)port);
 	if (!socket)
 		return kt_fail(err, KT_ENET, "cannot listen on %s for the control API: %s",
-			       kt_address(address, sizeof address, host, port), strerror(errno));
-	*bound = port_of(socket);
+			       kt_address(address, sizeof address, guard->host, port), strerror(errno));
+	*bound = bound_address(socket, address, sizeof address);
+	control->on_loopback = kt_is_loopback(address);
+	if (!control->on_loopback && !guard->token)
+		fb_log_line(KASSAY_WARN, "the control API listens on %s without a token: anyone who can reach it "
+			    "controls the broker; set --control-token or --control-host", address);
 	return 0;
 }
 

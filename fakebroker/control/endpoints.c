@@ -5,6 +5,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
+#include "fakebroker/cluster/memory.h"
+#include "fakebroker/cluster/secrets.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/control/validators.h"
 #include "lib/text/near.h"
@@ -151,6 +153,7 @@ static void get_requests(const struct fb_ask *ask, const char *rest, struct fb_a
 	filter.limit = (size_t)limit;
 	filter.node = (int)node;
 	filter.bytes = bytes != 0;
+	filter.cluster = ask->cluster;
 	if (topic) {
 		want = fb_want_topic(ask->cluster, topic);
 		filter.topic = &want;
@@ -292,6 +295,7 @@ static void post_append(const struct fb_ask *ask, const char *rest, struct fb_an
 	if (fb_append_read(&obj, &set, &keep_offsets) == 0)
 		answer->json = fb_append_json(ask->cluster, path.topic, path.index, &set, keep_offsets, &err);
 	kw_buf_fini(&set);
+	fb_memory_enforce(ask->cluster);
 	if (err.code)
 		fb_answer_err(answer, &err);
 	else if (!answer->json)
@@ -328,7 +332,7 @@ static const json_t *observer_options(const struct fb_cluster *cluster, const ch
 	while (kt_obj_each(&obj, &name)) {
 		struct kt_err why = {0};
 
-		if (!kt_obj_str(&obj, name, &text))
+		if (!kt_obj_config(&obj, name, &text))
 			break;
 		if (classes && fb_observer_has_option(classes, cluster->plugins, name, &why) < 0)
 			kt_obj_fail(&obj, name, why.code, "%s", why.text);
@@ -401,6 +405,7 @@ static void get_segment(struct fb_cluster *cluster, struct fb_answer *answer)
 	fb_metadata_segment(&cluster->metadata, &answer->bytes);
 	snprintf(answer->file, sizeof answer->file, "%020lld.log", (long long)cluster->metadata.start);
 	pthread_rwlock_unlock(&cluster->lock);
+	fb_mask_metadata_segment(cluster, answer->bytes.p, answer->bytes.n);
 	if (answer->bytes.failed)
 		fb_answer_error(answer, 500, "%s", kt_strerror(answer->bytes.failed));
 }
@@ -572,6 +577,7 @@ void fb_endpoint(const struct fb_ask *ask, struct fb_answer *answer)
 		answer->allow[0] = '\0';
 		if (know_params(e, ask, answer))
 			e->run(ask, rest, answer);
+		fb_mask_json(ask->cluster, answer->json);
 	} else if (answer->allow[0]) {
 		fb_answer_error(answer, 405, "%s has no %s; it has %s", ask->path, ask->method, answer->allow);
 	} else {

@@ -78,7 +78,7 @@ static int read_config(const struct fb_ask *ask, struct fb_static_change **chang
 				kt_obj_fail(&config, name, KT_ERANGE, "a configuration has a name");
 			change->name = kw_str(name);
 			if (!json_is_null(json_object_get(config.json, name)))
-				kt_obj_str(&config, name, &value);
+				kt_obj_config(&config, name, &value);
 			change->value = kw_str(value);
 		}
 	}

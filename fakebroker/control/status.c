@@ -140,6 +140,10 @@ json_t *fb_status_json(struct fb_cluster *cluster)
 			 "mutants", mutants_json(), "clock", clock_json(cluster->clock), "nodes", nodes,
 			 "registrations", brokers, "topics", topics, "meters", meters_json(cluster), "connections",
 			 cluster->server ? fb_server_connections(cluster->server) : 0);
+	json_object_set_new(json, "logMemory",
+			    json_pack("{s:I, s:I, s:I}", "bytes", (json_int_t)fb_logs_pinned(), "limit",
+				      (json_int_t)cluster->log_limit, "evictedBatches",
+				      (json_int_t)cluster->evicted_batches));
 	json_object_set_new(json, "listeners", fb_listeners_json(cluster));
 	pthread_rwlock_unlock(&cluster->lock);
 	return json;

@@ -53,17 +53,20 @@ static int read_config(const struct fb_cluster *cluster, struct kt_obj *configs,
 		       struct fb_alter_config *out)
 {
 	json_t *value = kt_obj_any(configs, name);
+	const char *text = NULL;
 
 	if (!is_of_validators(name))
 		return kt_obj_fail(configs, name, KT_EUNKNOWN,
 				   "is not a configuration of validators: " FB_VALIDATOR_PREFIX
 				   "classes or " FB_VALIDATOR_PREFIX "NAME.OPTION is expected");
-	if (!json_is_string(value) && !json_is_null(value))
+	if (json_is_object(value) || json_is_array(value))
 		return kt_obj_fail(configs, name, KT_ETYPE, "must be a string, or null to delete it");
+	if (!json_is_null(value) && !kt_obj_config(configs, name, &text))
+		return configs->err->code;
 	out->name = kw_str(name);
-	out->configOperation = json_is_null(value) ? OP_DELETE : OP_SET;
-	out->value = kw_str(json_string_value(value));
-	return json_is_null(value) ? 0 : check_option(cluster, configs, name);
+	out->configOperation = text ? OP_SET : OP_DELETE;
+	out->value = kw_str(text);
+	return text ? check_option(cluster, configs, name) : 0;
 }
 
 /* Every member of `configs`; they live as long as the body. */

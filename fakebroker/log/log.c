@@ -21,6 +21,25 @@ static size_t pinned_by(const struct fb_entry *entry)
 	return sizeof *entry + entry->frame->cap;
 }
 
+static atomic_size_t total_pinned;
+
+size_t fb_logs_pinned(void)
+{
+	return atomic_load_explicit(&total_pinned, memory_order_relaxed);
+}
+
+static void pin(struct fb_log *log, const struct fb_entry *entry)
+{
+	log->pinned += pinned_by(entry);
+	atomic_fetch_add_explicit(&total_pinned, pinned_by(entry), memory_order_relaxed);
+}
+
+static void unpin(struct fb_log *log, const struct fb_entry *entry)
+{
+	log->pinned -= pinned_by(entry);
+	atomic_fetch_sub_explicit(&total_pinned, pinned_by(entry), memory_order_relaxed);
+}
+
 /* Room for one entry more. Entries removed at the front make room first, once they are half of all. */
 static int reserve(struct fb_log *log)
 {
@@ -60,7 +79,7 @@ static struct fb_frame *copy_out(const uint8_t *header, const uint8_t *body, siz
 static void release(struct fb_log *log, const struct fb_entry *entry)
 {
 	log->bytes -= entry->size;
-	log->pinned -= pinned_by(entry);
+	unpin(log, entry);
 	fb_frame_unref(entry->frame);
 }
 
@@ -69,14 +88,32 @@ static void drop_first(struct fb_log *log)
 	release(log, &log->entries[log->first++]);
 }
 
+static void evict_first(struct fb_log *log)
+{
+	int64_t start;
+
+	drop_first(log);
+	log->dropped++;
+	if (log->first == log->n)
+		log->activeBytes = 0;
+	start = log->first < log->n ? log->entries[log->first].baseOffset : log->logEndOffset;
+	if (log->logStartOffset < start)
+		log->logStartOffset = start;
+}
+
 static void obey_limit(struct fb_log *log)
 {
-	while (log->max_bytes && log->pinned > log->max_bytes && log->n - log->first > 1) {
-		drop_first(log);
-		log->dropped++;
-		if (log->logStartOffset < log->entries[log->first].baseOffset)
-			log->logStartOffset = log->entries[log->first].baseOffset;
-	}
+	while (log->max_bytes && log->pinned > log->max_bytes && log->n - log->first > 1)
+		evict_first(log);
+}
+
+size_t fb_log_evict(struct fb_log *log, size_t bytes)
+{
+	size_t n = 0;
+
+	for (; log->pinned > bytes; n++)
+		evict_first(log);
+	return n;
 }
 
 /* LogSegment.timeWaitedForRoll. */
@@ -116,7 +153,7 @@ static void add_entry(struct fb_log *log, const struct fb_entry *entry)
 	add_to_segment(log, &log->entries[log->n++]);
 	log->logEndOffset = entry->lastOffset + 1;
 	log->bytes += entry->size;
-	log->pinned += pinned_by(entry);
+	pin(log, entry);
 	obey_limit(log);
 }
 
@@ -483,7 +520,7 @@ void fb_log_replace(struct fb_log *log, size_t end, const struct fb_entry *entri
 	for (size_t i = 0; i < n; i++) {
 		log->entries[log->first + i] = entries[i];
 		log->bytes += entries[i].size;
-		log->pinned += pinned_by(&entries[i]);
+		pin(log, &entries[i]);
 	}
 }
 

@@ -55,6 +55,10 @@ struct fb_retention {
 
 void fb_log_init(struct fb_log *log, size_t max_bytes);
 void fb_log_fini(struct fb_log *log);
+/* The sum of `pinned` over all logs of the process. Needs no lock. */
+size_t fb_logs_pinned(void);
+/* Removes the oldest batches until `pinned` is at most bytes. Returns their number. */
+size_t fb_log_evict(struct fb_log *log, size_t bytes);
 
 /* Appends one batch: header is copied, body is the rest of the batch inside frame, right behind the header that came
  * with it (a reference is taken, or the body is copied out). With frame NULL the body lies anywhere and is always

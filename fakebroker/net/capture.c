@@ -72,13 +72,16 @@ static void put_packet(struct fb_capture *capture, const struct kw_segment *segm
 static int open_file(const char *file, void (*waits)(const char *file))
 {
 	enum { FLAGS = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC };
-	int fd = open(file, FLAGS | O_NONBLOCK, 0666), fault;
+	int fd = open(file, FLAGS | O_NONBLOCK, 0600), fault;
 	struct stat stat_of;
 
 	if (fd < 0 && errno == ENXIO && stat(file, &stat_of) == 0 && S_ISFIFO(stat_of.st_mode)) {
 		waits(file);
-		return open(file, FLAGS, 0666);
+		return open(file, FLAGS, 0600);
 	}
+	/* A recording holds passwords, and an existing file would keep its mode. */
+	if (fd >= 0 && fstat(fd, &stat_of) == 0 && S_ISREG(stat_of.st_mode))
+		fchmod(fd, 0600);
 	if (fd < 0 || kt_file_make_wait(fd) == 0)
 		return fd;
 	fault = errno;

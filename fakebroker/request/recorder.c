@@ -134,7 +134,9 @@ void fb_recorder_add_unparsed(struct fb_recorder *recorder, const struct fb_node
 			      struct fb_frame *frame, const char *reason)
 {
 	struct fb_recorded r = start(node, conn, frame, "closed");
+	const struct fb_session *session = fb_conn_session(conn);
 
+	r.authenticating = session->state != FB_AUTH_DONE;
 	r.api = r.version = -1;
 	r.reason = strdup(reason);
 	add(recorder, &r);
@@ -227,7 +229,7 @@ json_t *fb_recorder_json(struct fb_recorder *recorder, const struct fb_record_fi
 		bytes += wanted ? bytes_of(&r) : 0;
 		if (wanted && (n == 0 || bytes <= ANSWER_BYTES)) {
 			failed = json_array_insert_new(out, filter->newest ? 0 : n,
-						       fb_recorded_json(&r, filter->bytes)) < 0;
+						       fb_recorded_json(&r, filter)) < 0;
 			n++;
 		}
 		recorded_fini(&r);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "fakebroker/cluster/secrets.h"
 #include "fakebroker/request/batches_json.h"
 #include "lib/text/base64.h"
 
@@ -48,7 +49,38 @@ bool fb_recorded_mentions(const struct fb_recorded *r, const struct fb_wanted_to
 	return found;
 }
 
-json_t *fb_recorded_json(const struct fb_recorded *r, bool bytes)
+/* An unparsed frame cannot be searched for secrets, so its API decides. */
+static bool may_hold_secret(const struct fb_recorded *r)
+{
+	switch (r->frame->n < 2 ? KW_API_NONE : kw_rd16(r->frame->p)) {
+	case KW_API_SaslAuthenticate:
+	case KW_API_AlterConfigs:
+	case KW_API_IncrementalAlterConfigs:
+	case KW_API_CreateTopics:
+	case KW_API_AlterUserScramCredentials:
+	case KW_API_RenewDelegationToken:
+	case KW_API_ExpireDelegationToken:
+	case KW_API_Envelope:
+		return true;
+	default:
+		return r->authenticating;
+	}
+}
+
+static void add_bytes(json_t *json, const struct fb_recorded *r, const struct fb_cluster *cluster)
+{
+	bool decoded = json_object_get(json_object_get(json, "request"), "body");
+
+	if (fb_mask_json(cluster, json) > 0 || (!decoded && !cluster->shows_secrets && may_hold_secret(r))) {
+		json_object_set_new(json, "bytesHidden", json_true());
+		return;
+	}
+	json_object_set_new(json, "requestBytes", kt_hex_json(r->frame->p, r->frame->n));
+	if (r->response_n)
+		json_object_set_new(json, "responseBytes", kt_hex_json(r->response, r->response_n));
+}
+
+json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_filter *filter)
 {
 	json_t *json = json_pack("{s:I, s:I, s:i, s:I, s:s, s:i, s:s}", "id", (json_int_t)r->id, "time",
 				 (json_int_t)r->time_ms, "node", r->node, "connection", (json_int_t)r->connection,
@@ -71,9 +103,7 @@ json_t *fb_recorded_json(const struct fb_recorded *r, bool bytes)
 				    decode(&kw_msg_ResponseHeader,
 					   kw_response_header_version(r->api, r->response_version), kw_response(r->api),
 					   r->response_version, r->response + 4, r->response_n - 4));
-	if (bytes)
-		json_object_set_new(json, "requestBytes", kt_hex_json(r->frame->p, r->frame->n));
-	if (bytes && r->response_n)
-		json_object_set_new(json, "responseBytes", kt_hex_json(r->response, r->response_n));
+	if (filter->bytes)
+		add_bytes(json, r, filter->cluster);
 	return json;
 }

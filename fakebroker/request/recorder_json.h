@@ -22,6 +22,7 @@ struct fb_recorded {
 				      it; or NULL */
 	size_t response_n;
 	bool response_cut;
+	bool authenticating;       /* an unparsed frame before the login, which may be a token */
 };
 
 struct fb_record_filter {
@@ -30,13 +31,14 @@ struct fb_record_filter {
 	size_t limit;
 	bool newest;               /* of those that match, the last limit ones and not the first */
 	bool bytes;                /* hex beside the JSON */
+	const struct fb_cluster *cluster;      /* with bytes: decides which values are secret */
 	const struct fb_wanted_topic *topic;   /* NULL = any; fb_recorder_count() does not look at it */
 };
 
 /* Does the request name the topic? */
 bool fb_recorded_mentions(const struct fb_recorded *r, const struct fb_wanted_topic *want);
 /* The request and its answer as JSON: decoded now, from the bytes. New reference. */
-json_t *fb_recorded_json(const struct fb_recorded *r, bool bytes);
+json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_filter *filter);
 /* Those that the filter lets through, oldest first, and not more than make 16 MiB of frames, or one. New reference,
  * or NULL without memory. Requests go on being recorded meanwhile. */
 json_t *fb_recorder_json(struct fb_recorder *recorder, const struct fb_record_filter *filter);

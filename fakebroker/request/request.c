@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "lib/text/address.h"
+
 int fb_request_keep_take(struct fb_request *req, struct fb_frame **frames, size_t n)
 {
 	if (req->nframes + n > req->capframes) {
@@ -36,4 +38,20 @@ int fb_request_broker_port(const struct fb_request *req, const struct fb_broker 
 	const struct fb_node *node = broker->own ? fb_cluster_node(req->cluster, broker->view.id) : NULL;
 
 	return node ? fb_request_node_port(req, node) : broker->listeners[0].port;
+}
+
+static bool requires_authentication(const struct fb_cluster *cluster)
+{
+	for (const struct fb_node *node = cluster->nodes; !node->controller; node++)
+		for (size_t i = 0; i < node->nlisteners; i++)
+			if (fb_auth_has_sasl(&node->listeners[i]) || node->listeners[i].needs_certificate)
+				return true;
+	return false;
+}
+
+enum fb_trust fb_request_trust(const struct fb_request *req)
+{
+	bool known = req->session->user || !requires_authentication(req->cluster);
+
+	return known && kt_is_loopback(fb_conn_address(req->conn)) ? FB_TRUST_LOCAL : FB_TRUST_NONE;
 }

@@ -3,6 +3,7 @@
 #define KASSAY_FAKEBROKER_REQUEST_H
 
 #include "fakebroker/cluster/cluster.h"
+#include "fakebroker/hooks/paths.h"
 #include "fakebroker/request/session.h"
 
 struct fb_request;
@@ -82,6 +83,9 @@ struct fb_request {
 /* The port to advertise to this client: that of the listener with the same name as its own, or else of the first. */
 int fb_request_node_port(const struct fb_request *req, const struct fb_node *node);
 int fb_request_broker_port(const struct fb_request *req, const struct fb_broker *broker);
+
+/* Which paths the client may name. */
+enum fb_trust fb_request_trust(const struct fb_request *req);
 
 /* Remembers frames until the response is sent; takes the references. 0 or KT_ENOMEM (references dropped). */
 int fb_request_keep_take(struct fb_request *req, struct fb_frame **frames, size_t n);

@@ -9,16 +9,62 @@
 #include <unistd.h>
 
 #include "lib/text/file.h"
+#include "lib/text/textfile.h"
 
-enum { LARGEST = 64 << 20 };
+enum { LARGEST = 64 << 20, DEEPEST = 512 };
 
 /* ---- documents ---- */
 
-/* Parses doc->text, which is in place. */
-static int parse(struct kt_json *doc, struct kt_err *err)
+/* A parsed value takes up to 80 times the memory of its text, so values are counted first. */
+static int check_limits(const struct kt_json *doc, size_t max_values, struct kt_err *err)
 {
-	json_error_t at;
+	size_t values = 0;
+	bool quoted = false, opened = false;
+	int depth = 0;
 
+	for (size_t i = 0; i < doc->n; i++) {
+		char c = doc->text[i];
+
+		if (quoted) {
+			i += c == '\\';
+			quoted = c != '"';
+		} else if (c == ']' || c == '}') {
+			depth--;
+			opened = false;
+		} else if (c > ' ') {
+			values += opened || c == ',';
+			quoted = c == '"';
+			opened = c == '[' || c == '{';
+			depth += opened;
+		}
+		if (depth > DEEPEST)
+			return kt_json_fail(doc, "", err, KT_ELIMIT, "nesting exceeds the depth limit of %d", DEEPEST);
+		if (values > max_values)
+			return kt_json_fail(doc, "", err, KT_ELIMIT, "more than the limit of %zu values", max_values);
+	}
+	return 0;
+}
+
+/* The parser quotes the token that it stopped at, which may be a password. Punctuation and duplicate keys are not. */
+static void drop_quoted_value(json_error_t *at)
+{
+	char *near = strstr(at->text, " near '");
+
+	if (near && strlen(near) > strlen(" near 'x'") && json_error_code(at) != json_error_duplicate_key)
+		*near = '\0';
+}
+
+/* Parses doc->text, which is in place. */
+static int parse(struct kt_json *doc, size_t max_values, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	json_error_t at = {0};
+
+	if (kt_text_normalize(&doc->text, &doc->n, &why))
+		return kt_json_fail(doc, "", err, why.code, "%s", why.text);
+	if (check_limits(doc, max_values, err))
+		return KT_ELIMIT;
+	errno = 0;
 	doc->root = json_loadb(doc->text, doc->n, JSON_REJECT_DUPLICATES, &at);
 	if (doc->root)
 		return 0;
@@ -26,8 +72,9 @@ static int parse(struct kt_json *doc, struct kt_err *err)
 		err->line = at.line > 0 ? at.line : 0;
 		snprintf(err->file, sizeof err->file, "%s", doc->name);
 	}
-	if (json_error_code(&at) == json_error_out_of_memory)
+	if (json_error_code(&at) == json_error_out_of_memory || errno == ENOMEM || !*at.text)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
+	drop_quoted_value(&at);
 	return kt_fail(err, KT_ESYNTAX, "%s (column %d)", at.text, at.column);
 }
 
@@ -38,10 +85,16 @@ int kt_json_load(struct kt_json *doc, const char *file, struct kt_err *err)
 	*doc = (struct kt_json){0};
 	snprintf(doc->name, sizeof doc->name, "%s", file);
 	rc = kt_file_read(file, LARGEST, &doc->text, &doc->n, err);
-	return rc < 0 ? rc : parse(doc, err);
+	return rc < 0 ? rc : parse(doc, KT_JSON_VALUES, err);
 }
 
 int kt_json_parse(struct kt_json *doc, const char *name, const char *text, size_t n, struct kt_err *err)
+{
+	return kt_json_parse_within(doc, name, text, n, KT_JSON_VALUES, err);
+}
+
+int kt_json_parse_within(struct kt_json *doc, const char *name, const char *text, size_t n, size_t max_values,
+			 struct kt_err *err)
 {
 	*doc = (struct kt_json){0};
 	snprintf(doc->name, sizeof doc->name, "%s", name);
@@ -53,7 +106,7 @@ int kt_json_parse(struct kt_json *doc, const char *name, const char *text, size_
 	memcpy(doc->text, text, n);
 	doc->text[n] = '\0';
 	doc->n = n;
-	return parse(doc, err);
+	return parse(doc, max_values, err);
 }
 
 void kt_json_fini(struct kt_json *doc)

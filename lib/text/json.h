@@ -43,6 +43,10 @@ struct kt_json {
  * kt_json_fini() may be called whatever the outcome. */
 int kt_json_load(struct kt_json *doc, const char *file, struct kt_err *err);
 int kt_json_parse(struct kt_json *doc, const char *name, const char *text, size_t n, struct kt_err *err);
+/* Both accept a byte order mark and UTF-16, and at most KT_JSON_VALUES values. This one takes another limit. */
+enum { KT_JSON_VALUES = 2000000 };
+int kt_json_parse_within(struct kt_json *doc, const char *name, const char *text, size_t n, size_t max_values,
+			 struct kt_err *err);
 void kt_json_fini(struct kt_json *doc);
 
 /* Writes json (flags as of json_dumps()) beside the file and renames it, so that a reader sees all of it or nothing.
@@ -105,6 +109,8 @@ bool kt_obj_int64(struct kt_obj *obj, const char *name, int64_t min, int64_t max
 bool kt_obj_real(struct kt_obj *obj, const char *name, double min, double max, double *v);
 /* *s lives as long as the document; it holds no NUL byte and is valid UTF-8. */
 bool kt_obj_str(struct kt_obj *obj, const char *name, const char **s);
+/* A config value: as kt_obj_str(), but a number or boolean is first replaced by its text in the document. */
+bool kt_obj_config(struct kt_obj *obj, const char *name, const char **s);
 /* *v becomes the index in names, which ends with NULL. */
 bool kt_obj_enum(struct kt_obj *obj, const char *name, const char *const *names, int *v);
 /* When absent, sub reads like an empty object and arr like an empty array. */

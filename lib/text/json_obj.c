@@ -259,6 +259,20 @@ bool kt_obj_str(struct kt_obj *obj, const char *name, const char **s)
 	return find(obj, name, &spot) && read_str(&spot, s);
 }
 
+bool kt_obj_config(struct kt_obj *obj, const char *name, const char **s)
+{
+	json_t *value = json_object_get(obj->json, name);
+
+	if (json_is_number(value) || json_is_boolean(value)) {
+		char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+
+		if (json_object_set_new(obj->json, name, json_string(text)) != 0)
+			kt_obj_fail(obj, name, KT_ENOMEM, "out of memory");
+		free(text);
+	}
+	return kt_obj_str(obj, name, s);
+}
+
 bool kt_obj_enum(struct kt_obj *obj, const char *name, const char *const *names, int *v)
 {
 	struct kt_err choice = {0};

@@ -33,3 +33,48 @@ bool kt_is_secret_name(const char *name, size_t n)
 	}
 	return false;
 }
+
+bool kt_is_secret_field(const char *name)
+{
+	static const char *const fields[] = {"authBytes", "saltedPassword", "salt", "storedKey", "serverKey", "hmac"};
+
+	for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+		if (strcmp(name, fields[i]) == 0)
+			return true;
+	return false;
+}
+
+static bool holds_secret(json_t *object, const char *key, kt_secret_fn *is_secret, const void *arg)
+{
+	const char *config = json_string_value(json_object_get(object, "name"));
+
+	if (!config || strcmp(key, "value") != 0)
+		config = key;
+	else if (json_is_true(json_object_get(object, "isSensitive")))
+		return true;
+	return kt_is_secret_field(key) ||
+	       (is_secret ? is_secret(arg, config) : kt_is_secret_name(config, strlen(config)));
+}
+
+size_t kt_mask_json(json_t *json, kt_secret_fn *is_secret, const void *arg)
+{
+	const char *key;
+	json_t *value;
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(json); i++)
+		n += kt_mask_json(json_array_get(json, i), is_secret, arg);
+	json_object_foreach (json, key, value) {
+		bool is_text = json_string_length(value) > 0 || json_object_get(value, "hex") ||
+			       json_object_get(value, "text");
+
+		if (is_text && holds_secret(json, key, is_secret, arg)) {
+			if (json_object_set_new(json, key, json_string(KT_HIDDEN)) != 0)
+				json_object_set_new(json, key, json_null());
+			n++;
+		} else {
+			n += kt_mask_json(value, is_secret, arg);
+		}
+	}
+	return n;
+}

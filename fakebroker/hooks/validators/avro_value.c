@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fakebroker/hooks/paths.h"
 #include "fakebroker/hooks/utf8.h"
-#include "lib/text/file.h"
+#include "lib/text/textfile.h"
 #include "lib/wire/varint.h"
 
 struct fb_avro_schema {
@@ -57,13 +58,14 @@ int fb_avro_read(const char *file, struct fb_avro_schema **out, struct kassay_te
 	int rc;
 
 	*out = NULL;
-	if (kt_file_read(file, FB_AVRO_SCHEMA_MAX, &text, &n, &err) < 0) {
+	if (kt_text_read(file, FB_AVRO_SCHEMA_MAX, &text, &n, &err) < 0) {
 		snprintf(why->text, why->size, "%s", kt_err_line(&err, line, sizeof line));
 		return -1;
 	}
 	rc = fb_avro_parse(text, n, out, &reason);
 	if (rc < 0)
-		snprintf(why->text, why->size, "%s: %s", file, line);
+		snprintf(why->text, why->size, "%s: %s", file,
+			 fb_paths_may_quote() ? line : "no Avro schema (fakebroker --check shows the cause)");
 	free(text);
 	return rc;
 }

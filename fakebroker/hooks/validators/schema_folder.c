@@ -8,7 +8,8 @@
 #include <string.h>
 
 #include "fakebroker/hooks/options.h"
-#include "lib/text/file.h"
+#include "fakebroker/hooks/paths.h"
+#include "lib/text/textfile.h"
 #include "lib/text/number.h"
 
 enum { MAX_LIST = 1 << 20 };   /* bytes of a file that lists numbers or schemas */
@@ -29,6 +30,13 @@ static int tell_err(struct kassay_text *why, const struct kt_err *err)
 	char line[1024];
 
 	return tell(why, "%s", kt_err_line(err, line, sizeof line));
+}
+
+/* Replaces the error about an entry, which quotes it, if a client may see the error. */
+static int hide_line(const char *file, size_t number, struct kassay_text *why)
+{
+	return fb_paths_may_quote() ? -1 : tell(why, "%s: entry %zu is invalid (fakebroker --check shows the cause)",
+						file, number);
 }
 
 /* v, of n elements, with room for one more: it grows by doubling. NULL, and v stays, without memory. */
@@ -96,12 +104,12 @@ int fb_schema_ids_file(struct fb_schema_ids *ids, const char *file, struct kassa
 	char *text, *at, *line;
 	struct kt_err err = {0};
 	int rc = 0;
-	size_t n;
+	size_t n, before = ids->n;
 
-	if (kt_file_read(file, MAX_LIST, &text, &n, &err) < 0)
+	if (kt_text_read(file, MAX_LIST, &text, &n, &err) < 0)
 		return tell_err(why, &err);
 	for (at = text; rc == 0 && (line = next_line(&at));)
-		rc = add_id(ids, line, why);
+		rc = add_id(ids, line, why) ? hide_line(file, ids->n - before + 1, why) : 0;
 	free(text);
 	return rc;
 }
@@ -198,10 +206,10 @@ static int read_list(struct fb_schema_folder *folder, const char *list, struct k
 	int rc = 0;
 	size_t n;
 
-	if (kt_file_read(list, MAX_LIST, &text, &n, &err) < 0)
+	if (kt_text_read(list, MAX_LIST, &text, &n, &err) < 0)
 		return tell_err(why, &err);
 	for (at = text; rc == 0 && (line = next_line(&at));)
-		rc = add_line(folder, list, line, why);
+		rc = add_line(folder, list, line, why) ? hide_line(list, folder->n + 1, why) : 0;
 	free(text);
 	return rc;
 }

@@ -234,12 +234,11 @@ static void configuration(void **state)
 		 "listener.security.protocol.map: there is no protocol for listener CLIENT"},
 		{{"listeners=SSL://:1"},
 		 1,
-		 "listener.security.protocol.map: listener SSL has the protocol SSL; served are PLAINTEXT "
-		 "and SASL_PLAINTEXT"},
+		 "listener SSL: TLS needs ssl.keystore.location or ssl.keystore.certificate.chain"},
 		{{"listeners=SASL_PLAINTEXT://:1"},
 		 1,
-		 "sasl.enabled.mechanisms of listener SASL_PLAINTEXT is \"GSSAPI\"; PLAIN alone "
-		 "is served"},
+		 "sasl.enabled.mechanisms of listener SASL_PLAINTEXT is \"GSSAPI\"; served are PLAIN, "
+		 "SCRAM-SHA-256 and SCRAM-SHA-512"},
 		{{"listeners=SASL_PLAINTEXT://:1", "sasl.enabled.mechanisms=PLAIN"},
 		 2,
 		 "listener SASL_PLAINTEXT needs listener.name.NAME.plain.sasl.jaas.config (NAME in lower case)"},

@@ -48,10 +48,12 @@ static inline void http_send(int fd, const char *method, const char *path, const
 
 	if (body)
 		snprintf(head, sizeof head,
-			 "%s %s HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n", method, path,
+			 "%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n",
+			 method, path,
 			 strlen(body));
 	else
-		snprintf(head, sizeof head, "%s %s HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n", method, path);
+		snprintf(head, sizeof head, "%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n", method,
+			 path);
 	http_write(fd, head, strlen(head));
 	if (body)
 		http_write(fd, body, strlen(body));
