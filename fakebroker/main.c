@@ -34,11 +34,15 @@ static int exit_of(const struct kt_err *err)
 static int write_port_file(const char *file, const char *bootstrap, const char *controller,
 			   const struct fb_cluster *cluster, struct kt_err *err)
 {
-	json_t *json = json_pack("{s:s, s:s, s:s, s:i, s:o}", "bootstrap", bootstrap, "controller", controller,
-				 "control", cluster->control_url, "pid", (int)getpid(), "listeners",
-				 fb_listeners_json(cluster));
-	int code = kt_json_write(file, json, JSON_COMPACT, err);
+	json_t *json = json_pack("{s:s, s:s, s:s, s:i}", "bootstrap", bootstrap, "controller", controller,
+				 "control", cluster->control_url, "pid", (int)getpid());
+	json_t *listeners = fb_listeners_json(cluster);
+	int code;
 
+	if (json_object_size(listeners) > 1)
+		json_object_set(json, "listeners", listeners);
+	code = kt_json_write(file, json, JSON_COMPACT, err);
+	json_decref(listeners);
 	json_decref(json);
 	return code;
 }

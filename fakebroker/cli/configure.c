@@ -164,10 +164,11 @@ static int node_option(const char *given, fb_given_fn *take, void *arg, struct k
 {
 	const char *rest;
 	int32_t id = id_prefix(given, &rest);
+	size_t name = strcspn(given, "=");
 
 	if (id < 0)
-		return kt_fail(err, KT_EUSAGE, "--node-set %.*s: ID:NAME=VALUE is expected", (int)strcspn(given, "="),
-			       given);
+		return kt_fail(err, KT_EUSAGE, "--node-set %.*s: ID:NAME=VALUE is expected",
+			       (int)(kt_is_secret_name(given, name) ? name : strlen(given)), given);
 	return option("--node-set", given, rest, id, take, arg, err);
 }
 

@@ -37,7 +37,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "controller-port", "P", &given.controller_port, 0, 65535, "port of the controller listener (any)"),
 	KT_INT(0, "control-port", "P", &given.control_port, 0, 65535, "port of the control HTTP API (any)"),
 	KT_STR(0, "port-file", "FILE", &given.port_file,
-	       "written when ready: {\"bootstrap\", \"controller\", \"control\", \"pid\", \"listeners\"}"),
+	       "written when ready: {\"bootstrap\", \"controller\", \"control\", \"pid\"}; \"listeners\" if several"),
 	KT_GROUP("Security"),
 	KT_LIST(0, "add-scram", "SPEC", &given.scram,
 		"create a SCRAM user, as kafka-storage does: SCRAM-SHA-256=[name=alice,password=secret]"),

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "fakebroker/hooks/env.h"
+#include "lib/text/err.h"
 
 static atomic_int threshold = KASSAY_WARN;
 
@@ -31,9 +32,7 @@ void fb_log_line(enum kassay_level level, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
-	for (char *p = text; *p; p++)   /* names and texts come from clients */
-		if ((unsigned char)*p < 0x20 || *p == 0x7f)
-			*p = '?';
+	kt_clean(text);   /* names and texts come from clients */
 	fprintf(stderr, "%s.%03dZ %s %s\n", when, (int)(ts.tv_nsec / 1000000), names[level], text);
 }
 

@@ -243,7 +243,7 @@ static const char *read_text(struct fb_configdefs *defs, struct kt_obj *obj, con
 {
 	const char *text;
 
-	return kt_obj_str(obj, member, &text) ? copy(defs, obj, text) : NULL;
+	return kt_obj_config(obj, member, &text) ? copy(defs, obj, text) : NULL;
 }
 
 static void read_synonym(struct fb_configdefs *defs, struct kt_obj *obj, struct fb_configdef *def)

@@ -105,7 +105,7 @@ static const char *local_objection(const char *path, enum use use)
 	if (has_foreign_link(path))
 		return "passes through another user's link";
 	if (lstat(path, &st) != 0)
-		return use == WRITE ? NULL : "does not exist";
+		return use == LOAD ? "does not exist" : NULL;
 	if (use == WRITE && strcmp(path, "/dev/null") == 0)
 		return NULL;
 	if (stat(path, &st) != 0 || !(S_ISREG(st.st_mode) || (use == READ && S_ISDIR(st.st_mode))))

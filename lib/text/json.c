@@ -45,12 +45,13 @@ static int check_limits(const struct kt_json *doc, size_t max_values, struct kt_
 	return 0;
 }
 
-/* The parser quotes the token that it stopped at, which may be a password. Punctuation and duplicate keys are not. */
+/* The parser quotes the token that it stopped at, which may be a password. Punctuation, keys and numbers stay. */
 static void drop_quoted_value(json_error_t *at)
 {
 	char *near = strstr(at->text, " near '");
 
-	if (near && strlen(near) > strlen(" near 'x'") && json_error_code(at) != json_error_duplicate_key)
+	if (near && strlen(near) > strlen(" near 'x'") && json_error_code(at) != json_error_duplicate_key &&
+	    json_error_code(at) != json_error_numeric_overflow)
 		*near = '\0';
 }
 

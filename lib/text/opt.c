@@ -27,10 +27,14 @@ void kt_list_fini(struct kt_list *list)
 	*list = (struct kt_list){0};
 }
 
+static _Atomic bool ran_out_of_memory;
+
 void kt_complain(const char *program, const struct kt_err *err)
 {
 	char line[1280];
 
+	if (err->code == KT_ENOMEM)
+		ran_out_of_memory = true;
 	fflush(stdout);
 	fprintf(stderr, "%s: %s\n", program, kt_err_line(err, line, sizeof line));
 }
@@ -264,6 +268,8 @@ int kt_finish_stdout(const char *program, int status)
 {
 	struct kt_err err = {0};
 
+	if (status == KT_EXIT_USAGE && ran_out_of_memory)
+		status = KT_EXIT_ENGINE;
 	if (fflush(stdout) == 0 && !ferror(stdout))
 		return status;
 	if (errno == EPIPE)   /* who reads has enough */

@@ -134,7 +134,8 @@ bool kt_cli_begin(const struct kt_cli *cli, int *argc, char **argv, int *status)
 int kt_cli_run(const struct kt_cli *cli, int argc, char **argv);
 
 /* The last thing that a program does with its output: status, or KT_EXIT_ENGINE with a line on stderr when not all of
- * it could be written. A closed pipe is no failure. kt_cli_run() and kt_cli_begin() do it themselves. */
+ * it could be written. A closed pipe is no failure. kt_cli_run() and kt_cli_begin() do it themselves.
+ * KT_EXIT_USAGE becomes KT_EXIT_ENGINE, too, if kt_complain() reported that memory ran out. */
 int kt_finish_stdout(const char *program, int status);
 
 /* Prints "program: " and the error as one line on stderr, behind what was printed on stdout. */

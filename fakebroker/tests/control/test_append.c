@@ -265,7 +265,7 @@ static void the_time_of_writing_is_known(void **state)
 			      "{\"records\": {\"batches\": [{\"records\": [{\"value\": \"a\"}]}]}}"));
 	assert_int_equal(offsets_before(&old, c, 1, NULL), 0);
 	assert_int_equal(offsets_before(&old, c, INT64_MAX, NULL), 2);
-	fb_topic_find(old.process.cluster, kw_str("t"))->partitions->log.now = 0;
+	fb_topic_find(old.process.cluster, kw_str("t"))->partitions[0]->log.now = 0;
 	assert_int_equal(produce(&old, c, "t", BATCH("{'value': 'b'}")), 1);
 	assert_int_equal(offsets_before(&old, c, 1, NULL), 0);
 	kc_free(c);
