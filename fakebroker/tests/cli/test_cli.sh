@@ -139,7 +139,7 @@ for id in 3 1000 5000; do
 		--check --nodes 2 --node-set $id:kit.imitate.faults=true
 done
 refused '--node-set 2:a=b: there is no broker 2; brokers are 1 to 1' --check --node-set 2:a=b
-refused 'listener.security.protocol.map: listener SSL has the protocol SSL; served are PLAINTEXT and SASL_PLAINTEXT' \
+refused 'listener SSL: TLS needs ssl.keystore.location or ssl.keystore.certificate.chain' \
 	--check --set listeners=SSL://:9092
 refused '--node-set 4:a=b: there is no broker 4; brokers are 1 to 3' \
 	fixtures/scenarios/demo.json --check --node-set 4:a=b

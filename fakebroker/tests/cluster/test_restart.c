@@ -219,8 +219,8 @@ static void wrong_questions_are_answered(void **state)
 		   "body:1: $.config[\"\"]: a configuration has a name");
 	http_error(&run, 400, "POST", "/v1/nodes/2/start", "{\"confg\": {}}",
 		   "body:1: $.confg: unknown member \"confg\"; did you mean \"config\"?");
-	http_error(&run, 400, "POST", "/v1/nodes/2/start", "{\"config\": {\"kit.int.min\": 5}}",
-		   "body:1: $.config[\"kit.int.min\"]: must be a string, not a whole number");
+	http_error(&run, 400, "POST", "/v1/nodes/2/start", "{\"config\": {\"kit.int.min\": [5]}}",
+		   "body:1: $.config[\"kit.int.min\"]: must be a string, not an array");
 	http_error(&run, 400, "POST", "/v1/nodes/2/start",
 		   "{\"config\": {\"num.io.threads\": \"4\", \"kit.int.min\": \"x\"}}",
 		   "Invalid value x for configuration kit.int.min: Not a number of type INT");

@@ -31,13 +31,14 @@ static void takes_json_and_nothing_else(void **state)
 {
 	static const char *const bad[] = {
 		"", "   ", "1", "\"a\"", "{", "{\"a\":1,}", "[1,]", "{a:1}", "{'a':1}", "{} {}",
-		"[01]", "[+1]", "[.5]", "[NaN]", "[nul]", "// hm\n{}", "{} /* hm */", "\xef\xbb\xbf{}",
+		"[01]", "[+1]", "[.5]", "[NaN]", "[nul]", "// hm\n{}", "{} /* hm */", "\xff\xfe{",
 		"[\"\x01\"]", "[\"\xff\"]", "[\"\\x\"]", "[\"\\ud800\"]", "[\"\\u0000\"]",
 	};
 	struct kt_err err;
 
 	(void)state;
 	assert_int_equal(parse("{}", &err), 0);
+	assert_int_equal(parse("\xef\xbb\xbf{}", &err), 0);
 	assert_int_equal(parse(" [1, 2.5e3, \"\\u00e4\\ud83d\\ude00\", null, true]\r\n", &err), 0);
 	for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
 		assert_int_equal(parse(bad[i], &err), KT_ESYNTAX);
@@ -64,7 +65,7 @@ static void deep_nesting_is_an_error(void **state)
 
 	(void)state;
 	memset(deep, '[', sizeof deep - 1);
-	assert_int_equal(parse(deep, &err), KT_ESYNTAX);
+	assert_int_equal(parse(deep, &err), KT_ELIMIT);
 	assert_non_null(strstr(line, "depth"));
 }
 
