@@ -14,11 +14,11 @@ static void describe_member(const struct fb_member *member, struct kw_arena *are
 	out->groupInstanceId = kw_str_dup(arena, member->instance_id);
 	out->clientId = kw_str_dup(arena, member->client_id);
 	out->clientHost = kw_str_dup(arena, member->host);
+	out->memberAssignment = fb_str_as_bytes(kw_str_dup(arena, member->assignment));
 	if (member->group->state != FB_STABLE)
 		return;
 	out->memberMetadata =
 		fb_str_as_bytes(kw_str_dup(arena, fb_member_protocol(member, member->group->protocol)->metadata));
-	out->memberAssignment = fb_str_as_bytes(kw_str_dup(arena, member->assignment));
 }
 
 static void describe_group(struct fb_request *req, const struct fb_group *group, described_group *out)

@@ -86,14 +86,17 @@ static void create_all(struct fb_request *req, const struct fb_twins *duplicates
 			continue;
 		response->results.n++;
 		*out = (topic_result){.name = body->topics.v[i].name, .errorMessage = KW_NULL_STR};
-		if (duplicates[i].last != (size_t)i)
+		if (body->timeoutMs <= 0)
+			out->errorCode = KW_ERR_REQUEST_TIMED_OUT;
+		else if (duplicates[i].last != (size_t)i)
 			out->errorCode = fb_admin_reject(req, &out->errorMessage, KW_ERR_INVALID_REQUEST,
 							 "Duplicate topic name.");
 		else
 			out->errorCode = check(req, &body->topics.v[i], out, &growth);
 		if (!out->errorCode && growth.count - growth.topic->npartitions > room)
-			out->errorCode = fb_admin_reject(req, &out->errorMessage, KW_ERR_POLICY_VIOLATION,
-							 "Excessively large number of partitions per request.");
+			out->errorCode =
+				fb_admin_reject(req, &out->errorMessage, KW_ERR_POLICY_VIOLATION,
+						"Excessively large number of additional partitions per request.");
 		if (out->errorCode)
 			continue;
 		room -= growth.count - growth.topic->npartitions;

@@ -5,11 +5,24 @@
 #include "fakebroker/api/admin.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/quotas.h"
+#include "fakebroker/config/twins.h"
 
 typedef struct kw_AlterClientQuotasRequest_EntryData alteration;
 typedef struct kw_AlterClientQuotasRequest_OpData operation;
 
 #define INVALID(req, message, ...) fb_admin_reject(req, message, KW_ERR_INVALID_REQUEST, __VA_ARGS__)
+#define DUPLICATE "Ignoring duplicate entity ClientQuotaEntity(entries={%.*s})"
+
+/* "user=a, client-id=b". Longer entities than there are types are invalid anyway. */
+static struct kw_str entity_text(const alteration *entry, struct kw_arena *arena)
+{
+	const char *text = "";
+
+	for (int32_t i = 0; text && i < entry->entity.n && i < FB_QUOTA_NTYPES; i++)
+		text = kw_sprintf(arena, "%s%s%.*s=%.*s", text, i ? ", " : "", FB_STR(entry->entity.v[i].entityType),
+				  FB_STR(entry->entity.v[i].entityName));
+	return kw_str(text ? text : "");
+}
 
 /* Kafka also resolves host names, which would block the event loop. */
 static bool is_address(struct kw_str name, struct kw_arena *arena)
@@ -43,7 +56,7 @@ static int16_t read_entity(struct fb_request *req, const alteration *entry, stru
 	if (entity->has[FB_QUOTA_IP] && (entity->has[FB_QUOTA_USER] || entity->has[FB_QUOTA_CLIENT_ID]))
 		return INVALID(
 			req, message,
-			"Invalid quota entity combination, IP entity should not be combined with User or ClientId");
+			"Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId");
 	return 0;
 }
 
@@ -77,7 +90,7 @@ static int16_t alter(struct fb_request *req, const alteration *entry, struct kw_
 		int key = fb_quota_key(op->key);
 
 		if (key >= 0 && ops[key])
-			return INVALID(req, message, "Duplicate quota key %.*s", FB_STR(op->key));
+			return INVALID(req, message, DUPLICATE, FB_STR(entity_text(entry, &req->arena)));
 		if (key >= 0)
 			ops[key] = op;
 		if (!op->remove)
@@ -96,27 +109,44 @@ static int16_t alter(struct fb_request *req, const alteration *entry, struct kw_
 	return error;
 }
 
+static void echo_entity(struct fb_request *req, const alteration *entry,
+			struct kw_AlterClientQuotasResponse_EntryData *out)
+{
+	if (!FB_RESPONSE_ARRAY(req, out->entity, kw_AlterClientQuotasResponse_EntityData_struct, entry->entity.n))
+		return;
+	for (int32_t i = 0; i < entry->entity.n; i++) {
+		out->entity.v[i].entityType = entry->entity.v[i].entityType;
+		out->entity.v[i].entityName = entry->entity.v[i].entityName;
+	}
+}
+
 enum fb_outcome fb_alter_client_quotas(struct fb_request *req)
 {
 	const struct kw_AlterClientQuotasRequest *body = req->body;
 	struct kw_AlterClientQuotasResponse *response = req->response;
+	size_t n = (size_t)body->entries.n;
+	struct fb_named *names = kw_alloc(&req->arena, n * sizeof *names);
+	const struct fb_twins *duplicates;
 
-	if (!FB_RESPONSE_ARRAY(req, response->entries, kw_AlterClientQuotasResponse_EntryData_struct, body->entries.n))
+	for (size_t i = 0; names && i < n; i++)
+		names[i].name = entity_text(&body->entries.v[i], &req->arena);
+	duplicates = names ? fb_find_twins(names, n, &req->arena) : NULL;
+	response->entries.v = kw_alloc(&req->arena, n * sizeof *response->entries.v);
+	if (!duplicates || req->arena.failed)
 		return FB_CLOSE;
 	pthread_rwlock_wrlock(&req->cluster->lock);
-	for (int32_t i = 0; i < body->entries.n; i++) {
-		struct kw_AlterClientQuotasResponse_EntryData *out = &response->entries.v[i];
-		const alteration *entry = &body->entries.v[i];
+	for (size_t i = 0; i < n; i++) {
+		struct kw_AlterClientQuotasResponse_EntryData *out = &response->entries.v[response->entries.n];
 
-		if (!FB_RESPONSE_ARRAY(req, out->entity, kw_AlterClientQuotasResponse_EntityData_struct,
-				       entry->entity.n))
-			break;
-		for (int32_t k = 0; k < entry->entity.n; k++) {
-			out->entity.v[k].entityType = entry->entity.v[k].entityType;
-			out->entity.v[k].entityName = entry->entity.v[k].entityName;
-		}
+		if (duplicates[i].first != i)
+			continue;
+		response->entries.n++;
+		echo_entity(req, &body->entries.v[i], out);
 		out->errorMessage = KW_NULL_STR;
-		out->errorCode = alter(req, entry, &out->errorMessage);
+		if (duplicates[i].last != i)
+			out->errorCode = INVALID(req, &out->errorMessage, DUPLICATE, FB_STR(names[i].name));
+		else
+			out->errorCode = alter(req, &body->entries.v[i], &out->errorMessage);
 	}
 	fb_wrote(req->cluster);
 	return fb_admin_end(req);

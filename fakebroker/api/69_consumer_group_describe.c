@@ -31,6 +31,7 @@ static void describe_member(struct fb_request *req, const struct fb_member *memb
 			    struct kw_ConsumerGroupDescribeResponse_Member *out)
 {
 	struct kw_arena *arena = &req->arena;
+	struct fb_partition_set owned = fb_set_union(&member->assigned, &member->revoking, arena);
 
 	out->memberId = kw_str_dup(arena, member->id);
 	out->instanceId = kw_str_dup(arena, member->instance_id);
@@ -43,7 +44,7 @@ static void describe_member(struct fb_request *req, const struct fb_member *memb
 	out->subscribedTopicNames.v = kw_alloc(arena, (size_t)member->ntopics * sizeof *member->topics);
 	for (int32_t i = 0; out->subscribedTopicNames.v && i < member->ntopics; i++)
 		out->subscribedTopicNames.v[out->subscribedTopicNames.n++] = kw_str_dup(arena, member->topics[i]);
-	describe_assignment(req, &member->assigned, &out->assignment);
+	describe_assignment(req, &owned, &out->assignment);
 	describe_assignment(req, &member->target, &out->targetAssignment);
 }
 

@@ -131,6 +131,8 @@ void fb_consumer_remove(struct fb_member *member)
 
 	fb_member_free(member);
 	group->epoch++;
+	if (!group->members)
+		group->assignment_epoch = group->epoch;
 	fb_consumer_try_downgrade(group);
 }
 

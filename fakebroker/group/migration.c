@@ -115,8 +115,6 @@ static int16_t admit(struct fb_group_call *call, struct fb_group *group, const s
 
 	if (request->memberId.n > 0 && (is_static || fb_member_find(group, id)))
 		return fb_member_identify(group, id, request->groupInstanceId, member);
-	if (!old && fb_consumer_check_room(call, group))
-		return KW_ERR_GROUP_MAX_SIZE_REACHED;
 	if (request->memberId.n == 0 && !is_static && call->version >= FB_JOIN_FIRST_REQUIRING_ID)
 		return KW_ERR_MEMBER_ID_REQUIRED;
 	*member = old ? fb_member_replace(old, id) : fb_member_new(group, id, request->groupInstanceId, false);
@@ -131,6 +129,9 @@ int16_t fb_migration_join(struct fb_group_call *call, struct fb_group *group, co
 	bool changed, reassigned;
 	int16_t error;
 
+	if (!fb_member_find(group, request->memberId) && !fb_member_find_static(group, request->groupInstanceId) &&
+	    fb_consumer_check_room(call, group))
+		return KW_ERR_GROUP_MAX_SIZE_REACHED;
 	if (!fb_group_accepts_protocols(group, request) ||
 	    (!fb_consumer_may_migrate(group, "upgrade") && !fb_consumer_may_migrate(group, "downgrade")))
 		return KW_ERR_INCONSISTENT_GROUP_PROTOCOL;

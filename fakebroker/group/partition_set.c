@@ -40,6 +40,18 @@ const struct fb_partition_id *fb_set_find(const struct fb_partition_set *set, co
 	return set->n > 0 ? bsearch(id, set->v, (size_t)set->n, sizeof *id, compare) : NULL;
 }
 
+struct fb_partition_set fb_set_union(const struct fb_partition_set *a, const struct fb_partition_set *b,
+				     struct kw_arena *arena)
+{
+	struct fb_partition_set set;
+
+	if (fb_set_init(&set, (size_t)a->n + (size_t)b->n, arena))
+		for (; set.n < a->n + b->n; set.n++)
+			set.v[set.n] = set.n < a->n ? a->v[set.n] : b->v[set.n - a->n];
+	fb_set_sort(&set);
+	return set;
+}
+
 int32_t fb_set_common(const struct fb_partition_set *a, const struct fb_partition_set *b)
 {
 	int32_t n = 0;

@@ -31,6 +31,9 @@ void fb_set_add(struct fb_partition_set *set, struct kw_uuid topic, const int32_
 void fb_set_sort(struct fb_partition_set *set);
 /* NULL if absent. */
 const struct fb_partition_id *fb_set_find(const struct fb_partition_set *set, const struct fb_partition_id *id);
+/* In the arena; empty without memory. */
+struct fb_partition_set fb_set_union(const struct fb_partition_set *a, const struct fb_partition_set *b,
+				     struct kw_arena *arena);
 /* Size of the intersection. */
 int32_t fb_set_common(const struct fb_partition_set *a, const struct fb_partition_set *b);
 bool fb_set_equal(const struct fb_partition_set *a, const struct fb_partition_set *b);
