@@ -144,3 +144,27 @@ void client_consume(const char *bootstrap, int records)
 	rd_kafka_consumer_close(consumer);
 	rd_kafka_destroy(consumer);
 }
+
+double client_first_record_ms(const char *bootstrap)
+{
+	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
+	rd_kafka_conf_t *conf = rd_kafka_conf_new();
+	double start = bench_now_ms(), elapsed;
+	rd_kafka_message_t *message;
+	rd_kafka_t *consumer;
+
+	set(conf, "bootstrap.servers", bootstrap);
+	set(conf, "group.id", "bench");
+	set(conf, "auto.offset.reset", "earliest");
+	consumer = make(RD_KAFKA_CONSUMER, conf);
+	rd_kafka_topic_partition_list_add(list, "bench", RD_KAFKA_PARTITION_UA);
+	rd_kafka_subscribe(consumer, list);
+	message = rd_kafka_consumer_poll(consumer, ANSWER_MS);
+	elapsed = bench_now_ms() - start;
+	if (!message || message->err)
+		bench_give_up("rd_kafka_consumer_poll");
+	rd_kafka_message_destroy(message);
+	rd_kafka_topic_partition_list_destroy(list);
+	rd_kafka_destroy(consumer);
+	return elapsed;
+}

@@ -20,5 +20,7 @@ rd_kafka_t *client_producer(const char *bootstrap, const struct load *load);
 void client_produce(rd_kafka_t *producer, const struct load *load);
 /* Reads the last so many records of partition 0 with a new consumer. */
 void client_consume(const char *bootstrap, int records);
+/* The time from creating a consumer with default settings and subscribing to its first record. */
+double client_first_record_ms(const char *bootstrap);
 
 #endif

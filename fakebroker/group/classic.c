@@ -124,8 +124,11 @@ static void end_join_phase(void *arg)
 	FB_HASH_EACH (member, group->members)
 		if (!member->joining && member->instance_id.n < 0)
 			fb_member_free(member);
-	if (!group->members ||
-	    (elect_leader(group) && fb_group_set_str(&group->groups->memory, &group->protocol, fb_classic_vote(group))))
+	/* Without memory the blocked joins must still end. */
+	if (group->members && !fb_group_set_str(&group->groups->memory, &group->protocol, fb_classic_vote(group)))
+		FB_HASH_EACH (member, group->members)
+			fb_member_free(member);
+	if (!group->members || elect_leader(group))
 		begin_generation(group);
 	else
 		fb_groups_after(group->groups, &group->phase, rebalance_timeout(group), end_join_phase, group);

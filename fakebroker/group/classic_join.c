@@ -81,7 +81,8 @@ static int16_t await_rebalance(const struct join *join, struct fb_member *member
 	member->joining = true;
 	member->epoch = -1;
 	fb_classic_rebalance(join->group);
-	return fb_classic_join_result(join->call, member, join->response);
+	member = fb_member_find(join->group, join->response->memberId);
+	return member ? fb_classic_join_result(join->call, member, join->response) : KW_ERR_UNKNOWN_SERVER_ERROR;
 }
 
 /* Kafka's default of 3 s would only slow tests down, so the delay applies only when it is set. */

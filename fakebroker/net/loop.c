@@ -10,7 +10,7 @@
 
 #include "fakebroker/base/thread.h"
 
-enum { MAX_CONNECTIONS = 10000, SPARE_DESCRIPTORS = 64 };
+enum { MAX_CONNECTIONS = 20000, SPARE_DESCRIPTORS = 64 };
 
 int64_t fb_now_ns(void)
 {

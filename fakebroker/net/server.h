@@ -54,7 +54,7 @@ struct fb_server_opts {
 	int32_t max_frame;         /* socket.request.max.bytes: larger ones close the connection, as in Kafka */
 	struct fb_capture *capture; /* gets all bytes; NULL = none. It outlives the server */
 	int tick_ms;               /* more than 0 if there is a tick() */
-	int max_connections;       /* further ones are closed at once; 0 = 10000; never more than there are
+	int max_connections;       /* further ones are closed at once; 0 = 20000; never more than there are
 				      descriptors */
 };
 
