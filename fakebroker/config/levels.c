@@ -8,9 +8,9 @@ static const struct {
 	const char *name;
 	bool changes;
 } levels[] = {
-#define FB_LEVEL(level, name, changes) {level, name, changes},
-#include "fakebroker/config/levels.def"
-#undef FB_LEVEL
+#define KW_LEVEL(level, name, changes) {level, name, changes},
+#include "lib/wire/levels.def"
+#undef KW_LEVEL
 };
 
 enum { NLEVELS = sizeof levels / sizeof *levels };

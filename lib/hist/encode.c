@@ -58,26 +58,31 @@ static uint8_t *put_counts(uint8_t *p, const struct kh_hist *hist)
 	return p;
 }
 
-/* The encoding before compression; *n gets its length. */
-static uint8_t *encode_v2(const struct kh_hist *hist, size_t *n)
+/* n is the length of the whole encoding. */
+static void put_header(uint8_t *p, const struct kh_hist *hist, size_t n)
 {
 	double ratio = 1.0;
 	uint64_t ratio_bits;
-	size_t cap = V2_HEADER + LEB128_MAX * ((size_t)kh_index_of(hist, kh_max(hist)) + 1);
-	uint8_t *buf = malloc(cap), *p, *end;
 
-	if (!buf)
-		return NULL;
 	memcpy(&ratio_bits, &ratio, sizeof ratio_bits);
-	end = put_counts(buf + V2_HEADER, hist);
-	p = put32(buf, COOKIE_V2);
-	p = put32(p, (uint32_t)(end - buf - V2_HEADER));
+	p = put32(p, COOKIE_V2);
+	p = put32(p, (uint32_t)(n - V2_HEADER));
 	p = put32(p, 0);                          /* normalizing index offset */
 	p = put32(p, (uint32_t)hist->digits);
 	p = put64(p, (uint64_t)hist->lowest);
 	p = put64(p, (uint64_t)hist->highest);
 	put64(p, ratio_bits);
-	*n = (size_t)(end - buf);
+}
+
+/* The encoding before compression; *n gets its length. */
+static uint8_t *encode_v2(const struct kh_hist *hist, size_t *n)
+{
+	uint8_t *buf = malloc(V2_HEADER + LEB128_MAX * ((size_t)kh_index_of(hist, kh_max(hist)) + 1));
+
+	if (!buf)
+		return NULL;
+	*n = (size_t)(put_counts(buf + V2_HEADER, hist) - buf);
+	put_header(buf, hist, *n);
 	return buf;
 }
 
@@ -103,6 +108,61 @@ out:
 	free(plain);
 	free(packed);
 	return text;
+}
+
+/* Returns the byte after the number, or NULL if it is cut off. */
+static const uint8_t *get_zigzag(const uint8_t *p, const uint8_t *end, int64_t *value)
+{
+	uint64_t v = 0;
+
+	for (int n = 1; p < end; n++, p++) {
+		v |= (uint64_t)(n == LEB128_MAX ? *p : *p & 0x7f) << 7 * (n - 1);
+		if (n == LEB128_MAX || *p < 0x80) {
+			*value = (int64_t)((v >> 1) ^ -(v & 1));
+			return p + 1;
+		}
+	}
+	return NULL;
+}
+
+static bool add_v2(struct kh_hist *hist, const uint8_t *plain, size_t n)
+{
+	const int64_t most = INT64_C(1) << 48;    /* leaves room to add many histograms */
+	int32_t index = 0, end = kh_index_of(hist, hist->highest) + 1;
+	uint8_t header[V2_HEADER];
+
+	put_header(header, hist, n);
+	if (n < V2_HEADER || memcmp(plain, header, V2_HEADER) != 0)
+		return false;
+	for (const uint8_t *p = plain + V2_HEADER; p < plain + n;) {
+		int64_t count;
+
+		p = get_zigzag(p, plain + n, &count);
+		if (!p || index >= end || count < index - end || count > most - hist->total)
+			return false;
+		if (count > 0)
+			kh_record_n(hist, kh_value_at(hist, index), count);
+		index += count < 0 ? (int32_t)-count : 1;
+	}
+	return true;
+}
+
+int kh_add_encoded(struct kh_hist *hist, const char *text, struct kt_err *err)
+{
+	size_t length = strlen(text);
+	uLongf n = V2_HEADER + LEB128_MAX * (uLongf)hist->ncounts;
+	uint8_t *packed = malloc(length + 3), *plain = malloc(n);
+	long size = packed ? kt_base64_decode(text, length, packed) - DEFLATED_HEADER : 0;
+	int rc = 0;
+
+	if (!packed || !plain)
+		rc = kt_fail(err, KT_ENOMEM, "no memory to decode a histogram");
+	else if (size < 0 || uncompress(plain, &n, packed + DEFLATED_HEADER, (uLong)size) != Z_OK ||
+		 !add_v2(hist, plain, n))
+		rc = kt_fail(err, KT_ECORRUPT, "a histogram is damaged, or has another range or precision");
+	free(packed);
+	free(plain);
+	return rc;
 }
 
 int kh_log_begin(FILE *out, int64_t start_ms, struct kt_err *err)

@@ -104,16 +104,20 @@ int kh_add(struct kh_hist *hist, const struct kh_hist *from, struct kt_err *err)
 	return 0;
 }
 
-int64_t kh_percentile(const struct kh_hist *hist, double percentile)
+static int64_t rank_of(double percentile, int64_t total)
 {
 	/* one step down, so that the rounding of, say, 99.9 % of 1000 does not ask for one value more */
 	double p = fmin(fmax(nextafter(percentile, -HUGE_VAL), 0), 100);
-	int64_t wanted = (int64_t)ceil(p * (double)hist->total / 100), seen = 0;
+
+	return (int64_t)fmax(ceil(p * (double)total / 100), 1);
+}
+
+int64_t kh_percentile(const struct kh_hist *hist, double percentile)
+{
+	int64_t wanted = rank_of(percentile, hist->total), seen = 0;
 
 	if (hist->total == 0)
 		return 0;
-	if (wanted < 1)
-		wanted = 1;
 	for (int32_t i = kh_index_of(hist, hist->min); i < hist->ncounts; i++) {
 		seen += hist->counts[i];
 		if (seen >= wanted) {
@@ -145,4 +149,49 @@ double kh_mean(const struct kh_hist *hist)
 			sum += (double)hist->counts[i] *
 			       (double)(kh_value_at(hist, i) + kh_width_at(hist, i) / 2);
 	return sum / (double)hist->total;
+}
+
+bool kh_refine(struct kh_hist *hist, int64_t min, int64_t max)
+{
+	if (hist->total == 0)
+		return true;
+	if (min < 0 || min > max || max > hist->highest || kh_index_of(hist, min) != kh_index_of(hist, hist->min) ||
+	    kh_index_of(hist, max) != kh_index_of(hist, hist->max))
+		return false;
+	hist->min = min;
+	hist->max = max;
+	return true;
+}
+
+void kh_cumulate(struct kh_hist *hist)
+{
+	for (int32_t i = 1; i < hist->ncounts; i++)
+		hist->counts[i] += hist->counts[i - 1];
+}
+
+static int64_t pooled_count(const struct kh_hist *const *hists, size_t n, int32_t index)
+{
+	int64_t sum = 0;
+
+	for (size_t i = 0; i < n; i++)
+		sum += hists[i]->counts[index];
+	return sum;
+}
+
+int64_t kh_pooled_percentile(const struct kh_hist *const *hists, size_t n, double percentile)
+{
+	int32_t low = 0, high = hists[0]->ncounts - 1;
+	int64_t total = pooled_count(hists, n, high), wanted = rank_of(percentile, total);
+
+	if (total == 0)
+		return 0;
+	while (low < high) {
+		int32_t middle = low + (high - low) / 2;
+
+		if (pooled_count(hists, n, middle) >= wanted)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return kh_value_at(hists[0], low) + kh_width_at(hists[0], low) - 1;
 }

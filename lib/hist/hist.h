@@ -61,11 +61,22 @@ int64_t kh_max(const struct kh_hist *hist);
 /* To the histogram's resolution; 0 when empty. */
 double kh_mean(const struct kh_hist *hist);
 
+/* Percentiles of many different sums of the same histograms, as a bootstrap needs them. kh_cumulate() turns the counts
+ * into running totals; afterwards only kh_pooled_percentile() and kh_fini() may use the histogram. */
+void kh_cumulate(struct kh_hist *hist);
+/* The percentile of the sum of n >= 1 cumulated histograms of equal shape. One may occur several times. */
+int64_t kh_pooled_percentile(const struct kh_hist *const *hists, size_t n, double percentile);
+
 /* ---- HdrHistogram's formats ---- */
 
 /* A new string (free it): base64 of the V2 encoding (zig-zag LEB128 counts with runs of zeros), deflated. NULL and err
  * when memory is exhausted. */
 char *kh_encode(const struct kh_hist *hist, struct kt_err *err);
+/* Adds what kh_encode() wrote of a histogram of the same shape. The extremes are known only to the resolution.
+ * KT_ECORRUPT, after which a part may have been added; KT_ENOMEM. */
+int kh_add_encoded(struct kh_hist *hist, const char *text, struct kt_err *err);
+/* Restores the exact extremes after decoding. False if they contradict the counts. */
+bool kh_refine(struct kh_hist *hist, int64_t min, int64_t max);
 
 /* The interval log, format version 1.3: comment lines, a legend, then one line per interval and tag. Timestamps of the
  * lines are seconds since `start_ms`, milliseconds since 1970. The maximum column is in milliseconds for values in

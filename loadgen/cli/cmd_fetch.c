@@ -10,6 +10,7 @@
 #include "loadgen/cli/commands.h"
 #include "loadgen/run/report.h"
 #include "loadgen/engine/wire_fetch.h"
+#include "loadgen/cli/options.h"
 
 #define IDLE_MS 10000
 
@@ -26,6 +27,7 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_GROUP("Target"),
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &plan.bootstrap, "brokers to ask first, separated by commas"),
+	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	KT_STR('t', "topic", "NAME", &given.topic, "topic to read"),
 	KT_STR(0, "from", "WHERE", &given.from, "earliest (default), latest, or an offset in each partition"),
 	KT_GROUP("Load"),
@@ -125,7 +127,7 @@ static bool read_all(struct lg_reader *reader, int64_t start)
 }
 
 struct totals {
-	int64_t records, bytes, foreign, corrupt;
+	int64_t records, bytes, foreign, corrupt, bad_batches;
 	const char *trouble;
 	bool out_of_range;
 };
@@ -141,6 +143,7 @@ static struct totals sum_up(const struct lg_reader *reader)
 		totals.bytes += at->bytes;
 		totals.foreign += at->foreign;
 		totals.corrupt += at->corrupt;
+		totals.bad_batches += at->bad_batches;
 		if (at->trouble[0])
 			totals.trouble = at->trouble;
 		totals.out_of_range = totals.out_of_range || at->out_of_range;
@@ -156,6 +159,8 @@ static void report(const struct lg_reader *reader, const struct totals *totals, 
 	       totals->bytes, seconds, (double)totals->records / seconds, (double)totals->bytes / seconds / 1e6);
 	printf("  intact %" PRId64 ", corrupt %" PRId64 ", of others %" PRId64 "\n",
 	       totals->records - totals->corrupt - totals->foreign, totals->corrupt, totals->foreign);
+	printf("  by sequence numbers: duplicated %" PRId64 ", skipped %" PRId64 "\n",
+	       lg_reader_streams(reader)->duplicated, lg_reader_streams(reader)->skipped);
 	if (latency->total > 0)
 		printf("  from intended time to reading, ms: p50 %.3f, p90 %.3f, p99 %.3f, p99.9 %.3f, max %.3f\n",
 		       (double)kh_percentile(latency, 50) / 1e6, (double)kh_percentile(latency, 90) / 1e6,
@@ -197,7 +202,7 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	complete = complete && !totals.trouble;
 	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete), err))
 		return KT_EXIT_USAGE;
-	if (totals.corrupt > 0 || totals.out_of_range)
+	if (totals.corrupt + totals.bad_batches > 0 || totals.out_of_range)
 		return KT_EXIT_VERDICT;
 	return complete ? KT_EXIT_OK : KT_EXIT_INCOMPLETE;
 }
@@ -245,6 +250,8 @@ static void report_wire(const struct lg_fetch_stats *stats)
 	}
 	if (stats->damage[0])
 		printf("  first corrupt: %s\n", stats->damage);
+	if (stats->throttled > 0)
+		printf("  note: %" PRId64 " responses were throttled by a quota\n", stats->throttled);
 	if (stats->held > 0)
 		printf("  note: %" PRId64 " requests had to wait for room on their connection\n", stats->held);
 }
@@ -252,7 +259,7 @@ static void report_wire(const struct lg_fetch_stats *stats)
 static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err)
 {
 	struct lg_fetch_opts opts = {
-		.bootstrap = plan.bootstrap, .login = &plan.login, .topic = given.topic, .npartitions = n,
+		.bootstrap = lg_plan_brokers(&plan), .login = &plan.login, .topic = given.topic, .npartitions = n,
 		.rate = {given.rate, given.rate, given.duration, given.count, false}, .seed = plan.seed,
 		.in_flight = given.in_flight, .max_bytes = 1 << 20,
 	};

@@ -5,6 +5,7 @@
 #include "lib/text/opt.h"
 #include "lib/text/table.h"
 #include "loadgen/cli/commands.h"
+#include "loadgen/cli/options.h"
 
 /* Everything but what needs reading of its own goes into these directly. */
 static struct lg_plan plan;
@@ -12,10 +13,11 @@ static struct lg_topic topic;
 static struct lg_phase phase;
 
 static struct {
-	const char *out;
+	const char *out, *allow;
+	struct lg_record_options records;
 	int engine, codec, acks;
 	int64_t seed;
-	bool no_verify, view, poisson, list;
+	bool no_verify, view, poisson, list, size;
 	struct kt_list properties, configs;
 } given = {.seed = 1};
 
@@ -60,22 +62,9 @@ static int read_size(void *arg, const char *value, struct kt_err *err)
 		rc = kt_parse_int(second, min, LG_RECORD_MAX, &max, err);
 	if (rc)
 		return rc;
+	given.size = true;
 	phase.shape.size_min = (int32_t)min;
 	phase.shape.size_max = (int32_t)max;
-	return 0;
-}
-
-static int read_key(void *arg, const char *value, struct kt_err *err)
-{
-	(void)arg;
-	if (strcmp(value, "none") == 0)
-		phase.shape.key_mode = LG_KEY_NONE;
-	else if (strcmp(value, "sequence") == 0)
-		phase.shape.key_mode = LG_KEY_SEQUENCE;
-	else if (kt_parse_int(value, 1, INT32_MAX, &phase.shape.keys, NULL) == 0)
-		phase.shape.key_mode = LG_KEY_COUNT;
-	else
-		return kt_fail(err, KT_ETYPE, "must be none, sequence or a number of keys, not \"%s\"", value);
 	return 0;
 }
 
@@ -91,27 +80,13 @@ static int read_illegal(void *arg, const char *value, struct kt_err *err)
 	return rc ? rc : lg_illegal_mix_add(&phase.illegal, part.name, share, err);
 }
 
-static int read_header(void *arg, const char *value, struct kt_err *err)
-{
-	struct lg_property part;
-	int rc = lg_property_cut(&plan.arena, value, &part, err);
-
-	(void)arg;
-	if (rc)
-		return rc;
-	if (phase.shape.nheaders == LG_HEADERS_MAX)
-		return kt_fail(err, KT_ELIMIT, "more than %d headers", LG_HEADERS_MAX);
-	if (strcmp(part.name, LG_STAMP_HEADER) == 0)
-		return kt_fail(err, KT_EUSAGE, "the header %s is the load generator's own", LG_STAMP_HEADER);
-	phase.shape.headers[phase.shape.nheaders++] = (struct lg_header_spec){part.name, part.value};
-	return 0;
-}
-
 /* ---- options ---- */
 
 static const struct kt_opt options[] = {
 	KT_GROUP("Target"),
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &plan.bootstrap, "brokers to ask first, separated by commas"),
+	LG_OPT_COMMAND_CONFIG(&plan.command_config),
+	LG_OPT_CONTROL_TOKEN,
 	KT_STR('t', "topic", "NAME", &phase.topic, "topic to write to; it must exist unless --partitions is given"),
 	KT_INT(0, "partitions", "N", &topic.partitions, 1, 100000,
 	       "create the topic with N partitions if it is missing"),
@@ -128,11 +103,12 @@ static const struct kt_opt options[] = {
 		  "rdkafka: a real client's producer (default); wire: own requests, one batch each"),
 	KT_INT(0, "batch", "N", &phase.batch, 1, 100000, "wire: records per batch (10)"),
 	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000, "wire: requests without an answer per connection (32)"),
+	KT_INT(0, "transaction", "N", &phase.transaction, 1, INT32_MAX, "rdkafka: send transactions of N records"),
+	KT_REAL(0, "abort-share", "SHARE", &phase.abort_share, 0, 1, "share of the transactions to abort (0)"),
 	KT_GROUP("Records"),
 	KT_CALL('s', "size", "N[:N2]", read_size, NULL,
 		"bytes of the value, drawn evenly from N to N2 (256); at least 64"),
-	KT_CALL('k', "key", "none|sequence|N", read_key, NULL, "no key (default), a key per record, or one of N keys"),
-	KT_CALL('H', "header", "NAME=VALUE", read_header, NULL, "header of every record; may be repeated"),
+	LG_OPT_RECORDS(given.records),
 	KT_CHOICE('c', "codec", "NAME", &given.codec, codecs, "compression (none)"),
 	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names, "acknowledgements to wait for (all)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
@@ -145,8 +121,13 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "show-rdkafka-view", &given.view, "also show what librdkafka reports for each kind"),
 	KT_GROUP("Verification and output"),
 	KT_FLAG(0, "no-verify", &given.no_verify, "do not read the records back"),
+	LG_OPT_ALLOW_ERRORS(&given.allow),
+	KT_REAL(0, "max-unavailable", "S", &phase.max_unavailable, 0, 1e6, "fail if writes are unavailable for longer"),
+	KT_REAL(0, "verify-timeout", "S", &plan.verify_timeout, 0.1, 1e6,
+		"how long the final read waits for an unavailable partition (30)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of every random choice (1)"),
-	KT_STR('o', "out", "DIR", &given.out, "write result.json and produce.hlog to this directory"),
+	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and produce.hlog to this directory"),
+	LG_OPT_WORKERS(plan),
 	KT_END
 };
 
@@ -205,6 +186,13 @@ static int make_plan(struct kt_err *err)
 	plan.ntopics = topic.partitions > 0 ? 1 : 0;
 	if (plan.ntopics == 0 && given.configs.n > 0)
 		return kt_fail(err, KT_EUSAGE, "--config is of a topic that --partitions creates");
+	if (given.size && given.records.files.values)
+		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with --payload-file");
+	if (phase.abort_share > 0 && phase.transaction == 0)
+		return kt_fail(err, KT_EUSAGE, "--abort-share needs --transaction");
+	if (lg_record_options_apply(&given.records, &phase.shape, &plan.arena, err) ||
+	    lg_phase_mix_invalid(&phase, err) || lg_allow_errors(&phase.allowed, given.allow, err))
+		return err->code;
 	rc = lg_properties_cut(&plan.arena, given.configs.v, given.configs.n, &topic.configs, err);
 	if (rc == 0)
 		rc = lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);
@@ -235,6 +223,7 @@ int lg_cmd_produce(int argc, char **argv)
 	}
 	kt_list_fini(&given.properties);
 	kt_list_fini(&given.configs);
+	kt_list_fini(&given.records.headers);
 	lg_plan_fini(&plan);
 	return status;
 }

@@ -1,13 +1,25 @@
 #include "lib/text/opt.h"
 #include "loadgen/cli/commands.h"
+#include "loadgen/cli/options.h"
+
+static struct lg_plan plan;
 
 static struct {
-	const char *bootstrap, *out;
+	const char *bootstrap, *out, *allow;
+	bool allow_exec;
+	struct lg_record_options records;
 } given;
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "brokers to ask first, in place of the file's"),
-	KT_STR('o', "out", "DIR", &given.out, "write result.json and a histogram log per phase to this directory"),
+	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and histogram logs to this directory"),
+	LG_OPT_COMMAND_CONFIG(&plan.command_config),
+	LG_OPT_CONTROL_TOKEN,
+	KT_FLAG(0, "allow-exec", &given.allow_exec, "let the scenario's \"exec\" steps run their commands"),
+	KT_GROUP("For all phases, on top of the scenario"),
+	LG_OPT_ALLOW_ERRORS(&given.allow),
+	LG_OPT_RECORDS(given.records),
+	LG_OPT_WORKERS(plan),
 	KT_END
 };
 
@@ -25,27 +37,39 @@ static const struct kt_cli cli = {
 		  "stopped, or the verification could not be completed"},
 };
 
+static int make_plan(const char *file, struct kt_err *err)
+{
+	const char *member;
+
+	if (lg_plan_load(&plan, file, err))
+		return err->code;
+	if (given.bootstrap)
+		plan.bootstrap = given.bootstrap;
+	if (!plan.bootstrap)
+		return kt_fail(err, KT_EUSAGE, "neither --bootstrap-server nor the scenario names a broker");
+	for (int i = 0; i < plan.nsteps; i++)
+		if (plan.steps[i].action == LG_STEP_EXEC && !given.allow_exec)
+			return kt_fail(err, KT_EUSAGE, "step %d runs the command %s, which needs --allow-exec", i + 1,
+				       plan.steps[i].argv[0]);
+	for (struct lg_phase *phase = plan.phases; phase < plan.phases + plan.nphases; phase++)
+		if (lg_record_options_apply(&given.records, &phase->shape, &plan.arena, err) ||
+		    lg_phase_mix_invalid(phase, err) || lg_allow_errors(&phase->allowed, given.allow, err) ||
+		    lg_phase_check(phase, &member, err))
+			return err->code;
+	return 0;
+}
+
 int lg_cmd_run(int argc, char **argv)
 {
 	struct kt_err err = {0};
-	struct lg_plan plan;
 	int status;
 
-	if (!kt_cli_begin(&cli, &argc, argv, &status))
-		return status;
 	lg_plan_init(&plan);
-	if (lg_plan_load(&plan, argv[1], &err) == 0) {
-		if (given.bootstrap)
-			plan.bootstrap = given.bootstrap;
-		if (!plan.bootstrap)
-			kt_fail(&err, KT_EUSAGE, "neither --bootstrap-server nor the scenario names a broker");
-	}
-	if (err.code) {
+	if (kt_cli_begin(&cli, &argc, argv, &status))
+		status = make_plan(argv[1], &err) ? KT_EXIT_USAGE : lg_execute(cli.program, &plan, given.out, true);
+	if (err.code)
 		kt_complain(cli.program, &err);
-		status = KT_EXIT_USAGE;
-	} else {
-		status = lg_execute(cli.program, &plan, given.out, true);
-	}
+	kt_list_fini(&given.records.headers);
 	lg_plan_fini(&plan);
 	return status;
 }

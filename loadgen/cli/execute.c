@@ -15,7 +15,7 @@ static int write_result(const char *program, const struct lg_run *run, const cha
 	if (!out)
 		return 0;
 	result = lg_result_json(run);
-	if (lg_result_write(result, out, &err))
+	if (lg_result_write(result, out, &err) || lg_html_write(result, out, &err))
 		kt_complain(program, &err);
 	json_decref(result);
 	return err.code;
@@ -33,13 +33,18 @@ static int make_place(const struct lg_plan *plan, const char *out, struct kt_err
 
 int lg_execute(const char *program, struct lg_plan *plan, const char *out, bool tell_steps)
 {
-	const struct lg_run_opts opts = {.out = out, .progress = isatty(STDERR_FILENO), .tell_phases = true,
-					 .tell_steps = tell_steps};
+	struct lg_run_opts opts = {.out = out, .progress = isatty(STDERR_FILENO), .tell_phases = true,
+				   .tell_steps = tell_steps};
 	struct kt_err err = {0};
 	struct lg_run run = {0};
+	char own[900];
 	int status;
 
-	if ((out && make_place(plan, out, &err)) || lg_run(&run, plan, &opts, &err)) {
+	if (out && plan->worker.count > 0) {
+		snprintf(own, sizeof own, "%s/worker-%d", out, plan->worker.index);
+		opts.out = out = own;
+	}
+	if (lg_plan_divide(plan, &err) || (out && make_place(plan, out, &err)) || lg_run(&run, plan, &opts, &err)) {
 		kt_complain(program, &err);
 		status = lg_exit_of(&err);
 	} else {

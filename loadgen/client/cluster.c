@@ -8,19 +8,23 @@
 #include "loadgen/client/dial.h"
 #include "loadgen/measure/outcome.h"
 #include "loadgen/client/rdclient.h"
+#include "loadgen/client/admin.h"
 
 #define CALL_MS 10000
 
-/* The kit's own connections log in as librdkafka is told to. */
+/* Moves the security properties into the login, from which both our connections and librdkafka get them. */
 static int take_login(struct lg_plan *plan, struct kt_err *err)
 {
-	const struct lg_properties *properties = &plan->properties;
-	int rc = 0;
+	struct lg_properties *properties = &plan->properties;
+	int rc = plan->command_config ? kc_login_load(&plan->login, plan->command_config, err) : 0, kept = 0;
 
-	plan->login.how =
-		"-X security.protocol=sasl_plaintext -X sasl.username=USER -X sasl.password=PASSWORD gives it";
-	for (int i = 0; i < properties->n && rc >= 0; i++)
+	plan->login.how = LG_LOGIN_HINT;
+	for (int i = 0; i < properties->n && rc >= 0; i++) {
 		rc = kc_login_set(&plan->login, properties->v[i].name, properties->v[i].value, err);
+		if (rc == 0)
+			properties->v[kept++] = properties->v[i];
+	}
+	properties->n = kept;
 	return rc < 0 ? rc : kc_login_check(&plan->login, err);
 }
 
@@ -30,12 +34,12 @@ int lg_cluster_open(struct lg_plan *plan, rd_kafka_t **rk, struct kt_err *err)
 	int rc = take_login(plan, err);
 
 	if (rc == 0)
-		rc = lg_reach(plan->bootstrap, &plan->login, kc_now_ms() + CALL_MS, err);
+		rc = lg_reach(plan->bootstrap, &plan->login, kc_now_ms() + CALL_MS, &plan->arena, &plan->brokers, err);
 
 	*rk = NULL;
 	if (rc)
 		return rc;
-	conf = lg_rd_conf(plan->bootstrap, &plan->properties, NULL, err);
+	conf = lg_rd_conf(plan, NULL, err);
 	/* a producer would have the broker create what it asks about */
 	*rk = conf ? lg_rd_new(RD_KAFKA_CONSUMER, conf, err) : NULL;
 	return *rk ? 0 : err->code;
@@ -135,6 +139,8 @@ int lg_cluster_create(rd_kafka_t *rk, const struct lg_topic *topic, struct kt_er
 	rc = judge_creation(topic, event, err);
 	if (rc == 0)
 		rc = await_topic(rk, topic->name, err);
+	else
+		lg_hide_secrets(err->text, sizeof err->text, &topic->configs);
 out:
 	if (event)
 		rd_kafka_event_destroy(event);
@@ -173,12 +179,6 @@ static rd_kafka_resp_err_t list_offsets(rd_kafka_t *rk, const char *topic, int32
 	return code;
 }
 
-static bool passes_soon(rd_kafka_resp_err_t code)
-{
-	return code == RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION || code == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE ||
-	       code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
-}
-
 int lg_cluster_ranges(rd_kafka_t *rk, const char *topic, int32_t n, struct lg_range *ranges, struct kt_err *err)
 {
 	int64_t deadline = lg_now() + CALL_MS * LG_MS, *begins = calloc((size_t)n * 2, sizeof *begins);
@@ -191,7 +191,7 @@ int lg_cluster_ranges(rd_kafka_t *rk, const char *topic, int32_t n, struct lg_ra
 		code = list_offsets(rk, topic, n, RD_KAFKA_OFFSET_BEGINNING, begins);
 		if (code == 0)
 			code = list_offsets(rk, topic, n, RD_KAFKA_OFFSET_END, begins + n);
-		if (!passes_soon(code) || lg_now() >= deadline || lg_stopped())
+		if (!lg_code_retriable(code) || lg_now() >= deadline || lg_stopped())
 			break;
 		lg_pause(20 * LG_MS);
 	}

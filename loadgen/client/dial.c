@@ -2,7 +2,9 @@
 
 #include <stdio.h>
 
-enum { API_METADATA = 3 };
+#include "lib/text/address.h"
+
+enum { API_METADATA = 3, FALLBACK_BROKERS = 16 };
 
 int lg_dial_host(const char *host, int port, const struct kc_login *login, int64_t deadline, struct kc_conn **out,
 		 struct kt_err *err)
@@ -28,7 +30,7 @@ int lg_dial(const char *bootstrap, const struct kc_login *login, int64_t deadlin
 	int rc = KT_EUSAGE;
 
 	*out = NULL;
-	for (const char *at = bootstrap; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
+	for (const char *at = bootstrap; at; at = kc_next_address(at)) {
 		char host[256];
 		int port;
 
@@ -44,7 +46,34 @@ int lg_dial(const char *bootstrap, const struct kc_login *login, int64_t deadlin
 	return rc;
 }
 
-int lg_reach(const char *bootstrap, const struct kc_login *login, int64_t deadline, struct kt_err *err)
+static const char *with_address(const char *list, const char *host, int port, struct kw_arena *arena)
+{
+	char address[KT_ADDRESS_MAX];
+
+	kt_address(address, sizeof address, host, port);
+	return list ? kw_sprintf(arena, "%s%s%s", list, *list ? "," : "", address) : NULL;
+}
+
+/* In the plain form that librdkafka reads too. NULL when out of memory. */
+static const char *list_brokers(const char *bootstrap, const struct kw_MetadataResponse *metadata,
+				struct kw_arena *arena)
+{
+	const char *list = "";
+	char host[KT_HOST_MAX];
+	int port;
+
+	for (const char *at = bootstrap; at; at = kc_next_address(at))
+		if (kc_parse_address(at, host, sizeof host, &port, NULL) == 0)
+			list = with_address(list, host, port, arena);
+	for (int32_t i = 0; i < metadata->brokers.n && i < FALLBACK_BROKERS; i++) {
+		snprintf(host, sizeof host, "%.*s", metadata->brokers.v[i].host.n, metadata->brokers.v[i].host.s);
+		list = with_address(list, host, metadata->brokers.v[i].port, arena);
+	}
+	return list;
+}
+
+int lg_reach(const char *bootstrap, const struct kc_login *login, int64_t deadline, struct kw_arena *keep,
+	     const char **brokers, struct kt_err *err)
 {
 	struct kw_MetadataResponse *metadata;
 	struct kw_arena arena;
@@ -54,6 +83,8 @@ int lg_reach(const char *bootstrap, const struct kc_login *login, int64_t deadli
 	kw_arena_init(&arena, 16 << 20);
 	if (rc == 0)
 		rc = lg_metadata(conn, NULL, deadline, &arena, &metadata, err);
+	if (rc == 0)
+		*brokers = list_brokers(bootstrap, metadata, keep);
 	kw_arena_fini(&arena);
 	kc_free(conn);
 	if (rc != KT_EVERSION && rc != KT_ECORRUPT && rc != KT_ETRUNC)
@@ -75,12 +106,12 @@ int lg_metadata(struct kc_conn *conn, const char *topic, int64_t deadline, struc
 	wanted = kw_new_array(&kw_MetadataRequest_MetadataRequestTopic_struct, 1, arena);
 	if (!request || !wanted)
 		return kt_fail(err, KT_ENOMEM, "no memory");
-	if (version < 4)
-		return kt_fail(err, KT_EVERSION, "the broker does not offer Metadata version 4 or later");
+	if (version < 1)
+		return kt_fail(err, KT_EVERSION, "the broker does not offer Metadata version 1 or later");
 	wanted->name = kw_str(topic);
 	request->topics.v = wanted;
 	request->topics.n = topic ? 1 : 0;
-	request->allowAutoTopicCreation = false;
+	request->allowAutoTopicCreation = version < 4;   /* earlier versions cannot turn it off */
 	rc = kc_call(conn, API_METADATA, version, request, deadline, arena, &response, err);
 	*out = rc == 0 ? response : NULL;
 	return rc;

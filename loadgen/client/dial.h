@@ -5,13 +5,16 @@
 #include "kw_messages.h"
 #include "lib/client/login.h"
 
+#define LG_LOGIN_HINT "--command-config FILE gives it"
+
 /* Connects to the first address of "host:port,host:port" that answers, negotiates versions and logs in. login outlives
  * *out. deadline is in ms of kc_now_ms(). *out is NULL on failure. */
 int lg_dial(const char *bootstrap, const struct kc_login *login, int64_t deadline, struct kc_conn **out,
 	    struct kt_err *err);
 /* Only that: whether somebody answers at one of the addresses, to whom the login is good. What our own client
- * cannot read in its answers is not asked here. */
-int lg_reach(const char *bootstrap, const struct kc_login *login, int64_t deadline, struct kt_err *err);
+ * cannot read in its answers is not asked here. *brokers gets the addresses, followed by those of the brokers. */
+int lg_reach(const char *bootstrap, const struct kc_login *login, int64_t deadline, struct kw_arena *keep,
+	     const char **brokers, struct kt_err *err);
 int lg_dial_host(const char *host, int port, const struct kc_login *login, int64_t deadline, struct kc_conn **out,
 		 struct kt_err *err);
 /* Metadata of one topic, or of none if topic is NULL; in the arena. */

@@ -1,8 +1,10 @@
 #include "loadgen/client/rdclient.h"
 
 #include <string.h>
+#include <stdlib.h>
 
 #include "loadgen/client/tsan.h"
+#include "loadgen/workload/clock.h"
 
 static void drop_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
 {
@@ -10,6 +12,38 @@ static void drop_log(const rd_kafka_t *rk, int level, const char *facility, cons
 	(void)level;
 	(void)facility;
 	(void)text;
+}
+
+static void print_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
+{
+	char line[2048];
+
+	(void)level;
+	snprintf(line, sizeof line, "%s: %s: %s", rk ? rd_kafka_name(rk) : "librdkafka", facility, text);
+	kt_clean(line);
+	fprintf(stderr, "%s\n", line);
+}
+
+/* The token is opaque here. A short lifetime makes librdkafka come back for a renewed file. */
+static void refresh_token(rd_kafka_t *rk, const char *config, void *opaque)
+{
+	const int64_t lifetime_ms = 10000;
+	const struct lg_plan *plan = opaque;
+	struct kt_err err = {0};
+	char *token = NULL;
+
+	(void)config;
+	if (kc_login_token(&plan->login, &token, &err))
+		rd_kafka_oauthbearer_set_token_failure(rk, err.text);
+	else if (rd_kafka_oauthbearer_set_token(rk, token, lg_wall() / LG_MS + lifetime_ms, "kassay", NULL, 0,
+						err.text, sizeof err.text))
+		rd_kafka_oauthbearer_set_token_failure(rk, "librdkafka rejects the token");
+	free(token);
+}
+
+static int set_exported(void *conf, const char *name, const char *value, struct kt_err *err)
+{
+	return lg_rd_set(conf, name, value, err);
 }
 
 int lg_rd_set(rd_kafka_conf_t *conf, const char *name, const char *value, struct kt_err *err)
@@ -38,16 +72,19 @@ static bool has(const struct lg_properties *properties, const char *name)
 	return false;
 }
 
-/* Who gives a name means PLAIN, which is all that the kit's own requests can do; librdkafka would take Kerberos. */
-static int set_mechanism(rd_kafka_conf_t *conf, const struct lg_properties *plan, const struct lg_properties *phase,
-			 struct kt_err *err)
+/* A user name without a mechanism means PLAIN; librdkafka would take Kerberos. */
+static int set_login(rd_kafka_conf_t *conf, const struct lg_plan *plan, struct kt_err *err)
 {
-	return has(plan, "sasl.username") || has(phase, "sasl.username") ?
-	       lg_rd_set(conf, "sasl.mechanism", "PLAIN", err) : 0;
+	rd_kafka_conf_set_opaque(conf, (void *)plan);
+	if (plan->login.sasl && plan->login.mechanism == KC_OAUTHBEARER) {
+		rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, refresh_token);
+		rd_kafka_conf_enable_sasl_queue(conf, 1);
+	}
+	return lg_rd_set(conf, "sasl.mechanism", "PLAIN", err) ? KT_EUSAGE :
+	       kc_login_export(&plan->login, set_exported, conf, err);
 }
 
-rd_kafka_conf_t *lg_rd_conf(const char *bootstrap, const struct lg_properties *plan,
-			    const struct lg_properties *phase, struct kt_err *err)
+rd_kafka_conf_t *lg_rd_conf(const struct lg_plan *plan, const struct lg_properties *phase, struct kt_err *err)
 {
 	static const struct lg_property defaults[] = {
 		{"client.id", "kassay-loadgen"},
@@ -59,9 +96,9 @@ rd_kafka_conf_t *lg_rd_conf(const char *bootstrap, const struct lg_properties *p
 	rd_kafka_conf_t *conf = rd_kafka_conf_new();
 
 	lg_tsan_threads();
-	rd_kafka_conf_set_log_cb(conf, drop_log);
-	if (set_all(conf, &kit, err) || lg_rd_set(conf, "bootstrap.servers", bootstrap, err) ||
-	    set_mechanism(conf, plan, phase, err) || set_all(conf, plan, err) || set_all(conf, phase, err)) {
+	rd_kafka_conf_set_log_cb(conf, has(&plan->properties, "debug") || has(phase, "debug") ? print_log : drop_log);
+	if (set_all(conf, &kit, err) || lg_rd_set(conf, "bootstrap.servers", lg_plan_brokers(plan), err) ||
+	    set_login(conf, plan, err) || set_all(conf, &plan->properties, err) || set_all(conf, phase, err)) {
 		rd_kafka_conf_destroy(conf);
 		return NULL;
 	}
@@ -76,7 +113,10 @@ rd_kafka_t *lg_rd_new(rd_kafka_type_t type, rd_kafka_conf_t *conf, struct kt_err
 	if (!rk) {
 		rd_kafka_conf_destroy(conf);
 		kt_fail(err, KT_EUSAGE, "librdkafka: %s", text);
+		return NULL;
 	}
+	/* Fails, harmlessly, for a client without a token to refresh. */
+	rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(rk));
 	return rk;
 }
 

@@ -7,10 +7,11 @@
 #include "lib/text/err.h"
 #include "loadgen/workload/plan.h"
 
-/* Kit defaults, then bootstrap servers, then the properties of both lists (either may be NULL). Its log is dropped:
- * what matters comes as an error event. NULL and KT_EUSAGE when librdkafka refuses a property, with its own words. */
-rd_kafka_conf_t *lg_rd_conf(const char *bootstrap, const struct lg_properties *plan,
-			    const struct lg_properties *phase, struct kt_err *err);
+/* A client's opaque pointer is its plan: the token refresh needs the login. */
+
+/* Kit defaults, then the plan's brokers, login and properties, then those of the phase (may be NULL). The log is
+ * dropped unless `debug` is set. NULL and KT_EUSAGE when librdkafka rejects a property. */
+rd_kafka_conf_t *lg_rd_conf(const struct lg_plan *plan, const struct lg_properties *phase, struct kt_err *err);
 /* KT_EUSAGE with librdkafka's words. */
 int lg_rd_set(rd_kafka_conf_t *conf, const char *name, const char *value, struct kt_err *err);
 /* rd_kafka_new(); takes conf in any case. */

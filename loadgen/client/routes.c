@@ -68,6 +68,8 @@ static int refresh(struct lg_routes *routes, struct kt_err *err)
 		return kt_fail(err, KT_EUNKNOWN, "no metadata of topic %s: %s", routes->topic,
 			       metadata->topics.n == 1 ? kw_error_name(metadata->topics.v[0].errorCode) :
 			       "it is not in the answer");
+	if (metadata->brokers.n > LG_LANES_MAX)
+		return kt_fail(err, KT_ELIMIT, "the cluster has more than %d brokers", LG_LANES_MAX);
 	take_leaders(routes, metadata);
 	routes->stale = false;
 	return 0;
@@ -105,9 +107,14 @@ int lg_routes_open(struct lg_routes *routes, const char *bootstrap, const struct
 	rc = refresh(routes, err);
 	for (int32_t p = 0; p < npartitions && rc == 0; p++) {
 		struct lg_lane *lane = routes->leaders[p] < 0 ? NULL : &routes->lanes[routes->leaders[p]];
+		struct kt_err why = {0};
 
-		if (lane && !lane->conn)
-			rc = open_lane(routes, lane, err);
+		if (!lane || lane->conn || lane->retry_at || open_lane(routes, lane, &why) == 0)
+			continue;
+		if (why.code == KT_ENET || why.code == KT_ECLOSED)   /* it may be restarting */
+			lg_lane_close(routes, lane);
+		else
+			rc = kt_fail(err, why.code, "%s", why.text);
 	}
 	return rc;
 }
@@ -122,11 +129,10 @@ void lg_routes_fini(struct lg_routes *routes)
 
 struct lg_lane *lg_routes_lane(struct lg_routes *routes, int32_t partition, struct kt_err *err)
 {
-	int64_t now = lg_now();
 	struct lg_lane *lane;
 
-	if (routes->stale && now >= routes->refresh_at) {
-		routes->refresh_at = now + BACKOFF;
+	if (routes->stale && lg_now() >= routes->refresh_at) {
+		routes->refresh_at = lg_now() + BACKOFF;
 		if (refresh(routes, err))
 			return NULL;
 	}
@@ -135,7 +141,7 @@ struct lg_lane *lg_routes_lane(struct lg_routes *routes, int32_t partition, stru
 		return NULL;
 	}
 	lane = &routes->lanes[routes->leaders[partition]];
-	if (!lane->conn && now >= lane->retry_at && open_lane(routes, lane, err))
+	if (!lane->conn && lg_now() >= lane->retry_at && open_lane(routes, lane, err))
 		lg_lane_close(routes, lane);
 	return lane->conn ? lane : NULL;
 }
@@ -153,33 +159,45 @@ void lg_routes_poll(struct lg_routes *routes, int64_t until, lg_lane_fn *readabl
 
 		if (!lane->conn)
 			continue;
+		if (kc_has_frame(lane->conn))   /* taken in during a write */
+			wait = 0;
 		lanes[n] = lane;
 		fds[n++] = (struct pollfd){.fd = kc_fd(lane->conn), .events = POLLIN};
 	}
 	if (wait < 0)
 		wait = 0;
 	ts = (struct timespec){.tv_sec = wait / LG_SECOND, .tv_nsec = wait % LG_SECOND};
-	if (ppoll(fds, n, &ts, NULL) <= 0)
+	if (ppoll(fds, n, &ts, NULL) < 0)
 		return;
 	for (nfds_t i = 0; i < n; i++)
-		if (fds[i].revents)
+		if (fds[i].revents || kc_has_frame(lanes[i]->conn))
 			readable(arg, lanes[i]);
 }
 
 int lg_lane_read(struct lg_lane *lane, lg_answer_fn *take, void *arg, struct kt_err *err)
 {
+	int64_t now = kc_now_ms();
 	const uint8_t *p;
 	size_t n;
 	int rc;
 
 	do {
-		rc = kc_read_frame(lane->conn, kc_now_ms(), &p, &n, err);
+		rc = kc_read_frame(lane->conn, now, &p, &n, err);
 		if (rc == KT_ETIMEOUT)
 			return 0;
 		if (rc == 0)
 			rc = take(arg, lane, p, n, err);
 	} while (rc == 0 && kc_has_frame(lane->conn));
 	return rc;
+}
+
+bool lg_lane_ready(struct lg_routes *routes, struct lg_lane *lane, int in_flight, struct kt_err *err)
+{
+	if (!kc_reauth_due(lane->conn))
+		return true;
+	if (in_flight == 0 && kc_log_in(lane->conn, kc_now_ms() + DIAL_MS, err))
+		lg_lane_close(routes, lane);
+	return in_flight == 0 && lane->conn;
 }
 
 void lg_lane_close(struct lg_routes *routes, struct lg_lane *lane)

@@ -5,7 +5,7 @@
 
 #include "lib/client/login.h"
 
-enum { LG_LANES_MAX = 64 };
+enum { LG_LANES_MAX = 1024 };
 
 /* The connection to one broker. */
 struct lg_lane {
@@ -47,6 +47,9 @@ void lg_routes_poll(struct lg_routes *routes, int64_t until, lg_lane_fn *readabl
  * took fails with, or why the connection can be read no more. */
 typedef int lg_answer_fn(void *arg, struct lg_lane *lane, const uint8_t *p, size_t n, struct kt_err *err);
 int lg_lane_read(struct lg_lane *lane, lg_answer_fn *take, void *arg, struct kt_err *err);
+/* May a request be sent? An expiring SASL session is renewed first, which waits until nothing is in flight. If that
+ * fails the lane is closed. */
+bool lg_lane_ready(struct lg_routes *routes, struct lg_lane *lane, int in_flight, struct kt_err *err);
 /* Closes the connection; it is opened again when it is needed. */
 void lg_lane_close(struct lg_routes *routes, struct lg_lane *lane);
 /* Does an answer with this code mean that another broker leads now? Then the routes become stale. */

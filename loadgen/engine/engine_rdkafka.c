@@ -3,18 +3,23 @@
  * The calling thread hands records over at their intended times; a second thread serves the delivery reports, so that a
  * sleeping pacer never delays the end of a latency.
  */
-#include <jansson.h>
-#include <pthread.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "loadgen/workload/clock.h"
 #include "loadgen/measure/load.h"
 #include "loadgen/client/rdclient.h"
+#include "loadgen/engine/deliveries.h"
+#include "loadgen/engine/transaction.h"
 
 #define REACH_MS 10000
+#define SPAN_BYTES 16384
 /* How long what is in flight may take after the user asked to stop. */
 #define STOP_FLUSH (5 * LG_SECOND)
+/* How long a due record waits for room in the queue. */
+#define ROOM_WAIT (30 * LG_SECOND)
 
 struct producer {
 	struct lg_load *load;
@@ -22,113 +27,11 @@ struct producer {
 	rd_kafka_topic_t *rkt;
 	uint8_t *value;
 	struct lg_schedule schedule;
-	uint64_t random;              /* picks illegal records */
-	pthread_t server;             /* of the delivery reports */
-	atomic_bool done;
+	uint64_t random;              /* picks illegal records and aborts */
+	int64_t index;                /* records so far */
+	int64_t blocked;              /* when the queue was last full */
+	int in_transaction;           /* records of the open transaction */
 };
-
-/* What a delivery report must know of its record. */
-struct delivery {
-	const struct lg_illegal *illegal;
-	int64_t intended, sent, sequence;
-	int32_t partition;
-};
-
-/* ---- delivery reports ---- */
-
-/* RD_KAFKA_RESP_ERR__INVALID_DIFFERENT_RECORD, which the headers of older releases lack. */
-enum { INVALID_DIFFERENT_RECORD = -138 };
-
-/* Refused by the broker for what the batch contains: as the illegal record that it is, or as a legal one that shares a
- * batch with one. librdkafka gives every record of the batch the same code; newer releases, which read record_errors,
- * may give the legal ones a code of their own. */
-static bool refusal_is_due(const struct lg_load *load, const struct delivery *delivery, int code)
-{
-	if (delivery->illegal && code == delivery->illegal->code)
-		return true;
-	if (code == INVALID_DIFFERENT_RECORD)
-		return !delivery->illegal && load->phase->illegal.n > 0;
-	return lg_illegal_mix_has_code(&load->phase->illegal, code);
-}
-
-static enum lg_fate fate_of(const struct lg_load *load, const struct delivery *delivery,
-			    const rd_kafka_message_t *message, bool *expected)
-{
-	int code = message->err;
-
-	*expected = code == 0 && !delivery->illegal;
-	if (code == 0)
-		return LG_ACKED;
-	if (refusal_is_due(load, delivery, code)) {
-		*expected = true;
-		return delivery->illegal ? LG_REFUSED : LG_REFUSED_WITH_BATCH;
-	}
-	/* what a stopped run still had in its queues proves nothing */
-	*expected = lg_stopped() && (code == RD_KAFKA_RESP_ERR__PURGE_QUEUE ||
-				     code == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT);
-	if (code == RD_KAFKA_RESP_ERR_INVALID_RECORD)
-		return LG_REFUSED;
-	return rd_kafka_message_status(message) == RD_KAFKA_MSG_STATUS_NOT_PERSISTED ? LG_FAILED : LG_UNKNOWN;
-}
-
-static void on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void *opaque)
-{
-	struct lg_load *load = ((struct producer *)opaque)->load;
-	struct delivery *delivery = message->_private;
-	int64_t now = lg_now();
-	bool expected;
-	enum lg_fate fate = fate_of(load, delivery, message, &expected);
-
-	(void)rk;
-	if (fate == LG_ACKED) {
-		lg_meter_acked(&load->meter, delivery->intended, delivery->sent, now);
-		load->last_acked = now;
-	}
-	if (message->err || delivery->illegal)
-		lg_outcomes_add(&load->outcomes, delivery->illegal, message->err, expected,
-				message->err ? rd_kafka_err2str(message->err) : "accepted");
-	lg_load_settle(load, delivery->partition, delivery->sequence, fate);
-	free(delivery);
-}
-
-static void on_error(rd_kafka_t *rk, int code, const char *reason, void *opaque)
-{
-	(void)rk;
-	(void)code;
-	lg_load_event(((struct producer *)opaque)->load, reason);
-}
-
-static json_int_t number(const json_t *object, const char *name)
-{
-	return json_integer_value(json_object_get(object, name));
-}
-
-/* librdkafka puts one batch of one partition into each Produce request. */
-static int on_stats(rd_kafka_t *rk, char *json, size_t n, void *opaque)
-{
-	struct lg_load *load = ((struct producer *)opaque)->load;
-	json_t *root = json_loadb(json, n, 0, NULL), *broker;
-	json_int_t requests = 0;
-	const char *name;
-
-	(void)rk;
-	json_object_foreach(json_object_get(root, "brokers"), name, broker)
-		requests += number(json_object_get(broker, "req"), "Produce");
-	if (requests > 0)
-		load->records_per_request = (double)number(root, "txmsgs") / (double)requests;
-	json_decref(root);
-	return 0;
-}
-
-static void *serve(void *arg)
-{
-	struct producer *producer = arg;
-
-	while (!atomic_load(&producer->done))
-		rd_kafka_poll(producer->rk, 50);
-	rd_kafka_poll(producer->rk, 0);
-	return NULL;
-}
 
 /* ---- set-up ---- */
 
@@ -142,7 +45,7 @@ static bool conf_is(const rd_kafka_conf_t *conf, const char *name, const char *v
 
 static void read_guarantee(struct lg_load *load, const rd_kafka_conf_t *conf)
 {
-	bool idempotent = conf_is(conf, "enable.idempotence", "true");
+	bool idempotent = conf_is(conf, "enable.idempotence", "true") || load->phase->transaction > 0;
 	bool no_retry = conf_is(conf, "message.send.max.retries", "0");
 
 	load->guarantee.kept = load->phase->acks != 0;
@@ -150,11 +53,27 @@ static void read_guarantee(struct lg_load *load, const rd_kafka_conf_t *conf)
 	load->guarantee.ordered = idempotent || no_retry || conf_is(conf, "max.in.flight", "1");
 }
 
-static rd_kafka_conf_t *make_conf(struct producer *producer, struct kt_err *err)
+/* Workers get different ids, or they would fence each other. */
+static int set_transactional_id(const struct lg_load *load, rd_kafka_conf_t *conf, struct kt_err *err)
 {
-	const struct lg_phase *phase = producer->load->phase;
-	rd_kafka_conf_t *conf = lg_rd_conf(producer->load->plan->bootstrap, &producer->load->plan->properties, NULL,
-					   err);
+	const char *given = lg_phase_property(load->plan, load->phase, "transactional.id");
+	char id[300];
+
+	if (load->phase->transaction == 0)
+		return given ? kt_fail(err, KT_EUSAGE, "transactional.id needs --transaction or \"transactions\"") : 0;
+	if (given && load->plan->worker.count == 0)
+		return 0;
+	if (given)
+		snprintf(id, sizeof id, "%.250s-%d", given, load->plan->worker.index);
+	else
+		snprintf(id, sizeof id, "kassay-loadgen-%016" PRIx64, load->run);
+	return lg_rd_set(conf, "transactional.id", id, err);
+}
+
+static rd_kafka_conf_t *make_conf(struct lg_load *load, struct kt_err *err)
+{
+	const struct lg_phase *phase = load->phase;
+	rd_kafka_conf_t *conf = lg_rd_conf(load->plan, &phase->properties, err);
 	char acks[16];
 
 	if (!conf)
@@ -162,27 +81,35 @@ static rd_kafka_conf_t *make_conf(struct producer *producer, struct kt_err *err)
 	snprintf(acks, sizeof acks, "%d", phase->acks);
 	if (lg_rd_set(conf, "acks", acks, err) ||
 	    lg_rd_set(conf, "compression.codec", kw_codec_name(phase->codec), err) ||
-	    lg_rd_set(conf, "statistics.interval.ms", "500", err))
+	    lg_rd_set(conf, "statistics.interval.ms", "500", err) || set_transactional_id(load, conf, err))
 		goto fail;
-	for (int i = 0; i < phase->properties.n; i++)
-		if (lg_rd_set(conf, phase->properties.v[i].name, phase->properties.v[i].value, err))
-			goto fail;
-	rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
-	rd_kafka_conf_set_error_cb(conf, on_error);
-	rd_kafka_conf_set_stats_cb(conf, on_stats);
-	rd_kafka_conf_set_opaque(conf, producer);
-	read_guarantee(producer->load, conf);
+	if (conf_is(conf, "delivery.report.only.error", "true")) {
+		kt_fail(err, KT_EUSAGE, "delivery.report.only.error would hide the acknowledgements to be verified");
+		goto fail;
+	}
+	lg_deliveries_configure(conf);
+	read_guarantee(load, conf);
 	return conf;
 fail:
 	rd_kafka_conf_destroy(conf);
 	return NULL;
 }
 
+int lg_rdkafka_check(struct lg_load *load, struct kt_err *err)
+{
+	rd_kafka_conf_t *conf = make_conf(load, err);
+
+	if (!conf)
+		return KT_EUSAGE;
+	rd_kafka_conf_destroy(conf);
+	return 0;
+}
+
 static int open_producer(struct producer *producer, struct kt_err *err)
 {
 	const struct lg_phase *phase = producer->load->phase;
 	const struct rd_kafka_metadata *metadata;
-	rd_kafka_conf_t *conf = make_conf(producer, err);
+	rd_kafka_conf_t *conf = make_conf(producer->load, err);
 	rd_kafka_resp_err_t code;
 
 	if (!conf || !(producer->rk = lg_rd_new(RD_KAFKA_PRODUCER, conf, err)))
@@ -195,102 +122,184 @@ static int open_producer(struct producer *producer, struct kt_err *err)
 	if (code)
 		return kt_fail(err, KT_ENET, "no metadata of topic %s: %s", phase->topic, rd_kafka_err2str(code));
 	rd_kafka_metadata_destroy(metadata);
-	return 0;
+	return phase->transaction > 0 ? lg_transactions_init(producer->rk, err) : 0;
 }
 
 /* ---- sending ---- */
 
-static void send_record(struct producer *producer, const struct lg_draft *draft, struct delivery *delivery)
+static int check_fatal(const struct producer *producer, struct kt_err *err)
 {
-	struct lg_load *load = producer->load;
-	int64_t sent = delivery->sent = lg_now(), intended = delivery->intended;
-	rd_kafka_resp_err_t code;
-	bool held = false;
+	char text[400];
 
-	/* once taken, the delivery belongs to librdkafka */
-	while ((code = lg_rd_produce(producer->rk, producer->rkt, draft, delivery)) == RD_KAFKA_RESP_ERR__QUEUE_FULL &&
-	       !lg_stopped()) {
-		held = true;
-		lg_pause(LG_MS);
-		sent = delivery->sent = lg_now();
-	}
-	load->counters.held += held;
-	if (code) {
-		bool stopped = code == RD_KAFKA_RESP_ERR__QUEUE_FULL && lg_stopped();
-
-		lg_outcomes_add(&load->outcomes, delivery->illegal, code, stopped, rd_kafka_err2str(code));
-		lg_load_settle(load, delivery->partition, delivery->sequence, LG_NOT_SENT);
-		free(delivery);
-		return;
-	}
-	load->last_sent = sent;
-	lg_meter_sent(&load->meter, intended, sent);
-	load->counters.sent++;
-	load->counters.operations++;
-	if (draft->value.n > 0)
-		load->counters.bytes += draft->value.n;
+	if (rd_kafka_fatal_error(producer->rk, text, sizeof text))
+		return kt_fail(err, KT_EPEER, "the producer failed fatally: %s", text);
+	return 0;
 }
 
-static int send_next(struct producer *producer, int64_t index, int64_t intended, struct kt_err *err)
+/* Waits for room in librdkafka's queue. An empty queue that is full will never take the record. */
+static rd_kafka_resp_err_t hand_over(struct producer *producer, const struct lg_draft *draft,
+				     struct lg_delivery *delivery, int32_t i, struct lg_span *span)
+{
+	for (bool empty = false;;) {
+		rd_kafka_resp_err_t code = lg_rd_produce(producer->rk, producer->rkt, draft, &delivery->index[i]);
+
+		if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || lg_stopped() || empty ||
+		    producer->blocked - span->intended > ROOM_WAIT)
+			return code;
+		lg_pause(LG_MS);
+		empty = rd_kafka_outq_len(producer->rk) == 0;
+		producer->blocked = lg_now();
+		if (lg_schedule_paced(&producer->schedule)) {   /* then the delivery has this one record */
+			delivery->span.sent = span->sent = producer->blocked;
+			delivery->span.held = span->held = true;
+		}
+	}
+}
+
+/* Settles the records from `sent` on, which librdkafka did not take. */
+static int drop_rest(struct producer *producer, struct lg_delivery *delivery, int32_t sent, rd_kafka_resp_err_t code,
+		     struct kt_err *err)
+{
+	struct lg_span rest = delivery->span;
+	bool full = code == RD_KAFKA_RESP_ERR__QUEUE_FULL;
+	/* the error that broke a transaction or the producer is reported by itself */
+	bool consequence = code == RD_KAFKA_RESP_ERR__STATE || code == RD_KAFKA_RESP_ERR__FATAL;
+
+	rest.first += sent;
+	rest.n -= sent;
+	for (int32_t i = 0; i < rest.n && !consequence; i++)
+		lg_load_outcome(producer->load, delivery->illegal, code, full && lg_stopped(), rd_kafka_err2str(code));
+	lg_load_settle(producer->load, &rest, LG_NOT_SENT);
+	lg_delivery_release(delivery, rest.n);
+	return code == RD_KAFKA_RESP_ERR__FATAL ? check_fatal(producer, err) : 0;
+}
+
+static int send_span(struct producer *producer, struct lg_span span, struct kt_err *err)
 {
 	struct lg_load *load = producer->load;
-	int32_t spread = lg_spread(&load->phase->shape, load->npartitions);
-	struct delivery *delivery = malloc(sizeof *delivery);
-	struct lg_draft draft;
-	struct lg_stamp stamp;
+	const struct lg_illegal *illegal = lg_illegal_pick(&load->phase->illegal, lg_random_unit(&producer->random));
+	int32_t spread = lg_spread(&load->phase->shape, load->npartitions), sent;
+	rd_kafka_resp_err_t code = RD_KAFKA_RESP_ERR_NO_ERROR;
+	struct lg_delivery *delivery;
+	int64_t bytes = 0;
 
+	span.first = lg_ledger_open(load->ledger, span.partition, span.n);
+	delivery = span.first < 0 ? NULL : lg_delivery_new(&span, illegal);
 	if (!delivery)
 		return kt_fail(err, KT_ENOMEM, "no memory for a record");
-	if (lg_load_stamp(load, (int32_t)(index % spread), intended, &stamp)) {
-		free(delivery);
-		return kt_fail(err, KT_ENOMEM, "no memory for the ledger");
+	for (sent = 0; sent < span.n; sent++) {
+		struct lg_draft draft;
+		struct lg_stamp stamp;
+
+		lg_load_stamp(load, span.partition, span.first + sent, span.intended, &stamp);
+		lg_draft_make(&draft, &load->phase->shape, &stamp, spread, producer->value);
+		if (illegal)
+			lg_load_spoil(load, illegal, &draft);
+		if ((code = hand_over(producer, &draft, delivery, sent, &span)))
+			break;
+		bytes += MAX(draft.value.n, 0);
 	}
-	lg_draft_make(&draft, &load->phase->shape, &stamp, spread, producer->value);
-	*delivery = (struct delivery){
-		.illegal = lg_illegal_pick(&load->phase->illegal, lg_random_unit(&producer->random)),
-		.intended = intended, .sequence = stamp.sequence, .partition = stamp.partition,
-	};
-	if (delivery->illegal)
-		delivery->illegal->spoil_record(&draft);
-	send_record(producer, &draft, delivery);
-	return 0;
+	if (sent > 0) {
+		load->last_sent = span.sent;
+		lg_meter_sent(&load->meter, span.intended, span.sent, sent);
+		load->counters.sent += sent;
+		load->counters.operations += sent;
+		load->counters.bytes += bytes;
+	}
+	load->counters.held += span.held;
+	return code ? drop_rest(producer, delivery, sent, code, err) : 0;
+}
+
+/* Waits for all delivery reports. */
+static void flush(struct producer *producer)
+{
+	int64_t give_up = INT64_MAX;
+
+	while (rd_kafka_flush(producer->rk, 50)) {
+		if (lg_stopped() && give_up == INT64_MAX)
+			give_up = lg_now() + STOP_FLUSH;
+		if (lg_now() >= give_up) {
+			rd_kafka_purge(producer->rk, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
+			rd_kafka_flush(producer->rk, 1000);
+			return;
+		}
+	}
+}
+
+/* The flush makes the records of an aborted transaction reach the log, where the broker has to hide them. */
+static int end_transaction(struct producer *producer, bool failed, struct kt_err *err)
+{
+	bool commit = !failed && lg_random_unit(&producer->random) >= producer->load->phase->abort_share;
+
+	flush(producer);
+	producer->in_transaction = 0;
+	lg_transaction_end(producer->rk, producer->load, commit, err);
+	producer->blocked = lg_now();
+	return err->code;
+}
+
+static int send_next(struct producer *producer, struct lg_span span, struct kt_err *err)
+{
+	int records = producer->load->phase->transaction;
+
+	if (records == 0)
+		return send_span(producer, span, err);
+	if (producer->in_transaction++ == 0 && lg_transaction_begin(producer->rk, err))
+		return err->code;
+	if (send_span(producer, span, err))
+		return err->code;
+	return producer->in_transaction == records ? end_transaction(producer, false, err) : 0;
+}
+
+/* How many records each partition gets in the next round. Without a rate all are due at once, so several share one
+ * reading of the clock and one update of the ledger. */
+static int32_t round_size(const struct producer *producer, int32_t spread)
+{
+	const struct lg_phase *phase = producer->load->phase;
+	int64_t left = (producer->schedule.count - producer->index) / spread;
+
+	if (lg_schedule_paced(&producer->schedule) || phase->illegal.n > 0 || phase->transaction > 0)
+		return 1;
+	return (int32_t)MAX(1, MIN(left, MIN(LG_DELIVERY_MAX, SPAN_BYTES / phase->shape.size_max)));
 }
 
 static int send_all(struct producer *producer, struct kt_err *err)
 {
 	struct lg_load *load = producer->load;
+	int32_t spread = lg_spread(&load->phase->shape, load->npartitions);
 	bool paced = lg_schedule_paced(&producer->schedule);
-	int64_t end = load->started + (int64_t)(load->phase->rate.seconds * 1e9), at;
-	int rc = 0;
+	struct lg_span span = {0};
+	int64_t at;
 
-	for (int64_t i = 0; rc == 0 && (at = lg_schedule_next(&producer->schedule)) >= 0; i++) {
-		int64_t intended = paced ? load->started + at : lg_now();
-
-		lg_sleep_until(intended);
-		if (lg_stopped() || (!paced && load->phase->rate.seconds > 0 && intended >= end))
-			return 0;
-		rc = send_next(producer, i, intended, err);
+	while (producer->index < producer->schedule.count && (at = lg_schedule_next(&producer->schedule)) >= 0) {
+		if (span.partition == 0)
+			span.n = round_size(producer, spread);
+		if (paced)
+			lg_sleep_until(load->started + at);
+		span.sent = lg_now();
+		span.intended = paced ? load->started + at : span.sent;
+		span.held = span.intended <= producer->blocked;
+		if (lg_stopped() || lg_load_over(load, span.intended) || send_next(producer, span, err))
+			break;
+		producer->index += span.n;
+		span.partition = (span.partition + 1) % spread;
 	}
-	load->complete = rc == 0;
-	return rc;
+	return producer->in_transaction > 0 ? end_transaction(producer, err->code != 0, err) : err->code;
 }
 
 /* ---- the end ---- */
 
-static void flush(struct producer *producer)
+/* After a leader change librdkafka resends records even with retries=0, which voids what that setting promises. */
+static void revise_guarantee(struct lg_load *load, struct lg_deliveries *deliveries)
 {
-	int64_t give_up = INT64_MAX;
+	const struct lg_counters *counters = &load->counters;
+	const rd_kafka_conf_t *conf = rd_kafka_conf(deliveries->rk);
 
-	while (rd_kafka_outq_len(producer->rk) > 0 && lg_now() < give_up) {
-		if (lg_stopped() && give_up == INT64_MAX)
-			give_up = lg_now() + STOP_FLUSH;
-		lg_pause(2 * LG_MS);
-	}
-	if (rd_kafka_outq_len(producer->rk) > 0) {
-		producer->load->complete = false;
-		rd_kafka_purge(producer->rk, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
-		rd_kafka_flush(producer->rk, 1000);
-	}
+	if (!load->plan->verify || !load->guarantee.once || conf_is(conf, "enable.idempotence", "true") ||
+	    lg_deliveries_transmitted(deliveries) == counters->acked + counters->refused + counters->refused_with_batch)
+		return;
+	load->guarantee.once = false;
+	load->guarantee.ordered = conf_is(conf, "max.in.flight", "1");
 }
 
 static void close_producer(struct producer *producer)
@@ -305,7 +314,8 @@ static void close_producer(struct producer *producer)
 int lg_rdkafka_run(struct lg_load *load, struct kt_err *err)
 {
 	struct producer producer = {.load = load, .random = lg_mix(load->plan->seed, load->number, 1)};
-	int rc = lg_schedule_init(&producer.schedule, &load->phase->rate, load->plan->seed + load->number, err);
+	struct lg_deliveries deliveries;
+	int rc = lg_schedule_init(&producer.schedule, &load->phase->rate, load->seed, err);
 
 	producer.value = malloc((size_t)load->phase->shape.size_max);
 	if (!producer.value)
@@ -313,15 +323,16 @@ int lg_rdkafka_run(struct lg_load *load, struct kt_err *err)
 	if (rc || (rc = open_producer(&producer, err)))
 		goto out;
 	lg_precise_timers();
-	if (pthread_create(&producer.server, NULL, serve, &producer)) {
-		rc = kt_fail(err, KT_ESYS, "cannot start a thread");
+	if ((rc = lg_deliveries_start(&deliveries, load, producer.rk, err)))
 		goto out;
-	}
 	load->started = lg_now();
-	rc = send_all(&producer, err);
+	send_all(&producer, err);
 	flush(&producer);
-	atomic_store(&producer.done, true);
-	pthread_join(producer.server, NULL);
+	revise_guarantee(load, &deliveries);
+	lg_deliveries_stop(&deliveries, err);
+	check_fatal(&producer, err);
+	rc = err->code;
+	load->complete = rc == 0 && !lg_stopped();
 out:
 	close_producer(&producer);
 	return rc;

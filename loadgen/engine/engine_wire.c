@@ -12,10 +12,11 @@
 #include "loadgen/workload/ring.h"
 #include "loadgen/client/routes.h"
 
-enum { API_PRODUCE = 0, VERSION_MIN = 9, VERSION_MAX = 12 };   /* from version 13 on topics are named by id */
-enum { AHEAD = 64 };
+enum { API_PRODUCE = 0, VERSION_MIN = 3, VERSION_MAX = 12 };   /* from version 13 on topics are named by id */
+enum { AHEAD = 64, RECORD_ERRORS_VERSION = 8, WRITE_BYTES = 256 << 10 };
 
 #define AHEAD_NS (100 * LG_MS)     /* nothing is encoded earlier than this before it is due */
+#define ENCODE_NS (LG_MS / 10)     /* longest stretch of encoding without a look at the connections */
 #define ANSWER_MS 30000
 #define STOP_WAIT (5 * LG_SECOND)
 
@@ -23,6 +24,7 @@ enum { AHEAD = 64 };
 struct flights {
 	struct lg_ring ring;
 	struct lg_parcel *parcels;     /* inFlight of them, NULL until the first */
+	struct kw_buf unwritten;       /* requests that are due together share one write */
 };
 
 struct wire {
@@ -36,7 +38,8 @@ struct wire {
 	struct lg_parcel ahead[AHEAD]; /* encoded parcels that are not sent yet */
 	struct lg_routes routes;
 	struct flights flights[LG_LANES_MAX];   /* by lane */
-	struct kw_buf frame;
+	int64_t blocked;               /* when a due request last found no leader or no room */
+	int64_t read_at;               /* arrival of the responses that are being handled */
 	struct kw_arena arena;
 	struct kt_err fatal;
 };
@@ -85,6 +88,7 @@ static void drop_lane(struct wire *wire, struct lg_lane *lane, bool expected, co
 		wire->load->guarantee.ordered = false;
 	for (; flights->ring.n > 0; lg_ring_drop(&flights->ring))
 		lg_parcel_give_up(oldest(flights), wire->load, expected, why);
+	kw_buf_clear(&flights->unwritten);
 	lg_lane_close(&wire->routes, lane);
 }
 
@@ -103,23 +107,20 @@ static void give_up(struct wire *wire, struct lg_lane *lane, const struct kt_err
 /* ---- encoding ahead ---- */
 
 /* Finds out when the next arrival is due. */
-static void look_ahead(struct wire *wire)
+static void look_ahead(struct wire *wire, int64_t now)
 {
-	double seconds = wire->load->phase->rate.seconds;
-
 	wire->next_at = wire->records_left > 0 ? lg_schedule_next(&wire->schedule) : -1;
-	if (!lg_schedule_paced(&wire->schedule) && seconds > 0 &&
-	    lg_now() >= wire->load->started + (int64_t)(seconds * 1e9))
+	if (lg_load_over(wire->load, lg_schedule_paced(&wire->schedule) ? wire->load->started + wire->next_at : now))
 		wire->next_at = -1;
 	wire->planned_all = wire->next_at < 0;
 }
 
 /* Encodes the next arrival if there is room and it is near enough. */
-static bool plan_next(struct wire *wire)
+static bool plan_next(struct wire *wire, int64_t now)
 {
 	const struct lg_phase *phase = wire->load->phase;
 	int32_t spread = lg_spread(&phase->shape, wire->load->npartitions), n = phase->batch;
-	int64_t intended = wire->load->started + wire->next_at, now = lg_now();
+	int64_t intended = wire->load->started + wire->next_at;
 	int place;
 
 	if (wire->planned_all || intended - now > AHEAD_NS || (place = lg_ring_take(&wire->ahead_ring)) < 0)
@@ -134,8 +135,19 @@ static bool plan_next(struct wire *wire)
 		return false;
 	wire->index++;
 	wire->records_left -= n;
-	look_ahead(wire);
+	look_ahead(wire, now);
 	return true;
+}
+
+/* Encodes arrivals for a short while, but not beyond the time at which the next request is due. */
+static void plan_some(struct wire *wire)
+{
+	int64_t now = lg_now(), until = now + ENCODE_NS, due = wire->ahead[wire->ahead_ring.first].intended;
+
+	if (wire->ahead_ring.n > 0 && due > now && due < until)
+		until = due;
+	while (now < until && !wire->fatal.code && plan_next(wire, now))
+		now = lg_now();
 }
 
 /* ---- sending ---- */
@@ -153,8 +165,9 @@ static int encode_request(struct wire *wire, struct lg_lane *lane, struct lg_par
 		.topicData = {&topic, 1},
 	};
 
-	kw_buf_clear(&wire->frame);
-	return kc_encode(lane->conn, API_PRODUCE, lane->version, &request, &wire->frame, &parcel->correlation, err);
+	parcel->no_record_errors = lane->version < RECORD_ERRORS_VERSION;
+	return kc_encode(lane->conn, API_PRODUCE, lane->version, &request, &flights_of(wire, lane)->unwritten,
+			 &parcel->correlation, err);
 }
 
 static void count_sent(struct wire *wire, const struct lg_parcel *parcel)
@@ -162,79 +175,96 @@ static void count_sent(struct wire *wire, const struct lg_parcel *parcel)
 	struct lg_load *load = wire->load;
 
 	load->last_sent = parcel->sent;
-	lg_meter_sent(&load->meter, parcel->intended, parcel->sent);
+	lg_meter_sent(&load->meter, parcel->intended, parcel->sent, 1);
 	load->counters.sent += parcel->n;
 	load->counters.operations++;
 	load->counters.bytes += parcel->value_bytes;
 }
 
-/* With acks=0 there is no answer: written is all that can be known. */
-static void settle_unanswered(struct wire *wire, const struct lg_parcel *parcel)
+static void write_lane(struct wire *wire, struct lg_lane *lane)
 {
-	struct lg_answer answer = {.expected = true};
+	static const struct lg_answer written = {.expected = true, .offset = LG_NO_OFFSET};
+	struct flights *flights = flights_of(wire, lane);
+	struct kt_err err;
 
-	lg_parcel_settle(parcel, wire->load, &answer, lg_now());
+	kt_err_init(&err);
+	if (kc_write(lane->conn, flights->unwritten.p, flights->unwritten.n, kc_now_ms() + ANSWER_MS, &err))
+		give_up(wire, lane, &err);
+	kw_buf_clear(&flights->unwritten);
+	/* With acks=0 there is no answer: written is all that can be known. */
+	for (; wire->load->phase->acks == 0 && !err.code && flights->ring.n > 0; lg_ring_drop(&flights->ring))
+		lg_parcel_settle(oldest(flights), wire->load, &written, lg_now());
 }
 
 /* False: it could not be encoded, which ends the run, and nothing was sent. */
-static bool write_parcel(struct wire *wire, struct lg_lane *lane, struct lg_parcel *flight, struct lg_parcel *parcel)
+static bool queue_parcel(struct wire *wire, struct lg_lane *lane, struct lg_parcel *flight, struct lg_parcel *parcel)
 {
-	struct kt_err err = {0};
-	int rc;
+	struct flights *flights = flights_of(wire, lane);
 
 	if (encode_request(wire, lane, parcel, &wire->fatal)) {
-		lg_ring_untake(&flights_of(wire, lane)->ring);
+		lg_ring_untake(&flights->ring);
 		return false;
 	}
 	parcel->sent = lg_now();
 	if (!lg_schedule_paced(&wire->schedule))
 		parcel->intended = parcel->sent;
 	count_sent(wire, parcel);
-	rc = kc_write(lane->conn, wire->frame.p, wire->frame.n, kc_now_ms() + ANSWER_MS, &err);
-	kw_buf_clear(&parcel->batch);
 	*flight = *parcel;
 	flight->batch = (struct kw_buf){0};
-	if (rc) {
-		give_up(wire, lane, &err);
-	} else if (wire->load->phase->acks == 0) {
-		settle_unanswered(wire, parcel);
-		lg_ring_untake(&flights_of(wire, lane)->ring);
-	}
+	if (flights->unwritten.n >= WRITE_BYTES || flights->ring.n == flights->ring.max)
+		write_lane(wire, lane);
 	return true;
 }
 
-/* Sends the first encoded parcel if it is due and can go out. A parcel that no broker takes within the time that an
+/* Queues the first encoded parcel if it is due and can go out. A parcel that no broker takes within the time that an
  * answer may take has failed; one that memory lacks for is not sent, and ends the run. */
-static bool send_due(struct wire *wire)
+static bool queue_due(struct wire *wire, int64_t now)
 {
 	struct lg_parcel *parcel = &wire->ahead[wire->ahead_ring.first], *flight = NULL;
-	struct kt_err err = {0};
 	struct lg_lane *lane;
+	struct kt_err err;
 
-	if (wire->ahead_ring.n == 0 || lg_now() < parcel->intended)
+	if (wire->ahead_ring.n == 0 || now < parcel->intended)
 		return false;
+	kt_err_init(&err);
 	lane = lg_routes_lane(&wire->routes, parcel->partition, &err);
-	if (lane)
+	if (lane && lg_lane_ready(&wire->routes, lane, flights_of(wire, lane)->ring.n, &err))
 		flight = new_flight(wire, flights_of(wire, lane), &err);
 	note(wire, &err);
 	if (err.code == KT_ENOMEM) {
 		wire->fatal = err;
 		return false;
 	}
-	if (!flight && lg_now() - parcel->intended < ANSWER_MS * LG_MS) {
-		wire->load->counters.held += parcel->sent == 0;
-		parcel->sent = -1;      /* held back: counted once */
+	if (!flight)
+		wire->blocked = lg_now();
+	if (!lane)
+		lg_outages_fail(&wire->load->outages, parcel->partition, parcel->intended);
+	if (!flight && now - parcel->intended < ANSWER_MS * LG_MS) {
+		parcel->sent = -1;      /* held back */
 		return false;
 	}
-	if (!flight) {
+	parcel->held = parcel->intended <= wire->blocked && lg_schedule_paced(&wire->schedule);
+	if (parcel->held)
+		wire->load->counters.held++;
+	if (!flight)
 		lg_parcel_give_up(parcel, wire->load, false,
 				  lane ? "no room on the connection for 30 s" : "no leader took it in time");
-		kw_buf_clear(&parcel->batch);
-	} else if (!write_parcel(wire, lane, flight, parcel)) {
+	else if (!queue_parcel(wire, lane, flight, parcel))
 		return false;
-	}
+	kw_buf_clear(&parcel->batch);
 	lg_ring_drop(&wire->ahead_ring);
 	return true;
+}
+
+static void send_due(struct wire *wire)
+{
+	int64_t now = lg_now();
+
+	while (!wire->fatal.code && queue_due(wire, now))
+		continue;
+	for (int i = 0; i < wire->routes.nlanes && !wire->fatal.code; i++)
+		if (wire->flights[i].unwritten.n > 0)
+			write_lane(wire, &wire->routes.lanes[i]);
 }
 
 /* ---- answers ---- */
@@ -254,12 +284,13 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	struct wire *wire = arg;
 	struct flights *flights = flights_of(wire, lane);
 	const struct lg_parcel *parcel = oldest(flights);
-	int64_t now = lg_now();
 	int32_t correlation;
 	struct lg_answer answer;
 	void *response;
 	int rc;
 
+	if (!wire->read_at)
+		wire->read_at = lg_now();
 	kw_arena_reset(&wire->arena);
 	rc = kc_decode(API_PRODUCE, lane->version, p, n, &wire->arena, &correlation, &response, err);
 	if (rc)
@@ -271,10 +302,11 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	if (!partition)
 		return kt_fail(err, KT_ECORRUPT, "an answer that is not about the partition of its request");
 	lg_parcel_judge(parcel, partition, &answer);
-	lg_parcel_settle(parcel, wire->load, &answer, now);
+	rc = lg_parcel_settle(parcel, wire->load, &answer, wire->read_at);
+	lg_load_throttled(wire->load, ((struct kw_ProduceResponse *)response)->throttleTimeMs);
 	lg_routes_heed(&wire->routes, answer.code);
 	lg_ring_drop(&flights->ring);
-	return 0;
+	return rc ? kt_fail(err, rc, "no memory for the ledger") : 0;
 }
 
 static bool overdue(const struct flights *flights)
@@ -290,6 +322,7 @@ static void read_lane(void *arg, struct lg_lane *lane)
 	struct wire *wire = arg;
 	struct kt_err err = {0};
 
+	wire->read_at = 0;
 	if (lg_lane_read(lane, take_answer, wire, &err) < 0)
 		give_up(wire, lane, &err);
 }
@@ -322,20 +355,19 @@ static int64_t next_wake(const struct wire *wire)
 	if (!wire->planned_all && wire->ahead_ring.n < AHEAD && wire->load->started + wire->next_at - AHEAD_NS < wake)
 		wake = wire->load->started + wire->next_at - AHEAD_NS;
 	if (wire->ahead_ring.n > 0 && parcel->sent < 0)      /* held back: an answer makes room, or the backoff ends */
-		return now + LG_MS;
+		return wake < now + LG_MS ? wake : now + LG_MS;
 	return wire->ahead_ring.n > 0 && parcel->intended < wake ? parcel->intended : wake;
 }
 
 static void run_load(struct wire *wire)
 {
-	look_ahead(wire);
+	look_ahead(wire, lg_now());
 	while (!lg_stopped() && !wire->fatal.code &&
 	       (!wire->planned_all || wire->ahead_ring.n > 0 || in_flight(wire) > 0)) {
-		/* one at a time, so that no encoding delays what becomes due meanwhile */
-		bool busy = send_due(wire) || (!wire->fatal.code && plan_next(wire));
-
+		send_due(wire);
+		plan_some(wire);
 		if (!wire->fatal.code)
-			wait_and_read(wire, busy ? 0 : next_wake(wire));
+			wait_and_read(wire, next_wake(wire));
 	}
 	wire->load->complete = !lg_stopped() && !wire->fatal.code;
 }
@@ -350,10 +382,10 @@ static void wind_down(struct wire *wire)
 	for (int i = 0; i < wire->routes.nlanes; i++)
 		drop_lane(wire, &wire->routes.lanes[i], true, "the run was stopped");
 	for (; wire->ahead_ring.n > 0; lg_ring_drop(&wire->ahead_ring)) {
-		struct lg_parcel *parcel = &wire->ahead[wire->ahead_ring.first];
+		struct lg_span span = lg_parcel_span(&wire->ahead[wire->ahead_ring.first]);
 
-		for (int32_t i = 0; i < parcel->n; i++)
-			lg_load_settle(wire->load, parcel->partition, parcel->first + i, LG_NOT_SENT);
+		if (span.n > 0)
+			lg_load_settle(wire->load, &span, LG_NOT_SENT);
 	}
 }
 
@@ -367,11 +399,11 @@ static int start(struct wire *wire, struct kt_err *err)
 	rate.from /= load->phase->batch;
 	rate.to /= load->phase->batch;
 	rate.count = (rate.count + load->phase->batch - 1) / load->phase->batch;
-	rc = lg_schedule_init(&wire->schedule, &rate, load->plan->seed + load->number, err);
+	rc = lg_schedule_init(&wire->schedule, &rate, load->seed, err);
 	if (rc == 0)
 		rc = lg_packer_init(&wire->packer, load, err);
 	if (rc == 0)
-		rc = lg_routes_open(&wire->routes, load->plan->bootstrap, &load->plan->login, load->phase->topic,
+		rc = lg_routes_open(&wire->routes, lg_plan_brokers(load->plan), &load->plan->login, load->phase->topic,
 				    load->npartitions, API_PRODUCE, VERSION_MIN, VERSION_MAX, err);
 	return rc;
 }
@@ -379,12 +411,13 @@ static int start(struct wire *wire, struct kt_err *err)
 static void fini(struct wire *wire)
 {
 	lg_routes_fini(&wire->routes);
-	for (int i = 0; i < LG_LANES_MAX; i++)
+	for (int i = 0; i < LG_LANES_MAX; i++) {
 		free(wire->flights[i].parcels);
+		kw_buf_fini(&wire->flights[i].unwritten);
+	}
 	for (int i = 0; i < AHEAD; i++)
 		kw_buf_fini(&wire->ahead[i].batch);
 	lg_packer_fini(&wire->packer);
-	kw_buf_fini(&wire->frame);
 	kw_arena_fini(&wire->arena);
 	free(wire);
 }
@@ -399,7 +432,6 @@ int lg_wire_run(struct lg_load *load, struct kt_err *err)
 	wire->load = load;
 	wire->ahead_ring.max = AHEAD;
 	kw_arena_init(&wire->arena, 64 << 20);
-	kw_buf_init(&wire->frame, 0);
 	for (int i = 0; i < AHEAD; i++)
 		kw_buf_init(&wire->ahead[i].batch, 0);
 	load->guarantee = (struct lg_guarantee){.kept = load->phase->acks != 0, .once = true, .ordered = true};

@@ -3,27 +3,23 @@
 #include <librdkafka/rdkafka.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+
+#include "lib/wire/errors.h"
 
 /* ---- encoding ---- */
 
 int lg_packer_init(struct lg_packer *packer, struct lg_load *load, struct kt_err *err)
 {
-	size_t n = (size_t)load->phase->batch;
-
 	*packer = (struct lg_packer){.load = load, .random = lg_mix(load->plan->seed, load->number, 1)};
-	packer->drafts = calloc(n, sizeof *packer->drafts);
-	packer->records = calloc(n, sizeof *packer->records);
-	packer->values = calloc(n, (size_t)load->phase->shape.size_max);
-	if (!packer->drafts || !packer->records || !packer->values)
-		return kt_fail(err, KT_ENOMEM, "no memory for batches of %zu records", n);
-	return 0;
+	packer->value = malloc((size_t)load->phase->shape.size_max);
+	return packer->value ? 0 : kt_fail(err, KT_ENOMEM, "no memory for a value");
 }
 
 void lg_packer_fini(struct lg_packer *packer)
 {
-	free(packer->drafts);
-	free(packer->records);
-	free(packer->values);
+	kw_buf_fini(&packer->area);
+	free(packer->value);
 }
 
 /* One to three indices below n, each set as likely as any other of its size. */
@@ -39,30 +35,30 @@ static void choose_bad(struct lg_packer *packer, struct lg_parcel *parcel)
 	}
 }
 
-static int draft_records(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_err *err)
+/* Fills the records area, and raises spec->maxTimestamp to that of the latest record. */
+static void put_records(struct lg_packer *packer, struct lg_parcel *parcel, struct kw_batch_spec *spec)
 {
 	const struct lg_shape *shape = &packer->load->phase->shape;
 	int32_t spread = lg_spread(shape, packer->load->npartitions);
 	int next_bad = 0;
 
 	for (int32_t i = 0; i < parcel->n; i++) {
-		struct lg_draft *draft = &packer->drafts[i];
+		struct lg_draft draft;
 		struct lg_stamp stamp;
 
-		if (lg_load_stamp(packer->load, parcel->partition, parcel->intended, &stamp)) {
-			parcel->n = i;
-			return kt_fail(err, KT_ENOMEM, "no memory for the ledger");
-		}
-		if (i == 0)
-			parcel->first = stamp.sequence;
-		lg_draft_make(draft, shape, &stamp, spread, packer->values + (size_t)i * (size_t)shape->size_max);
+		lg_load_stamp(packer->load, parcel->partition, parcel->first + i, parcel->intended, &stamp);
+		lg_draft_make(&draft, shape, &stamp, spread, packer->value);
 		if (next_bad < parcel->nbad && parcel->bad[next_bad] == i) {
-			parcel->illegal->spoil_record(draft);
+			lg_load_spoil(packer->load, parcel->illegal, &draft);
 			next_bad++;
 		}
-		parcel->value_bytes += draft->value.n > 0 ? draft->value.n : 0;
+		kw_record_put(&packer->area, &(struct kw_record){
+			.timestampDelta = draft.timestamp - spec->baseTimestamp, .offsetDelta = i, .key = draft.key,
+			.value = draft.value, .nheaders = draft.nheaders, .headers = draft.headers,
+		});
+		spec->maxTimestamp = MAX(spec->maxTimestamp, draft.timestamp);
+		parcel->value_bytes += MAX(draft.value.n, 0);
 	}
-	return 0;
 }
 
 static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_err *err)
@@ -71,16 +67,12 @@ static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_
 	int rc;
 
 	spec.attributes = (int16_t)packer->load->phase->codec;
-	spec.baseTimestamp = packer->drafts[0].timestamp;
-	for (int32_t i = 0; i < parcel->n; i++) {
-		struct lg_draft *draft = &packer->drafts[i];
-
-		packer->records[i] = (struct kw_record){
-			.timestampDelta = draft->timestamp - spec.baseTimestamp, .offsetDelta = i, .key = draft->key,
-			.value = draft->value, .nheaders = draft->nheaders, .headers = draft->headers,
-		};
-	}
-	rc = kw_batch_build(&spec, packer->records, parcel->n, &parcel->batch, err);
+	spec.baseTimestamp = spec.maxTimestamp = (parcel->intended + packer->load->wall_offset) / 1000000;
+	kw_buf_clear(&packer->area);
+	put_records(packer, parcel, &spec);
+	if (packer->area.failed)
+		return kw_buf_fail(&packer->area, err, "a batch of %d records is too large", (int)parcel->n);
+	rc = kw_batch_wrap(&spec, packer->area.p, packer->area.n, parcel->n, parcel->n - 1, &parcel->batch, err);
 	if (rc == 0 && parcel->illegal && parcel->illegal->spoil_batch)
 		parcel->illegal->spoil_batch(parcel->batch.p, parcel->batch.n);
 	return rc;
@@ -89,8 +81,6 @@ static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_
 int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct lg_illegal *illegal, int64_t intended,
 	    struct lg_parcel *parcel, struct kt_err *err)
 {
-	int rc;
-
 	parcel->partition = partition;
 	parcel->n = n;
 	parcel->illegal = illegal;
@@ -100,8 +90,11 @@ int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct
 	parcel->value_bytes = 0;
 	if (illegal && illegal->spoil_record)
 		choose_bad(packer, parcel);
-	rc = draft_records(packer, parcel, err);
-	return rc ? rc : encode(packer, parcel, err);
+	parcel->first = lg_ledger_open(packer->load->ledger, partition, n);
+	if (parcel->first >= 0)
+		return encode(packer, parcel, err);
+	parcel->n = 0;
+	return kt_fail(err, KT_ENOMEM, "no memory for the ledger");
 }
 
 /* ---- judging ---- */
@@ -109,6 +102,8 @@ int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct
 static bool lists_exactly(const struct lg_parcel *parcel,
 			  const struct kw_ProduceResponse_PartitionProduceResponse *partition)
 {
+	if (parcel->no_record_errors)
+		return true;
 	if (partition->recordErrors.n != parcel->nbad)
 		return false;
 	for (int i = 0; i < parcel->nbad; i++)
@@ -171,6 +166,7 @@ void lg_parcel_judge(const struct lg_parcel *parcel,
 
 	answer->text[0] = '\0';
 	answer->code = partition->errorCode;
+	answer->offset = partition->baseOffset;
 	answer->expected = answer->code == due && (due == 0 || lists_exactly(parcel, partition));
 	if (answer->code)
 		describe(partition, &text);
@@ -194,17 +190,15 @@ static bool is_bad(const struct lg_parcel *parcel, int32_t index)
 	return false;
 }
 
-/* Errors after which the batch may be in the log all the same. */
+/* Errors after which the batch may be in the log all the same. A leader that is replaced while it waits for its
+ * replicas returns NOT_LEADER_OR_FOLLOWER after the append. */
 static bool is_unsure(int code)
 {
-	return code == RD_KAFKA_RESP_ERR_UNKNOWN || code == RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT ||
-	       code == RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+	return code == KW_ERR_UNKNOWN_SERVER_ERROR || (lg_code_retriable(code) && code != KW_ERR_NOT_ENOUGH_REPLICAS);
 }
 
 static enum lg_fate fate_of(const struct lg_parcel *parcel, const struct lg_answer *answer, int32_t index)
 {
-	if (answer->code == 0)
-		return LG_ACKED;
 	if (parcel->illegal && answer->code == parcel->illegal->code)
 		return is_bad(parcel, index) ? LG_REFUSED : LG_REFUSED_WITH_BATCH;
 	/* no refusal was due, but it is one: nothing of the batch may be in the log */
@@ -213,22 +207,30 @@ static enum lg_fate fate_of(const struct lg_parcel *parcel, const struct lg_answ
 	return is_unsure(answer->code) ? LG_UNKNOWN : LG_FAILED;
 }
 
-void lg_parcel_settle(const struct lg_parcel *parcel, struct lg_load *load, const struct lg_answer *answer,
-		      int64_t now)
+struct lg_span lg_parcel_span(const struct lg_parcel *parcel)
 {
-	if (answer->code == 0) {
-		lg_meter_acked(&load->meter, parcel->intended, parcel->sent, now);
-		load->last_acked = now;
-	}
+	return (struct lg_span){.partition = parcel->partition, .n = parcel->n, .first = parcel->first,
+				.intended = parcel->intended, .sent = parcel->sent, .held = parcel->held};
+}
+
+int lg_parcel_settle(const struct lg_parcel *parcel, struct lg_load *load, const struct lg_answer *answer, int64_t now)
+{
+	struct lg_span span = lg_parcel_span(parcel);
+
 	if (answer->code || parcel->illegal)
-		lg_outcomes_add(&load->outcomes, parcel->illegal, answer->code, answer->expected, answer->text);
-	for (int32_t i = 0; i < parcel->n; i++)
-		lg_load_settle(load, parcel->partition, parcel->first + i, fate_of(parcel, answer, i));
+		lg_load_outcome(load, parcel->illegal, answer->code, answer->expected, answer->text);
+	if (answer->code == 0)
+		return lg_load_ack(load, &span, answer->offset, now);
+	span.n = 1;
+	for (int32_t i = 0; i < parcel->n; i++, span.first++)
+		lg_load_settle(load, &span, fate_of(parcel, answer, i));
+	return 0;
 }
 
 void lg_parcel_give_up(const struct lg_parcel *parcel, struct lg_load *load, bool expected, const char *why)
 {
-	lg_outcomes_add(&load->outcomes, parcel->illegal, RD_KAFKA_RESP_ERR__TRANSPORT, expected, why);
-	for (int32_t i = 0; i < parcel->n; i++)
-		lg_load_settle(load, parcel->partition, parcel->first + i, parcel->sent > 0 ? LG_UNKNOWN : LG_NOT_SENT);
+	struct lg_span span = lg_parcel_span(parcel);
+
+	lg_load_outcome(load, parcel->illegal, RD_KAFKA_RESP_ERR__TRANSPORT, expected, why);
+	lg_load_settle(load, &span, parcel->sent > 0 ? LG_UNKNOWN : LG_NOT_SENT);
 }

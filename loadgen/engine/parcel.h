@@ -18,6 +18,8 @@ struct lg_parcel {
 	int64_t value_bytes;
 	int64_t intended, sent;               /* ns of lg_now() */
 	int32_t correlation;
+	bool held;                            /* as in struct lg_span */
+	bool no_record_errors;                /* its version of Produce lacks them */
 	struct kw_buf batch;                  /* encoded; empty after it was sent */
 };
 
@@ -25,9 +27,8 @@ struct lg_parcel {
 struct lg_packer {
 	struct lg_load *load;
 	uint64_t random;
-	struct lg_draft *drafts;              /* `batch` of them */
-	struct kw_record *records;
-	uint8_t *values;
+	struct kw_buf area;                   /* the records of a batch, before compression */
+	uint8_t *value;
 };
 
 int lg_packer_init(struct lg_packer *packer, struct lg_load *load, struct kt_err *err);
@@ -42,15 +43,16 @@ int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct
 struct lg_answer {
 	bool expected;
 	int code;
+	int64_t offset;                       /* of the first record, or LG_NO_OFFSET */
 	char text[LG_OUTCOME_TEXT];           /* the broker's words, and if not expected what was expected */
 };
 
 /* Judges the answer without settling anything; now is the time of its arrival. */
 void lg_parcel_judge(const struct lg_parcel *parcel,
 		     const struct kw_ProduceResponse_PartitionProduceResponse *partition, struct lg_answer *answer);
-/* Settles all records of an answered parcel in ledger, counters, meter and outcomes. */
-void lg_parcel_settle(const struct lg_parcel *parcel, struct lg_load *load, const struct lg_answer *answer,
-		      int64_t now);
+/* Settles all records of an answered parcel in ledger, counters, meter and outcomes. KT_ENOMEM. */
+int lg_parcel_settle(const struct lg_parcel *parcel, struct lg_load *load, const struct lg_answer *answer, int64_t now);
+struct lg_span lg_parcel_span(const struct lg_parcel *parcel);
 /* The same for a parcel that will never be answered: whether it is in the log is unknown if it was sent. */
 void lg_parcel_give_up(const struct lg_parcel *parcel, struct lg_load *load, bool expected, const char *why);
 

@@ -10,7 +10,7 @@
 #include "loadgen/measure/outcome.h"
 #include "loadgen/client/rdclient.h"
 
-enum { BATCH = 1000 };
+enum { BATCH = 1000, HEADERS_MAX = 64 };
 
 struct reader_topic {
 	const char *name;
@@ -35,6 +35,7 @@ struct lg_reader {
 	_Atomic int64_t advanced;         /* lg_now() of the last record or end of partition */
 	pthread_mutex_t lock;             /* of target, position, finished and trouble of all partitions */
 	struct kh_hist latency;
+	struct lg_streams streams;
 };
 
 /* ---- set-up ---- */
@@ -53,10 +54,11 @@ int lg_reader_new(const struct lg_reader_opts *opts, lg_ledger_of *ledger_of, vo
 	reader->arg = arg;
 	pthread_mutex_init(&reader->lock, NULL);
 	if (kh_init_latency(&reader->latency, err) ||
-	    !(conf = lg_rd_conf(opts->plan->bootstrap, &opts->plan->properties, NULL, err)))
+	    !(conf = lg_rd_conf(opts->plan, NULL, err)))
 		return err->code;
 	if (lg_rd_set(conf, "enable.partition.eof", "true", err) ||
-	    lg_rd_set(conf, "auto.offset.reset", "error", err) ||
+	    lg_rd_set(conf, "auto.offset.reset", "error", err) || lg_rd_set(conf, "check.crcs", "true", err) ||
+	    (ledger_of && lg_rd_set(conf, "isolation.level", "read_committed", err)) ||
 	    lg_rd_set(conf, "fetch.wait.max.ms", "100", err)) {
 		rd_kafka_conf_destroy(conf);
 		return err->code;
@@ -106,57 +108,82 @@ void lg_reader_set_begin(struct lg_reader *reader, const char *topic, int32_t pa
 
 /* ---- one record ---- */
 
-/* The stamp lies in the value, or in a header when the value could not carry it. */
-static enum lg_payload_state read_stamp(const rd_kafka_message_t *message, struct lg_stamp *stamp, size_t *wrong)
+static void set_trouble(struct lg_reader *reader, struct lg_reader_partition *partition, const char *text)
 {
-	rd_kafka_headers_t *headers;
-	const void *value = NULL;
-	size_t n = 0;
-
-	if (rd_kafka_message_headers(message, &headers) == 0 &&
-	    rd_kafka_header_get_last(headers, LG_STAMP_HEADER, &value, &n) == 0 && value)
-		return lg_payload_read(value, n, stamp, wrong);
-	return lg_payload_read(message->payload, message->payload ? message->len : 0, stamp, wrong);
+	pthread_mutex_lock(&reader->lock);
+	if (!partition->trouble[0])
+		snprintf(partition->trouble, sizeof partition->trouble, "%s", text);
+	kt_clean(partition->trouble);
+	pthread_mutex_unlock(&reader->lock);
 }
 
-static void note_damage(struct lg_reader_partition *partition, const rd_kafka_message_t *message, const char *what,
-			size_t wrong)
+static struct kw_bytes bytes_of(const void *p, size_t n)
 {
-	partition->corrupt++;
+	return (struct kw_bytes){p, p ? (int32_t)n : -1};
+}
+
+static int32_t get_headers(const rd_kafka_message_t *message, struct kw_header *out)
+{
+	rd_kafka_headers_t *headers;
+	const void *value;
+	const char *name;
+	size_t size, n = 0;
+
+	if (rd_kafka_message_headers(message, &headers))
+		return 0;
+	for (; n < HEADERS_MAX && rd_kafka_header_get_all(headers, n, &name, &value, &size) == 0; n++)
+		out[n] = (struct kw_header){kw_str(name), bytes_of(value, size)};
+	return (int32_t)n;
+}
+
+static enum lg_payload_state check(const rd_kafka_message_t *message, uint32_t topic, uint64_t run,
+				   struct lg_stamp *stamp, char *damage)
+{
+	struct kw_header headers[HEADERS_MAX];
+	struct kw_record record = {
+		.key = bytes_of(message->key, message->key_len), .value = bytes_of(message->payload, message->len),
+		.headers = headers, .nheaders = get_headers(message, headers),
+	};
+	struct lg_received received = {.topic = topic, .partition = message->partition, .record = &record};
+	rd_kafka_timestamp_type_t type;
+
+	received.timestamp = rd_kafka_message_timestamp(message, &type);
+	received.has_create_time = type == RD_KAFKA_TIMESTAMP_CREATE_TIME;
+	return lg_record_check(&received, run, stamp, damage);
+}
+
+static void note_damage(struct lg_reader_partition *partition, int64_t offset, const char *what)
+{
 	if (!partition->damage[0])
-		snprintf(partition->damage, sizeof partition->damage,
-			 "offset %lld: %s (%zu bytes, wrong from byte %zu)", (long long)message->offset, what,
-			 message->len, wrong);
+		snprintf(partition->damage, sizeof partition->damage, "offset %lld: %s", (long long)offset, what);
 }
 
 static void judge(struct lg_reader *reader, struct reader_topic *topic, struct lg_reader_partition *partition,
 		  const rd_kafka_message_t *message)
 {
+	char damage[LG_DAMAGE_TEXT];
 	struct lg_ledger *ledger;
 	struct lg_stamp stamp;
-	size_t wrong;
-	enum lg_payload_state state = read_stamp(message, &stamp, &wrong);
+	enum lg_payload_state state = check(message, topic->id, reader->opts.run, &stamp, damage);
 
-	if (state == LG_PAYLOAD_FOREIGN || (reader->opts.run && state == LG_PAYLOAD_INTACT &&
-					    stamp.run != reader->opts.run)) {
+	if (state == LG_PAYLOAD_FOREIGN) {
 		partition->foreign++;
 		return;
 	}
 	ledger = reader->ledger_of ? reader->ledger_of(reader->arg, stamp.producer, topic->id) : NULL;
 	if (state == LG_PAYLOAD_CORRUPT) {
-		note_damage(partition, message, "the bytes differ from what was sent", wrong);
-	} else if (stamp.partition != partition->partition || stamp.topic != topic->id) {
-		note_damage(partition, message, "the record was sent to another partition", 0);
-		state = LG_PAYLOAD_CORRUPT;
+		note_damage(partition, message->offset, damage);
+		partition->corrupt++;
+		partition->stray += !ledger;
+		if (ledger)
+			lg_ledger_see_corrupt(ledger, LG_LIVE, partition->partition, -1);
+		return;
 	}
-	if (state == LG_PAYLOAD_INTACT)
-		kh_record(&reader->latency, lg_wall() - stamp.intended);
-	if (ledger && state == LG_PAYLOAD_INTACT)
-		lg_ledger_see(ledger, partition->partition, stamp.sequence);
-	else if (ledger)
-		lg_ledger_see_corrupt(ledger, partition->partition);
-	else
-		partition->stray += state == LG_PAYLOAD_CORRUPT;
+	kh_record(&reader->latency, lg_wall() - stamp.intended);
+	if (ledger)
+		lg_ledger_see(ledger, LG_LIVE, partition->partition, stamp.sequence, message->offset);
+	else if (!lg_streams_see(&reader->streams, &stamp))
+		set_trouble(reader, partition, "out of memory");
 }
 
 static struct reader_topic *topic_of(struct lg_reader *reader, const rd_kafka_topic_t *rkt)
@@ -167,12 +194,16 @@ static struct reader_topic *topic_of(struct lg_reader *reader, const rd_kafka_to
 	return NULL;
 }
 
-static void set_trouble(struct lg_reader *reader, struct lg_reader_partition *partition, const char *text)
+/* librdkafka would fetch a damaged batch again and again. */
+static void stop_at_bad_batch(struct lg_reader *reader, struct lg_reader_partition *partition, int64_t offset)
 {
-	pthread_mutex_lock(&reader->lock);
-	if (!partition->trouble[0])
-		snprintf(partition->trouble, sizeof partition->trouble, "%s", text);
-	pthread_mutex_unlock(&reader->lock);
+	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
+
+	note_damage(partition, offset, "the CRC of the batch is wrong");
+	partition->bad_batches = 1;
+	rd_kafka_topic_partition_list_add(list, partition->topic, partition->partition);
+	rd_kafka_pause_partitions(reader->rk, list);
+	rd_kafka_topic_partition_list_destroy(list);
 }
 
 /* librdkafka has a code of its own for what it does not do about an offset that the broker refuses. */
@@ -188,6 +219,8 @@ static void refuse(struct lg_reader *reader, struct lg_reader_partition *partiti
 		partition->out_of_range = true;
 		set_trouble(reader, partition, text);
 	} else {
+		if (message->err == RD_KAFKA_RESP_ERR__BAD_MSG && strstr(rd_kafka_message_errstr(message), "CRC"))
+			stop_at_bad_batch(reader, partition, message->offset);
 		set_trouble(reader, partition, rd_kafka_message_errstr(message));
 	}
 }
@@ -209,12 +242,15 @@ static void take(struct lg_reader *reader, const rd_kafka_message_t *message)
 	if (!topic || message->partition < 0 || message->partition >= topic->npartitions)
 		return;
 	partition = &topic->partitions[message->partition];
+	if (partition->bad_batches)
+		return;
 	if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
 		move_to(reader, partition, message->offset);
 	} else if (message->err) {
 		refuse(reader, partition, message);
 	} else {
 		partition->records++;
+		partition->last_record = message->offset + 1;
 		partition->bytes += (int64_t)(message->len + message->key_len);
 		judge(reader, topic, partition, message);
 		atomic_fetch_add(&reader->records, 1);
@@ -241,21 +277,20 @@ static size_t allowance(const struct lg_reader *reader, int64_t began)
 static void *read_on(void *arg)
 {
 	struct lg_reader *reader = arg;
-	rd_kafka_message_t *messages[BATCH];
 	int64_t began = lg_now();
 
 	while (!atomic_load(&reader->done)) {
 		size_t n = allowance(reader, began);
-		ssize_t got;
+		rd_kafka_message_t *message;
 
 		if (n == 0) {
 			lg_pause(LG_MS);
 			continue;
 		}
-		got = rd_kafka_consume_batch_queue(reader->queue, 50, messages, n);
-		for (ssize_t i = 0; i < got; i++) {
-			take(reader, messages[i]);
-			rd_kafka_message_destroy(messages[i]);
+		/* One by one: waiting for a batch to fill would add to the end-to-end latency. */
+		for (size_t i = 0; i < n && (message = rd_kafka_consume_queue(reader->queue, i == 0 ? 50 : 0)); i++) {
+			take(reader, message);
+			rd_kafka_message_destroy(message);
 		}
 		rd_kafka_poll(reader->rk, 0);
 	}
@@ -345,6 +380,7 @@ void lg_reader_free(struct lg_reader *reader)
 		rd_kafka_queue_destroy(reader->queue);
 	if (reader->rk)
 		rd_kafka_destroy(reader->rk);
+	lg_streams_fini(&reader->streams);
 	kh_fini(&reader->latency);
 	pthread_mutex_destroy(&reader->lock);
 	free(reader);
@@ -378,4 +414,9 @@ int64_t lg_reader_records(const struct lg_reader *reader)
 const struct kh_hist *lg_reader_latency(const struct lg_reader *reader)
 {
 	return &reader->latency;
+}
+
+const struct lg_streams *lg_reader_streams(const struct lg_reader *reader)
+{
+	return &reader->streams;
 }

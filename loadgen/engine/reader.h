@@ -9,6 +9,7 @@
 #include "lib/hist/hist.h"
 #include "loadgen/measure/ledger.h"
 #include "loadgen/workload/plan.h"
+#include "loadgen/measure/streams.h"
 
 struct lg_reader;
 
@@ -21,6 +22,8 @@ struct lg_reader_partition {
 	int64_t foreign;                  /* records that are not of this run */
 	int64_t corrupt, stray;           /* stray: corrupt ones that no ledger has been told of */
 	bool finished;
+	int64_t bad_batches;              /* 1 once a batch failed its CRC check */
+	int64_t last_record;              /* offset after the last record that was read */
 	bool out_of_range;                /* its trouble: the broker has nothing at the offset */
 	char damage[160];                 /* the first corrupt record, "" if none */
 	char trouble[160];                /* why the partition cannot be read on, "" if it can */
@@ -58,6 +61,8 @@ size_t lg_reader_count(const struct lg_reader *reader);
 const struct lg_reader_partition *lg_reader_at(const struct lg_reader *reader, size_t i);
 /* Records read so far; from any thread. */
 int64_t lg_reader_records(const struct lg_reader *reader);
+/* Only of a reader without ledgers. */
+const struct lg_streams *lg_reader_streams(const struct lg_reader *reader);
 /* From the intended time in the stamp to the moment of reading, in ns: both clocks must be of one machine. */
 const struct kh_hist *lg_reader_latency(const struct lg_reader *reader);
 

@@ -40,7 +40,7 @@ static void on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void 
 static rd_kafka_t *open_client(const struct lg_load *load, struct kt_err *err)
 {
 	const struct lg_plan *plan = load->plan;
-	rd_kafka_conf_t *conf = lg_rd_conf(plan->bootstrap, &plan->properties, &load->phase->properties, err);
+	rd_kafka_conf_t *conf = lg_rd_conf(plan, &load->phase->properties, err);
 
 	if (!conf)
 		return NULL;
@@ -89,15 +89,16 @@ static int show(struct lg_load *load, rd_kafka_t *rk, rd_kafka_topic_t *rkt, str
 	int rc = 0, n = 0;
 
 	for (; n < LG_VIEW_RECORDS && rc == 0; n++) {
+		int64_t sequence = lg_ledger_open(load->ledger, 0, 1);
 		struct lg_draft draft;
 
-		rc = lg_load_stamp(load, 0, lg_now(), &stamps[n]);
-		if (rc)
-			return kt_fail(err, rc, "no memory for the ledger");
+		if (sequence < 0)
+			return kt_fail(err, KT_ENOMEM, "no memory for the ledger");
+		lg_load_stamp(load, 0, sequence, lg_now(), &stamps[n]);
 		sightings[n] = (struct sighting){view, n, LG_UNKNOWN};
 		lg_draft_make(&draft, &load->phase->shape, &stamps[n], spread, value);
 		if (n == LG_VIEW_ILLEGAL)
-			view->illegal->spoil_record(&draft);
+			lg_load_spoil(load, view->illegal, &draft);
 		rc = produce(rk, rkt, &draft, &sightings[n], err);
 		if (rc)
 			sightings[n].fate = LG_NOT_SENT;
@@ -107,7 +108,7 @@ static int show(struct lg_load *load, rd_kafka_t *rk, rd_kafka_topic_t *rkt, str
 		rd_kafka_flush(rk, 1000);
 	}
 	for (int i = 0; i < n; i++)
-		lg_ledger_settle(load->ledger, 0, stamps[i].sequence, sightings[i].fate);
+		lg_ledger_settle(load->ledger, 0, stamps[i].sequence, 1, sightings[i].fate);
 	view->made = rc == 0;
 	return rc;
 }

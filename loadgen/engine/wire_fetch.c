@@ -6,7 +6,7 @@
 #include "kw_messages.h"
 #include "lib/wire/record_time.h"
 #include "loadgen/workload/clock.h"
-#include "loadgen/workload/payload.h"
+#include "loadgen/workload/record.h"
 #include "loadgen/workload/ring.h"
 #include "loadgen/client/routes.h"
 
@@ -123,7 +123,8 @@ static bool send_request(struct fetcher *fetcher, int32_t partition, int64_t int
 {
 	struct kt_err err = {0};
 	struct lg_lane *lane = lg_routes_lane(&fetcher->routes, partition, &err);
-	struct flight *flight = lane ? new_flight(fetcher, flights_of(fetcher, lane), &err) : NULL;
+	bool ready = lane && lg_lane_ready(&fetcher->routes, lane, flights_of(fetcher, lane)->ring.n, &err);
+	struct flight *flight = ready ? new_flight(fetcher, flights_of(fetcher, lane), &err) : NULL;
 	char *why = fetcher->stats->not_sent_why;
 
 	if (err.code == KT_ENOMEM)
@@ -139,7 +140,7 @@ static bool send_request(struct fetcher *fetcher, int32_t partition, int64_t int
 	};
 	if (encode(fetcher, lane, flight, &err) == 0) {
 		flight->sent = lg_now();
-		lg_meter_sent(&fetcher->stats->meter, intended, flight->sent);
+		lg_meter_sent(&fetcher->stats->meter, intended, flight->sent, 1);
 		fetcher->stats->requests++;
 		kc_write(lane->conn, fetcher->frame.p, fetcher->frame.n, kc_now_ms() + ANSWER_MS, &err);
 	} else {
@@ -155,20 +156,8 @@ static bool send_request(struct fetcher *fetcher, int32_t partition, int64_t int
 struct visit {
 	struct fetcher *fetcher;
 	const struct flight *flight;
-	int64_t base;                  /* offset of the batch */
+	const struct kw_batch *batch;
 };
-
-static enum lg_payload_state read_stamp(const struct kw_record *record, struct lg_stamp *stamp, size_t *wrong)
-{
-	struct kw_bytes bytes = record->value;
-
-	for (int32_t i = record->nheaders - 1; i >= 0; i--)
-		if (kw_str_is(record->headers[i].key, LG_STAMP_HEADER)) {
-			bytes = record->headers[i].value;
-			break;
-		}
-	return lg_payload_read(bytes.p, bytes.n < 0 ? 0 : (size_t)bytes.n, stamp, wrong);
-}
 
 static void note_damage(struct lg_fetch_stats *stats, const struct flight *flight, int64_t offset, const char *what)
 {
@@ -182,28 +171,27 @@ static int judge_record(void *arg, int32_t index, const struct kw_record *record
 {
 	struct visit *visit = arg;
 	struct lg_fetch_stats *stats = visit->fetcher->stats;
-	int64_t offset = visit->base + record->offsetDelta;
+	int64_t offset = visit->batch->baseOffset + record->offsetDelta;
 	struct lg_stamp stamp;
-	size_t wrong;
+	struct lg_received received =
+		lg_received_in(visit->fetcher->topic, visit->flight->partition, visit->batch, record);
+	char damage[LG_DAMAGE_TEXT];
 
 	(void)index;
 	if (offset < visit->flight->offset)
 		return 0;      /* a batch begins before the offset that was asked for */
 	stats->records++;
-	switch (read_stamp(record, &stamp, &wrong)) {
+	switch (lg_record_check(&received, 0, &stamp, damage)) {
 	case LG_PAYLOAD_FOREIGN:
 		stats->foreign++;
 		return 0;
 	case LG_PAYLOAD_INTACT:
-		if (stamp.topic == visit->fetcher->topic && stamp.partition == visit->flight->partition) {
-			stats->intact++;
-			return 0;
-		}
-		break;
+		stats->intact++;
+		return 0;
 	case LG_PAYLOAD_CORRUPT:
 		break;
 	}
-	note_damage(stats, visit->flight, offset, "the record is not as it was sent");
+	note_damage(stats, visit->flight, offset, damage);
 	return 0;
 }
 
@@ -217,7 +205,7 @@ static int read_records(struct fetcher *fetcher, const struct flight *flight, co
 
 	*next = flight->offset;
 	while (kw_batch_parse(records->p + at, n - at, &batch, NULL) == 0 && batch.magic == 2) {
-		struct visit visit = {fetcher, flight, batch.baseOffset};
+		struct visit visit = {fetcher, flight, &batch};
 		struct kt_err fault = {0};
 		enum kw_walk why;
 
@@ -251,7 +239,7 @@ static int take_partition(struct fetcher *fetcher, const struct flight *flight,
 	if (data->records.n > 0) {
 		stats->with_records++;
 		stats->bytes += data->records.n;
-		lg_meter_acked(&stats->meter, flight->intended, flight->sent, now);
+		lg_meter_acked(&stats->meter, flight->intended, flight->sent, now, 1);
 	} else {
 		stats->without_records++;
 		kh_record(&stats->empty, now - flight->intended);
@@ -283,6 +271,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		return kt_fail(err, KT_ECORRUPT, "an answer with correlation id %d where %d is due", (int)correlation,
 			       flight ? (int)flight->correlation : -1);
 	fetcher->stats->last = now;
+	fetcher->stats->throttled += response->throttleTimeMs > 0;
 	if (response->errorCode)
 		lg_outcomes_add(&fetcher->stats->outcomes, NULL, response->errorCode, false, "");
 	else if (response->responses.n != 1 || response->responses.v[0].partitions.n != 1 ||

@@ -27,7 +27,7 @@ struct lg_fetch_stats {
 	struct lg_meter meter;         /* lag of all, service and response of answers with records */
 	struct kh_hist empty;          /* response time of answers without */
 	struct lg_outcomes outcomes;   /* answers with an error */
-	int64_t requests, with_records, without_records, unanswered, held;
+	int64_t requests, with_records, without_records, unanswered, held, throttled;
 	int64_t not_sent;              /* requests for which there was no room, or no leader, for 30 s */
 	char not_sent_why[160];        /* of the last one */
 	int64_t records, bytes;        /* bytes of record batches */

@@ -3,19 +3,27 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-/* An entry: fate in the low three bits, readings above, which stop counting at SEEN_MAX. */
+/* The bits of an entry. */
 #define FATE 7u
-#define SEEN_ONE 8u
-#define SEEN_SHIFT 3
-#define SEEN_MAX 31u
+#define SEEN(pass) (8u << (pass))
+#define IN_PLACE 32u            /* the final read found it at its acknowledged offset, or it has none */
+#define ACCOUNTED 64u           /* missing, but counted as corrupt, expired or compacted */
+
+struct pass {
+	int64_t highest;            /* greatest sequence read */
+	int64_t duplicated, reordered, unsent_present, corrupt;
+};
 
 struct page {
 	pthread_mutex_t lock;
 	uint8_t *entries;
 	int64_t n, cap;
-	int64_t highest;            /* greatest sequence read, -1 at first */
-	int64_t reordered, unsent_present, corrupt;
+	int64_t transaction;        /* first entry of the open transaction */
+	struct lg_extents extents;
+	struct pass passes[LG_NPASSES];
+	int64_t expired, compacted;
 };
 
 struct lg_ledger {
@@ -70,21 +78,19 @@ void lg_tally_add(struct lg_tally *sum, const struct lg_tally *part)
 {
 	for (int i = 0; i < LG_NFATES; i++)
 		sum->fates[i] += part->fates[i];
-	sum->seen += part->seen;
-	sum->lost += part->lost;
-	sum->duplicated += part->duplicated;
-	sum->reordered += part->reordered;
-	sum->refused_present += part->refused_present;
-	sum->unacked_present += part->unacked_present;
-	sum->unsent_present += part->unsent_present;
-	sum->corrupt += part->corrupt;
+#define LG_X(member, name, text, violation) sum->member += part->member;
+	LG_FINDINGS(LG_X)
+#undef LG_X
 }
 
 int64_t lg_tally_violations(const struct lg_tally *tally, const struct lg_guarantee *guarantee)
 {
-	return (guarantee->kept ? tally->lost : 0) + (guarantee->once ? tally->duplicated : 0) +
-	       (guarantee->ordered ? tally->reordered : 0) + tally->refused_present + tally->unsent_present +
-	       tally->corrupt;
+	int64_t n = 0;
+
+#define LG_X(member, name, text, violation) n += (violation) ? tally->member : 0;
+	LG_FINDINGS(LG_X)
+#undef LG_X
+	return n;
 }
 
 int lg_ledger_new(int32_t npartitions, struct lg_ledger **out, struct kt_err *err)
@@ -99,10 +105,8 @@ int lg_ledger_new(int32_t npartitions, struct lg_ledger **out, struct kt_err *er
 		return kt_fail(err, KT_ENOMEM, "no memory for the ledger of %d partitions", (int)npartitions);
 	}
 	ledger->npartitions = npartitions;
-	for (int32_t i = 0; i < npartitions; i++) {
+	for (int32_t i = 0; i < npartitions; i++)
 		pthread_mutex_init(&ledger->pages[i].lock, NULL);
-		ledger->pages[i].highest = -1;
-	}
 	*out = ledger;
 	return 0;
 }
@@ -114,6 +118,7 @@ void lg_ledger_free(struct lg_ledger *ledger)
 	for (int32_t i = 0; i < ledger->npartitions; i++) {
 		pthread_mutex_destroy(&ledger->pages[i].lock);
 		free(ledger->pages[i].entries);
+		free(ledger->pages[i].extents.v);
 	}
 	free(ledger->pages);
 	free(ledger);
@@ -124,9 +129,9 @@ int32_t lg_ledger_partitions(const struct lg_ledger *ledger)
 	return ledger->npartitions;
 }
 
-static bool page_grow(struct page *page)
+static bool page_grow(struct page *page, int32_t n)
 {
-	int64_t cap = page->cap > 0 ? 2 * page->cap : 4096;
+	int64_t cap = 2 * page->cap + MAX(n, 4096);
 	uint8_t *entries = realloc(page->entries, (size_t)cap);
 
 	if (!entries)
@@ -136,94 +141,194 @@ static bool page_grow(struct page *page)
 	return true;
 }
 
-int64_t lg_ledger_open(struct lg_ledger *ledger, int32_t partition)
+static struct page *lock_page(struct lg_ledger *ledger, int32_t partition)
 {
-	struct page *page = &ledger->pages[partition];
+	pthread_mutex_lock(&ledger->pages[partition].lock);
+	return &ledger->pages[partition];
+}
+
+int64_t lg_ledger_open(struct lg_ledger *ledger, int32_t partition, int32_t n)
+{
+	struct page *page = lock_page(ledger, partition);
 	int64_t sequence = -1;
 
-	pthread_mutex_lock(&page->lock);
-	if (page->n < page->cap || page_grow(page)) {
-		sequence = page->n++;
-		page->entries[sequence] = LG_IN_FLIGHT;
+	if (page->n + n <= page->cap || page_grow(page, n)) {
+		sequence = page->n;
+		memset(page->entries + sequence, LG_IN_FLIGHT, (size_t)n);
+		page->n += n;
 	}
 	pthread_mutex_unlock(&page->lock);
 	return sequence;
 }
 
-void lg_ledger_settle(struct lg_ledger *ledger, int32_t partition, int64_t sequence, enum lg_fate fate)
+static void set_fates(uint8_t *entries, int64_t n, enum lg_fate fate)
 {
-	struct page *page = &ledger->pages[partition];
+	for (int64_t i = 0; i < n; i++)
+		entries[i] = (uint8_t)((entries[i] & ~FATE) | fate);
+}
 
-	pthread_mutex_lock(&page->lock);
-	page->entries[sequence] = (uint8_t)((page->entries[sequence] & ~FATE) | fate);
+void lg_ledger_settle(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int32_t n, enum lg_fate fate)
+{
+	struct page *page = lock_page(ledger, partition);
+
+	set_fates(page->entries + sequence, n, fate);
 	pthread_mutex_unlock(&page->lock);
 }
 
-static void page_see(struct page *page, int64_t sequence)
+bool lg_ledger_ack(struct lg_ledger *ledger, int32_t partition, const struct lg_extent *extent)
 {
+	struct page *page = lock_page(ledger, partition);
+	bool stored = lg_extents_add(&page->extents, extent);
+
+	set_fates(page->entries + extent->sequence, extent->count, LG_ACKED);
+	pthread_mutex_unlock(&page->lock);
+	return stored;
+}
+
+void lg_ledger_end_transaction(struct lg_ledger *ledger, enum lg_fate outcome)
+{
+	for (int32_t p = 0; p < ledger->npartitions; p++) {
+		struct page *page = lock_page(ledger, p);
+
+		for (int64_t i = page->transaction; i < page->n && outcome != LG_ACKED; i++)
+			if (may_be_present(page->entries[i] & FATE))
+				set_fates(page->entries + i, 1, outcome);
+		page->transaction = page->n;
+		pthread_mutex_unlock(&page->lock);
+	}
+}
+
+static bool is_in_place(const struct page *page, int64_t sequence, int64_t offset)
+{
+	const struct lg_extent *extent = lg_extents_find(&page->extents, sequence);
+
+	return !extent || extent->offset + (sequence - extent->sequence) == offset;
+}
+
+static void page_see(struct page *page, enum lg_pass which, int64_t sequence, int64_t offset)
+{
+	struct pass *pass = &page->passes[which];
 	uint8_t *entry;
 
 	if (sequence < 0 || sequence >= page->n) {
-		page->unsent_present++;
+		pass->unsent_present++;
 		return;
 	}
 	entry = &page->entries[sequence];
-	if (*entry < SEEN_ONE && sequence < page->highest)
-		page->reordered++;
-	if (sequence > page->highest)
-		page->highest = sequence;
-	if (*entry >> SEEN_SHIFT < SEEN_MAX)
-		*entry = (uint8_t)(*entry + SEEN_ONE);
+	if (*entry & SEEN(which))
+		pass->duplicated++;
+	else if (sequence < pass->highest)
+		pass->reordered++;
+	pass->highest = MAX(pass->highest, sequence);
+	*entry |= (uint8_t)SEEN(which);
+	if (which == LG_FINAL && is_in_place(page, sequence, offset))
+		*entry |= IN_PLACE;
 }
 
-void lg_ledger_see(struct lg_ledger *ledger, int32_t partition, int64_t sequence)
+void lg_ledger_see(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence, int64_t offset)
 {
 	struct page *page;
 
 	if (partition < 0 || partition >= ledger->npartitions)
 		return;
-	page = &ledger->pages[partition];
-	pthread_mutex_lock(&page->lock);
-	page_see(page, sequence);
+	page = lock_page(ledger, partition);
+	page_see(page, pass, sequence, offset);
 	pthread_mutex_unlock(&page->lock);
 }
 
-void lg_ledger_see_corrupt(struct lg_ledger *ledger, int32_t partition)
+void lg_ledger_see_corrupt(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence)
 {
+	struct page *page;
+
 	if (partition < 0 || partition >= ledger->npartitions)
 		return;
-	pthread_mutex_lock(&ledger->pages[partition].lock);
-	ledger->pages[partition].corrupt++;
-	pthread_mutex_unlock(&ledger->pages[partition].lock);
+	page = lock_page(ledger, partition);
+	page->passes[pass].corrupt++;
+	if (sequence >= 0 && sequence < page->n)
+		page->entries[sequence] |= ACCOUNTED;
+	pthread_mutex_unlock(&page->lock);
 }
 
-static void tally_entry(struct lg_tally *tally, enum lg_fate fate, int64_t readings)
+const struct lg_extents *lg_ledger_extents(const struct lg_ledger *ledger, int32_t partition)
 {
-	if (readings > 0) {
-		tally->seen++;
-		tally->duplicated += readings - 1;
-		tally->refused_present += !may_be_present(fate);
-		tally->unacked_present += may_be_present(fate) && !must_be_present(fate);
-	} else {
-		tally->lost += must_be_present(fate);
+	return &ledger->pages[partition].extents;
+}
+
+/* A record that a consumer has seen was committed, even if its producer never learned so. */
+static bool is_missing(unsigned entry)
+{
+	return !(entry & (SEEN(LG_FINAL) | ACCOUNTED)) &&
+	       (must_be_present(entry & FATE) || (may_be_present(entry & FATE) && (entry & SEEN(LG_LIVE))));
+}
+
+void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_fn *explain, void *arg)
+{
+	struct page *page = lock_page(ledger, partition);
+
+	for (int64_t i = 0; i < page->n; i++) {
+		enum lg_absence absence;
+
+		if (!is_missing(page->entries[i]))
+			continue;
+		absence = explain(arg, i, lg_extents_find(&page->extents, i));
+		page->expired += absence == LG_EXPIRED;
+		page->compacted += absence == LG_COMPACTED;
+		if (absence != LG_LOST)
+			page->entries[i] |= ACCOUNTED;
 	}
+	pthread_mutex_unlock(&page->lock);
+}
+
+/* Adds n entries of the same value. */
+static void tally_entries(struct lg_tally *tally, unsigned entry, int64_t n, bool with_readings)
+{
+	enum lg_fate fate = entry & FATE;
+
+	tally->fates[fate] += n;
+	if (entry & SEEN(LG_FINAL))
+		tally->seen += n;
+	if (with_readings && is_missing(entry))
+		tally->lost += n;
+	if (with_readings && (entry & (SEEN(LG_FINAL) | IN_PLACE | ACCOUNTED)) == SEEN(LG_FINAL))
+		tally->misplaced += n;
+	if (!(entry & (SEEN(LG_LIVE) | SEEN(LG_FINAL))))
+		return;
+	if (fate == LG_ABORTED)
+		tally->aborted_present += n;
+	else if (!may_be_present(fate))
+		tally->refused_present += n;
+	else if (!must_be_present(fate))
+		tally->unacked_present += n;
+}
+
+/* The number of entries from `first` on that equal it. */
+static int64_t run_length(const struct page *page, int64_t first)
+{
+	enum { STRIDE = 256 };
+	const uint8_t *p = page->entries + first, *last = page->entries + page->n - 1;
+
+	while (last - p >= STRIDE && memcmp(p, p + 1, STRIDE) == 0)
+		p += STRIDE;
+	while (p < last && p[0] == p[1])
+		p++;
+	return p - page->entries - first + 1;
 }
 
 void lg_ledger_tally(struct lg_ledger *ledger, int32_t partition, bool with_readings, struct lg_tally *tally)
 {
-	struct page *page = &ledger->pages[partition];
+	struct page *page = lock_page(ledger, partition);
+	const struct pass *live = &page->passes[LG_LIVE], *final = &page->passes[LG_FINAL];
 
-	memset(tally, 0, sizeof *tally);
-	pthread_mutex_lock(&page->lock);
-	for (int64_t i = 0; i < page->n; i++) {
-		enum lg_fate fate = page->entries[i] & FATE;
-
-		tally->fates[fate]++;
-		if (with_readings)
-			tally_entry(tally, fate, page->entries[i] >> SEEN_SHIFT);
+	*tally = (struct lg_tally){
+		.duplicated = MAX(live->duplicated, final->duplicated),
+		.reordered = MAX(live->reordered, final->reordered),
+		.unsent_present = MAX(live->unsent_present, final->unsent_present),
+		.corrupt = MAX(live->corrupt, final->corrupt),
+		.expired = page->expired, .compacted = page->compacted,
+	};
+	for (int64_t i = 0, n; i < page->n; i += n) {
+		n = run_length(page, i);
+		tally_entries(tally, page->entries[i], n, with_readings);
 	}
-	tally->reordered = page->reordered;
-	tally->unsent_present = page->unsent_present;
-	tally->corrupt = page->corrupt;
 	pthread_mutex_unlock(&page->lock);
 }

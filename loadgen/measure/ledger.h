@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "lib/text/err.h"
+#include "loadgen/measure/extents.h"
 
 /* X(symbol, name in results, may be in the log, must be in the log)
  *
@@ -22,7 +23,8 @@
 	X(LG_REFUSED_WITH_BATCH, "refused with batch", false, false)   \
 	X(LG_FAILED, "failed", false, false)                           \
 	X(LG_UNKNOWN, "unknown", true, false)                          \
-	X(LG_NOT_SENT, "not sent", false, false)
+	X(LG_NOT_SENT, "not sent", false, false)                       \
+	X(LG_ABORTED, "aborted", false, false)
 
 enum lg_fate {
 #define LG_X(symbol, name, may, must) symbol,
@@ -42,17 +44,27 @@ struct lg_guarantee {
 /* In words. */
 const char *lg_guarantee_text(const struct lg_guarantee *guarantee);
 
+/* X(member, name in results, text for people, is it a violation under `guarantee`) */
+#define LG_FINDINGS(X)                                                                      \
+	X(seen, "read", "read", false)                                                      \
+	X(lost, "lost", "lost", guarantee->kept)                                            \
+	X(duplicated, "duplicated", "duplicated", guarantee->once)                          \
+	X(reordered, "reordered", "reordered", guarantee->ordered)                          \
+	X(corrupt, "corrupt", "corrupt", true)                                              \
+	X(misplaced, "misplaced", "not at the acknowledged offset", true)                   \
+	X(refused_present, "refusedButPresent", "refused but present", true)                \
+	X(aborted_present, "abortedButVisible", "aborted but visible", true)                \
+	X(unsent_present, "neverSentButPresent", "never sent but present", true)            \
+	X(unacked_present, "unacknowledgedButPresent", "unacknowledged but present", false) \
+	X(expired, "expired", "expired", false)                                             \
+	X(compacted, "compacted", "compacted", false)
+
 /* The comparison, per partition or summed up. All in records. */
 struct lg_tally {
 	int64_t fates[LG_NFATES];
-	int64_t seen;               /* distinct records that were read */
-	int64_t lost;               /* acknowledged, not read */
-	int64_t duplicated;         /* readings beyond the first */
-	int64_t reordered;          /* first readings behind a record that was sent later */
-	int64_t refused_present;    /* refused or failed, and yet read */
-	int64_t unacked_present;    /* fate unknown, and read */
-	int64_t unsent_present;     /* a sequence number that was never given out */
-	int64_t corrupt;            /* stamped by this producer, but changed or in the wrong place */
+#define LG_X(member, name, text, violation) int64_t member;
+	LG_FINDINGS(LG_X)
+#undef LG_X
 };
 
 void lg_tally_add(struct lg_tally *sum, const struct lg_tally *part);
@@ -65,15 +77,38 @@ int lg_ledger_new(int32_t npartitions, struct lg_ledger **out, struct kt_err *er
 void lg_ledger_free(struct lg_ledger *ledger);
 int32_t lg_ledger_partitions(const struct lg_ledger *ledger);
 
-/* Opens an entry "in flight" and returns its sequence number; -1 when memory is exhausted. */
-int64_t lg_ledger_open(struct lg_ledger *ledger, int32_t partition);
-/* Writes down the fate of an open entry, once. */
-void lg_ledger_settle(struct lg_ledger *ledger, int32_t partition, int64_t sequence, enum lg_fate fate);
-/* Writes down a reading; partition and sequence may be any number. */
-void lg_ledger_see(struct lg_ledger *ledger, int32_t partition, int64_t sequence);
-void lg_ledger_see_corrupt(struct lg_ledger *ledger, int32_t partition);
+/* Offsets beyond this are not plausible, and would overflow sums. */
+#define LG_OFFSET_MAX (INT64_C(1) << 61)
 
-/* The comparison so far. Without readings (with_readings false) only the fates count. */
+/* Opens n entries "in flight" and returns the first sequence number; -1 when memory is exhausted. */
+int64_t lg_ledger_open(struct lg_ledger *ledger, int32_t partition, int32_t n);
+/* Writes down the fate of n open entries. */
+void lg_ledger_settle(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int32_t n, enum lg_fate fate);
+/* Settles entries as acknowledged at known offsets. False when memory for the offsets is exhausted. */
+bool lg_ledger_ack(struct lg_ledger *ledger, int32_t partition, const struct lg_extent *extent);
+/* Applies the outcome of a transaction (LG_ACKED, LG_ABORTED or LG_UNKNOWN) to all entries opened since the last
+ * one. They must be settled. */
+void lg_ledger_end_transaction(struct lg_ledger *ledger, enum lg_fate outcome);
+
+/* Records are read twice: while the load runs, and after the last step. Only the final read shows that a record was
+ * kept; anomalies count in both. */
+enum lg_pass { LG_LIVE, LG_FINAL, LG_NPASSES };
+
+/* Writes down a reading; partition and sequence may be any number. */
+void lg_ledger_see(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence, int64_t offset);
+/* sequence is -1 if the damaged record cannot be identified. An identified one does not count as lost too. */
+void lg_ledger_see_corrupt(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence);
+
+/* The acknowledged offsets; only once the phase has ended. */
+const struct lg_extents *lg_ledger_extents(const struct lg_ledger *ledger, int32_t partition);
+
+enum lg_absence { LG_LOST, LG_EXPIRED, LG_COMPACTED };
+/* extent is NULL if no offset was acknowledged for the record. */
+typedef enum lg_absence lg_absence_fn(void *arg, int64_t sequence, const struct lg_extent *extent);
+/* After the final read: asks, in sequence order, why each record that should be in the log is missing. */
+void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_fn *explain, void *arg);
+
+/* The comparison so far. Without a complete final read (with_readings false) nothing counts as lost. */
 void lg_ledger_tally(struct lg_ledger *ledger, int32_t partition, bool with_readings, struct lg_tally *tally);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "loadgen/workload/clock.h"
 
@@ -15,38 +16,59 @@ int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t numb
 	load->phase = &plan->phases[number];
 	load->number = number;
 	load->run = run;
+	load->seed = plan->seed + number + ((uint64_t)plan->worker.index << 32);
+	load->topic = lg_topic_id(load->phase->topic);
+	load->timeline = json_array();
 	load->npartitions = npartitions;
 	load->wall_offset = lg_wall() - lg_now();
 	pthread_mutex_init(&load->lock, NULL);
 	lg_outcomes_init(&load->outcomes);
 	rc = lg_meter_init(&load->meter, err);
+	if (rc == 0 && !lg_outages_init(&load->outages, npartitions))
+		rc = kt_fail(err, KT_ENOMEM, "out of memory");
 	return rc ? rc : lg_ledger_new(npartitions, &load->ledger, err);
 }
 
 void lg_load_fini(struct lg_load *load)
 {
 	lg_ledger_free(load->ledger);
+	lg_outages_fini(&load->outages);
+	json_decref(load->timeline);
 	lg_meter_fini(&load->meter);
 	lg_outcomes_fini(&load->outcomes);
 	pthread_mutex_destroy(&load->lock);
 }
 
-int lg_load_stamp(struct lg_load *load, int32_t partition, int64_t intended, struct lg_stamp *stamp)
+void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequence, int64_t intended,
+		   struct lg_stamp *stamp)
 {
-	stamp->run = load->run;
-	stamp->producer = load->number;
-	stamp->topic = lg_topic_id(load->phase->topic);
-	stamp->partition = partition;
-	stamp->intended = intended + load->wall_offset;
-	stamp->sequence = lg_ledger_open(load->ledger, partition);
-	stamp->seed = lg_mix(load->plan->seed + load->number, (uint64_t)partition, (uint64_t)stamp->sequence);
-	return stamp->sequence < 0 ? KT_ENOMEM : 0;
+	*stamp = (struct lg_stamp){
+		.run = load->run, .producer = load->number | (uint32_t)load->plan->worker.index << 16,
+		.topic = load->topic, .partition = partition, .sequence = sequence,
+		.intended = intended + load->wall_offset,
+		.seed = lg_mix(load->seed, (uint64_t)partition, (uint64_t)sequence),
+	};
 }
 
-void lg_load_settle(struct lg_load *load, int32_t partition, int64_t sequence, enum lg_fate fate)
+void lg_load_spoil(struct lg_load *load, const struct lg_illegal *illegal, struct lg_draft *draft)
+{
+	const struct lg_samples *invalid = &load->phase->shape.invalid;
+
+	if (strcmp(illegal->name, "invalid-payload") == 0)
+		draft->invalid = invalid->v[load->invalid_sent++ % invalid->n];
+	illegal->spoil_record(draft);
+	lg_draft_seal(draft);
+}
+
+/* The generator's own lateness is no unavailability of the broker. */
+static int64_t waiting_since(const struct lg_span *span)
+{
+	return span->held || span->sent <= 0 ? span->intended : span->sent;
+}
+
+void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fate fate)
 {
 	_Atomic int64_t *counters[LG_NFATES] = {
-		[LG_ACKED] = &load->counters.acked,
 		[LG_REFUSED] = &load->counters.refused,
 		[LG_REFUSED_WITH_BATCH] = &load->counters.refused_with_batch,
 		[LG_FAILED] = &load->counters.failed,
@@ -54,9 +76,71 @@ void lg_load_settle(struct lg_load *load, int32_t partition, int64_t sequence, e
 		[LG_NOT_SENT] = &load->counters.not_sent,
 	};
 
-	lg_ledger_settle(load->ledger, partition, sequence, fate);
-	if (counters[fate])
-		atomic_fetch_add_explicit(counters[fate], 1, memory_order_relaxed);
+	lg_ledger_settle(load->ledger, span->partition, span->first, span->n, fate);
+	*counters[fate] += span->n;
+	if (fate == LG_REFUSED || fate == LG_REFUSED_WITH_BATCH || lg_stopped())
+		return;
+	pthread_mutex_lock(&load->lock);
+	lg_outages_fail(&load->outages, span->partition, waiting_since(span));
+	pthread_mutex_unlock(&load->lock);
+}
+
+int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset, int64_t now)
+{
+	struct lg_extent extent = {
+		.sequence = span->first, .offset = MIN(MAX(offset, -LG_OFFSET_MAX), LG_OFFSET_MAX),
+		.count = (uint32_t)span->n, .second = (uint32_t)((now + load->wall_offset) / LG_SECOND),
+	};
+
+	lg_meter_acked(&load->meter, span->intended, span->sent, now, load->phase->engine == LG_WIRE ? 1 : span->n);
+	load->last_acked = now;
+	load->counters.acked += span->n;
+	pthread_mutex_lock(&load->lock);
+	lg_outages_ack(&load->outages, span->partition, waiting_since(span), now);
+	pthread_mutex_unlock(&load->lock);
+	if (offset != LG_NO_OFFSET)
+		return lg_ledger_ack(load->ledger, span->partition, &extent) ? 0 : KT_ENOMEM;
+	lg_ledger_settle(load->ledger, span->partition, span->first, span->n, LG_ACKED);
+	return 0;
+}
+
+void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int code, bool expected, const char *text)
+{
+	lg_outcomes_add(&load->outcomes, illegal, code, expected || lg_allowed_has(&load->phase->allowed, code), text);
+}
+
+void lg_load_throttled(struct lg_load *load, int32_t ms)
+{
+	if (ms <= 0)
+		return;
+	load->counters.throttled++;
+	load->counters.throttle_ms += ms;
+}
+
+bool lg_load_over(const struct lg_load *load, int64_t intended)
+{
+	double seconds = load->phase->rate.seconds;
+
+	return (seconds > 0 && intended > load->started + (int64_t)(seconds * 1e9)) ||
+	       (load->end && intended >= *load->end);
+}
+
+double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until)
+{
+	double asked = (load->phase->rate.from + load->phase->rate.to) / 2, seconds;
+
+	if (load->counters.operations == 0)
+		return 0;
+	seconds = (double)(load->last_sent - load->started) / 1e9;
+	if (asked > 0)
+		seconds += (double)load->counters.sent / (double)load->counters.operations / asked;
+	seconds = MAX(seconds, (double)(until - load->started) / 1e9);
+	return seconds > 0 ? (double)n / seconds : 0;
+}
+
+bool lg_load_too_unavailable(const struct lg_load *load)
+{
+	return load->phase->max_unavailable >= 0 && (double)load->outages.total / 1e9 > load->phase->max_unavailable;
 }
 
 int64_t lg_load_end(const struct lg_load *load)
@@ -69,5 +153,6 @@ void lg_load_event(struct lg_load *load, const char *text)
 	load->counters.events++;
 	pthread_mutex_lock(&load->lock);
 	snprintf(load->event, sizeof load->event, "%s", text);
+	kt_clean(load->event);
 	pthread_mutex_unlock(&load->lock);
 }

@@ -8,6 +8,7 @@
 #include "loadgen/measure/meter.h"
 #include "loadgen/measure/outcome.h"
 #include "loadgen/workload/plan.h"
+#include "loadgen/measure/outages.h"
 
 /* X(member, name in results): records unless the name says otherwise */
 #define LG_COUNTERS(X)                                                   \
@@ -21,6 +22,10 @@
 	X(operations, "operations")                                      \
 	X(bytes, "valueBytes")                                           \
 	X(held, "heldBack")                                              \
+	X(committed, "transactionsCommitted")                            \
+	X(aborted, "transactionsAborted")                                \
+	X(throttled, "throttledResponses")                               \
+	X(throttle_ms, "throttleMs")                                     \
 	X(events, "clientEvents")
 
 struct lg_counters {
@@ -34,6 +39,13 @@ struct lg_load {
 	const struct lg_phase *phase;
 	uint32_t number;             /* of the phase: the producer of its stamps */
 	uint64_t run;
+	uint64_t seed;               /* of this phase on this worker */
+	uint32_t topic;              /* lg_topic_id() */
+	int64_t origin;              /* start of the run, ns of lg_now() */
+	const _Atomic int64_t *end;  /* ns of lg_now() from which nothing more is due; may be NULL */
+	json_t *timeline;            /* one entry per second, by the ticker */
+	struct lg_outages outages;
+	size_t invalid_sent;         /* invalid payloads are sent in turn */
 	int64_t wall_offset;         /* lg_wall() - lg_now() */
 	int32_t npartitions;
 	struct lg_ledger *ledger;
@@ -45,7 +57,7 @@ struct lg_load {
 	int64_t started, last_sent, last_acked;   /* ns of lg_now(); 0: never */
 	double records_per_request;  /* 0: unknown */
 	bool complete;               /* the whole schedule was sent and every operation settled */
-	pthread_mutex_t lock;        /* of event */
+	pthread_mutex_t lock;        /* of event and outages */
 	char event[256];             /* the last thing the client complained about, "" if nothing */
 };
 
@@ -53,10 +65,33 @@ int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t numb
 		 int32_t npartitions, struct kt_err *err);
 void lg_load_fini(struct lg_load *load);
 
-/* The stamp of the record that the phase sends next to partition; opens its ledger entry. KT_ENOMEM. */
-int lg_load_stamp(struct lg_load *load, int32_t partition, int64_t intended, struct lg_stamp *stamp);
-/* Settles a record in ledger and counters. */
-void lg_load_settle(struct lg_load *load, int32_t partition, int64_t sequence, enum lg_fate fate);
+/* Consecutive records of one partition that share their times and their fate. */
+struct lg_span {
+	int32_t partition, n;
+	int64_t first;               /* sequence number */
+	int64_t intended, sent;      /* ns of lg_now() */
+	bool held;                   /* sent late because there was no leader or no room */
+};
+
+#define LG_NO_OFFSET INT64_MIN
+
+/* The stamp of the record with this sequence number. */
+void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequence, int64_t intended,
+		   struct lg_stamp *stamp);
+/* Makes a legal record illegal. From the sending thread. */
+void lg_load_spoil(struct lg_load *load, const struct lg_illegal *illegal, struct lg_draft *draft);
+/* Settles records that were not acknowledged. */
+void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fate fate);
+/* Settles records that were acknowledged at `offset` and the following ones, or LG_NO_OFFSET. KT_ENOMEM. */
+int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset, int64_t now);
+/* Counts a response. An error that the phase allows counts as expected. */
+void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int code, bool expected, const char *text);
+void lg_load_throttled(struct lg_load *load, int32_t ms);
+/* Has the phase ended by this time, although its schedule goes on? */
+bool lg_load_over(const struct lg_load *load, int64_t intended);
+/* n per second, from the start of the phase to `until` or to the end of the last arrival's slot in the schedule. */
+double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until);
+bool lg_load_too_unavailable(const struct lg_load *load);
 /* When the last thing happened: a record was sent or acknowledged. */
 int64_t lg_load_end(const struct lg_load *load);
 void lg_load_event(struct lg_load *load, const char *text);
@@ -64,6 +99,8 @@ void lg_load_event(struct lg_load *load, const char *text);
 /* The engines: send the whole phase, wait for what is in flight, return. KT_ENET or KT_ETIMEOUT when no broker can be
  * reached; what goes wrong later is in outcomes and ledger. */
 int lg_rdkafka_run(struct lg_load *load, struct kt_err *err);
+/* KT_EUSAGE if librdkafka, or the verification, cannot work with the properties of the phase. */
+int lg_rdkafka_check(struct lg_load *load, struct kt_err *err);
 int lg_wire_run(struct lg_load *load, struct kt_err *err);
 
 #endif

@@ -47,43 +47,37 @@ void lg_meter_fini(struct lg_meter *meter)
 	pthread_mutex_destroy(&meter->lock);
 }
 
-static void record(struct lg_meter *meter, enum lg_latency latency, int64_t ns)
+static void record(struct lg_meter *meter, enum lg_latency latency, int64_t ns, int64_t n)
 {
-	kh_record(&meter->total[latency], ns);
-	kh_record(&meter->interval[latency], ns);
+	kh_record_n(&meter->total[latency], ns, n);
+	kh_record_n(&meter->interval[latency], ns, n);
 }
 
-void lg_meter_sent(struct lg_meter *meter, int64_t intended, int64_t sent)
+void lg_meter_sent(struct lg_meter *meter, int64_t intended, int64_t sent, int64_t n)
 {
 	pthread_mutex_lock(&meter->lock);
-	record(meter, LG_LAG, sent - intended);
+	record(meter, LG_LAG, sent - intended, n);
 	pthread_mutex_unlock(&meter->lock);
 }
 
-void lg_meter_acked(struct lg_meter *meter, int64_t intended, int64_t sent, int64_t acked)
+void lg_meter_acked(struct lg_meter *meter, int64_t intended, int64_t sent, int64_t acked, int64_t n)
 {
 	pthread_mutex_lock(&meter->lock);
-	record(meter, LG_SERVICE, acked - sent);
-	record(meter, LG_RESPONSE, acked - intended);
+	record(meter, LG_SERVICE, acked - sent, n);
+	record(meter, LG_RESPONSE, acked - intended, n);
 	pthread_mutex_unlock(&meter->lock);
 }
 
-int lg_meter_log(struct lg_meter *meter, FILE *out, double begin, double length, struct kt_err *err)
+const struct kh_hist *lg_meter_take(struct lg_meter *meter, enum lg_latency latency)
 {
-	int rc = 0;
+	struct kh_hist empty = meter->spare;
 
-	for (int i = 0; i < LG_NLATENCIES && rc == 0; i++) {
-		struct kh_hist full;
-
-		pthread_mutex_lock(&meter->lock);
-		full = meter->interval[i];
-		meter->interval[i] = meter->spare;
-		pthread_mutex_unlock(&meter->lock);
-		rc = kh_log_interval(out, lg_latency_tag((enum lg_latency)i), begin, length, &full, err);
-		kh_reset(&full);
-		meter->spare = full;
-	}
-	return rc;
+	kh_reset(&empty);
+	pthread_mutex_lock(&meter->lock);
+	meter->spare = meter->interval[latency];
+	meter->interval[latency] = empty;
+	pthread_mutex_unlock(&meter->lock);
+	return &meter->spare;
 }
 
 int64_t lg_meter_percentile(struct lg_meter *meter, enum lg_latency latency, double percentile)

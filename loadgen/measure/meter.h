@@ -38,13 +38,13 @@ struct lg_meter {
 int lg_meter_init(struct lg_meter *meter, struct kt_err *err);
 void lg_meter_fini(struct lg_meter *meter);
 
-/* An operation was handed over. All times are ns of lg_now(). */
-void lg_meter_sent(struct lg_meter *meter, int64_t intended, int64_t sent);
-/* An operation was acknowledged. An unpaced one has no intended time: pass its sent time. */
-void lg_meter_acked(struct lg_meter *meter, int64_t intended, int64_t sent, int64_t acked);
+/* n operations were handed over. All times are ns of lg_now(). */
+void lg_meter_sent(struct lg_meter *meter, int64_t intended, int64_t sent, int64_t n);
+/* n operations were acknowledged. An unpaced one has no intended time: pass its sent time. */
+void lg_meter_acked(struct lg_meter *meter, int64_t intended, int64_t sent, int64_t acked, int64_t n);
 
-/* Writes what was recorded since the last call as lines of an interval log; begin and length in seconds. */
-int lg_meter_log(struct lg_meter *meter, FILE *out, double begin, double length, struct kt_err *err);
+/* Ends the running interval and returns its histogram, which is valid until the next call. For one thread only. */
+const struct kh_hist *lg_meter_take(struct lg_meter *meter, enum lg_latency latency);
 /* Of the whole phase so far, in ns. */
 int64_t lg_meter_percentile(struct lg_meter *meter, enum lg_latency latency, double percentile);
 

@@ -1,6 +1,5 @@
 #include "loadgen/measure/outcome.h"
 
-#include <librdkafka/rdkafka.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -39,12 +38,9 @@ void lg_outcomes_add(struct lg_outcomes *outcomes, const struct lg_illegal *ille
 	pthread_mutex_lock(&outcomes->lock);
 	outcomes->unexpected += !expected;
 	outcome = row(outcomes, illegal, code, expected);
-	if (outcome && outcome->count++ == 0)
+	if (outcome && outcome->count++ == 0) {
 		snprintf(outcome->text, sizeof outcome->text, "%s", text ? text : "");
+		kt_clean(outcome->text);
+	}
 	pthread_mutex_unlock(&outcomes->lock);
-}
-
-const char *lg_code_name(int code)
-{
-	return code < -1 ? rd_kafka_err2name((rd_kafka_resp_err_t)code) : kw_error_name(code);
 }

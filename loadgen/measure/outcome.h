@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "loadgen/workload/illegal.h"
+#include "loadgen/workload/allowed.h"
 
 enum { LG_OUTCOMES_MAX = 64, LG_OUTCOME_TEXT = 640 };
 
@@ -31,8 +32,5 @@ void lg_outcomes_fini(struct lg_outcomes *outcomes);
 /* From any thread. */
 void lg_outcomes_add(struct lg_outcomes *outcomes, const struct lg_illegal *illegal, int code, bool expected,
 		     const char *text);
-
-/* "INVALID_RECORD" or librdkafka's "_MSG_TIMED_OUT". */
-const char *lg_code_name(int code);
 
 #endif

@@ -7,13 +7,14 @@
 #include <string.h>
 
 #include "loadgen/workload/clock.h"
+#include "loadgen/measure/hist_json.h"
 
 struct lg_ticker {
 	struct lg_load *load;
 	FILE *log;
 	bool progress;
 	int64_t start, logged;        /* lg_now() */
-	int64_t acked;                /* at the last tick */
+	int64_t acked, errors;        /* at the last tick */
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t wake;
@@ -32,18 +33,36 @@ static void show(struct lg_ticker *ticker, int64_t now)
 		last > 0 ? (double)(acked - ticker->acked) / last : 0,
 		(long long)(counters->refused + counters->refused_with_batch), (long long)counters->failed,
 		(double)lg_meter_percentile(&ticker->load->meter, LG_RESPONSE, 99) / 1e6);
+}
+
+static void add_to_timeline(struct lg_ticker *ticker, double length, const struct kh_hist *response)
+{
+	const struct lg_counters *counters = &ticker->load->counters;
+	json_int_t acked = counters->acked, errors = counters->failed + counters->unknown + counters->not_sent;
+	json_t *entry = json_pack("{s:f, s:f, s:I, s:I}", "at", (double)(ticker->logged - ticker->load->origin) / 1e9,
+				  "seconds", length, "acked", acked - ticker->acked, "errors", errors - ticker->errors);
+
+	lg_hist_put_percentiles(entry, response);
+	json_array_append_new(ticker->load->timeline, entry);
 	ticker->acked = acked;
+	ticker->errors = errors;
 }
 
 static void tick(struct lg_ticker *ticker)
 {
 	int64_t now = lg_now();
+	double begin = (double)(ticker->logged - ticker->start) / 1e9, length = (double)(now - ticker->logged) / 1e9;
 
 	if (ticker->progress)
 		show(ticker, now);
-	if (ticker->log)
-		lg_meter_log(&ticker->load->meter, ticker->log, (double)(ticker->logged - ticker->start) / 1e9,
-			     (double)(now - ticker->logged) / 1e9, &ticker->err);
+	for (enum lg_latency latency = 0; latency < LG_NLATENCIES; latency++) {
+		const struct kh_hist *hist = lg_meter_take(&ticker->load->meter, latency);
+
+		if (ticker->log)
+			kh_log_interval(ticker->log, lg_latency_tag(latency), begin, length, hist, &ticker->err);
+		if (latency == LG_RESPONSE)
+			add_to_timeline(ticker, length, hist);
+	}
 	ticker->logged = now;
 }
 
@@ -58,8 +77,10 @@ static void *keep_ticking(void *arg)
 
 		while (!ticker->done && rc == 0)
 			rc = pthread_cond_timedwait(&ticker->wake, &ticker->lock, &until);
-		tick(ticker);
+		if (!ticker->done)
+			tick(ticker);
 	}
+	tick(ticker);
 	pthread_mutex_unlock(&ticker->lock);
 	return NULL;
 }

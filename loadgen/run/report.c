@@ -1,19 +1,16 @@
 #include "loadgen/run/report.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 
-#include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
-
-static double per_second(int64_t n, int64_t from, int64_t to)
-{
-	return to > from ? (double)n / ((double)(to - from) / 1e9) : 0;
-}
+#include "loadgen/run/around.h"
+#include "loadgen/run/members.h"
+#include "loadgen/run/print.h"
 
 const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 {
 	int64_t lag = kh_percentile(&load->meter.total[LG_LAG], 99);
+	bool late = lag > LG_LAG_LIMIT && lag * 4 > kh_percentile(&load->meter.total[LG_RESPONSE], 99);
 
 	buf[0] = '\0';
 	if (load->phase->rate.from + load->phase->rate.to == 0)
@@ -24,7 +21,7 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 			 "and the schedule lag reached %.1f ms (p99): the broker, or the client's settings, take less "
 			 "than this rate",
 			 (int64_t)load->counters.held, (double)lag / 1e6);
-	else if (lag > LG_LAG_LIMIT)
+	else if (late)
 		snprintf(buf, size, "the generator was the limit: its own schedule lag reached %.1f ms (p99), so the "
 			 "response times are not the broker's", (double)lag / 1e6);
 	return buf;
@@ -37,7 +34,8 @@ static void report_plan(const struct lg_load *load, FILE *out)
 	const struct lg_phase *phase = load->phase;
 	const struct lg_plan_rate *rate = &phase->rate;
 
-	fprintf(out, "\nphase %s: topic %s (%d partition%s), engine %s, acks=%s, codec %s\n", phase->name, phase->topic,
+	lg_printf(out, "\nphase %s: topic %s ", phase->name, phase->topic);
+	fprintf(out, "(%d partition%s), engine %s, acks=%s, codec %s\n",
 		(int)load->npartitions, load->npartitions == 1 ? "" : "s", lg_engine_names[phase->engine],
 		phase->acks < 0 ? "all" : phase->acks == 0 ? "0" : "1", kw_codec_name(phase->codec));
 	fprintf(out, "  asked        ");
@@ -59,18 +57,27 @@ static void report_counts(const struct lg_load *load, FILE *out)
 	const struct lg_counters *counters = &load->counters;
 
 	fprintf(out, "  sent         %-10" PRId64 " %.1f records/s, %.3f MB/s of values", (int64_t)counters->sent,
-		per_second(counters->sent, load->started, load->last_sent),
-		per_second(counters->bytes, load->started, load->last_sent) / 1e6);
+		lg_load_rate(load, counters->sent, load->last_sent),
+		lg_load_rate(load, counters->bytes, load->last_sent) / 1e6);
 	if (load->records_per_request > 0)
 		fprintf(out, ", %.1f records per request", load->records_per_request);
 	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s\n", (int64_t)counters->acked,
-		per_second(counters->acked, load->started, lg_load_end(load)));
+		lg_load_rate(load, counters->acked, lg_load_end(load)));
 	fprintf(out, "  refused      %-10" PRId64 " refused with batch %" PRId64 ", failed %" PRId64
 		", unknown %" PRId64, (int64_t)counters->refused, (int64_t)counters->refused_with_batch,
 		(int64_t)counters->failed, (int64_t)counters->unknown);
 	if (counters->not_sent > 0)
 		fprintf(out, ", not sent %" PRId64, (int64_t)counters->not_sent);
 	fputc('\n', out);
+	if (load->phase->transaction > 0)
+		fprintf(out, "  transactions committed %" PRId64 ", aborted %" PRId64 "\n",
+			(int64_t)counters->committed, (int64_t)counters->aborted);
+	if (load->outages.n > 0)
+		fprintf(out, "  unavailable  %.1f s in %d period%s\n", (double)load->outages.total / 1e9,
+			load->outages.n, load->outages.n == 1 ? "" : "s");
+	if (counters->throttled > 0)
+		fprintf(out, "  throttled    %" PRId64 " responses, for %.1f s in all: a quota limits this client\n",
+			(int64_t)counters->throttled, (double)counters->throttle_ms / 1e3);
 }
 
 /* "-" where nothing was measured. */
@@ -150,6 +157,14 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		tally.refused_present, tally.unacked_present);
 	if (tally.unsent_present > 0)
 		fprintf(out, "               never sent but present %" PRId64 "\n", tally.unsent_present);
+	if (tally.misplaced > 0)
+		fprintf(out, "               not at the acknowledged offset %" PRId64 "\n", tally.misplaced);
+	if (load->phase->transaction > 0)
+		fprintf(out, "               aborted %" PRId64 ", aborted but visible %" PRId64 "\n",
+			tally.fates[LG_ABORTED], tally.aborted_present);
+	if (tally.expired + tally.compacted > 0)
+		fprintf(out, "               expired %" PRId64 ", compacted %" PRId64 "\n", tally.expired,
+			tally.compacted);
 }
 
 static void report_phase(const struct lg_run *run, int i, FILE *out)
@@ -186,147 +201,62 @@ static void report_reader(const struct lg_run *run, FILE *out)
 
 	if (!run->reader)
 		return;
-	for (size_t i = 0; i < lg_reader_count(run->reader); i++) {
-		const struct lg_reader_partition *at = lg_reader_at(run->reader, i);
+	for (size_t i = 0; i < run->nlogs; i++) {
+		const struct lg_log_check *at = &run->logs[i];
 
 		foreign += at->foreign;
 		if (at->damage[0])
-			fprintf(out, "  corrupt in %s-%d: %s\n", at->topic, (int)at->partition, at->damage);
+			lg_printf(out, "  corrupt in %s-%d: %s\n", at->topic, (int)at->partition, at->damage);
 	}
+	fprintf(out, "  note: the broker also served the verifying consumer during the load\n");
 	if (foreign > 0)
 		fprintf(out, "  %" PRId64 " records of others were in the same partitions\n", foreign);
 }
 
-static void report_steps(const struct lg_run *run, FILE *out)
+static void report_steps(const json_t *result, FILE *out)
 {
-	int ok = 0;
+	json_t *steps = json_object_get(result, "steps"), *step;
+	size_t i, ok = 0;
 
-	for (int i = 0; run->steps && i < run->plan->nsteps; i++)
-		ok += lg_steps_result(run->steps, i)->ok;
-	if (run->plan->nsteps > 0)
-		fprintf(out, "\nsteps: %d of %d as expected\n", ok, run->plan->nsteps);
+	json_array_foreach(steps, i, step)
+		ok += json_is_true(json_object_get(step, "ok"));
+	if (json_array_size(steps) > 0)
+		fprintf(out, "\nsteps: %zu of %zu as expected\n", ok, json_array_size(steps));
+	lg_around_print(result, out);
 }
 
-/* ---- violations, the first few ---- */
-
-struct listing {
-	FILE *out;
-	int left;                 /* lines that may still be printed */
-};
-
-static void __attribute__((format(printf, 2, 3))) list(struct listing *listing, const char *fmt, ...)
+void lg_report_verdict(const json_t *result, FILE *out)
 {
-	va_list ap;
+	enum { SHOWN = 16 };
+	json_int_t violations = lg_integer(result, "violations");
+	const json_t *findings = json_object_get(result, "findings");
+	const char *doubt = lg_string(result, "doubt");
 
-	if (listing->left-- <= 0)
-		return;
-	fputs("  ", listing->out);
-	va_start(ap, fmt);
-	vfprintf(listing->out, fmt, ap);
-	va_end(ap);
-	fputc('\n', listing->out);
-}
-
-static void list_answers(struct listing *listing, const struct lg_load *load)
-{
-	for (int i = 0; i < load->outcomes.n; i++) {
-		const struct lg_outcome *outcome = &load->outcomes.v[i];
-
-		if (!outcome->expected)
-			list(listing, "%s: %" PRId64 " %s %s%s: %s (%d)", load->phase->name, outcome->count,
-			     outcome->illegal ? outcome->illegal->name : "legal",
-			     load->phase->engine == LG_WIRE ? "batch" : "record",
-			     outcome->count == 1 ? "" : load->phase->engine == LG_WIRE ? "es" : "s",
-			     lg_code_name(outcome->code), outcome->code);
-	}
-}
-
-static void list_records(struct listing *listing, const struct lg_load *load, const struct lg_tally *tally)
-{
-	const struct {
-		const char *what;
-		int64_t n;
-		bool violation;
-	} kinds[] = {
-		{"lost", tally->lost, load->guarantee.kept},
-		{"duplicated", tally->duplicated, load->guarantee.once},
-		{"reordered", tally->reordered, load->guarantee.ordered},
-		{"corrupt", tally->corrupt, true},
-		{"refused but present", tally->refused_present, true},
-		{"never sent but present", tally->unsent_present, true},
-	};
-
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-		if (kinds[i].violation && kinds[i].n > 0)
-			list(listing, "%s: %" PRId64 " record%s %s", load->phase->name, kinds[i].n,
-			     kinds[i].n == 1 ? "" : "s", kinds[i].what);
-}
-
-static void list_step(struct listing *listing, int i, const struct lg_step_result *result)
-{
-	char message[240];
-
-	snprintf(message, sizeof message, "%s%.200s", result->message[0] ? ": " : "", result->message);
-	kt_clean(message);
-	if (result->done)
-		list(listing, "step %d: %s, got %s (%d)%s", i + 1, result->why, kw_error_name(result->error),
-		     result->error, message);
-	else
-		list(listing, "step %d: %s", i + 1, result->why);
-}
-
-static void report_violations(const struct lg_run *run, FILE *out)
-{
-	enum { SHOWN = 8 };
-	struct listing listing = {out, SHOWN};
-
-	for (int i = 0; i < run->plan->nphases; i++) {
-		struct lg_tally tally;
-
-		lg_run_tally(run, i, -1, &tally);
-		list_answers(&listing, &run->phases[i].load);
-		list_records(&listing, &run->phases[i].load, &tally);
-	}
-	for (size_t i = 0; run->reader && i < lg_reader_count(run->reader); i++) {
-		const struct lg_reader_partition *at = lg_reader_at(run->reader, i);
-
-		if (at->stray > 0)
-			list(&listing, "%s-%d: %" PRId64 " record%s corrupt, of no phase that sends there", at->topic,
-			     (int)at->partition, at->stray, at->stray == 1 ? "" : "s");
-	}
-	for (int i = 0; run->steps && i < run->plan->nsteps; i++) {
-		const struct lg_step_result *result = lg_steps_result(run->steps, i);
-
-		if (!result->ok && (result->done || !run->stopped))
-			list_step(&listing, i, result);
-	}
-	if (listing.left < 0)
-		fprintf(out, "  and %d more kinds\n", -listing.left);
-}
-
-static void report_verdict(const struct lg_run *run, FILE *out)
-{
-	int64_t violations = lg_run_violations(run);
-
-	if (violations > 0) {
-		fprintf(out, "\nFAILED: %" PRId64 " violation%s\n", violations, violations == 1 ? "" : "s");
-		report_violations(run, out);
-	} else if (!run->doubt[0])
+	report_steps(result, out);
+	if (violations > 0)
+		fprintf(out, "\nFAILED: %lld violation%s\n", violations, violations == 1 ? "" : "s");
+	else if (!doubt[0])
 		fprintf(out, "\nok\n");
-	if (run->doubt[0])
-		fprintf(out, "%sinconclusive: %s\n", violations > 0 ? "also " : "\n", run->doubt);
+	for (size_t i = 0; i < json_array_size(findings) && i < SHOWN; i++)
+		lg_printf(out, "  %s\n", json_string_value(json_array_get(findings, i)));
+	if (json_array_size(findings) > SHOWN)
+		fprintf(out, "  and %zu more kinds\n", json_array_size(findings) - SHOWN);
+	if (doubt[0])
+		lg_printf(out, "%sinconclusive: %s\n", violations > 0 ? "also " : "\n", doubt);
 }
 
 void lg_report(const struct lg_run *run, FILE *out)
 {
 	const char *name = run->plan->name;
+	json_t *result = lg_result_json(run);
 
-	fprintf(out, "\n%s%srun %016" PRIx64 " against %s, seed %" PRIu64 ", %.1f s\n", name ? name : "",
+	lg_printf(out, "\n%s%srun %016" PRIx64 " against %s, seed %" PRIu64 ", %.1f s\n", name ? name : "",
 		name ? ": " : "", run->id, run->plan->bootstrap, run->plan->seed, run->seconds);
 	for (int i = 0; i < run->plan->nphases; i++)
 		report_phase(run, i, out);
 	report_reader(run, out);
-	report_steps(run, out);
-	report_verdict(run, out);
+	if (result)
+		lg_report_verdict(result, out);
+	json_decref(result);
 	fflush(out);
 }

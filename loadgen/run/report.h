@@ -15,6 +15,10 @@
 const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size);
 
 void lg_report(const struct lg_run *run, FILE *out);
+/* One line for each kind of violation, as a new array of strings. */
+json_t *lg_violations_json(const struct lg_run *run);
+/* Prints the end of a report from a result: steps, violations and verdict. */
+void lg_report_verdict(const json_t *result, FILE *out);
 /* The three latencies, as a table. */
 void lg_report_latencies(const struct lg_meter *meter, FILE *out);
 
@@ -26,5 +30,7 @@ json_t *lg_fetch_json(const struct lg_reader *reader, const char *target, double
 json_t *lg_wire_fetch_json(const struct lg_fetch_stats *stats, const char *target);
 /* Writes directory/result.json. KT_EFILE, KT_ENOMEM. */
 int lg_result_write(json_t *result, const char *directory, struct kt_err *err);
+/* Writes directory/report.html, which plots the result of a run, a merge or a cost measurement. */
+int lg_html_write(const json_t *result, const char *directory, struct kt_err *err);
 
 #endif

@@ -5,6 +5,8 @@
 #include "lib/wire/message.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/run/report.h"
+#include "loadgen/measure/hist_json.h"
+#include "loadgen/run/around.h"
 
 /* ---- members; one that finds no memory is left out ---- */
 
@@ -41,29 +43,12 @@ static void put_text(json_t *object, const char *name, const char *s)
 
 /* ---- numbers ---- */
 
-static json_t *hist_json(const struct kh_hist *hist)
-{
-	static const struct { const char *name; double percentile; } percentiles[] = {
-		{"p50", 50}, {"p90", 90}, {"p99", 99}, {"p99.9", 99.9}, {"p99.99", 99.99},
-	};
-	json_t *object = json_object();
-
-	put_int(object, "count", hist->total);
-	put_int(object, "min", kh_min(hist));
-	put_real(object, "mean", kh_mean(hist));
-	for (size_t i = 0; i < sizeof percentiles / sizeof percentiles[0]; i++)
-		put_int(object, percentiles[i].name, kh_percentile(hist, percentiles[i].percentile));
-	put_int(object, "max", kh_max(hist));
-	put_int(object, "clamped", hist->clamped);
-	return object;
-}
-
 static json_t *latencies_json(const struct lg_meter *meter)
 {
 	json_t *object = json_object();
 
 	for (int i = 0; i < LG_NLATENCIES; i++)
-		json_object_set_new(object, lg_latency_tag((enum lg_latency)i), hist_json(&meter->total[i]));
+		json_object_set_new(object, lg_latency_tag((enum lg_latency)i), lg_hist_json(&meter->total[i]));
 	return object;
 }
 
@@ -76,14 +61,9 @@ static json_t *tally_json(const struct lg_tally *tally, bool with_readings)
 	json_object_set_new(object, "fates", fates);
 	if (!with_readings)
 		return object;
-	put_int(object, "read", tally->seen);
-	put_int(object, "lost", tally->lost);
-	put_int(object, "duplicated", tally->duplicated);
-	put_int(object, "reordered", tally->reordered);
-	put_int(object, "corrupt", tally->corrupt);
-	put_int(object, "refusedButPresent", tally->refused_present);
-	put_int(object, "unacknowledgedButPresent", tally->unacked_present);
-	put_int(object, "neverSentButPresent", tally->unsent_present);
+#define LG_X(member, name, text, violation) put_int(object, name, tally->member);
+	LG_FINDINGS(LG_X)
+#undef LG_X
 	return object;
 }
 
@@ -162,19 +142,14 @@ static json_t *partitions_json(const struct lg_run *run, int i)
 	return array;
 }
 
-static double rate(int64_t n, int64_t from, int64_t to)
-{
-	return from && to > from ? (double)n / ((double)(to - from) / 1e9) : 0;
-}
-
 static json_t *rates_json(const struct lg_load *load)
 {
 	json_t *object = json_object();
 
 	put_real(object, "askedFrom", load->phase->rate.from);
 	put_real(object, "askedTo", load->phase->rate.to);
-	put_real(object, "sent", rate(load->counters.sent, load->started, load->last_sent));
-	put_real(object, "acked", rate(load->counters.acked, load->started, lg_load_end(load)));
+	put_real(object, "sent", lg_load_rate(load, load->counters.sent, load->last_sent));
+	put_real(object, "acked", lg_load_rate(load, load->counters.acked, lg_load_end(load)));
 	put_real(object, "recordsPerRequest", load->records_per_request);
 	return object;
 }
@@ -187,6 +162,41 @@ static json_t *guarantee_json(const struct lg_guarantee *guarantee)
 	put_bool(object, "once", guarantee->once);
 	put_bool(object, "ordered", guarantee->ordered);
 	return object;
+}
+
+static json_t *outages_json(const struct lg_load *load)
+{
+	json_t *array = json_array();
+
+	for (int i = 0; i < load->outages.n; i++) {
+		const struct lg_outage *outage = &load->outages.v[i];
+
+		json_array_append_new(array, json_pack("{s:f, s:f}", "at", (double)(outage->from - load->origin) / 1e9,
+						       "seconds", (double)(outage->to - outage->from) / 1e9));
+	}
+	return array;
+}
+
+static json_t *lost_json(const struct lg_run *run, int phase)
+{
+	json_t *array = json_array();
+
+	for (const struct lg_lost_range *range = run->lost; range < run->lost + run->nlost; range++) {
+		json_t *object;
+
+		if (range->phase != phase)
+			continue;
+		object = json_object();
+		put_int(object, "partition", range->partition);
+		put_int(object, "sequence", range->sequence);
+		put_int(object, "records", range->count);
+		if (range->offset != LG_NO_OFFSET) {
+			put_int(object, "offset", range->offset);
+			put_int(object, "ackedFromMs", range->second * 1000);
+		}
+		json_array_append_new(array, object);
+	}
+	return array;
 }
 
 static json_t *phase_json(const struct lg_run *run, int i)
@@ -214,6 +224,10 @@ static json_t *phase_json(const struct lg_run *run, int i)
 	lg_run_tally(run, i, -1, &tally);
 	json_object_set_new(object, "total", tally_json(&tally, run->verified));
 	json_object_set_new(object, "partitions", partitions_json(run, i));
+	json_object_set_new(object, "lostRanges", lost_json(run, i));
+	put_real(object, "unavailableSeconds", (double)load->outages.total / 1e9);
+	json_object_set_new(object, "outages", outages_json(load));
+	json_object_set(object, "timeline", load->timeline);
 	return object;
 }
 
@@ -233,6 +247,8 @@ static json_t *step_json(const struct lg_step *step, const struct lg_step_result
 	put_text(object, "message", result->message);
 	put_text(object, "why", result->why);
 	put_real(object, "seconds", result->took);
+	if (step->action == LG_STEP_EXEC && result->done)
+		put_int(object, "exitCode", result->exit_code);
 	return object;
 }
 
@@ -258,6 +274,7 @@ static json_t *reading_json(const struct lg_reader_partition *at)
 	put_int(object, "foreign", at->foreign);
 	put_int(object, "corrupt", at->corrupt);
 	put_int(object, "stray", at->stray);
+	put_int(object, "badBatches", at->bad_batches);
 	put_text(object, "damage", at->damage);
 	put_text(object, "trouble", at->trouble);
 	return object;
@@ -268,11 +285,36 @@ static json_t *reader_json(const struct lg_reader *reader, bool complete)
 	json_t *object = json_object(), *partitions = json_array();
 
 	put_bool(object, "complete", complete);
-	json_object_set_new(object, "endToEndNs", hist_json(lg_reader_latency(reader)));
+	json_object_set_new(object, "endToEndNs", lg_hist_json(lg_reader_latency(reader)));
 	for (size_t i = 0; i < lg_reader_count(reader); i++)
 		json_array_append_new(partitions, reading_json(lg_reader_at(reader, i)));
 	json_object_set_new(object, "partitions", partitions);
 	return object;
+}
+
+static json_t *final_read_json(const struct lg_run *run)
+{
+	json_t *partitions = json_array();
+
+	for (size_t i = 0; i < run->nlogs; i++) {
+		const struct lg_log_check *log = &run->logs[i];
+		json_t *object = json_object();
+
+		put_text(object, "topic", log->topic);
+		put_int(object, "partition", log->partition);
+		put_bool(object, "complete", log->complete);
+		put_int(object, "logStart", log->log_start);
+		put_int(object, "logEnd", log->log_end);
+		put_bool(object, "endWentBack", lg_log_went_back(log));
+		put_int(object, "acknowledgedTwice", log->reused);
+		put_int(object, "records", log->records);
+		put_int(object, "foreign", log->foreign);
+		put_int(object, "stray", log->stray);
+		put_text(object, "damage", log->damage);
+		json_array_append_new(partitions, object);
+	}
+	return json_pack("{s:b, s:f, s:o}", "complete", run->verified, "at", run->verify_began, "partitions",
+			 partitions);
 }
 
 /* ---- whole results ---- */
@@ -296,16 +338,25 @@ json_t *lg_result_json(const struct lg_run *run)
 	put_text(object, "run", id);
 	put_int(object, "seed", (int64_t)run->plan->seed);
 	put_int(object, "beganMs", run->began_ms);
+	put_int(object, "startMs", run->start_ms);
+	put_int(object, "startAtMs", run->plan->start_at / LG_MS);
 	put_real(object, "seconds", run->seconds);
 	put_int(object, "exit", lg_run_exit(run));
 	put_int(object, "violations", lg_run_violations(run));
 	put_text(object, "doubt", run->doubt);
+	json_object_set_new(object, "findings", lg_violations_json(run));
 	for (int i = 0; i < run->plan->nphases; i++)
 		json_array_append_new(phases, phase_json(run, i));
 	json_object_set_new(object, "phases", phases);
 	json_object_set_new(object, "steps", steps_json(run));
-	if (run->reader)
+	lg_around_steps(object);
+	if (run->reader) {
 		json_object_set_new(object, "reader", reader_json(run->reader, run->verified));
+		json_object_set_new(object, "finalRead", final_read_json(run));
+	}
+	if (run->plan->worker.count > 0)
+		json_object_set_new(object, "worker", json_pack("{s:i, s:i}", "index", run->plan->worker.index, "count",
+								run->plan->worker.count));
 	return object;
 }
 
@@ -314,6 +365,8 @@ json_t *lg_fetch_json(const struct lg_reader *reader, const char *target, double
 	json_t *object = new_result(target);
 
 	put_real(object, "seconds", seconds);
+	put_int(object, "duplicated", lg_reader_streams(reader)->duplicated);
+	put_int(object, "skipped", lg_reader_streams(reader)->skipped);
 	json_object_set_new(object, "reader", reader_json(reader, complete));
 	return object;
 }
@@ -328,6 +381,7 @@ json_t *lg_wire_fetch_json(const struct lg_fetch_stats *stats, const char *targe
 	put_int(object, "unanswered", stats->unanswered);
 	put_int(object, "notSent", stats->not_sent);
 	put_int(object, "heldBack", stats->held);
+	put_int(object, "throttledResponses", stats->throttled);
 	put_int(object, "records", stats->records);
 	put_int(object, "bytes", stats->bytes);
 	put_int(object, "intact", stats->intact);
@@ -335,7 +389,7 @@ json_t *lg_wire_fetch_json(const struct lg_fetch_stats *stats, const char *targe
 	put_int(object, "foreign", stats->foreign);
 	put_text(object, "damage", stats->damage);
 	json_object_set_new(object, "latencyNs", latencies_json(&stats->meter));
-	json_object_set_new(object, "emptyNs", hist_json(&stats->empty));
+	json_object_set_new(object, "emptyNs", lg_hist_json(&stats->empty));
 	json_object_set_new(object, "answers", outcomes_json(&stats->outcomes));
 	return object;
 }

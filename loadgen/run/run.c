@@ -2,15 +2,17 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "lib/text/opt.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/cluster.h"
 #include "loadgen/measure/ticker.h"
+#include "loadgen/run/print.h"
 
-/* The reader gives up when it reads nothing for so long although there is something left. */
-#define READER_IDLE_MS 10000
-#define STOPPED_IDLE_MS 2000
+/* Seconds that the other workers allow worker 0 for its last step. */
+#define STEP_ALLOWANCE 3
 
 /* ---- topics ---- */
 
@@ -86,19 +88,28 @@ static int prepare_phases(struct lg_run *run, struct kt_err *err)
 
 		run->phases[i].made = true;
 		rc = lg_load_init(&run->phases[i].load, run->plan, (uint32_t)i, run->id, topic->npartitions, err);
+		if (rc == 0 && run->plan->phases[i].engine == LG_RDKAFKA)
+			rc = lg_rdkafka_check(&run->phases[i].load, err);
 	}
 	return rc;
 }
 
 /* ---- reader ---- */
 
-static struct lg_ledger *ledger_of(void *arg, uint32_t producer, uint32_t topic)
+struct lg_load *lg_run_load_of(const struct lg_run *run, uint32_t producer, uint32_t topic)
 {
-	const struct lg_run *run = arg;
+	uint32_t phase = producer - ((uint32_t)run->plan->worker.index << 16);
 
-	if (producer >= (uint32_t)run->plan->nphases || lg_topic_id(run->plan->phases[producer].topic) != topic)
+	if (phase >= (uint32_t)run->plan->nphases || run->phases[phase].load.topic != topic)
 		return NULL;
-	return run->phases[producer].load.ledger;
+	return &run->phases[phase].load;
+}
+
+static struct lg_ledger *ledger_of(void *run, uint32_t producer, uint32_t topic)
+{
+	struct lg_load *load = lg_run_load_of(run, producer, topic);
+
+	return load ? load->ledger : NULL;
 }
 
 /* Only what the run itself appends is of interest. */
@@ -119,14 +130,14 @@ static int start_reader(struct lg_run *run, struct kt_err *err)
 	if (!run->plan->verify)
 		return 0;
 	rc = lg_reader_new(&opts, ledger_of, run, &run->reader, err);
-	for (int t = 0; t < run->ntopics && rc == 0; t++)
+	for (int t = 0; t < run->ntopics && rc == 0; t++) {
+		lg_cleanup_update(&run->topics[t].cleanup, run->plan, run->topics[t].name);
 		rc = add_to_reader(run->reader, &run->topics[t], err);
+	}
 	return rc ? rc : lg_reader_start(run->reader, err);
 }
 
-static void doubt(struct lg_run *run, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-
-static void doubt(struct lg_run *run, const char *fmt, ...)
+void lg_run_doubt(struct lg_run *run, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -134,57 +145,20 @@ static void doubt(struct lg_run *run, const char *fmt, ...)
 	if (!run->doubt[0])
 		vsnprintf(run->doubt, sizeof run->doubt, fmt, ap);
 	va_end(ap);
+	kt_clean(run->doubt);
 }
 
-static int set_targets(struct lg_run *run, rd_kafka_t *rk, struct kt_err *err)
+static void verify(struct lg_run *run)
 {
-	int rc = 0;
+	const struct lg_plan *plan = run->plan;
+	double at = plan->verify_at;
 
-	for (int t = 0; t < run->ntopics && rc == 0; t++) {
-		const struct lg_run_topic *topic = &run->topics[t];
-		struct lg_range *now = calloc((size_t)topic->npartitions, sizeof *now);
-
-		if (!now)
-			return kt_fail(err, KT_ENOMEM, "no memory for %d partitions", (int)topic->npartitions);
-		rc = lg_cluster_ranges(rk, topic->name, topic->npartitions, now, err);
-		for (int32_t p = 0; p < topic->npartitions && rc == 0; p++)
-			lg_reader_set_target(run->reader, topic->name, p, now[p].end);
-		free(now);
-	}
-	return rc;
-}
-
-/* Why a reader that did not come to the end stopped. */
-static void doubt_reader(struct lg_run *run)
-{
-	for (size_t i = 0; i < lg_reader_count(run->reader); i++) {
-		const struct lg_reader_partition *at = lg_reader_at(run->reader, i);
-
-		if (at->trouble[0])
-			doubt(run, "verification is incomplete: %s-%d cannot be read on from offset %lld: %s",
-			      at->topic, (int)at->partition, (long long)at->position, at->trouble);
-		else if (!at->finished)
-			doubt(run, "verification is incomplete: %s-%d was read to offset %lld of %lld", at->topic,
-			      (int)at->partition, (long long)at->position, (long long)at->target);
-	}
-}
-
-static void finish_reader(struct lg_run *run, rd_kafka_t *rk)
-{
-	struct kt_err err = {0};
-
-	if (!run->reader)
-		return;
-	if (set_targets(run, rk, &err))
-		doubt(run, "verification is incomplete: %s", err.text);
-	else
-		run->verified = lg_reader_wait(run->reader, run->stopped ? STOPPED_IDLE_MS : READER_IDLE_MS,
-					       !run->stopped);
-	lg_reader_stop(run->reader);
-	if (!run->verified && !run->stopped && lg_stopped())
-		doubt(run, "the verification was stopped");
-	if (!run->verified)
-		doubt_reader(run);
+	if (plan->worker.index > 0 && plan->nsteps > 0)
+		at = MAX(at, plan->steps[plan->nsteps - 1].at + STEP_ALLOWANCE);
+	lg_sleep_until(run->start + (int64_t)(at * 1e9));
+	if (lg_stopped())
+		lg_run_doubt(run, "the run was stopped");
+	lg_run_verify(run);
 }
 
 /* ---- phases ---- */
@@ -192,8 +166,8 @@ static void finish_reader(struct lg_run *run, rd_kafka_t *rk)
 /* Where no line is drawn again and again, one for each phase has to do. */
 static void tell_begin(const struct lg_run *run)
 {
-	fprintf(stderr, "loadgen: %d phase%s against %s\n", run->plan->nphases, run->plan->nphases == 1 ? "" : "s",
-		run->plan->bootstrap);
+	lg_printf(stderr, "loadgen: %d phase%s against %s\n", run->plan->nphases, run->plan->nphases == 1 ? "" : "s",
+		  run->plan->bootstrap);
 }
 
 static void tell_end(const struct lg_run *run, int i)
@@ -212,14 +186,17 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	struct lg_run_phase *phase = &run->phases[i];
 	struct lg_ticker *ticker;
 
+	phase->load.origin = run->start;
+	phase->load.end = phase->load.phase->until_steps ? &run->steps_end : NULL;
 	if (lg_ticker_start(&phase->load, opts->out, opts->progress, &ticker, &phase->err)) {
-		doubt(run, "phase %s did not begin: %s", phase->load.phase->name, phase->err.text);
+		lg_run_doubt(run, "phase %s did not begin: %s", phase->load.phase->name, phase->err.text);
 		return;
 	}
 	if (phase->load.phase->engine == LG_WIRE)
 		lg_wire_run(&phase->load, &phase->err);
 	else
 		lg_rdkafka_run(&phase->load, &phase->err);
+	lg_outages_close(&phase->load.outages, lg_now());
 	lg_ticker_stop(ticker, &phase->err);
 	if (!opts->progress && opts->tell_phases)
 		tell_end(run, i);
@@ -228,25 +205,43 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		lg_rdkafka_view(&phase->load, phase->views, &phase->err);
 	}
 	if (phase->err.code)
-		doubt(run, "phase %s ended early: %s", phase->load.phase->name, phase->err.text);
+		lg_run_doubt(run, "phase %s ended early: %s", phase->load.phase->name, phase->err.text);
+	else if (phase->load.counters.acked == 0 && phase->load.outcomes.unexpected == 0 &&
+		 phase->load.outcomes.n > 0 && (phase->load.phase->illegal.n == 0 || phase->load.outages.n > 0))
+		lg_run_doubt(run, "no record of phase %s was acknowledged", phase->load.phase->name);
+}
+
+static void await_start(struct lg_run *run)
+{
+	int64_t wait = run->plan->start_at ? run->plan->start_at - lg_wall() : 0;
+
+	if (wait < -LG_SECOND)
+		lg_run_doubt(run, "the load began %.1f s after --start-at", (double)-wait / 1e9);
+	if (wait > LG_SECOND)
+		fprintf(stderr, "loadgen: waiting %.0f s for --start-at\n", (double)wait / 1e9);
+	lg_sleep_until(lg_now() + wait);
+	run->start = lg_now();
+	run->start_ms = lg_wall() / LG_MS;
 }
 
 static int run_phases(struct lg_run *run, const struct lg_run_opts *opts, struct kt_err *err)
 {
 	int rc;
 
-	run->start = lg_now();
-	rc = lg_steps_start(run->plan, run->start, opts->tell_steps ? stdout : NULL, &run->steps, err);
+	await_start(run);
+	run->steps_end = INT64_MAX;
+	rc = run->steps ? lg_steps_start(run->steps, run->start, &run->steps_end, err) : 0;
 	if (rc)
 		return rc;
 	if (!opts->progress && opts->tell_phases)
 		tell_begin(run);
 	for (int i = 0; i < run->plan->nphases && !lg_stopped(); i++)
 		run_phase(run, i, opts);
-	lg_steps_join(run->steps);
+	if (run->steps)
+		lg_steps_join(run->steps);
 	run->stopped = lg_stopped();
 	if (run->stopped)
-		doubt(run, "the run was stopped");
+		lg_run_doubt(run, "the run was stopped");
 	return 0;
 }
 
@@ -259,22 +254,24 @@ int lg_run(struct lg_run *run, struct lg_plan *plan, const struct lg_run_opts *o
 
 	memset(run, 0, sizeof *run);
 	run->plan = plan;
-	run->id = lg_mix(seed, plan->seed, 0) | 1;
+	run->id = lg_mix(seed, plan->seed, (uint64_t)getpid() << 32 | (uint64_t)plan->worker.index) | 1;
 	run->began_ms = lg_wall() / LG_MS;
 	rc = lg_cluster_open(plan, &rk, err);
+	if (rc == 0 && plan->worker.index == 0)
+		rc = lg_steps_new(plan, opts->tell_steps ? stdout : NULL, &run->steps, err);
 	if (rc == 0)
 		rc = prepare_topics(run, rk, err);
+	if (rk)
+		rd_kafka_destroy(rk);
 	if (rc == 0)
 		rc = prepare_phases(run, err);
 	if (rc == 0)
 		rc = start_reader(run, err);
 	if (rc == 0)
 		rc = run_phases(run, opts, err);
-	if (rc == 0)
-		finish_reader(run, rk);
+	if (rc == 0 && run->reader)
+		verify(run);
 	run->seconds = (double)(lg_now() - begin) / 1e9;
-	if (rk)
-		rd_kafka_destroy(rk);
 	return rc;
 }
 
@@ -289,23 +286,30 @@ void lg_run_fini(struct lg_run *run)
 		free(run->topics[t].before);
 	free(run->phases);
 	free(run->topics);
+	free(run->logs);
 }
 
 /* ---- judgement ---- */
 
+static bool was_read(const struct lg_run *run, int phase, int32_t partition)
+{
+	const struct lg_run_topic *topic = topic_of(run, run->plan->phases[phase].topic);
+
+	for (const struct lg_run_topic *before = run->topics; before < topic; before++)
+		partition += before->npartitions;
+	return run->logs && run->logs[partition].complete;
+}
+
 void lg_run_tally(const struct lg_run *run, int phase, int32_t partition, struct lg_tally *tally)
 {
 	struct lg_ledger *ledger = run->phases[phase].load.ledger;
+	int32_t end = partition < 0 ? lg_ledger_partitions(ledger) : partition + 1;
 
-	if (partition >= 0) {
-		lg_ledger_tally(ledger, partition, run->verified, tally);
-		return;
-	}
 	memset(tally, 0, sizeof *tally);
-	for (int32_t p = 0; p < lg_ledger_partitions(ledger); p++) {
+	for (int32_t p = MAX(partition, 0); p < end; p++) {
 		struct lg_tally part;
 
-		lg_ledger_tally(ledger, p, run->verified, &part);
+		lg_ledger_tally(ledger, p, was_read(run, phase, p), &part);
 		lg_tally_add(tally, &part);
 	}
 }
@@ -320,9 +324,10 @@ int64_t lg_run_violations(const struct lg_run *run)
 
 		lg_run_tally(run, i, -1, &tally);
 		n += load->outcomes.unexpected + lg_tally_violations(&tally, &load->guarantee);
+		n += lg_load_too_unavailable(load);
 	}
-	for (size_t i = 0; run->reader && i < lg_reader_count(run->reader); i++)
-		n += lg_reader_at(run->reader, i)->stray;
+	for (size_t i = 0; i < run->nlogs; i++)
+		n += run->logs[i].stray + run->logs[i].reused + lg_log_went_back(&run->logs[i]);
 	for (int i = 0; run->steps && i < run->plan->nsteps; i++) {
 		const struct lg_step_result *result = lg_steps_result(run->steps, i);
 

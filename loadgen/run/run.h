@@ -7,11 +7,41 @@
 #include "loadgen/engine/reader.h"
 #include "loadgen/run/steps.h"
 #include "loadgen/engine/view.h"
+#include "loadgen/run/cleanup.h"
+
+/* The final read of one partition, apart from what went to ledgers. */
+struct lg_log_check {
+	const char *topic;
+	int32_t partition;
+	bool complete, missing;
+	int64_t log_start, log_end;
+	int64_t known_end;           /* the highest end offset that was listed, acknowledged or read before */
+	int64_t records, foreign;
+	int64_t stray;               /* corrupt records that belong to no phase */
+	int64_t reused, first_reused;   /* offsets that were acknowledged twice */
+	char damage[160];            /* the first corrupt record, "" if none */
+};
+
+static inline bool lg_log_went_back(const struct lg_log_check *log)
+{
+	return log->complete && log->log_end < log->known_end;
+}
+
+struct lg_lost_range {
+	int phase;
+	int32_t partition;
+	int64_t sequence, count;
+	int64_t offset;              /* LG_NO_OFFSET if none was acknowledged */
+	int64_t second;              /* since 1970: acknowledged then or later */
+};
+
+enum { LG_LOST_RANGES = 100 };
 
 struct lg_run_topic {
 	const char *name;
 	int32_t npartitions;
 	struct lg_range *before;     /* what each partition held before the run */
+	struct lg_cleanup cleanup;
 };
 
 struct lg_run_phase {
@@ -28,12 +58,19 @@ struct lg_run {
 	int64_t began_ms;            /* ms since 1970 */
 	int64_t start;               /* of the first phase, ns of lg_now() */
 	double seconds;              /* of everything */
+	int64_t start_ms;            /* start, in ms since 1970 */
 	int ntopics;
 	struct lg_run_topic *topics;
 	struct lg_run_phase *phases; /* plan->nphases of them */
 	struct lg_steps *steps;
 	struct lg_reader *reader;    /* NULL without verification */
-	bool verified;               /* the reader saw every partition to its end */
+	bool verified;               /* the final read saw every partition to its end */
+	double verify_began;         /* seconds after the start */
+	size_t nlogs;
+	struct lg_log_check *logs;   /* in the order of the reader's partitions */
+	int nlost;
+	struct lg_lost_range lost[LG_LOST_RANGES];   /* the first ones */
+	_Atomic int64_t steps_end;   /* ns of lg_now(); INT64_MAX while steps remain */
 	bool stopped;                /* by the user */
 	char doubt[320];             /* why the run is inconclusive, "" if it is not */
 };
@@ -49,6 +86,13 @@ struct lg_run_opts {
  * happens later is in run. lg_run_fini() may be called whatever the outcome. */
 int lg_run(struct lg_run *run, struct lg_plan *plan, const struct lg_run_opts *opts, struct kt_err *err);
 void lg_run_fini(struct lg_run *run);
+
+/* Makes the run inconclusive; the first reason stays. */
+void lg_run_doubt(struct lg_run *run, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* The phase of a stamp's producer, if it sends to this topic; else NULL. */
+struct lg_load *lg_run_load_of(const struct lg_run *run, uint32_t producer, uint32_t topic);
+/* Reads everything that the run wrote once more, and stops the live reader (verify.c). */
+void lg_run_verify(struct lg_run *run);
 
 /* The comparison of phase and partition; -1 sums up all partitions. */
 void lg_run_tally(const struct lg_run *run, int phase, int32_t partition, struct lg_tally *tally);

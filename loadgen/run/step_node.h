@@ -5,10 +5,6 @@
 #include "lib/client/client.h"
 #include "loadgen/run/steps.h"
 
-/* Where the control API is that this broker, the peer of conn, belongs to: its configuration kit.control.url. *url
- * lives in arena. KT_EVERSION when it has none. deadline is in ms of kc_now_ms(). */
-int lg_control_url(struct kc_conn *conn, int32_t node, int64_t deadline, struct kw_arena *arena, const char **url,
-		   struct kt_err *err);
 /* POST /v1/nodes/ID/stop or start. timeout in ms. KT_ENET, KT_ETIMEOUT, or as below. */
 int lg_step_node(const struct lg_step *step, const char *control, int timeout, struct lg_step_result *result,
 		 struct kt_err *err);

@@ -6,12 +6,16 @@
 #include <unistd.h>
 
 #include "lib/text/number.h"
+#include "lib/text/secret.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/run/step_node.h"
+#include "loadgen/run/step_exec.h"
+#include "loadgen/run/print.h"
+#include "loadgen/client/admin.h"
+#include "loadgen/client/control.h"
 
-enum { API_INCREMENTAL_ALTER_CONFIGS = 44, API_UPDATE_FEATURES = 57 };
-enum { OP_SET = 0, OP_DELETE = 1 };
+enum { API_UPDATE_FEATURES = 57 };
 
 #define STEP_MS 30000
 
@@ -19,6 +23,8 @@ struct lg_steps {
 	const struct lg_plan *plan;
 	int64_t start;
 	FILE *out;
+	_Atomic int64_t *end;
+	char control[300];           /* URL, if a step needs it */
 	pthread_t thread;
 	bool running;
 	struct lg_step_result *results;
@@ -33,10 +39,11 @@ static size_t put_changes(const struct lg_step *step, char *buf, size_t n, size_
 		buf[n] = '\0';
 	for (int i = 0; i < step->changes.n && n < size; i++) {
 		const struct lg_property *change = &step->changes.v[i];
+		const char *value = kt_is_secret_name(change->name, strlen(change->name)) ? KT_HIDDEN : change->value;
 
 		n += (size_t)snprintf(buf + n, size - n, "%s%s %s%s%s", i > 0 ? ", " : "",
 				      change->value ? "set" : "delete", change->name, change->value ? "=" : "",
-				      change->value ? change->value : "");
+				      change->value ? value : "");
 	}
 	return n;
 }
@@ -45,6 +52,10 @@ const char *lg_step_text(const struct lg_step *step, char *buf, size_t size)
 {
 	size_t n;
 
+	if (step->action == LG_STEP_EXEC) {   /* arguments may be secrets */
+		snprintf(buf, size, "run %s", step->argv[0]);
+		return buf;
+	}
 	if (step->action == LG_STEP_FEATURE) {
 		snprintf(buf, size, "%s%s to %d%s", step->type == LG_UPGRADE ? "upgrade " :
 			 step->type == LG_SAFE_DOWNGRADE ? "downgrade " : "unsafely downgrade ", step->feature,
@@ -63,6 +74,15 @@ const char *lg_step_text(const struct lg_step *step, char *buf, size_t size)
 			 step->resource_type == LG_RESOURCE_TOPIC ? "topic" : "broker",
 			 step->resource[0] ? step->resource : "(cluster default)",
 			 step->validate_only ? " (validate only)" : "");
+	return buf;
+}
+
+const char *lg_step_outcome(const struct lg_step *step, const struct lg_step_result *result, char *buf, size_t size)
+{
+	if (step->action == LG_STEP_EXEC)
+		snprintf(buf, size, "exit code %d", result->exit_code);
+	else
+		snprintf(buf, size, "%s (%d)", kw_error_name(result->error), result->error);
 	return buf;
 }
 
@@ -88,14 +108,14 @@ static void tell(const struct lg_steps *steps, int i)
 
 	if (isatty(STDERR_FILENO))
 		fprintf(stderr, "\r\033[K");      /* where the progress line stands */
-	fprintf(steps->out, "step %d at %.2f s  %s: ", i + 1, result->at,
+	lg_printf(steps->out, "step %d at %.2f s  %s: ", i + 1, result->at,
 		step->name ? step->name : lg_step_text(step, text, sizeof text));
 	if (!result->done) {
-		fprintf(steps->out, "no answer: %s\n", result->why);
+		lg_printf(steps->out, "no answer: %s\n", result->why);
 	} else {
-		fprintf(steps->out, "%s (%d) in %.1f ms, %s", kw_error_name(result->error), result->error,
+		lg_printf(steps->out, "%s in %.1f ms, %s", lg_step_outcome(step, result, text, sizeof text),
 			result->took * 1e3, result->ok ? "as expected" : "NOT as expected: ");
-		fprintf(steps->out, "%s%s%s%s\n", result->why, result->message[0] ? "\n    \"" : "", result->message,
+		lg_printf(steps->out, "%s%s%s%s\n", result->why, result->message[0] ? "\n    \"" : "", result->message,
 			result->message[0] ? "\"" : "");
 	}
 	fflush(steps->out);
@@ -152,52 +172,14 @@ static int update_features(const struct lg_step *step, struct kc_conn *conn, int
 	return 0;
 }
 
-static struct kw_IncrementalAlterConfigsRequest *config_request(const struct lg_step *step, struct kw_arena *arena)
+static void alter_configs(const struct lg_step *step, struct kc_conn *conn, struct kw_arena *arena,
+			  struct lg_step_result *result, struct kt_err *err)
 {
-	struct kw_IncrementalAlterConfigsRequest *request = kw_new(kw_request(API_INCREMENTAL_ALTER_CONFIGS), arena);
-	struct kw_IncrementalAlterConfigsRequest_AlterConfigsResource *resource;
-	struct kw_IncrementalAlterConfigsRequest_AlterableConfig *configs;
+	struct lg_alteration alteration = {.resource = {step->resource_type, step->resource}, .changes = step->changes,
+					   .validate_only = step->validate_only};
 
-	resource = kw_new_array(&kw_IncrementalAlterConfigsRequest_AlterConfigsResource_struct, 1, arena);
-	configs = kw_new_array(&kw_IncrementalAlterConfigsRequest_AlterableConfig_struct, step->changes.n, arena);
-	if (!request || !resource || !configs)
-		return NULL;
-	for (int i = 0; i < step->changes.n; i++) {
-		configs[i].name = kw_str(step->changes.v[i].name);
-		configs[i].configOperation = step->changes.v[i].value ? OP_SET : OP_DELETE;
-		configs[i].value = kw_str(step->changes.v[i].value);
-	}
-	resource->resourceType = (int8_t)step->resource_type;
-	resource->resourceName = kw_str(step->resource);
-	resource->configs.v = configs;
-	resource->configs.n = step->changes.n;
-	request->resources.v = resource;
-	request->resources.n = 1;
-	request->validateOnly = step->validate_only;
-	return request;
-}
-
-static int alter_configs(const struct lg_step *step, struct kc_conn *conn, int64_t deadline, struct kw_arena *arena,
-			 struct lg_step_result *result, struct kt_err *err)
-{
-	struct kw_IncrementalAlterConfigsRequest *request = config_request(step, arena);
-	struct kw_IncrementalAlterConfigsResponse *response;
-	int version = kc_version(conn, API_INCREMENTAL_ALTER_CONFIGS, -1), rc;
-	void *answer;
-
-	if (!request)
-		return no_memory(err);
-	if (version < 0)
-		return kt_fail(err, KT_EVERSION, "the broker does not offer IncrementalAlterConfigs");
-	rc = kc_call(conn, API_INCREMENTAL_ALTER_CONFIGS, version, request, deadline, arena, &answer, err);
-	if (rc)
-		return rc;
-	response = answer;
-	if (response->responses.n != 1)
-		return kt_fail(err, KT_ECORRUPT, "the answer is about %d resources in place of one",
-			       response->responses.n);
-	take_answer(result, response->responses.v[0].errorCode, response->responses.v[0].errorMessage);
-	return 0;
+	if (lg_configs_alter(conn, &alteration, arena, err) == 0)
+		take_answer(result, alteration.code, alteration.message);
 }
 
 /* Kafka wants the configuration of one broker to be sent to that broker (ConfigAdminManager). */
@@ -208,27 +190,8 @@ static int connect_for(const struct lg_plan *plan, const struct lg_step *step, i
 
 	if (step->action == LG_STEP_CONFIG && step->resource_type == LG_RESOURCE_BROKER &&
 	    kt_parse_int(step->resource, 0, INT32_MAX, &node, NULL) == 0)
-		return lg_dial_node(plan->bootstrap, (int32_t)node, &plan->login, deadline, conn, err);
-	return lg_dial(plan->bootstrap, &plan->login, deadline, conn, err);
-}
-
-/* The control API of the fakebroker that any of its brokers, which need not be the one in question, names. */
-static int change_node(const struct lg_plan *plan, const struct lg_step *step, struct kc_conn *conn, int64_t deadline,
-		       struct kw_arena *arena, struct lg_step_result *result, struct kt_err *err)
-{
-	struct kw_MetadataResponse *metadata;
-	struct kc_conn *broker = NULL;
-	const char *url;
-
-	if (lg_metadata(conn, NULL, deadline, arena, &metadata, err))
-		return err->code;
-	if (metadata->brokers.n < 1)
-		return kt_fail(err, KT_ENET, "Metadata lists no broker");
-	if (lg_dial_node(plan->bootstrap, metadata->brokers.v[0].nodeId, &plan->login, deadline, &broker, err) == 0 &&
-	    lg_control_url(broker, metadata->brokers.v[0].nodeId, deadline, arena, &url, err) == 0)
-		lg_step_node(step, url, STEP_MS, result, err);
-	kc_free(broker);
-	return err->code;
+		return lg_dial_node(lg_plan_brokers(plan), (int32_t)node, &plan->login, deadline, conn, err);
+	return lg_dial(lg_plan_brokers(plan), &plan->login, deadline, conn, err);
 }
 
 static void execute(const struct lg_steps *steps, const struct lg_step *step, struct lg_step_result *result)
@@ -239,44 +202,77 @@ static void execute(const struct lg_steps *steps, const struct lg_step *step, st
 	struct kw_arena arena;
 
 	kw_arena_init(&arena, 16 << 20);
-	connect_for(steps->plan, step, deadline, &conn, &err);
+	if (step->action == LG_STEP_FEATURE || step->action == LG_STEP_CONFIG)
+		connect_for(steps->plan, step, deadline, &conn, &err);
 	begin = lg_now();
 	result->at = (double)(begin - steps->start) / 1e9;
 	if (conn && step->action == LG_STEP_FEATURE)
 		update_features(step, conn, deadline, &arena, result, &err);
-	else if (conn && step->action != LG_STEP_CONFIG)
-		change_node(steps->plan, step, conn, deadline, &arena, result, &err);
 	else if (conn)
-		alter_configs(step, conn, deadline, &arena, result, &err);
+		alter_configs(step, conn, &arena, result, &err);
+	else if (step->action == LG_STEP_EXEC)
+		lg_step_exec(step, result);
+	else if (!err.code)
+		lg_step_node(step, steps->control, STEP_MS, result, &err);
 	result->took = (double)(lg_now() - begin) / 1e9;
 	if (err.code)
 		kt_err_line(&err, result->why, sizeof result->why);
-	else
+	else if (step->action != LG_STEP_EXEC)
 		lg_step_judge(step, result);
+	for (int i = 0; i < steps->plan->nsteps; i++) {
+		lg_hide_secrets(result->message, sizeof result->message, &steps->plan->steps[i].changes);
+		lg_hide_secrets(result->why, sizeof result->why, &steps->plan->steps[i].changes);
+	}
 	kc_free(conn);
 	kw_arena_fini(&arena);
 }
 
 /* ---- the thread ---- */
 
+/* A failed command cancels the remaining steps: a rolling restart must not go on to the next broker. */
 static void *follow(void *arg)
 {
 	struct lg_steps *steps = arg;
+	bool cancelled = false;
 
 	for (int i = 0; i < steps->plan->nsteps; i++) {
-		lg_sleep_until(steps->start + (int64_t)(steps->plan->steps[i].at * 1e9));
-		if (lg_stopped()) {
-			snprintf(steps->results[i].why, sizeof steps->results[i].why, "the run ended before");
+		const struct lg_step *step = &steps->plan->steps[i];
+		struct lg_step_result *result = &steps->results[i];
+
+		if (!cancelled) {
+			lg_sleep_until(lg_now() + (int64_t)(step->after * 1e9));
+			lg_sleep_until(steps->start + (int64_t)(step->at * 1e9));
+		}
+		if (cancelled || lg_stopped()) {
+			snprintf(result->why, sizeof result->why,
+				 lg_stopped() ? "the run ended before" : "skipped after a failed command");
 			continue;
 		}
-		execute(steps, &steps->plan->steps[i], &steps->results[i]);
+		execute(steps, step, result);
 		if (steps->out)
 			tell(steps, i);
+		cancelled = step->action == LG_STEP_EXEC && !result->ok;
 	}
+	*steps->end = lg_now() + LG_STEP_MARGIN * LG_SECOND;
 	return NULL;
 }
 
-int lg_steps_start(const struct lg_plan *plan, int64_t start, FILE *out, struct lg_steps **steps, struct kt_err *err)
+static int find_control(struct lg_steps *steps, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	struct kw_arena arena;
+	const char *url;
+
+	kw_arena_init(&arena, 16 << 20);
+	if (lg_control_find(lg_plan_brokers(steps->plan), &steps->plan->login, &arena, &url, &why) == 0)
+		snprintf(steps->control, sizeof steps->control, "%s", url);
+	kw_arena_fini(&arena);
+	if (why.code == KT_EVERSION)
+		return kt_fail(err, KT_EUSAGE, "stopNode and startNode need a fakebroker; use an \"exec\" step");
+	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
+}
+
+int lg_steps_new(const struct lg_plan *plan, FILE *out, struct lg_steps **steps, struct kt_err *err)
 {
 	struct lg_steps *made = calloc(1, sizeof *made);
 
@@ -286,11 +282,20 @@ int lg_steps_start(const struct lg_plan *plan, int64_t start, FILE *out, struct 
 	if (!made || !made->results)
 		return no_memory(err);
 	made->plan = plan;
-	made->start = start;
 	made->out = out;
-	if (plan->nsteps > 0 && pthread_create(&made->thread, NULL, follow, made))
+	for (int i = 0; i < plan->nsteps; i++)
+		if (plan->steps[i].action == LG_STEP_STOP || plan->steps[i].action == LG_STEP_START)
+			return find_control(made, err);
+	return 0;
+}
+
+int lg_steps_start(struct lg_steps *steps, int64_t start, _Atomic int64_t *end, struct kt_err *err)
+{
+	steps->start = start;
+	steps->end = end;
+	if (steps->plan->nsteps > 0 && pthread_create(&steps->thread, NULL, follow, steps))
 		return kt_fail(err, KT_ESYS, "cannot start a thread");
-	made->running = plan->nsteps > 0;
+	steps->running = steps->plan->nsteps > 0;
 	return 0;
 }
 

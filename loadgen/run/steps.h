@@ -12,15 +12,22 @@ struct lg_step_result {
 	double at;                 /* seconds after the start */
 	double took;               /* seconds from request to answer */
 	int error;                 /* Kafka's code */
+	int exit_code;             /* of a command */
 	char message[2048];        /* the broker's, "" if null */
 	char why[320];             /* "" if ok, else what is not as expected, or why there was no answer */
 };
 
+/* Seconds of load that are reported before and after each step. */
+enum { LG_STEP_MARGIN = 3 };
+
 struct lg_steps;
 
-/* Executes the steps of the plan in a thread of its own; start is a time of lg_now(). Each outcome is told in one line
- * to out at once, unless out is NULL. */
-int lg_steps_start(const struct lg_plan *plan, int64_t start, FILE *out, struct lg_steps **steps, struct kt_err *err);
+/* Fails, before any load, if the cluster cannot run a step. Each outcome will be told in one line to out, unless out is
+ * NULL. lg_steps_free() may be called whatever the outcome. */
+int lg_steps_new(const struct lg_plan *plan, FILE *out, struct lg_steps **steps, struct kt_err *err);
+/* Executes the steps in a thread of its own. start is a time of lg_now(); *end gets the time at which the load around
+ * the last step has been observed. */
+int lg_steps_start(struct lg_steps *steps, int64_t start, _Atomic int64_t *end, struct kt_err *err);
 /* Waits for the last step, or until the user stops the program. */
 void lg_steps_join(struct lg_steps *steps);
 void lg_steps_free(struct lg_steps *steps);
@@ -29,6 +36,8 @@ const struct lg_step_result *lg_steps_result(const struct lg_steps *steps, int i
 
 /* "upgrade metadata.version to 28", "set retention.ms=1000 on topic orders". */
 const char *lg_step_text(const struct lg_step *step, char *buf, size_t size);
+/* Of a step that is done: "INVALID_CONFIG (40)", "exit code 1". */
+const char *lg_step_outcome(const struct lg_step *step, const struct lg_step_result *result, char *buf, size_t size);
 /* Compares an answer with the expectation; fills ok and why of result, whose error and message are set. */
 void lg_step_judge(const struct lg_step *step, struct lg_step_result *result);
 

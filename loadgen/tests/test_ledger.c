@@ -33,15 +33,15 @@ static struct lg_tally tally_of(int32_t partition)
 static void send(int n, enum lg_fate fate)
 {
 	for (int i = 0; i < n; i++)
-		lg_ledger_settle(ledger, 0, lg_ledger_open(ledger, 0), fate);
+		lg_ledger_settle(ledger, 0, lg_ledger_open(ledger, 0, 1), 1, fate);
 }
 
 static void test_sequences_count_per_partition(void **state)
 {
 	(void)state;
-	assert_int_equal(lg_ledger_open(ledger, 0), 0);
-	assert_int_equal(lg_ledger_open(ledger, 0), 1);
-	assert_int_equal(lg_ledger_open(ledger, 1), 0);
+	assert_int_equal(lg_ledger_open(ledger, 0, 1), 0);
+	assert_int_equal(lg_ledger_open(ledger, 0, 1), 1);
+	assert_int_equal(lg_ledger_open(ledger, 1, 1), 0);
 	assert_int_equal(tally_of(0).fates[LG_IN_FLIGHT], 2);
 	assert_int_equal(tally_of(1).fates[LG_IN_FLIGHT], 1);
 }
@@ -53,7 +53,7 @@ static void test_what_is_read_once_in_order_is_fine(void **state)
 	(void)state;
 	send(10000, LG_ACKED);
 	for (int64_t i = 0; i < 10000; i++)
-		lg_ledger_see(ledger, 0, i);
+		lg_ledger_see(ledger, LG_FINAL, 0, i, 0);
 	tally = tally_of(0);
 	assert_int_equal(tally.fates[LG_ACKED], 10000);
 	assert_int_equal(tally.seen, 10000);
@@ -66,8 +66,8 @@ static void test_lost(void **state)
 
 	(void)state;
 	send(5, LG_ACKED);
-	lg_ledger_see(ledger, 0, 0);
-	lg_ledger_see(ledger, 0, 4);
+	lg_ledger_see(ledger, LG_FINAL, 0, 0, 0);
+	lg_ledger_see(ledger, LG_FINAL, 0, 4, 0);
 	tally = tally_of(0);
 	assert_int_equal(tally.lost, 3);
 	assert_int_equal(tally.seen, 2);
@@ -94,10 +94,10 @@ static void test_duplicated_is_not_reordered(void **state)
 	(void)state;
 	send(3, LG_ACKED);
 	for (int64_t i = 0; i < 3; i++)
-		lg_ledger_see(ledger, 0, i);
-	lg_ledger_see(ledger, 0, 0);
-	lg_ledger_see(ledger, 0, 1);
-	lg_ledger_see(ledger, 0, 1);
+		lg_ledger_see(ledger, LG_FINAL, 0, i, 0);
+	lg_ledger_see(ledger, LG_FINAL, 0, 0, 0);
+	lg_ledger_see(ledger, LG_FINAL, 0, 1, 0);
+	lg_ledger_see(ledger, LG_FINAL, 0, 1, 0);
 	tally = tally_of(0);
 	assert_int_equal(tally.duplicated, 3);
 	assert_int_equal(tally.reordered, 0);
@@ -110,9 +110,9 @@ static void test_many_readings_do_not_overflow(void **state)
 	(void)state;
 	send(1, LG_ACKED);
 	for (int i = 0; i < 1000; i++)
-		lg_ledger_see(ledger, 0, 0);
+		lg_ledger_see(ledger, LG_FINAL, 0, 0, 0);
 	assert_int_equal(tally_of(0).seen, 1);
-	assert_int_equal(tally_of(0).duplicated, 30);
+	assert_int_equal(tally_of(0).duplicated, 999);
 	assert_int_equal(tally_of(0).fates[LG_ACKED], 1);
 }
 
@@ -124,7 +124,7 @@ static void test_reordered(void **state)
 	(void)state;
 	send(5, LG_ACKED);
 	for (size_t i = 0; i < 5; i++)
-		lg_ledger_see(ledger, 0, order[i]);
+		lg_ledger_see(ledger, LG_FINAL, 0, order[i], 0);
 	tally = tally_of(0);
 	assert_int_equal(tally.reordered, 2);
 	assert_int_equal(tally.lost + tally.duplicated, 0);
@@ -143,7 +143,7 @@ static void test_refused_must_not_be_there(void **state)
 	tally = tally_of(0);
 	assert_int_equal(tally.lost + tally.refused_present, 0);
 	for (int64_t i = 0; i < 3; i++)
-		lg_ledger_see(ledger, 0, i);
+		lg_ledger_see(ledger, LG_FINAL, 0, i, 0);
 	tally = tally_of(0);
 	assert_int_equal(tally.refused_present, 3);
 	assert_int_equal(lg_tally_violations(&tally, &(struct lg_guarantee){0}), 3);
@@ -155,9 +155,9 @@ static void test_unknown_may_be_there_or_not(void **state)
 
 	(void)state;
 	send(2, LG_UNKNOWN);
-	lg_ledger_open(ledger, 0);
-	lg_ledger_see(ledger, 0, 1);
-	lg_ledger_see(ledger, 0, 2);
+	lg_ledger_open(ledger, 0, 1);
+	lg_ledger_see(ledger, LG_FINAL, 0, 1, 0);
+	lg_ledger_see(ledger, LG_FINAL, 0, 2, 0);
 	tally = tally_of(0);
 	assert_int_equal(tally.unacked_present, 2);
 	assert_int_equal(tally.lost, 0);
@@ -166,12 +166,12 @@ static void test_unknown_may_be_there_or_not(void **state)
 
 static void test_a_reading_before_its_fate_counts(void **state)
 {
-	int64_t sequence = lg_ledger_open(ledger, 0);
+	int64_t sequence = lg_ledger_open(ledger, 0, 1);
 	struct lg_tally tally;
 
 	(void)state;
-	lg_ledger_see(ledger, 0, sequence);
-	lg_ledger_settle(ledger, 0, sequence, LG_ACKED);
+	lg_ledger_see(ledger, LG_FINAL, 0, sequence, 0);
+	lg_ledger_settle(ledger, 0, sequence, 1, LG_ACKED);
 	tally = tally_of(0);
 	assert_int_equal(tally.seen, 1);
 	assert_int_equal(tally.lost + tally.unacked_present, 0);
@@ -183,13 +183,13 @@ static void test_what_nobody_sent(void **state)
 
 	(void)state;
 	send(1, LG_ACKED);
-	lg_ledger_see(ledger, 0, 1);
-	lg_ledger_see(ledger, 0, -1);
-	lg_ledger_see(ledger, 0, INT64_MAX);
-	lg_ledger_see(ledger, 2, 0);
-	lg_ledger_see(ledger, -1, 0);
-	lg_ledger_see_corrupt(ledger, 0);
-	lg_ledger_see_corrupt(ledger, 7);
+	lg_ledger_see(ledger, LG_FINAL, 0, 1, 0);
+	lg_ledger_see(ledger, LG_FINAL, 0, -1, 0);
+	lg_ledger_see(ledger, LG_FINAL, 0, INT64_MAX, 0);
+	lg_ledger_see(ledger, LG_FINAL, 2, 0, 0);
+	lg_ledger_see(ledger, LG_FINAL, -1, 0, 0);
+	lg_ledger_see_corrupt(ledger, LG_FINAL, 0, -1);
+	lg_ledger_see_corrupt(ledger, LG_FINAL, 7, -1);
 	tally = tally_of(0);
 	assert_int_equal(tally.unsent_present, 3);
 	assert_int_equal(tally.corrupt, 1);
@@ -203,7 +203,7 @@ static void test_tallies_add_up(void **state)
 
 	(void)state;
 	send(2, LG_ACKED);
-	lg_ledger_settle(ledger, 1, lg_ledger_open(ledger, 1), LG_ACKED);
+	lg_ledger_settle(ledger, 1, lg_ledger_open(ledger, 1, 1), 1, LG_ACKED);
 	for (int32_t p = 0; p < lg_ledger_partitions(ledger); p++) {
 		lg_ledger_tally(ledger, p, true, &part);
 		lg_tally_add(&sum, &part);

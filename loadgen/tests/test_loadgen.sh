@@ -80,7 +80,7 @@ jq --slurpfile run "$dir/observed/result.json" '
 	"$dir/traffic.json" >"$dir/books.json"
 holds "$dir/books.json" '.acknowledged == .records.acked and .refused >= .records.refused + .records.refusedWithBatch'
 holds "$dir/books.json" \
-	'.accepted == .consumed and .records.acked + .records.refused + .records.refusedWithBatch == 2000'
+	'2 * .accepted == .consumed and .records.acked + .records.refused + .records.refusedWithBatch == 2000'
 curl -sf -X PUT "$control/v1/observer" -d '{"classes": "NoOpObserver"}' >/dev/null
 
 # ---- audits ---------------------------------------------------------------------------------------------------------
@@ -221,7 +221,7 @@ rule() {
 
 rule '{"error": "NOT_LEADER_OR_FOLLOWER"}'
 expect 1 'another leader' produce -t plain -e wire -n 100 -r 2000
-says 'failed 10, unknown 0'
+says 'failed 0, unknown 10'
 says 'legal +1  NOT_LEADER_OR_FOLLOWER \(6\)  UNEXPECTED'
 rule '{"close": true}'
 expect 1 'a connection that is closed' produce -t plain -e wire -n 100 -r 2000 --out "$dir/odd"
@@ -263,7 +263,7 @@ start --port 0 --set listeners=SASL_PLAINTEXT://:9092 --set sasl.enabled.mechani
 	--set "listener.name.sasl_plaintext.plain.sasl.jaas.config=$module required user_alice=a;" || cat "$err"
 login=(-X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X sasl.username=alice)
 expect 3 'a listener that wants a login' "$loadgen" produce -b "$bootstrap" -t t -n 1
-says 'closed the connection at the first request .* wants a SASL login; -X security.protocol=sasl_plaintext -X '
+says 'closed the connection at the first request .* wants a SASL login; --command-config '
 expect 3 'a login that is refused' "$loadgen" produce -b "$bootstrap" -t t -n 1 "${login[@]}" -X sasl.password=b
 says 'SASL_AUTHENTICATION_FAILED \(58\)'
 for engine in rdkafka wire; do

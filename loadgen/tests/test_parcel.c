@@ -257,7 +257,7 @@ static void test_a_legal_batch_that_is_refused(void **state)
 
 	(void)state;
 	pack(4, NULL);
-	answer = judge(6, NULL, NULL, 0);
+	answer = judge(19, NULL, NULL, 0);
 	assert_false(answer.expected);
 	assert_string_equal(answer.text, "record_errors [], no message; expected NONE (0)");
 	settle(&answer);

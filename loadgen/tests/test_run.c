@@ -232,7 +232,7 @@ static void test_a_lost_record_is_a_violation(void **state)
 	plan_for(&plan, &phase, 5);
 	assert_int_equal(lg_run(&run, &plan, &(struct lg_run_opts){0}, &(struct kt_err){0}), 0);
 	ledger = run.phases[0].load.ledger;
-	lg_ledger_settle(ledger, 1, lg_ledger_open(ledger, 1), LG_ACKED);
+	lg_ledger_settle(ledger, 1, lg_ledger_open(ledger, 1, 1), 1, LG_ACKED);
 	assert_int_equal(lg_run_violations(&run), 1);
 	assert_int_equal(lg_run_exit(&run), KT_EXIT_VERDICT);
 	text = report_of(&run);
@@ -246,7 +246,7 @@ static void test_a_lost_record_is_a_violation(void **state)
 	free(text);
 	/* and a reader that did not come to the end proves nothing */
 	run.phases[0].load.guarantee.kept = true;
-	run.verified = false;
+	run.verified = run.logs[1].complete = false;
 	snprintf(run.doubt, sizeof run.doubt, "the reader stopped");
 	assert_int_equal(lg_run_exit(&run), KT_EXIT_INCOMPLETE);
 	lg_run_fini(&run);
@@ -308,8 +308,8 @@ static void test_the_reader_tells_records_apart(void **state)
 	assert_int_equal(rd_kafka_mock_topic_create(cluster, "odd", 1, 1), 0);
 	append_odd_records("odd");
 	assert_int_equal(lg_ledger_new(1, &ledger, NULL), 0);
-	lg_ledger_open(ledger, 0);
-	lg_ledger_settle(ledger, 0, lg_ledger_open(ledger, 0), LG_ACKED);
+	lg_ledger_open(ledger, 0, 1);
+	lg_ledger_settle(ledger, 0, lg_ledger_open(ledger, 0, 1), 1, LG_ACKED);
 	assert_int_equal(lg_reader_new(&opts, ledger_of, ledger, &reader, NULL), 0);
 	assert_int_equal(lg_reader_add(reader, "odd", 1, NULL), 0);
 	assert_int_equal(lg_reader_start(reader, NULL), 0);
@@ -325,9 +325,8 @@ static void test_the_reader_tells_records_apart(void **state)
 			    "offset 1: the bytes differ from what was sent (100 bytes, wrong from byte 80)");
 	assert_int_equal(lg_reader_latency(reader)->total, 1);
 	lg_ledger_tally(ledger, 0, true, &tally);
-	assert_int_equal(tally.seen, 1);
 	assert_int_equal(tally.corrupt, 2);
-	assert_int_equal(tally.lost, 0);
+	assert_int_equal(tally.lost, 1);   /* until the final read finds it */
 	lg_reader_free(reader);
 	lg_ledger_free(ledger);
 }
@@ -391,14 +390,13 @@ static void test_errors_before_the_first_record(void **state)
 	assert_int_equal(lg_run(&run, &plan, &(struct lg_run_opts){0}, &err), KT_EUSAGE);
 	assert_string_equal(err.text, "librdkafka: No such configuration property: \"no.such\"");
 	lg_run_fini(&run);
-	/* the mock cluster does not speak what the engine wire needs */
+	/* the wire engine works with the mock cluster's Produce version 7 */
 	plan.properties.n = 0;
 	phase.properties.n = 0;
 	phase.engine = LG_WIRE;
 	assert_int_equal(lg_run(&run, &plan, &(struct lg_run_opts){0}, &err), 0);
-	assert_int_not_equal(run.phases[0].err.code, 0);
-	assert_non_null(strstr(run.doubt, "phase p ended early: "));
-	assert_int_equal(lg_run_exit(&run), KT_EXIT_INCOMPLETE);
+	assert_string_equal(run.doubt, "");
+	assert_int_equal(lg_run_exit(&run), KT_EXIT_OK);
 	lg_run_fini(&run);
 	lg_plan_fini(&plan);
 }
@@ -414,10 +412,12 @@ static void test_limits_are_told(void **state)
 	plan_for(&plan, &phase, 1);
 	phase.rate.from = phase.rate.to = 100;
 	assert_int_equal(lg_load_init(&load, &plan, 0, 1, 1, NULL), 0);
-	lg_meter_sent(&load.meter, 0, 9 * INT64_C(1000000));
+	lg_meter_sent(&load.meter, 0, 9 * INT64_C(1000000), 1);
 	assert_string_equal(lg_limit_text(&load, text, sizeof text), "");
 	kh_record_n(&load.meter.total[LG_LAG], 20 * INT64_C(1000000), 10);
 	assert_non_null(strstr(lg_limit_text(&load, text, sizeof text), "the generator was the limit"));
+	kh_record(&load.meter.total[LG_RESPONSE], 30000 * INT64_C(1000000));
+	assert_string_equal(lg_limit_text(&load, text, sizeof text), "");
 	load.counters.held = 3;
 	assert_non_null(strstr(lg_limit_text(&load, text, sizeof text), "no room for 3 when they were due"));
 	phase.rate.from = phase.rate.to = 0;

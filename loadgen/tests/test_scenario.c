@@ -203,10 +203,10 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "s.json:2: $.phases[1].name: a phase before has the same name"},
 		{STEP("'at': 1"),
 		 "s.json:3: $.steps[0]: a step is exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-		 "\"stopNode\" and \"startNode\""},
+		 "\"stopNode\", \"startNode\" and \"exec\""},
 		{STEP("'at': 1, 'upgrade': {'level': 1}, 'downgrade': {'level': 1}"),
 		 "s.json:3: $.steps[0]: a step is exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-		 "\"stopNode\" and \"startNode\""},
+		 "\"stopNode\", \"startNode\" and \"exec\""},
 		{STEP("'at': 1, 'upgrade': {}"), "s.json:3: $.steps[0].upgrade: missing member \"level\""},
 		{STEP("'at': 1, 'upgrade': {'level': 40000}"),
 		 "s.json:3: $.steps[0].upgrade.level: must be -32768 to 32767, not 40000"},

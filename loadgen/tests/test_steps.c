@@ -81,7 +81,8 @@ static void test_a_step_that_gets_no_answer(void **state)
 	FILE *out = open_memstream(&text, &n);
 
 	(void)state;
-	assert_int_equal(lg_steps_start(&plan, 0, out, &steps, NULL), 0);
+	assert_int_equal(lg_steps_new(&plan, out, &steps, NULL), 0);
+	assert_int_equal(lg_steps_start(steps, 0, &(_Atomic int64_t){0}, NULL), 0);
 	lg_steps_join(steps);
 	for (int i = 0; i < 2; i++) {
 		assert_false(lg_steps_result(steps, i)->done);

@@ -22,6 +22,12 @@ static void null_value(struct lg_draft *draft)
 	draft->value = (struct kw_bytes){NULL, -1};
 }
 
+static void invalid_value(struct lg_draft *draft)
+{
+	lg_draft_stamp_header(draft);
+	draft->value = draft->invalid;
+}
+
 static void no_header(struct lg_draft *draft)
 {
 	draft->nheaders = 0;

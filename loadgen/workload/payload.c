@@ -1,14 +1,17 @@
 #include "loadgen/workload/payload.h"
 
+#include <isa-l/crc.h>
 #include <string.h>
-#include <zlib.h>
+#ifdef __SSSE3__
+#include <tmmintrin.h>
+#endif
 
 #include "lib/wire/buf.h"
 #include "loadgen/workload/schedule.h"
 
 enum {
 	P_MAGIC = 0, P_VERSION = 4, P_RUN = 8, P_PRODUCER = 16, P_TOPIC = 20, P_PARTITION = 24, P_SEQUENCE = 32,
-	P_INTENDED = 40, P_SEED = 48, P_LENGTH = 56, P_CRC = 60,
+	P_INTENDED = 40, P_SEED = 48, P_LENGTH = 56, P_CRC = 60, P_FLAGS = 5, P_DIGEST = 28,
 };
 
 #define MAGIC 0x6b734c47u
@@ -16,24 +19,28 @@ enum {
 
 uint32_t lg_topic_id(const char *name)
 {
-	return (uint32_t)crc32(0, (const Bytef *)name, (uInt)strlen(name));
+	return crc32_gzip_refl(0, (const uint8_t *)name, strlen(name));
 }
 
 static uint32_t checksum(const uint8_t *p, size_t n)
 {
-	uLong crc = crc32(0, p, P_CRC);
-
-	return (uint32_t)crc32(crc, p + LG_STAMP_SIZE, (uInt)(n - LG_STAMP_SIZE));
+	return crc32_gzip_refl(crc32_gzip_refl(0, p, P_CRC), p + LG_STAMP_SIZE, n - LG_STAMP_SIZE);
 }
 
 /* Sixteen symbols from one random number, a nibble each. */
-static void body_block(uint64_t *state, uint8_t out[16])
+static inline void body_block(uint64_t *state, uint8_t out[16])
 {
 	static const char symbols[] = "0123456789 aeinr";
 	uint64_t random = lg_random(state);
+#ifdef __SSSE3__
+	__m128i bytes = _mm_set_epi64x(0, (long long)random);
+	__m128i nibbles = _mm_and_si128(_mm_unpacklo_epi8(bytes, _mm_srli_epi64(bytes, 4)), _mm_set1_epi8(15));
 
+	_mm_storeu_si128((__m128i *)out, _mm_shuffle_epi8(_mm_loadu_si128((const __m128i *)symbols), nibbles));
+#else
 	for (int i = 0; i < 16; i++, random >>= 4)
 		out[i] = (uint8_t)symbols[random & 15];
+#endif
 }
 
 static void write_body(uint8_t *p, size_t n, uint64_t seed)
@@ -53,6 +60,8 @@ void lg_payload_write(uint8_t *p, size_t n, const struct lg_stamp *stamp)
 	memset(p, 0, LG_STAMP_SIZE);
 	kw_wr32(p + P_MAGIC, MAGIC);
 	p[P_VERSION] = VERSION;
+	p[P_FLAGS] = stamp->flags;
+	kw_wr32(p + P_DIGEST, stamp->digest);
 	kw_wr64(p + P_RUN, stamp->run);
 	kw_wr32(p + P_PRODUCER, stamp->producer);
 	kw_wr32(p + P_TOPIC, stamp->topic);
@@ -87,6 +96,8 @@ enum lg_payload_state lg_payload_read(const uint8_t *p, size_t n, struct lg_stam
 	memset(stamp, 0, sizeof *stamp);
 	if (n < LG_STAMP_SIZE)
 		return LG_PAYLOAD_CORRUPT;
+	stamp->flags = p[P_FLAGS];
+	stamp->digest = kw_rd32(p + P_DIGEST);
 	stamp->run = kw_rd64(p + P_RUN);
 	stamp->producer = kw_rd32(p + P_PRODUCER);
 	stamp->topic = kw_rd32(p + P_TOPIC);

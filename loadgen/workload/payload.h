@@ -5,12 +5,12 @@
  *
  *	 0  magic "ksLG"           4        32  sequence              8
  *	 4  version, 1             1        40  intended time         8   ns since 1970
- *	 5  zero                   3        48  seed of the body      8
+ *	 5  flags, then zero       3        48  seed of the body      8
  *	 8  run id                 8        56  length of all         4
  *	16  producer               4        60  CRC-32 (zlib) of [0, 60) and of the body
  *	20  CRC-32 of topic name   4        64  body
  *	24  partition              4
- *	28  zero                   4
+ *	28  digest                 4
  *
  * The body is text of sixteen symbols, drawn by splitmix64 from the seed: it compresses to a little more than half, as
  * real data does rather than as zeros or random bytes do.
@@ -25,14 +25,22 @@
 /* Record header that carries a stamp (64 bytes, no body) when the value cannot. */
 #define LG_STAMP_HEADER "kassay"
 
+/* Flags: the parts of the record that the stamp vouches for, besides its own bytes. */
+enum {
+	LG_STAMP_DIGEST = 1,    /* digest covers the key, the headers and a value that is not the stamp's body */
+	LG_STAMP_TIMESTAMP = 2, /* the record's CreateTime is the intended time */
+};
+
 struct lg_stamp {
 	uint64_t run;
-	uint32_t producer;      /* number of the phase within the run */
+	uint32_t producer;      /* number of the phase; the worker's index is in the upper 16 bits */
 	uint32_t topic;         /* lg_topic_id() */
 	int32_t partition;
 	int64_t sequence;       /* per producer and partition, from 0 without gaps */
 	int64_t intended;       /* ns since 1970 */
 	uint64_t seed;
+	uint8_t flags;
+	uint32_t digest;
 };
 
 uint32_t lg_topic_id(const char *name);

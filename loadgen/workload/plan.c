@@ -12,7 +12,8 @@ void lg_plan_init(struct lg_plan *plan)
 	memset(plan, 0, sizeof *plan);
 	plan->verify = true;
 	plan->seed = 1;
-	kw_arena_init(&plan->arena, 64 << 20);
+	plan->verify_timeout = 30;
+	kw_arena_init(&plan->arena, 4 * (size_t)LG_SAMPLES_MAX);
 }
 
 void lg_plan_fini(struct lg_plan *plan)
@@ -26,9 +27,48 @@ void lg_phase_init(struct lg_phase *phase)
 {
 	memset(phase, 0, sizeof *phase);
 	phase->acks = -1;
+	phase->max_unavailable = -1;
 	phase->batch = LG_PHASE_BATCH;
 	phase->in_flight = LG_PHASE_IN_FLIGHT;
 	phase->shape.size_min = phase->shape.size_max = 256;
+}
+
+int lg_plan_divide(struct lg_plan *plan, struct kt_err *err)
+{
+	int workers = plan->worker.count;
+
+	for (int i = 0; i < plan->nphases && workers > 1; i++) {
+		struct lg_plan_rate *rate = &plan->phases[i].rate;
+
+		if (rate->count > 0 && rate->count < workers)
+			return kt_fail(err, KT_EUSAGE, "phase %s has fewer records than workers", plan->phases[i].name);
+		if (plan->phases[i].until_steps)
+			return kt_fail(err, KT_EUSAGE, "\"untilStepsDone\" cannot be used with several workers");
+		rate->from /= workers;
+		rate->to /= workers;
+		rate->count = rate->count / workers + (plan->worker.index < rate->count % workers);
+	}
+	return 0;
+}
+
+const char *lg_phase_property(const struct lg_plan *plan, const struct lg_phase *phase, const char *name)
+{
+	const struct lg_properties *lists[] = {&plan->properties, &phase->properties};
+	const char *value = NULL;
+
+	for (size_t k = 0; k < 2; k++)
+		for (int i = 0; i < lists[k]->n; i++)
+			if (strcmp(lists[k]->v[i].name, name) == 0)
+				value = lists[k]->v[i].value;
+	return value;
+}
+
+int lg_phase_mix_invalid(struct lg_phase *phase, struct kt_err *err)
+{
+	for (int i = 0; i < phase->illegal.n; i++)
+		if (strcmp(phase->illegal.v[i].illegal->name, "invalid-payload") == 0)
+			return 0;
+	return phase->shape.invalid.n > 0 ? lg_illegal_mix_add(&phase->illegal, "invalid-payload", 0.01, err) : 0;
 }
 
 const char *lg_property_owner(const char *name)
@@ -54,6 +94,8 @@ static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *
 		return kt_fail(err, KT_EUSAGE, "missing-header needs headers that legal records have");
 	if (strcmp(illegal->name, "null-key") == 0 && phase->shape.key_mode == LG_KEY_NONE)
 		return kt_fail(err, KT_EUSAGE, "null-key needs keys that legal records have");
+	if (strcmp(illegal->name, "invalid-payload") == 0 && phase->shape.invalid.n == 0)
+		return kt_fail(err, KT_EUSAGE, "invalid-payload needs a file of invalid payloads");
 	if (phase->acks == 0)
 		return kt_fail(err, KT_EUSAGE, "with acks=0 no answer tells whether an illegal record was refused");
 	return 0;
@@ -74,6 +116,9 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 	*member = "properties";
 	if (phase->engine == LG_WIRE && phase->properties.n > 0)
 		return kt_fail(err, KT_EUSAGE, "the engine wire does not use librdkafka: it has no properties");
+	*member = "transactions";
+	if (phase->transaction > 0 && (phase->engine != LG_RDKAFKA || phase->acks != -1 || phase->illegal.n > 0))
+		return kt_fail(err, KT_EUSAGE, "transactions need the rdkafka engine, acks=all and no illegal records");
 	*member = "showRdkafkaView";
 	if (phase->show_rdkafka_view && phase->illegal.n == 0)
 		return kt_fail(err, KT_EUSAGE, "librdkafka's view is shown of illegal records, and the phase has none");

@@ -8,6 +8,8 @@
 #include "loadgen/workload/illegal.h"
 #include "loadgen/workload/record.h"
 #include "loadgen/workload/schedule.h"
+#include "loadgen/workload/allowed.h"
+#include "loadgen/workload/worker.h"
 
 struct lg_property {
 	const char *name, *value;    /* value NULL: delete (in steps only) */
@@ -39,6 +41,11 @@ struct lg_phase {
 	int in_flight;               /* wire: requests without an answer, per connection */
 	struct lg_illegal_mix illegal;
 	bool show_rdkafka_view;
+	struct lg_allowed allowed;
+	double max_unavailable;      /* seconds; negative: no limit */
+	int transaction;             /* rdkafka: records per transaction; 0: no transactions */
+	double abort_share;          /* of the transactions */
+	bool until_steps;            /* the phase ends early, once all steps are done */
 	struct lg_properties properties;   /* rdkafka: of librdkafka, after those of the plan */
 };
 
@@ -54,8 +61,9 @@ enum { LG_STEP_MESSAGES = 8 };
 
 struct lg_step {
 	double at;                   /* seconds after the first phase began */
+	double after;                /* and at least so many seconds after the previous step ended */
 	const char *name;            /* NULL: made from the action */
-	enum { LG_STEP_FEATURE, LG_STEP_CONFIG, LG_STEP_STOP, LG_STEP_START } action;
+	enum { LG_STEP_FEATURE, LG_STEP_CONFIG, LG_STEP_STOP, LG_STEP_START, LG_STEP_EXEC } action;
 	/* feature */
 	const char *feature;
 	int level;
@@ -67,6 +75,10 @@ struct lg_step {
 	bool validate_only;
 	/* stop, start */
 	int node;
+	/* exec */
+	const char **argv;           /* ends with NULL */
+	double timeout;              /* seconds */
+	int exit_code;               /* expected */
 	/* expectation */
 	int error;                   /* 0: it must succeed */
 	int nmessages;
@@ -78,6 +90,12 @@ struct lg_plan {
 	const char *bootstrap;       /* host:port[,host:port...]; NULL: not given yet */
 	uint64_t seed;
 	bool verify;
+	double verify_at;            /* seconds after the start before which the final read does not begin */
+	double verify_timeout;       /* seconds that the final read waits for an unavailable partition */
+	struct lg_worker worker;
+	int64_t start_at;            /* ns since 1970; 0: at once */
+	const char *brokers;         /* bootstrap and the brokers it named; set by lg_cluster_open() */
+	const char *command_config;  /* file of client properties, or NULL */
 	int ntopics, nphases, nsteps;
 	struct lg_topic *topics;
 	struct lg_phase *phases;
@@ -91,6 +109,17 @@ struct lg_plan {
 
 void lg_plan_init(struct lg_plan *plan);
 void lg_plan_fini(struct lg_plan *plan);
+/* The addresses to connect to: with all known brokers, a run survives the loss of its bootstrap server. */
+static inline const char *lg_plan_brokers(const struct lg_plan *plan)
+{
+	return plan->brokers ? plan->brokers : plan->bootstrap;
+}
+/* Reduces the rates and record counts to the share of plan->worker. */
+int lg_plan_divide(struct lg_plan *plan, struct kt_err *err);
+/* The value that librdkafka gets for a property in this phase, or NULL. */
+const char *lg_phase_property(const struct lg_plan *plan, const struct lg_phase *phase, const char *name);
+/* Gives invalid payloads a share of 1 % unless the phase sets one. */
+int lg_phase_mix_invalid(struct lg_phase *phase, struct kt_err *err);
 /* All at its default; name and topic NULL, no end. */
 void lg_phase_init(struct lg_phase *phase);
 /* Judges what no single member shows, like an illegal record that the engine cannot make. On failure *member names the

@@ -14,7 +14,7 @@ int32_t lg_shape_size(const struct lg_shape *shape, uint64_t seed)
 {
 	uint64_t range = (uint64_t)(shape->size_max - shape->size_min) + 1;
 
-	return shape->size_min + (int32_t)(lg_mix(seed, 1, 0) % range);
+	return shape->size_min + (range > 1 ? (int32_t)(lg_mix(seed, 1, 0) % range) : 0);
 }
 
 /* A key of the partition: keys k with k % npartitions == partition are its own. */
@@ -26,7 +26,7 @@ static uint64_t key_of(const struct lg_shape *shape, const struct lg_stamp *stam
 	return first + step * (lg_mix(stamp->seed, 2, 0) % own);
 }
 
-static void make_key(struct lg_draft *draft, const struct lg_shape *shape, int32_t npartitions)
+void lg_draft_key(struct lg_draft *draft, const struct lg_shape *shape, int32_t npartitions)
 {
 	const struct lg_stamp *stamp = &draft->stamp;
 	int n = 0;
@@ -40,6 +40,10 @@ static void make_key(struct lg_draft *draft, const struct lg_shape *shape, int32
 			     stamp->producer, (uint32_t)stamp->partition, stamp->sequence);
 		break;
 	case LG_KEY_COUNT:
+		if (shape->own_keys.n > 0) {
+			draft->key = shape->own_keys.v[key_of(shape, stamp, npartitions)];
+			return;
+		}
 		n = snprintf(draft->key_text, sizeof draft->key_text, "key-%08" PRIu64,
 			     key_of(shape, stamp, npartitions));
 		break;
@@ -47,16 +51,56 @@ static void make_key(struct lg_draft *draft, const struct lg_shape *shape, int32
 	draft->key = (struct kw_bytes){(const uint8_t *)draft->key_text, n};
 }
 
+/* The length is part of the digest, so that null differs from empty. */
+static uint32_t digest_field(uint32_t crc, const void *p, int32_t n)
+{
+	crc = crc * 31 + (uint32_t)(n + 1);
+	return n > 0 ? kw_crc32c(crc, p, (size_t)n) : crc;
+}
+
+static uint32_t digest_of(struct kw_bytes key, const struct kw_header *headers, int32_t nheaders,
+			  const struct kw_bytes *value)
+{
+	uint32_t crc = digest_field(0, key.p, key.n);
+
+	for (int32_t i = 0; i < nheaders; i++) {
+		if (value && kw_str_is(headers[i].key, LG_STAMP_HEADER))
+			continue;
+		crc = digest_field(crc, headers[i].key.s, headers[i].key.n);
+		crc = digest_field(crc, headers[i].value.p, headers[i].value.n);
+	}
+	return value ? digest_field(crc, value->p, value->n) : crc;
+}
+
+void lg_draft_seal(struct lg_draft *draft)
+{
+	struct lg_stamp *stamp = &draft->stamp;
+
+	stamp->flags = LG_STAMP_DIGEST | (draft->timestamp == stamp->intended / 1000000 ? LG_STAMP_TIMESTAMP : 0);
+	stamp->digest = digest_of(draft->key, draft->headers, draft->nheaders, draft->generated ? NULL : &draft->value);
+	if (draft->generated) {
+		lg_payload_write(draft->generated, (size_t)draft->value.n, stamp);
+		return;
+	}
+	lg_payload_write(draft->stamp_bytes, sizeof draft->stamp_bytes, stamp);
+	if (draft->nheaders == 0 || draft->headers[draft->nheaders - 1].value.p != draft->stamp_bytes)
+		draft->headers[draft->nheaders++] =
+			(struct kw_header){kw_str(LG_STAMP_HEADER), {draft->stamp_bytes, sizeof draft->stamp_bytes}};
+}
+
 void lg_draft_make(struct lg_draft *draft, const struct lg_shape *shape, const struct lg_stamp *stamp,
 		   int32_t npartitions, uint8_t *value)
 {
-	int32_t size = lg_shape_size(shape, stamp->seed);
+	const struct lg_samples *own = &shape->values;
 
 	draft->stamp = *stamp;
 	draft->timestamp = stamp->intended / 1000000;
-	make_key(draft, shape, npartitions);
-	lg_payload_write(value, (size_t)size, stamp);
-	draft->value = (struct kw_bytes){value, size};
+	lg_draft_key(draft, shape, npartitions);
+	draft->generated = own->n > 0 ? NULL : value;
+	if (own->n > 0)
+		draft->value = own->v[(size_t)(stamp->sequence * npartitions + stamp->partition) % own->n];
+	else
+		draft->value = (struct kw_bytes){value, lg_shape_size(shape, stamp->seed)};
 	draft->nheaders = shape->nheaders;
 	for (int32_t i = 0; i < shape->nheaders; i++) {
 		struct kw_str text = kw_str(shape->headers[i].value);
@@ -64,13 +108,55 @@ void lg_draft_make(struct lg_draft *draft, const struct lg_shape *shape, const s
 		draft->headers[i].key = kw_str(shape->headers[i].name);
 		draft->headers[i].value = (struct kw_bytes){(const uint8_t *)text.s, text.n};
 	}
+	lg_draft_seal(draft);
 }
 
 void lg_draft_stamp_header(struct lg_draft *draft)
 {
-	struct kw_header *header = &draft->headers[draft->nheaders++];
+	draft->generated = NULL;
+	lg_draft_seal(draft);
+}
 
-	lg_payload_write(draft->stamp_bytes, sizeof draft->stamp_bytes, &draft->stamp);
-	header->key = kw_str(LG_STAMP_HEADER);
-	header->value = (struct kw_bytes){draft->stamp_bytes, sizeof draft->stamp_bytes};
+/* How a record contradicts its intact stamp; NULL if it does not. */
+static const char *contradiction(const struct lg_received *received, const struct lg_stamp *stamp, bool in_header)
+{
+	const struct kw_record *record = received->record;
+	const struct kw_bytes *value = in_header ? &record->value : NULL;
+
+	if (stamp->topic != received->topic || stamp->partition != received->partition)
+		return "the record was sent to another partition";
+	if ((stamp->flags & LG_STAMP_DIGEST) &&
+	    stamp->digest != digest_of(record->key, record->headers, record->nheaders, value))
+		return in_header ? "the key, value or headers differ from what was sent" :
+				   "the key or headers differ from what was sent";
+	if ((stamp->flags & LG_STAMP_TIMESTAMP) && received->has_create_time &&
+	    received->timestamp != stamp->intended / 1000000)
+		return "the timestamp differs from what was sent";
+	return NULL;
+}
+
+enum lg_payload_state lg_record_check(const struct lg_received *received, uint64_t run, struct lg_stamp *stamp,
+				      char damage[LG_DAMAGE_TEXT])
+{
+	const struct kw_record *record = received->record;
+	const struct kw_bytes *bytes = &record->value;
+	enum lg_payload_state state;
+	const char *why;
+	size_t wrong;
+
+	for (int32_t i = 0; i < record->nheaders; i++)
+		if (kw_str_is(record->headers[i].key, LG_STAMP_HEADER))
+			bytes = &record->headers[i].value;
+	state = lg_payload_read(bytes->p, bytes->n < 0 ? 0 : (size_t)bytes->n, stamp, &wrong);
+	if (state == LG_PAYLOAD_CORRUPT)
+		snprintf(damage, LG_DAMAGE_TEXT, "the bytes differ from what was sent (%d bytes, wrong from byte %zu)",
+			 (int)bytes->n, wrong);
+	if (state != LG_PAYLOAD_INTACT)
+		return state;
+	if (run && stamp->run != run)
+		return LG_PAYLOAD_FOREIGN;
+	why = contradiction(received, stamp, bytes != &record->value);
+	if (why)
+		snprintf(damage, LG_DAMAGE_TEXT, "%s", why);
+	return why ? LG_PAYLOAD_CORRUPT : LG_PAYLOAD_INTACT;
 }

@@ -4,6 +4,7 @@
 
 #include "lib/wire/batch.h"
 #include "loadgen/workload/payload.h"
+#include "loadgen/workload/samples.h"
 
 enum lg_key_mode {
 	LG_KEY_NONE,        /* null */
@@ -24,6 +25,9 @@ struct lg_shape {
 	int64_t keys;                         /* LG_KEY_COUNT: how many, at least 1 */
 	int32_t nheaders;
 	struct lg_header_spec headers[LG_HEADERS_MAX];
+	struct lg_samples values;             /* if any: sent in turn instead of generated values */
+	struct lg_samples invalid;            /* values of the illegal kind "invalid-payload" */
+	struct lg_samples own_keys;           /* if any: the keys of LG_KEY_COUNT */
 };
 
 struct lg_draft {
@@ -34,6 +38,8 @@ struct lg_draft {
 	struct lg_stamp stamp;
 	char key_text[48];
 	uint8_t stamp_bytes[LG_STAMP_SIZE];
+	uint8_t *generated;                   /* the value if it holds the stamp; NULL if a header does */
+	struct kw_bytes invalid;              /* the value that "invalid-payload" substitutes */
 };
 
 /* How many of npartitions partitions get records: fewer than all when there are fewer keys. */
@@ -46,5 +52,32 @@ void lg_draft_make(struct lg_draft *draft, const struct lg_shape *shape, const s
 		   int32_t npartitions, uint8_t *value);
 /* Moves the stamp from the value to a header, for a record whose value is about to be taken away. */
 void lg_draft_stamp_header(struct lg_draft *draft);
+/* Rewrites the stamp after a change to the draft. */
+void lg_draft_seal(struct lg_draft *draft);
+/* Sets only the key, from draft->stamp. */
+void lg_draft_key(struct lg_draft *draft, const struct lg_shape *shape, int32_t npartitions);
+
+/* A record as a consumer received it. */
+struct lg_received {
+	uint32_t topic;                       /* lg_topic_id() */
+	int32_t partition;
+	const struct kw_record *record;       /* key, value and headers */
+	bool has_create_time;
+	int64_t timestamp;
+};
+
+static inline struct lg_received lg_received_in(uint32_t topic, int32_t partition, const struct kw_batch *batch,
+						const struct kw_record *record)
+{
+	return (struct lg_received){topic, partition, record, !(batch->attributes & KW_A_LOG_APPEND_TIME),
+				    (int64_t)((uint64_t)batch->baseTimestamp + (uint64_t)record->timestampDelta)};
+}
+
+enum { LG_DAMAGE_TEXT = 100 };
+
+/* Checks a record against its own stamp. If it is corrupt, damage describes how. With a non-zero run, an intact stamp
+ * of another run makes the record foreign. */
+enum lg_payload_state lg_record_check(const struct lg_received *received, uint64_t run, struct lg_stamp *stamp,
+				      char damage[LG_DAMAGE_TEXT]);
 
 #endif

@@ -5,6 +5,7 @@
 #include "lib/text/number.h"
 #include "lib/wire/message.h"
 #include "loadgen/workload/plan.h"
+#include "loadgen/workload/shape.h"
 
 #define MEBI (1024 * 1024)
 
@@ -79,40 +80,6 @@ static void read_size(struct kt_obj *parent, struct lg_shape *shape)
 		kt_obj_int(&obj, "max", LG_STAMP_SIZE, LG_RECORD_MAX, &shape->size_max);
 		if (kt_obj_done(&obj) == 0 && shape->size_min > shape->size_max)
 			kt_obj_fail(&obj, "max", KT_ERANGE, "must be at least \"min\"");
-	}
-}
-
-static void read_key(struct kt_obj *obj, struct lg_shape *shape)
-{
-	static const char *const modes[] = {[LG_KEY_NONE] = "none", [LG_KEY_SEQUENCE] = "sequence", NULL};
-	int mode;
-
-	if (json_is_integer(kt_obj_any(obj, "key"))) {
-		if (kt_obj_int64(obj, "key", 1, INT32_MAX, &shape->keys))
-			shape->key_mode = LG_KEY_COUNT;
-	} else if (kt_obj_enum(obj, "key", modes, &mode)) {
-		shape->key_mode = (enum lg_key_mode)mode;
-	}
-}
-
-static void read_headers(struct kt_obj *parent, struct lg_shape *shape)
-{
-	struct kt_obj obj;
-	const char *name;
-
-	if (!kt_obj_object(parent, "headers", &obj))
-		return;
-	while (kt_obj_each(&obj, &name)) {
-		struct lg_header_spec *header = &shape->headers[shape->nheaders];
-
-		if (shape->nheaders == LG_HEADERS_MAX)
-			kt_obj_fail(&obj, NULL, KT_ELIMIT, "more than %d headers", LG_HEADERS_MAX);
-		else if (strcmp(name, LG_STAMP_HEADER) == 0)
-			kt_obj_fail(&obj, name, KT_EUSAGE, "this header is the load generator's own");
-		else if (kt_obj_str(&obj, name, &header->value)) {
-			header->name = name;
-			shape->nheaders++;
-		}
 	}
 }
 
@@ -213,10 +180,35 @@ static void read_load(struct kt_obj *obj, struct lg_phase *phase)
 	kt_obj_int(obj, "inFlight", 1, 10000, &phase->in_flight);
 }
 
+static void read_tolerance(struct kt_obj *obj, struct lg_phase *phase)
+{
+	struct kt_err wrong = {0};
+	struct kt_arr arr;
+	const char *name;
+
+	kt_obj_real(obj, "maxUnavailable", 0, 1e6, &phase->max_unavailable);
+	kt_obj_array(obj, "allowErrors", &arr);
+	while (kt_arr_str(&arr, &name))
+		if (lg_allowed_add(&phase->allowed, name, &wrong))
+			kt_arr_fail(&arr, wrong.code, "%s", wrong.text);
+}
+
+static void read_transactions(struct kt_obj *parent, struct lg_phase *phase)
+{
+	struct kt_obj obj;
+
+	if (!kt_obj_object(parent, "transactions", &obj))
+		return;
+	kt_obj_need(&obj, "records", NULL);
+	kt_obj_int(&obj, "records", 1, INT32_MAX, &phase->transaction);
+	kt_obj_real(&obj, "abortShare", 0, 1, &phase->abort_share);
+	kt_obj_done(&obj);
+}
+
 static int read_phase(struct lg_plan *plan, struct kt_obj *obj, struct lg_phase *phase)
 {
 	struct kt_err wrong = {0};
-	const char *member;
+	const char *member = "illegal";
 
 	lg_phase_init(phase);
 	kt_obj_need(obj, "name", "topic", NULL);
@@ -225,15 +217,17 @@ static int read_phase(struct lg_plan *plan, struct kt_obj *obj, struct lg_phase 
 	kt_obj_str(obj, "topic", &phase->topic);
 	read_load(obj, phase);
 	read_size(obj, &phase->shape);
-	read_key(obj, &phase->shape);
-	read_headers(obj, &phase->shape);
+	lg_shape_read(&phase->shape, obj, &plan->arena);
+	read_tolerance(obj, phase);
+	read_transactions(obj, phase);
+	kt_obj_bool(obj, "untilStepsDone", &phase->until_steps);
 	read_illegal(obj, &phase->illegal);
 	kt_obj_bool(obj, "showRdkafkaView", &phase->show_rdkafka_view);
 	read_client_properties(plan, obj, &phase->properties);
 	if (json_object_get(obj->json, "partitions"))
 		kt_obj_fail(obj, "partitions", KT_EUNKNOWN, "unknown member \"partitions\"; a topic that the scenario "
 			    "creates is described in its member \"topics\"");
-	if (kt_obj_done(obj) == 0 && lg_phase_check(phase, &member, &wrong))
+	if (kt_obj_done(obj) == 0 && (lg_phase_mix_invalid(phase, &wrong) || lg_phase_check(phase, &member, &wrong)))
 		kt_obj_fail(obj, json_object_get(obj->json, member) ? member : NULL, wrong.code, "%s", wrong.text);
 	return obj->err->code;
 }
@@ -255,6 +249,45 @@ static void read_phases(struct lg_plan *plan, struct kt_obj *root)
 
 /* ---- steps ---- */
 
+/* A number or, for metadata.version, a name such as "4.4-IV2". */
+static void read_level(struct kt_obj *obj, struct lg_step *step)
+{
+	static const char *const names[] = {
+#define KW_LEVEL(level, name, changes) [(level) - 1] = name,
+#include "lib/wire/levels.def"
+#undef KW_LEVEL
+		NULL,
+	};
+
+	if (!json_is_string(kt_obj_any(obj, "level")) || strcmp(step->feature, "metadata.version") != 0)
+		kt_obj_int(obj, "level", INT16_MIN, INT16_MAX, &step->level);
+	else if (kt_obj_enum(obj, "level", names, &step->level))
+		step->level++;
+}
+
+static void read_exec(struct lg_plan *plan, struct kt_obj *parent, struct lg_step *step)
+{
+	struct kt_obj obj;
+	struct kt_arr arr;
+
+	step->action = LG_STEP_EXEC;
+	step->timeout = 300;
+	kt_obj_object(parent, "exec", &obj);
+	kt_obj_need(&obj, "argv", NULL);
+	kt_obj_real(&obj, "timeout", 0.001, 1e6, &step->timeout);
+	if (kt_obj_array(&obj, "argv", &arr) && arr.n == 0)
+		kt_obj_fail(&obj, "argv", KT_EUSAGE, "must name a program");
+	step->argv = kw_alloc(&plan->arena, (arr.n + 1) * sizeof *step->argv);
+	if (!step->argv) {
+		no_memory(&obj);
+		return;
+	}
+	for (size_t i = 0; i < arr.n; i++)
+		kt_arr_str(&arr, &step->argv[i]);
+	step->argv[arr.n] = NULL;
+	kt_obj_done(&obj);
+}
+
 static void read_feature(struct kt_obj *parent, const char *member, struct lg_step *step)
 {
 	struct kt_obj obj;
@@ -265,7 +298,7 @@ static void read_feature(struct kt_obj *parent, const char *member, struct lg_st
 	kt_obj_object(parent, member, &obj);
 	kt_obj_need(&obj, "level", NULL);
 	kt_obj_str(&obj, "feature", &step->feature);
-	kt_obj_int(&obj, "level", INT16_MIN, INT16_MAX, &step->level);
+	read_level(&obj, step);
 	if (kt_obj_enum(&obj, "type", lg_upgrade_names + 1, &type))
 		step->type = (enum lg_upgrade_type)(type + 1);
 	kt_obj_bool(&obj, "validateOnly", &step->validate_only);
@@ -371,6 +404,11 @@ static void read_expectation(struct kt_obj *parent, struct lg_step *step)
 
 	if (!kt_obj_object(parent, "expect", &obj))
 		return;
+	if (step->action == LG_STEP_EXEC) {
+		kt_obj_int(&obj, "exit", 0, 255, &step->exit_code);
+		kt_obj_done(&obj);
+		return;
+	}
 	kt_obj_need(&obj, "error", NULL);
 	read_error(&obj, &step->error);
 	kt_obj_array(&obj, "message", &arr);
@@ -385,11 +423,14 @@ static void read_expectation(struct kt_obj *parent, struct lg_step *step)
 
 static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *step)
 {
-	static const char *const actions[] = {"upgrade", "downgrade", "alterConfigs", "stopNode", "startNode"};
+	static const char *const actions[] = {"upgrade", "downgrade", "alterConfigs", "stopNode", "startNode", "exec"};
 	int n = 0;
 
 	memset(step, 0, sizeof *step);
-	kt_obj_need(obj, "at", NULL);
+	if (!kt_obj_real(obj, "after", 0, 1e6, &step->after))
+		kt_obj_need(obj, "at", NULL);
+	else if (plan->nsteps > 0)
+		step->at = plan->steps[plan->nsteps - 1].at + step->after;
 	kt_obj_real(obj, "at", 0, 1e6, &step->at);
 	kt_obj_str(obj, "name", &step->name);
 	for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++)
@@ -397,8 +438,10 @@ static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *s
 	if (obj->err->code == 0 && n != 1)
 		return kt_obj_fail(obj, NULL, KT_EUSAGE,
 				   "a step is exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-				   "\"stopNode\" and \"startNode\"");
-	if (kt_obj_any(obj, "alterConfigs")) {
+				   "\"stopNode\", \"startNode\" and \"exec\"");
+	if (kt_obj_any(obj, "exec")) {
+		read_exec(plan, obj, step);
+	} else if (kt_obj_any(obj, "alterConfigs")) {
 		read_config_change(plan, obj, step);
 	} else if (kt_obj_any(obj, "stopNode") || kt_obj_any(obj, "startNode")) {
 		read_node(plan, obj, kt_obj_any(obj, "stopNode") ? "stopNode" : "startNode", step);
@@ -442,6 +485,8 @@ static int read_plan(struct lg_plan *plan, struct kt_err *err)
 	if (kt_obj_int64(&root, "seed", 0, INT64_MAX, &seed))
 		plan->seed = (uint64_t)seed;
 	kt_obj_bool(&root, "verify", &plan->verify);
+	kt_obj_real(&root, "verifyAt", 0, 1e6, &plan->verify_at);
+	kt_obj_real(&root, "verifyTimeout", 0.1, 1e6, &plan->verify_timeout);
 	read_client_properties(plan, &root, &plan->properties);
 	read_topics(plan, &root);
 	read_phases(plan, &root);

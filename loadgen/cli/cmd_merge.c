@@ -1,0 +1,133 @@
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "lib/text/file.h"
+#include "lib/text/opt.h"
+#include "lib/text/table.h"
+#include "loadgen/cli/commands.h"
+#include "loadgen/run/around.h"
+#include "loadgen/run/members.h"
+#include "loadgen/run/merge.h"
+#include "loadgen/run/report.h"
+
+static const char *out;
+
+static const struct kt_opt options[] = {
+	KT_STR('o', "out", "DIR", &out, "write result.json, report.html and the histogram logs to this directory"),
+	KT_END,
+};
+
+static const struct kt_cli cli = {
+	.program = "loadgen merge",
+	.args = "WORKER-DIR...",
+	.min_args = 1,
+	.max_args = -1,
+	.about = "Combines the results of all workers of one run. Counts and histograms are added exactly. Each "
+		 "argument is a worker's output directory, or the result.json in it.",
+	.options = options,
+	.examples = "loadgen merge out/run/worker-* --out out/run",
+	.exits = {"no worker found a violation", "a worker found a violation",
+		  "wrong usage, a damaged file, or a worker that is missing, repeated or of another run", NULL,
+		  "a worker's run is inconclusive"},
+};
+
+static bool is_output(const char *file)
+{
+	struct stat input, output;
+	char path[1024];
+
+	snprintf(path, sizeof path, "%s/result.json", out);
+	return stat(file, &input) == 0 && stat(path, &output) == 0 && input.st_dev == output.st_dev &&
+	       input.st_ino == output.st_ino;
+}
+
+static int load_result(struct kt_json *result, const char *given, struct kt_err *err)
+{
+	struct stat status;
+	bool directory = stat(given, &status) == 0 && S_ISDIR(status.st_mode);
+	char path[sizeof result->name];
+
+	if (snprintf(path, sizeof path, "%s%s", given, directory ? "/result.json" : "") >= (int)sizeof path)
+		return kt_fail(err, KT_EUSAGE, "the path is too long: %s", given);
+	if (out && is_output(path))
+		return kt_fail(err, KT_EUSAGE, "--out would overwrite %s", path);
+	return kt_json_load(result, path, err);
+}
+
+static void add_row(struct kt_table *table, const json_t *phase)
+{
+	static const char *const counts[] = {"read", "lost", "duplicated", "corrupt"};
+	static const char *const percentiles[] = {"p50", "p99", "p99.9", "max"};
+	const json_t *response = json_object_get(json_object_get(phase, "latencyNs"), "response");
+	const json_t *total = json_object_get(phase, "total");
+
+	kt_table_add(table, "%s", lg_string(phase, "name"));
+	kt_table_add(table, "%lld", lg_integer(json_object_get(phase, "records"), "acked"));
+	kt_table_add(table, "%.1f", lg_number(json_object_get(phase, "perSecond"), "acked"));
+	for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
+		if (json_object_get(total, counts[i]))
+			kt_table_add(table, "%lld", lg_integer(total, counts[i]));
+		else
+			kt_table_add(table, "-");
+	}
+	for (size_t i = 0; i < sizeof percentiles / sizeof *percentiles; i++)
+		kt_table_add(table, "%.3f", lg_number(response, percentiles[i]) / 1e6);
+}
+
+static void print_merged(const json_t *merged)
+{
+	struct kt_table table;
+	json_t *phase;
+	size_t i;
+
+	printf("workers: %lld\n\n", lg_integer(merged, "workers"));
+	kt_table_init(&table, "phase", "acked", "records/s", "read", "lost", "duplicated", "corrupt", "p50 ms", "p99",
+		      "p99.9", "max", NULL);
+	json_array_foreach (json_object_get(merged, "phases"), i, phase)
+		add_row(&table, phase);
+	kt_table_print(&table, stdout, 0);
+	kt_table_fini(&table);
+	lg_report_verdict(merged, stdout);
+}
+
+static int merge(struct kt_json *results, size_t n, struct kt_err *err)
+{
+	json_t *merged = lg_merge_results(results, n, err);
+	int status = (int)lg_integer(merged, "exit");
+
+	if (merged && (!out || kt_file_make_dir(out, err) == 0) &&
+	    lg_merge_timelines(merged, results, n, out, err) == 0) {
+		lg_around_steps(merged);
+		print_merged(merged);
+		if (out && lg_result_write(merged, out, err) == 0)
+			lg_html_write(merged, out, err);
+	}
+	json_decref(merged);
+	return status;
+}
+
+int lg_cmd_merge(int argc, char **argv)
+{
+	struct kt_json *results;
+	struct kt_err err = {0};
+	size_t n = 0;
+	int status;
+
+	if (!kt_cli_begin(&cli, &argc, argv, &status))
+		return status;
+	results = calloc((size_t)argc, sizeof *results);
+	if (!results)
+		kt_fail(&err, KT_ENOMEM, "out of memory");
+	for (int i = 1; i < argc && !err.code; i++)
+		load_result(&results[n++], argv[i], &err);
+	if (!err.code)
+		status = merge(results, n, &err);
+	if (err.code) {
+		kt_complain(cli.program, &err);
+		status = err.code == KT_ENOMEM ? KT_EXIT_ENGINE : KT_EXIT_USAGE;
+	}
+	while (n > 0)
+		kt_json_fini(&results[--n]);
+	free(results);
+	return status;
+}

@@ -1,0 +1,58 @@
+#include "loadgen/client/control.h"
+
+#include <stdlib.h>
+
+#include "lib/client/cluster.h"
+#include "lib/client/http.h"
+#include "loadgen/client/admin.h"
+
+enum { HTTP_OK = 200 };
+
+#define CONTROL_URL "kit.control.url"
+
+int lg_control_find(const char *bootstrap, const struct kc_login *login, struct kw_arena *arena, const char **url,
+		    struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + LG_ADMIN_MS;
+	struct lg_properties configs = {0};
+	const struct kc_node *nodes;
+	struct kc_cluster *cluster;
+	struct kc_conn *conn;
+	char id[16];
+
+	if (kc_cluster_open(bootstrap, "kassay-loadgen", login, deadline, &cluster, err))
+		return err->code;
+	if (kc_cluster_nodes(cluster, &nodes) > 0) {
+		snprintf(id, sizeof id, "%d", (int)nodes->id);
+		if (kc_cluster_node(cluster, nodes->id, deadline, &conn, err) == 0)
+			lg_configs_describe(conn, (struct lg_resource){LG_RESOURCE_BROKER, id}, CONTROL_URL,
+					    LG_CONFIG_EFFECTIVE, arena, &configs, err);
+	}
+	kc_cluster_free(cluster);
+	*url = lg_config_value(&configs, CONTROL_URL);
+	if (!*url || !**url)
+		kt_fail(err, KT_EVERSION, "the broker has no control API: DescribeConfigs does not list " CONTROL_URL);
+	return err->code;
+}
+
+json_t *lg_control_call(const char *control, const char *method, const char *path, const json_t *body,
+			struct kt_err *err)
+{
+	char url[800], *request = body ? json_dumps(body, 0) : NULL, *response = NULL;
+	json_t *json = NULL;
+	const char *why;
+	int status = 0;
+
+	snprintf(url, sizeof url, "%s%s", control, path);
+	if (kc_http(method, url, request, LG_ADMIN_MS, &status, &response, err) == 0)
+		json = json_loads(response, 0, NULL);
+	free(request);
+	free(response);
+	if (json && status == HTTP_OK)
+		return json;
+	why = json_string_value(json_object_get(json, "error"));
+	kt_fail(err, KT_EPEER, "the control API answers %d to %s %s: %s", status, method, path,
+		why ? why : "no reason given");
+	json_decref(json);
+	return NULL;
+}

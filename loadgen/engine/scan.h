@@ -1,0 +1,35 @@
+/* Reads one partition to its end with Fetch requests of our own, following its leader.
+ *
+ * The final verification uses this instead of librdkafka, which cannot get past a damaged batch. */
+#ifndef KASSAY_LOADGEN_SCAN_H
+#define KASSAY_LOADGEN_SCAN_H
+
+#include "lib/client/cluster.h"
+#include "lib/wire/batch.h"
+#include "loadgen/workload/plan.h"
+
+struct lg_scan {
+	const struct lg_plan *plan;
+	const char *topic;
+	int32_t partition;
+	int64_t from;	      /* reading starts here, or at the log start if this is outside the log */
+	int64_t expected_end; /* the high watermark gets `grace` ns to reach this */
+	int64_t grace;
+	bool committed; /* read_committed: skip the transactions that the broker lists as aborted */
+	bool follow;	/* also read what is appended during the scan */
+	void *arg;
+	/* Returns 0 or KT_ENOMEM. */
+	int (*record)(void *arg, int64_t offset, const struct kw_batch *batch, const struct kw_record *record);
+	/* Called for each offset of a batch that cannot be trusted. */
+	void (*damaged)(void *arg, int64_t offset, const char *why);
+
+	/* Results */
+	int64_t log_start, log_end, position;
+	bool missing; /* the cluster no longer has the partition; preset it to skip the wait for that verdict */
+};
+
+/* *cluster is opened on demand and reused by later scans; the caller frees it. Fails when the scan makes no progress
+ * for the plan's verify_timeout, or is interrupted. */
+int lg_scan(struct lg_scan *scan, struct kc_cluster **cluster, struct kt_err *err);
+
+#endif

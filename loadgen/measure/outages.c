@@ -1,0 +1,61 @@
+#include "loadgen/measure/outages.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "loadgen/workload/clock.h"
+
+bool lg_outages_init(struct lg_outages *outages, int32_t npartitions)
+{
+	*outages = (struct lg_outages){.npartitions = npartitions};
+	outages->partitions = calloc((size_t)npartitions, sizeof *outages->partitions);
+	return outages->partitions;
+}
+
+void lg_outages_fini(struct lg_outages *outages)
+{
+	free(outages->partitions);
+}
+
+/* Outages arrive in the order of their ends, so only the last ones can overlap a new one. */
+static void add_outage(struct lg_outages *outages, int64_t from, int64_t to)
+{
+	while (outages->n > 0 && outages->v[outages->n - 1].to >= from) {
+		const struct lg_outage *last = &outages->v[--outages->n];
+
+		outages->total -= last->to - last->from;
+		from = MIN(from, last->from);
+	}
+	if (outages->n == LG_OUTAGES_MAX)
+		memmove(outages->v, outages->v + 1, (size_t)--outages->n * sizeof *outages->v);
+	outages->v[outages->n++] = (struct lg_outage){from, to};
+	outages->total += to - from;
+}
+
+void lg_outages_fail(struct lg_outages *outages, int32_t partition, int64_t since)
+{
+	struct lg_partition_health *health = &outages->partitions[partition];
+
+	if (!health->failing_since)
+		health->failing_since = MAX(since, health->last_ack);
+}
+
+void lg_outages_ack(struct lg_outages *outages, int32_t partition, int64_t since, int64_t now)
+{
+	struct lg_partition_health *health = &outages->partitions[partition];
+	int64_t from = MAX(since, health->last_ack);
+
+	if (health->failing_since)
+		add_outage(outages, MIN(from, health->failing_since), now);
+	else if (now - from > LG_SECOND)
+		add_outage(outages, from, now);
+	*health = (struct lg_partition_health){.last_ack = now};
+}
+
+void lg_outages_close(struct lg_outages *outages, int64_t now)
+{
+	for (int32_t p = 0; p < outages->npartitions; p++)
+		if (outages->partitions[p].failing_since)
+			lg_outages_ack(outages, p, now, now);
+}

@@ -1,0 +1,33 @@
+/* Periods in which at least one partition accepted no writes.
+ *
+ * A partition is unavailable from a failed write until its next acknowledgement, and while a write waits for more than
+ * a second in which the partition acknowledges nothing. Times are ns of lg_now(). Not thread-safe. */
+#ifndef KASSAY_LOADGEN_OUTAGES_H
+#define KASSAY_LOADGEN_OUTAGES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { LG_OUTAGES_MAX = 256 };
+
+struct lg_outages {
+	int32_t npartitions;
+	struct lg_partition_health {
+		int64_t last_ack, failing_since; /* 0: none */
+	} * partitions;
+	int64_t total;
+	int n; /* the latest outages, disjoint and in order */
+	struct lg_outage {
+		int64_t from, to;
+	} v[LG_OUTAGES_MAX];
+};
+
+bool lg_outages_init(struct lg_outages *outages, int32_t npartitions);
+void lg_outages_fini(struct lg_outages *outages);
+/* A write that had been waiting since `since` failed, or was acknowledged. */
+void lg_outages_fail(struct lg_outages *outages, int32_t partition, int64_t since);
+void lg_outages_ack(struct lg_outages *outages, int32_t partition, int64_t since, int64_t now);
+/* Ends the outages that last until the end of the phase. */
+void lg_outages_close(struct lg_outages *outages, int64_t now);
+
+#endif

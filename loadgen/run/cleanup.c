@@ -1,0 +1,125 @@
+#include "loadgen/run/cleanup.h"
+
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "lib/text/number.h"
+#include "loadgen/client/admin.h"
+#include "loadgen/client/control.h"
+#include "loadgen/client/dial.h"
+
+static void add_configs(struct lg_cleanup *cleanup, const struct lg_properties *configs)
+{
+	const char *policy = lg_config_value(configs, "cleanup.policy");
+	const char *bytes = lg_config_value(configs, "retention.bytes"), *ms = lg_config_value(configs, "retention.ms");
+	int64_t limit;
+
+	cleanup->compacts |= policy && strstr(policy, "compact");
+	cleanup->deletes |= policy && strstr(policy, "delete");
+	cleanup->by_size |= bytes && kt_parse_int(bytes, 0, INT64_MAX, &limit, NULL) == 0;
+	if (ms && kt_parse_int(ms, 0, INT64_MAX, &limit, NULL) == 0) {
+		cleanup->retention_ms = cleanup->by_time ? MIN(cleanup->retention_ms, limit) : limit;
+		cleanup->by_time = true;
+	}
+}
+
+void lg_cleanup_update(struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic)
+{
+	struct lg_resource resource = {LG_RESOURCE_TOPIC, topic};
+	struct lg_properties configs;
+	struct kt_err ignored = {0};
+	struct kw_arena arena;
+	struct kc_conn *conn;
+
+	kw_arena_init(&arena, 16 << 20);
+	if (lg_dial(lg_plan_brokers(plan), &plan->login, kc_now_ms() + LG_ADMIN_MS, &conn, &ignored) == 0 &&
+	    lg_configs_describe(conn, resource, NULL, LG_CONFIG_EFFECTIVE, &arena, &configs, &ignored) == 0) {
+		cleanup->described = true;
+		add_configs(cleanup, &configs);
+	}
+	kc_free(conn);
+	kw_arena_fini(&arena);
+	for (int i = 0; i < plan->nsteps; i++) {
+		const struct lg_step *step = &plan->steps[i];
+
+		if (step->resource_type == LG_RESOURCE_TOPIC && strcmp(step->resource, topic) == 0 &&
+		    !step->validate_only && !step->error)
+			add_configs(cleanup, &step->changes);
+	}
+}
+
+static bool evicted_by_fakebroker(const struct lg_plan *plan, const char *topic, int32_t partition)
+{
+	struct kt_err ignored = {0};
+	struct kw_arena arena;
+	json_t *state = NULL;
+	const char *control;
+	char path[320];
+	bool evicted;
+
+	snprintf(path, sizeof path, "/v1/partitions/%s/%d", topic, (int)partition);
+	kw_arena_init(&arena, 16 << 20);
+	if (lg_control_find(lg_plan_brokers(plan), &plan->login, &arena, &control, &ignored) == 0)
+		state = lg_control_call(control, "GET", path, NULL, &ignored);
+	evicted = json_integer_value(json_object_get(state, "droppedByLimit")) > 0;
+	json_decref(state);
+	kw_arena_fini(&arena);
+	return evicted;
+}
+
+bool lg_cleanup_explains(const struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic,
+			 int32_t partition, int64_t age_ms)
+{
+	if (cleanup->deletes && (cleanup->by_size || (cleanup->by_time && cleanup->retention_ms <= age_ms)))
+		return true;
+	return evicted_by_fakebroker(plan, topic, partition);
+}
+
+struct key_offset {
+	struct kw_bytes key;
+	int64_t offset;
+	uint8_t bytes[];
+};
+
+static int compare_keys(const void *left, const void *right)
+{
+	const struct kw_bytes *a = left, *b = right;
+
+	return a->n != b->n ? a->n - b->n : memcmp(a->p, b->p, (size_t)a->n);
+}
+
+int lg_key_offsets_put(struct lg_key_offsets *keys, struct kw_bytes key, int64_t offset)
+{
+	struct key_offset **found, *added;
+
+	if (key.n <= 0)
+		return 0;
+	found = tfind(&key, &keys->tree, compare_keys);
+	if (found) {
+		(*found)->offset = offset;
+		return 0;
+	}
+	added = malloc(sizeof *added + (size_t)key.n);
+	if (!added)
+		return KT_ENOMEM;
+	added->key = (struct kw_bytes){memcpy(added->bytes, key.p, (size_t)key.n), key.n};
+	added->offset = offset;
+	if (tsearch(added, &keys->tree, compare_keys))
+		return 0;
+	free(added);
+	return KT_ENOMEM;
+}
+
+int64_t lg_key_offsets_get(const struct lg_key_offsets *keys, struct kw_bytes key)
+{
+	struct key_offset *const *found = tfind(&key, &keys->tree, compare_keys);
+
+	return found ? (*found)->offset : -1;
+}
+
+void lg_key_offsets_fini(struct lg_key_offsets *keys)
+{
+	tdestroy(keys->tree, free);
+}

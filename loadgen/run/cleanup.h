@@ -1,0 +1,31 @@
+/* Which records a topic's cleanup policy allows a broker to remove. */
+#ifndef KASSAY_LOADGEN_CLEANUP_H
+#define KASSAY_LOADGEN_CLEANUP_H
+
+#include "loadgen/workload/plan.h"
+
+/* The union of all settings that the topic is known to have had during the run. All zero removes nothing. */
+struct lg_cleanup {
+	bool described; /* DescribeConfigs succeeded at least once */
+	bool compacts, deletes, by_size, by_time;
+	int64_t retention_ms;
+};
+
+/* Adds the topic's current configs, and the values that the plan's steps set. */
+void lg_cleanup_update(struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic);
+/* Can retention, or a fakebroker's memory limit, have removed records that are at most age_ms old? */
+bool lg_cleanup_explains(const struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic,
+			 int32_t partition, int64_t age_ms);
+
+/* The last offset of each key in a compacted partition. All zero is empty. */
+struct lg_key_offsets {
+	void *tree;
+};
+
+/* Returns 0 or KT_ENOMEM. */
+int lg_key_offsets_put(struct lg_key_offsets *keys, struct kw_bytes key, int64_t offset);
+/* -1 for an unknown key. */
+int64_t lg_key_offsets_get(const struct lg_key_offsets *keys, struct kw_bytes key);
+void lg_key_offsets_fini(struct lg_key_offsets *keys);
+
+#endif

@@ -1,0 +1,270 @@
+#include "loadgen/run/merge.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/text/opt.h"
+#include "loadgen/measure/hist_json.h"
+#include "loadgen/run/members.h"
+
+/* Without --start-at, workers that started further apart than this are taken for different runs. */
+enum { START_SPREAD_MS = 60000 };
+
+/* ---- is it one whole run? ---- */
+
+static json_int_t worker_member(const struct kt_json *result, const char *name)
+{
+	return lg_integer(json_object_get(result->root, "worker"), name);
+}
+
+static int compare_workers(const void *a, const void *b)
+{
+	return (worker_member(a, "index") > worker_member(b, "index")) -
+	       (worker_member(a, "index") < worker_member(b, "index"));
+}
+
+/* The first of the members, which end with NULL, that differs or is absent. */
+static const char *differing(const json_t *a, const json_t *b, const char *const *members)
+{
+	while (*members && json_equal(json_object_get(a, *members), json_object_get(b, *members)))
+		members++;
+	return *members;
+}
+
+static const char *differing_setting(const json_t *a, const json_t *b)
+{
+	static const char *const of_run[] = {"program", "name", "seed", "startAtMs", NULL};
+	static const char *const of_phase[] = {"name", "topic", "engine", "acks", "codec", NULL};
+	const json_t *phases = json_object_get(a, "phases"), *others = json_object_get(b, "phases");
+	const char *member = differing(a, b, of_run);
+
+	if (json_array_size(phases) != json_array_size(others))
+		return "phases";
+	if (!json_object_get(a, "finalRead") != !json_object_get(b, "finalRead"))
+		return "finalRead";
+	if (!lg_integer(a, "startAtMs") && fabs(lg_number(a, "startMs") - lg_number(b, "startMs")) > START_SPREAD_MS)
+		return "startMs";
+	for (size_t i = 0; i < json_array_size(phases) && !member; i++)
+		member = differing(json_array_get(phases, i), json_array_get(others, i), of_phase);
+	return member;
+}
+
+static bool is_worker_result(const struct kt_json *result)
+{
+	return json_unpack_ex(result->root, NULL, JSON_VALIDATE_ONLY, "{s:{s:I, s:I}, s:I, s:s, s:[], s:[{}]}",
+			      "worker", "index", "count", "violations", "doubt", "findings", "phases") == 0 &&
+	       lg_integer(result->root, "violations") >= 0;
+}
+
+static int check_workers(struct kt_json *results, size_t n, struct kt_err *err)
+{
+	json_int_t count = worker_member(results, "count");
+
+	for (size_t i = 0; i < n; i++) {
+		const char *member = differing_setting(results->root, results[i].root);
+
+		if (!is_worker_result(&results[i]))
+			return kt_fail(err, KT_EUSAGE, "%s is not the result of a run with --worker", results[i].name);
+		if (member || worker_member(&results[i], "count") != count)
+			return kt_fail(err, KT_EUSAGE, "%s and %s are of different runs: \"%s\" differs", results->name,
+				       results[i].name, member ? member : "worker");
+	}
+	qsort(results, n, sizeof *results, compare_workers);
+	for (json_int_t i = 0; i < count || (size_t)i < n; i++) {
+		json_int_t index = (size_t)i < n ? worker_member(&results[i], "index") : count;
+
+		if (index < i)
+			return kt_fail(err, KT_EUSAGE, "worker %lld is given twice", index);
+		if (index > i)
+			return kt_fail(err, KT_EUSAGE, "the result of worker %lld of %lld is missing", i, count);
+	}
+	return 0;
+}
+
+/* ---- members ---- */
+
+static void add_member(json_t *sum, const json_t *part, const char *name);
+
+static void add_members(json_t *sum, const json_t *part)
+{
+	const char *name;
+	json_t *value;
+	void *next;
+
+	json_object_foreach_safe (sum, next, name, value)
+		if (strcmp(name, "partition") != 0)
+			add_member(sum, part, name);
+}
+
+/* Numbers add up and booleans must hold for all. A member that one worker lacks is dropped. */
+static void add_member(json_t *sum, const json_t *part, const char *name)
+{
+	json_t *to = json_object_get(sum, name), *from = json_object_get(part, name), *element;
+	json_int_t total = 0;
+	size_t i;
+
+	if (json_is_integer(to) && __builtin_add_overflow(json_integer_value(to), json_integer_value(from), &total))
+		total = INT64_MAX;
+	if (!from)
+		json_object_del(sum, name);
+	else if (json_is_integer(to))
+		json_integer_set(to, total);
+	else if (json_is_real(to))
+		json_real_set(to, json_real_value(to) + json_number_value(from));
+	else if (json_is_true(to))
+		json_object_set(sum, name, json_boolean(json_is_true(from)));
+	else if (json_is_object(to))
+		add_members(to, from);
+	else
+		json_array_foreach (to, i, element)
+			add_members(element, json_array_get(from, i));
+}
+
+static void keep_greatest(json_t *sum, const json_t *part, const char *name)
+{
+	json_object_set_new(sum, name, json_real(fmax(lg_number(sum, name), lg_number(part, name))));
+}
+
+static void keep_first_text(json_t *sum, const json_t *part, const char *name)
+{
+	if (!*lg_string(sum, name))
+		json_object_set_new(sum, name, json_string(lg_string(part, name)));
+}
+
+static void append_all(json_t *sum, const json_t *part, const char *name)
+{
+	json_array_extend(json_object_get(sum, name), json_object_get(part, name));
+}
+
+static void add_histogram(json_t *sum, const json_t *part, const char *name, struct kt_err *err)
+{
+	struct kh_hist hist;
+
+	if (kh_init_latency(&hist, err) == 0 && lg_hist_add_json(&hist, json_object_get(sum, name), err) == 0 &&
+	    lg_hist_add_json(&hist, json_object_get(part, name), err) == 0)
+		json_object_set_new(sum, name, lg_hist_json(&hist));
+	kh_fini(&hist);
+}
+
+static void add_response(json_t *responses, const json_t *added)
+{
+	static const char *const key[] = {"of", "code", "expected", NULL};
+	json_t *response;
+	size_t i;
+
+	json_array_foreach (responses, i, response) {
+		if (!differing(response, added, key)) {
+			add_member(response, added, "operations");
+			return;
+		}
+	}
+	json_array_append_new(responses, json_deep_copy(added));
+}
+
+/* ---- results ---- */
+
+static void add_phase(json_t *sum, const json_t *part, struct kt_err *err)
+{
+	static const char *const added[] = {"complete", "guarantee", "records", "perSecond", "total", "partitions"};
+	static const char *const latencies[] = {"lag", "service", "response"};
+	json_t *response;
+	size_t i;
+
+	json_object_del(json_object_get(sum, "perSecond"), "recordsPerRequest");
+	for (i = 0; i < sizeof added / sizeof *added; i++)
+		add_member(sum, part, added[i]);
+	for (i = 0; i < sizeof latencies / sizeof *latencies; i++)
+		add_histogram(json_object_get(sum, "latencyNs"), json_object_get(part, "latencyNs"), latencies[i], err);
+	json_array_foreach (json_object_get(part, "answers"), i, response)
+		add_response(json_object_get(sum, "answers"), response);
+	keep_first_text(sum, part, "limit");
+	keep_first_text(sum, part, "error");
+	keep_greatest(sum, part, "unavailableSeconds");
+	append_all(sum, part, "outages");
+	append_all(sum, part, "lostRanges");
+}
+
+static void add_result(json_t *sum, const json_t *part, struct kt_err *err)
+{
+	json_t *reader = json_object_get(sum, "reader"), *phase;
+	size_t i;
+
+	add_member(sum, part, "violations");
+	keep_greatest(sum, part, "seconds");
+	json_array_foreach (json_object_get(sum, "phases"), i, phase)
+		add_phase(phase, json_array_get(json_object_get(part, "phases"), i), err);
+	if (!reader)
+		return;
+	add_histogram(reader, json_object_get(part, "reader"), "endToEndNs", err);
+	add_member(reader, json_object_get(part, "reader"), "complete");
+	add_member(json_object_get(sum, "finalRead"), json_object_get(part, "finalRead"), "complete");
+}
+
+/* Only worker 0 runs the steps, so the others cannot know when the last one ended. */
+static bool read_too_early(const json_t *merged, const json_t *result)
+{
+	const json_t *steps = json_object_get(merged, "steps"), *read = json_object_get(result, "finalRead");
+	const json_t *last = json_array_get(steps, json_array_size(steps) - 1);
+	double later = (lg_number(result, "startMs") - lg_number(merged, "startMs")) / 1e3;
+
+	return last && read && later + lg_number(read, "at") < lg_number(last, "at") + lg_number(last, "seconds");
+}
+
+static void add_verdict(json_t *merged, const json_t *result, size_t worker)
+{
+	const char *doubt = lg_string(result, "doubt");
+	json_t *finding;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "findings"), i, finding)
+		if (json_is_string(finding))
+			json_array_append_new(json_object_get(merged, "findings"),
+					      json_sprintf("worker %zu: %s", worker, json_string_value(finding)));
+	if (!*doubt && read_too_early(merged, result))
+		doubt = "the final read began before the last step ended; set \"verifyAt\"";
+	if (*doubt && !*lg_string(merged, "doubt"))
+		json_object_set_new(merged, "doubt", json_sprintf("worker %zu: %s", worker, doubt));
+}
+
+/* Worker 0's result, without the members that describe that worker alone. */
+static json_t *begin_merged(const json_t *first, size_t workers)
+{
+	json_t *merged = json_deep_copy(first);
+
+	json_object_del(merged, "worker");
+	json_object_del(merged, "run");
+	json_object_del(json_object_get(merged, "reader"), "partitions");
+	json_object_del(json_object_get(merged, "finalRead"), "partitions");
+	json_object_update_new(merged,
+			       json_pack("{s:I, s:s, s:[]}", "workers", (json_int_t)workers, "doubt", "", "findings"));
+	return merged;
+}
+
+json_t *lg_merge_results(struct kt_json *results, size_t n, struct kt_err *err)
+{
+	json_t *merged;
+	int status = KT_EXIT_OK;
+
+	if (check_workers(results, n, err))
+		return NULL;
+	merged = begin_merged(results->root, n);
+	if (!merged)
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	for (size_t i = 0; i < n; i++) {
+		if (i > 0)
+			add_result(merged, results[i].root, err);
+		add_verdict(merged, results[i].root, i);
+		if (err->code) {
+			snprintf(err->file, sizeof err->file, "%s", results[i].name);
+			json_decref(merged);
+			return NULL;
+		}
+	}
+	if (lg_integer(merged, "violations") > 0)
+		status = KT_EXIT_VERDICT;
+	else if (*lg_string(merged, "doubt"))
+		status = KT_EXIT_INCOMPLETE;
+	json_object_set_new(merged, "exit", json_integer(status));
+	return merged;
+}

@@ -1,0 +1,209 @@
+// Renders the embedded result of `loadgen run`, `merge` or `cost`. Strings from the result only become text nodes.
+'use strict';
+
+const COLORS = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9'];
+const GREY = '#888', WIDTH = 960, RIGHT = WIDTH - 30, TOP = 22;
+
+function fill(node, attributes, children) {
+	for (const [name, value] of Object.entries(attributes))
+		node.setAttribute(name, value);
+	node.append(...children);
+	return node;
+}
+
+const html = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
+const svg = (tag, attributes, ...children) =>
+	fill(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children);
+const label = (x, y, anchor, text) => svg('text', {x, y, 'text-anchor': anchor}, text);
+const line = (x1, y1, x2, y2, stroke, width = 1) => svg('line', {x1, y1, x2, y2, stroke, 'stroke-width': width});
+const note = text => html('p', {class: 'note'}, text);
+const section = (title, ...children) => document.body.append(html('h2', {}, title), ...children);
+const count = value => value === undefined ? '-' : value.toLocaleString('en');
+const number = value => value.toLocaleString('en', {maximumSignificantDigits: 3});
+const signed = (value, format) => (value < 0 ? '-' : '+') + format(Math.abs(value));
+const percent = share => number(share * 100) + ' %';
+const duration = ns => ns < 1e6 ? number(ns / 1e3) + ' µs' : ns < 1e9 ? number(ns / 1e6) + ' ms' : number(ns / 1e9) + ' s';
+const bounds = values => [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
+
+function table(heads, rows) {
+	const row = (tag, cells) => html('tr', {}, ...cells.map(cell => html(tag, {}, cell)));
+	return html('div', {class: 'scroll'}, html('table', {}, row('th', heads), ...rows.map(cells => row('td', cells))));
+}
+
+function legend(series) {
+	return html('div', {class: 'legend'}, ...series.map(s => html('span', {style: `color:${s.color}`}, '━ ' + s.name)));
+}
+
+// ---- plots ----
+
+// A scale maps values to pixels and has round ticks that enclose the values.
+function steppedScale(low, high, step, from, to) {
+	const first = Math.floor(low / step), last = Math.max(Math.ceil(high / step), first + 1);
+	return {
+		ticks: Array.from({length: last - first + 1}, (_, i) => (first + i) * step),
+		at: value => from + (value / step - first) / (last - first) * (to - from),
+	};
+}
+
+function linearScale(values, from, to) {
+	const [low, high] = bounds([0].concat(values)), rough = (high - low || 1) / 8;
+	const step = [1, 2, 5, 10].map(m => m * 10 ** Math.floor(Math.log10(rough))).find(s => s >= rough);
+	return steppedScale(low, high, step, from, to);
+}
+
+function logScale(values, from, to) {
+	const log = value => Math.log10(Math.max(value, 1));
+	const scale = steppedScale(...bounds(values.map(log)), 1, from, to);
+	return {ticks: scale.ticks.map(exponent => 10 ** exponent), at: value => scale.at(log(value))};
+}
+
+function drawSeries(plot, series, x, y, format) {
+	const d = series.points.map(([px, py], i) =>
+		py === null ? '' : `${i > 0 && series.points[i - 1][1] !== null ? 'L' : 'M'}${x.at(px)} ${y.at(py)}`).join('');
+	plot.append(svg('path', {d, fill: 'none', stroke: series.color, 'stroke-width': 1.6}));
+	if (series.points.length > 200)
+		return;
+	for (const [px, py] of series.points.filter(point => point[1] !== null))
+		plot.append(svg('circle', {cx: x.at(px), cy: y.at(py), r: 2, fill: series.color},
+			svg('title', {}, `${series.name}: ${format(py)}`)));
+}
+
+// Bands are periods on the x axis: steps and outages.
+function drawBands(plot, bands, x, bottom) {
+	let labelled = -Infinity;
+	for (const band of bands) {
+		const left = x.at(band.at), width = Math.max(x.at(band.at + band.seconds) - left, 2);
+		plot.append(svg('rect', {x: left, y: TOP, width, height: bottom - TOP, fill: band.color,
+			opacity: width > 4 ? 0.2 : 0.7}, svg('title', {}, band.title)));
+		if (band.label && left - labelled > 18) {
+			plot.append(label(left, TOP - 6, 'middle', band.label));
+			labelled = left;
+		}
+	}
+}
+
+function chart(series, {xFormat, yFormat, xScale = linearScale, yScale = linearScale, bands = []}) {
+	const left = 80, bottom = 235, points = series.flatMap(s => s.points);
+	const values = points.map(p => p[1]).filter(value => value !== null);
+	if (values.length === 0)
+		return note('Nothing was measured.');
+	const x = xScale(points.map(p => p[0]).concat(bands.map(b => b.at + b.seconds)), left, RIGHT);
+	const y = yScale(values, bottom, TOP);
+	const plot = svg('svg', {viewBox: `0 0 ${WIDTH} ${bottom + 25}`, role: 'img'});
+	for (const tick of y.ticks)
+		plot.append(line(left, y.at(tick), RIGHT, y.at(tick), 'var(--grid)'),
+			label(left - 8, y.at(tick) + 4, 'end', yFormat(tick)));
+	for (const tick of x.ticks)
+		plot.append(label(x.at(tick), bottom + 18, 'middle', xFormat(tick)));
+	drawBands(plot, bands, x, bottom);
+	series.forEach((s, i) => {
+		s.color ??= COLORS[i % COLORS.length];
+		drawSeries(plot, s, x, y, yFormat);
+	});
+	return html('div', {}, legend(series), plot);
+}
+
+function spectrum(histograms) {
+	const series = histograms.map(([name, h]) => ({name, points: h.spectrum.map((ns, i) => [10 ** (i / 10), ns])}));
+	return chart(series, {xScale: logScale, yScale: logScale, yFormat: duration,
+		xFormat: oneIn => 'p' + Number((100 - 100 / oneIn).toFixed(8))});
+}
+
+// One measure with its own axis: the intervals of B against A, and of A against A.
+function intervalPlot({name, effect, same, margin}) {
+	const marks = margin === undefined ? [] : [margin];
+	const x = linearScale([effect.share, same.share].flatMap(s => [s.low, s.high]).concat(marks), 200, RIGHT);
+	const plot = svg('svg', {viewBox: `0 0 ${WIDTH} 68`, role: 'img'}, label(0, 30, 'start', name));
+	for (const tick of x.ticks)
+		plot.append(line(x.at(tick), 6, x.at(tick), 44, tick === 0 ? 'currentColor' : 'var(--grid)'),
+			label(x.at(tick), 58, 'middle', percent(tick)));
+	plot.append(...marks.map(mark => line(x.at(mark), 6, x.at(mark), 44, COLORS[2], 2)));
+	for (const [{share}, y, color] of [[effect, 18, COLORS[1]], [same, 33, GREY]])
+		plot.append(line(x.at(share.low), y, x.at(share.high), y, color, 3),
+			svg('circle', {cx: x.at(share.at), cy: y, r: 4.5, fill: color}));
+	return plot;
+}
+
+// ---- pages ----
+
+function heading(title, subtitle, kind, verdict, details) {
+	document.title = title;
+	document.body.append(html('h1', {}, title), note(subtitle), html('div', {class: 'verdict ' + kind},
+		html('strong', {}, verdict), ...details.filter(Boolean).map(text => html('div', {}, text))));
+}
+
+function renderTimeline({phases, steps}) {
+	// The last fraction of a second of a phase is too short for a rate.
+	const seconds = phases.flatMap(p => p.timeline);
+	const whole = phases.flatMap(p => p.timeline.filter((s, i) => i === 0 || s.seconds > 0.5));
+	const over = (entries, name, value) => ({name, points: entries.map(s => [s.at + s.seconds / 2, value(s)])});
+	const bands = steps.map((s, i) => ({...s, color: GREY, label: String(i + 1), title: s.step})).filter(s => s.load)
+		.concat(phases.flatMap(p => p.outages).map(o => ({...o, color: '#d52b00', title: 'unavailable'})));
+	const axes = {bands, xFormat: s => count(s) + ' s'};
+	section('Throughput, records per second', note(bands.length ? 'Grey: numbered steps. Red: unavailable.' : ''),
+		chart([over(whole, 'acknowledged', s => s.acked / s.seconds), over(whole, 'errors', s => s.errors / s.seconds)],
+			{...axes, yFormat: count}));
+	section('Response time', chart(['p50', 'p99', 'p99.9', 'max'].map(name => over(seconds, name, s => s[name])),
+		{...axes, yScale: logScale, yFormat: duration}));
+}
+
+function renderSteps(steps) {
+	const periods = (step, format) => step.load ? Object.values(step.load).map(format).join(' / ') : '-';
+	section('Steps', table(['step', 'at', 'took', 'outcome', 'p99 before / during / after', 'errors'],
+		steps.map((s, i) => [`${i + 1}. ${s.step}`, number(s.at) + ' s', duration(s.seconds * 1e9), s.ok ? 'ok' : s.why,
+			periods(s, p => p.acked ? duration(p.p99Ns) : '-'), periods(s, p => count(p.errors))])));
+}
+
+function renderRun(result) {
+	const {phases, violations, doubt} = result, findings = ['read', 'lost', 'duplicated', 'reordered', 'corrupt'];
+	const [kind, verdict] = violations ? ['fail', `Failed. Violations: ${count(violations)}`] :
+		doubt ? ['inconclusive', 'Inconclusive'] : ['pass', result.finalRead ? 'OK' : 'OK (records were not verified)'];
+	heading(result.name || 'loadgen run', `${result.target}, ${new Date(result.beganMs).toISOString()}` +
+		(result.workers ? `, ${result.workers} workers` : ''), kind, verdict, [...result.findings.slice(0, 20), doubt]);
+	document.body.append(table(['phase', 'acked', 'per second', ...findings, 'unavailable', 'p99'],
+		phases.map(p => [`${p.name} (${p.engine})`, count(p.records.acked), number(p.perSecond.acked),
+			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
+			duration(p.latencyNs.response.p99)])),
+		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)));
+	renderTimeline(result);
+	if (result.steps.length)
+		renderSteps(result.steps);
+	section('Latency spectrum', spectrum(phases.flatMap(p =>
+		[[p.name + ': response time', p.latencyNs.response], [p.name + ': service time', p.latencyNs.service]])));
+}
+
+const MEASURES = {cpu: 'CPU per request', service: 'service time', p50: 'p50', p99: 'p99', 'p99.9': 'p99.9',
+	throughput: 'maximum requests/s'};
+
+function renderComparison(comparison, margin) {
+	const measures = Object.keys(MEASURES).filter(key => comparison[key]).map(key => ({name: MEASURES[key],
+		effect: comparison[key], same: comparison[key + 'Same'], margin: key === 'cpu' && margin >= 0 ? margin : undefined,
+		unit: key === 'throughput' ? 'PerSecond' : 'Ns', format: key === 'throughput' ? number : duration}));
+	const range = (v, format) => `${signed(v.at, format)} [${signed(v.low, format)}, ${signed(v.high, format)}]`;
+	section('doseUs' in comparison ? `Dose of ${comparison.doseUs} µs` : 'B against A, with 95 % intervals',
+		table(['', 'A', 'B', 'B - A', 'B / A - 1'], measures.map(({name, effect, unit, format}) => [name,
+			format(effect['a' + unit]), format(effect['b' + unit]), range(effect['difference' + unit], format),
+			range(effect.share, percent)])),
+		html('br', {}), legend([{name: 'B against A', color: COLORS[1]}, {name: 'A against A', color: GREY},
+			...margin >= 0 ? [{name: 'margin', color: COLORS[2]}] : []]), ...measures.map(intervalPlot));
+}
+
+function renderCost(result) {
+	const name = variant => typeof variant === 'string' ? variant : variant.classes || 'none';
+	heading(result.name || 'loadgen cost', (result.line ? '' : `A: ${name(result.a)}. B: ${name(result.b)}. `) +
+		(result.rate ? `${count(result.rate)} requests/s on ${result.connections} connections. ` : '') +
+		`${result.machine.processors} × ${result.machine.processor}, load ${number(result.machine.load)}.`,
+		result.verdict, result.verdict, [result.why, ...result.notes]);
+	result.comparisons.forEach(comparison => renderComparison(comparison, result.margin));
+	if (!result.windows)
+		return;
+	section('Latency spectrum', spectrum([['A', result.latencyNs.a], ['B', result.latencyNs.b]]));
+	for (const key of ['cpu', 'p50', 'p99', 'throughput'].filter(key => result.comparisons[0][key]))
+		section(`Windows: ${MEASURES[key]}`, chart(['A', 'B'].map(variant => ({name: variant,
+			points: result.windows.filter(w => w.variant === variant && key in w).map(w => [w.at, w[key]])
+				.sort((a, b) => a[0] - b[0])})),
+			{xFormat: s => count(s) + ' s', yFormat: key === 'throughput' ? count : duration}));
+}
+
+const embedded = JSON.parse(document.getElementById('result').textContent);
+(embedded.comparisons ? renderCost : renderRun)(embedded);

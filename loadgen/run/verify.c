@@ -1,0 +1,289 @@
+/* The final read, which decides what was lost. It runs after the last phase and the last step. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "loadgen/engine/scan.h"
+#include "loadgen/run/run.h"
+#include "loadgen/workload/clock.h"
+
+/* How long the high watermark may trail the acknowledged offsets. With acks=1 it waits until a dead follower has left
+ * the ISR, which takes up to 1.5 times replica.lag.time.max.ms. */
+#define GRACE LG_SECOND
+#define GRACE_ACKS_1 (45 * LG_SECOND)
+
+enum { LIVE_IDLE_MS = 2000 };
+
+/* The state of verifying one partition. */
+struct verifier {
+	struct lg_run *run;
+	const struct lg_run_topic *topic;
+	uint32_t topic_id;
+	struct lg_log_check *log;
+	struct lg_key_offsets keys;
+	struct lg_load *load; /* whose missing records are being explained */
+	int64_t expired, superseded;
+};
+
+/* The first phase after `load` (NULL: the first of all) that sends to the topic. */
+static struct lg_load *next_load(const struct verifier *verifier, const struct lg_load *load)
+{
+	for (int i = load ? (int)load->number + 1 : 0; i < verifier->run->plan->nphases; i++)
+		if (strcmp(verifier->run->plan->phases[i].topic, verifier->topic->name) == 0)
+			return &verifier->run->phases[i].load;
+	return NULL;
+}
+
+/* ---- acknowledgements ---- */
+
+/* Finds offsets that were acknowledged twice, and the range that the scan has to cover. */
+static int check_acks(struct verifier *verifier, struct lg_scan *scan, struct kt_err *err)
+{
+	struct lg_log_check *log = verifier->log;
+	struct lg_extent *all;
+	size_t n = 0;
+
+	for (struct lg_load *load = NULL; (load = next_load(verifier, load));)
+		n += lg_ledger_extents(load->ledger, log->partition)->n;
+	all = calloc(n + 1, sizeof *all);
+	if (!all)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	n = 0;
+	for (struct lg_load *load = NULL; (load = next_load(verifier, load));) {
+		const struct lg_extents *extents = lg_ledger_extents(load->ledger, log->partition);
+
+		for (size_t i = 0; i < extents->n; i++) {
+			all[n++] = extents->v[i];
+			log->known_end = MAX(log->known_end, extents->v[i].offset + extents->v[i].count);
+		}
+	}
+	log->reused = lg_extents_reused(all, n, scan->from, &log->first_reused);
+	if (n > 0)
+		scan->from = MIN(scan->from, all[0].offset);
+	scan->expected_end = log->known_end;
+	free(all);
+	return 0;
+}
+
+/* ---- records ---- */
+
+/* A damaged stamp cannot be trusted, so the record is identified by the offset at which it was acknowledged. */
+static void count_corrupt(struct verifier *verifier, struct lg_load *stamped, int64_t offset, const char *why)
+{
+	struct lg_log_check *log = verifier->log;
+
+	if (!log->damage[0])
+		snprintf(log->damage, sizeof log->damage, "offset %lld: %s", (long long)offset, why);
+	for (struct lg_load *load = NULL; (load = next_load(verifier, load));) {
+		int64_t sequence = lg_extents_sequence_at(lg_ledger_extents(load->ledger, log->partition), offset);
+
+		if (sequence >= 0) {
+			lg_ledger_see_corrupt(load->ledger, LG_FINAL, log->partition, sequence);
+			return;
+		}
+	}
+	if (stamped)
+		lg_ledger_see_corrupt(stamped->ledger, LG_FINAL, log->partition, -1);
+	else
+		log->stray++;
+}
+
+static void on_damaged(void *verifier, int64_t offset, const char *why)
+{
+	count_corrupt(verifier, NULL, offset, why);
+}
+
+/* A topic whose configs cannot be read may be compacted too. */
+static bool may_compact(const struct verifier *verifier)
+{
+	return verifier->topic->cleanup.compacts || !verifier->topic->cleanup.described;
+}
+
+static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, const struct kw_record *record)
+{
+	struct verifier *verifier = arg;
+	struct lg_log_check *log = verifier->log;
+	struct lg_received received = lg_received_in(verifier->topic_id, log->partition, batch, record);
+	char damage[LG_DAMAGE_TEXT];
+	struct lg_load *load = NULL;
+	struct lg_stamp stamp;
+	enum lg_payload_state state = lg_record_check(&received, verifier->run->id, &stamp, damage);
+
+	log->records++;
+	if (state != LG_PAYLOAD_FOREIGN)
+		load = lg_run_load_of(verifier->run, stamp.producer, verifier->topic_id);
+	if (state == LG_PAYLOAD_CORRUPT)
+		count_corrupt(verifier, load, offset, damage);
+	else if (load)
+		lg_ledger_see(load->ledger, LG_FINAL, log->partition, stamp.sequence, offset);
+	else
+		log->foreign++;
+	if (!may_compact(verifier) || (load && load->phase->shape.key_mode == LG_KEY_SEQUENCE))
+		return 0;
+	return lg_key_offsets_put(&verifier->keys, record->key, offset);
+}
+
+/* ---- missing records ---- */
+
+static bool is_superseded(const struct verifier *verifier, int64_t sequence, int64_t offset)
+{
+	const struct lg_load *load = verifier->load;
+	struct lg_draft draft;
+
+	lg_load_stamp(load, verifier->log->partition, sequence, 0, &draft.stamp);
+	lg_draft_key(&draft, &load->phase->shape, lg_spread(&load->phase->shape, load->npartitions));
+	return lg_key_offsets_get(&verifier->keys, draft.key) > MAX(offset, -1);
+}
+
+static void add_lost(struct lg_run *run, const struct lg_lost_range *one)
+{
+	struct lg_lost_range *last = run->nlost > 0 ? &run->lost[run->nlost - 1] : NULL;
+
+	if (last && last->phase == one->phase && last->partition == one->partition &&
+	    last->sequence + last->count == one->sequence &&
+	    one->offset == (last->offset == LG_NO_OFFSET ? LG_NO_OFFSET : last->offset + last->count))
+		last->count++;
+	else if (run->nlost < LG_LOST_RANGES)
+		run->lost[run->nlost++] = *one;
+}
+
+static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_extent *extent)
+{
+	struct verifier *verifier = arg;
+	const struct lg_log_check *log = verifier->log;
+	struct lg_lost_range lost = {
+		.phase = (int)verifier->load->number,
+		.partition = log->partition,
+		.sequence = sequence,
+		.count = 1,
+		.offset = extent ? extent->offset + (sequence - extent->sequence) : LG_NO_OFFSET,
+		.second = extent ? extent->second : 0,
+	};
+
+	if (may_compact(verifier) && is_superseded(verifier, sequence, lost.offset)) {
+		verifier->superseded++;
+		return LG_COMPACTED;
+	}
+	if (MAX(lost.offset, verifier->topic->before[log->partition].end) < log->log_start) {
+		verifier->expired++;
+		return LG_EXPIRED;
+	}
+	add_lost(verifier->run, &lost);
+	return LG_LOST;
+}
+
+static void explain_missing(struct verifier *verifier)
+{
+	const struct lg_cleanup *cleanup = &verifier->topic->cleanup;
+	const struct lg_log_check *log = verifier->log;
+	struct lg_run *run = verifier->run;
+	int64_t age_ms = lg_wall() / LG_MS - run->began_ms;
+
+	while ((verifier->load = next_load(verifier, verifier->load)))
+		lg_ledger_explain(verifier->load->ledger, log->partition, explain, verifier);
+	if (!cleanup->described && verifier->expired + verifier->superseded > 0)
+		lg_run_doubt(run, "%s-%d lacks records that cleanup may have removed, but DescribeConfigs failed",
+			     log->topic, (int)log->partition);
+	else if (verifier->expired > 0 && !lg_cleanup_explains(cleanup, run->plan, log->topic, log->partition, age_ms))
+		lg_run_doubt(run,
+			     "%s-%d: %lld records are below the log start offset, and retention does not explain it",
+			     log->topic, (int)log->partition, (long long)verifier->expired);
+}
+
+/* ---- the run ---- */
+
+static bool verify_partition(struct verifier *verifier, struct kc_cluster **cluster)
+{
+	struct lg_log_check *log = verifier->log;
+	struct lg_run *run = verifier->run;
+	struct lg_scan scan = {
+		.plan = run->plan,
+		.topic = log->topic,
+		.partition = log->partition,
+		.from = log->known_end,
+		.grace = GRACE,
+		.follow = verifier->topic->cleanup.compacts,
+		.arg = verifier,
+		.record = on_record,
+		.damaged = on_damaged,
+		.missing = log->partition > 0 && log[-1].missing,
+	};
+	struct kt_err err = {0};
+
+	for (struct lg_load *load = NULL; (load = next_load(verifier, load));) {
+		scan.committed |= load->phase->transaction > 0;
+		if (load->phase->acks == 1)
+			scan.grace = MAX(scan.grace, load->last_acked + GRACE_ACKS_1 - lg_now());
+	}
+	log->complete = check_acks(verifier, &scan, &err) == 0 && lg_scan(&scan, cluster, &err) == 0;
+	log->missing = log->complete && scan.missing;
+	log->log_start = scan.log_start;
+	log->log_end = scan.log_end;
+	if (log->complete)
+		explain_missing(verifier);
+	else
+		lg_run_doubt(run, "verification is incomplete: %s-%d cannot be read on from offset %lld: %s",
+			     log->topic, (int)log->partition, (long long)scan.position, err.text);
+	lg_key_offsets_fini(&verifier->keys);
+	return log->complete;
+}
+
+/* The live reader ends first, so that all it saw was in the log before the final read. */
+static void finish_live_reader(struct lg_run *run)
+{
+	for (int t = 0; t < run->ntopics; t++) {
+		const struct verifier verifier = {.run = run, .topic = &run->topics[t]};
+
+		for (int32_t p = 0; p < verifier.topic->npartitions; p++) {
+			int64_t end = verifier.topic->before[p].end;
+
+			for (struct lg_load *load = NULL; (load = next_load(&verifier, load));) {
+				const struct lg_extents *acked = lg_ledger_extents(load->ledger, p);
+
+				if (acked->n > 0)
+					end = MAX(end, acked->v[acked->n - 1].offset + acked->v[acked->n - 1].count);
+			}
+			lg_reader_set_target(run->reader, verifier.topic->name, p, end);
+		}
+	}
+	lg_reader_wait(run->reader, LIVE_IDLE_MS, !run->stopped);
+	lg_reader_stop(run->reader);
+}
+
+/* Damage that a consumer met counts even if the final read found none. */
+static void add_live_findings(struct lg_log_check *log, const struct lg_reader_partition *live)
+{
+	log->known_end = MAX(log->known_end, live->last_record);
+	if (log->damage[0])
+		return;
+	log->stray = live->stray + live->bad_batches;
+	snprintf(log->damage, sizeof log->damage, "%s", live->damage);
+}
+
+void lg_run_verify(struct lg_run *run)
+{
+	struct kc_cluster *cluster = NULL;
+
+	finish_live_reader(run);
+	run->verify_began = (double)(lg_now() - run->start) / 1e9;
+	run->logs = calloc(lg_reader_count(run->reader), sizeof *run->logs);
+	run->verified = run->logs;
+	if (!run->logs)
+		lg_run_doubt(run, "verification is incomplete: out of memory");
+	for (int t = 0; t < run->ntopics && run->logs; t++) {
+		struct lg_run_topic *topic = &run->topics[t];
+
+		lg_cleanup_update(&topic->cleanup, run->plan, topic->name);
+		for (int32_t p = 0; p < topic->npartitions; p++) {
+			struct lg_log_check *log = &run->logs[run->nlogs];
+			struct verifier verifier = {
+				.run = run, .topic = topic, .topic_id = lg_topic_id(topic->name), .log = log};
+
+			*log = (struct lg_log_check){
+				.topic = topic->name, .partition = p, .known_end = topic->before[p].end};
+			run->verified = run->verified && verify_partition(&verifier, &cluster);
+			add_live_findings(log, lg_reader_at(run->reader, run->nlogs++));
+		}
+	}
+	kc_cluster_free(cluster);
+}

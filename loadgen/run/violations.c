@@ -1,0 +1,127 @@
+/* The violations of a run, in words. Damage to data comes first. */
+#include <inttypes.h>
+#include <time.h>
+
+#include "loadgen/run/report.h"
+
+enum { RANGES_SHOWN = 4 };
+
+static void __attribute__((format(printf, 2, 3))) add_line(json_t *lines, const char *format, ...)
+{
+	va_list arguments;
+	char line[800];
+
+	va_start(arguments, format);
+	vsnprintf(line, sizeof line, format, arguments);
+	va_end(arguments);
+	kt_clean(line);
+	json_array_append_new(lines, json_string(line));
+}
+
+static const char *plural(int64_t n)
+{
+	return n == 1 ? "" : "s";
+}
+
+static void add_lost_range(json_t *lines, const char *topic, const struct lg_lost_range *range)
+{
+	time_t second = (time_t)range->second;
+	char time[32];
+	struct tm utc;
+
+	strftime(time, sizeof time, "%FT%TZ", gmtime_r(&second, &utc));
+	if (range->offset == LG_NO_OFFSET)
+		add_line(lines, "%s-%d: lost sequence numbers %" PRId64 " to %" PRId64, topic, (int)range->partition,
+			 range->sequence, range->sequence + range->count - 1);
+	else
+		add_line(lines, "%s-%d: lost offsets %" PRId64 " to %" PRId64 ", acknowledged from %s", topic,
+			 (int)range->partition, range->offset, range->offset + range->count - 1, time);
+}
+
+static void add_count(json_t *lines, const struct lg_load *load, int64_t n, const char *finding)
+{
+	if (n > 0)
+		add_line(lines, "%s: %" PRId64 " record%s %s", load->phase->name, n, plural(n), finding);
+}
+
+static void add_records(json_t *lines, const struct lg_run *run, int phase)
+{
+	const struct lg_load *load = &run->phases[phase].load;
+	const struct lg_guarantee *guarantee = &load->guarantee;
+	struct lg_tally tally;
+	int shown = 0;
+
+	lg_run_tally(run, phase, -1, &tally);
+#define LG_X(member, name, text, violation) add_count(lines, load, (violation) ? tally.member : 0, text);
+	LG_FINDINGS(LG_X)
+#undef LG_X
+	for (int i = 0; i < run->nlost && guarantee->kept; i++)
+		if (run->lost[i].phase == phase && shown++ < RANGES_SHOWN)
+			add_lost_range(lines, load->phase->topic, &run->lost[i]);
+}
+
+static void add_log(json_t *lines, const struct lg_log_check *log)
+{
+	int partition = log->partition;
+
+	if (lg_log_went_back(log) && log->missing)
+		add_line(lines, "%s-%d: the partition no longer exists", log->topic, partition);
+	else if (lg_log_went_back(log))
+		add_line(lines, "%s-%d: the end offset went back from %" PRId64 " to %" PRId64, log->topic, partition,
+			 log->known_end, log->log_end);
+	if (log->reused > 0)
+		add_line(lines, "%s-%d: %" PRId64 " offset%s acknowledged twice, from offset %" PRId64, log->topic,
+			 partition, log->reused, plural(log->reused), log->first_reused);
+	if (log->stray > 0)
+		add_line(lines, "%s-%d: %" PRId64 " record%s corrupt, of no phase that sends there", log->topic,
+			 partition, log->stray, plural(log->stray));
+}
+
+static void add_responses(json_t *lines, const struct lg_load *load)
+{
+	static const char *const units[][2] = {[LG_RDKAFKA] = {"record", "records"}, [LG_WIRE] = {"batch", "batches"}};
+	const struct lg_phase *phase = load->phase;
+
+	for (int i = 0; i < load->outcomes.n; i++) {
+		const struct lg_outcome *outcome = &load->outcomes.v[i];
+
+		if (!outcome->expected)
+			add_line(lines, "%s: %" PRId64 " %s %s: %s (%d)%s", phase->name, outcome->count,
+				 outcome->illegal ? outcome->illegal->name : "legal",
+				 units[phase->engine][outcome->count != 1], lg_code_name(outcome->code), outcome->code,
+				 lg_code_retriable(outcome->code) ? "; not a loss, see --allow-errors" : "");
+	}
+	if (lg_load_too_unavailable(load))
+		add_line(lines, "%s: unavailable for %.1f s, more than the allowed %g s", phase->name,
+			 (double)load->outages.total / 1e9, phase->max_unavailable);
+}
+
+static void add_step(json_t *lines, const struct lg_run *run, int i)
+{
+	const struct lg_step_result *result = lg_steps_result(run->steps, i);
+	char outcome[100];
+
+	if (result->ok)
+		return;
+	if (result->done)
+		add_line(lines, "step %d: %s, got %s%s%.200s", i + 1, result->why,
+			 lg_step_outcome(&run->plan->steps[i], result, outcome, sizeof outcome),
+			 result->message[0] ? ": " : "", result->message);
+	else if (!run->stopped)
+		add_line(lines, "step %d: %s", i + 1, result->why);
+}
+
+json_t *lg_violations_json(const struct lg_run *run)
+{
+	json_t *lines = json_array();
+
+	for (int i = 0; i < run->plan->nphases; i++)
+		add_records(lines, run, i);
+	for (size_t i = 0; i < run->nlogs; i++)
+		add_log(lines, &run->logs[i]);
+	for (int i = 0; i < run->plan->nphases; i++)
+		add_responses(lines, &run->phases[i].load);
+	for (int i = 0; run->steps && i < run->plan->nsteps; i++)
+		add_step(lines, run, i);
+	return lines;
+}

@@ -1,0 +1,104 @@
+#!/bin/bash
+# Restarts, cleanup, commands, payload files and secrets in runs on a fakebroker.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+# run SCENARIO [OPTION...]: the scenario is a jq expression. The result is in $result.
+run() {
+	jq -n --arg control "$control" "$1" >"$dir/scenario.json"
+	"$build/loadgen" run "$dir/scenario.json" -b "${bootstrap%%,*}" --out "$dir/out" "${@:2}"
+}
+produce() { "$build/loadgen" produce -b "$bootstrap" --partitions 1 --out "$dir/out" "$@"; }
+result=$dir/out/result.json
+start --nodes 3 --port 0 || exit 1
+
+# ---- payloads ----
+
+printf '\xef\xbb\xbf{"a": 1}\r\n\r\n[2]\r\n' >"$dir/good"
+printf '{\nnope\n' >"$dir/bad"
+echo customer >"$dir/keys"
+for engine in wire rdkafka; do
+	expect 0 "JSON through its validator, $engine" produce -t "json-$engine" -e $engine -n 40 --batch 1 \
+		-X batch.num.messages=1 --config record.validator.classes=JsonSyntax --payload-file "$dir/good" \
+		--invalid-payload-file "$dir/bad" -i invalid-payload=0.2 --key-file "$dir/keys"
+	holds "$result" '.phases[0] | .records.refused > 0 and .total.read == 40 - .records.refused'
+done
+equal 'keys and values are those of the files' \
+	"$(kcat -C -q -e -b "$bootstrap" -t json-wire -f '%k %s\n' | LC_ALL=C sort -u | tr '\n' ';')" \
+	'customer [2];customer {"a": 1};'
+expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-payload-file "$dir/bad" -i invalid-payload=1
+expect 0 'Avro through its validator' produce -t avro -e wire -n 20 --config record.validator.classes=AvroSchema \
+	--config record.validator.AvroSchema.schemas=fixtures/schemas/payment.avsc --payload-format binary \
+	--payload-file fixtures/schemas/payment.bin
+expect 0 'a path relative to the scenario' run \
+	'{phases: [{name: "p", topic: "json-wire", records: 4, engine: "wire", payloadFile: "good"}]}'
+expect 2 'an empty payload file' produce -t lax -n 1 --payload-file /dev/null
+
+# ---- cleanup ----
+
+expect 0 'compaction is no loss' run '{topics: [{name: "c", config: {"cleanup.policy": "compact"}}],
+	phases: [{name: "p", topic: "c", engine: "wire", records: 100, key: 3}],
+	steps: [{at: 0, exec: {timeout: 60, argv: ["sh", "-c",
+		"until curl -s $0 | jq -e .logEndOffset==100; do :; done; curl -fsS -d {} $0/compact",
+		"\($control)/v1/partitions/c/0"]}}]}' --allow-exec
+holds "$result" '.phases[0].total | .compacted > 80 and .read + .compacted == 100'
+
+# ---- steps ----
+
+phase='phases: [{name: "p", topic: "lax", engine: "wire", records: 10}]'
+commands="{$phase, steps: [{at: 0, exec: {argv: [\"touch\", \"$dir/a b;c\"]}}, {after: 0, exec: {argv: [\"false\"]}},
+	{after: 0, exec: {argv: [\"touch\", \"$dir/late\"]}}]}"
+expect 2 'commands need --allow-exec' run "$commands"
+check 'and did not run' [ ! -e "$dir/a b;c" ]
+expect 1 'a command that fails' run "$commands" --allow-exec
+says 'step 2: expected exit code 0, got exit code 1'
+check 'arguments pass through no shell' [ -e "$dir/a b;c" ]
+check 'later steps are skipped' [ ! -e "$dir/late" ]
+expect 1 'a command that hangs' run "{$phase, steps: [{at: 0, exec: {argv: [\"sleep\", \"600\"], timeout: 0.1}}]}" \
+	--allow-exec
+says 'the command timed out'
+expect '0 1' 'secrets and escapes' run "{name: \"\\u001b[2J</script>\", $phase, steps: [
+	{at: 0, upgrade: {level: \"4.4-IV2\"}}, {at: 0, alterConfigs: {resource: {type: \"broker\", name: \"1\"},
+	set: {\"ssl.key.password\": \"planted-secret\"}}}]}"
+says 'upgrade metadata.version to 33: NONE'
+says 'ssl.key.password=\[hidden\]'
+equal 'neither reaches any output' "$(grep -rla -e planted-secret -e $'\e' "$dir/log" "$dir/out")" ''
+equal 'nor ends a script element' "$(grep -o '</script>' "$dir/out/report.html" | wc -l)" 2
+
+# ---- client settings and quotas ----
+
+for property in transactional.id=x delivery.report.only.error=true; do
+	expect 2 "$property" produce -t lax -n 1 -X $property
+done
+expect 1 'a record that never fits in the queue' produce -t lax -n 2 -s 2000 -X queue.buffering.max.kbytes=1
+rule() { curl -fsS -X PUT "$control/v1/rules/$1" -d "{\"match\": {\"api\": \"Produce\", \"topic\": \"$1\"},
+	\"action\": $2}" >/dev/null; }
+rule quota '{"throttle": 1}'
+for engine in wire rdkafka; do
+	expect 0 "a quota, $engine" produce -t quota -e $engine -n 10 -r 10000
+	says 'a quota limits this client'
+	holds "$result" '.phases[0].perSecond.sent <= 10000.01'
+done
+rule down '{"error": "NOT_ENOUGH_REPLICAS"}'
+expect 4 'nothing but allowed errors' produce -t down -e wire -n 10 --allow-errors retriable
+expect 1 'too much unavailability' produce -t down -e wire -n 10 --allow-errors retriable --max-unavailable 0
+rule fatal '{"error": "OUT_OF_ORDER_SEQUENCE_NUMBER"}'
+expect 1 'a fatal error ends the phase' produce -t fatal -r 100 -d 30 -X enable.idempotence=true
+says 'ended early: the producer failed fatally'
+
+# ---- restarts and elections, with the only bootstrap server stopped last ----
+
+for engine in wire rdkafka; do
+	start --nodes 3 --port 0 || exit 1
+	expect 0 "restarts, $engine" run '{topics: [{name: "r", partitions: 3, replicationFactor: 3}],
+		phases: [{name: "p", topic: "r", engine: "'$engine'", rate: 2000, records: 1600,
+			allowErrors: ["retriable"]}],
+		steps: [{at: 0.2, stopNode: {node: 2}}, {after: 0.1, startNode: {node: 2}},
+			{after: 0.1, stopNode: {node: 1}}]}'
+	holds "$result" '.phases[0].records.notSent == 0 and (.steps | all(.load.during))'
+done
+
+start --port 0 --set kit.log.max.bytes=10000 || exit 1
+expect 0 'eviction is no loss' produce -t small -e wire -n 500
+holds "$result" '.phases[0].total | .expired > 400 and .read + .expired == 500'
+
+finish

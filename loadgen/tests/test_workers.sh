@@ -1,0 +1,50 @@
+#!/bin/bash
+# Three workers and their merged result. With MPIRUN set, that command starts them.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+merge() { "$build/loadgen" merge "$@"; }
+
+start --port 0 || exit 1
+load=("$build/loadgen" produce -b "$bootstrap" -t t --partitions 2 -n 1000 -r 5000 -k sequence --out "$dir/run")
+if [ -n "${MPIRUN:-}" ]; then
+	at=$(($(date +%s) + 10))
+	# shellcheck disable=SC2086 # a command with options
+	expect 0 "$MPIRUN" $MPIRUN -n 3 "${load[@]}" --worker auto --start-at "$(date -u -d @$at +%FT%TZ)"
+	holds "$dir/run/worker-2/result.json" ".startMs >= ${at}000"
+else
+	OMPI_COMM_WORLD_RANK=0 OMPI_COMM_WORLD_SIZE=3 "${load[@]}" --worker auto >/dev/null 2>&1 &
+	first=$!
+	SLURM_PROCID=1 SLURM_NTASKS=3 "${load[@]}" --worker auto >/dev/null 2>&1 &
+	expect 0 'a worker of an indexed job' env JOB_COMPLETION_INDEX=2 "${load[@]}" --worker auto/3
+	wait $first $!
+fi
+
+expect 0 'merge' merge "$dir"/run/worker-{2,0,1} --out "$dir/run"
+holds "$dir/run/result.json" '.workers == 3 and (.phases[0] | [.records.acked, .total.read, .latencyNs.response.count,
+	(.timeline | map(.acked) | add), (.partitions | map(.read) | add)] | all(. == 1000))'
+jq -s 'map(.phases[0].latencyNs.response)' "$dir"/run/{.,worker-*}/result.json >"$dir/all"
+holds "$dir/all" '.[0] as $sum | .[1:] | $sum.max == (map(.max) | max) and $sum.min == (map(.min) | min) and
+	((map(.mean * .count) | add) / 1000 / $sum.mean - 1 | fabs) < 1e-9'
+check 'the merged report' [ -s "$dir/run/report.html" ]
+
+expect 2 'a missing worker' merge "$dir"/run/worker-{0,1}
+says 'worker 2 of 3 is missing'
+expect 2 'a worker twice' merge "$dir"/run/worker-{0,1,1,2}
+expect 2 'an output that is an input' merge "$dir"/run/worker-* --out "$dir/run/worker-0"
+cp -r "$dir/run/worker-1" "$dir/changed"
+changed() {
+	jq "$1" "$dir/run/worker-1/result.json" >"$dir/changed/result.json"
+	merge "$dir"/run/worker-{0,2} "$dir/changed"
+}
+expect 2 'a worker of another run' changed '.startAtMs += 1'
+expect 2 'a damaged histogram' changed '.phases[0].latencyNs.lag.histogram |= .[:40]'
+expect 1 'a violation of one worker' changed '.violations = 2 | .findings = ["2 records lost"]'
+says 'worker 1: 2 records lost'
+expect 4 'a doubt of one worker' changed '.doubt = "stopped"'
+for wrong in 3/3 1 auto; do
+	expect 2 "--worker $wrong" "${load[@]}" --worker $wrong
+done
+expect 4 'a start time in the past' "${load[@]}" --start-at 2020-01-01T00:00:00+01:00
+holds "$dir/run/result.json" '.startAtMs == 1577833200000'
+
+finish

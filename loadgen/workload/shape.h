@@ -1,0 +1,22 @@
+/* The description of records that load scenarios, cost scenarios and command lines share. */
+#ifndef KASSAY_LOADGEN_SHAPE_H
+#define KASSAY_LOADGEN_SHAPE_H
+
+#include "lib/text/json.h"
+#include "loadgen/workload/record.h"
+
+/* Paths of sample files; NULL where there is none. */
+struct lg_shape_files {
+	const char *values, *invalid, *keys;
+	int format; /* enum lg_sample_format, of values and invalid */
+};
+
+int lg_shape_load(struct lg_shape *shape, const struct lg_shape_files *files, struct kw_arena *arena,
+		  struct kt_err *err);
+/* The strings must outlive the shape. */
+int lg_shape_add_header(struct lg_shape *shape, const char *name, const char *value, struct kt_err *err);
+/* Reads key, keyFile, headers, payloadFile, payloadFormat and invalidPayloadFile. Paths are relative to the document.
+ */
+void lg_shape_read(struct lg_shape *shape, struct kt_obj *obj, struct kw_arena *arena);
+
+#endif

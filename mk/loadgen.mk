@@ -1,0 +1,32 @@
+# loadgen's long checks and benchmarks.
+
+# The page's style and script are embedded, which the compiler's dependencies do not say.
+$(OBJ)/loadgen/run/html.o: loadgen/run/page.css loadgen/run/page.js
+
+help::
+	@echo 'make check-upgrade  roll three Kafka brokers from 4.1 to 4.4 under verified load (needs Java 17 and Maven)'
+	@echo 'make check-mpi    three loadgen workers under mpirun, merged (needs openmpi-bin)'
+	@echo 'make bench-loadgen  CPU and memory per record beside rdkafka_performance, with targets (needs GNU time)'
+
+FAULTY_RELAY := $(OBJ)/loadgen/tests/faulty_relay
+tests: $(FAULTY_RELAY)
+$(FAULTY_RELAY): $(FAULTY_RELAY).o $(LIB_A)
+	$(call link)
+
+.PHONY: check-upgrade check-mpi bench-loadgen
+check-upgrade: $(BUILD)/loadgen
+	@BUILD=$(BUILD) fixtures/scripts/check/check-upgrade.sh
+
+MPIRUN ?= mpirun --allow-run-as-root --oversubscribe --mca oob_tcp_if_include lo
+check-mpi: $(BUILD)/loadgen $(BUILD)/fakebroker
+	@BUILD=$(BUILD) MPIRUN='$(MPIRUN)' loadgen/tests/test_workers.sh
+
+# librdkafka-dev ships this source, but not the two private headers that it includes.
+RDKAFKA_PERFORMANCE ?= /usr/share/doc/librdkafka-dev/examples/rdkafka_performance.c
+$(BUILD)/rdkafka_performance: $(RDKAFKA_PERFORMANCE) loadgen/bench/rdkafka_private.h
+	$(call say,LD,$@)
+	$(Q)sed '/#include ".*rd\(time\)\?.h"/d' $< | $(CC) $(CFLAGS) -w -D_GNU_SOURCE -I/usr/include/librdkafka \
+		-include loadgen/bench/rdkafka_private.h -o $@ -x c - -lrdkafka
+
+bench-loadgen: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/rdkafka_performance
+	@BUILD=$(BUILD) fixtures/scripts/bench/bench-loadgen.sh $(BUILD)/rdkafka_performance
