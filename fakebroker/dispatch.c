@@ -1,15 +1,17 @@
-/* From a frame to its answer: header, version, body, rule, handler, response. */
+/* The request path: decode, match a rule, call the backend, respond. rules/inject.c takes a matched request through the
+ * last two stages, with the actions of its rule in between. */
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/request/recorder.h"
-#include "fakebroker/rules/rules.h"
+#include "fakebroker/rules/inject.h"
 #include "fakebroker/request/mutant_frames.h"
 #include "fakebroker/base/mutants.h"
-#include "fakebroker/request/request.h"
+#include "fakebroker/request/respond.h"
 #include "fakebroker/request/sasl.h"
+#include "lib/wire/errors.h"
 
-enum { ARENA_LIMIT = 1 << 28, SLOW_NS = 15000000 };
+enum { ARENA_LIMIT = 1 << 28 };
 
 static fb_handler *const handlers[] = {
 #define X(key, name, min, max, adv, listeners, by, handler) [key] = handler,
@@ -21,6 +23,8 @@ static fb_handler *const handlers[] = {
 
 static void request_free(struct fb_request *req)
 {
+	if (req->injection)
+		fb_injection_end(req);
 	for (size_t i = 0; i < req->nframes; i++)
 		fb_frame_unref(req->frames[i]);
 	free(req->frames);
@@ -103,7 +107,7 @@ static enum fb_outcome parse_header(struct fb_request *req, size_t *used)
 static enum fb_outcome parse_body(struct fb_request *req, size_t at)
 {
 	const struct fb_api *api = req->api;
-	struct fb_api_versions versions = fb_api_versions_of(req->cluster, api);
+	struct fb_api_versions versions = fb_api_versions_of(req, api);
 	struct kt_err err;
 	char line[600];
 	void *body;
@@ -143,129 +147,49 @@ static enum fb_outcome parse(struct fb_request *req)
 
 /* ---- answering ---- */
 
-static int encode(struct fb_request *req, struct kw_buf *buf, struct kt_err *err)
+/* The local backend: fills req->response from the cluster in memory. */
+static enum fb_outcome call_handler(struct fb_request *req)
 {
-	struct kw_ResponseHeader header = {.correlationId = req->header->correlationId};
-	int version = req->header_version_override >= 0 ? req->header_version_override : req->version;
-	int code;
-
-	if (fb_mutant(FB_M_CORRELATION_UNSIGNED))
-		header.correlationId &= INT32_MAX;
-	kw_put_u32(buf, 0);
-	code = kw_encode(&kw_msg_ResponseHeader, kw_response_header_version(req->api->key, version), &header, buf, err);
-	if (!code)
-		code = kw_encode(kw_response(req->api->key), version, req->response, buf, err);
-	if (!code)
-		kw_wr32(buf->p, (uint32_t)(kw_buf_len(buf) - 4));
-	return code;
+	return req->muted ? FB_CLOSE : fb_request_lead(req, handlers[req->api->key]);
 }
 
-static void unanswered(struct fb_request *req, const char *fate)
+/* Runs the request until it waits or ends. */
+static enum fb_outcome advance(struct fb_request *req)
 {
-	fb_request_observe(req, false, 0);
-	if (req->cluster->recorder)
-		fb_recorder_add(req->cluster->recorder, req, NULL, fate);
+	enum fb_outcome outcome;
+
+	if (req->injection)
+		return fb_injection_run(req, call_handler);
+	outcome = call_handler(req);
+	return outcome == FB_REPLY ? fb_respond(req) : outcome;
 }
 
-static enum fb_outcome reply(struct fb_request *req)
+static enum fb_outcome begin(struct fb_request *req)
 {
-	struct kt_err err;
-	struct kw_buf buf;
-	int64_t started;
-	char line[600];
+	struct fb_hit hit = {0};
 
-	kt_err_init(&err);
-	kw_buf_init(&buf, 0);
-	buf.by_ref = true;
-	if (encode(req, &buf, &err) < 0) {
-		fb_log_repeated(KASSAY_ERROR, "node %d: the answer to %s v%d cannot be encoded: %s", req->node->id,
-				kw_api_name(req->api->key), req->version, kt_err_line(&err, line, sizeof line));
-		kw_buf_fini(&buf);
-		unanswered(req, "closed");
+	req->response = kw_new(kw_response(req->api->key), &req->arena);
+	if (req->response && req->cluster->rules)
+		fb_rules_match(req->cluster->rules, req, &hit);
+	if (!req->response || (hit.rule && !fb_injection_begin_take(req, &hit))) {
+		fb_log_repeated(KASSAY_WARN, "out of memory: closing a connection");
 		return FB_CLOSE;
 	}
-	started = fb_mutant(FB_M_SLOW_CLOSES) ? fb_now_ns() : 0;
-	fb_request_observe(req, true, kw_buf_len(&buf));
-	if (fb_mutant(FB_M_SLOW_CLOSES) && fb_now_ns() - started > SLOW_NS) {
-		kw_buf_fini(&buf);
-		return FB_CLOSE;
-	}
-	if (req->cluster->recorder)
-		fb_recorder_add(req->cluster->recorder, req, &buf, "replied");
-	fb_conn_send_take(req->conn, &buf, req->frames, req->nframes);
-	req->nframes = 0;
-	return FB_REPLY;
+	if (!hit.ends_session)
+		return advance(req);
+	fb_request_fail(req, KW_ERR_FETCH_SESSION_ID_NOT_FOUND, NULL);
+	return fb_respond(req);
 }
 
-/* What a mutant sends in front of the answer: the same bytes, which nobody is shown. */
-static void reply_once_more(struct fb_request *req)
-{
-	struct kw_buf buf;
-
-	kw_buf_init(&buf, 0);
-	if (encode(req, &buf, NULL) == 0)
-		fb_conn_send_take(req->conn, &buf, NULL, 0);
-	else
-		kw_buf_fini(&buf);
-}
-
-/* Does what follows from the handler's outcome. The request is gone afterwards, unless it waits. */
+/* Frees the request, unless it waits. */
 static enum fb_outcome finish(struct fb_request *req, enum fb_outcome outcome)
 {
-	switch (outcome) {
-	case FB_WAIT:
+	if (outcome == FB_WAIT)
 		return FB_WAIT;
-	case FB_REPLY:
-		if (req->twice)
-			reply_once_more(req);
-		outcome = reply(req);
-		if (req->last)
-			outcome = FB_CLOSE;   /* when what is queued is written */
-		break;
-	case FB_SILENT:
-	case FB_CLOSE:
-		if (!req->muted)   /* else nobody came to the answer: nobody is shown it */
-			unanswered(req, outcome == FB_SILENT ? "silent" : "closed");
-		break;
-	}
+	if (outcome != FB_REPLY)
+		fb_request_report(req, NULL, outcome == FB_SILENT ? "silent" : "closed");
 	request_free(req);
 	return outcome;
-}
-
-static enum fb_outcome call(struct fb_request *req)
-{
-	if (!req->response)
-		req->response = kw_new(kw_response(req->api->key), &req->arena);
-	if (!req->response) {
-		log_closing(req, "out of memory");
-		return FB_CLOSE;
-	}
-	if (req->muted)
-		return FB_CLOSE;
-	return fb_request_lead(req) == FB_WAIT ? FB_WAIT : handlers[req->api->key](req);
-}
-
-/* Rules come before the handler. */
-static enum fb_outcome apply_rule(struct fb_request *req)
-{
-	struct fb_action action = {.kind = FB_ACT_NONE};
-
-	if (req->cluster->rules)
-		action = fb_rules_match(req->cluster->rules, req);
-	switch (action.kind) {
-	case FB_ACT_ERROR:
-		req->forced = action.error;
-		break;
-	case FB_ACT_DELAY:
-		fb_conn_sleep(req->conn, action.delay_ms);
-		return FB_WAIT;
-	case FB_ACT_CLOSE:
-		return FB_CLOSE;
-	case FB_ACT_NONE:
-		break;
-	}
-	req->delayed = true;
-	return call(req);
 }
 
 enum fb_outcome fb_dispatch(void *arg, struct fb_conn *conn, struct fb_frame *frame, void **state)
@@ -296,23 +220,19 @@ enum fb_outcome fb_dispatch(void *arg, struct fb_conn *conn, struct fb_frame *fr
 		return outcome;
 	}
 	req->id = atomic_fetch_add(&req->node->requests, 1) + 1;
-	if (!req->response)
-		outcome = apply_rule(req);
 	*state = req;
-	return finish(req, outcome);
+	return finish(req, req->response ? fb_respond(req) : begin(req));
 }
 
 enum fb_outcome fb_dispatch_again(void *arg, struct fb_conn *conn, void *state, bool expired)
 {
 	struct fb_request *req = state;
-	bool first = !req->delayed;
 
 	(void)arg;
 	(void)conn;
-	req->delayed = true;
 	req->watched = fb_node_watched(req->node);
-	req->expired = expired && !first;
-	return finish(req, call(req));
+	req->expired = expired;
+	return finish(req, advance(req));
 }
 
 /* It waited, and the connection is gone. At the end of the broker nobody is shown what it no longer does. */

@@ -409,16 +409,8 @@ static bool judge_request(struct fb_produce_items *all)
 static void judge(struct fb_produce_items *all)
 {
 	struct fb_request *req = all->req;
-	struct kw_verdict v;
-	bool whole;
+	bool whole = !judge_request(all);
 
-	if (req->forced) {
-		kw_verdict_init(&v);
-		v.errorCode = req->forced;
-		fail_all(all, &v);
-		return;
-	}
-	whole = !judge_request(all);
 	all->muted = fb_request_imitates(req) && trips_over_null(all, whole);
 	if (whole || all->muted)
 		return;

@@ -52,7 +52,7 @@ static struct fb_partition *find(const struct fetch *f, const struct fb_fetch_wa
 				      : fb_topic_find(cluster, want->topic);
 	struct fb_partition *partition = t ? fb_topic_partition(t, want->data.partition) : NULL;
 
-	*error = f->req->forced;
+	*error = f->refused ? KW_ERR_UNKNOWN_SERVER_ERROR : KW_ERR_NONE;
 	if (*error)
 		return partition;
 	if (!partition && fb_mutant(FB_M_FETCH_UNKNOWN_CODE))
@@ -302,14 +302,14 @@ static bool answer_partition(struct fetch *f, const struct fb_fetch_want *want,
 			     struct kw_FetchResponse_PartitionData *out, struct kassay_partition *shown)
 {
 	struct fb_partition *partition = find(f, want, &out->errorCode);
-	int16_t refused = partition && !f->req->forced ? fb_fetch_old_refuses(f->req, partition->topic) : 0;
+	int16_t refused = partition && !f->refused ? fb_fetch_old_refuses(f->req, partition->topic) : 0;
 	struct fb_read read = {.codec = -1};
 	bool ok = true;
 
 	out->partitionIndex = want->data.partition;
 	out->highWatermark = out->lastStableOffset = out->logStartOffset = -1;
 	out->records.n = 0;
-	if (partition && !f->refused && !(f->req->forced && f->body->isolationLevel == READ_COMMITTED))
+	if (partition && !f->refused && !(f->req->immediate && f->body->isolationLevel == READ_COMMITTED))
 		out->abortedTransactions.n = -1;
 	if (!out->errorCode)
 		out->errorCode = judge_epoch(partition, want->data.currentLeaderEpoch);
@@ -333,10 +333,11 @@ static bool answer_partition(struct fetch *f, const struct fb_fetch_want *want,
 static bool is_news(const struct fetch *f, struct fb_fetch_want *want, const struct kw_FetchResponse_PartitionData *out)
 {
 	bool news = !f->context->incremental || fb_mutant(FB_M_SESSION_TELLS_ALL) || out->errorCode ||
+		    f->req->immediate ||
 		    out->records.n > 0 || out->divergingEpoch.epoch >= 0 || out->preferredReadReplica >= 0 ||
 		    out->highWatermark != want->toldHighWatermark || out->logStartOffset != want->toldLogStartOffset;
 
-	want->toldHighWatermark = out->errorCode ? -1 : out->highWatermark;
+	want->toldHighWatermark = out->errorCode || f->req->immediate ? -1 : out->highWatermark;
 	want->toldLogStartOffset = out->logStartOffset;
 	want->got = out->records.n > 0;
 	return news;
@@ -357,7 +358,7 @@ static bool put_in_order(struct fetch *f)
 	if (!order)
 		return false;
 	for (size_t i = 0; i < n; i++) {
-		if (n == 1 || f->req->forced || exists(f, &f->context->wants[i]))
+		if (n == 1 || f->refused || exists(f, &f->context->wants[i]))
 			order[there++] = i;
 		else
 			missing[gone++] = i;
@@ -405,7 +406,7 @@ static bool is_stuck(const struct fetch *f)
 {
 	static const struct kw_uuid zero;
 
-	for (size_t i = 0; by_id(f) && !f->req->forced && i + 1 < f->context->n; i++)
+	for (size_t i = 0; by_id(f) && !f->refused && i + 1 < f->context->n; i++)
 		if (kw_uuid_eq(f->context->wants[f->context->order[i]].topicId, zero))
 			return true;
 	return false;
@@ -438,7 +439,7 @@ static bool must_wait(struct fetch *f)
 {
 	struct fb_request *req = f->req;
 
-	if (req->expired || req->forced || f->body->maxWaitMs <= 0 || enough(f))
+	if (req->expired || req->immediate || f->refused || f->body->maxWaitMs <= 0 || enough(f))
 		return false;
 	if (req->waited)
 		return true;
@@ -487,7 +488,7 @@ static bool refuse_whole(struct fetch *f)
 	struct kw_FetchResponse *response = f->req->response;
 
 	f->refused = true;
-	response->errorCode = f->req->forced = KW_ERR_UNKNOWN_SERVER_ERROR;
+	response->errorCode = KW_ERR_UNKNOWN_SERVER_ERROR;
 	response->sessionId = f->body->sessionId;
 	if (!by_id(f))
 		return fb_fetch_list(f->body, &f->req->arena, f->context);
@@ -499,7 +500,7 @@ static bool refuse_whole(struct fetch *f)
 static bool is_isolation_wrong(const struct fetch *f)
 {
 	if (f->body->isolationLevel == READ_UNCOMMITTED || f->body->isolationLevel == READ_COMMITTED ||
-	    f->req->forced || fb_mutant(FB_M_ISOLATION_UNCHECKED))
+	    f->refused || fb_mutant(FB_M_ISOLATION_UNCHECKED))
 		return false;
 	for (size_t i = 0; i < f->context->n; i++)
 		if (exists(f, &f->context->wants[i]))
@@ -526,9 +527,7 @@ enum fb_outcome fb_fetch(struct fb_request *req)
 	response->errorCode = begin(&f);
 	if (!f.context)
 		return FB_CLOSE;
-	if (req->forced && response->errorCode)
-		response->errorCode = req->forced;
-	if (response->errorCode && (req->forced || response->errorCode != KW_ERR_UNKNOWN_SERVER_ERROR))
+	if (response->errorCode && response->errorCode != KW_ERR_UNKNOWN_SERVER_ERROR)
 		return FB_REPLY;
 	ok = !response->errorCode || refuse_whole(&f);
 	pthread_rwlock_rdlock(&req->cluster->lock);

@@ -72,8 +72,6 @@ static bool may_answer(const struct fb_request *req, const struct fb_partition *
 static int16_t judge(const struct fb_request *req, const struct fb_partition *partition,
 		     const struct kw_ListOffsetsRequest_ListOffsetsPartition *want)
 {
-	if (req->forced)
-		return req->forced;
 	if (!is_known(want->timestamp, req->version))
 		return KW_ERR_UNSUPPORTED_VERSION;
 	if (!partition)
@@ -258,10 +256,10 @@ enum fb_outcome fb_list_offsets(struct fb_request *req)
 	struct listing l = {.req = req, .body = req->body};
 	bool ok;
 
-	if (!req->forced && !is_isolation_known(l.body))
-		req->forced = KW_ERR_UNKNOWN_SERVER_ERROR;
-	l.refuses_twins = req->version > 0 && fb_release_before(req->cluster->release, "4.0");
-	l.as_asked = req->version == 0 || req->forced || l.refuses_twins;
+	if (!is_isolation_known(l.body))
+		return fb_request_fail(req, KW_ERR_UNKNOWN_SERVER_ERROR, NULL);
+	l.refuses_twins = req->version > 0 && fb_release_before(req->node->release, "4.0");
+	l.as_asked = req->version == 0 || l.refuses_twins;
 	ok = group(&l);
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	ok = ok && answer_all(&l);

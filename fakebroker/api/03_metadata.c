@@ -80,9 +80,6 @@ static bool fill_topic(struct fb_request *req, const struct fb_topic *topic,
 	out->name = kw_str(kw_strndup(&req->arena, topic->name, strlen(topic->name)));
 	out->topicId = topic->id;
 	out->isInternal = topic->internal;
-	out->errorCode = req->forced;
-	if (req->forced)
-		return true;
 	tell_operations(req, out);
 	if (!FB_RESPONSE_ARRAY(req, out->partitions, kw_MetadataResponse_MetadataResponsePartition_struct,
 			       topic->npartitions))
@@ -155,12 +152,11 @@ static bool answer_topic(struct fb_request *req, const wanted *want, bool by_id,
 	out->name = by_id ? KW_NULL_STR : want->name;
 	out->topicId = want->topicId;
 	out->isInternal = !by_id && fb_topic_is_internal(want->name);
-	out->errorCode = req->forced;
-	if (!req->forced && !by_id)
+	if (!by_id)
 		tell_operations(req, out);
-	if (!req->forced && by_id)
+	if (by_id)
 		out->errorCode = KW_ERR_UNKNOWN_TOPIC_ID;
-	else if (!req->forced)
+	else
 		out->errorCode = fb_topic_name_fault(want->name, &req->arena) ? KW_ERR_INVALID_TOPIC_EXCEPTION
 		                                                          : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	return true;
@@ -227,7 +223,7 @@ static void create_missing(struct fb_request *req, const struct kw_MetadataReque
 /* When both client and broker allow it. */
 static bool may_create(const struct fb_request *req, const struct kw_MetadataRequest *body)
 {
-	return body->allowAutoTopicCreation && !req->forced && !any_id(body) &&
+	return body->allowAutoTopicCreation && !any_id(body) &&
 	       fb_configs_bool(req->cluster->configs, FB_BROKER, KW_NULL_STR, req->node->id,
 			       "auto.create.topics.enable", true);
 }
@@ -245,7 +241,7 @@ enum fb_outcome fb_metadata(struct fb_request *req)
 	const struct kw_MetadataRequest *body = req->body;
 	struct kw_MetadataResponse *response = req->response;
 	bool all = body->topics.n < 0 || (req->version == 0 && body->topics.n == 0), create, ok;
-	int16_t error = all || req->forced ? 0 : judge_entries(req, body, any_id(body));
+	int16_t error = all ? 0 : judge_entries(req, body, any_id(body));
 
 	if (fb_mutant(FB_M_METADATA_NULL_NONE) && body->topics.n < 0)
 		all = false;

@@ -11,10 +11,8 @@ static const char *topic_of(int8_t type)
 	return type == TRANSACTION ? FB_TRANSACTIONS_TOPIC : FB_OFFSETS_TOPIC;
 }
 
-static int16_t judge(const struct fb_request *req, int8_t type)
+static int16_t judge(int8_t type)
 {
-	if (req->forced)
-		return req->forced;
 	if (type < GROUP || type > SHARE)
 		return KW_ERR_INVALID_REQUEST;
 	return type == SHARE ? KW_ERR_COORDINATOR_NOT_AVAILABLE : 0;
@@ -22,8 +20,6 @@ static int16_t judge(const struct fb_request *req, int8_t type)
 
 static const char *message_of(const struct fb_request *req, int8_t type, int16_t error)
 {
-	if (req->forced)
-		return NULL;
 	switch (error) {
 	case 0:
 		return req->version < FIRST_BATCHED ? "NONE" : "";
@@ -42,7 +38,7 @@ static void find(struct fb_request *req, struct kw_str key, int8_t type,
 	const struct fb_node *node = partition ? fb_cluster_node(req->cluster, partition->leader) : NULL;
 
 	out->key = key;
-	out->errorCode = judge(req, type);
+	out->errorCode = judge(type);
 	if (!out->errorCode && !node)
 		out->errorCode = KW_ERR_COORDINATOR_NOT_AVAILABLE;
 	out->errorMessage = kw_str(message_of(req, type, out->errorCode));
@@ -85,7 +81,7 @@ enum fb_outcome fb_find_coordinator(struct fb_request *req)
 	const struct kw_FindCoordinatorRequest *body = req->body;
 	bool ok = true;
 
-	if ((body->keyType == GROUP || body->keyType == TRANSACTION) && !req->forced)
+	if (body->keyType == GROUP || body->keyType == TRANSACTION)
 		fb_topic_ensure(req->cluster, req->node, topic_of(body->keyType));
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	if (req->version < FIRST_BATCHED)

@@ -10,8 +10,6 @@ static int16_t shake(struct fb_request *req, struct kw_SaslHandshakeResponse *re
 
 	/* Whoever fails before the login is done is gone. */
 	req->last = session->state != FB_AUTH_DONE;
-	if (req->forced)
-		return req->forced;
 	if (session->state == FB_AUTH_DONE && !session->auth->session_ms)
 		return KW_ERR_ILLEGAL_SASL_STATE;
 	response->mechanisms.v = kw_alloc(&req->arena, FB_NMECHANISMS * sizeof *response->mechanisms.v);

@@ -20,7 +20,7 @@ static bool keys(struct fb_request *req, struct kw_ApiVersionsResponse *response
 	n = 0;
 	for (size_t i = 0; (api = fb_api_at(i)); i++) {
 		struct kw_ApiVersionsResponse_ApiVersion *out = &response->apiKeys.v[n];
-		struct fb_api_versions versions = fb_api_versions_of(req->cluster, api);
+		struct fb_api_versions versions = fb_api_versions_advertised(req, api);
 
 		if (!(api->listeners & side(req)))
 			continue;
@@ -44,7 +44,7 @@ static bool features(struct fb_request *req, struct kw_ApiVersionsResponse *resp
 			       FB_NFEATURES))
 		return false;
 	for (int i = 0; i < FB_NFEATURES; i++) {
-		struct fb_range range = cluster->release->supported[i];
+		struct fb_range range = req->node->release->supported[i];
 		struct kw_str name = kw_str(fb_feature_name((enum fb_feature)i));
 
 		if (range.max > 0 && (range.min > 0 || req->version >= 4)) {
@@ -89,8 +89,6 @@ static int16_t judge(const struct fb_request *req)
 {
 	const struct kw_ApiVersionsRequest *body = req->body;
 
-	if (req->forced)
-		return req->forced;
 	if (req->version >= 3 &&
 	    (!good_software(body->clientSoftwareName) || !good_software(body->clientSoftwareVersion)))
 		return KW_ERR_INVALID_REQUEST;
@@ -104,7 +102,7 @@ static int16_t judge(const struct fb_request *req)
 /* A version that we do not have is answered in version 0, with our own range of ApiVersions alone. */
 static enum fb_outcome wrong_version(struct fb_request *req)
 {
-	struct fb_api_versions versions = fb_api_versions_of(req->cluster, req->api);
+	struct fb_api_versions versions = fb_api_versions_advertised(req, req->api);
 	struct kw_ApiVersionsResponse *response = req->response;
 
 	response->errorCode = KW_ERR_UNSUPPORTED_VERSION;

@@ -9,11 +9,10 @@ enum fb_outcome fb_create_topics(struct fb_request *req)
 	const struct kw_CreateTopicsRequest *body = req->body;
 	struct fb_creation creation = {
 		.cluster = req->cluster, .node = req->node, .arena = &req->arena, .trust = fb_request_trust(req),
-		.forced = req->forced, .why = req->why,
 	};
 	bool ok;
 
-	if (!req->forced && body->timeoutMs <= 0)   /* the controller is late before it has begun */
+	if (body->timeoutMs <= 0)   /* the controller is late before it has begun */
 		creation.forced = KW_ERR_REQUEST_TIMED_OUT;
 
 	pthread_rwlock_wrlock(&req->cluster->lock);

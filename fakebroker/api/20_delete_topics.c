@@ -6,6 +6,12 @@
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
+/* The controller is late before it has begun. */
+static bool is_late(const struct fb_request *req)
+{
+	return ((const struct kw_DeleteTopicsRequest *)req->body)->timeoutMs <= 0;
+}
+
 static const struct kw_uuid no_id;
 
 enum kind { BY_NAME, BY_ID, NEITHER, BOTH };
@@ -133,8 +139,8 @@ static void answer_one(struct fb_request *req, const struct target *target, bool
 	out->name = target->name;
 	out->topicId = target->id;
 	out->errorMessage = KW_NULL_STR;
-	if (req->forced)
-		fail(out, req->forced, req->why);
+	if (is_late(req))
+		fail(out, KW_ERR_REQUEST_TIMED_OUT, NULL);
 	else if (target->kind == NEITHER)
 		fail(out, KW_ERR_INVALID_REQUEST, "Neither topic name nor id were specified.");
 	else if (target->kind == BOTH)
@@ -159,7 +165,7 @@ static int32_t answer(struct fb_request *req, const struct target *targets, cons
 		bool again = repeated[i].first != repeated[i].last;
 		bool both = same[i].first != same[i].last && !fb_mutant(FB_M_DELETED_BY_BOTH);
 
-		if (repeated[i].first != (size_t)i || (targets[i].kind == BY_ID && both && !again && !req->forced))
+		if (repeated[i].first != (size_t)i || (targets[i].kind == BY_ID && both && !again && !is_late(req)))
 			continue;
 		answer_one(req, &targets[i], again, both, &out[answered++]);
 	}
@@ -176,8 +182,6 @@ enum fb_outcome fb_delete_topics(struct fb_request *req)
 	if (!repeated ||
 	    !FB_RESPONSE_ARRAY(req, response->responses, kw_DeleteTopicsResponse_DeletableTopicResult_struct, n))
 		return FB_CLOSE;
-	if (!req->forced && ((const struct kw_DeleteTopicsRequest *)req->body)->timeoutMs <= 0)
-		req->forced = KW_ERR_REQUEST_TIMED_OUT;   /* the controller is late before it has begun */
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	answered = answer(req, targets, repeated, n, response->responses.v);
 	fb_wrote(req->cluster);

@@ -8,8 +8,6 @@ enum { HIGH_WATERMARK = -1 };
 
 static int16_t judge(const struct fb_request *req, const struct fb_topic *topic, const struct fb_partition *partition)
 {
-	if (req->forced)
-		return req->forced;
 	if (!partition && fb_mutant(FB_M_TRIM_UNKNOWN_CODE))
 		return KW_ERR_OFFSET_OUT_OF_RANGE;
 	if (!partition)

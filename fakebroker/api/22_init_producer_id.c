@@ -13,8 +13,6 @@ static int16_t init(struct fb_request *req, struct fb_txn_producer *producer)
 	bool empty_as_none = fb_mutant(FB_M_INIT_EMPTY_ID_TAKEN);
 	int16_t error;
 
-	if (req->forced)
-		return req->forced;
 	if (half && fb_mutant(FB_M_INIT_PAIR_UNCHECKED))
 		return 0;
 	if ((body->transactionalId.n == 0 && !empty_as_none) || half)

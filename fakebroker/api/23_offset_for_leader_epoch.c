@@ -5,8 +5,6 @@
 
 static int16_t judge(const struct fb_request *req, const struct fb_partition *partition, int32_t currentLeaderEpoch)
 {
-	if (req->forced)
-		return req->forced;
 	if (!partition)
 		return KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	if (partition->leader != req->node->id)

@@ -187,8 +187,6 @@ static bool answer(struct ask *ask)
 
 	for (int32_t t = 0; t < ask->ntopics; t++)
 		ask->n += (size_t)ask->topics[t].partitions.n;
-	if (ask->req->forced)
-		return answer_all(ask, ask->req->forced);
 	if (!collect(ask, &partitions, &all_known))
 		return false;
 	if (!all_known && fb_mutant(FB_M_UNKNOWN_PARTITION_SPREADS))

@@ -11,9 +11,6 @@ enum fb_outcome fb_end_txn(struct fb_request *req)
 	struct kw_EndTxnResponse *response = req->response;
 	int16_t error;
 
-	response->errorCode = req->forced;
-	if (req->forced)
-		return FB_REPLY;
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	error = fb_txn_judge(req, body->transactionalId);
 	if (!error)

@@ -12,8 +12,6 @@ static int16_t mark(struct fb_request *req, struct fb_topic *topic, int32_t inde
 	struct fb_partition *partition = topic ? fb_topic_partition(topic, index) : NULL;
 	int16_t error;
 
-	if (req->forced)
-		return req->forced;
 	if (!partition && fb_mutant(FB_M_MARKER_LOST))
 		return 0;
 	if (!partition)

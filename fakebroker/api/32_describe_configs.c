@@ -55,8 +55,7 @@ static bool describe(struct fb_request *req, const struct fb_config_facts *facts
 
 	out->resourceType = want->resourceType;
 	out->resourceName = want->resourceName;
-	out->errorCode = req->forced ? req->forced
-				     : fb_describe_check(facts, judged, want->resourceName, &req->arena, &message);
+	out->errorCode = fb_describe_check(facts, judged, want->resourceName, &req->arena, &message);
 	out->errorMessage = kw_str(message);
 	if (out->errorCode)
 		return true;

@@ -13,9 +13,6 @@ static const char *authenticate(struct fb_request *req, int16_t *code)
 
 	/* Whoever fails before the login is done is gone. */
 	req->last = session->state != FB_AUTH_DONE;
-	*code = req->forced;
-	if (req->forced)
-		return kw_error_name(req->forced);
 	*code = KW_ERR_ILLEGAL_SASL_STATE;
 	if (session->state == FB_AUTH_DONE)
 		return "SaslAuthenticate request received after successful authentication";

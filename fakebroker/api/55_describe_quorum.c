@@ -81,9 +81,6 @@ enum fb_outcome fb_describe_quorum(struct fb_request *req)
 	struct kw_DescribeQuorumResponse *response = req->response;
 	bool ok;
 
-	response->errorCode = req->forced;
-	if (req->forced)
-		return FB_REPLY;
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	ok = topics(req, response);
 	pthread_rwlock_unlock(&req->cluster->lock);

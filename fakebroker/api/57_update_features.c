@@ -83,7 +83,7 @@ enum fb_outcome fb_update_features(struct fb_request *req)
 	const struct kw_UpdateFeaturesRequest *body = req->body;
 	struct kw_UpdateFeaturesResponse *response = req->response;
 	struct fb_feature_update *updates = updates_of(req);
-	struct fb_upgrade_answer answer = {.errorCode = req->forced, .errorMessage = req->why};
+	struct fb_upgrade_answer answer = {0};
 	struct fb_cluster_view *view;
 	struct kt_err err = {0};
 
@@ -91,8 +91,7 @@ enum fb_outcome fb_update_features(struct fb_request *req)
 		return FB_CLOSE;
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	view = fb_cluster_view(req->cluster, &req->arena);
-	if (!req->forced &&
-	    (!view || fb_upgrade_check(view, updates, (size_t)body->featureUpdates.n, &req->arena, &answer) < 0))
+	if (!view || fb_upgrade_check(view, updates, (size_t)body->featureUpdates.n, &req->arena, &answer) < 0)
 		answer.errorCode = -1;
 	if (fb_mutant(FB_M_EMPTY_UPDATE_REFUSED) && body->featureUpdates.n == 0)
 		answer.errorCode = KW_ERR_INVALID_REQUEST;

@@ -60,12 +60,11 @@ enum fb_outcome fb_describe_cluster(struct fb_request *req)
 	response->errorMessage = KW_NULL_STR;
 	if (req->version >= 1)
 		response->endpointType = own;
-	response->errorCode = req->forced;
-	if (!req->forced && body->endpointType != BROKERS && body->endpointType != CONTROLLERS) {
+	if (body->endpointType != BROKERS && body->endpointType != CONTROLLERS) {
 		response->errorCode = KW_ERR_UNSUPPORTED_ENDPOINT_TYPE;
 		response->errorMessage = kw_str(kw_sprintf(&req->arena,
 							   "Unsupported endpoint type %d", body->endpointType));
-	} else if (!req->forced && body->endpointType != own) {
+	} else if (body->endpointType != own) {
 		response->errorCode = KW_ERR_MISMATCHED_ENDPOINT_TYPE;
 		response->errorMessage = kw_str(own == BROKERS ? "The request was sent to an endpoint of type BROKER, "
 								 "but we wanted an endpoint of type CONTROLLER"

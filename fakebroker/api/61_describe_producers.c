@@ -46,8 +46,6 @@ static int16_t judge(const struct fb_request *req, const struct fb_topic *topic,
 		     const char *name_fault, const char **message)
 {
 	*message = NULL;
-	if (req->forced)
-		return req->forced;
 	if (name_fault && !fb_mutant(FB_M_PRODUCERS_ANY_NAME)) {
 		*message = name_fault;
 		return KW_ERR_INVALID_TOPIC_EXCEPTION;

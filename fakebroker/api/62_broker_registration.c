@@ -58,7 +58,7 @@ static struct fb_register_answer not_registered(const struct fb_request *req, in
 enum fb_outcome fb_broker_registration(struct fb_request *req)
 {
 	struct kw_BrokerRegistrationResponse *response = req->response;
-	struct fb_register_answer answer = {.errorCode = req->forced, .reason = req->why ? req->why : "a rule says so"};
+	struct fb_register_answer answer = {0};
 	struct fb_register_view request;
 	struct fb_cluster_view *cluster;
 	int64_t epoch = -1;
@@ -68,7 +68,7 @@ enum fb_outcome fb_broker_registration(struct fb_request *req)
 		return FB_CLOSE;
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	cluster = fb_cluster_view(req->cluster, &req->arena);
-	if (!req->forced && (!cluster || fb_register_check(cluster, &request, &req->arena, &answer) < 0))
+	if (!cluster || fb_register_check(cluster, &request, &req->arena, &answer) < 0)
 		answer = not_registered(req, KT_ENOMEM);
 	if (!answer.errorCode)
 		code = fb_cluster_register(req->cluster, &request, answer.keepsStatics, answer.amends, &epoch);

@@ -9,10 +9,7 @@ enum fb_outcome fb_broker_heartbeat(struct fb_request *req)
 	struct kw_BrokerHeartbeatResponse *response = req->response;
 	struct fb_broker *broker;
 
-	response->errorCode = req->forced;
 	response->isFenced = true;
-	if (req->forced)
-		return FB_REPLY;
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	broker = fb_cluster_broker(req->cluster, body->brokerId);
 	if (broker && (broker->epoch == body->brokerEpoch || fb_mutant(FB_M_HEARTBEAT_EPOCH_UNCHECKED)))

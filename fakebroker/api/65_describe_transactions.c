@@ -52,7 +52,7 @@ static bool describe(struct fb_request *req, struct kw_str id,
 	const struct fb_txn *txn = NULL;
 
 	out->transactionalId = id;
-	out->errorCode = req->forced ? req->forced : fb_txn_judge(req, id);
+	out->errorCode = fb_txn_judge(req, id);
 	if (!out->errorCode) {
 		txn = fb_txn_find(req->cluster->transactions, id);
 		out->errorCode = txn ? 0 : fb_mutant(FB_M_DESCRIBE_TXN_CODE) ? KW_ERR_INVALID_PRODUCER_ID_MAPPING

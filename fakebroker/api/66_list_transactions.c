@@ -109,8 +109,7 @@ enum fb_outcome fb_list_transactions(struct fb_request *req)
 	struct kw_ListTransactionsResponse *response = req->response;
 	bool ok = true;
 
-	response->errorCode = req->forced;
-	if (!req->forced && !compile(&filter))
+	if (!compile(&filter))
 		response->errorCode = KW_ERR_INVALID_REGULAR_EXPRESSION;
 	if (response->errorCode)
 		return FB_REPLY;

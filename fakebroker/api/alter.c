@@ -104,21 +104,6 @@ static void exchange(struct fb_request *req, struct fb_alter_answer *answer, con
 	}
 }
 
-/* The same answer for every resource. */
-static int answer_all(struct fb_request *req, const struct fb_alter_request *alter, int16_t error, const char *message,
-		      struct fb_alter_answer *answer)
-{
-	answer->results = kw_alloc(&req->arena, (size_t)alter->nresources * sizeof *answer->results);
-	if (!answer->results)
-		return KT_ENOMEM;
-	answer->nresults = (size_t)alter->nresources;
-	for (int32_t i = 0; i < alter->nresources; i++)
-		answer->results[i] = (struct fb_alter_result){.resourceType = alter->resources[i].resourceType,
-							      .resourceName = alter->resources[i].resourceName,
-							      .errorCode = error, .errorMessage = message};
-	return 0;
-}
-
 /* What mutants make of the verdicts. */
 static void mutate(struct fb_alter_answer *answer, bool validateOnly)
 {
@@ -156,8 +141,6 @@ int fb_alter(struct fb_request *req, const struct fb_alter_request *alter, bool 
 	struct fb_change *back = NULL;
 	int code;
 
-	if (req->forced)
-		return answer_all(req, alter, req->forced, req->why, answer);
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	facts = fb_cluster_facts(req->cluster, req->node);
 	code = fb_alter_check(req->cluster->configs, &facts, alter, &req->arena, answer);

@@ -231,13 +231,8 @@ static int set(void *arg, const struct fb_given *given, struct kt_err *err)
 	return at_file(given, code, err);
 }
 
-int fb_configure(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err)
+int fb_configure(struct fb_cluster *cluster, const struct fb_properties_files *files,
+		 const struct fb_settings *settings, struct kt_err *err)
 {
-	struct fb_properties_files files;
-	int code = fb_properties_load(&files, &settings->properties, false, err);
-
-	if (!code)
-		code = fb_given_each(&files, settings, set, cluster, err);
-	fb_properties_fini(&files);
-	return code;
+	return fb_given_each(files, settings, set, cluster, err);
 }

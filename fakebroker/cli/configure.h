@@ -49,6 +49,7 @@ int fb_given_each(const struct fb_properties_files *files, const struct fb_setti
 		  void *arg, struct kt_err *err);
 
 /* Sets them, up to the first that is wrong. */
-int fb_configure(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err);
+int fb_configure(struct fb_cluster *cluster, const struct fb_properties_files *files,
+		 const struct fb_settings *settings, struct kt_err *err);
 
 #endif

@@ -2,7 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "fakebroker/rules/rules.h"
+#include "fakebroker/rules/actions.h"
+#include "fakebroker/rules/events.h"
 #include "fakebroker/hooks/plugin.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
@@ -92,13 +93,14 @@ static json_t *observers(const struct source *from)
 
 static json_t *actions(const struct source *from)
 {
-	json_t *rows = json_array();
-
 	(void)from;
-#define X(sym, name, help) json_array_append_new(rows, json_pack("{s:s, s:s}", "name", name, "help", help));
-	FB_ACTIONS(X)
-#undef X
-	return rows;
+	return fb_actions_json();
+}
+
+static json_t *events(const struct source *from)
+{
+	(void)from;
+	return fb_events_json();
 }
 
 static json_t *mutants(const struct source *from)
@@ -170,6 +172,7 @@ int fb_list(const struct fb_settings *settings)
 		[FB_LIST_OBSERVERS] = {observers, "--set observer.class.name=NAME,... --set "
 						  "observer.NAME.OPTION=VALUE; or PUT /v1/observer"},
 		[FB_LIST_ACTIONS] = {actions, "\"action\" of a rule: in the scenario, or PUT /v1/rules/NAME"},
+		[FB_LIST_EVENTS] = {events, "POST /v1/events, a scenario's \"timeline\", or a rule's \"events\""},
 		[FB_LIST_MUTANTS] = {mutants, "--mutant NAME"},
 		[FB_LIST_FAULTS] = {faults, "all of them: --set kit.imitate.faults=true; of one broker: --node-set "
 					    "ID:kit.imitate.faults=true"},

@@ -7,11 +7,12 @@
 #include "fakebroker/cluster/transactions.h"
 #include "fakebroker/config/user.h"
 #include "fakebroker/rules/rules.h"
+#include "fakebroker/rules/scheduler.h"
 
 /* Every member is asked for in each of the passes, so that each of them finds the unknown ones. */
 struct top {
 	struct kt_obj obj;
-	struct kt_arr nodes, configs, topics, transactions, rules;
+	struct kt_arr nodes, configs, topics, transactions, rules, timeline;
 	struct kt_obj config;
 };
 
@@ -24,6 +25,7 @@ static void open_top(struct top *top, const struct kt_json *doc, struct kt_err *
 	kt_obj_array(&top->obj, "topics", &top->topics);
 	kt_obj_array(&top->obj, "transactions", &top->transactions);
 	kt_obj_array(&top->obj, "rules", &top->rules);
+	kt_obj_array(&top->obj, "timeline", &top->timeline);
 	kt_obj_object(&top->obj, "config", &top->config);
 }
 
@@ -439,5 +441,6 @@ int fb_scenario_populate(struct fb_scenario *scenario, struct fb_cluster *cluste
 	read_topics(&top, cluster, level);
 	read_transactions(&top, cluster);
 	read_rules(&top, cluster);
+	fb_scheduler_read_timeline(cluster->scheduler, &top.timeline);
 	return err->code;
 }

@@ -6,7 +6,7 @@
 #include "fakebroker/hooks/kassay_validator.h"
 
 static const char *const lists[] = {"apis", "releases", "validators", "observers", "actions", "mutants", "faults",
-				    NULL};
+				    "events", NULL};
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 
 static struct fb_settings given = {
@@ -56,7 +56,7 @@ static const struct kt_opt options[] = {
 		"offset. Neither sequences nor transactions are followed"),
 	KT_STR(0, "record", "FILE", &given.record, "every byte received and sent, as a pcap file: for Wireshark, "
 	       "inspect, replay. A pipe whose reader falls behind holds up the broker"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for rules with a probability (1)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for rules with a probability or jitter (1)"),
 	KT_LIST(0, "mutant", "NAME", &given.mutants,
 		"break the broker on purpose, to test those who test it; may be given again"),
 	KT_CHOICE(0, "log-level", "L", &given.log_level, levels, "debug, info, warn or error, to stderr (warn)"),
@@ -68,7 +68,7 @@ static const struct kt_opt options[] = {
 		"what kafka-configs.sh --describe printed: the configuration of a running cluster, for --check"),
 	KT_GROUP("Lists"),
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
-		  "apis, releases, validators, observers, actions, mutants or faults"),
+		  "apis, releases, validators, observers, actions, events, mutants or faults"),
 	KT_FLAG(0, "json", &given.json, "the list, or what --check finds, as JSON"),
 	KT_END
 };
@@ -92,7 +92,8 @@ static const struct kt_cli cli = {
 		    "  fakebroker --record session.pcap\n",
 	.exits = {
 		[KT_EXIT_OK] = "ended by a signal, every expectation of the scenario met; or --check found nothing",
-		[KT_EXIT_VERDICT] = "an expectation of a rule was not met; or --check found illegal configurations",
+		[KT_EXIT_VERDICT] = "an expectation of a rule was not met, or a scripted event failed;"
+				    " or --check found illegal configurations",
 		[KT_EXIT_USAGE] = "wrong option, scenario, configuration, plugin, or a busy port",
 		[KT_EXIT_ENGINE] = "out of memory or threads; the output cannot be written; or a validator, an "
 				   "observer or the pipe of --record hung at the end",

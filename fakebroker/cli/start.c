@@ -14,6 +14,7 @@
 #include "fakebroker/hooks/workers.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/request/session.h"
+#include "fakebroker/rules/scheduler.h"
 #include "lib/text/address.h"
 
 enum { RECORDED_BYTES = 64 * 1024 * 1024 };
@@ -86,6 +87,14 @@ static int open_ports(struct fb_broker_process *process, const struct fb_setting
 	return code ? code : fb_open_listeners(cluster, settings, err);
 }
 
+int fb_set_control_url(struct fb_cluster *cluster, const char *url, struct kt_err *err)
+{
+	cluster->control_url = strdup(url);
+	if (!cluster->control_url)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	return fb_cluster_set_static(cluster, FB_ALL_NODES, kw_str("kit.control.url"), kw_str(url), NULL, err);
+}
+
 static int open_control(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
 {
 	const char *host = settings->control_host;
@@ -100,10 +109,7 @@ static int open_control(struct fb_broker_process *process, const struct fb_setti
 		return code;
 	kt_address(address, sizeof address, guard.advertised, process->control_port);
 	snprintf(url, sizeof url, "http://%s", address);
-	process->cluster->control_url = strdup(url);
-	if (!process->cluster->control_url)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	return fb_cluster_set_static(process->cluster, FB_ALL_NODES, kw_str("kit.control.url"), kw_str(url), NULL, err);
+	return fb_set_control_url(process->cluster, url, err);
 }
 
 /* ---- the whole ---- */
@@ -161,8 +167,6 @@ static int make_cluster(struct fb_broker_process *process, const struct fb_setti
 	int nodes = 0;
 	int code = fb_choose_release(settings, &release, err);
 
-	if (!code && settings->scenario)
-		code = fb_scenario_load(&process->scenario, settings->scenario, err);
 	if (!code)
 		code = choose_level(process, settings, release, &level, err);
 	if (!code)
@@ -172,14 +176,9 @@ static int make_cluster(struct fb_broker_process *process, const struct fb_setti
 
 static int add_hooks(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
 {
-	struct fb_cluster *cluster = process->cluster;
-
 	process->plugins = calloc(settings->plugins.n + 1, sizeof *process->plugins);
-	cluster->lax = settings->lax;
-	cluster->shows_secrets = settings->show_secrets;
-	cluster->rules = fb_rules_new(cluster, (uint64_t)settings->seed);
-	cluster->recorder = fb_recorder_new(FB_RECORDED_REQUESTS, RECORDED_BYTES);
-	if (!process->plugins || !cluster->rules || !cluster->recorder)
+	process->recorder = fb_recorder_new(FB_RECORDED_REQUESTS, RECORDED_BYTES);
+	if (!process->plugins || !process->recorder)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (size_t i = 0; i < settings->plugins.n; i++) {
 		int code = fb_plugin_check(settings->plugins.v[i], err);
@@ -188,8 +187,26 @@ static int add_hooks(struct fb_broker_process *process, const struct fb_settings
 			return code;
 		process->plugins[i] = settings->plugins.v[i];
 	}
-	cluster->plugins = process->plugins;
 	return 0;
+}
+
+int fb_assemble(struct fb_broker_process *process, struct kt_err *err)
+{
+	const struct fb_settings *settings = &process->settings;
+	struct fb_cluster *cluster;
+
+	if (make_cluster(process, settings, err) < 0)
+		return err->code;
+	cluster = process->cluster;
+	cluster->lax = settings->lax;
+	cluster->shows_secrets = settings->show_secrets;
+	cluster->plugins = process->plugins;
+	cluster->recorder = process->recorder;
+	cluster->rules = fb_rules_new(cluster, (uint64_t)settings->seed);
+	cluster->scheduler = fb_scheduler_new(cluster);
+	if (!cluster->rules || !cluster->scheduler)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	return settings->scenario ? fb_scenario_configure(&process->scenario, cluster, err) : 0;
 }
 
 static int allow_paths(const struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
@@ -286,11 +303,14 @@ int fb_check_classes(struct fb_broker_process *process, struct kt_err *err)
 
 /* The brokers join and get what they are configured with. Without observers they serve all the same, but who asks is
  * told. */
-static int bring_up(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
+int fb_bring_up(struct fb_broker_process *process, struct kt_err *err)
 {
+	const struct fb_settings *settings = &process->settings;
 	struct fb_cluster *cluster = process->cluster;
 
 	fb_memory_configure(cluster);
+	if (fb_add_scram_users(cluster, settings, err) < 0 || keep_refused(cluster, err) < 0)
+		return err->code;
 	if (fb_groups_attach(cluster, err) < 0 || fb_cluster_format(cluster, err) < 0)
 		return err->code;
 	if (fb_cluster_join(cluster, err) < 0) {
@@ -324,12 +344,13 @@ int fb_prepare(struct fb_broker_process *process, const struct fb_settings *sett
 	int code;
 
 	memset(process, 0, sizeof *process);
+	process->settings = *settings;
 	code = mutate(settings, err);
-	if (!code)
-		code = make_cluster(process, settings, err);
+	if (!code && settings->scenario)
+		code = fb_scenario_load(&process->scenario, settings->scenario, err);
 	if (!code)
 		code = add_hooks(process, settings, err);
-	return code || !settings->scenario ? code : fb_scenario_configure(&process->scenario, process->cluster, err);
+	return code ? code : fb_assemble(process, err);
 }
 
 int fb_start(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
@@ -339,16 +360,14 @@ int fb_start(struct fb_broker_process *process, const struct fb_settings *settin
 	if (!code)
 		code = allow_paths(process, settings, err);
 	if (!code)
-		code = fb_configure(process->cluster, settings, err);
+		code = fb_properties_load(&process->properties, &settings->properties, false, err);
+	if (!code)
+		code = fb_configure(process->cluster, &process->properties, settings, err);
 	if (!code)
 		code = fb_read_listeners(process->cluster, err);
 	if (!code)
-		code = fb_add_scram_users(process->cluster, settings, err);
-	if (!code)
-		code = keep_refused(process->cluster, err);
-	if (!code)
 		code = open_all_ports(process, settings, err);
-	return code ? code : bring_up(process, settings, err);
+	return code ? code : fb_bring_up(process, err);
 }
 
 int fb_serve(struct fb_broker_process *process, struct kt_err *err)
@@ -356,31 +375,44 @@ int fb_serve(struct fb_broker_process *process, struct kt_err *err)
 	int code;
 
 	fb_paths_seal();
-	code = fb_control_serve(process->control, err);
-	return code ? code : fb_server_start(process->server, err);
+	code = fb_server_start(process->server, err);
+	if (code)
+		return code;
+	fb_scheduler_start(process->cluster->scheduler);
+	return fb_control_serve(process->control, (struct fb_resetter){fb_reset, process}, err);
 }
 
 void fb_stop_serving(struct fb_broker_process *process)
 {
 	fb_control_stop(process->control);
 	process->control = NULL;
-	fb_server_stop(process->server);
+	if (process->cluster)
+		fb_scheduler_stop(process->cluster->scheduler);
+	if (process->server)
+		fb_server_stop(process->server);
+}
+
+void fb_dismantle(struct fb_cluster *cluster)
+{
+	if (!cluster)
+		return;
+	fb_cluster_close_observers(cluster);
+	fb_scheduler_free(cluster->scheduler);
+	fb_rules_free(cluster->rules);
+	fb_refused_free(cluster->refused);
+	fb_cluster_free(cluster);
 }
 
 void fb_stop(struct fb_broker_process *process)
 {
-	fb_control_stop(process->control);
+	fb_stop_serving(process);
 	fb_server_free(process->server);
 	fb_capture_free(process->capture);
-	if (process->cluster) {
-		fb_cluster_close_observers(process->cluster);
-		fb_rules_free(process->cluster->rules);
-		fb_recorder_free(process->cluster->recorder);
-		fb_refused_free(process->cluster->refused);
-	}
 	fb_workers_stop();
+	fb_dismantle(process->cluster);
+	fb_recorder_free(process->recorder);
 	fb_paths_reset();
-	fb_cluster_free(process->cluster);
+	fb_properties_fini(&process->properties);
 	fb_scenario_fini(&process->scenario);
 	free(process->plugins);
 }

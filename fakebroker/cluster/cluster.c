@@ -17,6 +17,7 @@ static int nodes_init(struct fb_cluster *cluster, int nbrokers)
 		struct fb_node *node = &cluster->nodes[i];
 
 		node->nlisteners = 1;
+		node->release = cluster->release;
 		node->controller = i == (size_t)nbrokers;
 		node->id = node->controller ? FB_CONTROLLER_ID : (int32_t)i + 1;
 		kw_uuid_random(&node->incarnationId);

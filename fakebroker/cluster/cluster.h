@@ -27,6 +27,7 @@ struct fb_fetch_sessions;
 struct fb_recorder;
 
 enum { FB_NO_LEADER = -1, FB_CONTROLLER_ID = 1000, FB_MAX_NODES = 100, FB_MAX_PARTITIONS = 10000 };
+enum { FB_API_KEYS = 128 };
 
 /* A node of ours: brokers 1..N and the controller. */
 struct fb_node {
@@ -39,6 +40,8 @@ struct fb_node {
 	char *rack;                  /* NULL = null */
 	bool rack_aware;             /* replica.selector.class is RackAwareReplicaSelector */
 	struct kw_uuid incarnationId, logDir;
+	_Atomic(const struct fb_release *) release; /* the cluster's, until it is started as another */
+	_Atomic uint8_t version_limit[FB_API_KEYS]; /* by API key: the first version not advertised; 0 = no cap */
 	atomic_bool imitates;        /* kit.imitate.faults: what Kafka falls over, it falls over */
 	/* Guarded by the cluster's lock. */
 	bool stopped;                /* the controller stops of a fault only */
@@ -163,6 +166,7 @@ struct fb_cluster {
 	struct kw_meters meters;
 	struct fb_server *server;    /* poked when something changed */
 	struct fb_rules *rules;      /* or NULL */
+	struct fb_scheduler *scheduler; /* rules/scheduler.h; or NULL */
 	struct fb_recorder *recorder; /* or NULL */
 	struct fb_refused *refused;  /* records that validators refused; or NULL */
 	const char *const *plugins;  /* --plugin files, NULL-terminated, or NULL */
@@ -222,6 +226,14 @@ struct fb_static_change {
 	struct kw_str name, value;   /* value null: the node has no value of its own any more */
 };
 
+struct fb_node_changes {
+	struct fb_static_change *changes;
+	size_t n;
+	const struct fb_release *release; /* NULL: as before */
+};
+
+/* Could a broker start with this change? 0, KT_ERANGE, KT_EUNKNOWN or KT_ENOMEM. */
+int fb_static_check_change(const struct fb_cluster *cluster, const struct fb_static_change *change, struct kt_err *err);
 /* A controlled shutdown: the broker is fenced and its partitions get other leaders, then its connections, its listener
  * and its observer are closed. *held says that a request holds up a thread, which closes its connections later.
  * KT_EUSAGE if it is stopped already. */
@@ -230,7 +242,7 @@ int fb_node_stop(struct fb_cluster *cluster, struct fb_node *node, bool *held, s
  * or takes effect only at the start of the process (KT_ERANGE, nothing is changed then); registers the broker as a new
  * incarnation and opens the port that it had. KT_EPEER: the controller refuses it, so it stays stopped. KT_EPLUGIN: its
  * validators or observers cannot be had. KT_EUSAGE if it runs, KT_ENET, KT_ETIMEOUT. */
-int fb_node_start(struct fb_cluster *cluster, struct fb_node *node, const struct fb_static_change *changes, size_t n,
+int fb_node_start(struct fb_cluster *cluster, struct fb_node *node, const struct fb_node_changes *with,
 		  struct kt_err *err);
 
 /* ---- a controller that falls over (controller.c) ---- */

@@ -318,7 +318,7 @@ static void refuse(struct batch *batch, int32_t i, int16_t error, const char *me
 {
 	batch->out[batch->n].name = batch->body->topics.v[i].name;
 	fail(&batch->out[batch->n++], batch->creation->forced ? batch->creation->forced : error,
-	     batch->creation->forced ? batch->creation->why : message);
+	     batch->creation->forced ? NULL : message);
 }
 
 /* A mutant that refuses all topics of a request if it refuses one. */

@@ -17,7 +17,6 @@ struct fb_creation {
 	struct kw_arena *arena;          /* for the answer */
 	enum fb_trust trust;             /* which paths the configs may name */
 	int16_t forced;                  /* what all are answered with instead, or 0; nothing is made then */
-	const char *why;                 /* goes with it, or NULL */
 	enum fb_fault fault;             /* set: what Kafka's controller does besides */
 };
 

@@ -61,7 +61,7 @@ static int join(struct fb_cluster *cluster, struct fb_node *node, struct kw_aren
 		.version = (int16_t)cluster->registrationVersion, .brokerId = node->id,
 		.clusterId = kw_str(cluster->id), .incarnationId = node->incarnationId, .rack = kw_str(node->rack),
 		.listeners = listeners, .nlisteners = own_listeners(node, listeners), .features = features,
-		.nfeatures = own_features(cluster->release, features), .logDirs = &node->logDir, .nlogDirs = 1,
+		.nfeatures = own_features(node->release, features), .logDirs = &node->logDir, .nlogDirs = 1,
 	};
 	struct fb_cluster_view *view = fb_cluster_view(cluster, arena);
 	struct fb_register_answer answer;

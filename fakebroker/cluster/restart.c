@@ -57,14 +57,19 @@ int fb_node_stop(struct fb_cluster *cluster, struct fb_node *node, bool *held, s
 
 /* ---- starting ---- */
 
+int fb_static_check_change(const struct fb_cluster *cluster, const struct fb_static_change *change, struct kt_err *err)
+{
+	int code = fb_static_check_restart(change->name, err);
+
+	return code || change->value.n < 0 ? code : fb_cluster_check_static(cluster, change->name, change->value, err);
+}
+
 /* All or nothing, unless memory runs out. */
 static int change_statics(struct fb_cluster *cluster, int32_t id, const struct fb_static_change *changes, size_t n,
 			  struct kt_err *err)
 {
 	for (size_t i = 0; i < n; i++)
-		if (fb_static_check_restart(changes[i].name, err) < 0 ||
-		    (changes[i].value.n >= 0 &&
-		     fb_cluster_check_static(cluster, changes[i].name, changes[i].value, err) < 0))
+		if (fb_static_check_change(cluster, &changes[i], err) < 0)
 			return err->code;
 	for (size_t i = 0; i < n; i++) {
 		if (changes[i].value.n < 0)
@@ -106,14 +111,16 @@ static int readmit(struct fb_cluster *cluster, struct fb_node *node, const struc
 }
 
 /* Under the lock: everything but what takes time. */
-static int admit(struct fb_cluster *cluster, struct fb_node *node, const struct fb_static_change *changes, size_t n,
+static int admit(struct fb_cluster *cluster, struct fb_node *node, const struct fb_node_changes *with,
 		 struct kt_err *err)
 {
 	if (!node->stopped)
 		return kt_fail(err, KT_EUSAGE, "broker %d runs", node->id);
-	if (change_statics(cluster, node->id, changes, n, err) < 0)
+	if (change_statics(cluster, node->id, with->changes, with->n, err) < 0)
 		return err->code;
-	return readmit(cluster, node, changes, n, err);
+	if (with->release)
+		node->release = with->release;
+	return readmit(cluster, node, with->changes, with->n, err);
 }
 
 /* Remembers the outcome. A broker that failed to start is stopped as before, with its new static values. */
@@ -129,13 +136,13 @@ static void conclude(struct fb_cluster *cluster, struct fb_node *node, const str
 		fb_node_close_observer(cluster, node);
 }
 
-int fb_node_start(struct fb_cluster *cluster, struct fb_node *node, const struct fb_static_change *changes, size_t n,
+int fb_node_start(struct fb_cluster *cluster, struct fb_node *node, const struct fb_node_changes *with,
 		  struct kt_err *err)
 {
 	struct kt_err why = {0};
 
 	pthread_rwlock_wrlock(&cluster->lock);
-	admit(cluster, node, changes, n, &why);
+	admit(cluster, node, with, &why);
 	pthread_rwlock_unlock(&cluster->lock);
 	if (why.code == KT_EUSAGE)
 		return kt_fail(err, why.code, "%s", why.text);

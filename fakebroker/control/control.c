@@ -12,10 +12,13 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/control/tasks.h"
 #include "fakebroker/base/thread.h"
+#include "fakebroker/hooks/callers.h"
 #include "lib/text/address.h"
 
 /* libevent reads no further than MAX_READ, and answers in HTML then. */
 enum { MAX_BODY = 16 * 1024 * 1024, MAX_READ = 2 * MAX_BODY, MAX_VALUES = 500000, TIMEOUT_S = 60 };
+/* Intervals: of conditions while somebody waits, and of the search for stuck hooks. */
+enum { POLL_MS = 10, SAMPLE_MS = 100 };
 
 /* A POST /v1/wait that is not answered yet. */
 struct waiter {
@@ -23,18 +26,20 @@ struct waiter {
 	struct fb_control *control;
 	struct evhttp_request *http;
 	struct event *timer;
-	struct fb_record_filter filter;   /* after: the last request that was looked at */
-	int64_t count;             /* still missing */
+	struct fb_condition condition;
+	json_t *body;              /* holds the condition's strings */
 };
 
 struct fb_control {
-	struct fb_cluster *cluster;
+	pthread_mutex_t cluster_lock; /* held while the control thread uses tasks.cluster */
+	struct fb_recorder *recorder; /* outlives a reset */
+	struct fb_resetter resetter;
 	struct fb_guard guard;
 	bool on_loopback;
 	struct event_base *base;
 	struct evhttp *http;
-	struct event *stop;
-	struct event *recorded;    /* activated when a request was recorded, while somebody waits */
+	struct event *stop, *sample;
+	struct event *recorded;    /* activated when a request was recorded, and every POLL_MS, while somebody waits */
 	struct waiter *waiters;
 	struct fb_tasks tasks;     /* those that take their time */
 	pthread_t thread;
@@ -135,8 +140,11 @@ static void waiter_free(struct waiter *waiter)
 	*waiter->prev = waiter->next;
 	if (waiter->next)
 		waiter->next->prev = waiter->prev;
-	if (!control->waiters)
-		fb_recorder_notify(control->cluster->recorder, NULL, NULL);
+	if (!control->waiters) {
+		fb_recorder_notify(control->recorder, NULL, NULL);
+		event_del(control->recorded);
+	}
+	json_decref(waiter->body);
 	event_free(waiter->timer);
 	free(waiter);
 }
@@ -144,12 +152,23 @@ static void waiter_free(struct waiter *waiter)
 static void end_wait(struct waiter *waiter, bool met)
 {
 	struct evhttp_request *http = waiter->http;
-	struct fb_answer answer = {0};
+	struct fb_answer answer = {.condition = waiter->condition};
 
 	evhttp_connection_set_closecb(evhttp_request_get_connection(http), NULL, NULL);
 	waiter_free(waiter);
 	fb_answer_waited(&answer, met);
 	send_answer(http, &answer);
+}
+
+static bool is_met(struct waiter *waiter)
+{
+	struct fb_control *control = waiter->control;
+	bool met;
+
+	pthread_mutex_lock(&control->cluster_lock);
+	met = fb_condition_holds(&waiter->condition, control->tasks.cluster);
+	pthread_mutex_unlock(&control->cluster_lock);
+	return met;
 }
 
 static void on_recorded(evutil_socket_t fd, short what, void *arg)
@@ -161,8 +180,7 @@ static void on_recorded(evutil_socket_t fd, short what, void *arg)
 	(void)what;
 	for (struct waiter *waiter = control->waiters; waiter; waiter = next) {
 		next = waiter->next;
-		waiter->count -= (int64_t)fb_recorder_count(control->cluster->recorder, &waiter->filter);
-		if (waiter->count <= 0)
+		if (is_met(waiter))
 			end_wait(waiter, true);
 	}
 }
@@ -171,7 +189,7 @@ static void on_wait_over(evutil_socket_t fd, short what, void *arg)
 {
 	(void)fd;
 	(void)what;
-	end_wait(arg, false);
+	end_wait(arg, is_met(arg));
 }
 
 /* The client went away: evhttp frees the request itself. */
@@ -181,7 +199,7 @@ static void on_waiter_closed(struct evhttp_connection *evcon, void *arg)
 	waiter_free(arg);
 }
 
-static void start_wait(struct fb_control *control, struct evhttp_request *http, struct fb_answer *answer)
+static void start_wait(struct fb_control *control, struct evhttp_request *http, json_t *body, struct fb_answer *answer)
 {
 	struct waiter *waiter = calloc(1, sizeof *waiter);
 	struct timeval tv = {(time_t)(answer->timeout_ms / 1000), (suseconds_t)(answer->timeout_ms % 1000 * 1000)};
@@ -196,8 +214,8 @@ static void start_wait(struct fb_control *control, struct evhttp_request *http, 
 	}
 	waiter->control = control;
 	waiter->http = http;
-	waiter->filter = answer->filter;
-	waiter->count = answer->count;
+	waiter->condition = answer->condition;
+	waiter->body = json_incref(body);
 	waiter->next = control->waiters;
 	waiter->prev = &control->waiters;
 	if (waiter->next)
@@ -205,7 +223,8 @@ static void start_wait(struct fb_control *control, struct evhttp_request *http, 
 	control->waiters = waiter;
 	evhttp_connection_set_closecb(evhttp_request_get_connection(http), on_waiter_closed, waiter);
 	event_add(waiter->timer, &tv);
-	fb_recorder_notify(control->cluster->recorder, request_recorded, control);
+	fb_recorder_notify(control->recorder, request_recorded, control);
+	event_add(control->recorded, &(struct timeval){0, POLL_MS * 1000});
 	event_active(control->recorded, 0, 0);
 }
 
@@ -241,7 +260,7 @@ static void finish(struct fb_task *task)
 	if (!task->http)
 		fb_answer_drop(&task->answer);
 	else if (task->answer.wait)
-		start_wait(control, task->http, &task->answer);
+		start_wait(control, task->http, task->ask.body.root, &task->answer);
 	else
 		send_answer(task->http, &task->answer);
 	fb_task_free(task);
@@ -250,19 +269,23 @@ static void finish(struct fb_task *task)
 static void on_request(struct evhttp_request *http, void *arg)
 {
 	struct fb_control *control = arg;
-	struct fb_task *task = fb_task_new(&control->tasks, http, control->cluster);
+	struct fb_task *task = fb_task_new(&control->tasks, http);
 
 	if (!task) {
 		evhttp_send_reply(http, 500, NULL, NULL);
 		return;
 	}
+	task->ask.resetter = control->resetter;
 	if (fb_guard_admits(&control->guard, control->on_loopback, http, &task->answer) &&
 	    read_ask(http, &task->ask, &task->answer)) {
 		if (fb_endpoint_is_slow(&task->ask)) {
 			fb_tasks_put(&control->tasks, task);
 			return;
 		}
+		pthread_mutex_lock(&control->cluster_lock);
+		task->ask.cluster = control->tasks.cluster;
 		fb_endpoint(&task->ask, &task->answer);
+		pthread_mutex_unlock(&control->cluster_lock);
 	}
 	finish(task);
 }
@@ -274,6 +297,13 @@ static void on_stop(evutil_socket_t fd, short what, void *arg)
 	(void)fd;
 	(void)what;
 	event_base_loopbreak(arg);
+}
+
+static void on_sample(evutil_socket_t fd, short what, void *arg)
+{
+	(void)fd;
+	(void)what;
+	fb_hook_calls_sample(fb_now_ns(), NULL, arg);
 }
 
 static void *run(void *arg)
@@ -309,16 +339,20 @@ int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int
 	*out = control;
 	if (!control)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	control->cluster = cluster;
+	pthread_mutex_init(&control->cluster_lock, NULL);
+	control->recorder = cluster->recorder;
 	control->guard = *guard;
 	evthread_use_pthreads();
 	control->base = event_base_new();
 	control->http = control->base ? evhttp_new(control->base) : NULL;
 	control->stop = control->base ? event_new(control->base, -1, 0, on_stop, control->base) : NULL;
 	control->recorded = control->base ? event_new(control->base, -1, EV_PERSIST, on_recorded, control) : NULL;
-	if (!control->http || !control->stop || !control->recorded ||
+	control->sample = control->base ? event_new(control->base, -1, EV_PERSIST, on_sample, NULL) : NULL;
+	if (!control->sample || !control->http || !control->stop || !control->recorded ||
 	    fb_tasks_init(&control->tasks, control->base, finish))
 		return kt_fail(err, KT_ENOMEM, "out of memory");
+	control->tasks.cluster = cluster;
+	event_add(control->sample, &(struct timeval){0, SAMPLE_MS * 1000});
 	allow_methods(control->http);
 	evhttp_set_max_body_size(control->http, MAX_READ);
 	evhttp_set_max_headers_size(control->http, 64 * 1024);
@@ -336,8 +370,16 @@ int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int
 	return 0;
 }
 
-int fb_control_serve(struct fb_control *control, struct kt_err *err)
+void fb_control_switch(struct fb_control *control, struct fb_cluster *cluster)
 {
+	pthread_mutex_lock(&control->cluster_lock);
+	control->tasks.cluster = cluster;
+	pthread_mutex_unlock(&control->cluster_lock);
+}
+
+int fb_control_serve(struct fb_control *control, struct fb_resetter resetter, struct kt_err *err)
+{
+	control->resetter = resetter;
 	if (fb_tasks_serve(&control->tasks, err) < 0)
 		return err->code;
 	if (fb_thread_start(&control->thread, NULL, run, control) != 0)
@@ -361,11 +403,14 @@ void fb_control_stop(struct fb_control *control)
 	fb_tasks_fini(&control->tasks);
 	if (control->recorded)
 		event_free(control->recorded);
+	if (control->sample)
+		event_free(control->sample);
 	if (control->stop)
 		event_free(control->stop);
 	if (control->http)
 		evhttp_free(control->http);
 	if (control->base)
 		event_base_free(control->base);
+	pthread_mutex_destroy(&control->cluster_lock);
 	free(control);
 }

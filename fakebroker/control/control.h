@@ -13,7 +13,9 @@ struct fb_control;
 int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int port, struct fb_control **out,
 		   int *bound, struct kt_err *err);
 /* Starts to answer, in a thread of its own, once the cluster is what it should be. */
-int fb_control_serve(struct fb_control *control, struct kt_err *err);
+int fb_control_serve(struct fb_control *control, struct fb_resetter resetter, struct kt_err *err);
+/* For the resetter: when this returns, the control API no longer uses the former cluster. */
+void fb_control_switch(struct fb_control *control, struct fb_cluster *cluster);
 /* Ends the thread; NULL is allowed. */
 void fb_control_stop(struct fb_control *control);
 

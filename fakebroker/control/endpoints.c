@@ -7,7 +7,7 @@
 
 #include "fakebroker/cluster/memory.h"
 #include "fakebroker/cluster/secrets.h"
-#include "fakebroker/rules/rules.h"
+#include "fakebroker/rules/scheduler.h"
 #include "fakebroker/control/validators.h"
 #include "lib/text/near.h"
 #include "lib/text/number.h"
@@ -54,8 +54,7 @@ static void give_take(struct fb_answer *answer, json_t *json)
 		fb_answer_error(answer, 500, "out of memory");
 }
 
-/* The body is an object, or the answer says what is wrong with it. */
-static bool open_body(const struct fb_ask *ask, struct kt_obj *obj, struct kt_err *err, struct fb_answer *answer)
+bool fb_open_body(const struct fb_ask *ask, struct kt_obj *obj, struct kt_err *err, struct fb_answer *answer)
 {
 	if (!ask->body.root) {
 		fb_answer_error(answer, 400, "%s %s needs a body: a JSON object", ask->method, ask->path);
@@ -107,7 +106,7 @@ static void post_clock(const struct fb_ask *ask, const char *rest, struct fb_ans
 	struct kt_err err = {0};
 	struct kt_obj obj;
 
-	if (!open_body(ask, &obj, &err, answer))
+	if (!fb_open_body(ask, &obj, &err, answer))
 		return;
 	kt_obj_int64(&obj, "now", 0, MOST_MS, &now);
 	kt_obj_int64(&obj, "advance", -MOST_MS, MOST_MS, &by);
@@ -120,6 +119,7 @@ static void post_clock(const struct fb_ask *ask, const char *rest, struct fb_ans
 	}
 	fb_clock_set(clock, now + by, frozen);
 	fb_cluster_tick(ask->cluster, true);
+	fb_scheduler_clock_moved(ask->cluster->scheduler);
 	get_clock(ask, rest, answer);
 }
 
@@ -170,71 +170,25 @@ static void delete_requests(const struct fb_ask *ask, const char *rest, struct f
 
 static void post_wait(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
-	struct fb_record_filter filter = {.api = -1, .node = -1};
-	int64_t after = 0, count = 1, timeout = 10000;
-	const char *api = NULL;
 	struct kt_err err = {0};
 	struct kt_obj obj;
 
 	(void)rest;
-	if (!open_body(ask, &obj, &err, answer))
+	if (!fb_open_body(ask, &obj, &err, answer))
 		return;
-	kt_obj_str(&obj, "api", &api);
-	kt_obj_int(&obj, "node", 1, INT32_MAX, &filter.node);
-	kt_obj_int64(&obj, "after", 0, INT64_MAX, &after);
-	kt_obj_int64(&obj, "count", 1, INT64_MAX, &count);
-	kt_obj_int64(&obj, "timeoutMs", 0, MAX_WAIT_MS, &timeout);
-	if (kt_obj_done(&obj) < 0) {
+	fb_condition_read(&answer->condition, &obj, ask->cluster);
+	answer->timeout_ms = 10000;
+	kt_obj_int64(&obj, "timeoutMs", 0, MAX_WAIT_MS, &answer->timeout_ms);
+	answer->wait = kt_obj_done(&obj) == 0;
+	if (!answer->wait)
 		fb_answer_err(answer, &err);
-		return;
-	}
-	if (!set_api(&filter, api, answer))
-		return;
-	filter.after = (uint64_t)after;
-	answer->wait = true;
-	answer->filter = filter;
-	answer->count = count;
-	answer->timeout_ms = timeout;
 }
 
 void fb_answer_waited(struct fb_answer *answer, bool met)
 {
 	answer->status = met ? 200 : 408;
 	answer->json = json_pack("{s:b}", "met", met);
-}
-
-/* ---- rules ---- */
-
-static void get_rules(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
-{
-	answer->json = *rest ? fb_rules_get(ask->cluster->rules, rest) : fb_rules_json(ask->cluster->rules);
-	if (!answer->json)
-		fb_answer_error(answer, 404, "there is no rule \"%s\"", rest);
-}
-
-static void put_rule(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
-{
-	struct kt_err err = {0};
-	struct kt_obj obj;
-	json_t *name = json_string(rest);
-
-	if (!*rest || !name)
-		fb_answer_error(answer, 400, "PUT /v1/rules/NAME is expected, with a name in UTF-8");
-	else if (!open_body(ask, &obj, &err, answer))
-		;
-	else if (fb_rules_put(ask->cluster->rules, rest, &obj) < 0)
-		fb_answer_err(answer, &err);
-	else
-		answer->json = fb_rules_get(ask->cluster->rules, rest);
-	json_decref(name);
-}
-
-static void delete_rule(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
-{
-	if (fb_rules_delete(ask->cluster->rules, rest))
-		answer->json = json_object();
-	else
-		fb_answer_error(answer, 404, "there is no rule \"%s\"", rest);
+	json_object_set_new(answer->json, "actual", fb_condition_actual(&answer->condition));
 }
 
 /* ---- the rest ---- */
@@ -290,7 +244,7 @@ static void post_append(const struct fb_ask *ask, const char *rest, struct fb_an
 		fb_answer_no_partition(rest, n, answer);
 		return;
 	}
-	if (!open_body(ask, &obj, &err, answer))
+	if (!fb_open_body(ask, &obj, &err, answer))
 		return;
 	if (fb_append_read(&obj, &set, &keep_offsets) == 0)
 		answer->json = fb_append_json(ask->cluster, path.topic, path.index, &set, keep_offsets, &err);
@@ -349,7 +303,7 @@ static void put_observer(const struct fb_ask *ask, const char *rest, struct fb_a
 	struct kt_obj obj;
 	int mode = -1;
 
-	if (!open_body(ask, &obj, &err, answer))
+	if (!fb_open_body(ask, &obj, &err, answer))
 		return;
 	kt_obj_need(&obj, "classes", NULL);
 	kt_obj_str(&obj, "classes", &classes);
@@ -374,7 +328,7 @@ static void put_validators(const struct fb_ask *ask, const char *rest, struct fb
 	struct kt_err err = {0};
 	struct kt_obj obj;
 
-	if (!open_body(ask, &obj, &err, answer))
+	if (!fb_open_body(ask, &obj, &err, answer))
 		return;
 	if (fb_validators_put(ask->cluster, &obj) < 0)
 		fb_answer_err(answer, &err);
@@ -452,10 +406,14 @@ static const struct endpoint {
 	bool (*known)(const char *rest);   /* of a prefix, for other methods: is there such a path? NULL: any is */
 } endpoints[] = {
 	{"GET",    "/v1/status",      get_status,     {NULL}, false, NULL},
-	{"GET",    "/v1/rules",       get_rules,      {NULL}, false, NULL},
-	{"GET",    "/v1/rules/",      get_rules,      {NULL}, false, NULL},
-	{"PUT",    "/v1/rules/",      put_rule,       {NULL}, false, NULL},
-	{"DELETE", "/v1/rules/",      delete_rule,    {NULL}, false, NULL},
+	{"GET",    "/v1/rules",       fb_get_rules,   {NULL}, false, NULL},
+	{"GET",    "/v1/rules/",      fb_get_rules,   {NULL}, false, NULL},
+	{"PUT",    "/v1/rules/",      fb_put_rule,    {NULL}, false, NULL},
+	{"DELETE", "/v1/rules/",      fb_delete_rule, {NULL}, false, NULL},
+	{"DELETE", "/v1/rules",       fb_delete_rules, {NULL}, false, NULL},
+	{"POST",   "/v1/release",     fb_post_release, {NULL}, false, NULL},
+	{"POST",   "/v1/events",      fb_post_events, {NULL}, true, NULL},
+	{"POST",   "/v1/reset",       fb_post_reset,  {NULL}, true, NULL},
 	{"GET",    "/v1/requests",    get_requests,   {"api", "node", "topic", "after", "limit", "bytes"}, false, NULL},
 	{"DELETE", "/v1/requests",    delete_requests, {NULL}, false, NULL},
 	{"POST",   "/v1/wait",        post_wait,      {NULL}, false, NULL},
@@ -577,7 +535,8 @@ void fb_endpoint(const struct fb_ask *ask, struct fb_answer *answer)
 		answer->allow[0] = '\0';
 		if (know_params(e, ask, answer))
 			e->run(ask, rest, answer);
-		fb_mask_json(ask->cluster, answer->json);
+		if (e->run != fb_post_reset)   /* which frees ask->cluster */
+			fb_mask_json(ask->cluster, answer->json);
 	} else if (answer->allow[0]) {
 		fb_answer_error(answer, 405, "%s has no %s; it has %s", ask->path, ask->method, answer->allow);
 	} else {

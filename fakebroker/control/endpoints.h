@@ -4,13 +4,20 @@
 
 #include <jansson.h>
 
-#include "fakebroker/request/recorder_json.h"
+#include "fakebroker/control/condition.h"
 #include "lib/text/json.h"
 #include "lib/wire/buf.h"
 
 struct evkeyvalq;
 
+/* Replaces the cluster by one in its initial state, and frees the old one. */
+struct fb_resetter {
+	int (*reset)(void *arg, struct kt_err *err);
+	void *arg;
+};
+
 struct fb_ask {
+	struct fb_resetter resetter;
 	struct fb_cluster *cluster;
 	const char *method;
 	char *path;
@@ -25,10 +32,10 @@ struct fb_answer {
 	struct kw_buf bytes;
 	char file[40];             /* what a browser would call the bytes */
 	char allow[40];            /* with 405: the methods that there are */
-	/* Or later: when so many requests were recorded, or the time is over. */
+	/* Or later: when the condition holds, or the time is over. */
 	bool wait;
-	struct fb_record_filter filter;
-	int64_t count, timeout_ms;
+	struct fb_condition condition;
+	int64_t timeout_ms;
 };
 
 /* Answers: 404 for an unknown path, 405 for a wrong method, 400 for bad input; errors are {"error": "..."}. */
@@ -62,6 +69,12 @@ void fb_post_node(const struct fb_ask *ask, const char *rest, struct fb_answer *
 bool fb_is_node_path(const char *rest);
 /* endpoints.c: for other files with endpoints. */
 void fb_answer_err(struct fb_answer *answer, const struct kt_err *err);
+/* Opens the body, which must be an object. False: the answer says what is wrong with it. */
+bool fb_open_body(const struct fb_ask *ask, struct kt_obj *obj, struct kt_err *err, struct fb_answer *answer);
+/* faults.c: rules, cluster events and reset. */
+typedef void fb_endpoint_fn(const struct fb_ask *ask, const char *rest, struct fb_answer *answer);
+fb_endpoint_fn fb_get_rules, fb_put_rule, fb_delete_rule, fb_delete_rules, fb_post_release, fb_post_events,
+	fb_post_reset;
 /* status.c */
 json_t *fb_status_json(struct fb_cluster *cluster);
 /* The bootstrap list of each listener, by name. */

@@ -2,6 +2,8 @@
 #include <stdlib.h>
 
 #include "fakebroker/control/endpoints.h"
+#include "fakebroker/rules/events.h"
+#include "fakebroker/rules/scheduler.h"
 
 enum { CONFLICT = 409 };
 
@@ -55,49 +57,24 @@ static void stop(const struct fb_ask *ask, struct fb_node *node, struct fb_answe
 		answer_node(ask->cluster, node, held, answer);
 }
 
-/* {"config": {NAME: text, or null for none of its own}}; strings belong to the body. *changes is for free(). */
-static int read_config(const struct fb_ask *ask, struct fb_static_change **changes, size_t *n, struct kt_err *err)
-{
-	struct kt_obj obj, config;
-	const char *name;
-
-	*changes = NULL;
-	*n = 0;
-	if (!ask->body.root)
-		return 0;
-	kt_obj_root(&obj, &ask->body, err);
-	if (kt_obj_object(&obj, "config", &config)) {
-		*changes = calloc(json_object_size(config.json) + 1, sizeof **changes);
-		if (!*changes)
-			return kt_fail(err, KT_ENOMEM, "out of memory");
-		while (kt_obj_each(&config, &name)) {
-			struct fb_static_change *change = &(*changes)[(*n)++];
-			const char *value = NULL;
-
-			if (!*name)
-				kt_obj_fail(&config, name, KT_ERANGE, "a configuration has a name");
-			change->name = kw_str(name);
-			if (!json_is_null(json_object_get(config.json, name)))
-				kt_obj_config(&config, name, &value);
-			change->value = kw_str(value);
-		}
-	}
-	return kt_obj_done(&obj);
-}
-
 static void start(const struct fb_ask *ask, struct fb_node *node, struct fb_answer *answer)
 {
-	struct fb_static_change *changes;
+	struct fb_node_changes with = {0};
 	struct kt_err err = {0};
-	size_t n;
+	struct kt_obj obj;
 
-	if (read_config(ask, &changes, &n, &err) == 0)
-		fb_node_start(ask->cluster, node, changes, n, &err);
+	if (ask->body.root) {
+		kt_obj_root(&obj, &ask->body, &err);
+		fb_node_changes_read(&obj, &with);
+		kt_obj_done(&obj);
+	}
+	if (!err.code)
+		fb_node_start(ask->cluster, node, &with, &err);
 	if (err.code)
 		refuse(answer, &err);
 	else
 		answer_node(ask->cluster, node, false, answer);
-	free(changes);
+	free(with.changes);
 }
 
 /* Only a fault that it imitates ends the controller. */
@@ -134,6 +111,7 @@ void fb_post_node(const struct fb_ask *ask, const char *rest, struct fb_answer *
 		snprintf(digits, sizeof digits, "%.*s", (int)(slash - rest), rest);
 	if (fb_parse_digits(digits, 0, INT32_MAX, &id, NULL) == 0)
 		node = fb_cluster_node(ask->cluster, (int32_t)id);
+	fb_scheduler_pause(ask->cluster->scheduler);
 	if (!fb_is_node_path(rest)) {
 		fb_answer_error(answer, 404,
 				"there is no path %s; /v1/nodes/ID/stop or /v1/nodes/ID/start is expected", ask->path);
@@ -146,4 +124,5 @@ void fb_post_node(const struct fb_ask *ask, const char *rest, struct fb_answer *
 	} else {
 		start(ask, node, answer);
 	}
+	fb_scheduler_resume(ask->cluster->scheduler);
 }

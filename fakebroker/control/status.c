@@ -2,17 +2,20 @@
 #include <unistd.h>
 
 #include "fakebroker/control/endpoints.h"
+#include "fakebroker/hooks/callers.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/rules/scheduler.h"
 #include "lib/text/address.h"
 #include "lib/text/process.h"
 
 static json_t *node_json(const struct fb_node *node)
 {
-	return json_pack("{s:i, s:s, s:s, s:i, s:s?, s:b, s:s?, s:b, s:I}", "id", node->id, "role",
+	return json_pack("{s:i, s:s, s:s, s:i, s:s?, s:b, s:s?, s:b, s:I, s:s}", "id", node->id, "role",
 			 node->controller ? "controller" : "broker", "host", node->host, "port", node->port, "rack",
 			 node->rack, "running", !node->stopped, "whyStopped", node->whyStopped, "imitatesFaults",
-			 atomic_load(&node->imitates), "requests", (json_int_t)atomic_load(&node->requests));
+			 atomic_load(&node->imitates), "requests", (json_int_t)atomic_load(&node->requests),
+			 "release", atomic_load(&node->release)->name);
 }
 
 static json_t *text(struct kw_str s)
@@ -89,6 +92,28 @@ static json_t *clock_json(struct fb_clock *clock)
 			 "ahead", (json_int_t)fb_clock_ahead(clock));
 }
 
+static void add_stuck(void *list, const char *label, int64_t ns)
+{
+	json_array_append_new(list, json_pack("{s:s, s:I}", "class", label, "ms", (json_int_t)(ns / 1000000)));
+}
+
+static json_t *stuck_json(void)
+{
+	json_t *list = json_array();
+
+	fb_hook_calls_sample(fb_now_ns(), add_stuck, list);
+	return list;
+}
+
+static json_t *events_json(struct fb_scheduler *scheduler)
+{
+	struct fb_scheduler_status status = fb_scheduler_status(scheduler);
+
+	return json_pack("{s:I, s:I, s:I, s:s?}", "timelineDone", (json_int_t)status.timeline_done, "timelineSize",
+			 (json_int_t)status.timeline_size, "failed", (json_int_t)status.failed, "lastError",
+			 status.failed ? status.last_error : NULL);
+}
+
 json_t *fb_listeners_json(const struct fb_cluster *cluster)
 {
 	json_t *json = json_object();
@@ -146,6 +171,8 @@ json_t *fb_status_json(struct fb_cluster *cluster)
 				      (json_int_t)cluster->evicted_batches));
 	json_object_set_new(json, "listeners", fb_listeners_json(cluster));
 	pthread_rwlock_unlock(&cluster->lock);
+	json_object_set_new(json, "stuckHooks", stuck_json());
+	json_object_set_new(json, "events", events_json(cluster->scheduler));
 	return json;
 }
 

@@ -6,7 +6,7 @@
 
 #include "fakebroker/base/thread.h"
 
-struct fb_task *fb_task_new(struct fb_tasks *tasks, struct evhttp_request *http, struct fb_cluster *cluster)
+struct fb_task *fb_task_new(struct fb_tasks *tasks, struct evhttp_request *http)
 {
 	struct fb_task *task = calloc(1, sizeof *task);
 
@@ -14,7 +14,6 @@ struct fb_task *fb_task_new(struct fb_tasks *tasks, struct evhttp_request *http,
 		return NULL;
 	task->owner = tasks;
 	task->http = http;
-	task->ask.cluster = cluster;
 	task->ask.params = &task->params;
 	task->answer.status = 200;
 	return task;
@@ -67,6 +66,7 @@ static void *run(void *arg)
 		}
 		task = take_first(tasks);
 		pthread_mutex_unlock(&tasks->lock);
+		task->ask.cluster = tasks->cluster;
 		fb_endpoint(&task->ask, &task->answer);
 		pthread_mutex_lock(&tasks->lock);
 		task->next = tasks->over;

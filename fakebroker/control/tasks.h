@@ -24,6 +24,7 @@ struct fb_task {
 };
 
 struct fb_tasks {
+	struct fb_cluster *cluster;    /* only the tasks' thread changes it, in a reset */
 	struct event *over_event;      /* activated when some are over */
 	void (*finish)(struct fb_task *task);
 	pthread_t thread;
@@ -35,7 +36,7 @@ struct fb_tasks {
 };
 
 /* NULL without memory. */
-struct fb_task *fb_task_new(struct fb_tasks *tasks, struct evhttp_request *http, struct fb_cluster *cluster);
+struct fb_task *fb_task_new(struct fb_tasks *tasks, struct evhttp_request *http);
 /* The answer's memory is whoever's who sends it. */
 void fb_task_free(struct fb_task *task);
 

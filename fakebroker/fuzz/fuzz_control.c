@@ -13,11 +13,11 @@ static void check(const struct fb_ask *ask, struct fb_answer *answer)
 	char *text;
 
 	if (answer->wait) {
-		FUZZ_CHECK(answer->count >= 1 && answer->timeout_ms >= 0 && answer->timeout_ms <= 30000);
+		FUZZ_CHECK(answer->condition.count >= 0 && answer->timeout_ms >= 0 && answer->timeout_ms <= 30000);
 		fb_answer_waited(answer, false);
 		FUZZ_CHECK(answer->status == 408);
 	}
-	FUZZ_CHECK(answer->status == 200 || (answer->status >= 400 && answer->status <= 408));
+	FUZZ_CHECK(answer->status == 200 || (answer->status >= 400 && answer->status <= 409));
 	FUZZ_CHECK(!answer->json != !answer->text);
 	FUZZ_CHECK(answer->status == 200 || answer->status == 408 || json_object_get(answer->json, "error"));
 	text = answer->json ? json_dumps(answer->json, JSON_INDENT(2)) : NULL;
@@ -29,6 +29,13 @@ static void check(const struct fb_ask *ask, struct fb_answer *answer)
 	free(answer->text);
 }
 
+static int keep_cluster(void *arg, struct kt_err *err)
+{
+	(void)arg;
+	(void)err;
+	return 0;
+}
+
 /* As control.c takes a request apart. */
 static void ask(struct fb_cluster *cluster, const char *method, const char *target, const char *body)
 {
@@ -37,7 +44,7 @@ static void ask(struct fb_cluster *cluster, const char *method, const char *targ
 	struct evkeyvalq params = {0};
 	struct fb_answer answer = {.status = 200};
 	struct fb_ask one = {
-		.cluster = cluster, .method = method, .params = &params,
+		.cluster = cluster, .method = method, .params = &params, .resetter = {keep_cluster, NULL},
 		.path = path ? evhttp_uridecode(path, 0, NULL) : NULL,
 	};
 	bool plugin = strchr(body, '#') || strstr(body, "\\u");   /* of whatever file that names */

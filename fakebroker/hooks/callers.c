@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <sched.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -89,4 +90,34 @@ void fb_callers_wait(const void *what, size_t at)
 		pthread_cond_wait(&left, &lock);
 	pthread_mutex_unlock(&lock);
 	atomic_fetch_sub(&fb_callers_awaited, 1);
+}
+
+const char *fb_hook_label(const char *name)
+{
+	static char *labels[256];
+	const char *label = NULL;
+
+	fb_callers_prepare();
+	pthread_mutex_lock(&lock);
+	for (size_t i = 0; !label && i < sizeof labels / sizeof *labels; i++) {
+		if (!labels[i])
+			labels[i] = strdup(name);
+		if (labels[i] && strcmp(labels[i], name) == 0)
+			label = labels[i];
+	}
+	pthread_mutex_unlock(&lock);
+	return label ? label : "unknown";
+}
+
+void fb_hook_calls_sample(int64_t now_ns, void (*stuck)(void *arg, const char *label, int64_t ns), void *arg)
+{
+	pthread_mutex_lock(&lock);
+	for (struct fb_caller *caller = callers; caller; caller = caller->next) {
+		const char *label = caller->hook;
+		long long since = 0;
+
+		if (label && !atomic_compare_exchange_strong(&caller->sampled_ns, &since, now_ns) && stuck)
+			stuck(arg, label, now_ns - since);
+	}
+	pthread_mutex_unlock(&lock);
 }

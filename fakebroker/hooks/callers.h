@@ -16,12 +16,15 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct fb_caller {
 	_Atomic(const void *) inside;      /* what it calls, or NULL */
 	atomic_size_t at;                  /* part of it that it has come to, from 0 */
 	bool known;                        /* it is in the list */
 	struct fb_caller *next;
+	_Atomic(const char *) hook;        /* the class that it is calling, from fb_hook_label(); or NULL */
+	atomic_llong sampled_ns;           /* when a sample first saw this call, or 0 */
 };
 
 /* How many wait in fb_callers_wait(); membarrier() is refused. */
@@ -81,5 +84,25 @@ static inline void fb_caller_leave(struct fb_caller *caller)
 /* Waits until no thread is inside `what`, at this part of it or an earlier one. What callers look at to stay away
  * must have been stored before. */
 void fb_callers_wait(const void *what, size_t at);
+
+/* ---- stuck calls. They are found by sampling, so that a call reads no clock for it. ---- */
+
+/* A copy of a class's name that outlives its plugin. */
+const char *fb_hook_label(const char *name);
+
+/* The thread must be known: fb_caller_here(). */
+static inline void fb_hook_call_begin(const char *label)
+{
+	atomic_store_explicit(&fb_caller_own.sampled_ns, 0, memory_order_relaxed);
+	atomic_store_explicit(&fb_caller_own.hook, label, memory_order_release);
+}
+
+static inline void fb_hook_call_end(void)
+{
+	atomic_store_explicit(&fb_caller_own.hook, NULL, memory_order_relaxed);
+}
+
+/* Calls stuck(), unless it is NULL, for each call that an earlier sample saw too, with the time since then. */
+void fb_hook_calls_sample(int64_t now_ns, void (*stuck)(void *arg, const char *label, int64_t ns), void *arg);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "fakebroker/hooks/callers.h"
 #include "fakebroker/hooks/utf8.h"
 
 void fb_hook_log(const struct fb_hook_env *env, enum kassay_level level, const char *fmt, ...)
@@ -55,7 +56,7 @@ void fb_host_init(struct fb_host *host, const struct fb_hook_env *env, const cha
 {
 	*host = (struct fb_host){
 		.host = {sizeof host->host, host_log, host_option, host_config},
-		.env = *env, .prefix = prefix, .name = name,
+		.env = *env, .prefix = prefix, .name = name, .label = fb_hook_label(name),
 	};
 }
 

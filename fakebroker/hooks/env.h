@@ -25,6 +25,7 @@ struct fb_host {
 	struct fb_hook_env env;
 	const char *prefix;           /* of option names: "record.validator." or "observer." */
 	const char *name;             /* of the class */
+	const char *label;            /* the same from fb_hook_label() */
 };
 
 /* Ready for create(). */

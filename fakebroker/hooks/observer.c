@@ -269,9 +269,11 @@ static void call(struct watcher *watcher, const struct fb_exchange *exchange, bo
 	int64_t start = *now ? *now : fb_hook_now();
 
 	text[0] = '\0';   /* all of it would take longer than what many observers do */
+	fb_hook_call_begin(watcher->host.label);
 	if ((produce ? watcher->produce : watcher->record)(watcher->instance, &exchange->view, &why) != 0 &&
 	    !fb_mutant(FB_M_FAILURES_UNCOUNTED))
 		fb_hook_failed(&watcher->failures, &watcher->host.env, watcher->host.name, text);
+	fb_hook_call_end();
 	*now = fb_hook_now();
 	atomic_fetch_add_explicit(&watcher->nanoseconds, (uint64_t)(*now - start), memory_order_relaxed);
 	atomic_fetch_add_explicit(produce ? &watcher->produce_seen : &watcher->seen, 1, memory_order_relaxed);
@@ -281,6 +283,7 @@ static void deliver(void *arg, const struct fb_exchange *exchange, bool produce)
 {
 	int64_t now = 0;
 
+	fb_caller_here();
 	call(arg, exchange, produce, &now);
 }
 

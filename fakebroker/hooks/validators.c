@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fakebroker/hooks/callers.h"
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/plugin.h"
 #include "fakebroker/hooks/utf8.h"
@@ -245,8 +246,11 @@ static int run(struct link *link, const struct kassay_record *view, struct fb_re
 
 	out->text[0] = '\0';
 	atomic_fetch_add_explicit(&link->seen, 1, memory_order_relaxed);
+	fb_caller_here();
+	fb_hook_call_begin(link->host.label);
 	if (atomic_load_explicit(&link->retired, memory_order_relaxed) < FB_MOST_RETIRED)
 		rc = class_of(link)->validate(link->instance, view, &verdict);
+	fb_hook_call_end();
 	if (rc == KASSAY_OK && !fb_mutant(FB_M_VERDICT_INVERTED))
 		return KASSAY_OK;
 	if ((rc != KASSAY_OK && fb_mutant(FB_M_VERDICT_INVERTED)) ||

@@ -187,7 +187,8 @@ static void flush(struct fb_conn *conn)
 		fb_idle_touch(conn, roughly_now_ns());
 	}
 	if (conn->closing && !conn->dead) {
-		conn->transport.ops->finish(&conn->transport);
+		if (!conn->resets)
+			conn->transport.ops->finish(&conn->transport);
 		fb_conn_close(conn);
 	}
 }

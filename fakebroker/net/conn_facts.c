@@ -29,6 +29,13 @@ void fb_conn_set_max_frame(struct fb_conn *conn, int32_t max_frame)
 		conn->max_frame = conn->loop->server->opts.max_frame;
 }
 
+void fb_conn_reset_on_close(struct fb_conn *conn)
+{
+	const struct linger at_once = {.l_onoff = 1};
+
+	conn->resets = setsockopt(conn->transport.fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once) == 0;
+}
+
 uint64_t fb_conn_id(const struct fb_conn *conn)
 {
 	return conn->id;

@@ -140,6 +140,13 @@ int fb_server_listen(struct fb_server *server, const char *host, int port, void 
 	return 0;
 }
 
+void fb_server_retag(struct fb_server *server, const void *from, void *to)
+{
+	for (struct fb_listener *listener = server->listeners; listener; listener = listener->next)
+		if (listener->tag == from)
+			listener->tag = to;
+}
+
 void fb_listener_free(struct fb_listener *listener)
 {
 	if (listener->evl)

@@ -221,6 +221,15 @@ static void end_connections(struct fb_loop *loop)
 		fb_conn_close(loop->conns);
 }
 
+int fb_server_restart(struct fb_server *server, void *arg, struct kt_err *err)
+{
+	server->ops.arg = arg;
+	for (int i = 0; i < server->opts.threads; i++)
+		end_connections(&server->loops[i]);
+	atomic_store(&server->stopping, false);
+	return fb_server_start(server, err);
+}
+
 static void loop_fini(struct fb_loop *loop)
 {
 	if (!loop->server)

@@ -76,6 +76,7 @@ struct fb_conn {
 	bool waiting;              /* counted in loop->waiting */
 	bool handshaking;          /* the transport is not ready for frames yet */
 	bool closing;              /* when what is queued is written */
+	bool resets;               /* ... with a TCP reset */
 	bool dead;                 /* to be freed when the stack has unwound */
 	int depth;                 /* calls on the stack that still use it */
 	void *state;
@@ -122,8 +123,6 @@ void fb_out_free(struct fb_out *out);
 /* On the conn's own loop: starts to read. */
 void fb_conn_adopt(struct fb_conn *conn);
 void fb_conn_close(struct fb_conn *conn);
-/* Has the client neither closed its side nor gone? */
-bool fb_conn_may_send(const struct fb_conn *conn);
 /* The waiting request is tried again. */
 void fb_conn_retry(struct fb_conn *conn, bool expired);
 

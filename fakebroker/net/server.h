@@ -75,6 +75,9 @@ void fb_server_close_soon(struct fb_server *server, const void *tag);
 int fb_server_reopen(struct fb_server *server, const void *tag, struct kt_err *err);
 /* Stops accepting, closes all connections, joins the threads. */
 void fb_server_stop(struct fb_server *server);
+/* After fb_server_stop(), with the ports still open: gives listeners another tag; serves with another ops.arg. */
+void fb_server_retag(struct fb_server *server, const void *from, void *to);
+int fb_server_restart(struct fb_server *server, void *arg, struct kt_err *err);
 void fb_server_free(struct fb_server *server);
 /* Retries the requests that watch `key`; see fb_conn_watch(). From any thread, under any lock. server may be NULL. */
 void fb_server_wake(struct fb_server *server, const void *key);
@@ -101,6 +104,10 @@ void fb_conn_set_max_frame(struct fb_conn *conn, int32_t max_frame);
  * waits (fb_conn_wait), but not while one sleeps (fb_conn_sleep) whose client is still there. Negative: never, as it is
  * at first. */
 void fb_conn_set_max_idle(struct fb_conn *conn, int64_t ms);
+/* Has the client neither closed its side nor gone? */
+bool fb_conn_may_send(const struct fb_conn *conn);
+/* When the connection closes, the client gets a TCP reset. */
+void fb_conn_reset_on_close(struct fb_conn *conn);
 /* Counts from 1; unique in the process. */
 uint64_t fb_conn_id(const struct fb_conn *conn);
 /* The client's address without port, and its port. */

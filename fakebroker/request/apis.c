@@ -40,11 +40,21 @@ struct fb_api_versions fb_api_versions_in(const struct fb_release *release, cons
 	return (struct fb_api_versions){api->min, api->max, api->advertised_min};
 }
 
-struct fb_api_versions fb_api_versions_of(const struct fb_cluster *cluster, const struct fb_api *api)
+struct fb_api_versions fb_api_versions_of(const struct fb_request *req, const struct fb_api *api)
 {
-	struct fb_api_versions versions = fb_api_versions_in(cluster->release, api);
+	struct fb_api_versions versions = fb_api_versions_in(req->node->release, api);
 
-	if (api->key == KW_API_BrokerRegistration && cluster->registrationVersion < versions.max)
-		versions.max = (int16_t)cluster->registrationVersion;
+	if (api->key == KW_API_BrokerRegistration && req->cluster->registrationVersion < versions.max)
+		versions.max = (int16_t)req->cluster->registrationVersion;
+	return versions;
+}
+
+struct fb_api_versions fb_api_versions_advertised(const struct fb_request *req, const struct fb_api *api)
+{
+	struct fb_api_versions versions = fb_api_versions_of(req, api);
+	int limit = req->node->version_limit[api->key];
+
+	if (limit > versions.min && limit <= versions.max)
+		versions.max = (int16_t)(limit - 1);
 	return versions;
 }

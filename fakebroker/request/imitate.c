@@ -15,7 +15,7 @@ enum fb_outcome fb_request_mute(struct fb_request *req, enum fb_fault fault)
 	if (req->cluster->recorder)
 		fb_recorder_add(req->cluster->recorder, req, NULL, "muted");
 	fb_conn_sleep(req->conn, idle < 0 ? INT32_MAX : idle);
-	req->muted = true;
+	req->muted = req->reported = true;
 	return FB_WAIT;
 }
 
@@ -29,30 +29,27 @@ void fb_request_topple(struct fb_request *req, enum fb_fault fault)
 		fb_controller_end(req->cluster);
 }
 
-static enum fb_outcome hold(struct fb_request *req, int64_t away)
+static enum fb_outcome hold(struct fb_request *req, int64_t away, fb_handler *handler)
 {
 	int64_t left = req->started_ns + (int64_t)FORWARDING_MS * MS - fb_now_ns();
 
-	if (left <= 0) {
-		req->forced = KW_ERR_REQUEST_TIMED_OUT;
-		return FB_REPLY;
-	}
+	if (left <= 0)
+		return fb_request_fail(req, KW_ERR_REQUEST_TIMED_OUT, NULL);
 	fb_conn_wait(req->conn, (away < left ? away : left) / MS + 1);
 	/* A controller that was started just before woke nobody. */
-	return fb_controller_away(req->cluster) ? FB_WAIT : FB_REPLY;
+	return fb_controller_away(req->cluster) ? FB_WAIT : handler(req);
 }
 
-enum fb_outcome fb_request_lead(struct fb_request *req)
+enum fb_outcome fb_request_lead(struct fb_request *req, fb_handler *handler)
 {
 	int64_t away = fb_controller_away(req->cluster);
 
-	if (away == 0 || req->forced)
-		return FB_REPLY;
+	if (away == 0 || req->api->answered_by == FB_BY_NODE)
+		return handler(req);
 	if (!req->node->controller)
-		return req->api->answered_by == FB_BY_NODE ? FB_REPLY : hold(req, away);
-	if (req->api->answered_by == FB_BY_LEADER) {
-		req->forced = KW_ERR_NOT_CONTROLLER;
-		req->why = kw_sprintf(&req->arena, "The active controller appears to be node %d.", req->node->id);
-	}
-	return FB_REPLY;
+		return hold(req, away, handler);
+	if (req->api->answered_by != FB_BY_LEADER)
+		return handler(req);
+	return fb_request_fail(req, KW_ERR_NOT_CONTROLLER,
+			       kw_sprintf(&req->arena, "The active controller appears to be node %d.", req->node->id));
 }

@@ -36,12 +36,14 @@ const struct fb_api *fb_api_find(int api_key);
 /* index counts from 0; NULL past the end. */
 const struct fb_api *fb_api_at(size_t index);
 /* The versions that a release serves, and the least that it advertises: those of the table, unless apis_earlier.def has
- * others; and those of a cluster, which kit.registration.version may cut. */
+ * others; and those of a request's node, which kit.registration.version may cut. */
 struct fb_api_versions {
 	int16_t min, max, advertised_min;
 };
 struct fb_api_versions fb_api_versions_in(const struct fb_release *release, const struct fb_api *api);
-struct fb_api_versions fb_api_versions_of(const struct fb_cluster *cluster, const struct fb_api *api);
+struct fb_api_versions fb_api_versions_of(const struct fb_request *req, const struct fb_api *api);
+/* The same within the cap of a capApiVersions event. */
+struct fb_api_versions fb_api_versions_advertised(const struct fb_request *req, const struct fb_api *api);
 
 enum { FB_FEW_PARTITIONS = 4 };
 
@@ -59,8 +61,8 @@ struct fb_request {
 	void *kept;                  /* what a handler that waits wants to find again, in the arena; NULL at first */
 	struct kw_arena arena;
 	bool expired;                /* the time of fb_conn_wait() is over */
-	int16_t forced;              /* a rule wants this error code: answer with it everywhere and change nothing */
-	const char *why;             /* what goes with it where the response has a message, or NULL */
+	bool immediate;              /* Fetch: do not wait, and report every partition of the session */
+	struct fb_injection *injection; /* while a rule acts on it (rules/inject.h), else NULL */
 	int64_t started_ns;
 	/* Frames that the response refers to; one reference each goes to the connection. */
 	struct fb_frame **frames;
@@ -73,7 +75,7 @@ struct fb_request {
 					    does not know) */
 	bool watched;                /* the node has observers that look at requests, as of the handler's (last) call */
 	bool waited;                 /* the handler has asked to wait */
-	bool delayed;                /* a rule's delay is over */
+	bool reported;               /* observers and recorder have seen it, or must not */
 	bool muted;                  /* it is never answered: fb_request_mute() */
 	bool twice;                  /* a mutant sends the answer once more */
 	bool last;                   /* the connection ends once it is answered */
@@ -86,6 +88,9 @@ int fb_request_broker_port(const struct fb_request *req, const struct fb_broker 
 
 /* Which paths the client may name. */
 enum fb_trust fb_request_trust(const struct fb_request *req);
+
+/* Fails the whole request, at the outermost level at which its response has error codes. message may be NULL. */
+enum fb_outcome fb_request_fail(struct fb_request *req, int16_t error, const char *message);
 
 /* Remembers frames until the response is sent; takes the references. 0 or KT_ENOMEM (references dropped). */
 int fb_request_keep_take(struct fb_request *req, struct fb_frame **frames, size_t n);
@@ -101,9 +106,9 @@ static inline bool fb_request_imitates(const struct fb_request *req)
 enum fb_outcome fb_request_mute(struct fb_request *req, enum fb_fault fault);
 /* The controller falls over. Under no lock. */
 void fb_request_topple(struct fb_request *req, enum fb_fault fault);
-/* Before the handler: holds what is to be forwarded to a controller that does not lead now (FB_WAIT), or sets
- * req->forced where it would say so itself. */
-enum fb_outcome fb_request_lead(struct fb_request *req);
+/* In place of the handler while the controller does not lead: holds what is to be forwarded to it, fails what it would
+ * reject itself, and calls the handler otherwise. */
+enum fb_outcome fb_request_lead(struct fb_request *req, fb_handler *handler);
 
 /* ---- what observers are shown (observe.c) ---- */
 
@@ -120,6 +125,8 @@ static inline struct kassay_partition *fb_request_partitions(struct fb_request *
 						 : kw_alloc(&req->arena, (size_t)n * sizeof *req->partitions);
 	return req->partitions;
 }
+/* Lists the partitions of a watched Produce or Fetch from its messages, in place of those before (traffic.c). */
+void fb_request_list_traffic(struct fb_request *req);
 /* Adds the records of messages of magic 0 and 1 to partition->records, and sets its codec: they have no header that
  * counts them, so each is looked at, and compressed ones are inflated, which is flagged. Returns where the last one
  * ends that is whole. */

@@ -5,14 +5,14 @@
 
 #include "lib/text/near.h"
 
-enum { API_VERSIONS = 18, MAX_DELAY_MS = 86400000, MAX_ERROR_CODE = 200 };
+enum { API_VERSIONS = 18 };
 
-void fb_rule_free(struct fb_rule *rule)
+void fb_rule_unref(struct fb_rule *rule)
 {
+	if (atomic_fetch_sub(&rule->refs, 1) > 1)
+		return;
 	free(rule->name);
-	free(rule->client_id);
-	free(rule->principal);
-	free(rule->topic);
+	kw_arena_fini(&rule->arena);
 	json_decref(rule->json);
 	free(rule);
 }
@@ -32,22 +32,22 @@ static char *copy(struct kt_obj *obj, const char *name)
 
 /* ---- match ---- */
 
-static void read_api(struct kt_obj *match, struct fb_rule *rule)
+int fb_api_read(struct kt_obj *match)
 {
 	const struct fb_api *api;
 	const char *name = NULL;
 	struct kt_near near;
 
 	if (!kt_obj_str(match, "api", &name))
-		return;
-	rule->api = kw_api_key(name);
-	if (fb_api_find(rule->api))
-		return;
+		return FB_ANY;
+	if (fb_api_find(kw_api_key(name)))
+		return kw_api_key(name);
 	kt_near_init(&near, name);
 	for (size_t i = 0; (api = fb_api_at(i)); i++)
 		kt_near_offer(&near, kw_api_name(api->key));
 	kt_obj_fail(match, "api", KT_EUNKNOWN, "API \"%.60s\" is not served%s%s%s", name,
 		    near.best ? "; did you mean \"" : "", near.best ? near.best : "", near.best ? "\"?" : "");
+	return FB_ANY;
 }
 
 /* ApiVersions is answered in versions that it does not have, too. */
@@ -72,75 +72,66 @@ static void check_node(struct kt_obj *match, const struct fb_rule *rule, const s
 			    rule->node, (int)cluster->nnodes - 1, FB_CONTROLLER_ID);
 }
 
+static void add_selector(struct kt_obj *match, const char *name, enum fb_role role, struct fb_rule *rule)
+{
+	bool in_response = rule->api == KW_API_Metadata && role == FB_ROLE_PARTITION;
+
+	rule->selectors |= role;
+	if (rule->api != FB_ANY && !in_response && !(fb_api_roles(rule->api) & role))
+		kt_obj_fail(match, name, KT_EUSAGE, "does not apply to %s", kw_api_name(rule->api));
+}
+
+static void read_selectors(struct kt_obj *match, struct fb_rule *rule)
+{
+	struct kt_obj record;
+
+	if (kt_obj_str(match, "topicPattern", &rule->topic_pattern))
+		add_selector(match, "topicPattern", FB_ROLE_TOPIC, rule);
+	if (kt_obj_int(match, "partition", 0, INT32_MAX, &rule->partition))
+		add_selector(match, "partition", FB_ROLE_PARTITION, rule);
+	if (kt_obj_str(match, "group", &rule->group))
+		add_selector(match, "group", FB_ROLE_GROUP, rule);
+	if (kt_obj_str(match, "transactionalId", &rule->transactional_id))
+		add_selector(match, "transactionalId", FB_ROLE_TRANSACTION, rule);
+	if (!kt_obj_object(match, "record", &record))
+		return;
+	add_selector(match, "record", FB_ROLE_RECORDS, rule);
+	kt_obj_int(&record, "index", 0, INT32_MAX, &rule->record.index);
+	kt_obj_str(&record, "key", &rule->record.key);
+	kt_obj_str(&record, "value", &rule->record.value);
+	kt_obj_done(&record);
+}
+
+static void read_fields(struct kt_obj *match, struct fb_rule *rule)
+{
+	struct kt_obj fields;
+
+	if (!kt_obj_object(match, "fields", &fields))
+		return;
+	if (rule->api == FB_ANY)
+		kt_obj_fail(match, "fields", KT_EUSAGE, "needs match.api");
+	else
+		rule->fields = fb_fields_read(&fields, kw_request(rule->api), rule->version, &rule->arena);
+}
+
 static void read_match(struct kt_obj *match, struct fb_rule *rule, const struct fb_cluster *cluster)
 {
-	read_api(match, rule);
+	rule->api = fb_api_read(match);
 	kt_obj_int(match, "version", 0, INT16_MAX, &rule->version);
 	check_version(match, rule, cluster);
 	kt_obj_int(match, "node", 1, INT32_MAX, &rule->node);
 	check_node(match, rule, cluster);
-	rule->client_id = copy(match, "clientId");
-	rule->principal = copy(match, "principal");
-	rule->topic = copy(match, "topic");
+	kt_obj_str(match, "clientId", &rule->client_id);
+	kt_obj_str(match, "principal", &rule->principal);
+	kt_obj_str(match, "topic", &rule->topic);
+	kt_obj_int64(match, "connection", 1, INT64_MAX, &rule->connection);
+	read_selectors(match, rule);
+	read_fields(match, rule);
 	kt_obj_int64(match, "nth", 1, INT64_MAX, &rule->nth);
 	kt_obj_int64(match, "every", 1, INT64_MAX, &rule->every);
 	kt_obj_real(match, "probability", 0, 1, &rule->probability);
 	kt_obj_int64(match, "times", 1, INT64_MAX, &rule->times);
 	kt_obj_done(match);
-}
-
-/* ---- action ---- */
-
-static bool read_error(struct kt_obj *action, struct fb_rule *rule)
-{
-	const char *name = NULL;
-	struct kt_near near;
-	int code = 0;
-
-	if (!kt_obj_str(action, "error", &name))
-		return false;
-	if (strcmp(name, kw_error_name(0)) == 0) {
-		kt_obj_fail(action, "error", KT_ERANGE, "NONE is no error: a rule cannot ask for success");
-	} else if (kw_error_code(name, &code) < 0) {
-		kt_near_init(&near, name);
-		for (int i = -1; i < MAX_ERROR_CODE; i++)
-			if (i != 0 && kw_error_code(kw_error_name(i), &code) == 0)
-				kt_near_offer(&near, kw_error_name(i));
-		kt_obj_fail(action, "error", KT_EUNKNOWN, "Kafka has no error \"%.60s\"%s%s%s", name,
-			    near.best ? "; did you mean \"" : "", near.best ? near.best : "", near.best ? "\"?" : "");
-	}
-	rule->action.kind = FB_ACT_ERROR;
-	rule->action.error = (int16_t)code;
-	return true;
-}
-
-static bool read_delay(struct kt_obj *action, struct fb_rule *rule)
-{
-	if (!kt_obj_int64(action, "delay", 0, MAX_DELAY_MS, &rule->action.delay_ms))
-		return false;
-	rule->action.kind = FB_ACT_DELAY;
-	return true;
-}
-
-static bool read_close(struct kt_obj *action, struct fb_rule *rule)
-{
-	bool close;
-
-	if (!kt_obj_bool(action, "close", &close))
-		return false;
-	if (!close)
-		kt_obj_fail(action, "close", KT_ERANGE, "only true makes sense");
-	rule->action.kind = FB_ACT_CLOSE;
-	return true;
-}
-
-/* A misspelt action is told as such, not as a missing one. */
-static void read_action(struct kt_obj *action, struct fb_rule *rule)
-{
-	int given = read_error(action, rule) + read_delay(action, rule) + read_close(action, rule);
-
-	if (kt_obj_done(action) == 0 && given != 1)
-		kt_obj_fail(action, NULL, KT_ERANGE, "exactly one of \"error\", \"delay\" and \"close\" is expected");
 }
 
 /* ---- expectation ---- */
@@ -173,7 +164,7 @@ static void read_expect(struct kt_obj *expect, struct fb_rule *rule)
 
 /* ---- the whole ---- */
 
-static void read_rule(struct kt_obj *json, struct fb_rule *rule, const struct fb_cluster *cluster)
+static void read_rule(struct kt_obj *json, struct fb_rule *rule, struct fb_cluster *cluster)
 {
 	struct kt_obj match, action, expect;
 
@@ -187,11 +178,11 @@ static void read_rule(struct kt_obj *json, struct fb_rule *rule, const struct fb
 	if (kt_obj_done(json) < 0)
 		return;
 	read_match(&match, rule, cluster);
-	read_action(&action, rule);
+	fb_actions_read(&action, rule, cluster);
 	read_expect(&expect, rule);
 }
 
-struct fb_rule *fb_rule_read(struct kt_obj *json, const struct fb_cluster *cluster)
+struct fb_rule *fb_rule_read(struct kt_obj *json, struct fb_cluster *cluster)
 {
 	struct fb_rule *rule = calloc(1, sizeof *rule);
 
@@ -199,14 +190,15 @@ struct fb_rule *fb_rule_read(struct kt_obj *json, const struct fb_cluster *clust
 		kt_obj_fail(json, NULL, KT_ENOMEM, "out of memory");
 		return NULL;
 	}
-	rule->api = rule->version = rule->node = FB_ANY;
+	rule->api = rule->version = rule->node = rule->partition = rule->record.index = FB_ANY;
 	rule->probability = 1;
 	rule->expect_hits = rule->expect_at_least = -1;
-	rule->action.kind = FB_ACT_NONE;
-	rule->json = json_deep_copy(json->json);
+	rule->refs = 1;
+	kw_arena_init(&rule->arena, 0);
+	rule->json = json_incref(json->json);
 	read_rule(json, rule, cluster);
 	if (json->err->code) {
-		fb_rule_free(rule);
+		fb_rule_unref(rule);
 		return NULL;
 	}
 	return rule;

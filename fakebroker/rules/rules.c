@@ -1,18 +1,18 @@
-#include <fnmatch.h>
 #include <stdlib.h>
 
-#include "fakebroker/request/mentions.h"
 #include "fakebroker/rules/rule.h"
+#include "fakebroker/rules/scheduler.h"
 
 struct fb_rules {
-	const struct fb_cluster *cluster;
+	struct fb_cluster *cluster;
 	pthread_mutex_t lock;
 	struct fb_rule *first;
+	atomic_bool used;          /* a rule was put; until then requests need no lock */
 	uint64_t random;
 	unsigned serial;           /* for rules without a name */
 };
 
-struct fb_rules *fb_rules_new(const struct fb_cluster *cluster, uint64_t seed)
+struct fb_rules *fb_rules_new(struct fb_cluster *cluster, uint64_t seed)
 {
 	struct fb_rules *rules = calloc(1, sizeof *rules);
 
@@ -28,12 +28,8 @@ void fb_rules_free(struct fb_rules *rules)
 {
 	if (!rules)
 		return;
-	while (rules->first) {
-		struct fb_rule *rule = rules->first;
-
-		rules->first = rule->next;
-		fb_rule_free(rule);
-	}
+	rules->cluster = NULL;   /* its server is gone */
+	fb_rules_clear(rules);
 	pthread_mutex_destroy(&rules->lock);
 	free(rules);
 }
@@ -47,6 +43,15 @@ static struct fb_rule **place(struct fb_rules *rules, const char *name)
 	while (*at && strcmp((*at)->name, name) != 0)
 		at = &(*at)->next;
 	return at;
+}
+
+/* The requests that it holds go on. */
+static void retire(struct fb_rules *rules, struct fb_rule *rule)
+{
+	rule->removed = true;
+	if (rules->cluster)
+		fb_server_wake(rules->cluster->server, rule);
+	fb_rule_unref(rule);
 }
 
 /* A rule without a name gets one that nobody has. False without memory. */
@@ -71,7 +76,7 @@ int fb_rules_put(struct fb_rules *rules, const char *name, struct kt_obj *json)
 		return json->err->code;
 	if (name && rule->name && strcmp(rule->name, name) != 0) {
 		kt_obj_fail(json, "name", KT_ERANGE, "the rule is put as \"%.100s\"", name);
-		fb_rule_free(rule);
+		fb_rule_unref(rule);
 		return json->err->code;
 	}
 	if (name && !rule->name)
@@ -82,13 +87,14 @@ int fb_rules_put(struct fb_rules *rules, const char *name, struct kt_obj *json)
 		old = *at;
 		rule->next = old ? old->next : NULL;
 		*at = rule;
+		rules->used = true;
 	} else {
 		kt_obj_fail(json, NULL, KT_ENOMEM, "out of memory");
 		old = rule;
 	}
 	pthread_mutex_unlock(&rules->lock);
 	if (old)
-		fb_rule_free(old);
+		retire(rules, old);
 	return json->err->code;
 }
 
@@ -103,8 +109,48 @@ bool fb_rules_delete(struct fb_rules *rules, const char *name)
 		*at = rule->next;
 	pthread_mutex_unlock(&rules->lock);
 	if (rule)
-		fb_rule_free(rule);
+		retire(rules, rule);
 	return rule != NULL;
+}
+
+void fb_rules_clear(struct fb_rules *rules)
+{
+	pthread_mutex_lock(&rules->lock);
+	while (rules->first) {
+		struct fb_rule *rule = rules->first;
+
+		rules->first = rule->next;
+		retire(rules, rule);
+	}
+	pthread_mutex_unlock(&rules->lock);
+}
+
+bool fb_rules_release(struct fb_rules *rules, const char *name, int64_t count)
+{
+	struct fb_rule *rule;
+
+	pthread_mutex_lock(&rules->lock);
+	rule = *place(rules, name);
+	if (rule) {
+		rule->released = count < rule->tickets - rule->released ? rule->released + count : rule->tickets;
+		fb_server_wake(rules->cluster->server, rule);
+	}
+	pthread_mutex_unlock(&rules->lock);
+	return rule != NULL;
+}
+
+static bool only_changes_responses(const struct fb_rule *rule)
+{
+	for (int i = 0; i < FB_NACTIONS; i++)
+		if (rule->actions[i].given && i != FB_ACT_throttle && i != FB_ACT_set && i != FB_ACT_edits)
+			return false;
+	return true;
+}
+
+void fb_rule_settle(struct fb_rule *rule, bool changed)
+{
+	if (only_changes_responses(rule))
+		atomic_fetch_add(changed ? &rule->hits : &rule->skipped, 1);
 }
 
 static json_t *to_json(const struct fb_rule *rule)
@@ -114,6 +160,10 @@ static json_t *to_json(const struct fb_rule *rule)
 	json_object_set_new(json, "name", json_string(rule->name));
 	json_object_set_new(json, "seen", json_integer(rule->seen));
 	json_object_set_new(json, "hits", json_integer(rule->hits));
+	if (rule->actions[FB_ACT_hold].given || rule->actions[FB_ACT_hold_response].given)
+		json_object_set_new(json, "held", json_integer(rule->held));
+	if (only_changes_responses(rule))
+		json_object_set_new(json, "skipped", json_integer(rule->skipped));
 	return json;
 }
 
@@ -142,26 +192,6 @@ json_t *fb_rules_get(struct fb_rules *rules, const char *name)
 
 /* ---- matching ---- */
 
-static bool about_topic(const struct fb_request *req, const char *name)
-{
-	struct fb_wanted_topic want;
-
-	if (!req->body)
-		return false;
-	want = fb_want_topic(req->cluster, name);
-	return fb_mentions(kw_request(req->api->key)->root, req->body, &want);
-}
-
-static bool client_matches(const struct fb_rule *rule, struct kw_str id)
-{
-	char text[256];
-
-	if (!rule->client_id)
-		return true;
-	snprintf(text, sizeof text, "%.*s", id.n < 0 ? 0 : id.n, id.n < 0 ? "" : id.s);
-	return fnmatch(rule->client_id, text, 0) == 0;
-}
-
 /* xorshift64*: the seed decides, not the C library. */
 static double dice(struct fb_rules *rules)
 {
@@ -171,39 +201,64 @@ static double dice(struct fb_rules *rules)
 	return (double)((rules->random * 2685821657736338717u) >> 11) / 9007199254740992.0;
 }
 
-static bool matches(struct fb_rules *rules, struct fb_rule *rule, const struct fb_request *req)
+static bool is_spent(const struct fb_rule *rule)
 {
-	if ((rule->api != FB_ANY && rule->api != req->api->key) ||
-	    (rule->version != FB_ANY && rule->version != req->version) ||
-	    (rule->node != FB_ANY && rule->node != req->node->id) || !client_matches(rule, req->header->clientId) ||
-	    (rule->principal && fnmatch(rule->principal, req->session->principal.data, 0) != 0) ||
-	    (rule->topic && !about_topic(req, rule->topic)))
+	return (rule->times && rule->tickets - rule->skipped >= rule->times) || (rule->nth && rule->seen > rule->nth);
+}
+
+static bool matches(struct fb_rules *rules, struct fb_rule *rule, struct fb_request *req)
+{
+	if (!fb_rule_matches_client(rule, req) || !fb_rule_matches_body(rule, req))
 		return false;
 	rule->seen++;
-	if ((rule->nth && rule->seen != rule->nth) || (rule->every && rule->seen % rule->every != 0) ||
-	    (rule->times && rule->hits >= rule->times))
+	if (is_spent(rule) || rule->seen < rule->nth || (rule->every && rule->seen % rule->every != 0))
 		return false;
 	return rule->probability >= 1 || dice(rules) < rule->probability;
 }
 
-struct fb_action fb_rules_match(struct fb_rules *rules, const struct fb_request *req)
+/* An incremental Fetch does not name its partitions. While a rule selects partitions for this client, the broker
+ * therefore declines fetch sessions, as one with a full cache does. True if the request is within a session. */
+static bool decline_session(const struct fb_rules *rules, struct fb_request *req)
 {
-	struct fb_action action = {.kind = FB_ACT_NONE};
+	struct kw_FetchRequest *body = (struct kw_FetchRequest *)req->body;
 
-	pthread_mutex_lock(&rules->lock);
-	for (struct fb_rule *rule = rules->first; rule; rule = rule->next) {
-		if (matches(rules, rule, req)) {
-			rule->hits++;
-			action = rule->action;
-			break;
-		}
+	for (const struct fb_rule *rule = rules->first; rule; rule = rule->next) {
+		bool selects = rule->selectors && !(rule->selectors & ~(unsigned)(FB_ROLE_TOPIC | FB_ROLE_PARTITION));
+
+		if (!selects || is_spent(rule) || !fb_rule_matches_client(rule, req))
+			continue;
+		if (body->sessionEpoch == 0)
+			body->sessionEpoch = -1;
+		return body->sessionEpoch > 0;
 	}
+	return false;
+}
+
+static void take_hit(struct fb_rules *rules, struct fb_rule *rule, struct fb_hit *hit)
+{
+	rule->refs++;
+	rule->hits += !only_changes_responses(rule);
+	hit->rule = rule;
+	hit->ticket = ++rule->tickets;
+	if (rule->actions[FB_ACT_delay].jitter_ms || rule->actions[FB_ACT_delay_response].jitter_ms)
+		hit->jitter = dice(rules);
+}
+
+void fb_rules_match(struct fb_rules *rules, struct fb_request *req, struct fb_hit *hit)
+{
+	if (!rules->used)
+		return;
+	pthread_mutex_lock(&rules->lock);
+	hit->ends_session = req->api->key == KW_API_Fetch && decline_session(rules, req);
+	for (struct fb_rule *rule = rules->first; rule && !hit->rule && !hit->ends_session; rule = rule->next)
+		if (matches(rules, rule, req))
+			take_hit(rules, rule, hit);
 	pthread_mutex_unlock(&rules->lock);
-	return action;
 }
 
 size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size)
 {
+	const struct fb_scheduler_status events = fb_scheduler_status(rules->cluster->scheduler);
 	size_t n = 0, at = 0;
 
 	text[0] = '\0';
@@ -221,5 +276,8 @@ size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size)
 					       (long long)(exact ? rule->expect_hits : rule->expect_at_least));
 	}
 	pthread_mutex_unlock(&rules->lock);
-	return n;
+	if (events.failed && at < size)
+		snprintf(text + at, size - at, "%sa cluster event failed: %s", at ? "; " : "", events.last_error);
+	kt_clean(text);
+	return n + (events.failed > 0);
 }

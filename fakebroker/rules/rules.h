@@ -8,28 +8,17 @@
 #include "lib/text/json.h"
 
 struct fb_rules;
+struct fb_rule;
 
-/* X(symbol, name, help) */
-#define FB_ACTIONS(X)                                                                          \
-	X(FB_ACT_ERROR, "error", "answer with an error code everywhere and change nothing")    \
-	X(FB_ACT_DELAY, "delay", "wait before the request is handled")                         \
-	X(FB_ACT_CLOSE, "close", "close the connection without an answer")
-
-enum fb_action_kind {
-#define FB_X(sym, name, help) sym,
-	FB_ACTIONS(FB_X)
-#undef FB_X
-	FB_ACT_NONE,
-};
-
-struct fb_action {
-	enum fb_action_kind kind;
-	int16_t error;             /* FB_ACT_ERROR */
-	int64_t delay_ms;          /* FB_ACT_DELAY */
+struct fb_hit {
+	struct fb_rule *rule;      /* a reference; NULL if none matched */
+	int64_t ticket;            /* counts the rule's matches, for releasing them in order */
+	double jitter;             /* in [0, 1), from the seed */
+	bool ends_session;         /* without a rule: the Fetch must get FETCH_SESSION_ID_NOT_FOUND */
 };
 
 /* For the cluster's requests; it must outlive the rules. */
-struct fb_rules *fb_rules_new(const struct fb_cluster *cluster, uint64_t seed);
+struct fb_rules *fb_rules_new(struct fb_cluster *cluster, uint64_t seed);
 void fb_rules_free(struct fb_rules *rules);
 /* Adds the rule {"name", "match": {...}, "action": {...}, "expect": {...}}, see docs/rules.md, or replaces the one
  * of that name. name NULL: as the rule says; if it says nothing either, it gets one. Returns 0 or the code of json's
@@ -40,9 +29,12 @@ bool fb_rules_delete(struct fb_rules *rules, const char *name);
 json_t *fb_rules_json(struct fb_rules *rules);
 /* One rule, NULL if there is none of that name. */
 json_t *fb_rules_get(struct fb_rules *rules, const char *name);
-/* What to do with a parsed request: the first rule that matches. Counts the hit. Any thread. */
-struct fb_action fb_rules_match(struct fb_rules *rules, const struct fb_request *req);
-/* Rules whose "expect" was not met: number, and their names and counts in text. */
+/* Fills a zeroed hit with the first rule that matches a parsed request. Any thread. */
+void fb_rules_match(struct fb_rules *rules, struct fb_request *req, struct fb_hit *hit);
+/* Lets the oldest `count` requests that the rule matched so far pass its hold. False if there is no such rule. */
+bool fb_rules_release(struct fb_rules *rules, const char *name, int64_t count);
+void fb_rules_clear(struct fb_rules *rules);
+/* Rules whose "expect" was not met, and a failed event: number, and their names and counts in text. */
 size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size);
 
 #endif

@@ -47,6 +47,9 @@ int kw_edit_apply(struct kw_editing *editing, struct kt_obj *obj);
  * needs no _fini, but its map is gone. Errors as above, err->path like "edits[0].at". Whatever cannot be read of the
  * frame has no paths. */
 int kw_edit_frame(json_t *edits, struct kw_buf *frame, struct kw_editing *result, struct kt_err *err);
+/* The same for a response frame of this API and version. */
+int kw_edit_response(json_t *edits, int api, int version, struct kw_buf *frame, struct kw_editing *result,
+		     struct kt_err *err);
 
 /* Are the edits well formed, as far as can be told without the bytes? KT_EUNKNOWN, KT_ETYPE; err->path as above. */
 int kw_edits_check(json_t *edits, struct kt_err *err);

@@ -284,11 +284,13 @@ static void write_size(struct kw_editing *editing)
 	kw_wr32(frame->p, (uint32_t)size);
 }
 
-/* The size field is a field like others, so that it can be edited, too. */
-static bool map_frame(struct kw_editing *editing)
+/* The size field is a field like others, so that it can be edited, too. A negative api means a request. */
+static bool map_frame(struct kw_editing *editing, int api, int version)
 {
 	struct kw_buf *frame = editing->buf;
 	struct kw_span *span;
+	const uint8_t *p;
+	int rc;
 
 	editing->map.base = frame->p;
 	if (frame->n < SIZE_FIELD)
@@ -299,11 +301,19 @@ static bool map_frame(struct kw_editing *editing)
 	span->end += SIZE_FIELD;
 	span->type = KW_INT32;
 	/* What cannot be read has no fields, and an edit that names one says so. */
-	return kw_map_request(&editing->map, frame->p + SIZE_FIELD, frame->n - SIZE_FIELD, NULL, NULL) != KT_ENOMEM &&
-	       kw_map_record_fields(&editing->map);
+	p = frame->p + SIZE_FIELD;
+	rc = api < 0 ? kw_map_request(&editing->map, p, frame->n - SIZE_FIELD, NULL, NULL)
+		     : kw_map_response(&editing->map, api, version, p, frame->n - SIZE_FIELD, NULL, NULL);
+	return rc != KT_ENOMEM && kw_map_record_fields(&editing->map);
 }
 
 int kw_edit_frame(json_t *edits, struct kw_buf *frame, struct kw_editing *result, struct kt_err *err)
+{
+	return kw_edit_response(edits, -1, 0, frame, result, err);
+}
+
+int kw_edit_response(json_t *edits, int api, int version, struct kw_buf *frame, struct kw_editing *result,
+		     struct kt_err *err)
 {
 	struct kw_arena arena;
 	struct kt_err own = {0};
@@ -315,7 +325,7 @@ int kw_edit_frame(json_t *edits, struct kw_buf *frame, struct kw_editing *result
 	*result = (struct kw_editing){.buf = frame, .frame = true, .map.arena = &arena};
 	kw_arena_init(&arena, 0);
 	open_edits(&arr, edits, err);
-	if (!map_frame(result))
+	if (!map_frame(result, api, version))
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	while (kt_arr_object(&arr, &obj))
 		kw_edit_apply(result, &obj);

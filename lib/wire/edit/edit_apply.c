@@ -481,6 +481,11 @@ void kw_edit_header_version(struct kw_editing *editing, struct kt_obj *obj)
 		kt_obj_fail(obj, NULL, KT_ETYPE, "the frame has no header that can be read");
 		return;
 	}
+	if (!kw_map_find(&editing->map, "header.requestApiKey") && version > 0) {   /* a response: no client id */
+		if (!tags)
+			kw_splice(editing, obj, id->end, 0, no_tags, sizeof no_tags);
+		return;
+	}
 	if (version < 2 && tags)
 		kw_splice(editing, obj, tags->start, tags->end - tags->start, NULL, 0);
 	end = client ? client->end : id->end;

@@ -1,0 +1,219 @@
+#include "fakebroker/rules/actions.h"
+
+#include "fakebroker/rules/events.h"
+#include "fakebroker/rules/rule.h"
+#include "lib/text/near.h"
+#include "lib/wire/edit.h"
+#include "lib/wire/errors.h"
+#include "lib/wire/fields.h"
+
+enum { MAX_DELAY_MS = 86400000 };
+
+/* The member that is being read. */
+struct member {
+	struct kt_obj *obj;
+	const char *name;
+	json_t *json;
+	struct fb_rule *rule;
+	struct fb_cluster *cluster;
+};
+
+static bool needs_api(const struct member *m)
+{
+	if (m->rule->api == FB_ANY)
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "needs match.api");
+	return m->rule->api != FB_ANY;
+}
+
+static void read_flag(const struct member *m, struct fb_action *out)
+{
+	if (kt_obj_bool(m->obj, m->name, &out->given) && !out->given)
+		kt_obj_fail(m->obj, m->name, KT_ERANGE, "only true makes sense");
+}
+
+static void read_duration(const struct member *m, struct fb_action *out)
+{
+	struct kt_obj obj;
+
+	if (!json_is_object(m->json)) {
+		kt_obj_int64(m->obj, m->name, 0, MAX_DELAY_MS, &out->ms);
+		return;
+	}
+	kt_obj_object(m->obj, m->name, &obj);
+	kt_obj_need(&obj, "ms", NULL);
+	kt_obj_int64(&obj, "ms", 0, MAX_DELAY_MS, &out->ms);
+	kt_obj_int64(&obj, "jitterMs", 0, MAX_DELAY_MS, &out->jitter_ms);
+	kt_obj_done(&obj);
+}
+
+static void read_size(const struct member *m, struct fb_action *out)
+{
+	kt_obj_int64(m->obj, m->name, 0, INT32_MAX, &out->bytes);
+}
+
+static void read_pace(const struct member *m, struct fb_action *out)
+{
+	struct kt_obj obj;
+
+	kt_obj_object(m->obj, m->name, &obj);
+	kt_obj_need(&obj, "bytes", "ms", NULL);
+	kt_obj_int64(&obj, "bytes", 1, INT32_MAX, &out->bytes);
+	kt_obj_int64(&obj, "ms", 0, MAX_DELAY_MS, &out->ms);
+	kt_obj_done(&obj);
+}
+
+static void read_error(const struct member *m, struct fb_action *out)
+{
+	const char *name;
+	struct kt_near near;
+	int code;
+
+	if (!kt_obj_str(m->obj, m->name, &name))
+		return;
+	if (kw_error_code(name, &code) == 0) {
+		if (code == KW_ERR_NONE)
+			kt_obj_fail(m->obj, m->name, KT_ERANGE, "NONE is no error: a rule cannot ask for success");
+		out->error = (int16_t)code;
+		return;
+	}
+	kt_near_init(&near, name);
+#define X(known, number) kt_near_offer(&near, #known);
+#include "lib/wire/errors.def"
+#undef X
+	kt_obj_fail(m->obj, m->name, KT_EUNKNOWN, "Kafka has no error \"%.60s\"%s%s%s", name,
+		    near.best ? "; did you mean \"" : "", near.best ? near.best : "", near.best ? "\"?" : "");
+}
+
+static void read_ack(const struct member *m, struct fb_action *out)
+{
+	static const int writes[] = {
+		KW_API_Produce,		KW_API_OffsetCommit,	 KW_API_TxnOffsetCommit, KW_API_OffsetDelete,
+		KW_API_Heartbeat,	KW_API_LeaveGroup,	 KW_API_DeleteGroups,	 KW_API_AddPartitionsToTxn,
+		KW_API_AddOffsetsToTxn, KW_API_EndTxn,		 KW_API_WriteTxnMarkers, KW_API_CreateTopics,
+		KW_API_DeleteTopics,	KW_API_CreatePartitions, KW_API_AlterConfigs,	 KW_API_IncrementalAlterConfigs,
+		KW_API_UpdateFeatures,
+	};
+
+	read_flag(m, out);
+	for (size_t i = 0; i < sizeof writes / sizeof *writes; i++)
+		if (writes[i] == m->rule->api)
+			return;
+	if (needs_api(m))
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "the response of %s is no plain acknowledgement",
+			    kw_api_name(m->rule->api));
+}
+
+static void read_throttle(const struct member *m, struct fb_action *out)
+{
+	const struct kw_msg *msg = kw_response(m->rule->api);
+	const struct kw_field *field = msg ? kw_field_find(msg->root, "throttleTimeMs") : NULL;
+
+	kt_obj_int64(m->obj, m->name, 0, INT32_MAX, &out->ms);
+	if (msg && (!field || (m->rule->version != FB_ANY && !kw_field_exists(field, m->rule->version))))
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "%s has no throttleTimeMs%s", msg->name,
+			    field ? " in this version" : "");
+}
+
+static void read_fields(const struct member *m, struct fb_action *out)
+{
+	struct kt_obj obj;
+
+	if (needs_api(m) && kt_obj_object(m->obj, m->name, &obj))
+		out->fields = fb_fields_read(&obj, kw_response(m->rule->api), m->rule->version, &m->rule->arena);
+}
+
+/* Fields inside record batches are known only when the response is there. */
+static void check_position(const struct member *m, struct kt_obj *edit, const char *name, const json_t *position)
+{
+	const char *path = json_string_value(position), *rest;
+	struct kt_err why = {0};
+	struct fb_field field = {0};
+
+	for (size_t i = 0; i < json_array_size(position); i++)
+		check_position(m, edit, name, json_array_get(position, i));
+	if (!path || !*path || strcmp(path, "size") == 0)
+		return;
+	if (strncmp(path, "header.", strlen("header.")) == 0)
+		fb_field_resolve(&field, &kw_msg_ResponseHeader, path + strlen("header."), &rest, &why);
+	else if (needs_api(m))
+		fb_field_resolve(&field, kw_response(m->rule->api), path, &rest, &why);
+	for (int i = 0; i + 1 < field.depth; i++)
+		if (kw_field_is_array(field.steps[i].field) && field.steps[i].index == FB_ALL_ELEMENTS)
+			kt_fail(&why, KT_ESYNTAX, "an edit needs an index: %s[0]", field.steps[i].field->name);
+	if (why.code)
+		kt_obj_fail(edit, name, why.code, "%s", why.text);
+}
+
+static void read_edits(const struct member *m, struct fb_action *out)
+{
+	struct kt_err why = {0};
+	struct kt_arr edits;
+	struct kt_obj edit;
+	char path[600];
+
+	out->json = m->json;
+	if (kt_obj_array(m->obj, m->name, &edits) && kw_edits_check(m->json, &why)) {
+		snprintf(path, sizeof path, "%s.%s", m->obj->path, why.path);
+		kt_json_fail(m->obj->doc, path, m->obj->err, why.code, "%s", why.text);
+	}
+	while (kt_arr_object(&edits, &edit)) {
+		check_position(m, &edit, "at", json_object_get(edit.json, "at"));
+		check_position(m, &edit, "with", json_object_get(edit.json, "with"));
+	}
+}
+
+static void read_events(const struct member *m, struct fb_action *out)
+{
+	struct kt_arr events;
+	struct kt_obj event;
+
+	out->json = m->json;
+	kt_obj_array(m->obj, m->name, &events);
+	while (kt_arr_object(&events, &event))
+		fb_event_check(m->cluster, &event);
+}
+
+static const struct row {
+	const char *name;
+	void (*read)(const struct member *m, struct fb_action *out);
+	unsigned flags;
+	const char *example, *help;
+} rows[] = {
+#define FB_ACTION(symbol, name, value, flags, example, help) {name, read_##value, flags, example, help},
+#define FB_STAGE(symbol)
+#include "fakebroker/rules/actions.def"
+};
+
+/* Would one of the two have no effect? */
+static bool conflict(const struct row *earlier, const struct row *later)
+{
+	return (earlier->flags & FB_ENDS) || (earlier->flags & later->flags & FB_DECIDES) ||
+	       ((earlier->flags & FB_RESPONDS) && (later->flags & FB_ENDS));
+}
+
+void fb_actions_read(struct kt_obj *obj, struct fb_rule *rule, struct fb_cluster *cluster)
+{
+	for (int i = 0; i < FB_NACTIONS; i++) {
+		const struct member m = {obj, rows[i].name, kt_obj_any(obj, rows[i].name), rule, cluster};
+
+		if (!m.json)
+			continue;
+		rule->actions[i].given = true;
+		rows[i].read(&m, &rule->actions[i]);
+		for (int k = 0; k < i; k++)
+			if (rule->actions[k].given && conflict(&rows[k], &rows[i]))
+				kt_obj_fail(obj, m.name, KT_ERANGE, "cannot be combined with \"%s\"", rows[k].name);
+	}
+	if (kt_obj_done(obj) == 0 && json_object_size(obj->json) == 0)
+		kt_obj_fail(obj, NULL, KT_ERANGE, "at least one action is expected; see fakebroker --list actions");
+}
+
+json_t *fb_actions_json(void)
+{
+	json_t *list = json_array();
+
+	for (const struct row *row = rows; row < rows + FB_NACTIONS; row++)
+		json_array_append_new(list, json_pack("{s:s, s:s, s:s}", "name", row->name, "example", row->example,
+						      "help", row->help));
+	return list;
+}

@@ -1,0 +1,312 @@
+#include "fakebroker/rules/events.h"
+
+#include <stdlib.h>
+
+#include "fakebroker/cluster/failover.h"
+#include "fakebroker/cluster/metadata_records.h"
+#include "fakebroker/group/groups.h"
+#include "fakebroker/rules/rule.h"
+
+/* Each event has one function, which reads its members and then acts if is_ready(). */
+struct event {
+	struct fb_cluster *cluster;
+	struct kt_obj obj;
+	bool applies;
+	struct kt_err err; /* of acting */
+};
+
+static bool is_ready(struct event *e)
+{
+	return kt_obj_done(&e->obj) == 0 && e->applies;
+}
+
+static struct kw_str read_text(struct event *e, const char *name)
+{
+	const char *text = NULL;
+
+	kt_obj_need(&e->obj, name, NULL);
+	kt_obj_str(&e->obj, name, &text);
+	return kw_str(text);
+}
+
+static int read_partition(struct event *e)
+{
+	int index = 0;
+
+	kt_obj_int(&e->obj, "partition", 0, INT32_MAX, &index);
+	return index;
+}
+
+static int broker_count(const struct event *e)
+{
+	return (int)e->cluster->nnodes - 1;
+}
+
+static int read_node(struct event *e)
+{
+	int id = 0;
+
+	kt_obj_need(&e->obj, "node", NULL);
+	kt_obj_int(&e->obj, "node", 1, broker_count(e), &id);
+	return id;
+}
+
+/* ---- partitions and groups ---- */
+
+static void move_leader(struct event *e)
+{
+	struct kw_str topic = read_text(e, "topic");
+	int index = read_partition(e), node = json_is_null(kt_obj_any(&e->obj, "node")) ? FB_NO_LEADER : read_node(e);
+
+	if (is_ready(e))
+		fb_move_leader(e->cluster, topic, index, node, &e->err);
+}
+
+static void move_coordinator(struct event *e)
+{
+	bool of_group = !kt_obj_any(&e->obj, "transactionalId");
+	struct kw_str key = read_text(e, of_group ? "group" : "transactionalId");
+	int node = read_node(e);
+
+	if (is_ready(e))
+		fb_move_coordinator(e->cluster, of_group ? FB_GROUP_COORDINATOR : FB_TRANSACTION_COORDINATOR, key, node,
+				    &e->err);
+}
+
+static void set_isr(struct event *e)
+{
+	struct kw_str topic = read_text(e, "topic");
+	int index = read_partition(e), ids[FB_MAX_NODES + 1];
+	struct fb_ids isr = {ids, 0};
+	struct kt_arr list;
+
+	kt_obj_need(&e->obj, "isr", NULL);
+	kt_obj_array(&e->obj, "isr", &list);
+	while (isr.n <= FB_MAX_NODES && kt_arr_int(&list, 1, broker_count(e), &ids[isr.n]))
+		isr.n++;
+	if (is_ready(e))
+		fb_set_isr(e->cluster, topic, index, &isr, &e->err);
+}
+
+static void elect_unclean(struct event *e)
+{
+	struct kw_str topic = read_text(e, "topic");
+	int index = read_partition(e), node = read_node(e);
+	int64_t offset = 0;
+
+	kt_obj_need(&e->obj, "truncateTo", NULL);
+	kt_obj_int64(&e->obj, "truncateTo", 0, INT64_MAX, &offset);
+	if (is_ready(e))
+		fb_elect_unclean(e->cluster, topic, index, node, offset, &e->err);
+}
+
+static void rebalance(struct event *e)
+{
+	struct kw_str group = read_text(e, "group");
+
+	if (is_ready(e))
+		fb_groups_rebalance(e->cluster, group, &e->err);
+}
+
+/* ---- configs ---- */
+
+static void read_config(struct kt_obj *obj, struct fb_node_changes *out)
+{
+	struct kt_obj config;
+	const char *name;
+
+	*out = (struct fb_node_changes){0};
+	if (!kt_obj_object(obj, "config", &config))
+		return;
+	out->changes = calloc(json_object_size(config.json) + 1, sizeof *out->changes);
+	if (!out->changes)
+		kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");
+	while (out->changes && kt_obj_each(&config, &name)) {
+		const char *value = NULL;
+
+		if (!*name)
+			kt_obj_fail(&config, name, KT_ERANGE, "a configuration has a name");
+		if (!json_is_null(json_object_get(config.json, name)))
+			kt_obj_config(&config, name, &value);
+		out->changes[out->n++] = (struct fb_static_change){kw_str(name), kw_str(value)};
+	}
+}
+
+static void store_configs(struct event *e, enum fb_scope scope, struct kw_str resource,
+			  const struct fb_node_changes *config)
+{
+	struct fb_change *changes = calloc(config->n + 1, sizeof *changes);
+
+	for (size_t i = 0; changes && i < config->n; i++)
+		changes[i] =
+			(struct fb_change){(int8_t)scope, resource, config->changes[i].name, config->changes[i].value};
+	pthread_rwlock_wrlock(&e->cluster->lock);
+	if (!changes)
+		kt_fail(&e->err, KT_ENOMEM, "out of memory");
+	else if (scope == FB_TOPIC && !fb_topic_find(e->cluster, resource))
+		kt_fail(&e->err, KT_EUNKNOWN, "topic %s does not exist", resource.s);
+	else
+		fb_cluster_configure(e->cluster, changes, config->n, &e->err);
+	fb_wrote(e->cluster);
+	pthread_rwlock_unlock(&e->cluster->lock);
+	free(changes);
+}
+
+static void seed_configs(struct event *e)
+{
+	enum fb_scope scope = kt_obj_any(&e->obj, "topic")   ? FB_TOPIC
+			      : kt_obj_any(&e->obj, "group") ? FB_GROUP
+							     : FB_BROKER;
+	struct fb_node_changes config;
+	struct kw_str resource;
+	char id[12] = "";
+
+	if (scope == FB_BROKER && kt_obj_any(&e->obj, "node"))
+		snprintf(id, sizeof id, "%d", read_node(e));
+	resource = scope == FB_BROKER ? kw_str(id) : read_text(e, scope == FB_TOPIC ? "topic" : "group");
+	kt_obj_need(&e->obj, "config", NULL);
+	read_config(&e->obj, &config);
+	for (size_t i = 0; scope == FB_TOPIC && i < config.n; i++)
+		if (!fb_configdef_find(e->cluster->defs, scope, config.changes[i].name))
+			kt_obj_fail(&e->obj, "config", KT_EUNKNOWN, "unknown topic config %s",
+				    config.changes[i].name.s);
+	if (is_ready(e))
+		store_configs(e, scope, resource, &config);
+	free(config.changes);
+}
+
+/* ---- brokers ---- */
+
+static void cap_api_versions(struct event *e)
+{
+	int key, node = kt_obj_any(&e->obj, "node") ? read_node(e) : 0, max = -1;
+
+	kt_obj_need(&e->obj, "api", "max", NULL);
+	key = fb_api_read(&e->obj);
+	if (fb_api_find(key) && !json_is_null(kt_obj_any(&e->obj, "max")))
+		kt_obj_int(&e->obj, "max", fb_api_versions_in(e->cluster->release, fb_api_find(key)).min, INT8_MAX,
+			   &max);
+	if (!is_ready(e))
+		return;
+	for (size_t i = 0; i < e->cluster->nnodes; i++)
+		if (!node || e->cluster->nodes[i].id == node)
+			e->cluster->nodes[i].version_limit[key] = (uint8_t)(max + 1);
+}
+
+void fb_node_changes_read(struct kt_obj *obj, struct fb_node_changes *out)
+{
+	const char *name;
+
+	read_config(obj, out);
+	if (!kt_obj_str(obj, "release", &name))
+		return;
+	out->release = fb_release_find(name);
+	if (!out->release || !out->release->verified)
+		kt_obj_fail(obj, "release", KT_EUNKNOWN, "no verified release %s; see fakebroker --list releases",
+			    name);
+}
+
+static void stop_node(struct event *e)
+{
+	struct fb_node *node = fb_cluster_node(e->cluster, read_node(e));
+	bool held;
+
+	if (is_ready(e))
+		fb_node_stop(e->cluster, node, &held, &e->err);
+}
+
+static void start(struct event *e, bool stops_first)
+{
+	struct fb_node *node = fb_cluster_node(e->cluster, read_node(e));
+	struct fb_node_changes changes;
+	bool held;
+
+	fb_node_changes_read(&e->obj, &changes);
+	for (size_t i = 0; i < changes.n && !e->err.code; i++)
+		fb_static_check_change(e->cluster, &changes.changes[i], &e->err);
+	if (is_ready(e) && !e->err.code && (!stops_first || fb_node_stop(e->cluster, node, &held, &e->err) == 0))
+		fb_node_start(e->cluster, node, &changes, &e->err);
+	free(changes.changes);
+}
+
+static void start_node(struct event *e)
+{
+	start(e, false);
+}
+
+static void restart_node(struct event *e)
+{
+	start(e, true);
+}
+
+/* ---- the table ---- */
+
+static const struct kind {
+	const char *name;
+	void (*handle)(struct event *e);
+	const char *example, *help;
+} kinds[] = {
+	{"moveLeader", move_leader, "{\"topic\": \"t\", \"partition\": 0, \"node\": 2}",
+	 "Elect a leader in a new epoch; a null node takes the partition offline"},
+	{"moveCoordinator", move_coordinator, "{\"group\": \"g\", \"node\": 2}",
+	 "Move the coordinator of a group or transactionalId"},
+	{"setIsr", set_isr, "{\"topic\": \"t\", \"partition\": 0, \"isr\": [2]}",
+	 "Shrink or expand the ISR, until a broker starts"},
+	{"uncleanElection", elect_unclean, "{\"topic\": \"t\", \"partition\": 0, \"node\": 1, \"truncateTo\": 0}",
+	 "Elect a leader that lacks the batch at this offset and all later ones"},
+	{"rebalance", rebalance, "{\"group\": \"g\"}", "Force a group with members to rebalance"},
+	{"capApiVersions", cap_api_versions, "{\"api\": \"Produce\", \"max\": 7}",
+	 "Cap the advertised version on one node or all; a null max lifts the cap"},
+	{"seedConfigs", seed_configs, "{\"topic\": \"t\", \"config\": {\"segment.bytes\": 1024}}",
+	 "Store unvalidated configs for a topic, group, node or all brokers"},
+	{"stopNode", stop_node, "{\"node\": 2}", "Stop a broker"},
+	{"startNode", start_node, "{\"node\": 2, \"config\": {\"num.partitions\": 3}}",
+	 "Start a broker, optionally with another static config or release"},
+	{"restartNode", restart_node, "{\"node\": 2, \"release\": \"4.1\"}", "Stop a broker, then start it likewise"},
+};
+
+enum { NKINDS = sizeof kinds / sizeof *kinds };
+
+static int handle(struct fb_cluster *cluster, struct kt_obj *event, bool applies)
+{
+	struct event e = {.cluster = cluster, .applies = applies};
+	const struct kind *kind = NULL;
+	int given = 0;
+
+	for (size_t i = 0; i < NKINDS; i++) {
+		if (kt_obj_any(event, kinds[i].name)) {
+			kind = &kinds[i];
+			given++;
+		}
+	}
+	if (kt_obj_done(event))
+		return event->err->code;
+	if (given != 1)
+		return kt_obj_fail(event, NULL, KT_ERANGE,
+				   "exactly one event is expected; see fakebroker --list events");
+	if (kt_obj_object(event, kind->name, &e.obj))
+		kind->handle(&e);
+	if (e.err.code)
+		kt_obj_fail(event, kind->name, e.err.code, "%s", e.err.text);
+	return event->err->code;
+}
+
+int fb_event_check(struct fb_cluster *cluster, struct kt_obj *event)
+{
+	return handle(cluster, event, false);
+}
+
+int fb_event_run(struct fb_cluster *cluster, struct kt_obj *event)
+{
+	return handle(cluster, event, true);
+}
+
+json_t *fb_events_json(void)
+{
+	json_t *list = json_array();
+
+	for (const struct kind *kind = kinds; kind < kinds + NKINDS; kind++)
+		json_array_append_new(list, json_pack("{s:s, s:s, s:s}", "name", kind->name, "example", kind->example,
+						      "help", kind->help));
+	return list;
+}

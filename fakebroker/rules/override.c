@@ -1,0 +1,134 @@
+/* Two APIs need the backend even when all targets fail: Metadata must still list the brokers, and an incremental Fetch
+ * does not name its partitions. Neither changes any data, so their results are overwritten afterwards. */
+#include "fakebroker/rules/override.h"
+
+#include "fakebroker/request/results.h"
+#include "lib/wire/errors.h"
+
+enum { RECORD_ERRORS_MAX = 1000 };
+
+typedef struct kw_ProduceResponse_PartitionProduceResponse produce_result;
+
+static const void *without_auto_creation(struct fb_request *req)
+{
+	struct kw_MetadataRequest *copy = kw_alloc(&req->arena, sizeof *copy);
+
+	if (copy) {
+		*copy = *(const struct kw_MetadataRequest *)req->body;
+		copy->allowAutoTopicCreation = false;
+	}
+	return copy;
+}
+
+const void *fb_override_remainder(struct fb_request *req, const struct fb_rule *rule)
+{
+	if (req->api->key == KW_API_Metadata)
+		return without_auto_creation(req);
+	req->immediate = req->api->key == KW_API_Fetch;
+	if (rule->selectors)
+		return fb_targets_filter(req, fb_rule_selects, rule, false);
+	return req->immediate ? req->body : NULL;
+}
+
+static void fail_metadata(struct fb_request *req, const struct fb_rule *rule, int16_t error)
+{
+	struct kw_MetadataResponse *response = req->response;
+
+	for (int32_t t = 0; t < response->topics.n; t++) {
+		struct kw_MetadataResponse_MetadataResponseTopic *topic = &response->topics.v[t];
+		const struct fb_target target = {FB_ROLE_TOPIC, .topic = topic->name};
+
+		if (rule->selectors && !fb_rule_admits(req, &target, rule))
+			continue;
+		if (rule->partition == FB_ANY) {
+			topic->errorCode = error;
+			topic->partitions.n = 0;
+		}
+		for (int32_t p = 0; p < topic->partitions.n; p++)
+			if (topic->partitions.v[p].partitionIndex == rule->partition)
+				fb_result_fail(&kw_MetadataResponse_MetadataResponsePartition_struct,
+					       &topic->partitions.v[p], req->version, error, NULL);
+	}
+}
+
+static void fail_fetch(struct fb_request *req, int16_t error)
+{
+	struct kw_FetchResponse *response = req->response;
+
+	if (response->errorCode)
+		response->errorCode = error;
+	for (int32_t t = 0; t < response->responses.n; t++)
+		for (int32_t p = 0; p < response->responses.v[t].partitions.n; p++)
+			fb_result_fail(&kw_FetchResponse_PartitionData_struct,
+				       &response->responses.v[t].partitions.v[p], req->version, error, NULL);
+}
+
+static void add_record_errors(struct fb_request *req, const struct fb_rule *rule, const struct kw_records *records,
+			      produce_result *result)
+{
+	int32_t indexes[RECORD_ERRORS_MAX], n = fb_rule_find_records(rule, records, indexes, RECORD_ERRORS_MAX);
+
+	result->errorMessage = kw_str(kw_sprintf(&req->arena, "Rejected by rule %.100s", rule->name));
+	if (!FB_RESPONSE_ARRAY(req, result->recordErrors, kw_ProduceResponse_BatchIndexAndErrorMessage_struct, n))
+		return;
+	for (int32_t i = 0; i < n; i++) {
+		result->recordErrors.v[i].batchIndex = indexes[i];
+		result->recordErrors.v[i].batchIndexErrorMessage = result->errorMessage;
+	}
+}
+
+/* A false acknowledgement names the offset that the batch would have got. */
+static void add_offsets(struct fb_cluster *cluster, const struct kw_ProduceRequest_TopicProduceData *data,
+			produce_result *result)
+{
+	struct fb_partition *partition;
+	struct fb_topic *topic;
+
+	pthread_rwlock_rdlock(&cluster->lock);
+	topic = data->name.n > 0 ? fb_topic_find(cluster, data->name) : fb_topic_find_id(cluster, data->topicId);
+	partition = topic ? fb_topic_partition(topic, result->index) : NULL;
+	if (partition) {
+		pthread_mutex_lock(&partition->lock);
+		result->baseOffset = partition->log.logEndOffset;
+		result->logStartOffset = partition->log.logStartOffset;
+		pthread_mutex_unlock(&partition->lock);
+	}
+	pthread_rwlock_unlock(&cluster->lock);
+}
+
+static void detail_produce(struct fb_request *req, const struct fb_rule *rule, const struct kw_ProduceRequest *selected)
+{
+	for (int32_t t = 0; t < selected->topicData.n; t++) {
+		const struct kw_ProduceRequest_TopicProduceData *topic = &selected->topicData.v[t];
+
+		for (int32_t p = 0; p < topic->partitionData.n; p++) {
+			produce_result *result = fb_produce_result(req, topic, topic->partitionData.v[p].index);
+
+			if (result && result->errorCode == KW_ERR_NONE)
+				add_offsets(req->cluster, topic, result);
+			else if (result && (rule->selectors & FB_ROLE_RECORDS))
+				add_record_errors(req, rule, &topic->partitionData.v[p].records, result);
+		}
+	}
+}
+
+enum fb_outcome fb_override_results(struct fb_request *req, const struct fb_rule *rule, int16_t error)
+{
+	const void *selected = rule->selectors ? fb_targets_filter(req, fb_rule_selects, rule, true) : req->body;
+	bool by_topic = rule->selectors & (FB_ROLE_TOPIC | FB_ROLE_PARTITION | FB_ROLE_RECORDS);
+	bool whole = !rule->selectors || (!by_topic && !fb_targets_filter(req, fb_rule_selects, rule, false));
+	int key = req->api->key;
+
+	if (key == KW_API_Metadata)
+		fail_metadata(req, rule, error);
+	else if (key == KW_API_Fetch && whole)
+		fail_fetch(req, error);
+	else if (error && whole)
+		fb_request_fail(req, error, key == KW_API_SaslAuthenticate ? kw_error_name(error) : NULL);
+	else if (selected)
+		fb_results_add(req, selected, error, NULL);
+	if (key == KW_API_Produce && selected)
+		detail_produce(req, rule, selected);
+	fb_request_list_traffic(req);
+	return fb_results_outcome(req, error);
+}
