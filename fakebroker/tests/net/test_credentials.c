@@ -20,10 +20,10 @@ static int set_up(void **state)
 {
 	(void)state;
 	script_start(&(struct fb_settings){
-		.set = {.v = {"listeners=SASL_PLAINTEXT://:0", "sasl.enabled.mechanisms=SCRAM-SHA-256",
-			      "connections.max.reauth.ms=3600000"},
+		.set = {.v = (const char *[]){"listeners=SASL_PLAINTEXT://:0", "sasl.enabled.mechanisms=SCRAM-SHA-256",
+					      "connections.max.reauth.ms=3600000"},
 			.n = 3},
-		.scram = {.v = {"SCRAM-SHA-256=[name=admin,password=pw]"}, .n = 1},
+		.scram = {.v = (const char *[]){"SCRAM-SHA-256=[name=admin,password=pw]"}, .n = 1},
 	});
 	return 0;
 }
