@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/request/mutant_fields.h"
 #include "fakebroker/request/recorder.h"
 #include "fakebroker/rules/inject.h"
 #include "fakebroker/request/mutant_frames.h"
@@ -128,7 +129,7 @@ static enum fb_outcome parse_body(struct fb_request *req, size_t at)
 							       kt_err_line(&err, line, sizeof line)));
 	if (!fb_mutant(FB_M_NAMES_AS_SENT) && kw_recode_strings(kw_request(api->key), body, &req->arena))
 		return unparsed(req, "out of memory");
-	req->body = body;
+	req->body = fb_mutated() ? fb_mutate_fields(kw_request(api->key), req->version, body, &req->arena) : body;
 	return fb_mutant_refuses_request_body(req, at) ? unparsed(req, "a mutant refuses the body") : FB_REPLY;
 }
 

@@ -47,6 +47,8 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 		return j;
 	if (*seen->denied)
 		return judgement(CF_UNSUPPORTED, seen->denied);
+	if (seen->limited_field && strstr(j.reason, seen->limited_field))
+		return judgement(CF_UNSUPPORTED, seen->limit);
 	if (j.verdict == CF_FAIL && seen->throttled)
 		return judgement(CF_INCONCLUSIVE, "the request was throttled by a quota");
 	return j;

@@ -10,6 +10,8 @@
 extern const struct cf_verb cf_verbs[];
 
 enum { CF_LINKS = 6 };
+/* The ListOffsets version for the kit's own needs. A bug in a later one must not fail every case. */
+enum { CF_PLAIN_LIST_OFFSETS = 3 };
 
 /* Prefix of the reason of a case that needs --cluster-wide. */
 #define CF_NOT_CLUSTER_WIDE "cluster-wide: runs only with --cluster-wide"
@@ -18,6 +20,8 @@ enum { CF_LINKS = 6 };
 struct cf_obstacles {
 	char blocked[400];               /* why the send guard stopped a request, or "" */
 	char denied[300];                /* the ACL or policy that denied a request, or "" */
+	char limit[300];                 /* a broker limit that the request ran into */
+	const char *limited_field;       /* the response field that shows it; NULL if there was no limit */
 	int retriable;                   /* a retriable error code in the last response, or 0 */
 	bool throttled;                  /* the last response had a throttle time */
 };

@@ -153,6 +153,7 @@ static size_t end_of_batch(const struct cf_items *items, size_t first)
 static void supervise(struct cf_runner *runner, struct work *work)
 {
 	json_t *first = work->rows[0];
+	bool sanity = strcmp(cf_text(first, "family"), "sanity") == 0;
 
 	if (work->lost) {
 		json_t *suspects = json_array();
@@ -164,10 +165,13 @@ static void supervise(struct cf_runner *runner, struct work *work)
 			       sizeof runner->stopped);
 		json_decref(suspects);
 		report_rows(work);
-	} else if (strcmp(cf_text(first, "family"), "sanity") == 0 && strstr(cf_text(first, "reason"), "missing ACL")) {
+	} else if (sanity && strstr(cf_text(first, "reason"), "missing ACL")) {
 		snprintf(runner->stopped, sizeof runner->stopped,
 			 "Nothing can be tested: %s. Choose --topic-prefix, or grant the ACLs that --dry-run lists.",
 			 cf_text(first, "reason"));
+	} else if (sanity && cf_row_verdict(first) == CF_INCONCLUSIVE) {
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "The sanity case could not run, so the run stopped; --skip 'sanity.*' runs the others.");
 	}
 }
 

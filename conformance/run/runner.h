@@ -58,7 +58,7 @@ struct cf_runner {
 	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;
 	void *arg;
-	bool supervised;                     /* stop when the target is gone, or denies the sanity case */
+	bool supervised;                     /* stop when the target is gone, or the sanity case cannot run */
 	char stopped[1200];                  /* out: why a supervised run stopped, or "" */
 };
 

@@ -118,7 +118,7 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 static bool serves(struct cf_run *run, const char *name, int partitions, struct kt_err *err)
 {
 	struct cf_link *link = cf_run_link(run, "leader", name, err);
-	int version = link ? cf_link_version(link, KW_API_ListOffsets, CF_LATEST, 4, err) : -1;
+	int version = link ? cf_link_version(link, KW_API_ListOffsets, CF_LATEST, CF_PLAIN_LIST_OFFSETS, err) : -1;
 	json_t *asked, *answer = NULL, *row;
 	size_t i;
 
@@ -164,7 +164,8 @@ static int await(struct cf_run *run, const char *name, int partitions, struct kt
 	while (!serves(run, name, partitions, &why)) {
 		if (why.code == KT_EABSENT || run->obstacles.denied[0])
 			return kt_fail(err, KT_EABSENT, "%s", why.text);
-		if (kc_now_ms() > deadline || (why.code == KT_ENET && !cf_target_is_alive(run->target)))
+		if (kc_now_ms() > deadline || why.code == KT_ECORRUPT ||
+		    (why.code == KT_ENET && !cf_target_is_alive(run->target)))
 			return kt_fail(err, KT_ETIMEOUT, "topic %s has no leader that serves it: %s", name, why.text);
 		kt_err_init(&why);
 		pause_ms(POLL);

@@ -183,17 +183,23 @@ static const struct {
 	{KW_ERR_INVALID_SESSION_TIMEOUT, "sessionTimeoutMs", "group.min.session.timeout.ms<="},
 };
 
-static void check_limits(struct cf_run *run, json_t *request, int error)
+static void check_limits(struct cf_run *run, json_t *request, json_t *response)
 {
-	char need[100], why[sizeof run->obstacles.denied];
+	struct cf_obstacles *seen = &run->obstacles;
+	char need[100];
 
-	for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
-		if (limits[i].error != error)
+	for (size_t i = 0; i < sizeof limits / sizeof *limits && !seen->limited_field; i++) {
+		if (limits[i].error != cf_error_code(response))
 			continue;
 		snprintf(need, sizeof need, "setting:%s%lld", limits[i].condition,
 			 cf_integer(request, limits[i].field, 0));
-		if (!cf_target_has(run->target, need, why, sizeof why))
-			memcpy(run->obstacles.denied, why, sizeof why);
+		if (!cf_target_has(run->target, need, seen->limit, sizeof seen->limit))
+			seen->limited_field = "errorCode";
+	}
+	/* KIP-227 allows this, and Kafka does it when its session cache is full. */
+	if (cf_integer(request, "sessionEpoch", -1) == 0 && cf_integer(response, "sessionId", -1) == 0) {
+		snprintf(seen->limit, sizeof seen->limit, "the broker declined to create a fetch session");
+		seen->limited_field = "sessionId";
 	}
 }
 
@@ -219,7 +225,7 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 
 	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
 	run->obstacles.throttled = cf_integer(response, "throttleTimeMs", 0) > 0;
-	check_limits(run, link->request.body, cf_error_code(response));
+	check_limits(run, link->request.body, response);
 	if (denial)
 		describe_denial(run, &link->request, denial);
 	else if (link->request.body)

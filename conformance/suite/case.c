@@ -158,7 +158,7 @@ static int read_topics(struct cf_case *cas, struct kt_obj *obj)
 		kt_obj_int(&topic, "partitions", 1, 100, &partitions);
 		kt_obj_object(&topic, "configs", &configs);
 		while (kt_obj_each(&configs, &config))
-			kt_obj_str(&configs, config, &value);
+			kt_obj_config(&configs, config, &value);
 		kt_obj_done(&topic);
 	}
 	return obj->err->code;

@@ -1,7 +1,7 @@
 /* A case: a JSON file that proves one behaviour of a broker.
  *
- * The format is described member by member in docs/conformance.md. A case gives one instance, or one for each API
- * version that it lists; instances are what runs and what has a verdict.
+ * The format is described member by member in docs/conformance-cases.md. A case gives one instance, or one for each
+ * API version that it lists; instances are what runs and what has a verdict.
  */
 #ifndef KASSAY_CONFORMANCE_CASE_H
 #define KASSAY_CONFORMANCE_CASE_H

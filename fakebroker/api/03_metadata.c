@@ -240,7 +240,8 @@ enum fb_outcome fb_metadata(struct fb_request *req)
 {
 	const struct kw_MetadataRequest *body = req->body;
 	struct kw_MetadataResponse *response = req->response;
-	bool all = body->topics.n < 0 || (req->version == 0 && body->topics.n == 0), create, ok;
+	bool empty_is_all = req->version == 0 && !fb_mutant(FB_M_V0_EMPTY_MEANS_NONE);
+	bool all = body->topics.n < 0 || (empty_is_all && body->topics.n == 0), create, ok;
 	int16_t error = all ? 0 : judge_entries(req, body, any_id(body));
 
 	if (fb_mutant(FB_M_METADATA_NULL_NONE) && body->topics.n < 0)

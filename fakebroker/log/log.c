@@ -316,6 +316,8 @@ struct fb_found fb_log_by_time(const struct fb_log *log, int64_t timestamp)
 			continue;
 		fb_entry_batch(&log->entries[i], &batch);
 		search.batch = &batch;
+		if (fb_mutant(FB_M_COMPRESSED_AT_BASE) && (batch.attributes & KW_A_CODEC))
+			return found_in(&log->entries[i], batch.baseOffset, batch.baseTimestamp);
 		if (kw_batch_walk(&batch, NULL, search_record, &search, &why, NULL) > 0)
 			return found_in(&log->entries[i],
 					fb_mutant(FB_M_TIME_AT_BASE) ? batch.baseOffset : search.offset, search.found);

@@ -2,6 +2,7 @@
 
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/request/mutant_fields.h"
 #include "fakebroker/request/recorder.h"
 
 enum { SLOW_NS = 15000000 };
@@ -13,6 +14,8 @@ bool fb_response_encode(struct fb_request *req, struct kw_buf *frame)
 	struct kt_err err;
 	char line[600];
 
+	if (fb_mutated())
+		req->response = fb_mutate_fields(kw_response(req->api->key), version, req->response, &req->arena);
 	if (fb_mutant(FB_M_CORRELATION_UNSIGNED))
 		header.correlationId &= INT32_MAX;
 	kt_err_init(&err);

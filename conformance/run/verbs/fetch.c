@@ -21,7 +21,7 @@ const struct cf_arg cf_args_fetch[] = {
 	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
 	{"toEnd", CF_ARG_BOOL, false,
 	 "true: all up to the end, with the requests it takes in one time-out; the answer is the first one's"},
-	{"version", CF_ARG_ANY, false, "a number up to 12"},
+	{"version", CF_ARG_ANY, false, "a number; at most 12 unless given"},
 	{0},
 };
 
@@ -140,8 +140,11 @@ static json_t *fetch_body(json_t *args, json_int_t offset, int version)
 				 "partition", partition_arg(args), "fetchOffset", offset, "partitionMaxBytes",
 				 52428800);
 
+	if (version > FETCH_BY_NAME)
+		json_object_set(cf_at(body, "topics[0]"), "topicId", json_object_get(args, "topicId"));
 	if (version >= 7)
 		json_object_set_new(body, "sessionEpoch", json_integer(-1));
+	cf_adapt_body(kw_request(FETCH)->root, version, body);
 	return body;
 }
 
@@ -149,12 +152,13 @@ static json_t *fetch_body(json_t *args, json_int_t offset, int version)
 static json_t *fetch_from(struct cf_link *link, json_t *args, json_int_t offset, int version, struct cf_outcome *out,
 			  struct kt_err *err)
 {
+	const char *key = version > FETCH_BY_NAME ? "topicId" : "topic";
 	char path[400];
 
 	if (cf_run_exchange(link, FETCH, version, fetch_body(args, offset, version), NULL, false, out, err))
 		return NULL;
-	snprintf(path, sizeof path, "responses[topic=%s].partitions[partitionIndex=%lld]",
-		 json_string_value(json_object_get(args, "topic")), (long long)partition_arg(args));
+	snprintf(path, sizeof path, "responses[%s=%s].partitions[partitionIndex=%lld]", key, cf_text(args, key),
+		 (long long)partition_arg(args));
 	return cf_at(out->body, path);
 }
 
@@ -253,6 +257,7 @@ int cf_verb_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 
 	if (err->code)
 		return err->code;
+	json_object_set(args, "topicId", json_object_get(run->topic_ids, cf_text(args, "topic")));
 	partition = fetch_from(link, args, json_integer_value(json_object_get(args, "offset")), version, out, err);
 	json_decref(out->subject);
 	out->subject = partition ? json_copy(partition) : json_copy(out->body);
@@ -279,7 +284,7 @@ int cf_verb_end_offset(struct cf_run *run, json_t *args, struct cf_outcome *out,
 
 	if (!link)
 		return err->code;
-	version = cf_run_version(run, link, LIST_OFFSETS, args, -1, err);
+	version = cf_run_version(run, link, LIST_OFFSETS, args, CF_PLAIN_LIST_OFFSETS, err);
 	if (err->code)
 		return err->code;
 	if (cf_run_exchange(link, LIST_OFFSETS, version,

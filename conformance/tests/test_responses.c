@@ -1,0 +1,195 @@
+/* The checks that apply to every response: invariants, version differences, secrets and harm. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "conformance/base/run_name.h"
+#include "conformance/report/overview.h"
+#include "conformance/run/redact.h"
+#include "conformance/suite/invariant.h"
+
+/* Parses JSON written with single quotes. */
+__attribute__((format(printf, 1, 2))) static json_t *parse(const char *format, ...)
+{
+	char text[1000];
+	json_t *json;
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	for (char *quote = text; (quote = strchr(quote, '\''));)
+		*quote = '"';
+	json = json_loads(text, 0, NULL);
+	if (!json)
+		fail_msg("not JSON: %s", text);
+	return json;
+}
+
+static void assert_json_take(json_t *actual, const char *expected)
+{
+	json_t *wanted = parse("%s", expected);
+
+	if (!json_equal(actual, wanted))
+		fail_msg("got %s", json_dumps(actual, 0));
+	json_decref(actual);
+	json_decref(wanted);
+}
+
+/* The response passes through the codec, which fills in defaults and builds batches. */
+static bool violates(const char *name, int api, const char *response_format, const char *part)
+{
+	const struct cf_invariant *invariant = cf_invariants;
+	const struct kw_msg *message = kw_response(api);
+	struct cf_sent_request request = {api, message->versions.max, parse("{'topics': [{'name': 't'}]}")};
+	json_t *given = parse(response_format, part), *response;
+	struct kt_err err = {0};
+	struct kw_arena arena;
+	void *decoded;
+
+	while (!strstr(invariant->id, name))
+		invariant++;
+	kw_arena_init(&arena, 0);
+	assert_int_equal(kw_from_json(message, request.version, given, &arena, &decoded, &err), 0);
+	response = kw_to_json(message, request.version, decoded, &err);
+	assert_non_null(response);
+	cf_invariant_check(invariant, &request, response, &err);
+	kw_arena_fini(&arena);
+	json_decref(request.body);
+	json_decref(given);
+	json_decref(response);
+	return err.code != 0;
+}
+
+#define FETCH(fields) "{'responses': [{'partitions': [{'highWatermark': 2, " fields "}]}]}"
+
+static const struct {
+	const char *invariant;
+	int api;
+	const char *response, *good, *bad[3];
+} examples[] = {
+	{"complete", KW_API_CreateTopics, "{'topics': [%s]}", "{'name': 't'}", {"", "{'name': 't'}, {'name': 'u'}"}},
+	{"throttle", KW_API_Metadata, "{'throttleTimeMs': %s}", "0", {"-1"}},
+	{"produce",
+	 KW_API_Produce,
+	 "{'responses': [{'partitionResponses': [{%s}]}]}",
+	 "'errorCode': 2, 'baseOffset': -1",
+	 {"'baseOffset': -1", "'recordErrors': [{}]"}},
+	{"watermarks", KW_API_Fetch, FETCH("'logStartOffset': 1, 'lastStableOffset': %s"), "2", {"0", "3"}},
+	{"batches",
+	 KW_API_Fetch,
+	 FETCH("'records': {'batches': [{'records': [{}]}, {'records': [{}], %s}]}"),
+	 "'baseOffset': 1",
+	 {"'baseOffset': 0", "'baseOffset': 2", "'baseOffset': 1, 'crc': 1"}},
+	{"offsets", KW_API_ListOffsets, "{'topics': [{'partitions': [{%s}]}]}", "", {"'timestamp': 5", "'offset': -2"}},
+	{"brokers", KW_API_Metadata, "{'controllerId': 0, 'brokers': [%s]}", "{}", {"", "{}, {}"}},
+	{"partitions",
+	 KW_API_Metadata,
+	 "{'topics': [{'partitions': [{'replicaNodes': [0], %s}]}]}",
+	 "'isrNodes': [0]",
+	 {"'isrNodes': [1]", "'leaderId': 1", "'partitionIndex': 1"}},
+	{"configs",
+	 KW_API_DescribeConfigs,
+	 "{'results': [{'configs': [%s]}]}",
+	 "{'isSensitive': true, 'value': null}",
+	 {"{'isSensitive': true, 'value': 'x'}", "{}, {}"}},
+};
+
+static void every_invariant_can_pass_and_fail(void **state)
+{
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof examples / sizeof *examples; i++) {
+		assert_false(violates(examples[i].invariant, examples[i].api, examples[i].response, examples[i].good));
+		for (size_t k = 0; k < 3 && examples[i].bad[k]; k++)
+			if (!violates(examples[i].invariant, examples[i].api, examples[i].response, examples[i].bad[k]))
+				fail_msg("%s accepts %s", examples[i].invariant, examples[i].bad[k]);
+	}
+	assert_null(cf_invariants[i].id);
+}
+
+static void patterns_lose_only_fields_of_other_versions(void **state)
+{
+	json_t *pattern = parse("{'baseOffset': 1, 'recordErrors': [], 'misspelt': 1}");
+
+	(void)state;
+	cf_adapt_pattern(kw_response(KW_API_Produce)->root, 8, pattern);
+	assert_int_equal(json_object_size(pattern), 3);
+	cf_adapt_pattern(kw_response(KW_API_Produce)->root, 7, pattern);
+	assert_json_take(pattern, "{'baseOffset': 1, 'misspelt': 1}");
+}
+
+static void requests_keep_validate_only(void **state)
+{
+	json_t *body = parse("{'validateOnly': true, 'featureUpdates': [{'upgradeType': 1}]}");
+
+	(void)state;
+	cf_adapt_body(kw_request(KW_API_UpdateFeatures)->root, 0, body);
+	assert_json_take(body, "{'validateOnly': true, 'featureUpdates': [{}]}");
+}
+
+static void secrets_are_masked_everywhere(void **state)
+{
+	(void)state;
+	assert_json_take(cf_redact_take(parse("[{'isSensitive': true, 'value': 'abcd'}, 'got abcd.', '056162636400']")),
+			 "[{'isSensitive': true, 'value': '****'}, 'got ****.', '052a2a2a2a00']");
+	assert_json_take(cf_redact_take(parse("[{'sasl.jaas.config': 'LoginModule required pw=\\'xyz\\''}, "
+					      "'LoginModule required pw=\\\\\\'x...']")),
+			 "[{'sasl.jaas.config': '*****************************'}, '***************************...']");
+}
+
+static void failures_are_classified_by_harm(void **state)
+{
+	static const struct {
+		enum cf_harm harm;
+		const char *step;
+	} steps[] = {
+		{CF_ACCEPTED_INVALID, "'api': 'Produce', 'reason': 'errorCode: expected X (2), got NONE (0)'"},
+		{CF_ACCEPTED_INVALID, "'verb': 'endOffset', 'reason': 'offset: ', 'got': {'offset': 2}"},
+		{CF_LOST_DATA, "'verb': 'endOffset', 'reason': 'offset: ', 'got': {'offset': 0}"},
+		{CF_LOST_DATA, "'verb': 'fetch', 'reason': 'records[0].value: ', 'got': {}"},
+		{CF_REJECTED_VALID, "'api': 'Produce', 'reason': 'errorCode: expected NONE (0), got X (2)'"},
+		{CF_DIFFERENT, "'api': 'Produce', 'reason': 'errorCode: expected X (2), got Y (87)'"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+		json_t *row = parse("{'verdict': 'fail', 'steps': [{'expected': [{'body': {'offset': 1}}], %s}]}",
+				    steps[i].step);
+
+		assert_int_equal(cf_row_harm(row), steps[i].harm);
+		json_decref(row);
+	}
+}
+
+static void only_generated_names_belong_to_runs(void **state)
+{
+	char run[CF_RUN_NAME_SIZE], name[64];
+
+	(void)state;
+	cf_run_name_new(run);
+	snprintf(name, sizeof name, "team-%s-1", run);
+	assert_true(cf_created_by_run(name, "team-"));
+	assert_false(cf_created_by_run(name, "kassay-"));
+	assert_false(cf_created_by_run("team-", "team-"));
+	assert_false(cf_created_by_run("team-000000000000-1", "team-"));
+	assert_false(cf_created_by_run("team-202401011200-1", "team-"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(every_invariant_can_pass_and_fail),
+		cmocka_unit_test(patterns_lose_only_fields_of_other_versions),
+		cmocka_unit_test(requests_keep_validate_only),
+		cmocka_unit_test(secrets_are_masked_everywhere),
+		cmocka_unit_test(failures_are_classified_by_harm),
+		cmocka_unit_test(only_generated_names_belong_to_runs),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
