@@ -1,6 +1,8 @@
 #include "fakebroker/base/frame.h"
 
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "lib/text/err.h"
 
@@ -18,6 +20,20 @@ struct fb_frame *fb_frame_new(size_t cap)
 	}
 	atomic_init(&frame->refs, 1);
 	return frame;
+}
+
+void fb_frame_prefault(struct fb_frame *frame)
+{
+	uint8_t *p = frame->p;
+	size_t n = frame->cap;
+	size_t page = (size_t)getpagesize(), skip = -(uintptr_t)p % page;
+	unsigned char resident;
+
+	if (n < 8 * page)
+		return;
+	n = (n - skip) / page * page;
+	if (mincore(p + skip + n - page, page, &resident) == 0 && !(resident & 1))
+		madvise(p + skip, n, MADV_POPULATE_WRITE);
 }
 
 int fb_frame_grow(struct fb_frame *frame, size_t cap)

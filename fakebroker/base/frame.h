@@ -21,6 +21,9 @@ struct fb_frame {
 struct fb_frame *fb_frame_new(size_t cap);
 /* Room for at least cap bytes; only while the caller is the only owner. 0 or KT_ENOMEM (the frame stays as it was). */
 int fb_frame_grow(struct fb_frame *frame, size_t cap);
+/* Maps the pages of a large frame that is about to be filled. While a log grows, one system call is cheaper than a
+ * fault for each page. */
+void fb_frame_prefault(struct fb_frame *frame);
 struct fb_frame *fb_frame_ref(struct fb_frame *frame);
 /* NULL is allowed. */
 void fb_frame_unref(struct fb_frame *frame);

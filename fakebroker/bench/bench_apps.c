@@ -94,7 +94,8 @@ static void create_topic(const struct broker *broker, const char *name)
 
 /* ---- produce rate ---- */
 
-/* Nanoseconds per record, from the tool's last report. arg: record size and count. */
+/* Nanoseconds per record, from the tool's last report. arg: record size and count. The tool's own linger.ms of 1000
+ * would add a second to both sides and hide their difference, so librdkafka's default is restored. */
 static double produce_time(bool baseline, void *arg)
 {
 	char **load = arg;
@@ -105,7 +106,7 @@ static double produce_time(bool baseline, void *arg)
 	start(&broker, false);
 	create_topic(&broker, "bench");
 	program_start(&tool, (char *[]){performance, "-P", "-t", "bench", "-p", "0", "-s", load[0], "-c", load[1], "-X",
-					"log_level=4", baseline ? "-X" : "-b",
+					"log_level=3", "-X", "linger.ms=5", baseline ? "-X" : "-b",
 					baseline ? "test.mock.num.brokers=1" : broker.address, NULL});
 	while (fgets(tool.ready, sizeof tool.ready, tool.out)) {
 		const char *at = strstr(tool.ready, "ms: ");

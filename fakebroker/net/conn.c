@@ -328,10 +328,21 @@ static bool is_too_large(const struct fb_conn *conn)
 	return conn->want > conn->max_frame + fb_mutant(FB_M_FRAME_LIMIT_INCLUSIVE);
 }
 
+/* The announced size is trusted if the connection's previous frame was at least half as large. */
+static struct fb_frame *begin_frame(size_t size, size_t previous)
+{
+	bool trusted = previous >= size / 2;
+	struct fb_frame *frame = fb_frame_new(trusted || size < FIRST_CAP ? size : FIRST_CAP);
+
+	if (frame && trusted)
+		fb_frame_prefault(frame);
+	return frame;
+}
+
 /* Takes size bytes and body bytes out of [p, p+n); returns how many it took. */
 static size_t take(struct fb_conn *conn, const uint8_t *p, size_t n)
 {
-	size_t k;
+	size_t k, previous = conn->want > 0 ? (size_t)conn->want : 0;
 
 	if (!conn->frame) {
 		k = n < 4 - conn->nsize ? n : 4 - conn->nsize;
@@ -350,7 +361,7 @@ static size_t take(struct fb_conn *conn, const uint8_t *p, size_t n)
 			bad_size(conn);
 			return n;
 		}
-		conn->frame = fb_frame_new(conn->want < FIRST_CAP ? (size_t)conn->want : FIRST_CAP);
+		conn->frame = begin_frame((size_t)conn->want, previous);
 		if (!conn->frame)
 			out_of_memory(conn);
 		return conn->frame ? k : n;

@@ -5,7 +5,8 @@
  * what the client sends: one that has said that it sends no more gets all its answers. What a frame means is not known
  * here: the server hands whole frames to its handler.
  *
- * Memory follows what arrives, never what is announced: a frame's buffer starts small and doubles as bytes come.
+ * Memory follows what arrives, never what is announced: a frame's buffer starts small, or at up to twice the size of
+ * the connection's previous frame, and doubles as bytes come.
  */
 #ifndef KASSAY_FAKEBROKER_NET_SERVER_H
 #define KASSAY_FAKEBROKER_NET_SERVER_H

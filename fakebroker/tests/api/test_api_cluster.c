@@ -463,6 +463,7 @@ static void an_observer_is_a_dynamic_configuration(void **state)
 static void a_default_needs_no_topic(void **state)
 {
 	(void)state;
+	json_decref(talk(&run, conn, "DeleteTopics", 5, "{'topicNames': ['__consumer_offsets'], 'timeoutMs': 1000}"));
 	assert_int_equal(run.process.cluster->ntopics, 0);
 	assert_int_equal(alter(conn, 4, "", "record.validator.classes", "Nope", "true"), 40);
 	assert_int_equal(alter(conn, 4, "", "record.validator.classes", "Nope", "false"), 40);
