@@ -4,6 +4,8 @@
 $(OBJ)/loadgen/run/html.o: loadgen/run/page.css loadgen/run/page.js
 
 help::
+	@echo 'make check-doses  loadgen cost recovers known overheads on a fakebroker; ONLY=regex (ten minutes)'
+	@echo 'make check-doses-kafka  the same for a Java observer and validator on Apache Kafka (needs a JDK 17 and Maven)'
 	@echo 'make check-upgrade  roll three Kafka brokers from 4.1 to 4.4 under verified load (needs Java 17 and Maven)'
 	@echo 'make check-mpi    three loadgen workers under mpirun, merged (needs openmpi-bin)'
 	@echo 'make bench-loadgen  CPU and memory per record beside rdkafka_performance, with targets (needs GNU time)'
@@ -13,7 +15,13 @@ tests: $(FAULTY_RELAY)
 $(FAULTY_RELAY): $(FAULTY_RELAY).o $(LIB_A)
 	$(call link)
 
-.PHONY: check-upgrade check-mpi bench-loadgen
+.PHONY: check-doses check-doses-kafka check-upgrade check-mpi bench-loadgen
+check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
+	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh
+
+check-doses-kafka: $(BUILD)/loadgen
+	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh kafka
+
 check-upgrade: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-upgrade.sh
 

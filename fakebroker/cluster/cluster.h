@@ -47,6 +47,8 @@ struct fb_node {
 	bool stopped;                /* the controller stops of a fault only */
 	char *whyStopped;            /* why the last start failed, else NULL */
 	fb_observer_place observer;  /* brokers only; changes under the cluster's lock */
+	struct fb_observer *parked;  /* alive but not called: see fb_cluster_observe_kept() */
+	int64_t keep, parked_keep;   /* their ids; 0: not kept */
 	atomic_bool watched;         /* the observer is not idle: fb_observer_idle(). Changes with it */
 	atomic_bool wants_produce;   /* fb_observer_wants_produce(). Changes with it */
 	atomic_uint_fast64_t passed; /* exchanges that an idle one was not bothered with */
@@ -210,6 +212,10 @@ int fb_cluster_observe(struct fb_cluster *cluster, const char *classes, const ch
  * lock. */
 int fb_cluster_observe_check(struct fb_cluster *cluster, const char *classes, int32_t *node, struct kt_err *err);
 void fb_cluster_close_observers(struct fb_cluster *cluster);
+/* A strict fb_cluster_observe() for A/B measurements. Observers that were installed with a non-zero id are parked
+ * instead of closed when another id replaces them, and return with their state with their id. One list is parked. */
+int fb_cluster_observe_kept(struct fb_cluster *cluster, int64_t keep, const char *classes, const char *mode,
+			    const json_t *options, struct kt_err *err);
 /* The same for one broker: gives it the observer that it is configured with; takes it away and closes it. */
 int fb_node_observe(struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err);
 void fb_node_close_observer(struct fb_cluster *cluster, struct fb_node *node);

@@ -51,6 +51,7 @@ struct wanted {
 	const char *classes, *mode;
 	const json_t *options;
 	bool strict;
+	int64_t keep;
 };
 
 /* classes and mode NULL: those of the configuration. Nothing is made, and *out is NULL, when `present` already is what
@@ -171,47 +172,86 @@ static void install(struct fb_node *node, struct fb_observer *observer)
 	atomic_store_explicit(&node->watched, observer && !fb_observer_idle(observer), memory_order_release);
 }
 
-/* Made before and closed after they are exchanged, both under no lock: requests pass meanwhile. */
-int fb_cluster_observe(struct fb_cluster *cluster, const char *classes, const char *mode, const json_t *options,
-		       bool strict, struct kt_err *err)
+/* Puts a kept observer back into force, if the node has it. */
+static bool resume(struct fb_cluster *cluster, struct fb_node *node, int64_t keep)
 {
-	const struct wanted wanted = {classes, mode, options, strict};
-	struct fb_observer *observers[FB_MAX_NODES] = {NULL};
+	bool found;
+
+	pthread_rwlock_wrlock(&cluster->lock);
+	if (node->parked && node->parked_keep == keep) {
+		struct fb_observer *active = node->observer;
+
+		install(node, node->parked);
+		node->parked = active;
+		node->parked_keep = node->keep;
+		node->keep = keep;
+	}
+	found = node->keep == keep;
+	pthread_rwlock_unlock(&cluster->lock);
+	return found;
+}
+
+/* Installs *observer. It and *parked then get the observers to close. Under the cluster's lock. */
+static void replace(struct fb_node *node, int64_t keep, struct fb_observer **observer, struct fb_observer **parked)
+{
+	struct fb_observer *old = node->observer;
+	bool park = keep && node->keep;
+
+	install(node, *observer);
+	*parked = node->parked;
+	*observer = park ? NULL : old;
+	node->parked = park ? old : NULL;
+	node->parked_keep = node->keep;
+	node->keep = keep;
+}
+
+/* Made before and closed after they are exchanged, both under no lock: requests pass meanwhile. */
+static int observe(struct fb_cluster *cluster, const struct wanted *wanted, struct kt_err *err)
+{
+	struct fb_observer *observers[FB_MAX_NODES] = {NULL}, *parked[FB_MAX_NODES] = {NULL};
 	size_t n = cluster->nnodes - 1;
 	struct kt_err why = {0};
 
 	for (size_t i = 0; i < n && !why.code; i++) {
+		struct fb_node *node = &cluster->nodes[i];
 		struct fb_observer *present;
 
-		if (!runs(cluster, &cluster->nodes[i]))
+		if (!runs(cluster, node) || (wanted->keep && resume(cluster, node, wanted->keep)))
 			continue;
-		present = fb_node_observer(cluster, &cluster->nodes[i]);
-		make(cluster, cluster->nodes[i].id, &wanted, present, &observers[i], &why);
+		present = wanted->keep ? NULL : fb_node_observer(cluster, node);
+		make(cluster, node->id, wanted, present, &observers[i], &why);
 		fb_observer_unref(present);
 	}
 	pthread_rwlock_wrlock(&cluster->lock);
-	for (size_t i = 0; i < n && !why.code; i++) {
-		struct fb_observer *old = cluster->nodes[i].observer;
-
-		if (observers[i] && !cluster->nodes[i].stopped) {
-			install(&cluster->nodes[i], observers[i]);
-			observers[i] = old;
-		}
-	}
+	for (size_t i = 0; i < n && !why.code; i++)
+		if (observers[i] && !cluster->nodes[i].stopped)
+			replace(&cluster->nodes[i], wanted->keep, &observers[i], &parked[i]);
 	pthread_rwlock_unlock(&cluster->lock);
 	close_all(cluster, observers, n);   /* the old ones, or those made in vain */
+	close_all(cluster, parked, n);
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
+}
+
+int fb_cluster_observe(struct fb_cluster *cluster, const char *classes, const char *mode, const json_t *options,
+		       bool strict, struct kt_err *err)
+{
+	return observe(cluster, &(struct wanted){classes, mode, options, strict, 0}, err);
+}
+
+int fb_cluster_observe_kept(struct fb_cluster *cluster, int64_t keep, const char *classes, const char *mode,
+			    const json_t *options, struct kt_err *err)
+{
+	return observe(cluster, &(struct wanted){classes, mode, options, true, keep}, err);
 }
 
 void fb_cluster_close_observers(struct fb_cluster *cluster)
 {
-	struct fb_observer *observers[FB_MAX_NODES];
+	struct fb_observer *observers[FB_MAX_NODES] = {NULL}, *parked[FB_MAX_NODES];
 
-	for (size_t i = 0; i + 1 < cluster->nnodes; i++) {
-		observers[i] = cluster->nodes[i].observer;
-		install(&cluster->nodes[i], NULL);
-	}
+	for (size_t i = 0; i + 1 < cluster->nnodes; i++)
+		replace(&cluster->nodes[i], 0, &observers[i], &parked[i]);
 	close_all(cluster, observers, cluster->nnodes - 1);
+	close_all(cluster, parked, cluster->nnodes - 1);
 }
 
 int fb_node_observe(struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err)
@@ -235,15 +275,15 @@ int fb_node_observe(struct fb_cluster *cluster, struct fb_node *node, struct kt_
 
 void fb_node_close_observer(struct fb_cluster *cluster, struct fb_node *node)
 {
-	struct fb_observer *observer;
+	struct fb_observer *observer = NULL, *parked;
 	int64_t timeout;
 
 	pthread_rwlock_wrlock(&cluster->lock);
-	observer = node->observer;
-	install(node, NULL);
+	replace(node, 0, &observer, &parked);
 	timeout = shutdown_timeout(cluster, node);
 	pthread_rwlock_unlock(&cluster->lock);
 	close_observer(observer, timeout);
+	close_observer(parked, timeout);
 }
 
 struct fb_observer *fb_node_observer(struct fb_cluster *cluster, struct fb_node *node)

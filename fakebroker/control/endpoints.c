@@ -302,15 +302,17 @@ static void put_observer(const struct fb_ask *ask, const char *rest, struct fb_a
 	struct kt_err err = {0};
 	struct kt_obj obj;
 	int mode = -1;
+	int64_t keep = 0;
 
 	if (!fb_open_body(ask, &obj, &err, answer))
 		return;
 	kt_obj_need(&obj, "classes", NULL);
 	kt_obj_str(&obj, "classes", &classes);
 	kt_obj_enum(&obj, "mode", modes, &mode);
+	kt_obj_int64(&obj, "keep", 1, INT64_MAX, &keep);
 	options = observer_options(ask->cluster, classes, &obj);
 	if (kt_obj_done(&obj) == 0)
-		fb_cluster_observe(ask->cluster, classes, mode < 0 ? NULL : modes[mode], options, true, &err);
+		fb_cluster_observe_kept(ask->cluster, keep, classes, mode < 0 ? NULL : modes[mode], options, &err);
 	if (err.code)
 		fb_answer_err(answer, &err);
 	else

@@ -44,7 +44,7 @@ struct fb_observer {
 	char *classes;
 	bool queued, idle;
 	const atomic_uint_fast64_t *passed;      /* exchanges that an idle observer was not shown, or NULL */
-	uint64_t passed_before;
+	atomic_uint_fast64_t passed_before;
 	size_t n;
 	struct watcher watchers[];
 };
@@ -244,7 +244,8 @@ bool fb_observer_idle(const struct fb_observer *observer)
 void fb_observer_passed_by(struct fb_observer *observer, const atomic_uint_fast64_t *passed)
 {
 	observer->passed_before = atomic_load(passed);
-	observer->passed = passed;
+	if (!observer->passed)   /* a kept observer returns while others may read it */
+		observer->passed = passed;
 }
 
 bool fb_observer_queued(const struct fb_observer *observer)

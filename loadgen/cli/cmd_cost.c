@@ -1,22 +1,33 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "lib/client/http.h"
+#include "lib/text/file.h"
 #include "lib/text/number.h"
 #include "lib/text/opt.h"
 #include "loadgen/cli/commands.h"
 #include "loadgen/cost/cost.h"
+#include "loadgen/cli/options.h"
+#include "loadgen/client/control.h"
+#include "loadgen/client/dial.h"
+#include "loadgen/run/report.h"
+
+enum { DEFAULT_RATE = 2000 };
 
 static struct {
-	const char *scenario, *bootstrap, *control, *a, *b, *out;
-	int what, quads, pid_a, pid_b;
+	const char *scenario, *bootstrap, *control, *a, *b, *out, *observer, *validator, *topic, *command_config;
+	int what, mode, quads, pid, pid_a, pid_b, connections, rounds, batch, size;
 	int64_t seed;
-	double margin;
+	double margin, rate, window, warm_up;
 	bool json;
-} given = {.what = -1, .quads = 0, .seed = -1, .margin = -1};
+	struct kt_list options;
+	struct lg_record_options records;
+} given = {.what = -1, .mode = -1, .seed = -1, .margin = -1, .warm_up = -1};
 
+enum { OBSERVER, VALIDATOR };
+
+static const char *const modes[] = {"inline", "queued", NULL};
 static const char *const switches[] = {"observer", "validator", NULL};
 
 /* "2%". A bare number would be a share to some and percent to others. */
@@ -38,17 +49,34 @@ static int read_margin(void *arg, const char *value, struct kt_err *err)
 
 static const struct kt_opt options[] = {
 	KT_GROUP("What is measured"),
-	KT_STR(0, "scenario", "FILE", &given.scenario, "the requests, and what is compared (docs/loadgen.md)"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a fakebroker, or Kafka with the agent"),
+	KT_STR(0, "observer", "CLASSES", &given.observer, "compare these observers with NoOpObserver"),
+	KT_STR(0, "validator", "CLASSES", &given.validator, "compare these validators with none"),
+	KT_LIST(0, "option", "NAME.OPTION=VALUE", &given.options, "fakebroker: an option of theirs; may be repeated"),
+	KT_CHOICE(0, "mode", "MODE", &given.mode, modes, "fakebroker: how the observers are called"),
 	KT_CALL(0, "margin", "P%", read_margin, NULL,
 		"how much more CPU per request is acceptable, decided beforehand"),
-	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "quads of blocks, in place of the scenario's"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "of the order of blocks, in place of the scenario's"),
-	KT_GROUP("One fakebroker, switched between blocks"),
-	KT_STR(0, "control", "URL", &given.control, "its control API, as http://127.0.0.1:8080"),
-	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
-		  "observer: observer.class.name, by the control API; validator: record.validator.classes of the "
-		  "topic"),
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "its brokers, in place of the scenario's"),
+	KT_GROUP("Load"),
+	KT_REAL('r', "rate", "R", &given.rate, 1, 1e7, "requests per second (2000)"),
+	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX, "connections that share the rate (4)"),
+	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX, "rounds of three windows (16)"),
+	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "seconds of a window (1)"),
+	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (2 on a fakebroker, else 24)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of the order of windows (1)"),
+	KT_GROUP("Records"),
+	KT_STR('t', "topic", "NAME", &given.topic, "a new or empty topic (cost)"),
+	KT_INT(0, "batch", "N", &given.batch, 1, 10000, "records per request (1)"),
+	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "bytes of a value (100)"),
+	LG_OPT_RECORDS(given.records),
+	KT_GROUP("Scenario files (docs/observer-cost.md); options override them"),
+	KT_STR(0, "scenario", "FILE", &given.scenario, "requests and variants; without a rate, sent in short blocks"),
+	KT_CHOICE(0, "switch", "WHAT", &given.what, switches, "whether its variants are observers or validators"),
+	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "groups of four blocks"),
+	KT_GROUP("Access"),
+	LG_OPT_COMMAND_CONFIG(&given.command_config),
+	KT_STR(0, "control", "URL", &given.control, "a fakebroker's control API (default: the one that it names)"),
+	LG_OPT_CONTROL_TOKEN,
+	KT_INT(0, "pid", "PID", &given.pid, 1, INT32_MAX, "the broker's process, if it runs in a container"),
 	KT_GROUP("Two brokers that differ in one setting"),
 	KT_STR(0, "a", "HOST:PORT", &given.a, "one of them"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "the other"),
@@ -57,28 +85,70 @@ static const struct kt_opt options[] = {
 	       "process of B; without both only service time is measured"),
 	KT_GROUP("Output"),
 	KT_FLAG('j', "json", &given.json, "print JSON"),
+	KT_STR('o', "out", "DIR", &given.out, "write result.json and report.html to this directory"),
 	KT_END
 };
 
 static const struct kt_cli cli = {
 	.program = "loadgen cost",
-	.about = "Says what an observer, a validator or a setting costs a broker per request. Short blocks of requests "
-		 "with it and without it take turns in random order, within one process if it is a fakebroker's "
-		 "observer or validator; what was in force before is put back. A against A is measured beside it, to "
-		 "show what would be seen if there were no difference. The topic is made, or has to be empty: what is "
-		 "written to it is deleted.",
+	.about = "Measures the overhead of an observer, a validator or a setting: the broker's CPU per request, "
+		 "latency and maximum throughput. Windows with it (B) and without it (A) alternate in random order, "
+		 "and A against A shows the noise. Afterwards the configuration is restored and the records are "
+		 "deleted.",
 	.options = options,
-	.examples = "loadgen cost --scenario fixtures/scenarios/cost-produce.json --control http://127.0.0.1:8080 "
+	.examples = "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --rate 5000 --connections 8\n"
+		    "loadgen cost -b 127.0.0.1:9092 --validator JsonSyntax --payload-file a.jsonl --out out/cost\n"
+		    "loadgen cost --scenario fixtures/scenarios/cost-produce.json --control http://127.0.0.1:8080 "
 		    "-b 127.0.0.1:9092 --switch observer --margin 2%\n"
 		    "loadgen cost --scenario fixtures/scenarios/cost-brokers.json --a 127.0.0.1:9092 --b "
 		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --margin 5%",
-	.exits = {"the cost is within the margin, with 95 % confidence", "it is not",
+	.exits = {"within the margin, with 95 % confidence, or no margin was given", "beyond the margin",
 		  "wrong usage or scenario, or a topic that has records",
 		  "a target cannot be reached, does not answer, or refuses requests or the switch",
-		  "inconclusive: the measurement cannot tell, or was stopped"},
+		  "inconclusive: too noisy, stopped, or the observer or validator fails"},
 };
 
-static void take_options(struct lg_cost_spec *spec)
+static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
+{
+	if (!!given.observer + !!given.validator + (given.what >= 0) > 1)
+		return kt_fail(err, KT_EUSAGE, "give only one of --observer, --validator and --switch");
+	if (given.observer || given.validator) {
+		given.what = given.observer ? OBSERVER : VALIDATOR;
+		spec->b = (struct lg_variant){.classes = given.observer ? given.observer : given.validator};
+	}
+	if (given.mode >= 0)
+		spec->b.mode = modes[given.mode];
+	if (given.options.n > 0 && !spec->b.options)
+		spec->b.options = spec->own_options = json_object();
+	for (size_t i = 0; i < given.options.n; i++) {
+		struct lg_property option;
+
+		if (lg_property_cut(&spec->arena, given.options.v[i], &option, NULL) ||
+		    json_object_set_new(spec->b.options, option.name, json_string(option.value)))
+			return kt_fail(err, KT_EUSAGE, "--option must be NAME.OPTION=VALUE");
+	}
+	return 0;
+}
+
+static void take_load(struct lg_cost_spec *spec)
+{
+	bool windows = given.connections || given.rounds || given.window > 0 || given.warm_up >= 0;
+
+	if (given.rate > 0)
+		spec->rate = given.rate;
+	else if (spec->rate == 0 && (windows || (!given.scenario && !given.quads)))
+		spec->rate = DEFAULT_RATE;
+	spec->connections = given.connections ? given.connections : spec->connections;
+	spec->rounds = given.rounds ? given.rounds : spec->rounds;
+	spec->window = given.window > 0 ? given.window : spec->window;
+	spec->warm_up_seconds = given.warm_up >= 0 ? given.warm_up : spec->warm_up_seconds;
+	spec->requests.topic = given.topic ? given.topic : spec->requests.topic;
+	spec->requests.records = given.batch ? given.batch : spec->requests.records;
+	spec->requests.size = given.size ? given.size : spec->requests.size;
+	spec->progress = !given.json;
+}
+
+static int take_options(struct lg_cost_spec *spec, struct kt_err *err)
 {
 	if (given.bootstrap)
 		spec->bootstrap = given.bootstrap;
@@ -88,13 +158,18 @@ static void take_options(struct lg_cost_spec *spec)
 		spec->seed = given.seed;
 	if (given.margin >= 0)
 		spec->margin = given.margin;
+	take_load(spec);
+	if (take_variant(spec, err))
+		return err->code;
+	return lg_record_options_apply(&given.records, &spec->requests.shape, &spec->arena, err);
 }
 
 static int check_two(const struct lg_cost_spec *spec, struct kt_err *err)
 {
 	if (!given.a || !given.b)
 		return kt_fail(err, KT_EUSAGE, "--a and --b belong together");
-	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0)
+	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0 || given.control || given.pid ||
+	    spec->b.mode || spec->b.options)
 		return kt_fail(err, KT_EUSAGE, "two brokers are compared as they are: no --switch, no "
 			       "--bootstrap-server, and no \"b\" or \"doses\" in the scenario");
 	if (!given.pid_a != !given.pid_b)
@@ -106,13 +181,13 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 {
 	static char control[300];
 
-	if (!given.control || given.what < 0)
-		return kt_fail(err, KT_EUSAGE, "either --control and --switch, or --a and --b");
-	if (kc_http_server(given.control, control, sizeof control, err)) {
+	if (given.what < 0)
+		return kt_fail(err, KT_EUSAGE, "give --observer, --validator, --switch, or --a and --b");
+	if (given.control && kc_http_server(given.control, control, sizeof control, err)) {
 		snprintf(err->path, sizeof err->path, "--control");
 		return err->code;
 	}
-	given.control = control;
+	given.control = given.control ? control : NULL;
 	if (!spec->bootstrap)
 		return kt_fail(err, KT_EUSAGE, "neither --bootstrap-server nor the scenario names a broker");
 	if (given.pid_a || given.pid_b)
@@ -122,77 +197,100 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 			       "the scenario has neither \"b\", what is compared with A, nor \"doses\"");
 	if (spec->ndoses > 0 && strcmp(switches[given.what], "observer") != 0)
 		return kt_fail(err, KT_EUSAGE, "\"doses\" are of an observer");
-	if (strcmp(switches[given.what], "observer") != 0 &&
-	    (spec->a.mode || spec->a.options || spec->b.mode || spec->b.options))
-		return kt_fail(err, KT_EUSAGE, "\"mode\" and \"options\" are of an observer; a validator's are in the "
-			       "configuration, as record.validator.NAME.OPTION");
+	if (given.what == VALIDATOR && (spec->a.mode || spec->b.mode))
+		return kt_fail(err, KT_EUSAGE, "only an observer has a mode");
 	return 0;
 }
 
 static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 {
-	if (spec->margin < 0 && spec->ndoses == 0)
+	if (spec->margin < 0 && spec->ndoses == 0 && spec->rate == 0)
 		return kt_fail(err, KT_EUSAGE, "neither --margin nor the scenario says how much it may cost");
+	if (spec->rate > 0 && (given.quads || spec->ndoses > 0))
+		return kt_fail(err, KT_EUSAGE, "--quads and \"doses\" cannot be combined with a rate");
+	if (given.size && spec->requests.shape.values.n > 0)
+		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with a payload file");
+	if (spec->requests.shape.invalid.n > 0 && spec->requests.api == LG_BLOCK_FETCH)
+		return kt_fail(err, KT_EUSAGE, "invalid payloads need the API produce");
 	return given.a || given.b ? check_two(spec, err) : check_one(spec, err);
 }
 
-static int measure(struct lg_cost_spec *spec, const struct lg_cost_target *target, struct kt_err *err)
+static int find_target(struct lg_cost_spec *spec, struct lg_cost_target *target, struct kt_err *err)
 {
-	struct lg_cost cost;
+	struct kt_err why = {0};
 
-	if (!spec->a.classes)
-		spec->a.classes = target->what == LG_SWITCH_VALIDATOR ? "" : "NoOpObserver";
-	if (lg_cost_run(spec, target, &cost, err))
-		return lg_cost_exit(&cost, err);
-	if (given.json) {
-		json_t *json = lg_cost_json(spec, target, &cost);
-
-		json_dumpf(json, stdout, JSON_INDENT(2));
-		putchar('\n');
-		json_decref(json);
-	} else {
-		lg_cost_print(spec, target, &cost, stdout);
-	}
-	return lg_cost_exit(&cost, err);
+	*target = (struct lg_cost_target){.control = given.control, .a = given.a, .b = given.b,
+					  .pid_a = given.b ? given.pid_a : given.pid, .pid_b = given.pid_b};
+	if (given.b)
+		return 0;
+	target->what = given.what == OBSERVER ? LG_SWITCH_OBSERVER : LG_SWITCH_VALIDATOR;
+	if (!target->control)
+		lg_control_find(spec->bootstrap, spec->requests.login, &spec->arena, &target->control, &why);
+	if (why.code && why.code != KT_EVERSION)
+		return kt_fail(err, why.code, "%s", why.text);
+	if (!spec->a.classes && given.what == VALIDATOR)
+		spec->a.classes = "";
+	else if (!spec->a.classes)
+		spec->a.classes = target->control ? "NoOpObserver" : "kassay.observers.NoOpObserver";
+	if (target->control || given.what == VALIDATOR)
+		return 0;
+	if (spec->a.mode || spec->a.options || spec->b.mode || spec->b.options || spec->ndoses > 0 || given.quads)
+		return kt_fail(err, KT_EUSAGE, "modes, options, doses and quads of an observer need a fakebroker; "
+			       "configure a Java observer with kafka.sh --set");
+	if (spec->rate == 0)   /* a switch on Kafka takes too long for short blocks */
+		spec->rate = DEFAULT_RATE;
+	return 0;
 }
 
-static int run(struct lg_cost_spec *spec, struct kt_err *err)
+static void report(const struct lg_cost_spec *spec, const struct lg_cost_target *target, const struct lg_cost *cost,
+		   struct kt_err *err)
 {
-	struct lg_cost_target target = {.control = given.control, .a = given.a, .b = given.b, .pid_a = given.pid_a,
-					.pid_b = given.pid_b};
-	struct lg_process process;
-	int claim, status;
+	json_t *json = lg_cost_json(spec, target, cost);
 
-	if (!given.control)
-		return measure(spec, &target, err);
-	target.what = given.what == 0 ? LG_SWITCH_OBSERVER : LG_SWITCH_VALIDATOR;
-	if (lg_cost_process(given.control, &process, err) || lg_cost_claim(given.control, &process, &claim, err))
-		return lg_exit_of(err);
-	target.pid_a = process.pid;
-	status = measure(spec, &target, err);
-	close(claim);
+	if (given.json) {
+		json_dumpf(json, stdout, JSON_INDENT(2) | JSON_ENSURE_ASCII);
+		putchar('\n');
+	} else {
+		lg_cost_print(spec, target, cost, stdout);
+	}
+	if (given.out && lg_result_write(json, given.out, err) == 0)
+		lg_html_write(json, given.out, err);
+	json_decref(json);
+}
+
+static int run(struct lg_cost_spec *spec, struct kc_login *login, struct kt_err *err)
+{
+	struct lg_cost_target target;
+	struct lg_cost cost = {0};
+	int status;
+
+	spec->requests.login = login;
+	if ((given.scenario && lg_cost_spec_load(spec, given.scenario, err)) || take_options(spec, err) ||
+	    check(spec, err) || (given.command_config && kc_login_load(login, given.command_config, err)) ||
+	    kc_login_check(login, err) || (given.out && kt_file_make_dir(given.out, err)))
+		return KT_EXIT_USAGE;
+	if (find_target(spec, &target, err) == 0 && lg_cost_run(spec, &target, &cost, err) == 0)
+		report(spec, &target, &cost, err);
+	status = lg_cost_exit(&cost, err);
+	lg_cost_fini(&cost);
 	return status;
 }
 
 int lg_cmd_cost(int argc, char **argv)
 {
+	struct kc_login login = {.how = LG_LOGIN_HINT};
 	struct lg_cost_spec spec;
 	struct kt_err err = {0};
 	int status;
 
-	if (!kt_cli_begin(&cli, &argc, argv, &status))
-		return status;
 	lg_cost_spec_init(&spec);
-	status = KT_EXIT_USAGE;
-	if (!given.scenario)
-		kt_fail(&err, KT_EUSAGE, "--scenario is missing");
-	else if (lg_cost_spec_load(&spec, given.scenario, &err) == 0) {
-		take_options(&spec);
-		if (check(&spec, &err) == 0)
-			status = run(&spec, &err);
-	}
+	if (kt_cli_begin(&cli, &argc, argv, &status))
+		status = run(&spec, &login, &err);
 	if (err.code)
 		kt_complain(cli.program, &err);
+	kt_list_fini(&given.options);
+	kt_list_fini(&given.records.headers);
+	kc_login_fini(&login);
 	lg_cost_spec_fini(&spec);
 	return status;
 }

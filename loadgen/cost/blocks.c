@@ -2,13 +2,18 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "kw_messages.h"
+#include "lib/client/retry.h"
 #include "lib/wire/batch.h"
+#include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
+#include "loadgen/client/admin.h"
 
 enum { PRODUCE_MAX = 12, FETCH_MAX = 12 };   /* from version 13 on topics are named by id */
 enum { CORRELATION_AT = 8 };                 /* in a frame: behind size, key and version */
+enum { KEYS_MAX = 1024 };                    /* distinct generated keys */
 
 static int64_t soon(void)
 {
@@ -17,40 +22,59 @@ static int64_t soon(void)
 
 /* ---- encoding ---- */
 
-static int put_batch(const struct lg_requests *requests, struct kw_buf *batch, struct kt_err *err)
+/* Generated values carry no stamp, so that they can be of any size. */
+static void put_record(const struct lg_requests *requests, struct lg_stamp *stamp, const struct kw_bytes *value,
+		       int32_t index, struct kw_buf *area)
 {
-	struct kw_record *records = calloc((size_t)requests->records, sizeof *records);
-	char *value = malloc((size_t)requests->size);
-	struct kw_batch_spec spec = kw_batch_spec_default;
-	int rc = KT_ENOMEM;
+	uint8_t unused[LG_STAMP_SIZE];
+	struct lg_draft draft;
 
-	if (records && value) {
-		for (int i = 0; i < requests->size; i++)
-			value[i] = (char)('a' + i % 26);
-		for (int i = 0; i < requests->records; i++)
-			records[i] = (struct kw_record){.offsetDelta = i, .key = {NULL, -1},
-							.value = {(const uint8_t *)value, requests->size}};
-		spec.attributes = (int16_t)requests->codec;
-		spec.baseTimestamp = lg_wall() / LG_MS;
-		rc = kw_batch_build(&spec, records, requests->records, batch, err);
-	} else {
-		kt_fail(err, rc, "no memory");
-	}
-	free(value);
-	free(records);
-	return rc;
+	stamp->seed = lg_mix(0, 0, (uint64_t)stamp->sequence);
+	lg_draft_make(&draft, &requests->shape, stamp, 1, unused);
+	stamp->sequence++;
+	kw_record_put(area, &(struct kw_record){.offsetDelta = index, .key = draft.key, .headers = draft.headers,
+						.nheaders = draft.nheaders, .value = value ? *value : draft.value});
 }
 
-static int put_produce(struct lg_blocks *blocks, int version, const struct kw_buf *batch, struct kt_err *err)
+/* The nth batch. Its values are the payloads in turn, unless a value is given. */
+static int put_batch(const struct lg_blocks *blocks, size_t nth, const struct kw_bytes *value, struct kw_buf *batch,
+		     struct kt_err *err)
+{
+	const struct lg_requests *requests = blocks->requests;
+	struct lg_stamp stamp = {.topic = lg_topic_id(blocks->topic), .intended = lg_wall(),
+				 .sequence = (int64_t)nth * requests->records};
+	struct kw_batch_spec spec = kw_batch_spec_default;
+	struct kw_buf area = {0}, letters = {0};
+	struct kw_bytes generated;
+
+	for (int i = 0; i < requests->size; i++)
+		kw_put_u8(&letters, (uint8_t)('a' + i % 26));
+	generated = (struct kw_bytes){letters.p, (int32_t)letters.n};
+	for (int i = 0; i < requests->records; i++)
+		put_record(requests, &stamp, value || requests->shape.values.n > 0 ? value : &generated, i, &area);
+	spec.attributes = (int16_t)requests->codec;
+	spec.baseTimestamp = spec.maxTimestamp = stamp.intended / LG_MS;
+	kw_buf_clear(batch);
+	if (area.failed || letters.failed)
+		kt_fail(err, KT_ENOMEM, "no memory for a batch");
+	else
+		kw_batch_wrap(&spec, area.p, area.n, requests->records, requests->records - 1, batch, err);
+	kw_buf_fini(&area);
+	kw_buf_fini(&letters);
+	return err->code;
+}
+
+static int put_produce(struct lg_blocks *blocks, const struct kw_buf *batch, struct kw_buf *out, struct kt_err *err)
 {
 	int32_t n = blocks->requests->partitions;
 	struct kw_ProduceRequest_PartitionProduceData *data;
-	struct kw_ProduceRequest_TopicProduceData topic = {.name = kw_str(blocks->requests->topic)};
+	struct kw_ProduceRequest_TopicProduceData topic = {.name = kw_str(blocks->topic)};
 	struct kw_ProduceRequest request = {
 		.transactionalId = KW_NULL_STR, .acks = (int16_t)blocks->requests->acks, .timeoutMs = LG_BLOCK_MS,
 		.topicData = {&topic, 1},
 	};
 
+	kw_arena_reset(&blocks->arena);
 	data = kw_new_array(&kw_ProduceRequest_PartitionProduceData_struct, n, &blocks->arena);
 	if (!data)
 		return kt_fail(err, KT_ENOMEM, "no memory");
@@ -60,7 +84,7 @@ static int put_produce(struct lg_blocks *blocks, int version, const struct kw_bu
 	}
 	topic.partitionData.v = data;
 	topic.partitionData.n = n;
-	return kc_encode(blocks->conn, LG_BLOCK_PRODUCE, version, &request, &blocks->frames, NULL, err);
+	return kc_encode(blocks->conn, LG_BLOCK_PRODUCE, blocks->version, &request, out, NULL, err);
 }
 
 /* Asks each partition for the one batch that was written to it. */
@@ -68,7 +92,7 @@ static int put_fetch(struct lg_blocks *blocks, int version, const struct kw_buf 
 {
 	int32_t n = blocks->requests->partitions;
 	struct kw_FetchRequest *request = kw_new(kw_request(LG_BLOCK_FETCH), &blocks->arena);
-	struct kw_FetchRequest_FetchTopic topic = {.topic = kw_str(blocks->requests->topic)};
+	struct kw_FetchRequest_FetchTopic topic = {.topic = kw_str(blocks->topic)};
 	struct kw_FetchRequest_FetchPartition *data;
 
 	data = kw_new_array(&kw_FetchRequest_FetchPartition_struct, n, &blocks->arena);
@@ -76,7 +100,7 @@ static int put_fetch(struct lg_blocks *blocks, int version, const struct kw_buf 
 		return kt_fail(err, KT_ENOMEM, "no memory");
 	for (int32_t i = 0; i < n; i++) {
 		data[i].partition = i;
-		data[i].fetchOffset = blocks->next[i] - blocks->requests->records;
+		data[i].fetchOffset = blocks->partitions[i].next - blocks->requests->records;
 		data[i].partitionMaxBytes = (int32_t)batch->n;
 	}
 	topic.partitions.v = data;
@@ -87,40 +111,46 @@ static int put_fetch(struct lg_blocks *blocks, int version, const struct kw_buf 
 	return kc_encode(blocks->conn, LG_BLOCK_FETCH, version, request, &blocks->frames, NULL, err);
 }
 
-/* The one request of the block, then as many copies. */
-static int repeat(struct lg_blocks *blocks, struct kt_err *err)
+void lg_blocks_put(struct lg_blocks *blocks, int32_t correlation)
 {
-	blocks->frame = blocks->frames.n;
-	for (int i = 1; i < blocks->requests->block; i++) {
-		uint8_t *room = kw_buf_room(&blocks->frames, blocks->frame);
+	uint8_t *frame = blocks->frames.p + blocks->cursor;
+	size_t size = sizeof(uint32_t) + kw_rd32(frame);
 
-		if (!room)
-			return kt_fail(err, KT_ENOMEM, "no memory");
-		memcpy(room, blocks->frames.p, blocks->frame);
-		blocks->frames.n += blocks->frame;
-	}
-	return 0;
+	kw_wr32(frame + CORRELATION_AT, (uint32_t)correlation);
+	kw_put(&blocks->out, frame, size);
+	blocks->cursor = (blocks->cursor + size) % blocks->frames.n;
 }
 
 /* ---- answers ---- */
 
-/* The batch went behind the last one: nobody else's lies in between, so that what is deleted is ours alone. */
 static int judge_batch(struct lg_blocks *blocks, const struct kw_ProduceResponse_PartitionProduceResponse *partition,
 		       struct kt_err *err)
 {
-	int64_t *next;
+	struct lg_written *written;
 
 	if (partition->index < 0 || partition->index >= blocks->requests->partitions)
 		return kt_fail(err, KT_ECORRUPT, "Produce answers for partition %d", (int)partition->index);
 	if (partition->errorCode)
-		return lg_blocks_refused("Produce", partition->errorCode, partition->errorMessage, err);
-	next = &blocks->next[partition->index];
-	if (partition->baseOffset != *next)
-		return kt_fail(err, KT_EPEER, "somebody else writes to topic \"%s\", too: its partition %d gave a "
-			       "batch offset %lld, not %lld", blocks->requests->topic, (int)partition->index,
-			       (long long)partition->baseOffset, (long long)*next);
-	*next += blocks->requests->records;
+		return lg_rejected("Produce", partition->errorCode, partition->errorMessage, err);
+	written = &blocks->partitions[partition->index];
+	written->records += blocks->requests->records;
+	written->end = MAX(written->end, MIN(partition->baseOffset, INT64_MAX / 2) + blocks->requests->records);
+	if (written->next + written->records == written->end)
+		*written = (struct lg_written){.next = written->end};
 	blocks->written = true;
+	return 0;
+}
+
+int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err)
+{
+	for (int i = 0; i < blocks->requests->partitions; i++) {
+		const struct lg_written *written = &blocks->partitions[i];
+
+		if (written->records > 0)
+			return kt_fail(err, KT_EPEER, "somebody else writes to topic \"%s\", too: its partition %d "
+				       "gave a batch offset %lld, not %lld", blocks->topic, i,
+				       (long long)(written->end - written->records), (long long)written->next);
+	}
 	return 0;
 }
 
@@ -137,7 +167,7 @@ static int judge_produce(struct lg_blocks *blocks, const struct kw_ProduceRespon
 static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResponse *response, struct kt_err *err)
 {
 	if (response->errorCode)
-		return lg_blocks_refused("Fetch", response->errorCode, KW_NULL_STR, err);
+		return lg_rejected("Fetch", response->errorCode, KW_NULL_STR, err);
 	if (response->responses.n != 1 || response->responses.v[0].partitions.n != blocks->requests->partitions)
 		return kt_fail(err, KT_ECORRUPT, "the answer to Fetch has not the partitions that were asked for");
 	for (int32_t i = 0; i < blocks->requests->partitions; i++) {
@@ -145,7 +175,7 @@ static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResp
 		struct kw_batch batch;
 
 		if (partition->errorCode)
-			return lg_blocks_refused("Fetch", partition->errorCode, KW_NULL_STR, err);
+			return lg_rejected("Fetch", partition->errorCode, KW_NULL_STR, err);
 		if (partition->records.n < 0 ||
 		    kw_batch_parse(partition->records.p, (size_t)partition->records.n, &batch, NULL) ||
 		    batch.count != blocks->requests->records)
@@ -154,17 +184,16 @@ static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResp
 	return 0;
 }
 
-static int take_answer(struct lg_blocks *blocks, int api, int32_t expected, struct kt_err *err)
+int lg_blocks_take(struct lg_blocks *blocks, const uint8_t *p, size_t n, int32_t expected, struct kt_err *err)
 {
-	const uint8_t *p;
+	int api = blocks->api;
 	int32_t correlation;
 	void *answer;
-	size_t n;
 
 	kw_arena_reset(&blocks->arena);
-	if (kc_read_frame(blocks->conn, soon(), &p, &n, err) ||
-	    kc_decode(api, blocks->version, p, n, &blocks->arena, &correlation, &answer, err))
+	if (kc_decode(api, blocks->version, p, n, &blocks->arena, &correlation, &answer, err))
 		return err->code;
+	blocks->throttled |= kc_throttle_ms(api, answer) > 0;
 	if (correlation != expected)
 		return kt_fail(err, KT_ECORRUPT, "an answer with correlation id %d where %d is due", (int)correlation,
 			       (int)expected);
@@ -172,28 +201,63 @@ static int take_answer(struct lg_blocks *blocks, int api, int32_t expected, stru
 }
 
 /* After a refusal the others' answers are read all the same: what was written must be known to be deleted. */
-static int exchange(struct lg_blocks *blocks, int api, int n, struct kt_err *err)
+int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err)
 {
 	int32_t first = blocks->correlation + 1;
 	struct kt_err why;
+	const uint8_t *p;
+	size_t size;
 
+	kw_buf_clear(&blocks->out);
 	for (int i = 0; i < n; i++)
-		kw_wr32(blocks->frames.p + (size_t)i * blocks->frame + CORRELATION_AT, (uint32_t)++blocks->correlation);
-	blocks->unread = kc_write(blocks->conn, blocks->frames.p, (size_t)n * blocks->frame, soon(), err) != 0;
+		lg_blocks_put(blocks, ++blocks->correlation);
+	if (blocks->out.failed)
+		return kw_buf_fail(&blocks->out, err, "a block is too large");
+	blocks->unread = kc_log_in(blocks->conn, soon(), err) ||
+			 kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err);
 	for (int i = 0; i < n && !blocks->unread; i++) {
 		kt_err_init(&why);
-		if (take_answer(blocks, api, first + i, &why) == 0)
+		if (kc_read_frame(blocks->conn, soon(), &p, &size, &why) == 0 &&
+		    lg_blocks_take(blocks, p, size, first + i, &why) == 0)
 			continue;
 		if (!err->code)
 			*err = why;
 		blocks->unread = why.code != KT_EPEER;
 	}
-	return err->code;
+	return err->code ? err->code : lg_blocks_settle(blocks, err);
 }
 
-int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err)
+static int try_invalid(struct lg_blocks *blocks, size_t i, struct kw_buf *batch, struct kt_err *err)
 {
-	return exchange(blocks, (int)blocks->requests->api, n, err);
+	const struct kw_ProduceResponse *response;
+	int32_t correlation;
+	const uint8_t *p;
+	void *answer;
+	size_t n;
+
+	kw_buf_clear(&blocks->out);
+	if (put_batch(blocks, 0, &blocks->requests->shape.invalid.v[i], batch, err) ||
+	    put_produce(blocks, batch, &blocks->out, err) || kc_log_in(blocks->conn, soon(), err) ||
+	    kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err) ||
+	    kc_read_frame(blocks->conn, soon(), &p, &n, err) ||
+	    kc_decode(blocks->api, blocks->version, p, n, &blocks->arena, &correlation, &answer, err))
+		return err->code;
+	response = answer;
+	if (response->responses.n == 1 && response->responses.v->partitionResponses.n > 0 &&
+	    response->responses.v->partitionResponses.v->errorCode == KW_ERR_INVALID_RECORD)
+		return 0;
+	judge_produce(blocks, response, err);
+	return kt_fail(err, KT_EPLUGIN, "no verdict: B accepted invalid payload %zu", i + 1);
+}
+
+int lg_blocks_try_invalid(struct lg_blocks *blocks, struct kt_err *err)
+{
+	struct kw_buf batch = {0};
+
+	for (size_t i = 0; i < blocks->requests->shape.invalid.n && !err->code; i++)
+		try_invalid(blocks, i, &batch, err);
+	kw_buf_fini(&batch);
+	return err->code;
 }
 
 /* ---- life ---- */
@@ -201,31 +265,31 @@ int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err)
 static int pick_version(struct lg_blocks *blocks, int api, int max, struct kt_err *err)
 {
 	blocks->version = kc_version(blocks->conn, api, max);
-	return blocks->version >= 9 || (api == LG_BLOCK_FETCH && blocks->version >= 4) ? 0 :
+	blocks->api = api;
+	return blocks->version >= (api == LG_BLOCK_FETCH ? 4 : 3) ? 0 :
 	       kt_fail(err, KT_EVERSION, "the broker has no version of API %d that this engine uses", api);
 }
 
-/* What is fetched is written first, once. */
-static int prepare(struct lg_blocks *blocks, const struct kw_buf *batch, struct kt_err *err)
+/* Enough distinct requests for every payload. What is fetched is written first, once. */
+static int prepare(struct lg_blocks *blocks, struct kw_buf *batch, struct kt_err *err)
 {
-	kw_arena_reset(&blocks->arena);
-	if (pick_version(blocks, LG_BLOCK_PRODUCE, PRODUCE_MAX, err) ||
-	    put_produce(blocks, blocks->version, batch, err))
+	const struct lg_requests *requests = blocks->requests;
+	size_t keys = requests->shape.key_mode == LG_KEY_NONE ? 1 : KEYS_MAX, values = MAX(requests->shape.values.n, 1);
+	size_t records = requests->api == LG_BLOCK_FETCH ? 1 : MAX(values, keys / values * values);
+
+	pick_version(blocks, LG_BLOCK_PRODUCE, PRODUCE_MAX, err);
+	for (size_t i = 0; i * (size_t)requests->records < records && !err->code; i++)
+		if (put_batch(blocks, i, NULL, batch, err) == 0)
+			put_produce(blocks, batch, &blocks->frames, err);
+	if (err->code || requests->api == LG_BLOCK_PRODUCE || lg_blocks_run(blocks, 1, err) ||
+	    pick_version(blocks, LG_BLOCK_FETCH, FETCH_MAX, err))
 		return err->code;
-	blocks->frame = blocks->frames.n;
-	if (blocks->requests->api == LG_BLOCK_FETCH) {
-		if (exchange(blocks, LG_BLOCK_PRODUCE, 1, err) ||
-		    pick_version(blocks, LG_BLOCK_FETCH, FETCH_MAX, err))
-			return err->code;
-		kw_arena_reset(&blocks->arena);
-		kw_buf_clear(&blocks->frames);
-		put_fetch(blocks, blocks->version, batch, err);
-	}
-	return err->code ? err->code : repeat(blocks, err);
+	kw_buf_clear(&blocks->frames);
+	return put_fetch(blocks, blocks->version, batch, err);
 }
 
 int lg_blocks_open(struct lg_blocks *blocks, const struct lg_requests *requests, const char *bootstrap,
-		   struct kt_err *err)
+		   const struct lg_blocks *twin, struct kt_err *err)
 {
 	struct kw_buf batch;
 	int rc;
@@ -234,11 +298,9 @@ int lg_blocks_open(struct lg_blocks *blocks, const struct lg_requests *requests,
 	kw_buf_init(&blocks->frames, 0);
 	kw_buf_init(&batch, 0);
 	kw_arena_init(&blocks->arena, 64 << 20);
-	rc = kc_cluster_open(bootstrap, "kassay-loadgen", NULL, soon(), &blocks->cluster, err);
+	rc = kc_cluster_open(bootstrap, "kassay-loadgen", requests->login, soon(), &blocks->cluster, err);
 	if (rc == 0)
-		rc = lg_blocks_take_topic(blocks, err);
-	if (rc == 0)
-		rc = put_batch(requests, &batch, err);
+		rc = lg_blocks_take_topic(blocks, twin, err);
 	if (rc == 0)
 		rc = prepare(blocks, &batch, err);
 	kw_buf_fini(&batch);
@@ -248,7 +310,8 @@ int lg_blocks_open(struct lg_blocks *blocks, const struct lg_requests *requests,
 void lg_blocks_fini(struct lg_blocks *blocks)
 {
 	kc_cluster_free(blocks->cluster);
-	free(blocks->next);
+	free(blocks->partitions);
+	kw_buf_fini(&blocks->out);
 	kw_buf_fini(&blocks->frames);
 	kw_arena_fini(&blocks->arena);
 }

@@ -4,6 +4,7 @@
 #define KASSAY_LOADGEN_BLOCKS_H
 
 #include "lib/client/cluster.h"
+#include "loadgen/workload/plan.h"
 
 enum { LG_BLOCK_MAX = 10000, LG_BLOCK_MS = 30000 };   /* requests; how long an answer may take */
 
@@ -17,40 +18,59 @@ struct lg_requests {
 	int codec;                   /* enum kw_codec */
 	int acks;                    /* 1 or -1 */
 	int block;                   /* requests */
+	struct lg_shape shape;       /* keys, headers and payloads */
+	const struct kc_login *login;
 };
 
 struct lg_blocks {
 	const struct lg_requests *requests;
 	struct kc_cluster *cluster;
+	char topic[256];
+	bool temporary;              /* the topic is deleted in the end */
+	struct kc_node leader;
+	int32_t nreplicas, replicas[16];   /* the leader first */
 	struct kc_conn *conn;        /* to the leader of partition 0, which must lead the others too */
-	int version;
-	struct kw_buf frames;        /* a block's, one behind the other */
-	size_t frame;                /* bytes of each */
+	int api, version;
+	struct kw_buf frames;        /* the distinct requests, which are sent in turn */
+	size_t cursor;               /* of the next one */
+	struct kw_buf out;
 	int32_t correlation;         /* of the last request */
 	struct kw_arena arena;       /* for answers */
-	int64_t *next;               /* by partition: the offset that its next batch must get */
+	struct lg_written {
+		int64_t next;        /* all records before this offset are the measurement's */
+		int64_t records, end;   /* acknowledged since, in any order, and the offset after the last of them */
+	} *partitions;
 	bool written;                /* something that is to be deleted is there */
+	bool throttled;              /* a quota applied to a response */
 	bool unread;                 /* answers may come on the connection that nobody waits for */
 };
 
 /* Connects to a broker, makes the topic if it is not there, and with LG_BLOCK_FETCH writes what is fetched. KT_EUSAGE:
- * the topic is there and has records. lg_blocks_fini() may be called whatever the outcome. requests outlives it. */
+ * the topic is there and has records. lg_blocks_fini() may be called whatever the outcome. requests outlives it.
+ * With a twin, the topic is a temporary one with the twin's replicas and configs. */
 int lg_blocks_open(struct lg_blocks *blocks, const struct lg_requests *requests, const char *bootstrap,
-		   struct kt_err *err);
+		   const struct lg_blocks *twin, struct kt_err *err);
 void lg_blocks_fini(struct lg_blocks *blocks);
 /* Sends n requests, at most requests->block, and reads their answers. KT_EPEER when one is not as it must be: an error
  * code, not all records, or an offset that shows that somebody else writes to the topic as well. */
 int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err);
+/* KT_EPLUGIN unless the broker rejects each invalid payload. */
+int lg_blocks_try_invalid(struct lg_blocks *blocks, struct kt_err *err);
+
+/* For senders with connections of their own: appends the next request to blocks->out, */
+void lg_blocks_put(struct lg_blocks *blocks, int32_t correlation);
+/* checks a response with the expected correlation id, */
+int lg_blocks_take(struct lg_blocks *blocks, const uint8_t *p, size_t n, int32_t expected, struct kt_err *err);
+/* and, once nothing is in flight, checks that the acknowledged batches left no gap for another writer's. */
+int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err);
 
 /* ---- the topic (blocks_topic.c) ---- */
 
 /* Makes the topic, or finds it empty, and sets conn and next. */
-int lg_blocks_take_topic(struct lg_blocks *blocks, struct kt_err *err);
+int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err);
 /* Deletes what was written here (DeleteRecords), and nothing else, so that the broker does not fill up. */
 int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err);
 /* The same at the end, also after an error. */
 int lg_blocks_clear(struct lg_blocks *blocks, struct kt_err *err);
-/* KT_EPEER: "WHAT: " and the code, with the message that came with it. */
-int lg_blocks_refused(const char *what, int code, struct kw_str message, struct kt_err *err);
 
 #endif

@@ -1,121 +1,166 @@
 /* The topic of the blocks: what is written to it is deleted, so it must have no records of anybody else. */
 #include <stdlib.h>
+#include <inttypes.h>
 
 #include "kw_messages.h"
 #include "lib/wire/errors.h"
 #include "loadgen/cost/blocks.h"
 #include "loadgen/workload/clock.h"
-
-enum { API_LIST_OFFSETS = 2, API_CREATE_TOPICS = 19, API_DELETE_RECORDS = 21 };
-enum { LATEST = -1, EARLIEST = -2 };         /* in place of a timestamp */
+#include "loadgen/client/admin.h"
+#include "loadgen/client/dial.h"
 
 static int64_t soon(void)
 {
 	return kc_now_ms() + LG_BLOCK_MS;
 }
 
-int lg_blocks_refused(const char *what, int code, struct kw_str message, struct kt_err *err)
-{
-	char why[400];
-
-	return kt_fail(err, KT_EPEER, "%s: %s", what, kw_error_text(code, message, why, sizeof why));
-}
-
 /* ---- taking it ---- */
 
-static int make_topic(struct lg_blocks *blocks, struct kt_err *err)
+/* Gives all partitions the same replicas, so that one request can name them all. */
+static int assign(struct lg_blocks *blocks, struct kw_CreateTopicsRequest_CreatableTopic *topic, int32_t *replicas,
+		  int32_t n, struct kt_err *err)
+{
+	topic->assignments.n = topic->numPartitions;
+	topic->assignments.v = kw_new_array(&kw_CreateTopicsRequest_CreatableReplicaAssignment_struct,
+					    topic->assignments.n, &blocks->arena);
+	if (!topic->assignments.v)
+		return kt_fail(err, KT_ENOMEM, "no memory");
+	topic->numPartitions = topic->replicationFactor = -1;
+	for (int32_t i = 0; i < topic->assignments.n; i++) {
+		topic->assignments.v[i].partitionIndex = i;
+		topic->assignments.v[i].brokerIds.v = replicas;
+		topic->assignments.v[i].brokerIds.n = n;
+	}
+	return 0;
+}
+
+static int copy_configs(struct lg_blocks *blocks, struct kw_CreateTopicsRequest_CreatableTopic *topic,
+			const struct lg_blocks *twin, struct kt_err *err)
+{
+	struct lg_resource resource = {LG_RESOURCE_TOPIC, twin->topic};
+	struct lg_properties own;
+
+	if (lg_configs_describe(twin->conn, resource, NULL, LG_CONFIG_OWN, &blocks->arena, &own, err))
+		return err->code;
+	topic->configs.n = own.n;
+	topic->configs.v = kw_new_array(&kw_CreateTopicsRequest_CreatableTopicConfig_struct, own.n, &blocks->arena);
+	if (!topic->configs.v && own.n > 0)
+		return kt_fail(err, KT_ENOMEM, "no memory");
+	for (int i = 0; i < own.n; i++) {
+		topic->configs.v[i].name = kw_str(own.v[i].name);
+		topic->configs.v[i].value = kw_str(own.v[i].value);
+	}
+	return 0;
+}
+
+static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err)
 {
 	struct kw_CreateTopicsRequest_CreatableTopic topic = {
-		.name = kw_str(blocks->requests->topic), .numPartitions = blocks->requests->partitions,
-		.replicationFactor = 1,
+		.name = kw_str(blocks->topic), .numPartitions = blocks->requests->partitions, .replicationFactor = 1,
 	};
 	struct kw_CreateTopicsRequest request = {.topics = {&topic, 1}, .timeoutMs = LG_BLOCK_MS};
 	const struct kw_CreateTopicsResponse *response;
+	const struct kc_node *nodes;
 	struct kc_conn *conn;
-	void *answer;
 
-	if (kc_cluster_any(blocks->cluster, soon(), &conn, err) ||
-	    kc_call(conn, API_CREATE_TOPICS, kc_version(conn, API_CREATE_TOPICS, -1), &request, soon(), &blocks->arena,
-		    &answer, err))
+	if (twin) {
+		memcpy(blocks->replicas, twin->replicas, sizeof blocks->replicas);
+		assign(blocks, &topic, blocks->replicas, twin->nreplicas, err);
+		copy_configs(blocks, &topic, twin, err);
+	} else if (kc_cluster_nodes(blocks->cluster, &nodes) > 1 && topic.numPartitions > 1) {
+		blocks->replicas[0] = nodes->id;
+		assign(blocks, &topic, blocks->replicas, 1, err);
+	}
+	if (err->code || kc_cluster_any(blocks->cluster, soon(), &conn, err) ||
+	    !(response = lg_call(conn, KW_API_CreateTopics, -1, &request, &blocks->arena, err)))
 		return err->code;
-	response = answer;
 	if (response->topics.n != 1)
 		return kt_fail(err, KT_ECORRUPT, "CreateTopics answers for %d topics", (int)response->topics.n);
-	if (response->topics.v[0].errorCode && response->topics.v[0].errorCode != KW_ERR_TOPIC_ALREADY_EXISTS)
-		return lg_blocks_refused("CreateTopics", response->topics.v[0].errorCode,
-					 response->topics.v[0].errorMessage, err);
+	if (response->topics.v->errorCode && (twin || response->topics.v->errorCode != KW_ERR_TOPIC_ALREADY_EXISTS))
+		return lg_rejected("CreateTopics", response->topics.v->errorCode, response->topics.v->errorMessage,
+				   err);
+	blocks->temporary = twin;
 	return 0;
 }
 
-static int take_offsets(const struct kw_ListOffsetsResponse *response, int32_t n, int64_t *offsets,
-			struct kt_err *err)
+/* The leader of a new partition may not know yet that it is one. */
+static int await_offset(struct lg_blocks *blocks, int32_t partition, int64_t which, int64_t *offset, struct kt_err *err)
 {
-	if (response->topics.n != 1 || response->topics.v[0].partitions.n != n)
-		return kt_fail(err, KT_ECORRUPT,
-			       "the answer to ListOffsets has not the partitions that were asked for");
-	for (int32_t i = 0; i < n; i++) {
-		const struct kw_ListOffsetsResponse_ListOffsetsPartitionResponse *partition =
-			&response->topics.v[0].partitions.v[i];
+	for (int64_t deadline = soon();; lg_pause(20 * LG_MS)) {
+		struct kt_err why = {0};
+		int code;
 
-		if (partition->errorCode)
-			return lg_blocks_refused("ListOffsets", partition->errorCode, KW_NULL_STR, err);
-		if (partition->partitionIndex < 0 || partition->partitionIndex >= n)
-			return kt_fail(err, KT_ECORRUPT, "ListOffsets answers for partition %d",
-				       (int)partition->partitionIndex);
-		offsets[partition->partitionIndex] = partition->offset;
+		if (lg_list_offset(blocks->conn, blocks->topic, partition, which, offset, &code, &why) == 0)
+			return 0;
+		if (!lg_code_retriable(code) || kc_now_ms() >= deadline || lg_stopped())
+			return kt_fail(err, why.code, "%s", why.text);
 	}
-	return 0;
-}
-
-static int list_offsets(struct lg_blocks *blocks, int64_t timestamp, int64_t *offsets, struct kt_err *err)
-{
-	int32_t n = blocks->requests->partitions;
-	struct kw_ListOffsetsRequest_ListOffsetsPartition *partitions;
-	struct kw_ListOffsetsRequest_ListOffsetsTopic topic = {.name = kw_str(blocks->requests->topic)};
-	struct kw_ListOffsetsRequest request = {.replicaId = -1, .topics = {&topic, 1}, .timeoutMs = LG_BLOCK_MS};
-	void *answer;
-
-	kw_arena_reset(&blocks->arena);
-	partitions = kw_new_array(&kw_ListOffsetsRequest_ListOffsetsPartition_struct, n, &blocks->arena);
-	if (!partitions)
-		return kt_fail(err, KT_ENOMEM, "no memory");
-	for (int32_t i = 0; i < n; i++) {
-		partitions[i].partitionIndex = i;
-		partitions[i].timestamp = timestamp;
-	}
-	topic.partitions.v = partitions;
-	topic.partitions.n = n;
-	if (kc_call(blocks->conn, API_LIST_OFFSETS, kc_version(blocks->conn, API_LIST_OFFSETS, -1), &request, soon(),
-		    &blocks->arena, &answer, err))
-		return err->code;
-	return take_offsets(answer, n, offsets, err);
 }
 
 /* Records before ours would be deleted with them. */
-static int find_empty(struct lg_blocks *blocks, struct kt_err *err)
+static int find_empty(struct lg_blocks *blocks, int32_t partition, struct kt_err *err)
 {
-	int32_t n = blocks->requests->partitions;
-	int64_t *first = calloc((size_t)n, sizeof *first);
+	int64_t first, *next = &blocks->partitions[partition].next;
 
-	blocks->next = calloc((size_t)n, sizeof *blocks->next);
-	if (!first || !blocks->next)
-		kt_fail(err, KT_ENOMEM, "no memory");
-	else if (list_offsets(blocks, EARLIEST, first, err) == 0)
-		list_offsets(blocks, LATEST, blocks->next, err);
-	for (int32_t i = 0; i < n && !err->code; i++)
-		if (blocks->next[i] != first[i])
-			kt_fail(err, KT_EUSAGE, "topic \"%s\" has records, offsets %lld to %lld of partition %d, which "
-				"would be deleted with those of the measurement: name another topic",
-				blocks->requests->topic, (long long)first[i], (long long)blocks->next[i] - 1, (int)i);
-	free(first);
-	return err->code;
+	if (await_offset(blocks, partition, LG_EARLIEST, &first, err) ||
+	    await_offset(blocks, partition, LG_LATEST, next, err) || *next == first)
+		return err->code;
+	return kt_fail(err, KT_EUSAGE, "topic \"%s\" has records, offsets %lld to %lld of partition %d, which "
+		       "would be deleted with those of the measurement: name another topic",
+		       blocks->topic, (long long)first, (long long)*next - 1, (int)partition);
 }
 
-int lg_blocks_take_topic(struct lg_blocks *blocks, struct kt_err *err)
+static void take_replicas(struct lg_blocks *blocks, const struct kw_MetadataResponse_MetadataResponsePartition *first)
 {
-	if (make_topic(blocks, err) == 0 &&
-	    kc_cluster_leader(blocks->cluster, blocks->requests->topic, 0, soon(), soon(), &blocks->conn, err) == 0)
-		find_empty(blocks, err);
+	const int32_t most = sizeof blocks->replicas / sizeof *blocks->replicas;
+	const struct kc_node *nodes;
+
+	for (size_t i = kc_cluster_nodes(blocks->cluster, &nodes); i-- > 0;)
+		if (nodes[i].id == first->leaderId)
+			blocks->leader = nodes[i];
+	blocks->replicas[blocks->nreplicas++] = first->leaderId;
+	for (int32_t i = 0; i < first->replicaNodes.n && blocks->nreplicas < most; i++)
+		if (first->replicaNodes.v[i] != first->leaderId)
+			blocks->replicas[blocks->nreplicas++] = first->replicaNodes.v[i];
+}
+
+static int find_replicas(struct lg_blocks *blocks, struct kt_err *err)
+{
+	struct kw_MetadataResponse *metadata;
+	int led = 0;
+
+	if (lg_metadata(blocks->conn, blocks->topic, soon(), &blocks->arena, &metadata, err))
+		return err->code;
+	for (int32_t i = 0; metadata->topics.n == 1 && i < metadata->topics.v->partitions.n; i++) {
+		const struct kw_MetadataResponse_MetadataResponsePartition *one = &metadata->topics.v->partitions.v[i];
+
+		if (one->partitionIndex >= blocks->requests->partitions)
+			continue;
+		if (blocks->nreplicas == 0)
+			take_replicas(blocks, one);
+		led += one->leaderId == blocks->leader.id;
+	}
+	if (led == blocks->requests->partitions)
+		return 0;
+	return kt_fail(err, KT_EPEER, "topic \"%s\" does not have %d partitions with one leader: name another topic",
+		       blocks->topic, blocks->requests->partitions);
+}
+
+int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err)
+{
+	if (twin)
+		snprintf(blocks->topic, sizeof blocks->topic, "%.200s-a-%08" PRIx32, twin->topic, (uint32_t)lg_wall());
+	else
+		snprintf(blocks->topic, sizeof blocks->topic, "%s", blocks->requests->topic);
+	blocks->partitions = calloc((size_t)blocks->requests->partitions, sizeof *blocks->partitions);
+	if (!blocks->partitions)
+		return kt_fail(err, KT_ENOMEM, "no memory");
+	if (make_topic(blocks, twin, err) == 0 &&
+	    kc_cluster_leader(blocks->cluster, blocks->topic, 0, soon(), soon(), &blocks->conn, err) == 0 &&
+	    find_empty(blocks, 0, err) == 0)
+		find_replicas(blocks, err);
+	for (int32_t i = 1; i < blocks->requests->partitions && !err->code; i++)
+		find_empty(blocks, i, err);
 	return err->code;
 }
 
@@ -135,7 +180,7 @@ static int delete_records(struct lg_blocks *blocks, int *code, struct kt_err *er
 {
 	int32_t n = blocks->requests->partitions;
 	struct kw_DeleteRecordsRequest_DeleteRecordsPartition *partitions;
-	struct kw_DeleteRecordsRequest_DeleteRecordsTopic topic = {.name = kw_str(blocks->requests->topic)};
+	struct kw_DeleteRecordsRequest_DeleteRecordsTopic topic = {.name = kw_str(blocks->topic)};
 	struct kw_DeleteRecordsRequest request = {.topics = {&topic, 1}, .timeoutMs = LG_BLOCK_MS};
 	void *answer;
 
@@ -145,11 +190,11 @@ static int delete_records(struct lg_blocks *blocks, int *code, struct kt_err *er
 		return kt_fail(err, KT_ENOMEM, "no memory");
 	for (int32_t i = 0; i < n; i++) {
 		partitions[i].partitionIndex = i;
-		partitions[i].offset = blocks->next[i];
+		partitions[i].offset = blocks->partitions[i].next;
 	}
 	topic.partitions.v = partitions;
 	topic.partitions.n = n;
-	if (kc_call(blocks->conn, API_DELETE_RECORDS, kc_version(blocks->conn, API_DELETE_RECORDS, -1), &request,
+	if (kc_call(blocks->conn, KW_API_DeleteRecords, kc_version(blocks->conn, KW_API_DeleteRecords, -1), &request,
 		    soon(), &blocks->arena, &answer, err) == 0)
 		*code = first_refusal(answer);
 	return err->code;
@@ -164,20 +209,36 @@ int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err)
 
 	while (delete_records(blocks, &code, err) == 0 && code) {
 		if (code != KW_ERR_OFFSET_OUT_OF_RANGE || kc_now_ms() >= deadline)
-			return lg_blocks_refused("DeleteRecords", code, KW_NULL_STR, err);
+			return lg_rejected("DeleteRecords", code, KW_NULL_STR, err);
 		lg_pause(10 * LG_MS);
 	}
 	return err->code;
 }
 
+static int delete_topic(struct lg_blocks *blocks, struct kt_err *err)
+{
+	enum { LAST_VERSION_WITH_NAMES = 5 };
+	struct kw_str name = kw_str(blocks->topic);
+	struct kw_DeleteTopicsRequest request = {.topicNames = {&name, 1}, .timeoutMs = LG_BLOCK_MS};
+	const struct kw_DeleteTopicsResponse *response =
+		lg_call(blocks->conn, KW_API_DeleteTopics, LAST_VERSION_WITH_NAMES, &request, &blocks->arena, err);
+
+	if (response && response->responses.n > 0 && response->responses.v->errorCode)
+		lg_rejected("DeleteTopics", response->responses.v->errorCode, name, err);
+	return err->code;
+}
+
 int lg_blocks_clear(struct lg_blocks *blocks, struct kt_err *err)
 {
-	if (!blocks->written)
+	if (!blocks->conn)
 		return 0;
 	if (blocks->unread) {
 		kc_cluster_drop(blocks->cluster, blocks->conn);
-		if (kc_cluster_leader(blocks->cluster, blocks->requests->topic, 0, soon(), soon(), &blocks->conn, err))
+		blocks->conn = NULL;
+		if (kc_cluster_leader(blocks->cluster, blocks->topic, 0, soon(), soon(), &blocks->conn, err))
 			return err->code;
 	}
-	return lg_blocks_trim(blocks, err);
+	if (blocks->temporary)
+		return delete_topic(blocks, err);
+	return blocks->written ? lg_blocks_trim(blocks, err) : 0;
 }

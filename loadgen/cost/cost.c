@@ -41,11 +41,12 @@ static int try_quad(struct pair *pair, int a, int b, struct lg_quad *cpu, struct
 	lg_quad_order(cpu, &pair->random);
 	*wall = *cpu;
 	for (int i = 0; i < LG_QUAD; i++) {
-		int which = cpu->b[i] ? b : a;
+		struct lg_window block = {0};
 
-		if (lg_ruler_measure(pair->ruler, pair->variants[which], pair->ruler->target->b ? which : 0,
-				     &cpu->ns[i], &wall->ns[i], err))
+		if (lg_ruler_measure(pair->ruler, cpu->b[i] ? b : a, &block, err))
 			return err->code;
+		cpu->ns[i] = block.cpu / (double)block.requests;
+		wall->ns[i] = (double)block.wall / (double)block.requests;
 	}
 	return 0;
 }
@@ -104,6 +105,8 @@ static int measure_all(struct pair *pair, const struct quads *quads, size_t n, s
 	size_t warm_up = (size_t)pair->ruler->spec->warm_up;
 
 	for (size_t i = 0; i < warm_up + n; i++) {
+		if (i == warm_up && lg_ruler_reset(pair->ruler, err))
+			return err->code;
 		if (!lg_stopped() && measure_both(pair, i < warm_up ? i % n : i - warm_up, quads, err) && !lg_stopped())
 			return err->code;
 		if (lg_stopped()) {
@@ -115,7 +118,19 @@ static int measure_all(struct pair *pair, const struct quads *quads, size_t n, s
 	return 0;
 }
 
-static int compare(struct pair *pair, struct lg_comparison *comparison, struct kt_err *err)
+static void add_deferred(struct lg_ruler *ruler, const struct quads *quads, size_t n)
+{
+	double a = lg_ruler_deferred(ruler, LG_A), b = lg_ruler_deferred(ruler, LG_B);
+
+	for (size_t i = 0; i < n; i++) {
+		for (int at = 0; at < LG_QUAD; at++) {
+			quads->cpu[i].ns[at] += quads->cpu[i].b[at] ? b : a;
+			quads->cpu_same[i].ns[at] += a;
+		}
+	}
+}
+
+static int compare_blocks(struct pair *pair, struct lg_comparison *comparison, struct kt_err *err)
 {
 	size_t n = (size_t)pair->ruler->spec->quads;
 	struct lg_quad *all = calloc(4 * n, sizeof *all);
@@ -123,10 +138,21 @@ static int compare(struct pair *pair, struct lg_comparison *comparison, struct k
 
 	if (!all)
 		return kt_fail(err, KT_ENOMEM, "no memory");
-	if (lg_ruler_meet(pair->ruler, pair->variants, err) == 0 && measure_all(pair, &quads, n, err) == 0)
+	if (measure_all(pair, &quads, n, err) == 0) {
+		add_deferred(pair->ruler, &quads, n);
 		judge(&quads, n, (uint64_t)pair->ruler->spec->seed, comparison, err);
+	}
 	free(all);
 	return err->code;
+}
+
+static int compare(struct pair *pair, struct lg_comparison *comparison, struct kt_err *err)
+{
+	if (lg_ruler_meet(pair->ruler, pair->variants, err))
+		return lg_stopped() ? give_up(pair->cost, err) : err->code;
+	if (pair->ruler->spec->rate > 0)
+		return lg_compare_under_load(pair->ruler, pair->cost, err);
+	return compare_blocks(pair, comparison, err);
 }
 
 /* ---- doses ---- */
@@ -183,12 +209,37 @@ static void judge_line(struct lg_cost *cost)
 
 /* ---- the whole ---- */
 
-static void judge_comparison(const struct lg_cost_spec *spec, struct lg_cost *cost)
+/* A hook that sleeps or blocks takes throughput without using CPU, so the time per request can veto a pass. */
+void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
 	const struct lg_comparison *one = &cost->v[0];
+	enum lg_cost_verdict by_time;
 
-	cost->verdict = lg_quads_verdict(cost->has_cpu ? &one->cpu : &one->wall,
-					 cost->has_cpu ? &one->cpu_same : &one->wall_same, spec->margin, &cost->why);
+	cost->verdict = LG_COST_MEASURED;
+	if (spec->margin < 0)
+		return;
+	cost->verdict = by_time = lg_quads_verdict(&one->wall, &one->wall_same, spec->margin, &cost->why);
+	if (!cost->has_cpu)
+		return;
+	cost->verdict = lg_quads_verdict(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
+	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
+		cost->verdict = LG_COST_FAIL;
+		cost->why = "at full speed, the time per request grows by more than the margin";
+	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin && one->wall.share.low > 0) {
+		cost->verdict = LG_COST_INCONCLUSIVE;
+		cost->why = "CPU is within the margin, but the time per request at full speed may not be";
+	}
+}
+
+static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
+{
+	if (ruler->sides[LG_B].threads.n > 0)
+		json_array_append_new(cost->notes, json_sprintf("B's CPU includes the threads that it started (%d)",
+								ruler->sides[LG_B].threads.n));
+	if (!ruler->blocks[0].throttled && !ruler->blocks[1].throttled)
+		return;
+	cost->verdict = LG_COST_INCONCLUSIVE;
+	cost->why = "a quota throttled the requests";
 }
 
 static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
@@ -201,8 +252,15 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 		judge_line(cost);
 	} else if (spec->ndoses == 0 && compare(&pair, &cost->v[0], err) == 0) {
 		cost->n = 1;
-		judge_comparison(spec, cost);
+		lg_cost_judge(spec, cost);
 	}
+	add_notes(ruler, cost);
+}
+
+void lg_cost_fini(struct lg_cost *cost)
+{
+	json_decref(cost->notes);
+	json_decref(cost->details);
 }
 
 int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct lg_cost *cost,
@@ -211,7 +269,7 @@ int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *ta
 	struct lg_ruler ruler;
 	int64_t from = lg_now();
 
-	*cost = (struct lg_cost){.why = ""};
+	*cost = (struct lg_cost){.why = "", .notes = json_array()};
 	if (lg_ruler_open(&ruler, spec, target, err) == 0)
 		measure(spec, &ruler, cost, err);
 	lg_ruler_close(&ruler, err);
@@ -229,6 +287,6 @@ int lg_cost_exit(const struct lg_cost *cost, const struct kt_err *err)
 	};
 
 	if (err->code)
-		return cost->cannot_tell ? KT_EXIT_INCOMPLETE : lg_exit_of(err);
+		return cost->cannot_tell || err->code == KT_EPLUGIN ? KT_EXIT_INCOMPLETE : lg_exit_of(err);
 	return exits[cost->verdict];
 }

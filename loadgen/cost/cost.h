@@ -9,33 +9,42 @@
 #include "lib/text/process.h"
 #include "loadgen/cost/blocks.h"
 #include "loadgen/cost/quads.h"
+#include "loadgen/cost/sender.h"
 
 enum lg_switch { LG_SWITCH_NONE, LG_SWITCH_OBSERVER, LG_SWITCH_VALIDATOR };
 
-enum { LG_DOSES_MAX = 16 };
+enum { LG_DOSES_MAX = 16, LG_ROUNDS_MIN = 4, LG_ROUNDS_MAX = 300, LG_PERCENTILES = 3 };
+enum { LG_A, LG_B };
 
 /* One of the two that are compared. */
 struct lg_variant {
 	/* observer.class.name or record.validator.classes, "" for no validators; NULL: the scenario does not say. */
 	const char *classes;
 	const char *mode;            /* of observers, or NULL */
-	json_t *options;             /* of observers: {"NAME.OPTION": text}, or NULL */
+	json_t *options;             /* {"NAME.OPTION": text}, or NULL */
 };
 
-/* What a scenario of costs says (docs/loadgen.md). */
+/* What a scenario of costs says (docs/observer-cost.md). */
 struct lg_cost_spec {
 	const char *name;
 	const char *bootstrap;       /* NULL: not given */
 	struct lg_requests requests;
 	int quads;
 	int warm_up;                 /* quads before those, which do not count */
-	int warm;                    /* requests before each block that do not count; at most requests.block */
+	int warm;                    /* requests before each block; at most requests.block */
 	int64_t seed;
 	double margin;               /* of CPU per request; 0.02: 2 % */
 	struct lg_variant a, b;
 	int ndoses;                  /* 0: A against B once */
 	int doses[LG_DOSES_MAX];     /* microseconds of SlowObserver */
 	const char *dose_mode;       /* "inline" or "queued" */
+	/* under load: windows of time instead of blocks */
+	double rate;                 /* requests per second; 0: blocks */
+	int connections, rounds;
+	double window, warm_up_seconds;   /* the latter negative: as fits the broker */
+	bool progress;
+	json_t *own_options;         /* those of b, if the scenario has none */
+	struct kw_arena arena;
 	struct kt_json json;
 };
 
@@ -46,7 +55,7 @@ int lg_cost_spec_load(struct lg_cost_spec *spec, const char *file, struct kt_err
 
 struct lg_cost_target {
 	enum lg_switch what;
-	const char *control;         /* URL of a fakebroker's control API; NULL: two brokers */
+	const char *control;         /* URL of a fakebroker's control API, or NULL */
 	const char *a, *b;           /* HOST:PORT of two brokers, or NULL */
 	pid_t pid_a, pid_b;          /* 0: unknown, or not of this machine, so that there is no CPU time */
 };
@@ -54,7 +63,11 @@ struct lg_cost_target {
 struct lg_comparison {
 	struct lg_effect cpu, wall;  /* A against B */
 	struct lg_effect cpu_same, wall_same;   /* A against A */
+	/* only under load; wall is then the time per request at maximum throughput */
+	struct lg_effect latency[LG_PERCENTILES], latency_same[LG_PERCENTILES], throughput, throughput_same;
 };
+
+extern const char *const lg_percentile_names[LG_PERCENTILES];   /* "p50", ... */
 
 struct lg_cost {
 	bool has_cpu;
@@ -66,12 +79,18 @@ struct lg_cost {
 	const char *why;
 	struct lg_line line;         /* of doses */
 	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it, or the CPU clock does not go on */
+	json_t *notes;               /* array of strings */
+	json_t *details;             /* under load: further members of the result */
 };
 
+void lg_cost_fini(struct lg_cost *cost);
+
 /* Measures. KT_ENET, KT_ETIMEOUT, KT_EPEER (a request or switch was refused), KT_EUSAGE (the topic has records, too),
- * KT_ENOMEM. */
+ * KT_EPLUGIN (the observer or validator does not work), KT_ENOMEM. */
 int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct lg_cost *cost,
 		struct kt_err *err);
+/* Sets verdict and why from the first comparison. */
+void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost);
 /* The exit code of the program after that. */
 int lg_cost_exit(const struct lg_cost *cost, const struct kt_err *err);
 void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target *target, const struct lg_cost *cost,
@@ -81,28 +100,43 @@ json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_targe
 
 /* ---- switching (cost_switch.c) ---- */
 
-/* What is in force: the observers of all brokers, or the validators of the topic. Options that observers were given by
- * PUT /v1/observer are not in it: nothing tells them. */
+/* The observers in force, with their counters summed over the brokers. */
 struct lg_in_force {
-	char *classes;               /* NULL: the topic has no record.validator.classes of its own */
-	/* of observers; INT64_MAX, 0 and 0 where there are none */
+	char classes[4096];
 	bool queued;
-	int64_t seen;                /* exchanges that each of them was shown, since it was made, over all brokers */
-	int64_t waiting, dropped;    /* exchanges in their queues, and those that did not fit in */
+	int64_t seen;                /* exchanges that each of them was shown */
+	int64_t failed, waiting, dropped;
 };
 
-/* Brings the broker into this state, with new observers even where the same ones are in force. *now, all zero before,
- * is what is in force then. */
-int lg_cost_switch(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
-		   const struct lg_variant *variant, struct kc_conn *conn, struct lg_in_force *now, struct kt_err *err);
-/* Reads it, into a struct that is all zero; lg_in_force_fini() may be called whatever the outcome. KT_EPEER also when
- * the brokers' observers differ. */
-int lg_cost_in_force(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct kc_conn *conn,
-		     struct lg_in_force *state, struct kt_err *err);
-/* Brings it back. If that fails err is KT_EPEER, and its text says so behind what it says already. */
-void lg_cost_put_back(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
-		      const struct lg_in_force *before, struct kt_err *err);
-void lg_in_force_fini(struct lg_in_force *before);
+/* Switches observers by a fakebroker's control API or, on Kafka with the agent, by IncrementalAlterConfigs. Validators
+ * are not switched: each variant has a topic of its own. */
+struct lg_switcher {
+	const struct lg_cost_target *target;
+	struct lg_blocks *blocks;    /* whose leader and topic are changed */
+	char broker[16];             /* the leader's id */
+	bool changed;
+	struct lg_in_force before;   /* of a fakebroker; the options of an earlier PUT cannot be read */
+	struct lg_properties saved;  /* the configs that are altered, with their earlier values */
+	struct kw_arena arena;
+};
+
+/* Saves what is in force. */
+int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *target, struct lg_blocks *blocks,
+		     const struct lg_variant *b, struct kt_err *err);
+/* Restores it; harmless on a zeroed switcher. A failure is KT_EPEER, and is appended to the text that err has. */
+void lg_switcher_fini(struct lg_switcher *switcher, struct kt_err *err);
+/* The observers are created at the first switch with this id, and are kept alive for later ones. */
+int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *variant, int64_t id,
+		       struct lg_in_force *now, struct kt_err *err);
+/* KT_EPEER also when the brokers' observers differ. */
+int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err);
+/* Sets a topic's validators, and waits until its leader reports them. */
+int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
+/* KT_EPEER if the topic has others. */
+int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
+/* The Java agent's status, as a new reference; NULL and KT_EABSENT without the agent. */
+json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err);
+
 /* What GET /v1/status tells of the process behind the control API. */
 struct lg_process {
 	pid_t pid;                   /* 0: not known here, as of another machine or pid namespace */

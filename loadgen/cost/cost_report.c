@@ -6,8 +6,11 @@
 #include <unistd.h>
 
 #include "lib/text/opt.h"
+#include "lib/text/secret.h"
+#include "lib/text/table.h"
 #include "lib/wire/compress.h"
 #include "loadgen/cost/cost.h"
+#include "loadgen/run/print.h"
 
 static const char *const verdicts[] = {
 #define LG_X(symbol, name, exit) [symbol] = name,
@@ -75,15 +78,81 @@ static void print_comparison(FILE *out, bool has_cpu, bool two, const struct lg_
 	print_effect(out, two ? "service, against itself" : "service, A against A", &comparison->wall_same);
 }
 
+static void add_row(struct kt_table *table, const char *name, double unit, const struct lg_effect *effect,
+		    const struct lg_effect *same)
+{
+	int places = effect->a / unit < 100 ? 2 : 0;
+
+	kt_table_add(table, "  %s", name);
+	kt_table_add(table, "%.*f", places, effect->a / unit);
+	kt_table_add(table, "%.*f", places, effect->b / unit);
+	kt_table_add(table, "%+.*f [%+.*f, %+.*f]", places, effect->ns.at / unit, places, effect->ns.low / unit, places,
+		     effect->ns.high / unit);
+	for (int i = 0; i < 2; i++) {
+		const struct lg_interval *share = i == 0 ? &effect->share : &same->share;
+
+		kt_table_add(table, "%+.1f [%+.1f, %+.1f]", share->at * 100, share->low * 100, share->high * 100);
+	}
+}
+
+static void print_under_load(FILE *out, bool has_cpu, const struct lg_comparison *one)
+{
+	struct kt_table table;
+	char name[32];
+
+	kt_table_init(&table, "", "A", "B", "B - A [95 %]", "B / A - 1, %", "A against A, %", NULL);
+	if (has_cpu)
+		add_row(&table, "CPU per request, us", 1e3, &one->cpu, &one->cpu_same);
+	for (int i = 0; i < LG_PERCENTILES; i++) {
+		snprintf(name, sizeof name, "%s, us", lg_percentile_names[i]);
+		add_row(&table, name, 1e3, &one->latency[i], &one->latency_same[i]);
+	}
+	add_row(&table, "maximum requests/s", 1, &one->throughput, &one->throughput_same);
+	kt_table_print(&table, out, 0);
+	kt_table_fini(&table);
+}
+
+/* A copy without secrets, or NULL. */
+static json_t *options_json(const struct lg_variant *variant)
+{
+	json_t *copy = json_deep_copy(variant->options), *value;
+	const char *name;
+
+	json_object_foreach(copy, name, value)
+		if (kt_is_secret_name(name, strlen(name)))
+			json_string_set(value, KT_HIDDEN);
+	return copy;
+}
+
+static void print_requests(const struct lg_cost_spec *spec, FILE *out)
+{
+	const struct lg_requests *requests = &spec->requests;
+
+	lg_printf(out, "%s%s%s, %d partition%s, %d record%s ", spec->name ? spec->name : "", spec->name ? ": " : "",
+		  requests->api == LG_BLOCK_PRODUCE ? "Produce" : "Fetch", requests->partitions,
+		  requests->partitions > 1 ? "s" : "", requests->records, requests->records > 1 ? "s" : "");
+	if (requests->shape.values.n > 0)
+		fprintf(out, "from the payload file, %s, ", kw_codec_name(requests->codec));
+	else
+		fprintf(out, "of %d bytes each, %s, ", requests->size, kw_codec_name(requests->codec));
+	if (spec->rate > 0)
+		fprintf(out, "%g requests/s, connections %d, %d rounds", spec->rate, spec->connections, spec->rounds);
+	else
+		fprintf(out, "blocks of %d, %d quads", requests->block, spec->quads);
+	fprintf(out, ", seed %lld\n", (long long)spec->seed);
+}
+
 static void print_variant(FILE *out, char name, const struct lg_variant *variant)
 {
-	fprintf(out, "  %c: %s%s%s", name, *variant->classes ? variant->classes : "(none)", variant->mode ? ", " : "",
+	lg_printf(out, "  %c: %s%s%s", name, *variant->classes ? variant->classes : "(none)", variant->mode ? ", " : "",
 		variant->mode ? variant->mode : "");
 	if (variant->options) {
-		char *text = json_dumps(variant->options, 0);
+		json_t *options = options_json(variant);
+		char *text = json_dumps(options, JSON_ENSURE_ASCII);
 
 		fprintf(out, " %s", text ? text : "");
 		free(text);
+		json_decref(options);
 	}
 	fputc('\n', out);
 }
@@ -121,17 +190,12 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target *target, const struct lg_cost *cost,
 		   FILE *out)
 {
-	const struct lg_requests *requests = &spec->requests;
 	struct machine machine;
 	char text[160];
 	const char *why = reason(target, cost, text, sizeof text);
 
 	look_at(&machine);
-	fprintf(out, "%s%s%s, %d partition%s, %d record%s of %d bytes each, %s, blocks of %d, %d quads, seed %lld\n",
-		spec->name ? spec->name : "", spec->name ? ": " : "",
-		requests->api == LG_BLOCK_PRODUCE ? "Produce" : "Fetch", requests->partitions,
-		requests->partitions > 1 ? "s" : "", requests->records, requests->records > 1 ? "s" : "",
-		requests->size, kw_codec_name(requests->codec), requests->block, spec->quads, (long long)spec->seed);
+	print_requests(spec, out);
 	if (target->b) {
 		fprintf(out, "  A: %s\n  B: %s\n", target->a, target->b);
 	} else if (spec->ndoses == 0) {
@@ -140,11 +204,15 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	}
 	if (spec->ndoses > 0) {
 		print_doses(spec, cost, out);
+	} else if (spec->rate > 0) {
+		print_under_load(out, cost->has_cpu, &cost->v[0]);
 	} else {
 		print_head(out);
 		print_comparison(out, cost->has_cpu, target->b != NULL, &cost->v[0]);
 	}
-	if (!cost->has_cpu && target->control)
+	for (size_t i = 0; i < json_array_size(cost->notes); i++)
+		fprintf(out, "  note: %s\n", json_string_value(json_array_get(cost->notes, i)));
+	if (!cost->has_cpu && !target->b)
 		fprintf(out, "  no CPU time: the process of the broker is not one of this machine and pid namespace\n");
 	fprintf(out, "  %.1f s, %s, %s, %ld x %s, load %.1f\n", cost->seconds, machine.date, machine.system,
 		machine.processors, machine.processor, machine.load);
@@ -153,6 +221,8 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 			cost->repeated > 1 ? "s were" : " was");
 	if (spec->ndoses > 0)
 		fprintf(out, "%s: slope 1 within 10 %%%s%s\n", verdicts[cost->verdict], *why ? ": " : "", why);
+	else if (spec->margin < 0)
+		fprintf(out, "%s: %s\n", verdicts[cost->verdict], *why ? why : "give --margin for a verdict");
 	else
 		fprintf(out, "%s: %s per request at most %.2f %% more%s%s\n", verdicts[cost->verdict],
 			cost->has_cpu ? "CPU" : "service time", spec->margin * 100, *why ? ": " : "", why);
@@ -180,10 +250,29 @@ static json_t *comparison_json(const struct lg_cost *cost, int i)
 			 "service", effect_json(&comparison->wall), "serviceSame", effect_json(&comparison->wall_same));
 }
 
+static json_t *throughput_json(const struct lg_effect *effect)
+{
+	return json_pack("{s:f, s:f, s:o, s:o}", "aPerSecond", effect->a, "bPerSecond", effect->b,
+			 "differencePerSecond", interval_json(&effect->ns), "share", interval_json(&effect->share));
+}
+
+static void put_under_load(json_t *json, const struct lg_comparison *one)
+{
+	char same[32];
+
+	for (int i = 0; i < LG_PERCENTILES; i++) {
+		snprintf(same, sizeof same, "%sSame", lg_percentile_names[i]);
+		json_object_set_new(json, lg_percentile_names[i], effect_json(&one->latency[i]));
+		json_object_set_new(json, same, effect_json(&one->latency_same[i]));
+	}
+	json_object_set_new(json, "throughput", throughput_json(&one->throughput));
+	json_object_set_new(json, "throughputSame", throughput_json(&one->throughput_same));
+}
+
 static json_t *variant_json(const struct lg_variant *variant)
 {
-	return json_pack("{s:s?, s:s?, s:O?}", "classes", variant->classes, "mode", variant->mode, "options",
-			 variant->options);
+	return json_pack("{s:s?, s:s?, s:o?}", "classes", variant->classes, "mode", variant->mode, "options",
+			 options_json(variant));
 }
 
 static json_t *machine_json(void)
@@ -205,6 +294,8 @@ static json_t *comparisons_json(const struct lg_cost_spec *spec, const struct lg
 
 		if (spec->ndoses > 0)
 			json_object_set_new(one, "doseUs", json_integer(spec->doses[i]));
+		if (spec->rate > 0)
+			put_under_load(one, &cost->v[i]);
 		json_array_append_new(list, one);
 	}
 	return list;
@@ -225,10 +316,13 @@ json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_targe
 				      "partitions", requests->partitions, "records", requests->records, "size",
 				      requests->size, "codec", kw_codec_name(requests->codec), "acks", requests->acks,
 				      "block", requests->block));
-	json_object_set_new(json, "warm", json_integer(spec->warm));
-	json_object_set_new(json, "warmUp", json_integer(spec->warm_up));
-	json_object_set_new(json, "quads", json_integer(spec->quads));
-	json_object_set_new(json, "quadsRepeated", json_integer(cost->repeated));
+	if (cost->details)
+		json_object_update(json, cost->details);
+	else
+		json_object_update_new(json, json_pack("{s:i, s:i, s:i, s:i}", "warm", spec->warm, "warmUp",
+						       spec->warm_up, "quads", spec->quads, "quadsRepeated",
+						       cost->repeated));
+	json_object_set(json, "notes", cost->notes);
 	json_object_set_new(json, "seed", json_integer(spec->seed));
 	json_object_set_new(json, "a", target->b ? json_string(target->a) : variant_json(&spec->a));
 	json_object_set_new(json, "b", target->b ? json_string(target->b) : variant_json(&spec->b));

@@ -1,8 +1,9 @@
-/* Scenarios of costs: what docs/loadgen.md describes, read strictly. */
+/* Scenarios of costs: what docs/observer-cost.md describes, read strictly. */
 #include <string.h>
 
 #include "lib/wire/compress.h"
 #include "loadgen/cost/cost.h"
+#include "loadgen/workload/shape.h"
 
 static const char *const apis[] = {"produce", "fetch", NULL};
 static const char *const codecs[] = {"none", "gzip", "snappy", "lz4", "zstd", NULL};
@@ -14,11 +15,16 @@ void lg_cost_spec_init(struct lg_cost_spec *spec)
 	*spec = (struct lg_cost_spec){
 		.requests = {.topic = "cost", .partitions = 1, .records = 1, .size = 100, .acks = 1, .block = 64},
 		.quads = 400, .warm_up = 5, .warm = 64, .seed = 1, .margin = -1, .dose_mode = modes[0],
+		.connections = 4, .rounds = 16, .window = 1, .warm_up_seconds = -1,
 	};
+	spec->requests.shape.size_min = spec->requests.shape.size_max = LG_STAMP_SIZE;
+	kw_arena_init(&spec->arena, 4 * (size_t)LG_SAMPLES_MAX);
 }
 
 void lg_cost_spec_fini(struct lg_cost_spec *spec)
 {
+	kw_arena_fini(&spec->arena);
+	json_decref(spec->own_options);
 	kt_json_fini(&spec->json);
 }
 
@@ -52,7 +58,7 @@ static void read_variant(struct kt_obj *root, const char *member, struct lg_vari
 		variant->mode = modes[mode];
 	if (kt_obj_object(&obj, "options", &options)) {
 		while (kt_obj_each(&options, &name))
-			kt_obj_str(&options, name, &text);
+			kt_obj_config(&options, name, &text);
 		variant->options = options.json;
 	}
 	kt_obj_done(&obj);
@@ -83,6 +89,12 @@ static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 	kt_obj_str(&root, "name", &spec->name);
 	kt_obj_str(&root, "bootstrapServer", &spec->bootstrap);
 	read_requests(&root, &spec->requests);
+	lg_shape_read(&spec->requests.shape, &root, &spec->arena);
+	kt_obj_real(&root, "rate", 1, 1e7, &spec->rate);
+	kt_obj_int(&root, "connections", 1, LG_CONNECTIONS_MAX, &spec->connections);
+	kt_obj_int(&root, "rounds", LG_ROUNDS_MIN, LG_ROUNDS_MAX, &spec->rounds);
+	kt_obj_real(&root, "window", 0.01, 600, &spec->window);
+	kt_obj_real(&root, "warmUpSeconds", 0, 3600, &spec->warm_up_seconds);
 	kt_obj_int(&root, "quads", 20, 1000000, &spec->quads);
 	kt_obj_int(&root, "warmUp", 0, 1000000, &spec->warm_up);
 	if (!kt_obj_int(&root, "warm", 0, LG_BLOCK_MAX, &spec->warm))

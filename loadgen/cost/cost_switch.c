@@ -1,5 +1,4 @@
-/* Switching a fakebroker's observer, by its control API, or a topic's validators, by IncrementalAlterConfigs; and back
- * to what was in force before. */
+/* Putting the variants into force, and restoring what was in force before. */
 #include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -8,38 +7,16 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "kw_messages.h"
-#include "lib/client/cluster.h"
-#include "lib/client/http.h"
-#include "lib/wire/errors.h"
+#include "loadgen/client/admin.h"
+#include "loadgen/client/control.h"
 #include "loadgen/cost/cost.h"
-
-enum { API_DESCRIBE_CONFIGS = 32, API_INCREMENTAL_ALTER_CONFIGS = 44 };
-enum { RESOURCE_TOPIC = 2, SOURCE_TOPIC = 1, OP_SET = 0, OP_DELETE = 1 };
-enum { HTTP_OK = 200, SWITCH_MS = 30000 };
+#include "loadgen/run/members.h"
+#include "loadgen/workload/clock.h"
 
 #define VALIDATORS "record.validator.classes"
-
-static int ask(const char *method, const char *control, const char *path, const char *body, json_t **json,
-	       struct kt_err *err)
-{
-	char url[400], *answer = NULL;
-	int status = 0;
-
-	*json = NULL;
-	snprintf(url, sizeof url, "%s%s", control, path);
-	if (kc_http(method, url, body, SWITCH_MS, &status, &answer, err) == 0) {
-		const char *why;
-
-		*json = json_loads(answer, 0, NULL);
-		why = json_string_value(json_object_get(*json, "error"));
-		if (status != HTTP_OK)
-			kt_fail(err, KT_EPEER, "the control API answers %d to %s %s: %s", status, method, path,
-				why ? why : "no reason given");
-	}
-	free(answer);
-	return err->code;
-}
+#define OBSERVERS "observer.class.name"
+#define KEEP "observer.keep"
+#define AGENT_STATUS "kit.agent.status"
 
 /* ---- the process ---- */
 
@@ -58,12 +35,11 @@ void lg_cost_take_process(json_t *status, struct lg_process *process)
 
 int lg_cost_process(const char *control, struct lg_process *process, struct kt_err *err)
 {
-	json_t *json;
-	int rc = ask("GET", control, "/v1/status", NULL, &json, err);
+	json_t *json = lg_control_call(control, "GET", "/v1/status", NULL, err);
 
 	lg_cost_take_process(json, process);
 	json_decref(json);
-	return rc;
+	return err->code;
 }
 
 /* A name in the kernel, which goes with whoever holds it. */
@@ -80,7 +56,7 @@ int lg_cost_claim(const char *control, const struct lg_process *process, int *fd
 	if (bind(*fd, (struct sockaddr *)&name, (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + used)) == 0)
 		return 0;
 	if (errno == EADDRINUSE)
-		kt_fail(err, KT_EPEER, "another `loadgen cost` measures the fakebroker at %s", control);
+		kt_fail(err, KT_EPEER, "another `loadgen cost` measures the broker at %s", control);
 	else
 		kt_fail(err, KT_ESYS, "bind: %s", strerror(errno));
 	close(*fd);
@@ -90,13 +66,6 @@ int lg_cost_claim(const char *control, const struct lg_process *process, int *fd
 
 /* ---- observers ---- */
 
-static const char *text_of(json_t *object, const char *member)
-{
-	const char *text = json_string_value(json_object_get(object, member));
-
-	return text ? text : "";
-}
-
 static json_t *observer_at(json_t *broker, size_t at)
 {
 	return json_array_get(json_object_get(broker, "observers"), at);
@@ -105,7 +74,7 @@ static json_t *observer_at(json_t *broker, size_t at)
 /* All of a broker's observers have one mode. */
 static const char *mode_of(json_t *broker)
 {
-	return text_of(observer_at(broker, 0), "mode");
+	return lg_string(observer_at(broker, 0), "mode");
 }
 
 /* Over all brokers, of the observer that has this place in their lists. */
@@ -129,7 +98,7 @@ static int check_same(json_t *brokers, struct kt_err *err)
 	if (!first)
 		return kt_fail(err, KT_EPEER, "the control API tells no broker's observers");
 	json_array_foreach(brokers, i, broker)
-		if (strcmp(text_of(broker, "classes"), text_of(first, "classes")) != 0 ||
+		if (strcmp(lg_string(broker, "classes"), lg_string(first, "classes")) != 0 ||
 		    strcmp(mode_of(broker), mode_of(first)) != 0)
 			return kt_fail(err, KT_EPEER,
 				       "the brokers' observers differ: they could not be put back in the end");
@@ -143,193 +112,238 @@ static int take_observers(json_t *brokers, struct lg_in_force *state, struct kt_
 
 	if (check_same(brokers, err))
 		return err->code;
-	state->classes = strdup(text_of(first, "classes"));
-	if (!state->classes)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+	*state = (struct lg_in_force){0};
+	snprintf(state->classes, sizeof state->classes, "%s", lg_string(first, "classes"));
 	state->queued = strcmp(mode_of(first), "queued") == 0;
 	state->seen = INT64_MAX;
 	for (size_t at = 0; observer_at(first, at); at++) {
 		int64_t seen = sum(brokers, at, "seen");
 
 		state->seen = seen < state->seen ? seen : state->seen;
+		state->failed += sum(brokers, at, "failed");
 		state->waiting += sum(brokers, at, "queued");
 		state->dropped += sum(brokers, at, "dropped");
 	}
 	return 0;
 }
 
-/* Options are always given, none as {}: else observers of the same class would stay, with the options and the counts
- * that they have. */
-static int put_observer(const char *control, const char *classes, const char *mode, json_t *options,
-			struct lg_in_force *now, struct kt_err *err)
+static int call_observer(const char *control, const json_t *body, struct lg_in_force *now, struct kt_err *err)
 {
-	json_t *json = json_pack("{s:s, s:s*}", "classes", classes, "mode", mode);
-	char *body;
+	json_t *brokers = lg_control_call(control, body ? "PUT" : "GET", "/v1/observer", body, err);
 
-	json_object_set_new(json, "options", options ? json_incref(options) : json_object());
-	body = json_dumps(json, 0);
-	json_decref(json);
-	if (!body)
-		return kt_fail(err, KT_ENOMEM, "no memory");
-	if (ask("PUT", control, "/v1/observer", body, &json, err) == 0)
-		take_observers(json, now, err);
-	json_decref(json);
-	free(body);
-	return err->code;
-}
-
-static int read_observer(const char *control, struct lg_in_force *state, struct kt_err *err)
-{
-	json_t *brokers;
-
-	if (ask("GET", control, "/v1/observer", NULL, &brokers, err) == 0)
-		take_observers(brokers, state, err);
+	if (brokers)
+		take_observers(brokers, now, err);
 	json_decref(brokers);
 	return err->code;
 }
 
+static void hide_options(json_t *options, struct kt_err *err)
+{
+	struct lg_property option;
+	json_t *value;
+
+	json_object_foreach(options, option.name, value) {
+		option.value = json_string_value(value);
+		lg_hide_secrets(err->text, sizeof err->text, &(struct lg_properties){1, &option});
+	}
+}
+
+/* Options are always given, none as {}: else observers of the same class would stay, with the options and the counts
+ * that they have. */
+static int put_observer(const char *control, const struct lg_variant *variant, int64_t id, struct lg_in_force *now,
+			struct kt_err *err)
+{
+	json_t *body = json_pack("{s:s, s:s*, s:o, s:o*}", "classes", variant->classes, "mode", variant->mode,
+				 "options", variant->options ? json_incref(variant->options) : json_object(),
+				 "keep", id ? json_integer(id) : NULL);
+
+	if (!body)
+		return kt_fail(err, KT_EUSAGE, "the observer's name is not UTF-8");
+	if (call_observer(control, body, now, err))
+		hide_options(variant->options, err);
+	json_decref(body);
+	return err->code;
+}
+
+static int alter(struct lg_blocks *blocks, struct lg_resource resource, struct lg_properties changes,
+		 struct kt_err *err)
+{
+	struct lg_alteration alteration = {.resource = resource, .changes = changes};
+	char what[200];
+
+	if (!blocks->conn)
+		return kt_fail(err, KT_ENET, "the connection is lost");
+	if (lg_configs_alter(blocks->conn, &alteration, &blocks->arena, err) || !alteration.code)
+		return err->code;
+	snprintf(what, sizeof what, "%s=%s", changes.v->name, changes.v->value ? changes.v->value : "");
+	lg_rejected(what, alteration.code, alteration.message, err);
+	lg_hide_secrets(err->text, sizeof err->text, &changes);
+	return err->code;
+}
+
+/* The value lives until the next request; NULL if there is none. */
+static const char *describe(struct lg_blocks *blocks, struct lg_resource resource, const char *name, struct kt_err *err)
+{
+	struct lg_properties configs;
+
+	kw_arena_reset(&blocks->arena);
+	lg_configs_describe(blocks->conn, resource, name, LG_CONFIG_EFFECTIVE, &blocks->arena, &configs, err);
+	return lg_config_value(&configs, name);
+}
+
+static struct lg_resource broker_of(const struct lg_switcher *switcher)
+{
+	return (struct lg_resource){LG_RESOURCE_BROKER, switcher->broker};
+}
+
+json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err)
+{
+	json_t *status = json_loads(describe(switcher->blocks, broker_of(switcher), AGENT_STATUS, err), 0, NULL);
+
+	if (!status)
+		kt_fail(err, KT_EABSENT, "broker %s is neither a fakebroker nor Kafka with the agent (kafka.sh start "
+			"--agent); to measure another broker, compare two with --a and --b", switcher->broker);
+	return status;
+}
+
+/* Waits until the observers of this id are in force, unless keep is NULL. */
+static int read_agent(struct lg_switcher *switcher, const char *keep, struct lg_in_force *now, struct kt_err *err)
+{
+	for (int64_t deadline = kc_now_ms() + LG_ADMIN_MS; kc_now_ms() < deadline; lg_pause(10 * LG_MS)) {
+		json_t *status = lg_agent_status(switcher, err), *brokers = json_object_get(status, "brokers");
+		bool arrived = !keep || strcmp(lg_string(json_array_get(brokers, 0), "keep"), keep) == 0;
+
+		take_observers(brokers, now, err);
+		json_decref(status);
+		if (err->code || arrived)
+			return err->code;
+	}
+	return kt_fail(err, KT_ETIMEOUT, "broker %s did not apply " OBSERVERS "; see its log", switcher->broker);
+}
+
+int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err)
+{
+	const char *control = switcher->target->control;
+
+	return control ? call_observer(control, NULL, now, err) : read_agent(switcher, NULL, now, err);
+}
+
+int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *variant, int64_t id,
+		       struct lg_in_force *now, struct kt_err *err)
+{
+	char keep[24];
+	struct lg_property changes[] = {{OBSERVERS, variant->classes}, {KEEP, keep}};
+
+	switcher->changed = true;      /* or not, if the answer is lost */
+	if (switcher->target->control)
+		return put_observer(switcher->target->control, variant, id, now, err);
+	snprintf(keep, sizeof keep, "%lld", (long long)id);
+	if (alter(switcher->blocks, broker_of(switcher), (struct lg_properties){2, changes}, err))
+		return err->code;
+	return read_agent(switcher, keep, now, err);
+}
+
 /* ---- validators ---- */
 
-/* classes NULL: the topic's own value is deleted. */
-static int alter_validators(const char *topic, const char *classes, struct kc_conn *conn, struct kt_err *err)
+static struct lg_resource topic_of(const struct lg_blocks *blocks)
 {
-	struct kw_IncrementalAlterConfigsRequest_AlterableConfig config = {
-		.name = kw_str(VALIDATORS), .configOperation = classes ? OP_SET : OP_DELETE,
-		.value = classes ? kw_str(classes) : KW_NULL_STR,
-	};
-	struct kw_IncrementalAlterConfigsRequest_AlterConfigsResource resource = {
-		.resourceType = RESOURCE_TOPIC, .resourceName = kw_str(topic), .configs = {&config, 1},
-	};
-	struct kw_IncrementalAlterConfigsRequest request = {.resources = {&resource, 1}};
-	const struct kw_IncrementalAlterConfigsResponse *response;
-	struct kw_arena arena;
-	char why[400];
-	void *answer;
-
-	kw_arena_init(&arena, 1 << 20);
-	if (kc_call(conn, API_INCREMENTAL_ALTER_CONFIGS, kc_version(conn, API_INCREMENTAL_ALTER_CONFIGS, -1), &request,
-		    kc_now_ms() + SWITCH_MS, &arena, &answer, err) == 0) {
-		response = answer;
-		if (response->responses.n != 1)
-			kt_fail(err, KT_ECORRUPT, "IncrementalAlterConfigs answers for %d resources",
-				(int)response->responses.n);
-		else if (response->responses.v[0].errorCode)
-			kt_fail(err, KT_EPEER, VALIDATORS "=%s: %s", classes ? classes : "",
-				kw_error_text(response->responses.v[0].errorCode, response->responses.v[0].errorMessage,
-					      why, sizeof why));
-	}
-	kw_arena_fini(&arena);
-	return err->code;
+	return (struct lg_resource){LG_RESOURCE_TOPIC, blocks->topic};
 }
 
-static int take_validators(const struct kw_DescribeConfigsResponse *response, struct lg_in_force *state,
-			   struct kt_err *err)
-{
-	const struct kw_DescribeConfigsResponse_DescribeConfigsResult *result = response->results.v;
-	char why[400];
-
-	if (response->results.n != 1)
-		return kt_fail(err, KT_ECORRUPT, "DescribeConfigs answers for %d resources", (int)response->results.n);
-	if (result->errorCode)
-		return kt_fail(err, KT_EPEER, "DescribeConfigs: %s",
-			       kw_error_text(result->errorCode, result->errorMessage, why, sizeof why));
-	for (int32_t i = 0; i < result->configs.n; i++) {
-		const struct kw_DescribeConfigsResponse_DescribeConfigsResourceResult *config = &result->configs.v[i];
-
-		if (config->configSource != SOURCE_TOPIC || config->value.n < 0 || state->classes)
-			continue;
-		state->classes = strndup(config->value.n ? config->value.s : "", (size_t)config->value.n);
-		if (!state->classes)
-			return kt_fail(err, KT_ENOMEM, "no memory");
-	}
-	return 0;
-}
-
-static int read_validators(const char *topic, struct kc_conn *conn, struct lg_in_force *state, struct kt_err *err)
-{
-	struct kw_str key = kw_str(VALIDATORS);
-	struct kw_DescribeConfigsRequest_DescribeConfigsResource resource = {
-		.resourceType = RESOURCE_TOPIC, .resourceName = kw_str(topic), .configurationKeys = {&key, 1},
-	};
-	struct kw_DescribeConfigsRequest request = {.resources = {&resource, 1}};
-	struct kw_arena arena;
-	void *answer;
-
-	kw_arena_init(&arena, 1 << 20);
-	if (kc_call(conn, API_DESCRIBE_CONFIGS, kc_version(conn, API_DESCRIBE_CONFIGS, -1), &request,
-		    kc_now_ms() + SWITCH_MS, &arena, &answer, err) == 0)
-		take_validators(answer, state, err);
-	state->seen = INT64_MAX;
-	kw_arena_fini(&arena);
-	return err->code;
-}
-
-/* On a connection of its own: that of the blocks may have answers in it that nobody read. */
-static int put_back_validators(const struct lg_cost_spec *spec, const struct lg_in_force *before, struct kt_err *err)
-{
-	struct kc_cluster *cluster;
-	struct kc_conn *conn;
-
-	if (kc_cluster_open(spec->bootstrap, "kassay-loadgen", NULL, kc_now_ms() + SWITCH_MS, &cluster, err) == 0 &&
-	    kc_cluster_any(cluster, kc_now_ms() + SWITCH_MS, &conn, err) == 0)
-		alter_validators(spec->requests.topic, before->classes, conn, err);
-	kc_cluster_free(cluster);
-	return err->code;
-}
-
-/* ---- either ---- */
-
-static int switch_validators(const char *topic, const char *classes, struct kc_conn *conn, struct lg_in_force *now,
+static int validator_configs(const struct lg_variant *variant, struct kw_arena *arena, struct lg_properties *configs,
 			     struct kt_err *err)
 {
-	if (alter_validators(topic, classes, conn, err))
+	const char *option;
+	json_t *value;
+
+	configs->v = kw_alloc(arena, (1 + json_object_size(variant->options)) * sizeof *configs->v);
+	if (!configs->v)
+		return kt_fail(err, KT_ENOMEM, "no memory");
+	configs->v[0] = (struct lg_property){VALIDATORS, variant->classes};
+	configs->n = 1;
+	json_object_foreach(variant->options, option, value) {
+		const char *name = kw_sprintf(arena, "record.validator.%s", option);
+
+		if (!name)
+			return kt_fail(err, KT_ENOMEM, "no memory");
+		configs->v[configs->n++] = (struct lg_property){name, json_string_value(value)};
+	}
+	return 0;
+}
+
+/* A broker drops the blanks from a list. */
+static bool same_list(const char *a, const char *b)
+{
+	for (;; a++, b++) {
+		a += strspn(a, " ");
+		b += strspn(b, " ");
+		if (!*a || *a != *b)
+			return *a == *b;
+	}
+}
+
+int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err)
+{
+	const char *has = describe(blocks, topic_of(blocks), VALIDATORS, err);
+
+	if (!same_list(has ? has : "", variant->classes))
+		kt_fail(err, KT_EPEER, "topic \"%s\" has the validators \"%s\", but was given \"%s\"", blocks->topic,
+			has ? has : "", variant->classes);
+	return err->code;
+}
+
+int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + LG_ADMIN_MS;
+	struct lg_properties configs = {0};
+
+	if (validator_configs(variant, &blocks->arena, &configs, err) || alter(blocks, topic_of(blocks), configs, err))
 		return err->code;
-	now->seen = INT64_MAX;
-	now->classes = strdup(classes);
-	return now->classes ? 0 : kt_fail(err, KT_ENOMEM, "no memory");
+	while (lg_check_validators(blocks, variant, &(struct kt_err){0}) == KT_EPEER && kc_now_ms() < deadline)
+		lg_pause(10 * LG_MS);
+	return lg_check_validators(blocks, variant, err);
 }
 
-int lg_cost_switch(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
-		   const struct lg_variant *variant, struct kc_conn *conn, struct lg_in_force *now, struct kt_err *err)
+/* ---- saving and restoring ---- */
+
+static struct lg_resource altered_resource(const struct lg_switcher *switcher)
 {
-	switch (target->what) {
-	case LG_SWITCH_OBSERVER:
-		return put_observer(target->control, variant->classes, variant->mode, variant->options, now, err);
-	case LG_SWITCH_VALIDATOR:
-		return switch_validators(spec->requests.topic, variant->classes, conn, now, err);
-	case LG_SWITCH_NONE:
-		break;
-	}
-	return 0;
+	return switcher->target->what == LG_SWITCH_VALIDATOR ? topic_of(switcher->blocks) : broker_of(switcher);
 }
 
-int lg_cost_in_force(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct kc_conn *conn,
-		     struct lg_in_force *state, struct kt_err *err)
+int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *target, struct lg_blocks *blocks,
+		     const struct lg_variant *b, struct kt_err *err)
 {
-	switch (target->what) {
-	case LG_SWITCH_OBSERVER:
-		return read_observer(target->control, state, err);
-	case LG_SWITCH_VALIDATOR:
-		return read_validators(spec->requests.topic, conn, state, err);
-	case LG_SWITCH_NONE:
-		break;
-	}
-	return 0;
+	static const char *const of_agent[] = {OBSERVERS "=", KEEP "="};
+	struct lg_properties own;
+
+	*switcher = (struct lg_switcher){.target = target, .blocks = blocks};
+	snprintf(switcher->broker, sizeof switcher->broker, "%d", (int)blocks->leader.id);
+	kw_arena_init(&switcher->arena, 16 << 20);
+	if (target->what == LG_SWITCH_VALIDATOR)
+		validator_configs(b, &switcher->arena, &switcher->saved, err);
+	else if (lg_read_observer(switcher, &switcher->before, err) == 0 && !target->control)
+		lg_properties_cut(&switcher->arena, of_agent, 2, &switcher->saved, err);
+	if (err->code || switcher->saved.n == 0)
+		return err->code;
+	lg_configs_describe(blocks->conn, altered_resource(switcher), NULL, LG_CONFIG_OWN, &switcher->arena, &own, err);
+	for (int i = 0; i < switcher->saved.n; i++)
+		switcher->saved.v[i].value = lg_config_value(&own, switcher->saved.v[i].name);
+	return err->code;
 }
 
-void lg_cost_put_back(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
-		      const struct lg_in_force *before, struct kt_err *err)
+void lg_switcher_fini(struct lg_switcher *switcher, struct kt_err *err)
 {
-	struct lg_in_force now = {0};
+	struct lg_variant before = {switcher->before.classes, switcher->before.queued ? "queued" : "inline", NULL};
+	struct lg_in_force now;
 	struct kt_err why = {0};
 	char first[sizeof err->text];
 
-	if (target->what == LG_SWITCH_OBSERVER)
-		put_observer(target->control, before->classes, before->queued ? "queued" : "inline", NULL, &now,
-			     &why);
-	else if (target->what == LG_SWITCH_VALIDATOR)
-		put_back_validators(spec, before, &why);
-	lg_in_force_fini(&now);
+	if (switcher->changed && switcher->saved.n > 0)
+		alter(switcher->blocks, altered_resource(switcher), switcher->saved, &why);
+	else if (switcher->changed)
+		put_observer(switcher->target->control, &before, 0, &now, &why);
+	kw_arena_fini(&switcher->arena);
 	if (!why.code)
 		return;
 	snprintf(first, sizeof first, "%s", err->text);
@@ -337,10 +351,4 @@ void lg_cost_put_back(const struct lg_cost_spec *spec, const struct lg_cost_targ
 	snprintf(err->text, sizeof err->text, "%.200s%swhat was in force before is not put back: %.250s", first,
 		 *first ? "; " : "", why.text);
 	kt_clean(err->text);
-}
-
-void lg_in_force_fini(struct lg_in_force *before)
-{
-	free(before->classes);
-	*before = (struct lg_in_force){0};
 }

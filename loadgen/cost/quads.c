@@ -24,104 +24,56 @@ static int by_size(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static double median(const double *sorted, size_t n)
+/* The plain percentile interval of few rounds is too narrow. The factor is sqrt(n / (n - 1)) times the ratio of the
+ * 97.5 % quantiles of Student's t and the normal distribution, the latter by its series in 1 / (n - 1). */
+static struct lg_interval interval_of(double at, double *resampled, size_t n)
 {
-	return n % 2 ? sorted[n / 2] : (sorted[n / 2 - 1] + sorted[n / 2]) / 2;
+	double x = 1 / (double)(n - 1), factor = sqrt(1 + x) * (1 + x * (1.21 + x * (1.44 + x * 1.30)));
+
+	qsort(resampled, RESAMPLES, sizeof *resampled, by_size);
+	return (struct lg_interval){at, at - factor * fmax(at - resampled[RESAMPLES / 40 - 1], 0),
+				    at + factor * fmax(resampled[RESAMPLES - RESAMPLES / 40] - at, 0)};
 }
 
-/* Of n draws with replacement from sorted values: their median, by how often each was drawn. */
-static double resampled(const double *sorted, size_t n, uint32_t *drawn, uint64_t *random)
+int lg_bootstrap(lg_estimate_fn *estimate, const void *data, size_t n, uint64_t seed, struct lg_effect *effect)
 {
-	size_t seen = 0, i = 0;
-	double lower;
+	double differences[RESAMPLES], shares[RESAMPLES], a, b;
+	size_t *picks = calloc(n, sizeof *picks);
 
-	memset(drawn, 0, n * sizeof *drawn);
-	for (size_t k = 0; k < n; k++)
-		drawn[lg_random(random) % n]++;
-	for (; seen < (n + 1) / 2; i++)
-		seen += drawn[i];
-	lower = sorted[i - 1];
-	if (n % 2 || seen > n / 2)
-		return lower;
-	while (drawn[i] == 0)
-		i++;
-	return (lower + sorted[i]) / 2;
-}
-
-int lg_bootstrap(double *v, size_t n, uint64_t seed, struct lg_interval *interval)
-{
-	double *medians = malloc(RESAMPLES * sizeof *medians);
-	uint32_t *drawn = malloc(n * sizeof *drawn);
-
-	if (medians && drawn) {
-		qsort(v, n, sizeof *v, by_size);
-		for (int i = 0; i < RESAMPLES; i++)
-			medians[i] = resampled(v, n, drawn, &seed);
-		qsort(medians, RESAMPLES, sizeof *medians, by_size);
-		interval->at = median(v, n);
-		interval->low = medians[RESAMPLES / 40 - 1];
-		interval->high = medians[RESAMPLES - RESAMPLES / 40];
+	if (!picks)
+		return KT_ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		picks[i] = i;
+	estimate(data, picks, n, &effect->a, &effect->b);
+	for (int k = 0; k < RESAMPLES; k++) {
+		for (size_t i = 0; i < n; i++)
+			picks[i] = lg_random(&seed) % n;
+		estimate(data, picks, n, &a, &b);
+		differences[k] = b - a;
+		shares[k] = b / a - 1;
 	}
-	free(drawn);
-	free(medians);
-	return medians && drawn ? 0 : KT_ENOMEM;
+	effect->n = n;
+	effect->ns = interval_of(effect->b - effect->a, differences, n);
+	effect->share = interval_of(effect->b / effect->a - 1, shares, n);
+	free(picks);
+	return 0;
 }
 
-/* ---- of quads ---- */
-
-static double difference(const struct lg_quad *quad)
+static void mean_blocks(const void *data, const size_t *picks, size_t n, double *a, double *b)
 {
-	double sum = 0;
-
-	for (int i = 0; i < LG_QUAD; i++)
-		sum += quad->b[i] ? quad->ns[i] : -quad->ns[i];
-	return sum / 2;
-}
-
-static double log_ratio(const struct lg_quad *quad)
-{
-	double sum = 0;
-
-	for (int i = 0; i < LG_QUAD; i++)
-		sum += quad->b[i] ? log(quad->ns[i]) : -log(quad->ns[i]);
-	return sum / 2;
-}
-
-static double median_block(const struct lg_quad *quads, size_t n, bool b, double *v)
-{
-	size_t k = 0;
+	const struct lg_quad *quads = data;
+	double sums[2] = {0};
 
 	for (size_t i = 0; i < n; i++)
 		for (int at = 0; at < LG_QUAD; at++)
-			if (quads[i].b[at] == b)
-				v[k++] = quads[i].ns[at];
-	qsort(v, k, sizeof *v, by_size);
-	return median(v, k);
+			sums[quads[picks[i]].b[at]] += quads[picks[i]].ns[at];
+	*a = sums[0] / (double)(2 * n);
+	*b = sums[1] / (double)(2 * n);
 }
 
 int lg_quads_judge(const struct lg_quad *quads, size_t n, uint64_t seed, struct lg_effect *effect)
 {
-	double *v = malloc(n * LG_QUAD / 2 * sizeof *v);
-	int rc = v ? 0 : KT_ENOMEM;
-
-	if (!rc) {
-		effect->n = n;
-		effect->a = median_block(quads, n, false, v);
-		effect->b = median_block(quads, n, true, v);
-		for (size_t i = 0; i < n; i++)
-			v[i] = difference(&quads[i]);
-		rc = lg_bootstrap(v, n, seed, &effect->ns);
-	}
-	if (!rc) {
-		for (size_t i = 0; i < n; i++)
-			v[i] = log_ratio(&quads[i]);
-		rc = lg_bootstrap(v, n, seed, &effect->share);
-		effect->share.at = expm1(effect->share.at);
-		effect->share.low = expm1(effect->share.low);
-		effect->share.high = expm1(effect->share.high);
-	}
-	free(v);
-	return rc;
+	return lg_bootstrap(mean_blocks, quads, n, seed, effect);
 }
 
 enum lg_cost_verdict lg_quads_verdict(const struct lg_effect *effect, const struct lg_effect *calibration,
@@ -136,13 +88,13 @@ enum lg_cost_verdict lg_quads_verdict(const struct lg_effect *effect, const stru
 	if (none->low > third || none->high < -third)
 		*why = "A against A shows a difference of more than a third of the margin where there is none";
 	else if (none->high - none->low > 2 * margin)
-		*why = "A against A spreads wider than the margin: more quads, or a quieter machine";
+		*why = "A against A spreads wider than the margin: measure longer, or on a quieter machine";
 	else if (effect->share.low > margin)
 		return LG_COST_FAIL;
 	else if (effect->share.high <= margin)
 		return LG_COST_PASS;
 	else
-		*why = "the margin lies within the interval: more quads, or a quieter machine";
+		*why = "the margin lies within the interval: measure longer, or on a quieter machine";
 	return LG_COST_INCONCLUSIVE;
 }
 

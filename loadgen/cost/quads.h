@@ -1,7 +1,6 @@
 /* Two variants measured in quads: four blocks, A B B A or B A A B by a coin, so that neither the place in the quad nor
- * a drift of the machine favours one. Each quad gives one difference and one ratio. The result is their median; its
- * interval comes from the bootstrap over whole quads, which needs no distribution. Nothing is thrown away as an
- * outlier.
+ * a drift of the machine favours one. The result compares the totals of A and B: a median would hide a rare flush.
+ * Its interval comes from the bootstrap over whole quads.
  */
 #ifndef KASSAY_LOADGEN_QUADS_H
 #define KASSAY_LOADGEN_QUADS_H
@@ -22,25 +21,28 @@ struct lg_quad {
 void lg_quad_order(struct lg_quad *quad, uint64_t *random);
 
 struct lg_interval {
-	double at, low, high;        /* the median, and the 95 % interval around it */
+	double at, low, high;        /* the estimate, and the 95 % interval around it */
 };
 
 struct lg_effect {
-	double a, b;                 /* medians of the blocks, ns per request */
-	struct lg_interval ns;       /* B - A, ns per request */
+	double a, b;                 /* ns, or requests per second */
+	struct lg_interval ns;       /* B - A */
 	struct lg_interval share;    /* B / A - 1 */
-	size_t n;                    /* quads */
+	size_t n;                    /* quads or rounds */
 };
 
-/* Percentile bootstrap of the median of v[0..n), n at least 1; v gets sorted. KT_ENOMEM. */
-int lg_bootstrap(double *v, size_t n, uint64_t seed, struct lg_interval *interval);
-/* n at least 1, and all ns above 0. KT_ENOMEM. */
+/* Computes a measure of A and of B from the n picked rounds; a round may be picked several times. */
+typedef void lg_estimate_fn(const void *data, const size_t *picks, size_t n, double *a, double *b);
+/* Percentile bootstrap over n >= 2 rounds, widened as Student's t is for a small n. KT_ENOMEM. */
+int lg_bootstrap(lg_estimate_fn *estimate, const void *data, size_t n, uint64_t seed, struct lg_effect *effect);
+/* n at least 2, and all ns above 0. KT_ENOMEM. */
 int lg_quads_judge(const struct lg_quad *quads, size_t n, uint64_t seed, struct lg_effect *effect);
 
 /* X(symbol, name, exit code) */
 #define LG_COST_VERDICTS(X)                                \
 	X(LG_COST_PASS, "pass", KT_EXIT_OK)                \
 	X(LG_COST_FAIL, "fail", KT_EXIT_VERDICT)           \
+	X(LG_COST_MEASURED, "measured", KT_EXIT_OK)        \
 	X(LG_COST_INCONCLUSIVE, "inconclusive", KT_EXIT_INCOMPLETE)
 
 enum lg_cost_verdict {

@@ -1,6 +1,8 @@
 #include "loadgen/cost/ruler.h"
 
 #include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "loadgen/workload/clock.h"
 
@@ -12,33 +14,73 @@
 
 /* ---- clocks ---- */
 
-static int64_t cpu_of(const struct lg_ruler *ruler, int broker)
+/* The process's CPU time without the other side's threads. */
+static struct lg_usage read_clocks(struct lg_ruler *ruler, int side)
 {
 	struct timespec ts = {0};
 
 	if (ruler->has_cpu)
-		clock_gettime(ruler->clocks[broker], &ts);
-	return (int64_t)ts.tv_sec * LG_SECOND + ts.tv_nsec;
+		clock_gettime(ruler->sides[side].clock, &ts);
+	return (struct lg_usage){
+		.wall = lg_now(), .threads_cpu = lg_threads_cpu(&ruler->sides[side].threads),
+		.cpu = (int64_t)ts.tv_sec * LG_SECOND + ts.tv_nsec - lg_threads_cpu(&ruler->sides[!side].threads),
+	};
 }
 
-/* Waits until the process has used no CPU for so long, and returns its clock. Reading that costs the process nothing,
- * which asking it would. */
-static int64_t cpu_when_quiet(const struct lg_ruler *ruler, int broker, int64_t quiet)
+/* Waits until the process has used no CPU for so long, and adds what it used since `from`. Reading the clock costs the
+ * process nothing, which asking it would. The kernel updates it only when a thread sleeps, or at a tick. */
+static void add_when_quiet(struct lg_ruler *ruler, int side, struct lg_usage from, int64_t quiet)
 {
-	int64_t cpu = cpu_of(ruler, broker), deadline = lg_now() + PATIENCE;
+	struct lg_usage *used = &ruler->sides[side].used, now;
+	int64_t deadline = lg_now() + QUIET_MAX;
 
-	for (int64_t still = 0; still < quiet && lg_now() < deadline && !lg_stopped(); still += LG_MS) {
-		int64_t last = cpu;
+	lg_pause(LG_MS / 50);
+	now = read_clocks(ruler, side);
+	for (int64_t still = 0; still < quiet && now.wall < deadline && !lg_stopped(); still += LG_MS) {
+		int64_t last = now.cpu;
 
 		lg_pause(LG_MS);
-		cpu = cpu_of(ruler, broker);
-		if (cpu != last)
+		now = read_clocks(ruler, side);
+		if (now.cpu != last)
 			still = 0;
 	}
-	return cpu;
+	used->wall += now.wall - from.wall;
+	used->cpu += now.cpu - from.cpu;
+	used->threads_cpu += now.threads_cpu - from.threads_cpu;
 }
 
-/* ---- a block ---- */
+int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err)
+{
+	ruler->reset_at = lg_now();
+	for (struct lg_side *side = ruler->sides; side < ruler->sides + 2; side++) {
+		side->used = (struct lg_usage){0};
+		side->threads_before = lg_threads_cpu(&side->threads);
+	}
+	return lg_blocks_try_invalid(ruler->sides[LG_B].blocks, err);
+}
+
+static double used_outside(struct lg_side *side)
+{
+	return (double)(lg_threads_cpu(&side->threads) - side->threads_before - side->used.threads_cpu);
+}
+
+/* A thread that runs regardless of requests is already counted in its side's windows, so its idle share is taken off.
+ * A remainder within the error of that share is dropped. */
+double lg_ruler_deferred(struct lg_ruler *ruler, int which)
+{
+	const double negligible = 0.01, idle_error = 0.15;
+	struct lg_side *side = &ruler->sides[which];
+	double outside = used_outside(side), idle = 0;
+
+	if (outside > negligible * (double)side->used.cpu || (side->threads.n > 0 && !ruler->queued)) {
+		idle = lg_threads_idle_share(&side->threads);
+		idle *= (double)(lg_now() - ruler->reset_at - side->used.wall);
+		outside = used_outside(side);
+	}
+	return outside - idle > idle_error * idle ? (outside - idle) / (double)side->used.requests : 0;
+}
+
+/* ---- a window ---- */
 
 static const char *mode_of(const struct lg_in_force *state)
 {
@@ -47,9 +89,9 @@ static const char *mode_of(const struct lg_in_force *state)
 
 /* Whoever else switches the broker meanwhile, as a second measurement would, makes A and B the same thing. Options are
  * not told; observers that were made anew count from 0. */
-static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *state, struct kt_err *err)
+static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *state, int64_t due, struct kt_err *err)
 {
-	const char *has = state->classes ? state->classes : "", *given = ruler->now.classes;
+	const char *has = state->classes, *given = ruler->now.classes;
 
 	if (strcmp(has, given) != 0)
 		return kt_fail(err, KT_EPEER, "somebody else switches the broker, too: it has \"%s\", and was given "
@@ -57,153 +99,222 @@ static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *s
 	if (state->queued != ruler->now.queued)
 		return kt_fail(err, KT_EPEER, "somebody else switches the broker, too: \"%s\" is %s, and was given %s",
 			       has, mode_of(state), mode_of(&ruler->now));
-	if (!state->queued && state->seen < ruler->due)
+	if (!state->queued && state->seen - ruler->now.seen < due)
 		return kt_fail(err, KT_EPEER, "somebody else switches the broker, too: \"%s\" saw %lld of %lld "
-			       "requests", has, (long long)state->seen, (long long)ruler->due);
-	if (state->dropped > 0)
-		return kt_fail(err, KT_EPEER, "the queue of \"%s\" was full, %lld exchanges are lost: make \"block\" "
-			       "of the scenario smaller, or observer.queue.entries larger", has,
-			       (long long)state->dropped);
+			       "requests", has, (long long)MAX(state->seen - ruler->now.seen, 0), (long long)due);
 	return 0;
 }
 
-/* *done: they have seen all requests since the last switch, and their queues are empty. */
-static int look(struct lg_ruler *ruler, int broker, bool *done, struct kt_err *err)
+/* *done: the observers have seen all requests of the window. A call that fails or is dropped costs less than it
+ * should. Only at maximum throughput may a queue overflow. */
+static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *done, struct kt_err *err)
 {
-	struct lg_in_force state = {0};
+	struct lg_in_force state;
+	int64_t dropped;
 
-	if (lg_cost_in_force(ruler->spec, ruler->target, ruler->blocks[broker].conn, &state, err) == 0)
-		check_alone(ruler, &state, err);
-	*done = !err->code && state.waiting == 0 && state.seen >= ruler->due;
-	lg_in_force_fini(&state);
-	return err->code;
+	if (lg_read_observer(&ruler->switcher, &state, err) || check_alone(ruler, &state, window->requests, err))
+		return err->code;
+	if (state.failed > 0)
+		return kt_fail(err, KT_EPLUGIN, "no verdict: %lld calls of \"%s\" failed; see the broker's log",
+			       (long long)state.failed, state.classes);
+	dropped = state.dropped - ruler->now.dropped;
+	if (dropped > 0 && (window->rate > 0 || window->seconds == 0))
+		return kt_fail(err, KT_EPEER, "the queue of \"%s\" was full, %lld exchanges are lost: make %s "
+			       "smaller, or observer.queue.entries larger", state.classes, (long long)dropped,
+			       window->rate > 0 ? "--rate" : "\"block\" of the scenario");
+	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->requests;
+	ruler->dropped += *done ? dropped : 0;
+	return 0;
 }
 
-/* Adds what the broker has used since its clock showed `from` until its observers are done. What it takes to answer
- * whether they are is not in it. */
-static int catch_up(struct lg_ruler *ruler, int broker, int64_t from, int64_t *used, struct kt_err *err)
+/* Adds what the broker has used since `from` until its observers are done. What it takes to answer whether they are is
+ * not in it. */
+static int catch_up(struct lg_ruler *ruler, int side, struct lg_usage from, const struct lg_window *window,
+		    struct kt_err *err)
 {
 	int64_t quiet = ruler->queued ? QUIET : 0, deadline = lg_now() + PATIENCE;
-	bool done;
+	bool done = false;
 
-	*used += cpu_when_quiet(ruler, broker, quiet) - from;
-	if (ruler->target->what == LG_SWITCH_NONE)
-		return 0;
-	while (look(ruler, broker, &done, err) == 0 && !done) {
+	add_when_quiet(ruler, side, from, quiet);
+	if (ruler->target->what == LG_SWITCH_VALIDATOR)
+		return lg_check_validators(ruler->sides[side].blocks, ruler->sides[side].variant, err);
+	while (ruler->target->what == LG_SWITCH_OBSERVER && look(ruler, window, &done, err) == 0 && !done) {
 		if (lg_stopped())
 			return kt_fail(err, KT_ETIMEOUT, "stopped");
 		if (lg_now() > deadline)
 			return kt_fail(err, KT_ETIMEOUT, "\"%s\" has not seen all of %lld requests after %d s",
-				       ruler->now.classes, (long long)ruler->due, (int)(PATIENCE / LG_SECOND));
-		from = cpu_of(ruler, broker);
+				       ruler->now.classes, (long long)window->requests, (int)(PATIENCE / LG_SECOND));
 		quiet = quiet < QUIET_MAX ? 2 * quiet : quiet;
-		*used += cpu_when_quiet(ruler, broker, quiet) - from;
+		add_when_quiet(ruler, side, read_clocks(ruler, side), quiet);
 	}
 	return err->code;
 }
 
-static int bring_about(struct lg_ruler *ruler, const struct lg_variant *variant, int broker, struct kt_err *err)
+/* Kafka does nothing for a config that stays as it is, but much for one that changes. There each window follows a real
+ * switch, so that its aftermath is in A as it is in B. */
+static int bring_about(struct lg_ruler *ruler, int which, struct kt_err *err)
 {
-	if (ruler->target->what == LG_SWITCH_NONE)
+	const struct lg_side *side = &ruler->sides[which], *other = &ruler->sides[!which];
+
+	if (ruler->target->what != LG_SWITCH_OBSERVER)
 		return 0;
-	ruler->due = 0;
-	ruler->switched = true;        /* or not, if the answer is lost */
-	lg_in_force_fini(&ruler->now);
-	return lg_cost_switch(ruler->spec, ruler->target, variant, ruler->blocks[broker].conn, &ruler->now, err);
+	if (!ruler->target->control && other->variant &&
+	    lg_switch_observer(&ruler->switcher, other->variant, other->id, &ruler->now, err))
+		return err->code;
+	return lg_switch_observer(&ruler->switcher, side->variant, side->id, &ruler->now, err);
 }
 
-static int send(struct lg_ruler *ruler, int broker, int n, struct kt_err *err)
+/* The warm requests count too: a flush may fall on any request. */
+static int send_block(const struct lg_cost_spec *spec, struct lg_blocks *blocks, struct lg_window *window,
+		      struct kt_err *err)
 {
-	ruler->due += n;
-	return lg_blocks_run(&ruler->blocks[broker], n, err);
+	window->requests = spec->warm + spec->requests.block;
+	window->began = lg_now();
+	if (spec->warm == 0 || lg_blocks_run(blocks, spec->warm, err) == 0)
+		lg_blocks_run(blocks, spec->requests.block, err);
+	window->wall = lg_now() - window->began;
+	return err->code;
 }
 
-int lg_ruler_measure(struct lg_ruler *ruler, const struct lg_variant *variant, int broker, double *cpu, double *wall,
-		     struct kt_err *err)
+int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err)
 {
-	int n = ruler->spec->requests.block;
-	int64_t used = 0, cpu_from, from;
+	struct lg_side *side = &ruler->sides[which];
+	int64_t before = side->used.cpu;
+	struct lg_usage from;
 
-	if (bring_about(ruler, variant, broker, err) || send(ruler, broker, ruler->spec->warm, err) ||
-	    (ruler->queued && catch_up(ruler, broker, 0, &used, err)))
+	if (bring_about(ruler, which, err))
 		return err->code;
-	used = 0;
-	cpu_from = cpu_of(ruler, broker);
-	from = lg_now();
-	if (send(ruler, broker, n, err))
+	from = read_clocks(ruler, which);
+	if (window->seconds > 0)
+		lg_sender_run(ruler->senders[ruler->target->b ? which : 0], side->blocks, window, err);
+	else
+		send_block(ruler->spec, side->blocks, window, err);
+	if (err->code || catch_up(ruler, which, from, window, err))
 		return err->code;
-	*wall = (double)(lg_now() - from) / n;
-	if (catch_up(ruler, broker, cpu_from, &used, err))
-		return err->code;
-	*cpu = ruler->has_cpu ? (double)used / n : 1;
+	side->used.requests += window->requests;
+	window->cpu = ruler->has_cpu ? (double)(side->used.cpu - before) : 1;
 	return 0;
+}
+
+/* Threads that start with the first requests are found too. */
+static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
+{
+	const struct lg_cost_spec *spec = ruler->spec;
+	struct lg_window first = {.rate = spec->rate, .seconds = spec->rate > 0 ? spec->window : 0};
+	struct lg_side *side = &ruler->sides[which];
+	struct lg_threads threads;
+
+	side->id = lg_wall();
+	lg_threads_list(&threads, ruler->pid);
+	if (ruler->target->what == LG_SWITCH_VALIDATOR) {
+		ruler->switcher.changed |= which == LG_B;
+		lg_set_validators(side->blocks, side->variant, err);
+	}
+	if (err->code || bring_about(ruler, which, err))
+		return err->code;
+	ruler->queued |= ruler->now.queued;
+	lg_ruler_measure(ruler, which, &first, err);
+	lg_threads_keep_new(&threads);
+	side->threads = threads;
+	return err->code;
 }
 
 int lg_ruler_meet(struct lg_ruler *ruler, const struct lg_variant *const variants[2], struct kt_err *err)
 {
 	ruler->queued = false;
-	for (int i = 0; i < 2 && ruler->target->what == LG_SWITCH_OBSERVER; i++) {
-		if (bring_about(ruler, variants[i], 0, err))
-			return err->code;
-		ruler->queued = ruler->queued || ruler->now.queued;
+	for (int i = LG_A; i <= LG_B && !err->code; i++) {
+		ruler->sides[i].variant = variants[i];
+		create_side(ruler, i, err);
 	}
-	return 0;
+	return err->code;
 }
 
 /* ---- life ---- */
 
-static int find_clock(pid_t pid, clockid_t *clock, struct kt_err *err)
+static int find_clocks(struct lg_ruler *ruler, pid_t a, pid_t b, struct kt_err *err)
 {
-	int code = clock_getcpuclockid(pid, clock);
+	ruler->has_cpu = a > 0 && b > 0;
+	for (int i = LG_A; i <= LG_B && ruler->has_cpu; i++) {
+		int pid = i == LG_A ? a : b, code = clock_getcpuclockid(pid, &ruler->sides[i].clock);
 
-	return code == 0 ? 0 : kt_fail(err, KT_EUSAGE, "no CPU time of process %d: %s", (int)pid, strerror(code));
+		if (code)
+			return kt_fail(err, KT_EUSAGE, "no CPU time of process %d: %s", pid, strerror(code));
+	}
+	return 0;
 }
 
-static int find_clocks(struct lg_ruler *ruler, struct kt_err *err)
+/* After A's first request, a B of the same cluster finds that the topic is not empty. */
+static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 {
-	pid_t a = ruler->target->pid_a, b = ruler->target->pid_b;
+	const struct lg_requests *requests = &ruler->spec->requests;
+	const struct lg_cost_target *target = ruler->target;
 
-	ruler->has_cpu = a > 0 && (b > 0 || !ruler->target->b);
-	if (a > 0 && find_clock(a, &ruler->clocks[0], err))
+	ruler->sides[LG_B].blocks = &ruler->blocks[1];
+	if (find_clocks(ruler, target->pid_a, target->pid_b, err) ||
+	    lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_run(ruler->blocks, 1, err))
 		return err->code;
-	return b > 0 ? find_clock(b, &ruler->clocks[1], err) : 0;
+	return lg_blocks_open(&ruler->blocks[1], requests, target->b, NULL, err);
+}
+
+static int open_one(struct lg_ruler *ruler, struct kt_err *err)
+{
+	const struct lg_cost_target *target = ruler->target;
+	const struct lg_cost_spec *spec = ruler->spec;
+	struct lg_process process = {0};
+
+	if (target->control && lg_cost_process(target->control, &process, err) == 0)
+		lg_cost_claim(target->control, &process, &ruler->claim, err);
+	if (err->code || lg_blocks_open(ruler->blocks, &spec->requests, spec->bootstrap, NULL, err) ||
+	    lg_switcher_init(&ruler->switcher, target, ruler->blocks, &spec->b, err))
+		return err->code;
+	if (!target->control) {
+		json_t *status = lg_agent_status(&ruler->switcher, &(struct kt_err){0});
+
+		lg_cost_take_process(status, &process);
+		json_decref(status);
+		lg_cost_claim(spec->bootstrap, &process, &ruler->claim, err);
+	}
+	ruler->pid = target->pid_a ? target->pid_a : process.pid;
+	if (err->code || find_clocks(ruler, ruler->pid, ruler->pid, err) || target->what != LG_SWITCH_VALIDATOR)
+		return err->code;
+	ruler->sides[LG_A].blocks = &ruler->blocks[1];
+	return lg_blocks_open(&ruler->blocks[1], &spec->requests, spec->bootstrap, ruler->blocks, err);
 }
 
 int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const struct lg_cost_target *target,
 		  struct kt_err *err)
 {
-	*ruler = (struct lg_ruler){.spec = spec, .target = target};
-	if (find_clocks(ruler, err) || lg_blocks_open(&ruler->blocks[0], &spec->requests,
-						      target->b ? target->a : spec->bootstrap, err))
+	*ruler = (struct lg_ruler){.spec = spec, .target = target, .claim = -1};
+	ruler->sides[LG_A].blocks = ruler->sides[LG_B].blocks = ruler->blocks;
+	if ((target->b ? open_two(ruler, err) : open_one(ruler, err)) || spec->rate == 0)
 		return err->code;
-	if (target->b) {   /* a first request: if both are of one cluster, B finds that the topic is not empty */
-		if (lg_blocks_run(&ruler->blocks[0], 1, err) == 0)
-			lg_blocks_open(&ruler->blocks[1], &spec->requests, target->b, err);
-		return err->code;
-	}
-	return lg_cost_in_force(spec, target, ruler->blocks[0].conn, &ruler->before, err);
+	/* One broker gets the same connections for A and B, and so the same network threads. */
+	for (int i = 0; i < (target->b ? 2 : 1) && !err->code; i++)
+		lg_sender_new(&ruler->blocks[i], spec->connections, &ruler->senders[i], err);
+	return err->code;
 }
 
+/* B's observer must not see these requests outside of a window. */
 int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err)
 {
-	if (ruler->spec->requests.api == LG_BLOCK_PRODUCE && lg_blocks_trim(&ruler->blocks[0], err) == 0 &&
-	    ruler->target->b)
+	if (ruler->spec->requests.api == LG_BLOCK_PRODUCE && bring_about(ruler, LG_A, err) == 0 &&
+	    lg_blocks_trim(&ruler->blocks[0], err) == 0 && ruler->blocks[1].written)
 		lg_blocks_trim(&ruler->blocks[1], err);
 	return err->code;
 }
 
 void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 {
-	struct kt_err why = {0};
+	for (int i = 0; i < 2; i++) {
+		struct kt_err why = {0};
 
-	for (int i = 0; i < 2; i++)
-		lg_blocks_clear(&ruler->blocks[i], &why);
-	if (!err->code)
-		*err = why;
-	if (ruler->switched)
-		lg_cost_put_back(ruler->spec, ruler->target, &ruler->before, err);
-	lg_in_force_fini(&ruler->before);
-	lg_in_force_fini(&ruler->now);
+		lg_sender_free(ruler->senders[i]);
+		if (lg_blocks_clear(&ruler->blocks[i], &why) && !err->code)
+			*err = why;
+	}
+	lg_switcher_fini(&ruler->switcher, err);
 	lg_blocks_fini(&ruler->blocks[0]);
 	lg_blocks_fini(&ruler->blocks[1]);
+	if (ruler->claim >= 0)
+		close(ruler->claim);
 }

@@ -1,40 +1,62 @@
-/* Measures one block: switches the broker, lets its observers catch up, and reads the clocks. Every block gets the
- * same, also one that follows another of the same variant, so that what a switch leaves behind is in A as it is in
- * B. */
+/* Measures one window or block: switches the broker, sends the requests, lets its observers catch up, and reads the
+ * clocks. Both variants stay alive from the first switch to the last. */
 #ifndef KASSAY_LOADGEN_RULER_H
 #define KASSAY_LOADGEN_RULER_H
 
 #include <time.h>
 
 #include "loadgen/cost/cost.h"
+#include "loadgen/cost/threads.h"
+
+/* A or B. */
+struct lg_side {
+	const struct lg_variant *variant;
+	int64_t id;                    /* under which the broker keeps its observers */
+	struct lg_blocks *blocks;
+	clockid_t clock;               /* of the broker's CPU time */
+	struct lg_threads threads;
+	/* Sums over its windows since lg_ruler_reset(). */
+	struct lg_usage {
+		int64_t requests, wall, cpu, threads_cpu;
+	} used;
+	int64_t threads_before;
+};
 
 struct lg_ruler {
 	const struct lg_cost_spec *spec;
 	const struct lg_cost_target *target;
-	struct lg_blocks blocks[2];    /* one broker: only the first */
-	clockid_t clocks[2];           /* of the processes' CPU time */
+	struct lg_blocks blocks[2];    /* the second: of broker B, or A's topic beside a validator's */
+	struct lg_side sides[2];
+	struct lg_sender *senders[2];  /* only under load; one for each broker */
+	pid_t pid;                     /* of the one broker; 0: unknown */
 	bool has_cpu;
-	struct lg_in_force before;     /* what is put back */
+	int claim;                     /* of lg_cost_claim(), or -1 */
+	struct lg_switcher switcher;
 	struct lg_in_force now;        /* what the last switch brought */
-	bool switched;
 	bool queued;                   /* one of those that are compared is: observers are waited for */
-	int64_t due;                   /* requests since the last switch, which observers must see */
+	int64_t dropped;               /* exchanges that found a queue full at maximum throughput */
+	int64_t reset_at;
 };
 
 /* lg_ruler_close() is to be called whatever the outcome. spec and target outlive it. */
 int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const struct lg_cost_target *target,
 		  struct kt_err *err);
-/* Two variants are compared from now on: switches to either once, to see what its observers are. */
+/* Creates the two variants that are compared from now on, and finds the threads that they start. */
 int lg_ruler_meet(struct lg_ruler *ruler, const struct lg_variant *const variants[2], struct kt_err *err);
-/* Of one block, ns per request; *cpu is 1 where there is no CPU time. broker: 0, or 1 for the second of two. KT_EPEER
- * also when somebody else switches the broker, or an observer's queue overflows; KT_ETIMEOUT also when observers do not
- * catch up. */
-int lg_ruler_measure(struct lg_ruler *ruler, const struct lg_variant *variant, int broker, double *cpu, double *wall,
-		     struct kt_err *err);
+/* Fills in the results of a window of LG_A or LG_B. KT_EPLUGIN when an observer fails; KT_EPEER also when somebody else
+ * switches the broker, or an observer's queue overflows; KT_ETIMEOUT also when observers do not catch up. */
+int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err);
+/* Ends the warm-up, and checks that B rejects the invalid payloads. */
+int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err);
+/* After the last window: the CPU time per request that a side's threads put off until its windows were over, in ns. */
+double lg_ruler_deferred(struct lg_ruler *ruler, int which);
 /* Deletes what was written so far. */
 int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err);
 /* Puts back what was in force, and deletes what was written. err may have an error already; what cannot be put back is
  * told all the same, as KT_EPEER. */
 void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err);
+
+/* The comparison under load (windows.c), after lg_ruler_meet(). */
+int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err);
 
 #endif

@@ -40,6 +40,22 @@ static void exit_codes(void **state)
 	}
 }
 
+static enum lg_cost_verdict verdict_with_time(double at, double low, double high)
+{
+	struct lg_cost cost = {.has_cpu = true, .v[0].wall.share = {at, low, high}};
+
+	lg_cost_judge(&(struct lg_cost_spec){.margin = 0.2}, &cost);
+	return cost.verdict;
+}
+
+static void lost_throughput_vetoes_a_pass(void **state)
+{
+	(void)state;
+	assert_int_equal(verdict_with_time(0.05, -0.2, 0.3), LG_COST_PASS);
+	assert_int_equal(verdict_with_time(0.3, 0.1, 0.5), LG_COST_INCONCLUSIVE);
+	assert_int_equal(verdict_with_time(2.3, 2, 2.6), LG_COST_FAIL);
+}
+
 static pid_t known(pid_t pid, const char *text)
 {
 	struct lg_process process;
@@ -75,6 +91,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(exit_codes),
+		cmocka_unit_test(lost_throughput_vetoes_a_pass),
 		cmocka_unit_test(processes_that_are_not_here),
 	};
 

@@ -79,7 +79,7 @@ running=$!
 timeout 20 bash -c "until curl -s $control/v1/observer | grep -q SlowObserver; do :; done" || bad 'it does not switch'
 mv "$dir/log" "$dir/first"
 expect 3 'one measurement at a time' cost --scenario "$dir/slow.json" "${one[@]}" --switch observer --margin 50%
-says "^loadgen cost: another \`loadgen cost\` measures the fakebroker at $control\$"
+says "^loadgen cost: another \`loadgen cost\` measures the broker at $control\$"
 mv "$dir/first" "$dir/log"
 kill -INT "$running"
 wait "$running"
@@ -131,7 +131,7 @@ for margin in 2 0.02; do
 	says "must be a percentage such as \"2%\" \(a share of 0.02\), not \"$margin\""
 done
 expect 2 'neither one nor two' cost --scenario "$dir/produce.json"
-says 'either --control and --switch, or --a and --b'
+says '--switch, or --a and --b'
 expect 2 'nothing to compare with' cost --scenario "$dir/two.json" "${one[@]}" --switch observer --margin 2%
 says 'has neither "b"'
 for url in "${control#http://}" "$control/v1" http://nowhere; do
@@ -152,9 +152,9 @@ says "'SlowObserver.usec' is no option of 'SlowObserver', did you mean 'SlowObse
 echo '{"b": {"classes": "SlowObserver", "options": {"us": "100"}}}' >"$dir/option.json"
 expect 3 'an option without its observer' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
 says "'us' is no option of 'SlowObserver', did you mean 'SlowObserver.us'"
-echo '{"b": {"classes": "RequiredHeader", "options": {"RequiredHeader.name": "h"}}}' >"$dir/option.json"
-expect 2 'options of a validator' cost --scenario "$dir/option.json" "${one[@]}" --switch validator --margin 2%
-says '"mode" and "options" are of an observer'
+echo '{"b": {"classes": "RequiredHeader", "mode": "queued"}}' >"$dir/option.json"
+expect 2 'a mode of a validator' cost --scenario "$dir/option.json" "${one[@]}" --switch validator --margin 2%
+says 'only an observer has a mode'
 echo '{"b": {"classes": "TrafficObserver"}}' >"$dir/observer.json"
 expect 3 'an observer among the validators' cost --scenario "$dir/observer.json" "${one[@]}" --switch validator \
 	--margin 2%

@@ -42,55 +42,39 @@ static void test_order(void **state)
 	assert_in_range(repeats, N / 2 - 60, N / 2 + 60);   /* by a coin, not in turn */
 }
 
-static void test_bootstrap_of_a_constant(void **state)
+/* One block in 100 pays for all: the median would be 0. */
+static void test_rare_flushes_count(void **state)
 {
-	double v[] = {3, 3, 3, 3, 3};
-	struct lg_interval interval;
+	struct lg_quad quads[400];
+	struct lg_effect effect;
 
 	(void)state;
-	assert_int_equal(lg_bootstrap(v, 5, 1, &interval), 0);
-	assert_near(interval.at, 3, 0);
-	assert_near(interval.low, 3, 0);
-	assert_near(interval.high, 3, 0);
-}
-
-/* Of 0..100 the interval of the median that rests on the order alone is 40 to 60. */
-static void test_bootstrap_of_known_numbers(void **state)
-{
-	double v[101], even[] = {4, 1, 3, 2};
-	struct lg_interval interval, again;
-
-	(void)state;
-	for (int i = 0; i < 101; i++)
-		v[i] = 100 - i;
-	assert_int_equal(lg_bootstrap(v, 101, 5, &interval), 0);
-	assert_near(interval.at, 50, 0);
-	assert_near(interval.low, 40, 2);
-	assert_near(interval.high, 60, 2);
-	assert_int_equal(lg_bootstrap(v, 101, 5, &again), 0);
-	assert_near(again.low, interval.low, 0);
-	assert_int_equal(lg_bootstrap(even, 4, 1, &interval), 0);
-	assert_near(interval.at, 2.5, 0);
-	assert_near(interval.low, 1, 0);
-	assert_near(interval.high, 4, 0);
+	for (int i = 0; i < 400; i++)
+		quads[i] = (struct lg_quad){{false, true, true, false}, {10, i % 50 ? 10 : 5010, 10, 10}};
+	assert_int_equal(lg_quads_judge(quads, 400, 1, &effect), 0);
+	assert_near(effect.ns.at, 50, 1e-9);
+	assert_true(effect.share.low > 1);
 }
 
 /* 95 % means that 19 of 20 intervals hold the truth, for skewed numbers as well. */
 static void test_coverage(void **state)
 {
-	enum { RUNS = 200, N = 60 };
+	enum { RUNS = 200, N = 8 };
 	uint64_t random = 11;
 	int held = 0;
 
 	(void)state;
 	for (int run = 0; run < RUNS; run++) {
-		struct lg_interval interval;
-		double v[N];
+		struct lg_quad quads[N];
+		struct lg_effect effect;
 
-		for (int i = 0; i < N; i++)
-			v[i] = -log(1 - lg_random_unit(&random));
-		assert_int_equal(lg_bootstrap(v, N, (uint64_t)run, &interval), 0);
-		held += interval.low <= log(2) && log(2) <= interval.high;
+		for (int i = 0; i < N; i++) {
+			lg_quad_order(&quads[i], &random);
+			for (int at = 0; at < LG_QUAD; at++)
+				quads[i].ns[at] = quads[i].b[at] - log(1 - lg_random_unit(&random));
+		}
+		assert_int_equal(lg_quads_judge(quads, N, (uint64_t)run, &effect), 0);
+		held += effect.ns.low <= 1 && 1 <= effect.ns.high;
 	}
 	assert_in_range(held, RUNS * 90 / 100, RUNS * 99 / 100);
 }
@@ -190,8 +174,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_order),
-		cmocka_unit_test(test_bootstrap_of_a_constant),
-		cmocka_unit_test(test_bootstrap_of_known_numbers),
+		cmocka_unit_test(test_rare_flushes_count),
 		cmocka_unit_test(test_coverage),
 		cmocka_unit_test(test_effect_under_drift),
 		cmocka_unit_test(test_share),

@@ -169,7 +169,7 @@ static void broken_files(void **state)
 	refuse("{\"v\":2}\n", KT_ERANGE, "$.v");
 	refuse(ROW(1000, 2000) "{\"v\":1}\n", KT_EUNKNOWN,
 	       ":2: $: not a row of AuditObserver: missing member \"node\"");
-	refuse("start,end,topic\n", KT_ESYNTAX, ":1: not a row of AuditObserver: '[' or '{' expected near 'start'");
+	refuse("start,end,topic\n", KT_ESYNTAX, ":1: not a row of AuditObserver: '[' or '{' expected");
 	refuse(ROW(1000, 1000), KT_ERANGE, "$.end");
 	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT, ":2: the bucket of line 1 is there again");
 	refuse(ROW(1000, 3000), KT_ECORRUPT, "the bucket is not of the same length as that of");

@@ -220,8 +220,8 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{STEP("'at': 1, 'stopNode': {'node': 1, 'config': {}}"),
 		 "s.json:3: $.steps[0].stopNode.config: unknown member "
 		 "\"config\""},
-		{STEP("'at': 1, 'startNode': {'node': 1, 'config': {'x': 1}}"),
-		 "s.json:3: $.steps[0].startNode.config.x: must be a string, not a whole number"},
+		{STEP("'at': 1, 'startNode': {'node': 1, 'config': {'x': []}}"),
+		 "s.json:3: $.steps[0].startNode.config.x: must be a string, not an array"},
 		{STEP("'at': 2, 'upgrade': {'level': 1}}, {'at': 1, 'upgrade': {'level': 1}"),
 		 "s.json:3: $.steps[1].at: the steps must be in the order of time"},
 	};

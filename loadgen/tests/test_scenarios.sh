@@ -38,8 +38,8 @@ expect 2 'an empty payload file' produce -t lax -n 1 --payload-file /dev/null
 expect 0 'compaction is no loss' run '{topics: [{name: "c", config: {"cleanup.policy": "compact"}}],
 	phases: [{name: "p", topic: "c", engine: "wire", records: 100, key: 3}],
 	steps: [{at: 0, exec: {timeout: 60, argv: ["sh", "-c",
-		"until curl -s $0 | jq -e .logEndOffset==100; do :; done; curl -fsS -d {} $0/compact",
-		"\($control)/v1/partitions/c/0"]}}]}' --allow-exec
+		"until curl -s $0 | jq -e .logEndOffset==100; do :; done; curl -fsS -d $1 $0/compact",
+		"\($control)/v1/partitions/c/0", ({roll: true} | tojson)]}}]}' --allow-exec
 holds "$result" '.phases[0].total | .compacted > 80 and .read + .compacted == 100'
 
 # ---- steps ----

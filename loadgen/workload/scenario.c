@@ -33,7 +33,7 @@ static void read_properties(struct lg_plan *plan, struct kt_obj *parent, const c
 	while (kt_obj_each(&obj, &name)) {
 		struct lg_property *property = &properties->v[properties->n];
 
-		if (kt_obj_str(&obj, name, &property->value)) {
+		if (kt_obj_config(&obj, name, &property->value)) {
 			property->name = name;
 			properties->n++;
 		}
@@ -376,7 +376,7 @@ static void read_node(struct lg_plan *plan, struct kt_obj *parent, const char *m
 
 			*change = (struct lg_property){name, NULL};
 			if (!json_is_null(json_object_get(config.json, name)))
-				kt_obj_str(&config, name, &change->value);
+				kt_obj_config(&config, name, &change->value);
 		}
 	}
 	kt_obj_done(&obj);

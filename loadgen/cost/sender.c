@@ -1,0 +1,149 @@
+#include "loadgen/cost/sender.h"
+
+#include <math.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "loadgen/client/dial.h"
+#include "loadgen/workload/clock.h"
+
+enum { IN_FLIGHT = 16 };
+
+struct connection {
+	struct kc_conn *conn;
+	uint32_t sent, received; /* also the correlation ids */
+	int64_t intended[IN_FLIGHT];
+};
+
+struct lg_sender {
+	struct lg_blocks *blocks;
+	struct lg_window *window;
+	int n, turn, in_flight;
+	int64_t last_progress;
+	bool broken; /* the remaining responses cannot be read */
+	struct connection connections[LG_CONNECTIONS_MAX];
+	struct pollfd fds[LG_CONNECTIONS_MAX];
+};
+
+int lg_sender_new(const struct lg_blocks *blocks, int connections, struct lg_sender **out, struct kt_err *err)
+{
+	struct lg_sender *sender = *out = calloc(1, sizeof *sender);
+
+	if (!sender)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (; sender->n < connections; sender->n++) {
+		struct kc_conn **conn = &sender->connections[sender->n].conn;
+
+		if (lg_dial_host(blocks->leader.host, blocks->leader.port, blocks->requests->login,
+				 kc_now_ms() + LG_BLOCK_MS, conn, err))
+			return err->code;
+		sender->fds[sender->n] = (struct pollfd){.fd = kc_fd(*conn), .events = POLLIN};
+	}
+	lg_precise_timers();
+	return 0;
+}
+
+void lg_sender_free(struct lg_sender *sender)
+{
+	for (int i = 0; sender && i < sender->n; i++)
+		kc_free(sender->connections[i].conn);
+	free(sender);
+}
+
+/* When the next request is due; INT64_MAX after the last. */
+static int64_t next_due(const struct lg_window *window, int64_t now)
+{
+	double elapsed = (double)(now - window->began) / 1e9;
+	double at = window->rate > 0 ? (double)window->requests / window->rate : elapsed;
+
+	if (window->requests > 0 && (at >= window->seconds || elapsed >= 2 * window->seconds || lg_stopped()))
+		return INT64_MAX;
+	return window->rate > 0 ? window->began + llround(at * 1e9) : now;
+}
+
+static int fill(struct lg_sender *sender, struct connection *connection, int64_t now, struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + LG_BLOCK_MS, due;
+	struct kw_buf *out = &sender->blocks->out;
+
+	if (kc_reauth_due(connection->conn) &&
+	    (connection->sent != connection->received || kc_log_in(connection->conn, deadline, err)))
+		return err->code;
+	kw_buf_clear(out);
+	while (connection->sent - connection->received < IN_FLIGHT && (due = next_due(sender->window, now)) <= now) {
+		connection->intended[connection->sent % IN_FLIGHT] = due;
+		lg_blocks_put(sender->blocks, (int32_t)connection->sent++);
+		sender->window->requests++;
+		sender->in_flight++;
+		sender->last_progress = now;
+	}
+	if (out->failed)
+		return kw_buf_fail(out, err, "the requests are too large");
+	return out->n > 0 ? kc_write(connection->conn, out->p, out->n, deadline, err) : 0;
+}
+
+/* After a rejection the other responses are still read, because only acknowledged records can be deleted. */
+static void drain(struct lg_sender *sender, struct connection *connection, struct kt_err *err)
+{
+	struct kt_err why;
+	const uint8_t *p;
+	size_t n;
+
+	do {
+		kt_err_init(&why);
+		if (kc_read_frame(connection->conn, 0, &p, &n, &why) == KT_ETIMEOUT)
+			return;
+		sender->last_progress = lg_now();
+		if (why.code || lg_blocks_take(sender->blocks, p, n, (int32_t)connection->received, &why)) {
+			kt_fail(err, why.code, "%s", why.text);
+			sender->broken |= why.code != KT_EPEER;
+		} else if (sender->window->latency.counts) {
+			kh_record(&sender->window->latency,
+				  sender->last_progress - connection->intended[connection->received % IN_FLIGHT]);
+		}
+		connection->received++;
+		sender->in_flight--;
+	} while (!sender->broken && kc_has_frame(connection->conn));
+}
+
+static void await_responses(struct lg_sender *sender, int64_t until, struct kt_err *err)
+{
+	int64_t now = lg_now();
+	struct timespec wait = {.tv_nsec = MAX(0, MIN(until - now, 50 * LG_MS))};
+
+	for (int i = 0; i < sender->n; i++)
+		if (kc_has_frame(sender->connections[i].conn))
+			wait.tv_nsec = 0;
+	ppoll(sender->fds, (nfds_t)sender->n, &wait, NULL);
+	for (int i = 0; i < sender->n; i++)
+		if (sender->fds[i].revents || kc_has_frame(sender->connections[i].conn))
+			drain(sender, &sender->connections[i], err);
+	if (sender->in_flight > 0 && now - sender->last_progress > LG_BLOCK_MS * LG_MS) {
+		kt_fail(err, KT_ETIMEOUT, "no response for %d s", LG_BLOCK_MS / 1000);
+		sender->broken = true;
+	}
+}
+
+int lg_sender_run(struct lg_sender *sender, struct lg_blocks *blocks, struct lg_window *window, struct kt_err *err)
+{
+	sender->blocks = blocks;
+	sender->window = window;
+	window->requests = 0;
+	window->began = lg_now();
+	while (!sender->broken) {
+		int64_t now = lg_now(), due;
+
+		for (int i = 0; i < sender->n && !err->code && next_due(window, now) <= now; i++) {
+			sender->turn = (sender->turn + 1) % sender->n;
+			sender->broken = fill(sender, &sender->connections[sender->turn], now, err);
+		}
+		due = err->code ? INT64_MAX : next_due(window, now);
+		if (due == INT64_MAX && sender->in_flight <= 0)
+			break;
+		/* A request that is still due found no room, and waits for a response. */
+		await_responses(sender, due <= now ? INT64_MAX : due, err);
+	}
+	window->wall = lg_now() - window->began;
+	return err->code ? err->code : lg_blocks_settle(sender->blocks, err);
+}

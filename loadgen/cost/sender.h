@@ -1,0 +1,27 @@
+/* Sends the pre-encoded requests for one window of time, over several connections. */
+#ifndef KASSAY_LOADGEN_SENDER_H
+#define KASSAY_LOADGEN_SENDER_H
+
+#include "lib/hist/hist.h"
+#include "loadgen/cost/blocks.h"
+
+enum { LG_CONNECTIONS_MAX = 500 };
+
+struct lg_window {
+	double rate;		/* requests per second; 0: as fast as the broker responds */
+	double seconds;		/* 0: one block instead */
+	struct kh_hist latency; /* from the intended time; recorded if initialized */
+	int64_t requests;
+	int64_t began, wall; /* ns of lg_now() */
+	double cpu;	     /* ns, of the broker */
+};
+
+struct lg_sender;
+
+/* Connects to the topic's leader. lg_sender_free() may be called whatever the outcome. */
+int lg_sender_new(const struct lg_blocks *blocks, int connections, struct lg_sender **out, struct kt_err *err);
+void lg_sender_free(struct lg_sender *sender);
+/* Returns when all responses have arrived. A window that falls behind its rate stops sending at twice its length. */
+int lg_sender_run(struct lg_sender *sender, struct lg_blocks *blocks, struct lg_window *window, struct kt_err *err);
+
+#endif

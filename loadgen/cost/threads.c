@@ -1,0 +1,107 @@
+#include "loadgen/cost/threads.h"
+
+#include <dirent.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "loadgen/workload/clock.h"
+
+enum { LINE = 100 };
+
+static bool read_line(pid_t pid, pid_t tid, const char *file, char line[LINE])
+{
+	char path[100];
+	bool read;
+	FILE *in;
+
+	snprintf(path, sizeof path, "/proc/%d/task/%d/%s", (int)pid, (int)tid, file);
+	in = fopen(path, "r");
+	if (!in)
+		return false;
+	read = fgets(line, LINE, in);
+	fclose(in);
+	return read;
+}
+
+void lg_threads_list(struct lg_threads *threads, pid_t pid)
+{
+	const struct dirent *entry;
+	char path[100];
+	DIR *tasks;
+
+	threads->pid = pid;
+	threads->n = 0;
+	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
+	tasks = opendir(path);
+	if (!tasks)
+		return;
+	while (threads->n < LG_THREADS_MAX && (entry = readdir(tasks)))
+		if (entry->d_name[0] != '.')
+			threads->v[threads->n++] = (struct lg_thread){.tid = (pid_t)strtol(entry->d_name, NULL, 10)};
+	closedir(tasks);
+}
+
+static bool contains(const struct lg_threads *threads, pid_t tid)
+{
+	for (int i = 0; i < threads->n; i++)
+		if (threads->v[i].tid == tid)
+			return true;
+	return false;
+}
+
+/* These are started on demand. */
+static bool is_runtime_thread(const char *name)
+{
+	static const char *const prefixes[] = {"C1 Compiler", "C2 Compiler",	 "GC Thread",
+					       "G1 ",	      "kafka-scheduler", "executor-"};
+
+	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	return false;
+}
+
+void lg_threads_keep_new(struct lg_threads *threads)
+{
+	struct lg_threads before = *threads;
+	char name[LINE];
+	int kept = 0;
+
+	lg_threads_list(threads, threads->pid);
+	for (int i = 0; i < threads->n; i++) {
+		pid_t tid = threads->v[i].tid;
+
+		if (!contains(&before, tid) && read_line(threads->pid, tid, "comm", name) && !is_runtime_thread(name))
+			threads->v[kept++] = threads->v[i];
+	}
+	threads->n = kept;
+}
+
+int64_t lg_threads_cpu(struct lg_threads *threads)
+{
+	char line[LINE];
+	int64_t sum = 0;
+
+	for (int i = 0; i < threads->n; i++) {
+		if (read_line(threads->pid, threads->v[i].tid, "schedstat", line))
+			threads->v[i].cpu = strtoll(line, NULL, 10);
+		sum += threads->v[i].cpu;
+	}
+	return sum;
+}
+
+/* The quietest of three periods: a last flush may fall into one of them. */
+double lg_threads_idle_share(struct lg_threads *threads)
+{
+	double least = HUGE_VAL;
+
+	for (int i = 0; i < 3; i++) {
+		int64_t cpu = lg_threads_cpu(threads), began = lg_now();
+
+		lg_sleep_until(began + 700 * LG_MS);
+		least = fmin(least, (double)(lg_threads_cpu(threads) - cpu) / (double)(lg_now() - began));
+	}
+	return least;
+}

@@ -1,0 +1,32 @@
+/* The threads that an observer or validator started in the broker's process.
+ *
+ * Both variants stay alive, so these threads also run during the other variant's windows. Their CPU time is read from
+ * /proc and charged to their owner. */
+#ifndef KASSAY_LOADGEN_THREADS_H
+#define KASSAY_LOADGEN_THREADS_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+enum { LG_THREADS_MAX = 4096 };
+
+/* All zero is empty. */
+struct lg_threads {
+	pid_t pid;
+	int n;
+	struct lg_thread {
+		pid_t tid;
+		int64_t cpu; /* the last reading, which stays when the thread ends */
+	} v[LG_THREADS_MAX];
+};
+
+/* Lists all threads of the process. */
+void lg_threads_list(struct lg_threads *threads, pid_t pid);
+/* Replaces a list by the threads that have started since, except for those of the JVM and of Kafka itself. */
+void lg_threads_keep_new(struct lg_threads *threads);
+/* Their CPU time so far, in ns. */
+int64_t lg_threads_cpu(struct lg_threads *threads);
+/* The share of a processor that they use without requests. Takes two seconds. */
+double lg_threads_idle_share(struct lg_threads *threads);
+
+#endif

@@ -1,0 +1,297 @@
+/* The comparison under load. A round has three windows in random order: A, B, and A again as the control. Rounds at the
+ * given rate yield CPU and latency; shorter ones without a rate then yield the maximum throughput. */
+#include <math.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "loadgen/cost/ruler.h"
+#include "loadgen/measure/hist_json.h"
+#include "loadgen/workload/clock.h"
+
+enum { CONTROL = LG_B + 1, ROLES };
+
+/* Default seconds of warm-up. A JVM has to compile its request path first. */
+enum { WARM_UP_NATIVE = 2, WARM_UP_JVM = 24 };
+
+const char *const lg_percentile_names[LG_PERCENTILES] = {"p50", "p99", "p99.9"};
+
+struct round {
+	struct lg_window paced[ROLES], saturated[ROLES];
+};
+
+struct experiment {
+	struct lg_ruler *ruler;
+	struct lg_cost *cost;
+	struct round *rounds;
+	size_t n;
+	uint64_t random;
+	int64_t began;
+};
+
+static int side_of(int role)
+{
+	return role == LG_B ? LG_B : LG_A;
+}
+
+/* ---- measuring ---- */
+
+/* Redraws one line on a terminal; elsewhere, prints four lines per stage. */
+static void show_progress(const struct experiment *experiment, const char *stage, size_t i, size_t n)
+{
+	bool terminal = isatty(STDERR_FILENO);
+
+	if (terminal || (experiment->ruler->spec->progress && i % ((n + 3) / 4) == 0))
+		fprintf(stderr, "%sloadgen cost: %s, round %zu of %zu, %.0f s%s", terminal ? "\r\033[K" : "", stage,
+			i + 1, n, (double)(lg_now() - experiment->began) / 1e9, terminal ? "" : "\n");
+}
+
+static int run_round(struct experiment *experiment, struct lg_window *windows, double rate, double seconds,
+		     struct kt_err *err)
+{
+	static const int orders[][ROLES] = {{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}};
+	const int *order = orders[lg_random(&experiment->random) % (sizeof orders / sizeof *orders)];
+
+	for (int i = 0; i < ROLES && !err->code && !lg_stopped(); i++) {
+		windows[order[i]].rate = rate;
+		windows[order[i]].seconds = seconds;
+		lg_ruler_measure(experiment->ruler, side_of(order[i]), &windows[order[i]], err);
+	}
+	if (lg_stopped()) {
+		experiment->cost->cannot_tell = true;
+		kt_fail(err, KT_ETIMEOUT, "stopped");
+	}
+	return err->code ? err->code : lg_ruler_trim(experiment->ruler, err);
+}
+
+/* Full speed warms a JVM fastest, but would leave the threads of a hook with a backlog. */
+static int warm_up(struct experiment *experiment, struct kt_err *err)
+{
+	struct lg_ruler *ruler = experiment->ruler;
+	const struct lg_cost_spec *spec = ruler->spec;
+	double seconds = spec->warm_up_seconds;
+	size_t n;
+
+	if (seconds < 0)
+		seconds = ruler->target->control ? WARM_UP_NATIVE : WARM_UP_JVM;
+	n = (size_t)ceil(seconds / 2);
+	for (size_t i = 0; i < n && !lg_stopped(); i++) {
+		show_progress(experiment, "warm-up", i, n);
+		for (int side = LG_A; side <= LG_B; side++) {
+			bool paced = i + 1 == n || ruler->sides[side].threads.n > 0;
+			struct lg_window window = {.rate = paced ? spec->rate : 0, .seconds = seconds / 2 / (double)n};
+
+			if (lg_ruler_measure(ruler, side, &window, err) || lg_ruler_trim(ruler, err))
+				return err->code;
+		}
+	}
+	return lg_ruler_reset(ruler, err);
+}
+
+static int run_paced(struct experiment *experiment, struct kt_err *err)
+{
+	const struct lg_cost_spec *spec = experiment->ruler->spec;
+	double deferred[2];
+
+	for (size_t i = 0; i < experiment->n; i++) {
+		show_progress(experiment, "CPU and latency", i, experiment->n);
+		for (int role = 0; role < ROLES; role++)
+			kh_init_latency(&experiment->rounds[i].paced[role].latency, err);
+		if (run_round(experiment, experiment->rounds[i].paced, spec->rate, spec->window, err))
+			return err->code;
+	}
+	deferred[LG_A] = lg_ruler_deferred(experiment->ruler, LG_A);
+	deferred[LG_B] = lg_ruler_deferred(experiment->ruler, LG_B);
+	for (size_t i = 0; i < experiment->n; i++) {
+		for (int role = 0; role < ROLES; role++) {
+			struct lg_window *window = &experiment->rounds[i].paced[role];
+
+			window->cpu += deferred[side_of(role)] * (double)window->requests;
+		}
+	}
+	return 0;
+}
+
+static int run_saturated(struct experiment *experiment, struct kt_err *err)
+{
+	int64_t began = lg_now();
+	clock_t cpu = clock();
+
+	experiment->ruler->dropped = 0;
+	for (size_t i = 0; i < experiment->n; i++) {
+		show_progress(experiment, "maximum throughput", i, experiment->n);
+		if (run_round(experiment, experiment->rounds[i].saturated, 0, experiment->ruler->spec->window / 3, err))
+			return err->code;
+	}
+	if ((double)(clock() - cpu) / CLOCKS_PER_SEC > 0.9 * (double)(lg_now() - began) / 1e9)
+		json_array_append_new(experiment->cost->notes,
+				      json_string("loadgen itself limited the maximum throughput"));
+	if (experiment->ruler->dropped > 0)
+		json_array_append_new(experiment->cost->notes,
+				      json_sprintf("at maximum throughput a full queue dropped %lld exchanges",
+						   (long long)experiment->ruler->dropped));
+	return 0;
+}
+
+/* ---- estimates ---- */
+
+struct measure {
+	const struct round *rounds;
+	double (*of)(const struct measure *measure, int role, const size_t *picks, size_t n);
+	double percentile;
+	int role; /* that A is compared with */
+};
+
+static double cpu_per_request(const struct measure *measure, int role, const size_t *picks, size_t n)
+{
+	double cpu = 0, requests = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		cpu += measure->rounds[picks[i]].paced[role].cpu;
+		requests += (double)measure->rounds[picks[i]].paced[role].requests;
+	}
+	return cpu / requests;
+}
+
+static double wall_per_request(const struct measure *measure, int role, const size_t *picks, size_t n)
+{
+	int64_t wall = 0, requests = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		wall += measure->rounds[picks[i]].saturated[role].wall;
+		requests += measure->rounds[picks[i]].saturated[role].requests;
+	}
+	return (double)wall / (double)requests;
+}
+
+static double throughput(const struct measure *measure, int role, const size_t *picks, size_t n)
+{
+	return 1e9 / wall_per_request(measure, role, picks, n);
+}
+
+static double latency(const struct measure *measure, int role, const size_t *picks, size_t n)
+{
+	const struct kh_hist *hists[LG_ROUNDS_MAX] = {NULL};
+
+	for (size_t i = 0; i < n; i++)
+		hists[i] = &measure->rounds[picks[i]].paced[role].latency;
+	return (double)kh_pooled_percentile(hists, n, measure->percentile);
+}
+
+static void estimate(const void *data, const size_t *picks, size_t n, double *a, double *b)
+{
+	const struct measure *measure = data;
+
+	*a = measure->of(measure, LG_A, picks, n);
+	*b = measure->of(measure, measure->role, picks, n);
+}
+
+static void compare(const struct experiment *experiment, struct measure measure, struct lg_effect *effect,
+		    struct lg_effect *same, struct kt_err *err)
+{
+	measure.rounds = experiment->rounds;
+	for (measure.role = LG_B; measure.role <= CONTROL; measure.role++)
+		if (lg_bootstrap(estimate, &measure, experiment->n, experiment->random,
+				 measure.role == LG_B ? effect : same))
+			kt_fail(err, KT_ENOMEM, "out of memory");
+}
+
+static void compare_all(const struct experiment *experiment, struct lg_comparison *out, struct kt_err *err)
+{
+	compare(experiment, (struct measure){.of = cpu_per_request}, &out->cpu, &out->cpu_same, err);
+	compare(experiment, (struct measure){.of = wall_per_request}, &out->wall, &out->wall_same, err);
+	compare(experiment, (struct measure){.of = throughput}, &out->throughput, &out->throughput_same, err);
+	for (size_t i = 0; i < experiment->n; i++)
+		for (int role = 0; role < ROLES; role++)
+			kh_cumulate(&experiment->rounds[i].paced[role].latency);
+	for (int i = 0; i < LG_PERCENTILES; i++) {
+		struct measure measure = {.of = latency, .percentile = strtod(lg_percentile_names[i] + 1, NULL)};
+
+		compare(experiment, measure, &out->latency[i], &out->latency_same[i], err);
+	}
+}
+
+/* ---- details for the plots ---- */
+
+static json_t *window_json(const struct experiment *experiment, int role, const struct lg_window *window)
+{
+	json_t *json =
+		json_pack("{s:s, s:f, s:I}", "variant", role == LG_B ? "B" : "A", "at",
+			  (double)(window->began - experiment->began) / 1e9, "requests", (json_int_t)window->requests);
+	double requests = (double)window->requests;
+
+	if (window->rate == 0) {
+		json_object_set_new(json, "throughput", json_real(requests * 1e9 / (double)window->wall));
+		return json;
+	}
+	if (experiment->ruler->has_cpu)
+		json_object_set_new(json, "cpu", json_real(window->cpu / requests));
+	lg_hist_put_percentiles(json, &window->latency);
+	return json;
+}
+
+/* The latencies of all windows of a role. Notes if they are those of an overloaded broker. */
+static json_t *latency_json(const struct experiment *experiment, int role, struct kt_err *err)
+{
+	double seconds = 0, rate;
+	struct kh_hist sum;
+	json_t *json;
+
+	if (kh_init_latency(&sum, err))
+		return NULL;
+	for (size_t i = 0; i < experiment->n; i++) {
+		kh_add(&sum, &experiment->rounds[i].paced[role].latency, err);
+		seconds += (double)experiment->rounds[i].paced[role].wall / 1e9;
+	}
+	rate = (double)sum.total / seconds;
+	if (rate < 0.9 * experiment->ruler->spec->rate)
+		json_array_append_new(experiment->cost->notes,
+				      json_sprintf("%c reached only %.0f requests/s; its latency grows with the window",
+						   "AB"[role], rate));
+	json = lg_hist_json(&sum);
+	kh_fini(&sum);
+	return json;
+}
+
+static json_t *details_json(const struct experiment *experiment, struct kt_err *err)
+{
+	const struct lg_cost_spec *spec = experiment->ruler->spec;
+	json_t *windows = json_array();
+
+	for (size_t i = 0; i < experiment->n; i++) {
+		for (int role = 0; role < ROLES; role++) {
+			json_array_append_new(windows,
+					      window_json(experiment, role, &experiment->rounds[i].paced[role]));
+			json_array_append_new(windows,
+					      window_json(experiment, role, &experiment->rounds[i].saturated[role]));
+		}
+	}
+	return json_pack("{s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", spec->rate, "connections",
+			 spec->connections, "rounds", spec->rounds, "window", spec->window, "windows", windows,
+			 "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
+			 latency_json(experiment, LG_B, err));
+}
+
+int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
+{
+	struct experiment experiment = {.ruler = ruler,
+					.cost = cost,
+					.n = (size_t)ruler->spec->rounds,
+					.random = (uint64_t)ruler->spec->seed,
+					.began = lg_now()};
+
+	experiment.rounds = calloc(experiment.n, sizeof *experiment.rounds);
+	if (!experiment.rounds)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (warm_up(&experiment, err) == 0 && run_paced(&experiment, err) == 0 &&
+	    run_saturated(&experiment, err) == 0) {
+		cost->details = details_json(&experiment, err);
+		compare_all(&experiment, &cost->v[0], err);
+	}
+	if (isatty(STDERR_FILENO))
+		fputs("\r\033[K", stderr);
+	for (size_t i = 0; i < experiment.n; i++)
+		for (int role = 0; role < ROLES; role++)
+			kh_fini(&experiment.rounds[i].paced[role].latency);
+	free(experiment.rounds);
+	return err->code;
+}

@@ -1,0 +1,41 @@
+#!/bin/bash
+# loadgen cost under load, and hooks whose overhead is easy to miss. The doses burn thread CPU time, so the lower bounds
+# hold on a busy machine too. `make check-doses` checks the accuracy.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+cost() { "$build/loadgen" cost -b "$bootstrap" --out "$dir/out" "$@"; }
+result=$dir/out/result.json
+short=(--rate 1000 --rounds 4 --window 0.02 --warm-up 0)
+
+start --nodes 2 --port 0 --plugin "$build/plugins/doses.so" || exit 1
+
+# A burst comes later than the end of any one window or block.
+flush=(--option Dose.shape=flush --option Dose.every=30 --option Dose.us=2000 --margin 20%)
+found='.comparisons[0].cpu.differenceNs.at > 300000'
+echo '{"block": 1, "warmUp": 0}' >"$dir/blocks.json"
+for hook in observer validator; do
+	expect '1 4' "a flushing $hook, in blocks" cost --$hook Dose "${flush[@]}" --scenario "$dir/blocks.json" \
+		--quads 20
+	holds "$result" "$found"
+done
+expect 0 'a background thread, without a margin' cost --observer Dose --option Dose.shape=background \
+	--option Dose.us=1000 "${short[@]}"
+says '^  maximum requests/s '
+holds "$result" "$found"' and .verdict == "measured" and (.windows | length) == 24'
+holds "$result" '.comparisons[0] | [.p50, .p99, .["p99.9"], .throughput, .p99Same] |
+	all(.share | .low <= .at and .at <= .high and .low < .high)'
+check 'the report' [ -s "$dir/out/report.html" ]
+
+expect 4 'an observer that fails' cost --observer FailingObserver "${short[@]}" --margin 1000%
+says 'no verdict: [0-9]+ calls of "FailingObserver" failed'
+
+printf '{"a": 1}\n[2]\n' >"$dir/good"
+echo '{' >"$dir/bad"
+expect 0 'payloads, keys, headers and options' cost --validator JsonSyntax,RequiredHeader -H h=v -k 5 "${short[@]}" \
+	--option RequiredHeader.name=h --payload-file "$dir/good" --invalid-payload-file "$dir/bad"
+expect 4 'a validator that accepts an invalid payload' cost --validator AllowAll "${short[@]}" \
+	--invalid-payload-file "$dir/bad"
+equal 'no temporary topic stays' "$(kcat -L -J -b "$bootstrap" | jq -c '[.topics[].topic]')" '["cost"]'
+equal 'nor a validator' "$(curl -s "$control/v1/validators" | jq .cost)" null
+
+finish
