@@ -40,6 +40,7 @@ void cf_run_fini(struct cf_run *run)
 	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
 			   run->transactions, run->groups, run->violations};
 
+	cf_link_close(&run->lookup);
 	for (size_t i = 0; i < run->nlinks; i++)
 		cf_link_close(&run->links[i]);
 	for (size_t i = 0; i < sizeof owned / sizeof *owned; i++)
@@ -69,19 +70,28 @@ static struct cf_link *keep_link(struct cf_run *run, const struct cf_link *wante
 	return cf_link_open(link, err) ? NULL : link;
 }
 
+/* It is kept open because a TLS handshake and a SCRAM login for each step would dominate the run. */
+static struct cf_link *lookup_link(struct cf_run *run)
+{
+	if (run->lookup.conn)
+		kc_wait_close(run->lookup.conn, kc_now_ms());
+	else
+		run->lookup = cf_target_broker(run->target);
+	run->lookup.evidence = run->asked;
+	run->lookup.watcher = run->watcher;
+	return &run->lookup;
+}
+
 static bool leader_of(struct cf_run *run, const char *topic, struct cf_link *link, struct kt_err *err)
 {
-	struct cf_link broker = cf_target_broker(run->target);
 	json_t *metadata = NULL, *row;
 	char path[64];
 	bool found = false;
 
-	*link = broker;
-	broker.evidence = run->asked;
-	broker.watcher = run->watcher;
+	*link = cf_target_broker(run->target);
 	if (run->target->brokers < 2)
 		return true;
-	if (cf_link_call(&broker, KW_API_Metadata, 4,
+	if (cf_link_call(lookup_link(run), KW_API_Metadata, 4,
 			 json_pack("{s:[{s:s}], s:b}", "topics", "name", topic, "allowAutoTopicCreation", 0), &metadata,
 			 err))
 		goto out;
@@ -95,7 +105,6 @@ static bool leader_of(struct cf_run *run, const char *topic, struct cf_link *lin
 	else
 		kt_fail(err, KT_ENET, "Metadata names no broker");
 out:
-	cf_link_close(&broker);
 	json_decref(metadata);
 	return found;
 }
@@ -107,11 +116,8 @@ static bool coordinator_of(struct cf_run *run, int type, const char *id, struct 
 	char why[400];
 
 	*link = cf_target_broker(run->target);
-	link->evidence = run->asked;
-	link->watcher = run->watcher;
-	cf_link_call(link, KW_API_FindCoordinator, FIND_BY_KEY, json_pack("{s:s, s:i}", "key", id, "keyType", type),
-		     &answer, err);
-	cf_link_close(link);
+	cf_link_call(lookup_link(run), KW_API_FindCoordinator, FIND_BY_KEY,
+		     json_pack("{s:s, s:i}", "key", id, "keyType", type), &answer, err);
 	if (cf_error_code(answer))
 		kt_fail(err, KT_ENET, "FindCoordinator for \"%s\" was answered with %s", id,
 			cf_error_text(answer, why, sizeof why));

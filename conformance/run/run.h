@@ -32,6 +32,7 @@ struct cf_run {
 	json_t *vars;                    /* variable -> value */
 	struct cf_link links[CF_LINKS];
 	size_t nlinks;
+	struct cf_link lookup;           /* finds leaders and coordinators without disturbing those links */
 	struct cf_link *used;            /* by the step that runs; its fate is judged. NULL = none */
 	json_t *asked;                   /* object: what cf_link_ask() leaves behind where the answer cannot be read */
 	uint64_t random;

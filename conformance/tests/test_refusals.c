@@ -57,14 +57,10 @@ static void start(const char *api, int version, int asked_versions, const char *
 
 static void finish(void)
 {
-	for (size_t i = 0; i < run.nlinks; i++)
-		cf_link_close(&run.links[i]);
+	cf_run_fini(&run);
 	peer_join(&peer);
 	free_answers(peer.scripts[0]);
 	peer_fini(&peer);
-	json_decref(run.brokers);
-	json_decref(run.configs);
-	json_decref(run.topics);
 }
 
 /* ---- tests ---- */

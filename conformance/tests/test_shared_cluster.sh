@@ -10,7 +10,8 @@ echo '{"clusterWide": false}' >"$dir/shared.json"
 mkdir -p "$dir/data/cases/configs"
 cp -r conformance/{requirements,profiles} "$dir/data"
 cp -r conformance/cases/sanity "$dir/data/cases"
-start "$dir/scenario.json" --port 0 --nodes 3 --set compression.type=zstd --set log.message.timestamp.type=LogAppendTime \
+start "$dir/scenario.json" --port 0 --nodes 3 --set compression.type=zstd \
+	--set log.message.timestamp.type=LogAppendTime \
 	--set log.retention.hours=1 --set log.cleanup.policy=compact --set message.max.bytes=10485760 || exit 1
 
 run() { "$c" run -b "$bootstrap" "$@"; }
@@ -70,7 +71,7 @@ expect 2 'too many replicas' run --replication-factor 4
 expect 0 'a dead first address' "$c" probe --data "$dir/data" -b "127.0.0.1:1, PLAINTEXT://$bootstrap"
 
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
-expect 0 'a target that is no known fakebroker' run --only registration.heartbeat.session --only 'records.crc.mismatch@v9'
+expect 0 'an unknown target' run --only registration.heartbeat.session --only 'records.crc.mismatch@v9'
 says '^disabled +registration.* cluster-wide'
 expect 0 'only cluster-wide cases' run --only registration.heartbeat.session
 says 'warning: only cluster-wide cases are selected'
