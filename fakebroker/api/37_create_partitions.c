@@ -86,9 +86,7 @@ static void create_all(struct fb_request *req, const struct fb_twins *duplicates
 			continue;
 		response->results.n++;
 		*out = (topic_result){.name = body->topics.v[i].name, .errorMessage = KW_NULL_STR};
-		if (body->timeoutMs <= 0)
-			out->errorCode = KW_ERR_REQUEST_TIMED_OUT;
-		else if (duplicates[i].last != (size_t)i)
+		if (duplicates[i].last != (size_t)i)
 			out->errorCode = fb_admin_reject(req, &out->errorMessage, KW_ERR_INVALID_REQUEST,
 							 "Duplicate topic name.");
 		else
@@ -113,6 +111,8 @@ enum fb_outcome fb_create_partitions(struct fb_request *req)
 	struct fb_named *names = kw_alloc(&req->arena, n * sizeof *names);
 	const struct fb_twins *duplicates;
 
+	if (body->timeoutMs <= 0)
+		return fb_request_fail(req, KW_ERR_REQUEST_TIMED_OUT, NULL);
 	for (size_t i = 0; names && i < n; i++)
 		names[i].name = body->topics.v[i].name;
 	duplicates = names ? fb_find_twins(names, n, &req->arena) : NULL;

@@ -74,6 +74,8 @@ enum fb_outcome fb_elect_leaders(struct fb_request *req)
 	bool all = body->topicPartitions.n < 0;
 	int32_t n = body->topicPartitions.n;
 
+	if (body->timeoutMs <= 0)
+		return fb_request_fail(req, KW_ERR_REQUEST_TIMED_OUT, NULL);
 	if (body->electionType != PREFERRED && body->electionType != UNCLEAN)
 		response->errorCode = KW_ERR_INVALID_REQUEST;
 	pthread_rwlock_wrlock(&cluster->lock);

@@ -56,6 +56,8 @@ enum fb_outcome fb_alter_partition_reassignments(struct fb_request *req)
 	const struct kw_AlterPartitionReassignmentsRequest *body = req->body;
 	struct kw_AlterPartitionReassignmentsResponse *response = req->response;
 
+	if (body->timeoutMs <= 0)
+		return fb_request_fail(req, KW_ERR_REQUEST_TIMED_OUT, NULL);
 	response->errorMessage = KW_NULL_STR;
 	response->allowReplicationFactorChange = body->allowReplicationFactorChange;
 	if (!FB_RESPONSE_ARRAY(req, response->responses,

@@ -42,6 +42,18 @@ static const struct mutation {
 	 "{\"configSource\": 5}"},
 	{FB_M_DEFAULT_AS_OVERRIDE, &kw_msg_DescribeConfigsResponse, "results.configs", "{\"configSource\": 5}",
 	 "{\"configSource\": 1}"},
+	{FB_M_GROUPS_JOIN_ERROR_HIDDEN, &kw_msg_JoinGroupResponse, "", "{}", "{\"errorCode\": 0}"},
+	{FB_M_GROUPS_SYNC_ERROR_HIDDEN, &kw_msg_SyncGroupResponse, "", "{}", "{\"errorCode\": 0}"},
+	{FB_M_GROUPS_HEARTBEAT_ERROR_HIDDEN, &kw_msg_HeartbeatResponse, "", "{}", "{\"errorCode\": 0}"},
+	{FB_M_GROUPS_LEAVE_ERROR_HIDDEN, &kw_msg_LeaveGroupResponse, "members", "{}", "{\"errorCode\": 0}"},
+	{FB_M_GROUPS_DELETE_ERROR_HIDDEN, &kw_msg_DeleteGroupsResponse, "results", "{}", "{\"errorCode\": 0}"},
+	{FB_M_GROUPS_CONSUMER_ERROR_HIDDEN, &kw_msg_ConsumerGroupHeartbeatResponse, "", "{}", "{\"errorCode\": 0}"},
+	{FB_M_OFFSETS_COMMIT_ERROR_HIDDEN, &kw_msg_OffsetCommitResponse, "topics.partitions", "{}",
+	 "{\"errorCode\": 0}"},
+	{FB_M_OFFSETS_DELETE_GROUP_ERROR_HIDDEN, &kw_msg_OffsetDeleteResponse, "", "{}", "{\"errorCode\": 0}"},
+	{FB_M_OFFSETS_DELETE_PARTITION_ERROR_HIDDEN, &kw_msg_OffsetDeleteResponse, "topics.partitions", "{}",
+	 "{\"errorCode\": 0}"},
+	{FB_M_PARTITIONS_CREATE_ERROR_HIDDEN, &kw_msg_CreatePartitionsResponse, "results", "{}", "{\"errorCode\": 0}"},
 };
 
 static void patch(json_t *json, const char *path, json_t *when, json_t *then)
