@@ -48,7 +48,7 @@ static const char *import_members(const struct fb_group_call *call, struct fb_gr
 		return "the group does not use the consumer embedded protocol";
 	FB_HASH_EACH (member, group->members)
 		if (!import_assignment(call, member))
-			return "the embedded consumer protocol is malformed or an unsupported custom assignor is in use";
+			return "the embedded consumer protocol is malformed or a custom assignor is in use";
 	return NULL;
 }
 

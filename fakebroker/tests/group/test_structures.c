@@ -53,12 +53,12 @@ static void subscribe(struct fb_assignee *members, bool equally, struct kw_arena
 {
 	for (int i = 0; i < MEMBERS; i++)
 		assert_true(fb_set_init(&members[i].topics, TOPICS, arena));
-	for (uint8_t t = 0; t < TOPICS; t++) {
+	for (int t = 0; t < TOPICS; t++) {
 		int32_t last = below(12);
 
 		for (int i = 0; i < MEMBERS; i++)
 			if (equally || i == 0 || below(2))
-				fb_set_add(&members[i].topics, (struct kw_uuid){{t}}, &last, 1);
+				fb_set_add(&members[i].topics, (struct kw_uuid){{(uint8_t)t}}, &last, 1);
 	}
 }
 
