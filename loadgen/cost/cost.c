@@ -236,6 +236,12 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (ruler->sides[LG_B].threads.n > 0)
 		json_array_append_new(cost->notes, json_sprintf("B's CPU includes the threads that it started (%d)",
 								ruler->sides[LG_B].threads.n));
+	if (cost->warming)
+		json_array_append_new(cost->notes, json_string("A was still getting cheaper: raise --warm-up"));
+	if (cost->warming && cost->verdict == LG_COST_PASS) {
+		cost->verdict = LG_COST_INCONCLUSIVE;
+		cost->why = "a cold broker makes the overhead look smaller";
+	}
 	if (!ruler->blocks[0].throttled && !ruler->blocks[1].throttled)
 		return;
 	cost->verdict = LG_COST_INCONCLUSIVE;

@@ -79,6 +79,7 @@ struct lg_cost {
 	const char *why;
 	struct lg_line line;         /* of doses */
 	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it, or the CPU clock does not go on */
+	bool warming;                /* A was still getting cheaper */
 	json_t *notes;               /* array of strings */
 	json_t *details;             /* under load: further members of the result */
 };

@@ -14,7 +14,8 @@
 
 /* ---- clocks ---- */
 
-/* The process's CPU time without the other side's threads. */
+/* The process's CPU time without the other side's threads, and without JIT compilation: that comes in bursts, and
+ * would inflate the baseline of a young JVM. */
 static struct lg_usage read_clocks(struct lg_ruler *ruler, int side)
 {
 	struct timespec ts = {0};
@@ -23,7 +24,8 @@ static struct lg_usage read_clocks(struct lg_ruler *ruler, int side)
 		clock_gettime(ruler->sides[side].clock, &ts);
 	return (struct lg_usage){
 		.wall = lg_now(), .threads_cpu = lg_threads_cpu(&ruler->sides[side].threads),
-		.cpu = (int64_t)ts.tv_sec * LG_SECOND + ts.tv_nsec - lg_threads_cpu(&ruler->sides[!side].threads),
+		.cpu = (int64_t)ts.tv_sec * LG_SECOND + ts.tv_nsec - lg_threads_cpu(&ruler->sides[!side].threads) -
+		       lg_threads_cpu(&ruler->sides[side].compilers),
 	};
 }
 
@@ -184,6 +186,8 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 
 	if (bring_about(ruler, which, err))
 		return err->code;
+	if (side->compilers.n > 0 && window->seconds > 0)   /* they come and go */
+		lg_threads_list_compilers(&side->compilers, side->compilers.pid);
 	from = read_clocks(ruler, which);
 	if (window->seconds > 0)
 		lg_sender_run(ruler->senders[ruler->target->b ? which : 0], side->blocks, window, err);
@@ -239,6 +243,7 @@ static int find_clocks(struct lg_ruler *ruler, pid_t a, pid_t b, struct kt_err *
 
 		if (code)
 			return kt_fail(err, KT_EUSAGE, "no CPU time of process %d: %s", pid, strerror(code));
+		lg_threads_list_compilers(&ruler->sides[i].compilers, pid);
 	}
 	return 0;
 }

@@ -14,7 +14,7 @@ struct lg_side {
 	int64_t id;                    /* under which the broker keeps its observers */
 	struct lg_blocks *blocks;
 	clockid_t clock;               /* of the broker's CPU time */
-	struct lg_threads threads;
+	struct lg_threads threads, compilers;
 	/* Sums over its windows since lg_ruler_reset(). */
 	struct lg_usage {
 		int64_t requests, wall, cpu, threads_cpu;

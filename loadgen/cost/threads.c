@@ -79,6 +79,18 @@ void lg_threads_keep_new(struct lg_threads *threads)
 	threads->n = kept;
 }
 
+void lg_threads_list_compilers(struct lg_threads *threads, pid_t pid)
+{
+	char name[LINE];
+	int kept = 0;
+
+	lg_threads_list(threads, pid);
+	for (int i = 0; i < threads->n; i++)
+		if (read_line(pid, threads->v[i].tid, "comm", name) && strstr(name, " CompilerThre"))
+			threads->v[kept++] = threads->v[i];
+	threads->n = kept;
+}
+
 int64_t lg_threads_cpu(struct lg_threads *threads)
 {
 	char line[LINE];

@@ -195,6 +195,19 @@ static void compare(const struct experiment *experiment, struct measure measure,
 			kt_fail(err, KT_ENOMEM, "out of memory");
 }
 
+/* Did A need half as much CPU again in the first quarter of the rounds as in the last? */
+static bool is_warming(const struct experiment *experiment)
+{
+	size_t n = experiment->n / 4, first[LG_ROUNDS_MAX] = {0}, last[LG_ROUNDS_MAX] = {0};
+	struct measure measure = {.rounds = experiment->rounds};
+
+	for (size_t i = 0; i < n; i++) {
+		first[i] = i;
+		last[i] = experiment->n - 1 - i;
+	}
+	return cpu_per_request(&measure, LG_A, first, n) > 1.5 * cpu_per_request(&measure, LG_A, last, n);
+}
+
 static void compare_all(const struct experiment *experiment, struct lg_comparison *out, struct kt_err *err)
 {
 	compare(experiment, (struct measure){.of = cpu_per_request}, &out->cpu, &out->cpu_same, err);
@@ -284,6 +297,7 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (warm_up(&experiment, err) == 0 && run_paced(&experiment, err) == 0 &&
 	    run_saturated(&experiment, err) == 0) {
+		cost->warming = is_warming(&experiment);
 		cost->details = details_json(&experiment, err);
 		compare_all(&experiment, &cost->v[0], err);
 	}

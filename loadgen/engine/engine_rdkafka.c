@@ -156,6 +156,29 @@ static rd_kafka_resp_err_t hand_over(struct producer *producer, const struct lg_
 	}
 }
 
+/* Hands a span over in one call, and returns how many records were taken. That call sets the timestamps itself, so it
+ * is not used where they are to be verified. */
+static int32_t hand_over_all(struct producer *producer, struct lg_delivery *delivery, const struct lg_span *span)
+{
+	const struct lg_load *load = producer->load;
+	size_t size = (size_t)load->phase->shape.size_max, at[LG_DELIVERY_MAX];
+	rd_kafka_message_t messages[LG_DELIVERY_MAX];
+	uint8_t values[SPAN_BYTES];
+	struct lg_stamp stamp;
+
+	if (span->n < 2 || load->plan->verify || !lg_shape_uniform(&load->phase->shape))
+		return 0;
+	for (int32_t i = 0; i < span->n; i++) {
+		at[i] = (size_t)i * size;
+		messages[i] =
+			(rd_kafka_message_t){.payload = values + at[i], .len = size, ._private = &delivery->index[i]};
+	}
+	lg_load_stamp(load, span->partition, span->first, span->intended, &stamp);
+	stamp.flags = LG_STAMP_DIGEST;
+	lg_payload_write_series(values, at, span->n, size, &stamp, load->seed);
+	return rd_kafka_produce_batch(producer->rkt, span->partition, RD_KAFKA_MSG_F_COPY, messages, span->n);
+}
+
 /* Settles the records from `sent` on, which librdkafka did not take. */
 static int drop_rest(struct producer *producer, struct lg_delivery *delivery, int32_t sent, rd_kafka_resp_err_t code,
 		     struct kt_err *err)
@@ -181,13 +204,15 @@ static int send_span(struct producer *producer, struct lg_span span, struct kt_e
 	int32_t spread = lg_spread(&load->phase->shape, load->npartitions), sent;
 	rd_kafka_resp_err_t code = RD_KAFKA_RESP_ERR_NO_ERROR;
 	struct lg_delivery *delivery;
-	int64_t bytes = 0;
+	int64_t bytes;
 
 	span.first = lg_ledger_open(load->ledger, span.partition, span.n);
 	delivery = span.first < 0 ? NULL : lg_delivery_new(&span, illegal);
 	if (!delivery)
 		return kt_fail(err, KT_ENOMEM, "no memory for a record");
-	for (sent = 0; sent < span.n; sent++) {
+	sent = hand_over_all(producer, delivery, &span);
+	bytes = (int64_t)sent * load->phase->shape.size_max;
+	for (; sent < span.n; sent++) {
 		struct lg_draft draft;
 		struct lg_stamp stamp;
 

@@ -13,7 +13,7 @@
 #include "loadgen/client/routes.h"
 
 enum { API_PRODUCE = 0, VERSION_MIN = 3, VERSION_MAX = 12 };   /* from version 13 on topics are named by id */
-enum { AHEAD = 64, RECORD_ERRORS_VERSION = 8, WRITE_BYTES = 256 << 10 };
+enum { AHEAD = 64, RECORD_ERRORS_VERSION = 8, FLEXIBLE_VERSION = 9, CORRELATION_AT = 8, WRITE_BYTES = 256 << 10 };
 
 #define AHEAD_NS (100 * LG_MS)     /* nothing is encoded earlier than this before it is due */
 #define ENCODE_NS (LG_MS / 10)     /* longest stretch of encoding without a look at the connections */
@@ -25,6 +25,8 @@ struct flights {
 	struct lg_ring ring;
 	struct lg_parcel *parcels;     /* inFlight of them, NULL until the first */
 	struct kw_buf unwritten;       /* requests that are due together share one write */
+	int queued;                    /* how many they are: the newest in the ring */
+	size_t last_frame, last_batch; /* sizes of the newest one and of its batch */
 };
 
 struct wire {
@@ -40,6 +42,9 @@ struct wire {
 	struct flights flights[LG_LANES_MAX];   /* by lane */
 	int64_t blocked;               /* when a due request last found no leader or no room */
 	int64_t read_at;               /* arrival of the responses that are being handled */
+	struct lg_span acked;          /* of those, the last ones that can be settled as one */
+	int64_t acked_offset;
+	uint32_t correlation;
 	struct kw_arena arena;
 	struct kt_err fatal;
 };
@@ -89,6 +94,7 @@ static void drop_lane(struct wire *wire, struct lg_lane *lane, bool expected, co
 	for (; flights->ring.n > 0; lg_ring_drop(&flights->ring))
 		lg_parcel_give_up(oldest(flights), wire->load, expected, why);
 	kw_buf_clear(&flights->unwritten);
+	flights->queued = 0;
 	lg_lane_close(&wire->routes, lane);
 }
 
@@ -146,8 +152,14 @@ static void plan_some(struct wire *wire)
 
 	if (wire->ahead_ring.n > 0 && due > now && due < until)
 		until = due;
-	while (now < until && !wire->fatal.code && plan_next(wire, now))
-		now = lg_now();
+	/* A reading of the clock costs as much as a small record. */
+	for (size_t bytes = 0; now < until && !wire->fatal.code && plan_next(wire, now);) {
+		bytes += wire->packer.area.n;
+		if (bytes >= 8192 || lg_schedule_paced(&wire->schedule)) {
+			now = lg_now();
+			bytes = 0;
+		}
+	}
 }
 
 /* ---- sending ---- */
@@ -165,20 +177,56 @@ static int encode_request(struct wire *wire, struct lg_lane *lane, struct lg_par
 		.topicData = {&topic, 1},
 	};
 
-	parcel->no_record_errors = lane->version < RECORD_ERRORS_VERSION;
-	return kc_encode(lane->conn, API_PRODUCE, lane->version, &request, &flights_of(wire, lane)->unwritten,
-			 &parcel->correlation, err);
+	return kc_encode(lane->conn, API_PRODUCE, lane->version, &request, &flights_of(wire, lane)->unwritten, NULL,
+			 err);
 }
 
-static void count_sent(struct wire *wire, const struct lg_parcel *parcel)
+/* Repeats the last queued request with another partition and another batch of the same size. A request ends with the
+ * partition, the batch's length, the batch and, in flexible versions, three empty lists of tagged fields. */
+static bool repeat_request(struct flights *flights, int version, const struct lg_parcel *parcel)
 {
+	size_t tags = version >= FLEXIBLE_VERSION ? 3 : 0, length = tags ? 1 : sizeof(int32_t);
+	size_t size = flights->last_frame, head = size - tags - parcel->batch.n;
+	uint8_t *frame;
+
+	if (flights->queued == 0 || flights->last_batch != parcel->batch.n ||
+	    !(frame = kw_buf_room(&flights->unwritten, size)))
+		return false;
+	for (size_t compact = parcel->batch.n + 1; tags && compact > 0x7f; compact >>= 7)
+		length++;
+	memcpy(frame, frame - size, head);
+	kw_wr32(frame + head - length - sizeof(int32_t), (uint32_t)parcel->partition);
+	memcpy(frame + head, parcel->batch.p, parcel->batch.n);
+	memset(frame + size - tags, 0, tags);
+	flights->unwritten.n += size;
+	return true;
+}
+
+/* Dates and counts the queued requests, which are about to be written. */
+static void count_sent(struct wire *wire, struct flights *flights)
+{
+	bool paced = lg_schedule_paced(&wire->schedule);
+	int64_t now = lg_now(), records = 0, bytes = 0;
 	struct lg_load *load = wire->load;
 
-	load->last_sent = parcel->sent;
-	lg_meter_sent(&load->meter, parcel->intended, parcel->sent, 1);
-	load->counters.sent += parcel->n;
-	load->counters.operations++;
-	load->counters.bytes += parcel->value_bytes;
+	for (int i = flights->ring.n - flights->queued; i < flights->ring.n; i++) {
+		struct lg_parcel *parcel = &flights->parcels[lg_ring_at(&flights->ring, i)];
+
+		parcel->sent = now;
+		if (paced)
+			lg_meter_sent(&load->meter, parcel->intended, now, 1);
+		else
+			parcel->intended = now;
+		records += parcel->n;
+		bytes += parcel->value_bytes;
+	}
+	if (!paced)
+		lg_meter_sent(&load->meter, now, now, flights->queued);
+	load->last_sent = now;
+	load->counters.sent += records;
+	load->counters.operations += flights->queued;
+	load->counters.bytes += bytes;
+	flights->queued = 0;
 }
 
 static void write_lane(struct wire *wire, struct lg_lane *lane)
@@ -188,6 +236,7 @@ static void write_lane(struct wire *wire, struct lg_lane *lane)
 	struct kt_err err;
 
 	kt_err_init(&err);
+	count_sent(wire, flights);
 	if (kc_write(lane->conn, flights->unwritten.p, flights->unwritten.n, kc_now_ms() + ANSWER_MS, &err))
 		give_up(wire, lane, &err);
 	kw_buf_clear(&flights->unwritten);
@@ -200,15 +249,18 @@ static void write_lane(struct wire *wire, struct lg_lane *lane)
 static bool queue_parcel(struct wire *wire, struct lg_lane *lane, struct lg_parcel *flight, struct lg_parcel *parcel)
 {
 	struct flights *flights = flights_of(wire, lane);
+	size_t at = flights->unwritten.n;
 
-	if (encode_request(wire, lane, parcel, &wire->fatal)) {
+	if (!repeat_request(flights, lane->version, parcel) && encode_request(wire, lane, parcel, &wire->fatal)) {
 		lg_ring_untake(&flights->ring);
 		return false;
 	}
-	parcel->sent = lg_now();
-	if (!lg_schedule_paced(&wire->schedule))
-		parcel->intended = parcel->sent;
-	count_sent(wire, parcel);
+	parcel->correlation = (int32_t)(wire->correlation++ & INT32_MAX);
+	kw_wr32(flights->unwritten.p + at + CORRELATION_AT, (uint32_t)parcel->correlation);
+	parcel->no_record_errors = lane->version < RECORD_ERRORS_VERSION;
+	flights->last_frame = flights->unwritten.n - at;
+	flights->last_batch = parcel->batch.n;
+	flights->queued++;
 	*flight = *parcel;
 	flight->batch = (struct kw_buf){0};
 	if (flights->unwritten.n >= WRITE_BYTES || flights->ring.n == flights->ring.max)
@@ -278,6 +330,30 @@ static const struct kw_ProduceResponse_PartitionProduceResponse *partition_of(co
 	return &response->responses.v[0].partitionResponses.v[0];
 }
 
+static void settle_acked(struct wire *wire)
+{
+	if (wire->acked.n > 0 && lg_load_ack(wire->load, &wire->acked, wire->acked_offset, wire->read_at))
+		kt_fail(&wire->fatal, KT_ENOMEM, "no memory for the ledger");
+	wire->acked.n = 0;
+}
+
+/* Batches that were written together and acknowledged together share one update of ledger and meter. */
+static void add_acked(struct wire *wire, const struct lg_parcel *parcel, int64_t offset)
+{
+	struct lg_span *acked = &wire->acked;
+
+	if (acked->n > 0 && parcel->partition == acked->partition && parcel->intended == acked->intended &&
+	    parcel->sent == acked->sent && parcel->first == acked->first + acked->n &&
+	    (uint64_t)offset == (uint64_t)wire->acked_offset + (uint64_t)acked->n) {
+		acked->n += parcel->n;
+		acked->requests++;
+		return;
+	}
+	settle_acked(wire);
+	*acked = lg_parcel_span(parcel);
+	wire->acked_offset = offset;
+}
+
 static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t n, struct kt_err *err)
 {
 	const struct kw_ProduceResponse_PartitionProduceResponse *partition;
@@ -302,7 +378,12 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	if (!partition)
 		return kt_fail(err, KT_ECORRUPT, "an answer that is not about the partition of its request");
 	lg_parcel_judge(parcel, partition, &answer);
-	rc = lg_parcel_settle(parcel, wire->load, &answer, wire->read_at);
+	if (answer.code == 0 && !parcel->illegal) {
+		add_acked(wire, parcel, answer.offset);
+	} else {
+		settle_acked(wire);
+		rc = lg_parcel_settle(parcel, wire->load, &answer, wire->read_at);
+	}
 	lg_load_throttled(wire->load, ((struct kw_ProduceResponse *)response)->throttleTimeMs);
 	lg_routes_heed(&wire->routes, answer.code);
 	lg_ring_drop(&flights->ring);
@@ -321,9 +402,12 @@ static void read_lane(void *arg, struct lg_lane *lane)
 {
 	struct wire *wire = arg;
 	struct kt_err err = {0};
+	int rc;
 
 	wire->read_at = 0;
-	if (lg_lane_read(lane, take_answer, wire, &err) < 0)
+	rc = lg_lane_read(lane, take_answer, wire, &err);
+	settle_acked(wire);
+	if (rc < 0)
 		give_up(wire, lane, &err);
 }
 
@@ -355,18 +439,22 @@ static int64_t next_wake(const struct wire *wire)
 	if (!wire->planned_all && wire->ahead_ring.n < AHEAD && wire->load->started + wire->next_at - AHEAD_NS < wake)
 		wake = wire->load->started + wire->next_at - AHEAD_NS;
 	if (wire->ahead_ring.n > 0 && parcel->sent < 0)      /* held back: an answer makes room, or the backoff ends */
-		return wake < now + LG_MS ? wake : now + LG_MS;
+		return wake;
 	return wire->ahead_ring.n > 0 && parcel->intended < wake ? parcel->intended : wake;
+}
+
+static bool has_work(const struct wire *wire)
+{
+	return !wire->planned_all || wire->ahead_ring.n > 0 || in_flight(wire) > 0;
 }
 
 static void run_load(struct wire *wire)
 {
 	look_ahead(wire, lg_now());
-	while (!lg_stopped() && !wire->fatal.code &&
-	       (!wire->planned_all || wire->ahead_ring.n > 0 || in_flight(wire) > 0)) {
+	while (!lg_stopped() && !wire->fatal.code && has_work(wire)) {
 		send_due(wire);
 		plan_some(wire);
-		if (!wire->fatal.code)
+		if (!wire->fatal.code && has_work(wire))
 			wait_and_read(wire, next_wake(wire));
 	}
 	wire->load->complete = !lg_stopped() && !wire->fatal.code;

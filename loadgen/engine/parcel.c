@@ -13,13 +13,15 @@ int lg_packer_init(struct lg_packer *packer, struct lg_load *load, struct kt_err
 {
 	*packer = (struct lg_packer){.load = load, .random = lg_mix(load->plan->seed, load->number, 1)};
 	packer->value = malloc((size_t)load->phase->shape.size_max);
-	return packer->value ? 0 : kt_fail(err, KT_ENOMEM, "no memory for a value");
+	packer->value_at = calloc((size_t)load->phase->batch, sizeof *packer->value_at);
+	return packer->value && packer->value_at ? 0 : kt_fail(err, KT_ENOMEM, "no memory for a value");
 }
 
 void lg_packer_fini(struct lg_packer *packer)
 {
 	kw_buf_fini(&packer->area);
 	free(packer->value);
+	free(packer->value_at);
 }
 
 /* One to three indices below n, each set as likely as any other of its size. */
@@ -42,6 +44,8 @@ static void put_records(struct lg_packer *packer, struct lg_parcel *parcel, stru
 	int32_t spread = lg_spread(shape, packer->load->npartitions);
 	int next_bad = 0;
 
+	kw_buf_clear(&packer->area);
+	packer->reusable = lg_shape_uniform(shape) && parcel->nbad == 0 ? parcel->n : 0;
 	for (int32_t i = 0; i < parcel->n; i++) {
 		struct lg_draft draft;
 		struct lg_stamp stamp;
@@ -58,7 +62,21 @@ static void put_records(struct lg_packer *packer, struct lg_parcel *parcel, stru
 		});
 		spec->maxTimestamp = MAX(spec->maxTimestamp, draft.timestamp);
 		parcel->value_bytes += MAX(draft.value.n, 0);
+		packer->value_at[i] = packer->area.n - 1 - (size_t)shape->size_max;   /* the header count follows */
+		packer->stamp = draft.stamp;
 	}
+}
+
+static void rewrite_values(struct lg_packer *packer, struct lg_parcel *parcel)
+{
+	const struct lg_load *load = packer->load;
+	int32_t size = load->phase->shape.size_max;
+
+	packer->stamp.partition = parcel->partition;
+	packer->stamp.sequence = parcel->first;
+	packer->stamp.intended = parcel->intended + load->wall_offset;
+	lg_payload_write_series(packer->area.p, packer->value_at, parcel->n, (size_t)size, &packer->stamp, load->seed);
+	parcel->value_bytes = (int64_t)parcel->n * size;
 }
 
 static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_err *err)
@@ -68,8 +86,10 @@ static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_
 
 	spec.attributes = (int16_t)packer->load->phase->codec;
 	spec.baseTimestamp = spec.maxTimestamp = (parcel->intended + packer->load->wall_offset) / 1000000;
-	kw_buf_clear(&packer->area);
-	put_records(packer, parcel, &spec);
+	if (packer->reusable == parcel->n && parcel->nbad == 0)
+		rewrite_values(packer, parcel);
+	else
+		put_records(packer, parcel, &spec);
 	if (packer->area.failed)
 		return kw_buf_fail(&packer->area, err, "a batch of %d records is too large", (int)parcel->n);
 	rc = kw_batch_wrap(&spec, packer->area.p, packer->area.n, parcel->n, parcel->n - 1, &parcel->batch, err);
@@ -209,7 +229,7 @@ static enum lg_fate fate_of(const struct lg_parcel *parcel, const struct lg_answ
 
 struct lg_span lg_parcel_span(const struct lg_parcel *parcel)
 {
-	return (struct lg_span){.partition = parcel->partition, .n = parcel->n, .first = parcel->first,
+	return (struct lg_span){.partition = parcel->partition, .n = parcel->n, .first = parcel->first, .requests = 1,
 				.intended = parcel->intended, .sent = parcel->sent, .held = parcel->held};
 }
 

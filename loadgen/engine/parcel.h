@@ -29,6 +29,10 @@ struct lg_packer {
 	uint64_t random;
 	struct kw_buf area;                   /* the records of a batch, before compression */
 	uint8_t *value;
+	/* Where only the generated values differ from batch to batch, they are rewritten in place. */
+	int32_t reusable;                     /* records in the area, if it can be reused; else 0 */
+	size_t *value_at;                     /* in the area, of each record */
+	struct lg_stamp stamp;                /* of one of them */
 };
 
 int lg_packer_init(struct lg_packer *packer, struct lg_load *load, struct kt_err *err);

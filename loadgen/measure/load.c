@@ -46,7 +46,7 @@ void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequen
 		.run = load->run, .producer = load->number | (uint32_t)load->plan->worker.index << 16,
 		.topic = load->topic, .partition = partition, .sequence = sequence,
 		.intended = intended + load->wall_offset,
-		.seed = lg_mix(load->seed, (uint64_t)partition, (uint64_t)sequence),
+		.seed = lg_payload_seed(load->seed, partition, sequence),
 	};
 }
 
@@ -92,7 +92,7 @@ int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset
 		.count = (uint32_t)span->n, .second = (uint32_t)((now + load->wall_offset) / LG_SECOND),
 	};
 
-	lg_meter_acked(&load->meter, span->intended, span->sent, now, load->phase->engine == LG_WIRE ? 1 : span->n);
+	lg_meter_acked(&load->meter, span->intended, span->sent, now, span->requests > 0 ? span->requests : span->n);
 	load->last_acked = now;
 	load->counters.acked += span->n;
 	pthread_mutex_lock(&load->lock);

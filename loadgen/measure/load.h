@@ -68,6 +68,7 @@ void lg_load_fini(struct lg_load *load);
 /* Consecutive records of one partition that share their times and their fate. */
 struct lg_span {
 	int32_t partition, n;
+	int32_t requests;            /* wire: latencies are per request; 0: they are per record */
 	int64_t first;               /* sequence number */
 	int64_t intended, sent;      /* ns of lg_now() */
 	bool held;                   /* sent late because there was no leader or no room */

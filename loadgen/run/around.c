@@ -11,7 +11,7 @@ enum { BEFORE, DURING, AFTER, PERIODS };
 static const char *const period_names[PERIODS] = {"before", "during", "after"};
 
 struct period {
-	json_int_t acked, errors;
+	uint64_t acked, errors;
 	double p99, max; /* of the worst second */
 };
 
@@ -23,8 +23,8 @@ static void add_second(struct period *periods, const json_t *step, const json_t 
 
 	if (to <= begin - LG_STEP_MARGIN || from > end + LG_STEP_MARGIN)
 		return;
-	period->acked += lg_integer(second, "acked");
-	period->errors += lg_integer(second, "errors");
+	period->acked += (uint64_t)lg_integer(second, "acked");
+	period->errors += (uint64_t)lg_integer(second, "errors");
 	period->p99 = fmax(period->p99, lg_number(second, "p99"));
 	period->max = fmax(period->max, lg_number(second, "max"));
 }
@@ -40,8 +40,9 @@ static json_t *load_json(const json_t *phases, const json_t *step)
 			add_second(periods, step, second);
 	for (i = 0; i < PERIODS; i++)
 		json_object_set_new(load, period_names[i],
-				    json_pack("{s:I, s:I, s:f, s:f}", "acked", periods[i].acked, "errors",
-					      periods[i].errors, "p99Ns", periods[i].p99, "maxNs", periods[i].max));
+				    json_pack("{s:I, s:I, s:f, s:f}", "acked", (json_int_t)periods[i].acked, "errors",
+					      (json_int_t)periods[i].errors, "p99Ns", periods[i].p99, "maxNs",
+					      periods[i].max));
 	return load;
 }
 

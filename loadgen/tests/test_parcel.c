@@ -145,6 +145,26 @@ static void test_a_spoilt_batch_has_no_bad_records(void **state)
 	assert_true(kw_rd32(parcel.batch.p + KW_B_CRC) != kw_batch_crc(parcel.batch.p, parcel.batch.n));
 }
 
+static void test_rewritten_values_equal_fresh_ones(void **state)
+{
+	uint8_t fresh[300];
+	struct lg_draft draft;
+	struct lg_stamp stamp;
+
+	(void)state;
+	phase.shape.key_mode = LG_KEY_NONE;
+	for (int32_t size = 64; size < 140; size++) {
+		phase.shape.size_min = phase.shape.size_max = size;
+		packer.reusable = 0;
+		pack(5, NULL);
+		pack(5, NULL);
+		assert_int_equal(walk().next, 5);
+		lg_load_stamp(&load, 1, parcel.first + 4, 1000, &stamp);
+		lg_draft_make(&draft, &phase.shape, &stamp, 2, fresh);
+		assert_memory_equal(parcel.batch.p + parcel.batch.n - 1 - size, fresh, (size_t)size);
+	}
+}
+
 /* ---- judging ---- */
 
 static struct lg_answer judge(int16_t code, const char *message, const int32_t *indices, int n)
@@ -310,6 +330,7 @@ static void test_giving_up(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(test_rewritten_values_equal_fresh_ones, setup, teardown),
 		CASE(test_a_legal_batch),
 		CASE(test_compressed_batches),
 		CASE(test_illegal_records_are_where_the_parcel_says),

@@ -38,7 +38,7 @@ static void test_a_payload_reads_back_as_written(void **state)
 
 static void test_the_layout_is_the_documented_one(void **state)
 {
-	static const uint8_t start[] = {'k', 's', 'L', 'G', 1, 0, 0, 0, 0x01, 0x23, 0x45, 0x67, 0x89, 0xab, 0xcd, 0xef,
+	static const uint8_t start[] = {'k', 's', 'L', 'G', 2, 0, 0, 0, 0x01, 0x23, 0x45, 0x67, 0x89, 0xab, 0xcd, 0xef,
 					0, 0, 0, 3, 0xde, 0xad, 0xbe, 0xef, 0, 0, 0, 2, 0, 0, 0, 0,
 					0, 0, 0, 0, 0, 0, 0, 77};
 	uint8_t p[100];
@@ -47,7 +47,14 @@ static void test_the_layout_is_the_documented_one(void **state)
 	lg_payload_write(p, sizeof p, &stamp);
 	assert_memory_equal(p, start, sizeof start);
 	assert_int_equal(p[59], sizeof p);
-	assert_int_equal(kw_rd32(p + 60), crc32(crc32(0, p, 60), p + 64, sizeof p - 64));
+	uint32_t crc = kw_rd32(p + 60);
+
+	kw_wr32(p + 60, 0);
+	assert_int_equal(crc, kw_crc32c(0, p, sizeof p));
+	/* version 1 is still read */
+	p[4] = 1;
+	kw_wr32(p + 60, (uint32_t)crc32(crc32(0, p, 60), p + 64, sizeof p - 64));
+	assert_int_equal(lg_payload_read(p, sizeof p, &(struct lg_stamp){0}, &(size_t){0}), LG_PAYLOAD_INTACT);
 	for (size_t i = LG_STAMP_SIZE; i < sizeof p; i++)
 		assert_non_null(memchr("0123456789 aeinr", p[i], 16));
 }
@@ -100,7 +107,7 @@ static void test_what_others_wrote_is_foreign(void **state)
 	assert_int_equal(lg_payload_read(NULL, 0, &got, &wrong), LG_PAYLOAD_FOREIGN);
 	assert_int_equal(lg_payload_read((const uint8_t *)"ksLG", 4, &got, &wrong), LG_PAYLOAD_FOREIGN);
 	assert_int_equal(lg_payload_read((const uint8_t *)"hello, world", 12, &got, &wrong), LG_PAYLOAD_FOREIGN);
-	assert_int_equal(lg_payload_read((const uint8_t *)"ksLG\2........", 13, &got, &wrong), LG_PAYLOAD_FOREIGN);
+	assert_int_equal(lg_payload_read((const uint8_t *)"ksLG\3........", 13, &got, &wrong), LG_PAYLOAD_FOREIGN);
 }
 
 static void test_a_body_compresses_like_data(void **state)

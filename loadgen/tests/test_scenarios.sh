@@ -33,6 +33,11 @@ expect 0 'a path relative to the scenario' run \
 	'{phases: [{name: "p", topic: "json-wire", records: 4, engine: "wire", payloadFile: "good"}]}'
 expect 2 'an empty payload file' produce -t lax -n 1 --payload-file /dev/null
 
+expect 0 'unverified load through a small queue' produce -t fast -n 3000 --no-verify -X queue.buffering.max.messages=300
+expect 0 'can be checked later' "$build/loadgen" fetch -b "$bootstrap" -t fast
+says 'intact 3000, corrupt 0'
+says 'duplicated 0, skipped 0'
+
 # ---- cleanup ----
 
 expect 0 'compaction is no loss' run '{topics: [{name: "c", config: {"cleanup.policy": "compact"}}],

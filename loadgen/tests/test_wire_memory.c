@@ -254,7 +254,8 @@ static void exhaust_producing(int codec)
 				 (int)tally.fates[LG_IN_FLIGHT]);
 		if (counters->held)
 			fail_msg("codec %d, call %ld: held back", codec, calls);
-		assert_int_equal(load.outcomes.n > 0 ? load.outcomes.v[0].count : 0, counters->unknown);
+		assert_in_range(load.outcomes.n > 0 ? load.outcomes.v[0].count : 0, counters->unknown,
+				counters->unknown + counters->not_sent);
 		if (enough)
 			assert_int_equal(counters->acked, RECORDS);
 		lg_load_fini(&load);

@@ -3,9 +3,10 @@
 #include <isa-l/crc.h>
 #include <string.h>
 #ifdef __SSSE3__
-#include <tmmintrin.h>
+#include <nmmintrin.h>
 #endif
 
+#include "lib/wire/batch.h"
 #include "lib/wire/buf.h"
 #include "loadgen/workload/schedule.h"
 
@@ -15,7 +16,7 @@ enum {
 };
 
 #define MAGIC 0x6b734c47u
-#define VERSION 1
+#define VERSION 2
 
 uint32_t lg_topic_id(const char *name)
 {
@@ -24,7 +25,12 @@ uint32_t lg_topic_id(const char *name)
 
 static uint32_t checksum(const uint8_t *p, size_t n)
 {
-	return crc32_gzip_refl(crc32_gzip_refl(0, p, P_CRC), p + LG_STAMP_SIZE, n - LG_STAMP_SIZE);
+	uint8_t stamp[LG_STAMP_SIZE] = {0};
+
+	if (p[P_VERSION] == 1)
+		return crc32_gzip_refl(crc32_gzip_refl(0, p, P_CRC), p + LG_STAMP_SIZE, n - LG_STAMP_SIZE);
+	memcpy(stamp, p, P_CRC);
+	return kw_crc32c(kw_crc32c(0, stamp, sizeof stamp), p + LG_STAMP_SIZE, n - LG_STAMP_SIZE);
 }
 
 /* Sixteen symbols from one random number, a nibble each. */
@@ -43,7 +49,7 @@ static inline void body_block(uint64_t *state, uint8_t out[16])
 #endif
 }
 
-static void write_body(uint8_t *p, size_t n, uint64_t seed)
+static inline void write_body(uint8_t *p, size_t n, uint64_t seed)
 {
 	uint8_t block[16];
 
@@ -51,11 +57,14 @@ static void write_body(uint8_t *p, size_t n, uint64_t seed)
 		body_block(&seed, p);
 	if (n > 0) {
 		body_block(&seed, block);
-		memcpy(p, block, n);
+#pragma GCC unroll 4   /* copies of fixed sizes need no call */
+		for (size_t piece = 8, at = 0; piece > 0; at += n & piece, piece /= 2)
+			if (n & piece)
+				memcpy(p + at, block + at, piece);
 	}
 }
 
-void lg_payload_write(uint8_t *p, size_t n, const struct lg_stamp *stamp)
+static void write_stamp(uint8_t *p, size_t n, const struct lg_stamp *stamp)
 {
 	memset(p, 0, LG_STAMP_SIZE);
 	kw_wr32(p + P_MAGIC, MAGIC);
@@ -70,8 +79,64 @@ void lg_payload_write(uint8_t *p, size_t n, const struct lg_stamp *stamp)
 	kw_wr64(p + P_INTENDED, (uint64_t)stamp->intended);
 	kw_wr64(p + P_SEED, stamp->seed);
 	kw_wr32(p + P_LENGTH, (uint32_t)n);
+}
+
+void lg_payload_write(uint8_t *p, size_t n, const struct lg_stamp *stamp)
+{
+	write_stamp(p, n, stamp);
 	write_body(p + LG_STAMP_SIZE, n - LG_STAMP_SIZE, stamp->seed);
-	kw_wr32(p + P_CRC, checksum(p, n));
+	kw_wr32(p + P_CRC, kw_crc32c(0, p, n));
+}
+
+uint64_t lg_payload_seed(uint64_t seed, int32_t partition, int64_t sequence)
+{
+	return lg_mix(seed, (uint64_t)partition, (uint64_t)sequence);
+}
+
+#if defined(__SSSE3__) && defined(__x86_64__)
+/* For short payloads, a call into ISA-L costs more than their CRC. */
+static __attribute__((target("sse4.2"))) uint32_t crc_sse42(const uint8_t *p, size_t n)
+{
+	uint64_t crc = UINT32_MAX, word;
+
+#pragma GCC unroll 4
+	for (; n >= sizeof word; p += sizeof word, n -= sizeof word) {
+		memcpy(&word, p, sizeof word);
+		crc = _mm_crc32_u64(crc, word);
+	}
+	while (n-- > 0)
+		crc = _mm_crc32_u8((uint32_t)crc, *p++);
+	return ~(uint32_t)crc;
+}
+
+static uint32_t crc_of(const uint8_t *p, size_t n)
+{
+	return n <= 256 && __builtin_cpu_supports("sse4.2") ? crc_sse42(p, n) : kw_crc32c(0, p, n);
+}
+#else
+static uint32_t crc_of(const uint8_t *p, size_t n)
+{
+	return kw_crc32c(0, p, n);
+}
+#endif
+
+void lg_payload_write_series(uint8_t *base, const size_t *at, int32_t count, size_t n, const struct lg_stamp *stamp,
+			     uint64_t seed)
+{
+	const struct lg_stamp first = *stamp;
+	uint8_t common[LG_STAMP_SIZE];
+
+	write_stamp(common, n, stamp);
+	for (int32_t i = 0; i < count; i++) {
+		uint64_t own = lg_mix(seed, (uint64_t)first.partition, (uint64_t)(first.sequence + i));
+		uint8_t *p = memcpy(base + at[i], common, sizeof common);
+
+		kw_wr64(p + P_SEQUENCE, (uint64_t)(first.sequence + i));
+		kw_wr64(p + P_SEED, own);
+		write_body(p + LG_STAMP_SIZE, n - LG_STAMP_SIZE, own);
+	}
+	for (int32_t i = 0; i < count; i++)
+		kw_wr32(base + at[i] + P_CRC, crc_of(base + at[i], n));
 }
 
 /* Where the body differs from what its seed yields; n if nowhere. */
@@ -90,7 +155,7 @@ static size_t first_wrong(const uint8_t *p, size_t n, uint64_t seed)
 
 enum lg_payload_state lg_payload_read(const uint8_t *p, size_t n, struct lg_stamp *stamp, size_t *wrong)
 {
-	if (n < P_VERSION + 1 || kw_rd32(p + P_MAGIC) != MAGIC || p[P_VERSION] != VERSION)
+	if (n < P_VERSION + 1 || kw_rd32(p + P_MAGIC) != MAGIC || p[P_VERSION] < 1 || p[P_VERSION] > VERSION)
 		return LG_PAYLOAD_FOREIGN;
 	*wrong = n;
 	memset(stamp, 0, sizeof *stamp);

@@ -4,16 +4,18 @@
  * Layout, big-endian:
  *
  *	 0  magic "ksLG"           4        32  sequence              8
- *	 4  version, 1             1        40  intended time         8   ns since 1970
+ *	 4  version, 2             1        40  intended time         8   ns since 1970
  *	 5  flags, then zero       3        48  seed of the body      8
  *	 8  run id                 8        56  length of all         4
- *	16  producer               4        60  CRC-32 (zlib) of [0, 60) and of the body
+ *	16  producer               4        60  CRC-32C of all, with this field as zero
  *	20  CRC-32 of topic name   4        64  body
  *	24  partition              4
  *	28  digest                 4
  *
  * The body is text of sixteen symbols, drawn by splitmix64 from the seed: it compresses to a little more than half, as
  * real data does rather than as zeros or random bytes do.
+ *
+ * Version 1 is still read. It has no flags, and its checksum is the CRC-32 (zlib) of [0, 60) and of the body.
  */
 #ifndef KASSAY_LOADGEN_PAYLOAD_H
 #define KASSAY_LOADGEN_PAYLOAD_H
@@ -47,6 +49,11 @@ uint32_t lg_topic_id(const char *name);
 
 /* Writes stamp and body over exactly n bytes, at least LG_STAMP_SIZE. */
 void lg_payload_write(uint8_t *p, size_t n, const struct lg_stamp *stamp);
+/* Writes `count` payloads of n bytes, at base + at[i]. They have the sequence numbers from the stamp's on, and the
+ * seeds that lg_payload_seed() derives from `seed`. */
+void lg_payload_write_series(uint8_t *base, const size_t *at, int32_t count, size_t n, const struct lg_stamp *stamp,
+			     uint64_t seed);
+uint64_t lg_payload_seed(uint64_t seed, int32_t partition, int64_t sequence);
 
 enum lg_payload_state {
 	LG_PAYLOAD_INTACT,

@@ -10,6 +10,12 @@ int32_t lg_spread(const struct lg_shape *shape, int32_t npartitions)
 	return shape->key_mode == LG_KEY_COUNT && shape->keys < npartitions ? (int32_t)shape->keys : npartitions;
 }
 
+bool lg_shape_uniform(const struct lg_shape *shape)
+{
+	return shape->key_mode == LG_KEY_NONE && shape->nheaders == 0 && shape->values.n == 0 &&
+	       shape->size_min == shape->size_max;
+}
+
 int32_t lg_shape_size(const struct lg_shape *shape, uint64_t seed)
 {
 	uint64_t range = (uint64_t)(shape->size_max - shape->size_min) + 1;

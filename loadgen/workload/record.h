@@ -44,6 +44,8 @@ struct lg_draft {
 
 /* How many of npartitions partitions get records: fewer than all when there are fewer keys. */
 int32_t lg_spread(const struct lg_shape *shape, int32_t npartitions);
+/* True if records differ in nothing but the bytes of their generated values. */
+bool lg_shape_uniform(const struct lg_shape *shape);
 /* The value size that a record of this seed has. */
 int32_t lg_shape_size(const struct lg_shape *shape, uint64_t seed);
 /* Fills draft with a legal record. stamp->seed decides size and key; value must have room for size_max bytes and live

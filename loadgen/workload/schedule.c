@@ -3,27 +3,9 @@
 #include <math.h>
 #include <string.h>
 
-uint64_t lg_random(uint64_t *state)
-{
-	uint64_t z = *state += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return z ^ (z >> 31);
-}
-
 double lg_random_unit(uint64_t *state)
 {
 	return (double)(lg_random(state) >> 11) * 0x1p-53;
-}
-
-uint64_t lg_mix(uint64_t seed, uint64_t a, uint64_t b)
-{
-	uint64_t state = seed;
-
-	state = lg_random(&state) ^ a;
-	state = lg_random(&state) ^ b;
-	return lg_random(&state);
 }
 
 static bool bad(double v)

@@ -40,10 +40,25 @@ int64_t lg_schedule_next(struct lg_schedule *schedule);
 int64_t lg_schedule_expected(const struct lg_schedule *schedule);
 
 /* A step of splitmix64 (Steele, Lea, Flood 2014): the generator behind every random choice of a run. */
-uint64_t lg_random(uint64_t *state);
+static inline uint64_t lg_random(uint64_t *state)
+{
+	uint64_t z = *state += UINT64_C(0x9e3779b97f4a7c15);
+
+	z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
+	z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
+	return z ^ (z >> 31);
+}
+
 /* The same as a number in [0, 1). */
 double lg_random_unit(uint64_t *state);
 /* Mixes numbers into a seed, so that a choice depends on them alone. */
-uint64_t lg_mix(uint64_t seed, uint64_t a, uint64_t b);
+static inline uint64_t lg_mix(uint64_t seed, uint64_t a, uint64_t b)
+{
+	uint64_t state = seed;
+
+	state = lg_random(&state) ^ a;
+	state = lg_random(&state) ^ b;
+	return lg_random(&state);
+}
 
 #endif

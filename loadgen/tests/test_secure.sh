@@ -1,0 +1,30 @@
+#!/bin/bash
+# --command-config and --control-token with every command that connects.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+loadgen() { "$build/loadgen" "$@" -b "$bootstrap" --command-config "$dir/client.properties" --out "$dir/out/$passed"; }
+
+fixtures/scripts/certificates.sh "$dir" || exit 2
+start --port 0 --set listeners=SASL_SSL://:0 --set ssl.keystore.location="$dir/broker.p12" \
+	--set ssl.keystore.password=changeit --set sasl.enabled.mechanisms=SCRAM-SHA-512 \
+	--add-scram 'SCRAM-SHA-512=[name=alice,password=planted-password]' --control-token planted-token || exit 1
+cat >"$dir/client.properties" <<END
+security.protocol=SASL_SSL
+ssl.truststore.type=PEM
+ssl.truststore.location=$dir/ca.crt
+sasl.mechanism=SCRAM-SHA-512
+sasl.jaas.config=ScramLoginModule required username="alice" password="planted-password";
+END
+
+for engine in wire rdkafka; do
+	expect 0 "produce, $engine" loadgen produce -t t --partitions 2 -n 1000 -e $engine -X debug=conf,security
+	says 'verified +read 1000, lost 0'
+	cp "$dir/log" "$dir/out/$engine.txt"
+	expect 0 "fetch, $engine" loadgen fetch -t t -n 5 -e $engine
+done
+cost=(cost --observer TrafficObserver --rounds 4 --window 0.01 --warm-up 0)
+expect 2 'cost without the token' loadgen "${cost[@]}"
+expect 0 'cost with it' loadgen "${cost[@]}" --control-token planted-token
+equal 'no secret in any output' "$(grep -rl planted "$dir/out" "$dir/log")" ''
+
+finish
