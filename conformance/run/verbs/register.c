@@ -78,14 +78,29 @@ static json_t *id_of(struct cf_run *run, json_t *args)
 	return json_is_string(given) ? json_integer(run->target->broker_id) : json_incref(given);
 }
 
+/* Brokers are listed only on listeners that they have, so the name is that of the listener which the suite uses. */
+static json_t *listener_name(const struct cf_target *target)
+{
+	const char *list = cf_text(target->settings, "advertised.listeners");
+	char name[100], address[KT_ADDRESS_MAX], port[16];
+
+	snprintf(port, sizeof port, ":%d", target->port);
+	if (!*list)
+		list = cf_text(target->settings, "listeners");
+	for (; list && sscanf(list, " %99[^:]://%255[^, ]", name, address) == 2; list = kc_next_address(list))
+		if (strrchr(address, ':') && strcmp(strrchr(address, ':'), port) == 0)
+			return json_string(name);
+	return json_string("PLAINTEXT");
+}
+
 static json_t *request(struct cf_run *run, json_t *args, int version)
 {
 	json_t *incarnation = json_object_get(args, "incarnationId");
-	json_t *body = json_pack("{s:o, s:s, s:o, s:[{s:s, s:s, s:i, s:i}], s:o, s:n}", "brokerId", id_of(run, args),
+	json_t *body = json_pack("{s:o, s:s, s:o, s:[{s:o, s:s, s:i, s:i}], s:o, s:n}", "brokerId", id_of(run, args),
 				 "clusterId", run->target->cluster_id, "incarnationId",
 				 incarnation ? json_incref(incarnation) : random_uuid(run), "listeners", "name",
-				 "PLAINTEXT", "host", "127.0.0.1", "port", 1, "securityProtocol", 0, "features",
-				 features(run->target, json_object_get(args, "features")), "rack");
+				 listener_name(run->target), "host", "127.0.0.1", "port", 1, "securityProtocol", 0,
+				 "features", features(run->target, json_object_get(args, "features")), "rack");
 
 	if (version >= FIRST_ZK)
 		json_object_set_new(body, "isMigratingZkBroker", json_false());
