@@ -70,10 +70,10 @@ bool cf_need_setting(const char *need, struct cf_setting_need *setting)
 	int64_t number;
 	int end = 0;
 
-	if (sscanf(need, "setting:%99[^<>=]%c%n", setting->name, &setting->relation, &end) != 2)
+	if (sscanf(need, "setting:%99[^<>=~]%c%n", setting->name, &setting->relation, &end) != 2)
 		return false;
 	setting->value = need + end;
-	if (setting->relation == '=')
+	if (setting->relation == '=' || setting->relation == '~')
 		return true;
 	return strchr("<>", setting->relation) && *setting->value++ == '=' &&
 	       kt_parse_int(setting->value, INT64_MIN, INT64_MAX, &number, NULL) == 0;

@@ -57,11 +57,11 @@ bool cf_need_level(const char *need, int *level);
 /* A condition on a broker config, a topic default or a finalized feature level. */
 struct cf_setting_need {
 	char name[100];
-	char relation; /* '=', '<' for <=, '>' for >= */
+	char relation; /* '=', '~' for contains, '<' for <=, '>' for >= */
 	const char *value;
 };
 
-/* Parses "setting:NAME=TEXT", "setting:NAME<=N" or "setting:NAME>=N". False for any other need. */
+/* Parses "setting:NAME" followed by "=TEXT", "~TEXT", "<=N" or ">=N". False for any other need. */
 bool cf_need_setting(const char *need, struct cf_setting_need *setting);
 
 #endif

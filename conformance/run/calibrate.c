@@ -96,5 +96,7 @@ void cf_calibrate(struct cf_target *target)
 		read_defaults(target, cf_text(run.vars, "run"));
 	cf_run_undo(&run, failure, sizeof failure);
 	target->keeps_topics = *failure && cannot_delete(target, failure);
+	if (!*failure && !err.code)
+		json_object_set_new(target->settings, "delete.topic.enable", json_string("true"));
 	cf_run_fini(&run);
 }

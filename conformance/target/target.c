@@ -152,9 +152,9 @@ static bool has_setting(const struct cf_target *target, const struct cf_setting_
 
 	if (!actual)
 		return true;
-	if (need->relation == '=') {
+	if (need->relation == '=' || need->relation == '~') {
 		snprintf(why, size, "setting: %s is %s, the case needs %s", need->name, actual, need->value);
-		return strcasecmp(actual, need->value) == 0;
+		return need->relation == '=' ? !strcasecmp(actual, need->value) : !!strcasestr(actual, need->value);
 	}
 	snprintf(why, size, "setting: %s is %s, the case needs %c= %lld", need->name, actual, need->relation, bound);
 	return need->relation == '<' ? strtoll(actual, NULL, 10) <= bound : strtoll(actual, NULL, 10) >= bound;
