@@ -51,6 +51,8 @@ static int run_round(struct experiment *experiment, struct lg_window *windows, d
 	static const int orders[][ROLES] = {{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}};
 	const int *order = orders[lg_random(&experiment->random) % (sizeof orders / sizeof *orders)];
 
+	/* With one fixed length, a periodic flush could always fall on the end of a window and delay nothing. */
+	seconds *= 0.8 + 0.4 * lg_random_unit(&experiment->random);
 	for (int i = 0; i < ROLES && !err->code && !lg_stopped(); i++) {
 		windows[order[i]].rate = rate;
 		windows[order[i]].seconds = seconds;

@@ -186,7 +186,7 @@ static int drop_rest(struct producer *producer, struct lg_delivery *delivery, in
 	struct lg_span rest = delivery->span;
 	bool full = code == RD_KAFKA_RESP_ERR__QUEUE_FULL;
 	/* the error that broke a transaction or the producer is reported by itself */
-	bool consequence = code == RD_KAFKA_RESP_ERR__STATE || code == RD_KAFKA_RESP_ERR__FATAL;
+	bool consequence = check_fatal(producer, err) || code == RD_KAFKA_RESP_ERR__STATE;
 
 	rest.first += sent;
 	rest.n -= sent;
@@ -194,7 +194,7 @@ static int drop_rest(struct producer *producer, struct lg_delivery *delivery, in
 		lg_load_outcome(producer->load, delivery->illegal, code, full && lg_stopped(), rd_kafka_err2str(code));
 	lg_load_settle(producer->load, &rest, LG_NOT_SENT);
 	lg_delivery_release(delivery, rest.n);
-	return code == RD_KAFKA_RESP_ERR__FATAL ? check_fatal(producer, err) : 0;
+	return err->code;
 }
 
 static int send_span(struct producer *producer, struct lg_span span, struct kt_err *err)
@@ -243,7 +243,7 @@ static void flush(struct producer *producer)
 	while (rd_kafka_flush(producer->rk, 50)) {
 		if (lg_stopped() && give_up == INT64_MAX)
 			give_up = lg_now() + STOP_FLUSH;
-		if (lg_now() >= give_up) {
+		if (lg_now() >= give_up || rd_kafka_fatal_error(producer->rk, NULL, 0)) {
 			rd_kafka_purge(producer->rk, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
 			rd_kafka_flush(producer->rk, 1000);
 			return;

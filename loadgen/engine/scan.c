@@ -159,6 +159,7 @@ static int read_batches(struct scanner *scanner, const struct kw_FetchResponse_P
 			skip_damaged(scanner->scan, &(struct kw_batch){0}, "the batch header is malformed");
 			break;
 		}
+		scanner->scan->bytes += (int64_t)batch.size;
 		if (read_batch(scanner, data, &batch, err))
 			return err->code;
 	}

@@ -18,7 +18,10 @@ static void add_configs(struct lg_cleanup *cleanup, const struct lg_properties *
 
 	cleanup->compacts |= policy && strstr(policy, "compact");
 	cleanup->deletes |= policy && strstr(policy, "delete");
-	cleanup->by_size |= bytes && kt_parse_int(bytes, 0, INT64_MAX, &limit, NULL) == 0;
+	if (bytes && kt_parse_int(bytes, 0, INT64_MAX, &limit, NULL) == 0) {
+		cleanup->retention_bytes = cleanup->by_size ? MIN(cleanup->retention_bytes, limit) : limit;
+		cleanup->by_size = true;
+	}
 	if (ms && kt_parse_int(ms, 0, INT64_MAX, &limit, NULL) == 0) {
 		cleanup->retention_ms = cleanup->by_time ? MIN(cleanup->retention_ms, limit) : limit;
 		cleanup->by_time = true;
@@ -70,9 +73,12 @@ static bool evicted_by_fakebroker(const struct lg_plan *plan, const char *topic,
 }
 
 bool lg_cleanup_explains(const struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic,
-			 int32_t partition, int64_t age_ms)
+			 int32_t partition, int64_t age_ms, int64_t log_bytes)
 {
-	if (cleanup->deletes && (cleanup->by_size || (cleanup->by_time && cleanup->retention_ms <= age_ms)))
+	/* Kafka leaves at least retention.bytes; other brokers round differently, and compaction shrinks the rest. */
+	bool full = cleanup->by_size && (cleanup->compacts || log_bytes >= cleanup->retention_bytes / 2);
+
+	if (cleanup->deletes && (full || (cleanup->by_time && cleanup->retention_ms <= age_ms)))
 		return true;
 	return evicted_by_fakebroker(plan, topic, partition);
 }

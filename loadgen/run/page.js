@@ -172,7 +172,7 @@ function renderRun(result) {
 		[[p.name + ': response time', p.latencyNs.response], [p.name + ': service time', p.latencyNs.service]])));
 }
 
-const MEASURES = {cpu: 'CPU per request', service: 'service time', p50: 'p50', p99: 'p99', 'p99.9': 'p99.9',
+const MEASURES = {cpu: 'CPU per request', service: 'time per request, full speed', p50: 'p50', p99: 'p99', 'p99.9': 'p99.9',
 	throughput: 'maximum requests/s'};
 
 function renderComparison(comparison, margin) {

@@ -12,7 +12,7 @@
 #define GRACE LG_SECOND
 #define GRACE_ACKS_1 (45 * LG_SECOND)
 
-enum { LIVE_IDLE_MS = 2000 };
+enum { LIVE_IDLE_MS = 10000, STOPPED_IDLE_MS = 2000 };
 
 /* The state of verifying one partition. */
 struct verifier {
@@ -172,7 +172,7 @@ static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_exte
 	return LG_LOST;
 }
 
-static void explain_missing(struct verifier *verifier)
+static void explain_missing(struct verifier *verifier, int64_t log_bytes)
 {
 	const struct lg_cleanup *cleanup = &verifier->topic->cleanup;
 	const struct lg_log_check *log = verifier->log;
@@ -184,7 +184,8 @@ static void explain_missing(struct verifier *verifier)
 	if (!cleanup->described && verifier->expired + verifier->superseded > 0)
 		lg_run_doubt(run, "%s-%d lacks records that cleanup may have removed, but DescribeConfigs failed",
 			     log->topic, (int)log->partition);
-	else if (verifier->expired > 0 && !lg_cleanup_explains(cleanup, run->plan, log->topic, log->partition, age_ms))
+	else if (verifier->expired > 0 &&
+		 !lg_cleanup_explains(cleanup, run->plan, log->topic, log->partition, age_ms, log_bytes))
 		lg_run_doubt(run,
 			     "%s-%d: %lld records are below the log start offset, and retention does not explain it",
 			     log->topic, (int)log->partition, (long long)verifier->expired);
@@ -220,7 +221,7 @@ static bool verify_partition(struct verifier *verifier, struct kc_cluster **clus
 	log->log_start = scan.log_start;
 	log->log_end = scan.log_end;
 	if (log->complete)
-		explain_missing(verifier);
+		explain_missing(verifier, scan.bytes);
 	else
 		lg_run_doubt(run, "verification is incomplete: %s-%d cannot be read on from offset %lld: %s",
 			     log->topic, (int)log->partition, (long long)scan.position, err.text);
@@ -246,7 +247,7 @@ static void finish_live_reader(struct lg_run *run)
 			lg_reader_set_target(run->reader, verifier.topic->name, p, end);
 		}
 	}
-	lg_reader_wait(run->reader, LIVE_IDLE_MS, !run->stopped);
+	lg_reader_wait(run->reader, run->stopped ? STOPPED_IDLE_MS : LIVE_IDLE_MS, !run->stopped);
 	lg_reader_stop(run->reader);
 }
 

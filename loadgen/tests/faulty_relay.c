@@ -5,6 +5,7 @@
  * The topic name FAULT.FIRST.COUNT.ANYTHING selects the fault and the offsets that it hits. Produce requests must have
  * one record each. */
 #include <arpa/inet.h>
+#include <netinet/tcp.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -14,7 +15,7 @@
 #include "lib/wire/batch.h"
 #include "lib/wire/errors.h"
 
-enum { LAST_VERSION_WITH_NAMES = 11, HEADERS_MAX = 8 };
+enum { LAST_VERSION_WITH_NAMES = 11, HEADERS_MAX = 8, EARLIEST = -2 };
 
 static int broker_port, relay_port;
 
@@ -262,13 +263,17 @@ static void change_fetch(struct session *session, const struct kw_FetchRequest *
 	}
 }
 
-static void change_offsets(struct session *session, struct kw_ListOffsetsResponse *response)
+static void change_offsets(struct session *session, const struct kw_ListOffsetsRequest *request,
+			   struct kw_ListOffsetsResponse *response)
 {
+	const struct kw_ListOffsetsRequest_ListOffsetsPartition *wanted = request->topics.v->partitions.v;
 	int64_t *offset = &response->topics.v->partitions.v->offset;
 
 	select_fault(session, response->topics.v->name);
 	if (is(session, "truncate"))
 		*offset = MIN(*offset, session->first);
+	if (is(session, "lose-head") && wanted->timestamp == EARLIEST && wanted->partitionIndex == 0)
+		*offset = session->first;
 }
 
 static void limit_versions(struct kw_ApiVersionsResponse *response)
@@ -286,7 +291,7 @@ static struct message relay(struct session *session, const struct message *reque
 	if (request->api == KW_API_Fetch)
 		change_fetch(session, request->body, response.body);
 	else if (request->api == KW_API_ListOffsets)
-		change_offsets(session, response.body);
+		change_offsets(session, request->body, response.body);
 	else if (request->api == KW_API_ApiVersions)
 		limit_versions(response.body);
 	else if (request->api == KW_API_Metadata)
@@ -313,6 +318,7 @@ static void *serve(void *client)
 	kw_arena_init(&session.arena, 1 << 30);
 	if (connect(session.broker, (struct sockaddr *)&address, sizeof address))
 		_exit(1);
+	setsockopt(session.client, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
 	while (receive(&session, session.client, &request)) {
 		struct message response = relay(&session, &request);
 

@@ -273,9 +273,9 @@ for engine in rdkafka wire; do
 done
 expect 3 'a capture where one must log in' "$build/conformance" capture -b "$bootstrap" --topic t --offset 0 \
 	--out "$dir/kept"
-says 'wants a SASL login; capture has none to give'
+says 'wants a SASL login; --command-config'
 expect 3 'a run where one must log in' "$build/conformance" run -b "$bootstrap"
-says 'wants a SASL login; "login" in a --profile gives it'
+says 'wants a SASL login; --command-config'
 mkdir -p "$dir/blocked/produce.hlog"
 expect 2 'a log that cannot be written' produce -t plain -n 1 --out "$dir/blocked"
 says 'produce.hlog cannot be written: Is a directory'

@@ -89,6 +89,7 @@ expect 1 'too much unavailability' produce -t down -e wire -n 10 --allow-errors 
 rule fatal '{"error": "OUT_OF_ORDER_SEQUENCE_NUMBER"}'
 expect 1 'a fatal error ends the phase' produce -t fatal -r 100 -d 30 -X enable.idempotence=true
 says 'ended early: the producer failed fatally'
+holds "$result" '.phases[0].records.notSent == 1'
 
 # ---- restarts and elections, with the only bootstrap server stopped last ----
 

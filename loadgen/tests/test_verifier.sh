@@ -51,7 +51,9 @@ fault zero-offset 'exit: 1, misplaced: $n, reused: $n'
 fault next-offset 'exit: 1, misplaced: $n, reused: 1'
 fault reject-but-keep 'exit: 1, refusedButPresent: $n' --allow-errors INVALID_RECORD
 engines=wire fault deposed-leader 'unacknowledgedButPresent: $n' --allow-errors retriable
-engines=rdkafka fault deposed-leader 'duplicated: $n' # librdkafka resends these even with retries=0
+engines=rdkafka fault deposed-leader 'duplicated: $n' -X retry.backoff.ms=1 # resent even with retries=0
+fault lose-head 'exit: 4, expired: $first' --config retention.bytes=1000000000
+fault lose-head 'expired: $first' --config retention.bytes=1000
 # On a compacted topic a missing record is lost only if no later one has its key.
 fault drop 'compacted: $n' --config cleanup.policy=compact
 fault drop 'exit: 1, lost: $n' --config cleanup.policy=compact --partitions 1 -k sequence
