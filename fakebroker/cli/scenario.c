@@ -20,6 +20,7 @@ static void open_top(struct top *top, const struct kt_json *doc, struct kt_err *
 {
 	memset(top, 0, sizeof *top);
 	kt_obj_root(&top->obj, doc, err);
+	kt_obj_any(&top->obj, "$schema");   /* for editors */
 	kt_obj_array(&top->obj, "nodes", &top->nodes);
 	kt_obj_array(&top->obj, "configs", &top->configs);
 	kt_obj_array(&top->obj, "topics", &top->topics);

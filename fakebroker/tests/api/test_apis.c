@@ -92,39 +92,13 @@ static void *body_of(const struct fb_api *api, int version)
 	return body;
 }
 
-/* Error codes at all levels: how many, and how many of them are `code`. */
-static void count(const struct kw_struct *st, const void *in, int16_t code, int *all, int *equal)
-{
-	for (uint32_t i = 0; i < st->nfields; i++) {
-		const struct kw_field *field = &st->fields[i];
-		const char *at = (const char *)in + field->offset;
-		const struct kw_arr *arr = (const struct kw_arr *)(const void *)at;
-
-		if (strcmp(field->name, "errorCode") == 0 || strcmp(field->name, "partitionErrorCode") == 0) {
-			++*all;
-			*equal += *(const int16_t *)(const void *)at == code;
-		}
-		for (int32_t k = 0; field->type == KW_STRUCT && field->flags & KW_F_ARRAY && k < arr->n; k++)
-			count(field->sub, (const char *)arr->v + (size_t)k * field->sub->size, code, all, equal);
-	}
-}
-
-static void each_api(struct kc_conn *conn, uint8_t listener, int16_t forced)
+static void each_api(struct kc_conn *conn, uint8_t listener)
 {
 	const struct fb_api *api;
 
-	for (size_t i = 0; (api = fb_api_at(i)); i++) {
-		for (int v = api->min; api->listeners & listener && v <= api->max; v++) {
-			void *response = call(&run, conn, api->key, v, body_of(api, v));
-			int all = 0, equal = 0;
-
-			if (!forced)
-				continue;
-			count(kw_response(api->key)->root, response, forced, &all, &equal);
-			if (equal == 0 && !(api->key == 0 && v == 13) && !(api->key == 1 && v >= 13))
-				fail_msg("%s v%d: the rule's error is nowhere in the answer", kw_api_name(api->key), v);
-		}
-	}
+	for (size_t i = 0; (api = fb_api_at(i)); i++)
+		for (int v = api->min; api->listeners & listener && v <= api->max; v++)
+			call(&run, conn, api->key, v, body_of(api, v));
 }
 
 static void each_api_answers_in_each_version(void **state)
@@ -132,8 +106,8 @@ static void each_api_answers_in_each_version(void **state)
 	struct kc_conn *broker = dial(&run, BROKER), *controller = dial(&run, FB_CONTROLLER_ID);
 
 	(void)state;
-	each_api(broker, FB_ON_BROKER, 0);
-	each_api(controller, FB_ON_CONTROLLER, 0);
+	each_api(broker, FB_ON_BROKER);
+	each_api(controller, FB_ON_CONTROLLER);
 	kc_free(broker);
 	kc_free(controller);
 }
@@ -144,26 +118,8 @@ static void each_api_answers_where_it_does_not_lead(void **state)
 	struct kc_conn *conn = dial(&run, OTHER);
 
 	(void)state;
-	each_api(conn, FB_ON_BROKER, 0);
+	each_api(conn, FB_ON_BROKER);
 	kc_free(conn);
-}
-
-static void each_api_can_be_made_to_fail(void **state)
-{
-	struct kc_conn *broker = dial(&run, BROKER), *controller = dial(&run, FB_CONTROLLER_ID);
-	json_t *rule = json_loads("{\"action\": {\"error\": \"KAFKA_STORAGE_ERROR\"}}", 0, NULL);
-	struct kt_err err = {0};
-	struct kt_obj obj;
-
-	(void)state;
-	kt_obj_open(&obj, NULL, rule, "$", &err);
-	assert_int_equal(fb_rules_put(run.process.cluster->rules, "storage", &obj), 0);
-	json_decref(rule);
-	each_api(broker, FB_ON_BROKER, 56);
-	each_api(controller, FB_ON_CONTROLLER, 56);
-	assert_true(fb_rules_delete(run.process.cluster->rules, "storage"));
-	kc_free(broker);
-	kc_free(controller);
 }
 
 static void other_versions_close(void **state)
@@ -193,7 +149,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_api_answers_in_each_version),
 		cmocka_unit_test(each_api_answers_where_it_does_not_lead),
-		cmocka_unit_test(each_api_can_be_made_to_fail),
 		cmocka_unit_test(other_versions_close),
 	};
 

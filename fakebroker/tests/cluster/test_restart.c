@@ -263,6 +263,8 @@ static void a_start_that_hangs_does_not_hold_up_the_api(void **state)
 
 	(void)state;
 	assert_non_null(mkdtemp(dir));
+	fb_paths_reset();   /* a pipe needs --allow-path */
+	assert_int_equal(fb_paths_allow_tree(dir, NULL), 0);
 	snprintf(fifo, sizeof fifo, "%s/fifo", dir);
 	assert_int_equal(mkfifo(fifo, 0600), 0);
 	reader = open(fifo, O_RDWR | O_NONBLOCK);

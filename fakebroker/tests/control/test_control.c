@@ -12,7 +12,7 @@ static const struct {
 	const char *methods;       /* in the order of the table */
 } paths[] = {
 	{"/v1/status", "GET"},
-	{"/v1/rules", "GET"},
+	{"/v1/rules", "GET, DELETE"},
 	{"/v1/rules/x", "GET, PUT, DELETE"},
 	{"/v1/requests", "GET, DELETE"},
 	{"/v1/wait", "POST"},

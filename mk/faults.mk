@@ -1,0 +1,19 @@
+# Fault injection with clients that `make check` does not have.
+
+SOAK_SECONDS ?= 60
+SEED ?= 1
+
+help::
+	@echo 'make check-helpers  the Go and JUnit test helpers (needs Go, a JDK 17 and Maven)'
+	@echo 'make soak         random faults under three clients; SOAK_SECONDS=60 SEED=1, SAN=address,undefined for leaks'
+
+.PHONY: check-helpers soak
+check-helpers soak: export FAKEBROKER = $(abspath $(BUILD)/fakebroker)
+
+check-helpers: $(BUILD)/fakebroker
+	cd fixtures/helpers/go && test -z "$$(gofmt -l .)" && $(GO) vet && $(GO) test -count=1
+	mvn -q -B -f fixtures/helpers/java test
+
+soak: $(BUILD)/fakebroker
+	@fixtures/packages/install.sh python3-kafka
+	@PYTHONPATH=fixtures/helpers/python /usr/bin/python3 -B fixtures/scripts/check/soak.py $(SOAK_SECONDS) $(SEED)
