@@ -350,7 +350,7 @@ static void observers_are_made_with_options(void **state)
 		http_json(&run, 400, "PUT", "/v1/observer",
 			  "{\"classes\": \"FailingObserver\", \"options\": {\"FailingObserver.create\": \"true\"}}"));
 	json_decref(http_json(&run, 400, "PUT", "/v1/observer",
-			      "{\"classes\": \"SlowObserver\", \"options\": {\"SlowObserver.us\": 1}}"));
+			      "{\"classes\": \"SlowObserver\", \"options\": {\"SlowObserver.us\": [1]}}"));
 	json_decref(http_json(&run, 200, "PUT", "/v1/observer", "{\"classes\": \"NoOpObserver\"}"));
 	kc_free(conn);
 }
