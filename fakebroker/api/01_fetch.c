@@ -438,20 +438,26 @@ static bool answer(struct fetch *f)
 static bool must_wait(struct fetch *f)
 {
 	struct fb_request *req = f->req;
+	bool first = !req->waited, added = false;
 
 	if (req->expired || req->immediate || f->refused || f->body->maxWaitMs <= 0 || enough(f))
 		return false;
-	if (req->waited)
-		return true;
-	fb_conn_wait(req->conn, f->body->maxWaitMs);
+	if (first)
+		fb_conn_wait(req->conn, f->body->maxWaitMs);
 	req->waited = true;
 	for (size_t i = 0; i < f->context->n; i++) {
+		struct fb_fetch_want *want = &f->context->wants[i];
 		int16_t error;
+		const struct fb_partition *partition = find(f, want, &error);
 
-		if (!fb_conn_watch(req->conn, find(f, &f->context->wants[i], &error)))
+		if (!first && want->watched == partition)   /* else the topic was recreated */
+			continue;
+		if (!fb_conn_watch(req->conn, partition))
 			return false;
+		want->watched = partition;
+		added = true;
 	}
-	return !enough(f);
+	return !added || !enough(f);
 }
 
 /* KafkaApis.handleFetchRequest: never more than fetch.max.bytes, and no waiting for more than may be sent. */

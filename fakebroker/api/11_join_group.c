@@ -2,6 +2,7 @@
 #include "fakebroker/api/group.h"
 #include "fakebroker/group/classic.h"
 #include "fakebroker/group/migration.h"
+#include "fakebroker/group/subscription.h"
 
 enum { FIRST_WITH_NULL_PROTOCOL = 7 };
 
@@ -19,6 +20,10 @@ static int16_t join(struct fb_request *req, struct fb_group_call *call, struct f
 	if ((*group)->type == FB_GROUP_CONSUMER) {
 		if ((*group)->members)
 			return fb_migration_join(call, *group, body, req->response);
+		if (body->memberId.n > 0)
+			return KW_ERR_UNKNOWN_MEMBER_ID;
+		if (!fb_group_accepts_protocols(*group, body))
+			return KW_ERR_INCONSISTENT_GROUP_PROTOCOL;
 		fb_migration_reset(*group);
 	}
 	return fb_classic_join(call, *group, body, req->response);

@@ -108,6 +108,7 @@ struct fb_topic {
 	/* The array grows under the cluster's lock; a partition keeps its address for the life of the topic. */
 	int32_t npartitions;
 	struct fb_partition **partitions;
+	int32_t initial_partitions;  /* at creation; coordinators are hashed over these */
 	atomic_llong producers_seen_ms; /* when it was last looked which producers are too old; at first: made */
 	/* What the topic's configuration comes to; guarded by the cluster's lock. */
 	struct kw_topic_conf conf;
@@ -125,6 +126,7 @@ struct fb_cluster_events {
 	void (*tick)(struct fb_cluster *cluster);
 	void (*marker_written)(struct fb_cluster *cluster, const struct fb_partition *partition,
 			       const struct fb_marker *marker);
+	void (*leader_changed)(const struct fb_cluster *cluster, const struct fb_partition *partition);
 	void (*topic_deleting)(struct fb_cluster *cluster, const struct fb_topic *topic);
 	void (*destroy)(struct fb_cluster *cluster);
 };
@@ -273,6 +275,8 @@ void fb_sessions_expire(struct fb_cluster *cluster);
 
 /* ---- under the lock ---- */
 
+/* A broker config that applies to the whole cluster: the first broker's value. */
+int64_t fb_cluster_setting(const struct fb_cluster *cluster, const char *name, int64_t fallback);
 struct fb_node *fb_cluster_node(const struct fb_cluster *cluster, int32_t id);
 struct fb_node *fb_cluster_controller(const struct fb_cluster *cluster);
 struct fb_broker *fb_cluster_broker(struct fb_cluster *cluster, int32_t id);

@@ -21,6 +21,7 @@ struct fb_fetch_want {
 	/* What the session's client was last told of it; -1: nothing, or an error. The handler writes what it tells
 	 * now. */
 	int64_t toldHighWatermark, toldLogStartOffset;
+	const void *watched;         /* wait key of the current request */
 	bool got;                      /* set by the handler: it is sent records now */
 };
 

@@ -79,11 +79,14 @@ static int32_t choose(const struct fb_cluster *cluster, const struct fb_partitio
 	return FB_NO_LEADER;
 }
 
-static void begin_epoch(struct fb_partition *partition, int32_t leader, struct fb_partition_change *change)
+static void begin_epoch(const struct fb_cluster *cluster, struct fb_partition *partition, int32_t leader,
+			struct fb_partition_change *change)
 {
 	partition->leader = leader;
 	partition->leaderEpoch++;
 	change->leader = true;
+	if (cluster->events)
+		cluster->events->leader_changed(cluster, partition);
 	if (fb_epochs_begin(&partition->epochs, partition->leaderEpoch, partition->log.logEndOffset) < 0)
 		fb_log_line(KASSAY_ERROR, "no memory to remember epoch %d of %s-%d", partition->leaderEpoch,
 			    partition->topic->name, partition->index);
@@ -96,7 +99,7 @@ static void elect(const struct fb_cluster *cluster, struct fb_partition *partiti
 
 	if (leader == partition->leader)
 		return;
-	begin_epoch(partition, leader, change);
+	begin_epoch(cluster, partition, leader, change);
 	if (leader == FB_NO_LEADER)
 		return;
 	if (!fb_ids_contain(&partition->isr, leader)) {
@@ -141,7 +144,7 @@ static void leave(struct fb_cluster *cluster, struct fb_partition *partition, in
 	shrink(cluster, partition, id, &change);
 	elect(cluster, partition, &change);
 	if (change.isr && !change.leader && cluster->levels.v[FB_METADATA_VERSION] < LEVEL_KEEPS_EPOCH)
-		begin_epoch(partition, partition->leader, &change);
+		begin_epoch(cluster, partition, partition->leader, &change);
 	pthread_mutex_unlock(&partition->lock);
 	fb_write_partition_change(cluster, partition, &change);
 }
@@ -232,7 +235,6 @@ static void copy_ids(struct fb_ids *to, const struct fb_ids *from)
 	to->n = from->n;
 }
 
-/* Requests that wait on a coordinator watch their group, not its partition, so all are retried. */
 static void publish(struct fb_cluster *cluster, struct fb_partition *partition, struct fb_partition_change *change)
 {
 	if (change->isr) {
@@ -242,10 +244,7 @@ static void publish(struct fb_cluster *cluster, struct fb_partition *partition, 
 		partition->lastKnown = FB_NO_LEADER;
 	}
 	fb_write_partition_change(cluster, partition, change);
-	if (partition->topic->internal && cluster->server)
-		fb_server_poke(cluster->server);
-	else
-		fb_server_wake(cluster->server, partition);
+	fb_server_wake(cluster->server, partition);
 }
 
 void fb_partition_set_leader(struct fb_cluster *cluster, struct fb_partition *partition, int32_t id)
@@ -267,7 +266,7 @@ void fb_partition_set_leader(struct fb_cluster *cluster, struct fb_partition *pa
 		append(&partition->isr, id);
 		change.isr = true;
 	}
-	begin_epoch(partition, id, &change);
+	begin_epoch(cluster, partition, id, &change);
 	publish(cluster, partition, &change);
 }
 
@@ -293,7 +292,7 @@ void fb_partition_reassign(struct fb_cluster *cluster, struct fb_partition *part
 		if (fb_node_runs(cluster, replicas->v[i]))
 			append(&partition->isr, replicas->v[i]);
 	if (removes || partition->leader == FB_NO_LEADER)
-		begin_epoch(partition, choose(cluster, partition), &change);
+		begin_epoch(cluster, partition, choose(cluster, partition), &change);
 	publish(cluster, partition, &change);
 	pthread_mutex_unlock(&partition->lock);
 }

@@ -53,3 +53,8 @@ int32_t fb_cluster_any(const struct fb_cluster *cluster)
 
 	return node ? node->id : -1;
 }
+
+int64_t fb_cluster_setting(const struct fb_cluster *cluster, const char *name, int64_t fallback)
+{
+	return fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, cluster->nodes[0].id, name, fallback);
+}

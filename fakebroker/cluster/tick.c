@@ -3,11 +3,6 @@
 #include "fakebroker/cluster/memory.h"
 #include "fakebroker/cluster/transactions.h"
 
-static int64_t interval(const struct fb_cluster *cluster, const char *name, int64_t fallback)
-{
-	return fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, cluster->nodes[0].id, name, fallback);
-}
-
 /* Milliseconds, which may be as many as "never" is written with. */
 static int64_t later(int64_t now, int64_t ms)
 {
@@ -82,8 +77,8 @@ static void expire_all_producers(struct fb_cluster *cluster, int64_t now, bool a
 	int64_t every, expirationMs;
 
 	pthread_rwlock_rdlock(&cluster->lock);
-	every = interval(cluster, "producer.id.expiration.check.interval.ms", 600000);
-	expirationMs = interval(cluster, "producer.id.expiration.ms", 86400000);
+	every = fb_cluster_setting(cluster, "producer.id.expiration.check.interval.ms", 600000);
+	expirationMs = fb_cluster_setting(cluster, "producer.id.expiration.ms", 86400000);
 	for (size_t i = 0; i < cluster->ntopics; i++)
 		expire_producers(cluster->topics[i], now, every, expirationMs, at_once);
 	pthread_rwlock_unlock(&cluster->lock);
@@ -95,9 +90,9 @@ void fb_cluster_tick(struct fb_cluster *cluster, bool at_once)
 	bool txns, retention;
 
 	pthread_rwlock_rdlock(&cluster->lock);
-	every_txns = interval(cluster, "transaction.abort.timed.out.transaction.cleanup.interval.ms", 10000);
-	every_retention = interval(cluster, "log.retention.check.interval.ms", 300000);
-	first_retention = interval(cluster, "log.initial.task.delay.ms", 30000);
+	every_txns = fb_cluster_setting(cluster, "transaction.abort.timed.out.transaction.cleanup.interval.ms", 10000);
+	every_retention = fb_cluster_setting(cluster, "log.retention.check.interval.ms", 300000);
+	first_retention = fb_cluster_setting(cluster, "log.initial.task.delay.ms", 30000);
 	pthread_rwlock_unlock(&cluster->lock);
 	pthread_mutex_lock(&cluster->tick_lock);
 	if (!cluster->retention_due)

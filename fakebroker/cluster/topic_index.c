@@ -78,7 +78,7 @@ struct fb_partition *fb_coordinator_partition(const struct fb_cluster *cluster, 
 {
 	const struct fb_topic *found = fb_topic_find(cluster, kw_str(topic));
 
-	return found ? found->partitions[fb_java_slot(key, found->npartitions)] : NULL;
+	return found ? found->partitions[fb_java_slot(key, found->initial_partitions)] : NULL;
 }
 
 static int reserve(struct fb_topic ***topics, size_t n)

@@ -117,8 +117,7 @@ static struct fb_partition *partition_new(const struct fb_cluster *cluster, stru
 int fb_topic_grow(struct fb_cluster *cluster, struct fb_topic *topic, int32_t npartitions, int32_t rf,
 		  const int32_t *replicas)
 {
-	size_t log_max = (size_t)fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, cluster->nodes[0].id,
-						 "kit.log.max.bytes", 0);
+	size_t log_max = (size_t)fb_cluster_setting(cluster, "kit.log.max.bytes", 0);
 	struct fb_partition **v = realloc(topic->partitions, (size_t)npartitions * sizeof *v);
 	struct tiers tiers;
 
@@ -155,6 +154,7 @@ int fb_topic_create(struct fb_cluster *cluster, struct kw_str name, int32_t npar
 	topic->name = strndup(name.s, (size_t)name.n);
 	kw_uuid_random(&topic->id);
 	atomic_init(&topic->producers_seen_ms, fb_cluster_now(cluster));
+	topic->initial_partitions = npartitions;
 	topic->internal = fb_topic_is_internal(name);
 	if (!topic->name || fb_topic_grow(cluster, topic, npartitions, rf, replicas) < 0 ||
 	    fb_topic_configure(cluster, topic, err) < 0 || fb_topic_index_add(cluster, topic) < 0) {

@@ -148,7 +148,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	}
 	if (n == 0 || n > LONGEST_INPUT)
 		return 0;
-	process.cluster->groups->memory.limit = 1000 + 24 * (size_t)p[0];
+	process.cluster->groups->memory.limit = 2700 + 24 * (size_t)p[0];
 	for (size_t i = 1; i + 1 < n; i += 2)
 		run_step(process.cluster->groups, p + i, n - i);
 	fb_groups_clear(process.cluster);

@@ -9,26 +9,18 @@ static void enter_state(struct fb_group *group, enum fb_classic_state state)
 {
 	group->state = state;
 	group->state_since = group->groups->now;
+	if (state == FB_EMPTY)
+		group->empty_since = group->groups->clock;
 	fb_log_line(KASSAY_INFO, "group %.*s: %s, generation %d, %d members", FB_STR(group->id),
 		    fb_group_state_name(group), group->epoch, fb_group_size(group));
 	fb_group_wake(group);
-}
-
-static int32_t rebalance_timeout(const struct fb_group *group)
-{
-	int32_t longest = 0;
-
-	FB_HASH_EACH (member, group->members)
-		if (member->rebalance_ms > longest)
-			longest = member->rebalance_ms;
-	return longest;
 }
 
 static void session_expired(void *arg)
 {
 	struct fb_member *member = arg;
 
-	if (fb_group_reload(member->group) || member->joining || member->syncing) {
+	if (member->joining || member->syncing) {
 		fb_classic_touch(member);
 		return;
 	}
@@ -111,7 +103,7 @@ static void begin_generation(struct fb_group *group)
 		member->epoch = group->epoch;
 		fb_classic_touch(member);
 	}
-	fb_groups_after(group->groups, &group->phase, rebalance_timeout(group), sync_phase_expired, group);
+	fb_groups_after(group->groups, &group->phase, fb_group_rebalance_timeout(group), sync_phase_expired, group);
 	enter_state(group, group->members ? FB_COMPLETING_REBALANCE : FB_EMPTY);
 }
 
@@ -131,7 +123,7 @@ static void end_join_phase(void *arg)
 	if (!group->members || elect_leader(group))
 		begin_generation(group);
 	else
-		fb_groups_after(group->groups, &group->phase, rebalance_timeout(group), end_join_phase, group);
+		fb_groups_after(group->groups, &group->phase, fb_group_rebalance_timeout(group), end_join_phase, group);
 }
 
 static bool all_joined(const struct fb_group *group)
@@ -156,7 +148,7 @@ void fb_classic_rebalance(struct fb_group *group)
 {
 	if (group->state != FB_PREPARING_REBALANCE) {
 		end_sync_phase(group, FB_PREPARING_REBALANCE);
-		fb_groups_after(group->groups, &group->phase, rebalance_timeout(group), end_join_phase, group);
+		fb_groups_after(group->groups, &group->phase, fb_group_rebalance_timeout(group), end_join_phase, group);
 	}
 	if (!group->delaying && all_joined(group))
 		end_join_phase(group);
@@ -169,7 +161,7 @@ void fb_classic_delay(struct fb_group *group, int64_t delay_ms)
 	if (!group->delaying)
 		enter_state(group, FB_PREPARING_REBALANCE);
 	group->delaying = true;
-	left = group->state_since + rebalance_timeout(group) - group->groups->now;
+	left = group->state_since + fb_group_rebalance_timeout(group) - group->groups->now;
 	fb_groups_after(group->groups, &group->phase, delay_ms < left ? delay_ms : left, end_join_phase, group);
 }
 

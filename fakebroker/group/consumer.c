@@ -140,8 +140,6 @@ static void timed_out(void *arg)
 {
 	struct fb_member *member = arg;
 
-	if (fb_group_reload(member->group))
-		return;
 	fb_log_line(KASSAY_INFO, "group %.*s: member %.*s timed out", FB_STR(member->group->id), FB_STR(member->id));
 	fb_consumer_remove(member);
 }

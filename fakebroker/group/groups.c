@@ -7,24 +7,20 @@
 
 enum { MS_PER_MINUTE = 60000 };
 
-static int64_t setting(const struct fb_cluster *cluster, const char *name)
-{
-	return fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, cluster->nodes[0].id, name, 0);
-}
-
 /* Expires offsets, then deletes the groups that have nothing left. */
 static void clean_up(void *arg)
 {
 	struct fb_groups *groups = arg;
-	int64_t retention_ms = setting(groups->cluster, "offsets.retention.minutes") * MS_PER_MINUTE;
+	int64_t retention_ms = fb_cluster_setting(groups->cluster, "offsets.retention.minutes", 0) * MS_PER_MINUTE;
 
 	FB_HASH_EACH (group, groups->table) {
 		fb_offsets_expire(group, retention_ms);
 		if (!group->offsets && !group->members && !group->reserved)
 			fb_group_delete(group);
 	}
-	fb_groups_after(groups, &groups->cleanup, setting(groups->cluster, "offsets.retention.check.interval.ms"),
-			clean_up, groups);
+	fb_groups_after(groups, &groups->cleanup,
+			fb_cluster_setting(groups->cluster, "offsets.retention.check.interval.ms", 0), clean_up,
+			groups);
 }
 
 static void delete_all(struct fb_groups *groups)
@@ -49,6 +45,17 @@ static void on_marker(struct fb_cluster *cluster, const struct fb_partition *par
 	fb_groups_unlock(cluster->groups);
 }
 
+static void on_leader_changed(const struct fb_cluster *cluster, const struct fb_partition *partition)
+{
+	if (strcmp(partition->topic->name, FB_OFFSETS_TOPIC) != 0)
+		return;
+	fb_groups_lock(cluster->groups);
+	FB_HASH_EACH (group, cluster->groups->table)
+		if (fb_group_partition(cluster, group->id) == partition)
+			fb_group_reload(group);
+	fb_groups_unlock(cluster->groups);
+}
+
 static void on_topic_deleting(struct fb_cluster *cluster, const struct fb_topic *topic)
 {
 	fb_groups_lock(cluster->groups);
@@ -70,13 +77,14 @@ static void on_destroy(struct fb_cluster *cluster)
 
 int fb_groups_attach(struct fb_cluster *cluster, struct kt_err *err)
 {
-	static const struct fb_cluster_events events = {on_tick, on_marker, on_topic_deleting, on_destroy};
+	static const struct fb_cluster_events events = {on_tick, on_marker, on_leader_changed, on_topic_deleting,
+							on_destroy};
 	struct fb_groups *groups = calloc(1, sizeof *groups);
 
 	if (!groups)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	groups->cluster = cluster;
-	groups->memory.limit = (size_t)setting(cluster, "kit.groups.max.bytes");
+	groups->memory.limit = (size_t)fb_cluster_setting(cluster, "kit.groups.max.bytes", 0);
 	groups->now = fb_cluster_now(cluster);
 	groups->tick_due = INT64_MAX;
 	pthread_mutex_init(&groups->lock, NULL);

@@ -11,10 +11,15 @@ struct header {
 
 void *fb_group_alloc(struct fb_group_memory *memory, size_t size)
 {
+	return fb_group_alloc_with(memory, size, 0);
+}
+
+void *fb_group_alloc_with(struct fb_group_memory *memory, size_t size, size_t overhead)
+{
 	struct header *header;
 
-	size += sizeof *header;
-	header = size <= memory->limit - memory->used ? calloc(1, size) : NULL;
+	size += sizeof *header + overhead;
+	header = size <= memory->limit - memory->used ? calloc(1, size - overhead) : NULL;
 	if (!header) {
 		fb_log_repeated(KASSAY_ERROR, "the group coordinator is out of memory; kit.groups.max.bytes is %zu",
 				memory->limit);
@@ -34,6 +39,19 @@ void fb_group_release(struct fb_group_memory *memory, const void *p)
 	header = (struct header *)p - 1;
 	memory->used -= header->size;
 	free(header);
+}
+
+void *fb_group_replace(struct fb_group_memory *memory, const void *old, size_t size)
+{
+	size_t credit = old ? ((const struct header *)old - 1)->size : 0;
+	void *replacement;
+
+	memory->used -= credit;
+	replacement = fb_group_alloc(memory, size);
+	memory->used += credit;
+	if (replacement)
+		fb_group_release(memory, old);
+	return replacement;
 }
 
 bool fb_group_set_str(struct fb_group_memory *memory, struct kw_str *owned, struct kw_str value)

@@ -10,6 +10,10 @@ struct fb_group_memory {
 
 /* Zeroed memory. NULL, with a log line, at the limit or when memory is exhausted. */
 void *fb_group_alloc(struct fb_group_memory *memory, size_t size);
+/* Also counts `overhead` bytes that are allocated elsewhere for this object. */
+void *fb_group_alloc_with(struct fb_group_memory *memory, size_t size, size_t overhead);
+/* Releases `old` and allocates its replacement, which therefore fits if it is no larger. NULL keeps `old`. */
+void *fb_group_replace(struct fb_group_memory *memory, const void *old, size_t size);
 /* p may be NULL. */
 void fb_group_release(struct fb_group_memory *memory, const void *p);
 /* Replaces an owned string by a copy of value, which may be null. False leaves it unchanged. */

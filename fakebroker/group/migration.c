@@ -84,7 +84,7 @@ void fb_migration_reset(struct fb_group *group)
 {
 	group->type = FB_GROUP_CLASSIC;
 	group->state = FB_EMPTY;
-	group->state_since = group->groups->now;
+	group->empty_since = group->groups->clock;
 	group->epoch = group->assignment_epoch = 0;
 }
 
@@ -121,6 +121,47 @@ static int16_t admit(struct fb_group_call *call, struct fb_group *group, const s
 	return *member ? 0 : KW_ERR_UNKNOWN_SERVER_ERROR;
 }
 
+/* Encodes partitions in the version of the member's subscription. Null without memory. */
+static struct kw_str export_assignment(const struct fb_group_call *call, const struct fb_member *member,
+				       const struct fb_partition_set *set)
+{
+	const struct kw_msg *msg = &kw_msg_ConsumerProtocolAssignment;
+	struct kw_ConsumerProtocolAssignment assignment = {.userData.n = -1};
+	struct kw_str metadata = member->protocols->metadata, bytes = KW_NULL_STR;
+	int version = metadata.n >= 2 ? kw_rd16((const uint8_t *)metadata.s) : 0;
+	int32_t n;
+	const struct fb_topic_run *runs = fb_set_runs(set, call->arena, &n);
+	struct kw_buf buf;
+
+	assignment.assignedPartitions.v = kw_alloc(call->arena, (size_t)n * sizeof *assignment.assignedPartitions.v);
+	if (!runs || !assignment.assignedPartitions.v)
+		return bytes;
+	for (int32_t i = 0; i < n; i++) {
+		const struct fb_topic *topic = fb_topic_find_id(call->groups->cluster, runs[i].topic);
+
+		if (topic)
+			assignment.assignedPartitions.v[assignment.assignedPartitions.n++] =
+				(struct kw_ConsumerProtocolAssignment_TopicPartition){
+					.topic = kw_str(topic->name), .partitions = {runs[i].indexes, runs[i].n}};
+	}
+	version = version < msg->versions.max ? version : msg->versions.max;
+	kw_buf_init(&buf, 0);
+	kw_put_u16(&buf, (uint16_t)version);
+	if (kw_encode(msg, version, &assignment, &buf, NULL) == 0)
+		bytes = kw_str_dup(call->arena, (struct kw_str){(const char *)buf.p, (int32_t)buf.n});
+	kw_buf_fini(&buf);
+	return bytes;
+}
+
+/* Keeps the classic form of the member's partitions current, since a downgrade can happen at any time. */
+static bool record_ownership(const struct fb_group_call *call, struct fb_member *member)
+{
+	struct fb_partition_set owned = fb_set_union(&member->assigned, &member->revoking, call->arena);
+	struct kw_str encoded = export_assignment(call, member, &owned);
+
+	return encoded.n >= 0 && fb_group_set_str(&call->groups->memory, &member->assignment, encoded);
+}
+
 int16_t fb_migration_join(struct fb_group_call *call, struct fb_group *group, const struct kw_JoinGroupRequest *request,
 			  struct kw_JoinGroupResponse *response)
 {
@@ -145,7 +186,7 @@ int16_t fb_migration_join(struct fb_group_call *call, struct fb_group *group, co
 	changed = member->regex.n > 0;
 	member->regex.n = 0;
 	if (!fb_member_set_protocols(member, call, request, &changed) ||
-	    !fb_consumer_advance(call, member, changed, &owned, &reassigned)) {
+	    !fb_consumer_advance(call, member, changed, &owned, &reassigned) || !record_ownership(call, member)) {
 		fb_consumer_remove(member);
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
 	}
@@ -156,37 +197,6 @@ int16_t fb_migration_join(struct fb_group_call *call, struct fb_group *group, co
 	return 0;
 }
 
-/* Encodes member->assigned in the version of the member's subscription. Null without memory. */
-static struct kw_str export_assignment(const struct fb_group_call *call, const struct fb_member *member)
-{
-	const struct kw_msg *msg = &kw_msg_ConsumerProtocolAssignment;
-	struct kw_ConsumerProtocolAssignment assignment = {.userData.n = -1};
-	struct kw_str metadata = member->protocols->metadata, bytes = KW_NULL_STR;
-	int version = metadata.n >= 2 ? kw_rd16((const uint8_t *)metadata.s) : 0;
-	int32_t n;
-	const struct fb_topic_run *runs = fb_set_runs(&member->assigned, call->arena, &n);
-	struct kw_buf buf;
-
-	assignment.assignedPartitions.v = kw_alloc(call->arena, (size_t)n * sizeof *assignment.assignedPartitions.v);
-	if (!runs || !assignment.assignedPartitions.v)
-		return bytes;
-	for (int32_t i = 0; i < n; i++) {
-		const struct fb_topic *topic = fb_topic_find_id(call->groups->cluster, runs[i].topic);
-
-		if (topic)
-			assignment.assignedPartitions.v[assignment.assignedPartitions.n++] =
-				(struct kw_ConsumerProtocolAssignment_TopicPartition){
-					.topic = kw_str(topic->name), .partitions = {runs[i].indexes, runs[i].n}};
-	}
-	version = version < msg->versions.max ? version : msg->versions.max;
-	kw_buf_init(&buf, 0);
-	kw_put_u16(&buf, (uint16_t)version);
-	if (kw_encode(msg, version, &assignment, &buf, NULL) == 0)
-		bytes = kw_str_dup(call->arena, (struct kw_str){(const char *)buf.p, (int32_t)buf.n});
-	kw_buf_fini(&buf);
-	return bytes;
-}
-
 int16_t fb_migration_sync(const struct fb_group_call *call, struct fb_member *member,
 			  const struct kw_SyncGroupRequest *request, struct kw_SyncGroupResponse *response)
 {
@@ -194,8 +204,8 @@ int16_t fb_migration_sync(const struct fb_group_call *call, struct fb_member *me
 
 	if (member->epoch < member->group->assignment_epoch && member->revoking.n == 0)
 		return KW_ERR_REBALANCE_IN_PROGRESS;
-	assignment = export_assignment(call, member);
-	if (assignment.n < 0 || !fb_group_set_str(&call->groups->memory, &member->assignment, assignment))
+	assignment = export_assignment(call, member, &member->assigned);
+	if (assignment.n < 0)
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
 	fb_consumer_touch(member);
 	response->protocolType = request->protocolType;

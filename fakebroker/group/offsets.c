@@ -100,7 +100,7 @@ bool fb_offset_store(struct fb_group *group, const struct fb_partition *partitio
 	slot->offset = value->offset;
 	slot->leader_epoch = value->leader_epoch;
 	slot->retention_ms = value->retention_ms;
-	slot->committed_at = groups->now;
+	slot->committed_at = groups->clock;
 	slot->sequence = ++groups->commits;
 	return true;
 }
@@ -143,7 +143,7 @@ void fb_offsets_expire(struct fb_group *group, int64_t retention_ms)
 {
 	bool managed_classic = group->type == FB_GROUP_CLASSIC && group->protocol_type.n > 0;
 	bool since_empty = managed_classic && group->state == FB_EMPTY;
-	int64_t now = group->groups->now;
+	int64_t now = group->groups->clock;
 
 	/* The subscriptions of other protocols, and of a rebalancing group, are unknown. */
 	if (managed_classic && !since_empty &&
@@ -151,7 +151,7 @@ void fb_offsets_expire(struct fb_group *group, int64_t retention_ms)
 		return;
 	FB_HASH_EACH (offset, group->offsets) {
 		const struct fb_offset_value *value = &offset->value;
-		int64_t since = since_empty ? group->state_since : value->committed_at;
+		int64_t since = since_empty ? group->empty_since : value->committed_at;
 		bool expired = value->retention_ms == -1 ? now - since >= retention_ms
 							 : now - value->committed_at >= value->retention_ms;
 

@@ -79,17 +79,17 @@ void fb_set_clear(struct fb_group_memory *memory, struct fb_partition_set *owned
 
 bool fb_set_store(struct fb_group_memory *memory, struct fb_partition_set *owned, const struct fb_partition_set *value)
 {
-	struct fb_partition_set copy = {.n = value->n};
+	size_t size = (size_t)value->n * sizeof *value->v;
+	struct fb_partition_id *copy;
 
-	if (copy.n > 0) {
-		copy.v = fb_group_alloc(memory, (size_t)copy.n * sizeof *copy.v);
-		if (!copy.v)
-			return false;
-		memcpy(copy.v, value->v, (size_t)copy.n * sizeof *copy.v);
+	if (size == 0) {
+		fb_set_clear(memory, owned);
+		return true;
 	}
-	fb_set_clear(memory, owned);
-	*owned = copy;
-	return true;
+	copy = fb_group_replace(memory, owned->v, size);
+	if (copy)
+		*owned = (struct fb_partition_set){memcpy(copy, value->v, size), value->n};
+	return copy != NULL;
 }
 
 struct fb_topic_run *fb_set_runs(const struct fb_partition_set *set, struct kw_arena *arena, int32_t *n)

@@ -11,6 +11,7 @@ void fb_groups_lock(struct fb_groups *groups)
 	clock = fb_cluster_now(groups->cluster);
 	if (clock + groups->rewound < groups->now)
 		groups->rewound = groups->now - clock;
+	groups->clock = clock;
 	groups->now = clock + groups->rewound;
 	fb_timers_run(&groups->timers, groups->now);
 }
@@ -66,19 +67,36 @@ struct fb_group *fb_group_find(const struct fb_groups *groups, struct kw_str id)
 	return group;
 }
 
-bool fb_group_reload(struct fb_group *group)
+int32_t fb_group_rebalance_timeout(const struct fb_group *group)
 {
-	const struct fb_partition *partition = fb_group_partition(group->groups->cluster, group->id);
+	int32_t longest = 0;
 
-	if (partition->leader != FB_NO_LEADER && partition->leaderEpoch == group->coordinator_epoch)
-		return false;
-	group->coordinator_epoch = partition->leaderEpoch;
+	FB_HASH_EACH (member, group->members)
+		if (member->rebalance_ms > longest)
+			longest = member->rebalance_ms;
+	return longest;
+}
+
+static void restart(struct fb_group *group, struct fb_timer *timer, int64_t ms)
+{
+	bool offline = fb_group_partition(group->groups->cluster, group->id)->leader == FB_NO_LEADER;
+
+	if (timer->link)
+		fb_groups_after(group->groups, timer, offline ? INT64_MAX : ms, timer->fire, timer->arg);
+}
+
+void fb_group_reload(struct fb_group *group)
+{
+	FB_HASH_EACH (member, group->reserved)
+		fb_member_free(member);
 	FB_HASH_EACH (member, group->members) {
 		member->joining = member->syncing = false;
-		fb_groups_after(group->groups, &member->session, member->session_ms, member->session.fire, member);
+		restart(group, &member->session, member->session_ms);
+		restart(group, &member->revocation, member->rebalance_ms);
 	}
+	group->delaying = false;
+	restart(group, &group->phase, fb_group_rebalance_timeout(group));
 	fb_group_wake(group);
-	return true;
 }
 
 int16_t fb_group_open(const struct fb_group_call *call, struct kw_str id, struct fb_group **group)
@@ -89,21 +107,19 @@ int16_t fb_group_open(const struct fb_group_call *call, struct kw_str id, struct
 	if (!partition || partition->leader != call->node)
 		return KW_ERR_NOT_COORDINATOR;
 	*group = fb_group_find(call->groups, id);
-	if (*group)
-		fb_group_reload(*group);
 	return 0;
 }
 
 struct fb_group *fb_group_new(struct fb_groups *groups, struct kw_str id)
 {
-	struct fb_group *group = fb_group_alloc(&groups->memory, sizeof *group + (size_t)id.n);
+	const size_t three_tables = 3 * (sizeof(UT_hash_table) + HASH_INITIAL_NUM_BUCKETS * sizeof(UT_hash_bucket));
+	struct fb_group *group = fb_group_alloc_with(&groups->memory, sizeof *group + (size_t)id.n, three_tables);
 
 	if (!group)
 		return NULL;
 	group->groups = groups;
 	group->id = (struct kw_str){memcpy(group + 1, id.s, (size_t)id.n), id.n};
-	group->state_since = groups->now;
-	group->coordinator_epoch = fb_group_partition(groups->cluster, id)->leaderEpoch;
+	group->empty_since = groups->clock;
 	HASH_ADD_KEYPTR(hh, groups->table, group->id.s, (unsigned)id.n, group);
 	if (FB_HASH_ADDED(group))
 		return group;

@@ -1,8 +1,9 @@
 /* Groups and members: the state that both rebalance protocols share.
  *
  * Everything in group/ except groups.h runs under the cluster's lock and between fb_groups_lock() and
- * fb_groups_unlock(). Lock order: cluster, transactions, groups. Functions that return int16_t return 0 or a Kafka
- * error code, UNKNOWN_SERVER_ERROR without memory. Responses are encoded after unlocking, so they must hold copies.
+ * fb_groups_unlock(). Lock order: cluster, transactions, partition, groups. Functions that return int16_t return 0 or a
+ * Kafka error code, UNKNOWN_SERVER_ERROR without memory. Responses are encoded after unlocking, so they must hold
+ * copies.
  */
 #ifndef KASSAY_FAKEBROKER_GROUP_STATE_H
 #define KASSAY_FAKEBROKER_GROUP_STATE_H
@@ -56,7 +57,6 @@ struct fb_group {
 	struct kw_str id, protocol_type;
 	enum fb_group_type type;
 	int32_t epoch;			      /* classic: the generation */
-	int32_t coordinator_epoch;	      /* leader epoch of its partition when it was last used */
 	struct fb_member *members, *reserved; /* by id, oldest first */
 	struct fb_offset *offsets;
 
@@ -66,7 +66,8 @@ struct fb_group {
 	struct fb_member *leader;
 	struct fb_timer phase; /* ends the join or sync phase */
 	int64_t state_since;
-	bool delaying; /* group.initial.rebalance.delay.ms is running */
+	int64_t empty_since; /* by the broker's clock */
+	bool delaying;	     /* group.initial.rebalance.delay.ms is running */
 
 	/* The last epoch for which an assignment was computed or, in a classic group, received. */
 	int32_t assignment_epoch;
@@ -84,7 +85,8 @@ struct fb_groups {
 	uint64_t commits;		   /* numbers the commits */
 	struct fb_timers timers;
 	struct fb_timer cleanup;
-	int64_t now;	  /* the broker's clock plus `rewound`, so it never decreases */
+	int64_t clock;	  /* the broker's clock, for retention */
+	int64_t now;	  /* for timers: the clock plus `rewound`, so it never decreases */
 	int64_t rewound;  /* total of the clock's backward jumps */
 	int64_t tick_due; /* deadline for which a tick is scheduled */
 };
@@ -115,8 +117,11 @@ struct fb_partition *fb_group_partition(const struct fb_cluster *cluster, struct
 struct fb_group *fb_group_find(const struct fb_groups *groups, struct kw_str id);
 /* 0 or NOT_COORDINATOR. *group is NULL on error and if the group does not exist. */
 int16_t fb_group_open(const struct fb_group_call *call, struct kw_str id, struct fb_group **group);
-/* If the coordinator moved or is down, restarts all sessions, as loading a group does in Kafka, and returns true. */
-bool fb_group_reload(struct fb_group *group);
+/* After a change of coordinator: ends blocked requests and restarts all timers, as loading a group does in Kafka.
+ * Without a coordinator the timers are suspended. */
+void fb_group_reload(struct fb_group *group);
+/* The longest rebalance timeout of the members. */
+int32_t fb_group_rebalance_timeout(const struct fb_group *group);
 /* An empty classic group, or NULL. */
 struct fb_group *fb_group_new(struct fb_groups *groups, struct kw_str id);
 /* Its offsets must have been removed. */

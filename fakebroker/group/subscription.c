@@ -47,29 +47,28 @@ bool fb_member_set_topics(struct fb_member *member, const struct kw_str *names, 
 	int32_t kept = 0;
 	char *space;
 
-	for (int32_t i = 0; i < n; i++)
+	for (int32_t i = 0; i < n; i++) {
 		size += (size_t)names[i].n;
-	topics = fb_group_alloc(memory, size);
+		*changed |= !names_topic(member, names[i]);
+	}
+	topics = fb_group_replace(memory, member->topics, size);
 	if (!topics)
 		return false;
 	space = (char *)(topics + n);
-	for (int32_t i = 0; i < n; i++) {
+	for (int32_t i = 0; i < n; i++)
 		topics[i] = pack(&space, names[i]);
-		*changed |= !names_topic(member, names[i]);
-	}
 	qsort(topics, (size_t)n, sizeof *topics, compare_names);
 	for (int32_t i = 0; i < n; i++)
 		if (kept == 0 || !kw_str_eq(topics[kept - 1], topics[i]))
 			topics[kept++] = topics[i];
 	*changed |= kept != member->ntopics;
-	fb_group_release(memory, member->topics);
 	member->topics = topics;
 	member->ntopics = kept;
 	return true;
 }
 
-static struct fb_join_protocol *copy_protocols(struct fb_group_memory *memory,
-					       const struct kw_JoinGroupRequest *request)
+static struct fb_join_protocol *replace_protocols(const struct fb_member *member,
+						  const struct kw_JoinGroupRequest *request)
 {
 	struct fb_join_protocol *protocols;
 	size_t size = (size_t)request->protocols.n * sizeof *protocols;
@@ -77,7 +76,7 @@ static struct fb_join_protocol *copy_protocols(struct fb_group_memory *memory,
 
 	for (int32_t i = 0; i < request->protocols.n; i++)
 		size += (size_t)request->protocols.v[i].name.n + (size_t)request->protocols.v[i].metadata.n;
-	protocols = fb_group_alloc(memory, size);
+	protocols = fb_group_replace(&member->group->groups->memory, member->protocols, size);
 	if (!protocols)
 		return NULL;
 	space = (char *)(protocols + request->protocols.n);
@@ -91,12 +90,11 @@ static struct fb_join_protocol *copy_protocols(struct fb_group_memory *memory,
 bool fb_member_set_protocols(struct fb_member *member, const struct fb_group_call *call,
 			     const struct kw_JoinGroupRequest *request, bool *changed)
 {
-	struct fb_join_protocol *protocols = copy_protocols(&call->groups->memory, request);
+	struct fb_join_protocol *protocols = replace_protocols(member, request);
 	const struct kw_ConsumerProtocolSubscription *subscription = NULL;
 
 	if (!protocols)
 		return false;
-	fb_group_release(&call->groups->memory, member->protocols);
 	member->protocols = protocols;
 	member->nprotocols = request->protocols.n;
 	member->session_ms = request->sessionTimeoutMs;

@@ -118,6 +118,8 @@ static void offsets_expire_after_the_group_empties(void **state)
 {
 	(void)state;
 	commit();
+	advance(-20 * DAY_MS);
+	advance(20 * DAY_MS);
 	advance(6 * DAY_MS);
 	join(false);
 	advance(10000);
@@ -136,13 +138,36 @@ static void a_stopped_coordinator_loses_nothing(void **state)
 	commit();
 	id = join(true);
 	assert_int_equal(fb_node_stop(cluster, &cluster->nodes[0], &(bool){false}, NULL), 0);
-	advance(10000);
+	advance(9999);
 	fb_groups_status(cluster, G, &status);
 	reconnect(&conn, status.coordinator);
 	assert_int_equal(heartbeat(id), 0);
 	assert_int_equal(committed(), 5);
 	assert_int_equal(fb_groups_rebalance(cluster, G, NULL), 0);
 	assert_int_equal(heartbeat(id), KW_ERR_REBALANCE_IN_PROGRESS);
+}
+
+static void timers_pause_without_a_coordinator(void **state)
+{
+	(void)state;
+	join(false);
+	fb_move_coordinator(cluster, FB_GROUP_COORDINATOR, G, FB_NO_LEADER, NULL);
+	advance(DAY_MS);
+	fb_move_coordinator(cluster, FB_GROUP_COORDINATOR, G, 2, NULL);
+	advance(6999);
+	expect_group("CompletingRebalance", 1);
+	advance(1);
+	expect_group("Empty", 0);
+}
+
+static void more_partitions_move_no_coordinator(void **state)
+{
+	(void)state;
+	assert_int_equal(ask_num(&run, conn, "results.0.errorCode", "CreatePartitions", 3,
+				 "{'topics': [{'name': '__consumer_offsets', 'count': 51, 'assignments': null}], "
+				 "'timeoutMs': 1000}"),
+			 0);
+	assert_int_equal(fb_group_partition(cluster, G)->index, 'g' % 50);
 }
 
 static void blocked_joins_end_with_their_coordinator_or_group(void **state)
@@ -215,6 +240,7 @@ static void the_memory_limit_rejects_cleanly(void **state)
 			error = ask_num(&run, conn, "errorCode", "ConsumerGroupHeartbeat", 1, CONSUMER_JOIN, "a");
 	}
 	assert_int_equal(error, 0);
+	assert_int_equal(ask_num(&run, conn, "errorCode", "ConsumerGroupHeartbeat", 1, CONSUMER_JOIN, "a"), 0);
 	assert_true(limit > 2 * sizeof(struct fb_member));
 }
 
@@ -226,6 +252,8 @@ int main(void)
 		CLUSTER_TEST(the_initial_delay_collects_members, "group.initial.rebalance.delay.ms=3000"),
 		CLUSTER_TEST(offsets_expire_after_the_group_empties, NULL),
 		CLUSTER_TEST(a_stopped_coordinator_loses_nothing, NULL),
+		CLUSTER_TEST(timers_pause_without_a_coordinator, NULL),
+		CLUSTER_TEST(more_partitions_move_no_coordinator, NULL),
 		CLUSTER_TEST(blocked_joins_end_with_their_coordinator_or_group, NULL),
 		CLUSTER_TEST(consumer_groups_follow_topics_and_time_out, NULL),
 		CLUSTER_TEST(a_timed_out_transaction_drops_its_offsets, NULL),
