@@ -15,7 +15,7 @@
 #define PROGRAM "conformance inspect"
 
 static struct {
-	bool json, full, brief, request, stored, produced;
+	bool json, full, brief, request, stored, produced, show_secrets;
 	const char *response, *release, *api;
 	struct kt_list configs;
 	int64_t now;
@@ -47,6 +47,7 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Output"),
 	KT_FLAG(0, "brief", &given.brief, "a line for each batch or exchange; all of it where something is wrong"),
 	KT_FLAG(0, "full", &given.full, "long keys and values whole"),
+	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask SASL tokens and sensitive configs in frames"),
 	KT_FLAG(0, "json", &given.json,
 		"the tree as JSON, one document for each FILE, also for one that cannot be read"),
 	KT_END
@@ -205,7 +206,8 @@ static int inspect(const char *file)
 {
 	struct cf_place nowhere = {.none = true};
 	struct cf_inspector inspector = {
-		.tree = {.out = stdout, .json = given.json, .full = given.full}, .records = !given.brief,
+		.tree = {.out = stdout, .json = given.json, .full = given.full}, .shows_secrets = given.show_secrets,
+		.records = !given.brief,
 		.progress = isatty(STDERR_FILENO) && !isatty(STDOUT_FILENO) ? show_progress : NULL,
 		.progress_arg = (void *)(uintptr_t)file, .asked = &given.asked,
 	};

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "conformance/pcap/answer.h"
+#include "lib/text/secret.h"
 
 enum { ERRORS_SHOWN = 3, SECOND = 1000000, SIZE_FIELD = 4 };
 
@@ -110,6 +111,10 @@ static void show_token(struct cf_inspector *inspector, const struct cf_frame *fr
 {
 	struct cf_place place = {SIZE_FIELD, frame->bytes.n - SIZE_FIELD, false, false};
 
+	if (!inspector->shows_secrets) {
+		cf_tree_leaf(&inspector->tree, &place, "token", json_string(KT_HIDDEN), NULL, false);
+		return;
+	}
 	cf_tree_bytes(&inspector->tree, &place, "token",
 		      (struct kw_bytes){frame->bytes.p + SIZE_FIELD, (int32_t)(frame->bytes.n - SIZE_FIELD)}, false);
 }

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "conformance/inspect/inspect.h"
+#include "lib/text/secret.h"
 #include "lib/wire/map.h"
 #include "lib/wire/varint.h"
 
@@ -14,6 +15,7 @@ struct frame {
 	size_t wrong_at;                 /* byte that broke the reading, SIZE_MAX = none */
 	int api, version;
 	bool request;
+	bool has_secret;                 /* so its faults are shown without the bytes around them */
 };
 
 /* A request whose header stands at `skip`, and which takes all bytes behind it? Zeros are the header of a Produce
@@ -107,6 +109,26 @@ static size_t width_of(const struct kw_span *span)
 	return span->type <= KW_UUID ? widths[span->type] : 0;
 }
 
+/* A credential, or the value that follows the name of a secret config. */
+static bool is_secret(const struct frame *frame, const struct kw_span *span, const char *name)
+{
+	const struct kw_span *key = span;
+
+	if (frame->inspector->shows_secrets)
+		return false;
+	if (strcmp(name, "value") != 0)
+		return kt_is_secret_field(name);
+	while (key > frame->map.v && (--key)->type != KW_STRING)
+		;
+	return key->end > key->len_end &&
+	       kt_is_secret_name((const char *)frame->bytes->p + key->len_end, key->end - key->len_end);
+}
+
+static const struct kw_slice *shown_bytes(const struct frame *frame)
+{
+	return frame->has_secret ? NULL : frame->bytes;
+}
+
 /* A field that has no fields of its own. */
 static void show_value(struct frame *frame, const struct kw_span *span, const char *name, bool wrong)
 {
@@ -117,6 +139,13 @@ static void show_value(struct frame *frame, const struct kw_span *span, const ch
 	char text[120];
 	json_t *value;
 
+	if (is_secret(frame, span, name)) {
+		frame->has_secret = true;
+		if (span->end > span->len_end) {
+			cf_tree_leaf(tree, &place, name, json_string(KT_HIDDEN), NULL, wrong);
+			return;
+		}
+	}
 	if (span->type == KW_STRING || span->type == KW_BYTES) {
 		bool null = span->end == span->len_end && place.size > 0 &&
 			    (span->coding == KW_COMPACT ? *p == 0 : *p >= 0x80);
@@ -294,7 +323,7 @@ static void show_rest(struct frame *frame, size_t used, size_t skip)
 		cf_tree_leaf(&frame->inspector->tree, &place, "bytes behind the body",
 			     json_integer((json_int_t)place.size), text, false);
 	else
-		cf_inspect_fault(frame->inspector, &place, frame->bytes, "", "bytes behind the body", 0);
+		cf_inspect_fault(frame->inspector, &place, shown_bytes(frame), "", "bytes behind the body", 0);
 }
 
 /* The bytes that an error is about: a length that was read and cannot be, else the byte at which the reading broke. */
@@ -315,7 +344,7 @@ static void show_error(struct frame *frame, const struct kt_err *err, size_t ski
 	struct cf_place place = error_place(frame, err, skip), nowhere = {.none = true};
 	bool answered = err->code == KT_EVERSION && frame->api == API_VERSIONS;
 
-	cf_inspect_fault(frame->inspector, &place, frame->bytes, err->path, err->text, 0);
+	cf_inspect_fault(frame->inspector, &place, shown_bytes(frame), err->path, err->text, 0);
 	if (frame->request)
 		cf_tree_leaf(&frame->inspector->tree, &nowhere, "Kafka 4.4 answers", json_null(),
 			     answered ? "in version 0: UNSUPPORTED_VERSION (35)" : "nothing: it closes the connection",

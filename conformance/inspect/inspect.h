@@ -28,6 +28,7 @@ void cf_asked_of_file(struct cf_asked *asked, const char *file);
 struct cf_inspector {
 	struct cf_tree tree;
 	bool records;            /* show records, not only batches */
+	bool shows_secrets;      /* do not mask SASL tokens and sensitive configs */
 	bool cut_is_fine;        /* the last batch of a set may be cut off, as in a fetch response */
 	enum kw_role role;
 	const struct cf_asked *asked;   /* NULL = nobody */
