@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/text/random.h"
+
 struct cf_dice {
 	uint64_t state;
 };
@@ -12,11 +14,7 @@ struct cf_dice {
 /* splitmix64 */
 static inline uint64_t cf_roll64(struct cf_dice *dice)
 {
-	uint64_t z = dice->state += 0x9e3779b97f4a7c15u;
-
-	z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9u;
-	z = (z ^ z >> 27) * 0x94d049bb133111ebu;
-	return z ^ z >> 31;
+	return kt_random(&dice->state);
 }
 
 /* 0 to n - 1. */

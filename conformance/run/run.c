@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "lib/text/random.h"
 #include "lib/wire/errors.h"
 
 /* FindCoordinator: the last version with one key, and its type for a transactional id. */
@@ -12,11 +13,7 @@ enum { FIND_BY_KEY = 3, GROUP = 0, TRANSACTION = 1 };
 /* splitmix64 */
 uint64_t cf_random(struct cf_run *run)
 {
-	uint64_t z = run->random += 0x9e3779b97f4a7c15u;
-
-	z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9u;
-	z = (z ^ z >> 27) * 0x94d049bb133111ebu;
-	return z ^ z >> 31;
+	return kt_random(&run->random);
 }
 
 void cf_run_set(struct cf_run *run, const char *name, json_t *value)

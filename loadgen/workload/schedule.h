@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "lib/text/err.h"
+#include "lib/text/random.h"
 
 struct lg_plan_rate {
 	double from, to;      /* operations per second at start and end; both 0: as fast as the engine takes them */
@@ -42,11 +43,7 @@ int64_t lg_schedule_expected(const struct lg_schedule *schedule);
 /* A step of splitmix64 (Steele, Lea, Flood 2014): the generator behind every random choice of a run. */
 static inline uint64_t lg_random(uint64_t *state)
 {
-	uint64_t z = *state += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return z ^ (z >> 31);
+	return kt_random(state);
 }
 
 /* The same as a number in [0, 1). */

@@ -6,6 +6,7 @@
 
 #include "fakebroker/hooks/validators/builtin_validators.h"
 #include "fakebroker/hooks/validators.h"
+#include "lib/text/random.h"
 #include "lib/wire/errors.h"
 
 const struct kassay_option fb_no_options[] = {{0}};
@@ -124,11 +125,7 @@ int fb_reject_every_create(const struct kassay_host *host, void **instance, stru
 /* The nth of the numbers in 0 <= x < 1 that a seed stands for: splitmix64. */
 static double drawn(uint64_t seed, uint64_t n)
 {
-	uint64_t x = seed + n * 0x9e3779b97f4a7c15;
-
-	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
-	x = (x ^ x >> 27) * 0x94d049bb133111eb;
-	return (double)((x ^ x >> 31) >> 11) * 0x1p-53;
+	return (double)(kt_random_at(seed, n) >> 11) * 0x1p-53;
 }
 
 static int reject_share(struct reject_every *self, struct kassay_verdict *verdict)
