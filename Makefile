@@ -356,7 +356,9 @@ cov:
 # ---- install ---------------------------------------------------------------------------------------------------------
 
 .PHONY: install
-install: $(BINS) $(LIB_A)
+# Man pages come from running the programs; MANPAGES= skips them when cross-compiling.
+MANPAGES ?= $(BINS:=.1)
+install: $(BINS) $(LIB_A) $(MANPAGES)
 	install -d $(DESTDIR)$(PREFIX)/bin $(DESTDIR)$(PREFIX)/include/kassay $(DESTDIR)$(PREFIX)/lib/pkgconfig \
 		$(DESTDIR)$(PREFIX)/share/kassay $(addprefix $(DESTDIR)$(PREFIX)/include/kassay/,$(sort $(dir $(LIB_HEADERS))))
 	install -m 755 $(BINS) $(DESTDIR)$(PREFIX)/bin/
@@ -367,8 +369,12 @@ install: $(BINS) $(LIB_A)
 	for pc in kassay kassay-wire; do sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@VERSION@|$(VERSION)|' \
 		-e 's|@LIBS@|$(LIB_LIBS)|' fixtures/packages/$$pc.pc.in > $(DESTDIR)$(PREFIX)/lib/pkgconfig/$$pc.pc || exit; done
 	cp -r conformance/cases conformance/requirements conformance/profiles conformance/mutants fixtures/scenarios fixtures/incidents \
-		$(DESTDIR)$(PREFIX)/share/kassay/
+		fixtures/launchers fixtures/java fixtures/schemas fixtures/api $(DESTDIR)$(PREFIX)/share/kassay/
 	install -D -m 644 conformance/diff/produce.json $(DESTDIR)$(PREFIX)/share/kassay/diff/produce.json
+	ln -sf ../share/kassay/launchers/kafka.sh $(DESTDIR)$(PREFIX)/bin/kassay-kafka
+	$(if $(MANPAGES),install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man1 $(MANPAGES))
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay README.md
+	cp -r docs $(DESTDIR)$(PREFIX)/share/doc/kassay/
 
 .PHONY: clean
 clean:
