@@ -5,6 +5,8 @@
 #include "fakebroker/cli/start.h"
 #include "fakebroker/rules/scheduler.h"
 
+enum { BLOCKED_MS = 10000 };
+
 /* The listeners' stores and users are shared until one of the two clusters disowns them. */
 static void inherit(struct fb_cluster *next, const struct fb_cluster *old)
 {
@@ -62,6 +64,9 @@ int fb_reset(void *arg, struct kt_err *err)
 {
 	struct fb_broker_process *process = arg, next = *process;
 
+	/* Closes no listener, but fails if a hook blocks an event loop, which could not be stopped. */
+	if (fb_server_close(process->server, NULL, BLOCKED_MS, NULL))
+		return kt_fail(err, KT_ETIMEOUT, "a hook blocks a request; see stuckHooks in /v1/status");
 	next.cluster = NULL;
 	if (build(&next, process->cluster, err) == 0)
 		return switch_over(process, next.cluster, err);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "fakebroker/config/parse.h"
+#include "lib/text/textfile.h"
 
 enum use { LOAD = 1, READ = 2, WRITE = 4 };
 
@@ -143,6 +144,14 @@ static bool has_prefix(struct kw_str s, const char *prefix)
 	return s.n >= (int32_t)strlen(prefix) && memcmp(s.s, prefix, strlen(prefix)) == 0;
 }
 
+static bool has_control(struct kw_str s)
+{
+	for (int32_t i = 0; i < s.n; i++)
+		if ((unsigned char)s.s[i] < ' ' && s.s[i] != '\t')
+			return true;
+	return false;
+}
+
 /* By its last word. This covers the built-in classes, and plugins that name their options alike. */
 static bool is_path_option(struct kw_str name, bool *is_list)
 {
@@ -185,9 +194,26 @@ int fb_paths_check(enum fb_trust trust, struct kw_str name, struct kw_str value,
 		return 0;
 	if (memchr(value.s, '\0', (size_t)value.n))
 		return kt_fail(err, KT_EFILE, "%.*s: the value contains a NUL byte", name.n, name.s);
+	/* Hooks trim less than the check does, and would open another path than the one checked. */
+	if (trust != FB_TRUST_STARTUP &&
+	    (is_list ? has_control(value) && (use != LOAD || memchr(value.s, '#', (size_t)value.n))
+		     : fb_trim(value).n != value.n))
+		return kt_fail(err, KT_EFILE, "%.*s: remove the white space around the path", name.n, name.s);
 	if (is_list)
 		return check_list(trust, name, value, use, err);
 	return check_path(trust, name, fb_trim(value), use, err);
+}
+
+/* A number or boolean becomes a config's text, and so may become a file name. */
+static int check_scalar(enum fb_trust trust, const char *name, const json_t *value, struct kt_err *err)
+{
+	char text[64];
+	size_t n;
+
+	if (json_is_string(value) || json_is_null(value))
+		return fb_paths_check(trust, kw_str(name), kw_str(json_string_value(value)), err);
+	n = json_dumpb(value, text, sizeof text, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+	return fb_paths_check(trust, kw_str(name), (struct kw_str){text, (int32_t)n}, err);
 }
 
 static int check_members(enum fb_trust trust, json_t *json, const char *prefix, struct kt_err *err)
@@ -202,9 +228,10 @@ static int check_members(enum fb_trust trust, json_t *json, const char *prefix, 
 		char name[512];
 
 		snprintf(name, sizeof name, "%s%s", prefix, strcmp(key, "classes") == 0 ? "observer.class.name" : key);
-		rc = json_is_string(value)
-			     ? fb_paths_check(trust, kw_str(name), kw_str(json_string_value(value)), err)
-			     : check_members(trust, value, strcmp(key, "options") == 0 ? "observer." : "", err);
+		if (json_is_object(value) || json_is_array(value))
+			rc = check_members(trust, value, strcmp(key, "options") == 0 ? "observer." : "", err);
+		else
+			rc = check_scalar(trust, name, value, err);
 		if (rc)
 			break;
 	}
@@ -214,6 +241,13 @@ static int check_members(enum fb_trust trust, json_t *json, const char *prefix, 
 int fb_paths_check_json(enum fb_trust trust, json_t *json, struct kt_err *err)
 {
 	return check_members(trust, json, "", err);
+}
+
+int fb_paths_read(const char *file, size_t max, char **text, size_t *n, struct kt_err *err)
+{
+	int rc = check_path(sealed ? FB_TRUST_LOCAL : FB_TRUST_STARTUP, kw_str("schema file"), kw_str(file), READ, err);
+
+	return rc ? rc : kt_text_read(file, max, text, n, err);
 }
 
 /* ---- startup ---- */

@@ -27,6 +27,9 @@ int fb_paths_check(enum fb_trust trust, struct kw_str name, struct kw_str value,
 /* The same for every config, and the `classes` and `options` of observers, at any depth of a document. */
 int fb_paths_check_json(enum fb_trust trust, json_t *json, struct kt_err *err);
 
+/* kt_text_read() with a second check, for files that a directory or list names and for those that have changed. */
+int fb_paths_read(const char *file, size_t max, char **text, size_t *n, struct kt_err *err);
+
 void fb_paths_seal(void);
 /* False once sealed: an error may then go to a client, so it must not quote a file. */
 bool fb_paths_may_quote(void);

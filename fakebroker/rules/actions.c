@@ -118,6 +118,8 @@ static void read_fields(const struct member *m, struct fb_action *out)
 {
 	struct kt_obj obj;
 
+	if (m->rule->selectors & FB_ROLE_RECORDS)
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "cannot be combined with match.record; select a partition");
 	if (needs_api(m) && kt_obj_object(m->obj, m->name, &obj))
 		out->fields = fb_fields_read(&obj, kw_response(m->rule->api), m->rule->version, &m->rule->arena);
 }
@@ -140,6 +142,10 @@ static void check_position(const struct member *m, struct kt_obj *edit, const ch
 	for (int i = 0; i + 1 < field.depth; i++)
 		if (kw_field_is_array(field.steps[i].field) && field.steps[i].index == FB_ALL_ELEMENTS)
 			kt_fail(&why, KT_ESYNTAX, "an edit needs an index: %s[0]", field.steps[i].field->name);
+	for (int i = 0;
+	     m->rule->version != FB_ANY && strncmp(path, "header.", strlen("header.")) != 0 && i < field.depth; i++)
+		if (!kw_field_exists(field.steps[i].field, m->rule->version))
+			kt_fail(&why, KT_EVERSION, "version %d does not have this field", m->rule->version);
 	if (why.code)
 		kt_obj_fail(edit, name, why.code, "%s", why.text);
 }
@@ -187,6 +193,8 @@ static const struct row {
 /* Would one of the two have no effect? */
 static bool conflict(const struct row *earlier, const struct row *later)
 {
+	if (earlier == &rows[FB_ACT_hold] && later == &rows[FB_ACT_hold_response])
+		return true; /* one release would end both */
 	return (earlier->flags & FB_ENDS) || (earlier->flags & later->flags & FB_DECIDES) ||
 	       ((earlier->flags & FB_RESPONDS) && (later->flags & FB_ENDS));
 }
@@ -198,6 +206,8 @@ void fb_actions_read(struct kt_obj *obj, struct fb_rule *rule, struct fb_cluster
 
 		if (!m.json)
 			continue;
+		if (json_is_array(m.json) && json_array_size(m.json) == 0)
+			kt_obj_fail(obj, m.name, KT_ERANGE, "must not be empty");
 		rule->actions[i].given = true;
 		rows[i].read(&m, &rule->actions[i]);
 		for (int k = 0; k < i; k++)
@@ -206,6 +216,11 @@ void fb_actions_read(struct kt_obj *obj, struct fb_rule *rule, struct fb_cluster
 	}
 	if (kt_obj_done(obj) == 0 && json_object_size(obj->json) == 0)
 		kt_obj_fail(obj, NULL, KT_ERANGE, "at least one action is expected; see fakebroker --list actions");
+}
+
+unsigned fb_action_flags(enum fb_action_kind kind)
+{
+	return rows[kind].flags;
 }
 
 json_t *fb_actions_json(void)

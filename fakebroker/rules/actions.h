@@ -30,6 +30,7 @@ struct fb_rule;
 
 /* Fills rule->actions, after the match was read. Errors are in obj. */
 void fb_actions_read(struct kt_obj *obj, struct fb_rule *rule, struct fb_cluster *cluster);
+unsigned fb_action_flags(enum fb_action_kind kind);
 /* [{"name", "example", "help"}] */
 json_t *fb_actions_json(void);
 

@@ -6,6 +6,7 @@
 
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/request/respond.h"
+#include "fakebroker/request/results.h"
 #include "fakebroker/rules/override.h"
 #include "fakebroker/rules/scheduler.h"
 #include "lib/wire/edit.h"
@@ -118,8 +119,10 @@ static enum progress run_error(struct fb_injection *in, const struct fb_action *
 
 static enum progress run_error_after(struct fb_injection *in, const struct fb_action *action)
 {
-	if (in->req->body && in->outcome != FB_CLOSE)
-		in->outcome = fb_override_results(in->req, in->rule, action->error);
+	if (in->req->body && in->outcome != FB_CLOSE) {
+		in->changed = fb_override_results(in->req, in->rule, action->error);
+		in->outcome = fb_results_outcome(in->req, action->error);
+	}
 	return NEXT;
 }
 
@@ -130,6 +133,7 @@ static enum progress run_backend(struct fb_injection *in, const struct fb_action
 
 	(void)action;
 	req->expired &= in->resumed; /* otherwise the timer was an earlier step's */
+	req->immediate |= in->rule->actions[FB_ACT_error_after].given;
 	if (in->override)
 		req->body = in->remainder;
 	in->outcome = in->override && !in->remainder ? FB_REPLY : in->backend(req);
@@ -197,12 +201,13 @@ static enum progress run_count(struct fb_injection *in, const struct fb_action *
 static enum progress run_cut(struct fb_injection *in, const struct fb_action *action)
 {
 	in->frame.n = MIN(in->frame.n, (size_t)action->bytes);
-	in->req->last = true;
+	in->changed = in->req->last = true;
 	return NEXT;
 }
 
 static enum progress run_trickle(struct fb_injection *in, const struct fb_action *action)
 {
+	in->changed = true;
 	in->pace = action;
 	return NEXT;
 }

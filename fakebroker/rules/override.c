@@ -9,10 +9,16 @@ enum { RECORD_ERRORS_MAX = 1000 };
 
 typedef struct kw_ProduceResponse_PartitionProduceResponse produce_result;
 
-static const void *without_auto_creation(struct fb_request *req)
+/* A topic that fails must not be created. */
+static const void *metadata_remainder(struct fb_request *req, const struct fb_rule *rule)
 {
+	const void *others = rule->selectors ? fb_targets_filter(req, fb_rule_selects, rule, false) : NULL;
 	struct kw_MetadataRequest *copy = kw_alloc(&req->arena, sizeof *copy);
 
+	if (rule->partition != FB_ANY)
+		return req->body;
+	if (others)
+		return others;
 	if (copy) {
 		*copy = *(const struct kw_MetadataRequest *)req->body;
 		copy->allowAutoTopicCreation = false;
@@ -23,17 +29,23 @@ static const void *without_auto_creation(struct fb_request *req)
 const void *fb_override_remainder(struct fb_request *req, const struct fb_rule *rule)
 {
 	if (req->api->key == KW_API_Metadata)
-		return without_auto_creation(req);
+		return metadata_remainder(req, rule);
 	req->immediate = req->api->key == KW_API_Fetch;
 	if (rule->selectors)
 		return fb_targets_filter(req, fb_rule_selects, rule, false);
 	return req->immediate ? req->body : NULL;
 }
 
-static void fail_metadata(struct fb_request *req, const struct fb_rule *rule, int16_t error)
+static bool fail_metadata(struct fb_request *req, const struct fb_rule *rule, const struct kw_MetadataRequest *selected,
+			  int16_t error)
 {
 	struct kw_MetadataResponse *response = req->response;
+	bool changed = false;
 
+	if (rule->selectors == FB_ROLE_TOPIC && selected && selected->topics.n > 0) {
+		fb_results_add(req, selected, error, NULL);
+		return true;
+	}
 	for (int32_t t = 0; t < response->topics.n; t++) {
 		struct kw_MetadataResponse_MetadataResponseTopic *topic = &response->topics.v[t];
 		const struct fb_target target = {FB_ROLE_TOPIC, .topic = topic->name};
@@ -43,12 +55,17 @@ static void fail_metadata(struct fb_request *req, const struct fb_rule *rule, in
 		if (rule->partition == FB_ANY) {
 			topic->errorCode = error;
 			topic->partitions.n = 0;
+			changed = true;
 		}
-		for (int32_t p = 0; p < topic->partitions.n; p++)
-			if (topic->partitions.v[p].partitionIndex == rule->partition)
-				fb_result_fail(&kw_MetadataResponse_MetadataResponsePartition_struct,
-					       &topic->partitions.v[p], req->version, error, NULL);
+		for (int32_t p = 0; p < topic->partitions.n; p++) {
+			if (topic->partitions.v[p].partitionIndex != rule->partition)
+				continue;
+			fb_result_fail(&kw_MetadataResponse_MetadataResponsePartition_struct, &topic->partitions.v[p],
+				       req->version, error, NULL);
+			changed = true;
+		}
 	}
+	return changed;
 }
 
 static void fail_fetch(struct fb_request *req, int16_t error)
@@ -112,7 +129,7 @@ static void detail_produce(struct fb_request *req, const struct fb_rule *rule, c
 	}
 }
 
-enum fb_outcome fb_override_results(struct fb_request *req, const struct fb_rule *rule, int16_t error)
+bool fb_override_results(struct fb_request *req, const struct fb_rule *rule, int16_t error)
 {
 	const void *selected = rule->selectors ? fb_targets_filter(req, fb_rule_selects, rule, true) : req->body;
 	bool by_topic = rule->selectors & (FB_ROLE_TOPIC | FB_ROLE_PARTITION | FB_ROLE_RECORDS);
@@ -120,8 +137,8 @@ enum fb_outcome fb_override_results(struct fb_request *req, const struct fb_rule
 	int key = req->api->key;
 
 	if (key == KW_API_Metadata)
-		fail_metadata(req, rule, error);
-	else if (key == KW_API_Fetch && whole)
+		return fail_metadata(req, rule, selected, error);
+	if (key == KW_API_Fetch && whole)
 		fail_fetch(req, error);
 	else if (error && whole)
 		fb_request_fail(req, error, key == KW_API_SaslAuthenticate ? kw_error_name(error) : NULL);
@@ -130,5 +147,5 @@ enum fb_outcome fb_override_results(struct fb_request *req, const struct fb_rule
 	if (key == KW_API_Produce && selected)
 		detail_produce(req, rule, selected);
 	fb_request_list_traffic(req);
-	return fb_results_outcome(req, error);
+	return selected != NULL;
 }

@@ -6,7 +6,8 @@
 
 /* Before the backend: the part of the request that it must still handle, or NULL. */
 const void *fb_override_remainder(struct fb_request *req, const struct fb_rule *rule);
-/* After the backend, with req->body whole again: writes the results. error is NONE for a false success. */
-enum fb_outcome fb_override_results(struct fb_request *req, const struct fb_rule *rule, int16_t error);
+/* After the backend, with req->body whole again: writes the results. error is NONE for a false success. False if the
+ * response has none of the selected targets. */
+bool fb_override_results(struct fb_request *req, const struct fb_rule *rule, int16_t error);
 
 #endif

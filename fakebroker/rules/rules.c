@@ -139,12 +139,19 @@ bool fb_rules_release(struct fb_rules *rules, const char *name, int64_t count)
 	return rule != NULL;
 }
 
+/* Whether such a rule has any effect shows only when the response is there. */
 static bool only_changes_responses(const struct fb_rule *rule)
 {
-	for (int i = 0; i < FB_NACTIONS; i++)
-		if (rule->actions[i].given && i != FB_ACT_throttle && i != FB_ACT_set && i != FB_ACT_edits)
+	bool selects_in_response = rule->api == KW_API_Metadata && rule->selectors, any = false;
+
+	for (enum fb_action_kind kind = 0; kind < FB_NACTIONS; kind++) {
+		if (!rule->actions[kind].given || kind == FB_ACT_delay_response)
+			continue;
+		if (!(fb_action_flags(kind) & (selects_in_response ? FB_RESPONDS | FB_DECIDES : FB_RESPONDS)))
 			return false;
-	return true;
+		any = true;
+	}
+	return any;
 }
 
 void fb_rule_settle(struct fb_rule *rule, bool changed)

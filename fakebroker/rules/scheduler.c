@@ -15,6 +15,7 @@ struct fb_scheduler {
 	pthread_cond_t changed;
 	pthread_t thread;
 	bool started, stopping;
+	bool counting; /* origin_ms is set */
 	json_t *queue; /* arrays of events */
 	uint64_t submitted, finished;
 	json_t *timeline;
@@ -61,7 +62,7 @@ static void run_queued(struct fb_scheduler *s)
 
 static void follow_timeline(struct fb_scheduler *s)
 {
-	json_t *next = json_array_get(s->timeline, s->status.timeline_done);
+	json_t *next = s->counting ? json_array_get(s->timeline, s->status.timeline_done) : NULL;
 	int64_t left_ms = s->origin_ms + json_integer_value(json_object_get(next, "atMs")) - fb_cluster_now(s->cluster);
 
 	if (next && left_ms <= 0) {
@@ -141,6 +142,8 @@ void fb_scheduler_start(struct fb_scheduler *s)
 {
 	pthread_mutex_lock(&s->lock);
 	s->origin_ms = fb_cluster_now(s->cluster);
+	s->counting = true;
+	pthread_cond_signal(&s->changed);
 	if (s->status.timeline_size > 0)
 		ensure_thread(s);
 	pthread_mutex_unlock(&s->lock);

@@ -85,6 +85,7 @@ static int set_jaas(struct kc_login *login, const char *value, struct kt_err *er
 	if (rc == 0 && strstr(jaas.module, "OAuthBearer")) {
 		rc = 1;
 	} else if (rc == 0) {
+		login->scram_module = strstr(jaas.module, "Scram") != NULL;
 		tokenauth = kt_jaas_find(&jaas, "tokenauth");
 		login->delegation_token = tokenauth && strcasecmp(tokenauth, "true") == 0;
 		user = kt_jaas_find(&jaas, "username");
@@ -150,6 +151,8 @@ static int check_sasl(const struct kc_login *login, struct kt_err *err)
 
 	if (login->mechanism == KC_OAUTHBEARER)
 		rc = kc_login_token(login, &token, err);
+	else if (login->scram_module && login->mechanism == KC_PLAIN)   /* PLAIN would reveal the password */
+		rc = kt_fail(err, KT_EUSAGE, "ScramLoginModule needs sasl.mechanism=SCRAM-SHA-256 or SCRAM-SHA-512");
 	else if (!login->user || !login->password)
 		rc = kt_fail(err, KT_EUSAGE, "security.protocol=%s needs a user name and a password",
 			     login->tls ? "sasl_ssl" : "sasl_plaintext");

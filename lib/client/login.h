@@ -12,6 +12,7 @@ struct kc_login {
 	bool sasl, tls;
 	enum kc_mechanism mechanism;
 	char *user, *password;
+	bool scram_module;           /* the JAAS entry names ScramLoginModule */
 	bool delegation_token;       /* user and password are a token's id and HMAC */
 	char *token_file;            /* OAUTHBEARER */
 	struct ks_settings ssl;

@@ -153,6 +153,10 @@ static int authenticate(struct kc_conn *conn, const struct kc_login *login, int6
 	if (rc == 0)
 		rc = run[login->mechanism](&x);
 	kw_arena_fini(&x.arena);
+	if (rc && conn->logged_in && login == conn->login) { /* a half-renewed session is unusable */
+		kc_shutdown_write(conn);
+		conn->fate = KC_CLOSED;
+	}
 	if (rc)
 		return rc;
 	conn->logged_in = true;

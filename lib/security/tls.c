@@ -64,10 +64,12 @@ static int fail_handshake(SSL *ssl, int error, struct kt_err *err)
 		return kt_fail(err, KT_EPEER, "its certificate is not trusted: %s (see ssl.truststore.location)",
 			       X509_verify_cert_error_string(verdict));
 	if (SSL_get_state(ssl) == TLS_ST_CW_CLNT_HELLO && error != SSL_ERROR_SSL)
-		return kt_fail(err, KT_EPEER,
+		return kt_fail(err, KT_ECLOSED,
 			       "it closed the connection, as a listener without TLS does "
 			       "(see security.protocol)");
-	return kt_fail(err, KT_EPEER, "%s", error == SSL_ERROR_SSL ? last_reason() : "it closed the connection");
+	if (error != SSL_ERROR_SSL)
+		return kt_fail(err, KT_ECLOSED, "it closed the connection");
+	return kt_fail(err, KT_EPEER, "%s", last_reason());
 }
 
 static int tls_handshake(struct ks_transport *transport, struct kt_err *err)

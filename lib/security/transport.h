@@ -17,7 +17,7 @@ struct ks_transport {
 };
 
 struct ks_transport_ops {
-	/* 0 when complete, POLLIN or POLLOUT to be called again after that event, or KT_EPEER. */
+	/* 0 when complete, POLLIN or POLLOUT to be called again after that event, KT_ECLOSED or KT_EPEER. */
 	int (*handshake)(struct ks_transport *transport, struct kt_err *err);
 	ssize_t (*readv)(struct ks_transport *transport, const struct iovec *iov, size_t niov);
 	/* After EAGAIN, the next call must start with the same bytes, and offer at least as many. */

@@ -1,7 +1,20 @@
 #include "lib/text/secret.h"
 
+#include <ctype.h>
+#include <stdio.h>
 #include <string.h>
-#include <strings.h>
+
+/* Ignores case and separators, so that "api.key" also matches "apiKey" and "API_KEY". */
+static bool ends_with(const char *name, size_t n, const char *suffix)
+{
+	for (size_t left = strlen(suffix); left > 0; left--) {
+		if (suffix[left - 1] == '.')
+			n -= n > 0 && ispunct((unsigned char)name[n - 1]);
+		else if (n == 0 || tolower((unsigned char)name[--n]) != suffix[left - 1])
+			return false;
+	}
+	return true;
+}
 
 bool kt_is_secret_name(const char *name, size_t n)
 {
@@ -25,12 +38,9 @@ bool kt_is_secret_name(const char *name, size_t n)
 		"truststore.certificates",
 	};
 
-	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
-		size_t length = strlen(suffixes[i]);
-
-		if (n >= length && strncasecmp(name + n - length, suffixes[i], length) == 0)
+	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++)
+		if (ends_with(name, n, suffixes[i]))
 			return true;
-	}
 	return false;
 }
 
@@ -46,13 +56,17 @@ bool kt_is_secret_field(const char *name)
 
 static bool holds_secret(json_t *object, const char *key, kt_secret_fn *is_secret, const void *arg)
 {
-	const char *config = json_string_value(json_object_get(object, "name"));
+	const char *dot = strrchr(key, '.'), *last = dot ? dot + 1 : key, *config;
+	char sibling[256];
 
-	if (!config || strcmp(key, "value") != 0)
+	/* The key may be a path, as in a rule: "configs.value" goes with "configs.name". */
+	snprintf(sibling, sizeof sibling, "%.*sname", (int)(last - key), key);
+	config = json_string_value(json_object_get(object, sibling));
+	if (!config || strcmp(last, "value") != 0)
 		config = key;
 	else if (json_is_true(json_object_get(object, "isSensitive")))
 		return true;
-	return kt_is_secret_field(key) ||
+	return kt_is_secret_field(last) ||
 	       (is_secret ? is_secret(arg, config) : kt_is_secret_name(config, strlen(config)));
 }
 

@@ -9,7 +9,6 @@
 
 #include "fakebroker/hooks/paths.h"
 #include "fakebroker/hooks/utf8.h"
-#include "lib/text/textfile.h"
 #include "lib/wire/varint.h"
 
 struct fb_avro_schema {
@@ -58,7 +57,7 @@ int fb_avro_read(const char *file, struct fb_avro_schema **out, struct kassay_te
 	int rc;
 
 	*out = NULL;
-	if (kt_text_read(file, FB_AVRO_SCHEMA_MAX, &text, &n, &err) < 0) {
+	if (fb_paths_read(file, FB_AVRO_SCHEMA_MAX, &text, &n, &err) < 0) {
 		snprintf(why->text, why->size, "%s", kt_err_line(&err, line, sizeof line));
 		return -1;
 	}

@@ -9,7 +9,6 @@
 
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/paths.h"
-#include "lib/text/textfile.h"
 #include "lib/text/number.h"
 
 enum { MAX_LIST = 1 << 20 };   /* bytes of a file that lists numbers or schemas */
@@ -106,7 +105,7 @@ int fb_schema_ids_file(struct fb_schema_ids *ids, const char *file, struct kassa
 	int rc = 0;
 	size_t n, before = ids->n;
 
-	if (kt_text_read(file, MAX_LIST, &text, &n, &err) < 0)
+	if (fb_paths_read(file, MAX_LIST, &text, &n, &err) < 0)
 		return tell_err(why, &err);
 	for (at = text; rc == 0 && (line = next_line(&at));)
 		rc = add_id(ids, line, why) ? hide_line(file, ids->n - before + 1, why) : 0;
@@ -206,7 +205,7 @@ static int read_list(struct fb_schema_folder *folder, const char *list, struct k
 	int rc = 0;
 	size_t n;
 
-	if (kt_text_read(list, MAX_LIST, &text, &n, &err) < 0)
+	if (fb_paths_read(list, MAX_LIST, &text, &n, &err) < 0)
 		return tell_err(why, &err);
 	for (at = text; rc == 0 && (line = next_line(&at));)
 		rc = add_line(folder, list, line, why) ? hide_line(list, folder->n + 1, why) : 0;

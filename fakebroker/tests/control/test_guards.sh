@@ -42,8 +42,12 @@ for file in shared allowed/link allowed/../shared allowed-not/shared allowed/pip
 done
 schema_ids 400 allowed/text
 equal "the error quotes nothing" "$(grep -c confidential "$dir/log")" 0
+ln -s pipe "$dir/allowed/1.avsc"
+http 400 "a pipe in a schema directory" /v1/validators -X PUT -d "$(jq -n --arg dir "$dir/allowed" \
+	'{configs: {"record.validator.classes": "PayloadSchema", "record.validator.PayloadSchema.schemas": $dir}}')"
 journal 200 new
 journal 400 shared
+journal 400 'allowed '
 journal 400 allowed/dangling
 check "nothing was created" test ! -e "$dir/absent"
 

@@ -40,6 +40,13 @@ static void one_partition_fails_alone(void **state)
 	json = ASK("Metadata", 12, "{'topics': null}");
 	assert_int_equal(num_at(json, "topics.0.partitions.0.leaderId"), 1);
 	assert_int_equal(num_at(json, "topics.0.partitions.1.leaderId"), -1);
+	rule("'api': 'Metadata', 'topicPattern': 'x*'", "'error': 'TOPIC_AUTHORIZATION_FAILED'");
+	ASK("Metadata", 12, "{'topics': null}");
+	assert_int_equal(get_num("/v1/rules/r", "hits"), 0);
+	json = ASK("Metadata", 12, "{'topics': [{'name': 'new'}, {'name': 'x'}]}");
+	assert_int_equal(num_at(json, "topics.1.errorCode"), KW_ERR_TOPIC_AUTHORIZATION_FAILED);
+	control(200, "GET", "/v1/partitions/new/0", NULL);
+	control(404, "GET", "/v1/partitions/x/0", NULL);
 }
 
 static void fetch_sessions_cannot_hide_a_partition(void **state)
@@ -47,7 +54,7 @@ static void fetch_sessions_cannot_hide_a_partition(void **state)
 	int session = (int)num_at(ASK(FETCH), "sessionId");
 
 	(void)state;
-	rule("'api': 'Fetch'", "'error': 'KAFKA_STORAGE_ERROR'");
+	rule("'api': 'Fetch'", "'errorAfterApply': 'KAFKA_STORAGE_ERROR'");
 	assert_int_equal(
 		num_at(ASK("Fetch", 12, "{'sessionId': %d, 'sessionEpoch': 1}", session), FETCHED "1.errorCode"),
 		KW_ERR_KAFKA_STORAGE_ERROR);

@@ -168,6 +168,8 @@ static void properties(void **state)
 		assert_string_equal(err.text, rows[i].why);
 	}
 	assert_int_equal(kc_login_check(&login, NULL), 0);
+	kc_login_set(&login, "sasl.jaas.config", "ScramLoginModule required username=u password=p;", NULL);
+	assert_int_equal(kc_login_check(&login, NULL), KT_EUSAGE);
 }
 
 int main(void)
