@@ -1,5 +1,6 @@
 /* cleanup: removes what killed runs left on a cluster. */
-#include <stdlib.h>
+#include <poll.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "conformance/cli/setup.h"
@@ -8,10 +9,12 @@
 
 #define PROGRAM "conformance cleanup"
 
+enum { WATCH_MS = 1000, STALE_SECONDS = 3600 };
+
 static struct {
 	const char *bootstrap, *profile, *data;
 	struct cf_target_options target;
-	bool dry_run;
+	bool dry_run, force;
 } given;
 
 static const struct kt_opt options[] = {
@@ -20,6 +23,7 @@ static const struct kt_opt options[] = {
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run, "list the leftovers and change nothing"),
+	KT_FLAG(0, "force", &given.force, "also if a run seems active, and from journals older than an hour"),
 	CF_DATA_OPTION(&given.data),
 	KT_END,
 };
@@ -27,8 +31,8 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
-	.about = "Aborts the transactions and deletes the groups and topics that runs with this prefix created, "
-		 "including those of a run in progress. Other names under the prefix are left alone. "
+	.about = "Aborts the transactions and deletes the groups and topics that runs with this prefix created. "
+		 "Other names under the prefix are left alone. "
 		 "Also reverts the cluster-wide changes of runs that were killed on this machine.",
 	.examples = "  conformance cleanup --bootstrap-server localhost:9092 --dry-run",
 	.exits =
@@ -117,9 +121,10 @@ static void print_changes(const struct cf_run *run)
 static void revert_journals(struct cleanup *cleanup)
 {
 	json_t *journals = cf_journal_find(cleanup->target), *entry;
-	const char *path;
+	size_t i;
 
-	json_object_foreach (journals, path, entry) {
+	json_array_foreach (journals, i, entry) {
+		const char *path = cf_text(entry, "file");
 		struct cf_run run;
 
 		cf_run_init(&run, cleanup->target, "", 0);
@@ -128,16 +133,45 @@ static void revert_journals(struct cleanup *cleanup)
 		run.level = (int)cf_integer(entry, "level", -1);
 		print_line("journal", path);
 		print_changes(&run);
-		if (undo(cleanup, &run))
+		if (!given.force && !given.dry_run && (double)time(NULL) - cf_journal_time(entry) > STALE_SECONDS) {
+			print_line("  skipped:", "it may predate deliberate changes; use --force, or delete the file");
+			cleanup->failed++;
+			cf_run_fini(&run);
+		} else if (undo(cleanup, &run)) {
 			unlink(path);
+		}
 	}
 	json_decref(journals);
+}
+
+/* A run in progress keeps creating topics, unless all of its cases are waiting. */
+static bool run_is_active(const struct cf_target *target)
+{
+	struct kt_err ignored = {0};
+	json_t *before = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored), *after, *name;
+	bool active = false;
+	size_t i;
+
+	poll(NULL, 0, json_array_size(before) ? WATCH_MS : 0);
+	after = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored);
+	json_array_foreach (after, i, name)
+		active |= !cf_contains(before, name);
+	json_decref(before);
+	json_decref(after);
+	return active;
 }
 
 static int clean(const struct cf_target *target)
 {
 	struct cleanup cleanup = {.target = target};
 
+	/* Twice, because the last requests of a killed run may still take effect. */
+	for (int seen = 0; !given.dry_run && !given.force && run_is_active(target);) {
+		if (++seen == 2) {
+			fputs(PROGRAM ": a run with this prefix is in progress; wait for it, or use --force\n", stderr);
+			return KT_EXIT_INCOMPLETE;
+		}
+	}
 	for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
 		remove_all(&cleanup, kind);
 	revert_journals(&cleanup);

@@ -426,9 +426,13 @@ static int replay_capture(const struct cf_setup *setup, const struct cf_input *i
 {
 	const char *bootstrap = given.bootstrap ? given.bootstrap : setup->profile.bootstrap;
 	struct kt_err err = {0};
-	int status = cf_replay_pcap(&input->bytes, bootstrap, &setup->profile.login, given.port, given.timeout_ms,
-				    &err);
+	const struct kc_login *login = given.target.command_config ? &setup->profile.login : NULL;
+	int status = KT_EXIT_USAGE;
 
+	if (login && setup->profile.cluster_wide != CF_CLAIMS_PRESENT)
+		kt_fail(&err, KT_EUSAGE, "a capture is sent unguarded, so --command-config needs --cluster-wide");
+	else
+		status = cf_replay_pcap(&input->bytes, bootstrap, login, given.port, given.timeout_ms, &err);
 	if (err.code && !err.file[0] && status == KT_EXIT_USAGE)
 		snprintf(err.file, sizeof err.file, "%s", file);
 	if (err.code)

@@ -296,9 +296,10 @@ static void warn_of_leftovers(const struct cf_target *target)
 	struct kt_err ignored = {0};
 	json_t *topics = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored), *journals = cf_journal_find(target);
 
-	if (json_array_size(topics) || json_object_size(journals))
-		fprintf(stderr, PROGRAM ": warning: other runs have left topics (%zu) or cluster-wide changes (%zu); "
-			"see `conformance cleanup --dry-run`\n", json_array_size(topics), json_object_size(journals));
+	if (json_array_size(topics) || json_array_size(journals))
+		fprintf(stderr, PROGRAM ": warning: other runs have left topics (%zu) or cluster-wide changes (%zu), "
+			"or are still running; see `conformance cleanup --dry-run`\n",
+			json_array_size(topics), json_array_size(journals));
 	json_decref(topics);
 	json_decref(journals);
 }

@@ -61,7 +61,8 @@ static int fit_profile(struct cf_setup *setup, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--replication-factor %d exceeds the number of brokers, %d",
 			       setup->profile.replication_factor, setup->target.brokers);
 	cf_path(dir, sizeof dir, "%s/profiles", setup->suite.data.dir);
-	cf_profile_adopt_release(&setup->profile, dir, setup->target.max_level);
+	if (!setup->profile.doc.root)
+		cf_profile_adopt_release(&setup->profile, dir, setup->target.max_level);
 	return 0;
 }
 
@@ -86,7 +87,7 @@ void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program)
 {
 	if (setup->target.cluster_wide || setup->profile.cluster_wide == CF_CLAIMS_ABSENT)
 		return;
-	setup->target.cluster_wide = true;
+	setup->target.cluster_wide = setup->target.own_names_only = true;
 	fprintf(stderr, "%s: warning: only cluster-wide cases are selected, which implies --cluster-wide; they can "
 		"affect other users of the cluster\n", program);
 }
@@ -114,9 +115,13 @@ void cf_catch_signals(void)
 
 void cf_setup_begin(struct cf_setup *setup, const char *program)
 {
+	struct kt_err err = {0};
+
 	cf_catch_signals();
 	setup->target.journaled = true;
-	cf_calibrate(&setup->target);
+	if (cf_calibrate(&setup->target, &err))
+		fprintf(stderr, "%s: warning: the topic defaults are unknown, so unusual ones can fail cases: %s\n",
+			program, err.text);
 	if (setup->target.keeps_topics)
 		fprintf(stderr, "%s: warning: topics cannot be deleted, so every topic of this run stays (%s*)\n",
 			program, setup->profile.topicPrefix);

@@ -172,13 +172,16 @@ static void put_untested(FILE *out, json_t *result)
 
 static void put_target(FILE *out, json_t *result, size_t r)
 {
-	json_t *target = json_object_get(result, "target");
+	json_t *target = json_object_get(result, "target"), *remarks = cf_remarks(result);
 	char text[64];
 
 	put(out, "<section class=\"target\"><h2>", cf_text(target, "name"), "</h2>");
 	put_harms(out, result, r);
 	if (*cf_text(result, "note"))
 		put(out, "<p class=\"note\">", cf_text(result, "note"), "</p>");
+	for (size_t i = 0; i < json_array_size(remarks); i++)
+		put(out, "<p>", json_string_value(json_array_get(remarks, i)), "</p>");
+	json_decref(remarks);
 	put_counts(out, result);
 	fputs("<div class=\"overview\">", out);
 	put_family_counts(out, result);

@@ -141,3 +141,35 @@ json_t *cf_untested(json_t *result)
 	json_decref(reasons);
 	return list;
 }
+
+/* Summarizes the rows that have `member` by their number and the first one's `text`. */
+static void add_remark(json_t *remarks, json_t *result, const char *member, const char *text, const char *title)
+{
+	json_t *first = NULL, *row;
+	size_t count = 0, i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		if (json_object_get(row, member) && count++ == 0)
+			first = row;
+	if (count == 1)
+		json_array_append_new(remarks,
+				      json_sprintf("%s %s: %s", title, cf_text(first, "id"), cf_text(first, text)));
+	else if (count > 1)
+		json_array_append_new(remarks, json_sprintf("%s %s and %zu more: %s", title, cf_text(first, "id"),
+							    count - 1, cf_text(first, text)));
+}
+
+json_t *cf_remarks(json_t *result)
+{
+	json_t *remarks = json_array(), *target = json_object_get(result, "target");
+
+	if (*cf_text(target, "releaseProfile"))
+		json_array_append_new(remarks, json_sprintf("known differences of this Kafka release: %s",
+							    cf_text(target, "releaseProfile")));
+	add_remark(remarks, result, "retriedAfter", "retriedAfter", "repeated after a retriable error:");
+	add_remark(remarks, result, "leftBehind", "leftBehind", "left behind by");
+	add_remark(remarks, result, "unrestored", "leftBehind", "THE CLUSTER IS STILL CHANGED by");
+	if (cf_flag(target, "keepsTopics"))
+		json_array_append_new(remarks, json_string("left behind: all topics, because they cannot be deleted"));
+	return remarks;
+}

@@ -18,5 +18,7 @@ extern const char *const cf_family_columns[];
 json_t *cf_count_by_family(json_t *result);
 /* Returns a new array of {"verdict", "reason", "count"}, the most frequent first. */
 json_t *cf_untested(json_t *result);
+/* Returns a new array of sentences about retries, leftovers and automatically expected failures. */
+json_t *cf_remarks(json_t *result);
 
 #endif

@@ -3,8 +3,8 @@
 #include "conformance/report/overview.h"
 #include "lib/text/table.h"
 
-/* Rows of each kind that the summary repeats. */
-enum { EXAMPLES = 3, WORST = 8 };
+/* Failures that the summary repeats. */
+enum { WORST = 8 };
 
 static const char *const colors[CF_NVERDICTS] = {
 	[CF_PASS] = "32", [CF_PASS_LENIENT] = "33", [CF_FAIL] = "1;31", [CF_XFAIL] = "36", [CF_XPASS] = "1;35",
@@ -104,21 +104,13 @@ static void print_worst(FILE *out, json_t *result, bool color)
 		fprintf(out, "and %zu more\n", count - WORST);
 }
 
-static void print_left_behind(FILE *out, json_t *result)
+static void print_remarks(FILE *out, json_t *result)
 {
-	size_t count = 0, i;
-	json_t *row;
+	json_t *remarks = cf_remarks(result);
 
-	json_array_foreach(json_object_get(result, "cases"), i, row) {
-		if (!*cf_text(row, "leftBehind") || count++ >= EXAMPLES)
-			continue;
-		put(out, "left behind by ", cf_text(row, "id"), ": ");
-		put(out, "", cf_text(row, "leftBehind"), "\n");
-	}
-	if (count > EXAMPLES)
-		fprintf(out, "%zu more cases left something behind; see `conformance cleanup`\n", count - EXAMPLES);
-	if (cf_flag(json_object_get(result, "target"), "keepsTopics"))
-		fputs("left behind: every topic of this run, because topics cannot be deleted\n", out);
+	for (size_t i = 0; i < json_array_size(remarks); i++)
+		put(out, "", json_string_value(json_array_get(remarks, i)), "\n");
+	json_decref(remarks);
 }
 
 void cf_text_summary(FILE *out, json_t *result, bool color)
@@ -137,8 +129,6 @@ void cf_text_summary(FILE *out, json_t *result, bool color)
 	put(out, ", seed ", cf_text(result, "seed"), "\n");
 	if (*cf_text(target, "note"))
 		put(out, "", cf_text(target, "note"), "\n");
-	if (*cf_text(target, "releaseProfile"))
-		put(out, "known differences of this Kafka release: ", cf_text(target, "releaseProfile"), "\n");
 	if (*note)
 		put(out, "", note, "\n");
 	fputc('\n', out);
@@ -147,5 +137,5 @@ void cf_text_summary(FILE *out, json_t *result, bool color)
 	print_families(out, result);
 	print_untested(out, result);
 	print_worst(out, result, color);
-	print_left_behind(out, result);
+	print_remarks(out, result);
 }

@@ -46,7 +46,7 @@ static bool accepts(struct cf_link *link, const char *topic, const char *name, c
 	return accepted;
 }
 
-/* If an ACL hides the defaults, every value that the broker accepts is pinned. */
+/* If the defaults cannot be read, every value that the broker accepts is pinned. */
 static void choose_pins(struct cf_target *target, struct cf_link *link, const char *topic, bool hidden)
 {
 	target->pins = json_object();
@@ -59,18 +59,48 @@ static void choose_pins(struct cf_target *target, struct cf_link *link, const ch
 	}
 }
 
-static void read_defaults(struct cf_target *target, const char *topic)
+static json_t *describe(struct cf_link *link, const char *topic, struct kt_err *err)
 {
-	struct cf_link link = cf_target_broker(target);
-	struct kt_err err = {0};
 	json_t *response;
 
-	cf_link_call(&link, KW_API_DescribeConfigs, CF_LATEST,
+	cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
 		     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_TOPIC, "resourceName",
 			       topic, "configurationKeys"),
-		     &response, &err);
-	cf_target_add_settings(target, response);
-	choose_pins(target, &link, topic, cf_find_error(response, cf_is_denial) != 0);
+		     &response, err);
+	return response;
+}
+
+/* Tries the flag on the scratch topic before it is trusted with broker configs and features. */
+static bool ignores_validate_only(struct cf_link *link, const char *topic)
+{
+	static const char marker[] = "987654321";
+	struct kt_err err = {0};
+	json_t *response;
+	bool applied;
+
+	if (cf_link_call(link, KW_API_IncrementalAlterConfigs, CF_LATEST,
+			 json_pack("{s:[{s:i, s:s, s:[{s:s, s:s}]}], s:b}", "resources", "resourceType",
+				   CF_CONFIG_TOPIC, "resourceName", topic, "configs", "name", "retention.ms", "value",
+				   marker, "validateOnly", 1),
+			 &response, &err))
+		return false;
+	json_decref(response);
+	response = describe(link, topic, &err);
+	applied = strcmp(cf_text(cf_at(response, "results[0].configs[name=retention.ms]"), "value"), marker) == 0;
+	json_decref(response);
+	return applied;
+}
+
+static void read_defaults(struct cf_target *target, const char *topic, struct kt_err *err)
+{
+	struct cf_link link = cf_target_broker(target);
+	json_t *response = describe(&link, topic, err);
+
+	if (response) {
+		cf_target_add_settings(target, response);
+		choose_pins(target, &link, topic, cf_error_code(cf_at(response, "results[0]")) != KW_ERR_NONE);
+		target->ignores_validate_only = !target->cluster_wide && ignores_validate_only(&link, topic);
+	}
 	json_decref(response);
 	cf_link_close(&link);
 }
@@ -84,19 +114,33 @@ static bool cannot_delete(const struct cf_target *target, const char *failure)
 	       strstr(failure, kw_error_name(KW_ERR_TOPIC_AUTHORIZATION_FAILED));
 }
 
-void cf_calibrate(struct cf_target *target)
+static int calibrate_once(struct cf_target *target, struct kt_err *err)
 {
 	char name[CF_RUN_NAME_SIZE], failure[500] = "";
-	struct kt_err err = {0};
+	const char *topic;
 	struct cf_run run;
 
 	cf_run_name_new(name);
 	cf_run_init(&run, target, name, 0);
-	if (cf_topic_create(&run, cf_text(run.vars, "run"), NULL, NULL, &err) == 0)
-		read_defaults(target, cf_text(run.vars, "run"));
+	topic = cf_text(run.vars, "run");
+	if (cf_topic_create(&run, topic, NULL, NULL, err) == 0) {
+		read_defaults(target, topic, err);
+		json_array_append_new(run.topics, json_sprintf("%s-pin", topic));
+	} else if (err->code == KT_ETIMEOUT) {
+		cf_append_unique(run.topics, json_string(topic));
+	}
 	cf_run_undo(&run, failure, sizeof failure);
 	target->keeps_topics = *failure && cannot_delete(target, failure);
-	if (!*failure && !err.code)
+	if (!*failure && !err->code)
 		json_object_set_new(target->settings, "delete.topic.enable", json_string("true"));
 	cf_run_fini(&run);
+	return err->code;
+}
+
+int cf_calibrate(struct cf_target *target, struct kt_err *err)
+{
+	if (calibrate_once(target, err) != KT_ETIMEOUT && err->code != KT_ECLOSED)
+		return err->code;
+	kt_err_init(err);
+	return calibrate_once(target, err);
 }

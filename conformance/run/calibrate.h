@@ -7,8 +7,7 @@
 
 #include "conformance/target/target.h"
 
-/* Sets target->pins and target->keeps_topics, and adds the topic defaults to target->settings. Failures are left for
- * the sanity case to report. */
-void cf_calibrate(struct cf_target *target);
+/* Sets pins, keeps_topics and ignores_validate_only, and adds the topic defaults to target->settings. */
+int cf_calibrate(struct cf_target *target, struct kt_err *err);
 
 #endif

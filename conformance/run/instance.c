@@ -252,7 +252,7 @@ static void set_variables(struct cf_run *run)
 	json_decref(names);
 }
 
-/* *transient: a step that did not pass met a retriable error or a quota. */
+/* *transient: the step that decided the verdict met a retriable error or a quota. */
 static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *transient)
 {
 	const struct cf_steps *steps = &run->instance->cas->steps;
@@ -263,7 +263,8 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 
 		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
 			return j;
-		*transient |= j.verdict != CF_PASS && (run->obstacles.retriable || run->obstacles.throttled);
+		if (j.verdict > whole.verdict)
+			*transient = run->obstacles.retriable || run->obstacles.throttled;
 		if (j.verdict > CF_PASS_LENIENT) {
 			snprintf(whole.reason, sizeof whole.reason, "step %zu %s: %.900s", i + 1,
 				 steps->v[i].verb->name, j.reason);
@@ -294,8 +295,10 @@ static void run_cleanup(struct cf_run *run, json_t *result)
 	json_decref(rows);
 	cf_run_undo(run, note, sizeof note);
 	/* A case that was denied access has not created what it is now denied to delete. */
-	if (note[0] && !(denied && strstr(note, "_AUTHORIZATION_FAILED")))
+	if (run->unrestored || (note[0] && !(denied && strstr(note, "_AUTHORIZATION_FAILED"))))
 		json_object_set_new(result, "leftBehind", cf_clean_json(note));
+	if (run->unrestored)
+		json_object_set_new(result, "unrestored", json_true());
 }
 
 static uint64_t hash(const char *s)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "lib/text/file.h"
@@ -36,6 +37,19 @@ static bool append(struct cf_run *run, json_t *entry)
 	       fflush(run->journal) == 0;
 }
 
+static double seconds_now(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+}
+
+double cf_journal_time(json_t *entry)
+{
+	return json_number_value(json_object_get(entry, "time"));
+}
+
 void cf_journal_save(struct cf_run *run, json_t *pending)
 {
 	static atomic_flag warned = ATOMIC_FLAG_INIT;
@@ -47,6 +61,8 @@ void cf_journal_save(struct cf_run *run, json_t *pending)
 	entry = json_pack("{s:s, s:s, s:i, s:o, s:O, s:i}", "clusterId", target->cluster_id, "host", target->host,
 			  "port", target->port, "brokers", json_copy(run->brokers), "configs", run->configs, "level",
 			  run->level);
+	json_object_set_new(entry, "prefix", json_string(target->profile->topicPrefix));
+	json_object_set_new(entry, "time", json_real(seconds_now()));
 	if (pending)
 		cf_append_unique(json_object_get(entry, "brokers"), json_incref(pending));
 	if (!append(run, entry) && !atomic_flag_test_and_set(&warned))
@@ -98,7 +114,7 @@ static bool is_of_cluster(json_t *entry, const struct cf_target *target)
 
 json_t *cf_journal_find(const struct cf_target *target)
 {
-	json_t *found = json_object();
+	json_t *found = json_array();
 	struct cf_files files = {0};
 	struct kt_err ignored = {0};
 	char dir[PATH_MAX];
@@ -107,9 +123,14 @@ json_t *cf_journal_find(const struct cf_target *target)
 		cf_files_find(&files, dir, &ignored);
 	for (size_t i = 0; i < files.n; i++) {
 		json_t *entry = read_abandoned(files.v[i]);
+		size_t at = 0;
 
-		if (is_of_cluster(entry, target))
-			json_object_set_nocheck(found, files.v[i], entry);
+		while (at < json_array_size(found) &&
+		       cf_journal_time(json_array_get(found, at)) > cf_journal_time(entry))
+			at++;
+		json_object_set_new(entry, "file", json_string_nocheck(files.v[i]));
+		if (is_of_cluster(entry, target) && strcmp(cf_text(entry, "prefix"), target->profile->topicPrefix) == 0)
+			json_array_insert(found, at, entry);
 		json_decref(entry);
 	}
 	cf_files_fini(&files);

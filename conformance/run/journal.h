@@ -12,7 +12,10 @@
 void cf_journal_save(struct cf_run *run, json_t *pending);
 /* Closes the journal, and removes it if everything was undone. */
 void cf_journal_close(struct cf_run *run, bool undone);
-/* Returns file -> {"brokers", "configs", "level"} for this cluster's journals that no running case holds. */
+/* The time of an entry, in seconds since 1970. */
+double cf_journal_time(json_t *entry);
+/* Returns the journals of this cluster and prefix that no running case holds, newest first, as an array of
+ * {"file", "brokers", "configs", "level"}. */
 json_t *cf_journal_find(const struct cf_target *target);
 
 #endif

@@ -134,12 +134,13 @@ static json_t *requirements_json(const struct cf_register *reg)
 void cf_result_finish(json_t *result, const struct cf_register *reg)
 {
 	int counts[CF_NVERDICTS], code;
-	json_t *object = json_object();
+	json_t *object = json_object(), *unrestored = cf_collect(result, "cases.unrestored");
 
 	cf_result_count(result, counts);
 	code = cf_exit_code(counts);
-	if (code == KT_EXIT_OK && json_is_true(json_object_get(result, "interrupted")))
+	if (code == KT_EXIT_OK && (cf_flag(result, "interrupted") || json_array_size(unrestored) > 0))
 		code = KT_EXIT_INCOMPLETE;
+	json_decref(unrestored);
 	for (int v = 0; v < CF_NVERDICTS; v++)
 		json_object_set_new(object, cf_verdict_word((enum cf_verdict)v), json_integer(counts[v]));
 	json_object_set_new(result, "counts", object);

@@ -23,7 +23,7 @@ struct cf_obstacles {
 	char limit[300];                 /* a broker limit that the request ran into */
 	const char *limited_field;       /* the response field that shows it; NULL if there was no limit */
 	int retriable;                   /* a retriable error code in the last response, or 0 */
-	bool throttled;                  /* the last response had a throttle time */
+	bool throttled;                  /* a quota rejected the last request or emptied its response */
 };
 
 struct cf_run {
@@ -44,6 +44,7 @@ struct cf_run {
 	json_t *violations;              /* invariant id -> the first exchange that broke it */
 	const struct cf_watcher *watcher;   /* of all links, or NULL */
 	struct cf_obstacles obstacles;
+	bool unrestored;                 /* undo could not revert a cluster-wide change */
 	FILE *journal;                   /* see journal.h; NULL until the case changes the cluster */
 	int64_t observed_from;           /* where in the observation channel the case begins, -1 = it does not look */
 	int level;                       /* of metadata.version before the case, -1 = it did not move it */

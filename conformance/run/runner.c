@@ -155,6 +155,12 @@ static void supervise(struct cf_runner *runner, struct work *work)
 	json_t *first = work->rows[0];
 	bool sanity = strcmp(cf_text(first, "family"), "sanity") == 0;
 
+	/* With the cases' connections closed, a broker that was only at its connection limit responds again. */
+	if (work->lost && cf_target_is_alive(runner->target)) {
+		work->lost = false;
+		memset(work->suspect, 0, work->next * sizeof *work->suspect);
+		report_rows(work);
+	}
 	if (work->lost) {
 		json_t *suspects = json_array();
 

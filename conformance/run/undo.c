@@ -176,13 +176,14 @@ static void release_each(struct cf_run *run, json_t *ids,
 	for (size_t i = 0; i < json_array_size(ids); i++) {
 		struct kt_err err = {0};
 
-		if (release(run, json_string_value(json_array_get(ids, i)), &err) && err.code != KT_EABSENT)
+		if (release(run, json_string_value(json_array_get(ids, i)), &err))
 			note_first(note, size, "%s", err.text);
 	}
 }
 
 void cf_run_undo(struct cf_run *run, char *note, size_t size)
 {
+	char own[500] = "";
 	const char *resource;
 	json_t *item;
 	size_t i;
@@ -196,11 +197,13 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 		if (cf_broker_configs_restore(run->target, resource, item, &err))
 			note_first(note, size, "%s", err.text);
 	}
-	release_each(run, run->transactions, cf_transaction_abort, note, size);
-	release_each(run, run->groups, cf_group_delete, note, size);
+	release_each(run, run->transactions, cf_transaction_abort, own, sizeof own);
+	release_each(run, run->groups, cf_group_delete, own, sizeof own);
 	json_array_foreach(run->topics, i, item)
 		if (!run->target->keeps_topics)
-			delete_topic(run, json_string_value(item), note, size);
+			delete_topic(run, json_string_value(item), own, sizeof own);
 	restore_level(run, note, size);   /* last: what the others had may be illegal there */
-	cf_journal_close(run, !note[0]);
+	run->unrestored = note[0];
+	cf_journal_close(run, !run->unrestored);
+	note_first(note, size, "%s", own);
 }

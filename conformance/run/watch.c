@@ -1,5 +1,6 @@
 #include "conformance/run/watch.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
@@ -14,7 +15,7 @@ static bool is_own(const struct cf_run *run, const char *name)
 {
 	const char *prefix = cf_text(run->vars, "run");
 
-	return strncmp(name, prefix, strlen(prefix)) == 0;
+	return strncmp(name, prefix, strlen(prefix)) == 0 && !isdigit((unsigned char)name[strlen(prefix)]);
 }
 
 static bool is_topic_name(const char *name)
@@ -63,7 +64,7 @@ static bool is_foreign(const struct cf_run *run, const struct cf_access *access)
 	case CF_TRANSACTIONAL_ID:
 		return *access->name && !is_own(run, access->name);
 	default:
-		return true;
+		return !run->target->cluster_wide;
 	}
 }
 
@@ -118,7 +119,9 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 {
 	struct cf_run *run = arg;
 
-	if (!run->target->cluster_wide)
+	if (run->target->ignores_validate_only)
+		json_object_del(link->request.body, "validateOnly");
+	if (!run->target->cluster_wide || run->target->own_names_only)
 		guard(run, link);
 	if (!*run->obstacles.blocked)
 		cf_broker_configs_save(run, &link->request);
@@ -224,7 +227,9 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 	struct cf_run *run = arg;
 
 	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
-	run->obstacles.throttled = cf_integer(response, "throttleTimeMs", 0) > 0;
+	run->obstacles.throttled = run->obstacles.retriable == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
+				   (link->request.api == KW_API_Fetch &&
+				    cf_integer(response, "throttleTimeMs", 0) > 0 && !cf_at(response, "responses[0]"));
 	check_limits(run, link->request.body, response);
 	if (denial)
 		describe_denial(run, &link->request, denial);

@@ -123,6 +123,22 @@ static struct cf_access config_access(int api, json_int_t type, const char *name
 	return access;
 }
 
+/* A downgrade can destroy metadata, so validateOnly is not trusted with one. */
+static bool is_harmless_validation(json_t *body)
+{
+	enum { SAFE_DOWNGRADE = 2, UNSAFE_DOWNGRADE = 3 };
+	json_t *update;
+	size_t i;
+
+	json_array_foreach (json_object_get(body, "featureUpdates"), i, update) {
+		json_int_t type = cf_integer(update, "upgradeType", 0);
+
+		if (type == SAFE_DOWNGRADE || type == UNSAFE_DOWNGRADE)
+			return false;
+	}
+	return cf_flag(body, "validateOnly");
+}
+
 void cf_request_access(int api, json_t *body, cf_access_fn *visit, void *arg)
 {
 	bool known = cf_api_is_read_only(api);
@@ -145,7 +161,7 @@ void cf_request_access(int api, json_t *body, cf_access_fn *visit, void *arg)
 		}
 	}
 	if (!known)
-		visit(arg, &(struct cf_access){api, CF_CLUSTER, "", "Alter", !cf_flag(body, "validateOnly")});
+		visit(arg, &(struct cf_access){api, CF_CLUSTER, "", "Alter", !is_harmless_validation(body)});
 }
 
 /* ---- cases ---- */

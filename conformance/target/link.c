@@ -61,7 +61,7 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 	int64_t deadline = kc_now_ms() + link->timeout;
 
 	if (link->conn && kc_fate(link->conn) == KC_OPEN)
-		return 0;
+		return renew_session(link, err);
 	cf_link_close(link);
 	if (kc_connect(link->host, link->port, CLIENT_ID, deadline, &link->conn, err))
 		return err->code;

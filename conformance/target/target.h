@@ -26,6 +26,8 @@ struct cf_target {
 	char observations[512];          /* file of the observation channel, or "" */
 	struct cf_ability can[CF_NCAPABILITIES];
 	bool cluster_wide;               /* cases may change more than their own topics, groups and transactions */
+	bool own_names_only;             /* even so, the topics, groups and transactions of others are protected */
+	bool ignores_validate_only;      /* it applied a request that was only to be validated */
 	bool journaled;                  /* cluster-wide changes are written to the undo journal */
 	bool keeps_topics;               /* topics cannot be deleted */
 	bool settings_denied;            /* an ACL hides the broker's configs */

@@ -53,6 +53,11 @@ raw() { printf '{"raw": {"hex": "%s", "size": true}, "expect": {}}' "$1"; }
 blocked 'DeleteGroups on Group g' "$(raw '002a 0000 00000001 ffff 00000001 0001 67')"
 blocked 'UnregisterBroker on Cluster' "$(raw '0040 0000 00000001 ffff 00 00000002 00')"
 blocked 'an undecodable request' "$(raw '0014 0001 00000001 ffff 00000001')"
+write_case "$(send DeleteTopics 5 '{"topicNames": ["kassay-orders"]}')"
+jq '.exclusive = true' "$dir/data/cases/configs/own.json" >"$dir/exclusive.json"
+rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
+expect 4 'an implied --cluster-wide still guards topics' "$c" replay -b "$bootstrap" "$dir/exclusive.json"
+rules
 check 'the foreign topic is still there' curl -fs "$control/v1/partitions/kassay-orders/0"
 
 verification=(--profile "$dir/shared.json" --only transactions.produce.unverified)
@@ -138,7 +143,9 @@ says 'warning: other runs have left topics \(1\) or cluster-wide changes \(1\)'
 rules '{"match": {"api": "IncrementalAlterConfigs", "times": 1}, "action": {"error": "INVALID_CONFIG"}}'
 expect 4 'a cleanup that is rejected' cleanup
 says 'log.cleaner.backoff.ms of broker "" cannot be restored: INVALID_CONFIG'
-expect 0 'can be repeated' cleanup
+sed -i 's/"time":[0-9.]*/"time":1/' "$XDG_STATE_HOME"/kassay/undo/*
+expect 4 'an old journal is not applied' cleanup
+expect 0 'unless forced' cleanup --force
 says '^broker +[0-9]+$'
 config_is "cleanup restores the operator's value" 777
 check 'and spares other topics under the prefix' curl -fs "$control/v1/partitions/kassay-orders/0"
@@ -155,4 +162,8 @@ start --port 0 --mutant api.log-start-missing || exit 1
 expect 1 'a violated invariant' run --only 'sanity.*'
 says '^fail +invariants.watermarks  Fetch: logStartOffset -1, .* \(in 2 cases, first sanity.target\)$'
 expect 0 'can be skipped' run --only 'sanity.*' --skip invariants.watermarks
+
+start --port 0 --mutant configs.validate-only-applies || exit 1
+expect 0 'a broker that ignores validateOnly' run --profile "$dir/shared.json" --only configs.broker.validate-only
+says 'blocked IncrementalAlterConfigs on Cluster'
 finish
