@@ -168,7 +168,7 @@ static int check_two(const struct lg_cost_spec *spec, struct kt_err *err)
 {
 	if (!given.a || !given.b)
 		return kt_fail(err, KT_EUSAGE, "--a and --b belong together");
-	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0 || given.control || given.pid ||
+	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0 || given.pid ||
 	    spec->b.mode || spec->b.options)
 		return kt_fail(err, KT_EUSAGE, "two brokers are compared as they are: no --switch, no "
 			       "--bootstrap-server, and no \"b\" or \"doses\" in the scenario");

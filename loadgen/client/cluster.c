@@ -28,6 +28,32 @@ static int take_login(struct lg_plan *plan, struct kt_err *err)
 	return rc < 0 ? rc : kc_login_check(&plan->login, err);
 }
 
+/* Our own login has worked by now. librdkafka would report a failure of its own only as a timeout. */
+static int check_login(const struct kc_login *login, rd_kafka_t *rk, struct kt_err *err)
+{
+	enum { SCRAM_FIXED = 0x02060100, ATTEMPT_MS = 500 };
+	bool scram = login->mechanism == KC_SCRAM_SHA_256 || login->mechanism == KC_SCRAM_SHA_512;
+	const char *hint = scram && rd_kafka_version() < SCRAM_FIXED ?
+			   " (SCRAM with Kafka 4 needs librdkafka 2.6.1 or later)" : "";
+	int64_t deadline = lg_now() + CALL_MS * LG_MS;
+	rd_kafka_queue_t *queue = rd_kafka_queue_get_main(rk);
+	const struct rd_kafka_metadata *metadata = NULL;
+	rd_kafka_event_t *event;
+	int rc = 0;
+
+	while (rc == 0 && lg_now() < deadline && rd_kafka_metadata(rk, 0, NULL, &metadata, ATTEMPT_MS)) {
+		for (; (event = rd_kafka_queue_poll(queue, 0)); rd_kafka_event_destroy(event))
+			if (rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__AUTHENTICATION ||
+			    rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__SSL)
+				rc = kt_fail(err, KT_EPEER, "the settings work, but not in librdkafka %s%s: %s",
+					     rd_kafka_version_str(), hint, rd_kafka_event_error_string(event));
+	}
+	if (metadata)
+		rd_kafka_metadata_destroy(metadata);
+	rd_kafka_queue_destroy(queue);
+	return rc;
+}
+
 int lg_cluster_open(struct lg_plan *plan, rd_kafka_t **rk, struct kt_err *err)
 {
 	rd_kafka_conf_t *conf;
@@ -40,8 +66,12 @@ int lg_cluster_open(struct lg_plan *plan, rd_kafka_t **rk, struct kt_err *err)
 	if (rc)
 		return rc;
 	conf = lg_rd_conf(plan, NULL, err);
+	if (conf)
+		rd_kafka_conf_set_events(conf, RD_KAFKA_EVENT_ERROR);
 	/* a producer would have the broker create what it asks about */
 	*rk = conf ? lg_rd_new(RD_KAFKA_CONSUMER, conf, err) : NULL;
+	if (*rk && (plan->login.sasl || plan->login.tls))
+		return check_login(&plan->login, *rk, err);
 	return *rk ? 0 : err->code;
 }
 

@@ -225,7 +225,7 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
 		cost->verdict = LG_COST_FAIL;
 		cost->why = "at full speed, the time per request grows by more than the margin";
-	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin && one->wall.share.low > 0) {
+	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = "CPU is within the margin, but the time per request at full speed may not be";
 	}
@@ -236,11 +236,11 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (ruler->sides[LG_B].threads.n > 0)
 		json_array_append_new(cost->notes, json_sprintf("B's CPU includes the threads that it started (%d)",
 								ruler->sides[LG_B].threads.n));
-	if (cost->warming)
-		json_array_append_new(cost->notes, json_string("A was still getting cheaper: raise --warm-up"));
-	if (cost->warming && cost->verdict == LG_COST_PASS) {
+	if (cost->verdict == LG_COST_FAIL && !*cost->why)
+		cost->why = "this margin is exceeded";
+	if (cost->verdict == LG_COST_PASS && cost->doubt) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "a cold broker makes the overhead look smaller";
+		cost->why = cost->doubt;
 	}
 	if (!ruler->blocks[0].throttled && !ruler->blocks[1].throttled)
 		return;
@@ -258,9 +258,17 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 		judge_line(cost);
 	} else if (spec->ndoses == 0 && compare(&pair, &cost->v[0], err) == 0) {
 		cost->n = 1;
+		if (lg_ruler_has_late_threads(ruler))
+			lg_cost_doubt(cost, "threads that began after the first window used CPU: raise --window");
 		lg_cost_judge(spec, cost);
 	}
 	add_notes(ruler, cost);
+}
+
+void lg_cost_doubt(struct lg_cost *cost, const char *why)
+{
+	cost->doubt = why;
+	json_array_append_new(cost->notes, json_string(why));
 }
 
 void lg_cost_fini(struct lg_cost *cost)

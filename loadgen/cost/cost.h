@@ -79,11 +79,13 @@ struct lg_cost {
 	const char *why;
 	struct lg_line line;         /* of doses */
 	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it, or the CPU clock does not go on */
-	bool warming;                /* A was still getting cheaper */
+	const char *doubt;           /* the last reason why there can be no pass, or NULL */
 	json_t *notes;               /* array of strings */
 	json_t *details;             /* under load: further members of the result */
 };
 
+/* Adds a note, a string constant, that rules out a pass. */
+void lg_cost_doubt(struct lg_cost *cost, const char *why);
 void lg_cost_fini(struct lg_cost *cost);
 
 /* Measures. KT_ENET, KT_ETIMEOUT, KT_EPEER (a request or switch was refused), KT_EUSAGE (the topic has records, too),

@@ -82,6 +82,12 @@ double lg_ruler_deferred(struct lg_ruler *ruler, int which)
 	return outside - idle > idle_error * idle ? (outside - idle) / (double)side->used.requests : 0;
 }
 
+bool lg_ruler_has_late_threads(struct lg_ruler *ruler)
+{
+	lg_threads_keep_new(&ruler->known);
+	return lg_threads_cpu(&ruler->known) > ruler->sides[LG_B].used.cpu / 100;
+}
+
 /* ---- a window ---- */
 
 static const char *mode_of(const struct lg_in_force *state)
@@ -220,6 +226,9 @@ static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	lg_ruler_measure(ruler, which, &first, err);
 	lg_threads_keep_new(&threads);
 	side->threads = threads;
+	lg_threads_list(&ruler->known, ruler->pid);
+	if (which == LG_A && !err->code)
+		ruler->baseline = first.cpu / (double)first.requests;
 	return err->code;
 }
 

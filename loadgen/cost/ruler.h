@@ -36,6 +36,8 @@ struct lg_ruler {
 	bool queued;                   /* one of those that are compared is: observers are waited for */
 	int64_t dropped;               /* exchanges that found a queue full at maximum throughput */
 	int64_t reset_at;
+	struct lg_threads known;       /* all threads, once both variants exist */
+	double baseline;               /* A's CPU per request before B existed */
 };
 
 /* lg_ruler_close() is to be called whatever the outcome. spec and target outlive it. */
@@ -50,6 +52,8 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err);
 /* After the last window: the CPU time per request that a side's threads put off until its windows were over, in ns. */
 double lg_ruler_deferred(struct lg_ruler *ruler, int which);
+/* Once, in the end: did threads that belong to neither side start later, and use more than 1 % of the CPU? */
+bool lg_ruler_has_late_threads(struct lg_ruler *ruler);
 /* Deletes what was written so far. */
 int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err);
 /* Puts back what was in force, and deletes what was written. err may have an error already; what cannot be put back is

@@ -262,6 +262,8 @@ static json_t *latency_json(const struct experiment *experiment, int role, struc
 		json_array_append_new(experiment->cost->notes,
 				      json_sprintf("%c reached only %.0f requests/s; its latency grows with the window",
 						   "AB"[role], rate));
+	if (rate < 0.9 * experiment->ruler->spec->rate)
+		experiment->cost->doubt = "the rate was not reached";
 	json = lg_hist_json(&sum);
 	kh_fini(&sum);
 	return json;
@@ -299,9 +301,12 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (warm_up(&experiment, err) == 0 && run_paced(&experiment, err) == 0 &&
 	    run_saturated(&experiment, err) == 0) {
-		cost->warming = is_warming(&experiment);
 		cost->details = details_json(&experiment, err);
 		compare_all(&experiment, &cost->v[0], err);
+		if (is_warming(&experiment))
+			lg_cost_doubt(cost, "A was still getting cheaper: raise --warm-up");
+		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
+			lg_cost_doubt(cost, "A used less CPU before B existed: B's work may fall into A's windows");
 	}
 	if (isatty(STDERR_FILENO))
 		fputs("\r\033[K", stderr);

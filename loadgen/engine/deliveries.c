@@ -76,7 +76,7 @@ static void settle(struct lg_deliveries *deliveries, const rd_kafka_message_t *m
 	struct lg_delivery *delivery = (struct lg_delivery *)(index - *index - offsetof(struct lg_delivery, index));
 	struct lg_load *load = deliveries->load;
 	struct lg_span span = delivery->span;
-	bool expected, has_offset = load->phase->acks != 0 && message->offset >= 0;
+	bool expected, has_offset = load->phase->acks != 0 && (message->offset >= 0 || !load->idempotent);
 	enum lg_fate fate = fate_of(load, delivery, message, &expected);
 	/* A fatal error purges the queue, and is reported once, by the engine. */
 	bool purged = is_purge(message->err) && rd_kafka_fatal_error(deliveries->rk, NULL, 0);

@@ -48,6 +48,7 @@ static void read_guarantee(struct lg_load *load, const rd_kafka_conf_t *conf)
 	bool idempotent = conf_is(conf, "enable.idempotence", "true") || load->phase->transaction > 0;
 	bool no_retry = conf_is(conf, "message.send.max.retries", "0");
 
+	load->idempotent = idempotent;
 	load->guarantee.kept = load->phase->acks != 0;
 	load->guarantee.once = idempotent || no_retry;
 	load->guarantee.ordered = idempotent || no_retry || conf_is(conf, "max.in.flight", "1");

@@ -88,8 +88,8 @@ static void drop_lane(struct wire *wire, struct lg_lane *lane, bool expected, co
 {
 	struct flights *flights = flights_of(wire, lane);
 
-	/* what was in flight may still arrive behind what comes next */
-	if (flights->ring.n > 0)
+	/* what counts as acknowledged may still arrive behind what comes next */
+	if (wire->load->phase->acks == 0 && !expected)
 		wire->load->guarantee.ordered = false;
 	for (; flights->ring.n > 0; lg_ring_drop(&flights->ring))
 		lg_parcel_give_up(oldest(flights), wire->load, expected, why);

@@ -114,6 +114,7 @@ static void set_trouble(struct lg_reader *reader, struct lg_reader_partition *pa
 	if (!partition->trouble[0])
 		snprintf(partition->trouble, sizeof partition->trouble, "%s", text);
 	kt_clean(partition->trouble);
+	partition->given_up = partition->out_of_range || partition->bad_batches;
 	pthread_mutex_unlock(&reader->lock);
 }
 
@@ -331,9 +332,11 @@ static bool all_finished(struct lg_reader *reader, bool *trouble)
 	pthread_mutex_lock(&reader->lock);
 	for (size_t i = 0; i < lg_reader_count(reader); i++) {
 		const struct lg_reader_partition *partition = lg_reader_at(reader, i);
+		/* During a run, librdkafka recovers from the other errors by itself. */
+		bool stuck = partition->trouble[0] && (!reader->ledger_of || partition->given_up);
 
-		all = all && partition->finished;
-		*trouble = *trouble || partition->trouble[0];
+		all = all && (partition->finished || stuck);
+		*trouble = *trouble || (stuck && !partition->finished);
 	}
 	pthread_mutex_unlock(&reader->lock);
 	return all;
@@ -345,12 +348,12 @@ bool lg_reader_wait(struct lg_reader *reader, int idle_ms, bool stoppable)
 
 	atomic_store(&reader->advanced, lg_now());
 	while (!all_finished(reader, &trouble)) {
-		if (trouble || (stoppable && lg_stopped()) ||
+		if ((stoppable && lg_stopped()) ||
 		    lg_now() - atomic_load(&reader->advanced) > idle_ms * LG_MS)
 			return false;
 		lg_pause(5 * LG_MS);
 	}
-	return true;
+	return !trouble;
 }
 
 void lg_reader_stop(struct lg_reader *reader)

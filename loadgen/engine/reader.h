@@ -21,7 +21,7 @@ struct lg_reader_partition {
 	int64_t records, bytes;           /* bytes of keys and values */
 	int64_t foreign;                  /* records that are not of this run */
 	int64_t corrupt, stray;           /* stray: corrupt ones that no ledger has been told of */
-	bool finished;
+	bool finished, given_up;
 	int64_t bad_batches;              /* 1 once a batch failed its CRC check */
 	int64_t last_record;              /* offset after the last record that was read */
 	bool out_of_range;                /* its trouble: the broker has nothing at the offset */

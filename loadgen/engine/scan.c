@@ -224,7 +224,7 @@ static int scan_to_end(struct scanner *scanner, struct kt_err *err)
 {
 	struct lg_scan *scan = scanner->scan;
 	bool stopped = lg_stopped();
-	int64_t patience = stopped ? STOPPED_PATIENCE : (int64_t)(scan->plan->verify_timeout * 1e9), moved = lg_now();
+	int64_t patience = stopped ? MIN(scan->patience, STOPPED_PATIENCE) : scan->patience, moved = lg_now();
 
 	while (!scanner->located || scan->position < scan->log_end) {
 		struct kt_err why = {0};
@@ -234,7 +234,9 @@ static int scan_to_end(struct scanner *scanner, struct kt_err *err)
 		if (lg_stopped() && !stopped)
 			return kt_fail(err, KT_ETIMEOUT, "the verification was stopped");
 		/* A broker that has just started may not know all topics yet. */
-		if (scanner->missing_since && (scan->missing || lg_now() - scanner->missing_since > patience / 3)) {
+		if (scanner->missing_since &&
+		    (scan->missing ||
+		     lg_now() - scanner->missing_since > (int64_t)(scan->plan->verify_timeout * 1e9) / 3)) {
 			scan->log_start = scan->log_end = scan->position = 0;
 			scan->missing = true;
 			return 0;

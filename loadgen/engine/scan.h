@@ -15,8 +15,9 @@ struct lg_scan {
 	int64_t from;	      /* reading starts here, or at the log start if this is outside the log */
 	int64_t expected_end; /* the high watermark gets `grace` ns to reach this */
 	int64_t grace;
-	bool committed; /* read_committed: skip the transactions that the broker lists as aborted */
-	bool follow;	/* also read what is appended during the scan */
+	int64_t patience; /* ns without progress after which the scan fails */
+	bool committed;	  /* read_committed: skip the transactions that the broker lists as aborted */
+	bool follow;	  /* also read what is appended during the scan */
 	void *arg;
 	/* Returns 0 or KT_ENOMEM. */
 	int (*record)(void *arg, int64_t offset, const struct kw_batch *batch, const struct kw_record *record);
@@ -29,8 +30,7 @@ struct lg_scan {
 	bool missing;  /* the cluster no longer has the partition; preset it to skip the wait for that verdict */
 };
 
-/* *cluster is opened on demand and reused by later scans; the caller frees it. Fails when the scan makes no progress
- * for the plan's verify_timeout, or is interrupted. */
+/* *cluster is opened on demand and reused by later scans; the caller frees it. */
 int lg_scan(struct lg_scan *scan, struct kc_cluster **cluster, struct kt_err *err);
 
 #endif

@@ -22,6 +22,9 @@ struct page {
 	int64_t n, cap;
 	int64_t transaction;        /* first entry of the open transaction */
 	struct lg_extents extents;
+	struct lg_extents live;     /* where the live reader first saw each record */
+	int64_t live_from, live_to, inconsistent;
+	struct lg_extents in_doubt; /* transactions of unknown outcome; `second` numbers them */
 	struct pass passes[LG_NPASSES];
 	int64_t expired, compacted;
 };
@@ -29,6 +32,7 @@ struct page {
 struct lg_ledger {
 	int32_t npartitions;
 	struct page *pages;
+	uint32_t in_doubt;
 };
 
 const char *lg_fate_name(enum lg_fate fate)
@@ -119,6 +123,8 @@ void lg_ledger_free(struct lg_ledger *ledger)
 		pthread_mutex_destroy(&ledger->pages[i].lock);
 		free(ledger->pages[i].entries);
 		free(ledger->pages[i].extents.v);
+		free(ledger->pages[i].live.v);
+		free(ledger->pages[i].in_doubt.v);
 	}
 	free(ledger->pages);
 	free(ledger);
@@ -193,16 +199,66 @@ void lg_ledger_end_transaction(struct lg_ledger *ledger, enum lg_fate outcome)
 		for (int64_t i = page->transaction; i < page->n && outcome != LG_ACKED; i++)
 			if (may_be_present(page->entries[i] & FATE))
 				set_fates(page->entries + i, 1, outcome);
+		if (outcome == LG_UNKNOWN && page->n > page->transaction)
+			lg_extents_add(&page->in_doubt, &(struct lg_extent){
+				page->transaction, 0, (uint32_t)(page->n - page->transaction), ledger->in_doubt});
 		page->transaction = page->n;
 		pthread_mutex_unlock(&page->lock);
 	}
+	ledger->in_doubt += outcome == LG_UNKNOWN;
 }
 
-static bool is_in_place(const struct page *page, int64_t sequence, int64_t offset)
+/* Was a record of this transaction in doubt read? With `commit`, its acknowledged records become due. */
+static bool visit_in_doubt(struct page *page, uint32_t number, bool commit)
 {
-	const struct lg_extent *extent = lg_extents_find(&page->extents, sequence);
+	bool seen = false;
+
+	for (size_t k = 0; k < page->in_doubt.n; k++) {
+		const struct lg_extent *range = &page->in_doubt.v[k];
+
+		for (int64_t i = range->sequence; range->second == number && i < range->sequence + range->count; i++) {
+			seen |= (page->entries[i] & SEEN(LG_FINAL)) != 0;
+			if (commit && lg_extents_find(&page->extents, i))
+				set_fates(page->entries + i, 1, LG_ACKED);
+		}
+	}
+	return seen;
+}
+
+void lg_ledger_resolve_transactions(struct lg_ledger *ledger)
+{
+	for (uint32_t number = 0; number < ledger->in_doubt; number++) {
+		bool seen = false;
+
+		for (int32_t p = 0; p < ledger->npartitions; p++)
+			seen |= visit_in_doubt(&ledger->pages[p], number, false);
+		for (int32_t p = 0; p < ledger->npartitions && seen; p++)
+			visit_in_doubt(&ledger->pages[p], number, true);
+	}
+}
+
+void lg_ledger_set_live_range(struct lg_ledger *ledger, int32_t partition, int64_t from, int64_t to)
+{
+	ledger->pages[partition].live_from = from;
+	ledger->pages[partition].live_to = to;
+}
+
+static bool is_in_place(const struct lg_extents *extents, int64_t sequence, int64_t offset)
+{
+	const struct lg_extent *extent = lg_extents_find(extents, sequence);
 
 	return !extent || extent->offset + (sequence - extent->sequence) == offset;
+}
+
+/* Both reads must find a record's first copy at the same offset, unless cleanup can have left a later copy. */
+static void compare_passes(struct page *page, enum lg_pass which, int64_t sequence, int64_t offset)
+{
+	if (which == LG_LIVE)
+		lg_extents_add(&page->live, &(struct lg_extent){sequence, MIN(offset, LG_OFFSET_MAX), 1, 0});
+	else if (!(page->entries[sequence] & SEEN(LG_LIVE)))
+		page->inconsistent += offset >= page->live_from && offset < page->live_to;
+	else if (page->passes[LG_LIVE].duplicated == 0 && offset < page->live_to)
+		page->inconsistent += !is_in_place(&page->live, sequence, offset);
 }
 
 static void page_see(struct page *page, enum lg_pass which, int64_t sequence, int64_t offset)
@@ -215,13 +271,16 @@ static void page_see(struct page *page, enum lg_pass which, int64_t sequence, in
 		return;
 	}
 	entry = &page->entries[sequence];
-	if (*entry & SEEN(which))
+	if (*entry & SEEN(which)) {
 		pass->duplicated++;
-	else if (sequence < pass->highest)
-		pass->reordered++;
+	} else {
+		/* a write that was given up may arrive at any later time */
+		pass->reordered += sequence < pass->highest && (*entry & FATE) != LG_UNKNOWN;
+		compare_passes(page, which, sequence, offset);
+	}
 	pass->highest = MAX(pass->highest, sequence);
 	*entry |= (uint8_t)SEEN(which);
-	if (which == LG_FINAL && is_in_place(page, sequence, offset))
+	if (which == LG_FINAL && is_in_place(&page->extents, sequence, offset))
 		*entry |= IN_PLACE;
 }
 
@@ -324,6 +383,7 @@ void lg_ledger_tally(struct lg_ledger *ledger, int32_t partition, bool with_read
 		.reordered = MAX(live->reordered, final->reordered),
 		.unsent_present = MAX(live->unsent_present, final->unsent_present),
 		.corrupt = MAX(live->corrupt, final->corrupt),
+		.inconsistent = MAX(page->inconsistent - live->corrupt, 0),
 		.expired = page->expired, .compacted = page->compacted,
 	};
 	for (int64_t i = 0, n; i < page->n; i += n) {

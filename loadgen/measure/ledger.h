@@ -52,6 +52,7 @@ const char *lg_guarantee_text(const struct lg_guarantee *guarantee);
 	X(reordered, "reordered", "reordered", guarantee->ordered)                          \
 	X(corrupt, "corrupt", "corrupt", true)                                              \
 	X(misplaced, "misplaced", "not at the acknowledged offset", true)                   \
+	X(inconsistent, "inconsistent", "skipped or moved in the live read", guarantee->kept) \
 	X(refused_present, "refusedButPresent", "refused but present", true)                \
 	X(aborted_present, "abortedButVisible", "aborted but visible", true)                \
 	X(unsent_present, "neverSentButPresent", "never sent but present", true)            \
@@ -98,6 +99,12 @@ enum lg_pass { LG_LIVE, LG_FINAL, LG_NPASSES };
 void lg_ledger_see(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence, int64_t offset);
 /* sequence is -1 if the damaged record cannot be identified. An identified one does not count as lost too. */
 void lg_ledger_see_corrupt(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence);
+
+/* Before the final read: the offsets that the live reader went through. */
+void lg_ledger_set_live_range(struct lg_ledger *ledger, int32_t partition, int64_t from, int64_t to);
+/* After the final read of a log without cleanup: a transaction of unknown outcome was committed if any of its records
+ * is visible, and then all of them are due. */
+void lg_ledger_resolve_transactions(struct lg_ledger *ledger);
 
 /* The acknowledged offsets; only once the phase has ended. */
 const struct lg_extents *lg_ledger_extents(const struct lg_ledger *ledger, int32_t partition);

@@ -98,7 +98,7 @@ int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset
 	pthread_mutex_lock(&load->lock);
 	lg_outages_ack(&load->outages, span->partition, waiting_since(span), now);
 	pthread_mutex_unlock(&load->lock);
-	if (offset != LG_NO_OFFSET)
+	if (offset != LG_NO_OFFSET && load->plan->verify)
 		return lg_ledger_ack(load->ledger, span->partition, &extent) ? 0 : KT_ENOMEM;
 	lg_ledger_settle(load->ledger, span->partition, span->first, span->n, LG_ACKED);
 	return 0;

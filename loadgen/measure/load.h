@@ -54,6 +54,7 @@ struct lg_load {
 	struct lg_counters counters;
 	/* set by the engine */
 	struct lg_guarantee guarantee;
+	bool idempotent;             /* a retry may then be acknowledged without an offset */
 	int64_t started, last_sent, last_acked;   /* ns of lg_now(); 0: never */
 	double records_per_request;  /* 0: unknown */
 	bool complete;               /* the whole schedule was sent and every operation settled */

@@ -53,9 +53,13 @@ void lg_outages_ack(struct lg_outages *outages, int32_t partition, int64_t since
 	*health = (struct lg_partition_health){.last_ack = now};
 }
 
-void lg_outages_close(struct lg_outages *outages, int64_t now)
+bool lg_outages_close(struct lg_outages *outages, int64_t now)
 {
-	for (int32_t p = 0; p < outages->npartitions; p++)
-		if (outages->partitions[p].failing_since)
-			lg_outages_ack(outages, p, now, now);
+	bool open = false;
+
+	for (int32_t p = 0; p < outages->npartitions; p++) {
+		open |= outages->partitions[p].failing_since != 0;
+		lg_outages_ack(outages, p, now, now);
+	}
+	return open;
 }

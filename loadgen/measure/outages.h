@@ -27,7 +27,7 @@ void lg_outages_fini(struct lg_outages *outages);
 /* A write that had been waiting since `since` failed, or was acknowledged. */
 void lg_outages_fail(struct lg_outages *outages, int32_t partition, int64_t since);
 void lg_outages_ack(struct lg_outages *outages, int32_t partition, int64_t since, int64_t now);
-/* Ends the outages that last until the end of the phase. */
-void lg_outages_close(struct lg_outages *outages, int64_t now);
+/* Ends the outages that last until the end of the phase, and returns true if there was one. */
+bool lg_outages_close(struct lg_outages *outages, int64_t now);
 
 #endif

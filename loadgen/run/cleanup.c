@@ -14,10 +14,17 @@ static void add_configs(struct lg_cleanup *cleanup, const struct lg_properties *
 {
 	const char *policy = lg_config_value(configs, "cleanup.policy");
 	const char *bytes = lg_config_value(configs, "retention.bytes"), *ms = lg_config_value(configs, "retention.ms");
+	const char *lag = lg_config_value(configs, "min.compaction.lag.ms");
+	const char *time = lg_config_value(configs, "message.timestamp.type");
 	int64_t limit;
 
 	cleanup->compacts |= policy && strstr(policy, "compact");
 	cleanup->deletes |= policy && strstr(policy, "delete");
+	cleanup->append_time |= time && strcmp(time, "CreateTime") != 0;
+	if (lag && kt_parse_int(lag, 0, INT64_MAX, &limit, NULL) == 0) {
+		cleanup->compaction_lag_ms = cleanup->has_lag ? MIN(cleanup->compaction_lag_ms, limit) : limit;
+		cleanup->has_lag = true;
+	}
 	if (bytes && kt_parse_int(bytes, 0, INT64_MAX, &limit, NULL) == 0) {
 		cleanup->retention_bytes = cleanup->by_size ? MIN(cleanup->retention_bytes, limit) : limit;
 		cleanup->by_size = true;
@@ -40,6 +47,7 @@ void lg_cleanup_update(struct lg_cleanup *cleanup, const struct lg_plan *plan, c
 	if (lg_dial(lg_plan_brokers(plan), &plan->login, kc_now_ms() + LG_ADMIN_MS, &conn, &ignored) == 0 &&
 	    lg_configs_describe(conn, resource, NULL, LG_CONFIG_EFFECTIVE, &arena, &configs, &ignored) == 0) {
 		cleanup->described = true;
+		cleanup->append_time |= !lg_config_value(&configs, "message.timestamp.type");
 		add_configs(cleanup, &configs);
 	}
 	kc_free(conn);

@@ -8,6 +8,9 @@
 struct lg_cleanup {
 	bool described; /* DescribeConfigs succeeded at least once */
 	bool compacts, deletes, by_size, by_time;
+	bool append_time; /* the broker may replace timestamps */
+	bool has_lag;
+	int64_t compaction_lag_ms;
 	int64_t retention_ms, retention_bytes;
 };
 

@@ -36,6 +36,7 @@ static const char *differing_setting(const json_t *a, const json_t *b)
 {
 	static const char *const of_run[] = {"program", "name", "seed", "startAtMs", NULL};
 	static const char *const of_phase[] = {"name", "topic", "engine", "acks", "codec", NULL};
+	static const char *const of_rate[] = {"askedFrom", "askedTo", NULL};
 	const json_t *phases = json_object_get(a, "phases"), *others = json_object_get(b, "phases");
 	const char *member = differing(a, b, of_run);
 
@@ -45,8 +46,14 @@ static const char *differing_setting(const json_t *a, const json_t *b)
 		return "finalRead";
 	if (!lg_integer(a, "startAtMs") && fabs(lg_number(a, "startMs") - lg_number(b, "startMs")) > START_SPREAD_MS)
 		return "startMs";
-	for (size_t i = 0; i < json_array_size(phases) && !member; i++)
-		member = differing(json_array_get(phases, i), json_array_get(others, i), of_phase);
+	for (size_t i = 0; i < json_array_size(phases) && !member; i++) {
+		const json_t *phase = json_array_get(phases, i), *other = json_array_get(others, i);
+
+		member = differing(phase, other, of_phase);
+		if (!member)
+			member = differing(json_object_get(phase, "perSecond"), json_object_get(other, "perSecond"),
+					   of_rate);
+	}
 	return member;
 }
 

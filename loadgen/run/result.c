@@ -135,7 +135,7 @@ static json_t *partitions_json(const struct lg_run *run, int i)
 		json_t *object;
 
 		lg_run_tally(run, i, p, &tally);
-		object = tally_json(&tally, run->verified);
+		object = tally_json(&tally, lg_run_was_read(run, i, p));
 		put_int(object, "partition", p);
 		json_array_append_new(array, object);
 	}
@@ -222,7 +222,8 @@ static json_t *phase_json(const struct lg_run *run, int i)
 	json_object_set_new(object, "answers", outcomes_json(&load->outcomes));
 	json_object_set_new(object, "rdkafkaView", views_json(phase));
 	lg_run_tally(run, i, -1, &tally);
-	json_object_set_new(object, "total", tally_json(&tally, run->verified));
+	json_object_set_new(object, "total",
+			    tally_json(&tally, run->verified || lg_tally_violations(&tally, &load->guarantee) > 0));
 	json_object_set_new(object, "partitions", partitions_json(run, i));
 	json_object_set_new(object, "lostRanges", lost_json(run, i));
 	put_real(object, "unavailableSeconds", (double)load->outages.total / 1e9);

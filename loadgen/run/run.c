@@ -185,6 +185,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 {
 	struct lg_run_phase *phase = &run->phases[i];
 	struct lg_ticker *ticker;
+	bool down;
 
 	phase->load.origin = run->start;
 	phase->load.end = phase->load.phase->until_steps ? &run->steps_end : NULL;
@@ -196,7 +197,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		lg_wire_run(&phase->load, &phase->err);
 	else
 		lg_rdkafka_run(&phase->load, &phase->err);
-	lg_outages_close(&phase->load.outages, lg_now());
+	down = lg_outages_close(&phase->load.outages, lg_now());
 	lg_ticker_stop(ticker, &phase->err);
 	if (!opts->progress && opts->tell_phases)
 		tell_end(run, i);
@@ -209,6 +210,9 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	else if (phase->load.counters.acked == 0 && phase->load.outcomes.unexpected == 0 &&
 		 phase->load.outcomes.n > 0 && (phase->load.phase->illegal.n == 0 || phase->load.outages.n > 0))
 		lg_run_doubt(run, "no record of phase %s was acknowledged", phase->load.phase->name);
+	else if (down && i + 1 == run->plan->nphases && phase->load.outcomes.unexpected == 0 &&
+		 phase->load.phase->max_unavailable < 0)
+		lg_run_doubt(run, "writes were still failing when the load ended");
 }
 
 static void await_start(struct lg_run *run)
@@ -291,7 +295,7 @@ void lg_run_fini(struct lg_run *run)
 
 /* ---- judgement ---- */
 
-static bool was_read(const struct lg_run *run, int phase, int32_t partition)
+bool lg_run_was_read(const struct lg_run *run, int phase, int32_t partition)
 {
 	const struct lg_run_topic *topic = topic_of(run, run->plan->phases[phase].topic);
 
@@ -309,7 +313,7 @@ void lg_run_tally(const struct lg_run *run, int phase, int32_t partition, struct
 	for (int32_t p = MAX(partition, 0); p < end; p++) {
 		struct lg_tally part;
 
-		lg_ledger_tally(ledger, p, was_read(run, phase, p), &part);
+		lg_ledger_tally(ledger, p, lg_run_was_read(run, phase, p), &part);
 		lg_tally_add(tally, &part);
 	}
 }
@@ -327,7 +331,8 @@ int64_t lg_run_violations(const struct lg_run *run)
 		n += lg_load_too_unavailable(load);
 	}
 	for (size_t i = 0; i < run->nlogs; i++)
-		n += run->logs[i].stray + run->logs[i].reused + lg_log_went_back(&run->logs[i]);
+		n += run->logs[i].stray + run->logs[i].bad_batches + run->logs[i].reused +
+		     lg_log_went_back(&run->logs[i]);
 	for (int i = 0; run->steps && i < run->plan->nsteps; i++) {
 		const struct lg_step_result *result = lg_steps_result(run->steps, i);
 

@@ -18,6 +18,7 @@ struct lg_log_check {
 	int64_t known_end;           /* the highest end offset that was listed, acknowledged or read before */
 	int64_t records, foreign;
 	int64_t stray;               /* corrupt records that belong to no phase */
+	int64_t bad_batches;         /* that only the live reader met */
 	int64_t reused, first_reused;   /* offsets that were acknowledged twice */
 	char damage[160];            /* the first corrupt record, "" if none */
 };
@@ -94,6 +95,8 @@ struct lg_load *lg_run_load_of(const struct lg_run *run, uint32_t producer, uint
 /* Reads everything that the run wrote once more, and stops the live reader (verify.c). */
 void lg_run_verify(struct lg_run *run);
 
+/* Did the final read reach the end of this partition of the phase? */
+bool lg_run_was_read(const struct lg_run *run, int phase, int32_t partition);
 /* The comparison of phase and partition; -1 sums up all partitions. */
 void lg_run_tally(const struct lg_run *run, int phase, int32_t partition, struct lg_tally *tally);
 /* Answers, records and steps that are not as they must be. */

@@ -12,7 +12,8 @@
 #define GRACE LG_SECOND
 #define GRACE_ACKS_1 (45 * LG_SECOND)
 
-enum { LIVE_IDLE_MS = 10000, STOPPED_IDLE_MS = 2000 };
+/* Longer than librdkafka's longest pause between attempts to reconnect. */
+enum { LIVE_IDLE_MS = 15000, STOPPED_IDLE_MS = 2000 };
 
 /* The state of verifying one partition. */
 struct verifier {
@@ -23,6 +24,7 @@ struct verifier {
 	struct lg_key_offsets keys;
 	struct lg_load *load; /* whose missing records are being explained */
 	int64_t expired, superseded;
+	int64_t youngest_expired; /* its age in ms */
 };
 
 /* The first phase after `load` (NULL: the first of all) that sends to the topic. */
@@ -53,7 +55,8 @@ static int check_acks(struct verifier *verifier, struct lg_scan *scan, struct kt
 		const struct lg_extents *extents = lg_ledger_extents(load->ledger, log->partition);
 
 		for (size_t i = 0; i < extents->n; i++) {
-			all[n++] = extents->v[i];
+			if (extents->v[i].offset >= 0) /* the others count as misplaced */
+				all[n++] = extents->v[i];
 			log->known_end = MAX(log->known_end, extents->v[i].offset + extents->v[i].count);
 		}
 	}
@@ -110,6 +113,11 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	enum lg_payload_state state = lg_record_check(&received, verifier->run->id, &stamp, damage);
 
 	log->records++;
+	if (state == LG_PAYLOAD_INTACT && !received.has_create_time && verifier->topic->cleanup.described &&
+	    !verifier->topic->cleanup.append_time) {
+		snprintf(damage, sizeof damage, "the batch has LogAppendTime, but the topic has CreateTime");
+		state = LG_PAYLOAD_CORRUPT;
+	}
 	if (state != LG_PAYLOAD_FOREIGN)
 		load = lg_run_load_of(verifier->run, stamp.producer, verifier->topic_id);
 	if (state == LG_PAYLOAD_CORRUPT)
@@ -147,6 +155,15 @@ static void add_lost(struct lg_run *run, const struct lg_lost_range *one)
 		run->lost[run->nlost++] = *one;
 }
 
+/* An upper bound on a record's age in ms, with a second for the difference between clocks. Its timestamp is its
+ * intended time. */
+static int64_t age_of(const struct verifier *verifier, const struct lg_extent *extent)
+{
+	int64_t slowest = kh_max(&verifier->load->meter.total[LG_RESPONSE]) / LG_MS;
+
+	return lg_wall() / LG_MS + 1000 - (extent ? extent->second * INT64_C(1000) - slowest : verifier->run->began_ms);
+}
+
 static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_extent *extent)
 {
 	struct verifier *verifier = arg;
@@ -160,12 +177,14 @@ static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_exte
 		.second = extent ? extent->second : 0,
 	};
 
-	if (may_compact(verifier) && is_superseded(verifier, sequence, lost.offset)) {
+	if (may_compact(verifier) && age_of(verifier, extent) >= verifier->topic->cleanup.compaction_lag_ms &&
+	    is_superseded(verifier, sequence, lost.offset)) {
 		verifier->superseded++;
 		return LG_COMPACTED;
 	}
 	if (MAX(lost.offset, verifier->topic->before[log->partition].end) < log->log_start) {
 		verifier->expired++;
+		verifier->youngest_expired = age_of(verifier, extent);
 		return LG_EXPIRED;
 	}
 	add_lost(verifier->run, &lost);
@@ -177,15 +196,14 @@ static void explain_missing(struct verifier *verifier, int64_t log_bytes)
 	const struct lg_cleanup *cleanup = &verifier->topic->cleanup;
 	const struct lg_log_check *log = verifier->log;
 	struct lg_run *run = verifier->run;
-	int64_t age_ms = lg_wall() / LG_MS - run->began_ms;
 
 	while ((verifier->load = next_load(verifier, verifier->load)))
 		lg_ledger_explain(verifier->load->ledger, log->partition, explain, verifier);
 	if (!cleanup->described && verifier->expired + verifier->superseded > 0)
 		lg_run_doubt(run, "%s-%d lacks records that cleanup may have removed, but DescribeConfigs failed",
 			     log->topic, (int)log->partition);
-	else if (verifier->expired > 0 &&
-		 !lg_cleanup_explains(cleanup, run->plan, log->topic, log->partition, age_ms, log_bytes))
+	else if (verifier->expired > 0 && !lg_cleanup_explains(cleanup, run->plan, log->topic, log->partition,
+							       verifier->youngest_expired, log_bytes))
 		lg_run_doubt(run,
 			     "%s-%d: %lld records are below the log start offset, and retention does not explain it",
 			     log->topic, (int)log->partition, (long long)verifier->expired);
@@ -193,7 +211,8 @@ static void explain_missing(struct verifier *verifier, int64_t log_bytes)
 
 /* ---- the run ---- */
 
-static bool verify_partition(struct verifier *verifier, struct kc_cluster **cluster)
+static bool verify_partition(struct verifier *verifier, const struct lg_reader_partition *live,
+			     struct kc_cluster **cluster)
 {
 	struct lg_log_check *log = verifier->log;
 	struct lg_run *run = verifier->run;
@@ -203,6 +222,8 @@ static bool verify_partition(struct verifier *verifier, struct kc_cluster **clus
 		.partition = log->partition,
 		.from = log->known_end,
 		.grace = GRACE,
+		/* After one failure, the other partitions get no time to recover. */
+		.patience = run->verified ? (int64_t)(run->plan->verify_timeout * 1e9) : 0,
 		.follow = verifier->topic->cleanup.compacts,
 		.arg = verifier,
 		.record = on_record,
@@ -212,6 +233,7 @@ static bool verify_partition(struct verifier *verifier, struct kc_cluster **clus
 	struct kt_err err = {0};
 
 	for (struct lg_load *load = NULL; (load = next_load(verifier, load));) {
+		lg_ledger_set_live_range(load->ledger, log->partition, live->begin, live->position);
 		scan.committed |= load->phase->transaction > 0;
 		if (load->phase->acks == 1)
 			scan.grace = MAX(scan.grace, load->last_acked + GRACE_ACKS_1 - lg_now());
@@ -257,8 +279,39 @@ static void add_live_findings(struct lg_log_check *log, const struct lg_reader_p
 	log->known_end = MAX(log->known_end, live->last_record);
 	if (log->damage[0])
 		return;
-	log->stray = live->stray + live->bad_batches;
+	log->stray = live->stray;
+	log->bad_batches = live->bad_batches;
 	snprintf(log->damage, sizeof log->damage, "%s", live->damage);
+}
+
+/* A consumer that cannot read what is in the log is a finding too. Cleanup or truncation may have overtaken it. */
+static void check_live_end(const struct verifier *verifier, const struct lg_reader_partition *live)
+{
+	const struct lg_log_check *log = verifier->log;
+
+	if (live->position >= log->log_start && live->position < MIN(live->target, log->log_end))
+		lg_run_doubt(verifier->run, "the live consumer stopped at offset %lld of %s-%d: %s",
+			     (long long)live->position, log->topic, (int)log->partition,
+			     live->trouble[0] ? live->trouble : "no more records came");
+}
+
+/* The checks that span the partitions of a topic, whose logs are the last ones. */
+static void finish_topic(struct lg_run *run, const struct lg_run_topic *topic)
+{
+	const struct lg_log_check *logs = run->logs + run->nlogs - topic->npartitions;
+	const struct verifier verifier = {.run = run, .topic = topic};
+	bool whole = !may_compact(&verifier);
+	struct lg_tally tally;
+
+	for (int32_t p = 0; p < topic->npartitions; p++)
+		whole = whole && logs[p].log_start <= topic->before[p].end;
+	for (struct lg_load *load = NULL; (load = next_load(&verifier, load));) {
+		if (whole)
+			lg_ledger_resolve_transactions(load->ledger);
+		lg_run_tally(run, (int)load->number, -1, &tally);
+		if (!load->guarantee.kept && tally.lost > 0 && tally.seen == 0)
+			lg_run_doubt(run, "no record of phase %s is in the log", load->phase->name);
+	}
 }
 
 void lg_run_verify(struct lg_run *run)
@@ -276,15 +329,18 @@ void lg_run_verify(struct lg_run *run)
 
 		lg_cleanup_update(&topic->cleanup, run->plan, topic->name);
 		for (int32_t p = 0; p < topic->npartitions; p++) {
-			struct lg_log_check *log = &run->logs[run->nlogs];
+			const struct lg_reader_partition *live = lg_reader_at(run->reader, run->nlogs);
+			struct lg_log_check *log = &run->logs[run->nlogs++];
 			struct verifier verifier = {
 				.run = run, .topic = topic, .topic_id = lg_topic_id(topic->name), .log = log};
 
 			*log = (struct lg_log_check){
 				.topic = topic->name, .partition = p, .known_end = topic->before[p].end};
-			run->verified = run->verified && verify_partition(&verifier, &cluster);
-			add_live_findings(log, lg_reader_at(run->reader, run->nlogs++));
+			run->verified &= verify_partition(&verifier, live, &cluster);
+			add_live_findings(log, live);
+			check_live_end(&verifier, live);
 		}
+		finish_topic(run, topic);
 	}
 	kc_cluster_free(cluster);
 }

@@ -67,11 +67,13 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 	if (lg_log_went_back(log) && log->missing)
 		add_line(lines, "%s-%d: the partition no longer exists", log->topic, partition);
 	else if (lg_log_went_back(log))
-		add_line(lines, "%s-%d: the end offset went back from %" PRId64 " to %" PRId64, log->topic, partition,
-			 log->known_end, log->log_end);
+		add_line(lines, "%s-%d: the end offset went back from %" PRId64 " (acknowledged or read) to %" PRId64,
+			 log->topic, partition, log->known_end, log->log_end);
 	if (log->reused > 0)
 		add_line(lines, "%s-%d: %" PRId64 " offset%s acknowledged twice, from offset %" PRId64, log->topic,
 			 partition, log->reused, plural(log->reused), log->first_reused);
+	if (log->bad_batches > 0)
+		add_line(lines, "%s-%d: the live read met a batch with a wrong CRC", log->topic, partition);
 	if (log->stray > 0)
 		add_line(lines, "%s-%d: %" PRId64 " record%s corrupt, of no phase that sends there", log->topic,
 			 partition, log->stray, plural(log->stray));

@@ -167,7 +167,7 @@ static void change_record(struct session *session, int64_t offset, struct kw_rec
 
 static bool is_dropped(const struct session *session, int64_t offset)
 {
-	return hits(session, "drop", offset) ||
+	return hits(session, "drop", offset) || (!session->final && hits(session, "early-drop", offset)) ||
 	       (session->final &&
 		(hits(session, "late-drop", offset) || (is(session, "truncate") && offset >= session->first)));
 }
@@ -193,6 +193,8 @@ static int copy_record(void *arg, int32_t index, const struct kw_record *origina
 	record.headers = headers;
 	record.offsetDelta = 0;
 	change_record(session, spec.baseOffset, &record, headers);
+	if (hits(session, "append-time", spec.baseOffset))
+		spec.attributes |= KW_A_LOG_APPEND_TIME;
 	kw_batch_build(&spec, &record, 1, &session->records, NULL);
 	if (hits(session, "crc", spec.baseOffset))
 		session->records.p[start + KW_B_CRC] ^= 1;
@@ -244,6 +246,8 @@ static struct message relay_produce(struct session *session, const struct messag
 		forward(session, &session->held);
 	if (hits(session, "zero-offset", nth))
 		result->baseOffset = 0;
+	if (hits(session, "negative-offset", nth))
+		result->baseOffset = -1;
 	if (hits(session, "next-offset", nth))
 		result->baseOffset++;
 	if (hits(session, "reject-but-keep", nth))
@@ -345,8 +349,10 @@ int main(int argc, char **argv)
 	relay_port = ntohs(address.sin_port);
 	printf("%d\n", relay_port);
 	fflush(stdout);
+	/* NOLINTBEGIN(performance-no-int-to-ptr): the argument carries a descriptor */
 	while ((client = accept(listener, NULL, NULL)) >= 0 &&
 	       pthread_create(&thread, NULL, serve, (void *)(intptr_t)client) == 0)
 		pthread_detach(thread);
+	/* NOLINTEND(performance-no-int-to-ptr) */
 	return 1;
 }

@@ -52,7 +52,7 @@ static void lost_throughput_vetoes_a_pass(void **state)
 {
 	(void)state;
 	assert_int_equal(verdict_with_time(0.05, -0.2, 0.3), LG_COST_PASS);
-	assert_int_equal(verdict_with_time(0.3, 0.1, 0.5), LG_COST_INCONCLUSIVE);
+	assert_int_equal(verdict_with_time(2, -0.05, 6), LG_COST_INCONCLUSIVE);
 	assert_int_equal(verdict_with_time(2.3, 2, 2.6), LG_COST_FAIL);
 }
 

@@ -26,6 +26,10 @@ holds "$result" '.comparisons[0] | [.p50, .p99, .["p99.9"], .throughput, .p99Sam
 	all(.share | .low <= .at and .at <= .high and .low < .high)'
 check 'the report' [ -s "$dir/out/report.html" ]
 
+expect '1 4' 'a thread that starts late' cost --observer Dose --option Dose.shape=late --option Dose.every=25 \
+	--option Dose.us=8000 "${short[@]}" --margin 1000%
+says 'threads that began after the first window'
+
 expect 4 'an observer that fails' cost --observer FailingObserver "${short[@]}" --margin 1000%
 says 'no verdict: [0-9]+ calls of "FailingObserver" failed'
 

@@ -69,6 +69,29 @@ static void a_record_that_was_consumed_must_stay(void **state)
 	lg_ledger_free(ledger);
 }
 
+static void transactions_are_atomic_and_reads_agree(void **state)
+{
+	struct lg_ledger *ledger;
+	struct lg_tally tally;
+
+	(void)state;
+	assert_int_equal(lg_ledger_new(1, &ledger, NULL), 0);
+	for (int i = 0; i < 2; i++) {
+		int64_t first = lg_ledger_open(ledger, 0, 5);
+
+		assert_true(lg_ledger_ack(ledger, 0, &(struct lg_extent){first, first, 5, 0}));
+		lg_ledger_end_transaction(ledger, LG_UNKNOWN);
+	}
+	lg_ledger_see(ledger, LG_LIVE, 0, 6, 9);
+	lg_ledger_set_live_range(ledger, 0, 0, 10);
+	lg_ledger_see(ledger, LG_FINAL, 0, 6, 6);
+	lg_ledger_resolve_transactions(ledger);
+	lg_ledger_tally(ledger, 0, true, &tally);
+	assert_int_equal(tally.lost, 4);
+	assert_int_equal(tally.inconsistent, 1);
+	lg_ledger_free(ledger);
+}
+
 static void histograms_add_exactly(void **state)
 {
 	struct kh_hist whole, merged, parts[2];
@@ -106,6 +129,7 @@ static void histograms_add_exactly(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(transactions_are_atomic_and_reads_agree),
 		cmocka_unit_test(extents_equal_an_array),
 		cmocka_unit_test(outages_of_partitions_overlap),
 		cmocka_unit_test(a_record_that_was_consumed_must_stay),

@@ -97,7 +97,7 @@ for engine in wire rdkafka; do
 	start --nodes 3 --port 0 || exit 1
 	expect 0 "restarts, $engine" run '{topics: [{name: "r", partitions: 3, replicationFactor: 3}],
 		phases: [{name: "p", topic: "r", engine: "'$engine'", rate: 2000, records: 1600,
-			allowErrors: ["retriable"]}],
+			allowErrors: ["retriable"], maxUnavailable: 600}],
 		steps: [{at: 0.2, stopNode: {node: 2}}, {after: 0.1, startNode: {node: 2}},
 			{after: 0.1, stopNode: {node: 1}}]}'
 	holds "$result" '.phases[0].records.notSent == 0 and (.steps | all(.load.during))'

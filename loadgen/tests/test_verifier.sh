@@ -32,7 +32,7 @@ fault() {
 }
 
 fault none ''
-for name in value late-value stamp cut-value key null-key header no-header extra-header timestamp crc; do
+for name in value late-value stamp cut-value key null-key header no-header extra-header timestamp append-time crc; do
 	fault $name 'exit: 1, corrupt: $n'
 done
 fault value 'exit: 1, corrupt: $n' --payload-file "$dir/values"
@@ -48,6 +48,8 @@ fault duplicate 'exit: 1, duplicated: $n'
 fault reorder 'exit: 1, reordered: 1'
 fault other-partition 'exit: 1, lost: $n, corrupt: $n, reused: $n'
 fault zero-offset 'exit: 1, misplaced: $n, reused: $n'
+fault negative-offset 'exit: 1, misplaced: $n'
+fault early-drop 'exit: 1, inconsistent: $n'
 fault next-offset 'exit: 1, misplaced: $n, reused: 1'
 fault reject-but-keep 'exit: 1, refusedButPresent: $n' --allow-errors INVALID_RECORD
 engines=wire fault deposed-leader 'unacknowledgedButPresent: $n' --allow-errors retriable
@@ -57,6 +59,7 @@ fault lose-head 'expired: $first' --config retention.bytes=1000
 # On a compacted topic a missing record is lost only if no later one has its key.
 fault drop 'compacted: $n' --config cleanup.policy=compact
 fault drop 'exit: 1, lost: $n' --config cleanup.policy=compact --partitions 1 -k sequence
+fault drop 'exit: 1, lost: $n' --config cleanup.policy=compact --config min.compaction.lag.ms=3600000
 engines=rdkafka fault none '' --transaction 5 --abort-share 0.5 -X retries=9
 engines=rdkafka fault show-aborted 'exit: 1, abortedButVisible: 40' --transaction 10 --abort-share 1 -X retries=9
 wait "${running[@]}"
@@ -67,7 +70,7 @@ for topic in "${!wanted[@]}"; do
 	IFS=. read -r name first n _ <<<"$topic"
 	case $name in
 	late-drop) says "$topic-0: lost offsets $first to $((first + n - 1)), acknowledged from 2" ;;
-	truncate) says "the end offset went back from 40 to $first\$" ;;
+	truncate) says "the end offset went back from 40 .* to $first\$" ;;
 	header | crc) expect 1 "fetch finds $topic" "$build/loadgen" fetch -b "127.0.0.1:$port" -t "$topic" ;;
 	duplicate | swallow)
 		expect 0 "fetch reads $topic" "$build/loadgen" fetch -b "$bootstrap" -t "$topic"
