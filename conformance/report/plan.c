@@ -82,6 +82,8 @@ static void print_acls(FILE *out, const struct plan *plan, const char *prefix)
 	}
 	kt_table_print(&table, out, 0);
 	kt_table_fini(&table);
+	if (json_object_size(plan->operations[CF_CLUSTER]) && !json_object_size(plan->cluster_changes))
+		fputs("Cluster ACLs serve reads, validateOnly requests and transactions on the run's topics.\n", out);
 }
 
 void cf_plan_print(FILE *out, const struct cf_items *items, const struct cf_target *target)
@@ -93,7 +95,7 @@ void cf_plan_print(FILE *out, const struct cf_items *items, const struct cf_targ
 		plan.operations[i] = json_object();
 	for (size_t i = 0; i < items->n; i++)
 		add_item(&plan, &items->v[i], target);
-	fprintf(out, "Dry run: %zu of %zu cases would run. Nothing was changed.\n", plan.running, items->n);
+	fprintf(out, "Dry run: up to %zu of %zu cases would run. Nothing was changed.\n", plan.running, items->n);
 	fprintf(out, "About %zu topics would be created and deleted, a few at a time.\n", plan.topics);
 	fprintf(out, "Names of topics, groups and transactional ids begin with \"%s\".\n", prefix);
 	print_cluster_changes(out, &plan);

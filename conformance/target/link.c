@@ -241,7 +241,11 @@ out:
 /* The next frame, which is noted, and its correlation id. */
 static int read_frame(struct cf_link *link, json_t *evidence, struct kw_slice *frame, int32_t *got, struct kt_err *err)
 {
-	if (kc_read_frame(link->conn, kc_now_ms() + link->timeout, &frame->p, &frame->n, err))
+	/* A coordinator may hold a JoinGroup for up to its rebalance timeout. */
+	int64_t held = link->request.api == KW_API_JoinGroup ? cf_integer(link->request.body, "rebalanceTimeoutMs", 0)
+							     : 0;
+
+	if (kc_read_frame(link->conn, kc_now_ms() + link->timeout + (held > 0 ? held : 0), &frame->p, &frame->n, err))
 		return err->code;
 	note_bytes(evidence, "responseHex", frame->p, frame->n);
 	if (frame->n < sizeof *got) {

@@ -196,8 +196,9 @@ static void probe_controller(struct cf_target *target)
 			json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion",
 				  KASSAY_VERSION),
 			&target->controller_apis, &err))
-		found(target, CF_CAN_CONTROLLER, false, "%s does not answer ApiVersions: %s",
-		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text);
+		found(target, CF_CAN_CONTROLLER, false, "%s does not answer ApiVersions: %s%s",
+		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text,
+		      err.code == KT_EPEER ? " (controller.security.protocol sets it for controllers)" : "");
 	cf_link_close(&link);
 	if (err.code) {
 		target->can[CF_CAN_REGISTRATION] = target->can[CF_CAN_CONTROLLER];
