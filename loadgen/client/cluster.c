@@ -136,8 +136,10 @@ static int judge_creation(const struct lg_topic *topic, rd_kafka_event_t *event,
 /* A broker answers CreateTopics before every broker's metadata shows the topic. */
 static int await_topic(rd_kafka_t *rk, const char *topic, struct kt_err *err)
 {
+	const struct lg_plan *plan = rd_kafka_opaque(rk);
 	int64_t deadline = lg_now() + CALL_MS * LG_MS;
 
+	lg_await_topic(lg_plan_brokers(plan), &plan->login, topic, kc_now_ms() + CALL_MS);
 	for (;;) {
 		struct kt_err now = {0};
 		int32_t n;

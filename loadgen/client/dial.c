@@ -3,6 +3,9 @@
 #include <stdio.h>
 
 #include "lib/text/address.h"
+#include "lib/client/cluster.h"
+#include "lib/wire/errors.h"
+#include "loadgen/workload/clock.h"
 
 enum { API_METADATA = 3, FALLBACK_BROKERS = 16 };
 
@@ -115,6 +118,37 @@ int lg_metadata(struct kc_conn *conn, const char *topic, int64_t deadline, struc
 	rc = kc_call(conn, API_METADATA, version, request, deadline, arena, &response, err);
 	*out = rc == 0 ? response : NULL;
 	return rc;
+}
+
+static void await_on(const struct kc_node *node, const struct kc_login *login, const char *topic, int64_t deadline)
+{
+	struct kw_MetadataResponse *metadata;
+	struct kt_err ignored = {0};
+	struct kw_arena arena;
+	struct kc_conn *conn;
+
+	if (lg_dial_host(node->host, node->port, login, deadline, &conn, &ignored))
+		return;
+	kw_arena_init(&arena, 16 << 20);
+	while (kc_now_ms() < deadline && lg_metadata(conn, topic, deadline, &arena, &metadata, &ignored) == 0 &&
+	       metadata->topics.n == 1 && metadata->topics.v->errorCode == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION) {
+		kw_arena_reset(&arena);
+		lg_pause(20 * LG_MS);
+	}
+	kw_arena_fini(&arena);
+	kc_free(conn);
+}
+
+void lg_await_topic(const char *bootstrap, const struct kc_login *login, const char *topic, int64_t deadline)
+{
+	const struct kc_node *nodes;
+	struct kc_cluster *cluster;
+
+	if (kc_cluster_open(bootstrap, "kassay-loadgen", login, deadline, &cluster, &(struct kt_err){0}))
+		return;
+	for (size_t i = kc_cluster_nodes(cluster, &nodes); i-- > 0 && !lg_stopped();)
+		await_on(&nodes[i], login, topic, deadline);
+	kc_cluster_free(cluster);
 }
 
 int lg_dial_node(const char *bootstrap, int32_t node, const struct kc_login *login, int64_t deadline,

@@ -20,6 +20,8 @@ int lg_dial_host(const char *host, int port, const struct kc_login *login, int64
 /* Metadata of one topic, or of none if topic is NULL; in the arena. */
 int lg_metadata(struct kc_conn *conn, const char *topic, int64_t deadline, struct kw_arena *arena,
 		struct kw_MetadataResponse **out, struct kt_err *err);
+/* Waits, at most until the deadline, until every reachable broker lists a new topic. */
+void lg_await_topic(const char *bootstrap, const struct kc_login *login, const char *topic, int64_t deadline);
 /* Connects to the broker of this node id. */
 int lg_dial_node(const char *bootstrap, int32_t node, const struct kc_login *login, int64_t deadline,
 		 struct kc_conn **out, struct kt_err *err);

@@ -15,8 +15,9 @@ else
 	OMPI_COMM_WORLD_RANK=0 OMPI_COMM_WORLD_SIZE=3 "${load[@]}" --worker auto >/dev/null 2>&1 &
 	first=$!
 	SLURM_PROCID=1 SLURM_NTASKS=3 "${load[@]}" --worker auto >/dev/null 2>&1 &
+	second=$!
 	expect 0 'a worker of an indexed job' env JOB_COMPLETION_INDEX=2 "${load[@]}" --worker auto/3
-	wait $first $!
+	wait $first $second
 fi
 
 expect 0 'merge' merge "$dir"/run/worker-{2,0,1} --out "$dir/run"
