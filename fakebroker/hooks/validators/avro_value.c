@@ -9,6 +9,7 @@
 
 #include "fakebroker/hooks/paths.h"
 #include "fakebroker/hooks/utf8.h"
+#include "fakebroker/hooks/validators/json_text.h"
 #include "lib/wire/varint.h"
 
 struct fb_avro_schema {
@@ -29,6 +30,20 @@ static void name_schema(struct fb_avro_schema *schema)
 	snprintf(schema->name, sizeof schema->name, "%s%s%s", space ? space : "", space ? "." : "", name);
 }
 
+static int parse_root(const char *json, size_t n, avro_schema_t *root, struct kassay_text *why)
+{
+	json_error_t error;
+	char *plain = fb_json_plain_avro(json, n, &error);
+	int rc = plain ? avro_schema_from_json_length(plain, strlen(plain), root) : -1;
+
+	if (!plain && error.line > 0)
+		snprintf(why->text, why->size, "no Avro schema: line %d: %s", error.line, error.text);
+	else if (rc != 0)
+		snprintf(why->text, why->size, "no Avro schema: %s", plain ? avro_strerror() : error.text);
+	free(plain);
+	return rc;
+}
+
 int fb_avro_parse(const char *json, size_t n, struct fb_avro_schema **out, struct kassay_text *why)
 {
 	struct fb_avro_schema *schema = calloc(1, sizeof *schema);
@@ -38,8 +53,7 @@ int fb_avro_parse(const char *json, size_t n, struct fb_avro_schema **out, struc
 		snprintf(why->text, why->size, "out of memory");
 		return -1;
 	}
-	if (avro_schema_from_json_length(json, n, &schema->root) != 0) {
-		snprintf(why->text, why->size, "no Avro schema: %s", avro_strerror());
+	if (parse_root(json, n, &schema->root, why) != 0) {
 		free(schema);
 		return -1;
 	}
@@ -80,6 +94,11 @@ void fb_avro_free(struct fb_avro_schema *schema)
 const char *fb_avro_name(const struct fb_avro_schema *schema)
 {
 	return schema->name;
+}
+
+bool fb_avro_is_bytes(const struct fb_avro_schema *schema)
+{
+	return is_avro_bytes(schema->root);
 }
 
 /* ---- where in a value ---- */

@@ -13,7 +13,7 @@
 #include "fakebroker/hooks/kassay_validator.h"
 
 /* Values inside of values; what is deeper is refused. */
-enum { FB_AVRO_DEPTH = 64 };
+enum { FB_AVRO_DEPTH = 1000 };
 /* An array of nulls may have as many items as the bytes that the whole value has, and these on top. */
 enum { FB_AVRO_ITEMS = 65536 };
 enum { FB_AVRO_SCHEMA_MAX = 1 << 20 };   /* bytes of a schema */
@@ -28,6 +28,8 @@ void fb_avro_free(struct fb_avro_schema *schema);
 
 /* What the schema calls itself: "shop.Order", "string". Lives as long as the schema. */
 const char *fb_avro_name(const struct fb_avro_schema *schema);
+
+bool fb_avro_is_bytes(const struct fb_avro_schema *schema);
 
 /* Are the n bytes at p one value, whole, with nothing behind it? If not, *why names the place in the value, what is
  * wrong there, and the byte: "items[3].sku: 12 bytes are announced, 3 are left (at byte 17)". p is not NULL. From any

@@ -153,14 +153,14 @@ static int add_schema(struct fb_schema_folder *folder, uint32_t id, const char *
 	return 0;
 }
 
-/* A file of a folder; one that is not named ID.avsc or ID.json is none of ours. */
+/* A file of a folder; one that is not named ID.EXTENSION, or is an editor's backup, is ignored. */
 static int add_file(struct fb_schema_folder *folder, const char *dir, const char *name, struct kassay_text *why)
 {
 	const char *dot = strrchr(name, '.');
 	char path[PATH_MAX], digits[16];
 	uint32_t id;
 
-	if (!dot || (strcmp(dot, ".avsc") != 0 && strcmp(dot, ".json") != 0) || dot - name >= (ptrdiff_t)sizeof digits)
+	if (!dot || strchr(dot, '~') || dot - name >= (ptrdiff_t)sizeof digits)
 		return 0;
 	snprintf(digits, sizeof digits, "%.*s", (int)(dot - name), name);
 	if (!read_id(digits, &id))

@@ -1,10 +1,12 @@
 /* Validators that know schemas: of bare Avro, and of the wire format of schema registries. */
+#include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "fakebroker/hooks/validators/avro_value.h"
 #include "fakebroker/hooks/validators/builtin_validators.h"
+#include "fakebroker/hooks/validators/json_text.h"
 #include "fakebroker/hooks/validators/schema_folder.h"
 
 /* ---- AvroSchema ---- */
@@ -117,35 +119,70 @@ static bool read_header(const char *name, struct kassay_bytes bytes, const char 
 
 /* ---- SchemaId ---- */
 
+enum { GUID_MAGIC = 1, GUID_SIZE = 16 };
+
 struct schema_id {
 	struct fb_parts parts;
 	struct fb_schema_ids ids;
+	size_t nguids;
+	uint8_t guids[][GUID_SIZE];
+};
+
+struct id_check {
+	const struct schema_id *allowed;
+	const struct kassay_record *record;
 };
 
 const struct kassay_option fb_schema_id_options[] = {
 	{"ids", "", "numbers of the schemas that are allowed, comma-separated"},
 	{"ids.file", "", "a file with such numbers, one a line, # begins a comment; besides ids, or instead"},
+	{"guids", "", "schema GUIDs allowed in the headers __key_schema_id and __value_schema_id, comma-separated"},
 	FB_PART_OPTIONS("false"),
 	{0},
 };
 
+static bool parse_guid(const char *text, uint8_t guid[GUID_SIZE])
+{
+	for (size_t i = 0; i < GUID_SIZE; i++, text += 2) {
+		text += *text == '-';
+		if (!isxdigit((unsigned char)text[0]) || !isxdigit((unsigned char)text[1]))
+			return false;
+		guid[i] = (uint8_t)strtoul((char[]){text[0], text[1], '\0'}, NULL, 16);
+	}
+	return *text == '\0';
+}
+
+static int read_guids(struct schema_id *self, const char *list, struct kassay_text *why)
+{
+	char entry[64];
+	int rc;
+
+	while ((rc = fb_list_next(&list, entry, sizeof entry)) > 0 && parse_guid(entry, self->guids[self->nguids]))
+		self->nguids++;
+	if (rc != 0)
+		snprintf(why->text, why->size, "entry %zu of option guids is not a GUID", self->nguids + 1);
+	return rc ? -1 : 0;
+}
+
 int fb_schema_id_create(const struct kassay_host *host, void **instance, struct kassay_text *why)
 {
 	const char *list = host->option(host, "ids"), *file = host->option(host, "ids.file");
+	const char *guids = host->option(host, "guids");
 	struct fb_parts parts;
 	struct schema_id *self;
 
-	if (!list && !file) {
-		snprintf(why->text, why->size, "one of the options ids and ids.file must be set");
+	if (!list && !file && !guids) {
+		snprintf(why->text, why->size, "one of the options ids, ids.file and guids must be set");
 		return -1;
 	}
 	if (fb_option_parts(host, false, &parts, why) < 0)
 		return -1;
-	self = fb_validator_alloc(sizeof *self, why);
+	self = fb_validator_alloc(sizeof *self + (guids ? fb_list_entries(guids) : 0) * GUID_SIZE, why);
 	if (!self)
 		return -1;
 	self->parts = parts;
 	if ((list && fb_schema_ids_list(&self->ids, list, why) < 0) ||
+	    (guids && read_guids(self, guids, why) < 0) ||
 	    (file && fb_schema_ids_file(&self->ids, file, why) < 0)) {
 		fb_schema_id_close(self);
 		return -1;
@@ -155,11 +192,43 @@ int fb_schema_id_create(const struct kassay_host *host, void **instance, struct 
 	return 0;
 }
 
+/* The last __key_schema_id or __value_schema_id header; null if there is none. */
+static struct kassay_bytes id_header(const struct kassay_record *record, const char *what)
+{
+	char name[32];
+	int size = snprintf(name, sizeof name, "__%s_schema_id", what);
+	struct kassay_bytes value = {NULL, -1};
+
+	for (int32_t i = 0; i < record->header_count; i++) {
+		struct kassay_header header = record->header(record, i);
+
+		if (header.key.size == size && memcmp(header.key.data, name, (size_t)size) == 0)
+			value = header.value;
+	}
+	return value;
+}
+
+static int check_guid(const struct schema_id *self, struct kassay_bytes header, const char *what,
+		      struct kassay_verdict *verdict)
+{
+	if (header.size > GUID_SIZE && header.data[0] == GUID_MAGIC)
+		for (size_t i = 0; i < self->nguids; i++)
+			if (memcmp(header.data + 1, self->guids[i], GUID_SIZE) == 0)
+				return KASSAY_OK;
+	return fb_validator_refuse(verdict, "SchemaId: the header __%s_schema_id has no allowed GUID", what);
+}
+
 static int check_id(const void *self, struct kassay_bytes bytes, const char *what, struct kassay_verdict *verdict)
 {
-	const struct schema_id *schema_id = self;
+	const struct id_check *check = self;
+	const struct schema_id *schema_id = check->allowed;
+	struct kassay_bytes header = {NULL, -1};
 	uint32_t id;
 
+	if (schema_id->nguids)
+		header = id_header(check->record, what);
+	if (header.size >= 0)
+		return check_guid(schema_id, header, what, verdict);
 	if (!read_header("SchemaId", bytes, what, &id, verdict))
 		return KASSAY_REFUSE;
 	if (fb_schema_ids_have(&schema_id->ids, id))
@@ -171,7 +240,7 @@ int fb_schema_id(void *instance, const struct kassay_record *record, struct kass
 {
 	const struct schema_id *self = instance;
 
-	return fb_check_parts(&self->parts, "SchemaId", record, check_id, self, verdict);
+	return fb_check_parts(&self->parts, "SchemaId", record, check_id, &(struct id_check){self, record}, verdict);
 }
 
 void fb_schema_id_close(void *instance)
@@ -218,7 +287,7 @@ int fb_payload_schema_create(const struct kassay_host *host, void **instance, st
 static int check_json(struct kassay_bytes payload, const char *what, uint32_t id, struct kassay_verdict *verdict)
 {
 	json_error_t error;
-	json_t *json = json_loadb((const char *)payload.data, (size_t)payload.size, FB_JSON_FLAGS, &error);
+	json_t *json = fb_json_load((const char *)payload.data, (size_t)payload.size, FB_JSON_FLAGS, &error);
 
 	if (!json)
 		return fb_validator_refuse(verdict, "PayloadSchema: the %s is not JSON, as schema %u wants it: %s (at "
@@ -245,7 +314,8 @@ static int check_payload(const void *self, struct kassay_bytes bytes, const char
 					   "PayloadSchema: there is no schema %u for the %s", (unsigned)id, what);
 	if (!schema->avro)
 		return check_json(payload, what, id, verdict);
-	if (fb_avro_check(schema->avro, payload.data, (size_t)payload.size, &why))
+	/* Registry serializers write top-level bytes without a length. */
+	if (fb_avro_is_bytes(schema->avro) || fb_avro_check(schema->avro, payload.data, (size_t)payload.size, &why))
 		return KASSAY_OK;
 	return fb_validator_refuse(verdict, "PayloadSchema: the %s is not of schema %u, %s: %s", what, (unsigned)id,
 				   fb_avro_name(schema->avro), text);

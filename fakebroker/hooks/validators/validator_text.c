@@ -6,7 +6,8 @@
 
 #include "fakebroker/hooks/validators/builtin_validators.h"
 #include "fakebroker/hooks/utf8.h"
-#include "lib/text/regex.h"
+#include "fakebroker/hooks/validators/java_pattern.h"
+#include "fakebroker/hooks/validators/json_text.h"
 
 /* ---- KeyPattern ---- */
 
@@ -36,7 +37,7 @@ int fb_key_pattern_create(const struct kassay_host *host, void **instance, struc
 		return -1;
 	self->nulls = nulls;
 	snprintf(self->pattern, sizeof self->pattern, "%s", pattern);
-	if (kt_regex_compile(&self->regex, pattern, strlen(pattern), KT_REGEX_FOUND, &err) < 0) {
+	if (fb_java_pattern_compile(&self->regex, pattern, &err) < 0) {
 		snprintf(why->text, why->size, "option pattern is '%s': %s", pattern, err.text);
 		free(self);
 		return -1;
@@ -140,7 +141,7 @@ static int check_json(const void *self, struct kassay_bytes bytes, const char *w
 {
 	const struct json_syntax *json_syntax = self;
 	json_error_t error;
-	json_t *json = json_loadb((const char *)bytes.data, (size_t)bytes.size, json_syntax->flags, &error);
+	json_t *json = fb_json_load((const char *)bytes.data, (size_t)bytes.size, json_syntax->flags, &error);
 
 	if (!json)
 		return fb_validator_refuse(verdict, "JsonSyntax: the %s is not JSON: %s (at byte %d)", what, error.text,

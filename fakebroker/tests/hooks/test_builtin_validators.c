@@ -165,6 +165,30 @@ static void test_utf8(void **state)
 	assert_non_null(judge_value("Utf8", both, "\xff"));
 }
 
+static void test_java_patterns(void **state)
+{
+	static const char *const cases[][3] = {   /* pattern, match, mismatch */
+		{"^[\\w-.]+$", "a-b.c", "a,b"}, {"^\\p{Alnum}+$", "a1", "\u00e4"}, {"^[\\P{Digit}-5]$", "5", "4"},
+		{"^\\u00e4\\0101$", "\u00e4A", "aA"}, {"^\\Q[[&&\\E[]a]&&$", "[[&&]&&", "a"}, {"[[:digit:]]", "1", "d"},
+	};
+	static const char *const rejected[] = {"^[a-z&&[^x]]+$", "^[a-c[x-z]]+$"};
+	struct setting settings[] = {{"record.validator.KeyPattern.pattern", NULL}, {0}};
+	char message[256];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		settings[0].value = cases[i][0];
+		assert_null(judge_key("KeyPattern", settings, cases[i][1]));
+		assert_non_null(judge_key("KeyPattern", settings, cases[i][2]));
+	}
+	for (size_t i = 0; i < sizeof rejected / sizeof *rejected; i++) {
+		settings[0].value = rejected[i];
+		snprintf(message, sizeof message, "validator KeyPattern: option pattern is '%s': nested classes and && "
+			 "are not supported; escape a literal [ or &", rejected[i]);
+		assert_refused("KeyPattern", settings, KT_EPLUGIN, message);
+	}
+}
+
 static void test_json_syntax(void **state)
 {
 	static const char *const good[] = {
@@ -184,6 +208,10 @@ static void test_json_syntax(void **state)
 	assert_string_equal(judge_value("JsonSyntax", NULL, ""), "JsonSyntax: the value is empty");
 	assert_string_equal(judge_value("JsonSyntax", NULL, "[1,]"),
 			    "JsonSyntax: the value is not JSON: unexpected token near ']' (at byte 4)");
+	assert_null(judge_value("JsonSyntax", unique, "{\"\\u0000\":1,\"\\ud83d\":2,\"\\ude00\":3}"));
+	assert_non_null(judge_value("JsonSyntax", unique, "{\"\\u0000\":1,\"\\u0000\":2}"));
+	assert_non_null(judge_value("JsonSyntax", NULL, "\"\\ud83x\""));
+	assert_non_null(judge("JsonSyntax", NULL, &(struct kw_record){.value = {(const uint8_t *)"[1\0]", 4}}));
 	assert_non_null(judge_value("JsonSyntax", unique, "{\"a\":1,\"a\":2}"));
 	assert_null(judge_value("JsonSyntax", unique, "{\"a\":1,\"b\":2}"));
 }
@@ -300,6 +328,7 @@ int main(void)
 		cmocka_unit_test(test_max_record_size),
 		cmocka_unit_test(test_key_pattern),
 		cmocka_unit_test(test_utf8),
+		cmocka_unit_test(test_java_patterns),
 		cmocka_unit_test(test_json_syntax),
 		cmocka_unit_test(test_required_header),
 		cmocka_unit_test(test_topic_tag),

@@ -169,6 +169,22 @@ static void test_every_cut(void **state)
 	fb_avro_free(schema);
 }
 
+static void test_schemas_that_java_reads(void **state)
+{
+	struct fb_avro_schema *schema = parse("// owner\n{'type': 'error', /* ' */ 'name': 'E', 'doc': 'http://x', "
+		"'fields': [{'name': 'a', 'type': 'bytes', 'default': '\\u0000'},"
+		"{'name': 'b', 'type': 'float', 'default': 100000000000000000000},"
+		"{'name': 'c', 'type': {'type': 'fixed', 'name': 'F', 'size': 2}}]}");
+	const uint8_t zeros[7] = {0};
+	char reason[512];
+	struct kassay_text why = {reason, sizeof reason};
+
+	(void)state;
+	assert_true(fb_avro_check(schema, zeros, sizeof zeros, &why));
+	assert_false(fb_avro_check(schema, zeros, sizeof zeros - 1, &why));
+	fb_avro_free(schema);
+}
+
 static void test_depth(void **state)
 {
 	static const char direct[] = "{'type': 'record', 'name': 'R', 'fields': [{'name': 'r', 'type': 'R'}]}";
@@ -180,12 +196,12 @@ static void test_depth(void **state)
 	(void)state;
 	memset(bytes, 2, sizeof bytes);
 	assert_false(fb_avro_check(schema, bytes, sizeof bytes, &why));
-	assert_non_null(strstr(reason, "it is more than 64 values deep (at byte 32)"));
-	bytes[31] = 0;
-	assert_true(fb_avro_check(schema, bytes, 32, &why));
+	assert_non_null(strstr(reason, "it is more than 1000 values deep (at byte 500)"));
+	bytes[499] = 0;
+	assert_true(fb_avro_check(schema, bytes, 500, &why));
 	/* A schema that has no value. */
 	assert_false(fb_avro_check(endless, bytes, 1, &why));
-	assert_non_null(strstr(reason, "it is more than 64 values deep (at byte 0)"));
+	assert_non_null(strstr(reason, "it is more than 1000 values deep (at byte 0)"));
 	fb_avro_free(schema);
 	fb_avro_free(endless);
 }
@@ -292,7 +308,7 @@ static void test_avro_schema(void **state)
 	assert_refused("AvroSchema", none, KT_EPLUGIN,
 		       "validator AvroSchema: fixtures/schemas/none.avsc: cannot be opened: No such file or directory");
 	assert_refused("AvroSchema", text, KT_EPLUGIN, "validator AvroSchema: fixtures/schemas/allowed.txt: no Avro "
-		       "schema: Error parsing JSON: invalid token near '#'");
+		       "schema: line 1: invalid token near '#'");
 	assert_refused("AvroSchema", hole, KT_EPLUGIN,
 		       "validator AvroSchema: option schemas has an entry that is empty");
 	assert_refused("AvroSchema", NULL, KT_EPLUGIN,
@@ -333,7 +349,7 @@ static void test_schema_id(void **state)
 	assert_null(judge_hex("SchemaId", file, "0000000009"));
 	assert_non_null(judge_hex("SchemaId", file, "0000000003"));
 	assert_refused("SchemaId", NULL, KT_EPLUGIN,
-		       "validator SchemaId: one of the options ids and ids.file must be set");
+		       "validator SchemaId: one of the options ids, ids.file and guids must be set");
 	assert_refused("SchemaId", odd, KT_EPLUGIN, "validator SchemaId: 'x' is no number of a schema");
 	assert_refused("SchemaId", large, KT_EPLUGIN, "validator SchemaId: '4294967296' is no number of a schema");
 }
@@ -412,11 +428,38 @@ static void test_bad_lists_of_schemas(void **state)
 	assert_list("1 = none.avsc\n", "none.avsc: cannot be opened: No such file or directory");
 }
 
+static void test_registry_serializers(void **state)
+{
+	static const struct setting bytes[] = {
+		{"record.validator.PayloadSchema.schemas", "fakebroker/tests/data/schemas_bytes"}, {0}};
+	static const struct setting protobuf[] = {
+		{"record.validator.PayloadSchema.schemas", "fakebroker/tests/data/schemas_protobuf"}, {0}};
+	static const struct setting guids[] = {
+		{"record.validator.SchemaId.guids", "ab000000-0000-0000-0000-000000000007"}, {0}};
+	static const struct setting short_guid[] = {{"record.validator.SchemaId.guids", "ab"}, {0}};
+	uint8_t id[17] = {1, 0xab, [16] = 7};
+	struct kw_header header = {kw_str("__value_schema_id"), {id, sizeof id}};
+	struct kw_record record = {.value = {(const uint8_t *)"\0\0\0\0\1hello", 10}, .headers = &header};
+
+	(void)state;
+	assert_null(judge("PayloadSchema", bytes, &record));
+	assert_refused("PayloadSchema", protobuf, KT_EPLUGIN, "validator PayloadSchema: schema 2: "
+		       "fakebroker/tests/data/schemas_protobuf/2.proto is neither .avsc (Avro) nor .json (JSON)");
+	assert_non_null(judge("SchemaId", guids, &record));
+	record.nheaders = 1;
+	assert_null(judge("SchemaId", guids, &record));
+	id[16]++;
+	assert_non_null(judge("SchemaId", guids, &record));
+	assert_refused("SchemaId", short_guid, KT_EPLUGIN, "validator SchemaId: entry 1 of option guids is not a GUID");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_values),
 		cmocka_unit_test(test_every_cut),
+		cmocka_unit_test(test_schemas_that_java_reads),
+		cmocka_unit_test(test_registry_serializers),
 		cmocka_unit_test(test_depth),
 		cmocka_unit_test(test_nothing_is_allocated),
 		cmocka_unit_test(test_names),
