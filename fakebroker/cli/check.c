@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cli/check_providers.h"
 #include "fakebroker/cli/listeners.h"
+#include "fakebroker/config/startup_rules.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/cli/describe_output.h"
@@ -16,7 +18,8 @@ struct place {
 	enum fb_scope scope;
 	struct kw_str resource;      /* "*": all brokers' static configuration */
 	bool isStatic;
-	struct kw_str name;
+	struct kw_str name, value;
+	bool given;                  /* by a properties file or an option, not by a description */
 	const char *file, *option;
 	int line;
 	bool hidden;                 /* it was not shown */
@@ -36,6 +39,8 @@ struct gather {
 	struct broker *brokers;      /* each once */
 	size_t nbrokers;
 	const struct fb_properties_files *files;   /* that say which nodes there are; NULL: the cluster's */
+	struct fb_properties_files properties;
+	struct kw_str node;          /* whose startup rules are being checked */
 	int32_t controller;          /* whose view topics inherit from */
 	struct kw_str *topics;       /* of descriptions */
 	size_t ntopics;
@@ -108,9 +113,10 @@ static struct place *add_place(struct gather *g, const struct place *place)
 	*copy = *place;
 	copy->name = kw_str_dup(g->arena, place->name);
 	copy->resource = kw_str_dup(g->arena, place->resource);
+	copy->value = kw_str_dup(g->arena, place->value);
 	copy->next = g->places;
 	g->places = copy;
-	return copy->name.n < 0 || copy->resource.n < 0 ? NULL : copy;
+	return copy->name.n < 0 || copy->resource.n < 0 || copy->value.n != place->value.n ? NULL : copy;
 }
 
 static int add_offender(struct gather *g, const struct fb_offender *offender)
@@ -136,39 +142,64 @@ static const struct place *find_place(const struct gather *g, enum fb_scope scop
 	return NULL;
 }
 
-/* ---- static values ---- */
-
-/* "${file:/etc/secrets:key}": what Kafka gets from a ConfigProvider when it starts. */
-static bool is_provided(struct kw_str value)
+static const char *where_of(struct gather *g, enum fb_scope scope, struct kw_str resource, bool isStatic)
 {
-	const char *open = memmem(value.s, (size_t)value.n, "${", 2);
-	const char *colon = open ? memchr(open, ':', (size_t)(value.s + value.n - open)) : NULL;
-
-	return colon && memchr(colon, '}', (size_t)(value.s + value.n - colon));
+	if (isStatic && kw_str_is(resource, "*"))
+		return "all brokers static";
+	return fb_where(scope, resource, isStatic ? FB_LAYER_STATIC : FB_LAYER_DYNAMIC, g->arena);
 }
+
+/* Makes the value an offender, unless it already is one. */
+static int reject(struct gather *g, const struct place *place, const char *message)
+{
+	const char *where = where_of(g, place->scope, place->resource, place->isStatic);
+	const struct fb_offender offender = {
+		.violation = {place->scope, place->resource, place->isStatic ? FB_LAYER_STATIC : FB_LAYER_DYNAMIC,
+			      where, place->name, place->value, message},
+		.file = place->file, .option = place->option, .line = place->line};
+
+	if (!where || !message)
+		return no_memory(g);
+	for (size_t i = 0; i < g->check->noffenders; i++) {
+		const struct fb_offender *other = &g->check->offenders[i];
+
+		if (other->line == place->line && other->option == place->option &&
+		    kw_str_eq(other->violation.name, place->name) && strcmp(other->violation.where, where) == 0)
+			return 0;
+	}
+	return add_offender(g, &offender);
+}
+
+static int add_unjudged(struct gather *g, enum fb_scope scope, struct kw_str resource, bool isStatic,
+			struct kw_str name)
+{
+	struct fb_check *check = g->check;
+	struct fb_unjudged *unjudged = grown(g, check->unjudged, check->nunjudged, sizeof *unjudged);
+	const char *where = where_of(g, scope, resource, isStatic);
+
+	if (!unjudged || !where)
+		return no_memory(g);
+	check->unjudged = unjudged;
+	unjudged[check->nunjudged++] = (struct fb_unjudged){where, name};
+	return 0;
+}
+
+/* ---- static values ---- */
 
 /* A value that does not even satisfy its plain validator is an offender like the others. */
 static int set_static(struct gather *g, int32_t node, const struct place *place, struct kw_str value)
 {
 	struct kt_err why = {0};
-	struct fb_offender offender = {.violation = {.scope = FB_BROKER, .resource = place->resource,
-						     .layer = FB_LAYER_STATIC, .name = place->name},
-				       .file = place->file, .option = place->option, .line = place->line};
-	struct fb_violation *violation = &offender.violation;
 	char where[300];
 
-	if (place->hidden ||
+	if (place->hidden || fb_is_provider_setting(place->name) ||
 	    fb_cluster_set_static(g->cluster, node, place->name, value,
 				  fb_given_where(place->file, place->line, place->option, where, sizeof where),
 				  &why) == 0)
 		return 0;
-	violation->where = node == FB_ALL_NODES ? "all brokers static" :
-			   fb_where(FB_BROKER, place->resource, FB_LAYER_STATIC, g->arena);
-	violation->value = kw_str_dup(g->arena, value);
-	violation->message = kw_strndup(g->arena, why.text, strlen(why.text));
-	if (why.code == KT_ENOMEM || !violation->where || violation->value.n < 0 || !violation->message)
-		return no_memory(g);
-	return add_offender(g, &offender);
+	if (g->files && place->file && fb_startup_ignores(place->name))
+		return 0;
+	return why.code == KT_ENOMEM ? no_memory(g) : reject(g, place, kw_sprintf(g->arena, "%s", why.text));
 }
 
 /* What would not start is not judged. Files make the nodes that they name; an option must be of one that there is. */
@@ -193,7 +224,7 @@ static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 	struct kw_str value = kw_str(given->value);
 	struct place place = {.scope = FB_BROKER, .resource = resource_of(g, given->node), .isStatic = true,
 			      .name = given->name, .file = given->file, .line = given->line,
-			      .hidden = is_provided(value)};
+			      .value = value, .given = true, .hidden = fb_given_is_provided(given, &g->properties)};
 	const struct place *added;
 
 	if (check_node(g, given, err) < 0)
@@ -217,6 +248,44 @@ static int note_nodes(struct gather *g, const struct fb_properties_files *files)
 			return KT_ENOMEM;
 	}
 	return 0;
+}
+
+static const struct place *find_given(const struct gather *g, const char *name)
+{
+	for (const struct place *place = g->places; place && place->given; place = place->next)
+		if (kw_str_is(place->name, name) &&
+		    (kw_str_eq(place->resource, g->node) || kw_str_is(place->resource, "*")))
+			return place;
+	return NULL;
+}
+
+static bool lookup_given(void *arg, const char *name, struct kw_str *value)
+{
+	const struct place *place = find_given(arg, name);
+
+	*value = place && !place->hidden ? place->value : KW_NULL_STR;
+	return place != NULL;
+}
+
+static int reject_given(void *arg, const char *name, const char *message)
+{
+	struct gather *g = arg;
+	const struct place *place = find_given(g, name);
+	const struct place unset = {.scope = FB_BROKER, .resource = g->node, .isStatic = true, .name = kw_str(name),
+				    .value = KW_NULL_STR};
+
+	return reject(g, place ? place : &unset, message);
+}
+
+static int check_startup(struct gather *g, const struct fb_properties *file)
+{
+	const struct fb_startup_config config = {g->cluster->defs, g->arena, fb_startup_is_fragment(&file->props),
+						 lookup_given, reject_given, g};
+
+	g->node = resource_of(g, file->node);
+	if (fb_startup_check(&config) < 0)
+		return no_memory(g);
+	return config.fragment ? add_unjudged(g, FB_BROKER, g->node, true, kw_str(FB_UNSET_CONFIGS)) : 0;
 }
 
 /* ---- descriptions ---- */
@@ -246,7 +315,7 @@ static int output_value(void *arg, const struct fb_output_value *value, struct k
 	const struct fb_change change = {(int8_t)value->scope, value->resource, value->name, value->value};
 	const struct place place = {.scope = value->scope, .resource = value->resource, .isStatic = value->isStatic,
 				    .name = value->name, .file = g->file, .line = value->line,
-				    .hidden = value->value.n < 0};
+				    .value = value->value, .hidden = value->value.n < 0};
 	const struct place *added = add_place(g, &place);
 
 	(void)err;
@@ -287,21 +356,23 @@ static bool names_nodes(const struct fb_check *check, const struct fb_settings *
 static int gather(struct gather *g, const struct fb_settings *settings)
 {
 	bool by_files = !names_nodes(g->check, settings);
-	struct fb_properties_files files;
-	int code = fb_properties_load(&files, &settings->properties, by_files, g->err);
+	struct fb_properties_files *files = &g->properties;
+	int code = fb_properties_load(files, &settings->properties, by_files, g->err);
 
 	if (!code)
 		code = read_outputs(g, &settings->described);
 	if (!code)
-		code = note_nodes(g, &files);
-	g->files = by_files && (files.n || g->nbrokers) ? &files : NULL;
+		code = note_nodes(g, files);
+	g->files = by_files && (files->n || g->nbrokers) ? files : NULL;
 	if (!code)
-		code = fb_given_each(&files, settings, take, g, g->err);
+		code = fb_given_each(files, settings, take, g, g->err);
 	g->files = NULL;
 	for (size_t i = 0; !code && i + 1 < g->cluster->nnodes; i++)
 		if (!by_files || g->nbrokers == 0)
 			code = add_broker(g, g->cluster->nodes[i].id, true);
-	fb_properties_fini(&files);
+	for (size_t i = 0; !code && i < files->n; i++)
+		code = check_startup(g, &files->v[i]);
+	fb_properties_fini(files);
 	return code;
 }
 
@@ -445,21 +516,22 @@ static int find_offenders(struct gather *g)
 	return add_violations(g, found, n);
 }
 
-static int add_unjudged(struct gather *g, enum fb_scope scope, struct kw_str resource, bool isStatic,
-			struct kw_str name)
+static int check_dynamic_values(struct gather *g)
 {
-	struct fb_check *check = g->check;
-	struct fb_unjudged *unjudged = grown(g, check->unjudged, check->nunjudged, sizeof *unjudged);
-	const char *where = fb_where(scope, resource, isStatic ? FB_LAYER_STATIC : FB_LAYER_DYNAMIC, g->arena);
+	for (const struct place *place = g->places; place; place = place->next) {
+		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
+		const char *why;
 
-	if (!unjudged || !where)
-		return no_memory(g);
-	check->unjudged = unjudged;
-	unjudged[check->nunjudged++] = (struct fb_unjudged){where, name};
+		if (place->isStatic || place->hidden || !def ||
+		    fb_config_parse_check(def, place->value, g->arena, &why))
+			continue;
+		if (find_place(g, place->scope, place->resource, false, place->name) == place && reject(g, place, why))
+			return KT_ENOMEM;
+	}
 	return 0;
 }
 
-/* Brokers of which nothing static is known, and hidden values of configurations that have rules. */
+/* Brokers of which nothing static is known, provided values, and hidden values of configurations that have rules. */
 static int find_unjudged(struct gather *g)
 {
 	int code = 0;
@@ -470,7 +542,7 @@ static int find_unjudged(struct gather *g)
 	for (const struct place *place = g->places; !code && place; place = place->next) {
 		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
 
-		if (place->hidden && def && def->nmv &&
+		if (place->hidden && def && (def->nmv || place->given) &&
 		    find_place(g, place->scope, place->resource, place->isStatic, place->name) == place)
 			code = add_unjudged(g, place->scope, place->resource, place->isStatic, place->name);
 	}
@@ -500,7 +572,7 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 		return err->code;
 	if (settings->scenario && fb_scenario_populate(&check->process.scenario, g.cluster, FB_NO_LEVEL, err) < 0)
 		return err->code;
-	return find_offenders(&g) < 0 || find_unjudged(&g) < 0 ? err->code : 0;
+	return find_offenders(&g) < 0 || check_dynamic_values(&g) < 0 || find_unjudged(&g) < 0 ? err->code : 0;
 }
 
 void fb_check_fini(struct fb_check *check)

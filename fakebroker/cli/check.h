@@ -1,8 +1,8 @@
 /* --check: would this cluster's configuration be legal at a metadata.version? Answered without starting anything, from
  * a scenario, from server.properties files and from what kafka-configs.sh --describe printed of a running cluster.
  *
- * Checked is what the controller checks when metadata.version moves (KIP-1294), and every static value against its
- * plain validator. All offenders are found, not only the first.
+ * Checked is what the controller checks when metadata.version moves (KIP-1294), every value against its plain
+ * validator, and Kafka's startup rules. All offenders are found, not only the first.
  */
 #ifndef KASSAY_FAKEBROKER_CHECK_H
 #define KASSAY_FAKEBROKER_CHECK_H
@@ -15,6 +15,9 @@ struct fb_offender {
 	const char *file, *path, *option;
 	int line;
 };
+
+/* As the name of an fb_unjudged: the configs that a fragment of a server.properties leaves out. */
+#define FB_UNSET_CONFIGS "(unset)"
 
 /* A value under a rule that is set but cannot be seen: Kafka does not show it, or a config provider has it. */
 struct fb_unjudged {

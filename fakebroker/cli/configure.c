@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/config/parse.h"
 #include "fakebroker/hooks/paths.h"
 #include "lib/text/number.h"
 #include "lib/text/secret.h"
@@ -61,9 +62,9 @@ static int read_id(struct fb_properties *file, int32_t *id, struct kt_err *err)
 	*id = -1;
 	if (!prop)
 		prop = kt_props_find(&file->props, "broker.id");
-	if (!prop)
+	if (!prop || strstr(prop->value, "${"))   /* left to a config provider */
 		return 0;
-	if (kt_parse_int(prop->value, 0, INT32_MAX, &number, NULL) < 0) {
+	if (!fb_parse_long(fb_trim(kw_str(prop->value)), 0, INT32_MAX, &number)) {
 		kt_fail(err, KT_ERANGE, "%s=%s is no id of a node", prop->name, prop->value);
 		err->line = prop->line;
 		snprintf(err->file, sizeof err->file, "%s", file->file);

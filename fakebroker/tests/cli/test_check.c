@@ -121,18 +121,31 @@ static const struct check_case cases[] = {
 	/* Kafka's own rules. */
 	{"16", NULL, {"jbod.properties"}, {NULL}, 0,
 	 "jbod.properties:4 broker 7 static cordoned.log.dirs=/b\n"
-	 "jbod.properties:3 broker 7 static log.dirs=/a,/b\n"},
-	{"29", NULL, {"jbod.properties"}, {NULL}, 0, "jbod.properties:4 broker 7 static cordoned.log.dirs=/b\n"},
-	{"30", NULL, {"jbod.properties"}, {NULL}, 0, ""},
+	 "jbod.properties:3 broker 7 static log.dirs=/a,/b\n"
+	 "? broker 7 static (unset)\n"},
+	{"29", NULL, {"jbod.properties"}, {NULL}, 0, "jbod.properties:4 broker 7 static cordoned.log.dirs=/b\n"
+	 "? broker 7 static (unset)\n"},
+	{"30", NULL, {"jbod.properties"}, {NULL}, 0, "? broker 7 static (unset)\n"},
 	/* Values that do not even parse are offenders like the others; a provider's values are not known. */
 	{"33", "rules.json", {"wrong.properties"}, {NULL}, 0,
 	 "wrong.properties:3 broker 4 static num.partitions=x\n"
 	 "wrong.properties:5 broker 4 static num.io.threads=0\n"
+	 "? broker 4 static (unset)\n"
 	 "? broker 4 static log.retention.hours\n"},
 	/* A controller is no broker. */
 	{"33", "rules.json", {"server.properties", "controller.properties"}, {NULL}, 0,
 	 "server.properties:19 broker 1 static kassay.unknown=x\n"
-	 "server.properties:18 broker 1 static log.retention.hours=24\n"},
+	 "server.properties:18 broker 1 static log.retention.hours=24\n"
+	 "? broker 9 static (unset)\n"},
+	/* Startup rules, a provider that is not declared, and one that supplies the node's id. */
+	{"33", NULL, {"contradictory.properties"}, {NULL}, 0,
+	 "contradictory.properties:7 broker 2 static num.io.threads=${THREADS:-8}\n"
+	 "contradictory.properties:4 broker 2 static listeners=PLAINTEXT://:9093,C://:9093\n"
+	 "contradictory.properties:3 broker 2 static controller.quorum.voters=1@a:9093\n"
+	 "contradictory.properties:6 broker 2 static log.retention.hours=0\n"},
+	{"33", NULL, {"provided.properties"}, {NULL}, 0, "? all brokers static node.id\n"},
+	/* A dynamic value without a rule by level. */
+	{"33", NULL, {NULL}, {"small-segment.txt"}, 1, "small-segment.txt:2 topic t segment.bytes=1024\n"},
 };
 
 static void cases_are_judged(void **state)

@@ -1,0 +1,44 @@
+#include "fakebroker/cli/check_providers.h"
+
+#include <stdio.h>
+
+#include "fakebroker/config/startup_rules.h"
+#include "fakebroker/hooks/options.h"
+
+#define PREFIX "config.providers."
+
+static bool declares(const struct kt_props *props, struct kw_str provider)
+{
+	const struct kt_prop *providers = kt_props_find(props, "config.providers");
+	char entry[256], class_config[300];
+
+	if (!providers)
+		return fb_startup_is_fragment(props);
+	for (const char *list = providers->value; fb_list_next(&list, entry, sizeof entry) > 0;) {
+		snprintf(class_config, sizeof class_config, PREFIX "%s.class", entry);
+		if (kw_str_is(provider, entry))
+			return kt_props_find(props, class_config) || fb_startup_is_fragment(props);
+	}
+	return false;
+}
+
+bool fb_given_is_provided(const struct fb_given *given, const struct fb_properties_files *files)
+{
+	const struct kt_props *props = NULL;
+
+	for (size_t i = 0; i < files->n; i++)
+		if (files->v[i].file == given->file)
+			props = &files->v[i].props;
+	for (const char *at = strstr(given->value, "${"); at; at = strstr(at + 2, "${")) {
+		struct kw_str name = {at + 2, (int32_t)strcspn(at + 2, ":}")};
+
+		if (name.s[name.n] == ':' && strchr(name.s, '}') && (!props || declares(props, name)))
+			return true;
+	}
+	return false;
+}
+
+bool fb_is_provider_setting(struct kw_str name)
+{
+	return (size_t)name.n > strlen(PREFIX) && memcmp(name.s, PREFIX, strlen(PREFIX)) == 0;
+}

@@ -1,0 +1,14 @@
+/* References to config providers, such as ${file:/etc/secrets:key}, which Kafka resolves at startup. */
+#ifndef KASSAY_FAKEBROKER_CLI_CHECK_PROVIDERS_H
+#define KASSAY_FAKEBROKER_CLI_CHECK_PROVIDERS_H
+
+#include "fakebroker/cli/configure.h"
+
+/* True if a provider supplies part of the value. A whole file must declare the provider; otherwise Kafka takes the
+ * reference literally. */
+bool fb_given_is_provided(const struct fb_given *given, const struct fb_properties_files *files);
+
+/* True for config.providers.NAME.class and the provider's parameters. */
+bool fb_is_provider_setting(struct kw_str name);
+
+#endif

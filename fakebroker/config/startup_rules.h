@@ -1,0 +1,28 @@
+/* The rules across several static configs that Kafka applies at startup: listeners, roles and mutual bounds. */
+#ifndef KASSAY_FAKEBROKER_CONFIG_STARTUP_RULES_H
+#define KASSAY_FAKEBROKER_CONFIG_STARTUP_RULES_H
+
+#include "fakebroker/config/configdef.h"
+#include "lib/text/props.h"
+
+struct fb_startup_config {
+	const struct fb_configdefs *defs;
+	struct kw_arena *arena;
+	bool fragment; /* an unset config is unknown, instead of having its default */
+	/* False if the config is unset. A null *value is set but unknown; rules that need it are skipped. */
+	bool (*lookup)(void *arg, const char *name, struct kw_str *value);
+	/* Called for each broken rule. The strings live as long as the arena and defs. Returns 0 or KT_ENOMEM. */
+	int (*reject)(void *arg, const char *name, const char *message);
+	void *arg;
+};
+
+/* True if the file has too few of the configs that a KRaft node needs to be meant as a whole server.properties. */
+bool fb_startup_is_fragment(const struct kt_props *props);
+
+/* True for configs that Kafka reads only as dynamic ones. */
+bool fb_startup_ignores(struct kw_str name);
+
+/* Returns 0, whether or not rules are broken, or KT_ENOMEM. */
+int fb_startup_check(const struct fb_startup_config *config);
+
+#endif
