@@ -39,18 +39,20 @@ struct row {
 
 struct slo {
 	pthread_mutex_t lock;
-	int64_t target_ns, slot_ns, allowed_ppm;
+	int64_t target_ns, fetch_wait_ns, slot_ns, allowed_ppm;
 	uint64_t exchange;
 	struct fb_traffic_table table;
 	struct row *rows;           /* beside the table's */
 };
 
 #define TARGET_MS 100
+#define FETCH_WAIT_MS 500
 #define OBJECTIVE_PPM 999000
 #define WINDOW_S 300
 
 const struct kassay_option fb_slo_options[] = {
 	{"target.ms", FB_OPTION_TEXT(TARGET_MS), "a request that takes longer is slow"},
+	{"fetch.wait.ms", FB_OPTION_TEXT(FETCH_WAIT_MS), "how long a Fetch may wait for data on top of target.ms"},
 	{"objective.ppm", FB_OPTION_TEXT(OBJECTIVE_PPM), "how many of a million requests must not be slow or fail"},
 	{"window.s", FB_OPTION_TEXT(WINDOW_S), "seconds that the burn rate looks back"},
 	{"limit", FB_OPTION_TEXT(FB_TRAFFIC_LIMIT),
@@ -71,10 +73,11 @@ void fb_slo_close(void *instance, int64_t timeout_ms)
 
 int fb_slo_create(const struct kassay_host *host, void **instance, struct kassay_text *why)
 {
-	int64_t target, objective, window, limit;
+	int64_t target, fetch_wait, objective, window, limit;
 	struct slo *self;
 
 	if (fb_option_number(host, "target.ms", 1, 3600000, TARGET_MS, &target, why) < 0 ||
+	    fb_option_number(host, "fetch.wait.ms", 0, 3600000, FETCH_WAIT_MS, &fetch_wait, why) < 0 ||
 	    fb_option_number(host, "objective.ppm", 0, 999999, OBJECTIVE_PPM, &objective, why) < 0 ||
 	    fb_option_number(host, "window.s", 1, 86400, WINDOW_S, &window, why) < 0 ||
 	    fb_option_number(host, "limit", 1, FB_TRAFFIC_LIMIT_MAX, FB_TRAFFIC_LIMIT, &limit, why) < 0)
@@ -83,6 +86,7 @@ int fb_slo_create(const struct kassay_host *host, void **instance, struct kassay
 	if (self) {
 		pthread_mutex_init(&self->lock, NULL);
 		self->target_ns = target * 1000000;
+		self->fetch_wait_ns = fetch_wait * 1000000;
 		self->slot_ns = window * 1000000000 / SLOTS;
 		self->allowed_ppm = 1000000 - objective;
 		self->rows = calloc((size_t)limit + 1, sizeof *self->rows);
@@ -123,7 +127,8 @@ int fb_slo_record(void *instance, const struct kassay_exchange *exchange, struct
 	};
 	int64_t ns = exchange->queue_ns + exchange->service_ns;
 	struct slo *self = instance;
-	bool bad = ns > self->target_ns || exchange->error_count > 0;
+	int64_t wait_ns = strcmp(exchange->api, "Fetch") == 0 ? self->fetch_wait_ns : 0;
+	bool bad = ns > self->target_ns + wait_ns || exchange->error_count > 0;
 	int32_t i = 0;
 
 	(void)why;

@@ -412,14 +412,12 @@ static json_int_t slo_value(struct fb_observer *observer, const char *metric, co
 
 static void slo_counts(void **state)
 {
-	static const struct setting fast[] = {{"observer.SloObserver.target.ms", "5"},
-					      {"observer.SloObserver.objective.ppm", "750000"}, {0}};
-	static const struct setting slow[] = {{"observer.SloObserver.target.ms", "4"},
-					      {"observer.SloObserver.objective.ppm", "750000"}, {0}};
+	struct setting settings[] = {{"observer.SloObserver.target.ms", "5"},
+				     {"observer.SloObserver.objective.ppm", "750000"}, {0}};
 	const struct row good[] = {{"a", KASSAY_PRODUCED, 3, 30, 0, 0}, {"b", KASSAY_PRODUCED, 3, 30, 0, 0},
 				   {"a", KASSAY_PRODUCED, 3, 30, 0, 0}};
 	const struct row bad[] = {{"a", KASSAY_PRODUCED, 2, 20, 87, 0}};
-	struct fixture fixture = FIXTURE(fast);
+	struct fixture fixture = FIXTURE(settings);
 	struct fb_observer *observer = make("SloObserver", &fixture);
 
 	(void)state;
@@ -439,11 +437,13 @@ static void slo_counts(void **state)
 	assert_int_equal(slo_value(observer, "slo_burn_permille", "a", NULL), 2000);
 	assert_int_equal(slo_value(observer, "slo_burn_permille", "b", NULL), 0);
 	fb_observer_unref(observer);
-	fixture = (struct fixture)FIXTURE(slow);
+	settings[0].value = "4";
 	observer = make("SloObserver", &fixture);
 	show(observer, 1, "User:x", good, 1);
 	assert_int_equal(slo_value(observer, "slo_violations_total", "a", NULL), 1);
 	assert_int_equal(slo_value(observer, "slo_burn_permille", "a", NULL), 4000);
+	show(observer, 2, "User:x", &(struct row){"polled", KASSAY_CONSUMED, 0, 0, 0, 0}, 1);
+	assert_int_equal(slo_value(observer, "slo_violations_total", "polled", NULL), 0);
 	fb_observer_unref(observer);
 }
 
