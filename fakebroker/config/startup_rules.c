@@ -345,6 +345,13 @@ static bool has_lower_case(struct kw_str text)
 	return false;
 }
 
+static void require_only_controllers(struct node *node, const struct list *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (lacks_name(&node->controllers, before(list->v[i], ':')))
+			reject(node, list->config, "Only a broker may have %.*s", FB_STR(list->v[i]));
+}
+
 static void check_roles(struct node *node)
 {
 	bool is_controller = contains(&node->roles, kw_str("controller"));
@@ -366,10 +373,8 @@ static void check_roles(struct node *node)
 	}
 	if (contains(&node->roles, kw_str("broker")))
 		return;
-	for (size_t i = 0; i < node->advertised.n; i++)
-		if (lacks_name(&node->controllers, before(node->advertised.v[i], ':')))
-			reject(node, node->advertised.config, "Only a broker may have %.*s",
-			       FB_STR(node->advertised.v[i]));
+	require_only_controllers(node, &node->listeners);
+	require_only_controllers(node, &node->advertised);
 }
 
 /* ---- bounds ---- */
@@ -452,9 +457,11 @@ static void check_log(struct node *node)
 		reject(node, "log.roll.ms", "Value must be at least 1");
 	if (get_number(node, "log.roll.jitter.ms", &value) && value < 0)
 		reject(node, "log.roll.jitter.ms", "Value must be at least 0");
+	if (get_number(node, "log.cleaner.threads", &threads) && threads == 0)
+		reject(node, "log.cleaner.threads", "Value must be at least 1");
 	if (get_number(node, "log.cleaner.dedupe.buffer.size", &value) &&
-	    get_number(node, "log.cleaner.threads", &threads) &&
-	    value / (threads > 1 ? threads : 1) <= CLEANER_BYTES_PER_THREAD)
+	    get_number(node, "log.cleaner.threads", &threads) && threads > 0 &&
+	    value / threads <= CLEANER_BYTES_PER_THREAD)
 		reject(node, "log.cleaner.dedupe.buffer.size",
 		       "Value must exceed 1 MiB for each of log.cleaner.threads");
 	if (!dirs.known || lacks_name(&node->roles, kw_str("broker")) ||
