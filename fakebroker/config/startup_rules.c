@@ -91,6 +91,9 @@ static struct list get_list(struct node *node, const char *name)
 		return list;
 	list.v = fb_split_list(text, node->config->arena, &list.n);
 	node->out_of_memory |= !list.v;
+	/* Where a release forbids trailing commas, the plain validator rejects them. */
+	while (list.v && list.n > 0 && list.v[list.n - 1].n == 0)
+		list.n--;
 	return list.v ? list : (struct list){.config = name};
 }
 
@@ -204,8 +207,6 @@ static void check_protocol_map(struct node *node)
 	for (size_t i = 0; i < node->protocols.n; i++) {
 		struct kw_str entry = node->protocols.v[i], protocol = after_last(entry, ':');
 
-		if (entry.n == 0 && i + 1 == node->protocols.n)
-			break;
 		if (!is_secure(protocol) && !same_name(protocol, kw_str("PLAINTEXT")))
 			reject(node, PROTOCOL_MAP, "Invalid security protocol in '%.*s'", FB_STR(entry));
 	}
@@ -264,11 +265,12 @@ static void check_inter_broker(struct node *node)
 	if (name.n < 0)
 		return;
 	bool is_broker = contains(&node->roles, kw_str("broker"));
+	bool named = is_set(node, INTER_BROKER_NAME) && !fb_configdefs_before(node->config->defs, "4.1");
 	struct kw_str protocol = name;
 
 	if (is_broker && lacks_name(&node->advertised, name))
 		reject(node, config, "The inter-broker listener %.*s is not in " ADVERTISED, FB_STR(name));
-	if ((is_broker || is_set(node, INTER_BROKER_NAME)) && find_name(&node->controllers, name))
+	if ((is_broker || named) && find_name(&node->controllers, name))
 		reject(node, config, "The inter-broker listener %.*s is a controller listener", FB_STR(name));
 	if (is_set(node, INTER_BROKER_NAME)) {
 		const struct kw_str *entry = find_name(&node->protocols, name);
