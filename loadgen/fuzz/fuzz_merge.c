@@ -3,6 +3,8 @@
 #include "loadgen/run/around.h"
 #include "loadgen/run/merge.h"
 
+FUZZ_TARGET
+
 enum { WORKERS = 4 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
