@@ -37,7 +37,7 @@ static int tear_down(void **state)
 
 static struct fb_partition *partition_of(const char *topic)
 {
-	return fb_topic_find(run.process.cluster, kw_str(topic))->partitions;
+	return fb_topic_find(run.process.cluster, kw_str(topic))->partitions[0];
 }
 
 static void clock_shows(int64_t ms)

@@ -7,6 +7,8 @@
 #include "lib/text/base64.h"
 #include "lib/text/fuzz/fuzz.h"
 
+FUZZ_TARGET
+
 enum { INPUT_MAX = 4096, HEADER = 8 };
 
 /* Whatever decodes survives another round trip. */
