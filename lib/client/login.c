@@ -36,11 +36,14 @@ static int keep(char **at, const char *value, struct kt_err *err)
 
 static int set_protocol(struct kc_login *login, const char *value, struct kt_err *err)
 {
-	login->sasl = strncasecmp(value, "SASL_", strlen("SASL_")) == 0;
-	login->tls = strcasecmp(value, protocols[login->sasl][true]) == 0;
-	if (strcasecmp(value, protocols[login->sasl][login->tls]) != 0)
+	bool sasl = strncasecmp(value, "SASL_", strlen("SASL_")) == 0;
+	bool tls = strcasecmp(value, protocols[sasl][true]) == 0;
+
+	if (strcasecmp(value, protocols[sasl][tls]) != 0)
 		return kt_fail(err, KT_ERANGE,
 			       "security.protocol is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"%s\"", value);
+	login->sasl = sasl;
+	login->tls = tls;
 	return 1;
 }
 
