@@ -63,7 +63,7 @@ static void shown_as_trees(void **state)
 	says("ApiVersions 0 response");
 	says("wrong: byte 16 of topics: ");
 	says("remark                acks=0: no answer is due");
-	says("token                 00757365720070617373");
+	says("token                 \"[hidden]\"");
 	says("connection 2          client 10.0.0.1:40001, broker 10.0.0.2:9092, 2 exchanges, 37 and 18 bytes, closed");
 	says("its beginning was not captured");
 	says("packets 19, of TCP 19; connections 3, of Kafka 3");
