@@ -76,13 +76,14 @@ static void test_a_step_that_gets_no_answer(void **state)
 	};
 	struct lg_plan plan = {.bootstrap = "127.0.0.1:1", .nsteps = 2, .steps = all};
 	struct lg_steps *steps;
+	_Atomic int64_t end = 0;
 	char *text = NULL;
 	size_t n = 0;
 	FILE *out = open_memstream(&text, &n);
 
 	(void)state;
 	assert_int_equal(lg_steps_new(&plan, out, &steps, NULL), 0);
-	assert_int_equal(lg_steps_start(steps, 0, &(_Atomic int64_t){0}, NULL), 0);
+	assert_int_equal(lg_steps_start(steps, 0, &end, NULL), 0);
 	lg_steps_join(steps);
 	for (int i = 0; i < 2; i++) {
 		assert_false(lg_steps_result(steps, i)->done);
