@@ -31,39 +31,35 @@ static int exit_of(const struct kt_err *err)
 	return err->code == KT_ENOMEM || err->code == KT_ESYS ? KT_EXIT_ENGINE : KT_EXIT_USAGE;
 }
 
-static int write_port_file(const char *file, const char *bootstrap, const char *controller,
-			   const struct fb_cluster *cluster, struct kt_err *err)
+/* The content of the port file; NULL without memory. */
+static json_t *addresses_of(struct fb_cluster *cluster)
 {
-	json_t *json = json_pack("{s:s, s:s, s:s, s:i}", "bootstrap", bootstrap, "controller", controller,
-				 "control", cluster->control_url, "pid", (int)getpid());
-	json_t *listeners = fb_listeners_json(cluster);
-	int code;
+	const struct fb_node *node = fb_cluster_node(cluster, FB_CONTROLLER_ID);
+	json_t *listeners = fb_listeners_json(cluster), *json;
+	char *bootstrap = fb_bootstrap(cluster);
+	char controller[KT_ADDRESS_MAX];
 
+	kt_address(controller, sizeof controller, node->host, node->port);
+	json = json_pack("{s:s, s:s, s:s, s:i}", "bootstrap", bootstrap, "controller", controller,
+			 "control", cluster->control_url, "pid", (int)getpid());
 	if (json_object_size(listeners) > 1)
 		json_object_set(json, "listeners", listeners);
-	code = kt_json_write(file, json, JSON_COMPACT, err);
 	json_decref(listeners);
-	json_decref(json);
-	return code;
+	free(bootstrap);
+	return json;
 }
 
-static int announce(const struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
+static int announce(json_t *addresses, const char *port_file, struct kt_err *err)
 {
-	const struct fb_node *node = fb_cluster_node(process->cluster, FB_CONTROLLER_ID);
-	char *bootstrap = fb_bootstrap(process->cluster);
-	char controller[KT_ADDRESS_MAX];
-	int code = 0;
+	const char *bootstrap, *controller, *control;
 
-	if (!bootstrap)
+	if (json_unpack(addresses, "{s:s, s:s, s:s}", "bootstrap", &bootstrap, "controller", &controller,
+			"control", &control))
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	kt_address(controller, sizeof controller, node->host, node->port);
-	if (settings->port_file)
-		code = write_port_file(settings->port_file, bootstrap, controller, process->cluster, err);
-	if (!code)
-		printf("ready bootstrap=%s controller=%s control=%s\n", bootstrap, controller,
-		       process->cluster->control_url);
-	free(bootstrap);
-	return code;
+	if (port_file && kt_json_write(port_file, addresses, JSON_COMPACT, err))
+		return err->code;
+	printf("ready bootstrap=%s controller=%s control=%s\n", bootstrap, controller, control);
+	return 0;
 }
 
 static sem_t asked_to_end;
@@ -141,6 +137,7 @@ static int judge_expectations(struct fb_cluster *cluster)
 static int run(const struct fb_settings *settings)
 {
 	struct fb_broker_process process;
+	json_t *addresses = NULL;
 	struct kt_err err = {0};
 	int status = KT_EXIT_OK;
 
@@ -148,11 +145,12 @@ static int run(const struct fb_settings *settings)
 	prepare_signals();
 	if (fb_start(&process, settings, &err) < 0)
 		goto fail;
+	addresses = addresses_of(process.cluster);   /* once it serves, a reset may free the cluster */
 	catch_signals();
 	if (fb_serve(&process, &err) < 0)
 		goto fail;
 	/* Nor is it an error if the signal comes while it waits for who reads the port file. */
-	if (!asked_by && announce(&process, settings, &err) < 0 && !asked_by)
+	if (!asked_by && announce(addresses, settings->port_file, &err) < 0 && !asked_by)
 		goto fail;
 	/* Nobody would know that it serves; kt_finish_stdout() says why. */
 	if (fflush(stdout) != 0 && errno != EPIPE && !asked_by) {
@@ -170,6 +168,7 @@ fail:
 	kt_complain("fakebroker", &err);
 	status = exit_of(&err);
 out:
+	json_decref(addresses);
 	fb_stop(&process);
 	return status;
 }
