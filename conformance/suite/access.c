@@ -215,22 +215,24 @@ static bool control_changes_cluster(json_t *args)
 static void step_access(const struct cf_step *step, cf_access_fn *visit, void *arg)
 {
 	const char *verb = step->verb->name;
-	json_t *request;
+	/* Threads share the case, so its reference counts must not change. */
+	json_t *args = json_deep_copy(step->args), *request;
 	size_t i;
 
 	for (i = 0; i < sizeof verb_rules / sizeof *verb_rules; i++)
 		if (strcmp(verb, verb_rules[i].verb) == 0)
-			apply_rule(&verb_rules[i].access, step->args, visit, arg);
+			apply_rule(&verb_rules[i].access, args, visit, arg);
 	if (strcmp(verb, "send") == 0)
-		send_access(step->args, visit, arg);
+		send_access(args, visit, arg);
 	else if (strcmp(verb, "alter") == 0)
-		config_verb_access(KW_API_IncrementalAlterConfigs, step->args, visit, arg);
+		config_verb_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
 	else if (strcmp(verb, "describe") == 0)
-		config_verb_access(KW_API_DescribeConfigs, step->args, visit, arg);
-	else if (strcmp(verb, "control") == 0 && control_changes_cluster(step->args))
+		config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
+	else if (strcmp(verb, "control") == 0 && control_changes_cluster(args))
 		visit(arg, &(struct cf_access){-1, CF_CLUSTER, "", "Alter", true});
-	json_array_foreach (json_object_get(step->args, "requests"), i, request)
+	json_array_foreach (json_object_get(args, "requests"), i, request)
 		send_access(request, visit, arg);
+	json_decref(args);
 }
 
 void cf_case_access(const struct cf_case *cas, cf_access_fn *visit, void *arg)
