@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "lib/wire/fields.h"
+
 int cf_find_error(json_t *response, bool (*wanted)(int code))
 {
 	int code = (int)cf_integer(response, "errorCode", cf_integer(response, "partitionErrorCode", 0));
@@ -26,11 +28,6 @@ bool cf_is_denial(int code)
 	       code == KW_ERR_POLICY_VIOLATION || code == KW_ERR_TOPIC_DELETION_DISABLED;
 }
 
-static bool in_version(const struct kw_field *field, int version)
-{
-	return version >= field->versions.min && version <= field->versions.max;
-}
-
 void cf_adapt_body(const struct kw_struct *schema, int version, json_t *body)
 {
 	for (size_t i = 0; i < json_array_size(body); i++)
@@ -38,7 +35,7 @@ void cf_adapt_body(const struct kw_struct *schema, int version, json_t *body)
 	for (uint32_t i = 0; json_is_object(body) && i < schema->nfields; i++) {
 		const struct kw_field *field = &schema->fields[i];
 
-		if (!in_version(field, version) && strcmp(field->name, "validateOnly") != 0)
+		if (!kw_field_exists(field, version) && strcmp(field->name, "validateOnly") != 0)
 			json_object_del(body, field->name);
 		else if (field->sub)
 			cf_adapt_body(field->sub, version, json_object_get(body, field->name));
@@ -52,7 +49,7 @@ static bool has_field(const struct kw_struct *schema, int version, const char *n
 	for (uint32_t i = 0; i < schema->nfields; i++) {
 		const struct kw_field *field = &schema->fields[i];
 
-		if (version != ANY_VERSION && !in_version(field, version))
+		if (version != ANY_VERSION && !kw_field_exists(field, version))
 			continue;
 		if (strcmp(field->name, name) == 0 || (field->sub && has_field(field->sub, version, name)))
 			return true;

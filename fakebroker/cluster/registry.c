@@ -121,7 +121,7 @@ static void replace_broker(struct fb_cluster *cluster, struct fb_broker *old, st
 	fb_broker_free(old);
 }
 
-/* As a registration leaves it, which amends the old one (not NULL) or begins anew. */
+/* As a registration leaves it, which amends the old one (not NULL) or replaces it. */
 static void begin_broker(const struct fb_cluster *cluster, struct fb_broker *broker, const struct fb_broker *old,
 			 bool amends)
 {

@@ -32,8 +32,7 @@ void fb_result_fail(const struct kw_struct *st, void *result, int version, int16
 			continue;
 		if (field == code)
 			*(int16_t *)at = error;
-		else if (strcmp(field->name, "errorMessage") == 0 &&
-			 (message || kw_range_has(field->nullable, version)))
+		else if (strcmp(field->name, "errorMessage") == 0 && (message || kw_in(field->nullable, version)))
 			*(struct kw_str *)at = kw_str(message);
 		else if (field->type == KW_RECORDS)
 			*(struct kw_records *)at = (struct kw_records){0};
@@ -55,7 +54,7 @@ static bool echoes(const struct kw_field *to, const struct kw_field *from, bool 
 		return false;
 	if (roles)
 		return roles == fb_field_roles(NULL, to) || (roles == FB_ROLE_TOPIC && strcmp(to->name, "name") == 0);
-	return is_among(from->name, keys) && kw_element_size(to) == kw_element_size(from) &&
+	return is_among(from->name, keys) && kw_type_size(to) == kw_type_size(from) &&
 	       strcmp(strcmp(to->name, "user") == 0 ? "name" : to->name, from->name) == 0;
 }
 

@@ -3,6 +3,7 @@
 #include "fakebroker/auth/credentials.h"
 #include "fakebroker/cluster/log_line.h"
 #include "lib/wire/errors.h"
+#include "lib/wire/fields.h"
 
 enum { SASL_HANDSHAKE = 17, API_VERSIONS = 18, SASL_AUTHENTICATE = 36 };
 
@@ -91,15 +92,13 @@ enum fb_outcome fb_sasl_token(struct fb_request *req)
 /* Kafka answers with the error at the top of an otherwise empty response, and closes. */
 static enum fb_outcome refuse(struct fb_request *req)
 {
-	const struct kw_struct *root = kw_response(req->api->key)->root;
+	const struct kw_field *error = kw_field_find(kw_response(req->api->key)->root, "errorCode");
 
 	req->response = kw_new(kw_response(req->api->key), &req->arena);
 	if (!req->response)
 		return FB_CLOSE;
-	for (uint32_t i = 0; i < root->nfields; i++)
-		if (strcmp(root->fields[i].name, "errorCode") == 0)
-			*(int16_t *)(void *)((char *)req->response + root->fields[i].offset) =
-				KW_ERR_ILLEGAL_SASL_STATE;
+	if (error)
+		*(int16_t *)kw_field_at(error, req->response) = KW_ERR_ILLEGAL_SASL_STATE;
 	req->last = true;
 	return FB_REPLY;
 }

@@ -165,11 +165,11 @@ static bool filter_struct(const struct filter *f, const struct kw_struct *reques
 	target = fb_target_enter(target, request, copy);
 	if (!all || all->n <= 0)
 		return passes(f, target);
-	kept.v = kw_alloc(&f->req->arena, (size_t)all->n * kw_element_size(list.request));
+	kept.v = kw_alloc(&f->req->arena, (size_t)all->n * kw_type_size(list.request));
 	for (int32_t i = 0; kept.v && i < all->n; i++) {
 		void *element = kw_element_at(list.request, &kept, kept.n);
 
-		memcpy(element, kw_element_at(list.request, all, i), kw_element_size(list.request));
+		memcpy(element, kw_element_at(list.request, all, i), kw_type_size(list.request));
 		if (list.request->sub)
 			kept.n += filter_struct(f, list.request->sub, list.response->sub, element, target);
 		else

@@ -104,7 +104,7 @@ static struct kw_arr values_of(const struct kw_field *field, void *at)
 {
 	if (kw_field_is_array(field))
 		return *(struct kw_arr *)at;
-	if (kw_field_is_pointer(field))
+	if (kw_is_pointer(field))
 		at = *(void **)at;
 	return (struct kw_arr){at, at != NULL};
 }
@@ -209,7 +209,7 @@ static bool value_matches(const struct fb_field *f, const void *at, struct kw_ar
 	if (field->type == KW_BYTES)
 		return bytes->n == wanted->n && (bytes->n <= 0 || memcmp(bytes->p, wanted->p, (size_t)bytes->n) == 0);
 	if (field->type != KW_STRING)
-		return memcmp(at, f->value, kw_element_size(field)) == 0;
+		return memcmp(at, f->value, kw_type_size(field)) == 0;
 	if (text->n < 0 || pattern->n <= 0)
 		return text->n == pattern->n;
 	return fb_glob_matches(kw_strndup(arena, pattern->s, (size_t)pattern->n), *text);
@@ -252,10 +252,10 @@ static struct kw_arr own_values(const struct kw_field *field, void *at, struct k
 
 	if (values.n <= 0 || values.v == at)
 		return values;
-	copy = kw_alloc(arena, (size_t)values.n * kw_element_size(field));
+	copy = kw_alloc(arena, (size_t)values.n * kw_type_size(field));
 	if (!copy)
 		return (struct kw_arr){0};
-	*(void **)at = memcpy(copy, values.v, (size_t)values.n * kw_element_size(field));
+	*(void **)at = memcpy(copy, values.v, (size_t)values.n * kw_type_size(field));
 	return (struct kw_arr){copy, values.n};
 }
 
@@ -281,7 +281,7 @@ static bool set_below(const struct assignment *a, int step, void *parent, struct
 		if (step + 1 < a->f->depth) {
 			any |= set_below(a, step + 1, element, fb_target_enter(target, field->sub, element));
 		} else {
-			memcpy(element, a->f->value, kw_element_size(field));
+			memcpy(element, a->f->value, kw_type_size(field));
 			any = true;
 		}
 	}

@@ -19,14 +19,14 @@ static inline void *kw_field_at(const struct kw_field *field, const void *value)
 	return (char *)value + field->offset;
 }
 
-static inline bool kw_range_has(struct kw_range range, int version)
+static inline bool kw_in(struct kw_range range, int version)
 {
 	return version >= range.min && version <= range.max;
 }
 
 static inline bool kw_field_exists(const struct kw_field *field, int version)
 {
-	return kw_range_has(field->versions, version);
+	return kw_in(field->versions, version);
 }
 
 /* Such a field is a struct kw_arr. */
@@ -35,44 +35,26 @@ static inline bool kw_field_is_array(const struct kw_field *field)
 	return field->flags & KW_F_ARRAY;
 }
 
-/* A nullable struct is held by a pointer. */
-static inline bool kw_field_is_pointer(const struct kw_field *field)
+/* A struct field that can be null in some version is a pointer in the C struct. */
+static inline bool kw_is_pointer(const struct kw_field *field)
 {
-	return field->sub && !kw_field_is_array(field) && field->nullable.min <= field->nullable.max;
+	return field->type == KW_STRUCT && !(field->flags & KW_F_ARRAY) && field->nullable.min <= field->nullable.max;
 }
 
-/* Bytes in memory of one value of the field's type. */
-static inline size_t kw_element_size(const struct kw_field *field)
-{
-	static const size_t sizes[] = {
-		[KW_BOOL] = sizeof(bool),
-		[KW_INT8] = 1,
-		[KW_INT16] = 2,
-		[KW_UINT16] = 2,
-		[KW_INT32] = 4,
-		[KW_UINT32] = 4,
-		[KW_INT64] = 8,
-		[KW_FLOAT64] = 8,
-		[KW_UUID] = sizeof(struct kw_uuid),
-		[KW_STRING] = sizeof(struct kw_str),
-		[KW_BYTES] = sizeof(struct kw_bytes),
-		[KW_RECORDS] = sizeof(struct kw_records),
-	};
-
-	return field->sub ? field->sub->size : sizes[field->type];
-}
+/* Bytes of one value (or one array element) of the type in memory. */
+uint32_t kw_type_size(const struct kw_field *field);
 
 /* Bytes that the field takes in its struct. */
 static inline size_t kw_field_size(const struct kw_field *field)
 {
 	if (kw_field_is_array(field))
 		return sizeof(struct kw_arr);
-	return kw_field_is_pointer(field) ? sizeof(void *) : kw_element_size(field);
+	return kw_is_pointer(field) ? sizeof(void *) : kw_type_size(field);
 }
 
 static inline void *kw_element_at(const struct kw_field *field, const struct kw_arr *array, int32_t index)
 {
-	return (char *)array->v + (size_t)index * kw_element_size(field);
+	return (char *)array->v + (size_t)index * kw_type_size(field);
 }
 
 /* Reads one value of a field whose type is from KW_INT8 to KW_INT64. */

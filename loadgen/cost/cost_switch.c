@@ -24,7 +24,7 @@
 void lg_cost_take_process(json_t *status, struct lg_process *process)
 {
 	const char *text = json_string_value(json_object_get(status, "process"));
-	pid_t pid = (pid_t)json_integer_value(json_object_get(status, "pid"));
+	pid_t pid = (pid_t)lg_integer(status, "pid");
 	char here[KT_PROCESS_TEXT];
 
 	*process = (struct lg_process){0};
@@ -85,7 +85,7 @@ static int64_t sum(json_t *brokers, size_t at, const char *member)
 	size_t i;
 
 	json_array_foreach(brokers, i, broker)
-		n += json_integer_value(json_object_get(observer_at(broker, at), member));
+		n += lg_integer(observer_at(broker, at), member);
 	return n;
 }
 

@@ -96,7 +96,7 @@ static const char *mode_of(const struct lg_in_force *state)
 }
 
 /* Whoever else switches the broker meanwhile, as a second measurement would, makes A and B the same thing. Options are
- * not told; observers that were made anew count from 0. */
+ * not told; observers that were recreated count from 0. */
 static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *state, int64_t due, struct kt_err *err)
 {
 	const char *has = state->classes, *given = ruler->now.classes;

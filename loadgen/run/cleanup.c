@@ -9,6 +9,7 @@
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
 #include "loadgen/client/dial.h"
+#include "loadgen/run/members.h"
 
 static void add_configs(struct lg_cleanup *cleanup, const struct lg_properties *configs)
 {
@@ -74,7 +75,7 @@ static bool evicted_by_fakebroker(const struct lg_plan *plan, const char *topic,
 	kw_arena_init(&arena, 16 << 20);
 	if (lg_control_find(lg_plan_brokers(plan), &plan->login, &arena, &control, &ignored) == 0)
 		state = lg_control_call(control, "GET", path, NULL, &ignored);
-	evicted = json_integer_value(json_object_get(state, "droppedByLimit")) > 0;
+	evicted = lg_integer(state, "droppedByLimit") > 0;
 	json_decref(state);
 	kw_arena_fini(&arena);
 	return evicted;

@@ -9,7 +9,7 @@
 
 #include <stdatomic.h>
 
-#include "lib/wire/message.h"
+#include "lib/wire/fields.h"
 #include "lib/wire/message/shuffle.h"
 
 struct kw_plan;
@@ -131,13 +131,6 @@ int kw_frame_fail(const struct kw_frame *frame, struct kt_err *err, int code, co
 	__attribute__((format(printf, 4, 5)));
 /* True if the field of the struct at `in` is at its default. */
 bool kw_field_is_default(const struct kw_field *field, const void *in);
-/* Bytes of one value (or one array element) of the type in memory. */
-uint32_t kw_type_size(const struct kw_field *field);
-
-static inline bool kw_in(struct kw_range range, int version)
-{
-	return version >= range.min && version <= range.max;
-}
 
 /* The plan of the root struct; NULL with err if the version is not the message's. Plans are made once and kept; safe
  * from several threads. */
@@ -149,12 +142,6 @@ static inline const struct kw_plan *kw_plan_get(const struct kw_msg *msg, int ve
 	if (slots && kw_in(msg->versions, version) && slots[msg->id])
 		plan = atomic_load_explicit(slots[msg->id] + (version - msg->versions.min), memory_order_acquire);
 	return plan ? plan : kw_plan_make(msg, version, err);
-}
-
-/* A struct field that can be null in some version is a pointer in the C struct. */
-static inline bool kw_is_pointer(const struct kw_field *field)
-{
-	return field->type == KW_STRUCT && !(field->flags & KW_F_ARRAY) && field->nullable.min <= field->nullable.max;
 }
 
 #endif
