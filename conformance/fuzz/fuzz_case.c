@@ -48,10 +48,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	char *text = fuzz_text(p, n);
 	struct kt_err err = {0};
 	struct cf_case *cas = NULL;
-	int code, lines = 1;
+	int code, lines = fuzz_lines(p, n);
 
-	for (const char *at = text; *at; at++)
-		lines += *at == '\n';
 	code = cf_case_parse(cf_verbs, "fuzz.json", text, &cas, &err);
 	FUZZ_CHECK(code == err.code && !cas == !!code);
 	FUZZ_CHECK(code == 0 || (err.text[0] && err.line >= 0 && err.line <= lines));

@@ -258,6 +258,7 @@ int kt_props_parse(struct kt_props *props, const char *file, const char *text, s
 	}
 	if (n >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)) {
 		rc = kt_fail(err, KT_ESYNTAX, "the file is UTF-16, which Kafka does not read; save it as ASCII");
+		in.first = 1;
 		goto out;
 	}
 	/* A property of n bytes becomes at most two strings of 2n bytes in all and their NULs. */

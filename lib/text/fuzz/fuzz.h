@@ -29,6 +29,16 @@ static inline uint8_t fuzz_byte(const uint8_t **p, size_t *n)
 	return *(*p)++;
 }
 
+/* An upper bound on the number of lines, which end with LF, CRLF or CR. */
+static inline int fuzz_lines(const uint8_t *p, size_t n)
+{
+	int lines = 1;
+
+	for (size_t i = 0; i < n; i++)
+		lines += p[i] == '\n' || p[i] == '\r';
+	return lines;
+}
+
 /* What is left, with a NUL behind it, for free(). Ends the program when there is no memory. */
 static inline char *fuzz_text(const uint8_t *p, size_t n)
 {

@@ -75,9 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	struct kt_obj top;
 	struct kt_arr arr = {0};
 
-	lines = 1;
-	for (size_t i = 0; i < n; i++)
-		lines += p[i] == '\n';
+	lines = fuzz_lines(p, n);
 	if (kt_json_parse(&doc, "fuzz.json", (const char *)p, n, &err)) {
 		FUZZ_CHECK(err.line >= 0 && err.line <= lines && err.text[0]);
 	} else if (json_is_object(doc.root)) {

@@ -24,10 +24,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	struct kt_err err = {0};
 	struct kt_props props;
-	int lines = 1;
+	int lines = fuzz_lines(p, n);
 
-	for (size_t i = 0; i < n; i++)
-		lines += p[i] == '\n' || p[i] == '\r';
 	if (kt_props_parse(&props, "fuzz.properties", (const char *)p, n, &err))
 		FUZZ_CHECK(err.line >= 1 && err.line <= lines && err.text[0]);
 	else
