@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/text/array.h"
+
 static bool is_dir(const char *path)
 {
 	struct stat st;
@@ -77,15 +79,8 @@ int cf_data_find(struct cf_data *data, const char *option, struct kt_err *err)
 
 static int add(struct cf_files *files, const char *path)
 {
-	if (files->n == files->cap) {
-		size_t cap = files->cap ? files->cap * 2 : 64;
-		char **v = realloc(files->v, cap * sizeof *v);
-
-		if (!v)
-			return -1;
-		files->v = v;
-		files->cap = cap;
-	}
+	if (!KT_RESERVE(files->v, files->cap, files->n + 1))
+		return -1;
 	files->v[files->n] = strdup(path);
 	return files->v[files->n] ? (files->n++, 0) : -1;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/text/array.h"
 #include "lib/text/near.h"
 
 enum { NAME_MAX_LENGTH = 64 };
@@ -54,15 +55,8 @@ struct text {
 
 static int append(struct text *text, const char *s, size_t n)
 {
-	if (text->cap - text->n <= n) {
-		size_t cap = (text->n + n) * 2 + 64;
-		char *grown = realloc(text->s, cap);
-
-		if (!grown)
-			return -1;
-		text->s = grown;
-		text->cap = cap;
-	}
+	if (!KT_RESERVE(text->s, text->cap, text->n + n + 1))
+		return -1;
 	memcpy(text->s + text->n, s, n);
 	text->n += n;
 	text->s[text->n] = '\0';

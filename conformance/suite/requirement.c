@@ -4,21 +4,15 @@
 #include <string.h>
 
 #include "conformance/base/data.h"
+#include "lib/text/array.h"
 
 const char *const cf_level_words[] = {"must", "should", "may", "observe", NULL};
 const char *const cf_origin_words[] = {"proposal", "kafka", "kit", NULL};
 
 static struct cf_requirement *add(struct cf_register *reg)
 {
-	if (reg->n == reg->cap) {
-		size_t cap = reg->cap ? reg->cap * 2 : 128;
-		struct cf_requirement *v = realloc(reg->v, cap * sizeof *v);
-
-		if (!v)
-			return NULL;
-		reg->v = v;
-		reg->cap = cap;
-	}
+	if (!KT_RESERVE(reg->v, reg->cap, reg->n + 1))
+		return NULL;
 	memset(&reg->v[reg->n], 0, sizeof *reg->v);
 	return &reg->v[reg->n++];
 }

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/text/array.h"
 #include "lib/wire/map.h"
 
 enum { SIZE_FIELD = 4, KEY_AT = 0, CORRELATION_AT = 4, LEAST_HEADER = 8, PRODUCE = 0 };
@@ -46,15 +47,8 @@ static int add_frame(struct cf_due *due, const uint8_t *p, size_t n, struct kt_e
 		return err->code;
 	if (n < LEAST_HEADER || wants_no_answer(p, n))
 		return 0;
-	if (due->n == due->cap) {
-		size_t cap = due->cap ? 2 * due->cap : 4;
-		int32_t *ids = realloc(due->ids, cap * sizeof *ids);
-
-		if (!ids)
-			return kt_fail(err, KT_ENOMEM, "out of memory");
-		due->ids = ids;
-		due->cap = cap;
-	}
+	if (!KT_RESERVE(due->ids, due->cap, due->n + 1))
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	due->ids[due->n++] = (int32_t)kw_rd32(p + CORRELATION_AT);
 	return 0;
 }

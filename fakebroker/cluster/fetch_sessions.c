@@ -5,6 +5,7 @@
 
 #include "fakebroker/config/twins.h"
 #include "fakebroker/base/mutants.h"
+#include "lib/text/array.h"
 #include "lib/wire/errors.h"
 
 enum {
@@ -170,7 +171,7 @@ static struct session *choose_victim(const struct fb_fetch_sessions *sessions, c
 static bool make_room(struct fb_fetch_sessions *sessions, const struct shard *shard,
 		      const struct fb_fetch_context *context, int64_t slots, int64_t now)
 {
-	struct session *victim, **v;
+	struct session *victim;
 
 	if (context->n > MOST_PARTITIONS - sessions->partitions)
 		return false;
@@ -180,14 +181,7 @@ static bool make_room(struct fb_fetch_sessions *sessions, const struct shard *sh
 			return false;
 		drop(sessions, victim);
 	}
-	if (sessions->n < sessions->cap)
-		return true;
-	v = realloc(sessions->v, (sessions->cap + 64) * sizeof *v);
-	if (!v)
-		return false;
-	sessions->v = v;
-	sessions->cap += 64;
-	return true;
+	return KT_RESERVE(sessions->v, sessions->cap, sessions->n + 1);
 }
 
 static int32_t new_id(const struct fb_fetch_sessions *sessions, const struct shard *shard)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
+#include "lib/text/array.h"
 #include "lib/wire/varint.h"
 
 enum { FRAME_VERSION = 1 };
@@ -142,16 +143,8 @@ int fb_metadata_fits(const struct fb_metadata_log *log)
 
 static bool keep(struct fb_metadata_log *log, const struct fb_metadata_batch *batch)
 {
-	size_t cap = log->cap ? 2 * log->cap : 64;
-	struct fb_metadata_batch *batches;
-
-	if (log->n == log->cap) {
-		batches = realloc(log->batches, cap * sizeof *batches);
-		if (!batches)
-			return false;
-		log->batches = batches;
-		log->cap = cap;
-	}
+	if (!KT_RESERVE(log->batches, log->cap, log->n + 1))
+		return false;
 	log->batches[log->n++] = *batch;
 	log->bytes += batch->bytes.n;
 	return true;

@@ -6,10 +6,11 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/base/mutants.h"
+#include "lib/text/array.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 
-enum { NO_EPOCH = -1, LAST_EPOCH = INT16_MAX - 1, COORDINATOR_EPOCH = 0, FIRST_CAP = 8, MOST_IDS = 100000 };
+enum { NO_EPOCH = -1, LAST_EPOCH = INT16_MAX - 1, COORDINATOR_EPOCH = 0, MOST_IDS = 100000 };
 
 static const char topic_name[] = FB_TRANSACTIONS_TOPIC;
 
@@ -111,22 +112,19 @@ const struct fb_txn *fb_txn_find(const struct fb_transactions *transactions, str
 
 static struct fb_txn *add(struct fb_transactions *transactions, struct kw_str id)
 {
-	size_t cap = transactions->cap ? transactions->cap * 2 : FIRST_CAP, at = place(transactions, id);
-	struct fb_txn *txn = calloc(1, sizeof *txn), **v = transactions->v;
+	size_t at = place(transactions, id);
+	struct fb_txn *txn = calloc(1, sizeof *txn), **v;
 	char *copy = malloc((size_t)id.n + 1);
 
-	if (transactions->n == transactions->cap && transactions->n < MOST_IDS)
-		v = realloc(v, cap * sizeof *v);
-	if (!txn || !copy || !v || transactions->n == MOST_IDS) {
-		transactions->v = v ? v : transactions->v;
+	if (!txn || !copy || transactions->n == MOST_IDS ||
+	    !KT_RESERVE(transactions->v, transactions->cap, transactions->n + 1)) {
 		free(copy);
 		free(txn);
 		return NULL;
 	}
 	memcpy(copy, id.s, (size_t)id.n);
 	txn->id = (struct kw_str){copy, id.n};
-	transactions->cap = transactions->n == transactions->cap ? cap : transactions->cap;
-	transactions->v = v;
+	v = transactions->v;
 	memmove(v + at + 1, v + at, (transactions->n - at) * sizeof *v);
 	v[at] = txn;
 	transactions->n++;
@@ -354,19 +352,7 @@ static size_t count_new(const struct fb_txn *txn, const struct fb_txn_partition 
 
 static int reserve(struct fb_txn *txn, size_t more)
 {
-	size_t cap = txn->cap ? txn->cap : FIRST_CAP;
-	struct fb_txn_partition *partitions;
-
-	if (txn->cap - txn->n >= more)
-		return 0;
-	while (cap - txn->n < more)
-		cap *= 2;
-	partitions = realloc(txn->partitions, cap * sizeof *partitions);
-	if (!partitions)
-		return KT_ENOMEM;
-	txn->partitions = partitions;
-	txn->cap = cap;
-	return 0;
+	return KT_RESERVE(txn->partitions, txn->cap, txn->n + more) ? 0 : KT_ENOMEM;
 }
 
 /* Merges sorted partitions in, from the end on, where there is room. */

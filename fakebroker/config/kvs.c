@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "lib/text/array.h"
+
 struct kw_str fb_str_dup(struct kw_str text)
 {
 	char *copy = malloc((size_t)text.n + 1);
@@ -56,17 +58,7 @@ struct kw_str fb_kvs_get(const struct fb_kvs *kvs, struct kw_str name)
 
 static int grow(struct fb_kvs *kvs)
 {
-	size_t cap = kvs->cap ? kvs->cap * 2 : 4;
-	struct fb_kv *v;
-
-	if (kvs->n < kvs->cap)
-		return 0;
-	v = realloc(kvs->v, cap * sizeof *v);
-	if (!v)
-		return KT_ENOMEM;
-	kvs->v = v;
-	kvs->cap = cap;
-	return 0;
+	return KT_RESERVE(kvs->v, kvs->cap, kvs->n + 1) ? 0 : KT_ENOMEM;
 }
 
 int fb_kvs_set(struct fb_kvs *kvs, struct kw_str name, struct kw_str value)

@@ -3,9 +3,8 @@
 #include <stdlib.h>
 
 #include "fakebroker/base/mutants.h"
+#include "lib/text/array.h"
 #include "lib/wire/control.h"
-
-enum { FIRST_CAP = 16 };
 
 struct fb_cleaned_txn {
 	int64_t producerId;
@@ -48,17 +47,7 @@ void fb_cleaned_txns_fini(struct fb_cleaned_txns *cleaned)
 
 static int reserve(struct fb_cleaned_txns *cleaned)
 {
-	size_t cap = cleaned->cap ? cleaned->cap * 2 : FIRST_CAP;
-	struct fb_cleaned_txn *v;
-
-	if (cleaned->n < cleaned->cap)
-		return 0;
-	v = realloc(cleaned->v, cap * sizeof *v);
-	if (!v)
-		return KT_ENOMEM;
-	cleaned->v = v;
-	cleaned->cap = cap;
-	return 0;
+	return KT_RESERVE(cleaned->v, cleaned->cap, cleaned->n + 1) ? 0 : KT_ENOMEM;
 }
 
 /* The producer's place, made if need be; NULL without memory. Lives until the next one is made. */

@@ -3,8 +3,9 @@
 #include <stdlib.h>
 
 #include "fakebroker/base/mutants.h"
+#include "lib/text/array.h"
 
-enum { FIRST_CAP = 64, CUT = 8 };
+enum { CUT = 8 };
 
 void fb_latest_init(struct fb_latest *latest)
 {
@@ -21,17 +22,7 @@ void fb_latest_fini(struct fb_latest *latest)
 
 static int reserve(struct fb_latest *latest)
 {
-	size_t cap = latest->cap ? latest->cap * 2 : FIRST_CAP;
-	struct fb_latest_key *v;
-
-	if (latest->n < latest->cap)
-		return 0;
-	v = realloc(latest->v, cap * sizeof *v);
-	if (!v)
-		return KT_ENOMEM;
-	latest->v = v;
-	latest->cap = cap;
-	return 0;
+	return KT_RESERVE(latest->v, latest->cap, latest->n + 1) ? 0 : KT_ENOMEM;
 }
 
 int fb_latest_add(struct fb_latest *latest, struct kw_bytes key, int64_t offset, bool copy)

@@ -4,10 +4,9 @@
 #include <stdlib.h>
 
 #include "fakebroker/base/mutants.h"
+#include "lib/text/array.h"
 #include "lib/wire/record_time.h"
 #include "lib/wire/set.h"
-
-enum { FIRST_CAP = 16 };
 
 void fb_log_init(struct fb_log *log, size_t max_bytes)
 {
@@ -43,9 +42,6 @@ static void unpin(struct fb_log *log, const struct fb_entry *entry)
 /* Room for one entry more. Entries removed at the front make room first, once they are half of all. */
 static int reserve(struct fb_log *log)
 {
-	struct fb_entry *entries;
-	size_t cap;
-
 	if (log->n < log->cap)
 		return 0;
 	if (log->first > log->cap / 2) {
@@ -54,13 +50,7 @@ static int reserve(struct fb_log *log)
 		log->first = 0;
 		return 0;
 	}
-	cap = log->cap ? log->cap * 2 : FIRST_CAP;
-	entries = realloc(log->entries, cap * sizeof *entries);
-	if (!entries)
-		return KT_ENOMEM;
-	log->entries = entries;
-	log->cap = cap;
-	return 0;
+	return KT_RESERVE(log->entries, log->cap, log->n + 1) ? 0 : KT_ENOMEM;
 }
 
 /* The body in a frame of its own, behind its header so that a walker finds a batch as it was sent. */

@@ -3,9 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "lib/text/array.h"
 #include "lib/text/err.h"
-
-enum { FIRST_CAP = 4 };
 
 void fb_open_txns_fini(struct fb_open_txns *open)
 {
@@ -26,21 +25,11 @@ static void close_gaps(struct fb_open_txns *open)
 
 int fb_open_txns_reserve(struct fb_open_txns *open)
 {
-	size_t cap = open->cap ? open->cap * 2 : FIRST_CAP;
-	struct fb_open_txn *v;
-
 	if (open->n < open->cap)
 		return 0;
 	if ((open->head + open->gaps) * 2 >= open->n)
 		close_gaps(open);
-	if (open->n < open->cap)
-		return 0;
-	v = realloc(open->v, cap * sizeof *v);
-	if (!v)
-		return KT_ENOMEM;
-	open->v = v;
-	open->cap = cap;
-	return 0;
+	return KT_RESERVE(open->v, open->cap, open->n + 1) ? 0 : KT_ENOMEM;
 }
 
 void fb_open_txns_begin(struct fb_open_txns *open, int64_t firstOffset)

@@ -4,9 +4,10 @@
 #include <stdlib.h>
 
 #include "fakebroker/base/mutants.h"
+#include "lib/text/array.h"
 #include "lib/wire/errors.h"
 
-enum { NO_EPOCH = -1, NO_SEQUENCE = -1, FIRST_CAP = 4 };
+enum { NO_EPOCH = -1, NO_SEQUENCE = -1 };
 
 /* ProducerStateEntry.empty. */
 static const struct fb_producer unknown = {
@@ -237,16 +238,8 @@ int16_t fb_producers_check(const struct fb_producers *producers, const struct fb
 
 int fb_producers_reserve(struct fb_producers *producers)
 {
-	size_t cap = producers->cap ? producers->cap * 2 : FIRST_CAP;
-	struct fb_producer *v;
-
-	if (producers->n == producers->cap) {
-		v = realloc(producers->v, cap * sizeof *v);
-		if (!v)
-			return KT_ENOMEM;
-		producers->v = v;
-		producers->cap = cap;
-	}
+	if (!KT_RESERVE(producers->v, producers->cap, producers->n + 1))
+		return KT_ENOMEM;
 	if (fb_open_txns_reserve(&producers->open) < 0)
 		return KT_ENOMEM;
 	return fb_producer_ids_reserve(&producers->ids);

@@ -4,10 +4,11 @@
 
 #include "fakebroker/base/mutants.h"
 #include "kw_messages.h"
+#include "lib/text/array.h"
 #include "lib/wire/control.h"
 #include "lib/wire/errors.h"
 
-enum { FIRST_CAP = 8, MARKER_MAX = 256 };
+enum { MARKER_MAX = 256 };
 
 void fb_txns_fini(struct fb_txns *txns)
 {
@@ -45,8 +46,7 @@ size_t fb_txns_aborted(const struct fb_txns *txns, int64_t from, int64_t end, si
 /* Room for one row more. Those that no reader can ask for any more make room first. */
 static int reserve(struct fb_txns *txns, int64_t logStartOffset)
 {
-	struct fb_aborted *aborted;
-	size_t gone = 0, cap;
+	size_t gone = 0;
 
 	if (txns->n < txns->cap)
 		return 0;
@@ -57,13 +57,7 @@ static int reserve(struct fb_txns *txns, int64_t logStartOffset)
 		memmove(txns->aborted, txns->aborted + gone, txns->n * sizeof *txns->aborted);
 		return 0;
 	}
-	cap = txns->cap ? txns->cap * 2 : FIRST_CAP;
-	aborted = realloc(txns->aborted, cap * sizeof *aborted);
-	if (!aborted)
-		return KT_ENOMEM;
-	txns->aborted = aborted;
-	txns->cap = cap;
-	return 0;
+	return KT_RESERVE(txns->aborted, txns->cap, txns->n + 1) ? 0 : KT_ENOMEM;
 }
 
 /* ProducerStateManager.lastStableOffset. */

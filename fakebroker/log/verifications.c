@@ -2,9 +2,8 @@
 
 #include <stdlib.h>
 
+#include "lib/text/array.h"
 #include "lib/text/err.h"
-
-enum { FIRST_CAP = 4 };
 
 void fb_verifications_fini(struct fb_verifications *verifications)
 {
@@ -27,16 +26,8 @@ const struct fb_verification *fb_verification_find(const struct fb_verifications
 
 static int reserve(struct fb_verifications *verifications)
 {
-	size_t cap = verifications->cap ? verifications->cap * 2 : FIRST_CAP;
-	struct fb_verification *v;
-
-	if (verifications->n == verifications->cap) {
-		v = realloc(verifications->v, cap * sizeof *v);
-		if (!v)
-			return KT_ENOMEM;
-		verifications->v = v;
-		verifications->cap = cap;
-	}
+	if (!KT_RESERVE(verifications->v, verifications->cap, verifications->n + 1))
+		return KT_ENOMEM;
 	return fb_producer_ids_reserve(&verifications->ids);
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/text/array.h"
 #include "lib/text/file.h"
 
 enum { LARGEST = 16 << 20 };
@@ -214,15 +215,8 @@ static void drop_replaced(struct kt_props *props)
 
 static int add(struct kt_props *props, size_t *cap, const struct kt_prop *prop)
 {
-	struct kt_prop *grown;
-
-	if (props->n == *cap) {
-		*cap = *cap ? *cap * 2 : 32;
-		grown = realloc(props->v, *cap * sizeof *grown);
-		if (!grown)
-			return KT_ENOMEM;
-		props->v = grown;
-	}
+	if (!KT_RESERVE(props->v, *cap, props->n + 1))
+		return KT_ENOMEM;
 	props->v[props->n++] = *prop;
 	return 0;
 }

@@ -6,22 +6,13 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
+#include "lib/text/array.h"
 #include "lib/text/err.h"
 
 /* Takes ownership of s, which is NULL when memory ran out. */
 static void take_cell(struct kt_table *table, char *s)
 {
-	size_t cap = table->cap ? table->cap * 2 : 64;
-	char **grown;
-
-	if (s && table->n == table->cap) {
-		grown = realloc(table->cells, cap * sizeof *grown);
-		if (grown) {
-			table->cells = grown;
-			table->cap = cap;
-		}
-	}
-	if (s && table->n < table->cap) {
+	if (s && KT_RESERVE(table->cells, table->cap, table->n + 1)) {
 		kt_clean(s);
 		table->cells[table->n++] = s;
 	} else {

@@ -2,7 +2,9 @@
 
 #include <stdlib.h>
 
-enum { FIRST_CAP = 256, FIRST_REFS = 8 };
+#include "lib/text/array.h"
+
+enum { FIRST_CAP = 256 };
 
 void kw_buf_init(struct kw_buf *buf, size_t max)
 {
@@ -81,18 +83,6 @@ void kw_put(struct kw_buf *buf, const void *p, size_t n)
 	buf->n += n;
 }
 
-static bool grow_refs(struct kw_buf *buf)
-{
-	size_t cap = buf->caprefs ? buf->caprefs * 2 : FIRST_REFS;
-	struct kw_ref *refs = realloc(buf->refs, cap * sizeof *refs);
-
-	if (!refs)
-		return false;
-	buf->refs = refs;
-	buf->caprefs = cap;
-	return true;
-}
-
 void kw_put_ref(struct kw_buf *buf, const void *p, size_t n)
 {
 	if (!buf->by_ref || n < KW_REF_MIN) {
@@ -103,7 +93,7 @@ void kw_put_ref(struct kw_buf *buf, const void *p, size_t n)
 		return;
 	if (!fits(buf, n))
 		buf->failed = KT_ELIMIT;
-	else if (buf->nrefs == buf->caprefs && !grow_refs(buf))
+	else if (!KT_RESERVE(buf->refs, buf->caprefs, buf->nrefs + 1))
 		buf->failed = KT_ENOMEM;
 	if (buf->failed)
 		return;

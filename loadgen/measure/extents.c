@@ -4,6 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "lib/text/array.h"
+
 /* A new second starts a new extent, so that lost records can be dated; but only after this many records. */
 enum { MIN_DATED = 64 };
 
@@ -37,15 +39,8 @@ bool lg_extents_add(struct lg_extents *extents, const struct lg_extent *added)
 		extents->v[at - 1].count += added->count;
 		return true;
 	}
-	if (extents->n == extents->capacity) {
-		size_t capacity = 2 * extents->capacity + 8;
-		struct lg_extent *grown = realloc(extents->v, capacity * sizeof *grown);
-
-		if (!grown)
-			return false;
-		extents->v = grown;
-		extents->capacity = capacity;
-	}
+	if (!KT_RESERVE(extents->v, extents->capacity, extents->n + 1))
+		return false;
 	memmove(&extents->v[at + 1], &extents->v[at], (extents->n++ - at) * sizeof *added);
 	extents->v[at] = *added;
 	return true;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/text/array.h"
 #include "lib/text/json.h"
 #include "lib/text/table.h"
 
@@ -45,15 +46,8 @@ static void lines_fini(struct lines *lines)
 
 static struct line *add_line(struct lines *lines)
 {
-	if (lines->n == lines->cap) {
-		size_t cap = lines->cap ? 2 * lines->cap : 256;
-		struct line *grown = realloc(lines->v, cap * sizeof *grown);
-
-		if (!grown)
-			return NULL;
-		lines->v = grown;
-		lines->cap = cap;
-	}
+	if (!KT_RESERVE(lines->v, lines->cap, lines->n + 1))
+		return NULL;
 	lines->v[lines->n] = (struct line){0};
 	return &lines->v[lines->n++];
 }
