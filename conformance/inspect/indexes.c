@@ -195,7 +195,7 @@ static void check_size(struct index *index)
 }
 
 /* An aborted transaction that is not in the index is shown to consumers that read committed records only. Compaction
- * takes entries out together with the records. */
+ * takes entries out together with the records, and an empty transaction never gets one. */
 static void check_missing(struct index *index, size_t n)
 {
 	const struct cf_segment *segment = index->segment;
@@ -210,7 +210,8 @@ static void check_missing(struct index *index, size_t n)
 		for (; batch->abort && at < n && (at == 0 || entry.offset < batch->last); at++)
 			kw_index_read(KW_INDEX_TXN, 0, index->beside->bytes.p + at * kw_index_entry_size(KW_INDEX_TXN),
 				      &entry);
-		if (!batch->abort || (at > 0 && entry.offset == batch->last) || index->faults++ >= FAULTS_MAX)
+		if (!batch->abort || !batch->ends_transaction || (at > 0 && entry.offset == batch->last) ||
+		    index->faults++ >= FAULTS_MAX)
 			continue;
 		snprintf(text, sizeof text,
 			 "no entry for the abort marker of producer %" PRId64 " at offset %" PRId64 " (byte %zu of the "

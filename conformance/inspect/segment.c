@@ -1,9 +1,13 @@
 #include "conformance/inspect/segment.h"
 
+#include <search.h>
 #include <stdlib.h>
 
+#include "lib/text/array.h"
 #include "lib/wire/control.h"
 #include "lib/wire/record_time.h"
+
+enum { ALWAYS_KEPT = 1 << 16 };
 
 static int see_marker(void *arg, int32_t index, const struct kw_item *item)
 {
@@ -48,49 +52,90 @@ static bool follows(int64_t offset, int64_t before)
 	return before < INT64_MAX && offset == before + 1;
 }
 
-/* In a log a message of magic 0 or 1 that is compressed has the offset of its last record. */
-static void add(struct cf_segment *segment, const struct kw_entry *entry)
+static int compare_ids(const void *a, const void *b)
 {
-	struct cf_batch_place *place = &segment->v[segment->n], *before = segment->n ? place - 1 : NULL;
-
-	read_batch(entry, place);
-	if (before && entry->magic < 2 && kw_entry_codec(entry) != KW_NONE && before->last < place->last)
-		place->first = before->last + 1;
-	place->maxSoFar = before && before->maxSoFar > place->maxTimestamp ? before->maxSoFar : place->maxTimestamp;
-	if (before ? !follows(place->first, before->last) : place->first != segment->first_offset)
-		segment->holes = true;
-	segment->n++;
-	segment->end = entry->at + entry->size;
+	return memcmp(a, b, sizeof(int64_t));
 }
 
-int cf_segment_read(struct cf_segment *segment, const struct kw_slice *bytes, int64_t first_offset, struct kt_err *err)
+/* False without memory. */
+static bool follow_transaction(struct cf_segment *segment, const struct kw_entry *entry, struct cf_batch_place *place)
+{
+	int attributes = place->producerId < 0 ? 0 : kw_rd16(entry->p + KW_B_ATTRIBUTES);
+	int64_t **open, *id;
+
+	if (!(attributes & KW_A_TRANSACTIONAL))
+		return true;
+	open = tfind(&place->producerId, &segment->open_transactions, compare_ids);
+	if (open && attributes & KW_A_CONTROL) {
+		place->ends_transaction = true;
+		id = *open;
+		tdelete(id, &segment->open_transactions, compare_ids);
+		free(id);
+	}
+	if (open || attributes & KW_A_CONTROL)
+		return true;
+	id = malloc(sizeof *id);
+	if (id && tsearch(memcpy(id, &place->producerId, sizeof *id), &segment->open_transactions, compare_ids))
+		return true;
+	free(id);
+	return false;
+}
+
+/* The checks need abort markers, and the first and last batch of each leader epoch. */
+static bool can_drop_last(const struct cf_segment *segment, const struct cf_batch_place *next)
+{
+	const struct cf_batch_place *last = segment->n > ALWAYS_KEPT ? &segment->v[segment->n - 1] : NULL;
+
+	return last && segment->wanted && !last->abort && last->leaderEpoch == next->leaderEpoch &&
+	       last->leaderEpoch == last[-1].leaderEpoch && !segment->wanted(segment->arg, last);
+}
+
+/* In a log a message of magic 0 or 1 that is compressed has the offset of its last record. */
+static bool add(struct cf_segment *segment, const struct kw_entry *entry)
+{
+	struct cf_batch_place place, *before = segment->n ? &segment->v[segment->n - 1] : NULL;
+
+	read_batch(entry, &place);
+	if (entry->magic < 2 && kw_entry_codec(entry) != KW_NONE && (!before || before->last < place.last))
+		place.first = before ? before->last + 1 : segment->first_offset;
+	place.maxSoFar = before && before->maxSoFar > place.maxTimestamp ? before->maxSoFar : place.maxTimestamp;
+	if (before ? !follows(place.first, before->last) : place.first != segment->first_offset)
+		segment->holes = true;
+	segment->n -= can_drop_last(segment, &place);
+	if (!follow_transaction(segment, entry, &place) || !KT_RESERVE(segment->v, segment->cap, segment->n + 1))
+		return false;
+	segment->v[segment->n++] = place;
+	segment->end += entry->size;
+	return true;
+}
+
+int cf_segment_add(struct cf_segment *segment, const struct kw_slice *bytes, struct kt_err *err)
 {
 	struct kw_set set = {.p = bytes->p, .n = bytes->n};
 	struct kw_entry entry;
-	size_t cap = 0;
 
-	*segment = (struct cf_segment){.first_offset = first_offset};
 	while (kw_set_next(&set, &entry, NULL) > 0) {
-		struct cf_batch_place *grown = segment->v;
-
-		if (segment->n == cap) {
-			cap = cap ? 2 * cap : 64;
-			grown = realloc(segment->v, cap * sizeof *grown);
-			if (!grown) {
-				cf_segment_fini(segment);
-				return kt_fail(err, KT_ENOMEM, "out of memory at batch %zu", segment->n);
-			}
-		}
-		segment->v = grown;
 		if (segment->first_offset < 0)
 			segment->first_offset = entry.offset;
-		add(segment, &entry);
+		entry.at = segment->end;
+		if (!add(segment, &entry))
+			return kt_fail(err, KT_ENOMEM, "out of memory at byte %zu", segment->end);
 	}
 	return 0;
 }
 
+int cf_segment_read(struct cf_segment *segment, const struct kw_slice *bytes, int64_t first_offset, struct kt_err *err)
+{
+	*segment = (struct cf_segment){.first_offset = first_offset};
+	if (cf_segment_add(segment, bytes, err) == 0)
+		return 0;
+	cf_segment_fini(segment);
+	return KT_ENOMEM;
+}
+
 void cf_segment_fini(struct cf_segment *segment)
 {
+	tdestroy(segment->open_transactions, free);
 	free(segment->v);
 	*segment = (struct cf_segment){0};
 }

@@ -13,6 +13,7 @@ struct cf_batch_place {
 	int64_t producerId;              /* -1 = none */
 	int32_t leaderEpoch;             /* -1 = none */
 	bool abort;                      /* an abort marker */
+	bool ends_transaction;           /* a marker after data of its producer in this segment */
 };
 
 struct cf_segment {
@@ -21,10 +22,17 @@ struct cf_segment {
 	size_t end;                      /* behind the last batch that can be read */
 	int64_t first_offset;            /* as the file's name says, or that of the first batch */
 	bool holes;                      /* offsets are missing: it was compacted */
+	/* If set, only the batches for which it is true are kept, and those that the checks need besides. */
+	bool (*wanted)(const void *arg, const struct cf_batch_place *place);
+	const void *arg;
+	size_t cap;
+	void *open_transactions;         /* tsearch() tree of producer ids */
 };
 
 /* Reads as far as there are whole batches. first_offset -1: the name does not tell. 0 or KT_ENOMEM. */
 int cf_segment_read(struct cf_segment *segment, const struct kw_slice *bytes, int64_t first_offset, struct kt_err *err);
+/* Adds the next batches, which begin at segment->end. */
+int cf_segment_add(struct cf_segment *segment, const struct kw_slice *bytes, struct kt_err *err);
 void cf_segment_fini(struct cf_segment *segment);
 
 /* The batch that begins at this place; the one with this offset; NULL if there is none. */

@@ -150,6 +150,10 @@ fresh
 truncate -s 34 "$orders/$old.txnindex"
 expect 1 'a transaction that the index lacks' inspect --brief "$orders/$old.log"
 says 'no entry for the abort marker of producer 0 at offset 25'
+dd if="$orders/$old.log" of="$orders/00000000000000000025.log" bs=1 skip=2253 count=78 status=none
+: >"$orders/00000000000000000025.txnindex"
+expect 0 'an abort without data needs no entry' inspect "$orders/00000000000000000025.log"
+says ABORT
 fresh
 put $active.snapshot 20 '\01'
 expect 1 'a snapshot with a wrong crc' inspect "$orders/$active.snapshot"
