@@ -21,7 +21,9 @@ Q       := $(if $(V),,@)
 say      = $(if $(V),,@printf '  %-3s %s\n' $(1) $(2))
 
 WARN    := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes $(if $(WERROR),-Werror)
-CFLAGS  ?= $(if $(COV),-O0,-O2) -g
+CFLAGS  ?= $(if $(COV),-O0,$(if $(SAN),-O1,-O2)) -g
+# Optimizing these sources would take longer than running them: tests and, under sanitizers, the programs.
+unoptimized = $(findstring /tests/,$(1))$(if $(SAN),$(filter-out lib/%,$(1)))
 # lib/wire/message/shuffle.h; every x86-64 made since 2011 has it. SIMD= builds for older ones.
 SIMD    ?= $(if $(filter x86_64%,$(shell $(CC) -dumpmachine)),-mssse3)
 # What every file needs, whatever CFLAGS a user gives.
@@ -147,7 +149,7 @@ $(GEN): $(BUILD)/gen/stamp ;
 $(OBJ)/%.o: %.c $(BUILD)/FLAGS.words | deps $(GEN)
 	@mkdir -p $(@D)
 	$(call say,CC,$@)
-	$(Q)$(CC) $(CFLAGS) $(KCFLAGS) -MMD -MP -c -o $@ $<
+	$(Q)$(CC) $(CFLAGS) $(if $(call unoptimized,$<),-O0) $(KCFLAGS) -MMD -MP -c -o $@ $<
 
 # The page's style and script are embedded, which the compiler's dependencies do not say.
 $(OBJ)/conformance/report/html.o: $(wildcard conformance/report/page.*)
@@ -329,7 +331,7 @@ $(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
 MUTANTS ?= 120
 .PHONY: check-mutants
 check-mutants: $(BUILD)/fakebroker $(BUILD)/conformance
-	$(BUILD)/conformance mutants --jobs $$((6 * $$(nproc))) --sample $(MUTANTS)
+	$(BUILD)/conformance mutants --jobs $$((6 * $$(nproc))) --sample $(MUTANTS) $(if $(MUTANTS_SEED),--seed $(MUTANTS_SEED))
 
 # Asks a running Kafka what it answers to a table of Produce requests; the program says how.
 MEASURE := $(OBJ)/lib/client/tests/measure_produce
