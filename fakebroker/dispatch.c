@@ -5,34 +5,18 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/request/mutant_fields.h"
 #include "fakebroker/request/recorder.h"
-#include "fakebroker/rules/inject.h"
+#include "fakebroker/rules/stages.h"
 #include "fakebroker/request/mutant_frames.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/request/respond.h"
 #include "fakebroker/request/sasl.h"
 #include "lib/wire/errors.h"
 
-enum { ARENA_LIMIT = 1 << 28 };
-
 static fb_handler *const handlers[] = {
 #define X(key, name, min, max, adv, listeners, by, handler) [key] = handler,
 #include "fakebroker/request/apis.def"
 #undef X
 };
-
-/* ---- the request's life ---- */
-
-static void request_free(struct fb_request *req)
-{
-	if (req->injection)
-		fb_injection_end(req);
-	for (size_t i = 0; i < req->nframes; i++)
-		fb_frame_unref(req->frames[i]);
-	free(req->frames);
-	fb_frame_unref(req->frame);
-	kw_arena_fini(&req->arena);
-	free(req);
-}
 
 /* ---- parsing ---- */
 
@@ -154,62 +138,16 @@ static enum fb_outcome call_handler(struct fb_request *req)
 	return req->muted ? FB_CLOSE : fb_request_lead(req, handlers[req->api->key]);
 }
 
-/* Runs the request until it waits or ends. */
-static enum fb_outcome advance(struct fb_request *req)
-{
-	enum fb_outcome outcome;
-
-	if (req->injection)
-		return fb_injection_run(req, call_handler);
-	outcome = call_handler(req);
-	return outcome == FB_REPLY ? fb_respond(req) : outcome;
-}
-
-static enum fb_outcome begin(struct fb_request *req)
-{
-	struct fb_hit hit = {0};
-
-	req->response = kw_new(kw_response(req->api->key), &req->arena);
-	if (req->response && req->cluster->rules)
-		fb_rules_match(req->cluster->rules, req, &hit);
-	if (!req->response || (hit.rule && !fb_injection_begin_take(req, &hit))) {
-		fb_log_repeated(KASSAY_WARN, "out of memory: closing a connection");
-		return FB_CLOSE;
-	}
-	if (!hit.ends_session)
-		return advance(req);
-	fb_request_fail(req, KW_ERR_FETCH_SESSION_ID_NOT_FOUND, NULL);
-	return fb_respond(req);
-}
-
-/* Frees the request, unless it waits. */
-static enum fb_outcome finish(struct fb_request *req, enum fb_outcome outcome)
-{
-	if (outcome == FB_WAIT)
-		return FB_WAIT;
-	if (outcome != FB_REPLY)
-		fb_request_report(req, NULL, outcome == FB_SILENT ? "silent" : "closed");
-	request_free(req);
-	return outcome;
-}
-
 enum fb_outcome fb_dispatch(void *arg, struct fb_conn *conn, struct fb_frame *frame, void **state)
 {
-	struct fb_request *req = malloc(sizeof *req + FB_FEW_PARTITIONS * sizeof *req->few);
+	struct fb_request *req = fb_request_new_take(arg, conn, frame);
 	enum fb_outcome outcome;
 
-	if (!req) {
-		fb_frame_unref(frame);
+	if (!req)
 		return FB_CLOSE;
-	}
-	*req = (struct fb_request){
-		.cluster = arg, .conn = conn, .session = fb_conn_session(conn), .node = fb_conn_tag(conn),
-		.frame = frame, .header_version_override = -1, .started_ns = fb_conn_turned_ns(conn),
-	};
-	kw_arena_init(&req->arena, ARENA_LIMIT);
 	if (fb_sasl_wants_token(req)) {
 		outcome = fb_sasl_token(req);
-		request_free(req);
+		fb_request_free(req);
 		return outcome;
 	}
 	req->watched = fb_node_watched(req->node);
@@ -217,12 +155,12 @@ enum fb_outcome fb_dispatch(void *arg, struct fb_conn *conn, struct fb_frame *fr
 	if (outcome != FB_REPLY && req->header && fb_mutant(FB_M_UNREADABLE_OBSERVED))
 		fb_request_observe(req, false, 0);
 	if (outcome != FB_REPLY) {
-		request_free(req);
+		fb_request_free(req);
 		return outcome;
 	}
 	req->id = atomic_fetch_add(&req->node->requests, 1) + 1;
 	*state = req;
-	return finish(req, req->response ? fb_respond(req) : begin(req));
+	return fb_request_finish(req, fb_request_match(req) ? fb_request_advance(req, call_handler) : FB_CLOSE);
 }
 
 enum fb_outcome fb_dispatch_again(void *arg, struct fb_conn *conn, void *state, bool expired)
@@ -233,7 +171,7 @@ enum fb_outcome fb_dispatch_again(void *arg, struct fb_conn *conn, void *state, 
 	(void)conn;
 	req->watched = fb_node_watched(req->node);
 	req->expired = expired;
-	return finish(req, advance(req));
+	return fb_request_finish(req, fb_request_advance(req, call_handler));
 }
 
 /* It waited, and the connection is gone. At the end of the broker nobody is shown what it no longer does. */
@@ -243,9 +181,9 @@ void fb_dispatch_drop(void *arg, void *state, bool ending)
 
 	(void)arg;
 	if (ending) {
-		request_free(req);
+		fb_request_free(req);
 		return;
 	}
 	req->watched = fb_node_watched(req->node);
-	finish(req, FB_CLOSE);
+	fb_request_finish(req, FB_CLOSE);
 }

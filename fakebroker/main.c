@@ -28,6 +28,8 @@ static void keep_freed_memory(void)
 
 static int exit_of(const struct kt_err *err)
 {
+	if (err->code == KT_ECLOSED)   /* fb_proxy_discover() */
+		return KT_EXIT_ENGINE;
 	return err->code == KT_ENOMEM || err->code == KT_ESYS ? KT_EXIT_ENGINE : KT_EXIT_USAGE;
 }
 
@@ -37,9 +39,10 @@ static json_t *addresses_of(struct fb_cluster *cluster)
 	const struct fb_node *node = fb_cluster_node(cluster, FB_CONTROLLER_ID);
 	json_t *listeners = fb_listeners_json(cluster), *json;
 	char *bootstrap = fb_bootstrap(cluster);
-	char controller[KT_ADDRESS_MAX];
+	char controller[KT_ADDRESS_MAX] = "";
 
-	kt_address(controller, sizeof controller, node->host, node->port);
+	if (!cluster->proxy)
+		kt_address(controller, sizeof controller, node->host, node->port);
 	json = json_pack("{s:s, s:s, s:s, s:i}", "bootstrap", bootstrap, "controller", controller,
 			 "control", cluster->control_url, "pid", (int)getpid());
 	if (json_object_size(listeners) > 1)

@@ -140,7 +140,7 @@ static struct fb_append append_of(const struct fb_produce_items *all, struct fb_
 	};
 }
 
-static void add_meters(struct fb_cluster *cluster, const struct kw_meters *m)
+void fb_produce_add_meters(struct fb_cluster *cluster, const struct kw_meters *m)
 {
 	static const struct kw_meters none;
 
@@ -206,7 +206,7 @@ static void append(const struct fb_produce_items *all, struct fb_produce_item *i
 			lose_leader(item);
 		pthread_mutex_unlock(&item->partition->lock);
 	}
-	add_meters(req->cluster, &meters);
+	fb_produce_add_meters(req->cluster, &meters);
 }
 
 /* ---- what observers are shown ---- */

@@ -45,6 +45,8 @@ static inline void fb_item_refuse(struct fb_produce_item *item, int16_t error, c
 	item->verdict.errorMessage = message;
 }
 
+void fb_produce_add_meters(struct fb_cluster *cluster, const struct kw_meters *m);
+
 /* produce_txn.c: refuses those that are to be part of a transaction and are not. Under no lock. */
 void fb_produce_check_transactions(struct fb_produce_items *all);
 

@@ -32,7 +32,7 @@ int fb_read_listeners(struct fb_cluster *cluster, struct kt_err *err)
 {
 	int rc = 0;
 
-	for (struct fb_node *node = cluster->nodes; rc == 0 && !node->controller; node++)
+	for (struct fb_node *node = cluster->nodes; rc == 0 && !node->controller && !node->vacant; node++)
 		rc = read_listeners(cluster, node, err);
 	return rc;
 }
@@ -117,7 +117,8 @@ int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *set
 static int open_first(struct fb_cluster *cluster, struct fb_node *node, const struct fb_settings *settings,
 		      struct kt_err *err)
 {
-	int port = node->controller ? settings->controller_port : settings->port ? settings->port + node->id - 1 : 0;
+	int index = (int)(node - cluster->nodes);
+	int port = node->controller ? settings->controller_port : settings->port ? settings->port + index : 0;
 	int rc;
 
 	if (port > UINT16_MAX)
@@ -148,7 +149,7 @@ int fb_open_listeners(struct fb_cluster *cluster, const struct fb_settings *sett
 {
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < cluster->nnodes; i++)
+	for (size_t i = 0; rc == 0 && i < cluster->nnodes && !cluster->nodes[i].vacant; i++)
 		rc = open_first(cluster, &cluster->nodes[i], settings, err);
 	for (struct fb_node *node = cluster->nodes; !node->controller; node++)
 		for (size_t i = 1; rc == 0 && i < node->nlisteners; i++)

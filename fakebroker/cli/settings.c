@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fakebroker/cli/upstream.h"
 #include "fakebroker/hooks/kassay_validator.h"
 
 static const char *const lists[] = {"apis", "releases", "validators", "observers", "actions", "mutants", "faults",
@@ -47,6 +48,13 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "control-token", "T", &given.control_token,
 	       "bearer token that the control API requires ($KASSAY_CONTROL_TOKEN, or none)"),
 	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask passwords and sensitive configs"),
+	KT_GROUP("Proxy"),
+	KT_STR(0, "upstream", "HOST:PORT", &given.upstream,
+	       "forward requests to the cluster with these bootstrap servers, through rules, validators and observers"),
+	KT_STR(0, "command-config", "FILE", &given.command_config, "TLS and SASL properties for the upstream cluster"),
+	KT_INT(0, "upstream-timeout", "MS", &given.upstream_timeout, 10, 3600000,
+	       "time limit for connecting to a broker; one that is silent this long is logged as slow (10000)"),
+	KT_FLAG(0, "audit", &given.audit, "count and keep the records that validators reject, but forward them"),
 	KT_GROUP("Running"),
 	KT_INT(0, "threads", "N", &given.threads, 1, 64, "event loops; with 1 everything happens in one order (1)"),
 	KT_FLAG(0, "lax", &given.lax,
@@ -86,6 +94,7 @@ static const struct kt_cli cli = {
 		    "  fakebroker fixtures/scenarios/demo.json --port 0 --port-file /tmp/ports.json\n"
 		    "  fakebroker --set record.validator.classes=NonEmptyValue "
 		    "--set observer.class.name=TrafficObserver\n"
+		    "  fakebroker --upstream localhost:9092 --port 19092\n"
 		    "  fakebroker scenario.json --check\n"
 		    "  fakebroker --check --metadata-version 4.3 --properties node1/server.properties "
 		    "--properties node2/server.properties\n"
@@ -95,7 +104,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_VERDICT] = "an expectation of a rule was not met, or a scripted event failed;"
 				    " or --check found illegal configurations",
 		[KT_EXIT_USAGE] = "wrong option, scenario, configuration, plugin, or a busy port",
-		[KT_EXIT_ENGINE] = "out of memory or threads; the output cannot be written; or a validator, an "
+		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; "
+				   "out of memory or threads; the output cannot be written; or a validator, an "
 				   "observer or the pipe of --record hung at the end",
 	},
 };
@@ -116,7 +126,7 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
 			       "--host %s needs --advertise: the address that clients are told", settings->host);
-	return 0;
+	return fb_upstream_check_options(settings, err);
 }
 
 bool fb_settings_read(struct fb_settings *settings, int argc, char **argv, int *status)

@@ -25,6 +25,10 @@ struct fb_settings {
 	struct kt_list scram;          /* --add-scram */
 	struct kt_list described;      /* files, for check */
 	const char *record;            /* file, or NULL */
+	const char *upstream;          /* bootstrap servers of the cluster to proxy, or NULL */
+	const char *command_config;    /* file, or NULL */
+	int upstream_timeout;          /* ms; 0 = the default */
+	bool audit;
 	int threads;
 	int64_t seed;
 	int log_level;                 /* enum kassay_level */

@@ -4,9 +4,11 @@
 #include <stdlib.h>
 
 #include "fakebroker/cli/listeners.h"
+#include "fakebroker/cli/upstream.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/cluster/memory.h"
+#include "fakebroker/proxy/proxy.h"
 #include "fakebroker/request/recorder.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/group/groups.h"
@@ -65,7 +67,7 @@ static void on_warning(void *arg, const char *text)
 static int open_ports(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
 {
 	struct fb_cluster *cluster = process->cluster;
-	const struct fb_server_ops ops = {
+	struct fb_server_ops ops = {
 		.handle = fb_dispatch, .again = fb_dispatch_again, .drop = fb_dispatch_drop, .began = fb_session_began,
 		.ended = fb_session_ended, .tick = on_tick, .warn = on_warning, .arg = cluster,
 		.secured = fb_session_secured,
@@ -82,6 +84,8 @@ static int open_ports(struct fb_broker_process *process, const struct fb_setting
 	    fb_capture_new(settings->record, recording_waits, recording_failed, &process->capture, err) < 0)
 		return err->code;
 	opts.capture = process->capture;
+	if (cluster->proxy)
+		fb_proxy_take_over(&ops);
 	code = fb_server_new(&opts, &ops, &process->server, err);
 	cluster->server = process->server;
 	return code ? code : fb_open_listeners(cluster, settings, err);
@@ -138,7 +142,7 @@ static int choose_nodes(const struct fb_broker_process *process, const struct fb
 {
 	int needed = settings->scenario ? process->scenario.nodes : 1;
 
-	*nodes = settings->nodes ? settings->nodes : needed;
+	*nodes = settings->upstream ? FB_MAX_NODES : settings->nodes ? settings->nodes : needed;
 	if (*nodes < needed)
 		return kt_fail(err, KT_ERANGE, "--nodes %d, but %s has %d nodes", *nodes, settings->scenario, needed);
 	return 0;
@@ -206,6 +210,8 @@ int fb_assemble(struct fb_broker_process *process, struct kt_err *err)
 	cluster->scheduler = fb_scheduler_new(cluster);
 	if (!cluster->rules || !cluster->scheduler)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (settings->upstream && fb_upstream_attach(cluster, settings, &process->scenario, err) < 0)
+		return err->code;
 	return settings->scenario ? fb_scenario_configure(&process->scenario, cluster, err) : 0;
 }
 
@@ -313,7 +319,7 @@ int fb_bring_up(struct fb_broker_process *process, struct kt_err *err)
 		return err->code;
 	if (fb_groups_attach(cluster, err) < 0 || fb_cluster_format(cluster, err) < 0)
 		return err->code;
-	if (fb_cluster_join(cluster, err) < 0) {
+	if (!cluster->proxy && fb_cluster_join(cluster, err) < 0) {
 		blame_violation(process, err);
 		return err->code;
 	}
@@ -365,9 +371,13 @@ int fb_start(struct fb_broker_process *process, const struct fb_settings *settin
 		code = fb_configure(process->cluster, &process->properties, settings, err);
 	if (!code)
 		code = fb_read_listeners(process->cluster, err);
+	if (!code && settings->upstream)
+		code = fb_upstream_check_exposure(process->cluster, settings, err);
 	if (!code)
 		code = open_all_ports(process, settings, err);
-	return code ? code : fb_bring_up(process, err);
+	if (!code)
+		code = fb_bring_up(process, err);
+	return code || !settings->upstream ? code : fb_proxy_discover(process->cluster->proxy, err);
 }
 
 int fb_serve(struct fb_broker_process *process, struct kt_err *err)
@@ -400,12 +410,15 @@ void fb_dismantle(struct fb_cluster *cluster)
 	fb_scheduler_free(cluster->scheduler);
 	fb_rules_free(cluster->rules);
 	fb_refused_free(cluster->refused);
+	fb_proxy_free(cluster->proxy);
 	fb_cluster_free(cluster);
 }
 
 void fb_stop(struct fb_broker_process *process)
 {
 	fb_stop_serving(process);
+	if (process->cluster)
+		fb_proxy_stop(process->cluster->proxy);
 	fb_server_free(process->server);
 	fb_capture_free(process->capture);
 	fb_workers_stop();
@@ -423,7 +436,7 @@ char *fb_bootstrap(const struct fb_cluster *cluster)
 	char *text;
 
 	kw_buf_init(&buf, 0);
-	for (size_t i = 0; i + 1 < cluster->nnodes; i++) {
+	for (size_t i = 0; i < (cluster->proxy ? 1 : cluster->nnodes - 1); i++) {
 		char address[KT_ADDRESS_MAX];
 
 		kt_address(address, sizeof address, cluster->nodes[i].host, cluster->nodes[i].port);

@@ -105,6 +105,7 @@ void fb_cluster_free(struct fb_cluster *cluster)
 	fb_configs_free(cluster->configs);
 	fb_configdefs_free(cluster->defs);
 	free(cluster->control_url);
+	json_decref(cluster->observer_choice);
 	pthread_rwlock_destroy(&cluster->lock);
 	pthread_mutex_destroy(&cluster->meters_lock);
 	pthread_mutex_destroy(&cluster->tick_lock);

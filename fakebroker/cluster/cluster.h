@@ -29,6 +29,8 @@ struct fb_recorder;
 enum { FB_NO_LEADER = -1, FB_CONTROLLER_ID = 1000, FB_MAX_NODES = 100, FB_MAX_PARTITIONS = 10000 };
 enum { FB_API_KEYS = 128 };
 
+#define FB_NOT_IN_PROXY "not available with --upstream: the upstream cluster holds this state"
+
 /* A node of ours: brokers 1..N and the controller. */
 struct fb_node {
 	int32_t id;
@@ -45,6 +47,7 @@ struct fb_node {
 	atomic_bool imitates;        /* kit.imitate.faults: what Kafka falls over, it falls over */
 	/* Guarded by the cluster's lock. */
 	bool stopped;                /* the controller stops of a fault only */
+	bool vacant;                 /* proxy mode: stands for no upstream broker, and is stopped */
 	char *whyStopped;            /* why the last start failed, else NULL */
 	fb_observer_place observer;  /* brokers only; changes under the cluster's lock */
 	struct fb_observer *parked;  /* alive but not called: see fb_cluster_observe_kept() */
@@ -175,6 +178,8 @@ struct fb_cluster {
 	struct fb_refused *refused;  /* records that validators refused; or NULL */
 	const char *const *plugins;  /* --plugin files, NULL-terminated, or NULL */
 	char *control_url;           /* or NULL */
+	struct fb_proxy *proxy;      /* proxy/proxy.h; NULL unless requests go to an upstream cluster */
+	json_t *observer_choice;     /* proxy mode: the last PUT /v1/observer, for brokers that join later; or NULL */
 };
 
 /* ---- life ---- */
@@ -263,6 +268,12 @@ void fb_controller_end(struct fb_cluster *cluster);
 int fb_controller_start(struct fb_cluster *cluster, struct kt_err *err);
 /* How long it does not lead yet: nanoseconds, INT64_MAX if it has ended, 0 if it leads. From any thread; cheap. */
 int64_t fb_controller_away(const struct fb_cluster *cluster);
+
+/* An upstream cluster may have a broker 0. */
+static inline int fb_least_node_id(const struct fb_cluster *cluster)
+{
+	return cluster->proxy ? 0 : 1;
+}
 
 /* Milliseconds since the epoch by the broker's clock. */
 int64_t fb_cluster_now(const struct fb_cluster *cluster);

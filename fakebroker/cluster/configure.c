@@ -343,7 +343,7 @@ int fb_cluster_validators_check(struct fb_cluster *cluster, int32_t *node, struc
 {
 	int code = 0;
 
-	for (size_t i = 0; i + 1 < cluster->nnodes && !code; i++) {
+	for (size_t i = 0; i + 1 < cluster->nnodes && !cluster->nodes[i].vacant && !code; i++) {
 		*node = cluster->nodes[i].id;
 		code = check_validators(cluster, *node, err);
 	}

@@ -254,13 +254,30 @@ void fb_cluster_close_observers(struct fb_cluster *cluster)
 	close_all(cluster, parked, cluster->nnodes - 1);
 }
 
+static int make_chosen(struct fb_cluster *cluster, int32_t node, struct fb_observer **out, struct kt_err *err)
+{
+	struct wanted wanted = {0};
+	json_t *choice;
+	int code;
+
+	pthread_rwlock_rdlock(&cluster->lock);
+	choice = json_deep_copy(cluster->observer_choice);
+	pthread_rwlock_unlock(&cluster->lock);
+	wanted.classes = json_string_value(json_object_get(choice, "classes"));
+	wanted.mode = json_string_value(json_object_get(choice, "mode"));
+	wanted.options = json_object_get(choice, "options");
+	code = make(cluster, node, &wanted, NULL, out, err);
+	json_decref(choice);
+	return code;
+}
+
 int fb_node_observe(struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err)
 {
 	struct kt_err why = {0};
 	struct fb_observer *made;
 	int64_t timeout;
 
-	if (make(cluster, node->id, &(struct wanted){0}, NULL, &made, &why) < 0)
+	if (make_chosen(cluster, node->id, &made, &why) < 0)
 		return kt_fail(err, why.code == KT_ENOMEM ? KT_ENOMEM : KT_EPLUGIN, "%s", why.text);
 	pthread_rwlock_wrlock(&cluster->lock);
 	if (!node->observer) {   /* else somebody exchanges all of them right now */

@@ -42,14 +42,14 @@ static void read_group(struct fb_condition *c, struct kt_obj *obj)
 	kt_obj_int64(obj, "epoch", 0, INT32_MAX, &c->count);
 }
 
-static void read_requests(struct fb_condition *c, struct kt_obj *obj)
+static void read_requests(struct fb_condition *c, struct kt_obj *obj, const struct fb_cluster *cluster)
 {
 	const char *api;
 	int64_t after = 0;
 
 	if (kt_obj_str(obj, "api", &api) && (c->filter.api = kw_api_key(api)) < 0)
 		kt_fail(obj->err, KT_EUNKNOWN, "api: Kafka has no API \"%s\"", api);
-	kt_obj_int(obj, "node", 1, INT32_MAX, &c->filter.node);
+	kt_obj_int(obj, "node", fb_least_node_id(cluster), INT32_MAX, &c->filter.node);
 	kt_obj_int64(obj, "after", 0, INT64_MAX, &after);
 	kt_obj_int64(obj, "count", 1, INT64_MAX, &c->count);
 	c->filter.after = (uint64_t)after;
@@ -67,7 +67,9 @@ void fb_condition_read(struct fb_condition *c, struct kt_obj *obj, struct fb_clu
 	else if (kt_obj_int64(obj, "timeline", 1, INT64_MAX, &c->count))
 		c->kind = FB_AWAIT_TIMELINE;
 	else
-		read_requests(c, obj);
+		read_requests(c, obj, cluster);
+	if (cluster->proxy && !c->rule && c->kind != FB_AWAIT_REQUESTS)
+		kt_obj_fail(obj, NULL, KT_EUSAGE, "waits for offsets, groups and the timeline are " FB_NOT_IN_PROXY);
 }
 
 /* -1 if there is no such object. */

@@ -7,6 +7,7 @@
 
 #include "fakebroker/cluster/memory.h"
 #include "fakebroker/cluster/secrets.h"
+#include "fakebroker/proxy/proxy.h"
 #include "fakebroker/rules/scheduler.h"
 #include "fakebroker/control/validators.h"
 #include "lib/text/near.h"
@@ -145,7 +146,8 @@ static void get_requests(const struct fb_ask *ask, const char *rest, struct fb_a
 	(void)rest;
 	if (!number(ask, "after", 0, INT64_MAX, &after, answer) ||
 	    !number(ask, "limit", 1, FB_RECORDED_REQUESTS, &limit, answer) ||
-	    !number(ask, "node", 1, INT32_MAX, &node, answer) || !number(ask, "bytes", 0, 1, &bytes, answer) ||
+	    !number(ask, "node", fb_least_node_id(ask->cluster), INT32_MAX, &node, answer) ||
+	    !number(ask, "bytes", 0, 1, &bytes, answer) ||
 	    !set_api(&filter, evhttp_find_header(ask->params, "api"), answer))
 		return;
 	filter.after = (uint64_t)after;
@@ -313,6 +315,8 @@ static void put_observer(const struct fb_ask *ask, const char *rest, struct fb_a
 	options = observer_options(ask->cluster, classes, &obj);
 	if (kt_obj_done(&obj) == 0)
 		fb_cluster_observe_kept(ask->cluster, keep, classes, mode < 0 ? NULL : modes[mode], options, &err);
+	if (!err.code && ask->cluster->proxy)
+		fb_proxy_choose_observer(ask->cluster->proxy, obj.json);
 	if (err.code)
 		fb_answer_err(answer, &err);
 	else
@@ -528,6 +532,17 @@ static void answer_no_path(const struct fb_ask *ask, struct fb_answer *answer)
 		fb_answer_error(answer, 404, "there is no path %s", ask->path);
 }
 
+static bool needs_local_state(const struct endpoint *e)
+{
+	static const char *const prefixes[] = {"/v1/events", "/v1/reset", "/v1/nodes/", "/v1/clock", "/v1/partitions/",
+					       "/v1/metadata-log"};
+
+	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+		if (strncmp(e->path, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	return false;
+}
+
 void fb_endpoint(const struct fb_ask *ask, struct fb_answer *answer)
 {
 	const char *rest;
@@ -535,7 +550,9 @@ void fb_endpoint(const struct fb_ask *ask, struct fb_answer *answer)
 
 	if (e) {
 		answer->allow[0] = '\0';
-		if (know_params(e, ask, answer))
+		if (ask->cluster->proxy && needs_local_state(e))
+			fb_answer_error(answer, 409, "%s is " FB_NOT_IN_PROXY, ask->path);
+		else if (know_params(e, ask, answer))
 			e->run(ask, rest, answer);
 		if (e->run != fb_post_reset)   /* which frees ask->cluster */
 			fb_mask_json(ask->cluster, answer->json);

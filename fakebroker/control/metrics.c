@@ -94,8 +94,8 @@ static void put_observers(struct fb_cluster *cluster, struct kw_buf *buf)
 
 	for (size_t i = 0; observers && nodes && i + 1 < cluster->nnodes; i++) {
 		observers[n] = fb_node_observer(cluster, &cluster->nodes[i]);
-		nodes[n] = cluster->nodes[i].id;
-		n += observers[n] != NULL;   /* none while the broker starts */
+		if (observers[n])   /* none while the broker starts */
+			nodes[n++] = cluster->nodes[i].id;
 	}
 	if (observers && nodes)
 		text = fb_observer_prometheus(observers, nodes, n);

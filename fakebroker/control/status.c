@@ -3,6 +3,7 @@
 
 #include "fakebroker/control/endpoints.h"
 #include "fakebroker/hooks/callers.h"
+#include "fakebroker/proxy/proxy.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/rules/scheduler.h"
@@ -173,6 +174,8 @@ json_t *fb_status_json(struct fb_cluster *cluster)
 	pthread_rwlock_unlock(&cluster->lock);
 	json_object_set_new(json, "stuckHooks", stuck_json());
 	json_object_set_new(json, "events", events_json(cluster->scheduler));
+	if (cluster->proxy)
+		fb_proxy_amend_status(cluster->proxy, json);
 	return json;
 }
 

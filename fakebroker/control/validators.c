@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/api/alter.h"
+#include "fakebroker/proxy/proxy.h"
 #include "fakebroker/request/listing.h"
 #include "fakebroker/hooks/utf8.h"
 #include "lib/text/base64.h"
@@ -121,6 +122,8 @@ int fb_validators_put(struct fb_cluster *cluster, struct kt_obj *obj)
 		code = read_configs(cluster, &configs, &arena, &resource);
 	if (!code)
 		code = kt_obj_done(obj);
+	if (!code && topic && cluster->proxy)
+		code = fb_proxy_add_topic(cluster->proxy, kw_str(topic), obj->err);
 	if (!code)
 		return alter(cluster, &resource, arena, obj->err);   /* frees the arena */
 	kw_arena_fini(&arena);
@@ -192,6 +195,10 @@ static json_t *one(const struct fb_refused_record *r)
 		     json_object_set_new(json, "value", bytes(&r->value)) == 0 &&
 		     json_object_set_new(json, "headerCount", json_integer(r->nheaders)) == 0;
 
+	if (*r->address) {
+		json_object_set_new(json, "principal", json_string(r->principal));
+		json_object_set_new(json, "address", json_string(r->address));
+	}
 	if (whole && (r->nkept > 0 || r->nheaders == 0))
 		whole = json_object_set_new(json, "headers", headers(r)) == 0;
 	return whole_take(json, whole);

@@ -72,6 +72,11 @@ static int32_t kept_headers(const struct fb_refused *refused, const struct kw_re
 	return record->nheaders < FB_REFUSED_HEADERS ? record->nheaders : FB_REFUSED_HEADERS;
 }
 
+static const char *or_empty(const char *text)
+{
+	return text ? text : "";
+}
+
 static size_t room(const struct fb_refused *refused, const struct fb_batch_place *place, struct kw_str clientId,
 		   const struct kw_record *record, const struct fb_rejection *rejection)
 {
@@ -79,6 +84,7 @@ static size_t room(const struct fb_refused *refused, const struct fb_batch_place
 	size_t n = (size_t)nkept * sizeof(struct fb_refused_header);
 
 	n += strlen(place->topic) + strlen(rejection->validator) + strlen(rejection->text) + 3;
+	n += strlen(or_empty(place->principal)) + strlen(or_empty(place->address)) + 2;
 	n += (size_t)(clientId.n > 0 ? clientId.n : 0);
 	n += (size_t)(part(refused, record->key.n) + part(refused, record->value.n));
 	for (int32_t i = 0; i < nkept; i++)
@@ -142,6 +148,8 @@ static struct kept *copy(const struct fb_refused *refused, const struct fb_batch
 	kept->record.topic = put_text(&at, place->topic);
 	kept->record.validator = put_text(&at, rejection->validator);
 	kept->record.reason = put_text(&at, rejection->text);
+	kept->record.principal = put_text(&at, or_empty(place->principal));
+	kept->record.address = put_text(&at, or_empty(place->address));
 	kept->record.clientId = put(&at, clientId.s, clientId.n, clientId.n > 0 ? clientId.n : 0);
 	kept->record.key = put(&at, record->key.p, record->key.n, part(refused, record->key.n));
 	kept->record.value = put(&at, record->value.p, record->value.n, part(refused, record->value.n));

@@ -43,6 +43,7 @@ struct fb_refused_record {
 	uint64_t id;              /* counts from 1 */
 	int64_t time;             /* ms since 1970 */
 	const char *topic, *validator, *reason;
+	const char *principal, *address; /* "" if unknown */
 	struct fb_refused_bytes clientId, key, value;
 	int32_t partition, index, offsetDelta;
 	int32_t size;             /* as in struct kassay_record: record_size */

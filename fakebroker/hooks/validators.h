@@ -38,6 +38,7 @@ struct fb_batch_place {
 	int32_t partition;
 	int codec;                /* enum kw_codec */
 	int64_t baseTimestamp;    /* of the batch: a record's timestamp is this plus its delta */
+	const char *principal, *address; /* of the producer, or NULL */
 	/* Of the chain's time limit: begins as 0. */
 	int64_t deadline_ns;      /* by fb_hook_now(), from the first record on */
 	bool late;                /* it has passed: no further record is shown */

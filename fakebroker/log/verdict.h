@@ -18,6 +18,7 @@ struct fb_append {
 	struct fb_chain *chain;          /* NULL = stock Kafka, byte for byte */
 	struct fb_refused *refused;      /* where what the chain refused is kept; NULL = nowhere */
 	struct kw_str clientId;          /* of the request, for that */
+	const char *principal, *address; /* likewise; may be NULL */
 	struct kw_meters *meters;        /* added to without a lock: let it be the caller's own */
 	int64_t now;                     /* ms since the epoch, by the broker's clock */
 	bool guarded;                    /* transaction.partition.verification.enable */

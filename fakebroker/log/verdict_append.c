@@ -37,7 +37,8 @@ static bool validate(void *arg, const struct kw_batch *batch, int32_t index, con
 static void add_chain(struct kw_leader *leader, struct validation *validation, const struct fb_append *a)
 {
 	validation->a = a;
-	validation->place = (struct fb_batch_place){.topic = a->topic, .partition = a->partition};
+	validation->place = (struct fb_batch_place){.topic = a->topic, .partition = a->partition,
+						    .principal = a->principal, .address = a->address};
 	leader->validate = validate;
 	leader->validate_arg = validation;
 }

@@ -1,7 +1,5 @@
 /* One connection: frames in, answers out. */
-#include <arpa/inet.h>
 #include <errno.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -44,8 +42,8 @@ static void release(struct fb_conn *conn)
 {
 	struct fb_server *server = conn->loop->server;
 
-	if (server->ops.ended)
-		server->ops.ended(server->ops.arg, conn);
+	if (conn->ops->ended)
+		conn->ops->ended(conn->ops->arg, conn);
 	if (conn->readable)
 		event_free(conn->readable);
 	if (conn->writable)
@@ -62,7 +60,8 @@ static void release(struct fb_conn *conn)
 	free(conn->backlog);
 	conn->transport.ops->fini(&conn->transport);
 	close(conn->transport.fd);
-	atomic_fetch_sub(&server->connections, 1);
+	if (conn->listener)
+		atomic_fetch_sub(&server->connections, 1);
 	free(conn);
 }
 
@@ -71,13 +70,13 @@ void fb_conn_close(struct fb_conn *conn)
 	struct fb_server *server = conn->loop->server;
 
 	if (!conn->dead) {
-		if (server->opts.capture)
-			fb_capture_closed(server->opts.capture, &conn->captured);
+		if (conn->capture)
+			fb_capture_closed(conn->capture, &conn->captured);
 		conn->dead = true;
 		fb_idle_leave(conn);
 		set_waiting(conn, false);
 		if (conn->busy && conn->state)
-			server->ops.drop(server->ops.arg, conn->state, atomic_load(&server->stopping));
+			conn->ops->drop(conn->ops->arg, conn->state, atomic_load(&server->stopping));
 		conn->state = NULL;
 		if (conn->prev) {
 			*conn->prev = conn->next;
@@ -93,7 +92,7 @@ void fb_conn_close(struct fb_conn *conn)
 /* The socket says that the client has gone without a word. */
 static void broken(struct fb_conn *conn)
 {
-	struct fb_capture *capture = conn->loop->server->opts.capture;
+	struct fb_capture *capture = conn->capture;
 
 	if (capture)
 		fb_capture_client_closed(capture, &conn->captured, true);
@@ -165,7 +164,7 @@ static int64_t roughly_now_ns(void)
 /* Writes what the socket takes; asks to be called again for the rest. */
 static void flush(struct fb_conn *conn)
 {
-	struct fb_capture *capture = conn->loop->server->opts.capture;
+	struct fb_capture *capture = conn->capture;
 	struct iovec iov[IOVS];
 
 	while (conn->out && !conn->dead) {
@@ -177,6 +176,8 @@ static void flush(struct fb_conn *conn)
 			event_add(conn->writable, NULL);
 			return;
 		}
+		if (n < 0 && !conn->listener)   /* discard, but read the peer's last responses */
+			n = (ssize_t)conn->queued;
 		if (n < 0) {
 			broken(conn);
 			return;
@@ -185,8 +186,10 @@ static void flush(struct fb_conn *conn)
 			fb_capture_bytes(capture, &conn->captured, false, iov, (size_t)n);
 		written(conn, (size_t)n);
 		fb_idle_touch(conn, roughly_now_ns());
+		if (conn->ops->wrote)
+			conn->ops->wrote(conn);
 	}
-	if (conn->closing && !conn->dead) {
+	if (conn->closing && !conn->dead && !conn->owes) {
 		if (!conn->resets)
 			conn->transport.ops->finish(&conn->transport);
 		fb_conn_close(conn);
@@ -229,7 +232,7 @@ void fb_conn_send_take(struct fb_conn *conn, struct kw_buf *buf, struct fb_frame
 
 static bool paused(const struct fb_conn *conn)
 {
-	return conn->dead || conn->closing || conn->busy || conn->queued > QUEUE_MAX;
+	return conn->dead || conn->closing || conn->busy || (conn->queued > QUEUE_MAX && conn->listener);
 }
 
 static void apply(struct fb_conn *conn, enum fb_outcome outcome)
@@ -249,12 +252,11 @@ static void apply(struct fb_conn *conn, enum fb_outcome outcome)
 
 static void deliver(struct fb_conn *conn)
 {
-	struct fb_server *server = conn->loop->server;
 	struct fb_frame *frame = conn->frame;
 
 	conn->frame = NULL;
 	conn->nsize = 0;
-	apply(conn, server->ops.handle(server->ops.arg, conn, frame, &conn->state));
+	apply(conn, conn->ops->handle(conn->ops->arg, conn, frame, &conn->state));
 }
 
 /* Goes on with what was read before the connection paused. */
@@ -300,8 +302,6 @@ bool fb_conn_may_send(const struct fb_conn *conn)
 
 void fb_conn_retry(struct fb_conn *conn, bool expired)
 {
-	struct fb_server *server = conn->loop->server;
-
 	if (!conn->busy || (conn->sleeping && !expired))
 		return;
 	if (fb_mutant(FB_M_HALF_CLOSED_DROPPED) && !fb_conn_may_send(conn)) {
@@ -309,7 +309,7 @@ void fb_conn_retry(struct fb_conn *conn, bool expired)
 		return;
 	}
 	enter(conn);
-	apply(conn, server->ops.again(server->ops.arg, conn, conn->state, expired));
+	apply(conn, conn->ops->again(conn->ops->arg, conn, conn->state, expired));
 	pump(conn);
 	leave(conn);
 }
@@ -436,7 +436,7 @@ static size_t spill(const struct fb_conn *conn)
 /* False when there is nothing more to read now. */
 static bool read_some(struct fb_conn *conn)
 {
-	struct fb_capture *capture = conn->loop->server->opts.capture;
+	struct fb_capture *capture = conn->capture;
 	struct iovec iov[2];
 	size_t direct = room(conn, &iov[0]), most = direct;
 	int niov = direct ? 1 : 0;
@@ -532,48 +532,13 @@ void fb_conn_sleep(struct fb_conn *conn, int64_t ms)
 
 /* ---- life ---- */
 
-static void set_peer(struct fb_conn *conn, const struct sockaddr *peer)
-{
-	const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)peer;
-	const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)(const void *)peer;
-
-	if (peer->sa_family == AF_INET) {
-		inet_ntop(AF_INET, &v4->sin_addr, conn->address, sizeof conn->address);
-		conn->port = ntohs(v4->sin_port);
-	} else if (peer->sa_family == AF_INET6) {
-		inet_ntop(AF_INET6, &v6->sin6_addr, conn->address, sizeof conn->address);
-		conn->port = ntohs(v6->sin6_port);
-	}
-}
-
-struct fb_conn *fb_conn_new(struct fb_loop *loop, int fd, struct fb_listener *listener, const struct sockaddr *peer)
-{
-	struct fb_conn *conn = calloc(1, sizeof *conn);
-	int on = 1;
-
-	if (!conn) {
-		close(fd);
-		return NULL;
-	}
-	conn->loop = loop;
-	conn->listener = listener;
-	ks_transport_init(&conn->transport, fd);
-	conn->id = atomic_fetch_add(&loop->server->next_id, 1) + 1;
-	conn->out_tail = &conn->out;
-	conn->max_frame = loop->server->opts.max_frame;
-	set_peer(conn, peer);
-	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-	atomic_fetch_add(&loop->server->connections, 1);
-	return conn;
-}
-
 void fb_conn_adopt(struct fb_conn *conn)
 {
 	struct fb_loop *loop = conn->loop;
-	const struct fb_server_ops *ops = &loop->server->ops;
+	const struct fb_server_ops *ops = conn->ops;
 
-	if (loop->server->opts.capture)
-		fb_capture_opened(loop->server->opts.capture, &conn->captured, conn->transport.fd);
+	if (conn->capture)
+		fb_capture_opened(conn->capture, &conn->captured, conn->transport.fd);
 	conn->readable = event_new(loop->base, conn->transport.fd, EV_READ | EV_PERSIST, on_readable, conn);
 	conn->writable = event_new(loop->base, conn->transport.fd, EV_WRITE, on_writable, conn);
 	conn->timer = evtimer_new(loop->base, on_timer, conn);

@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,43 @@
 #include "lib/text/address.h"
 
 enum { REST_MS = 100 };
+
+static void set_peer(struct fb_conn *conn, const struct sockaddr *peer)
+{
+	const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)peer;
+	const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)(const void *)peer;
+
+	if (peer->sa_family == AF_INET) {
+		inet_ntop(AF_INET, &v4->sin_addr, conn->address, sizeof conn->address);
+		conn->port = ntohs(v4->sin_port);
+	} else if (peer->sa_family == AF_INET6) {
+		inet_ntop(AF_INET6, &v6->sin6_addr, conn->address, sizeof conn->address);
+		conn->port = ntohs(v6->sin6_port);
+	}
+}
+
+struct fb_conn *fb_conn_new(struct fb_loop *loop, int fd, struct fb_listener *listener, const struct sockaddr *peer)
+{
+	struct fb_conn *conn = calloc(1, sizeof *conn);
+	int on = 1;
+
+	if (!conn) {
+		close(fd);
+		return NULL;
+	}
+	conn->loop = loop;
+	conn->listener = listener;
+	conn->ops = &loop->server->ops;
+	conn->capture = loop->server->opts.capture;
+	ks_transport_init(&conn->transport, fd);
+	conn->id = atomic_fetch_add(&loop->server->next_id, 1) + 1;
+	conn->out_tail = &conn->out;
+	conn->max_frame = loop->server->opts.max_frame;
+	set_peer(conn, peer);
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+	atomic_fetch_add(&loop->server->connections, 1);
+	return conn;
+}
 
 static void on_accept(struct evconnlistener *l, evutil_socket_t fd, struct sockaddr *peer, int n, void *arg)
 {
@@ -224,7 +262,7 @@ static void close_connections(struct fb_loop *loop)
 
 	for (struct fb_conn *conn = loop->conns; conn; conn = next) {
 		next = conn->next;
-		if (atomic_load(&conn->listener->closed))
+		if (conn->listener && atomic_load(&conn->listener->closed))
 			fb_conn_close(conn);
 	}
 }

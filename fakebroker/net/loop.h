@@ -48,7 +48,9 @@ struct fb_loop {
 struct fb_conn {
 	struct fb_conn *next, **prev;
 	struct fb_loop *loop;
-	struct fb_listener *listener; /* through which it came */
+	struct fb_listener *listener; /* through which it came; NULL if it is outbound */
+	const struct fb_server_ops *ops;
+	struct fb_capture *capture;   /* or NULL */
 	void *session;
 	uint64_t id;
 	struct ks_transport transport;
@@ -76,6 +78,7 @@ struct fb_conn {
 	bool waiting;              /* counted in loop->waiting */
 	bool handshaking;          /* the transport is not ready for frames yet */
 	bool closing;              /* when what is queued is written */
+	bool owes;                 /* ... and no response is outstanding: fb_conn_owe() */
 	bool resets;               /* ... with a TCP reset */
 	bool dead;                 /* to be freed when the stack has unwound */
 	int depth;                 /* calls on the stack that still use it */

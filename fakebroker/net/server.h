@@ -43,6 +43,8 @@ struct fb_server_ops {
 	void (*ended)(void *arg, struct fb_conn *conn);
 	/* The handshake of fb_conn_start_tls() is over; err is set if it failed. False closes the connection. */
 	bool (*secured)(struct fb_conn *conn, const struct ks_transport *transport, const struct kt_err *err);
+	/* Queued bytes were written to the socket; or NULL. */
+	void (*wrote)(struct fb_conn *conn);
 	/* Called every tick_ms on the first loop, for what happens without a request; or NULL. */
 	void (*tick)(void *arg);
 	/* Something that nobody waits to be told of, in a sentence; or NULL. */
@@ -62,7 +64,7 @@ struct fb_server_opts {
 int fb_server_new(const struct fb_server_opts *opts, const struct fb_server_ops *ops, struct fb_server **out,
 		  struct kt_err *err);
 /* Opens a listener on host and port (0 = any); *bound gets the port. tag is kept for the connections: fb_conn_tag().
- * KT_ENET names address and reason. Only before fb_server_start. */
+ * KT_ENET names address and reason. After fb_server_start, one call at a time, and only if no listener is closed. */
 int fb_server_listen(struct fb_server *server, const char *host, int port, void *tag, int *bound, struct kt_err *err);
 int fb_server_start(struct fb_server *server, struct kt_err *err);
 /* While it serves: closes the listeners of this tag and all their connections. Each port stays taken, so

@@ -22,6 +22,27 @@ const struct fb_api *fb_api_find(int api_key)
 	return NULL;
 }
 
+static struct fb_api known[FB_API_KEYS];
+
+static void list_known(void)
+{
+	for (int16_t key = 0; key < FB_API_KEYS; key++) {
+		const struct kw_msg *request = kw_request(key);
+
+		if (request)
+			known[key] = (struct fb_api){.key = key, .min = request->versions.min,
+						     .max = request->versions.max, .listeners = FB_ON_BROKER};
+	}
+}
+
+const struct fb_api *fb_api_known(int api_key)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, list_known);
+	return api_key >= 0 && api_key < FB_API_KEYS && known[api_key].listeners ? &known[api_key] : NULL;
+}
+
 struct fb_api_versions fb_api_versions_in(const struct fb_release *release, const struct fb_api *api)
 {
 	static const struct {

@@ -22,7 +22,7 @@ struct place {
 	uint32_t inside;               /* an array's element has the places that follow, so many of them */
 };
 
-enum { KEYS = 128, PLACES = 256, NO_THROTTLE = -1 };
+enum { KEYS = 128, PLACES = 512, NO_THROTTLE = -1 };
 
 static struct place places[PLACES];
 
@@ -62,15 +62,15 @@ static uint32_t find_places(const struct kw_struct *st, uint32_t n)
 
 static void find_shapes(void)
 {
-	const struct fb_api *api;
 	uint32_t n = 0;
 
-	for (size_t i = 0; (api = fb_api_at(i)); i++) {
-		const struct kw_struct *root = kw_response(api->key)->root;
-		struct shape *shape = &shapes[api->key];
+	for (int key = 0; key < KEYS; key++) {
+		const struct kw_struct *root = kw_response(key) ? kw_response(key)->root : NULL;
+		struct shape *shape = &shapes[key];
 
-		assert(api->key < KEYS);
-		*shape = (struct shape){.api = kw_api_name(api->key), .first = &places[n], .throttle = NO_THROTTLE};
+		if (!root)
+			continue;
+		*shape = (struct shape){.api = kw_api_name(key), .first = &places[n], .throttle = NO_THROTTLE};
 		n = find_places(root, n);
 		shape->end = &places[n];
 		for (uint32_t k = 0; k < root->nfields; k++)
@@ -165,7 +165,7 @@ static inline void describe(const struct fb_request *req, const struct shape *sh
 	view->api = shape->api;
 	view->request_bytes = (int64_t)req->frame->n + 4;
 	view->response_bytes = 0;
-	view->queue_ns = req->started_ns - fb_conn_received_ns(req->conn);
+	view->queue_ns = req->started_ns - req->received_ns;
 	view->service_ns = 0;
 	view->throttleTimeMs = 0;
 	view->has_response = 0;

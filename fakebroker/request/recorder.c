@@ -142,6 +142,17 @@ void fb_recorder_add_unparsed(struct fb_recorder *recorder, const struct fb_node
 	add(recorder, &r);
 }
 
+void fb_recorder_add_opaque(struct fb_recorder *recorder, const struct fb_request *req, const char *reason)
+{
+	struct fb_recorded r = start(req->node, req->conn, req->frame, "forwarded");
+
+	r.authenticating = true;   /* for all that a proxy knows */
+	r.api = r.version = -1;
+	r.time_ms = fb_cluster_now(req->cluster);
+	r.reason = strdup(reason);
+	add(recorder, &r);
+}
+
 /* ---- reading back ---- */
 
 static bool matches(const struct fb_recorded *r, const struct fb_record_filter *filter)

@@ -22,5 +22,7 @@ void fb_recorder_add(struct fb_recorder *recorder, const struct fb_request *req,
 /* A frame that could not be parsed: reason in Kafka's manner, shortly. */
 void fb_recorder_add_unparsed(struct fb_recorder *recorder, const struct fb_node *node, const struct fb_conn *conn,
 			      struct fb_frame *frame, const char *reason);
+/* A frame that the proxy forwards without decoding it. */
+void fb_recorder_add_opaque(struct fb_recorder *recorder, const struct fb_request *req, const char *reason);
 
 #endif

@@ -33,6 +33,8 @@ struct fb_api {
 
 /* NULL if it is not served. */
 const struct fb_api *fb_api_find(int api_key);
+/* Any API of the schema, with all its versions, served or not; otherwise NULL. */
+const struct fb_api *fb_api_known(int api_key);
 /* index counts from 0; NULL past the end. */
 const struct fb_api *fb_api_at(size_t index);
 /* The versions that a release serves, and the least that it advertises: those of the table, unless apis_earlier.def has
@@ -63,7 +65,7 @@ struct fb_request {
 	bool expired;                /* the time of fb_conn_wait() is over */
 	bool immediate;              /* Fetch: do not wait, and report every partition of the session */
 	struct fb_injection *injection; /* while a rule acts on it (rules/inject.h), else NULL */
-	int64_t started_ns;
+	int64_t received_ns, started_ns;
 	/* Frames that the response refers to; one reference each goes to the connection. */
 	struct fb_frame **frames;
 	size_t nframes, capframes;
@@ -74,6 +76,8 @@ struct fb_request {
 	int16_t header_version_override; /* -1, or the version to answer in (ApiVersions for a version it
 					    does not know) */
 	bool watched;                /* the node has observers that look at requests, as of the handler's (last) call */
+	bool edited;                 /* the body was changed in place, and differs from the frame */
+	bool decided;                /* the response is complete without a backend */
 	bool waited;                 /* the handler has asked to wait */
 	bool reported;               /* observers and recorder have seen it, or must not */
 	bool muted;                  /* it is never answered: fb_request_mute() */

@@ -99,7 +99,7 @@ static enum fb_outcome refuse(struct fb_request *req)
 		return FB_CLOSE;
 	if (error)
 		*(int16_t *)kw_field_at(error, req->response) = KW_ERR_ILLEGAL_SASL_STATE;
-	req->last = true;
+	req->decided = req->last = true;
 	return FB_REPLY;
 }
 
@@ -108,6 +108,11 @@ static bool has_expired(const struct fb_request *req)
 	int64_t lifetime = req->session->auth->session_ms;
 
 	return lifetime && (req->started_ns - req->session->logged_in_ns) / 1000000 > lifetime;
+}
+
+bool fb_sasl_authenticated(const struct fb_request *req)
+{
+	return req->session->state == FB_AUTH_DONE && !has_expired(req);
 }
 
 enum fb_outcome fb_sasl_gate(struct fb_request *req, const char **why)

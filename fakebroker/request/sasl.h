@@ -12,6 +12,8 @@ enum fb_outcome fb_sasl_token(struct fb_request *req);
  * message. After the mechanism's last token the session's state is FB_AUTH_DONE. */
 const char *fb_sasl_log_in(struct fb_request *req, const uint8_t *token, size_t n, struct kw_str *reply);
 
+/* True if the listener has no SASL, or the client has a session that has not expired. */
+bool fb_sasl_authenticated(const struct fb_request *req);
 /* May this parsed request be handled now? FB_REPLY: yes, unless req->response is set: that is the answer then.
  * FB_CLOSE: the connection ends without an answer, for the reason in *why. */
 enum fb_outcome fb_sasl_gate(struct fb_request *req, const char **why);

@@ -18,6 +18,7 @@ struct fb_session {
 	/* As observers are shown them. The principal, "User:alice", has a NUL behind, and changes with a login. */
 	struct kassay_str listener, address, principal;
 	char *user;                  /* the principal of one that has logged in, else NULL */
+	struct fb_relay *relay;      /* in proxy mode, else NULL */
 };
 
 /* fb_server_ops.began, .secured and .ended. A connection has its session in fb_conn_session(). */

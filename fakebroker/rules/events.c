@@ -182,7 +182,7 @@ static void cap_api_versions(struct event *e)
 	int key, node = kt_obj_any(&e->obj, "node") ? read_node(e) : 0, max = -1;
 
 	kt_obj_need(&e->obj, "api", "max", NULL);
-	key = fb_api_read(&e->obj);
+	key = fb_api_read(&e->obj, e->cluster);
 	if (fb_api_find(key) && !json_is_null(kt_obj_any(&e->obj, "max")))
 		kt_obj_int(&e->obj, "max", fb_api_versions_in(e->cluster->release, fb_api_find(key)).min, INT8_MAX,
 			   &max);
@@ -284,6 +284,8 @@ static int handle(struct fb_cluster *cluster, struct kt_obj *event, bool applies
 	if (given != 1)
 		return kt_obj_fail(event, NULL, KT_ERANGE,
 				   "exactly one event is expected; see fakebroker --list events");
+	if (cluster->proxy)
+		return kt_obj_fail(event, kind->name, KT_EUSAGE, FB_NOT_IN_PROXY);
 	if (kt_obj_object(event, kind->name, &e.obj))
 		kind->handle(&e);
 	if (e.err.code)

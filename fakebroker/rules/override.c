@@ -94,7 +94,7 @@ static void add_record_errors(struct fb_request *req, const struct fb_rule *rule
 	}
 }
 
-/* A false acknowledgement names the offset that the batch would have got. */
+/* A false acknowledgement names the offset that the batch would have got. A proxy does not know it. */
 static void add_offsets(struct fb_cluster *cluster, const struct kw_ProduceRequest_TopicProduceData *data,
 			produce_result *result)
 {
@@ -103,7 +103,7 @@ static void add_offsets(struct fb_cluster *cluster, const struct kw_ProduceReque
 
 	pthread_rwlock_rdlock(&cluster->lock);
 	topic = data->name.n > 0 ? fb_topic_find(cluster, data->name) : fb_topic_find_id(cluster, data->topicId);
-	partition = topic ? fb_topic_partition(topic, result->index) : NULL;
+	partition = topic && !cluster->proxy ? fb_topic_partition(topic, result->index) : NULL;
 	if (partition) {
 		pthread_mutex_lock(&partition->lock);
 		result->baseOffset = partition->log.logEndOffset;

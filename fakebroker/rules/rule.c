@@ -32,7 +32,7 @@ static char *copy(struct kt_obj *obj, const char *name)
 
 /* ---- match ---- */
 
-int fb_api_read(struct kt_obj *match)
+int fb_api_read(struct kt_obj *match, const struct fb_cluster *cluster)
 {
 	const struct fb_api *api;
 	const char *name = NULL;
@@ -40,7 +40,7 @@ int fb_api_read(struct kt_obj *match)
 
 	if (!kt_obj_str(match, "api", &name))
 		return FB_ANY;
-	if (fb_api_find(kw_api_key(name)))
+	if (cluster->proxy ? fb_api_known(kw_api_key(name)) : fb_api_find(kw_api_key(name)))
 		return kw_api_key(name);
 	kt_near_init(&near, name);
 	for (size_t i = 0; (api = fb_api_at(i)); i++)
@@ -53,7 +53,7 @@ int fb_api_read(struct kt_obj *match)
 /* ApiVersions is answered in versions that it does not have, too. */
 static void check_version(struct kt_obj *match, const struct fb_rule *rule, const struct fb_cluster *cluster)
 {
-	const struct fb_api *api = fb_api_find(rule->api);
+	const struct fb_api *api = cluster->proxy ? fb_api_known(rule->api) : fb_api_find(rule->api);
 	struct fb_api_versions versions;
 
 	if (rule->version == FB_ANY || !api || api->key == API_VERSIONS)
@@ -67,7 +67,7 @@ static void check_version(struct kt_obj *match, const struct fb_rule *rule, cons
 
 static void check_node(struct kt_obj *match, const struct fb_rule *rule, const struct fb_cluster *cluster)
 {
-	if (rule->node != FB_ANY && !fb_cluster_node(cluster, rule->node))
+	if (rule->node != FB_ANY && !cluster->proxy && !fb_cluster_node(cluster, rule->node))
 		kt_obj_fail(match, "node", KT_ERANGE, "there is no node %d; brokers are 1 to %d, the controller is %d",
 			    rule->node, (int)cluster->nnodes - 1, FB_CONTROLLER_ID);
 }
@@ -116,10 +116,10 @@ static void read_fields(struct kt_obj *match, struct fb_rule *rule)
 
 static void read_match(struct kt_obj *match, struct fb_rule *rule, const struct fb_cluster *cluster)
 {
-	rule->api = fb_api_read(match);
+	rule->api = fb_api_read(match, cluster);
 	kt_obj_int(match, "version", 0, INT16_MAX, &rule->version);
 	check_version(match, rule, cluster);
-	kt_obj_int(match, "node", 1, INT32_MAX, &rule->node);
+	kt_obj_int(match, "node", fb_least_node_id(cluster), INT32_MAX, &rule->node);
 	check_node(match, rule, cluster);
 	kt_obj_str(match, "clientId", &rule->client_id);
 	kt_obj_str(match, "principal", &rule->principal);

@@ -46,8 +46,8 @@ struct fb_rule {
 /* Reads a rule for a cluster with these nodes. NULL on failure: the reason and its place are in json's error. */
 struct fb_rule *fb_rule_read(struct kt_obj *json, struct fb_cluster *cluster);
 void fb_rule_unref(struct fb_rule *rule);
-/* Reads the member "api": the key of a served API, or FB_ANY. */
-int fb_api_read(struct kt_obj *obj);
+/* Reads the member "api": the key of a served or proxied API, or FB_ANY. */
+int fb_api_read(struct kt_obj *obj, const struct fb_cluster *cluster);
 /* A rule that only changes responses has a hit when it did change one. Call this once for each ticket. */
 void fb_rule_settle(struct fb_rule *rule, bool changed);
 

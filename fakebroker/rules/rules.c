@@ -232,9 +232,13 @@ static bool decline_session(const struct fb_rules *rules, struct fb_request *req
 	for (const struct fb_rule *rule = rules->first; rule; rule = rule->next) {
 		bool selects = rule->selectors && !(rule->selectors & ~(unsigned)(FB_ROLE_TOPIC | FB_ROLE_PARTITION));
 
+		/* Nor can a proxy list the partitions of a session in order to fail them. */
+		if (req->cluster->proxy && !rule->selectors)
+			selects = rule->actions[FB_ACT_error].given || rule->actions[FB_ACT_error_after].given;
 		if (!selects || is_spent(rule) || !fb_rule_matches_client(rule, req))
 			continue;
-		if (body->sessionEpoch == 0)
+		req->edited = body->sessionEpoch == 0;
+		if (req->edited)
 			body->sessionEpoch = -1;
 		return body->sessionEpoch > 0;
 	}

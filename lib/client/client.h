@@ -12,6 +12,7 @@
 #include "lib/wire/message.h"
 
 struct kc_conn;
+struct ks_transport;
 
 /* Monotonic milliseconds. */
 int64_t kc_now_ms(void);
@@ -66,6 +67,8 @@ int kc_read_frame(struct kc_conn *conn, int64_t deadline, const uint8_t **p, siz
 /* True when a whole frame is already buffered. */
 bool kc_has_frame(const struct kc_conn *conn);
 int kc_fd(const struct kc_conn *conn);
+/* Exchanges the socket and its TLS state, to lend an idle connection to an event loop or to take it back. */
+void kc_swap_transport(struct kc_conn *conn, struct ks_transport *transport);
 
 /* Decodes a response frame: header and body, both in the arena (the frame is copied there first). Bytes behind the body
  * are KT_ECORRUPT. err->offset counts from the start of the frame, without its size field. */

@@ -215,6 +215,14 @@ int kc_fd(const struct kc_conn *conn)
 	return conn->transport.fd;
 }
 
+void kc_swap_transport(struct kc_conn *conn, struct ks_transport *transport)
+{
+	const struct ks_transport old = conn->transport;
+
+	conn->transport = *transport;
+	*transport = old;
+}
+
 /* ---- fate ---- */
 
 enum kc_fate kc_fate(const struct kc_conn *conn)

@@ -1,0 +1,104 @@
+#include "fakebroker/cli/upstream.h"
+
+#include "fakebroker/proxy/proxy.h"
+#include "lib/text/address.h"
+
+enum { DEFAULT_TIMEOUT_MS = 10000 };
+
+int fb_upstream_check_options(const struct fb_settings *settings, struct kt_err *err)
+{
+	const struct {
+		const char *name;
+		bool given, for_proxy;
+	} options[] = {
+		{"command-config", settings->command_config != NULL, true},
+		{"upstream-timeout", settings->upstream_timeout > 0, true},
+		{"audit", settings->audit, true},
+		{"nodes", settings->nodes > 0, false},
+		{"node-set", settings->node_set.n > 0, false},
+		{"release", settings->release != NULL, false},
+		{"metadata-version", settings->metadata_version != NULL, false},
+		{"controller-port", settings->controller_port > 0, false},
+		{"mutant", settings->mutants.n > 0, false},
+		{"lax", settings->lax, false},
+		{"check", settings->check, false},
+	};
+
+	for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+		if (options[i].given && options[i].for_proxy != (settings->upstream != NULL))
+			return kt_fail(err, KT_EUSAGE, "--%s %s --upstream", options[i].name,
+				       options[i].for_proxy ? "needs"
+							    : "applies to a fake cluster, and cannot be used with");
+	return 0;
+}
+
+/* Rejects every member that starts with none of the prefixes. */
+static void allow_only(struct kt_obj *obj, const char *const *prefixes)
+{
+	const char *name;
+
+	while (kt_obj_each(obj, &name)) {
+		const char *const *prefix = prefixes;
+
+		while (*prefix && strncmp(name, *prefix, strlen(*prefix)) != 0)
+			prefix++;
+		if (!*prefix)
+			kt_obj_fail(obj, name, KT_EUSAGE, FB_NOT_IN_PROXY);
+	}
+}
+
+static int check_scenario(const struct fb_scenario *scenario, struct kt_err *err)
+{
+	struct kt_obj top, topic, config;
+	struct kt_arr topics;
+
+	kt_obj_root(&top, &scenario->doc, err);
+	allow_only(&top, (const char *const[]){"$schema", "config", "topics", "rules", NULL});
+	if (kt_obj_any(&top, "configs"))
+		kt_obj_fail(&top, "configs", KT_EUSAGE, FB_NOT_IN_PROXY);
+	kt_obj_array(&top, "topics", &topics);
+	while (kt_arr_object(&topics, &topic)) {
+		allow_only(&topic, (const char *const[]){"name", "config", NULL});
+		if (kt_obj_object(&topic, "config", &config))
+			allow_only(&config, (const char *const[]){FB_VALIDATOR_PREFIX, NULL});
+	}
+	return err->code;
+}
+
+int fb_upstream_attach(struct fb_cluster *cluster, const struct fb_settings *settings,
+		       const struct fb_scenario *scenario, struct kt_err *err)
+{
+	const struct fb_proxy_opts opts = {
+		.bootstrap = settings->upstream,
+		.command_config = settings->command_config,
+		.host = settings->host,
+		.port = settings->port,
+		.timeout_ms = settings->upstream_timeout ? settings->upstream_timeout : DEFAULT_TIMEOUT_MS,
+		.audit = settings->audit,
+	};
+
+	if (settings->scenario && check_scenario(scenario, err))
+		return err->code;
+	return fb_proxy_attach(cluster, &opts, err);
+}
+
+int fb_upstream_check_exposure(const struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err)
+{
+	const char *control_host = settings->control_host ? settings->control_host : settings->host;
+	const struct fb_node *node = &cluster->nodes[0];
+
+	if (!fb_proxy_has_credentials(cluster->proxy))
+		return 0;
+	for (size_t i = 0; i < node->nlisteners && !kt_is_loopback(settings->host); i++)
+		if (!fb_auth_has_sasl(&node->listeners[i]) && !node->listeners[i].needs_certificate)
+			return kt_fail(err, KT_EUSAGE,
+				       "--host %s would let anyone use the credentials in %s: listen on loopback, or "
+				       "require SASL or a client certificate on listener %s",
+				       settings->host, settings->command_config, node->listeners[i].name);
+	if (!kt_is_loopback(control_host) && !settings->control_token)
+		return kt_fail(err, KT_EUSAGE,
+			       "the control API on %s would show anyone the traffic of a secured cluster: set "
+			       "--control-token, or --control-host 127.0.0.1",
+			       control_host);
+	return 0;
+}

@@ -1,0 +1,164 @@
+#include "fakebroker/proxy/brokers.h"
+
+#include "fakebroker/cluster/log_line.h"
+
+/* A busy port is an error at startup. Later, any port is better than a broker that clients cannot reach. */
+static int open_port(struct fb_proxy *proxy, struct fb_node *node, int port, int *bound, struct kt_err *err)
+{
+	struct fb_server *server = proxy->cluster->server;
+	struct kt_err why = {0};
+
+	if (port > UINT16_MAX)
+		kt_fail(&why, KT_ERANGE, "--port %d leaves no port for it", proxy->opts.port);
+	else if (fb_server_listen(server, proxy->opts.host, port, node, bound, &why) == 0)
+		return 0;
+	if (!proxy->started || port == 0)
+		return kt_fail(err, why.code, "broker %d: %s", node->id, why.text);
+	fb_log_line(KASSAY_WARN, "broker %d: %s; using a free port", node->id, why.text);
+	return fb_server_listen(server, proxy->opts.host, 0, node, bound, err);
+}
+
+/* The listeners share the bootstrap node's stores and users. After a failure, the next call opens the remaining ones.
+ */
+static int open_listeners(struct fb_proxy *proxy, struct fb_node *node, struct kt_err *err)
+{
+	const struct fb_node *bootstrap = &proxy->cluster->nodes[0];
+
+	for (; node->nlisteners < bootstrap->nlisteners; node->nlisteners++) {
+		struct fb_auth *listener = &node->listeners[node->nlisteners];
+
+		*listener = bootstrap->listeners[node->nlisteners];
+		if (open_port(proxy, node, proxy->opts.port ? listener->port + (int)(node - bootstrap) : 0,
+			      &listener->port, err))
+			return err->code;
+	}
+	memcpy(node->host, bootstrap->host, sizeof node->host);
+	node->port = node->listeners[0].port;
+	return 0;
+}
+
+static struct fb_upstream *add_broker(struct fb_proxy *proxy, int32_t id, struct kt_err *err)
+{
+	struct fb_cluster *cluster = proxy->cluster;
+	struct fb_node *node = &cluster->nodes[proxy->nupstreams];
+	struct kt_err why = {0};
+
+	if (proxy->nupstreams == FB_MAX_NODES) {
+		kt_fail(err, KT_ELIMIT, "broker %d: the proxy supports at most %d broker ids", id, FB_MAX_NODES - 1);
+		return NULL;
+	}
+	pthread_rwlock_wrlock(&cluster->lock);
+	node->id = id;
+	node->vacant = node->stopped = open_listeners(proxy, node, err) != 0;
+	pthread_rwlock_unlock(&cluster->lock);
+	if (node->vacant)
+		return NULL;
+	if (fb_node_observe(cluster, node, &why))
+		fb_log_line(KASSAY_ERROR, "broker %d has no observer: %s", id, why.text);
+	return &proxy->upstreams[proxy->nupstreams++];
+}
+
+const struct fb_node *fb_brokers_learn(struct fb_proxy *proxy, int32_t id, struct kw_str host, int port,
+				       struct kt_err *err)
+{
+	char name[KT_HOST_MAX], address[KT_ADDRESS_MAX];
+	struct fb_upstream *upstream = NULL;
+
+	snprintf(name, sizeof name, "%.*s", host.n, host.s);
+	kt_address(address, sizeof address, name, port);
+	pthread_mutex_lock(&proxy->lock);
+	for (size_t i = 1; i < proxy->nupstreams && !upstream; i++)
+		if (proxy->upstreams[i].node->id == id)
+			upstream = &proxy->upstreams[i];
+	if (!upstream)
+		upstream = add_broker(proxy, id, err);
+	if (upstream && strcmp(upstream->address, address) != 0) {
+		memcpy(upstream->address, address, sizeof address);
+		fb_log_line(KASSAY_INFO, "port %d forwards to broker %d at %s", upstream->node->port, id, address);
+	}
+	pthread_mutex_unlock(&proxy->lock);
+	return upstream ? upstream->node : NULL;
+}
+
+void fb_brokers_mark_listed(struct fb_proxy *proxy, const struct kw_MetadataResponse *metadata)
+{
+	pthread_mutex_lock(&proxy->lock);
+	for (size_t i = 1; i < proxy->nupstreams && metadata->brokers.n > 0; i++) {
+		struct fb_upstream *upstream = &proxy->upstreams[i];
+
+		upstream->listed = false;
+		for (int32_t k = 0; k < metadata->brokers.n; k++)
+			upstream->listed |= metadata->brokers.v[k].nodeId == upstream->node->id;
+	}
+	pthread_mutex_unlock(&proxy->lock);
+}
+
+/* ---- candidates ---- */
+
+static bool is_bootstrap(const struct fb_upstream *upstream)
+{
+	return upstream == upstream->proxy->upstreams;
+}
+
+unsigned fb_upstream_candidates(struct fb_upstream *upstream)
+{
+	struct fb_proxy *proxy = upstream->proxy;
+	unsigned n;
+
+	if (!is_bootstrap(upstream))
+		return 1;
+	pthread_mutex_lock(&proxy->lock);
+	n = (unsigned)proxy->nupstreams;
+	pthread_mutex_unlock(&proxy->lock);
+	for (const char *rest = kc_next_address(proxy->opts.bootstrap); rest; rest = kc_next_address(rest))
+		n++;
+	return n;
+}
+
+/* Forwarding to one of our own ports would open connections without end. */
+static bool is_own_address(const struct fb_proxy *proxy, const char *host, int port)
+{
+	for (size_t i = 0; i < proxy->nupstreams; i++) {
+		const struct fb_node *node = proxy->upstreams[i].node;
+
+		if (node->port == port &&
+		    (strcmp(node->host, host) == 0 || (kt_is_loopback(node->host) && kt_is_loopback(host))))
+			return true;
+	}
+	return false;
+}
+
+int fb_upstream_candidate(struct fb_upstream *upstream, unsigned index, char host[KT_HOST_MAX], int *port,
+			  struct kt_err *err)
+{
+	struct fb_proxy *proxy = upstream->proxy;
+	const char *address = is_bootstrap(upstream) ? proxy->opts.bootstrap : upstream->address;
+	int rc;
+
+	for (index %= fb_upstream_candidates(upstream); address && index > 0; index--)
+		address = kc_next_address(address);
+	pthread_mutex_lock(&proxy->lock);
+	rc = kc_parse_address(address ? address : proxy->upstreams[1 + index].address, host, KT_HOST_MAX, port, err);
+	if (rc == 0 && is_own_address(proxy, host, *port))
+		rc = kt_fail(err, KT_ENET, "port %d of %s is the proxy's own; choose another --port", *port, host);
+	pthread_mutex_unlock(&proxy->lock);
+	return rc;
+}
+
+/* ---- health ---- */
+
+void fb_upstream_failed(struct fb_upstream *upstream, const char *reason)
+{
+	if (atomic_exchange(&upstream->failing, true))
+		return;
+	if (is_bootstrap(upstream))
+		fb_log_repeated(KASSAY_WARN, "upstream bootstrap: %s", reason);
+	else
+		fb_log_repeated(KASSAY_WARN, "upstream broker %d: %s", upstream->node->id, reason);
+}
+
+void fb_upstream_responded(struct fb_upstream *upstream)
+{
+	if (upstream->failing && atomic_exchange(&upstream->failing, false))
+		fb_log_line(KASSAY_INFO, "the upstream of node %d responds again", upstream->node->id);
+}

@@ -1,0 +1,265 @@
+#include "fakebroker/proxy/link.h"
+
+#include <event2/event.h>
+
+#include "fakebroker/base/hash.h"
+#include "fakebroker/proxy/brokers.h"
+#include "fakebroker/proxy/dial.h"
+
+enum { CHECKS_PER_TIMEOUT = 5 };
+
+static int timeout_ms(const struct fb_link *link)
+{
+	return link->upstream->proxy->opts.timeout_ms;
+}
+
+enum fb_outcome fb_link_block(struct fb_link *link)
+{
+	if (link->lost)
+		return FB_CLOSE;
+	link->blocked = true;
+	fb_conn_wait(link->client, timeout_ms(link));
+	return FB_WAIT;
+}
+
+static void unblock(struct fb_link *link)
+{
+	if (link->blocked)
+		fb_conn_wait(link->client, 0);
+	link->blocked = false;
+}
+
+/* ---- requests in flight ---- */
+
+void fb_link_send_take(struct fb_link *link, struct kw_buf *buf, struct fb_frame *frame, struct fb_flight *flight)
+{
+	fb_frame_ref(frame);
+	fb_conn_send_take(link->broker, buf, &frame, 1);
+	fb_conn_flush_soon(link->broker);
+	if (!flight)
+		return;
+	flight->bytes = frame->n;
+	DL_APPEND(link->flights, flight);
+	link->nflights++;
+	link->flight_bytes += flight->bytes;
+	fb_conn_owe(link->client, true);
+}
+
+static bool land(struct fb_link *link, struct fb_frame *response)
+{
+	struct fb_flight *flight = link->flights;
+
+	DL_DELETE(link->flights, flight);
+	link->nflights--;
+	link->flight_bytes -= flight->bytes;
+	fb_conn_owe(link->client, link->nflights > 0);
+	return flight->landed(flight, response);
+}
+
+static void disconnect(struct fb_link *link)
+{
+	link->lost = true;
+	if (link->dial)
+		kc_free(fb_dial_end(link->dial));
+	if (link->broker) {
+		fb_conn_set_session(link->broker, NULL);
+		fb_conn_set_max_idle(link->broker, timeout_ms(link));
+		fb_conn_close_soon(link->broker);
+	}
+	link->dial = NULL;
+	link->broker = NULL;
+	while (link->flights)
+		land(link, NULL);
+}
+
+void fb_link_close(struct fb_link *link)
+{
+	disconnect(link);
+	unblock(link);
+	if (!link->busy)
+		fb_conn_close_soon(link->client);
+}
+
+/* ---- handlers of the upstream connection, whose session is NULL once the link has let go of it ---- */
+
+static enum fb_outcome throttle(struct fb_link *link)
+{
+	link->throttled = !link->lost && fb_conn_queued(link->client) > FB_LINK_WINDOW;
+	return link->throttled ? FB_WAIT : FB_SILENT;
+}
+
+void fb_link_client_wrote(struct fb_link *link)
+{
+	if (link->throttled && link->broker && fb_conn_queued(link->client) <= FB_LINK_WINDOW)
+		fb_conn_sleep(link->broker, 0);
+}
+
+static enum fb_outcome on_response(void *arg, struct fb_conn *conn, struct fb_frame *frame, void **state)
+{
+	struct fb_link *link = fb_conn_session(conn);
+
+	(void)arg;
+	(void)state;
+	link->quiet_ms = 0;
+	fb_upstream_responded(link->upstream);
+	if (!link->flights) {
+		fb_frame_unref(frame);
+		fb_upstream_failed(link->upstream, "received a response without a request");
+		fb_link_close(link);
+	} else if (!land(link, frame)) {
+		fb_link_close(link);
+	}
+	unblock(link);
+	fb_conn_flush_soon(link->client);
+	return throttle(link);
+}
+
+static enum fb_outcome on_resume(void *arg, struct fb_conn *conn, void *state, bool expired)
+{
+	struct fb_link *link = fb_conn_session(conn);
+
+	(void)arg;
+	(void)state;
+	(void)expired;
+	return link ? throttle(link) : FB_CLOSE;
+}
+
+static void on_wrote(struct fb_conn *conn)
+{
+	struct fb_link *link = fb_conn_session(conn);
+
+	if (!link)
+		return;
+	if (link->nflights <= 1)
+		link->quiet_ms = 0;
+	unblock(link);
+}
+
+static bool on_began(void *arg, struct fb_conn *conn)
+{
+	struct fb_link *link = fb_conn_session(conn);
+
+	(void)arg;
+	link->broker = conn;
+	return true;
+}
+
+static void on_ended(void *arg, struct fb_conn *conn)
+{
+	struct fb_link *link = fb_conn_session(conn);
+
+	(void)arg;
+	if (!link)
+		return;
+	link->broker = NULL;
+	fb_link_close(link);
+}
+
+/* ---- connecting ---- */
+
+static void attach(struct fb_link *link)
+{
+	static const struct fb_server_ops ops = {
+		.handle = on_response, .again = on_resume, .wrote = on_wrote, .began = on_began, .ended = on_ended};
+	struct ks_transport transport;
+
+	ks_transport_init(&transport, -1);
+	kc_swap_transport(link->login, &transport);
+	fb_outbound_attach(link->client, &transport, &ops, link);
+	kc_swap_transport(link->login, &transport);
+}
+
+static void detach(struct fb_link *link)
+{
+	struct ks_transport transport;
+
+	fb_conn_set_session(link->broker, NULL);
+	fb_outbound_detach(link->broker, &transport);
+	kc_swap_transport(link->login, &transport);
+	link->broker = NULL;
+	link->throttled = false;
+}
+
+static enum fb_outcome dial(struct fb_link *link)
+{
+	fb_link_block(link);
+	if (!link->dialing && !fb_conn_watch(link->client, link->upstream))
+		return FB_CLOSE;
+	link->dialing = true;
+	if (!link->dial)
+		link->dial = fb_dial_start(link->upstream, &link->login);
+	if (!link->dial) /* clients do not queue up for a broker that is down */
+		return link->upstream->failing ? FB_CLOSE : FB_WAIT;
+	if (!fb_dial_done(link->dial))
+		return FB_WAIT;
+	link->login = fb_dial_end(link->dial);
+	link->dial = NULL;
+	link->blocked = link->dialing = false;
+	if (link->login)
+		attach(link);
+	return link->broker ? FB_REPLY : FB_CLOSE;
+}
+
+static bool is_idle(const struct fb_link *link)
+{
+	return !link->flights && fb_conn_queued(link->broker) == 0;
+}
+
+enum fb_outcome fb_link_ready(struct fb_link *link)
+{
+	if (link->lost)
+		return FB_CLOSE;
+	if (link->broker && kc_reauth_due(link->login)) {
+		if (!is_idle(link))
+			return fb_link_block(link);
+		detach(link);
+	}
+	if (!link->broker)
+		return dial(link);
+	if (link->nflights >= FB_LINK_IN_FLIGHT || link->flight_bytes > FB_LINK_WINDOW ||
+	    fb_conn_queued(link->broker) > FB_LINK_WINDOW)
+		return fb_link_block(link);
+	return FB_REPLY;
+}
+
+/* ---- life ---- */
+
+/* Timeouts are the client's business, so a stalled link is closed only after its client has given up. */
+static void on_watchdog(evutil_socket_t fd, short what, void *arg)
+{
+	struct fb_link *link = arg;
+	int64_t limit = (int64_t)timeout_ms(link) + (link->flights ? link->flights->wait_ms : 0);
+	bool reported = link->quiet_ms > limit;
+	char reason[64];
+
+	(void)fd;
+	(void)what;
+	if (!link->broker || link->throttled || is_idle(link))
+		return;
+	link->quiet_ms += timeout_ms(link) / CHECKS_PER_TIMEOUT;
+	if (!reported && link->quiet_ms > limit) {
+		snprintf(reason, sizeof reason, "no response for %d ms", timeout_ms(link));
+		link->upstream->preferred++;
+		fb_upstream_failed(link->upstream, reason);
+	}
+	if (link->quiet_ms > limit && !fb_conn_may_send(link->client))
+		fb_link_close(link);
+}
+
+bool fb_link_init(struct fb_link *link, struct fb_upstream *upstream, struct fb_conn *client)
+{
+	long ms = upstream->proxy->opts.timeout_ms / CHECKS_PER_TIMEOUT;
+	const struct timeval interval = {ms / 1000, ms % 1000 * 1000};
+
+	*link = (struct fb_link){.upstream = upstream, .client = client};
+	link->watchdog = event_new(fb_conn_base(client), -1, EV_PERSIST, on_watchdog, link);
+	return link->watchdog && event_add(link->watchdog, &interval) == 0;
+}
+
+void fb_link_fini(struct fb_link *link)
+{
+	disconnect(link);
+	kc_free(link->login);
+	if (link->watchdog)
+		event_free(link->watchdog);
+}

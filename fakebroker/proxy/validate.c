@@ -1,0 +1,133 @@
+#include "fakebroker/proxy/validate.h"
+
+#include "fakebroker/api/produce.h"
+#include "fakebroker/base/hash.h"
+#include "fakebroker/cluster/log_line.h"
+#include "fakebroker/proxy/state.h"
+#include "fakebroker/proxy/topics.h"
+#include "fakebroker/request/results.h"
+#include "fakebroker/request/targets.h"
+#include "lib/wire/errors.h"
+
+typedef struct kw_ProduceRequest_TopicProduceData topic_data;
+typedef struct kw_ProduceRequest_PartitionProduceData partition_data;
+
+/* The list is in request order. */
+struct fb_rejected {
+	struct fb_rejected *prev, *next;
+	const topic_data *topic;
+	const partition_data *partition;
+	struct kw_verdict verdict;
+};
+
+/* Limits on sizes, keys and timestamps are left to the upstream broker, which knows the topic's configuration. */
+static const struct kw_topic_conf unlimited = {
+	.maxMessageBytes = INT32_MAX,
+	.segmentBytes = INT32_MAX,
+	.compression = -1,
+	.beforeMaxMs = INT64_MAX,
+	.afterMaxMs = INT64_MAX,
+	.maxDecompressedMessageBytes = -1,
+};
+
+/* A malformed batch is rejected here too: a more lenient broker would store records that no validator has seen. */
+static void check_batch(struct fb_request *req, const char *topic, struct fb_chain *chain, const partition_data *data,
+			struct kw_verdict *verdict)
+{
+	static struct fb_log unknown_log = {.logStartOffset = -1};
+	bool audit = req->cluster->proxy->opts.audit, whole = false;
+	struct kw_meters meters = {0};
+	struct kw_append_plan *plan;
+	const struct fb_append append = {
+		.log = &unknown_log,
+		.topic = topic,
+		.partition = data->index,
+		.conf = &unlimited,
+		.chain = chain,
+		.refused = req->cluster->refused,
+		.clientId = req->header->clientId,
+		.principal = req->session->principal.data,
+		.address = req->session->address.data,
+		.meters = &meters,
+		.now = fb_cluster_now(req->cluster),
+		.old = req->version <= KW_OLD_PRODUCE,
+		.inflated = fb_conn_scratch(req->conn),
+	};
+
+	if (kw_verdict_shape(req->version, &data->records, &req->arena, verdict, &whole) &&
+	    fb_verdict_check(&append, &data->records, &req->arena, &plan, verdict))
+		return;
+	if (!audit)
+		fb_produce_add_meters(req->cluster, &meters);
+	fb_log_line(KASSAY_INFO, "%s-%d: %s a batch of %s at %s: %s", topic, data->index,
+		    audit ? "would reject" : "rejected", req->session->principal.data, fb_conn_address(req->conn),
+		    verdict->reason ? verdict->reason : kw_error_name(verdict->errorCode));
+}
+
+static void check_topic(struct fb_request *req, const topic_data *topic, struct fb_rejected **rejected)
+{
+	struct fb_chain *chain;
+	const char *name;
+	int16_t error = fb_topics_chain(req, topic, &chain, &name);
+
+	for (int32_t i = 0; (chain || error) && i < topic->partitionData.n; i++) {
+		struct fb_rejected *batch = kw_alloc(&req->arena, sizeof *batch);
+
+		if (!batch)
+			break;
+		*batch = (struct fb_rejected){.topic = topic, .partition = &topic->partitionData.v[i]};
+		kw_verdict_init(&batch->verdict);
+		batch->verdict.errorCode = error;
+		if (chain)
+			check_batch(req, name, chain, batch->partition, &batch->verdict);
+		if (batch->verdict.errorCode && !req->cluster->proxy->opts.audit)
+			DL_APPEND(*rejected, batch);
+	}
+	fb_chain_unref(chain);
+}
+
+/* Targets come in request order too, so arg is a cursor into the list. */
+static bool is_rejected(struct fb_request *req, const struct fb_target *target, const void *arg)
+{
+	const struct fb_rejected **cursor = (const struct fb_rejected **)arg;
+	const partition_data *next = *cursor ? (*cursor)->partition : NULL;
+
+	(void)req;
+	if (!next || !target->records || target->partition != next->index || target->records->p != next->records.p)
+		return false;
+	*cursor = (*cursor)->next;
+	return true;
+}
+
+static const void *filter(struct fb_request *req, const struct fb_rejected *cursor, bool rejected)
+{
+	return fb_targets_filter(req, is_rejected, &cursor, rejected);
+}
+
+const void *fb_validate_produce(struct fb_request *req, struct fb_rejected **rejected)
+{
+	const struct kw_ProduceRequest *body = req->body;
+
+	for (int32_t t = 0; t < body->topicData.n; t++)
+		check_topic(req, &body->topicData.v[t], rejected);
+	return *rejected ? filter(req, *rejected, false) : body;
+}
+
+void fb_validate_add_results(struct fb_request *req, const struct fb_rejected *rejected)
+{
+	const void *body = filter(req, rejected, true);
+
+	if (body)
+		fb_results_add(req, body, KW_ERR_INVALID_RECORD, NULL);
+	for (; rejected; rejected = rejected->next) {
+		struct kw_ProduceResponse_PartitionProduceResponse *result =
+			fb_produce_result(req, rejected->topic, rejected->partition->index);
+
+		if (!result)
+			continue;
+		result->errorCode = rejected->verdict.errorCode;
+		result->errorMessage = kw_str(rejected->verdict.errorMessage);
+		result->recordErrors.v = rejected->verdict.recordErrors;
+		result->recordErrors.n = rejected->verdict.nrecordErrors;
+	}
+}
