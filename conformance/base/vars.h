@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "lib/text/err.h"
+#include "lib/text/json_path.h"
 
 /* A new value that shares nothing with json, though it may with vars. NULL with KT_EUNKNOWN for a variable that is not
  * set, KT_ESYNTAX for a dollar sign that is not used as above. */
@@ -22,9 +23,10 @@ int cf_vars_check(json_t *json, struct kt_err *err);
 /* Calls fn for each variable that json uses, with its name. Stops at the first result that is not 0 and returns it. */
 int cf_each_variable(json_t *json, int (*fn)(void *arg, const char *name), void *arg);
 
-/* The value at a path like "topics[0].name" or "topics[name=t].partitions[0]", where [member=text] is the first element
- * whose member has this text or number; "" is json itself. NULL if there is none. Borrowed. */
-json_t *cf_at(json_t *json, const char *path);
+static inline json_t *cf_at(json_t *json, const char *path)
+{
+	return kt_json_at(json, path);
+}
 
 /* Puts one more step in front of an error's path, on the way back from the place of the fault. err may be NULL. */
 void cf_err_under(struct kt_err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

@@ -83,7 +83,9 @@ static void print_text(const struct fb_check *check)
 {
 	for (size_t i = 0; i < check->noffenders; i++)
 		print_offender(&check->offenders[i]);
-	if (!check->noffenders)
+	if (!check->noffenders && check->nunjudged)
+		printf("incomplete: no invalid value found, %zu not checked\n", check->nunjudged);
+	else if (!check->noffenders)
 		printf("ok\n");
 	fflush(stdout);   /* what is said of it on stderr comes behind it, in one pipe, too */
 	for (size_t i = 0; i < check->nunjudged; i++)

@@ -116,6 +116,28 @@ static void read_conf(struct lookup *lookup, struct kw_topic_conf *conf)
 
 static const char classes_name[] = FB_VALIDATOR_PREFIX "classes";
 
+/* Like config(), but ignores the topic's own values. */
+static const char *broker_config(void *arg, const char *name)
+{
+	struct lookup *lookup = arg;
+	struct kw_str topic = lookup->topic;
+	const char *text;
+
+	lookup->topic = KW_NULL_STR;
+	text = config(lookup, name);
+	lookup->topic = topic;
+	return text;
+}
+
+/* The validators that a topic cannot remove; "" if there are none, NULL without memory. */
+static const char *mandatory_classes(struct lookup *lookup)
+{
+	bool mandatory = fb_configs_long(lookup->cluster->configs, FB_BROKER, KW_NULL_STR, lookup->node,
+					 FB_VALIDATOR_PREFIX "mandatory", false);
+
+	return mandatory ? broker_config(lookup, classes_name) : "";
+}
+
 struct key {
 	struct kw_buf text;
 	struct kw_str topic;
@@ -153,12 +175,14 @@ static bool add_option(void *arg, const struct fb_change *v)
 }
 
 /* A text that differs whenever the chain would: the class list and every dynamic option. NULL without memory. */
-static char *chain_key(const struct lookup *lookup, const char *classes)
+static char *chain_key(const struct lookup *lookup, const char *mandatory, const char *classes)
 {
 	struct key key = {.topic = lookup->topic};
 	char *text;
 
 	kw_buf_init(&key.text, 0);
+	kw_put(&key.text, mandatory, strlen(mandatory));
+	kw_put_u8(&key.text, '\n');
 	kw_put(&key.text, classes, strlen(classes));
 	kw_put_u8(&key.text, '\n');
 	fb_configs_each(lookup->cluster->configs, add_option, &key);
@@ -258,19 +282,20 @@ static bool keeps_chain(const struct fb_topic *topic, const char *classes)
 static int make_chain(struct lookup *lookup, struct outcome *outcome, bool anew, struct kt_err *err)
 {
 	struct fb_hook_env env = {config, fb_hook_line, lookup, lookup->cluster->plugins};
-	const char *classes = config(lookup, classes_name);
+	struct fb_hook_env broker = {broker_config, fb_hook_line, lookup, lookup->cluster->plugins};
+	const char *classes = config(lookup, classes_name), *mandatory = mandatory_classes(lookup);
 	const char *present = outcome->topic->chain_key;
 	bool stays;
 	int code = 0;
 
 	if (keeps_chain(outcome->topic, classes) && !anew)
 		return 0;
-	outcome->key = chain_key(lookup, classes ? classes : "");
+	outcome->key = mandatory ? chain_key(lookup, mandatory, classes ? classes : "") : NULL;
 	if (!outcome->key)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	stays = !anew && present && strcmp(outcome->key, present) == 0;
 	if (!stays) {
-		code = fb_chain_new(classes ? classes : "", &env, &outcome->chain, err);
+		code = fb_chain_new_mandatory(mandatory, &broker, classes ? classes : "", &env, &outcome->chain, err);
 		if (!code)
 			code = check_options(lookup, outcome->chain, err);
 	}

@@ -190,6 +190,8 @@ void fb_configdefs_free(struct fb_configdefs *defs)
 	for (size_t i = 0; i < defs->n; i++)
 		free(defs->sorted[i]);
 	free(defs->sorted);
+	for (struct fb_pattern *pattern = defs->patterns; pattern; pattern = pattern->next)
+		kt_java_pattern_fini(&pattern->compiled);
 	kw_arena_fini(&defs->arena);
 	free(defs);
 }

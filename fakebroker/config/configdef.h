@@ -59,6 +59,7 @@ enum fb_origin { FB_FROM_KAFKA, FB_FROM_KIT, FB_FROM_USER };
 	X(FB_V_LIST)              /* a list of anything; no duplicates */                                      \
 	X(FB_V_ENTRIES)           /* a list of at most max entries (the kit's) */                              \
 	X(FB_V_NONEMPTY)          /* a string that is not empty */                                             \
+	X(FB_V_PATTERN)           /* a string that matches a Java regular expression as a whole */             \
 	X(FB_V_NONNULL)                                                                                        \
 	X(FB_V_REPLICAS)          /* PARTITION:BROKER,... or the one entry * */                                \
 	X(FB_V_VOTERS)            /* ID@HOST:PORT,... */                                                       \
@@ -81,6 +82,7 @@ struct fb_validator {
 	int64_t lmin, lmax, other;
 	double dmin, dmax;
 	const char *const *names;         /* ONEOF, ONEOF_CASE, LISTOF: NULL-terminated, in the order of the message */
+	const struct fb_pattern *pattern;
 };
 
 /* One entry of the proposal's mvValidators: what the value must satisfy from this metadata.version level on, up to the

@@ -3,6 +3,7 @@
 #define KASSAY_FAKEBROKER_CONFIG_DEFS_H
 
 #include "fakebroker/config/configdef.h"
+#include "lib/text/java_pattern.h"
 
 /* The words of the .def files. */
 #define V_NONE                    {.kind = FB_V_NONE}
@@ -36,11 +37,18 @@
 	 .importance = FB_##importance_, .dynamic = FB_##update_, .sensitive = FB_##type_ == FB_PASSWORD,              \
 	 .internal = (internal_), .synonym = (synonym_), .validator = __VA_ARGS__}
 
+struct fb_pattern {
+	const char *text;
+	struct kt_java_pattern compiled;
+	struct fb_pattern *next;
+};
+
 struct fb_configdefs {
 	struct fb_configdef **sorted;    /* by scope and name */
 	size_t n;
 	const char *release;             /* whose definitions these are */
 	struct kw_arena arena;           /* what definitions of a scenario file point to */
+	struct fb_pattern *patterns;     /* of all validators; in the arena */
 };
 
 /* Adds a copy of def, whose strings must live as long as defs. The name must be new in its scope. NULL when memory is

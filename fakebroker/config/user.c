@@ -106,6 +106,23 @@ static void read_names(struct fb_configdefs *defs, struct kt_obj *obj, const cha
 		kt_obj_fail(obj, member, KT_ENOMEM, "out of memory");
 }
 
+static void read_pattern(struct fb_configdefs *defs, struct kt_obj *obj, const char *member,
+			 struct fb_validator *validator)
+{
+	struct fb_pattern *pattern = kw_alloc(&defs->arena, sizeof *pattern);
+	struct kt_err why = {0};
+	const char *text;
+
+	if (!pattern)
+		kt_obj_fail(obj, member, KT_ENOMEM, "out of memory");
+	if (!pattern || !kt_obj_str(obj, member, &text))
+		return;
+	*pattern = (struct fb_pattern){.text = copy(defs, obj, text), .next = defs->patterns};
+	validator->pattern = defs->patterns = pattern;
+	if (kt_java_pattern_init(&pattern->compiled, text, KT_REGEX_WHOLE, &why))
+		kt_obj_fail(obj, member, why.code, "%s", why.text);
+}
+
 /* No number with a fraction, nor one that is only a DOUBLE. */
 static bool are_whole(const json_t *v)
 {
@@ -128,6 +145,7 @@ static const struct {
 	{"oneOf",      NULL,             FB_V_ONEOF,      FB_STRING},
 	{"oneOfNoCase", NULL,            FB_V_ONEOF_CASE, FB_STRING},
 	{"nonEmpty",   read_non_empty,   FB_V_NONE,       FB_STRING},
+	{"pattern",    NULL,             FB_V_PATTERN,    FB_STRING},
 	{"listOf",     NULL,             FB_V_LISTOF,     FB_LIST},
 	{"maxEntries", read_max_entries, FB_V_NONE,       FB_LIST},
 };
@@ -159,7 +177,10 @@ static void read_validator(struct fb_configdefs *defs, struct kt_obj *obj, enum 
 		}
 		validator->kind = members[i].names;
 		validator->empty_ok = true;
-		read_names(defs, obj, name, v, validator);
+		if (validator->kind == FB_V_PATTERN)
+			read_pattern(defs, obj, name, validator);
+		else
+			read_names(defs, obj, name, v, validator);
 	}
 	kt_obj_done(obj);
 }

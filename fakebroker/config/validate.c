@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <stdio.h>
 
+#include "fakebroker/config/defs.h"
 #include "fakebroker/config/levels.h"
 #include "fakebroker/config/message.h"
 #include "fakebroker/config/parse.h"
@@ -199,6 +200,17 @@ static bool check_entries(const struct call *call)
 static bool check_nonempty(const struct call *call)
 {
 	return call->value->null || call->value->s.n > 0 || refuse(call, call->value->s, "String must be non-empty");
+}
+
+static bool check_pattern(const struct call *call)
+{
+	const struct fb_pattern *pattern = call->validator->pattern;
+	struct kw_str text = call->value->s;
+	int matches = call->value->null ? 1 : kt_java_pattern_matches(&pattern->compiled, text.s, (size_t)text.n);
+
+	if (matches < 0)
+		return refuse(call, text, "String cannot be matched with %s: %s", pattern->text, kt_strerror(matches));
+	return matches || refuse(call, text, "String must match %s", pattern->text);
 }
 
 static bool check_nonnull(const struct call *call)
@@ -442,6 +454,7 @@ static bool (*const checks[])(const struct call *call) = {
 	[FB_V_LIST] = check_list,
 	[FB_V_ENTRIES] = check_entries,
 	[FB_V_NONEMPTY] = check_nonempty,
+	[FB_V_PATTERN] = check_pattern,
 	[FB_V_NONNULL] = check_nonnull,
 	[FB_V_REPLICAS] = check_replicas,
 	[FB_V_VOTERS] = check_voters,

@@ -1,8 +1,9 @@
 /* A number of a schema, then bytes: what passes for a value of that schema is one to libavro, too, to the last byte.
- * Then the same bytes as a record's value, which PayloadSchema and AvroSchema judge. */
+ * Then the same bytes as a record's value, which PayloadSchema and AvroSchema judge, and as JSON text. */
 #include <avro.h>
 
 #include "fakebroker/hooks/validators/avro_value.h"
+#include "fakebroker/hooks/validators/json_text.h"
 #include "fakebroker/hooks/validators.h"
 #include "lib/text/fuzz/fuzz.h"
 #include "lib/wire/errors.h"
@@ -85,6 +86,23 @@ static void judge(struct fb_chain *chain, const uint8_t *p, size_t n)
 		FUZZ_CHECK(rejection.error == KW_ERR_INVALID_RECORD && rejection.text[0]);
 }
 
+/* What jansson accepts stays accepted, except for NUL bytes; a rewritten schema is JSON. */
+static void check_json(const char *text, size_t n)
+{
+	json_error_t error;
+	json_t *ours = fb_json_load(text, n, JSON_DECODE_ANY, &error);
+	json_t *plain = json_loadb(text, n, JSON_DECODE_ANY, NULL);
+	char *schema = fb_json_plain_avro(text, n, &error);
+	json_t *rewritten = schema ? json_loads(schema, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) : NULL;
+
+	FUZZ_CHECK(memchr(text, 0, n) ? !ours : ours || !plain);
+	FUZZ_CHECK(!schema || rewritten);
+	json_decref(ours);
+	json_decref(plain);
+	json_decref(rewritten);
+	free(schema);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	static struct fb_avro_schema *schemas[SCHEMAS];
@@ -112,5 +130,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	check(schemas[p[0] % SCHEMAS], ifaces[p[0] % SCHEMAS], p + 1, n - 1);
 	judge(payload, p, n);
 	judge(bare, p, n);
+	check_json((const char *)p, n);
 	return 0;
 }

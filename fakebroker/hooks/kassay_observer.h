@@ -138,6 +138,27 @@ struct kassay_partition {
 	int16_t error;
 };
 
+/* A request or a response, for classes with wants_messages(). It is copied and decoded on first use. Call the functions
+ * from the callback's thread; their results live until the callback returns.
+ *
+ * Paths address the body in Kafka's JSON form, where bytes and records are base64: "topics[0].name", or
+ * "topics[name=orders].configs" for the first element with that member; "" is the whole body. Credentials and sensitive
+ * config values are replaced by "[hidden]" in every form, unless the broker runs with --show-secrets. A message that
+ * cannot be decoded, such as a response corrupted by a rule, has no fields and null bytes. */
+struct kassay_message {
+	size_t struct_size;
+	/* Null unless the field is a UTF-8 string. */
+	struct kassay_str (*string)(const struct kassay_message *message, const char *path);
+	/* An integer or a boolean; fallback for anything else. */
+	int64_t (*integer)(const struct kassay_message *message, const char *path, int64_t fallback);
+	/* The number of elements; -1 unless the field is an array. */
+	int32_t (*count)(const struct kassay_message *message, const char *path);
+	/* Any field as one NUL-terminated line of JSON; NULL if it does not exist. */
+	const char *(*json)(const struct kassay_message *message, const char *path);
+	/* Header and body as on the wire, without the size field. A body with secrets is encoded again. */
+	struct kassay_bytes (*bytes)(const struct kassay_message *message);
+};
+
 /* A request and what the broker answers to it. */
 struct kassay_exchange {
 	size_t struct_size;
@@ -162,6 +183,9 @@ struct kassay_exchange {
 	int32_t partition_count;      /* of Produce and Fetch; 0 for every other API */
 	/* Partition i of 0..partition_count-1; NULL for any other i. */
 	const struct kassay_partition *(*partition)(const struct kassay_exchange *exchange, int32_t i);
+	/* Added after the first release: check struct_size. Both are NULL unless wants_messages() asked for them;
+	 * response is also NULL without has_response. */
+	const struct kassay_message *request, *response;
 };
 
 struct kassay_label {
@@ -199,6 +223,9 @@ struct kassay_observer_class {
 	/* Ends and frees the instance, within timeout_ms if it can. No other call is running then or comes later.
 	 * The host does not wait longer than that; an instance that is late keeps its memory. May be NULL. */
 	void (*close)(void *instance, int64_t timeout_ms);
+	/* Returns nonzero to get the request and response of this API. Called concurrently on the event loops, also in
+	 * queued mode, where the messages must be copied in advance. May be NULL. */
+	int (*wants_messages)(void *instance, int16_t apiKey);
 };
 
 struct kassay_observer_plugin {

@@ -10,6 +10,7 @@
 #include "fakebroker/hooks/observers/builtin_observers.h"
 #include "fakebroker/hooks/callers.h"
 #include "fakebroker/hooks/observer_metrics.h"
+#include "fakebroker/hooks/observer_message.h"
 #include "fakebroker/hooks/observer_queue.h"
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/plugin.h"
@@ -23,6 +24,7 @@ struct watcher {
 	/* What a call needs comes first, so that it lies together. */
 	int (*record)(void *instance, const struct kassay_exchange *exchange, struct kassay_text *why);
 	int (*produce)(void *instance, const struct kassay_exchange *exchange, struct kassay_text *why);   /* or NULL */
+	int (*wants_messages)(void *instance, int16_t api_key);   /* or NULL */
 	void *instance;
 	struct fb_queue *queue;   /* NULL: called from the requests' own threads */
 	atomic_uint_fast64_t seen, produce_seen, nanoseconds;
@@ -126,6 +128,8 @@ static int create(struct watcher *watcher, const char *entry, const struct fb_ho
 	fb_host_created(&watcher->host);
 	watcher->record = class_of(watcher)->record;
 	watcher->produce = class_of(watcher)->observe_produce;
+	if (class_of(watcher)->struct_size > offsetof(struct kassay_observer_class, wants_messages))
+		watcher->wants_messages = class_of(watcher)->wants_messages;
 	return 0;
 }
 
@@ -280,12 +284,36 @@ static void call(struct watcher *watcher, const struct fb_exchange *exchange, bo
 	atomic_fetch_add_explicit(produce ? &watcher->produce_seen : &watcher->seen, 1, memory_order_relaxed);
 }
 
+static __attribute__((noinline)) void call_with_messages(struct watcher *watcher, const struct fb_exchange *exchange,
+							 bool produce, int64_t *now)
+{
+	struct fb_observed_message request, response;
+	struct fb_exchange full = *exchange;
+
+	fb_observed_message_init(&request, exchange, false);
+	fb_observed_message_init(&response, exchange, true);
+	full.view.request = &request.view;
+	full.view.response = exchange->view.has_response ? &response.view : NULL;
+	call(watcher, &full, produce, now);
+	fb_observed_message_fini(&request);
+	fb_observed_message_fini(&response);
+}
+
+static inline bool wants_messages(const struct watcher *watcher, const struct fb_exchange *exchange)
+{
+	return watcher->wants_messages && exchange->copy_message &&
+	       watcher->wants_messages(watcher->instance, exchange->view.apiKey);
+}
+
 static void deliver(void *arg, const struct fb_exchange *exchange, bool produce)
 {
 	int64_t now = 0;
 
 	fb_caller_here();
-	call(arg, exchange, produce, &now);
+	if (exchange->copy_message)
+		call_with_messages(arg, exchange, produce, &now);
+	else
+		call(arg, exchange, produce, &now);
 }
 
 static inline void show_one(struct watcher *watcher, const struct fb_exchange *exchange, bool produce, int64_t *now)
@@ -293,8 +321,10 @@ static inline void show_one(struct watcher *watcher, const struct fb_exchange *e
 	if (produce && !watcher->produce)
 		return;   /* it has no such call */
 	if (watcher->queue) {
-		fb_queue_put(watcher->queue, exchange, produce);
+		fb_queue_put(watcher->queue, exchange, produce, wants_messages(watcher, exchange));
 		*now = 0;
+	} else if (wants_messages(watcher, exchange)) {
+		call_with_messages(watcher, exchange, produce, now);
 	} else {
 		call(watcher, exchange, produce, now);
 	}

@@ -56,10 +56,15 @@ void fb_observer_passed_by(struct fb_observer *observer, const atomic_uint_fast6
 
 /* ---- exchanges ---- */
 
+struct fb_message_copy;
+
 /* Who shows one sets every member: of view, and of each partition. */
 struct fb_exchange {
 	struct kassay_exchange view;                  /* what observers see */
 	const struct kassay_partition *partitions;    /* view.partition_count of them */
+	/* Fills *copy with the masked request or response (observer_message.h). NULL: there are no messages. */
+	void (*copy_message)(const void *source, bool is_response, struct fb_message_copy *copy);
+	const void *source;
 };
 
 /* What view.partition is set to. */

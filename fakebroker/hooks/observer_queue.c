@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "fakebroker/base/thread.h"
+#include "fakebroker/hooks/observer_message.h"
 
 enum { DOZE_NS = 2000000 };
 
@@ -13,6 +14,7 @@ enum { DOZE_NS = 2000000 };
 
 struct entry {
 	struct fb_exchange exchange;
+	struct fb_message_copy *messages;      /* request and response, or NULL */
 	bool produce;
 	size_t bytes;                          /* of the whole entry */
 	struct kassay_partition partitions[];  /* and the strings behind them */
@@ -82,6 +84,8 @@ static struct entry *copy(const struct fb_exchange *exchange, bool produce)
 		return NULL;
 	entry->exchange = *exchange;
 	entry->exchange.partitions = entry->partitions;
+	entry->exchange.copy_message = NULL;
+	entry->messages = NULL;
 	entry->produce = produce;
 	entry->bytes = bytes;
 	at = (char *)&entry->partitions[n];
@@ -97,6 +101,39 @@ static struct entry *copy(const struct fb_exchange *exchange, bool produce)
 			move(&entry->partitions[i].topic, &at);
 	}
 	return entry;
+}
+
+/* An entry is delivered once, so the copy is moved out of it. */
+static void take_message(const void *source, bool is_response, struct fb_message_copy *message)
+{
+	const struct entry *entry = source;
+
+	*message = entry->messages[is_response];
+	entry->messages[is_response] = (struct fb_message_copy){0};
+}
+
+static bool add_messages(struct entry *entry, const struct fb_exchange *exchange)
+{
+	entry->messages = calloc(2, sizeof *entry->messages);
+	if (!entry->messages)
+		return false;
+	for (int i = 0; i < 2; i++) {
+		exchange->copy_message(exchange->source, i, &entry->messages[i]);
+		entry->bytes += entry->messages[i].bytes.cap;
+	}
+	entry->exchange.copy_message = take_message;
+	entry->exchange.source = entry;
+	return true;
+}
+
+static void entry_free(struct entry *entry)
+{
+	if (entry && entry->messages) {
+		kw_buf_fini(&entry->messages[0].bytes);
+		kw_buf_fini(&entry->messages[1].bytes);
+		free(entry->messages);
+	}
+	free(entry);
 }
 
 /* ---- the ring ---- */
@@ -143,7 +180,7 @@ static struct entry *next(struct fb_queue *queue)
 		sleep_on(queue);
 	queue->rest = BUSY;
 	while (queue->n > 0 && is_late(queue)) {
-		free(pop(queue));
+		entry_free(pop(queue));
 		queue->dropped++;
 	}
 	return queue->n > 0 ? pop(queue) : NULL;
@@ -158,7 +195,7 @@ static void *hand_over(void *arg)
 	while ((entry = next(queue))) {
 		pthread_mutex_unlock(&queue->lock);
 		queue->deliver(queue->arg, &entry->exchange, entry->produce);
-		free(entry);
+		entry_free(entry);
 		pthread_mutex_lock(&queue->lock);
 	}
 	pthread_mutex_unlock(&queue->lock);
@@ -176,13 +213,14 @@ static bool wakes(struct fb_queue *queue)
 	return true;
 }
 
-bool fb_queue_put(struct fb_queue *queue, const struct fb_exchange *exchange, bool produce)
+bool fb_queue_put(struct fb_queue *queue, const struct fb_exchange *exchange, bool produce, bool with_messages)
 {
 	struct entry *entry = copy(exchange, produce);
+	bool copied = entry && (!with_messages || add_messages(entry, exchange));
 	bool fits, wake = false;
 
 	pthread_mutex_lock(&queue->lock);
-	fits = entry && queue->n < queue->cap && queue->bytes + entry->bytes <= FB_QUEUE_BYTES;
+	fits = copied && queue->n < queue->cap && queue->bytes + entry->bytes <= FB_QUEUE_BYTES;
 	if (fits) {
 		queue->ring[(queue->first + queue->n++) % queue->cap] = entry;
 		queue->bytes += entry->bytes;
@@ -194,7 +232,7 @@ bool fb_queue_put(struct fb_queue *queue, const struct fb_exchange *exchange, bo
 	if (wake)
 		pthread_cond_signal(&queue->filled);
 	if (!fits)
-		free(entry);
+		entry_free(entry);
 	return fits;
 }
 
@@ -253,7 +291,7 @@ void fb_queue_free(struct fb_queue *queue)
 	if (!queue)
 		return;
 	while (queue->n > 0)
-		free(pop(queue));
+		entry_free(pop(queue));
 	pthread_mutex_destroy(&queue->lock);
 	pthread_cond_destroy(&queue->filled);
 	free(queue);

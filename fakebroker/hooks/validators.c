@@ -127,7 +127,9 @@ static int read_timeout(struct fb_chain *chain, const struct fb_hook_env *env, s
 	return 0;
 }
 
-int fb_chain_new(const char *classes, const struct fb_hook_env *env, struct fb_chain **out, struct kt_err *err)
+/* The first nbroker entries are configured by `broker`, the others by env. */
+static int new_chain(const char *classes, size_t nbroker, const struct fb_hook_env *broker,
+		     const struct fb_hook_env *env, struct fb_chain **out, struct kt_err *err)
 {
 	const char *list = classes;
 	struct fb_chain *chain;
@@ -146,7 +148,7 @@ int fb_chain_new(const char *classes, const struct fb_hook_env *env, struct fb_c
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	}
 	atomic_init(&chain->refs, 1);
-	rc = read_timeout(chain, env, err);
+	rc = read_timeout(chain, broker, err);
 	while (rc == 0 && (more = fb_list_next(&list, entry, sizeof entry)) != 0) {
 		struct link *link = &chain->links[chain->n++];
 
@@ -154,7 +156,7 @@ int fb_chain_new(const char *classes, const struct fb_hook_env *env, struct fb_c
 			rc = kt_fail(err, KT_EUSAGE, "the list of validators has an entry that is %s",
 				     more < 0 ? "too long" : "empty");
 		else
-			rc = create_link(link, entry, env, err);
+			rc = create_link(link, entry, chain->n <= nbroker ? broker : env, err);
 		if (rc == 0)
 			rc = check_unique(chain, link, err);
 	}
@@ -162,6 +164,61 @@ int fb_chain_new(const char *classes, const struct fb_hook_env *env, struct fb_c
 		free_chain(chain);
 	else
 		*out = chain;
+	return rc;
+}
+
+int fb_chain_new(const char *classes, const struct fb_hook_env *env, struct fb_chain **out, struct kt_err *err)
+{
+	return new_chain(classes, 0, env, env, out, err);
+}
+
+static const char *entry_name(const char *entry)
+{
+	const char *hash = strrchr(entry, '#');
+
+	return hash ? hash + 1 : entry;
+}
+
+static bool lists_name(const char *list, const char *name)
+{
+	char entry[4096];
+
+	while (fb_list_next(&list, entry, sizeof entry) > 0)
+		if (strcmp(entry_name(entry), name) == 0)
+			return true;
+	return false;
+}
+
+static bool is_blank(const char *list)
+{
+	return list[strspn(list, " \t")] == '\0';
+}
+
+int fb_chain_new_mandatory(const char *mandatory, const struct fb_hook_env *broker, const char *classes,
+			   const struct fb_hook_env *env, struct fb_chain **out, struct kt_err *err)
+{
+	const char *list = is_blank(classes) ? NULL : classes;
+	struct kw_buf all = {0};
+	char entry[4096];
+	int rc;
+
+	if (is_blank(mandatory))
+		return fb_chain_new(classes, env, out, err);
+	kw_put(&all, mandatory, strlen(mandatory));
+	while ((rc = fb_list_next(&list, entry, sizeof entry)) > 0) {
+		if (lists_name(mandatory, entry_name(entry)))
+			continue;
+		kw_put_u8(&all, ',');
+		kw_put(&all, entry, strlen(entry));
+	}
+	kw_put_u8(&all, '\0');
+	if (rc < 0)
+		rc = kt_fail(err, KT_EUSAGE, "the list of validators has an entry that is too long");
+	else if (all.failed)
+		rc = kt_fail(err, KT_ENOMEM, "out of memory");
+	else
+		rc = new_chain((char *)all.p, fb_list_entries(mandatory), broker, env, out, err);
+	kw_buf_fini(&all);
 	return rc;
 }
 

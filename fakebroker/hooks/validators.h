@@ -23,6 +23,10 @@ struct fb_chain;
  * chain with one reference. KT_EUNKNOWN (err names the nearest built-in validator), KT_EPLUGIN (file, symbol, ABI,
  * or create() failed), KT_EUSAGE (an entry is empty, or a name comes twice), KT_ENOMEM. */
 int fb_chain_new(const char *classes, const struct fb_hook_env *env, struct fb_chain **out, struct kt_err *err);
+/* Like fb_chain_new(), but the chain begins with the list `mandatory`, which gets its options and the time limit from
+ * `broker`. Entries of `classes` that have the name of a mandatory one are dropped. */
+int fb_chain_new_mandatory(const char *mandatory, const struct fb_hook_env *broker, const char *classes,
+			   const struct fb_hook_env *env, struct fb_chain **out, struct kt_err *err);
 
 /* A chain may be used by any number of threads; whoever uses it holds a reference. To exchange it: under a lock of the
  * caller, take a reference of the pointer's target or replace the pointer. The last unref closes the validators. */

@@ -146,8 +146,8 @@ static __attribute__((cold)) void count_elements(const struct place *array, cons
 /* ---- exchanges ---- */
 
 /* All but what the response says. Field by field: what is assigned as a whole is cleared before. */
-KT_ALL_MEMBERS(struct kassay_exchange, partition, 0, 0, 0, {NULL, 0}, {NULL, 0}, {NULL, 0}, {NULL, 0}, 0, 0, 0, NULL, 0,
-	       0, 0, 0, 0, 0, 0, 0, 0, NULL);
+KT_ALL_MEMBERS(struct kassay_exchange, response, 0, 0, 0, {NULL, 0}, {NULL, 0}, {NULL, 0}, {NULL, 0}, 0, 0, 0, NULL, 0,
+	       0, 0, 0, 0, 0, 0, 0, 0, NULL, NULL, NULL);
 static inline void describe(const struct fb_request *req, const struct shape *shape, struct fb_exchange *x)
 {
 	struct kassay_exchange *view = &x->view;
@@ -173,7 +173,10 @@ static inline void describe(const struct fb_request *req, const struct shape *sh
 	view->error_count = 0;
 	view->partition_count = req->npartitions;
 	view->partition = fb_exchange_partition;
+	view->request = view->response = NULL;
 	x->partitions = req->partitions;
+	x->copy_message = fb_request_copy_message;
+	x->source = req;
 }
 
 static inline void describe_response(const struct fb_request *req, const struct shape *shape,

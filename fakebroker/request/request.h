@@ -60,6 +60,7 @@ struct fb_request {
 	const struct kw_RequestHeader *header;
 	const void *body;            /* struct kw_<Api>Request */
 	void *response;              /* struct kw_<Api>Response, at its defaults until the handler fills it */
+	const struct kw_buf *response_frame; /* while the response is reported, else NULL */
 	void *kept;                  /* what a handler that waits wants to find again, in the arena; NULL at first */
 	struct kw_arena arena;
 	bool expired;                /* the time of fb_conn_wait() is over */
@@ -141,6 +142,8 @@ static inline bool fb_request_wants_produce(const struct fb_request *req)
 	return req->watched && atomic_load_explicit(&req->node->wants_produce, memory_order_acquire);
 }
 FB_OBSERVING void fb_request_observe_produce(struct fb_request *req);
+/* fb_exchange.copy_message for a struct fb_request (masked_copy.c). */
+void fb_request_copy_message(const void *request, bool is_response, struct fb_message_copy *copy);
 /* Shows the request with its response, or without one if it is not replied to. */
 FB_OBSERVING void fb_request_observe(struct fb_request *req, bool replied, size_t response_bytes);
 

@@ -1,5 +1,6 @@
 #include "fakebroker/hooks/validators/schema_folder.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -133,14 +134,38 @@ bool fb_schema_ids_have(const struct fb_schema_ids *ids, uint32_t id)
 
 /* ---- schemas ---- */
 
-static int add_schema(struct fb_schema_folder *folder, uint32_t id, const char *file, struct kassay_text *why)
+bool fb_guid_parse(const char *text, uint8_t guid[FB_GUID_SIZE])
 {
-	struct fb_numbered_schema schema = {.id = id}, *v;
+	for (size_t i = 0; i < FB_GUID_SIZE; i++, text += 2) {
+		text += *text == '-';
+		if (!isxdigit((unsigned char)text[0]) || !isxdigit((unsigned char)text[1]))
+			return false;
+		guid[i] = (uint8_t)strtoul((char[]){text[0], text[1], '\0'}, NULL, 16);
+	}
+	return *text == '\0';
+}
+
+static bool read_key(const char *text, struct fb_numbered_schema *schema)
+{
+	*schema = (struct fb_numbered_schema){0};
+	if (read_id(text, &schema->key.id)) {
+		snprintf(schema->name, sizeof schema->name, "%u", (unsigned)schema->key.id);
+		return true;
+	}
+	schema->key.is_guid = true;
+	snprintf(schema->name, sizeof schema->name, "%s", text);
+	return fb_guid_parse(text, schema->key.guid);
+}
+
+static int add_schema(struct fb_schema_folder *folder, struct fb_numbered_schema schema, const char *file,
+		      struct kassay_text *why)
+{
+	struct fb_numbered_schema *v;
 	const char *dot = strrchr(file, '.');
 	bool avro = dot && strcmp(dot, ".avsc") == 0;
 
 	if (!avro && (!dot || strcmp(dot, ".json") != 0))
-		return tell(why, "schema %u: %s is neither .avsc (Avro) nor .json (JSON)", (unsigned)id, file);
+		return tell(why, "schema %s: %s is neither .avsc (Avro) nor .json (JSON)", schema.name, file);
 	if (avro && fb_avro_read(file, &schema.avro, why) < 0)
 		return -1;
 	v = grown(folder->v, folder->n, sizeof *v);
@@ -150,6 +175,7 @@ static int add_schema(struct fb_schema_folder *folder, uint32_t id, const char *
 	}
 	folder->v = v;
 	v[folder->n++] = schema;
+	folder->has_guids |= schema.key.is_guid;
 	return 0;
 }
 
@@ -157,17 +183,17 @@ static int add_schema(struct fb_schema_folder *folder, uint32_t id, const char *
 static int add_file(struct fb_schema_folder *folder, const char *dir, const char *name, struct kassay_text *why)
 {
 	const char *dot = strrchr(name, '.');
-	char path[PATH_MAX], digits[16];
-	uint32_t id;
+	struct fb_numbered_schema schema;
+	char path[PATH_MAX], digits[sizeof schema.name];
 
 	if (!dot || strchr(dot, '~') || dot - name >= (ptrdiff_t)sizeof digits)
 		return 0;
 	snprintf(digits, sizeof digits, "%.*s", (int)(dot - name), name);
-	if (!read_id(digits, &id))
+	if (!read_key(digits, &schema))
 		return 0;
 	if (snprintf(path, sizeof path, "%s/%s", dir, name) >= (int)sizeof path)
 		return tell(why, "%s: the path is too long", dir);
-	return add_schema(folder, id, path, why);
+	return add_schema(folder, schema, path, why);
 }
 
 static int read_dir(struct fb_schema_folder *folder, const char *path, DIR *dir, struct kassay_text *why)
@@ -186,16 +212,16 @@ static int add_line(struct fb_schema_folder *folder, const char *list, char *lin
 	const char *slash = strrchr(list, '/');
 	int dir = slash ? (int)(slash - list) + 1 : 0;
 	char path[PATH_MAX], *file = line;
-	uint32_t id;
+	struct fb_numbered_schema schema;
 
 	strsep(&file, "=");
 	line[strcspn(line, " \t")] = '\0';
-	if (!file || !read_id(line, &id))
+	if (!file || !read_key(line, &schema))
 		return tell(why, "%s: a line 'ID = FILE' is expected, not '%s'", list, line);
 	file += strspn(file, " \t");
 	if (snprintf(path, sizeof path, "%.*s%s", *file == '/' ? 0 : dir, list, file) >= (int)sizeof path)
 		return tell(why, "%s: a path is too long", list);
-	return add_schema(folder, id, path, why);
+	return add_schema(folder, schema, path, why);
 }
 
 static int read_list(struct fb_schema_folder *folder, const char *list, struct kassay_text *why)
@@ -217,7 +243,9 @@ static int by_id(const void *a, const void *b)
 {
 	const struct fb_numbered_schema *x = a, *y = b;
 
-	return (x->id > y->id) - (x->id < y->id);
+	if (x->key.is_guid != y->key.is_guid)
+		return x->key.is_guid - y->key.is_guid;
+	return x->key.is_guid ? memcmp(x->key.guid, y->key.guid, FB_GUID_SIZE) : by_number(&x->key.id, &y->key.id);
 }
 
 int fb_schema_folder_read(struct fb_schema_folder *folder, const char *path, struct kassay_text *why)
@@ -233,8 +261,8 @@ int fb_schema_folder_read(struct fb_schema_folder *folder, const char *path, str
 		return tell(why, "%s has no schema", path);
 	qsort(folder->v, folder->n, sizeof *folder->v, by_id);
 	for (size_t i = 1; i < folder->n; i++)
-		if (folder->v[i].id == folder->v[i - 1].id)
-			return tell(why, "%s has schema %u twice", path, (unsigned)folder->v[i].id);
+		if (by_id(&folder->v[i], &folder->v[i - 1]) == 0)
+			return tell(why, "%s has schema %s twice", path, folder->v[i].name);
 	return 0;
 }
 
@@ -246,9 +274,10 @@ void fb_schema_folder_fini(struct fb_schema_folder *folder)
 	folder->v = NULL;
 }
 
-const struct fb_numbered_schema *fb_schema_folder_find(const struct fb_schema_folder *folder, uint32_t id)
+const struct fb_numbered_schema *fb_schema_folder_find(const struct fb_schema_folder *folder,
+						       const struct fb_schema_key *key)
 {
-	struct fb_numbered_schema key = {.id = id};
+	struct fb_numbered_schema wanted = {.key = *key};
 
-	return bsearch(&key, folder->v, folder->n, sizeof *folder->v, by_id);
+	return bsearch(&wanted, folder->v, folder->n, sizeof *folder->v, by_id);
 }

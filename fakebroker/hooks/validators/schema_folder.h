@@ -20,14 +20,28 @@ bool fb_schema_ids_have(const struct fb_schema_ids *ids, uint32_t id);
 
 /* ---- schemas ---- */
 
-struct fb_numbered_schema {
+enum { FB_GUID_SIZE = 16 };
+
+/* Parses 32 hexadecimal digits, with or without hyphens. */
+bool fb_guid_parse(const char *text, uint8_t guid[FB_GUID_SIZE]);
+
+/* A schema's number or GUID. The unused member is zero. */
+struct fb_schema_key {
+	bool is_guid;
 	uint32_t id;
+	uint8_t guid[FB_GUID_SIZE];
+};
+
+struct fb_numbered_schema {
+	struct fb_schema_key key;
+	char name[40];                  /* the key as text */
 	struct fb_avro_schema *avro;    /* NULL: JSON */
 };
 
 struct fb_schema_folder {
-	struct fb_numbered_schema *v;   /* by id */
+	struct fb_numbered_schema *v;   /* by key */
 	size_t n;
+	bool has_guids;
 };
 
 /* Reads the schemas of a folder, whose files are named ID.avsc (an Avro schema) or ID.json (the payload is JSON; what
@@ -36,7 +50,8 @@ struct fb_schema_folder {
  * 0, or -1 with the reason in *why; it is the caller's to fini either way. */
 int fb_schema_folder_read(struct fb_schema_folder *folder, const char *path, struct kassay_text *why);
 void fb_schema_folder_fini(struct fb_schema_folder *folder);
-/* NULL: no schema has that number. */
-const struct fb_numbered_schema *fb_schema_folder_find(const struct fb_schema_folder *folder, uint32_t id);
+/* NULL: no schema has that key. */
+const struct fb_numbered_schema *fb_schema_folder_find(const struct fb_schema_folder *folder,
+						       const struct fb_schema_key *key);
 
 #endif

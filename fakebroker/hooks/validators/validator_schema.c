@@ -1,5 +1,4 @@
 /* Validators that know schemas: of bare Avro, and of the wire format of schema registries. */
-#include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -119,13 +118,13 @@ static bool read_header(const char *name, struct kassay_bytes bytes, const char 
 
 /* ---- SchemaId ---- */
 
-enum { GUID_MAGIC = 1, GUID_SIZE = 16 };
+enum { GUID_MAGIC = 1 };
 
 struct schema_id {
 	struct fb_parts parts;
 	struct fb_schema_ids ids;
 	size_t nguids;
-	uint8_t guids[][GUID_SIZE];
+	uint8_t guids[][FB_GUID_SIZE];
 };
 
 struct id_check {
@@ -141,23 +140,12 @@ const struct kassay_option fb_schema_id_options[] = {
 	{0},
 };
 
-static bool parse_guid(const char *text, uint8_t guid[GUID_SIZE])
-{
-	for (size_t i = 0; i < GUID_SIZE; i++, text += 2) {
-		text += *text == '-';
-		if (!isxdigit((unsigned char)text[0]) || !isxdigit((unsigned char)text[1]))
-			return false;
-		guid[i] = (uint8_t)strtoul((char[]){text[0], text[1], '\0'}, NULL, 16);
-	}
-	return *text == '\0';
-}
-
 static int read_guids(struct schema_id *self, const char *list, struct kassay_text *why)
 {
 	char entry[64];
 	int rc;
 
-	while ((rc = fb_list_next(&list, entry, sizeof entry)) > 0 && parse_guid(entry, self->guids[self->nguids]))
+	while ((rc = fb_list_next(&list, entry, sizeof entry)) > 0 && fb_guid_parse(entry, self->guids[self->nguids]))
 		self->nguids++;
 	if (rc != 0)
 		snprintf(why->text, why->size, "entry %zu of option guids is not a GUID", self->nguids + 1);
@@ -177,7 +165,7 @@ int fb_schema_id_create(const struct kassay_host *host, void **instance, struct 
 	}
 	if (fb_option_parts(host, false, &parts, why) < 0)
 		return -1;
-	self = fb_validator_alloc(sizeof *self + (guids ? fb_list_entries(guids) : 0) * GUID_SIZE, why);
+	self = fb_validator_alloc(sizeof *self + (guids ? fb_list_entries(guids) : 0) * FB_GUID_SIZE, why);
 	if (!self)
 		return -1;
 	self->parts = parts;
@@ -211,9 +199,9 @@ static struct kassay_bytes id_header(const struct kassay_record *record, const c
 static int check_guid(const struct schema_id *self, struct kassay_bytes header, const char *what,
 		      struct kassay_verdict *verdict)
 {
-	if (header.size > GUID_SIZE && header.data[0] == GUID_MAGIC)
+	if (header.size > FB_GUID_SIZE && header.data[0] == GUID_MAGIC)
 		for (size_t i = 0; i < self->nguids; i++)
-			if (memcmp(header.data + 1, self->guids[i], GUID_SIZE) == 0)
+			if (memcmp(header.data + 1, self->guids[i], FB_GUID_SIZE) == 0)
 				return KASSAY_OK;
 	return fb_validator_refuse(verdict, "SchemaId: the header __%s_schema_id has no allowed GUID", what);
 }
@@ -284,40 +272,78 @@ int fb_payload_schema_create(const struct kassay_host *host, void **instance, st
 	return 0;
 }
 
-static int check_json(struct kassay_bytes payload, const char *what, uint32_t id, struct kassay_verdict *verdict)
+static int check_json(struct kassay_bytes payload, const char *what, const char *id, struct kassay_verdict *verdict)
 {
 	json_error_t error;
 	json_t *json = fb_json_load((const char *)payload.data, (size_t)payload.size, FB_JSON_FLAGS, &error);
 
 	if (!json)
-		return fb_validator_refuse(verdict, "PayloadSchema: the %s is not JSON, as schema %u wants it: %s (at "
-					   "byte %d of the payload)", what, (unsigned)id, error.text, error.position);
+		return fb_validator_refuse(verdict, "PayloadSchema: the %s is not JSON, as schema %s wants it: %s (at "
+					   "byte %d of the payload)", what, id, error.text, error.position);
 	json_decref(json);
 	return KASSAY_OK;
 }
 
-static int check_payload(const void *self, struct kassay_bytes bytes, const char *what, struct kassay_verdict *verdict)
+struct payload_check {
+	const struct fb_schema_folder *folder;
+	const struct kassay_record *record;
+};
+
+/* The next two return NULL after setting the verdict. */
+static const struct fb_numbered_schema *schema_of_header(const struct fb_schema_folder *folder,
+							 struct kassay_bytes header, const char *what,
+							 struct kassay_verdict *verdict)
 {
-	const struct payload_schema *payload_schema = self;
+	const struct fb_numbered_schema *schema = NULL;
+	struct fb_schema_key key = {.is_guid = true};
+
+	if (header.size > FB_GUID_SIZE && header.data[0] == GUID_MAGIC) {
+		memcpy(key.guid, header.data + 1, FB_GUID_SIZE);
+		schema = fb_schema_folder_find(folder, &key);
+	}
+	if (!schema)
+		fb_validator_refuse(verdict, "PayloadSchema: the header __%s_schema_id has no known GUID", what);
+	return schema;
+}
+
+/* Removes the prefix from *bytes. */
+static const struct fb_numbered_schema *schema_of_prefix(const struct fb_schema_folder *folder,
+							 struct kassay_bytes *bytes, const char *what,
+							 struct kassay_verdict *verdict)
+{
 	const struct fb_numbered_schema *schema;
-	struct kassay_bytes payload;
+	struct fb_schema_key key = {0};
+
+	if (!read_header("PayloadSchema", *bytes, what, &key.id, verdict))
+		return NULL;
+	*bytes = (struct kassay_bytes){bytes->data + HEADER, bytes->size - HEADER};
+	schema = fb_schema_folder_find(folder, &key);
+	if (!schema)
+		fb_validator_refuse(verdict, "PayloadSchema: there is no schema %u for the %s", (unsigned)key.id, what);
+	return schema;
+}
+
+static int check_payload(const void *self, struct kassay_bytes payload, const char *what,
+			 struct kassay_verdict *verdict)
+{
+	const struct payload_check *check = self;
+	const struct fb_numbered_schema *schema;
+	struct kassay_bytes header = {NULL, -1};
 	char text[512];
 	struct kassay_text why = {text, sizeof text};
-	uint32_t id;
 
-	if (!read_header("PayloadSchema", bytes, what, &id, verdict))
-		return KASSAY_REFUSE;
-	payload = (struct kassay_bytes){bytes.data + HEADER, bytes.size - HEADER};
-	schema = fb_schema_folder_find(&payload_schema->folder, id);
+	if (check->folder->has_guids)
+		header = id_header(check->record, what);
+	schema = header.size >= 0 ? schema_of_header(check->folder, header, what, verdict)
+				  : schema_of_prefix(check->folder, &payload, what, verdict);
 	if (!schema)
-		return fb_validator_refuse(verdict,
-					   "PayloadSchema: there is no schema %u for the %s", (unsigned)id, what);
+		return KASSAY_REFUSE;
 	if (!schema->avro)
-		return check_json(payload, what, id, verdict);
+		return check_json(payload, what, schema->name, verdict);
 	/* Registry serializers write top-level bytes without a length. */
 	if (fb_avro_is_bytes(schema->avro) || fb_avro_check(schema->avro, payload.data, (size_t)payload.size, &why))
 		return KASSAY_OK;
-	return fb_validator_refuse(verdict, "PayloadSchema: the %s is not of schema %u, %s: %s", what, (unsigned)id,
+	return fb_validator_refuse(verdict, "PayloadSchema: the %s is not of schema %s, %s: %s", what, schema->name,
 				   fb_avro_name(schema->avro), text);
 }
 
@@ -325,7 +351,8 @@ int fb_payload_schema(void *instance, const struct kassay_record *record, struct
 {
 	const struct payload_schema *self = instance;
 
-	return fb_check_parts(&self->parts, "PayloadSchema", record, check_payload, self, verdict);
+	return fb_check_parts(&self->parts, "PayloadSchema", record, check_payload,
+			      &(struct payload_check){&self->folder, record}, verdict);
 }
 
 void fb_payload_schema_close(void *instance)

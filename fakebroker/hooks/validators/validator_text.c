@@ -6,19 +6,19 @@
 
 #include "fakebroker/hooks/validators/builtin_validators.h"
 #include "fakebroker/hooks/utf8.h"
-#include "fakebroker/hooks/validators/java_pattern.h"
 #include "fakebroker/hooks/validators/json_text.h"
+#include "lib/text/java_pattern.h"
 
 /* ---- KeyPattern ---- */
 
 struct key_pattern {
 	bool nulls;
-	struct kt_regex *regex;
+	struct kt_java_pattern regex;
 	char pattern[256];        /* for the message */
 };
 
 const struct kassay_option fb_key_pattern_options[] = {
-	{"pattern", NULL, "regular expression as RE2's; matches anywhere in the key unless it has ^ and $"},
+	{"pattern", NULL, "Java regular expression; matches anywhere in the key unless it has ^ and $"},
 	{"nulls", "false", "true: accept records without a key"},
 	{0},
 };
@@ -37,7 +37,7 @@ int fb_key_pattern_create(const struct kassay_host *host, void **instance, struc
 		return -1;
 	self->nulls = nulls;
 	snprintf(self->pattern, sizeof self->pattern, "%s", pattern);
-	if (fb_java_pattern_compile(&self->regex, pattern, &err) < 0) {
+	if (kt_java_pattern_init(&self->regex, pattern, KT_REGEX_FOUND, &err) < 0) {
 		snprintf(why->text, why->size, "option pattern is '%s': %s", pattern, err.text);
 		free(self);
 		return -1;
@@ -53,7 +53,7 @@ int fb_key_pattern(void *instance, const struct kassay_record *record, struct ka
 
 	if (record->key.size < 0)
 		return self->nulls ? KASSAY_OK : fb_validator_refuse(verdict, "KeyPattern: the record has no key");
-	matches = kt_regex_matches(self->regex, record->key.data, (size_t)record->key.size);
+	matches = kt_java_pattern_matches(&self->regex, record->key.data, (size_t)record->key.size);
 	if (matches == 1)
 		return KASSAY_OK;
 	if (matches < 0)
@@ -66,7 +66,7 @@ void fb_key_pattern_close(void *instance)
 {
 	struct key_pattern *self = instance;
 
-	kt_regex_free(self->regex);
+	kt_java_pattern_fini(&self->regex);
 	free(self);
 }
 

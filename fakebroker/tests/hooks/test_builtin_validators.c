@@ -128,8 +128,7 @@ static void test_key_pattern(void **state)
 	assert_string_equal(judge_key("KeyPattern", costly, letters), "KeyPattern: the key of 31999 bytes cannot be "
 								      "matched with .*a.{100}$: a limit is exceeded");
 	assert_refused("KeyPattern", bad, KT_EPLUGIN,
-		       "validator KeyPattern: option pattern is 'a[b': missing terminating ] for character "
-		       "class (at byte 3)");
+		       "validator KeyPattern: option pattern is 'a[b': missing ]");
 }
 
 static void test_utf8(void **state)
@@ -169,9 +168,12 @@ static void test_java_patterns(void **state)
 {
 	static const char *const cases[][3] = {   /* pattern, match, mismatch */
 		{"^[\\w-.]+$", "a-b.c", "a,b"}, {"^\\p{Alnum}+$", "a1", "\u00e4"}, {"^[\\P{Digit}-5]$", "5", "4"},
-		{"^\\u00e4\\0101$", "\u00e4A", "aA"}, {"^\\Q[[&&\\E[]a]&&$", "[[&&]&&", "a"}, {"[[:digit:]]", "1", "d"},
+		{"^\\u00e4\\0101$", "\u00e4A", "aA"}, {"^\\Q[[&&\\E[]a]&&$", "[[&&]&&", "a"},
+		{"^a.$", "ab\n", "a\r"}, {"(?i)k", "K", "\u212a"},
 	};
-	static const char *const rejected[] = {"^[a-z&&[^x]]+$", "^[a-c[x-z]]+$"};
+	static const char *const rejected[][2] = {
+		{"^[a-z&&[^x]]+$", "&&[^x]]+$"}, {"^[a-c[x-z]]+$", "[x-z]]+$"}, {"[[:digit:]]", "[:digit:]]"},
+	};
 	struct setting settings[] = {{"record.validator.KeyPattern.pattern", NULL}, {0}};
 	char message[256];
 
@@ -182,9 +184,9 @@ static void test_java_patterns(void **state)
 		assert_non_null(judge_key("KeyPattern", settings, cases[i][2]));
 	}
 	for (size_t i = 0; i < sizeof rejected / sizeof *rejected; i++) {
-		settings[0].value = rejected[i];
+		settings[0].value = rejected[i][0];
 		snprintf(message, sizeof message, "validator KeyPattern: option pattern is '%s': nested classes and && "
-			 "are not supported; escape a literal [ or &", rejected[i]);
+			 "are not supported; write \\[, \\& or \\p{Alpha} (at '%s')", rejected[i][0], rejected[i][1]);
 		assert_refused("KeyPattern", settings, KT_EPLUGIN, message);
 	}
 }

@@ -448,7 +448,12 @@ static void test_registry_serializers(void **state)
 	assert_non_null(judge("SchemaId", guids, &record));
 	record.nheaders = 1;
 	assert_null(judge("SchemaId", guids, &record));
+	assert_non_null(judge("PayloadSchema", bytes, &record));
+	record.value = (struct kw_bytes){(const uint8_t *)"\4hi", 3};
+	assert_null(judge("PayloadSchema", bytes, &record));
 	id[16]++;
+	assert_string_equal(judge("PayloadSchema", bytes, &record),
+			    "PayloadSchema: the header __value_schema_id has no known GUID");
 	assert_non_null(judge("SchemaId", guids, &record));
 	assert_refused("SchemaId", short_guid, KT_EPLUGIN, "validator SchemaId: entry 1 of option guids is not a GUID");
 }

@@ -1,6 +1,6 @@
 /* Regular expressions: a pattern, a NUL and a text. Whatever is taken gives an answer, the same one each time. */
 #include "lib/text/fuzz/fuzz.h"
-#include "lib/text/regex.h"
+#include "lib/text/java_pattern.h"
 
 FUZZ_TARGET
 
@@ -22,6 +22,19 @@ static int answer(const char *pattern, size_t n, enum kt_regex_extent extent, co
 	return rc;
 }
 
+static int java_result(const char *source, enum kt_regex_extent extent, const char *text, size_t n)
+{
+	struct kt_java_pattern pattern;
+	struct kt_err err = {0};
+	int rc = kt_java_pattern_init(&pattern, source, extent, &err);
+
+	FUZZ_CHECK(rc == 0 || err.text[0]);
+	if (rc == 0)
+		rc = kt_java_pattern_matches(&pattern, text, n);
+	kt_java_pattern_fini(&pattern);
+	return rc;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	char *all = fuzz_text(p, n);
@@ -31,6 +44,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	int whole = answer(all, pattern_n, KT_REGEX_WHOLE, text, text_n);
 
 	FUZZ_CHECK(whole != 1 || found == 1 || found == KT_ELIMIT);
+	found = java_result(all, KT_REGEX_FOUND, text, text_n);
+	FUZZ_CHECK(java_result(all, KT_REGEX_WHOLE, text, text_n) != 1 || found != 0);
 	free(all);
 	return 0;
 }

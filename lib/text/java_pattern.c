@@ -1,0 +1,390 @@
+#include "lib/text/java_pattern.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DIGITS "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+/* Java's line terminators. Unlike \x{2028}, the properties also compile for matching bytes. */
+#define TERMINATORS "\\n\\r\\x85\\p{Zl}\\p{Zp}"
+
+enum { MAX_DEPTH = 100, CASE_BIT = 'a' ^ 'A', ASCII_END = 0x80, MAX_CODE_POINT = 0x10ffff };
+
+struct flags {
+	bool ignore_case, dot_all;
+};
+
+struct translator {
+	const char *at;
+	FILE *out;
+	const char *dollar; /* replaces $; consumes the final line terminator, so nothing may follow it */
+	struct flags flags;
+	int depth;
+	struct kt_err *err;
+};
+
+static bool translate_alternatives(struct translator *t);
+
+static bool is_one_of(char c, const char *set)
+{
+	return c && strchr(set, c);
+}
+
+static bool skip(struct translator *t, const char *text)
+{
+	if (strncmp(t->at, text, strlen(text)) != 0)
+		return false;
+	t->at += strlen(text);
+	return true;
+}
+
+static void copy(struct translator *t, size_t n)
+{
+	fwrite(t->at, 1, n, t->out);
+	t->at += n;
+}
+
+/* Ends the translation; the first error is kept. */
+static void reject(struct translator *t, const char *reason)
+{
+	if (!t->err->code)
+		kt_fail(t->err, KT_ESYNTAX, *t->at ? "%s (at '%s')" : "%s%s", reason, t->at);
+	t->at = "";
+}
+
+/* ---- characters ---- */
+
+static unsigned read_digits(struct translator *t, int base, size_t min, size_t max)
+{
+	size_t n = strspn(t->at, base == 8 ? "01234567" : DIGITS "abcdefABCDEF");
+	char digits[8] = "";
+
+	n = n < max ? n : max;
+	memcpy(digits, t->at, n);
+	t->at += n;
+	if (n < min)
+		reject(t, "an escape has too few digits");
+	return (unsigned)strtoul(digits, NULL, base);
+}
+
+static unsigned read_utf8(struct translator *t)
+{
+	unsigned c = (unsigned char)*t->at++;
+
+	if (c < ASCII_END)
+		return c;
+	c &= 0x7fU >> kt_utf8(t->at - 1);
+	while ((*t->at & 0xc0) == 0x80)
+		c = c << 6 | (*t->at++ & 0x3fU);
+	return c;
+}
+
+/* Reads a literal or escaped character. Not at the end of the pattern. */
+static unsigned read_character(struct translator *t)
+{
+	static const char names[] = "tnrfae", codes[] = "\t\n\r\f\a\033";
+
+	if (skip(t, "\\x{")) {
+		unsigned c = read_digits(t, 16, 1, 6);
+
+		if (!skip(t, "}") || c > MAX_CODE_POINT)
+			reject(t, "invalid code point");
+		return c;
+	}
+	if (skip(t, "\\x"))
+		return read_digits(t, 16, 2, 2);
+	if (skip(t, "\\u"))
+		return read_digits(t, 16, 4, 4);
+	if (skip(t, "\\0"))
+		return read_digits(t, 8, 1, *t->at <= '3' ? 3 : 2);
+	if (*t->at == '\\' && is_one_of(t->at[1], names)) {
+		t->at += 2;
+		return (unsigned)codes[strchr(names, t->at[-1]) - names];
+	}
+	if (*t->at == '\\' && (!t->at[1] || is_one_of(t->at[1], LETTERS DIGITS))) {
+		reject(t, "this escape is not supported");
+		return 0;
+	}
+	skip(t, "\\");
+	return read_utf8(t);
+}
+
+static void put_character(struct translator *t, unsigned c)
+{
+	fprintf(t->out, c < ASCII_END && isalnum((int)c) ? "%c" : "\\x{%x}", c);
+}
+
+/* Writes members of a class. Java's (?i) folds only ASCII letters, whereas PCRE2's folds all. */
+static void put_range(struct translator *t, unsigned low, unsigned high)
+{
+	put_character(t, low);
+	if (high > low) {
+		fputc('-', t->out);
+		put_character(t, high);
+	}
+	for (unsigned c = low; t->flags.ignore_case && c <= high && c < ASCII_END; c++)
+		if (isalpha((int)c))
+			put_character(t, c ^ CASE_BIT);
+}
+
+static void put_literal(struct translator *t, unsigned c)
+{
+	fputs(t->flags.ignore_case ? "[" : "", t->out);
+	put_range(t, c, c);
+	fputs(t->flags.ignore_case ? "]" : "", t->out);
+}
+
+/* ---- classes ---- */
+
+static bool is_listed(const char *list, const char *name, size_t n)
+{
+	char word[16];
+
+	return snprintf(word, sizeof word, " %.*s ", (int)n, name) < (int)sizeof word && strstr(list, word);
+}
+
+static void translate_property(struct translator *t)
+{
+	static const char posix[] = " Lower Upper ASCII Alpha Digit Alnum Punct Graph Print Blank Cntrl XDigit Space ";
+	static const char categories[] = " L Lu Ll Lt Lm Lo M Mn Mc Me N Nd Nl No P Pc Pd Ps Pe Pi Pf Po S Sm Sc Sk So"
+					 " Z Zs Zl Zp C Cc Cf Co Cn ";
+	bool braces = t->at[2] == '{';
+	const char *name = t->at + 2 + braces;
+	size_t n = braces ? strspn(name, LETTERS) : strnlen(name, 1);
+
+	if ((braces && name[n] != '}') || !(is_listed(posix, name, n) || is_listed(categories, name, n))) {
+		reject(t, "only POSIX classes and general categories are supported");
+	} else if (t->flags.ignore_case && is_listed(" Lower Upper Lu Ll Lt ", name, n)) {
+		reject(t, "this class is not supported with (?i)");
+	} else if (is_listed(posix, name, n)) {
+		fputs(t->at[1] == 'P' ? "[:^" : "[:", t->out);
+		for (size_t i = 0; i < n; i++)
+			fputc(tolower((unsigned char)name[i]), t->out);
+		/* PCRE2 drops the characters above 255 of a negated POSIX class when another one follows. */
+		fputs(t->at[1] == 'P' ? ":]\\x{100}-\\x{10ffff}" : ":]", t->out);
+		t->at = name + n + 1;
+	} else {
+		copy(t, (size_t)(name - t->at) + n + braces);
+	}
+}
+
+static bool at_named_class(const struct translator *t)
+{
+	return *t->at == '\\' && is_one_of(t->at[1], "dDsSwWhHvVpP");
+}
+
+static void translate_named_class(struct translator *t)
+{
+	if (is_one_of(t->at[1], "pP"))
+		translate_property(t);
+	else
+		copy(t, 2);
+}
+
+static void translate_range(struct translator *t)
+{
+	unsigned low = read_character(t), high = low;
+
+	if (*t->at == '-' && t->at[1] && !is_one_of(t->at[1], "[]")) {
+		t->at++;
+		high = read_character(t);
+	}
+	if (high < low)
+		reject(t, "a range is out of order");
+	put_range(t, low, high);
+}
+
+/* A ] directly after [ or [^ is a member. */
+static void translate_class(struct translator *t)
+{
+	copy(t, t->at[1] == '^' ? 2 : 1);
+	for (const char *first = t->at; *t->at && (*t->at != ']' || t->at == first);) {
+		if (*t->at == '[' || strncmp(t->at, "&&", 2) == 0)
+			reject(t, "nested classes and && are not supported; write \\[, \\& or \\p{Alpha}");
+		else if (strncmp(t->at, "\\v-", 3) == 0)
+			reject(t, "\\v cannot start a range");
+		else if (at_named_class(t))
+			translate_named_class(t);
+		else
+			translate_range(t);
+	}
+	if (!skip(t, "]"))
+		reject(t, "missing ]");
+	fputc(']', t->out);
+}
+
+/* ---- structure ---- */
+
+static void read_flags(struct translator *t)
+{
+	for (bool on = true; !is_one_of(*t->at, ":)") && !t->err->code;) {
+		if (skip(t, "i"))
+			t->flags.ignore_case = on;
+		else if (skip(t, "s"))
+			t->flags.dot_all = on;
+		else if (on && skip(t, "-"))
+			on = false;
+		else
+			reject(t, "only the flags i and s are supported, and no lookaround or atomic groups");
+	}
+}
+
+static void translate_quantifier(struct translator *t)
+{
+	size_t n = is_one_of(*t->at, "*+?");
+
+	if (*t->at == '{' && isdigit((unsigned char)t->at[1])) {
+		n = 1 + strspn(t->at + 1, DIGITS);
+		if (t->at[n] == ',')
+			n += 1 + strspn(t->at + n + 1, DIGITS);
+		n = t->at[n] == '}' ? n + 1 : 0;
+	}
+	copy(t, n);
+	/* Reluctance does not change whether there is a match. */
+	if (n)
+		skip(t, "?");
+}
+
+/* Starts after the parenthesis. Like the next two functions, returns whether the item may end with $. */
+static bool translate_group(struct translator *t)
+{
+	struct flags outer = t->flags;
+
+	fputc('(', t->out);
+	if (strncmp(t->at, "?<", 2) == 0 && is_one_of(t->at[2], LETTERS)) {
+		copy(t, 2 + strspn(t->at + 2, LETTERS DIGITS));
+		if (!skip(t, ">"))
+			reject(t, "invalid group name");
+		fputc('>', t->out);
+	} else if (skip(t, "?")) {
+		read_flags(t);
+		if (*t->at == ')') {
+			copy(t, 1);
+			return false;
+		}
+		skip(t, ":");
+	}
+	if (++t->depth > MAX_DEPTH)
+		reject(t, "groups are nested too deeply");
+	bool ends = translate_alternatives(t);
+
+	t->depth--;
+	t->flags = outer;
+	if (!skip(t, ")"))
+		reject(t, "missing )");
+	fputc(')', t->out);
+	if (!ends)
+		translate_quantifier(t);
+	return ends;
+}
+
+static void translate_atom(struct translator *t)
+{
+	if (is_one_of(*t->at, "*+?{")) {
+		reject(t, "a quantifier is misplaced, malformed or possessive");
+	} else if (*t->at == '[') {
+		translate_class(t);
+	} else if (skip(t, ".")) {
+		fputs(t->flags.dot_all ? "[\\s\\S]" : "[^" TERMINATORS "]", t->out);
+	} else if (at_named_class(t)) {
+		fputc('[', t->out);
+		translate_named_class(t);
+		fputc(']', t->out);
+	} else if (strncmp(t->at, "\\Q\\E", 4) != 0 && skip(t, "\\Q")) {
+		while (*t->at && !skip(t, "\\E"))
+			put_literal(t, read_utf8(t));
+	} else {
+		put_literal(t, read_character(t));
+	}
+}
+
+static bool translate_item(struct translator *t)
+{
+	if (skip(t, "("))
+		return translate_group(t);
+	if (skip(t, "$") || skip(t, "\\Z")) {
+		fputs(t->dollar, t->out);
+		return true;
+	}
+	if (skip(t, "^") || skip(t, "\\A")) {
+		fputs("\\A", t->out);
+	} else if (skip(t, "\\z")) {
+		fputs("\\z", t->out);
+	} else {
+		translate_atom(t);
+		translate_quantifier(t);
+	}
+	return false;
+}
+
+static bool translate_alternatives(struct translator *t)
+{
+	bool ends = false;
+
+	while (*t->at && *t->at != ')') {
+		if (*t->at == '|') {
+			copy(t, 1);
+		} else if (translate_item(t)) {
+			ends = true;
+			if (*t->at && !is_one_of(*t->at, "|)"))
+				reject(t, "$ is supported only at the end; use \\z elsewhere");
+		}
+	}
+	return ends;
+}
+
+static int compile(struct kt_regex **regex, const char *pattern, enum kt_regex_extent extent, const char *dollar,
+		   struct kt_err *err)
+{
+	char *text = NULL;
+	size_t n = 0;
+	struct translator t = {.at = pattern,
+			       .out = open_memstream(&text, &n),
+			       .dollar = extent == KT_REGEX_WHOLE ? "\\z" : dollar,
+			       .err = err};
+
+	if (!t.out)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	translate_alternatives(&t);
+	if (*t.at)
+		reject(&t, "missing (");
+	if (fclose(t.out) != 0)
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	if (n > KT_REGEX_LONGEST)
+		kt_fail(err, KT_ELIMIT, "is longer than %d bytes after translation", KT_REGEX_LONGEST);
+	if (!err->code)
+		kt_regex_compile(regex, text, n, extent, err);
+	free(text);
+	return err->code;
+}
+
+int kt_java_pattern_init(struct kt_java_pattern *pattern, const char *text, enum kt_regex_extent extent,
+			 struct kt_err *err)
+{
+	struct kt_err why = {0};
+
+	*pattern = (struct kt_java_pattern){0};
+	if (!kt_is_utf8(text))
+		return kt_fail(err, KT_ESYNTAX, "is not UTF-8");
+	if (compile(&pattern->regex, text, extent, "[" TERMINATORS "]?\\z", &why) == 0 &&
+	    compile(&pattern->crlf, text, extent, "(?:\\r\\n)?\\z", &why) == 0)
+		return 0;
+	kt_java_pattern_fini(pattern);
+	return kt_fail(err, why.code, "%s", why.text);
+}
+
+void kt_java_pattern_fini(struct kt_java_pattern *pattern)
+{
+	kt_regex_free(pattern->regex);
+	kt_regex_free(pattern->crlf);
+	*pattern = (struct kt_java_pattern){0};
+}
+
+int kt_java_pattern_matches(const struct kt_java_pattern *pattern, const void *p, size_t n)
+{
+	bool crlf = n >= 2 && memcmp((const char *)p + n - 2, "\r\n", 2) == 0;
+
+	return kt_regex_matches(crlf ? pattern->crlf : pattern->regex, p, n);
+}
