@@ -17,11 +17,14 @@
 	  NULL)                                                                                                     \
 	X(FEATURES, "features", "metadata.version is a finalized feature and UpdateFeatures is served", NULL)       \
 	X(ELR, "elr", "eligible.leader.replicas.version is finalized at 1 or above (KIP-966)", NULL)                \
-	X(VALIDATORS, "validators", "record.validator.classes is a topic config (KIP-729)", NULL)                   \
+	X(VALIDATORS, "validators", "validators can be chosen by topic config or by topic name (KIP-729)", NULL)    \
+	X(TOPIC_VALIDATORS, "topic-validators", "record.validator.classes is a topic config", NULL)                 \
 	X(MV_CONFIG, "mv-config", "a broker config with metadata version rules (KIP-1294)", CF_DEMO)                \
 	X(MV_TOPIC_CONFIG, "mv-topic-config", "a topic config with metadata version rules (KIP-1294)", CF_DEMO)     \
 	X(BROKERS, "brokers", "more than one broker", "--nodes 3")                                                  \
 	X(OBSERVER, "observer", "observer.class.name is a broker config (KIP-388)", NULL)                           \
+	X(DYNAMIC_OBSERVER, "dynamic-observer", "observer.class.name can be altered at run time", NULL)             \
+	X(RESTART, "restart", "the broker can be restarted with other static configs", NULL)                        \
 	X(CONTROL, "control", "the kit's control API, through which observers can be read", NULL)                   \
 	X(OBSERVATIONS, "observations", "a file to which the target's observer writes what it is called with",      \
 	  "--set observer.JournalObserver.file=FILE")

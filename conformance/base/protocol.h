@@ -11,7 +11,7 @@
 
 enum cf_config_resource { CF_CONFIG_TOPIC = 2, CF_CONFIG_BROKER = 4, CF_CONFIG_GROUP = 32 };
 enum cf_config_operation { CF_CONFIG_SET, CF_CONFIG_DELETE };
-enum cf_config_source { CF_SOURCE_DYNAMIC_BROKER = 2, CF_SOURCE_DYNAMIC_DEFAULT = 3, CF_SOURCE_BUILT_IN = 5 };
+enum cf_config_source { CF_SOURCE_DYNAMIC_BROKER = 2, CF_SOURCE_DYNAMIC_DEFAULT, CF_SOURCE_STATIC, CF_SOURCE_BUILT_IN };
 
 /* Returns the first non-zero error code at any depth of a response for which `wanted` is true, or 0. */
 int cf_find_error(json_t *response, bool (*wanted)(int code));

@@ -28,9 +28,9 @@ static struct {
 	struct kt_list only, skip, formats;
 	struct cf_target_options target;
 	bool strict, dry_run;
-	int jobs;
+	int jobs, origin;
 	int64_t seed;
-} given = {.jobs = 4, .seed = -1};
+} given = {.jobs = 4, .origin = -1, .seed = -1};
 
 static int add_format(void *arg, const char *value, struct kt_err *err)
 {
@@ -51,6 +51,8 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Cases"),
 	KT_LIST(0, "only", "GLOB", &given.only, "cases whose id fits (records.codec.*, *@v9); may be given again"),
 	KT_LIST(0, "skip", "GLOB", &given.skip, "cases to leave out; they are counted as disabled"),
+	KT_CHOICE(0, "origin", "ORIGIN", &given.origin, cf_origin_words,
+		  "only cases whose strongest requirement has this origin"),
 	KT_STR(0, "rerun", "result.json", &given.rerun,
 	       "only what was not as expected in that result, or not run when it was interrupted"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
@@ -449,6 +451,7 @@ static bool selects_only_cluster_wide(const struct cf_items *items)
 static int prepare(struct session *session)
 {
 	struct cf_selection selection = {.only = &given.only, .skip = &given.skip,
+					 .origin = given.origin < 0 ? NULL : cf_origin_words[given.origin],
 					 .destructive = given.target.destructive};
 	struct kt_err err = {0};
 	int status = cf_setup_load(&session->setup, given.data, given.profile, PROGRAM);

@@ -135,17 +135,23 @@ static void put_harms(FILE *out, json_t *result, size_t r)
 	fputs("</div>", out);
 }
 
-static void put_family_counts(FILE *out, json_t *result)
+static void put_table_take(FILE *out, const char *title, json_t *families, bool linked)
 {
-	json_t *families = cf_count_by_family(result), *counts;
+	json_t *counts;
 	const char *family;
 
-	fputs("<table><tr><th scope=\"col\">family</th>", out);
+	if (!json_object_size(families)) {
+		json_decref(families);
+		return;
+	}
+	put(out, "<table><tr><th scope=\"col\">", title, "</th>");
 	for (const char *const *column = cf_family_columns; *column; column++)
 		put(out, "<th scope=\"col\">", *column, "</th>");
 	json_object_foreach(families, family, counts) {
-		put(out, "</tr>\n<tr><th scope=\"row\"><a href=\"#family-", family, "\">");
-		put(out, "", family, "</a></th>");
+		fputs("</tr>\n<tr><th scope=\"row\">", out);
+		if (linked)
+			put(out, "<a href=\"#family-", family, "\">");
+		put(out, "", family, linked ? "</a></th>" : "</th>");
 		for (const char *const *column = cf_family_columns; *column; column++) {
 			json_int_t count = cf_integer(counts, *column, 0);
 
@@ -184,7 +190,8 @@ static void put_target(FILE *out, json_t *result, size_t r)
 	json_decref(remarks);
 	put_counts(out, result);
 	fputs("<div class=\"overview\">", out);
-	put_family_counts(out, result);
+	put_table_take(out, "family", cf_count_by_family(result), true);
+	put_table_take(out, "requirements", cf_count_by_origin(result), false);
 	put_untested(out, result);
 	fputs("</div><details><summary>Run</summary><dl>", out);
 	put_fact(out, "bootstrap", cf_text(target, "bootstrap"));

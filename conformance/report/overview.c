@@ -81,7 +81,7 @@ static void increment(json_t *object, const char *name)
 	json_object_set_new(object, name, json_integer(cf_integer(object, name, 0) + 1));
 }
 
-json_t *cf_count_by_family(json_t *result)
+static const char *column_of(enum cf_verdict verdict)
 {
 	static const char *const columns[CF_NVERDICTS + 1] = {
 		[CF_PASS] = "pass",	      [CF_PASS_LENIENT] = "lenient",
@@ -90,6 +90,12 @@ json_t *cf_count_by_family(json_t *result)
 		[CF_DISABLED] = "not tested", [CF_INCONCLUSIVE] = "inconclusive",
 		[CF_ERROR] = "inconclusive",
 	};
+
+	return columns[verdict];
+}
+
+json_t *cf_count_by_family(json_t *result)
+{
 	json_t *families = json_object(), *row;
 	size_t i;
 
@@ -98,9 +104,62 @@ json_t *cf_count_by_family(json_t *result)
 
 		if (!json_object_get(families, family))
 			json_object_set_new(families, family, json_object());
-		increment(json_object_get(families, family), columns[cf_row_verdict(row)]);
+		increment(json_object_get(families, family), column_of(cf_row_verdict(row)));
 	}
 	return families;
+}
+
+/* Returns a new object: requirement -> its worst verdict. A failure counts only against requirements with the same
+ * origin as the case's first, so that a difference from the kit is never reported as a violation of a proposal. */
+static json_t *worst_verdicts(json_t *result)
+{
+	static const int rank[CF_NVERDICTS + 1] = {[CF_PASS] = 1,  [CF_PASS_LENIENT] = 2, [CF_INCONCLUSIVE] = 3,
+						   [CF_ERROR] = 3, [CF_XFAIL] = 4, [CF_XPASS] = 5, [CF_FAIL] = 5};
+	json_t *worst = json_object(), *requirements = json_object_get(result, "requirements"), *row, *item;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		enum cf_verdict verdict = cf_row_verdict(row);
+		const char *origin = "";
+
+		json_array_foreach (json_object_get(row, "requirements"), k, item) {
+			const char *id = json_string_value(item);
+			json_t *requirement = json_object_get(requirements, id);
+
+			if (k == 0)
+				origin = cf_text(requirement, "origin");
+			if ((verdict <= CF_PASS_LENIENT || is(requirement, "origin", origin)) &&
+			    rank[verdict] > rank[cf_integer(worst, id, CF_UNSUPPORTED)])
+				json_object_set_new(worst, id, json_integer(verdict));
+		}
+	}
+	return worst;
+}
+
+static const char *group_name(const char *id, const char *origin, char *name, size_t size)
+{
+	snprintf(name, size, "%.*s: %s", (int)strcspn(id, "."), id, origin);
+	return name;
+}
+
+json_t *cf_count_by_origin(json_t *result)
+{
+	json_t *requirements = json_object_get(result, "requirements"), *requirement;
+	json_t *groups = json_object(), *worst = worst_verdicts(result);
+	const char *id;
+	char name[100];
+
+	json_object_foreach (requirements, id, requirement) {
+		if (!is(requirement, "origin", "proposal") || !json_object_get(worst, id))
+			continue;
+		json_object_set_new(groups, group_name(id, "proposal", name, sizeof name), json_object());
+		json_object_set_new(groups, group_name(id, "kit", name, sizeof name), json_object());
+	}
+	json_object_foreach (requirements, id, requirement)
+		increment(json_object_get(groups, group_name(id, cf_text(requirement, "origin"), name, sizeof name)),
+			  column_of((enum cf_verdict)cf_integer(worst, id, CF_UNSUPPORTED)));
+	json_decref(worst);
+	return groups;
 }
 
 static void insert_by_count(json_t *list, json_t *entry)

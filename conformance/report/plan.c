@@ -25,7 +25,9 @@ static void add_access(void *arg, const struct cf_access *access)
 	add_to_set(operations, access->operation, plan->id);
 	if (!access->writes)
 		return;
-	if (access->resource == CF_CLUSTER)
+	if (access->api == CF_RESTART)
+		add_to_set(plan->cluster_changes, plan->id, "restart");
+	else if (access->resource == CF_CLUSTER)
 		add_to_set(plan->cluster_changes, plan->id, access->api < 0 ? "control API" : kw_api_name(access->api));
 	else if (access->resource == CF_GROUP)
 		add_to_set(operations, "Delete", plan->id);

@@ -55,21 +55,23 @@ static void print_harm(FILE *out, json_t *result, enum cf_harm harm, bool color)
 	fprintf(out, color && count ? "\033[1;31m%5zu  %s\033[m\n" : "%5zu  %s\n", count, cf_harm_title(harm));
 }
 
-static void print_families(FILE *out, json_t *result)
+static void print_table_take(FILE *out, const char *title, json_t *families)
 {
 	const char *const *columns = cf_family_columns;
-	json_t *families = cf_count_by_family(result), *counts;
+	json_t *counts;
 	struct kt_table table;
 	const char *family;
 
-	kt_table_init(&table, "family", columns[0], columns[1], columns[2], columns[3], columns[4], columns[5], NULL);
+	kt_table_init(&table, title, columns[0], columns[1], columns[2], columns[3], columns[4], columns[5], NULL);
 	json_object_foreach(families, family, counts) {
 		kt_table_add(&table, "%s", family);
 		for (size_t i = 0; columns[i]; i++)
 			kt_table_add(&table, "%lld", cf_integer(counts, columns[i], 0));
 	}
-	fputc('\n', out);
-	kt_table_print(&table, out, 0);
+	if (json_object_size(families)) {
+		fputc('\n', out);
+		kt_table_print(&table, out, 0);
+	}
 	kt_table_fini(&table);
 	json_decref(families);
 }
@@ -134,7 +136,8 @@ void cf_text_summary(FILE *out, json_t *result, bool color)
 	fputc('\n', out);
 	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
 		print_harm(out, result, harm, color);
-	print_families(out, result);
+	print_table_take(out, "family", cf_count_by_family(result));
+	print_table_take(out, "requirements", cf_count_by_origin(result));
 	print_untested(out, result);
 	print_worst(out, result, color);
 	print_remarks(out, result);

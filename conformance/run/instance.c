@@ -230,6 +230,18 @@ bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_tar
 	return true;
 }
 
+/* A steered validator goes by its role: $validator.json is "json". */
+static void name_roles(json_t *names)
+{
+	static const char prefix[] = "validator.";
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(names, name, value)
+		if (strncmp(name, prefix, strlen(prefix)) == 0)
+			json_string_set(value, name + strlen(prefix));
+}
+
 static void set_variables(struct cf_run *run)
 {
 	const struct cf_target *target = run->target;
@@ -248,6 +260,8 @@ static void set_variables(struct cf_run *run)
 	if (run->instance->version >= 0)
 		cf_run_set(run, "version", json_integer(run->instance->version));
 	names = json_deep_copy(target->profile->names);
+	if (target->steered)
+		name_roles(names);
 	json_object_update(run->vars, names);
 	json_decref(names);
 }

@@ -27,7 +27,7 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 		.target = target, .vars = json_object(), .asked = json_object(), .topics = json_array(),
 		.topic_ids = json_object(), .brokers = json_array(), .configs = json_object(),
 		.transactions = json_array(), .groups = json_array(), .violations = json_object(),
-		.observed_from = -1, .level = -1,
+		.static_configs = json_object(), .observed_from = -1, .level = -1,
 	};
 	cf_run_set(run, "run", json_sprintf("%s%s-%zu", target->profile->topicPrefix, run_name, index));
 }
@@ -35,7 +35,7 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 void cf_run_fini(struct cf_run *run)
 {
 	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
-			   run->transactions, run->groups, run->violations};
+			   run->transactions, run->groups, run->violations, run->static_configs};
 
 	cf_link_close(&run->lookup);
 	for (size_t i = 0; i < run->nlinks; i++)

@@ -40,6 +40,8 @@ struct cf_run {
 	json_t *topic_ids;               /* name -> id as text */
 	json_t *brokers;                 /* ids that were registered */
 	json_t *configs;                 /* broker resource name -> config -> dynamic value before the case, or null */
+	json_t *static_configs;          /* config that a restart overrides -> its original DescribeConfigs entry */
+	bool must_restart;               /* the broker is not running with its original configuration */
 	json_t *transactions, *groups;   /* ids that were used */
 	json_t *violations;              /* invariant id -> the first exchange that broke it */
 	const struct cf_watcher *watcher;   /* of all links, or NULL */
@@ -84,6 +86,8 @@ void cf_run_set(struct cf_run *run, const char *name, json_t *value);
 
 /* Creates the topics of the case and waits until their leaders serve them. */
 int cf_topics_create(struct cf_run *run, struct kt_err *err);
+/* Waits until the topics of the case are served again. */
+int cf_topics_await(struct cf_run *run, struct kt_err *err);
 /* Creates one topic. spec is {"partitions", "configs"}; pins, which may be NULL, are further configs. */
 int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err);
 /* Ends the run's transactions, deletes its groups and topics, and restores registrations, configs and the level. note

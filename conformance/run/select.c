@@ -40,7 +40,11 @@ static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
 
 static bool selected(const struct cf_selection *selection, const struct cf_instance *instance)
 {
+	const char *origin = cf_origin_words[cf_case_heaviest(instance->cas)->origin];
+
 	if (selection->rerun && !is_wanted_again(selection->rerun, instance))
+		return false;
+	if (selection->origin && strcmp(selection->origin, origin) != 0)
 		return false;
 	return selection->only->n == 0 || cf_globs_fit(selection->only, instance);
 }
@@ -130,6 +134,8 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 	add_sanity(suite, profile, selection, items, "");
 	for (enum turn turn = RECORDS; turn < TURNS; turn++)
 		chosen += add_cases(suite, profile, selection, items, turn);
+	if (chosen == 0 && selection->origin)
+		return kt_fail(err, KT_EUSAGE, "no selected case has the origin %s", selection->origin);
 	if (chosen == 0 && !selection->rerun)
 		return kt_fail(err, KT_EUSAGE, "no case is selected: invariants are checked while other cases run");
 	if (chosen == 0)

@@ -16,14 +16,16 @@ static void pause_ms(int ms)
 	nanosleep(&ts, NULL);
 }
 
-static json_t *config_rows(json_t *configs, json_t *pins, json_t *vars, struct kt_err *err)
+static json_t *config_rows(json_t *configs, json_t *pins, const struct cf_run *run, struct kt_err *err)
 {
-	json_t *expanded = configs ? cf_expand(configs, vars, err) : json_object(), *rows, *value;
+	json_t *expanded = configs ? cf_expand(configs, run->vars, err) : json_object(), *rows, *value;
 	const char *name;
 
 	if (!expanded)
 		return NULL;
 	json_object_update_missing(expanded, pins);
+	if (run->target->steered)
+		json_object_del(expanded, CF_VALIDATOR_CLASSES);
 	rows = json_array();
 	json_object_foreach(expanded, name, value)
 		json_array_append_new(rows, json_pack("{s:s, s:O}", "name", name, "value", value));
@@ -97,7 +99,7 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 /* *led: how many of its partitions, from the first one on, are known to have one leader. */
 static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, int *led, struct kt_err *err)
 {
-	json_t *configs = config_rows(json_object_get(spec, "configs"), pins, run->vars, err);
+	json_t *configs = config_rows(json_object_get(spec, "configs"), pins, run, err);
 	json_t *given = json_object_get(spec, "partitions");
 	int partitions = given ? (int)json_integer_value(given) : 1;
 	struct kt_err first = {0};
@@ -181,6 +183,33 @@ int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *
 	return create(run, name, spec, pins, &partitions, err) ? err->code : await(run, name, partitions, err);
 }
 
+int cf_topics_await(struct cf_run *run, struct kt_err *err)
+{
+	const char *variable;
+	json_t *spec;
+
+	json_object_foreach(run->instance->cas->topics, variable, spec)
+		if (await(run, cf_text(run->vars, variable), 1, err))
+			break;
+	return err->code;
+}
+
+/* Steered validators read a topic's chain from the end of its name: ".validators.non-empty.json". */
+static int append_roles(struct cf_run *run, json_t *spec, char *name, size_t size, struct kt_err *err)
+{
+	json_t *chain = json_object_get(json_object_get(spec, "configs"), CF_VALIDATOR_CLASSES);
+	json_t *roles = chain ? cf_expand(chain, run->vars, err) : NULL;
+	char *comma;
+
+	if (json_string_length(roles))
+		snprintf(name + strlen(name), size - strlen(name), ".validators.%s", json_string_value(roles));
+	json_decref(roles);
+	comma = strchr(name, ',');
+	if (comma)
+		*comma = '.';
+	return strchr(name, ',') ? kt_fail(err, KT_EABSENT, "a steered chain has only two validators") : err->code;
+}
+
 static void find_append(void *found, const struct cf_access *access)
 {
 	*(bool *)found |= access->api == KW_API_Produce || access->api == KW_API_WriteTxnMarkers ||
@@ -200,6 +229,8 @@ int cf_topics_create(struct cf_run *run, struct kt_err *err)
 		const char *id;
 
 		snprintf(name, sizeof name, "%s-%s", cf_text(run->vars, "run"), variable);
+		if (run->target->steered && append_roles(run, spec, name, sizeof name, err))
+			break;
 		cf_run_set(run, variable, json_string(name));
 		if (cf_topic_create(run, name, spec, appends ? run->target->pins : NULL, err))
 			break;

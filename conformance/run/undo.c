@@ -9,6 +9,7 @@
 #include "conformance/run/broker_configs.h"
 #include "conformance/run/coordinators.h"
 #include "conformance/run/journal.h"
+#include "conformance/run/restart.h"
 #include "lib/text/address.h"
 #include "lib/wire/errors.h"
 
@@ -181,6 +182,14 @@ static void release_each(struct cf_run *run, json_t *ids,
 	}
 }
 
+static void restore_static_configs(struct cf_run *run, char *note, size_t size)
+{
+	struct kt_err err = {0};
+
+	if (run->must_restart && cf_restart(run, NULL, &err))
+		note_first(note, size, "cannot restore the broker's static configs: %s", err.text);
+}
+
 void cf_run_undo(struct cf_run *run, char *note, size_t size)
 {
 	char own[500] = "";
@@ -189,6 +198,7 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	size_t i;
 
 	run->watcher = NULL;
+	restore_static_configs(run, note, size);
 	json_array_foreach(run->brokers, i, item)
 		unregister(run, item, note, size);
 	json_object_foreach(run->configs, resource, item) {

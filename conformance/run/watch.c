@@ -92,9 +92,11 @@ static bool may_send_malformed(const struct cf_link *link)
 
 static void guard(struct cf_run *run, const struct cf_link *link)
 {
+	bool other_layout = link->layout && link->request.api == KW_API_BrokerRegistration && run->target->cluster_wide;
+
 	if (link->request.body)
 		cf_request_access(link->request.api, link->request.body, guard_access, run);
-	else if (!may_send_malformed(link))
+	else if (!may_send_malformed(link) && !other_layout)
 		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
 			 CF_NOT_CLUSTER_WIDE " (blocked an undecodable request with API key %d)", link->request.api);
 }

@@ -180,6 +180,7 @@ static const struct {
 	{"register", {KW_API_UnregisterBroker, CF_CLUSTER, "", "Alter", true}},
 	{"level", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
 	{"walk", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
+	{"restart", {CF_RESTART, CF_CLUSTER, "", "DescribeConfigs", true}},
 	{"observing", {KW_API_IncrementalAlterConfigs, CF_CLUSTER, "class", "AlterConfigs", true}},
 };
 

@@ -8,6 +8,9 @@
 #include "conformance/base/protocol.h"
 #include "conformance/suite/case.h"
 
+/* In place of an API key: a restart of the broker. */
+enum { CF_RESTART = -2 };
+
 enum cf_resource { CF_TOPIC, CF_TOPIC_ID, CF_GROUP, CF_TRANSACTIONAL_ID, CF_CLUSTER };
 
 struct cf_access {

@@ -83,7 +83,7 @@ static bool disturbs(const struct cf_step *step)
 {
 	const char *resource = json_string_value(json_object_get(step->args, "resource"));
 
-	if (strcmp(step->verb->name, "level") == 0)
+	if (strcmp(step->verb->name, "level") == 0 || strcmp(step->verb->name, "restart") == 0)
 		return true;
 	return strcmp(step->verb->name, "alter") == 0 && resource && strncmp(resource, "broker:", 7) == 0 &&
 	       !json_is_true(json_object_get(step->args, "validateOnly")) && json_object_get(step->args, "set");

@@ -122,6 +122,19 @@ static int read_prefix(struct kt_obj *obj, const char **prefix)
 	return obj->err->code;
 }
 
+static int read_restart(struct cf_profile *profile, struct kt_obj *obj)
+{
+	const char *word = NULL;
+	struct kt_arr words;
+
+	if (!kt_obj_array(obj, "restart", &words))
+		return obj->err->code;
+	while (kt_arr_str(&words, &word))
+		continue;
+	profile->restart = json_object_get(obj->json, "restart");
+	return word ? obj->err->code : kt_obj_fail(obj, "restart", KT_ERANGE, "must list a program and its arguments");
+}
+
 static int read_profile(struct cf_profile *profile, struct kt_json *doc, bool user, struct kt_err *err)
 {
 	char host[KT_HOST_MAX];
@@ -135,6 +148,9 @@ static int read_profile(struct cf_profile *profile, struct kt_json *doc, bool us
 	read_address(&obj, "controller", &profile->controller, profile->controller_host, &profile->controller_port);
 	kt_obj_str(&obj, "observations", &profile->observations);
 	read_prefix(&obj, &profile->topicPrefix);
+	read_restart(profile, &obj);
+	kt_obj_bool(&obj, "steeredValidators", &profile->steered_validators);
+	cf_registration_layout_read(&profile->registration, &obj);
 	kt_obj_int(&obj, "timeoutMs", 100, 600000, &profile->timeout);
 	kt_obj_int(&obj, "newestLevel", 1, INT16_MAX, &profile->newest_level);
 	if (kt_obj_bool(&obj, "clusterWide", &allowed))

@@ -13,6 +13,7 @@
 #define KASSAY_CONFORMANCE_PROFILE_H
 
 #include "conformance/base/capability.h"
+#include "conformance/base/registration_layout.h"
 #include "lib/client/login.h"
 #include "lib/text/address.h"
 #include "lib/text/json.h"
@@ -33,6 +34,9 @@ struct cf_profile {
 	int controller_port;
 	struct kc_login login;
 	const char *observations;                /* file of the observation channel, or NULL */
+	json_t *restart;                         /* words of the command that restarts the broker, or NULL */
+	bool steered_validators;                 /* the broker's static chain is SteeredFirst, SteeredSecond */
+	struct cf_registration_layout registration;
 	int cluster_wide;                        /* enum cf_claim: whether cases may change the whole cluster */
 	int replication_factor;                  /* of the topics of cases; 0 means 1 */
 	int newest_level;                        /* identifies the Kafka release of a shipped profile, or 0 */

@@ -215,6 +215,19 @@ static int read_tags(json_t *json, struct kw_tags *tags, struct kw_arena *arena,
 	return 0;
 }
 
+static void encode_registration(struct cf_link *link, const struct kw_BrokerRegistrationRequest *request,
+				struct kw_buf *frame, struct kt_err *err)
+{
+	struct kw_BrokerRegistrationRequest bare = *request;
+
+	bare.staticConfigs.n = 0;
+	if (kc_encode(link->conn, KW_API_BrokerRegistration, CF_STATIC_CONFIGS_VERSION, &bare, frame, NULL, err))
+		return;
+	cf_registration_layout_append(link->layout, request, frame);
+	if (frame->failed)
+		kw_buf_fail(frame, err, "the static configs are too large");
+}
+
 int cf_link_encode(struct cf_link *link, int api, int version, json_t *body, json_t *tags, struct kw_buf *frame,
 		   struct kt_err *err)
 {
@@ -227,7 +240,12 @@ int cf_link_encode(struct cf_link *link, int api, int version, json_t *body, jso
 		goto out;
 	if (tags && read_tags(tags, (struct kw_tags *)(void *)((char *)request + msg->root->tags_offset), &arena, err))
 		goto out;
-	kc_encode(link->conn, api, version, request, frame, NULL, err);
+	if (!link->layout || api != KW_API_BrokerRegistration || version != CF_STATIC_CONFIGS_VERSION)
+		kc_encode(link->conn, api, version, request, frame, NULL, err);
+	else if (tags)
+		kt_fail(err, KT_EUSAGE, "tags cannot be combined with the profile's staticConfigs");
+	else
+		encode_registration(link, request, frame, err);
 out:
 	kw_arena_fini(&arena);
 	/* Whatever is wrong with the body is wrong with the case. */

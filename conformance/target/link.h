@@ -4,6 +4,7 @@
 
 #include "conformance/target/due.h"
 #include "conformance/base/protocol.h"
+#include "conformance/base/registration_layout.h"
 #include "conformance/suite/verb.h"
 #include "lib/client/client.h"
 
@@ -24,6 +25,7 @@ struct cf_link {
 	int port;
 	int timeout;             /* ms that one answer may take */
 	const struct kc_login *login;   /* or NULL */
+	const struct cf_registration_layout *layout;   /* NULL: that of the kit's schema */
 	json_t *evidence;        /* object of somebody else, or NULL: gets the last exchange of cf_link_ask() of
 				    which the answer cannot be read */
 	struct kc_conn *conn;    /* NULL while there is none */

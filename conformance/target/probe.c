@@ -11,7 +11,7 @@
 #include "lib/client/retry.h"
 #include "lib/text/address.h"
 
-enum { METADATA = 3, BROKER = 4, BROKER_REGISTRATION = 62, UPDATE_FEATURES = 57, STATIC_CONFIGS_VERSION = 5 };
+enum { METADATA = 3, BROKER = 4, BROKER_REGISTRATION = 62, UPDATE_FEATURES = 57 };
 
 __attribute__((format(printf, 4, 5)))
 static void found(struct cf_target *target, enum cf_capability capability, bool present, const char *fmt, ...)
@@ -175,8 +175,14 @@ static void probe_registration(struct cf_target *target)
 		return;
 	}
 	found(target, CF_CAN_REGISTRATION, true, "the controller lists BrokerRegistration %d to %d", min, max);
-	found(target, CF_CAN_STATIC_CONFIGS, max >= STATIC_CONFIGS_VERSION,
-	      "the controller lists BrokerRegistration %d to %d", min, max);
+	target->can[CF_CAN_STATIC_CONFIGS] = target->can[CF_CAN_REGISTRATION];
+	if (max < CF_STATIC_CONFIGS_VERSION)
+		target->can[CF_CAN_STATIC_CONFIGS].present = false;
+	else if (target->profile->registration.unrelated)
+		found(target, CF_CAN_STATIC_CONFIGS, false, "the profile sets staticConfigs to false");
+	else if (!target->profile->registration.nfields)
+		found(target, CF_CAN_STATIC_CONFIGS, true,
+		      "the controller lists BrokerRegistration %d to %d; the kit's layout is assumed", min, max);
 }
 
 static void probe_controller(struct cf_target *target)
@@ -245,11 +251,11 @@ static void probe_topic_configs(struct cf_target *target, struct cf_link *link)
 	const char *topic_config = json_string_value(json_object_get(target->profile->names, "mv.topic-config"));
 
 	if (topic_takes(target, link, "kassay.no.such.config", "1").present) {
-		found(target, CF_CAN_VALIDATORS, false, "the target takes topic configs of any name");
+		found(target, CF_CAN_TOPIC_VALIDATORS, false, "the target takes topic configs of any name");
 		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "the target takes topic configs of any name");
 		return;
 	}
-	target->can[CF_CAN_VALIDATORS] = topic_takes(target, link, "record.validator.classes", "");
+	target->can[CF_CAN_TOPIC_VALIDATORS] = topic_takes(target, link, CF_VALIDATOR_CLASSES, "");
 	if (topic_config)
 		target->can[CF_CAN_MV_TOPIC_CONFIG] = topic_takes(target, link, topic_config, "4096");
 	else
@@ -318,7 +324,7 @@ static json_t *describe_broker(struct cf_target *target, struct cf_link *link, s
 static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 {
 	static const enum cf_capability asked[] = {CF_CAN_MV_CONFIG, CF_CAN_OBSERVER, CF_CAN_CONTROL,
-						   CF_CAN_OBSERVATIONS};
+						   CF_CAN_OBSERVATIONS, CF_CAN_DYNAMIC_OBSERVER};
 	struct kt_err err = {0};
 	json_t *described = describe_broker(target, link, &err);
 	const char *url;
@@ -334,6 +340,9 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	lists_config(target, CF_CAN_MV_CONFIG, described,
 		     json_string_value(json_object_get(target->profile->names, "mv.broker-config")));
 	lists_config(target, CF_CAN_OBSERVER, described, "observer.class.name");
+	target->can[CF_CAN_DYNAMIC_OBSERVER] = target->can[CF_CAN_OBSERVER];
+	if (cf_flag(broker_config(described, "observer.class.name"), "readOnly"))
+		found(target, CF_CAN_DYNAMIC_OBSERVER, false, "observer.class.name is read-only");
 	lists_config(target, CF_CAN_CONTROL, described, "kit.control.url");
 	find_observations(target, described);
 	url = json_string_value(json_object_get(broker_config(described, "kit.control.url"), "value"));
@@ -341,6 +350,33 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	if (!target->control_url[0] && target->can[CF_CAN_CONTROL].present)
 		found(target, CF_CAN_CONTROL, false, "kit.control.url has no value");
 	json_decref(described);
+}
+
+static void probe_validators(struct cf_target *target)
+{
+	const char *chain = cf_text(target->settings, CF_VALIDATOR_CLASSES), *first = strstr(chain, "SteeredFirst");
+	const struct cf_ability *by_topic = &target->can[CF_CAN_TOPIC_VALIDATORS];
+
+	target->steered = target->profile->steered_validators || (first && strstr(first, "SteeredSecond"));
+	target->can[CF_CAN_VALIDATORS] = *by_topic;
+	if (target->steered) {
+		found(target, CF_CAN_VALIDATORS, true, "%s names the steered validators", first ? "the broker's chain"
+												: "the profile");
+		found(target, CF_CAN_TOPIC_VALIDATORS, false, "the broker's static chain is tested instead");
+	} else if (!by_topic->present && json_object_get(target->settings, CF_VALIDATOR_CLASSES)) {
+		found(target, CF_CAN_VALIDATORS, false, "the broker's chain is not SteeredFirst,SteeredSecond, and %s",
+		      by_topic->evidence);
+	}
+}
+
+static void probe_restart(struct cf_target *target)
+{
+	if (target->profile->restart)
+		found(target, CF_CAN_RESTART, true, "the profile has a restart command");
+	else if (target->can[CF_CAN_CONTROL].present)
+		found(target, CF_CAN_RESTART, true, "the control API stops and starts brokers");
+	else
+		found(target, CF_CAN_RESTART, false, "the profile has no restart command");
 }
 
 /* A supported feature that is not finalized is at level 0. */
@@ -401,6 +437,8 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	probe_features(target);
 	probe_topic_configs(target, &link);
 	probe_broker_configs(target, &link);
+	probe_validators(target);
+	probe_restart(target);
 	cf_link_close(&link);
 	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */
 	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->can[CF_CAN_CONTROL].present

@@ -40,6 +40,8 @@ struct cf_link cf_target_controller(const struct cf_target *target)
 	struct cf_link link = {.port = target->controller_port, .timeout = target->profile->timeout,
 			       .login = kc_login_for_controller(&target->profile->login)};
 
+	if (target->profile->registration.nfields)
+		link.layout = &target->profile->registration;
 	memcpy(link.host, target->controller_host, sizeof link.host);
 	return link;
 }

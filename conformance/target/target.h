@@ -8,6 +8,8 @@
 #include "conformance/target/link.h"
 #include "conformance/suite/profile.h"
 
+#define CF_VALIDATOR_CLASSES "record.validator.classes"
+
 enum cf_compaction { CF_COMPACTION_UNKNOWN, CF_COMPACTION_SEEN, CF_COMPACTION_ABSENT };
 
 struct cf_target {
@@ -29,6 +31,7 @@ struct cf_target {
 	bool own_names_only;             /* even so, the topics, groups and transactions of others are protected */
 	bool ignores_validate_only;      /* it applied a request that was only to be validated */
 	bool journaled;                  /* cluster-wide changes are written to the undo journal */
+	bool steered;                    /* topic names choose the validators, not topic configs */
 	bool keeps_topics;               /* topics cannot be deleted */
 	bool settings_denied;            /* an ACL hides the broker's configs */
 	json_t *settings;                /* name -> text: broker configs, topic defaults, feature levels; owned */

@@ -124,16 +124,29 @@ static void await_configure(const struct cf_run *run, int64_t from)
 	json_decref(lines);
 }
 
+void cf_observations_begin(struct cf_run *run)
+{
+	if (run->observed_from < 0)
+		run->observed_from = size_of(run->target->observations);
+}
+
+/* The journal's class, or JSON null if it must have been configured at startup. */
+static json_t *journal_class(const struct cf_target *target)
+{
+	if (target->can[CF_CAN_OBSERVER].present && !target->can[CF_CAN_DYNAMIC_OBSERVER].present)
+		return json_null();
+	return json_object_get(target->profile->names, JOURNAL);
+}
+
 int cf_verb_observing(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *class = json_object_get(args, "class"), *alter;
 	int64_t from = size_of(run->target->observations);
 	int code;
 
-	if (run->observed_from < 0)
-		run->observed_from = from;
+	cf_observations_begin(run);
 	if (!class)
-		class = json_object_get(run->target->profile->names, JOURNAL);
+		class = journal_class(run->target);
 	if (json_is_null(class)) {
 		out->answered = true;
 		out->fate = CF_NO_CONNECTION;

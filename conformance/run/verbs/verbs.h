@@ -18,6 +18,7 @@
 	X(describe, cf_verb_describe, true, "DescribeConfigs for one resource")                                  \
 	X(register, cf_verb_register, true, "BrokerRegistration with sane defaults; taken back at the end")      \
 	X(level, cf_verb_level, false, "moves metadata.version; moved back at the end")                          \
+	X(restart, cf_verb_restart, true, "restarts the broker with other static configs, until the end")        \
 	X(walk, cf_verb_walk, true, "every question for a metadata.version, level by level")                     \
 	X(race, cf_verb_race, true, "requests that are on their way at the same time")                           \
 	X(control, cf_verb_control, true, "a request to the kit's control API")                                  \
@@ -31,6 +32,9 @@ CF_VERBS(CF_X)
 #define CF_X(name, fn, need, help) extern const struct cf_arg cf_args_##name[];
 CF_VERBS(CF_X)
 #undef CF_X
+
+/* Makes `observed` start at the current end of the channel, unless an earlier step did. */
+void cf_observations_begin(struct cf_run *run);
 
 /* Reads one answer as {"api": NAME, "version": N} says, or not at all with NULL; what the peer does is an outcome. */
 int cf_read_raw(struct cf_link *link, json_t *answer, struct cf_outcome *out, struct kt_err *err);
