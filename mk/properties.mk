@@ -5,3 +5,10 @@ help::
 .PHONY: check-properties
 check-properties: $(BUILD)/fakebroker
 	@python3 fixtures/oracle/compare_properties.py $< "$$(fixtures/launchers/kafka.sh fetch)"
+
+help::
+	@echo 'make check-patterns  Java patterns against java.util.regex on 200,000 seeded patterns (needs a JDK)'
+
+.PHONY: check-patterns
+check-patterns: $(OBJ)/lib/text/tests/test_java_pattern
+	@java fixtures/oracle/JavaPatterns.java 200000 | $< /dev/stdin

@@ -113,8 +113,9 @@ json_t *cf_count_by_family(json_t *result)
  * origin as the case's first, so that a difference from the kit is never reported as a violation of a proposal. */
 static json_t *worst_verdicts(json_t *result)
 {
-	static const int rank[CF_NVERDICTS + 1] = {[CF_PASS] = 1,  [CF_PASS_LENIENT] = 2, [CF_INCONCLUSIVE] = 3,
-						   [CF_ERROR] = 3, [CF_XFAIL] = 4, [CF_XPASS] = 5, [CF_FAIL] = 5};
+	static const int rank[CF_NVERDICTS + 1] = {
+		[CF_PASS] = 1,	[CF_PASS_LENIENT] = 2, [CF_INCONCLUSIVE] = 3, [CF_ERROR] = 3,
+		[CF_XFAIL] = 4, [CF_XPASS] = 5,	       [CF_FAIL] = 5};
 	json_t *worst = json_object(), *requirements = json_object_get(result, "requirements"), *row, *item;
 	size_t i, k;
 

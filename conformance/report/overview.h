@@ -16,8 +16,8 @@ size_t cf_harm_count(json_t *result, enum cf_harm harm);
 extern const char *const cf_family_columns[];
 /* Returns a new object: family -> column -> count. */
 json_t *cf_count_by_family(json_t *result);
-/* The same for requirements, each with the worst verdict of its cases. The keys are "FAMILY: proposal" and "FAMILY: kit",
- * for the families of proposals in which a case ran. */
+/* The same for requirements, each with the worst verdict of its cases. The keys are "FAMILY: proposal" and "FAMILY:
+ * kit", for the families of proposals in which a case ran. */
 json_t *cf_count_by_origin(json_t *result);
 /* Returns a new array of {"verdict", "reason", "count"}, the most frequent first. */
 json_t *cf_untested(json_t *result);

@@ -51,7 +51,8 @@ static int await_command(pid_t pid, FILE *log, struct kt_err *err)
 		if (kc_now_ms() > deadline) {
 			kill(pid, SIGKILL);
 			waitpid(pid, NULL, 0);
-			return kt_fail(err, KT_ETIMEOUT, "the restart command ran for more than %d s", COMMAND_MS / 1000);
+			return kt_fail(err, KT_ETIMEOUT, "the restart command ran for more than %d s",
+				       COMMAND_MS / 1000);
 		}
 		poll(NULL, 0, POLL_MS);
 	}
@@ -75,8 +76,8 @@ static int restart_by_command(struct cf_run *run, json_t *changes, struct kt_err
 	int code = log ? spawn(words, fileno(log), &pid) : EIO;
 
 	if (code)
-		kt_fail(err, KT_ENET, "cannot run the restart command %s: %s", json_string_value(json_array_get(words, 0)),
-			strerror(code));
+		kt_fail(err, KT_ENET, "cannot run the restart command %s: %s",
+			json_string_value(json_array_get(words, 0)), strerror(code));
 	else
 		await_command(pid, log, err);
 	if (log)
@@ -130,8 +131,8 @@ static json_t *describe(const struct cf_target *target, const char *name, struct
 	struct kt_err why = {0};
 
 	if (cf_link_call(&link, KW_API_DescribeConfigs, CF_LATEST,
-			 json_pack("{s:[{s:i, s:o, s:[s]}]}", "resources", "resourceType", CF_CONFIG_BROKER, "resourceName",
-				   json_sprintf("%d", target->broker_id), "configurationKeys", name),
+			 json_pack("{s:[{s:i, s:o, s:[s]}]}", "resources", "resourceType", CF_CONFIG_BROKER,
+				   "resourceName", json_sprintf("%d", target->broker_id), "configurationKeys", name),
 			 &response, &why))
 		kt_fail(err, KT_ENET, "DescribeConfigs: %s", why.text);
 	json_t *config = json_incref(cf_at(response, "results[0].configs[0]"));
@@ -181,11 +182,12 @@ static void check_values(const struct cf_run *run, json_t *changes, struct kt_er
 
 	json_object_foreach (run->static_configs, name, original) {
 		json_t *config = describe(run->target, name, err), *value = json_object_get(config, "value");
-		const char *wanted = json_object_get(changes, name) ? cf_text(changes, name) : cf_text(original, "value");
+		const char *wanted =
+			json_object_get(changes, name) ? cf_text(changes, name) : cf_text(original, "value");
 
 		if (json_is_string(value) && strcmp(json_string_value(value), wanted) != 0)
-			kt_fail(err, KT_ENET, "after the restart %s is \"%s\", not \"%s\"", name, json_string_value(value),
-				wanted);
+			kt_fail(err, KT_ENET, "after the restart %s is \"%s\", not \"%s\"", name,
+				json_string_value(value), wanted);
 		json_decref(config);
 	}
 }

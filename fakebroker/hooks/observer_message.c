@@ -81,7 +81,8 @@ static struct kassay_bytes get_bytes(const struct kassay_message *view)
 {
 	const struct fb_message_copy *copy = &load(view)->copy;
 
-	return copy->msg ? (struct kassay_bytes){copy->bytes.p, (int32_t)copy->bytes.n} : (struct kassay_bytes){NULL, -1};
+	return copy->msg ? (struct kassay_bytes){copy->bytes.p, (int32_t)copy->bytes.n}
+			 : (struct kassay_bytes){NULL, -1};
 }
 
 void fb_observed_message_init(struct fb_observed_message *message, const struct fb_exchange *exchange, bool is_response)

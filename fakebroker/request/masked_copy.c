@@ -41,7 +41,8 @@ static bool mask_struct(const struct fb_cluster *cluster, const struct kw_struct
 
 		if (field->flags & KW_F_ARRAY) {
 			for (int32_t i = 0; field->type == KW_STRUCT && i < array->n; i++)
-				masked |= mask_struct(cluster, field->sub, (char *)array->v + (size_t)i * field->sub->size);
+				masked |= mask_struct(cluster, field->sub,
+						      (char *)array->v + (size_t)i * field->sub->size);
 		} else if (field->type == KW_BYTES && bytes->n > 0 && is_secret_bytes(field->name)) {
 			*bytes = (struct kw_bytes){(const uint8_t *)KT_HIDDEN, sizeof KT_HIDDEN - 1};
 			masked = true;

@@ -7,7 +7,7 @@
 
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-/* Java's line terminators. Unlike \x{2028}, the properties also compile for matching bytes. */
+/* Java's line terminators. */
 #define TERMINATORS "\\n\\r\\x85\\p{Zl}\\p{Zp}"
 
 enum { MAX_DEPTH = 100, CASE_BIT = 'a' ^ 'A', ASCII_END = 0x80, MAX_CODE_POINT = 0x10ffff };
@@ -145,25 +145,55 @@ static bool is_listed(const char *list, const char *name, size_t n)
 	return snprintf(word, sizeof word, " %.*s ", (int)n, name) < (int)sizeof word && strstr(list, word);
 }
 
+static int is_word(int c)
+{
+	return isalnum(c) || c == '_';
+}
+
+static const struct ascii_class {
+	const char *names;
+	int (*contains)(int c);
+} ascii_classes[] = {
+	{" Digit \\D ", isdigit}, {" Space \\S ", isspace}, {" \\W ", is_word}, {" Lower ", islower},
+	{" Upper ", isupper}, {" ASCII ", isascii}, {" Alpha ", isalpha}, {" Alnum ", isalnum}, {" Punct ", ispunct},
+	{" Graph ", isgraph}, {" Print ", isprint}, {" Blank ", isblank}, {" Cntrl ", iscntrl}, {" XDigit ", isxdigit},
+};
+
+static const struct ascii_class *find_ascii_class(const char *name, size_t n)
+{
+	for (size_t i = 0; i < sizeof ascii_classes / sizeof *ascii_classes; i++)
+		if (is_listed(ascii_classes[i].names, name, n))
+			return &ascii_classes[i];
+	return NULL;
+}
+
+/* Writes explicit ranges, because PCRE2 10.42 mishandles characters above 255 in classes like [\W[:alpha:]]. */
+static void put_ascii_class(struct translator *t, const struct ascii_class *class, bool negated)
+{
+	for (int low = 0, end = 0; low < ASCII_END; low = ++end) {
+		while (end < ASCII_END && !class->contains(end) == negated)
+			end++;
+		if (end > low)
+			fprintf(t->out, "\\x%02x-\\x%02x", low, end - 1);
+	}
+	if (negated)
+		fprintf(t->out, "\\x%x-\\x{%x}", ASCII_END, MAX_CODE_POINT);
+}
+
 static void translate_property(struct translator *t)
 {
-	static const char posix[] = " Lower Upper ASCII Alpha Digit Alnum Punct Graph Print Blank Cntrl XDigit Space ";
 	static const char categories[] = " L Lu Ll Lt Lm Lo M Mn Mc Me N Nd Nl No P Pc Pd Ps Pe Pi Pf Po S Sm Sc Sk So"
 					 " Z Zs Zl Zp C Cc Cf Co Cn ";
 	bool braces = t->at[2] == '{';
 	const char *name = t->at + 2 + braces;
 	size_t n = braces ? strspn(name, LETTERS) : strnlen(name, 1);
 
-	if ((braces && name[n] != '}') || !(is_listed(posix, name, n) || is_listed(categories, name, n))) {
+	if ((braces && name[n] != '}') || !(find_ascii_class(name, n) || is_listed(categories, name, n))) {
 		reject(t, "only POSIX classes and general categories are supported");
 	} else if (t->flags.ignore_case && is_listed(" Lower Upper Lu Ll Lt ", name, n)) {
 		reject(t, "this class is not supported with (?i)");
-	} else if (is_listed(posix, name, n)) {
-		fputs(t->at[1] == 'P' ? "[:^" : "[:", t->out);
-		for (size_t i = 0; i < n; i++)
-			fputc(tolower((unsigned char)name[i]), t->out);
-		/* PCRE2 drops the characters above 255 of a negated POSIX class when another one follows. */
-		fputs(t->at[1] == 'P' ? ":]\\x{100}-\\x{10ffff}" : ":]", t->out);
+	} else if (find_ascii_class(name, n)) {
+		put_ascii_class(t, find_ascii_class(name, n), t->at[1] == 'P');
 		t->at = name + n + 1;
 	} else {
 		copy(t, (size_t)(name - t->at) + n + braces);
@@ -177,10 +207,14 @@ static bool at_named_class(const struct translator *t)
 
 static void translate_named_class(struct translator *t)
 {
-	if (is_one_of(t->at[1], "pP"))
+	if (is_one_of(t->at[1], "pP")) {
 		translate_property(t);
-	else
+	} else if (is_one_of(t->at[1], "DSW")) {
+		put_ascii_class(t, find_ascii_class(t->at, 2), true);
+		t->at += 2;
+	} else {
 		copy(t, 2);
+	}
 }
 
 static void translate_range(struct translator *t)
@@ -382,9 +416,34 @@ void kt_java_pattern_fini(struct kt_java_pattern *pattern)
 	*pattern = (struct kt_java_pattern){0};
 }
 
+static int match_utf8(const struct kt_java_pattern *pattern, const char *text, size_t n)
+{
+	bool crlf = n >= 2 && memcmp(text + n - 2, "\r\n", 2) == 0;
+
+	return kt_regex_matches(crlf ? pattern->crlf : pattern->regex, text, n);
+}
+
+static int match_latin1(const struct kt_java_pattern *pattern, const unsigned char *bytes, size_t n)
+{
+	char *text = malloc(2 * n);
+	size_t size = 0;
+
+	if (!text)
+		return KT_ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		if (bytes[i] >= ASCII_END)
+			text[size++] = (char)(0xc0 | bytes[i] >> 6);
+		text[size++] = (char)(bytes[i] < ASCII_END ? bytes[i] : bytes[i] & 0xbf);
+	}
+	int result = match_utf8(pattern, text, size);
+
+	free(text);
+	return result;
+}
+
 int kt_java_pattern_matches(const struct kt_java_pattern *pattern, const void *p, size_t n)
 {
-	bool crlf = n >= 2 && memcmp((const char *)p + n - 2, "\r\n", 2) == 0;
-
-	return kt_regex_matches(crlf ? pattern->crlf : pattern->regex, p, n);
+	if (n > KT_REGEX_TEXT_MOST)
+		return KT_ELIMIT;
+	return n == 0 || kt_utf8_valid(p, n) == n ? match_utf8(pattern, p, n) : match_latin1(pattern, p, n);
 }

@@ -17,7 +17,7 @@ struct kt_java_pattern {
 int kt_java_pattern_init(struct kt_java_pattern *pattern, const char *text, enum kt_regex_extent extent,
 			 struct kt_err *err);
 void kt_java_pattern_fini(struct kt_java_pattern *pattern);
-/* Returns as kt_regex_matches() does. */
+/* Returns as kt_regex_matches() does. A text that is not UTF-8 is read as ISO 8859-1. */
 int kt_java_pattern_matches(const struct kt_java_pattern *pattern, const void *p, size_t n);
 
 #endif

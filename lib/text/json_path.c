@@ -26,7 +26,7 @@ static json_t *element(json_t *array, char *inside)
 	if (!text)
 		return json_array_get(array, (size_t)strtoul(inside, NULL, 10));
 	*text++ = '\0';
-	json_array_foreach(array, i, value)
+	json_array_foreach (array, i, value)
 		if (member_is(value, inside, text))
 			return value;
 	return NULL;

@@ -1,0 +1,62 @@
+#!/bin/bash
+# The suite on a broker whose hooks are fixed at startup: steered validators, restart commands, registration layouts.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+
+broker() {
+	start fixtures/scenarios/demo.json --port 0 --set "observer.JournalObserver.file=$dir/observed.jsonl" \
+		--set record.validator.classes=SteeredFirst,SteeredSecond --set kit.int.min=2048 "$@" || exit 1
+}
+run() { "$build/conformance" run -b "${bootstrap%%,*}" --out "$dir/out" "$@"; }
+# with PROFILE CASE
+with() { echo "$1" >"$dir/profile.json" && run --profile "$dir/profile.json" --only "$2"; }
+
+broker --mutant validators.reversed
+expect 1 'a static chain in the wrong order' run --only validators.order
+says '^validators: proposal +0 +0 +1 '
+broker
+expect 0 'steered validators' run --strict --only 'validators.*'
+holds "$dir/out/result.json" '[.cases[] | select(.family == "validators" and .verdict == "pass")] | length >= 45'
+says '^validators: proposal +[0-9]+ +0 +0 +0 +0 +0$'
+expect 0 'a valid static value' run --strict --only mvconfig.default --only mvconfig.alter.delete \
+	--only mvconfig.alter.validate-only
+expect 2 '--origin selects' run --origin proposal --only validators.failing
+says 'no selected case has the origin proposal'
+
+cat >"$dir/restart" <<-'SCRIPT'
+	#!/bin/bash
+	# restart MODE URL [record.validator.classes=VALUE]
+	value=${3-=SteeredFirst,SteeredSecond}
+	[ "$1" != deaf ] || value==SteeredFirst,SteeredSecond
+	curl -sX POST "$2/stop"
+	[ "$1$#" != fragile3 ] || { echo 'no start'; exit 1; }
+	curl -sf "$2/start" -d "{\"config\": {\"record.validator.classes\": \"${value#*=}\"}}"
+SCRIPT
+restart() { with "{\"restart\": [\"bash\", \"$dir/restart\", \"$1\", \"$control/v1/nodes/1\"]}" validators.restart-empty; }
+expect 0 'a restart command' restart good
+expect 4 'a command that ignores its arguments' restart deaf
+says 'after the restart record.validator.classes is "SteeredFirst,SteeredSecond", not ""'
+expect 1 'a broker that starts only without the override' restart fragile
+says 'the restart command failed: .*no start'
+for program in true false "$dir/missing"; do
+	expect 4 "the restart command $program" with "{\"restart\": [\"$program\"]}" validators.restart-empty
+done
+expect 0 'no restart without consent' with '{"restart": ["false"], "clusterWide": false}' validators.restart-empty
+says '^disabled +validators.restart-empty'
+
+# layout JSON HEX: the request with kit.int.min=10 ends with these bytes, after the previous broker epoch.
+layout() {
+	with "{\"staticConfigs\": $1}" mvconfig.register.refused >"$dir/log"
+	holds "$dir/out/result.json" ".cases[1].steps[1].requestHex[0] | endswith(\"ffff$2\")"
+}
+name=0c6b69742e696e742e6d696e value=033130
+layout '{}' "01001202$name${value}0000"
+says '^pass +mvconfig.register.refused'
+layout '{"tag": 3, "fields": ["value", "name"]}' "01031102$value${name}00"
+layout '{"tag": null}' "02$name${value}000000"
+expect 0 'an unrelated version 5' with '{"staticConfigs": false}' mvconfig.register.refused
+says '^unsupported +mvconfig.register.refused'
+for member in '"restart": []' '"restart": "x"' '"staticConfigs": {"fields": ["name"]}' '"staticConfigs": true'; do
+	expect 2 "$member" with "{$member}" 'sanity.*'
+done
+finish

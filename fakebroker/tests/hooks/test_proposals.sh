@@ -1,0 +1,61 @@
+#!/bin/bash
+# Observers that read messages, the mandatory validator chain, and pattern rules.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+
+# steps JSON: runs these steps as a conformance case with one topic.
+steps() {
+	jq -n --argjson steps "[$1]" '{id: "test.steps", title: "Steps", requirements: ["test.steps"], exclusive: true,
+		topics: {topic: {}}, steps: $steps | map(.expect //= {error: "NONE"})}' >"$dir/case.json"
+	"$build/conformance" replay "$dir/case.json" -b "$bootstrap" "${@:2}"
+}
+alter() { echo '{"alter": {"resource": "topic:${topic}", "set": {'"$1"'}}, "expect": {"error": "'"${2:-NONE}"'"}}'; }
+produce() {
+	echo '{"produce": {"topic": "$topic", "batches": [{"records": ['"$1"']}]}, "expect": {"error": "'"$2"'"}}'
+}
+
+cc -shared -fPIC -Ifakebroker/hooks -o "$dir/dump.so" fakebroker/tests/hooks/dump_messages.c || exit 2
+cat >"$dir/scenario.json" <<-'JSON'
+	{"metadataVersion": 27, "configs": [{"name": "pin", "scope": "topic", "type": "STRING", "sensitive": true},
+	 {"name": "owner", "scope": "topic", "type": "STRING", "mvValidators": {"28": {"pattern": "team-\\p{Lower}+"}}}]}
+JSON
+echo '{"login": {"username": "alice", "password": "swordfish"}}' >"$dir/login.json"
+jaas='org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="swordfish";'
+for mode in inline queued; do
+	start "$dir/scenario.json" --port 0 --plugin "$build/plugins/admin_audit.so" --plugin "$dir/dump.so" \
+		--set observer.class.name=AdminAudit,Dump --set observer.mode=$mode --set observer.shutdown.timeout=60000 \
+		--set listeners=SASL_PLAINTEXT://:0 --set sasl.enabled.mechanisms=PLAIN --log-level info \
+		--set "listener.name.sasl_plaintext.plain.sasl.jaas.config=$jaas" || exit 1
+	expect 0 "$mode observers" steps "$(alter '"pin": "swordfish", "retention.ms": "777777"'),
+		$(alter '"segment.ms": "banana"' INVALID_CONFIG), $(produce '{"value": "payload", "repeat": 100}' NONE),
+		"'{"fetch": {"topic": "$topic", "offset": 0}}' --profile "$dir/login.json"
+	stop "$pid"
+	grep -v '^{' "$err" >"$dir/log"
+	says 'User:alice from 127.0.0.1 deleted topic "kassay-.*-topic"'
+	says 'User:alice .* altered resource type 2 "kassay-.*"name":"retention.ms".*"777777"'
+	says '"name":"pin".*"value":"\[hidden\]"'
+	equal 'a rejected change is not audited' "$(grep -c 'altered.*banana' "$dir/log")" 0
+	equal 'no secret is shown' "$(grep -c swordfish "$err")" 0
+	grep '^{' "$err" | jq -s 'INDEX(.name)' >"$dir/messages.json"
+	holds "$dir/messages.json" '.SaslAuthenticateRequest.body.authBytes | @base64d == "[hidden]"'
+	holds "$dir/messages.json" '.SaslHandshakeRequest.mechanism == "PLAIN"'
+	holds "$dir/messages.json" '[.ProduceRequest, .FetchResponse | .letters | scan("payload")] | length == 200'
+done
+
+start "$dir/scenario.json" --port 0 --set record.validator.mandatory=true \
+	--set record.validator.classes=KeyPattern --set 'record.validator.KeyPattern.pattern=^k' || exit 1
+for escape in 'classes": "' 'classes": "AllowAll' 'classes": "AllowAll, KeyPattern' 'KeyPattern.pattern": ".' \
+	'KeyPattern.topics": "other'; do
+	expect 0 "no escape by $escape" steps "$(alter "\"record.validator.$escape\""),
+		$(produce '{"key": "x"}' INVALID_RECORD), $(produce '{"key": "k"}' NONE)"
+done
+expect 0 'a topic adds validators and follows the broker' steps "$(alter '"record.validator.classes": "JsonSyntax"'),
+	$(produce '{"key": "k", "value": "x"}' INVALID_RECORD), $(produce '{"key": "k", "value": "1"}' NONE),"'
+	{"alter": {"resource": "broker:", "set": {"record.validator.classes": "RejectAll"}}},'"
+	$(produce '{"key": "k", "value": "1"}' INVALID_RECORD)"
+expect 0 'a pattern rule' steps "$(alter '"owner": "x"'), $(alter '"owner": "team-a"'), "'{"level": {"to": 28},
+	"expect": {}},'"$(alter '"owner": "team-a1"' INVALID_CONFIG), $(alter '"owner": "team-b"')"
+sed -i 's/team-/(?m)/' "$dir/scenario.json"
+expect 2 'an unsupported pattern' "$build/fakebroker" --check "$dir/scenario.json"
+says 'pattern: only the flags i and s'
+finish
