@@ -143,7 +143,7 @@ static json_t *whole_take(json_t *json, bool whole)
 
 static bool is_text(const struct fb_refused_bytes *b)
 {
-	return fb_utf8_valid(b->p, (size_t)b->n) == (size_t)b->n;
+	return kt_utf8_valid(b->p, (size_t)b->n) == (size_t)b->n;
 }
 
 /* {"size": n, "text": "..."}, with "hex" for what is no text; "cut" when only its beginning is kept. NULL without

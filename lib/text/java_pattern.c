@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/text/utf8.h"
+
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 /* Java's line terminators. */
@@ -154,9 +156,10 @@ static const struct ascii_class {
 	const char *names;
 	int (*contains)(int c);
 } ascii_classes[] = {
-	{" Digit \\D ", isdigit}, {" Space \\S ", isspace}, {" \\W ", is_word}, {" Lower ", islower},
-	{" Upper ", isupper}, {" ASCII ", isascii}, {" Alpha ", isalpha}, {" Alnum ", isalnum}, {" Punct ", ispunct},
-	{" Graph ", isgraph}, {" Print ", isprint}, {" Blank ", isblank}, {" Cntrl ", iscntrl}, {" XDigit ", isxdigit},
+	{" Digit \\D ", isdigit}, {" Space \\S ", isspace}, {" \\W ", is_word},	  {" Lower ", islower},
+	{" Upper ", isupper},	  {" ASCII ", isascii},	    {" Alpha ", isalpha}, {" Alnum ", isalnum},
+	{" Punct ", ispunct},	  {" Graph ", isgraph},	    {" Print ", isprint}, {" Blank ", isblank},
+	{" Cntrl ", iscntrl},	  {" XDigit ", isxdigit},
 };
 
 static const struct ascii_class *find_ascii_class(const char *name, size_t n)

@@ -271,7 +271,7 @@ static int check_string(struct walk *walk, avro_schema_t schema, const struct pl
 	(void)schema;
 	if (skip_bytes(walk, place, &n) < 0)
 		return -1;
-	good = fb_utf8_valid(walk->p - n, (size_t)n);
+	good = kt_utf8_valid(walk->p - n, (size_t)n);
 	if (good == (size_t)n)
 		return 0;
 	walk->p += (int64_t)good - n;

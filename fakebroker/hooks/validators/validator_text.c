@@ -93,7 +93,7 @@ int fb_utf8_create(const struct kassay_host *host, void **instance, struct kassa
 
 static int check_utf8(const void *self, struct kassay_bytes bytes, const char *what, struct kassay_verdict *verdict)
 {
-	size_t n = (size_t)bytes.size, good = fb_utf8_valid(bytes.data, n);
+	size_t n = (size_t)bytes.size, good = kt_utf8_valid(bytes.data, n);
 
 	(void)self;
 	if (good == n)

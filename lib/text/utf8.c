@@ -1,0 +1,41 @@
+#include "lib/text/utf8.h"
+
+#include <string.h>
+
+#include "lib/text/err.h"
+
+/* Length of the well-formed character at p, 0 if there is none. n is at least 1. */
+static size_t character(const uint8_t *p, size_t n)
+{
+	char last[4] = "";
+
+	if (*p < 0x80)
+		return 1;
+	return kt_utf8(n >= sizeof last ? (const void *)p : memcpy(last, p, n));
+}
+
+/* Most text is ASCII: how many of the n bytes can be skipped eight at a time. */
+static size_t ascii(const uint8_t *p, size_t n)
+{
+	size_t at = 0;
+	uint64_t eight;
+
+	for (; n - at >= sizeof eight; at += sizeof eight) {
+		memcpy(&eight, p + at, sizeof eight);
+		if (eight & 0x8080808080808080U)
+			break;
+	}
+	return at;
+}
+
+size_t kt_utf8_valid(const uint8_t *p, size_t n)
+{
+	size_t at = 0, length = 1;
+
+	while (at < n && length > 0) {
+		at += ascii(p + at, n - at);
+		length = at < n ? character(p + at, n - at) : 0;
+		at += length;
+	}
+	return at;
+}
