@@ -32,7 +32,9 @@ cat >"$dir/restart" <<-'SCRIPT'
 	[ "$1$#" != fragile3 ] || { echo 'no start'; exit 1; }
 	curl -sf "$2/start" -d "{\"config\": {\"record.validator.classes\": \"${value#*=}\"}}"
 SCRIPT
-restart() { with "{\"restart\": [\"bash\", \"$dir/restart\", \"$1\", \"$control/v1/nodes/1\"]}" validators.restart-empty; }
+restart() {
+	with "{\"restart\": [\"bash\", \"$dir/restart\", \"$1\", \"$control/v1/nodes/1\"]}" validators.restart-empty
+}
 expect 0 'a restart command' restart good
 expect 4 'a command that ignores its arguments' restart deaf
 says 'after the restart record.validator.classes is "SteeredFirst,SteeredSecond", not ""'

@@ -24,7 +24,7 @@ static void read_user(struct fb_passthrough *sasl, struct kw_bytes token)
 	else if (is_scram(sasl) && ks_scram_init(&scram, (enum ks_scram_hash)sasl->mechanism, NULL) == 0 &&
 		 ks_scram_server_user(&scram, text, NULL) == 0)
 		user = scram.user;
-	if (strlen(user) < sizeof sasl->user && fb_utf8_valid((const uint8_t *)user, strlen(user)) == strlen(user))
+	if (strlen(user) < sizeof sasl->user && kt_utf8_valid((const uint8_t *)user, strlen(user)) == strlen(user))
 		memcpy(sasl->user, user, strlen(user) + 1);
 }
 

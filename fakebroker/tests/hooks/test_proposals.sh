@@ -17,13 +17,15 @@ produce() {
 cc -shared -fPIC -Ifakebroker/hooks -o "$dir/dump.so" fakebroker/tests/hooks/dump_messages.c || exit 2
 cat >"$dir/scenario.json" <<-'JSON'
 	{"metadataVersion": 27, "configs": [{"name": "pin", "scope": "topic", "type": "STRING", "sensitive": true},
-	 {"name": "owner", "scope": "topic", "type": "STRING", "mvValidators": {"28": {"pattern": "team-\\p{Lower}+"}}}]}
+	 {"name": "owner", "scope": "topic", "type": "STRING",
+	  "mvValidators": {"28": {"pattern": "team-\\p{Lower}+"}}}]}
 JSON
 echo '{"login": {"username": "alice", "password": "swordfish"}}' >"$dir/login.json"
 jaas='org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="swordfish";'
 for mode in inline queued; do
 	start "$dir/scenario.json" --port 0 --plugin "$build/plugins/admin_audit.so" --plugin "$dir/dump.so" \
-		--set observer.class.name=AdminAudit,Dump --set observer.mode=$mode --set observer.shutdown.timeout=60000 \
+		--set observer.class.name=AdminAudit,Dump --set observer.mode=$mode \
+		--set observer.shutdown.timeout=60000 \
 		--set listeners=SASL_PLAINTEXT://:0 --set sasl.enabled.mechanisms=PLAIN --log-level info \
 		--set "listener.name.sasl_plaintext.plain.sasl.jaas.config=$jaas" || exit 1
 	expect 0 "$mode observers" steps "$(alter '"pin": "swordfish", "retention.ms": "777777"'),
