@@ -149,7 +149,8 @@ refused "$dir/stray.properties:1: there is no broker 7; brokers are 1 to 2" \
 refused '--node-set 8:a=b: there is no node 8; the files name others' \
 	--check --properties 7:"$dir/stray.properties" --node-set 8:a=b
 equal 'an option of a node that a file names' \
-	"$("$fb" --check --properties 7:"$dir/stray.properties" --node-set 7:num.io.threads=9)" ok
+	"$("$fb" --check --properties 7:"$dir/stray.properties" --node-set 7:num.io.threads=9)" \
+	'incomplete: no invalid value found, 1 not checked'
 refused '--node-set 1:num.partitions=x: Invalid value x for configuration num.partitions: Not a number of type INT' \
 	--node-set 1:num.partitions=x
 none=$dir/none.so
