@@ -79,7 +79,7 @@ static unsigned read_utf8(struct translator *t)
 		return c;
 	c &= 0x7fU >> kt_utf8(t->at - 1);
 	while ((*t->at & 0xc0) == 0x80)
-		c = c << 6 | (*t->at++ & 0x3fU);
+		c = c << 6 | ((unsigned char)*t->at++ & 0x3fU);
 	return c;
 }
 
