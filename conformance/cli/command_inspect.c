@@ -6,31 +6,31 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
-#include "conformance/inspect/exchanges.h"
+#include "conformance/cli/reading.h"
+#include "conformance/inspect/excerpt.h"
+#include "conformance/inspect/file.h"
 #include "conformance/inspect/indexes.h"
-#include "conformance/inspect/input.h"
-#include "conformance/inspect/inspect.h"
-#include "lib/wire/message.h"
 
 #define PROGRAM "conformance inspect"
 
+enum { OUTPUT_BUFFER = 64 << 10, PROGRESS_STEP = 16 << 20, DEPTH_MAX = 4 };
+
 static struct {
-	bool json, full, brief, request, stored, produced, show_secrets;
-	const char *response, *release, *api;
+	bool json, full, brief, quiet, show_secrets, no_mask;
+	const char *release, *api, *topic, *incident;
 	struct kt_list configs;
 	int64_t now;
+	struct cf_reading_options reading;
 	struct cf_asked asked;
 	struct cf_pcap_filter pcap;
-	int api_key, version;            /* of the response */
-} given = {.now = -1};
+	struct cf_excerpt excerpt;
+} given = {.now = -1, .excerpt.offset = -1};
 
 static const struct kt_opt options[] = {
-	KT_GROUP("What it is"),
-	KT_FLAG(0, "request", &given.request, "a request frame; its header says which"),
-	KT_STR(0, "response", "API:VERSION", &given.response, "the response to that request: Produce:9"),
-	KT_FLAG(0, "stored", &given.stored,
-		"batches as a broker keeps them; unless given, files named *.log or N-N.checkpoint"),
-	KT_FLAG(0, "produced", &given.produced, "batches as a client sends them; unless given, all others"),
+	KT_GROUP("What it is (by default: as its name and content say)"),
+	CF_READING_OPTIONS(&given.reading),
+	KT_STR(0, "topic", "NAME", &given.topic, "decode the records of __cluster_metadata, __consumer_offsets, "
+	       "__transaction_state or __share_group_state outside their directory"),
 	KT_GROUP("What Kafka would answer to the producer of it"),
 	KT_STR(0, "release", "R", &given.release, "a release from 3.9 to 4.4: all of its answer, of stored batches "
 	       "too; unless given, the error code of the newest, for batches of a client"),
@@ -46,72 +46,54 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "api", "API", &given.api, "only requests of this API, such as Produce"),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "brief", &given.brief, "a line for each batch or exchange; all of it where something is wrong"),
+	KT_FLAG(0, "quiet", &given.quiet, "only invalid batches and exchanges, and the summary"),
 	KT_FLAG(0, "full", &given.full, "long keys and values whole"),
-	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask SASL tokens and sensitive configs in frames"),
+	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask SASL tokens and sensitive configs"),
 	KT_FLAG(0, "json", &given.json,
 		"the tree as JSON, one document for each FILE, also for one that cannot be read"),
+	KT_GROUP("Sharing"),
+	KT_STR(0, "to-incident", "FILE", &given.incident,
+	       "instead of the tree, write the first fault as an incident file; - is standard output"),
+	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX, "take the batch at this offset instead"),
+	KT_FLAG(0, "no-mask", &given.no_mask, "keep keys, values, headers and names"),
 	KT_END
 };
 
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "FILE...", .min_args = 1, .max_args = -1, .options = options,
-	.about = "Shows the batches and records of a log segment, and holds its indexes against them; those of a file "
-		 "of batches, of an incident, a case or a failure's folder; the fields of a request or response; and "
-		 "the requests in a capture of a network (pcap, pcapng) with their answers, each with its place; says "
-		 "which byte is wrong first, and what Kafka would answer to a producer. Other files are binary, hex "
-		 "text (also of xxd and hexdump -C), or JSON of the kit's; - is standard input. Of compressed batches, "
-		 "places with ~ count in the inflated records.",
+	.about = "Decodes Kafka data, shows each field with its offset, and finds the first invalid byte. FILE is "
+		 "anything in a broker's log directory or such a directory; a pcap or pcapng capture; batches, "
+		 "requests or responses, binary or as programs and dump tools print them; kafka-dump-log output; or an "
+		 "incident, case or failure folder. - is standard input. Offsets with ~ count in decompressed data.",
 	.examples = "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
+		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
 		    "  conformance inspect fixtures/incidents/S03.json\n"
 		    "  conformance inspect out/failures/records.crc.mismatch@v9\n"
 		    "  conformance inspect orders.pcap --brief\n"
 		    "  conformance inspect orders.pcap --exchange 17\n"
 		    "  xxd -p answer.bin | conformance inspect - --response Fetch:12",
 	.exits = {
-		[KT_EXIT_OK] = "nothing is wrong",
+		[KT_EXIT_OK] = "nothing is wrong, or the incident was written",
 		[KT_EXIT_VERDICT] = "something is wrong in a file",
-		[KT_EXIT_USAGE] = "wrong usage, or a file that cannot be read",
-		[KT_EXIT_INCOMPLETE] = "nothing is wrong in what a capture has, but bytes are missing",
+		[KT_EXIT_USAGE] = "wrong usage, or a file that is unreadable or ambiguous",
+		[KT_EXIT_INCOMPLETE] = "nothing is wrong in what is there, but bytes are missing",
 	},
 };
 
 /* ---- progress ---- */
 
+/* Short, and with the cursor left before it, so that the tree overwrites it on the same terminal. */
 static void show_progress(void *arg, size_t done, size_t all)
 {
-	fputc('\r', stderr);
-	kt_put_clean(stderr, arg);
-	fprintf(stderr, "  %zu %%", done / (all / 100 + 1));
-}
+	size_t *shown = arg;
 
-static void end_progress(const struct cf_inspector *inspector)
-{
-	if (inspector->progress)
-		fprintf(stderr, "\r\033[K");
+	if (done - *shown < PROGRESS_STEP)
+		return;
+	*shown = done;
+	fprintf(stderr, "\r\033[K%zu %s\r", all ? done / (all / 100 + 1) : done >> 20, all ? "%" : "MiB");
 }
 
 /* ---- one file ---- */
-
-/* "Produce:9" */
-static int read_response(struct kt_err *err)
-{
-	const char *colon = strchr(given.response, ':');
-	const struct kw_range *versions;
-	char name[64], *end;
-
-	snprintf(name, sizeof name, "%.*s", (int)(colon ? colon - given.response : 0), given.response);
-	given.api_key = kw_api_key(name);
-	given.version = colon ? (int)strtol(colon + 1, &end, 10) : -1;
-	if (!colon || end == colon + 1 || *end)
-		return kt_fail(err, KT_EUSAGE, "--response: must be API:VERSION, such as Produce:9");
-	if (given.api_key < 0)
-		return kt_fail(err, KT_EUNKNOWN, "--response: there is no API \"%s\"", name);
-	versions = &kw_response(given.api_key)->versions;
-	if (given.version < versions->min || given.version > versions->max)
-		return kt_fail(err, KT_EVERSION,
-			       "--response: %s has versions %d to %d", name, versions->min, versions->max);
-	return 0;
-}
 
 /* Options that only a capture gives a meaning. */
 static bool asks_for_exchanges(void)
@@ -119,70 +101,21 @@ static bool asks_for_exchanges(void)
 	return given.pcap.port || given.pcap.connection || given.pcap.exchange || given.api;
 }
 
-/* Options that a capture gives no meaning. */
-static bool says_what_it_is(void)
-{
-	return given.stored || given.produced || given.request || given.response;
-}
-
-static int show_content(struct cf_inspector *inspector, struct cf_input *input, const char *file, struct kt_err *err)
+static int check_options(const struct cf_input *input, struct kt_err *err)
 {
 	if (asks_for_exchanges() && input->kind != CF_IN_PCAP)
 		return kt_fail(err, KT_EUSAGE,
 			       "is no capture of a network: --port, --connection, --exchange and --api are for those");
-	if (says_what_it_is() && input->kind == CF_IN_PCAP)
+	if (given.reading.hint.kind && input->kind == CF_IN_PCAP)
 		return kt_fail(err, KT_EUSAGE,
 			       "is a capture of a network: --request, --response, --stored and --produced "
 			       "are for others");
-	switch (input->kind) {
-	case CF_IN_DOCUMENT:
-		if (cf_inspect_document(inspector, input->document.root, err) == 0)
-			kt_fail(err, KT_ETYPE, "holds neither batches nor frames");
-		break;
-	case CF_IN_RESPONSE:
-		cf_inspect_frame(inspector, &input->bytes, given.api_key, given.version);
-		break;
-	case CF_IN_REQUEST:
-		cf_inspect_frame(inspector, &input->bytes, -1, -1);
-		break;
-	case CF_IN_PCAP:
-		given.pcap.brief = given.brief;
-		cf_inspect_pcap(inspector, &input->bytes, &given.pcap, err);
-		break;
-	case CF_IN_SEGMENT:
-		cf_inspect_set(inspector, &input->bytes, 0, input->bytes.n, input->first_offset);
-		if (inspector->faults > 0 || given.asked.detailed)
-			cf_inspect_recovery(inspector, &input->bytes, input->first_offset);
-		cf_inspect_beside(inspector, file, &input->bytes, input->first_offset, err);
-		break;
-	case CF_IN_SET:
-		cf_inspect_set(inspector, &input->bytes, 0, input->bytes.n, -1);
-		break;
-	case CF_IN_BESIDE:
-		cf_inspect_alone(inspector, file, &input->bytes, input->first_offset);
-		break;
-	case CF_IN_UNKNOWN:
-		kt_fail(err, KT_ETYPE, "holds neither batches nor a request; --request, --response, --stored or "
-			"--produced says what it is");
-	}
-	return err->code;
-}
-
-static void choose_kind(struct cf_input *input)
-{
-	if (input->kind == CF_IN_DOCUMENT || input->kind == CF_IN_BESIDE || input->kind == CF_IN_PCAP)
-		return;
-	if (given.request)
-		input->kind = CF_IN_REQUEST;
-	else if (given.response)
-		input->kind = CF_IN_RESPONSE;
-	else if ((given.stored || given.produced) && input->kind != CF_IN_SEGMENT)
-		input->kind = CF_IN_SET;
+	return 0;
 }
 
 static void show_summary(const struct cf_inspector *inspector, const char *file)
 {
-	if (given.json)
+	if (given.json || given.incident)
 		return;
 	kt_put_clean(stdout, file);
 	printf(": ");
@@ -202,53 +135,73 @@ static void show_summary(const struct cf_inspector *inspector, const char *file)
 	putchar('\n');
 }
 
-static int inspect(const char *file)
+static struct cf_inspector new_inspector(const char *file)
 {
-	struct cf_place nowhere = {.none = true};
-	struct cf_inspector inspector = {
-		.tree = {.out = stdout, .json = given.json, .full = given.full}, .shows_secrets = given.show_secrets,
-		.records = !given.brief,
-		.progress = isatty(STDERR_FILENO) && !isatty(STDOUT_FILENO) ? show_progress : NULL,
-		.progress_arg = (void *)(uintptr_t)file, .asked = &given.asked,
-	};
-	int status = KT_EXIT_OK;
-	struct kt_err err = {0};
-	struct cf_input input;
-	char text[120], line[1280];
+	struct cf_inspector inspector = cf_reading_inspector(&given.reading);
 
 	cf_asked_of_file(&given.asked, file);
-	if (cf_input_open(&input, file, &err) == 0) {
-		choose_kind(&input);
-		inspector.role = given.stored || (input.kind == CF_IN_SEGMENT && !given.produced)
-				 ? KW_STORED : KW_PRODUCED;
-		snprintf(text, sizeof text, "%s%s", cf_input_word(input.kind), input.hex ? ", as hex" : "");
-		cf_tree_open(&inspector.tree, &(struct cf_place){0, input.bytes.n, false, input.bytes.n == 0}, file,
-			     text);
-		/* Nobody shall take half a document for a whole one. */
-		if (show_content(&inspector, &input, file, &err))
-			cf_tree_leaf(&inspector.tree, &nowhere, "error", json_string(err.text), err.text, true);
-		cf_tree_close(&inspector.tree);
-	} else if (given.json) {
-		cf_tree_open(&inspector.tree, &nowhere, file, NULL);
-		kt_err_line(&err, line, sizeof line);
-		cf_tree_leaf(&inspector.tree, &nowhere, "error", json_string(line), line, true);
-		cf_tree_close(&inspector.tree);
-	}
+	inspector.tree = (struct cf_tree){.out = given.incident ? NULL : stdout,
+					  .json = given.json, .full = given.full};
+	inspector.shows_secrets = given.show_secrets;
+	inspector.quiet = given.quiet || given.incident;
+	inspector.records = !given.brief && !inspector.quiet;
+	inspector.asked = &given.asked;
+	inspector.format = cf_record_format_of(kw_str(given.topic ? given.topic : given.asked.topic));
+	inspector.partition = kw_crc32c((uint32_t)given.asked.partition, given.asked.topic, strlen(given.asked.topic));
+	inspector.progress = isatty(STDERR_FILENO) ? show_progress : NULL;
+	if (given.incident)
+		inspector.visitor = cf_excerpt_visitor(&given.excerpt);
+	return inspector;
+}
+
+/* With --json, a file that cannot be read gets a document too. */
+static void show_error(const char *file, const struct kt_err *err)
+{
+	struct cf_tree tree = {.out = given.json ? stdout : NULL, .json = true};
+	char line[1280];
+
+	cf_tree_open(&tree, &(struct cf_place){.none = true}, file, NULL);
+	cf_tree_note(&tree, "error", "%s", kt_err_line(err, line, sizeof line));
+	cf_tree_close(&tree);
+}
+
+static int complain(const char *file, struct kt_err *err)
+{
+	if (!err->file[0])
+		snprintf(err->file, sizeof err->file, "%s", file);
+	kt_complain(PROGRAM, err);
+	return KT_EXIT_USAGE;
+}
+
+static int inspect_file(const char *file)
+{
+	struct cf_inspector inspector = new_inspector(file);
+	struct kt_err err = {0};
+	struct cf_input input;
+	size_t progress = 0;
+
+	inspector.progress_arg = &progress;
+	if (cf_input_open(&input, file, &given.reading.hint, &err) || check_options(&input, &err))
+		show_error(file, &err);
+	else
+		cf_inspect_input(&inspector, &input, &given.pcap, &err);
+	cf_input_fini(&input);
 	if (given.json)
 		putchar('\n');
-	end_progress(&inspector);
-	if (err.code) {
-		if (!err.file[0])
-			snprintf(err.file, sizeof err.file, "%s", file);
-		kt_complain(PROGRAM, &err);
-		status = KT_EXIT_USAGE;
-	} else {
-		show_summary(&inspector, file);
-		status = inspector.faults ? KT_EXIT_VERDICT : inspector.incomplete ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
-	}
-	cf_input_fini(&input);
-	return status;
+	if (progress)
+		fputs("\r\033[K", stderr);
+	if (err.code)
+		return complain(file, &err);
+	show_summary(&inspector, file);
+	return inspector.faults ? KT_EXIT_VERDICT : inspector.incomplete ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
+
+/* ---- several files ---- */
+
+struct totals {
+	size_t files, invalid, unreadable;
+	int worst, depth;
+};
 
 /* Of several files: what is wrong tells more than what is missing, and a file that cannot be read most. */
 static int badness(int status)
@@ -256,32 +209,124 @@ static int badness(int status)
 	return status == KT_EXIT_INCOMPLETE ? 1 : 2 * status;
 }
 
+static void count(struct totals *totals, int status)
+{
+	totals->files++;
+	totals->invalid += status == KT_EXIT_VERDICT;
+	totals->unreadable += status == KT_EXIT_USAGE;
+	if (badness(status) > badness(totals->worst))
+		totals->worst = status;
+}
+
+/* A running broker deletes files, and a log directory may be the root of a file system. */
+static int inspect_entry(void *arg, const char *path)
+{
+	struct totals *totals = arg;
+	struct kt_err err = {0};
+
+	if (!kw_is_dir(path)) {
+		if (cf_is_broker_file(path) && !cf_is_companion(path) && access(path, F_OK) == 0)
+			count(totals, inspect_file(path));
+	} else if (totals->depth < DEPTH_MAX && strcmp(basename(path), "lost+found") != 0) {
+		totals->depth++;
+		if (kw_dir_each(path, inspect_entry, totals, &err))
+			count(totals, complain(path, &err));
+		totals->depth--;
+	}
+	return 0;
+}
+
+static int inspect_directory(const char *path)
+{
+	struct totals totals = {0};
+	struct kt_err err = {0};
+
+	inspect_entry(&totals, path);
+	if (totals.files == 0) {
+		kt_fail(&err, KT_ETYPE, "is a folder without a broker's files or the result.json of a failure");
+		show_error(path, &err);
+		return complain(path, &err);
+	}
+	if (!given.json && !given.incident) {
+		kt_put_clean(stdout, path);
+		printf(": %zu files, %zu invalid, %zu unreadable\n", totals.files, totals.invalid, totals.unreadable);
+	}
+	return totals.worst;
+}
+
+/* status is that of the inspection. */
+static int write_incident(int status)
+{
+	struct kt_err err = {0};
+	json_t *incident = NULL;
+
+	if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
+		kt_fail(&err, KT_ETYPE, "the fault is in no batch or frame, so an incident cannot preserve it");
+	else
+		incident = cf_excerpt_to_incident(&given.excerpt, &given.asked, &given.configs, !given.no_mask, &err);
+	if (incident && strcmp(given.incident, "-") == 0) {
+		json_dumpf(incident, stdout, JSON_INDENT(2));
+		putchar('\n');
+	} else if (incident && kt_json_write(given.incident, incident, JSON_INDENT(2), &err) == 0) {
+		printf("wrote %s: %s\n", given.incident, json_string_value(json_object_get(incident, "title")));
+	}
+	json_decref(incident);
+	return err.code ? complain("--to-incident", &err) : KT_EXIT_OK;
+}
+
+/* `inspect --to-incident *.log` must not destroy the first segment. */
+static bool may_overwrite(const char *file)
+{
+	struct stat st;
+	json_t *json;
+	bool is_incident;
+
+	if (stat(file, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_size == 0 && !cf_is_broker_file(file)))
+		return true;
+	json = json_load_file(file, 0, NULL);
+	is_incident = json_object_get(json, "source") != NULL;
+	json_decref(json);
+	return is_incident;
+}
+
+static int resolve_options(struct kt_err *err)
+{
+	given.pcap.brief = given.brief && !given.incident;
+	given.pcap.api = given.api ? kw_api_key(given.api) : -1;
+	if (given.api && given.pcap.api < 0)
+		return kt_fail(err, KT_EUSAGE, "--api: there is no API \"%s\"", given.api);
+	if (given.topic && !cf_record_format_of(kw_str(given.topic)))
+		return kt_fail(err, KT_EUSAGE, "--topic: \"%s\" is none of Kafka's internal topics", given.topic);
+	if (!given.incident && (given.no_mask || given.excerpt.offset >= 0))
+		return kt_fail(err, KT_EUSAGE, "--offset and --no-mask need --to-incident");
+	if (given.incident && !may_overwrite(given.incident))
+		return kt_fail(err, KT_EUSAGE, "--to-incident: %s exists and is no incident", given.incident);
+	if (cf_reading_resolve(&given.reading, err))
+		return err->code;
+	return cf_asked_init(&given.asked, given.release, &given.configs, given.now, err);
+}
+
 int cf_command_inspect(int argc, char **argv)
 {
-	int status, worst = KT_EXIT_OK;
+	static char buffer[OUTPUT_BUFFER];
+	struct totals totals = {0};
 	struct kt_err err = {0};
+	int status;
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	if (given.stored + given.produced + given.request + (given.response != NULL) > 1) {
-		fprintf(stderr, "%s: only one of --request, --response, --stored and --produced can be given\n",
-			PROGRAM);
-		return KT_EXIT_USAGE;
-	}
-	given.pcap.api = given.api ? kw_api_key(given.api) : -1;
-	if (given.api && given.pcap.api < 0) {
-		fprintf(stderr, "%s: --api: there is no API \"%s\"\n", PROGRAM, given.api);
-		return KT_EXIT_USAGE;
-	}
-	if ((given.response && read_response(&err)) ||
-	    cf_asked_init(&given.asked, given.release, &given.configs, given.now, &err)) {
+	if (resolve_options(&err)) {
 		kt_complain(PROGRAM, &err);
 		return KT_EXIT_USAGE;
 	}
+	if (!isatty(STDOUT_FILENO))
+		setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
 	for (int i = 1; i < argc; i++) {
-		status = inspect(argv[i]);
-		if (badness(status) > badness(worst))
-			worst = status;
+		bool is_log_dir = kw_is_dir(argv[i]) && !cf_is_failure_folder(argv[i]);
+
+		count(&totals, is_log_dir ? inspect_directory(argv[i]) : inspect_file(argv[i]));
 	}
-	return worst;
+	status = given.incident && totals.worst != KT_EXIT_USAGE ? write_incident(totals.worst) : totals.worst;
+	cf_excerpt_fini(&given.excerpt);
+	return status;
 }

@@ -9,22 +9,26 @@
 #include "conformance/base/run_name.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/incident.h"
-#include "conformance/inspect/input.h"
+#include "conformance/cli/reading.h"
+#include "conformance/replay/replay_data.h"
 #include "conformance/replay/replay_pcap.h"
 #include "conformance/report/report.h"
 #include "conformance/run/run.h"
 #include "conformance/run/runner.h"
 #include "conformance/cli/setup.h"
 #include "lib/text/base64.h"
+#include "lib/text/table.h"
+#include "lib/wire/input/incidents.h"
 
 #define PROGRAM "conformance replay"
 
 static struct {
-	const char *bootstrap, *profile, *data;
+	const char *bootstrap, *profile, *data, *topic;
 	int64_t seed;
 	int port, timeout_ms;
 	struct cf_target_options target;
-	bool strict;
+	struct cf_reading_options reading;
+	bool strict, list;
 } given = {.seed = 1, .timeout_ms = 30000};
 
 static const struct kt_opt options[] = {
@@ -35,32 +39,39 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "port", "N", &given.port, 1, 65535,
 	       "of a capture: the recorded broker's; unless given, it is found by content"),
 	KT_INT(0, "timeout-ms", "N", &given.timeout_ms, 1, 3600000,
-	       "of a capture: how long an answer is waited for (30000)"),
+	       "of recorded requests: how long an answer is waited for (30000)"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
 		"run a case also if it leaves the target changed or can topple it (else it is disabled)"),
 	KT_FLAG(0, "strict", &given.strict, "fail also what is merely allowed, and what should but need not be so"),
 	CF_DATA_OPTION(&given.data),
+	KT_FLAG(0, "list", &given.list, "list the incidents that come with the kit"),
+	KT_GROUP("Requests and batches, as for inspect"),
+	CF_READING_OPTIONS(&given.reading),
+	KT_STR(0, "topic", "NAME", &given.topic, "where batches go (the topic of their directory, or \"replay\")"),
 	KT_END
 };
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .args = "INCIDENT | FAILURE | CASE | CAPTURE", .min_args = 1, .max_args = 1,
+	.program = PROGRAM, .args = "INCIDENT | FAILURE | CASE | CAPTURE | DATA", .max_args = 1,
 	.options = options,
 	.about = "Sends the bytes of an incident, under the name of a topic made for it, and then the same bytes "
-		 "mended; says what the broker made of them. INCIDENT is a file, or the name of one that comes with "
+		 "mended; says what the broker made of them. INCIDENT is a file, or the id or name of one in "
 		 "the kit (S03). FAILURE is a folder that `conformance run --out` left: its case runs again. "
 		 "CASE is the file of a case, as of `conformance diff --out`; its requirements need not be registered, "
 		 "and count as a must then. Both are judged as `conformance run` judges them. "
 		 "CAPTURE is a pcap or pcapng file, as of `fakebroker --record`: "
-		 "its requests are sent as they are, in their order, on a "
-		 "connection for each recorded one, and their answers compared with the recorded ones.",
+		 "its requests are sent in their order, on a "
+		 "connection for each recorded one, and their answers compared with the recorded ones. "
+		 "DATA is a request, batches, a segment or a partition directory, in any form that inspect reads. "
+		 "The topics of CAPTURE and DATA are created. Without --cluster-wide they get temporary names, and "
+		 "other writes are blocked.",
 	.examples = "  conformance replay S03 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/failures/records.crc.mismatch@v9 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"
 		    "  conformance replay session.pcap --bootstrap-server localhost:9092",
 	.exits = {
 		[KT_EXIT_OK] = "as expected",
-		[KT_EXIT_VERDICT] = "not as expected",
+		[KT_EXIT_VERDICT] = "not as expected, or DATA was rejected",
 		[KT_EXIT_USAGE] = "wrong usage or file",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or answers nothing of a capture",
 		[KT_EXIT_INCOMPLETE] = "inconclusive, unsupported or disabled; a capture is not whole, or not all of "
@@ -286,7 +297,9 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 	struct kt_err err = {0};
 	int status;
 
-	if (cf_incident_load(&incident, cf_verbs, file, &err)) {
+	if (cf_incident_load(&incident, cf_verbs, file, &err) == 0 && !incident.cas)
+		kt_fail(&err, KT_ETYPE, "%s has no request; `fakebroker --incident` serves it to a client", file);
+	if (err.code) {
 		kt_complain(PROGRAM, &err);
 		status = KT_EXIT_USAGE;
 	} else {
@@ -336,13 +349,6 @@ static int replay_failure(struct cf_setup *setup, const char *dir)
 	json_t *row = NULL;
 	int status = KT_EXIT_USAGE;
 
-	struct stat st;
-
-	if (cf_path(file, sizeof file, "%s/result.json", dir) && stat(file, &st) != 0) {
-		snprintf(err.file, sizeof err.file, "%s", dir);
-		kt_fail(&err, KT_ETYPE, "is a folder without result.json: that of a failure is expected");
-		goto out;
-	}
 	if (!cf_path(file, sizeof file, "%s/result.json", dir) || kt_json_load(&doc, file, &err) ||
 	    !cf_path(file, sizeof file, "%s/case.json", dir) ||
 	    cf_case_load_foreign(file, &setup->suite, &cas, &err)) {
@@ -370,16 +376,6 @@ out:
 }
 
 /* ---- cases ---- */
-
-/* A case, which says what it proves, is told by that from an incident, which says where it was reported. */
-static bool is_case(const char *file)
-{
-	struct kt_json doc = {0};
-	bool is = kt_json_load(&doc, file, NULL) == 0 && json_object_get(doc.root, "requirements");
-
-	kt_json_fini(&doc);
-	return is;
-}
 
 /* In each of its versions. */
 static int replay_instances(struct cf_setup *setup, const struct cf_case *cas)
@@ -420,76 +416,138 @@ static int replay_case(struct cf_setup *setup, const char *file)
 	return status;
 }
 
-/* ---- captures ---- */
+/* ---- captures, requests and batches ---- */
 
-static int replay_capture(const struct cf_setup *setup, const struct cf_input *input, const char *file)
+static int complain(const char *file, struct kt_err *err, int status)
 {
-	const char *bootstrap = given.bootstrap ? given.bootstrap : setup->profile.bootstrap;
-	struct kt_err err = {0};
-	const struct kc_login *login = given.target.command_config ? &setup->profile.login : NULL;
-	int status = KT_EXIT_USAGE;
-
-	if (login && setup->profile.cluster_wide != CF_CLAIMS_PRESENT)
-		kt_fail(&err, KT_EUSAGE, "a capture is sent unguarded, so --command-config needs --cluster-wide");
-	else
-		status = cf_replay_pcap(&input->bytes, bootstrap, login, given.port, given.timeout_ms, &err);
-	if (err.code && !err.file[0] && status == KT_EXIT_USAGE)
-		snprintf(err.file, sizeof err.file, "%s", file);
-	if (err.code)
-		kt_complain(PROGRAM, &err);
+	if (!err->file[0] && status == KT_EXIT_USAGE)
+		snprintf(err->file, sizeof err->file, "%s", file);
+	if (err->code)
+		kt_complain(PROGRAM, err);
 	return status;
 }
 
+static int replay_capture(const struct cf_setup *setup, struct cf_input *input, struct cf_sandbox *sandbox,
+			  struct kt_err *err)
+{
+	struct kw_slice bytes;
+
+	if (kw_stream_read_all(&input->stream, err))
+		return KT_EXIT_USAGE;
+	bytes = kw_stream_window(&input->stream);
+	return cf_replay_pcap(&bytes, given.bootstrap ? given.bootstrap : setup->profile.bootstrap,
+			      &setup->profile.login, given.port, given.timeout_ms, sandbox, err);
+}
+
+static int send_segment(void *arg, const char *path)
+{
+	struct cf_sender *sender = arg;
+	struct cf_input input;
+
+	if (cf_input_open(&input, path, &given.reading.hint, sender->err) == 0)
+		cf_sender_send(sender, &input, cf_reading_inspector(&given.reading));
+	cf_input_fini(&input);
+	return sender->err->code;
+}
+
+static int replay_data(const char *path, struct cf_input *input, struct cf_sandbox *sandbox, struct kt_err *err)
+{
+	struct cf_sender sender = {.sandbox = sandbox, .topic = given.topic, .timeout_ms = given.timeout_ms,
+				   .err = err};
+
+	if (input)
+		cf_sender_send(&sender, input, cf_reading_inspector(&given.reading));
+	else
+		kw_dir_each_segment(path, send_segment, &sender, err);
+	return cf_sender_finish(&sender);
+}
+
+/* input is NULL for a partition directory. */
+static int replay_recorded(struct cf_setup *setup, const char *path, struct cf_input *input)
+{
+	bool is_capture = input && input->kind == CF_IN_PCAP;
+	int status = cf_setup_target(setup, given.bootstrap, PROGRAM);
+	struct cf_sandbox sandbox;
+	struct kt_err err = {0};
+
+	/* The capture may bring the login that the probe lacks. */
+	if (status == KT_EXIT_ENGINE && is_capture && setup->profile.cluster_wide == CF_CLAIMS_PRESENT) {
+		fprintf(stderr, "%s: warning: sending the capture without creating its topics\n", PROGRAM);
+		return complain(path, &err, replay_capture(setup, input, NULL, &err));
+	}
+	if (status)
+		return status;
+	cf_catch_signals();
+	cf_sandbox_init(&sandbox, &setup->target, &cf_interrupted);
+	status = is_capture ? replay_capture(setup, input, &sandbox, &err) : replay_data(path, input, &sandbox, &err);
+	if (!cf_sandbox_fini(&sandbox) && status == KT_EXIT_OK)
+		status = KT_EXIT_INCOMPLETE;
+	return complain(path, &err, status);
+}
+
+/* A case says what it proves, and an incident what happened. Other documents may hold batches. */
 static int replay_file(struct cf_setup *setup, const char *file)
 {
-	struct kt_err err = {0}, no_capture = {.code = KT_EUSAGE, .text = "is no capture: --port is for those"};
+	struct kt_err err = {0};
 	struct cf_input input;
-	int status = KT_EXIT_USAGE;
+	int status;
 
-	snprintf(no_capture.file, sizeof no_capture.file, "%s", file);
-	if (cf_input_open(&input, file, &err) == 0 && input.kind == CF_IN_PCAP)
-		status = replay_capture(setup, &input, file);
-	else if (given.port)
-		kt_complain(PROGRAM, &no_capture);
+	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && given.port && input.kind != CF_IN_PCAP)
+		kt_fail(&err, KT_EUSAGE, "is no capture: --port is for those");
+	if (err.code)
+		status = complain(file, &err, KT_EXIT_USAGE);
+	else if (json_object_get(input.document.root, "requirements"))
+		status = replay_case(setup, file);
+	else if (input.kind == CF_IN_DOCUMENT && !json_object_get(input.document.root, "batches") &&
+		 !json_object_get(input.document.root, "records"))
+		status = replay_incident(setup, file);
 	else
-		status = is_case(file) ? replay_case(setup, file) : replay_incident(setup, file);
+		status = replay_recorded(setup, file, &input);
 	cf_input_fini(&input);
 	return status;
 }
 
 /* ---- names ---- */
 
-static int unknown_incident(const char *name, const char *dir)
+static int list_incidents(void)
 {
-	struct kt_err err = {0};
-	struct cf_files files;
+	json_t *rows = kw_incidents_list(given.data), *row;
+	struct kt_table table;
+	size_t i;
 
-	cf_files_find(&files, dir, &err);
-	fprintf(stderr, "%s: \"", PROGRAM);
-	kt_put_clean(stderr, name);
-	fprintf(stderr, "\" is no file, no folder, and no incident of the kit; those are");
-	for (size_t i = 0; i < files.n; i++) {
-		const char *base = strrchr(files.v[i], '/') + 1;
-
-		fprintf(stderr, " %.*s", (int)strcspn(base, "."), base);
+	kt_table_init(&table, "id", "name", "title", NULL);
+	json_array_foreach(rows, i, row) {
+		kt_table_add(&table, "%s", cf_text(row, "id"));
+		kt_table_add(&table, "%s", cf_text(row, "name"));
+		kt_table_add(&table, "%s", cf_text(row, "title"));
 	}
-	fputc('\n', stderr);
-	cf_files_fini(&files);
-	return KT_EXIT_USAGE;
+	kt_table_print(&table, stdout, kt_terminal_width(stdout));
+	kt_table_fini(&table);
+	json_decref(rows);
+	return KT_EXIT_OK;
 }
 
-/* A path, or the bare name of an incident of the kit. */
+/* A path, or the id or name of an incident of the kit. */
 static int replay_named(struct cf_setup *setup, const char *name)
 {
-	char dir[PATH_MAX], file[PATH_MAX];
+	struct kt_err err = {0};
+	char file[PATH_MAX];
 	struct stat st;
 
-	cf_path(dir, sizeof dir, "%s/incidents", setup->suite.data.fixtures);
-	cf_path(file, sizeof file, "%s/%s.json", dir, name);
-	if (stat(name, &st) == 0)
-		return S_ISDIR(st.st_mode) ? replay_failure(setup, name) : replay_file(setup, name);
-	if (strchr(name, '/') || stat(file, &st) != 0)
-		return unknown_incident(name, dir);
+	if (!name)
+		kt_fail(&err, KT_EUSAGE, "an input or --list is needed; see --help");
+	if (!name || cf_reading_resolve(&given.reading, &err))
+		return complain("", &err, KT_EXIT_USAGE);
+	if (cf_is_failure_folder(name))
+		return replay_failure(setup, name);
+	if (kw_is_dir(name) && kw_dir_each_segment(name, NULL, NULL, &err))
+		return complain(name, &err, KT_EXIT_USAGE);
+	if (kw_is_dir(name))
+		return replay_recorded(setup, name, NULL);
+	if (strcmp(name, "-") == 0 || stat(name, &st) == 0)
+		return replay_file(setup, name);
+	if (kw_incident_find(given.data, name, file, &err))
+		return complain("", &err, KT_EXIT_USAGE);
 	return replay_incident(setup, file);
 }
 
@@ -504,7 +562,7 @@ int cf_command_replay(int argc, char **argv)
 	if (status == 0)
 		status = cf_setup_options(&setup, &given.target, PROGRAM);
 	if (status == 0)
-		status = replay_named(&setup, argv[1]);
+		status = given.list ? list_incidents() : replay_named(&setup, argc > 1 ? argv[1] : NULL);
 	cf_setup_fini(&setup);
 	return status;
 }

@@ -12,7 +12,7 @@ static void inspect(struct cf_inspector *inspector, const struct kw_slice *file,
 	struct kt_err err = {0};
 
 	cf_tree_open(&inspector->tree, &(struct cf_place){.none = true}, "all", NULL);
-	cf_inspect_pcap(inspector, file, &filter, &err);
+	cf_inspect_pcap(inspector, cf_pcap_in_memory(file), &filter, &err);
 	cf_tree_close(&inspector->tree);
 	FUZZ_CHECK(err.code != KT_ENOMEM);
 	FUZZ_CHECK(err.code == 0 || err.text[0]);

@@ -13,6 +13,7 @@ enum { HEAD = 3, JSON = 128, AS_ITS_BATCH = 64, NAME = 63 };
 static const char *const names[] = {
 	"00000000000000000000.index",	 "00000000000000000000.timeindex", "00000000000000000000.txnindex",
 	"00000000000000000000.snapshot", "leader-epoch-checkpoint",	   "partition.metadata",
+	"log-start-offset-checkpoint",	 "meta.properties",		   "quorum-state",
 };
 
 enum { NAMES = sizeof names / sizeof *names };
@@ -65,8 +66,10 @@ static void show(const struct kw_slice *bytes, const struct kw_slice *file, cons
 {
 	struct cf_beside beside = {.name = name, .bytes = *file, .first_offset = first, .entries = true};
 	struct cf_segment segment;
+	struct cf_recovery recovery = {.first_offset = first};
 
-	cf_inspect_recovery(inspector, bytes, first);
+	cf_recovery_add(&recovery, bytes);
+	cf_inspect_recovery(inspector, &recovery, bytes->n);
 	FUZZ_CHECK(cf_segment_read(&segment, bytes, first, NULL) == 0 && segment.end <= bytes->n);
 	cf_inspect_alone(inspector, name, file, first);
 	for (enum kw_index index = 0; index < KW_INDEX_KINDS; index++)

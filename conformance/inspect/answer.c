@@ -159,8 +159,14 @@ int cf_inspect_answer(struct cf_inspector *inspector, const struct kw_slice *bat
 	};
 	bool rebase = inspector->role == KW_STORED && magic == 2 && kw_rd64(batches->p) != 0;
 	uint8_t *copy = rebase ? malloc(batches->n) : NULL;
+	struct cf_asked older;
 
 	*why = '\0';
+	if (asked->any_release && answer.version < asked->release->minVersion) {
+		older = *asked;
+		older.release = &kw_releases[0];
+		answer.asked = asked = &older;
+	}
 	if (answer.version < asked->release->minVersion || answer.version > asked->release->maxVersion) {
 		free(copy);
 		return show_closed(&answer, why, size);
@@ -187,4 +193,16 @@ int cf_inspect_answer(struct cf_inspector *inspector, const struct kw_slice *bat
 	kw_arena_fini(&answer.arena);
 	free(copy);
 	return answer.v.errorCode;
+}
+
+void cf_make_producible(uint8_t *batch, size_t size)
+{
+	uint32_t damage = kw_rd32(batch + KW_B_CRC) ^ kw_batch_crc(batch, size);
+	int attributes = kw_rd16(batch + KW_B_ATTRIBUTES);
+
+	kw_wr64(batch + KW_B_BASE_OFFSET, 0);
+	kw_wr16(batch + KW_B_ATTRIBUTES,
+		(uint16_t)(attributes & ~(KW_A_TRANSACTIONAL | KW_A_LOG_APPEND_TIME | KW_A_DELETE_HORIZON)));
+	memset(batch + KW_B_PRODUCER_ID, UINT8_MAX, KW_B_COUNT - KW_B_PRODUCER_ID);
+	kw_wr32(batch + KW_B_CRC, kw_batch_crc(batch, size) ^ damage);
 }

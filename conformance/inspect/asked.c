@@ -1,11 +1,8 @@
 /* Which leader's answers are shown: release, topic configuration, clock. */
-#include <ctype.h>
-#include <libgen.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <time.h>
 
 #include "conformance/inspect/inspect.h"
+#include "lib/wire/input/log_dir.h"
 
 static int set_config(struct cf_asked *asked, const char *setting, struct kt_err *err)
 {
@@ -39,7 +36,7 @@ int cf_asked_init(struct cf_asked *asked, const char *release, const struct kt_l
 		  struct kt_err *err)
 {
 	*asked = (struct cf_asked){.now = now >= 0 ? now : (int64_t)time(NULL) * 1000,
-				   .detailed = release || configs->n};
+				   .any_release = !release, .detailed = release || configs->n};
 	if (find_release(asked, release, err))
 		return err->code;
 	asked->conf = kw_release_conf(asked->release);
@@ -52,18 +49,8 @@ int cf_asked_init(struct cf_asked *asked, const char *release, const struct kt_l
 
 void cf_asked_of_file(struct cf_asked *asked, const char *file)
 {
-	char copy[PATH_MAX], *folder, *dash, *end;
-
-	snprintf(copy, sizeof copy, "%s", file);
-	folder = basename(dirname(copy));
-	dash = strrchr(folder, '-');
+	if (kw_log_partition_of(file, asked->topic, &asked->partition))
+		return;
 	snprintf(asked->topic, sizeof asked->topic, "topic");
 	asked->partition = 0;
-	if (!dash || dash == folder || !isdigit((unsigned char)dash[1]))
-		return;
-	asked->partition = (int32_t)strtol(dash + 1, &end, 10);
-	if (*end)
-		asked->partition = 0;
-	else
-		snprintf(asked->topic, sizeof asked->topic, "%.*s", (int)(dash - folder), folder);
 }

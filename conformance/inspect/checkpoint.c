@@ -1,8 +1,10 @@
-/* Text files of a partition's folder: where leader epochs begin, and which topic it is. */
+/* The text files of a log directory. */
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "conformance/inspect/indexes.h"
+#include "lib/text/json.h"
+#include "lib/text/props.h"
 #include "lib/wire/message.h"
 
 enum { FAULTS_MAX = 8 };
@@ -50,7 +52,7 @@ static bool read_numbers(const struct kw_slice *bytes, size_t at, size_t size, i
 			return false;
 		*second = strtoll(end + 1, &end, 10);
 	}
-	return *end == '\0';
+	return end[*end == '\r'] == '\0';
 }
 
 /* Version, number of entries, entries. Returns the place of what is wrong, SIZE_MAX = nothing. */
@@ -117,7 +119,7 @@ void cf_inspect_epochs(struct cf_inspector *inspector, const struct cf_beside *b
 {
 	struct epochs epochs = {.inspector = inspector, .beside = beside};
 	struct cf_place place = {0, beside->bytes.n, false, beside->bytes.n == 0}, nowhere = {.none = true};
-	size_t wrong = read_epochs(&epochs);
+	size_t wrong = beside->bytes.n ? read_epochs(&epochs) : SIZE_MAX;   /* Kafka creates it empty */
 	char name[40], text[80];
 
 	snprintf(text, sizeof text, "leader epochs: %zu", epochs.n);
@@ -140,6 +142,12 @@ void cf_inspect_epochs(struct cf_inspector *inspector, const struct cf_beside *b
 
 /* ---- partition.metadata ---- */
 
+/* A broker on Windows ends its lines with CRLF. */
+static size_t without_return(const struct kw_slice *bytes, size_t at, size_t size)
+{
+	return size - (size > 0 && bytes->p[at + size - 1] == '\r');
+}
+
 void cf_inspect_partition(struct cf_inspector *inspector, const struct cf_beside *beside)
 {
 	static const char version[] = "version: 0", topic_id[] = "topic_id: ";
@@ -150,12 +158,13 @@ void cf_inspect_partition(struct cf_inspector *inspector, const struct cf_beside
 	char text[23];
 
 	cf_tree_open(&inspector->tree, &place, beside->name, "topic of the partition");
-	if (!next_line(bytes, &at, &size) || size != sizeof version - 1 || memcmp(bytes->p, version, size) != 0) {
+	if (!next_line(bytes, &at, &size) || without_return(bytes, 0, size) != sizeof version - 1 ||
+	    memcmp(bytes->p, version, sizeof version - 1) != 0) {
 		cf_beside_fault(inspector, beside, 0, size, "the first line is not \"version: 0\"");
 	} else {
 		at += size + 1;
 		if (!next_line(bytes, &at, &size) || size < n || memcmp(bytes->p + at, topic_id, n) != 0 ||
-		    kw_uuid_parse((const char *)bytes->p + at + n, size - n, &id)) {
+		    kw_uuid_parse((const char *)bytes->p + at + n, without_return(bytes, at, size) - n, &id)) {
 			cf_beside_fault(inspector, beside, at < bytes->n ? at : bytes->n, at < bytes->n ? size : 0,
 			      "the second line is not \"topic_id: \" and an id");
 		} else {
@@ -165,4 +174,61 @@ void cf_inspect_partition(struct cf_inspector *inspector, const struct cf_beside
 		}
 	}
 	cf_tree_close(&inspector->tree);
+}
+
+/* ---- files of the broker ---- */
+
+/* "TOPIC PARTITION OFFSET" */
+static bool show_offset(struct cf_inspector *inspector, const struct cf_beside *beside, size_t at, size_t size)
+{
+	const uint8_t *line = beside->bytes.p + at, *space = memchr(line, ' ', size);
+	size_t n = space ? (size_t)(space - line) : 0;
+	int64_t partition, offset;
+	char name[300];
+
+	if (n == 0 || !read_numbers(&beside->bytes, at + n + 1, size - n - 1, &partition, &offset))
+		return false;
+	snprintf(name, sizeof name, "%.*s-%" PRId64, (int)n, (const char *)line, partition);
+	if (beside->entries)
+		cf_tree_leaf(&inspector->tree, &(struct cf_place){.at = at, .size = size}, name, json_integer(offset),
+			     NULL, false);
+	return true;
+}
+
+void cf_inspect_offsets(struct cf_inspector *inspector, const struct cf_beside *beside)
+{
+	const struct kw_slice *bytes = &beside->bytes;
+	int64_t version = 0, count = 0, line = 0;
+	size_t at = 0, size = 0;
+
+	for (; next_line(bytes, &at, &size); at += size + 1, line++)
+		if (line < 2 ? !read_numbers(bytes, at, size, line ? &count : &version, NULL) || version != 0
+			     : !show_offset(inspector, beside, at, size))
+			break;
+	if (at < bytes->n || (bytes->n > 0 && line - 2 != count))
+		cf_beside_fault(inspector, beside, at < bytes->n ? at : bytes->n, at < bytes->n ? size : 0,
+				"expected a 0, the number of entries, and lines of topic, partition and offset");
+}
+
+void cf_inspect_properties(struct cf_inspector *inspector, const struct cf_beside *beside)
+{
+	struct kt_err err = {0};
+	struct kt_props props;
+
+	if (kt_props_parse(&props, beside->name, (const char *)beside->bytes.p, beside->bytes.n, &err))
+		cf_beside_fault(inspector, beside, 0, 0, err.text);
+	for (size_t i = 0; !err.code && beside->entries && i < props.n; i++)
+		cf_tree_note(&inspector->tree, props.v[i].name, "%s", props.v[i].value);
+	kt_props_fini(&props);
+}
+
+void cf_inspect_state(struct cf_inspector *inspector, const struct cf_beside *beside)
+{
+	json_error_t why;
+	json_t *state = json_loadb((const char *)beside->bytes.p, beside->bytes.n, 0, &why);
+
+	if (state)
+		cf_tree_leaf(&inspector->tree, &(struct cf_place){.none = true}, "state", state, NULL, false);
+	else if (beside->bytes.n > 0)
+		cf_beside_fault(inspector, beside, 0, 0, why.text);
 }

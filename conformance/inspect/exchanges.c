@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "conformance/pcap/answer.h"
+#include "kw_messages.h"
 #include "lib/text/secret.h"
 
 enum { ERRORS_SHOWN = 3, SECOND = 1000000, SIZE_FIELD = 4 };
@@ -14,7 +15,6 @@ static const struct cf_place nowhere = {.none = true};
 struct show {
 	struct cf_inspector *inspector;
 	const struct cf_pcap_filter *filter;
-	FILE *null;                      /* for trees that are only counted; NULL unless brief */
 	int64_t begin_us;                /* of the first connection that is told */
 	bool has_begin;
 	uint64_t shown;
@@ -128,6 +128,24 @@ static void show_raw(struct cf_inspector *inspector, const struct cf_frame *fram
 		      false);
 }
 
+/* The fields before the first byte that the capture lacks. */
+static void show_partial(struct cf_inspector *inspector, const struct cf_exchange *exchange,
+			 const struct cf_frame *frame)
+{
+	struct kw_reading as = {frame == exchange->request ? KW_OBJECT_REQUEST : KW_OBJECT_RESPONSE, KW_START_SIZE,
+				kw_response(exchange->api), exchange->response_version};
+	struct kw_object object;
+
+	if (exchange->token && frame->bytes.n >= SIZE_FIELD)
+		show_token(inspector, frame);
+	else if (as.msg && frame->bytes.n > SIZE_FIELD && kw_identify(frame->bytes, &as, &object, NULL) == 0 &&
+		 object.fit == KW_FIT_TRUNCATED)
+		cf_inspect_object(inspector, &object);
+	else
+		show_raw(inspector, frame);
+	inspector->note[0] = '\0';
+}
+
 static void show_frame(struct show *show, const struct cf_exchange *exchange, const struct cf_frame *frame)
 {
 	bool request = frame == exchange->request;
@@ -147,7 +165,7 @@ static void show_frame(struct show *show, const struct cf_exchange *exchange, co
 			     false);
 	}
 	if (!is_whole(frame))
-		show_raw(inspector, frame);
+		show_partial(inspector, exchange, frame);
 	else if (exchange->token)
 		show_token(inspector, frame);
 	else if (request)
@@ -184,10 +202,21 @@ static void show_fault(struct show *show, const struct cf_exchange *exchange)
 	cf_tree_fault(&inspector->tree, &nowhere, NULL, exchange->fault, 0);
 }
 
+/* Whether the recorded broker took a request that Kafka 4.4 with default settings might reject. */
+static bool was_accepted(const struct cf_exchange *exchange)
+{
+	char errors[200] = "";
+
+	if (exchange->api == KW_API_Produce && exchange->response && is_whole(exchange->response))
+		errors_text(exchange, errors, sizeof errors);
+	return exchange->response && !*errors;
+}
+
 static void show_frames(struct show *show, const struct cf_exchange *exchange)
 {
 	const struct cf_frame *frames[2] = {exchange->request, exchange->response};
 
+	show->inspector->was_accepted = was_accepted(exchange);
 	for (int i = 0; i < 2; i++) {
 		size_t faults = show->inspector->faults;
 
@@ -223,7 +252,8 @@ static bool is_wrong(struct show *show, const struct cf_exchange *exchange)
 {
 	struct cf_inspector *inspector = show->inspector, counting = *inspector;
 
-	counting.tree = (struct cf_tree){.out = show->null};
+	counting.tree = (struct cf_tree){0};
+	counting.visitor = (struct cf_visitor){0};
 	counting.faults = 0;
 	show->inspector = &counting;
 	show_frames(show, exchange);
@@ -231,6 +261,7 @@ static bool is_wrong(struct show *show, const struct cf_exchange *exchange)
 	if (counting.faults == 0 && !exchange->fault) {
 		inspector->batches = counting.batches;
 		inspector->nrecords = counting.nrecords;
+		inspector->incomplete = counting.incomplete;
 		return false;
 	}
 	return true;
@@ -258,6 +289,8 @@ static void on_exchange(void *arg, const struct cf_exchange *exchange)
 	if ((exchange->request && !is_whole(exchange->request)) ||
 	    (exchange->response && !is_whole(exchange->response)))
 		inspector->incomplete = true;
+	if (inspector->quiet && inspector->tree.out && !is_wrong(show, exchange))
+		return;
 	snprintf(name, sizeof name, "exchange %" PRIu64, exchange->number);
 	line_text(show, exchange, text, sizeof text);
 	cf_tree_open(&inspector->tree, &nowhere, name, text);
@@ -349,7 +382,8 @@ static void show_connections(struct show *show)
 			show->inspector->incomplete = true;
 		snprintf(name, sizeof name, "connection %" PRIu64, talked->conn.number);
 		connection_text(talked, text, sizeof text);
-		cf_tree_leaf(tree, &nowhere, name, json_string(text), text, false);
+		if (!show->inspector->quiet)
+			cf_tree_leaf(tree, &nowhere, name, json_string(text), text, false);
 	}
 }
 
@@ -400,18 +434,21 @@ static int judge_choice(const struct show *show, const struct cf_pcap_totals *to
 	return 0;
 }
 
-int cf_inspect_pcap(struct cf_inspector *inspector, const struct kw_slice *file, const struct cf_pcap_filter *filter,
+static void on_progress(void *arg, size_t done, size_t all)
+{
+	const struct cf_inspector *inspector = ((struct show *)arg)->inspector;
+
+	if (inspector->progress)
+		inspector->progress(inspector->progress_arg, done, all);
+}
+
+int cf_inspect_pcap(struct cf_inspector *inspector, struct cf_pcap_file file, const struct cf_pcap_filter *filter,
 		    struct kt_err *err)
 {
 	struct show show = {.inspector = inspector, .filter = filter};
-	struct cf_pcap_ops ops = {on_exchange, on_ended, inspector->progress, &show, filter->port};
+	struct cf_pcap_ops ops = {on_exchange, on_ended, on_progress, &show, filter->port};
 	struct cf_pcap_totals totals;
 
-	if (filter->brief) {
-		show.null = fopen("/dev/null", "w");
-		if (!show.null)
-			return kt_fail(err, KT_EFILE, "/dev/null cannot be opened");
-	}
 	cf_pcap_read(file, &ops, &totals, err);
 	show_connections(&show);
 	show_totals(&show, &totals);
@@ -419,8 +456,6 @@ int cf_inspect_pcap(struct cf_inspector *inspector, const struct kw_slice *file,
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (err->code == 0)
 		judge_choice(&show, &totals, err);
-	if (show.null)
-		fclose(show.null);
 	free(show.talked);
 	return err->code;
 }

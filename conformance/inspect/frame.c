@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "conformance/inspect/inspect.h"
+#include "kw_messages.h"
 #include "lib/text/secret.h"
 #include "lib/wire/map.h"
 #include "lib/wire/varint.h"
@@ -10,30 +11,17 @@ enum { SIZE_FIELD = 4, PRODUCE = 0, API_VERSIONS = 18 };
 
 struct frame {
 	struct cf_inspector *inspector;
+	const struct kw_object *object;
 	const struct kw_slice *bytes;    /* as given */
 	struct kw_map map;               /* counts in bytes */
 	size_t wrong_at;                 /* byte that broke the reading, SIZE_MAX = none */
 	int api, version;
+	struct kw_slice topic;           /* name or id; the last one so far */
+	uint32_t partition;
 	bool request;
+	bool other_protocol;             /* its group is no consumer group */
 	bool has_secret;                 /* so its faults are shown without the bytes around them */
 };
-
-/* A request whose header stands at `skip`, and which takes all bytes behind it? Zeros are the header of a Produce
- * request as well as the offset of a batch, or nothing. */
-static bool is_request_at(const struct kw_slice *bytes, size_t skip)
-{
-	struct kw_arena arena;
-	struct kw_map map = {.arena = &arena, .base = bytes->p};
-	size_t used = 0;
-	bool ok;
-
-	if (bytes->n < skip + 8)
-		return false;
-	kw_arena_init(&arena, KW_INFLATE_MAX);
-	ok = kw_map_request(&map, bytes->p + skip, bytes->n - skip, &used, NULL) == 0 && used == bytes->n - skip;
-	kw_arena_fini(&arena);
-	return ok;
-}
 
 /* API and version of a header that stands at `skip` are those of a request that there is. */
 static bool is_known_at(const struct kw_slice *bytes, size_t skip)
@@ -42,18 +30,6 @@ static bool is_known_at(const struct kw_slice *bytes, size_t skip)
 	int version = msg ? (int16_t)kw_rd16(bytes->p + skip + 2) : -1;
 
 	return msg && version >= msg->versions.min && version <= msg->versions.max;
-}
-
-/* With the right size in front, an API that there is will do. */
-static bool is_framed_request(const struct kw_slice *bytes)
-{
-	return bytes->n >= SIZE_FIELD + 8 && kw_rd32(bytes->p) == bytes->n - SIZE_FIELD &&
-	       kw_request((int16_t)kw_rd16(bytes->p + SIZE_FIELD));
-}
-
-bool cf_is_request(const struct kw_slice *bytes)
-{
-	return is_framed_request(bytes) || is_request_at(bytes, 0) || is_request_at(bytes, SIZE_FIELD);
 }
 
 /* ---- values ---- */
@@ -129,6 +105,50 @@ static const struct kw_slice *shown_bytes(const struct frame *frame)
 	return frame->has_secret ? NULL : frame->bytes;
 }
 
+/* The request or response in an Envelope. Its places count from its own start. */
+static bool show_forwarded(struct frame *frame, const char *name, struct kw_slice content)
+{
+	struct cf_inspector *inspector = frame->inspector;
+	struct kw_reading as = {.kind = KW_OBJECT_REQUEST, .start = KW_START_HEADER};
+	struct kw_object inner;
+
+	if (frame->api != KW_API_Envelope || strcmp(name, frame->request ? "requestData" : "responseData") != 0)
+		return false;
+	if (!frame->request)
+		as = inspector->forwarded;
+	inspector->forwarded.kind = KW_OBJECT_ANY;
+	if (!as.kind || kw_identify(content, &as, &inner, NULL) || !inner.fit || !inner.as.msg ||
+	    inner.as.msg->key == KW_API_Envelope || content.n == 0)
+		return false;
+	frame->has_secret |= !inspector->shows_secrets;
+	cf_tree_open(&inspector->tree, &(struct cf_place){.at = (size_t)(content.p - frame->bytes->p),
+							  .size = content.n}, name, NULL);
+	cf_inspect_object(inspector, &inner);
+	cf_tree_close(&inspector->tree);
+	if (frame->request)
+		inspector->forwarded = (struct kw_reading){KW_OBJECT_RESPONSE, KW_START_HEADER,
+							   kw_response(inner.as.msg->key), inner.as.version};
+	return true;
+}
+
+static void show_bytes(struct frame *frame, const struct kw_span *span, const char *name, bool wrong)
+{
+	struct kw_slice content = kw_object_field(frame->object, &frame->map, span);
+	struct cf_place place = {span->start, span->len_end + content.n - span->start, false, false};
+	const uint8_t *p = frame->bytes->p + span->start;
+	bool null = content.n == 0 && place.size > 0 && (span->coding == KW_COMPACT ? *p == 0 : *p >= 0x80);
+	struct cf_tree *tree = &frame->inspector->tree;
+	struct cf_nested nested = {0};
+
+	if (show_forwarded(frame, name, content))
+		return;
+	cf_tree_bytes(tree, &place, name, (struct kw_bytes){content.p, null ? -1 : (int32_t)content.n}, wrong);
+	if (span->type == KW_BYTES && !frame->other_protocol && tree->out)
+		nested = cf_nested_field(name, content);
+	if (nested.json)
+		cf_tree_leaf(tree, &(struct cf_place){.none = true}, nested.name, nested.json, NULL, false);
+}
+
 /* A field that has no fields of its own. */
 static void show_value(struct frame *frame, const struct kw_span *span, const char *name, bool wrong)
 {
@@ -141,20 +161,16 @@ static void show_value(struct frame *frame, const struct kw_span *span, const ch
 
 	if (is_secret(frame, span, name)) {
 		frame->has_secret = true;
-		if (span->end > span->len_end) {
+		if (kw_object_field(frame->object, &frame->map, span).n > 0) {
 			cf_tree_leaf(tree, &place, name, json_string(KT_HIDDEN), NULL, wrong);
 			return;
 		}
 	}
-	if (span->type == KW_STRING || span->type == KW_BYTES) {
-		bool null = span->end == span->len_end && place.size > 0 &&
-			    (span->coding == KW_COMPACT ? *p == 0 : *p >= 0x80);
-
-		cf_tree_bytes(tree, &place, name, (struct kw_bytes){frame->bytes->p + span->len_end,
-							    null ? -1 : (int32_t)(span->end - span->len_end)}, wrong);
+	if (span->type >= KW_STRING && place.size > 0) {
+		show_bytes(frame, span, name, wrong);
 		return;
 	}
-	if (place.size < width_of(span)) {
+	if (place.size == 0 || place.size < width_of(span)) {
 		cf_tree_leaf(tree, &place, name, NULL, "cut off", wrong);
 		return;
 	}
@@ -208,26 +224,50 @@ static bool has_fields(const struct kw_span *span)
 	return span->array || span->type == KW_STRUCT;
 }
 
+/* Remembers the fields that decide how later ones are read. */
+static void note_context(struct frame *frame, const struct kw_span *span, const char *name)
+{
+	struct kw_slice content = kw_object_field(frame->object, &frame->map, span);
+
+	if (!strcmp(name, "topic") || !strcmp(name, "name") || !strcmp(name, "topicId"))
+		frame->topic = content;
+	else if ((!strcmp(name, "partitionIndex") || !strcmp(name, "index")) && content.n == sizeof(int32_t))
+		frame->partition = kw_rd32(content.p);
+	else if (!strcmp(name, "protocolType") && content.n > 0)
+		frame->other_protocol = !kw_str_is((struct kw_str){(char *)content.p, (int32_t)content.n}, "consumer");
+}
+
+static enum cf_record_format format_of(struct kw_slice topic)
+{
+	static const struct kw_uuid metadata_id = {.b[15] = 1};
+
+	if (topic.n == sizeof metadata_id && memcmp(topic.p, &metadata_id, topic.n) == 0)
+		return CF_RECORDS_METADATA;
+	return cf_record_format_of((struct kw_str){(const char *)topic.p, (int32_t)topic.n});
+}
+
 static void show_records_field(struct frame *frame, const struct kw_span *span, const char *name)
 {
 	struct cf_inspector *inspector = frame->inspector;
-	size_t n = span->end - span->len_end, batches = inspector->batches;
-	struct cf_place place = {span->start, span->end - span->start, false, false};
+	size_t n = kw_object_field(frame->object, &frame->map, span).n;
+	struct cf_place place = {span->start, span->len_end + n - span->start, false, false};
+	enum cf_record_format format = inspector->format;
 	enum kw_role role = inspector->role;
-	bool cut = inspector->cut_is_fine;
+	bool cut = inspector->cut_is_fine, excerpt = inspector->excerpt;
 	char text[60];
 
 	snprintf(text, sizeof text, "%zu bytes", n);
 	cf_tree_open(&inspector->tree, &place, name, text);
 	inspector->role = frame->request ? KW_PRODUCED : KW_STORED;
 	inspector->cut_is_fine = !frame->request;
+	inspector->excerpt = span->end == span->len_end;
+	inspector->format = format ? format : format_of(frame->topic);
+	inspector->partition = kw_crc32c(frame->partition, frame->topic.p, frame->topic.n);
 	inspector->in_produce = frame->request && frame->api == PRODUCE;
 	inspector->version = frame->version;
 	cf_inspect_set(inspector, frame->bytes, span->len_end, n, -1);
-	if (frame->request && inspector->batches == batches && n == 0)
-		cf_inspect_fault(inspector, &place, frame->bytes, span->path,
-				 kw_rule_words(KW_R_NOTHING, true, NULL, text, sizeof text),
-				 kw_rule_code(KW_R_NOTHING));
+	inspector->format = format;
+	inspector->excerpt = excerpt;
 	inspector->role = role;
 	inspector->cut_is_fine = cut;
 	inspector->in_produce = false;
@@ -247,7 +287,10 @@ static void show_span(struct frame *frame, const struct kw_span *span, int *open
 		return;
 	for (; *open > depth; (*open)--)
 		cf_tree_close(&frame->inspector->tree);
-	if (span->type == KW_RECORDS && span->end > span->len_end) {
+	note_context(frame, span, name);
+	/* A piece of a snapshot begins and ends anywhere. */
+	if (span->type == KW_RECORDS && frame->api != KW_API_FetchSnapshot &&
+	    kw_object_field(frame->object, &frame->map, span).n > 0) {
 		show_records_field(frame, span, name);
 	} else if (has_fields(span)) {
 		if (span->array)
@@ -301,7 +344,7 @@ static void show_size(struct frame *frame)
 {
 	struct cf_place place = {0, SIZE_FIELD, false, false};
 	int32_t size = (int32_t)kw_rd32(frame->bytes->p);
-	bool wrong = size < 0 || (size_t)size != frame->bytes->n - SIZE_FIELD;
+	bool wrong = frame->object->fit != KW_FIT_TRUNCATED && (size_t)size != frame->bytes->n - SIZE_FIELD;
 	char text[100];
 
 	cf_tree_leaf(&frame->inspector->tree, &place, "size", json_integer(size), NULL, wrong);
@@ -311,9 +354,9 @@ static void show_size(struct frame *frame)
 	cf_inspect_fault(frame->inspector, &place, frame->bytes, "size", text, 0);
 }
 
-static void show_rest(struct frame *frame, size_t used, size_t skip)
+static void show_rest(struct frame *frame, size_t end)
 {
-	struct cf_place place = {skip + used, frame->bytes->n - skip - used, false, false};
+	struct cf_place place = {end, frame->bytes->n - end, false, false};
 	char text[60];
 
 	if (place.size == 0)
@@ -330,7 +373,7 @@ static void show_rest(struct frame *frame, size_t used, size_t skip)
 static struct cf_place error_place(const struct frame *frame, const struct kt_err *err, size_t skip)
 {
 	const struct kw_span *last = frame->map.n ? &frame->map.v[frame->map.n - 1] : NULL;
-	size_t at = skip + err->offset;
+	size_t at = err->offset;
 
 	if (err->code == KT_EVERSION)
 		return (struct cf_place){skip + 2, 2, false, false};
@@ -344,61 +387,87 @@ static void show_error(struct frame *frame, const struct kt_err *err, size_t ski
 	struct cf_place place = error_place(frame, err, skip), nowhere = {.none = true};
 	bool answered = err->code == KT_EVERSION && frame->api == API_VERSIONS;
 
-	cf_inspect_fault(frame->inspector, &place, shown_bytes(frame), err->path, err->text, 0);
+	if (answered && frame->version > 0) {
+		cf_tree_note(&frame->inspector->tree, "version", "newer than Kafka 4.4's, which a client may try");
+	} else if (err->code == KT_ENOMEM || (err->code == KT_EVERSION && frame->inspector->was_accepted)) {
+		cf_tree_note(&frame->inspector->tree, "not decoded", "%s", err->text);
+		frame->inspector->incomplete = true;
+		return;
+	} else {
+		cf_inspect_fault(frame->inspector, &place, shown_bytes(frame), err->path, err->text, 0);
+	}
 	if (frame->request)
 		cf_tree_leaf(&frame->inspector->tree, &nowhere, "Kafka 4.4 answers", json_null(),
 			     answered ? "in version 0: UNSUPPORTED_VERSION (35)" : "nothing: it closes the connection",
 			     false);
 }
 
-/* A frame begins with its size; what stands alone begins with the header. */
-static bool has_size(const struct frame *frame)
+static void show_cut(struct frame *frame, const struct kt_err *err)
 {
-	const struct kw_slice *bytes = frame->bytes;
+	struct cf_inspector *inspector = frame->inspector;
 
-	if (bytes->n < SIZE_FIELD)
-		return false;
-	if (kw_rd32(bytes->p) == bytes->n - SIZE_FIELD)
-		return true;
-	return frame->request && !is_known_at(bytes, 0);
+	snprintf(inspector->note, sizeof inspector->note, "the frame ends after %zu bytes, in %.120s: %.100s",
+		 frame->bytes->n, *err->path ? err->path : "tagged fields", err->text);
+	cf_tree_note(&inspector->tree, "cut short", "%s", inspector->note);
+	inspector->incomplete = true;
 }
 
-void cf_inspect_frame(struct cf_inspector *inspector, const struct kw_slice *bytes, int api, int version)
+static void show_fields(struct frame *frame)
 {
-	struct frame frame = {.inspector = inspector, .bytes = bytes, .wrong_at = SIZE_MAX, .api = api,
-			      .request = api < 0};
-	size_t skip = has_size(&frame) ? SIZE_FIELD : 0, used = 0, head;
-	struct kw_arena arena;
-	struct kt_err err = {0};
-	char text[80];
-	int code;
+	const struct kw_object *object = frame->object;
+	size_t head = header_spans(&frame->map);
 
-	kw_arena_init(&arena, KW_INFLATE_MAX);
-	frame.map = (struct kw_map){.arena = &arena, .base = bytes->p};
-	if (frame.request)
-		code = kw_map_request(&frame.map, bytes->p + skip, bytes->n - skip, &used, &err);
-	else
-		code = kw_map_response(&frame.map, api, version, bytes->p + skip, bytes->n - skip, &used, &err);
-	if (frame.request && bytes->n >= skip + 4) {
-		frame.api = (int16_t)kw_rd16(bytes->p + skip);
-		version = (int16_t)kw_rd16(bytes->p + skip + 2);
-	}
-	frame.version = version;
-	if (code)
-		frame.wrong_at = skip + err.offset;
-	snprintf(text, sizeof text, "%s %d %s", kw_api_name(frame.api) ? kw_api_name(frame.api) : "unknown", version,
-		 frame.request ? "request" : "response");
-	cf_tree_open(&inspector->tree, &(struct cf_place){0, bytes->n, false, false}, "frame", text);
+	if (object->guessed)
+		cf_tree_note(&frame->inspector->tree, "assumed", "by content; versions %d to %d fit, and --%s decides",
+			     object->min_version, object->as.version, frame->request ? "request-body" : "response");
+	if (object->as.start != KW_START_BODY)
+		show_part(frame, "header", 0, head);
+	if (frame->map.n > head)
+		show_part(frame, "body", head, frame->map.n);
+}
+
+void cf_inspect_object(struct cf_inspector *inspector, const struct kw_object *object)
+{
+	const struct kw_reading *as = &object->as;
+	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
+	struct frame frame = {.inspector = inspector, .object = object, .bytes = &object->bytes, .map.arena = &arena,
+			      .api = as->msg ? as->msg->key : -1, .version = as->version,
+			      .request = as->kind == KW_OBJECT_REQUEST};
+	size_t skip = as->start == KW_START_SIZE && object->bytes.n >= SIZE_FIELD ? SIZE_FIELD : 0, end;
+	size_t faults = inspector->faults;
+	struct kt_err err = {0};
+	int code = kw_object_map(object, &frame.map, &end, &err);
+	bool malformed;
+	char text[100];
+
+	frame.wrong_at = code && code != KT_EVERSION && object->fit != KW_FIT_TRUNCATED ? err.offset : SIZE_MAX;
+	cf_tree_open(&inspector->tree, &(struct cf_place){.size = object->bytes.n}, "frame",
+		     kw_object_describe(object, text, sizeof text));
 	if (skip)
 		show_size(&frame);
-	head = header_spans(&frame.map);
-	show_part(&frame, "header", 0, head);
-	if (frame.map.n > head)
-		show_part(&frame, "body", head, frame.map.n);
-	if (code)
+	malformed = inspector->faults > faults;
+	show_fields(&frame);
+	faults = inspector->faults;
+	if (object->fit == KW_FIT_TRUNCATED)
+		show_cut(&frame, &err);
+	else if (code)
 		show_error(&frame, &err, skip);
 	else
-		show_rest(&frame, used, skip);
+		show_rest(&frame, end);
 	cf_tree_close(&inspector->tree);
 	kw_arena_fini(&arena);
+	if (inspector->visitor.frame)
+		inspector->visitor.frame(inspector->visitor.arg, object, malformed || inspector->faults > faults);
+}
+
+/* A frame begins with its size; what stands alone begins with the header. */
+void cf_inspect_frame(struct cf_inspector *inspector, const struct kw_slice *bytes, int api, int version)
+{
+	bool sized = bytes->n >= SIZE_FIELD &&
+		     (kw_rd32(bytes->p) == bytes->n - SIZE_FIELD || (api < 0 && !is_known_at(bytes, 0)));
+	struct kw_reading as = {api < 0 ? KW_OBJECT_REQUEST : KW_OBJECT_RESPONSE,
+				sized ? KW_START_SIZE : KW_START_HEADER, kw_response(api), version};
+	struct kw_object object = kw_object_of(*bytes, as);
+
+	cf_inspect_object(inspector, &object);
 }

@@ -15,13 +15,12 @@ struct cf_beside {
 	bool entries;                    /* show each entry, not only how many there are */
 };
 
-/* Has the file that suffix, and something in front of it? */
-bool cf_has_suffix(const char *file, const char *suffix);
-/* Suffixes of the files that are named as their segment is; NULL behind the last. */
-const char *cf_beside_suffix(size_t i);
 /* A fault of the file's bytes [at, at + size). */
-void cf_beside_fault(struct cf_inspector *inspector, const struct cf_beside *beside, size_t at, size_t size,
-		     const char *text);
+static inline void cf_beside_fault(struct cf_inspector *inspector, const struct cf_beside *beside, size_t at,
+				   size_t size, const char *text)
+{
+	cf_inspect_fault(inspector, &(struct cf_place){.at = at, .size = size}, &beside->bytes, beside->name, text, 0);
+}
 
 void cf_inspect_index(struct cf_inspector *inspector, enum kw_index index, const struct cf_beside *beside,
 		      const struct cf_segment *segment);
@@ -33,10 +32,34 @@ void cf_inspect_epochs(struct cf_inspector *inspector, const struct cf_beside *b
 
 /* partition.metadata: version and topic id. */
 void cf_inspect_partition(struct cf_inspector *inspector, const struct cf_beside *beside);
+/* The offset checkpoints of a log directory; meta.properties; JSON files such as quorum-state. */
+void cf_inspect_offsets(struct cf_inspector *inspector, const struct cf_beside *beside);
+void cf_inspect_properties(struct cf_inspector *inspector, const struct cf_beside *beside);
+void cf_inspect_state(struct cf_inspector *inspector, const struct cf_beside *beside);
 
-/* The files beside the segment `file`, whose bytes are given; those that are there. */
-int cf_inspect_beside(struct cf_inspector *inspector, const char *file, const struct kw_slice *bytes,
-		      int64_t first_offset, struct kt_err *err);
+enum { CF_COMPANIONS = 5 };
+
+struct cf_index_keys {
+	int64_t *v;                      /* sorted */
+	size_t n, cap;
+};
+
+/* The files that are checked against a segment. They are loaded first, so that only the batches that they refer to
+ * need to be remembered. */
+struct cf_companions {
+	struct cf_beside files[CF_COMPANIONS];
+	char names[CF_COMPANIONS][256];
+	size_t n;
+	struct cf_index_keys offsets, positions;
+	struct cf_segment segment;       /* the caller adds the batches */
+};
+
+/* cf_companions_fini() must follow whatever the outcome. */
+int cf_companions_load(struct cf_companions *companions, const char *file, struct kt_err *err);
+void cf_inspect_companions(struct cf_inspector *inspector, const struct cf_companions *companions);
+void cf_companions_fini(struct cf_companions *companions);
+/* Whether this index or snapshot has a segment, with which it is inspected. */
+bool cf_is_companion(const char *file);
 /* One such file alone. */
 void cf_inspect_alone(struct cf_inspector *inspector, const char *file, const struct kw_slice *bytes,
 		      int64_t first_offset);

@@ -1,170 +1,114 @@
 #include "conformance/inspect/input.h"
 
-#include <ctype.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
 #include "conformance/base/data.h"
-#include "conformance/inspect/hex.h"
-#include "conformance/inspect/indexes.h"
 #include "conformance/pcap/pcap.h"
-#include "lib/text/file.h"
 
-/* A segment has at most FILE_MAX bytes. */
-enum { FILE_MAX = INT32_MAX, OFFSET_DIGITS = 20 };
-
-static const char *const words[] = {
-#define CF_X(sym, word) [sym] = (word),
-	CF_INPUTS(CF_X)
-#undef CF_X
-};
-
-const char *cf_input_word(enum cf_input_kind kind)
+bool cf_is_failure_folder(const char *path)
 {
-	return words[kind];
+	char result[PATH_MAX];
+
+	return cf_path(result, sizeof result, "%s/result.json", path) && access(result, F_OK) == 0;
 }
 
-/* ---- hex ---- */
-
-/* Puts the bytes that a text stands for in its place, unless it is no such text. */
-static int read_hex(struct cf_input *input, struct kt_err *err)
+/* A server.log is no segment. */
+bool cf_is_broker_file(const char *path)
 {
-	struct kw_buf buf;
+	struct kw_log_name name = kw_log_name_parse(path);
 
-	kw_buf_init(&buf, FILE_MAX);
-	if (cf_hex_read(&input->bytes, &buf, &input->hex, err) || !input->hex) {
-		kw_buf_fini(&buf);
-		return err->code;
-	}
-	free(input->own);
-	input->own = buf.p;
-	input->bytes = (struct kw_slice){buf.p, buf.n};
-	return 0;
+	return name.type && (name.type != KW_FILE_SEGMENT || name.base_offset >= 0);
 }
 
-/* Only texts get that far: a batch begins with an offset of eight bytes. */
-static bool looks_like_hex(const struct kw_slice *bytes)
+/* Tells the kit's documents from other JSON, such as Node's {"type": "Buffer"} or a structured log line. */
+static bool is_document(json_t *json)
 {
-	size_t n = bytes->n < 64 ? bytes->n : 64;
+	static const char *const members[] = {"steps", "batches", "cases", "requirements", "title", "requestHex"};
+	const char *name;
+	json_t *value;
+	size_t i;
 
-	if (bytes->n < 2)
-		return false;
-	for (size_t i = 0; i < n; i++)
-		if (!isprint(bytes->p[i]) && !isspace(bytes->p[i]))
-			return false;
-	return isxdigit(bytes->p[0]) || isspace(bytes->p[0]);
-}
-
-/* ---- kinds ---- */
-
-static const char *base_name(const char *file)
-{
-	const char *slash = strrchr(file, '/');
-
-	return slash ? slash + 1 : file;
-}
-
-/* 00000000000000000042.log begins at offset 42. */
-static int64_t offset_of_name(const char *file)
-{
-	const char *name = base_name(file);
-	size_t digits = strspn(name, "0123456789");
-
-	return digits == OFFSET_DIGITS ? (int64_t)strtoll(name, NULL, 10) : -1;
-}
-
-/* The metadata log's snapshot, 00000000000000000042-0000000003.checkpoint, has batches like a segment. Its name says
- * where it ends. */
-static bool is_snapshot(const char *file)
-{
-	return cf_has_suffix(file, ".checkpoint") && offset_of_name(file) >= 0;
-}
-
-static bool is_kept(const char *file)
-{
-	return cf_has_suffix(file, ".log") || is_snapshot(file);
-}
-
-static bool is_beside(const char *file)
-{
-	const char *suffix;
-
-	for (size_t i = 0; (suffix = cf_beside_suffix(i)) != NULL; i++)
-		if (cf_has_suffix(file, suffix) && offset_of_name(file) >= 0)
+	for (i = 0; i < sizeof members / sizeof *members; i++)
+		if (json_object_get(json, members[i]))
 			return true;
-	return strcmp(base_name(file), "leader-epoch-checkpoint") == 0 ||
-	       strcmp(base_name(file), "partition.metadata") == 0;
+	json_object_foreach(json, name, value)
+		if (is_document(value))
+			return true;
+	json_array_foreach(json, i, value)
+		if (is_document(value))
+			return true;
+	return false;
 }
 
-static bool is_set(const struct kw_slice *bytes, bool whole)
+static int read_text(struct cf_input *input, const struct kw_reading *hint, struct kt_err *err)
 {
-	struct kw_entry entry;
-	int code = kw_entry_parse(bytes->p, bytes->n, &entry, NULL);
+	struct kw_slice text = kw_stream_window(&input->stream);
+	const char *suffix = strrchr(input->path, '.');
+	bool named_json = suffix && strcmp(suffix, ".json") == 0;
+	struct kt_err syntax = {0};
 
-	return (code == 0 || (code == KT_ETRUNC && !whole)) && entry.magic >= 0 && entry.magic <= 2 &&
-	       entry.offset >= 0;
-}
-
-static enum cf_input_kind kind_of(const char *file, const struct kw_slice *bytes)
-{
-	if (is_kept(file))
-		return CF_IN_SEGMENT;
-	if (cf_is_pcap(bytes))
-		return CF_IN_PCAP;
-	if (is_set(bytes, true))
-		return CF_IN_SET;
-	if (cf_is_request(bytes))
-		return CF_IN_REQUEST;
-	return is_set(bytes, false) ? CF_IN_SET : CF_IN_UNKNOWN;
-}
-
-/* ---- opening ---- */
-
-/* Whole, since a file that is mapped can be cut off meanwhile. */
-static int read_file(struct cf_input *input, const char *file, struct kt_err *err)
-{
-	char *text;
-	size_t n;
-
-	if (kt_file_read(strcmp(file, "-") == 0 ? "/dev/stdin" : file, FILE_MAX, &text, &n, err))
-		return err->code;
-	input->own = text;
-	input->bytes = (struct kw_slice){(const uint8_t *)text, n};
-	return 0;
-}
-
-int cf_input_open(struct cf_input *input, const char *file, struct kt_err *err)
-{
-	char path[PATH_MAX];
-	struct stat st;
-
-	*input = (struct cf_input){.first_offset = is_snapshot(file) ? -1 : offset_of_name(file)};
-	if (stat(file, &st) == 0 && S_ISDIR(st.st_mode)) {
-		if (!cf_path(path, sizeof path, "%s/result.json", file) || stat(path, &st) != 0)
-			return kt_fail(err, KT_ETYPE, "is a folder without result.json: that of a failure is expected");
-		file = path;
-	}
-	if (cf_has_suffix(file, ".json")) {
+	kt_json_parse(&input->document, input->path, (const char *)text.p, text.n, &syntax);
+	if (is_document(input->document.root)) {
 		input->kind = CF_IN_DOCUMENT;
-		return kt_json_load(&input->document, file, err);
-	}
-	if (read_file(input, file, err))
-		return err->code;
-	if (is_beside(file)) {
-		input->kind = CF_IN_BESIDE;
 		return 0;
 	}
-	if (!is_kept(file) && looks_like_hex(&input->bytes) && read_hex(input, err))
+	/* A damaged case or incident must not be read as the hex that it contains. */
+	if (syntax.code && named_json && (memmem(text.p, text.n, "\"title\"", strlen("\"title\"")) ||
+					  kw_objects_read(&input->objects, text, hint, err))) {
+		*err = syntax;
 		return err->code;
-	input->kind = kind_of(file, &input->bytes);
-	return 0;
+	}
+	return input->objects.n ? 0 : kw_objects_read(&input->objects, text, hint, err);
+}
+
+static bool is_segment(const struct cf_input *input, const struct kw_reading *hint)
+{
+	struct kw_slice head = kw_stream_window(&input->stream);
+	struct kw_object object;
+	int code;
+
+	if (kw_is_text(head) || hint->kind == KW_OBJECT_REQUEST || hint->kind == KW_OBJECT_RESPONSE)
+		return false;
+	if (cf_is_broker_file(input->path))
+		return true;
+	code = kw_identify(head, hint, &object, NULL);
+	if (input->name.type == KW_FILE_SEGMENT)
+		return code || object.as.kind == KW_OBJECT_BATCHES;
+	return !input->stream.at_end && code == 0 && object.as.kind == KW_OBJECT_BATCHES;
+}
+
+static int identify(struct cf_input *input, const struct kw_reading *hint, struct kt_err *err)
+{
+	struct kw_stream *stream = &input->stream;
+	struct kw_slice head = kw_stream_window(stream);
+
+	if (input->name.type > KW_FILE_METADATA_SNAPSHOT) {
+		input->kind = CF_IN_BESIDE;
+		return kw_stream_read_all(stream, err);
+	}
+	input->kind = cf_is_pcap(&head) ? CF_IN_PCAP : is_segment(input, hint) ? CF_IN_SEGMENT : CF_IN_OBJECTS;
+	if (input->kind != CF_IN_OBJECTS || kw_stream_read_all(stream, err))
+		return err->code;
+	if (kw_is_text(kw_stream_window(stream)))
+		return read_text(input, hint, err);
+	return kw_objects_add(&input->objects, kw_stream_window(stream), hint, err);
+}
+
+int cf_input_open(struct cf_input *input, const char *path, const struct kw_reading *hint, struct kt_err *err)
+{
+	char result[PATH_MAX];
+
+	*input = (struct cf_input){.path = path, .name = kw_log_name_parse(path)};
+	if (cf_is_failure_folder(path) && cf_path(result, sizeof result, "%s/result.json", path)) {
+		input->kind = CF_IN_DOCUMENT;
+		return kt_json_load(&input->document, result, err);
+	}
+	return kw_stream_open(&input->stream, path, err) ? err->code : identify(input, hint, err);
 }
 
 void cf_input_fini(struct cf_input *input)
 {
 	kt_json_fini(&input->document);
-	free(input->own);
-	*input = (struct cf_input){0};
+	kw_objects_fini(&input->objects);
+	kw_stream_close(&input->stream);
 }

@@ -1,42 +1,36 @@
-/* Files to look into: read, and recognized. */
+/* Files to look into: opened and identified. */
 #ifndef KASSAY_CONFORMANCE_INSPECT_INPUT_H
 #define KASSAY_CONFORMANCE_INSPECT_INPUT_H
 
 #include "lib/text/json.h"
-#include "lib/wire/types.h"
-
-/* X(symbol, word) */
-#define CF_INPUTS(X)                                        \
-	X(CF_IN_SEGMENT, "log segment")                     \
-	X(CF_IN_SET, "record batches")                      \
-	X(CF_IN_REQUEST, "request")                         \
-	X(CF_IN_RESPONSE, "response")                       \
-	X(CF_IN_PCAP, "capture of a network")               \
-	X(CF_IN_DOCUMENT, "document of the kit")            \
-	X(CF_IN_BESIDE, "beside a log segment") \
-	X(CF_IN_UNKNOWN, "neither batches nor a request")
+#include "lib/wire/input/log_dir.h"
+#include "lib/wire/input/objects.h"
+#include "lib/wire/input/stream.h"
 
 enum cf_input_kind {
-#define CF_X(sym, word) sym,
-	CF_INPUTS(CF_X)
-#undef CF_X
+	CF_IN_SEGMENT,  /* streamed */
+	CF_IN_PCAP,     /* streamed */
+	CF_IN_OBJECTS,
+	CF_IN_DOCUMENT,
+	CF_IN_BESIDE,   /* another file of a log directory, whole in the stream's window */
 };
 
 struct cf_input {
-	struct kw_slice bytes;       /* of text: those that it stands for */
+	const char *path;
+	struct kw_log_name name;
 	enum cf_input_kind kind;
-	bool hex;                    /* it was text */
-	int64_t first_offset;        /* a segment's, as its name says; -1 = it does not */
+	struct kw_stream stream;
+	struct kw_objects objects;
 	struct kt_json document;
-	void *own;                   /* to be given back */
 };
 
-const char *cf_input_word(enum cf_input_kind kind);
-
-/* Opens a file, or "-" for standard input; of a folder of a failure its result.json. Hex is what
- * cf_hex_read() takes (inspect/hex.h). KT_EFILE, KT_ELIMIT, KT_ESYNTAX of a document or a dump. cf_input_fini() may be
- * called whatever the outcome. */
-int cf_input_open(struct cf_input *input, const char *file, struct kt_err *err);
+/* Opens a file, or "-" for standard input; of a failure folder its result.json. Errors as for kw_stream_open() and
+ * kw_objects_read(). cf_input_fini() may be called whatever the outcome. */
+int cf_input_open(struct cf_input *input, const char *path, const struct kw_reading *hint, struct kt_err *err);
 void cf_input_fini(struct cf_input *input);
+
+bool cf_is_failure_folder(const char *path);
+/* Whether the file has a name that Kafka gives to something in a log directory. */
+bool cf_is_broker_file(const char *path);
 
 #endif

@@ -2,15 +2,18 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_INSPECT_H
 #define KASSAY_CONFORMANCE_INSPECT_INSPECT_H
 
+#include "conformance/inspect/nested.h"
 #include "conformance/inspect/tree.h"
 #include "lib/text/opt.h"
 #include "lib/wire/check.h"
+#include "lib/wire/input/object.h"
 #include "lib/wire/produce_release.h"
 
 /* The leader whose answer to a producer is shown. */
 struct cf_asked {
 	const struct kw_release *release;
 	struct kw_topic_conf conf;
+	bool any_release;        /* none was chosen, so a request is judged by one that serves its version */
 	bool configured;         /* not all of conf is the release's default */
 	char topic[256];
 	int32_t partition;
@@ -25,12 +28,30 @@ int cf_asked_init(struct cf_asked *asked, const char *release, const struct kt_l
 /* Topic and partition of texts: those of the folder, if it is one of a partition (orders-0), else topic and 0. */
 void cf_asked_of_file(struct cf_asked *asked, const char *file);
 
+struct cf_inspector;
+
+/* Receives what the inspector has judged. Any function may be NULL. */
+struct cf_visitor {
+	/* A batch or message, or else the unreadable remainder of a record set. */
+	void (*entry)(void *arg, const struct cf_inspector *inspector, struct kw_slice bytes, bool invalid);
+	void (*frame)(void *arg, const struct kw_object *frame, bool malformed);
+	void *arg;
+};
+
 struct cf_inspector {
 	struct cf_tree tree;
 	bool records;            /* show records, not only batches */
 	bool shows_secrets;      /* do not mask SASL tokens and sensitive configs */
 	bool cut_is_fine;        /* the last batch of a set may be cut off, as in a fetch response */
+	bool quiet;              /* show only invalid batches and exchanges */
+	bool excerpt;            /* the bytes may have been cut short on their way here, which is no fault of theirs */
+	bool was_accepted;       /* by a broker, whose clock and topic configuration are unknown */
 	enum kw_role role;
+	bool role_given;         /* by the user */
+	enum cf_record_format format;
+	uint32_t partition;      /* a hash of topic and partition of the batches in a frame */
+	struct kw_reading forwarded;    /* of the response to the last Envelope request */
+	struct cf_visitor visitor;
 	const struct cf_asked *asked;   /* NULL = nobody */
 	bool in_produce;         /* batches lie in a Produce request, of this version: */
 	int version;
@@ -48,20 +69,38 @@ struct cf_inspector {
 void cf_inspect_set(struct cf_inspector *inspector, const struct kw_slice *bytes, size_t at, size_t n,
 		    int64_t first_offset);
 
+/* The same for one piece of a long record set. */
+struct cf_set_position {
+	size_t number;           /* of the next batch */
+	int64_t next_offset;
+};
+void cf_inspect_batches(struct cf_inspector *inspector, const struct kw_slice *bytes, size_t at, size_t n,
+			struct cf_set_position *position);
+
 /* Shows what the leader that is asked answers to the producer of `batches`, which begin with an entry of that magic,
  * and returns the error code. Of a stored batch the base offset is taken for 0. why gets its reason, cut, "" = none. */
 int cf_inspect_answer(struct cf_inspector *inspector, const struct kw_slice *batches, int magic,
 		      char *why, size_t size);
 
-/* Shows where a broker that recovers its log would cut the segment off. first_offset: as the segment's name says, -1 =
- * unknown. */
-void cf_inspect_recovery(struct cf_inspector *inspector, const struct kw_slice *bytes, int64_t first_offset);
+/* Removes what only the original cluster knew: offset, producer state and append time. A wrong CRC stays wrong. */
+void cf_make_producible(uint8_t *batch, size_t size);
+
+/* Where a broker that recovers its log would cut the segment off. */
+struct cf_recovery {
+	int64_t first_offset;    /* as the segment's name says, -1 = unknown */
+	size_t at, number;       /* of the batch */
+	char why[240];           /* "" = it is kept */
+	bool fatal;
+};
+/* Takes the next bytes of the segment. */
+void cf_recovery_add(struct cf_recovery *recovery, const struct kw_slice *bytes);
+void cf_inspect_recovery(struct cf_inspector *inspector, const struct cf_recovery *recovery, size_t size);
 
 /* Shows a request frame or the response frame of an API and version (request: api -1). bytes may begin with the size
  * field or with the header. */
 void cf_inspect_frame(struct cf_inspector *inspector, const struct kw_slice *bytes, int api, int version);
-/* Does it look like a request frame, with or without its size? */
-bool cf_is_request(const struct kw_slice *bytes);
+/* Shows a frame as it was identified. */
+void cf_inspect_object(struct cf_inspector *inspector, const struct kw_object *object);
 
 /* Shows all batches and frames in a JSON document of the kit's: a case, an incident, a result. Returns how many there
  * were; KT_E... with err when one of them cannot be built. */

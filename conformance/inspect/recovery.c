@@ -7,13 +7,6 @@
  * wrong CRC, at one that is not whole, and at zeros; with a right CRC, counts and lengths of records may lie, and so
  * may a magic above 2, which is not under the CRC. At an offset in front of the segment's it does not cut: the broker
  * does not start. */
-struct recovery {
-	const struct kw_slice *bytes;
-	int64_t first_offset; /* -1 = unknown */
-	size_t at, number;    /* of the batch */
-	char why[240];	      /* "" = it is kept */
-	bool fatal;
-};
 
 /* A file's reader takes any magic: below 2 for a message, else for a batch. */
 static bool is_right(const struct kw_entry *entry)
@@ -24,14 +17,12 @@ static bool is_right(const struct kw_entry *entry)
 }
 
 /* The batch at recovery->at; false ends the recovery. */
-static bool recover(struct recovery *recovery)
+static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 {
 	struct kt_err err = {0};
 	struct kw_entry entry;
 
-	if (recovery->at == recovery->bytes->n)
-		return false;
-	if (kw_entry_parse(recovery->bytes->p + recovery->at, recovery->bytes->n - recovery->at, &entry, &err)) {
+	if (kw_entry_parse(p, n, &entry, &err)) {
 		snprintf(recovery->why, sizeof recovery->why, "%.200s", err.text);
 		return false;
 	}
@@ -51,21 +42,26 @@ static bool recover(struct recovery *recovery)
 	return true;
 }
 
-void cf_inspect_recovery(struct cf_inspector *inspector, const struct kw_slice *bytes, int64_t first_offset)
+void cf_recovery_add(struct cf_recovery *recovery, const struct kw_slice *bytes)
 {
-	struct recovery recovery = {.bytes = bytes, .first_offset = first_offset};
+	size_t start = recovery->at, at = 0;
+
+	while (!recovery->why[0] && at < bytes->n && recover(recovery, bytes->p + at, bytes->n - at))
+		at = recovery->at - start;
+}
+
+void cf_inspect_recovery(struct cf_inspector *inspector, const struct cf_recovery *recovery, size_t size)
+{
 	struct cf_place place = {.none = true};
 	char text[400];
 
-	while (recover(&recovery))
-		;
-	if (!recovery.why[0]) {
-		snprintf(text, sizeof text, "keeps all %zu bytes", bytes->n);
+	if (!recovery->why[0]) {
+		snprintf(text, sizeof text, "keeps all %zu bytes", size);
 	} else {
 		snprintf(text, sizeof text, "%s byte %zu (batch %zu): %s",
-			 recovery.fatal ? "fails, and the broker does not start, at" : "cuts the segment at",
-			 recovery.at, recovery.number, recovery.why);
-		place = (struct cf_place){recovery.at, bytes->n - recovery.at, false, false};
+			 recovery->fatal ? "fails, and the broker does not start, at" : "cuts the segment at",
+			 recovery->at, recovery->number, recovery->why);
+		place = (struct cf_place){recovery->at, size - recovery->at, false, false};
 	}
 	cf_tree_leaf(&inspector->tree, &place, "log recovery", json_string(text), text, false);
 }

@@ -7,9 +7,10 @@
 #include "lib/text/base64.h"
 #include "lib/text/err.h"
 #include "lib/wire/java_utf8.h"
+#include "lib/wire/legacy.h"
 #include "lib/wire/message.h"
 
-enum { ROW = 16, ROWS_MAX = 4, TEXT_MAX = 72, NAME = 20 };
+enum { ROW = 16, ROWS_MAX = 4, TEXT_MAX = 72, NAME = 20, AT_COLUMN = 9, SIZE_COLUMN = 7, INDENT_MAX = 200 };
 
 void cf_time_text(int64_t time, int per_second, char *out, size_t size)
 {
@@ -21,6 +22,45 @@ void cf_time_text(int64_t time, int per_second, char *out, size_t size)
 		snprintf(out, size, "no date");
 	else
 		snprintf(out, size, "%s.%0*dZ", date, per_second == 1000 ? 3 : 6, (int)(time % per_second));
+}
+
+const char *cf_tree_timestamp(struct cf_tree *tree, int64_t ms)
+{
+	char *zone = strchr(tree->date, 'Z');
+
+	if (ms == KW_NO_TIMESTAMP)
+		return "none";
+	if (zone && ms >= 0 && ms / 1000 == tree->date_second) {
+		for (int i = 1; i <= 3; i++, ms /= 10)
+			zone[-i] = (char)('0' + ms % 10);
+	} else {
+		cf_time_text(ms, 1000, tree->date, sizeof tree->date);
+		tree->date_second = ms / 1000;
+	}
+	return tree->date;
+}
+
+/* Writes backwards from end; returns the first digit. */
+static char *put_digits(char *end, uint64_t value)
+{
+	do
+		*--end = (char)('0' + value % 10);
+	while (value /= 10);
+	return end;
+}
+
+char *cf_put_number(char *out, int64_t value)
+{
+	char digits[24] = "";
+
+	if (value < 0)
+		*out++ = '-';
+	return stpcpy(out, put_digits(digits + sizeof digits - 1, value < 0 ? -(uint64_t)value : (uint64_t)value));
+}
+
+static size_t offset_of(const struct cf_tree *tree, const struct cf_place *place, size_t at)
+{
+	return place->inflated ? at : tree->base + at;
 }
 
 /* ---- JSON ---- */
@@ -49,14 +89,14 @@ static void comma(struct cf_tree *tree)
 	fprintf(tree->out, "\n%*s", tree->depth, "");
 }
 
-static json_t *place_json(const struct cf_place *place, const char *name)
+static json_t *place_json(const struct cf_tree *tree, const struct cf_place *place, const char *name)
 {
 	json_t *node = json_object();
 
 	if (name)
 		json_object_set_new(node, "name", text_json(name));
 	if (!place->none) {
-		json_object_set_new(node, "at", json_integer((json_int_t)place->at));
+		json_object_set_new(node, "at", json_integer((json_int_t)offset_of(tree, place, place->at)));
 		json_object_set_new(node, "size", json_integer((json_int_t)place->size));
 	}
 	if (place->inflated)
@@ -77,32 +117,72 @@ static void put_node(struct cf_tree *tree, json_t *node)
 
 /* ---- lines ---- */
 
+/* Whether all bytes are printable ASCII; tests eight at a time. */
+static bool is_plain(const char *s, size_t n)
+{
+	const uint64_t ones = UINT64_MAX / UINT8_MAX;
+	uint64_t word, flags = 0;
+
+	for (; n >= sizeof word; s += sizeof word, n -= sizeof word) {
+		memcpy(&word, s, sizeof word);
+		flags |= (word - ones * ' ') | (word + ones);
+	}
+	for (; n > 0; s++, n--)
+		flags |= (uint8_t)(*s - ' ') | (uint8_t)(*s + 1);
+	return !(flags & ones * 0x80);
+}
+
+static size_t put_text(FILE *out, const char *s, void (*put_escaped)(FILE *, const char *))
+{
+	size_t n = strlen(s);
+
+	if (is_plain(s, n))
+		fwrite_unlocked(s, 1, n, out);
+	else
+		put_escaped(out, s);
+	return n;
+}
+
+/* The columns of offset and size, and the indent. Built from right to left, because wide numbers overflow. */
+static void put_margin(struct cf_tree *tree, const struct cf_place *place)
+{
+	char margin[INDENT_MAX], *end = margin + sizeof margin, *column = end - 2 * tree->depth - 2, *s;
+
+	memset(margin, ' ', sizeof margin);
+	s = place->none ? column : put_digits(column, place->size);
+	column = (column - s > SIZE_COLUMN ? s : column - SIZE_COLUMN) - 1;
+	s = place->none ? column : put_digits(column, offset_of(tree, place, place->at));
+	if (place->inflated)
+		*--s = '~';
+	s = column - s > AT_COLUMN ? s : column - AT_COLUMN;
+	fwrite_unlocked(s, 1, (size_t)(end - s), tree->out);
+}
+
 static void print_line(struct cf_tree *tree, const struct cf_place *place, const char *name, const char *text,
 		       bool wrong)
 {
-	char at[24] = "", size[24] = "";
+	static const char padding[NAME + 3] = "                      ";
+	size_t n;
 
-	if (!place->none) {
-		snprintf(at, sizeof at, "%s%zu", place->inflated ? "~" : "", place->at);
-		snprintf(size, sizeof size, "%zu", place->size);
-	}
-	fprintf(tree->out, "%9s %7s  %*s", at, size, 2 * tree->depth, "");
-	kt_put_clean(tree->out, name);
+	put_margin(tree, place);
+	n = put_text(tree->out, name, kt_put_clean);
 	if (text) {
-		fprintf(tree->out, "%*s  ", (int)(strlen(name) < NAME ? NAME - strlen(name) : 0), "");
-		kt_put_escaped(tree->out, text);
+		fwrite_unlocked(padding, 1, (n < NAME ? NAME - n : 0) + 2, tree->out);
+		put_text(tree->out, text, kt_put_escaped);
 	}
-	fprintf(tree->out, "%s\n", wrong ? "   <-- wrong" : "");
+	if (wrong)
+		fputs("   <-- wrong", tree->out);
+	putc_unlocked('\n', tree->out);
 }
 
 void cf_tree_open(struct cf_tree *tree, const struct cf_place *place, const char *name, const char *text)
 {
-	if (tree->depth >= CF_TREE_DEPTH) {
+	if (!tree->out || tree->depth >= CF_TREE_DEPTH) {
 		tree->depth++;
 		return;
 	}
 	if (tree->json) {
-		json_t *node = place_json(place, name);
+		json_t *node = place_json(tree, place, name);
 		char *head;
 
 		if (text)
@@ -127,21 +207,21 @@ void cf_tree_open(struct cf_tree *tree, const struct cf_place *place, const char
 void cf_tree_close(struct cf_tree *tree)
 {
 	tree->depth--;
-	if (tree->json && tree->depth < CF_TREE_DEPTH)
+	if (tree->out && tree->json && tree->depth < CF_TREE_DEPTH)
 		fputs("]}", tree->out);
 }
 
 void cf_tree_leaf(struct cf_tree *tree, const struct cf_place *place, const char *name, json_t *value, const char *text,
 		  bool wrong)
 {
-	char *own = NULL;
+	char *own = NULL, number[24];
 
-	if (tree->depth > CF_TREE_DEPTH) {
+	if (!tree->out || tree->depth > CF_TREE_DEPTH) {
 		json_decref(value);
 		return;
 	}
 	if (tree->json) {
-		json_t *node = place_json(place, name);
+		json_t *node = place_json(tree, place, name);
 
 		json_object_set_new(node, "value", value ? value : json_null());
 		if (text)
@@ -149,11 +229,24 @@ void cf_tree_leaf(struct cf_tree *tree, const struct cf_place *place, const char
 		put_node(tree, node);
 		return;
 	}
+	if (!text && json_is_integer(value) && cf_put_number(number, json_integer_value(value)))
+		text = number;
 	if (!text)
 		text = own = value ? json_dumps(value, JSON_ENCODE_ANY) : NULL;
 	print_line(tree, place, name, text, wrong);
 	free(own);
 	json_decref(value);
+}
+
+void cf_tree_note(struct cf_tree *tree, const char *name, const char *format, ...)
+{
+	char text[400];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(text, sizeof text, format, ap);
+	va_end(ap);
+	cf_tree_leaf(tree, &(struct cf_place){.none = true}, name, text_json(text), text, false);
 }
 
 /* ---- bytes ---- */
@@ -184,15 +277,42 @@ static size_t cut_length(const uint8_t *p, size_t n)
 	return cut;
 }
 
+/* Formats null, binary data and ASCII without jansson, which would dominate the time of a large segment. Returns the
+ * end of the text, or NULL for other bytes. */
+static char *put_simple(char *out, const uint8_t *p, size_t n, bool null)
+{
+	if (null)
+		return stpcpy(out, "null");
+	if (!is_plain((const char *)p, n)) {
+		kt_hex_encode(p, n, out);
+		return is_text(p, n) ? NULL : out + 2 * n;
+	}
+	*out++ = '"';
+	for (size_t i = 0; i < n; i++) {
+		if (p[i] == '"' || p[i] == '\\')
+			*out++ = '\\';
+		*out++ = (char)p[i];
+	}
+	return stpcpy(out, "\"");
+}
+
 void cf_tree_bytes(struct cf_tree *tree, const struct cf_place *place, const char *name, struct kw_bytes bytes,
 		   bool wrong)
 {
 	size_t n = bytes.n < 0 ? 0 : (size_t)bytes.n, cut = tree->full ? n : cut_length(bytes.p, n);
-	json_t *value = bytes.n < 0 ? json_null() : bytes_json(bytes.p, cut);
-	char *text = NULL, more[48] = "", *line = NULL;
+	char *text = NULL, more[48] = "", *line = NULL, simple[2 * TEXT_MAX + sizeof more + 2], *end;
+	json_t *value;
 
+	if (!tree->out)
+		return;
 	if (cut < n)
-		snprintf(more, sizeof more, "... (%zu bytes)", n);
+		stpcpy(cf_put_number(stpcpy(more, "... ("), bytes.n), " bytes)");
+	if (!tree->json && cut <= TEXT_MAX && (end = put_simple(simple, bytes.p, cut, bytes.n < 0))) {
+		stpcpy(end, more);
+		cf_tree_leaf(tree, place, name, NULL, simple, wrong);
+		return;
+	}
+	value = bytes.n < 0 ? json_null() : bytes_json(bytes.p, cut);
 	if (cut < n || !tree->json)
 		text = json_is_object(value) ? strdup(json_string_value(json_object_get(value, "hex")))
 					     : json_dumps(value, JSON_ENCODE_ANY);
@@ -210,7 +330,8 @@ static void print_row(struct cf_tree *tree, const struct cf_place *place, const 
 {
 	size_t end = row + ROW < bytes->n ? row + ROW : bytes->n, size = place->size ? place->size : 1;
 
-	fprintf(tree->out, "%*s%s%08zx ", 2 * tree->depth, "", place->inflated ? "~" : " ", row);
+	fprintf(tree->out, "%*s%s%08zx ", 2 * tree->depth, "", place->inflated ? "~" : " ",
+		offset_of(tree, place, row));
 	for (size_t i = row; i < end; i++)
 		fprintf(tree->out, " %02x", bytes->p[i]);
 	fprintf(tree->out, "%*s", (int)(3 * (row + ROW - end) + 2), "");
@@ -240,8 +361,10 @@ static void print_bytes(struct cf_tree *tree, const struct cf_place *place, cons
 void cf_tree_fault(struct cf_tree *tree, const struct cf_place *place, const struct kw_slice *bytes,
 		   const char *sentence, int code)
 {
+	if (!tree->out)
+		return;
 	if (tree->json) {
-		json_t *node = place_json(place, NULL);
+		json_t *node = place_json(tree, place, NULL);
 
 		json_object_set_new(node, "fault", text_json(sentence));
 		if (code)

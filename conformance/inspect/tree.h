@@ -12,11 +12,14 @@
 enum { CF_TREE_DEPTH = 64 };
 
 struct cf_tree {
-	FILE *out;
+	FILE *out;               /* NULL: nothing is written */
+	size_t base;             /* file offset of the bytes that places count in */
 	bool json;
 	bool full;               /* long values whole */
 	int depth;
 	bool filled[CF_TREE_DEPTH];   /* JSON: the open node has a child */
+	int64_t date_second;     /* of date, which cf_tree_timestamp() reuses */
+	char date[48];
 };
 
 /* A run of bytes: of the file, or, if inflated, of what a compressed batch holds. */
@@ -29,6 +32,14 @@ struct cf_place {
  * "no date" of one that has none. */
 void cf_time_text(int64_t time, int per_second, char *out, size_t size);
 
+/* A record's timestamp as text; valid until the next call. */
+const char *cf_tree_timestamp(struct cf_tree *tree, int64_t ms);
+/* Writes at most 20 characters and a NUL, whose address is returned. Several times faster than printf(). */
+char *cf_put_number(char *out, int64_t value);
+
+/* A node of text that has no place. */
+void cf_tree_note(struct cf_tree *tree, const char *name, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 /* A node with children; text may be NULL. Beyond CF_TREE_DEPTH nodes are left out. */
 void cf_tree_open(struct cf_tree *tree, const struct cf_place *place, const char *name, const char *text);
 void cf_tree_close(struct cf_tree *tree);

@@ -146,11 +146,17 @@ static struct cf_request *unlink_request(struct cf_dialog *dialog, struct cf_req
 	return request;
 }
 
+/* A client may close its connection while a response is on its way. */
+static bool was_abandoned(const struct cf_dialog *dialog, const struct cf_frame *frame)
+{
+	return frame == &dialog->frames[!dialog->client].frame && dialog->conn->ended_by == dialog->client;
+}
+
 static const char *frame_fault(const struct cf_dialog *dialog, const struct cf_frame *frame)
 {
 	if (frame->bad_size)
 		return "the size field says what cannot be; where the next frame begins is not known";
-	if (frame->cut && frame->missing == 0 && dialog->conn->end != KW_TCP_CUT)
+	if (frame->cut && frame->missing == 0 && dialog->conn->end != KW_TCP_CUT && !was_abandoned(dialog, frame))
 		return "the connection ends inside of the frame";
 	return NULL;
 }
@@ -159,6 +165,8 @@ static const char *frame_remark(const struct cf_dialog *dialog, const struct cf_
 {
 	if (!frame->cut || frame_fault(dialog, frame))
 		return NULL;
+	if (!frame->missing && was_abandoned(dialog, frame))
+		return "the client closed the connection during the response";
 	return frame->missing ? "the end of the frame is not in the capture" : "the capture ends inside of the frame";
 }
 

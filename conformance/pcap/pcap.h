@@ -69,11 +69,22 @@ struct cf_pcap_ops {
 	int port;                        /* of the broker; 0 = to be found by content */
 };
 
+/* Whoever reads it closes the stream. */
+struct cf_pcap_file {
+	FILE *stream;                    /* NULL without memory */
+	size_t size;                     /* 0 = unknown */
+};
+
+static inline struct cf_pcap_file cf_pcap_in_memory(const struct kw_slice *bytes)
+{
+	return (struct cf_pcap_file){fmemopen((void *)bytes->p, bytes->n, "r"), bytes->n};
+}
+
 /* Do the bytes begin as a capture does? */
 bool cf_is_pcap(const struct kw_slice *file);
 /* Reads all of a file. Where it cannot be read on the error names packet and byte; a file that only ends inside of a
  * packet is no error, see totals. KT_ESYNTAX, KT_ETYPE (packets of an unknown link), KT_ENOMEM. */
-int cf_pcap_read(const struct kw_slice *file, const struct cf_pcap_ops *ops, struct cf_pcap_totals *totals,
+int cf_pcap_read(struct cf_pcap_file file, const struct cf_pcap_ops *ops, struct cf_pcap_totals *totals,
 		 struct kt_err *err);
 
 #endif

@@ -126,7 +126,7 @@ static int add_packet(struct reader *reader, int link, const struct pcap_pkthdr 
 /* libpcap found the end of the file. The numbers that it says then count what it did not have yet. */
 static bool is_cut(const char *why)
 {
-	return strncmp(why, "truncated dump file", 19) == 0;
+	return strncmp(why, "truncated dump file", 19) == 0 || strncmp(why, "truncated pcapng dump file", 26) == 0;
 }
 
 /* What libpcap says where it cannot read on; that the file ends inside of a packet is none of it. */
@@ -171,12 +171,12 @@ static int read_packets(struct reader *reader, pcap_t *pcap, struct kt_err *err)
 	return got == -1 ? judge_failure(reader, pcap_geterr(pcap), offset, err) : 0;
 }
 
-int cf_pcap_read(const struct kw_slice *file, const struct cf_pcap_ops *ops, struct cf_pcap_totals *totals,
+int cf_pcap_read(struct cf_pcap_file file, const struct cf_pcap_ops *ops, struct cf_pcap_totals *totals,
 		 struct kt_err *err)
 {
-	struct reader reader = {.dialogs.ops = ops, .totals = totals, .size = file->n};
+	struct reader reader = {.dialogs.ops = ops, .totals = totals, .size = file.size};
 	struct kw_tcp_ops tcp_ops = {on_data, on_gap, on_finished, on_ended, &reader};
-	FILE *f = fmemopen((void *)(uintptr_t)file->p, file->n, "r");
+	FILE *f = file.stream;
 	char why[PCAP_ERRBUF_SIZE] = "";
 	pcap_t *pcap = NULL;
 	struct kt_err local = {0};
@@ -191,7 +191,7 @@ int cf_pcap_read(const struct kw_slice *file, const struct cf_pcap_ops *ops, str
 	if (!pcap) {
 		if (is_cut(why))
 			kt_fail(&local, KT_ESYNTAX,
-				"the file has %zu bytes, and ends inside of the capture's head", file->n);
+				"the file has %zu bytes, and ends inside of the capture's head", file.size);
 		else
 			kt_fail(&local, KT_ESYNTAX, "the head of the capture cannot be read: %s", why);
 		goto out;

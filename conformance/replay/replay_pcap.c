@@ -45,6 +45,8 @@ static const char *const fate_texts[] = {
 struct live {
 	struct live *next;
 	uint64_t number;
+	char host[256];
+	int port;
 	struct kc_conn *conn;    /* NULL: it has ended */
 };
 
@@ -52,6 +54,7 @@ struct replay {
 	char host[256];
 	int port, timeout_ms;
 	const struct kc_login *login;
+	struct cf_sandbox *sandbox;
 	struct live *lives;
 	struct cf_node_pairs nodes;
 	uint64_t counts[NFATES];
@@ -80,30 +83,40 @@ static bool uses_sasl(const struct replay *replay)
 	return replay->login && replay->login->sasl;
 }
 
-static struct live *live_of(struct replay *replay, const struct cf_exchange *x)
+static bool connect_live(struct replay *replay, struct live *live, const char *host, int port)
+{
+	end_live(live);
+	snprintf(live->host, sizeof live->host, "%s", host);
+	live->port = port;
+	if (kc_connect(host, port, NULL, deadline(replay), &live->conn, replay->err))
+		return false;
+	kc_use_login(live->conn, replay->login);
+	return !uses_sasl(replay) || kc_negotiate(live->conn, deadline(replay), replay->err) == 0;
+}
+
+/* The connection moves to `broker`, unless that is NULL. */
+static struct live *live_of(struct replay *replay, const struct cf_exchange *x, const struct cf_link *broker)
 {
 	const struct cf_node_pair *node = cf_node_pairs_find(&replay->nodes, x->conn->ends[!x->client].port);
 	struct live *live = replay->lives;
 
 	while (live && live->number != x->conn->number)
 		live = live->next;
-	if (live)
-		return live;
-	live = calloc(1, sizeof *live);
 	if (!live) {
-		kt_fail(replay->err, KT_ENOMEM, "out of memory");
-		return NULL;
+		live = calloc(1, sizeof *live);
+		if (!live) {
+			kt_fail(replay->err, KT_ENOMEM, "out of memory");
+			return NULL;
+		}
+		live->number = x->conn->number;
+		live->next = replay->lives;
+		replay->lives = live;
+		if (!connect_live(replay, live, node ? node->host : replay->host, node ? node->port : replay->port))
+			return NULL;
 	}
-	live->number = x->conn->number;
-	if (kc_connect(node ? node->host : replay->host, node ? node->port : replay->port, NULL, deadline(replay),
-		       &live->conn, replay->err)) {
-		free(live);
-		return NULL;
-	}
-	live->next = replay->lives;
-	replay->lives = live;
-	kc_use_login(live->conn, replay->login);
-	return uses_sasl(replay) && kc_negotiate(live->conn, deadline(replay), replay->err) ? NULL : live;
+	if (!broker || !live->conn || (live->port == broker->port && strcmp(live->host, broker->host) == 0))
+		return live;
+	return connect_live(replay, live, broker->host, broker->port) ? live : NULL;
 }
 
 static void on_ended(void *arg, const struct cf_talked *talked)
@@ -303,25 +316,21 @@ static enum fate expect_end(const struct replay *replay, struct live *live, cons
 	return DIFFERENT;
 }
 
-static enum fate send_request(struct replay *replay, const struct cf_exchange *x, char *text, size_t size)
+static enum fate send_request(struct replay *replay, const struct cf_exchange *x, struct kw_slice frame,
+			      const struct cf_link *broker, char *text, size_t size)
 {
-	struct live *live = live_of(replay, x);
-	const struct cf_frame *request = x->request;
+	struct live *live = live_of(replay, x, broker);
 	struct kt_err why = {0};
 
 	if (!live) {
 		replay->status = KT_EXIT_ENGINE;
 		return NOT_SENT;
 	}
-	if (request->missing) {
-		snprintf(text, size, "%" PRIu64 " of its bytes are not in the capture", request->missing);
-		return NOT_SENT;
-	}
 	if (!live->conn) {
 		snprintf(text, size, "the connection has ended already");
 		return x->response ? DIFFERENT : NOT_SENT;
 	}
-	if (kc_write(live->conn, request->bytes.p, request->bytes.n, deadline(replay), &why)) {
+	if (kc_write(live->conn, frame.p, frame.n, deadline(replay), &why)) {
 		end_live(live);
 		if (!x->response && broker_ended(x))
 			return SAME_FATE;
@@ -329,6 +338,70 @@ static enum fate send_request(struct replay *replay, const struct cf_exchange *x
 		return DIFFERENT;
 	}
 	return x->response ? receive(replay, live, x, text, size) : expect_end(replay, live, x, text, size);
+}
+
+/* False if the recorded response says that a topic was missing, which the replay should see too. */
+static bool had_topics(const struct cf_exchange *x)
+{
+	struct kw_arena arena = {0};
+	struct kw_map map = {.arena = &arena};
+	bool missing = false;
+
+	if (x->response && x->response->bytes.n > SIZE_FIELD)
+		cf_answer_map(&map, x->api, x->response_version, &x->response->bytes);
+	for (size_t i = 0; i < map.n; i++) {
+		int code = cf_answer_error(&map, &map.v[i]);
+
+		missing |= code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_UNKNOWN_TOPIC_ID ||
+			   code == KW_ERR_LEADER_NOT_AVAILABLE;
+	}
+	kw_arena_fini(&arena);
+	return !missing;
+}
+
+static enum fate replay_request(struct replay *replay, const struct cf_exchange *x, char *text, size_t size)
+{
+	const struct cf_frame *request = x->request;
+	struct cf_prepared prepared;
+	enum fate fate = NOT_SENT;
+	struct kt_err why = {0};
+
+	if (request->missing) {
+		snprintf(text, size, "%" PRIu64 " of its bytes are not in the capture", request->missing);
+		return NOT_SENT;
+	}
+	if (!replay->sandbox)
+		return send_request(replay, x, request->bytes, NULL, text, size);
+	if (cf_sandbox_prepare(replay->sandbox, request->bytes, had_topics(x), &prepared, &why) == KT_EUSAGE) {
+		snprintf(text, size, "%s", why.text);
+	} else if (why.code) {
+		*replay->err = why;
+		replay->status = KT_EXIT_ENGINE;
+	} else {
+		bool moved = prepared.broker.port && (prepared.own_topic || replay->sandbox->isolated);
+
+		fate = send_request(replay, x, (struct kw_slice){prepared.frame.p, prepared.frame.n},
+				    moved ? &prepared.broker : NULL, text, size);
+	}
+	kw_buf_fini(&prepared.frame);
+	return fate;
+}
+
+static void learn_exchange(void *arg, const struct cf_exchange *x)
+{
+	struct kw_reading as = {KW_OBJECT_REQUEST, KW_START_SIZE, kw_response(x->api), x->response_version};
+	struct replay *replay = arg;
+	struct kw_object frame;
+
+	if (x->request && as.msg && had_topics(x)) {
+		frame = kw_object_of(x->request->bytes, as);
+		cf_sandbox_learn(replay->sandbox, &frame);
+	}
+	if (x->response && as.msg && x->response->bytes.n > SIZE_FIELD) {
+		as.kind = KW_OBJECT_RESPONSE;
+		frame = kw_object_of(x->response->bytes, as);
+		cf_sandbox_learn(replay->sandbox, &frame);
+	}
 }
 
 static void on_exchange(void *arg, const struct cf_exchange *x)
@@ -342,7 +415,7 @@ static void on_exchange(void *arg, const struct cf_exchange *x)
 		return;
 	if (!x->request || replay->status)
 		return;
-	fate = send_request(replay, x, text, sizeof text);
+	fate = replay_request(replay, x, text, sizeof text);
 	if (replay->status && fate == NOT_SENT)
 		return;
 	replay->counts[fate]++;
@@ -389,17 +462,20 @@ static int print_summary(const struct replay *replay, const struct cf_pcap_total
 }
 
 int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, const struct kc_login *login, int port,
-		   int timeout_ms, struct kt_err *err)
+		   int timeout_ms, struct cf_sandbox *sandbox, struct kt_err *err)
 {
-	struct replay replay = {.login = login, .timeout_ms = timeout_ms, .err = err};
+	struct replay replay = {.login = login, .timeout_ms = timeout_ms, .sandbox = sandbox, .err = err};
 	struct cf_pcap_ops ops = {on_exchange, on_ended, NULL, &replay, port};
 	struct cf_pcap_totals totals;
 	int status = KT_EXIT_USAGE;
 
+	if (sandbox)
+		cf_pcap_read(cf_pcap_in_memory(file),
+			     &(struct cf_pcap_ops){learn_exchange, on_ended, NULL, &replay, port}, &totals, NULL);
 	if (!bootstrap)
 		kt_fail(err, KT_EUSAGE, "--bootstrap-server says where to send it");
 	else if (kc_parse_address(bootstrap, replay.host, sizeof replay.host, &replay.port, err) == 0 &&
-		 cf_pcap_read(file, &ops, &totals, err) == 0 && totals.packets == 0)
+		 cf_pcap_read(cf_pcap_in_memory(file), &ops, &totals, err) == 0 && totals.packets == 0)
 		kt_fail(err, KT_EUNKNOWN, "holds no packets");
 	else if (err->code == 0 && totals.kafka == 0)
 		kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections speaks Kafka", totals.connections);

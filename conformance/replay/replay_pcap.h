@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_REPLAY_PCAP_H
 
 #include "conformance/pcap/pcap.h"
+#include "conformance/replay/sandbox.h"
 #include "lib/client/login.h"
 
 /* Sends every request of the capture, on a connection of its own for each recorded one, to the broker with the node id
@@ -13,8 +14,8 @@
  * exit code: KT_EXIT_VERDICT when a request fared otherwise or its answer has other error codes, KT_EXIT_INCOMPLETE
  * when not all could be sent, or the capture is not whole, which is told. Of KT_EXIT_USAGE (the file, the address) and
  * KT_EXIT_ENGINE (no connection, or not a single answer) err says why. login may be NULL; if it uses SASL, it replaces
- * the recorded authentication. */
+ * the recorded authentication. Without a sandbox the requests are sent unchanged and unguarded. */
 int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, const struct kc_login *login, int port,
-		   int timeout_ms, struct kt_err *err);
+		   int timeout_ms, struct cf_sandbox *sandbox, struct kt_err *err);
 
 #endif

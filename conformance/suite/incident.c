@@ -93,7 +93,7 @@ static int read_topic(struct cf_incident *incident, struct kt_obj *obj)
 	incident->topic_configs = kt_obj_any(&topic, "configs");
 	incident->topic_partitions = 1;
 	kt_obj_int(&topic, "partitions", 1, PARTITIONS_MAX, &incident->topic_partitions);
-	if (!incident->steps) {
+	if (incident->expect) {
 		kt_obj_need(obj, "endOffset", NULL);
 		kt_obj_int(obj, "endOffset", 0, INT32_MAX, &incident->end_offset);
 	}
@@ -108,6 +108,8 @@ static void read_request(struct cf_incident *incident, struct kt_obj *obj)
 		incident->needs = kt_obj_any(obj, "needs");
 		return;
 	}
+	if (json_object_get(obj->json, "rules") && !json_object_get(obj->json, "expect"))
+		return;
 	kt_obj_need(obj, "expect", NULL);
 	incident->expect = kt_obj_any(obj, "expect");
 	incident->send = kt_obj_any(obj, "send");
@@ -128,6 +130,9 @@ static int read_incident(struct cf_incident *incident, struct kt_err *err)
 	kt_obj_str(&obj, "title", &incident->title);
 	kt_obj_str(&obj, "text", &incident->text);
 	incident->sources = kt_obj_any(&obj, "source");
+	kt_obj_str(&obj, "name", &incident->name);
+	kt_obj_any(&obj, "rules");      /* for fakebroker --incident */
+	kt_obj_any(&obj, "client");     /* for make incidents */
 	read_request(incident, &obj);
 	if (read_topic(incident, &obj) || read_notes(incident, &obj) || read_log(incident, &obj))
 		return err->code;
@@ -257,7 +262,7 @@ int cf_incident_load(struct cf_incident *incident, const struct cf_verb *verbs, 
 	incident->verbs = verbs;
 	if (kt_json_load(&incident->doc, file, err) || read_incident(incident, err))
 		return err->code;
-	return make_cases(incident, err);
+	return incident->steps || incident->expect ? make_cases(incident, err) : 0;
 }
 
 void cf_incident_fini(struct cf_incident *incident)

@@ -33,7 +33,7 @@ struct cf_incident {
 	const struct cf_verb *verbs;
 	struct kt_json doc;
 	const char *id, *title, *text;
-	const char *frame, *topic;       /* NULL = none */
+	const char *name, *frame, *topic;   /* NULL = none */
 	json_t *send;                    /* in place of frame; NULL = none */
 	json_t *steps, *needs;           /* in place of frame and send; NULL = none */
 	json_t *sources, *answer, *expect, *topic_configs;
@@ -45,7 +45,7 @@ struct cf_incident {
 	int mended_end_offset;
 	struct kw_buf log;               /* bytes of "log" */
 	bool has_log;
-	struct cf_case *cas, *log_case;  /* what the incident comes to; log_case NULL = no log */
+	struct cf_case *cas, *log_case;  /* what the incident comes to; NULL without requests, or without a log */
 };
 
 /* cf_incident_fini() may be called whatever the outcome. */

@@ -34,7 +34,7 @@ static void every_file_becomes_a_case(void **state)
 
 	(void)state;
 	assert_int_equal(cf_files_find(&files, DIR, &err), 0);
-	assert_int_equal(files.n, 24);
+	assert_int_equal(files.n, 29);
 	for (size_t i = 0; i < files.n; i++) {
 		const char *base = strrchr(files.v[i], '/') + 1;
 		struct cf_incident incident;
@@ -43,6 +43,7 @@ static void every_file_becomes_a_case(void **state)
 		snprintf(id, sizeof id, "%.*s", (int)strcspn(base, "."), base);
 		load(&incident, id);
 		assert_string_equal(incident.id, id);
+		assert_non_null(incident.name);
 		assert_true(json_array_size(incident.sources) > 0);
 		assert_int_equal((incident.frame != NULL) + (incident.send != NULL) + (incident.steps != NULL), 1);
 		if (!incident.steps)

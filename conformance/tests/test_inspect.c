@@ -50,10 +50,10 @@ static void load(const char *name, struct cf_input *input)
 	char file[100];
 
 	snprintf(file, sizeof file, "conformance/tests/data/kafka-4.4.0-%s.hex", name);
-	if (cf_input_open(input, file, &err))
+	if (cf_input_open(input, file, &(struct kw_reading){0}, &err))
 		fail_msg("%s: %s", file, err.text);
-	assert_true(input->hex);
-	assert_int_equal(input->kind, CF_IN_SET);
+	assert_true(input->objects.notation);
+	assert_int_equal(input->kind, CF_IN_OBJECTS);
 }
 
 /* n bytes of p, in memory of their own. */
@@ -84,7 +84,7 @@ static void what_kafka_wrote_is_right(void **state)
 		struct cf_input input;
 
 		load(segments[i], &input);
-		show_set(input.bytes.p, input.bytes.n, true);
+		show_set(input.objects.v->bytes.p, input.objects.v->bytes.n, true);
 		assert_int_equal(inspector.faults, 0);
 		assert_int_equal(inspector.nrecords, records[i]);
 		cf_input_fini(&input);
@@ -98,8 +98,8 @@ static void segments_cut_at_every_byte(void **state)
 		struct cf_input input;
 
 		load(segments[i], &input);
-		for (size_t n = 0; n < input.bytes.n; n++) {
-			uint8_t *copy = exact(input.bytes.p, n);
+		for (size_t n = 0; n < input.objects.v->bytes.n; n++) {
+			uint8_t *copy = exact(input.objects.v->bytes.p, n);
 
 			show_set(copy, n, n % 2);
 			/* A cut between two batches is none. */
@@ -120,11 +120,11 @@ static void every_byte_changed(void **state)
 		struct cf_input input;
 
 		load(segments[i], &input);
-		for (size_t at = 0; at < input.bytes.n; at++) {
-			uint8_t *copy = exact(input.bytes.p, input.bytes.n);
+		for (size_t at = 0; at < input.objects.v->bytes.n; at++) {
+			uint8_t *copy = exact(input.objects.v->bytes.p, input.objects.v->bytes.n);
 
 			copy[at] ^= 0xff;
-			show_set(copy, input.bytes.n, at % 2);
+			show_set(copy, input.objects.v->bytes.n, at % 2);
 			if (at >= 16 && i < 5)
 				assert_true(inspector.faults > 0);
 			free(copy);
@@ -140,13 +140,13 @@ static void the_changed_byte_is_named(void **state)
 
 	(void)state;
 	load("none", &input);
-	copy = exact(input.bytes.p, input.bytes.n);
+	copy = exact(input.objects.v->bytes.p, input.objects.v->bytes.n);
 	copy[60] = 7;
-	show_set(copy, input.bytes.n, false);
+	show_set(copy, input.objects.v->bytes.n, false);
 	assert_string_equal(inspector.first, "byte 57 of batch 0: count says 7, lastOffsetDelta says 4");
 	copy[60] = 5;
 	copy[100] ^= 4;
-	show_set(copy, input.bytes.n, false);
+	show_set(copy, input.objects.v->bytes.n, false);
 	assert_non_null(strstr(inspector.first, "bit 2 of byte 100 is flipped"));
 	free(copy);
 	cf_input_fini(&input);
@@ -247,11 +247,11 @@ static void a_file_that_is_cut_meanwhile(void **state)
 	(void)state;
 	load("none", &whole);
 	assert_true(fd >= 0);
-	assert_int_equal(write(fd, whole.bytes.p, whole.bytes.n), whole.bytes.n);
-	assert_int_equal(cf_input_open(&input, file, &err), 0);
+	assert_int_equal(write(fd, whole.objects.v->bytes.p, whole.objects.v->bytes.n), whole.objects.v->bytes.n);
+	assert_int_equal(cf_input_open(&input, file, &(struct kw_reading){0}, &err), 0);
 	assert_int_equal(ftruncate(fd, 0), 0);
-	assert_int_equal(input.kind, CF_IN_SET);
-	show_set(input.bytes.p, input.bytes.n, true);
+	assert_int_equal(input.kind, CF_IN_OBJECTS);
+	show_set(input.objects.v->bytes.p, input.objects.v->bytes.n, true);
 	assert_int_equal(inspector.faults, 0);
 	assert_int_equal(inspector.nrecords, 5);
 	close(fd);
@@ -260,18 +260,25 @@ static void a_file_that_is_cut_meanwhile(void **state)
 	cf_input_fini(&whole);
 }
 
+static bool is_request(const struct kw_slice *bytes)
+{
+	struct kw_object object;
+
+	return kw_identify(*bytes, &(struct kw_reading){0}, &object, NULL) == 0 && object.as.kind == KW_OBJECT_REQUEST;
+}
+
 static void zeros_are_nothing(void **state)
 {
 	uint8_t zeros[1000] = {0};
 	struct kw_slice bytes = {zeros, sizeof zeros};
 
 	(void)state;
-	assert_false(cf_is_request(&bytes));
+	assert_false(is_request(&bytes));
 	/* A request that says how long it is may have bytes behind its body. */
 	bytes.n = hex("0000001c 0003 0001 00000007 0002 6d65 00000002 0003 616263 0002 6465 aabbcc", zeros);
-	assert_true(cf_is_request(&bytes));
+	assert_true(is_request(&bytes));
 	zeros[3]++;
-	assert_false(cf_is_request(&bytes));
+	assert_false(is_request(&bytes));
 }
 
 static int give_back(void **state)

@@ -276,8 +276,8 @@ fi
 
 # A capture of a network, whose first byte is not the file's.
 tail -c +2 conformance/fuzz/corpus/pcap/tree >"$dir/capture.pcap"
-expect 1 'a capture' inspect "$dir/capture.pcap"
-says 'first request of exchange 1: byte 6: ApiVersionsRequest has no version 99'
+expect 4 'a capture' inspect "$dir/capture.pcap"
+says 'version +newer than Kafka 4.4'
 says 'connection 1, 0.004000 s, Produce 3, 30 bytes$'
 expect 0 'a chosen exchange' inspect --exchange 3 "$dir/capture.pcap"
 says 'Metadata 1 response'
@@ -289,10 +289,11 @@ says 'is no capture of a network'
 
 # What cannot be read.
 expect 2 'no file' inspect "$dir/nothing"
-expect 2 'a folder that is of no failure' inspect "$dir"
-says 'is a folder without result.json: that of a failure is expected$'
-"$build/conformance" replay "$dir" -b 127.0.0.1:1 >"$dir/log" 2>&1
-says 'is a folder without result.json: that of a failure is expected$'
+mkdir "$dir/folder"
+expect 2 'an empty folder' inspect "$dir/folder"
+says "is a folder without a broker's files or the result.json of a failure"
+expect 2 'nor can it be replayed' "$build/conformance" replay "$dir/folder"
+says 'has no log segments'
 for option in --stored --produced --request '--response Fetch:12'; do
 	# shellcheck disable=SC2086
 	expect 2 "a capture as $option" inspect $option "$dir/capture.pcap"

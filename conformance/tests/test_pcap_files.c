@@ -36,7 +36,7 @@ static int show(const struct cf_pcap_filter *filter, bool json, struct cf_inspec
 	*inspector = (struct cf_inspector){.records = true, .tree.json = json};
 	inspector->tree.out = open_memstream(&text, &text_size);
 	cf_tree_open(&inspector->tree, &(struct cf_place){.none = true}, "all", NULL);
-	cf_inspect_pcap(inspector, &file, filter, err);
+	cf_inspect_pcap(inspector, cf_pcap_in_memory(&file), filter, err);
 	cf_tree_close(&inspector->tree);
 	fclose(inspector->tree.out);
 	assert_int_equal(inspector->tree.depth, 0);
@@ -68,9 +68,9 @@ static void shown_as_trees(void **state)
 	says("its beginning was not captured");
 	says("packets 19, of TCP 19; connections 3, of Kafka 3");
 	assert_true(inspector.incomplete);
-	assert_int_equal(inspector.faults, 2);
-	assert_string_equal(inspector.first,
-			    "request of exchange 1: byte 6: ApiVersionsRequest has no version 99 (known: 0-5)");
+	says("newer than Kafka 4.4's, which a client may try");
+	assert_int_equal(inspector.faults, 1);
+	assert_non_null(strstr(inspector.first, "byte 16 of topics"));
 }
 
 static void some_of_it(void **state)
@@ -140,7 +140,7 @@ static void files_cut_at_every_byte(void **state)
 		memcpy(copy, capture.file.p, n);
 		told[0] = '\0';
 		err = (struct kt_err){0};
-		code = cf_pcap_read(&(struct kw_slice){copy, n}, &ops, &totals, &err);
+		code = cf_pcap_read(cf_pcap_in_memory(&(struct kw_slice){copy, n}), &ops, &totals, &err);
 		assert_int_equal(code, n < KW_PCAP_HEAD ? KT_ESYNTAX : 0);
 		cut_packets += totals.truncated;
 		free(copy);

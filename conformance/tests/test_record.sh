@@ -80,7 +80,7 @@ wait "$pid" 2>/dev/null
 expect 3 'replay to nobody' conformance replay "$dir/session.pcap" --bootstrap-server "${bootstrap%%,*}"
 says 'Connection refused'
 expect 2 'replay to nowhere' conformance replay "$dir/session.pcap"
-says 'bootstrap-server says where'
+says 'Give --bootstrap-server'
 
 # ---- a client that breaks off, and one that resets; a broker that is asked to end ----
 

@@ -45,7 +45,7 @@ static int replay_to(const struct peer_step *const *scripts, int timeout_ms)
 	peer_start(&peer, scripts);
 	snprintf(target, sizeof target, "127.0.0.1:%d", peer.port);
 	err = (struct kt_err){0};
-	status = cf_replay_pcap(&file, target, NULL, 0, timeout_ms, &err);
+	status = cf_replay_pcap(&file, target, NULL, 0, timeout_ms, NULL, &err);
 	peer_join(&peer);
 	peer_fini(&peer);
 	return status;
@@ -197,7 +197,7 @@ static void no_packets(void **state)
 	capture_begin(&capture);
 	file = (struct kw_slice){capture.file.p, capture.file.n};
 	err = (struct kt_err){0};
-	assert_int_equal(cf_replay_pcap(&file, "127.0.0.1:1", NULL, 0, 60, &err), KT_EXIT_USAGE);
+	assert_int_equal(cf_replay_pcap(&file, "127.0.0.1:1", NULL, 0, 60, NULL, &err), KT_EXIT_USAGE);
 	assert_string_equal(err.text, "holds no packets");
 }
 

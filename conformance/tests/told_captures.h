@@ -72,7 +72,7 @@ static inline int read_as(int port, struct kt_err *err)
 	told[0] = '\0';
 	assert_false(capture.file.failed);
 	assert_true(cf_is_pcap(&file));
-	return cf_pcap_read(&file, &ops, &totals, err);
+	return cf_pcap_read(cf_pcap_in_memory(&file), &ops, &totals, err);
 }
 
 static inline void is_read_as(int port, const char *wanted)

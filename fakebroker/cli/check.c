@@ -5,6 +5,7 @@
 
 #include "fakebroker/cli/check_providers.h"
 #include "fakebroker/cli/listeners.h"
+#include "fakebroker/cli/load.h"
 #include "fakebroker/config/startup_rules.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/cli/configure.h"
@@ -571,6 +572,8 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 	if (!by_files && fb_check_classes(&check->process, err) < 0)
 		return err->code;
 	if (settings->scenario && fb_scenario_populate(&check->process.scenario, g.cluster, FB_NO_LEVEL, err) < 0)
+		return err->code;
+	if (fb_load(g.cluster, settings, err) < 0)
 		return err->code;
 	return find_offenders(&g) < 0 || check_dynamic_values(&g) < 0 || find_unjudged(&g) < 0 ? err->code : 0;
 }

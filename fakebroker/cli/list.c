@@ -9,6 +9,7 @@
 #include "fakebroker/request/request.h"
 #include "fakebroker/cli/start.h"
 #include "lib/text/table.h"
+#include "lib/wire/input/incidents.h"
 
 /* What a list is of. */
 struct source {
@@ -34,6 +35,12 @@ static json_t *apis(const struct source *from)
 						"versions", versions, "listeners", listeners));
 	}
 	return rows;
+}
+
+static json_t *incidents(const struct source *from)
+{
+	(void)from;
+	return kw_incidents_list(NULL);
 }
 
 static json_t *releases(const struct source *from)
@@ -173,6 +180,7 @@ int fb_list(const struct fb_settings *settings)
 						  "observer.NAME.OPTION=VALUE; or PUT /v1/observer"},
 		[FB_LIST_ACTIONS] = {actions, "\"action\" of a rule: in the scenario, or PUT /v1/rules/NAME"},
 		[FB_LIST_EVENTS] = {events, "POST /v1/events, a scenario's \"timeline\", or a rule's \"events\""},
+		[FB_LIST_INCIDENTS] = {incidents, "--incident NAME, of those that are served; conformance replay NAME"},
 		[FB_LIST_MUTANTS] = {mutants, "--mutant NAME"},
 		[FB_LIST_FAULTS] = {faults, "all of them: --set kit.imitate.faults=true; of one broker: --node-set "
 					    "ID:kit.imitate.faults=true"},

@@ -445,3 +445,13 @@ int fb_scenario_populate(struct fb_scenario *scenario, struct fb_cluster *cluste
 	fb_scheduler_read_timeline(cluster->scheduler, &top.timeline);
 	return err->code;
 }
+
+int fb_scenario_extend(struct fb_scenario *scenario, struct fb_cluster *cluster, struct kt_err *err)
+{
+	struct top top;
+
+	open_top(&top, &scenario->doc, err);
+	read_topics(&top, cluster, FB_NO_LEVEL);
+	read_rules(&top, cluster);
+	return err->code;
+}

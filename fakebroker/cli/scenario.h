@@ -30,5 +30,7 @@ void fb_scenario_blame_topic(const struct fb_scenario *scenario, struct kw_str t
 /* Topics, producers, rules: after they joined. level: what the topics' configurations are held against; FB_NO_LEVEL: no
  * rule by metadata.version. */
 int fb_scenario_populate(struct fb_scenario *scenario, struct fb_cluster *cluster, int16_t level, struct kt_err *err);
+/* Adds only the topics and rules of a further scenario. */
+int fb_scenario_extend(struct fb_scenario *scenario, struct fb_cluster *cluster, struct kt_err *err);
 
 #endif

@@ -7,7 +7,7 @@
 #include "fakebroker/hooks/kassay_validator.h"
 
 static const char *const lists[] = {"apis", "releases", "validators", "observers", "actions", "mutants", "faults",
-				    "events", NULL};
+				    "events", "incidents", NULL};
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 
 static struct fb_settings given = {
@@ -30,6 +30,9 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "node-set", "ID:NAME=VALUE", &given.node_set,
 		"static configuration of one broker; stronger than --set, which the controller has, too"),
 	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "validators and observers of the file have plain names"),
+	KT_LIST(0, "load", "TOPIC:PARTITION=PATH", &given.loads,
+		"serve a segment, partition directory or dump of batches unchanged; may be repeated"),
+	KT_LIST(0, "incident", "FILE", &given.incidents, "serve an incident file, or one of --list incidents"),
 	KT_GROUP("Addresses"),
 	KT_STR(0, "host", "ADDR", &given.host, "address to listen on (127.0.0.1)"),
 	KT_STR(0, "advertise", "ADDR", &given.advertise, "address that clients are told (that of --host)"),
@@ -76,7 +79,7 @@ static const struct kt_opt options[] = {
 		"what kafka-configs.sh --describe printed: the configuration of a running cluster, for --check"),
 	KT_GROUP("Lists"),
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
-		  "apis, releases, validators, observers, actions, events, mutants or faults"),
+		  "apis, releases, validators, observers, actions, events, incidents, mutants or faults"),
 	KT_FLAG(0, "json", &given.json, "the list, or what --check finds, as JSON"),
 	KT_END
 };

@@ -6,7 +6,7 @@
 
 enum fb_list_kind {
 	FB_LIST_NONE = -1, FB_LIST_APIS, FB_LIST_RELEASES, FB_LIST_VALIDATORS, FB_LIST_OBSERVERS, FB_LIST_ACTIONS,
-	FB_LIST_MUTANTS, FB_LIST_FAULTS, FB_LIST_EVENTS
+	FB_LIST_MUTANTS, FB_LIST_FAULTS, FB_LIST_EVENTS, FB_LIST_INCIDENTS
 };
 
 struct fb_settings {
@@ -22,6 +22,7 @@ struct fb_settings {
 	const char *control_host;      /* NULL = host */
 	const char *control_token;     /* or NULL */
 	struct kt_list allowed_paths;
+	struct kt_list loads, incidents;
 	struct kt_list scram;          /* --add-scram */
 	struct kt_list described;      /* files, for check */
 	const char *record;            /* file, or NULL */

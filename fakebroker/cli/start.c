@@ -5,6 +5,7 @@
 
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/upstream.h"
+#include "fakebroker/cli/load.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/cluster/memory.h"
@@ -327,6 +328,8 @@ int fb_bring_up(struct fb_broker_process *process, struct kt_err *err)
 		return err->code;
 	if (settings->scenario &&
 	    fb_scenario_populate(&process->scenario, cluster, cluster->levels.v[FB_METADATA_VERSION], err) < 0)
+		return err->code;
+	if (fb_load(cluster, settings, err) < 0)
 		return err->code;
 	return settings->check ? fb_check_classes(process, err) :
 				 fb_cluster_observe(cluster, NULL, NULL, NULL, false, err);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/control/endpoints.h"
+#include "fakebroker/log/import.h"
 #include "lib/text/base64.h"
 
 static const char FORM[] = "base64 is expected, or an object with one of \"hex\", \"base64\" and \"batches\"";
@@ -62,7 +63,7 @@ int fb_append_read(struct kt_obj *obj, struct kw_buf *set, bool *keep_offsets)
 static json_t *append(struct fb_partition *partition, const struct kw_buf *set, bool keep_offsets, struct kt_err *err)
 {
 	struct fb_log *log = &partition->log;
-	size_t before = log->n - log->first, dropped = log->dropped;
+	size_t before = log->n - log->first, dropped = log->dropped, added;
 	json_int_t first = log->logEndOffset;
 	json_t *json = json_pack("{s:I, s:I, s:I}", "firstOffset", first, "logEndOffset", first, "batches", first);
 
@@ -76,9 +77,13 @@ static json_t *append(struct fb_partition *partition, const struct kw_buf *set, 
 		return NULL;
 	}
 	json_integer_set(json_object_get(json, "logEndOffset"), (json_int_t)log->logEndOffset);
-	json_integer_set(json_object_get(json, "batches"),
-			 (json_int_t)(log->n - log->first + (log->dropped - dropped) - before));
-	return json;
+	added = log->n - log->first + (log->dropped - dropped) - before;
+	json_integer_set(json_object_get(json, "batches"), (json_int_t)added);
+	if (fb_import_transactions(log, added, &partition->producers, &partition->txns) == 0)
+		return json;
+	kt_fail(err, KT_ENOMEM, "out of memory");
+	json_decref(json);
+	return NULL;
 }
 
 json_t *fb_append_json(struct fb_cluster *cluster, const char *topic, int32_t index, const struct kw_buf *set,

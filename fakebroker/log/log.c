@@ -282,7 +282,7 @@ struct time_search {
 static int search_record(void *arg, int32_t index, const struct kw_record *record)
 {
 	struct time_search *search = arg;
-	int64_t offset = search->batch->baseOffset + record->offsetDelta;
+	int64_t offset = kw_record_offset(search->batch, record->offsetDelta);
 
 	(void)index;
 	search->found = kw_record_time(search->batch, record);
@@ -429,6 +429,15 @@ int fb_log_append_set(struct fb_log *log, const uint8_t *p, size_t n, bool keep_
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 	}
 	return 0;
+}
+
+int fb_log_append_at(struct fb_log *log, const struct kw_entry *from, int64_t first, int64_t last)
+{
+	struct fb_entry entry = {.baseOffset = first, .lastOffset = last, .size = (uint32_t)from->size,
+				 .opaque = !is_batch(from), .maxTimestamp = KW_NO_TIMESTAMP,
+				 .offsetOfMaxTimestamp = -1};
+
+	return store_entry(log, from, &entry, true, -1);
 }
 
 int fb_log_append_opaque(struct fb_log *log, const uint8_t *p, size_t n)

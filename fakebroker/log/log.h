@@ -77,6 +77,9 @@ int fb_log_append(struct fb_log *log, const uint8_t header[KW_B_RECORDS], struct
 int fb_log_append_set(struct fb_log *log, const uint8_t *p, size_t n, bool keep_offsets, int32_t leaderEpoch,
 		      struct kt_err *err);
 
+/* Appends a whole entry unchanged, to be found at these offsets. last is at least logEndOffset - 1. 0 or KT_ENOMEM. */
+int fb_log_append_at(struct fb_log *log, const struct kw_entry *from, int64_t first, int64_t last);
+
 /* Appends n bytes, at least one, as an entry of which nothing else is known; it takes up one offset. 0, KT_ELIMIT (2
  * GiB) or KT_ENOMEM, when nothing changed. */
 int fb_log_append_opaque(struct fb_log *log, const uint8_t *p, size_t n);

@@ -96,7 +96,7 @@ int16_t fb_txns_mark(struct fb_txns *txns, struct fb_log *log, struct fb_produce
 		     const struct fb_marker *marker, int32_t leaderEpoch)
 {
 	int16_t error = fb_mutant(FB_M_MARKER_UNCHECKED) ? 0 : fb_producers_check_marker(producers, marker);
-	int64_t firstOffset, lastOffset = log->logEndOffset;
+	int64_t lastOffset = log->logEndOffset;
 
 	if (error)
 		return error;
@@ -105,6 +105,17 @@ int16_t fb_txns_mark(struct fb_txns *txns, struct fb_log *log, struct fb_produce
 	if (reserve(txns, log->logStartOffset) < 0 || fb_producers_reserve(producers) < 0 ||
 	    append(log, marker, leaderEpoch) < 0)
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
+	fb_txns_end(txns, log, producers, marker, lastOffset);
+	return 0;
+}
+
+int fb_txns_end(struct fb_txns *txns, const struct fb_log *log, struct fb_producers *producers,
+		const struct fb_marker *marker, int64_t lastOffset)
+{
+	int64_t firstOffset;
+
+	if (reserve(txns, log->logStartOffset) < 0)
+		return KT_ENOMEM;
 	fb_producers_end_txn(producers, marker, &firstOffset);
 	if (firstOffset != FB_NO_TXN && !marker->commit && !fb_mutant(FB_M_ABORT_UNTOLD))
 		txns->aborted[txns->n++] = (struct fb_aborted){

@@ -33,6 +33,9 @@ int64_t fb_last_stable_offset(const struct fb_log *log, const struct fb_producer
  * marker is appended all the same. 0; what fb_producers_check_marker says; UNKNOWN_SERVER_ERROR without memory. */
 int16_t fb_txns_mark(struct fb_txns *txns, struct fb_log *log, struct fb_producers *producers,
 		     const struct fb_marker *marker, int32_t leaderEpoch);
+/* Only closes the transaction, for a marker that is in the log. fb_producers_reserve() comes first. 0 or KT_ENOMEM. */
+int fb_txns_end(struct fb_txns *txns, const struct fb_log *log, struct fb_producers *producers,
+		const struct fb_marker *marker, int64_t lastOffset);
 
 /* The rows that can be of concern to a reader of [from, end): those from *first up to the one returned, which is not
  * among them. Each is of concern if it begins before `end`. Source: TransactionIndex.collectAbortedTxns. */

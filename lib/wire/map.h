@@ -49,6 +49,10 @@ struct kw_span *kw_map_find(const struct kw_map *map, const char *path);
 int kw_decode_map(const struct kw_msg *msg, int version, const uint8_t *p, size_t n, struct kw_arena *arena, void **out,
 		  size_t *used, struct kw_map *map, struct kt_err *err);
 
+/* The same for the beginning of a message: an array that cannot fit is read as far as it goes, which is KT_ETRUNC. */
+int kw_map_prefix(struct kw_map *map, const struct kw_msg *msg, int version, const uint8_t *p, size_t n, size_t *used,
+		  struct kt_err *err);
+
 /* Adds header fields ("header.correlationId") and body of a request frame. p is what
  * follows the size field; versions are those that the frame's own header states. KT_EVERSION when there is no such
  * request, else as kw_decode; the map has what could be read. *used, if given, gets the bytes of header and body. */

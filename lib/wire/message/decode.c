@@ -296,6 +296,15 @@ int kw_decode_map(const struct kw_msg *msg, int version, const uint8_t *p, size_
 	return decode(&d, kw_plan_get(msg, version, err), out, used);
 }
 
+int kw_map_prefix(struct kw_map *map, const struct kw_msg *msg, int version, const uint8_t *p, size_t n, size_t *used,
+		  struct kt_err *err)
+{
+	struct kw_dec d = {.base = p, .end = p + n, .arena = map->arena, .err = err, .map = map, .prefix = true};
+	void *out;
+
+	return decode(&d, kw_plan_get(msg, version, err), &out, used);
+}
+
 int kw_decode(const struct kw_msg *msg, int version, const uint8_t *p, size_t n, struct kw_arena *arena, void **out,
 	      size_t *used, struct kt_err *err)
 {

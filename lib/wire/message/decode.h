@@ -17,6 +17,7 @@ struct kw_dec {
 	struct kw_map *map;        /* gets the place of each field; or NULL */
 	const uint8_t *stop;       /* where the first failure was */
 	int code;                  /* of the first failure */
+	bool prefix;               /* see kw_map_prefix() */
 };
 
 static inline bool kw_has(const struct kw_dec *d, const uint8_t *p, size_t n)

@@ -26,6 +26,8 @@ static const uint8_t *truncated(struct kw_dec *d, const uint8_t *p, const struct
 {
 	char text[96];
 
+	if (!d->err)
+		return fail(d, p, frame, KT_ETRUNC, "");
 	snprintf(text, sizeof text, "%zu bytes are needed, %zu are left", want, (size_t)(d->end - p));
 	return fail(d, p, frame, KT_ETRUNC, text);
 }
@@ -52,7 +54,7 @@ static inline const uint8_t *uvarint(struct kw_dec *d, const uint8_t *p, const s
 
 /* ---- places ---- */
 
-enum { NO_SPAN = -1 };
+enum { NO_SPAN = -1, PREFIX_COUNT_MAX = 100000 };
 
 /* Numbers are never compact; what stands before a nullable struct is a number of its own kind. */
 static enum kw_coding length_coding(const struct kw_op *op, bool array)
@@ -256,6 +258,12 @@ static const uint8_t *read_count(struct kw_dec *d, const uint8_t *p, const struc
 	}
 	if ((int64_t)*n * op->elem_min <= d->end - p)
 		return p;
+	if (d->prefix && *n <= PREFIX_COUNT_MAX) {
+		*n = (int32_t)((d->end - p) / op->elem_min) + 1;   /* the last one runs into the end */
+		return p;
+	}
+	if (!d->err)
+		return fail(d, p, frame, KT_ECORRUPT, "");
 	snprintf(text, sizeof text, "%d elements cannot lie in the %zu bytes left", (int)*n, (size_t)(d->end - p));
 	return fail(d, p, frame, KT_ECORRUPT, text);
 }
@@ -401,7 +409,8 @@ static const uint8_t *read_tagged(struct kw_dec *d, const uint8_t *p, const stru
 	p = uvarint(d, p, frame, &n);
 	end_length(d, p, span);
 	if (p && n > (size_t)(d->end - p) / 2)
-		return fail(d, p, frame, KT_ECORRUPT, "more tagged fields than the bytes left can hold");
+		return fail(d, p, frame, d->prefix ? KT_ETRUNC : KT_ECORRUPT,
+			    "more tagged fields than the bytes left can hold");
 	for (uint32_t i = 0; p && i < n; i++) {
 		const struct kw_op *op;
 

@@ -1,0 +1,30 @@
+/* The options of inspect and replay that say what the input is. */
+#ifndef KASSAY_CONFORMANCE_CLI_READING_H
+#define KASSAY_CONFORMANCE_CLI_READING_H
+
+#include "conformance/inspect/inspect.h"
+
+struct cf_reading_options {
+	bool request, stored, produced;
+	const char *request_body, *response;
+	int start;		/* enum kw_start */
+	struct kw_reading hint; /* the result */
+};
+
+extern const char *const cf_start_names[];
+
+#define CF_READING_OPTIONS(to)                                                                                      \
+	KT_FLAG(0, "request", &(to)->request, "a request; its header says which"),                                  \
+		KT_STR(0, "request-body", "API:VERSION", &(to)->request_body, "a request without size and header"), \
+		KT_STR(0, "response", "API:VERSION", &(to)->response, "the response to that request: Produce:9"),   \
+		KT_FLAG(0, "stored", &(to)->stored, "batches as a broker stores them"),                             \
+		KT_FLAG(0, "produced", &(to)->produced, "batches as a client sends them"),                          \
+		KT_CHOICE(0, "starts-at", "PART", &(to)->start, cf_start_names,                                     \
+			  "size, header or body; with one of the above, no other reading is tried (any)")
+
+/* Checks the options and sets options->hint. */
+int cf_reading_resolve(struct cf_reading_options *options, struct kt_err *err);
+/* An inspector without output that validates batches as the options say. */
+struct cf_inspector cf_reading_inspector(const struct cf_reading_options *options);
+
+#endif

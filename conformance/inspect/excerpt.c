@@ -1,0 +1,117 @@
+#include "conformance/inspect/excerpt.h"
+
+#include "lib/wire/record_time.h"
+
+enum { GARBAGE_MAX = 256 };
+
+static void store(struct kw_buf *buf, struct kw_slice bytes)
+{
+	struct kw_entry entry;
+
+	if (bytes.n > GARBAGE_MAX && kw_set_next(&(struct kw_set){.p = bytes.p, .n = bytes.n}, &entry, NULL) < 0 &&
+	    entry.size != bytes.n)
+		bytes.n = GARBAGE_MAX;
+	kw_buf_clear(buf);
+	kw_put(buf, bytes.p, bytes.n);
+}
+
+static void keep(struct cf_excerpt *excerpt, struct kw_slice bytes)
+{
+	store(&excerpt->entries[excerpt->n++], bytes);
+}
+
+static bool parse_batch(const uint8_t *p, size_t n, struct kw_batch *batch)
+{
+	return kw_batch_parse(p, n, batch, NULL) == 0 && batch->magic == 2;
+}
+
+static int64_t last_offset(const uint8_t *p, size_t n)
+{
+	struct kw_batch batch;
+
+	return parse_batch(p, n, &batch) ? kw_record_offset(&batch, batch.lastOffsetDelta) : batch.baseOffset;
+}
+
+static bool ends_kept_transaction(const struct cf_excerpt *excerpt, struct kw_slice bytes)
+{
+	struct kw_batch marker, kept;
+
+	if (!parse_batch(bytes.p, bytes.n, &marker) || !(marker.attributes & KW_A_CONTROL))
+		return false;
+	for (size_t i = excerpt->n; i-- > 0;)
+		if (parse_batch(excerpt->entries[i].p, excerpt->entries[i].n, &kept) &&
+		    kept.producerId == marker.producerId)
+			return (kept.attributes & (KW_A_TRANSACTIONAL | KW_A_CONTROL)) == KW_A_TRANSACTIONAL;
+	return false;
+}
+
+static void restart(struct cf_excerpt *excerpt, const struct cf_inspector *inspector, struct kw_slice bytes)
+{
+	const struct kw_buf *previous = &excerpt->previous;
+
+	excerpt->n = 0;
+	excerpt->role = inspector->role;
+	excerpt->version = inspector->in_produce ? inspector->version : -1;
+	excerpt->partition = inspector->partition;
+	if (previous->n > 0 && excerpt->previous_partition == inspector->partition)
+		keep(excerpt, (struct kw_slice){previous->p, previous->n});
+	excerpt->focus = excerpt->n;
+	keep(excerpt, bytes);
+}
+
+/* A capture can have the same batch in many responses. */
+static bool continues(const struct cf_excerpt *excerpt, const struct cf_inspector *inspector, struct kw_slice bytes)
+{
+	const struct kw_buf *last = &excerpt->entries[excerpt->n - 1];
+	struct kw_entry entry, before;
+
+	return excerpt->role == KW_STORED && inspector->role == KW_STORED &&
+	       inspector->partition == excerpt->partition && kw_entry_parse(bytes.p, bytes.n, &entry, NULL) == 0 &&
+	       kw_entry_parse(last->p, last->n, &before, NULL) == 0 && entry.offset > before.offset;
+}
+
+static void on_entry(void *arg, const struct cf_inspector *inspector, struct kw_slice bytes, bool invalid)
+{
+	struct cf_excerpt *excerpt = arg;
+	size_t wanted = excerpt->found ? excerpt->focus + 2 : CF_EXCERPT_BATCHES;
+	bool matches = excerpt->offset < 0 ? invalid : last_offset(bytes.p, bytes.n) >= excerpt->offset;
+
+	if (excerpt->frame_bytes.n > 0)
+		return;
+	if (excerpt->n == 0 || (matches && !excerpt->found))
+		restart(excerpt, inspector, bytes);
+	else if (continues(excerpt, inspector, bytes) && (excerpt->n < wanted || ends_kept_transaction(excerpt, bytes)))
+		keep(excerpt, bytes);
+	excerpt->found |= matches;
+	/* A producer's earlier batch matters only if it is in the same request. */
+	if (!excerpt->found && (inspector->role == KW_STORED || inspector->in_produce)) {
+		store(&excerpt->previous, bytes);
+		excerpt->previous_partition = inspector->partition;
+	}
+}
+
+static void on_frame(void *arg, const struct kw_object *frame, bool malformed)
+{
+	struct cf_excerpt *excerpt = arg;
+
+	kw_buf_clear(&excerpt->previous);
+	if (!malformed || excerpt->found || excerpt->offset >= 0)
+		return;
+	kw_put(&excerpt->frame_bytes, frame->bytes.p, frame->bytes.n);
+	excerpt->frame = *frame;
+	excerpt->frame.bytes.p = excerpt->frame_bytes.p;
+	excerpt->found = true;
+}
+
+struct cf_visitor cf_excerpt_visitor(struct cf_excerpt *excerpt)
+{
+	return (struct cf_visitor){on_entry, on_frame, excerpt};
+}
+
+void cf_excerpt_fini(struct cf_excerpt *excerpt)
+{
+	for (size_t i = 0; i < sizeof excerpt->entries / sizeof *excerpt->entries; i++)
+		kw_buf_fini(&excerpt->entries[i]);
+	kw_buf_fini(&excerpt->previous);
+	kw_buf_fini(&excerpt->frame_bytes);
+}

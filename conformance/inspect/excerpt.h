@@ -1,0 +1,32 @@
+/* Selects the part of an input that an incident needs: the first malformed frame, or else the first invalid batch with
+ * its neighbours and the markers that end their transactions. Of valid data it takes the first batches. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_EXCERPT_H
+#define KASSAY_CONFORMANCE_INSPECT_EXCERPT_H
+
+#include "conformance/inspect/inspect.h"
+
+enum { CF_EXCERPT_BATCHES = 20 };
+
+struct cf_excerpt {
+	int64_t offset; /* selects the batch instead of a fault; -1 = no */
+	/* Zeroed at first. */
+	struct kw_buf entries[2 * CF_EXCERPT_BATCHES]; /* leaves room for the markers */
+	size_t n, focus;
+	bool found;
+	enum kw_role role;
+	int version; /* of the Produce request, or -1 */
+	uint32_t partition;
+	struct kw_buf previous, frame_bytes;
+	uint32_t previous_partition;
+	struct kw_object frame; /* if frame_bytes has any */
+};
+
+struct cf_visitor cf_excerpt_visitor(struct cf_excerpt *excerpt);
+void cf_excerpt_fini(struct cf_excerpt *excerpt);
+
+/* Builds the incident document (export.c), with the response that `asked` gives as the expected one. Fails if masking
+ * would change the diagnosis. */
+json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
+			       const struct kt_list *topic_configs, bool mask, struct kt_err *err);
+
+#endif

@@ -1,0 +1,229 @@
+/* Writes an excerpt as an incident: a request with the response to expect, and a log or rule for consumers. */
+#include "conformance/inspect/excerpt.h"
+#include "conformance/inspect/mask.h"
+#include "lib/text/base64.h"
+#include "lib/wire/errors.h"
+
+#define TOPIC "incident"
+
+enum { PRODUCE_VERSION = 9, LAST_PRODUCE_BY_NAME = 12, BODY_AT = 8 };
+
+struct writer {
+	const struct cf_excerpt *excerpt;
+	struct cf_asked asked;
+	bool mask;
+	struct cf_inspector result; /* has judged the bytes that were written */
+	struct kt_err *err;
+};
+
+static void refuse_masking(struct writer *writer)
+{
+	kt_fail(writer->err, KT_EUSAGE, "the fault does not survive masking; --no-mask writes the original bytes");
+}
+
+/* ---- batches ---- */
+
+static int hash_fault(void *hash, const struct kw_fault *fault)
+{
+	*(uint32_t *)hash = kw_crc32c(*(uint32_t *)hash, &fault->rule, sizeof fault->rule);
+	return 0;
+}
+
+/* Equal for entries that break the same rules. */
+static uint32_t diagnosis(const struct kw_buf *bytes, enum kw_role role)
+{
+	struct kw_entry entry;
+	int found = kw_set_next(&(struct kw_set){.p = bytes->p, .n = bytes->n}, &entry, NULL);
+	uint32_t hash = (uint32_t)found;
+
+	/* Under a wrong CRC, further faults are accidents of the damaged payload. */
+	if (found > 0 && kw_entry_check(&entry, NULL))
+		return 0;
+	if (found > 0)
+		kw_entry_faults(&entry, role, hash_fault, &hash);
+	return hash;
+}
+
+/* Concatenates entries [from, to) in out, and returns them in the form of "batches". */
+static json_t *put_entries(struct writer *writer, size_t from, size_t to, bool mask, struct kw_buf *out)
+{
+	json_t *batches = json_array();
+
+	for (size_t i = from; i < to; i++) {
+		const struct kw_buf *original = &writer->excerpt->entries[i];
+		struct kw_buf masked = {0};
+		const struct kw_buf *entry = mask ? &masked : original;
+
+		if (mask)
+			cf_mask_entry((struct kw_slice){original->p, original->n}, &masked);
+		if (diagnosis(entry, writer->excerpt->role) != diagnosis(original, writer->excerpt->role))
+			refuse_masking(writer);
+		kw_put(out, entry->p, entry->n);
+		if (original->failed || masked.failed || out->failed)
+			kt_fail(writer->err, KT_ENOMEM, "out of memory");
+		json_array_append_new(batches, json_pack("{s:{s:o}}", "raw", "hex", kt_hex_json(entry->p, entry->n)));
+		kw_buf_fini(&masked);
+	}
+	return batches;
+}
+
+/* The records of the request, and the error code that they get. A new topic knows no offset and no transaction. */
+static int put_request(struct writer *writer, bool mask, struct kw_buf *out)
+{
+	const struct cf_excerpt *excerpt = writer->excerpt;
+	struct cf_inspector inspector = {
+		.asked = &writer->asked, .role = KW_PRODUCED, .in_produce = true, .version = writer->result.version};
+	struct kw_batch batch;
+	char why[300];
+
+	json_decref(
+		put_entries(writer, excerpt->role == KW_STORED ? excerpt->focus : 0, excerpt->focus + 1, mask, out));
+	if (kw_batch_parse(out->p, out->n, &batch, NULL) == 0 && batch.magic == 2 &&
+	    (excerpt->role == KW_STORED || batch.attributes & KW_A_TRANSACTIONAL))
+		cf_make_producible(out->p, batch.size);
+	return cf_inspect_answer(&inspector, &(struct kw_slice){out->p, out->n}, 2, why, sizeof why);
+}
+
+static json_t *produce_step(struct writer *writer)
+{
+	struct kw_buf original = {0}, records = {0};
+	int code = put_request(writer, writer->mask, &records);
+	json_t *step = json_pack("{s:{s:s, s:i, s:[{s:{s:o}}]}, s:{s:s}}", "produce", "topic", "$topic", "version",
+				 writer->result.version, "batches", "raw", "hex", kt_hex_json(records.p, records.n),
+				 "expect", "error", kw_error_name(code));
+
+	if (code != put_request(writer, false, &original) && writer->excerpt->role == KW_PRODUCED)
+		refuse_masking(writer);
+	kw_buf_fini(&original);
+	kw_buf_fini(&records);
+	return step;
+}
+
+static json_t *batch_members(struct writer *writer)
+{
+	const struct cf_excerpt *excerpt = writer->excerpt;
+	struct kw_buf log = {0};
+	json_t *batches = put_entries(writer, 0, excerpt->n, writer->mask, &log);
+
+	writer->result.role = excerpt->role;
+	writer->result.in_produce = true;
+	writer->result.version = excerpt->version < 0			   ? PRODUCE_VERSION
+				 : excerpt->version < LAST_PRODUCE_BY_NAME ? excerpt->version
+									   : LAST_PRODUCE_BY_NAME;
+	if (log.n > 0)
+		cf_inspect_set(&writer->result, &(struct kw_slice){log.p, log.n}, 0, log.n, -1);
+	kw_buf_fini(&log);
+	return json_pack("{s:{s:b, s:{s:o}}, s:[o]}", "log", "keepOffsets", 1, "records", "batches", batches, "steps",
+			 produce_step(writer));
+}
+
+/* ---- frames ---- */
+
+static struct kt_err structure_error(const struct kw_object *frame)
+{
+	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
+	struct kt_err err = {0};
+	size_t end;
+
+	kw_object_map(frame, &(struct kw_map){.arena = &arena}, &end, &err);
+	kw_arena_fini(&arena);
+	return err;
+}
+
+static json_t *request_members(const struct kw_object *frame, struct kt_err *err)
+{
+	struct kw_buf bytes = {0};
+	json_t *members;
+
+	kw_object_put_request(frame, &bytes, err);
+	/* A broker waits for the rest of a frame that is shorter than its size. */
+	members = json_pack("{s:[{s:{s:o}, s:{s:s, s:s}}]}", "steps", "frame", "hex", kt_hex_json(bytes.p, bytes.n),
+			    "expect", "answer", "none", "connection",
+			    bytes.n >= KW_SIZE_FIELD && kw_rd32(bytes.p) > bytes.n - KW_SIZE_FIELD ? "any" : "closed");
+	kw_buf_fini(&bytes);
+	return members;
+}
+
+/* Rules that cap the API at the recorded version, and replace everything after the correlation id. */
+static json_t *response_members(const struct kw_object *frame)
+{
+	const struct kw_reading *as = &frame->as;
+	const char *api = kw_api_name(as->msg->key);
+	size_t at = as->start == KW_START_SIZE ? BODY_AT : as->start == KW_START_HEADER ? BODY_AT - KW_SIZE_FIELD : 0;
+	int kept = BODY_AT + (as->start == KW_START_BODY ? kw_response_header_version(as->msg->key, as->version) : 0);
+	json_t *edits, *rules;
+
+	at = at < frame->bytes.n ? at : frame->bytes.n;
+	edits = json_pack("[{s:s, s:i}, {s:s, s:o}]", "edit", "truncate", "at", kept, "edit", "append", "hex",
+			  kt_hex_json(frame->bytes.p + at, frame->bytes.n - at));
+	if (at == BODY_AT && kw_rd32(frame->bytes.p) != frame->bytes.n - KW_SIZE_FIELD)
+		json_array_append_new(edits,
+				      json_pack("{s:s, s:i}", "edit", "size", "value", (int)kw_rd32(frame->bytes.p)));
+	rules = json_pack("[{s:{s:s, s:i}, s:{s:o}}, {s:{s:s, s:i}, s:{s:[{s:{s:s, s:i}}]}}]", "match", "api", api,
+			  "version", as->version, "action", "edits", edits, "match", "api", "ApiVersions", "times", 1,
+			  "action", "events", "capApiVersions", "api", api, "max", as->version);
+	return json_pack("{s:o}", "rules", rules);
+}
+
+static json_t *frame_members(struct writer *writer)
+{
+	struct kw_object frame = writer->excerpt->frame;
+	struct kt_err before = structure_error(&frame), after;
+	struct kw_buf masked = {0};
+	json_t *members;
+
+	if (writer->mask) {
+		cf_mask_frame(&frame, &masked);
+		if (masked.failed)
+			return NULL;
+		frame.bytes.p = masked.p;
+	}
+	after = structure_error(&frame);
+	if (after.code != before.code || after.offset != before.offset)
+		refuse_masking(writer);
+	cf_inspect_object(&writer->result, &frame);
+	members = frame.as.kind == KW_OBJECT_REQUEST ? request_members(&frame, writer->err) : response_members(&frame);
+	kw_buf_fini(&masked);
+	return members;
+}
+
+/* ---- the document ---- */
+
+static json_t *topic_member(const struct kt_list *settings)
+{
+	json_t *configs = json_object();
+
+	for (size_t i = 0; i < settings->n; i++) {
+		size_t n = strcspn(settings->v[i], "=");
+
+		json_object_setn_new(configs, settings->v[i], n, json_string(settings->v[i] + n + 1));
+	}
+	return json_pack("{s:s, s:o}", "name", TOPIC, "configs", configs);
+}
+
+json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
+			       const struct kt_list *topic_configs, bool mask, struct kt_err *err)
+{
+	struct writer writer = {excerpt, *asked, mask, {.asked = &writer.asked}, err};
+	json_t *members, *incident;
+
+	if (excerpt->offset >= 0 && !excerpt->found)
+		kt_fail(err, KT_ERANGE, "no batch reaches --offset %lld", (long long)excerpt->offset);
+	else if (excerpt->n == 0 && excerpt->frame_bytes.n == 0)
+		kt_fail(err, KT_ETYPE, "an incident needs a batch or a malformed frame, and the input has neither");
+	if (err->code)
+		return NULL;
+	snprintf(writer.asked.topic, sizeof writer.asked.topic, TOPIC); /* Kafka's messages name it */
+	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
+	kt_clean(writer.result.first);
+	incident = json_pack("{s:s, s:s, s:[], s:s, s:o}", "id", "incident", "title",
+			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",
+			     mask ? "Keys, values, headers and names are masked." : "The bytes are the original ones.",
+			     "topic", topic_member(topic_configs));
+	if (json_object_update_new(incident, members) != 0)
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!err->code)
+		return incident;
+	json_decref(incident);
+	return NULL;
+}

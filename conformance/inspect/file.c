@@ -1,0 +1,175 @@
+#include "conformance/inspect/file.h"
+
+#include "conformance/inspect/indexes.h"
+
+/* ---- segments ---- */
+
+/* Returns whether the effect of the remainder on log recovery is known. */
+static bool show_remainder(struct cf_inspector *inspector, const struct kw_stream *stream,
+			   struct cf_set_position *position, struct cf_recovery *recovery)
+{
+	struct kw_slice rest = kw_stream_window(stream);
+	struct kw_entry entry;
+	char where[40];
+
+	if (kw_stream_is_preallocated(stream)) {
+		cf_tree_note(&inspector->tree, "preallocated", "%zu zero bytes, as with log.preallocate=true",
+			     stream->size - stream->base);
+		return false;
+	}
+	if (stream->at_end || kw_set_next(&(struct kw_set){.p = rest.p, .n = rest.n}, &entry, NULL) != KT_ETRUNC) {
+		cf_inspect_batches(inspector, &rest, 0, rest.n, position);
+		cf_recovery_add(recovery, &rest);
+		return stream->at_end || recovery->at <= stream->base;
+	}
+	snprintf(where, sizeof where, "batch %zu", position->number);
+	cf_inspect_fault(inspector, &(struct cf_place){.at = KW_E_LENGTH, .size = sizeof entry.length}, &rest, where,
+			 "the length does not agree with the file size or the crc; nothing can be read behind it", 0);
+	if (!recovery->why[0])
+		snprintf(recovery->why, sizeof recovery->why, "its length or crc is wrong");
+	return true;
+}
+
+static void show_segment(struct cf_inspector *inspector, struct cf_input *input, struct kt_err *err)
+{
+	struct cf_set_position position = {.next_offset = input->name.base_offset};
+	struct cf_recovery recovery = {.first_offset = input->name.base_offset};
+	struct kw_stream *stream = &input->stream;
+	struct cf_companions companions;
+	struct kw_slice batches;
+	bool recovery_known;
+
+	if (!inspector->role_given)
+		inspector->role = KW_STORED;
+	/* These are still being written. */
+	inspector->excerpt = strcmp(input->name.state, ".part") == 0 || strcmp(input->name.state, ".cleaned") == 0;
+	cf_companions_load(&companions, input->path, err);
+	while (!err->code && kw_stream_next_batches(stream, &batches, err)) {
+		inspector->tree.base = stream->base;
+		cf_inspect_batches(inspector, &batches, 0, batches.n, &position);
+		cf_recovery_add(&recovery, &batches);
+		if (companions.n > 0)
+			cf_segment_add(&companions.segment, &batches, err);
+		if (inspector->progress)
+			inspector->progress(inspector->progress_arg, stream->base, stream->size);
+	}
+	inspector->tree.base = stream->base;
+	recovery_known = !err->code && show_remainder(inspector, stream, &position, &recovery);
+	inspector->tree.base = 0;
+	if (recovery_known && (inspector->faults > 0 || (inspector->asked && inspector->asked->detailed)))
+		cf_inspect_recovery(inspector, &recovery,
+				    stream->at_end || !stream->size ? stream->base + stream->window.n : stream->size);
+	if (!err->code)
+		cf_inspect_companions(inspector, &companions);
+	cf_companions_fini(&companions);
+}
+
+/* ---- batches and frames ---- */
+
+static int count_fault(void *count, const struct kw_fault *fault)
+{
+	(void)fault;
+	++*(int *)count;
+	return 0;
+}
+
+/* A producer sends one data batch at offset 0. If it is valid only in a log, it is taken for a stored one. */
+static enum kw_role guess_role(struct kw_slice bytes)
+{
+	struct kw_set set = {.p = bytes.p, .n = bytes.n};
+	int produced = 0, stored = 0;
+	struct kw_entry entry;
+
+	if (kw_set_next(&set, &entry, NULL) <= 0 || set.at < set.n || entry.magic < 2 || entry.offset != 0)
+		return KW_STORED;
+	kw_entry_faults(&entry, KW_PRODUCED, count_fault, &produced);
+	kw_entry_faults(&entry, KW_STORED, count_fault, &stored);
+	return stored < produced ? KW_STORED : KW_PRODUCED;
+}
+
+static void show_object(struct cf_inspector *inspector, const struct kw_object *object)
+{
+	if (object->as.kind != KW_OBJECT_BATCHES) {
+		cf_inspect_object(inspector, object);
+		return;
+	}
+	if (!inspector->role_given)
+		inspector->role = guess_role(object->bytes);
+	inspector->was_accepted = !inspector->role_given && object->bytes.n > KW_B_MAGIC &&
+				  (int32_t)kw_rd32(object->bytes.p + KW_B_LEADER_EPOCH) >= 0;
+	cf_inspect_set(inspector, &object->bytes, 0, object->bytes.n, -1);
+	inspector->was_accepted = false;
+	if (!inspector->role_given)
+		cf_tree_note(&inspector->tree, "assumed",
+			     inspector->role == KW_STORED
+				     ? "stored by a broker; --produced applies the rules for producers"
+				     : "sent by a producer; --stored applies the rules for logs");
+}
+
+void cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects *objects)
+{
+	inspector->excerpt = objects->notation != NULL;
+	for (size_t i = 0; i < objects->n; i++)
+		show_object(inspector, &objects->v[i]);
+	if (objects->approximate)
+		snprintf(inspector->note, sizeof inspector->note,
+			 "batches that the text does not show completely, rebuilt with filler: %zu",
+			 objects->approximate);
+	if (objects->skipped) {
+		snprintf(inspector->note, sizeof inspector->note, "%zu other bytes could not be identified",
+			 objects->skipped);
+		inspector->incomplete = true;
+	}
+}
+
+/* ---- any input ---- */
+
+static void open_root(struct cf_inspector *inspector, const struct cf_input *input)
+{
+	static const char *const inputs[] = {"log segment", "capture of a network", "several objects",
+					     "document of the kit", "beside a log segment"};
+	static const char *const kinds[] = {"", "record batches", "request", "response"};
+	const struct kw_objects *objects = &input->objects;
+	size_t size = input->stream.at_end ? input->stream.window.n : input->stream.size;
+	char text[120];
+
+	if (input->kind == CF_IN_OBJECTS || input->kind == CF_IN_DOCUMENT)
+		size = objects->n == 1 ? objects->v->bytes.n : 0;
+	snprintf(text, sizeof text, "%s%s%s", objects->n == 1 ? kinds[objects->v->as.kind] : inputs[input->kind],
+		 objects->notation ? ", as " : "", objects->notation ? objects->notation : "");
+	cf_tree_open(&inspector->tree, &(struct cf_place){.size = size, .none = size == 0}, input->path, text);
+}
+
+int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, const struct cf_pcap_filter *filter,
+		     struct kt_err *err)
+{
+	struct kw_slice bytes = kw_stream_window(&input->stream);
+
+	open_root(inspector, input);
+	switch (input->kind) {
+	case CF_IN_SEGMENT:
+		show_segment(inspector, input, err);
+		break;
+	case CF_IN_PCAP:
+		cf_inspect_pcap(inspector,
+				(struct cf_pcap_file){kw_stream_as_file(&input->stream),
+						      input->stream.at_end ? bytes.n : input->stream.size},
+				filter, err);
+		break;
+	case CF_IN_OBJECTS:
+		cf_inspect_objects(inspector, &input->objects);
+		break;
+	case CF_IN_DOCUMENT:
+		if (cf_inspect_document(inspector, input->document.root, err) == 0)
+			kt_fail(err, KT_ETYPE, "holds neither batches nor frames");
+		break;
+	case CF_IN_BESIDE:
+		cf_inspect_alone(inspector, input->path, &bytes, input->name.base_offset);
+		break;
+	}
+	if (err->code)
+		cf_tree_leaf(&inspector->tree, &(struct cf_place){.none = true}, "error", json_string(err->text),
+			     err->text, true);
+	cf_tree_close(&inspector->tree);
+	return err->code;
+}

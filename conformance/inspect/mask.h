@@ -1,0 +1,14 @@
+/* Replaces user data by 'x' and keeps structure, lengths and damage. Whatever cannot be parsed counts as user data. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_MASK_H
+#define KASSAY_CONFORMANCE_INSPECT_MASK_H
+
+#include "lib/wire/input/object.h"
+
+enum { CF_MASK = 'x' };
+
+/* Appends a batch or message, or the unreadable remainder of a record set. Only compression changes the size. */
+void cf_mask_entry(struct kw_slice entry, struct kw_buf *out);
+/* Appends a frame of the same size, of which only numbers and lengths are left. */
+void cf_mask_frame(const struct kw_object *frame, struct kw_buf *out);
+
+#endif

@@ -1,0 +1,342 @@
+#include "conformance/replay/sandbox.h"
+
+#include <fnmatch.h>
+
+#include "conformance/base/run_name.h"
+#include "conformance/base/vars.h"
+#include "conformance/run/watch.h"
+#include "lib/wire/batch.h"
+
+enum { TOPIC_NAME_MAX = 249, NAME_SIZE = 512, PARTITIONS_MAX = 2000, HASH_SIZE = 9 };
+
+enum role { OTHER, TOPIC, TOPIC_ID, PARTITION, LEADER_EPOCH, GROUP, TRANSACTION, COORDINATOR_KEY, RESOURCE };
+
+/* A name that this table misses keeps its recorded value, and the guard then blocks writes to it. */
+static const struct {
+	const char *path;
+	enum kw_type type;
+	enum role role;
+} roles[] = {
+	{"*.topic", KW_STRING, TOPIC},
+	{"*[tT]opicName*", KW_STRING, TOPIC},
+	{"*onfigs?*].name", KW_STRING, OTHER},
+	{"*[tT]opic*].name", KW_STRING, TOPIC},
+	{"*.topicId", KW_UUID, TOPIC_ID},
+	{"*.partition", KW_INT32, PARTITION},
+	{"*.partitionIndex", KW_INT32, PARTITION},
+	{"*.index", KW_INT32, PARTITION},
+	{"*.partitions?*]", KW_INT32, PARTITION},
+	{"*.currentLeaderEpoch", KW_INT32, LEADER_EPOCH},
+	{"*groupId*", KW_STRING, GROUP},
+	{"groups*]", KW_STRING, GROUP},
+	{"*ransactionalId", KW_STRING, TRANSACTION},
+	{"transactionalIds*", KW_STRING, TRANSACTION},
+	{"key", KW_STRING, COORDINATOR_KEY},
+	{"coordinatorKeys*", KW_STRING, COORDINATOR_KEY},
+	{"resources*.resourceName", KW_STRING, RESOURCE},
+};
+
+/* A walk over the fields of one frame that have a role. */
+struct fields {
+	struct kw_arena arena;
+	struct kw_map map;
+	size_t next;
+	const struct kw_span *span;
+	enum role role;
+	char text[NAME_SIZE]; /* of a name or id */
+	int32_t number;
+};
+
+static void fields_init(struct fields *fields, const struct kw_object *frame)
+{
+	size_t end;
+
+	*fields = (struct fields){.arena.limit = KW_INFLATE_MAX, .map.arena = &fields->arena};
+	kw_object_map(frame, &fields->map, &end, NULL);
+}
+
+static enum role role_of(const struct kw_map *map, const struct kw_span *span)
+{
+	for (size_t i = 0; !span->array && span->end > span->len_end && i < sizeof roles / sizeof *roles; i++) {
+		if (span->type != roles[i].type || fnmatch(roles[i].path, span->path, 0) != 0)
+			continue;
+		if (roles[i].role != RESOURCE)
+			return roles[i].role;
+		/* The resource type precedes the name. */
+		return map->base[span->start - 1] == CF_CONFIG_TOPIC   ? TOPIC
+		       : map->base[span->start - 1] == CF_CONFIG_GROUP ? COORDINATOR_KEY
+								       : OTHER;
+	}
+	return OTHER;
+}
+
+static bool fields_next(struct fields *fields)
+{
+	while (fields->next < fields->map.n) {
+		const struct kw_span *span = fields->span = &fields->map.v[fields->next++];
+		const uint8_t *p = fields->map.base + span->len_end;
+
+		fields->role = role_of(&fields->map, span);
+		fields->text[0] = '\0';
+		if (fields->role == OTHER)
+			continue;
+		if (span->type == KW_INT32)
+			fields->number = (int32_t)kw_rd32(p);
+		else if (span->type == KW_UUID)
+			kw_uuid_text(*(const struct kw_uuid *)p, fields->text);
+		else
+			snprintf(fields->text, sizeof fields->text, "%.*s", (int)(span->end - span->len_end), p);
+		if (strcmp(fields->text, CF_ZERO_UUID) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* ---- learning ---- */
+
+static void need_partitions(struct cf_sandbox *sandbox, const char *topic, json_int_t count)
+{
+	if (count > cf_integer(sandbox->partitions, topic, 1) && count <= PARTITIONS_MAX)
+		json_object_set_new(sandbox->partitions, topic, json_integer(count));
+}
+
+/* A topic whose name was not recorded is named by its id. */
+static const char *recorded_topic(const struct cf_sandbox *sandbox, const struct fields *fields)
+{
+	const char *name = fields->role == TOPIC_ID ? cf_text(sandbox->names, fields->text) : "";
+
+	return *name ? name : fields->text;
+}
+
+void cf_sandbox_learn(struct cf_sandbox *sandbox, const struct kw_object *frame)
+{
+	const struct kw_span *name = NULL;
+	char topic[NAME_SIZE] = "";
+	struct fields fields;
+
+	fields_init(&fields, frame);
+	while (fields_next(&fields)) {
+		if (fields.role == TOPIC_ID && name && name + 1 == fields.span) {
+			json_object_set_new(sandbox->names, fields.text, json_string(topic));
+			need_partitions(sandbox, topic, cf_integer(sandbox->partitions, fields.text, 1));
+		} else if (fields.role == TOPIC || fields.role == TOPIC_ID) {
+			snprintf(topic, sizeof topic, "%s", recorded_topic(sandbox, &fields));
+			name = fields.role == TOPIC ? fields.span : NULL;
+		} else if (fields.role == PARTITION && frame->as.kind == KW_OBJECT_REQUEST) {
+			need_partitions(sandbox, topic, (json_int_t)fields.number + 1);
+		}
+	}
+	kw_arena_fini(&fields.arena);
+}
+
+/* ---- the target's topics ---- */
+
+static const char *name_on_target(const struct cf_sandbox *sandbox, const char *recorded, char out[NAME_SIZE])
+{
+	if (!sandbox->isolated)
+		return recorded;
+	if (snprintf(out, NAME_SIZE, "%s-%s", cf_text(sandbox->run.vars, "run"), recorded) > TOPIC_NAME_MAX)
+		snprintf(out + TOPIC_NAME_MAX - HASH_SIZE, HASH_SIZE, "%08x", kw_crc32c(0, recorded, strlen(recorded)));
+	return out;
+}
+
+static json_t *describe_topic(struct cf_sandbox *sandbox, const char *name, struct kt_err *err)
+{
+	struct cf_link *link = cf_run_link(&sandbox->run, "broker", NULL, err);
+	json_t *response = NULL, *topic;
+
+	if (link)
+		cf_link_call(link, KW_API_Metadata, CF_LATEST,
+			     json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0),
+			     &response, err);
+	topic = json_incref(cf_at(response, "topics[0]"));
+	json_decref(response);
+	return topic;
+}
+
+static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_int_t partitions, struct kt_err *err)
+{
+	json_t *spec = json_pack("{s:I}", "partitions", partitions), *topic = NULL;
+
+	if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
+		printf("created topic %s%s\n", name, sandbox->isolated ? ", until the replay ends" : "");
+		topic = describe_topic(sandbox, name, err);
+		json_object_set_new(topic, "created", json_true());
+	}
+	json_decref(spec);
+	return topic;
+}
+
+/* Borrowed; NULL if the target does not have the topic. Kafka's internal topics are left to Kafka. */
+static json_t *find_topic(struct cf_sandbox *sandbox, const char *recorded, bool create, struct kt_err *err)
+{
+	json_t *topic = json_object_get(sandbox->topics, recorded);
+	char buffer[NAME_SIZE];
+	const char *name = name_on_target(sandbox, recorded, buffer);
+
+	if (topic || !kt_is_utf8(recorded))
+		return topic;
+	topic = describe_topic(sandbox, name, err);
+	if (create && cf_error_code(topic) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && strncmp(name, "__", 2) != 0) {
+		json_decref(topic);
+		topic = create_topic(sandbox, name, cf_integer(sandbox->partitions, recorded, 1), err);
+	}
+	if (topic && !cf_error_code(topic))
+		json_object_set(sandbox->topics, recorded, topic);
+	json_decref(topic);
+	return json_object_get(sandbox->topics, recorded);
+}
+
+/* ---- routing ---- */
+
+static bool goes_to_leader(int api)
+{
+	return api == KW_API_Produce || api == KW_API_Fetch || api == KW_API_ListOffsets ||
+	       api == KW_API_DeleteRecords || api == KW_API_OffsetForLeaderEpoch || api == KW_API_DescribeProducers;
+}
+
+static void route(struct cf_sandbox *sandbox, int api, const struct fields *fields, json_t *topic,
+		  struct cf_prepared *out)
+{
+	char text[NAME_SIZE];
+	struct kt_err ignored = {0}; /* any broker can then return the error */
+
+	if (out->broker.port)
+		return;
+	if (goes_to_leader(api) && fields->role == PARTITION && sandbox->run.target->brokers > 1) {
+		snprintf(text, sizeof text, "partitions[partitionIndex=%d]", fields->number);
+		snprintf(text, sizeof text, "%lld", cf_integer(cf_at(topic, text), "leaderId", -1));
+		out->broker = cf_target_node(sandbox->run.target, text);
+		out->own_topic = cf_flag(topic, "created");
+	} else if (sandbox->isolated && !goes_to_leader(api) &&
+		   (fields->role == GROUP || (fields->role == TRANSACTION && api != KW_API_TxnOffsetCommit))) {
+		const struct cf_link *link = cf_run_link(&sandbox->run, fields->role == GROUP ? "group" : "coordinator",
+							 name_on_target(sandbox, fields->text, text), &ignored);
+
+		if (link) {
+			out->broker = cf_target_broker(sandbox->run.target);
+			memcpy(out->broker.host, link->host, sizeof link->host);
+			out->broker.port = link->port;
+		}
+	}
+}
+
+/* ---- rewriting ---- */
+
+static void put_field(const struct cf_sandbox *sandbox, const struct fields *fields, json_t *topic, struct kw_buf *out)
+{
+	const struct kw_span *span = fields->span;
+	const char *id = cf_text(topic, "topicId");
+	char name[NAME_SIZE];
+	struct kw_uuid uuid;
+
+	if (span->type == KW_STRING && sandbox->isolated) {
+		size_t n = strlen(name_on_target(sandbox, fields->text, name));
+
+		if (span->coding == KW_COMPACT)
+			kw_put_uvarint(out, (uint32_t)n + 1);
+		else
+			kw_put_u16(out, (uint16_t)n);
+		kw_put(out, name, n);
+	} else if (fields->role == TOPIC_ID && kw_uuid_parse(id, strlen(id), &uuid) == 0) {
+		kw_put(out, uuid.b, sizeof uuid.b);
+	} else if (fields->role == LEADER_EPOCH && fields->number > 0 && cf_flag(topic, "created")) {
+		kw_put_u32(out, 0);
+	} else {
+		kw_put(out, fields->map.base + span->start, span->end - span->start);
+	}
+}
+
+static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, bool create, struct cf_prepared *out,
+		   struct kt_err *err)
+{
+	int api = request->as.msg ? request->as.msg->key : -1;
+	struct kw_slice frame = request->bytes;
+	struct fields fields;
+	json_t *topic = NULL;
+	size_t copied = 0;
+
+	fields_init(&fields, request);
+	while (!err->code && fields_next(&fields)) {
+		if ((fields.role == TOPIC || fields.role == TOPIC_ID) && api != KW_API_CreateTopics)
+			topic = find_topic(sandbox, recorded_topic(sandbox, &fields), create, err);
+		route(sandbox, api, &fields, topic, out);
+		kw_put(&out->frame, frame.p + copied, fields.span->start - copied);
+		put_field(sandbox, &fields, topic, &out->frame);
+		copied = fields.span->end;
+	}
+	kw_arena_fini(&fields.arena);
+	if (api == KW_API_DeleteTopics || api == KW_API_CreatePartitions)
+		json_object_clear(sandbox->topics);
+	kw_put(&out->frame, frame.p + copied, frame.n - copied);
+	if (out->frame.failed)
+		return kw_buf_fail(&out->frame, err, "the request is too large");
+	/* A wrong size stays wrong by the same amount. */
+	if (out->frame.n != frame.n)
+		kw_wr32(out->frame.p, kw_rd32(frame.p) + (uint32_t)(out->frame.n - frame.n));
+	return err->code;
+}
+
+static int guard(struct cf_sandbox *sandbox, const struct kw_buf *frame, struct kt_err *err)
+{
+	struct cf_link *broker = cf_run_link(&sandbox->run, "broker", NULL, err), link;
+	struct cf_watcher watcher = cf_watch(&sandbox->run);
+
+	if (!broker || frame->n <= KW_SIZE_FIELD)
+		return err->code;
+	/* The broker would take the excess for another request, which the guard has not seen. */
+	if (kw_rd32(frame->p) < frame->n - KW_SIZE_FIELD)
+		return kt_fail(err, KT_EUSAGE, CF_NOT_CLUSTER_WIDE " (blocked a frame that is longer than its size)");
+	link = *broker;
+	link.request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
+	/* The target has not shown that it honours this flag. */
+	json_object_del(link.request.body, "validateOnly");
+	sandbox->run.obstacles.blocked[0] = '\0';
+	watcher.before_send(watcher.arg, &link, err);
+	sandbox->run.obstacles.blocked[0] = '\0';
+	json_decref(link.request.body);
+	return err->code;
+}
+
+int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, bool create, struct cf_prepared *out,
+		       struct kt_err *err)
+{
+	struct kw_object request =
+		kw_object_of(frame, (struct kw_reading){.kind = KW_OBJECT_REQUEST, .start = KW_START_SIZE});
+
+	*out = (struct cf_prepared){0};
+	if (*sandbox->interrupted)
+		return kt_fail(err, KT_ESYS, "interrupted");
+	if (rewrite(sandbox, &request, create, out, err))
+		return err->code;
+	return sandbox->isolated ? guard(sandbox, &out->frame, err) : 0;
+}
+
+void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
+		     const volatile sig_atomic_t *interrupted)
+{
+	char name[CF_RUN_NAME_SIZE];
+
+	*sandbox = (struct cf_sandbox){.isolated = !target->cluster_wide,
+				       .interrupted = interrupted,
+				       .names = json_object(),
+				       .partitions = json_object(),
+				       .topics = json_object()};
+	cf_run_name_new(name);
+	cf_run_init(&sandbox->run, target, name, 0);
+}
+
+bool cf_sandbox_fini(struct cf_sandbox *sandbox)
+{
+	char failure[500] = "";
+
+	if (sandbox->isolated)
+		cf_run_undo(&sandbox->run, failure, sizeof failure);
+	if (*failure)
+		fprintf(stderr, "conformance replay: cleanup failed, see `conformance cleanup`: %s\n", failure);
+	cf_run_fini(&sandbox->run);
+	json_decref(sandbox->names);
+	json_decref(sandbox->partitions);
+	json_decref(sandbox->topics);
+	return !*failure;
+}

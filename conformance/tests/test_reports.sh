@@ -1,0 +1,151 @@
+#!/bin/bash
+# From the content of a bug report to a reproduction: notations, log directories, --load, --to-incident and replay.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+data=conformance/tests/data zero=00000000000000000000
+inspect() { "$build/conformance" inspect "$@"; }
+replay() { "$build/conformance" replay -b "$bootstrap" "$@"; }
+unhex() { tr -d ' \n' | tr a-f A-F | basenc --base16 -d; }
+offsets() { timeout 60 kcat -b "$bootstrap" -C -e -q -X fetch.wait.max.ms=10 -f '%o ' -t "$@"; }
+put() { printf '%b' "$3" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
+never_says() { if grep -aqE "$1" "$dir/log"; then bad "it says $1"; else ok "it does not say $1"; fi; }
+
+# ---- notations; test_paste.c has those of programming languages ----
+
+batch=$(tr -d ' \n' <$data/kafka-4.4.0-none.hex)
+body="ffff 0001 000005dc 00000001 0007 70617263656c73 00000001 00000002 00000209 $batch"
+unhex <<<"00000237 0000 0007 00000005 0003 617070 $body" >"$dir/request"
+for dump in od 'od -x' 'od -b' 'od -c' 'od -tx1' 'od -Ax -tx1z' 'od -Ad -tu1' 'od -An -v -tx1' 'od -An -v -x' base64; do
+	$dump <"$dir/request" | sed 's/^/May 01 10:00:00 host app[12]: /' >"$dir/app.log"
+	expect 0 "$dump in a log" inspect "$dir/app.log"
+	says '1 batch, 5 records, nothing wrong$'
+done
+packet() {
+	echo '10:00:00.000001 IP 10.0.0.1.40000 > 10.0.0.2.9092: Flags [P.]'
+	{ unhex <<<"4500 $1 0000 4000 4006 0000 0a000001 0a000002 9c40 2384 $2 00000001 5018 ffff 00000000"; cat; } |
+		od -Ax -v -tx2 --endian=big | sed -E 's/^00(....)/\t0x\1: /'
+}
+{ head -c 100 "$dir/request" | packet 008c 00000001; tail -c +101 "$dir/request" | packet 01ff 00000065; } >"$dir/text"
+expect 0 'tcpdump -x, in two packets' inspect "$dir/text"
+says '1 batch, 5 records, nothing wrong$'
+base64 "$dir/request" | iconv -t UTF-16 >"$dir/text"
+expect 0 'UTF-16' inspect "$dir/text"
+od -Ax -v -tx1 "$dir/request" | sed 9d >"$dir/text"
+expect 2 'a lost row' inspect "$dir/text"
+echo "${batch:0:200}${batch:201}" >"$dir/text"
+expect 2 'a lost digit' inspect --stored "$dir/text"
+expect 2 'prose is never judged' inspect --request CONTRIBUTING.md
+echo "${batch:0:101}..." >"$dir/text"
+expect 4 'cut short' inspect "$dir/text"
+says 'magic +2$'
+echo "$body" >"$dir/body"
+expect 0 'a body alone' inspect "$dir/body"
+says 'versions 3 to 8 fit'
+expect 2 'a wrong option' inspect --response Fetch:10 "$dir/request"
+says 'but as: Produce 7 request'
+expect 1 'insisting on it' inspect --response Fetch:10 --starts-at size "$dir/request"
+echo '0000000a 00000005 00000000 001b' >"$dir/text"
+expect 2 'an ambiguous response' inspect "$dir/text"
+says '--response API:VERSION'
+echo '00000016 000c 0001 00000005 0002 6d65 0001 67 00000001 0001 6d' | cat - "$dir/text" >"$dir/both"
+expect 0 'which its request explains' inspect "$dir/both"
+says 'REBALANCE_IN_PROGRESS'
+expect 0 'kafka-dump-log, rebuilt with the original CRCs' inspect $data/dump-log.txt
+says '4 batches, 4 records, nothing wrong$'
+grep -v '^|' $data/dump-log.txt >"$dir/text"
+expect 0 'without records' inspect "$dir/text"
+says ABORT
+sed '3s/isvalid: true/isvalid: false/' $data/dump-log.txt >"$dir/text"
+expect 1 'with a corrupt batch' inspect "$dir/text"
+
+# ---- log directories ----
+
+logs=$dir/logs orders=$dir/logs/orders-0
+mkdir -p "$logs"/{__cluster_metadata-0,__consumer_offsets-7.1f-delete}
+cp -r $data/kafka-4.4.0-orders-0 "$orders"
+cp $data/consumer-offsets.batches "$logs/__consumer_offsets-7.1f-delete/$zero.log.deleted"
+unhex <$data/kafka-4.4.0-snapshot.hex >"$logs/bootstrap.checkpoint"
+printf '0\n1\norders 0 37\n' >"$logs/recovery-point-offset-checkpoint"
+truncate -s 2M "$orders/00000000000000000037.log"
+expect 0 'a log directory' inspect "$logs"
+says 'FeatureLevelRecord .*"metadata.version", "featureLevel": 33'
+says 'OffsetCommitKey .*"group": "sorters", "topic": "parcels"'
+says '"subscription": \{"topics": \["parcels"\]'
+says 'orders-0 +37$'
+says 'preallocated +2096687 zero bytes'
+printf '0\n2\norders 0 37\n' >"$logs/recovery-point-offset-checkpoint"
+expect 1 'a checkpoint that lacks an entry' inspect --quiet "$logs"
+says '1 invalid, 0 unreadable'
+for ((i = 0; i < 4200; i++)); do printf '%016x%s' $((5 * i)) "${batch:16}"; done | unhex >"$dir/long"
+put "$dir/long" $((4100 * 521 + 100)) '\377'
+expect 1 'a fault beyond the first window of a pipe' inspect --quiet <(cat "$dir/long")
+says '4200 batches, 21000 records, 1 wrong; first byte 17 of batch 4100 \(byte 2136117 of all\)'
+
+# ---- sharing ----
+
+expect 0 'an incident from a segment' inspect "$dir/long" --to-incident "$dir/bug.json"
+holds "$dir/bug.json" '.log.records.batches | length == 3'
+expect 2 'no input is overwritten' inspect --to-incident "$dir/long" "$dir/request"
+for form in '' ', codec: "gzip"' ', codec: "zstd", attributes: 0' ', codec: "lz4", count: 1' ', crc: 1' \
+	', magic: 1, codec: "snappy"' ', edits: [{edit: "set-length", at: "records[0].value", value: 2}]'; do
+	jq -n "{batches: [{records: [{key: \"private\", value: \"a private value\", repeat: 2}]$form}]}" >"$dir/in.json"
+	inspect "$dir/in.json" >/dev/null
+	status=$?
+	expect 0 "masking$form" inspect "$dir/in.json" --to-incident "$dir/out.json"
+	expect $status 'keeps the diagnosis' inspect --full "$dir/out.json"
+	cat "$dir/out.json" >>"$dir/log"
+	never_says 'riva|72697661'
+done
+echo '0003 0001 00000007 0007 70726976617465 00000002 0007 70726976617465 fffe' >"$dir/text"
+expect 0 'a malformed request' inspect "$dir/text" --to-incident "$dir/frame.json"
+holds "$dir/frame.json" '.steps[0].frame.hex | test("000778787878787878fffe$") and (test("7269") | not)'
+
+# ---- serving ----
+
+inspect $data/dump-log.txt --no-mask --to-incident - | jq -r '.log.records.batches[0].raw.hex' >"$dir/open"
+cp "$orders/$zero.log" "$dir/$zero.log"
+put "$dir/$zero.log" 457 '\1'
+start --port 0 --nodes 2 --load "orders:1=$orders" --load "txn:0=$data/dump-log.txt" --load "open:0=$dir/open" \
+	--load "jump:0=$dir/$zero.log" --incident "$dir/bug.json" --incident aborted-transaction
+equal 'committed records' "$(offsets txn)" '2 '
+equal 'all records' "$(offsets txn -X isolation.level=read_uncommitted)" '0 2 '
+equal 'an open transaction' "$(offsets open)" ''
+equal 'a shipped incident' "$(offsets transactions)" '0 1 5 '
+equal 'an incident keeps its offsets' "$(offsets incident -c 1)" '20495 '
+expect 1 'and its fault' offsets incident -X check.crcs=true
+capture() { "$build/conformance" capture -b "$bootstrap" --offset 0 --out "$dir/served" --topic "$@" >/dev/null; }
+capture orders --partition 1 --batches 42
+check 'a directory is served byte for byte' cmp "$dir/served" <(cat $data/kafka-4.4.0-orders-0/*.log)
+equal 'a damaged base offset hides no later batch' "$(offsets jump -o 36 -c 1)" '36 '
+curl -fsS -X POST "$control/v1/reset" >/dev/null
+equal 'after a reset' "$(offsets txn)" '2 '
+for option in --load=t=x --load=t:0=/no/file --load=t:0=Makefile --incident=flipped-bot --incident=S22; do
+	expect 2 "$option" "$build/fakebroker" --check $option
+done
+
+# ---- replaying ----
+
+expect 0 'a shared incident' replay "$dir/bug.json"
+says 'CORRUPT_MESSAGE'
+expect 0 'a shared request' replay "$dir/frame.json"
+expect 0 'a pasted body' replay "$dir/body"
+equal 'whose topic and partition were created' "$(offsets parcels -p 2)" '0 1 2 3 4 '
+expect 0 'a partition directory' replay "$orders" --topic copy
+expect 1 'a rejected batch' replay "$dir/in.json"
+
+echo '{"clusterWide": false}' >"$dir/shared.json"
+topics() { kcat -b "$bootstrap" -L -J | jq -c '[.topics[].topic] | sort'; }
+echo '0014 0001 00000001 0002 6d65 00000001 0007 70617263656c73 00001388' >"$dir/delete"
+echo '002c 0000 00000001 0002 6d65 00000001 04 0000 00000001 000e 6e756d2e696f2e74687265616473 00 0001 39 00' \
+	>"$dir/alter"
+start --port 0 --record "$dir/session.pcap"
+for request in request delete alter; do expect 0 "recording $request" replay "$dir/$request"; done
+stop "$pid"
+start --port 0 --nodes 3 --load "parcels:2=$data/dump-log.txt"
+expect 4 'a capture on a shared cluster' replay --profile "$dir/shared.json" "$dir/session.pcap"
+says 'Produce +7  same error codes'
+says 'not sent: .*blocked IncrementalAlterConfigs on Cluster'
+expect 0 'a request there' replay --profile "$dir/shared.json" "$dir/request"
+equal 'neither leaves a trace' "$(topics) $(offsets parcels)" '["parcels"] 2 '
+
+finish

@@ -1,0 +1,268 @@
+#include "fakebroker/cli/load.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "fakebroker/cli/scenario.h"
+#include "fakebroker/cluster/log_line.h"
+#include "fakebroker/control/endpoints.h"
+#include "fakebroker/log/import.h"
+#include "lib/wire/input/incidents.h"
+#include "lib/wire/input/log_dir.h"
+#include "lib/wire/input/objects.h"
+#include "lib/wire/input/stream.h"
+#include "lib/wire/set.h"
+
+struct load {
+	char topic[NAME_MAX + 1];
+	int32_t index;
+	const char *path;
+	struct fb_cluster *cluster;
+	struct fb_partition *partition;
+	size_t pinned_before; /* during a reset, the old cluster still holds its logs */
+	bool has_base_offset; /* a file name gave the log start offset */
+	bool drops_cut_batch; /* it is cut by a fetch size or by the paste, not in the log */
+	struct kt_err *err;
+};
+
+/* ---- appending ---- */
+
+/* Consumers validate their position against the epochs of the batches, and new producers need unused ids. */
+static int adopt_ids(const struct load *load, const struct fb_entry *entry)
+{
+	int32_t epoch = (int32_t)kw_rd32(entry->header + KW_B_LEADER_EPOCH);
+	int64_t producer = (int64_t)kw_rd64(entry->header + KW_B_PRODUCER_ID);
+
+	if (producer >= load->cluster->next_producer_id && producer < INT64_MAX / 2)
+		load->cluster->next_producer_id = producer + 1;
+	if (epoch <= load->partition->leaderEpoch || epoch > INT32_MAX / 2)
+		return 0;
+	load->partition->leaderEpoch = epoch;
+	return fb_epochs_begin(&load->partition->epochs, epoch, entry->baseOffset);
+}
+
+static int append(void *arg, struct kw_slice records)
+{
+	const struct load *load = arg;
+	struct fb_log *log = &load->partition->log;
+	struct kw_set set = {.p = records.p, .n = records.n};
+	size_t before = log->n;
+	struct kw_entry entry;
+	int code;
+
+	while ((code = kw_set_next(&set, &entry, NULL)) > 0)
+		;
+	if (code == KT_ETRUNC && load->drops_cut_batch)
+		records.n = set.at;
+	else if (code)
+		fb_log_line(KASSAY_WARN, "%s: ends with bytes that are no batch; they take one offset", load->path);
+	log->now = fb_cluster_now(load->cluster);
+	code = fb_import_set(log, records);
+	if (load->cluster->log_limit && fb_logs_pinned() - load->pinned_before > load->cluster->log_limit)
+		return kt_fail(load->err, KT_ELIMIT,
+			       "does not fit into memory; raise kit.log.total.max.bytes with --set");
+	if (log->dropped)
+		return kt_fail(load->err, KT_ELIMIT,
+			       "does not fit into the partition; raise kit.log.max.bytes with --set");
+	if (before == 0 && log->n > 0 && !load->has_base_offset)
+		log->logStartOffset = log->entries[0].baseOffset;
+	for (size_t i = before; i < log->n && !code; i++)
+		code = log->entries[i].opaque ? 0 : adopt_ids(load, &log->entries[i]);
+	if (code || fb_import_transactions(log, log->n - before, &load->partition->producers, &load->partition->txns))
+		return kt_fail(load->err, KT_ENOMEM, "out of memory");
+	return 0;
+}
+
+/* ---- files ---- */
+
+static void load_segment(struct load *load, struct kw_stream *stream, int64_t base_offset)
+{
+	struct fb_log *log = &load->partition->log;
+	struct kw_slice batches;
+
+	if (base_offset >= log->logEndOffset && base_offset < INT64_MAX / 2) {
+		log->logEndOffset = base_offset;
+		if (log->n == 0)
+			log->logStartOffset = base_offset;
+		load->has_base_offset = true;
+		fb_log_roll(log);
+	}
+	while (!load->err->code && kw_stream_next_batches(stream, &batches, load->err))
+		append(load, batches);
+	if (!load->err->code && !kw_stream_is_preallocated(stream) && kw_stream_read_all(stream, load->err) == 0)
+		append(load, kw_stream_window(stream));
+}
+
+static void load_objects(struct load *load, struct kw_slice content)
+{
+	size_t before = load->partition->log.n;
+	struct kw_objects objects = {0};
+	struct kt_err why = {0};
+
+	if (kw_objects_read(&objects, content, &(struct kw_reading){0}, &why) == KT_ESYNTAX)
+		*load->err = why;
+	for (size_t i = 0; i < objects.n && !load->err->code; i++) {
+		load->drops_cut_batch = objects.notation || objects.v[i].as.kind != KW_OBJECT_BATCHES;
+		kw_object_each_records(&objects.v[i], append, load);
+	}
+	if (objects.approximate)
+		fb_log_line(KASSAY_WARN, "%s: %zu batches are rebuilt with filler", load->path, objects.approximate);
+	if (load->partition->log.n == before)
+		kt_fail(load->err, KT_ETYPE,
+			"no whole batch was found; name it *.log to load it as a segment, or convert a network capture with `conformance inspect --to-incident`");
+	kw_objects_fini(&objects);
+}
+
+static int load_file(void *arg, const char *path)
+{
+	struct kw_log_name name = kw_log_name_parse(path);
+	struct load *load = arg;
+	struct kw_stream stream;
+
+	if (kw_stream_open(&stream, path, load->err) == 0 && name.type == KW_FILE_SEGMENT &&
+	    !kw_is_text(kw_stream_window(&stream)))
+		load_segment(load, &stream, name.base_offset);
+	else if (!load->err->code && kw_stream_read_all(&stream, load->err) == 0)
+		load_objects(load, kw_stream_window(&stream));
+	kw_stream_close(&stream);
+	return load->err->code;
+}
+
+/* ---- topics ---- */
+
+/* Takes configs. Retention is off, because recorded timestamps are old. */
+static int create_topic(const struct load *load, int partitions, json_t *configs, json_t *rules)
+{
+	json_t *topics = json_array();
+	struct fb_scenario scenario = {.doc.root = json_pack("{s:o, s:O*}", "topics", topics, "rules", rules)};
+
+	json_object_set_new(configs, "retention.ms", json_string("-1"));
+	if (!fb_topic_find(load->cluster, kw_str(load->topic)) && scenario.doc.root)
+		json_array_append_new(topics, json_pack("{s:s, s:i, s:O}", "name", load->topic, "partitions",
+							partitions, "config", configs));
+	json_decref(configs);
+	if (fb_scenario_extend(&scenario, load->cluster, load->err) && strstr(load->err->path, "$.topics"))
+		load->err->path[0] = '\0';
+	fb_scenario_fini(&scenario);
+	return load->err->code;
+}
+
+static int find_partition(struct load *load)
+{
+	struct fb_topic *topic = fb_topic_find(load->cluster, kw_str(load->topic));
+
+	load->partition = topic ? fb_topic_partition(topic, load->index) : NULL;
+	return load->partition
+		       ? 0
+		       : kt_fail(load->err, KT_ERANGE, "topic %s has no partition %d", load->topic, load->index);
+}
+
+static int finish(const struct load *load)
+{
+	const struct fb_partition *partition = load->partition;
+
+	if (load->err->code && !load->err->file[0])
+		snprintf(load->err->file, sizeof load->err->file, "%s", load->path);
+	if (!load->err->code && fb_producers_first_unstable(&partition->producers) != FB_NO_TXN)
+		fb_log_line(KASSAY_WARN,
+			    "%s: a transaction is open, so read_committed consumers stop at offset %" PRId64,
+			    load->path, fb_last_stable_offset(&partition->log, &partition->producers));
+	return load->err->code;
+}
+
+/* ---- --load ---- */
+
+static bool parse_spec(const char *spec, struct load *load)
+{
+	size_t n = strcspn(spec, ":=");
+	char *end;
+	long index;
+
+	if (n == 0 || n >= sizeof load->topic || spec[n] != ':' || !isdigit((unsigned char)spec[n + 1]))
+		return false;
+	index = strtol(spec + n + 1, &end, 10);
+	snprintf(load->topic, sizeof load->topic, "%.*s", (int)n, spec);
+	load->index = (int32_t)index;
+	load->path = end + 1;
+	return index < FB_MAX_PARTITIONS && *end == '=' && end[1];
+}
+
+static int load_spec(struct load *load, const char *spec, const struct kt_list *all)
+{
+	int partitions = 1;
+	struct load other;
+
+	if (!parse_spec(spec, load))
+		return kt_fail(load->err, KT_EUSAGE,
+			       "--load %s: must be TOPIC:PARTITION=PATH, with a partition below %d", spec,
+			       FB_MAX_PARTITIONS);
+	for (size_t i = 0; i < all->n; i++)
+		if (parse_spec(all->v[i], &other) && strcmp(other.topic, load->topic) == 0 && other.index >= partitions)
+			partitions = other.index + 1;
+	if (create_topic(load, partitions, json_object(), NULL) || find_partition(load))
+		return finish(load);
+	if (kw_is_dir(load->path))
+		kw_dir_each_segment(load->path, load_file, load, load->err);
+	else
+		load_file(load, load->path);
+	return finish(load);
+}
+
+/* ---- --incident ---- */
+
+static void serve_incident(struct load *load, const struct kt_json *doc)
+{
+	struct kt_obj root, topic, configs, log;
+	const char *name = "incident";
+	struct kw_buf records = {0};
+	int partitions = 1;
+	bool keep_offsets;
+	json_t *rules;
+
+	kt_obj_root(&root, doc, load->err);
+	kt_obj_object(&root, "topic", &topic);
+	kt_obj_str(&topic, "name", &name);
+	kt_obj_int(&topic, "partitions", 1, FB_MAX_PARTITIONS, &partitions);
+	kt_obj_object(&topic, "configs", &configs);
+	rules = kt_obj_any(&root, "rules");
+	if (kt_obj_object(&root, "log", &log))
+		fb_append_read(&log, &records, &keep_offsets);
+	else if (!rules)
+		kt_fail(load->err, KT_ETYPE,
+			"has no \"log\" or \"rules\" to serve; `conformance replay` sends it to a broker");
+	snprintf(load->topic, sizeof load->topic, "%s", name);
+	if (!load->err->code &&
+	    create_topic(load, partitions, configs.json ? json_copy(configs.json) : json_object(), rules) == 0 &&
+	    find_partition(load) == 0 && append(load, (struct kw_slice){records.p, records.n}) == 0)
+		fb_log_line(KASSAY_WARN, "serving incident %s in topic %s", load->path, name);
+	kw_buf_fini(&records);
+}
+
+static int load_incident(struct load *load)
+{
+	bool is_file = access(load->path, F_OK) == 0;
+	char shipped[PATH_MAX];
+	struct kt_json doc;
+
+	if (!is_file && kw_incident_find(NULL, load->path, shipped, load->err))
+		return load->err->code;
+	if (kt_json_load(&doc, is_file ? load->path : shipped, load->err) == 0)
+		serve_incident(load, &doc);
+	kt_json_fini(&doc);
+	return finish(load);
+}
+
+int fb_load(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err)
+{
+	size_t pinned = fb_logs_pinned();
+
+	for (size_t i = 0; i < settings->incidents.n && !err->code; i++)
+		load_incident(&(struct load){
+			.path = settings->incidents.v[i], .cluster = cluster, .pinned_before = pinned, .err = err});
+	for (size_t i = 0; i < settings->loads.n && !err->code; i++)
+		load_spec(&(struct load){.cluster = cluster, .pinned_before = pinned, .err = err}, settings->loads.v[i],
+			  &settings->loads);
+	return err->code;
+}

@@ -1,0 +1,117 @@
+#include "lib/wire/input/layout.h"
+
+#include <ctype.h>
+#include <string.h>
+
+void kw_text_strip_markup(const char *s, char *out)
+{
+	while (*s) {
+		if (s[0] == '\033' && s[1] == '[') {
+			s += 2 + strspn(s + 2, "0123456789;");
+			s += *s != '\0';
+		} else if (s[0] == '\xc2' && s[1] == '\xa0') {
+			*out++ = ' ';
+			s += 2;
+		} else {
+			*out++ = *s++;
+		}
+	}
+	*out = '\0';
+}
+
+void kw_text_unquote(const char *s, char *out)
+{
+	for (; *s; s++) {
+		if (s[0] == '"') {
+			*out++ = '\n';
+		} else if (s[0] == '\\' && s[1] && strchr("\\\"'/nt", s[1])) {
+			s++;
+			*out++ = *s == 'n' ? '\n' : *s == 't' ? '\t' : *s;
+		} else {
+			*out++ = *s;
+		}
+	}
+	*out = '\0';
+}
+
+bool kw_text_drop_word(const char *s, char *out)
+{
+	bool any = false;
+
+	while (*s) {
+		s += strspn(s, " \t");
+		s += strcspn(s, " \t\n");
+		s += *s == ' ' || *s == '\t';
+		for (; *s && *s != '\n'; any = true)
+			*out++ = *s++;
+		if (*s)
+			*out++ = *s++;
+	}
+	*out = '\0';
+	return any;
+}
+
+/* In a pattern, 9 is any digit. */
+static bool matches(const char *s, const char *pattern)
+{
+	for (; *pattern; s++, pattern++)
+		if (*pattern == '9' ? !isdigit((unsigned char)*s) : *s != *pattern)
+			return false;
+	return true;
+}
+
+static bool begins_entry(const char *line)
+{
+	static const char *const patterns[] = {"9999-99-99", "9999/99/99", "99:99:99.",
+					       "99:99:99,",  "99:99:99 ",  "```"};
+
+	for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+		if (matches(line + (*line == '['), patterns[i]))
+			return true;
+	return *line == '\0';
+}
+
+static size_t longest_line(const char *s, size_t *count, size_t *lines)
+{
+	size_t longest = 0;
+
+	for (*count = *lines = 0; *s; ++*lines) {
+		size_t n = strcspn(s, "\n");
+
+		if (n > longest) {
+			longest = n;
+			*count = 0;
+		}
+		*count += n == longest;
+		s += n + (s[n] != '\0');
+	}
+	return longest;
+}
+
+bool kw_text_is_block(const char *text)
+{
+	size_t count, lines;
+
+	longest_line(text, &count, &lines);
+	return count > 1 && count + 2 >= lines;
+}
+
+void kw_text_join(const char *s, enum kw_join join, char *out)
+{
+	size_t count, lines, width = longest_line(s, &count, &lines);
+
+	while (*s) {
+		size_t n = strcspn(s, "\n");
+
+		memmove(out, s, n);
+		out += n;
+		s += n;
+		if (!*s++)
+			break;
+		if (join == KW_JOIN_NONE || begins_entry(s))
+			*out++ = '\n';
+		else if (join == KW_JOIN_WORDS || (join == KW_JOIN_TRIMMED && n < width))
+			*out++ = ' ';
+	}
+	*out = '\0';
+}

@@ -1,0 +1,28 @@
+/* Undoes what loggers, terminals and mail programs do to a dump. Private to paste.c. */
+#ifndef KASSAY_WIRE_INPUT_LAYOUT_H
+#define KASSAY_WIRE_INPUT_LAYOUT_H
+
+#include <stdbool.h>
+
+enum kw_join {
+	KW_JOIN_NONE,
+	KW_JOIN_WORDS,	 /* lines were wrapped between words */
+	KW_JOIN_COLUMNS, /* lines were wrapped anywhere */
+	KW_JOIN_TRIMMED, /* likewise, and have lost their trailing spaces */
+};
+
+/* These write to out, which has room for text and may be text itself. */
+
+/* Removes colour codes and replaces no-break spaces. */
+void kw_text_strip_markup(const char *text, char *out);
+/* Removes one level of quoting, as a JSON log adds it. */
+void kw_text_unquote(const char *text, char *out);
+/* Removes the first word of each line. Returns false if nothing is left. */
+bool kw_text_drop_word(const char *text, char *out);
+/* Joins lines, except before one that begins with a timestamp. */
+void kw_text_join(const char *text, enum kw_join join, char *out);
+
+/* Whether most lines have the same length, which suggests that they were wrapped at a column. */
+bool kw_text_is_block(const char *text);
+
+#endif

@@ -1,0 +1,132 @@
+#include "lib/wire/input/log_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define DIGITS "0123456789"
+
+enum { OFFSET_DIGITS = 20 };
+
+static const struct {
+	const char *pattern;
+	enum kw_log_file type;
+} types[] = {
+	{"*.log", KW_FILE_SEGMENT},
+	{"*.checkpoint", KW_FILE_METADATA_SNAPSHOT},
+	{"*.index", KW_FILE_OFFSET_INDEX},
+	{"*.timeindex", KW_FILE_TIME_INDEX},
+	{"*.txnindex", KW_FILE_TXN_INDEX},
+	{"*.snapshot", KW_FILE_PRODUCER_SNAPSHOT},
+	{"leader-epoch-checkpoint", KW_FILE_LEADER_EPOCHS},
+	{"partition.metadata", KW_FILE_PARTITION_METADATA},
+	{"*-offset-checkpoint", KW_FILE_OFFSET_CHECKPOINT},
+	{"meta.properties", KW_FILE_PROPERTIES},
+	{"quorum-state", KW_FILE_JSON},
+	{".kafka_cleanshutdown", KW_FILE_JSON},
+	{".lock", KW_FILE_JSON},
+};
+
+static bool drop_state(char *name)
+{
+	static const char *const states[] = {".deleted", ".cleaned", ".swap", ".part", ".tmp"};
+	char *dot = strrchr(name, '.');
+
+	for (size_t i = 0; dot && i < sizeof states / sizeof *states; i++) {
+		if (strcmp(dot, states[i]) == 0) {
+			*dot = '\0';
+			return true;
+		}
+	}
+	return false;
+}
+
+struct kw_log_name kw_log_name_parse(const char *path)
+{
+	struct kw_log_name parsed = {.base_offset = -1};
+	char name[NAME_MAX + 1];
+	size_t digits;
+
+	snprintf(name, sizeof name, "%s", basename(path));
+	while (drop_state(name))
+		;
+	parsed.state = basename(path) + strlen(name);
+	for (size_t i = 0; i < sizeof types / sizeof *types && !parsed.type; i++)
+		if (fnmatch(types[i].pattern, name, 0) == 0)
+			parsed.type = types[i].type;
+	digits = strspn(name, DIGITS);
+	/* A metadata snapshot is named by its end offset. */
+	if (digits == OFFSET_DIGITS && parsed.type != KW_FILE_METADATA_SNAPSHOT)
+		parsed.base_offset = strtoll(name, NULL, 10);
+	return parsed;
+}
+
+bool kw_log_partition_of(const char *file, char topic[NAME_MAX + 1], int32_t *partition)
+{
+	char path[PATH_MAX], *name, *dash;
+
+	if (!realpath(file, path))
+		return false;
+	*strrchr(path, '/') = '\0';
+	name = basename(path);
+	if (!fnmatch("*.*-delete", name, 0) || !fnmatch("*.*-future", name, 0) || !fnmatch("*.*-stray", name, 0))
+		*strrchr(name, '.') = '\0';
+	dash = strrchr(name, '-');
+	if (!dash || dash == name || !dash[1] || dash[1 + strspn(dash + 1, DIGITS)])
+		return false;
+	*partition = (int32_t)strtol(dash + 1, NULL, 10);
+	snprintf(topic, NAME_MAX + 1, "%.*s", (int)(dash - name), name);
+	return true;
+}
+
+bool kw_is_dir(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+static int is_child(const struct dirent *entry)
+{
+	return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+}
+
+static int is_live_segment(const struct dirent *entry)
+{
+	struct kw_log_name name = kw_log_name_parse(entry->d_name);
+
+	return name.type == KW_FILE_SEGMENT && name.base_offset >= 0 && !*name.state;
+}
+
+static int each(const char *dir, int (*filter)(const struct dirent *), kw_path_fn *visit, void *arg, struct kt_err *err)
+{
+	struct dirent **entries;
+	int n = scandir(dir, &entries, filter, alphasort), code = 0;
+	char path[PATH_MAX + NAME_MAX + 2];
+
+	if (n < 0)
+		return kt_fail(err, KT_EFILE, "cannot list %s: %s", dir, strerror(errno));
+	for (int i = 0; i < n; i++) {
+		snprintf(path, sizeof path, "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/", entries[i]->d_name);
+		if (!code && visit)
+			code = visit(arg, path);
+		free(entries[i]);
+	}
+	free(entries);
+	if (n == 0 && filter == is_live_segment)
+		return kt_fail(err, KT_ETYPE, "has no log segments; a partition directory is expected");
+	return code;
+}
+
+int kw_dir_each(const char *dir, kw_path_fn *visit, void *arg, struct kt_err *err)
+{
+	return each(dir, is_child, visit, arg, err);
+}
+
+int kw_dir_each_segment(const char *dir, kw_path_fn *visit, void *arg, struct kt_err *err)
+{
+	return each(dir, is_live_segment, visit, arg, err);
+}

@@ -1,0 +1,393 @@
+/* Finds the bytes in pasted text.
+ *
+ * The characters alone do not determine the notation: "10 20" is hex or decimal, hexdump swaps bytes where xxd does
+ * not, and a line break may or may not separate two numbers. So each notation is tried on each plausible layout, and
+ * the attempt wins whose Kafka objects account for most of the text. */
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "lib/text/textfile.h"
+#include "lib/wire/input/layout.h"
+#include "lib/wire/input/notation.h"
+#include "lib/wire/input/objects.h"
+#include "lib/wire/packet.h"
+#include "lib/wire/set.h"
+
+enum {
+	CACHE_SIZE = 4096,
+	SNIFF_SIZE = 4096,
+	PREFIX_WORDS_MAX = 12,
+	PREFIX_SEARCH_MAX = 4 << 20, /* characters */
+	RUN_MIN = 8,		     /* bytes of a run among other text */
+	SKIPPED_MIN = 24,	     /* shorter runs may be ids or hashes */
+	DECORATION_MAX = 12,	     /* characters around a dump that stands alone, as in "<Buffer >" */
+};
+
+/* The score of a character. A wrong layout produces faults, but hardly with lengths that add up. So such a fault
+ * outweighs a reading that stops before it, and other faults do not. */
+enum { UNIDENTIFIED = 1, DOUBTFUL = 16, TRUNCATED = 32, AMBIGUOUS = 33, FRAMED = 44, VALID = 48 };
+
+#define DUMP(name_, radix_, offsets_, swapped_)                       \
+	{                                                             \
+		name_, kw_scan_dump, radix_, offsets_, swapped_, true \
+	}
+
+/* The first wins a tie. */
+static const struct kw_notation notations[] = {
+	DUMP("hex dump", 16, 16, false),
+	DUMP("hex dump of little-endian words", 16, 16, true),
+	DUMP("hex dump with decimal offsets", 16, 10, false),
+	DUMP("od hex bytes", 16, 8, false),
+	DUMP("od hex words", 16, 8, true),
+	DUMP("od octal words", 8, 8, true),
+	DUMP("od octal bytes", 8, 8, false),
+	DUMP("od decimal bytes", 10, 8, false),
+	DUMP("od decimal bytes", 10, 10, false),
+	DUMP("od characters", 0, 8, false),
+	DUMP("hexdump octal bytes", 8, 16, false),
+	DUMP("hexdump characters", 0, 16, false),
+	{.name = "hex", .scan = kw_scan_hex_groups, .radix = 16},
+	{.name = "hex", .scan = kw_scan_block, .radix = 16, .joins_lines = true},
+	{.name = "list of numbers", .scan = kw_scan_numbers, .radix = 10},
+	{.name = "list of hex numbers", .scan = kw_scan_numbers, .radix = 16},
+	{.name = "string literal", .scan = kw_scan_strings, .radix = 8},
+	{.name = "string literal", .scan = kw_scan_strings, .radix = 16},
+	{.name = "base64", .scan = kw_scan_block, .radix = 64, .joins_lines = true},
+	{.name = "little-endian hex words", .scan = kw_scan_hex_groups, .radix = 16, .little_endian = true},
+};
+
+/* One notation on one layout. */
+struct attempt {
+	struct search *search;
+	struct kw_objects objects;
+	size_t score;
+	size_t intact;	   /* characters that gave complete objects */
+	struct kt_err err; /* why a run was rejected */
+	/* Consecutive TCP segments of one direction, if the runs are packets. */
+	struct kw_segment flow;
+	struct kw_buf payload;
+	size_t payload_characters;
+};
+
+struct search {
+	const struct kw_reading *hint;
+	size_t characters;
+	struct attempt best;
+	struct kt_err damage; /* of the dump notation that read furthest */
+	size_t undamaged;
+	bool best_has_offsets;
+	uint32_t unidentified[CACHE_SIZE]; /* hashes of runs, which recur in many attempts */
+};
+
+static size_t count_characters(const char *from, const char *to)
+{
+	size_t n = 0;
+
+	for (; from < to; from++)
+		n += (unsigned char)*from > ' ';
+	return n;
+}
+
+static bool stands_alone(const struct search *search, size_t characters)
+{
+	return characters + DECORATION_MAX >= search->characters;
+}
+
+/* A lost digit shifts everything after it, and leaves an object that lacks only its last byte. */
+static bool lost_a_digit(const struct kw_object *object)
+{
+	size_t at = object->as.kind == KW_OBJECT_BATCHES ? sizeof(int64_t) : 0;
+
+	return object->fit != KW_FIT_TRUNCATED || object->bytes.n < at + KW_SIZE_FIELD ||
+	       kw_rd32(object->bytes.p + at) <= object->bytes.n - at;
+}
+
+/* An object that only the hint supports must be the whole text, and begin as an offset or a size does. */
+static bool is_trusted(const struct search *search, const struct kw_object *object, size_t characters)
+{
+	return object->fit || (stands_alone(search, characters) && (search->hint->start || object->bytes.p[0] == 0));
+}
+
+/* The sum of the weights of all bytes. */
+static size_t weigh_batches(struct kw_slice bytes)
+{
+	struct kw_set set = {.p = bytes.p, .n = bytes.n};
+	size_t valid = 0, invalid = 0, weight;
+	struct kw_entry entry;
+	int code;
+
+	while ((code = kw_set_next(&set, &entry, NULL)) > 0)
+		*(kw_entry_check(&entry, NULL) ? &invalid : &valid) += entry.size;
+	if (code == 0 || (code == KT_ETRUNC && set.p[set.at] == 0 && (!invalid || entry.magic == 2)))
+		return valid * VALID + invalid * FRAMED + (set.n - set.at) * TRUNCATED;
+	/* The remainder may be text that follows the dump. */
+	weight = valid * (VALID - 1) + invalid * DOUBTFUL;
+	return weight ? weight : bytes.n * 2 * UNIDENTIFIED;
+}
+
+static size_t weigh(const struct kw_object *object)
+{
+	struct kw_slice bytes = object->bytes;
+
+	if (object->as.kind == KW_OBJECT_BATCHES)
+		return weigh_batches(bytes);
+	if (object->fit == KW_FIT_VALID || object->fit == KW_FIT_TRUNCATED)
+		return bytes.n * (object->fit == KW_FIT_VALID ? VALID : TRUNCATED);
+	return bytes.n * (bytes.n > KW_SIZE_FIELD && kw_rd32(bytes.p) == bytes.n - KW_SIZE_FIELD ? FRAMED : DOUBTFUL);
+}
+
+static int identify(struct attempt *attempt, struct kw_slice bytes, struct kt_err *err)
+{
+	uint32_t hash = kw_crc32c((uint32_t)attempt->objects.n, bytes.p, bytes.n);
+	uint32_t *cached = &attempt->search->unidentified[hash % CACHE_SIZE];
+
+	if (*cached == hash)
+		return KT_ETYPE;
+	bytes = kw_objects_keep(&attempt->objects, bytes);
+	if (!bytes.p)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (kw_objects_add(&attempt->objects, bytes, attempt->search->hint, err) == KT_ETYPE)
+		*cached = hash;
+	return err->code;
+}
+
+static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t characters, bool leftover)
+{
+	struct kw_objects *objects = &attempt->objects;
+	size_t first = objects->n;
+	struct kt_err err = {0};
+	int code = identify(attempt, bytes, &err);
+
+	if (!code && leftover && lost_a_digit(&objects->v[objects->n - 1]))
+		code = kt_fail(&err, KT_EUSAGE, "ends in the middle of a byte: a digit was lost or added");
+	if (code || !is_trusted(attempt->search, &objects->v[first], characters)) {
+		objects->n = first;
+		objects->skipped += bytes.n >= SKIPPED_MIN ? bytes.n : 0;
+		if (code == KT_EUSAGE || !attempt->err.code)
+			attempt->err = err;
+		attempt->score += characters * (code == KT_EUSAGE ? AMBIGUOUS : UNIDENTIFIED);
+		return;
+	}
+	for (const struct kw_object *object = &objects->v[first]; object < objects->v + objects->n; object++) {
+		double share = (double)characters / (double)bytes.n;
+		size_t weight = weigh(object);
+
+		attempt->score +=
+			(size_t)(share * (double)weight + 0.5) + (object->evidence > 0 ? (size_t)object->evidence : 0);
+		if (weight >= object->bytes.n * FRAMED)
+			attempt->intact += (size_t)(share * (double)object->bytes.n + 0.5);
+	}
+}
+
+/* ---- packets, as tcpdump -X and Wireshark show them ---- */
+
+static void flush_payload(struct attempt *attempt)
+{
+	if (attempt->payload.n > 0)
+		add_bytes(attempt, (struct kw_slice){attempt->payload.p, attempt->payload.n},
+			  attempt->payload_characters, false);
+	kw_buf_clear(&attempt->payload);
+	attempt->payload_characters = 0;
+}
+
+static bool read_packet(struct kw_slice bytes, struct kw_segment *segment)
+{
+	static const int links[] = {KW_LINK_RAW, KW_LINK_ETHERNET, KW_LINK_COOKED, KW_LINK_COOKED2, KW_LINK_NULL};
+
+	for (size_t i = 0; i < sizeof links / sizeof *links; i++)
+		if (kw_packet_read(links[i], bytes.p, bytes.n, UINT16_MAX, segment, NULL) == 1)
+			return true;
+	return false;
+}
+
+static void add_segment(struct attempt *attempt, const struct kw_segment *segment, size_t characters)
+{
+	const struct kw_segment *flow = &attempt->flow;
+	size_t at = segment->seq - flow->seq, repeated;
+
+	if (segment->data.n == 0)
+		return;
+	if (!kw_endpoint_eq(&segment->from, &flow->from) || !kw_endpoint_eq(&segment->to, &flow->to) ||
+	    at > attempt->payload.n) {
+		flush_payload(attempt);
+		attempt->flow = *segment;
+		at = 0;
+	}
+	repeated = attempt->payload.n - at;
+	if (repeated < segment->data.n)
+		kw_put(&attempt->payload, segment->data.p + repeated, segment->data.n - repeated);
+	attempt->payload_characters += characters;
+}
+
+/* ---- the search ---- */
+
+/* Sizes, offsets, API keys and counts are small, so Kafka's data has a zero byte near its start. Among other text it
+ * has to be the first. */
+static void on_run(void *arg, const struct kw_run *run)
+{
+	struct attempt *attempt = arg;
+	size_t characters = count_characters(run->from, run->to);
+	bool requested = attempt->search->hint->kind && stands_alone(attempt->search, characters) &&
+			 characters * 2 > attempt->search->characters;
+	struct kw_segment segment;
+
+	if (run->bytes.n < RUN_MIN && !requested)
+		return;
+	if (read_packet(run->bytes, &segment))
+		add_segment(attempt, &segment, characters);
+	else if (requested || memchr(run->bytes.p, 0, characters * 2 > attempt->search->characters ? RUN_MIN : 1))
+		add_bytes(attempt, run->bytes, characters, run->leftover);
+}
+
+static void try_notation(struct search *search, const struct kw_notation *notation, const char *text)
+{
+	struct attempt attempt = {.search = search, .objects.notation = notation->name};
+	struct kw_scan scan = {.notation = notation, .found = on_run, .arg = &attempt};
+
+	notation->scan(&scan, text);
+	flush_payload(&attempt);
+	kw_buf_fini(&attempt.payload);
+	kw_buf_fini(&scan.bytes);
+	if (scan.err.code && (!search->damage.code || scan.undamaged > search->undamaged)) {
+		search->damage = scan.err;
+		search->undamaged = scan.undamaged;
+	}
+	if (scan.err.code || attempt.score <= search->best.score) {
+		kw_objects_fini(&attempt.objects);
+		return;
+	}
+	kw_objects_fini(&search->best.objects);
+	search->best = attempt;
+	search->best_has_offsets = notation->offset_radix != 0;
+}
+
+/* A large text is not searched further once an attempt has read all of it. */
+static bool is_settled(const struct search *search)
+{
+	return search->characters > PREFIX_SEARCH_MAX && search->best.objects.n > 0 &&
+	       (stands_alone(search, search->best.intact) || !search->best.objects.v->fit);
+}
+
+static void try_layouts(struct search *search, const char *text, char *joined)
+{
+	bool block = kw_text_is_block(text);
+	/* Joined lines come first, so that a dump is not taken for one object per line. */
+	const enum kw_join joins[] = {block ? KW_JOIN_COLUMNS : KW_JOIN_WORDS, block ? KW_JOIN_WORDS : KW_JOIN_COLUMNS,
+				      KW_JOIN_TRIMMED, KW_JOIN_NONE};
+	uint32_t previous = 0;
+
+	for (size_t k = 0; k < sizeof joins / sizeof *joins; k++) {
+		uint32_t hash;
+
+		kw_text_join(text, joins[k], joined);
+		hash = kw_crc32c(1, joined, strlen(joined));
+		for (size_t i = 0; i < sizeof notations / sizeof *notations && hash != previous && !is_settled(search);
+		     i++)
+			if (k == 0 || !notations[i].joins_lines)
+				try_notation(search, &notations[i], notations[i].joins_lines ? text : joined);
+		previous = hash;
+	}
+}
+
+/* Overwrites text. */
+static int run_search(struct search *search, char *text, struct kt_err *err)
+{
+	size_t n = strlen(text);
+	char *joined = malloc(n + 1), *unquoted = n <= PREFIX_SEARCH_MAX && strchr(text, '\\') ? strdup(text) : NULL;
+	int words = 0;
+
+	search->characters = count_characters(text, text + n);
+	if (!joined) {
+		free(unquoted);
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	}
+	do
+		try_layouts(search, text, joined);
+	while (n <= PREFIX_SEARCH_MAX && !stands_alone(search, search->best.intact) && words++ < PREFIX_WORDS_MAX &&
+	       kw_text_drop_word(text, text));
+	if (unquoted) {
+		kw_text_unquote(unquoted, unquoted);
+		try_layouts(search, unquoted, joined);
+	}
+	free(unquoted);
+	free(joined);
+	return 0;
+}
+
+/* Without its offsets, a dump that has lost a row still reads as bytes, but as the wrong ones. */
+static bool is_damaged(const struct search *search)
+{
+	const struct attempt *best = &search->best;
+
+	if (search->best_has_offsets && (best->intact || best->score > DOUBTFUL / 2 * search->characters))
+		return false;
+	return search->damage.code && !stands_alone(search, best->intact);
+}
+
+static int read_text(struct kw_objects *objects, char *text, const struct kw_reading *hint, struct kt_err *err)
+{
+	struct search search = {.hint = hint};
+	const struct attempt *best = &search.best;
+
+	kw_text_strip_markup(text, text);
+	if (kw_objects_from_dump_log(objects, text, err) || objects->n > 0 || run_search(&search, text, err))
+		return err->code;
+	*objects = best->objects;
+	if (is_damaged(&search)) {
+		err->line = search.damage.line;
+		return kt_fail(err, search.damage.code, "%s", search.damage.text);
+	}
+	if (objects->n > 0)
+		return 0;
+	if (best->err.code)
+		return kt_fail(err, best->err.code, "read as %s, it %s", objects->notation, best->err.text);
+	return kt_fail(
+		err, KT_ETYPE,
+		"is text, with neither batches nor a request or response in a known notation (hex, hex dump, list of numbers, string literal, base64, kafka-dump-log)");
+}
+
+static bool is_control(uint8_t c)
+{
+	return c < ' ' && !isspace(c) && c != '\033' && c != '\032';
+}
+
+bool kw_is_text(struct kw_slice bytes)
+{
+	size_t n = bytes.n < SNIFF_SIZE ? bytes.n : SNIFF_SIZE, controls[2] = {0}, zeros[2] = {0};
+
+	if (n >= 2 && (kw_rd16(bytes.p) == 0xfffe || kw_rd16(bytes.p) == 0xfeff))
+		return true;
+	for (size_t i = 0; i < n; i++) {
+		controls[i % 2] += is_control(bytes.p[i]) || bytes.p[i] == UINT8_MAX;
+		zeros[i % 2] += bytes.p[i] == 0;
+	}
+	/* In UTF-16 every other byte is zero. */
+	if (n >= SKIPPED_MIN && ((zeros[0] >= n / 2 && !controls[1]) || (zeros[1] >= n / 2 && !controls[0])))
+		return true;
+	/* kafka-dump-log prints binary payloads as they are, so only the beginning decides. */
+	for (size_t i = 0; i < n && i < SKIPPED_MIN; i++)
+		if (is_control(bytes.p[i]) || bytes.p[i] == UINT8_MAX)
+			return false;
+	return n > 0;
+}
+
+int kw_objects_read(struct kw_objects *objects, struct kw_slice content, const struct kw_reading *hint,
+		    struct kt_err *err)
+{
+	size_t n = content.n;
+	char *text;
+
+	if (!kw_is_text(content))
+		return kw_objects_add(objects, content, hint, err);
+	text = calloc(1, n + 1);
+	if (!text)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	memcpy(text, content.p, n);
+	if (kt_text_normalize(&text, &n, err) == 0) {
+		for (char *zero = text; (zero = memchr(zero, 0, n - (size_t)(zero - text)));)
+			*zero = '?';
+		read_text(objects, text, hint, err);
+	}
+	free(text);
+	return err->code;
+}

@@ -1,0 +1,22 @@
+# Incidents against real clients, and inspect against Kafka's own files and tools.
+
+$(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
+
+help::
+	@echo 'make incidents    five clients against the incidents, or INCIDENTS=...; writes out/incidents/clients.md'
+
+INCIDENT_CLIENTS := $(BUILD)/incident-clients
+
+.PHONY: incidents
+incidents: $(BUILD)/fakebroker $(addprefix $(INCIDENT_CLIENTS)/,python/installed Incident.class incident)
+	@python3 -B fixtures/scripts/check/incidents.py $(BUILD) out/incidents $(INCIDENTS)
+
+# kafka-python leaves the codecs to other packages.
+$(INCIDENT_CLIENTS)/python/installed: fixtures/clients/requirements.txt
+	python3 -m venv $(@D)
+	$(@D)/bin/pip install --quiet -r $< lz4 xxhash python-snappy zstandard
+	@touch $@
+$(INCIDENT_CLIENTS)/Incident.class: fixtures/clients/Incident.java
+	javac -proc:none -cp "$$(fixtures/launchers/kafka.sh fetch)/*" -d $(@D) $<
+$(INCIDENT_CLIENTS)/incident: fixtures/clients/go/incident/main.go fixtures/clients/go/go.mod
+	cd $(<D) && $(GO) build -o $(abspath $@) .
