@@ -4,6 +4,7 @@
 
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
+#include "conformance/inspect/nested.h"
 #include "conformance/run/watch.h"
 #include "lib/wire/batch.h"
 
@@ -131,9 +132,15 @@ void cf_sandbox_learn(struct cf_sandbox *sandbox, const struct kw_object *frame)
 
 /* ---- the target's topics ---- */
 
+/* Kafka's internal topics are neither renamed nor created. */
+static bool is_internal(const char *name)
+{
+	return cf_record_format_of(kw_str(name)) != CF_RECORDS_OPAQUE;
+}
+
 static const char *name_on_target(const struct cf_sandbox *sandbox, const char *recorded, char out[NAME_SIZE])
 {
-	if (!sandbox->isolated)
+	if (!sandbox->isolated || is_internal(recorded))
 		return recorded;
 	if (snprintf(out, NAME_SIZE, "%s-%s", cf_text(sandbox->run.vars, "run"), recorded) > TOPIC_NAME_MAX)
 		snprintf(out + TOPIC_NAME_MAX - HASH_SIZE, HASH_SIZE, "%08x", kw_crc32c(0, recorded, strlen(recorded)));
@@ -167,7 +174,7 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 	return topic;
 }
 
-/* Borrowed; NULL if the target does not have the topic. Kafka's internal topics are left to Kafka. */
+/* Borrowed; NULL if the target does not have the topic. */
 static json_t *find_topic(struct cf_sandbox *sandbox, const char *recorded, bool create, struct kt_err *err)
 {
 	json_t *topic = json_object_get(sandbox->topics, recorded);
@@ -177,7 +184,7 @@ static json_t *find_topic(struct cf_sandbox *sandbox, const char *recorded, bool
 	if (topic || !kt_is_utf8(recorded))
 		return topic;
 	topic = describe_topic(sandbox, name, err);
-	if (create && cf_error_code(topic) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && strncmp(name, "__", 2) != 0) {
+	if (create && cf_error_code(topic) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && !is_internal(name)) {
 		json_decref(topic);
 		topic = create_topic(sandbox, name, cf_integer(sandbox->partitions, recorded, 1), err);
 	}
@@ -230,7 +237,7 @@ static void put_field(const struct cf_sandbox *sandbox, const struct fields *fie
 	char name[NAME_SIZE];
 	struct kw_uuid uuid;
 
-	if (span->type == KW_STRING && sandbox->isolated) {
+	if (span->type == KW_STRING && sandbox->isolated && !is_internal(fields->text)) {
 		size_t n = strlen(name_on_target(sandbox, fields->text, name));
 
 		if (span->coding == KW_COMPACT)

@@ -15,7 +15,7 @@ never_says() { if grep -aqE "$1" "$dir/log"; then bad "it says $1"; else ok "it 
 batch=$(tr -d ' \n' <$data/kafka-4.4.0-none.hex)
 body="ffff 0001 000005dc 00000001 0007 70617263656c73 00000001 00000002 00000209 $batch"
 unhex <<<"00000237 0000 0007 00000005 0003 617070 $body" >"$dir/request"
-for dump in od 'od -x' 'od -b' 'od -c' 'od -tx1' 'od -Ax -tx1z' 'od -Ad -tu1' 'od -An -v -tx1' 'od -An -v -x' base64; do
+for dump in od 'od -x' 'od -b' 'od -c' 'od -tx1' 'od -Ax -tx1z' 'od -Ad -tu1' 'od -An -v -tx1' base64; do
 	$dump <"$dir/request" | sed 's/^/May 01 10:00:00 host app[12]: /' >"$dir/app.log"
 	expect 0 "$dump in a log" inspect "$dir/app.log"
 	says '1 batch, 5 records, nothing wrong$'

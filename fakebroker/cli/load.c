@@ -111,7 +111,8 @@ static void load_objects(struct load *load, struct kw_slice content)
 		fb_log_line(KASSAY_WARN, "%s: %zu batches are rebuilt with filler", load->path, objects.approximate);
 	if (load->partition->log.n == before)
 		kt_fail(load->err, KT_ETYPE,
-			"no whole batch was found; name it *.log to load it as a segment, or convert a network capture with `conformance inspect --to-incident`");
+			"no whole batch was found; name it *.log to load it as a segment, or convert a "
+			"network capture with `conformance inspect --to-incident`");
 	kw_objects_fini(&objects);
 }
 
@@ -215,7 +216,7 @@ static int load_spec(struct load *load, const char *spec, const struct kt_list *
 static void serve_incident(struct load *load, const struct kt_json *doc)
 {
 	struct kt_obj root, topic, configs, log;
-	const char *name = "incident";
+	const char *name = "incident", *frame = NULL;
 	struct kw_buf records = {0};
 	int partitions = 1;
 	bool keep_offsets;
@@ -229,7 +230,7 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 	rules = kt_obj_any(&root, "rules");
 	if (kt_obj_object(&root, "log", &log))
 		fb_append_read(&log, &records, &keep_offsets);
-	else if (!rules)
+	else if (!rules && !(topic.json && kt_obj_str(&root, "frame", &frame)))
 		kt_fail(load->err, KT_ETYPE,
 			"has no \"log\" or \"rules\" to serve; `conformance replay` sends it to a broker");
 	snprintf(load->topic, sizeof load->topic, "%s", name);
@@ -237,6 +238,8 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 	    create_topic(load, partitions, configs.json ? json_copy(configs.json) : json_object(), rules) == 0 &&
 	    find_partition(load) == 0 && append(load, (struct kw_slice){records.p, records.n}) == 0)
 		fb_log_line(KASSAY_WARN, "serving incident %s in topic %s", load->path, name);
+	if (frame && !load->err->code)
+		load_objects(load, (struct kw_slice){(const uint8_t *)frame, strlen(frame)});
 	kw_buf_fini(&records);
 }
 

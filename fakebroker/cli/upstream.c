@@ -21,6 +21,8 @@ int fb_upstream_check_options(const struct fb_settings *settings, struct kt_err 
 		{"controller-port", settings->controller_port > 0, false},
 		{"mutant", settings->mutants.n > 0, false},
 		{"lax", settings->lax, false},
+		{"load", settings->loads.n > 0, false},
+		{"incident", settings->incidents.n > 0, false},
 		{"check", settings->check, false},
 	};
 

@@ -30,8 +30,10 @@ static void list_known(void)
 		const struct kw_msg *request = kw_request(key);
 
 		if (request)
-			known[key] = (struct fb_api){.key = key, .min = request->versions.min,
-						     .max = request->versions.max, .listeners = FB_ON_BROKER};
+			known[key] = (struct fb_api){.key = key,
+						     .min = request->versions.min,
+						     .max = request->versions.max,
+						     .listeners = FB_ON_BROKER};
 	}
 }
 

@@ -26,7 +26,8 @@ static bool find_directory(const char *data, char dir[PATH_MAX])
 static int add_row(void *rows, const char *path)
 {
 	json_t *incident = json_load_file(path, 0, NULL);
-	bool served = json_object_get(incident, "log") || json_object_get(incident, "rules");
+	bool served = json_object_get(incident, "log") || json_object_get(incident, "rules") ||
+		      json_object_get(incident, "frame");
 	const char *id, *name = "", *title;
 
 	if (json_unpack(incident, "{s:s, s?s, s:s}", "id", &id, "name", &name, "title", &title) == 0)

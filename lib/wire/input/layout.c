@@ -34,21 +34,32 @@ void kw_text_unquote(const char *s, char *out)
 	*out = '\0';
 }
 
+/* A zero byte, as at the start of a dump. Without it, the rest could read as another message. */
+static bool is_data(const char *word, size_t n)
+{
+	size_t open = strspn(word, "[{<");
+
+	return word[open] == '0' && strchr("0x, ", word[open + 1]) &&
+	       open + strspn(word + open, "0123456789abcdefABCDEFx,") == n;
+}
+
 bool kw_text_drop_word(const char *s, char *out)
 {
-	bool any = false;
+	bool changed = false;
 
 	while (*s) {
-		s += strspn(s, " \t");
-		s += strcspn(s, " \t\n");
-		s += *s == ' ' || *s == '\t';
-		for (; *s && *s != '\n'; any = true)
-			*out++ = *s++;
-		if (*s)
-			*out++ = *s++;
+		const char *word = s + strspn(s, " \t");
+		size_t n = strcspn(word, " \t\n");
+
+		if (n > 0 && !is_data(word, n)) {
+			s = word + n + (word[n] == ' ' || word[n] == '\t');
+			changed = true;
+		}
+		while (*s && (*out++ = *s++) != '\n')
+			;
 	}
 	*out = '\0';
-	return any;
+	return changed;
 }
 
 /* In a pattern, 9 is any digit. */

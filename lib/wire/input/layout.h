@@ -17,7 +17,7 @@ enum kw_join {
 void kw_text_strip_markup(const char *text, char *out);
 /* Removes one level of quoting, as a JSON log adds it. */
 void kw_text_unquote(const char *text, char *out);
-/* Removes the first word of each line. Returns false if nothing is left. */
+/* Removes the first word of each line, unless it is data. Returns false if nothing has changed. */
 bool kw_text_drop_word(const char *text, char *out);
 /* Joins lines, except before one that begins with a timestamp. */
 void kw_text_join(const char *text, enum kw_join join, char *out);

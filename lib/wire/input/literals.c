@@ -39,7 +39,7 @@ static bool skip(const char **s, const char *word)
 {
 	size_t n = 0;
 
-	while (word[n] && tolower((unsigned char)(*s)[n]) == word[n])
+	while (word[n] && ((*s)[n] == word[n] || (word[n] >= 'a' && (*s)[n] == word[n] - 'a' + 'A')))
 		n++;
 	if (!word[n])
 		*s += n;
@@ -86,7 +86,6 @@ static const char *read_number(struct kw_scan *scan, const char *s)
 		return NULL;
 	s += n;
 	skip(&s, "u8");
-	/* An ellipsis or the end of the text may have cut digits off, but that cannot be known. */
 	if (isalnum((unsigned char)*s))
 		return NULL;
 	kw_put_u8(&scan->bytes, (uint8_t)(negative ? -value : value));
@@ -101,6 +100,10 @@ static const char *read_hex_group(struct kw_scan *scan, const char *s)
 	while (isxdigit((unsigned char)s[n]))
 		n++;
 	if (n == 0 || n % 2 || isalnum((unsigned char)s[n]) || (scan->notation->little_endian && n != 4))
+		return NULL;
+	/* After single bytes, this is a signed char, which read_number() knows. */
+	if (n == 8 && scan->bytes.n > 3 && s[-4] == ' ' && s[-7] == ' ' && strncmp(s, "ffffff", 6) == 0 &&
+	    strncmp(s, "ffffffff", 8) != 0)
 		return NULL;
 	kw_put_hex_group(scan, s, n);
 	return s + n;
@@ -137,7 +140,9 @@ static const char *read_list(struct kw_scan *scan, const char *s, element_fn *el
 static void scan_lists(struct kw_scan *scan, const char *s, element_fn *element, const char *separators)
 {
 	while (*s) {
-		const char *end = read_list(scan, s, element, separators);
+		const char *end = isxdigit((unsigned char)*s) || *s == '-' || *s == '('
+					  ? read_list(scan, s, element, separators)
+					  : NULL;
 		bool is_list = scan->bytes.n > 3;
 
 		kw_scan_emit(scan, s, end, false);

@@ -454,14 +454,14 @@ static int accept_guess(const struct guess *guess, struct kw_object *object, str
 {
 	*object = guess->best;
 	if (!object->fit)
-		return kt_fail(
-			err, KT_ETYPE,
-			"holds neither batches nor a request, nor a response that can be identified; --request, --request-body, --response, --stored or --produced says what it is");
+		return kt_fail(err, KT_ETYPE,
+			       "holds neither batches nor a request, nor a response that can be identified; "
+			       "--request, --request-body, --response, --stored or --produced says what it is");
 	if (guess->rival)
-		return kt_fail(
-			err, KT_EUSAGE,
-			"is ambiguous: both %s %d and %s fit; --response API:VERSION or --request-body API:VERSION decides",
-			object->as.msg->name, object->as.version, guess->rival->name);
+		return kt_fail(err, KT_EUSAGE,
+			       "is ambiguous: both %s %d and %s fit; --response API:VERSION or --request-body "
+			       "API:VERSION decides",
+			       object->as.msg->name, object->as.version, guess->rival->name);
 	return 0;
 }
 
@@ -492,16 +492,16 @@ static int check_hint(const struct kw_reading *hint, struct kw_object *object, s
 		if (guess.best.as.kind == hint->kind && !hint->msg)
 			return accept_guess(&guess, object, err);
 		*object = guess.best;
-		return kt_fail(
-			err, KT_EUSAGE,
-			"does not decode as requested, but as: %s; correct --request, --response, --stored or --produced, or insist with --starts-at",
-			kw_object_describe(object, text, sizeof text));
+		return kt_fail(err, KT_EUSAGE,
+			       "does not decode as requested, but as: %s; correct --request, --response, --stored or"
+			       " --produced, or insist with --starts-at",
+			       kw_object_describe(object, text, sizeof text));
 	}
 	if (object->fit || hint->kind == KW_OBJECT_BATCHES)
 		return 0;
-	return kt_fail(
-		err, KT_ETYPE,
-		"does not decode as requested, with or without size and header; --starts-at size, header or body decides");
+	return kt_fail(err, KT_ETYPE,
+		       "does not decode as requested, with or without size and header; --starts-at size, "
+		       "header or body decides");
 }
 
 int kw_identify(struct kw_slice bytes, const struct kw_reading *hint, struct kw_object *object, struct kt_err *err)

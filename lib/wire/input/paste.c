@@ -321,7 +321,8 @@ static bool is_damaged(const struct search *search)
 
 	if (search->best_has_offsets && (best->intact || best->score > DOUBTFUL / 2 * search->characters))
 		return false;
-	return search->damage.code && !stands_alone(search, best->intact);
+	return search->damage.code &&
+	       !(best->intact && best->objects.n == 1 && best->objects.v->bytes.n > search->undamaged);
 }
 
 static int read_text(struct kw_objects *objects, char *text, const struct kw_reading *hint, struct kt_err *err)
@@ -341,9 +342,9 @@ static int read_text(struct kw_objects *objects, char *text, const struct kw_rea
 		return 0;
 	if (best->err.code)
 		return kt_fail(err, best->err.code, "read as %s, it %s", objects->notation, best->err.text);
-	return kt_fail(
-		err, KT_ETYPE,
-		"is text, with neither batches nor a request or response in a known notation (hex, hex dump, list of numbers, string literal, base64, kafka-dump-log)");
+	return kt_fail(err, KT_ETYPE,
+		       "is text, with neither batches nor a request or response in a known notation (hex, "
+		       "hex dump, list of numbers, string literal, base64, kafka-dump-log)");
 }
 
 static bool is_control(uint8_t c)
