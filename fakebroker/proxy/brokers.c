@@ -1,8 +1,10 @@
 #include "fakebroker/proxy/brokers.h"
 
+#include <stdlib.h>
+
 #include "fakebroker/cluster/log_line.h"
 
-/* A busy port is an error at startup. Later, any port is better than a broker that clients cannot reach. */
+/* At startup, a busy port for the first listener is an error. Otherwise any port is better than none. */
 static int open_port(struct fb_proxy *proxy, struct fb_node *node, int port, int *bound, struct kt_err *err)
 {
 	struct fb_server *server = proxy->cluster->server;
@@ -12,7 +14,7 @@ static int open_port(struct fb_proxy *proxy, struct fb_node *node, int port, int
 		kt_fail(&why, KT_ERANGE, "--port %d leaves no port for it", proxy->opts.port);
 	else if (fb_server_listen(server, proxy->opts.host, port, node, bound, &why) == 0)
 		return 0;
-	if (!proxy->started || port == 0)
+	if ((!proxy->started && node->nlisteners == 0) || port == 0)
 		return kt_fail(err, why.code, "broker %d: %s", node->id, why.text);
 	fb_log_line(KASSAY_WARN, "broker %d: %s; using a free port", node->id, why.text);
 	return fb_server_listen(server, proxy->opts.host, 0, node, bound, err);
@@ -64,6 +66,8 @@ const struct fb_node *fb_brokers_learn(struct fb_proxy *proxy, int32_t id, struc
 	char name[KT_HOST_MAX], address[KT_ADDRESS_MAX];
 	struct fb_upstream *upstream = NULL;
 
+	if (id < 0 || port <= 0)
+		return NULL;
 	snprintf(name, sizeof name, "%.*s", host.n, host.s);
 	kt_address(address, sizeof address, name, port);
 	pthread_mutex_lock(&proxy->lock);
@@ -80,10 +84,10 @@ const struct fb_node *fb_brokers_learn(struct fb_proxy *proxy, int32_t id, struc
 	return upstream ? upstream->node : NULL;
 }
 
-void fb_brokers_mark_listed(struct fb_proxy *proxy, const struct kw_MetadataResponse *metadata)
+static void mark_listed(struct fb_proxy *proxy, const struct kw_MetadataResponse *metadata)
 {
 	pthread_mutex_lock(&proxy->lock);
-	for (size_t i = 1; i < proxy->nupstreams && metadata->brokers.n > 0; i++) {
+	for (size_t i = 1; i < proxy->nupstreams; i++) {
 		struct fb_upstream *upstream = &proxy->upstreams[i];
 
 		upstream->listed = false;
@@ -91,6 +95,32 @@ void fb_brokers_mark_listed(struct fb_proxy *proxy, const struct kw_MetadataResp
 			upstream->listed |= metadata->brokers.v[k].nodeId == upstream->node->id;
 	}
 	pthread_mutex_unlock(&proxy->lock);
+}
+
+static int by_id(const void *a, const void *b)
+{
+	const struct kw_MetadataResponse_MetadataResponseBroker *x = a, *y = b;
+
+	return (x->nodeId > y->nodeId) - (x->nodeId < y->nodeId);
+}
+
+/* In id order, so that a restarted proxy assigns the same ports. */
+int fb_brokers_learn_all(struct fb_proxy *proxy, const struct kw_MetadataResponse *metadata, struct kw_arena *arena,
+			 struct kt_err *err)
+{
+	struct kw_MetadataResponse_MetadataResponseBroker *sorted;
+	size_t n = (size_t)metadata->brokers.n;
+
+	if (n == 0)
+		return 0;
+	sorted = kw_alloc(arena, n * sizeof *sorted);
+	if (!sorted)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	qsort(memcpy(sorted, metadata->brokers.v, n * sizeof *sorted), n, sizeof *sorted, by_id);
+	for (size_t i = 0; i < n && !err->code; i++)
+		fb_brokers_learn(proxy, sorted[i].nodeId, sorted[i].host, sorted[i].port, err);
+	mark_listed(proxy, metadata);
+	return err->code;
 }
 
 /* ---- candidates ---- */

@@ -5,11 +5,13 @@
 
 #include "fakebroker/proxy/state.h"
 
-/* Records a broker's address and returns its node, opening listeners if the broker is new. NULL on failure. */
+/* Records a broker's address and returns its node, opening listeners if the broker is new. NULL on failure, and without
+ * an error for the placeholder address of an error response. */
 const struct fb_node *fb_brokers_learn(struct fb_proxy *proxy, int32_t id, struct kw_str host, int port,
 				       struct kt_err *err);
-/* Records which brokers have left or returned. */
-void fb_brokers_mark_listed(struct fb_proxy *proxy, const struct kw_MetadataResponse *metadata);
+/* The same for a complete list, which also shows the brokers that have left. */
+int fb_brokers_learn_all(struct fb_proxy *proxy, const struct kw_MetadataResponse *metadata, struct kw_arena *arena,
+			 struct kt_err *err);
 
 /* The addresses to try: a broker's own, or for the bootstrap node those of --upstream and then every broker's. The
  * index wraps. */

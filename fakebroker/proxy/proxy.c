@@ -94,26 +94,6 @@ static int fetch_metadata(struct fb_proxy *proxy, struct kw_arena *arena, void *
 	return rc;
 }
 
-static int by_id(const void *a, const void *b)
-{
-	const struct kw_MetadataResponse_MetadataResponseBroker *x = a, *y = b;
-
-	return (x->nodeId > y->nodeId) - (x->nodeId < y->nodeId);
-}
-
-/* In the order of their ids, so that a restarted proxy assigns the same ports. */
-static int add_brokers(struct fb_proxy *proxy, struct kw_MetadataResponse *metadata, struct kt_err *err)
-{
-	struct kw_MetadataResponse_MetadataResponseBroker *brokers = metadata->brokers.v;
-
-	if (metadata->brokers.n > 1)
-		qsort(brokers, (size_t)metadata->brokers.n, sizeof *brokers, by_id);
-	for (int32_t i = 0; i < metadata->brokers.n; i++)
-		if (!fb_brokers_learn(proxy, brokers[i].nodeId, brokers[i].host, brokers[i].port, err))
-			return err->code;
-	return 0;
-}
-
 int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 {
 	struct fb_upstream *bootstrap = proxy->upstreams;
@@ -130,7 +110,7 @@ int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 	if (rc)
 		rc = kt_fail(err, KT_ECLOSED, "--upstream: %s", why.text);
 	else if (metadata)
-		rc = add_brokers(proxy, metadata, err);
+		rc = fb_brokers_learn_all(proxy, metadata, &arena, err);
 	proxy->started = true;
 	kw_arena_fini(&arena);
 	return rc;

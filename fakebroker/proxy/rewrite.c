@@ -44,16 +44,13 @@ static bool rewrite_address(struct fb_request *req, const struct kw_struct *st, 
 	const int32_t *id = kw_field_at(kw_field_find(st, endpoints[req->api->key].id), entry);
 	struct kw_str *host = kw_field_at(kw_field_find(st, "host"), entry);
 	int32_t *port = kw_field_at(kw_field_find(st, "port"), entry);
-	const struct fb_node *node;
+	const struct fb_node *node = fb_brokers_learn(req->cluster->proxy, *id, *host, *port, err);
 
-	if (*id < 0 || *port <= 0) /* the placeholder that accompanies an error */
-		return false;
-	node = fb_brokers_learn(req->cluster->proxy, *id, *host, *port, err);
 	if (node) {
 		*host = kw_str(node->host);
 		*port = fb_request_node_port(req, node);
 	}
-	return true;
+	return node != NULL;
 }
 
 static int rewrite_addresses(struct fb_request *req, struct kt_err *err)
@@ -144,7 +141,8 @@ int fb_rewrite(struct fb_request *req, const struct fb_frame *frame, struct kt_e
 		return hide_control_url(response);
 	if (key == KW_API_Metadata) {
 		fb_topics_learn(req->cluster, response);
-		fb_brokers_mark_listed(req->cluster->proxy, response);
+		if (fb_brokers_learn_all(req->cluster->proxy, response, &req->arena, err))
+			return err->code;
 	}
 	return endpoints[key].list ? rewrite_addresses(req, err) : 0;
 }

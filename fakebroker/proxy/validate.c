@@ -57,8 +57,7 @@ static void check_batch(struct fb_request *req, const char *topic, struct fb_cha
 	if (kw_verdict_shape(req->version, &data->records, &req->arena, verdict, &whole) &&
 	    fb_verdict_check(&append, &data->records, &req->arena, &plan, verdict))
 		return;
-	if (!audit)
-		fb_produce_add_meters(req->cluster, &meters);
+	fb_produce_add_meters(req->cluster, &meters);
 	fb_log_line(KASSAY_INFO, "%s-%d: %s a batch of %s at %s: %s", topic, data->index,
 		    audit ? "would reject" : "rejected", req->session->principal.data, fb_conn_address(req->conn),
 		    verdict->reason ? verdict->reason : kw_error_name(verdict->errorCode));
