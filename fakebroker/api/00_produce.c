@@ -97,8 +97,8 @@ static void resolve(struct fb_request *req, struct fb_produce_item *item)
 		if (fb_mutant(FB_M_UNKNOWN_TOPIC_CODE) && !topic)
 			fb_item_refuse(item, KW_ERR_INVALID_TOPIC_EXCEPTION, NULL);
 		else
-			fb_item_refuse(item, req->version >= 13 && !topic && !fb_mutant(FB_M_TOPIC_ID_CODE) ? 100 : 3,
-				       NULL);
+			fb_item_refuse(item, req->version >= 13 && !topic ? KW_ERR_UNKNOWN_TOPIC_ID
+									  : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION, NULL);
 		return;
 	}
 	item->ref = fb_topic_ref(topic);
@@ -114,7 +114,7 @@ static void judge_place(struct fb_produce_items *all, struct fb_produce_item *it
 {
 	const struct fb_request *req = all->req;
 
-	if ((all->body->acks < -1 || all->body->acks > 1) && !fb_mutant(FB_M_ACKS_UNCHECKED))
+	if (all->body->acks < -1 || all->body->acks > 1)
 		fb_item_refuse(item, 21, NULL);
 	else if (item->ref->internal && !kw_str_is(req->header->clientId, "__admin_client"))
 		fb_item_refuse(item, 17, NULL);
@@ -438,14 +438,12 @@ static void fill(const struct fb_request *req, const struct fb_produce_item *ite
 
 	answer->index = item->data->index;
 	answer->errorCode = v->errorCode;
-	if (req->version < 8 && v->errorCode == KW_ERR_INVALID_RECORD && fb_mutant(FB_M_OLD_VERSION_CODE))
-		answer->errorCode = KW_ERR_CORRUPT_MESSAGE;
 	answer->baseOffset = v->baseOffset;
 	answer->logAppendTimeMs = v->logAppendTimeMs;
 	answer->logStartOffset = v->logStartOffset;
 	answer->errorMessage = kw_str(v->errorMessage);
 	answer->recordErrors.v = v->recordErrors;
-	answer->recordErrors.n = fb_mutant(FB_M_RECORD_ERRORS_UNTOLD) ? 0 : v->nrecordErrors;
+	answer->recordErrors.n = v->nrecordErrors;
 	if (v->errorCode == 6 && item->partition && req->version >= 10) {
 		answer->currentLeader.leaderId = item->leader;
 		answer->currentLeader.leaderEpoch = item->leaderEpoch;
@@ -557,7 +555,7 @@ static enum fb_outcome conclude(struct fb_produce_items *all)
 	tell_reasons(all);
 	if (!answer(all))
 		return FB_CLOSE;
-	if (acks == 0 && !fb_mutant(FB_M_ACKS_ZERO_ANSWERED))
+	if (acks == 0)
 		return silent(all);
 	all->req->twice = acks == 1 && fb_mutant(FB_M_ACKS_ONE_ANSWERED_TWICE);
 	return acks == 1 && fb_mutant(FB_M_ACKS_ONE_SILENT) ? FB_SILENT : FB_REPLY;

@@ -55,9 +55,7 @@ static struct fb_partition *find(const struct fetch *f, const struct fb_fetch_wa
 	*error = f->refused ? KW_ERR_UNKNOWN_SERVER_ERROR : KW_ERR_NONE;
 	if (*error)
 		return partition;
-	if (!partition && fb_mutant(FB_M_FETCH_UNKNOWN_CODE))
-		*error = KW_ERR_OFFSET_OUT_OF_RANGE;
-	else if (!partition)
+	if (!partition)
 		*error = by_id(f) && !t ? KW_ERR_UNKNOWN_TOPIC_ID : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	else if (!may_read(f, partition) || replica_id(f) >= 0)   /* no replica of ours fetches */
 		*error = KW_ERR_NOT_LEADER_OR_FOLLOWER;
@@ -76,7 +74,7 @@ static int16_t judge_epoch(const struct fb_partition *partition, int32_t epoch)
 {
 	if (fb_mutant(FB_M_FETCH_EPOCH_REFUSED) && epoch >= 0)
 		return KW_ERR_FENCED_LEADER_EPOCH;
-	return epoch < 0 || fb_mutant(FB_M_FETCH_EPOCH_UNCHECKED) ? 0 : fb_partition_judge_epoch(partition, epoch);
+	return epoch < 0 ? 0 : fb_partition_judge_epoch(partition, epoch);
 }
 
 /* Under the partition's lock. Partition.readRecords (KIP-595): is the epoch of the reader's last record one that is not
@@ -85,8 +83,7 @@ static bool diverges(const struct fb_partition *partition, const struct fb_fetch
 {
 	const struct fb_log *log = &partition->log;
 
-	if (want->data.lastFetchedEpoch < 0 || want->data.fetchOffset < log->logStartOffset ||
-	    fb_mutant(FB_M_FETCH_NEVER_DIVERGES))
+	if (want->data.lastFetchedEpoch < 0 || want->data.fetchOffset < log->logStartOffset)
 		return false;
 	*end = fb_epochs_end(&partition->epochs, want->data.lastFetchedEpoch, log->logStartOffset, log->logEndOffset);
 	return end->epoch >= 0 && (end->epoch < want->data.lastFetchedEpoch || end->start < want->data.fetchOffset);
@@ -124,8 +121,7 @@ static int16_t judge_offset(const struct fetch *f, const struct fb_partition *pa
 	if (want->data.fetchOffset < log->logStartOffset || want->data.fetchOffset > log->logEndOffset ||
 	    want->data.lastFetchedEpoch > partition->leaderEpoch)
 		return KW_ERR_OFFSET_OUT_OF_RANGE;
-	if ((f->left < 0 || want->data.partitionMaxBytes < 0) && want->data.fetchOffset < readable_end(f, partition) &&
-	    !fb_mutant(FB_M_LIMIT_BELOW_NOTHING))
+	if ((f->left < 0 || want->data.partitionMaxBytes < 0) && want->data.fetchOffset < readable_end(f, partition))
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
 	return 0;
 }
@@ -235,10 +231,6 @@ static bool read_log(struct fetch *f, struct fb_partition *partition, const stru
 	bool apart;
 	int code = 0;
 
-	if (fb_mutant(FB_M_FETCH_PARTITION_LIMIT))
-		max = f->left;
-	if (fb_mutant(FB_M_FETCH_REQUEST_LIMIT))
-		max = want->data.partitionMaxBytes;
 	pthread_mutex_lock(&partition->lock);
 	if (fb_mutant(FB_M_FETCH_FROM_NEXT_BATCH))
 		from = next_batch(&partition->log, from);
@@ -505,8 +497,7 @@ static bool refuse_whole(struct fetch *f)
 /* Kafka looks at the isolation level once it has something to read. Under the cluster's lock. */
 static bool is_isolation_wrong(const struct fetch *f)
 {
-	if (f->body->isolationLevel == READ_UNCOMMITTED || f->body->isolationLevel == READ_COMMITTED ||
-	    f->refused || fb_mutant(FB_M_ISOLATION_UNCHECKED))
+	if (f->body->isolationLevel == READ_UNCOMMITTED || f->body->isolationLevel == READ_COMMITTED || f->refused)
 		return false;
 	for (size_t i = 0; i < f->context->n; i++)
 		if (exists(f, &f->context->wants[i]))
@@ -547,7 +538,7 @@ enum fb_outcome fb_fetch(struct fb_request *req)
 	req->twice = req->expired && fb_mutant(FB_M_FETCH_WAIT_ANSWERED_TWICE);
 	ok = ok && put_in_order(&f) && (!is_stuck(&f) || refuse_whole(&f)) && answer(&f);
 	if (ok && !response->errorCode)
-		response->sessionId = fb_mutant(FB_M_SESSION_UNTOLD) ? 0 : end(&f);
+		response->sessionId = end(&f);
 	pthread_rwlock_unlock(&req->cluster->lock);
 	if (ok && req->version <= FB_FETCH_LAST_OLD)
 		return fb_fetch_old_convert(req, f.context);

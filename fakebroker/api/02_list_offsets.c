@@ -118,8 +118,7 @@ static int16_t look_up_old(struct listing *l, const struct fb_partition *partiti
 /* Under the partition's lock: where the reader's records end. */
 static int64_t readable_end(const struct kw_ListOffsetsRequest *body, const struct fb_partition *partition)
 {
-	if (body->replicaId == CONSUMER && body->isolationLevel == READ_COMMITTED &&
-	    !fb_mutant(FB_M_OFFSETS_UNCOMMITTED))
+	if (body->replicaId == CONSUMER && body->isolationLevel == READ_COMMITTED)
 		return fb_last_stable_offset(&partition->log, &partition->producers);
 	return partition->log.logEndOffset;
 }
@@ -247,8 +246,7 @@ static bool answer_all(struct listing *l)
 
 static bool is_isolation_known(const struct kw_ListOffsetsRequest *body)
 {
-	return body->isolationLevel == READ_UNCOMMITTED || body->isolationLevel == READ_COMMITTED ||
-	       fb_mutant(FB_M_OFFSETS_ISOLATION_UNCHECKED);
+	return body->isolationLevel == READ_UNCOMMITTED || body->isolationLevel == READ_COMMITTED;
 }
 
 enum fb_outcome fb_list_offsets(struct fb_request *req)

@@ -1,5 +1,4 @@
 /* ApiVersions (18): what is served, from the table that serves it; features supported and finalized. */
-#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
@@ -61,7 +60,7 @@ static bool features(struct fb_request *req, struct kw_ApiVersionsResponse *resp
 			f->minVersionLevel = f->maxVersionLevel = cluster->levels.v[i];
 		}
 	}
-	response->supportedFeatures.n = fb_mutant(FB_M_SUPPORTED_UNTOLD) ? 0 : supported;
+	response->supportedFeatures.n = supported;
 	response->finalizedFeatures.n = finalized;
 	response->finalizedFeaturesEpoch = cluster->features_epoch;
 	return true;
@@ -75,8 +74,6 @@ static bool alnum(char c)
 /* KIP-511: [a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])? */
 static bool good_software(struct kw_str s)
 {
-	if (fb_mutant(FB_M_SOFTWARE_UNCHECKED) || (fb_mutant(FB_M_SOFTWARE_EMPTY_TAKEN) && s.n == 0))
-		return true;
 	if (s.n <= 0 || !alnum(s.s[0]) || !alnum(s.s[s.n - 1]))
 		return false;
 	for (int32_t i = 0; i < s.n; i++)
@@ -108,7 +105,6 @@ static enum fb_outcome wrong_version(struct fb_request *req)
 	response->errorCode = KW_ERR_UNSUPPORTED_VERSION;
 	if (!FB_RESPONSE_ARRAY(req, response->apiKeys, kw_ApiVersionsResponse_ApiVersion_struct, 1))
 		return FB_CLOSE;
-	response->apiKeys.n -= fb_mutant(FB_M_API_VERSIONS_BARE);
 	response->apiKeys.v[0].apiKey = req->api->key;
 	response->apiKeys.v[0].minVersion = versions.min;
 	response->apiKeys.v[0].maxVersion = versions.max;

@@ -8,8 +8,6 @@ enum { HIGH_WATERMARK = -1 };
 
 static int16_t judge(const struct fb_request *req, const struct fb_topic *topic, const struct fb_partition *partition)
 {
-	if (!partition && fb_mutant(FB_M_TRIM_UNKNOWN_CODE))
-		return KW_ERR_OFFSET_OUT_OF_RANGE;
 	if (!partition)
 		return KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	if (topic->internal)
@@ -25,12 +23,10 @@ static void trim(struct fb_partition *partition, int64_t offset,
 	struct fb_log *log = &partition->log;
 
 	pthread_mutex_lock(&partition->lock);
-	if (offset == HIGH_WATERMARK && !fb_mutant(FB_M_TRIM_ALL_REFUSED))
+	if (offset == HIGH_WATERMARK)
 		offset = log->logEndOffset;
 	if (fb_mutant(FB_M_TRIM_RANGE_UNCHECKED) && offset > log->logEndOffset)
 		offset = log->logEndOffset;
-	if (fb_mutant(FB_M_TRIM_NOT_MADE))
-		offset = log->logStartOffset;
 	if (offset < 0 || offset > log->logEndOffset) {
 		out->errorCode = KW_ERR_OFFSET_OUT_OF_RANGE;
 	} else {

@@ -1,6 +1,5 @@
 /* InitProducerId (22): a producer's id and epoch; those of a transactional producer from its coordinator. */
 #include "fakebroker/api/txn.h"
-#include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 
 /* The first version that knows PRODUCER_FENCED; an id or epoch that is not named. */
@@ -10,14 +9,11 @@ static int16_t init(struct fb_request *req, struct fb_txn_producer *producer)
 {
 	const struct kw_InitProducerIdRequest *body = req->body;
 	bool half = (body->producerId == NONE) != (body->producerEpoch == NONE);
-	bool empty_as_none = fb_mutant(FB_M_INIT_EMPTY_ID_TAKEN);
 	int16_t error;
 
-	if (half && fb_mutant(FB_M_INIT_PAIR_UNCHECKED))
-		return 0;
-	if ((body->transactionalId.n == 0 && !empty_as_none) || half)
+	if (body->transactionalId.n == 0 || half)
 		return KW_ERR_INVALID_REQUEST;
-	if (body->transactionalId.n < 0 || (body->transactionalId.n == 0 && empty_as_none)) {
+	if (body->transactionalId.n < 0) {
 		producer->producerId = atomic_fetch_add(&req->cluster->next_producer_id, 1);
 		producer->producerEpoch = 0;
 		return 0;

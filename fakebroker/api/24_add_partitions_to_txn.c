@@ -189,12 +189,10 @@ static bool answer(struct ask *ask)
 		ask->n += (size_t)ask->topics[t].partitions.n;
 	if (!collect(ask, &partitions, &all_known))
 		return false;
-	if (!all_known && fb_mutant(FB_M_UNKNOWN_PARTITION_SPREADS))
-		return answer_all(ask, KW_ERR_UNKNOWN_TOPIC_OR_PARTITION);
 	if (!all_known)
 		return answer_unknown(ask, partitions);
 	error = fb_txn_judge(ask->req, ask->producer.transactionalId);
-	if (ask->verifyOnly && !fb_mutant(FB_M_VERIFY_ADDS))
+	if (ask->verifyOnly)
 		return verify(ask, partitions, error);
 	if (!error)
 		error = fb_txn_add(ask->req->cluster, &ask->producer, partitions, ask->n);

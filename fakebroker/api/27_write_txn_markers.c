@@ -12,15 +12,11 @@ static int16_t mark(struct fb_request *req, struct fb_topic *topic, int32_t inde
 	struct fb_partition *partition = topic ? fb_topic_partition(topic, index) : NULL;
 	int16_t error;
 
-	if (!partition && fb_mutant(FB_M_MARKER_LOST))
-		return 0;
 	if (!partition)
 		return KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	if (partition->leader != req->node->id)
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	if (marker->producerId == -1 || marker->producerEpoch == -1)   /* Kafka's builder of markers throws */
-		return KW_ERR_UNKNOWN_SERVER_ERROR;
-	if (fb_mutant(FB_M_MARKER_NEGATIVE_CODE) && (marker->producerId < 0 || marker->producerEpoch < 0))
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
 	if (topic->conf.maxMessageBytes < FB_MARKER_BYTES && !fb_mutant(FB_M_MARKER_ANY_SIZE))
 		return KW_ERR_MESSAGE_TOO_LARGE;

@@ -1,5 +1,4 @@
 /* DescribeConfigs (32). */
-#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 
 /* Copies: what config/ returns may move with the next change, and the response is encoded after the lock is
@@ -15,11 +14,7 @@ static bool fill(struct fb_request *req, const struct fb_described *d,
 		.configType = d->configType,
 		.documentation = body->includeDocumentation ? kw_str(d->text) : KW_NULL_STR,
 	};
-	if (fb_mutant(FB_M_EMPTY_VALUE_NULL) && d->value.n == 0)
-		out->value = KW_NULL_STR;
-	if (fb_mutant(FB_M_DEFAULT_VALUE_NULL) && d->source == FB_SRC_DEFAULT)
-		out->value = KW_NULL_STR;
-	if (!body->includeSynonyms || fb_mutant(FB_M_SYNONYMS_UNTOLD))
+	if (!body->includeSynonyms)
 		return !req->arena.failed;
 	if (!FB_RESPONSE_ARRAY(req, out->synonyms, kw_DescribeConfigsResponse_DescribeConfigsSynonym_struct,
 			       (int32_t)d->nsynonyms))

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "fakebroker/config/topicname.h"
-#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
@@ -10,11 +9,10 @@ static void describe(const struct fb_producer *producer, struct kw_DescribeProdu
 {
 	out->producerId = producer->producerId;
 	out->producerEpoch = producer->producerEpoch;
-	out->lastSequence = producer->n && !fb_mutant(FB_M_LAST_SEQUENCE_UNTOLD)
-			    ? producer->batches[producer->n - 1].lastSeq : -1;
+	out->lastSequence = producer->n ? producer->batches[producer->n - 1].lastSeq : -1;
 	out->lastTimestamp = producer->lastTimestamp;
 	out->coordinatorEpoch = producer->coordinatorEpoch;
-	out->currentTxnStartOffset = fb_mutant(FB_M_TXN_START_UNTOLD) ? -1 : producer->txnFirstOffset;
+	out->currentTxnStartOffset = producer->txnFirstOffset;
 }
 
 static int by_id(const void *a, const void *b)
@@ -46,14 +44,12 @@ static int16_t judge(const struct fb_request *req, const struct fb_topic *topic,
 		     const char *name_fault, const char **message)
 {
 	*message = NULL;
-	if (name_fault && !fb_mutant(FB_M_PRODUCERS_ANY_NAME)) {
+	if (name_fault) {
 		*message = name_fault;
 		return KW_ERR_INVALID_TOPIC_EXCEPTION;
 	}
-	if (!topic && !fb_mutant(FB_M_PRODUCERS_TEXT_UNTOLD))
+	if (!topic)
 		*message = "This server does not host this topic-partition.";
-	if (!partition && fb_mutant(FB_M_PRODUCERS_UNKNOWN_CODE))
-		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	if (!partition)
 		return KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	return partition->leader == req->node->id ? 0 : KW_ERR_NOT_LEADER_OR_FOLLOWER;

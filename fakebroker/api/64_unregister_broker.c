@@ -16,7 +16,7 @@ enum fb_outcome fb_unregister_broker(struct fb_request *req)
 		response->errorCode = KW_ERR_INVALID_REQUEST;
 	} else if (broker && !broker->own) {
 		fb_cluster_unregister(req->cluster, body->brokerId);
-	} else if (!broker && !fb_mutant(FB_M_UNREGISTER_UNKNOWN_TAKEN)) {
+	} else if (!broker) {
 		/* One of our own would register again at once. */
 		response->errorCode = KW_ERR_BROKER_ID_NOT_REGISTERED;
 		response->errorMessage = kw_str(fb_release_before(req->cluster->release, "4.0") ? "" :

@@ -16,8 +16,7 @@ static bool compile(struct filter *filter)
 {
 	struct kw_str given = filter->body->transactionalIdPattern;
 
-	return given.n <= 0 || fb_mutant(FB_M_LIST_PATTERN_IGNORED) ||
-	       kt_regex_compile(&filter->pattern, given.s, (size_t)given.n, KT_REGEX_WHOLE, NULL) == 0;
+	return given.n <= 0 || kt_regex_compile(&filter->pattern, given.s, (size_t)given.n, KT_REGEX_WHOLE, NULL) == 0;
 }
 
 static bool state_fits(const struct kw_ListTransactionsRequest *body, enum fb_txn_state state)

@@ -31,7 +31,6 @@ static void apply(struct fb_request *req, struct fb_alter_result *result, bool v
 
 	if (result->errorCode && !fb_mutant(FB_M_GOOD_KEYS_APPLIED))
 		return;
-	validateOnly = (validateOnly && !fb_mutant(FB_M_VALIDATE_ONLY_APPLIES)) || fb_mutant(FB_M_ALTER_NOT_APPLIED);
 	code = validateOnly ? fb_cluster_configure_check(cluster, result->changes, result->nchanges, &err)
 			    : fb_cluster_configure(cluster, result->changes, result->nchanges, &err);
 	if (code)

@@ -27,7 +27,7 @@ int16_t fb_topic_judge_name(struct fb_cluster *cluster, struct kw_str name, stru
 
 	if (fb_topic_find(cluster, name)) {
 		*message = kw_sprintf(arena, "Topic '%.*s' already exists.", name.n, name.s);
-		return fb_mutant(FB_M_TOPIC_EXISTS_CODE) ? KW_ERR_INVALID_REQUEST : KW_ERR_TOPIC_ALREADY_EXISTS;
+		return KW_ERR_TOPIC_ALREADY_EXISTS;
 	}
 	if (other && !fb_mutant(FB_M_COLLISION_TAKEN)) {
 		*message = kw_sprintf(arena, "Topic '%.*s' collides with existing topic: %s", name.n, name.s,
@@ -159,10 +159,10 @@ static bool judge_layout(const struct fb_creation *creation, const creatable *to
 {
 	if (topic->assignments.n > 0)
 		return manual(creation, topic, layout, out);
-	if (topic->replicationFactor < -1 || (topic->replicationFactor == 0 && !fb_mutant(FB_M_ZERO_AS_DEFAULT)))
+	if (topic->replicationFactor < -1 || topic->replicationFactor == 0)
 		return fail(out, KW_ERR_INVALID_REPLICATION_FACTOR,
 			    "Replication factor must be larger than 0, or -1 to use the default value.");
-	if (topic->numPartitions < -1 || (topic->numPartitions == 0 && !fb_mutant(FB_M_ZERO_AS_DEFAULT)))
+	if (topic->numPartitions < -1 || topic->numPartitions == 0)
 		return fail(out, KW_ERR_INVALID_PARTITIONS,
 			    "Number of partitions was set to an invalid non-positive value.");
 	layout->rf = topic->replicationFactor <= 0 ? (int16_t)setting(creation, "default.replication.factor")

@@ -319,7 +319,7 @@ static bool merge(const struct session *session, const struct kw_FetchRequest *b
 	struct fb_twins *twins;
 	size_t listed = lists.had + lists.asked;
 
-	lists.all = listed + (session && !fb_mutant(FB_M_SESSION_FORGETS_NOTHING) ? forgotten(body) : 0);
+	lists.all = listed + (session ? forgotten(body) : 0);
 	lists.wants = kw_alloc(arena, (listed ? listed : 1) * sizeof *lists.wants);
 	lists.names = kw_alloc(arena, (lists.all ? lists.all : 1) * sizeof *lists.names);
 	if (!lists.wants || !lists.names)
@@ -406,7 +406,7 @@ static int16_t begin_full(struct fb_fetch_sessions *sessions, const struct kw_Fe
 
 	if (given_up && !fb_mutant(FB_M_SESSION_NEVER_ENDED))
 		drop(sessions, given_up);
-	out->lasting = body->sessionEpoch == INITIAL_EPOCH || fb_mutant(FB_M_SESSION_ALWAYS);
+	out->lasting = body->sessionEpoch == INITIAL_EPOCH;
 	return merge(NULL, body, arena, out) ? 0 : KW_ERR_UNKNOWN_SERVER_ERROR;
 }
 
@@ -452,8 +452,7 @@ static int16_t begin_incremental(struct fb_fetch_sessions *sessions, const struc
 	int16_t error;
 
 	if (!session)
-		return fb_mutant(FB_M_SESSION_UNKNOWN_CODE) ? KW_ERR_INVALID_FETCH_SESSION_EPOCH
-							    : KW_ERR_FETCH_SESSION_ID_NOT_FOUND;
+		return KW_ERR_FETCH_SESSION_ID_NOT_FOUND;
 	if (session->epoch != body->sessionEpoch && !fb_mutant(FB_M_SESSION_EPOCH_UNCHECKED))
 		return KW_ERR_INVALID_FETCH_SESSION_EPOCH;
 	if (session->by_id != out->by_id && !fb_mutant(FB_M_SESSION_IDS_UNCHECKED))

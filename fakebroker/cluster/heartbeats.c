@@ -82,12 +82,12 @@ void fb_broker_beat(struct fb_cluster *cluster, struct fb_broker *broker, const 
 	broker->contact_ns = fb_now_ns();
 	if (beat->wantShutDown && !fb_mutant(FB_M_SHUTDOWN_UNFENCED))
 		set_fenced(cluster, broker, true, "it shuts down");
-	else if (beat->wantFence && !fb_mutant(FB_M_FENCE_IGNORED))
+	else if (beat->wantFence)
 		set_fenced(cluster, broker, true, "it asked for it");
 	else if ((caughtUp || fb_mutant(FB_M_BEHIND_UNFENCED)) && !fb_mutant(FB_M_NEVER_UNFENCED))
 		set_fenced(cluster, broker, false, "it is caught up");
 	answer->isFenced = broker->fenced;
-	answer->shouldShutDown = beat->wantShutDown && !fb_mutant(FB_M_SHUTDOWN_DENIED);
+	answer->shouldShutDown = beat->wantShutDown;
 	if (beat->wantShutDown && fb_mutant(FB_M_SHUTDOWN_ENDS_SESSION))
 		broker->contact_ns = 0;
 }

@@ -257,7 +257,7 @@ static int16_t init_producer(struct fb_cluster *cluster, struct fb_txn *txn, str
 	if (txn->state == FB_TXN_ONGOING) {
 		if (!fb_mutant(FB_M_INIT_LEAVES_OPEN))
 			fence(cluster, txn);
-		return fb_mutant(FB_M_INIT_ABORT_CODE) ? KW_ERR_INVALID_TXN_STATE : KW_ERR_CONCURRENT_TRANSACTIONS;
+		return KW_ERR_CONCURRENT_TRANSACTIONS;
 	}
 	if (exhausted(txn) && (!named || producer->producerEpoch == txn->producerEpoch))
 		rotate(cluster, txn, named);
@@ -282,10 +282,7 @@ int16_t fb_txn_init_producer(struct fb_cluster *cluster, int32_t node, struct fb
 	int16_t error = KW_ERR_UNKNOWN_SERVER_ERROR;
 	struct fb_txn *txn;
 
-	if ((timeoutMs <= 0 && !fb_mutant(FB_M_TIMEOUT_SIGN_UNCHECKED)) ||
-	    timeoutMs > (fb_mutant(FB_M_TIMEOUT_UNLIMITED)
-				 ? INT32_MAX
-				 : config(cluster, node, "transaction.max.timeout.ms", 900000)))
+	if (timeoutMs <= 0 || timeoutMs > config(cluster, node, "transaction.max.timeout.ms", 900000))
 		return KW_ERR_INVALID_TRANSACTION_TIMEOUT;
 	pthread_mutex_lock(&transactions->lock);
 	txn = find(transactions, producer->transactionalId);

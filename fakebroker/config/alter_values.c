@@ -176,8 +176,6 @@ static bool compute(struct fb_alter *alter, const struct fb_alter_config *config
 	case FB_APPEND: case FB_SUBTRACT:
 		return compute_list(alter, config, stage, value);
 	default:
-		if (fb_mutant(FB_M_OPERATION_ANY))
-			return true;
 		if (stage == FB_AT_CONTROLLER && alter->facts->controllerImitates)
 			return trip(alter, FB_F_OPERATION);
 		return fb_refuse(alter, KW_ERR_INVALID_REQUEST, "Unknown operations type %d", config->configOperation);

@@ -72,7 +72,7 @@ static bool check_duplicate(struct registration *r)
 
 static bool check_zk(struct registration *r)
 {
-	return !r->request->isMigratingZkBroker || fb_mutant(FB_M_ZOOKEEPER_TAKEN) ||
+	return !r->request->isMigratingZkBroker ||
 	       refuse(r, KW_ERR_BROKER_ID_NOT_REGISTERED, "Controller does not support registering ZK brokers.");
 }
 

@@ -131,8 +131,7 @@ static bool check_update(struct upgrade *u, const struct fb_feature_update *upda
 	int16_t now = feature < 0 ? 0 : u->cluster->levels.v[feature], level = update->maxVersionLevel;
 	int8_t type = update->upgradeType;
 
-	if ((type < FB_UPGRADE && !fb_mutant(FB_M_TYPE_ZERO_TAKEN)) ||
-	    (type > FB_UNSAFE_DOWNGRADE && !fb_mutant(FB_M_TYPE_HIGH_TAKEN)))
+	if (type < FB_UPGRADE || type > FB_UNSAFE_DOWNGRADE)
 		return refuse_update(u, update, "The controller does not support the given upgrade type.");
 	if (level < 0 && !fb_mutant(FB_M_LEVEL_SIGN_UNCHECKED))
 		return refuse_update(u, update, "A feature version cannot be less than 0.");
@@ -140,7 +139,7 @@ static bool check_update(struct upgrade *u, const struct fb_feature_update *upda
 		return false;
 	if (level == now && fb_mutant(FB_M_SAME_LEVEL_REFUSED))
 		return refuse_update(u, update, "It has that version.");
-	if (level < now && type == FB_UPGRADE && !fb_mutant(FB_M_DOWNGRADE_BY_UPGRADE))
+	if (level < now && type == FB_UPGRADE)
 		return refuse_update(u, update, "Can't downgrade the version of this feature without setting the "
 			"upgrade type to either safe or unsafe downgrade.");
 	if (level > now && type != FB_UPGRADE)
