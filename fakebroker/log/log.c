@@ -89,6 +89,7 @@ static void evict_first(struct fb_log *log)
 	start = log->first < log->n ? log->entries[log->first].baseOffset : log->logEndOffset;
 	if (log->logStartOffset < start)
 		log->logStartOffset = start;
+	log->evicted_below = start;
 }
 
 static void obey_limit(struct fb_log *log)

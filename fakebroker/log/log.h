@@ -38,6 +38,7 @@ struct fb_log {
 	size_t max_bytes;          /* kit.log.max.bytes, a limit of `pinned`: above it the oldest batches go and
 				      logStartOffset moves; 0 = none */
 	uint64_t dropped;          /* batches that the limit removed */
+	int64_t evicted_below;     /* the log start offset after the last of them */
 	int64_t cleanedTo;         /* compaction came up to here; 0 = never */
 	/* The active segment; a batch that does not fit, or is too much later than the first, begins another one. */
 	size_t segmentBytes;       /* segment.bytes; 0 = no limit */

@@ -62,7 +62,7 @@ void lg_cleanup_update(struct lg_cleanup *cleanup, const struct lg_plan *plan, c
 	}
 }
 
-static bool evicted_by_fakebroker(const struct lg_plan *plan, const char *topic, int32_t partition)
+static bool evicted_by_fakebroker(const struct lg_plan *plan, const char *topic, int32_t partition, int64_t log_start)
 {
 	struct kt_err ignored = {0};
 	struct kw_arena arena;
@@ -75,21 +75,21 @@ static bool evicted_by_fakebroker(const struct lg_plan *plan, const char *topic,
 	kw_arena_init(&arena, 16 << 20);
 	if (lg_control_find(lg_plan_brokers(plan), &plan->login, &arena, &control, &ignored) == 0)
 		state = lg_control_call(control, "GET", path, NULL, &ignored);
-	evicted = lg_integer(state, "droppedByLimit") > 0;
+	evicted = lg_integer(state, "evictedBelow") >= log_start;
 	json_decref(state);
 	kw_arena_fini(&arena);
 	return evicted;
 }
 
 bool lg_cleanup_explains(const struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic,
-			 int32_t partition, int64_t age_ms, int64_t log_bytes)
+			 int32_t partition, int64_t log_start, int64_t age_ms, int64_t log_bytes)
 {
-	/* Kafka leaves at least retention.bytes; other brokers round differently, and compaction shrinks the rest. */
-	bool full = cleanup->by_size && (cleanup->compacts || log_bytes >= cleanup->retention_bytes / 2);
+	/* Kafka leaves at least retention.bytes; other brokers round differently. */
+	bool full = cleanup->by_size && log_bytes >= cleanup->retention_bytes / 2;
 
 	if (cleanup->deletes && (full || (cleanup->by_time && cleanup->retention_ms <= age_ms)))
 		return true;
-	return evicted_by_fakebroker(plan, topic, partition);
+	return evicted_by_fakebroker(plan, topic, partition, log_start);
 }
 
 struct key_offset {

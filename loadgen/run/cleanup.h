@@ -17,9 +17,9 @@ struct lg_cleanup {
 /* Adds the topic's current configs, and the values that the plan's steps set. */
 void lg_cleanup_update(struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic);
 /* Can retention, or a fakebroker's memory limit, have removed records that are at most age_ms old from a log that now
- * has log_bytes? */
+ * starts at log_start and had log_bytes before compaction? */
 bool lg_cleanup_explains(const struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic,
-			 int32_t partition, int64_t age_ms, int64_t log_bytes);
+			 int32_t partition, int64_t log_start, int64_t age_ms, int64_t log_bytes);
 
 /* The last offset of each key in a compacted partition. All zero is empty. */
 struct lg_key_offsets {

@@ -199,11 +199,13 @@ static void explain_missing(struct verifier *verifier, int64_t log_bytes)
 
 	while ((verifier->load = next_load(verifier, verifier->load)))
 		lg_ledger_explain(verifier->load->ledger, log->partition, explain, verifier);
+	if (cleanup->compacts && log->records > 0)
+		log_bytes += log_bytes / log->records * verifier->superseded;
 	if (!cleanup->described && verifier->expired + verifier->superseded > 0)
 		lg_run_doubt(run, "%s-%d lacks records that cleanup may have removed, but DescribeConfigs failed",
 			     log->topic, (int)log->partition);
 	else if (verifier->expired > 0 && !lg_cleanup_explains(cleanup, run->plan, log->topic, log->partition,
-							       verifier->youngest_expired, log_bytes))
+							       log->log_start, verifier->youngest_expired, log_bytes))
 		lg_run_doubt(run,
 			     "%s-%d: %lld records are below the log start offset, and retention does not explain it",
 			     log->topic, (int)log->partition, (long long)verifier->expired);

@@ -56,6 +56,8 @@ engines=wire fault deposed-leader 'unacknowledgedButPresent: $n' --allow-errors 
 engines=rdkafka fault deposed-leader 'duplicated: $n' -X retry.backoff.ms=1 # resent even with retries=0
 fault lose-head 'exit: 4, expired: $first' --config retention.bytes=1000000000
 fault lose-head 'expired: $first' --config retention.bytes=1000
+fault lose-head 'exit: 4, expired: $first' --config retention.bytes=1000000000 --config cleanup.policy=compact,delete \
+	--partitions 1 -k sequence
 # On a compacted topic a missing record is lost only if no later one has its key.
 fault drop 'compacted: $n' --config cleanup.policy=compact
 fault drop 'exit: 1, lost: $n' --config cleanup.policy=compact --partitions 1 -k sequence
