@@ -339,7 +339,7 @@ static int read_outputs(struct gather *g, const struct kt_list *files)
 		g->file = files->v[i];
 		code = kt_text_read(g->file, MAX_OUTPUT, &text, &n, g->err);
 		if (!code)
-			code = fb_output_read(g->file, text, n, &ops, g->err);
+			code = fb_output_read(g->file, text, kt_text_clean_pasted(text, n), &ops, g->err);
 		free(text);
 	}
 	return code;

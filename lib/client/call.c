@@ -183,6 +183,14 @@ static int ask_versions(struct kc_conn *conn, int version, int64_t deadline,
 	return rc;
 }
 
+/* Some TLS listeners drop a plaintext client without an alert. */
+static void suggest_tls(struct kt_err *err)
+{
+	size_t n = strlen(err->text);
+
+	snprintf(err->text + n, sizeof err->text - n, "; if the listener uses TLS, set security.protocol");
+}
+
 int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 {
 	const struct kw_ApiVersionsResponse *response = NULL;
@@ -192,6 +200,8 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 	kw_arena_fini(&conn->arena);
 	for (;;) {
 		rc = ask_versions(conn, version, deadline, &response, err);
+		if ((rc == KT_ENET || rc == KT_ECLOSED) && err && !conn->transport.tls)
+			suggest_tls(err);
 		if (rc < 0)
 			return rc;
 		if (response->errorCode != KW_ERR_UNSUPPORTED_VERSION || version == 0)

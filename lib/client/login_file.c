@@ -67,6 +67,20 @@ static int load_controller(struct kc_login *login, const struct kt_props *props,
 	return rc ? rc : apply_all(login->controller, props, CONTROLLER, file, true, err);
 }
 
+/* A pasted no-break space looks right, but hides a property such as security.protocol. */
+static int reject_no_break_spaces(const char *file, const char *text, struct kt_err *err)
+{
+	for (int line = 1; *text; line++) {
+		size_t n = strcspn(text, "\n");
+
+		if (!strchr("#!", text[strspn(text, " \t")]) && memmem(text, n, KT_NO_BREAK_SPACE, 2))
+			return kt_fail(err, KT_ESYNTAX, "%s:%d: no-break space; use a space, or \\u00a0 if it is meant",
+				       file, line);
+		text += n + (text[n] == '\n');
+	}
+	return 0;
+}
+
 int kc_login_load(struct kc_login *login, const char *file, struct kt_err *err)
 {
 	struct kt_props props;
@@ -77,6 +91,10 @@ int kc_login_load(struct kc_login *login, const char *file, struct kt_err *err)
 	if (rc)
 		return rc;
 	rc = kt_props_parse(&props, file, text, n, err);
+	if (rc == 0 && props.n == 0)
+		fputs("warning: --command-config has no properties\n", stderr);
+	if (rc == 0)
+		rc = reject_no_break_spaces(file, text, err);
 	if (rc == 0)
 		rc = apply_all(login, &props, "", file, true, err);
 	if (rc == 0)

@@ -86,6 +86,26 @@ int kt_text_read(const char *file, size_t max, char **text, size_t *n, struct kt
 	return rc;
 }
 
+size_t kt_text_clean_pasted(char *text, size_t n)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		size_t color = STARTS_WITH(text + i, n - i, "\033[") ? 2 + strspn(text + i + 2, "0123456789;") : 0;
+
+		if (color && (text[i + color] == 'm' || text[i + color] == 'K')) {
+			i += color;
+		} else if (STARTS_WITH(text + i, n - i, KT_NO_BREAK_SPACE)) {
+			text[kept++] = ' ';
+			i++;
+		} else {
+			text[kept++] = text[i];
+		}
+	}
+	text[kept] = '\0';
+	return kept;
+}
+
 char *kt_trim(char *s)
 {
 	size_t n = strlen(s);
