@@ -406,7 +406,7 @@ static int16_t begin_full(struct fb_fetch_sessions *sessions, const struct kw_Fe
 
 	if (given_up && !fb_mutant(FB_M_SESSION_NEVER_ENDED))
 		drop(sessions, given_up);
-	out->lasting = body->sessionEpoch == INITIAL_EPOCH;
+	out->lasting = body->sessionEpoch == INITIAL_EPOCH || fb_mutant(FB_M_SESSION_ALWAYS);
 	return merge(NULL, body, arena, out) ? 0 : KW_ERR_UNKNOWN_SERVER_ERROR;
 }
 
