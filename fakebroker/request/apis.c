@@ -47,19 +47,11 @@ const struct fb_api *fb_api_known(int api_key)
 
 struct fb_api_versions fb_api_versions_in(const struct fb_release *release, const struct fb_api *api)
 {
-	static const struct {
-		const char *release;
-		int key;
-		struct fb_api_versions versions;
-	} earlier[] = {
-#define X(release, name, min, max) {release, KW_API_##name, {min, max, min}},
+#define X(release_name, api_name, min, max)                                            \
+	if (api->key == KW_API_##api_name && strcmp(release->name, release_name) == 0) \
+		return (struct fb_api_versions){min, max, min};
 #include "fakebroker/request/apis_earlier.def"
 #undef X
-	};
-
-	for (size_t i = 0; i < sizeof earlier / sizeof *earlier; i++)
-		if (earlier[i].key == api->key && strcmp(earlier[i].release, release->name) == 0)
-			return earlier[i].versions;
 	return (struct fb_api_versions){api->min, api->max, api->advertised_min};
 }
 
