@@ -69,8 +69,9 @@ PLUGINS  := $(patsubst fixtures/plugins/%.c,$(BUILD)/plugins/%.so,$(wildcard fix
 
 LIB_TESTS  := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/tests/test_*.c))
 PROG_TESTS := $(foreach p,$(PROGRAMS),$(patsubst %.c,$(OBJ)/%,$(wildcard $(p)/tests/test_*.c $(p)/tests/*/test_*.c)))
-SH_TESTS   := $(wildcard fixtures/tests/test_*.sh lib/*/tests/test_*.sh $(PROGRAMS:%=%/tests/test_*.sh) \
-	$(PROGRAMS:%=%/tests/*/test_*.sh))
+# The longest ones start first.
+SH_TESTS   := $(wildcard $(addsuffix /test_*.sh,conformance/tests fixtures/tests loadgen/tests fakebroker/tests lib/*/tests \
+	$(PROGRAMS:%=%/tests/*)))
 FUZZERS    := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/fuzz/fuzz_*.c $(PROGRAMS:%=%/fuzz/fuzz_*.c)))
 BENCHES    := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/bench/bench_*.c))
 TESTS      := $(LIB_TESTS) $(PROG_TESTS) $(FUZZERS)
@@ -207,7 +208,7 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 .PHONY: check
 check: all tests
 	@BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
-		fixtures/scripts/run-tests.sh $(SH_TESTS) $(TESTS)
+		fixtures/scripts/run-tests.sh $(filter-out $(SKIP_TESTS),$(SH_TESTS) $(TESTS))
 
 .PHONY: tests
 tests: $(TESTS)

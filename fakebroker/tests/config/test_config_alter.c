@@ -334,7 +334,7 @@ static const char *replicas(struct cluster *c, int n, char broker)
 	char *text = kw_alloc(&c->arena, (size_t)n * 7 + 1);
 
 	for (int i = 0; i < n; i++)
-		snprintf(text + i * 7, 8, "%04d:%c,", i, broker);
+		snprintf(text + i * 7, 8, "%04u:%c,", (unsigned)i % 10000, broker);
 	text[n * 7 - 1] = '\0';
 	return text;
 }

@@ -252,7 +252,7 @@ static void expect_results(json_t *json, size_t n, int code, const char *message
 {
 	assert_int_equal(json_array_size(json_object_get(json, "responses")), n);
 	for (size_t i = 0; i < n; i++) {
-		char path[40];
+		char path[48];
 
 		snprintf(path, sizeof path, "responses.%zu.errorCode", i);
 		assert_int_equal(num_at(json, path), code);
