@@ -87,6 +87,7 @@ help::
 	@echo 'make              build fakebroker, loadgen, conformance and the example plugins into $(BUILD)/'
 	@echo 'make demo         build and run the main job; leaves out/demo/demo.html and report.html'
 	@echo 'make check        build and pass the tests (Debian packages alone, a few minutes)'
+	@echo 'make check-long   the checks that are too long for CI, with new seeds (over an hour)'
 	@echo 'make check-mutants  the conformance suite against a sample of MUTANTS=120 mutants of the fakebroker; MUTANTS=0: all'
 	@echo 'make check-kafka  cases, incidents and log segments on Apache Kafka 4.4 too (needs a JDK of Java 17 and Maven)'
 	@echo 'make check-clients clients in Python, Java, Go and JavaScript against fakebroker (fetches what they need)'
@@ -229,10 +230,11 @@ CLANG        ?= clang
 FUZZ_SECONDS ?= 10
 FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,undefined CFLAGS='-O1 -g'
 
-.PHONY: fuzz-smoke fuzzers
-fuzz-smoke:
+.PHONY: fuzz-smoke fuzz-build fuzzers
+fuzz-build:
 	@command -v $(CLANG) >/dev/null || { echo 'make fuzz-smoke needs clang (package clang)'; exit 2; }
 	$(MAKE) $(FUZZ_BUILD) fuzzers
+fuzz-smoke: fuzz-build
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) fixtures/scripts/fuzz/fuzz.sh $(FUZZERS:$(BUILD)/%=build-fuzz/%)
 fuzzers: $(FUZZERS)
 
@@ -344,6 +346,12 @@ $(MEASURE): $(MEASURE).o $(LIB_A)
 .PHONY: check-schema
 check-schema: $(COMPARE)
 	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
+
+# One at a time, so that they do not disturb each other.
+.PHONY: check-long
+check-long:
+	for target in check-mutants fuzz-smoke check-thread check-kafka check-cluster check-settings check-proposals \
+		check-properties check-proxy check-upgrade check-helpers soak cov; do $(MAKE) $$target || exit; done
 
 .PHONY: demo
 demo: all
