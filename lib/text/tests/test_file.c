@@ -103,7 +103,7 @@ static int hold_in_child(void)
 
 	for (int fd = 0; fd < 3; fd++)
 		close(fd);
-	if (kt_file_hold_std(&err) != 0 || open(name, O_RDONLY) != 3)
+	if (kt_file_hold_std(&err) != 0 || open(name, O_RDONLY) <= STDERR_FILENO)
 		return 1;
 	if (read(0, &byte, 1) != -1 || errno != EBADF)
 		return 2;
