@@ -4,6 +4,8 @@ $(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 
 help::
 	@echo 'make incidents    five clients against the incidents, or INCIDENTS=...; writes out/incidents/clients.md'
+	@echo 'make check-inspect  inspect, replay and --load on the files and traffic of Apache Kafka'
+	@echo 'make bench-inspect  inspect beside kafka-dump-log, and on files of 4 GB'
 
 INCIDENT_CLIENTS := $(BUILD)/incident-clients
 
@@ -20,3 +22,9 @@ $(INCIDENT_CLIENTS)/Incident.class: fixtures/clients/Incident.java
 	javac -proc:none -cp "$$(fixtures/launchers/kafka.sh fetch)/*" -d $(@D) $<
 $(INCIDENT_CLIENTS)/incident: fixtures/clients/go/incident/main.go fixtures/clients/go/go.mod
 	cd $(<D) && $(GO) build -o $(abspath $@) .
+
+.PHONY: check-inspect bench-inspect
+check-inspect: $(BUILD)/conformance $(BUILD)/fakebroker
+	@BUILD=$(BUILD) fixtures/scripts/check/check-inspect.sh
+bench-inspect: $(BUILD)/conformance
+	@python3 -B fixtures/scripts/bench/bench-inspect.py $(BUILD)

@@ -494,6 +494,8 @@ static int replay_file(struct cf_setup *setup, const char *file)
 
 	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && given.port && input.kind != CF_IN_PCAP)
 		kt_fail(&err, KT_EUSAGE, "is no capture: --port is for those");
+	if (json_object_get(input.document.root, "title") && input.stream.file == stdin)
+		kt_fail(&err, KT_EUSAGE, "a case or incident must be a file, not standard input");
 	if (err.code)
 		status = complain(file, &err, KT_EXIT_USAGE);
 	else if (json_object_get(input.document.root, "requirements"))

@@ -96,6 +96,24 @@ static void show_exchange(struct document *document, json_t *step)
 			show_frame(document, hex, "response", key, version);
 }
 
+/* A rule of --to-incident: it keeps the start of a response, which zeros stand for here, and replaces the rest. */
+static void show_replacement(struct document *document, json_t *rule)
+{
+	enum { KEPT_MAX = 9 };
+	const char *api, *hex;
+	int version, kept;
+	json_t *frame;
+
+	if (json_unpack(rule, "{s:{s:s, s:i}, s:{s:[{s:i}, {s:s}]}}", "match", "api", &api, "version", &version,
+			"action", "edits", "at", &kept, "hex", &hex) ||
+	    kept <= KW_SIZE_FIELD || kept > KEPT_MAX || kw_api_key(api) < 0)
+		return;
+	kept -= KW_SIZE_FIELD;
+	frame = json_sprintf("%08zx%0*d%s", (size_t)kept + strlen(hex) / 2, 2 * kept, 0, hex);
+	show_frame(document, frame, "response", kw_api_key(api), version);
+	json_decref(frame);
+}
+
 static void walk(struct document *document, json_t *json)
 {
 	size_t length = strlen(document->path), i;
@@ -107,6 +125,7 @@ static void walk(struct document *document, json_t *json)
 			show_exchange(document, json);
 			return;
 		}
+		show_replacement(document, json);
 		hex = json_object_get(json, "frame");
 		if (json_is_object(hex))
 			hex = json_object_get(hex, "hex");

@@ -89,6 +89,8 @@ static int identify(struct cf_input *input, const struct kw_reading *hint, struc
 	input->kind = cf_is_pcap(&head) ? CF_IN_PCAP : is_segment(input, hint) ? CF_IN_SEGMENT : CF_IN_OBJECTS;
 	if (input->kind != CF_IN_OBJECTS || kw_stream_read_all(stream, err))
 		return err->code;
+	if (stream->window.n == 0 && !hint->kind)
+		return kt_fail(err, KT_ETYPE, "is empty");
 	if (kw_is_text(kw_stream_window(stream)))
 		return read_text(input, hint, err);
 	return kw_objects_add(&input->objects, kw_stream_window(stream), hint, err);

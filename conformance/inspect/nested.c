@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "conformance/base/member.h"
 #include "kw_messages.h"
 #include "lib/text/base64.h"
 #include "lib/wire/compress.h"
@@ -93,6 +94,16 @@ static void expand_members(json_t *members)
 	}
 }
 
+static void name_transaction_status(json_t *data)
+{
+	static const char *const names[] = {"Empty",	      "Ongoing",       "PrepareCommit", "PrepareAbort",
+					    "CompleteCommit", "CompleteAbort", "Dead",		"PrepareEpochFence"};
+	size_t status = (size_t)cf_integer(data, "transactionStatus", -1);
+
+	if (status < sizeof names / sizeof *names)
+		json_object_set_new(data, "transactionStatus", json_string(names[status]));
+}
+
 /* Each coordinator numbers its record types from 0. */
 static enum cf_record_format format_of_message(const struct kw_msg *msg)
 {
@@ -150,6 +161,7 @@ void cf_nested_record(enum cf_record_format format, struct kw_bytes key, struct 
 	decoded[1] = decode_versioned(record_message(format, KW_COORDINATOR_VALUE, type),
 				      (struct kw_slice){value.p, (size_t)value.n});
 	data = json_object_get(decoded[1].json, "data");
+	name_transaction_status(data);
 	expand_members(json_object_get(data, "members"));
 	expand_members(json_object_get(json_object_get(data, "classicMemberMetadata"), "supportedProtocols"));
 }

@@ -34,6 +34,9 @@ od -Ax -v -tx1 "$dir/request" | sed 9d >"$dir/text"
 expect 2 'a lost row' inspect "$dir/text"
 echo "${batch:0:200}${batch:201}" >"$dir/text"
 expect 2 'a lost digit' inspect --stored "$dir/text"
+expect '2 4' 'a lost line of hex' inspect <(basenc --base16 -w60 "$dir/request" | sed 3d)
+expect 0 'an indented literal' inspect <(od -An -v -tx1 "$dir/request" | tr -d '\n' | sed 's/ /\\x/g' | fold -w50 |
+	sed 's/^/    /')
 expect 2 'prose is never judged' inspect --request CONTRIBUTING.md
 echo "${batch:0:101}..." >"$dir/text"
 expect 4 'cut short' inspect "$dir/text"
@@ -52,6 +55,10 @@ expect 0 'which its request explains' inspect "$dir/both"
 says 'REBALANCE_IN_PROGRESS'
 expect 0 'kafka-dump-log, rebuilt with the original CRCs' inspect $data/dump-log.txt
 says '4 batches, 4 records, nothing wrong$'
+for wrap in 'fold -w100' 'fold -s -w70'; do
+	expect 0 "after $wrap" inspect <($wrap $data/dump-log.txt)
+	says '4 batches, 4 records, nothing wrong$'
+done
 grep -v '^|' $data/dump-log.txt >"$dir/text"
 expect 0 'without records' inspect "$dir/text"
 says ABORT
@@ -99,6 +106,10 @@ done
 echo '0003 0001 00000007 0007 70726976617465 00000002 0007 70726976617465 fffe' >"$dir/text"
 expect 0 'a malformed request' inspect "$dir/text" --to-incident "$dir/frame.json"
 holds "$dir/frame.json" '.steps[0].frame.hex | test("000778787878787878fffe$") and (test("7269") | not)'
+echo '00000015 00000007 00000000 00000001 0030 70726976617465' >"$dir/text"
+expect 0 'a malformed response' inspect "$dir/text" --response Fetch:4 --to-incident "$dir/response.json"
+expect 1 'keeps its fault' inspect "$dir/response.json"
+says '48 bytes are needed, 7 are left'
 
 # ---- serving ----
 
@@ -119,6 +130,8 @@ check 'a directory is served byte for byte' cmp "$dir/served" <(cat $data/kafka-
 equal 'a damaged base offset hides no later batch' "$(offsets jump -o 36 -c 1)" '36 '
 curl -fsS -X POST "$control/v1/reset" >/dev/null
 equal 'after a reset' "$(offsets txn)" '2 '
+check 'a timeout together with its validators' curl -fsS -X PUT "$control/v1/validators" \
+	-d '{"configs": {"record.validator.classes": "AllowAll", "record.validator.timeout.ms": "60000"}}'
 for option in --load=t=x --load=t:0=/no/file --load=t:0=Makefile --incident=flipped-bot --incident=S22; do
 	expect 2 "$option" "$build/fakebroker" --check $option
 done

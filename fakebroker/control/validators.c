@@ -45,6 +45,7 @@ static int check_option(const struct fb_cluster *cluster, struct kt_obj *configs
 	struct kt_err why = {0};
 
 	if (!classes || strcmp(name, FB_VALIDATOR_PREFIX "classes") == 0 ||
+	    strcmp(name, FB_VALIDATOR_PREFIX "timeout.ms") == 0 ||
 	    fb_chain_has_option(classes, cluster->plugins, name, &why) == 0)
 		return 0;
 	return kt_obj_fail(configs, name, why.code, "%s", why.text);

@@ -6,6 +6,7 @@
 
 #include "kw_messages.h"
 #include "lib/wire/control.h"
+#include "lib/wire/input/layout.h"
 #include "lib/wire/input/notation.h"
 #include "lib/wire/input/objects.h"
 #include "lib/wire/record_time.h"
@@ -37,7 +38,7 @@ static const char *field(struct text line, const char *name)
 	for (const char *s = line.s; (s = memmem(s, (size_t)(line.end - s), name, n)); s += n)
 		if ((s == line.s || (unsigned char)s[-1] <= ' ') && s[n] == ':' &&
 		    (s[n + 1] == ' ' || s[n + 1] == '\n'))
-			return s + n + 2;
+			return s + n + 2 + (s[n + 1] == ' ' && s[n + 2] == '\n');
 	return NULL;
 }
 
@@ -300,8 +301,10 @@ static void read_line(struct rebuild *r, struct text line)
 		if (!is_in_batch(r, line))
 			begin_batch(r, line);
 		add_record(r, line);
-	} else if (field(line, "baseOffset") && field(line, "lastOffset") && timed) {
+	} else if (field(line, "baseOffset") && field(line, "lastOffset") && timed && field(line, "magic")) {
 		begin_batch(r, line);
+	} else if (r->header.s && field(line, "baseOffset")) {
+		r->objects->skipped += (size_t)(line.end - line.s); /* cut short */
 	} else if (r->header.s && contains(line, " invalid bytes at the end of ")) {
 		add_invalid_tail(r);
 	}
@@ -318,12 +321,23 @@ static bool begins_entry(struct text line)
 	       contains(line, "Dumping ");
 }
 
-int kw_objects_from_dump_log(struct kw_objects *objects, const char *text, struct kt_err *err)
+static bool begins_line(const char *s)
+{
+	return begins_entry(line_at(s));
+}
+
+int kw_objects_from_dump_log(struct kw_objects *objects, const char *original, struct kt_err *err)
 {
 	struct rebuild r = {.objects = objects, .err = err};
+	const char *text;
+	char *unfolded;
 
-	if (!strstr(text, "ffset: "))
+	if (!strstr(original, "ffset: "))
 		return 0;
+	text = unfolded = strdup(original);
+	if (!unfolded)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	kw_text_unfold(original, begins_line, unfolded);
 	while (*text && !err->code) {
 		struct text line = line_at(text);
 
@@ -336,6 +350,7 @@ int kw_objects_from_dump_log(struct kw_objects *objects, const char *text, struc
 		text = line.end + (*line.end != '\0');
 	}
 	end_log(&r);
+	free(unfolded);
 	kw_buf_fini(&r.log);
 	kw_buf_fini(&r.records);
 	kw_buf_fini(&r.filler);

@@ -182,7 +182,7 @@ static void advance(struct dump *dump, const struct row *row)
 
 	if (dump->star_line) {
 		repeat_row(dump, step, size);
-	} else if (step == size || (step < size && size - step <= 3 && (step % 8 == 0 || is_bare_offset(row)))) {
+	} else if (step == size || (step < size && ((size - step <= 3 && step % 8 == 0) || is_bare_offset(row)))) {
 		bytes->n -= size - (size_t)step;
 		dump->width = step > dump->width ? (size_t)step : dump->width;
 	} else if (dump->stray_line) {

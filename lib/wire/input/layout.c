@@ -3,6 +3,8 @@
 #include <ctype.h>
 #include <string.h>
 
+enum { TIMESTAMP_WIDTH = 24, DATA_STRETCH = 28, PROSE_MIN = 48 };
+
 void kw_text_strip_markup(const char *s, char *out)
 {
 	while (*s) {
@@ -34,6 +36,75 @@ void kw_text_unquote(const char *s, char *out)
 	*out = '\0';
 }
 
+/* In a pattern, 9 is any digit. */
+static bool matches(const char *s, const char *pattern)
+{
+	for (; *pattern; s++, pattern++)
+		if (*pattern == '9' ? !isdigit((unsigned char)*s) : *s != *pattern)
+			return false;
+	return true;
+}
+
+static bool begins_entry(const char *line)
+{
+	static const char *const patterns[] = {"9999-99-99", "9999/99/99", "99:99:99.",
+					       "99:99:99,",  "99:99:99 ",  "```"};
+
+	for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+		if (matches(line + (*line == '['), patterns[i]))
+			return true;
+	return *line == '\0';
+}
+
+/* Whether a line has an escape, a long word, or a long stretch of numbers. */
+static bool has_data(const char *line, size_t n)
+{
+	size_t numbers = 0, word = 0;
+
+	for (size_t i = begins_entry(line) ? TIMESTAMP_WIDTH : 0; i < n; i++) {
+		numbers = isxdigit((unsigned char)line[i]) || strchr(" ,:-x(yt)", line[i]) ? numbers + 1 : 0;
+		word = isalnum((unsigned char)line[i]) || strchr("+/", line[i]) ? word + 1 : 0;
+		if (line[i] == '\\' || numbers == DATA_STRETCH || word == DATA_STRETCH)
+			return true;
+	}
+	return false;
+}
+
+/* The neighbours of data stay, because a dump may begin and end anywhere in a line. */
+void kw_text_drop_prose(const char *s, char *out)
+{
+	bool before = false, here = has_data(s, strcspn(s, "\n"));
+
+	while (*s) {
+		size_t n = strcspn(s, "\n");
+		const char *next = s + n + (s[n] != '\0');
+		bool after = has_data(next, strcspn(next, "\n"));
+
+		if (before || here || after || n < PROSE_MIN || !begins_entry(s))
+			out = (char *)memmove(out, s, (size_t)(next - s)) + (next - s);
+		else
+			out = stpcpy(out, "#\n");
+		before = here;
+		here = after;
+		s = next;
+	}
+	*out = '\0';
+}
+
+bool kw_text_dedent(const char *s, char *out)
+{
+	const char *end = strchr(s, '\n');
+	size_t indent = end ? strspn(end + 1, " \t") : 0;
+
+	while (*s) {
+		s += strspn(s, " \t") >= indent ? indent : 0;
+		while (*s && (*out++ = *s++) != '\n')
+			;
+	}
+	*out = '\0';
+	return indent > 0;
+}
+
 /* A zero byte, as at the start of a dump. Without it, the rest could read as another message. */
 static bool is_data(const char *word, size_t n)
 {
@@ -60,26 +131,6 @@ bool kw_text_drop_word(const char *s, char *out)
 	}
 	*out = '\0';
 	return changed;
-}
-
-/* In a pattern, 9 is any digit. */
-static bool matches(const char *s, const char *pattern)
-{
-	for (; *pattern; s++, pattern++)
-		if (*pattern == '9' ? !isdigit((unsigned char)*s) : *s != *pattern)
-			return false;
-	return true;
-}
-
-static bool begins_entry(const char *line)
-{
-	static const char *const patterns[] = {"9999-99-99", "9999/99/99", "99:99:99.",
-					       "99:99:99,",  "99:99:99 ",  "```"};
-
-	for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
-		if (matches(line + (*line == '['), patterns[i]))
-			return true;
-	return *line == '\0';
 }
 
 static size_t longest_line(const char *s, size_t *count, size_t *lines)
@@ -123,6 +174,18 @@ void kw_text_join(const char *s, enum kw_join join, char *out)
 			*out++ = '\n';
 		else if (join == KW_JOIN_WORDS || (join == KW_JOIN_TRIMMED && n < width))
 			*out++ = ' ';
+	}
+	*out = '\0';
+}
+
+void kw_text_unfold(const char *s, bool (*begins)(const char *line), char *out)
+{
+	size_t count, lines, width = longest_line(s, &count, &lines), column = 0;
+
+	for (; *s; s++) {
+		if (*s != '\n' || column < width || count < 2 || begins(s + 1))
+			*out++ = *s;
+		column = *s == '\n' ? 0 : column + 1;
 	}
 	*out = '\0';
 }

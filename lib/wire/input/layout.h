@@ -1,4 +1,4 @@
-/* Undoes what loggers, terminals and mail programs do to a dump. Private to paste.c. */
+/* Undoes what loggers, terminals and mail programs do to a dump. Private to this folder. */
 #ifndef KASSAY_WIRE_INPUT_LAYOUT_H
 #define KASSAY_WIRE_INPUT_LAYOUT_H
 
@@ -17,6 +17,12 @@ enum kw_join {
 void kw_text_strip_markup(const char *text, char *out);
 /* Removes one level of quoting, as a JSON log adds it. */
 void kw_text_unquote(const char *text, char *out);
+/* Shortens the lines of a log that are too wordy to be part of a dump to "#". */
+void kw_text_drop_prose(const char *text, char *out);
+/* Removes the indent of the second line from all lines. Returns false if it has none. */
+bool kw_text_dedent(const char *text, char *out);
+/* Joins each line of full width with the next, unless that begins something new. */
+void kw_text_unfold(const char *text, bool (*begins)(const char *line), char *out);
 /* Removes the first word of each line, unless it is data. Returns false if nothing has changed. */
 bool kw_text_drop_word(const char *text, char *out);
 /* Joins lines, except before one that begins with a timestamp. */

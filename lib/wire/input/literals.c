@@ -67,6 +67,17 @@ static const char *next_word(const char *s)
 /* Appends the element at s and returns its end, or NULL if there is none. */
 typedef const char *element_fn(struct kw_scan *scan, const char *s);
 
+/* Erlang's <<0,7,"orders">> */
+static const char *read_quoted(struct kw_scan *scan, const char *s)
+{
+	size_t n = strcspn(++s, "\"\\\n");
+
+	if (s[n] != '"' || (s[n + 1] != ',' && s[n + 1] != '>'))
+		return NULL;
+	kw_put(&scan->bytes, s, n);
+	return s + n + 1;
+}
+
 static const char *read_number(struct kw_scan *scan, const char *s)
 {
 	int radix = scan->notation->radix;
@@ -74,6 +85,8 @@ static const char *read_number(struct kw_scan *scan, const char *s)
 	bool negative;
 	size_t n;
 
+	if (*s == '"')
+		return read_quoted(scan, s);
 	if (skip(&s, "(byte)"))
 		s = skip_blanks(s);
 	negative = skip(&s, "-");

@@ -475,7 +475,7 @@ static bool overrules(const struct kw_object *other, const struct kw_object *req
 	if (requested->fit == KW_FIT_TRUNCATED)
 		return other->evidence > requested->evidence;
 	if (requested->as.kind == KW_OBJECT_REQUEST && !is_convincing_request(requested))
-		return true;
+		return other->evidence >= requested->evidence + (!requested->as.msg && requested->evidence > 0);
 	return other->evidence >= requested->evidence && (other->evidence > 0 || other->as.msg == requested->as.msg);
 }
 

@@ -15,6 +15,7 @@
 
 enum {
 	CACHE_SIZE = 4096,
+	LONG_TEXT = 32 << 10,
 	SNIFF_SIZE = 4096,
 	PREFIX_WORDS_MAX = 12,
 	PREFIX_SEARCH_MAX = 4 << 20, /* characters */
@@ -102,6 +103,24 @@ static bool lost_a_digit(const struct kw_object *object)
 	       kw_rd32(object->bytes.p + at) <= object->bytes.n - at;
 }
 
+static int check_framing(void *frame_end, struct kw_slice records)
+{
+	struct kw_set set = {.p = records.p, .n = records.n};
+	struct kw_entry entry;
+	int code;
+
+	while ((code = kw_set_next(&set, &entry, NULL)) > 0)
+		;
+	return code == KT_ECORRUPT || (code && set.at == 0 && records.p + records.n != frame_end);
+}
+
+/* A frame that is too short and has no batch where one should begin has lost bytes in its middle. */
+static bool has_gap(const struct kw_object *object)
+{
+	return object->fit == KW_FIT_TRUNCATED &&
+	       kw_object_each_records(object, check_framing, (void *)(object->bytes.p + object->bytes.n));
+}
+
 /* An object that only the hint supports must be the whole text, and begin as an offset or a size does. */
 static bool is_trusted(const struct search *search, const struct kw_object *object, size_t characters)
 {
@@ -160,6 +179,8 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 
 	if (!code && leftover && lost_a_digit(&objects->v[objects->n - 1]))
 		code = kt_fail(&err, KT_EUSAGE, "ends in the middle of a byte: a digit was lost or added");
+	if (!code && !attempt->search->hint->start && has_gap(&objects->v[first]))
+		code = kt_fail(&err, KT_ETYPE, "seems to have lost bytes in its middle; --starts-at shows it anyway");
 	if (code || !is_trusted(attempt->search, &objects->v[first], characters)) {
 		objects->n = first;
 		objects->skipped += bytes.n >= SKIPPED_MIN ? bytes.n : 0;
@@ -264,7 +285,7 @@ static void try_notation(struct search *search, const struct kw_notation *notati
 /* A large text is not searched further once an attempt has read all of it. */
 static bool is_settled(const struct search *search)
 {
-	return search->characters > PREFIX_SEARCH_MAX && search->best.objects.n > 0 &&
+	return search->characters > LONG_TEXT && search->best.objects.n > 0 &&
 	       (stands_alone(search, search->best.intact) || !search->best.objects.v->fit);
 }
 
@@ -289,27 +310,32 @@ static void try_layouts(struct search *search, const char *text, char *joined)
 	}
 }
 
+static bool is_open(const struct search *search)
+{
+	return search->characters <= PREFIX_SEARCH_MAX && !stands_alone(search, search->best.intact);
+}
+
 /* Overwrites text. */
 static int run_search(struct search *search, char *text, struct kt_err *err)
 {
 	size_t n = strlen(text);
-	char *joined = malloc(n + 1), *unquoted = n <= PREFIX_SEARCH_MAX && strchr(text, '\\') ? strdup(text) : NULL;
-	int words = 0;
+	char *joined = malloc(2 * (n + 1)), *variant;
 
-	search->characters = count_characters(text, text + n);
-	if (!joined) {
-		free(unquoted);
+	if (!joined)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
+	variant = joined + n + 1;
+	if (n > LONG_TEXT)
+		kw_text_drop_prose(text, text);
+	search->characters = count_characters(text, strchr(text, '\0'));
+	try_layouts(search, text, joined);
+	if (is_open(search) && kw_text_dedent(text, variant))
+		try_layouts(search, variant, joined);
+	if (is_open(search) && strchr(text, '\\')) {
+		kw_text_unquote(text, variant);
+		try_layouts(search, variant, joined);
 	}
-	do
+	for (int words = 0; words < PREFIX_WORDS_MAX && is_open(search) && kw_text_drop_word(text, text); words++)
 		try_layouts(search, text, joined);
-	while (n <= PREFIX_SEARCH_MAX && !stands_alone(search, search->best.intact) && words++ < PREFIX_WORDS_MAX &&
-	       kw_text_drop_word(text, text));
-	if (unquoted) {
-		kw_text_unquote(unquoted, unquoted);
-		try_layouts(search, unquoted, joined);
-	}
-	free(unquoted);
 	free(joined);
 	return 0;
 }
