@@ -13,7 +13,7 @@ struct reader {
 	const struct fb_output_ops *ops;
 	struct kt_err *err;
 	/* under which heading it is */
-	bool skips, headed;
+	bool skips, headed, all;
 	enum fb_scope scope;
 	struct kw_str resource;
 };
@@ -80,6 +80,7 @@ static int begin_resource(struct reader *r, struct kw_str line, enum fb_scope sc
 	int64_t id;
 
 	r->skips = false;
+	r->all = all;
 	r->scope = scope;
 	r->resource = resource;
 	if (scope == FB_BROKER && resource.n && !fb_parse_long(resource, 0, INT32_MAX, &id))
@@ -170,10 +171,30 @@ static int read_synonym(struct reader *r, struct kw_str text, struct kw_str line
 	return 0;
 }
 
+/* Kafka repeats a resource's own NAME=VALUE as the first synonym, though for brokers it may be spelled differently.
+ * In an edited file the two can disagree, or the synonyms are missing. */
+static int read_shown(struct reader *r, struct kw_str shown, struct kw_str first_synonym)
+{
+	const char *equals = memchr(shown.s, '=', (size_t)shown.n);
+	struct fb_output_value value = {.scope = r->scope, .resource = r->resource, .line = r->line};
+	bool repeated = false;
+
+	value.name = (struct kw_str){shown.s, (int32_t)(equals - shown.s)};
+	value.value = (struct kw_str){equals + 1, shown.n - value.name.n - 1};
+	for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
+		if (cut_front(&first_synonym, sources[i].name))
+			repeated = sources[i].scope == r->scope && r->scope != FB_BROKER;
+	if (kw_str_eq(first_synonym, shown) || kw_str_is(value.value, "null"))
+		return 0;
+	if (repeated)
+		return fail(r, "the value differs from its first synonym; edit both", shown);
+	return r->all ? 0 : r->ops->value(r->ops->arg, &value, r->err);
+}
+
 /* NAME=VALUE sensitive=BOOL synonyms={...} */
 static int read_entry(struct reader *r, struct kw_str line)
 {
-	struct kw_str text = line;
+	struct kw_str text = line, shown, first = kw_str("");
 	int32_t at = find_last(line, " synonyms={");
 	bool sensitive;
 	int code = 0;
@@ -186,6 +207,7 @@ static int read_entry(struct reader *r, struct kw_str line)
 	sensitive = cut_back(&text, " sensitive=true");
 	if ((!sensitive && !cut_back(&text, " sensitive=false")) || !memchr(text.s, '=', (size_t)text.n))
 		return fail(r, "neither a heading nor a configuration", line);
+	shown = text;
 	text = (struct kw_str){line.s + at, line.n - at - 1};
 	cut_front(&text, " synonyms={");
 	while (!code && text.n) {
@@ -199,11 +221,12 @@ static int read_entry(struct reader *r, struct kw_str line)
 				break;
 		}
 		synonym.n = n;
+		first = first.n ? first : synonym;
 		n = n < text.n ? n + 2 : n;
 		text = (struct kw_str){text.s + n, text.n - n};
 		code = read_synonym(r, synonym, line, sensitive);
 	}
-	return code;
+	return code || sensitive ? code : read_shown(r, shown, first);
 }
 
 /* A log line or a shell prompt that was pasted along. */

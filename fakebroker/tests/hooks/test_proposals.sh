@@ -1,5 +1,5 @@
 #!/bin/bash
-# Observers that read messages, the mandatory validator chain, and pattern rules.
+# Observers that read messages, the mandatory validator chain, pattern rules, and --check of edited descriptions.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 
@@ -60,4 +60,11 @@ expect 0 'a pattern rule' steps "$(alter '"owner": "x"'), $(alter '"owner": "tea
 sed -i 's/team-/(?m)/' "$dir/scenario.json"
 expect 2 'an unsupported pattern' "$build/fakebroker" --check "$dir/scenario.json"
 says 'pattern: only the flags i and s'
+for entry in 'banana:' 'banana:DYNAMIC_TOPIC_CONFIG:segment.bytes=2000000' \
+	'2000000:DYNAMIC_TOPIC_CONFIG:segment.bytes=banana'; do
+	printf 'Dynamic configs for topic t are:\n  segment.bytes=%s sensitive=false synonyms={%s}\n' \
+		"${entry%%:*}" "${entry#*:}" >"$dir/described.txt"
+	expect '1 2' "edited: $entry" "$build/fakebroker" --check --describe-output "$dir/described.txt"
+	says 'Invalid value banana|differs from its first synonym'
+done
 finish
