@@ -2,6 +2,7 @@
 # The suite on a broker whose hooks are fixed at startup: steered validators, restart commands, registration layouts.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
+only_cases sanity validators mvconfig/{default,alter.delete,alter.validate-only,register.refused}.json
 
 broker() {
 	start fixtures/scenarios/demo.json --port 0 --set "observer.JournalObserver.file=$dir/observed.jsonl" \
