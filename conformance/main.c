@@ -11,7 +11,7 @@ static const struct kt_command commands[] = {
 static const struct kt_cli cli = {
 	.program = "conformance",
 	.args = "COMMAND ...",
-	.about = "Sends right and wrong requests to a Kafka broker and judges what comes back: record batches, "
+	.about = "Sends valid and invalid requests to a Kafka broker and checks the responses: record batches, "
 		 "configuration, features, registration, malformed frames, and the proposals for record validators "
 		 "(KIP-729), metadata version aware configuration (KIP-1294) and observers (KIP-388).",
 	.commands = commands,
@@ -24,9 +24,9 @@ static const struct kt_cli cli = {
 	.exits = {
 		[KT_EXIT_OK] = "every case as expected",
 		[KT_EXIT_VERDICT] = "a case failed, or passed against expectation",
-		[KT_EXIT_USAGE] = "wrong usage, or a file is not right",
+		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or the program itself failed",
-		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none could be judged, or it was interrupted",
+		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none could be run, or it was interrupted",
 	},
 };
 

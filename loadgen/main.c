@@ -8,16 +8,17 @@ int main(int argc, char **argv)
 		{"produce", "send records at a set rate, verify them", lg_cmd_produce},
 		{"fetch", "read a topic and check what the load generator wrote there", lg_cmd_fetch},
 		{"run", "run a scenario: phases of load, and changes of the cluster beside them", lg_cmd_run},
-		{"cost", "say what an observer, a validator or a setting costs a broker per request", lg_cmd_cost},
+		{"cost", "measure the overhead of an observer, a validator or a setting", lg_cmd_cost},
 		{"merge", "combine the results of several workers", lg_cmd_merge},
-		{"report", "compare what two clusters' audits say", lg_cmd_report},
+		{"report", "compare two clusters' audit files", lg_cmd_report},
 		{0},
 	};
 	static const struct kt_cli cli = {
 		.program = "loadgen",
 		.args = "COMMAND ...",
 		.about = "Loads a Kafka cluster at a set rate, counts latencies from the time that each record was "
-			 "meant to be sent, and verifies every record: lost, duplicated, reordered, corrupt, refused.",
+			 "meant to be sent, and verifies every record: lost, duplicated, reordered, corrupt, "
+			 "rejected.",
 		.commands = commands,
 		.examples = "loadgen produce --bootstrap-server 127.0.0.1:9092 --topic t --rate 1000 --duration 10\n"
 			    "loadgen fetch --bootstrap-server 127.0.0.1:9092 --topic t\n"

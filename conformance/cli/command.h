@@ -9,17 +9,17 @@
 #define CF_COMMANDS(X)                                                                                        \
 	X(run, cf_command_run, "run the suite against a broker")                                              \
 	X(cleanup, cf_command_cleanup, "list and remove what a killed run left on a cluster")                 \
-	X(list, cf_command_list, "the cases, one a line")                                                     \
-	X(show, cf_command_show, "a case: what it sends, what may come back, which requirement it proves")    \
-	X(requirements, cf_command_requirements, "the register, with the cases that prove each requirement")  \
-	X(probe, cf_command_probe, "what a broker can do, as far as cases ask for it")                        \
+	X(list, cf_command_list, "list the cases")                                                     \
+	X(show, cf_command_show, "print a case with its requirements")    \
+	X(requirements, cf_command_requirements, "list the requirements and their cases")  \
+	X(probe, cf_command_probe, "detect a broker's capabilities")                        \
 	X(replay, cf_command_replay, "send an incident, a case or a capture again")                             \
-	X(inspect, cf_command_inspect, "what lies in a segment, a batch or a frame, and which byte is wrong") \
-	X(capture, cf_command_capture, "batches of a live broker into a file, as they are")                   \
-	X(report, cf_command_report, "one page from several results: the matrix of targets and cases")        \
-	X(mutants, cf_command_mutants, "test the suite: which cases notice which mutant of the fakebroker")   \
-	X(diff, cf_command_diff, "two brokers, and requests made by chance: where do they differ?")             \
-	X(lint, cf_command_lint, "check the cases and the register")
+	X(inspect, cf_command_inspect, "decode segments, batches or frames and locate invalid bytes") \
+	X(capture, cf_command_capture, "save a live broker's batches to a file, unchanged")                   \
+	X(report, cf_command_report, "compare several results on one page")        \
+	X(mutants, cf_command_mutants, "mutation-test the suite")   \
+	X(diff, cf_command_diff, "compare two brokers' responses to random requests")             \
+	X(lint, cf_command_lint, "check the case and requirement files")
 
 #define CF_X(name, fn, help) int fn(int argc, char **argv);
 CF_COMMANDS(CF_X)

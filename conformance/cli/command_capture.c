@@ -27,10 +27,10 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
 	CF_COMMAND_CONFIG_OPTION(&given.command_config),
-	KT_STR(0, "topic", "NAME", &given.topic, "whose batches (required)"),
-	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "of that partition (0)"),
-	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX, "from the batch on that holds this offset (required)"),
-	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "so many (1)"),
+	KT_STR(0, "topic", "NAME", &given.topic, "topic to read (required)"),
+	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "partition to read (0)"),
+	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX, "start at the batch that holds this offset (required)"),
+	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches (1)"),
 	KT_STR(0, "out", "FILE", &given.out, "file to write, - for standard output (required)"),
 	KT_END
 };

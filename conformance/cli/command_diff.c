@@ -31,13 +31,13 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_GROUP("Brokers"),
 	KT_STR(0, "a", "HOST:PORT", &given.a, "the reference (required)"),
-	KT_STR(0, "b", "HOST:PORT", &given.b, "the one that is held against it (required)"),
+	KT_STR(0, "b", "HOST:PORT", &given.b, "the broker under test (required)"),
 	CF_COMMAND_CONFIG_OPTION(&given.config),
 	KT_STR(0, "command-config-b", "FILE", &given.config_b, "the same for --b, if it differs"),
 	KT_GROUP("Requests"),
 	KT_CHOICE(0, "family", "NAME", &given.family, families, "what is sent: produce (produce)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "the same seed sends the same (random)"),
-	KT_INT(0, "count", "N", &given.count, 1, 10000000, "so many requests (1000)"),
+	KT_INT(0, "count", "N", &given.count, 1, 10000000, "number of requests (1000)"),
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Output"),
 	KT_STR(0, "out", "DIR", &given.out, "a case for each difference, as the reference answers it"),
@@ -46,10 +46,9 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = PROGRAM, .options = options,
-	.about = "Sends the same Produce requests, mostly wrong ones, to two brokers and compares the answers, what "
-		 "became of the connection, and what was appended. What differs is made smaller until nothing can be "
-		 "left out, and printed. Both brokers get the same topics, under names made up for the run, and lose "
-		 "them at the end.",
+	.about = "Sends the same Produce requests, mostly invalid ones, to two brokers and compares responses, "
+		 "connection state and appended records. Each difference is minimized and printed. Temporary topics "
+		 "are created on both brokers and deleted at the end.",
 	.examples = "  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000 --out out/diff",
 	.exits = {
 		[KT_EXIT_OK] = "no difference, or known ones only",

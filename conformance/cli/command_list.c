@@ -38,7 +38,7 @@ static struct {
 } list_given;
 
 static const struct kt_opt list_options[] = {
-	KT_LIST(0, "only", "GLOB", &list_given.only, "cases whose id fits; may be given again"),
+	KT_LIST(0, "only", "GLOB", &list_given.only, "cases whose id matches; may be repeated"),
 	KT_LIST(0, "skip", "GLOB", &list_given.skip, "but not those"),
 	KT_FLAG(0, "edits", &list_given.edits, "the edits of frames and batches in place of the cases"),
 	KT_FLAG(0, "json", &list_given.json, "print JSON"),
@@ -50,7 +50,7 @@ static const struct kt_cli list_cli = {
 	.program = "conformance list", .about = "The cases of the suite, or the edits that they use.",
 	.options = list_options,
 	.examples = "  conformance list --only 'records.codec.*'",
-	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is not right; a glob fits no case"},
+	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no case"},
 };
 
 static bool listed(const struct cf_instance *instance)
@@ -159,7 +159,7 @@ static const struct kt_cli show_cli = {
 	.program = "conformance show", .args = "ID", .min_args = 1, .max_args = 1, .options = show_options,
 	.about = "A case as it is written, with the requirements that it proves.",
 	.examples = "  conformance show records.crc.mismatch",
-	.exits = {[KT_EXIT_USAGE] = "wrong usage, there is no such case, or a file is not right"},
+	.exits = {[KT_EXIT_USAGE] = "wrong usage, there is no such case, or a file is invalid"},
 };
 
 /* Also by the id of an instance ("...@v9"). */
@@ -246,7 +246,7 @@ static const struct kt_cli requirements_cli = {
 	.about = "What a broker must, should or may do, who says so, and how many cases prove it. Origin is "
 		 "\"proposal\" for the words of a proposal, \"kafka\" for what Apache Kafka does, \"kit\" for a "
 		 "decision of this kit where a proposal is silent.",
-	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is not right"},
+	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is invalid"},
 };
 
 static int proofs(const struct cf_suite *suite, const struct cf_requirement *row)
@@ -322,7 +322,7 @@ static const struct kt_opt lint_options[] = {
 static const struct kt_cli lint_cli = {
 	.program = "conformance lint", .options = lint_options,
 	.about = "Reads every case and requirement and says what is wrong, file by file. No target is needed.",
-	.exits = {[KT_EXIT_OK] = "nothing found", [KT_EXIT_VERDICT] = "something is not right",
+	.exits = {[KT_EXIT_OK] = "nothing found", [KT_EXIT_VERDICT] = "a file is invalid",
 		  [KT_EXIT_USAGE] = "no cases are there"},
 };
 

@@ -33,23 +33,23 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_STR(0, "fakebroker", "PATH", &given.fakebroker, "the program (the one beside this one)"),
 	KT_STR(0, "scenario", "FILE", &given.scenario, "what it is started with (fixtures/scenarios/demo.json)"),
-	KT_LIST(0, "only", "GLOB", &given.only, "mutants whose name fits (records.*); may be given again"),
+	KT_LIST(0, "only", "GLOB", &given.only, "mutants whose name matches (records.*); may be repeated"),
 	KT_LIST(0, "cases", "GLOB", &given.cases,
-		"run only these cases and take the others as listed; may be given again"),
+		"run only these cases and take the others as listed; may be repeated"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "mutants at a time (2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "only N of them, drawn by the seed (0: all)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "of --sample (random, and told at the end)"),
 	KT_FLAG(0, "write", &given.write, "write what is found into the lists, for review"),
-	KT_FLAG(0, "json", &given.json, "print JSON in place of lines for people"),
+	KT_FLAG(0, "json", &given.json, "print JSON instead of text"),
 	CF_DATA_OPTION(&given.data),
 	KT_END
 };
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
-	.about = "Tests the suite: starts the fakebroker with each of its mutants in turn (fakebroker --list mutants), "
-		 "runs all cases against it, and compares those that turn red with the list in mutants/FAMILY.json. A "
-		 "case that is listed must notice the mutant, and no other may.",
+	.about = "Tests the suite: starts the fakebroker with each of its mutants in turn (fakebroker --list "
+		 "mutants), runs all cases against it, and compares those that fail with the list in "
+		 "mutants/FAMILY.json. A case that is listed must notice the mutant, and no other may.",
 	.options = options,
 	.examples =
 		"  conformance mutants\n"
@@ -57,10 +57,9 @@ static const struct kt_cli cli = {
 		"  conformance mutants --sample 50\n"
 		"  conformance mutants --only validators.ignored --write && git diff conformance/mutants",
 	.exits = {
-		[KT_EXIT_OK] = "every mutant turns exactly its listed cases red",
-		[KT_EXIT_VERDICT] = "a listed case stays green, another one turns red, or a case is red "
-				    "without any mutant",
-		[KT_EXIT_USAGE] = "wrong usage, or a file is not right; a glob fits no mutant",
+		[KT_EXIT_OK] = "every mutant fails exactly its listed cases",
+		[KT_EXIT_VERDICT] = "a listed case passes, another one fails, or a case fails without any mutant",
+		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no mutant",
 		[KT_EXIT_ENGINE] = "a fakebroker cannot be started, or ended badly",
 		[KT_EXIT_INCOMPLETE] = "interrupted",
 	},

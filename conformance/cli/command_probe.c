@@ -28,12 +28,12 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = PROGRAM, .options = options,
-	.about = "Asks a broker what it can do, with requests that change nothing, and says which answer tells.",
+	.about = "Detects a broker's capabilities with read-only requests and prints the evidence.",
 	.examples = "  conformance probe --bootstrap-server localhost:9092\n"
 		    "  conformance probe --bootstrap-server localhost:9092 --write my-broker.json",
 	.exits = {
 		[KT_EXIT_OK] = "the target was asked",
-		[KT_EXIT_USAGE] = "wrong usage, a profile that is not right, or a file that cannot be written",
+		[KT_EXIT_USAGE] = "wrong usage, an invalid profile, or a file that cannot be written",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or the program itself failed",
 	},
 };

@@ -49,33 +49,32 @@ static const struct kt_opt options[] = {
 	CF_TARGET_OPTIONS(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run, "print what the run would change and the ACLs it needs, and stop"),
 	KT_GROUP("Cases"),
-	KT_LIST(0, "only", "GLOB", &given.only, "cases whose id fits (records.codec.*, *@v9); may be given again"),
+	KT_LIST(0, "only", "GLOB", &given.only, "cases whose id matches (records.codec.*, *@v9); may be repeated"),
 	KT_LIST(0, "skip", "GLOB", &given.skip, "cases to leave out; they are counted as disabled"),
 	KT_CHOICE(0, "origin", "ORIGIN", &given.origin, cf_origin_words,
 		  "only cases whose strongest requirement has this origin"),
 	KT_STR(0, "rerun", "result.json", &given.rerun,
 	       "only what was not as expected in that result, or not run when it was interrupted"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
-		"run also the cases that leave the target changed or can topple it (else they are counted as "
+		"run also the cases that leave the target changed or can crash it (else they are counted as "
 		"disabled)"),
-	KT_FLAG(0, "strict", &given.strict, "fail also what is merely allowed, and what should but need not be so"),
+	KT_FLAG(0, "strict", &given.strict, "treat lenient passes as failures"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX,
 	       "cases at a time (4); those that change the cluster run alone"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for what is made up, such as uuids (random)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values such as UUIDs (random)"),
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Output"),
 	KT_CALL(0, "format", "NAME", add_format, &given.formats,
-		"tap, junit, json or html: to standard output in place of lines for people, or with --out, where it "
-		"may be given again, into the directory"),
+		"tap, junit, json or html: to standard output instead of text, or with --out, where it may be "
+		"repeated, into the directory"),
 	KT_STR(0, "out", "DIR", &given.out, "result.json, report.html and a folder for each failure"),
 	KT_END
 };
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
-	.about = "Finds out what the broker can do, runs every case that this allows, and says of each whether the "
-		 "broker answered as it must. By default it changes only its own topics, groups and "
-		 "transactions, and removes them again.",
+	.about = "Detects the broker's capabilities, runs the cases that apply and reports a verdict for each. By "
+		 "default it changes only its own topics, groups and transactions, and removes them again.",
 	.options = options,
 	.examples =
 		"  conformance run --bootstrap-server localhost:9092\n"
@@ -86,9 +85,9 @@ static const struct kt_cli cli = {
 	.exits = {
 		[KT_EXIT_OK] = "every case as expected",
 		[KT_EXIT_VERDICT] = "a case failed, or passed against expectation",
-		[KT_EXIT_USAGE] = "wrong usage, or a file is not right; a glob fits no case",
-		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is not right, or the program itself failed",
-		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none could be judged, or it was interrupted",
+		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no case",
+		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
+		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none could be run, or it was interrupted",
 	},
 };
 

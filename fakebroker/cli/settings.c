@@ -19,23 +19,23 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "nodes", "N", &given.nodes, 1, 100,
 	       "brokers, with ids 1..N; the controller is 1000 (1, or as the scenario says)"),
 	KT_STR(0, "release", "R", &given.release,
-	       "Apache Kafka release to pretend to be, 3.9, 4.1 or 4.4: its configurations, features and API "
-	       "versions (4.4)"),
+	       "Apache Kafka release to emulate, 3.9, 4.1 or 4.4: its configurations, features and API versions "
+	       "(4.4)"),
 	KT_STR(0, "metadata-version", "V", &given.metadata_version,
 	       "level of metadata.version at the start: 29 or 4.2-IV1 (the newest: 33, 4.4-IV2)"),
 	KT_LIST(0, "properties", "[ID:]FILE", &given.properties,
 		"static configuration, a server.properties: of all nodes, or of node ID. Given more than once, a file "
 		"without ID is of the node that its node.id names"),
-	KT_LIST(0, "set", "NAME=VALUE", &given.set, "static configuration of all nodes; stronger than --properties"),
+	KT_LIST(0, "set", "NAME=VALUE", &given.set, "static configuration of all nodes; overrides --properties"),
 	KT_LIST(0, "node-set", "ID:NAME=VALUE", &given.node_set,
-		"static configuration of one broker; stronger than --set, which the controller has, too"),
-	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "validators and observers of the file have plain names"),
+		"static configuration of one broker; overrides --set, which the controller has, too"),
+	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "load validators and observers from this library"),
 	KT_LIST(0, "load", "TOPIC:PARTITION=PATH", &given.loads,
 		"serve a segment, partition directory or dump of batches unchanged; may be repeated"),
 	KT_LIST(0, "incident", "FILE", &given.incidents, "serve an incident file, or one of --list incidents"),
 	KT_GROUP("Addresses"),
 	KT_STR(0, "host", "ADDR", &given.host, "address to listen on (127.0.0.1)"),
-	KT_STR(0, "advertise", "ADDR", &given.advertise, "address that clients are told (that of --host)"),
+	KT_STR(0, "advertise", "ADDR", &given.advertise, "advertised address (that of --host)"),
 	KT_INT('p', "port", "P", &given.port, 0, 65535,
 	       "port of the first node, the others follow; 0 = any free ones (9092)"),
 	KT_INT(0, "controller-port", "P", &given.controller_port, 0, 65535, "port of the controller listener (any)"),
@@ -61,20 +61,21 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Running"),
 	KT_INT(0, "threads", "N", &given.threads, 1, 64, "event loops; with 1 everything happens in one order (1)"),
 	KT_FLAG(0, "lax", &given.lax,
-		"store what is produced without judging it: any bytes, if the request can be read and leads to a "
-		"partition. A whole batch of magic 2 gets base offset and leader epoch and takes up lastOffsetDelta + "
-		"1 offsets; from where there is none, the rest of the record set is kept untouched and takes up one "
-		"offset. Neither sequences nor transactions are followed"),
+		"store produced bytes without validation, if the request decodes and names a partition. A whole "
+		"batch of magic 2 gets base offset and leader epoch and takes up lastOffsetDelta + 1 offsets; from "
+		"where there is none, the rest of the record set is kept untouched and takes up one offset. "
+		"Sequences and transactions are not tracked"),
 	KT_STR(0, "record", "FILE", &given.record, "every byte received and sent, as a pcap file: for Wireshark, "
-	       "inspect, replay. A pipe whose reader falls behind holds up the broker"),
+	       "inspect, replay. A pipe whose reader falls behind blocks the "
+	       "broker"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for rules with a probability or jitter (1)"),
 	KT_LIST(0, "mutant", "NAME", &given.mutants,
-		"break the broker on purpose, to test those who test it; may be given again"),
+		"enable a deliberate bug, for mutation testing; may be repeated"),
 	KT_CHOICE(0, "log-level", "L", &given.log_level, levels, "debug, info, warn or error, to stderr (warn)"),
 	KT_GROUP("Checking"),
 	KT_FLAG(0, "check", &given.check,
-		"do not start: say which configurations are illegal at --metadata-version (exit code 1), or what is "
-		"wrong with the files (2). The nodes are those of the scenario, or else those of the files"),
+		"do not start: report the configurations that are invalid at --metadata-version (exit code 1), or "
+		"what is wrong with the files (2). The nodes are those of the scenario, or else those of the files"),
 	KT_LIST(0, "describe-output", "FILE", &given.described,
 		"what kafka-configs.sh --describe printed: the configuration of a running cluster, for --check"),
 	KT_GROUP("Lists"),
@@ -88,7 +89,7 @@ static const struct kt_cli cli = {
 	.program = "fakebroker",
 	.args = "[SCENARIO.json]",
 	.max_args = 1,
-	.about = "Starts a scriptable Kafka cluster in one process. It answers as Apache Kafka 4.4 does, and "
+	.about = "Starts a scriptable Kafka cluster in one process. It responds as Apache Kafka 4.4 does, and "
 		 "implements record validators (KIP-729), configuration rules that depend on metadata.version "
 		 "(KIP-1294) and observers (KIP-388). When it serves, it prints a line that begins with \"ready\"; "
 		 "SIGTERM or SIGINT ends it.",
@@ -104,8 +105,8 @@ static const struct kt_cli cli = {
 		    "  fakebroker --record session.pcap\n",
 	.exits = {
 		[KT_EXIT_OK] = "ended by a signal, every expectation of the scenario met; or --check found nothing",
-		[KT_EXIT_VERDICT] = "an expectation of a rule was not met, or a scripted event failed;"
-				    " or --check found illegal configurations",
+		[KT_EXIT_VERDICT] = "an expectation of a rule was not met, or a scripted event failed; or --check "
+				    "found invalid configurations",
 		[KT_EXIT_USAGE] = "wrong option, scenario, configuration, plugin, or a busy port",
 		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; "
 				   "out of memory or threads; the output cannot be written; or a validator, an "

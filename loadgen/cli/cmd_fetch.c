@@ -39,7 +39,7 @@ static const struct kt_opt options[] = {
 		"seconds; without it the engine rdkafka reads up to where the partitions end now"),
 	KT_INT64('n', "records", "N", &given.count, 1, INT64_C(1) << 40,
 		 "rdkafka: stop after so many records, if there are as many; wire: after so many requests"),
-	KT_INT(0, "in-flight", "N", &given.in_flight, 1, 10000, "wire: requests without an answer per connection (32)"),
+	KT_INT(0, "in-flight", "N", &given.in_flight, 1, 10000, "wire: outstanding requests per connection (32)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
 		"property of librdkafka; may be repeated. security.protocol and sasl.* hold for the kit's own "
 		"requests, too"),
@@ -51,16 +51,15 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = "loadgen fetch",
 	.about = "Reads a topic and checks every record that the load generator wrote: its checksum, its body, and "
-		 "that it lies where it was sent.\n\n"
-		 "The engine rdkafka reads without a group, as fast as it can or at most at a rate; its latency is "
-		 "counted from the intended time in the record, so it means something only on the machine that "
-		 "produced. The engine wire sends Fetch requests at a set rate and counts their latencies from the "
-		 "intended times, those of empty answers apart.",
+		 "its topic and partition.\n\nThe engine rdkafka reads without a group, as fast as it can or at most "
+		 "at a rate; its latency is counted from the intended time in the record, so it means something only "
+		 "on the machine that produced. The engine wire sends Fetch requests at a set rate and counts their "
+		 "latencies from the intended times, separately for empty responses.",
 	.options = options,
 	.examples = "loadgen fetch -b 127.0.0.1:9092 -t t\n"
 		    "loadgen fetch -b 127.0.0.1:9092 -t t --from latest --duration 30\n"
 		    "loadgen fetch -b 127.0.0.1:9092 -t t -e wire --rate 500 --duration 10",
-	.exits = {"no record is corrupt", "a record is corrupt, or an answer was an error", "wrong usage or directory",
+	.exits = {"no record is corrupt", "a record is corrupt, or a response was an error", "wrong usage or directory",
 		  "the target cannot be reached",
 		  "stopped, a partition could not be read to its end, or not every request could be sent"},
 };

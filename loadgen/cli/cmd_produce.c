@@ -98,11 +98,11 @@ static const struct kt_opt options[] = {
 	KT_REAL('d', "duration", "S", &phase.rate.seconds, 0.001, 1e6, "seconds"),
 	KT_INT64('n', "records", "N", &phase.rate.count, 1, INT64_C(1) << 40,
 		 "records; the load ends at whichever comes first"),
-	KT_FLAG(0, "poisson", &given.poisson, "random distances between records, with the rate as their mean"),
+	KT_FLAG(0, "poisson", &given.poisson, "random intervals between records, with the rate as their mean"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
 		  "rdkafka: a real client's producer (default); wire: own requests, one batch each"),
 	KT_INT(0, "batch", "N", &phase.batch, 1, 100000, "wire: records per batch (10)"),
-	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000, "wire: requests without an answer per connection (32)"),
+	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000, "wire: outstanding requests per connection (32)"),
 	KT_INT(0, "transaction", "N", &phase.transaction, 1, INT32_MAX, "rdkafka: send transactions of N records"),
 	KT_REAL(0, "abort-share", "SHARE", &phase.abort_share, 0, 1, "share of the transactions to abort (0)"),
 	KT_GROUP("Records"),
@@ -116,8 +116,8 @@ static const struct kt_opt options[] = {
 		"requests, too"),
 	KT_GROUP("Illegal records"),
 	KT_CALL('i', "illegal", "NAME=SHARE", read_illegal, NULL,
-		"share of records (rdkafka) or batches (wire) that are illegal in this way; may be repeated"),
-	KT_FLAG(0, "list-illegal", &given.list, "print the kinds of illegal records and exit"),
+		"share of records (rdkafka) or batches (wire) that are invalid in this way; may be repeated"),
+	KT_FLAG(0, "list-illegal", &given.list, "print the kinds of invalid records and exit"),
 	KT_FLAG(0, "show-rdkafka-view", &given.view, "also show what librdkafka reports for each kind"),
 	KT_GROUP("Verification and output"),
 	KT_FLAG(0, "no-verify", &given.no_verify, "do not read the records back"),
@@ -133,13 +133,13 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = "loadgen produce",
-	.about = "Sends records at a set rate, reads them back and judges them. Latencies count from the time at which "
-		 "each record was meant to be sent.",
+	.about = "Sends records at a set rate, reads them back and verifies them. Latencies count from the time at "
+		 "which each record was meant to be sent.",
 	.options = options,
 	.examples = "loadgen produce -b 127.0.0.1:9092 -t t --rate 1000 --duration 10 --codec lz4\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t --partitions 3 --rate 100:5000 -d 30 -X linger.ms=0\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t -e wire --rate 2000 -d 5 --illegal crc=0.01 --out out/crc",
-	.exits = {"every record accounted for", "the verification failed, or an answer was not the expected one",
+	.exits = {"every record accounted for", "the verification failed, or a response was unexpected",
 		  "wrong usage or directory", "the target cannot be reached",
 		  "stopped, or the verification is incomplete"},
 };
