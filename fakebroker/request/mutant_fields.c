@@ -20,7 +20,8 @@ static void resolve_error_names(json_t *fields)
 	int code;
 
 	json_object_foreach (fields, name, value)
-		if (strcasestr(name, "errorCode") && kw_error_code(json_string_value(value), &code) == 0)
+		if (strcasestr(name, "errorCode") && json_is_string(value) &&
+		    kw_error_code(json_string_value(value), &code) == 0)
 			json_object_set_new(fields, name, json_integer(code));
 }
 

@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "fakebroker/base/mutants.h"
+#include "kw_messages.h"
+#include "lib/wire/fields.h"
 
 static const char *const symbols[FB_NMUTANTS] = {
 #define X(sym, name, place, breaks) [sym] = #sym,
@@ -89,10 +91,49 @@ static void an_unknown_name_is_an_error(void **state)
 			    "unknown mutant \"records.crc-unchekced\"; did you mean \"records.crc-unchecked\"?");
 }
 
+static void check_fields(const struct kw_struct *st, json_t *fields)
+{
+	const char *name;
+	json_t *value;
+	int code;
+
+	json_object_foreach(fields, name, value) {
+		if (!kw_field_find(st, name))
+			fail_msg("no field %s", name);
+		if (strcasestr(name, "errorCode"))
+			assert_int_equal(kw_error_code(json_string_value(value), &code), 0);
+	}
+}
+
+static void check_row(const struct kw_struct *st, char *path, const char *text)
+{
+	json_t *rule = json_loads(text, 0, NULL), *condition = NULL, *set;
+	int version;
+
+	if (json_unpack(rule, "{s?i, s?o, s:o!}", "maxVersion", &version, "if", &condition, "set", &set))
+		fail_msg("invalid row %s", text);
+	for (const char *name; (name = strsep(&path, ".")) && *name;) {
+		assert_non_null(kw_field_find(st, name));
+		st = kw_field_find(st, name)->sub;
+	}
+	check_fields(st, condition);
+	check_fields(st, set);
+	json_decref(rule);
+}
+
+static void field_mutants_fit_the_schema(void **state)
+{
+	(void)state;
+#define X(mutant, message, path, ...) check_row(&kw_##message##_struct, (char[]){path}, #__VA_ARGS__);
+#include "fakebroker/request/mutant_fields.def"
+#undef X
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_is_read_at_its_place),
+		cmocka_unit_test(field_mutants_fit_the_schema),
 		cmocka_unit_test(names_are_unique),
 		cmocka_unit_test(those_named_are_on),
 		cmocka_unit_test(an_unknown_name_is_an_error),
