@@ -151,7 +151,7 @@ $(GEN): $(BUILD)/gen/stamp ;
 $(OBJ)/%.o: %.c $(BUILD)/FLAGS.words | deps $(GEN)
 	@mkdir -p $(@D)
 	$(call say,CC,$@)
-	$(Q)$(CC) $(CFLAGS) $(if $(call unoptimized,$<),-O0) $(KCFLAGS) -MMD -MP -c -o $@ $<
+	$(Q)$(CC) $(CFLAGS) $(if $(and $(filter file,$(origin CFLAGS)),$(call unoptimized,$<)),-O0) $(KCFLAGS) -MMD -MP -c -o $@ $<
 
 # The page's style and script are embedded, which the compiler's dependencies do not say.
 $(OBJ)/conformance/report/html.o: $(wildcard conformance/report/page.*)
@@ -208,6 +208,7 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 
 .PHONY: check
 check: all tests
+	$(if $(SKIP_TESTS),@echo 'skipping $(SKIP_TESTS)')
 	@BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
 		fixtures/scripts/run-tests.sh $(filter-out $(SKIP_TESTS),$(SH_TESTS) $(TESTS))
 
@@ -395,6 +396,7 @@ include $(sort $(wildcard mk/*.mk))
 
 help::
 	@echo 'Variables: CC=gcc|clang  SAN=address,undefined|thread  WERROR=1  COV=1  SIMD=  CFLAGS=...  LDFLAGS=...  BUILD=dir  V=1'
+	@echo 'SKIP_TESTS= has patterns of tests to skip (lib/%); MUTANTS_SEED= repeats a sample of mutants.'
 	@echo 'Other flags rebuild what they concern; SAN and COV have build directories of their own.'
 	@echo 'NO_DEPS=1 never installs packages; HOST_CC= builds the schema compiler when cross-compiling; JOBS= sets -j.'
 
