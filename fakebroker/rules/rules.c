@@ -199,7 +199,7 @@ json_t *fb_rules_get(struct fb_rules *rules, const char *name)
 
 /* ---- matching ---- */
 
-/* xorshift64*: the seed decides, not the C library. */
+/* xorshift64*: kept so that a seed gives the same faults in every release. */
 static double dice(struct fb_rules *rules)
 {
 	rules->random ^= rules->random >> 12;

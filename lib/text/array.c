@@ -11,7 +11,7 @@ bool kt_array_grow(void *items_address, size_t *capacity, size_t needed, size_t 
 	size_t grown = *capacity ? *capacity : MIN_CAPACITY;
 	void *items;
 
-	if (needed > SIZE_MAX / MIN_CAPACITY / element_size)
+	if (needed > SIZE_MAX / MIN_CAPACITY / element_size) /* grown never exceeds needed * MIN_CAPACITY */
 		return false;
 	while (grown < needed)
 		grown *= 2;
