@@ -53,7 +53,8 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask passwords and sensitive configs"),
 	KT_GROUP("Proxy"),
 	KT_STR(0, "upstream", "HOST:PORT", &given.upstream,
-	       "forward requests to the cluster with these bootstrap servers, through rules, validators and observers"),
+	       "forward requests to the cluster with these bootstrap servers, through rules, validators and "
+	       "observers; clients bootstrap from --port"),
 	KT_STR(0, "command-config", "FILE", &given.command_config, "TLS and SASL properties for the upstream cluster"),
 	KT_INT(0, "upstream-timeout", "MS", &given.upstream_timeout, 10, 3600000,
 	       "time limit for connecting to a broker; one that is silent this long is logged as slow (10000)"),

@@ -1,5 +1,6 @@
 #include "fakebroker/cli/upstream.h"
 
+#include "fakebroker/cluster/log_line.h"
 #include "fakebroker/proxy/proxy.h"
 #include "lib/text/address.h"
 
@@ -34,17 +35,38 @@ int fb_upstream_check_options(const struct fb_settings *settings, struct kt_err 
 	return 0;
 }
 
+static bool has_prefix(const char *name, const char *const *prefixes)
+{
+	while (*prefixes && strncmp(name, *prefixes, strlen(*prefixes)) != 0)
+		prefixes++;
+	return *prefixes != NULL;
+}
+
+static void warn_of_ignored_configs(const struct kt_list *set)
+{
+	static const char *const used[] = {"listener",
+					   "ssl.",
+					   "sasl.",
+					   "connections.max.",
+					   "socket.request.max.bytes",
+					   "observer.",
+					   "record.validator.",
+					   "kit.refused.",
+					   NULL};
+
+	for (size_t i = 0; i < set->n; i++)
+		if (!has_prefix(set->v[i], used))
+			fb_log_line(KASSAY_WARN, "--set %.*s does not configure the upstream cluster",
+				    (int)strcspn(set->v[i], "="), set->v[i]);
+}
+
 /* Rejects every member that starts with none of the prefixes. */
 static void allow_only(struct kt_obj *obj, const char *const *prefixes)
 {
 	const char *name;
 
 	while (kt_obj_each(obj, &name)) {
-		const char *const *prefix = prefixes;
-
-		while (*prefix && strncmp(name, *prefix, strlen(*prefix)) != 0)
-			prefix++;
-		if (!*prefix)
+		if (!has_prefix(name, prefixes))
 			kt_obj_fail(obj, name, KT_EUSAGE, FB_NOT_IN_PROXY);
 	}
 }
@@ -81,6 +103,7 @@ int fb_upstream_attach(struct fb_cluster *cluster, const struct fb_settings *set
 
 	if (settings->scenario && check_scenario(scenario, err))
 		return err->code;
+	warn_of_ignored_configs(&settings->set);
 	return fb_proxy_attach(cluster, &opts, err);
 }
 
@@ -88,10 +111,9 @@ int fb_upstream_check_exposure(const struct fb_cluster *cluster, const struct fb
 {
 	const char *control_host = settings->control_host ? settings->control_host : settings->host;
 	const struct fb_node *node = &cluster->nodes[0];
+	bool exposed = fb_proxy_has_credentials(cluster->proxy) && !kt_is_loopback(settings->host);
 
-	if (!fb_proxy_has_credentials(cluster->proxy))
-		return 0;
-	for (size_t i = 0; i < node->nlisteners && !kt_is_loopback(settings->host); i++)
+	for (size_t i = 0; exposed && i < node->nlisteners; i++)
 		if (!fb_auth_has_sasl(&node->listeners[i]) && !node->listeners[i].needs_certificate)
 			return kt_fail(err, KT_EUSAGE,
 				       "--host %s would let anyone use the credentials in %s: listen on loopback, or "
@@ -99,7 +121,7 @@ int fb_upstream_check_exposure(const struct fb_cluster *cluster, const struct fb
 				       settings->host, settings->command_config, node->listeners[i].name);
 	if (!kt_is_loopback(control_host) && !settings->control_token)
 		return kt_fail(err, KT_EUSAGE,
-			       "the control API on %s would show anyone the traffic of a secured cluster: set "
+			       "the control API on %s would let anyone read and alter the cluster's traffic: set "
 			       "--control-token, or --control-host 127.0.0.1",
 			       control_host);
 	return 0;

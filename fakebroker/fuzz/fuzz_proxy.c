@@ -41,7 +41,7 @@ static void read_response(const struct fb_api *api, int version, const struct fb
 	kw_arena_init(&req.arena, 0);
 	req.body = kw_new(kw_request(api->key), &req.arena);
 	req.response = kw_new(kw_response(api->key), &req.arena);
-	if (fb_rewrite(&req, frame, &(struct kt_err){0}) > 0)
+	if (fb_rewrite(&req, version, frame, &(struct kt_err){0}) > 0)
 		fb_response_encode(&req, &encoded);
 	kw_buf_fini(&encoded);
 	kw_arena_fini(&req.arena);

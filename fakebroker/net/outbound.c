@@ -21,6 +21,11 @@ void fb_outbound_attach(struct fb_conn *sibling, struct ks_transport *transport,
 	fb_conn_adopt(conn);
 }
 
+void fb_outbound_set_ops(struct fb_conn *conn, const struct fb_server_ops *ops)
+{
+	conn->ops = ops;
+}
+
 void fb_outbound_detach(struct fb_conn *conn, struct ks_transport *transport)
 {
 	*transport = conn->transport;

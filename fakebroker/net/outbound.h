@@ -12,6 +12,7 @@
  * ran out and the transport is untouched. */
 void fb_outbound_attach(struct fb_conn *sibling, struct ks_transport *transport, const struct fb_server_ops *ops,
 			void *session);
+void fb_outbound_set_ops(struct fb_conn *conn, const struct fb_server_ops *ops);
 /* Ends an idle outbound connection without closing its transport, which moves to *transport. */
 void fb_outbound_detach(struct fb_conn *conn, struct ks_transport *transport);
 

@@ -148,13 +148,15 @@ unsigned fb_upstream_candidates(struct fb_upstream *upstream)
 /* Forwarding to one of our own ports would open connections without end. */
 static bool is_own_address(const struct fb_proxy *proxy, const char *host, int port)
 {
-	for (size_t i = 0; i < proxy->nupstreams; i++) {
-		const struct fb_node *node = proxy->upstreams[i].node;
+	const char *bound = proxy->opts.host;
+	bool wildcard = strspn(bound, "0.:") == strlen(bound);
+	bool own_host = strcmp(host, bound) == 0 || strcmp(host, proxy->cluster->nodes->host) == 0 ||
+			(kt_is_loopback(host) && (wildcard || kt_is_loopback(bound)));
 
-		if (node->port == port &&
-		    (strcmp(node->host, host) == 0 || (kt_is_loopback(node->host) && kt_is_loopback(host))))
-			return true;
-	}
+	for (size_t i = 0; own_host && i < proxy->nupstreams; i++)
+		for (size_t k = 0; k < proxy->cluster->nodes[i].nlisteners; k++)
+			if (proxy->cluster->nodes[i].listeners[k].port == port)
+				return true;
 	return false;
 }
 
@@ -185,6 +187,21 @@ void fb_upstream_failed(struct fb_upstream *upstream, const char *reason)
 		fb_log_repeated(KASSAY_WARN, "upstream bootstrap: %s", reason);
 	else
 		fb_log_repeated(KASSAY_WARN, "upstream broker %d: %s", upstream->node->id, reason);
+}
+
+/* Late responses end `failing`, so an episode of slowness ends only after a quiet period. */
+void fb_upstream_slow(struct fb_upstream *upstream)
+{
+	enum { QUIET_MS = 60000 };
+	int timeout_ms = upstream->proxy->opts.timeout_ms;
+	int64_t now = kc_now_ms();
+	char reason[64];
+
+	upstream->preferred++;
+	if (atomic_exchange(&upstream->slow_until, now + timeout_ms + QUIET_MS) > now)
+		return;
+	snprintf(reason, sizeof reason, "no response for %d ms", timeout_ms);
+	fb_upstream_failed(upstream, reason);
 }
 
 void fb_upstream_responded(struct fb_upstream *upstream)

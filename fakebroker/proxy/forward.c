@@ -7,6 +7,7 @@
 #include "fakebroker/proxy/validate.h"
 #include "fakebroker/request/results.h"
 #include "fakebroker/rules/stages.h"
+#include "lib/wire/fields.h"
 
 enum { SIZE_FIELD = 4, METADATA_WITH_CREATE_FLAG = 4, REBALANCE_MS = 300000 };
 
@@ -37,12 +38,13 @@ static void put_verbatim(struct kw_buf *buf, const struct fb_frame *frame)
 	kw_put_ref(buf, frame->p, frame->n);
 }
 
-static int put_request(struct kw_buf *buf, const struct kw_RequestHeader *header, const void *body, struct kt_err *err)
+static int put_request(struct kw_buf *buf, struct kw_RequestHeader header, int key, int version, const void *body,
+		       struct kt_err *err)
 {
-	int key = header->requestApiKey, version = header->requestApiVersion;
-
+	header.requestApiKey = (int16_t)key;
+	header.requestApiVersion = (int16_t)version;
 	kw_put_u32(buf, 0);
-	if (kw_encode(&kw_msg_RequestHeader, kw_request_header_version(key, version), header, buf, err) ||
+	if (kw_encode(&kw_msg_RequestHeader, kw_request_header_version(key, version), &header, buf, err) ||
 	    kw_encode(kw_request(key), version, body, buf, err)) {
 		kw_buf_fini(buf);
 		return err->code;
@@ -71,7 +73,6 @@ static bool on_lookup(struct fb_flight *flight, struct fb_frame *frame)
 enum fb_outcome fb_forward_resolve(struct fb_request *req)
 {
 	struct fb_forward *fw = req->kept;
-	struct kw_RequestHeader header = *req->header;
 	struct kw_buf buf = {0};
 	enum fb_outcome outcome;
 
@@ -84,9 +85,7 @@ enum fb_outcome fb_forward_resolve(struct fb_request *req)
 	outcome = fb_link_ready(link_of(req));
 	if (outcome != FB_REPLY)
 		return outcome;
-	header.requestApiKey = KW_API_Metadata;
-	header.requestApiVersion = FB_LOOKUP_VERSION;
-	if (put_request(&buf, &header, fw->lookup, &(struct kt_err){0}))
+	if (put_request(&buf, *req->header, KW_API_Metadata, FB_LOOKUP_VERSION, fw->lookup, &(struct kt_err){0}))
 		return FB_CLOSE;
 	fw->stage = FB_RESOLVING;
 	fw->flight.landed = on_lookup;
@@ -118,7 +117,7 @@ static enum fb_outcome read_response(struct fb_forward *fw)
 		kt_fail(&err, KT_ECORRUPT, "its correlation id is not the request's");
 		return fail(req, "response", &err);
 	}
-	rc = fb_rewrite(req, fw->response, &err);
+	rc = fb_rewrite(req, fw->version, fw->response, &err);
 	if (rc < 0 && fw->pipelined && !fb_rewrite_required(req->api->key))
 		return FB_REPLY;
 	if (rc < 0 || fb_passthrough_follow(&req->session->relay->sasl, req, &err))
@@ -169,11 +168,22 @@ static bool on_response(struct fb_flight *flight, struct fb_frame *frame)
 
 /* ---- requests ---- */
 
+/* A rule that fails topics forbids their creation, which takes a newer version. */
+static void prepare_old_metadata(struct fb_forward *fw, struct kw_MetadataRequest *body)
+{
+	if (body->allowAutoTopicCreation)
+		return;
+	if (fw->version == 0 && body->topics.n == 0)
+		body->topics.n = -1; /* all topics */
+	fw->version = METADATA_WITH_CREATE_FLAG;
+}
+
 static void prepare(struct fb_forward *fw)
 {
 	struct fb_request *req = fw->req;
 
 	fw->outgoing = req->body;
+	fw->version = req->version;
 	fw->stage = FB_VALIDATED;
 	if (is_api(fw, KW_API_Produce)) {
 		if (fb_request_wants_produce(req)) {
@@ -185,18 +195,22 @@ static void prepare(struct fb_forward *fw)
 		((struct kw_FetchRequest *)req->body)->maxWaitMs = 0;
 		req->edited = true;
 	} else if (is_api(fw, KW_API_Metadata) && req->version < METADATA_WITH_CREATE_FLAG) {
-		((struct kw_MetadataRequest *)req->body)->allowAutoTopicCreation =
-			true; /* a rule may have cleared it */
+		prepare_old_metadata(fw, (struct kw_MetadataRequest *)req->body);
 	}
 }
 
+/* Produce has a timeout too, but a broker that needs it is slow. */
 static int32_t allowed_wait_ms(const struct fb_forward *fw)
 {
-	if (is_api(fw, KW_API_Fetch))
-		return MAX(0, ((const struct kw_FetchRequest *)fw->outgoing)->maxWaitMs);
-	if (is_api(fw, KW_API_ShareFetch))
-		return MAX(0, ((const struct kw_ShareFetchRequest *)fw->outgoing)->maxWaitMs);
-	return is_api(fw, KW_API_JoinGroup) || is_api(fw, KW_API_SyncGroup) ? REBALANCE_MS : 0;
+	bool fetch = is_api(fw, KW_API_Fetch) || is_api(fw, KW_API_ShareFetch);
+	const struct kw_field *field;
+
+	if (!fw->outgoing || is_api(fw, KW_API_Produce))
+		return 0;
+	if (is_api(fw, KW_API_JoinGroup) || is_api(fw, KW_API_SyncGroup))
+		return REBALANCE_MS;
+	field = kw_field_find(kw_request(fw->req->api->key)->root, fetch ? "maxWaitMs" : "timeoutMs");
+	return field ? MAX(0, *(const int32_t *)kw_field_at(field, fw->outgoing)) : 0;
 }
 
 static enum fb_outcome send_request(struct fb_forward *fw)
@@ -209,7 +223,7 @@ static enum fb_outcome send_request(struct fb_forward *fw)
 	kt_err_init(&err);
 	if (fw->outgoing == fw->as_received && !req->edited)
 		put_verbatim(&buf, req->frame);
-	else if (put_request(&buf, req->header, fw->outgoing, &err))
+	else if (put_request(&buf, *req->header, req->api->key, fw->version, fw->outgoing, &err))
 		return fail(req, "request", &err);
 	if (buf.failed || req->arena.failed) {
 		kw_buf_fini(&buf);

@@ -26,6 +26,7 @@ struct fb_forward {
 	struct fb_request *req;
 	enum fb_payload payload;
 	enum fb_stage stage;
+	int version;				 /* in which it goes to the broker */
 	const struct kw_MetadataRequest *lookup; /* for unknown topic ids, or NULL */
 	const void *as_received;		 /* the body that req->frame encodes */
 	const void *outgoing;			 /* the body after rules and validators; NULL if nothing is left */

@@ -3,10 +3,12 @@
 #include <event2/event.h>
 
 #include "fakebroker/base/hash.h"
+#include "fakebroker/cluster/log_line.h"
 #include "fakebroker/proxy/brokers.h"
 #include "fakebroker/proxy/dial.h"
+#include "fakebroker/request/session.h"
 
-enum { CHECKS_PER_TIMEOUT = 5 };
+enum { CHECKS_PER_TIMEOUT = 5, MAX_DRAINING = 16 };
 
 static int timeout_ms(const struct fb_link *link)
 {
@@ -36,6 +38,7 @@ void fb_link_send_take(struct fb_link *link, struct kw_buf *buf, struct fb_frame
 	fb_frame_ref(frame);
 	fb_conn_send_take(link->broker, buf, &frame, 1);
 	fb_conn_flush_soon(link->broker);
+	link->unacknowledged |= !flight;
 	if (!flight)
 		return;
 	flight->bytes = frame->n;
@@ -56,16 +59,52 @@ static bool land(struct fb_link *link, struct fb_frame *response)
 	return flight->landed(flight, response);
 }
 
+/* ---- closing ---- */
+
+static enum fb_outcome on_drain_resume(void *arg, struct fb_conn *conn, void *state, bool expired)
+{
+	(void)arg;
+	(void)conn;
+	(void)state;
+	(void)expired;
+	return FB_CLOSE;
+}
+
+static void on_drain_ended(void *arg, struct fb_conn *conn)
+{
+	struct fb_upstream *upstream = fb_conn_session(conn);
+
+	(void)arg;
+	upstream->draining--;
+	if (fb_conn_queued(conn) > 0)
+		fb_log_repeated(KASSAY_WARN, "upstream broker %d: dropped %zu unsent bytes of an acks=0 producer",
+				upstream->node->id, fb_conn_queued(conn));
+}
+
+/* The connection writes its queue and closes. With acks=0 data it may take as long as a connection may be idle. */
+static void release_broker(struct fb_link *link)
+{
+	static const struct fb_server_ops drain = {.again = on_drain_resume, .ended = on_drain_ended};
+	struct fb_upstream *upstream = link->upstream;
+	int64_t limit_ms = timeout_ms(link);
+
+	fb_conn_set_session(link->broker, link->unacknowledged ? upstream : NULL);
+	if (link->unacknowledged) {
+		fb_outbound_set_ops(link->broker, &drain);
+		if (upstream->draining++ < MAX_DRAINING)
+			limit_ms = fb_session_max_idle(upstream->proxy->cluster, upstream->node);
+	}
+	fb_conn_set_max_idle(link->broker, limit_ms);
+	fb_conn_close_soon(link->broker);
+}
+
 static void disconnect(struct fb_link *link)
 {
 	link->lost = true;
 	if (link->dial)
 		kc_free(fb_dial_end(link->dial));
-	if (link->broker) {
-		fb_conn_set_session(link->broker, NULL);
-		fb_conn_set_max_idle(link->broker, timeout_ms(link));
-		fb_conn_close_soon(link->broker);
-	}
+	if (link->broker)
+		release_broker(link);
 	link->dial = NULL;
 	link->broker = NULL;
 	while (link->flights)
@@ -230,19 +269,15 @@ static void on_watchdog(evutil_socket_t fd, short what, void *arg)
 	struct fb_link *link = arg;
 	int64_t limit = (int64_t)timeout_ms(link) + (link->flights ? link->flights->wait_ms : 0);
 	bool reported = link->quiet_ms > limit;
-	char reason[64];
 
 	(void)fd;
 	(void)what;
 	if (!link->broker || link->throttled || is_idle(link))
 		return;
 	link->quiet_ms += timeout_ms(link) / CHECKS_PER_TIMEOUT;
-	if (!reported && link->quiet_ms > limit) {
-		snprintf(reason, sizeof reason, "no response for %d ms", timeout_ms(link));
-		link->upstream->preferred++;
-		fb_upstream_failed(link->upstream, reason);
-	}
-	if (link->quiet_ms > limit && !fb_conn_may_send(link->client))
+	if (!reported && link->quiet_ms > limit)
+		fb_upstream_slow(link->upstream);
+	if (link->quiet_ms > limit && !link->unacknowledged && !fb_conn_may_send(link->client))
 		fb_link_close(link);
 }
 

@@ -28,9 +28,10 @@ struct fb_link {
 	struct event *watchdog;
 	struct fb_flight *flights; /* oldest first */
 	size_t nflights, flight_bytes;
-	int64_t quiet_ms; /* time without progress, as counted by the watchdog */
-	bool busy;	  /* the client has a waiting request, which must end before a lost link closes the client */
-	bool blocked;	  /* that request waits in fb_link_block() */
+	int64_t quiet_ms;    /* time without progress, as counted by the watchdog */
+	bool busy;	     /* the client has a waiting request, which must end before a lost link closes the client */
+	bool blocked;	     /* that request waits in fb_link_block() */
+	bool unacknowledged; /* it has carried acks=0 data, which no client will send again */
 	bool dialing;
 	bool throttled; /* responses are not read until the client reads */
 	bool lost;

@@ -1,6 +1,7 @@
 #include "fakebroker/proxy/passthrough.h"
 
 #include "fakebroker/hooks/utf8.h"
+#include "fakebroker/proxy/state.h"
 #include "lib/security/scram.h"
 #include "lib/wire/errors.h"
 
@@ -34,7 +35,8 @@ void fb_passthrough_accepted(struct fb_passthrough *sasl, struct fb_session *ses
 		return;
 	if (!sasl->user[0])
 		read_user(sasl, token);
-	if (--sasl->rounds == 0 && sasl->user[0])
+	sasl->accepted = --sasl->rounds == 0;
+	if (sasl->accepted && sasl->user[0])
 		fb_session_log_in(session, sasl->user);
 }
 
@@ -52,8 +54,20 @@ static int begin(struct fb_passthrough *sasl, const struct fb_request *req, stru
 	return 0;
 }
 
+bool fb_passthrough_premature(const struct fb_passthrough *sasl, const struct fb_request *req)
+{
+	int key = req->api->key;
+
+	return req->cluster->proxy->clients_need_sasl && !sasl->accepted && key != KW_API_ApiVersions &&
+	       key != KW_API_SaslHandshake && key != KW_API_SaslAuthenticate;
+}
+
 int fb_passthrough_follow(struct fb_passthrough *sasl, struct fb_request *req, struct kt_err *err)
 {
+	/* The close at startup had another cause. */
+	if (req->api->key == KW_API_Metadata && !sasl->accepted &&
+	    ((const struct kw_MetadataResponse *)req->response)->brokers.n > 0)
+		req->cluster->proxy->clients_need_sasl = false;
 	if (req->api->key == KW_API_SaslHandshake) {
 		const struct kw_SaslHandshakeResponse *response = req->response;
 

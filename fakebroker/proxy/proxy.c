@@ -4,6 +4,7 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/proxy/brokers.h"
 #include "fakebroker/proxy/dial.h"
+#include "fakebroker/proxy/topics.h"
 
 static int check_bootstrap(const char *list, struct kt_err *err)
 {
@@ -86,6 +87,7 @@ static int fetch_metadata(struct fb_proxy *proxy, struct kw_arena *arena, void *
 			     metadata, err);
 		if (rc && !proxy->login.sasl && kc_fate(conn) != KC_OPEN) {
 			fb_log_line(KASSAY_INFO, "the upstream cluster requires SASL; clients must authenticate");
+			proxy->clients_need_sasl = true;
 			*metadata = NULL;
 			rc = 0;
 		}
@@ -111,6 +113,8 @@ int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 		rc = kt_fail(err, KT_ECLOSED, "--upstream: %s", why.text);
 	else if (metadata)
 		rc = fb_brokers_learn_all(proxy, metadata, &arena, err);
+	if (rc == 0 && proxy->opts.audit && !fb_topics_have_validators(proxy->cluster, &arena))
+		fb_log_line(KASSAY_WARN, "--audit checks nothing until record.validator.classes is set");
 	proxy->started = true;
 	kw_arena_fini(&arena);
 	return rc;

@@ -15,7 +15,7 @@ struct fb_proxy_opts {
 	const char *command_config; /* or NULL */
 	const char *host;	    /* to listen on */
 	int port;		    /* of the bootstrap listener, which the brokers' ports follow; 0 = any */
-	int timeout_ms;
+	atomic_int timeout_ms;	    /* tests lower it after connecting */
 	bool audit;
 };
 

@@ -110,6 +110,15 @@ static enum fb_outcome advance(struct fb_request *req, struct fb_link *link)
 	struct fb_forward *fw = req->kept;
 	fb_handler *backend = backend_of(req);
 
+	/* Rules and validators are for authenticated clients. Metadata passes, to confirm that the broker wants SASL.
+	 */
+	if (fw->stage == FB_RECEIVED && !req->decided && fb_passthrough_premature(&req->session->relay->sasl, req)) {
+		if (link->flights)
+			return fb_link_block(link);
+		if (req->api->key != KW_API_Metadata)
+			return FB_CLOSE;
+		fw->stage = FB_STARTED;
+	}
 	if (fw->stage < FB_MATCHED) {
 		enum fb_outcome outcome = req->decided ? FB_REPLY : fb_forward_resolve(req);
 

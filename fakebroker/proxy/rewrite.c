@@ -126,14 +126,14 @@ static int rewrite_api_versions(struct fb_request *req, const struct fb_frame *f
 	return err->code ? err->code : cap_versions(req->response);
 }
 
-int fb_rewrite(struct fb_request *req, const struct fb_frame *frame, struct kt_err *err)
+int fb_rewrite(struct fb_request *req, int version, const struct fb_frame *frame, struct kt_err *err)
 {
 	int key = req->api->key;
 	void *response;
 
 	if (key == KW_API_ApiVersions)
 		return rewrite_api_versions(req, frame, err);
-	response = fb_response_decode(key, req->version, frame, &req->arena, err);
+	response = fb_response_decode(key, version, frame, &req->arena, err);
 	if (!response)
 		return err->code;
 	req->response = response;

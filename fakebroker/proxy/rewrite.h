@@ -10,6 +10,6 @@ bool fb_rewrite_required(int api_key);
 void *fb_response_decode(int api_key, int version, const struct fb_frame *frame, struct kw_arena *arena,
 			 struct kt_err *err);
 /* Sets req->response from the frame. Returns 1 if it now differs from the frame, 0 if not, or an error. */
-int fb_rewrite(struct fb_request *req, const struct fb_frame *frame, struct kt_err *err);
+int fb_rewrite(struct fb_request *req, int version, const struct fb_frame *frame, struct kt_err *err);
 
 #endif

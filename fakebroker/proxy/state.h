@@ -18,6 +18,8 @@ struct fb_upstream {
 	bool listed;		      /* in the last Metadata response */
 	int dials;		      /* running */
 	atomic_uint preferred;	      /* the bootstrap node tries its candidates from this index on */
+	atomic_int draining;	      /* connections that still write acks=0 data of a client that has gone */
+	atomic_llong slow_until;      /* by kc_now_ms(): until then, slowness belongs to the episode that was logged */
 	atomic_bool failing;	      /* a failure was logged, and no response has come since */
 };
 
@@ -25,6 +27,7 @@ struct fb_proxy {
 	struct fb_cluster *cluster;
 	struct fb_proxy_opts opts;
 	struct kc_login login;
+	atomic_bool clients_need_sasl;		    /* the cluster requires SASL, and the proxy has no login */
 	pthread_mutex_t lock;			    /* guards what follows; taken before the cluster's lock */
 	struct fb_upstream upstreams[FB_MAX_NODES]; /* parallel to cluster->nodes */
 	size_t nupstreams;

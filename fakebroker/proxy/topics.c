@@ -97,64 +97,50 @@ void fb_topics_learn(struct fb_cluster *cluster, const struct kw_MetadataRespons
 			set_id(cluster, metadata->topics.v[i].name, metadata->topics.v[i].topicId);
 }
 
-static const struct kw_field *topic_list(int api_key)
+/* Appends the unknown topic ids in a struct, at any depth. */
+static void collect_ids(struct fb_cluster *cluster, const struct kw_struct *st, const void *value, struct kw_buf *ids)
 {
-	switch (api_key) {
-	case KW_API_Produce:
-		return kw_field_find(kw_request(api_key)->root, "topicData");
-	case KW_API_Fetch:
-	case KW_API_OffsetCommit:
-	case KW_API_TxnOffsetCommit:
-	case KW_API_ShareFetch:
-	case KW_API_ShareAcknowledge:
-		return kw_field_find(kw_request(api_key)->root, "topics");
-	default:
-		return NULL;
+	for (const struct kw_field *field = st->fields; field < st->fields + st->nfields; field++) {
+		const void *at = kw_field_at(field, value);
+
+		if (field->type == KW_UUID && strcmp(field->name, "topicId") == 0) {
+			if (is_unknown(cluster, *(const struct kw_uuid *)at))
+				kw_put(ids, at, sizeof(struct kw_uuid));
+			return;
+		}
+		if (field->sub && kw_field_is_array(field))
+			for (int32_t i = 0; i < ((const struct kw_arr *)at)->n; i++)
+				collect_ids(cluster, field->sub, kw_element_at(field, at, i), ids);
 	}
-}
-
-static struct kw_MetadataRequest *lookup_new(int32_t room, struct kw_arena *arena)
-{
-	struct kw_MetadataRequest *lookup = kw_alloc(arena, sizeof *lookup);
-	void *topics = kw_new_array(&kw_MetadataRequest_MetadataRequestTopic_struct, room, arena);
-
-	if (!lookup || !topics)
-		return NULL;
-	*lookup = (struct kw_MetadataRequest){.topics = {topics, 0}};
-	return lookup;
 }
 
 const struct kw_MetadataRequest *fb_topics_lookup(struct fb_request *req)
 {
-	const struct kw_field *list = topic_list(req->api->key);
-	const struct kw_field *field = list ? kw_field_find(list->sub, "topicId") : NULL;
-	const struct kw_arr *topics = field ? kw_field_at(list, req->body) : NULL;
-	struct kw_MetadataRequest *lookup = NULL;
+	struct kw_MetadataRequest *lookup;
+	struct kw_buf ids = {0};
+	int32_t n;
 
-	for (int32_t i = 0; topics && i < topics->n; i++) {
-		const struct kw_uuid *id = kw_field_at(field, kw_element_at(list, topics, i));
-
-		if (!is_unknown(req->cluster, *id))
-			continue;
-		if (!lookup)
-			lookup = lookup_new(topics->n, &req->arena);
-		if (lookup)
-			lookup->topics.v[lookup->topics.n++].topicId = *id;
-	}
+	if (req->body)
+		collect_ids(req->cluster, kw_request(req->api->key)->root, req->body, &ids);
+	n = (int32_t)(ids.n / sizeof(struct kw_uuid));
+	lookup = n > 0 ? kw_alloc(&req->arena, sizeof *lookup) : NULL;
+	if (lookup && FB_RESPONSE_ARRAY(req, lookup->topics, kw_MetadataRequest_MetadataRequestTopic_struct, n))
+		for (int32_t i = 0; i < n; i++)
+			memcpy(&lookup->topics.v[i].topicId, ids.p + (size_t)i * sizeof(struct kw_uuid),
+			       sizeof(struct kw_uuid));
+	kw_buf_fini(&ids);
 	return lookup;
 }
 
 /* ---- validators ---- */
 
-static bool has_validators(struct fb_request *req)
+bool fb_topics_have_validators(const struct fb_cluster *cluster, struct kw_arena *arena)
 {
-	const struct fb_cluster *cluster = req->cluster;
-
 	for (size_t i = 0; i < cluster->ntopics; i++)
 		if (cluster->topics[i]->chain)
 			return true;
 	return fb_configs_get(cluster->configs, FB_BROKER, KW_NULL_STR, FB_BOOTSTRAP_ID, FB_VALIDATOR_PREFIX "classes",
-			      &req->arena, NULL)
+			      arena, NULL)
 		       .n > 0;
 }
 
@@ -173,7 +159,7 @@ int16_t fb_topics_chain(struct fb_request *req, const struct kw_ProduceRequest_T
 		pthread_rwlock_wrlock(&cluster->lock);
 		topic = ensure(cluster, data->name, &(struct kt_err){0});
 	}
-	if (!topic && has_validators(req))
+	if (!topic && fb_topics_have_validators(cluster, &req->arena))
 		error = by_id ? KW_ERR_UNKNOWN_TOPIC_ID : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	*name = topic && topic->chain ? kw_strndup(&req->arena, topic->name, strlen(topic->name)) : NULL;
 	*chain = *name ? fb_chain_ref(topic->chain) : NULL;

@@ -5,7 +5,7 @@
 
 #include "fakebroker/request/request.h"
 
-/* Metadata has lookup by id from this version on. Every broker that accepts topic ids in other requests serves it. */
+/* Metadata has lookup by id from this version on (Kafka 3.1, like Fetch by id). */
 enum { FB_LOOKUP_VERSION = 12 };
 
 void fb_topics_learn(struct fb_cluster *cluster, const struct kw_MetadataResponse *metadata);
@@ -15,5 +15,7 @@ const struct kw_MetadataRequest *fb_topics_lookup(struct fb_request *req);
  * if validators might apply but cannot be determined. */
 int16_t fb_topics_chain(struct fb_request *req, const struct kw_ProduceRequest_TopicProduceData *data,
 			struct fb_chain **chain, const char **name);
+/* Unlike the others, this needs the cluster's lock once the proxy serves. */
+bool fb_topics_have_validators(const struct fb_cluster *cluster, struct kw_arena *arena);
 
 #endif

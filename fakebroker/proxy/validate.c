@@ -30,6 +30,20 @@ static const struct kw_topic_conf unlimited = {
 	.maxDecompressedMessageBytes = -1,
 };
 
+/* An entry without a record, so that the producer of a malformed batch can be found too. */
+static void keep_malformed(const struct fb_append *append, const struct kw_verdict *verdict)
+{
+	const struct fb_batch_place place = {.topic = append->topic,
+					     .partition = append->partition,
+					     .principal = append->principal,
+					     .address = append->address};
+	const struct kw_record none = {.key.n = -1, .value.n = -1};
+	struct fb_rejection rejection = {.error = verdict->errorCode, .validator = ""};
+
+	snprintf(rejection.text, sizeof rejection.text, "%s", verdict->reason ? verdict->reason : "malformed batch");
+	fb_refused_add(append->refused, &place, append->clientId, append->now, -1, &none, &rejection);
+}
+
 /* A malformed batch is rejected here too: a more lenient broker would store records that no validator has seen. */
 static void check_batch(struct fb_request *req, const char *topic, struct fb_chain *chain, const partition_data *data,
 			struct kw_verdict *verdict)
@@ -57,6 +71,8 @@ static void check_batch(struct fb_request *req, const char *topic, struct fb_cha
 	if (kw_verdict_shape(req->version, &data->records, &req->arena, verdict, &whole) &&
 	    fb_verdict_check(&append, &data->records, &req->arena, &plan, verdict))
 		return;
+	if (verdict->rule != KW_R_RECORDS && verdict->rule != KW_R_TIMESTAMPS)
+		keep_malformed(&append, verdict);
 	fb_produce_add_meters(req->cluster, &meters);
 	fb_log_line(KASSAY_INFO, "%s-%d: %s a batch of %s at %s: %s", topic, data->index,
 		    audit ? "would reject" : "rejected", req->session->principal.data, fb_conn_address(req->conn),

@@ -32,6 +32,7 @@ sasl() {
 raw() { { printf '%b' "$1" >&3 && timeout 60 cat <&3; } 3<>"/dev/tcp/${bootstrap/://}"; }
 ends() { stop "$pid"; equal 'the proxy exits cleanly' $? 0; }
 api_versions='\0\0\0\x0a\0\x12\0\0\0\0\0\x01\0\0' bad_size='\xff\xff\xff\xff'
+list_groups='\0\0\0\x0a\0\x10\0\0\0\0\0\x01\0\0'
 
 fails 2 'needs --upstream' --audit
 fails 2 'cannot be used with --upstream' --upstream "$open" --nodes 3
@@ -39,7 +40,9 @@ fails 2 'is no address' --upstream nowhere
 fails 2 'partitions: not available with --upstream' --upstream "$open" fixtures/scenarios/schemas.json
 exposed=(--upstream "$secured" --command-config "$dir/bob" --advertise 127.0.0.1)
 fails 2 'would let anyone use the credentials' "${exposed[@]}" --host 0.0.0.0
-fails 2 'set --control-token' "${exposed[@]}" --control-host 0.0.0.0
+fails 2 'set --control-token' --upstream "$open" --control-host 0.0.0.0
+fails 2 'would let anyone use the credentials' --upstream "$secured" --host 0.0.0.0 --advertise 127.0.0.1 \
+	--command-config <(cat "$dir/tls" && printf '%s\n' ssl.{key,certificate}.location="$dir/client.pem")
 fails 3 SASL_AUTHENTICATION_FAILED --upstream "$secured" --command-config <(sed s/builder/wrong/ "$dir/bob")
 
 # The client's SASL passes through a proxy that only adds TLS.
@@ -51,6 +54,8 @@ check 'consume with PLAIN' cmp "$dir/sent" <(sasl PLAIN bob builder -C -t t -c 5
 expect 1 'a wrong password' sasl PLAIN bob wrong -P -t t "$dir/tls"
 says 'Invalid username or password'
 raw '\0\0\0\x11\0\x11\0\0\0\0\0\x01\0\0\0\x05PLAIN\0\0\0\x0c\0bob\0builder'"$api_versions$bad_size" >/dev/null
+curl -fso /dev/null -X PUT "$control/v1/rules/r" -d '{"action": {"error": "POLICY_VIOLATION"}}'
+equal 'no rule acts before authentication' "$(raw "$list_groups$bad_size" | wc -c)" 0
 ends
 jq -s . "$dir/journal" >"$dir/seen"
 holds "$dir/seen" 'map(select(.api == "Produce" and .principal == "User:alice").partitions[].records) | add >= 5000'
@@ -66,7 +71,7 @@ proxy "$secured" --command-config "$dir/bob" --set listeners=SASL_PLAINTEXT://:0
 check 'consume as a user of the proxy' cmp "$dir/sent" <(sasl SCRAM-SHA-256 carol singer -C -t t -c 5000 -q)
 holds <(curl -s "$upstream_control/v1/requests?api=SaslHandshake") 'group_by(.connection) | any(length > 2)'
 curl -fso /dev/null -X DELETE "$upstream_control/v1/requests"
-equal 'no ListGroups before authentication' "$(raw '\0\0\0\x0a\0\x10\0\0\0\0\0\x01\0\0' | wc -c)" 0
+equal 'no ListGroups before authentication' "$(raw "$list_groups" | wc -c)" 0
 raw '\0\0\0\x0a\0\x78\0\0\0\0\0\x01\0\0'
 holds <(curl -s "$upstream_control/v1/requests") 'all(.reason == null) # nor an unknown API'
 ends

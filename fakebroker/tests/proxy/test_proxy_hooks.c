@@ -62,6 +62,9 @@ static void audit_names_the_producer_and_forwards(void **state)
 	assert_int_equal(num_at(refused, "refused"), 1);
 	assert_string_equal(str_at(refused, "records.0.clientId"), "test");
 	assert_string_equal(str_at(refused, "records.0.address"), "127.0.0.1");
+	produce(&proxy, client, "t", "{'batches': [{'crc': 1, 'records': [{'value': 'v'}]}]}");
+	refused = control(&proxy, "GET", "/v1/validators/refused?after=1", NULL);
+	assert_int_equal(num_at(refused, "records.0.errorCode"), KW_ERR_CORRUPT_MESSAGE);
 }
 
 static void rules_act_before_or_after_the_broker(void **state)
@@ -83,6 +86,20 @@ static void rules_act_before_or_after_the_broker(void **state)
 			 KW_ERR_POLICY_VIOLATION);
 	rule(&proxy, "{'match': {'api': 'ShareGroupHeartbeat'}, 'action': {'error': 'NOT_COORDINATOR'}}");
 	assert_int_equal(num_at(ASK("ShareGroupHeartbeat", 1, "{}"), "errorCode"), KW_ERR_NOT_COORDINATOR);
+}
+
+static void a_failed_request_leaves_the_cluster_unchanged(void **state)
+{
+	json_t *before = at(control(&upstream, "GET", "/v1/status", NULL), "topics");
+
+	(void)state;
+	rule(&proxy, "{'match': {'topic': 't'}, 'action': {'error': 'POLICY_VIOLATION'}}");
+	ASK("DeleteTopics", 6, "{'topics': [{'topicId': '%s'}], 'timeoutMs': 30000}", str_at(before, "0.topicId"));
+	rule(&proxy, "{'action': {'error': 'POLICY_VIOLATION'}}");
+	for (int version = 0; version <= 4; version++)
+		ASK("Metadata", version, "{'topics': [{'name': 'new'}]}");
+	assert_int_equal(json_array_size(at(ASK("Metadata", 0, "{}"), "topics")), 2);
+	assert_true(json_equal(before, at(control(&upstream, "GET", "/v1/status", NULL), "topics")));
 }
 
 static void a_fetch_session_cannot_hide_an_error(void **state)
@@ -129,9 +146,13 @@ static void local_state_is_rejected(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		PROXIED(a_batch_is_rejected_as_on_the_fake),	PROXIED(an_unseen_topic_id_does_not_evade_validators),
-		PROXIED(audit_names_the_producer_and_forwards), PROXIED(rules_act_before_or_after_the_broker),
-		PROXIED(a_fetch_session_cannot_hide_an_error),	PROXIED(local_state_is_rejected),
+		PROXIED(a_batch_is_rejected_as_on_the_fake),
+		PROXIED(an_unseen_topic_id_does_not_evade_validators),
+		PROXIED(audit_names_the_producer_and_forwards),
+		PROXIED(rules_act_before_or_after_the_broker),
+		PROXIED(a_failed_request_leaves_the_cluster_unchanged),
+		PROXIED(a_fetch_session_cannot_hide_an_error),
+		PROXIED(local_state_is_rejected),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -166,6 +166,24 @@ static void a_stuck_broker_blocks_the_producer(void **state)
 	}
 }
 
+static void unacknowledged_data_outlasts_a_stall(void **state)
+{
+	struct kw_buf buf = {0};
+	int sent = 0;
+
+	(void)state;
+	proxy.process.cluster->proxy->opts.timeout_ms = 10; /* only now, so that connecting cannot time out */
+	rule(&upstream, "{'action': {'hold': true}}");
+	encode_megabyte(0, &buf);
+	while (sent < 6 && kc_write(client, buf.p, buf.n, kc_now_ms() + 500, NULL) == 0)
+		sent++;
+	kw_buf_fini(&buf);
+	kc_shutdown_write(client);
+	expect_status(&upstream, 408, "POST", "/v1/wait", "{'api': 'Produce', 'timeoutMs': 300}");
+	control(&upstream, "DELETE", "/v1/rules", NULL);
+	await(&upstream, kw_sprintf(&proxy.arena, "'topic': 't', 'endOffset': %d", sent));
+}
+
 static void a_stuck_consumer_blocks_the_broker(void **state)
 {
 	struct kw_buf buf = {0};
@@ -239,6 +257,7 @@ int main(void)
 		PROXIED(responses_keep_their_order),
 		PROXIED(a_close_follows_the_earlier_responses),
 		PROXIED(a_stuck_broker_blocks_the_producer),
+		PROXIED(unacknowledged_data_outlasts_a_stall),
 		PROXIED(a_stuck_consumer_blocks_the_broker),
 		PROXIED(brokers_come_and_go),
 		PROXIED(any_broker_id_is_accepted),
