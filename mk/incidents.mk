@@ -16,7 +16,7 @@ incidents: $(BUILD)/fakebroker $(addprefix $(INCIDENT_CLIENTS)/,python/installed
 # kafka-python leaves the codecs to other packages.
 $(INCIDENT_CLIENTS)/python/installed: fixtures/clients/requirements.txt
 	python3 -m venv $(@D)
-	$(@D)/bin/pip install --quiet -r $< lz4 xxhash python-snappy zstandard
+	$(@D)/bin/pip install --quiet -r $< lz4==4.4.5 python-snappy==0.7.3 xxhash==4.1.0 zstandard==0.26.0
 	@touch $@
 $(INCIDENT_CLIENTS)/Incident.class: fixtures/clients/Incident.java
 	javac -proc:none -cp "$$(fixtures/launchers/kafka.sh fetch)/*" -d $(@D) $<

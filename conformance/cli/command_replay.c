@@ -494,6 +494,8 @@ static int replay_file(struct cf_setup *setup, const char *file)
 
 	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && given.port && input.kind != CF_IN_PCAP)
 		kt_fail(&err, KT_EUSAGE, "is no capture: --port is for those");
+	if (given.topic && (input.kind == CF_IN_PCAP || json_object_get(input.document.root, "title")))
+		kt_fail(&err, KT_EUSAGE, "--topic is for batches; a request names its own");
 	if (json_object_get(input.document.root, "title") && input.stream.file == stdin)
 		kt_fail(&err, KT_EUSAGE, "a case or incident must be a file, not standard input");
 	if (err.code)

@@ -25,6 +25,10 @@ static void refuse_masking(struct writer *writer)
 
 static int hash_fault(void *hash, const struct kw_fault *fault)
 {
+	const char *cause = strstr(fault->text, "decompress");
+
+	if (cause)
+		*(uint32_t *)hash = kw_crc32c(*(uint32_t *)hash, cause, strlen(cause));
 	*(uint32_t *)hash = kw_crc32c(*(uint32_t *)hash, &fault->rule, sizeof fault->rule);
 	return 0;
 }
@@ -215,6 +219,9 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 		return NULL;
 	snprintf(writer.asked.topic, sizeof writer.asked.topic, TOPIC); /* Kafka's messages name it */
 	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
+	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
+		kt_fail(err, KT_ETYPE,
+			"the fault is not in the bytes that an incident holds; --offset writes them anyway");
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:s, s:o}", "id", "incident", "title",
 			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",

@@ -73,8 +73,9 @@ static int count_fault(void *count, const struct kw_fault *fault)
 	return 0;
 }
 
-/* A producer sends one data batch at offset 0. If it is valid only in a log, it is taken for a stored one. */
-static enum kw_role guess_role(struct kw_slice bytes)
+/* A producer sends one data batch at offset 0. If it is valid only in a log, its leader epoch decides: a broker never
+ * stores -1, and producers send -1 or 0. */
+static enum kw_role guess_role(struct kw_slice bytes, bool *ambiguous)
 {
 	struct kw_set set = {.p = bytes.p, .n = bytes.n};
 	int produced = 0, stored = 0;
@@ -84,42 +85,74 @@ static enum kw_role guess_role(struct kw_slice bytes)
 		return KW_STORED;
 	kw_entry_faults(&entry, KW_PRODUCED, count_fault, &produced);
 	kw_entry_faults(&entry, KW_STORED, count_fault, &stored);
-	return stored < produced ? KW_STORED : KW_PRODUCED;
+	if (stored >= produced)
+		return KW_PRODUCED;
+	if (kw_rd16(entry.p + KW_B_ATTRIBUTES) & KW_A_CONTROL)
+		return KW_STORED;
+	*ambiguous |= stored == 0 && kw_rd32(entry.p + KW_B_LEADER_EPOCH) == 0;
+	return (int32_t)kw_rd32(entry.p + KW_B_LEADER_EPOCH) < 0 ? KW_PRODUCED : KW_STORED;
 }
 
-static void show_object(struct cf_inspector *inspector, const struct kw_object *object)
+/* Batches that all begin at offset 0 are separate sends, such as retries, and no log. */
+static bool are_separate_sends(struct kw_slice bytes)
 {
-	if (object->as.kind != KW_OBJECT_BATCHES) {
-		cf_inspect_object(inspector, object);
-		return;
-	}
-	if (!inspector->role_given)
-		inspector->role = guess_role(object->bytes);
-	inspector->was_accepted = !inspector->role_given && object->bytes.n > KW_B_MAGIC &&
-				  (int32_t)kw_rd32(object->bytes.p + KW_B_LEADER_EPOCH) >= 0;
-	cf_inspect_set(inspector, &object->bytes, 0, object->bytes.n, -1);
+	struct kw_set set = {.p = bytes.p, .n = bytes.n};
+	struct kw_entry entry;
+
+	while (kw_set_next(&set, &entry, NULL) > 0)
+		if (entry.magic < 2 || entry.offset != 0 || (int32_t)kw_rd32(entry.p + KW_B_LEADER_EPOCH) > 0)
+			return false;
+	return set.at == set.n && set.n > 0;
+}
+
+static void show_batches(struct cf_inspector *inspector, struct kw_slice bytes, bool *ambiguous)
+{
+	inspector->role = guess_role(bytes, ambiguous);
+	inspector->was_accepted = bytes.n > KW_B_MAGIC && (int32_t)kw_rd32(bytes.p + KW_B_LEADER_EPOCH) >= 0;
+	cf_inspect_set(inspector, &bytes, 0, bytes.n, -1);
 	inspector->was_accepted = false;
-	if (!inspector->role_given)
-		cf_tree_note(&inspector->tree, "assumed",
-			     inspector->role == KW_STORED
-				     ? "stored by a broker; --produced applies the rules for producers"
-				     : "sent by a producer; --stored applies the rules for logs");
+	cf_tree_note(&inspector->tree, "assumed",
+		     inspector->role == KW_STORED ? "stored by a broker; --produced applies the rules for producers"
+						  : "sent by a producer; --stored applies the rules for logs");
 }
 
-void cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects *objects)
+static void show_object(struct cf_inspector *inspector, const struct kw_object *object, bool *ambiguous)
 {
+	struct kw_set set = {.p = object->bytes.p, .n = object->bytes.n};
+	struct kw_entry entry;
+
+	if (object->as.kind != KW_OBJECT_BATCHES)
+		cf_inspect_object(inspector, object);
+	else if (inspector->role_given)
+		cf_inspect_set(inspector, &object->bytes, 0, object->bytes.n, -1);
+	else if (!are_separate_sends(object->bytes))
+		show_batches(inspector, object->bytes, ambiguous);
+	else
+		while (kw_set_next(&set, &entry, NULL) > 0)
+			show_batches(inspector, (struct kw_slice){entry.p, entry.size}, ambiguous);
+}
+
+bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects *objects)
+{
+	bool ambiguous = false;
+
+	if (objects->rebuilt && !inspector->role_given) {
+		inspector->role = KW_STORED;
+		inspector->role_given = true;
+	}
 	inspector->excerpt = objects->notation != NULL;
 	for (size_t i = 0; i < objects->n; i++)
-		show_object(inspector, &objects->v[i]);
+		show_object(inspector, &objects->v[i], &ambiguous);
 	if (objects->approximate)
 		snprintf(inspector->note, sizeof inspector->note,
-			 "batches that the text does not show completely, rebuilt with filler: %zu",
+			 "batches that the text does not show completely, rebuilt with filler and a new crc: %zu",
 			 objects->approximate);
 	if (objects->skipped) {
-		snprintf(inspector->note, sizeof inspector->note, "%zu other bytes could not be identified",
-			 objects->skipped);
+		snprintf(inspector->note, sizeof inspector->note,
+			 "bytes that are unidentified or in another notation: %zu", objects->skipped);
 		inspector->incomplete = true;
 	}
+	return !ambiguous;
 }
 
 /* ---- any input ---- */
@@ -157,7 +190,9 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 				filter, err);
 		break;
 	case CF_IN_OBJECTS:
-		cf_inspect_objects(inspector, &input->objects);
+		if (!cf_inspect_objects(inspector, &input->objects))
+			kt_fail(err, KT_EUSAGE,
+				"is valid in a log, but not from a producer; --stored or --produced decides");
 		break;
 	case CF_IN_DOCUMENT:
 		if (cf_inspect_document(inspector, input->document.root, err) == 0)

@@ -67,6 +67,8 @@ static bool is_segment(const struct cf_input *input, const struct kw_reading *hi
 	struct kw_object object;
 	int code;
 
+	if (cf_is_broker_file(input->path) && !input->stream.at_end)
+		return true;
 	if (kw_is_text(head) || hint->kind == KW_OBJECT_REQUEST || hint->kind == KW_OBJECT_RESPONSE)
 		return false;
 	if (cf_is_broker_file(input->path))
@@ -91,9 +93,15 @@ static int identify(struct cf_input *input, const struct kw_reading *hint, struc
 		return err->code;
 	if (stream->window.n == 0 && !hint->kind)
 		return kt_fail(err, KT_ETYPE, "is empty");
-	if (kw_is_text(kw_stream_window(stream)))
-		return read_text(input, hint, err);
-	return kw_objects_add(&input->objects, kw_stream_window(stream), hint, err);
+	if (!kw_is_text(kw_stream_window(stream)))
+		return kw_objects_add(&input->objects, kw_stream_window(stream), hint, err);
+	/* Text has overwritten a segment. */
+	if (read_text(input, hint, err) && cf_is_broker_file(input->path)) {
+		kt_err_init(err);
+		kw_objects_fini(&input->objects);
+		input->kind = CF_IN_SEGMENT;
+	}
+	return err->code;
 }
 
 int cf_input_open(struct cf_input *input, const char *path, const struct kw_reading *hint, struct kt_err *err)

@@ -1,9 +1,11 @@
 #include "conformance/inspect/mask.h"
 
+#include <ctype.h>
+
 #include "conformance/inspect/record_cursor.h"
 #include "lib/wire/set.h"
 
-enum { MARKER_SIZE = 78, CONTROL_KEY_SIZE = 4, LENGTH_SIZE = 4, HEADERS_PLAUSIBLE = 8 };
+enum { MARKER_SIZE = 78, CONTROL_KEY_SIZE = 4, LENGTH_SIZE = 4, HEADERS_PLAUSIBLE = 8, TEXT_MIN = 5 };
 
 /* Every pointer given to these functions is into a copy that this file has made. */
 static void wipe(const uint8_t *from, const uint8_t *to)
@@ -163,11 +165,36 @@ static void mask_content(struct kw_buf *entry, bool may_resize)
 static void mask_garbage(uint8_t *p, size_t n)
 {
 	bool too_short = n >= KW_E_BODY && (int32_t)kw_rd32(p + KW_E_LENGTH) < KW_E_MIN_LENGTH;
+	bool has_header =
+		n > KW_E_MAGIC && kw_rd32(p) <= UINT8_MAX && p[KW_E_LENGTH] == 0 && !isprint(p[KW_B_LEADER_EPOCH]);
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = has_header ? KW_E_MAGIC + 1 : 0; i < n; i++)
 		p[i] = p[i] ? CF_MASK : 0;
-	if (too_short)
+	if (too_short && !has_header)
 		kw_wr32(p + KW_E_LENGTH, 0);
+}
+
+/* Payload may have overwritten the header of a damaged batch. Real values are small or negative, and no text. */
+static void mask_damaged_header(const uint8_t *p, size_t n)
+{
+	static const uint8_t fields[][2] = {{KW_B_BASE_OFFSET, 8},
+					    {KW_B_LEADER_EPOCH, 4},
+					    {KW_B_BASE_TIMESTAMP, 8},
+					    {KW_B_MAX_TIMESTAMP, 8},
+					    {KW_B_PRODUCER_ID, 8}};
+	size_t run = 0, end = n < KW_B_RECORDS ? n : KW_B_RECORDS;
+
+	for (size_t i = KW_B_ATTRIBUTES; i < end; i++) {
+		run = isprint(p[i]) ? run + 1 : 0;
+		if (run >= TEXT_MIN)
+			wipe(p + i + 1 - run, p + i + 1);
+	}
+	for (size_t i = 0; p[KW_E_MAGIC] == 2 && i < sizeof fields / sizeof *fields; i++) {
+		size_t at = fields[i][0], size = fields[i][1];
+
+		if (at + size <= end && p[at] != 0 && p[at] != UINT8_MAX)
+			wipe(p + at + 1, p + at + size);
+	}
 }
 
 static void mask_entry(struct kw_slice bytes, bool may_resize, struct kw_buf *out)
@@ -182,9 +209,12 @@ static void mask_entry(struct kw_slice bytes, bool may_resize, struct kw_buf *ou
 	} else if (found > 0) {
 		toggle_crc(copy.p, copy.n);
 		mask_content(&copy, may_resize);
+		if (kw_entry_check(&entry, NULL))
+			mask_damaged_header(copy.p, copy.n);
 		toggle_crc(copy.p, copy.n);
 	} else if (found == KT_ETRUNC && entry.magic >= 0 && kw_rd16(bytes.p) == 0) {
 		mask_content(&copy, false);
+		mask_damaged_header(copy.p, copy.n);
 	} else {
 		mask_garbage(copy.p, copy.n);
 	}
@@ -248,9 +278,13 @@ void cf_mask_frame(const struct kw_object *frame, struct kw_buf *out)
 	for (size_t i = 0; i < map.n; i++) {
 		const struct kw_span *span = &map.v[i];
 		bool is_number = span->type < KW_UUID && !span->array;
+		bool is_kept = is_number && strstr(span->path, "header.requestApi");
 
-		memcpy(to + span->start, map.base + span->start, (is_number ? span->end : span->len_end) - span->start);
-		if (span->type == KW_RECORDS)
+		memcpy(to + span->start, map.base + span->start, (is_kept ? span->end : span->len_end) - span->start);
+		/* After a wrong count or length, the decoder takes payload for numbers. */
+		if (is_number && !is_kept)
+			memset(to + span->start, 0, span->end - span->start);
+		else if (span->type == KW_RECORDS)
 			mask_set_in_place(kw_object_field(frame, &map, span), to + span->len_end);
 		else if (strcmp(kw_span_name(span), "_taggedFields") == 0)
 			copy_tags(&map, span, to);

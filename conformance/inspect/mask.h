@@ -8,7 +8,7 @@ enum { CF_MASK = 'x' };
 
 /* Appends a batch or message, or the unreadable remainder of a record set. Only compression changes the size. */
 void cf_mask_entry(struct kw_slice entry, struct kw_buf *out);
-/* Appends a frame of the same size, of which only numbers and lengths are left. */
+/* Appends a frame of the same size, of which only API, version and lengths are left. */
 void cf_mask_frame(const struct kw_object *frame, struct kw_buf *out);
 
 #endif

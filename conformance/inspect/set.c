@@ -1,6 +1,7 @@
 /* Batches and messages, and their records. */
 #include <inttypes.h>
 
+#include "conformance/inspect/record_cursor.h"
 #include "conformance/inspect/records.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/record_time.h"
@@ -301,6 +302,32 @@ static void show_message(struct entry *entry)
 	cf_tree_close(&entry->inspector->tree);
 }
 
+/* What a cut cannot explain: a CRC that matches before it, or a count that exceeds the offset range. The first record
+ * must be in its place, or the paste may have lost bytes. */
+static void check_cut_batch(struct entry *entry)
+{
+	const struct kw_batch *batch = &entry->batch;
+	struct cf_cursor cursor = {.p = batch->p + KW_B_RECORDS, .end = batch->p + batch->size};
+	struct kw_fault fault = {.rule = KW_RULES, .at = KW_B_LENGTH, .size = sizeof batch->length};
+	struct cf_record_fields first = cf_cursor_record(&cursor);
+	uint32_t crc = kw_batch_crc(batch->p, KW_B_RECORDS);
+	size_t end = KW_B_RECORDS;
+
+	while (end < batch->size && crc != batch->crc)
+		crc = kw_crc32c(crc, batch->p + end++, 1);
+	if (crc == batch->crc) {
+		snprintf(fault.text, sizeof fault.text, "length says %d, but the crc matches a length of %zu",
+			 batch->length, end - KW_E_BODY);
+	} else if (batch->count > (int64_t)batch->lastOffsetDelta + 1 && batch->count < batch->length &&
+		   first.key.start < first.key.end && !first.offset_delta && !first.timestamp_delta) {
+		fault.at = KW_B_COUNT;
+		kw_rule_words(KW_R_STORED_COUNT, true, &(struct kw_rule_facts){.batch = batch}, fault.text,
+			      sizeof fault.text);
+	}
+	if (fault.text[0])
+		keep_fault(entry, &fault);
+}
+
 /* The fields before the cut. The header is padded with zeros, which are parsed but not shown. */
 static void show_cut_entry(struct entry *entry)
 {
@@ -321,12 +348,15 @@ static void show_cut_entry(struct entry *entry)
 	snprintf(name, sizeof name, "%s %zu", legacy ? "message" : "batch", entry->number);
 	snprintf(text, sizeof text, "cut off after %zu bytes", e->size);
 	cf_tree_open(&entry->inspector->tree, &(struct cf_place){.at = e->at, .size = e->size}, name, text);
+	if (!legacy && e->size > KW_B_RECORDS && entry->inspector->excerpt)
+		check_cut_batch(entry);
 	if (legacy)
 		show_message_header(entry, header);
 	else
 		show_header(entry);
 	if (!legacy && e->size > KW_B_RECORDS)
 		show_records(entry);
+	show_faults(entry);
 	cf_tree_close(&entry->inspector->tree);
 	kw_buf_fini(&entry->inflated);
 }
@@ -436,7 +466,7 @@ void cf_inspect_batches(struct cf_inspector *inspector, const struct kw_slice *b
 	}
 	entry.entry.at += at;
 	nrecords = inspector->nrecords;
-	if (code == KT_ETRUNC && (inspector->records || !inspector->cut_is_fine))
+	if (code == KT_ETRUNC && (inspector->records || inspector->excerpt || !inspector->cut_is_fine))
 		show_cut_entry(&entry);
 	inspector->nrecords = nrecords;   /* only whole batches count */
 	show_end(inspector, bytes, &set, at, entry.number, code, &err);

@@ -51,11 +51,15 @@ static char *put_digits(char *end, uint64_t value)
 
 char *cf_put_number(char *out, int64_t value)
 {
-	char digits[24] = "";
+	uint64_t magnitude = value < 0 ? -(uint64_t)value : (uint64_t)value;
 
 	if (value < 0)
 		*out++ = '-';
-	return stpcpy(out, put_digits(digits + sizeof digits - 1, value < 0 ? -(uint64_t)value : (uint64_t)value));
+	for (uint64_t limit = 10; magnitude >= limit; limit *= 10)
+		out++;
+	*++out = '\0';
+	put_digits(out, magnitude);
+	return out;
 }
 
 static size_t offset_of(const struct cf_tree *tree, const struct cf_place *place, size_t at)
@@ -132,47 +136,39 @@ static bool is_plain(const char *s, size_t n)
 	return !(flags & ones * 0x80);
 }
 
-static size_t put_text(FILE *out, const char *s, void (*put_escaped)(FILE *, const char *))
+/* The columns of offset and size, and the indent. Written backwards from end, because wide numbers overflow. */
+static char *put_margin(const struct cf_tree *tree, const struct cf_place *place, char *end)
 {
-	size_t n = strlen(s);
+	char *column = end - 2 * tree->depth - 2, *s;
 
-	if (is_plain(s, n))
-		fwrite_unlocked(s, 1, n, out);
-	else
-		put_escaped(out, s);
-	return n;
-}
-
-/* The columns of offset and size, and the indent. Built from right to left, because wide numbers overflow. */
-static void put_margin(struct cf_tree *tree, const struct cf_place *place)
-{
-	char margin[INDENT_MAX], *end = margin + sizeof margin, *column = end - 2 * tree->depth - 2, *s;
-
-	memset(margin, ' ', sizeof margin);
 	s = place->none ? column : put_digits(column, place->size);
 	column = (column - s > SIZE_COLUMN ? s : column - SIZE_COLUMN) - 1;
 	s = place->none ? column : put_digits(column, offset_of(tree, place, place->at));
 	if (place->inflated)
 		*--s = '~';
-	s = column - s > AT_COLUMN ? s : column - AT_COLUMN;
-	fwrite_unlocked(s, 1, (size_t)(end - s), tree->out);
+	return column - s > AT_COLUMN ? s : column - AT_COLUMN;
 }
 
 static void print_line(struct cf_tree *tree, const struct cf_place *place, const char *name, const char *text,
 		       bool wrong)
 {
-	static const char padding[NAME + 3] = "                      ";
-	size_t n;
+	size_t n = strlen(name), size = text ? strlen(text) : 0, gap = text ? (n < NAME ? NAME - n : 0) + 2 : 0;
+	char line[2 * INDENT_MAX], *end = line + INDENT_MAX, *start;
 
-	put_margin(tree, place);
-	n = put_text(tree->out, name, kt_put_clean);
-	if (text) {
-		fwrite_unlocked(padding, 1, (n < NAME ? NAME - n : 0) + 2, tree->out);
-		put_text(tree->out, text, kt_put_escaped);
+	memset(line, ' ', sizeof line);
+	start = put_margin(tree, place, end);
+	if (text && !wrong && n + gap + size < INDENT_MAX && is_plain(name, n) && is_plain(text, size)) {
+		memcpy(end, name, n);
+		end = mempcpy(end + n + gap, text, size);
+		*end++ = '\n';
+		fwrite_unlocked(start, 1, (size_t)(end - start), tree->out);
+		return;
 	}
-	if (wrong)
-		fputs("   <-- wrong", tree->out);
-	putc_unlocked('\n', tree->out);
+	fwrite(start, 1, (size_t)(end - start), tree->out);
+	kt_put_clean(tree->out, name);
+	fprintf(tree->out, "%*s", (int)gap, "");
+	kt_put_escaped(tree->out, text ? text : "");
+	fputs(wrong ? "   <-- wrong\n" : "\n", tree->out);
 }
 
 void cf_tree_open(struct cf_tree *tree, const struct cf_place *place, const char *name, const char *text)
@@ -288,6 +284,8 @@ static char *put_simple(char *out, const uint8_t *p, size_t n, bool null)
 		return is_text(p, n) ? NULL : out + 2 * n;
 	}
 	*out++ = '"';
+	if (n > 0 && !memchr(p, '"', n) && !memchr(p, '\\', n))
+		return stpcpy(mempcpy(out, p, n), "\"");
 	for (size_t i = 0; i < n; i++) {
 		if (p[i] == '"' || p[i] == '\\')
 			*out++ = '\\';

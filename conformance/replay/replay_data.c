@@ -160,6 +160,9 @@ static void send_batch(void *arg, const struct cf_inspector *inspector, struct k
 		sender->not_sent++;
 	} else if (stored && !invalid && (batch.attributes & KW_A_CONTROL || batch.count == 0)) {
 		sender->markers++;
+	} else if (stored && !invalid && batch.count <= batch.lastOffsetDelta) {
+		printf("%s: not sent: no producer can send a compacted batch\n", label);
+		sender->not_sent++;
 	} else if (!sender->err->code) {
 		kw_put(&copy, bytes.p, bytes.n);
 		if (copy.failed)
@@ -182,6 +185,8 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 	for (size_t i = 0; i < objects->n; i++) {
 		if (objects->v[i].as.kind != KW_OBJECT_REQUEST)
 			continue;
+		if (sender->topic)
+			return kt_fail(sender->err, KT_EUSAGE, "--topic is for batches; a request names its own");
 		send_request(sender, &objects->v[i]);
 		has_requests = true;
 	}

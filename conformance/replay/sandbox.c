@@ -8,7 +8,7 @@
 #include "conformance/run/watch.h"
 #include "lib/wire/batch.h"
 
-enum { TOPIC_NAME_MAX = 249, NAME_SIZE = 512, PARTITIONS_MAX = 2000, HASH_SIZE = 9 };
+enum { TOPIC_NAME_MAX = 249, NAME_SIZE = 512, PARTITIONS_MAX = 2000, SHARED_PARTITIONS_MAX = 200, HASH_SIZE = 9 };
 
 enum role { OTHER, TOPIC, TOPIC_ID, PARTITION, LEADER_EPOCH, GROUP, TRANSACTION, COORDINATOR_KEY, RESOURCE };
 
@@ -56,11 +56,19 @@ static void fields_init(struct fields *fields, const struct kw_object *frame)
 	kw_object_map(frame, &fields->map, &end, NULL);
 }
 
+/* A prefix could make such a name valid. */
+static bool is_invalid_topic(const uint8_t *name, size_t n)
+{
+	return n > TOPIC_NAME_MAX || memchr(name, 0, n) || (n <= 2 && memcmp(name, "..", n) == 0);
+}
+
 static enum role role_of(const struct kw_map *map, const struct kw_span *span)
 {
 	for (size_t i = 0; !span->array && span->end > span->len_end && i < sizeof roles / sizeof *roles; i++) {
 		if (span->type != roles[i].type || fnmatch(roles[i].path, span->path, 0) != 0)
 			continue;
+		if (roles[i].role == TOPIC && is_invalid_topic(map->base + span->len_end, span->end - span->len_end))
+			return OTHER;
 		if (roles[i].role != RESOURCE)
 			return roles[i].role;
 		/* The resource type precedes the name. */
@@ -165,8 +173,11 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 {
 	json_t *spec = json_pack("{s:I}", "partitions", partitions), *topic = NULL;
 
-	if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
-		printf("created topic %s%s\n", name, sandbox->isolated ? ", until the replay ends" : "");
+	if (sandbox->isolated && partitions > SHARED_PARTITIONS_MAX) {
+		kt_fail(err, KT_EUSAGE, CF_NOT_CLUSTER_WIDE " (needs a topic of %lld partitions)", partitions);
+	} else if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
+		printf("created topic %s (partitions: %lld)%s\n", name, partitions,
+		       sandbox->isolated ? ", until the replay ends" : "");
 		topic = describe_topic(sandbox, name, err);
 		json_object_set_new(topic, "created", json_true());
 	}

@@ -6,7 +6,7 @@
 
 #include "conformance/base/capability.h"
 #include "lib/text/base64.h"
-#include "lib/wire/batch.h"
+#include "lib/wire/set.h"
 
 enum { FRAME_MAX = 100 << 20, PARTITIONS_MAX = 10 };
 
@@ -244,11 +244,28 @@ static int make_case(const struct cf_incident *incident, json_t *json, struct cf
 	return err->code;
 }
 
+/* The control API appends only such logs; `fakebroker --incident` serves any. */
+static bool offsets_rise(const struct kw_buf *log)
+{
+	struct kw_set set = {.p = log->p, .n = log->n};
+	struct kw_entry entry;
+	struct kw_batch batch;
+
+	for (int64_t next = 0; kw_set_next(&set, &entry, NULL) > 0;) {
+		if (entry.offset < next || entry.offset > INT64_MAX / 2)
+			return false;
+		kw_batch_parse(entry.p, entry.size, &batch, NULL);
+		next = entry.offset + 1 + (entry.magic == 2 && batch.lastOffsetDelta > 0 ? batch.lastOffsetDelta : 0);
+	}
+	return true;
+}
+
 static int make_cases(struct cf_incident *incident, struct kt_err *err)
 {
 	json_t *steps = incident->steps ? json_incref(incident->steps) : request_steps(incident), *needs;
 
-	if (make_case(incident, case_json(incident, steps, incident->needs), &incident->cas, err) || !incident->has_log)
+	if (make_case(incident, case_json(incident, steps, incident->needs), &incident->cas, err) ||
+	    !incident->has_log || !offsets_rise(&incident->log))
 		return err->code;
 	needs = json_pack("[s]", cf_capability_name(CF_CAN_CONTROL));
 	make_case(incident, case_json(incident, log_steps(incident), needs), &incident->log_case, err);

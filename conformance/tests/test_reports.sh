@@ -15,7 +15,8 @@ never_says() { if grep -aqE "$1" "$dir/log"; then bad "it says $1"; else ok "it 
 batch=$(tr -d ' \n' <$data/kafka-4.4.0-none.hex)
 body="ffff 0001 000005dc 00000001 0007 70617263656c73 00000001 00000002 00000209 $batch"
 unhex <<<"00000237 0000 0007 00000005 0003 617070 $body" >"$dir/request"
-for dump in od 'od -x' 'od -b' 'od -c' 'od -tx1' 'od -Ax -tx1z' 'od -Ad -tu1' 'od -An -v -tx1' base64; do
+for dump in od 'od -x' 'od -b' 'od -c' 'od -td1' \
+	'od -tx1' 'od -Ax -tx1z' 'od -Ad -tu1' 'od -An -v -tx1' base64; do
 	$dump <"$dir/request" | sed 's/^/May 01 10:00:00 host app[12]: /' >"$dir/app.log"
 	expect 0 "$dump in a log" inspect "$dir/app.log"
 	says '1 batch, 5 records, nothing wrong$'
@@ -64,6 +65,12 @@ expect 0 'without records' inspect "$dir/text"
 says ABORT
 sed '3s/isvalid: true/isvalid: false/' $data/dump-log.txt >"$dir/text"
 expect 1 'with a corrupt batch' inspect "$dir/text"
+expect 1 'where the tool gave up' inspect <(cat $data/dump-log.txt; echo 'CorruptRecordException: Found record size 0')
+expect 1 'too large a length is no cut' inspect <(echo "${batch:0:20}11${batch:22}")
+expect 0 'a retry' inspect <(echo "$batch$batch")
+expect '1 4' 'a second notation' inspect <(base64 "$dir/request"; echo "then: ${batch:0:300}ff${batch:302}")
+says 'in another notation'
+expect 2 'a lost first row' inspect <(od -Ax -tx1 "$dir/request" | sed 1d)
 
 # ---- log directories ----
 
@@ -110,6 +117,12 @@ echo '00000015 00000007 00000000 00000001 0030 70726976617465' >"$dir/text"
 expect 0 'a malformed response' inspect "$dir/text" --response Fetch:4 --to-incident "$dir/response.json"
 expect 1 'keeps its fault' inspect "$dir/response.json"
 says '48 bytes are needed, 7 are left'
+secret=$(printf 'private%.0s' 1 2 3 4 5 6 | basenc --base16 -w0)
+expect 0 'payload over a header' inspect --stored --to-incident - <(echo "${batch:0:42}$secret${batch:126}")
+never_says 72697661
+expect 0 'payload that reads as numbers' inspect --response ApiVersions:0 --starts-at body --to-incident - \
+	<(echo "0000 00000006 $secret")
+never_says 72697661
 
 # ---- serving ----
 
@@ -143,6 +156,7 @@ says 'CORRUPT_MESSAGE'
 expect 0 'a shared request' replay "$dir/frame.json"
 expect 0 'a pasted body' replay "$dir/body"
 equal 'whose topic and partition were created' "$(offsets parcels -p 2)" '0 1 2 3 4 '
+expect 2 'a request keeps its topic' replay "$dir/body" --topic other
 expect 0 'a partition directory' replay "$orders" --topic copy
 expect 1 'a rejected batch' replay "$dir/in.json"
 
@@ -159,6 +173,7 @@ expect 4 'a capture on a shared cluster' replay --profile "$dir/shared.json" "$d
 says 'Produce +7  same error codes'
 says 'not sent: .*blocked IncrementalAlterConfigs on Cluster'
 expect 0 'a request there' replay --profile "$dir/shared.json" "$dir/request"
+expect 4 'nor may an incident register a broker' replay --profile "$dir/shared.json" several-log-dirs
 equal 'neither leaves a trace' "$(topics) $(offsets parcels)" '["parcels"] 2 '
 
 finish

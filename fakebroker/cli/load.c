@@ -22,6 +22,8 @@ struct load {
 	struct fb_cluster *cluster;
 	struct fb_partition *partition;
 	size_t pinned_before; /* during a reset, the old cluster still holds its logs */
+	bool produced;	      /* the batches have no offsets yet */
+	int fields, matching; /* records fields of a frame; those of this partition */
 	bool has_base_offset; /* a file name gave the log start offset */
 	bool drops_cut_batch; /* it is cut by a fetch size or by the paste, not in the log */
 	struct kt_err *err;
@@ -43,9 +45,8 @@ static int adopt_ids(const struct load *load, const struct fb_entry *entry)
 	return fb_epochs_begin(&load->partition->epochs, epoch, entry->baseOffset);
 }
 
-static int append(void *arg, struct kw_slice records)
+static int append(const struct load *load, struct kw_slice records)
 {
-	const struct load *load = arg;
 	struct fb_log *log = &load->partition->log;
 	struct kw_set set = {.p = records.p, .n = records.n};
 	size_t before = log->n;
@@ -59,7 +60,10 @@ static int append(void *arg, struct kw_slice records)
 	else if (code)
 		fb_log_line(KASSAY_WARN, "%s: ends with bytes that are no batch; they take one offset", load->path);
 	log->now = fb_cluster_now(load->cluster);
-	code = fb_import_set(log, records);
+	if (load->produced && records.n > KW_E_MAGIC && records.p[KW_E_MAGIC] == 2)
+		code = fb_log_append_set(log, records.p, records.n, false, load->partition->leaderEpoch, load->err);
+	else
+		code = fb_import_set(log, records);
 	if (load->cluster->log_limit && fb_logs_pinned() - load->pinned_before > load->cluster->log_limit)
 		return kt_fail(load->err, KT_ELIMIT,
 			       "does not fit into memory; raise kit.log.total.max.bytes with --set");
@@ -95,6 +99,25 @@ static void load_segment(struct load *load, struct kw_stream *stream, int64_t ba
 		append(load, kw_stream_window(stream));
 }
 
+static int count_field(void *arg, int32_t partition, struct kw_slice records)
+{
+	struct load *load = arg;
+
+	load->fields += records.n > 0;
+	load->matching += partition == load->index;
+	return 0;
+}
+
+static int append_field(void *arg, int32_t partition, struct kw_slice records)
+{
+	const struct load *load = arg;
+
+	if (load->fields > 1 && load->matching != 1)
+		return kt_fail(load->err, KT_ERANGE, "has %d partitions, of which %d are number %d", load->fields,
+			       load->matching, load->index);
+	return load->fields == 1 || partition == load->index ? append(load, records) : 0;
+}
+
 static void load_objects(struct load *load, struct kw_slice content)
 {
 	size_t before = load->partition->log.n;
@@ -105,7 +128,10 @@ static void load_objects(struct load *load, struct kw_slice content)
 		*load->err = why;
 	for (size_t i = 0; i < objects.n && !load->err->code; i++) {
 		load->drops_cut_batch = objects.notation || objects.v[i].as.kind != KW_OBJECT_BATCHES;
-		kw_object_each_records(&objects.v[i], append, load);
+		load->produced = objects.v[i].as.kind == KW_OBJECT_REQUEST;
+		load->fields = load->matching = 0;
+		kw_object_each_records(&objects.v[i], count_field, load);
+		kw_object_each_records(&objects.v[i], append_field, load);
 	}
 	if (objects.approximate)
 		fb_log_line(KASSAY_WARN, "%s: %zu batches are rebuilt with filler", load->path, objects.approximate);
@@ -123,7 +149,7 @@ static int load_file(void *arg, const char *path)
 	struct kw_stream stream;
 
 	if (kw_stream_open(&stream, path, load->err) == 0 && name.type == KW_FILE_SEGMENT &&
-	    !kw_is_text(kw_stream_window(&stream)))
+	    (name.base_offset >= 0 || !kw_is_text(kw_stream_window(&stream))))
 		load_segment(load, &stream, name.base_offset);
 	else if (!load->err->code && kw_stream_read_all(&stream, load->err) == 0)
 		load_objects(load, kw_stream_window(&stream));

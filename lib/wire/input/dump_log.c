@@ -224,6 +224,7 @@ static void end_log(struct rebuild *r)
 		kw_objects_add(r->objects, bytes, &batches, r->err);
 	else
 		kt_fail(r->err, KT_ENOMEM, "out of memory");
+	r->objects->rebuilt = true;
 	r->objects->notation = "kafka-dump-log output";
 	kw_buf_clear(&r->log);
 }
@@ -291,8 +292,24 @@ static bool contains(struct text line, const char *words)
 	return memmem(line.s, (size_t)(line.end - line.s), words, strlen(words)) != NULL;
 }
 
-static void read_line(struct rebuild *r, struct text line)
+static bool is_complaint(struct text line)
 {
+	return contains(line, "Exception") || contains(line, "Mismatches in ");
+}
+
+/* A payload can contain anything, including field names. */
+static struct text without_data(struct text line)
+{
+	const char *data = field(line, "key") ? field(line, "key") : line.end;
+
+	line.end = data < line.end ? data : line.end;
+	data = field(line, "payload");
+	return (struct text){line.s, data && data < line.end ? data : line.end};
+}
+
+static void read_line(struct rebuild *r, struct text whole)
+{
+	struct text line = without_data(whole);
 	bool timed = field(line, "CreateTime") || field(line, "LogAppendTime") || field(line, "NoTimestampType");
 	bool sized = field(line, "keySize") || field(line, "keysize") || field(line, "payloadsize");
 
@@ -300,13 +317,16 @@ static void read_line(struct rebuild *r, struct text line)
 		/* Old versions of the tool, old formats and excerpts have no batch lines. */
 		if (!is_in_batch(r, line))
 			begin_batch(r, line);
-		add_record(r, line);
+		add_record(r, whole);
 	} else if (field(line, "baseOffset") && field(line, "lastOffset") && timed && field(line, "magic")) {
 		begin_batch(r, line);
 	} else if (r->header.s && field(line, "baseOffset")) {
 		r->objects->skipped += (size_t)(line.end - line.s); /* cut short */
-	} else if (r->header.s && contains(line, " invalid bytes at the end of ")) {
+	} else if (r->header.s &&
+		   (contains(line, " invalid bytes at the end of ") || contains(line, "CorruptRecordException"))) {
 		add_invalid_tail(r);
+	} else if (r->header.s && is_complaint(line)) {
+		r->objects->skipped += (size_t)(line.end - line.s);
 	}
 }
 
@@ -317,7 +337,7 @@ static struct text line_at(const char *s)
 
 static bool begins_entry(struct text line)
 {
-	return field(line, "offset") || field(line, "baseOffset") || contains(line, "Found ") ||
+	return field(line, "offset") || field(line, "baseOffset") || is_complaint(line) || contains(line, "Found ") ||
 	       contains(line, "Dumping ");
 }
 

@@ -60,12 +60,13 @@ static void read_numbers(struct kw_scan *scan, const char *s)
 	uint64_t value;
 
 	for (;;) {
-		size_t n = kw_read_digits(s += strspn(s, " "), scan->notation->radix, words ? 6 : 3, &value);
+		bool negative = *(s += strspn(s, " ")) == '-';
+		size_t n = kw_read_digits(s += negative, scan->notation->radix, words ? 6 : 3, &value);
 
 		if (n == 0 || isgraph((unsigned char)s[n]) || value > (words ? UINT16_MAX : UINT8_MAX) ||
 		    (scan->notation->radix == 8 ? n != (words ? 6 : 3) : n > 1 && *s == '0'))
 			return;
-		kw_put_u8(&scan->bytes, (uint8_t)value);
+		kw_put_u8(&scan->bytes, (uint8_t)(negative ? -value : value));
 		if (words)
 			kw_put_u8(&scan->bytes, (uint8_t)(value >> 8));
 		s += n;
@@ -88,6 +89,10 @@ static void read_hex(struct kw_scan *scan, const char *s)
 			width = n;
 			distance = scan->notation->little_endian ? gap : 1;
 		}
+		/* xxd -e aligns a short last word to the right. */
+		if (scan->notation->little_endian && n == width && gap > 2 &&
+		    gap + kw_read_digits(s + n + gap, 16, width, &ignored) == distance + width)
+			distance = gap;
 		if (n < width || (gap != distance && !(n == 2 && gap == 2 && count % 4 == 0 && count != ROW)))
 			return;
 		s += n + gap;

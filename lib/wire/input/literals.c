@@ -89,6 +89,7 @@ static const char *read_number(struct kw_scan *scan, const char *s)
 		return read_quoted(scan, s);
 	if (skip(&s, "(byte)"))
 		s = skip_blanks(s);
+	skip(&s, "'");
 	negative = skip(&s, "-");
 	if (skip(&s, "0x") || skip(&s, "16#"))
 		radix = 16;
@@ -99,6 +100,7 @@ static const char *read_number(struct kw_scan *scan, const char *s)
 		return NULL;
 	s += n;
 	skip(&s, "u8");
+	skip(&s, "'");
 	if (isalnum((unsigned char)*s))
 		return NULL;
 	kw_put_u8(&scan->bytes, (uint8_t)(negative ? -value : value));
@@ -290,6 +292,8 @@ static const char *read_string(struct kw_scan *scan, const char *s, char quote)
 			if (!is_quote(*next))
 				return s;
 			quote = *next++;
+		} else if (scan->notation->radix == 16 && (*s == '\xc2' || *s == '\xc3') && *next) {
+			kw_put_u8(&scan->bytes, (uint8_t)((*s & 3) << 6 | (*next++ & 0x3f))); /* Latin-1 */
 		} else if (*s != '\\') {
 			kw_put_u8(&scan->bytes, (uint8_t)*s);
 		} else if (!(next = read_escape(scan, next))) {

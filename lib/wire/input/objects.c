@@ -103,17 +103,21 @@ int kw_object_each_records(const struct kw_object *object, kw_records_fn *visit,
 {
 	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
 	struct kw_map map = {.arena = &arena};
+	int32_t partition = -1;
 	int code = 0;
 	size_t end;
 
 	if (object->as.kind == KW_OBJECT_BATCHES)
-		return visit(arg, object->bytes);
+		return visit(arg, -1, object->bytes);
 	kw_object_map(object, &map, &end, NULL);
 	for (size_t i = 0; i < map.n && !code; i++) {
 		struct kw_slice records = kw_object_field(object, &map, &map.v[i]);
 
+		if (map.v[i].type == KW_INT32 && records.n == sizeof partition &&
+		    strcasestr(kw_span_name(&map.v[i]), "index"))
+			partition = (int32_t)kw_rd32(records.p);
 		if (map.v[i].type == KW_RECORDS && records.n > 0 && strcmp(kw_span_name(&map.v[i]), "records") == 0)
-			code = visit(arg, records);
+			code = visit(arg, partition, records);
 	}
 	kw_arena_fini(&arena);
 	return code;

@@ -10,6 +10,7 @@ struct kw_objects {
 	size_t n, cap;
 	const char *notation;  /* NULL for binary input */
 	size_t skipped;	       /* bytes that could not be identified */
+	bool rebuilt;	       /* from kafka-dump-log text */
 	size_t approximate;    /* batches that kafka-dump-log text did not describe completely */
 	struct kw_arena arena; /* owns the bytes that were read from text */
 };
@@ -34,8 +35,9 @@ int kw_objects_from_dump_log(struct kw_objects *objects, const char *text, struc
 /* A copy that lives as long as the objects; its p is NULL without memory. */
 struct kw_slice kw_objects_keep(struct kw_objects *objects, struct kw_slice bytes);
 
-/* Calls visit for the batches, or for each non-empty records field of a frame. Stops at a non-zero result. */
-typedef int kw_records_fn(void *arg, struct kw_slice records);
+/* Calls visit for the batches (partition -1), or for each non-empty records field of a frame. Stops at a non-zero
+ * result. */
+typedef int kw_records_fn(void *arg, int32_t partition, struct kw_slice records);
 int kw_object_each_records(const struct kw_object *object, kw_records_fn *visit, void *arg);
 
 #endif

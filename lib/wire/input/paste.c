@@ -16,6 +16,7 @@
 enum {
 	CACHE_SIZE = 4096,
 	LONG_TEXT = 32 << 10,
+	GUESSED_MIN = 64,
 	SNIFF_SIZE = 4096,
 	PREFIX_WORDS_MAX = 12,
 	PREFIX_SEARCH_MAX = 4 << 20, /* characters */
@@ -26,7 +27,7 @@ enum {
 
 /* The score of a character. A wrong layout produces faults, but hardly with lengths that add up. So such a fault
  * outweighs a reading that stops before it, and other faults do not. */
-enum { UNIDENTIFIED = 1, DOUBTFUL = 16, TRUNCATED = 32, AMBIGUOUS = 33, FRAMED = 44, VALID = 48 };
+enum { FORCED = 2, DOUBTFUL = 16, TRUNCATED = 32, AMBIGUOUS = 33, FRAMED = 44, VALID = 48 };
 
 #define DUMP(name_, radix_, offsets_, swapped_)                       \
 	{                                                             \
@@ -62,6 +63,8 @@ struct attempt {
 	struct search *search;
 	struct kw_objects objects;
 	size_t score;
+	size_t noise; /* characters of rejected runs; breaks a tie */
+	bool is_literal;
 	size_t intact;	   /* characters that gave complete objects */
 	struct kt_err err; /* why a run was rejected */
 	/* Consecutive TCP segments of one direction, if the runs are packets. */
@@ -76,8 +79,9 @@ struct search {
 	struct attempt best;
 	struct kt_err damage; /* of the dump notation that read furthest */
 	size_t undamaged;
-	bool best_has_offsets;
-	uint32_t unidentified[CACHE_SIZE]; /* hashes of runs, which recur in many attempts */
+	const struct kw_notation *chosen;
+	struct kw_buf whole[sizeof notations / sizeof *notations]; /* the first complete object in each notation */
+	uint32_t unidentified[CACHE_SIZE];			   /* hashes of runs, which recur in many attempts */
 };
 
 static size_t count_characters(const char *from, const char *to)
@@ -103,12 +107,13 @@ static bool lost_a_digit(const struct kw_object *object)
 	       kw_rd32(object->bytes.p + at) <= object->bytes.n - at;
 }
 
-static int check_framing(void *frame_end, struct kw_slice records)
+static int check_framing(void *frame_end, int32_t partition, struct kw_slice records)
 {
 	struct kw_set set = {.p = records.p, .n = records.n};
 	struct kw_entry entry;
 	int code;
 
+	(void)partition;
 	while ((code = kw_set_next(&set, &entry, NULL)) > 0)
 		;
 	return code == KT_ECORRUPT || (code && set.at == 0 && records.p + records.n != frame_end);
@@ -124,6 +129,9 @@ static bool has_gap(const struct kw_object *object)
 /* An object that only the hint supports must be the whole text, and begin as an offset or a size does. */
 static bool is_trusted(const struct search *search, const struct kw_object *object, size_t characters)
 {
+	/* A row of a dump easily reads as some small message. */
+	if (object->guessed && object->as.start != KW_START_SIZE && object->bytes.n < GUESSED_MIN)
+		return characters * 2 > search->characters;
 	return object->fit || (stands_alone(search, characters) && (search->hint->start || object->bytes.p[0] == 0));
 }
 
@@ -141,7 +149,7 @@ static size_t weigh_batches(struct kw_slice bytes)
 		return valid * VALID + invalid * FRAMED + (set.n - set.at) * TRUNCATED;
 	/* The remainder may be text that follows the dump. */
 	weight = valid * (VALID - 1) + invalid * DOUBTFUL;
-	return weight ? weight : bytes.n * 2 * UNIDENTIFIED;
+	return weight ? weight : bytes.n * FORCED;
 }
 
 static size_t weigh(const struct kw_object *object)
@@ -186,7 +194,9 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 		objects->skipped += bytes.n >= SKIPPED_MIN ? bytes.n : 0;
 		if (code == KT_EUSAGE || !attempt->err.code)
 			attempt->err = err;
-		attempt->score += characters * (code == KT_EUSAGE ? AMBIGUOUS : UNIDENTIFIED);
+		attempt->noise += characters;
+		if (code == KT_EUSAGE && (characters * 4 > attempt->search->characters || leftover))
+			attempt->score += characters * AMBIGUOUS;
 		return;
 	}
 	for (const struct kw_object *object = &objects->v[first]; object < objects->v + objects->n; object++) {
@@ -198,6 +208,33 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 		if (weight >= object->bytes.n * FRAMED)
 			attempt->intact += (size_t)(share * (double)object->bytes.n + 0.5);
 	}
+}
+
+static int is_invalid(void *arg, int32_t partition, struct kw_slice records)
+{
+	(void)arg;
+	(void)partition;
+	return weigh_batches(records) != records.n * VALID;
+}
+
+/* In a literal, an ellipsis or U+FFFD is either payload or a sign of lost bytes. Only valid data proves the former. */
+static void add_literal(struct attempt *attempt, struct kw_slice bytes, size_t characters)
+{
+	const uint8_t *dots = memmem(bytes.p, bytes.n, "...", 3), *lossy = memmem(bytes.p, bytes.n, "\xef\xbf\xbd", 3);
+	struct kw_object object = {0};
+
+	if (dots || lossy)
+		kw_identify(bytes, attempt->search->hint, &object, NULL);
+	if (object.fit == KW_FIT_VALID && !kw_object_each_records(&object, is_invalid, NULL))
+		dots = lossy = NULL;
+	if (lossy && !memchr(bytes.p, UINT8_MAX, bytes.n)) {
+		kt_fail(&attempt->err, KT_ETYPE, "was decoded as UTF-8, which replaced bytes by U+FFFD");
+		attempt->noise += characters;
+		return;
+	}
+	if (dots && dots > bytes.p)
+		bytes.n = (size_t)(dots - bytes.p);
+	add_bytes(attempt, bytes, characters, false);
 }
 
 /* ---- packets, as tcpdump -X and Wireshark show them ---- */
@@ -256,13 +293,48 @@ static void on_run(void *arg, const struct kw_run *run)
 		return;
 	if (read_packet(run->bytes, &segment))
 		add_segment(attempt, &segment, characters);
-	else if (requested || memchr(run->bytes.p, 0, characters * 2 > attempt->search->characters ? RUN_MIN : 1))
+	else if (!requested && !memchr(run->bytes.p, 0, characters * 2 > attempt->search->characters ? RUN_MIN : 1))
+		return;
+	else if (attempt->is_literal)
+		add_literal(attempt, run->bytes, characters);
+	else
 		add_bytes(attempt, run->bytes, characters, run->leftover);
+}
+
+static void remember_whole(struct search *search, const struct kw_notation *notation, const struct kw_objects *objects)
+{
+	struct kw_buf *whole = &search->whole[notation - notations];
+
+	for (size_t i = 0; i < objects->n && whole->n == 0; i++) {
+		const struct kw_object *object = &objects->v[i];
+
+		if (weigh(object) >= object->bytes.n * FRAMED &&
+		    (object->as.kind == KW_OBJECT_BATCHES ||
+		     (object->as.start == KW_START_SIZE && object->evidence > 0)))
+			kw_put(whole, object->bytes.p, object->bytes.n);
+	}
+}
+
+/* Objects in a second notation are not read, but must not vanish. Frees what remember_whole() kept. */
+static void count_other_notations(struct search *search, struct kw_objects *objects)
+{
+	for (size_t i = 0; i < sizeof notations / sizeof *notations; i++) {
+		struct kw_buf *whole = &search->whole[i];
+		bool seen = whole->n == 0 || !search->chosen || notations[i].scan == search->chosen->scan ||
+			    stands_alone(search, search->best.intact);
+
+		for (size_t k = 0; k < objects->n && !seen; k++)
+			seen = memmem(objects->v[k].bytes.p, objects->v[k].bytes.n, whole->p, whole->n);
+		if (!seen && whole->n > objects->skipped)
+			objects->skipped = whole->n;
+		kw_buf_fini(whole);
+	}
 }
 
 static void try_notation(struct search *search, const struct kw_notation *notation, const char *text)
 {
-	struct attempt attempt = {.search = search, .objects.notation = notation->name};
+	struct attempt attempt = {
+		.search = search, .objects.notation = notation->name, .is_literal = notation->scan == kw_scan_strings};
 	struct kw_scan scan = {.notation = notation, .found = on_run, .arg = &attempt};
 
 	notation->scan(&scan, text);
@@ -273,13 +345,15 @@ static void try_notation(struct search *search, const struct kw_notation *notati
 		search->damage = scan.err;
 		search->undamaged = scan.undamaged;
 	}
-	if (scan.err.code || attempt.score <= search->best.score) {
+	remember_whole(search, notation, &attempt.objects);
+	if (scan.err.code || attempt.score < search->best.score ||
+	    (attempt.score == search->best.score && (attempt.score || attempt.noise <= search->best.noise))) {
 		kw_objects_fini(&attempt.objects);
 		return;
 	}
 	kw_objects_fini(&search->best.objects);
 	search->best = attempt;
-	search->best_has_offsets = notation->offset_radix != 0;
+	search->chosen = notation;
 }
 
 /* A large text is not searched further once an attempt has read all of it. */
@@ -345,7 +419,8 @@ static bool is_damaged(const struct search *search)
 {
 	const struct attempt *best = &search->best;
 
-	if (search->best_has_offsets && (best->intact || best->score > DOUBTFUL / 2 * search->characters))
+	if (search->chosen && search->chosen->offset_radix &&
+	    (best->intact || best->score > DOUBTFUL / 2 * search->characters))
 		return false;
 	return search->damage.code &&
 	       !(best->intact && best->objects.n == 1 && best->objects.v->bytes.n > search->undamaged);
@@ -360,6 +435,7 @@ static int read_text(struct kw_objects *objects, char *text, const struct kw_rea
 	if (kw_objects_from_dump_log(objects, text, err) || objects->n > 0 || run_search(&search, text, err))
 		return err->code;
 	*objects = best->objects;
+	count_other_notations(&search, objects);
 	if (is_damaged(&search)) {
 		err->line = search.damage.line;
 		return kt_fail(err, search.damage.code, "%s", search.damage.text);
