@@ -27,27 +27,24 @@ static struct {
 } given = {.now = -1, .excerpt.offset = -1};
 
 static const struct kt_opt options[] = {
-	KT_GROUP("What it is (by default: as its name and content say)"),
+	KT_GROUP("Input type (detected from name and content)"),
 	CF_READING_OPTIONS(&given.reading),
 	KT_STR(0, "topic", "NAME", &given.topic, "decode the records of __cluster_metadata, __consumer_offsets, "
 	       "__transaction_state or __share_group_state outside their directory"),
-	KT_GROUP("What Kafka would answer to the producer of it"),
-	KT_STR(0, "release", "R", &given.release, "a release from 3.9 to 4.4: all of its answer, of stored batches "
-	       "too; unless given, the error code of the newest, for batches of a client"),
-	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "of the topic, such as cleanup.policy=compact; may be "
-		"repeated"),
-	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX, "the broker's clock, ms since 1970, by which timestamps are "
-		 "judged (the present)"),
-	KT_GROUP("Of a capture of a network"),
-	KT_INT(0, "port", "N", &given.pcap.port, 1, 65535,
-	       "the broker's; unless given, it is found by what clients send"),
+	KT_GROUP("Predicting Kafka's response to a producer"),
+	KT_STR(0, "release", "R", &given.release, "show the full response of this release, 3.9 to 4.4, also for stored "
+	       "batches (the error code of 4.4, for produced batches)"),
+	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "such as cleanup.policy=compact; may be repeated"),
+	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX, "the broker's clock, in ms since 1970 (the current time)"),
+	KT_GROUP("Network captures"),
+	KT_INT(0, "port", "N", &given.pcap.port, 1, 65535, "the broker's port (detected from the requests)"),
 	KT_INT(0, "connection", "N", &given.pcap.connection, 1, INT32_MAX, "only this connection"),
-	KT_INT(0, "exchange", "N", &given.pcap.exchange, 1, INT32_MAX, "only this request with its answer"),
+	KT_INT(0, "exchange", "N", &given.pcap.exchange, 1, INT32_MAX, "only this request and its response"),
 	KT_STR(0, "api", "API", &given.api, "only requests of this API, such as Produce"),
 	KT_GROUP("Output"),
-	KT_FLAG(0, "brief", &given.brief, "a line for each batch or exchange; all of it where something is wrong"),
+	KT_FLAG(0, "brief", &given.brief, "one line for each valid batch or exchange"),
 	KT_FLAG(0, "quiet", &given.quiet, "only invalid batches and exchanges, and the summary"),
-	KT_FLAG(0, "full", &given.full, "long keys and values whole"),
+	KT_FLAG(0, "full", &given.full, "do not truncate long keys and values"),
 	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask SASL tokens and sensitive configs"),
 	KT_FLAG(0, "json", &given.json,
 		"the tree as JSON, one document for each FILE, also for one that cannot be read"),
@@ -71,7 +68,7 @@ static const struct kt_cli cli = {
 		    "  conformance inspect out/failures/records.crc.mismatch@v9\n"
 		    "  conformance inspect orders.pcap --brief\n"
 		    "  conformance inspect orders.pcap --exchange 17\n"
-		    "  xxd -p answer.bin | conformance inspect - --response Fetch:12",
+		    "  xxd -p response.bin | conformance inspect - --response Fetch:12",
 	.exits = {
 		[KT_EXIT_OK] = "nothing is wrong, or the incident was written",
 		[KT_EXIT_VERDICT] = "something is wrong in a file",
@@ -249,7 +246,8 @@ static int inspect_directory(const char *path)
 	}
 	if (!given.json && !given.incident) {
 		kt_put_clean(stdout, path);
-		printf(": %zu files, %zu invalid, %zu unreadable\n", totals.files, totals.invalid, totals.unreadable);
+		printf(": %zu file%s, %zu invalid, %zu unreadable\n", totals.files, totals.files == 1 ? "" : "s",
+		       totals.invalid, totals.unreadable);
 	}
 	return totals.worst;
 }

@@ -33,16 +33,16 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "what is known of the target"),
+	KT_STR(0, "profile", "FILE", &given.profile, "a profile of the target"),
 	CF_TARGET_OPTIONS(&given.target),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for what is made up (1)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for generated values (1)"),
 	KT_INT(0, "port", "N", &given.port, 1, 65535,
-	       "of a capture: the recorded broker's; unless given, it is found by content"),
+	       "the broker's port in a capture (detected from the requests)"),
 	KT_INT(0, "timeout-ms", "N", &given.timeout_ms, 1, 3600000,
-	       "of recorded requests: how long an answer is waited for (30000)"),
+	       "response timeout for CAPTURE and DATA (30000)"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
-		"run a case also if it leaves the target changed or can topple it (else it is disabled)"),
-	KT_FLAG(0, "strict", &given.strict, "fail also what is merely allowed, and what should but need not be so"),
+		"allow a case that can crash the target or change it permanently"),
+	KT_FLAG(0, "strict", &given.strict, "also fail lenient outcomes and unmet \"should\" requirements"),
 	CF_DATA_OPTION(&given.data),
 	KT_FLAG(0, "list", &given.list, "list the incidents that come with the kit"),
 	KT_GROUP("Requests and batches, as for inspect"),
@@ -54,14 +54,10 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "INCIDENT | FAILURE | CASE | CAPTURE | DATA", .max_args = 1,
 	.options = options,
-	.about = "Sends the bytes of an incident, under the name of a topic made for it, and then the same bytes "
-		 "mended; says what the broker made of them. INCIDENT is a file, or the id or name of one in "
-		 "the kit (S03). FAILURE is a folder that `conformance run --out` left: its case runs again. "
-		 "CASE is the file of a case, as of `conformance diff --out`; its requirements need not be registered, "
-		 "and count as a must then. Both are judged as `conformance run` judges them. "
-		 "CAPTURE is a pcap or pcapng file, as of `fakebroker --record`: "
-		 "its requests are sent in their order, on a "
-		 "connection for each recorded one, and their answers compared with the recorded ones. "
+	.about = "Sends recorded requests to a broker and checks the responses. INCIDENT is a file, or an id or name "
+		 "from --list; its request goes to a new topic, followed by a corrected one. FAILURE is a folder from "
+		 "`conformance run --out`, and CASE a case file, whose unregistered requirements count as \"must\". "
+		 "CAPTURE is a pcap or pcapng file; the responses are compared with the recorded ones. "
 		 "DATA is a request, batches, a segment or a partition directory, in any form that inspect reads. "
 		 "The topics of CAPTURE and DATA are created. Without --cluster-wide they get temporary names, and "
 		 "other writes are blocked.",
@@ -73,8 +69,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "as expected",
 		[KT_EXIT_VERDICT] = "not as expected, or DATA was rejected",
 		[KT_EXIT_USAGE] = "wrong usage or file",
-		[KT_EXIT_ENGINE] = "the target cannot be reached, or answers nothing of a capture",
-		[KT_EXIT_INCOMPLETE] = "inconclusive, unsupported or disabled; a capture is not whole, or not all of "
+		[KT_EXIT_ENGINE] = "the target cannot be reached, or responds to no request of a capture",
+		[KT_EXIT_INCOMPLETE] = "inconclusive, unsupported or disabled; the input is incomplete, or not all of "
 				       "it could be sent",
 	},
 };

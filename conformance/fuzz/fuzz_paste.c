@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 		{.kind = KW_OBJECT_REQUEST, .start = KW_START_SIZE},
 		{.kind = KW_OBJECT_RESPONSE, .msg = &kw_msg_FetchResponse, .version = 12},
 	};
-	struct kw_objects objects = {0};
+	struct kw_objects objects = {.implied_max = INSPECTED_MAX / 4};
 	struct kt_err err = {0};
 	int code = kw_objects_read(&objects, (struct kw_slice){p, n}, &hints[n % (sizeof hints / sizeof *hints)], &err);
 

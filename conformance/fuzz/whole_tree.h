@@ -25,7 +25,7 @@ static inline void whole_tree_end(struct whole_tree *whole, struct cf_inspector 
 	FUZZ_CHECK(inspector->tree.depth == 0);
 	FUZZ_CHECK((inspector->faults > 0) == (inspector->first[0] != '\0'));
 	if (inspector->tree.json) {
-		json_t *json = json_loads(whole->text, JSON_REJECT_DUPLICATES, NULL);
+		json_t *json = json_loads(whole->text, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
 
 		FUZZ_CHECK(json);
 		json_decref(json);

@@ -6,6 +6,7 @@
 
 #include "conformance/pcap/answer.h"
 #include "kw_messages.h"
+#include "lib/text/array.h"
 #include "lib/text/secret.h"
 
 enum { ERRORS_SHOWN = 3, SECOND = 1000000, SIZE_FIELD = 4 };
@@ -310,16 +311,9 @@ static void on_ended(void *arg, const struct cf_talked *talked)
 
 	if (show->filter->connection && talked->conn.number != (uint64_t)show->filter->connection)
 		return;
-	if (show->ntalked == show->captalked) {
-		size_t cap = show->captalked ? show->captalked * 2 : 16;
-		struct cf_talked *v = realloc(show->talked, cap * sizeof *v);
-
-		if (!v) {
-			show->failed = true;
-			return;
-		}
-		show->talked = v;
-		show->captalked = cap;
+	if (!KT_RESERVE(show->talked, show->captalked, show->ntalked + 1)) {
+		show->failed = true;
+		return;
 	}
 	show->talked[show->ntalked++] = *talked;
 }

@@ -8,6 +8,7 @@
 
 #include "lib/text/array.h"
 #include "lib/text/file.h"
+#include "lib/text/utf8.h"
 
 enum { LARGEST = 16 << 20 };
 
@@ -82,26 +83,6 @@ static bool read_line(struct reader *in)
 
 /* ---- names and values ---- */
 
-static char *put_utf8(char *out, uint32_t c)
-{
-	if (c < 0x80) {
-		*out++ = (char)c;
-	} else if (c < 0x800) {
-		*out++ = (char)(0xc0 | c >> 6);
-		*out++ = (char)(0x80 | (c & 0x3f));
-	} else if (c < 0x10000) {
-		*out++ = (char)(0xe0 | c >> 12);
-		*out++ = (char)(0x80 | (c >> 6 & 0x3f));
-		*out++ = (char)(0x80 | (c & 0x3f));
-	} else {
-		*out++ = (char)(0xf0 | c >> 18);
-		*out++ = (char)(0x80 | (c >> 12 & 0x3f));
-		*out++ = (char)(0x80 | (c >> 6 & 0x3f));
-		*out++ = (char)(0x80 | (c & 0x3f));
-	}
-	return out;
-}
-
 /* The four hex digits of a \u escape at p, -1 if they are not there. */
 static int32_t hex4(const char *p, const char *end)
 {
@@ -151,7 +132,7 @@ static int convert(const char *p, const char *end, char **out, struct kt_err *er
 			return kt_fail(err, KT_ESYNTAX, "malformed \\u escape");
 		if (c == 0)
 			return kt_fail(err, KT_ESYNTAX, "a NUL character");
-		*out = put_utf8(*out, (uint32_t)c);
+		*out = kt_utf8_put(*out, (uint32_t)c);
 	}
 	*(*out)++ = '\0';
 	return 0;

@@ -7,5 +7,7 @@
 
 /* How many of the n bytes at p are whole, well-formed characters before the first that is not; n if all are. */
 size_t kt_utf8_valid(const uint8_t *p, size_t n);
+/* Writes a code point in up to 4 bytes and returns their end. */
+char *kt_utf8_put(char *out, uint32_t c);
 
 #endif

@@ -7,7 +7,6 @@
 #include "kw_messages.h"
 #include "lib/wire/control.h"
 #include "lib/wire/input/layout.h"
-#include "lib/wire/input/notation.h"
 #include "lib/wire/input/objects.h"
 #include "lib/wire/record_time.h"
 
@@ -63,10 +62,10 @@ static int64_t timestamp_of(struct text line)
 
 static bool reserve_filler(struct rebuild *r, int64_t size)
 {
-	if ((uint64_t)size > KW_IMPLIED_MAX - r->implied) {
+	if ((uint64_t)size > kw_implied_max(r->objects) - r->implied) {
 		r->err->line = r->line;
-		kt_fail(r->err, KT_ELIMIT, "the dump describes more than %d MiB that it does not show",
-			KW_IMPLIED_MAX >> 20);
+		kt_fail(r->err, KT_ELIMIT, "the dump describes more than %zu MiB that it does not show",
+			kw_implied_max(r->objects) >> 20);
 		return false;
 	}
 	r->implied += (size_t)size;

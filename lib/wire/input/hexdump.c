@@ -168,9 +168,9 @@ static void repeat_row(struct dump *dump, uint64_t step, size_t size)
 {
 	struct kw_buf *bytes = &dump->scan->bytes;
 
-	if (size == 0 || step % size || step > KW_IMPLIED_MAX - dump->implied) {
-		reject(dump, dump->line, "\"*\" must stand for whole rows, and for at most %d MiB",
-		       KW_IMPLIED_MAX >> 20);
+	if (size == 0 || step % size || step > dump->scan->implied_max - dump->implied) {
+		reject(dump, dump->line, "\"*\" must stand for whole rows, and for at most %zu MiB",
+		       dump->scan->implied_max >> 20);
 		return;
 	}
 	dump->implied += step;

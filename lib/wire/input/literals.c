@@ -2,6 +2,7 @@
 #include <ctype.h>
 
 #include "lib/text/base64.h"
+#include "lib/text/utf8.h"
 #include "lib/wire/input/notation.h"
 
 #define BLANKS " \t"
@@ -247,11 +248,9 @@ uint8_t kw_unescape(char c)
 
 static void put_utf8(struct kw_buf *out, uint64_t c)
 {
-	int more = c < 0x80 ? 0 : c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
+	char bytes[4];
 
-	kw_put_u8(out, (uint8_t)(more ? (0xff80u >> more) | c >> 6 * more : c));
-	while (more-- > 0)
-		kw_put_u8(out, (uint8_t)(0x80 | (c >> 6 * more & 0x3f)));
+	kw_put(out, bytes, (size_t)(kt_utf8_put(bytes, (uint32_t)c) - bytes));
 }
 
 /* s follows a backslash. Returns NULL if the escape is incomplete. */

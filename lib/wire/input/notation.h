@@ -7,9 +7,6 @@
 
 #include "lib/wire/buf.h"
 
-/* The most bytes that a text may stand for without spelling them out. */
-enum { KW_IMPLIED_MAX = 256 << 20 };
-
 struct kw_run {
 	struct kw_slice bytes;
 	const char *from, *to; /* the characters that were read */
@@ -32,6 +29,7 @@ struct kw_scan {
 	struct kw_buf bytes; /* of the current run */
 	void (*found)(void *arg, const struct kw_run *run);
 	void *arg;
+	size_t implied_max;
 	struct kt_err err; /* the text is in this notation, but damaged */
 	size_t undamaged;  /* bytes before that damage */
 };

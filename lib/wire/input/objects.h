@@ -12,8 +12,14 @@ struct kw_objects {
 	size_t skipped;	       /* bytes that could not be identified */
 	bool rebuilt;	       /* from kafka-dump-log text */
 	size_t approximate;    /* batches that kafka-dump-log text did not describe completely */
+	size_t implied_max;    /* bytes that a text may stand for without showing them; 0 = 256 MiB */
 	struct kw_arena arena; /* owns the bytes that were read from text */
 };
+
+static inline size_t kw_implied_max(const struct kw_objects *objects)
+{
+	return objects->implied_max ? objects->implied_max : 256 << 20;
+}
 
 void kw_objects_fini(struct kw_objects *objects);
 

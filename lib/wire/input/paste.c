@@ -75,7 +75,7 @@ struct attempt {
 
 struct search {
 	const struct kw_reading *hint;
-	size_t characters;
+	size_t characters, implied_max;
 	struct attempt best;
 	struct kt_err damage; /* of the dump notation that read furthest */
 	size_t undamaged;
@@ -335,7 +335,8 @@ static void try_notation(struct search *search, const struct kw_notation *notati
 {
 	struct attempt attempt = {
 		.search = search, .objects.notation = notation->name, .is_literal = notation->scan == kw_scan_strings};
-	struct kw_scan scan = {.notation = notation, .found = on_run, .arg = &attempt};
+	struct kw_scan scan = {
+		.notation = notation, .found = on_run, .arg = &attempt, .implied_max = search->implied_max};
 
 	notation->scan(&scan, text);
 	flush_payload(&attempt);
@@ -428,7 +429,7 @@ static bool is_damaged(const struct search *search)
 
 static int read_text(struct kw_objects *objects, char *text, const struct kw_reading *hint, struct kt_err *err)
 {
-	struct search search = {.hint = hint};
+	struct search search = {.hint = hint, .implied_max = kw_implied_max(objects)};
 	const struct attempt *best = &search.best;
 
 	kw_text_strip_markup(text, text);
