@@ -77,7 +77,8 @@ void cf_registration_layout_append(const struct cf_registration_layout *layout,
 		struct kw_buf field = {0};
 
 		put_configs(layout, request, &field);
-		frame->failed = field.failed;
+		if (field.failed)
+			frame->failed = field.failed;
 		kw_put_uvarint(frame, 1);
 		kw_put_uvarint(frame, (uint32_t)layout->tag);
 		kw_put_uvarint(frame, (uint32_t)field.n);

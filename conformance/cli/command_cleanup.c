@@ -133,6 +133,11 @@ static void revert_journals(struct cleanup *cleanup)
 		run.level = (int)cf_integer(entry, "level", -1);
 		print_line("journal", path);
 		print_changes(&run);
+		if (json_object_get(entry, "restarted")) {
+			printf("%-12s %lld may have a case's static configs: restart it with its own\n", "broker",
+			       cf_integer(entry, "restarted", -1));
+			cleanup->failed += !given.dry_run;
+		}
 		if (!given.force && !given.dry_run && (double)time(NULL) - cf_journal_time(entry) > STALE_SECONDS) {
 			print_line("  skipped:", "it may predate deliberate changes; use --force, or delete the file");
 			cleanup->failed++;

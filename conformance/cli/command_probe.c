@@ -71,13 +71,14 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 	for (int i = 0; i < CF_NCAPABILITIES; i++)
 		json_object_set_new(claims, cf_capability_name((enum cf_capability)i),
 				    json_boolean(target->can[i].present));
+	json_object_del(claims, cf_capability_name(CF_CAN_RESTART)); /* it depends on the profile, not the target */
 	json_object_set_new(profile, "capabilities", claims);
 	if (kt_json_write(given.write, profile, JSON_INDENT(1), &err)) {
 		kt_complain(PROGRAM, &err);
 	} else {
 		kt_put_clean(stderr, given.write);
 		fprintf(stderr, ": a profile that claims these %d capabilities, present or absent; run with --profile ",
-			CF_NCAPABILITIES);
+			(int)json_object_size(claims));
 		kt_put_clean(stderr, given.write);
 		fputc('\n', stderr);
 	}

@@ -63,6 +63,8 @@ void cf_journal_save(struct cf_run *run, json_t *pending)
 			  run->level);
 	json_object_set_new(entry, "prefix", json_string(target->profile->topicPrefix));
 	json_object_set_new(entry, "time", json_real(seconds_now()));
+	if (run->must_restart)
+		json_object_set_new(entry, "restarted", json_integer(target->broker_id));
 	if (pending)
 		cf_append_unique(json_object_get(entry, "brokers"), json_incref(pending));
 	if (!append(run, entry) && !atomic_flag_test_and_set(&warned))

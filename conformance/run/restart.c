@@ -1,5 +1,6 @@
 #include "conformance/run/restart.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -10,6 +11,7 @@
 #include <unistd.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/journal.h"
 #include "lib/client/http.h"
 
 enum { COMMAND_MS = 300000, READY_MS = 60000, POLL_MS = 20, MAX_WORDS = 128, HTTP_OK = 200 };
@@ -49,7 +51,7 @@ static int await_command(pid_t pid, FILE *log, struct kt_err *err)
 
 	while (waitpid(pid, &status, WNOHANG) == 0) {
 		if (kc_now_ms() > deadline) {
-			kill(pid, SIGKILL);
+			kill(-pid, SIGKILL);
 			waitpid(pid, NULL, 0);
 			return kt_fail(err, KT_ETIMEOUT, "the restart command ran for more than %d s",
 				       COMMAND_MS / 1000);
@@ -71,6 +73,9 @@ static int restart_by_command(struct cf_run *run, json_t *changes, struct kt_err
 	const char *name;
 	pid_t pid = 0;
 
+	for (size_t i = 0; i < json_array_size(words); i++)
+		if (strcmp(json_string_value(json_array_get(words, i)), "{broker}") == 0)
+			json_array_set_new(words, i, json_sprintf("%d", run->target->broker_id));
 	json_object_foreach (changes, name, value)
 		json_array_append_new(words, json_sprintf("%s=%s", name, json_string_value(value)));
 	int code = log ? spawn(words, fileno(log), &pid) : EIO;
@@ -142,6 +147,14 @@ static json_t *describe(const struct cf_target *target, const char *name, struct
 	return config ? config : json_null();
 }
 
+/* Cases come from others, and the command may pass its arguments to a shell or read them as options. */
+static bool is_plain(const char *text)
+{
+	while (text && *text && (isalnum((unsigned char)*text) || strchr("._-,:/#", *text)))
+		text++;
+	return text && !*text;
+}
+
 /* Saves the original values, and returns a new object with the overrides that differ from them. */
 static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err *err)
 {
@@ -154,8 +167,9 @@ static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err
 		json_t *original = json_object_get(run->static_configs, name);
 		json_int_t source = cf_integer(original, "configSource", -1);
 
-		if (!json_is_string(value))
-			kt_fail(err, KT_EUSAGE, "set.%s must be a string", name);
+		if (!isalpha((unsigned char)*name) || !is_plain(name) || !is_plain(json_string_value(value)))
+			kt_fail(err, KT_EUSAGE, "set.%s: name and value must be text of letters, digits and ._-,:/#",
+				name);
 		else if (source == CF_SOURCE_DYNAMIC_BROKER || source == CF_SOURCE_DYNAMIC_DEFAULT)
 			kt_fail(err, KT_EABSENT, "%s has a dynamic value, which overrides static ones", name);
 		else if (!json_equal(value, json_object_get(original, "value")))
@@ -208,6 +222,8 @@ static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *err
 	struct kt_err ignored = {0};
 
 	cf_link_open(&old, &ignored);
+	run->must_restart |= json_object_size(changes) > 0;
+	cf_journal_save(run, NULL);
 	if (run->target->profile->restart)
 		restart_by_command(run, changes, err);
 	else

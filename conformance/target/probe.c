@@ -369,9 +369,16 @@ static void probe_validators(struct cf_target *target)
 	}
 }
 
-static void probe_restart(struct cf_target *target)
+/* The command acts on the profile's broker, whatever is tested, so consent to it is never inferred. */
+static void probe_restart(struct cf_target *target, const char *bootstrap)
 {
-	if (target->profile->restart)
+	const struct cf_profile *profile = target->profile;
+
+	if (profile->restart && profile->bootstrap && strcmp(profile->bootstrap, bootstrap) != 0)
+		found(target, CF_CAN_RESTART, false, "the profile's command is for %s", profile->bootstrap);
+	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
+		found(target, CF_CAN_RESTART, false, "the profile's command runs only with --cluster-wide");
+	else if (profile->restart)
 		found(target, CF_CAN_RESTART, true, "the profile has a restart command");
 	else if (target->can[CF_CAN_CONTROL].present)
 		found(target, CF_CAN_RESTART, true, "the control API stops and starts brokers");
@@ -438,7 +445,7 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	probe_topic_configs(target, &link);
 	probe_broker_configs(target, &link);
 	probe_validators(target);
-	probe_restart(target);
+	probe_restart(target, bootstrap);
 	cf_link_close(&link);
 	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */
 	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->can[CF_CAN_CONTROL].present

@@ -9,8 +9,8 @@ broker() {
 		--set record.validator.classes=SteeredFirst,SteeredSecond --set kit.int.min=2048 "$@" || exit 1
 }
 run() { "$build/conformance" run -b "${bootstrap%%,*}" --out "$dir/out" "$@"; }
-# with PROFILE CASE
-with() { echo "$1" >"$dir/profile.json" && run --profile "$dir/profile.json" --only "$2"; }
+# with PROFILE CASE OPTION...
+with() { echo "$1" >"$dir/profile.json" && run --profile "$dir/profile.json" --only "$2" "${@:3}"; }
 
 broker --mutant validators.reversed
 expect 1 'a static chain in the wrong order' run --only validators.order
@@ -34,18 +34,28 @@ cat >"$dir/restart" <<-'SCRIPT'
 	curl -sf "$2/start" -d "{\"config\": {\"record.validator.classes\": \"${value#*=}\"}}"
 SCRIPT
 restart() {
-	with "{\"restart\": [\"bash\", \"$dir/restart\", \"$1\", \"$control/v1/nodes/1\"]}" validators.restart-empty
+	with "{\"restart\": [\"bash\", \"$dir/restart\", \"$1\", \"$control/v1/nodes/1\"]}" validators.restart-empty \
+		--cluster-wide
 }
 expect 0 'a restart command' restart good
 expect 4 'a command that ignores its arguments' restart deaf
 says 'after the restart record.validator.classes is "SteeredFirst,SteeredSecond", not ""'
 expect 1 'a broker that starts only without the override' restart fragile
 says 'the restart command failed: .*no start'
-for program in true false "$dir/missing"; do
-	expect 4 "the restart command $program" with "{\"restart\": [\"$program\"]}" validators.restart-empty
+for program in false "$dir/missing"; do
+	expect 4 "the command $program" with "{\"restart\": [\"$program\"]}" validators.restart-empty --cluster-wide
 done
-expect 0 'no restart without consent' with '{"restart": ["false"], "clusterWide": false}' validators.restart-empty
-says '^disabled +validators.restart-empty'
+logging='"restart": ["sh", "-c", "echo $* >>'$dir'/calls", "sh", "{broker}"]'
+expect 0 'no consent' with "{$logging}" validators.restart-empty
+says 'runs only with --cluster-wide'
+expect 0 'another broker' with "{$logging, \"bootstrap\": \"127.0.0.1:1\"}" validators.restart-empty --cluster-wide
+says 'command is for 127.0.0.1:1'
+expect 4 'a command that restarts something else' with "{$logging}" validators.restart-empty --cluster-wide
+expect 4 'cleanup reports it' "$build/conformance" cleanup -b "$bootstrap"
+says 'restart it with its own'
+sed -i 's/classes": ""/classes": "a b"/' "$KASSAY_DATA/cases/validators/restart-empty.json"
+expect 3 'a value that needs quoting' with "{$logging}" validators.restart-empty --cluster-wide
+equal 'one call and its reversal' "$(paste -sd ';' "$dir/calls")" '1 record.validator.classes=;1'
 
 # layout JSON HEX: the request with kit.int.min=10 ends with these bytes, after the previous broker epoch.
 layout() {

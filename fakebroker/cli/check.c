@@ -181,7 +181,7 @@ static int add_unjudged(struct gather *g, enum fb_scope scope, struct kw_str res
 	if (!unjudged || !where)
 		return no_memory(g);
 	check->unjudged = unjudged;
-	unjudged[check->nunjudged++] = (struct fb_unjudged){where, name};
+	unjudged[check->nunjudged++] = (struct fb_unjudged){where, name, false};
 	return 0;
 }
 
@@ -219,6 +219,19 @@ static int check_node(const struct gather *g, const struct fb_given *given, stru
 	return kt_fail(err, KT_ERANGE, "there is no node %d; the files name others", given->node);
 }
 
+/* Kafka loads these classes at startup. */
+static int note_class(struct gather *g, const struct place *place)
+{
+	const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, FB_BROKER, place->name);
+
+	if (!def || def->type != FB_CLASS || place->hidden || kw_str_eq(place->value, kw_str(def->def)))
+		return 0;
+	if (add_unjudged(g, FB_BROKER, place->resource, true, place->name) < 0)
+		return KT_ENOMEM;
+	g->check->unjudged[g->check->nunjudged - 1].is_class = true;
+	return 0;
+}
+
 static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 {
 	struct gather *g = arg;
@@ -233,7 +246,7 @@ static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 	if (!given->file)
 		place.option = kw_strndup(g->arena, given->option, strlen(given->option));
 	added = add_place(g, &place);
-	return added ? set_static(g, given->node, added, value) : no_memory(g);
+	return added && note_class(g, added) == 0 ? set_static(g, given->node, added, value) : no_memory(g);
 }
 
 static int note_nodes(struct gather *g, const struct fb_properties_files *files)

@@ -144,7 +144,8 @@ struct kassay_partition {
  * Paths address the body in Kafka's JSON form, where bytes and records are base64: "topics[0].name", or
  * "topics[name=orders].configs" for the first element with that member; "" is the whole body. Credentials and sensitive
  * config values are replaced by "[hidden]" in every form, unless the broker runs with --show-secrets. A message that
- * cannot be decoded, such as a response corrupted by a rule, has no fields and null bytes. */
+ * cannot be decoded, such as a response corrupted by a rule, has no fields and null bytes. If a request has a
+ * secret, the error messages of its response are hidden too. */
 struct kassay_message {
 	size_t struct_size;
 	/* Null unless the field is a UTF-8 string. */

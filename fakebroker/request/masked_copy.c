@@ -28,8 +28,8 @@ static bool is_secret_bytes(const char *field)
 	return kt_is_secret_field(field) || strcmp(field, "requestData") == 0 || strcmp(field, "responseData") == 0;
 }
 
-/* Returns whether anything was masked. */
-static bool mask_struct(const struct fb_cluster *cluster, const struct kw_struct *st, char *data)
+/* Returns whether anything was masked. With `quotes`, error messages are masked too. */
+static bool mask_struct(const struct fb_cluster *cluster, const struct kw_struct *st, char *data, bool quotes)
 {
 	bool masked = false;
 
@@ -42,12 +42,13 @@ static bool mask_struct(const struct fb_cluster *cluster, const struct kw_struct
 		if (field->flags & KW_F_ARRAY) {
 			for (int32_t i = 0; field->type == KW_STRUCT && i < array->n; i++)
 				masked |= mask_struct(cluster, field->sub,
-						      (char *)array->v + (size_t)i * field->sub->size);
+						      (char *)array->v + (size_t)i * field->sub->size, quotes);
 		} else if (field->type == KW_BYTES && bytes->n > 0 && is_secret_bytes(field->name)) {
 			*bytes = (struct kw_bytes){(const uint8_t *)KT_HIDDEN, sizeof KT_HIDDEN - 1};
 			masked = true;
-		} else if (field->type == KW_STRING && text->n > 0 && strcmp(field->name, "value") == 0 &&
-			   is_secret_config(cluster, st, data)) {
+		} else if (field->type == KW_STRING && text->n > 0 &&
+			   ((quotes && strcmp(field->name, "errorMessage") == 0) ||
+			    (strcmp(field->name, "value") == 0 && is_secret_config(cluster, st, data)))) {
 			*text = kw_str(KT_HIDDEN);
 			masked = true;
 		}
@@ -55,8 +56,24 @@ static bool mask_struct(const struct fb_cluster *cluster, const struct kw_struct
 	return masked;
 }
 
+/* The error message of a rejected config may quote its value. */
+static bool sent_secret(const struct fb_request *req)
+{
+	const struct fb_message_copy request = {
+		{.p = req->frame->p, .n = req->frame->n}, kw_request(req->api->key), req->version};
+	struct kw_arena arena;
+	size_t header_size;
+
+	kw_arena_init(&arena, 0);
+	void *body = fb_message_decode(&request, &arena, &header_size);
+	bool found = body && mask_struct(req->cluster, request.msg->root, body, false);
+
+	kw_arena_fini(&arena);
+	return found;
+}
+
 /* A frame that cannot be searched for secrets becomes unavailable. */
-static void mask(const struct fb_cluster *cluster, struct fb_message_copy *copy)
+static void mask(const struct fb_cluster *cluster, struct fb_message_copy *copy, bool quotes)
 {
 	struct kw_buf masked = {0};
 	struct kw_arena arena;
@@ -67,7 +84,7 @@ static void mask(const struct fb_cluster *cluster, struct fb_message_copy *copy)
 
 	if (!body) {
 		copy->msg = NULL;
-	} else if (mask_struct(cluster, copy->msg->root, body)) {
+	} else if (mask_struct(cluster, copy->msg->root, body, quotes)) {
 		kw_put(&masked, copy->bytes.p, header_size);
 		if (kw_encode(copy->msg, copy->version, body, &masked, NULL))
 			copy->msg = NULL;
@@ -104,5 +121,5 @@ void fb_request_copy_message(const void *request, bool is_response, struct fb_me
 	if (is_response && req->header_version_override >= 0)
 		copy->version = req->header_version_override;
 	if (!req->cluster->shows_secrets)
-		mask(req->cluster, copy);
+		mask(req->cluster, copy, is_response && sent_secret(req));
 }

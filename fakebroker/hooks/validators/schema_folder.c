@@ -179,18 +179,28 @@ static int add_schema(struct fb_schema_folder *folder, struct fb_numbered_schema
 	return 0;
 }
 
-/* A file of a folder; one that is not named ID.EXTENSION, or is an editor's backup, is ignored. */
+static bool looks_like_schema(const char *name, const char *extension)
+{
+	static const char *const known[] = {".avsc", ".avdl", ".avpr", ".json", ".proto"};
+
+	for (size_t i = 0; extension && i < sizeof known / sizeof *known; i++)
+		if (strcasecmp(extension, known[i]) == 0)
+			return true;
+	return !name[strspn(name, "0123456789")];
+}
+
+/* Hidden files, editors' backups and files that are clearly no schemas, such as a README, are ignored. */
 static int add_file(struct fb_schema_folder *folder, const char *dir, const char *name, struct kassay_text *why)
 {
 	const char *dot = strrchr(name, '.');
 	struct fb_numbered_schema schema;
 	char path[PATH_MAX], digits[sizeof schema.name];
 
-	if (!dot || strchr(dot, '~') || dot - name >= (ptrdiff_t)sizeof digits)
+	if (*name == '.' || (dot && strchr(dot, '~')))
 		return 0;
-	snprintf(digits, sizeof digits, "%.*s", (int)(dot - name), name);
+	snprintf(digits, sizeof digits, "%.*s", dot ? (int)(dot - name) : 0, name);
 	if (!read_key(digits, &schema))
-		return 0;
+		return looks_like_schema(name, dot) ? tell(why, "%s/%s is not named ID.avsc or ID.json", dir, name) : 0;
 	if (snprintf(path, sizeof path, "%s/%s", dir, name) >= (int)sizeof path)
 		return tell(why, "%s: the path is too long", dir);
 	return add_schema(folder, schema, path, why);

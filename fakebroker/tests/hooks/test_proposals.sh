@@ -18,6 +18,7 @@ produce() {
 cc -shared -fPIC -Ifakebroker/hooks -o "$dir/dump.so" fakebroker/tests/hooks/dump_messages.c || exit 2
 cat >"$dir/scenario.json" <<-'JSON'
 	{"metadataVersion": 27, "configs": [{"name": "pin", "scope": "topic", "type": "STRING", "sensitive": true},
+	 {"name": "my.token", "scope": "topic", "type": "INT"},
 	 {"name": "owner", "scope": "topic", "type": "STRING",
 	  "mvValidators": {"28": {"pattern": "team-\\p{Lower}+"}}}]}
 JSON
@@ -30,6 +31,7 @@ for mode in inline queued; do
 		--set listeners=SASL_PLAINTEXT://:0 --set sasl.enabled.mechanisms=PLAIN --log-level info \
 		--set "listener.name.sasl_plaintext.plain.sasl.jaas.config=$jaas" || exit 1
 	expect 0 "$mode observers" steps "$(alter '"pin": "swordfish", "retention.ms": "777777"'),
+		$(alter '"my.token": "swordfish"' INVALID_CONFIG),
 		$(alter '"segment.ms": "banana"' INVALID_CONFIG), $(produce '{"value": "payload", "repeat": 100}' NONE),
 		"'{"fetch": {"topic": "$topic", "offset": 0}}' --profile "$dir/login.json"
 	stop "$pid"
@@ -67,5 +69,15 @@ for entry in 'banana:' 'banana:DYNAMIC_TOPIC_CONFIG:segment.bytes=2000000' \
 		"${entry%%:*}" "${entry#*:}" >"$dir/described.txt"
 	expect '1 2' "edited: $entry" "$build/fakebroker" --check --describe-output "$dir/described.txt"
 	says 'Invalid value banana|differs from its first synonym'
+done
+expect 0 'a class is not checked' "$build/fakebroker" --check --set principal.builder.class=no.Such
+says '^incomplete'
+mkdir "$dir/schemas" && touch "$dir"/schemas/{1.json,README.md}
+for file in orders.proto 2.v1.avsc 3; do
+	touch "$dir/schemas/$file"
+	expect 2 "$file is not skipped" "$build/fakebroker" --check --set record.validator.classes=PayloadSchema \
+		--set "record.validator.PayloadSchema.schemas=$dir/schemas"
+	says "$file is not named"
+	rm "$dir/schemas/$file"
 done
 finish
