@@ -181,7 +181,7 @@ static int add_unjudged(struct gather *g, enum fb_scope scope, struct kw_str res
 	if (!unjudged || !where)
 		return no_memory(g);
 	check->unjudged = unjudged;
-	unjudged[check->nunjudged++] = (struct fb_unjudged){where, name, false};
+	unjudged[check->nunjudged++] = (struct fb_unjudged){where, name, NULL};
 	return 0;
 }
 
@@ -219,16 +219,11 @@ static int check_node(const struct gather *g, const struct fb_given *given, stru
 	return kt_fail(err, KT_ERANGE, "there is no node %d; the files name others", given->node);
 }
 
-/* Kafka loads these classes at startup. */
-static int note_class(struct gather *g, const struct place *place)
+static int add_unchecked(struct gather *g, const struct place *place, const char *reason)
 {
-	const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, FB_BROKER, place->name);
-
-	if (!def || def->type != FB_CLASS || place->hidden || kw_str_eq(place->value, kw_str(def->def)))
-		return 0;
-	if (add_unjudged(g, FB_BROKER, place->resource, true, place->name) < 0)
+	if (add_unjudged(g, place->scope, place->resource, place->isStatic, place->name) < 0)
 		return KT_ENOMEM;
-	g->check->unjudged[g->check->nunjudged - 1].is_class = true;
+	g->check->unjudged[g->check->nunjudged - 1].reason = reason;
 	return 0;
 }
 
@@ -246,7 +241,10 @@ static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 	if (!given->file)
 		place.option = kw_strndup(g->arena, given->option, strlen(given->option));
 	added = add_place(g, &place);
-	return added && note_class(g, added) == 0 ? set_static(g, given->node, added, value) : no_memory(g);
+	if (added && !place.hidden && fb_given_names_class(given, g->cluster->defs) &&
+	    add_unchecked(g, added, "classes are not loaded") < 0)
+		return KT_ENOMEM;
+	return added ? set_static(g, given->node, added, value) : no_memory(g);
 }
 
 static int note_nodes(struct gather *g, const struct fb_properties_files *files)
@@ -337,6 +335,9 @@ static int output_value(void *arg, const struct fb_output_value *value, struct k
 		return no_memory(g);
 	if (value->isStatic)
 		return set_static(g, id_of(value->resource), added, value->value);
+	if (value->scope != FB_BROKER && !fb_configdef_find(g->cluster->defs, value->scope, value->name) &&
+	    add_unchecked(g, added, "this release has no such config") < 0)
+		return KT_ENOMEM;
 	return !place.hidden && fb_configs_apply(g->cluster->configs, &change, 1) < 0 ? no_memory(g) : 0;
 }
 
@@ -586,7 +587,7 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 		return err->code;
 	if (settings->scenario && fb_scenario_populate(&check->process.scenario, g.cluster, FB_NO_LEVEL, err) < 0)
 		return err->code;
-	if (fb_load(g.cluster, settings, err) < 0)
+	if (fb_load(g.cluster, settings, err) < 0 || fb_add_scram_users(g.cluster, settings, err) < 0)
 		return err->code;
 	return find_offenders(&g) < 0 || check_dynamic_values(&g) < 0 || find_unjudged(&g) < 0 ? err->code : 0;
 }

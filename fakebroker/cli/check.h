@@ -23,7 +23,7 @@ struct fb_offender {
 struct fb_unjudged {
 	const char *where;           /* as in fb_violation */
 	struct kw_str name;          /* null: all of it, no server.properties and no description with --all is there */
-	bool is_class;               /* the value is visible, but names a Java class that may not exist */
+	const char *reason;          /* if the value is visible; else NULL */
 };
 
 struct fb_check {

@@ -71,8 +71,8 @@ static void print_unjudged(const struct fb_unjudged *unjudged)
 			"fakebroker: not judged, as it is not known: %s; describe it with --all, or give its "
 			"properties\n",
 			unjudged->where);
-	else if (unjudged->is_class)
-		fprintf(stderr, "fakebroker: not judged, as classes are not loaded: %s %.*s\n", unjudged->where,
+	else if (unjudged->reason)
+		fprintf(stderr, "fakebroker: not judged, as %s: %s %.*s\n", unjudged->reason, unjudged->where,
 			FB_STR(unjudged->name));
 	else if (kw_str_is(unjudged->name, FB_UNSET_CONFIGS))
 		fprintf(stderr, "fakebroker: not judged, as the file is a fragment: %s, startup rules that need "

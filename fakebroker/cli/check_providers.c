@@ -42,3 +42,16 @@ bool fb_is_provider_setting(struct kw_str name)
 {
 	return (size_t)name.n > strlen(PREFIX) && memcmp(name.s, PREFIX, strlen(PREFIX)) == 0;
 }
+
+bool fb_given_names_class(const struct fb_given *given, const struct fb_configdefs *defs)
+{
+	static const char *const parts[] = {".class", ".assignors", ".reporters"};
+	const struct fb_configdef *def = fb_configdef_find(defs, FB_BROKER, given->name);
+
+	if (!def || kw_str_eq(kw_str(given->value), kw_str(def->def)))
+		return false;
+	for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+		if (def->origin == FB_FROM_KAFKA && strstr(def->name, parts[i]))
+			return true;
+	return def->type == FB_CLASS;
+}

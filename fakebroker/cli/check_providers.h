@@ -1,4 +1,4 @@
-/* References to config providers, such as ${file:/etc/secrets:key}, which Kafka resolves at startup. */
+/* Values that Kafka resolves at startup: config providers, such as ${file:/etc/secrets:key}, and classes. */
 #ifndef KASSAY_FAKEBROKER_CLI_CHECK_PROVIDERS_H
 #define KASSAY_FAKEBROKER_CLI_CHECK_PROVIDERS_H
 
@@ -10,5 +10,8 @@ bool fb_given_is_provided(const struct fb_given *given, const struct fb_properti
 
 /* True for config.providers.NAME.class and the provider's parameters. */
 bool fb_is_provider_setting(struct kw_str name);
+
+/* True for a value, other than the default, of a config that names Java classes. */
+bool fb_given_names_class(const struct fb_given *given, const struct fb_configdefs *defs);
 
 #endif

@@ -425,6 +425,14 @@ static void check_group_bounds(struct node *node)
 		      false);
 }
 
+static void check_group_protocols(struct node *node)
+{
+	struct list protocols = get_list(node, "group.coordinator.rebalance.protocols");
+
+	if (protocols.n > 0 && !contains(&protocols, kw_str("classic")))
+		reject(node, protocols.config, "Disabling the 'classic' protocol is not supported.");
+}
+
 static void check_network_bounds(struct node *node)
 {
 	int64_t value;
@@ -519,6 +527,7 @@ int fb_startup_check(const struct fb_startup_config *config)
 	check_inter_broker(&node);
 	check_early_start(&node);
 	check_group_bounds(&node);
+	check_group_protocols(&node);
 	check_network_bounds(&node);
 	check_log(&node);
 	check_codec(&node, "offsets.topic.compression.codec");

@@ -10,6 +10,7 @@
 
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/paths.h"
+#include "lib/text/array.h"
 #include "lib/text/number.h"
 
 enum { MAX_LIST = 1 << 20 };   /* bytes of a file that lists numbers or schemas */
@@ -37,12 +38,6 @@ static int hide_line(const char *file, size_t number, struct kassay_text *why)
 {
 	return fb_paths_may_quote() ? -1 : tell(why, "%s: entry %zu is invalid (fakebroker --check shows the cause)",
 						file, number);
-}
-
-/* v, of n elements, with room for one more: it grows by doubling. NULL, and v stays, without memory. */
-static void *grown(void *v, size_t n, size_t size)
-{
-	return n & (n - 1) ? v : realloc(v, (n ? 2 * n : 1) * size);
 }
 
 static bool read_id(const char *text, uint32_t *id)
@@ -76,15 +71,13 @@ static char *next_line(char **text)
 
 static int add_id(struct fb_schema_ids *ids, const char *text, struct kassay_text *why)
 {
-	uint32_t id, *v;
+	uint32_t id;
 
 	if (!read_id(text, &id))
 		return tell(why, "'%s' is no number of a schema", text);
-	v = grown(ids->v, ids->n, sizeof *v);
-	if (!v)
+	if (!KT_RESERVE(ids->v, ids->capacity, ids->n + 1))
 		return tell(why, "out of memory");
-	ids->v = v;
-	v[ids->n++] = id;
+	ids->v[ids->n++] = id;
 	return 0;
 }
 
@@ -160,7 +153,6 @@ static bool read_key(const char *text, struct fb_numbered_schema *schema)
 static int add_schema(struct fb_schema_folder *folder, struct fb_numbered_schema schema, const char *file,
 		      struct kassay_text *why)
 {
-	struct fb_numbered_schema *v;
 	const char *dot = strrchr(file, '.');
 	bool avro = dot && strcmp(dot, ".avsc") == 0;
 
@@ -168,13 +160,11 @@ static int add_schema(struct fb_schema_folder *folder, struct fb_numbered_schema
 		return tell(why, "schema %s: %s is neither .avsc (Avro) nor .json (JSON)", schema.name, file);
 	if (avro && fb_avro_read(file, &schema.avro, why) < 0)
 		return -1;
-	v = grown(folder->v, folder->n, sizeof *v);
-	if (!v) {
+	if (!KT_RESERVE(folder->v, folder->capacity, folder->n + 1)) {
 		fb_avro_free(schema.avro);
 		return tell(why, "out of memory");
 	}
-	folder->v = v;
-	v[folder->n++] = schema;
+	folder->v[folder->n++] = schema;
 	folder->has_guids |= schema.key.is_guid;
 	return 0;
 }
@@ -281,7 +271,7 @@ void fb_schema_folder_fini(struct fb_schema_folder *folder)
 	while (folder->n > 0)
 		fb_avro_free(folder->v[--folder->n].avro);
 	free(folder->v);
-	folder->v = NULL;
+	*folder = (struct fb_schema_folder){0};
 }
 
 const struct fb_numbered_schema *fb_schema_folder_find(const struct fb_schema_folder *folder,

@@ -8,7 +8,7 @@
 
 struct fb_schema_ids {
 	uint32_t *v;
-	size_t n;
+	size_t n, capacity;
 };
 
 /* Adds numbers of a comma-separated list, or of a file's lines. 0, or -1 with the reason in *why. */
@@ -40,7 +40,7 @@ struct fb_numbered_schema {
 
 struct fb_schema_folder {
 	struct fb_numbered_schema *v;   /* by key */
-	size_t n;
+	size_t n, capacity;
 	bool has_guids;
 };
 

@@ -70,8 +70,13 @@ for entry in 'banana:' 'banana:DYNAMIC_TOPIC_CONFIG:segment.bytes=2000000' \
 	expect '1 2' "edited: $entry" "$build/fakebroker" --check --describe-output "$dir/described.txt"
 	says 'Invalid value banana|differs from its first synonym'
 done
-expect 0 'a class is not checked' "$build/fakebroker" --check --set principal.builder.class=no.Such
-says '^incomplete'
+printf 'Dynamic configs for topic t are:\n  gone=1 sensitive=false synonyms={}\n' >"$dir/described.txt"
+expect 0 'classes and unknown names' "$build/fakebroker" --check --set principal.builder.class=no.Such \
+	--set group.consumer.assignors=sticky --describe-output "$dir/described.txt"
+says '^incomplete.* 3 not checked'
+echo group.coordinator.rebalance.protocols=consumer >"$dir/server.properties"
+expect 1 'the classic protocol is required' "$build/fakebroker" --check --properties "$dir/server.properties"
+expect 2 'a bad SCRAM user' "$build/fakebroker" --check --add-scram 'SCRAM-SHA-256=[name=a,pasword=b]'
 mkdir "$dir/schemas" && touch "$dir"/schemas/{1.json,README.md}
 for file in orders.proto 2.v1.avsc 3; do
 	touch "$dir/schemas/$file"
