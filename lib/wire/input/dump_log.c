@@ -319,12 +319,10 @@ static void read_line(struct rebuild *r, struct text whole)
 		add_record(r, whole);
 	} else if (field(line, "baseOffset") && field(line, "lastOffset") && timed && field(line, "magic")) {
 		begin_batch(r, line);
-	} else if (r->header.s && field(line, "baseOffset")) {
-		r->objects->skipped += (size_t)(line.end - line.s); /* cut short */
 	} else if (r->header.s &&
 		   (contains(line, " invalid bytes at the end of ") || contains(line, "CorruptRecordException"))) {
 		add_invalid_tail(r);
-	} else if (r->header.s && is_complaint(line)) {
+	} else if (r->header.s && (is_complaint(line) || field(line, "baseOffset"))) {
 		r->objects->skipped += (size_t)(line.end - line.s);
 	}
 }
