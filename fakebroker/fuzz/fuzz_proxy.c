@@ -48,6 +48,18 @@ static void read_response(const struct fb_api *api, int version, const struct fb
 	fb_stop(&process);
 }
 
+/* Preparing a cluster is slow, so it is done only for responses that can be rewritten. */
+static bool reaches_rewrite(int key, int version, const struct fb_frame *frame)
+{
+	struct kw_arena arena;
+	bool decodes;
+
+	kw_arena_init(&arena, 0);
+	decodes = fb_response_decode(key, version, frame, &arena, NULL) != NULL;
+	kw_arena_fini(&arena);
+	return key == KW_API_ApiVersions || (decodes && (fb_rewrite_required(key) || key == KW_API_DescribeConfigs));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct fb_api *api = size > 2 ? fb_api_known(data[0]) : NULL;
@@ -57,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 		if (api->key == KW_API_SaslAuthenticate)
 			read_token((enum fb_mechanism)(data[1] % FB_NMECHANISMS), &frame);
-		else
+		else if (reaches_rewrite(api->key, data[1], &frame))
 			read_response(api, data[1], &frame);
 	}
 	return 0;
