@@ -26,7 +26,7 @@ static struct fb_api known[FB_API_KEYS];
 
 static void list_known(void)
 {
-	for (int16_t key = 0; key < FB_API_KEYS; key++) {
+	for (int16_t key = 0; key < (int16_t)FB_API_KEYS; key++) {
 		const struct kw_msg *request = kw_request(key);
 
 		if (request)
