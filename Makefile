@@ -229,7 +229,8 @@ check-thread:
 # Every fuzz target for FUZZ_SECONDS, FUZZ_JOBS of them (as many as there are processors) at a time, by libFuzzer; see docs/fuzzing.md.
 CLANG        ?= clang
 FUZZ_SECONDS ?= 10
-FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,undefined CFLAGS='-O1 -g'
+FUZZ_OPT     ?= -O1
+FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,undefined CFLAGS='$(FUZZ_OPT) -g'
 
 .PHONY: fuzz-smoke fuzz-build fuzzers
 fuzz-build:
