@@ -10,7 +10,7 @@
 #include "fakebroker/net/server.h"
 
 enum {
-	FB_SPILL = 64 * 1024,
+	FB_SPILL = 128 * 1024,      /* holds the five 16 KiB batches that a Java producer has in flight */
 	FB_LARGE = 32 * 1024,       /* a frame that is worth a read of its own */
 };
 
