@@ -19,7 +19,7 @@ static struct {
 	const char *scenario, *bootstrap, *control, *a, *b, *out, *observer, *validator, *topic, *command_config;
 	int what, mode, quads, pid, pid_a, pid_b, connections, rounds, batch, size;
 	int64_t seed;
-	double margin, rate, window, warm_up;
+	double margin, rate, window, slice, warm_up;
 	bool json;
 	struct kt_list options;
 	struct lg_record_options records;
@@ -61,6 +61,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX, "connections that share the rate (4)"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX, "rounds of three windows (16)"),
 	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "seconds of a window (1)"),
+	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600, "seconds after which windows take turns (0.02)"),
 	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (2 on a fakebroker, else 24)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of the order of windows (1)"),
 	KT_GROUP("Records"),
@@ -132,7 +133,7 @@ static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
 
 static void take_load(struct lg_cost_spec *spec)
 {
-	bool windows = given.connections || given.rounds || given.window > 0 || given.warm_up >= 0;
+	bool windows = given.connections || given.rounds || given.window > 0 || given.slice > 0 || given.warm_up >= 0;
 
 	if (given.rate > 0)
 		spec->rate = given.rate;
@@ -141,6 +142,7 @@ static void take_load(struct lg_cost_spec *spec)
 	spec->connections = given.connections ? given.connections : spec->connections;
 	spec->rounds = given.rounds ? given.rounds : spec->rounds;
 	spec->window = given.window > 0 ? given.window : spec->window;
+	spec->slice = given.slice > 0 ? given.slice : spec->slice;
 	spec->warm_up_seconds = given.warm_up >= 0 ? given.warm_up : spec->warm_up_seconds;
 	spec->requests.topic = given.topic ? given.topic : spec->requests.topic;
 	spec->requests.records = given.batch ? given.batch : spec->requests.records;

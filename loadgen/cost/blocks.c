@@ -13,6 +13,7 @@
 
 enum { PRODUCE_MAX = 12, FETCH_MAX = 12 };   /* from version 13 on topics are named by id */
 enum { CORRELATION_AT = 8 };                 /* in a frame: behind size, key and version */
+enum { CLIENT_ID_AT = 14 };
 enum { KEYS_MAX = 1024 };                    /* distinct generated keys */
 
 static int64_t soon(void)
@@ -117,6 +118,7 @@ void lg_blocks_put(struct lg_blocks *blocks, int32_t correlation)
 	size_t size = sizeof(uint32_t) + kw_rd32(frame);
 
 	kw_wr32(frame + CORRELATION_AT, (uint32_t)correlation);
+	memcpy(frame + CLIENT_ID_AT, blocks->client_id, sizeof blocks->client_id - 1);
 	kw_put(&blocks->out, frame, size);
 	blocks->cursor = (blocks->cursor + size) % blocks->frames.n;
 }
@@ -294,11 +296,11 @@ int lg_blocks_open(struct lg_blocks *blocks, const struct lg_requests *requests,
 	struct kw_buf batch;
 	int rc;
 
-	*blocks = (struct lg_blocks){.requests = requests};
+	*blocks = (struct lg_blocks){.requests = requests, .client_id = LG_BLOCKS_CLIENT_ID};
 	kw_buf_init(&blocks->frames, 0);
 	kw_buf_init(&batch, 0);
 	kw_arena_init(&blocks->arena, 64 << 20);
-	rc = kc_cluster_open(bootstrap, "kassay-loadgen", requests->login, soon(), &blocks->cluster, err);
+	rc = kc_cluster_open(bootstrap, LG_BLOCKS_CLIENT_ID, requests->login, soon(), &blocks->cluster, err);
 	if (rc == 0)
 		rc = lg_blocks_take_topic(blocks, twin, err);
 	if (rc == 0)

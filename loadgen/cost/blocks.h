@@ -6,6 +6,8 @@
 #include "lib/client/cluster.h"
 #include "loadgen/workload/plan.h"
 
+#define LG_BLOCKS_CLIENT_ID "kassay-loadgen"
+
 enum { LG_BLOCK_MAX = 10000, LG_BLOCK_MS = 30000 };   /* requests; how long an answer may take */
 
 enum lg_block_api { LG_BLOCK_PRODUCE = 0, LG_BLOCK_FETCH = 1 };   /* Kafka's keys */
@@ -32,6 +34,7 @@ struct lg_blocks {
 	struct kc_conn *conn;        /* to the leader of partition 0, which must lead the others too */
 	int api, version;
 	struct kw_buf frames;        /* the distinct requests, which are sent in turn */
+	char client_id[sizeof LG_BLOCKS_CLIENT_ID];   /* of those; may be replaced by one of the same length */
 	size_t cursor;               /* of the next one */
 	struct kw_buf out;
 	int32_t correlation;         /* of the last request */

@@ -42,6 +42,7 @@ struct lg_cost_spec {
 	double rate;                 /* requests per second; 0: blocks */
 	int connections, rounds;
 	double window, warm_up_seconds;   /* the latter negative: as fits the broker */
+	double slice;                /* seconds for which one window of a round runs before the next has its turn */
 	bool progress;
 	json_t *own_options;         /* those of b, if the scenario has none */
 	struct kw_arena arena;
@@ -131,6 +132,8 @@ void lg_switcher_fini(struct lg_switcher *switcher, struct kt_err *err);
 /* The observers are created at the first switch with this id, and are kept alive for later ones. */
 int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *variant, int64_t id,
 		       struct lg_in_force *now, struct kt_err *err);
+/* Directs the requests to observers that the agent keeps, by their client id. Unlike a switch, it costs Kafka nothing. */
+void lg_agent_select(struct lg_switcher *switcher, int64_t id);
 /* KT_EPEER also when the brokers' observers differ. */
 int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err);
 /* Sets a topic's validators, and waits until its leader reports them. */

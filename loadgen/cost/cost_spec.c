@@ -15,7 +15,7 @@ void lg_cost_spec_init(struct lg_cost_spec *spec)
 	*spec = (struct lg_cost_spec){
 		.requests = {.topic = "cost", .partitions = 1, .records = 1, .size = 100, .acks = 1, .block = 64},
 		.quads = 400, .warm_up = 5, .warm = 64, .seed = 1, .margin = -1, .dose_mode = modes[0],
-		.connections = 4, .rounds = 16, .window = 1, .warm_up_seconds = -1,
+		.connections = 4, .rounds = 16, .window = 1, .slice = 0.02, .warm_up_seconds = -1,
 	};
 	spec->requests.shape.size_min = spec->requests.shape.size_max = LG_STAMP_SIZE;
 	kw_arena_init(&spec->arena, 4 * (size_t)LG_SAMPLES_MAX);
@@ -94,6 +94,7 @@ static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 	kt_obj_int(&root, "connections", 1, LG_CONNECTIONS_MAX, &spec->connections);
 	kt_obj_int(&root, "rounds", LG_ROUNDS_MIN, LG_ROUNDS_MAX, &spec->rounds);
 	kt_obj_real(&root, "window", 0.01, 600, &spec->window);
+	kt_obj_real(&root, "slice", 0.001, 600, &spec->slice);
 	kt_obj_real(&root, "warmUpSeconds", 0, 3600, &spec->warm_up_seconds);
 	kt_obj_int(&root, "quads", 20, 1000000, &spec->quads);
 	kt_obj_int(&root, "warmUp", 0, 1000000, &spec->warm_up);

@@ -206,14 +206,30 @@ json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err)
 	return status;
 }
 
-/* Waits until the observers of this id are in force, unless keep is NULL. */
-static int read_agent(struct lg_switcher *switcher, const char *keep, struct lg_in_force *now, struct kt_err *err)
+/* Is this member of the agent's status the list that gets the requests? Its observer.keep is their client id. */
+static bool is_selected(const struct lg_switcher *switcher, json_t *list)
+{
+	return strcmp(lg_string(json_array_get(list, 0), "keep"), switcher->blocks->client_id) == 0;
+}
+
+static int read_agent(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err)
+{
+	json_t *status = lg_agent_status(switcher, err), *list = json_object_get(status, "parked");
+
+	if (!is_selected(switcher, list))
+		list = json_object_get(status, "brokers");
+	if (take_observers(list, now, err) == 0 && switcher->changed && !is_selected(switcher, list))
+		kt_fail(err, KT_EPEER, "somebody else switches the broker, too: it has \"%s\"", now->classes);
+	json_decref(status);
+	return err->code;
+}
+
+static int await_agent(struct lg_switcher *switcher, struct kt_err *err)
 {
 	for (int64_t deadline = kc_now_ms() + LG_ADMIN_MS; kc_now_ms() < deadline; lg_pause(10 * LG_MS)) {
-		json_t *status = lg_agent_status(switcher, err), *brokers = json_object_get(status, "brokers");
-		bool arrived = !keep || strcmp(lg_string(json_array_get(brokers, 0), "keep"), keep) == 0;
+		json_t *status = lg_agent_status(switcher, err);
+		bool arrived = is_selected(switcher, json_object_get(status, "brokers"));
 
-		take_observers(brokers, now, err);
 		json_decref(status);
 		if (err->code || arrived)
 			return err->code;
@@ -225,22 +241,27 @@ int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, stru
 {
 	const char *control = switcher->target->control;
 
-	return control ? call_observer(control, NULL, now, err) : read_agent(switcher, NULL, now, err);
+	return control ? call_observer(control, NULL, now, err) : read_agent(switcher, now, err);
+}
+
+void lg_agent_select(struct lg_switcher *switcher, int64_t id)
+{
+	snprintf(switcher->blocks->client_id, sizeof switcher->blocks->client_id, "kassay%08x", (uint32_t)id);
 }
 
 int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *variant, int64_t id,
 		       struct lg_in_force *now, struct kt_err *err)
 {
-	char keep[24];
-	struct lg_property changes[] = {{OBSERVERS, variant->classes}, {KEEP, keep}};
+	struct lg_property changes[] = {{OBSERVERS, variant->classes}, {KEEP, switcher->blocks->client_id}};
 
 	switcher->changed = true;      /* or not, if the answer is lost */
 	if (switcher->target->control)
 		return put_observer(switcher->target->control, variant, id, now, err);
-	snprintf(keep, sizeof keep, "%lld", (long long)id);
-	if (alter(switcher->blocks, broker_of(switcher), (struct lg_properties){2, changes}, err))
+	lg_agent_select(switcher, id);
+	if (alter(switcher->blocks, broker_of(switcher), (struct lg_properties){2, changes}, err) ||
+	    await_agent(switcher, err))
 		return err->code;
-	return read_agent(switcher, keep, now, err);
+	return read_agent(switcher, now, err);
 }
 
 /* ---- validators ---- */

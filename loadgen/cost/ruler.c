@@ -135,15 +135,12 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 	return 0;
 }
 
-/* Adds what the broker has used since `from` until its observers are done. What it takes to answer whether they are is
- * not in it. */
-static int catch_up(struct lg_ruler *ruler, int side, struct lg_usage from, const struct lg_window *window,
-		    struct kt_err *err)
+/* Adds what the broker uses until its observers are done. What it takes to answer whether they are is not in it. */
+static int catch_up(struct lg_ruler *ruler, int side, const struct lg_window *window, struct kt_err *err)
 {
 	int64_t quiet = ruler->queued ? QUIET : 0, deadline = lg_now() + PATIENCE;
 	bool done = false;
 
-	add_when_quiet(ruler, side, from, quiet);
 	if (ruler->target->what == LG_SWITCH_VALIDATOR)
 		return lg_check_validators(ruler->sides[side].blocks, ruler->sides[side].variant, err);
 	while (ruler->target->what == LG_SWITCH_OBSERVER && look(ruler, window, &done, err) == 0 && !done) {
@@ -158,18 +155,22 @@ static int catch_up(struct lg_ruler *ruler, int side, struct lg_usage from, cons
 	return err->code;
 }
 
-/* Kafka does nothing for a config that stays as it is, but much for one that changes. There each window follows a real
- * switch, so that its aftermath is in A as it is in B. */
 static int bring_about(struct lg_ruler *ruler, int which, struct kt_err *err)
 {
-	const struct lg_side *side = &ruler->sides[which], *other = &ruler->sides[!which];
+	const struct lg_side *side = &ruler->sides[which];
 
 	if (ruler->target->what != LG_SWITCH_OBSERVER)
 		return 0;
-	if (!ruler->target->control && other->variant &&
-	    lg_switch_observer(&ruler->switcher, other->variant, other->id, &ruler->now, err))
-		return err->code;
 	return lg_switch_observer(&ruler->switcher, side->variant, side->id, &ruler->now, err);
+}
+
+/* Makes the next requests go to this side. On Kafka, A stays in force for other clients. */
+static int select_side(struct lg_ruler *ruler, int which, bool checked, struct kt_err *err)
+{
+	if (ruler->target->control || ruler->target->what != LG_SWITCH_OBSERVER)
+		return bring_about(ruler, which, err);
+	lg_agent_select(&ruler->switcher, ruler->sides[which].id);
+	return checked ? lg_read_observer(&ruler->switcher, &ruler->now, err) : 0;
 }
 
 /* The warm requests count too: a flush may fall on any request. */
@@ -188,18 +189,23 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 {
 	struct lg_side *side = &ruler->sides[which];
 	int64_t before = side->used.cpu;
+	/* DescribeConfigs costs Kafka as much as a slice does, so only the first slice of a window is checked. */
+	bool checked = !window->continued || ruler->target->control;
 	struct lg_usage from;
 
-	if (bring_about(ruler, which, err))
+	if (select_side(ruler, which, checked, err))
 		return err->code;
-	if (side->compilers.n > 0 && window->seconds > 0)   /* they come and go */
+	if (checked && side->compilers.n > 0 && window->seconds > 0)   /* they come and go */
 		lg_threads_list_compilers(&side->compilers, side->compilers.pid);
 	from = read_clocks(ruler, which);
 	if (window->seconds > 0)
 		lg_sender_run(ruler->senders[ruler->target->b ? which : 0], side->blocks, window, err);
 	else
 		send_block(ruler->spec, side->blocks, window, err);
-	if (err->code || catch_up(ruler, which, from, window, err))
+	if (err->code)
+		return err->code;
+	add_when_quiet(ruler, which, from, ruler->queued ? QUIET : 0);
+	if (checked && catch_up(ruler, which, window, err))
 		return err->code;
 	side->used.requests += window->requests;
 	window->cpu = ruler->has_cpu ? (double)(side->used.cpu - before) : 1;
@@ -239,7 +245,7 @@ int lg_ruler_meet(struct lg_ruler *ruler, const struct lg_variant *const variant
 		ruler->sides[i].variant = variants[i];
 		create_side(ruler, i, err);
 	}
-	return err->code;
+	return err->code ? err->code : bring_about(ruler, LG_A, err);
 }
 
 /* ---- life ---- */
@@ -311,7 +317,7 @@ int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const
 /* B's observer must not see these requests outside of a window. */
 int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err)
 {
-	if (ruler->spec->requests.api == LG_BLOCK_PRODUCE && bring_about(ruler, LG_A, err) == 0 &&
+	if (ruler->spec->requests.api == LG_BLOCK_PRODUCE && select_side(ruler, LG_A, false, err) == 0 &&
 	    lg_blocks_trim(&ruler->blocks[0], err) == 0 && ruler->blocks[1].written)
 		lg_blocks_trim(&ruler->blocks[1], err);
 	return err->code;

@@ -62,6 +62,11 @@ static int64_t next_due(const struct lg_window *window, int64_t now)
 	return window->rate > 0 ? window->began + llround(at * 1e9) : now;
 }
 
+static bool has_enough(const struct lg_window *window)
+{
+	return window->enough > 0 && window->requests >= window->enough;
+}
+
 static int fill(struct lg_sender *sender, struct connection *connection, int64_t now, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + LG_BLOCK_MS, due;
@@ -98,8 +103,8 @@ static void drain(struct lg_sender *sender, struct connection *connection, struc
 		if (why.code || lg_blocks_take(sender->blocks, p, n, (int32_t)connection->received, &why)) {
 			kt_fail(err, why.code, "%s", why.text);
 			sender->broken |= why.code != KT_EPEER;
-		} else if (sender->window->latency.counts) {
-			kh_record(&sender->window->latency,
+		} else if (sender->window->latency) {
+			kh_record(sender->window->latency,
 				  sender->last_progress - connection->intended[connection->received % IN_FLIGHT]);
 		}
 		connection->received++;
@@ -139,7 +144,7 @@ int lg_sender_run(struct lg_sender *sender, struct lg_blocks *blocks, struct lg_
 			sender->broken = fill(sender, &sender->connections[sender->turn], now, err);
 		}
 		due = err->code ? INT64_MAX : next_due(window, now);
-		if (due == INT64_MAX && sender->in_flight <= 0)
+		if (sender->in_flight <= 0 && (due == INT64_MAX || (due > now && has_enough(window))))
 			break;
 		/* A request that is still due found no room, and waits for a response. */
 		await_responses(sender, due <= now ? INT64_MAX : due, err);

@@ -8,9 +8,11 @@
 enum { LG_CONNECTIONS_MAX = 500 };
 
 struct lg_window {
-	double rate;		/* requests per second; 0: as fast as the broker responds */
-	double seconds;		/* 0: one block instead */
-	struct kh_hist latency; /* from the intended time; recorded if initialized */
+	double rate;		 /* requests per second; 0: as fast as the broker responds */
+	double seconds;		 /* 0: one block instead */
+	int64_t enough;		 /* if not 0: after so many requests, it ends as soon as none is outstanding or due */
+	bool continued;		 /* it is a later slice of a longer window */
+	struct kh_hist *latency; /* from the intended time; may be NULL */
 	int64_t requests;
 	int64_t began, wall; /* ns of lg_now() */
 	double cpu;	     /* ns, of the broker */

@@ -1,5 +1,8 @@
-/* The comparison under load. A round has three windows in random order: A, B, and A again as the control. Rounds at the
- * given rate yield CPU and latency; shorter ones without a rate then yield the maximum throughput. */
+/* The comparison under load. A round has three windows: A, B, and A again as the control. Rounds at the given rate
+ * yield CPU and latency; shorter ones without a rate then yield the maximum throughput.
+ *
+ * A machine's speed changes within a second, so the windows at a rate take turns in slices of some milliseconds. A
+ * slice ends only when the broker has caught up, so that a stall delays as many requests as under continuous load. */
 #include <math.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -13,10 +16,14 @@ enum { CONTROL = LG_B + 1, ROLES };
 /* Default seconds of warm-up. A JVM has to compile its request path first. */
 enum { WARM_UP_NATIVE = 2, WARM_UP_JVM = 24 };
 
+/* The first request of a slice finds colder caches than the others. */
+enum { SLICE_REQUESTS_MIN = 32 };
+
 const char *const lg_percentile_names[LG_PERCENTILES] = {"p50", "p99", "p99.9"};
 
 struct round {
 	struct lg_window paced[ROLES], saturated[ROLES];
+	struct kh_hist latency[ROLES];
 };
 
 struct experiment {
@@ -45,18 +52,50 @@ static void show_progress(const struct experiment *experiment, const char *stage
 			i + 1, n, (double)(lg_now() - experiment->began) / 1e9, terminal ? "" : "\n");
 }
 
+/* Continues a window until at least this share of it is done. */
+static void run_slice(struct lg_ruler *ruler, int role, struct lg_window *window, double share, struct kt_err *err)
+{
+	struct lg_window slice = *window;
+
+	slice.enough = llround(share * window->seconds * window->rate) - window->requests;
+	slice.continued = window->requests > 0;
+	if (slice.continued) {
+		slice.seconds -= fmax((double)window->requests / window->rate, (double)window->wall / 1e9 / 2);
+		if (slice.enough <= 0 || slice.seconds <= 0)
+			return;
+	}
+	lg_ruler_measure(ruler, side_of(role), &slice, err);
+	if (!slice.continued)
+		window->began = slice.began;
+	window->requests += slice.requests;
+	window->wall += slice.wall;
+	window->cpu += slice.cpu;
+}
+
+/* A queue would drain between slices, which hides that its observer is too slow for the rate. */
+static int count_slices(const struct lg_ruler *ruler, double rate, double seconds)
+{
+	return ruler->queued ? 1
+			     : (int)fmax(1, fmin(seconds / ruler->spec->slice, seconds * rate / SLICE_REQUESTS_MIN));
+}
+
 static int run_round(struct experiment *experiment, struct lg_window *windows, double rate, double seconds,
 		     struct kt_err *err)
 {
 	static const int orders[][ROLES] = {{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}};
-	const int *order = orders[lg_random(&experiment->random) % (sizeof orders / sizeof *orders)];
+	int slices = count_slices(experiment->ruler, rate, seconds);
 
 	/* With one fixed length, a periodic flush could always fall on the end of a window and delay nothing. */
 	seconds *= 0.8 + 0.4 * lg_random_unit(&experiment->random);
-	for (int i = 0; i < ROLES && !err->code && !lg_stopped(); i++) {
-		windows[order[i]].rate = rate;
-		windows[order[i]].seconds = seconds;
-		lg_ruler_measure(experiment->ruler, side_of(order[i]), &windows[order[i]], err);
+	for (int role = 0; role < ROLES; role++) {
+		windows[role].rate = rate;
+		windows[role].seconds = seconds;
+	}
+	for (int slice = 1; slice <= slices; slice++) {
+		const int *order = orders[lg_random(&experiment->random) % (sizeof orders / sizeof *orders)];
+
+		for (int i = 0; i < ROLES && !err->code && !lg_stopped(); i++)
+			run_slice(experiment->ruler, order[i], &windows[order[i]], (double)slice / slices, err);
 	}
 	if (lg_stopped()) {
 		experiment->cost->cannot_tell = true;
@@ -65,7 +104,8 @@ static int run_round(struct experiment *experiment, struct lg_window *windows, d
 	return err->code ? err->code : lg_ruler_trim(experiment->ruler, err);
 }
 
-/* Full speed warms a JVM fastest, but would leave the threads of a hook with a backlog. */
+/* Full speed warms a JVM fastest, but would leave the threads of a hook with a backlog. For the same reason, A
+ * is last. */
 static int warm_up(struct experiment *experiment, struct kt_err *err)
 {
 	struct lg_ruler *ruler = experiment->ruler;
@@ -78,7 +118,7 @@ static int warm_up(struct experiment *experiment, struct kt_err *err)
 	n = (size_t)ceil(seconds / 2);
 	for (size_t i = 0; i < n && !lg_stopped(); i++) {
 		show_progress(experiment, "warm-up", i, n);
-		for (int side = LG_A; side <= LG_B; side++) {
+		for (int side = LG_B; side >= LG_A; side--) {
 			bool paced = i + 1 == n || ruler->sides[side].threads.n > 0;
 			struct lg_window window = {.rate = paced ? spec->rate : 0, .seconds = seconds / 2 / (double)n};
 
@@ -95,10 +135,14 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 	double deferred[2];
 
 	for (size_t i = 0; i < experiment->n; i++) {
+		struct round *round = &experiment->rounds[i];
+
 		show_progress(experiment, "CPU and latency", i, experiment->n);
-		for (int role = 0; role < ROLES; role++)
-			kh_init_latency(&experiment->rounds[i].paced[role].latency, err);
-		if (run_round(experiment, experiment->rounds[i].paced, spec->rate, spec->window, err))
+		for (int role = 0; role < ROLES; role++) {
+			kh_init_latency(&round->latency[role], err);
+			round->paced[role].latency = &round->latency[role];
+		}
+		if (run_round(experiment, round->paced, spec->rate, spec->window, err))
 			return err->code;
 	}
 	deferred[LG_A] = lg_ruler_deferred(experiment->ruler, LG_A);
@@ -175,7 +219,7 @@ static double latency(const struct measure *measure, int role, const size_t *pic
 	const struct kh_hist *hists[LG_ROUNDS_MAX] = {NULL};
 
 	for (size_t i = 0; i < n; i++)
-		hists[i] = &measure->rounds[picks[i]].paced[role].latency;
+		hists[i] = &measure->rounds[picks[i]].latency[role];
 	return (double)kh_pooled_percentile(hists, n, measure->percentile);
 }
 
@@ -217,7 +261,7 @@ static void compare_all(const struct experiment *experiment, struct lg_compariso
 	compare(experiment, (struct measure){.of = throughput}, &out->throughput, &out->throughput_same, err);
 	for (size_t i = 0; i < experiment->n; i++)
 		for (int role = 0; role < ROLES; role++)
-			kh_cumulate(&experiment->rounds[i].paced[role].latency);
+			kh_cumulate(&experiment->rounds[i].latency[role]);
 	for (int i = 0; i < LG_PERCENTILES; i++) {
 		struct measure measure = {.of = latency, .percentile = strtod(lg_percentile_names[i] + 1, NULL)};
 
@@ -240,7 +284,7 @@ static json_t *window_json(const struct experiment *experiment, int role, const 
 	}
 	if (experiment->ruler->has_cpu)
 		json_object_set_new(json, "cpu", json_real(window->cpu / requests));
-	lg_hist_put_percentiles(json, &window->latency);
+	lg_hist_put_percentiles(json, window->latency);
 	return json;
 }
 
@@ -254,7 +298,7 @@ static json_t *latency_json(const struct experiment *experiment, int role, struc
 	if (kh_init_latency(&sum, err))
 		return NULL;
 	for (size_t i = 0; i < experiment->n; i++) {
-		kh_add(&sum, &experiment->rounds[i].paced[role].latency, err);
+		kh_add(&sum, &experiment->rounds[i].latency[role], err);
 		seconds += (double)experiment->rounds[i].paced[role].wall / 1e9;
 	}
 	rate = (double)sum.total / seconds;
@@ -282,9 +326,9 @@ static json_t *details_json(const struct experiment *experiment, struct kt_err *
 					      window_json(experiment, role, &experiment->rounds[i].saturated[role]));
 		}
 	}
-	return json_pack("{s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", spec->rate, "connections",
-			 spec->connections, "rounds", spec->rounds, "window", spec->window, "windows", windows,
-			 "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
+	return json_pack("{s:f, s:i, s:i, s:f, s:f, s:o, s:{s:o, s:o}}", "rate", spec->rate, "connections",
+			 spec->connections, "rounds", spec->rounds, "window", spec->window, "slice", spec->slice,
+			 "windows", windows, "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
 			 latency_json(experiment, LG_B, err));
 }
 
@@ -312,7 +356,7 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		fputs("\r\033[K", stderr);
 	for (size_t i = 0; i < experiment.n; i++)
 		for (int role = 0; role < ROLES; role++)
-			kh_fini(&experiment.rounds[i].paced[role].latency);
+			kh_fini(&experiment.rounds[i].latency[role]);
 	free(experiment.rounds);
 	return err->code;
 }
