@@ -2,6 +2,7 @@
  * last two stages, with the actions of its rule in between. */
 #include <stdlib.h>
 
+#include "fakebroker/api/mutant_handlers.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/request/mutant_fields.h"
 #include "fakebroker/request/recorder.h"
@@ -113,7 +114,7 @@ static enum fb_outcome parse_body(struct fb_request *req, size_t at)
 							       kt_err_line(&err, line, sizeof line)));
 	if (!fb_mutant(FB_M_NAMES_AS_SENT) && kw_recode_strings(kw_request(api->key), body, &req->arena))
 		return unparsed(req, "out of memory");
-	req->body = fb_mutated() ? fb_mutate_fields(kw_request(api->key), req->version, body, &req->arena) : body;
+	req->body = fb_mutated() ? fb_mutate_fields(req, kw_request(api->key), req->version, body) : body;
 	return fb_mutant_refuses_request_body(req, at) ? unparsed(req, "a mutant refuses the body") : FB_REPLY;
 }
 
@@ -135,7 +136,11 @@ static enum fb_outcome parse(struct fb_request *req)
 /* The local backend: fills req->response from the cluster in memory. */
 static enum fb_outcome call_handler(struct fb_request *req)
 {
-	return req->muted ? FB_CLOSE : fb_request_lead(req, handlers[req->api->key]);
+	fb_handler *handler = handlers[req->api->key];
+
+	if (req->muted)
+		return FB_CLOSE;
+	return fb_mutated() ? fb_mutant_handle(req, handler) : fb_request_lead(req, handler);
 }
 
 enum fb_outcome fb_dispatch(void *arg, struct fb_conn *conn, struct fb_frame *frame, void **state)

@@ -233,16 +233,6 @@ static struct kw_str topic_to_show(struct fb_request *req, const struct fb_produ
 	return item->ref ? kw_str(kw_strndup(&req->arena, item->ref->name, strlen(item->ref->name))) : KW_NULL_STR;
 }
 
-static __attribute__((cold)) void show_mutated(const struct fb_request *req, struct kassay_partition *p)
-{
-	if (fb_mutant(FB_M_DUPLICATE_UNFLAGGED))
-		p->flags &= ~(uint32_t)KASSAY_DUPLICATE;
-	if (fb_mutant(FB_M_COMPRESSED_COUNTS_ONE) && p->codec > 0)
-		p->records = 1;
-	if (fb_mutant(FB_M_BYTES_WITH_FRAME))
-		p->bytes = (int64_t)req->frame->n;
-}
-
 static FB_OBSERVING void show_produced(struct fb_produce_items *all)
 {
 	struct fb_request *req = all->req;
@@ -267,8 +257,6 @@ static FB_OBSERVING void show_produced(struct fb_produce_items *all)
 		p->error = item->verdict.errorCode;
 		if (p->records == 0)
 			take_its_word(records, p);
-		if (fb_mutated())
-			show_mutated(req, p);
 		p++;
 		req->npartitions++;
 	}
@@ -539,7 +527,7 @@ static void tell_reasons(const struct fb_produce_items *all)
 static enum fb_outcome silent(const struct fb_produce_items *all)
 {
 	for (int32_t i = 0; i < all->n; i++)
-		if (!all->v[i].untold && all->v[i].verdict.errorCode && !fb_mutant(FB_M_ACKS_ZERO_STAYS_OPEN))
+		if (!all->v[i].untold && all->v[i].verdict.errorCode)
 			return FB_CLOSE;   /* the only way to tell a client that wants no answer */
 	return FB_SILENT;
 }
@@ -555,10 +543,7 @@ static enum fb_outcome conclude(struct fb_produce_items *all)
 	tell_reasons(all);
 	if (!answer(all))
 		return FB_CLOSE;
-	if (acks == 0)
-		return silent(all);
-	all->req->twice = acks == 1 && fb_mutant(FB_M_ACKS_ONE_ANSWERED_TWICE);
-	return acks == 1 && fb_mutant(FB_M_ACKS_ONE_SILENT) ? FB_SILENT : FB_REPLY;
+	return acks == 0 ? silent(all) : FB_REPLY;
 }
 
 enum fb_outcome fb_produce(struct fb_request *req)

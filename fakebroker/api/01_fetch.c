@@ -1,6 +1,7 @@
 /* Fetch (1): batches by offset; waits for minBytes as long as maxWaitMs. */
 #include "fakebroker/api/fetch_old.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/log/mutant_reads.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
@@ -97,14 +98,6 @@ static int64_t readable_end(const struct fetch *f, const struct fb_partition *pa
 	return partition->log.logEndOffset;
 }
 
-/* Is there no batch with this offset, though there is one behind it? */
-static bool is_hole(const struct fb_log *log, int64_t offset)
-{
-	size_t i = fb_log_find(log, offset);
-
-	return i < log->n && log->entries[i].baseOffset > offset;
-}
-
 /* Under the partition's lock, of a reader that does not diverge. An epoch that is newer than all of the log is as wrong
  * as an offset beyond it. */
 static int16_t judge_offset(const struct fetch *f, const struct fb_partition *partition,
@@ -114,9 +107,7 @@ static int16_t judge_offset(const struct fetch *f, const struct fb_partition *pa
 
 	if (fb_mutant(FB_M_FETCH_RANGE_UNCHECKED))
 		return 0;
-	if (fb_mutant(FB_M_FETCH_END_REFUSED) && want->data.fetchOffset == log->logEndOffset)
-		return KW_ERR_OFFSET_OUT_OF_RANGE;
-	if (fb_mutant(FB_M_HOLES_REFUSED) && is_hole(log, want->data.fetchOffset))
+	if (fb_mutated() && fb_mutant_rejects_offset(log, want->data.fetchOffset))
 		return KW_ERR_OFFSET_OUT_OF_RANGE;
 	if (want->data.fetchOffset < log->logStartOffset || want->data.fetchOffset > log->logEndOffset ||
 	    want->data.lastFetchedEpoch > partition->leaderEpoch)
@@ -203,16 +194,6 @@ static bool tell_aborted(struct fetch *f, const struct fb_txns *txns, int64_t fr
 	return true;
 }
 
-/* For a mutant: where the next batch begins, unless the offset begins one. */
-static int64_t next_batch(const struct fb_log *log, int64_t offset)
-{
-	size_t i = fb_log_find(log, offset);
-
-	if (i < log->n && log->entries[i].baseOffset < offset)
-		return i + 1 < log->n ? log->entries[i + 1].baseOffset : log->logEndOffset;
-	return offset;
-}
-
 /* Does the reader not get the first batch, because it is larger than what is left? Kafka then has no list of aborted
  * transactions either (ReplicaManager.readFromLog). */
 static bool is_first_unfit(const struct fb_log *log, int64_t from, int64_t end, int64_t max, const struct fb_read *read)
@@ -232,8 +213,8 @@ static bool read_log(struct fetch *f, struct fb_partition *partition, const stru
 	int code = 0;
 
 	pthread_mutex_lock(&partition->lock);
-	if (fb_mutant(FB_M_FETCH_FROM_NEXT_BATCH))
-		from = next_batch(&partition->log, from);
+	if (fb_mutated())
+		from = fb_mutant_read_from(&partition->log, from);
 	apart = diverges(partition, want, &diverging);
 	out->errorCode = apart ? 0 : judge_offset(f, partition, want);
 	if (apart) {
@@ -282,7 +263,7 @@ static FB_OBSERVING void show_consumed(const struct fetch *f, const struct fb_fe
 	fb_partition_init(shown);
 	shown->topic = fb_hook_str(name);
 	shown->partition = want->data.partition;
-	shown->direction = fb_mutant(FB_M_CONSUMED_AS_PRODUCED) ? KASSAY_PRODUCED : KASSAY_CONSUMED;
+	shown->direction = KASSAY_CONSUMED;
 	shown->bytes = read->records.n;
 	shown->records = read->count;
 	shown->codec = read->codec;
@@ -535,7 +516,6 @@ enum fb_outcome fb_fetch(struct fb_request *req)
 		pthread_rwlock_unlock(&req->cluster->lock);
 		return FB_WAIT;
 	}
-	req->twice = req->expired && fb_mutant(FB_M_FETCH_WAIT_ANSWERED_TWICE);
 	ok = ok && put_in_order(&f) && (!is_stuck(&f) || refuse_whole(&f)) && answer(&f);
 	if (ok && !response->errorCode)
 		response->sessionId = end(&f);

@@ -2,7 +2,6 @@
  * metadata.version (KIP-1294). */
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cluster/metadata_records.h"
-#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
@@ -93,10 +92,6 @@ enum fb_outcome fb_update_features(struct fb_request *req)
 	view = fb_cluster_view(req->cluster, &req->arena);
 	if (!view || fb_upgrade_check(view, updates, (size_t)body->featureUpdates.n, &req->arena, &answer) < 0)
 		answer.errorCode = -1;
-	if (fb_mutant(FB_M_EMPTY_UPDATE_REFUSED) && body->featureUpdates.n == 0)
-		answer.errorCode = KW_ERR_INVALID_REQUEST;
-	if (fb_mutant(FB_M_UPGRADE_VALIDATE_UNCHECKED) && body->validateOnly)
-		answer = (struct fb_upgrade_answer){.errorCode = 0};
 	if (!answer.errorCode && !body->validateOnly &&
 	    apply(req->cluster, view, &answer, &err) < 0)
 		answer.errorCode = -1;

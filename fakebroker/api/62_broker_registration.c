@@ -1,15 +1,12 @@
 /* BrokerRegistration (62): foreign brokers join, or are told why not. Version 5 with static configurations is
  * KIP-1294's. */
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 static struct fb_static_config static_of(const struct kw_BrokerRegistrationRequest_BrokerStaticConfig *config)
 {
-	bool misread = config->value.n >= 0 && fb_mutant(FB_M_MV_STATIC_MISREAD);
-
-	return (struct fb_static_config){config->name, misread ? config->name : config->value, config->isSensitive};
+	return (struct fb_static_config){config->name, config->value, config->isSensitive};
 }
 
 static bool view_of(struct fb_request *req, struct fb_register_view *view)

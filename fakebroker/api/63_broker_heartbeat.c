@@ -1,5 +1,4 @@
 /* BrokerHeartbeat (63): fencing, unfencing and controlled shutdown of foreign brokers. */
-#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
@@ -12,7 +11,7 @@ enum fb_outcome fb_broker_heartbeat(struct fb_request *req)
 	response->isFenced = true;
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	broker = fb_cluster_broker(req->cluster, body->brokerId);
-	if (broker && (broker->epoch == body->brokerEpoch || fb_mutant(FB_M_HEARTBEAT_EPOCH_UNCHECKED)))
+	if (broker && broker->epoch == body->brokerEpoch)
 		fb_broker_beat(req->cluster, broker, body, response);
 	else
 		response->errorCode = KW_ERR_STALE_BROKER_EPOCH;

@@ -1,5 +1,4 @@
 /* UnregisterBroker (64). */
-#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
@@ -11,10 +10,7 @@ enum fb_outcome fb_unregister_broker(struct fb_request *req)
 
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	broker = fb_cluster_broker(req->cluster, body->brokerId);
-	if (broker && !broker->own && fb_broker_in_session(req->cluster, broker) &&
-	    fb_mutant(FB_M_UNREGISTER_LIVE_REFUSED)) {
-		response->errorCode = KW_ERR_INVALID_REQUEST;
-	} else if (broker && !broker->own) {
+	if (broker && !broker->own) {
 		fb_cluster_unregister(req->cluster, body->brokerId);
 	} else if (!broker) {
 		/* One of our own would register again at once. */

@@ -104,15 +104,12 @@ static void exchange(struct fb_request *req, struct fb_alter_answer *answer, con
 }
 
 /* What mutants make of the verdicts. */
-static void mutate(struct fb_alter_answer *answer, bool validateOnly)
+static void mutate(struct fb_alter_answer *answer)
 {
 	int16_t worst = 0;
 
-	for (size_t i = 0; i < answer->nresults; i++) {
-		if (validateOnly && fb_mutant(FB_M_VALIDATE_ONLY_UNCHECKED))
-			answer->results[i].errorCode = 0;
+	for (size_t i = 0; i < answer->nresults; i++)
 		worst = answer->results[i].errorCode ? answer->results[i].errorCode : worst;
-	}
 	for (size_t i = 0; fb_mutant(FB_M_RESOURCE_SPREADS) && i < answer->nresults; i++)
 		answer->results[i].errorCode = worst;
 }
@@ -145,7 +142,7 @@ int fb_alter(struct fb_request *req, const struct fb_alter_request *alter, bool 
 	code = fb_alter_check(req->cluster->configs, &facts, alter, &req->arena, answer);
 	for (size_t i = 0; !code && i < answer->nresults; i++)
 		check_paths(req, &answer->results[i]);
-	mutate(answer, validateOnly);
+	mutate(answer);
 	if (!code) {
 		judge_batch(req, answer, validateOnly);
 		back = opposites(req, answer);

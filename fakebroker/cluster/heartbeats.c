@@ -84,7 +84,7 @@ void fb_broker_beat(struct fb_cluster *cluster, struct fb_broker *broker, const 
 		set_fenced(cluster, broker, true, "it shuts down");
 	else if (beat->wantFence)
 		set_fenced(cluster, broker, true, "it asked for it");
-	else if ((caughtUp || fb_mutant(FB_M_BEHIND_UNFENCED)) && !fb_mutant(FB_M_NEVER_UNFENCED))
+	else if (caughtUp || fb_mutant(FB_M_BEHIND_UNFENCED))
 		set_fenced(cluster, broker, false, "it is caught up");
 	answer->isFenced = broker->fenced;
 	answer->shouldShutDown = beat->wantShutDown;

@@ -5,6 +5,7 @@
 
 #include "fakebroker/config/levels.h"
 #include "fakebroker/config/message.h"
+#include "fakebroker/config/mutant_configs.h"
 #include "fakebroker/config/mvrules.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/twins.h"
@@ -167,17 +168,6 @@ static const char *resource_text(struct fb_alter *alter)
 	}
 }
 
-/* Alterations that a mutant does not hold against the rules. */
-static bool is_unruled(const struct fb_alter *alter)
-{
-	return fb_mutant(FB_M_MV_ALTER_UNCHECKED) ||
-	       (fb_mutant(FB_M_MV_TOPIC_UNCHECKED) && alter->resource->resourceType == FB_TOPIC && !alter->create) ||
-	       (fb_mutant(FB_M_MV_CREATE_UNCHECKED) && alter->create) ||
-	       (fb_mutant(FB_M_MV_LEGACY_UNCHECKED) && alter->legacy) ||
-	       (fb_mutant(FB_M_MV_BROKER_UNCHECKED) && is_broker(alter) && alter->resource->resourceName.n > 0) ||
-	       (fb_mutant(FB_M_MV_DEFAULT_UNCHECKED) && is_broker(alter) && alter->resource->resourceName.n == 0);
-}
-
 static bool check_mv_rules(struct fb_alter *alter)
 {
 	const char *all = NULL, *message, *name = fb_level_name(alter->facts->level);
@@ -188,7 +178,7 @@ static bool check_mv_rules(struct fb_alter *alter)
 			(enum fb_scope)change->resourceType, change->name);
 		struct kw_str value;
 
-		if (!def || !def->nmv || def->sensitive || is_unruled(alter))
+		if (!def || !def->nmv || def->sensitive || fb_mutant_skips_rules(alter))
 			continue;
 		value = change->value.n >= 0 ? change->value : fb_mutant(FB_M_MV_DELETE_AS_ZERO) ? kw_str("0")
 											  : behind(alter, def);

@@ -3,20 +3,12 @@
 #include <stdlib.h>
 
 #include "fakebroker/config/alter.h"
+#include "fakebroker/config/mutant_configs.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/config/twins.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
-
-/* Does a mutant take the unknown key? */
-static bool is_taken(struct fb_alter *alter, struct kw_str name)
-{
-	return fb_mutant(FB_M_UNKNOWN_KEY_TAKEN) ||
-	       (fb_mutant(FB_M_UNKNOWN_KEY_CREATED) && alter->create) ||
-	       (fb_mutant(FB_M_UNKNOWN_KEY_ALTERED) && !alter->create) ||
-	       (fb_mutant(FB_M_BROKER_KEY_TAKEN) && fb_configdef_find(alter->configs->defs, FB_BROKER, name));
-}
 
 struct kw_str fb_alter_unknown(struct fb_alter *alter, const struct fb_kvs *merged, enum fb_scope scope)
 {
@@ -27,7 +19,8 @@ struct kw_str fb_alter_unknown(struct fb_alter *alter, const struct fb_kvs *merg
 		const struct fb_change *change = &alter->touched[i];
 
 		if ((change->value.n >= 0 || fb_mutant(FB_M_DELETE_UNKNOWN_REFUSED)) &&
-		    !fb_configdef_find(alter->configs->defs, scope, change->name) && !is_taken(alter, change->name))
+		    !fb_configdef_find(alter->configs->defs, scope, change->name) &&
+		    !fb_mutant_accepts_key(alter, change->name))
 			names[n++].name = change->name;
 	}
 	fb_java_order(names, n, merged->n);

@@ -1,6 +1,7 @@
 #include "fakebroker/config/mvrules.h"
 
 #include "fakebroker/config/levels.h"
+#include "fakebroker/config/mutant_configs.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/base/mutants.h"
 
@@ -8,18 +9,9 @@ const struct fb_mv_rule *fb_mv_rule_at(const struct fb_configdef *def, int16_t l
 {
 	const struct fb_mv_rule *rule = NULL;
 
-	if (fb_mutant(FB_M_MV_IGNORED))
-		return NULL;
-	if (fb_mutant(FB_M_MV_RULE_STARTS_LATE))
-		level--;
 	for (size_t i = 0; i < def->nmv && def->mv[i].level <= level; i++)
-		if (!fb_mutant(FB_M_MV_RULE_OF_LEVEL_ALONE) || def->mv[i].level == level)
-			rule = &def->mv[i];
-	if (def->nmv && fb_mutant(FB_M_MV_FIRST_RULE_ONLY) && rule)
-		return &def->mv[0];
-	if (def->nmv && fb_mutant(FB_M_MV_LAST_RULE_ALWAYS))
-		return &def->mv[def->nmv - 1];
-	return rule || !def->nmv || !fb_mutant(FB_M_MV_FIRST_RULE_BEFORE) ? rule : &def->mv[0];
+		rule = &def->mv[i];
+	return fb_mutated() ? fb_mutant_rule(def, level, rule) : rule;
 }
 
 /* The text of a rule with the name of the level in place of "{}". */

@@ -1,6 +1,7 @@
 #include "fakebroker/config/register.h"
 
 #include "fakebroker/config/message.h"
+#include "fakebroker/config/mutant_configs.h"
 #include "fakebroker/config/mvrules.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/base/mutants.h"
@@ -285,20 +286,6 @@ static bool check_features(struct registration *r)
 	return check_unmentioned(r);
 }
 
-/* Does a mutant want to know every reported configuration, and its value? */
-static bool has_unknown_static(const struct registration *r)
-{
-	for (size_t i = 0; i < r->request->nstatics; i++) {
-		const struct fb_static_config *config = &r->request->statics[i];
-
-		if ((fb_mutant(FB_M_MV_UNKNOWN_STATIC_REFUSED) &&
-		     !fb_configdef_find(fb_configs_defs(r->cluster->configs), FB_BROKER, config->name)) ||
-		    (fb_mutant(FB_M_MV_SENSITIVE_REFUSED) && config->value.n < 0))
-			return true;
-	}
-	return false;
-}
-
 /* Below the level that knows static configurations, a broker is taken without them; it registers again when the level
  * is reached. A request of a version that cannot carry them says nothing about them. */
 static bool check_statics(struct registration *r)
@@ -312,14 +299,10 @@ static bool check_statics(struct registration *r)
 	int n;
 
 	r->answer->keepsStatics = r->request->version >= FB_STATICS_VERSION && fb_level_keeps_statics(cluster, level);
-	if (fb_mutant(FB_M_MV_OLD_VERSION_REFUSED) && r->request->version < FB_STATICS_VERSION)
-		return refuse(r, KW_ERR_INVALID_REGISTRATION, "no static configurations");
+	if (fb_mutant_rejects_statics(cluster, r->request, r->answer->keepsStatics))
+		return refuse(r, KW_ERR_INVALID_REGISTRATION, "a mutant rejects the static configs");
 	if (!r->answer->keepsStatics || fb_mutant(FB_M_MV_REGISTER_UNCHECKED))
 		return true;
-	if (!r->request->nstatics && fb_mutant(FB_M_MV_NO_STATICS_REFUSED))
-		return refuse(r, KW_ERR_INVALID_REGISTRATION, "no static configurations");
-	if (has_unknown_static(r))
-		return refuse(r, KW_ERR_INVALID_REGISTRATION, "an unknown static configuration");
 	if (fb_mutant(FB_M_MV_REGISTER_NEWEST))
 		level = cluster->release->supported[FB_METADATA_VERSION].max;
 	n = fb_static_violations(cluster, &broker, level, r->arena, &found);

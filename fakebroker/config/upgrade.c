@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/config/message.h"
+#include "fakebroker/config/mutant_configs.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/twins.h"
 #include "fakebroker/base/mutants.h"
@@ -68,14 +69,6 @@ static struct fb_range broker_range(const struct fb_broker_view *broker, struct 
 	return (struct fb_range){0, 0};
 }
 
-/* Levels whose range a mutant does not check. */
-static bool is_unranged(const struct fb_feature_update *update, bool known)
-{
-	return (fb_mutant(FB_M_FEATURE_ANY) && !known) ||
-	       (fb_mutant(FB_M_LEVEL_ZERO_TAKEN) && known && update->maxVersionLevel == 0) ||
-	       (fb_mutant(FB_M_LEVEL_HIGH_TAKEN) && known && update->maxVersionLevel > 0);
-}
-
 static bool check_supported(struct upgrade *u, const struct fb_feature_update *update, int feature)
 {
 	const struct fb_cluster_view *cluster = u->cluster;
@@ -85,7 +78,7 @@ static bool check_supported(struct upgrade *u, const struct fb_feature_update *u
 
 	if (known)
 		range = cluster->release->supported[feature];
-	if (is_unranged(update, known))
+	if (fb_mutant_accepts_level(update, known))
 		return true;
 	if (level < range.min || level > range.max)
 		return refuse_range(u, update, "Local controller", cluster->controllerId, range, known);

@@ -35,12 +35,33 @@ static bool matches(json_t *value, json_t *condition)
 	       (!max || json_integer_value(value) <= json_integer_value(max));
 }
 
+static bool all_match(json_t *json, json_t *conditions)
+{
+	json_t *condition;
+	const char *name;
+
+	json_object_foreach (conditions, name, condition)
+		if (!matches(json_object_get(json, name), condition))
+			return false;
+	return true;
+}
+
+static bool applies(json_t *rule, const struct fb_request *req)
+{
+	json_t *max_version = json_object_get(rule, "maxVersion"), *conditions = json_object_get(rule, "ifRequest");
+	json_t *body =
+		conditions ? kw_to_json(kw_request(req->api->key), req->version, req->body, &(struct kt_err){0}) : NULL;
+	bool matched = all_match(body, conditions);
+
+	json_decref(body);
+	return matched && (!max_version || req->version <= json_integer_value(max_version));
+}
+
 /* Returns whether any struct matched. */
 static bool patch(json_t *json, const char *path, json_t *rule)
 {
 	size_t length = strcspn(path, "."), i;
 	bool matched = false;
-	const char *name;
 	json_t *value;
 
 	json_array_foreach (json, i, value)
@@ -49,33 +70,31 @@ static bool patch(json_t *json, const char *path, json_t *rule)
 		return matched;
 	if (length > 0)
 		return patch(json_object_getn(json, path, length), path + length + (path[length] == '.'), rule);
-	json_object_foreach (json_object_get(rule, "if"), name, value)
-		if (!matches(json_object_get(json, name), value))
-			return false;
-	return json_object_update_existing(json, json_object_get(rule, "set")) == 0;
+	return all_match(json, json_object_get(rule, "if")) &&
+	       json_object_update_existing(json, json_object_get(rule, "set")) == 0;
 }
 
-static void *mutate(const struct mutation *mutation, int version, void *value, struct kw_arena *arena)
+static void *mutate(struct fb_request *req, const struct mutation *mutation, int version, void *value)
 {
 	struct kt_err err = {0};
-	json_t *rule = json_loads(mutation->rule, 0, NULL), *max_version = json_object_get(rule, "maxVersion");
+	json_t *rule = json_loads(mutation->rule, 0, NULL);
 	json_t *json = kw_to_json(mutation->message, version, value, &err);
 	void *changed;
 
 	resolve_error_names(json_object_get(rule, "if"));
 	resolve_error_names(json_object_get(rule, "set"));
-	if ((!max_version || version <= json_integer_value(max_version)) && patch(json, mutation->path, rule) &&
-	    kw_from_json(mutation->message, version, json, arena, &changed, &err) == 0)
+	if (applies(rule, req) && patch(json, mutation->path, rule) &&
+	    kw_from_json(mutation->message, version, json, &req->arena, &changed, &err) == 0)
 		value = changed;
 	json_decref(json);
 	json_decref(rule);
 	return value;
 }
 
-void *fb_mutate_fields(const struct kw_msg *message, int version, void *value, struct kw_arena *arena)
+void *fb_mutate_fields(struct fb_request *req, const struct kw_msg *message, int version, void *value)
 {
 	for (size_t i = 0; i < sizeof mutations / sizeof *mutations; i++)
 		if (mutations[i].message == message && fb_mutant(mutations[i].mutant))
-			value = mutate(&mutations[i], version, value, arena);
+			value = mutate(req, &mutations[i], version, value);
 	return value;
 }

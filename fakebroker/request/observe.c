@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/request/mutant_observe.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/legacy.h"
 
@@ -223,43 +224,10 @@ size_t fb_partition_count_messages(const struct kw_records *records, struct kass
 
 /* ---- showing them ---- */
 
-/* How often do mutants have an exchange shown? */
-static int times(const struct kassay_exchange *view, bool produce)
-{
-	bool replied = view->has_response;
-
-	if (produce)
-		return !fb_mutant(FB_M_PRODUCE_UNOBSERVED);
-	if ((fb_mutant(FB_M_SILENT_UNOBSERVED) && !replied) ||
-	    (fb_mutant(FB_M_ERRORS_UNOBSERVED) && view->error_count > 0) ||
-	    (fb_mutant(FB_M_CLOSED_UNOBSERVED) && !replied && view->error_count > 0) ||
-	    (fb_mutant(FB_M_ONLY_RECORDS_OBSERVED) && view->partition_count == 0) ||
-	    (fb_mutant(FB_M_FETCH_UNOBSERVED) && strcmp(view->api, "Fetch") == 0))
-		return 0;
-	return fb_mutant(FB_M_OBSERVED_TWICE) ? 2 : 1;
-}
-
-static __attribute__((cold)) void show_mutated(struct fb_request *req, struct fb_exchange *x, bool produce,
-					       int64_t *now)
-{
-	const struct kassay_str null = {NULL, -1};
-
-	if (fb_mutant(FB_M_PRINCIPAL_HIDDEN))
-		x->view.principal = null;
-	if (fb_mutant(FB_M_CLIENT_ID_HIDDEN))
-		x->view.clientId = null;
-	if (fb_mutant(FB_M_RESPONSE_BYTES_UNTOLD))
-		x->view.response_bytes = 0;
-	if (fb_mutant(FB_M_FIRST_PARTITION_ONLY) && x->view.partition_count > 1)
-		x->view.partition_count = 1;
-	for (int n = times(&x->view, produce); n > 0; n--)
-		fb_observer_show(&req->node->observer, x, produce, now);
-}
-
 static inline void show(struct fb_request *req, struct fb_exchange *x, bool produce, int64_t *now)
 {
 	if (fb_mutated())
-		show_mutated(req, x, produce, now);
+		fb_mutant_observe(req, x, produce, now);
 	else
 		fb_observer_show(&req->node->observer, x, produce, now);
 }

@@ -15,7 +15,7 @@ bool fb_response_encode(struct fb_request *req, struct kw_buf *frame)
 	char line[600];
 
 	if (fb_mutated())
-		req->response = fb_mutate_fields(kw_response(req->api->key), version, req->response, &req->arena);
+		req->response = fb_mutate_fields(req, kw_response(req->api->key), version, req->response);
 	if (fb_mutant(FB_M_CORRELATION_UNSIGNED))
 		header.correlationId &= INT32_MAX;
 	kt_err_init(&err);

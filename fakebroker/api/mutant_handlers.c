@@ -1,0 +1,114 @@
+#include "fakebroker/api/mutant_handlers.h"
+
+#include "fakebroker/base/mutants.h"
+#include "lib/wire/errors.h"
+
+/* ---- requests ---- */
+
+static void invert_markers(struct kw_WriteTxnMarkersRequest *body)
+{
+	for (int32_t i = 0; i < body->markers.n; i++)
+		body->markers.v[i].transactionResult = !body->markers.v[i].transactionResult;
+}
+
+static void misread_static_configs(struct kw_BrokerRegistrationRequest *body)
+{
+	for (int32_t i = 0; i < body->staticConfigs.n; i++)
+		if (body->staticConfigs.v[i].value.n >= 0)
+			body->staticConfigs.v[i].value = body->staticConfigs.v[i].name;
+}
+
+static void correct_broker_epoch(struct fb_cluster *cluster, struct kw_BrokerHeartbeatRequest *body)
+{
+	const struct fb_broker *broker;
+
+	pthread_rwlock_rdlock(&cluster->lock);
+	broker = fb_cluster_broker(cluster, body->brokerId);
+	if (broker)
+		body->brokerEpoch = broker->epoch;
+	pthread_rwlock_unlock(&cluster->lock);
+}
+
+static void mutate_request(struct fb_request *req)
+{
+	void *body = (void *)req->body;
+	int api = req->api->key;
+
+	if (api == KW_API_WriteTxnMarkers && fb_mutant(FB_M_MARKER_INVERTED))
+		invert_markers(body);
+	if (api == KW_API_BrokerRegistration && fb_mutant(FB_M_MV_STATIC_MISREAD))
+		misread_static_configs(body);
+	if (api == KW_API_BrokerHeartbeat && fb_mutant(FB_M_HEARTBEAT_EPOCH_UNCHECKED))
+		correct_broker_epoch(req->cluster, body);
+}
+
+static bool is_live(struct fb_cluster *cluster, const struct kw_UnregisterBrokerRequest *body)
+{
+	const struct fb_broker *broker;
+	bool live;
+
+	pthread_rwlock_rdlock(&cluster->lock);
+	broker = fb_cluster_broker(cluster, body->brokerId);
+	live = broker && !broker->own && fb_broker_in_session(cluster, broker);
+	pthread_rwlock_unlock(&cluster->lock);
+	return live;
+}
+
+/* ---- responses ---- */
+
+static void drop_unnamed_topics(struct kw_MetadataResponse *response)
+{
+	int32_t n = 0;
+
+	for (int32_t i = 0; i < response->topics.n; i++)
+		if (response->topics.v[i].name.n != 0 ||
+		    response->topics.v[i].errorCode != KW_ERR_INVALID_TOPIC_EXCEPTION)
+			response->topics.v[n++] = response->topics.v[i];
+	response->topics.n = n;
+}
+
+static enum fb_outcome mutate_acks(struct fb_request *req, enum fb_outcome outcome)
+{
+	int16_t acks = ((const struct kw_ProduceRequest *)req->body)->acks;
+
+	if (acks == 0 && outcome == FB_CLOSE && fb_mutant(FB_M_ACKS_ZERO_STAYS_OPEN))
+		return FB_SILENT;
+	if (acks != 1 || outcome != FB_REPLY)
+		return outcome;
+	req->twice = fb_mutant(FB_M_ACKS_ONE_ANSWERED_TWICE);
+	return fb_mutant(FB_M_ACKS_ONE_SILENT) ? FB_SILENT : FB_REPLY;
+}
+
+static bool names_no_transaction(const struct fb_request *req)
+{
+	enum { FIRST_BATCHED_VERSION = 4 };
+	const struct kw_AddPartitionsToTxnRequest *body = req->body;
+
+	return req->version >= FIRST_BATCHED_VERSION && body->transactions.n <= 0;
+}
+
+static enum fb_outcome mutate_response(struct fb_request *req, enum fb_outcome outcome)
+{
+	int api = req->api->key;
+
+	if (api == KW_API_Produce)
+		return mutate_acks(req, outcome);
+	if (outcome != FB_REPLY)
+		return outcome;
+	if (api == KW_API_Fetch && fb_mutant(FB_M_FETCH_WAIT_ANSWERED_TWICE))
+		req->twice = req->expired;
+	if (api == KW_API_Metadata && fb_mutant(FB_M_METADATA_EMPTY_NAME_DROPPED))
+		drop_unnamed_topics(req->response);
+	if (api == KW_API_AddPartitionsToTxn && fb_mutant(FB_M_NO_TRANSACTIONS_SILENT) && names_no_transaction(req))
+		return FB_SILENT;
+	return FB_REPLY;
+}
+
+enum fb_outcome fb_mutant_handle(struct fb_request *req, fb_handler *handler)
+{
+	if (req->api->key == KW_API_UnregisterBroker && fb_mutant(FB_M_UNREGISTER_LIVE_REFUSED) &&
+	    is_live(req->cluster, req->body))
+		return fb_request_fail(req, KW_ERR_INVALID_REQUEST, NULL);
+	mutate_request(req);
+	return mutate_response(req, fb_request_lead(req, handler));
+}

@@ -1,0 +1,10 @@
+/* Mutants that act before or after a handler, and need more than a row of mutant_fields.def. */
+#ifndef KASSAY_FAKEBROKER_MUTANT_HANDLERS_H
+#define KASSAY_FAKEBROKER_MUTANT_HANDLERS_H
+
+#include "fakebroker/request/request.h"
+
+/* Like fb_request_lead(). */
+enum fb_outcome fb_mutant_handle(struct fb_request *req, fb_handler *handler);
+
+#endif

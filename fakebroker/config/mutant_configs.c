@@ -1,0 +1,57 @@
+#include "fakebroker/config/mutant_configs.h"
+
+#include "fakebroker/base/mutants.h"
+
+const struct fb_mv_rule *fb_mutant_rule(const struct fb_configdef *def, int16_t level, const struct fb_mv_rule *right)
+{
+	bool starts_here = right && right->level == level;
+
+	if (def->nmv == 0 || fb_mutant(FB_M_MV_IGNORED) || (fb_mutant(FB_M_MV_RULE_OF_LEVEL_ALONE) && !starts_here))
+		return NULL;
+	if (fb_mutant(FB_M_MV_RULE_STARTS_LATE) && starts_here)
+		return right > def->mv ? right - 1 : NULL;
+	if (fb_mutant(FB_M_MV_LAST_RULE_ALWAYS))
+		return &def->mv[def->nmv - 1];
+	return fb_mutant(right ? FB_M_MV_FIRST_RULE_ONLY : FB_M_MV_FIRST_RULE_BEFORE) ? &def->mv[0] : right;
+}
+
+bool fb_mutant_skips_rules(const struct fb_alter *alter)
+{
+	bool is_broker = alter->resource->resourceType == FB_BROKER;
+
+	return fb_mutant(FB_M_MV_ALTER_UNCHECKED) ||
+	       (fb_mutant(FB_M_MV_TOPIC_UNCHECKED) && alter->resource->resourceType == FB_TOPIC && !alter->create) ||
+	       (fb_mutant(FB_M_MV_CREATE_UNCHECKED) && alter->create) ||
+	       (fb_mutant(FB_M_MV_LEGACY_UNCHECKED) && alter->legacy) ||
+	       (fb_mutant(FB_M_MV_BROKER_UNCHECKED) && is_broker && alter->resource->resourceName.n > 0) ||
+	       (fb_mutant(FB_M_MV_DEFAULT_UNCHECKED) && is_broker && alter->resource->resourceName.n == 0);
+}
+
+bool fb_mutant_accepts_key(const struct fb_alter *alter, struct kw_str name)
+{
+	return fb_mutant(FB_M_UNKNOWN_KEY_TAKEN) || (fb_mutant(FB_M_UNKNOWN_KEY_CREATED) && alter->create) ||
+	       (fb_mutant(FB_M_UNKNOWN_KEY_ALTERED) && !alter->create) ||
+	       (fb_mutant(FB_M_BROKER_KEY_TAKEN) && fb_configdef_find(alter->configs->defs, FB_BROKER, name));
+}
+
+bool fb_mutant_accepts_level(const struct fb_feature_update *update, bool known)
+{
+	return (fb_mutant(FB_M_FEATURE_ANY) && !known) ||
+	       (fb_mutant(FB_M_LEVEL_ZERO_TAKEN) && known && update->maxVersionLevel == 0) ||
+	       (fb_mutant(FB_M_LEVEL_HIGH_TAKEN) && known && update->maxVersionLevel > 0);
+}
+
+bool fb_mutant_rejects_statics(const struct fb_cluster_view *cluster, const struct fb_register_view *request, bool kept)
+{
+	if (!kept)
+		return fb_mutant(FB_M_MV_OLD_VERSION_REFUSED) && request->version < FB_STATICS_VERSION;
+	for (size_t i = 0; i < request->nstatics; i++) {
+		const struct fb_static_config *config = &request->statics[i];
+
+		if ((fb_mutant(FB_M_MV_UNKNOWN_STATIC_REFUSED) &&
+		     !fb_configdef_find(fb_configs_defs(cluster->configs), FB_BROKER, config->name)) ||
+		    (fb_mutant(FB_M_MV_SENSITIVE_REFUSED) && config->value.n < 0))
+			return true;
+	}
+	return fb_mutant(FB_M_MV_NO_STATICS_REFUSED) && request->nstatics == 0;
+}
