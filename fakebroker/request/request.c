@@ -2,19 +2,23 @@
 #include "fakebroker/request/request.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "lib/text/address.h"
 #include "lib/text/array.h"
 
 int fb_request_keep_take(struct fb_request *req, struct fb_frame **frames, size_t n)
 {
-	if (!KT_RESERVE(req->frames, req->capframes, req->nframes + n)) {
+	enum { FIRST_CAPACITY = 16 }; /* a Fetch adds frames for each partition */
+
+	if (n == 0)
+		return 0;
+	if (!KT_RESERVE(req->frames, req->capframes, MAX(req->nframes + n, (size_t)FIRST_CAPACITY))) {
 		for (size_t i = 0; i < n; i++)
 			fb_frame_unref(frames[i]);
 		return KT_ENOMEM;
 	}
-	if (n)
-		memcpy(req->frames + req->nframes, frames, n * sizeof *frames);
+	memcpy(req->frames + req->nframes, frames, n * sizeof *frames);
 	req->nframes += n;
 	return 0;
 }
