@@ -170,7 +170,7 @@ static int complain(const char *file, struct kt_err *err)
 	return KT_EXIT_USAGE;
 }
 
-static int inspect_file(const char *file)
+static int inspect_file(const char *file, int64_t *log_end)
 {
 	struct cf_inspector inspector = new_inspector(file);
 	struct kt_err err = {0};
@@ -178,6 +178,7 @@ static int inspect_file(const char *file)
 	size_t progress = 0;
 
 	inspector.progress_arg = &progress;
+	inspector.log_end = log_end;
 	if (cf_input_open(&input, file, &given.reading.hint, &err) || check_options(&input, &err))
 		show_error(file, &err);
 	else
@@ -198,6 +199,7 @@ static int inspect_file(const char *file)
 struct totals {
 	size_t files, invalid, unreadable;
 	int worst, depth;
+	int64_t log_end;   /* of the current directory */
 };
 
 /* Of several files: what is wrong tells more than what is missing, and a file that cannot be read most. */
@@ -215,6 +217,15 @@ static void count(struct totals *totals, int status)
 		totals->worst = status;
 }
 
+static bool is_live_segment(const char *path)
+{
+	struct kw_log_name name = kw_log_name_parse(path);
+	char topic[NAME_MAX + 1];
+	int32_t partition;
+
+	return name.type == KW_FILE_SEGMENT && !*name.state && kw_log_partition_of(path, topic, &partition);
+}
+
 /* A running broker deletes files, and a log directory may be the root of a file system. */
 static int inspect_entry(void *arg, const char *path)
 {
@@ -223,11 +234,13 @@ static int inspect_entry(void *arg, const char *path)
 
 	if (!kw_is_dir(path)) {
 		if (cf_is_broker_file(path) && !cf_is_companion(path) && access(path, F_OK) == 0)
-			count(totals, inspect_file(path));
+			count(totals, inspect_file(path, is_live_segment(path) ? &totals->log_end : NULL));
 	} else if (totals->depth < DEPTH_MAX && strcmp(basename(path), "lost+found") != 0) {
 		totals->depth++;
+		totals->log_end = 0;
 		if (kw_dir_each(path, inspect_entry, totals, &err))
 			count(totals, complain(path, &err));
+		totals->log_end = 0;
 		totals->depth--;
 	}
 	return 0;
@@ -322,7 +335,7 @@ int cf_command_inspect(int argc, char **argv)
 	for (int i = 1; i < argc; i++) {
 		bool is_log_dir = kw_is_dir(argv[i]) && !cf_is_failure_folder(argv[i]);
 
-		count(&totals, is_log_dir ? inspect_directory(argv[i]) : inspect_file(argv[i]));
+		count(&totals, is_log_dir ? inspect_directory(argv[i]) : inspect_file(argv[i], NULL));
 	}
 	status = given.incident && totals.worst != KT_EXIT_USAGE ? write_incident(totals.worst) : totals.worst;
 	cf_excerpt_fini(&given.excerpt);

@@ -43,6 +43,8 @@ static void show_segment(struct cf_inspector *inspector, struct cf_input *input,
 		inspector->role = KW_STORED;
 	/* These are still being written. */
 	inspector->excerpt = strcmp(input->name.state, ".part") == 0 || strcmp(input->name.state, ".cleaned") == 0;
+	if (inspector->log_end && *inspector->log_end > position.next_offset)
+		position.next_offset = *inspector->log_end;
 	cf_companions_load(&companions, input->path, err);
 	while (!err->code && kw_stream_next_batches(stream, &batches, err)) {
 		inspector->tree.base = stream->base;
@@ -56,6 +58,8 @@ static void show_segment(struct cf_inspector *inspector, struct cf_input *input,
 	inspector->tree.base = stream->base;
 	recovery_known = !err->code && show_remainder(inspector, stream, &position, &recovery);
 	inspector->tree.base = 0;
+	if (inspector->log_end)
+		*inspector->log_end = inspector->faults ? 0 : position.next_offset;
 	if (recovery_known && (inspector->faults > 0 || (inspector->asked && inspector->asked->detailed)))
 		cf_inspect_recovery(inspector, &recovery,
 				    stream->at_end || !stream->size ? stream->base + stream->window.n : stream->size);

@@ -15,7 +15,9 @@ never_says() { if grep -aqE "$1" "$dir/log"; then bad "it says $1"; else ok "it 
 batch=$(tr -d ' \n' <$data/kafka-4.4.0-none.hex)
 body="ffff 0001 000005dc 00000001 0007 70617263656c73 00000001 00000002 00000209 $batch"
 unhex <<<"00000237 0000 0007 00000005 0003 617070 $body" >"$dir/request"
-for dump in od 'od -x' 'od -b' 'od -c' 'od -td1' \
+xxd_bits() { basenc --base2msbf -w48 | sed 's/......../& /g' | awk '{ printf "%08x: %s ......\n", 6 * (NR - 1), $0 }'; }
+uint8array_json() { od -An -v -tu1 | jq -cs 'with_entries(.key |= tostring)'; }
+for dump in od 'od -x' 'od -b' 'od -c' 'od -td1' 'od -d' 'od -s' 'od -Ax -d' 'od -Ax' xxd_bits uint8array_json \
 	'od -tx1' 'od -Ax -tx1z' 'od -Ad -tu1' 'od -An -v -tx1' base64; do
 	$dump <"$dir/request" | sed 's/^/May 01 10:00:00 host app[12]: /' >"$dir/app.log"
 	expect 0 "$dump in a log" inspect "$dir/app.log"
@@ -90,6 +92,13 @@ says 'preallocated +2096687 zero bytes'
 printf '0\n2\norders 0 37\n' >"$logs/recovery-point-offset-checkpoint"
 expect 1 'a checkpoint that lacks an entry' inspect --quiet "$logs"
 says '1 invalid, 0 unreadable'
+mkdir "$dir/overlap-0"
+unhex <<<"$batch" >"$dir/overlap-0/$zero.log"
+printf '%016x%s' 3 "${batch:16}" | unhex >"$dir/overlap-0/${zero%0}3.log"
+expect 1 'segments that overlap' inspect "$dir/overlap-0"
+says 'baseOffset is 3, but offsets up to 4 '
+mv "$dir/overlap-0/${zero%0}3.log"{,.deleted}
+expect 0 'unless one is deleted' inspect "$dir/overlap-0"
 for ((i = 0; i < 4200; i++)); do printf '%016x%s' $((5 * i)) "${batch:16}"; done | unhex >"$dir/long"
 put "$dir/long" $((4100 * 521 + 100)) '\377'
 expect 1 'a fault beyond the first window of a pipe' inspect --quiet <(cat "$dir/long")

@@ -4,6 +4,7 @@
  * rows, which are an error. */
 #include <ctype.h>
 #include <inttypes.h>
+#include <limits.h>
 
 #include "lib/wire/input/notation.h"
 
@@ -53,20 +54,23 @@ static void read_characters(struct kw_buf *out, const struct row *row)
 	}
 }
 
-/* od's octal words, octal bytes and decimal bytes. */
+/* Binary and octal cells are padded with zeros, decimal bytes never, and decimal words only by hexdump. */
 static void read_numbers(struct kw_scan *scan, const char *s)
 {
 	bool words = scan->notation->little_endian;
+	int radix = scan->notation->radix;
+	size_t width = radix == 2 ? CHAR_BIT : !words ? 3 : radix == 8 ? 6 : 5;
 	uint64_t value;
 
 	for (;;) {
 		bool negative = *(s += strspn(s, " ")) == '-';
-		size_t n = kw_read_digits(s += negative, scan->notation->radix, words ? 6 : 3, &value);
+		size_t n = kw_read_digits(s += negative, radix, width, &value);
 
 		if (n == 0 || isgraph((unsigned char)s[n]) || value > (words ? UINT16_MAX : UINT8_MAX) ||
-		    (scan->notation->radix == 8 ? n != (words ? 6 : 3) : n > 1 && *s == '0'))
+		    (radix != 10 ? n != width : n > 1 && *s == '0' && !(words && n == width)))
 			return;
-		kw_put_u8(&scan->bytes, (uint8_t)(negative ? -value : value));
+		value = negative ? -value : value;
+		kw_put_u8(&scan->bytes, (uint8_t)value);
 		if (words)
 			kw_put_u8(&scan->bytes, (uint8_t)(value >> 8));
 		s += n;

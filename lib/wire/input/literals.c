@@ -9,7 +9,7 @@
 #define HEX_DIGITS "0123456789abcdefABCDEF"
 #define BASE64_DIGITS HEX_DIGITS "ghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ+/-_"
 
-enum { BLOCK_MIN = 8, QUOTE_DISTANCE = 8, COMMENT_MAX = 80 };
+enum { BLOCK_MIN = 8, QUOTE_DISTANCE = 8, COMMENT_MAX = 80, INDEX_DIGITS = 10 };
 
 static int digit_value(char c)
 {
@@ -79,6 +79,15 @@ static const char *read_quoted(struct kw_scan *scan, const char *s)
 	return s + n + 1;
 }
 
+/* JSON.stringify() of a Uint8Array gives {"0":0,"1":132}. Any other key than the next index ends the list. */
+static const char *skip_index(const struct kw_scan *scan, const char *s)
+{
+	uint64_t index = 0;
+	size_t n = *s == '"' ? kw_read_digits(s + 1, 10, INDEX_DIGITS, &index) : 0;
+
+	return n > 0 && index == scan->bytes.n && strncmp(s + 1 + n, "\":", 2) == 0 ? skip_blanks(s + n + 3) : s;
+}
+
 static const char *read_number(struct kw_scan *scan, const char *s)
 {
 	int radix = scan->notation->radix;
@@ -86,6 +95,7 @@ static const char *read_number(struct kw_scan *scan, const char *s)
 	bool negative;
 	size_t n;
 
+	s = skip_index(scan, s);
 	if (*s == '"')
 		return read_quoted(scan, s);
 	if (skip(&s, "(byte)"))
