@@ -176,6 +176,7 @@ static void flush(struct fb_conn *conn)
 			event_add(conn->writable, NULL);
 			return;
 		}
+		conn->peer_reset |= n < 0 && errno == ECONNRESET;
 		if (n < 0 && !conn->listener)   /* discard, but read the peer's last responses */
 			n = (ssize_t)conn->queued;
 		if (n < 0) {
@@ -448,6 +449,7 @@ static bool read_some(struct fb_conn *conn)
 		iov[niov++] = (struct iovec){conn->loop->spill, spill(conn)};
 	most += niov > (direct ? 1 : 0) ? iov[niov - 1].iov_len : 0;
 	n = conn->transport.ops->readv(&conn->transport, iov, (size_t)niov);
+	conn->peer_reset |= n < 0 && errno == ECONNRESET;
 	if (n < 0)
 		return errno == EINTR || (errno != EAGAIN && errno != EWOULDBLOCK && (broken(conn), false));
 	if (n == 0) {

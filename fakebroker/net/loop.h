@@ -80,6 +80,7 @@ struct fb_conn {
 	bool closing;              /* when what is queued is written */
 	bool owes;                 /* ... and no response is outstanding: fb_conn_owe() */
 	bool resets;               /* ... with a TCP reset */
+	bool peer_reset;           /* the socket has reported ECONNRESET */
 	bool dead;                 /* to be freed when the stack has unwound */
 	int depth;                 /* calls on the stack that still use it */
 	void *state;

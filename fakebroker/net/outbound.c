@@ -43,6 +43,11 @@ size_t fb_conn_queued(const struct fb_conn *conn)
 	return conn->queued;
 }
 
+bool fb_conn_was_reset(const struct fb_conn *conn)
+{
+	return conn->peer_reset;
+}
+
 void fb_conn_owe(struct fb_conn *conn, bool owes)
 {
 	conn->owes = owes;

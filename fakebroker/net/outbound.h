@@ -19,6 +19,7 @@ void fb_outbound_detach(struct fb_conn *conn, struct ks_transport *transport);
 struct event_base *fb_conn_base(const struct fb_conn *conn);
 /* Bytes that wait for the socket. */
 size_t fb_conn_queued(const struct fb_conn *conn);
+bool fb_conn_was_reset(const struct fb_conn *conn);
 /* While a connection owes responses, the end of its input and FB_CLOSE stop its reading but do not close it. */
 void fb_conn_owe(struct fb_conn *conn, bool owes);
 /* Writes the queue after the current callback. */

@@ -190,6 +190,8 @@ static void on_ended(void *arg, struct fb_conn *conn)
 	(void)arg;
 	if (!link)
 		return;
+	if (fb_conn_was_reset(conn))
+		fb_conn_reset_on_close(link->client);
 	link->broker = NULL;
 	fb_link_close(link);
 }

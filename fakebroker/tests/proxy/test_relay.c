@@ -136,6 +136,18 @@ static void a_close_follows_the_earlier_responses(void **state)
 			    "closed");
 }
 
+static void resets_and_closes_stay_distinct(void **state)
+{
+	(void)state;
+	rule(&upstream, "{'match': {'api': 'Produce'}, 'action': {'reset': true}}");
+	send_produce(1);
+	assert_int_equal(kc_wait_close(client, soon()), KC_RESET);
+	expect_close();
+	rule(&upstream, "{'match': {'api': 'Produce'}, 'action': {'close': true}}");
+	send_produce(1);
+	assert_int_equal(kc_wait_close(client, soon()), KC_CLOSED);
+}
+
 enum { MEGABYTES = 100 }; /* far more than the window and the socket buffers hold */
 
 static void encode_megabyte(int acks, struct kw_buf *buf)
@@ -255,6 +267,7 @@ int main(void)
 		PROXIED(unknown_requests_pass_as_bytes),
 		PROXIED(requests_do_not_wait_for_earlier_responses),
 		PROXIED(responses_keep_their_order),
+		PROXIED(resets_and_closes_stay_distinct),
 		PROXIED(a_close_follows_the_earlier_responses),
 		PROXIED(a_stuck_broker_blocks_the_producer),
 		PROXIED(unacknowledged_data_outlasts_a_stall),
