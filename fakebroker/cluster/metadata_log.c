@@ -57,27 +57,13 @@ static int encode(struct fb_metadata_log *log, struct kw_buf *buf, const struct 
 	return code;
 }
 
-/* Room grows at every power of two. */
-static bool room_for_record(struct fb_metadata_log *log)
-{
-	size_t n = (size_t)log->nrecords;
-	struct kw_record *records;
-
-	if (n & (n - 1))
-		return true;
-	records = realloc(log->records, (n ? 2 * n : 1) * sizeof *records);
-	if (records)
-		log->records = records;
-	return records;
-}
-
 /* Measured as BatchBuilder.bytesNeededForRecords does. */
 static void add(struct fb_metadata_log *log, struct kw_bytes key, struct kw_bytes value, int code)
 {
 	struct kw_record record = {.offsetDelta = log->nrecords, .key = key, .value = value};
 
 	record.size = kw_record_size(&record);
-	if (code || log->failed || !room_for_record(log)) {
+	if (code || log->failed || !KT_RESERVE(log->records, log->records_cap, (size_t)log->nrecords + 1)) {
 		fb_metadata_add_failed(log, code ? code : KT_ENOMEM);
 		return;
 	}

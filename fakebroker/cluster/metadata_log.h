@@ -30,6 +30,7 @@ struct fb_metadata_log {
 	struct kw_arena arena;
 	struct kw_record *records;   /* `size` is what it takes in the batch */
 	int32_t nrecords;
+	size_t records_cap;
 	size_t open_bytes;           /* of its records */
 	int failed;                  /* why a record could not be made, or 0 */
 	int32_t failed_at;           /* the first of these */
