@@ -199,8 +199,9 @@ static void explain_missing(struct verifier *verifier, int64_t log_bytes)
 
 	while ((verifier->load = next_load(verifier, verifier->load)))
 		lg_ledger_explain(verifier->load->ledger, log->partition, explain, verifier);
+	/* Retention may have measured the remaining offsets before they were compacted. */
 	if (cleanup->compacts && log->records > 0)
-		log_bytes += log_bytes / log->records * verifier->superseded;
+		log_bytes = log_bytes / log->records * MIN(log->log_end - log->log_start, INT32_MAX);
 	if (!cleanup->described && verifier->expired + verifier->superseded > 0)
 		lg_run_doubt(run, "%s-%d lacks records that cleanup may have removed, but DescribeConfigs failed",
 			     log->topic, (int)log->partition);

@@ -40,12 +40,24 @@ says 'duplicated 0, skipped 0'
 
 # ---- cleanup ----
 
-expect 0 'compaction is no loss' run '{topics: [{name: "c", config: {"cleanup.policy": "compact"}}],
-	phases: [{name: "p", topic: "c", engine: "wire", records: 100, key: 3}],
-	steps: [{at: 0, exec: {timeout: 60, argv: ["sh", "-c",
-		"until curl -s $0 | jq -e .logEndOffset==100; do :; done; curl -fsS -d $1 $0/compact",
-		"\($control)/v1/partitions/c/0", ({roll: true} | tojson)]}}]}' --allow-exec
+compact_at_100='steps: [{at: 0, exec: {timeout: 60, argv: ["sh", "-c",
+	"until curl -s $0 | jq -e .logEndOffset==100; do :; done; curl -fsS -d $1 $0/compact",
+	"\($control)/v1/partitions/\($topic)/0", ({roll: true} | tojson)]}}]'
+expect 0 'compaction is no loss' run '"c" as $topic | {topics: [{name: $topic, config: {"cleanup.policy": "compact"}}],
+	phases: [{name: "p", topic: $topic, engine: "wire", records: 100, key: 3}],'"$compact_at_100}" --allow-exec
 holds "$result" '.phases[0].total | .compacted > 80 and .read + .compacted == 100'
+
+# claim_start TOPIC OFFSET: the broker reports this log start offset.
+claim_start() {
+	curl -fsSo /dev/null -X PUT "$control/v1/rules/start" -d '{"action": {"set": {"topics.partitions.offset": '"$2"'}},
+		"match": {"api": "ListOffsets", "topic": "'"$1"'", "fields": {"topics.partitions.timestamp": -2}}}'
+}
+claim_start both 10
+expect 0 'retention before compaction is no loss' run '"both" as $topic |
+	{topics: [{name: $topic, config: {"cleanup.policy": "compact,delete", "retention.bytes": "9000"}}],
+	phases: [{name: "unique", topic: $topic, engine: "wire", records: 10, key: "sequence"},
+		{name: "repeated", topic: $topic, engine: "wire", records: 90, key: 3}],'"$compact_at_100}" --allow-exec
+holds "$result" '.phases[0].total.expired == 10'
 
 # ---- steps ----
 
@@ -106,5 +118,12 @@ done
 start --port 0 --set kit.log.max.bytes=10000 || exit 1
 expect 0 'eviction is no loss' produce -t small -e wire -n 500
 holds "$result" '.phases[0].total | .expired > 400 and .read + .expired == 500'
+
+start --port 0 --set kit.log.max.bytes=20000 || exit 1
+expect 0 'eviction is no loss' produce -t evicted -e wire -n 1000
+holds "$result" '.phases[0].total.expired > 500'
+claim_start beyond 990
+expect 4 'but does not explain a later log start' produce -t beyond -e wire -n 1000
+says 'retention does not explain it'
 
 finish
