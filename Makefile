@@ -42,7 +42,7 @@ TEST_LIBS := -lcmocka
 # $(call link,FLAGS): links the prerequisites, objects before archives.
 define link
 $(call say,LD,$@)
-$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(1) $(LIB_LIBS)
+$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(TEST_LINKER) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(1) $(LIB_LIBS)
 endef
 
 PROGRAMS := fakebroker loadgen conformance
@@ -212,6 +212,9 @@ check: all tests
 	@BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
 		fixtures/scripts/run-tests.sh $(filter-out $(SKIP_TESTS),$(SH_TESTS) $(TESTS))
 
+# mold links the 200 test programs several times as fast as ld.
+$(TESTS): private TEST_LINKER = $(if $(FUZZ),,$(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold))
+
 .PHONY: tests
 tests: $(TESTS)
 
@@ -361,6 +364,7 @@ demo: all
 
 .PHONY: cov
 cov:
+	@fixtures/packages/install.sh --ask gcovr
 	$(MAKE) check COV=1
 	@mkdir -p out/cov
 	gcovr -r . --object-directory build-cov --exclude '.*/tests/.*' --exclude 'build.*' \
