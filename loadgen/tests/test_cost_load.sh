@@ -26,6 +26,11 @@ holds "$result" '.comparisons[0] | [.p50, .p99, .["p99.9"], .throughput, .p99Sam
 	all(.share | .low <= .at and .at <= .high and .low < .high)'
 check 'the report' [ -s "$dir/out/report.html" ]
 
+expect 0 'windows of several slices' cost --observer Dose --option Dose.us=100 "${short[@]}" --window 0.1
+holds "$result" '[.windows[] | select(.cpu)] | length == 12 and all(.requests <= 121) and .[0].at < .[3].at'
+holds "$result" '([.windows[] | select(.cpu and .variant == "B").requests] | add) == .latencyNs.b.count'
+holds "$result" '.comparisons[0].cpu.bNs > 100000'
+
 expect '1 4' 'a thread that starts late' cost --observer Dose --option Dose.shape=late --option Dose.every=25 \
 	--option Dose.us=8000 "${short[@]}" --margin 1000%
 says 'threads that began after the first window'
