@@ -105,12 +105,14 @@ static void check_fields(const struct kw_struct *st, json_t *fields)
 	}
 }
 
-static void check_row(const struct kw_struct *st, char *path, const char *text)
+static void check_row(const struct kw_msg *message, char *path, const char *text)
 {
-	json_t *rule = json_loads(text, 0, NULL), *condition = NULL, *set;
+	const struct kw_struct *st = message->root;
+	json_t *rule = json_loads(text, 0, NULL), *condition = NULL, *of_request = NULL, *set;
 	int version;
 
-	if (json_unpack(rule, "{s?i, s?o, s:o!}", "maxVersion", &version, "if", &condition, "set", &set))
+	if (json_unpack(rule, "{s?i, s?o, s?o, s:o!}", "maxVersion", &version, "if", &condition,
+			"ifRequest", &of_request, "set", &set))
 		fail_msg("invalid row %s", text);
 	for (const char *name; (name = strsep(&path, ".")) && *name;) {
 		assert_non_null(kw_field_find(st, name));
@@ -118,13 +120,14 @@ static void check_row(const struct kw_struct *st, char *path, const char *text)
 	}
 	check_fields(st, condition);
 	check_fields(st, set);
+	check_fields(kw_request(message->key)->root, of_request);
 	json_decref(rule);
 }
 
 static void field_mutants_fit_the_schema(void **state)
 {
 	(void)state;
-#define X(mutant, message, path, ...) check_row(&kw_##message##_struct, (char[]){path}, #__VA_ARGS__);
+#define X(mutant, message, path, ...) check_row(&kw_msg_##message, (char[]){path}, #__VA_ARGS__);
 #include "fakebroker/request/mutant_fields.def"
 #undef X
 }
