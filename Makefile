@@ -111,6 +111,7 @@ help::
 
 .PHONY: deps
 deps:
+	@$(if $(NO_DEPS),:,$(if $(filter check,$(MAKECMDGOALS)),fixtures/packages/install.sh $(PACKAGES) mold || :,:))
 	@$(if $(NO_DEPS),:,fixtures/packages/install.sh $(if $(filter deps demo check,$(MAKECMDGOALS)),,--ask) $(PACKAGES))
 
 # ---- what was built with what ----------------------------------------------------------------------------------------
@@ -212,7 +213,7 @@ check: all tests
 	@BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
 		fixtures/scripts/run-tests.sh $(filter-out $(SKIP_TESTS),$(SH_TESTS) $(TESTS))
 
-# mold links the 200 test programs several times as fast as ld.
+# mold is optional. It links the 200 test programs several times as fast as ld.
 $(TESTS): private TEST_LINKER = $(if $(FUZZ),,$(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold))
 
 .PHONY: tests
