@@ -160,6 +160,7 @@ static int read_batches(struct scanner *scanner, const struct kw_FetchResponse_P
 			break;
 		}
 		scanner->scan->bytes += (int64_t)batch.size;
+		scanner->scan->records += batch.count;
 		if (read_batch(scanner, data, &batch, err))
 			return err->code;
 	}

@@ -26,8 +26,8 @@ struct lg_scan {
 
 	/* Results */
 	int64_t log_start, log_end, position;
-	int64_t bytes; /* of the batches that were read */
-	bool missing;  /* the cluster no longer has the partition; preset it to skip the wait for that verdict */
+	int64_t bytes, records; /* of the batches that were read, including markers and aborted ones */
+	bool missing; /* the cluster no longer has the partition; preset it to skip the wait for that verdict */
 };
 
 /* *cluster is opened on demand and reused by later scans; the caller frees it. */

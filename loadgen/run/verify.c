@@ -191,17 +191,18 @@ static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_exte
 	return LG_LOST;
 }
 
-static void explain_missing(struct verifier *verifier, int64_t log_bytes)
+static void explain_missing(struct verifier *verifier, const struct lg_scan *scan)
 {
 	const struct lg_cleanup *cleanup = &verifier->topic->cleanup;
 	const struct lg_log_check *log = verifier->log;
 	struct lg_run *run = verifier->run;
+	int64_t log_bytes = scan->bytes;
 
 	while ((verifier->load = next_load(verifier, verifier->load)))
 		lg_ledger_explain(verifier->load->ledger, log->partition, explain, verifier);
 	/* Retention may have measured the remaining offsets before they were compacted. */
-	if (cleanup->compacts && log->records > 0)
-		log_bytes = log_bytes / log->records * MIN(log->log_end - log->log_start, INT32_MAX);
+	if (cleanup->compacts && scan->records > 0)
+		log_bytes = log_bytes / scan->records * MIN(log->log_end - log->log_start, INT32_MAX);
 	if (!cleanup->described && verifier->expired + verifier->superseded > 0)
 		lg_run_doubt(run, "%s-%d lacks records that cleanup may have removed, but DescribeConfigs failed",
 			     log->topic, (int)log->partition);
@@ -246,7 +247,7 @@ static bool verify_partition(struct verifier *verifier, const struct lg_reader_p
 	log->log_start = scan.log_start;
 	log->log_end = scan.log_end;
 	if (log->complete)
-		explain_missing(verifier, scan.bytes);
+		explain_missing(verifier, &scan);
 	else
 		lg_run_doubt(run, "verification is incomplete: %s-%d cannot be read on from offset %lld: %s",
 			     log->topic, (int)log->partition, (long long)scan.position, err.text);

@@ -58,6 +58,11 @@ expect 0 'retention before compaction is no loss' run '"both" as $topic |
 	phases: [{name: "unique", topic: $topic, engine: "wire", records: 10, key: "sequence"},
 		{name: "repeated", topic: $topic, engine: "wire", records: 90, key: 3}],'"$compact_at_100}" --allow-exec
 holds "$result" '.phases[0].total.expired == 10'
+# 15 records and their markers remain, with about 3,900 bytes.
+claim_start markers 10
+expect 4 'markers are no compacted records' produce -t markers -n 20 -k sequence --transaction 1 \
+	--config cleanup.policy=compact,delete --config retention.bytes=11000
+says 'retention does not explain it'
 
 # ---- steps ----
 
@@ -118,10 +123,6 @@ done
 start --port 0 --set kit.log.max.bytes=10000 || exit 1
 expect 0 'eviction is no loss' produce -t small -e wire -n 500
 holds "$result" '.phases[0].total | .expired > 400 and .read + .expired == 500'
-
-start --port 0 --set kit.log.max.bytes=20000 || exit 1
-expect 0 'eviction is no loss' produce -t evicted -e wire -n 1000
-holds "$result" '.phases[0].total.expired > 500'
 claim_start beyond 990
 expect 4 'but does not explain a later log start' produce -t beyond -e wire -n 1000
 says 'retention does not explain it'
