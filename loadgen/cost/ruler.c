@@ -188,10 +188,9 @@ static int send_block(const struct lg_cost_spec *spec, struct lg_blocks *blocks,
 int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err)
 {
 	struct lg_side *side = &ruler->sides[which];
-	int64_t before = side->used.cpu;
 	/* DescribeConfigs costs Kafka as much as a slice does, so only the first slice of a window is checked. */
-	bool checked = !window->continued || ruler->target->control;
-	struct lg_usage from;
+	bool checked = window->slices == 0 || ruler->target->control;
+	struct lg_usage before = side->used, from;
 
 	if (select_side(ruler, which, checked, err))
 		return err->code;
@@ -208,7 +207,8 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	if (checked && catch_up(ruler, which, window, err))
 		return err->code;
 	side->used.requests += window->requests;
-	window->cpu = ruler->has_cpu ? (double)(side->used.cpu - before) : 1;
+	window->cpu = (double)(ruler->has_cpu ? side->used.cpu - before.cpu : window->requests);
+	window->threads_cpu = (double)(side->used.threads_cpu - before.threads_cpu);
 	return 0;
 }
 

@@ -57,7 +57,8 @@ static int64_t next_due(const struct lg_window *window, int64_t now)
 	double elapsed = (double)(now - window->began) / 1e9;
 	double at = window->rate > 0 ? (double)window->requests / window->rate : elapsed;
 
-	if (window->requests > 0 && (at >= window->seconds || elapsed >= 2 * window->seconds || lg_stopped()))
+	if (window->requests > 0 &&
+	    (at >= window->seconds || elapsed >= LG_WINDOW_OVERRUN * window->seconds || lg_stopped()))
 		return INT64_MAX;
 	return window->rate > 0 ? window->began + llround(at * 1e9) : now;
 }

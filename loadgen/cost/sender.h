@@ -6,16 +6,19 @@
 #include "loadgen/cost/blocks.h"
 
 enum { LG_CONNECTIONS_MAX = 500 };
+/* A window that falls behind its rate stops sending at this multiple of its length. */
+enum { LG_WINDOW_OVERRUN = 2 };
 
 struct lg_window {
 	double rate;		 /* requests per second; 0: as fast as the broker responds */
 	double seconds;		 /* 0: one block instead */
 	int64_t enough;		 /* if not 0: after so many requests, it ends as soon as none is outstanding or due */
-	bool continued;		 /* it is a later slice of a longer window */
+	int slices;		 /* that have run before */
 	struct kh_hist *latency; /* from the intended time; may be NULL */
 	int64_t requests;
 	int64_t began, wall; /* ns of lg_now() */
-	double cpu;	     /* ns, of the broker */
+	double cpu;	     /* ns, of the broker; 1 per request if unknown */
+	double threads_cpu;  /* the part of it that the hook's own threads used */
 };
 
 struct lg_sender;
@@ -23,7 +26,7 @@ struct lg_sender;
 /* Connects to the topic's leader. lg_sender_free() may be called whatever the outcome. */
 int lg_sender_new(const struct lg_blocks *blocks, int connections, struct lg_sender **out, struct kt_err *err);
 void lg_sender_free(struct lg_sender *sender);
-/* Returns when all responses have arrived. A window that falls behind its rate stops sending at twice its length. */
+/* Returns when all responses have arrived. */
 int lg_sender_run(struct lg_sender *sender, struct lg_blocks *blocks, struct lg_window *window, struct kt_err *err);
 
 #endif

@@ -1,44 +1,28 @@
-/* The comparison under load. A round has three windows: A, B, and A again as the control. Rounds at the given rate
- * yield CPU and latency; shorter ones without a rate then yield the maximum throughput.
- *
- * A machine's speed changes within a second, so the windows at a rate take turns in slices of some milliseconds. A
- * slice ends only when the broker has caught up, so that a stall delays as many requests as under continuous load. */
+/* The comparison under load. Rounds at the given rate yield CPU and latency; shorter ones without a rate then yield the
+ * maximum throughput. */
 #include <math.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-#include "loadgen/cost/ruler.h"
+#include "loadgen/cost/round.h"
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/workload/clock.h"
-
-enum { CONTROL = LG_B + 1, ROLES };
 
 /* Default seconds of warm-up. A JVM has to compile its request path first. */
 enum { WARM_UP_NATIVE = 2, WARM_UP_JVM = 24 };
 
-/* The first request of a slice finds colder caches than the others. */
-enum { SLICE_REQUESTS_MIN = 32 };
-
 const char *const lg_percentile_names[LG_PERCENTILES] = {"p50", "p99", "p99.9"};
-
-struct round {
-	struct lg_window paced[ROLES], saturated[ROLES];
-	struct kh_hist latency[ROLES];
-};
 
 struct experiment {
 	struct lg_ruler *ruler;
 	struct lg_cost *cost;
-	struct round *rounds;
+	struct lg_round *rounds, *spare; /* n of each; the latter are not in the result */
 	size_t n;
+	int slices; /* of a paced window */
 	uint64_t random;
 	int64_t began;
 };
-
-static int side_of(int role)
-{
-	return role == LG_B ? LG_B : LG_A;
-}
 
 /* ---- measuring ---- */
 
@@ -50,58 +34,6 @@ static void show_progress(const struct experiment *experiment, const char *stage
 	if (terminal || (experiment->ruler->spec->progress && i % ((n + 3) / 4) == 0))
 		fprintf(stderr, "%sloadgen cost: %s, round %zu of %zu, %.0f s%s", terminal ? "\r\033[K" : "", stage,
 			i + 1, n, (double)(lg_now() - experiment->began) / 1e9, terminal ? "" : "\n");
-}
-
-/* Continues a window until at least this share of it is done. */
-static void run_slice(struct lg_ruler *ruler, int role, struct lg_window *window, double share, struct kt_err *err)
-{
-	struct lg_window slice = *window;
-
-	slice.enough = llround(share * window->seconds * window->rate) - window->requests;
-	slice.continued = window->requests > 0;
-	if (slice.continued) {
-		slice.seconds -= fmax((double)window->requests / window->rate, (double)window->wall / 1e9 / 2);
-		if (slice.enough <= 0 || slice.seconds <= 0)
-			return;
-	}
-	lg_ruler_measure(ruler, side_of(role), &slice, err);
-	if (!slice.continued)
-		window->began = slice.began;
-	window->requests += slice.requests;
-	window->wall += slice.wall;
-	window->cpu += slice.cpu;
-}
-
-/* A queue would drain between slices, which hides that its observer is too slow for the rate. */
-static int count_slices(const struct lg_ruler *ruler, double rate, double seconds)
-{
-	return ruler->queued ? 1
-			     : (int)fmax(1, fmin(seconds / ruler->spec->slice, seconds * rate / SLICE_REQUESTS_MIN));
-}
-
-static int run_round(struct experiment *experiment, struct lg_window *windows, double rate, double seconds,
-		     struct kt_err *err)
-{
-	static const int orders[][ROLES] = {{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}};
-	int slices = count_slices(experiment->ruler, rate, seconds);
-
-	/* With one fixed length, a periodic flush could always fall on the end of a window and delay nothing. */
-	seconds *= 0.8 + 0.4 * lg_random_unit(&experiment->random);
-	for (int role = 0; role < ROLES; role++) {
-		windows[role].rate = rate;
-		windows[role].seconds = seconds;
-	}
-	for (int slice = 1; slice <= slices; slice++) {
-		const int *order = orders[lg_random(&experiment->random) % (sizeof orders / sizeof *orders)];
-
-		for (int i = 0; i < ROLES && !err->code && !lg_stopped(); i++)
-			run_slice(experiment->ruler, order[i], &windows[order[i]], (double)slice / slices, err);
-	}
-	if (lg_stopped()) {
-		experiment->cost->cannot_tell = true;
-		kt_fail(err, KT_ETIMEOUT, "stopped");
-	}
-	return err->code ? err->code : lg_ruler_trim(experiment->ruler, err);
 }
 
 /* Full speed warms a JVM fastest, but would leave the threads of a hook with a backlog. For the same reason, A
@@ -129,31 +61,51 @@ static int warm_up(struct experiment *experiment, struct kt_err *err)
 	return lg_ruler_reset(ruler, err);
 }
 
-static int run_paced(struct experiment *experiment, struct kt_err *err)
+/* Spreads the CPU time of each side's threads evenly over its requests. */
+static void charge_threads(struct experiment *experiment, int side)
 {
-	const struct lg_cost_spec *spec = experiment->ruler->spec;
-	double deferred[2];
+	const struct lg_usage *used = &experiment->ruler->sides[side].used;
+	double per_request =
+		(double)used->threads_cpu / (double)used->requests + lg_ruler_deferred(experiment->ruler, side);
 
 	for (size_t i = 0; i < experiment->n; i++) {
-		struct round *round = &experiment->rounds[i];
-
-		show_progress(experiment, "CPU and latency", i, experiment->n);
-		for (int role = 0; role < ROLES; role++) {
-			kh_init_latency(&round->latency[role], err);
-			round->paced[role].latency = &round->latency[role];
-		}
-		if (run_round(experiment, round->paced, spec->rate, spec->window, err))
-			return err->code;
-	}
-	deferred[LG_A] = lg_ruler_deferred(experiment->ruler, LG_A);
-	deferred[LG_B] = lg_ruler_deferred(experiment->ruler, LG_B);
-	for (size_t i = 0; i < experiment->n; i++) {
-		for (int role = 0; role < ROLES; role++) {
+		for (int role = 0; role < LG_ROLES; role++) {
 			struct lg_window *window = &experiment->rounds[i].paced[role];
 
-			window->cpu += deferred[side_of(role)] * (double)window->requests;
+			if (lg_side_of(role) == side)
+				window->cpu += per_request * (double)window->requests - window->threads_cpu;
 		}
 	}
+}
+
+static void use_whole_windows(struct experiment *experiment)
+{
+	struct lg_round *sliced = experiment->rounds;
+
+	experiment->rounds = experiment->spare;
+	experiment->spare = sliced;
+	experiment->slices = 1;
+	json_array_append_new(experiment->cost->notes,
+			      json_string("slices changed B's overhead, so whole windows were used"));
+}
+
+/* The first third of the rounds also runs in whole windows, to check the slices. */
+static int run_paced(struct experiment *experiment, struct kt_err *err)
+{
+	size_t pilot = experiment->slices > 1 ? MAX(experiment->n / 3, (size_t)LG_ROUNDS_MIN) : 0;
+	struct lg_ruler *ruler = experiment->ruler;
+
+	for (size_t i = 0; i < experiment->n; i++) {
+		show_progress(experiment, "CPU and latency", i, experiment->n);
+		if (i < pilot && lg_round_run_paced(&experiment->spare[i], ruler, 1, &experiment->random, err))
+			return err->code;
+		if (lg_round_run_paced(&experiment->rounds[i], ruler, experiment->slices, &experiment->random, err))
+			return err->code;
+		if (i + 1 == pilot && lg_slices_distort(experiment->rounds, experiment->spare, pilot))
+			use_whole_windows(experiment);
+	}
+	charge_threads(experiment, LG_A);
+	charge_threads(experiment, LG_B);
 	return 0;
 }
 
@@ -165,7 +117,7 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 	experiment->ruler->dropped = 0;
 	for (size_t i = 0; i < experiment->n; i++) {
 		show_progress(experiment, "maximum throughput", i, experiment->n);
-		if (run_round(experiment, experiment->rounds[i].saturated, 0, experiment->ruler->spec->window / 3, err))
+		if (lg_round_run_saturated(&experiment->rounds[i], experiment->ruler, &experiment->random, err))
 			return err->code;
 	}
 	if ((double)(clock() - cpu) / CLOCKS_PER_SEC > 0.9 * (double)(lg_now() - began) / 1e9)
@@ -181,7 +133,7 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 /* ---- estimates ---- */
 
 struct measure {
-	const struct round *rounds;
+	const struct lg_round *rounds;
 	double (*of)(const struct measure *measure, int role, const size_t *picks, size_t n);
 	double percentile;
 	int role; /* that A is compared with */
@@ -235,7 +187,7 @@ static void compare(const struct experiment *experiment, struct measure measure,
 		    struct lg_effect *same, struct kt_err *err)
 {
 	measure.rounds = experiment->rounds;
-	for (measure.role = LG_B; measure.role <= CONTROL; measure.role++)
+	for (measure.role = LG_B; measure.role <= LG_CONTROL; measure.role++)
 		if (lg_bootstrap(estimate, &measure, experiment->n, experiment->random,
 				 measure.role == LG_B ? effect : same))
 			kt_fail(err, KT_ENOMEM, "out of memory");
@@ -260,7 +212,7 @@ static void compare_all(const struct experiment *experiment, struct lg_compariso
 	compare(experiment, (struct measure){.of = wall_per_request}, &out->wall, &out->wall_same, err);
 	compare(experiment, (struct measure){.of = throughput}, &out->throughput, &out->throughput_same, err);
 	for (size_t i = 0; i < experiment->n; i++)
-		for (int role = 0; role < ROLES; role++)
+		for (int role = 0; role < LG_ROLES; role++)
 			kh_cumulate(&experiment->rounds[i].latency[role]);
 	for (int i = 0; i < LG_PERCENTILES; i++) {
 		struct measure measure = {.of = latency, .percentile = strtod(lg_percentile_names[i] + 1, NULL)};
@@ -284,6 +236,7 @@ static json_t *window_json(const struct experiment *experiment, int role, const 
 	}
 	if (experiment->ruler->has_cpu)
 		json_object_set_new(json, "cpu", json_real(window->cpu / requests));
+	json_object_set_new(json, "slices", json_integer(window->slices));
 	lg_hist_put_percentiles(json, window->latency);
 	return json;
 }
@@ -319,16 +272,16 @@ static json_t *details_json(const struct experiment *experiment, struct kt_err *
 	json_t *windows = json_array();
 
 	for (size_t i = 0; i < experiment->n; i++) {
-		for (int role = 0; role < ROLES; role++) {
+		for (int role = 0; role < LG_ROLES; role++) {
 			json_array_append_new(windows,
 					      window_json(experiment, role, &experiment->rounds[i].paced[role]));
 			json_array_append_new(windows,
 					      window_json(experiment, role, &experiment->rounds[i].saturated[role]));
 		}
 	}
-	return json_pack("{s:f, s:i, s:i, s:f, s:f, s:o, s:{s:o, s:o}}", "rate", spec->rate, "connections",
-			 spec->connections, "rounds", spec->rounds, "window", spec->window, "slice", spec->slice,
-			 "windows", windows, "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
+	return json_pack("{s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", spec->rate, "connections",
+			 spec->connections, "rounds", spec->rounds, "window", spec->window, "windows", windows,
+			 "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
 			 latency_json(experiment, LG_B, err));
 }
 
@@ -337,12 +290,15 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 	struct experiment experiment = {.ruler = ruler,
 					.cost = cost,
 					.n = (size_t)ruler->spec->rounds,
+					.slices = lg_round_slices(ruler),
 					.random = (uint64_t)ruler->spec->seed,
 					.began = lg_now()};
+	struct lg_round *all = calloc(2 * experiment.n, sizeof *all);
 
-	experiment.rounds = calloc(experiment.n, sizeof *experiment.rounds);
-	if (!experiment.rounds)
+	if (!all)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
+	experiment.rounds = all;
+	experiment.spare = all + experiment.n;
 	if (warm_up(&experiment, err) == 0 && run_paced(&experiment, err) == 0 &&
 	    run_saturated(&experiment, err) == 0) {
 		cost->details = details_json(&experiment, err);
@@ -352,11 +308,11 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
 			lg_cost_doubt(cost, "A used less CPU before B existed: B's work may fall into A's windows");
 	}
+	cost->cannot_tell = lg_stopped();
 	if (isatty(STDERR_FILENO))
 		fputs("\r\033[K", stderr);
-	for (size_t i = 0; i < experiment.n; i++)
-		for (int role = 0; role < ROLES; role++)
-			kh_fini(&experiment.rounds[i].latency[role]);
-	free(experiment.rounds);
+	for (size_t i = 0; i < 2 * experiment.n; i++)
+		lg_round_fini(&all[i]);
+	free(all);
 	return err->code;
 }

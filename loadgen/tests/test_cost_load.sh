@@ -26,8 +26,10 @@ holds "$result" '.comparisons[0] | [.p50, .p99, .["p99.9"], .throughput, .p99Sam
 	all(.share | .low <= .at and .at <= .high and .low < .high)'
 check 'the report' [ -s "$dir/out/report.html" ]
 
-expect 0 'windows of several slices' cost --observer Dose --option Dose.us=100 "${short[@]}" --window 0.1
-holds "$result" '[.windows[] | select(.cpu)] | length == 12 and all(.requests <= 121) and .[0].at < .[3].at'
+# The check of the slices may go either way.
+expect 0 'windows of several slices' cost --observer Dose --option Dose.us=100 "${short[@]}" --window 0.13 --rate 500
+holds "$result" 'any(.windows[]; .slices == 2) != any(.notes[]; test("whole windows"))'
+holds "$result" '[.windows[] | select(.cpu)] | length == 12 and all(.requests <= 79)'
 holds "$result" '([.windows[] | select(.cpu and .variant == "B").requests] | add) == .latencyNs.b.count'
 holds "$result" '.comparisons[0].cpu.bNs > 100000'
 
