@@ -60,7 +60,7 @@ expect 0 'retention before compaction is no loss' run '"both" as $topic |
 holds "$result" '.phases[0].total.expired == 10'
 # 15 records and their markers remain, with about 3,900 bytes.
 claim_start markers 10
-expect 4 'markers are no compacted records' produce -t markers -n 20 -k sequence --transaction 1 \
+expect 4 'markers are no compacted records' produce -t markers -n 20 -s 100 -k sequence --transaction 1 \
 	--config cleanup.policy=compact,delete --config retention.bytes=11000
 says 'retention does not explain it'
 
