@@ -55,6 +55,7 @@ int lg_bootstrap(lg_estimate_fn *estimate, const void *data, size_t n, uint64_t 
 	effect->n = n;
 	effect->ns = interval_of(effect->b - effect->a, differences, n);
 	effect->share = interval_of(effect->b / effect->a - 1, shares, n);
+	effect->share.low = fmax(effect->share.low, -1);
 	free(picks);
 	return 0;
 }

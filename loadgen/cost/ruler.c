@@ -229,12 +229,18 @@ static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	if (err->code || bring_about(ruler, which, err))
 		return err->code;
 	ruler->queued |= ruler->now.queued;
+	if (which == LG_A) {
+		ruler->older = threads;
+		lg_threads_cpu(&ruler->older);
+	}
 	lg_ruler_measure(ruler, which, &first, err);
 	lg_threads_keep_new(&threads);
 	side->threads = threads;
 	lg_threads_list(&ruler->known, ruler->pid);
-	if (which == LG_A && !err->code)
+	if (which == LG_A && !err->code) {
 		ruler->baseline = first.cpu / (double)first.requests;
+		lg_threads_set_baseline(&ruler->older);
+	}
 	return err->code;
 }
 

@@ -51,11 +51,11 @@ static bool contains(const struct lg_threads *threads, pid_t tid)
 	return false;
 }
 
-/* These are started on demand. */
+/* These start or work on demand. */
 static bool is_runtime_thread(const char *name)
 {
-	static const char *const prefixes[] = {"C1 Compiler", "C2 Compiler",	 "GC Thread",
-					       "G1 ",	      "kafka-scheduler", "executor-"};
+	static const char *const prefixes[] = {"C1 Compiler", "C2 Compiler", "GC Thread",	"VM Thread",
+					       "Sweeper",     "G1 ",	     "kafka-scheduler", "executor-"};
 
 	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
 		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
@@ -91,15 +91,45 @@ void lg_threads_list_compilers(struct lg_threads *threads, pid_t pid)
 	threads->n = kept;
 }
 
+/* Returns the increase. */
+static int64_t update_cpu(pid_t pid, struct lg_thread *thread)
+{
+	int64_t before = thread->cpu;
+	char line[LINE];
+
+	if (read_line(pid, thread->tid, "schedstat", line))
+		thread->cpu = strtoll(line, NULL, 10);
+	return thread->cpu - before;
+}
+
 int64_t lg_threads_cpu(struct lg_threads *threads)
 {
-	char line[LINE];
 	int64_t sum = 0;
 
 	for (int i = 0; i < threads->n; i++) {
-		if (read_line(threads->pid, threads->v[i].tid, "schedstat", line))
-			threads->v[i].cpu = strtoll(line, NULL, 10);
+		update_cpu(threads->pid, &threads->v[i]);
 		sum += threads->v[i].cpu;
+	}
+	return sum;
+}
+
+void lg_threads_set_baseline(struct lg_threads *threads)
+{
+	for (int i = 0; i < threads->n; i++)
+		threads->v[i].baseline = update_cpu(threads->pid, &threads->v[i]);
+}
+
+int64_t lg_threads_above_baseline(struct lg_threads *threads, double factor)
+{
+	char name[LINE];
+	int64_t sum = 0;
+
+	for (struct lg_thread *thread = threads->v; thread < threads->v + threads->n; thread++) {
+		int64_t used = update_cpu(threads->pid, thread);
+
+		if ((double)used > factor * (double)thread->baseline &&
+		    read_line(threads->pid, thread->tid, "comm", name) && !is_runtime_thread(name))
+			sum += used;
 	}
 	return sum;
 }

@@ -109,17 +109,39 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 	return 0;
 }
 
+/* B may use a thread that an earlier instance left behind, whose work is not charged to it. At maximum throughput such
+ * a thread stands out, because the broker's own need less per request than in A's first window. */
+static bool uses_older_threads(const struct experiment *experiment)
+{
+	const double growth = 2, negligible = 0.02;
+	struct lg_ruler *ruler = experiment->ruler;
+	double requests = 0, cpu_of_b = 0, factor;
+
+	for (size_t i = 0; i < experiment->n; i++) {
+		cpu_of_b += experiment->rounds[i].saturated[LG_B].cpu;
+		for (int role = 0; role < LG_ROLES; role++)
+			requests += (double)experiment->rounds[i].saturated[role].requests;
+	}
+	/* What B adds on the request threads is measured. */
+	factor = growth * (requests + cpu_of_b / ruler->baseline) / (ruler->spec->rate * ruler->spec->window);
+	return (double)lg_threads_above_baseline(&ruler->older, factor) > negligible * cpu_of_b;
+}
+
 static int run_saturated(struct experiment *experiment, struct kt_err *err)
 {
 	int64_t began = lg_now();
 	clock_t cpu = clock();
 
 	experiment->ruler->dropped = 0;
+	lg_threads_cpu(&experiment->ruler->older);
 	for (size_t i = 0; i < experiment->n; i++) {
 		show_progress(experiment, "maximum throughput", i, experiment->n);
 		if (lg_round_run_saturated(&experiment->rounds[i], experiment->ruler, &experiment->random, err))
 			return err->code;
 	}
+	if (uses_older_threads(experiment))
+		lg_cost_doubt(experiment->cost,
+			      "threads from before this run may do B's work uncharged: restart the broker");
 	if ((double)(clock() - cpu) / CLOCKS_PER_SEC > 0.9 * (double)(lg_now() - began) / 1e9)
 		json_array_append_new(experiment->cost->notes,
 				      json_string("loadgen itself limited the maximum throughput"));
