@@ -56,7 +56,7 @@ struct cf_inspector {
 	bool in_produce;         /* batches lie in a Produce request, of this version: */
 	int version;
 	bool incomplete;         /* bytes were not there, so that not all could be judged */
-	int64_t *log_end;        /* if not NULL: the end offset of the partition's earlier segments, which is advanced */
+	int64_t *log_end;        /* if not NULL: the end offset of the earlier segments, which is advanced */
 	size_t batches, nrecords, faults;   /* seen so far */
 	char first[400];         /* the first fault in one sentence, "" = none */
 	char note[300];          /* what else the last line says, without control characters; "" = nothing */

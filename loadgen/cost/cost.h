@@ -132,7 +132,7 @@ void lg_switcher_fini(struct lg_switcher *switcher, struct kt_err *err);
 /* The observers are created at the first switch with this id, and are kept alive for later ones. */
 int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *variant, int64_t id,
 		       struct lg_in_force *now, struct kt_err *err);
-/* Directs the requests to observers that the agent keeps, by their client id. Unlike a switch, it costs Kafka nothing. */
+/* Directs the requests to observers that the agent keeps, by their client id. This sends nothing. */
 void lg_agent_select(struct lg_switcher *switcher, int64_t id);
 /* KT_EPEER also when the brokers' observers differ. */
 int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err);

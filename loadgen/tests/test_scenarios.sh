@@ -49,7 +49,8 @@ holds "$result" '.phases[0].total | .compacted > 80 and .read + .compacted == 10
 
 # claim_start TOPIC OFFSET: the broker reports this log start offset.
 claim_start() {
-	curl -fsSo /dev/null -X PUT "$control/v1/rules/start" -d '{"action": {"set": {"topics.partitions.offset": '"$2"'}},
+	curl -fsSo /dev/null -X PUT "$control/v1/rules/start" -d '{
+		"action": {"set": {"topics.partitions.offset": '"$2"'}},
 		"match": {"api": "ListOffsets", "topic": "'"$1"'", "fields": {"topics.partitions.timestamp": -2}}}'
 }
 claim_start both 10

@@ -76,7 +76,8 @@ raw '\0\0\0\x0a\0\x78\0\0\0\0\0\x01\0\0'
 holds <(curl -s "$upstream_control/v1/requests") 'all(.reason == null) # nor an unknown API'
 ends
 
-proxy "$open" --set listeners=SSL://:0 --set ssl.keystore.location="$dir/broker.p12" --set ssl.keystore.password=changeit
+proxy "$open" --set listeners=SSL://:0 --set ssl.keystore.location="$dir/broker.p12" \
+	--set ssl.keystore.password=changeit
 check 'consume through a TLS listener' cmp "$dir/sent" <(client -F "$dir/tls" -C -t t -c 5000 -q)
 ends
 
