@@ -4,7 +4,7 @@
 $(OBJ)/loadgen/run/html.o: loadgen/run/page.css loadgen/run/page.js
 
 help::
-	@echo 'make check-doses  loadgen cost recovers known overheads on a fakebroker; ONLY=regex (ten minutes)'
+	@echo 'make check-doses  loadgen cost recovers known overheads on a fakebroker; ONLY=regex (15 minutes)'
 	@echo 'make check-doses-kafka  the same for a Java observer and validator on Apache Kafka (needs a JDK 17 and Maven)'
 	@echo 'make check-upgrade  roll three Kafka brokers from 4.1 to 4.4 under verified load (needs Java 17 and Maven)'
 	@echo 'make check-mpi    three loadgen workers under mpirun, merged (needs openmpi-bin)'
