@@ -212,6 +212,18 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	return 0;
 }
 
+/* Two windows of A, because one may contain the last flush of an earlier run. */
+static void measure_baseline(struct lg_ruler *ruler, const struct lg_threads *older, struct lg_window *window,
+			     struct kt_err *err)
+{
+	ruler->older = *older;
+	lg_threads_cpu(&ruler->older);
+	for (int i = 0; i < 2 && lg_ruler_measure(ruler, LG_A, window, err) == 0; i++) {
+		lg_threads_lower_baseline(&ruler->older);
+		ruler->baseline = window->cpu / (double)window->requests;
+	}
+}
+
 /* Threads that start with the first requests are found too. */
 static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 {
@@ -229,18 +241,13 @@ static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	if (err->code || bring_about(ruler, which, err))
 		return err->code;
 	ruler->queued |= ruler->now.queued;
-	if (which == LG_A) {
-		ruler->older = threads;
-		lg_threads_cpu(&ruler->older);
-	}
-	lg_ruler_measure(ruler, which, &first, err);
+	if (which == LG_A && spec->rate > 0)
+		measure_baseline(ruler, &threads, &first, err);
+	else
+		lg_ruler_measure(ruler, which, &first, err);
 	lg_threads_keep_new(&threads);
 	side->threads = threads;
 	lg_threads_list(&ruler->known, ruler->pid);
-	if (which == LG_A && !err->code) {
-		ruler->baseline = first.cpu / (double)first.requests;
-		lg_threads_set_baseline(&ruler->older);
-	}
 	return err->code;
 }
 

@@ -37,7 +37,7 @@ struct lg_ruler {
 	int64_t dropped;               /* exchanges that found a queue full at maximum throughput */
 	int64_t reset_at;
 	struct lg_threads known;       /* all threads, once both variants exist */
-	struct lg_threads older;       /* those from before either existed; their baseline is A's first window */
+	struct lg_threads older;       /* those from before either existed; their baseline is a window of A */
 	double baseline;               /* A's CPU per request before B existed */
 };
 

@@ -39,7 +39,8 @@ void lg_threads_list(struct lg_threads *threads, pid_t pid)
 		return;
 	while (threads->n < LG_THREADS_MAX && (entry = readdir(tasks)))
 		if (entry->d_name[0] != '.')
-			threads->v[threads->n++] = (struct lg_thread){.tid = (pid_t)strtol(entry->d_name, NULL, 10)};
+			threads->v[threads->n++] = (struct lg_thread){.tid = (pid_t)strtol(entry->d_name, NULL, 10),
+								      .baseline = INT64_MAX};
 	closedir(tasks);
 }
 
@@ -113,10 +114,14 @@ int64_t lg_threads_cpu(struct lg_threads *threads)
 	return sum;
 }
 
-void lg_threads_set_baseline(struct lg_threads *threads)
+void lg_threads_lower_baseline(struct lg_threads *threads)
 {
-	for (int i = 0; i < threads->n; i++)
-		threads->v[i].baseline = update_cpu(threads->pid, &threads->v[i]);
+	for (struct lg_thread *thread = threads->v; thread < threads->v + threads->n; thread++) {
+		int64_t used = update_cpu(threads->pid, thread);
+
+		if (used < thread->baseline)
+			thread->baseline = used;
+	}
 }
 
 int64_t lg_threads_above_baseline(struct lg_threads *threads, double factor)

@@ -17,7 +17,7 @@ struct lg_threads {
 	struct lg_thread {
 		pid_t tid;
 		int64_t cpu;	  /* the last reading, which stays when the thread ends */
-		int64_t baseline; /* see lg_threads_set_baseline() */
+		int64_t baseline; /* see lg_threads_lower_baseline() */
 	} v[LG_THREADS_MAX];
 };
 
@@ -29,8 +29,8 @@ void lg_threads_keep_new(struct lg_threads *threads);
 void lg_threads_list_compilers(struct lg_threads *threads, pid_t pid);
 /* Their CPU time so far, in ns. */
 int64_t lg_threads_cpu(struct lg_threads *threads);
-/* Takes the CPU time of each thread since lg_threads_cpu() as its baseline. */
-void lg_threads_set_baseline(struct lg_threads *threads);
+/* Takes the CPU time of each thread since lg_threads_cpu() as its baseline, unless it has a lower one. */
+void lg_threads_lower_baseline(struct lg_threads *threads);
 /* The CPU time since lg_threads_cpu() of the threads that used more than `factor` times their baseline, except for
  * those that the JVM and Kafka run on demand. */
 int64_t lg_threads_above_baseline(struct lg_threads *threads, double factor);

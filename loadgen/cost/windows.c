@@ -110,7 +110,7 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 }
 
 /* B may use a thread that an earlier instance left behind, whose work is not charged to it. At maximum throughput such
- * a thread stands out, because the broker's own need less per request than in A's first window. */
+ * a thread stands out, because the broker's own need less per request than in their baseline. */
 static bool uses_older_threads(const struct experiment *experiment)
 {
 	const double growth = 2, negligible = 0.02;

@@ -26,7 +26,7 @@ static void only_a_thread_that_got_busier_counts(void **state)
 	lg_threads_list(&threads, getpid());
 	lg_threads_cpu(&threads);
 	burn_50_ms();
-	lg_threads_set_baseline(&threads);
+	lg_threads_lower_baseline(&threads);
 	burn_50_ms();
 	assert_true(lg_threads_above_baseline(&threads, 10) < 20 * LG_MS);
 	burn_50_ms();
