@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "loadgen/workload/clock.h"
+#include "loadgen/engine/ack.h"
 #include "loadgen/engine/parcel.h"
 #include "loadgen/workload/ring.h"
 #include "loadgen/client/routes.h"
@@ -27,6 +28,7 @@ struct flights {
 	struct kw_buf unwritten;       /* requests that are due together share one write */
 	int queued;                    /* how many they are: the newest in the ring */
 	size_t last_frame, last_batch; /* sizes of the newest one and of its batch */
+	struct lg_ack_template ack;
 };
 
 struct wire {
@@ -95,6 +97,7 @@ static void drop_lane(struct wire *wire, struct lg_lane *lane, bool expected, co
 		lg_parcel_give_up(oldest(flights), wire->load, expected, why);
 	kw_buf_clear(&flights->unwritten);
 	flights->queued = 0;
+	flights->ack.size = 0;
 	lg_lane_close(&wire->routes, lane);
 }
 
@@ -255,14 +258,14 @@ static bool queue_parcel(struct wire *wire, struct lg_lane *lane, struct lg_parc
 		lg_ring_untake(&flights->ring);
 		return false;
 	}
-	parcel->correlation = (int32_t)(wire->correlation++ & INT32_MAX);
-	kw_wr32(flights->unwritten.p + at + CORRELATION_AT, (uint32_t)parcel->correlation);
-	parcel->no_record_errors = lane->version < RECORD_ERRORS_VERSION;
+	*flight = *parcel;
+	flight->batch = (struct kw_buf){0};
+	flight->correlation = (int32_t)(wire->correlation++ & INT32_MAX);
+	kw_wr32(flights->unwritten.p + at + CORRELATION_AT, (uint32_t)flight->correlation);
+	flight->no_record_errors = lane->version < RECORD_ERRORS_VERSION;
 	flights->last_frame = flights->unwritten.n - at;
 	flights->last_batch = parcel->batch.n;
 	flights->queued++;
-	*flight = *parcel;
-	flight->batch = (struct kw_buf){0};
 	if (flights->unwritten.n >= WRITE_BYTES || flights->ring.n == flights->ring.max)
 		write_lane(wire, lane);
 	return true;
@@ -362,11 +365,18 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	const struct lg_parcel *parcel = oldest(flights);
 	int32_t correlation;
 	struct lg_answer answer;
+	struct lg_ack ack;
 	void *response;
 	int rc;
 
 	if (!wire->read_at)
 		wire->read_at = lg_now();
+	if (parcel && !parcel->illegal && lg_ack_match(&flights->ack, p, n, &ack) &&
+	    ack.correlation == parcel->correlation && ack.partition == parcel->partition) {
+		add_acked(wire, parcel, ack.base_offset);
+		lg_ring_drop(&flights->ring);
+		return 0;
+	}
 	kw_arena_reset(&wire->arena);
 	rc = kc_decode(API_PRODUCE, lane->version, p, n, &wire->arena, &correlation, &response, err);
 	if (rc)
@@ -380,6 +390,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	lg_parcel_judge(parcel, partition, &answer);
 	if (answer.code == 0 && !parcel->illegal) {
 		add_acked(wire, parcel, answer.offset);
+		lg_ack_learn(&flights->ack, lane->version, p, n, response);
 	} else {
 		settle_acked(wire);
 		rc = lg_parcel_settle(parcel, wire->load, &answer, wire->read_at);
