@@ -32,6 +32,7 @@ struct fb_auth {
 	enum fb_protocol protocol;
 	SSL_CTX *tls;                /* or NULL */
 	bool needs_certificate;      /* ssl.client.auth=required */
+	bool has_truststore;         /* otherwise the system's CAs are trusted */
 	int32_t max_token;           /* sasl.server.max.receive.size */
 	int64_t session_ms;          /* connections.max.reauth.ms; 0 = unlimited */
 	bool enabled[FB_NMECHANISMS];

@@ -76,6 +76,7 @@ static int open_ports(struct fb_broker_process *process, const struct fb_setting
 	struct fb_server_opts opts = {
 		.threads = settings->threads,
 		.tick_ms = tick_ms(cluster),
+		.relays = cluster->proxy != NULL,
 		.max_frame = (int32_t)fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, 1,
 						      "socket.request.max.bytes", 104857600),
 	};

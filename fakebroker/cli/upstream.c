@@ -107,6 +107,12 @@ int fb_upstream_attach(struct fb_cluster *cluster, const struct fb_settings *set
 	return fb_proxy_attach(cluster, &opts, err);
 }
 
+/* Without a truststore, a certificate of any public CA would be accepted. */
+static bool authenticates(const struct fb_auth *listener)
+{
+	return fb_auth_has_sasl(listener) || (listener->needs_certificate && listener->has_truststore);
+}
+
 int fb_upstream_check_exposure(const struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err)
 {
 	const char *control_host = settings->control_host ? settings->control_host : settings->host;
@@ -114,10 +120,10 @@ int fb_upstream_check_exposure(const struct fb_cluster *cluster, const struct fb
 	bool exposed = fb_proxy_has_credentials(cluster->proxy) && !kt_is_loopback(settings->host);
 
 	for (size_t i = 0; exposed && i < node->nlisteners; i++)
-		if (!fb_auth_has_sasl(&node->listeners[i]) && !node->listeners[i].needs_certificate)
+		if (!authenticates(&node->listeners[i]))
 			return kt_fail(err, KT_EUSAGE,
 				       "--host %s would let anyone use the credentials in %s: listen on loopback, or "
-				       "require SASL or a client certificate on listener %s",
+				       "require SASL, or a client certificate with a truststore, on listener %s",
 				       settings->host, settings->command_config, node->listeners[i].name);
 	if (!kt_is_loopback(control_host) && !settings->control_token)
 		return kt_fail(err, KT_EUSAGE,

@@ -177,8 +177,10 @@ static void flush(struct fb_conn *conn)
 			return;
 		}
 		conn->peer_reset |= n < 0 && errno == ECONNRESET;
-		if (n < 0 && !conn->listener)   /* discard, but read the peer's last responses */
+		if (n < 0 && !conn->listener) { /* discard, but read the peer's last responses */
+			conn->discarded += conn->queued;
 			n = (ssize_t)conn->queued;
+		}
 		if (n < 0) {
 			broken(conn);
 			return;

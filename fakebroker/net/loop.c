@@ -109,6 +109,8 @@ static void limit_connections(struct fb_server *server)
 	if (getrlimit(RLIMIT_NOFILE, &files) < 0 || files.rlim_cur == RLIM_INFINITY)
 		return;
 	most = files.rlim_cur > SPARE_DESCRIPTORS * 2 ? files.rlim_cur - SPARE_DESCRIPTORS : SPARE_DESCRIPTORS / 2;
+	if (server->opts.relays)
+		most /= 2;
 	if ((rlim_t)server->opts.max_connections > most)
 		server->opts.max_connections = (int)most;
 }

@@ -89,6 +89,7 @@ struct fb_conn {
 
 	struct fb_out *out, **out_tail;
 	size_t queued;             /* bytes not written yet */
+	size_t discarded;          /* bytes that an outbound connection dropped after a write error */
 };
 
 struct fb_listener {

@@ -43,9 +43,19 @@ size_t fb_conn_queued(const struct fb_conn *conn)
 	return conn->queued;
 }
 
+size_t fb_conn_unsent(const struct fb_conn *conn)
+{
+	return conn->queued + conn->discarded;
+}
+
 bool fb_conn_was_reset(const struct fb_conn *conn)
 {
 	return conn->peer_reset;
+}
+
+bool fb_conn_peer_ended(const struct fb_conn *conn)
+{
+	return conn->peer_reset || !fb_conn_may_send(conn);
 }
 
 void fb_conn_owe(struct fb_conn *conn, bool owes)

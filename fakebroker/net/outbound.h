@@ -19,7 +19,11 @@ void fb_outbound_detach(struct fb_conn *conn, struct ks_transport *transport);
 struct event_base *fb_conn_base(const struct fb_conn *conn);
 /* Bytes that wait for the socket. */
 size_t fb_conn_queued(const struct fb_conn *conn);
+/* Those, and the bytes that were dropped after a write error. */
+size_t fb_conn_unsent(const struct fb_conn *conn);
 bool fb_conn_was_reset(const struct fb_conn *conn);
+/* False if this side is closing the connection, for example because the server stops. */
+bool fb_conn_peer_ended(const struct fb_conn *conn);
 /* While a connection owes responses, the end of its input and FB_CLOSE stop its reading but do not close it. */
 void fb_conn_owe(struct fb_conn *conn, bool owes);
 /* Writes the queue after the current callback. */

@@ -59,6 +59,7 @@ struct fb_server_opts {
 	int tick_ms;               /* more than 0 if there is a tick() */
 	int max_connections;       /* further ones are closed at once; 0 = 20000; never more than there are
 				      descriptors */
+	bool relays;               /* each connection has an outbound one, and so takes two descriptors */
 };
 
 int fb_server_new(const struct fb_server_opts *opts, const struct fb_server_ops *ops, struct fb_server **out,

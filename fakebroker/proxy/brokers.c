@@ -150,8 +150,9 @@ static bool is_own_address(const struct fb_proxy *proxy, const char *host, int p
 {
 	const char *bound = proxy->opts.host;
 	bool wildcard = strspn(bound, "0.:") == strlen(bound);
+	bool both_ipv4 = strncmp(host, "127.", 4) == 0 && strncmp(bound, "127.", 4) == 0;
 	bool own_host = strcmp(host, bound) == 0 || strcmp(host, proxy->cluster->nodes->host) == 0 ||
-			(kt_is_loopback(host) && (wildcard || kt_is_loopback(bound)));
+			(kt_is_loopback(host) && (wildcard || (kt_is_loopback(bound) && !both_ipv4)));
 
 	for (size_t i = 0; own_host && i < proxy->nupstreams; i++)
 		for (size_t k = 0; k < proxy->cluster->nodes[i].nlisteners; k++)
@@ -187,6 +188,13 @@ void fb_upstream_failed(struct fb_upstream *upstream, const char *reason)
 		fb_log_repeated(KASSAY_WARN, "upstream bootstrap: %s", reason);
 	else
 		fb_log_repeated(KASSAY_WARN, "upstream broker %d: %s", upstream->node->id, reason);
+}
+
+/* A port forwarder accepts connections for a broker that is down. */
+void fb_upstream_hung_up(struct fb_upstream *upstream)
+{
+	upstream->preferred++;
+	fb_upstream_failed(upstream, "the connection was closed without a response to ApiVersions");
 }
 
 /* Late responses end `failing`, so an episode of slowness ends only after a quiet period. */

@@ -134,7 +134,7 @@ static enum fb_outcome respond_pipelined(struct fb_forward *fw)
 	req->watched = fb_node_watched(req->node);
 	if (fw->payload == FB_TOKEN)
 		fb_passthrough_accepted(&req->session->relay->sasl, req->session,
-					(struct kw_bytes){req->frame->p, (int32_t)req->frame->n});
+					(struct kw_bytes){req->frame->p, (int32_t)req->frame->n}, fw->response->n > 0);
 	if (fw->payload == FB_DECODED && read_response(fw) != FB_REPLY)
 		return FB_CLOSE;
 	if (fw->rewritten)
@@ -229,7 +229,8 @@ static enum fb_outcome send_request(struct fb_forward *fw)
 		kw_buf_fini(&buf);
 		return FB_CLOSE;
 	}
-	fw->flight = (struct fb_flight){.landed = on_response, .wait_ms = allowed_wait_ms(fw)};
+	fw->flight = (struct fb_flight){
+		.landed = on_response, .wait_ms = allowed_wait_ms(fw), .probe = is_api(fw, KW_API_ApiVersions)};
 	fb_link_send_take(link_of(req), &buf, req->frame, silent ? NULL : &fw->flight);
 	if (silent)
 		return conclude(fw);

@@ -8,7 +8,7 @@
 #include "fakebroker/proxy/dial.h"
 #include "fakebroker/request/session.h"
 
-enum { CHECKS_PER_TIMEOUT = 5, MAX_DRAINING = 16 };
+enum { CHECKS_PER_TIMEOUT = 5, MAX_BACKLOGS = 16 };
 
 static int timeout_ms(const struct fb_link *link)
 {
@@ -70,15 +70,29 @@ static enum fb_outcome on_drain_resume(void *arg, struct fb_conn *conn, void *st
 	return FB_CLOSE;
 }
 
+static void report_loss(const struct fb_upstream *upstream, const struct fb_conn *conn)
+{
+	if (fb_conn_unsent(conn) > 0)
+		fb_log_repeated(KASSAY_WARN, "upstream broker %d: dropped %zu unsent bytes of an acks=0 producer",
+				upstream->node->id, fb_conn_unsent(conn));
+}
+
 static void on_drain_ended(void *arg, struct fb_conn *conn)
 {
 	struct fb_upstream *upstream = fb_conn_session(conn);
 
 	(void)arg;
-	upstream->draining--;
-	if (fb_conn_queued(conn) > 0)
-		fb_log_repeated(KASSAY_WARN, "upstream broker %d: dropped %zu unsent bytes of an acks=0 producer",
-				upstream->node->id, fb_conn_queued(conn));
+	upstream->backlogs--;
+	report_loss(upstream, conn);
+}
+
+/* False if the broker has too many backlogs for another one. */
+static bool set_backlogged(struct fb_link *link, bool backlogged)
+{
+	int change = backlogged - link->backlogged;
+
+	link->backlogged = backlogged;
+	return atomic_fetch_add(&link->upstream->backlogs, change) < MAX_BACKLOGS || change <= 0;
 }
 
 /* The connection writes its queue and closes. With acks=0 data it may take as long as a connection may be idle. */
@@ -91,7 +105,7 @@ static void release_broker(struct fb_link *link)
 	fb_conn_set_session(link->broker, link->unacknowledged ? upstream : NULL);
 	if (link->unacknowledged) {
 		fb_outbound_set_ops(link->broker, &drain);
-		if (upstream->draining++ < MAX_DRAINING)
+		if (upstream->backlogs++ < MAX_BACKLOGS)
 			limit_ms = fb_session_max_idle(upstream->proxy->cluster, upstream->node);
 	}
 	fb_conn_set_max_idle(link->broker, limit_ms);
@@ -101,6 +115,7 @@ static void release_broker(struct fb_link *link)
 static void disconnect(struct fb_link *link)
 {
 	link->lost = true;
+	set_backlogged(link, false);
 	if (link->dial)
 		kc_free(fb_dial_end(link->dial));
 	if (link->broker)
@@ -140,6 +155,7 @@ static enum fb_outcome on_response(void *arg, struct fb_conn *conn, struct fb_fr
 	(void)arg;
 	(void)state;
 	link->quiet_ms = 0;
+	link->responded = true;
 	fb_upstream_responded(link->upstream);
 	if (!link->flights) {
 		fb_frame_unref(frame);
@@ -192,6 +208,10 @@ static void on_ended(void *arg, struct fb_conn *conn)
 		return;
 	if (fb_conn_was_reset(conn))
 		fb_conn_reset_on_close(link->client);
+	if (link->unacknowledged)
+		report_loss(link->upstream, conn);
+	if (!link->responded && link->flights && link->flights->probe && fb_conn_peer_ended(conn))
+		fb_upstream_hung_up(link->upstream);
 	link->broker = NULL;
 	fb_link_close(link);
 }
@@ -265,7 +285,13 @@ enum fb_outcome fb_link_ready(struct fb_link *link)
 
 /* ---- life ---- */
 
-/* Timeouts are the client's business, so a stalled link is closed only after its client has given up. */
+static bool has_backlog(const struct fb_link *link)
+{
+	return link->broker && (fb_conn_queued(link->broker) > 0 || link->flight_bytes > FB_LINK_WINDOW);
+}
+
+/* Timeouts are the client's business, so a stalled link is closed only after its client has given up. A client that is
+ * not being read can leave unnoticed, so the stalled links with a backlog are limited too. */
 static void on_watchdog(evutil_socket_t fd, short what, void *arg)
 {
 	struct fb_link *link = arg;
@@ -274,6 +300,8 @@ static void on_watchdog(evutil_socket_t fd, short what, void *arg)
 
 	(void)fd;
 	(void)what;
+	if (!set_backlogged(link, reported && !link->throttled && has_backlog(link)))
+		fb_link_close(link);
 	if (!link->broker || link->throttled || is_idle(link))
 		return;
 	link->quiet_ms += timeout_ms(link) / CHECKS_PER_TIMEOUT;

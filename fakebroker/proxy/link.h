@@ -16,6 +16,7 @@ struct fb_flight {
 	struct fb_flight *prev, *next;
 	size_t bytes;
 	int32_t wait_ms; /* how long a healthy broker may hold it */
+	bool probe;	 /* a healthy broker always responds to it */
 	/* Takes the response, which is NULL if the link is lost. Returning false closes the link. */
 	bool (*landed)(struct fb_flight *flight, struct fb_frame *response);
 };
@@ -33,7 +34,9 @@ struct fb_link {
 	bool blocked;	     /* that request waits in fb_link_block() */
 	bool unacknowledged; /* it has carried acks=0 data, which no client will send again */
 	bool dialing;
-	bool throttled; /* responses are not read until the client reads */
+	bool responded;
+	bool backlogged; /* counted in upstream->backlogs */
+	bool throttled;	 /* responses are not read until the client reads */
 	bool lost;
 };
 

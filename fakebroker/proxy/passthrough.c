@@ -29,9 +29,11 @@ static void read_user(struct fb_passthrough *sasl, struct kw_bytes token)
 		memcpy(sasl->user, user, strlen(user) + 1);
 }
 
-void fb_passthrough_accepted(struct fb_passthrough *sasl, struct fb_session *session, struct kw_bytes token)
+void fb_passthrough_accepted(struct fb_passthrough *sasl, struct fb_session *session, struct kw_bytes token,
+			     bool challenged)
 {
-	if (sasl->rounds == 0)
+	/* Except in SCRAM, a challenge means another round: OAUTHBEARER rejects a token in this way. */
+	if (sasl->rounds == 0 || (challenged && !is_scram(sasl)))
 		return;
 	if (!sasl->user[0])
 		read_user(sasl, token);
@@ -78,7 +80,7 @@ int fb_passthrough_follow(struct fb_passthrough *sasl, struct fb_request *req, s
 		const struct kw_SaslAuthenticateRequest *body = req->body;
 
 		if (response->errorCode == KW_ERR_NONE)
-			fb_passthrough_accepted(sasl, req->session, body->authBytes);
+			fb_passthrough_accepted(sasl, req->session, body->authBytes, response->authBytes.n > 0);
 	}
 	return 0;
 }

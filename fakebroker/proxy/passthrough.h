@@ -17,7 +17,8 @@ struct fb_passthrough {
 bool fb_passthrough_premature(const struct fb_passthrough *sasl, const struct fb_request *req);
 /* Call this with each decoded response. Fails if the rest of the exchange cannot be followed. */
 int fb_passthrough_follow(struct fb_passthrough *sasl, struct fb_request *req, struct kt_err *err);
-/* The broker has accepted this token. */
-void fb_passthrough_accepted(struct fb_passthrough *sasl, struct fb_session *session, struct kw_bytes token);
+/* The broker has responded to this token without an error code, and with or without a challenge. */
+void fb_passthrough_accepted(struct fb_passthrough *sasl, struct fb_session *session, struct kw_bytes token,
+			     bool challenged);
 
 #endif

@@ -96,6 +96,18 @@ static int fetch_metadata(struct fb_proxy *proxy, struct kw_arena *arena, void *
 	return rc;
 }
 
+/* A listener with SASL keeps the client's exchange to itself, so none could pass through. */
+static int check_passthrough(const struct fb_node *node, struct kt_err *err)
+{
+	for (size_t i = 0; i < node->nlisteners; i++)
+		if (fb_auth_has_sasl(&node->listeners[i]))
+			return kt_fail(err, KT_EUSAGE,
+				       "the upstream cluster requires SASL: put credentials in --command-config, or "
+				       "remove SASL from listener %s to pass the clients' through",
+				       node->listeners[i].name);
+	return 0;
+}
+
 int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 {
 	struct fb_upstream *bootstrap = proxy->upstreams;
@@ -113,6 +125,8 @@ int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 		rc = kt_fail(err, KT_ECLOSED, "--upstream: %s", why.text);
 	else if (metadata)
 		rc = fb_brokers_learn_all(proxy, metadata, &arena, err);
+	else
+		rc = check_passthrough(bootstrap->node, err);
 	if (rc == 0 && proxy->opts.audit && !fb_topics_have_validators(proxy->cluster, &arena))
 		fb_log_line(KASSAY_WARN, "--audit checks nothing until record.validator.classes is set");
 	proxy->started = true;

@@ -18,7 +18,7 @@ struct fb_upstream {
 	bool listed;		      /* in the last Metadata response */
 	int dials;		      /* running */
 	atomic_uint preferred;	      /* the bootstrap node tries its candidates from this index on */
-	atomic_int draining;	      /* connections that still write acks=0 data of a client that has gone */
+	atomic_int backlogs;	      /* connections that are stalled, or that write acks=0 data of a departed client */
 	atomic_llong slow_until;      /* by kc_now_ms(): until then, slowness belongs to the episode that was logged */
 	atomic_bool failing;	      /* a failure was logged, and no response has come since */
 };

@@ -3,6 +3,7 @@
 #include "fakebroker/api/produce.h"
 #include "fakebroker/base/hash.h"
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/config/twins.h"
 #include "fakebroker/proxy/state.h"
 #include "fakebroker/proxy/topics.h"
 #include "fakebroker/request/results.h"
@@ -79,7 +80,8 @@ static void check_batch(struct fb_request *req, const char *topic, struct fb_cha
 		    verdict->reason ? verdict->reason : kw_error_name(verdict->errorCode));
 }
 
-static void check_topic(struct fb_request *req, const topic_data *topic, struct fb_rejected **rejected)
+/* Appends each batch that was checked, whatever its verdict. */
+static void check_topic(struct fb_request *req, const topic_data *topic, struct fb_rejected **checked)
 {
 	struct fb_chain *chain;
 	const char *name;
@@ -95,10 +97,41 @@ static void check_topic(struct fb_request *req, const topic_data *topic, struct 
 		batch->verdict.errorCode = error;
 		if (chain)
 			check_batch(req, name, chain, batch->partition, &batch->verdict);
-		if (batch->verdict.errorCode && !req->cluster->proxy->opts.audit)
-			DL_APPEND(*rejected, batch);
+		DL_APPEND(*checked, batch);
 	}
 	fb_chain_unref(chain);
+}
+
+static struct fb_named partition_key(const struct fb_rejected *batch)
+{
+	struct kw_str id = {(const char *)&batch->topic->topicId, sizeof batch->topic->topicId};
+
+	return (struct fb_named){batch->partition->index, batch->topic->name.n > 0 ? batch->topic->name : id};
+}
+
+/* A partition has one result, so if a request names it twice, a rejection must hold for both batches. */
+static void spread_to_duplicates(struct kw_arena *arena, struct fb_rejected *checked, size_t n)
+{
+	struct fb_named *keys = kw_alloc(arena, n * sizeof *keys);
+	const struct kw_verdict **rejections = kw_alloc(arena, n * sizeof(struct kw_verdict *));
+	const struct fb_twins *duplicates;
+	struct fb_rejected *batch = checked;
+
+	if (!keys || !rejections)
+		return;
+	for (size_t i = 0; batch; batch = batch->next)
+		keys[i++] = partition_key(batch);
+	duplicates = fb_find_twins(keys, n, arena);
+	if (!duplicates)
+		return;
+	batch = checked;
+	for (size_t i = 0; batch; batch = batch->next, i++)
+		if (batch->verdict.errorCode)
+			rejections[duplicates[i].first] = &batch->verdict;
+	batch = checked;
+	for (size_t i = 0; batch; batch = batch->next, i++)
+		if (!batch->verdict.errorCode && rejections[duplicates[i].first])
+			batch->verdict = *rejections[duplicates[i].first];
 }
 
 /* Targets come in request order too, so arg is a cursor into the list. */
@@ -122,10 +155,23 @@ static const void *filter(struct fb_request *req, const struct fb_rejected *curs
 const void *fb_validate_produce(struct fb_request *req, struct fb_rejected **rejected)
 {
 	const struct kw_ProduceRequest *body = req->body;
+	struct fb_rejected *checked = NULL, *batch, *next;
+	bool any_rejected = false;
+	size_t n = 0;
 
 	for (int32_t t = 0; t < body->topicData.n; t++)
-		check_topic(req, &body->topicData.v[t], rejected);
-	return *rejected ? filter(req, *rejected, false) : body;
+		check_topic(req, &body->topicData.v[t], &checked);
+	for (batch = checked; batch; batch = batch->next, n++)
+		any_rejected |= batch->verdict.errorCode != KW_ERR_NONE;
+	if (!any_rejected || req->cluster->proxy->opts.audit)
+		return body;
+	spread_to_duplicates(&req->arena, checked, n);
+	for (batch = checked; batch; batch = next) {
+		next = batch->next;
+		if (batch->verdict.errorCode)
+			DL_APPEND(*rejected, batch);
+	}
+	return filter(req, *rejected, false);
 }
 
 void fb_validate_add_results(struct fb_request *req, const struct fb_rejected *rejected)

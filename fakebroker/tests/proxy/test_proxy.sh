@@ -40,6 +40,11 @@ fails 2 'is no address' --upstream nowhere
 fails 2 'partitions: not available with --upstream' --upstream "$open" fixtures/scenarios/schemas.json
 exposed=(--upstream "$secured" --command-config "$dir/bob" --advertise 127.0.0.1)
 fails 2 'would let anyone use the credentials' "${exposed[@]}" --host 0.0.0.0
+tls_listener=(--set listeners=SSL://:0 --set ssl.keystore.location="$dir/broker.p12"
+	--set ssl.keystore.password=changeit)
+fails 2 'with a truststore' "${exposed[@]}" --host 0.0.0.0 "${tls_listener[@]}" --set ssl.client.auth=required
+fails 2 'remove SASL from listener' --upstream "$secured" --command-config "$dir/tls" \
+	--set listeners=SASL_PLAINTEXT://:0 --set sasl.enabled.mechanisms=SCRAM-SHA-256 "${alice[@]}"
 fails 2 'set --control-token' --upstream "$open" --control-host 0.0.0.0
 fails 2 'would let anyone use the credentials' --upstream "$secured" --host 0.0.0.0 --advertise 127.0.0.1 \
 	--command-config <(cat "$dir/tls" && printf '%s\n' ssl.{key,certificate}.location="$dir/client.pem")
@@ -76,10 +81,26 @@ raw '\0\0\0\x0a\0\x78\0\0\0\0\0\x01\0\0'
 holds <(curl -s "$upstream_control/v1/requests") 'all(.reason == null) # nor an unknown API'
 ends
 
-proxy "$open" --set listeners=SSL://:0 --set ssl.keystore.location="$dir/broker.p12" \
-	--set ssl.keystore.password=changeit
+proxy "$open" "${tls_listener[@]}"
 check 'consume through a TLS listener' cmp "$dir/sent" <(client -F "$dir/tls" -C -t t -c 5000 -q)
 ends
+
+# The same port on another loopback address, and a scenario's validators.
+echo '{"topics": [{"name": "t", "config": {"record.validator.classes": "JsonSyntax"}}]}' >"$dir/scenario.json"
+start --upstream "$open" --host 127.0.0.2 --port "${open##*:}" "$dir/scenario.json" || exit 1
+expect 1 'the scenario rejects a record' client -P -t t "$dir/tls"
+says 'Broker failed to validate record'
+ends
+
+# The second request is larger than the socket buffers, and the broker does not read it.
+curl -fso /dev/null -X PUT "$upstream_control/v1/rules/r" -d '{"match": {"api": "Produce"}, "action": {"hold": true}}'
+proxy "$open"
+"$build/loadgen" produce -b "$bootstrap" -t t -e wire --acks 0 -s 1000000 --batch 20 -n 40 --no-verify &>/dev/null &
+pids+=($!)
+check 'acks=0 data is queued' curl -fs "$control/v1/wait" -d '{"api": "Produce", "count": 2, "timeoutMs": 30000}'
+ends
+check 'its loss is logged' grep -q 'unsent bytes of an acks=0 producer' "$err"
+curl -fso /dev/null -X DELETE "$upstream_control/v1/rules"
 
 proxy "$open"
 expect 0 'conformance' "$build/conformance" run -b "$bootstrap" --out "$dir/run" --only 'records.crc.*' \

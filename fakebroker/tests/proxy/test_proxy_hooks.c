@@ -1,4 +1,5 @@
 /* Rules, validators and the control API in front of an upstream cluster. */
+#include "fakebroker/proxy/state.h"
 #include "fakebroker/tests/support/proxied.h"
 
 #define MIXED "{'acks': %d, 'topicData': [" TO("u", GOOD) ", " TO("t", BAD) "]}"
@@ -28,6 +29,16 @@ static void a_batch_is_rejected_as_on_the_fake(void **state)
 	json_integer_set(at(expected, RESULT(1, "logStartOffset")), -1);
 	assert_true(json_equal(at(proxied, "responses.1"), at(expected, "responses.1")));
 	kc_free(direct);
+}
+
+static void a_partition_named_twice_is_rejected_whole(void **state)
+{
+#define TWICE "{'acks': 1, 'topicData': [" TO("t", "%s") ", " TO("t", "%s") "]}"
+	(void)state;
+	validate(&proxy);
+	assert_int_equal(num_at(ASK("Produce", 9, TWICE, BAD, GOOD), RESULT(0, "errorCode")), KW_ERR_INVALID_RECORD);
+	assert_int_equal(num_at(ASK("Produce", 9, TWICE, GOOD, BAD), RESULT(0, "errorCode")), KW_ERR_INVALID_RECORD);
+	assert_int_equal(stored("t"), 0);
 }
 
 static void an_unseen_topic_id_does_not_evade_validators(void **state)
@@ -118,6 +129,24 @@ static void a_fetch_session_cannot_hide_an_error(void **state)
 	assert_int_equal(num_at(response, "responses.0.partitions.0.errorCode"), KW_ERR_KAFKA_STORAGE_ERROR);
 }
 
+static void a_challenge_is_no_authentication(void **state)
+{
+	(void)state;
+	proxy.process.cluster->proxy->clients_need_sasl = true;
+	control(&upstream, "PUT", "/v1/rules/handshake",
+		"{'match': {'api': 'SaslHandshake'}, 'action': {'set': {'errorCode': 0}}}");
+	rule(&upstream,
+	     "{'match': {'api': 'SaslAuthenticate'}, 'action': {'set': {'errorCode': 0, 'authBytes': 'e30='}}}");
+	ASK("SaslHandshake", 1, "{'mechanism': 'OAUTHBEARER'}");
+	ASK("SaslAuthenticate", 2, "{}");
+	SEND("ListGroups", 0, "{}");
+	expect_close();
+	rule(&upstream, "{'match': {'api': 'SaslAuthenticate'}, 'action': {'set': {'errorCode': 0}}}");
+	ASK("SaslHandshake", 1, "{'mechanism': 'OAUTHBEARER'}");
+	ASK("SaslAuthenticate", 2, "{}");
+	assert_int_equal(num_at(ASK("ListGroups", 0, "{}"), "errorCode"), KW_ERR_NONE);
+}
+
 static void local_state_is_rejected(void **state)
 {
 	static const struct {
@@ -147,11 +176,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		PROXIED(a_batch_is_rejected_as_on_the_fake),
+		PROXIED(a_partition_named_twice_is_rejected_whole),
 		PROXIED(an_unseen_topic_id_does_not_evade_validators),
 		PROXIED(audit_names_the_producer_and_forwards),
 		PROXIED(rules_act_before_or_after_the_broker),
 		PROXIED(a_failed_request_leaves_the_cluster_unchanged),
 		PROXIED(a_fetch_session_cannot_hide_an_error),
+		PROXIED(a_challenge_is_no_authentication),
 		PROXIED(local_state_is_rejected),
 	};
 

@@ -196,6 +196,39 @@ static void unacknowledged_data_outlasts_a_stall(void **state)
 	await(&upstream, kw_sprintf(&proxy.arena, "'topic': 't', 'endOffset': %d", sent));
 }
 
+static void backlogs_of_a_stalled_broker_are_limited(void **state)
+{
+	enum { LIMIT = 16, CLIENTS = LIMIT + 3 };
+	struct kc_conn *clients[CLIENTS];
+	struct kw_buf buf = {0};
+	int closed = 0, served = 0;
+	const uint8_t *p;
+	size_t n;
+
+	(void)state;
+	stop_proxy();
+	start_proxy((struct fb_settings){.upstream_timeout = 500});
+	rule(&upstream, "{'match': {'api': 'Produce'}, 'action': {'hold': true}}");
+	encode_megabyte(1, &buf);
+	for (int i = 0; i < CLIENTS; i++) {
+		clients[i] = dial(&proxy, 1);
+		for (size_t sent = 0; sent <= FB_LINK_WINDOW; sent += buf.n)
+			kc_write(clients[i], buf.p, buf.n, soon(), NULL);
+	}
+	kw_buf_fini(&buf);
+	for (int64_t deadline = soon(); closed < CLIENTS - LIMIT && kc_now_ms() < deadline;) {
+		closed = 0;
+		for (int i = 0; i < CLIENTS; i++)
+			closed += kc_wait_close(clients[i], kc_now_ms() + 1) != KC_OPEN;
+	}
+	control(&upstream, "DELETE", "/v1/rules", NULL);
+	for (int i = 0; i < CLIENTS; i++) {
+		served += kc_read_frame(clients[i], soon(), &p, &n, NULL) == 0;
+		kc_free(clients[i]);
+	}
+	assert_int_equal(served, LIMIT);
+}
+
 static void a_stuck_consumer_blocks_the_broker(void **state)
 {
 	struct kw_buf buf = {0};
@@ -244,6 +277,32 @@ static void brokers_come_and_go(void **state)
 	assert_false(is_running(1));
 }
 
+static void a_broker_is_followed_to_another_address(void **state)
+{
+	(void)state;
+	rule(&upstream,
+	     kw_sprintf(&proxy.arena, "{'match': {'api': 'Metadata'}, 'action': {'set': {'brokers[0].port': %d}}}",
+			fb_cluster_node(upstream.process.cluster, 2)->port));
+	ASK("Metadata", 12, "{}");
+	kc_free(client);
+	client = dial(&proxy, 1);
+	assert_int_equal(produce(&proxy, client, "t", GOOD), -KW_ERR_NOT_LEADER_OR_FOLLOWER);
+}
+
+static void bootstrap_leaves_a_broker_that_only_accepts(void **state)
+{
+	struct kc_conn *conn;
+
+	(void)state;
+	rule(&upstream, "{'match': {'node': 1}, 'action': {'close': true}}");
+	assert_int_equal(kc_connect("127.0.0.1", proxy.process.cluster->nodes[0].port, "test", soon(), &conn, NULL), 0);
+	assert_int_not_equal(kc_negotiate(conn, soon(), NULL), 0);
+	kc_free(conn);
+	assert_false(is_running(0));
+	kc_free(dial(&proxy, FB_BOOTSTRAP_ID));
+	assert_true(is_running(0));
+}
+
 static void any_broker_id_is_accepted(void **state)
 {
 	(void)state;
@@ -271,8 +330,11 @@ int main(void)
 		PROXIED(a_close_follows_the_earlier_responses),
 		PROXIED(a_stuck_broker_blocks_the_producer),
 		PROXIED(unacknowledged_data_outlasts_a_stall),
+		PROXIED(backlogs_of_a_stalled_broker_are_limited),
 		PROXIED(a_stuck_consumer_blocks_the_broker),
 		PROXIED(brokers_come_and_go),
+		PROXIED(a_broker_is_followed_to_another_address),
+		PROXIED(bootstrap_leaves_a_broker_that_only_accepts),
 		PROXIED(any_broker_id_is_accepted),
 	};
 
