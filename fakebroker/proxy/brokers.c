@@ -190,26 +190,43 @@ void fb_upstream_failed(struct fb_upstream *upstream, const char *reason)
 		fb_log_repeated(KASSAY_WARN, "upstream broker %d: %s", upstream->node->id, reason);
 }
 
-/* A port forwarder accepts connections for a broker that is down. */
-void fb_upstream_hung_up(struct fb_upstream *upstream)
+/* False if there is no other candidate, or another connection has failed over already. */
+static bool fail_over(struct fb_upstream *upstream, unsigned candidate)
 {
-	upstream->preferred++;
-	fb_upstream_failed(upstream, "the connection was closed without a response to ApiVersions");
+	unsigned next = (candidate + 1) % fb_upstream_candidates(upstream);
+
+	return next != candidate && atomic_compare_exchange_strong(&upstream->preferred, &candidate, next);
+}
+
+static void candidate_failed(struct fb_upstream *upstream, unsigned candidate, const char *reason)
+{
+	char host[KT_HOST_MAX] = "", address[KT_ADDRESS_MAX], line[KT_ADDRESS_MAX + 100];
+	int port = 0;
+
+	fb_upstream_candidate(upstream, candidate, host, &port, NULL);
+	snprintf(line, sizeof line, "%s from %s", reason, kt_address(address, sizeof address, host, port));
+	fb_upstream_failed(upstream, line);
+}
+
+/* A port forwarder accepts connections for a broker that is down. */
+void fb_upstream_hung_up(struct fb_upstream *upstream, unsigned candidate)
+{
+	fail_over(upstream, candidate);
+	candidate_failed(upstream, candidate, "a close instead of an ApiVersions response");
 }
 
 /* Late responses end `failing`, so an episode of slowness ends only after a quiet period. */
-void fb_upstream_slow(struct fb_upstream *upstream)
+void fb_upstream_slow(struct fb_upstream *upstream, unsigned candidate)
 {
 	enum { QUIET_MS = 60000 };
 	int timeout_ms = upstream->proxy->opts.timeout_ms;
 	int64_t now = kc_now_ms();
+	bool new_episode = atomic_exchange(&upstream->slow_until, now + timeout_ms + QUIET_MS) <= now;
 	char reason[64];
 
-	upstream->preferred++;
-	if (atomic_exchange(&upstream->slow_until, now + timeout_ms + QUIET_MS) > now)
-		return;
 	snprintf(reason, sizeof reason, "no response for %d ms", timeout_ms);
-	fb_upstream_failed(upstream, reason);
+	if (fail_over(upstream, candidate) || new_episode)
+		candidate_failed(upstream, candidate, reason);
 }
 
 void fb_upstream_responded(struct fb_upstream *upstream)

@@ -20,8 +20,9 @@ int fb_upstream_candidate(struct fb_upstream *upstream, unsigned index, char hos
 			  struct kt_err *err);
 /* An outage is logged once, however many connections it affects. */
 void fb_upstream_failed(struct fb_upstream *upstream, const char *reason);
-void fb_upstream_hung_up(struct fb_upstream *upstream);
-void fb_upstream_slow(struct fb_upstream *upstream);
+/* After either of these, new connections skip the candidate. */
+void fb_upstream_hung_up(struct fb_upstream *upstream, unsigned candidate);
+void fb_upstream_slow(struct fb_upstream *upstream, unsigned candidate);
 void fb_upstream_responded(struct fb_upstream *upstream);
 
 #endif

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include "fakebroker/base/thread.h"
+#include "fakebroker/cluster/log_line.h"
 #include "fakebroker/proxy/brokers.h"
 
 enum { DIALS_PER_BROKER = 16 };
@@ -11,6 +12,7 @@ enum { DIALS_PER_BROKER = 16 };
 struct fb_dial {
 	struct fb_upstream *upstream;
 	pthread_t thread;
+	unsigned candidate;
 	/* These change under the proxy's lock. */
 	struct fb_dial *next;
 	struct kc_conn *conn;
@@ -49,15 +51,22 @@ static int connect_any(struct fb_dial *dial, struct kt_err *err)
 {
 	struct fb_upstream *upstream = dial->upstream;
 	unsigned first = upstream->preferred, n = fb_upstream_candidates(upstream);
+	struct kt_err last = {0};
 
 	for (unsigned i = first; i != first + n && !dial->released; i++) {
 		kt_err_init(err);
-		if (connect_to(dial, i, err) == 0)
+		dial->candidate = i % n;
+		if (connect_to(dial, i, err) == 0) {
+			if (last.code)
+				fb_log_repeated(KASSAY_WARN, "upstream bootstrap: %s; using another broker", last.text);
 			return 0;
+		}
+		last = *err;
 		if (!dial->released)
 			upstream->preferred = (i + 1) % n;
 	}
-	return KT_ENET;
+	kt_err_init(err);
+	return kt_fail(err, KT_ENET, "%s%s", last.text, n > 1 ? "; the other addresses failed too" : "");
 }
 
 static void *run(void *arg)
@@ -122,6 +131,11 @@ struct fb_dial *fb_dial_start(struct fb_upstream *upstream, struct kc_conn **ren
 bool fb_dial_done(struct fb_dial *dial)
 {
 	return dial->done;
+}
+
+unsigned fb_dial_candidate(const struct fb_dial *dial)
+{
+	return dial->candidate;
 }
 
 struct kc_conn *fb_dial_end(struct fb_dial *dial)

@@ -211,7 +211,7 @@ static void on_ended(void *arg, struct fb_conn *conn)
 	if (link->unacknowledged)
 		report_loss(link->upstream, conn);
 	if (!link->responded && link->flights && link->flights->probe && fb_conn_peer_ended(conn))
-		fb_upstream_hung_up(link->upstream);
+		fb_upstream_hung_up(link->upstream, link->candidate);
 	link->broker = NULL;
 	fb_link_close(link);
 }
@@ -253,6 +253,8 @@ static enum fb_outcome dial(struct fb_link *link)
 		return link->upstream->failing ? FB_CLOSE : FB_WAIT;
 	if (!fb_dial_done(link->dial))
 		return FB_WAIT;
+	if (!link->responded)
+		link->candidate = fb_dial_candidate(link->dial);
 	link->login = fb_dial_end(link->dial);
 	link->dial = NULL;
 	link->blocked = link->dialing = false;
@@ -290,6 +292,12 @@ static bool has_backlog(const struct fb_link *link)
 	return link->broker && (fb_conn_queued(link->broker) > 0 || link->flight_bytes > FB_LINK_WINDOW);
 }
 
+/* The bootstrap node has failed over while this client awaits its first response, so reconnecting helps. */
+static bool is_left_behind(const struct fb_link *link)
+{
+	return !link->responded && link->candidate != link->upstream->preferred;
+}
+
 /* Timeouts are the client's business, so a stalled link is closed only after its client has given up. A client that is
  * not being read can leave unnoticed, so the stalled links with a backlog are limited too. */
 static void on_watchdog(evutil_socket_t fd, short what, void *arg)
@@ -306,8 +314,9 @@ static void on_watchdog(evutil_socket_t fd, short what, void *arg)
 		return;
 	link->quiet_ms += timeout_ms(link) / CHECKS_PER_TIMEOUT;
 	if (!reported && link->quiet_ms > limit)
-		fb_upstream_slow(link->upstream);
-	if (link->quiet_ms > limit && !link->unacknowledged && !fb_conn_may_send(link->client))
+		fb_upstream_slow(link->upstream, link->candidate);
+	if (!link->unacknowledged &&
+	    (is_left_behind(link) || (link->quiet_ms > limit && !fb_conn_may_send(link->client))))
 		fb_link_close(link);
 }
 

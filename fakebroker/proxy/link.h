@@ -26,6 +26,7 @@ struct fb_link {
 	struct fb_conn *client, *broker; /* broker is NULL while not connected */
 	struct kc_conn *login;		 /* the SASL session; its transport is lent to `broker` */
 	struct fb_dial *dial;
+	unsigned candidate; /* of the upstream's addresses */
 	struct event *watchdog;
 	struct fb_flight *flights; /* oldest first */
 	size_t nflights, flight_bytes;

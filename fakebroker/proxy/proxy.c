@@ -122,7 +122,8 @@ int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 		rc = fetch_metadata(proxy, &arena, &metadata, &why);
 	} while (rc && ++bootstrap->preferred < fb_upstream_candidates(bootstrap));
 	if (rc)
-		rc = kt_fail(err, KT_ECLOSED, "--upstream: %s", why.text);
+		rc = kt_fail(err, KT_ECLOSED, "--upstream: %s%s", why.text,
+			     bootstrap->preferred > 1 ? "; the other addresses failed too" : "");
 	else if (metadata)
 		rc = fb_brokers_learn_all(proxy, metadata, &arena, err);
 	else

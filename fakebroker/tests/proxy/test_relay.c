@@ -289,18 +289,31 @@ static void a_broker_is_followed_to_another_address(void **state)
 	assert_int_equal(produce(&proxy, client, "t", GOOD), -KW_ERR_NOT_LEADER_OR_FOLLOWER);
 }
 
-static void bootstrap_leaves_a_broker_that_only_accepts(void **state)
+static void expect_failover(const char *fault)
 {
 	struct kc_conn *conn;
 
-	(void)state;
-	rule(&upstream, "{'match': {'node': 1}, 'action': {'close': true}}");
+	rule(&upstream, kw_sprintf(&proxy.arena, "{'match': {'node': 1}, 'action': {'%s': true}}", fault));
 	assert_int_equal(kc_connect("127.0.0.1", proxy.process.cluster->nodes[0].port, "test", soon(), &conn, NULL), 0);
 	assert_int_not_equal(kc_negotiate(conn, soon(), NULL), 0);
+	assert_int_not_equal(kc_fate(conn), KC_OPEN);
 	kc_free(conn);
 	assert_false(is_running(0));
 	kc_free(dial(&proxy, FB_BOOTSTRAP_ID));
 	assert_true(is_running(0));
+}
+
+static void bootstrap_leaves_a_broker_that_only_accepts(void **state)
+{
+	(void)state;
+	expect_failover("close");
+}
+
+static void bootstrap_leaves_a_frozen_broker(void **state)
+{
+	(void)state;
+	proxy.process.cluster->proxy->opts.timeout_ms = 1000;
+	expect_failover("hold");
 }
 
 static void any_broker_id_is_accepted(void **state)
@@ -335,6 +348,7 @@ int main(void)
 		PROXIED(brokers_come_and_go),
 		PROXIED(a_broker_is_followed_to_another_address),
 		PROXIED(bootstrap_leaves_a_broker_that_only_accepts),
+		PROXIED(bootstrap_leaves_a_frozen_broker),
 		PROXIED(any_broker_id_is_accepted),
 	};
 
