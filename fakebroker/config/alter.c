@@ -14,22 +14,6 @@
 
 enum { MAX_VALUE = 32767 };
 
-bool fb_refuse(struct fb_alter *alter, int16_t code, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	alter->result->errorCode = code;
-	alter->result->errorMessage = fmt ? fb_message_cap(fb_vmessage(alter->arena, fmt, ap), alter->arena) : NULL;
-	va_end(ap);
-	return false;
-}
-
-bool fb_refuse_memory(struct fb_alter *alter)
-{
-	return fb_refuse(alter, KW_ERR_UNKNOWN_SERVER_ERROR, "The request needs more memory than one request may take");
-}
-
 static bool is_broker(const struct fb_alter *alter)
 {
 	return alter->resource->resourceType == FB_BROKER;

@@ -60,25 +60,6 @@ bool fb_alter_check_values(struct fb_alter *alter, const struct fb_kvs *merged, 
 	return true;
 }
 
-struct kw_str fb_alter_value(struct fb_alter *alter, const struct fb_kvs *merged, const char *name)
-{
-	enum fb_scope scope = (enum fb_scope)alter->resource->resourceType;
-	struct kw_str value = fb_kvs_get(merged, kw_str(name));
-
-	if (value.n >= 0)
-		return value;
-	return fb_configs_get(alter->configs, scope, KW_NULL_STR, alter->facts->self, name, alter->arena, NULL);
-}
-
-int64_t fb_alter_number(struct fb_alter *alter, const struct fb_kvs *merged, const char *name)
-{
-	enum fb_scope scope = (enum fb_scope)alter->resource->resourceType;
-	const struct fb_configdef *def = fb_configdef_find(alter->configs->defs, scope, kw_str(name));
-
-	/* An earlier release may not have it. */
-	return def ? fb_config_long(def, fb_alter_value(alter, merged, name), 0) : 0;
-}
-
 /* ---- topics ---- */
 
 bool fb_alter_check_topic(struct fb_alter *alter, const struct fb_kvs *merged)

@@ -5,10 +5,46 @@
 
 #include <stdlib.h>
 
+#include "fakebroker/config/message.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/twins.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
+
+bool fb_refuse(struct fb_alter *alter, int16_t code, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	alter->result->errorCode = code;
+	alter->result->errorMessage = fmt ? fb_message_cap(fb_vmessage(alter->arena, fmt, ap), alter->arena) : NULL;
+	va_end(ap);
+	return false;
+}
+
+bool fb_refuse_memory(struct fb_alter *alter)
+{
+	return fb_refuse(alter, KW_ERR_UNKNOWN_SERVER_ERROR, "The request needs more memory than one request may take");
+}
+
+struct kw_str fb_alter_value(struct fb_alter *alter, const struct fb_kvs *merged, const char *name)
+{
+	enum fb_scope scope = (enum fb_scope)alter->resource->resourceType;
+	struct kw_str value = fb_kvs_get(merged, kw_str(name));
+
+	if (value.n >= 0)
+		return value;
+	return fb_configs_get(alter->configs, scope, KW_NULL_STR, alter->facts->self, name, alter->arena, NULL);
+}
+
+int64_t fb_alter_number(struct fb_alter *alter, const struct fb_kvs *merged, const char *name)
+{
+	enum fb_scope scope = (enum fb_scope)alter->resource->resourceType;
+	const struct fb_configdef *def = fb_configdef_find(alter->configs->defs, scope, kw_str(name));
+
+	/* An earlier release may not have it. */
+	return def ? fb_config_long(def, fb_alter_value(alter, merged, name), 0) : 0;
+}
 
 struct kw_str *fb_java_split(struct kw_str text, struct kw_arena *arena, size_t *n)
 {
