@@ -229,7 +229,7 @@ static void execute(const struct lg_steps *steps, const struct lg_step *step, st
 
 /* ---- the thread ---- */
 
-/* A failed command cancels the remaining steps: a rolling restart must not go on to the next broker. */
+/* A failed step cancels the rest: a roll must not go on to the next broker, nor an upgrade follow a failed check. */
 static void *follow(void *arg)
 {
 	struct lg_steps *steps = arg;
@@ -245,13 +245,13 @@ static void *follow(void *arg)
 		}
 		if (cancelled || lg_stopped()) {
 			snprintf(result->why, sizeof result->why,
-				 lg_stopped() ? "the run ended before" : "skipped after a failed command");
+				 lg_stopped() ? "the run ended before" : "skipped after a failed step");
 			continue;
 		}
 		execute(steps, step, result);
 		if (steps->out)
 			tell(steps, i);
-		cancelled = step->action == LG_STEP_EXEC && !result->ok;
+		cancelled = !result->ok;
 	}
 	*steps->end = lg_now() + LG_STEP_MARGIN * LG_SECOND;
 	return NULL;

@@ -76,6 +76,15 @@ expect 1 'a command that fails' run "$commands" --allow-exec
 says 'step 2: expected exit code 0, got exit code 1'
 check 'arguments pass through no shell' [ -e "$dir/a b;c" ]
 check 'later steps are skipped' [ ! -e "$dir/late" ]
+start_at_27() { local bootstrap control; start --port 0 --metadata-version 27 && old=$bootstrap old_control=$control; }
+start_at_27 || exit 1
+jq --arg late "$dir/late" '{topics: [{name: "u"}], phases: [{name: "p", topic: "u", engine: "wire", records: 1}],
+	steps: [(.steps[1] | .after = 0), {after: 0, exec: {argv: ["touch", $late]}}]}' \
+	fixtures/scenarios/rolling-upgrade.json >"$dir/probe.json"
+expect 1 'the probe of the rolling upgrade, on brokers that are new already' \
+	"$build/loadgen" run "$dir/probe.json" -b "$old" --allow-exec
+equal 'raises nothing' "$(curl -s "$old_control/v1/status" | jq .metadataVersion)" 27
+check 'and cancels the roll' [ ! -e "$dir/late" ]
 expect 1 'a command that hangs' run "{$phase, steps: [{at: 0, exec: {argv: [\"sleep\", \"600\"], timeout: 0.1}}]}" \
 	--allow-exec
 says 'the command timed out'

@@ -66,7 +66,7 @@ static void test_judging(void **state)
 	assert_false(judged(&step, 95, "no").ok);
 }
 
-/* Nobody listens on port 1 of the loopback: each step ends at once without an answer. */
+/* Nobody listens on port 1 of the loopback: the first step gets no answer, which cancels the second. */
 static void test_a_step_that_gets_no_answer(void **state)
 {
 	struct lg_step all[] = {
@@ -88,11 +88,11 @@ static void test_a_step_that_gets_no_answer(void **state)
 	for (int i = 0; i < 2; i++) {
 		assert_false(lg_steps_result(steps, i)->done);
 		assert_false(lg_steps_result(steps, i)->ok);
-		assert_non_null(strstr(lg_steps_result(steps, i)->why, "127.0.0.1:1"));
+		assert_non_null(strstr(lg_steps_result(steps, i)->why, i == 0 ? "127.0.0.1:1" : "skipped"));
 	}
 	fclose(out);
 	assert_non_null(strstr(text, "upgrade metadata.version to 0: no answer: cannot connect to 127.0.0.1:1"));
-	assert_non_null(strstr(text, "\nstep 2 at "));
+	assert_null(strstr(text, "\nstep 2 at "));
 	free(text);
 	lg_steps_free(steps);
 }
