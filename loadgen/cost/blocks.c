@@ -209,22 +209,23 @@ int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err)
 	struct kt_err why;
 	const uint8_t *p;
 	size_t size;
+	bool broken;
 
 	kw_buf_clear(&blocks->out);
 	for (int i = 0; i < n; i++)
 		lg_blocks_put(blocks, ++blocks->correlation);
 	if (blocks->out.failed)
 		return kw_buf_fail(&blocks->out, err, "a block is too large");
-	blocks->unread = kc_log_in(blocks->conn, soon(), err) ||
-			 kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err);
-	for (int i = 0; i < n && !blocks->unread; i++) {
+	broken = kc_log_in(blocks->conn, soon(), err) ||
+		 kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err);
+	for (int i = 0; i < n && !broken; i++) {
 		kt_err_init(&why);
 		if (kc_read_frame(blocks->conn, soon(), &p, &size, &why) == 0 &&
 		    lg_blocks_take(blocks, p, size, first + i, &why) == 0)
 			continue;
 		if (!err->code)
 			*err = why;
-		blocks->unread = why.code != KT_EPEER;
+		broken = why.code != KT_EPEER;
 	}
 	return err->code ? err->code : lg_blocks_settle(blocks, err);
 }

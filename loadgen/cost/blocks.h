@@ -45,7 +45,6 @@ struct lg_blocks {
 	} *partitions;
 	bool written;                /* something that is to be deleted is there */
 	bool throttled;              /* a quota applied to a response */
-	bool unread;                 /* answers may come on the connection that nobody waits for */
 };
 
 /* Connects to a broker, makes the topic if it is not there, and with LG_BLOCK_FETCH writes what is fetched. KT_EUSAGE:
@@ -73,7 +72,10 @@ int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err);
 int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err);
 /* Deletes what was written here (DeleteRecords), and nothing else, so that the broker does not fill up. */
 int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err);
-/* The same at the end, also after an error. */
-int lg_blocks_clear(struct lg_blocks *blocks, struct kt_err *err);
+/* Replaces conn, which may be broken or have unread responses, by one to this broker or, for -1, to the current leader.
+ * Waits for a restart until the deadline. */
+int lg_blocks_redial(struct lg_blocks *blocks, int32_t broker, int64_t deadline, struct kt_err *err);
+/* Deletes the records or the temporary topic at the end, also after an error. */
+int lg_blocks_clear(struct lg_blocks *blocks, int64_t deadline, struct kt_err *err);
 
 #endif

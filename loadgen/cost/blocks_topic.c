@@ -228,17 +228,27 @@ static int delete_topic(struct lg_blocks *blocks, struct kt_err *err)
 	return err->code;
 }
 
-int lg_blocks_clear(struct lg_blocks *blocks, struct kt_err *err)
+int lg_blocks_redial(struct lg_blocks *blocks, int32_t broker, int64_t deadline, struct kt_err *err)
 {
-	if (!blocks->conn)
-		return 0;
-	if (blocks->unread) {
-		kc_cluster_drop(blocks->cluster, blocks->conn);
+	kc_cluster_drop(blocks->cluster, blocks->conn);
+	for (;; lg_pause(100 * LG_MS)) {
+		struct kt_err why = {0};
+
 		blocks->conn = NULL;
-		if (kc_cluster_leader(blocks->cluster, blocks->topic, 0, soon(), soon(), &blocks->conn, err))
-			return err->code;
+		if (broker >= 0)
+			kc_cluster_node(blocks->cluster, broker, soon(), &blocks->conn, &why);
+		else
+			kc_cluster_leader(blocks->cluster, blocks->topic, 0, deadline, soon(), &blocks->conn, &why);
+		if (!why.code)
+			return 0;
+		if (kc_now_ms() >= deadline)
+			return kt_fail(err, why.code, "%s", why.text);
 	}
-	if (blocks->temporary)
-		return delete_topic(blocks, err);
-	return blocks->written ? lg_blocks_trim(blocks, err) : 0;
+}
+
+int lg_blocks_clear(struct lg_blocks *blocks, int64_t deadline, struct kt_err *err)
+{
+	if ((!blocks->temporary && !blocks->written) || lg_blocks_redial(blocks, -1, deadline, err))
+		return err->code;
+	return blocks->temporary ? delete_topic(blocks, err) : lg_blocks_trim(blocks, err);
 }

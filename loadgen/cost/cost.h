@@ -127,8 +127,8 @@ struct lg_switcher {
 /* Saves what is in force. */
 int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *target, struct lg_blocks *blocks,
 		     const struct lg_variant *b, struct kt_err *err);
-/* Restores it; harmless on a zeroed switcher. A failure is KT_EPEER, and is appended to the text that err has. */
-void lg_switcher_fini(struct lg_switcher *switcher, struct kt_err *err);
+/* Restores it; harmless on a zeroed switcher. Waits for a broker's restart until the deadline. KT_EPEER. */
+int lg_switcher_fini(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err);
 /* The observers are created at the first switch with this id, and are kept alive for later ones. */
 int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *variant, int64_t id,
 		       struct lg_in_force *now, struct kt_err *err);

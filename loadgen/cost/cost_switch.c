@@ -7,6 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "lib/text/secret.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
 #include "loadgen/cost/cost.h"
@@ -171,8 +172,6 @@ static int alter(struct lg_blocks *blocks, struct lg_resource resource, struct l
 	struct lg_alteration alteration = {.resource = resource, .changes = changes};
 	char what[200];
 
-	if (!blocks->conn)
-		return kt_fail(err, KT_ENET, "the connection is lost");
 	if (lg_configs_alter(blocks->conn, &alteration, &blocks->arena, err) || !alteration.code)
 		return err->code;
 	snprintf(what, sizeof what, "%s=%s", changes.v->name, changes.v->value ? changes.v->value : "");
@@ -353,23 +352,50 @@ int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *
 	return err->code;
 }
 
-void lg_switcher_fini(struct lg_switcher *switcher, struct kt_err *err)
+/* What the user has to restore by hand. */
+static void describe_saved(const struct lg_switcher *switcher, char *text, size_t size)
+{
+	struct lg_resource resource = altered_resource(switcher);
+	size_t n;
+
+	if (switcher->saved.n == 0) {
+		snprintf(text, size, "the observers \"%.200s\"", switcher->before.classes);
+		return;
+	}
+	n = (size_t)snprintf(text, size, "%s %s", resource.type == LG_RESOURCE_TOPIC ? "topic" : "broker",
+			     resource.name);
+	for (int i = 0; i < switcher->saved.n && n < size; i++) {
+		const struct lg_property *config = &switcher->saved.v[i];
+		const char *value = kt_is_secret_name(config->name, strlen(config->name)) ? KT_HIDDEN : config->value;
+
+		n += (size_t)snprintf(text + n, size - n, ", %s%s%s", config->name, config->value ? "=" : " unset",
+				      config->value ? value : "");
+	}
+}
+
+static int restore(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err)
 {
 	struct lg_variant before = {switcher->before.classes, switcher->before.queued ? "queued" : "inline", NULL};
+	struct lg_resource resource = altered_resource(switcher);
+	struct lg_blocks *blocks = switcher->blocks;
 	struct lg_in_force now;
-	struct kt_err why = {0};
-	char first[sizeof err->text];
 
-	if (switcher->changed && switcher->saved.n > 0)
-		alter(switcher->blocks, altered_resource(switcher), switcher->saved, &why);
-	else if (switcher->changed)
-		put_observer(switcher->target->control, &before, 0, &now, &why);
+	if (switcher->saved.n == 0)
+		return put_observer(switcher->target->control, &before, 0, &now, err);
+	if (lg_blocks_redial(blocks, resource.type == LG_RESOURCE_BROKER ? blocks->leader.id : -1, deadline, err))
+		return err->code;
+	return alter(blocks, resource, switcher->saved, err);
+}
+
+int lg_switcher_fini(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	char saved[256];
+
+	if (switcher->changed && restore(switcher, deadline, &why)) {
+		describe_saved(switcher, saved, sizeof saved);
+		kt_fail(err, KT_EPEER, "cannot restore %s: %s", saved, why.text);
+	}
 	kw_arena_fini(&switcher->arena);
-	if (!why.code)
-		return;
-	snprintf(first, sizeof first, "%s", err->text);
-	err->code = KT_EPEER;
-	snprintf(err->text, sizeof err->text, "%.200s%swhat was in force before is not put back: %.250s", first,
-		 *first ? "; " : "", why.text);
-	kt_clean(err->text);
+	return err->code;
 }

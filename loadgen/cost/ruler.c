@@ -11,6 +11,8 @@
 #define QUIET (4 * LG_MS)
 #define QUIET_MAX (256 * LG_MS)
 #define PATIENCE (30 * LG_SECOND)
+/* How long the clean-up waits for a broker that has gone. */
+#define RESTART_MS 20000
 
 /* ---- clocks ---- */
 
@@ -336,16 +338,36 @@ int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err)
 	return err->code;
 }
 
+/* The user must learn of all that is left behind, whatever went wrong first. */
+static void add_leftover(struct kt_err *err, const char *text)
+{
+	size_t n = strnlen(err->text, sizeof err->text / 4 * 3);
+
+	err->code = KT_EPEER;
+	snprintf(err->text + n, sizeof err->text - n, "%s%.*s", n > 0 ? "; " : "", (int)(sizeof err->text - n - 3),
+		 text);
+	kt_clean(err->text);
+}
+
 void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 {
+	int64_t deadline = kc_now_ms() + RESTART_MS;
+	struct kt_err why = {0};
+	char text[sizeof why.text];
+
+	if (lg_switcher_fini(&ruler->switcher, deadline, &why))
+		add_leftover(err, why.text);
 	for (int i = 0; i < 2; i++) {
-		struct kt_err why = {0};
+		struct lg_blocks *blocks = &ruler->blocks[i];
 
 		lg_sender_free(ruler->senders[i]);
-		if (lg_blocks_clear(&ruler->blocks[i], &why) && !err->code)
-			*err = why;
+		kt_err_init(&why);
+		if (lg_blocks_clear(blocks, deadline, &why) == 0)
+			continue;
+		snprintf(text, sizeof text, "cannot delete %stopic \"%s\": %.60s",
+			 blocks->temporary ? "" : "the records of ", blocks->topic, why.text);
+		add_leftover(err, text);
 	}
-	lg_switcher_fini(&ruler->switcher, err);
 	lg_blocks_fini(&ruler->blocks[0]);
 	lg_blocks_fini(&ruler->blocks[1]);
 	if (ruler->claim >= 0)

@@ -46,6 +46,27 @@ expect 0 'payloads, keys, headers and options' cost --validator JsonSyntax,Requi
 	--option RequiredHeader.name=h --payload-file "$dir/good" --invalid-payload-file "$dir/bad"
 expect 4 'a validator that accepts an invalid payload' cost --validator AllowAll "${short[@]}" \
 	--invalid-payload-file "$dir/bad"
+
+# endless OPTION...: starts a measurement, and returns once B is under load.
+endless() {
+	local end=$control/v1/partitions/cost/0 before
+	before=$(curl -s "$end" | jq .logEndOffset)
+	env --default-signal=HUP "$build/loadgen" cost -b "$bootstrap" "${short[@]}" --rounds 300 "$@" \
+		>"$dir/log" 2>&1 &
+	running=$!
+	timeout 20 bash -c "until curl -s $end | jq -e '.logEndOffset > $before + 100'; do :; done" >/dev/null
+}
+endless --observer TrafficObserver
+kill -HUP $running
+wait $running
+equal 'a hangup stops it' $? 4
+equal 'and restores the observers' "$(curl -s "$control/v1/observer" | jq -r '.[0].classes')" NoOpObserver
+endless --validator AllowAll
+for action in stop start; do
+	curl -s -X POST "$control/v1/nodes/{1,2}/$action" >/dev/null
+done
+wait $running
+equal 'a restart ends it' $? 3
 equal 'no temporary topic stays' "$(kcat -L -J -b "$bootstrap" | jq -c '[.topics[].topic]')" '["cost"]'
 equal 'nor a validator' "$(curl -s "$control/v1/validators" | jq .cost)" null
 
