@@ -120,7 +120,7 @@ static int measure_all(struct pair *pair, const struct quads *quads, size_t n, s
 
 static void add_deferred(struct lg_ruler *ruler, const struct quads *quads, size_t n)
 {
-	double a = lg_ruler_deferred(ruler, LG_A), b = lg_ruler_deferred(ruler, LG_B);
+	double a = ruler->sides[LG_A].deferred, b = ruler->sides[LG_B].deferred;
 
 	for (size_t i = 0; i < n; i++) {
 		for (int at = 0; at < LG_QUAD; at++) {
@@ -139,6 +139,7 @@ static int compare_blocks(struct pair *pair, struct lg_comparison *comparison, s
 	if (!all)
 		return kt_fail(err, KT_ENOMEM, "no memory");
 	if (measure_all(pair, &quads, n, err) == 0) {
+		lg_ruler_find_deferred(pair->ruler);
 		add_deferred(pair->ruler, &quads, n);
 		judge(&quads, n, (uint64_t)pair->ruler->spec->seed, comparison, err);
 	}
@@ -219,6 +220,10 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	if (spec->margin < 0)
 		return;
 	cost->verdict = by_time = lg_quads_verdict(&one->wall, &one->wall_same, spec->margin, &cost->why);
+	if (!cost->has_cpu && by_time == LG_COST_PASS) {   /* the network or loadgen may have been the limit */
+		cost->verdict = LG_COST_INCONCLUSIVE;
+		cost->why = "it is within the margin, but a pass needs the broker's CPU time: see --pid, --pid-a";
+	}
 	if (!cost->has_cpu)
 		return;
 	cost->verdict = lg_quads_verdict(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
@@ -233,9 +238,16 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 
 static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 {
+	const double noticeable = 0.01;
+
 	if (ruler->sides[LG_B].threads.n > 0)
 		json_array_append_new(cost->notes, json_sprintf("B's CPU includes the threads that it started (%d)",
 								ruler->sides[LG_B].threads.n));
+	for (int i = LG_A; i <= LG_B && ruler->target->b; i++)
+		if (ruler->sides[i].deferred > noticeable * cost->v[0].cpu.a)
+			json_array_append_new(cost->notes,
+					      json_sprintf("%c's CPU includes %.1f us from between its windows",
+							   "AB"[i], ruler->sides[i].deferred / 1e3));
 	if (cost->verdict == LG_COST_FAIL && !*cost->why)
 		cost->why = "this margin is exceeded";
 	if (cost->verdict == LG_COST_PASS && cost->doubt) {

@@ -1,5 +1,6 @@
 #include "loadgen/cost/ruler.h"
 
+#include <math.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -53,35 +54,72 @@ static void add_when_quiet(struct lg_ruler *ruler, int side, struct lg_usage fro
 	used->threads_cpu += now.threads_cpu - from.threads_cpu;
 }
 
+/* The CPU time that belongs to a side whenever it is used: that of its threads or, of two brokers, of its process. */
+static int64_t own_cpu(struct lg_ruler *ruler, int side)
+{
+	return ruler->target->b ? read_clocks(ruler, side).cpu : lg_threads_cpu(&ruler->sides[side].threads);
+}
+
 int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err)
 {
 	ruler->reset_at = lg_now();
-	for (struct lg_side *side = ruler->sides; side < ruler->sides + 2; side++) {
-		side->used = (struct lg_usage){0};
-		side->threads_before = lg_threads_cpu(&side->threads);
+	for (int side = LG_A; side <= LG_B; side++) {
+		ruler->sides[side].used = (struct lg_usage){0};
+		ruler->sides[side].own_cpu_before = own_cpu(ruler, side);
 	}
 	return lg_blocks_try_invalid(ruler->sides[LG_B].blocks, err);
 }
 
-static double used_outside(struct lg_side *side)
+static double used_outside(struct lg_ruler *ruler, int which)
 {
-	return (double)(lg_threads_cpu(&side->threads) - side->threads_before - side->used.threads_cpu);
+	const struct lg_side *side = &ruler->sides[which];
+
+	return (double)(own_cpu(ruler, which) - side->own_cpu_before -
+			(ruler->target->b ? side->used.cpu : side->used.threads_cpu));
+}
+
+static bool may_defer(struct lg_ruler *ruler, int which)
+{
+	const struct lg_side *side = &ruler->sides[which];
+	const double negligible = 0.01;
+
+	return ruler->target->b || (side->threads.n > 0 && !ruler->queued) ||
+	       used_outside(ruler, which) > negligible * (double)side->used.cpu;
+}
+
+/* The share of a processor that each side uses without requests, in the quietest of three periods: a last flush may
+ * fall into one of them. */
+static void measure_idle(struct lg_ruler *ruler, double shares[2])
+{
+	shares[LG_A] = shares[LG_B] = HUGE_VAL;
+	for (int i = 0; i < 3; i++) {
+		int64_t began = lg_now(), cpu[2] = {own_cpu(ruler, LG_A), own_cpu(ruler, LG_B)};
+
+		lg_sleep_until(began + 700 * LG_MS);
+		for (int side = LG_A; side <= LG_B; side++)
+			shares[side] = fmin(shares[side],
+					    (double)(own_cpu(ruler, side) - cpu[side]) / (double)(lg_now() - began));
+	}
 }
 
 /* A thread that runs regardless of requests is already counted in its side's windows, so its idle share is taken off.
  * A remainder within the error of that share is dropped. */
-double lg_ruler_deferred(struct lg_ruler *ruler, int which)
+void lg_ruler_find_deferred(struct lg_ruler *ruler)
 {
-	const double negligible = 0.01, idle_error = 0.15;
-	struct lg_side *side = &ruler->sides[which];
-	double outside = used_outside(side), idle = 0;
+	const double idle_error = 0.15;
+	double shares[2] = {0};
 
-	if (outside > negligible * (double)side->used.cpu || (side->threads.n > 0 && !ruler->queued)) {
-		idle = lg_threads_idle_share(&side->threads);
-		idle *= (double)(lg_now() - ruler->reset_at - side->used.wall);
-		outside = used_outside(side);
+	if (!ruler->has_cpu)
+		return;
+	if (may_defer(ruler, LG_A) || may_defer(ruler, LG_B))
+		measure_idle(ruler, shares);
+	for (int which = LG_A; which <= LG_B; which++) {
+		struct lg_side *side = &ruler->sides[which];
+		double idle = shares[which] * (double)(lg_now() - ruler->reset_at - side->used.wall);
+		double rest = used_outside(ruler, which) - idle;
+
+		side->deferred = rest > idle_error * idle ? rest / (double)side->used.requests : 0;
 	}
-	return outside - idle > idle_error * idle ? (outside - idle) / (double)side->used.requests : 0;
 }
 
 bool lg_ruler_has_late_threads(struct lg_ruler *ruler)

@@ -19,7 +19,8 @@ struct lg_side {
 	struct lg_usage {
 		int64_t requests, wall, cpu, threads_cpu;
 	} used;
-	int64_t threads_before;
+	int64_t own_cpu_before;
+	double deferred;               /* CPU time per request that it used outside its windows, in ns */
 };
 
 struct lg_ruler {
@@ -51,8 +52,8 @@ int lg_ruler_meet(struct lg_ruler *ruler, const struct lg_variant *const variant
 int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err);
 /* Ends the warm-up, and checks that B rejects the invalid payloads. */
 int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err);
-/* After the last window: the CPU time per request that a side's threads put off until its windows were over, in ns. */
-double lg_ruler_deferred(struct lg_ruler *ruler, int which);
+/* After the last window: sets `deferred` of both sides. May take two seconds. */
+void lg_ruler_find_deferred(struct lg_ruler *ruler);
 /* Once, in the end: did threads that belong to neither side start later, and use more than 1 % of the CPU? */
 bool lg_ruler_has_late_threads(struct lg_ruler *ruler);
 /* Deletes what was written so far. */

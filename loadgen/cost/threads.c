@@ -1,12 +1,10 @@
 #include "loadgen/cost/threads.h"
 
 #include <dirent.h>
-#include <math.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "loadgen/workload/clock.h"
 
 enum { LINE = 100 };
 
@@ -137,18 +135,4 @@ int64_t lg_threads_above_baseline(struct lg_threads *threads, double factor)
 			sum += used;
 	}
 	return sum;
-}
-
-/* The quietest of three periods: a last flush may fall into one of them. */
-double lg_threads_idle_share(struct lg_threads *threads)
-{
-	double least = HUGE_VAL;
-
-	for (int i = 0; i < 3; i++) {
-		int64_t cpu = lg_threads_cpu(threads), began = lg_now();
-
-		lg_sleep_until(began + 700 * LG_MS);
-		least = fmin(least, (double)(lg_threads_cpu(threads) - cpu) / (double)(lg_now() - began));
-	}
-	return least;
 }

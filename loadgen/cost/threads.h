@@ -34,7 +34,5 @@ void lg_threads_lower_baseline(struct lg_threads *threads);
 /* The CPU time since lg_threads_cpu() of the threads that used more than `factor` times their baseline, except for
  * those that the JVM and Kafka run on demand. */
 int64_t lg_threads_above_baseline(struct lg_threads *threads, double factor);
-/* The share of a processor that they use without requests. Takes two seconds. */
-double lg_threads_idle_share(struct lg_threads *threads);
 
 #endif

@@ -36,6 +36,13 @@ static void show_progress(const struct experiment *experiment, const char *stage
 			i + 1, n, (double)(lg_now() - experiment->began) / 1e9, terminal ? "" : "\n");
 }
 
+/* Which threads of a second broker belong to a hook is unknown. Only a JVM is worth the risk. */
+static bool may_keep_backlog(const struct lg_ruler *ruler, int side)
+{
+	return ruler->sides[side].threads.n > 0 ||
+	       (ruler->target->b && ruler->has_cpu && ruler->sides[side].compilers.n == 0);
+}
+
 /* Full speed warms a JVM fastest, but would leave the threads of a hook with a backlog. For the same reason, A
  * is last. */
 static int warm_up(struct experiment *experiment, struct kt_err *err)
@@ -51,7 +58,7 @@ static int warm_up(struct experiment *experiment, struct kt_err *err)
 	for (size_t i = 0; i < n && !lg_stopped(); i++) {
 		show_progress(experiment, "warm-up", i, n);
 		for (int side = LG_B; side >= LG_A; side--) {
-			bool paced = i + 1 == n || ruler->sides[side].threads.n > 0;
+			bool paced = i + 1 == n || may_keep_backlog(ruler, side);
 			struct lg_window window = {.rate = paced ? spec->rate : 0, .seconds = seconds / 2 / (double)n};
 
 			if (lg_ruler_measure(ruler, side, &window, err) || lg_ruler_trim(ruler, err))
@@ -66,7 +73,7 @@ static void charge_threads(struct experiment *experiment, int side)
 {
 	const struct lg_usage *used = &experiment->ruler->sides[side].used;
 	double per_request =
-		(double)used->threads_cpu / (double)used->requests + lg_ruler_deferred(experiment->ruler, side);
+		(double)used->threads_cpu / (double)used->requests + experiment->ruler->sides[side].deferred;
 
 	for (size_t i = 0; i < experiment->n; i++) {
 		for (int role = 0; role < LG_ROLES; role++) {
@@ -104,6 +111,7 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 		if (i + 1 == pilot && lg_slices_distort(experiment->rounds, experiment->spare, pilot))
 			use_whole_windows(experiment);
 	}
+	lg_ruler_find_deferred(ruler);
 	charge_threads(experiment, LG_A);
 	charge_threads(experiment, LG_B);
 	return 0;

@@ -56,6 +56,19 @@ static void lost_throughput_vetoes_a_pass(void **state)
 	assert_int_equal(verdict_with_time(2.3, 2, 2.6), LG_COST_FAIL);
 }
 
+static void no_pass_without_cpu(void **state)
+{
+	const struct lg_cost_spec spec = {.margin = 0.2};
+	struct lg_cost cost = {0};
+
+	(void)state;
+	lg_cost_judge(&spec, &cost);
+	assert_int_equal(cost.verdict, LG_COST_INCONCLUSIVE);
+	cost.v[0].wall.share = (struct lg_interval){2.3, 2, 2.6};
+	lg_cost_judge(&spec, &cost);
+	assert_int_equal(cost.verdict, LG_COST_FAIL);
+}
+
 static pid_t known(pid_t pid, const char *text)
 {
 	struct lg_process process;
@@ -92,6 +105,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(exit_codes),
 		cmocka_unit_test(lost_throughput_vetoes_a_pass),
+		cmocka_unit_test(no_pass_without_cpu),
 		cmocka_unit_test(processes_that_are_not_here),
 	};
 

@@ -70,4 +70,12 @@ equal 'a restart ends it' $? 3
 equal 'no temporary topic stays' "$(kcat -L -J -b "$bootstrap" | jq -c '[.topics[].topic]')" '["cost"]'
 equal 'nor a validator' "$(curl -s "$control/v1/validators" | jq .cost)" null
 
+# The thread catches up every 700 ms, so mostly outside B's windows.
+a=$bootstrap pid_a=$pid
+start --port 0 --plugin "$build/plugins/doses.so" --set observer.class.name=Dose --set observer.Dose.shape=background \
+	--set observer.Dose.us=500 || exit 1
+expect 0 'a background thread of a second broker' "$build/loadgen" cost --a "$a" --b "$bootstrap" --pid-a "$pid_a" \
+	--pid-b "$pid" -t two "${short[@]}" --out "$dir/out"
+holds "$result" '.comparisons[0].cpu.bNs > 400000'
+
 finish
