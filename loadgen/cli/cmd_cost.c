@@ -272,6 +272,8 @@ static int run(struct lg_cost_spec *spec, struct kc_login *login, struct kt_err 
 	    check(spec, err) || (given.command_config && kc_login_load(login, given.command_config, err)) ||
 	    kc_login_check(login, err) || (given.out && kt_file_make_dir(given.out, err)))
 		return KT_EXIT_USAGE;
+	if (given.out)
+		lg_result_remove(given.out);
 	if (find_target(spec, &target, err) == 0 && lg_cost_run(spec, &target, &cost, err) == 0)
 		report(spec, &target, &cost, err);
 	status = lg_cost_exit(&cost, err);

@@ -297,6 +297,8 @@ static int check(struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "the engine wire needs --duration or --records to end");
 	if (given.out && kt_file_make_dir(given.out, err))
 		return err->code;
+	if (given.out)
+		lg_result_remove(given.out);
 	return lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);
 }
 

@@ -1,4 +1,5 @@
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "lib/text/file.h"
@@ -31,27 +32,41 @@ static const struct kt_cli cli = {
 		  "a worker's run is inconclusive"},
 };
 
-static bool is_output(const char *file)
+static bool is_same_file(const char *a, const char *b)
 {
-	struct stat input, output;
-	char path[1024];
+	struct stat first, second;
 
-	snprintf(path, sizeof path, "%s/result.json", out);
-	return stat(file, &input) == 0 && stat(path, &output) == 0 && input.st_dev == output.st_dev &&
-	       input.st_ino == output.st_ino;
+	return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
+	       first.st_ino == second.st_ino;
 }
 
-static int load_result(struct kt_json *result, const char *given, struct kt_err *err)
+static int name_result(struct kt_json *result, const char *given, struct kt_err *err)
 {
 	struct stat status;
 	bool directory = stat(given, &status) == 0 && S_ISDIR(status.st_mode);
-	char path[sizeof result->name];
+	char output[1024];
 
-	if (snprintf(path, sizeof path, "%s%s", given, directory ? "/result.json" : "") >= (int)sizeof path)
+	if (snprintf(result->name, sizeof result->name, "%s%s", given, directory ? "/result.json" : "") >=
+	    (int)sizeof result->name)
 		return kt_fail(err, KT_EUSAGE, "the path is too long: %s", given);
-	if (out && is_output(path))
-		return kt_fail(err, KT_EUSAGE, "--out would overwrite %s", path);
-	return kt_json_load(result, path, err);
+	snprintf(output, sizeof output, "%s/result.json", out ? out : "");
+	if (out && is_same_file(result->name, output))
+		return kt_fail(err, KT_EUSAGE, "--out would overwrite %s", result->name);
+	return 0;
+}
+
+static int load_results(struct kt_json *results, char **given, size_t n, struct kt_err *err)
+{
+	char path[sizeof results->name];
+
+	for (size_t i = 0; i < n; i++)
+		if (name_result(&results[i], given[i], err))
+			return err->code;
+	if (out)
+		lg_result_remove(out);
+	for (size_t i = 0; i < n && !err->code; i++)
+		kt_json_load(&results[i], memcpy(path, results[i].name, sizeof path), err);
+	return err->code;
 }
 
 static void add_row(struct kt_table *table, const json_t *phase)
@@ -110,17 +125,16 @@ int lg_cmd_merge(int argc, char **argv)
 {
 	struct kt_json *results;
 	struct kt_err err = {0};
-	size_t n = 0;
+	size_t n;
 	int status;
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	results = calloc((size_t)argc, sizeof *results);
+	n = results ? (size_t)argc - 1 : 0;
 	if (!results)
 		kt_fail(&err, KT_ENOMEM, "out of memory");
-	for (int i = 1; i < argc && !err.code; i++)
-		load_result(&results[n++], argv[i], &err);
-	if (!err.code)
+	else if (load_results(results, argv + 1, n, &err) == 0)
 		status = merge(results, n, &err);
 	if (err.code) {
 		kt_complain(cli.program, &err);

@@ -1,6 +1,5 @@
 #include <stdio.h>
 #include <unistd.h>
-#include <sys/stat.h>
 
 #include "lib/text/file.h"
 #include "lib/text/opt.h"
@@ -26,13 +25,8 @@ static int write_result(const char *program, const struct lg_run *run, const cha
 static int make_place(const struct lg_plan *plan, const char *out, struct kt_err *err)
 {
 	int rc = kt_file_make_dir(out, err);
-	char path[1024];
-	struct stat old;
 
-	/* If this worker fails, merge must not take its earlier result. */
-	snprintf(path, sizeof path, "%s/result.json", out);
-	if (plan->worker.count > 0 && lstat(path, &old) == 0 && S_ISREG(old.st_mode))
-		unlink(path);
+	lg_result_remove(out);
 	for (int i = 0; i < plan->nphases && rc == 0; i++)
 		rc = lg_ticker_try(&plan->phases[i], out, err);
 	return rc;

@@ -39,6 +39,7 @@ says 'threads that began after the first window'
 
 expect 4 'an observer that fails' cost --observer FailingObserver "${short[@]}" --margin 1000%
 says 'no verdict: [0-9]+ calls of "FailingObserver" failed'
+equal 'and leaves no earlier result' "$(ls "$dir/out")" ''
 
 printf '{"a": 1}\n[2]\n' >"$dir/good"
 echo '{' >"$dir/bad"

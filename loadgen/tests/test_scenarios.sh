@@ -31,6 +31,8 @@ expect 0 'Avro through its validator' produce -t avro -e wire -n 20 --config rec
 	--payload-file fixtures/schemas/payment.bin
 expect 0 'a path relative to the scenario' run \
 	'{phases: [{name: "p", topic: "json-wire", records: 4, engine: "wire", payloadFile: "good"}]}'
+expect 2 'a run that does not begin' produce -t lax -n 1 -X no.such.property=1
+equal 'leaves no earlier result' "$(find "$dir/out" -name result.json -o -name report.html)" ''
 expect 2 'an empty payload file' produce -t lax -n 1 --payload-file /dev/null
 
 expect 0 'unverified load through a small queue' produce -t fast -n 3000 --no-verify -X queue.buffering.max.messages=300

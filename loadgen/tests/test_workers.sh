@@ -28,8 +28,9 @@ holds "$dir/all" '.[0] as $sum | .[1:] | $sum.max == (map(.max) | max) and $sum.
 	((map(.mean * .count) | add) / 1000 / $sum.mean - 1 | fabs) < 1e-9'
 check 'the merged report' [ -s "$dir/run/report.html" ]
 
-expect 2 'a missing worker' merge "$dir"/run/worker-{0,1}
+expect 2 'a missing worker' merge "$dir"/run/worker-{0,1} --out "$dir/run"
 says 'worker 2 of 3 is missing'
+check 'leaves no earlier result' [ ! -e "$dir/run/result.json" ]
 expect 2 'a worker twice' merge "$dir"/run/worker-{0,1,1,2}
 expect 2 'an output that is an input' merge "$dir"/run/worker-* --out "$dir/run/worker-0"
 cp -r "$dir/run/worker-1" "$dir/changed"
