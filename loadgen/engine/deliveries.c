@@ -7,7 +7,7 @@
 /* For the throttle callback, which runs on the serving thread. */
 static _Thread_local struct lg_load *served;
 
-struct lg_delivery *lg_delivery_new(const struct lg_span *span, const struct lg_illegal *illegal)
+struct lg_delivery *lg_delivery_new(const struct lg_span *span, const struct lg_illegal *illegal, bool may_mix)
 {
 	struct lg_delivery *delivery = malloc(sizeof *delivery + (size_t)span->n);
 
@@ -15,6 +15,7 @@ struct lg_delivery *lg_delivery_new(const struct lg_span *span, const struct lg_
 		return NULL;
 	delivery->span = *span;
 	delivery->illegal = illegal;
+	delivery->may_mix = may_mix;
 	atomic_init(&delivery->unsettled, span->n);
 	for (int32_t i = 0; i < span->n; i++)
 		delivery->index[i] = (uint8_t)i;
@@ -37,6 +38,8 @@ static bool refusal_is_due(const struct lg_load *load, const struct lg_delivery 
 {
 	if (delivery->illegal && code == delivery->illegal->code)
 		return true;
+	if (!delivery->may_mix)
+		return false;
 	if (code == INVALID_DIFFERENT_RECORD)
 		return !delivery->illegal && load->phase->illegal.n > 0;
 	return lg_illegal_mix_has_code(&load->phase->illegal, code);
@@ -45,6 +48,18 @@ static bool refusal_is_due(const struct lg_load *load, const struct lg_delivery 
 static bool is_purge(int code)
 {
 	return code == RD_KAFKA_RESP_ERR__PURGE_QUEUE || code == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT;
+}
+
+enum lg_fate lg_fate_of_error(const rd_kafka_message_t *message)
+{
+	int code = message->err;
+
+	if (code == RD_KAFKA_RESP_ERR_INVALID_RECORD || code == INVALID_DIFFERENT_RECORD)
+		return LG_REFUSED;
+	/* librdkafka takes NOT_LEADER_OR_FOLLOWER for "not persisted", but it can follow the append. */
+	if (lg_code_retriable(code) || is_purge(code) || code == RD_KAFKA_RESP_ERR_UNKNOWN)
+		return LG_UNKNOWN;
+	return rd_kafka_message_status(message) == RD_KAFKA_MSG_STATUS_NOT_PERSISTED ? LG_FAILED : LG_UNKNOWN;
 }
 
 static enum lg_fate fate_of(const struct lg_load *load, const struct lg_delivery *delivery,
@@ -61,12 +76,7 @@ static enum lg_fate fate_of(const struct lg_load *load, const struct lg_delivery
 	}
 	/* Stopping a run and aborting a transaction both purge the queue. */
 	*expected = is_purge(code) && (lg_stopped() || load->phase->transaction > 0);
-	if (code == RD_KAFKA_RESP_ERR_INVALID_RECORD)
-		return LG_REFUSED;
-	/* librdkafka takes NOT_LEADER_OR_FOLLOWER for "not persisted", but it can follow the append. */
-	if (lg_code_retriable(code) || is_purge(code) || code == RD_KAFKA_RESP_ERR_UNKNOWN)
-		return LG_UNKNOWN;
-	return rd_kafka_message_status(message) == RD_KAFKA_MSG_STATUS_NOT_PERSISTED ? LG_FAILED : LG_UNKNOWN;
+	return lg_fate_of_error(message);
 }
 
 /* Settles the message and the n - 1 that follow it in its delivery and in the log. */

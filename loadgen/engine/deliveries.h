@@ -13,14 +13,17 @@ enum { LG_DELIVERY_MAX = 128 };
 struct lg_delivery {
 	struct lg_span span;
 	const struct lg_illegal *illegal;
+	bool may_mix; /* its batch may have both legal and illegal records */
 	atomic_int unsettled;
 	uint8_t index[];
 };
 
 /* NULL when out of memory. span->n is at most LG_DELIVERY_MAX. */
-struct lg_delivery *lg_delivery_new(const struct lg_span *span, const struct lg_illegal *illegal);
+struct lg_delivery *lg_delivery_new(const struct lg_span *span, const struct lg_illegal *illegal, bool may_mix);
 /* Marks n records as settled. The last one frees the delivery. */
 void lg_delivery_release(struct lg_delivery *delivery, int n);
+/* The fate of a record whose error is not the rejection that was due. */
+enum lg_fate lg_fate_of_error(const rd_kafka_message_t *message);
 
 struct lg_deliveries {
 	struct lg_load *load;

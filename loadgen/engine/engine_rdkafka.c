@@ -31,6 +31,7 @@ struct producer {
 	int64_t index;                /* records so far */
 	int64_t blocked;              /* when the queue was last full */
 	int in_transaction;           /* records of the open transaction */
+	bool mixing;                  /* illegal records may share a batch with others */
 };
 
 /* ---- set-up ---- */
@@ -198,17 +199,17 @@ static int drop_rest(struct producer *producer, struct lg_delivery *delivery, in
 	return err->code;
 }
 
-static int send_span(struct producer *producer, struct lg_span span, struct kt_err *err)
+static int send_span(struct producer *producer, struct lg_span span, const struct lg_illegal *illegal,
+		     struct kt_err *err)
 {
 	struct lg_load *load = producer->load;
-	const struct lg_illegal *illegal = lg_illegal_pick(&load->phase->illegal, lg_random_unit(&producer->random));
 	int32_t spread = lg_spread(&load->phase->shape, load->npartitions), sent;
 	rd_kafka_resp_err_t code = RD_KAFKA_RESP_ERR_NO_ERROR;
 	struct lg_delivery *delivery;
 	int64_t bytes;
 
 	span.first = lg_ledger_open(load->ledger, span.partition, span.n);
-	delivery = span.first < 0 ? NULL : lg_delivery_new(&span, illegal);
+	delivery = span.first < 0 ? NULL : lg_delivery_new(&span, illegal, producer->mixing);
 	if (!delivery)
 		return kt_fail(err, KT_ENOMEM, "no memory for a record");
 	sent = hand_over_all(producer, delivery, &span);
@@ -264,15 +265,37 @@ static int end_transaction(struct producer *producer, bool failed, struct kt_err
 	return err->code;
 }
 
+/* A batch gets one code, so an illegal record hides what the broker makes of the others. Until every kind and every
+ * payload has been tried, each therefore has a batch to itself. */
+static int send_unmixed(struct producer *producer, struct lg_span span, const struct lg_illegal *illegal,
+			struct kt_err *err)
+{
+	struct lg_load *load = producer->load;
+	bool none_legal = lg_illegal_pick(&load->phase->illegal, 1 - 1e-9);
+
+	flush(producer);
+	span.sent = lg_now();
+	producer->mixing = (none_legal || load->counters.acked > 0) &&
+			   (size_t)producer->index >= load->phase->shape.values.n && !lg_load_untried(load);
+	if (send_span(producer, span, illegal, err) == 0 && !producer->mixing)
+		flush(producer);
+	producer->blocked = lg_now();
+	return err->code;
+}
+
 static int send_next(struct producer *producer, struct lg_span span, struct kt_err *err)
 {
-	int records = producer->load->phase->transaction;
+	const struct lg_phase *phase = producer->load->phase;
+	const struct lg_illegal *illegal = lg_illegal_pick(&phase->illegal, lg_random_unit(&producer->random));
+	int records = phase->transaction;
 
+	if (illegal && !producer->mixing)
+		return send_unmixed(producer, span, illegal, err);
 	if (records == 0)
-		return send_span(producer, span, err);
+		return send_span(producer, span, illegal, err);
 	if (producer->in_transaction++ == 0 && lg_transaction_begin(producer->rk, err))
 		return err->code;
-	if (send_span(producer, span, err))
+	if (send_span(producer, span, NULL, err))
 		return err->code;
 	return producer->in_transaction == records ? end_transaction(producer, false, err) : 0;
 }

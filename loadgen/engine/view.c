@@ -5,6 +5,7 @@
 
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/rdclient.h"
+#include "loadgen/engine/deliveries.h"
 
 #define WAIT_MS 15000
 
@@ -14,13 +15,14 @@ struct sighting {
 	enum lg_fate fate;
 };
 
-static enum lg_fate fate_of(const rd_kafka_message_t *message, int index)
+static enum lg_fate fate_of(const rd_kafka_message_t *message, const struct sighting *sighting)
 {
+	enum lg_fate fate;
+
 	if (message->err == 0)
 		return LG_ACKED;
-	if (rd_kafka_message_status(message) != RD_KAFKA_MSG_STATUS_NOT_PERSISTED && message->err < 0)
-		return LG_UNKNOWN;
-	return index == LG_VIEW_ILLEGAL ? LG_REFUSED : LG_REFUSED_WITH_BATCH;
+	fate = message->err == sighting->view->illegal->code ? LG_REFUSED : lg_fate_of_error(message);
+	return fate == LG_REFUSED && sighting->index != LG_VIEW_ILLEGAL ? LG_REFUSED_WITH_BATCH : fate;
 }
 
 static void on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void *opaque)
@@ -32,7 +34,7 @@ static void on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void 
 	sighting->view->records[sighting->index].code = message->err;
 	snprintf(sighting->view->records[sighting->index].text, sizeof sighting->view->records[0].text, "%s",
 		 message->err ? rd_kafka_err2str(message->err) : "accepted");
-	sighting->fate = fate_of(message, sighting->index);
+	sighting->fate = fate_of(message, sighting);
 }
 
 /* The three records must share a batch: they wait for each other, and for nothing else. They are sent once, for the

@@ -50,14 +50,31 @@ void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequen
 	};
 }
 
+static bool is_payload(const struct lg_illegal *illegal)
+{
+	return strcmp(illegal->name, "invalid-payload") == 0;
+}
+
 void lg_load_spoil(struct lg_load *load, const struct lg_illegal *illegal, struct lg_draft *draft)
 {
 	const struct lg_samples *invalid = &load->phase->shape.invalid;
 
-	if (strcmp(illegal->name, "invalid-payload") == 0)
+	if (is_payload(illegal))
 		draft->invalid = invalid->v[load->invalid_sent++ % invalid->n];
 	illegal->spoil_record(draft);
 	lg_draft_seal(draft);
+}
+
+const struct lg_illegal *lg_load_untried(struct lg_load *load)
+{
+	for (int i = 0; i < load->phase->illegal.n; i++) {
+		const struct lg_illegal *illegal = load->phase->illegal.v[i].illegal;
+
+		if (!lg_outcomes_rejected(&load->outcomes, illegal) ||
+		    (is_payload(illegal) && load->invalid_sent < load->phase->shape.invalid.n))
+			return illegal;
+	}
+	return NULL;
 }
 
 /* The generator's own lateness is no unavailability of the broker. */

@@ -82,6 +82,8 @@ void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequen
 		   struct lg_stamp *stamp);
 /* Makes a legal record illegal. From the sending thread. */
 void lg_load_spoil(struct lg_load *load, const struct lg_illegal *illegal, struct lg_draft *draft);
+/* A kind of illegal record of the phase that has not been tried in full, or NULL. From the sending thread. */
+const struct lg_illegal *lg_load_untried(struct lg_load *load);
 /* Settles records that were not acknowledged. */
 void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fate fate);
 /* Settles records that were acknowledged at `offset` and the following ones, or LG_NO_OFFSET. KT_ENOMEM. */

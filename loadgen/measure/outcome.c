@@ -44,3 +44,14 @@ void lg_outcomes_add(struct lg_outcomes *outcomes, const struct lg_illegal *ille
 	}
 	pthread_mutex_unlock(&outcomes->lock);
 }
+
+bool lg_outcomes_rejected(struct lg_outcomes *outcomes, const struct lg_illegal *illegal)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&outcomes->lock);
+	for (int i = 0; i < outcomes->n && !found; i++)
+		found = outcomes->v[i].illegal == illegal && outcomes->v[i].code == illegal->code;
+	pthread_mutex_unlock(&outcomes->lock);
+	return found;
+}

@@ -32,5 +32,7 @@ void lg_outcomes_fini(struct lg_outcomes *outcomes);
 /* From any thread. */
 void lg_outcomes_add(struct lg_outcomes *outcomes, const struct lg_illegal *illegal, int code, bool expected,
 		     const char *text);
+/* Has an operation of this kind been rejected with the code that is due? From any thread. */
+bool lg_outcomes_rejected(struct lg_outcomes *outcomes, const struct lg_illegal *illegal);
 
 #endif

@@ -184,6 +184,7 @@ static void tell_end(const struct lg_run *run, int i)
 static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 {
 	struct lg_run_phase *phase = &run->phases[i];
+	const struct lg_illegal *untried;
 	struct lg_ticker *ticker;
 	bool down;
 
@@ -199,6 +200,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		lg_rdkafka_run(&phase->load, &phase->err);
 	down = lg_outages_close(&phase->load.outages, lg_now());
 	lg_ticker_stop(ticker, &phase->err);
+	untried = phase->load.outcomes.unexpected == 0 ? lg_load_untried(&phase->load) : NULL;
 	if (!opts->progress && opts->tell_phases)
 		tell_end(run, i);
 	if (phase->load.phase->show_rdkafka_view && phase->err.code == 0 && !lg_stopped()) {
@@ -213,6 +215,10 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	else if (down && i + 1 == run->plan->nphases && phase->load.outcomes.unexpected == 0 &&
 		 phase->load.phase->max_unavailable < 0)
 		lg_run_doubt(run, "writes were still failing when the load ended");
+	else if (untried && !lg_stopped())
+		lg_run_doubt(run, "phase %s did not try %s%s: send more records, or raise its share",
+			     phase->load.phase->name, untried->name,
+			     lg_outcomes_rejected(&phase->load.outcomes, untried) ? " with every value" : "");
 }
 
 static void await_start(struct lg_run *run)

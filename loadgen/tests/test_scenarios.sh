@@ -26,6 +26,17 @@ equal 'keys and values are those of the files' \
 	"$(kcat -C -q -e -b "$bootstrap" -t json-wire -f '%k %s\n' | LC_ALL=C sort -u | tr '\n' ';')" \
 	'customer [2];customer {"a": 1};'
 expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-payload-file "$dir/bad" -i invalid-payload=1
+json=(-t json-wire -n 1000 --payload-file "$dir/good" --invalid-payload-file "$dir/bad")
+printf '{\n[]\n' >"$dir/mixed"
+expect 1 'an invalid value among the valid ones' produce "${json[@]}" --payload-file "$dir/mixed"
+expect 1 'a valid value among the invalid ones' produce "${json[@]}" --invalid-payload-file "$dir/mixed"
+says 'invalid-payload records?: NONE'
+for engine in wire rdkafka; do
+	expect 4 "no invalid value was sent, $engine" produce "${json[@]}" -t lax -e $engine -n 10
+	says 'did not try invalid-payload:'
+done
+expect 4 'only some were' produce "${json[@]}" -e wire -n 1 -i invalid-payload=1
+says 'did not try invalid-payload with every value'
 expect 0 'Avro through its validator' produce -t avro -e wire -n 20 --config record.validator.classes=AvroSchema \
 	--config record.validator.AvroSchema.schemas=fixtures/schemas/payment.avsc --payload-format binary \
 	--payload-file fixtures/schemas/payment.bin
@@ -115,6 +126,10 @@ done
 rule down '{"error": "NOT_ENOUGH_REPLICAS"}'
 expect 4 'nothing but allowed errors' produce -t down -e wire -n 10 --allow-errors retriable
 expect 1 'too much unavailability' produce -t down -e wire -n 10 --allow-errors retriable --max-unavailable 0
+curl -fsSo /dev/null -X PUT "$control/v1/rules/view" -d '{"match": {"api": "Produce", "topic": "view", "nth": 2},
+	"action": {"errorAfterApply": "REQUEST_TIMED_OUT"}}'
+expect 4 "a timeout of librdkafka's view" produce -t view -e wire -n 1 -k 3 -i null-key=0.0001 --show-rdkafka-view
+says 'refused but present 0, unacknowledged but present 3'
 rule fatal '{"error": "OUT_OF_ORDER_SEQUENCE_NUMBER"}'
 expect 1 'a fatal error ends the phase' produce -t fatal -r 100 -d 30 -X enable.idempotence=true
 says 'ended early: the producer failed fatally'
