@@ -133,7 +133,7 @@ static void on_statistics(struct lg_deliveries *deliveries, const char *text)
 	json_object_foreach (json_object_get(root, "brokers"), name, broker)
 		requests += json_number_value(json_object_get(json_object_get(broker, "req"), "Produce"));
 	deliveries->transmitted = json_integer_value(json_object_get(root, "txmsgs"));
-	deliveries->statistics++;
+	deliveries->reported_at = json_integer_value(json_object_get(root, "ts")) * 1000; /* the same clock, in us */
 	if (requests > 0)
 		deliveries->load->records_per_request = (double)deliveries->transmitted / requests;
 	json_decref(root);
@@ -194,11 +194,11 @@ int lg_deliveries_start(struct lg_deliveries *deliveries, struct lg_load *load, 
 
 int64_t lg_deliveries_transmitted(struct lg_deliveries *deliveries)
 {
-	int64_t fresh = deliveries->statistics + 2, deadline = lg_now() + 10 * LG_SECOND; /* one may be on its way */
+	int64_t fresh = lg_now(), deadline = fresh + 10 * LG_SECOND;
 
-	while (deliveries->statistics < fresh && lg_now() < deadline)
+	while (deliveries->reported_at < fresh && lg_now() < deadline)
 		lg_pause(10 * LG_MS);
-	return deliveries->statistics < fresh ? -1 : deliveries->transmitted;
+	return deliveries->reported_at < fresh ? -1 : deliveries->transmitted;
 }
 
 int lg_deliveries_stop(struct lg_deliveries *deliveries, struct kt_err *err)

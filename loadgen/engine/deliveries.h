@@ -31,7 +31,7 @@ struct lg_deliveries {
 	rd_kafka_queue_t *queue;
 	pthread_t thread;
 	atomic_bool done, out_of_memory;
-	_Atomic int64_t statistics, transmitted; /* reports so far, and the records written according to the last */
+	_Atomic int64_t reported_at, transmitted; /* of the last statistics: ns of lg_now(), and records written */
 };
 
 /* Enables the events that the thread serves. */

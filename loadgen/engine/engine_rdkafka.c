@@ -16,6 +16,7 @@
 
 #define REACH_MS 10000
 #define SPAN_BYTES 16384
+#define FEW_PARTITIONS 16
 /* How long what is in flight may take after the user asked to stop. */
 #define STOP_FLUSH (5 * LG_SECOND)
 /* How long a due record waits for room in the queue. */
@@ -76,6 +77,8 @@ static rd_kafka_conf_t *make_conf(struct lg_load *load, struct kt_err *err)
 {
 	const struct lg_phase *phase = load->phase;
 	rd_kafka_conf_t *conf = lg_rd_conf(load->plan, &phase->properties, err);
+	/* A verified phase ends with a wait for statistics, whose size grows with the partitions. */
+	const char *interval = load->plan->verify && load->npartitions <= FEW_PARTITIONS ? "100" : "500";
 	char acks[16];
 
 	if (!conf)
@@ -83,7 +86,7 @@ static rd_kafka_conf_t *make_conf(struct lg_load *load, struct kt_err *err)
 	snprintf(acks, sizeof acks, "%d", phase->acks);
 	if (lg_rd_set(conf, "acks", acks, err) ||
 	    lg_rd_set(conf, "compression.codec", kw_codec_name(phase->codec), err) ||
-	    lg_rd_set(conf, "statistics.interval.ms", "500", err) || set_transactional_id(load, conf, err))
+	    lg_rd_set(conf, "statistics.interval.ms", interval, err) || set_transactional_id(load, conf, err))
 		goto fail;
 	if (conf_is(conf, "delivery.report.only.error", "true")) {
 		kt_fail(err, KT_EUSAGE, "delivery.report.only.error would hide the acknowledgements to be verified");
@@ -338,17 +341,22 @@ static int send_all(struct producer *producer, struct kt_err *err)
 
 /* ---- the end ---- */
 
-/* After a leader change librdkafka resends records even with retries=0, which voids what that setting promises. */
+/* Without idempotence, only a resent record may be duplicated. A record that failed may have been written too, so the
+ * count is an upper bound. After a leader change librdkafka resends even with retries=0. */
 static void revise_guarantee(struct lg_load *load, struct lg_deliveries *deliveries)
 {
 	const struct lg_counters *counters = &load->counters;
-	const rd_kafka_conf_t *conf = rd_kafka_conf(deliveries->rk);
+	struct lg_guarantee *guarantee = &load->guarantee;
 
-	if (!load->plan->verify || !load->guarantee.once || conf_is(conf, "enable.idempotence", "true") ||
-	    lg_deliveries_transmitted(deliveries) == counters->acked + counters->refused + counters->refused_with_batch)
+	if (!load->plan->verify || load->idempotent)
 		return;
-	load->guarantee.once = false;
-	load->guarantee.ordered = conf_is(conf, "max.in.flight", "1");
+	guarantee->resent = lg_deliveries_transmitted(deliveries) - counters->acked - counters->refused -
+			    counters->refused_with_batch;
+	guarantee->counted = guarantee->resent >= 0;
+	if (guarantee->resent == 0)
+		return;
+	guarantee->once = false;
+	guarantee->ordered = conf_is(rd_kafka_conf(deliveries->rk), "max.in.flight", "1");
 }
 
 static void close_producer(struct producer *producer)

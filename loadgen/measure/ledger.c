@@ -87,6 +87,11 @@ void lg_tally_add(struct lg_tally *sum, const struct lg_tally *part)
 #undef LG_X
 }
 
+bool lg_duplicates_allowed(const struct lg_tally *tally, const struct lg_guarantee *guarantee)
+{
+	return !guarantee->once && (!guarantee->counted || tally->duplicated <= guarantee->resent);
+}
+
 int64_t lg_tally_violations(const struct lg_tally *tally, const struct lg_guarantee *guarantee)
 {
 	int64_t n = 0;

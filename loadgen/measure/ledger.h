@@ -40,15 +40,17 @@ struct lg_guarantee {
 	bool kept;      /* acknowledged records are in the log: acks is not 0 */
 	bool once;      /* no record is in the log twice: idempotent, or never sent again */
 	bool ordered;   /* records of a partition are in the order they were sent */
+	bool counted;   /* without `once`: the client sent at most `resent` records again */
+	int64_t resent;
 };
 /* In words. */
 const char *lg_guarantee_text(const struct lg_guarantee *guarantee);
 
-/* X(member, name in results, text for people, is it a violation under `guarantee`) */
+/* X(member, name in results, text for people, is it a violation in `tally` under `guarantee`) */
 #define LG_FINDINGS(X)                                                                      \
 	X(seen, "read", "read", false)                                                      \
 	X(lost, "lost", "lost", guarantee->kept)                                            \
-	X(duplicated, "duplicated", "duplicated", guarantee->once)                          \
+	X(duplicated, "duplicated", "duplicated", !lg_duplicates_allowed(tally, guarantee)) \
 	X(reordered, "reordered", "reordered", guarantee->ordered)                          \
 	X(corrupt, "corrupt", "corrupt", true)                                              \
 	X(misplaced, "misplaced", "not at the acknowledged offset", true)                   \
@@ -69,6 +71,7 @@ struct lg_tally {
 };
 
 void lg_tally_add(struct lg_tally *sum, const struct lg_tally *part);
+bool lg_duplicates_allowed(const struct lg_tally *tally, const struct lg_guarantee *guarantee);
 /* How many of the tally's oddities break the guarantee. */
 int64_t lg_tally_violations(const struct lg_tally *tally, const struct lg_guarantee *guarantee);
 

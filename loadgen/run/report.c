@@ -144,6 +144,8 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		return;
 	lg_run_tally(run, i, -1, &tally);
 	fprintf(out, "  guarantee    %s\n", lg_guarantee_text(&load->guarantee));
+	if (!load->guarantee.once && load->guarantee.counted && tally.duplicated > 0)
+		fprintf(out, "               the client resent at most %" PRId64 "\n", load->guarantee.resent);
 	if (!run->verified) {
 		fprintf(out, "  verified     no: %s\n", run->doubt);
 		return;
@@ -151,7 +153,8 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 	fprintf(out, "  verified     read %" PRId64 ", lost %" PRId64 "%s, duplicated %" PRId64 "%s, reordered %" PRId64
 		"%s, corrupt %" PRId64 "\n", tally.seen, tally.lost,
 		tally.lost && !load->guarantee.kept ? " (allowed)" : "", tally.duplicated,
-		tally.duplicated && !load->guarantee.once ? " (allowed)" : "", tally.reordered,
+		tally.duplicated && lg_duplicates_allowed(&tally, &load->guarantee) ? " (allowed)" : "",
+		tally.reordered,
 		tally.reordered && !load->guarantee.ordered ? " (allowed)" : "", tally.corrupt);
 	fprintf(out, "               refused but present %" PRId64 ", unacknowledged but present %" PRId64 "\n",
 		tally.refused_present, tally.unacked_present);

@@ -163,6 +163,8 @@ static json_t *guarantee_json(const struct lg_guarantee *guarantee)
 	put_bool(object, "kept", guarantee->kept);
 	put_bool(object, "once", guarantee->once);
 	put_bool(object, "ordered", guarantee->ordered);
+	if (guarantee->counted)
+		json_object_set_new(object, "resentAtMost", json_integer(guarantee->resent));
 	return object;
 }
 

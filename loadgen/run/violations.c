@@ -48,11 +48,11 @@ static void add_records(json_t *lines, const struct lg_run *run, int phase)
 {
 	const struct lg_load *load = &run->phases[phase].load;
 	const struct lg_guarantee *guarantee = &load->guarantee;
-	struct lg_tally tally;
+	struct lg_tally sum, *tally = &sum;
 	int shown = 0;
 
-	lg_run_tally(run, phase, -1, &tally);
-#define LG_X(member, name, text, violation) add_count(lines, load, (violation) ? tally.member : 0, text);
+	lg_run_tally(run, phase, -1, tally);
+#define LG_X(member, name, text, violation) add_count(lines, load, (violation) ? tally->member : 0, text);
 	LG_FINDINGS(LG_X)
 #undef LG_X
 	for (int i = 0; i < run->nlost && guarantee->kept; i++)

@@ -57,7 +57,7 @@ static void test_what_is_read_once_in_order_is_fine(void **state)
 	tally = tally_of(0);
 	assert_int_equal(tally.fates[LG_ACKED], 10000);
 	assert_int_equal(tally.seen, 10000);
-	assert_int_equal(lg_tally_violations(&tally, &(struct lg_guarantee){true, true, true}), 0);
+	assert_int_equal(lg_tally_violations(&tally, &(struct lg_guarantee){true, true, true, false, 0}), 0);
 }
 
 static void test_lost(void **state)
@@ -161,7 +161,7 @@ static void test_unknown_may_be_there_or_not(void **state)
 	tally = tally_of(0);
 	assert_int_equal(tally.unacked_present, 2);
 	assert_int_equal(tally.lost, 0);
-	assert_int_equal(lg_tally_violations(&tally, &(struct lg_guarantee){true, true, true}), 0);
+	assert_int_equal(lg_tally_violations(&tally, &(struct lg_guarantee){true, true, true, false, 0}), 0);
 }
 
 static void test_a_reading_before_its_fate_counts(void **state)
@@ -216,17 +216,29 @@ static void test_words(void **state)
 {
 	(void)state;
 	assert_string_equal(lg_fate_name(LG_REFUSED_WITH_BATCH), "refused with batch");
-	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){true, true, true}),
+	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){true, true, true, false, 0}),
 			    "every acknowledged record once and in order");
-	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){true, false, false}),
+	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){true, false, false, false, 0}),
 			    "every acknowledged record at least once, in any order");
-	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){false, true, true}),
+	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){false, true, true, false, 0}),
 			    "none (acks=0): a lost record is no violation");
+}
+
+static void duplicates_beyond_those_resent(void **state)
+{
+	struct lg_guarantee guarantee = {.kept = true, .counted = true, .resent = 1};
+
+	(void)state;
+	assert_int_equal(lg_tally_violations(&(struct lg_tally){.duplicated = 1}, &guarantee), 0);
+	assert_int_equal(lg_tally_violations(&(struct lg_tally){.duplicated = 10}, &guarantee), 10);
+	guarantee.counted = false;
+	assert_int_equal(lg_tally_violations(&(struct lg_tally){.duplicated = 10}, &guarantee), 0);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(duplicates_beyond_those_resent),
 		cmocka_unit_test_setup_teardown(test_sequences_count_per_partition, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_what_is_read_once_in_order_is_fine, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_lost, setup, teardown),

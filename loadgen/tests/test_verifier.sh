@@ -45,6 +45,7 @@ done
 fault truncate 'exit: 1, lost: (40 - $first), back: 1'
 fault swallow 'exit: 1, lost: $n, reused: $n'
 fault duplicate 'exit: 1, duplicated: $n'
+engines=rdkafka fault duplicate 'exit: 1, duplicated: $n' -X retries=9 # none was resent
 fault reorder 'exit: 1, reordered: 1'
 fault other-partition 'exit: 1, lost: $n, corrupt: $n, reused: $n'
 fault zero-offset 'exit: 1, misplaced: $n, reused: $n'
