@@ -29,7 +29,7 @@ static const struct kt_cli cli = {
 	.examples = "loadgen merge out/run/worker-* --out out/run",
 	.exits = {"no worker found a violation", "a worker found a violation",
 		  "wrong usage, a damaged file, or a worker that is missing, repeated or of another run", NULL,
-		  "a worker's run is inconclusive"},
+		  "a worker's run is inconclusive, or the workers did not run together"},
 };
 
 static bool is_same_file(const char *a, const char *b)

@@ -234,6 +234,36 @@ static void add_verdict(json_t *merged, const json_t *result, size_t worker)
 		json_object_set_new(merged, "doubt", json_sprintf("worker %zu: %s", worker, doubt));
 }
 
+double lg_merge_phase_start(const json_t *result, size_t phase)
+{
+	const json_t *timeline = json_object_get(json_array_get(json_object_get(result, "phases"), phase), "timeline");
+
+	return lg_number(result, "startMs") / 1e3 + lg_number(json_array_get(timeline, 0), "at");
+}
+
+/* The sum of the workers' rates is the cluster's load only if they ran together. */
+static void check_overlap(json_t *merged, const struct kt_json *results, size_t n)
+{
+	const double tolerance = 0.1;
+	json_t *phase;
+	size_t index;
+
+	json_array_foreach (json_object_get(merged, "phases"), index, phase) {
+		double first = HUGE_VAL, last = -HUGE_VAL;
+		double seconds = (double)json_array_size(json_object_get(phase, "timeline"));
+
+		for (size_t i = 0; i < n; i++) {
+			first = fmin(first, lg_merge_phase_start(results[i].root, index));
+			last = fmax(last, lg_merge_phase_start(results[i].root, index));
+		}
+		if (last - first > fmax(1, tolerance * seconds) && !*lg_string(merged, "doubt"))
+			json_object_set_new(merged, "doubt",
+					    json_sprintf("the workers began phase %s up to %.1f s apart, so the sum of "
+							 "their rates is too high; see --start-at",
+							 lg_string(phase, "name"), last - first));
+	}
+}
+
 /* Worker 0's result, without the members that describe that worker alone. */
 static json_t *begin_merged(const json_t *first, size_t workers)
 {
@@ -268,6 +298,7 @@ json_t *lg_merge_results(struct kt_json *results, size_t n, struct kt_err *err)
 			return NULL;
 		}
 	}
+	check_overlap(merged, results, n);
 	if (lg_integer(merged, "violations") > 0)
 		status = KT_EXIT_VERDICT;
 	else if (*lg_string(merged, "doubt"))

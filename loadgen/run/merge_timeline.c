@@ -1,7 +1,9 @@
 /* Percentiles cannot be added, so each second of a merged timeline is computed from the workers' histogram logs. */
 #include <errno.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/measure/meter.h"
@@ -11,6 +13,8 @@
 /* One worker's part of a phase. */
 struct source {
 	const json_t *timeline;
+	double start; /* seconds after the start of the merged run */
+	size_t late;  /* whole seconds after the first worker */
 	FILE *log;
 	char path[1024];
 };
@@ -18,6 +22,8 @@ struct source {
 struct merger {
 	struct source *sources;
 	size_t n;
+	double start;	/* of the first worker */
+	size_t seconds; /* until the last one ends */
 	struct kh_hist hist;
 	FILE *out; /* may be NULL */
 };
@@ -42,24 +48,41 @@ static int add_interval(struct kh_hist *hist, struct source *source, const char 
 	return added ? 0 : kt_fail(err, KT_ECORRUPT, "%s is damaged or incomplete", source->path);
 }
 
-/* The counts of one second over all workers; NULL after the last second. */
+/* NULL if the worker was not running in this second of the phase. */
+static const json_t *entry_at(const struct source *source, size_t second)
+{
+	return second < source->late ? NULL : json_array_get(source->timeline, second - source->late);
+}
+
+/* The counts of one second over all workers. */
 static json_t *sum_counts(const struct merger *merger, size_t second)
 {
-	const json_t *longest = NULL;
+	double seconds = second + 1 < merger->seconds ? 1 : 0;
 	uint64_t acked = 0, errors = 0;
 
 	for (size_t i = 0; i < merger->n; i++) {
-		const json_t *entry = json_array_get(merger->sources[i].timeline, second);
+		const json_t *entry = entry_at(&merger->sources[i], second);
 
-		if (!longest || lg_number(entry, "seconds") > lg_number(longest, "seconds"))
-			longest = entry;
+		seconds = fmax(seconds, lg_number(entry, "seconds"));
 		acked += (uint64_t)lg_integer(entry, "acked");
 		errors += (uint64_t)lg_integer(entry, "errors");
 	}
-	if (!longest)
-		return NULL;
-	return json_pack("{s:f, s:f, s:I, s:I}", "at", lg_number(longest, "at"), "seconds",
-			 lg_number(longest, "seconds"), "acked", (json_int_t)acked, "errors", (json_int_t)errors);
+	return json_pack("{s:f, s:f, s:I, s:I}", "at", fmax(merger->start, 0) + (double)second, "seconds", seconds,
+			 "acked", (json_int_t)acked, "errors", (json_int_t)errors);
+}
+
+static void align(struct merger *merger)
+{
+	const double day = 86400; /* bounds the timeline of a damaged result */
+
+	merger->start = HUGE_VAL;
+	merger->seconds = 0;
+	for (size_t i = 0; i < merger->n; i++)
+		merger->start = fmin(merger->start, merger->sources[i].start);
+	for (struct source *source = merger->sources; source < merger->sources + merger->n; source++) {
+		source->late = (size_t)lround(fmin(source->start - merger->start, day));
+		merger->seconds = MAX(merger->seconds, source->late + json_array_size(source->timeline));
+	}
 }
 
 static void merge_second(struct merger *merger, size_t second, json_t *entry, struct kt_err *err)
@@ -69,7 +92,7 @@ static void merge_second(struct merger *merger, size_t second, json_t *entry, st
 
 		kh_reset(&merger->hist);
 		for (size_t i = 0; i < merger->n; i++)
-			if (second < json_array_size(merger->sources[i].timeline) &&
+			if (entry_at(&merger->sources[i], second) &&
 			    add_interval(&merger->hist, &merger->sources[i], tag, err))
 				return;
 		if (merger->out)
@@ -89,7 +112,8 @@ static FILE *open_file(const char *path, const char *mode, struct kt_err *err)
 	return file;
 }
 
-static void open_source(struct source *source, const struct kt_json *result, size_t index, struct kt_err *err)
+static void open_source(struct source *source, const struct kt_json *result, size_t index, double start_ms,
+			struct kt_err *err)
 {
 	const json_t *phase = json_array_get(json_object_get(result->root, "phases"), index);
 	const char *slash = strrchr(result->name, '/'), *name = lg_string(phase, "name");
@@ -98,13 +122,14 @@ static void open_source(struct source *source, const struct kt_json *result, siz
 		kt_fail(err, KT_ECORRUPT, "%s: \"%s\" is not a phase name", result->name, name);
 	snprintf(source->path, sizeof source->path, "%.*s%s.hlog", slash ? (int)(slash + 1 - result->name) : 0,
 		 result->name, name);
+	source->start = lg_merge_phase_start(result->root, index) - start_ms / 1e3;
 	source->timeline = json_object_get(phase, "timeline");
 	source->log = open_file(source->path, "r", err);
 }
 
 static void merge_phase(struct merger *merger, json_t *phase, int64_t start_ms, const char *out, struct kt_err *err)
 {
-	json_t *timeline = json_array(), *entry;
+	json_t *timeline = json_array();
 	char path[1024];
 
 	if (out) {
@@ -113,7 +138,10 @@ static void merge_phase(struct merger *merger, json_t *phase, int64_t start_ms, 
 	}
 	if (merger->out)
 		kh_log_begin(merger->out, start_ms, err);
-	for (size_t second = 0; !err->code && (entry = sum_counts(merger, second)); second++) {
+	align(merger);
+	for (size_t second = 0; !err->code && second < merger->seconds; second++) {
+		json_t *entry = sum_counts(merger, second);
+
 		merge_second(merger, second, entry, err);
 		json_array_append_new(timeline, entry);
 	}
@@ -134,7 +162,7 @@ int lg_merge_timelines(json_t *merged, const struct kt_json *results, size_t n, 
 	kh_init_latency(&merger.hist, err);
 	json_array_foreach (json_object_get(merged, "phases"), index, phase) {
 		for (size_t i = 0; i < n; i++)
-			open_source(&merger.sources[i], &results[i], index, err);
+			open_source(&merger.sources[i], &results[i], index, lg_number(merged, "startMs"), err);
 		merge_phase(&merger, phase, lg_integer(merged, "startMs"), out, err);
 		for (size_t i = 0; i < n; i++)
 			if (merger.sources[i].log)

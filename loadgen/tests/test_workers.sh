@@ -18,6 +18,10 @@ else
 	second=$!
 	expect 0 'a worker of an indexed job' env JOB_COMPLETION_INDEX=2 "${load[@]}" --worker auto/3
 	wait $first $second
+	for file in "$dir"/run/worker-*/result.json; do # a busy machine may start them seconds apart
+		jq '.startMs = 1900000000000 | .phases[0].timeline[0].at = 0' "$file" >"$dir/same"
+		mv "$dir/same" "$file"
+	done
 fi
 
 expect 0 'merge' merge "$dir"/run/worker-{2,0,1} --out "$dir/run"
@@ -36,13 +40,16 @@ expect 2 'an output that is an input' merge "$dir"/run/worker-* --out "$dir/run/
 cp -r "$dir/run/worker-1" "$dir/changed"
 changed() {
 	jq "$1" "$dir/run/worker-1/result.json" >"$dir/changed/result.json"
-	merge "$dir"/run/worker-{0,2} "$dir/changed"
+	merge "$dir"/run/worker-{0,2} "$dir/changed" --out "$dir/run"
 }
 expect 2 'a worker of another run' changed '.startAtMs += 1'
 expect 2 'a damaged histogram' changed '.phases[0].latencyNs.lag.histogram |= .[:40]'
 expect 1 'a violation of one worker' changed '.violations = 2 | .findings = ["2 records lost"]'
 says 'worker 1: 2 records lost'
 expect 4 'a doubt of one worker' changed '.doubt = "stopped"'
+expect 4 'a worker that ran after the others' changed '.startMs += 50000'
+says 'began phase produce up to [0-9.]+ s apart'
+holds "$dir/run/result.json" '.phases[0].timeline | (.[:48] | map(.acked) | add) == 667 and (map(.acked) | add) == 1000'
 for wrong in 3/3 1 auto; do
 	expect 2 "--worker $wrong" "${load[@]}" --worker $wrong
 done
