@@ -139,7 +139,8 @@ static const struct kt_cli cli = {
 	.examples = "loadgen produce -b 127.0.0.1:9092 -t t --rate 1000 --duration 10 --codec lz4\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t --partitions 3 --rate 100:5000 -d 30 -X linger.ms=0\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t -e wire --rate 2000 -d 5 --illegal crc=0.01 --out out/crc",
-	.exits = {"every record accounted for", "the verification failed, or a response was unexpected",
+	.exits = {"every record accounted for (unless --no-verify)",
+		  "the verification failed, or a response was unexpected",
 		  "wrong usage or directory", "the target cannot be reached",
 		  "stopped, or the verification is incomplete"},
 };

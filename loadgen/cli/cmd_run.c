@@ -32,7 +32,8 @@ static const struct kt_cli cli = {
 		 "steps beside them, reads everything back and verifies it.",
 	.options = options,
 	.examples = "loadgen run upgrade.json --bootstrap-server 127.0.0.1:9092 --out out/upgrade",
-	.exits = {"every expectation met, every record accounted for", "an expectation or the verification failed",
+	.exits = {"every expectation met, every record accounted for (if verified)",
+		  "an expectation or the verification failed",
 		  "wrong usage, scenario or directory", "the target cannot be reached",
 		  "stopped, or the verification could not be completed"},
 };

@@ -177,7 +177,8 @@ const MEASURES = {cpu: 'CPU per request', service: 'time per request, full speed
 
 function renderComparison(comparison, margin) {
 	const measures = Object.keys(MEASURES).filter(key => comparison[key]).map(key => ({name: MEASURES[key],
-		effect: comparison[key], same: comparison[key + 'Same'], margin: key === 'cpu' && margin >= 0 ? margin : undefined,
+		effect: comparison[key], same: comparison[key + 'Same'],
+		margin: ['cpu', 'service'].includes(key) && margin >= 0 ? margin : undefined,
 		unit: key === 'throughput' ? 'PerSecond' : 'Ns', format: key === 'throughput' ? number : duration}));
 	const range = (v, format) => `${signed(v.at, format)} [${signed(v.low, format)}, ${signed(v.high, format)}]`;
 	section('doseUs' in comparison ? `Dose of ${comparison.doseUs} µs` : 'B against A, with 95 % intervals',
@@ -185,7 +186,7 @@ function renderComparison(comparison, margin) {
 			format(effect['a' + unit]), format(effect['b' + unit]), range(effect['difference' + unit], format),
 			range(effect.share, percent)])),
 		html('br', {}), legend([{name: 'B against A', color: COLORS[1]}, {name: 'A against A', color: GREY},
-			...margin >= 0 ? [{name: 'margin', color: COLORS[2]}] : []]), ...measures.map(intervalPlot));
+			...margin >= 0 ? [{name: 'margin, ' + percent(margin), color: COLORS[2]}] : []]), ...measures.map(intervalPlot));
 }
 
 function renderCost(result) {

@@ -239,11 +239,11 @@ void lg_report_verdict(const json_t *result, FILE *out)
 	if (violations > 0)
 		fprintf(out, "\nFAILED: %lld violation%s\n", violations, violations == 1 ? "" : "s");
 	else if (!doubt[0])
-		fprintf(out, "\nok\n");
+		fprintf(out, "\nok%s\n", json_object_get(result, "finalRead") ? "" : " (records were not verified)");
 	for (size_t i = 0; i < json_array_size(findings) && i < SHOWN; i++)
 		lg_printf(out, "  %s\n", json_string_value(json_array_get(findings, i)));
 	if (json_array_size(findings) > SHOWN)
-		fprintf(out, "  and %zu more kinds\n", json_array_size(findings) - SHOWN);
+		fprintf(out, "  and %zu more in the findings of --out\n", json_array_size(findings) - SHOWN);
 	if (doubt[0])
 		lg_printf(out, "%sinconclusive: %s\n", violations > 0 ? "also " : "\n", doubt);
 }

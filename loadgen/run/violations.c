@@ -49,13 +49,19 @@ static void add_records(json_t *lines, const struct lg_run *run, int phase)
 	const struct lg_load *load = &run->phases[phase].load;
 	const struct lg_guarantee *guarantee = &load->guarantee;
 	struct lg_tally sum, *tally = &sum;
-	int shown = 0;
 
 	lg_run_tally(run, phase, -1, tally);
 #define LG_X(member, name, text, violation) add_count(lines, load, (violation) ? tally->member : 0, text);
 	LG_FINDINGS(LG_X)
 #undef LG_X
-	for (int i = 0; i < run->nlost && guarantee->kept; i++)
+}
+
+static void add_lost_ranges(json_t *lines, const struct lg_run *run, int phase)
+{
+	const struct lg_load *load = &run->phases[phase].load;
+	int shown = 0;
+
+	for (int i = 0; i < run->nlost && load->guarantee.kept; i++)
 		if (run->lost[i].phase == phase && shown++ < RANGES_SHOWN)
 			add_lost_range(lines, load->phase->topic, &run->lost[i]);
 }
@@ -119,6 +125,8 @@ json_t *lg_violations_json(const struct lg_run *run)
 
 	for (int i = 0; i < run->plan->nphases; i++)
 		add_records(lines, run, i);
+	for (int i = 0; i < run->plan->nphases; i++)
+		add_lost_ranges(lines, run, i);
 	for (size_t i = 0; i < run->nlogs; i++)
 		add_log(lines, &run->logs[i]);
 	for (int i = 0; i < run->plan->nphases; i++)

@@ -47,6 +47,7 @@ equal 'leaves no earlier result' "$(find "$dir/out" -name result.json -o -name r
 expect 2 'an empty payload file' produce -t lax -n 1 --payload-file /dev/null
 
 expect 0 'unverified load through a small queue' produce -t fast -n 3000 --no-verify -X queue.buffering.max.messages=300
+says '^ok \(records were not verified\)$'
 expect 0 'can be checked later' "$build/loadgen" fetch -b "$bootstrap" -t fast
 says 'intact 3000, corrupt 0'
 says 'duplicated 0, skipped 0'
