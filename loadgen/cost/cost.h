@@ -6,7 +6,6 @@
 #include <sys/types.h>
 
 #include "lib/text/json.h"
-#include "lib/text/process.h"
 #include "loadgen/cost/blocks.h"
 #include "loadgen/cost/quads.h"
 #include "loadgen/cost/sender.h"
@@ -142,18 +141,5 @@ int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant
 int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
 /* The Java agent's status, as a new reference; NULL and KT_EABSENT without the agent. */
 json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err);
-
-/* What GET /v1/status tells of the process behind the control API. */
-struct lg_process {
-	pid_t pid;                   /* 0: not known here, as of another machine or pid namespace */
-	char text[KT_PROCESS_TEXT];  /* tells it from all others; "" if it does not say */
-};
-
-void lg_cost_take_process(json_t *status, struct lg_process *process);
-int lg_cost_process(const char *control, struct lg_process *process, struct kt_err *err);
-/* Takes that fakebroker for this process alone, until *fd is closed or this process ends: what a second measurement
- * finds in force would be what the first one just switched to. Only those on this machine are kept away. KT_EPEER when
- * another one has it, KT_ESYS; *fd is -1 then. */
-int lg_cost_claim(const char *control, const struct lg_process *process, int *fd, struct kt_err *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "loadgen/cost/process.h"
 #include "loadgen/workload/clock.h"
 
 /* Its thread looks at a queue that was empty after 2 ms (docs/observers.md): a broker that has done nothing for QUIET

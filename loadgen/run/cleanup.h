@@ -21,15 +21,4 @@ void lg_cleanup_update(struct lg_cleanup *cleanup, const struct lg_plan *plan, c
 bool lg_cleanup_explains(const struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic,
 			 int32_t partition, int64_t log_start, int64_t age_ms, int64_t log_bytes);
 
-/* The last offset of each key in a compacted partition. All zero is empty. */
-struct lg_key_offsets {
-	void *tree;
-};
-
-/* Returns 0 or KT_ENOMEM. */
-int lg_key_offsets_put(struct lg_key_offsets *keys, struct kw_bytes key, int64_t offset);
-/* -1 for an unknown key. */
-int64_t lg_key_offsets_get(const struct lg_key_offsets *keys, struct kw_bytes key);
-void lg_key_offsets_fini(struct lg_key_offsets *keys);
-
 #endif

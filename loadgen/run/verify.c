@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "loadgen/engine/scan.h"
+#include "loadgen/run/key_offsets.h"
 #include "loadgen/run/run.h"
 #include "loadgen/workload/clock.h"
 

@@ -10,6 +10,7 @@
 
 #include "lib/text/opt.h"
 #include "loadgen/cost/cost.h"
+#include "loadgen/cost/process.h"
 
 static void exit_codes(void **state)
 {
