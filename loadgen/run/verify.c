@@ -22,6 +22,7 @@ struct verifier {
 	const struct lg_run_topic *topic;
 	uint32_t topic_id;
 	struct lg_log_check *log;
+	bool keeps_keys;
 	struct lg_key_offsets keys;
 	struct lg_load *load; /* whose missing records are being explained */
 	int64_t expired, superseded;
@@ -103,6 +104,15 @@ static bool may_compact(const struct verifier *verifier)
 	return verifier->topic->cleanup.compacts || !verifier->topic->cleanup.described;
 }
 
+/* Sequence keys are unique among the workers, so those of the others supersede nothing. */
+static bool keys_may_repeat(const struct verifier *verifier)
+{
+	for (struct lg_load *load = NULL; (load = next_load(verifier, load));)
+		if (load->phase->shape.key_mode == LG_KEY_COUNT)
+			return true;
+	return verifier->run->plan->worker.count == 0;
+}
+
 static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, const struct kw_record *record)
 {
 	struct verifier *verifier = arg;
@@ -127,7 +137,7 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 		lg_ledger_see(load->ledger, LG_FINAL, log->partition, stamp.sequence, offset);
 	else
 		log->foreign++;
-	if (!may_compact(verifier) || (load && load->phase->shape.key_mode == LG_KEY_SEQUENCE))
+	if (!verifier->keeps_keys || (load && load->phase->shape.key_mode == LG_KEY_SEQUENCE))
 		return 0;
 	return lg_key_offsets_put(&verifier->keys, record->key, offset);
 }
@@ -243,6 +253,7 @@ static bool verify_partition(struct verifier *verifier, const struct lg_reader_p
 		if (load->phase->acks == 1)
 			scan.grace = MAX(scan.grace, load->last_acked + GRACE_ACKS_1 - lg_now());
 	}
+	verifier->keeps_keys = may_compact(verifier) && keys_may_repeat(verifier);
 	log->complete = check_acks(verifier, &scan, &err) == 0 && lg_scan(&scan, cluster, &err) == 0;
 	log->missing = log->complete && scan.missing;
 	log->log_start = scan.log_start;
