@@ -83,29 +83,8 @@ FUZZ_LINK  := $(if $(FUZZ),-fsanitize=fuzzer)
 all: $(BINS) $(PLUGINS)
 
 .PHONY: help
-help::
-	@echo 'make              build fakebroker, loadgen, conformance and the example plugins into $(BUILD)/'
-	@echo 'make demo         build and run the main job; leaves out/demo/demo.html and report.html'
-	@echo 'make check        build and pass the tests (Debian packages alone, a few minutes)'
-	@echo 'make check-long   the checks that are too long for CI, with new seeds (over an hour)'
-	@echo 'make check-mutants  the conformance suite against a sample of MUTANTS=120 mutants of the fakebroker; MUTANTS=0: all'
-	@echo 'make check-kafka  cases, incidents and log segments on Apache Kafka 4.4 too (needs a JDK of Java 17 and Maven)'
-	@echo 'make check-clients clients in Python, Java, Go and JavaScript against fakebroker (fetches what they need)'
-	@echo 'make check-schema the message codec against Kafka'"'"'s own, of 3.9 and 4.4 (needs a JDK 17 and Maven)'
-	@echo 'make measure-produce builds what asks a running Kafka for its answers to a table of requests'
-	@echo 'make tests        build the tests without running them'
-	@echo 'make check-san    the tests under AddressSanitizer + UBSan, then ThreadSanitizer'
-	@echo 'make fuzz-smoke   every fuzz target for FUZZ_SECONDS=10, with libFuzzer and sanitizers (needs clang)'
-	@echo 'make fuzz-seeds   write the seeds of the fuzz targets anew'
-	@echo 'make bench        lib/wire against straight-line C, as ratios with limits (about half a minute)'
-	@echo 'make bench-broker start, memory and CPU per record of fakebroker, with limits (needs 10,000 open files)'
-	@echo 'make bench-validators  CPU time of record validators, and instructions where there are none (needs valgrind)'
-	@echo 'make bench-observer instructions per request of every observer, with limits (needs valgrind)'
-	@echo 'make bench-observer-cpu  CPU per request of every observer, in pairs; QUADS=300, SIZE=100, ONLY=lines that match (half an hour)'
-	@echo 'make cov          the tests with a coverage report in out/cov/ (needs gcovr)'
-	@echo 'make install      DESTDIR= and PREFIX=$(PREFIX): programs, plugin headers, libkassay.a and its headers, data'
-	@echo 'make deps         install the Debian packages that are missing (demo and check do so too; other targets ask)'
-	@echo 'make clean        remove build output'
+help:
+	@cat mk/help.txt
 
 # ---- Debian packages -------------------------------------------------------------------------------------------------
 
@@ -387,24 +366,22 @@ install: $(BINS) $(LIB_A) $(MANPAGES)
 	for pc in kassay kassay-wire; do sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@VERSION@|$(VERSION)|' \
 		-e 's|@LIBS@|$(LIB_LIBS)|' fixtures/packages/$$pc.pc.in > $(DESTDIR)$(PREFIX)/lib/pkgconfig/$$pc.pc || exit; done
 	cp -r conformance/cases conformance/requirements conformance/profiles conformance/mutants fixtures/scenarios fixtures/incidents \
-		fixtures/launchers fixtures/java fixtures/schemas fixtures/api $(DESTDIR)$(PREFIX)/share/kassay/
+		fixtures/launchers fixtures/java fixtures/schemas fixtures/api fixtures/helpers fixtures/plugins \
+		$(DESTDIR)$(PREFIX)/share/kassay/
+	sed -i 's|"fixtures/|"$(PREFIX)/share/kassay/|' $(DESTDIR)$(PREFIX)/share/kassay/scenarios/*.json
+	install -D -t $(DESTDIR)$(PREFIX)/share/kassay/scripts fixtures/scripts/certificates.sh
 	install -D -m 644 conformance/diff/produce.json $(DESTDIR)$(PREFIX)/share/kassay/diff/produce.json
 	ln -sf ../share/kassay/launchers/kafka.sh $(DESTDIR)$(PREFIX)/bin/kassay-kafka
 	$(if $(MANPAGES),install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man1 $(MANPAGES))
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay README.md
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay README.md CONTRIBUTING.md
 	cp -r docs $(DESTDIR)$(PREFIX)/share/doc/kassay/
+	ln -sfn ../../kassay $(DESTDIR)$(PREFIX)/share/doc/kassay/fixtures
 
 .PHONY: clean
 clean:
 	rm -rf build build-* out
 
 include $(sort $(wildcard mk/*.mk))
-
-help::
-	@echo 'Variables: CC=gcc|clang  SAN=address,undefined|thread  WERROR=1  COV=1  SIMD=  CFLAGS=...  LDFLAGS=...  BUILD=dir  V=1'
-	@echo 'SKIP_TESTS= has patterns of tests to skip (lib/%); MUTANTS_SEED= repeats a sample of mutants.'
-	@echo 'Other flags rebuild what they concern; SAN and COV have build directories of their own.'
-	@echo 'NO_DEPS=1 never installs packages; HOST_CC= builds the schema compiler when cross-compiling; JOBS= sets -j.'
 
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
 .SECONDARY:

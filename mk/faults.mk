@@ -3,10 +3,6 @@
 SOAK_SECONDS ?= 60
 SEED ?= 1
 
-help::
-	@echo 'make check-helpers  the Go and JUnit test helpers (needs Go, a JDK 17 and Maven)'
-	@echo 'make soak         random faults under three clients; SOAK_SECONDS=60 SEED=1, SAN=address,undefined for leaks'
-
 .PHONY: check-helpers soak
 check-helpers soak: export FAKEBROKER = $(abspath $(BUILD)/fakebroker)
 

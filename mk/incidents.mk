@@ -2,11 +2,6 @@
 
 $(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 
-help::
-	@echo 'make incidents    five clients against the incidents, or INCIDENTS=...; writes out/incidents/clients.md'
-	@echo 'make check-inspect  inspect, replay and --load on the files and traffic of Apache Kafka'
-	@echo 'make bench-inspect  inspect beside kafka-dump-log, and on files of 4 GB'
-
 INCIDENT_CLIENTS := $(BUILD)/incident-clients
 
 .PHONY: incidents

@@ -3,12 +3,6 @@
 linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' | grep -vxFf fixtures/scripts/lint/exempt.txt | sort)
 FILES ?= $(call linted,*.c)
 
-help::
-	@echo 'make lint         folder order, size limits, clang-format and shellcheck'
-	@echo 'make format       apply clang-format'
-	@echo 'make tidy         clang-tidy; FILES= selects files'
-	@echo 'make lint-python  ruff and mypy, installed into $(BUILD)/lint-env'
-
 .PHONY: lint format tidy lint-python
 lint:
 	@fixtures/scripts/lint.sh

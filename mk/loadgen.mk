@@ -3,13 +3,6 @@
 # The page's style and script are embedded, which the compiler's dependencies do not say.
 $(OBJ)/loadgen/run/html.o: loadgen/run/page.css loadgen/run/page.js
 
-help::
-	@echo 'make check-doses  loadgen cost recovers known overheads on a fakebroker; ONLY=regex (15 minutes)'
-	@echo 'make check-doses-kafka  the same for a Java observer and validator on Apache Kafka (needs a JDK 17 and Maven)'
-	@echo 'make check-upgrade  roll three Kafka brokers from 4.1 to 4.4 under verified load (needs Java 17 and Maven)'
-	@echo 'make check-mpi    three loadgen workers under mpirun, merged (needs openmpi-bin)'
-	@echo 'make bench-loadgen  CPU and memory per record beside rdkafka_performance, with targets (needs GNU time)'
-
 FAULTY_RELAY := $(OBJ)/loadgen/tests/faulty_relay
 tests: $(FAULTY_RELAY)
 $(FAULTY_RELAY): $(FAULTY_RELAY).o $(LIB_A)

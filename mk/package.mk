@@ -1,9 +1,5 @@
 # Release archives, written to out/.
 
-help::
-	@echo 'make dist         out/kassay-$(VERSION).tar.gz, from the last commit'
-	@echo 'make deb          a Debian package in out/ (needs dpkg-dev)'
-
 .PHONY: dist deb
 dist:
 	@mkdir -p out
