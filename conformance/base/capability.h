@@ -7,7 +7,7 @@
 
 #include "lib/text/err.h"
 
-#define CF_DEMO "the scenario fixtures/scenarios/demo.json"
+#define CF_DEMO "the bundled scenario demo.json"
 
 /* X(symbol, name, meaning, what a fakebroker has it with when that is given at its start, or NULL) */
 #define CF_CAPABILITIES(X)                                                                                          \

@@ -37,9 +37,9 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = PROGRAM, .options = options,
-	.about = "Fetches batches from the leader of a partition and writes their bytes to a file without reading more "
-		 "of them than where one ends. Batches that are broken come as they are; conformance inspect "
-		 "--stored shows them.",
+	.about = "Fetches batches from the leader of a partition and writes them to a file unchanged. Only batch "
+		 "lengths are parsed, so corrupt batches are saved too. Read the file with conformance inspect "
+		 "--stored.",
 	.examples = "  conformance capture --bootstrap-server localhost:9092 --topic orders --offset 42 "
 		    "--out orders-42.batches\n"
 		    "  conformance inspect --stored orders-42.batches",

@@ -35,12 +35,12 @@ static const struct kt_opt options[] = {
 	CF_COMMAND_CONFIG_OPTION(&given.config),
 	KT_STR(0, "command-config-b", "FILE", &given.config_b, "the same for --b, if it differs"),
 	KT_GROUP("Requests"),
-	KT_CHOICE(0, "family", "NAME", &given.family, families, "what is sent: produce (produce)"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "the same seed sends the same (random)"),
+	KT_CHOICE(0, "family", "NAME", &given.family, families, "request type: produce (produce)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "random seed (a new one)"),
 	KT_INT(0, "count", "N", &given.count, 1, 10000000, "number of requests (1000)"),
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Output"),
-	KT_STR(0, "out", "DIR", &given.out, "a case for each difference, as the reference answers it"),
+	KT_STR(0, "out", "DIR", &given.out, "write a case per difference that expects the response of --a"),
 	KT_END
 };
 

@@ -39,8 +39,8 @@ static struct {
 
 static const struct kt_opt list_options[] = {
 	KT_LIST(0, "only", "GLOB", &list_given.only, "cases whose id matches; may be repeated"),
-	KT_LIST(0, "skip", "GLOB", &list_given.skip, "but not those"),
-	KT_FLAG(0, "edits", &list_given.edits, "the edits of frames and batches in place of the cases"),
+	KT_LIST(0, "skip", "GLOB", &list_given.skip, "leave out cases whose id matches; may be repeated"),
+	KT_FLAG(0, "edits", &list_given.edits, "list the edits of frames and batches instead of the cases"),
 	KT_FLAG(0, "json", &list_given.json, "print JSON"),
 	CF_DATA_OPTION(&list_given.data),
 	KT_END
@@ -243,8 +243,8 @@ static const struct kt_opt requirements_options[] = {
 static const struct kt_cli requirements_cli = {
 	.program = "conformance requirements",
 	.options = requirements_options,
-	.about = "What a broker must, should or may do, who says so, and how many cases prove it. Origin is "
-		 "\"proposal\" for the words of a proposal, \"kafka\" for what Apache Kafka does, \"kit\" for a "
+	.about = "Lists each requirement with its level, origin and number of cases. The origin is "
+		 "\"proposal\" for the text of a proposal, \"kafka\" for Apache Kafka's behaviour, \"kit\" for a "
 		 "decision of this kit where a proposal is silent.",
 	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is invalid"},
 };
@@ -321,7 +321,7 @@ static const struct kt_opt lint_options[] = {
 
 static const struct kt_cli lint_cli = {
 	.program = "conformance lint", .options = lint_options,
-	.about = "Reads every case and requirement and says what is wrong, file by file. No target is needed.",
+	.about = "Validates the case and requirement files. No target is needed.",
 	.exits = {[KT_EXIT_OK] = "nothing found", [KT_EXIT_VERDICT] = "a file is invalid",
 		  [KT_EXIT_USAGE] = "no cases are there"},
 };

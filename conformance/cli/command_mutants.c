@@ -31,15 +31,15 @@ static struct {
 } given = {.jobs = 2, .seed = -1};
 
 static const struct kt_opt options[] = {
-	KT_STR(0, "fakebroker", "PATH", &given.fakebroker, "the program (the one beside this one)"),
-	KT_STR(0, "scenario", "FILE", &given.scenario, "what it is started with (fixtures/scenarios/demo.json)"),
+	KT_STR(0, "fakebroker", "PATH", &given.fakebroker, "the fakebroker program (next to conformance)"),
+	KT_STR(0, "scenario", "FILE", &given.scenario, "the fakebroker's scenario (the bundled demo.json)"),
 	KT_LIST(0, "only", "GLOB", &given.only, "mutants whose name matches (records.*); may be repeated"),
 	KT_LIST(0, "cases", "GLOB", &given.cases,
-		"run only these cases and take the others as listed; may be repeated"),
+		"run only these cases and assume that the others behave as listed; may be repeated"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "mutants at a time (2)"),
-	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "only N of them, drawn by the seed (0: all)"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "of --sample (random, and told at the end)"),
-	KT_FLAG(0, "write", &given.write, "write what is found into the lists, for review"),
+	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "run a random sample of N mutants (0: all)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of --sample (random, printed at the end)"),
+	KT_FLAG(0, "write", &given.write, "update the kill lists"),
 	KT_FLAG(0, "json", &given.json, "print JSON instead of text"),
 	CF_DATA_OPTION(&given.data),
 	KT_END
@@ -501,7 +501,7 @@ static void print_outcome(const struct matrix *matrix)
 {
 	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, matrix->setup.suite.ninstances,
 	       given.write ? "the lists are written" :
-	       matrix->status == KT_EXIT_OK ? "each turns exactly its listed cases red" :
+	       matrix->status == KT_EXIT_OK ? "each fails exactly its listed cases" :
 	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "not as listed");
 	if (given.cases.n)
 		puts("only the cases selected by --cases were run");

@@ -17,11 +17,11 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "names and addresses to ask with"),
+	KT_STR(0, "profile", "FILE", &given.profile, "profile with addresses and hook names"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "json", &given.json, "print everything that was found, API versions and features included"),
-	KT_STR(0, "write", "FILE", &given.write, "write a profile that claims what was found"),
+	KT_STR(0, "write", "FILE", &given.write, "write a profile that declares the detected capabilities"),
 	CF_DATA_OPTION(&given.data),
 	KT_END
 };
@@ -32,7 +32,7 @@ static const struct kt_cli cli = {
 	.examples = "  conformance probe --bootstrap-server localhost:9092\n"
 		    "  conformance probe --bootstrap-server localhost:9092 --write my-broker.json",
 	.exits = {
-		[KT_EXIT_OK] = "the target was asked",
+		[KT_EXIT_OK] = "success",
 		[KT_EXIT_USAGE] = "wrong usage, an invalid profile, or a file that cannot be written",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or the program itself failed",
 	},

@@ -21,17 +21,20 @@ struct cf_target_options {
 };
 
 #define CF_PREFIX_OPTION(to) \
-	KT_STR(0, "topic-prefix", "TEXT", &(to)->topic_prefix, "of topics, groups and transactional ids (kassay-)")
+	KT_STR(0, "topic-prefix", "TEXT", &(to)->topic_prefix, \
+	       "prefix of topics, groups and transactional ids (kassay-)")
 
 /* For commands that run cases. */
 #define CF_TARGET_OPTIONS(to)                                                                                   \
 	CF_COMMAND_CONFIG_OPTION(&(to)->command_config), CF_PREFIX_OPTION(to),                                  \
 	KT_STR(0, "control-token", "TOKEN", &(to)->control_token,                                               \
-	       "of a fakebroker's control API ($KASSAY_CONTROL_TOKEN)"),                                        \
-	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX, "of the topics (1)"),     \
+	       "token of a fakebroker's control API ($KASSAY_CONTROL_TOKEN)"),                                  \
+	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \
+	       "replication factor of the test topics (1)"),                                                    \
 	KT_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                         \
 		"let cases register brokers and change broker configs and feature levels; this can damage the " \
-		"topics of other users. Implied by --destructive and on a fakebroker")
+		"topics of other users. Implied by --destructive, on a fakebroker, and if every selected case " \
+		"is cluster-wide")
 
 /* Replaces login by the settings of a --command-config file, unless file is NULL. */
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);

@@ -72,7 +72,7 @@ static void print_acls(FILE *out, const struct plan *plan, const char *prefix)
 	const char *operation;
 	json_t *cases;
 
-	fputs("\nACLs needed (a case that lacks one is not judged):\n", out);
+	fputs("\nACLs needed (a case that lacks one is unsupported):\n", out);
 	kt_table_init(&table, "resource", "prefix", "operation", "cases", NULL);
 	for (enum cf_resource resource = CF_TOPIC; resource <= CF_CLUSTER; resource++) {
 		json_object_foreach (plan->operations[resource], operation, cases) {

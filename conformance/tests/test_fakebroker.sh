@@ -110,7 +110,7 @@ find "$dir/data/cases" -name '*.json' ! -path '*/sanity/*' ! -name 'crc.*' ! -na
 mutants() { "$build/conformance" mutants --data "$dir/data" "$@"; }
 expect 0 'three mutants' mutants --only records.crc-before-size --only validators.reversed --only frames.limit-inclusive
 says '^good +validators.reversed  1 red$'
-says '^3 of 3 mutants, [0-9]+ cases: each turns exactly its listed cases red$'
+says '^3 of 3 mutants, [0-9]+ cases: each fails exactly its listed cases$'
 sed -i 's/"validators.order"/"validators.default"/' "$dir/data/mutants/validators.json"
 expect 1 'a mutant that is not as listed' mutants --only validators.reversed
 says '^ +listed, but green  validators.default$'
@@ -191,7 +191,7 @@ stop "$pid"
 start --port 0 || exit 1
 at=$bootstrap
 expect 0 'a fakebroker without the scenario' run --only 'mvconfig.alter.*'
-says '^The fakebroker was started without the scenario fixtures/scenarios/demo.json \(mv-config, mv-topic-config\)$'
+says '^The fakebroker was started without the bundled scenario demo.json \(mv-config, mv-topic-config\)$'
 expect 0 'its probe' "$build/conformance" probe --bootstrap-server "$at"
 hint='^The fakebroker .*demo.json \(mv-config, mv-topic-config\), --nodes 3 \(brokers\), '
 says "$hint"'--set observer.*=FILE \(observations\)$'

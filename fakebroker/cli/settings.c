@@ -24,11 +24,11 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "metadata-version", "V", &given.metadata_version,
 	       "level of metadata.version at the start: 29 or 4.2-IV1 (the newest: 33, 4.4-IV2)"),
 	KT_LIST(0, "properties", "[ID:]FILE", &given.properties,
-		"static configuration, a server.properties: of all nodes, or of node ID. Given more than once, a file "
-		"without ID is of the node that its node.id names"),
+		"server.properties of all nodes, or of node ID. If repeated, a file without ID applies to the node "
+		"in its node.id"),
 	KT_LIST(0, "set", "NAME=VALUE", &given.set, "static configuration of all nodes; overrides --properties"),
 	KT_LIST(0, "node-set", "ID:NAME=VALUE", &given.node_set,
-		"static configuration of one broker; overrides --set, which the controller has, too"),
+		"static configuration of one broker; overrides --set for that broker"),
 	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "load validators and observers from this library"),
 	KT_LIST(0, "load", "TOPIC:PARTITION=PATH", &given.loads,
 		"serve a segment, partition directory or dump of batches unchanged; may be repeated"),
@@ -60,11 +60,11 @@ static const struct kt_opt options[] = {
 	       "time limit for connecting to a broker; one that is silent this long is logged as slow (10000)"),
 	KT_FLAG(0, "audit", &given.audit, "count and keep the records that validators reject, but forward them"),
 	KT_GROUP("Running"),
-	KT_INT(0, "threads", "N", &given.threads, 1, 64, "event loops; with 1 everything happens in one order (1)"),
+	KT_INT(0, "threads", "N", &given.threads, 1, 64, "event loops; with 1, the order is deterministic (1)"),
 	KT_FLAG(0, "lax", &given.lax,
 		"store produced bytes without validation, if the request decodes and names a partition. A whole "
-		"batch of magic 2 gets base offset and leader epoch and takes up lastOffsetDelta + 1 offsets; from "
-		"where there is none, the rest of the record set is kept untouched and takes up one offset. "
+		"batch of magic 2 gets base offset and leader epoch and takes up lastOffsetDelta + 1 offsets; "
+		"bytes after the last whole batch are stored unchanged at one offset. "
 		"Sequences and transactions are not tracked"),
 	KT_STR(0, "record", "FILE", &given.record, "every byte received and sent, as a pcap file: for Wireshark, "
 	       "inspect, replay. A pipe whose reader falls behind blocks the "
@@ -96,7 +96,7 @@ static const struct kt_cli cli = {
 		 "SIGTERM or SIGINT ends it.",
 	.options = options,
 	.examples = "  fakebroker --nodes 3\n"
-		    "  fakebroker fixtures/scenarios/demo.json --port 0 --port-file /tmp/ports.json\n"
+		    "  fakebroker scenario.json --port 0 --port-file /tmp/ports.json\n"
 		    "  fakebroker --set record.validator.classes=NonEmptyValue "
 		    "--set observer.class.name=TrafficObserver\n"
 		    "  fakebroker --upstream localhost:9092 --port 19092\n"

@@ -115,7 +115,7 @@ static int admit(struct fb_cluster *cluster, struct fb_node *node, const struct 
 		 struct kt_err *err)
 {
 	if (!node->stopped)
-		return kt_fail(err, KT_EUSAGE, "broker %d runs", node->id);
+		return kt_fail(err, KT_EUSAGE, "broker %d is already running", node->id);
 	if (change_statics(cluster, node->id, with->changes, with->n, err) < 0)
 		return err->code;
 	if (with->release)

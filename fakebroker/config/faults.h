@@ -6,7 +6,7 @@
 
 /* X(symbol, what docs and lists say) */
 #define FB_FATES(X)                                                                                      \
-	X(FB_MUTE,    "the connection is open, and never answers again")                                 \
+	X(FB_MUTE,    "the connection stays open and hangs")                                             \
 	X(FB_RESIGN,  "the controller resigns, and is elected again 1 to 2 s later")                     \
 	X(FB_END,     "the connection is closed, and the controller's process ends")                     \
 	X(FB_SURVIVE, "the broker goes on")

@@ -59,7 +59,7 @@ static int stop(void **state)
 #define NULL_OPERAND ALTER(2, "t", "{'name': 'cleanup.policy', 'configOperation': 2, 'value': null}")
 #define RESOURCE "{'resourceType': 2, 'resourceName': 't', 'configs': [{'name': 'retention.ms', 'value': '1'}]}"
 #define TWICE "{'resources': [" RESOURCE ", " RESOURCE "], 'validateOnly': false}"
-/* A block of ten bytes that says it inflates to 1 GiB. */
+/* A block of ten bytes that declares 1 GiB. */
 #define PREAMBLE \
 	"{'acks': -1, 'topicData': [{'name': 't', 'partitionData': [{'index': 0, 'records': {'batches': [{" \
 	"'codec': 'snappy', 'count': 1, 'lastOffsetDelta': 0, 'payload': {'hex': '80808080040000000000'}}]}}]}]}"
@@ -538,7 +538,7 @@ static void docs_have_the_table(void **state)
 
 	(void)state;
 	n = (size_t)snprintf(wanted, sizeof wanted,
-			     "| fault | sent | Kafka | otherwise | releases |\n|---|---|---|---|---|\n");
+			     "| Bug | Request | Kafka | Default | Releases |\n|---|---|---|---|---|\n");
 	for (int i = 1; i < FB_NFAULTS; i++) {
 		const struct fb_fault_row *row = &fb_faults[i];
 
