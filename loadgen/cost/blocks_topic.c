@@ -231,7 +231,7 @@ static int delete_topic(struct lg_blocks *blocks, struct kt_err *err)
 int lg_blocks_redial(struct lg_blocks *blocks, int32_t broker, int64_t deadline, struct kt_err *err)
 {
 	kc_cluster_drop(blocks->cluster, blocks->conn);
-	for (;; lg_pause(100 * LG_MS)) {
+	for (bool first = true;; first = false) {
 		struct kt_err why = {0};
 
 		blocks->conn = NULL;
@@ -243,6 +243,9 @@ int lg_blocks_redial(struct lg_blocks *blocks, int32_t broker, int64_t deadline,
 			return 0;
 		if (kc_now_ms() >= deadline)
 			return kt_fail(err, why.code, "%s", why.text);
+		if (first)
+			fputs("loadgen cost: waiting for the broker, to clean up\n", stderr);
+		lg_pause(100 * LG_MS);
 	}
 }
 

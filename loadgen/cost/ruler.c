@@ -14,7 +14,7 @@
 #define QUIET_MAX (256 * LG_MS)
 #define PATIENCE (30 * LG_SECOND)
 /* How long the clean-up waits for a broker that has gone. */
-#define RESTART_MS 20000
+#define RESTART_MS 60000
 
 /* ---- clocks ---- */
 
