@@ -243,9 +243,27 @@ static void print_log(const struct cf_incident *incident, json_t *row)
 		print_verdict(row);
 }
 
-/* As `run` would. index keeps the topics of two cases apart. */
-static int replay(struct cf_setup *setup, const struct cf_case *cas, const char *id, int version, size_t index,
-		  json_t **row)
+/* Only the kit's own cases and incidents imply --cluster-wide: a file from a bug report can send anything. */
+static bool is_shipped(const struct cf_suite *suite, json_t *document)
+{
+	char file[PATH_MAX];
+	json_t *incident;
+	bool same;
+
+	for (size_t i = 0; i < suite->ncases; i++)
+		if (json_equal(suite->cases[i]->doc.root, document))
+			return true;
+	if (kw_incident_find(given.data, cf_text(document, "id"), file, NULL))
+		return false;
+	incident = json_load_file(file, 0, NULL);
+	same = json_equal(incident, document);
+	json_decref(incident);
+	return same;
+}
+
+/* As `run` would. document is the file that the case comes from. index keeps the topics of two cases apart. */
+static int replay(struct cf_setup *setup, const struct cf_case *cas, json_t *document, const char *id, int version,
+		  size_t index, json_t **row)
 {
 	static const struct kt_list all;
 	struct cf_selection selection = {.only = &all, .skip = &all, .destructive = given.target.destructive};
@@ -255,7 +273,7 @@ static int replay(struct cf_setup *setup, const struct cf_case *cas, const char 
 	snprintf(item.instance.id, sizeof item.instance.id, "%.119s", id);
 	item.disabled_by = cf_left_out_by(&selection, &setup->profile, &item.instance);
 	item.disabled = item.disabled_by != NULL;
-	if (!item.disabled && cf_case_declares_cluster_wide(cas))
+	if (!item.disabled && cf_case_declares_cluster_wide(cas) && is_shipped(&setup->suite, document))
 		cf_setup_imply_cluster_wide(setup, PROGRAM);
 	cf_run_name_new(name);
 	*row = cf_item_run(&item, &setup->target, name, index, (uint64_t)given.seed, given.strict);
@@ -265,7 +283,7 @@ static int replay(struct cf_setup *setup, const struct cf_case *cas, const char 
 static int replay_log(struct cf_setup *setup, const struct cf_incident *incident)
 {
 	json_t *row = NULL;
-	int status = replay(setup, incident->log_case, incident->id, -1, 1, &row);
+	int status = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, 1, &row);
 
 	print_log(incident, row);
 	if (cf_row_verdict(row) == CF_UNSUPPORTED)
@@ -277,7 +295,7 @@ static int replay_log(struct cf_setup *setup, const struct cf_incident *incident
 static int replay_loaded(struct cf_setup *setup, const struct cf_incident *incident)
 {
 	json_t *row = NULL;
-	int status = replay(setup, incident->cas, incident->id, -1, 0, &row), log = KT_EXIT_OK;
+	int status = replay(setup, incident->cas, incident->doc.root, incident->id, -1, 0, &row), log = KT_EXIT_OK;
 
 	print_head(incident);
 	print_outcome(incident, row);
@@ -355,7 +373,7 @@ static int replay_failure(struct cf_setup *setup, const char *dir)
 	at = strstr(id, "@v");
 	status = reach_target(setup);
 	if (status == 0)
-		status = replay(setup, cas, id, at ? (int)strtol(at + 2, NULL, 10) : -1, 0, &row);
+		status = replay(setup, cas, cas->doc.root, id, at ? (int)strtol(at + 2, NULL, 10) : -1, 0, &row);
 	if (row) {
 		int counts[CF_NVERDICTS] = {0};
 
@@ -387,7 +405,7 @@ static int replay_instances(struct cf_setup *setup, const struct cf_case *cas)
 	for (size_t i = 0; i < n && !cf_interrupted; i++) {
 		json_t *row = NULL;
 
-		replay(setup, cas, instances[i].id, instances[i].version, i, &row);
+		replay(setup, cas, cas->doc.root, instances[i].id, instances[i].version, i, &row);
 		print_case(setup, row, counts);
 		json_decref(row);
 	}

@@ -56,7 +56,12 @@ blocked 'an undecodable request' "$(raw '0014 0001 00000001 ffff 00000001')"
 write_case "$(send DeleteTopics 5 '{"topicNames": ["kassay-orders"]}')"
 jq '.exclusive = true' "$dir/data/cases/configs/own.json" >"$dir/exclusive.json"
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
-expect 4 'an implied --cluster-wide still guards topics' "$c" replay -b "$bootstrap" "$dir/exclusive.json"
+expect 4 'a foreign file does not imply --cluster-wide' "$c" replay -b "$bootstrap" "$dir/exclusive.json"
+check 'and gets no such warning' awk '/implies --cluster-wide/ { exit 1 }' "$dir/log"
+cp "$dir/exclusive.json" "$dir/data/cases/configs/own.json"
+expect 4 'an implied --cluster-wide still guards topics' "$c" replay -b "$bootstrap" --data "$dir/data" \
+	"$dir/exclusive.json"
+says 'implies --cluster-wide'
 rules
 check 'the foreign topic is still there' curl -fs "$control/v1/partitions/kassay-orders/0"
 
