@@ -205,6 +205,51 @@ static void notations_round_trip(void **state)
 	}
 }
 
+/* A Produce request with one record, as a literal with these escapes for a backslash and the quote. */
+static void check_literal(const char *value, const char *quote, const char *backslash, bool damaged)
+{
+	struct kw_record record = {.key.n = -1, .value = {(const uint8_t *)value, (int32_t)strlen(value)}};
+	static const char head[] = "\0\0\0\7\0\0\0\1\0\3app\377\377\0\1\0\0\0\0\0\0\0\1\0\1t\0\0\0\1\0\0\0\0";
+	struct kw_buf batch = {0}, frame = {0}, text = {0};
+	struct kw_objects objects = {0};
+	bool nested = backslash[1];
+
+	assert_int_equal(kw_batch_build(&kw_batch_spec_default, &record, 1, &batch, NULL), 0);
+	batch.p[batch.n - 2] ^= damaged;
+	kw_put(&frame, head, sizeof head - 1);
+	kw_put_u32(&frame, (uint32_t)batch.n);
+	kw_put(&frame, batch.p, batch.n);
+	put_text(&text, nested ? "'b\\'" : quote);
+	for (const uint8_t *p = frame.p; p < frame.p + frame.n; p++) {
+		char piece[8] = {(char)*p};
+
+		if (*p == 0xa0 && !nested)
+			snprintf(piece, sizeof piece, "\xc2\xa0");
+		else if (!isprint(*p) || *p == '\\' || *p == (uint8_t)*quote)
+			snprintf(piece, sizeof piece, "%sx%02x", backslash, *p);
+		put_text(&text, piece);
+	}
+	put_text(&text, nested ? "\\''" : quote);
+	assert_int_equal(kw_objects_read(&objects, (struct kw_slice){text.p, text.n}, &(struct kw_reading){0},
+					 &(struct kt_err){0}),
+			 0);
+	assert_int_equal(objects.v->bytes.n, frame.n);
+	assert_memory_equal(objects.v->bytes.p, frame.p, frame.n);
+	kw_objects_fini(&objects);
+	kw_buf_fini(&batch);
+	kw_buf_fini(&frame);
+	kw_buf_fini(&text);
+}
+
+static void payloads_that_look_like_markup(void **state)
+{
+	(void)state;
+	check_literal("Loading... please wait", "'", "\\", true);
+	check_literal("a no-break\xa0space", "\"", "\\", false);
+	check_literal("{\"repr\": \"of a repr\"}", "'", "\\\\", false);
+	check_literal("Node's \"backticks\"", "`", "\\", false);
+}
+
 static void check_frame(const struct kw_reading *as, struct kw_slice bytes, struct kw_reading hint, bool must_read)
 {
 	struct kw_objects objects = {0};
@@ -242,6 +287,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(notations_round_trip),
+		cmocka_unit_test(payloads_that_look_like_markup),
 		cmocka_unit_test(valid_messages_are_never_invalid),
 	};
 	const char *given = getenv("ROUNDS");

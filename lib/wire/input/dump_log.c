@@ -306,10 +306,15 @@ static struct text without_data(struct text line)
 	return (struct text){line.s, data && data < line.end ? data : line.end};
 }
 
+static bool has_time(struct text line)
+{
+	return field(line, "CreateTime") || field(line, "LogAppendTime") || field(line, "NoTimestampType");
+}
+
 static void read_line(struct rebuild *r, struct text whole)
 {
 	struct text line = without_data(whole);
-	bool timed = field(line, "CreateTime") || field(line, "LogAppendTime") || field(line, "NoTimestampType");
+	bool timed = has_time(line);
 	bool sized = field(line, "keySize") || field(line, "keysize") || field(line, "payloadsize");
 
 	if (field(line, "offset") && sized && (timed || field(line, "isvalid"))) {
@@ -343,6 +348,24 @@ static bool begins_line(const char *s)
 	return begins_entry(line_at(s));
 }
 
+/* The end of an entry whose payload has further lines, which may look like the tool's complaints. A decoder prints
+ * more or less than valueSize, so the size must lead to the end of a line without passing another record. */
+static const char *payload_end(struct text line)
+{
+	const char *payload = field(line, "payload");
+	struct text head = without_data(line), rest;
+	int64_t size = number(head, "valueSize", number(head, "valuesize", number(head, "payloadsize", -1)));
+
+	if (!payload || size <= line.end - payload)
+		return line.end;
+	for (rest = line; *rest.end && rest.end - payload < size;) {
+		rest = line_at(rest.end + 1);
+		if (field(rest, "baseOffset") || (field(rest, "offset") && has_time(rest)))
+			return line.end;
+	}
+	return rest.end - payload == size ? rest.end : line.end;
+}
+
 int kw_objects_from_dump_log(struct kw_objects *objects, const char *original, struct kt_err *err)
 {
 	struct rebuild r = {.objects = objects, .err = err};
@@ -359,6 +382,8 @@ int kw_objects_from_dump_log(struct kw_objects *objects, const char *original, s
 		struct text line = line_at(text);
 
 		/* Wrapped lines and multi-line payloads continue an entry. */
+		for (const char *end = payload_end(line); line.end < end; line.end++)
+			r.line += *line.end == '\n';
 		for (r.line++; *line.end && !begins_entry(line_at(line.end + 1)); r.line++)
 			line.end = line_at(line.end + 1).end;
 		if (contains(line_at(text), "Dumping ") && !field(line, "offset"))

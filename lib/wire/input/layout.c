@@ -5,13 +5,13 @@
 
 enum { TIMESTAMP_WIDTH = 24, DATA_STRETCH = 28, PROSE_MIN = 48 };
 
-void kw_text_strip_markup(const char *s, char *out)
+void kw_text_strip_markup(const char *s, bool spaces, char *out)
 {
 	while (*s) {
 		if (s[0] == '\033' && s[1] == '[') {
 			s += 2 + strspn(s + 2, "0123456789;");
 			s += *s != '\0';
-		} else if (s[0] == '\xc2' && s[1] == '\xa0') {
+		} else if (spaces && strncmp(s, KW_NO_BREAK_SPACE, 2) == 0) {
 			*out++ = ' ';
 			s += 2;
 		} else {
@@ -21,10 +21,10 @@ void kw_text_strip_markup(const char *s, char *out)
 	*out = '\0';
 }
 
-void kw_text_unquote(const char *s, char *out)
+void kw_text_unquote(const char *s, char quote, char *out)
 {
 	for (; *s; s++) {
-		if (s[0] == '"') {
+		if (s[0] == quote) {
 			*out++ = '\n';
 		} else if (s[0] == '\\' && s[1] && strchr("\\\"'/nt", s[1])) {
 			s++;
@@ -158,15 +158,26 @@ bool kw_text_is_block(const char *text)
 	return count > 1 && count + 2 >= lines;
 }
 
+static bool ends_in_escape(const char *line, size_t n)
+{
+	size_t backslashes = 0;
+
+	while (backslashes < n && line[n - 1 - backslashes] == '\\')
+		backslashes++;
+	return backslashes % 2;
+}
+
 void kw_text_join(const char *s, enum kw_join join, char *out)
 {
 	size_t count, lines, width = longest_line(s, &count, &lines);
 
 	while (*s) {
 		size_t n = strcspn(s, "\n");
+		/* An escape that was cut does not continue the line into the next log entry. */
+		size_t kept = n - (s[n] && begins_entry(s + n + 1) && ends_in_escape(s, n));
 
-		memmove(out, s, n);
-		out += n;
+		memmove(out, s, kept);
+		out += kept;
 		s += n;
 		if (!*s++)
 			break;

@@ -4,6 +4,8 @@
 
 #include <stdbool.h>
 
+#define KW_NO_BREAK_SPACE "\xc2\xa0"
+
 enum kw_join {
 	KW_JOIN_NONE,
 	KW_JOIN_WORDS,	 /* lines were wrapped between words */
@@ -13,10 +15,10 @@ enum kw_join {
 
 /* These write to out, which has room for text and may be text itself. */
 
-/* Removes colour codes and replaces no-break spaces. */
-void kw_text_strip_markup(const char *text, char *out);
-/* Removes one level of quoting, as a JSON log adds it. */
-void kw_text_unquote(const char *text, char *out);
+/* Removes colour codes and, if asked to, replaces no-break spaces. */
+void kw_text_strip_markup(const char *text, bool spaces, char *out);
+/* Removes one level of quoting with this character, as a JSON log or Python's repr() adds it. */
+void kw_text_unquote(const char *text, char quote, char *out);
 /* Shortens the lines of a log that are too wordy to be part of a dump to "#". */
 void kw_text_drop_prose(const char *text, char *out);
 /* Removes the indent of the second line from all lines. Returns false if it has none. */

@@ -272,14 +272,16 @@ static const char *read_escape(struct kw_scan *scan, const char *s)
 
 	if (!*s || *s == '.' || kw_read_digits(s + 1, 16, digits, &value) < digits)
 		return NULL;
-	if (digits > 2 && (like_c || value > UINT8_MAX))
+	if (digits > 2 && (!scan->notation->latin1 || value > UINT8_MAX))
 		put_utf8(&scan->bytes, value); /* Go's %q; JSON and Java give a byte per character */
 	else if (digits)
 		kw_put_u8(&scan->bytes, (uint8_t)value);
 	else if (like_c && (digits = kw_read_digits(s, 8, 3, &value))) {
 		kw_put_u8(&scan->bytes, (uint8_t)value);
 		return s + digits;
-	} else if (*s != '\n')
+	} else if (*s == 'd')
+		kw_put_u8(&scan->bytes, INT8_MAX); /* Elixir's DEL */
+	else if (*s != '\n')
 		kw_put_u8(&scan->bytes, kw_unescape(*s));
 	return s + 1 + digits;
 }
@@ -298,11 +300,12 @@ static const char *read_string(struct kw_scan *scan, const char *s, char quote)
 		if (*s == quote) {
 			next += strspn(next, BLANKS "\n+\\");
 			next += *next == 'b';
-			if (!is_quote(*next))
+			/* Node continues in backticks, and Markdown ends with one. */
+			if (!is_quote(*next) && !(*next == '`' && memchr(s, '+', (size_t)(next - s))))
 				return s;
 			quote = *next++;
-		} else if (scan->notation->radix == 16 && (*s == '\xc2' || *s == '\xc3') && *next) {
-			kw_put_u8(&scan->bytes, (uint8_t)((*s & 3) << 6 | (*next++ & 0x3f))); /* Latin-1 */
+		} else if (scan->notation->latin1 && (*s == '\xc2' || *s == '\xc3') && *next) {
+			kw_put_u8(&scan->bytes, (uint8_t)((*s & 3) << 6 | (*next++ & 0x3f)));
 		} else if (*s != '\\') {
 			kw_put_u8(&scan->bytes, (uint8_t)*s);
 		} else if (!(next = read_escape(scan, next))) {
@@ -324,10 +327,10 @@ void kw_scan_strings(struct kw_scan *scan, const char *text)
 
 		while (start > text && escape - start < QUOTE_DISTANCE && !is_quote(start[-1]) && start[-1] != '\n')
 			start--;
-		if (start > text && is_quote(start[-1]))
-			quote = start[-1];
-		else
+		if (start == text || !is_quote(start[-1]))
 			start = escape;
+		if (start > text && (is_quote(start[-1]) || start[-1] == '`'))
+			quote = start[-1];
 		text = read_string(scan, start, quote);
 		kw_scan_emit(scan, start, text, false);
 	}

@@ -21,6 +21,7 @@ struct kw_notation {
 	int radix;
 	int offset_radix;   /* of a dump with offsets */
 	bool little_endian; /* groups of digits are words */
+	bool latin1;	    /* a character of a literal is one byte, not UTF-8 */
 	bool joins_lines;   /* the scanner handles line breaks itself */
 };
 

@@ -143,6 +143,40 @@ static enum kw_fit batch_fit(struct kw_slice bytes)
 		       : KW_FIT_NONE;
 }
 
+/* Key and value say where a message ends. */
+static size_t message_size_by_crc(struct kw_slice entry)
+{
+	size_t end = entry.p[KW_E_MAGIC] ? KW_L_KEY_V1 : KW_L_KEY_V0;
+
+	for (int field = 0; field < 2; field++) {
+		if (end + sizeof(int32_t) > entry.n)
+			return 0;
+		end += sizeof(int32_t) + ((int32_t)kw_rd32(entry.p + end) > 0 ? kw_rd32(entry.p + end) : 0);
+	}
+	return end <= entry.n && kw_legacy_crc(entry.p, end) == kw_rd32(entry.p + KW_L_CRC) ? end : 0;
+}
+
+/* A CRC is compared only where nothing or another batch follows, because a capture has so many bytes in cut batches
+ * that it would otherwise match by chance. */
+size_t kw_size_by_crc(struct kw_slice entry)
+{
+	size_t done = KW_B_ATTRIBUTES;
+	uint32_t crc = 0;
+
+	if (entry.n > KW_E_MAGIC && entry.p[KW_E_MAGIC] < 2)
+		return message_size_by_crc(entry);
+	for (size_t end = KW_B_RECORDS; end <= entry.n; end++) {
+		if (end + KW_E_MAGIC < entry.n &&
+		    (entry.p[end + KW_E_MAGIC] != 2 || kw_rd64(entry.p + end) - kw_rd64(entry.p) > UINT32_MAX))
+			continue;
+		crc = kw_crc32c(crc, entry.p + done, end - done);
+		done = end;
+		if (crc == kw_rd32(entry.p + KW_B_CRC))
+			return end;
+	}
+	return 0;
+}
+
 static bool size_matches(struct kw_slice bytes)
 {
 	return bytes.n >= KW_SIZE_FIELD && kw_rd32(bytes.p) == bytes.n - KW_SIZE_FIELD;
@@ -332,7 +366,9 @@ static bool is_convincing_request(const struct kw_object *object)
 	if (as->msg->key == KW_API_Produce)
 		return object->evidence > TEXT_EVIDENCE || (object->evidence > 0 && object->fit == KW_FIT_VALID);
 	if (has_exact_size(object))
-		return (as->version >= 0 && as->version < VERSION_MAX) || as->msg->key == KW_API_ApiVersions;
+		return kw_in(as->msg->versions, as->version) ||
+		       (object->evidence > 0 &&
+			((as->version >= 0 && as->version < VERSION_MAX) || as->msg->key == KW_API_ApiVersions));
 	return kw_in(as->msg->versions, as->version) && (object->fit == KW_FIT_VALID || object->evidence > 0);
 }
 
@@ -420,6 +456,14 @@ static struct guess search_messages(struct kw_slice bytes, const struct kw_msg *
 	return guess;
 }
 
+/* The bytes of a cut request can also decode as some body, but that needs more evidence than a header does. */
+static bool explains_better(const struct kw_object *guessed, const struct kw_object *request)
+{
+	if (guessed->evidence == 0 || !is_better(guessed, request))
+		return false;
+	return guessed->evidence >= request->evidence + (request->fit == KW_FIT_TRUNCATED && !has_exact_size(guessed));
+}
+
 static struct guess guess_object(struct kw_slice bytes)
 {
 	struct kw_object batches = as_batches(bytes), request;
@@ -431,8 +475,7 @@ static struct guess guess_object(struct kw_slice bytes)
 	if (is_convincing_request(&request) && request.fit == KW_FIT_VALID)
 		return (struct guess){.best = request};
 	guess = search_messages(bytes, NULL);
-	if (is_convincing_request(&request) &&
-	    (guess.best.evidence == 0 || !is_better(&guess.best, &request) || guess.best.evidence < request.evidence))
+	if (is_convincing_request(&request) && !explains_better(&guess.best, &request))
 		return (struct guess){.best = request};
 	return guess.best.fit ? guess : (struct guess){.best = batches};
 }

@@ -45,6 +45,9 @@ int kw_object_map(const struct kw_object *object, struct kw_map *map, size_t *en
 struct kw_slice kw_object_field(const struct kw_object *object, const struct kw_map *map, const struct kw_span *span);
 /* Writes a request into an empty buffer, with the size and header that it lacks. */
 int kw_object_put_request(const struct kw_object *request, struct kw_buf *frame, struct kt_err *err);
+/* For a batch or message that seems cut short: the size at which its CRC matches, or 0. Any result means that its
+ * length is wrong. */
+size_t kw_size_by_crc(struct kw_slice entry);
 /* The last component of a span's path. */
 const char *kw_span_name(const struct kw_span *span);
 /* For example "Fetch 10 response without size and header". Returns out. */

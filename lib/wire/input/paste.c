@@ -29,9 +29,9 @@ enum {
  * outweighs a reading that stops before it, and other faults do not. */
 enum { FORCED = 2, DOUBTFUL = 16, TRUNCATED = 32, AMBIGUOUS = 33, FRAMED = 44, VALID = 48 };
 
-#define DUMP(name_, radix_, offsets_, swapped_)                       \
-	{                                                             \
-		name_, kw_scan_dump, radix_, offsets_, swapped_, true \
+#define DUMP(name_, radix_, offsets_, swapped_)                                      \
+	{                                                                            \
+		name_, kw_scan_dump, radix_, offsets_, swapped_, .joins_lines = true \
 	}
 
 /* The first wins a tie. */
@@ -57,6 +57,7 @@ static const struct kw_notation notations[] = {
 	{.name = "list of numbers", .scan = kw_scan_numbers, .radix = 10},
 	{.name = "list of hex numbers", .scan = kw_scan_numbers, .radix = 16},
 	{.name = "string literal", .scan = kw_scan_strings, .radix = 8},
+	{.name = "string literal", .scan = kw_scan_strings, .radix = 16, .latin1 = true},
 	{.name = "string literal", .scan = kw_scan_strings, .radix = 16},
 	{.name = "base64", .scan = kw_scan_block, .radix = 64, .joins_lines = true},
 	{.name = "little-endian hex words", .scan = kw_scan_hex_groups, .radix = 16, .little_endian = true},
@@ -93,7 +94,10 @@ static size_t count_characters(const char *from, const char *to)
 	size_t n = 0;
 
 	for (; from < to; from++)
-		n += (unsigned char)*from > ' ';
+		if (from[0] == KW_NO_BREAK_SPACE[0] && from[1] == KW_NO_BREAK_SPACE[1])
+			from++;
+		else
+			n += (unsigned char)*from > ' ';
 	return n;
 }
 
@@ -102,13 +106,19 @@ static bool stands_alone(const struct search *search, size_t characters)
 	return characters + DECORATION_MAX >= search->characters;
 }
 
-/* A lost digit shifts everything after it, and leaves an object that lacks only its last byte. */
+/* A lost digit shifts everything after it, and leaves an invalid batch or an object that lacks only its last byte. */
 static bool lost_a_digit(const struct kw_object *object)
 {
-	size_t at = object->as.kind == KW_OBJECT_BATCHES ? sizeof(int64_t) : 0;
+	struct kw_set set = {.p = object->bytes.p, .n = object->bytes.n};
+	struct kw_entry entry;
+	int code;
 
-	return object->fit != KW_FIT_TRUNCATED || object->bytes.n < at + KW_SIZE_FIELD ||
-	       kw_rd32(object->bytes.p + at) <= object->bytes.n - at;
+	if (object->as.kind != KW_OBJECT_BATCHES)
+		return object->fit != KW_FIT_TRUNCATED || set.n < KW_SIZE_FIELD || kw_rd32(set.p) <= set.n;
+	while ((code = kw_set_next(&set, &entry, NULL)) > 0)
+		if (kw_entry_check(&entry, NULL))
+			return true;
+	return code != KT_ETRUNC || !object->fit || entry.size <= set.n - set.at + KW_SIZE_FIELD;
 }
 
 static int check_framing(void *frame_end, int32_t partition, struct kw_slice records)
@@ -123,11 +133,31 @@ static int check_framing(void *frame_end, int32_t partition, struct kw_slice rec
 	return code == KT_ECORRUPT || (code && set.at == 0 && records.p + records.n != frame_end);
 }
 
-/* A frame that is too short and has no batch where one should begin has lost bytes in its middle. */
+static int has_wrong_crc(void *arg, int32_t partition, struct kw_slice records)
+{
+	struct kw_set set = {.p = records.p, .n = records.n};
+	struct kw_entry entry;
+
+	(void)arg;
+	(void)partition;
+	while (kw_set_next(&set, &entry, NULL) > 0)
+		if (kw_entry_check(&entry, NULL))
+			return 1;
+	return 0;
+}
+
+/* A frame that is too short has lost bytes in its middle if it has no batch where one should begin, or if it lacks
+ * only a few and a CRC is wrong. */
 static bool has_gap(const struct kw_object *object)
 {
-	return object->fit == KW_FIT_TRUNCATED &&
-	       kw_object_each_records(object, check_framing, (void *)(object->bytes.p + object->bytes.n));
+	struct kw_slice bytes = object->bytes;
+
+	if (object->fit != KW_FIT_TRUNCATED)
+		return false;
+	if (object->as.start == KW_START_SIZE && bytes.n > KW_SIZE_FIELD && kw_rd32(bytes.p) <= bytes.n &&
+	    kw_object_each_records(object, has_wrong_crc, NULL))
+		return true;
+	return kw_object_each_records(object, check_framing, (void *)(bytes.p + bytes.n));
 }
 
 /* An object that only the hint supports must be the whole text, and begin as an offset or a size does. */
@@ -156,6 +186,14 @@ static size_t weigh_batches(struct kw_slice bytes)
 	return weight ? weight : bytes.n * FORCED;
 }
 
+static int is_invalid(void *arg, int32_t partition, struct kw_slice records)
+{
+	(void)arg;
+	(void)partition;
+	return weigh_batches(records) != records.n * VALID;
+}
+
+/* Of two readings that differ only in a payload, the CRCs choose. */
 static size_t weigh(const struct kw_object *object)
 {
 	struct kw_slice bytes = object->bytes;
@@ -163,7 +201,8 @@ static size_t weigh(const struct kw_object *object)
 	if (object->as.kind == KW_OBJECT_BATCHES)
 		return weigh_batches(bytes);
 	if (object->fit == KW_FIT_VALID || object->fit == KW_FIT_TRUNCATED)
-		return bytes.n * (object->fit == KW_FIT_VALID ? VALID : TRUNCATED);
+		return bytes.n * (size_t)((object->fit == KW_FIT_VALID ? VALID : TRUNCATED) -
+					  kw_object_each_records(object, has_wrong_crc, NULL));
 	return bytes.n * (bytes.n > KW_SIZE_FIELD && kw_rd32(bytes.p) == bytes.n - KW_SIZE_FIELD ? FRAMED : DOUBTFUL);
 }
 
@@ -205,7 +244,8 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 	}
 	for (const struct kw_object *object = &objects->v[first]; object < objects->v + objects->n; object++) {
 		double share = (double)characters / (double)bytes.n;
-		size_t weight = weigh(object);
+		/* A few bytes after a frame may be other text, such as the length that xxd -i adds. */
+		size_t weight = object > &objects->v[first] && object->bytes.n < RUN_MIN ? 0 : weigh(object);
 
 		attempt->score +=
 			(size_t)(share * (double)weight + 0.5) + (object->evidence > 0 ? (size_t)object->evidence : 0);
@@ -214,23 +254,36 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 	}
 }
 
-static int is_invalid(void *arg, int32_t partition, struct kw_slice records)
+/* Advances *proven to the end of the last batch that is valid or ends with the records. */
+static int find_proven(void *proven, int32_t partition, struct kw_slice records)
 {
-	(void)arg;
+	struct kw_set set = {.p = records.p, .n = records.n};
+	struct kw_entry entry;
+
 	(void)partition;
-	return weigh_batches(records) != records.n * VALID;
+	while (kw_set_next(&set, &entry, NULL) > 0)
+		if (set.at == set.n || kw_entry_check(&entry, NULL) == 0)
+			*(const uint8_t **)proven = set.p + set.at;
+	return 0;
 }
 
-/* In a literal, an ellipsis or U+FFFD is either payload or a sign of lost bytes. Only valid data proves the former. */
+/* In a literal, an ellipsis or U+FFFD is either payload or a sign of lost bytes. An ellipsis is payload as far as the
+ * lengths add up, and U+FFFD only in valid data. */
 static void add_literal(struct attempt *attempt, struct kw_slice bytes, size_t characters)
 {
 	const uint8_t *dots = memmem(bytes.p, bytes.n, "...", 3), *lossy = memmem(bytes.p, bytes.n, "\xef\xbf\xbd", 3);
+	const uint8_t *proven = bytes.p, *end = bytes.p + bytes.n;
 	struct kw_object object = {0};
 
 	if (dots || lossy)
 		kw_identify(bytes, attempt->search->hint, &object, NULL);
+	if (object.fit && object.as.kind != KW_OBJECT_BATCHES && weigh(&object) >= bytes.n * FRAMED)
+		proven = end;
+	else if (object.fit)
+		kw_object_each_records(&object, find_proven, (void *)&proven);
+	dots = memmem(proven, (size_t)(end - proven), "...", 3);
 	if (object.fit == KW_FIT_VALID && !kw_object_each_records(&object, is_invalid, NULL))
-		dots = lossy = NULL;
+		lossy = NULL;
 	if (lossy && !memchr(bytes.p, UINT8_MAX, bytes.n)) {
 		kt_fail(&attempt->err, KT_ETYPE, "was decoded as UTF-8, which replaced bytes by U+FFFD");
 		attempt->noise += characters;
@@ -410,7 +463,11 @@ static int run_search(struct search *search, char *text, struct kt_err *err)
 	if (is_open(search) && kw_text_dedent(text, variant))
 		try_layouts(search, variant, joined);
 	if (is_open(search) && strchr(text, '\\')) {
-		kw_text_unquote(text, variant);
+		kw_text_unquote(text, '"', variant);
+		try_layouts(search, variant, joined);
+	}
+	if (search->characters <= PREFIX_SEARCH_MAX && strstr(text, "\\'\\\\")) {
+		kw_text_unquote(text, '\'', variant);
 		try_layouts(search, variant, joined);
 	}
 	for (int words = 0; words < PREFIX_WORDS_MAX && is_open(search) && kw_text_drop_word(text, text); words++)
@@ -431,13 +488,31 @@ static bool is_damaged(const struct search *search)
 	       !(best->intact && best->objects.n == 1 && best->objects.v->bytes.n > search->undamaged);
 }
 
+/* A browser turns spaces into no-break spaces, but in a literal they may also be data. Overwrites text. */
+static int search_text(struct search *search, char *text, const char *unreplaced, struct kt_err *err)
+{
+	if (run_search(search, text, err))
+		return err->code;
+	for (size_t i = 0; unreplaced && i < sizeof notations / sizeof *notations; i++)
+		if (notations[i].scan == kw_scan_strings)
+			try_notation(search, &notations[i], unreplaced);
+	return 0;
+}
+
 static int read_text(struct kw_objects *objects, char *text, const struct kw_reading *hint, struct kt_err *err)
 {
 	struct search search = {.hint = hint, .implied_max = kw_implied_max(objects)};
 	const struct attempt *best = &search.best;
+	char *unreplaced;
+	bool done;
 
-	kw_text_strip_markup(text, text);
-	if (kw_objects_from_dump_log(objects, text, err) || objects->n > 0 || run_search(&search, text, err))
+	kw_text_strip_markup(text, false, text);
+	unreplaced = strstr(text, KW_NO_BREAK_SPACE) ? strdup(text) : NULL;
+	kw_text_strip_markup(text, true, text);
+	done = kw_objects_from_dump_log(objects, text, err) || objects->n > 0 ||
+	       search_text(&search, text, unreplaced, err);
+	free(unreplaced);
+	if (done)
 		return err->code;
 	*objects = best->objects;
 	count_other_notations(&search, objects);

@@ -7,6 +7,7 @@
 #include "lib/wire/set.h"
 
 enum { WINDOW = 1 << 20, BLOCK = 64 << 10, SUSPECT_SIZE = 32 << 20, MEBIBYTE = 1 << 20, MEGABYTE = 1000000 };
+enum { UNPROVEN_MAX = 100 << 20 }; /* Kafka's default for socket.request.max.bytes */
 
 static int fill(struct kw_stream *stream, size_t size, struct kt_err *err)
 {
@@ -62,20 +63,23 @@ static size_t peek(const struct kw_stream *stream, size_t at, size_t end, uint8_
 	return n > 0 ? (size_t)n : 0;
 }
 
-/* A corrupt length must not pull gigabytes into memory, so a huge batch has to prove itself by its CRC first. */
+/* A corrupt length must not pull gigabytes into memory, so a huge batch has to prove itself by its CRC first.
+ * In a pipe or an old format it is only limited. */
 static bool is_worth_reading(const struct kw_stream *stream, const struct kw_entry *entry)
 {
 	size_t at = stream->base + KW_B_ATTRIBUTES, n;
 	uint8_t block[BLOCK];
 	uint32_t crc = 0;
 
-	if (entry->size < SUSPECT_SIZE || stream->size == 0)
+	if (entry->size < SUSPECT_SIZE)
 		return true;
-	if (stream->base + entry->size > stream->size)
+	if (stream->size && stream->base + entry->size > stream->size)
 		return false;
-	for (; entry->magic == 2 && (n = peek(stream, at, stream->base + entry->size, block)); at += n)
+	if (stream->size == 0 || entry->magic < 2)
+		return entry->size <= UNPROVEN_MAX;
+	for (; (n = peek(stream, at, stream->base + entry->size, block)); at += n)
 		crc = kw_crc32c(crc, block, n);
-	return entry->magic < 2 || crc == kw_rd32(entry->p + KW_B_CRC);
+	return crc == kw_rd32(entry->p + KW_B_CRC);
 }
 
 bool kw_stream_next_batches(struct kw_stream *stream, struct kw_slice *batches, struct kt_err *err)
