@@ -285,17 +285,18 @@ static int write_incident(int status)
 	return err.code ? complain("--to-incident", &err) : KT_EXIT_OK;
 }
 
-/* `inspect --to-incident *.log` must not destroy the first segment. */
+/* `inspect --to-incident *.log` must not destroy the first segment, nor `*.json` a hand-written incident. */
 static bool may_overwrite(const char *file)
 {
 	struct stat st;
+	const char *id;
 	json_t *json;
 	bool is_incident;
 
 	if (stat(file, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_size == 0 && !cf_is_broker_file(file)))
 		return true;
 	json = json_load_file(file, 0, NULL);
-	is_incident = json_object_get(json, "source") != NULL;
+	is_incident = json_unpack(json, "{s:s, s:[!]}", "id", &id, "source") == 0 && strcmp(id, "incident") == 0;
 	json_decref(json);
 	return is_incident;
 }
@@ -311,7 +312,8 @@ static int resolve_options(struct kt_err *err)
 	if (!given.incident && (given.no_mask || given.excerpt.offset >= 0))
 		return kt_fail(err, KT_EUSAGE, "--offset and --no-mask need --to-incident");
 	if (given.incident && !may_overwrite(given.incident))
-		return kt_fail(err, KT_EUSAGE, "--to-incident: %s exists and is no incident", given.incident);
+		return kt_fail(err, KT_EUSAGE, "--to-incident: %s exists and was not written by this option",
+			       given.incident);
 	if (cf_reading_resolve(&given.reading, err))
 		return err->code;
 	return cf_asked_init(&given.asked, given.release, &given.configs, given.now, err);

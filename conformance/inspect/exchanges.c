@@ -372,8 +372,11 @@ static void show_connections(struct show *show)
 		const struct cf_talked *talked = &show->talked[i];
 
 		if (counts_as_whole(show->filter) && talked->talk == CF_TALK_KAFKA &&
-		    (!talked->conn.opened || talked->skipped[0] || talked->skipped[1]))
+		    (!talked->conn.opened || talked->skipped[0] || talked->skipped[1])) {
 			show->inspector->incomplete = true;
+			snprintf(show->inspector->note, sizeof show->inspector->note, "connection %" PRIu64 " %s",
+				 talked->conn.number, talked->conn.opened ? "has a gap" : "began before the capture");
+		}
 		snprintf(name, sizeof name, "connection %" PRIu64, talked->conn.number);
 		connection_text(talked, text, sizeof text);
 		if (!show->inspector->quiet)

@@ -24,7 +24,12 @@ static bool show_remainder(struct cf_inspector *inspector, const struct kw_strea
 	}
 	snprintf(where, sizeof where, "batch %zu", position->number);
 	cf_inspect_fault(inspector, &(struct cf_place){.at = KW_E_LENGTH, .size = sizeof entry.length}, &rest, where,
-			 "the length does not agree with the file size or the crc; nothing can be read behind it", 0);
+			 stream->size && entry.magic == 2
+				 ? "the length fits neither the file size nor the crc; nothing can be read behind it"
+				 : "the length is implausibly large; nothing can be read behind it",
+			 0);
+	if (inspector->visitor.entry)
+		inspector->visitor.entry(inspector->visitor.arg, inspector, rest, true);
 	if (!recovery->why[0])
 		snprintf(recovery->why, sizeof recovery->why, "its length or crc is wrong");
 	return true;
@@ -32,8 +37,11 @@ static bool show_remainder(struct cf_inspector *inspector, const struct kw_strea
 
 static void show_segment(struct cf_inspector *inspector, struct cf_input *input, struct kt_err *err)
 {
-	struct cf_set_position position = {.next_offset = input->name.base_offset};
-	struct cf_recovery recovery = {.first_offset = input->name.base_offset};
+	int64_t base = input->name.base_offset;
+	struct cf_set_position position = {.next_offset = base,
+					   .in_segment = input->name.type == KW_FILE_SEGMENT && base >= 0,
+					   .base_offset = base};
+	struct cf_recovery recovery = {.first_offset = base};
 	struct kw_stream *stream = &input->stream;
 	struct cf_companions companions;
 	struct kw_slice batches;
@@ -144,6 +152,7 @@ bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects 
 		inspector->role = KW_STORED;
 		inspector->role_given = true;
 	}
+	inspector->rebuilt = objects->rebuilt;
 	inspector->excerpt = objects->notation != NULL;
 	for (size_t i = 0; i < objects->n; i++)
 		show_object(inspector, &objects->v[i], &ambiguous);

@@ -45,6 +45,7 @@ struct cf_inspector {
 	bool cut_is_fine;        /* the last batch of a set may be cut off, as in a fetch response */
 	bool quiet;              /* show only invalid batches and exchanges */
 	bool excerpt;            /* the bytes may have been cut short on their way here, which is no fault of theirs */
+	bool rebuilt;            /* from kafka-dump-log text, which does not show what the tool cannot read */
 	bool was_accepted;       /* by a broker, whose clock and topic configuration are unknown */
 	enum kw_role role;
 	bool role_given;         /* by the user */
@@ -74,6 +75,8 @@ void cf_inspect_set(struct cf_inspector *inspector, const struct kw_slice *bytes
 struct cf_set_position {
 	size_t number;           /* of the next batch */
 	int64_t next_offset;
+	bool in_segment;         /* of a file that is named after this offset: */
+	int64_t base_offset;
 };
 void cf_inspect_batches(struct cf_inspector *inspector, const struct kw_slice *bytes, size_t at, size_t n,
 			struct cf_set_position *position);
@@ -86,12 +89,18 @@ int cf_inspect_answer(struct cf_inspector *inspector, const struct kw_slice *bat
 /* Removes what only the original cluster knew: offset, producer state and append time. A wrong CRC stays wrong. */
 void cf_make_producible(uint8_t *batch, size_t size);
 
+/* An index counts offsets from the segment's name in 31 bits. */
+static inline bool cf_overflows_segment(int64_t offset, int64_t base_offset)
+{
+	return base_offset >= 0 && offset > base_offset && offset - base_offset > INT32_MAX;
+}
+
 /* Where a broker that recovers its log would cut the segment off. */
 struct cf_recovery {
 	int64_t first_offset;    /* as the segment's name says, -1 = unknown */
 	size_t at, number;       /* of the batch */
 	char why[240];           /* "" = it is kept */
-	bool fatal;
+	const char *effect;      /* if the segment is not simply cut */
 };
 /* Takes the next bytes of the segment. */
 void cf_recovery_add(struct cf_recovery *recovery, const struct kw_slice *bytes);

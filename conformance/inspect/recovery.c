@@ -6,7 +6,7 @@
 /* Source: LogSegment.recover and FileLogInputStream, asked of Kafka 4.4.0. It cuts a segment off at a batch with a
  * wrong CRC, at one that is not whole, and at zeros; with a right CRC, counts and lengths of records may lie, and so
  * may a magic above 2, which is not under the CRC. At an offset in front of the segment's it does not cut: the broker
- * does not start. */
+ * does not start. At one that its index cannot hold, it begins a new segment. */
 
 /* A file's reader takes any magic: below 2 for a message, else for a batch. */
 static bool is_right(const struct kw_entry *entry)
@@ -31,10 +31,15 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 		return false;
 	}
 	if (entry.offset < recovery->first_offset) {
-		recovery->fatal = true;
+		recovery->effect = "fails, and the broker does not start, at";
 		snprintf(recovery->why, sizeof recovery->why,
 			 "offset %" PRId64 " is in front of the segment's, %" PRId64, entry.offset,
 			 recovery->first_offset);
+		return false;
+	}
+	if (cf_overflows_segment(entry.offset, recovery->first_offset)) {
+		recovery->effect = "splits the segment at";
+		snprintf(recovery->why, sizeof recovery->why, "offset %" PRId64 " overflows it", entry.offset);
 		return false;
 	}
 	recovery->at += entry.size;
@@ -59,7 +64,7 @@ void cf_inspect_recovery(struct cf_inspector *inspector, const struct cf_recover
 		snprintf(text, sizeof text, "keeps all %zu bytes", size);
 	} else {
 		snprintf(text, sizeof text, "%s byte %zu (batch %zu): %s",
-			 recovery->fatal ? "fails, and the broker does not start, at" : "cuts the segment at",
+			 recovery->effect ? recovery->effect : "cuts the segment at",
 			 recovery->at, recovery->number, recovery->why);
 		place = (struct cf_place){recovery->at, size - recovery->at, false, false};
 	}

@@ -304,25 +304,24 @@ static void show_message(struct entry *entry)
 
 /* What a cut cannot explain: a CRC that matches before it, or a count that exceeds the offset range. The first record
  * must be in its place, or the paste may have lost bytes. */
-static void check_cut_batch(struct entry *entry)
+static void check_cut_entry(struct entry *entry)
 {
 	const struct kw_batch *batch = &entry->batch;
-	struct cf_cursor cursor = {.p = batch->p + KW_B_RECORDS, .end = batch->p + batch->size};
 	struct kw_fault fault = {.rule = KW_RULES, .at = KW_B_LENGTH, .size = sizeof batch->length};
-	struct cf_record_fields first = cf_cursor_record(&cursor);
-	uint32_t crc = kw_batch_crc(batch->p, KW_B_RECORDS);
-	size_t end = KW_B_RECORDS;
+	size_t end = kw_size_by_crc((struct kw_slice){batch->p, batch->size});
 
-	while (end < batch->size && crc != batch->crc)
-		crc = kw_crc32c(crc, batch->p + end++, 1);
-	if (crc == batch->crc) {
+	if (end) {
 		snprintf(fault.text, sizeof fault.text, "length says %d, but the crc matches a length of %zu",
 			 batch->length, end - KW_E_BODY);
-	} else if (batch->count > (int64_t)batch->lastOffsetDelta + 1 && batch->count < batch->length &&
-		   first.key.start < first.key.end && !first.offset_delta && !first.timestamp_delta) {
+	} else if (entry->entry.magic == 2 && batch->size > KW_B_RECORDS &&
+		   batch->count > (int64_t)batch->lastOffsetDelta + 1 && batch->count < batch->length) {
+		struct cf_cursor cursor = {.p = batch->p + KW_B_RECORDS, .end = batch->p + batch->size};
+		struct cf_record_fields first = cf_cursor_record(&cursor);
+
 		fault.at = KW_B_COUNT;
-		kw_rule_words(KW_R_STORED_COUNT, true, &(struct kw_rule_facts){.batch = batch}, fault.text,
-			      sizeof fault.text);
+		if (first.key.start < first.key.end && !first.offset_delta && !first.timestamp_delta)
+			kw_rule_words(KW_R_STORED_COUNT, true, &(struct kw_rule_facts){.batch = batch}, fault.text,
+				      sizeof fault.text);
 	}
 	if (fault.text[0])
 		keep_fault(entry, &fault);
@@ -331,6 +330,7 @@ static void check_cut_batch(struct entry *entry)
 /* The fields before the cut. The header is padded with zeros, which are parsed but not shown. */
 static void show_cut_entry(struct entry *entry)
 {
+	const struct cf_inspector *inspector = entry->inspector;
 	struct kw_entry *e = &entry->entry;
 	uint8_t header[KW_B_RECORDS] = {0};
 	bool legacy = e->magic == 0 || e->magic == 1;
@@ -338,18 +338,19 @@ static void show_cut_entry(struct entry *entry)
 
 	e->size = (size_t)(entry->end - e->p);
 	entry->cut = true;
-	entry->faults.n = 0;
 	memcpy(header, e->p, e->size < sizeof header ? e->size : sizeof header);
 	kw_wr32(header + KW_B_LENGTH, sizeof header - KW_E_BODY);
 	kw_batch_parse(header, sizeof header, &entry->batch, NULL);
 	entry->batch.p = e->p;
 	entry->batch.size = e->size;
 	entry->batch.length = e->length;
+	if (inspector->excerpt || inspector->cut_is_fine)
+		check_cut_entry(entry);
+	if (inspector->cut_is_fine && !inspector->records && !inspector->excerpt && !entry->faults.n)
+		return;
 	snprintf(name, sizeof name, "%s %zu", legacy ? "message" : "batch", entry->number);
 	snprintf(text, sizeof text, "cut off after %zu bytes", e->size);
 	cf_tree_open(&entry->inspector->tree, &(struct cf_place){.at = e->at, .size = e->size}, name, text);
-	if (!legacy && e->size > KW_B_RECORDS && entry->inspector->excerpt)
-		check_cut_batch(entry);
 	if (legacy)
 		show_message_header(entry, header);
 	else
@@ -361,17 +362,30 @@ static void show_cut_entry(struct entry *entry)
 	kw_buf_fini(&entry->inflated);
 }
 
-/* Offsets rise from batch to batch. */
-static void check_order(struct entry *entry, int64_t next_offset)
+static bool overflows(const struct entry *entry, const struct cf_set_position *position)
+{
+	return position->in_segment && cf_overflows_segment(entry->entry.offset, position->base_offset);
+}
+
+/* Offsets rise from batch to batch. Messages outside a segment may be a producer's, whose offsets mean nothing. */
+static void check_order(struct entry *entry, const struct cf_set_position *position)
 {
 	struct kw_fault fault = {.rule = KW_RULES, .size = 8};
+	const char *name = entry->entry.magic == 2 ? "baseOffset" : "offset";
+	int64_t offset = entry->entry.offset;
 
-	if (entry->inspector->role != KW_STORED || entry->entry.magic != 2 || entry->entry.offset >= next_offset)
+	if (entry->inspector->role != KW_STORED || (entry->entry.magic != 2 && !position->in_segment))
 		return;
-	snprintf(fault.text, sizeof fault.text,
-		 "baseOffset is %" PRId64 ", but offsets up to %" PRId64 " are in front of it", entry->entry.offset,
-		 next_offset - 1);
-	keep_fault(entry, &fault);
+	if (offset < position->next_offset)
+		snprintf(fault.text, sizeof fault.text,
+			 "%s is %" PRId64 ", but offsets up to %" PRId64 " are in front of it", name, offset,
+			 position->next_offset - 1);
+	else if (overflows(entry, position))
+		snprintf(fault.text, sizeof fault.text,
+			 "%s is %" PRId64 ", but a segment that begins at %" PRId64 " holds only 2^31 offsets", name,
+			 offset, position->base_offset);
+	if (fault.text[0])
+		keep_fault(entry, &fault);
 }
 
 static void check_alone(struct entry *entry)
@@ -398,12 +412,12 @@ static void visit(const struct cf_inspector *inspector, const uint8_t *p, size_t
 		inspector->visitor.entry(inspector->visitor.arg, inspector, (struct kw_slice){p, n}, invalid);
 }
 
-static int64_t show_entry(struct entry *entry, int64_t next_offset)
+static int64_t show_entry(struct entry *entry, const struct cf_set_position *position)
 {
 	struct cf_inspector *inspector = entry->inspector;
 	size_t faults = inspector->faults;
 
-	check_order(entry, next_offset);
+	check_order(entry, position);
 	check_alone(entry);
 	kw_entry_faults(&entry->entry, inspector->role, keep_fault, entry);
 	if (inspector->quiet && inspector->role == KW_STORED && !entry->faults.n)
@@ -414,9 +428,9 @@ static int64_t show_entry(struct entry *entry, int64_t next_offset)
 		show_message(entry);
 	kw_buf_fini(&entry->inflated);
 	visit(inspector, entry->entry.p, entry->entry.size, inspector->faults > faults);
-	/* A damaged lastOffsetDelta is no fault of the next batch. */
-	if (entry->faults.n && kw_entry_check(&entry->entry, NULL))
-		return next_offset;
+	/* A damaged baseOffset or lastOffsetDelta is no fault of the next batch. */
+	if (entry->faults.n && (overflows(entry, position) || kw_entry_check(&entry->entry, NULL)))
+		return position->next_offset;
 	if (entry->entry.magic != 2)
 		return entry->entry.offset < INT64_MAX ? entry->entry.offset + 1 : INT64_MAX;
 	return kw_next_offset(&entry->batch);
@@ -440,6 +454,8 @@ static void show_end(struct cf_inspector *inspector, const struct kw_slice *byte
 	snprintf(where, sizeof where, "batch %zu", number);
 	snprintf(text, sizeof text, "%.200s%s", err->text,
 		 code == KT_ETRUNC ? ", then all ends" : "; nothing can be read behind it");
+	if (inspector->rebuilt)
+		snprintf(text, sizeof text, "kafka-dump-log found invalid bytes here; zeros stand for them");
 	if (code != KT_ETRUNC) {
 		place.at = at + err->offset;
 		place.size = err->offset - set->at == KW_E_MAGIC ? 1 : 4;
@@ -460,16 +476,20 @@ void cf_inspect_batches(struct cf_inspector *inspector, const struct kw_slice *b
 	while ((code = kw_set_next(&set, &entry.entry, &err)) > 0) {
 		entry.entry.at += at;
 		entry.faults.n = 0;
-		position->next_offset = show_entry(&entry, position->next_offset);
+		position->next_offset = show_entry(&entry, position);
 		position->number = ++entry.number;
 		inspector->batches++;
 	}
 	entry.entry.at += at;
 	nrecords = inspector->nrecords;
-	if (code == KT_ETRUNC && (inspector->records || inspector->excerpt || !inspector->cut_is_fine))
+	entry.faults.n = 0;
+	if (code == KT_ETRUNC)
 		show_cut_entry(&entry);
 	inspector->nrecords = nrecords;   /* only whole batches count */
-	show_end(inspector, bytes, &set, at, entry.number, code, &err);
+	if (entry.faults.n)
+		visit(inspector, entry.entry.p, entry.entry.size, true);
+	else
+		show_end(inspector, bytes, &set, at, entry.number, code, &err);
 }
 
 void cf_inspect_set(struct cf_inspector *inspector, const struct kw_slice *bytes, size_t at, size_t n,

@@ -201,7 +201,13 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 		snprintf(sender->batch_topic, sizeof sender->batch_topic, "replay");
 	inspector.quiet = true;
 	inspector.visitor = (struct cf_visitor){.entry = send_batch, .arg = sender};
-	return cf_inspect_input(&inspector, input, NULL, sender->err);
+	if (cf_inspect_input(&inspector, input, NULL, sender->err) == 0 && input->kind == CF_IN_SEGMENT &&
+	    input->stream.window.n > 0 && !kw_stream_is_preallocated(&input->stream)) {
+		printf("%s: later batches are not sent: none can be read from byte %zu on\n", input->path,
+		       input->stream.base);
+		sender->not_sent++;
+	}
+	return sender->err->code;
 }
 
 int cf_sender_finish(struct cf_sender *sender)

@@ -73,6 +73,33 @@ expect 0 'a retry' inspect <(echo "$batch$batch")
 expect '1 4' 'a second notation' inspect <(base64 "$dir/request"; echo "then: ${batch:0:300}ff${batch:302}")
 says 'in another notation'
 expect 2 'a lost first row' inspect <(od -Ax -tx1 "$dir/request" | sed 1d)
+expect 4 'a cut request that also fits a body' inspect <(echo 000000310015000200000005000772646b61666b61)
+says 'DeleteRecords 2'
+expect 4 'a second batch, cut inside a byte' inspect <(echo "$batch${batch:0:101}")
+expect 2 'a second batch that lost a digit' inspect <(echo "$batch${batch:0:200}${batch:201}")
+cat "$dir/request"{,} | od -An -v -tx1 -w12 |
+	sed 's/ \(..\)/ 0x\1,/g; s/^/ /; 1s/^/unsigned char r[] = {\n/; $s/,$/\n};\nunsigned int r_len = 1142;/' >"$dir/text"
+expect 0 'xxd -i' inspect "$dir/text"
+expect 4 'a cut escape before the next log entry' inspect <(sed 's/../\\x&/g; s/$/\\/' <<<"${batch:0:1000}"
+	echo '2024-05-01 10:00:01.000 WARN closed')
+expect '0 2' 'a correlation id like an ApiVersions header' inspect \
+	<(echo 0000001800122a210000000000dac4c4d2b36fda0b0e1cbb48d28500)
+sed 's/valueSize: 4/valueSize: 29/; s/payload: kept/payload: failed\nCorruptRecordException/' \
+	$data/dump-log.txt >"$dir/text"
+expect 0 'an exception in a payload' inspect "$dir/text"
+expect 1 'a partial batch' inspect <(cat "$dir/text"; echo 'Found 23 invalid bytes at the end of 0.log')
+says 'kafka-dump-log found invalid bytes'
+
+# fetched RECORDS: the body of a Fetch 4 response
+fetched() { printf '00000000 00000001 0001 74 00000001 00000000 0000 %032x 00000000 %08x %s\n' 9 $((${#1} / 2)) "$1"; }
+message=00000000000000000000001883c9c66a01000000000000000000ffffffff000000026d30
+for records in "$batch" "$message"; do
+	expect 0 'a fetch size cuts the last batch' inspect --response Fetch:4 <(fetched "$records${records:0:70}")
+	fetched "${records:0:20}11${records:22}$records" >"$dir/fetched"
+	expect 1 'a corrupt length is no such cut' inspect --response Fetch:4 --quiet "$dir/fetched"
+	says 'but the crc matches'
+	expect 0 'and can be shared' inspect --response Fetch:4 --to-incident - "$dir/fetched"
+done
 
 # ---- log directories ----
 
@@ -103,12 +130,24 @@ for ((i = 0; i < 4200; i++)); do printf '%016x%s' $((5 * i)) "${batch:16}"; done
 put "$dir/long" $((4100 * 521 + 100)) '\377'
 expect 1 'a fault beyond the first window of a pipe' inspect --quiet <(cat "$dir/long")
 says '4200 batches, 21000 records, 1 wrong; first byte 17 of batch 4100 \(byte 2136117 of all\)'
+cp "$dir/long" "$dir/length"
+put "$dir/length" $((3 * 521 + 8)) '\100'
+expect 1 'a huge length in a pipe' inspect --quiet <(cat "$dir/length")
+says 'implausibly large'
+printf '%s0001%s' "$batch" "${batch:4}" | unhex >"$dir/$zero.log"
+expect 1 'an offset that overflows its segment' inspect "$dir/$zero.log"
+says 'splits the segment at byte 521'
+unhex <<<"$message$message" >"$dir/$zero.log"
+expect 1 'messages that repeat an offset' inspect "$dir/$zero.log"
 
 # ---- sharing ----
 
 expect 0 'an incident from a segment' inspect "$dir/long" --to-incident "$dir/bug.json"
 holds "$dir/bug.json" '.log.records.batches | length == 3'
 expect 2 'no input is overwritten' inspect --to-incident "$dir/long" "$dir/request"
+cp fixtures/incidents/S03.json "$dir/S03.json"
+expect 2 'nor a hand-written incident' inspect --to-incident "$dir/S03.json" "$dir/request"
+expect 0 'a corrupt length in a large segment' inspect "$dir/length" --to-incident -
 for form in '' ', codec: "gzip"' ', codec: "zstd", attributes: 0' ', codec: "lz4", count: 1' ', crc: 1' \
 	', magic: 1, codec: "snappy"' ', edits: [{edit: "set-length", at: "records[0].value", value: 2}]'; do
 	jq -n "{batches: [{records: [{key: \"private\", value: \"a private value\", repeat: 2}]$form}]}" >"$dir/in.json"
@@ -138,8 +177,11 @@ never_says 72697661
 inspect $data/dump-log.txt --no-mask --to-incident - | jq -r '.log.records.batches[0].raw.hex' >"$dir/open"
 cp "$orders/$zero.log" "$dir/$zero.log"
 put "$dir/$zero.log" 457 '\1'
-start --port 0 --nodes 2 --load "orders:1=$orders" --load "txn:0=$data/dump-log.txt" --load "open:0=$dir/open" \
-	--load "jump:0=$dir/$zero.log" --incident "$dir/bug.json" --incident aborted-transaction
+echo '{"topic": {"name": "abc"}, "log": {"records": {"batches": [{"records": [{}]}, {"records": [{}]}]}}}' >"$dir/abc"
+start --port 0 --nodes 2 --incident "$dir/abc" --load "orders:1=$orders" --load "txn:0=$data/dump-log.txt" \
+	--load "open:0=$dir/open" --load "jump:0=$dir/$zero.log" --incident "$dir/bug.json" \
+	--incident aborted-transaction
+equal 'a log without keepOffsets is numbered' "$(offsets abc)" '0 1 '
 equal 'committed records' "$(offsets txn)" '2 '
 equal 'all records' "$(offsets txn -X isolation.level=read_uncommitted)" '0 2 '
 equal 'an open transaction' "$(offsets open)" ''
@@ -157,6 +199,9 @@ check 'a timeout together with its validators' curl -fsS -X PUT "$control/v1/val
 for option in --load=t=x --load=t:0=/no/file --load=t:0=Makefile --incident=flipped-bot --incident=S22; do
 	expect 2 "$option" "$build/fakebroker" --check $option
 done
+{ base64 "$dir/request"; echo "then: $batch"; } >"$dir/text"
+expect 0 'a paste in two notations' "$build/fakebroker" --check --load "t:0=$dir/text"
+says 'bytes are not served'
 
 # ---- replaying ----
 
@@ -168,6 +213,8 @@ equal 'whose topic and partition were created' "$(offsets parcels -p 2)" '0 1 2 
 expect 2 'a request keeps its topic' replay "$dir/body" --topic other
 expect 0 'a partition directory' replay "$orders" --topic copy
 expect 1 'a rejected batch' replay "$dir/in.json"
+expect 1 'a segment with a corrupt length' replay "$dir/length"
+says '^3 accepted, 1 rejected, 1 not sent'
 
 echo '{"clusterWide": false}' >"$dir/shared.json"
 topics() { kcat -b "$bootstrap" -L -J | jq -c '[.topics[].topic] | sort'; }

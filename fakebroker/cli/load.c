@@ -23,6 +23,7 @@ struct load {
 	struct fb_partition *partition;
 	size_t pinned_before; /* during a reset, the old cluster still holds its logs */
 	bool produced;	      /* the batches have no offsets yet */
+	bool renumbers;	      /* likewise, and in any format, as the control API's append does */
 	int fields, matching; /* records fields of a frame; those of this partition */
 	bool has_base_offset; /* a file name gave the log start offset */
 	bool drops_cut_batch; /* it is cut by a fetch size or by the paste, not in the log */
@@ -55,12 +56,13 @@ static int append(const struct load *load, struct kw_slice records)
 
 	while ((code = kw_set_next(&set, &entry, NULL)) > 0)
 		;
-	if (code == KT_ETRUNC && load->drops_cut_batch)
+	if (code == KT_ETRUNC && load->drops_cut_batch &&
+	    !kw_size_by_crc((struct kw_slice){set.p + set.at, set.n - set.at}))
 		records.n = set.at;
 	else if (code)
 		fb_log_line(KASSAY_WARN, "%s: ends with bytes that are no batch; they take one offset", load->path);
 	log->now = fb_cluster_now(load->cluster);
-	if (load->produced && records.n > KW_E_MAGIC && records.p[KW_E_MAGIC] == 2)
+	if (load->renumbers || (load->produced && records.n > KW_E_MAGIC && records.p[KW_E_MAGIC] == 2))
 		code = fb_log_append_set(log, records.p, records.n, false, load->partition->leaderEpoch, load->err);
 	else
 		code = fb_import_set(log, records);
@@ -135,6 +137,9 @@ static void load_objects(struct load *load, struct kw_slice content)
 	}
 	if (objects.approximate)
 		fb_log_line(KASSAY_WARN, "%s: %zu batches are rebuilt with filler", load->path, objects.approximate);
+	if (objects.skipped && objects.n > 0)
+		fb_log_line(KASSAY_WARN, "%s: %zu bytes are not served: they are unidentified or in another notation",
+			    load->path, objects.skipped);
 	if (load->partition->log.n == before)
 		kt_fail(load->err, KT_ETYPE,
 			"no whole batch was found; name it *.log to load it as a segment, or convert a "
@@ -245,7 +250,7 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 	const char *name = "incident", *frame = NULL;
 	struct kw_buf records = {0};
 	int partitions = 1;
-	bool keep_offsets;
+	bool keep_offsets = false;
 	json_t *rules;
 
 	kt_obj_root(&root, doc, load->err);
@@ -259,6 +264,7 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 	else if (!rules && !(topic.json && kt_obj_str(&root, "frame", &frame)))
 		kt_fail(load->err, KT_ETYPE,
 			"has no \"log\" or \"rules\" to serve; `conformance replay` sends it to a broker");
+	load->renumbers = records.n > 0 && !keep_offsets;
 	snprintf(load->topic, sizeof load->topic, "%s", name);
 	if (!load->err->code &&
 	    create_topic(load, partitions, configs.json ? json_copy(configs.json) : json_object(), rules) == 0 &&
