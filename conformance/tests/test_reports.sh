@@ -77,9 +77,6 @@ expect 4 'a cut request that also fits a body' inspect <(echo 000000310015000200
 says 'DeleteRecords 2'
 expect 4 'a second batch, cut inside a byte' inspect <(echo "$batch${batch:0:101}")
 expect 2 'a second batch that lost a digit' inspect <(echo "$batch${batch:0:200}${batch:201}")
-cat "$dir/request"{,} | od -An -v -tx1 -w12 |
-	sed 's/ \(..\)/ 0x\1,/g; s/^/ /; 1s/^/unsigned char r[] = {\n/; $s/,$/\n};\nunsigned int r_len = 1142;/' >"$dir/text"
-expect 0 'xxd -i' inspect "$dir/text"
 expect 4 'a cut escape before the next log entry' inspect <(sed 's/../\\x&/g; s/$/\\/' <<<"${batch:0:1000}"
 	echo '2024-05-01 10:00:01.000 WARN closed')
 expect '0 2' 'a correlation id like an ApiVersions header' inspect \
@@ -93,6 +90,10 @@ says 'kafka-dump-log found invalid bytes'
 # fetched RECORDS: the body of a Fetch 4 response
 fetched() { printf '00000000 00000001 0001 74 00000001 00000000 0000 %032x 00000000 %08x %s\n' 9 $((${#1} / 2)) "$1"; }
 message=00000000000000000000001883c9c66a01000000000000000000ffffffff000000026d30
+xxd_i() { echo 'unsigned char r[] = {'; od -An -v -tx1 -w12 | sed 's/ \(..\)/ 0x\1,/g; s/^/ /; $s/,$/\n};/'; }
+{ fetched "$batch${batch:0:15}5${batch:16}" | sed 's/^/00000443 00000001/' | unhex | xxd_i
+	echo 'unsigned int r_len = 1095;'; } >"$dir/text"
+expect 0 'the length that xxd -i adds is no data' inspect --response Fetch:4 "$dir/text"
 for records in "$batch" "$message"; do
 	expect 0 'a fetch size cuts the last batch' inspect --response Fetch:4 <(fetched "$records${records:0:70}")
 	fetched "${records:0:20}11${records:22}$records" >"$dir/fetched"
