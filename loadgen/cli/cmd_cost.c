@@ -52,17 +52,17 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a fakebroker, or Kafka with the agent"),
 	KT_STR(0, "observer", "CLASSES", &given.observer, "compare these observers with NoOpObserver"),
 	KT_STR(0, "validator", "CLASSES", &given.validator, "compare these validators with none"),
-	KT_LIST(0, "option", "NAME.OPTION=VALUE", &given.options, "fakebroker: an option of theirs; may be repeated"),
-	KT_CHOICE(0, "mode", "MODE", &given.mode, modes, "fakebroker: how the observers are called"),
+	KT_LIST(0, "option", "NAME.OPTION=VALUE", &given.options, "fakebroker: an option of the hook; repeatable"),
+	KT_CHOICE(0, "mode", "MODE", &given.mode, modes, "fakebroker: call observers inline or queued"),
 	KT_CALL(0, "margin", "P%", read_margin, NULL,
-		"how much more CPU per request is acceptable, decided beforehand"),
+		"acceptable increase of CPU and of time per request; gives a verdict"),
 	KT_GROUP("Load"),
 	KT_REAL('r', "rate", "R", &given.rate, 1, 1e7, "requests per second (2000)"),
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX, "connections that share the rate (4)"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX, "rounds of three windows (16)"),
 	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "seconds of a window (1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
-		"seconds after which windows take turns, if they have sent 32 requests (0.02)"),
+		"switch between A and B after S seconds and at least 32 requests (0.02)"),
 	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (2 on a fakebroker, else 24)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of the order of windows (1)"),
 	KT_GROUP("Records"),
@@ -73,18 +73,18 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Scenario files (docs/observer-cost.md); options override them"),
 	KT_STR(0, "scenario", "FILE", &given.scenario, "requests and variants; without a rate, sent in short blocks"),
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches, "whether its variants are observers or validators"),
-	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "groups of four blocks"),
+	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "number of ABBA groups of blocks"),
 	KT_GROUP("Access"),
 	LG_OPT_COMMAND_CONFIG(&given.command_config),
-	KT_STR(0, "control", "URL", &given.control, "a fakebroker's control API (default: the one that it names)"),
+	KT_STR(0, "control", "URL", &given.control, "a fakebroker's control API (default: ask the broker)"),
 	LG_OPT_CONTROL_TOKEN,
 	KT_INT(0, "pid", "PID", &given.pid, 1, INT32_MAX, "the broker's process, if it runs in a container"),
 	KT_GROUP("Two brokers that differ in one setting"),
-	KT_STR(0, "a", "HOST:PORT", &given.a, "one of them"),
-	KT_STR(0, "b", "HOST:PORT", &given.b, "the other"),
+	KT_STR(0, "a", "HOST:PORT", &given.a, "the baseline broker"),
+	KT_STR(0, "b", "HOST:PORT", &given.b, "the changed broker"),
 	KT_INT(0, "pid-a", "PID", &given.pid_a, 1, INT32_MAX, "process of A on this machine, for its CPU time"),
 	KT_INT(0, "pid-b", "PID", &given.pid_b, 1, INT32_MAX,
-	       "process of B; without both only service time is measured"),
+	       "process of B; without both, CPU is unknown and no pass is possible"),
 	KT_GROUP("Output"),
 	KT_FLAG('j', "json", &given.json, "print JSON"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json and report.html to this directory"),
@@ -100,13 +100,13 @@ static const struct kt_cli cli = {
 	.options = options,
 	.examples = "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --rate 5000 --connections 8\n"
 		    "loadgen cost -b 127.0.0.1:9092 --validator JsonSyntax --payload-file a.jsonl --out out/cost\n"
-		    "loadgen cost --scenario fixtures/scenarios/cost-produce.json --control http://127.0.0.1:8080 "
+		    "loadgen cost --scenario cost-produce.json --control http://127.0.0.1:8080 "
 		    "-b 127.0.0.1:9092 --switch observer --margin 2%\n"
-		    "loadgen cost --scenario fixtures/scenarios/cost-brokers.json --a 127.0.0.1:9092 --b "
+		    "loadgen cost --scenario cost-brokers.json --a 127.0.0.1:9092 --b "
 		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --margin 5%",
 	.exits = {"within the margin, with 95 % confidence, or no margin was given", "beyond the margin",
 		  "wrong usage or scenario, or a topic that has records",
-		  "a target cannot be reached, does not answer, or refuses requests or the switch",
+		  "a target cannot be reached, does not respond, or rejects requests or the switch",
 		  "inconclusive: too noisy, stopped, or the observer or validator fails"},
 };
 

@@ -26,7 +26,7 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_GROUP("Target"),
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &plan.bootstrap, "brokers to ask first, separated by commas"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &plan.bootstrap, "bootstrap servers, separated by commas"),
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	KT_STR('t', "topic", "NAME", &given.topic, "topic to read"),
 	KT_STR(0, "from", "WHERE", &given.from, "earliest (default), latest, or an offset in each partition"),
@@ -41,8 +41,8 @@ static const struct kt_opt options[] = {
 		 "rdkafka: stop after so many records, if there are as many; wire: after so many requests"),
 	KT_INT(0, "in-flight", "N", &given.in_flight, 1, 10000, "wire: outstanding requests per connection (32)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
-		"property of librdkafka; may be repeated. security.protocol and sasl.* hold for the kit's own "
-		"requests, too"),
+		"property of librdkafka; may be repeated. security.protocol and sasl.* also apply to loadgen's "
+		"own requests"),
 	KT_GROUP("Output"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json to this directory"),
 	KT_END

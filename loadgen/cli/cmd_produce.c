@@ -84,13 +84,13 @@ static int read_illegal(void *arg, const char *value, struct kt_err *err)
 
 static const struct kt_opt options[] = {
 	KT_GROUP("Target"),
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &plan.bootstrap, "brokers to ask first, separated by commas"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &plan.bootstrap, "bootstrap servers, separated by commas"),
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	LG_OPT_CONTROL_TOKEN,
 	KT_STR('t', "topic", "NAME", &phase.topic, "topic to write to; it must exist unless --partitions is given"),
 	KT_INT(0, "partitions", "N", &topic.partitions, 1, 100000,
 	       "create the topic with N partitions if it is missing"),
-	KT_INT(0, "replication-factor", "N", &topic.replication_factor, 1, 100, "of a created topic (1)"),
+	KT_INT(0, "replication-factor", "N", &topic.replication_factor, 1, 100, "replicas of a created topic (1)"),
 	KT_LIST(0, "config", "NAME=VALUE", &given.configs, "config of a created topic; may be repeated"),
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
@@ -109,12 +109,12 @@ static const struct kt_opt options[] = {
 	KT_CALL('s', "size", "N[:N2]", read_size, NULL,
 		"bytes of the value, drawn evenly from N to N2 (256); at least 64"),
 	LG_OPT_RECORDS(given.records),
-	KT_CHOICE('c', "codec", "NAME", &given.codec, codecs, "compression (none)"),
+	KT_CHOICE('c', "codec", "NAME", &given.codec, codecs, "none (default), gzip, snappy, lz4 or zstd"),
 	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names, "acknowledgements to wait for (all)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
-		"property of librdkafka; may be repeated. security.protocol and sasl.* hold for the kit's own "
-		"requests, too"),
-	KT_GROUP("Illegal records"),
+		"property of librdkafka; may be repeated. security.protocol and sasl.* also apply to loadgen's "
+		"own requests"),
+	KT_GROUP("Invalid records"),
 	KT_CALL('i', "illegal", "NAME=SHARE", read_illegal, NULL,
 		"share of records (rdkafka) or batches (wire) that are invalid in this way; may be repeated"),
 	KT_FLAG(0, "list-illegal", &given.list, "print the kinds of invalid records and exit"),
@@ -133,8 +133,8 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = "loadgen produce",
-	.about = "Sends records at a set rate, reads them back and verifies them. Latencies count from the time at "
-		 "which each record was meant to be sent.",
+	.about = "Sends records at a set rate, reads them back and verifies them. Latency counts from each "
+		 "record's scheduled send time.",
 	.options = options,
 	.examples = "loadgen produce -b 127.0.0.1:9092 -t t --rate 1000 --duration 10 --codec lz4\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t --partitions 3 --rate 100:5000 -d 30 -X linger.ms=0\n"

@@ -11,8 +11,7 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_FLAG(0, "reconcile", &given.reconcile,
-		"compare A.jsonl and B.jsonl, files of the fakebroker's AuditObserver: is what cluster A was given, by "
-		"topic and bucket of time, what cluster B got?"),
+		"compare two audit files by topic and time bucket"),
 	KT_FLAG('j', "json", &given.json, "print JSON"),
 	KT_FLAG(0, "all", &given.all, "also list the buckets that are equal"),
 	KT_END
@@ -23,15 +22,14 @@ static const struct kt_cli cli = {
 	.args = "--reconcile A.jsonl B.jsonl",
 	.min_args = 2,
 	.max_args = 2,
-	.about = "Says whether the records that one cluster accepted are as many as those that another accepted, as "
-		 "when one mirrors the other. A topic is the same if its records over all buckets are as many; a "
-		 "bucket may be shifted, because a mirror lags.",
+	.about = "Compares the record counts per topic in two AuditObserver files, such as those of a cluster and "
+		 "its mirror. Only a topic's total must be equal; time buckets may differ, because a mirror lags.",
 	.options = options,
 	.examples = "loadgen report --reconcile primary.jsonl mirror.jsonl\n"
 		    "loadgen report --reconcile primary.jsonl mirror.jsonl --json | jq .topics",
-	.exits = {"every topic has as many records in either", "a topic has not",
-		  "wrong usage, or a file that is damaged or none of AuditObserver's", "out of memory",
-		  "inconclusive: neither file has a row, or records stand under (other)"},
+	.exits = {"the totals of every topic are equal", "the totals of a topic differ",
+		  "wrong usage, or a file that is damaged or not from AuditObserver", "out of memory",
+		  "inconclusive: neither file has a row, or some topics were summed as (other)"},
 };
 
 static int report(const char *a, const char *b, struct kt_err *err)

@@ -11,7 +11,7 @@ static struct {
 } given;
 
 static const struct kt_opt options[] = {
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "brokers to ask first, in place of the file's"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "bootstrap servers; overrides the scenario's"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and histogram logs to this directory"),
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	LG_OPT_CONTROL_TOKEN,

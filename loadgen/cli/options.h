@@ -30,7 +30,7 @@ kt_opt_fn lg_option_worker, lg_option_start_at, lg_option_control_token;
 
 #define LG_OPT_ALLOW_ERRORS(list) \
 	KT_STR(0, "allow-errors", "LIST", list, \
-	       "errors that are no violation: retriable, or names separated by commas; loss still is one")
+	       "tolerated errors: retriable, or names separated by commas. Data loss still fails the run")
 
 #define LG_OPT_RECORDS(given) \
 	KT_STR('k', "key", "none|sequence|N", &(given).key, "no key (default), a key per record, or one of N keys"), \

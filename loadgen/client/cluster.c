@@ -11,6 +11,7 @@
 #include "loadgen/client/admin.h"
 
 #define CALL_MS 10000
+#define NEW_TOPIC_MS 60000
 
 /* Moves the security properties into the login, from which both our connections and librdkafka get them. */
 static int take_login(struct lg_plan *plan, struct kt_err *err)
@@ -137,7 +138,7 @@ static int judge_creation(const struct lg_topic *topic, rd_kafka_event_t *event,
 static int await_topic(rd_kafka_t *rk, const char *topic, struct kt_err *err)
 {
 	const struct lg_plan *plan = rd_kafka_opaque(rk);
-	int64_t deadline = lg_now() + CALL_MS * LG_MS;
+	int64_t deadline = lg_now() + NEW_TOPIC_MS * LG_MS;
 
 	lg_await_topic(lg_plan_brokers(plan), &plan->login, topic, kc_now_ms() + CALL_MS);
 	for (;;) {

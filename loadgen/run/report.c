@@ -14,7 +14,7 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 
 	buf[0] = '\0';
 	if (load->phase->rate.from + load->phase->rate.to == 0)
-		snprintf(buf, size, "no rate was set: the load was closed, so the schedule lag is 0 by definition and "
+		snprintf(buf, size, "no rate was set: the load was closed-loop, so the schedule lag is 0 and "
 			 "the response time is the service time");
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
 		snprintf(buf, size, "the client's queue or connection had no room for %" PRId64 " when they were due, "
