@@ -129,18 +129,31 @@ static bool reportable(const struct fb_configs *configs, int32_t node, const str
 	return !def->def || !kw_str_eq(fb_canonical(def, value, arena), fb_canonical(def, kw_str(def->def), arena));
 }
 
+/* Appends the values with a listener's prefix, except those that `other` overrides. */
+static int report_prefixed(const struct fb_configs *configs, const struct fb_kvs *kvs, const struct fb_kvs *other,
+			   struct fb_static_config *reported, int n)
+{
+	for (size_t i = 0; kvs && i < kvs->n; i++) {
+		const struct fb_kv *kv = &kvs->v[i];
+		const struct fb_configdef *def = fb_configdef_find(configs->defs, FB_BROKER, kv->name);
+
+		if (def && !kw_str_is(kv->name, def->name) && (!other || fb_kvs_get(other, kv->name).n < 0))
+			reported[n++] = (struct fb_static_config){kv->name, def->sensitive ? KW_NULL_STR : kv->value,
+								  def->sensitive};
+	}
+	return n;
+}
+
 int fb_configs_report(const struct fb_configs *configs, int32_t node, struct kw_arena *arena,
 		      struct fb_static_config **reported)
 {
+	const struct fb_kvs *own = node_find(configs, node), *all = node_find(configs, FB_ALL_NODES);
 	const struct fb_configdef *def = NULL;
 	int n = 0;
 
-	while ((def = fb_configdef_next(configs->defs, FB_BROKER, def)))
-		n += reportable(configs, node, def, arena);
-	*reported = kw_alloc(arena, (size_t)n * sizeof **reported);
+	*reported = kw_alloc(arena, ((own ? own->n : 0) + (all ? all->n : 0)) * sizeof **reported);
 	if (!*reported)
 		return KT_ENOMEM;
-	n = 0;
 	while ((def = fb_configdef_next(configs->defs, FB_BROKER, def))) {
 		struct fb_static_config *entry = &(*reported)[n];
 
@@ -151,7 +164,8 @@ int fb_configs_report(const struct fb_configs *configs, int32_t node, struct kw_
 		entry->value = def->sensitive ? KW_NULL_STR : fb_configs_static(configs, node, entry->name);
 		n++;
 	}
-	return n;
+	n = report_prefixed(configs, own, NULL, *reported, n);
+	return report_prefixed(configs, all, own, *reported, n);
 }
 
 /* ---- dynamic values ---- */

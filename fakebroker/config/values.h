@@ -43,8 +43,8 @@ struct fb_static_config {
 };
 
 /* What the node reports when it registers (BrokerRegistration v5 StaticConfigs): its static values that differ from
- * the default, by name, known names only. The array lives in arena, the strings in configs. Returns the number,
- * or KT_ENOMEM. */
+ * the default, by name, then those with a listener's prefix; known names only. The array lives in arena, the strings in
+ * configs. Returns the number, or KT_ENOMEM. */
 int fb_configs_report(const struct fb_configs *configs, int32_t node, struct kw_arena *arena,
 			 struct fb_static_config **reported);
 

@@ -48,10 +48,10 @@ const char *fb_where(enum fb_scope scope, struct kw_str resource, enum fb_layer_
 }
 
 /* Holds one value against the rules of its key. */
-static void check_any(struct sweep *sweep, const struct fb_configdef *def, struct kw_str value, struct kw_str resource,
-		      enum fb_layer_kind layer)
+static void check_any(struct sweep *sweep, const struct fb_configdef *def, struct kw_str name, struct kw_str value,
+		      struct kw_str resource, enum fb_layer_kind layer)
 {
-	struct fb_violation violation = {def->scope, resource, layer, NULL, kw_str(def->name), value, NULL};
+	struct fb_violation violation = {def->scope, resource, layer, NULL, name, value, NULL};
 
 	if (sweep->failed || !def->nmv || value.n < 0 ||
 	    fb_mv_check(def, sweep->level, value, sweep->arena, &violation.message))
@@ -67,7 +67,7 @@ static void check(struct sweep *sweep, const struct fb_configdef *def, struct kw
 		  enum fb_layer_kind layer)
 {
 	if (!def->sensitive)
-		check_any(sweep, def, value, resource, layer);
+		check_any(sweep, def, kw_str(def->name), value, resource, layer);
 }
 
 static struct kw_str id_text(struct sweep *sweep, int32_t id)
@@ -98,6 +98,13 @@ static void check_statics(struct sweep *sweep, const struct fb_broker_view *brok
 		}
 		check(sweep, def, value, id_text(sweep, broker->id), reported ? FB_LAYER_STATIC : FB_LAYER_DEFAULT);
 	}
+	for (size_t i = 0; i < broker->nstatics; i++) {   /* those with a listener's prefix */
+		const struct fb_static_config *config = &broker->statics[i];
+
+		def = fb_configdef_find(defs_of(sweep), FB_BROKER, config->name);
+		if (def && !def->sensitive && !config->sensitive && !kw_str_is(config->name, def->name))
+			check_any(sweep, def, config->name, config->value, id_text(sweep, broker->id), FB_LAYER_STATIC);
+	}
 }
 
 static bool check_dynamic(void *arg, const struct fb_change *value)
@@ -108,8 +115,8 @@ static bool check_dynamic(void *arg, const struct fb_change *value)
 
 	if (fb_mutant(scope == FB_TOPIC ? FB_M_MV_TOPICS_UNSEEN : FB_M_MV_BROKERS_UNSEEN))
 		return true;
-	if (def && def->nmv)
-		check(sweep, def, value->value, value->resourceName, FB_LAYER_DYNAMIC);
+	if (def && !def->sensitive)
+		check_any(sweep, def, value->name, value->value, value->resourceName, FB_LAYER_DYNAMIC);
 	return !sweep->failed;
 }
 
@@ -177,7 +184,8 @@ int fb_sensitive_violations(const struct fb_cluster_view *cluster, int32_t node,
 
 	while ((def = fb_configdef_next(defs_of(&sweep), FB_BROKER, def))) {
 		if (def->sensitive)
-			check_any(&sweep, def, fb_configs_static(cluster->configs, node, kw_str(def->name)),
+			check_any(&sweep, def, kw_str(def->name),
+				  fb_configs_static(cluster->configs, node, kw_str(def->name)),
 				  id_text(&sweep, node), FB_LAYER_STATIC);
 	}
 	return finish(&sweep, violations);
