@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cli/check_gather.h"
 #include "fakebroker/cli/check_providers.h"
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/load.h"
@@ -10,44 +11,11 @@
 #include "fakebroker/config/parse.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/cli/describe_output.h"
+#include "fakebroker/cluster/secrets.h"
+#include "lib/text/secret.h"
 #include "lib/text/textfile.h"
 
 enum { MAX_OUTPUT = 64 * 1024 * 1024 };
-
-/* Where a value was set. */
-struct place {
-	enum fb_scope scope;
-	struct kw_str resource;      /* "*": all brokers' static configuration */
-	bool isStatic;
-	struct kw_str name, value;
-	bool given;                  /* by a properties file or an option, not by a description */
-	const char *file, *option;
-	int line;
-	bool hidden;                 /* it was not shown */
-	struct place *next;
-};
-
-struct broker {
-	int32_t id;
-	bool known;                  /* what it has of static configuration */
-};
-
-struct gather {
-	struct fb_check *check;
-	struct fb_cluster *cluster;
-	struct kw_arena *arena;
-	struct place *places;        /* the last first */
-	struct broker *brokers;      /* each once */
-	size_t nbrokers;
-	const struct fb_properties_files *files;   /* that say which nodes there are; NULL: the cluster's */
-	struct fb_properties_files properties;
-	struct kw_str node;          /* whose startup rules are being checked */
-	int32_t controller;          /* whose view topics inherit from */
-	struct kw_str *topics;       /* of descriptions */
-	size_t ntopics;
-	const char *file;            /* that is being read */
-	struct kt_err *err;
-};
 
 static int no_memory(struct gather *g)
 {
@@ -107,7 +75,7 @@ static struct kw_str resource_of(struct gather *g, int32_t node)
 
 static struct place *add_place(struct gather *g, const struct place *place)
 {
-	struct place *copy = kw_alloc(g->arena, sizeof *copy);
+	struct place *copy = kw_alloc(g->arena, sizeof *copy), **list = place->inherited ? &g->inherited : &g->places;
 
 	if (!copy)
 		return NULL;
@@ -115,8 +83,8 @@ static struct place *add_place(struct gather *g, const struct place *place)
 	copy->name = kw_str_dup(g->arena, place->name);
 	copy->resource = kw_str_dup(g->arena, place->resource);
 	copy->value = kw_str_dup(g->arena, place->value);
-	copy->next = g->places;
-	g->places = copy;
+	copy->next = *list;
+	*list = copy;
 	return copy->name.n < 0 || copy->resource.n < 0 || copy->value.n != place->value.n ? NULL : copy;
 }
 
@@ -128,7 +96,10 @@ static int add_offender(struct gather *g, const struct fb_offender *offender)
 	if (!offenders)
 		return no_memory(g);
 	check->offenders = offenders;
-	offenders[check->noffenders++] = *offender;
+	offenders[check->noffenders] = *offender;
+	if (offender->violation.value.n >= 0 && fb_hides_config(g->cluster, offender->violation.name))
+		offenders[check->noffenders].violation.value = kw_str(KT_HIDDEN);
+	check->noffenders++;
 	return 0;
 }
 
@@ -150,13 +121,14 @@ static const char *where_of(struct gather *g, enum fb_scope scope, struct kw_str
 	return fb_where(scope, resource, isStatic ? FB_LAYER_STATIC : FB_LAYER_DYNAMIC, g->arena);
 }
 
-/* Makes the value an offender, unless it already is one. */
-static int reject(struct gather *g, const struct place *place, const char *message)
+int fb_check_reject(struct gather *g, const struct place *place, const char *message)
 {
-	const char *where = where_of(g, place->scope, place->resource, place->isStatic);
+	enum fb_layer_kind layer = place->inherited ? FB_LAYER_DEFAULT :
+				   place->isStatic ? FB_LAYER_STATIC : FB_LAYER_DYNAMIC;
+	const char *where = place->inherited ? fb_where(place->scope, place->resource, layer, g->arena) :
+					       where_of(g, place->scope, place->resource, place->isStatic);
 	const struct fb_offender offender = {
-		.violation = {place->scope, place->resource, place->isStatic ? FB_LAYER_STATIC : FB_LAYER_DYNAMIC,
-			      where, place->name, place->value, message},
+		.violation = {place->scope, place->resource, layer, where, place->name, place->value, message},
 		.file = place->file, .option = place->option, .line = place->line};
 
 	if (!where || !message)
@@ -165,7 +137,8 @@ static int reject(struct gather *g, const struct place *place, const char *messa
 		const struct fb_offender *other = &g->check->offenders[i];
 
 		if (other->line == place->line && other->option == place->option &&
-		    kw_str_eq(other->violation.name, place->name) && strcmp(other->violation.where, where) == 0)
+		    (place->inherited || kw_str_eq(other->violation.name, place->name)) &&
+		    strcmp(other->violation.where, where) == 0)
 			return 0;
 	}
 	return add_offender(g, &offender);
@@ -200,7 +173,7 @@ static int set_static(struct gather *g, int32_t node, const struct place *place,
 		return 0;
 	if (g->files && place->file && fb_startup_ignores(place->name))
 		return 0;
-	return why.code == KT_ENOMEM ? no_memory(g) : reject(g, place, kw_sprintf(g->arena, "%s", why.text));
+	return why.code == KT_ENOMEM ? no_memory(g) : fb_check_reject(g, place, kw_sprintf(g->arena, "%s", why.text));
 }
 
 /* What would not start is not judged. Files make the nodes that they name; an option must be of one that there is. */
@@ -227,6 +200,13 @@ static int add_unchecked(struct gather *g, const struct place *place, const char
 	return 0;
 }
 
+static int note_classes(struct gather *g, const struct place *place)
+{
+	if (place->hidden || !fb_names_class(g->cluster->defs, place->scope, place->name, place->value, g->by_files))
+		return 0;
+	return add_unchecked(g, place, "classes are not loaded");
+}
+
 static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 {
 	struct gather *g = arg;
@@ -241,8 +221,7 @@ static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 	if (!given->file)
 		place.option = kw_strndup(g->arena, given->option, strlen(given->option));
 	added = add_place(g, &place);
-	if (added && !place.hidden && fb_given_names_class(given, g->cluster->defs) &&
-	    add_unchecked(g, added, "classes are not loaded") < 0)
+	if (added && note_classes(g, added) < 0)
 		return KT_ENOMEM;
 	return added ? set_static(g, given->node, added, value) : no_memory(g);
 }
@@ -262,42 +241,14 @@ static int note_nodes(struct gather *g, const struct fb_properties_files *files)
 	return 0;
 }
 
-static const struct place *find_given(const struct gather *g, const char *name)
-{
-	for (const struct place *place = g->places; place && place->given; place = place->next)
-		if (kw_str_is(place->name, name) &&
-		    (kw_str_eq(place->resource, g->node) || kw_str_is(place->resource, "*")))
-			return place;
-	return NULL;
-}
-
-static bool lookup_given(void *arg, const char *name, struct kw_str *value)
-{
-	const struct place *place = find_given(arg, name);
-
-	*value = place && !place->hidden ? place->value : KW_NULL_STR;
-	return place != NULL;
-}
-
-static int reject_given(void *arg, const char *name, const char *message)
-{
-	struct gather *g = arg;
-	const struct place *place = find_given(g, name);
-	const struct place unset = {.scope = FB_BROKER, .resource = g->node, .isStatic = true, .name = kw_str(name),
-				    .value = KW_NULL_STR};
-
-	return reject(g, place ? place : &unset, message);
-}
-
 static int check_startup(struct gather *g, const struct fb_properties *file)
 {
-	const struct fb_startup_config config = {g->cluster->defs, g->arena, fb_startup_is_fragment(&file->props),
-						 lookup_given, reject_given, g};
+	bool fragment = fb_startup_is_fragment(&file->props);
+	struct kw_str node = resource_of(g, file->node);
 
-	g->node = resource_of(g, file->node);
-	if (fb_startup_check(&config) < 0)
-		return no_memory(g);
-	return config.fragment ? add_unjudged(g, FB_BROKER, g->node, true, kw_str(FB_UNSET_CONFIGS)) : 0;
+	if (fb_check_startup_values(g, node, fragment) < 0)
+		return KT_ENOMEM;
+	return fragment ? add_unjudged(g, FB_BROKER, node, true, kw_str(FB_UNSET_CONFIGS)) : 0;
 }
 
 /* ---- descriptions ---- */
@@ -318,7 +269,11 @@ static int output_heading(void *arg, enum fb_scope scope, struct kw_str resource
 	(void)err;   /* it is g's */
 	if (scope == FB_TOPIC)
 		return add_topic(g, resource);
-	return scope == FB_BROKER && resource.n ? add_broker(g, id_of(resource), all) : 0;
+	if (scope != FB_BROKER || resource.n == 0)
+		return 0;
+	g->has_dynamics = true;
+	g->has_statics |= all;
+	return add_broker(g, id_of(resource), all);
 }
 
 static int output_value(void *arg, const struct fb_output_value *value, struct kt_err *err)
@@ -327,14 +282,18 @@ static int output_value(void *arg, const struct fb_output_value *value, struct k
 	const struct fb_change change = {(int8_t)value->scope, value->resource, value->name, value->value};
 	const struct place place = {.scope = value->scope, .resource = value->resource, .isStatic = value->isStatic,
 				    .name = value->name, .file = g->file, .line = value->line,
-				    .value = value->value, .hidden = value->value.n < 0};
+				    .value = value->value, .hidden = value->value.n < 0, .inherited = value->inherited};
 	const struct place *added = add_place(g, &place);
 
 	(void)err;
 	if (!added)
 		return no_memory(g);
+	if (value->inherited)
+		return 0;
 	if (value->isStatic)
 		return set_static(g, id_of(value->resource), added, value->value);
+	if (value->scope == FB_TOPIC && note_classes(g, added) < 0)
+		return KT_ENOMEM;
 	if (value->scope != FB_BROKER && !fb_configdef_find(g->cluster->defs, value->scope, value->name) &&
 	    add_unchecked(g, added, "this release has no such config") < 0)
 		return KT_ENOMEM;
@@ -374,6 +333,8 @@ static int gather(struct gather *g, const struct fb_settings *settings)
 	struct fb_properties_files *files = &g->properties;
 	int code = fb_properties_load(files, &settings->properties, by_files, g->err);
 
+	g->by_files = by_files && (settings->properties.n || settings->described.n);
+	g->has_statics = settings->properties.n > 0;
 	if (!code)
 		code = read_outputs(g, &settings->described);
 	if (!code)
@@ -531,21 +492,6 @@ static int find_offenders(struct gather *g)
 	return add_violations(g, found, n);
 }
 
-static int check_dynamic_values(struct gather *g)
-{
-	for (const struct place *place = g->places; place; place = place->next) {
-		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
-		const char *why;
-
-		if (place->isStatic || place->hidden || !def ||
-		    fb_config_parse_check(def, place->value, g->arena, &why))
-			continue;
-		if (find_place(g, place->scope, place->resource, false, place->name) == place && reject(g, place, why))
-			return KT_ENOMEM;
-	}
-	return 0;
-}
-
 /* Brokers of which nothing static is known, provided values, and hidden values of configurations that have rules. */
 static int find_unjudged(struct gather *g)
 {
@@ -557,7 +503,7 @@ static int find_unjudged(struct gather *g)
 	for (const struct place *place = g->places; !code && place; place = place->next) {
 		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
 
-		if (place->hidden && def && (def->nmv || place->given) &&
+		if (place->hidden && (place->given || (def && def->nmv)) &&
 		    find_place(g, place->scope, place->resource, place->isStatic, place->name) == place)
 			code = add_unjudged(g, place->scope, place->resource, place->isStatic, place->name);
 	}
@@ -569,7 +515,6 @@ static int find_unjudged(struct gather *g)
 int fb_check(struct fb_check *check, const struct fb_settings *settings, struct kt_err *err)
 {
 	struct gather g = {.check = check, .arena = &check->arena, .controller = -1, .err = err};
-	bool by_files = false;
 
 	memset(check, 0, sizeof *check);
 	kw_arena_init(&check->arena, 0);
@@ -579,17 +524,16 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 	check->level = g.cluster->levels.v[FB_METADATA_VERSION];
 	if (gather(&g, settings) < 0)
 		return err->code;
-	by_files = !names_nodes(check, settings) && (settings->properties.n || settings->described.n);
-	if (!by_files && (fb_read_listeners(g.cluster, err) < 0 || fb_cluster_format(g.cluster, err) < 0))
+	if (!g.by_files && (fb_read_listeners(g.cluster, err) < 0 || fb_cluster_format(g.cluster, err) < 0))
 		return err->code;
 	/* A running cluster has classes and listeners that are not here. */
-	if (!by_files && fb_check_classes(&check->process, err) < 0)
+	if (!g.by_files && fb_check_classes(&check->process, err) < 0)
 		return err->code;
 	if (settings->scenario && fb_scenario_populate(&check->process.scenario, g.cluster, FB_NO_LEVEL, err) < 0)
 		return err->code;
 	if (fb_load(g.cluster, settings, err) < 0 || fb_add_scram_users(g.cluster, settings, err) < 0)
 		return err->code;
-	return find_offenders(&g) < 0 || check_dynamic_values(&g) < 0 || find_unjudged(&g) < 0 ? err->code : 0;
+	return find_offenders(&g) < 0 || fb_check_described_values(&g) < 0 || find_unjudged(&g) < 0 ? err->code : 0;
 }
 
 void fb_check_fini(struct fb_check *check)

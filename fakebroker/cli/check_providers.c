@@ -2,10 +2,12 @@
 
 #include <stdio.h>
 
+#include "fakebroker/config/parse.h"
 #include "fakebroker/config/startup_rules.h"
 #include "fakebroker/hooks/options.h"
 
 #define PREFIX "config.providers."
+#define PACKAGE "org.apache.kafka.common.config.provider."
 
 static bool declares(const struct kt_props *props, struct kw_str provider)
 {
@@ -43,15 +45,25 @@ bool fb_is_provider_setting(struct kw_str name)
 	return (size_t)name.n > strlen(PREFIX) && memcmp(name.s, PREFIX, strlen(PREFIX)) == 0;
 }
 
-bool fb_given_names_class(const struct fb_given *given, const struct fb_configdefs *defs)
+static bool is_kafka_provider(struct kw_str name)
+{
+	return kw_str_is(name, PACKAGE "FileConfigProvider") || kw_str_is(name, PACKAGE "DirectoryConfigProvider") ||
+	       kw_str_is(name, PACKAGE "EnvVarConfigProvider");
+}
+
+bool fb_names_class(const struct fb_configdefs *defs, enum fb_scope scope, struct kw_str name, struct kw_str value,
+		    bool hooks)
 {
 	static const char *const parts[] = {".class", ".assignors", ".reporters"};
-	const struct fb_configdef *def = fb_configdef_find(defs, FB_BROKER, given->name);
+	const struct fb_configdef *def = fb_configdef_find(defs, scope, name);
 
-	if (!def || kw_str_eq(kw_str(given->value), kw_str(def->def)))
+	if (fb_is_provider_setting(name))
+		return !is_kafka_provider(fb_trim(value));
+	if (!def || kw_str_eq(value, kw_str(def->def)))
 		return false;
 	for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-		if (def->origin == FB_FROM_KAFKA && strstr(def->name, parts[i]))
+		if ((def->origin == FB_FROM_KAFKA || (hooks && def->origin == FB_FROM_KIT)) &&
+		    strstr(def->name, parts[i]))
 			return true;
 	return def->type == FB_CLASS;
 }

@@ -11,7 +11,9 @@ bool fb_given_is_provided(const struct fb_given *given, const struct fb_properti
 /* True for config.providers.NAME.class and the provider's parameters. */
 bool fb_is_provider_setting(struct kw_str name);
 
-/* True for a value, other than the default, of a config that names Java classes. */
-bool fb_given_names_class(const struct fb_given *given, const struct fb_configdefs *defs);
+/* True if only loading a class can check the value: it names one other than the default or a provider of Kafka's, or
+ * is a provider's parameter. Validators and observers count only with `hooks`. */
+bool fb_names_class(const struct fb_configdefs *defs, enum fb_scope scope, struct kw_str name, struct kw_str value,
+		    bool hooks);
 
 #endif

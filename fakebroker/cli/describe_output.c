@@ -145,6 +145,12 @@ static bool begins_synonym(struct kw_str text)
 	return cut_front(&text, default_source);
 }
 
+/* Is the source one broker, under the heading of a topic or group? Which broker, is not told. */
+static bool is_inherited(const struct reader *r, size_t source)
+{
+	return r->scope != FB_BROKER && sources[source].scope == FB_BROKER && !sources[source].all;
+}
+
 /* SOURCE:NAME=VALUE */
 static int read_synonym(struct reader *r, struct kw_str text, struct kw_str line, bool sensitive)
 {
@@ -162,10 +168,13 @@ static int read_synonym(struct reader *r, struct kw_str text, struct kw_str line
 		value.value = (struct kw_str){equals + 1, text.n - value.name.n - 1};
 		if (sensitive)
 			value.value = KW_NULL_STR;
-		if (sources[i].all)
+		value.inherited = is_inherited(r, i);
+		if (value.inherited)
+			value.scope = r->scope;
+		else if (sources[i].all)
 			value.resource = kw_str("");
 		else if (sources[i].scope != r->scope || r->resource.n == 0)
-			return 0;   /* which broker's it is that a topic inherits, is not told */
+			return 0;
 		return r->ops->value(r->ops->arg, &value, r->err);
 	}
 	return 0;
@@ -181,14 +190,18 @@ static int read_shown(struct reader *r, struct kw_str shown, struct kw_str first
 
 	value.name = (struct kw_str){shown.s, (int32_t)(equals - shown.s)};
 	value.value = (struct kw_str){equals + 1, shown.n - value.name.n - 1};
-	for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
-		if (cut_front(&first_synonym, sources[i].name))
-			repeated = sources[i].scope == r->scope && r->scope != FB_BROKER;
+	for (size_t i = 0; i < sizeof sources / sizeof *sources; i++) {
+		if (!cut_front(&first_synonym, sources[i].name))
+			continue;
+		repeated = sources[i].scope == r->scope && r->scope != FB_BROKER;
+		value.inherited = is_inherited(r, i);
+		value.isStatic = value.inherited && sources[i].isStatic;
+	}
 	if (kw_str_eq(first_synonym, shown) || kw_str_is(value.value, "null"))
 		return 0;
 	if (repeated)
 		return fail(r, "the value differs from its first synonym; edit both", shown);
-	return r->all ? 0 : r->ops->value(r->ops->arg, &value, r->err);
+	return r->all && !value.inherited ? 0 : r->ops->value(r->ops->arg, &value, r->err);
 }
 
 /* NAME=VALUE sensitive=BOOL synonyms={...} */

@@ -21,6 +21,7 @@ struct fb_output_value {
 	struct kw_str name;
 	struct kw_str value;         /* null: Kafka does not show it */
 	bool isStatic;               /* of server.properties; else dynamic */
+	bool inherited;              /* a topic's or group's, from an unnamed broker; name may be the broker's */
 	int line;
 };
 
@@ -38,10 +39,9 @@ struct fb_output_ops {
 	void *arg;
 };
 
-/* Calls ops->heading for each resource and ops->value for each value that somebody set, of a topic, group or
- * subscription only its own and those of all brokers; some more than once. The n bytes at text are called `file` in
- * errors. KT_ESYNTAX for a line that is nothing of the above, KT_EUNKNOWN if nothing is described. err must not be
- * NULL. */
+/* Calls ops->heading for each resource and ops->value for each value that somebody set, some more than once.
+ * The n bytes at text are called `file` in errors. KT_ESYNTAX for a line that is nothing of the above, KT_EUNKNOWN if
+ * nothing is described. err must not be NULL. */
 int fb_output_read(const char *file, const char *text, size_t n, const struct fb_output_ops *ops, struct kt_err *err);
 
 #endif

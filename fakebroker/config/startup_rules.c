@@ -1,4 +1,4 @@
-/* `make check-properties` compares these rules with Kafka's KafkaConfig.fromProps. */
+/* `make check-properties` compares these rules with Kafka's KafkaConfig.fromProps and LogConfig. */
 #include "fakebroker/config/startup_rules.h"
 
 #include <arpa/inet.h>
@@ -17,10 +17,12 @@
 #define PROTOCOL_MAP "listener.security.protocol.map"
 #define VOTERS "controller.quorum.voters"
 #define BOOTSTRAP "controller.quorum.bootstrap.servers"
+#define AUTO_JOIN "controller.quorum.auto.join.enable"
 #define INTER_BROKER_NAME "inter.broker.listener.name"
 #define INTER_BROKER_PROTOCOL "security.inter.broker.protocol"
 
-enum { WHOLE_FILE_MIN_CONFIGS = 3, CLEANER_BYTES_PER_THREAD = 1 << 20, LAST_CODEC_ID = 4 };
+enum { WHOLE_FILE_MIN_CONFIGS = 3, CLEANER_BYTES_PER_THREAD = 1 << 20, LAST_CODEC_ID = 4, LOCAL_LIKE_TOTAL = -2 };
+enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
 struct list {
 	const char *config;
@@ -63,7 +65,7 @@ static bool is_set(const struct node *node, const char *name)
 /* The value or its default; empty if there is neither, null if unknown. */
 static struct kw_str get_text(const struct node *node, const char *name)
 {
-	const struct fb_configdef *def = fb_configdef_find(node->config->defs, FB_BROKER, kw_str(name));
+	const struct fb_configdef *def = fb_configdef_find(node->config->defs, node->config->scope, kw_str(name));
 	struct kw_str value;
 
 	if (!def)
@@ -116,6 +118,11 @@ static bool same_name(struct kw_str a, struct kw_str b)
 	return a.n == b.n && strncasecmp(a.s, b.s, (size_t)a.n) == 0;
 }
 
+static bool is_true(const struct node *node, const char *name)
+{
+	return same_name(get_text(node, name), kw_str("true"));
+}
+
 /* The entry NAME, NAME:PROTOCOL or NAME://HOST:PORT. */
 static const struct kw_str *find_name(const struct list *list, struct kw_str name)
 {
@@ -140,6 +147,14 @@ static bool contains(const struct list *list, struct kw_str entry)
 
 /* ---- listeners ---- */
 
+static bool is_host(struct kw_str host)
+{
+	for (int32_t i = 0; i < host.n; i++)
+		if (!isalnum((unsigned char)host.s[i]) && !strchr("-%._:", host.s[i]))
+			return false;
+	return true;
+}
+
 static bool parse_endpoint(struct kw_str text, struct endpoint *endpoint)
 {
 	const char *scheme_end = memmem(text.s, (size_t)text.n, "://", 3), *end = memrchr(text.s, ':', (size_t)text.n);
@@ -150,12 +165,9 @@ static bool parse_endpoint(struct kw_str text, struct endpoint *endpoint)
 
 	host += *host == '[';
 	end -= end[-1] == ']';
-	for (const char *c = host; c < end; c++)
-		if (!isalnum((unsigned char)*c) && !strchr("-%._:", *c))
-			return false;
 	endpoint->name = (struct kw_str){text.s, (int32_t)(scheme_end - text.s)};
 	endpoint->host = (struct kw_str){host, (int32_t)(end - host)};
-	return fb_parse_long(after_last(text, ':'), INT32_MIN, INT32_MAX, &endpoint->port);
+	return is_host(endpoint->host) && fb_parse_long(after_last(text, ':'), INT32_MIN, INT32_MAX, &endpoint->port);
 }
 
 static bool is_address(int family, struct kw_str host)
@@ -212,7 +224,7 @@ static void check_protocol_map(struct node *node)
 	}
 }
 
-static void check_endpoints(struct node *node, const struct list *list, bool distinct_ports)
+static void check_endpoints(struct node *node, const struct list *list, bool bound)
 {
 	for (size_t i = 0; i < list->n; i++) {
 		struct endpoint endpoint, other;
@@ -222,6 +234,8 @@ static void check_endpoints(struct node *node, const struct list *list, bool dis
 			continue;
 		}
 		require_protocol(node, list->config, endpoint.name);
+		if (bound && (endpoint.port < 0 || endpoint.port > UINT16_MAX))
+			reject(node, list->config, "The port of %.*s is out of range", FB_STR(list->v[i]));
 		for (size_t k = 0; k < i; k++) {
 			if (kw_str_eq(list->v[k], list->v[i]) && !fb_configdefs_before(node->config->defs, "4.2"))
 				continue; /* Kafka drops exact duplicates */
@@ -229,7 +243,7 @@ static void check_endpoints(struct node *node, const struct list *list, bool dis
 				continue;
 			if (same_name(endpoint.name, other.name))
 				reject(node, list->config, "Each listener must have a different name");
-			else if (distinct_ports && ports_collide(&endpoint, &other))
+			else if (bound && ports_collide(&endpoint, &other))
 				reject(node, list->config, "Each listener must have a different port");
 		}
 	}
@@ -249,7 +263,7 @@ static void check_advertised(struct node *node)
 
 		if (kw_str_is(endpoint.host, "0.0.0.0") && (for_broker || is_set(node, ADVERTISED)))
 			reject(node, list->config, ADVERTISED " cannot use the nonroutable meta-address 0.0.0.0");
-		if (for_broker && !listening)
+		if (for_broker && !listening && !lacks_name(&node->roles, kw_str("broker")))
 			reject(node, list->config, "Listener %.*s is not in " LISTENERS, FB_STR(endpoint.name));
 	}
 }
@@ -347,13 +361,6 @@ static bool has_lower_case(struct kw_str text)
 	return false;
 }
 
-static void require_only_controllers(struct node *node, const struct list *list)
-{
-	for (size_t i = 0; i < list->n; i++)
-		if (lacks_name(&node->controllers, before(list->v[i], ':')))
-			reject(node, list->config, "Only a broker may have %.*s", FB_STR(list->v[i]));
-}
-
 static void check_roles(struct node *node)
 {
 	bool is_controller = contains(&node->roles, kw_str("controller"));
@@ -361,6 +368,8 @@ static void check_roles(struct node *node)
 	if (node->roles.n == 0)
 		return;
 	check_voters(node, is_controller);
+	if (!is_controller && is_true(node, AUTO_JOIN))
+		reject(node, AUTO_JOIN, "Only a controller may join the quorum");
 	for (size_t i = 0; i < node->controllers.n; i++) {
 		struct kw_str name = node->controllers.v[i];
 
@@ -375,8 +384,9 @@ static void check_roles(struct node *node)
 	}
 	if (contains(&node->roles, kw_str("broker")))
 		return;
-	require_only_controllers(node, &node->listeners);
-	require_only_controllers(node, &node->advertised);
+	for (size_t i = 0; i < node->listeners.n; i++)
+		if (lacks_name(&node->controllers, before(node->listeners.v[i], ':')))
+			reject(node, LISTENERS, "Only a broker may have %.*s", FB_STR(node->listeners.v[i]));
 }
 
 /* ---- bounds ---- */
@@ -447,9 +457,13 @@ static void check_network_bounds(struct node *node)
 
 	if (get_number(node, "max.connections.per.ip", &value) && value == 0 && overrides.known && overrides.n == 0)
 		reject(node, "max.connections.per.ip", "Value can be 0 only if %s is set", overrides.config);
-	for (size_t i = 0; i < overrides.n; i++)
-		if (overrides.v[i].n && !fb_parse_long(after_last(overrides.v[i], ':'), INT32_MIN, INT32_MAX, &value))
-			reject(node, overrides.config, "Expected HOST:COUNT, not %.*s", FB_STR(overrides.v[i]));
+	for (size_t i = 0; i < overrides.n; i++) {
+		struct kw_str entry = overrides.v[i];
+
+		if (entry.n && (!fb_parse_long(after_last(entry, ':'), INT32_MIN, INT32_MAX, &value) ||
+				!is_host(before(entry, ':'))))
+			reject(node, overrides.config, "Expected HOST:COUNT, not %.*s", FB_STR(entry));
+	}
 }
 
 static void check_log(struct node *node)
@@ -482,6 +496,49 @@ static void check_log(struct node *node)
 			reject(node, cordoned.config, "%.*s is not in %s", FB_STR(cordoned.v[i]), dirs.config);
 }
 
+static void check_local_retention(struct node *node, const char *local_name, const char *total_name, int64_t unit)
+{
+	int64_t local, total;
+
+	if (!get_number(node, local_name, &local) || !get_number(node, total_name, &total) || total < 0 ||
+	    local == LOCAL_LIKE_TOTAL || __builtin_mul_overflow(total, unit, &total))
+		return;
+	if (local < 0 || local > total)
+		reject(node, local_name, "Local retention must not exceed %s", total_name);
+}
+
+/* LogManager checks a broker's topic defaults after KafkaConfig is built. */
+static void check_log_defaults(struct node *node)
+{
+	const char *flush =
+		is_set(node, "log.flush.interval.ms") ? "log.flush.interval.ms" : "log.flush.scheduler.interval.ms";
+	int64_t value;
+
+	if (lacks_name(&node->roles, kw_str("broker")))
+		return;
+	require_order(node, "log.cleaner.min.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", false);
+	if (get_number(node, flush, &value) && value < 0)
+		reject(node, flush, "Value must be at least 0");
+	if (!is_true(node, "remote.log.storage.system.enable"))
+		return;
+	check_local_retention(node, "log.local.retention.bytes", "log.retention.bytes", 1);
+	if (is_set(node, "log.retention.ms"))
+		check_local_retention(node, "log.local.retention.ms", "log.retention.ms", 1);
+	else if (is_set(node, "log.retention.minutes"))
+		check_local_retention(node, "log.local.retention.ms", "log.retention.minutes", MINUTE_MS);
+	else
+		check_local_retention(node, "log.local.retention.ms", "log.retention.hours", HOUR_MS);
+}
+
+static void check_topic(struct node *node)
+{
+	require_order(node, "min.compaction.lag.ms", "max.compaction.lag.ms", false);
+	if (!is_true(node, "remote.storage.enable"))
+		return;
+	check_local_retention(node, "local.retention.bytes", "retention.bytes", 1);
+	check_local_retention(node, "local.retention.ms", "retention.ms", 1);
+}
+
 static void check_codec(struct node *node, const char *name)
 {
 	int64_t id;
@@ -511,6 +568,10 @@ int fb_startup_check(const struct fb_startup_config *config)
 {
 	struct node node = {.config = config};
 
+	if (config->scope == FB_TOPIC)
+		check_topic(&node);
+	if (config->scope != FB_BROKER)
+		return node.out_of_memory ? KT_ENOMEM : 0;
 	node.roles = get_list(&node, ROLES);
 	node.listeners = get_list(&node, LISTENERS);
 	node.advertised = get_list(&node, ADVERTISED);
@@ -530,6 +591,7 @@ int fb_startup_check(const struct fb_startup_config *config)
 	check_group_protocols(&node);
 	check_network_bounds(&node);
 	check_log(&node);
+	check_log_defaults(&node);
 	check_codec(&node, "offsets.topic.compression.codec");
 	check_codec(&node, "share.coordinator.state.topic.compression.codec");
 	return node.out_of_memory ? KT_ENOMEM : 0;

@@ -7,6 +7,7 @@
 
 struct fb_startup_config {
 	const struct fb_configdefs *defs;
+	enum fb_scope scope; /* a topic has only the rules of its log, other resources have none */
 	struct kw_arena *arena;
 	bool fragment; /* an unset config is unknown, instead of having its default */
 	/* False if the config is unset. A null *value is set but unknown; rules that need it are skipped. */

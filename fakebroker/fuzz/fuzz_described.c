@@ -36,7 +36,7 @@ static int value(void *arg, const struct fb_output_value *value, struct kt_err *
 	check_slice(seen, value->name);
 	check_slice(seen, value->value);
 	FUZZ_CHECK(seen->headings && value->line > seen->headings && value->line >= seen->line);
-	FUZZ_CHECK(!value->isStatic || (value->scope == FB_BROKER && value->resource.n));
+	FUZZ_CHECK(!value->isStatic || ((value->scope == FB_BROKER || value->inherited) && value->resource.n));
 	seen->line = value->line;
 	return 0;
 }

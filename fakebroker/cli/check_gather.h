@@ -1,0 +1,57 @@
+/* The values that --check has read, shared by check.c and check_values.c. */
+#ifndef KASSAY_FAKEBROKER_CLI_CHECK_GATHER_H
+#define KASSAY_FAKEBROKER_CLI_CHECK_GATHER_H
+
+#include "fakebroker/cli/check.h"
+#include "fakebroker/cli/configure.h"
+
+/* Where a value was set. */
+struct place {
+	enum fb_scope scope;
+	struct kw_str resource; /* "*": all brokers' static configuration */
+	bool isStatic;
+	struct kw_str name, value;
+	bool given; /* by a properties file or an option, not by a description */
+	const char *file, *option;
+	int line;
+	bool hidden;	/* it was not shown */
+	bool inherited; /* by the topic or group, from a broker that the description does not name */
+	struct place *next;
+};
+
+struct broker {
+	int32_t id;
+	bool known; /* what it has of static configuration */
+};
+
+struct gather {
+	struct fb_check *check;
+	struct fb_cluster *cluster;
+	struct kw_arena *arena;
+	struct place *places;		/* the last first */
+	struct place *inherited;	/* likewise */
+	bool by_files;			/* hook classes are not loaded */
+	bool has_statics, has_dynamics; /* of brokers; they replace inherited values */
+	struct broker *brokers;		/* each once */
+	size_t nbrokers;
+	const struct fb_properties_files *files; /* that say which nodes there are; NULL: the cluster's */
+	struct fb_properties_files properties;
+	int32_t controller;    /* whose view topics inherit from */
+	struct kw_str *topics; /* of descriptions */
+	size_t ntopics;
+	const char *file; /* that is being read */
+	struct kt_err *err;
+};
+
+/* All return 0 or KT_ENOMEM. */
+
+/* Makes the value an offender, unless it already is one. */
+int fb_check_reject(struct gather *g, const struct place *place, const char *message);
+
+/* Applies Kafka's startup rules to the values that files and options give a node. */
+int fb_check_startup_values(struct gather *g, struct kw_str node, bool fragment);
+
+/* Checks the dynamic and inherited values of descriptions. */
+int fb_check_described_values(struct gather *g);
+
+#endif

@@ -1,0 +1,105 @@
+/* --check: Kafka's own rules for the values of one node or resource. */
+#include "fakebroker/cli/check_gather.h"
+#include "fakebroker/config/mvrules.h"
+#include "fakebroker/config/startup_rules.h"
+
+/* The static or dynamic values of one resource. */
+struct layer {
+	struct gather *g;
+	enum fb_scope scope;
+	struct kw_str resource;
+	bool isStatic;
+};
+
+static bool is_in(const struct layer *layer, const struct place *place)
+{
+	return place->scope == layer->scope && (layer->isStatic ? place->given : !place->isStatic) &&
+	       (kw_str_eq(place->resource, layer->resource) || (place->given && kw_str_is(place->resource, "*")));
+}
+
+static const struct place *find(const struct layer *layer, struct kw_str name)
+{
+	for (const struct place *place = layer->g->places; place; place = place->next)
+		if (kw_str_eq(place->name, name) && is_in(layer, place))
+			return place;
+	return NULL;
+}
+
+static bool lookup(void *arg, const char *name, struct kw_str *value)
+{
+	const struct place *place = find(arg, kw_str(name));
+
+	*value = place && !place->hidden ? place->value : KW_NULL_STR;
+	return place != NULL;
+}
+
+static int reject(void *arg, const char *name, const char *message)
+{
+	const struct layer *layer = arg;
+	const struct place *place = find(layer, kw_str(name));
+	const struct place unset = {.scope = layer->scope,
+				    .resource = layer->resource,
+				    .isStatic = layer->isStatic,
+				    .name = kw_str(name),
+				    .value = KW_NULL_STR};
+
+	return fb_check_reject(layer->g, place ? place : &unset, message);
+}
+
+static int check_layer(struct layer *layer, bool fragment)
+{
+	struct gather *g = layer->g;
+	const struct fb_startup_config config = {g->cluster->defs, layer->scope, g->arena, fragment,
+						 lookup,	   reject,	 layer};
+
+	return fb_startup_check(&config) < 0 ? kt_fail(g->err, KT_ENOMEM, "out of memory") : 0;
+}
+
+int fb_check_startup_values(struct gather *g, struct kw_str node, bool fragment)
+{
+	return check_layer(&(struct layer){g, FB_BROKER, node, true}, fragment);
+}
+
+/* A resource that is described several times counts with its last values. */
+static int check_dynamic(struct gather *g, const struct place *place)
+{
+	const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
+	struct layer layer = {g, place->scope, place->resource, false};
+	const struct place *last = g->places;
+	const char *why;
+
+	if (def && !place->hidden && !fb_config_parse_check(def, place->value, g->arena, &why) &&
+	    find(&layer, place->name) == place && fb_check_reject(g, place, why) < 0)
+		return KT_ENOMEM;
+	while (!is_in(&layer, last))
+		last = last->next;
+	return last == place ? check_layer(&layer, true) : 0;
+}
+
+/* The name is the topic's or group's, or the broker's synonym; some are both. */
+static int check_inherited(struct gather *g, const struct place *place)
+{
+	const enum fb_scope scopes[] = {place->scope, FB_BROKER};
+	const char *why;
+
+	if (place->hidden || (place->isStatic ? g->has_statics : g->has_dynamics))
+		return 0;
+	for (size_t i = 0; i < sizeof scopes / sizeof *scopes; i++) {
+		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, scopes[i], place->name);
+
+		if (def && !fb_mv_check(def, g->check->level, place->value, g->arena, &why))
+			return fb_check_reject(g, place, why);
+	}
+	return 0;
+}
+
+int fb_check_described_values(struct gather *g)
+{
+	for (const struct place *place = g->places; place; place = place->next)
+		if (!place->isStatic && check_dynamic(g, place) < 0)
+			return KT_ENOMEM;
+	for (const struct place *place = g->inherited; place; place = place->next)
+		if (check_inherited(g, place) < 0)
+			return KT_ENOMEM;
+	return 0;
+}

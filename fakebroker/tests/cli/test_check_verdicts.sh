@@ -1,0 +1,57 @@
+#!/bin/bash
+# --check on values that Kafka 4.4 rejects, accepts or resolves only at startup.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+
+cat >"$dir/rules.json" <<-'JSON'
+	{"configs": [
+	{"name": "pin", "scope": "broker", "type": "STRING", "sensitive": true,
+	 "mvValidators": {"28": {"pattern": "1"}}},
+	{"name": "num.network.threads", "scope": "broker", "mvValidators": {"28": {"atLeast": 2}}},
+	{"name": "log.retention.hours", "scope": "broker", "mvValidators": {"28": {"atLeast": 2}}},
+	{"name": "segment.bytes", "scope": "topic", "mvValidators": {"28": {"atLeast": 16777216}}}]}
+JSON
+run() { "$build/fakebroker" "$dir/rules.json" --check "$@"; }
+# properties STATUS OUTPUT SETTING...: a valid broker's file with these settings.
+properties() {
+	printf '%s\n' process.roles=broker node.id=4 controller.quorum.bootstrap.servers=a:9093 \
+		controller.listener.names=CONTROLLER listeners=PLAINTEXT://:9092 "${@:3}" >"$dir/server.properties"
+	expect "$1" "${*:3}" run --properties "$dir/server.properties"
+	says "$2"
+}
+# described STATUS OUTPUT HEADING [NAME=VALUE FIRST-SYNONYM]...
+described() {
+	{ echo "$3 are:" && printf '  %s sensitive=false synonyms={%s}\n' "${@:4}"; } >"$dir/described"
+	expect "$1" "${*:3}" run --describe-output "$dir/described"
+	says "$2"
+}
+
+properties 1 'pin=\[hidden\]: Invalid value \[hidden\]' pin=swordfish
+run --json --properties "$dir/server.properties" >"$dir/result.json"
+holds "$dir/result.json" '.offenders[0].value == "[hidden]"'
+properties 1 'Only a controller may join' controller.quorum.auto.join.enable=true
+properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=10.0.0.0/8:100
+properties 0 '^ok' max.connections.per.ip.overrides=::1:100,a.b:1
+properties 1 'out of range' listeners=PLAINTEXT://:99092
+properties 1 'must be at most' log.cleaner.{min.compaction.lag.ms=2,max.compaction.lag.ms=1}
+properties 1 'at least 0' log.flush.interval.ms=-1
+properties 1 'must not exceed log.retention.bytes' remote.log.storage.system.enable=true log.retention.bytes=1 \
+	log.local.retention.bytes=2
+properties 1 'must not exceed log.retention.hours' remote.log.storage.system.enable=true log.local.retention.ms=-1
+properties 0 '^ok' process.roles=controller listeners=CONTROLLER://:9093 advertised.listeners=PLAINTEXT://a:9092
+properties 1 ':6: broker 4 static listener.name.plaintext.num' listener.name.plaintext.num.network.threads=1
+provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
+properties 0 '^incomplete' "${provider[0]}" "${provider[1]}x"
+properties 0 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
+properties 0 '^incomplete.* 2 not' record.validator.classes=NoSuch observer.class.name=NoSuch
+properties 0 '^ok' "${provider[@]}"
+
+topic='All configs for topic t'
+described 1 'topic t default .*=1024' "$topic" segment.bytes=1024 DYNAMIC_BROKER_CONFIG:log.segment.bytes=1024
+described 1 'rule of level 28' "$topic" retention.ms=3600000 STATIC_BROKER_CONFIG:log.retention.hours=1
+described 1 'rule of level 28' "$topic" segment.bytes=2097152 STATIC_BROKER_CONFIG:log.segment.bytes=2097152
+expect 0 'properties replace inherited values' run --describe-output "$dir/described" \
+	--properties "$dir/server.properties"
+described 1 'must be at most' 'Dynamic configs for topic t' min.compaction.lag.ms=2 '' max.compaction.lag.ms=1 ''
+described 1 'cluster default log.roll.ms' 'Default configs for brokers in the cluster' log.roll.ms=-5 ''
+finish
