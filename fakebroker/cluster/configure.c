@@ -129,13 +129,24 @@ static const char *broker_config(void *arg, const char *name)
 	return text;
 }
 
+static bool is_mandatory(const struct fb_cluster *cluster, int32_t node)
+{
+	return fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, node, FB_VALIDATOR_PREFIX "mandatory", false);
+}
+
+/* A topic has one chain on all brokers, so a mandatory one must win: else a replica assignment would escape it. */
+static int32_t chain_node(const struct fb_cluster *cluster, int32_t first_replica)
+{
+	for (size_t i = 0; i + 1 < cluster->nnodes; i++)
+		if (!cluster->nodes[i].vacant && is_mandatory(cluster, cluster->nodes[i].id))
+			return cluster->nodes[i].id;
+	return first_replica;
+}
+
 /* The validators that a topic cannot remove; "" if there are none, NULL without memory. */
 static const char *mandatory_classes(struct lookup *lookup)
 {
-	bool mandatory = fb_configs_long(lookup->cluster->configs, FB_BROKER, KW_NULL_STR, lookup->node,
-					 FB_VALIDATOR_PREFIX "mandatory", false);
-
-	return mandatory ? broker_config(lookup, classes_name) : "";
+	return is_mandatory(lookup->cluster, lookup->node) ? broker_config(lookup, classes_name) : "";
 }
 
 struct key {
@@ -330,6 +341,7 @@ static int work_out(struct fb_cluster *cluster, struct fb_topic *topic, bool ane
 	read_retention(&lookup, &outcome->retention);
 	read_compaction(&lookup, &outcome->conf, &outcome->compaction);
 	outcome->segmentMs = read_segment_ms(&lookup, outcome->compaction.compacts);
+	lookup.node = chain_node(cluster, lookup.node);
 	code = make_chain(&lookup, outcome, anew, err);
 	kw_arena_fini(&lookup.arena);
 	return code;

@@ -39,7 +39,7 @@ static int parse_root(const char *json, size_t n, avro_schema_t *root, struct ka
 	if (!plain && error.line > 0)
 		snprintf(why->text, why->size, "no Avro schema: line %d: %s", error.line, error.text);
 	else if (rc != 0)
-		snprintf(why->text, why->size, "no Avro schema: %s", plain ? avro_strerror() : error.text);
+		snprintf(why->text, why->size, "no Avro schema: %s", error.text[0] ? error.text : avro_strerror());
 	free(plain);
 	return rc;
 }

@@ -2,6 +2,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,12 +78,28 @@ static void blank_comments(char *text)
 	}
 }
 
-static void simplify(json_t *schema)
+/* libavro's errors do not say where they are. Returns what a named type or field lacks, or NULL. */
+static const char *find_fault(json_t *schema, const char *name)
+{
+	static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.";
+	json_t *type = json_object_get(schema, "type");
+
+	if (name[strspn(name, letters)] || strchr("0123456789", *name))
+		return "is not a valid name (ASCII letters, digits and _)";
+	if (!type)
+		return "has no type";
+	if (json_is_string(type) && strcmp(json_string_value(type), "fixed") == 0 &&
+	    !json_is_integer(json_object_get(schema, "size")))
+		return "has no size";
+	return NULL;
+}
+
+static void simplify(json_t *schema, const char *parent, json_error_t *hint)
 {
 	static const char *const children[] = {"type", "fields", "items", "values"};
 
 	for (size_t i = 0; i < json_array_size(schema); i++)
-		simplify(json_array_get(schema, i));
+		simplify(json_array_get(schema, i), parent, hint);
 	if (!json_is_object(schema))
 		return;
 	json_t *type = json_object_get(schema, "type"), *size = json_object_get(schema, "size");
@@ -93,8 +110,14 @@ static void simplify(json_t *schema)
 		json_string_set(type, "record");
 	if (bytes >= 0 && bytes <= INT32_MAX && bytes == (int32_t)bytes)
 		json_object_set_new(schema, "size", json_integer((int32_t)bytes));
+	const char *name = json_string_value(json_object_get(schema, "name"));
+	const char *fault = name ? find_fault(schema, name) : NULL;
+
+	if (fault && !hint->text[0])
+		snprintf(hint->text, sizeof hint->text, "'%.40s'%s%.40s %s", name, *parent ? " in " : "", parent,
+			 fault);
 	for (size_t i = 0; i < sizeof children / sizeof *children; i++)
-		simplify(json_object_get(schema, children[i]));
+		simplify(json_object_get(schema, children[i]), name ? name : parent, hint);
 }
 
 char *fb_json_plain_avro(const char *text, size_t n, json_error_t *error)
@@ -110,7 +133,8 @@ char *fb_json_plain_avro(const char *text, size_t n, json_error_t *error)
 	free(copy);
 	if (!schema)
 		return NULL;
-	simplify(schema);
+	error->text[0] = '\0';
+	simplify(schema, "", error);
 	char *plain = json_dumps(schema, JSON_ENCODE_ANY | JSON_COMPACT);
 
 	if (!plain)

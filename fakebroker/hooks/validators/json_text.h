@@ -9,7 +9,7 @@
 json_t *fb_json_load(const char *text, size_t n, size_t flags, json_error_t *error);
 
 /* Rewrites an Avro schema for libavro: no comments or defaults, and errors as records. The caller frees the result.
- * NULL with *error on failure. */
+ * NULL with *error on failure. Otherwise error->text is empty, or names the type or field that libavro will reject. */
 char *fb_json_plain_avro(const char *text, size_t n, json_error_t *error);
 
 #endif

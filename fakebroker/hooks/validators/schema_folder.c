@@ -7,9 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/paths.h"
+#include "fakebroker/hooks/validators/json_text.h"
 #include "lib/text/array.h"
 #include "lib/text/number.h"
 
@@ -150,6 +152,25 @@ static bool read_key(const char *text, struct fb_numbered_schema *schema)
 	return fb_guid_parse(text, schema->key.guid);
 }
 
+/* A JSON Schema is not applied, but its file must exist, and be JSON or empty. */
+static int check_json_file(const char *file, struct kassay_text *why)
+{
+	struct kt_err err = {0};
+	json_error_t error;
+	json_t *json;
+	char *text;
+	size_t n;
+	int rc;
+
+	if (fb_paths_read(file, FB_AVRO_SCHEMA_MAX, &text, &n, &err) < 0)
+		return tell_err(why, &err);
+	json = fb_json_load(text, n, JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, &error);
+	rc = json || n == 0 ? 0 : tell(why, "%s is not JSON", file);
+	json_decref(json);
+	free(text);
+	return rc;
+}
+
 static int add_schema(struct fb_schema_folder *folder, struct fb_numbered_schema schema, const char *file,
 		      struct kassay_text *why)
 {
@@ -158,7 +179,7 @@ static int add_schema(struct fb_schema_folder *folder, struct fb_numbered_schema
 
 	if (!avro && (!dot || strcmp(dot, ".json") != 0))
 		return tell(why, "schema %s: %s is neither .avsc (Avro) nor .json (JSON)", schema.name, file);
-	if (avro && fb_avro_read(file, &schema.avro, why) < 0)
+	if ((avro ? fb_avro_read(file, &schema.avro, why) : check_json_file(file, why)) < 0)
 		return -1;
 	if (!KT_RESERVE(folder->v, folder->capacity, folder->n + 1)) {
 		fb_avro_free(schema.avro);
@@ -171,7 +192,7 @@ static int add_schema(struct fb_schema_folder *folder, struct fb_numbered_schema
 
 static bool looks_like_schema(const char *name, const char *extension)
 {
-	static const char *const known[] = {".avsc", ".avdl", ".avpr", ".json", ".proto"};
+	static const char *const known[] = {".avsc", ".avdl", ".avpr", ".avro", ".json", ".proto", ".xsd", ".thrift"};
 
 	for (size_t i = 0; extension && i < sizeof known / sizeof *known; i++)
 		if (strcasecmp(extension, known[i]) == 0)
@@ -185,14 +206,17 @@ static int add_file(struct fb_schema_folder *folder, const char *dir, const char
 	const char *dot = strrchr(name, '.');
 	struct fb_numbered_schema schema;
 	char path[PATH_MAX], digits[sizeof schema.name];
+	struct stat status;
 
 	if (*name == '.' || (dot && strchr(dot, '~')))
 		return 0;
+	if (snprintf(path, sizeof path, "%s/%s", dir, name) >= (int)sizeof path)
+		return tell(why, "%s: the path is too long", dir);
+	if (stat(path, &status) == 0 && S_ISDIR(status.st_mode))
+		return tell(why, "%s is a folder; subfolders are not read", path);
 	snprintf(digits, sizeof digits, "%.*s", dot ? (int)(dot - name) : 0, name);
 	if (!read_key(digits, &schema))
 		return looks_like_schema(name, dot) ? tell(why, "%s/%s is not named ID.avsc or ID.json", dir, name) : 0;
-	if (snprintf(path, sizeof path, "%s/%s", dir, name) >= (int)sizeof path)
-		return tell(why, "%s: the path is too long", dir);
 	return add_schema(folder, schema, path, why);
 }
 

@@ -44,8 +44,8 @@ struct fb_schema_folder {
 	bool has_guids;
 };
 
-/* Reads the schemas of a folder, whose files are named ID.avsc (an Avro schema) or ID.json (the payload is JSON; what
- * the file says is not looked at), or those that the lines "ID = FILE" of a file name; FILE is relative to that file.
+/* Reads the schemas of a folder, whose files are named ID.avsc (an Avro schema) or ID.json (the payload is JSON; the
+ * schema is not applied), or those that the lines "ID = FILE" of a file name; FILE is relative to that file.
  * An ID is a number or a GUID. There must be a schema, and no number twice. folder is zeroed at the start.
  * 0, or -1 with the reason in *why; it is the caller's to fini either way. */
 int fb_schema_folder_read(struct fb_schema_folder *folder, const char *path, struct kassay_text *why);

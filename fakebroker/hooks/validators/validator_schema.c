@@ -268,6 +268,12 @@ int fb_payload_schema_create(const struct kassay_host *host, void **instance, st
 		fb_payload_schema_close(self);
 		return -1;
 	}
+	for (size_t i = 0; i < self->folder.n; i++) {
+		if (self->folder.v[i].avro)
+			continue;
+		host->log(host, KASSAY_WARN, "JSON schemas are not applied; only JSON syntax is checked");
+		break;
+	}
 	*instance = self;
 	return 0;
 }

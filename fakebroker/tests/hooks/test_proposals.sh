@@ -78,11 +78,27 @@ echo group.coordinator.rebalance.protocols=consumer >"$dir/server.properties"
 expect 1 'the classic protocol is required' "$build/fakebroker" --check --properties "$dir/server.properties"
 expect 2 'a bad SCRAM user' "$build/fakebroker" --check --add-scram 'SCRAM-SHA-256=[name=a,pasword=b]'
 mkdir "$dir/schemas" && touch "$dir"/schemas/{1.json,README.md}
-for file in orders.proto 2.v1.avsc 3; do
+for file in orders.proto orders.xsd 2.v1.avsc 3; do
 	touch "$dir/schemas/$file"
 	expect 2 "$file is not skipped" "$build/fakebroker" --check --set record.validator.classes=PayloadSchema \
 		--set "record.validator.PayloadSchema.schemas=$dir/schemas"
 	says "$file is not named"
 	rm "$dir/schemas/$file"
 done
+payload=("$build/fakebroker" --check --set record.validator.classes=PayloadSchema)
+echo '1 = missing.json' >"$dir/list"
+expect 2 'a missing JSON schema' "${payload[@]}" --set "record.validator.PayloadSchema.schemas=$dir/list"
+payload+=(--set "record.validator.PayloadSchema.schemas=$dir/schemas")
+mkdir "$dir/schemas/v2"
+expect 2 'a subfolder' "${payload[@]}"
+rmdir "$dir/schemas/v2"
+echo '{"type": "record", "name": "R", "fields": [{"name": "a-b", "type": "int"}]}' >"$dir/schemas/2.avsc"
+expect 2 'an Avro error names the field' "${payload[@]}"
+says "'a-b' in R is not a valid name"
+rm "$dir/schemas/2.avsc" && echo 'not json' >"$dir/schemas/1.json"
+expect 2 'a malformed JSON schema' "${payload[@]}"
+
+start --port 0 --nodes 2 --node-set 2:record.validator.mandatory=true \
+	--node-set 2:record.validator.classes=RejectAll || exit 1
+expect 0 'no escape by a replica assignment' steps "$(produce '{"key": "k"}' INVALID_RECORD)"
 finish
