@@ -155,6 +155,18 @@ static bool is_plain(const char *text)
 	return text && !*text;
 }
 
+/* The profile is trusted like its command. A nested class has a $ in its name. */
+static bool is_profile_name(const struct cf_profile *profile, const json_t *value)
+{
+	const char *role;
+	json_t *name;
+
+	json_object_foreach (profile->names, role, name)
+		if (json_is_string(name) && json_equal(name, value))
+			return true;
+	return false;
+}
+
 /* Saves the original values, and returns a new object with the overrides that differ from them. */
 static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err *err)
 {
@@ -167,7 +179,8 @@ static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err
 		json_t *original = json_object_get(run->static_configs, name);
 		json_int_t source = cf_integer(original, "configSource", -1);
 
-		if (!isalpha((unsigned char)*name) || !is_plain(name) || !is_plain(json_string_value(value)))
+		if (!isalpha((unsigned char)*name) || !is_plain(name) ||
+		    !(is_plain(json_string_value(value)) || is_profile_name(run->target->profile, value)))
 			kt_fail(err, KT_EUSAGE, "set.%s: name and value must be text of letters, digits and ._-,:/#",
 				name);
 		else if (source == CF_SOURCE_DYNAMIC_BROKER || source == CF_SOURCE_DYNAMIC_DEFAULT)

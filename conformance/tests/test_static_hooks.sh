@@ -15,6 +15,10 @@ with() { echo "$1" >"$dir/profile.json" && run --profile "$dir/profile.json" --o
 broker --mutant validators.reversed
 expect 1 'a static chain in the wrong order' run --only validators.order
 says '^validators: proposal +0 +0 +1 '
+curl -sf -o /dev/null -X PUT "$control/v1/rules/text" -d '{"match": {"api": "Produce"},
+	"action": {"set": {"responses.partitionResponses.recordErrors.batchIndexErrorMessage": "rejected"}}}'
+expect 1 'one text for all validators hides the order' run --strict --only validators.order
+says 'hides their order'
 broker
 expect 0 'steered validators' run --strict --only 'validators.*'
 holds "$dir/out/result.json" '[.cases[] | select(.family == "validators" and .verdict == "pass")] | length >= 45'
@@ -56,6 +60,10 @@ says 'restart it with its own'
 sed -i 's/classes": ""/classes": "a b"/' "$KASSAY_DATA/cases/validators/restart-empty.json"
 expect 3 'a value that needs quoting' with "{$logging}" validators.restart-empty --cluster-wide
 equal 'one call and its reversal' "$(paste -sd ';' "$dir/calls")" '1 record.validator.classes=;1'
+sed -i 's/"a b"/"${observer.journal}"/' "$KASSAY_DATA/cases/validators/restart-empty.json"
+expect 4 'a nested class' with "{$logging,"' "names": {"observer.journal": "a.B$C"}}' validators.restart-empty \
+	--cluster-wide
+check 'reaches the command' grep -qF 'classes=a.B$C' "$dir/calls"
 
 # layout JSON HEX: the request with kit.int.min=10 ends with these bytes, after the previous broker epoch.
 layout() {
