@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "fakebroker/config/parse.h"
 #include "fakebroker/config/startup_rules.h"
 #include "fakebroker/hooks/options.h"
 
@@ -58,7 +57,7 @@ bool fb_names_class(const struct fb_configdefs *defs, enum fb_scope scope, struc
 	const struct fb_configdef *def = fb_configdef_find(defs, scope, name);
 
 	if (fb_is_provider_setting(name))
-		return !is_kafka_provider(fb_trim(value));
+		return !is_kafka_provider(value);
 	if (!def || kw_str_eq(value, kw_str(def->def)))
 		return false;
 	for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)

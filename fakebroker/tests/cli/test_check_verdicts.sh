@@ -41,7 +41,7 @@ properties 1 'must not exceed log.retention.hours' remote.log.storage.system.ena
 properties 0 '^ok' process.roles=controller listeners=CONTROLLER://:9093 advertised.listeners=PLAINTEXT://a:9092
 properties 1 ':6: broker 4 static listener.name.plaintext.num' listener.name.plaintext.num.network.threads=1
 provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
-properties 0 '^incomplete' "${provider[0]}" "${provider[1]}x"
+properties 0 '^incomplete' "${provider[0]}" "${provider[1]} "
 properties 0 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
 properties 0 '^incomplete.* 2 not' record.validator.classes=NoSuch observer.class.name=NoSuch
 properties 0 '^ok' "${provider[@]}"
