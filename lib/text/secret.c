@@ -24,6 +24,7 @@ bool kt_is_secret_name(const char *name, size_t n)
 		"secret",
 		"token",
 		"credentials",
+		"license",
 		"jaas.config",
 		"oauthbearer.config",
 		"user.info",
