@@ -64,7 +64,7 @@ static const struct kt_cli cli = {
 		 "incident, case or failure folder. - is standard input. Offsets with ~ count in decompressed data.",
 	.examples = "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
-		    "  conformance inspect fixtures/incidents/S03.json\n"
+		    "  conformance inspect incident.json\n"
 		    "  conformance inspect out/failures/records.crc.mismatch@v9\n"
 		    "  conformance inspect orders.pcap --brief\n"
 		    "  conformance inspect orders.pcap --exchange 17\n"

@@ -175,7 +175,7 @@ static bool errors_differ(const struct kw_map *a, const struct kw_map *b, char *
 		snprintf(text, size,
 			 "%.150s was %s (%d), is %s (%d)", x->path, kw_error_name(was), was, kw_error_name(is), is);
 	else if (x)
-		snprintf(text, size, "%.150s was %s (%d), is no more", x->path, kw_error_name(was), was);
+		snprintf(text, size, "%.150s was %s (%d), now no error", x->path, kw_error_name(was), was);
 	else
 		snprintf(text, size, "%.150s is %s (%d), was not", y->path, kw_error_name(is), is);
 	return true;
