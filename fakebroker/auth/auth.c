@@ -203,8 +203,9 @@ static int read_tls(struct fb_auth *auth, const struct fb_configs *configs, int3
 	if (arena->failed)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	auth->needs_certificate = ks_settings_equal(&settings, KS_CLIENT_AUTH, "required");
-	auth->has_truststore =
-		ks_settings_get(&settings, KS_TRUSTSTORE) || ks_settings_get(&settings, KS_TRUSTSTORE_PEM);
+	auth->has_truststore = !ks_settings_equal(&settings, KS_TRUSTSTORE, "probe") &&
+			       (ks_settings_get(&settings, KS_TRUSTSTORE) ||
+				ks_settings_get(&settings, KS_TRUSTSTORE_PEM));
 	auth->tls = ks_tls_server_context(&settings, &why);
 	if (!auth->tls)
 		return kt_fail(err, why.code, "listener %s: %s", auth->name, kt_err_line(&why, line, sizeof line));

@@ -24,7 +24,7 @@ static void read_token(enum fb_mechanism mechanism, const struct fb_frame *frame
 	struct fb_passthrough sasl = {.mechanism = mechanism, .rounds = 1};
 	struct fb_session session = {0};
 
-	fb_passthrough_accepted(&sasl, &session, (struct kw_bytes){frame->p, (int32_t)frame->n});
+	fb_passthrough_accepted(&sasl, &session, (struct kw_bytes){frame->p, (int32_t)frame->n}, false);
 	free(session.user);
 }
 

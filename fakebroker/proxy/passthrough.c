@@ -32,8 +32,8 @@ static void read_user(struct fb_passthrough *sasl, struct kw_bytes token)
 void fb_passthrough_accepted(struct fb_passthrough *sasl, struct fb_session *session, struct kw_bytes token,
 			     bool challenged)
 {
-	/* Except in SCRAM, a challenge means another round: OAUTHBEARER rejects a token in this way. */
-	if (sasl->rounds == 0 || (challenged && !is_scram(sasl)))
+	/* OAUTHBEARER rejects a token with a challenge instead of an error code (RFC 7628). */
+	if (sasl->rounds == 0 || (challenged && sasl->oauth))
 		return;
 	if (!sasl->user[0])
 		read_user(sasl, token);
@@ -47,10 +47,11 @@ static int begin(struct fb_passthrough *sasl, const struct fb_request *req, stru
 	const struct kw_SaslHandshakeRequest *body = req->body;
 
 	*sasl = (struct fb_passthrough){.mechanism = fb_mechanism_find(body->mechanism)};
+	sasl->oauth = kw_str_is(body->mechanism, "OAUTHBEARER");
 	sasl->rounds = is_scram(sasl) ? 2 : 1;
 	if (req->version > 0)
 		return 0;
-	if (sasl->mechanism == FB_NMECHANISMS && !kw_str_is(body->mechanism, "OAUTHBEARER"))
+	if (sasl->mechanism == FB_NMECHANISMS && !sasl->oauth)
 		return kt_fail(err, KT_EVERSION, "version 0 passes through only for PLAIN, SCRAM and OAUTHBEARER");
 	sasl->bare_tokens = sasl->rounds;
 	return 0;

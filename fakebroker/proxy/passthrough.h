@@ -9,6 +9,7 @@ struct fb_passthrough {
 	enum fb_mechanism mechanism;
 	int rounds;	 /* tokens that the broker has yet to accept */
 	int bare_tokens; /* that the client has yet to send, after SaslHandshake v0 */
+	bool oauth;	 /* the mechanism is OAUTHBEARER */
 	bool accepted;
 	char user[256]; /* empty if unknown */
 };

@@ -42,7 +42,10 @@ exposed=(--upstream "$secured" --command-config "$dir/bob" --advertise 127.0.0.1
 fails 2 'would let anyone use the credentials' "${exposed[@]}" --host 0.0.0.0
 tls_listener=(--set listeners=SSL://:0 --set ssl.keystore.location="$dir/broker.p12"
 	--set ssl.keystore.password=changeit)
-fails 2 'with a truststore' "${exposed[@]}" --host 0.0.0.0 "${tls_listener[@]}" --set ssl.client.auth=required
+for truststore in '' probe; do
+	fails 2 'with a truststore' "${exposed[@]}" --host 0.0.0.0 "${tls_listener[@]}" --set ssl.client.auth=required \
+		--set "ssl.truststore.location=$truststore"
+done
 fails 2 'remove SASL from listener' --upstream "$secured" --command-config "$dir/tls" \
 	--set listeners=SASL_PLAINTEXT://:0 --set sasl.enabled.mechanisms=SCRAM-SHA-256 "${alice[@]}"
 fails 2 'set --control-token' --upstream "$open" --control-host 0.0.0.0

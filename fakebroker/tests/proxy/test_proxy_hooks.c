@@ -129,7 +129,7 @@ static void a_fetch_session_cannot_hide_an_error(void **state)
 	assert_int_equal(num_at(response, "responses.0.partitions.0.errorCode"), KW_ERR_KAFKA_STORAGE_ERROR);
 }
 
-static void a_challenge_is_no_authentication(void **state)
+static void an_oauth_challenge_is_no_authentication(void **state)
 {
 	(void)state;
 	proxy.process.cluster->proxy->clients_need_sasl = true;
@@ -141,6 +141,9 @@ static void a_challenge_is_no_authentication(void **state)
 	ASK("SaslAuthenticate", 2, "{}");
 	SEND("ListGroups", 0, "{}");
 	expect_close();
+	ASK("SaslHandshake", 1, "{'mechanism': 'VENDOR'}"); /* its last response may have content */
+	ASK("SaslAuthenticate", 2, "{}");
+	assert_int_equal(num_at(ASK("ListGroups", 0, "{}"), "errorCode"), KW_ERR_NONE);
 	rule(&upstream, "{'match': {'api': 'SaslAuthenticate'}, 'action': {'set': {'errorCode': 0}}}");
 	ASK("SaslHandshake", 1, "{'mechanism': 'OAUTHBEARER'}");
 	ASK("SaslAuthenticate", 2, "{}");
@@ -182,7 +185,7 @@ int main(void)
 		PROXIED(rules_act_before_or_after_the_broker),
 		PROXIED(a_failed_request_leaves_the_cluster_unchanged),
 		PROXIED(a_fetch_session_cannot_hide_an_error),
-		PROXIED(a_challenge_is_no_authentication),
+		PROXIED(an_oauth_challenge_is_no_authentication),
 		PROXIED(local_state_is_rejected),
 	};
 
