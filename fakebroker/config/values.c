@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/config/defs.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/state.h"
 
@@ -137,7 +138,7 @@ static int report_prefixed(const struct fb_configs *configs, const struct fb_kvs
 		const struct fb_kv *kv = &kvs->v[i];
 		const struct fb_configdef *def = fb_configdef_find(configs->defs, FB_BROKER, kv->name);
 
-		if (def && !kw_str_is(kv->name, def->name) && (!other || fb_kvs_get(other, kv->name).n < 0))
+		if (def && fb_listener_key(kv->name).n >= 0 && (!other || fb_kvs_get(other, kv->name).n < 0))
 			reported[n++] = (struct fb_static_config){kv->name, def->sensitive ? KW_NULL_STR : kv->value,
 								  def->sensitive};
 	}

@@ -1,4 +1,5 @@
 /* Which configurations of a cluster are illegal at a metadata.version (KIP-1294). */
+#include "fakebroker/config/defs.h"
 #include "fakebroker/config/mvrules.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/upgrade.h"
@@ -102,7 +103,7 @@ static void check_statics(struct sweep *sweep, const struct fb_broker_view *brok
 		const struct fb_static_config *config = &broker->statics[i];
 
 		def = fb_configdef_find(defs_of(sweep), FB_BROKER, config->name);
-		if (def && !def->sensitive && !config->sensitive && !kw_str_is(config->name, def->name))
+		if (def && !def->sensitive && !config->sensitive && fb_listener_key(config->name).n >= 0)
 			check_any(sweep, def, config->name, config->value, id_text(sweep, broker->id), FB_LAYER_STATIC);
 	}
 }
