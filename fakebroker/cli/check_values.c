@@ -2,6 +2,7 @@
 #include "fakebroker/cli/check_gather.h"
 #include "fakebroker/config/mvrules.h"
 #include "fakebroker/config/startup_rules.h"
+#include "fakebroker/config/twins.h"
 
 /* The static or dynamic values of one resource. */
 struct layer {
@@ -9,19 +10,19 @@ struct layer {
 	enum fb_scope scope;
 	struct kw_str resource;
 	bool isStatic;
+	const struct place *places; /* a list that has them, the last first */
 };
-
-static bool is_in(const struct layer *layer, const struct place *place)
-{
-	return place->scope == layer->scope && (layer->isStatic ? place->given : !place->isStatic) &&
-	       (kw_str_eq(place->resource, layer->resource) || (place->given && kw_str_is(place->resource, "*")));
-}
 
 static const struct place *find(const struct layer *layer, struct kw_str name)
 {
-	for (const struct place *place = layer->g->places; place; place = place->next)
-		if (kw_str_eq(place->name, name) && is_in(layer, place))
+	for (const struct place *place = layer->places; place; place = place->next) {
+		bool in_layer = !layer->isStatic ||
+				(place->given && place->scope == layer->scope &&
+				 (kw_str_eq(place->resource, layer->resource) || kw_str_is(place->resource, "*")));
+
+		if (in_layer && kw_str_eq(place->name, name))
 			return place;
+	}
 	return NULL;
 }
 
@@ -57,23 +58,60 @@ static int check_layer(struct layer *layer, bool fragment)
 
 int fb_check_startup_values(struct gather *g, struct kw_str node, bool fragment)
 {
-	return check_layer(&(struct layer){g, FB_BROKER, node, true}, fragment);
+	return check_layer(&(struct layer){g, FB_BROKER, node, true, g->places}, fragment);
 }
 
 /* A resource that is described several times counts with its last values. */
-static int check_dynamic(struct gather *g, const struct place *place)
+static int check_dynamic(struct gather *g, const struct place *places)
 {
-	const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
-	struct layer layer = {g, place->scope, place->resource, false};
-	const struct place *last = g->places;
+	struct layer layer = {g, places->scope, places->resource, false, places};
 	const char *why;
 
-	if (def && !place->hidden && !fb_config_parse_check(def, place->value, g->arena, &why) &&
-	    find(&layer, place->name) == place && fb_check_reject(g, place, why) < 0)
-		return KT_ENOMEM;
-	while (!is_in(&layer, last))
-		last = last->next;
-	return last == place ? check_layer(&layer, true) : 0;
+	for (const struct place *place = places; place; place = place->next) {
+		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
+
+		if (def && !place->hidden && !fb_config_parse_check(def, place->value, g->arena, &why) &&
+		    find(&layer, place->name) == place && fb_check_reject(g, place, why) < 0)
+			return KT_ENOMEM;
+	}
+	return check_layer(&layer, true);
+}
+
+/* Copies the dynamic values into one list per resource, in their order, and checks each list. */
+static int check_resources(struct gather *g)
+{
+	const struct fb_twins *same;
+	struct place *copies, **tails;
+	struct fb_named *keys;
+	size_t n = 0;
+
+	for (const struct place *place = g->places; place; place = place->next)
+		n++;
+	copies = kw_alloc(g->arena, n * sizeof *copies);
+	tails = kw_alloc(g->arena, n * sizeof(struct place *));
+	keys = kw_alloc(g->arena, n * sizeof *keys);
+	if (!copies || !tails || !keys)
+		return kt_fail(g->err, KT_ENOMEM, "out of memory");
+	n = 0;
+	for (const struct place *place = g->places; place; place = place->next) {
+		if (place->isStatic)
+			continue;
+		keys[n] = (struct fb_named){(int)place->scope, place->resource};
+		copies[n] = *place;
+		copies[n++].next = NULL;
+	}
+	same = fb_find_twins(keys, n, g->arena);
+	if (!same)
+		return kt_fail(g->err, KT_ENOMEM, "out of memory");
+	for (size_t i = 0; i < n; i++) {
+		if (same[i].first != i)
+			tails[same[i].first]->next = &copies[i];
+		tails[same[i].first] = &copies[i];
+	}
+	for (size_t i = 0; i < n; i++)
+		if (same[i].first == i && check_dynamic(g, &copies[i]) < 0)
+			return KT_ENOMEM;
+	return 0;
 }
 
 /* The name is the topic's or group's, or the broker's synonym; some are both. */
@@ -95,9 +133,8 @@ static int check_inherited(struct gather *g, const struct place *place)
 
 int fb_check_described_values(struct gather *g)
 {
-	for (const struct place *place = g->places; place; place = place->next)
-		if (!place->isStatic && check_dynamic(g, place) < 0)
-			return KT_ENOMEM;
+	if (check_resources(g) < 0)
+		return KT_ENOMEM;
 	for (const struct place *place = g->inherited; place; place = place->next)
 		if (check_inherited(g, place) < 0)
 			return KT_ENOMEM;

@@ -31,6 +31,7 @@ run --json --properties "$dir/server.properties" >"$dir/result.json"
 holds "$dir/result.json" '.offenders[0].value == "[hidden]"'
 properties 1 'Only a controller may join' controller.quorum.auto.join.enable=true
 properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=10.0.0.0/8:100
+properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=2001:db8::/32:100
 properties 0 '^ok' max.connections.per.ip.overrides=::1:100,a.b:1
 properties 1 'out of range' listeners=PLAINTEXT://:99092
 properties 1 'must be at most' log.cleaner.{min.compaction.lag.ms=2,max.compaction.lag.ms=1}

@@ -1,0 +1,266 @@
+/* Kafka's startup rules for listeners and roles. */
+#include <arpa/inet.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "fakebroker/config/startup_node.h"
+
+struct endpoint {
+	struct kw_str name, host;
+	int64_t port;
+};
+
+/* ---- listeners ---- */
+
+static bool parse_endpoint(struct kw_str text, struct endpoint *endpoint)
+{
+	const char *scheme_end = memmem(text.s, (size_t)text.n, "://", 3), *end = memrchr(text.s, ':', (size_t)text.n);
+
+	if (!scheme_end || end == scheme_end)
+		return false;
+	const char *host = scheme_end + 3;
+
+	host += *host == '[';
+	end -= end[-1] == ']';
+	endpoint->name = (struct kw_str){text.s, (int32_t)(scheme_end - text.s)};
+	endpoint->host = (struct kw_str){host, (int32_t)(end - host)};
+	return is_host(endpoint->host) && fb_parse_long(after_last(text, ':'), INT32_MIN, INT32_MAX, &endpoint->port);
+}
+
+static bool is_address(int family, struct kw_str host)
+{
+	char text[INET6_ADDRSTRLEN];
+	struct in6_addr address;
+
+	host = before(host, '%');
+	snprintf(text, sizeof text, "%.*s", (int)host.n, host.s);
+	return inet_pton(family, text, &address) == 1;
+}
+
+static bool ports_collide(const struct endpoint *a, const struct endpoint *b)
+{
+	return a->port != 0 && a->port == b->port && !(is_address(AF_INET, a->host) && is_address(AF_INET6, b->host)) &&
+	       !(is_address(AF_INET6, a->host) && is_address(AF_INET, b->host));
+}
+
+static bool is_sasl(struct kw_str protocol)
+{
+	return same_name(protocol, kw_str("SASL_SSL")) || same_name(protocol, kw_str("SASL_PLAINTEXT"));
+}
+
+static bool is_secure(struct kw_str protocol)
+{
+	return is_sasl(protocol) || same_name(protocol, kw_str("SSL"));
+}
+
+static bool has_secure_name(const struct list *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (is_secure(before(list->v[i], ':')))
+			return true;
+	return false;
+}
+
+/* Without a protocol map, controller listeners use PLAINTEXT unless some listener is secure. */
+static void require_protocol(struct node *node, const char *config, struct kw_str name)
+{
+	bool implied = !is_set(node, PROTOCOL_MAP) && !lacks_name(&node->controllers, name) &&
+		       !has_secure_name(&node->listeners) && !has_secure_name(&node->controllers);
+
+	if (!implied && lacks_name(&node->protocols, name))
+		reject(node, config, "No security protocol defined for listener %.*s", FB_STR(name));
+}
+
+static void check_protocol_map(struct node *node)
+{
+	for (size_t i = 0; i < node->protocols.n; i++) {
+		struct kw_str entry = node->protocols.v[i], protocol = after_last(entry, ':');
+
+		if (!is_secure(protocol) && !same_name(protocol, kw_str("PLAINTEXT")))
+			reject(node, PROTOCOL_MAP, "Invalid security protocol in '%.*s'", FB_STR(entry));
+	}
+}
+
+static void check_endpoints(struct node *node, const struct list *list, bool bound)
+{
+	for (size_t i = 0; i < list->n; i++) {
+		struct endpoint endpoint, other;
+
+		if (!parse_endpoint(list->v[i], &endpoint)) {
+			reject(node, list->config, "Unable to parse %.*s to a broker endpoint", FB_STR(list->v[i]));
+			continue;
+		}
+		require_protocol(node, list->config, endpoint.name);
+		if (bound && (endpoint.port < 0 || endpoint.port > UINT16_MAX))
+			reject(node, list->config, "The port of %.*s is out of range", FB_STR(list->v[i]));
+		for (size_t k = 0; k < i; k++) {
+			if (kw_str_eq(list->v[k], list->v[i]) && !fb_configdefs_before(node->config->defs, "4.2"))
+				continue; /* Kafka drops exact duplicates */
+			if (!parse_endpoint(list->v[k], &other))
+				continue;
+			if (same_name(endpoint.name, other.name))
+				reject(node, list->config, "Each listener must have a different name");
+			else if (bound && ports_collide(&endpoint, &other))
+				reject(node, list->config, "Each listener must have a different port");
+		}
+	}
+}
+
+static void check_advertised(struct node *node)
+{
+	const struct list *list = &node->advertised;
+
+	for (size_t i = 0; i < list->n; i++) {
+		struct endpoint endpoint;
+
+		if (!parse_endpoint(list->v[i], &endpoint))
+			continue;
+		bool for_broker = lacks_name(&node->controllers, endpoint.name);
+		bool listening = !lacks_name(&node->listeners, endpoint.name);
+
+		if (kw_str_is(endpoint.host, "0.0.0.0") && (for_broker || is_set(node, ADVERTISED)))
+			reject(node, list->config, ADVERTISED " cannot use the nonroutable meta-address 0.0.0.0");
+		if (for_broker && !listening && !lacks_name(&node->roles, kw_str("broker")))
+			reject(node, list->config, "Listener %.*s is not in " LISTENERS, FB_STR(endpoint.name));
+	}
+}
+
+static void check_inter_broker(struct node *node)
+{
+	const char *config = is_set(node, INTER_BROKER_NAME) ? INTER_BROKER_NAME : INTER_BROKER_PROTOCOL;
+	const char *mechanism_config = "sasl.mechanism.inter.broker.protocol";
+	struct kw_str name = get_text(node, config), mechanism = get_text(node, mechanism_config);
+
+	if (is_set(node, INTER_BROKER_NAME) && is_set(node, INTER_BROKER_PROTOCOL))
+		reject(node, config, "Only one of " INTER_BROKER_NAME " and " INTER_BROKER_PROTOCOL " should be set");
+	if (name.n < 0)
+		return;
+	bool is_broker = contains(&node->roles, kw_str("broker"));
+	bool named = is_set(node, INTER_BROKER_NAME) && !fb_configdefs_before(node->config->defs, "4.1");
+	struct kw_str protocol = name;
+
+	if (is_broker && lacks_name(&node->advertised, name))
+		reject(node, config, "The inter-broker listener %.*s is not in " ADVERTISED, FB_STR(name));
+	if ((is_broker || named) && find_name(&node->controllers, name))
+		reject(node, config, "The inter-broker listener %.*s is a controller listener", FB_STR(name));
+	if (is_set(node, INTER_BROKER_NAME)) {
+		const struct kw_str *entry = find_name(&node->protocols, name);
+
+		require_protocol(node, config, name);
+		protocol = entry ? after_last(*entry, ':') : kw_str("");
+	}
+	char own[256];
+
+	snprintf(own, sizeof own, "listener.name.%.*s.sasl.enabled.mechanisms", FB_STR(name));
+	for (char *c = own; *c; c++)
+		*c = (char)tolower((unsigned char)*c);
+	struct list enabled = get_list(node, is_set(node, own) ? own : "sasl.enabled.mechanisms");
+
+	if (is_sasl(protocol) && enabled.known && mechanism.n >= 0 && !contains(&enabled, mechanism))
+		reject(node, mechanism_config, "%.*s must be included in %s", FB_STR(mechanism), enabled.config);
+}
+
+static void check_early_start(struct node *node)
+{
+	struct list early = get_list(node, "early.start.listeners");
+
+	for (size_t i = 0; i < early.n; i++)
+		if (lacks_name(&node->listeners, early.v[i]) && lacks_name(&node->controllers, early.v[i]))
+			reject(node, early.config, "Listener %.*s is not in " LISTENERS, FB_STR(early.v[i]));
+}
+
+/* ---- roles ---- */
+
+static void check_required(struct node *node)
+{
+	int64_t node_id, broker_id;
+
+	if (get_number(node, "node.id", &node_id) && is_set(node, "broker.id") &&
+	    get_number(node, "broker.id", &broker_id) && node_id != broker_id)
+		reject(node, "broker.id", "node.id and broker.id must be set to the same value");
+	if (!is_set(node, ROLES) && is_set(node, "zookeeper.connect")) {
+		if (!fb_configdefs_before(node->config->defs, "4.0"))
+			reject(node, "zookeeper.connect", "Kafka 4.0 removed ZooKeeper mode; " ROLES " is required");
+		return;
+	}
+	if (node->config->fragment)
+		return;
+	if (get_text(node, ROLES).n == 0)
+		reject(node, ROLES, "Missing required configuration");
+	if (!is_set(node, "node.id") && !is_set(node, "broker.id"))
+		reject(node, "node.id", "Missing required configuration");
+	if (get_text(node, CONTROLLER_NAMES).n == 0)
+		reject(node, CONTROLLER_NAMES, "Missing required configuration");
+	if (get_text(node, VOTERS).n == 0 && get_text(node, BOOTSTRAP).n == 0)
+		reject(node, VOTERS, "Either " VOTERS " or " BOOTSTRAP " is required");
+}
+
+static void check_voters(struct node *node, bool is_controller)
+{
+	struct list voters = get_list(node, VOTERS);
+	bool is_voter = false;
+	int64_t id, voter;
+
+	if (voters.n == 0 || !get_number(node, is_set(node, "node.id") ? "node.id" : "broker.id", &id))
+		return;
+	for (size_t i = 0; i < voters.n; i++)
+		is_voter |= fb_parse_long(before(voters.v[i], '@'), 0, INT32_MAX, &voter) && voter == id;
+	if (is_voter != is_controller)
+		reject(node, VOTERS, "Node %" PRId64 " %s", id,
+		       is_voter ? "is only a broker and must not be a voter" : "is a controller and must be a voter");
+}
+
+static bool has_lower_case(struct kw_str text)
+{
+	for (int32_t i = 0; i < text.n; i++)
+		if (islower((unsigned char)text.s[i]))
+			return true;
+	return false;
+}
+
+static void check_roles(struct node *node)
+{
+	bool is_controller = contains(&node->roles, kw_str("controller"));
+
+	if (node->roles.n == 0)
+		return;
+	check_voters(node, is_controller);
+	if (!is_controller && is_true(node, AUTO_JOIN))
+		reject(node, AUTO_JOIN, "Only a controller may join the quorum");
+	for (size_t i = 0; i < node->controllers.n; i++) {
+		struct kw_str name = node->controllers.v[i];
+
+		if (is_controller && lacks_name(&node->listeners, name))
+			reject(node, CONTROLLER_NAMES, "Listener %.*s is not in " LISTENERS, FB_STR(name));
+		if (is_controller && has_lower_case(name))
+			reject(node, CONTROLLER_NAMES, "Listener %.*s must be written in upper case", FB_STR(name));
+		if (!is_controller && find_name(&node->listeners, name))
+			reject(node, LISTENERS, "Only a controller may listen on %.*s", FB_STR(name));
+		if (!is_controller)
+			require_protocol(node, CONTROLLER_NAMES, name);
+	}
+	if (contains(&node->roles, kw_str("broker")))
+		return;
+	for (size_t i = 0; i < node->listeners.n; i++)
+		if (lacks_name(&node->controllers, before(node->listeners.v[i], ':')))
+			reject(node, LISTENERS, "Only a broker may have %.*s", FB_STR(node->listeners.v[i]));
+}
+
+void fb_startup_check_listeners(struct node *node)
+{
+	node->roles = get_list(node, ROLES);
+	node->listeners = get_list(node, LISTENERS);
+	node->advertised = get_list(node, ADVERTISED);
+	node->controllers = get_list(node, CONTROLLER_NAMES);
+	node->protocols = get_list(node, PROTOCOL_MAP);
+	check_required(node);
+	check_protocol_map(node);
+	check_endpoints(node, &node->listeners, true);
+	check_endpoints(node, &node->advertised, false);
+	if (node->advertised.known && node->advertised.n == 0)
+		node->advertised = node->listeners;
+	check_advertised(node);
+	check_roles(node);
+	check_inter_broker(node);
+	check_early_start(node);
+}
