@@ -165,7 +165,7 @@ static int check_json_file(const char *file, struct kassay_text *why)
 	if (fb_paths_read(file, FB_AVRO_SCHEMA_MAX, &text, &n, &err) < 0)
 		return tell_err(why, &err);
 	json = fb_json_load(text, n, JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, &error);
-	rc = json || n == 0 ? 0 : tell(why, "%s is not JSON", file);
+	rc = json || strspn(text, " \t\r\n") == n ? 0 : tell(why, "%s is not JSON", file);
 	json_decref(json);
 	free(text);
 	return rc;
@@ -200,6 +200,18 @@ static bool looks_like_schema(const char *name, const char *extension)
 	return !name[strspn(name, "0123456789")];
 }
 
+static bool holds_schemas(const char *path)
+{
+	DIR *dir = opendir(path);
+	bool found = false;
+
+	for (struct dirent *entry; dir && !found && (entry = readdir(dir));)
+		found = *entry->d_name != '.' && looks_like_schema(entry->d_name, strrchr(entry->d_name, '.'));
+	if (dir)
+		closedir(dir);
+	return found;
+}
+
 /* Hidden files, editors' backups and files that are clearly no schemas, such as a README, are ignored. */
 static int add_file(struct fb_schema_folder *folder, const char *dir, const char *name, struct kassay_text *why)
 {
@@ -213,7 +225,7 @@ static int add_file(struct fb_schema_folder *folder, const char *dir, const char
 	if (snprintf(path, sizeof path, "%s/%s", dir, name) >= (int)sizeof path)
 		return tell(why, "%s: the path is too long", dir);
 	if (stat(path, &status) == 0 && S_ISDIR(status.st_mode))
-		return tell(why, "%s is a folder; subfolders are not read", path);
+		return holds_schemas(path) ? tell(why, "%s has schemas, but subfolders are not read", path) : 0;
 	snprintf(digits, sizeof digits, "%.*s", dot ? (int)(dot - name) : 0, name);
 	if (!read_key(digits, &schema))
 		return looks_like_schema(name, dot) ? tell(why, "%s/%s is not named ID.avsc or ID.json", dir, name) : 0;
