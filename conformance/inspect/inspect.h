@@ -90,9 +90,16 @@ int cf_inspect_answer(struct cf_inspector *inspector, const struct kw_slice *bat
 void cf_make_producible(uint8_t *batch, size_t size);
 
 /* An index counts offsets from the segment's name in 31 bits. */
-static inline bool cf_overflows_segment(int64_t offset, int64_t base_offset)
+static inline bool cf_overflows_segment(const struct kw_entry *entry, int64_t base_offset)
 {
-	return base_offset >= 0 && offset > base_offset && offset - base_offset > INT32_MAX;
+	int64_t room;
+
+	if (base_offset < 0 || entry->offset < base_offset)
+		return false;
+	room = INT32_MAX - (entry->offset - base_offset);
+	return room < 0 || (entry->magic == 2 && entry->size >= KW_B_RECORDS &&
+			    (int32_t)kw_rd32(entry->p + KW_B_LAST_OFFSET_DELTA) > room &&
+			    kw_entry_check(entry, NULL) == 0);
 }
 
 /* Where a broker that recovers its log would cut the segment off. */

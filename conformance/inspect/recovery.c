@@ -37,7 +37,7 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 			 recovery->first_offset);
 		return false;
 	}
-	if (cf_overflows_segment(entry.offset, recovery->first_offset)) {
+	if (cf_overflows_segment(&entry, recovery->first_offset)) {
 		recovery->effect = "splits the segment at";
 		snprintf(recovery->why, sizeof recovery->why, "offset %" PRId64 " overflows it", entry.offset);
 		return false;

@@ -364,7 +364,7 @@ static void show_cut_entry(struct entry *entry)
 
 static bool overflows(const struct entry *entry, const struct cf_set_position *position)
 {
-	return position->in_segment && cf_overflows_segment(entry->entry.offset, position->base_offset);
+	return position->in_segment && cf_overflows_segment(&entry->entry, position->base_offset);
 }
 
 /* Offsets rise from batch to batch. Messages outside a segment may be a producer's, whose offsets mean nothing. */

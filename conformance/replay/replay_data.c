@@ -174,6 +174,17 @@ static void send_batch(void *arg, const struct cf_inspector *inspector, struct k
 	kw_buf_fini(&copy);
 }
 
+/* Whether the unreadable remainder is more than preallocated zeros or a last batch that is cut short. */
+static bool hides_batches(const struct kw_stream *stream)
+{
+	struct kw_slice rest = kw_stream_window(stream);
+	struct kw_entry entry;
+
+	if (rest.n == 0 || kw_stream_is_preallocated(stream))
+		return false;
+	return !stream->at_end || kw_entry_parse(rest.p, rest.n, &entry, NULL) != KT_ETRUNC || kw_size_by_crc(rest) > 0;
+}
+
 int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_inspector inspector)
 {
 	const struct kw_objects *objects = &input->objects;
@@ -202,7 +213,7 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 	inspector.quiet = true;
 	inspector.visitor = (struct cf_visitor){.entry = send_batch, .arg = sender};
 	if (cf_inspect_input(&inspector, input, NULL, sender->err) == 0 && input->kind == CF_IN_SEGMENT &&
-	    input->stream.window.n > 0 && !kw_stream_is_preallocated(&input->stream)) {
+	    hides_batches(&input->stream)) {
 		printf("%s: later batches are not sent: none can be read from byte %zu on\n", input->path,
 		       input->stream.base);
 		sender->not_sent++;

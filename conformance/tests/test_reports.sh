@@ -138,6 +138,9 @@ says 'implausibly large'
 printf '%s0001%s' "$batch" "${batch:4}" | unhex >"$dir/$zero.log"
 expect 1 'an offset that overflows its segment' inspect "$dir/$zero.log"
 says 'splits the segment at byte 521'
+printf '%s000000007fffffff%s' "$batch" "${batch:16}" | unhex >"$dir/$zero.log"
+expect 1 'a last offset that does' inspect "$dir/$zero.log"
+says 'splits the segment at byte 521'
 unhex <<<"$message$message" >"$dir/$zero.log"
 expect 1 'messages that repeat an offset' inspect "$dir/$zero.log"
 
@@ -216,6 +219,9 @@ expect 0 'a partition directory' replay "$orders" --topic copy
 expect 1 'a rejected batch' replay "$dir/in.json"
 expect 1 'a segment with a corrupt length' replay "$dir/length"
 says '^3 accepted, 1 rejected, 1 not sent'
+unhex <<<"$batch${batch:0:200}" >"$dir/$zero.log"
+expect 1 'a segment that is cut short' replay "$dir/$zero.log"
+says '^1 accepted, 1 rejected, 0 not sent'
 
 echo '{"clusterWide": false}' >"$dir/shared.json"
 topics() { kcat -b "$bootstrap" -L -J | jq -c '[.topics[].topic] | sort'; }
