@@ -100,9 +100,9 @@ static const struct kt_cli cli = {
 	.options = options,
 	.examples = "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --rate 5000 --connections 8\n"
 		    "loadgen cost -b 127.0.0.1:9092 --validator JsonSyntax --payload-file a.jsonl --out out/cost\n"
-		    "loadgen cost --scenario cost-produce.json --control http://127.0.0.1:8080 "
+		    "loadgen cost --scenario my-cost.json --control http://127.0.0.1:8080 "
 		    "-b 127.0.0.1:9092 --switch observer --margin 2%\n"
-		    "loadgen cost --scenario cost-brokers.json --a 127.0.0.1:9092 --b "
+		    "loadgen cost --scenario my-cost.json --a 127.0.0.1:9092 --b "
 		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --margin 5%",
 	.exits = {"within the margin, with 95 % confidence, or no margin was given", "beyond the margin",
 		  "wrong usage or scenario, or a topic that has records",

@@ -32,6 +32,7 @@ struct producer {
 	int64_t index;                /* records so far */
 	int64_t blocked;              /* when the queue was last full */
 	int in_transaction;           /* records of the open transaction */
+	int64_t legal_until;          /* index before which no illegal record follows the last trial */
 	bool mixing;                  /* illegal records may share a batch with others */
 };
 
@@ -268,18 +269,20 @@ static int end_transaction(struct producer *producer, bool failed, struct kt_err
 	return err->code;
 }
 
-/* A batch gets one code, so an illegal record hides what the broker makes of the others. Until every kind and every
- * payload has been tried, each therefore has a batch to itself. */
+/* A batch gets one code, so an illegal record hides what the broker makes of the others. They therefore mix only after
+ * each illegal kind and value has had a batch to itself, and all legal payloads have followed without any. */
 static int send_unmixed(struct producer *producer, struct lg_span span, const struct lg_illegal *illegal,
 			struct kt_err *err)
 {
 	struct lg_load *load = producer->load;
-	bool none_legal = lg_illegal_pick(&load->phase->illegal, 1 - 1e-9);
+	bool none_legal = lg_illegal_pick(&load->phase->illegal, 1 - 1e-9), tried = !lg_load_untried(load);
 
+	if (tried && !none_legal && producer->index < producer->legal_until)
+		return send_span(producer, span, NULL, err);
 	flush(producer);
 	span.sent = lg_now();
-	producer->mixing = (none_legal || load->counters.acked > 0) &&
-			   (size_t)producer->index >= load->phase->shape.values.n && !lg_load_untried(load);
+	producer->mixing = tried && (none_legal || load->counters.acked > 0);
+	producer->legal_until = producer->index + 1 + (int64_t)load->phase->shape.values.n;
 	if (send_span(producer, span, illegal, err) == 0 && !producer->mixing)
 		flush(producer);
 	producer->blocked = lg_now();

@@ -29,6 +29,11 @@ expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-paylo
 json=(-t json-wire -n 1000 --payload-file "$dir/good" --invalid-payload-file "$dir/bad")
 printf '{\n[]\n' >"$dir/mixed"
 expect 1 'an invalid value among the valid ones' produce "${json[@]}" --payload-file "$dir/mixed"
+for line in $(seq 5); do
+	seq 5 | sed "${line}s/.*/{/" >"$dir/one-bad"
+	expect 1 "an invalid line $line, which a trial may displace" produce "${json[@]}" \
+		--payload-file "$dir/one-bad" -n 200 -i invalid-payload=0.5
+done
 expect 1 'a valid value among the invalid ones' produce "${json[@]}" --invalid-payload-file "$dir/mixed"
 says 'invalid-payload records?: NONE'
 for engine in wire rdkafka; do
