@@ -67,7 +67,7 @@ static void put_records(struct lg_packer *packer, struct lg_parcel *parcel, stru
 	}
 }
 
-static void rewrite_values(struct lg_packer *packer, struct lg_parcel *parcel)
+static void rewrite_values(struct lg_packer *packer, struct lg_parcel *parcel, uint8_t *records)
 {
 	const struct lg_load *load = packer->load;
 	int32_t size = load->phase->shape.size_max;
@@ -75,8 +75,20 @@ static void rewrite_values(struct lg_packer *packer, struct lg_parcel *parcel)
 	packer->stamp.partition = parcel->partition;
 	packer->stamp.sequence = parcel->first;
 	packer->stamp.intended = parcel->intended + load->wall_offset;
-	lg_payload_write_series(packer->area.p, packer->value_at, parcel->n, (size_t)size, &packer->stamp, load->seed);
+	lg_payload_write_series(records, packer->value_at, parcel->n, (size_t)size, &packer->stamp, load->seed);
 	parcel->value_bytes = (int64_t)parcel->n * size;
+}
+
+/* Turns the parcel's previous batch into the next one, which saves copying the records. */
+static void rewrite_batch(struct lg_packer *packer, struct lg_parcel *parcel, int64_t timestamp)
+{
+	uint8_t *batch = parcel->batch.p;
+
+	parcel->batch.n = KW_B_RECORDS + packer->area.n;
+	rewrite_values(packer, parcel, batch + KW_B_RECORDS);
+	kw_wr64(batch + KW_B_BASE_TIMESTAMP, (uint64_t)timestamp);
+	kw_wr64(batch + KW_B_MAX_TIMESTAMP, (uint64_t)timestamp);
+	kw_wr32(batch + KW_B_CRC, kw_batch_crc(batch, parcel->batch.n));
 }
 
 static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_err *err)
@@ -86,13 +98,18 @@ static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_
 
 	spec.attributes = (int16_t)packer->load->phase->codec;
 	spec.baseTimestamp = spec.maxTimestamp = (parcel->intended + packer->load->wall_offset) / 1000000;
+	if (packer->reusable == parcel->n && parcel->reusable == parcel->n && !parcel->illegal) {
+		rewrite_batch(packer, parcel, spec.baseTimestamp);
+		return 0;
+	}
 	if (packer->reusable == parcel->n && parcel->nbad == 0)
-		rewrite_values(packer, parcel);
+		rewrite_values(packer, parcel, packer->area.p);
 	else
 		put_records(packer, parcel, &spec);
 	if (packer->area.failed)
 		return kw_buf_fail(&packer->area, err, "a batch of %d records is too large", (int)parcel->n);
 	rc = kw_batch_wrap(&spec, packer->area.p, packer->area.n, parcel->n, parcel->n - 1, &parcel->batch, err);
+	parcel->reusable = rc == 0 && !parcel->illegal && spec.attributes == KW_NONE ? packer->reusable : 0;
 	if (rc == 0 && parcel->illegal && parcel->illegal->spoil_batch)
 		parcel->illegal->spoil_batch(parcel->batch.p, parcel->batch.n);
 	return rc;

@@ -21,6 +21,7 @@ struct lg_parcel {
 	bool held;                            /* as in struct lg_span */
 	bool no_record_errors;                /* its version of Produce lacks them */
 	struct kw_buf batch;                  /* encoded; empty after it was sent */
+	int32_t reusable;                     /* records of a plain batch whose bytes are still in that buffer, or 0 */
 };
 
 /* What a writer of parcels needs; one thread. */

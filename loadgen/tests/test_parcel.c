@@ -163,6 +163,13 @@ static void test_rewritten_values_equal_fresh_ones(void **state)
 		lg_draft_make(&draft, &phase.shape, &stamp, 2, fresh);
 		assert_memory_equal(parcel.batch.p + parcel.batch.n - 1 - size, fresh, (size_t)size);
 	}
+	load.wall_offset = INT64_C(7000000000);
+	pack(5, NULL);
+	assert_int_equal(kw_rd64(parcel.batch.p + KW_B_BASE_TIMESTAMP), 7000);
+	assert_int_equal(kw_rd64(parcel.batch.p + KW_B_MAX_TIMESTAMP), 7000);
+	pack(5, "crc");
+	pack(5, NULL);
+	assert_int_equal(walk().next, 5);
 }
 
 /* ---- judging ---- */
