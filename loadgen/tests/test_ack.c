@@ -16,7 +16,10 @@ static void encode(struct kw_buf *buf, int version, const char *name, int32_t th
 {
 	struct kw_ResponseHeader header = {.correlationId = 7};
 	struct kw_ProduceResponse_PartitionProduceResponse partition = {
-		.index = 2, .baseOffset = 1000, .errorMessage = KW_NULL_STR, .currentLeader = {-1, -1}};
+		.index = 2,
+		.baseOffset = 1000,
+		.errorMessage = KW_NULL_STR,
+		.currentLeader = {.leaderId = -1, .leaderEpoch = -1}};
 	struct kw_ProduceResponse_TopicProduceResponse topic = {.name = kw_str(name),
 								.partitionResponses = {&partition, 1}};
 	struct kw_ProduceResponse body = {.responses = {&topic, 1}, .throttleTimeMs = throttle_ms};
