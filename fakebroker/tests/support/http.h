@@ -63,12 +63,15 @@ static inline void http_send(int fd, const char *method, const char *path, const
 static inline struct http http_read(int fd)
 {
 	struct http http = {0};
-	size_t n = 0;
+	size_t n = 0, cap = 0;
 	ssize_t k;
 
 	do {
-		http.text = realloc(http.text, n + 65536);
-		k = recv(fd, http.text + n, 65535, 0);
+		if (cap - n < 65536) {   /* a sanitizer's realloc() always copies, and the server drops a slow reader */
+			cap = 2 * cap + 65536;
+			http.text = realloc(http.text, cap);
+		}
+		k = recv(fd, http.text + n, cap - n - 1, 0);
 		n += k > 0 ? (size_t)k : 0;
 	} while (k > 0);
 	close(fd);
