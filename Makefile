@@ -217,7 +217,7 @@ FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,u
 
 .PHONY: fuzz-smoke fuzz-build fuzzers
 fuzz-build:
-	@command -v $(CLANG) >/dev/null || { echo 'make fuzz-smoke needs clang (package clang)'; exit 2; }
+	@command -v $(CLANG) >/dev/null || { echo 'make fuzz-smoke needs clang (packages clang and libclang-rt-dev)'; exit 2; }
 	$(MAKE) $(FUZZ_BUILD) fuzzers
 fuzz-smoke: fuzz-build
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) fixtures/scripts/fuzz/fuzz.sh $(FUZZERS:$(BUILD)/%=build-fuzz/%)
