@@ -63,6 +63,10 @@ void cf_row_describe(json_t *row, const struct cf_instance *instance)
 	json_object_set_new(row, "file", cf_clean_json(cases ? cases + 1 : cas->file));
 	json_object_set_new(row, "level", json_string(cf_level_words[cf_case_level(cas)]));
 	json_object_set_new(row, "requirements", requirements);
+	if (cas->workflow)
+		json_object_set_new(row, "workflow", json_string(cas->workflow->name));
+	if (cas->core)
+		json_object_set_new(row, "core", json_true());
 	if (cas->note)
 		json_object_set_new(row, "note", json_string(cas->note));
 }

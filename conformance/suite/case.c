@@ -179,13 +179,24 @@ static int read_levels(struct cf_case *cas, struct kt_obj *obj)
 	return obj->err->code;
 }
 
+static int read_workflow(struct cf_case *cas, struct kt_obj *obj)
+{
+	const char *name;
+
+	if (kt_obj_str(obj, "workflow", &name) && !(cas->workflow = cf_workflow_find(name)))
+		return kt_obj_fail(obj, "workflow", KT_EUNKNOWN, "unknown workflow \"%s\"", name);
+	if (kt_obj_bool(obj, "core", &cas->core) && !cas->workflow)
+		return kt_obj_fail(obj, "core", KT_EUSAGE, "needs \"workflow\"");
+	return obj->err->code;
+}
+
 static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct lookup *lookup)
 {
 	struct kt_arr steps, cleanup;
 
 	kt_obj_need(obj, "id", "title", "steps", NULL);
 	if (read_id(cas, obj) || read_requirements(cas, obj, lookup) || read_needs(cas, obj) ||
-	    read_versions(cas, obj) || read_topics(cas, obj) || read_levels(cas, obj))
+	    read_versions(cas, obj) || read_topics(cas, obj) || read_levels(cas, obj) || read_workflow(cas, obj))
 		return obj->err->code;
 	kt_obj_str(obj, "title", &cas->title);
 	kt_obj_str(obj, "note", &cas->note);

@@ -7,6 +7,7 @@
 #define KASSAY_CONFORMANCE_CASE_H
 
 #include "conformance/base/data.h"
+#include "conformance/base/workflow.h"
 #include "conformance/suite/requirement.h"
 #include "conformance/suite/step.h"
 
@@ -18,6 +19,8 @@ struct cf_case {
 	const struct cf_requirement **requirements;
 	size_t nrequirements;
 	bool unregistered;       /* it names others, too, or none */
+	const struct cf_workflow *workflow;   /* NULL unless applications depend on what it checks */
+	bool core;               /* the workflow is untested unless this case ran */
 	const char **needs;      /* capabilities */
 	size_t nneeds;
 	int api;                 /* that `versions` instantiates, -1 = none */

@@ -1,0 +1,17 @@
+/* The workflows: things that an application does with a broker. Cases name theirs, and reports have a row for each. */
+#ifndef KASSAY_CONFORMANCE_WORKFLOW_H
+#define KASSAY_CONFORMANCE_WORKFLOW_H
+
+struct cf_workflow {
+	const char *name;
+	const char *ability;	 /* completes "An application can" */
+	const char *const *apis; /* without one of these, a broker does not offer the workflow; ends with NULL */
+};
+
+/* In the order of reports. Ends with a NULL name. */
+extern const struct cf_workflow cf_workflows[];
+
+/* Returns NULL for an unknown name. */
+const struct cf_workflow *cf_workflow_find(const char *name);
+
+#endif
