@@ -1,6 +1,6 @@
 #include "conformance/base/member.h"
 
-#include <string.h>
+#include "lib/text/json_path.h"
 
 const char *cf_text(json_t *object, const char *name)
 {
@@ -21,27 +21,9 @@ bool cf_flag(json_t *object, const char *name)
 	return json_is_true(json_object_get(object, name));
 }
 
-static void collect(json_t *json, const char *path, json_t *found)
-{
-	size_t length = strcspn(path, "."), i;
-	json_t *element;
-
-	if (json_is_array(json)) {
-		json_array_foreach (json, i, element)
-			collect(element, path, found);
-	} else if (length > 0) {
-		collect(json_object_getn(json, path, length), path + length + (path[length] == '.'), found);
-	} else if (json && !json_is_null(json)) {
-		json_array_append(found, json);
-	}
-}
-
 json_t *cf_collect(json_t *json, const char *path)
 {
-	json_t *found = json_array();
-
-	collect(json, path, found);
-	return found;
+	return kt_json_collect(json, path);
 }
 
 bool cf_contains(json_t *array, json_t *value)

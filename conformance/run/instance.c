@@ -98,10 +98,14 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 		snprintf(j->reason, sizeof j->reason, "capture.%s: %s", err.path, err.text);
 	}
 	json_object_foreach(paths, name, path) {
-		json_t *value = cf_at(out->subject, json_string_value(path));
+		json_t *value = json_is_string(path) ? cf_at(out->subject, json_string_value(path)) : NULL;
 
 		if (value) {
 			cf_run_set(run, name, json_incref(value));
+		} else if (!json_is_string(path) || kt_path_check(json_string_value(path), KT_PATH_SINGLE, &err)) {
+			j->verdict = CF_ERROR;
+			snprintf(j->reason, sizeof j->reason, "capture.%.60s: %s", name,
+				 err.code ? err.text : "the path must be a string");
 		} else if (j->verdict <= CF_PASS_LENIENT) {
 			j->verdict = CF_FAIL;
 			snprintf(j->reason, sizeof j->reason,

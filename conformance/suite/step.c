@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/base/match.h"
+#include "conformance/base/vars.h"
 #include "lib/text/near.h"
 #include "lib/wire/edit.h"
 
@@ -15,13 +16,14 @@ const char *const cf_connection_words[] = {"kept", "closed", "any", NULL};
 /* ---- arguments of a verb ---- */
 
 static const char *const type_words[] = {"a string", "a whole number", "true or false", "an object", "an array",
-					 "an array of edits", "anything"};
+					 "an array of edits", "a string", "anything"};
 
 static bool type_fits(enum cf_arg_type type, json_t *v, bool expanded)
 {
 	if (!expanded && json_is_string(v) && json_string_value(v)[0] == '$')
 		return true;
 	switch (type) {
+	case CF_ARG_PATH:
 	case CF_ARG_STR: return json_is_string(v);
 	case CF_ARG_INT: return json_is_integer(v);
 	case CF_ARG_BOOL: return json_is_boolean(v);
@@ -43,6 +45,26 @@ static int check_edits(struct kt_obj *obj, const char *name, json_t *edits)
 	return obj->err->code;
 }
 
+static int set_placeholder(void *vars, const char *name)
+{
+	return json_object_set_new(vars, name, json_string("0"));
+}
+
+/* Until the case runs, each variable stands for "0", which is valid as a name, an index and a value. */
+static int check_path(struct kt_obj *obj, const char *name, json_t *path, bool expanded)
+{
+	json_t *vars = json_object(), *text;
+	struct kt_err err = {0}, ignored = {0};
+
+	cf_each_variable(path, set_placeholder, vars);
+	text = expanded ? json_incref(path) : cf_expand(path, vars, &ignored);
+	if (json_is_string(text) && kt_path_check(json_string_value(text), KT_PATH_SINGLE, &err))
+		kt_obj_fail(obj, name, err.code, "%s", err.text);
+	json_decref(text);
+	json_decref(vars);
+	return obj->err->code;
+}
+
 int cf_args_check(const struct cf_verb *verb, struct kt_obj *obj, bool expanded)
 {
 	for (const struct cf_arg *arg = verb->args; arg->name; arg++) {
@@ -51,6 +73,8 @@ int cf_args_check(const struct cf_verb *verb, struct kt_obj *obj, bool expanded)
 		if (v && !type_fits(arg->type, v, expanded))
 			return kt_obj_fail(obj, arg->name, KT_ETYPE, "must be %s", type_words[arg->type]);
 		if (arg->type == CF_ARG_EDITS && check_edits(obj, arg->name, v))
+			return obj->err->code;
+		if (v && arg->type == CF_ARG_PATH && check_path(obj, arg->name, v, expanded))
 			return obj->err->code;
 		if (!v && arg->need)
 			kt_obj_need(obj, arg->name, NULL);
@@ -225,7 +249,8 @@ static int read_capture(struct cf_step *step, struct kt_obj *obj)
 		return obj->err->code;
 	step->capture = capture.json;
 	while (kt_obj_each(&capture, &name))
-		kt_obj_str(&capture, name, &path);
+		if (kt_obj_str(&capture, name, &path))
+			check_path(&capture, name, json_object_get(capture.json, name), false);
 	return kt_obj_done(&capture);
 }
 

@@ -65,6 +65,11 @@ static void faults_of_steps(void **state)
 {
 	(void)state;
 	check_step("{\"prodce\": {}}", "$.steps[1].prodce", "unknown verb \"prodce\"; did you mean \"produce\"?");
+	check_step("{\"send\": {\"api\": \"Metadata\", \"body\": {}, \"at\": \"topics[*].${t}\"}, \"expect\": {}}",
+		   "$.steps[1].send.at",
+		   "invalid path \"topics[*].0\": expected [INDEX] or [MEMBER=VALUE] at \"[*].0\"");
+	check_step("{\"probe\": {}, \"capture\": {\"id\": \"topics[banana]\"}}", "$.steps[1].capture.id",
+		   "invalid path \"topics[banana]\": expected [INDEX] or [MEMBER=VALUE] at \"[banana]\"");
 	check_step("{\"probe\": {}, \"level\": {\"to\": 3}}", "$.steps[1].level",
 		   "a step has one verb, and \"probe\" is there already");
 	check_step("{\"produce\": {\"topic\": \"$t\", \"batches\": []}}", "$.steps[1]", "\"produce\" needs \"expect\"");

@@ -2,6 +2,7 @@
 
 #include "fakebroker/base/mutants.h"
 #include "kw_messages.h"
+#include "lib/text/json_path.h"
 
 static const struct mutation {
 	enum fb_mutant mutant;
@@ -60,18 +61,15 @@ static bool applies(json_t *rule, const struct fb_request *req)
 /* Returns whether any struct matched. */
 static bool patch(json_t *json, const char *path, json_t *rule)
 {
-	size_t length = strcspn(path, "."), i;
+	json_t *structs = kt_json_collect(json, path), *value;
 	bool matched = false;
-	json_t *value;
+	size_t i;
 
-	json_array_foreach (json, i, value)
-		matched |= patch(value, path, rule);
-	if (!json_is_object(json))
-		return matched;
-	if (length > 0)
-		return patch(json_object_getn(json, path, length), path + length + (path[length] == '.'), rule);
-	return all_match(json, json_object_get(rule, "if")) &&
-	       json_object_update_existing(json, json_object_get(rule, "set")) == 0;
+	json_array_foreach (structs, i, value)
+		if (all_match(value, json_object_get(rule, "if")))
+			matched |= json_object_update_existing(value, json_object_get(rule, "set")) == 0;
+	json_decref(structs);
+	return matched;
 }
 
 static void *mutate(struct fb_request *req, const struct mutation *mutation, int version, void *value)

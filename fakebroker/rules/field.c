@@ -5,6 +5,7 @@
 
 #include "fakebroker/request/respond.h"
 #include "lib/text/near.h"
+#include "lib/text/path.h"
 #include "lib/wire/fields.h"
 
 bool fb_glob_matches(const char *pattern, struct kw_str text)
@@ -38,42 +39,44 @@ static int unknown_field(const struct kw_struct *st, const char *name, struct kt
 }
 
 /* Moves past "[N]", "[*]" or "[]", if that is next. */
-static int32_t read_index(const char **path)
+static int32_t read_index(struct kt_path *path)
 {
-	const char *s = *path;
-	size_t digits = *s == '[' ? strspn(s + 1, "0123456789") : 0;
+	struct kt_path_step step;
 
-	if (strncmp(s, "[*]", 3) == 0)
-		*path += 3;
-	else if (*s == '[' && digits < 10 && s[1 + digits] == ']')
-		*path += digits + 2;
-	return digits && *path != s ? (int32_t)strtol(s + 1, NULL, 10) : FB_ALL_ELEMENTS;
+	if (*path->rest == '[' && kt_path_next(path, &step, NULL) > 0 && step.kind == KT_PATH_INDEX)
+		return step.index;
+	return FB_ALL_ELEMENTS;
 }
 
 int fb_field_resolve(struct fb_field *out, const struct kw_msg *msg, const char *path, const char **rest,
 		     struct kt_err *err)
 {
+	struct kt_path cursor = kt_path_open(path, KT_PATH_INDEX | KT_PATH_ALL);
 	const struct kw_struct *st = msg->root;
 
-	for (out->depth = 0; !rest || strcmp(path, "_taggedFields") != 0; path++) {
+	out->depth = 0;
+	if (kt_path_check(path, cursor.selectors, err))
+		return KT_ESYNTAX;
+	while (!rest || strcmp(cursor.rest + (*cursor.rest == '.'), "_taggedFields") != 0) {
 		const struct kw_field *field;
+		struct kt_path_step step;
 		char name[80];
 
-		snprintf(name, sizeof name, "%.*s", (int)strcspn(path, ".["), path);
+		kt_path_next(&cursor, &step, NULL);
+		snprintf(name, sizeof name, "%.*s", (int)step.name_length, step.name ? step.name : "");
 		field = kw_field_find(st, name);
 		if (!field)
 			return unknown_field(st, name, err);
-		path += strlen(name);
 		out->steps[out->depth].field = field;
-		out->steps[out->depth++].index = kw_field_is_array(field) ? read_index(&path) : FB_ALL_ELEMENTS;
-		if (!*path || (rest && field->type == KW_RECORDS))
+		out->steps[out->depth++].index = kw_field_is_array(field) ? read_index(&cursor) : FB_ALL_ELEMENTS;
+		if (!*cursor.rest || (rest && field->type == KW_RECORDS))
 			break;
-		if (*path != '.' || !field->sub || out->depth == FB_PATH_DEPTH)
-			return kt_fail(err, KT_ESYNTAX, "\"%.60s\" cannot follow %s", path, name);
+		if (*cursor.rest != '.' || !field->sub || out->depth == FB_PATH_DEPTH)
+			return kt_fail(err, KT_ESYNTAX, "\"%.60s\" cannot follow %s", cursor.rest, name);
 		st = field->sub;
 	}
 	if (rest)
-		*rest = path;
+		*rest = cursor.rest;
 	return 0;
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/text/file.h"
+#include "lib/text/path.h"
 #include "lib/text/textfile.h"
 
 enum { LARGEST = 64 << 20, DEEPEST = 512 };
@@ -231,31 +232,19 @@ struct step {
 };
 
 /* Takes the first step off *path. False at its end or where it is cut off. */
-static bool take_step(const char **path, struct step *step)
+static bool take_step(struct kt_path *path, struct step *step)
 {
-	const char *p = *path;
-	struct scan quoted = {p + 1, p + strlen(p), 0};
-	char *end;
+	struct kt_path_step token;
 
 	*step = (struct step){0};
-	if (p[0] == '.') {
-		*path += 1 + strcspn(p + 1, ".[");
-		step->name = json_stringn(p + 1, (size_t)(*path - p - 1));
-		return step->name != NULL;
-	}
-	if (p[0] != '[')
+	if (kt_path_next(path, &token, NULL) <= 0)
 		return false;
-	if (p[1] == '"') {
-		skip_string(&quoted);
-		if (quoted.p >= quoted.end)
-			return false;
-		step->name = json_loadb(p + 1, (size_t)(quoted.p - p - 1), JSON_DECODE_ANY, NULL);
-		*path = quoted.p + 1;
-		return step->name != NULL;
-	}
-	step->index = strtoul(p + 1, &end, 10);
-	*path = end + 1;
-	return *end == ']';
+	step->index = (unsigned long)token.index;
+	if (token.kind == KT_PATH_NAME)
+		step->name = json_stringn(token.name, token.name_length);
+	else if (token.kind == KT_PATH_QUOTED)
+		step->name = json_loadb(token.name, token.name_length, JSON_DECODE_ANY, NULL);
+	return step->name || token.kind == KT_PATH_INDEX;
 }
 
 /* Is the member at scan, whose name is a JSON string, the one that step means? */
@@ -310,6 +299,7 @@ static bool enter(struct scan *scan, const struct step *step, int *line)
 int kt_json_line(const struct kt_json *doc, const char *path)
 {
 	struct scan scan = {.p = doc->text, .line = 1};
+	struct kt_path steps = kt_path_open(path + (*path == '$'), KT_PATH_INDEX | KT_PATH_QUOTED);
 	struct step step;
 	bool entered = true;
 	int line;
@@ -319,8 +309,7 @@ int kt_json_line(const struct kt_json *doc, const char *path)
 	scan.end = doc->text + doc->n;
 	skip_space(&scan);
 	line = scan.line;
-	path += *path == '$';
-	while (entered && take_step(&path, &step)) {
+	while (entered && take_step(&steps, &step)) {
 		entered = enter(&scan, &step, &line);
 		json_decref(step.name);
 	}

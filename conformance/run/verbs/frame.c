@@ -14,7 +14,7 @@ const struct cf_arg cf_args_frame[] = {
 	 "changes of the recording, see docs/edits.md; offsets count from its size field"},
 	{"rename", CF_ARG_OBJECT, false, "topic in the recording -> topic now, behind the edits; its length is redone"},
 	{"answer", CF_ARG_OBJECT, false, "{\"api\": NAME, \"version\": N}: read the answer as this"},
-	{"at", CF_ARG_STR, false, "path of the part of the answer that the expectation is about"},
+	{"at", CF_ARG_PATH, false, "path of the part of the answer that the expectation is about"},
 	{"topic", CF_ARG_STR, false, "to whose leader it goes; else to the broker"},
 	{0},
 };

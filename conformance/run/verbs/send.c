@@ -14,7 +14,7 @@ const struct cf_arg cf_args_send[] = {
 	{"transactionalId", CF_ARG_STR, false, "whose coordinator is meant"},
 	{"groupId", CF_ARG_STR, false, "the group whose coordinator is meant"},
 	{"adapt", CF_ARG_BOOL, false, "true: drop the fields of body that the version lacks"},
-	{"at", CF_ARG_STR, false, "path of the part of the answer that the expectation is about"},
+	{"at", CF_ARG_PATH, false, "path of the part of the answer that the expectation is about"},
 	{"tags", CF_ARG_ARRAY, false, "[{\"tag\": N, \"hex\": \"..\"}]: unknown tagged fields behind the body"},
 	{"edits", CF_ARG_EDITS, false, "changes of the right frame, see docs/edits.md"},
 	{0},

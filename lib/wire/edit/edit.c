@@ -6,6 +6,7 @@
 
 #include "lib/text/base64.h"
 #include "lib/text/near.h"
+#include "lib/text/path.h"
 #include "lib/wire/edit/edit_steps.h"
 
 enum { SIZE_FIELD = 4, HEX_MAX = 128 << 20, WORD_MAX = 32 };
@@ -86,6 +87,18 @@ int kw_edit_apply(struct kw_editing *editing, struct kt_obj *obj)
 	return kt_obj_done(obj);
 }
 
+/* A position with a dollar sign is known only when a case's variables have been replaced. */
+static void check_position(struct kt_obj *obj, const char *member, json_t *position)
+{
+	const char *path = json_string_value(position);
+	struct kt_err why = {0};
+
+	for (size_t i = 0; i < json_array_size(position); i++)
+		check_position(obj, member, json_array_get(position, i));
+	if (path && !strchr(path, '$') && kt_path_check(path, KT_PATH_INDEX, &why))
+		kt_obj_fail(obj, member, why.code, "%s", why.text);
+}
+
 static void check_edit(struct kt_obj *obj)
 {
 	const struct row *row = find_row(obj);
@@ -95,6 +108,8 @@ static void check_edit(struct kt_obj *obj)
 
 	for (size_t i = 0; i < 8 && next_member(&members, words[i], &need); i++)
 		kt_obj_any(obj, words[i]);
+	check_position(obj, "at", json_object_get(obj->json, "at"));
+	check_position(obj, "with", json_object_get(obj->json, "with"));
 	if (row && check_needed(obj, row))
 		kt_obj_done(obj);
 }
