@@ -10,32 +10,7 @@
 
 enum { TOPIC_NAME_MAX = 249, NAME_SIZE = 512, PARTITIONS_MAX = 2000, SHARED_PARTITIONS_MAX = 200, HASH_SIZE = 9 };
 
-enum role { OTHER, TOPIC, TOPIC_ID, PARTITION, LEADER_EPOCH, GROUP, TRANSACTION, COORDINATOR_KEY, RESOURCE };
-
-/* A name that this table misses keeps its recorded value, and the guard then blocks writes to it. */
-static const struct {
-	const char *path;
-	enum kw_type type;
-	enum role role;
-} roles[] = {
-	{"*.topic", KW_STRING, TOPIC},
-	{"*[tT]opicName*", KW_STRING, TOPIC},
-	{"*onfigs?*].name", KW_STRING, OTHER},
-	{"*[tT]opic*].name", KW_STRING, TOPIC},
-	{"*.topicId", KW_UUID, TOPIC_ID},
-	{"*.partition", KW_INT32, PARTITION},
-	{"*.partitionIndex", KW_INT32, PARTITION},
-	{"*.index", KW_INT32, PARTITION},
-	{"*.partitions?*]", KW_INT32, PARTITION},
-	{"*.currentLeaderEpoch", KW_INT32, LEADER_EPOCH},
-	{"*groupId*", KW_STRING, GROUP},
-	{"groups*]", KW_STRING, GROUP},
-	{"*ransactionalId", KW_STRING, TRANSACTION},
-	{"transactionalIds*", KW_STRING, TRANSACTION},
-	{"key", KW_STRING, COORDINATOR_KEY},
-	{"coordinatorKeys*", KW_STRING, COORDINATOR_KEY},
-	{"resources*.resourceName", KW_STRING, RESOURCE},
-};
+enum role { OTHER, TOPIC, TOPIC_ID, PARTITION, LEADER_EPOCH, GROUP, TRANSACTION, COORDINATOR_KEY };
 
 /* A walk over the fields of one frame that have a role. */
 struct fields {
@@ -62,20 +37,38 @@ static bool is_invalid_topic(const uint8_t *name, size_t n)
 	return n > TOPIC_NAME_MAX || memchr(name, 0, n) || (n <= 2 && memcmp(name, "..", n) == 0);
 }
 
+static enum role config_resource_role(const struct kw_map *map, const struct kw_span *name)
+{
+	uint8_t type = map->base[name->start - 1]; /* the resource type precedes the name */
+
+	return type == CF_CONFIG_TOPIC ? TOPIC : type == CF_CONFIG_GROUP ? COORDINATOR_KEY : OTHER;
+}
+
+/* A name without a role keeps its recorded value, and the guard then blocks writes to it. */
 static enum role role_of(const struct kw_map *map, const struct kw_span *span)
 {
-	for (size_t i = 0; !span->array && span->end > span->len_end && i < sizeof roles / sizeof *roles; i++) {
-		if (span->type != roles[i].type || fnmatch(roles[i].path, span->path, 0) != 0)
-			continue;
-		if (roles[i].role == TOPIC && is_invalid_topic(map->base + span->len_end, span->end - span->len_end))
-			return OTHER;
-		if (roles[i].role != RESOURCE)
-			return roles[i].role;
-		/* The resource type precedes the name. */
-		return map->base[span->start - 1] == CF_CONFIG_TOPIC   ? TOPIC
-		       : map->base[span->start - 1] == CF_CONFIG_GROUP ? COORDINATOR_KEY
-								       : OTHER;
+	if (span->array || span->end <= span->len_end)
+		return OTHER;
+	switch (span->entity) {
+	case KW_ENTITY_TOPIC:
+		return is_invalid_topic(map->base + span->len_end, span->end - span->len_end) ? OTHER : TOPIC;
+	case KW_ENTITY_TOPIC_ID:
+		return TOPIC_ID;
+	case KW_ENTITY_PARTITION:
+		return PARTITION;
+	case KW_ENTITY_GROUP:
+		return GROUP;
+	case KW_ENTITY_TRANSACTIONAL_ID:
+		return TRANSACTION;
+	case KW_ENTITY_COORDINATOR_KEY:
+		return COORDINATOR_KEY;
+	default:
+		break;
 	}
+	if (span->type == KW_INT32 && fnmatch("*.currentLeaderEpoch", span->path, 0) == 0)
+		return LEADER_EPOCH;
+	if (span->type == KW_STRING && fnmatch("resources*.resourceName", span->path, 0) == 0)
+		return config_resource_role(map, span);
 	return OTHER;
 }
 

@@ -2,49 +2,48 @@
 
 #include <string.h>
 
-/* `name` is the path of the resource names in the request. */
+#include "lib/wire/fields.h"
+
+/* The schema says which fields name a topic, a group or a transactional id. For the cluster, `name` is the path of a
+ * field whose presence makes the rule apply. */
 static const struct cf_access rules[] = {
-	{KW_API_Produce, CF_TOPIC, "topicData.name", "Write", true},
-	{KW_API_Produce, CF_TOPIC_ID, "topicData.topicId", "Write", true},
-	{KW_API_Produce, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
-	{KW_API_Fetch, CF_TOPIC, "topics.topic", "Read", false},
-	{KW_API_Fetch, CF_TOPIC_ID, "topics.topicId", "Read", false},
-	{KW_API_ListOffsets, CF_TOPIC, "topics.name", "Describe", false},
-	{KW_API_OffsetForLeaderEpoch, CF_TOPIC, "topics.topic", "Describe", false},
-	{KW_API_DescribeProducers, CF_TOPIC, "topics.name", "Read", false},
-	{KW_API_Metadata, CF_TOPIC, "topics.name", "Describe", false},
-	{KW_API_CreateTopics, CF_TOPIC, "topics.name", "Create", true},
-	{KW_API_CreatePartitions, CF_TOPIC, "topics.name", "Alter", true},
-	{KW_API_DeleteTopics, CF_TOPIC, "topicNames", "Delete", true},
-	{KW_API_DeleteTopics, CF_TOPIC, "topics.name", "Delete", true},
-	{KW_API_DeleteTopics, CF_TOPIC_ID, "topics.topicId", "Delete", true},
-	{KW_API_DeleteRecords, CF_TOPIC, "topics.name", "Delete", true},
-	{KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
-	{KW_API_AddPartitionsToTxn, CF_TRANSACTIONAL_ID, "v3AndBelowTransactionalId", "Write", true},
-	{KW_API_AddPartitionsToTxn, CF_TOPIC, "v3AndBelowTopics.name", "Write", true},
-	{KW_API_AddPartitionsToTxn, CF_TRANSACTIONAL_ID, "transactions.transactionalId", "Write", true},
-	{KW_API_AddPartitionsToTxn, CF_TOPIC, "transactions.topics.name", "Write", true},
+	{KW_API_Produce, CF_TOPIC, NULL, "Write", true},
+	{KW_API_Produce, CF_TOPIC_ID, NULL, "Write", true},
+	{KW_API_Produce, CF_TRANSACTIONAL_ID, NULL, "Write", true},
+	{KW_API_Fetch, CF_TOPIC, NULL, "Read", false},
+	{KW_API_Fetch, CF_TOPIC_ID, NULL, "Read", false},
+	{KW_API_ListOffsets, CF_TOPIC, NULL, "Describe", false},
+	{KW_API_OffsetForLeaderEpoch, CF_TOPIC, NULL, "Describe", false},
+	{KW_API_DescribeProducers, CF_TOPIC, NULL, "Read", false},
+	{KW_API_Metadata, CF_TOPIC, NULL, "Describe", false},
+	{KW_API_CreateTopics, CF_TOPIC, NULL, "Create", true},
+	{KW_API_CreatePartitions, CF_TOPIC, NULL, "Alter", true},
+	{KW_API_DeleteTopics, CF_TOPIC, NULL, "Delete", true},
+	{KW_API_DeleteTopics, CF_TOPIC_ID, NULL, "Delete", true},
+	{KW_API_DeleteRecords, CF_TOPIC, NULL, "Delete", true},
+	{KW_API_InitProducerId, CF_TRANSACTIONAL_ID, NULL, "Write", true},
+	{KW_API_AddPartitionsToTxn, CF_TRANSACTIONAL_ID, NULL, "Write", true},
+	{KW_API_AddPartitionsToTxn, CF_TOPIC, NULL, "Write", true},
 	{KW_API_AddPartitionsToTxn, CF_CLUSTER, "transactions", "ClusterAction", false},
-	{KW_API_AddOffsetsToTxn, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
-	{KW_API_AddOffsetsToTxn, CF_GROUP, "groupId", "Read", true},
-	{KW_API_TxnOffsetCommit, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
-	{KW_API_TxnOffsetCommit, CF_GROUP, "groupId", "Read", true},
-	{KW_API_EndTxn, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
-	{KW_API_DescribeTransactions, CF_TRANSACTIONAL_ID, "transactionalIds", "Describe", false},
-	{KW_API_WriteTxnMarkers, CF_TOPIC, "markers.topics.name", "Write", true},
+	{KW_API_AddOffsetsToTxn, CF_TRANSACTIONAL_ID, NULL, "Write", true},
+	{KW_API_AddOffsetsToTxn, CF_GROUP, NULL, "Read", true},
+	{KW_API_TxnOffsetCommit, CF_TRANSACTIONAL_ID, NULL, "Write", true},
+	{KW_API_TxnOffsetCommit, CF_GROUP, NULL, "Read", true},
+	{KW_API_EndTxn, CF_TRANSACTIONAL_ID, NULL, "Write", true},
+	{KW_API_DescribeTransactions, CF_TRANSACTIONAL_ID, NULL, "Describe", false},
+	{KW_API_WriteTxnMarkers, CF_TOPIC, NULL, "Write", true},
 	{KW_API_WriteTxnMarkers, CF_CLUSTER, "", "ClusterAction", false},
-	{KW_API_OffsetCommit, CF_GROUP, "groupId", "Read", true},
-	{KW_API_OffsetFetch, CF_GROUP, "groupId", "Describe", false},
-	{KW_API_OffsetFetch, CF_GROUP, "groups.groupId", "Describe", false},
-	{KW_API_OffsetDelete, CF_GROUP, "groupId", "Delete", true},
-	{KW_API_JoinGroup, CF_GROUP, "groupId", "Read", true},
-	{KW_API_SyncGroup, CF_GROUP, "groupId", "Read", true},
-	{KW_API_Heartbeat, CF_GROUP, "groupId", "Read", true},
-	{KW_API_LeaveGroup, CF_GROUP, "groupId", "Read", true},
-	{KW_API_ConsumerGroupHeartbeat, CF_GROUP, "groupId", "Read", true},
-	{KW_API_ConsumerGroupDescribe, CF_GROUP, "groupIds", "Describe", false},
-	{KW_API_DescribeGroups, CF_GROUP, "groups", "Describe", false},
-	{KW_API_DeleteGroups, CF_GROUP, "groupsNames", "Delete", true},
+	{KW_API_OffsetCommit, CF_GROUP, NULL, "Read", true},
+	{KW_API_OffsetFetch, CF_GROUP, NULL, "Describe", false},
+	{KW_API_OffsetDelete, CF_GROUP, NULL, "Delete", true},
+	{KW_API_JoinGroup, CF_GROUP, NULL, "Read", true},
+	{KW_API_SyncGroup, CF_GROUP, NULL, "Read", true},
+	{KW_API_Heartbeat, CF_GROUP, NULL, "Read", true},
+	{KW_API_LeaveGroup, CF_GROUP, NULL, "Read", true},
+	{KW_API_ConsumerGroupHeartbeat, CF_GROUP, NULL, "Read", true},
+	{KW_API_ConsumerGroupDescribe, CF_GROUP, NULL, "Describe", false},
+	{KW_API_DescribeGroups, CF_GROUP, NULL, "Describe", false},
+	{KW_API_DeleteGroups, CF_GROUP, NULL, "Delete", true},
 	{KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true},
 	{KW_API_BrokerHeartbeat, CF_CLUSTER, "", "ClusterAction", true},
 };
@@ -91,9 +90,22 @@ static bool writes(const struct cf_access *rule, json_t *body)
 	return rule->writes && !cf_flag(body, "validateOnly");
 }
 
+static json_t *resource_names(const struct cf_access *rule, json_t *body)
+{
+	static const enum kw_entity entities[] = {[CF_TOPIC] = KW_ENTITY_TOPIC,
+						  [CF_TOPIC_ID] = KW_ENTITY_TOPIC_ID,
+						  [CF_GROUP] = KW_ENTITY_GROUP,
+						  [CF_TRANSACTIONAL_ID] = KW_ENTITY_TRANSACTIONAL_ID,
+						  [CF_CLUSTER] = KW_ENTITY_NONE};
+
+	if (rule->name)
+		return cf_collect(body, rule->name);
+	return kw_json_entities(kw_request(rule->api), body, entities[rule->resource]);
+}
+
 static void apply_rule(const struct cf_access *rule, json_t *body, cf_access_fn *visit, void *arg)
 {
-	json_t *names = cf_collect(body, rule->name), *name;
+	json_t *names = resource_names(rule, body), *name;
 	struct cf_access access = *rule;
 	size_t i;
 

@@ -48,12 +48,12 @@ static bool echoes(const struct kw_field *to, const struct kw_field *from, bool 
 	static const char *const keys[] = {"name",	 "resourceType", "resourceName",
 					   "producerId", "memberId",	 "groupInstanceId",
 					   "feature",	 "entity",	 NULL};
-	unsigned roles = fb_field_roles(NULL, from) & ~(unsigned)FB_ROLE_RECORDS;
+	unsigned roles = fb_field_roles(from) & ~(unsigned)FB_ROLE_RECORDS;
 
 	if (to->type != from->type || kw_field_is_array(to) != (kw_field_is_array(from) && !from_element))
 		return false;
 	if (roles)
-		return roles == fb_field_roles(NULL, to) || (roles == FB_ROLE_TOPIC && strcmp(to->name, "name") == 0);
+		return roles == fb_field_roles(to);
 	return is_among(from->name, keys) && kw_type_size(to) == kw_type_size(from) &&
 	       strcmp(strcmp(to->name, "user") == 0 ? "name" : to->name, from->name) == 0;
 }

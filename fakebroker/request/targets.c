@@ -35,31 +35,24 @@ struct fb_target_list fb_target_list(const struct kw_struct *request, const stru
 	return (struct fb_target_list){NULL, NULL};
 }
 
-unsigned fb_field_roles(const struct kw_struct *st, const struct kw_field *field)
+unsigned fb_field_roles(const struct kw_field *field)
 {
-	static const struct {
-		enum kw_type type;
-		unsigned roles;
-		const char *names[7];
-	} rows[] = {
-		{KW_STRING, FB_ROLE_TOPIC, {"topic", "topicName", "topicNames"}},
-		{KW_UUID, FB_ROLE_TOPIC_ID, {"topicId"}},
-		{KW_INT32,
-		 FB_ROLE_PARTITION,
-		 {"index", "partition", "partitionIndex", "partitionId", "partitions", "partitionIndexes"}},
-		{KW_STRING, FB_ROLE_GROUP, {"groupId", "groupIds", "groups", "groupsNames"}},
-		{KW_STRING, FB_ROLE_TRANSACTION, {"transactionalId", "transactionalIds", "v3AndBelowTransactionalId"}},
-		{KW_STRING, FB_ROLE_GROUP | FB_ROLE_TRANSACTION, {"key", "coordinatorKeys"}},
-		{KW_RECORDS, FB_ROLE_RECORDS, {"records"}},
-	};
-
-	if (st && strcmp(field->name, "name") == 0)
-		return strstr(st->name, "Topic") && !strstr(st->name, "Config") ? FB_ROLE_TOPIC : 0;
-	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
-		for (const char *const *name = rows[i].names; rows[i].type == field->type && *name; name++)
-			if (strcmp(*name, field->name) == 0)
-				return rows[i].roles;
-	return 0;
+	switch (field->entity) {
+	case KW_ENTITY_TOPIC:
+		return FB_ROLE_TOPIC;
+	case KW_ENTITY_TOPIC_ID:
+		return FB_ROLE_TOPIC_ID;
+	case KW_ENTITY_PARTITION:
+		return FB_ROLE_PARTITION;
+	case KW_ENTITY_GROUP:
+		return FB_ROLE_GROUP;
+	case KW_ENTITY_TRANSACTIONAL_ID:
+		return FB_ROLE_TRANSACTION;
+	case KW_ENTITY_COORDINATOR_KEY:
+		return FB_ROLE_GROUP | FB_ROLE_TRANSACTION;
+	default:
+		return field->type == KW_RECORDS ? FB_ROLE_RECORDS : 0;
+	}
 }
 
 static unsigned roles_below(const struct kw_struct *request, const struct kw_struct *response, int version)
@@ -69,7 +62,7 @@ static unsigned roles_below(const struct kw_struct *request, const struct kw_str
 
 	for (uint32_t i = 0; request && i < request->nfields; i++)
 		if (!kw_field_is_array(&request->fields[i]) || &request->fields[i] == list.request)
-			roles |= fb_field_roles(request, &request->fields[i]);
+			roles |= fb_field_roles(&request->fields[i]);
 	return list.request ? roles | roles_below(list.request->sub, list.response->sub, version) : roles;
 }
 
@@ -113,7 +106,7 @@ struct fb_target fb_target_enter(struct fb_target target, const struct kw_struct
 {
 	for (const struct kw_field *field = st->fields; field < st->fields + st->nfields; field++)
 		if (!kw_field_is_array(field))
-			target = enter_value(target, fb_field_roles(st, field), kw_field_at(field, value));
+			target = enter_value(target, fb_field_roles(field), kw_field_at(field, value));
 	return target;
 }
 
@@ -173,7 +166,7 @@ static bool filter_struct(const struct filter *f, const struct kw_struct *reques
 		if (list.request->sub)
 			kept.n += filter_struct(f, list.request->sub, list.response->sub, element, target);
 		else
-			kept.n += passes(f, enter_value(target, fb_field_roles(NULL, list.request), element));
+			kept.n += passes(f, enter_value(target, fb_field_roles(list.request), element));
 	}
 	*all = kept;
 	return kept.n > 0;

@@ -36,8 +36,8 @@ struct fb_target_list {
 struct fb_target_list fb_target_list(const struct kw_struct *request, const struct kw_struct *response, int version);
 /* The struct's own error code in this version, or NULL. */
 const struct kw_field *fb_error_field(const struct kw_struct *st, int version);
-/* A set of enum fb_role. st is the field's struct; it may be NULL for an array. */
-unsigned fb_field_roles(const struct kw_struct *st, const struct kw_field *field);
+/* A set of enum fb_role. */
+unsigned fb_field_roles(const struct kw_field *field);
 /* The roles that the targets of an API have in any version. */
 unsigned fb_api_roles(int api_key);
 

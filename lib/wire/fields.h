@@ -57,6 +57,10 @@ static inline void *kw_element_at(const struct kw_field *field, const struct kw_
 	return (char *)array->v + (size_t)index * kw_type_size(field);
 }
 
+/* A new array of the values other than null that name this kind of entity in the JSON form of a message. The body need
+ * not be valid, so the values may be of any type. */
+json_t *kw_json_entities(const struct kw_msg *msg, json_t *body, enum kw_entity entity);
+
 /* Reads one value of a field whose type is from KW_INT8 to KW_INT64. */
 static inline int64_t kw_field_integer(const struct kw_field *field, const void *at)
 {

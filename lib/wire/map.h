@@ -29,6 +29,7 @@ struct kw_span {
 	uint8_t type;                /* enum kw_type */
 	uint8_t coding;              /* enum kw_coding: of the length, or else of a number itself */
 	bool array, tagged;
+	uint8_t entity;              /* enum kw_entity */
 };
 
 struct kw_map {

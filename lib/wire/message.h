@@ -32,6 +32,13 @@ enum {
 	KW_F_DEFAULT_NULL = 16,
 };
 
+/* What the value of a field names: the schema's entity type, or what schemac infers from the field's name. */
+enum kw_entity {
+	KW_ENTITY_NONE, KW_ENTITY_TOPIC, KW_ENTITY_TOPIC_ID, KW_ENTITY_PARTITION, KW_ENTITY_GROUP,
+	KW_ENTITY_TRANSACTIONAL_ID, KW_ENTITY_BROKER_ID, KW_ENTITY_PRODUCER_ID,
+	KW_ENTITY_COORDINATOR_KEY, /* a group id or a transactional id */
+};
+
 struct kw_struct;
 
 struct kw_field {
@@ -45,6 +52,7 @@ struct kw_field {
 	uint8_t type;                /* enum kw_type */
 	uint8_t flags;
 	uint32_t offset;             /* in the C struct */
+	uint8_t entity;              /* enum kw_entity; of an array, that of its elements */
 };
 
 struct kw_struct {

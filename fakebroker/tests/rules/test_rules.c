@@ -226,6 +226,20 @@ static unsigned pattern(const char *match)
 	return bits;
 }
 
+static void only_topic_fields_name_topics(void **state)
+{
+	struct kc_conn *conn = dial(&run, 1);
+
+	(void)state;
+	set_rule("{'match': {'topic': 'range'}, 'action': {'delay': 1}}");
+	ask_num(&run, conn, "errorCode", "JoinGroup", 5, "{'groupId': '', 'protocols': [{'name': 'range'}]}");
+	assert_int_equal(hits("r"), 0);
+	ask_num(&run, conn, "errorCode", "ConsumerGroupHeartbeat", 0, "{'subscribedTopicNames': ['range']}");
+	assert_int_equal(hits("r"), 1);
+	delete("r");
+	kc_free(conn);
+}
+
 static void by_count(void **state)
 {
 	(void)state;
@@ -457,6 +471,7 @@ int main(void)
 		cmocka_unit_test(by_node),
 		cmocka_unit_test(by_client_id),
 		cmocka_unit_test(by_topic),
+		cmocka_unit_test(only_topic_fields_name_topics),
 		cmocka_unit_test(by_count),
 		cmocka_unit_test(the_first_rule_wins),
 		cmocka_unit_test(dice_repeat_with_their_seed),

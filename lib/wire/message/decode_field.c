@@ -80,6 +80,7 @@ static ptrdiff_t add_span(struct kw_dec *d, const uint8_t *p, const struct kw_op
 	span->array = op->array && frame->index < 0;
 	span->coding = (uint8_t)length_coding(op, span->array);
 	span->tagged = op->tag >= 0;
+	span->entity = op->field->entity;
 	return (ptrdiff_t)d->map->n - 1;
 }
 

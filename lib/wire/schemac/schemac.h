@@ -20,6 +20,7 @@ struct type {
 
 struct field {
 	const char *name, *alias, *def;
+	const char *entity;   /* the constant of enum kw_entity, or NULL */
 	struct type type;
 	struct range versions, nullable, tagged;
 	int tag;

@@ -75,6 +75,22 @@ static struct type parse_type(char *s)
 	return t;
 }
 
+static const char *parse_entity(const char *name)
+{
+	static const char *const entities[][2] = {
+		{"topicName", "KW_ENTITY_TOPIC"},
+		{"groupId", "KW_ENTITY_GROUP"},
+		{"transactionalId", "KW_ENTITY_TRANSACTIONAL_ID"},
+		{"brokerId", "KW_ENTITY_BROKER_ID"},
+		{"producerId", "KW_ENTITY_PRODUCER_ID"},
+	};
+
+	for (size_t i = 0; i < sizeof entities / sizeof *entities; i++)
+		if (strcmp(entities[i][0], name) == 0)
+			return entities[i][1];
+	schemac_die("unknown entity type \"%s\"", name);
+}
+
 static void parse_attribute(struct field *f, char *a)
 {
 	const char *v = strchr(a, '=');
@@ -101,7 +117,9 @@ static void parse_attribute(struct field *f, char *a)
 		f->never_compact = true;
 	else if (n == 5 && memcmp(a, "alias", 5) == 0)
 		f->alias = v;
-	else if (!(n == 6 && memcmp(a, "entity", 6) == 0))
+	else if (n == 6 && memcmp(a, "entity", 6) == 0)
+		f->entity = parse_entity(v);
+	else
 		schemac_die("unknown attribute \"%s\"", a);
 }
 

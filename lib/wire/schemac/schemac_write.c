@@ -106,6 +106,29 @@ static void emit_range(FILE *c, const struct msg *m, struct range r)
 		fprintf(c, "{%d, %d}, ", r.min, max);
 }
 
+/* Kafka's schemas have no entity type for topic ids, partitions and coordinator keys, and omit some group ids. */
+static const char *entity_of(const struct msg *m, const struct field *f)
+{
+	static const struct {
+		const char *message, *type, *entity, *names[7];
+	} implied[] = {
+		{"", "uuid", "KW_ENTITY_TOPIC_ID", {"TopicId"}},
+		{"", "int32", "KW_ENTITY_PARTITION",
+		 {"Index", "Partition", "PartitionIndex", "PartitionId", "Partitions", "PartitionIndexes"}},
+		{"", "string", "KW_ENTITY_GROUP", {"GroupId"}},
+		{"FindCoordinator", "string", "KW_ENTITY_COORDINATOR_KEY", {"Key", "CoordinatorKeys"}},
+	};
+
+	if (f->entity)
+		return f->entity;
+	for (size_t i = 0; i < sizeof implied / sizeof *implied; i++)
+		for (const char *const *name = implied[i].names; *name; name++)
+			if (strcmp(*name, f->name) == 0 && strcmp(implied[i].type, f->type.base) == 0 &&
+			    strstr(m->name, implied[i].message))
+				return implied[i].entity;
+	return "KW_ENTITY_NONE";
+}
+
 static void emit_field(FILE *c, struct msg *m, const char *sname, const struct field *f)
 {
 	bool text = f->type.prim == SCHEMAC_STRING && !f->type.array;
@@ -133,7 +156,7 @@ static void emit_field(FILE *c, struct msg *m, const char *sname, const struct f
 		f->type.array ? " | KW_F_ARRAY" : "", f->ignorable ? " | KW_F_IGNORABLE" : "",
 		f->key ? " | KW_F_KEY" : "", f->never_compact ? " | KW_F_NEVER_COMPACT" : "",
 		default_null(f) ? " | KW_F_DEFAULT_NULL" : "");
-	fprintf(c, "offsetof(struct %s, %s)},\n", sname, lower(f->name));
+	fprintf(c, "offsetof(struct %s, %s), %s},\n", sname, lower(f->name), entity_of(m, f));
 }
 
 /* The members of a struct that are not zero by default. A nullable struct that is there by default points to its
