@@ -353,7 +353,7 @@ head -c 5000000 /dev/zero >"$dir/zeros"
 if [ $? = 2 ] && [ ! -s "$dir/json" ]; then ok 'no document of what is not read'
 else bad 'a document of what is not read'; fi
 "$build/conformance" inspect --json "$dir/zeros" >"$dir/json" 2>"$dir/log"
-if jq -e '.fields[-1].name == "error"' "$dir/json" >/dev/null; then
+if is_true "$dir/json" '.fields[-1].name == "error"'; then
 	ok 'a document says why it ends'
 else
 	bad 'a document looks whole'

@@ -41,7 +41,7 @@ partition precious 0 '.logStartOffset == 0 and .logEndOffset == 5'
 "$build/loadgen" cost --scenario "$(scenario shared produce 1)" "${one[@]}" --quads 100000 >"$dir/log" 2>&1 &
 running=$!
 shared=$control/v1/partitions/shared/0
-timeout 20 bash -c "until curl -s $shared | jq -e '.logEndOffset > 100' >/dev/null; do :; done" ||
+timeout 20 bash -c "until curl -s $shared | jq -en 'input.logEndOffset > 100' >/dev/null; do :; done" ||
 	bad 'it writes nothing'
 "$build/loadgen" produce -b "$bootstrap" -t shared -n 1 >/dev/null 2>&1 || bad 'nothing is written meanwhile'
 wait "$running"

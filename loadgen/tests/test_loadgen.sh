@@ -200,7 +200,7 @@ X
 "$loadgen" run "$dir/stray.json" -b "$at" >"$dir/log" 2>&1 &
 run=$!
 limit=$((SECONDS + 20))
-until curl -sf "$control/v1/partitions/there/0" | jq -e '.logEndOffset > 0' >/dev/null; do
+until curl -sf "$control/v1/partitions/there/0" | jq -en 'input.logEndOffset > 0' >/dev/null; do
 	((SECONDS < limit)) || break
 done
 "$build/conformance" capture -b "$at" --topic here --offset 0 --out "$dir/stray" >/dev/null

@@ -79,6 +79,29 @@ static void test_coverage(void **state)
 	assert_in_range(held, RUNS * 90 / 100, RUNS * 99 / 100);
 }
 
+/* With equal sides and skewed noise, 19 of 20 intervals of the share contain zero. */
+static void test_no_effect(void **state)
+{
+	enum { RUNS = 200, N = 20 };
+	uint64_t random = 5;
+	int held = 0;
+
+	(void)state;
+	for (int run = 0; run < RUNS; run++) {
+		struct lg_quad quads[N];
+		struct lg_effect effect;
+
+		for (int i = 0; i < N; i++) {
+			lg_quad_order(&quads[i], &random);
+			for (int at = 0; at < LG_QUAD; at++)
+				quads[i].ns[at] = 1000 - 250 * log(1 - lg_random_unit(&random));
+		}
+		assert_int_equal(lg_quads_judge(quads, N, (uint64_t)run, &effect), 0);
+		held += effect.share.low <= 0 && 0 <= effect.share.high;
+	}
+	assert_in_range(held, RUNS * 90 / 100, RUNS * 99 / 100);
+}
+
 /* A drift that goes on evenly through the quad, and far more than the effect, leaves no trace. */
 static void test_effect_under_drift(void **state)
 {
@@ -176,6 +199,7 @@ int main(void)
 		cmocka_unit_test(test_order),
 		cmocka_unit_test(test_rare_flushes_count),
 		cmocka_unit_test(test_coverage),
+		cmocka_unit_test(test_no_effect),
 		cmocka_unit_test(test_effect_under_drift),
 		cmocka_unit_test(test_share),
 		cmocka_unit_test(test_verdicts),

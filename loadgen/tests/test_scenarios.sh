@@ -60,7 +60,7 @@ says 'duplicated 0, skipped 0'
 # ---- cleanup ----
 
 compact_at_100='steps: [{at: 0, exec: {timeout: 60, argv: ["sh", "-c",
-	"until curl -s $0 | jq -e .logEndOffset==100; do :; done; curl -fsS -d $1 $0/compact",
+	"until curl -s $0 | jq -en input.logEndOffset==100; do :; done; curl -fsS -d $1 $0/compact",
 	"\($control)/v1/partitions/\($topic)/0", ({roll: true} | tojson)]}}]'
 expect 0 'compaction is no loss' run '"c" as $topic | {topics: [{name: $topic, config: {"cleanup.policy": "compact"}}],
 	phases: [{name: "p", topic: $topic, engine: "wire", records: 100, key: 3}],'"$compact_at_100}" --allow-exec

@@ -19,7 +19,7 @@ while read -r example; do
 		check $? "docs/edits.md: $name has no member $member"
 	done
 	for need in $(members "$name" | sed 's/\[[a-z]*\]//g'); do
-		jq -e "has(\"$need\")" <<<"$example" >/dev/null
+		jq -en "input | has(\"$need\")" <<<"$example" >/dev/null
 		check $? "docs/edits.md: the example of $name lacks $need"
 	done
 done < <(grep -o '`{"edit": [^`]*`' docs/edits.md | tr -d '`')
