@@ -1,27 +1,10 @@
 #include "fakebroker/rules/field.h"
 
-#include <fnmatch.h>
-#include <stdlib.h>
-
 #include "fakebroker/request/respond.h"
+#include "fakebroker/rules/glob.h"
 #include "lib/text/near.h"
 #include "lib/text/path.h"
 #include "lib/wire/fields.h"
-
-bool fb_glob_matches(const char *pattern, struct kw_str text)
-{
-	char *copy;
-	bool matches;
-
-	if (!pattern)
-		return true;
-	copy = calloc(text.n > 0 ? (size_t)text.n + 1 : 1, 1);
-	for (int32_t i = 0; copy && i < text.n; i++)
-		copy[i] = text.s[i] ? text.s[i] : '\1'; /* binary values match wildcards */
-	matches = copy && fnmatch(pattern, copy, 0) == 0;
-	free(copy);
-	return matches;
-}
 
 /* ---- paths ---- */
 

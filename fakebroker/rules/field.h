@@ -35,7 +35,4 @@ bool fb_field_matches(const struct fb_field *field, struct fb_request *req);
 /* Assigns the value at each place of the response that passes the test. False if there was none. */
 bool fb_field_set(const struct fb_field *field, struct fb_request *req, fb_target_test *test, const void *arg);
 
-/* fnmatch() on counted text, in which null counts as empty. A NULL pattern matches anything. */
-bool fb_glob_matches(const char *pattern, struct kw_str text);
-
 #endif

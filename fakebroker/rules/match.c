@@ -1,5 +1,6 @@
 /* Tests a request, and each of its targets, against the conditions of a rule. */
 #include "fakebroker/request/mentions.h"
+#include "fakebroker/rules/glob.h"
 #include "fakebroker/rules/rule.h"
 
 enum { KEY_TYPE_GROUP, KEY_TYPE_TRANSACTION };

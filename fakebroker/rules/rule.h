@@ -2,6 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_CONTROL_RULE_H
 #define KASSAY_FAKEBROKER_CONTROL_RULE_H
 
+#include "fakebroker/base/hash.h"
 #include "fakebroker/rules/actions.h"
 #include "fakebroker/rules/rules.h"
 
@@ -16,7 +17,8 @@ struct fb_record_match {
 struct fb_rule {
 	atomic_uint refs;
 	struct kw_arena arena;     /* of fields */
-	struct fb_rule *next;
+	struct fb_rule *prev, *next; /* in the order of evaluation */
+	UT_hash_handle hh;         /* by name */
 	char *name;
 	json_t *json;              /* as it was given */
 	/* match */
@@ -45,6 +47,8 @@ struct fb_rule {
 
 /* Reads a rule for a cluster with these nodes. NULL on failure: the reason and its place are in json's error. */
 struct fb_rule *fb_rule_read(struct kt_obj *json, struct fb_cluster *cluster);
+/* Logs a warning for each condition that probably does not match what was meant. The rule has a name. */
+void fb_rule_lint(const struct fb_rule *rule);
 void fb_rule_unref(struct fb_rule *rule);
 /* Reads the member "api": the key of a served or proxied API, or FB_ANY. */
 int fb_api_read(struct kt_obj *obj, const struct fb_cluster *cluster);

@@ -6,7 +6,7 @@
 struct fb_rules {
 	struct fb_cluster *cluster;
 	pthread_mutex_t lock;
-	struct fb_rule *first;
+	struct fb_rule *first, *by_name;
 	atomic_bool used;          /* a rule was put; until then requests need no lock */
 	uint64_t random;
 	unsigned serial;           /* for rules without a name */
@@ -36,13 +36,31 @@ void fb_rules_free(struct fb_rules *rules)
 
 /* ---- the list ---- */
 
-static struct fb_rule **place(struct fb_rules *rules, const char *name)
+static struct fb_rule *find(const struct fb_rules *rules, const char *name)
 {
-	struct fb_rule **at = &rules->first;
+	struct fb_rule *rule;
 
-	while (*at && strcmp((*at)->name, name) != 0)
-		at = &(*at)->next;
-	return at;
+	HASH_FIND_STR(rules->by_name, name, rule);
+	return rule;
+}
+
+static void take_out(struct fb_rules *rules, struct fb_rule *rule)
+{
+	HASH_DEL(rules->by_name, rule);
+	DL_DELETE(rules->first, rule);
+}
+
+/* Puts the rule at the end, or in the place of *old, which has the same name. False without memory. */
+static bool insert(struct fb_rules *rules, struct fb_rule *rule, struct fb_rule **old)
+{
+	*old = find(rules, rule->name);
+	HASH_ADD_KEYPTR(hh, rules->by_name, rule->name, (unsigned)strlen(rule->name), rule);
+	if (!FB_HASH_ADDED(rule))
+		return false;
+	DL_PREPEND_ELEM(rules->first, *old, rule);
+	if (*old)
+		take_out(rules, *old);
+	return true;
 }
 
 /* The requests that it holds go on. */
@@ -63,14 +81,14 @@ static bool give_name(struct fb_rules *rules, struct fb_rule *rule)
 		return true;
 	do
 		snprintf(made, sizeof made, "rule-%u", ++rules->serial);
-	while (*place(rules, made));
+	while (find(rules, made));
 	rule->name = strdup(made);
 	return rule->name != NULL;
 }
 
 int fb_rules_put(struct fb_rules *rules, const char *name, struct kt_obj *json)
 {
-	struct fb_rule *rule = fb_rule_read(json, rules->cluster), *old = NULL, **at;
+	struct fb_rule *rule = fb_rule_read(json, rules->cluster), *old = NULL;
 
 	if (!rule)
 		return json->err->code;
@@ -82,11 +100,8 @@ int fb_rules_put(struct fb_rules *rules, const char *name, struct kt_obj *json)
 	if (name && !rule->name)
 		rule->name = strdup(name);
 	pthread_mutex_lock(&rules->lock);
-	if (give_name(rules, rule)) {
-		at = place(rules, rule->name);
-		old = *at;
-		rule->next = old ? old->next : NULL;
-		*at = rule;
+	if (give_name(rules, rule) && insert(rules, rule, &old)) {
+		fb_rule_lint(rule);
 		rules->used = true;
 	} else {
 		kt_obj_fail(json, NULL, KT_ENOMEM, "out of memory");
@@ -100,13 +115,12 @@ int fb_rules_put(struct fb_rules *rules, const char *name, struct kt_obj *json)
 
 bool fb_rules_delete(struct fb_rules *rules, const char *name)
 {
-	struct fb_rule **at, *rule;
+	struct fb_rule *rule;
 
 	pthread_mutex_lock(&rules->lock);
-	at = place(rules, name);
-	rule = *at;
+	rule = find(rules, name);
 	if (rule)
-		*at = rule->next;
+		take_out(rules, rule);
 	pthread_mutex_unlock(&rules->lock);
 	if (rule)
 		retire(rules, rule);
@@ -119,7 +133,7 @@ void fb_rules_clear(struct fb_rules *rules)
 	while (rules->first) {
 		struct fb_rule *rule = rules->first;
 
-		rules->first = rule->next;
+		take_out(rules, rule);
 		retire(rules, rule);
 	}
 	pthread_mutex_unlock(&rules->lock);
@@ -130,7 +144,7 @@ bool fb_rules_release(struct fb_rules *rules, const char *name, int64_t count)
 	struct fb_rule *rule;
 
 	pthread_mutex_lock(&rules->lock);
-	rule = *place(rules, name);
+	rule = find(rules, name);
 	if (rule) {
 		rule->released = count < rule->tickets - rule->released ? rule->released + count : rule->tickets;
 		fb_server_wake(rules->cluster->server, rule);
@@ -191,7 +205,7 @@ json_t *fb_rules_get(struct fb_rules *rules, const char *name)
 	json_t *json;
 
 	pthread_mutex_lock(&rules->lock);
-	rule = *place(rules, name);
+	rule = find(rules, name);
 	json = rule ? to_json(rule) : NULL;
 	pthread_mutex_unlock(&rules->lock);
 	return json;

@@ -1,0 +1,115 @@
+/* Warns of conditions that are valid but probably do not match what their author meant. They are not errors, because
+ * a test may send an invalid topic name on purpose, and stored scenarios must keep loading. */
+#include <fnmatch.h>
+
+#include "fakebroker/cluster/log_line.h"
+#include "fakebroker/config/topicname.h"
+#include "fakebroker/rules/rule.h"
+
+#define TOPIC_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
+static void warn(const struct fb_rule *rule, const char *condition, const char *value, const char *problem)
+{
+	fb_log_line(KASSAY_WARN, "rule \"%.100s\": match.%s \"%.100s\" %s", rule->name, condition, value, problem);
+}
+
+/* The end of the character class that begins at `open`, or NULL if none does. */
+static const char *class_end(const char *open)
+{
+	const char *first = open + 1 + (open[0] == '[' && (open[1] == '!' || open[1] == '^'));
+
+	return *open == '[' && *first ? strchr(first + 1, ']') : NULL;
+}
+
+static bool has_topic_field(const struct kw_struct *st)
+{
+	for (const struct kw_field *field = st->fields; field < st->fields + st->nfields; field++)
+		if (field->entity == KW_ENTITY_TOPIC || field->entity == KW_ENTITY_TOPIC_ID ||
+		    (field->sub && has_topic_field(field->sub)))
+			return true;
+	return false;
+}
+
+static void lint_topic(const struct fb_rule *rule)
+{
+	struct kw_arena arena;
+
+	kw_arena_init(&arena, 0);
+	if (fb_topic_name_fault(kw_str(rule->topic), &arena))
+		warn(rule, "topic", rule->topic,
+		     "is not a valid topic name; match.topic is one exact name, and match.topicPattern is a glob");
+	else if (rule->api != FB_ANY && !has_topic_field(kw_request(rule->api)->root))
+		warn(rule, "topic", rule->topic, "never matches, because requests of this API name no topics");
+	kw_arena_fini(&arena);
+}
+
+static bool can_match_topic(const char *glob)
+{
+	for (const char *at = glob; *at; at++) {
+		if (class_end(at))
+			at = class_end(at);
+		else if (*at == '\\' ? !at[1] || !strchr(TOPIC_CHARACTERS, *++at) : !strchr(TOPIC_CHARACTERS "*?", *at))
+			return false;
+	}
+	return *glob;
+}
+
+/* True if some beginning of the glob matches the whole prefix. */
+static bool can_match_prefix(const char *glob, const char *prefix)
+{
+	char beginning[256] = "";
+
+	for (size_t n = 0; glob[n] && n + 1 < sizeof beginning; n++) {
+		beginning[n] = glob[n];
+		if (fnmatch(beginning, prefix, 0) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool has_json_array(const char *glob)
+{
+	for (const char *at = glob; *at; at++) {
+		const char *end = class_end(at), *before = at;
+
+		while (end && before > glob && before[-1] == ' ')
+			before--;
+		if (end &&
+		    (at + strcspn(at, "\"{,") < end || (before - glob >= 2 && strncmp(before - 2, "\":", 2) == 0)))
+			return true;
+		at += *at == '\\' && at[1];
+	}
+	return false;
+}
+
+static void lint_glob(const struct fb_rule *rule, const char *condition, const char *glob)
+{
+	if (!glob)
+		return;
+	if (*glob == '^' || (strstr(glob, ".*") && glob[strlen(glob) - 1] == '$'))
+		warn(rule, condition, glob, "looks like a regular expression, but it is a glob with *, ? and [...]");
+	else if (has_json_array(glob))
+		warn(rule, condition, glob,
+		     "is a glob, in which [...] is a character class; write \\[ (in JSON, \\\\[) to match a bracket");
+}
+
+void fb_rule_lint(const struct fb_rule *rule)
+{
+	if (rule->topic)
+		lint_topic(rule);
+	if (rule->topic_pattern && !can_match_topic(rule->topic_pattern))
+		warn(rule, "topicPattern", rule->topic_pattern,
+		     "matches no valid topic name; it is one glob with *, ? and [...], not a regular expression or a list");
+	if (rule->principal && !can_match_prefix(rule->principal, "User:"))
+		warn(rule, "principal", rule->principal,
+		     "never matches, because every principal begins with \"User:\"");
+	lint_glob(rule, "clientId", rule->client_id);
+	lint_glob(rule, "group", rule->group);
+	lint_glob(rule, "transactionalId", rule->transactional_id);
+	lint_glob(rule, "record.key", rule->record.key);
+	lint_glob(rule, "record.value", rule->record.value);
+	if (rule->nth && rule->every && rule->nth % rule->every != 0)
+		fb_log_line(KASSAY_WARN,
+			    "rule \"%.100s\": never matches, because match.nth is no multiple of match.every",
+			    rule->name);
+}

@@ -1,0 +1,31 @@
+#!/bin/bash
+# Conditions that probably do not match what was meant get a warning, and globs match text as users write it.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+
+# rules MATCH...: a scenario with one rule for each.
+rules() { printf '%s\n' "$@" | jq -s '{rules: map({match: ., action: {error: "INVALID_RECORD"}})}' >"$dir/rules.json"; }
+
+suspect=('{"topic": "orders*"}' '{"topic": "orders,payments"}' '{"topic": "orders "}'
+	'{"api": "JoinGroup", "topic": "range"}' '{"topicPattern": "^orders.*$"}' '{"topicPattern": "a|b"}'
+	'{"principal": "ANONYMOUS"}' '{"principal": "user:alice"}' '{"principal": "?lice*"}' '{"group": "^g"}'
+	'{"clientId": "app.*$"}' '{"record": {"value": "*\"tags\":[\"a\"]*"}}' '{"record": {"key": "{\"id\": [1]}"}}'
+	'{"nth": 3, "every": 2}')
+rules "${suspect[@]}"
+expect 0 'suspect rules are accepted' "$build/fakebroker" "$dir/rules.json" --check
+for i in "${!suspect[@]}"; do says "WARN rule \"rule-$((i + 1))\": "; done
+says 'match.topicPattern is a glob'
+
+rules '{"api": "Fetch", "topic": "a.b_c-1"}' '{"topicPattern": "orders-[!a-c]?\\.*"}' '{"principal": "*alice"}' \
+	'{"principal": "User:CN=*"}' '{"principal": "[Uu]ser:bob"}' '{"record": {"value": "*\"tags\":\\[\"a\"]*"}}' \
+	'{"record": {"key": "order-[0-9]"}}'
+expect 0 'ordinary rules' "$build/fakebroker" "$dir/rules.json" --check
+equal 'ordinary rules get no warning' "$(grep -c WARN "$dir/log")" 0
+
+rules '{"record": {"value": "{\"tags\":[\"a\"]}"}}' '{"record": {"value": "Zo?"}}'
+start "$dir/rules.json" --port 0 || exit 1
+for value in '{"tags":["a"]}' Zoë $'Zo\xff' Zoey; do
+	timeout 60 kcat -b "$bootstrap" -P -t orders <<<"$value" 2>/dev/null
+done
+holds <(curl -s "$control/v1/rules") 'map(.hits) == [1, 2]'
+finish
