@@ -1,6 +1,7 @@
 /* fakebroker: a scriptable Kafka cluster in one process. */
 #include <errno.h>
 #include <malloc.h>
+#include <poll.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
@@ -127,6 +128,30 @@ static void catch_signals(void)
 	sigaction(SIGINT, &action, NULL);
 }
 
+static void *terminate_on_eof(void *arg)
+{
+	struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+	char ignored[512];
+	ssize_t n = 1;
+
+	while (n > 0 || (n < 0 && (errno == EINTR || errno == EAGAIN))) {
+		poll(&input, 1, -1);
+		n = read(STDIN_FILENO, ignored, sizeof ignored);
+	}
+	kill(getpid(), SIGTERM);
+	return arg;
+}
+
+static int watch_stdin(struct kt_err *err)
+{
+	pthread_t thread;
+
+	if (fb_thread_start(&thread, NULL, terminate_on_eof, NULL) != 0)
+		return kt_fail(err, KT_ESYS, "cannot start the thread of --exit-on-eof");
+	pthread_detach(thread);
+	return 0;
+}
+
 static int judge_expectations(struct fb_cluster *cluster)
 {
 	char text[4096];
@@ -139,14 +164,14 @@ static int judge_expectations(struct fb_cluster *cluster)
 
 static int run(const struct fb_settings *settings)
 {
-	struct fb_broker_process process;
+	struct fb_broker_process process = {0};
 	json_t *addresses = NULL;
 	struct kt_err err = {0};
 	int status = KT_EXIT_OK;
 
 	keep_freed_memory();
 	prepare_signals();
-	if (fb_start(&process, settings, &err) < 0)
+	if ((settings->exit_on_eof && watch_stdin(&err) < 0) || fb_start(&process, settings, &err) < 0)
 		goto fail;
 	addresses = addresses_of(process.cluster);   /* once it serves, a reset may free the cluster */
 	catch_signals();

@@ -11,7 +11,7 @@ static const char *const lists[] = {"apis", "releases", "validators", "observers
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 
 static struct fb_settings given = {
-	.port = 9092, .host = "127.0.0.1", .threads = 1, .seed = 1, .log_level = KASSAY_WARN, .list = FB_LIST_NONE,
+	.port = 9092, .threads = 1, .seed = 1, .log_level = KASSAY_WARN, .list = FB_LIST_NONE,
 };
 
 static const struct kt_opt options[] = {
@@ -34,8 +34,8 @@ static const struct kt_opt options[] = {
 		"serve a segment, partition directory or dump of batches unchanged; may be repeated"),
 	KT_LIST(0, "incident", "FILE", &given.incidents, "serve an incident file, or one of --list incidents"),
 	KT_GROUP("Addresses"),
-	KT_STR(0, "host", "ADDR", &given.host, "address to listen on (127.0.0.1)"),
-	KT_STR(0, "advertise", "ADDR", &given.advertise, "advertised address (that of --host)"),
+	KT_STR(0, "host", "ADDR", &given.host, "address to listen on (localhost: 127.0.0.1 and ::1)"),
+	KT_STR(0, "advertise", "ADDR", &given.advertise, "advertised address (--host if given, else 127.0.0.1)"),
 	KT_INT('p', "port", "P", &given.port, 0, 65535,
 	       "port of the first node, the others follow; 0 = any free ones (9092)"),
 	KT_INT(0, "controller-port", "P", &given.controller_port, 0, 65535, "port of the controller listener (any)"),
@@ -61,6 +61,8 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "audit", &given.audit, "count and keep the records that validators reject, but forward them"),
 	KT_GROUP("Running"),
 	KT_INT(0, "threads", "N", &given.threads, 1, 64, "event loops; with 1, the order is deterministic (1)"),
+	KT_FLAG(0, "exit-on-eof", &given.exit_on_eof,
+		"shut down when standard input ends, for example a pipe from the test process that started the broker"),
 	KT_FLAG(0, "lax", &given.lax,
 		"store produced bytes without validation, if the request decodes and names a partition. A whole "
 		"batch of magic 2 gets base offset and leader epoch and takes up lastOffsetDelta + 1 offsets; "
@@ -146,7 +148,9 @@ bool fb_settings_read(struct fb_settings *settings, int argc, char **argv, int *
 	if (!settings->control_token && token && *token)
 		settings->control_token = token;
 	if (!settings->advertise)
-		settings->advertise = settings->host;
+		settings->advertise = settings->host ? settings->host : "127.0.0.1";
+	if (!settings->host)
+		settings->host = "localhost";
 	if (judge(settings, &err) == 0)
 		return true;
 	kt_complain(cli.program, &err);

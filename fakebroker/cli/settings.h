@@ -34,6 +34,7 @@ struct fb_settings {
 	int64_t seed;
 	int log_level;                 /* enum kassay_level */
 	bool check, json, lax, show_secrets;
+	bool exit_on_eof;
 	int list;                      /* enum fb_list_kind */
 };
 

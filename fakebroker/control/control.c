@@ -1,6 +1,5 @@
 #include "fakebroker/control/control.h"
 
-#include <errno.h>
 #include <event2/buffer.h>
 #include <event2/event.h>
 #include <event2/http.h>
@@ -13,6 +12,7 @@
 #include "fakebroker/control/tasks.h"
 #include "fakebroker/base/thread.h"
 #include "fakebroker/hooks/callers.h"
+#include "fakebroker/net/bind.h"
 #include "lib/text/address.h"
 
 /* libevent reads no further than MAX_READ, and answers in HTML then. */
@@ -314,27 +314,23 @@ static void *run(void *arg)
 	return NULL;
 }
 
-/* Writes the numeric host and returns the port. */
-static int bound_address(struct evhttp_bound_socket *bound, char *host, socklen_t size)
+static void numeric_host(int fd, char *host, socklen_t size)
 {
 	struct sockaddr_storage ss;
 	socklen_t n = sizeof ss;
 
 	*host = '\0';
-	if (getsockname(evhttp_bound_socket_get_fd(bound), (struct sockaddr *)&ss, &n) < 0)
-		return 0;
-	getnameinfo((struct sockaddr *)&ss, n, host, size, NULL, 0, NI_NUMERICHOST);
-	if (ss.ss_family == AF_INET6)
-		return ntohs(((struct sockaddr_in6 *)(void *)&ss)->sin6_port);
-	return ntohs(((struct sockaddr_in *)(void *)&ss)->sin_port);
+	if (getsockname(fd, (struct sockaddr *)&ss, &n) == 0)
+		getnameinfo((struct sockaddr *)&ss, n, host, size, NULL, 0, NI_NUMERICHOST);
 }
 
 int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int port, struct fb_control **out,
 		   int *bound, struct kt_err *err)
 {
 	struct fb_control *control = calloc(1, sizeof *control);
-	struct evhttp_bound_socket *socket = NULL;
 	char address[KT_ADDRESS_MAX];
+	struct fb_bound sockets;
+	int code = 0;
 
 	*out = control;
 	if (!control)
@@ -358,16 +354,18 @@ int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int
 	evhttp_set_max_headers_size(control->http, 64 * 1024);
 	evhttp_set_timeout(control->http, TIMEOUT_S);
 	evhttp_set_gencb(control->http, on_request, control);
-	socket = evhttp_bind_socket_with_handle(control->http, guard->host, (uint16_t)port);
-	if (!socket)
-		return kt_fail(err, KT_ENET, "cannot listen on %s for the control API: %s",
-			       kt_address(address, sizeof address, guard->host, port), strerror(errno));
-	*bound = bound_address(socket, address, sizeof address);
+	if (fb_bind(guard->host, port, " for the control API", &sockets, err))
+		return KT_ENET;
+	*bound = sockets.port;
+	numeric_host(sockets.fds[0], address, sizeof address);
+	for (int i = 0; i < sockets.n; i++)
+		if (evhttp_accept_socket(control->http, sockets.fds[i]) < 0)
+			code = kt_fail(err, KT_ENOMEM, "out of memory");
 	control->on_loopback = kt_is_loopback(address);
 	if (!control->on_loopback && !guard->token)
 		fb_log_line(KASSAY_WARN, "the control API listens on %s without a token: anyone who can reach it "
 			    "controls the broker; set --control-token or --control-host", address);
-	return 0;
+	return code;
 }
 
 void fb_control_switch(struct fb_control *control, struct fb_cluster *cluster)

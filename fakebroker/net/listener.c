@@ -1,19 +1,20 @@
 /* Listeners: accepting connections, and closing and opening one while the others serve. */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <netdb.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "fakebroker/net/bind.h"
 #include "fakebroker/net/loop.h"
-#include "lib/text/address.h"
 
 enum { REST_MS = 100 };
+enum { LISTENER_FLAGS = LEV_OPT_REUSEABLE | LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC | LEV_OPT_DISABLED };
 
 static void set_peer(struct fb_conn *conn, const struct sockaddr *peer)
 {
@@ -52,6 +53,22 @@ struct fb_conn *fb_conn_new(struct fb_loop *loop, int fd, struct fb_listener *li
 	return conn;
 }
 
+/* Warns once. Only the first loop accepts. */
+static void warn_of_limit(struct fb_server *server, const char *cause)
+{
+	struct rlimit files = {0};
+	char text[300];
+
+	if (server->warned_of_limit || !server->ops.warn)
+		return;
+	server->warned_of_limit = true;
+	getrlimit(RLIMIT_NOFILE, &files);
+	snprintf(text, sizeof text, "cannot accept a connection: %s (%d of at most %d are open; ulimit -n is %llu)",
+		 cause, atomic_load(&server->connections), server->opts.max_connections,
+		 (unsigned long long)files.rlim_cur);
+	server->ops.warn(server->ops.arg, text);
+}
+
 static void on_accept(struct evconnlistener *l, evutil_socket_t fd, struct sockaddr *peer, int n, void *arg)
 {
 	struct fb_listener *listener = arg;
@@ -63,6 +80,7 @@ static void on_accept(struct evconnlistener *l, evutil_socket_t fd, struct socka
 	(void)l;
 	(void)n;
 	if (atomic_load(&server->connections) >= server->opts.max_connections) {
+		warn_of_limit(server, "the connection limit is reached");
 		close(fd);
 		return;
 	}
@@ -86,6 +104,7 @@ static void on_accept_error(struct evconnlistener *evl, void *arg)
 	struct fb_listener *listener = arg;
 	struct timeval tv = {0, REST_MS * 1000};
 
+	warn_of_limit(listener->server, strerror(errno));
 	evconnlistener_disable(evl);
 	event_add(listener->resume, &tv);
 }
@@ -97,19 +116,6 @@ static void on_resume(evutil_socket_t fd, short what, void *arg)
 	(void)fd;
 	(void)what;
 	evconnlistener_enable(listener->evl);
-}
-
-static int resolve(const char *host, int port, struct addrinfo **out, struct kt_err *err)
-{
-	struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-	char service[16];
-	int code;
-
-	snprintf(service, sizeof service, "%d", port);
-	code = getaddrinfo(host[0] ? host : NULL, service, &hints, out);
-	if (code)
-		return kt_fail(err, KT_ENET, "%s: %s", host, gai_strerror(code));
-	return 0;
 }
 
 static int port_of(const struct fb_listener *listener)
@@ -124,58 +130,59 @@ static int port_of(const struct fb_listener *listener)
 /* Listens where listener->address says; a thread that is not its loop's may do this while the loop runs. */
 static int open_listener(struct fb_listener *listener)
 {
-	const unsigned flags = LEV_OPT_REUSEABLE | LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC | LEV_OPT_DISABLED;
-
-	listener->evl = evconnlistener_new_bind(listener->server->loops[0].base, on_accept, listener, flags, 1024,
-						(struct sockaddr *)&listener->address, (int)listener->naddress);
+	listener->evl = evconnlistener_new_bind(listener->server->loops[0].base, on_accept, listener, LISTENER_FLAGS,
+						FB_BACKLOG, (struct sockaddr *)&listener->address,
+						(int)listener->naddress);
 	if (!listener->evl)
 		return KT_ENET;
 	evconnlistener_set_error_cb(listener->evl, on_accept_error);
 	return 0;
 }
 
-static int cannot_listen(const char *host, int port, struct kt_err *err)
+/* Takes the socket, also on failure. NULL without memory. */
+static struct fb_listener *listener_new(struct fb_server *server, int fd, void *tag)
 {
-	char address[KT_ADDRESS_MAX];
+	struct fb_listener *listener = malloc(sizeof *listener);
+	struct event_base *base = server->loops[0].base;
 
-	return kt_fail(err, KT_ENET, "cannot listen on %s: %s", kt_address(address, sizeof address, host, port),
-		       strerror(errno));
+	if (!listener) {
+		close(fd);
+		return NULL;
+	}
+	*listener = (struct fb_listener){
+		.server = server, .tag = tag, .naddress = sizeof listener->address, .placeholder = -1};
+	getsockname(fd, (struct sockaddr *)&listener->address, &listener->naddress);
+	listener->port = port_of(listener);
+	listener->resume = evtimer_new(base, on_resume, listener);
+	listener->evl = evconnlistener_new(base, on_accept, listener, LISTENER_FLAGS, 0, fd);
+	if (!listener->evl)
+		close(fd);
+	if (!listener->evl || !listener->resume) {
+		fb_listener_free(listener);
+		return NULL;
+	}
+	evconnlistener_set_error_cb(listener->evl, on_accept_error);
+	return listener;
 }
 
 int fb_server_listen(struct fb_server *server, const char *host, int port, void *tag, int *bound, struct kt_err *err)
 {
-	struct fb_listener *listener;
-	struct addrinfo *ai;
-	int code = resolve(host, port, &ai, err);
+	struct fb_bound sockets;
+	int code = fb_bind(host, port, "", &sockets, err);
 
-	if (code)
-		return code;
-	listener = calloc(1, sizeof *listener);
-	if (listener) {
-		listener->server = server;
-		listener->tag = tag;
-		listener->placeholder = -1;
-		memcpy(&listener->address, ai->ai_addr, ai->ai_addrlen);
-		listener->naddress = ai->ai_addrlen;
+	if (code == 0)
+		*bound = sockets.port;
+	for (int i = 0; i < sockets.n; i++) {
+		struct fb_listener *listener = listener_new(server, sockets.fds[i], tag);
+
+		if (listener) {
+			listener->next = server->listeners;
+			server->listeners = listener;
+		}
+		if (!listener || evconnlistener_enable(listener->evl) < 0)
+			code = kt_fail(err, KT_ENOMEM, "out of memory");
 	}
-	freeaddrinfo(ai);
-	if (!listener)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	if (open_listener(listener) < 0) {
-		code = cannot_listen(host, port, err);
-		free(listener);
-		return code;
-	}
-	getsockname(evconnlistener_get_fd(listener->evl), (struct sockaddr *)&listener->address, &listener->naddress);
-	*bound = listener->port = port_of(listener);
-	listener->resume = evtimer_new(server->loops[0].base, on_resume, listener);
-	if (!listener->resume || evconnlistener_enable(listener->evl) < 0) {
-		fb_listener_free(listener);
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	}
-	listener->next = server->listeners;
-	server->listeners = listener;
-	return 0;
+	return code;
 }
 
 void fb_server_retag(struct fb_server *server, const void *from, void *to)

@@ -116,6 +116,7 @@ struct fb_server {
 	atomic_ullong next_id;
 	atomic_int connections;
 	atomic_bool stopping;
+	bool warned_of_limit;
 	pthread_mutex_t lock;      /* guards closings and what the loops have done of them */
 	pthread_cond_t done;
 	unsigned closings;         /* calls of fb_server_close() */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/net/bind.h"
 
 /* At startup, a busy port for the first listener is an error. Otherwise any port is better than none. */
 static int open_port(struct fb_proxy *proxy, struct fb_node *node, int port, int *bound, struct kt_err *err)
@@ -148,7 +149,7 @@ unsigned fb_upstream_candidates(struct fb_upstream *upstream)
 /* Forwarding to one of our own ports would open connections without end. */
 static bool is_own_address(const struct fb_proxy *proxy, const char *host, int port)
 {
-	const char *bound = proxy->opts.host;
+	const char *bound = fb_is_localhost(proxy->opts.host) ? "127.0.0.1" : proxy->opts.host;
 	bool wildcard = strspn(bound, "0.:") == strlen(bound);
 	bool both_ipv4 = strncmp(host, "127.", 4) == 0 && strncmp(bound, "127.", 4) == 0;
 	bool own_host = strcmp(host, bound) == 0 || strcmp(host, proxy->cluster->nodes->host) == 0 ||
