@@ -26,6 +26,20 @@ json_t *cf_collect(json_t *json, const char *path)
 	return kt_json_collect(json, path);
 }
 
+json_t *cf_array_member(json_t *object, const char *name)
+{
+	if (!json_object_get(object, name))
+		json_object_set_new(object, name, json_array());
+	return json_object_get(object, name);
+}
+
+json_t *cf_object_member(json_t *object, const char *name)
+{
+	if (!json_object_get(object, name))
+		json_object_set_new(object, name, json_object());
+	return json_object_get(object, name);
+}
+
 bool cf_contains(json_t *array, json_t *value)
 {
 	for (size_t i = 0; i < json_array_size(array); i++)

@@ -14,6 +14,9 @@ bool cf_flag(json_t *object, const char *name);
 /* Returns a new array of the non-null values at a dotted path. Arrays on the way are flattened, so
  * "topics.partitions" yields the partitions of all topics. */
 json_t *cf_collect(json_t *json, const char *path);
+/* Return the array, or the object, that is a member of object; it is added if it is missing. Borrowed. */
+json_t *cf_array_member(json_t *object, const char *name);
+json_t *cf_object_member(json_t *object, const char *name);
 /* Whether array has an element equal to value. */
 bool cf_contains(json_t *array, json_t *value);
 /* Appends value to array unless an equal element exists. Takes the reference. */

@@ -72,15 +72,30 @@ static bool undo(struct cleanup *cleanup, struct cf_run *run)
 	return !given.dry_run && !*failure;
 }
 
+static void remove_topic(struct cleanup *cleanup, json_t *name)
+{
+	struct kt_err err = {0};
+	char text[300];
+
+	print_line("topic", *cf_leftover_text(name, text, sizeof text) ? text : "(empty name)");
+	cleanup->found++;
+	if (!given.dry_run && cf_leftover_delete_topic(cleanup->target, name, &err)) {
+		print_line("  failed:", err.text);
+		cleanup->failed++;
+	}
+}
+
 static void remove_one(struct cleanup *cleanup, enum cf_leftover kind, json_t *name)
 {
-	static const char *const labels[CF_LEFTOVER_KINDS] = {"transaction", "group", "topic"};
 	struct cf_run run;
-	json_t **lists[CF_LEFTOVER_KINDS] = {&run.transactions, &run.groups, &run.topics};
 
-	print_line(labels[kind], json_string_value(name));
+	if (kind == CF_LEFT_TOPIC) {
+		remove_topic(cleanup, name);
+		return;
+	}
+	print_line(kind == CF_LEFT_GROUP ? "group" : "transaction", json_string_value(name));
 	cf_run_init(&run, cleanup->target, "", 0);
-	json_array_append(*lists[kind], name);
+	json_array_append(kind == CF_LEFT_GROUP ? run.groups : run.transactions, name);
 	undo(cleanup, &run);
 }
 

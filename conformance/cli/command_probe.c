@@ -52,7 +52,7 @@ static void print_table(const struct cf_target *target)
 	kt_table_init(&table, "capability", "", "evidence", NULL);
 	for (int i = 0; i < CF_NCAPABILITIES; i++) {
 		kt_table_add(&table, "%s", cf_capability_name((enum cf_capability)i));
-		kt_table_add(&table, "%s", target->can[i].present ? "yes" : "no");
+		kt_table_add(&table, "%s", target->can[i].present ? "yes" : target->can[i].uncertain ? "?" : "no");
 		kt_table_add(&table, "%s", target->can[i].evidence);
 		missed[i] = true;
 	}
@@ -69,8 +69,9 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 	struct kt_err err = {0};
 
 	for (int i = 0; i < CF_NCAPABILITIES; i++)
-		json_object_set_new(claims, cf_capability_name((enum cf_capability)i),
-				    json_boolean(target->can[i].present));
+		if (!target->can[i].uncertain)
+			json_object_set_new(claims, cf_capability_name((enum cf_capability)i),
+					    json_boolean(target->can[i].present));
 	json_object_del(claims, cf_capability_name(CF_CAN_RESTART)); /* it depends on the profile, not the target */
 	json_object_set_new(profile, "capabilities", claims);
 	if (kt_json_write(given.write, profile, JSON_INDENT(1), &err)) {

@@ -3,8 +3,7 @@
 #include <stdlib.h>
 
 #include "conformance/cli/command.h"
-#include "conformance/run/evidence.h"
-#include "conformance/report/report.h"
+#include "conformance/report/output.h"
 #include "lib/text/file.h"
 
 #define PROGRAM "conformance report"
@@ -23,49 +22,35 @@ static const struct kt_cli cli = {
 	.exits = {[KT_EXIT_USAGE] = "wrong usage, a file is no result, or the page cannot be written"},
 };
 
-static int write_page(json_t *const *results, size_t n, struct kt_err *err)
+static void write_page(json_t *results, struct kt_err *err)
 {
-	char path[PATH_MAX];
-	bool ok;
-	FILE *f;
-
-	if (kt_file_make_dir(out_dir, err))
-		return err->code;
-	cf_path(path, sizeof path, "%s/report.html", out_dir);
-	f = fopen(path, "w");
-	ok = f && cf_write_html_matrix(f, results, n);
-	if (f && fclose(f))
-		ok = false;
-	if (!ok)
-		return kt_fail(err, KT_EFILE, "%s cannot be written", path);
-	kt_put_clean(stdout, path);
-	putchar('\n');
-	return 0;
+	if (kt_file_make_dir(out_dir, err) ||
+	    cf_output_write(out_dir, "report.html", cf_write_html_matrix, results, err))
+		return;
+	kt_put_clean(stdout, out_dir);
+	puts("/report.html");
 }
 
 int cf_command_report(int argc, char **argv)
 {
 	struct kt_err err = {0};
-	json_t **results;
-	size_t n = 0;
+	json_t *results;
 	int status;
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	results = calloc((size_t)argc, sizeof(json_t *));
-	if (!results)
-		return KT_EXIT_ENGINE;
+	results = json_array();
 	if (!out_dir)
-		kt_fail(&err, KT_EUSAGE, "where to? Give --out DIR");
+		kt_fail(&err, KT_EUSAGE, "no output directory: give --out DIR");
 	for (int i = 1; i < argc && err.code == KT_OK; i++) {
-		results[n] = cf_result_load(argv[i], &err);
-		n += results[n] != NULL;
+		json_t *result = cf_result_load(argv[i], &err);
+
+		if (result && json_array_append_new(results, cf_html_condense_take(result)))
+			kt_fail(&err, KT_ENOMEM, "out of memory");
 	}
 	if (err.code == KT_OK)
-		write_page(results, n, &err);
-	for (size_t i = 0; i < n; i++)
-		json_decref(results[i]);
-	free(results);
+		write_page(results, &err);
+	json_decref(results);
 	if (err.code)
 		kt_complain(PROGRAM, &err);
 	return err.code ? KT_EXIT_USAGE : KT_EXIT_OK;

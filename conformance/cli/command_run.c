@@ -1,5 +1,4 @@
 /* run: the suite against a target. */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +6,7 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/report/output.h"
 #include "conformance/report/plan.h"
 #include "conformance/run/evidence.h"
 #include "conformance/run/hints.h"
@@ -95,7 +95,7 @@ static const struct kt_cli cli = {
 struct session {
 	struct cf_setup setup;
 	struct cf_items items;
-	json_t *result;
+	json_t *result, *rerun;
 	char seed[24];
 	struct kt_list repeat;           /* the options, but for the address and the cases */
 	char profile[PATH_MAX], data[PATH_MAX], command_config[PATH_MAX], factor[12];   /* words of it */
@@ -304,6 +304,14 @@ static void warn_of_leftovers(const struct cf_target *target)
 	json_decref(journals);
 }
 
+static void sweep(const struct cf_runner *runner)
+{
+	struct kt_err err = {0};
+
+	if (cf_leftovers_sweep(runner->target, runner->name, &err))
+		fprintf(stderr, PROGRAM ": warning: %s\n", err.text);
+}
+
 static void run_cases(struct session *session)
 {
 	struct cf_runner runner = {
@@ -325,6 +333,8 @@ static void run_cases(struct session *session)
 	done = json_array_size(rows);
 	interrupted = cf_interrupted || runner.stopped[0];
 	session->lost = !interrupted && done < session->items.n;
+	interrupted |= session->lost;
+	sweep(&runner);
 	json_object_set_new(session->result, "note", run_note(&runner, rows));
 	add_violations(session, rows);
 	add_claims(session, rows);
@@ -337,19 +347,9 @@ static void run_cases(struct session *session)
 
 /* ---- afterwards ---- */
 
-static int write_file(const struct session *session, const struct cf_format *format, struct kt_err *err)
+static void write_file(const struct session *session, const struct cf_format *format, struct kt_err *err)
 {
-	char path[PATH_MAX];
-	bool ok;
-	FILE *f;
-
-	cf_path(path, sizeof path, "%s/%s", given.out, format->file);
-	errno = 0;
-	f = fopen(path, "w");
-	ok = f && format->write(f, session->result);
-	if (f && fclose(f))
-		ok = false;
-	return ok ? 0 : kt_fail(err, KT_EFILE, "%s cannot be written: %s", path, errno ? strerror(errno) : "not UTF-8");
+	cf_output_write(given.out, format->file, format->write, session->result, err);
 }
 
 static int write_out(struct session *session)
@@ -446,14 +446,33 @@ static bool selects_only_cluster_wide(const struct cf_items *items)
 	return false;
 }
 
+/* It comes first, so that no failure of this run leaves the earlier run's reports. */
+static int clear_out(const struct session *session)
+{
+	const char *inputs[] = {given.rerun};
+	struct kt_err err = {0};
+
+	if (!given.out || given.dry_run || (session->nothing && cf_output_holds(given.out, given.rerun)) ||
+	    cf_output_clear(given.out, inputs, sizeof inputs / sizeof *inputs, &err) == 0)
+		return 0;
+	kt_complain(PROGRAM, &err);
+	return KT_EXIT_USAGE;
+}
+
 static int prepare(struct session *session)
 {
 	struct cf_selection selection = {.only = &given.only, .skip = &given.skip,
 					 .origin = given.origin < 0 ? NULL : cf_origin_words[given.origin],
 					 .destructive = given.target.destructive};
 	struct kt_err err = {0};
-	int status = cf_setup_load(&session->setup, given.data, given.profile, PROGRAM);
+	int status;
 
+	if (given.rerun)
+		selection.rerun = session->rerun = cf_result_load(given.rerun, &err);
+	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
+	status = clear_out(session);
+	if (status == 0)
+		status = cf_setup_load(&session->setup, given.data, given.profile, PROGRAM);
 	if (status == 0)
 		status = cf_setup_options(&session->setup, &given.target, PROGRAM);
 	if (status)
@@ -462,19 +481,14 @@ static int prepare(struct session *session)
 		kt_fail(&err, KT_EUSAGE, "several formats need --out DIR");
 	if (given.name && !kt_is_utf8(given.name))
 		kt_fail(&err, KT_EUSAGE, "--name: is not UTF-8");
-	if (given.rerun && err.code == KT_OK)
-		selection.rerun = cf_result_load(given.rerun, &err);
-	if (selection.rerun && !cf_result_again(selection.rerun)) {
+	if (session->nothing && err.code == KT_OK) {
 		print_nothing();
-		session->nothing = true;
-		json_decref(selection.rerun);
 		return KT_EXIT_OK;
 	}
 	if (err.code == KT_OK)
 		cf_select(&session->setup.suite, &session->setup.profile, &selection, &session->items, &err);
 	if (err.code == KT_OK && given.out && !given.dry_run)
 		kt_file_make_dir(given.out, &err);
-	json_decref(selection.rerun);
 	if (err.code) {
 		kt_complain(PROGRAM, &err);
 		return KT_EXIT_USAGE;
@@ -500,12 +514,16 @@ int cf_command_run(int argc, char **argv)
 	session.progress = isatty(STDERR_FILENO) != 0;
 	status = prepare(&session);
 	if (status == 0 && !session.nothing && given.dry_run) {
+		/* The plan is an upper bound. */
+		for (int i = 0; i < CF_NCAPABILITIES; i++)
+			session.setup.target.can[i].present |= session.setup.target.can[i].uncertain;
 		cf_plan_print(stdout, &session.items, &session.setup.target);
 	} else if (status == 0 && !session.nothing) {
 		run_cases(&session);
 		status = tell(&session);
 	}
 	json_decref(session.result);
+	json_decref(session.rerun);
 	free(session.items.v);
 	cf_setup_fini(&session.setup);
 	kt_list_fini(&session.repeat);

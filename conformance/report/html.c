@@ -18,9 +18,11 @@ EMBED(cf_page_js, "conformance/report/page.js");
 enum { ERROR_MIN = -1, ERROR_MAX = 200 };
 
 struct matrix {
-	json_t *const *results;
+	json_t *results;
 	size_t n;
-	json_t *families, *requirements, *cases;   /* of all results; cases: id -> a row that describes it */
+	json_t *families, *requirements;   /* of all results */
+	json_t *outline;                   /* family -> first requirement -> case id -> a row that describes it */
+	json_t *indexes;                   /* for each result: case id -> index of its row */
 };
 
 static void put(FILE *out, const char *before, const char *text, const char *after)
@@ -32,34 +34,45 @@ static void put(FILE *out, const char *before, const char *text, const char *aft
 
 /* ---- bringing the results together ---- */
 
-static void collect(struct matrix *m)
+static json_t *result_at(const struct matrix *m, size_t r)
 {
-	json_t *item;
-	size_t i;
+	json_t *result = json_array_get(m->results, r);
 
-	m->families = json_object();
-	m->requirements = json_object();
-	m->cases = json_object();
-	for (size_t r = 0; r < m->n; r++) {
-		json_array_foreach(json_object_get(m->results[r], "families"), i, item)
-			if (!json_object_get(m->families, cf_text(item, "family")))
-				json_object_set(m->families, cf_text(item, "family"), item);
-		json_object_update_missing(m->requirements, json_object_get(m->results[r], "requirements"));
-		json_array_foreach(json_object_get(m->results[r], "cases"), i, item)
-			if (!json_object_get(m->cases, cf_text(item, "id")))
-				json_object_set(m->cases, cf_text(item, "id"), item);
-	}
+	/* A condensed result is [result, data for the script]. */
+	return json_is_array(result) ? json_array_get(result, 0) : result;
 }
 
-static size_t find_row(json_t *result, const char *id)
+static const char *first_requirement(json_t *cas)
 {
-	json_t *rows = json_object_get(result, "cases"), *row;
+	const char *id = json_string_value(json_array_get(json_object_get(cas, "requirements"), 0));
+
+	return id ? id : "";
+}
+
+static void collect(struct matrix *m)
+{
+	json_t *seen = json_object(), *item;
 	size_t i;
 
-	json_array_foreach(rows, i, row)
-		if (strcmp(cf_text(row, "id"), id) == 0)
-			break;
-	return i;
+	for (size_t r = 0; r < m->n; r++) {
+		json_t *result = result_at(m, r), *index = json_object();
+
+		json_array_foreach(json_object_get(result, "families"), i, item)
+			if (!json_object_get(m->families, cf_text(item, "family")))
+				json_object_set(m->families, cf_text(item, "family"), item);
+		json_object_update_missing(m->requirements, json_object_get(result, "requirements"));
+		json_array_foreach(json_object_get(result, "cases"), i, item) {
+			const char *id = cf_text(item, "id");
+
+			json_object_set_new(index, id, json_integer((json_int_t)i));
+			if (!json_object_get(seen, id))
+				json_object_set(cf_object_member(cf_object_member(m->outline, cf_text(item, "family")),
+								 first_requirement(item)), id, item);
+			json_object_set_new(seen, id, json_true());
+		}
+		json_array_append_new(m->indexes, index);
+	}
+	json_decref(seen);
 }
 
 /* ---- head ---- */
@@ -243,12 +256,12 @@ static void put_harm_findings(FILE *out, json_t *result, size_t r, enum cf_harm 
 static void put_findings(FILE *out, const struct matrix *m)
 {
 	for (size_t r = 0; r < m->n; r++) {
-		if (!cf_result_red(m->results[r]))
+		if (!cf_result_red(result_at(m, r)))
 			continue;
 		put(out, "<section class=\"findings\"><h2>Not as expected on ",
-		    cf_text(json_object_get(m->results[r], "target"), "name"), "</h2>\n");
+		    cf_text(json_object_get(result_at(m, r), "target"), "name"), "</h2>\n");
 		for (enum cf_harm harm = 0; harm <= CF_HARM_NONE; harm++)
-			put_harm_findings(out, m->results[r], r, harm);
+			put_harm_findings(out, result_at(m, r), r, harm);
 		fputs("</section>\n", out);
 	}
 }
@@ -276,7 +289,7 @@ static void put_filters(FILE *out, const struct matrix *m)
 	int counts[CF_NVERDICTS], sums[CF_NVERDICTS] = {0};
 
 	for (size_t r = 0; r < m->n; r++) {
-		cf_result_count(m->results[r], counts);
+		cf_result_count(result_at(m, r), counts);
 		for (int v = 0; v < CF_NVERDICTS; v++)
 			sums[v] += counts[v];
 	}
@@ -321,14 +334,14 @@ static void put_cell_start(FILE *out, const struct matrix *m, size_t r, const ch
 {
 	fprintf(out, "<td class=\"%s\"", class);
 	if (m->n > 1)
-		put(out, " data-target=\"", cf_text(json_object_get(m->results[r], "target"), "name"), "\"");
+		put(out, " data-target=\"", cf_text(json_object_get(result_at(m, r), "target"), "name"), "\"");
 	fputc('>', out);
 }
 
 static void put_cell(FILE *out, const struct matrix *m, size_t r, const char *id)
 {
-	size_t i = find_row(m->results[r], id);
-	json_t *row = json_array_get(json_object_get(m->results[r], "cases"), i);
+	size_t i = (size_t)cf_integer(json_array_get(m->indexes, r), id, -1);
+	json_t *row = json_array_get(json_object_get(result_at(m, r), "cases"), i);
 	const char *verdict = cf_text(row, "verdict");
 
 	if (!row) {
@@ -365,70 +378,52 @@ static void put_requirement_row(FILE *out, const struct matrix *m, const char *i
 	put(out, "", cf_text(requirement, "source"), "</span></th></tr>\n");
 }
 
-static const char *first_requirement(json_t *cas)
-{
-	const char *id = json_string_value(json_array_get(json_object_get(cas, "requirements"), 0));
-
-	return id ? id : "";
-}
-
 /* Cases that prove the same requirement first stand under its text. */
-static void put_family(FILE *out, const struct matrix *m, const char *name)
+static void put_family(FILE *out, const struct matrix *m, const char *name, json_t *requirements)
 {
-	json_t *family = json_object_get(m->families, name), *done = json_object(), *cas, *other;
-	const char *id, *other_id;
+	json_t *family = json_object_get(m->families, name), *cases, *cas;
+	const char *requirement, *id;
 
 	put(out, "<section class=\"family\" id=\"family-", name, "\">");
 	put(out, "<h2>", family ? cf_text(family, "title") : name, "</h2>");
 	put(out, "<p>", cf_text(family, "about"), "</p><table><thead><tr><th scope=\"col\">case</th>");
 	for (size_t r = 0; r < m->n; r++)
-		put(out, "<th scope=\"col\">", cf_text(json_object_get(m->results[r], "target"), "name"), "</th>");
+		put(out, "<th scope=\"col\">", cf_text(json_object_get(result_at(m, r), "target"), "name"), "</th>");
 	fputs("</tr></thead>\n", out);
-	json_object_foreach(m->cases, id, cas) {
-		const char *requirement = first_requirement(cas);
-
-		if (strcmp(cf_text(cas, "family"), name) != 0 || json_object_get(done, requirement))
-			continue;
-		json_object_set_new(done, requirement, json_true());
+	json_object_foreach(requirements, requirement, cases) {
 		fputs("<tbody>", out);
 		if (*requirement)
 			put_requirement_row(out, m, requirement);
-		json_object_foreach(m->cases, other_id, other)
-			if (strcmp(cf_text(other, "family"), name) == 0 &&
-			    strcmp(first_requirement(other), requirement) == 0)
-				put_case_row(out, m, other);
+		json_object_foreach(cases, id, cas)
+			put_case_row(out, m, cas);
 		fputs("</tbody>", out);
 	}
 	fputs("</table></section>\n", out);
-	json_decref(done);
 }
 
 static void put_families(FILE *out, const struct matrix *m)
 {
-	json_t *done = json_object(), *cas;
-	const char *id;
+	json_t *requirements;
+	const char *family;
 
-	json_object_foreach(m->cases, id, cas) {
-		const char *family = cf_text(cas, "family");
-
-		if (json_object_get(done, family))
-			continue;
-		json_object_set_new(done, family, json_true());
-		put_family(out, m, family);
-	}
-	json_decref(done);
+	json_object_foreach(m->outline, family, requirements)
+		put_family(out, m, family, requirements);
 }
 
 /* ---- data for the script ---- */
 
 /* "<" is the only character of JSON that could end the script element. */
-static int put_script_json(const char *buffer, size_t size, void *data)
+static int put_script_json(const char *buffer, size_t size, void *out)
 {
-	FILE *out = data;
+	for (const char *end = buffer + size; buffer < end;) {
+		const char *bracket = memchr(buffer, '<', (size_t)(end - buffer));
 
-	for (size_t i = 0; i < size; i++)
-		if (buffer[i] == '<' ? fputs("\\u003c", out) == EOF : fputc(buffer[i], out) == EOF)
-			return -1;
+		fwrite(buffer, 1, (size_t)((bracket ? bracket : end) - buffer), out);
+		if (!bracket)
+			break;
+		fputs("\\u003c", out);
+		buffer = bracket + 1;
+	}
 	return 0;
 }
 
@@ -436,6 +431,34 @@ static json_t *script_result(json_t *result)
 {
 	return json_pack("{s:O, s:O, s:O*}", "target", json_object_get(result, "target"), "cases",
 			 json_object_get(result, "cases"), "repeat", json_object_get(result, "repeat"));
+}
+
+/* The markup needs only the connection of each step, and the whole of a step that failed. */
+static void drop_evidence(json_t *row)
+{
+	json_t *steps = json_object_get(row, "steps"), *step;
+	size_t i;
+
+	json_array_foreach(steps, i, step)
+		if (cf_row_verdict(step) == CF_PASS)
+			json_array_set_new(steps, i, json_pack("{s:s}", "connection", cf_text(step, "connection")));
+	json_object_del(row, "cleanup");
+}
+
+json_t *cf_html_condense_take(json_t *result)
+{
+	json_t *data = script_result(result), *row, *condensed;
+	char *text = json_dumps(data, JSON_COMPACT);
+	size_t i;
+
+	json_decref(data);
+	json_array_foreach(json_object_get(result, "cases"), i, row)
+		drop_evidence(row);
+	condensed = text ? json_pack("[o, o]", result, json_string_nocheck(text)) : NULL;
+	if (!text)
+		json_decref(result);
+	free(text);
+	return condensed;
 }
 
 /* Error number, as text, to its name. */
@@ -453,22 +476,35 @@ static json_t *error_names(void)
 	return out;
 }
 
-static void put_data(FILE *out, const struct matrix *m)
+static void put_json_take(FILE *out, const char *before, json_t *json)
 {
-	json_t *list = json_array(), *data;
-
-	for (size_t r = 0; r < m->n; r++)
-		json_array_append_new(list, script_result(m->results[r]));
-	data = json_pack("{s:O, s:o, s:o}", "requirements", m->requirements, "results", list, "errors", error_names());
-	fputs("<script type=\"application/json\" id=\"data\">", out);
-	json_dump_callback(data, put_script_json, out, JSON_COMPACT);
-	fputs("</script>\n", out);
-	json_decref(data);
+	fputs(before, out);
+	json_dump_callback(json, put_script_json, out, JSON_COMPACT);
+	json_decref(json);
 }
 
-bool cf_write_html_matrix(FILE *out, json_t *const *results, size_t n)
+static void put_data(FILE *out, const struct matrix *m)
 {
-	struct matrix m = {.results = results, .n = n};
+	fputs("<script type=\"application/json\" id=\"data\">", out);
+	put_json_take(out, "{\"requirements\":", json_incref(m->requirements));
+	put_json_take(out, ",\"errors\":", error_names());
+	fputs(",\"results\":[", out);
+	for (size_t r = 0; r < m->n; r++) {
+		json_t *text = json_array_get(json_array_get(m->results, r), 1);
+
+		fputs(r ? "," : "", out);
+		if (text)
+			put_script_json(json_string_value(text), json_string_length(text), out);
+		else
+			put_json_take(out, "", script_result(result_at(m, r)));
+	}
+	fputs("]}</script>\n", out);
+}
+
+bool cf_write_html_matrix(FILE *out, json_t *results)
+{
+	struct matrix m = {.results = results, .n = json_array_size(results), .families = json_object(),
+			   .requirements = json_object(), .outline = json_object(), .indexes = json_array()};
 
 	collect(&m);
 	fputs("<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
@@ -476,8 +512,8 @@ bool cf_write_html_matrix(FILE *out, json_t *const *results, size_t n)
 	      "<link rel=\"icon\" href=\"data:,\"><title>kassay conformance</title>\n<style>", out);
 	fputs(cf_page_css, out);
 	fputs("</style></head>\n<body><header><h1>Kafka broker conformance</h1><div class=\"targets\">", out);
-	for (size_t r = 0; r < n; r++)
-		put_target(out, results[r], r);
+	for (size_t r = 0; r < m.n; r++)
+		put_target(out, result_at(&m, r), r);
 	fputs("</div>\n", out);
 	put_findings(out, &m);
 	put_legend(out);
@@ -492,11 +528,16 @@ bool cf_write_html_matrix(FILE *out, json_t *const *results, size_t n)
 	fputs("</script></body></html>\n", out);
 	json_decref(m.families);
 	json_decref(m.requirements);
-	json_decref(m.cases);
+	json_decref(m.outline);
+	json_decref(m.indexes);
 	return ferror(out) == 0;
 }
 
 bool cf_write_html(FILE *out, json_t *result)
 {
-	return cf_write_html_matrix(out, &result, 1);
+	json_t *results = json_pack("[O]", result);
+	bool written = results && cf_write_html_matrix(out, results);
+
+	json_decref(results);
+	return written;
 }

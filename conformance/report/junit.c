@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "conformance/report/report.h"
+#include "conformance/report/testcases.h"
 #include "conformance/report/xml.h"
 
 struct tally {
@@ -9,7 +10,7 @@ struct tally {
 	json_int_t ms;
 };
 
-static struct tally count(json_t *rows, const char *family)
+static struct tally count(json_t *rows)
 {
 	struct tally tally = {0};
 	json_t *row;
@@ -18,8 +19,6 @@ static struct tally count(json_t *rows, const char *family)
 	json_array_foreach(rows, i, row) {
 		enum cf_verdict verdict = cf_row_verdict(row);
 
-		if (family && strcmp(cf_text(row, "family"), family) != 0)
-			continue;
 		tally.tests++;
 		tally.failures += verdict == CF_FAIL || verdict == CF_XPASS;
 		tally.errors += verdict == CF_ERROR || verdict == CF_INCONCLUSIVE;
@@ -73,35 +72,25 @@ static void put_case(FILE *out, json_t *row)
 	fprintf(out, "</%s>\n    </testcase>\n", element);
 }
 
-/* Families in the order in which their first case stands. */
-static bool is_first(json_t *rows, size_t at)
-{
-	for (size_t i = 0; i < at; i++)
-		if (strcmp(cf_text(json_array_get(rows, i), "family"),
-			   cf_text(json_array_get(rows, at), "family")) == 0)
-			return false;
-	return true;
-}
-
 bool cf_write_junit(FILE *out, json_t *result)
 {
-	json_t *rows = json_object_get(result, "cases"), *row, *other;
-	size_t i, k;
+	json_t *rows = cf_testcases(result), *families = json_object(), *row, *members;
+	const char *family;
+	size_t i;
 
+	json_array_foreach(rows, i, row)
+		json_array_append(cf_array_member(families, cf_text(row, "family")), row);
 	fputs("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n", out);
-	put_tally(out, "testsuites", "conformance", count(rows, NULL));
-	json_array_foreach(rows, i, row) {
-		const char *family = cf_text(row, "family");
-
-		if (!is_first(rows, i))
-			continue;
+	put_tally(out, "testsuites", "conformance", count(rows));
+	json_object_foreach(families, family, members) {
 		fputs("  ", out);
-		put_tally(out, "testsuite", family, count(rows, family));
-		json_array_foreach(rows, k, other)
-			if (strcmp(cf_text(other, "family"), family) == 0)
-				put_case(out, other);
+		put_tally(out, "testsuite", family, count(members));
+		json_array_foreach(members, i, row)
+			put_case(out, row);
 		fputs("  </testsuite>\n", out);
 	}
 	fputs("</testsuites>\n", out);
+	json_decref(families);
+	json_decref(rows);
 	return ferror(out) == 0;
 }

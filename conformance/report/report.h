@@ -20,8 +20,11 @@ typedef bool cf_write_fn(FILE *out, json_t *result);
 CF_FORMATS(CF_X)
 #undef CF_X
 
-/* A page with a column for each of n results. */
-bool cf_write_html_matrix(FILE *out, json_t *const *results, size_t n);
+/* A page with a column for each result of an array. */
+cf_write_fn cf_write_html_matrix;
+/* Returns a result for that array whose evidence is serialized, which takes a tenth of the memory. NULL without
+ * memory. */
+json_t *cf_html_condense_take(json_t *result);
 
 struct cf_format {
 	const char *name, *file, *help;

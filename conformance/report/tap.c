@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/report/report.h"
+#include "conformance/report/testcases.h"
 
 /* "\" and "#" have a meaning in descriptions and directives; a line end would end the line. */
 static void put_escaped(FILE *out, const char *s)
@@ -56,7 +57,7 @@ static void put_row(FILE *out, json_t *row, size_t number)
 
 bool cf_write_tap(FILE *out, json_t *result)
 {
-	json_t *rows = json_object_get(result, "cases"), *row;
+	json_t *rows = cf_testcases(result), *row;
 	size_t i;
 
 	fprintf(out, "TAP version 13\n1..%zu\n", json_array_size(rows));
@@ -65,5 +66,11 @@ bool cf_write_tap(FILE *out, json_t *result)
 	fputc('\n', out);
 	json_array_foreach(rows, i, row)
 		put_row(out, row, i + 1);
+	if (cf_flag(result, "interrupted")) {
+		fputs("Bail out! ", out);
+		kt_put_clean(out, cf_result_incomplete(result));
+		fputc('\n', out);
+	}
+	json_decref(rows);
 	return ferror(out) == 0;
 }

@@ -4,6 +4,7 @@
 
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/leftovers.h"
 #include "conformance/run/run.h"
 
 #define LONG_MAX_TEXT "9223372036854775807"
@@ -117,20 +118,21 @@ static bool cannot_delete(const struct cf_target *target, const char *failure)
 static int calibrate_once(struct cf_target *target, struct kt_err *err)
 {
 	char name[CF_RUN_NAME_SIZE], failure[500] = "";
+	struct kt_err unswept = {0};
 	const char *topic;
 	struct cf_run run;
 
 	cf_run_name_new(name);
 	cf_run_init(&run, target, name, 0);
 	topic = cf_text(run.vars, "run");
-	if (cf_topic_create(&run, topic, NULL, NULL, err) == 0) {
+	cf_target_try_topic_configs(target, topic);
+	if (cf_topic_create(&run, topic, NULL, NULL, err) == 0)
 		read_defaults(target, topic, err);
-		json_array_append_new(run.topics, json_sprintf("%s-pin", topic));
-	} else if (err->code == KT_ETIMEOUT) {
+	else if (err->code == KT_ETIMEOUT)
 		cf_append_unique(run.topics, json_string(topic));
-	}
 	cf_run_undo(&run, failure, sizeof failure);
 	target->keeps_topics = *failure && cannot_delete(target, failure);
+	cf_leftovers_sweep(target, name, &unswept);
 	if (!*failure && !err->code)
 		json_object_set_new(target->settings, "delete.topic.enable", json_string("true"));
 	cf_run_fini(&run);

@@ -1,7 +1,10 @@
 #include "conformance/run/evidence.h"
 
 #include <ctype.h>
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -181,5 +184,55 @@ int cf_evidence_write(const char *out, json_t *row, const struct cf_case *cas, c
 		write_frames(dir, step, i + 1, "requestHex", "request", err);
 		write_frames(dir, step, i + 1, "responseHex", "response", err);
 	}
+	return err->code;
+}
+
+/* ---- removal ---- */
+
+static bool is_evidence(const char *name)
+{
+	static const char *const globs[] = {"case.json*", "result.json*", "repeat.sh", "[0-9]*-*.request*",
+					    "[0-9]*-*.response*"};
+
+	for (size_t i = 0; i < sizeof globs / sizeof *globs; i++)
+		if (fnmatch(globs[i], name, 0) == 0)
+			return true;
+	return false;
+}
+
+/* Returns an errno. Links are not followed, and a folder stays if it has other files. */
+static int clear_folder(int parent, const char *name)
+{
+	int fd = *name == '.' ? -1 : openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC), code = 0;
+	DIR *folder = fd < 0 ? NULL : fdopendir(fd);
+
+	if (!folder)
+		return 0;
+	for (const struct dirent *entry; (entry = readdir(folder));)
+		if (is_evidence(entry->d_name) && unlinkat(fd, entry->d_name, 0))
+			code = errno;
+	closedir(folder);
+	unlinkat(parent, name, AT_REMOVEDIR);
+	return code;
+}
+
+int cf_evidence_clear(const char *out, struct kt_err *err)
+{
+	char path[PATH_MAX];
+	DIR *failures;
+
+	cf_path(path, sizeof path, "%s/failures", out);
+	failures = opendir(path);
+	if (!failures)
+		return 0;
+	for (const struct dirent *entry; (entry = readdir(failures));) {
+		int code = clear_folder(dirfd(failures), entry->d_name);
+
+		if (code)
+			kt_fail(err, KT_EFILE, "cannot remove the earlier %s/%s: %s", path, entry->d_name,
+				strerror(code));
+	}
+	closedir(failures);
+	rmdir(path);
 	return err->code;
 }

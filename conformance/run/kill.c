@@ -47,8 +47,10 @@ static json_t *run(const struct cf_killer *killer, const char *mutant, int level
 
 	if (cf_fake_start(&fake, &setup, &mishap->err))
 		goto out;
-	if (cf_target_probe(&target, fake.bootstrap, killer->profile, &mishap->err) == 0)
+	if (cf_target_probe(&target, fake.bootstrap, killer->profile, &mishap->err) == 0) {
+		cf_target_try_topic_configs(&target, "kassay-probe");
 		rows = cf_runner_run(&runner);
+	}
 	cf_target_fini(&target);
 	if (cf_fake_stop(&fake, &end))
 		died(mishap, &end, rows);

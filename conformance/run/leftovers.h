@@ -6,7 +6,17 @@
 
 enum cf_leftover { CF_LEFT_TRANSACTION, CF_LEFT_GROUP, CF_LEFT_TOPIC, CF_LEFTOVER_KINDS };
 
-/* Returns a new array of names. It is incomplete if err is set. */
+/* Returns a new array of names. It is incomplete if err is set. A topic name that is not UTF-8 is {"hex": ...}. */
 json_t *cf_leftovers_find(const struct cf_target *target, enum cf_leftover kind, struct kt_err *err);
+
+/* Copies such a name into buf, cut to size, and returns buf. */
+const char *cf_leftover_text(json_t *name, char *buf, size_t size);
+
+/* Deletes a topic by its name, which may be invalid. */
+int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struct kt_err *err);
+
+/* Deletes the remaining topics of one run. A broker may create topics that no case asked for: it can ignore
+ * validateOnly or allowAutoTopicCreation, or accept an invalid name. */
+int cf_leftovers_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err);
 
 #endif

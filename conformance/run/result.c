@@ -113,6 +113,22 @@ void cf_result_count(json_t *result, int counts[CF_NVERDICTS])
 			counts[cf_row_verdict(row)]++;
 }
 
+const char *cf_result_incomplete(json_t *result)
+{
+	bool judged = false;
+	json_t *row;
+	size_t i;
+
+	if (cf_flag(result, "interrupted"))
+		return *cf_text(result, "note") ? cf_text(result, "note") : "The run was interrupted.";
+	json_array_foreach(json_object_get(result, "cases"), i, row) {
+		if (json_object_get(row, "unrestored"))
+			return "A cluster-wide change could not be reverted.";
+		judged |= cf_verdict_judged(cf_row_verdict(row));
+	}
+	return judged ? NULL : "No case could be tested.";
+}
+
 static json_t *families_json(const struct cf_register *reg)
 {
 	json_t *out = json_array();
@@ -138,13 +154,12 @@ static json_t *requirements_json(const struct cf_register *reg)
 void cf_result_finish(json_t *result, const struct cf_register *reg)
 {
 	int counts[CF_NVERDICTS], code;
-	json_t *object = json_object(), *unrestored = cf_collect(result, "cases.unrestored");
+	json_t *object = json_object();
 
 	cf_result_count(result, counts);
 	code = cf_exit_code(counts);
-	if (code == KT_EXIT_OK && (cf_flag(result, "interrupted") || json_array_size(unrestored) > 0))
+	if (code == KT_EXIT_OK && cf_result_incomplete(result))
 		code = KT_EXIT_INCOMPLETE;
-	json_decref(unrestored);
 	for (int v = 0; v < CF_NVERDICTS; v++)
 		json_object_set_new(object, cf_verdict_word((enum cf_verdict)v), json_integer(counts[v]));
 	json_object_set_new(result, "counts", object);

@@ -33,6 +33,9 @@ bool cf_result_red(json_t *result);
 /* Is there anything that --rerun would run: what is red, or was not run when it was interrupted? */
 bool cf_result_again(json_t *result);
 
+/* Why the result cannot count as a pass, whatever its verdicts are, as a sentence; NULL if the run is complete. */
+const char *cf_result_incomplete(json_t *result);
+
 /* Puts register and counts of all rows into a result, and the exit code. */
 void cf_result_finish(json_t *result, const struct cf_register *reg);
 void cf_result_count(json_t *result, int counts[CF_NVERDICTS]);

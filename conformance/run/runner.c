@@ -6,14 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "conformance/base/run_name.h"
 #include "conformance/run/crash.h"
 
 enum { STALLED_MS = 300, POLL_MS = 2 };
 
 struct work {
 	const struct cf_runner *runner;
-	char name[CF_RUN_NAME_SIZE]; /* of this run, in names of topics */
 	pthread_mutex_t lock;        /* guards all below */
 	size_t next;                 /* item that the next free thread takes */
 	size_t told;                 /* rows that on_row has seen */
@@ -51,7 +49,7 @@ static json_t *run_item(const struct work *work, size_t i)
 {
 	const struct cf_runner *runner = work->runner;
 
-	return cf_item_run(&runner->items.v[i], runner->target, work->name, i, runner->seed, runner->strict);
+	return cf_item_run(&runner->items.v[i], runner->target, runner->name, i, runner->seed, runner->strict);
 }
 
 static void report_rows(struct work *work)
@@ -188,7 +186,7 @@ json_t *cf_runner_run(struct cf_runner *runner)
 			    .suspect = calloc(n + 1, sizeof(bool))};
 	json_t *rows = json_array();
 
-	cf_run_name_new(work.name);
+	cf_run_name_new(runner->name);
 	pthread_mutex_init(&work.lock, NULL);
 	while (work.rows && work.suspect && work.next < n && !*runner->stop && !runner->stopped[0]) {
 		work.end = end_of_batch(&runner->items, work.next);

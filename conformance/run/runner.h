@@ -4,6 +4,7 @@
 
 #include <signal.h>
 
+#include "conformance/base/run_name.h"
 #include "conformance/run/result.h"
 #include "conformance/run/run.h"
 #include "lib/text/opt.h"
@@ -60,6 +61,7 @@ struct cf_runner {
 	cf_row_fn *on_row;
 	void *arg;
 	bool supervised;                     /* stop when the target is gone, or the sanity case cannot run */
+	char name[CF_RUN_NAME_SIZE];         /* out: of this run, in the names of its topics */
 	char stopped[1200];                  /* out: why a supervised run stopped, or "" */
 };
 

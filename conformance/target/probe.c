@@ -1,4 +1,4 @@
-/* Who is the target, and what can it do? Everything here is asked with requests that change nothing. */
+/* Who is the target, and what can it do? cf_target_probe() sends only reads. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +20,7 @@ static void found(struct cf_target *target, enum cf_capability capability, bool 
 	va_list ap;
 
 	ability->present = present;
+	ability->uncertain = false;
 	va_start(ap, fmt);
 	vsnprintf(ability->evidence, sizeof ability->evidence, fmt, ap);
 	va_end(ap);
@@ -86,6 +87,13 @@ static int refuse_controller(const struct cf_target *target, struct kt_err *err)
 		       kt_address(address, sizeof address, target->host, target->port));
 }
 
+static int ask_versions(struct cf_link *link, json_t **apis, struct kt_err *err)
+{
+	return cf_link_call(link, KW_API_ApiVersions, CF_LATEST,
+			    json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion",
+				      KASSAY_VERSION), apis, err);
+}
+
 static int probe_broker(struct cf_target *target, const char *bootstrap, struct kt_err *err)
 {
 	struct cf_link link = cf_target_broker(target);
@@ -94,11 +102,7 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 		return err->code;
 	memcpy(target->host, link.host, sizeof target->host);
 	target->port = link.port;
-	if (cf_link_ask(&link, "ApiVersions", CF_LATEST,
-			json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion",
-				  KASSAY_VERSION),
-			&target->apis, err) ||
-	    refuse_controller(target, err) ||
+	if (ask_versions(&link, &target->apis, err) || refuse_controller(target, err) ||
 	    cf_link_call(&link, KW_API_Metadata, CF_LATEST,
 			 json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0), &target->metadata, err) ||
 	    choose_broker(target, err))
@@ -198,10 +202,7 @@ static void probe_controller(struct cf_target *target)
 		return;
 	}
 	link = cf_target_controller(target);
-	if (cf_link_ask(&link, "ApiVersions", CF_LATEST,
-			json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion",
-				  KASSAY_VERSION),
-			&target->controller_apis, &err))
+	if (ask_versions(&link, &target->controller_apis, &err))
 		found(target, CF_CAN_CONTROLLER, false, "%s does not answer ApiVersions: %s%s",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text,
 		      err.code == KT_EPEER ? " (controller.security.protocol sets it for controllers)" : "");
@@ -215,52 +216,6 @@ static void probe_controller(struct cf_target *target)
 }
 
 /* ---- configuration ---- */
-
-/* Asks whether a topic with this config could be created. Only a clear rejection means that the config is unknown. */
-static struct cf_ability topic_takes(const struct cf_target *target, struct cf_link *link, const char *name,
-				     const char *value)
-{
-	struct cf_ability ability = {0};
-	json_t *created = NULL;
-	struct kt_err err = {0};
-	char text[300];
-
-	if (cf_link_call(link, KW_API_CreateTopics, CF_LATEST,
-			 json_pack("{s:[{s:s+, s:i, s:i, s:[{s:s, s:s}]}], s:i, s:b}", "topics", "name",
-				   target->profile->topicPrefix, "probe", "numPartitions", 1, "replicationFactor", 1,
-				   "configs", "name", name, "value", value, "timeoutMs", 5000, "validateOnly", 1),
-			 &created, &err)) {
-		ability.uncertain = err.code != KT_EABSENT;
-		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics: %.300s", err.text);
-	} else {
-		int code = cf_error_code(cf_at(created, "topics[0]"));
-
-		ability.present = code == KW_ERR_NONE;
-		ability.uncertain = kc_is_retriable(code) || code == KW_ERR_UNKNOWN_SERVER_ERROR;
-		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics with %s answered %s", name,
-			 cf_error_text(cf_at(created, "topics[0]"), text, sizeof text));
-	}
-	kt_clean(ability.evidence);
-	json_decref(created);
-	return ability;
-}
-
-/* A target that takes any name says nothing by taking ours. */
-static void probe_topic_configs(struct cf_target *target, struct cf_link *link)
-{
-	const char *topic_config = json_string_value(json_object_get(target->profile->names, "mv.topic-config"));
-
-	if (topic_takes(target, link, "kassay.no.such.config", "1").present) {
-		found(target, CF_CAN_TOPIC_VALIDATORS, false, "the target takes topic configs of any name");
-		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "the target takes topic configs of any name");
-		return;
-	}
-	target->can[CF_CAN_TOPIC_VALIDATORS] = topic_takes(target, link, CF_VALIDATOR_CLASSES, "");
-	if (topic_config)
-		target->can[CF_CAN_MV_TOPIC_CONFIG] = topic_takes(target, link, topic_config, "4096");
-	else
-		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "the profile names no such config");
-}
 
 static json_t *broker_config(json_t *described, const char *name)
 {
@@ -352,6 +307,59 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	json_decref(described);
 }
 
+/* ---- topic configs ---- */
+
+static const char *mv_topic_config(const struct cf_target *target)
+{
+	return json_string_value(json_object_get(target->profile->names, "mv.topic-config"));
+}
+
+/* Returns the DescribeConfigs response for the first topic of the cluster; NULL if there is none or it is denied. */
+static json_t *describe_any_topic(struct cf_link *link)
+{
+	json_t *metadata = NULL, *described = NULL, *name;
+	struct kt_err err = {0};
+
+	cf_link_ask(link, "Metadata", CF_LATEST, json_pack("{s:n}", "topics"), &metadata, &err);
+	name = cf_at(metadata, "topics[0].name");
+	if (json_is_string(name))
+		cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
+			     json_pack("{s:[{s:i, s:O, s:n}]}", "resources", "resourceType", CF_CONFIG_TOPIC,
+				       "resourceName", name, "configurationKeys"), &described, &err);
+	json_decref(metadata);
+	if (cf_at(described, "results[0].configs[0]"))
+		return described;
+	json_decref(described);
+	return NULL;
+}
+
+static void topic_lists_config(struct cf_target *target, enum cf_capability capability, json_t *described,
+			       const char *name)
+{
+	bool listed = name && broker_config(described, name);
+
+	if (!name)
+		found(target, capability, false, "the profile names no such config");
+	else if (described)
+		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
+		      listed ? "lists" : "does not list", name);
+	else
+		found(target, capability, false, "no topic's configs can be read; a run finds out with its own topic");
+	target->can[capability].uncertain = name && !described;
+}
+
+/* Even CreateTopics with validateOnly is a write to a broker that ignores the flag, so an existing topic is read. */
+static void probe_topic_configs(struct cf_target *target, struct cf_link *link)
+{
+	json_t *described = describe_any_topic(link);
+
+	topic_lists_config(target, CF_CAN_TOPIC_VALIDATORS, described, CF_VALIDATOR_CLASSES);
+	topic_lists_config(target, CF_CAN_MV_TOPIC_CONFIG, described, mv_topic_config(target));
+	if (!described && target->can[CF_CAN_CONTROL].present && target->can[CF_CAN_OBSERVER].present)
+		found(target, CF_CAN_TOPIC_VALIDATORS, true, "a fakebroker has the topic config " CF_VALIDATOR_CLASSES);
+	json_decref(described);
+}
+
 static void probe_validators(struct cf_target *target)
 {
 	const char *chain = cf_text(target->settings, CF_VALIDATOR_CLASSES), *first = strstr(chain, "SteeredFirst");
@@ -367,6 +375,51 @@ static void probe_validators(struct cf_target *target)
 		found(target, CF_CAN_VALIDATORS, false, "the broker's chain is not SteeredFirst,SteeredSecond, and %s",
 		      by_topic->evidence);
 	}
+}
+
+/* Asks whether a topic with this config could be created. Only a clear rejection means that the config is unknown. */
+static struct cf_ability topic_takes(struct cf_link *link, const char *stem, const char *name, const char *value)
+{
+	struct cf_ability ability = {0};
+	json_t *created = NULL;
+	struct kt_err err = {0};
+	char text[300];
+
+	if (cf_link_call(link, KW_API_CreateTopics, CF_LATEST,
+			 json_pack("{s:[{s:s++, s:i, s:i, s:[{s:s, s:s}]}], s:i, s:b}", "topics", "name",
+				   stem, "-", name, "numPartitions", 1, "replicationFactor", 1,
+				   "configs", "name", name, "value", value, "timeoutMs", 5000, "validateOnly", 1),
+			 &created, &err)) {
+		ability.uncertain = err.code != KT_EABSENT;
+		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics: %.300s", err.text);
+	} else {
+		int code = cf_error_code(cf_at(created, "topics[0]"));
+
+		ability.present = code == KW_ERR_NONE;
+		ability.uncertain = kc_is_retriable(code) || code == KW_ERR_UNKNOWN_SERVER_ERROR;
+		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics with %s answered %s", name,
+			 cf_error_text(cf_at(created, "topics[0]"), text, sizeof text));
+	}
+	kt_clean(ability.evidence);
+	json_decref(created);
+	return ability;
+}
+
+/* A target that takes any name says nothing by taking ours. */
+void cf_target_try_topic_configs(struct cf_target *target, const char *stem)
+{
+	struct cf_link link = cf_target_broker(target);
+
+	if (topic_takes(&link, stem, "kassay.no.such.config", "1").present) {
+		found(target, CF_CAN_TOPIC_VALIDATORS, false, "the target accepts topic configs of any name");
+		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "the target accepts topic configs of any name");
+	} else {
+		target->can[CF_CAN_TOPIC_VALIDATORS] = topic_takes(&link, stem, CF_VALIDATOR_CLASSES, "");
+		if (mv_topic_config(target))
+			target->can[CF_CAN_MV_TOPIC_CONFIG] = topic_takes(&link, stem, mv_topic_config(target), "4096");
+	}
+	cf_link_close(&link);
+	probe_validators(target);
 }
 
 /* The command acts on the profile's broker, whatever is tested, so consent to it is never inferred. */
@@ -442,8 +495,8 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	      target->brokers == 1 ? "" : "s");
 	probe_controller(target);
 	probe_features(target);
-	probe_topic_configs(target, &link);
 	probe_broker_configs(target, &link);
+	probe_topic_configs(target, &link);
 	probe_validators(target);
 	probe_restart(target, bootstrap);
 	cf_link_close(&link);

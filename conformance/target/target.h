@@ -44,6 +44,9 @@ struct cf_target {
  * outcome. */
 int cf_target_probe(struct cf_target *target, const char *bootstrap, const struct cf_profile *profile,
 		    struct kt_err *err);
+/* Settles the capabilities that depend on topic configs, by CreateTopics with validateOnly. A broker that ignores the
+ * flag creates topics whose names begin with `stem`; the caller deletes them. */
+void cf_target_try_topic_configs(struct cf_target *target, const char *stem);
 void cf_target_fini(struct cf_target *target);
 
 /* Host and port of a node in an answer. KT_ENET when they are no address, such as a host that is no text. */

@@ -155,13 +155,14 @@ static void check_nesting(const char *html)
 
 static void html(void **state)
 {
-	json_t *result = make_result(), *results[2] = {result, result};
+	json_t *result = make_result(), *results = json_pack("[O, o]", result, cf_html_condense_take(make_result()));
 	char *text = NULL;
 	size_t n = 0;
 	FILE *f = open_memstream(&text, &n);
 
 	(void)state;
-	assert_true(cf_write_html_matrix(f, results, 2));
+	assert_true(cf_write_html_matrix(f, results));
+	json_decref(results);
 	fclose(f);
 	check_nesting(text);
 	assert_null(strstr(text, "http://"));

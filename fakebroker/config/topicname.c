@@ -8,6 +8,8 @@ enum { MAX_NAME = 249 };
 
 const char *fb_topic_name_fault(struct kw_str name, struct kw_arena *arena)
 {
+	if (fb_mutant(FB_M_CREATES_ANY_NAME) && name.n >= 0 && name.n <= MAX_NAME)
+		return NULL;
 	if (name.n <= 0)
 		return "Topic name is invalid: the empty string is not allowed";
 	if (kw_str_is(name, ".") || kw_str_is(name, ".."))

@@ -1,0 +1,80 @@
+#!/bin/bash
+# What conformance leaves behind: on a broker that creates every topic it hears of, and in the output directory.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+c=$build/conformance
+only_cases sanity frames/length.string-empty.json frames/length.string-above.json frames/body.not-utf8.json \
+	configs/create.bad-name.json api/topics.validate-only.json records/crc.mismatch.json
+run() { "$c" run -b "$bootstrap" "$@"; }
+topics() { kcat -b "$bootstrap" -L | grep -ac '^  topic '; }
+rule() { curl -fsS -X PUT "$control/v1/rules/only" -d "$1" >/dev/null; }
+
+# ---- the broker ----
+
+start --port 0 --mutant api.validate-creates --mutant api.creates-any-name || exit 1
+expect 0 'probe' "$c" probe -b "$bootstrap" --write "$dir/probed.json"
+says '^mv-topic-config +\? '
+holds "$dir/probed.json" '.capabilities | .validators and (has("mv-topic-config") | not)'
+expect 0 'a dry run' run --dry-run
+equal 'neither creates a topic' "$(topics)" 0
+expect 1 'a run' run
+equal 'deletes what the broker should not have created' "$(topics)" 0
+rule '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
+expect 1 'a run that cannot delete' run
+curl -fsS -X DELETE "$control/v1/rules" >/dev/null
+expect 0 'cleanup' "$c" cleanup -b "$bootstrap" --force
+says '^topic +kassay-.*-a b$'
+says '^topic +kassay-.*-a[^ ]+$'
+equal 'finds invalid names too' "$(topics)" 0
+stop "$pid"
+
+# Cases must name topics through variables, or cleanup could not find them.
+# shellcheck disable=SC2016 # jq's variables
+equal 'no case names a topic outside the prefix' "$(jq -r '.id as $id | .steps | .. | objects |
+	select(.api == "Metadata" or .api == "CreateTopics") | .body.topics | arrays | .[].name |
+	select(. != null and . != "" and (tostring | test("^([$]|__)") | not)) | $id' conformance/cases/*/*.json)" ''
+
+# ---- the output directory ----
+
+out=$dir/out all=(--out "$dir/out" --format junit --format tap)
+files() { (cd "$out" && find . -mindepth 1 -maxdepth 2 | sort | paste -sd' '); }
+start --port 0 --lax || exit 1
+expect 1 'a failing run' run "${all[@]}" --only records.crc.mismatch@v9
+expect 1 'a rerun into the same directory' run --rerun "$out/result.json" --out "$out"
+equal 'keeps no other format' "$(files)" './failures ./failures/records.crc.mismatch@v9 ./report.html ./result.json'
+expect 0 'a passing run' run "${all[@]}" --only 'sanity.*'
+equal 'keeps no failure' "$(files)" './junit.xml ./report.html ./result.json ./result.tap'
+expect 0 'nothing to rerun' run --rerun "$out/result.json" --out "$out"
+equal 'leaves that result complete' "$(files)" './junit.xml ./report.html ./result.json ./result.tap'
+cp "$out/result.json" "$dir/result.json"
+mkdir -p "$out/failures/mine" && touch "$out/notes" "$out/failures/mine/notes"
+expect 3 'an unreachable target' "$c" run -b 127.0.0.1:1 "${all[@]}"
+equal "leaves only the user's files" "$(files)" './failures ./failures/mine ./notes'
+rm -r "$out"
+
+small_disk() { (trap '' XFSZ && ulimit -f 8 && exec "$c" "$@"); }
+expect 3 'a full disk' small_disk run -b "$bootstrap" "${all[@]}" --only 'sanity.*'
+says 'result.json cannot be written: File too large'
+expect 2 'also for report' small_disk report "$dir/result.json" --out "$out"
+says 'report.html cannot be written: File too large'
+equal 'leaves no partial file' "$(files)" ''
+
+# ---- runs that are incomplete ----
+
+expect 4 'a run that tests nothing' run "${all[@]}" --skip '*'
+check 'is an error in JUnit' grep -q '^<testsuites .* errors="1"' "$out/junit.xml"
+check 'and fails in TAP' grep -q '^not ok .* run.complete' "$out/result.tap"
+
+start --port 0 || exit 1
+rule '{"match": {"api": "Produce"}, "action": {"delay": 200}}'
+mkfifo "$dir/lines"
+"$c" run -b "$bootstrap" "${all[@]}" --only 'records.*' --jobs 1 >"$dir/lines" 2>&1 &
+pids+=($!)
+{ read -r _ && kill -TERM "${pids[-1]}" && cat; } <"$dir/lines" >/dev/null
+wait "${pids[-1]}"
+equal 'an interrupted run' $? 4
+check 'is an error in JUnit' grep -q '<error message="The run was interrupted' "$out/junit.xml"
+check 'which lists the remaining cases' grep -q 'name="sanity.target@end"' "$out/junit.xml"
+check 'as does TAP' grep -q 'sanity.target@end # SKIP not run' "$out/result.tap"
+check 'which bails out' grep -q '^Bail out! The run was interrupted' "$out/result.tap"
+finish
