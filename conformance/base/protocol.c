@@ -28,20 +28,6 @@ bool cf_is_denial(int code)
 	       code == KW_ERR_POLICY_VIOLATION || code == KW_ERR_TOPIC_DELETION_DISABLED;
 }
 
-void cf_adapt_body(const struct kw_struct *schema, int version, json_t *body)
-{
-	for (size_t i = 0; i < json_array_size(body); i++)
-		cf_adapt_body(schema, version, json_array_get(body, i));
-	for (uint32_t i = 0; json_is_object(body) && i < schema->nfields; i++) {
-		const struct kw_field *field = &schema->fields[i];
-
-		if (!kw_field_exists(field, version) && strcmp(field->name, "validateOnly") != 0)
-			json_object_del(body, field->name);
-		else if (field->sub)
-			cf_adapt_body(field->sub, version, json_object_get(body, field->name));
-	}
-}
-
 enum { ANY_VERSION = -1 };
 
 static bool has_field(const struct kw_struct *schema, int version, const char *name)

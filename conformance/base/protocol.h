@@ -18,10 +18,8 @@ int cf_find_error(json_t *response, bool (*wanted)(int code));
 /* True for errors caused by an ACL or an operator's policy. They say nothing about conformance. */
 bool cf_is_denial(int code);
 
-/* Removes the fields that `version` lacks from a message body, except validateOnly: a dry run must never become
- * a real change. */
-void cf_adapt_body(const struct kw_struct *schema, int version, json_t *body);
-/* The same for a pattern. A pattern can describe any part of the message, so fields are identified by name. */
+/* Removes the fields that `version` lacks from a pattern. A pattern can describe any part of the message, so fields are
+ * identified by name. */
 void cf_adapt_pattern(const struct kw_struct *schema, int version, json_t *pattern);
 
 struct cf_sent_request {

@@ -4,22 +4,21 @@
 
 #include "conformance/base/vars.h"
 
-enum { TRANSACTION_TIMEOUT_MS = 1000, LEAVE_EPOCH = -1, LAST_SINGLE_LEAVE_VERSION = 2 };
+enum { TRANSACTION_TIMEOUT_MS = 1000, LEAVE_EPOCH = -1 };
 
 /* Sends a request whose failure is not an error in itself. Returns the response or NULL. */
-static json_t *try_call(struct cf_link *link, int api, int max, json_t *body)
+static json_t *try_call(struct cf_link *link, int api, json_t *body)
 {
 	struct kt_err ignored = {0};
 	json_t *response;
 
-	cf_link_call(link, api, max, body, &response, &ignored);
+	cf_link_call(link, api, CF_LATEST, body, &response, &ignored);
 	return response;
 }
 
 static bool may_be_open(struct cf_link *link, const char *id)
 {
-	json_t *response =
-		try_call(link, KW_API_DescribeTransactions, CF_LATEST, json_pack("{s:[s]}", "transactionalIds", id));
+	json_t *response = try_call(link, KW_API_DescribeTransactions, json_pack("{s:[s]}", "transactionalIds", id));
 	bool open = !response ||
 		    strcmp(cf_text(cf_at(response, "transactionStates[0]"), "transactionState"), "Ongoing") == 0;
 
@@ -48,16 +47,16 @@ int cf_transaction_abort(struct cf_run *run, const char *id, struct kt_err *err)
 
 static void remove_members(struct cf_link *link, const char *id)
 {
-	json_t *classic = try_call(link, KW_API_DescribeGroups, CF_LATEST, json_pack("{s:[s]}", "groups", id));
-	json_t *modern = try_call(link, KW_API_ConsumerGroupDescribe, CF_LATEST, json_pack("{s:[s]}", "groupIds", id));
+	json_t *classic = try_call(link, KW_API_DescribeGroups, json_pack("{s:[s]}", "groups", id));
+	json_t *modern = try_call(link, KW_API_ConsumerGroupDescribe, json_pack("{s:[s]}", "groupIds", id));
 	json_t *member;
 	size_t i;
 
 	json_array_foreach (cf_at(classic, "groups[0].members"), i, member)
-		json_decref(try_call(link, KW_API_LeaveGroup, LAST_SINGLE_LEAVE_VERSION,
+		json_decref(try_call(link, KW_API_LeaveGroup,
 				     json_pack("{s:s, s:s}", "groupId", id, "memberId", cf_text(member, "memberId"))));
 	json_array_foreach (cf_at(modern, "groups[0].members"), i, member)
-		json_decref(try_call(link, KW_API_ConsumerGroupHeartbeat, CF_LATEST,
+		json_decref(try_call(link, KW_API_ConsumerGroupHeartbeat,
 				     json_pack("{s:s, s:s, s:i}", "groupId", id, "memberId",
 					       cf_text(member, "memberId"), "memberEpoch", LEAVE_EPOCH)));
 	json_decref(classic);

@@ -65,8 +65,10 @@ static int ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome
 	run->used = NULL;
 	run->obstacles = (struct cf_obstacles){0};
 	json_object_clear(run->asked);
+	run->actor = step->actor;
 	if (cf_args_check(step->verb, &obj, true) == 0)
 		step->verb->run(run, args, out, err);
+	run->actor = "";
 	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION)
 		out->fate = cf_link_fate(run->used, out->evidence);
 	json_decref(args);
@@ -115,6 +117,13 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 	json_decref(paths);
 }
 
+/* For a step without an expectation whose verb leaves no connection to judge. */
+static struct cf_judgement judge_success(const struct cf_outcome *out)
+{
+	return cf_error_code(out->subject) ? judgement(CF_FAIL, cf_text(out->subject, "errorMessage"))
+					   : judgement(CF_PASS, "");
+}
+
 /* An answer that is there and cannot be read is no right answer to anything, also where the kit asks on the way. */
 static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out)
 {
@@ -122,7 +131,8 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct cf_judgement j;
 
 	if (ask(run, step, out, &err) == 0)
-		return cf_judge(step, out, run->vars);
+		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
+									    : judge_success(out);
 	j = not_put(&err);
 	if (err.code == KT_ECORRUPT)
 		j.verdict = CF_FAIL;
@@ -152,6 +162,10 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 	struct cf_outcome out = {0};
 	struct cf_judgement j;
 
+	if (step->iteration >= 0)
+		cf_run_set(run, "i", json_integer(step->iteration));
+	if (*step->actor)
+		json_object_set_new(row, "as", json_string(step->actor));
 	for (;;) {
 		struct timespec ts = {.tv_nsec = POLL * 1000000L};
 
@@ -163,6 +177,8 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 	}
 	if (j.verdict <= CF_PASS_LENIENT)
 		capture(run, step, &out, &j);
+	if (step->minor && (j.verdict == CF_FAIL || j.verdict == CF_UNSUPPORTED))
+		j.verdict = j.verdict == CF_FAIL ? CF_PASS_LENIENT : CF_PASS;
 	json_object_set_new(row, "verdict", json_string(cf_verdict_word(j.verdict)));
 	json_object_set_new(row, "reason", cf_clean_json(j.reason));
 	json_object_set_new(row, "alternative", cf_clean_json(j.alternative));

@@ -258,7 +258,7 @@ int cf_restart(struct cf_run *run, json_t *overrides, struct kt_err *err)
 
 	cf_link_close(&run->lookup);
 	for (size_t i = 0; i < run->nlinks; i++)
-		cf_link_close(&run->links[i]);
+		cf_link_close(&run->links[i].link);
 	if (!err->code)
 		restart_with(run, changes, err);
 	json_decref(changes);

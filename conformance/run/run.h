@@ -4,14 +4,25 @@
 
 #include "conformance/suite/case.h"
 #include "conformance/run/judge.h"
+#include "conformance/run/request.h"
+#include "conformance/run/route.h"
 #include "conformance/target/target.h"
 
 /* The verbs for the step parser. Ends with a NULL name. */
 extern const struct cf_verb cf_verbs[];
 
-enum { CF_LINKS = 6 };
-/* The ListOffsets version for the kit's own needs. A bug in a later one must not fail every case. */
-enum { CF_PLAIN_LIST_OFFSETS = 3 };
+enum { CF_LINKS = 64, CF_PENDING = 16 };
+
+struct cf_actor_link {
+	char actor[CF_ACTOR_SIZE];
+	struct cf_link link;
+};
+
+/* A request whose response a later step reads. */
+struct cf_pending {
+	const char *actor;
+	struct cf_request request;
+};
 
 /* Prefix of the reason of a case that needs --cluster-wide. */
 #define CF_NOT_CLUSTER_WIDE "cluster-wide: runs only with --cluster-wide"
@@ -30,8 +41,11 @@ struct cf_run {
 	const struct cf_target *target;
 	const struct cf_instance *instance;
 	json_t *vars;                    /* variable -> value */
-	struct cf_link links[CF_LINKS];
+	const char *actor;               /* of the step that runs; "" outside steps, and for steps without `as` */
+	struct cf_actor_link links[CF_LINKS];
 	size_t nlinks;
+	struct cf_pending pending[CF_PENDING];   /* oldest first */
+	size_t npending;
 	struct cf_link lookup;           /* finds leaders and coordinators without disturbing those links */
 	struct cf_link *used;            /* by the step that runs; its fate is judged. NULL = none */
 	json_t *asked;                   /* object: what cf_link_ask() leaves behind where the answer cannot be read */
@@ -59,15 +73,6 @@ void cf_run_fini(struct cf_run *run);
 /* A number in 0..2^64-1; the sequence depends on the seed of the run and the instance alone. */
 uint64_t cf_random(struct cf_run *run);
 
-/* Links that last as long as the instance. They are opened; NULL on failure. to: "broker", "controller", "leader" of
- * partition 0 of the topic `of`, "coordinator" of the transactional id `of`, or "group", the coordinator of the
- * group `of`. The link becomes run->used. */
-struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, struct kt_err *err);
-
-/* The version for a step that uses api: `version` of args (a number or "latest") if there, else that of the instance if
- * it is of this api, else the latest one up to max (-1 = no bound). -1 with err. */
-int cf_run_version(struct cf_run *run, struct cf_link *link, int api, json_t *args, int max, struct kt_err *err);
-
 /* Reads the answer to what was sent, and puts it into out, which has evidence. With api -1 it is not read but for its
  * correlation id. What the target does is an outcome; evidence says under "unreadable" what is wrong with the answer.
  * KT_ENOMEM. */
@@ -86,6 +91,10 @@ void cf_run_set(struct cf_run *run, const char *name, json_t *value);
 
 /* Creates the topics of the case and waits until their leaders serve them. */
 int cf_topics_create(struct cf_run *run, struct kt_err *err);
+/* Asks Metadata for the id of a topic, and stores it in run->topic_ids if there is one. */
+void cf_topic_learn_id(struct cf_run *run, const char *name);
+/* Stores the id of a topic, or forgets it if id is NULL or zero. */
+void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id);
 /* Waits until the topics of the case are served again. */
 int cf_topics_await(struct cf_run *run, struct kt_err *err);
 /* Creates one topic. spec is {"partitions", "configs"}; pins, which may be NULL, are further configs. */

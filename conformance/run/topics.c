@@ -7,7 +7,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/suite/access.h"
 
-enum { READY_WAIT = 15000, POLL = 20, LAST_BY_NAME = 12 };
+enum { READY_WAIT = 15000, POLL = 20 };
 
 static void pause_ms(int ms)
 {
@@ -16,13 +16,35 @@ static void pause_ms(int ms)
 	nanosleep(&ts, NULL);
 }
 
-static json_t *config_rows(json_t *configs, json_t *pins, const struct cf_run *run, struct kt_err *err)
+static json_t *metadata_request(const char *name)
 {
+	return json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0);
+}
+
+/* The first config that is missing from the topic defaults which the target described, or NULL. */
+static const char *unknown_config(const struct cf_target *target, json_t *rows)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+		if (json_object_get(target->settings, "cleanup.policy") &&
+		    !json_object_get(target->settings, cf_text(row, "name")))
+			return cf_text(row, "name");
+	return NULL;
+}
+
+static json_t *config_rows(json_t *spec, json_t *pins, const struct cf_run *run, struct kt_err *err)
+{
+	json_t *configs = json_object_get(spec, "configs");
 	json_t *expanded = configs ? cf_expand(configs, run->vars, err) : json_object(), *rows, *value;
 	const char *name;
 
 	if (!expanded)
 		return NULL;
+	json_object_foreach(json_object_get(spec, "optionalConfigs"), name, value)
+		if (json_object_get(run->target->settings, name))
+			json_object_set_new(expanded, name, json_deep_copy(value));
 	json_object_update_missing(expanded, pins);
 	if (run->target->steered)
 		json_object_del(expanded, CF_VALIDATOR_CLASSES);
@@ -73,6 +95,8 @@ static int create_once(struct cf_run *run, const char *name, json_t *configs, in
 	/* The name is unique, so an existing topic comes from an attempt that timed out. */
 	if (cf_error_code(row) == 0 || cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
 		cf_append_unique(run->topics, json_string(name));
+	else if (cf_error_code(row) == KW_ERR_INVALID_CONFIG && unknown_config(run->target, configs))
+		kt_fail(err, KT_EABSENT, "the target has no topic config %s", unknown_config(run->target, configs));
 	else
 		kt_fail(err, KT_ENET, "topic %s cannot be created: %s", name, cf_error_text(row, why, sizeof why));
 	json_decref(answer);
@@ -99,14 +123,14 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 /* *led: how many of its partitions, from the first one on, are known to have one leader. */
 static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, int *led, struct kt_err *err)
 {
-	json_t *configs = config_rows(json_object_get(spec, "configs"), pins, run, err);
+	json_t *configs = config_rows(spec, pins, run, err);
 	json_t *given = json_object_get(spec, "partitions");
 	int partitions = given ? (int)json_integer_value(given) : 1;
 	struct kt_err first = {0};
 
 	*led = partitions;
 	if (configs && create_once(run, name, configs, partitions, true, &first)) {
-		if (first.code == KT_EABSENT)
+		if (first.code == KT_EABSENT && !unknown_config(run->target, configs))
 			auto_create(run, name, configs, partitions, err);
 		else
 			create_once(run, name, configs, partitions, false, err);
@@ -116,45 +140,50 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 	return err->code;
 }
 
-/* The leader serves a partition a moment after Metadata names it, each for itself. */
+/* The leader serves a partition a moment after Metadata names it, each for itself. Without ListOffsets, Metadata must
+ * do. */
 static bool serves(struct cf_run *run, const char *name, int partitions, struct kt_err *err)
 {
 	struct cf_link *link = cf_run_link(run, "leader", name, err);
-	int version = link ? cf_link_version(link, KW_API_ListOffsets, CF_LATEST, CF_PLAIN_LIST_OFFSETS, err) : -1;
-	json_t *asked, *answer = NULL, *row;
+	int version = link ? kc_version(link->conn, KW_API_ListOffsets, CF_LATEST) : -1;
+	json_t *asked = json_array(), *answer = NULL, *row;
 	size_t i;
 
-	if (version < 0)
-		return false;
-	asked = json_array();
 	for (int index = 0; index < partitions; index++)
-		json_array_append_new(asked, json_pack("{s:i, s:i, s:I}", "partitionIndex", index, "currentLeaderEpoch",
-						       -1, "timestamp", (json_int_t)-1));
-	if (cf_link_ask(link, "ListOffsets", version,
-			json_pack("{s:i, s:[{s:s, s:o}]}", "replicaId", -1, "topics", "name", name, "partitions",
-				  asked), &answer, err))
-		return false;
+		json_array_append_new(asked, json_pack("{s:i, s:I}", "partitionIndex", index, "timestamp",
+						       (json_int_t)-1));
+	if (version >= 0)
+		cf_link_ask(link, "ListOffsets", version,
+			    json_pack("{s:i, s:[{s:s, s:O}]}", "replicaId", -1, "topics", "name", name, "partitions",
+				      asked), &answer, err);
+	else if (link && cf_link_call(link, KW_API_Metadata, CF_LATEST, metadata_request(name), &answer, err) == 0 &&
+		 !cf_at(answer, "topics[0].partitions[0]"))
+		kt_fail(err, KT_EPEER, "Metadata lists no partition");
 	json_array_foreach(cf_at(answer, "topics[0].partitions"), i, row)
 		if (cf_error_code(row))
-			kt_fail(err, KT_EPEER, "ListOffsets returned %s", kw_error_name(cf_error_code(row)));
+			kt_fail(err, KT_EPEER, "%s returned %s", version >= 0 ? "ListOffsets" : "Metadata",
+				kw_error_name(cf_error_code(row)));
 	json_decref(answer);
+	json_decref(asked);
 	return err->code == KT_OK;
 }
 
-static void learn_id(struct cf_run *run, const char *name)
+void cf_topic_learn_id(struct cf_run *run, const char *name)
 {
 	struct kt_err err = {0};
-	struct cf_link *link = cf_run_link(run, "broker", NULL, &err);
-	json_t *answer = NULL, *id;
+	json_t *answer = NULL;
 
-	if (!link || cf_link_call(link, KW_API_Metadata, CF_LATEST,
-				 json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0),
-				 &answer, &err))
-		return;
-	id = cf_at(answer, "topics[0].topicId");
-	if (id)
-		json_object_set(run->topic_ids, name, id);
+	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST, metadata_request(name), &answer, &err);
+	cf_topic_note_id(run, name, cf_at(answer, "topics[0].topicId"));
 	json_decref(answer);
+}
+
+void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id)
+{
+	if (json_is_string(id) && strcmp(json_string_value(id), CF_ZERO_UUID) != 0)
+		json_object_set(run->topic_ids, name, id);
+	else
+		json_object_del(run->topic_ids, name);
 }
 
 static int await(struct cf_run *run, const char *name, int partitions, struct kt_err *err)
@@ -172,7 +201,7 @@ static int await(struct cf_run *run, const char *name, int partitions, struct kt
 		kt_err_init(&why);
 		pause_ms(POLL);
 	}
-	learn_id(run, name);
+	cf_topic_learn_id(run, name);
 	return 0;
 }
 

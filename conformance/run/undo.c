@@ -14,8 +14,6 @@
 #include "lib/wire/errors.h"
 
 enum { SETTLE_WAIT = 10000, POLL = 20, UPGRADE = 1, SAFE_DOWNGRADE = 2 };
-/* The last version that names topics. */
-enum { DELETE_BY_NAME = 5 };
 
 __attribute__((format(printf, 3, 4)))
 static void note_first(char *note, size_t size, const char *fmt, ...)
@@ -164,8 +162,8 @@ static void delete_topic(struct cf_run *run, const char *name, char *note, size_
 
 	snprintf(what, sizeof what, "topic %s cannot be deleted", name);
 	if (link)
-		cf_link_call(link, KW_API_DeleteTopics, DELETE_BY_NAME,
- 			    json_pack("{s:[s], s:i}", "topicNames", name, "timeoutMs", 10000), &answer, &err);
+		cf_link_call(link, KW_API_DeleteTopics, CF_LATEST,
+			     json_pack("{s:[s], s:i}", "topicNames", name, "timeoutMs", 10000), &answer, &err);
 	if (cf_error_code(cf_at(answer, "responses[0]")) != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)
 		check_undone(cf_at(answer, "responses[0]"), &err, what, note, size);
 	json_decref(answer);

@@ -223,6 +223,17 @@ static void check_invariants(struct cf_run *run, const struct cf_sent_request *r
 	}
 }
 
+/* A recreated topic has a new id. */
+static void note_created_topics(struct cf_run *run, json_t *request, json_t *response)
+{
+	json_t *topic;
+	size_t i;
+
+	json_array_foreach (json_object_get(response, "topics"), i, topic)
+		if (!cf_error_code(topic) && !cf_flag(request, "validateOnly") && is_own(run, cf_text(topic, "name")))
+			cf_topic_note_id(run, cf_text(topic, "name"), json_object_get(topic, "topicId"));
+}
+
 static void on_response(void *arg, const struct cf_link *link, json_t *response)
 {
 	int denial = cf_find_error(response, cf_is_denial);
@@ -233,6 +244,8 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 				   (link->request.api == KW_API_Fetch &&
 				    cf_integer(response, "throttleTimeMs", 0) > 0 && !cf_at(response, "responses[0]"));
 	check_limits(run, link->request.body, response);
+	if (link->request.api == KW_API_CreateTopics)
+		note_created_topics(run, link->request.body, response);
 	if (denial)
 		describe_denial(run, &link->request, denial);
 	else if (link->request.body)

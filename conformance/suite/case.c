@@ -159,6 +159,9 @@ static int read_topics(struct cf_case *cas, struct kt_obj *obj)
 		kt_obj_object(&topic, "configs", &configs);
 		while (kt_obj_each(&configs, &config))
 			kt_obj_config(&configs, config, &value);
+		kt_obj_object(&topic, "optionalConfigs", &configs);
+		while (kt_obj_each(&configs, &config))
+			kt_obj_config(&configs, config, &value);
 		kt_obj_done(&topic);
 	}
 	return obj->err->code;
@@ -200,6 +203,7 @@ static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct looku
 		return obj->err->code;
 	kt_obj_str(obj, "title", &cas->title);
 	kt_obj_str(obj, "note", &cas->note);
+	kt_obj_bool(obj, "lockstep", &cas->lockstep);
 	kt_obj_bool(obj, "exclusive", &cas->exclusive);
 	kt_obj_bool(obj, "destructive", &cas->destructive);
 	kt_obj_array(obj, "steps", &steps);

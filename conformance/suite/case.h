@@ -26,6 +26,7 @@ struct cf_case {
 	int api;                 /* that `versions` instantiates, -1 = none */
 	int *versions;
 	size_t nversions;
+	bool lockstep;           /* other APIs use the version nearest to the instance's, not their newest */
 	json_t *topics;          /* variable -> {partitions, configs}, or NULL */
 	int min_level, max_level;   /* of metadata.version, or -1 */
 	bool exclusive;          /* changes what other cases see, so it runs alone */

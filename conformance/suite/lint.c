@@ -12,7 +12,7 @@
 
 /* What every instance has; see set_variables() in instance.c. */
 static const char *const own_variables[] = {"run", "broker", "brokerId", "newBroker", "clusterId", "controllerId",
-					    "principal", "level", "minLevel", "maxLevel", "version"};
+					    "principal", "level", "minLevel", "maxLevel", "version", "i"};
 
 struct lint {
 	const struct cf_suite *suite;
@@ -275,7 +275,8 @@ static void check_topics(struct lint *lint)
 		return;
 	json_object_foreach(cas->topics, topic, spec)
 		for (size_t i = 0; i < sizeof compaction_configs / sizeof *compaction_configs; i++)
-			if (!json_object_get(json_object_get(spec, "configs"), compaction_configs[i]))
+			if (!json_object_get(json_object_get(spec, "configs"), compaction_configs[i]) &&
+			    !json_object_get(json_object_get(spec, "optionalConfigs"), compaction_configs[i]))
 				find(lint, cas->file, "topics.%s is compacted, and leaves %s to the broker's default",
 				     topic, compaction_configs[i]);
 }

@@ -6,8 +6,11 @@
 
 #include "conformance/base/match.h"
 #include "conformance/base/vars.h"
+#include "lib/text/array.h"
 #include "lib/text/near.h"
 #include "lib/wire/edit.h"
+
+enum { ACTOR_MAX = 32, REPEAT_MAX = 200 };
 
 const char *const cf_grade_words[] = {"strict", "lenient", "observe", NULL};
 const char *const cf_answer_words[] = {"some", "none", "any", NULL};
@@ -16,7 +19,16 @@ const char *const cf_connection_words[] = {"kept", "closed", "any", NULL};
 /* ---- arguments of a verb ---- */
 
 static const char *const type_words[] = {"a string", "a whole number", "true or false", "an object", "an array",
-					 "an array of edits", "a string", "anything"};
+					 "an array of edits", "a string",
+					 "a number, \"latest\" or {\"min\": N, \"max\": N}", "anything"};
+
+static bool is_version(json_t *v)
+{
+	size_t bounds = (size_t)json_is_integer(json_object_get(v, "min")) + json_is_integer(json_object_get(v, "max"));
+
+	return json_is_integer(v) || (json_is_string(v) && strcmp(json_string_value(v), "latest") == 0) ||
+	       (bounds > 0 && bounds == json_object_size(v));
+}
 
 static bool type_fits(enum cf_arg_type type, json_t *v, bool expanded)
 {
@@ -30,6 +42,7 @@ static bool type_fits(enum cf_arg_type type, json_t *v, bool expanded)
 	case CF_ARG_OBJECT: return json_is_object(v);
 	case CF_ARG_ARRAY:
 	case CF_ARG_EDITS: return json_is_array(v);
+	case CF_ARG_VERSION: return is_version(v);
 	case CF_ARG_ANY: break;
 	}
 	return true;
@@ -219,7 +232,7 @@ static const struct cf_verb *find_verb(const struct cf_verb *verbs, struct kt_ob
 /* Says which member of a step without a verb was meant to be one. */
 static int no_verb(const struct cf_verb *verbs, struct kt_obj *obj)
 {
-	char known[200] = "";
+	char known[400] = "";
 	const char *name;
 	json_t *value;
 
@@ -268,27 +281,52 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 	read_expect(step, obj);
 	read_capture(step, obj);
 	kt_obj_int(obj, "within", 1, 60000, &step->within);
+	kt_obj_bool(obj, "minor", &step->minor);
+	if (kt_obj_str(obj, "as", &step->actor) && strlen(step->actor) > ACTOR_MAX)
+		return kt_obj_fail(obj, "as", KT_ELIMIT, "an actor's name has at most %d characters", ACTOR_MAX);
 	if (kt_obj_done(obj))
 		return obj->err->code;
-	if (step->verb->need_expect && step->nalternatives == 0)
+	if (json_is_false(json_object_get(step->args, "await")) && step->nalternatives)
+		return kt_obj_fail(obj, "expect", KT_EUSAGE, "belongs to the step that receives the response");
+	if (step->verb->need_expect && step->nalternatives == 0 && !json_is_false(json_object_get(step->args, "await")))
 		return kt_obj_fail(obj, NULL, KT_EUSAGE, "\"%s\" needs \"expect\"", step->verb->name);
 	return 0;
+}
+
+static int add_step(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_obj *obj, int iteration)
+{
+	struct cf_step *step;
+
+	if (!KT_RESERVE(steps->v, steps->cap, steps->n + 1))
+		return kt_fail(obj->err, KT_ENOMEM, "out of memory");
+	step = &steps->v[steps->n++];
+	*step = (struct cf_step){.actor = "", .iteration = iteration};
+	snprintf(step->path, sizeof step->path, "%.39s", obj->path);
+	return read_step(step, verbs, obj);
+}
+
+static int add_block(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_obj *block)
+{
+	struct kt_arr arr;
+	struct kt_obj obj;
+	int times = 0;
+
+	kt_obj_need(block, "repeat", "steps", NULL);
+	kt_obj_int(block, "repeat", 1, REPEAT_MAX, &times);
+	for (int i = 0; i < times && kt_obj_array(block, "steps", &arr); i++)
+		while (kt_arr_object(&arr, &obj))
+			add_step(steps, verbs, &obj, i);
+	return kt_obj_done(block);
 }
 
 int cf_steps_read(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_arr *arr)
 {
 	struct kt_obj obj;
 
-	steps->v = calloc(arr->n ? arr->n : 1, sizeof *steps->v);
-	if (!steps->v)
-		return kt_fail(arr->err, KT_ENOMEM, "out of memory");
-	while (kt_arr_object(arr, &obj)) {
-		struct cf_step *step = &steps->v[steps->n++];
-
-		snprintf(step->path, sizeof step->path, "%.39s", obj.path);
-		if (read_step(step, verbs, &obj))
+	while (kt_arr_object(arr, &obj))
+		if (json_object_get(obj.json, "repeat") ? add_block(steps, verbs, &obj)
+							: add_step(steps, verbs, &obj, -1))
 			break;
-	}
 	return arr->err->code;
 }
 

@@ -24,21 +24,26 @@ struct cf_alternative {
 	json_t *json;            /* as it was written */
 };
 
+enum { CF_ACTOR_SIZE = 40 };
+
 struct cf_step {
 	const struct cf_verb *verb;
 	json_t *args, *capture;  /* capture: variable -> path in the subject, or NULL */
 	struct cf_alternative *alternatives;
 	size_t nalternatives;
 	int within;              /* ms; > 0: try again until it is as expected or the time is up */
+	const char *actor;       /* whose connections and state the step uses; "" = those of the case */
+	bool minor;              /* a failure is only lenient, and the case goes on */
+	int iteration;           /* $i, in a block that repeats; else -1 */
 	char path[40];           /* "$.steps[2]" */
 };
 
 struct cf_steps {
 	struct cf_step *v;
-	size_t n;
+	size_t n, cap;
 };
 
-/* Reads all elements of arr. */
+/* Reads all elements of arr. A block {"repeat", "steps"} is unrolled. */
 int cf_steps_read(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_arr *arr);
 void cf_steps_fini(struct cf_steps *steps);
 

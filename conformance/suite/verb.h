@@ -7,7 +7,8 @@
 struct cf_run;
 
 enum cf_arg_type {
-	CF_ARG_STR, CF_ARG_INT, CF_ARG_BOOL, CF_ARG_OBJECT, CF_ARG_ARRAY, CF_ARG_EDITS, CF_ARG_PATH, CF_ARG_ANY
+	CF_ARG_STR, CF_ARG_INT, CF_ARG_BOOL, CF_ARG_OBJECT, CF_ARG_ARRAY, CF_ARG_EDITS, CF_ARG_PATH, CF_ARG_VERSION,
+	CF_ARG_ANY
 };
 
 /* A member of a verb's object. */

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <string.h>
 
+#include "conformance/target/negotiate.h"
 #include "lib/client/login.h"
 #include "lib/client/retry.h"
 #include "lib/text/base64.h"
@@ -367,16 +368,19 @@ out:
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + (int64_t)RETRY_TIMEOUTS * link->timeout;
-	int version = cf_link_open(link, err) ? -1 : cf_link_version(link, api, CF_LATEST, max, err);
+	struct cf_versions versions = {0, INT16_MAX, max == CF_LATEST ? INT16_MAX : max};
+	struct cf_port port = {.api = api, .lossy = true};
+	json_t *ported = cf_link_open(link, err) ? NULL : cf_negotiate(link->conn, &port, versions, body, err);
 
 	*response = NULL;
-	if (version >= 0)
-		cf_adapt_body(kw_request(api)->root, version, body);
-	while (version >= 0 && cf_link_ask(link, kw_api_name(api), version, json_incref(body), response, err) == 0 &&
+	while (ported && cf_link_ask(link, kw_api_name(api), port.version, json_incref(ported), response, err) == 0 &&
 	       cf_find_error(*response, kc_is_retriable) && kc_now_ms() < deadline) {
 		json_decref(*response);
 		poll(NULL, 0, RETRY_PAUSE_MS);
 	}
+	if (*response)
+		cf_port_response(&port, *response);
+	json_decref(ported);
 	json_decref(body);
 	return err->code;
 }

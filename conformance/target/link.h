@@ -69,8 +69,9 @@ int cf_link_receive_any(struct cf_link *link, json_t *evidence, int32_t *correla
 /* Sends a request by name and returns the answer as JSON; body is taken. For the kit's own questions. Closes the link
  * on failure. */
 int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body, json_t **answer, struct kt_err *err);
-/* Like cf_link_ask(), but behaves as a client does: uses the highest common version up to max (or CF_LATEST), drops
- * the fields that this version lacks, and retries retriable errors for up to three timeouts. */
+/* Like cf_link_ask(), but behaves as a client does: sends a portable body (portable.h) in the newest common version,
+ * if possible up to max (or CF_LATEST), drops the fields that this version lacks, and retries retriable errors for up
+ * to three timeouts. */
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err);
 /* errorCode of an answer or a part of it; 0 if it has none. */
 int cf_error_code(json_t *answer);

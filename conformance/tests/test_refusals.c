@@ -132,7 +132,7 @@ static void a_coordinator_that_is_not_told(void **state)
 	      "{\"throttleTimeMs\": 0, \"errorCode\": 53, \"errorMessage\": \"Not for you.\", \"nodeId\": -1, "
 	      "\"host\": \"\", \"port\": -1}");
 	assert_null(cf_run_link(&run, "coordinator", "pay", &err));
-	assert_string_equal(err.text, "FindCoordinator for \"pay\" was answered with "
+	assert_string_equal(err.text, "FindCoordinator for \"pay\" returned "
 			    "TRANSACTIONAL_ID_AUTHORIZATION_FAILED (53): Not for you.");
 	finish();
 }

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "conformance/base/portable.h"
 #include "conformance/base/run_name.h"
 #include "conformance/report/overview.h"
 #include "conformance/run/redact.h"
@@ -123,13 +124,55 @@ static void patterns_lose_only_fields_of_other_versions(void **state)
 	assert_json_take(pattern, "{'baseOffset': 1, 'misspelt': 1}");
 }
 
-static void requests_keep_validate_only(void **state)
+#define ID "BBBBBBBBBBBBBBBBBBBBBA"
+
+/* expected is the ported body, or the name of the field that does not fit. */
+static void assert_ported(int api, int version, bool lossy, const char *portable, const char *expected)
 {
-	json_t *body = parse("{'validateOnly': true, 'featureUpdates': [{'upgradeType': 1}]}");
+	struct cf_port port = {.api = api, .version = version, .topic_ids = parse("{'t': '" ID "'}"), .lossy = lossy};
+	json_t *body = parse("%s", portable);
+	const char *misfit = cf_port_request(&port, body);
+
+	json_decref(port.topic_ids);
+	assert_json_take(misfit ? json_pack("[s]", misfit) : json_incref(body), expected);
+	json_decref(body);
+}
+
+static void requests_take_the_form_of_their_version(void **state)
+{
+	(void)state;
+	assert_ported(KW_API_OffsetFetch, 7, false, "{'groupId': 'g', 'topics': null}",
+		      "{'groupId': 'g', 'topics': null}");
+	assert_ported(KW_API_OffsetFetch, 10, false, "{'groupId': 'g', 'topics': [{'name': 't'}]}",
+		      "{'groups': [{'groupId': 'g', 'topics': [{'topicId': '" ID "'}]}]}");
+	assert_ported(KW_API_FindCoordinator, 4, false, "{'key': 'g'}", "{'coordinatorKeys': ['g']}");
+	assert_ported(KW_API_LeaveGroup, 3, false, "{'memberId': 'm'}", "{'members': [{'memberId': 'm'}]}");
+	assert_ported(KW_API_DeleteTopics, 6, false, "{'topicNames': ['t']}", "{'topics': [{'name': 't'}]}");
+	assert_ported(KW_API_JoinGroup, 0, false, "{'rebalanceTimeoutMs': 5, 'groupInstanceId': null}", "{}");
+}
+
+static void requests_keep_their_meaning(void **state)
+{
+	(void)state;
+	assert_ported(KW_API_JoinGroup, 4, false, "{'groupInstanceId': 'i'}", "['groupInstanceId']");
+	assert_ported(KW_API_OffsetFetch, 1, false, "{'topics': null}", "['topics']");
+	assert_ported(KW_API_Fetch, 13, false, "{'topics': [{'topic': 'unknown'}]}", "['topic']");
+	assert_ported(KW_API_UpdateFeatures, 0, true, "{'featureUpdates': [{'upgradeType': 2}]}",
+		      "{'featureUpdates': [{}]}");
+	assert_ported(KW_API_UpdateFeatures, 0, true, "{'validateOnly': true}", "['validateOnly']");
+}
+
+static void responses_gain_the_portable_members(void **state)
+{
+	struct cf_port port = {.api = KW_API_OffsetFetch, .version = 10, .batched = true};
+	json_t *body = parse("{'groups': [{'errorCode': 16, 'topics': [{'topicId': '" ID "'}]}]}");
 
 	(void)state;
-	cf_adapt_body(kw_request(KW_API_UpdateFeatures)->root, 0, body);
-	assert_json_take(body, "{'validateOnly': true, 'featureUpdates': [{}]}");
+	port.topic_ids = parse("{'t': '" ID "'}");
+	cf_port_response(&port, body);
+	json_object_del(body, "groups");
+	assert_json_take(body, "{'errorCode': 16, 'topics': [{'topicId': '" ID "', 'name': 't'}]}");
+	json_decref(port.topic_ids);
 }
 
 static void secrets_are_masked_everywhere(void **state)
@@ -185,7 +228,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_invariant_can_pass_and_fail),
 		cmocka_unit_test(patterns_lose_only_fields_of_other_versions),
-		cmocka_unit_test(requests_keep_validate_only),
+		cmocka_unit_test(requests_take_the_form_of_their_version),
+		cmocka_unit_test(requests_keep_their_meaning),
+		cmocka_unit_test(responses_gain_the_portable_members),
 		cmocka_unit_test(secrets_are_masked_everywhere),
 		cmocka_unit_test(failures_are_classified_by_harm),
 		cmocka_unit_test(only_generated_names_belong_to_runs),

@@ -16,14 +16,14 @@ const struct cf_arg cf_args_alter[] = {
 	{"subtract", CF_ARG_OBJECT, false, "list config -> elements"},
 	{"validateOnly", CF_ARG_BOOL, false, "false unless given"},
 	{"to", CF_ARG_STR, false, "\"broker\" (unless given) or \"controller\""},
-	{"version", CF_ARG_ANY, false, "a number or \"latest\""},
+	CF_VERSION_ARG,
 	{0},
 };
 
 const struct cf_arg cf_args_describe[] = {
 	{"resource", CF_ARG_STR, true, "as in alter"},
 	{"keys", CF_ARG_ARRAY, false, "configs; all unless given"},
-	{"version", CF_ARG_ANY, false, "a number or \"latest\""},
+	CF_VERSION_ARG,
 	{0},
 };
 
@@ -75,22 +75,16 @@ int cf_verb_alter(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 {
 	struct cf_link *link = cf_run_link(run, json_string_value(json_object_get(args, "to")), NULL, err);
 	const char *name;
-	int type, version;
+	int type;
 
 	if (!link || split_resource(args, &type, &name, err))
 		return err->code;
-	version = cf_run_version(run, link, INCREMENTAL_ALTER_CONFIGS, args, -1, err);
-	if (err->code)
-		return err->code;
-	if (cf_run_exchange(link, INCREMENTAL_ALTER_CONFIGS, version,
-			    json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", type, "resourceName",
-				      name, "configs", alterations(args), "validateOnly",
-				      json_is_true(json_object_get(args, "validateOnly"))),
-			    NULL, false, out, err))
-		return err->code;
-	json_decref(out->subject);
-	out->subject = json_incref(cf_at(out->body, "responses[0]"));
-	return 0;
+	cf_run_ask(run, link, INCREMENTAL_ALTER_CONFIGS, args,
+		   json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", type, "resourceName", name,
+			     "configs", alterations(args), "validateOnly", cf_flag(args, "validateOnly")),
+		   out, err);
+	cf_outcome_select(out, "responses[0]");
+	return err->code;
 }
 
 int cf_verb_describe(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -98,19 +92,14 @@ int cf_verb_describe(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	struct cf_link *link = cf_run_link(run, "broker", NULL, err);
 	json_t *keys = json_object_get(args, "keys");
 	const char *name;
-	int type, version;
+	int type;
 
 	if (!link || split_resource(args, &type, &name, err))
 		return err->code;
-	version = cf_run_version(run, link, DESCRIBE_CONFIGS, args, -1, err);
-	if (err->code)
-		return err->code;
-	if (cf_run_exchange(link, DESCRIBE_CONFIGS, version,
-			    json_pack("{s:[{s:i, s:s, s:O}]}", "resources", "resourceType", type, "resourceName", name,
-				      "configurationKeys", keys ? keys : json_null()),
-			    NULL, false, out, err))
-		return err->code;
-	json_decref(out->subject);
-	out->subject = json_incref(cf_at(out->body, "results[0]"));
-	return 0;
+	cf_run_ask(run, link, DESCRIBE_CONFIGS, args,
+		   json_pack("{s:[{s:i, s:s, s:O}]}", "resources", "resourceType", type, "resourceName", name,
+			     "configurationKeys", keys ? keys : json_null()),
+		   out, err);
+	cf_outcome_select(out, "results[0]");
+	return err->code;
 }

@@ -9,8 +9,7 @@
 #include "lib/text/base64.h"
 #include "lib/wire/record_time.h"
 
-/* The last versions that name topics. */
-enum { FETCH = 1, LIST_OFFSETS = 2, FETCH_BY_NAME = 12, LATEST_OFFSET = -1 };
+enum { LATEST_OFFSET = -1 };
 /* Bytes that the further answers of toEnd may have. */
 enum { REST_MAX = 32 << 20 };
 
@@ -19,9 +18,10 @@ const struct cf_arg cf_args_fetch[] = {
 	{"partition", CF_ARG_INT, false, "0 unless given"},
 	{"offset", CF_ARG_INT, true, "first offset that is wanted"},
 	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
+	{"other", CF_ARG_BOOL, false, "true: ask a broker that is not the leader"},
 	{"toEnd", CF_ARG_BOOL, false,
 	 "true: all up to the end, with the requests it takes in one time-out; the answer is the first one's"},
-	{"version", CF_ARG_ANY, false, "a number; at most 12 unless given"},
+	CF_VERSION_ARG,
 	{0},
 };
 
@@ -29,7 +29,8 @@ const struct cf_arg cf_args_endOffset[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"partition", CF_ARG_INT, false, "0 unless given"},
 	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
-	{"version", CF_ARG_ANY, false, "a number or \"latest\""},
+	{"other", CF_ARG_BOOL, false, "true: ask a broker that is not the leader"},
+	CF_VERSION_ARG,
 	{0},
 };
 
@@ -87,10 +88,7 @@ static json_t *header_json(const struct kw_batch *batch)
 			 batch->count);
 }
 
-/* Adds the records, and the headers of their batches, to the lists of the subject. A batch that cannot be read is told
- * among the records, and is the last. Returns the offset behind the last batch, -1 if there is none, or one that cannot
- * be read. */
-static json_int_t read_set(json_t *partition, json_t *subject)
+json_int_t cf_records_decode(json_t *partition, json_t *subject)
 {
 	json_t *base64 = json_object_get(partition, "records");
 	json_t *records = json_object_get(subject, "records"), *batches = json_object_get(subject, "batches");
@@ -132,42 +130,27 @@ static int isolation_arg(json_t *args)
 	return (int)json_integer_value(json_object_get(args, "isolationLevel"));
 }
 
-static json_t *fetch_body(json_t *args, json_int_t offset, int version)
-{
-	json_t *body = json_pack("{s:i, s:i, s:i, s:i, s:i, s:[{s:O, s:[{s:I, s:I, s:i}]}]}", "replicaId", -1,
-				 "maxWaitMs", 500, "minBytes", 1, "maxBytes", 52428800, "isolationLevel",
-				 isolation_arg(args), "topics", "topic", json_object_get(args, "topic"), "partitions",
-				 "partition", partition_arg(args), "fetchOffset", offset, "partitionMaxBytes",
-				 52428800);
-
-	if (version > FETCH_BY_NAME)
-		json_object_set(cf_at(body, "topics[0]"), "topicId", json_object_get(args, "topicId"));
-	if (version >= 7)
-		json_object_set_new(body, "sessionEpoch", json_integer(-1));
-	cf_adapt_body(kw_request(FETCH)->root, version, body);
-	return body;
-}
-
 /* One request. The partition's part of the answer, or NULL; borrowed of out. */
-static json_t *fetch_from(struct cf_link *link, json_t *args, json_int_t offset, int version, struct cf_outcome *out,
-			  struct kt_err *err)
+static json_t *fetch_from(struct cf_run *run, struct cf_link *link, json_t *args, json_int_t offset,
+			  struct cf_outcome *out, struct kt_err *err)
 {
-	const char *key = version > FETCH_BY_NAME ? "topicId" : "topic";
-	char path[400];
-
-	if (cf_run_exchange(link, FETCH, version, fetch_body(args, offset, version), NULL, false, out, err))
-		return NULL;
-	snprintf(path, sizeof path, "responses[%s=%s].partitions[partitionIndex=%lld]", key, cf_text(args, key),
-		 (long long)partition_arg(args));
-	return cf_at(out->body, path);
+	cf_run_ask(run, link, KW_API_Fetch, args,
+		   json_pack("{s:i, s:i, s:i, s:i, s:[{s:s, s:[{s:I, s:I, s:i}]}]}", "maxWaitMs", 500, "minBytes", 1,
+			     "maxBytes", 52428800, "isolationLevel", isolation_arg(args), "topics", "topic",
+			     cf_text(args, "topic"), "partitions", "partition", partition_arg(args), "fetchOffset",
+			     offset, "partitionMaxBytes", 52428800),
+		   out, err);
+	cf_outcome_select(out, "responses[topic=%s].partitions[partitionIndex=%lld]", cf_text(args, "topic"),
+			  (long long)partition_arg(args));
+	return out->subject;
 }
 
 /* ---- up to the end ---- */
 
 struct rest {
+	struct cf_run *run;
 	struct cf_link *link;
 	json_t *args;
-	int version;
 	struct cf_outcome *out;      /* of the step: gets the records, and the bytes */
 	int64_t deadline;
 	int asked;                   /* further requests */
@@ -219,7 +202,7 @@ static json_int_t take_more(struct rest *rest, json_int_t from, struct cf_outcom
 		return broken_off(rest, from, "the answer does not tell of the partition");
 	if (cf_error_code(partition))
 		return broken_off(rest, from, "%s", cf_error_text(partition, why, sizeof why));
-	return read_set(partition, rest->out->subject);
+	return cf_records_decode(partition, rest->out->subject);
 }
 
 /* What there is from an offset on, up to the end that readers of this isolation level see, or to where nothing new
@@ -240,7 +223,7 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 			break;
 		}
 		rest->asked++;
-		partition = fetch_from(rest->link, rest->args, next, rest->version, &more, err);
+		partition = fetch_from(rest->run, rest->link, rest->args, next, &more, err);
 		if (err->code == KT_OK)
 			next = take_more(rest, from, &more, partition);
 		cf_outcome_fini(&more);
@@ -250,24 +233,22 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 
 int cf_verb_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(run, "leader", json_string_value(json_object_get(args, "topic")), err);
-	int version = link ? cf_run_version(run, link, FETCH, args, FETCH_BY_NAME, err) : -1;
+	struct cf_link *link = cf_run_step_link(run, args, "leader", err);
 	json_t *partition;
 	json_int_t next;
 
-	if (err->code)
+	if (!link)
 		return err->code;
-	json_object_set(args, "topicId", json_object_get(run->topic_ids, cf_text(args, "topic")));
-	partition = fetch_from(link, args, json_integer_value(json_object_get(args, "offset")), version, out, err);
+	partition = fetch_from(run, link, args, json_integer_value(json_object_get(args, "offset")), out, err);
 	json_decref(out->subject);
 	out->subject = partition ? json_copy(partition) : json_copy(out->body);
 	if (!partition)
 		return err->code;
 	json_object_set_new(out->subject, "records", json_array());
 	json_object_set_new(out->subject, "batches", json_array());
-	next = read_set(partition, out->subject);
+	next = cf_records_decode(partition, out->subject);
 	if (json_is_true(json_object_get(args, "toEnd"))) {
-		struct rest rest = {.link = link, .args = args, .version = version, .out = out,
+		struct rest rest = {.run = run, .link = link, .args = args, .out = out,
 				    .deadline = kc_now_ms() + link->timeout};
 
 		fetch_rest(&rest, next, err);
@@ -277,25 +258,17 @@ int cf_verb_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 
 int cf_verb_end_offset(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	const char *topic = json_string_value(json_object_get(args, "topic"));
-	struct cf_link *link = cf_run_link(run, "leader", topic, err);
-	char path[400];
-	int version;
+	struct cf_link *link = cf_run_step_link(run, args, "leader", err);
+	const char *topic = cf_text(args, "topic");
 
 	if (!link)
 		return err->code;
-	version = cf_run_version(run, link, LIST_OFFSETS, args, CF_PLAIN_LIST_OFFSETS, err);
-	if (err->code)
-		return err->code;
-	if (cf_run_exchange(link, LIST_OFFSETS, version,
-			    json_pack("{s:i, s:i, s:[{s:s, s:[{s:I, s:I}]}]}", "replicaId", -1, "isolationLevel",
-				      isolation_arg(args), "topics", "name", topic, "partitions", "partitionIndex",
-				      partition_arg(args), "timestamp", (json_int_t)LATEST_OFFSET),
-			    NULL, false, out, err))
-		return err->code;
-	snprintf(path, sizeof path,
-		 "topics[name=%s].partitions[partitionIndex=%lld]", topic, (long long)partition_arg(args));
-	json_decref(out->subject);
-	out->subject = json_incref(cf_at(out->body, path));
-	return 0;
+	cf_run_ask(run, link, KW_API_ListOffsets, args,
+		   json_pack("{s:i, s:i, s:[{s:s, s:[{s:I, s:I}]}]}", "replicaId", -1, "isolationLevel",
+			     isolation_arg(args), "topics", "name", topic, "partitions", "partitionIndex",
+			     partition_arg(args), "timestamp", (json_int_t)LATEST_OFFSET),
+		   out, err);
+	cf_outcome_select(out, "topics[name=%s].partitions[partitionIndex=%lld]", topic,
+			  (long long)partition_arg(args));
+	return err->code;
 }

@@ -132,7 +132,8 @@ int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 
 	if (!link)
 		return err->code;
-	version = cf_run_version(run, link, BROKER_REGISTRATION, args, max, err);
+	version = run->instance->cas->api == BROKER_REGISTRATION ? run->instance->version : CF_LATEST;
+	version = cf_link_version(link, BROKER_REGISTRATION, (int)cf_integer(args, "version", version), max, err);
 	if (err->code)
 		return err->code;
 	body = request(run, args, version);

@@ -4,10 +4,13 @@
 
 #include "conformance/run/run.h"
 
+#define CF_VERSION_ARG {"version", CF_ARG_VERSION, false, "a number, \"latest\" or {\"min\", \"max\"}"}
+
 /* X(name, function, expectation needed, help) */
 #define CF_VERBS(X)                                                                                              \
 	X(produce, cf_verb_produce, true, "one partition's batches, right or wrong, in a Produce request")       \
 	X(send, cf_verb_send, true, "any request, its body as JSON")                                             \
+	X(receive, cf_verb_receive, true, "the response to a request that `send` did not await")                \
 	X(raw, cf_verb_raw, true, "bytes as they are")                                                           \
 	X(frame, cf_verb_frame, true, "a recorded request under another topic's name")                           \
 	X(fetch, cf_verb_fetch, true, "one partition's records, decoded")                                        \
@@ -32,6 +35,14 @@ CF_VERBS(CF_X)
 #define CF_X(name, fn, need, help) extern const struct cf_arg cf_args_##name[];
 CF_VERBS(CF_X)
 #undef CF_X
+
+/* Sends the request that the arguments of `send` describe. */
+int cf_send(struct cf_run *run, json_t *args, struct cf_request *request, struct kt_err *err);
+
+/* Adds the records of a fetched partition, and the headers of their batches, to the arrays "records" and "batches" of
+ * subject. A batch that cannot be read ends the records with {"unreadable": reason}. Returns the offset after the last
+ * batch; -1 if there is none, or one that cannot be read. */
+json_int_t cf_records_decode(json_t *partition, json_t *subject);
 
 /* Makes `observed` start at the current end of the channel, unless an earlier step did. */
 void cf_observations_begin(struct cf_run *run);

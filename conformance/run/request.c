@@ -1,0 +1,127 @@
+#include "conformance/run/request.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/run.h"
+#include "lib/wire/fields.h"
+
+struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *spec)
+{
+	const struct cf_instance *instance = run->instance;
+	struct cf_versions versions = CF_ANY_VERSION;
+
+	if (json_is_integer(spec)) {
+		versions.min = versions.max = (int)json_integer_value(spec);
+		return versions;
+	}
+	versions.min = (int)cf_integer(spec, "min", versions.min);
+	versions.max = (int)cf_integer(spec, "max", versions.max);
+	if (!instance || instance->version < 0 || json_is_string(spec))
+		return versions;
+	if (instance->cas->api == api && instance->version >= versions.min && instance->version <= versions.max)
+		versions.min = versions.max = instance->version;
+	else if (instance->cas->lockstep)
+		versions.preferred = instance->version;
+	return versions;
+}
+
+/* A topic that a step created may have no known id yet. Metadata is asked only if no version can do without. */
+static json_t *negotiate(struct cf_run *run, struct cf_request *request, struct cf_versions versions, json_t *body,
+			 struct kt_err *err)
+{
+	json_t *ported = cf_negotiate(request->link->conn, &request->port, versions, body, NULL), *names, *name;
+	size_t i;
+
+	if (ported)
+		return ported;
+	names = kw_json_entities(kw_request(request->port.api), body, KW_ENTITY_TOPIC);
+	json_array_foreach (names, i, name)
+		if (cf_contains(run->topics, name) && !json_object_get(run->topic_ids, json_string_value(name)))
+			cf_topic_learn_id(run, json_string_value(name));
+	json_decref(names);
+	return cf_negotiate(request->link->conn, &request->port, versions, body, err);
+}
+
+int cf_request_send(struct cf_run *run, struct cf_request *request, struct cf_versions versions, json_t *body,
+		    json_t *extras, struct kt_err *err)
+{
+	struct cf_port *port = &request->port;
+	struct cf_outcome sent = {0};
+	json_t *ported;
+
+	port->topic_ids = run->topic_ids;
+	if (request->verbatim) {
+		port->version = cf_link_version(request->link, port->api, versions.min, -1, err);
+		ported = err->code ? NULL : json_incref(body);
+	} else {
+		ported = negotiate(run, request, versions, body, err);
+	}
+	json_decref(body);
+	if (ported)
+		cf_run_exchange_edited(request->link, port->api, port->version, ported, json_object_get(extras, "tags"),
+				       json_object_get(extras, "edits"), true, &sent, err);
+	request->evidence = sent.evidence;
+	return err->code;
+}
+
+bool cf_request_is_ready(const struct cf_request *request)
+{
+	struct kc_conn *conn = request->link->conn;
+
+	return !conn || kc_wait_close(conn, kc_now_ms()) != KC_OPEN || kc_has_frame(conn);
+}
+
+void cf_request_skip(const struct cf_request *request, struct cf_outcome *out)
+{
+	cf_outcome_fini(out);
+	out->evidence = json_deep_copy(request->evidence);
+}
+
+int cf_request_receive(struct cf_request *request, struct cf_outcome *out, struct kt_err *err)
+{
+	json_t *portable;
+
+	cf_outcome_fini(out);
+	out->evidence = request->evidence;
+	request->evidence = NULL;
+	if (err->code || !request->link->conn ||
+	    cf_run_take_answer(request->link, request->port.api, request->port.version, out, err) || !out->body ||
+	    request->verbatim)
+		return err->code;
+	portable = json_deep_copy(out->body);
+	cf_port_response(&request->port, portable);
+	json_decref(out->body);
+	json_decref(out->subject);
+	out->body = portable;
+	out->subject = json_incref(portable);
+	return 0;
+}
+
+void cf_request_fini(struct cf_request *request)
+{
+	json_decref(request->evidence);
+	*request = (struct cf_request){0};
+}
+
+int cf_run_ask(struct cf_run *run, struct cf_link *link, int api, json_t *args, json_t *body, struct cf_outcome *out,
+	       struct kt_err *err)
+{
+	struct cf_request request = {.link = link, .port.api = api};
+
+	cf_request_send(run, &request, cf_step_versions(run, api, json_object_get(args, "version")), body, NULL, err);
+	return cf_request_receive(&request, out, err);
+}
+
+void cf_outcome_select(struct cf_outcome *out, const char *format, ...)
+{
+	char path[600];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(path, sizeof path, format, ap);
+	va_end(ap);
+	json_decref(out->subject);
+	out->subject = json_incref(cf_at(out->body, path));
+}

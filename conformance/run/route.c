@@ -1,0 +1,159 @@
+#include "conformance/run/route.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/run.h"
+
+enum { KEY_GROUP, KEY_TRANSACTION };
+
+static struct cf_link *keep_link(struct cf_run *run, const char *actor, const struct cf_link *wanted,
+				 struct kt_err *err)
+{
+	struct cf_actor_link *kept = run->links, *end = run->links + run->nlinks;
+
+	while (kept < end && (kept->link.port != wanted->port || strcmp(kept->link.host, wanted->host) != 0 ||
+			      strcmp(kept->actor, actor) != 0))
+		kept++;
+	if (kept == end) {
+		if (run->nlinks == CF_LINKS) {
+			kt_fail(err, KT_ELIMIT, "a case has at most %d connections", CF_LINKS);
+			return NULL;
+		}
+		run->nlinks++;
+		kept->link = *wanted;
+		snprintf(kept->actor, sizeof kept->actor, "%s", actor);
+	}
+	kept->link.evidence = run->asked;
+	kept->link.watcher = run->watcher;
+	run->used = &kept->link;
+	return cf_link_open(&kept->link, err) ? NULL : &kept->link;
+}
+
+void cf_run_disconnect(struct cf_run *run, const char *actor)
+{
+	for (size_t i = 0; i < run->nlinks; i++)
+		if (strcmp(run->links[i].actor, actor) == 0)
+			cf_link_close(&run->links[i].link);
+}
+
+/* It is kept open because a TLS handshake and a SCRAM login for each step would dominate the run. */
+struct cf_link *cf_run_lookup(struct cf_run *run)
+{
+	if (run->lookup.conn)
+		kc_wait_close(run->lookup.conn, kc_now_ms());
+	else
+		run->lookup = cf_target_broker(run->target);
+	run->lookup.evidence = run->asked;
+	run->lookup.watcher = run->watcher;
+	return &run->lookup;
+}
+
+static int find_leader(struct cf_run *run, struct cf_destination to, struct cf_link *link, struct kt_err *err)
+{
+	json_t *metadata = NULL, *row;
+	char path[80];
+
+	if (run->target->brokers < 2)
+		return 0;
+	if (cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
+			 json_pack("{s:[{s:s}], s:b}", "topics", "name", to.name, "allowAutoTopicCreation", 0),
+			 &metadata, err))
+		return err->code;
+	snprintf(path, sizeof path, "topics[0].partitions[partitionIndex=%d]", to.partition);
+	row = cf_at(metadata, path);
+	if (!row)
+		row = cf_at(metadata, "topics[0].partitions[partitionIndex=0]");
+	snprintf(path, sizeof path, "brokers[nodeId=%d]", (int)cf_integer(row, "leaderId", 0));
+	row = cf_at(metadata, path);
+	if (!row)
+		row = cf_at(metadata, "brokers[0]");
+	if (row)
+		cf_node_address(row, link->host, &link->port, err);
+	else
+		kt_fail(err, KT_ENET, "Metadata names no broker");
+	json_decref(metadata);
+	return err->code;
+}
+
+/* Kafka creates the coordinator's internal topic at the first request, and returns retriable errors meanwhile. */
+static int find_coordinator(struct cf_run *run, struct cf_destination to, struct cf_link *link, struct kt_err *err)
+{
+	json_t *response = NULL;
+	char why[400];
+
+	cf_link_call(cf_run_lookup(run), KW_API_FindCoordinator, CF_LATEST,
+		     json_pack("{s:s, s:i}", "key", to.name, "keyType",
+			       to.role == CF_TO_GROUP ? KEY_GROUP : KEY_TRANSACTION),
+		     &response, err);
+	if (cf_error_code(response))
+		kt_fail(err, KT_ENET, "FindCoordinator for \"%s\" returned %s", to.name,
+			cf_error_text(response, why, sizeof why));
+	else if (response)
+		cf_node_address(response, link->host, &link->port, err);
+	json_decref(response);
+	return err->code;
+}
+
+static int find_other(const struct cf_target *target, struct cf_link *link, struct kt_err *err)
+{
+	json_t *broker;
+	size_t i;
+
+	json_array_foreach (json_object_get(target->metadata, "brokers"), i, broker)
+		if (cf_integer(broker, "port", 0) != link->port || strcmp(cf_text(broker, "host"), link->host) != 0)
+			return cf_node_address(broker, link->host, &link->port, err);
+	return kt_fail(err, KT_EABSENT, "the target has only one broker");
+}
+
+struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
+{
+	const struct cf_target *target = run->target;
+	struct cf_link link = to.role == CF_TO_CONTROLLER ? cf_target_controller(target) : cf_target_broker(target);
+
+	if (to.role == CF_TO_CONTROLLER && !target->can[CF_CAN_CONTROLLER].present)
+		kt_fail(err, KT_EABSENT, "controller: %s", target->can[CF_CAN_CONTROLLER].evidence);
+	else if (to.role == CF_TO_LEADER)
+		find_leader(run, to, &link, err);
+	else if (to.role == CF_TO_GROUP || to.role == CF_TO_TRANSACTION)
+		find_coordinator(run, to, &link, err);
+	if (err->code || (to.other && find_other(target, &link, err)))
+		return NULL;
+	return keep_link(run, actor, &link, err);
+}
+
+static struct cf_link *route_by_word(struct cf_run *run, const char *word, struct cf_destination to, struct kt_err *err)
+{
+	static const char *const words[] = {"broker", "controller", "leader", "group", "coordinator"};
+
+	while (word && to.role <= CF_TO_TRANSACTION && strcmp(word, words[to.role]) != 0)
+		to.role++;
+	if (to.role > CF_TO_TRANSACTION)
+		kt_fail(err, KT_EUSAGE, "to is \"broker\", \"leader\", \"coordinator\" or \"controller\", not \"%s\"",
+			word);
+	else if (to.role >= CF_TO_LEADER && !to.name)
+		kt_fail(err, KT_EUSAGE, "to \"leader\" needs \"topic\", to \"coordinator\" needs \"transactionalId\"");
+	return err->code ? NULL : cf_run_route(run, run->actor, to, err);
+}
+
+struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, struct kt_err *err)
+{
+	return route_by_word(run, to, (struct cf_destination){.name = of}, err);
+}
+
+struct cf_link *cf_run_step_link(struct cf_run *run, json_t *args, const char *to, struct kt_err *err)
+{
+	struct cf_destination destination = {.partition = (int)cf_integer(args, "partition", 0),
+					     .other = cf_flag(args, "other")};
+	json_t *name = json_object_get(args, "topic");
+
+	if (json_object_get(args, "to"))
+		to = cf_text(args, "to");
+	if (to && strcmp(to, "coordinator") == 0 && json_object_get(args, "groupId")) {
+		to = "group";
+		name = json_object_get(args, "groupId");
+	}
+	destination.name = json_string_value(name ? name : json_object_get(args, "transactionalId"));
+	return route_by_word(run, to, destination, err);
+}
