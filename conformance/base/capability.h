@@ -21,6 +21,7 @@
 	X(TOPIC_VALIDATORS, "topic-validators", "record.validator.classes is a topic config", NULL)                 \
 	X(MV_CONFIG, "mv-config", "a broker config with metadata version rules (KIP-1294)", CF_DEMO)                \
 	X(MV_TOPIC_CONFIG, "mv-topic-config", "a topic config with metadata version rules (KIP-1294)", CF_DEMO)     \
+	X(MV_SYNONYM, "mv-synonym", "a broker config that a topic config with such rules inherits", CF_DEMO)        \
 	X(BROKERS, "brokers", "more than one broker", "--nodes 3")                                                  \
 	X(OBSERVER, "observer", "observer.class.name is a broker config (KIP-388)", NULL)                           \
 	X(DYNAMIC_OBSERVER, "dynamic-observer", "observer.class.name can be altered at run time", NULL)             \

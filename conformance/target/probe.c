@@ -278,7 +278,7 @@ static json_t *describe_broker(struct cf_target *target, struct cf_link *link, s
 
 static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 {
-	static const enum cf_capability asked[] = {CF_CAN_MV_CONFIG, CF_CAN_OBSERVER, CF_CAN_CONTROL,
+	static const enum cf_capability asked[] = {CF_CAN_MV_CONFIG, CF_CAN_MV_SYNONYM, CF_CAN_OBSERVER, CF_CAN_CONTROL,
 						   CF_CAN_OBSERVATIONS, CF_CAN_DYNAMIC_OBSERVER};
 	struct kt_err err = {0};
 	json_t *described = describe_broker(target, link, &err);
@@ -294,6 +294,8 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	}
 	lists_config(target, CF_CAN_MV_CONFIG, described,
 		     json_string_value(json_object_get(target->profile->names, "mv.broker-config")));
+	lists_config(target, CF_CAN_MV_SYNONYM, described,
+		     json_string_value(json_object_get(target->profile->names, "mv.synonym-config")));
 	lists_config(target, CF_CAN_OBSERVER, described, "observer.class.name");
 	target->can[CF_CAN_DYNAMIC_OBSERVER] = target->can[CF_CAN_OBSERVER];
 	if (cf_flag(broker_config(described, "observer.class.name"), "readOnly"))

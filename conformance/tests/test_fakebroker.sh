@@ -191,9 +191,9 @@ stop "$pid"
 start --port 0 || exit 1
 at=$bootstrap
 expect 0 'a fakebroker without the scenario' run --only 'mvconfig.alter.*'
-says '^The fakebroker was started without the bundled scenario demo.json \(mv-config, mv-topic-config\)$'
+says '^The fakebroker was started without the bundled scenario demo.json \(mv-config, mv-topic-config, mv-synonym\)$'
 expect 0 'its probe' "$build/conformance" probe --bootstrap-server "$at"
-hint='^The fakebroker .*demo.json \(mv-config, mv-topic-config\), --nodes 3 \(brokers\), '
+hint='^The fakebroker .*demo.json \(mv-config, mv-topic-config, mv-synonym\), --nodes 3 \(brokers\), '
 says "$hint"'--set observer.*=FILE \(observations\)$'
 curl -sX POST "$control/v1/clock" -d '{"advance": -86400000}' >/dev/null
 expect 1 'a clock that is a day behind' run --only 'records.codec.*' --skip 'sanity.*'

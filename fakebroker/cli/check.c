@@ -7,6 +7,8 @@
 #include "fakebroker/cli/check_providers.h"
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/load.h"
+#include "fakebroker/config/effective.h"
+#include "fakebroker/config/inherited.h"
 #include "fakebroker/config/startup_rules.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/cli/configure.h"
@@ -334,7 +336,8 @@ static int gather(struct gather *g, const struct fb_settings *settings)
 	int code = fb_properties_load(files, &settings->properties, by_files, g->err);
 
 	g->by_files = by_files && (settings->properties.n || settings->described.n);
-	g->has_statics = settings->properties.n > 0;
+	for (size_t i = 0; !code && i < files->n; i++)
+		g->has_statics |= files->v[i].broker || files->v[i].node == FB_ALL_NODES;
 	if (!code)
 		code = read_outputs(g, &settings->described);
 	if (!code)
@@ -475,6 +478,41 @@ static int add_violations(struct gather *g, const struct fb_violation *found, in
 	return 0;
 }
 
+/* Is the broker config an offender already, under any of its names? */
+static bool is_offender(const struct fb_check *check, const char *broker_config)
+{
+	struct fb_names names;
+
+	fb_broker_names(kw_str(broker_config), &names);
+	for (size_t i = 0; i < check->noffenders; i++)
+		for (size_t k = 0; check->offenders[i].violation.scope == FB_BROKER && k < names.n; k++)
+			if (kw_str_eq(check->offenders[i].violation.name, names.name[k]))
+				return true;
+	return false;
+}
+
+/* Files that name no topics still describe a cluster that has some, and these inherit what the brokers set. */
+static int check_unnamed_topics(struct gather *g, const struct fb_cluster_view *view)
+{
+	struct fb_inheritance query = {.cluster = view, .level = g->check->level, .arena = g->arena};
+
+	while ((query.def = fb_configdef_next(g->cluster->defs, FB_TOPIC, query.def))) {
+		struct fb_inherited *invalid;
+		size_t n = query.def->nmv && query.def->synonym && !is_offender(g->check, query.def->synonym) ?
+			   fb_invalid_inherited(&query, &invalid) : 0;
+
+		for (size_t i = 0; i < n; i++) {
+			const struct fb_offender offender = {
+				.violation = {FB_TOPIC, kw_str("*"), FB_LAYER_DEFAULT, "all topics default",
+					      kw_str(query.def->name), invalid[i].value, invalid[i].violation}};
+
+			if (invalid[i].source != FB_SRC_DEFAULT && add_offender(g, &offender) < 0)
+				return KT_ENOMEM;
+		}
+	}
+	return g->arena->failed ? no_memory(g) : 0;
+}
+
 /* Each broker looks at its sensitive ones itself; the controller at all others. */
 static int find_offenders(struct gather *g)
 {
@@ -489,7 +527,8 @@ static int find_offenders(struct gather *g)
 	if (code)
 		return code;
 	n = fb_violations(view, g->check->level, g->arena, &found);
-	return add_violations(g, found, n);
+	code = add_violations(g, found, n);
+	return code || !g->by_files || view->ntopics > 0 ? code : check_unnamed_topics(g, view);
 }
 
 /* Brokers of which nothing static is known, provided values, and hidden values of configurations that have rules. */

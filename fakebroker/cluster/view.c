@@ -11,6 +11,11 @@ static bool node_exists(void *arg, int32_t id)
 	return id == FB_CONTROLLER_ID || fb_cluster_broker(arg, id) != NULL;
 }
 
+static struct fb_cluster_view *view_of(void *arg, struct kw_arena *arena)
+{
+	return fb_cluster_view(arg, arena);
+}
+
 struct fb_config_facts fb_cluster_facts(struct fb_cluster *cluster, const struct fb_node *self)
 {
 	return (struct fb_config_facts){
@@ -23,6 +28,7 @@ struct fb_config_facts fb_cluster_facts(struct fb_cluster *cluster, const struct
 		.imitates = atomic_load(&self->imitates),
 		.controllerImitates = atomic_load(&fb_cluster_controller(cluster)->imitates),
 		.nodeExists = node_exists,
+		.view = view_of,
 		.arg = cluster,
 	};
 }

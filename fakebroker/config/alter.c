@@ -3,6 +3,7 @@
  * ControllerConfigurationValidator (controller), Kafka 4.4. */
 #include "fakebroker/config/alter.h"
 
+#include "fakebroker/config/inherited.h"
 #include "fakebroker/config/levels.h"
 #include "fakebroker/config/message.h"
 #include "fakebroker/config/mutant_configs.h"
@@ -152,26 +153,80 @@ static const char *resource_text(struct fb_alter *alter)
 	}
 }
 
+/* Appends a message to *all. Without memory, the arena has failed. */
+static void add_message(struct fb_alter *alter, const char **all, const char *message)
+{
+	*all = kw_sprintf(alter->arena, "%s%s%s", *all ? *all : "", *all ? "; " : "", message ? message : "");
+}
+
+/* Its cluster is NULL if the brokers are unknown. */
+static struct fb_inheritance inheritance(struct fb_alter *alter, const struct fb_configdef *def)
+{
+	const struct fb_config_facts *facts = alter->facts;
+
+	return (struct fb_inheritance){.cluster = facts->view ? facts->view(facts->arg, alter->arena) : NULL,
+				       .def = def, .level = facts->level, .arena = alter->arena};
+}
+
+/* Checks what a topic inherits once its own value is deleted. False if the brokers are unknown. */
+static bool check_topic_fallback(struct fb_alter *alter, const struct fb_configdef *def, const char **all)
+{
+	const struct fb_inheritance query = inheritance(alter, def);
+	struct fb_inherited *invalid;
+	size_t n = query.cluster ? fb_invalid_inherited(&query, &invalid) : 0;
+
+	for (size_t i = 0; i < n; i++)
+		add_message(alter, all, invalid[i].violation);
+	return query.cluster != NULL;
+}
+
+/* Checks the values of a topic config that an alteration of brokers changes for topics that inherit it. */
+static void check_heirs(struct fb_alter *alter, const struct fb_configdef *def, const char **all)
+{
+	const struct fb_inheritance before = inheritance(alter, def);
+	struct fb_inheritance after = before;
+
+	after.pending = alter->touched;
+	after.npending = alter->ntouched;
+	for (size_t i = 0; before.cluster && i < before.cluster->nbrokers; i++) {
+		const struct fb_broker_view *broker = &before.cluster->brokers[i];
+		const struct fb_inherited value = fb_inherit(&after, broker);
+
+		if (!value.violation || kw_str_eq(value.value, fb_inherit(&before, broker).value))
+			continue;
+		if (fb_first_heir(&after).n >= 0)
+			add_message(alter, all, value.violation);
+		return;
+	}
+}
+
 static bool check_mv_rules(struct fb_alter *alter)
 {
 	const char *all = NULL, *message, *name = fb_level_name(alter->facts->level);
+	const struct fb_configdef *def = NULL;
 
+	if (fb_mutant_skips_rules(alter))
+		return true;
 	for (size_t i = 0; i < alter->ntouched; i++) {
 		const struct fb_change *change = &alter->touched[i];
-		const struct fb_configdef *def = fb_configdef_find(alter->configs->defs,
-			(enum fb_scope)change->resourceType, change->name);
-		struct kw_str value;
+		struct kw_str value = change->value;
 
-		if (!def || !def->nmv || def->sensitive || fb_mutant_skips_rules(alter))
+		def = fb_configdef_find(alter->configs->defs, (enum fb_scope)change->resourceType, change->name);
+		if (!def || !def->nmv || def->sensitive)
 			continue;
-		value = change->value.n >= 0 ? change->value : fb_mutant(FB_M_MV_DELETE_AS_ZERO) ? kw_str("0")
-											  : behind(alter, def);
-		if (value.n < 0 || fb_mv_check(def, alter->facts->level, value, alter->arena, &message))
-			continue;
-		all = kw_sprintf(alter->arena, "%s%s%s", all ? all : "", all ? "; " : "", message ? message : "");
-		if (!all)
-			return fb_refuse_memory(alter);
+		if (value.n < 0 && fb_mutant(FB_M_MV_DELETE_AS_ZERO))
+			value = kw_str("0");
+		if (value.n < 0 && !(def->scope == FB_TOPIC && check_topic_fallback(alter, def, &all)))
+			value = behind(alter, def);
+		if (value.n >= 0 && !fb_mv_check(def, alter->facts->level, value, alter->arena, &message))
+			add_message(alter, &all, message);
 	}
+	def = NULL;
+	while (is_broker(alter) && !all && (def = fb_configdef_next(alter->configs->defs, FB_TOPIC, def)))
+		if (def->nmv && def->synonym && !fb_mutant(FB_M_MV_ALTER_INHERITED_UNSEEN))
+			check_heirs(alter, def, &all);
+	if (alter->arena->failed)
+		return fb_refuse_memory(alter);
 	if (!all)
 		return true;
 	return fb_refuse(alter, KW_ERR_INVALID_CONFIG, "metadata.version %d%s%s%s makes this configuration of %s "

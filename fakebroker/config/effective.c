@@ -103,17 +103,50 @@ struct kw_str fb_layer(const struct fb_configs *configs, int32_t node, enum fb_s
 	return value;
 }
 
+/* Returns whether the layer has the key. The value of a sensitive one is reported as null. */
+static bool layer_value(const struct fb_layers *layers, enum fb_source layer, struct kw_str name,
+			struct kw_arena *arena, struct kw_str *value)
+{
+	if (layer == FB_SRC_STATIC && layers->is_reported) {
+		for (size_t i = layers->nreported; i-- > 0;) {
+			*value = layers->reported[i].sensitive ? KW_NULL_STR : layers->reported[i].value;
+			if (kw_str_eq(layers->reported[i].name, name))
+				return true;
+		}
+		return false;
+	}
+	for (size_t i = 0; layer <= FB_SRC_DYNAMIC_DEFAULT && i < layers->npending; i++) {
+		const struct fb_change *change = &layers->pending[i];
+		struct fb_id_text id;
+
+		fb_id_text(&id, layers->node);
+		*value = change->value;
+		if (kw_str_eq(change->name, name) &&
+		    kw_str_eq(change->resourceName, layer == FB_SRC_DYNAMIC_BROKER ? id.str : kw_str("")))
+			return value->n >= 0;
+	}
+	*value = fb_layer(layers->configs, layer == FB_SRC_STATIC ? layers->static_node : layers->node, layer, name,
+			  arena);
+	return value->n >= 0;
+}
+
 /* The strongest value of exactly one broker key. */
-static struct kw_str broker_value(const struct fb_configs *configs, int32_t node, struct kw_str name,
-				  struct kw_arena *arena, enum fb_source *source)
+static struct kw_str strongest(const struct fb_layers *layers, struct kw_str name, struct kw_arena *arena,
+			       enum fb_source *source)
 {
 	struct kw_str value = KW_NULL_STR;
 
-	for (enum fb_source layer = FB_SRC_DYNAMIC_BROKER; value.n < 0 && layer <= FB_SRC_DEFAULT; layer++) {
-		value = fb_layer(configs, node, layer, name, arena);
-		*source = layer;
-	}
+	*source = FB_SRC_DYNAMIC_BROKER;
+	while (!layer_value(layers, *source, name, arena, &value) && *source < FB_SRC_DEFAULT)
+		++*source;
 	return value;
+}
+
+static struct kw_str broker_value(const struct fb_configs *configs, int32_t node, struct kw_str name,
+				  struct kw_arena *arena, enum fb_source *source)
+{
+	return strongest(&(struct fb_layers){.configs = configs, .node = node, .static_node = node}, name, arena,
+			 source);
 }
 
 /* A value in the unit of its family's first name; null if it is no number. */
@@ -132,23 +165,23 @@ static struct kw_str convert(const struct fb_configs *configs, struct kw_str nam
 /* What a topic or group without its own value has: the broker's value of its synonym, or the default. A synonym that
  * only has its default says nothing as long as a weaker name is set: log.retention.hours=1 holds while
  * log.retention.ms is not set. */
-static struct kw_str inherited(const struct fb_configs *configs, int32_t node, const struct fb_configdef *def,
-			       struct kw_arena *arena, enum fb_source *source)
+struct kw_str fb_inherited_value(const struct fb_layers *layers, const struct fb_configdef *def, struct kw_arena *arena,
+				 struct fb_value_origin *origin)
 {
 	struct fb_names names;
 
-	*source = FB_SRC_DEFAULT;
+	*origin = (struct fb_value_origin){FB_SRC_DEFAULT, KW_NULL_STR};
 	if (!def->synonym)
 		return kw_str(def->def);
 	fb_broker_names(kw_str(def->synonym), &names);
 	for (size_t i = 0; i < names.n; i++) {
-		struct kw_str value = broker_value(configs, node, names.name[i], arena, source);
+		struct kw_str value = strongest(layers, names.name[i], arena, &origin->source);
 
-		if (value.n >= 0 && *source != FB_SRC_DEFAULT)
-			return names.factor[i] == 1 ? value :
-			       convert(configs, names.name[i], value, names.factor[i], arena);
+		origin->name = names.name[i];
+		if (origin->source != FB_SRC_DEFAULT)
+			return names.factor[i] == 1 || value.n < 0 ? value :
+			       convert(layers->configs, names.name[i], value, names.factor[i], arena);
 	}
-	*source = FB_SRC_DEFAULT;
 	return kw_str(def->def);
 }
 
@@ -174,6 +207,7 @@ struct kw_str fb_configs_get(const struct fb_configs *configs, enum fb_scope typ
 {
 	const struct fb_configdef *def;
 	enum fb_source unused;
+	struct fb_value_origin origin;
 	struct kw_str value;
 
 	if (!source)
@@ -187,7 +221,10 @@ struct kw_str fb_configs_get(const struct fb_configs *configs, enum fb_scope typ
 		return value;
 	if (type == FB_GROUP && def->type == FB_STRING && def->synonym)
 		return first_entry(configs, def, node, arena, source);
-	return inherited(configs, node, def, arena, source);
+	value = fb_inherited_value(&(struct fb_layers){.configs = configs, .node = node, .static_node = node}, def,
+				   arena, &origin);
+	*source = origin.source;
+	return value;
 }
 
 int64_t fb_configs_long(const struct fb_configs *configs, enum fb_scope type, struct kw_str resourceName, int32_t node,

@@ -170,7 +170,7 @@ const char *fb_where(enum fb_scope scope, struct kw_str resource, enum fb_layer_
  * ones. The array lives in arena. Returns the number, or KT_ENOMEM. */
 int fb_violations(const struct fb_cluster_view *cluster, int16_t level, struct kw_arena *arena,
 		  struct fb_violation **violations);
-/* Only the static ones of one broker, which need not be registered. */
+/* Only the static ones of one broker, also where a topic inherits them. The broker need not be registered. */
 int fb_static_violations(const struct fb_cluster_view *cluster, const struct fb_broker_view *broker, int16_t level,
 			 struct kw_arena *arena, struct fb_violation **violations);
 /* The sensitive ones of one of our nodes, which it does not report: it has to look at them itself. Neither where nor

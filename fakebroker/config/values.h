@@ -13,6 +13,7 @@
 #include "fakebroker/config/configdef.h"
 #include "fakebroker/config/faults.h"
 
+struct fb_cluster_view;
 struct fb_configs;
 
 /* defs must outlive it. NULL when memory is exhausted. */
@@ -144,6 +145,7 @@ struct fb_config_facts {
 	bool imitates, controllerImitates;   /* kit.imitate.faults of the node that answers, and of the controller */
 	bool (*topicExists)(void *arg, struct kw_str name);
 	bool (*nodeExists)(void *arg, int32_t id);   /* a registered broker or a controller */
+	struct fb_cluster_view *(*view)(void *arg, struct kw_arena *arena);   /* optional; for inherited values */
 	void *arg;
 };
 

@@ -1,5 +1,6 @@
 /* Which configurations of a cluster are illegal at a metadata.version (KIP-1294). */
 #include "fakebroker/config/defs.h"
+#include "fakebroker/config/inherited.h"
 #include "fakebroker/config/mvrules.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/config/upgrade.h"
@@ -121,17 +122,46 @@ static bool check_dynamic(void *arg, const struct fb_change *value)
 	return !sweep->failed;
 }
 
+static struct fb_inheritance inheritance(const struct sweep *sweep, const struct fb_configdef *def)
+{
+	return (struct fb_inheritance){
+		.cluster = sweep->cluster, .def = def, .level = sweep->level, .arena = sweep->arena};
+}
+
+static void add_inherited(struct sweep *sweep, const struct fb_configdef *def, struct kw_str topic,
+			  const struct fb_inherited *inherited)
+{
+	const char *where = fb_where(FB_TOPIC, topic, FB_LAYER_DEFAULT, sweep->arena);
+
+	sweep->failed |= !where || !room(sweep);
+	if (!sweep->failed)
+		sweep->found[sweep->n++] = (struct fb_violation){
+			FB_TOPIC, topic, FB_LAYER_DEFAULT, where, kw_str(def->name), inherited->value, inherited->violation};
+}
+
 /* What topics have that have no value of their own. */
 static void check_inherited(struct sweep *sweep, const struct fb_configdef *def)
 {
 	const struct fb_cluster_view *cluster = sweep->cluster;
-	struct kw_str value = fb_configs_get(cluster->configs, FB_TOPIC, KW_NULL_STR, cluster->controllerId, def->name,
-					     sweep->arena, NULL);
+	const struct fb_inheritance query = inheritance(sweep, def);
+	struct fb_inherited *invalid;
+	size_t n = fb_invalid_inherited(&query, &invalid);
 
-	for (size_t i = 0; i < cluster->ntopics; i++) {
+	for (size_t i = 0; n > 0 && i < cluster->ntopics; i++)
 		if (fb_configs_dynamic(cluster->configs, FB_TOPIC, cluster->topics[i], kw_str(def->name)).n < 0)
-			check(sweep, def, value, cluster->topics[i], FB_LAYER_DEFAULT);
-	}
+			for (size_t k = 0; k < n; k++)
+				add_inherited(sweep, def, cluster->topics[i], &invalid[k]);
+}
+
+/* A broker that registers is not to blame for dynamic values and defaults. */
+static void check_inherited_static(struct sweep *sweep, const struct fb_configdef *def,
+				   const struct fb_broker_view *broker)
+{
+	const struct fb_inheritance query = inheritance(sweep, def);
+	const struct fb_inherited inherited = fb_inherit(&query, broker);
+
+	if (inherited.violation && inherited.source == FB_SRC_STATIC && fb_first_heir(&query).n >= 0)
+		add_inherited(sweep, def, fb_first_heir(&query), &inherited);
 }
 
 bool fb_level_keeps_statics(const struct fb_cluster_view *cluster, int16_t level)
@@ -143,7 +173,7 @@ bool fb_level_keeps_statics(const struct fb_cluster_view *cluster, int16_t level
 static int finish(const struct sweep *sweep, struct fb_violation **violations)
 {
 	*violations = sweep->found;
-	return sweep->failed || sweep->n > INT32_MAX ? KT_ENOMEM : (int)sweep->n;
+	return sweep->failed || sweep->arena->failed || sweep->n > INT32_MAX ? KT_ENOMEM : (int)sweep->n;
 }
 
 int fb_violations(const struct fb_cluster_view *cluster, int16_t level, struct kw_arena *arena,
@@ -162,7 +192,7 @@ int fb_violations(const struct fb_cluster_view *cluster, int16_t level, struct k
 	}
 	fb_configs_each(cluster->configs, check_dynamic, &sweep);
 	while ((def = fb_configdef_next(defs_of(&sweep), FB_TOPIC, def))) {
-		if (def->nmv)
+		if (def->nmv && !fb_mutant(FB_M_MV_INHERITED_UNSEEN))
 			check_inherited(&sweep, def);
 	}
 	return finish(&sweep, violations);
@@ -172,8 +202,12 @@ int fb_static_violations(const struct fb_cluster_view *cluster, const struct fb_
 			 struct kw_arena *arena, struct fb_violation **violations)
 {
 	struct sweep sweep = {.cluster = cluster, .level = level, .arena = arena};
+	const struct fb_configdef *def = NULL;
 
 	check_statics(&sweep, broker);
+	while ((def = fb_configdef_next(defs_of(&sweep), FB_TOPIC, def)))
+		if (def->nmv && !fb_mutant(FB_M_MV_REGISTER_INHERITED_UNSEEN))
+			check_inherited_static(&sweep, def, broker);
 	return finish(&sweep, violations);
 }
 

@@ -41,6 +41,26 @@ properties 1 'must not exceed log.retention.bytes' remote.log.storage.system.ena
 properties 1 'must not exceed log.retention.hours' remote.log.storage.system.enable=true log.local.retention.ms=-1
 properties 0 '^ok' process.roles=controller listeners=CONTROLLER://:9093 advertised.listeners=PLAINTEXT://a:9092
 properties 1 ':6: broker 4 static listener.name.plaintext.num' listener.name.plaintext.num.network.threads=1
+properties 1 '^all topics default segment.bytes=2097152: .*inherited from log.segment.bytes of broker 4' \
+	log.segment.bytes=2097152
+properties 0 '^ok' process.roles=controller listeners=CONTROLLER://:9093 log.segment.bytes=2097152
+printf '%s\n' 'All configs for topic x are:' \
+	'  segment.bytes=2097152 sensitive=false synonyms={STATIC_BROKER_CONFIG:log.segment.bytes=2097152}' \
+	>"$dir/described"
+expect 1 "a controller's file does not replace an inherited value" run --properties "$dir/server.properties" \
+	--describe-output "$dir/described"
+properties 1 'segment.bytes=2097152' log.segment.bytes=2097152
+expect 1 "a broker's file with the inherited value" run --properties "$dir/server.properties" \
+	--describe-output "$dir/described"
+says 'topic x default segment.bytes=2097152'
+# with_topic CONFIG OPTION...: two brokers and a topic with this config.
+with_topic() {
+	jq ".topics = [{name: \"x\", config: $1}]" "$dir/rules.json" >"$dir/topic.json"
+	"$build/fakebroker" "$dir/topic.json" --check --nodes 2 "${@:2}"
+}
+expect 1 'a topic inherits from any broker' with_topic {} --node-set 2:log.segment.bytes=2097152
+says 'inherited from log.segment.bytes of broker 2'
+expect 0 'a topic with its own value' with_topic '{"segment.bytes": "16777216"}' --node-set 2:log.segment.bytes=2097152
 provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
 properties 0 '^incomplete' "${provider[0]}" "${provider[1]} "
 properties 0 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'

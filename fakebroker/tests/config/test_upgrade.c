@@ -337,7 +337,7 @@ static void upgrade_names_every_offender(void **state)
 		"cluster default kit.rises=17: Invalid value 17 for configuration kit.rises: Value must be at least "
 		"1024 (rule of level 28); "
 		"topic a default kit.inherits=17: Invalid value 17 for configuration kit.inherits: Value must be at "
-		"least 2048 (rule of level 29)");
+		"least 2048 (rule of level 29) (inherited from kit.rises of the cluster default)");
 	set(f, FB_BROKER, "", "kit.rises", NULL);
 	ask(f, &(struct row){MV, 30, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 0);

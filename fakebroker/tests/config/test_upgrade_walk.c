@@ -34,10 +34,13 @@ static const struct {
 	{"topic falling kit.falls=10: ", 25, 27},
 	{"broker 3 dynamic kit.rises=100: ", 28, LAST},
 	{"topic inheriting kit.inherits=2000: ", 29, LAST},
+	{"topic plain default kit.inherits=16: ", 29, LAST},
+	{"topic plain default kit.inherits=100: ", 29, LAST},
 };
 
 /* What never is. */
-static const char *const innocent[] = {"kit.secret", "broker 3 static", "broker 3 default", "topic plain", "broker 4"};
+static const char *const innocent[] = {"kit.secret", "broker 3 static", "broker 3 default", "broker 4",
+				       "topic inheriting default"};
 
 static const struct fb_feature_range all_levels[] = {{{"metadata.version", 16}, FIRST, LAST}};
 static const struct fb_static_config first[] = {{{"kit.rises", 9}, {"16", 2}, false}};
