@@ -1,6 +1,7 @@
 #include "lib/text/process.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -51,4 +52,37 @@ int kt_process_text(pid_t pid, char text[KT_PROCESS_TEXT], struct kt_err *err)
 		snprintf(text, KT_PROCESS_TEXT, "%s %llu %d %llu", boot, (unsigned long long)namespace.st_ino, (int)pid,
 			 start);
 	return rc;
+}
+
+/* The last number of NSpid, which lists the process's pids from the caller's namespace inward. */
+static long innermost_pid(pid_t pid)
+{
+	char file[40], line[512];
+	long inner = pid;
+	FILE *f;
+
+	snprintf(file, sizeof file, "/proc/%d/status", (int)pid);
+	f = fopen(file, "r");
+	while (f && fgets(line, sizeof line, f))
+		if (strncmp(line, "NSpid:\t", strlen("NSpid:\t")) == 0)
+			inner = strtol(strrchr(line, '\t'), NULL, 10);
+	if (f)
+		fclose(f);
+	return inner;
+}
+
+bool kt_process_is(pid_t pid, const char *text)
+{
+	char boot[40], file[40], expected[KT_PROCESS_TEXT];
+	unsigned long long start, inode = strtoull(text + strcspn(text, " "), NULL, 10);
+	struct stat namespace;
+
+	if (read_line("/proc/sys/kernel/random/boot_id", boot, sizeof boot, NULL) || read_start(pid, &start, NULL))
+		return false;
+	/* The namespace of another user's process is hidden, and then it is not compared. */
+	snprintf(file, sizeof file, "/proc/%d/ns/pid", (int)pid);
+	if (stat(file, &namespace) == 0)
+		inode = namespace.st_ino;
+	snprintf(expected, sizeof expected, "%s %llu %ld %llu", boot, inode, innermost_pid(pid), start);
+	return strcmp(expected, text) == 0;
 }

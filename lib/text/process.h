@@ -13,4 +13,8 @@ enum { KT_PROCESS_TEXT = 100 };
  * does not tell: there is no such process, or it is hidden. */
 int kt_process_text(pid_t pid, char text[KT_PROCESS_TEXT], struct kt_err *err);
 
+/* Whether the caller's `pid` is the process that reported this text about itself, possibly from a nested pid namespace.
+ */
+bool kt_process_is(pid_t pid, const char *text);
+
 #endif

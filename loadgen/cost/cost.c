@@ -289,6 +289,19 @@ void lg_cost_fini(struct lg_cost *cost)
 	json_decref(cost->details);
 }
 
+static void check_unverified_pid(const struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
+{
+	for (int side = LG_A; side <= LG_B; side++) {
+		if (ruler->sides[side].used.requests == 0 || ruler->sides[side].used.cpu > 0)
+			continue;
+		kt_err_init(err);   /* this is the cause of whatever else went wrong */
+		kt_fail(err, KT_EUSAGE, "process %d used no CPU time during the measurement, so it is not the broker",
+			(int)(side == LG_B && ruler->target->b ? ruler->target->pid_b : ruler->target->pid_a));
+	}
+	json_array_append_new(cost->notes, json_string("the broker does not report its process, so the given pid is not "
+						       "verified; it must not be a port forwarder's"));
+}
+
 int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct lg_cost *cost,
 		struct kt_err *err)
 {
@@ -298,6 +311,8 @@ int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *ta
 	*cost = (struct lg_cost){.why = "", .notes = json_array()};
 	if (lg_ruler_open(&ruler, spec, target, err) == 0)
 		measure(spec, &ruler, cost, err);
+	if (ruler.unverified_pid)
+		check_unverified_pid(&ruler, cost, err);
 	lg_ruler_close(&ruler, err);
 	cost->cannot_tell = cost->cannot_tell && err->code == KT_ETIMEOUT;   /* and what was in force is put back */
 	cost->seconds = (double)(lg_now() - from) / 1e9;

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "loadgen/client/control.h"
 #include "loadgen/cost/process.h"
 #include "loadgen/workload/clock.h"
 
@@ -317,6 +318,46 @@ static int find_clocks(struct lg_ruler *ruler, pid_t a, pid_t b, struct kt_err *
 	return 0;
 }
 
+/* A port forwarder's CPU time also grows with the requests, so a wrong pid would give plausible figures. */
+static int check_pid(struct lg_ruler *ruler, const char *option, pid_t pid, const struct lg_process *process,
+		     struct kt_err *err)
+{
+	ruler->unverified_pid |= pid && !*process->text;
+	if (!pid || !*process->text || kt_process_is(pid, process->text))
+		return 0;
+	if (process->pid)
+		return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process, which is %d", option, (int)pid,
+			       (int)process->pid);
+	return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process; give this machine's pid of the broker itself, "
+		       "not of a port forwarder or a container's init", option, (int)pid);
+}
+
+/* One of two brokers, which need not be a fakebroker or have the agent. */
+static int check_side(struct lg_ruler *ruler, int which, struct kt_err *err)
+{
+	const struct lg_cost_target *target = ruler->target;
+	struct lg_switcher switcher = {.blocks = &ruler->blocks[which]};
+	struct lg_process process = {0};
+	struct kt_err ignored = {0};
+	const char *control;
+
+	if (!ruler->has_cpu)
+		return 0;
+	if (lg_control_find(which == LG_A ? target->a : target->b, ruler->spec->requests.login, &switcher.blocks->arena,
+			    &control, &ignored) == 0) {
+		lg_cost_process(control, &process, &ignored);
+	} else {
+		json_t *status;
+
+		snprintf(switcher.broker, sizeof switcher.broker, "%d", (int)switcher.blocks->leader.id);
+		status = lg_agent_status(&switcher, &(struct kt_err){0});
+		lg_cost_take_process(status, &process);
+		json_decref(status);
+	}
+	return which == LG_A ? check_pid(ruler, "--pid-a", target->pid_a, &process, err) :
+			       check_pid(ruler, "--pid-b", target->pid_b, &process, err);
+}
+
 /* After A's first request, a B of the same cluster finds that the topic is not empty. */
 static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 {
@@ -327,7 +368,9 @@ static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 	if (find_clocks(ruler, target->pid_a, target->pid_b, err) ||
 	    lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_run(ruler->blocks, 1, err))
 		return err->code;
-	return lg_blocks_open(&ruler->blocks[1], requests, target->b, NULL, err);
+	if (lg_blocks_open(&ruler->blocks[1], requests, target->b, NULL, err) || check_side(ruler, LG_A, err))
+		return err->code;
+	return check_side(ruler, LG_B, err);
 }
 
 static int open_one(struct lg_ruler *ruler, struct kt_err *err)
@@ -349,7 +392,8 @@ static int open_one(struct lg_ruler *ruler, struct kt_err *err)
 		lg_cost_claim(spec->bootstrap, &process, &ruler->claim, err);
 	}
 	ruler->pid = target->pid_a ? target->pid_a : process.pid;
-	if (err->code || find_clocks(ruler, ruler->pid, ruler->pid, err) || target->what != LG_SWITCH_VALIDATOR)
+	if (err->code || find_clocks(ruler, ruler->pid, ruler->pid, err) ||
+	    check_pid(ruler, "--pid", target->pid_a, &process, err) || target->what != LG_SWITCH_VALIDATOR)
 		return err->code;
 	ruler->sides[LG_A].blocks = &ruler->blocks[1];
 	return lg_blocks_open(&ruler->blocks[1], &spec->requests, spec->bootstrap, ruler->blocks, err);

@@ -31,6 +31,7 @@ struct lg_ruler {
 	struct lg_sender *senders[2];  /* only under load; one for each broker */
 	pid_t pid;                     /* of the one broker; 0: unknown */
 	bool has_cpu;
+	bool unverified_pid;           /* the user gave it, and the broker does not report its identity */
 	int claim;                     /* of lg_cost_claim(), or -1 */
 	struct lg_switcher switcher;
 	struct lg_in_force now;        /* what the last switch brought */

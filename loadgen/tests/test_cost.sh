@@ -46,6 +46,17 @@ start --port 0 --controller-port 0 || exit 1
 expect '0 1 4' 'two brokers' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" \
 	--pid-b "$pid" --quads 20 --margin 50%
 says '^  CPU, against itself '
+expect 2 'swapped pids' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$pid" --pid-b "$one_pid" \
+	--quads 20 --margin 50%
+says "pid-a $pid is not the broker's process, which is $one_pid"
+expect 2 "another process's pid" cost --scenario "$dir/two.json" -b "$at" --observer TrafficObserver --pid "$pid" \
+	--quads 20 --margin 50%
+says "pid $pid is not the broker's process"
+# Without its token a broker does not tell which process it is.
+start --port 0 --control-token unknown || exit 1
+expect 2 'an idle process' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" --pid-b $$ \
+	--quads 20 --margin 50%
+says "process $$ used no CPU time"
 expect '0 1 4' 'two brokers, elsewhere' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --quads 20 \
 	--margin 50%
 says '^(pass|fail|inconclusive): service time per request'

@@ -59,6 +59,12 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 		--switch observer --quads 20 --margin 50%
 	says '^  no CPU time: the process of the broker is not one of this machine and pid namespace$'
 	says '^(pass|fail|inconclusive): service time per request at most 50\.00 % more'
+	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer --quads 20 --margin 50%)
+	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"
+	says "is not the broker's process; give"
+	expect '0 1 4' 'its pid on this machine' "${elsewhere[@]}" \
+		--pid "$(grep -ls "^PPid:.$pid\$" /proc/[0-9]*/status | cut -d / -f 3)"
+	says '^  CPU, A against A '
 else
 	echo "     not tried, a broker in another pid namespace: $(cat "$dir/log")"
 fi
