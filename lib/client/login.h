@@ -12,6 +12,7 @@ struct kc_login {
 	bool sasl, tls;
 	enum kc_mechanism mechanism;
 	char *user, *password;
+	bool escaped;                /* the credentials were written with a backslash in a properties file */
 	bool scram_module;           /* the JAAS entry names ScramLoginModule */
 	bool delegation_token;       /* user and password are a token's id and HMAC */
 	char *token_file;            /* OAUTHBEARER */

@@ -14,16 +14,49 @@ static bool starts_with(const char *s, const char *prefix)
 	return strncmp(s, prefix, strlen(prefix)) == 0;
 }
 
+/* Java reads the file as ISO 8859-1, but librdkafka and the file system take its bytes as they are. Restores these
+ * bytes if they are UTF-8. */
+static void restore_utf8(char *value)
+{
+	char *bytes = strdup(value), *out = bytes;
+	const unsigned char *in = (const unsigned char *)value;
+
+	if (!bytes)
+		return;
+	for (; *in && *in <= 0xc3; in += *in < 0x80 ? 1 : 2)
+		*out++ = (char)(*in < 0x80 ? *in : in[0] << 6 | (in[1] & 0x3f));
+	*out = '\0';
+	if (!*in && kt_is_utf8(bytes))
+		memcpy(value, bytes, (size_t)(out - bytes) + 1);
+	free(bytes);
+}
+
 static int apply(struct kc_login *login, const struct kt_props *props, const char *name, const char *value,
 		 struct kt_err *err)
 {
 	char *copy = strdup(value);
-	int rc = copy ? kc_login_set(login, name, kt_trim(copy), err) : kt_fail(err, KT_ENOMEM, "out of memory");
+	int rc;
 
+	if (!copy)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (strcmp(name, "sasl.jaas.config") != 0) /* only Java reads this one */
+		restore_utf8(copy);
+	rc = kc_login_set(login, name, kt_trim(copy), err);
 	free(copy);
 	if (rc > 0 && strstr(value, "${") && kt_props_find(props, "config.providers"))
 		return kt_fail(err, KT_EUSAGE, "%s refers to a config provider, which is not supported", name);
 	return rc;
+}
+
+/* If the "=" after a secret's name is missing, the secret is part of what was read as the name. */
+static bool may_hold_secret(const struct kt_prop *prop)
+{
+	static const char *const words[] = {"password", "secret", "jaas.config"};
+
+	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+		if (strstr(prop->name, words[i]) && strcmp(strstr(prop->name, words[i]), words[i]) != 0)
+			return true;
+	return !*prop->value;
 }
 
 static int apply_all(struct kc_login *login, const struct kt_props *props, const char *prefix, const char *file,
@@ -44,7 +77,7 @@ static int apply_all(struct kc_login *login, const struct kt_props *props, const
 		    (starts_with(name, "ssl.") || starts_with(name, "sasl.") || starts_with(name, "security."))) {
 			fprintf(stderr, "warning: --command-config line %d: ignoring unsupported property ",
 				prop->line);
-			kt_put_clean(stderr, prop->name);
+			kt_put_clean(stderr, may_hold_secret(prop) ? "(is a \"=\" missing?)" : prop->name);
 			fputc('\n', stderr);
 		}
 	}
@@ -81,6 +114,14 @@ static int reject_no_break_spaces(const char *file, const char *text, struct kt_
 	return 0;
 }
 
+/* Whether the first line of a property has a backslash that does not continue the line. */
+static bool has_backslash(const char *text, const struct kt_prop *prop)
+{
+	for (int line = 1; prop && line < prop->line && strchr(text, '\n'); line++)
+		text = strchr(text, '\n') + 1;
+	return prop && strcspn(text, "\\") + 1 < strcspn(text, "\n");
+}
+
 int kc_login_load(struct kc_login *login, const char *file, struct kt_err *err)
 {
 	struct kt_props props;
@@ -99,6 +140,10 @@ int kc_login_load(struct kc_login *login, const char *file, struct kt_err *err)
 		rc = apply_all(login, &props, "", file, true, err);
 	if (rc == 0)
 		rc = load_controller(login, &props, file, err);
+	if (rc == 0)
+		login->escaped = has_backslash(text, kt_props_find(&props, "sasl.password")) ||
+				 has_backslash(text, kt_props_find(&props, "sasl.username")) ||
+				 has_backslash(text, kt_props_find(&props, "sasl.jaas.config"));
 	kt_props_fini(&props);
 	free(text);
 	return rc;

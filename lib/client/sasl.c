@@ -64,6 +64,23 @@ static int send_bare_token(struct exchange *x, struct kw_str token)
 	return rc ? rc : keep_reply(x, p, n);
 }
 
+static bool is_ascii(const char *text)
+{
+	while (text && *text && !(*text & 0x80))
+		text++;
+	return !text || !*text;
+}
+
+static const char *credentials_hint(const struct kc_login *login)
+{
+	if (!is_ascii(login->user) || !is_ascii(login->password))
+		return "; the credentials have non-ASCII characters, such as accents or typographic quotes "
+		       "(sasl.jaas.config is read as ISO 8859-1, like Java does)";
+	return login->escaped ? "; the credentials were written with a backslash, which is an escape in a properties "
+				"file (write \\\\ for one)"
+			      : "";
+}
+
 static int send_token(struct exchange *x, struct kw_str token)
 {
 	const struct kw_SaslAuthenticateRequest request = {.authBytes = {(const uint8_t *)token.s, token.n}};
@@ -81,8 +98,9 @@ static int send_token(struct exchange *x, struct kw_str token)
 		return rc;
 	response = decoded;
 	if (response->errorCode != KW_ERR_NONE)
-		return kt_fail(x->err, KT_EPEER, "%s answers SaslAuthenticate with %s", x->conn->peer,
-			       kw_error_text(response->errorCode, response->errorMessage, why, sizeof why));
+		return kt_fail(x->err, KT_EPEER, "%s answers SaslAuthenticate with %s%s", x->conn->peer,
+			       kw_error_text(response->errorCode, response->errorMessage, why, sizeof why),
+			       credentials_hint(x->login));
 	x->lifetime_ms = response->sessionLifetimeMs;
 	return keep_reply(x, response->authBytes.p, (size_t)response->authBytes.n);
 }

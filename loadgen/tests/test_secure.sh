@@ -7,7 +7,8 @@ loadgen() { "$build/loadgen" "$@" -b "$bootstrap" --command-config "$dir/client.
 fixtures/scripts/certificates.sh "$dir" || exit 2
 start --port 0 --set listeners=SASL_SSL://:0 --set ssl.keystore.location="$dir/broker.p12" \
 	--set ssl.keystore.password=changeit --set sasl.enabled.mechanisms=SCRAM-SHA-512 \
-	--add-scram 'SCRAM-SHA-512=[name=alice,password=planted-password]' --control-token planted-token || exit 1
+	--add-scram 'SCRAM-SHA-512=[name=alice,password=planted-password]' --control-token planted-token \
+	--add-scram 'SCRAM-SHA-512=[name=zoë,password=pässwort€]' || exit 1
 cat >"$dir/client.properties" <<END
 security.protocol=SASL_SSL
 ssl.truststore.type=PEM
@@ -26,5 +27,24 @@ cost=(cost --observer TrafficObserver --rounds 4 --window 0.01 --warm-up 0)
 expect 2 'cost without the token' loadgen "${cost[@]}"
 expect 0 'cost with it' loadgen "${cost[@]}" --control-token planted-token
 equal 'no secret in any output' "$(grep -rl planted "$dir/out" "$dir/log")" ''
+
+# login LINE...: a client with these properties beside the protocol's.
+login() {
+	printf '%s\n' security.protocol=SASL_SSL "ssl.ca.location=$dir/é/ca.crt" sasl.mechanism=SCRAM-SHA-512 "$@" \
+		>"$dir/client.properties"
+	loadgen produce -t t -n 1
+}
+mkdir "$dir/é" && cp "$dir/ca.crt" "$dir/é"
+expect 0 'UTF-8 in a password and a path' login sasl.username=zoë sasl.password=pässwort€
+expect 0 "Java's escapes" login 'sasl.username=zo\u00eb' 'sasl.password=p\u00e4sswort\u20ac'
+expect '2 3' 'a backslash' login sasl.username=alice 'sasl.password=planted\x'
+says 'written with a backslash'
+expect '2 3' 'typographic quotes' login 'sasl.jaas.config=ScramLoginModule required username=“alice” password=“x”;'
+says 'non-ASCII characters'
+expect 2 'a quote in a password' login 'sasl.jaas.config=M required username="a" password="x"planted";'
+equal 'the rest of the password is not echoed' "$(grep -c planted "$dir/log")" 0
+expect 2 'a password without "="' login sasl.passwordplanted
+says 'line 4: ignoring'
+equal 'the password is not echoed' "$(grep -c planted "$dir/log")" 0
 
 finish
