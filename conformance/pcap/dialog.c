@@ -37,53 +37,62 @@ static bool is_known(int api, int version)
 	return msg && version >= msg->versions.min && version <= msg->versions.max;
 }
 
-/* A client id, or what is there of it: characters, no control characters. */
-static bool is_client_id(const uint8_t *p, size_t n, uint32_t size)
-{
-	int16_t length = (int16_t)kw_rd16(p);
-
-	if (length < -1 || (length > 0 && (uint32_t)length > size - (HEAD - SIZE_FIELD)))
-		return false;
-	for (size_t i = 0; i < n - 2 && (int)i < length; i++)
-		if (p[2 + i] < 0x20 || p[2 + i] == 0x7f)
-			return false;
-	return true;
-}
-
-/* Does a request with its size in front begin here? HEAD bytes decide. */
-static bool is_request(const uint8_t *p, size_t n)
+/* Does a request with its size in front begin here, whatever its client id holds? HEAD bytes decide. */
+static bool has_request_head(const uint8_t *p, size_t n)
 {
 	uint32_t size;
-	int api;
+	int api, length;
 
 	if (n < HEAD)
 		return false;
 	size = kw_rd32(p);
 	api = (int16_t)kw_rd16(p + SIZE_FIELD);
+	length = (int16_t)kw_rd16(p + HEAD - 2);
 	if (size > CF_FRAME_MAX || !is_known(api, (int16_t)kw_rd16(p + SIZE_FIELD + 2)))
 		return false;
 	if (api == CONTROLLED_SHUTDOWN && kw_rd16(p + SIZE_FIELD + 2) == 0)
 		return size == 12;
-	return size >= HEAD - SIZE_FIELD && is_client_id(p + HEAD - 2, n - (HEAD - 2), size);
+	return size >= HEAD - SIZE_FIELD && length >= -1 && length <= (int)size - (HEAD - SIZE_FIELD);
+}
+
+/* Is a whole request there, which decodes to its very end? The head was checked. */
+static bool decodes_as_request(const uint8_t *p, size_t n)
+{
+	size_t size = kw_rd32(p), used = 0;
+	struct kw_arena arena;
+	struct kw_map map = {.arena = &arena, .base = p};
+	bool decodes;
+
+	if (size > n - SIZE_FIELD)
+		return false;
+	kw_arena_init(&arena, MAP_MAX);
+	decodes = kw_map_request(&map, p + SIZE_FIELD, size, &used, NULL) == 0 && used == size;
+	kw_arena_fini(&arena);
+	return decodes;
+}
+
+/* Control characters in the client id suggest other data, unless the whole request decodes. */
+static bool is_request(const uint8_t *p, size_t n)
+{
+	if (!has_request_head(p, n))
+		return false;
+	if (kw_rd16(p + SIZE_FIELD) == CONTROLLED_SHUTDOWN && kw_rd16(p + SIZE_FIELD + 2) == 0)
+		return true;
+	for (size_t i = 0; i < n - HEAD && (int)i < (int16_t)kw_rd16(p + HEAD - 2); i++)
+		if (p[HEAD + i] < 0x20 || p[HEAD + i] == 0x7f)
+			return decodes_as_request(p, n);
+	return true;
 }
 
 /* The same where nothing is known of the connection: an answer with a small correlation id begins as a request does. So
  * a request that is there as a whole must be one to its end, and another must have a client id. */
 static bool is_surely_request(const uint8_t *p, size_t n)
 {
-	size_t size = n < HEAD ? 0 : (size_t)kw_rd32(p) + SIZE_FIELD, used = 0;
-	struct kw_arena arena;
-	struct kw_map map = {.arena = &arena, .base = p};
-	bool sure;
-
 	if (!is_request(p, n))
 		return false;
-	if (size > n)
+	if (kw_rd32(p) > n - SIZE_FIELD)
 		return n > HEAD && (int16_t)kw_rd16(p + HEAD - 2) > 0;
-	kw_arena_init(&arena, MAP_MAX);
-	sure = kw_map_request(&map, p + SIZE_FIELD, size - SIZE_FIELD, &used, NULL) == 0 && used == size - SIZE_FIELD;
-	kw_arena_fini(&arena);
-	return sure;
+	return decodes_as_request(p, n);
 }
 
 /* acks of a Produce request, as far as it can be read; -1 if it cannot. */
@@ -391,6 +400,8 @@ static void decide(struct cf_dialog *dialog, int side, const struct kw_tcp_at *a
 		dialog->talk = CF_TALK_TLS;
 	} else if (sure ? is_request(early->p, early->n) : is_surely_request(early->p, early->n)) {
 		remember_broker(dialog->all, &dialog->conn->ends[!side]);
+		begin_kafka(dialog, side, at);
+	} else if (sure && is_broker(dialog->all, &dialog->conn->ends[1])) {
 		begin_kafka(dialog, side, at);
 	} else if (is_whole(dialog, side) && (side == 0 ? early->n >= HEAD : early->n > EARLY_MAX)) {
 		dialog->talk = CF_TALK_OTHER;

@@ -166,6 +166,11 @@ static void the_broker_is_known(void **state)
 	client("0000000c 03e7 0000 00000001" ME);
 	is_read("1 Metadata 1 c1 20@0/20@0\n"
 		"2 ? 0 c1 16@0/- no answer yet when the capture ended\n");
+	/* The first connection, with a tab in its client id. */
+	begin();
+	client("00000010 0003 0001 00000001 0002 6d09 00000000");
+	broker(METADATA_ANSWER("00000001"));
+	is_read("1 Metadata 1 c1 20@0/20@0\n");
 }
 
 /* ---- holes ---- */

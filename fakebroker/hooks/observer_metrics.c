@@ -126,11 +126,16 @@ void fb_metrics_collect(const struct kassay_observer_class *class, void *instanc
 /* Writes a label's value or a help text with the escapes of the format. */
 static void put_escaped(FILE *out, const char *s, int quotes)
 {
-	for (; *s; s++) {
+	for (size_t n; *s; s += n ? n : 1) {
+		unsigned control;
+
+		n = kt_control(s, &control);
 		if (*s == '\n')
 			fputs("\\n", out);
 		else if (*s == '\\' || (*s == '"' && quotes))
 			fprintf(out, "\\%c", *s);
+		else if (n) /* as visible text, so that different names stay different series */
+			fprintf(out, "\\\\u%04x", control);
 		else
 			fputc(*s, out);
 	}

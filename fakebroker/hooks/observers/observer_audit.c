@@ -106,17 +106,18 @@ void fb_audit_collect(void *instance, struct kassay_sink *sink)
 
 const struct kassay_option fb_cost_options[] = {FB_BUCKET_OPTIONS, {0}};
 
-/* RFC 4180. */
+/* RFC 4180, with question marks for control characters. */
 static void put_csv(FILE *out, const char *s)
 {
-	if (!strpbrk(s, ",\"\r\n")) {
-		fputs(s, out);
-		return;
+	const char *quote = strpbrk(s, ",\"") ? "\"" : "";
+
+	fputs(quote, out);
+	while (*s) {
+		if (*s == '"')
+			fputc('"', out);
+		s += kt_put_clean_char(out, s);
 	}
-	fputc('"', out);
-	for (; *s; s++)
-		fprintf(out, *s == '"' ? "\"\"" : "%c", *s);
-	fputc('"', out);
+	fputs(quote, out);
 }
 
 static void cost_row(FILE *out, const struct fb_bucket *bucket, const struct fb_traffic_row *row)

@@ -88,14 +88,14 @@ static void metrics_parse(void **state)
 
 	(void)state;
 	json_decref(http_json(&run, 200, "PUT", "/v1/observer", "{\"classes\": \"TrafficObserver\"}"));
-	conn = dial_named(&run, "a\"b\\c\nd", 1);
+	conn = dial_named(&run, "a\"b\\c\nd\033\r", 1);
 	json_decref(talk(&run, conn, "Produce", 9, "{'acks': 1, 'topicData': [{'name': 't', 'partitionData': "
 			 "[{'index': 0, 'records': {'batches': [{'records': [{'value': 'a'}]}]}}]}]}"));
 	http = http_ask(&run, "GET", "/metrics", NULL);
 	assert_int_equal(http.status, 200);
 	assert_non_null(strstr(http.text, "\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\n"));
-	assert_non_null(
-		strstr(http.body, "{node=\"1\",observer=\"TrafficObserver\",client_id=\"a\\\"b\\\\c\\nd\"} 1\n"));
+	assert_non_null(strstr(http.body, "{node=\"1\",observer=\"TrafficObserver\","
+					  "client_id=\"a\\\"b\\\\c\\nd\\\\u001b\\\\u000d\"} 1\n"));
 	assert_non_null(strstr(http.body, "\nkassay_connections 1\n"));
 	check_metrics(http.text + (http.body - http.text));
 	http_free(&http);

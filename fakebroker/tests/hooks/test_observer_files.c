@@ -369,8 +369,8 @@ static void cost_rows(void **state)
 		struct fixture fixture = FIXTURE(settings);
 		struct fb_observer *observer = make("CostObserver", &fixture);
 
-		show(observer, 1, "User:CN=a,O=\"b\"", rows, 2);
-		show(observer, 2, "User:CN=a,O=\"b\"", NULL, 0);
+		show(observer, 1, "User:CN=a,O=\"b\"\033\r", rows, 2);
+		show(observer, 2, "User:CN=a,O=\"b\"\033\r", NULL, 0);
 		assert_int_equal(fb_observer_close(observer, 10000, NULL), 0);
 		fb_observer_unref(observer);
 	}
@@ -384,7 +384,7 @@ static void cost_rows(void **state)
 		assert_int_equal(sscanf(line, "%lld,%lld,%d,%*[^,],%n", &start, &end, &node, &at), 3);
 		assert_int_equal(end - start, 86400000);
 		assert_int_equal(node, 3);
-		assert_string_equal(line + at, "\"User:CN=a,O=\"\"b\"\"\",2,200,100,30,0,8000\n");
+		assert_string_equal(line + at, "\"User:CN=a,O=\"\"b\"\"??\",2,200,100,30,0,8000\n");
 	}
 	assert_null(fgets(line, sizeof line, f));
 	fclose(f);
