@@ -281,8 +281,11 @@ static int write_incident(int status)
 	} else if (incident && kt_json_write(given.incident, incident, JSON_INDENT(2), &err) == 0) {
 		printf("wrote %s: %s\n", given.incident, json_string_value(json_object_get(incident, "title")));
 	}
+	status = !err.code ? KT_EXIT_OK : complain("--to-incident", &err);
+	if (incident && err.code)
+		status = KT_EXIT_ENGINE; /* it could not be written */
 	json_decref(incident);
-	return err.code ? complain("--to-incident", &err) : KT_EXIT_OK;
+	return status;
 }
 
 /* `inspect --to-incident *.log` must not destroy the first segment, nor `*.json` a hand-written incident. */

@@ -9,6 +9,7 @@
 #include "lib/text/array.h"
 #include "lib/text/near.h"
 #include "lib/wire/edit.h"
+#include "lib/wire/error_names.h"
 
 enum { ACTOR_MAX = 32, REPEAT_MAX = 200 };
 
@@ -99,7 +100,7 @@ int cf_args_check(const struct cf_verb *verb, struct kt_obj *obj, bool expanded)
 
 static json_t *named_error(json_t *name, struct kt_err *err)
 {
-	struct kt_near near;
+	char hint[KW_ERROR_HINT_SIZE];
 	int code;
 
 	if (!json_is_string(name)) {
@@ -108,11 +109,8 @@ static json_t *named_error(json_t *name, struct kt_err *err)
 	}
 	if (kw_error_code(json_string_value(name), &code) == 0)
 		return json_pack("{s:s}", "$error", json_string_value(name));
-	kt_near_init(&near, json_string_value(name));
-	for (code = -1; code < 200; code++)
-		kt_near_offer(&near, kw_error_name(code));
-	kt_fail(err, KT_EUNKNOWN, "unknown error name \"%s\"%s%s%s", json_string_value(name),
-		near.best ? "; did you mean \"" : "", near.best ? near.best : "", near.best ? "\"?" : "");
+	kt_fail(err, KT_EUNKNOWN, "unknown error name \"%s\"%s", json_string_value(name),
+		kw_error_name_hint(json_string_value(name), hint));
 	return NULL;
 }
 

@@ -206,6 +206,10 @@ done
 { base64 "$dir/request"; echo "then: $batch"; } >"$dir/text"
 expect 0 'a paste in two notations' "$build/fakebroker" --check --load "t:0=$dir/text"
 says 'bytes are not served'
+expect 0 'a partition loaded twice' "$build/fakebroker" --check --load "t:0=$orders" --load "t:0=$orders"
+says 'the offsets of t-0 go back'
+expect 3 'an incident on a full disk' inspect "$dir/long" --to-incident /dev/full
+says 'No space left'
 
 # ---- replaying ----
 

@@ -46,6 +46,17 @@ static int adopt_ids(const struct load *load, const struct fb_entry *entry)
 	return fb_epochs_begin(&load->partition->epochs, epoch, entry->baseOffset);
 }
 
+/* The data is served as it is, since a broken log may be what the user wants. */
+static void warn_if_offsets_go_back(const struct load *load, size_t first, int64_t end_before)
+{
+	const struct fb_log *log = &load->partition->log;
+
+	if (first > 0 && first < log->n && !log->entries[first].opaque && log->entries[first].baseOffset < end_before)
+		fb_log_line(KASSAY_WARN,
+			    "%s: the offsets of %s-%d go back from %" PRId64 " to %" PRId64 "; is it loaded twice?",
+			    load->path, load->topic, load->index, end_before - 1, log->entries[first].baseOffset);
+}
+
 static int append(const struct load *load, struct kw_slice records)
 {
 	struct fb_log *log = &load->partition->log;
@@ -151,6 +162,8 @@ static int load_file(void *arg, const char *path)
 {
 	struct kw_log_name name = kw_log_name_parse(path);
 	struct load *load = arg;
+	size_t first = load->partition->log.n;
+	int64_t end_before = load->partition->log.logEndOffset;
 	struct kw_stream stream;
 
 	if (kw_stream_open(&stream, path, load->err) == 0 && name.type == KW_FILE_SEGMENT &&
@@ -159,6 +172,7 @@ static int load_file(void *arg, const char *path)
 	else if (!load->err->code && kw_stream_read_all(&stream, load->err) == 0)
 		load_objects(load, kw_stream_window(&stream));
 	kw_stream_close(&stream);
+	warn_if_offsets_go_back(load, first, end_before);
 	return load->err->code;
 }
 

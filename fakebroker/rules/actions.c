@@ -2,8 +2,8 @@
 
 #include "fakebroker/rules/events.h"
 #include "fakebroker/rules/rule.h"
-#include "lib/text/near.h"
 #include "lib/wire/edit.h"
+#include "lib/wire/error_names.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/fields.h"
 
@@ -64,8 +64,8 @@ static void read_pace(const struct member *m, struct fb_action *out)
 
 static void read_error(const struct member *m, struct fb_action *out)
 {
+	char hint[KW_ERROR_HINT_SIZE];
 	const char *name;
-	struct kt_near near;
 	int code;
 
 	if (!kt_obj_str(m->obj, m->name, &name))
@@ -76,12 +76,8 @@ static void read_error(const struct member *m, struct fb_action *out)
 		out->error = (int16_t)code;
 		return;
 	}
-	kt_near_init(&near, name);
-#define X(known, number) kt_near_offer(&near, #known);
-#include "lib/wire/errors.def"
-#undef X
-	kt_obj_fail(m->obj, m->name, KT_EUNKNOWN, "Kafka has no error \"%.60s\"%s%s%s", name,
-		    near.best ? "; did you mean \"" : "", near.best ? near.best : "", near.best ? "\"?" : "");
+	kt_obj_fail(m->obj, m->name, KT_EUNKNOWN, "Kafka has no error \"%.60s\"%s", name,
+		    kw_error_name_hint(name, hint));
 }
 
 static void read_ack(const struct member *m, struct fb_action *out)

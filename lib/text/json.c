@@ -78,6 +78,8 @@ static int parse(struct kt_json *doc, size_t max_values, struct kt_err *err)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (json_error_code(&at) == json_error_invalid_utf8)
 		return kt_fail(err, KT_ESYNTAX, "the text is not UTF-8 (column %d); save it as UTF-8", at.column);
+	if (json_error_code(&at) == json_error_null_character || json_error_code(&at) == json_error_null_byte_in_key)
+		return kt_fail(err, KT_ESYNTAX, "a string must not contain \\u0000 (column %d)", at.column);
 	drop_quoted_value(&at);
 	return kt_fail(err, KT_ESYNTAX, "%s (column %d)", at.text, at.column);
 }

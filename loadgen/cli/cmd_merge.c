@@ -114,8 +114,8 @@ static int merge(struct kt_json *results, size_t n, struct kt_err *err)
 	    lg_merge_timelines(merged, results, n, out, err) == 0) {
 		lg_around_steps(merged);
 		print_merged(merged);
-		if (out && lg_result_write(merged, out, err) == 0)
-			lg_html_write(merged, out, err);
+		if (out && (lg_result_write(merged, out, err) || lg_html_write(merged, out, err)))
+			err->code = KT_ESYS;
 	}
 	json_decref(merged);
 	return status;
@@ -138,7 +138,7 @@ int lg_cmd_merge(int argc, char **argv)
 		status = merge(results, n, &err);
 	if (err.code) {
 		kt_complain(cli.program, &err);
-		status = err.code == KT_ENOMEM ? KT_EXIT_ENGINE : KT_EXIT_USAGE;
+		status = err.code == KT_ENOMEM || err.code == KT_ESYS ? KT_EXIT_ENGINE : KT_EXIT_USAGE;
 	}
 	while (n > 0)
 		kt_json_fini(&results[--n]);

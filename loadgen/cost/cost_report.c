@@ -127,12 +127,14 @@ static json_t *options_json(const struct lg_variant *variant)
 static void print_requests(const struct lg_cost_spec *spec, FILE *out)
 {
 	const struct lg_requests *requests = &spec->requests;
+	char text[80];
 
 	lg_printf(out, "%s%s%s, %d partition%s, %d record%s ", spec->name ? spec->name : "", spec->name ? ": " : "",
 		  requests->api == LG_BLOCK_PRODUCE ? "Produce" : "Fetch", requests->partitions,
 		  requests->partitions > 1 ? "s" : "", requests->records, requests->records > 1 ? "s" : "");
 	if (requests->shape.values.n > 0)
-		fprintf(out, "from the payload file, %s, ", kw_codec_name(requests->codec));
+		fprintf(out, "from the payload file (%s), %s, ",
+			lg_samples_text(&requests->shape.values, text, sizeof text), kw_codec_name(requests->codec));
 	else
 		fprintf(out, "of %d bytes each, %s, ", requests->size, kw_codec_name(requests->codec));
 	if (spec->rate > 0)

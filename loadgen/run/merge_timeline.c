@@ -108,7 +108,7 @@ static FILE *open_file(const char *path, const char *mode, struct kt_err *err)
 	FILE *file = err->code ? NULL : fopen(path, mode);
 
 	if (!file)
-		kt_fail(err, KT_EFILE, "cannot open %s: %s", path, strerror(errno));
+		kt_fail(err, *mode == 'w' ? KT_ESYS : KT_EFILE, "cannot open %s: %s", path, strerror(errno));
 	return file;
 }
 
@@ -146,8 +146,10 @@ static void merge_phase(struct merger *merger, json_t *phase, int64_t start_ms, 
 		json_array_append_new(timeline, entry);
 	}
 	json_object_set_new(phase, "timeline", timeline);
+	if (merger->out && ferror(merger->out))
+		err->code = KT_ESYS;
 	if (merger->out && fclose(merger->out))
-		kt_fail(err, KT_EFILE, "cannot write the histogram log: %s", strerror(errno));
+		kt_fail(err, KT_ESYS, "cannot write the histogram log: %s", strerror(errno));
 	merger->out = NULL;
 }
 

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-/* fprintf() that replaces control characters other than tabs and line feeds. */
+/* fprintf() that replaces control characters, except a line feed at the beginning or end of the format. */
 void lg_printf(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

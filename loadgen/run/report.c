@@ -33,6 +33,7 @@ static void report_plan(const struct lg_load *load, FILE *out)
 {
 	const struct lg_phase *phase = load->phase;
 	const struct lg_plan_rate *rate = &phase->rate;
+	char text[80];
 
 	lg_printf(out, "\nphase %s: topic %s ", phase->name, phase->topic);
 	fprintf(out, "(%d partition%s), engine %s, acks=%s, codec %s\n",
@@ -50,6 +51,10 @@ static void report_plan(const struct lg_load *load, FILE *out)
 	if (rate->count > 0)
 		fprintf(out, ", %" PRId64 " records", rate->count);
 	fprintf(out, "%s\n", rate->poisson ? ", Poisson arrivals" : "");
+	if (phase->shape.values.n > 0)
+		fprintf(out, "  payloads     %s\n", lg_samples_text(&phase->shape.values, text, sizeof text));
+	if (phase->shape.invalid.n > 0)
+		fprintf(out, "  payloads     %s, invalid\n", lg_samples_text(&phase->shape.invalid, text, sizeof text));
 }
 
 static void report_counts(const struct lg_load *load, FILE *out)
@@ -245,7 +250,7 @@ void lg_report_verdict(const json_t *result, FILE *out)
 	if (json_array_size(findings) > SHOWN)
 		fprintf(out, "  and %zu more in the findings of --out\n", json_array_size(findings) - SHOWN);
 	if (doubt[0])
-		lg_printf(out, "%sinconclusive: %s\n", violations > 0 ? "also " : "\n", doubt);
+		lg_printf(out, violations > 0 ? "also inconclusive: %s\n" : "\ninconclusive: %s\n", doubt);
 }
 
 void lg_report(const struct lg_run *run, FILE *out)

@@ -115,8 +115,9 @@ static void tell(const struct lg_steps *steps, int i)
 	} else {
 		lg_printf(steps->out, "%s in %.1f ms, %s", lg_step_outcome(step, result, text, sizeof text),
 			result->took * 1e3, result->ok ? "as expected" : "NOT as expected: ");
-		lg_printf(steps->out, "%s%s%s%s\n", result->why, result->message[0] ? "\n    \"" : "", result->message,
-			result->message[0] ? "\"" : "");
+		lg_printf(steps->out, "%s\n", result->why);
+		if (result->message[0])
+			lg_printf(steps->out, "    \"%s\"\n", result->message);
 	}
 	fflush(steps->out);
 }

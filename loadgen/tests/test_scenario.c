@@ -261,7 +261,7 @@ static void test_properties_are_cut_at_the_first_equals(void **state)
 	assert_string_equal(properties.v[1].value, "");
 	assert_int_equal(lg_properties_cut(&plan.arena, &(const char *){"=x"}, 1, &(struct lg_properties){0}, &err),
 			 KT_ESYNTAX);
-	assert_string_equal(err.text, "must be NAME=VALUE, not \"=x\"");
+	assert_string_equal(err.text, "NAME=VALUE number 1 of -X or --config does not begin with a name and \"=\"");
 }
 
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

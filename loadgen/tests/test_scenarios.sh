@@ -25,6 +25,20 @@ done
 equal 'keys and values are those of the files' \
 	"$(kcat -C -q -e -b "$bootstrap" -t json-wire -f '%k %s\n' | LC_ALL=C sort -u | tr '\n' ';')" \
 	'customer [2];customer {"a": 1};'
+jq -n '{id: 1}, [2]' >"$dir/pretty.json"
+expect 0 'formatted JSON' produce -t pretty -n 3 --payload-file "$dir/pretty.json"
+says 'warning: .*pretty.json holds formatted JSON.*--payload-format binary'
+says '^  payloads +6 values of 1 to 9 bytes$'
+mkdir "$dir/values" && (cd "$dir/values" && echo 1 | tee 1.json 1.json~ Thumbs.db >/dev/null && : >empty)
+expect 0 'a directory with leftovers' produce -t pretty -n 3 --payload-file "$dir/values"
+says 'warning: 1.json~ is not sent'
+says 'warning: .*/empty is empty'
+says '^  payloads +2 values of 0 to 2 bytes$'
+expect 0 'a line break in a name' run '{name: "a\nok\nb", phases: [{name: "p", topic: "pretty", records: 1}]}'
+says '^a\?ok\?b: run '
+expect 2 'a property without "="' produce -t pretty -X acks=1 -X sasl.password:planted=
+says 'NAME=VALUE number 2 '
+equal 'it is not echoed' "$(grep -c planted "$dir/log")" 0
 expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-payload-file "$dir/bad" -i invalid-payload=1
 json=(-t json-wire -n 1000 --payload-file "$dir/good" --invalid-payload-file "$dir/bad")
 printf '{\n[]\n' >"$dir/mixed"

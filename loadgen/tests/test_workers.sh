@@ -32,6 +32,9 @@ holds "$dir/all" '.[0] as $sum | .[1:] | $sum.max == (map(.max) | max) and $sum.
 	((map(.mean * .count) | add) / 1000 / $sum.mean - 1 | fabs) < 1e-9'
 check 'the merged report' [ -s "$dir/run/report.html" ]
 
+expect 3 'an output that cannot be written' bash -c 'trap "" XFSZ; ulimit -f 0; exec "$@" >/dev/null 2>&1' - \
+	"$build/loadgen" merge "$dir"/run/worker-* --out "$dir/full"
+
 expect 2 'a missing worker' merge "$dir"/run/worker-{0,1} --out "$dir/run"
 says 'worker 2 of 3 is missing'
 check 'leaves no earlier result' [ ! -e "$dir/run/result.json" ]

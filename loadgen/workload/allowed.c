@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/client/retry.h"
+#include "lib/wire/error_names.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 
@@ -39,6 +40,7 @@ static bool find_code(const char *name, int *code)
 
 int lg_allowed_add(struct lg_allowed *allowed, const char *name, struct kt_err *err)
 {
+	char hint[KW_ERROR_HINT_SIZE];
 	int code;
 
 	if (strcmp(name, "retriable") == 0) {
@@ -47,7 +49,8 @@ int lg_allowed_add(struct lg_allowed *allowed, const char *name, struct kt_err *
 	}
 	if (!find_code(name, &code))
 		return kt_fail(err, KT_EUNKNOWN,
-			       "\"%s\" is neither \"retriable\" nor an error name such as REQUEST_TIMED_OUT", name);
+			       "\"%s\" is neither \"retriable\" nor an error name such as REQUEST_TIMED_OUT%s", name,
+			       kw_error_name_hint(name, hint));
 	if (allowed->n == LG_ALLOWED_MAX)
 		return kt_fail(err, KT_ELIMIT, "more than %d allowed errors", LG_ALLOWED_MAX);
 	allowed->codes[allowed->n++] = code;

@@ -131,7 +131,7 @@ int lg_property_cut(struct kw_arena *arena, const char *text, struct lg_property
 	const char *equals = strchr(text, '=');
 
 	if (!equals || equals == text)
-		return kt_fail(err, KT_ESYNTAX, "must be NAME=VALUE, not \"%s\"", text);
+		return kt_fail(err, KT_ESYNTAX, "must be NAME=VALUE");
 	property->name = kw_strndup(arena, text, (size_t)(equals - text));
 	property->value = equals + 1;
 	return property->name ? 0 : kt_fail(err, KT_ENOMEM, "no memory");
@@ -145,7 +145,14 @@ int lg_properties_cut(struct kw_arena *arena, const char *const *texts, size_t n
 	properties->v = kw_alloc(arena, n * sizeof *properties->v);
 	if (!properties->v)
 		return kt_fail(err, KT_ENOMEM, "no memory");
-	for (size_t i = 0; i < n && rc == 0; i++)
+	for (size_t i = 0; i < n && rc == 0; i++) {
+		size_t length = strcspn(texts[i], "=: \t");
+
+		/* The text is not quoted, because it may hold a password. */
+		if (length == 0 || texts[i][length] != '=')
+			return kt_fail(err, KT_ESYNTAX, "NAME=VALUE number %zu of -X or --config does not begin with a name "
+				       "and \"=\"", i + 1);
 		rc = lg_property_cut(arena, texts[i], &properties->v[properties->n++], err);
+	}
 	return rc;
 }

@@ -2,6 +2,8 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -32,15 +34,30 @@ static int load_binary(struct kw_bytes *sample, const char *path, struct kw_aren
 	return copy ? 0 : too_large(path, err);
 }
 
-static int is_visible(const struct dirent *entry)
+static void warn(const char *path, const char *text)
 {
+	fputs("loadgen: warning: ", stderr);
+	kt_put_clean(stderr, path);
+	fprintf(stderr, " %s\n", text);
+}
+
+static int is_sample(const struct dirent *entry)
+{
+	static const char *const leftovers[] = {"*~", "#*#", "*.bak", "*.orig", "*.swp", "Thumbs.db", "desktop.ini"};
+
+	for (size_t i = 0; entry->d_name[0] != '.' && i < sizeof leftovers / sizeof *leftovers; i++) {
+		if (fnmatch(leftovers[i], entry->d_name, FNM_CASEFOLD) == 0) {
+			warn(entry->d_name, "is not sent: its name is that of a backup or system file");
+			return false;
+		}
+	}
 	return entry->d_name[0] != '.';
 }
 
 static int load_directory(struct lg_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
 {
 	struct dirent **entries;
-	int n = scandir(path, &entries, is_visible, alphasort), rc = 0;
+	int n = scandir(path, &entries, is_sample, alphasort), rc = 0;
 
 	if (n < 0)
 		return kt_fail(err, KT_EFILE, "%s: %s", path, strerror(errno));
@@ -51,6 +68,8 @@ static int load_directory(struct lg_samples *samples, const char *path, struct k
 		if (rc == 0)
 			rc = file && samples->v ? load_binary(&samples->v[samples->n++], file, arena, err)
 						: too_large(path, err);
+		if (rc == 0 && samples->v[samples->n - 1].n == 0)
+			warn(file, "is empty, and is sent as an empty value");
 		free(entries[i]);
 	}
 	free(entries);
@@ -75,6 +94,14 @@ static size_t split_lines(const char *text, struct kw_bytes *lines)
 	return count;
 }
 
+static bool begins_with_json(const char *text, size_t n)
+{
+	json_t *json = json_loadb(text, n, JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+
+	json_decref(json);
+	return json != NULL;
+}
+
 static int load_lines(struct lg_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
 {
 	char *text, *copy;
@@ -91,6 +118,10 @@ static int load_lines(struct lg_samples *samples, const char *path, struct kw_ar
 	if (!samples->v)
 		return too_large(path, err);
 	samples->n = split_lines(copy, samples->v);
+	if (samples->n > 1 && !begins_with_json((const char *)samples->v->p, (size_t)samples->v->n) &&
+	    begins_with_json(copy, n))
+		warn(path, "holds formatted JSON, but each line is sent by itself; use --payload-format binary to send "
+			   "the file as one value, or `jq -c` to put each value on one line");
 	return 0;
 }
 
@@ -110,4 +141,19 @@ int lg_samples_load(struct lg_samples *samples, const char *path, enum lg_sample
 		rc = load_lines(samples, path, arena, err);
 	}
 	return rc == 0 && samples->n == 0 ? kt_fail(err, KT_EUSAGE, "%s is empty", path) : rc;
+}
+
+const char *lg_samples_text(const struct lg_samples *samples, char *text, size_t size)
+{
+	int32_t least = INT32_MAX, most = 0;
+
+	for (size_t i = 0; i < samples->n; i++) {
+		least = samples->v[i].n < least ? samples->v[i].n : least;
+		most = samples->v[i].n > most ? samples->v[i].n : most;
+	}
+	if (least < most)
+		snprintf(text, size, "%zu values of %d to %d bytes", samples->n, least, most);
+	else
+		snprintf(text, size, "%zu value%s of %d bytes", samples->n, samples->n == 1 ? "" : "s", most);
+	return text;
 }

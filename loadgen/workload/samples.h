@@ -18,8 +18,11 @@ struct lg_samples {
 };
 
 /* Loads at least one sample into the arena. A directory yields one binary sample per file, in name order, without
- * hidden files. A file yields one sample per non-blank line or, with LG_SAMPLE_BINARY, a single one. */
+ * hidden and backup files. A file yields one sample per non-blank line or, with LG_SAMPLE_BINARY, a single one. Likely
+ * mistakes get a warning on stderr. */
 int lg_samples_load(struct lg_samples *samples, const char *path, enum lg_sample_format format, struct kw_arena *arena,
 		    struct kt_err *err);
+/* Writes "3 values of 1 to 20 bytes" and returns text. */
+const char *lg_samples_text(const struct lg_samples *samples, char *text, size_t size);
 
 #endif

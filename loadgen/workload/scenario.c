@@ -1,8 +1,8 @@
 /* Scenario files: what docs/loadgen.md describes, read strictly. */
 #include <string.h>
 
-#include "lib/text/near.h"
 #include "lib/text/number.h"
+#include "lib/wire/error_names.h"
 #include "lib/wire/message.h"
 #include "loadgen/workload/plan.h"
 #include "loadgen/workload/shape.h"
@@ -384,16 +384,12 @@ static void read_node(struct lg_plan *plan, struct kt_obj *parent, const char *m
 
 static void read_error(struct kt_obj *obj, int *error)
 {
-	struct kt_near near;
+	char hint[KW_ERROR_HINT_SIZE];
 	const char *name;
 
 	if (!kt_obj_str(obj, "error", &name) || kw_error_code(name, error) == 0)
 		return;
-	kt_near_init(&near, name);
-	for (int code = -1; code <= 200; code++)
-		kt_near_offer(&near, kw_error_name(code));
-	kt_obj_fail(obj, "error", KT_EUNKNOWN, "Kafka has no error \"%s\"%s%s%s", name,
-		    near.best ? "; did you mean \"" : "", near.best ? near.best : "", near.best ? "\"?" : "");
+	kt_obj_fail(obj, "error", KT_EUNKNOWN, "Kafka has no error \"%s\"%s", name, kw_error_name_hint(name, hint));
 }
 
 static void read_expectation(struct kt_obj *parent, struct lg_step *step)

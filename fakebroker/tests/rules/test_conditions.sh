@@ -28,4 +28,8 @@ for value in '{"tags":["a"]}' Zoë $'Zo\xff' Zoey; do
 	timeout 60 kcat -b "$bootstrap" -P -t orders <<<"$value" 2>/dev/null
 done
 holds <(curl -s "$control/v1/rules") 'map(.hits) == [1, 2]'
+
+echo '{"rules": [{"action": {"error": "NOT_LEADER_FOR_PARTITION"}}]}' >"$dir/rules.json"
+expect 2 "an error's former name" "$build/fakebroker" "$dir/rules.json" --check
+says 'did you mean "NOT_LEADER_OR_FOLLOWER"'
 finish
