@@ -34,7 +34,9 @@ KLDFLAGS := -pthread -Wl,--as-needed $(if $(SAN),-fsanitize=$(SAN)) $(if $(COV),
 PACKAGES := $(shell sed 's/\#.*//' fixtures/packages/debian.txt)
 
 LIB_LIBS := -ljansson -lz -llz4 -lzstd -lsnappy -lisal -lpcre2-8 -lm -lssl -lcrypto -lcurl
-fakebroker_LIBS  := -lavro -levent_core -levent_extra -levent_pthreads -ldl
+# For lib/payload, which has no installed header. --as-needed drops them from programs that do not use it.
+PAYLOAD_LIBS := -lprotobuf -lstdc++
+fakebroker_LIBS  := -levent_core -levent_extra -levent_pthreads -ldl
 loadgen_LIBS     := -lrdkafka
 conformance_LIBS := -lpcap
 TEST_LIBS := -lcmocka
@@ -42,7 +44,7 @@ TEST_LIBS := -lcmocka
 # $(call link,FLAGS): links the prerequisites, objects before archives.
 define link
 $(call say,LD,$@)
-$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(TEST_LINKER) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(1) $(LIB_LIBS)
+$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(TEST_LINKER) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(1) $(LIB_LIBS) $(PAYLOAD_LIBS)
 endef
 
 PROGRAMS := fakebroker loadgen conformance
@@ -52,7 +54,7 @@ sources_in = $(sort $(shell find $(1) \( -name tests -o -name fuzz -o -name benc
 
 SCHEMAC  := $(sort $(shell find lib/wire -name 'schemac*.c'))
 LIB_SRC  := $(filter-out $(SCHEMAC),$(call sources_in,lib))
-LIB_OBJ  := $(LIB_SRC:%.c=$(OBJ)/%.o) $(BUILD)/gen/kw_tables.o
+LIB_OBJ  := $(LIB_SRC:%.c=$(OBJ)/%.o) $(OBJ)/lib/payload/protobuf_load.o $(BUILD)/gen/kw_tables.o
 LIB_A    := $(BUILD)/libkassay.a
 
 src_of   = $(filter-out $(1)/main.c,$(call sources_in,$(1)))
@@ -132,6 +134,13 @@ $(OBJ)/%.o: %.c $(BUILD)/FLAGS.words | deps $(GEN)
 	@mkdir -p $(@D)
 	$(call say,CC,$@)
 	$(Q)$(CC) $(CFLAGS) $(if $(and $(filter file,$(origin CFLAGS)),$(call unoptimized,$<)),-O0) $(KCFLAGS) -MMD -MP -c -o $@ $<
+
+# The only C++ file. It is built without sanitizers, whose container checks misfire beside an uninstrumented libprotobuf.
+CXXFLAGS ?= -O1 -g1
+$(OBJ)/%.o: %.cc | deps
+	@mkdir -p $(@D)
+	$(call say,CXX,$@)
+	$(Q)$(CXX) $(CXXFLAGS) $(CPPFLAGS) -std=c++17 -Wall -Wextra $(if $(WERROR),-Werror) -I. -MMD -MP -c -o $@ $<
 
 # The page's style and script are embedded, which the compiler's dependencies do not say.
 $(OBJ)/conformance/report/html.o: $(wildcard conformance/report/page.*)
@@ -258,7 +267,7 @@ BENCH_VALIDATORS := $(OBJ)/fakebroker/bench/bench_validators.o $(OBJ)/lib/text/b
 .PHONY: bench-validators
 bench-validators: $(BENCH_VALIDATORS) $(BUILD)/libfakebroker.a $(LIB_A)
 	@COMPILE='$(subst ','\'',$(CC) $(CFLAGS) $(KCFLAGS))' LINK='$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -rdynamic' \
-		LIBS='$(fakebroker_LIBS) $(LIB_LIBS)' fixtures/scripts/bench/bench-validators.sh $(BENCH_VALIDATORS) -- \
+		LIBS='$(fakebroker_LIBS) $(LIB_LIBS) $(PAYLOAD_LIBS)' fixtures/scripts/bench/bench-validators.sh $(BENCH_VALIDATORS) -- \
 		$(BUILD)/libfakebroker.a $(LIB_A)
 
 .PHONY: bench-broker

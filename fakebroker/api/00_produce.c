@@ -551,6 +551,8 @@ enum fb_outcome fb_produce(struct fb_request *req)
 	struct fb_produce_items all = {.req = req, .body = req->body};
 	enum fb_outcome outcome = FB_CLOSE;
 
+	if (fb_chains_use_registry() && fb_produce_awaits_schemas(req))
+		return FB_WAIT;
 	if (fb_mutated())
 		fb_mutant_sets(req->body, &req->arena);
 	if (collect(&all)) {

@@ -15,7 +15,7 @@ static bool declares(const struct kt_props *props, struct kw_str provider)
 
 	if (!providers)
 		return fb_startup_is_fragment(props);
-	for (const char *list = providers->value; fb_list_next(&list, entry, sizeof entry) > 0;) {
+	for (const char *list = providers->value; kv_list_next(&list, entry, sizeof entry) > 0;) {
 		snprintf(class_config, sizeof class_config, PREFIX "%s.class", entry);
 		if (kw_str_is(provider, entry))
 			return kt_props_find(props, class_config) || fb_startup_is_fragment(props);

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "fakebroker/hooks/callers.h"
+#include "fakebroker/hooks/paths.h"
 #include "fakebroker/hooks/utf8.h"
 
 void fb_hook_log(const struct fb_hook_env *env, enum kassay_level level, const char *fmt, ...)
@@ -55,7 +56,7 @@ static const char *host_option(const struct kassay_host *host, const char *name)
 void fb_host_init(struct fb_host *host, const struct fb_hook_env *env, const char *prefix, const char *name)
 {
 	*host = (struct fb_host){
-		.host = {sizeof host->host, host_log, host_option, host_config},
+		.builtin = {{sizeof host->host, host_log, host_option, host_config}, &fb_paths_policy, false},
 		.env = *env, .prefix = prefix, .name = name, .label = fb_hook_label(name),
 	};
 }

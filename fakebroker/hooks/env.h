@@ -4,7 +4,7 @@
 
 #include <stdatomic.h>
 
-#include "fakebroker/hooks/kassay_validator.h"
+#include "lib/validators/validators.h"
 
 /* Copied where it is passed; arg lives as long as what was made with it. */
 struct fb_hook_env {
@@ -21,7 +21,10 @@ struct fb_hook_env {
 
 /* The host that one instance sees. */
 struct fb_host {
-	struct kassay_host host;
+	union {
+		struct kassay_host host;
+		struct kv_host builtin;       /* begins with the same */
+	};
 	struct fb_hook_env env;
 	const char *prefix;           /* of option names: "record.validator." or "observer." */
 	const char *name;             /* of the class */

@@ -187,7 +187,7 @@ int fb_observer_new(const char *classes, const struct fb_hook_env *env, struct f
 
 	*out = NULL;
 	fb_callers_prepare();
-	observer = calloc(1, sizeof *observer + fb_list_entries(classes) * sizeof observer->watchers[0]);
+	observer = calloc(1, sizeof *observer + kv_list_entries(classes) * sizeof observer->watchers[0]);
 	if (!observer || !(observer->classes = strdup(classes))) {
 		free(observer);
 		return kt_fail(err, KT_ENOMEM, "out of memory");
@@ -195,7 +195,7 @@ int fb_observer_new(const char *classes, const struct fb_hook_env *env, struct f
 	fb_utf8_mend(observer->classes);
 	observer->queued = wants_queues(env);
 	atomic_init(&observer->refs, 1);
-	while (rc == 0 && (more = fb_list_next(&list, entry, sizeof entry)) != 0) {
+	while (rc == 0 && (more = kv_list_next(&list, entry, sizeof entry)) != 0) {
 		struct watcher *watcher = &observer->watchers[observer->n++];
 
 		watcher->owner = observer;

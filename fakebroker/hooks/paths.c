@@ -8,11 +8,10 @@
 #include <unistd.h>
 
 #include "fakebroker/config/parse.h"
-#include "lib/text/textfile.h"
 
-enum use { LOAD = 1, READ = 2, WRITE = 4 };
+enum use { LOAD = 1, READ = 2, WRITE = 4, REQUEST = 8 };
 
-/* A file, or a directory with everything below it. */
+/* A file, a directory with everything below it, or the URL of a schema registry. */
 struct grant {
 	struct grant *next;
 	int uses;
@@ -40,21 +39,24 @@ static bool resolve(const char *path, char resolved[PATH_MAX])
 	       snprintf(resolved, PATH_MAX, "%s/%s", parent[1] ? parent : "", slash ? slash + 1 : path) < PATH_MAX;
 }
 
-static int grant(const char *path, int uses, struct kt_err *err)
+static int add_grant(struct kw_str path, int uses, struct kt_err *err)
 {
-	char resolved[PATH_MAX];
-	struct grant *added;
+	struct grant *added = calloc(1, sizeof *added + (size_t)path.n + 1);
 
-	if (sealed || !resolve(path, resolved))
-		return 0;
-	added = malloc(sizeof *added + strlen(resolved) + 1);
 	if (!added)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	added->next = grants;
 	added->uses = uses;
-	memcpy(added->path, resolved, strlen(resolved) + 1);
+	memcpy(added->path, path.s, (size_t)path.n);
 	grants = added;
 	return 0;
+}
+
+static int grant(const char *path, int uses, struct kt_err *err)
+{
+	char resolved[PATH_MAX];
+
+	return sealed || !resolve(path, resolved) ? 0 : add_grant(kw_str(resolved), uses, err);
 }
 
 /* Reading a pipe or a device would block the broker. */
@@ -181,6 +183,18 @@ static int check_list(enum fb_trust trust, struct kw_str name, struct kw_str lis
 	return rc;
 }
 
+/* Another URL would make the broker send requests, and the registry's credentials, wherever a client likes. */
+static int check_url(enum fb_trust trust, struct kw_str name, struct kw_str url, struct kt_err *err)
+{
+	if (trust != FB_TRUST_NONE)
+		return trust == FB_TRUST_STARTUP && !sealed ? add_grant(url, REQUEST, err) : 0;
+	for (const struct grant *g = grants; g; g = g->next)
+		if (g->uses == REQUEST && kw_str_is(url, g->path))
+			return 0;
+	return kt_fail(err, KT_EFILE, "%.*s: this client may name only a registry that was set at startup", name.n,
+		       name.s);
+}
+
 int fb_paths_check(enum fb_trust trust, struct kw_str name, struct kw_str value, struct kt_err *err)
 {
 	enum use use = has_prefix(name, "observer.") ? WRITE : READ;
@@ -188,6 +202,8 @@ int fb_paths_check(enum fb_trust trust, struct kw_str name, struct kw_str value,
 
 	if (value.n <= 0 || (use == READ && !has_prefix(name, "record.validator.")))
 		return 0;
+	if (kw_str_is(name, "record.validator.PayloadSchema.registry"))
+		return check_url(trust, name, value, err);
 	if (kw_str_is(name, "record.validator.classes") || kw_str_is(name, "observer.class.name"))
 		use = LOAD;
 	else if (!is_path_option(name, &is_list))
@@ -243,12 +259,17 @@ int fb_paths_check_json(enum fb_trust trust, json_t *json, struct kt_err *err)
 	return check_members(trust, json, "", err);
 }
 
-int fb_paths_read(const char *file, size_t max, char **text, size_t *n, struct kt_err *err)
+static int allow_read(const char *file, struct kt_err *err)
 {
-	int rc = check_path(sealed ? FB_TRUST_LOCAL : FB_TRUST_STARTUP, kw_str("schema file"), kw_str(file), READ, err);
-
-	return rc ? rc : kt_text_read(file, max, text, n, err);
+	return check_path(sealed ? FB_TRUST_LOCAL : FB_TRUST_STARTUP, kw_str("schema file"), kw_str(file), READ, err);
 }
+
+static bool may_quote(void)
+{
+	return !sealed;
+}
+
+const struct kp_files fb_paths_policy = {allow_read, may_quote};
 
 /* ---- startup ---- */
 
@@ -267,11 +288,6 @@ int fb_paths_allow_plugin(const char *file, struct kt_err *err)
 void fb_paths_seal(void)
 {
 	sealed = true;
-}
-
-bool fb_paths_may_quote(void)
-{
-	return !sealed;
 }
 
 void fb_paths_reset(void)

@@ -1,4 +1,4 @@
-/* The policy for file paths that arrive over the network; docs/security.md describes it.
+/* The policy for file paths and registry URLs that arrive over the network; docs/security.md describes it.
  *
  * Validator and observer settings are the only ones that make a running broker open a file. They are checked on
  * arrival, before they are stored, so a stored value is always safe to open. The policy belongs to the process: it is
@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "lib/text/err.h"
+#include "lib/payload/folder.h"
 #include "lib/wire/types.h"
 
 enum fb_trust {
@@ -27,12 +27,11 @@ int fb_paths_check(enum fb_trust trust, struct kw_str name, struct kw_str value,
 /* The same for every config, and the `classes` and `options` of observers, at any depth of a document. */
 int fb_paths_check_json(enum fb_trust trust, json_t *json, struct kt_err *err);
 
-/* kt_text_read() with a second check, for files that a directory or list names and for those that have changed. */
-int fb_paths_read(const char *file, size_t max, char **text, size_t *n, struct kt_err *err);
+/* A second check, for files that a directory, a list or a schema names, and for those that have changed. Once the
+ * policy is sealed an error may go to a client, so it must not quote a file. */
+extern const struct kp_files fb_paths_policy;
 
 void fb_paths_seal(void);
-/* False once sealed: an error may then go to a client, so it must not quote a file. */
-bool fb_paths_may_quote(void);
 void fb_paths_reset(void);
 
 #endif

@@ -38,7 +38,7 @@ static const struct kind {
 static const union fb_class *class_at(enum fb_hook_kind kind, const union table *table, size_t i)
 {
 	if (kind == FB_HOOK_VALIDATOR)
-		return (const union fb_class *)(table ? table->validator.classes : fb_validators)[i];
+		return (const union fb_class *)(table ? table->validator.classes : kv_validators)[i];
 	return (const union fb_class *)(table ? table->observer.classes : fb_observers)[i];
 }
 

@@ -35,9 +35,12 @@ struct fb_chain {
 	atomic_int refs;
 	char *classes;
 	int64_t timeout_ms;       /* for a batch; 0: none */
+	const struct link *registry; /* the validator that asks a schema registry, or NULL */
 	size_t n;
 	struct link links[];
 };
+
+static atomic_int chains_with_registry;
 
 /* ---- making and freeing ---- */
 
@@ -60,7 +63,7 @@ static int read_topics(struct link *link, struct kt_err *err)
 	link->topics = at = calloc(1, room + 1);
 	if (!at)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	while ((rc = fb_list_next(&list, at, room)) > 0 && *at)
+	while ((rc = kv_list_next(&list, at, room)) > 0 && *at)
 		at += strlen(at) + 1;
 	return rc == 0 ? 0 : kt_fail(err, KT_EUSAGE, "%s%s.%s has an empty entry", link->host.prefix, link->host.name,
 				     OPTION_TOPICS);
@@ -99,6 +102,7 @@ static void free_link(struct link *link)
 
 static void free_chain(struct fb_chain *chain)
 {
+	atomic_fetch_sub(&chains_with_registry, chain->registry != NULL);
 	while (chain->n > 0)
 		free_link(&chain->links[--chain->n]);
 	free(chain->classes);
@@ -127,6 +131,13 @@ static int read_timeout(struct fb_chain *chain, const struct fb_hook_env *env, s
 	return 0;
 }
 
+static bool uses_registry(const struct link *link)
+{
+	const struct kp_catalog *catalog = kv_catalog_of(class_of(link), link->instance);
+
+	return catalog && catalog->registry;
+}
+
 /* The first nbroker entries are configured by `broker`, the others by env. */
 static int new_chain(const char *classes, size_t nbroker, const struct fb_hook_env *broker,
 		     const struct fb_hook_env *env, struct fb_chain **out, struct kt_err *err)
@@ -142,14 +153,14 @@ static int new_chain(const char *classes, size_t nbroker, const struct fb_hook_e
 			return 0;
 		classes = list = "NonEmptyValue";
 	}
-	chain = calloc(1, sizeof *chain + fb_list_entries(classes) * sizeof chain->links[0]);
+	chain = calloc(1, sizeof *chain + kv_list_entries(classes) * sizeof chain->links[0]);
 	if (!chain || !(chain->classes = strdup(classes))) {
 		free(chain);
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	}
 	atomic_init(&chain->refs, 1);
 	rc = read_timeout(chain, broker, err);
-	while (rc == 0 && (more = fb_list_next(&list, entry, sizeof entry)) != 0) {
+	while (rc == 0 && (more = kv_list_next(&list, entry, sizeof entry)) != 0) {
 		struct link *link = &chain->links[chain->n++];
 
 		if (more < 0 || !*entry)
@@ -159,7 +170,10 @@ static int new_chain(const char *classes, size_t nbroker, const struct fb_hook_e
 			rc = create_link(link, entry, chain->n <= nbroker ? broker : env, err);
 		if (rc == 0)
 			rc = check_unique(chain, link, err);
+		if (rc == 0 && uses_registry(link))
+			chain->registry = link;
 	}
+	atomic_fetch_add(&chains_with_registry, chain->registry != NULL);
 	if (rc < 0)
 		free_chain(chain);
 	else
@@ -183,7 +197,7 @@ static bool lists_name(const char *list, const char *name)
 {
 	char entry[4096];
 
-	while (fb_list_next(&list, entry, sizeof entry) > 0)
+	while (kv_list_next(&list, entry, sizeof entry) > 0)
 		if (strcmp(entry_name(entry), name) == 0)
 			return true;
 	return false;
@@ -205,7 +219,7 @@ int fb_chain_new_mandatory(const char *mandatory, const struct fb_hook_env *brok
 	if (is_blank(mandatory))
 		return fb_chain_new(classes, env, out, err);
 	kw_put(&all, mandatory, strlen(mandatory));
-	while ((rc = fb_list_next(&list, entry, sizeof entry)) > 0) {
+	while ((rc = kv_list_next(&list, entry, sizeof entry)) > 0) {
 		if (lists_name(mandatory, entry_name(entry)))
 			continue;
 		kw_put_u8(&all, ',');
@@ -217,7 +231,7 @@ int fb_chain_new_mandatory(const char *mandatory, const struct fb_hook_env *brok
 	else if (all.failed)
 		rc = kt_fail(err, KT_ENOMEM, "out of memory");
 	else
-		rc = new_chain((char *)all.p, fb_list_entries(mandatory), broker, env, out, err);
+		rc = new_chain((char *)all.p, kv_list_entries(mandatory), broker, env, out, err);
 	kw_buf_fini(&all);
 	return rc;
 }
@@ -317,6 +331,8 @@ static int run(struct link *link, const struct kassay_record *view, struct fb_re
 	fb_utf8_mend(out->text);
 	out->validator = name;
 	out->error = KW_ERR_INVALID_RECORD;
+	if (rc == KV_UNCHECKED && !link->ref.handle)
+		out->error = FB_ERR_UNCHECKED;
 	if (rc != KASSAY_REFUSE)
 		return KASSAY_FAILED;
 	if (verdict.error == KW_ERR_INVALID_TIMESTAMP)
@@ -338,8 +354,9 @@ static int settle(struct fb_chain *chain, size_t i, int verdict, struct fb_rejec
 		atomic_fetch_add_explicit(&link->refused, 1, memory_order_release);
 	} else {
 		fb_hook_failed(&link->failures, &link->host.env, name, out->text);
-		snprintf(out->text, sizeof out->text, "validator %s failed",
-			 fb_mutant(FB_M_FAILURE_UNNAMED) ? "" : name);
+		if (out->error != FB_ERR_UNCHECKED)
+			snprintf(out->text, sizeof out->text, "validator %s failed",
+				 fb_mutant(FB_M_FAILURE_UNNAMED) ? "" : name);
 	}
 	return 1;
 }
@@ -371,6 +388,24 @@ static int show_to_all(struct fb_chain *chain, const struct fb_batch_place *plac
 		before = after;
 	}
 	return rc;
+}
+
+bool fb_chain_uses_registry(const struct fb_chain *chain)
+{
+	return chain && chain->registry;
+}
+
+bool fb_chains_use_registry(void)
+{
+	return atomic_load_explicit(&chains_with_registry, memory_order_relaxed) > 0;
+}
+
+bool fb_chain_prefetch(const struct fb_chain *chain, const char *topic, const struct kw_record *record)
+{
+	struct shown shown;
+
+	show(&shown, &(struct fb_batch_place){.topic = topic}, 0, record);
+	return concerns(chain->registry, topic) && kv_payload_prefetch(chain->registry->instance, &shown.view);
 }
 
 /* ---- with a time limit ---- */
@@ -535,24 +570,6 @@ void fb_chain_stats(const struct fb_chain *chain, size_t i, struct fb_validator_
 	out->nanoseconds = atomic_load_explicit(&link->nanoseconds, memory_order_relaxed);
 	out->retired = atomic_load_explicit(&link->retired, memory_order_relaxed);
 	out->name = class_of(link)->name;
-}
-
-json_t *fb_chain_json(const struct fb_chain *chain)
-{
-	json_t *list = json_array();
-	struct fb_validator_stats stats;
-	size_t i;
-
-	for (i = 0; i < fb_chain_size(chain); i++) {
-		fb_chain_stats(chain, i, &stats);
-		json_array_append_new(list, json_pack("{s:s, s:I, s:I, s:I, s:I, s:i}", "name", stats.name,
-						      "seen", (json_int_t)stats.seen,
-						      "refused", (json_int_t)stats.refused,
-						      "failed", (json_int_t)stats.failed,
-						      "nanoseconds", (json_int_t)stats.nanoseconds,
-						      "retiredWorkers", stats.retired));
-	}
-	return list;
 }
 
 int fb_chain_check_option(const struct fb_chain *chain, const char *const *plugins, const char *config,

@@ -11,6 +11,7 @@
 #include "fakebroker/hooks/env.h"
 #include "lib/text/err.h"
 #include "lib/wire/batch.h"
+#include "lib/wire/errors.h"
 
 #define FB_VALIDATOR_PREFIX "record.validator."
 
@@ -56,9 +57,12 @@ static inline int64_t fb_record_timestamp(const struct fb_batch_place *place, co
 
 enum { FB_MOST_RETIRED = 4 };
 
+/* For a record that cannot be checked because the schema registry is unavailable. Every client retries it. */
+#define FB_ERR_UNCHECKED KW_ERR_REQUEST_TIMED_OUT
+
 struct fb_rejection {
 	int16_t error;            /* KW_ERR_INVALID_TIMESTAMP, or KW_ERR_INVALID_RECORD for any other code of
-				     a validator */
+				     a validator; FB_ERR_UNCHECKED */
 	const char *validator;    /* its name; lives as long as the chain */
 	char text[1024];          /* for record_errors; UTF-8, never empty */
 };
@@ -72,6 +76,12 @@ struct fb_rejection {
  * validator fails every record without being called, which is said in the log and by fb_chain_json(). */
 int fb_chain_validate(struct fb_chain *chain, struct fb_batch_place *place, int32_t index,
 		      const struct kw_record *record, struct fb_rejection *out);
+
+/* Whether a validator of the chain asks a schema registry; and whether any chain of the process does. */
+bool fb_chain_uses_registry(const struct fb_chain *chain);
+bool fb_chains_use_registry(void);
+/* Starts the registry lookups that validating the record needs. True while one of them is pending. */
+bool fb_chain_prefetch(const struct fb_chain *chain, const char *topic, const struct kw_record *record);
 
 struct fb_validator_stats {
 	const char *name;                /* lives as long as the chain */
@@ -94,8 +104,5 @@ int fb_chain_check_option(const struct fb_chain *chain, const char *const *plugi
 			  struct kt_err *err);
 /* Is `config`, likewise, an option of one of the validators that are made of `classes`? As fb_observer_has_option(). */
 int fb_chain_has_option(const char *classes, const char *const *plugins, const char *config, struct kt_err *err);
-
-/* The built-in validators in the order of validators.def, NULL-terminated. */
-extern const struct kassay_validator_class *const fb_validators[];
 
 #endif

@@ -16,6 +16,7 @@ struct validation {
 	const struct fb_append *a;
 	struct fb_batch_place place;
 	struct fb_rejection rejection;
+	char unchecked[sizeof(struct fb_rejection)]; /* why a record could not be checked, or empty */
 };
 
 static bool validate(void *arg, const struct kw_batch *batch, int32_t index, const struct kw_record *record,
@@ -28,6 +29,10 @@ static bool validate(void *arg, const struct kw_batch *batch, int32_t index, con
 	validation->place.baseTimestamp = batch->baseTimestamp;
 	if (!fb_chain_validate(a->chain, &validation->place, index, record, &validation->rejection))
 		return true;
+	if (validation->rejection.error == FB_ERR_UNCHECKED) {
+		snprintf(validation->unchecked, sizeof validation->unchecked, "%s", validation->rejection.text);
+		return true;
+	}
 	fb_refused_add(a->refused, &validation->place, a->clientId, a->now, index, record, &validation->rejection);
 	*code = validation->rejection.error;
 	*text = validation->rejection.text;
@@ -37,10 +42,22 @@ static bool validate(void *arg, const struct kw_batch *batch, int32_t index, con
 static void add_chain(struct kw_leader *leader, struct validation *validation, const struct fb_append *a)
 {
 	validation->a = a;
+	validation->unchecked[0] = '\0';
 	validation->place = (struct fb_batch_place){.topic = a->topic, .partition = a->partition,
 						    .principal = a->principal, .address = a->address};
 	leader->validate = validate;
 	leader->validate_arg = validation;
+}
+
+/* A batch with an invalid record is rejected for good. Otherwise one with an unchecked record may be retried. */
+static bool all_checked(const struct fb_append *a, const struct validation *validation, struct kw_arena *arena,
+			struct kw_verdict *v)
+{
+	if (!a->chain || !validation->unchecked[0])
+		return true;
+	v->errorCode = FB_ERR_UNCHECKED;
+	v->errorMessage = v->reason = kw_sprintf(arena, "%s", validation->unchecked);
+	return false;
 }
 
 static bool check_mutated(const struct fb_append *a, const struct kw_records *records, struct kw_arena *arena,
@@ -51,7 +68,7 @@ static bool check_mutated(const struct fb_append *a, const struct kw_records *re
 
 	if (a->chain)
 		add_chain(&leader, &validation, a);
-	return fb_mutant_check(a, &leader, records, arena, plan, v);
+	return fb_mutant_check(a, &leader, records, arena, plan, v) && all_checked(a, &validation, arena, v);
 }
 
 /* Apart from fb_verdict_check(), so that a batch without validators pays for one comparison and no more. */
@@ -63,7 +80,7 @@ static bool check_with_chain(const struct fb_append *a, const struct kw_records 
 	struct validation validation;
 
 	add_chain(&leader, &validation, a);
-	return kw_verdict_check(&leader, records, arena, plan, v);
+	return kw_verdict_check(&leader, records, arena, plan, v) && all_checked(a, &validation, arena, v);
 }
 
 __attribute__((noinline))
@@ -83,7 +100,7 @@ static bool check_old(const struct fb_append *a, const struct kw_records *record
 
 	if (a->chain)
 		add_chain(&leader, &validation, a);
-	return kw_verdict_old(&leader, records, arena, plan, v);
+	return kw_verdict_old(&leader, records, arena, plan, v) && all_checked(a, &validation, arena, v);
 }
 
 bool fb_verdict_check(const struct fb_append *a, const struct kw_records *records, struct kw_arena *arena,

@@ -250,6 +250,8 @@ enum fb_outcome fb_forward(struct fb_request *req)
 		return read_response(fw);
 	if (fw->stage == FB_SENT)
 		return fb_link_block(link);
+	if (fw->stage < FB_VALIDATED && is_api(fw, KW_API_Produce) && fb_validate_awaits_schemas(req))
+		return link->lost ? FB_CLOSE : FB_WAIT;
 	if (fw->stage < FB_VALIDATED)
 		prepare(fw);
 	if (fw->rejected && !fw->outgoing)

@@ -72,7 +72,7 @@ static void check_batch(struct fb_request *req, const char *topic, struct fb_cha
 	if (kw_verdict_shape(req->version, &data->records, &req->arena, verdict, &whole) &&
 	    fb_verdict_check(&append, &data->records, &req->arena, &plan, verdict))
 		return;
-	if (verdict->rule != KW_R_RECORDS && verdict->rule != KW_R_TIMESTAMPS)
+	if (verdict->rule != KW_R_RECORDS && verdict->rule != KW_R_TIMESTAMPS && verdict->errorCode != FB_ERR_UNCHECKED)
 		keep_malformed(&append, verdict);
 	fb_produce_add_meters(req->cluster, &meters);
 	fb_log_line(KASSAY_INFO, "%s-%d: %s a batch of %s at %s: %s", topic, data->index,
@@ -150,6 +150,22 @@ static bool is_rejected(struct fb_request *req, const struct fb_target *target, 
 static const void *filter(struct fb_request *req, const struct fb_rejected *cursor, bool rejected)
 {
 	return fb_targets_filter(req, is_rejected, &cursor, rejected);
+}
+
+bool fb_validate_awaits_schemas(struct fb_request *req)
+{
+	const struct kw_ProduceRequest *body = req->body;
+	bool pending = false;
+
+	for (int32_t t = 0; t < body->topicData.n; t++) {
+		struct fb_chain *chain;
+		const char *name;
+
+		fb_topics_chain(req, &body->topicData.v[t], &chain, &name);
+		pending |= fb_produce_prefetch(req, &body->topicData.v[t], chain, name);
+		fb_chain_unref(chain);
+	}
+	return pending;
 }
 
 const void *fb_validate_produce(struct fb_request *req, struct fb_rejected **rejected)

@@ -11,5 +11,7 @@ struct fb_rejected;
 const void *fb_validate_produce(struct fb_request *req, struct fb_rejected **rejected);
 /* Adds the results of the rejected batches to req->response. */
 void fb_validate_add_results(struct fb_request *req, const struct fb_rejected *rejected);
+/* Starts the schema registry lookups that validating the request needs. True if it must wait for them. */
+bool fb_validate_awaits_schemas(struct fb_request *req);
 
 #endif

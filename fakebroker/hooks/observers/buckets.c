@@ -248,9 +248,9 @@ static int read_options(struct fb_buckets *buckets, const struct kassay_host *ho
 	const char *file;
 	int64_t limit;
 
-	if (fb_option_text(host, "file", &file, why) < 0 ||
-	    fb_option_number(host, "bucket.ms", 1, 86400000, FB_BUCKET_MS, &buckets->length, why) < 0 ||
-	    fb_option_number(host, "limit", 1, FB_TRAFFIC_LIMIT_MAX, FB_TRAFFIC_LIMIT, &limit, why) < 0)
+	if (kv_option_text(host, "file", &file, why) < 0 ||
+	    kv_option_number(host, "bucket.ms", 1, 86400000, FB_BUCKET_MS, &buckets->length, why) < 0 ||
+	    kv_option_number(host, "limit", 1, FB_TRAFFIC_LIMIT_MAX, FB_TRAFFIC_LIMIT, &limit, why) < 0)
 		return -1;
 	buckets->limit = (uint32_t)limit;
 	buckets->waiting_most = WAITING_BYTES / fb_traffic_table_bytes(buckets->limit);

@@ -35,9 +35,9 @@ int fb_failing_observer_create(const struct kassay_host *host, void **instance, 
 	bool fail, produce;
 	int64_t n;
 
-	if (fb_option_number(host, "n", 1, INT32_MAX, 1, &n, why) < 0 ||
-	    fb_option_bool(host, "produce", false, &produce, why) < 0 ||
-	    fb_option_bool(host, "create", false, &fail, why) < 0)
+	if (kv_option_number(host, "n", 1, INT32_MAX, 1, &n, why) < 0 ||
+	    kv_option_bool(host, "produce", false, &produce, why) < 0 ||
+	    kv_option_bool(host, "create", false, &fail, why) < 0)
 		return -1;
 	self = fail ? NULL : calloc(1, sizeof *self);
 	if (!self) {
@@ -96,10 +96,10 @@ int fb_slow_observer_create(const struct kassay_host *host, void **instance, str
 {
 	struct slow *self, slow;
 
-	if (fb_option_number(host, "us", 0, INT32_MAX, 0, &slow.record_us, why) < 0 ||
-	    fb_option_number(host, "produce.us", 0, INT32_MAX, 0, &slow.produce_us, why) < 0 ||
-	    fb_option_bool(host, "busy", false, &slow.busy, why) < 0 ||
-	    fb_option_number(host, "close.us", 0, INT32_MAX, 0, &slow.close_us, why) < 0)
+	if (kv_option_number(host, "us", 0, INT32_MAX, 0, &slow.record_us, why) < 0 ||
+	    kv_option_number(host, "produce.us", 0, INT32_MAX, 0, &slow.produce_us, why) < 0 ||
+	    kv_option_bool(host, "busy", false, &slow.busy, why) < 0 ||
+	    kv_option_number(host, "close.us", 0, INT32_MAX, 0, &slow.close_us, why) < 0)
 		return -1;
 	self = malloc(sizeof *self);
 	if (!self) {

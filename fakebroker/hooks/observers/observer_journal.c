@@ -173,7 +173,7 @@ int fb_journal_create(const struct kassay_host *host, void **instance, struct ka
 	const char *file;
 	bool failing;
 
-	if (fb_option_text(host, "file", &file, why) < 0 || fb_option_bool(host, "fail", false, &failing, why) < 0)
+	if (kv_option_text(host, "file", &file, why) < 0 || kv_option_bool(host, "fail", false, &failing, why) < 0)
 		return -1;
 	self = calloc(1, sizeof *self);
 	if (!self) {

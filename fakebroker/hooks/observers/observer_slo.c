@@ -51,11 +51,11 @@ struct slo {
 #define WINDOW_S 300
 
 const struct kassay_option fb_slo_options[] = {
-	{"target.ms", FB_OPTION_TEXT(TARGET_MS), "a request that takes longer is slow"},
-	{"fetch.wait.ms", FB_OPTION_TEXT(FETCH_WAIT_MS), "how long a Fetch may wait for data on top of target.ms"},
-	{"objective.ppm", FB_OPTION_TEXT(OBJECTIVE_PPM), "how many of a million requests must not be slow or fail"},
-	{"window.s", FB_OPTION_TEXT(WINDOW_S), "seconds that the burn rate looks back"},
-	{"limit", FB_OPTION_TEXT(FB_TRAFFIC_LIMIT),
+	{"target.ms", KV_OPTION_TEXT(TARGET_MS), "a request that takes longer is slow"},
+	{"fetch.wait.ms", KV_OPTION_TEXT(FETCH_WAIT_MS), "how long a Fetch may wait for data on top of target.ms"},
+	{"objective.ppm", KV_OPTION_TEXT(OBJECTIVE_PPM), "how many of a million requests must not be slow or fail"},
+	{"window.s", KV_OPTION_TEXT(WINDOW_S), "seconds that the burn rate looks back"},
+	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT),
 	 "most combinations of API, topic and principal that are counted apart"},
 	{0},
 };
@@ -76,11 +76,11 @@ int fb_slo_create(const struct kassay_host *host, void **instance, struct kassay
 	int64_t target, fetch_wait, objective, window, limit;
 	struct slo *self;
 
-	if (fb_option_number(host, "target.ms", 1, 3600000, TARGET_MS, &target, why) < 0 ||
-	    fb_option_number(host, "fetch.wait.ms", 0, 3600000, FETCH_WAIT_MS, &fetch_wait, why) < 0 ||
-	    fb_option_number(host, "objective.ppm", 0, 999999, OBJECTIVE_PPM, &objective, why) < 0 ||
-	    fb_option_number(host, "window.s", 1, 86400, WINDOW_S, &window, why) < 0 ||
-	    fb_option_number(host, "limit", 1, FB_TRAFFIC_LIMIT_MAX, FB_TRAFFIC_LIMIT, &limit, why) < 0)
+	if (kv_option_number(host, "target.ms", 1, 3600000, TARGET_MS, &target, why) < 0 ||
+	    kv_option_number(host, "fetch.wait.ms", 0, 3600000, FETCH_WAIT_MS, &fetch_wait, why) < 0 ||
+	    kv_option_number(host, "objective.ppm", 0, 999999, OBJECTIVE_PPM, &objective, why) < 0 ||
+	    kv_option_number(host, "window.s", 1, 86400, WINDOW_S, &window, why) < 0 ||
+	    kv_option_number(host, "limit", 1, FB_TRAFFIC_LIMIT_MAX, FB_TRAFFIC_LIMIT, &limit, why) < 0)
 		return -1;
 	self = calloc(1, sizeof *self);
 	if (self) {

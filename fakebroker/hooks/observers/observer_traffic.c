@@ -105,7 +105,7 @@ struct traffic {
 };
 
 const struct kassay_option fb_traffic_options[] = {
-	{"limit", FB_OPTION_TEXT(FB_TRAFFIC_LIMIT),
+	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT),
 	 "most different names of each kind (and combinations of them) that are counted apart"},
 	{0},
 };
@@ -137,7 +137,7 @@ int fb_traffic_create(const struct kassay_host *host, void **instance, struct ka
 	int64_t limit;
 	int i, failed = 0;
 
-	if (fb_option_number(host, "limit", 1, FB_TRAFFIC_LIMIT_MAX, FB_TRAFFIC_LIMIT, &limit, why) < 0)
+	if (kv_option_number(host, "limit", 1, FB_TRAFFIC_LIMIT_MAX, FB_TRAFFIC_LIMIT, &limit, why) < 0)
 		return -1;
 	self = aligned_alloc(alignof(struct traffic), sizeof *self);
 	if (self) {

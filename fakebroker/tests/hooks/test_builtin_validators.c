@@ -209,13 +209,37 @@ static void test_json_syntax(void **state)
 		assert_non_null(judge_value("JsonSyntax", NULL, bad[i]));
 	assert_string_equal(judge_value("JsonSyntax", NULL, ""), "JsonSyntax: the value is empty");
 	assert_string_equal(judge_value("JsonSyntax", NULL, "[1,]"),
-			    "JsonSyntax: the value is not JSON: unexpected token near ']' (at byte 4)");
+			    "JsonSyntax: the value is not JSON: expected a value (at byte 3)");
 	assert_null(judge_value("JsonSyntax", unique, "{\"\\u0000\":1,\"\\ud83d\":2,\"\\ude00\":3}"));
 	assert_non_null(judge_value("JsonSyntax", unique, "{\"\\u0000\":1,\"\\u0000\":2}"));
 	assert_non_null(judge_value("JsonSyntax", NULL, "\"\\ud83x\""));
 	assert_non_null(judge("JsonSyntax", NULL, &(struct kw_record){.value = {(const uint8_t *)"[1\0]", 4}}));
 	assert_non_null(judge_value("JsonSyntax", unique, "{\"a\":1,\"a\":2}"));
 	assert_null(judge_value("JsonSyntax", unique, "{\"a\":1,\"b\":2}"));
+}
+
+static void test_header_values(void **state)
+{
+	static const struct setting utf8[] = {{"record.validator.Utf8.part", "headers"}, {0}};
+	static const struct setting other[] = {{"record.validator.Utf8.headers", "trace-*"}, {0}};
+	static const struct setting pattern[] = {{"record.validator.HeaderPattern.name", "city"},
+						 {"record.validator.HeaderPattern.pattern", "^[A-Z][a-z]+$"},
+						 {"record.validator.HeaderPattern.required", "true"}, {0}};
+	struct kw_header headers[] = {{kw_str("__value_schema_id"), bytes_of("\1\xff")},
+				      {kw_str("city"), bytes_of("Bonn")}, {kw_str("city"), bytes_of("K\xf6ln")}};
+	struct kw_record record = {.value = bytes_of("v"), .headers = headers, .nheaders = 1};
+
+	(void)state;
+	assert_string_equal(judge("HeaderPattern", pattern, &record), "HeaderPattern: header 'city' is missing");
+	record.nheaders = 2;
+	assert_null(judge("Utf8", utf8, &record));
+	assert_null(judge("HeaderPattern", pattern, &record));
+	record.nheaders = 3;
+	assert_null(judge("Utf8", NULL, &record));
+	assert_null(judge("Utf8", other, &record));
+	assert_string_equal(judge("Utf8", utf8, &record), "Utf8: header 'city' is not UTF-8 (at byte 1)");
+	assert_string_equal(judge("HeaderPattern", pattern, &record),
+			    "HeaderPattern: header 'city' does not match ^[A-Z][a-z]+$");
 }
 
 static void test_required_header(void **state)
@@ -332,6 +356,7 @@ int main(void)
 		cmocka_unit_test(test_utf8),
 		cmocka_unit_test(test_java_patterns),
 		cmocka_unit_test(test_json_syntax),
+		cmocka_unit_test(test_header_values),
 		cmocka_unit_test(test_required_header),
 		cmocka_unit_test(test_topic_tag),
 		cmocka_unit_test(test_null_and_empty),

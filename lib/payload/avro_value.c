@@ -1,0 +1,233 @@
+/* Walks an Avro value. Each step returns the next byte, or NULL after it has set the fault. */
+#include "lib/payload/avro.h"
+
+#include <inttypes.h>
+
+#include "lib/wire/varint.h"
+
+/* Records may take no bytes either. */
+enum { RECORDS_PER_BYTE = 64 };
+
+struct walk {
+	const uint8_t *start, *end;
+	int64_t items, records; /* how many more are allowed */
+	int depth;
+	struct kp_visitor *visitor;
+	struct kp_fault *fault;
+};
+
+#define FAIL(walk, path, p, ...) (kp_fail((walk)->fault, path, (size_t)((p) - (walk)->start), __VA_ARGS__), NULL)
+#define EMIT(walk, path, ...)                                                                            \
+	do {                                                                                             \
+		if ((walk)->visitor)                                                                     \
+			(walk)->visitor->visit((walk)->visitor,                                          \
+					       &(struct kp_event){.field = (path)->field, __VA_ARGS__}); \
+	} while (0)
+
+static const uint8_t *check_value(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
+				  const uint8_t *p);
+
+/* ---- scalars ---- */
+
+static inline const uint8_t *read_long(struct walk *walk, const struct kp_path *path, const uint8_t *p, int64_t *v)
+{
+	int used = kw_get_varlong(p, walk->end, v);
+
+	if (used > 0)
+		return p + used;
+	*v = 0;
+	return FAIL(walk, path, p, used ? "a number has more than 10 bytes" : "the data ends inside a number");
+}
+
+static inline const uint8_t *read_index(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
+					const uint8_t *p, int64_t *v)
+{
+	const uint8_t *next = read_long(walk, path, p, v);
+
+	if (!next || (*v >= 0 && *v < type->n && next - p <= KW_VARINT_MAX))
+		return next;
+	return FAIL(walk, path, p, "the %s has no %s %" PRId64, type->kind == KP_AVRO_ENUM ? "enum" : "union",
+		    type->kind == KP_AVRO_ENUM ? "symbol" : "branch", *v);
+}
+
+static const uint8_t *check_integer(struct walk *walk, bool is_int, const struct kp_path *path, const uint8_t *p)
+{
+	int64_t v;
+	const uint8_t *next = read_long(walk, path, p, &v);
+
+	if (!next)
+		return NULL;
+	if (is_int && (v < INT32_MIN || v > INT32_MAX || next - p > KW_VARINT_MAX))
+		return FAIL(walk, path, p, "an int has more than 32 bits");
+	EMIT(walk, path, .kind = KP_VARINT, .p = p, .n = (size_t)(next - p), .integer = v);
+	return next;
+}
+
+static void emit_fixed(struct walk *walk, enum kp_avro_kind kind, const struct kp_path *path, const uint8_t *p,
+		       size_t n)
+{
+	if (kind == KP_AVRO_BOOLEAN)
+		EMIT(walk, path, .kind = KP_BOOLEAN, .p = p, .n = n, .integer = *p);
+	else if (kind == KP_AVRO_FIXED)
+		EMIT(walk, path, .kind = KP_BYTES, .p = p, .n = n);
+	else
+		EMIT(walk, path, .kind = KP_REAL, .p = p, .n = n, .real = kp_real_at(p, n));
+}
+
+static const uint8_t *check_fixed(struct walk *walk, enum kp_avro_kind kind, int64_t n, const struct kp_path *path,
+				  const uint8_t *p)
+{
+	if (n > walk->end - p)
+		return FAIL(walk, path, p, "the data ends after %td of %" PRId64 " bytes", walk->end - p, n);
+	if (kind == KP_AVRO_BOOLEAN && *p > 1)
+		return FAIL(walk, path, p, "a boolean is 0x%02x", *p);
+	if (walk->visitor)
+		emit_fixed(walk, kind, path, p, (size_t)n);
+	return p + n;
+}
+
+static const uint8_t *check_bytes(struct walk *walk, enum kp_event_kind kind, const struct kp_path *path,
+				  const uint8_t *p)
+{
+	int64_t n;
+	const uint8_t *data = read_long(walk, path, p, &n);
+	size_t good;
+
+	if (!data)
+		return NULL;
+	if (n < 0)
+		return FAIL(walk, path, p, "the length %" PRId64 " is negative", n);
+	if (n > walk->end - data)
+		return FAIL(walk, path, p, "the data ends after %td of %" PRId64 " bytes", walk->end - data, n);
+	if (kind != KP_BYTES && (good = kp_utf8_valid(data, (size_t)n)) < (size_t)n) {
+		EMIT(walk, path, .kind = kind, .p = data, .n = good);
+		return FAIL(walk, path, data + good, "the string is not UTF-8");
+	}
+	EMIT(walk, path, .kind = kind, .p = data, .n = (size_t)n);
+	return data + n;
+}
+
+/* ---- values made of values ---- */
+
+static const uint8_t *check_record(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
+				   const uint8_t *p)
+{
+	struct kp_path field = {path, NULL, -1};
+
+	walk->records -= type->n;
+	if (walk->records < 0)
+		return FAIL(walk, path, p, "there are too many fields for so few bytes");
+	EMIT(walk, path, .kind = KP_BEGIN_OBJECT);
+	for (int64_t i = 0; i < type->n; i++) {
+		field.field = type->members[i].name;
+		if (!(p = check_value(walk, type->members[i].type, &field, p)))
+			return NULL;
+	}
+	EMIT(walk, path, .kind = KP_END);
+	return p;
+}
+
+/* A negative count is followed by the block's size in bytes; otherwise *size is -1. */
+static const uint8_t *read_block(struct walk *walk, const struct kp_path *path, const uint8_t *p, int64_t *count,
+				 int64_t *size)
+{
+	const uint8_t *next = read_long(walk, path, p, count);
+
+	*size = -1;
+	if (!next || *count >= 0)
+		return next;
+	if (*count == INT64_MIN || !(next = read_long(walk, path, next, size)) || *size < 0 || *size > walk->end - next)
+		return FAIL(walk, path, p, "a block of items has an invalid size");
+	*count = -*count;
+	return next;
+}
+
+/* An array or a map: blocks of items, the last of which is empty. */
+static const uint8_t *check_blocks(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
+				   const uint8_t *p)
+{
+	struct kp_path item = {path, NULL, 0};
+	int64_t count, size;
+
+	EMIT(walk, path, .kind = type->kind == KP_AVRO_MAP ? KP_BEGIN_OBJECT : KP_BEGIN_ARRAY);
+	while ((p = read_block(walk, path, p, &count, &size)) && count > 0) {
+		const uint8_t *start = p;
+
+		for (; count > 0; count--, item.index++) {
+			if (walk->items-- == 0)
+				return FAIL(walk, &item, p, "there are too many items for so few bytes");
+			if (type->kind == KP_AVRO_MAP && !(p = check_bytes(walk, KP_MAP_KEY, &item, p)))
+				return NULL;
+			if (!(p = check_value(walk, type->items, &item, p)))
+				return NULL;
+		}
+		if (size >= 0 && p - start != size)
+			return FAIL(walk, path, p, "a block of %" PRId64 " bytes has %td", size, p - start);
+	}
+	if (p)
+		EMIT(walk, path, .kind = KP_END);
+	return p;
+}
+
+static const uint8_t *check_nested(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
+				   const uint8_t *p)
+{
+	int64_t branch;
+
+	if (++walk->depth > KP_AVRO_DEPTH)
+		return FAIL(walk, path, p, "the value is nested more than %d levels deep", KP_AVRO_DEPTH);
+	if (type->kind == KP_AVRO_RECORD)
+		p = check_record(walk, type, path, p);
+	else if (type->kind != KP_AVRO_UNION)
+		p = check_blocks(walk, type, path, p);
+	else if ((p = read_index(walk, type, path, p, &branch)))
+		p = check_value(walk, type->members[branch].type, path, p);
+	walk->depth--;
+	return p;
+}
+
+static const uint8_t *check_value(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
+				  const uint8_t *p)
+{
+	int64_t symbol;
+
+	switch (type->kind) {
+	case KP_AVRO_NULL:
+		EMIT(walk, path, .kind = KP_NULL);
+		return p;
+	case KP_AVRO_BOOLEAN:
+		return check_fixed(walk, type->kind, 1, path, p);
+	case KP_AVRO_INT:
+	case KP_AVRO_LONG:
+		return check_integer(walk, type->kind == KP_AVRO_INT, path, p);
+	case KP_AVRO_FLOAT:
+		return check_fixed(walk, type->kind, sizeof(float), path, p);
+	case KP_AVRO_DOUBLE:
+		return check_fixed(walk, type->kind, sizeof(double), path, p);
+	case KP_AVRO_FIXED:
+		return check_fixed(walk, type->kind, type->n, path, p);
+	case KP_AVRO_BYTES:
+		return check_bytes(walk, KP_BYTES, path, p);
+	case KP_AVRO_STRING:
+		return check_bytes(walk, KP_STRING, path, p);
+	case KP_AVRO_ENUM:
+		if ((p = read_index(walk, type, path, p, &symbol)))
+			EMIT(walk, path, .kind = KP_SYMBOL, .symbol = type->members[symbol].name);
+		return p;
+	default:
+		return check_nested(walk, type, path, p);
+	}
+}
+
+bool kp_avro_check(const struct kp_avro *type, const uint8_t *p, size_t n, struct kp_visitor *visitor,
+		   struct kp_fault *fault)
+{
+	int64_t items = (int64_t)n + KP_AVRO_ITEMS;
+	struct walk walk = {p, p + n, items, items * RECORDS_PER_BYTE, 0, visitor, fault};
+	const uint8_t *end = check_value(&walk, type, &(struct kp_path){.index = -1}, p);
+
+	if (!end || end == walk.end)
+		return end != NULL;
+	return kp_fail(fault, NULL, (size_t)(end - p), "%td byte%s left over", walk.end - end,
+		       walk.end - end == 1 ? " is" : "s are");
+}

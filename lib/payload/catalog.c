@@ -1,0 +1,222 @@
+#include "lib/payload/catalog.h"
+
+#include <stdio.h>
+
+/* A part whose schema has been found. */
+struct found {
+	struct kp_tag tag;
+	const struct kp_proto_message *messages[2];
+	size_t nmessages;
+};
+
+int kp_catalog_use_untagged(struct kp_catalog *catalog, const char *message, struct kt_err *err)
+{
+	const struct kp_schema *schema = catalog->folder.untagged;
+
+	catalog->untagged = kp_type_of(schema);
+	catalog->untagged.strict = catalog->strict;
+	if (schema->proto && schema->proto->nnested == 0)
+		return kt_fail(err, KT_EUSAGE, "the schema declares no message");
+	if (message && (!schema->proto || !(catalog->untagged.message = kp_proto_find(schema->proto, message))))
+		return kt_fail(err, KT_EUNKNOWN, "the schema has no Protobuf message '%s'", message);
+	return 0;
+}
+
+void kp_catalog_fini(struct kp_catalog *catalog)
+{
+	kp_folder_fini(&catalog->folder);
+	kp_registry_close(catalog->registry);
+	*catalog = (struct kp_catalog){0};
+}
+
+/* ---- reasons ---- */
+
+__attribute__((format(printf, 3, 4), cold)) static enum kp_verdict
+conclude(struct kp_result *result, enum kp_verdict verdict, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(result->reason, sizeof result->reason, fmt, ap);
+	va_end(ap);
+	kt_clean(result->reason);
+	return verdict;
+}
+
+/* "schema 7 (Avro shop.Order)" */
+static const char *describe_schema(const struct kp_result *result, char *out, size_t size)
+{
+	const char *format = kp_format_names[result->type.schema->format], *name = kp_type_name(&result->type);
+	char id[KP_ID_TEXT_SIZE];
+
+	snprintf(out, size, "%s%s (%s%s%.80s)", result->tagged ? "schema " : "the schema",
+		 result->tagged ? kp_id_text(&result->id, id) : "", format, *name ? " " : "", name);
+	return out;
+}
+
+static bool has_prefix(const struct kp_part *part)
+{
+	struct kp_tag tag;
+
+	return kp_tag_read(&(struct kp_part){.data = part->data, .header.n = -1}, &tag, NULL, 0) && !tag.id.is_guid;
+}
+
+/* ---- steps ---- */
+
+static enum kp_verdict check_subject(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part,
+				     const struct found *found, struct kp_result *result)
+{
+	struct kp_type type = result->type;
+	enum kp_verdict verdict = KP_INVALID;
+	char why[400], schema[200];
+
+	for (size_t i = 0; verdict == KP_INVALID && (i == 0 || i < found->nmessages); i++) {
+		type.message = i < found->nmessages ? found->messages[i] : type.message;
+		verdict = kp_registry_subject(
+			catalog->registry, &result->id, type.schema,
+			&(struct kp_subject){catalog->strategy, topic, part->is_key, kp_type_name(&type)}, why,
+			sizeof why);
+	}
+	if (verdict == KP_VALID)
+		return verdict;
+	result->foreign = verdict == KP_INVALID;
+	describe_schema(result, schema, sizeof schema);
+	if (verdict == KP_INVALID)
+		return conclude(result, verdict, "the %s has %s, which %s", kp_part_name(part), schema, why);
+	return conclude(result, verdict, "cannot look up the subject of the %s's %s: %s", kp_part_name(part), schema,
+			why);
+}
+
+static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part,
+				   struct found *found, struct kp_result *result)
+{
+	const struct kp_schema *schema;
+	enum kp_verdict verdict = KP_INVALID;
+	char why[400], id[KP_ID_TEXT_SIZE];
+	struct kw_slice rest;
+	bool local;
+
+	if (!(result->tagged = kp_tag_read(part, &found->tag, result->reason, sizeof result->reason)))
+		return KP_INVALID;
+	result->id = found->tag.id;
+	rest = found->tag.rest;
+	result->payload_at = found->tag.in_header ? 0 : (size_t)part->data.n - rest.n;
+	local = (schema = kp_folder_find(&catalog->folder, &result->id));
+	if (!local && catalog->registry)
+		verdict = kp_registry_schema(catalog->registry, &result->id, &schema, why, sizeof why);
+	if (!schema && verdict != KP_INVALID)
+		return conclude(result, verdict, "cannot use schema %s of the %s: %s", kp_id_text(&result->id, id),
+				kp_part_name(part), why);
+	if (!schema)
+		return conclude(result, verdict, "the %s has the unknown schema id %s (%s)", kp_part_name(part),
+				kp_id_text(&result->id, id), found->tag.in_header ? "in its header" : "at byte 1");
+	result->type = kp_type_of(schema);
+	result->type.strict = catalog->strict;
+	result->type.framed = true;
+	found->nmessages = schema->proto ? kp_indexes_read(schema->proto, &rest, found->messages) : 0;
+	if (found->nmessages) {
+		result->type.message = found->messages[0];
+		result->payload_at = found->tag.in_header ? 0 : (size_t)part->data.n - rest.n;
+	}
+	/* The subject may be the name of a message that is not known. */
+	if (local || (schema->proto && !found->nmessages))
+		return KP_VALID;
+	return check_subject(catalog, topic, part, found, result);
+}
+
+static bool matches(const struct kp_part *part, const struct kp_result *result, struct kp_fault *fault)
+{
+	const uint8_t *p = part->data.n > 0 ? part->data.p : (const uint8_t *)"";
+
+	return kp_type_check(&result->type, p + result->payload_at, (size_t)part->data.n - result->payload_at, NULL,
+			     fault);
+}
+
+/* Producers that build the prefix by hand often forget the message indexes. */
+static bool lacks_indexes(const struct kp_part *part, const struct found *found, struct kp_result *result)
+{
+	const struct kp_proto_message *file = result->type.schema->proto;
+	struct kp_fault ignored;
+
+	for (size_t i = 0; file && !found->tag.in_header && i < file->nnested; i++) {
+		if (kp_proto_check(file->nested[i], true, found->tag.rest.p, found->tag.rest.n, NULL, &ignored)) {
+			result->type.message = file->nested[i];
+			result->payload_at = (size_t)part->data.n - found->tag.rest.n;
+			return true;
+		}
+	}
+	return false;
+}
+
+static enum kp_verdict reject_indexes(const struct kp_part *part, const struct found *found, bool lacking,
+				      struct kp_result *result)
+{
+	char schema[200];
+
+	describe_schema(result, schema, sizeof schema);
+	if (found->tag.in_header)
+		return conclude(result, KP_INVALID, "the header __%s_schema_id has no valid message index for %s",
+				kp_part_name(part), schema);
+	return conclude(result, KP_INVALID, "the %s has %s message index after the id of %s (at byte %zu)",
+			kp_part_name(part), lacking ? "no" : "an invalid", schema, result->payload_at);
+}
+
+static enum kp_verdict reject_payload(const struct kp_part *part, const struct kp_fault *fault,
+				      struct kp_result *result)
+{
+	const char *hint = "";
+	char schema[200], line[520];
+
+	if (result->payload_at == 0 && has_prefix(part))
+		hint = result->tagged ? "; the schema id header takes precedence over what may be a prefix"
+				      : "; it may begin with a schema id";
+	return conclude(result, KP_INVALID, "the %s does not match %s: %s%s", kp_part_name(part),
+			describe_schema(result, schema, sizeof schema),
+			kp_fault_line(fault, result->payload_at, line, sizeof line), hint);
+}
+
+static void begin(struct kp_result *result)
+{
+	result->tagged = result->foreign = false;
+	result->type = (struct kp_type){0};
+	result->payload_at = 0;
+}
+
+enum kp_verdict kp_catalog_check(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part,
+				 struct kp_result *result)
+{
+	struct kp_fault fault, ignored;
+	enum kp_verdict verdict;
+	struct found found;
+
+	begin(result);
+	if (catalog->untagged.schema) {
+		result->type = catalog->untagged;
+		return matches(part, result, &fault) ? KP_VALID : reject_payload(part, &fault, result);
+	}
+	verdict = find_schema(catalog, topic, part, &found, result);
+	if (verdict != KP_VALID)
+		return verdict;
+	if (result->type.schema->proto && found.nmessages == 0)
+		return reject_indexes(part, &found, lacks_indexes(part, &found, result), result);
+	if (matches(part, result, &fault))
+		return KP_VALID;
+	if (found.nmessages > 1) {
+		result->type.message = found.messages[1];
+		if (matches(part, result, &ignored))
+			return KP_VALID;
+		result->type.message = found.messages[0];
+	}
+	return lacks_indexes(part, &found, result) ? reject_indexes(part, &found, true, result)
+						   : reject_payload(part, &fault, result);
+}
+
+bool kp_catalog_prefetch(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part)
+{
+	struct kp_result result;
+	struct found found;
+
+	begin(&result);
+	return catalog->registry && kp_tag_read(part, &found.tag, NULL, 0) &&
+	       find_schema(catalog, topic, part, &found, &result) == KP_PENDING;
+}

@@ -1,0 +1,36 @@
+/* Checks a record's key or value against the schema that it names. The validators of fakebroker and the commands of
+ * conformance all come here, so they give the same verdict and the same reason. */
+#ifndef KASSAY_PAYLOAD_CATALOG_H
+#define KASSAY_PAYLOAD_CATALOG_H
+
+#include "lib/payload/registry.h"
+
+/* Where schemas come from. Zeroed at first. */
+struct kp_catalog {
+	struct kp_folder folder;      /* is asked first; if it has an untagged schema, that applies to all data */
+	struct kp_registry *registry; /* may be NULL */
+	enum kp_strategy strategy;
+	bool strict;		 /* Protobuf: reject unknown fields and wrong wire types */
+	struct kp_type untagged; /* set by kp_catalog_use_untagged() */
+};
+
+/* Selects the Protobuf message of folder.untagged by its name; NULL is the first. */
+int kp_catalog_use_untagged(struct kp_catalog *catalog, const char *message, struct kt_err *err);
+void kp_catalog_fini(struct kp_catalog *catalog);
+
+struct kp_result {
+	bool tagged; /* then `id` is set */
+	struct kp_id id;
+	struct kp_type type; /* its schema is NULL if none was found */
+	bool foreign;	     /* the schema belongs to another subject */
+	size_t payload_at;   /* in the data, after the prefix */
+	char reason[640];    /* unless the verdict is KP_VALID: "the value does not match ..." */
+};
+
+/* The data is not null. topic is NULL if it is unknown, and the subject is then not checked. */
+enum kp_verdict kp_catalog_check(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part,
+				 struct kp_result *result);
+/* Starts the lookups that kp_catalog_check() will need. True while one of them is pending. */
+bool kp_catalog_prefetch(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part);
+
+#endif

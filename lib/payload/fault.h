@@ -1,0 +1,79 @@
+/* What the checks of all payload formats share: the fault that they report, and the visitor that they can call. */
+#ifndef KASSAY_PAYLOAD_FAULT_H
+#define KASSAY_PAYLOAD_FAULT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/text/utf8.h"
+
+/* The first fault of a payload. A check that passes does not write to it. */
+struct kp_fault {
+	size_t at;	/* byte offset in the payload */
+	char path[200]; /* "items[3].sku"; empty for the payload as a whole */
+	char text[280]; /* never quotes a string of the payload */
+};
+
+/* One step from the root of a value down to a part of it. Steps live on the stack of the check. */
+struct kp_path {
+	const struct kp_path *up; /* NULL at the root */
+	const char *field;	  /* may be NULL */
+	int64_t index;		  /* -1 if there is none */
+};
+
+/* Fills the fault and returns false. path may be NULL. */
+bool kp_fail(struct kp_fault *fault, const struct kp_path *path, size_t at, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5), cold));
+/* Writes "path: text (at byte N)", where N counts from `base`. Returns out. */
+const char *kp_fault_line(const struct kp_fault *fault, size_t base, char *out, size_t size);
+
+enum kp_event_kind {
+	KP_BEGIN_OBJECT,
+	KP_BEGIN_ARRAY,
+	KP_END,
+	KP_MAP_KEY, /* a string that names the next value */
+	KP_NULL,
+	KP_BOOLEAN,
+	KP_VARINT,
+	KP_FIXED_INT,
+	KP_REAL,
+	KP_STRING,
+	KP_BYTES,
+	KP_SYMBOL,
+};
+
+struct kp_event {
+	enum kp_event_kind kind;
+	const char *field; /* NULL for the root and for the items of arrays and maps */
+	bool repeated;	   /* Protobuf: one of the field's values */
+	const uint8_t *p;  /* a scalar's bytes, without length or tag */
+	size_t n;
+	int64_t integer;
+	bool is_unsigned;
+	double real;
+	const char *symbol;
+};
+
+/* Receives the parts of a binary payload in wire order, up to the first fault. */
+struct kp_visitor {
+	void (*visit)(struct kp_visitor *self, const struct kp_event *event);
+};
+
+/* A little-endian integer of 4 or 8 bytes, and the same bytes as a float or double. */
+uint64_t kp_fixed_at(const uint8_t *p, size_t n);
+double kp_real_at(const uint8_t *p, size_t n);
+
+/* kt_utf8_valid(), without a call for ASCII. */
+static inline size_t kp_utf8_valid(const uint8_t *p, size_t n)
+{
+	uint8_t bits = 0;
+
+	if (n > 24)
+		return kt_utf8_valid(p, n);
+	for (size_t i = 0; i < n; i++)
+		bits |= p[i];
+	return bits < 0x80 ? n : kt_utf8_valid(p, n);
+}
+
+#endif

@@ -1,0 +1,409 @@
+#include "lib/payload/folder.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "lib/text/array.h"
+#include "lib/text/file.h"
+#include "lib/text/json.h"
+#include "lib/text/textfile.h"
+#include "lib/wire/buf.h"
+
+enum { LIST_MAX = 64 << 20 };
+
+struct reader {
+	const struct kp_files *files;
+	enum kp_format format; /* of the schema that is being read */
+	char dirs[2]
+		 [PATH_MAX]; /* searched for references: that of the schema and that of the list; "" or with a slash */
+	struct kt_err problem; /* of the schema's text */
+	struct kw_buf used;    /* the paths of the references that were read, each with its NUL */
+};
+
+static const struct {
+	const char *extension;
+	enum kp_format format;
+	bool binary;
+} extensions[] = {
+	{".avsc", KP_AVRO, false},    {".json", KP_JSON, false},     {".proto", KP_PROTOBUF, false},
+	{".desc", KP_PROTOBUF, true}, {".binpb", KP_PROTOBUF, true}, {".pb", KP_PROTOBUF, true},
+};
+
+/* ---- files ---- */
+
+static int allow(const struct kp_files *files, const char *file, struct kt_err *err)
+{
+	return files ? files->allow(file, err) : 0;
+}
+
+int kp_files_read(const struct kp_files *files, const char *file, size_t max, char **text, size_t *n,
+		  struct kt_err *err)
+{
+	int rc = allow(files, file, err);
+
+	return rc ? rc : kt_text_read(file, max, text, n, err);
+}
+
+bool kp_files_may_quote(const struct kp_files *files)
+{
+	return !files || files->may_quote();
+}
+
+char *kp_next_line(char **text)
+{
+	for (char *line; (line = strsep(text, "\n"));) {
+		line[strcspn(line, "#")] = '\0';
+		if (*(line = kt_trim(line)))
+			return line;
+	}
+	return NULL;
+}
+
+static void directory_of(const char *file, char dir[PATH_MAX])
+{
+	const char *slash = strrchr(file, '/');
+
+	snprintf(dir, PATH_MAX, "%.*s", slash ? (int)(slash - file) + 1 : 0, file);
+}
+
+/* ---- one schema ---- */
+
+/* Tries the whole name, then ever shorter ends of it: a $ref may be a URL, and an Avro name has a namespace. */
+static int load_reference(void *arg, const char *name, char **text, size_t *n, struct kt_err *err)
+{
+	struct reader *reader = arg;
+	bool avro = reader->format == KP_AVRO;
+	char path[PATH_MAX];
+	struct stat st;
+
+	for (const char *end = name; end; end = strchr(end, avro ? '.' : '/'), end += end != NULL) {
+		for (size_t i = 0; i < 2 && *end != '/'; i++) {
+			if (snprintf(path, sizeof path, "%s%s%s", reader->dirs[i], end, avro ? ".avsc" : "") >=
+				    PATH_MAX ||
+			    stat(path, &st) != 0 || !S_ISREG(st.st_mode))
+				continue;
+			kw_put(&reader->used, path, strlen(path) + 1);
+			return kp_files_read(reader->files, path, KP_SOURCE_MAX, text, n, err);
+		}
+	}
+	return KT_EABSENT;
+}
+
+static int read_sources(struct reader *reader, const char *file, struct kp_sources *sources, struct kt_err *err)
+{
+	const char *dot = strrchr(file, '.');
+	bool binary = false;
+	char *text;
+	size_t n;
+
+	for (size_t i = 0; dot && reader->format == KP_FORMATS && i < sizeof extensions / sizeof *extensions; i++) {
+		if (strcmp(dot, extensions[i].extension) == 0) {
+			reader->format = extensions[i].format;
+			binary = extensions[i].binary;
+		}
+	}
+	if (reader->format == KP_FORMATS)
+		return kt_fail(err, KT_EUSAGE, "%s: the name must end with .avsc, .json, .proto or .desc", file);
+	if (allow(reader->files, file, err) ||
+	    (binary ? kt_file_read : kt_text_read)(file, KP_SOURCE_MAX, &text, &n, err))
+		return err->code;
+	if (binary)
+		kp_proto_add_descriptors(sources, text, n, &reader->problem);
+	else
+		kp_sources_add(sources, "", text, n, &reader->problem);
+	free(text);
+	return 0;
+}
+
+static struct kp_schema *read_schema(struct reader *reader, const char *file, enum kp_format format, struct kt_err *err)
+{
+	struct kp_sources sources = {.load = load_reference, .arg = reader};
+	struct kp_schema *schema;
+	char line[800];
+
+	reader->format = format;
+	kt_err_init(&reader->problem);
+	directory_of(file, reader->dirs[0]);
+	if (read_sources(reader, file, &sources, err))
+		return NULL;
+	schema = kp_schema_new(reader->format, &sources, &reader->problem);
+	if (!schema)
+		kt_fail(err, reader->problem.code, "%s: cannot load the %s: %s", file,
+			reader->format == KP_AVRO   ? "Avro schema"
+			: reader->format == KP_JSON ? "JSON Schema"
+						    : "Protobuf schema",
+			kp_files_may_quote(reader->files) ? kt_err_line(&reader->problem, line, sizeof line)
+							  : "fakebroker --check shows the cause");
+	return schema;
+}
+
+struct kp_schema *kp_schema_read(const char *file, enum kp_format format, const struct kp_files *files,
+				 struct kt_err *err)
+{
+	struct reader reader = {.files = files};
+	struct kp_schema *schema;
+
+	directory_of(file, reader.dirs[1]);
+	schema = read_schema(&reader, file, format, err);
+	kw_buf_fini(&reader.used);
+	return schema;
+}
+
+/* Takes the schema, which is NULL after an error. */
+static int add_entry(struct kp_folder *folder, const struct kp_id *id, struct kp_schema *schema, struct kt_err *err)
+{
+	if (!schema || !KT_RESERVE(folder->v, folder->capacity, folder->n + 1)) {
+		kp_schema_free(schema);
+		kt_fail(err, KT_ENOMEM, "out of memory");
+		return err->code;
+	}
+	folder->v[folder->n++] = (struct kp_folder_entry){*id, schema};
+	return 0;
+}
+
+/* ---- a directory ---- */
+
+static bool looks_like_schema(const char *name)
+{
+	static const char *const known[] = {".avsc",  ".avdl", ".avpr",	  ".avro", ".json",
+					    ".proto", ".xsd",  ".thrift", ".desc", ".binpb"};
+	const char *dot = strrchr(name, '.');
+
+	for (size_t i = 0; dot && i < sizeof known / sizeof *known; i++)
+		if (strcasecmp(dot, known[i]) == 0)
+			return true;
+	return !name[strspn(name, "0123456789")];
+}
+
+/* Skips hidden files and editors' backups. */
+static const char *next_name(DIR *dir)
+{
+	for (struct dirent *entry; (entry = readdir(dir));) {
+		const char *dot = strrchr(entry->d_name, '.');
+
+		if (*entry->d_name != '.' && !(dot && strchr(dot, '~')))
+			return entry->d_name;
+	}
+	return NULL;
+}
+
+static bool holds_schemas(const char *path)
+{
+	DIR *dir = opendir(path);
+	bool found = false;
+
+	for (const char *name; dir && !found && (name = next_name(dir));)
+		found = looks_like_schema(name);
+	if (dir)
+		closedir(dir);
+	return found;
+}
+
+/* Whether a reference was read from this file, or from below this directory. */
+static bool is_used(const struct reader *reader, const char *path)
+{
+	size_t n = strlen(path);
+
+	for (size_t at = 0; at < reader->used.n; at += strlen((char *)reader->used.p + at) + 1) {
+		const char *used = (const char *)reader->used.p + at;
+
+		if (strncmp(used, path, n) == 0 && (!used[n] || used[n] == '/'))
+			return true;
+	}
+	return false;
+}
+
+/* The first pass reads the schemas with an ID, and the second finds those that were left out. */
+static int read_entry(struct kp_folder *folder, struct reader *reader, const char *name, bool second,
+		      struct kt_err *err)
+{
+	const char *dot = strrchr(name, '.');
+	char path[PATH_MAX], stem[KP_ID_TEXT_SIZE];
+	struct kp_id id;
+	struct stat st;
+
+	if (snprintf(path, sizeof path, "%s%s", reader->dirs[1], name) >= (int)sizeof path)
+		return kt_fail(err, KT_ELIMIT, "%s: the path is too long", reader->dirs[1]);
+	snprintf(stem, sizeof stem, "%.*s", dot ? (int)(dot - name) : 0, name);
+	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
+		if (second && holds_schemas(path) && !is_used(reader, path))
+			return kt_fail(err, KT_EUSAGE, "%s has schemas, but subfolders are read only for references",
+				       path);
+	} else if (kp_id_parse(stem, &id)) {
+		return second ? 0 : add_entry(folder, &id, read_schema(reader, path, KP_FORMATS, err), err);
+	} else if (second && looks_like_schema(name) && !is_used(reader, path)) {
+		return kt_fail(err, KT_EUSAGE,
+			       "%s is not named ID.avsc, ID.json or ID.proto, and no schema refers to it", path);
+	}
+	return 0;
+}
+
+static void read_directory(struct kp_folder *folder, struct reader *reader, const char *path, DIR *dir,
+			   struct kt_err *err)
+{
+	snprintf(reader->dirs[1], PATH_MAX, "%s%s", path, path[strlen(path) - 1] == '/' ? "" : "/");
+	for (int pass = 0; pass < 2; pass++, rewinddir(dir))
+		for (const char *name; !err->code && (name = next_name(dir));)
+			read_entry(folder, reader, name, pass, err);
+}
+
+/* ---- a list ---- */
+
+static int read_line(struct kp_folder *folder, struct reader *reader, const char *list, char *line, struct kt_err *err)
+{
+	char path[PATH_MAX], *file = line;
+	struct kp_id id;
+
+	strsep(&file, "=");
+	if (!file || !kp_id_parse(kt_trim(line), &id))
+		return kt_fail(err, KT_ESYNTAX, "%s: a line 'ID = FILE' is expected, not '%s'", list, line);
+	file = kt_trim(file);
+	if (snprintf(path, sizeof path, "%s%s", *file == '/' ? "" : reader->dirs[1], file) >= (int)sizeof path)
+		return kt_fail(err, KT_ELIMIT, "%s: a path is too long", list);
+	return add_entry(folder, &id, read_schema(reader, path, KP_FORMATS, err), err);
+}
+
+/* ---- an incident ---- */
+
+static void read_source(struct kt_obj *obj, const char *name, struct kp_sources *sources)
+{
+	const char *text;
+
+	kt_obj_need(obj, "schema", NULL);
+	if (kt_obj_str(obj, "schema", &text))
+		kp_sources_add(sources, name, text, strlen(text), obj->err);
+}
+
+static void read_carried(struct kp_folder *folder, struct kt_obj *obj)
+{
+	const char *text = NULL, *message = NULL, *name;
+	struct kp_sources sources = {0};
+	struct kp_schema *schema;
+	struct kt_obj reference;
+	struct kt_arr references;
+	int format = KP_AVRO;
+	struct kp_id id;
+
+	if (kt_obj_config(obj, "id", &text) && !kp_id_parse(text, &id))
+		kt_obj_fail(obj, "id", KT_ERANGE, "must be a number or a GUID");
+	kt_obj_enum(obj, "schemaType", kp_schema_types, &format);
+	kt_obj_str(obj, "message", &message);
+	kt_obj_bool(obj, "strict", &folder->strict);
+	read_source(obj, "", &sources);
+	kt_obj_array(obj, "references", &references);
+	while (kt_arr_object(&references, &reference)) {
+		kt_obj_need(&reference, "name", NULL);
+		if (kt_obj_str(&reference, "name", &name))
+			read_source(&reference, name, &sources);
+		kt_obj_done(&reference);
+	}
+	if (!text && folder->untagged)
+		kt_obj_fail(obj, NULL, KT_EUSAGE, "only one schema may lack an id");
+	kt_obj_done(obj);
+	schema = kp_schema_new((enum kp_format)format, &sources, obj->err);
+	if (schema && text) {
+		add_entry(folder, &id, schema, obj->err);
+	} else if (schema) {
+		folder->untagged = schema;
+		folder->message = message ? kw_strndup(&schema->sources.arena, message, strlen(message)) : NULL;
+	}
+}
+
+static void read_incident(struct kp_folder *folder, const char *file, const char *text, size_t n, struct kt_err *err)
+{
+	struct kt_obj root, schema;
+	struct kt_arr schemas;
+	struct kt_json doc;
+
+	if (kt_json_parse(&doc, file, text, n, err) == 0) {
+		kt_obj_root(&root, &doc, err);
+		if (!kt_obj_array(&root, "schemas", &schemas))
+			kt_fail(err, KT_EUSAGE, "%s is not a folder, a list or an incident with schemas", file);
+		while (kt_arr_object(&schemas, &schema))
+			read_carried(folder, &schema);
+	}
+	kt_json_fini(&doc);
+}
+
+json_t *kp_folder_entry_json(const struct kp_id *id, const struct kp_type *type)
+{
+	const struct kp_source *source = type->schema->sources.first;
+	json_t *references = source->next ? json_array() : NULL;
+	char text[KP_ID_TEXT_SIZE];
+
+	for (const struct kp_source *reference = source->next; reference; reference = reference->next)
+		json_array_append_new(references,
+				      json_pack("{s:s, s:s}", "name", reference->name, "schema", reference->text));
+	return json_pack("{s:o*, s:s, s:s*, s:o*, s:s, s:o*}", "id",
+			 !id	       ? NULL
+			 : id->is_guid ? json_string(kp_id_text(id, text))
+				       : json_integer(id->number),
+			 "schemaType", kp_schema_types[type->schema->format], "message",
+			 !id && type->message ? type->message->name : NULL, "strict", type->strict ? json_true() : NULL,
+			 "schema", source->text, "references", references);
+}
+
+/* ---- all three ---- */
+
+static void read_file(struct kp_folder *folder, struct reader *reader, const char *file, struct kt_err *err)
+{
+	struct kt_err hidden = {0}, *why = kp_files_may_quote(reader->files) ? err : &hidden;
+	char *text, *at, *line;
+	size_t n;
+
+	if (kp_files_read(reader->files, file, LIST_MAX, &text, &n, err))
+		return;
+	directory_of(file, reader->dirs[1]);
+	if (text[strspn(text, " \t\n")] == '{')
+		read_incident(folder, file, text, n, why);
+	else
+		for (at = text; !why->code && (line = kp_next_line(&at));)
+			read_line(folder, reader, file, line, why);
+	if (hidden.code)
+		kt_fail(err, hidden.code, "%s: entry %zu is invalid (fakebroker --check shows the cause)", file,
+			folder->n + 1);
+	free(text);
+}
+
+int kp_folder_read(struct kp_folder *folder, const char *path, const struct kp_files *files, struct kt_err *err)
+{
+	struct reader reader = {.files = files};
+	DIR *dir = opendir(path);
+	char text[KP_ID_TEXT_SIZE];
+
+	if (dir) {
+		read_directory(folder, &reader, path, dir, err);
+		closedir(dir);
+	} else {
+		read_file(folder, &reader, path, err);
+	}
+	kw_buf_fini(&reader.used);
+	if (err->code || folder->n == 0)
+		return err->code || folder->untagged ? err->code : kt_fail(err, KT_EUSAGE, "%s has no schema", path);
+	qsort(folder->v, folder->n, sizeof *folder->v, kp_id_compare);
+	for (size_t i = 1; i < folder->n; i++)
+		if (kp_id_compare(&folder->v[i], &folder->v[i - 1]) == 0)
+			return kt_fail(err, KT_EUSAGE, "%s has schema %s twice", path,
+				       kp_id_text(&folder->v[i].id, text));
+	return 0;
+}
+
+void kp_folder_fini(struct kp_folder *folder)
+{
+	while (folder->n > 0)
+		kp_schema_free(folder->v[--folder->n].schema);
+	kp_schema_free(folder->untagged);
+	free(folder->v);
+	*folder = (struct kp_folder){0};
+}
+
+const struct kp_schema *kp_folder_find(const struct kp_folder *folder, const struct kp_id *id)
+{
+	const struct kp_folder_entry *entry =
+		folder->n ? bsearch(id, folder->v, folder->n, sizeof *folder->v, kp_id_compare) : NULL;
+
+	return entry ? entry->schema : NULL;
+}

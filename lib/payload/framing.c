@@ -1,0 +1,129 @@
+#include "lib/payload/framing.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "lib/payload/json.h"
+#include "lib/text/base64.h"
+#include "lib/text/number.h"
+#include "lib/wire/buf.h"
+#include "lib/wire/varint.h"
+
+enum { MAGIC_ID = 0, MAGIC_GUID = 1, ID_TAG_SIZE = 5, GUID_TAG_SIZE = 1 + KP_GUID_SIZE };
+
+bool kp_id_parse(const char *text, struct kp_id *id)
+{
+	int64_t number = 0;
+	bool is_number = strlen(text) < 2 * KP_GUID_SIZE && kt_parse_int(text, 0, UINT32_MAX, &number, NULL) == 0;
+
+	*id = (struct kp_id){.is_guid = !is_number, .number = (uint32_t)number};
+	for (size_t i = 0; !is_number && i < KP_GUID_SIZE; i++, text += 2) {
+		text += *text == '-';
+		if (!isxdigit((unsigned char)text[0]) || !isxdigit((unsigned char)text[1]))
+			return false;
+		kt_hex_decode(text, 2, &id->guid[i]);
+	}
+	return is_number || *text == '\0';
+}
+
+const char *kp_id_text(const struct kp_id *id, char out[KP_ID_TEXT_SIZE])
+{
+	char hex[2 * KP_GUID_SIZE + 1];
+
+	kt_hex_encode(id->guid, KP_GUID_SIZE, hex);
+	if (id->is_guid)
+		snprintf(out, KP_ID_TEXT_SIZE, "%.8s-%.4s-%.4s-%.4s-%.12s", hex, hex + 8, hex + 12, hex + 16, hex + 20);
+	else
+		snprintf(out, KP_ID_TEXT_SIZE, "%u", (unsigned)id->number);
+	return out;
+}
+
+int kp_id_compare(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct kp_id));
+}
+
+/* ---- tags ---- */
+
+/* The usual cause of a missing tag is a producer with another serializer. */
+static const char *guess_content(const uint8_t *p, size_t n)
+{
+	if (n >= 4 && memcmp(p, "Obj\1", 4) == 0)
+		return "; it is an Avro container file";
+	if (n >= 2 && memcmp(p, "\xc3\1", 2) == 0)
+		return "; it has Avro's single-object encoding";
+	if (kp_json_check(p, n, NULL))
+		return "; it is plain JSON";
+	return isprint(*p) && kt_utf8_valid(p, n) == n ? "; it is plain text" : "";
+}
+
+static void explain(const struct kp_part *part, struct kw_bytes bytes, char *reason, size_t size)
+{
+	char subject[48];
+
+	snprintf(subject, sizeof subject, part->header.n >= 0 ? "header __%s_schema_id" : "%s", kp_part_name(part));
+	if (bytes.n > 0 && *bytes.p > MAGIC_GUID)
+		snprintf(reason, size, "the %s has no schema id: unknown magic byte 0x%02x%s (at byte 0)", subject,
+			 *bytes.p, guess_content(bytes.p, (size_t)bytes.n));
+	else if (bytes.n > 0 && *bytes.p == MAGIC_GUID)
+		snprintf(reason, size, "the %s has the magic byte 0x01, but is too short for a GUID (at byte %d)",
+			 subject, (int)bytes.n);
+	else
+		snprintf(reason, size, "the %s is too short for a schema id (at byte %d)", subject, (int)bytes.n);
+}
+
+bool kp_tag_read(const struct kp_part *part, struct kp_tag *tag, char *reason, size_t size)
+{
+	struct kw_bytes bytes = part->header.n >= 0 ? part->header : part->data;
+	int32_t n = bytes.n > 0 && *bytes.p == MAGIC_GUID ? GUID_TAG_SIZE : ID_TAG_SIZE;
+
+	if (bytes.n < n || *bytes.p > MAGIC_GUID) {
+		if (reason)
+			explain(part, bytes, reason, size);
+		return false;
+	}
+	*tag = (struct kp_tag){.in_header = part->header.n >= 0, .rest = {bytes.p + n, (size_t)(bytes.n - n)}};
+	tag->id.is_guid = *bytes.p == MAGIC_GUID;
+	if (tag->id.is_guid)
+		memcpy(tag->id.guid, bytes.p + 1, KP_GUID_SIZE);
+	else
+		tag->id.number = kw_rd32(bytes.p + 1);
+	return true;
+}
+
+/* ---- message indexes ---- */
+
+static const struct kp_proto_message *nested_at(const struct kp_proto_message *outer, int32_t index, bool count_maps)
+{
+	for (size_t i = 0; outer && index >= 0 && i < outer->nnested; i++)
+		if ((count_maps || !outer->nested[i]->is_map_entry) && index-- == 0)
+			return outer->nested[i]->is_map_entry ? NULL : outer->nested[i];
+	return NULL;
+}
+
+size_t kp_indexes_read(const struct kp_proto_message *file, struct kw_slice *rest,
+		       const struct kp_proto_message *messages[2])
+{
+	const uint8_t *end = rest->p + rest->n, *p;
+	const struct kp_proto_message *counted = file, *skipped = file;
+	int32_t count, index;
+	size_t n = 0;
+
+	if (!(p = kw_take_varint(rest->p, end, &count)) || count < 0)
+		return 0;
+	if (count == 0)
+		counted = skipped = nested_at(file, 0, true);
+	for (; count > 0 && (counted || skipped); count--) {
+		if (!(p = kw_take_varint(p, end, &index)))
+			return 0;
+		counted = nested_at(counted, index, true);
+		skipped = nested_at(skipped, index, false);
+	}
+	if (counted)
+		messages[n++] = counted;
+	if (skipped && skipped != counted)
+		messages[n++] = skipped;
+	*rest = (struct kw_slice){p, (size_t)(end - p)};
+	return n;
+}

@@ -1,0 +1,90 @@
+/* The number of a schema, then bytes: libavro must read every accepted value to its last byte. Then the input as the
+ * text of a schema, and as a value of that schema. */
+#include <avro.h>
+
+#include "lib/payload/schema.h"
+#include "lib/text/fuzz/fuzz.h"
+
+FUZZ_TARGET
+
+#define MEMORY_MAX (64u << 20)
+
+#define NODE                                                                                                  \
+	"{\"type\": \"record\", \"name\": \"Node\", \"fields\": [{\"name\": \"name\", \"type\": \"string\"}," \
+	" {\"name\": \"nodes\", \"type\": {\"type\": \"array\", \"items\": \"Node\"}}]}"
+
+static const char *const texts[] = {
+	"[\"null\", \"boolean\", \"int\", \"long\", \"float\", \"double\", \"bytes\", \"string\"]",
+	NODE,
+	"{\"type\": \"map\", \"values\": {\"type\": \"array\", \"items\": [\"null\", \"bytes\"]}}",
+	"{\"type\": \"array\", \"items\": \"null\"}",
+	"{\"type\": \"array\", \"items\": {\"type\": \"fixed\", \"name\": \"F\", \"size\": 3}}",
+	"{\"type\": \"array\", \"items\": {\"type\": \"enum\", \"name\": \"E\", \"symbols\": [\"A\", \"B\"]}}",
+};
+
+enum { SCHEMAS = sizeof texts / sizeof texts[0] };
+
+static size_t in_use;
+
+/* libavro may take some memory for what was found to be a value, but no more. */
+static void *take(void *arg, void *p, size_t old, size_t size)
+{
+	(void)arg;
+	in_use += size - old;
+	FUZZ_CHECK(in_use <= MEMORY_MAX);
+	if (size == 0) {
+		free(p);
+		return NULL;
+	}
+	return realloc(p, size);
+}
+
+static void ask_libavro(avro_value_iface_t *iface, const uint8_t *p, size_t n)
+{
+	avro_reader_t reader = avro_reader_memory((const char *)p, (int64_t)n);
+	avro_value_t value;
+	char byte;
+
+	FUZZ_CHECK(avro_generic_value_new(iface, &value) == 0);
+	FUZZ_CHECK(avro_value_read(reader, &value) == 0);
+	FUZZ_CHECK(avro_read(reader, &byte, 1) != 0);
+	avro_value_decref(&value);
+	avro_reader_free(reader);
+}
+
+static bool check(const struct kp_schema *schema, const uint8_t *p, size_t n)
+{
+	struct kp_type type = kp_type_of(schema);
+	struct kp_fault fault;
+	bool ok = kp_type_check(&type, p, n, NULL, &fault);
+
+	FUZZ_CHECK(ok || (fault.at <= n && *fault.text));
+	return ok;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
+{
+	static struct kp_schema *schemas[SCHEMAS];
+	static avro_value_iface_t *ifaces[SCHEMAS];
+	struct kt_err err = {0};
+	struct kp_schema *own;
+
+	avro_set_allocator(take, NULL);
+	for (int i = 0; i < SCHEMAS && !schemas[i]; i++) {
+		avro_schema_t schema;
+
+		FUZZ_CHECK(schemas[i] = kp_schema_parse(KP_AVRO, texts[i], strlen(texts[i]), &err));
+		FUZZ_CHECK(avro_schema_from_json_length(texts[i], strlen(texts[i]), &schema) == 0);
+		FUZZ_CHECK(ifaces[i] = avro_generic_class_from_schema(schema));
+	}
+	if (n == 0)
+		return 0;
+	if (check(schemas[p[0] % SCHEMAS], p + 1, n - 1))
+		ask_libavro(ifaces[p[0] % SCHEMAS], p + 1, n - 1);
+	own = kp_schema_parse(KP_AVRO, (const char *)p, n, &err);
+	FUZZ_CHECK(!own != !err.code);
+	if (own)
+		check(own, p, n);
+	kp_schema_free(own);
+	return 0;
+}

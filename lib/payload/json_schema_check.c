@@ -1,0 +1,530 @@
+/* Applies a compiled JSON Schema to a tape.
+ *
+ * A failure is only noted, because anyOf and the like discard most of them; the last one is put into words at the end.
+ * `seen` has a flag for each item or member that a rule has evaluated. It is NULL unless an unevaluated keyword of an
+ * enclosing schema needs it.
+ */
+#include "lib/payload/json_schema_tree.h"
+
+#include <inttypes.h>
+
+enum { SHORT_STRING = 128, SHOWN = 80 };
+
+struct failure {
+	const struct kp_token *token; /* in the payload */
+	const struct kp_node *node;   /* whose type does not fit, if there is no rule */
+	const struct kp_rule *rule;
+	const struct kp_token *name; /* in the schema: a required name that is missing */
+	uint64_t count;
+};
+
+/* The resources that were entered, innermost first. */
+struct scope {
+	const struct scope *outer;
+	const struct kp_resource *resource;
+};
+
+struct run {
+	struct failure failure;
+	const struct scope *scope;
+	int64_t steps;
+	int depth;
+	const char *limit; /* why the run was given up, at limit_token; every later step fails */
+	const struct kp_token *limit_token;
+	void *scratch;
+};
+
+static bool apply(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen);
+
+static bool fail(struct run *run, const struct kp_rule *rule, const struct kp_token *token, uint64_t count)
+{
+	run->failure = (struct failure){.token = token, .rule = rule, .count = count};
+	return false;
+}
+
+static bool give_up(struct run *run, const struct kp_token *token, const char *why)
+{
+	if (!run->limit) {
+		run->limit = why;
+		run->limit_token = token;
+	}
+	run->steps = -1;
+	return false;
+}
+
+static size_t size_of(struct run *run, const struct kp_token *token)
+{
+	size_t n = kp_json_size(token);
+
+	run->steps -= (int64_t)(n / 8);
+	return n;
+}
+
+/* ---- strings ---- */
+
+struct string {
+	const uint8_t *p;
+	size_t n;
+	uint8_t *heap, few[SHORT_STRING];
+};
+
+/* Unpaired surrogates become U+FFFD, so that the result is UTF-8. */
+static bool open_string(struct run *run, const struct kp_token *token, struct string *string)
+{
+	uint8_t *out = string->few;
+
+	string->heap = NULL;
+	string->p = token->p;
+	string->n = token->n;
+	if (token->plain)
+		return true;
+	run->steps -= token->n / 8;
+	if (token->n > sizeof string->few && !(out = string->heap = malloc(token->n)))
+		return give_up(run, token, "out of memory");
+	string->p = out;
+	string->n = kp_json_decode(token, out);
+	for (size_t i = 0; i + 2 < string->n; i++)
+		if (out[i] == 0xed && out[i + 1] >= 0xa0)
+			memcpy(out + i, "\xef\xbf\xbd", 3);
+	return true;
+}
+
+__attribute__((noinline)) static bool matches(struct run *run, const struct kp_pattern *pattern,
+					      const struct kp_token *token)
+{
+	struct string string;
+	int rc = open_string(run, token, &string)
+			 ? kp_pattern_search(pattern, string.p, string.n, &run->scratch, &run->steps)
+			 : 0;
+
+	free(string.heap);
+	return rc >= 0 ? rc : give_up(run, token, "the string is too long, or too hard to match with the pattern");
+}
+
+__attribute__((noinline)) static const struct kp_property *
+find_escaped(struct run *run, const struct kp_members *members, const struct kp_token *name)
+{
+	struct string string;
+	bool ok = open_string(run, name, &string);
+	const struct kp_property *property = kp_property_slot(members, string.p, ok ? string.n : 0);
+
+	free(string.heap);
+	return property;
+}
+
+/* ---- arrays ---- */
+
+static bool apply_items(struct run *run, const struct kp_rule *rule, const struct kp_token *array, bool *seen)
+{
+	size_t i = 0;
+
+	KP_EACH_ITEM(item, array)
+	{
+		const struct kp_node *node = i < rule->n ? rule->nodes[i] : rule->node;
+
+		if (!node)
+			break;
+		if (!apply(run, node, item, NULL))
+			return false;
+		if (seen)
+			seen[i] = true;
+		i++;
+	}
+	return true;
+}
+
+static bool apply_contains(struct run *run, const struct kp_rule *rule, const struct kp_token *array, bool *seen)
+{
+	uint64_t count = 0;
+	size_t i = 0;
+
+	KP_EACH_ITEM(item, array)
+	{
+		bool ok = apply(run, rule->node, item, NULL);
+
+		if (run->limit)
+			return false;
+		if (ok && seen && rule->annotates)
+			seen[i] = true;
+		count += ok;
+		i++;
+	}
+	return (count >= rule->min && count <= rule->max) || fail(run, rule, array, count);
+}
+
+static bool apply_unique(struct run *run, const struct kp_rule *rule, const struct kp_token *array)
+{
+	const struct kp_token *second;
+
+	if (!kp_json_find_duplicate(array, &second, &run->steps))
+		return give_up(run, array, "the array is too large to check for duplicates");
+	return !second || fail(run, rule, second, 0);
+}
+
+/* ---- objects ---- */
+
+static bool has_member(struct run *run, const struct kp_token *object, const struct kp_token *wanted)
+{
+	KP_EACH_MEMBER(name, object)
+	if (kp_json_equal(name, wanted, &run->steps))
+		return true;
+	return false;
+}
+
+static bool has_all(struct run *run, const struct kp_rule *rule, const struct kp_token *object,
+		    const struct kp_token *names)
+{
+	KP_EACH_ITEM(name, names)
+	{
+		if (!has_member(run, object, name)) {
+			run->failure = (struct failure){.token = object, .rule = rule, .name = name};
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool apply_members(struct run *run, const struct kp_rule *rule, const struct kp_token *object, bool *seen)
+{
+	const struct kp_members *members = rule->members;
+	uint64_t present = 0;
+	size_t index = 0;
+
+	KP_EACH_MEMBER(name, object)
+	{
+		const struct kp_property *property =
+			name->plain ? kp_property_slot(members, name->p, name->n) : find_escaped(run, members, name);
+		bool known = property->node;
+
+		run->steps--;
+		present |= property->required_bit;
+		if (known && !apply(run, property->node, name + 1, NULL))
+			return false;
+		for (size_t i = 0; i < members->npatterns && !run->limit; i++) {
+			if (!matches(run, members->patterns[i].pattern, name))
+				continue;
+			known = true;
+			if (!apply(run, members->patterns[i].node, name + 1, NULL))
+				return false;
+		}
+		if (!known && rule->node && !apply(run, rule->node, name + 1, NULL))
+			return rule->node->types ? false : fail(run, rule, name, 0);
+		if (seen && (known || rule->node))
+			seen[index] = true;
+		index++;
+	}
+	return (present == members->required_bits && present != UINT64_MAX) ||
+	       has_all(run, rule, object, members->required);
+}
+
+static bool apply_property_names(struct run *run, const struct kp_rule *rule, const struct kp_token *object)
+{
+	KP_EACH_MEMBER(name, object)
+	if (!apply(run, rule->node, name, NULL))
+		return fail(run, rule, name, 0);
+	return true;
+}
+
+static bool apply_dependency(struct run *run, const struct kp_rule *rule, const struct kp_token *object, bool *seen)
+{
+	if (!has_member(run, object, rule->value))
+		return true;
+	return rule->node ? apply(run, rule->node, object, seen) : has_all(run, rule, object, rule->value + 1);
+}
+
+static bool apply_unevaluated(struct run *run, const struct kp_rule *rule, const struct kp_token *token, bool *seen)
+{
+	bool named = token->type == KP_JSON_OBJECT;
+
+	for (const struct kp_token *child = token + 1; child < kp_json_end(token); child = kp_json_end(child + named)) {
+		if (!*seen && !apply(run, rule->node, child + named, NULL))
+			return rule->node->types ? false : fail(run, rule, child, 0);
+		*seen++ = true;
+	}
+	return true;
+}
+
+/* ---- subschemas on the same value ---- */
+
+static bool apply_rules(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen);
+
+/* Calls `function` with flags of its own, and adds them to `seen`, which may be NULL, only if it passes. */
+static bool isolate(__typeof__(apply) *function, struct run *run, const struct kp_node *node,
+		    const struct kp_token *token, bool *seen)
+{
+	size_t n = size_of(run, token);
+	bool *own = calloc(n + 1, sizeof *own);
+	bool ok = own ? function(run, node, token, own) : give_up(run, token, "out of memory");
+
+	for (size_t i = 0; ok && seen && i < n; i++)
+		seen[i] |= own[i];
+	free(own);
+	return ok;
+}
+
+static bool try(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen)
+{
+	return seen ? isolate(apply, run, node, token, seen) : apply(run, node, token, NULL);
+}
+
+/* How well a failed alternative fits: the further it came, the more likely it is the one that the producer meant. */
+static uintptr_t progress(const struct failure *failure)
+{
+	const struct kp_token *reached = failure->name ? kp_json_end(failure->token) - 1 : failure->token;
+	bool selects = !failure->rule || failure->rule->kind == KP_RULE_CONST || failure->rule->kind == KP_RULE_ENUM;
+
+	return (uintptr_t)reached + !selects;
+}
+
+static bool apply_alternatives(struct run *run, const struct kp_rule *rule, const struct kp_token *token, bool *seen)
+{
+	struct failure best = {.token = token, .rule = rule};
+	uintptr_t furthest = (uintptr_t)token;
+	uint64_t passed = 0;
+
+	for (size_t i = 0; i < rule->n && !run->limit; i++) {
+		if (try(run, rule->nodes[i], token, seen)) {
+			passed++;
+			if (rule->kind == KP_RULE_ANY_OF && !seen)
+				break;
+		} else if (!run->limit && progress(&run->failure) > furthest) {
+			best = run->failure;
+			furthest = progress(&best);
+		}
+	}
+	if (passed > 0)
+		return passed == 1 || rule->kind == KP_RULE_ANY_OF || fail(run, rule, token, passed);
+	run->failure = best;
+	return false;
+}
+
+/* The outermost resource with the anchor wins. */
+static const struct kp_node *dynamic_target(struct run *run, const struct kp_rule *rule)
+{
+	const struct kp_node *node = rule->node;
+
+	for (const struct scope *scope = run->scope; scope; scope = scope->outer, run->steps--)
+		for (const struct kp_anchor *anchor = scope->resource->anchors; anchor; anchor = anchor->next)
+			if (anchor->dynamic && strcmp(anchor->name, rule->anchor) == 0)
+				node = anchor->node;
+	return node;
+}
+
+/* ---- rules ---- */
+
+__attribute__((noinline)) static bool apply_number(struct run *run, const struct kp_rule *rule,
+						   const struct kp_token *token)
+{
+	struct kp_number number = kp_number_of(token);
+	int order;
+
+	run->steps -= token->n / 8;
+	if (rule->kind == KP_RULE_MULTIPLE_OF)
+		return kp_number_is_multiple(&number, &rule->number);
+	order = kp_number_compare(&number, &rule->number);
+	return order == 0 ? !rule->exclusive : (order > 0) == (rule->kind == KP_RULE_MINIMUM);
+}
+
+static bool is_listed(struct run *run, const struct kp_token *values, const struct kp_token *token)
+{
+	KP_EACH_ITEM(value, values)
+	if (kp_json_equal(value, token, &run->steps))
+		return true;
+	return false;
+}
+
+/* A plain string has between n / 4 and n code points, which often decides without counting. */
+static bool apply_size(struct run *run, const struct kp_rule *rule, const struct kp_token *token)
+{
+	bool is_min = rule->kind == KP_RULE_MIN_SIZE;
+	size_t n;
+
+	if (token->type == KP_JSON_STRING && token->plain &&
+	    (is_min ? (token->n + 3) / 4 >= rule->min : token->n <= rule->max))
+		return true;
+	n = size_of(run, token);
+	return (is_min ? n >= rule->min : n <= rule->max) || fail(run, rule, token, n);
+}
+
+static inline bool apply_rule(struct run *run, const struct kp_rule *rule, const struct kp_token *token, bool *seen)
+{
+	const struct kp_node *branch;
+
+	switch (rule->kind) {
+	case KP_RULE_REF:
+		return apply(run, rule->node, token, seen);
+	case KP_RULE_DYNAMIC_REF:
+		return apply(run, dynamic_target(run, rule), token, seen);
+	case KP_RULE_CONST:
+		return kp_json_equal(rule->value, token, &run->steps) || fail(run, rule, token, 0);
+	case KP_RULE_ENUM:
+		return is_listed(run, rule->value, token) || fail(run, rule, token, 0);
+	case KP_RULE_ALL_OF:
+		for (size_t i = 0; i < rule->n; i++)
+			if (!apply(run, rule->nodes[i], token, seen))
+				return false;
+		return true;
+	case KP_RULE_ANY_OF:
+	case KP_RULE_ONE_OF:
+		return apply_alternatives(run, rule, token, seen);
+	case KP_RULE_NOT:
+		return !apply(run, rule->node, token, NULL) || fail(run, rule, token, 0);
+	case KP_RULE_IF:
+		branch = rule->nodes[!try(run, rule->node, token, seen)];
+		return !branch || apply(run, branch, token, seen);
+	case KP_RULE_MINIMUM:
+	case KP_RULE_MAXIMUM:
+	case KP_RULE_MULTIPLE_OF:
+		return apply_number(run, rule, token) || fail(run, rule, token, 0);
+	case KP_RULE_MIN_SIZE:
+	case KP_RULE_MAX_SIZE:
+		return apply_size(run, rule, token);
+	case KP_RULE_PATTERN:
+		return matches(run, rule->pattern, token) || fail(run, rule, token, 0);
+	case KP_RULE_ITEMS:
+		return apply_items(run, rule, token, seen);
+	case KP_RULE_CONTAINS:
+		return apply_contains(run, rule, token, seen);
+	case KP_RULE_UNIQUE:
+		return apply_unique(run, rule, token);
+	case KP_RULE_MEMBERS:
+		return apply_members(run, rule, token, seen);
+	case KP_RULE_PROPERTY_NAMES:
+		return apply_property_names(run, rule, token);
+	case KP_RULE_DEPENDENCY:
+		return apply_dependency(run, rule, token, seen);
+	case KP_RULE_UNEVALUATED:
+		return apply_unevaluated(run, rule, token, seen);
+	}
+	return false;
+}
+
+static bool apply_rules(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen)
+{
+	const struct scope *outer = run->scope, scope = {outer, node->resource};
+	bool ok = ++run->depth <= KP_JSON_SCHEMA_DEPTH || give_up(run, token, "too many schemas are nested");
+
+	if (!outer || outer->resource != node->resource)
+		run->scope = &scope;
+	for (const struct kp_rule *rule = node->rules; ok && rule; rule = rule->next)
+		ok = !(rule->types >> token->type & 1) || apply_rule(run, rule, token, seen);
+	run->scope = outer;
+	run->depth--;
+	return ok;
+}
+
+/* In draft-04, 1.0 is not an integer. */
+__attribute__((noinline)) static bool is_whole(const struct kp_node *node, const struct kp_token *token)
+{
+	struct kp_number number = kp_number_of(token);
+
+	return node->resource->draft != KP_DRAFT_04 && kp_number_is_integer(&number);
+}
+
+static inline bool apply(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen)
+{
+	if (--run->steps < 0)
+		return give_up(run, token, "the check takes too many steps");
+	if (!(node->types >> token->type & 1) &&
+	    !(token->type == KP_JSON_NUMBER && node->types & KP_INTEGERS && (token->plain || is_whole(node, token)))) {
+		run->failure = (struct failure){.token = token, .node = node};
+		return false;
+	}
+	if (!node->rules)
+		return true;
+	if (node->has_unevaluated && token->type >= KP_JSON_ARRAY)
+		return isolate(apply_rules, run, node, token, seen);
+	return apply_rules(run, node, token, seen);
+}
+
+/* ---- the reason ---- */
+
+static void describe_type(const struct failure *failure, char *out, size_t size)
+{
+	static const char *const names[] = {"null",	"a boolean", "a number",  "a string",
+					    "an array", "an object", "an integer"};
+	size_t n = 0;
+
+	for (unsigned i = 0; i < sizeof names / sizeof *names; i++)
+		if (failure->node->types >> i & 1)
+			n += (size_t)snprintf(out + n, size - n, "%s%s", n ? " or " : "expected ", names[i]);
+	if (n)
+		snprintf(out + n, size - n, ", found %s", names[failure->token->type]);
+	else
+		snprintf(out, size, "the schema allows no value here");
+}
+
+static void describe_rule(const struct failure *failure, char *out, size_t size)
+{
+	const struct kp_rule *rule = failure->rule;
+	int n = rule->value->n < SHOWN ? (int)rule->value->n : SHOWN;
+	const char *value = (const char *)rule->value->p;
+
+	if (failure->name && rule->kind == KP_RULE_DEPENDENCY)
+		snprintf(out, size, "the property is missing, but '%.*s' requires it", n, value);
+	else if (failure->name)
+		snprintf(out, size, "the required property is missing");
+	else if (rule->kind == KP_RULE_MEMBERS)
+		snprintf(out, size, "additionalProperties does not allow this property");
+	else if (rule->kind == KP_RULE_UNEVALUATED || rule->kind == KP_RULE_PROPERTY_NAMES)
+		snprintf(out, size, "%s does not allow it", rule->keyword);
+	else if (rule->kind == KP_RULE_UNIQUE)
+		snprintf(out, size, "the item is a duplicate, but uniqueItems is set");
+	else if (rule->kind == KP_RULE_ENUM)
+		snprintf(out, size, "the value is not in the enum");
+	else if (rule->kind == KP_RULE_CONST)
+		snprintf(out, size, "the value differs from the const");
+	else if (rule->kind == KP_RULE_NOT)
+		snprintf(out, size, "the value matches the schema of 'not'");
+	else if (rule->kind == KP_RULE_ANY_OF || rule->kind == KP_RULE_ONE_OF)
+		snprintf(out, size, "the value matches %" PRIu64 " of the schemas of %s", failure->count,
+			 rule->keyword);
+	else if (rule->kind == KP_RULE_CONTAINS)
+		snprintf(out, size, "too %s items match the schema of 'contains'",
+			 failure->count < rule->min ? "few" : "many");
+	else if (rule->kind == KP_RULE_PATTERN)
+		snprintf(out, size, "the string does not match the pattern %.*s", n, value);
+	else if (rule->kind == KP_RULE_MIN_SIZE || rule->kind == KP_RULE_MAX_SIZE)
+		snprintf(out, size, "the size %" PRIu64 " violates %s %.*s", failure->count, rule->keyword, n, value);
+	else
+		snprintf(out, size, "the number violates %s %.*s", rule->keyword, n, value);
+}
+
+static void report(const struct run *run, const struct kp_token *root, const uint8_t *p, struct kp_fault *fault)
+{
+	const struct failure *failure = &run->failure;
+	const struct kp_token *token = run->limit ? run->limit_token : failure->token;
+	char text[sizeof fault->text];
+	size_t n;
+
+	if (run->limit)
+		snprintf(text, sizeof text, "%s", run->limit);
+	else
+		(failure->rule ? describe_rule : describe_type)(failure, text, sizeof text);
+	kp_fail(fault, NULL, (size_t)(token->p - p) - (token->type == KP_JSON_STRING), "%s", text);
+	kp_json_path(root, token, fault->path, sizeof fault->path);
+	n = strlen(fault->path);
+	if (failure->name && !run->limit)
+		snprintf(fault->path + n, sizeof fault->path - n, "%s%.*s", n ? "." : "", (int)failure->name->n,
+			 (const char *)failure->name->p);
+	kt_clean(fault->path);
+}
+
+bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p, size_t n, struct kp_fault *fault)
+{
+	struct run run = {.steps = KP_JSON_SCHEMA_STEPS + (int64_t)n * KP_JSON_SCHEMA_STEPS_PER_BYTE};
+	struct kp_tape tape;
+	bool ok = kp_json_parse(p, n, &tape, fault);
+
+	if (ok) {
+		ok = apply(&run, schema->root, tape.v, NULL);
+		/* A comparison that ran out of steps has returned false, which `not` would turn into a pass. */
+		if (run.steps < 0)
+			ok = give_up(&run, tape.v, "the check takes too many steps");
+		if (!ok)
+			report(&run, tape.v, p, fault);
+	}
+	kp_pattern_scratch_free(run.scratch);
+	kp_tape_fini(&tape);
+	return ok;
+}

@@ -1,0 +1,352 @@
+/* The only use of libprotobuf: parses .proto text and descriptors, and copies the result into the tables of
+ * protobuf.h. No exception and no C++ object leaves this file. */
+#include <google/protobuf/compiler/parser.h>
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/io/tokenizer.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <stdexcept>
+
+/* The assertion in err.h is not C++. */
+#include "lib/text/members.h"
+#undef KT_ALL_MEMBERS
+#define KT_ALL_MEMBERS(...) static_assert(true)
+
+#include <jansson.h>
+
+extern "C" {
+#include "lib/payload/protobuf.h"
+#include "lib/payload/protobuf_builtin.h"
+#include "lib/payload/sources.h"
+#include "lib/text/base64.h"
+}
+
+namespace
+{
+
+namespace pb = google::protobuf;
+using std::string;
+
+/* libprotobuf's parser recurses without a limit. */
+constexpr int NESTING_MAX = 64;
+
+/* Keeps the first error of the parser or the linker. */
+struct Errors : pb::io::ErrorCollector, pb::DescriptorPool::ErrorCollector {
+	string first;
+
+	void AddError(int line, int, const string &message) override
+	{
+		keep("line " + std::to_string(line + 1) + ": " + message);
+	}
+
+	void AddError(const string &, const string &element, const pb::Message *, ErrorLocation,
+		      const string &message) override
+	{
+		keep(element + ": " + message);
+	}
+
+	void keep(const string &message)
+	{
+		if (first.empty())
+			first = message.substr(0, message.find_last_not_of('.') + 1);
+	}
+};
+
+[[noreturn]] void fail(const string &file, const string &message)
+{
+	throw std::runtime_error(file.empty() ? message : file + ": " + message);
+}
+
+/* ---- parsing ---- */
+
+/* Custom options need imports that registries do not store, and none of them changes the wire format. */
+void drop_options(pb::Message *message)
+{
+	const pb::Reflection *reflection = message->GetReflection();
+	std::vector<const pb::FieldDescriptor *> fields;
+
+	if (auto *options = dynamic_cast<pb::EnumOptions *>(message))
+		options->set_allow_alias(
+			options->allow_alias() ||
+			std::any_of(options->uninterpreted_option().begin(), options->uninterpreted_option().end(),
+				    [](const auto &option) { return option.name(0).name_part() == "allow_alias"; }));
+	reflection->ListFields(*message, &fields);
+	for (const pb::FieldDescriptor *field : fields) {
+		if (field->name() == "uninterpreted_option")
+			reflection->ClearField(message, field);
+		else if (field->message_type() && !field->is_repeated())
+			drop_options(reflection->MutableMessage(message, field));
+		else if (field->message_type())
+			for (int i = 0; i < reflection->FieldSize(*message, field); i++)
+				drop_options(reflection->MutableRepeatedMessage(message, field, i));
+	}
+}
+
+/* Returns whether the text begins with a syntax statement. */
+bool check_tokens(const string &name, const string &text)
+{
+	pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+	Errors ignored;
+	pb::io::Tokenizer tokenizer(&stream, &ignored);
+	int depth = 0;
+
+	tokenizer.Next();
+	const string first = tokenizer.current().text;
+
+	if (first == "edition")
+		fail(name, "Protobuf editions are not supported, only proto2 and proto3");
+	do {
+		depth += (tokenizer.current().text == "{") - (depth > 0 && tokenizer.current().text == "}");
+		if (depth > NESTING_MAX)
+			fail(name, "braces are nested more than " + std::to_string(NESTING_MAX) + " levels deep");
+	} while (tokenizer.Next());
+	return first == "syntax";
+}
+
+pb::FileDescriptorProto parse(const string &name, string text)
+{
+	string binary(text.size() / 4 * 3 + 3, '\0');
+	long size = kt_base64_decode(text.data(), text.find_last_not_of("\r\n") + 1,
+				     reinterpret_cast<uint8_t *>(binary.data()));
+	pb::FileDescriptorProto file;
+
+	if (size > 0 && file.ParseFromArray(binary.data(), static_cast<int>(size)))
+		return file;
+	file.Clear();
+	/* Without the statement, libprotobuf would write a warning to stderr. */
+	if (!check_tokens(name, text))
+		text.insert(0, "syntax = \"proto2\"; ");
+	pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+	Errors errors;
+	pb::io::Tokenizer tokenizer(&stream, &errors);
+	pb::compiler::Parser parser;
+	pb::LogSilencer quiet;
+
+	parser.RecordErrorsTo(&errors);
+	if (!parser.Parse(&tokenizer, &file) || !errors.first.empty())
+		fail(name, errors.first);
+	file.clear_source_code_info();
+	drop_options(&file);
+	return file;
+}
+
+/* ---- linking ---- */
+
+struct Linker {
+	kp_sources *sources;
+	kt_err *err;
+	pb::DescriptorPool pool;
+	std::set<string> started;
+
+	const pb::FileDescriptor *build(const string &name, pb::FileDescriptorProto file)
+	{
+		Errors errors;
+
+		for (const string &dependency : file.dependency())
+			if (started.insert(dependency).second)
+				build(dependency, find(name, dependency));
+		file.set_name(name.empty() ? "<schema>" : name);
+		const pb::FileDescriptor *built = pool.BuildFileCollectingErrors(file, &errors);
+
+		if (!built)
+			fail(name, errors.first);
+		return built;
+	}
+
+	pb::FileDescriptorProto find(const string &importer, const string &name)
+	{
+		const pb::FileDescriptor *compiled = pb::DescriptorPool::generated_pool()->FindFileByName(name);
+		pb::FileDescriptorProto file;
+
+		if (compiled) {
+			compiled->CopyTo(&file);
+			return file;
+		}
+		if (const kp_source *source = kp_sources_get(sources, name.c_str(), err))
+			return parse(name, string(source->text, source->n));
+		if (const char *text = kp_proto_builtin(name.c_str()))
+			return parse(name, text);
+		fail(importer, "the import \"" + name + "\" was not found");
+	}
+};
+
+/* ---- tables ---- */
+
+kp_wire_type wire_type(pb::FieldDescriptor::Type type)
+{
+	switch (static_cast<kp_proto_type>(type)) {
+	case KP_PROTO_DOUBLE:
+	case KP_PROTO_FIXED64:
+	case KP_PROTO_SFIXED64:
+		return KP_WIRE_I64;
+	case KP_PROTO_FLOAT:
+	case KP_PROTO_FIXED32:
+	case KP_PROTO_SFIXED32:
+		return KP_WIRE_I32;
+	case KP_PROTO_STRING:
+	case KP_PROTO_BYTES:
+	case KP_PROTO_MESSAGE:
+		return KP_WIRE_LEN;
+	case KP_PROTO_GROUP:
+		return KP_WIRE_BEGIN_GROUP;
+	default:
+		return KP_WIRE_VARINT;
+	}
+}
+
+/* Messages are filled from a work list, because a chain of field types can be arbitrarily long. */
+struct Tables {
+	kw_arena *arena;
+	std::map<const pb::Descriptor *, kp_proto_message *> messages;
+	std::map<const pb::EnumDescriptor *, kp_proto_enum *> enums;
+	std::vector<const pb::Descriptor *> unfilled;
+
+	template <typename T> T *allocate(size_t n)
+	{
+		void *memory = kw_alloc(arena, n * sizeof(T));
+
+		if (!memory)
+			throw std::bad_alloc();
+		return static_cast<T *>(memory);
+	}
+
+	const char *copy(const string &text)
+	{
+		return static_cast<const char *>(memcpy(allocate<char>(text.size() + 1), text.data(), text.size()));
+	}
+
+	const kp_proto_message *message_of(const pb::Descriptor *from)
+	{
+		kp_proto_message *&message = messages[from];
+
+		if (!message) {
+			message = allocate<kp_proto_message>(1);
+			unfilled.push_back(from);
+		}
+		return message;
+	}
+
+	const kp_proto_enum *enum_of(const pb::EnumDescriptor *from)
+	{
+		kp_proto_enum *&to = enums[from];
+
+		if (to)
+			return to;
+		size_t n = static_cast<size_t>(from->value_count());
+		auto *symbols = allocate<kp_proto_symbol>(n);
+
+		for (int i = 0; i < from->value_count(); i++)
+			symbols[i] = {copy(from->value(i)->name()), from->value(i)->number()};
+		std::sort(symbols, symbols + n, [](const auto &a, const auto &b) { return a.number < b.number; });
+		to = allocate<kp_proto_enum>(1);
+		*to = {symbols, n};
+		return to;
+	}
+
+	kp_proto_field field_of(const pb::FieldDescriptor *from)
+	{
+		kp_proto_field field = {};
+
+		field.name = copy(from->name());
+		field.number = static_cast<uint32_t>(from->number());
+		field.type = static_cast<uint8_t>(from->type());
+		field.wire = static_cast<uint8_t>(wire_type(from->type()));
+		field.repeated = from->is_repeated();
+		field.required = from->is_required();
+		field.proto3 = from->file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO3;
+		field.oneof = from->containing_oneof() ? from->containing_oneof()->index() : -1;
+		field.message = from->message_type() ? message_of(from->message_type()) : nullptr;
+		field.enumeration = from->enum_type() ? enum_of(from->enum_type()) : nullptr;
+		return field;
+	}
+
+	void fill(const pb::Descriptor *from, kp_proto_message *to)
+	{
+		auto *fields = allocate<kp_proto_field>(to->nfields = static_cast<size_t>(from->field_count()));
+
+		to->name = copy(from->full_name());
+		to->is_map_entry = from->options().map_entry();
+		to->fields = fields;
+		for (int i = 0; i < from->field_count(); i++)
+			fields[i] = field_of(from->field(i));
+		std::sort(fields, fields + to->nfields,
+			  [](const auto &a, const auto &b) { return a.number < b.number; });
+		for (size_t i = 0; i < to->nfields; i++) {
+			if (fields[i].number < KP_PROTO_DENSE)
+				to->dense[fields[i].number] = static_cast<uint8_t>(i + 1);
+			if (fields[i].required)
+				to->required_bits |= fields[i].required_bit = to->required_bits + 1;
+		}
+		to->nnested = static_cast<size_t>(from->nested_type_count());
+		to->nested = allocate<const kp_proto_message *>(to->nnested);
+		for (int i = 0; i < from->nested_type_count(); i++)
+			to->nested[i] = message_of(from->nested_type(i));
+	}
+
+	const kp_proto_message *file_of(const pb::FileDescriptor *from)
+	{
+		auto *file = allocate<kp_proto_message>(1);
+
+		file->name = copy(from->package());
+		file->nnested = static_cast<size_t>(from->message_type_count());
+		file->nested = allocate<const kp_proto_message *>(file->nnested);
+		for (int i = 0; i < from->message_type_count(); i++)
+			file->nested[i] = message_of(from->message_type(i));
+		for (size_t i = 0; i < unfilled.size(); i++)
+			fill(unfilled[i], messages[unfilled[i]]);
+		return file;
+	}
+};
+
+int report(const std::exception &exception, kt_err *err)
+{
+	if (dynamic_cast<const std::bad_alloc *>(&exception))
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	return kt_fail(err, KT_ESYNTAX, "%s", exception.what());
+}
+
+} // namespace
+
+const kp_proto_message *kp_proto_compile(kp_sources *sources, kt_err *err)
+{
+	try {
+		Linker linker{sources, err, {}, {}};
+		const pb::FileDescriptor *file =
+			linker.build("", parse("", string(sources->first->text, sources->first->n)));
+
+		return err->code ? nullptr : Tables{&sources->arena, {}, {}, {}}.file_of(file);
+	} catch (const std::exception &exception) {
+		report(exception, err);
+		return nullptr;
+	}
+}
+
+int kp_proto_add_descriptors(kp_sources *sources, const char *p, size_t n, kt_err *err)
+{
+	try {
+		pb::FileDescriptorSet set;
+		pb::LogSilencer quiet;
+
+		if (!set.ParseFromArray(p, static_cast<int>(n)) || set.file_size() == 0 || !set.file(0).has_name()) {
+			set.Clear();
+			if (!set.add_file()->ParseFromArray(p, static_cast<int>(n)))
+				fail("", "the file is neither a FileDescriptorSet nor a FileDescriptorProto");
+		}
+		for (int i = set.file_size(); i-- > 0 && !err->code;) {
+			const string binary = set.file(i).SerializeAsString();
+			string text(kt_base64_len(binary.size(), false), '\0');
+
+			kt_base64_encode(reinterpret_cast<const uint8_t *>(binary.data()), binary.size(), false,
+					 text.data());
+			kp_sources_add(sources, sources->first ? set.file(i).name().c_str() : "", text.data(),
+				       text.size(), err);
+		}
+		return err->code;
+	} catch (const std::exception &exception) {
+		return report(exception, err);
+	}
+}

@@ -1,0 +1,347 @@
+#include "lib/payload/registry.h"
+
+#include <pthread.h>
+#include <signal.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <uthash.h>
+#include <utlist.h>
+
+#include "lib/client/client.h"
+#include "lib/payload/registry_api.h"
+
+enum { TOPIC_SIZE = 256, SUBJECT_SIZE = 1024, CONFIG_MAX = 1 << 20, MISSES_KEPT = 10000, MS = 1000 };
+/* A reader of stored records waits out each failure, so it tries less often. */
+enum { WAITING_OUTAGE_MS = 30000, WAITING_TRIES = 3 };
+
+const char *const kp_strategy_names[] = {"any", "topic", "record", "topic-record", "none", NULL};
+
+/* Hashed up to the end of the topic. A schema's own key has only the id. */
+struct key {
+	struct kp_id id;
+	const char *record; /* lives as long as the schema */
+	uint8_t strategy, is_key;
+	char topic[TOPIC_SIZE];
+} __attribute__((packed));
+
+struct entry {
+	struct key key;
+	bool is_subject;
+	enum kp_verdict verdict;
+	int64_t expires;		/* unless it is valid */
+	struct kp_schema *schema;	/* owned; of a schema's entry */
+	const struct kp_schema *member; /* of a subject's entry */
+	char why[400];
+	struct entry *next; /* in the queue */
+	UT_hash_handle hh;
+};
+
+struct kp_registry {
+	struct kp_registry *next; /* these two under `registries_lock` */
+	int refs;
+	char *identity;
+	struct kp_http *http; /* the worker's */
+	int timeout_ms;
+	bool waits;
+	pthread_mutex_t lock;
+	pthread_cond_t settled;
+	struct entry *entries, *queue;
+	size_t sweep_at; /* the number of entries at which expired ones are removed */
+	bool working;
+	int64_t budget, budget_time; /* for misses, in thousandths */
+	int64_t down_until;
+	char outage[400];
+};
+
+static pthread_mutex_t registries_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct kp_registry *registries;
+
+/* ---- opening and closing ---- */
+
+static void remove_entry(struct kp_registry *registry, struct entry *entry)
+{
+	HASH_DEL(registry->entries, entry);
+	kp_schema_free(entry->schema);
+	free(entry);
+}
+
+void kp_registry_close(struct kp_registry *registry)
+{
+	bool last;
+
+	if (!registry)
+		return;
+	pthread_mutex_lock(&registries_lock);
+	last = --registry->refs == 0;
+	if (last)
+		LL_DELETE(registries, registry);
+	pthread_mutex_unlock(&registries_lock);
+	if (!last)
+		return;
+	while (registry->entries)
+		remove_entry(registry, registry->entries);
+	kp_http_free(registry->http);
+	pthread_mutex_destroy(&registry->lock);
+	pthread_cond_destroy(&registry->settled);
+	free(registry->identity);
+	free(registry);
+}
+
+static struct kp_registry *create(const struct kp_registry_options *options, const char *identity, const char *config,
+				  size_t n, struct kt_err *err)
+{
+	struct kp_registry *registry = calloc(1, sizeof *registry);
+	struct kt_props props = {0};
+
+	if (!registry || !(registry->identity = strdup(identity)))
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	else if (!config || kt_props_parse(&props, options->config_file, config, n, err) == 0)
+		registry->http = kp_http_new(options->urls, &props, err);
+	kt_props_fini(&props);
+	if (!registry || !registry->http) {
+		free(registry ? registry->identity : NULL);
+		free(registry);
+		return NULL;
+	}
+	registry->timeout_ms = options->timeout_ms;
+	registry->waits = options->waits;
+	registry->sweep_at = MISSES_KEPT;
+	pthread_mutex_init(&registry->lock, NULL);
+	pthread_cond_init(&registry->settled, NULL);
+	LL_PREPEND(registries, registry);
+	return registry;
+}
+
+struct kp_registry *kp_registry_open(const struct kp_registry_options *options, struct kt_err *err)
+{
+	struct kp_registry *registry = NULL;
+	char *config = NULL, *identity;
+	size_t n = 0;
+
+	if (options->config_file && kp_files_read(options->files, options->config_file, CONFIG_MAX, &config, &n, err))
+		return NULL;
+	if (asprintf(&identity, "%s\n%d %d\n%s", options->urls, options->timeout_ms, options->waits,
+		     config ? config : "") < 0) {
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	} else {
+		pthread_mutex_lock(&registries_lock);
+		for (registry = registries; registry && strcmp(registry->identity, identity) != 0;)
+			registry = registry->next;
+		if (registry || (registry = create(options, identity, config, n, err)))
+			registry->refs++;
+		pthread_mutex_unlock(&registries_lock);
+		free(identity);
+	}
+	free(config);
+	return registry;
+}
+
+/* ---- the worker ---- */
+
+static int fetch_membership(struct kp_registry *registry, const struct entry *entry, const struct kp_id *id,
+			    int64_t deadline, struct kt_err *err)
+{
+	char names[KP_NO_SUBJECT][SUBJECT_SIZE];
+	const char *subjects[KP_NO_SUBJECT];
+	const struct key *key = &entry->key;
+	struct kt_err why = {0};
+	size_t n = 0;
+
+	snprintf(names[KP_TOPIC_NAME], SUBJECT_SIZE, "%s-%s", key->topic, key->is_key ? "key" : "value");
+	snprintf(names[KP_RECORD_NAME], SUBJECT_SIZE, "%s", key->record);
+	snprintf(names[KP_TOPIC_RECORD_NAME], SUBJECT_SIZE, "%s-%s", key->topic, key->record);
+	for (int strategy = KP_TOPIC_NAME; strategy < KP_NO_SUBJECT; strategy++)
+		if (key->strategy == strategy || key->strategy == KP_ANY_STRATEGY)
+			if (*names[strategy])
+				subjects[n++] = names[strategy];
+	if (kp_fetch_membership(registry->http, id, entry->member, subjects, n, deadline, &why) != KT_EABSENT)
+		return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
+	return kt_fail(err, KT_EABSENT, "is not registered for the subject '%.150s'%s%.150s%s", n ? subjects[0] : "",
+		       *why.text ? ", but for '" : "", why.text, *why.text ? "'" : "");
+}
+
+/* Without the lock. Nobody else touches a pending entry. */
+static int fetch(struct kp_registry *registry, struct entry *entry, struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + registry->timeout_ms;
+	struct kp_id id = entry->key.id;
+	int tries = registry->waits ? WAITING_TRIES : 1;
+
+	do {
+		kt_err_init(err);
+		if (entry->is_subject)
+			fetch_membership(registry, entry, &id, deadline, err);
+		else
+			kp_fetch_schema(registry->http, &id, deadline, &entry->schema, err);
+	} while (err->code == KT_ENET && --tries > 0 && kc_now_ms() < deadline);
+	return err->code;
+}
+
+static void settle(struct kp_registry *registry, struct entry *entry, const struct kt_err *err)
+{
+	bool outage = err->code == KT_ENET || err->code == KT_EUNKNOWN;
+	int64_t now = kc_now_ms();
+
+	entry->verdict = !err->code ? KP_VALID : err->code == KT_EABSENT ? KP_INVALID : KP_UNCHECKED;
+	entry->expires = !registry->waits ? now + KP_MISS_MS : outage ? now + WAITING_OUTAGE_MS : INT64_MAX;
+	snprintf(entry->why, sizeof entry->why, "%.399s", err->text);
+	if (!err->code)
+		registry->budget += MS;
+	if (outage && now >= registry->down_until) {
+		registry->down_until = entry->expires;
+		memcpy(registry->outage, entry->why, sizeof entry->why);
+	}
+}
+
+/* Runs while there is work, and holds a reference meanwhile. */
+static void *work(void *arg)
+{
+	struct kp_registry *registry = arg;
+	struct entry *entry;
+
+	pthread_mutex_lock(&registry->lock);
+	while ((entry = registry->queue)) {
+		struct kt_err err = {0};
+
+		LL_DELETE(registry->queue, entry);
+		if (kc_now_ms() < registry->down_until) {
+			kt_fail(&err, KT_ENET, "%s", registry->outage);
+		} else {
+			pthread_mutex_unlock(&registry->lock);
+			fetch(registry, entry, &err);
+			pthread_mutex_lock(&registry->lock);
+		}
+		settle(registry, entry, &err);
+		pthread_cond_broadcast(&registry->settled);
+	}
+	registry->working = false;
+	pthread_mutex_unlock(&registry->lock);
+	kp_registry_close(registry);
+	return NULL;
+}
+
+static bool start_worker(struct kp_registry *registry)
+{
+	sigset_t all, before;
+	pthread_t thread;
+
+	pthread_mutex_lock(&registries_lock);
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	registry->working = pthread_create(&thread, NULL, work, registry) == 0;
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	registry->refs += registry->working;
+	pthread_mutex_unlock(&registries_lock);
+	if (registry->working)
+		pthread_detach(thread);
+	return registry->working;
+}
+
+/* ---- the cache, under the lock ---- */
+
+static void sweep(struct kp_registry *registry, int64_t now)
+{
+	struct entry *entry, *next;
+
+	HASH_ITER (hh, registry->entries, entry, next)
+		if (entry->verdict != KP_VALID && entry->verdict != KP_PENDING &&
+		    (registry->waits || now >= entry->expires))
+			remove_entry(registry, entry);
+	registry->sweep_at = HASH_COUNT(registry->entries) + MISSES_KEPT;
+}
+
+/* A lookup is paid for in advance, and refunded if it finds something. Returns why it may not start, or NULL. */
+static const char *admit(struct kp_registry *registry, int64_t now)
+{
+	registry->budget += (now - registry->budget_time) * KP_MISSES_PER_SECOND;
+	registry->budget_time = now;
+	if (registry->budget > KP_MISS_BURST * MS)
+		registry->budget = KP_MISS_BURST * MS;
+	if (now < registry->down_until)
+		return registry->outage;
+	if (registry->budget < MS)
+		return "lookups are paused, because too many schema ids were unknown";
+	if (!registry->working && !start_worker(registry))
+		return "cannot start a thread for the lookup";
+	registry->budget -= MS;
+	return NULL;
+}
+
+static enum kp_verdict look_up(struct kp_registry *registry, const struct key *key, size_t size,
+			       const struct kp_schema **schema, char *why, size_t why_size)
+{
+	const char *refusal = NULL;
+	struct entry *entry;
+	int64_t now;
+
+	HASH_FIND(hh, registry->entries, key, size, entry);
+	if (!entry || (entry->verdict != KP_VALID && entry->verdict != KP_PENDING && kc_now_ms() >= entry->expires)) {
+		if (entry)
+			remove_entry(registry, entry);
+		if (HASH_COUNT(registry->entries) >= registry->sweep_at)
+			sweep(registry, kc_now_ms());
+		now = kc_now_ms();
+		if ((refusal = admit(registry, now)) || !(entry = calloc(1, sizeof *entry))) {
+			snprintf(why, why_size, "%s", refusal ? refusal : "out of memory");
+			return KP_UNCHECKED;
+		}
+		memcpy(&entry->key, key, size);
+		entry->is_subject = size > sizeof key->id;
+		entry->member = *schema;
+		entry->verdict = KP_PENDING;
+		HASH_ADD(hh, registry->entries, key, size, entry);
+		LL_APPEND(registry->queue, entry);
+	}
+	while (entry && entry->verdict == KP_PENDING && registry->waits) {
+		pthread_cond_wait(&registry->settled, &registry->lock);
+		HASH_FIND(hh, registry->entries, key, size, entry);
+	}
+	if (!entry)
+		return look_up(registry, key, size, schema, why, why_size);
+	if (entry->verdict == KP_VALID)
+		*schema = entry->schema;
+	else
+		snprintf(why, why_size, "%s", entry->verdict == KP_PENDING ? "the lookup takes too long" : entry->why);
+	return entry->verdict;
+}
+
+static enum kp_verdict ask(struct kp_registry *registry, const struct key *key, size_t size,
+			   const struct kp_schema **schema, char *why, size_t why_size)
+{
+	enum kp_verdict verdict;
+
+	pthread_mutex_lock(&registry->lock);
+	verdict = look_up(registry, key, size, schema, why, why_size);
+	pthread_mutex_unlock(&registry->lock);
+	return verdict;
+}
+
+enum kp_verdict kp_registry_schema(struct kp_registry *registry, const struct kp_id *id,
+				   const struct kp_schema **schema, char *why, size_t size)
+{
+	struct key key;
+
+	*schema = NULL;
+	key.id = *id;
+	/* Registries have positive 32-bit ids, and no uniform response to others. */
+	if (!id->is_guid && id->number > INT32_MAX)
+		return KP_INVALID;
+	return ask(registry, &key, sizeof key.id, schema, why, size);
+}
+
+enum kp_verdict kp_registry_subject(struct kp_registry *registry, const struct kp_id *id,
+				    const struct kp_schema *schema, const struct kp_subject *subject, char *why,
+				    size_t size)
+{
+	size_t n = subject->topic ? strnlen(subject->topic, TOPIC_SIZE - 1) : 0;
+	struct key key;
+
+	if (subject->strategy == KP_NO_SUBJECT || (n == 0 && subject->strategy != KP_RECORD_NAME))
+		return KP_VALID;
+	key.id = *id;
+	key.record = subject->record;
+	key.strategy = (uint8_t)subject->strategy;
+	key.is_key = subject->is_key;
+	memcpy(key.topic, n ? subject->topic : "", n);
+	return ask(registry, &key, offsetof(struct key, topic) + n, &schema, why, size);
+}

@@ -1,0 +1,181 @@
+#include "lib/payload/registry_api.h"
+
+#include "lib/text/near.h"
+
+#define VERSION_PATH "/subjects/%s/versions/%s?deleted=true"
+
+struct fetch {
+	struct kp_http *http;
+	int64_t deadline;
+	struct kt_err *err;
+};
+
+static int get_version(const struct fetch *fetch, const char *subject, json_int_t version, json_t **json,
+		       struct kt_err *err)
+{
+	char number[24];
+
+	snprintf(number, sizeof number, "%lld", version);
+	return kp_http_get(fetch->http, VERSION_PATH, subject, version < 0 ? "latest" : number, fetch->deadline, json,
+			   err);
+}
+
+/* ---- schemas ---- */
+
+/* Adds a schema's text, and then its references. */
+static int add_source(const struct fetch *fetch, struct kp_sources *sources, const char *name, json_t *json)
+{
+	json_t *text = json_object_get(json, "schema"), *reference, *referred;
+	const char *subject;
+	json_int_t version;
+	size_t i;
+
+	if (!json_is_string(text))
+		return kt_fail(fetch->err, KT_EPEER, "the registry's response has no schema");
+	if (!kp_sources_add(sources, name, json_string_value(text), json_string_length(text), fetch->err))
+		return fetch->err->code;
+	json_array_foreach (json_object_get(json, "references"), i, reference) {
+		struct kt_err why = {0};
+
+		if (json_unpack(reference, "{s:s, s:s, s:I}", "name", &name, "subject", &subject, "version", &version))
+			return kt_fail(fetch->err, KT_EPEER, "the registry's response has a malformed reference");
+		if (kp_sources_find(sources, name))
+			continue;
+		if (get_version(fetch, subject, version, &referred, &why))
+			return kt_fail(fetch->err, why.code == KT_ENET ? KT_ENET : KT_EPEER,
+				       "cannot fetch its reference '%.100s': %s", name, why.text);
+		add_source(fetch, sources, name, referred);
+		json_decref(referred);
+		if (fetch->err->code)
+			return fetch->err->code;
+	}
+	return 0;
+}
+
+/* A server without the route for GUIDs has none of them, provided that it is a registry at all. */
+static int get_schema(const struct fetch *fetch, const struct kp_id *id, json_t **json)
+{
+	char text[KP_ID_TEXT_SIZE];
+	struct kt_err why = {0};
+	int rc = kp_http_get(fetch->http, id->is_guid ? "/schemas/guids/%s" : "/schemas/ids/%s", kp_id_text(id, text),
+			     NULL, fetch->deadline, json, &why);
+
+	if (rc != KT_EUNKNOWN || !id->is_guid)
+		return rc ? kt_fail(fetch->err, rc, "%s", why.text) : 0;
+	rc = get_schema(fetch, &(struct kp_id){.number = INT32_MAX}, json);
+	json_decref(*json);
+	*json = NULL;
+	return rc ? rc : kt_fail(fetch->err, KT_EABSENT, "the registry has no GUIDs");
+}
+
+int kp_fetch_schema(struct kp_http *http, const struct kp_id *id, int64_t deadline, struct kp_schema **schema,
+		    struct kt_err *err)
+{
+	const struct fetch fetch = {http, deadline, err};
+	struct kp_sources sources = {0};
+	struct kt_err why = {0};
+	int format = KP_AVRO;
+	const char *type;
+	json_t *json;
+
+	*schema = NULL;
+	if (get_schema(&fetch, id, &json))
+		return err->code;
+	type = json_string_value(json_object_get(json, "schemaType"));
+	if (type && *type && kt_choose(type, kp_schema_types, &format, NULL))
+		kt_fail(err, KT_ESYNTAX, "its type '%.40s' is not supported", type);
+	else
+		add_source(&fetch, &sources, "", json);
+	json_decref(json);
+	if (err->code)
+		kw_arena_fini(&sources.arena);
+	else if (!(*schema = kp_schema_new((enum kp_format)format, &sources, &why)))
+		kt_fail(err, KT_ESYNTAX, "cannot load it as %s: %s", kp_format_names[format], why.text);
+	return err->code;
+}
+
+/* ---- subjects ---- */
+
+/* A subject in a context is written ":.context:name". */
+static bool is_listed(const char *subject, const char *const *subjects, size_t n)
+{
+	const char *colon = strncmp(subject, ":.", 2) == 0 ? strchr(subject + 1, ':') : NULL;
+
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(subject, subjects[i]) == 0 || (colon && strcmp(colon + 1, subjects[i]) == 0))
+			return true;
+	return false;
+}
+
+static int search_owners(const struct fetch *fetch, json_t *owners, const char *const *subjects, size_t n)
+{
+	const char *subject = NULL;
+	json_t *owner;
+	size_t i;
+
+	if (!json_is_array(owners))
+		return kt_fail(fetch->err, KT_EPEER, "the registry's list of subjects is not an array");
+	json_array_foreach (owners, i, owner)
+		if ((subject = json_string_value(json_object_get(owner, "subject"))) && is_listed(subject, subjects, n))
+			return 0;
+	return kt_fail(fetch->err, KT_EABSENT, "%s", subject ? subject : "");
+}
+
+static bool is_same(json_t *version, const struct kp_id *id, const struct kp_schema *schema)
+{
+	const char *guid = json_string_value(json_object_get(version, "guid"));
+	const char *text = json_string_value(json_object_get(version, "schema"));
+	struct kp_id other;
+
+	if (!id->is_guid)
+		return json_integer_value(json_object_get(version, "id")) == id->number;
+	if (guid && kp_id_parse(guid, &other))
+		return kp_id_compare(id, &other) == 0;
+	return text && strcmp(text, schema->sources.first->text) == 0;
+}
+
+/* Looks through the versions of one subject, newest first. */
+static bool search_subject(const struct fetch *fetch, const char *subject, const struct kp_id *id,
+			   const struct kp_schema *schema)
+{
+	struct kt_err why = {0};
+	json_t *versions, *version;
+	bool found = false;
+
+	kp_http_get(fetch->http, "/subjects/%s/versions?deleted=true", subject, NULL, fetch->deadline, &versions, &why);
+	for (size_t i = json_array_size(versions); i-- > 0 && !found && (!why.code || why.code == KT_EABSENT);) {
+		kt_err_init(&why);
+		get_version(fetch, subject, json_integer_value(json_array_get(versions, i)), &version, &why);
+		found = is_same(version, id, schema);
+		json_decref(version);
+	}
+	json_decref(versions);
+	if (why.code && why.code != KT_EABSENT)
+		kt_fail(fetch->err, why.code, "%s", why.text);
+	return found;
+}
+
+/* One request answers for an id. A GUID has no such route, and some registries have none at all. */
+int kp_fetch_membership(struct kp_http *http, const struct kp_id *id, const struct kp_schema *schema,
+			const char *const *subjects, size_t n, int64_t deadline, struct kt_err *err)
+{
+	const struct fetch fetch = {http, deadline, err};
+	char text[KP_ID_TEXT_SIZE];
+	struct kt_err why = {0};
+	json_t *owners;
+	int rc = id->is_guid ? KT_EUNKNOWN
+			     : kp_http_get(http, "/schemas/ids/%s/versions?deleted=true", kp_id_text(id, text), NULL,
+					   deadline, &owners, &why);
+
+	if (rc == 0) {
+		rc = search_owners(&fetch, owners, subjects, n);
+		json_decref(owners);
+		return rc;
+	}
+	if (rc != KT_EUNKNOWN && rc != KT_EABSENT)
+		return kt_fail(err, rc, "%s", why.text);
+	for (size_t i = 0; i < n && !err->code; i++)
+		if (search_subject(&fetch, subjects[i], id, schema))
+			return 0;
+	return err->code ? err->code : kt_fail(err, KT_EABSENT, "%s", "");
+}

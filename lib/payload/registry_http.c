@@ -1,0 +1,262 @@
+#include "lib/payload/registry_http.h"
+
+#include <curl/curl.h>
+#include <openssl/ssl.h>
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "lib/client/login.h"
+#include "lib/text/textfile.h"
+#include "lib/wire/arena.h"
+#include "lib/wire/buf.h"
+
+#define PREFIX "schema.registry."
+
+enum { URLS_MAX = 8, RESPONSE_MAX = 16 << 20 };
+enum { OK = 200, UNAUTHORIZED = 401, FORBIDDEN = 403, NOT_FOUND = 404, TOO_MANY = 429, SERVER_ERROR = 500 };
+
+struct server {
+	const char *url;   /* without a final slash */
+	const char *shown; /* the same without credentials */
+};
+
+struct kp_http {
+	struct kw_arena arena;
+	struct server servers[URLS_MAX];
+	size_t n, current;
+	const char *user_info;
+	struct curl_slist *headers;
+	struct kc_login tls;
+	bool has_tls_settings, skips_host_check;
+	CURL *curl; /* made by the first request */
+};
+
+/* ---- settings ---- */
+
+static int add_server(struct kp_http *http, char *url, struct kt_err *err)
+{
+	size_t scheme = strncmp(url, "https://", strlen("https://")) == 0 ? strlen("https://")
+			: strncmp(url, "http://", strlen("http://")) == 0 ? strlen("http://")
+									  : 0;
+	const char *at = strrchr(url, '@'), *host = at ? at + 1 : url + scheme;
+	size_t n = strlen(url);
+
+	while (n > scheme && url[n - 1] == '/')
+		url[--n] = '\0';
+	if (!scheme || !*host || strpbrk(url, " ?#"))
+		return kt_fail(err, KT_EUSAGE, "the registry's URL must be http[s]://HOST[:PORT][/PATH], not '%.100s'",
+			       host);
+	if (http->n == URLS_MAX)
+		return kt_fail(err, KT_ELIMIT, "the registry may have at most %d URLs", URLS_MAX);
+	http->servers[http->n++] = (struct server){url, kw_sprintf(&http->arena, "%.*s%s", (int)scheme, url, host)};
+	return 0;
+}
+
+static void add_header(struct kp_http *http, const char *start, const char *value)
+{
+	const char *line = kw_sprintf(&http->arena, "%s%.*s", start, (int)strcspn(value, "\r\n"), value);
+	struct curl_slist *headers = line ? curl_slist_append(http->headers, line) : NULL;
+
+	http->headers = headers ? headers : http->headers;
+	http->arena.failed |= !headers;
+}
+
+/* TLS properties need the prefix, since those without it are the brokers'. */
+static int set_property(struct kp_http *http, const char *name, const char *value, struct kt_err *err)
+{
+	bool prefixed = strncmp(name, PREFIX, strlen(PREFIX)) == 0;
+	const char *key = prefixed ? name + strlen(PREFIX) : name;
+
+	if (strcmp(key, "basic.auth.user.info") == 0)
+		http->user_info = value;
+	else if (strcmp(key, "bearer.auth.token") == 0)
+		add_header(http, "Authorization: Bearer ", value);
+	else if (strcmp(key, "bearer.auth.logical.cluster") == 0)
+		add_header(http, "target-sr-cluster: ", value);
+	else if (strcmp(key, "bearer.auth.identity.pool.id") == 0)
+		add_header(http, "Confluent-Identity-Pool-Id: ", value);
+	else if (strcmp(key, "basic.auth.credentials.source") == 0 && strcasecmp(value, "USER_INFO") != 0 &&
+		 strcasecmp(value, "URL") != 0)
+		return kt_fail(err, KT_EUSAGE, "%s must be USER_INFO or URL", name);
+	else if (strcmp(key, "bearer.auth.credentials.source") == 0 && strcasecmp(value, "STATIC_TOKEN") != 0)
+		return kt_fail(err, KT_EUSAGE, "%s must be STATIC_TOKEN, with the token in bearer.auth.token", name);
+	if (!prefixed || strncmp(key, "ssl.", strlen("ssl.")) != 0)
+		return 0;
+	http->has_tls_settings = true;
+	if (strcmp(key, "ssl.endpoint.identification.algorithm") == 0)
+		http->skips_host_check = !*value || strcasecmp(value, "none") == 0;
+	return kc_login_set(&http->tls, key, value, err) < 0 ? err->code : 0;
+}
+
+static void init_curl(void)
+{
+	curl_global_init(CURL_GLOBAL_DEFAULT);
+}
+
+struct kp_http *kp_http_new(const char *urls, const struct kt_props *props, struct kt_err *err)
+{
+	struct kp_http *http = calloc(1, sizeof *http);
+	char *list = http ? kw_strndup(&http->arena, urls, strlen(urls)) : NULL, *value;
+
+	while (list && !err->code)
+		add_server(http, kt_trim(strsep(&list, ",")), err);
+	for (size_t i = 0; http && props && i < props->n && !err->code; i++)
+		if ((value = kw_strndup(&http->arena, props->v[i].value, strlen(props->v[i].value))))
+			set_property(http, props->v[i].name, kt_trim(value), err);
+	if (http && !err->code) {
+		add_header(http, "Accept: ", "application/vnd.schemaregistry.v1+json, application/json");
+		http->tls.tls = http->has_tls_settings;
+		kc_login_check(&http->tls, err);
+	}
+	if (!http || http->arena.failed)
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	if (err->code)
+		kp_http_free(http);
+	return err->code ? NULL : http;
+}
+
+void kp_http_free(struct kp_http *http)
+{
+	if (!http)
+		return;
+	curl_easy_cleanup(http->curl);
+	curl_slist_free_all(http->headers);
+	kc_login_fini(&http->tls);
+	kw_arena_fini(&http->arena);
+	free(http);
+}
+
+/* ---- requests ---- */
+
+/* libcurl reads no Java keystores, so its context borrows the stores that lib/security has loaded. */
+static CURLcode share_stores(CURL *curl, void *context, void *loaded)
+{
+	X509 *certificate = SSL_CTX_get0_certificate(loaded);
+	STACK_OF(X509) *chain = NULL;
+
+	(void)curl;
+	SSL_CTX_set1_verify_cert_store(context, SSL_CTX_get_cert_store(loaded));
+	X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context),
+				    X509_VERIFY_PARAM_get_flags(SSL_CTX_get0_param(loaded)));
+	SSL_CTX_get0_chain_certs(loaded, &chain);
+	if (certificate && !SSL_CTX_use_cert_and_key(context, certificate, SSL_CTX_get0_privatekey(loaded), chain, 1))
+		return CURLE_SSL_CERTPROBLEM;
+	return CURLE_OK;
+}
+
+static size_t on_data(char *p, size_t size, size_t n, void *body)
+{
+	kw_put(body, p, size * n);
+	return ((struct kw_buf *)body)->failed ? 0 : size * n;
+}
+
+static int prepare(struct kp_http *http, struct kt_err *err)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	CURL *curl;
+
+	pthread_once(&once, init_curl);
+	if (!(curl = curl_easy_init()))
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (http->tls.context && (curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, share_stores) != CURLE_OK ||
+				  curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, http->tls.context) != CURLE_OK)) {
+		curl_easy_cleanup(curl);
+		return kt_fail(err, KT_ENET, PREFIX "ssl.* needs a libcurl that is built with OpenSSL");
+	}
+	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+	curl_easy_setopt(curl, CURLOPT_PROXY, ""); /* direct, like the Kafka connections */
+	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, http->skips_host_check ? 0L : 2L);
+	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, http->headers);
+	curl_easy_setopt(curl, CURLOPT_USERPWD, http->user_info);
+	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
+	http->curl = curl;
+	return 0;
+}
+
+/* Returns the code, with a text that names the server. */
+static int interpret(const struct server *server, long status, const json_t *json, struct kt_err *err)
+{
+	json_int_t code = json_integer_value(json_object_get(json, "error_code"));
+	const char *message = json_string_value(json_object_get(json, "message"));
+
+	if (status == OK)
+		return json ? 0 : kt_fail(err, KT_EPEER, "the response of %s is not JSON", server->shown);
+	if (status == UNAUTHORIZED || status == FORBIDDEN)
+		return kt_fail(err, KT_ENET,
+			       "%s denies access (HTTP %ld); check basic.auth.user.info or bearer.auth.token",
+			       server->shown, status);
+	if (status == NOT_FOUND && code / 100 != NOT_FOUND)
+		return kt_fail(err, KT_EUNKNOWN,
+			       "%s responds with HTTP 404, but not as a schema registry; check its path",
+			       server->shown);
+	return kt_fail(err,
+		       status == NOT_FOUND			      ? KT_EABSENT
+		       : status >= SERVER_ERROR || status == TOO_MANY ? KT_ENET
+								      : KT_EPEER,
+		       "%s responds with HTTP %ld%s%.100s", server->shown, status, message ? ": " : "",
+		       message ? message : "");
+}
+
+static int get_from(struct kp_http *http, const struct server *server, const char *path, int64_t timeout, json_t **json,
+		    struct kt_err *err)
+{
+	struct kw_buf body = {.max = RESPONSE_MAX};
+	CURLcode code = CURLE_OUT_OF_MEMORY;
+	long status = 0;
+	char *url;
+	int rc;
+
+	if (asprintf(&url, "%s%s", server->url, path) >= 0) {
+		curl_easy_setopt(http->curl, CURLOPT_URL, url);
+		curl_easy_setopt(http->curl, CURLOPT_TIMEOUT_MS, (long)(timeout > 0 ? timeout : 1));
+		curl_easy_setopt(http->curl, CURLOPT_WRITEDATA, &body);
+		code = curl_easy_perform(http->curl);
+		curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &status);
+		free(url);
+	}
+	*json = body.n ? json_loadb((const char *)body.p, body.n, JSON_ALLOW_NUL, NULL) : NULL;
+	kw_buf_fini(&body);
+	rc = code == CURLE_OK
+		     ? interpret(server, status, *json, err)
+		     : kt_fail(err, KT_ENET, "the request to %s failed: %s", server->shown, curl_easy_strerror(code));
+	if (rc) {
+		json_decref(*json);
+		*json = NULL;
+	}
+	return rc;
+}
+
+static void put_path(struct kw_buf *out, const char *format, const char *const *args)
+{
+	for (; *format; format++) {
+		char *escaped = *format == '%' ? curl_easy_escape(NULL, *args++, 0) : NULL;
+
+		kw_put(out, escaped ? escaped : format, escaped ? strlen(escaped) : 1);
+		format += *format == '%';
+		curl_free(escaped);
+	}
+	kw_put_u8(out, '\0');
+}
+
+int kp_http_get(struct kp_http *http, const char *format, const char *first, const char *second, int64_t deadline,
+		json_t **json, struct kt_err *err)
+{
+	struct kw_buf path = {0};
+	struct kt_err why = {0};
+	int rc = http->curl ? 0 : prepare(http, err);
+
+	*json = NULL;
+	if (rc)
+		return rc;
+	put_path(&path, format, (const char *[]){first, second});
+	rc = path.failed ? kt_fail(&why, KT_ENOMEM, "out of memory") : KT_ENET;
+	for (size_t left = http->n; rc == KT_ENET && left > 0; left--) {
+		kt_err_init(&why);
+		rc = get_from(http, &http->servers[http->current], (char *)path.p,
+			      (deadline - kc_now_ms()) / (int64_t)left, json, &why);
+		http->current = (http->current + (rc == KT_ENET)) % http->n;
+	}
+	kw_buf_fini(&path);
+	return rc ? kt_fail(err, rc, "%s", why.text) : 0;
+}

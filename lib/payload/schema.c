@@ -1,0 +1,83 @@
+#include "lib/payload/schema.h"
+
+#include <stdlib.h>
+
+#include "lib/payload/avro.h"
+#include "lib/payload/json_schema.h"
+#include "lib/payload/protobuf.h"
+
+const char *const kp_format_names[] = {"Avro", "Protobuf", "JSON Schema", NULL};
+const char *const kp_schema_types[] = {"AVRO", "PROTOBUF", "JSON", NULL};
+
+struct kp_schema *kp_schema_new(enum kp_format format, struct kp_sources *sources, struct kt_err *err)
+{
+	struct kp_schema *schema = sources->first && !err->code ? calloc(1, sizeof *schema) : NULL;
+
+	if (!schema) {
+		kt_fail(err, KT_ENOMEM, "out of memory");
+		kw_arena_fini(&sources->arena);
+		return NULL;
+	}
+	schema->format = format;
+	schema->sources = *sources;
+	if (format == KP_AVRO)
+		schema->avro = kp_avro_compile(&schema->sources, err);
+	else if (format == KP_PROTOBUF)
+		schema->proto = kp_proto_compile(&schema->sources, err);
+	else
+		schema->json = kp_json_schema_compile(&schema->sources, err);
+	schema->sources.load = NULL;
+	if (schema->avro || schema->proto || schema->json)
+		return schema;
+	kp_schema_free(schema);
+	return NULL;
+}
+
+struct kp_schema *kp_schema_parse(enum kp_format format, const char *text, size_t n, struct kt_err *err)
+{
+	struct kp_sources sources = {0};
+
+	kp_sources_add(&sources, "", text, n, err);
+	return kp_schema_new(format, &sources, err);
+}
+
+void kp_schema_free(struct kp_schema *schema)
+{
+	if (!schema)
+		return;
+	kp_json_schema_free(schema->json);
+	kw_arena_fini(&schema->sources.arena);
+	free(schema);
+}
+
+struct kp_type kp_type_of(const struct kp_schema *schema)
+{
+	return (struct kp_type){.schema = schema,
+				.message = schema->proto && schema->proto->nnested ? schema->proto->nested[0]
+										   : schema->proto};
+}
+
+const char *kp_type_name(const struct kp_type *type)
+{
+	const struct kp_schema *schema = type->schema;
+
+	if (schema->json)
+		return kp_json_schema_title(schema->json) ? kp_json_schema_title(schema->json) : "";
+	return schema->avro ? schema->avro->name : type->message->name;
+}
+
+bool kp_type_check(const struct kp_type *type, const uint8_t *p, size_t n, struct kp_visitor *visitor,
+		   struct kp_fault *fault)
+{
+	const struct kp_schema *schema = type->schema;
+
+	if (schema->json)
+		return kp_json_schema_check(schema->json, p, n, fault);
+	if (schema->proto)
+		return kp_proto_check(type->message, type->strict, p, n, visitor, fault);
+	if (!type->framed || schema->avro->kind != KP_AVRO_BYTES)
+		return kp_avro_check(schema->avro, p, n, visitor, fault);
+	if (visitor)
+		visitor->visit(visitor, &(struct kp_event){.kind = KP_BYTES, .p = p, .n = n});
+	return true;
+}
