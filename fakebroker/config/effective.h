@@ -43,7 +43,7 @@ struct fb_value_origin {
 	struct kw_str name;          /* of the broker config, unless the source is FB_SRC_DEFAULT */
 };
 
-/* The value of a topic or group config that has none of its own. Null if there is none, or if it was reported hidden. */
+/* The value of a topic or group config that has none of its own. Null if there is none, or if it is hidden. */
 struct kw_str fb_inherited_value(const struct fb_layers *layers, const struct fb_configdef *def, struct kw_arena *arena,
 				 struct fb_value_origin *origin);
 

@@ -135,8 +135,8 @@ static void add_inherited(struct sweep *sweep, const struct fb_configdef *def, s
 
 	sweep->failed |= !where || !room(sweep);
 	if (!sweep->failed)
-		sweep->found[sweep->n++] = (struct fb_violation){
-			FB_TOPIC, topic, FB_LAYER_DEFAULT, where, kw_str(def->name), inherited->value, inherited->violation};
+		sweep->found[sweep->n++] = (struct fb_violation){FB_TOPIC, topic, FB_LAYER_DEFAULT, where,
+			kw_str(def->name), inherited->value, inherited->violation};
 }
 
 /* What topics have that have no value of their own. */

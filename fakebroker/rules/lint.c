@@ -99,7 +99,7 @@ void fb_rule_lint(const struct fb_rule *rule)
 		lint_topic(rule);
 	if (rule->topic_pattern && !can_match_topic(rule->topic_pattern))
 		warn(rule, "topicPattern", rule->topic_pattern,
-		     "matches no valid topic name; it is one glob with *, ? and [...], not a regular expression or a list");
+		     "matches no valid topic name; it is one glob, not a regular expression or a list");
 	if (rule->principal && !can_match_prefix(rule->principal, "User:"))
 		warn(rule, "principal", rule->principal,
 		     "never matches, because every principal begins with \"User:\"");

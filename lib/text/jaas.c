@@ -97,8 +97,8 @@ static int read_options(struct kt_jaas *jaas, struct reader *reader, struct kt_e
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 		jaas->v = grown;
 		if (!is(reader, take_word(reader), "=") || !(value = take_word(reader)) || is(reader, value, ";"))
-			return kt_fail(err, KT_ESYNTAX, "option %zu is not NAME=\"VALUE\"; escape a quote inside a value",
-				       jaas->n + 1);
+			return kt_fail(err, KT_ESYNTAX,
+				       "option %zu is not NAME=\"VALUE\"; escape a quote inside a value", jaas->n + 1);
 		jaas->v[jaas->n++] = (struct kt_jaas_option){name, value};
 	}
 	if (!name)

@@ -298,8 +298,8 @@ static void check_unverified_pid(const struct lg_ruler *ruler, struct lg_cost *c
 		kt_fail(err, KT_EUSAGE, "process %d used no CPU time during the measurement, so it is not the broker",
 			(int)(side == LG_B && ruler->target->b ? ruler->target->pid_b : ruler->target->pid_a));
 	}
-	json_array_append_new(cost->notes, json_string("the broker does not report its process, so the given pid is not "
-						       "verified; it must not be a port forwarder's"));
+	json_array_append_new(cost->notes, json_string("the broker does not report its process, so the given pid is "
+						       "not verified; it must not be a port forwarder's"));
 }
 
 int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct lg_cost *cost,

@@ -328,8 +328,8 @@ static int check_pid(struct lg_ruler *ruler, const char *option, pid_t pid, cons
 	if (process->pid)
 		return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process, which is %d", option, (int)pid,
 			       (int)process->pid);
-	return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process; give this machine's pid of the broker itself, "
-		       "not of a port forwarder or a container's init", option, (int)pid);
+	return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process; give this machine's pid of the broker "
+		       "itself, not of a port forwarder or a container's init", option, (int)pid);
 }
 
 /* One of two brokers, which need not be a fakebroker or have the agent. */

@@ -39,7 +39,7 @@ expect 0 'UTF-8 in a password and a path' login sasl.username=zoë sasl.password
 expect 0 "Java's escapes" login 'sasl.username=zo\u00eb' 'sasl.password=p\u00e4sswort\u20ac'
 expect '2 3' 'a backslash' login sasl.username=alice 'sasl.password=planted\x'
 says 'written with a backslash'
-expect '2 3' 'typographic quotes' login 'sasl.jaas.config=ScramLoginModule required username=“alice” password=“x”;'
+expect '2 3' 'typographic quotes' login 'sasl.jaas.config=M required username=“alice” password=“x”;'
 says 'non-ASCII characters'
 expect 2 'a quote in a password' login 'sasl.jaas.config=M required username="a" password="x"planted";'
 equal 'the rest of the password is not echoed' "$(grep -c planted "$dir/log")" 0

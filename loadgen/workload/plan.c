@@ -150,8 +150,8 @@ int lg_properties_cut(struct kw_arena *arena, const char *const *texts, size_t n
 
 		/* The text is not quoted, because it may hold a password. */
 		if (length == 0 || texts[i][length] != '=')
-			return kt_fail(err, KT_ESYNTAX, "NAME=VALUE number %zu of -X or --config does not begin with a name "
-				       "and \"=\"", i + 1);
+			return kt_fail(err, KT_ESYNTAX, "NAME=VALUE number %zu of -X or --config does not begin "
+				       "with a name and \"=\"", i + 1);
 		rc = lg_property_cut(arena, texts[i], &properties->v[properties->n++], err);
 	}
 	return rc;
