@@ -11,3 +11,7 @@ bench-apps: $(APPS_BENCH)/bench_apps $(BUILD)/fakebroker $(BUILD)/rdkafka_perfor
 	@$^ $(KFAKE)
 $(APPS_BENCH)/bench_apps: $(addprefix $(APPS_BENCH)/,bench_apps.o client.o program.o) $(OBJ)/lib/text/bench/pairs.o $(LIB_A)
 	$(call link,-lrdkafka)
+
+.PHONY: bench-growth
+bench-growth: $(BUILD)/fakebroker $(BUILD)/conformance
+	@python3 -B fixtures/scripts/bench/bench_growth.py $(BUILD)

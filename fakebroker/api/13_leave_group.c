@@ -17,7 +17,7 @@ static int16_t leave(struct fb_group *group, struct kw_str id, struct kw_str ins
 	if (error)
 		return error;
 	if (member->group->type == FB_GROUP_CLASSIC)
-		fb_classic_remove(member);
+		fb_classic_leave(member);
 	else
 		fb_consumer_remove(member);
 	return 0;

@@ -43,6 +43,15 @@ void fb_classic_remove(struct fb_member *member)
 		fb_classic_rebalance(group);
 }
 
+void fb_classic_leave(struct fb_member *member)
+{
+	struct fb_group *group = member->group;
+
+	fb_member_free(member);
+	if (group->state != FB_EMPTY)
+		fb_classic_rebalance(group);
+}
+
 struct kw_str fb_classic_vote(const struct fb_group *group)
 {
 	const struct fb_member *first = group->members;
@@ -126,12 +135,17 @@ static void end_join_phase(void *arg)
 		fb_groups_after(group->groups, &group->phase, fb_group_rebalance_timeout(group), end_join_phase, group);
 }
 
-static bool all_joined(const struct fb_group *group)
+/* Continues where the last call stopped, so that a whole rebalance takes linear time. */
+static bool all_joined(struct fb_group *group)
 {
-	FB_HASH_EACH (member, group->members)
-		if (!member->joining)
+	for (int pass = 0; pass < 2; pass++) {
+		while (group->awaited && group->awaited->joining)
+			group->awaited = group->awaited->hh.next;
+		if (group->awaited)
 			return false;
-	return !group->reserved;
+		group->awaited = pass == 0 ? group->members : NULL;
+	}
+	return true;
 }
 
 static void end_sync_phase(struct fb_group *group, enum fb_classic_state next)
@@ -146,22 +160,28 @@ static void end_sync_phase(struct fb_group *group, enum fb_classic_state next)
 
 void fb_classic_rebalance(struct fb_group *group)
 {
+	/* Kafka ends an empty group's first join phase on a timer, even of 0 ms, and so ignores reserved ids. */
+	bool awaits_reserved = group->reserved && group->state != FB_EMPTY;
+
 	if (group->state != FB_PREPARING_REBALANCE) {
 		end_sync_phase(group, FB_PREPARING_REBALANCE);
 		fb_groups_after(group->groups, &group->phase, fb_group_rebalance_timeout(group), end_join_phase, group);
 	}
-	if (!group->delaying && all_joined(group))
+	if (!group->delaying && !awaits_reserved && all_joined(group))
 		end_join_phase(group);
 }
 
-void fb_classic_delay(struct fb_group *group, int64_t delay_ms)
+void fb_classic_delay(struct fb_member *member, int64_t delay_ms)
 {
+	struct fb_group *group = member->group;
 	int64_t left;
 
 	if (!group->delaying)
 		enter_state(group, FB_PREPARING_REBALANCE);
+	if (!group->delaying || member->rebalance_ms > group->delay_limit)
+		group->delay_limit = member->rebalance_ms;
 	group->delaying = true;
-	left = group->state_since + fb_group_rebalance_timeout(group) - group->groups->now;
+	left = group->state_since + group->delay_limit - group->groups->now;
 	fb_groups_after(group->groups, &group->phase, delay_ms < left ? delay_ms : left, end_join_phase, group);
 }
 

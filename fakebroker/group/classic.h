@@ -18,12 +18,14 @@ enum { FB_JOIN_FIRST_REQUIRING_ID = 4 };
 
 /* Starts a rebalance unless one is being prepared, and ends the join phase if every member has joined. */
 void fb_classic_rebalance(struct fb_group *group);
-/* Starts or extends the delay of an empty group's first rebalance. */
-void fb_classic_delay(struct fb_group *group, int64_t delay_ms);
+/* Starts or extends the delay of an empty group's first rebalance, for a new member. */
+void fb_classic_delay(struct fb_member *member, int64_t delay_ms);
 /* Restarts the member's session timer. */
 void fb_classic_touch(struct fb_member *member);
 /* Removes a member or a reserved id, and rebalances if necessary. */
 void fb_classic_remove(struct fb_member *member);
+/* The same for LeaveGroup, after which even a reserved id causes a rebalance. */
+void fb_classic_leave(struct fb_member *member);
 /* The protocol with most votes among those that all members support. The group has members. */
 struct kw_str fb_classic_vote(const struct fb_group *group);
 

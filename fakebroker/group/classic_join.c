@@ -104,7 +104,7 @@ static int16_t add_member(const struct join *join, struct kw_str id)
 	if (!member || !update(join, member))
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
 	if (delay > 0 && (group->state == FB_EMPTY || group->delaying))
-		fb_classic_delay(group, delay);
+		fb_classic_delay(member, delay);
 	return await_rebalance(join, member);
 }
 
@@ -190,11 +190,13 @@ static int16_t join_with_id(const struct join *join)
 static bool has_room(const struct join *join, const struct fb_member *known)
 {
 	bool preparing = join->group->state == FB_PREPARING_REBALANCE;
-	int64_t others = 0;
+	int64_t others = 0, limit = fb_group_config(join->call, "group.max.size", INT32_MAX);
 
+	if (fb_group_size(join->group) < limit)
+		return true;
 	FB_HASH_EACH (member, join->group->members)
 		others += member != known && (member->joining || !preparing);
-	return others < fb_group_config(join->call, "group.max.size", INT32_MAX);
+	return others < limit;
 }
 
 int16_t fb_classic_join(const struct fb_group_call *call, struct fb_group *group,

@@ -69,20 +69,27 @@ int16_t fb_consumer_check_assignor(struct fb_group_call *call, struct kw_str nam
 			       n > 1 ? "uniform, range" : assignor_names[assignors[0]]);
 }
 
-static enum fb_assignor choose_assignor(const struct fb_group_call *call, const struct fb_group *group)
+static void add_vote(const struct fb_member *member, int32_t votes[FB_NASSIGNORS])
+{
+	for (int i = 0; i < FB_NASSIGNORS; i++)
+		votes[i] += kw_str_is(member->assignor, assignor_names[i]);
+}
+
+static enum fb_assignor choose_assignor(const struct fb_group_call *call, const int32_t votes[FB_NASSIGNORS])
 {
 	enum fb_assignor assignors[FB_NASSIGNORS];
-	int n = configured_assignors(call, assignors), votes[FB_NASSIGNORS] = {0};
+	int n = configured_assignors(call, assignors);
 
-	FB_HASH_EACH (member, group->members)
-		for (int i = 0; i < n; i++)
-			votes[i] += kw_str_is(member->assignor, assignor_names[assignors[i]]);
-	return assignors[votes[1] > votes[0]];
+	return assignors[n > 1 && votes[assignors[1]] > votes[assignors[0]]];
 }
 
 const char *fb_consumer_assignor(const struct fb_group_call *call, const struct fb_group *group)
 {
-	return assignor_names[choose_assignor(call, group)];
+	int32_t votes[FB_NASSIGNORS] = {0};
+
+	FB_HASH_EACH (member, group->members)
+		add_vote(member, votes);
+	return assignor_names[choose_assignor(call, votes)];
 }
 
 /* ---- membership ---- */
@@ -167,24 +174,84 @@ static int compare_members(const struct fb_member *a, const struct fb_member *b)
 	return a_static ? kw_str_cmp(a->instance_id, b->instance_id) : kw_str_cmp(a->id, b->id);
 }
 
-static bool compute_target(const struct fb_group_call *call, struct fb_group *group)
+/* Runs the group's assignor on a sorted list of members, and updates group->owners. */
+static bool assign(const struct fb_group_call *call, struct fb_group *group, struct fb_member *list)
 {
-	struct fb_assignee *assignees = kw_alloc(call->arena, (size_t)fb_group_size(group) * sizeof *assignees);
-	int32_t n = 0;
+	struct fb_member *member, *owners = NULL, **tail = &owners;
+	bool alike = true, any_idle = false;
+	struct fb_assignee *assignees;
+	int32_t n;
 
+	group->owners = NULL;
+	LL_COUNT2(list, member, n, next_assignee);
+	assignees = kw_alloc(call->arena, (size_t)n * sizeof *assignees);
 	if (!assignees)
 		return false;
-	HASH_SORT(group->members, compare_members);
-	FB_HASH_EACH (member, group->members)
+	n = 0;
+	for (member = list; member; member = member->next_assignee)
 		assignees[n++] = (struct fb_assignee){.topics = member->resolved, .previous = member->target};
-	if (!fb_assign(choose_assignor(call, group), assignees, n, call->arena))
+	if (!fb_assign(group->assignor, assignees, n, call->arena))
 		return false;
-	FB_HASH_EACH (member, group->members)
+	for (member = list; member; member = member->next_assignee) {
 		if (!fb_set_store(&call->groups->memory, &member->target, &assignees++->result))
 			return false;
+		alike &= fb_set_equal(&member->resolved, &list->resolved);
+		any_idle |= member->target.n == 0;
+		if (member->target.n > 0) {
+			*tail = member;
+			tail = &member->next_assignee;
+		}
+	}
+	*tail = NULL;
+	group->owners = alike && any_idle ? owners : NULL;
+	return true;
+}
+
+/* If all members subscribe alike and some are idle already, both assignors leave those idle when one more such member
+ * joins. Only the owners and the newcomer then need to be assigned, which keeps joining a large group linear. */
+static struct fb_member *list_owners_with(const struct fb_group_call *call, struct fb_member *newcomer)
+{
+	struct fb_group *group = newcomer->group;
+	struct fb_member **at = &group->owners;
+
+	if (!group->owners || newcomer->has_voted || group->epoch != group->assignment_epoch + 1 ||
+	    !fb_set_equal(&newcomer->resolved, &group->owners->resolved))
+		return NULL;
+	add_vote(newcomer, group->votes);
+	newcomer->has_voted = true;
+	if (choose_assignor(call, group->votes) != group->assignor)
+		return NULL;
+	while (*at && compare_members(*at, newcomer) < 0)
+		at = &(*at)->next_assignee;
+	newcomer->next_assignee = *at;
+	*at = newcomer;
+	return group->owners;
+}
+
+static struct fb_member *list_all(const struct fb_group_call *call, struct fb_group *group)
+{
+	memset(group->votes, 0, sizeof group->votes);
+	HASH_SORT(group->members, compare_members);
+	FB_HASH_EACH (member, group->members) {
+		member->next_assignee = member->hh.next;
+		member->has_voted = true;
+		add_vote(member, group->votes);
+	}
+	group->assignor = choose_assignor(call, group->votes);
+	return group->members;
+}
+
+/* `member` is the one whose request is being handled. */
+static bool compute_target(const struct fb_group_call *call, struct fb_member *member)
+{
+	struct fb_member *list = list_owners_with(call, member);
+	struct fb_group *group = member->group;
+
+	if (!assign(call, group, list ? list : list_all(call, group)))
+		return false;
 	group->assignment_epoch = group->epoch;
 	fb_log_line(KASSAY_INFO, "group %.*s: new assignment, epoch %d, %d members", FB_STR(group->id), group->epoch,
-		    n);
+		    fb_group_size(group));
 	return true;
 }
 
@@ -194,6 +261,7 @@ static bool resolve_subscriptions(struct fb_group *group, bool *changed)
 
 	if (group->topics_version == version)
 		return true;
+	group->owners = NULL;
 	FB_HASH_EACH (member, group->members)
 		if (!fb_member_resolve(member, changed))
 			return false;
@@ -269,7 +337,7 @@ bool fb_consumer_advance(const struct fb_group_call *call, struct fb_member *mem
 		return false;
 	if (changed || group->epoch == 0)
 		group->epoch++;
-	if (group->epoch > group->assignment_epoch && !compute_target(call, group))
+	if (group->epoch > group->assignment_epoch && !compute_target(call, member))
 		return false;
 	if (!fb_member_is_reconciled(member) && !still_owns(owned, &member->revoking) &&
 	    !reconcile(call, member, owned, reassigned))

@@ -81,14 +81,14 @@ static int16_t admit(struct heartbeat *beat)
 		beat->request->memberId.n > 0 ? beat->request->memberId : fb_consumer_new_id(beat->call->arena);
 	struct fb_member *old = fb_member_find_static(beat->group, instance);
 
-	if (fb_member_find(beat->group, id))
-		return identify(beat);
 	if (old && old->epoch != FB_EPOCH_STATIC_LEAVE && !fb_member_is_classic(old))
 		return fb_group_reject(
 			beat->call, KW_ERR_UNRELEASED_INSTANCE_ID,
 			"Static member %.*s with instance id %.*s cannot join the group because the instance id "
 			"is owned by %.*s member.",
 			FB_STR(id), FB_STR(instance), FB_STR(old->id));
+	if (fb_member_find(beat->group, id))
+		return identify(beat);
 	if (!old && fb_consumer_check_room(beat->call, beat->group))
 		return KW_ERR_GROUP_MAX_SIZE_REACHED;
 	beat->member = old ? fb_member_replace(old, id) : fb_member_new(beat->group, id, instance, false);

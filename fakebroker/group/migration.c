@@ -67,6 +67,7 @@ int16_t fb_migration_upgrade(struct fb_group_call *call, struct fb_group *group)
 	group->type = FB_GROUP_CONSUMER;
 	group->assignment_epoch = group->epoch;
 	group->topics_version = 0;
+	group->owners = NULL;
 	group->delaying = false;
 	fb_timer_cancel(&call->groups->timers, &group->phase);
 	FB_HASH_EACH (member, group->reserved)

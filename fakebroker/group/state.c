@@ -112,8 +112,8 @@ int16_t fb_group_open(const struct fb_group_call *call, struct kw_str id, struct
 
 struct fb_group *fb_group_new(struct fb_groups *groups, struct kw_str id)
 {
-	const size_t three_tables = 3 * (sizeof(UT_hash_table) + HASH_INITIAL_NUM_BUCKETS * sizeof(UT_hash_bucket));
-	struct fb_group *group = fb_group_alloc_with(&groups->memory, sizeof *group + (size_t)id.n, three_tables);
+	const size_t tables = 4 * (sizeof(UT_hash_table) + HASH_INITIAL_NUM_BUCKETS * sizeof(UT_hash_bucket));
+	struct fb_group *group = fb_group_alloc_with(&groups->memory, sizeof *group + (size_t)id.n, tables);
 
 	if (!group)
 		return NULL;
@@ -196,12 +196,12 @@ struct fb_member *fb_member_find_reserved(const struct fb_group *group, struct k
 
 struct fb_member *fb_member_find_static(const struct fb_group *group, struct kw_str instance_id)
 {
-	if (instance_id.n < 0)
-		return NULL;
-	FB_HASH_EACH (member, group->members)
-		if (kw_str_eq(member->instance_id, instance_id))
-			return member;
-	return NULL;
+	struct fb_member *member = NULL;
+
+	if (instance_id.n >= 0)
+		HASH_FIND(by_instance, group->statics, instance_id.n ? instance_id.s : "", (unsigned)instance_id.n,
+			  member);
+	return member;
 }
 
 int16_t fb_member_identify(const struct fb_group *group, struct kw_str id, struct kw_str instance_id,
@@ -231,12 +231,23 @@ static struct fb_member *insert(const struct fb_member *model, struct kw_str id)
 		return NULL;
 	*member = *model;
 	member->session = member->revocation = (struct fb_timer){0};
+	member->by_instance = (UT_hash_handle){0};
 	member->id = (struct kw_str){memcpy(member + 1, id.s, (size_t)id.n), id.n};
 	HASH_ADD_KEYPTR(hh, *table, member->id.s, (unsigned)id.n, member);
 	if (FB_HASH_ADDED(member))
 		return member;
 	fb_group_release(memory, member);
 	return NULL;
+}
+
+/* False without memory. */
+static bool index_instance(struct fb_member *member)
+{
+	struct kw_str id = member->instance_id;
+
+	if (id.n >= 0)
+		HASH_ADD_KEYPTR(by_instance, member->group->statics, id.n ? id.s : "", (unsigned)id.n, member);
+	return id.n < 0 || member->by_instance.tbl;
 }
 
 /* Frees the member itself, not what it points to. */
@@ -247,6 +258,11 @@ static void erase(struct fb_member *member)
 
 	fb_timer_cancel(&group->groups->timers, &member->session);
 	fb_timer_cancel(&group->groups->timers, &member->revocation);
+	if (group->awaited == member)
+		group->awaited = member->hh.next;
+	group->owners = NULL;
+	if (member->by_instance.tbl)
+		HASH_DELETE(by_instance, group->statics, member);
 	HASH_DEL(*table, member);
 	if (group->leader == member)
 		group->leader = group->members;
@@ -261,9 +277,10 @@ struct fb_member *fb_member_new(struct fb_group *group, struct kw_str id, struct
 		.group = group, .reserved = reserved, .rack = KW_NULL_STR, .assignor = KW_NULL_STR};
 	struct fb_member *member = id.n > 0 ? insert(&model, id) : NULL;
 
-	if (!member || fb_group_set_str(&group->groups->memory, &member->instance_id, instance_id))
+	if (!member ||
+	    (fb_group_set_str(&group->groups->memory, &member->instance_id, instance_id) && index_instance(member)))
 		return member;
-	erase(member);
+	fb_member_free(member);
 	return NULL;
 }
 
@@ -274,6 +291,10 @@ struct fb_member *fb_member_replace(struct fb_member *old, struct kw_str id)
 	if (!member)
 		return NULL;
 	member->joining = member->syncing = false;
+	if (!index_instance(member)) {
+		erase(member);
+		return NULL;
+	}
 	if (old->group->leader == old)
 		old->group->leader = member;
 	erase(old);

@@ -11,7 +11,7 @@
 #include "fakebroker/base/hash.h"
 #include "fakebroker/base/timers.h"
 #include "fakebroker/cluster/cluster.h"
-#include "fakebroker/group/partition_set.h"
+#include "fakebroker/group/assignor.h"
 #include "kw_messages.h"
 #include "lib/wire/errors.h"
 
@@ -48,8 +48,10 @@ struct fb_member {
 	struct fb_partition_set target, assigned, revoking;
 	bool must_revoke_all; /* fb_groups_rebalance() */
 	struct fb_timer revocation;
+	bool has_voted; /* its assignor is counted in the group's votes */
+	struct fb_member *next_assignee;
 
-	UT_hash_handle hh;
+	UT_hash_handle hh, by_instance;
 };
 
 struct fb_group {
@@ -58,7 +60,9 @@ struct fb_group {
 	enum fb_group_type type;
 	int32_t epoch;			      /* classic: the generation */
 	struct fb_member *members, *reserved; /* by id, oldest first */
+	struct fb_member *statics;	      /* by instance id */
 	struct fb_offset *offsets;
+	char common_protocol[32]; /* one that all classic members are known to support, or "" */
 
 	/* Classic groups. */
 	enum fb_classic_state state;
@@ -66,12 +70,19 @@ struct fb_group {
 	struct fb_member *leader;
 	struct fb_timer phase; /* ends the join or sync phase */
 	int64_t state_since;
-	int64_t empty_since; /* by the broker's clock */
-	bool delaying;	     /* group.initial.rebalance.delay.ms is running */
+	int64_t empty_since;	   /* by the broker's clock */
+	bool delaying;		   /* group.initial.rebalance.delay.ms is running */
+	int32_t delay_limit;	   /* the longest rebalance timeout of the members that joined during the delay */
+	struct fb_member *awaited; /* where the search for a member that has not rejoined continues, or NULL */
 
 	/* The last epoch for which an assignment was computed or, in a classic group, received. */
 	int32_t assignment_epoch;
 	uint64_t topics_version; /* of the cluster when subscriptions were resolved */
+	/* Set while all members subscribe alike and some have no partition: those that have one, in assignment order.
+	 */
+	struct fb_member *owners;
+	int32_t votes[FB_NASSIGNORS]; /* of the members that the last assignment covers */
+	enum fb_assignor assignor;    /* that computed it */
 
 	UT_hash_handle hh;
 };

@@ -97,6 +97,8 @@ bool fb_member_set_protocols(struct fb_member *member, const struct fb_group_cal
 		return false;
 	member->protocols = protocols;
 	member->nprotocols = request->protocols.n;
+	if (!fb_member_protocol(member, kw_str(member->group->common_protocol)))
+		member->group->common_protocol[0] = '\0';
 	member->session_ms = request->sessionTimeoutMs;
 	member->rebalance_ms = call->version == 0 ? request->sessionTimeoutMs : request->rebalanceTimeoutMs;
 	if (kw_str_is(request->protocolType, FB_CONSUMER_PROTOCOL))
@@ -162,14 +164,23 @@ bool fb_group_supports(const struct fb_group *group, struct kw_str name)
 	return true;
 }
 
-bool fb_group_accepts_protocols(const struct fb_group *group, const struct kw_JoinGroupRequest *request)
+bool fb_group_accepts_protocols(struct fb_group *group, const struct kw_JoinGroupRequest *request)
 {
 	if (request->protocolType.n == 0 || request->protocols.n > FB_MAX_PROTOCOLS ||
 	    (group->members && !kw_str_eq(group->protocol_type, request->protocolType)))
 		return false;
-	for (int32_t i = 0; i < request->protocols.n; i++)
-		if (fb_group_supports(group, request->protocols.v[i].name))
+	for (int32_t i = 0; group->common_protocol[0] && i < request->protocols.n; i++)
+		if (kw_str_is(request->protocols.v[i].name, group->common_protocol))
 			return true;
+	for (int32_t i = 0; i < request->protocols.n; i++) {
+		struct kw_str name = request->protocols.v[i].name;
+
+		if (!fb_group_supports(group, name))
+			continue;
+		if (name.n > 0 && (size_t)name.n < sizeof group->common_protocol && !memchr(name.s, 0, (size_t)name.n))
+			snprintf(group->common_protocol, sizeof group->common_protocol, "%.*s", name.n, name.s);
+		return true;
+	}
 	return false;
 }
 

@@ -22,7 +22,7 @@ const struct fb_join_protocol *fb_member_protocol(const struct fb_member *member
 /* Do all classic members support the protocol? */
 bool fb_group_supports(const struct fb_group *group, struct kw_str name);
 /* Do the request's protocol type and one of its protocols fit the group? */
-bool fb_group_accepts_protocols(const struct fb_group *group, const struct kw_JoinGroupRequest *request);
+bool fb_group_accepts_protocols(struct fb_group *group, const struct kw_JoinGroupRequest *request);
 bool fb_group_subscribes(const struct fb_group *group, const struct fb_topic *topic);
 
 #endif

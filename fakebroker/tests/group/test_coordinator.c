@@ -114,6 +114,73 @@ static void the_initial_delay_collects_members(void **state)
 	expect_joined(other, 0, 1);
 }
 
+static const char *reserve_id(void)
+{
+	json_t *response = talk(&run, conn, "JoinGroup", 5, JOIN);
+	const char *id = kw_sprintf(&run.arena, "%s", str_at(response, "memberId"));
+
+	assert_int_equal(num_at(response, "errorCode"), KW_ERR_MEMBER_ID_REQUIRED);
+	json_decref(response);
+	return id;
+}
+
+static void reserved_ids_do_not_delay_the_first_rebalance_but_can_leave(void **state)
+{
+	const char *reserved = reserve_id();
+
+	(void)state;
+	join(true);
+	expect_group("Stable", 1);
+	assert_int_equal(
+		ask_num(&run, conn, "errorCode", "LeaveGroup", 1, "{'groupId': 'g', 'memberId': '%s'}", reserved), 0);
+	expect_group("PreparingRebalance", 1);
+}
+
+static int64_t static_heartbeat(int epoch)
+{
+	return ask_num(&run, conn, "errorCode", "ConsumerGroupHeartbeat", 1,
+		       "{'groupId': 'g', 'memberId': 'a', 'instanceId': 'i', 'memberEpoch': %d, "
+		       "'rebalanceTimeoutMs': 7000, 'subscribedTopicNames': ['t'], 'topicPartitions': []}",
+		       epoch);
+}
+
+static void a_static_member_joins_again_only_after_leaving(void **state)
+{
+	(void)state;
+	assert_int_equal(static_heartbeat(FB_EPOCH_JOIN), 0);
+	assert_int_equal(static_heartbeat(FB_EPOCH_JOIN), KW_ERR_UNRELEASED_INSTANCE_ID);
+	assert_int_equal(static_heartbeat(FB_EPOCH_STATIC_LEAVE), 0);
+	assert_int_equal(static_heartbeat(FB_EPOCH_JOIN), 0);
+}
+
+/* Joins a member, and checks that exactly one member is to own the only partition. */
+static void join_and_expect_owner(const char *id, const char *assignor, const char *owner)
+{
+	assert_int_equal(
+		ask_num(&run, conn, "errorCode", "ConsumerGroupHeartbeat", 1,
+			"{'groupId': 'g', 'memberId': '%s', 'serverAssignor': '%s', 'rebalanceTimeoutMs': 7000, "
+			"'subscribedTopicNames': ['t'], 'topicPartitions': []}",
+			id, assignor),
+		0);
+	fb_groups_lock(cluster->groups);
+	FB_HASH_EACH (member, fb_group_find(cluster->groups, G)->members)
+		assert_int_equal(member->target.n, kw_str_is(member->id, owner));
+	fb_groups_unlock(cluster->groups);
+}
+
+static void idle_members_are_assigned_like_the_others(void **state)
+{
+	(void)state;
+	join_and_expect_owner("m", "uniform", "m");
+	join_and_expect_owner("d", "uniform", "m");
+	join_and_expect_owner("x", "range", "m");
+	join_and_expect_owner("y", "range", "m");
+	join_and_expect_owner("z", "range", "d"); /* range has the majority now, and prefers the lowest id */
+	join_and_expect_owner("e", "range", "d");
+	join_and_expect_owner("c", "range", "c");
+	join_and_expect_owner("b", "uniform", "b");
+}
+
 static void offsets_expire_after_the_group_empties(void **state)
 {
 	(void)state;
@@ -250,6 +317,9 @@ int main(void)
 		CLUSTER_TEST(sessions_follow_the_clock, NULL),
 		CLUSTER_TEST(both_phases_time_out, NULL),
 		CLUSTER_TEST(the_initial_delay_collects_members, "group.initial.rebalance.delay.ms=3000"),
+		CLUSTER_TEST(reserved_ids_do_not_delay_the_first_rebalance_but_can_leave, NULL),
+		CLUSTER_TEST(a_static_member_joins_again_only_after_leaving, NULL),
+		CLUSTER_TEST(idle_members_are_assigned_like_the_others, NULL),
 		CLUSTER_TEST(offsets_expire_after_the_group_empties, NULL),
 		CLUSTER_TEST(a_stopped_coordinator_loses_nothing, NULL),
 		CLUSTER_TEST(timers_pause_without_a_coordinator, NULL),
