@@ -227,6 +227,20 @@ static bool match_length(json_t *operand, json_t *got, struct cf_mismatch *why)
 	return ok ? true : below(why, "length");
 }
 
+/* Bytes and records are base64 in JSON. */
+static bool match_bytes(json_t *operand, json_t *got, struct cf_mismatch *why)
+{
+	json_t *size;
+	bool ok;
+
+	if (!json_is_string(got))
+		return expected(why, "bytes", got);
+	size = json_integer((json_int_t)(strcspn(json_string_value(got), "=") * 3 / 4));
+	ok = cf_match(operand, size, why);
+	json_decref(size);
+	return ok ? true : below(why, "bytes");
+}
+
 static int check_contains(json_t *operand, bool expanded, struct kt_err *err)
 {
 	size_t i;
@@ -361,6 +375,7 @@ static const struct operator operators[] = {
 	{"$range", check_range, match_range},
 	{"$regex", check_regex, match_regex},
 	{"$length", cf_pattern_check, match_length},
+	{"$bytes", cf_pattern_check, match_bytes},
 	{"$contains", check_contains, match_contains},
 	{"$error", check_error, match_error},
 	{"$plus", check_plus, match_plus},

@@ -6,17 +6,20 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/report/causes.h"
 #include "conformance/report/output.h"
 #include "conformance/report/plan.h"
+#include "conformance/run/baseline.h"
+#include "conformance/run/crash.h"
 #include "conformance/run/evidence.h"
 #include "conformance/run/hints.h"
 #include "conformance/report/report.h"
 #include "conformance/run/journal.h"
 #include "conformance/run/leftovers.h"
 #include "conformance/run/runner.h"
+#include "conformance/run/workflows.h"
 #include "conformance/base/seed.h"
 #include "conformance/cli/setup.h"
-#include "conformance/suite/access.h"
 #include "lib/text/file.h"
 
 #define PROGRAM "conformance run"
@@ -24,8 +27,9 @@
 enum { KEPT_BYTES = 2048, JOBS_MAX = 64 };
 
 static struct {
-	const char *bootstrap, *profile, *name, *data, *out, *rerun;
+	const char *bootstrap, *profile, *name, *data, *out, *rerun, *baseline;
 	struct kt_list only, skip, formats;
+	json_t *required;
 	struct cf_target_options target;
 	bool strict, dry_run;
 	int jobs, origin;
@@ -35,7 +39,7 @@ static struct {
 static int add_format(void *arg, const char *value, struct kt_err *err)
 {
 	if (!cf_format_find(value))
-		return kt_fail(err, KT_EUNKNOWN, "must be tap, junit, json or html, not \"%s\"", value);
+		return kt_fail(err, KT_EUNKNOWN, "must be tap, junit, json, markdown or html, not \"%s\"", value);
 	return kt_list_add(arg, value) ? kt_fail(err, KT_ENOMEM, "out of memory") : 0;
 }
 
@@ -62,28 +66,36 @@ static const struct kt_opt options[] = {
 	       "cases at a time (4); those that change the cluster run alone"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values such as UUIDs (random)"),
 	CF_DATA_OPTION(&given.data),
+	KT_GROUP("Exit code"),
+	KT_STR(0, "baseline", "result.json", &given.baseline,
+	       "fail only for new failures and for cases that are no longer tested, and list the fixed ones"),
+	KT_CALL(0, "require", "WORKFLOW,...", cf_workflows_parse, &given.required,
+		"also fail unless these workflows work, such as produce,consume,consumer-group"),
 	KT_GROUP("Output"),
 	KT_CALL(0, "format", "NAME", add_format, &given.formats,
-		"tap, junit, json or html: to standard output instead of text, or with --out, where it may be "
-		"repeated, into the directory"),
+		"tap, junit, json, markdown or html: to standard output instead of text, or with --out, where it may "
+		"be repeated, into the directory"),
 	KT_STR(0, "out", "DIR", &given.out, "result.json, report.html and a folder for each failure"),
 	KT_END
 };
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
-	.about = "Detects the broker's capabilities, runs the cases that apply and reports a verdict for each. By "
-		 "default it changes only its own topics, groups and transactions, and removes them again.",
+	.about = "Detects the broker's capabilities, runs the cases that apply and reports which workflows of "
+		 "applications work. By default it changes only its own topics, groups and transactions, and "
+		 "removes them again.",
 	.options = options,
 	.examples =
 		"  conformance run --bootstrap-server localhost:9092\n"
 		"  conformance run --bootstrap-server kafka:9093 --command-config client.properties --dry-run\n"
 		"  conformance run --bootstrap-server localhost:9092 --only 'configs.*' --strict\n"
 		"  conformance run --bootstrap-server localhost:9092 --out out/kafka --format tap --format junit\n"
-		"  conformance run --bootstrap-server localhost:9092 --rerun out/kafka/result.json",
+		"  conformance run --bootstrap-server localhost:9092 --rerun out/kafka/result.json\n"
+		"  conformance run --bootstrap-server localhost:9092 --baseline main.json --require produce,consume",
 	.exits = {
 		[KT_EXIT_OK] = "every case as expected",
-		[KT_EXIT_VERDICT] = "a case failed, or passed against expectation",
+		[KT_EXIT_VERDICT] = "a case failed or passed against expectation, a required workflow does not work, "
+				    "or a case of the baseline is no longer tested",
 		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no case",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
 		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none could be run, or it was interrupted",
@@ -95,7 +107,10 @@ static const struct kt_cli cli = {
 struct session {
 	struct cf_setup setup;
 	struct cf_items items;
-	json_t *result, *rerun;
+	json_t *result, *rerun, *baseline;
+	json_t *setup_crash;             /* the row for a target that was lost before the first case, or NULL */
+	char setup_note[200];
+	int64_t start;
 	char seed[24];
 	struct kt_list repeat;           /* the options, but for the address and the cases */
 	char profile[PATH_MAX], data[PATH_MAX], command_config[PATH_MAX], factor[12];   /* words of it */
@@ -118,15 +133,21 @@ static bool worth_a_folder(enum cf_verdict verdict)
 	return verdict == CF_FAIL || verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
 }
 
+static void show_row(const struct session *session, json_t *row)
+{
+	cf_baseline_mark(session->baseline, row);
+	if (session->lines)
+		cf_text_row(stdout, row, session->color);
+	fflush(stdout);
+}
+
 static void on_row(void *arg, json_t *row, size_t done, size_t of)
 {
 	struct session *session = arg;
 
 	if (session->progress)
 		fputs("\r\033[K", stderr);
-	if (session->lines)
-		cf_text_row(stdout, row, session->color);
-	fflush(stdout);
+	show_row(session, row);
 	if (given.out && worth_a_folder(cf_row_verdict(row)))
 		cf_evidence_write(given.out, row, case_of(session, row), &session->repeat,
 				  cf_text(json_object_get(session->result, "target"), "bootstrap"), &session->err);
@@ -157,8 +178,7 @@ static void add_claims(const struct session *session, json_t *rows)
 		if (claim == CF_CLAIMS_NOTHING)
 			continue;
 		row = claim_row(session, (enum cf_capability)i, claim == CF_CLAIMS_PRESENT);
-		if (session->lines)
-			cf_text_row(stdout, row, session->color);
+		show_row(session, row);
 		json_array_append_new(rows, row);
 	}
 }
@@ -205,8 +225,8 @@ static const char *sanity_note(json_t *rows)
 			first = false;
 	}
 	if (!first)
-		return "The target cannot do the simplest things: other verdicts of this run say little.";
-	return last ? "" : "The target was well at the start and is not at the end: this run harmed it.";
+		return "The target failed to create a topic, write and read, so the other verdicts say little.";
+	return last ? "" : "The target was healthy at the start and is not at the end: this run harmed it.";
 }
 
 /* Wherever it is run: with whole paths. */
@@ -268,27 +288,31 @@ static void add_violations(const struct session *session, json_t *rows)
 {
 	json_t *failures = cf_invariant_rows(rows, &session->setup.profile, &given.skip);
 
-	for (size_t i = 0; session->lines && i < json_array_size(failures); i++)
-		cf_text_row(stdout, json_array_get(failures, i), session->color);
+	for (size_t i = 0; i < json_array_size(failures); i++)
+		show_row(session, json_array_get(failures, i));
 	json_array_extend(rows, failures);
 	json_decref(failures);
 }
 
-static json_t *run_note(const struct cf_runner *runner, json_t *rows)
+static json_t *run_note(const struct session *session, const struct cf_runner *runner, json_t *rows)
 {
-	json_t *row;
+	json_t *row, *crashed = NULL;
 	size_t i;
 
 	json_array_foreach(rows, i, row)
 		if (cf_flag(row, "crashed"))
-			return json_sprintf("%s Restart it, run `conformance cleanup`, and continue with --skip '%s'.",
-					    runner->stopped, cf_text(row, "case"));
+			crashed = row;
+	if (runner->stopped[0] && crashed)
+		return json_sprintf("%s Restart it, run `conformance cleanup`, and continue with --skip '%s'.",
+				    runner->stopped, cf_text(crashed, "case"));
 	if (runner->stopped[0])
 		return json_string(runner->stopped);
 	if (cf_interrupted)
 		return json_sprintf("The run was interrupted: %zu of %zu cases were run.", json_array_size(rows),
 				    runner->items.n);
-	return json_string(sanity_note(rows));
+	if (session->setup_crash)
+		return json_sprintf("%s It came back, and the run went on.", session->setup_note);
+	return json_string(crashed ? "The target crashed and came back, and the run went on." : sanity_note(rows));
 }
 
 static void warn_of_leftovers(const struct cf_target *target)
@@ -312,6 +336,34 @@ static void sweep(const struct cf_runner *runner)
 		fprintf(stderr, PROGRAM ": warning: %s\n", err.text);
 }
 
+/* A target that was lost during set-up gets a row of its own. The run stops unless it comes back. */
+static void check_setup(struct session *session, struct cf_runner *runner)
+{
+	struct kt_err err = {0};
+
+	if (!session->setup_crash)
+		return;
+	on_row(session, session->setup_crash, 0, 0);
+	if (cf_recover(runner->target, &cf_interrupted, &err))
+		snprintf(runner->stopped, sizeof runner->stopped, "%s The run stopped: %s.", session->setup_note,
+			 err.text);
+}
+
+static void complete_result(struct session *session, json_t *rows)
+{
+	json_t *result = session->result;
+
+	json_array_insert(rows, 0, session->setup_crash);
+	add_violations(session, rows);
+	add_claims(session, rows);
+	json_object_set(result, "cases", rows);
+	json_object_set_new(result, "workflows", cf_workflows_judge(result, &session->setup.suite, given.required));
+	json_object_set_new(result, "causes", cf_causes(result));
+	if (given.baseline)
+		json_object_set_new(result, "baseline", cf_baseline_summary(rows, given.baseline));
+	cf_result_finish(result, &session->setup.suite.reg);
+}
+
 static void run_cases(struct session *session)
 {
 	struct cf_runner runner = {
@@ -319,30 +371,25 @@ static void run_cases(struct session *session)
 		.jobs = given.jobs, .seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
 		.on_row = on_row, .arg = session, .supervised = true,
 	};
-	int64_t start = kc_now_ms();
 	json_t *rows;
 	size_t done;
 	bool interrupted;
 
-	warn_of_leftovers(runner.target);
-	cf_setup_begin(&session->setup, PROGRAM);
 	session->lost = !describe_run(session);
 	if (session->lost)
 		return;
+	check_setup(session, &runner);
 	rows = cf_runner_run(&runner);
 	done = json_array_size(rows);
 	interrupted = cf_interrupted || runner.stopped[0];
 	session->lost = !interrupted && done < session->items.n;
-	interrupted |= session->lost;
 	sweep(&runner);
-	json_object_set_new(session->result, "note", run_note(&runner, rows));
-	add_violations(session, rows);
-	add_claims(session, rows);
-	json_object_set_new(session->result, "interrupted", json_boolean(interrupted));
+	json_object_set_new(session->result, "note", run_note(session, &runner, rows));
+	json_object_set_new(session->result, "interrupted", json_boolean(interrupted || session->lost));
 	json_object_set_new(session->result, "notRun", not_run_json(session, done));
-	json_object_set_new(session->result, "cases", rows);
-	json_object_set_new(session->result, "ms", json_integer(kc_now_ms() - start));
-	cf_result_finish(session->result, &session->setup.suite.reg);
+	json_object_set_new(session->result, "ms", json_integer(kc_now_ms() - session->start));
+	complete_result(session, rows);
+	json_decref(rows);
 }
 
 /* ---- afterwards ---- */
@@ -368,28 +415,6 @@ static int write_out(struct session *session)
 	return KT_EXIT_ENGINE;
 }
 
-/* The reason of a case that is unsupported for want of a capability begins with its name. */
-static void print_hint(const struct session *session)
-{
-	bool missed[CF_NCAPABILITIES] = {false};
-	char hint[400];
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(session->result, "cases"), i, row) {
-		char name[64];
-		enum cf_capability capability;
-
-		snprintf(name, sizeof name, "%.*s", (int)strcspn(cf_text(row, "reason"), ":"), cf_text(row, "reason"));
-		capability = cf_capability_find(name);
-		if (cf_row_verdict(row) == CF_UNSUPPORTED && capability < CF_NCAPABILITIES)
-			missed[capability] = true;
-	}
-	cf_target_hint(&session->setup.target, missed, hint, sizeof hint);
-	if (*hint)
-		printf("%s\n", hint);
-}
-
 /* What is not whole is no result, whatever it says. */
 static int complain_of_loss(void)
 {
@@ -410,10 +435,9 @@ static int tell(struct session *session)
 		cf_text_summary(stdout, session->result, session->color);
 	else
 		cf_format_find(given.formats.v[0])->write(stdout, session->result);
-	if (session->lines) {
-		cf_hints_print(stdout, json_object_get(session->result, "cases"), session->setup.suite.data.dir);
-		print_hint(session);
-	}
+	if (session->lines)
+		cf_hints_print(stdout, json_object_get(session->result, "cases"), &session->setup.target,
+			       session->setup.suite.data.dir);
 	if (given.out && write_out(session))
 		return KT_EXIT_ENGINE;
 	if (given.out && session->lines) {
@@ -431,25 +455,37 @@ static void print_nothing(void)
 	printf(" was run and was as expected: there is nothing to run again\n");
 }
 
-/* Whether --only selects cases that change the cluster, and none that does not announce it. */
-static bool selects_only_cluster_wide(const struct cf_items *items)
+/* Probes and calibrates the target. Returns 0 or the exit code. */
+static int reach_target(struct session *session)
 {
-	for (size_t i = 0; i < items->n; i++) {
-		const struct cf_case *cas = items->v[i].instance.cas;
+	struct cf_setup *setup = &session->setup;
+	struct cf_trail trail;
+	int status;
 
-		if (strcmp(cas->family, "sanity") != 0 && !cf_case_declares_cluster_wide(cas))
-			return false;
+	session->start = kc_now_ms();
+	cf_trail_begin(&trail, &setup->target);
+	status = cf_setup_target(setup, given.bootstrap, PROGRAM);
+	if (status == 0 && given.only.n > 0 && cf_selects_only_cluster_wide(&session->items))
+		cf_setup_imply_cluster_wide(setup, PROGRAM);
+	if (status == 0 && !given.dry_run) {
+		warn_of_leftovers(&setup->target);
+		cf_setup_begin(setup, PROGRAM);
 	}
-	for (size_t i = 0; i < items->n; i++)
-		if (!items->v[i].disabled && cf_case_declares_cluster_wide(items->v[i].instance.cas))
-			return given.only.n > 0;
-	return false;
+	if (status != KT_EXIT_USAGE && !given.dry_run)
+		session->setup_crash = cf_setup_crash(&trail, session->setup_note, sizeof session->setup_note);
+	cf_trail_end(&trail);
+	if (status && session->setup_crash) {
+		fprintf(stderr, "%s\n", session->setup_note);
+		if (given.out)
+			cf_evidence_write(given.out, session->setup_crash, NULL, NULL, NULL, &session->err);
+	}
+	return status;
 }
 
 /* It comes first, so that no failure of this run leaves the earlier run's reports. */
 static int clear_out(const struct session *session)
 {
-	const char *inputs[] = {given.rerun};
+	const char *inputs[] = {given.rerun, given.baseline};
 	struct kt_err err = {0};
 
 	if (!given.out || given.dry_run || (session->nothing && cf_output_holds(given.out, given.rerun)) ||
@@ -470,6 +506,8 @@ static int prepare(struct session *session)
 	if (given.rerun)
 		selection.rerun = session->rerun = cf_result_load(given.rerun, &err);
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
+	if (given.baseline && err.code == KT_OK)
+		session->baseline = cf_baseline_load(given.baseline, &err);
 	status = clear_out(session);
 	if (status == 0)
 		status = cf_setup_load(&session->setup, given.data, given.profile, PROGRAM);
@@ -493,10 +531,7 @@ static int prepare(struct session *session)
 		kt_complain(PROGRAM, &err);
 		return KT_EXIT_USAGE;
 	}
-	status = cf_setup_target(&session->setup, given.bootstrap, PROGRAM);
-	if (status == 0 && selects_only_cluster_wide(&session->items))
-		cf_setup_imply_cluster_wide(&session->setup, PROGRAM);
-	return status;
+	return reach_target(session);
 }
 
 int cf_command_run(int argc, char **argv)
@@ -524,6 +559,9 @@ int cf_command_run(int argc, char **argv)
 	}
 	json_decref(session.result);
 	json_decref(session.rerun);
+	json_decref(session.baseline);
+	json_decref(session.setup_crash);
+	json_decref(given.required);
 	free(session.items.v);
 	cf_setup_fini(&session.setup);
 	kt_list_fini(&session.repeat);

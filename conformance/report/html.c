@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "conformance/report/report.h"
-#include "conformance/report/overview.h"
+#include "conformance/report/html_summary.h"
 #include "conformance/report/xml.h"
 #include "lib/wire/message.h"
 
@@ -18,6 +18,7 @@ EMBED(cf_page_js, "conformance/report/page.js");
 enum { ERROR_MIN = -1, ERROR_MAX = 200 };
 
 struct matrix {
+	json_t *given;                     /* results, some of them condensed: [result, data for the script] */
 	json_t *results;
 	size_t n;
 	json_t *families, *requirements;   /* of all results */
@@ -25,21 +26,11 @@ struct matrix {
 	json_t *indexes;                   /* for each result: case id -> index of its row */
 };
 
-static void put(FILE *out, const char *before, const char *text, const char *after)
-{
-	fputs(before, out);
-	cf_xml_put(out, text);
-	fputs(after, out);
-}
-
 /* ---- bringing the results together ---- */
 
 static json_t *result_at(const struct matrix *m, size_t r)
 {
-	json_t *result = json_array_get(m->results, r);
-
-	/* A condensed result is [result, data for the script]. */
-	return json_is_array(result) ? json_array_get(result, 0) : result;
+	return json_array_get(m->results, r);
 }
 
 static const char *first_requirement(json_t *cas)
@@ -55,8 +46,11 @@ static void collect(struct matrix *m)
 	size_t i;
 
 	for (size_t r = 0; r < m->n; r++) {
-		json_t *result = result_at(m, r), *index = json_object();
+		json_t *result = json_array_get(m->given, r), *index = json_object();
 
+		if (json_is_array(result))
+			result = json_array_get(result, 0);
+		json_array_append(m->results, result);
 		json_array_foreach(json_object_get(result, "families"), i, item)
 			if (!json_object_get(m->families, cf_text(item, "family")))
 				json_object_set(m->families, cf_text(item, "family"), item);
@@ -75,196 +69,7 @@ static void collect(struct matrix *m)
 	json_decref(seen);
 }
 
-/* ---- head ---- */
-
-static void put_counts(FILE *out, json_t *result)
-{
-	int counts[CF_NVERDICTS], all = 0;
-
-	cf_result_count(result, counts);
-	for (int v = 0; v < CF_NVERDICTS; v++)
-		all += counts[v];
-	fputs("<div class=\"bar\" aria-hidden=\"true\">", out);
-	for (int v = 0; v < CF_NVERDICTS; v++)
-		if (counts[v])
-			fprintf(out, "<i class=\"%s\" style=\"flex:%d\"></i>", cf_verdict_word((enum cf_verdict)v),
-				counts[v]);
-	fprintf(out, "</div><p class=\"counts\"><b>%d</b> cases", all);
-	for (int v = 0; v < CF_NVERDICTS; v++)
-		if (counts[v])
-			fprintf(out,
-				" <span class=\"v %s\" title=\"%s\">%d %s</span>", cf_verdict_word((enum cf_verdict)v),
-				cf_verdict_meaning((enum cf_verdict)v), counts[v], cf_verdict_word((enum cf_verdict)v));
-	fputs("</p>", out);
-}
-
-static void put_fact(FILE *out, const char *name, const char *value)
-{
-	put(out, "<dt>", name, "</dt>");
-	put(out, "<dd>", value, "</dd>");
-}
-
-static void put_abilities(FILE *out, json_t *target)
-{
-	json_t *ability;
-	size_t i;
-
-	fputs("<details><summary>Capabilities</summary><ul class=\"abilities\">", out);
-	json_array_foreach(json_object_get(target, "capabilities"), i, ability) {
-		bool present = json_is_true(json_object_get(ability, "present"));
-
-		put(out, present ? "<li><b class=\"yes\">yes</b> <code>" : "<li><b class=\"no\">no</b> <code>",
-		    cf_text(ability, "name"), "</code> ");
-		put(out, "", cf_text(ability, "evidence"), "</li>");
-	}
-	fputs("</ul></details>", out);
-}
-
-static void put_versions(FILE *out, json_t *target)
-{
-	json_t *range;
-	const char *api;
-
-	fputs("<details><summary>API versions</summary><ul class=\"versions\">", out);
-	json_object_foreach(json_object_get(target, "apis"), api, range) {
-		put(out, "<li><code>", api, "</code>");
-		fprintf(out, " %d\xe2\x80\x93%d</li>", (int)json_integer_value(json_array_get(range, 0)),
-			(int)json_integer_value(json_array_get(range, 1)));
-	}
-	fputs("</ul></details>", out);
-}
-
-static void put_harms(FILE *out, json_t *result, size_t r)
-{
-	fputs("<div class=\"harms\">", out);
-	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++) {
-		size_t count = cf_harm_count(result, harm);
-
-		fputs("<a", out);
-		if (count)
-			fprintf(out, " class=\"fail\" href=\"#harm-%zu-%d\"", r, (int)harm);
-		fprintf(out, "><b>%zu</b> %s</a>", count, cf_harm_title(harm));
-	}
-	fputs("</div>", out);
-}
-
-static void put_table_take(FILE *out, const char *title, json_t *families, bool linked)
-{
-	json_t *counts;
-	const char *family;
-
-	if (!json_object_size(families)) {
-		json_decref(families);
-		return;
-	}
-	put(out, "<table><tr><th scope=\"col\">", title, "</th>");
-	for (const char *const *column = cf_family_columns; *column; column++)
-		put(out, "<th scope=\"col\">", *column, "</th>");
-	json_object_foreach(families, family, counts) {
-		fputs("</tr>\n<tr><th scope=\"row\">", out);
-		if (linked)
-			put(out, "<a href=\"#family-", family, "\">");
-		put(out, "", family, linked ? "</a></th>" : "</th>");
-		for (const char *const *column = cf_family_columns; *column; column++) {
-			json_int_t count = cf_integer(counts, *column, 0);
-
-			fprintf(out, "<td data-count=\"%s\">%lld</td>", count ? *column : "zero", count);
-		}
-	}
-	fputs("</tr></table>", out);
-	json_decref(families);
-}
-
-static void put_untested(FILE *out, json_t *result)
-{
-	json_t *reasons = cf_untested(result), *entry;
-	size_t i;
-
-	fprintf(out, "<div><h3>%s</h3><ul>", json_array_size(reasons) ? "Not tested" : "Every selected case ran");
-	json_array_foreach(reasons, i, entry) {
-		fprintf(out, "<li><b>%lld</b>", cf_integer(entry, "count", 0));
-		put(out, " ", cf_text(entry, "reason"), "</li>");
-	}
-	fputs("</ul></div>", out);
-	json_decref(reasons);
-}
-
-static void put_target(FILE *out, json_t *result, size_t r)
-{
-	json_t *target = json_object_get(result, "target"), *remarks = cf_remarks(result);
-	char text[64];
-
-	put(out, "<section class=\"target\"><h2>", cf_text(target, "name"), "</h2>");
-	put_harms(out, result, r);
-	if (*cf_text(result, "note"))
-		put(out, "<p class=\"note\">", cf_text(result, "note"), "</p>");
-	for (size_t i = 0; i < json_array_size(remarks); i++)
-		put(out, "<p>", json_string_value(json_array_get(remarks, i)), "</p>");
-	json_decref(remarks);
-	put_counts(out, result);
-	fputs("<div class=\"overview\">", out);
-	put_table_take(out, "family", cf_count_by_family(result), true);
-	put_table_take(out, "requirements", cf_count_by_origin(result), false);
-	put_untested(out, result);
-	fputs("</div><details><summary>Run</summary><dl>", out);
-	put_fact(out, "bootstrap", cf_text(target, "bootstrap"));
-	put_fact(out, "cluster", cf_text(target, "clusterId"));
-	snprintf(text, sizeof text, "%d", (int)json_integer_value(json_object_get(target, "metadataVersion")));
-	put_fact(out, "metadata.version", text);
-	put_fact(out, "started", cf_text(result, "started"));
-	snprintf(text, sizeof text, "%.1f s", (double)json_integer_value(json_object_get(result, "ms")) / 1000);
-	put_fact(out, "took", text);
-	put_fact(out, "seed", cf_text(result, "seed"));
-	put_fact(out, "kassay", cf_text(result, "kassay"));
-	if (json_is_true(json_object_get(result, "strict")))
-		put_fact(out, "strict", "yes");
-	fputs("</dl></details>", out);
-	if (*cf_text(target, "note"))
-		put(out, "<p class=\"note\">", cf_text(target, "note"), "</p>");
-	put_abilities(out, target);
-	put_versions(out, target);
-	fputs("</section>", out);
-}
-
-/* ---- what to look at first ---- */
-
-static void put_finding(FILE *out, size_t r, size_t c, json_t *row)
-{
-	const char *verdict = cf_text(row, "verdict");
-
-	fprintf(out, "<li><button type=\"button\" aria-haspopup=\"dialog\" class=\"v %s\" data-r=\"%zu\" "
-		"data-c=\"%zu\">%s</button> ", verdict, r, c, verdict);
-	put(out, "<code>", cf_text(row, "id"), "</code> ");
-	put(out, "", cf_text(row, "title"), "");
-	put(out, "<span class=\"why\">", cf_text(row, "reason"), "</span></li>\n");
-}
-
-static void put_harm_findings(FILE *out, json_t *result, size_t r, enum cf_harm harm)
-{
-	size_t count = cf_harm_count(result, harm), c;
-	json_t *row;
-
-	if (count == 0)
-		return;
-	fprintf(out, "<h3 id=\"harm-%zu-%d\">%s (%zu)</h3><ul>\n", r, (int)harm, cf_harm_title(harm), count);
-	json_array_foreach(json_object_get(result, "cases"), c, row)
-		if (cf_row_red(row) && cf_row_harm(row) == harm)
-			put_finding(out, r, c, row);
-	fputs("</ul>", out);
-}
-
-static void put_findings(FILE *out, const struct matrix *m)
-{
-	for (size_t r = 0; r < m->n; r++) {
-		if (!cf_result_red(result_at(m, r)))
-			continue;
-		put(out, "<section class=\"findings\"><h2>Not as expected on ",
-		    cf_text(json_object_get(result_at(m, r), "target"), "name"), "</h2>\n");
-		for (enum cf_harm harm = 0; harm <= CF_HARM_NONE; harm++)
-			put_harm_findings(out, result_at(m, r), r, harm);
-		fputs("</section>\n", out);
-	}
-}
+/* ---- legend and filters ---- */
 
 static void put_legend(FILE *out)
 {
@@ -273,15 +78,16 @@ static void put_legend(FILE *out)
 	for (int v = 0; v < CF_NVERDICTS; v++)
 		fprintf(out, "<span class=\"v %s\">%s</span> %s<br>", cf_verdict_word((enum cf_verdict)v),
 			cf_verdict_word((enum cf_verdict)v), cf_verdict_meaning((enum cf_verdict)v));
-	fputs("</dd><dt>connection</dt><dd><b>kept</b>: a request behind the one in question was answered on the same "
-	      "connection. <b>closed</b>: the broker closed it. <b>silent</b>: it is open, but nothing is answered any "
-	      "more. <b>unasked</b>: a frame came that answers no request.</dd><dt>level</dt><dd>What a requirement "
-	      "weighs. <b class=\"level\">must</b>: otherwise the case fails. <b "
-	      "class=\"level\">should</b>: otherwise it passes leniently. <b class=\"level\">may</b> and <b "
-	      "class=\"level\">observe</b>: recorded only.</dd>"
-	      "<dt>origin</dt><dd>Who says so. <b class=\"origin\">kafka</b>: what Apache Kafka does. "
-	      "<b class=\"origin\">proposal</b>: the words of a proposal (KIP). <b class=\"origin\">kit</b>: a "
-	      "decision of kassay where a proposal is silent.</dd></dl></details>\n", out);
+	fputs("</dd><dt>workflow</dt><dd><b>works</b>: every core case ran and passed. <b>broken</b>: one of its cases "
+	      "failed. <b>not-offered</b>: the broker does not list its APIs. <b>untested</b>: a core case could not "
+	      "be judged.</dd><dt>connection</dt><dd><b>kept</b>: the next request on the same connection got a "
+	      "response. <b>closed</b>: the broker closed it. <b>silent</b>: it is open, but no response comes. "
+	      "<b>unasked</b>: a response matched no request.</dd><dt>level</dt><dd>The effect of an unmet "
+	      "requirement. <b class=\"level\">must</b>: the case fails. <b class=\"level\">should</b>: it passes "
+	      "leniently. <b class=\"level\">may</b> and <b class=\"level\">observe</b>: it is only recorded.</dd>"
+	      "<dt>origin</dt><dd>The source of a requirement. <b class=\"origin\">kafka</b>: the behavior of Apache "
+	      "Kafka. <b class=\"origin\">proposal</b>: the text of a KIP. <b class=\"origin\">kit</b>: a "
+	      "decision of kassay where a KIP is silent.</dd></dl></details>\n", out);
 }
 
 static void put_filters(FILE *out, const struct matrix *m)
@@ -334,7 +140,7 @@ static void put_cell_start(FILE *out, const struct matrix *m, size_t r, const ch
 {
 	fprintf(out, "<td class=\"%s\"", class);
 	if (m->n > 1)
-		put(out, " data-target=\"", cf_text(json_object_get(result_at(m, r), "target"), "name"), "\"");
+		cf_xml_wrap(out, " data-target=\"", cf_text(json_object_get(result_at(m, r), "target"), "name"), "\"");
 	fputc('>', out);
 }
 
@@ -353,14 +159,14 @@ static void put_cell(FILE *out, const struct matrix *m, size_t r, const char *id
 	fprintf(out, "<button type=\"button\" aria-haspopup=\"dialog\" class=\"v %s\" data-r=\"%zu\" "
 		"data-c=\"%zu\" data-v=\"%s\">%s", verdict, r, i, verdict, verdict);
 	if (*connection_of(row))
-		put(out, "<small>", connection_of(row), "</small>");
-	put(out, "</button><span class=\"why\">", cf_text(row, "reason"), "</span></td>");
+		cf_xml_wrap(out, "<small>", connection_of(row), "</small>");
+	cf_xml_wrap(out, "</button><span class=\"why\">", cf_text(row, "reason"), "</span></td>");
 }
 
 static void put_case_row(FILE *out, const struct matrix *m, json_t *cas)
 {
-	put(out, "<tr class=\"case\"><th scope=\"row\"><code>", cf_text(cas, "id"), "</code><span>");
-	put(out, "", cf_text(cas, "title"), "</span></th>");
+	cf_xml_wrap(out, "<tr class=\"case\"><th scope=\"row\"><code>", cf_text(cas, "id"), "</code><span>");
+	cf_xml_wrap(out, "", cf_text(cas, "title"), "</span></th>");
 	for (size_t r = 0; r < m->n; r++)
 		put_cell(out, m, r, cf_text(cas, "id"));
 	fputs("</tr>\n", out);
@@ -371,11 +177,11 @@ static void put_requirement_row(FILE *out, const struct matrix *m, const char *i
 	json_t *requirement = json_object_get(m->requirements, id);
 
 	fprintf(out, "<tr class=\"req\"><th colspan=\"%zu\" scope=\"rowgroup\">", m->n + 1);
-	put(out, "<span class=\"level\">", cf_text(requirement, "level"), "</span> ");
-	put(out, "<span class=\"text\">", cf_text(requirement, "text"), "</span> ");
-	put(out, "<span class=\"source\"><code>", id, "</code> ");
-	put(out, "<b class=\"origin\">", cf_text(requirement, "origin"), "</b> ");
-	put(out, "", cf_text(requirement, "source"), "</span></th></tr>\n");
+	cf_xml_wrap(out, "<span class=\"level\">", cf_text(requirement, "level"), "</span> ");
+	cf_xml_wrap(out, "<span class=\"text\">", cf_text(requirement, "text"), "</span> ");
+	cf_xml_wrap(out, "<span class=\"source\"><code>", id, "</code> ");
+	cf_xml_wrap(out, "<b class=\"origin\">", cf_text(requirement, "origin"), "</b> ");
+	cf_xml_wrap(out, "", cf_text(requirement, "source"), "</span></th></tr>\n");
 }
 
 /* Cases that prove the same requirement first stand under its text. */
@@ -384,11 +190,12 @@ static void put_family(FILE *out, const struct matrix *m, const char *name, json
 	json_t *family = json_object_get(m->families, name), *cases, *cas;
 	const char *requirement, *id;
 
-	put(out, "<section class=\"family\" id=\"family-", name, "\">");
-	put(out, "<h2>", family ? cf_text(family, "title") : name, "</h2>");
-	put(out, "<p>", cf_text(family, "about"), "</p><table><thead><tr><th scope=\"col\">case</th>");
+	cf_xml_wrap(out, "<section class=\"family\" id=\"family-", name, "\">");
+	cf_xml_wrap(out, "<h2>", family ? cf_text(family, "title") : name, "</h2>");
+	cf_xml_wrap(out, "<p>", cf_text(family, "about"), "</p><table><thead><tr><th scope=\"col\">case</th>");
 	for (size_t r = 0; r < m->n; r++)
-		put(out, "<th scope=\"col\">", cf_text(json_object_get(result_at(m, r), "target"), "name"), "</th>");
+		cf_xml_wrap(out, "<th scope=\"col\">", cf_text(json_object_get(result_at(m, r), "target"),
+			    "name"), "</th>");
 	fputs("</tr></thead>\n", out);
 	json_object_foreach(requirements, requirement, cases) {
 		fputs("<tbody>", out);
@@ -490,7 +297,7 @@ static void put_data(FILE *out, const struct matrix *m)
 	put_json_take(out, ",\"errors\":", error_names());
 	fputs(",\"results\":[", out);
 	for (size_t r = 0; r < m->n; r++) {
-		json_t *text = json_array_get(json_array_get(m->results, r), 1);
+		json_t *text = json_array_get(json_array_get(m->given, r), 1);
 
 		fputs(r ? "," : "", out);
 		if (text)
@@ -503,19 +310,17 @@ static void put_data(FILE *out, const struct matrix *m)
 
 bool cf_write_html_matrix(FILE *out, json_t *results)
 {
-	struct matrix m = {.results = results, .n = json_array_size(results), .families = json_object(),
-			   .requirements = json_object(), .outline = json_object(), .indexes = json_array()};
+	struct matrix m = {.given = results, .n = json_array_size(results), .results = json_array(),
+			   .families = json_object(), .requirements = json_object(), .outline = json_object(),
+			   .indexes = json_array()};
 
 	collect(&m);
 	fputs("<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
 	      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">"
 	      "<link rel=\"icon\" href=\"data:,\"><title>kassay conformance</title>\n<style>", out);
 	fputs(cf_page_css, out);
-	fputs("</style></head>\n<body><header><h1>Kafka broker conformance</h1><div class=\"targets\">", out);
-	for (size_t r = 0; r < m.n; r++)
-		put_target(out, result_at(&m, r), r);
-	fputs("</div>\n", out);
-	put_findings(out, &m);
+	fputs("</style></head>\n<body><header><h1>Kafka broker conformance</h1>", out);
+	cf_html_summary(out, m.results, m.indexes);
 	put_legend(out);
 	put_filters(out, &m);
 	fputs("</header>\n<main>", out);
@@ -526,6 +331,7 @@ bool cf_write_html_matrix(FILE *out, json_t *results)
 	fputs("<script>", out);
 	fputs(cf_page_js, out);
 	fputs("</script></body></html>\n", out);
+	json_decref(m.results);
 	json_decref(m.families);
 	json_decref(m.requirements);
 	json_decref(m.outline);

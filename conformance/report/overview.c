@@ -55,15 +55,13 @@ static enum cf_harm step_harm(json_t *step)
 
 enum cf_harm cf_row_harm(json_t *row)
 {
-	json_t *steps = json_object_get(row, "steps");
-
 	if (cf_row_verdict(row) != CF_FAIL)
 		return CF_HARM_NONE;
 	if (cf_flag(row, "crashed"))
 		return CF_CRASHED;
 	if (is(row, "id", "invariants.batches"))
 		return CF_LOST_DATA;
-	return step_harm(json_array_get(steps, json_array_size(steps) - 1));
+	return step_harm(cf_row_decisive_step(row));
 }
 
 size_t cf_harm_count(json_t *result, enum cf_harm harm)
@@ -74,6 +72,60 @@ size_t cf_harm_count(json_t *result, enum cf_harm harm)
 	json_array_foreach (json_object_get(result, "cases"), i, row)
 		count += cf_row_red(row) && cf_row_harm(row) == harm;
 	return count;
+}
+
+const char *cf_counts_text(json_t *result, char text[CF_COUNTS_SIZE])
+{
+	int counts[CF_NVERDICTS], used = 0;
+
+	*text = '\0';
+	cf_result_count(result, counts);
+	for (enum cf_verdict verdict = 0; verdict < CF_NVERDICTS; verdict++)
+		if (counts[verdict])
+			used += snprintf(text + used, (size_t)(CF_COUNTS_SIZE - used), "%s%d %s", used ? ", " : "",
+					 counts[verdict], cf_verdict_word(verdict));
+	return text;
+}
+
+json_t *cf_coverage_warning(json_t *result)
+{
+	json_t *workflows = json_object_get(result, "workflows"), *workflow;
+	size_t untested = 0, i;
+
+	json_array_foreach (workflows, i, workflow)
+		untested += is(workflow, "status", CF_UNTESTED) || is(workflow, "status", CF_NOT_OFFERED);
+	if (2 * untested <= json_array_size(workflows))
+		return NULL;
+	return json_sprintf("%zu of %zu workflows are untested or not offered, so this run does not show that "
+			    "applications work.",
+			    untested, json_array_size(workflows));
+}
+
+const struct cf_change cf_changes[] = {
+	{"new", "New failures"}, {"untested", "No longer tested"}, {"fixed", "Fixed"}, {0}};
+
+json_t *cf_changed_rows(json_t *result, const struct cf_change *change)
+{
+	json_t *rows = json_array(), *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		if (is(row, "baseline", change->word))
+			json_array_append(rows, row);
+	return rows;
+}
+
+json_t *cf_baseline_line(json_t *result)
+{
+	json_t *baseline = json_object_get(result, "baseline");
+
+	if (!baseline)
+		return NULL;
+	return json_sprintf("Compared with %s: %zu new, %zu no longer tested, %zu fixed, %zu known",
+			    cf_text(baseline, "file"), json_array_size(json_object_get(baseline, "new")),
+			    json_array_size(json_object_get(baseline, "untested")),
+			    json_array_size(json_object_get(baseline, "fixed")),
+			    json_array_size(json_object_get(baseline, "known")));
 }
 
 static void increment(json_t *object, const char *name)

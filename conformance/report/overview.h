@@ -8,9 +8,24 @@
 enum cf_harm { CF_CRASHED, CF_ACCEPTED_INVALID, CF_LOST_DATA, CF_REJECTED_VALID, CF_DIFFERENT, CF_HARM_NONE };
 
 const char *cf_harm_title(enum cf_harm harm);
-/* Classifies a row by the first difference of its last step. */
+/* Classifies a row by the first difference of its decisive step. */
 enum cf_harm cf_row_harm(json_t *row);
 size_t cf_harm_count(json_t *result, enum cf_harm harm);
+
+enum { CF_COUNTS_SIZE = 300 };
+/* Writes "610 pass, 2 fail" and returns text. */
+const char *cf_counts_text(json_t *result, char text[CF_COUNTS_SIZE]);
+/* Returns a new sentence if most workflows were not tested; otherwise NULL. */
+json_t *cf_coverage_warning(json_t *result);
+
+/* The changes since a baseline that reports list. Ends with a NULL word. */
+extern const struct cf_change {
+	const char *word, *title;
+} cf_changes[];
+/* Returns a new array of the rows with that change. */
+json_t *cf_changed_rows(json_t *result, const struct cf_change *change);
+/* Returns a new line with the numbers of changes; NULL if the run had no baseline. */
+json_t *cf_baseline_line(json_t *result);
 
 /* The columns of the family table; NULL-terminated. */
 extern const char *const cf_family_columns[];

@@ -48,7 +48,7 @@
         " \u00b7 " + step.ms + " ms" + (step.api ? " \u00b7 " + step.api + " v" + step.version : "")));
     if (step.expected && step.expected.length)
       inner.append(element("div", "pair", block("expected: one of these", json(step.expected)),
-        block("got", step.got === undefined ? "(no answer)" : json(step.got))));
+        block("got", step.got === undefined ? "(no response)" : json(step.got))));
     if (step.unreadable) inner.append(block("cannot be read", step.unreadable));
     const pair = element("div", "pair");
     if (step.request !== undefined) pair.append(block("request", json(step.request)));
@@ -75,7 +75,7 @@
 
   /* Claims of the profile are judged by every run. */
   function repeatOf(result, row) {
-    const cases = row.family === "profile" ? "sanity.*" : (row.foundIn || row.id).replace(/@end$/, "");
+    const cases = ["profile", "setup"].includes(row.family) ? "sanity.*" : (row.foundIn || row.id).replace(/@end$/, "");
     const words = ["conformance", "run", ...result.repeat, "--bootstrap-server", result.target.bootstrap, "--only", cases];
     return words.map(word => quoted(String(word))).join(" ");
   }
@@ -109,7 +109,7 @@
   document.addEventListener("keydown", event => {
     const cell = event.target.closest ? event.target.closest("button[data-c]") : null;
     const step = { ArrowDown: 1, ArrowUp: -1, ArrowRight: 0, ArrowLeft: 0 }[event.key];
-    if (!cell || !cell.closest("tr") || step === undefined || dialog.open) return;
+    if (!cell || !cell.closest("tr.case") || step === undefined || dialog.open) return;
     const r = +cell.dataset.r + ({ ArrowRight: 1, ArrowLeft: -1 }[event.key] || 0);
     const rows = [...document.querySelectorAll("tr.case:not([hidden])")];
     const row = rows[rows.indexOf(cell.closest("tr")) + step];

@@ -11,6 +11,7 @@
 	X(tap, "result.tap", cf_write_tap, "Test Anything Protocol, version 13")                              \
 	X(junit, "junit.xml", cf_write_junit, "JUnit's XML, as build servers read it")                        \
 	X(json, "result.json", cf_write_json, "everything; the other formats are drawn from it")              \
+	X(markdown, "summary.md", cf_write_markdown, "a summary for a CI job or a pull request")              \
 	X(html, "report.html", cf_write_html, "one page with every case, requirement and byte behind a verdict")
 
 /* Writes one result so that a terminal can show it; false on failure of out. JSON may be of anything. */
@@ -39,7 +40,7 @@ const struct cf_format *cf_format_find(const char *name);
 
 /* One line: verdict, id, and why it is not a pass. */
 void cf_text_row(FILE *out, json_t *row, bool color);
-/* What it comes to: counts, what is unsupported and why, what is not as expected. */
+/* Counts, workflows, failures by cause, changes since the baseline, and untested cases. */
 void cf_text_summary(FILE *out, json_t *result, bool color);
 
 #endif

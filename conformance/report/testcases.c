@@ -8,12 +8,44 @@ static json_t *test_row(const char *id, enum cf_verdict verdict, const char *tit
 			 cf_verdict_word(verdict), "title", title, "reason", reason);
 }
 
+/* Returns a new reference to the row, or to a copy with the outcome that the baseline gives it. */
+static json_t *with_outcome(json_t *row)
+{
+	enum cf_verdict outcome = cf_row_outcome(row);
+
+	if (outcome == cf_row_verdict(row))
+		return json_incref(row);
+	json_t *copy = json_copy(row);
+
+	json_object_set_new(copy, "verdict", json_string(cf_verdict_word(outcome)));
+	json_object_set_new(copy, "reason",
+			    json_sprintf("%s: %s", outcome == CF_FAIL ? "no longer tested" : "as in the baseline",
+					 cf_text(row, "reason")));
+	return copy;
+}
+
+static json_t *required_row(json_t *workflow)
+{
+	char id[100], reason[1200];
+
+	snprintf(id, sizeof id, "workflows.%s", cf_text(workflow, "name"));
+	snprintf(reason, sizeof reason, "%s: %s", cf_text(workflow, "status"), cf_text(workflow, "reason"));
+	kt_clean(id);
+	kt_clean(reason);
+	return test_row(id, cf_workflow_unmet(workflow) ? CF_FAIL : CF_PASS, "The required workflow works", reason);
+}
+
 json_t *cf_testcases(json_t *result)
 {
-	json_t *rows = json_copy(json_object_get(result, "cases")), *id;
+	json_t *rows = json_array(), *item, *id;
 	const char *incomplete = cf_result_incomplete(result);
 	size_t i;
 
+	json_array_foreach (json_object_get(result, "cases"), i, item)
+		json_array_append_new(rows, with_outcome(item));
+	json_array_foreach (json_object_get(result, "workflows"), i, item)
+		if (cf_flag(item, "required"))
+			json_array_append_new(rows, required_row(item));
 	json_array_foreach (json_object_get(result, "notRun"), i, id)
 		if (json_is_string(id))
 			json_array_append_new(rows, test_row(json_string_value(id), CF_DISABLED, "",

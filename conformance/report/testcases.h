@@ -5,8 +5,8 @@
 
 #include "conformance/run/result.h"
 
-/* Returns a new array: the rows of the result, a skipped row for each case that did not run, and an inconclusive row
- * "run.complete" if the run is incomplete. */
+/* Returns a new array: the rows of the result as a baseline counts them, a row for each required workflow, a skipped
+ * row for each case that did not run, and an inconclusive row "run.complete" if the run is incomplete. */
 json_t *cf_testcases(json_t *result);
 
 #endif

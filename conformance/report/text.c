@@ -1,10 +1,14 @@
 #include "conformance/report/report.h"
 
+#include <string.h>
+
+#include "conformance/report/causes.h"
 #include "conformance/report/overview.h"
 #include "lib/text/table.h"
 
-/* Failures that the summary repeats. */
-enum { WORST = 8 };
+/* How many lines of each list the summary shows. */
+enum { MAX_CHANGES = 50, MAX_UNTESTED = 5 };
+static const size_t max_causes[CF_NSECTIONS] = {20, 6, 4, 4};
 
 static const char *const colors[CF_NVERDICTS] = {
 	[CF_PASS] = "32", [CF_PASS_LENIENT] = "33", [CF_FAIL] = "1;31", [CF_XFAIL] = "36", [CF_XPASS] = "1;35",
@@ -29,23 +33,48 @@ void cf_text_row(FILE *out, json_t *row, bool color)
 	else
 		fprintf(out, "%-12s", cf_verdict_word(verdict));
 	put(out, "  ", cf_text(row, "id"), "");
-	put(out, *reason ? "  " : "", reason, "\n");
+	put(out, *reason ? "  " : "", reason, strcmp(cf_text(row, "baseline"), "known") == 0 ? " (known)\n" : "\n");
 }
 
 /* ---- summary ---- */
 
-static void print_counts(FILE *out, json_t *result)
+static void print_line_take(FILE *out, const char *before, json_t *text)
 {
-	int counts[CF_NVERDICTS];
-	const char *sep = "";
+	if (text)
+		put(out, before, json_string_value(text), "\n");
+	json_decref(text);
+}
 
-	cf_result_count(result, counts);
-	for (int v = 0; v < CF_NVERDICTS; v++) {
-		if (counts[v] == 0)
+static void print_workflow(FILE *out, json_t *workflow, bool color)
+{
+	const char *status = cf_text(workflow, "status"), *reason = cf_text(workflow, "reason");
+	enum cf_verdict like = strcmp(status, CF_WORKS) == 0 ? CF_PASS : CF_INCONCLUSIVE;
+	char line[100];
+
+	if (strcmp(status, CF_BROKEN) == 0 || cf_workflow_unmet(workflow))
+		like = CF_FAIL;
+	if (color)
+		fprintf(out, "\033[%sm", colors[like]);
+	snprintf(line, sizeof line, "  %-18s  %-*s", cf_text(workflow, "name"), *reason ? 11 : 0, status);
+	put(out, "", line, color ? "\033[m" : "");
+	put(out, cf_workflow_unmet(workflow) ? "  REQUIRED: " : *reason ? "  " : "", reason, "\n");
+}
+
+/* After --only, most workflows have no case in the run; the warning covers them. */
+static void print_workflows(FILE *out, json_t *result, bool color)
+{
+	const char *heading = "\nWorkflows:\n";
+	json_t *workflow;
+	size_t i;
+
+	json_array_foreach(json_object_get(result, "workflows"), i, workflow) {
+		if (json_array_size(json_object_get(workflow, "cases")) == 0 && !cf_flag(workflow, "required"))
 			continue;
-		fprintf(out, "%s%d %s", sep, counts[v], cf_verdict_word((enum cf_verdict)v));
-		sep = ", ";
+		fputs(heading, out);
+		heading = "";
+		print_workflow(out, workflow, color);
 	}
+	print_line_take(out, "", cf_coverage_warning(result));
 }
 
 static void print_harm(FILE *out, json_t *result, enum cf_harm harm, bool color)
@@ -76,34 +105,78 @@ static void print_table_take(FILE *out, const char *title, json_t *families)
 	json_decref(families);
 }
 
+static void print_cause(FILE *out, json_t *cause)
+{
+	json_t *cases = json_object_get(cause, "cases");
+	char workflows[300];
+
+	fprintf(out, "%5zu  ", json_array_size(cases));
+	put(out, "", cf_text(cause, "summary"), "\n");
+	fputs(json_array_size(cases) > 1 ? "       such as " : "       in ", out);
+	kt_put_clean(out, json_string_value(json_array_get(cases, 0)));
+	put(out, " (", cf_text(cause, "title"), ")");
+	put(out, "", cf_cause_workflows(cause, workflows, sizeof workflows), "\n");
+}
+
+static void print_section(FILE *out, json_t *result, enum cf_section section, bool color)
+{
+	json_t *causes = cf_causes_in(result, section);
+	size_t count = json_array_size(causes);
+
+	if (count)
+		fprintf(out, "\n%s:\n", cf_section_title(section));
+	for (size_t i = 0; i < count && i < max_causes[section]; i++)
+		print_cause(out, json_array_get(causes, i));
+	if (count > max_causes[section])
+		fprintf(out, "       further causes: %zu\n", count - max_causes[section]);
+	json_decref(causes);
+	if (section != CF_VALIDATION)
+		return;
+	fputs("\nAll failures by harm:\n", out);
+	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
+		print_harm(out, result, harm, color);
+	print_table_take(out, "requirements", cf_count_by_origin(result));
+}
+
+static void print_baseline(FILE *out, json_t *result, bool color)
+{
+	print_line_take(out, "\n", cf_baseline_line(result));
+	for (const struct cf_change *change = cf_changes; change->word; change++) {
+		json_t *rows = cf_changed_rows(result, change);
+		size_t count = json_array_size(rows);
+
+		if (count)
+			fprintf(out, "%s:\n", change->title);
+		for (size_t i = 0; i < count && i < MAX_CHANGES; i++)
+			cf_text_row(out, json_array_get(rows, i), color);
+		if (count > MAX_CHANGES)
+			fprintf(out, "and %zu more\n", count - MAX_CHANGES);
+		json_decref(rows);
+	}
+}
+
+/* Rare reasons are only counted, unless the user can remove them with an ACL or another run. */
 static void print_untested(FILE *out, json_t *result)
 {
 	json_t *reasons = cf_untested(result), *entry;
+	json_int_t rest = 0;
 	size_t i;
 
 	json_array_foreach(reasons, i, entry) {
 		json_int_t count = cf_integer(entry, "count", 0);
 
-		fprintf(out, "%s%s, %lld %s", i ? "" : "\nnot tested:\n", cf_text(entry, "verdict"), count,
+		if (i >= MAX_UNTESTED && !strstr(cf_text(entry, "reason"), "missing ACL") &&
+		    strcmp(cf_text(entry, "verdict"), "not run") != 0) {
+			rest += count;
+			continue;
+		}
+		fprintf(out, "%s%s, %lld %s", i ? "" : "\nNot tested:\n", cf_text(entry, "verdict"), count,
 			count == 1 ? "case" : "cases");
 		put(out, ": ", cf_text(entry, "reason"), "\n");
 	}
+	if (rest)
+		fprintf(out, "and %lld more for other reasons\n", rest);
 	json_decref(reasons);
-}
-
-static void print_worst(FILE *out, json_t *result, bool color)
-{
-	size_t count = 0, i;
-	json_t *row;
-
-	if (cf_result_red(result))
-		fputs("\nnot as expected:\n", out);
-	for (enum cf_harm harm = 0; harm <= CF_HARM_NONE; harm++)
-		json_array_foreach(json_object_get(result, "cases"), i, row)
-			if (cf_row_red(row) && cf_row_harm(row) == harm && count++ < WORST)
-				cf_text_row(out, row, color);
-	if (count > WORST)
-		fprintf(out, "and %zu more\n", count - WORST);
 }
 
 static void print_remarks(FILE *out, json_t *result)
@@ -120,10 +193,11 @@ void cf_text_summary(FILE *out, json_t *result, bool color)
 	json_t *rows = json_object_get(result, "cases"), *target = json_object_get(result, "target");
 	const char *note = cf_text(result, "note");
 	size_t n = json_array_size(rows);
+	char counts[CF_COUNTS_SIZE];
 
 	fprintf(out, "\n%zu %s", n, n == 1 ? "case" : "cases");
 	put(out, " on ", cf_text(target, "name"), ": ");
-	print_counts(out, result);
+	fputs(cf_counts_text(result, counts), out);
 	put(out, "\ncluster ", cf_text(target, "clusterId"), "");
 	fprintf(out, ", metadata.version %d, %.1f s",
 		(int)json_integer_value(json_object_get(target, "metadataVersion")),
@@ -133,12 +207,10 @@ void cf_text_summary(FILE *out, json_t *result, bool color)
 		put(out, "", cf_text(target, "note"), "\n");
 	if (*note)
 		put(out, "", note, "\n");
-	fputc('\n', out);
-	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
-		print_harm(out, result, harm, color);
-	print_table_take(out, "family", cf_count_by_family(result));
-	print_table_take(out, "requirements", cf_count_by_origin(result));
+	print_workflows(out, result, color);
+	for (enum cf_section section = 0; section < CF_NSECTIONS; section++)
+		print_section(out, result, section, color);
+	print_baseline(out, result, color);
 	print_untested(out, result);
-	print_worst(out, result, color);
 	print_remarks(out, result);
 }

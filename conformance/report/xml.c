@@ -38,3 +38,10 @@ void cf_xml_put(FILE *out, const char *s)
 		}
 	}
 }
+
+void cf_xml_wrap(FILE *out, const char *before, const char *text, const char *after)
+{
+	fputs(before, out);
+	cf_xml_put(out, text);
+	fputs(after, out);
+}

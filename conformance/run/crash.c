@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "conformance/run/redact.h"
+#include "conformance/run/restart.h"
 #include "conformance/run/result.h"
 
 /* Whether a request of the case went out on a connection that then ended or fell silent. */
@@ -32,16 +34,36 @@ static void list_ids(json_t *rows, char *note, size_t size)
 			 i + 1 < json_array_size(rows) ? ", " : ".");
 }
 
-/* Of staggered cases the last is the culprit: the target had survived the earlier ones when it started. */
-void cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
+/* Fails the row and makes its last request a step. `after` gets ", after ListOffsets 3", or "". */
+static void convict(json_t *row, const char *when, char *after, size_t size)
 {
-	json_t *culprit = json_array_get(suspects, 0), *row;
-	size_t candidates = 0, i;
+	json_t *step = json_object_get(row, CF_LAST_REQUEST);
+	char reason[300];
+
+	*after = '\0';
+	if (*cf_text(step, "api"))
+		snprintf(after, size, ", after %s %lld", cf_text(step, "api"), cf_integer(step, "version", 0));
+	else if (step)
+		snprintf(after, size, ", after bytes that are no known request");
+	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s", when, after);
+	set_verdict(row, CF_FAIL, reason);
+	json_object_set_new(row, "crashed", json_true());
+	set_verdict(step, CF_FAIL, "the last request before the target was lost");
+	json_object_set_new(step, "verb", json_string("crash"));
+	json_array_append(json_object_get(row, "steps"), step);
+}
+
+/* Of staggered cases the last is the culprit: the target had survived the earlier ones when it started. */
+size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
+{
+	size_t candidates = 0, culprit = 0, i;
+	char after[100];
+	json_t *row;
 	bool certain;
 
 	json_array_foreach (suspects, i, row) {
 		if (lost_connection(row)) {
-			culprit = row;
+			culprit = i;
 			candidates++;
 		}
 		if (cf_row_verdict(row) != CF_PASS)
@@ -49,14 +71,70 @@ void cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 				    "the target was lost while this case and others were running");
 	}
 	certain = json_array_size(suspects) == 1 || candidates == 1 || (staggered && candidates > 0);
-	set_verdict(culprit, CF_FAIL,
-		    certain ? "the target crashed or stopped responding during this case"
-			    : "the target crashed or stopped responding during this case or a concurrent one");
-	json_object_set_new(culprit, "crashed", json_true());
+	row = json_array_get(suspects, culprit);
+	convict(row, certain ? "this case" : "this case or a concurrent one", after, sizeof after);
 	if (certain) {
-		snprintf(note, size, "The target was lost during %s.", cf_text(culprit, "id"));
+		snprintf(note, size, "The target was lost during %s%s.", cf_text(row, "id"), after);
 	} else {
 		snprintf(note, size, "The target was lost during one of these cases (--jobs 1 tells which): ");
 		list_ids(suspects, note, size);
 	}
+	return culprit;
+}
+
+json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size)
+{
+	char after[100];
+
+	if (trail->request.n == 0 || (!trail->refused && cf_target_is_alive(trail->target)))
+		return NULL;
+	json_t *row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:[], s:o}", "id", CF_SETUP ".target", "family",
+				CF_SETUP, "title", "The broker survives the requests that prepare a run", "level",
+				"must", "alternative", "", "ms", 0, "steps", CF_LAST_REQUEST, cf_trail_request(trail));
+
+	convict(row, "set-up", after, sizeof after);
+	json_object_del(row, CF_LAST_REQUEST);
+	snprintf(note, size, "The target was lost during set-up%s.", after);
+	return cf_redact_take(row);
+}
+
+static bool refuses_connections(const struct cf_target *target)
+{
+	struct cf_link link = cf_target_broker(target);
+	struct kt_err err = {0};
+
+	cf_link_open(&link, &err);
+	cf_link_close(&link);
+	return err.code == KT_ENET;
+}
+
+/* A broker that hangs may still serve others, so restarting it needs --cluster-wide. One that is down does not. */
+static bool may_restart(const struct cf_target *target)
+{
+	const struct cf_profile *profile = target->profile;
+
+	if (!target->owns_restart || profile->cluster_wide == CF_CLAIMS_ABSENT)
+		return false;
+	return profile->cluster_wide == CF_CLAIMS_PRESENT || refuses_connections(target);
+}
+
+int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
+{
+	if (cf_target_is_alive(target))
+		return 0;
+	if (!*stop && may_restart(target)) {
+		fputs("conformance run: the target is lost; running the profile's restart command\n", stderr);
+		if (cf_restart_command(target, NULL, err))
+			return err->code;
+	} else if (!*stop && target->profile->recovery_ms > 0) {
+		fprintf(stderr, "conformance run: the target is lost; waiting up to %d s for it to come back\n",
+			target->profile->recovery_ms / 1000);
+	}
+	for (int64_t deadline = kc_now_ms() + target->profile->recovery_ms; !*stop;) {
+		if (cf_target_is_alive(target))
+			return 0;
+		if (kc_now_ms() >= deadline)
+			break;
+	}
+	return kt_fail(err, KT_ETIMEOUT, "the target did not come back");
 }

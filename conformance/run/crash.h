@@ -1,12 +1,26 @@
-/* Attributes the loss of a target to the cases that were running. */
+/* Attributes the loss of a target to the cases that were running, and brings the target back. */
 #ifndef KASSAY_CONFORMANCE_CRASH_H
 #define KASSAY_CONFORMANCE_CRASH_H
 
-#include <jansson.h>
-#include <stdbool.h>
+#include <signal.h>
 
-/* suspects are the rows of those cases, in the order of their start. The likeliest one fails with "crashed": true; the
- * others become inconclusive unless they passed. note gets the explanation. */
-void cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size);
+#include "conformance/target/trail.h"
+
+/* The family of the row for a crash during set-up. */
+#define CF_SETUP "setup"
+/* The member in which a suspect's row holds cf_trail_request() until the culprit is known. */
+#define CF_LAST_REQUEST "lastRequest"
+
+/* suspects are the rows of those cases, in the order of their start. The likeliest one fails with "crashed": true and
+ * gets its last request as a further step; the others become inconclusive unless they passed. note gets the
+ * explanation. Returns the index of the culprit. */
+size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size);
+
+/* Returns the row "setup.target", new, if the target was lost while the trail was recorded; otherwise NULL. */
+json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size);
+
+/* Runs the profile's restart command if that is allowed, and waits until the target responds. It gives up after the
+ * profile's recoveryMs, or once *stop is set. */
+int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err);
 
 #endif

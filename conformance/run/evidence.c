@@ -176,9 +176,10 @@ int cf_evidence_write(const char *out, json_t *row, const struct cf_case *cas, c
 	size_t i;
 
 	cf_path(dir, sizeof dir, "%s/failures/%s", out, cf_text(row, "id"));
-	if (kt_file_make_dir(dir, err) || write_json(dir, "case.json", cas->doc.root, err) ||
-	    write_json(dir, "result.json", row, err) ||
-	    write_repeat(dir, cas, cf_text(row, "id"), repeat, bootstrap, err))
+	if (kt_file_make_dir(dir, err) || write_json(dir, "result.json", row, err))
+		return err->code;
+	if (cas && (write_json(dir, "case.json", cas->doc.root, err) ||
+		    write_repeat(dir, cas, cf_text(row, "id"), repeat, bootstrap, err)))
 		return err->code;
 	json_array_foreach(json_object_get(row, "steps"), i, step) {
 		write_frames(dir, step, i + 1, "requestHex", "request", err);

@@ -71,7 +71,29 @@ static void hint_profile(FILE *out, json_t *rows, const char *data, size_t failu
 	cf_files_fini(&files);
 }
 
-void cf_hints_print(FILE *out, json_t *rows, const char *data)
+/* The reason of a case that is unsupported for want of a capability begins with its name. */
+static void hint_capabilities(FILE *out, json_t *rows, const struct cf_target *target)
+{
+	bool missed[CF_NCAPABILITIES] = {false};
+	char hint[400];
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row) {
+		char name[64];
+		enum cf_capability capability;
+
+		snprintf(name, sizeof name, "%.*s", (int)strcspn(cf_text(row, "reason"), ":"), cf_text(row, "reason"));
+		capability = cf_capability_find(name);
+		if (cf_row_verdict(row) == CF_UNSUPPORTED && capability < CF_NCAPABILITIES)
+			missed[capability] = true;
+	}
+	cf_target_hint(target, missed, hint, sizeof hint);
+	if (*hint)
+		fprintf(out, "%s\n", hint);
+}
+
+void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data)
 {
 	size_t failures = count_failures(rows, NULL, NULL);
 	size_t timestamps = count_failures(rows, NULL, "got INVALID_TIMESTAMP (32)");
@@ -81,4 +103,5 @@ void cf_hints_print(FILE *out, json_t *rows, const char *data)
 			"broker agree?\n", timestamps);
 	if (failures)
 		hint_profile(out, rows, data, failures);
+	hint_capabilities(out, rows, target);
 }

@@ -4,10 +4,12 @@
 
 #include <stdio.h>
 
+#include "conformance/target/target.h"
+
 #include "conformance/suite/profile.h"
 
 /* Prints a line each, from the rows of a result: which profile of the kit expects failures that the run's own profile
  * did not, and that the clocks may not agree. data is the directory with profiles/. */
-void cf_hints_print(FILE *out, json_t *rows, const char *data);
+void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data);
 
 #endif

@@ -16,15 +16,29 @@ static bool connection_fits(int wanted, enum cf_fate fate)
 	       (wanted == CF_WANT_CLOSED && fate == CF_CLOSED);
 }
 
+static const char *why_unanswered(const struct cf_outcome *out)
+{
+	switch (out->fate) {
+	case CF_CLOSED:
+		return "the broker closed the connection";
+	case CF_SILENT:
+		return "the connection stayed open and silent";
+	case CF_KEPT:
+		return "the broker skipped the request and served the next one";
+	default:
+		return "none came";
+	}
+}
+
 static bool answer_fits(const struct cf_alternative *alt, const struct cf_outcome *out, struct cf_mismatch *why)
 {
 	why->path[0] = '\0';
 	if (alt->answer == CF_ANSWER_SOME && !out->answered) {
-		snprintf(why->text, sizeof why->text, "expected an answer, got none");
+		snprintf(why->text, sizeof why->text, "expected a response, but %s", why_unanswered(out));
 		return false;
 	}
 	if (alt->answer == CF_ANSWER_NONE && out->answered) {
-		snprintf(why->text, sizeof why->text, "expected no answer, got one");
+		snprintf(why->text, sizeof why->text, "expected no response, got one");
 		return false;
 	}
 	return true;

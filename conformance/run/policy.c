@@ -6,6 +6,8 @@
 
 #include "conformance/run/runner.h"
 
+#define ONLY_ALLOWED "only allowed, and --strict asks for the right answer: "
+
 static void set(json_t *row, enum cf_verdict verdict, const char *reason)
 {
 	json_object_set_new(row, "verdict", json_string(cf_verdict_word(verdict)));
@@ -21,7 +23,7 @@ static bool can_be_red(json_t *row)
 /* Why a pass-lenient is none for who is strict. */
 static const char *only_allowed(json_t *row, char *buf, size_t size)
 {
-	snprintf(buf, size, "only allowed, and --strict asks for the right answer: %s", cf_text(row, "alternative"));
+	snprintf(buf, size, ONLY_ALLOWED "%s", cf_text(row, "alternative"));
 	if (*cf_text(row, "reason") && strcmp(cf_text(row, "reason"), cf_text(row, "alternative")) != 0)
 		snprintf(buf + strlen(buf), size - strlen(buf), " (%s)", cf_text(row, "reason"));
 	return buf;
@@ -66,9 +68,53 @@ const struct cf_expected_failure *cf_policy_failure(json_t *row, const struct cf
 	return NULL;
 }
 
+/* Stored profiles quote reasons as earlier releases worded them. `former` replaces the rest of the reason. */
+static const struct {
+	const char *current, *former;
+} rewordings[] = {
+	{"expected a response, but", "expected an answer, got none"},
+	{"expected no response, got one", "expected no answer, got one"},
+};
+
+/* What follows these texts in a stored message has changed: names of alternatives, and lengths, which were those of
+ * base64 text. It is not compared. */
+static const struct {
+	const char *former, *current;
+} outdated[] = {
+	{ONLY_ALLOWED, ONLY_ALLOWED},
+	{"records.length", "records.bytes"},
+	{"the answer to ", "the response to "},
+};
+
+static bool has_prefix(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
 static bool begins_with(const char *reason, const struct cf_expected_failure *failure)
 {
-	return strncmp(reason, failure->message, strlen(failure->message)) == 0;
+	const char *message = failure->message;
+	char text[1400];
+
+	for (size_t i = 0; i < sizeof rewordings / sizeof *rewordings; i++) {
+		const char *at = strstr(reason, rewordings[i].current);
+
+		if (!at)
+			continue;
+		snprintf(text, sizeof text, "%.*s%s", (int)(at - reason), reason, rewordings[i].former);
+		if (has_prefix(text, message))
+			return true;
+	}
+	for (size_t i = 0; i < sizeof outdated / sizeof *outdated; i++) {
+		const char *at = strstr(message, outdated[i].former);
+
+		if (!at)
+			continue;
+		snprintf(text, sizeof text, "%.*s%s", (int)(at - message), message, outdated[i].current);
+		if (has_prefix(reason, text))
+			return true;
+	}
+	return has_prefix(reason, message);
 }
 
 bool cf_policy_is_failure(json_t *row, const struct cf_expected_failure *failure)

@@ -66,16 +66,16 @@ static int await_command(pid_t pid, FILE *log, struct kt_err *err)
 	return kt_fail(err, KT_EPEER, "the restart command failed: %s", line);
 }
 
-static int restart_by_command(struct cf_run *run, json_t *changes, struct kt_err *err)
+int cf_restart_command(const struct cf_target *target, json_t *changes, struct kt_err *err)
 {
-	json_t *words = json_deep_copy(run->target->profile->restart), *value;
+	json_t *words = json_deep_copy(target->profile->restart), *value;
 	FILE *log = tmpfile();
 	const char *name;
 	pid_t pid = 0;
 
 	for (size_t i = 0; i < json_array_size(words); i++)
 		if (strcmp(json_string_value(json_array_get(words, i)), "{broker}") == 0)
-			json_array_set_new(words, i, json_sprintf("%d", run->target->broker_id));
+			json_array_set_new(words, i, json_sprintf("%d", target->broker_id));
 	json_object_foreach (changes, name, value)
 		json_array_append_new(words, json_sprintf("%s=%s", name, json_string_value(value)));
 	int code = log ? spawn(words, fileno(log), &pid) : EIO;
@@ -238,7 +238,7 @@ static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *err
 	run->must_restart |= json_object_size(changes) > 0;
 	cf_journal_save(run, NULL);
 	if (run->target->profile->restart)
-		restart_by_command(run, changes, err);
+		cf_restart_command(run->target, changes, err);
 	else
 		restart_by_control(run, changes, err);
 	if (is_still_open(&old)) {

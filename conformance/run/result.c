@@ -31,6 +31,34 @@ bool cf_row_red(json_t *row)
 	return verdict == CF_FAIL || verdict == CF_XPASS || verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
 }
 
+enum cf_verdict cf_row_outcome(json_t *row)
+{
+	const char *change = cf_text(row, "baseline");
+	enum cf_verdict verdict = cf_row_verdict(row);
+
+	if (strcmp(change, "known") == 0)
+		return verdict == CF_FAIL ? CF_XFAIL : CF_DISABLED;
+	if (strcmp(change, "untested") == 0)
+		return CF_FAIL;
+	return strcmp(change, "fixed") == 0 ? CF_PASS : verdict;
+}
+
+json_t *cf_row_decisive_step(json_t *row)
+{
+	json_t *steps = json_object_get(row, "steps"), *step, *lenient = NULL, *failed = NULL;
+	size_t i;
+
+	json_array_foreach(steps, i, step) {
+		enum cf_verdict verdict = cf_row_verdict(step);
+
+		if (verdict == CF_PASS_LENIENT && !lenient)
+			lenient = step;
+		else if (verdict > CF_PASS_LENIENT && verdict < CF_NVERDICTS)
+			failed = step;
+	}
+	return failed ? failed : lenient ? lenient : json_array_get(steps, json_array_size(steps) - 1);
+}
+
 bool cf_result_red(json_t *result)
 {
 	json_t *row;
@@ -151,19 +179,35 @@ static json_t *requirements_json(const struct cf_register *reg)
 	return out;
 }
 
+bool cf_workflow_unmet(json_t *workflow)
+{
+	return cf_flag(workflow, "required") && strcmp(cf_text(workflow, "status"), CF_WORKS) != 0;
+}
+
+static int exit_code(json_t *result)
+{
+	int outcomes[CF_NVERDICTS + 1] = {0}, code;
+	json_t *item;
+	size_t i;
+
+	json_array_foreach(json_object_get(result, "cases"), i, item)
+		outcomes[cf_row_outcome(item)]++;
+	json_array_foreach(json_object_get(result, "workflows"), i, item)
+		outcomes[CF_FAIL] += cf_workflow_unmet(item);
+	code = cf_exit_code(outcomes);
+	return code == KT_EXIT_OK && cf_result_incomplete(result) ? KT_EXIT_INCOMPLETE : code;
+}
+
 void cf_result_finish(json_t *result, const struct cf_register *reg)
 {
-	int counts[CF_NVERDICTS], code;
+	int counts[CF_NVERDICTS];
 	json_t *object = json_object();
 
 	cf_result_count(result, counts);
-	code = cf_exit_code(counts);
-	if (code == KT_EXIT_OK && cf_result_incomplete(result))
-		code = KT_EXIT_INCOMPLETE;
 	for (int v = 0; v < CF_NVERDICTS; v++)
 		json_object_set_new(object, cf_verdict_word((enum cf_verdict)v), json_integer(counts[v]));
 	json_object_set_new(result, "counts", object);
-	json_object_set_new(result, "exit", json_integer(code));
+	json_object_set_new(result, "exit", json_integer(exit_code(result)));
 	json_object_set_new(result, "families", families_json(reg));
 	json_object_set_new(result, "requirements", requirements_json(reg));
 	json_object_set_new(result, "kassay", json_string(KASSAY_VERSION));

@@ -4,6 +4,7 @@
  *	 "started": "2026-11-29T12:00:00Z", "ms": 3100, "seed": "..",
  *	 "strict": false, "only": [..], "skip": [..], "counts": {"pass": 150, ...}, "exit": 0, "note": "",
  *	 "interrupted": false, "notRun": ["records.crc@v9"], "families": [{"family", "title", "about"}],
+ *	 "workflows": [..] (workflows.h), "causes": [..] (report/causes.h), "baseline": {..} (baseline.h),
  *	 "requirements": {"records.crc": {"level", "origin", "source", "text"}},
  *	 "cases": [{"id", "case", "family", "title", "file", "requirements": [..], "level", "verdict", "reason",
  *	            "alternative", "ms", "steps": [{"verb", "path", "verdict", "reason", "alternative", "grade",
@@ -18,6 +19,12 @@
 #include "conformance/base/verdict.h"
 #include "lib/text/json.h"
 
+/* The statuses of a workflow. */
+#define CF_WORKS "works"
+#define CF_BROKEN "broken"
+#define CF_NOT_OFFERED "not-offered"
+#define CF_UNTESTED "untested"
+
 /* Adds to a row what the case says of itself. */
 void cf_row_describe(json_t *row, const struct cf_instance *instance);
 /* Cuts hex of more than max bytes, and says so in the row. */
@@ -27,6 +34,12 @@ void cf_row_trim(json_t *row, size_t max);
 json_t *cf_clean_json(const char *s);
 /* Of a row of "cases". */
 enum cf_verdict cf_row_verdict(json_t *row);
+/* How a row counts for the exit code, JUnit and TAP: its verdict, unless a baseline changes that (baseline.h). */
+enum cf_verdict cf_row_outcome(json_t *row);
+/* The step that gave the row its verdict; NULL if it has no steps. Borrowed. */
+json_t *cf_row_decisive_step(json_t *row);
+/* Whether --require names this entry of "workflows" and it does not work. */
+bool cf_workflow_unmet(json_t *workflow);
 /* Is it what nobody wants to see: fail, xpass, inconclusive, error? Of a row, and of any row of a result. */
 bool cf_row_red(json_t *row);
 bool cf_result_red(json_t *result);

@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "conformance/run/crash.h"
+#include "conformance/run/redact.h"
+#include "conformance/suite/access.h"
 
-enum { STALLED_MS = 300, POLL_MS = 2 };
+enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25 };
 
 struct work {
 	const struct cf_runner *runner;
@@ -18,6 +20,8 @@ struct work {
 	size_t end;                  /* of the items that now run side by side */
 	int64_t last_start;          /* kc_now_ms() when item next - 1 began */
 	bool lost;                   /* the target is gone; rows are held back until the culprit is known */
+	bool down;                   /* it has refused a connection, so it crashed even if it is back */
+	bool investigating;          /* the suspects of a crash run again; rows are held back */
 	bool *suspect;               /* of each item: it was running when the target was lost */
 	json_t **rows;
 };
@@ -45,13 +49,6 @@ json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, 
 	return row;
 }
 
-static json_t *run_item(const struct work *work, size_t i)
-{
-	const struct cf_runner *runner = work->runner;
-
-	return cf_item_run(&runner->items.v[i], runner->target, runner->name, i, runner->seed, runner->strict);
-}
-
 static void report_rows(struct work *work)
 {
 	const struct cf_runner *runner = work->runner;
@@ -74,15 +71,32 @@ static bool target_is_lost(const struct cf_runner *runner, size_t i, json_t *row
 	       !cf_target_is_alive(runner->target);
 }
 
-static void finish(struct work *work, size_t i, json_t *row)
+/* Runs an item and stores its row. If the target was lost meanwhile, the item becomes a suspect. */
+static void run_item(struct work *work, size_t i, const char *run_name)
 {
-	bool lost = target_is_lost(work->runner, i, row);
+	const struct cf_runner *runner = work->runner;
+	const struct cf_item *item = &runner->items.v[i];
+	struct cf_trail trail;
+	bool down, lost;
+	json_t *row;
+
+	cf_trail_begin(&trail, runner->target);
+	row = cf_item_run(item, runner->target, run_name, i, runner->seed, runner->strict);
+	lost = target_is_lost(runner, i, row);
+	/* A case that changes the cluster may stop the broker on purpose. */
+	down = runner->supervised && trail.refused && !cf_case_changes_cluster(item->instance.cas);
+	if (lost || down) {
+		json_object_set_new(row, CF_LAST_REQUEST, cf_trail_request(&trail));
+		row = cf_redact_take(row);
+	}
+	cf_trail_end(&trail);
 
 	pthread_mutex_lock(&work->lock);
 	work->rows[i] = row;
-	work->suspect[i] = lost;
-	work->lost |= lost;
-	if (!work->lost)
+	work->suspect[i] = lost || down;
+	work->lost |= lost || down;
+	work->down |= down;
+	if (!work->lost && !work->investigating)
 		report_rows(work);
 	pthread_mutex_unlock(&work->lock);
 }
@@ -119,7 +133,7 @@ static void *work_off(void *arg)
 	size_t i;
 
 	while (take_item(work, &i))
-		finish(work, i, run_item(work, i));
+		run_item(work, i, work->runner->name);
 	return NULL;
 }
 
@@ -148,27 +162,98 @@ static size_t end_of_batch(const struct cf_items *items, size_t first)
 	return end;
 }
 
+/* ---- a lost target ---- */
+
+/* Marks the culprit among the rows and returns its index. */
+static size_t blame(struct cf_runner *runner, const struct work *work, json_t *suspects)
+{
+	return cf_blame_crash(suspects, runner->items.v[work->end - 1].staggered, runner->stopped,
+			      sizeof runner->stopped);
+}
+
+/* Counts a crash and waits for the target. If the run cannot go on, runner->stopped, which names the crash, gets the
+ * reason; otherwise it is cleared. */
+static bool recover(struct cf_runner *runner)
+{
+	size_t used = strlen(runner->stopped);
+	struct kt_err err = {0};
+
+	if (++runner->crashes >= MAX_CRASHES)
+		kt_fail(&err, KT_ELIMIT, "the target has crashed %d times", runner->crashes);
+	else
+		cf_recover(runner->target, runner->stop, &err);
+	if (err.code)
+		snprintf(runner->stopped + used, sizeof runner->stopped - used, " The run stopped: %s.", err.text);
+	else
+		runner->stopped[0] = '\0';
+	return err.code == KT_OK;
+}
+
+/* Runs a suspect again, alone. Returns true if the target is lost again, which convicts it. */
+static bool crashes_alone(struct cf_runner *runner, struct work *work, size_t i)
+{
+	char name[CF_RUN_NAME_SIZE + 10];
+	json_t *alone;
+
+	snprintf(name, sizeof name, "%s-alone", runner->name);
+	json_decref(work->rows[i]);
+	work->lost = false;
+	run_item(work, i, name);
+	if (!work->lost)
+		return false;
+	alone = json_pack("[O]", work->rows[i]);
+	blame(runner, work, alone);
+	json_decref(alone);
+	recover(runner);
+	return true;
+}
+
+/* After a recovery, several suspects run again one at a time: the innocent ones get their verdicts, and the culprit is
+ * established. If none of them crashes the target alone, the first guess stands. */
+static void investigate(struct cf_runner *runner, struct work *work)
+{
+	json_t *suspects = json_array(), *guess;
+	size_t guessed = 0;
+	bool convicted = false;
+
+	for (size_t i = work->told; i < work->next; i++)
+		if (work->suspect[i])
+			json_array_append(suspects, work->rows[i]);
+	guess = json_array_get(suspects, blame(runner, work, suspects));
+	work->investigating = recover(runner) && json_array_size(suspects) > 1;
+	for (size_t i = work->told; work->investigating && i < work->next; i++) {
+		if (work->rows[i] == guess)
+			guessed = i;
+		if (work->suspect[i] && !runner->stopped[0] && !*runner->stop)
+			convicted |= crashes_alone(runner, work, i);
+	}
+	if (work->investigating && !convicted) {
+		json_decref(work->rows[guessed]);
+		work->rows[guessed] = json_incref(guess);
+	}
+	json_decref(suspects);
+}
+
+static void handle_loss(struct cf_runner *runner, struct work *work)
+{
+	/* With the cases' connections closed, a broker that was only at its connection limit responds again. */
+	if (work->down || !cf_target_is_alive(runner->target))
+		investigate(runner, work);
+	for (size_t i = work->told; i < work->next; i++) {
+		json_object_del(work->rows[i], CF_LAST_REQUEST);
+		work->suspect[i] = false;
+	}
+	work->lost = work->down = work->investigating = false;
+	report_rows(work);
+}
+
 static void supervise(struct cf_runner *runner, struct work *work)
 {
 	json_t *first = work->rows[0];
 	bool sanity = strcmp(cf_text(first, "family"), "sanity") == 0;
 
-	/* With the cases' connections closed, a broker that was only at its connection limit responds again. */
-	if (work->lost && cf_target_is_alive(runner->target)) {
-		work->lost = false;
-		memset(work->suspect, 0, work->next * sizeof *work->suspect);
-		report_rows(work);
-	}
 	if (work->lost) {
-		json_t *suspects = json_array();
-
-		for (size_t i = 0; i < work->next; i++)
-			if (work->suspect[i])
-				json_array_append(suspects, work->rows[i]);
-		cf_blame_crash(suspects, runner->items.v[work->end - 1].staggered, runner->stopped,
-			       sizeof runner->stopped);
-		json_decref(suspects);
-		report_rows(work);
+		handle_loss(runner, work);
 	} else if (sanity && strstr(cf_text(first, "reason"), "missing ACL")) {
 		snprintf(runner->stopped, sizeof runner->stopped,
 			 "Nothing can be tested: %s. Choose --topic-prefix, or grant the ACLs that --dry-run lists.",

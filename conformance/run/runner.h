@@ -47,6 +47,9 @@ const char *cf_left_out_by(const struct cf_selection *selection, const struct cf
 int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, const struct cf_selection *selection,
 	      struct cf_items *items, struct kt_err *err);
 
+/* Whether the items have cases that change the cluster, and none that does not announce it. */
+bool cf_selects_only_cluster_wide(const struct cf_items *items);
+
 /* Is told of every row in order, as soon as it and those before it are there. Called from one thread at a time. */
 typedef void cf_row_fn(void *arg, json_t *row, size_t done, size_t of);
 
@@ -60,8 +63,9 @@ struct cf_runner {
 	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;
 	void *arg;
-	bool supervised;                     /* stop when the target is gone, or the sanity case cannot run */
+	bool supervised;                     /* handle a lost target; stop if the sanity case cannot run */
 	char name[CF_RUN_NAME_SIZE];         /* out: of this run, in the names of its topics */
+	int crashes;                         /* out: how often the target was lost */
 	char stopped[1200];                  /* out: why a supervised run stopped, or "" */
 };
 

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/suite/access.h"
 #include "conformance/suite/globs.h"
+#include "conformance/run/crash.h"
 #include "conformance/run/runner.h"
 
 #define SANITY "sanity"
@@ -21,7 +23,12 @@ static bool is_of(const char *id, const struct cf_instance *instance)
 	return strncmp(id, instance->id, n) == 0 && (!id[n] || strcmp(id + n, CF_AT_END) == 0);
 }
 
-/* Claims of the profile are judged by every run; one that runs nothing else has the sanity case. */
+/* Set-up and the claims of the profile are judged by every run; one that runs nothing else has the sanity case. */
+static bool is_of_every_run(json_t *row)
+{
+	return strcmp(cf_text(row, "family"), CF_CLAIMS) == 0 || strcmp(cf_text(row, "family"), CF_SETUP) == 0;
+}
+
 static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
 {
 	json_t *row;
@@ -30,7 +37,7 @@ static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
 	json_array_foreach(json_object_get(result, "cases"), i, row)
 		if (cf_row_red(row) && (is_of(cf_text(row, "id"), instance) ||
 					is_of(cf_text(row, "foundIn"), instance) ||
-					(is_sanity(instance) && strcmp(cf_text(row, "family"), CF_CLAIMS) == 0)))
+					(is_sanity(instance) && is_of_every_run(row))))
 			return true;
 	json_array_foreach(json_object_get(result, "notRun"), i, row)
 		if (json_is_string(row) && is_of(json_string_value(row), instance))
@@ -143,4 +150,18 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 			       selection->only->n ? "nothing fits --only" : "the suite has nothing");
 	add_sanity(suite, profile, selection, items, CF_AT_END);
 	return 0;
+}
+
+bool cf_selects_only_cluster_wide(const struct cf_items *items)
+{
+	for (size_t i = 0; i < items->n; i++) {
+		const struct cf_case *cas = items->v[i].instance.cas;
+
+		if (strcmp(cas->family, "sanity") != 0 && !cf_case_declares_cluster_wide(cas))
+			return false;
+	}
+	for (size_t i = 0; i < items->n; i++)
+		if (!items->v[i].disabled && cf_case_declares_cluster_wide(items->v[i].instance.cas))
+			return true;
+	return false;
 }

@@ -7,7 +7,7 @@
 #include "conformance/base/member.h"
 #include "lib/client/client.h"
 
-enum { TIMEOUT = 5000, PREFIX_MAX = 60 };
+enum { TIMEOUT = 5000, RECOVERY_MS = 30000, PREFIX_MAX = 60 };
 
 static int read_claims(struct cf_profile *profile, struct kt_obj *obj)
 {
@@ -152,6 +152,7 @@ static int read_profile(struct cf_profile *profile, struct kt_json *doc, bool us
 	kt_obj_bool(&obj, "steeredValidators", &profile->steered_validators);
 	cf_registration_layout_read(&profile->registration, &obj);
 	kt_obj_int(&obj, "timeoutMs", 100, 600000, &profile->timeout);
+	kt_obj_int(&obj, "recoveryMs", 0, 3600000, &profile->recovery_ms);
 	kt_obj_int(&obj, "newestLevel", 1, INT16_MAX, &profile->newest_level);
 	if (kt_obj_bool(&obj, "clusterWide", &allowed))
 		profile->cluster_wide = allowed ? CF_CLAIMS_PRESENT : CF_CLAIMS_ABSENT;
@@ -165,6 +166,7 @@ int cf_profile_load(struct cf_profile *profile, const char *defaults, const char
 {
 	memset(profile, 0, sizeof *profile);
 	profile->timeout = TIMEOUT;
+	profile->recovery_ms = RECOVERY_MS;
 	profile->topicPrefix = "kassay-";
 	profile->names = json_object();
 	profile->login.how = "--command-config, or \"login\" in a --profile gives it";

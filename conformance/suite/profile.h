@@ -42,6 +42,7 @@ struct cf_profile {
 	int newest_level;                        /* identifies the Kafka release of a shipped profile, or 0 */
 	bool automatic;                          /* failures are from a shipped profile, so passing is no surprise */
 	int timeout;                             /* ms for one answer */
+	int recovery_ms;                         /* how long a lost target may take to come back */
 	int patience;                            /* ms that anything may take to come true at most; 0 = as
 						    the case says */
 	int claims[CF_NCAPABILITIES];            /* enum cf_claim */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/target/negotiate.h"
+#include "conformance/target/trail.h"
 #include "lib/client/login.h"
 #include "lib/client/retry.h"
 #include "lib/text/base64.h"
@@ -64,8 +65,10 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 	if (link->conn && kc_fate(link->conn) == KC_OPEN)
 		return renew_session(link, err);
 	cf_link_close(link);
-	if (kc_connect(link->host, link->port, CLIENT_ID, deadline, &link->conn, err))
+	if (kc_connect(link->host, link->port, CLIENT_ID, deadline, &link->conn, err)) {
+		cf_trail_note_connect_failure(link->host, link->port, err);
 		return err->code;
+	}
 	kc_use_login(link->conn, link->login);
 	if (kc_negotiate(link->conn, deadline, err)) {
 		blame(API_VERSIONS, -1, err);
@@ -158,6 +161,7 @@ static int put(struct cf_link *link, const void *p, size_t n, struct kt_err *err
 int cf_link_send(struct cf_link *link, const void *p, size_t n, json_t *evidence, struct kt_err *err)
 {
 	note_bytes(evidence, "requestHex", p, n);
+	cf_trail_note_request(p, n);
 	return put(link, p, n, err);
 }
 
@@ -190,6 +194,7 @@ int cf_link_send_edited(struct cf_link *link, struct kw_buf *frame, json_t *edit
 	if (*bad_edits)
 		return err->code;
 	note_bytes(evidence, "requestHex", frame->p, frame->n);
+	cf_trail_note_request(frame->p, frame->n);
 	return send_pieces(link, frame, &how, err);
 }
 

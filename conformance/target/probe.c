@@ -425,11 +425,11 @@ void cf_target_try_topic_configs(struct cf_target *target, const char *stem)
 }
 
 /* The command acts on the profile's broker, whatever is tested, so consent to it is never inferred. */
-static void probe_restart(struct cf_target *target, const char *bootstrap)
+static void probe_restart(struct cf_target *target)
 {
 	const struct cf_profile *profile = target->profile;
 
-	if (profile->restart && profile->bootstrap && strcmp(profile->bootstrap, bootstrap) != 0)
+	if (profile->restart && !target->owns_restart)
 		found(target, CF_CAN_RESTART, false, "the profile's command is for %s", profile->bootstrap);
 	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
 		found(target, CF_CAN_RESTART, false, "the profile's command runs only with --cluster-wide");
@@ -484,6 +484,7 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 
 	memset(target, 0, sizeof *target);
 	target->profile = profile;
+	target->owns_restart = profile->restart && (!profile->bootstrap || strcmp(profile->bootstrap, bootstrap) == 0);
 	target->cluster_id = "";
 	target->broker_id = target->controller_id = target->level = target->min_level = target->max_level = -1;
 	target->settings = json_object();
@@ -500,7 +501,7 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	probe_broker_configs(target, &link);
 	probe_topic_configs(target, &link);
 	probe_validators(target);
-	probe_restart(target, bootstrap);
+	probe_restart(target);
 	cf_link_close(&link);
 	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */
 	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->can[CF_CAN_CONTROL].present

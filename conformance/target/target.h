@@ -32,6 +32,7 @@ struct cf_target {
 	bool ignores_validate_only;      /* it applied a request that was only to be validated */
 	bool journaled;                  /* cluster-wide changes are written to the undo journal */
 	bool steered;                    /* topic names choose the validators, not topic configs */
+	bool owns_restart;               /* the profile has a restart command and names no other broker */
 	bool keeps_topics;               /* topics cannot be deleted */
 	bool settings_denied;            /* an ACL hides the broker's configs */
 	json_t *settings;                /* name -> text: broker configs, topic defaults, feature levels; owned */

@@ -243,7 +243,7 @@ static void a_race_with_one_answer(void **state)
 	expect_verdict(CF_PASS, "");
 	finish();
 	expect_failure(METADATA, FAULTY_CLOSE, "{'race': {'requests': [{'api': 'Metadata', 'body': {'topics': []}}]}, "
-		       "'expect': {}}", "step 1 race: expected an answer, got none");
+		       "'expect': {}}", "step 1 race: expected a response, but the broker closed the connection");
 	finish();
 }
 

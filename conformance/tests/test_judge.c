@@ -109,7 +109,7 @@ static void an_answer_that_cannot_be_read(void **state)
 	assert_int_equal(j.verdict, CF_FAIL);
 	assert_string_equal(j.reason, "it is cut");
 	j = judge_evidence("{\"answer\": \"none\"}", NULL, CF_KEPT, json_pack("{s:s}", "unreadable", "it is cut"));
-	assert_string_equal(j.reason, "expected no answer, got one");
+	assert_string_equal(j.reason, "expected no response, got one");
 	j = judge_evidence("{\"answer\": \"any\"}", NULL, CF_KEPT, json_pack("{s:s}", "unreadable", "it is cut"));
 	assert_int_equal(j.verdict, CF_PASS);
 }
@@ -120,9 +120,9 @@ static void answers_and_silence(void **state)
 
 	(void)state;
 	j = judge("{\"error\": \"NONE\"}", NULL, CF_CLOSED);
-	assert_string_equal(j.reason, "expected an answer, got none");
+	assert_string_equal(j.reason, "expected a response, but the broker closed the connection");
 	j = judge("{\"connection\": \"closed\"}", "{\"errorCode\": 0}", CF_CLOSED);
-	assert_string_equal(j.reason, "expected no answer, got one");
+	assert_string_equal(j.reason, "expected no response, got one");
 	j = judge("{\"answer\": \"none\"}", NULL, CF_KEPT);
 	assert_int_equal(j.verdict, CF_PASS);
 }

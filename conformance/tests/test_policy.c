@@ -10,12 +10,14 @@
 static struct cf_expected_failure expected[] = {
 	{.glob = "records.crc.*", .message = "step 1 produce: errorCode", .why = "issue 7"},
 	{.glob = "records.lenient", .message = "only allowed", .why = "issue 8"},
+	{.glob = "old.length", .message = "step 4 send: records.length: expected 2000, got 4", .why = "old"},
+	{.glob = "old.silent", .message = "step 1 send: expected an answer, got", .why = "old"},
 };
 
 static void check(const char *verdict, const char *level, const char *id, const char *reason, bool strict,
 		  const char *wanted, const char *wanted_reason)
 {
-	struct cf_profile profile = {.failures = expected, .nfailures = 2};
+	struct cf_profile profile = {.failures = expected, .nfailures = sizeof expected / sizeof *expected};
 	json_t *row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "id", id, "case", id, "verdict", verdict, "level",
 				level, "reason", reason, "alternative", "other way");
 
@@ -48,6 +50,17 @@ static void a_better_answer_is_not_worse(void **state)
 	check("pass-lenient", "may", "a.b", "other way", true, "pass-lenient", "other way");
 	check("pass-lenient", "observe", "a.b", "other way", true, "pass-lenient", "other way");
 	check("pass-lenient", "observe", "a.b", "other way", false, "pass-lenient", "other way");
+}
+
+static void former_wordings_match(void **state)
+{
+	(void)state;
+	check("fail", "must", "old.length", "step 4 send: records.bytes: expected 1500, got 1", false, "xfail",
+	      "step 4 send: records.bytes: expected 1500, got 1 (old)");
+	check("fail", "must", "old.silent", "step 1 send: expected a response, but none came", false, "xfail",
+	      "step 1 send: expected a response, but none came (old)");
+	check("fail", "must", "old.silent", "step 2 send: expected a response, but none came", false, "fail",
+	      "step 2 send: expected a response, but none came; expected was \"step 1 send: expected an answer, got\"");
 }
 
 static void expected_failures(void **state)
@@ -92,6 +105,7 @@ int main(void)
 		cmocka_unit_test(levels_weigh),
 		cmocka_unit_test(a_better_answer_is_not_worse),
 		cmocka_unit_test(expected_failures),
+		cmocka_unit_test(former_wordings_match),
 		cmocka_unit_test(expected_failures_of_less_than_a_must),
 	};
 

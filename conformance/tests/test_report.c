@@ -194,20 +194,19 @@ static void text_for_people(void **state)
 		"5 cases on my broker: 1 pass, 1 pass-lenient, 1 fail, 1 xfail, 1 unsupported\n"
 		"cluster c, metadata.version 33, 1.2 s, seed 7\n"
 		"\n"
+		"All failures by harm:\n"
 		"    0  crashed\n"
 		"    0  accepted invalid data\n"
 		"    0  lost or changed data\n"
 		"    0  rejected valid data\n"
 		"    1  different code or field\n"
 		"\n"
-		"family   pass  lenient  fail  xfail  inconclusive  not tested\n"
-		"records     1        1     1      1             0           1\n"
+		"Other differences from Kafka:\n"
+		"    1  produce: errorCode: got #2\n"
+		"       in records.b (A <b>bold</b> & \"quoted\" title)\n"
 		"\n"
-		"not tested:\n"
-		"unsupported, 1 case: no such thing\n"
-		"\n"
-		"not as expected:\n"
-		"fail          records.b  errorCode: got #2\n");
+		"Not tested:\n"
+		"unsupported, 1 case: no such thing\n");
 	free(text);
 	json_decref(result);
 }
@@ -258,7 +257,7 @@ static void long_bytes_are_cut(void **state)
 static json_t *make_evil(void)
 {
 	static const char *const of_row[] = {"id", "case", "family", "title", "file", "level", "reason", "alternative",
-					     "leftBehind", "note"};
+					     "leftBehind", "note", "workflow"};
 	static const char *const of_step[] = {"verb", "path", "reason", "alternative", "connection", "unreadable"};
 	json_t *row = json_pack("{s:s, s:i, s:[s], s:[{s:s, s:i}]}", "verdict", "fail", "ms", 1, "requirements", EVIL,
 				"steps", "verdict", "fail", "ms", 1), *skipped;
@@ -310,6 +309,10 @@ static void strangers_are_not_trusted(void **state)
 
 	(void)state;
 	assert_non_null(result);
+	json_object_update_new(result, json_pack("{s:[{s:s, s:s, s:s, s:s, s:[s], s:[s]}], s:{s:s, s:[s]}}",
+						 "workflows", "name", EVIL, "ability", EVIL, "status", EVIL,
+						 "reason", EVIL, "cases", EVIL,
+						 "failed", EVIL, "baseline", "file", EVIL, "new", EVIL));
 	for (const struct cf_format *format = cf_formats; format->name; format++) {
 		text = render(format->write, result);
 		if (strcmp(format->name, "html") == 0) {

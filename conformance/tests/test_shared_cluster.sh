@@ -158,7 +158,8 @@ check 'and spares other topics under the prefix' curl -fs "$control/v1/partition
 # ---- a target that is lost, and one that breaks an invariant ----
 
 write_case '{"control": {"method": "POST", "path": "/v1/nodes/1/stop"}, "expect": {}}, {"probe": {"on": "new"}}'
-expect 1 'a case that ends the target' "$c" "${own[@]}"
+echo '{"recoveryMs": 0}' >"$dir/impatient.json"
+expect 1 'a case that ends the target' "$c" "${own[@]}" --profile "$dir/impatient.json"
 says '^fail +configs.own  the target crashed'
 says '^ +1  crashed$'
 says '^not run, 1 case'

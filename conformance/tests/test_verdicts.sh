@@ -54,7 +54,7 @@ expect 0 'observed: a refusal' conf run --strict --only records.trailing.twelve 
 says '^pass-lenient +records.trailing.twelve  refused with another code$'
 rule '{"close": true}'
 expect 0 'observed: a closed connection' conf run --strict --only records.trailing.twelve --skip 'sanity.*'
-says '^pass +records.trailing.twelve  observe: step 1 produce: expected an answer, got none$'
+says '^pass +records.trailing.twelve  observe: step 1 produce: expected a response, but the broker closed'
 
 # What is destructive is not sent unasked, whatever it is replayed from.
 broker --mutant configs.null-operand-taken

@@ -1,0 +1,20 @@
+/* Groups cases by the cause of their verdict: the same API with the same difference, whatever the values are. */
+#ifndef KASSAY_CONFORMANCE_CAUSES_H
+#define KASSAY_CONFORMANCE_CAUSES_H
+
+#include "conformance/run/result.h"
+
+/* The sections of a report, worst first. CF_UNJUDGED has the unexpected verdicts that are not failures. */
+enum cf_section { CF_APPLICATIONS, CF_VALIDATION, CF_DIFFERENCES, CF_UNJUDGED, CF_NSECTIONS };
+
+const char *cf_section_title(enum cf_section section);
+
+/* Returns a new array with the causes of one section, worst first. Each has "summary", "section", "harm", "cases"
+ * (ids; the first is the example), "title" (the example's) and "workflows" (the names of those that it breaks). */
+json_t *cf_causes_in(json_t *result, enum cf_section section);
+/* The causes of all failures, for result.json. */
+json_t *cf_causes(json_t *result);
+/* Writes "; breaks a, b", or "" if the cause breaks no workflow. Returns buf. */
+const char *cf_cause_workflows(json_t *cause, char *buf, size_t size);
+
+#endif

@@ -1,0 +1,149 @@
+/* A summary in GitHub's Markdown, for a job summary or a comment on a pull request. */
+#include <string.h>
+
+#include "conformance/report/causes.h"
+#include "conformance/report/overview.h"
+#include "conformance/report/report.h"
+#include "conformance/run/workflows.h"
+
+enum { MAX_ITEMS = 20, MAX_UNTESTED = 5 };
+
+/* Brokers choose parts of the text, so nothing in it may become markup, a link or a mention. */
+static void put(FILE *out, const char *before, const char *text, const char *after)
+{
+	fputs(before, out);
+	while (*text) {
+		if (strchr("<>&@", *text) || strncmp(text, "://", 3) == 0) {
+			fprintf(out, "&#%d;", *text++);
+			continue;
+		}
+		if (strchr("\\`*_[]|~#$", *text))
+			fputc('\\', out);
+		text += kt_put_clean_char(out, text);
+	}
+	fputs(after, out);
+}
+
+static void put_rest(FILE *out, size_t count, size_t shown)
+{
+	if (count > shown)
+		fprintf(out, "- and %zu more\n", count - shown);
+}
+
+static void put_quote_take(FILE *out, json_t *text)
+{
+	if (json_string_length(text))
+		put(out, "\n> **", json_string_value(text), "**\n");
+	json_decref(text);
+}
+
+static void put_workflows(FILE *out, json_t *result)
+{
+	json_t *workflow;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, workflow) {
+		bool bad = strcmp(cf_text(workflow, "status"), CF_BROKEN) == 0 || cf_workflow_unmet(workflow);
+
+		if (i == 0)
+			fputs("\n| Workflow | Status | Reason |\n|---|---|---|\n", out);
+		put(out, "| ", cf_text(workflow, "name"), cf_flag(workflow, "required") ? " (required)" : "");
+		put(out, bad ? " | **" : " | ", cf_text(workflow, "status"), bad ? "**" : "");
+		put(out, " | ", cf_text(workflow, "reason"), " |\n");
+	}
+	put_quote_take(out, cf_coverage_warning(result));
+}
+
+static void put_changes(FILE *out, json_t *result, const struct cf_change *change)
+{
+	json_t *rows = cf_changed_rows(result, change);
+
+	if (json_array_size(rows))
+		fprintf(out, "\n**%s (%zu)**\n\n", change->title, json_array_size(rows));
+	for (size_t i = 0; i < json_array_size(rows) && i < MAX_ITEMS; i++) {
+		json_t *row = json_array_get(rows, i);
+
+		put(out, "- ", cf_text(row, "id"), *cf_text(row, "reason") ? ": " : "");
+		put(out, "", cf_text(row, "reason"), "\n");
+	}
+	put_rest(out, json_array_size(rows), MAX_ITEMS);
+	json_decref(rows);
+}
+
+static void put_baseline(FILE *out, json_t *result)
+{
+	json_t *line = cf_baseline_line(result);
+
+	if (!line)
+		return;
+	put(out, "\n### Changes since the baseline\n\n", json_string_value(line), "\n");
+	for (const struct cf_change *change = cf_changes; change->word; change++)
+		put_changes(out, result, change);
+	json_decref(line);
+}
+
+static void put_harms(FILE *out, json_t *result)
+{
+	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
+		fprintf(out, "%s%zu %s", harm ? ", " : "", cf_harm_count(result, harm), cf_harm_title(harm));
+	fputs(".\n\n", out);
+}
+
+static void put_section(FILE *out, json_t *result, enum cf_section section)
+{
+	json_t *causes = cf_causes_in(result, section);
+	char workflows[300];
+
+	if (json_array_size(causes) || section == CF_VALIDATION)
+		fprintf(out, "\n### %s\n\n", cf_section_title(section));
+	if (section == CF_VALIDATION)
+		put_harms(out, result);
+	for (size_t i = 0; i < json_array_size(causes) && i < MAX_ITEMS; i++) {
+		json_t *cause = json_array_get(causes, i), *cases = json_object_get(cause, "cases");
+
+		fprintf(out, "- **%zu** ", json_array_size(cases));
+		put(out, "", cf_text(cause, "summary"), "");
+		put(out, " (example: ", json_string_value(json_array_get(cases, 0)), "");
+		put(out, "", cf_cause_workflows(cause, workflows, sizeof workflows), ")\n");
+	}
+	put_rest(out, json_array_size(causes), MAX_ITEMS);
+	json_decref(causes);
+}
+
+static void put_untested(FILE *out, json_t *result)
+{
+	json_t *reasons = cf_untested(result);
+
+	if (json_array_size(reasons))
+		fputs("\n### Not tested\n\n", out);
+	for (size_t i = 0; i < json_array_size(reasons) && i < MAX_UNTESTED; i++) {
+		fprintf(out, "- **%lld** ", cf_integer(json_array_get(reasons, i), "count", 0));
+		put(out, "", cf_text(json_array_get(reasons, i), "reason"), "\n");
+	}
+	put_rest(out, json_array_size(reasons), MAX_UNTESTED);
+	json_decref(reasons);
+}
+
+bool cf_write_markdown(FILE *out, json_t *result)
+{
+	const char *incomplete = cf_result_incomplete(result);
+	json_t *remarks = cf_remarks(result);
+	char counts[CF_COUNTS_SIZE];
+
+	put(out, "## Kafka conformance of ", cf_text(json_object_get(result, "target"), "name"), "\n\n");
+	fprintf(out, "%s (exit code %lld): %s.\n",
+		incomplete			? "**Incomplete**"
+		: cf_integer(result, "exit", 0) ? "**Failed**"
+						: "Passed",
+		cf_integer(result, "exit", 0), cf_counts_text(result, counts));
+	put_quote_take(out, json_string(incomplete ? incomplete : cf_text(result, "note")));
+	put_workflows(out, result);
+	put_baseline(out, result);
+	for (enum cf_section section = 0; section < CF_NSECTIONS; section++)
+		put_section(out, result, section);
+	put_untested(out, result);
+	for (size_t i = 0; i < json_array_size(remarks); i++)
+		put(out, "\n", json_string_value(json_array_get(remarks, i)), "\n");
+	json_decref(remarks);
+	return ferror(out) == 0;
+}

@@ -1,0 +1,140 @@
+#!/bin/bash
+# What a broker's CI relies on: workflow statuses, causes, --require, --baseline, and runs that survive a crash.
+# shellcheck disable=SC2016 # "$topic" is a variable of cases
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+c=$build/conformance
+only_cases sanity
+mkdir "$KASSAY_DATA/cases/configs"
+
+# write_case NAME API MEMBERS: the case configs.NAME, which expects an empty request of that API to succeed.
+write_case() {
+	printf '{"id": "configs.%s", "title": "Title of %s", "requirements": ["configs.describe"], %s
+		"steps": [{"send": {"api": "%s", "body": {}}, "expect": {"error": "NONE"}}]}' \
+		"$1" "$1" "${3-}" "$2" >"$KASSAY_DATA/cases/configs/$1.json"
+}
+write_case list ListGroups '"workflow": "group-admin", "core": true, "versions": {"ListGroups": [0, 4]},'
+write_case extra ListTransactions '"workflow": "group-admin",'
+write_case cluster DescribeCluster '"workflow": "routing", "core": true,'
+write_case quirk ListPartitionReassignments
+
+out=$dir/out
+run() { "$c" run -b "$bootstrap" --out "$out" --format junit --format tap --format markdown "$@"; }
+# rules [RULE...]: replaces all rules.
+rules() {
+	curl -fsS -X DELETE "$control/v1/rules" || exit 1
+	while [ $# -gt 0 ]; do
+		curl -fsS -X PUT "$control/v1/rules/$#" -d "$1" || exit 1
+		shift
+	done
+} >/dev/null
+rejects() { printf '{"match": {"api": "%s"}, "action": {"error": "INVALID_REQUEST"}}' "$1"; }
+# lists FILTER: a rule that replaces the broker's API list by what the jq filter makes of it.
+lists() {
+	jq -c '{match: {api: "ApiVersions"}, action: {set: {apiKeys: (.steps[0].response.apiKeys | '"$1"')}}}' \
+		<<<"$versions"
+}
+status() { equal "$1" "$(jq -r ".workflows[] | select(.name == \"$2\") | .status" "$out/result.json")" "$3"; }
+
+start --port 0 || exit 1
+write_case versions ApiVersions
+sed -i 's/"body": {}/"version": 0, &/' "$KASSAY_DATA/cases/configs/versions.json"
+versions=$("$c" run -b "$bootstrap" --only configs.versions --format json | jq '.cases[1]')
+rm "$KASSAY_DATA/cases/configs/versions.json"
+
+# ---- workflows and --require ----
+
+expect 0 'a good broker' run --require group-admin,routing
+status 'all core cases passed' group-admin works
+status 'a workflow without cases' compaction untested
+says '^  group-admin +works$'
+says 'of 16 workflows are untested or not offered'
+holds "$out/result.json" '.causes == []'
+cp "$out/result.json" "$dir/good.json"
+
+expect 2 'an unknown workflow' run --require routing,rooting
+says 'unknown workflow "rooting"'
+expect 1 'a required workflow that is not fully selected' run --require group-admin --skip '*@v0'
+status 'is untested' group-admin untested
+check 'which fails in JUnit' grep -q '<failure message="untested: configs.list@v0 is disabled' "$out/junit.xml"
+check 'and in TAP' grep -q '^not ok .* workflows.group-admin$' "$out/result.tap"
+expect 0 '--only' run --only '*@v4'
+status 'leaves it untested too' group-admin untested
+
+rules "$(lists 'map(if .apiKey == 16 then .minVersion = 3 else . end)')"
+expect 0 'a broker without old versions' run
+status 'needs only one version of a case' group-admin works
+rules "$(lists 'map(select(.apiKey != 16))')"
+expect 0 'a broker without ListGroups' run
+status 'does not offer the workflow' group-admin not-offered
+expect 1 'which --require reports' run --require group-admin
+says 'not-offered +REQUIRED: the broker does not list ListGroups$'
+expect 1 'and so does a baseline' run --baseline "$dir/good.json"
+says '^Compared with .*: 0 new, 2 no longer tested, 0 fixed, 0 known$'
+check 'also in JUnit' grep -q '<failure message="no longer tested: ' "$out/junit.xml"
+
+# ---- causes and --baseline ----
+
+rules "$(rejects ListGroups)" "$(rejects ListPartitionReassignments)"
+expect 1 'a bad broker' run
+status 'has a broken workflow' group-admin broken
+status 'beside a working one' routing works
+holds "$out/result.json" '[.causes[].cases] == [["configs.list@v0", "configs.list@v4"], ["configs.quirk"]]'
+says '^ +2  ListGroups: errorCode: expected NONE \(0\), got INVALID_REQUEST \(42\)$'
+check 'Markdown has the table' grep -q '^| group-admin | \*\*broken\*\* | 2 cases failed' "$out/summary.md"
+cp "$out/result.json" "$dir/bad.json"
+expect 0 'known failures pass with a baseline' run --baseline "$out/result.json"
+status 'but stay visible' group-admin broken
+check 'JUnit passes too' grep -q '^<testsuites .* failures="0" errors="0"' "$out/junit.xml"
+expect 0 'that result is a baseline too' run --baseline "$out/result.json"
+expect 1 'a baseline does not excuse --require' run --baseline "$dir/bad.json" --require group-admin
+rules "$(rejects ListTransactions)" "$(rejects ListPartitionReassignments)"
+expect 1 'a new failure' run --baseline "$dir/bad.json"
+holds "$out/result.json" '.baseline | .new == ["configs.extra"] and .known == ["configs.quirk"] and
+	(.fixed | length == 2)'
+status 'a case outside the core breaks its workflow' group-admin broken
+expect 0 '--only narrows the comparison' run --baseline "$dir/bad.json" --only configs.quirk
+expect 2 'a baseline that is no result' run --baseline "$KASSAY_DATA/profiles/default.json"
+
+echo '{"expectedFailures": [{"case": "configs.extra", "why": "stored by an earlier release",
+	"message": "step 1 send: expected an answer, got none"}]}' >"$dir/old.json"
+rules '{"match": {"api": "ListTransactions"}, "action": {"close": true}}'
+expect 0 'a profile with the former wording' run --profile "$dir/old.json"
+says '^xfail .*expected a response, but the broker closed the connection'
+status 'an expected failure still breaks' group-admin broken
+
+# ---- crashes ----
+
+crashes() {
+	printf '{"match": {"api": "%s"%s}, "action": {"events": [{"stopNode": {"node": 1}}], "close": true}}' \
+		"$1" "${2-}"
+}
+jq -n --arg url "$control/v1/nodes/1/start" '{restart: ["curl", "-fsS", "-X", "POST", $url]}' >"$dir/restart.json"
+revive() { curl -fsS -X POST "$control/v1/nodes/1/start" >/dev/null; }
+
+# The delay keeps an innocent case in flight.
+rules "$(crashes ListTransactions)" '{"match": {"api": "DescribeCluster"}, "action": {"delay": 300}}'
+expect 1 'a crash with a restart command' run --profile "$dir/restart.json"
+holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.verdict != "pass").id] == ["configs.extra"]'
+says '^fail +configs.extra  the target crashed .* during this case, after ListTransactions [0-9]+$'
+check 'its bytes are saved' test -s "$out/failures/configs.extra/2-crash.request"
+
+rules "$(crashes ListTransactions)"
+mkfifo "$dir/warnings"
+"$c" run -b "$bootstrap" --jobs 1 --out "$out" >"$dir/log" 2>"$dir/warnings" &
+pids+=($!)
+while read -r warning; do [[ $warning != *'waiting up to'* ]] || revive; done <"$dir/warnings"
+wait "${pids[-1]}"
+equal 'a broker that comes back by itself' $? 1
+holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.crashed).id] == ["configs.extra"]'
+
+rules "$(crashes CreateTopics ', "times": 1')"
+expect 1 'a crash during set-up' run --profile "$dir/restart.json"
+holds "$out/result.json" '[.cases[] | select(.verdict != "pass").id] == ["setup.target"]'
+echo '{"recoveryMs": 0}' >"$dir/impatient.json"
+rules "$(crashes ListOffsets)"
+expect 1 'a broker that stays down' run --profile "$dir/impatient.json"
+says '^The target was lost during set-up, after ListOffsets [0-9]+\. The run stopped'
+check 'the bytes are saved' test -s "$out/failures/setup.target/1-crash.request"
+holds "$out/result.json" '.interrupted and all(.workflows[]; .status != "works")'
+finish
