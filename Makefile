@@ -38,7 +38,7 @@ LIB_LIBS := -ljansson -lz -llz4 -lzstd -lsnappy -lisal -lpcre2-8 -lm -lssl -lcry
 PAYLOAD_LIBS := -lprotobuf -lstdc++
 fakebroker_LIBS  := -levent_core -levent_extra -levent_pthreads -ldl
 loadgen_LIBS     := -lrdkafka
-conformance_LIBS := -lpcap
+conformance_LIBS := -lpcap -lrdkafka
 TEST_LIBS := -lcmocka
 
 # $(call link,FLAGS): links the prerequisites, objects before archives.

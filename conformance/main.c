@@ -1,5 +1,8 @@
 /* conformance: does a Kafka broker answer as it must? */
+#include <string.h>
+
 #include "conformance/cli/command.h"
+#include "conformance/client/child.h"
 
 static const struct kt_command commands[] = {
 #define CF_X(name, fn, help) {#name, help, fn},
@@ -32,5 +35,7 @@ static const struct kt_cli cli = {
 
 int main(int argc, char **argv)
 {
+	if (argc == 2 && strcmp(argv[1], CF_CHILD_ARGUMENT) == 0)
+		return cf_child_main();
 	return kt_cli_run(&cli, argc, argv);
 }

@@ -66,7 +66,8 @@ out:
 static json_t *run_all(const struct cf_killer *killer, const char *mutant, struct cf_mishap *mishap)
 {
 	static const struct kt_list all;
-	const struct cf_selection selection = {.only = killer->cases, .skip = &all, .destructive = true};
+	const struct cf_selection selection = {.only = killer->cases, .skip = &all, .destructive = true,
+					       .no_clients = true};
 	struct cf_items items = {0};
 	json_t *rows = NULL;
 

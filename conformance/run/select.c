@@ -49,6 +49,8 @@ static bool selected(const struct cf_selection *selection, const struct cf_insta
 {
 	const char *origin = cf_origin_words[cf_case_heaviest(instance->cas)->origin];
 
+	if (selection->no_clients && strcmp(instance->cas->family, "client") == 0)
+		return false;
 	if (selection->rerun && !is_wanted_again(selection->rerun, instance))
 		return false;
 	if (selection->origin && strcmp(selection->origin, origin) != 0)

@@ -187,6 +187,8 @@ static const struct {
 	{"frame", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
 	{"fetch", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
 	{"endOffset", {KW_API_ListOffsets, CF_TOPIC, "topic", "Describe", false}},
+	{"client", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
+	{"client", {KW_API_JoinGroup, CF_GROUP, "topic", "Read", true}},
 	{"compact", {KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}},
 	{"register", {KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true}},
 	{"register", {KW_API_UnregisterBroker, CF_CLUSTER, "", "Alter", true}},

@@ -70,7 +70,7 @@ int lg_cluster_open(struct lg_plan *plan, rd_kafka_t **rk, struct kt_err *err)
 	if (conf)
 		rd_kafka_conf_set_events(conf, RD_KAFKA_EVENT_ERROR);
 	/* a producer would have the broker create what it asks about */
-	*rk = conf ? lg_rd_new(RD_KAFKA_CONSUMER, conf, err) : NULL;
+	*rk = conf ? kc_rd_new(RD_KAFKA_CONSUMER, conf, err) : NULL;
 	if (*rk && (plan->login.sasl || plan->login.tls))
 		return check_login(&plan->login, *rk, err);
 	return *rk ? 0 : err->code;

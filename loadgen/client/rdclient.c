@@ -3,9 +3,6 @@
 #include <string.h>
 #include <stdlib.h>
 
-#include "loadgen/client/tsan.h"
-#include "loadgen/workload/clock.h"
-
 static void drop_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
 {
 	(void)rk;
@@ -24,35 +21,12 @@ static void print_log(const rd_kafka_t *rk, int level, const char *facility, con
 	fprintf(stderr, "%s\n", line);
 }
 
-/* The token is opaque here. A short lifetime makes librdkafka come back for a renewed file. */
 static void refresh_token(rd_kafka_t *rk, const char *config, void *opaque)
 {
-	const int64_t lifetime_ms = 10000;
 	const struct lg_plan *plan = opaque;
-	struct kt_err err = {0};
-	char *token = NULL;
 
 	(void)config;
-	if (kc_login_token(&plan->login, &token, &err))
-		rd_kafka_oauthbearer_set_token_failure(rk, err.text);
-	else if (rd_kafka_oauthbearer_set_token(rk, token, lg_wall() / LG_MS + lifetime_ms, "kassay", NULL, 0,
-						err.text, sizeof err.text))
-		rd_kafka_oauthbearer_set_token_failure(rk, "librdkafka rejects the token");
-	free(token);
-}
-
-static int set_exported(void *conf, const char *name, const char *value, struct kt_err *err)
-{
-	return lg_rd_set(conf, name, value, err);
-}
-
-int lg_rd_set(rd_kafka_conf_t *conf, const char *name, const char *value, struct kt_err *err)
-{
-	char text[256];
-
-	if (rd_kafka_conf_set(conf, name, value, text, sizeof text) != RD_KAFKA_CONF_OK)
-		return kt_fail(err, KT_EUSAGE, "librdkafka: %s", text);
-	return 0;
+	kc_rd_supply_token(rk, &plan->login);
 }
 
 static int set_all(rd_kafka_conf_t *conf, const struct lg_properties *properties, struct kt_err *err)
@@ -60,7 +34,7 @@ static int set_all(rd_kafka_conf_t *conf, const struct lg_properties *properties
 	int rc = 0;
 
 	for (int i = 0; properties && i < properties->n && rc == 0; i++)
-		rc = lg_rd_set(conf, properties->v[i].name, properties->v[i].value, err);
+		rc = kc_rd_set(conf, properties->v[i].name, properties->v[i].value, err);
 	return rc;
 }
 
@@ -76,12 +50,10 @@ static bool has(const struct lg_properties *properties, const char *name)
 static int set_login(rd_kafka_conf_t *conf, const struct lg_plan *plan, struct kt_err *err)
 {
 	rd_kafka_conf_set_opaque(conf, (void *)plan);
-	if (plan->login.sasl && plan->login.mechanism == KC_OAUTHBEARER) {
-		rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, refresh_token);
-		rd_kafka_conf_enable_sasl_queue(conf, 1);
-	}
-	return lg_rd_set(conf, "sasl.mechanism", "PLAIN", err) ? KT_EUSAGE :
-	       kc_login_export(&plan->login, set_exported, conf, err);
+	if (plan->login.sasl && plan->login.mechanism == KC_OAUTHBEARER)
+		kc_rd_use_tokens(conf, refresh_token);
+	return kc_rd_set(conf, "sasl.mechanism", "PLAIN", err) ? KT_EUSAGE :
+	       kc_login_export(&plan->login, kc_rd_set, conf, err);
 }
 
 rd_kafka_conf_t *lg_rd_conf(const struct lg_plan *plan, const struct lg_properties *phase, struct kt_err *err)
@@ -95,29 +67,13 @@ rd_kafka_conf_t *lg_rd_conf(const struct lg_plan *plan, const struct lg_properti
 	const struct lg_properties kit = {(int)(sizeof defaults / sizeof defaults[0]), (struct lg_property *)defaults};
 	rd_kafka_conf_t *conf = rd_kafka_conf_new();
 
-	lg_tsan_threads();
 	rd_kafka_conf_set_log_cb(conf, has(&plan->properties, "debug") || has(phase, "debug") ? print_log : drop_log);
-	if (set_all(conf, &kit, err) || lg_rd_set(conf, "bootstrap.servers", lg_plan_brokers(plan), err) ||
+	if (set_all(conf, &kit, err) || kc_rd_set(conf, "bootstrap.servers", lg_plan_brokers(plan), err) ||
 	    set_login(conf, plan, err) || set_all(conf, &plan->properties, err) || set_all(conf, phase, err)) {
 		rd_kafka_conf_destroy(conf);
 		return NULL;
 	}
 	return conf;
-}
-
-rd_kafka_t *lg_rd_new(rd_kafka_type_t type, rd_kafka_conf_t *conf, struct kt_err *err)
-{
-	char text[256];
-	rd_kafka_t *rk = rd_kafka_new(type, conf, text, sizeof text);
-
-	if (!rk) {
-		rd_kafka_conf_destroy(conf);
-		kt_fail(err, KT_EUSAGE, "librdkafka: %s", text);
-		return NULL;
-	}
-	/* Fails, harmlessly, for a client without a token to refresh. */
-	rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(rk));
-	return rk;
 }
 
 static rd_kafka_headers_t *make_headers(const struct lg_draft *draft)

@@ -2,9 +2,7 @@
 #ifndef KASSAY_LOADGEN_RDCLIENT_H
 #define KASSAY_LOADGEN_RDCLIENT_H
 
-#include <librdkafka/rdkafka.h>
-
-#include "lib/text/err.h"
+#include "lib/client/rdkafka.h"
 #include "loadgen/workload/plan.h"
 
 /* A client's opaque pointer is its plan: the token refresh needs the login. */
@@ -12,10 +10,6 @@
 /* Kit defaults, then the plan's brokers, login and properties, then those of the phase (may be NULL). The log is
  * dropped unless `debug` is set. NULL and KT_EUSAGE when librdkafka rejects a property. */
 rd_kafka_conf_t *lg_rd_conf(const struct lg_plan *plan, const struct lg_properties *phase, struct kt_err *err);
-/* KT_EUSAGE with librdkafka's words. */
-int lg_rd_set(rd_kafka_conf_t *conf, const char *name, const char *value, struct kt_err *err);
-/* rd_kafka_new(); takes conf in any case. */
-rd_kafka_t *lg_rd_new(rd_kafka_type_t type, rd_kafka_conf_t *conf, struct kt_err *err);
 
 /* Hands a copy of the record to librdkafka, for the partition in its stamp. If the result is 0, opaque comes back with
  * the delivery report. */

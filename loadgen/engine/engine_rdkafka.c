@@ -71,7 +71,7 @@ static int set_transactional_id(const struct lg_load *load, rd_kafka_conf_t *con
 		snprintf(id, sizeof id, "%.250s-%d", given, load->plan->worker.index);
 	else
 		snprintf(id, sizeof id, "kassay-loadgen-%016" PRIx64, load->run);
-	return lg_rd_set(conf, "transactional.id", id, err);
+	return kc_rd_set(conf, "transactional.id", id, err);
 }
 
 static rd_kafka_conf_t *make_conf(struct lg_load *load, struct kt_err *err)
@@ -85,9 +85,9 @@ static rd_kafka_conf_t *make_conf(struct lg_load *load, struct kt_err *err)
 	if (!conf)
 		return NULL;
 	snprintf(acks, sizeof acks, "%d", phase->acks);
-	if (lg_rd_set(conf, "acks", acks, err) ||
-	    lg_rd_set(conf, "compression.codec", kw_codec_name(phase->codec), err) ||
-	    lg_rd_set(conf, "statistics.interval.ms", interval, err) || set_transactional_id(load, conf, err))
+	if (kc_rd_set(conf, "acks", acks, err) ||
+	    kc_rd_set(conf, "compression.codec", kw_codec_name(phase->codec), err) ||
+	    kc_rd_set(conf, "statistics.interval.ms", interval, err) || set_transactional_id(load, conf, err))
 		goto fail;
 	if (conf_is(conf, "delivery.report.only.error", "true")) {
 		kt_fail(err, KT_EUSAGE, "delivery.report.only.error would hide the acknowledgements to be verified");
@@ -118,7 +118,7 @@ static int open_producer(struct producer *producer, struct kt_err *err)
 	rd_kafka_conf_t *conf = make_conf(producer->load, err);
 	rd_kafka_resp_err_t code;
 
-	if (!conf || !(producer->rk = lg_rd_new(RD_KAFKA_PRODUCER, conf, err)))
+	if (!conf || !(producer->rk = kc_rd_new(RD_KAFKA_PRODUCER, conf, err)))
 		return err->code;
 	producer->rkt = rd_kafka_topic_new(producer->rk, phase->topic, NULL);
 	if (!producer->rkt)

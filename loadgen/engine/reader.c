@@ -56,14 +56,14 @@ int lg_reader_new(const struct lg_reader_opts *opts, lg_ledger_of *ledger_of, vo
 	if (kh_init_latency(&reader->latency, err) ||
 	    !(conf = lg_rd_conf(opts->plan, NULL, err)))
 		return err->code;
-	if (lg_rd_set(conf, "enable.partition.eof", "true", err) ||
-	    lg_rd_set(conf, "auto.offset.reset", "error", err) || lg_rd_set(conf, "check.crcs", "true", err) ||
-	    (ledger_of && lg_rd_set(conf, "isolation.level", "read_committed", err)) ||
-	    lg_rd_set(conf, "fetch.wait.max.ms", "100", err)) {
+	if (kc_rd_set(conf, "enable.partition.eof", "true", err) ||
+	    kc_rd_set(conf, "auto.offset.reset", "error", err) || kc_rd_set(conf, "check.crcs", "true", err) ||
+	    (ledger_of && kc_rd_set(conf, "isolation.level", "read_committed", err)) ||
+	    kc_rd_set(conf, "fetch.wait.max.ms", "100", err)) {
 		rd_kafka_conf_destroy(conf);
 		return err->code;
 	}
-	reader->rk = lg_rd_new(RD_KAFKA_CONSUMER, conf, err);
+	reader->rk = kc_rd_new(RD_KAFKA_CONSUMER, conf, err);
 	if (!reader->rk)
 		return err->code;
 	reader->queue = rd_kafka_queue_new(reader->rk);

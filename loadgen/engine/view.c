@@ -46,14 +46,14 @@ static rd_kafka_t *open_client(const struct lg_load *load, struct kt_err *err)
 
 	if (!conf)
 		return NULL;
-	if (lg_rd_set(conf, "linger.ms", "200", err) || lg_rd_set(conf, "acks", "all", err) ||
-	    lg_rd_set(conf, "message.send.max.retries", "0", err) ||
-	    lg_rd_set(conf, "compression.codec", kw_codec_name(load->phase->codec), err)) {
+	if (kc_rd_set(conf, "linger.ms", "200", err) || kc_rd_set(conf, "acks", "all", err) ||
+	    kc_rd_set(conf, "message.send.max.retries", "0", err) ||
+	    kc_rd_set(conf, "compression.codec", kw_codec_name(load->phase->codec), err)) {
 		rd_kafka_conf_destroy(conf);
 		return NULL;
 	}
 	rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
-	return lg_rd_new(RD_KAFKA_PRODUCER, conf, err);
+	return kc_rd_new(RD_KAFKA_PRODUCER, conf, err);
 }
 
 /* The topic with its partitions known: records that wait for them are handed on one by one, and a batch may go out

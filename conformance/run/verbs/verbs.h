@@ -24,6 +24,7 @@
 	X(restart, cf_verb_restart, true, "restarts the broker with other static configs, until the end")        \
 	X(walk, cf_verb_walk, true, "every question for a metadata.version, level by level")                     \
 	X(race, cf_verb_race, true, "requests that are on their way at the same time")                           \
+	X(client, cf_verb_client, true, "an application on librdkafka, in a child process")                     \
 	X(control, cf_verb_control, true, "a request to the kit's control API")                                  \
 	X(observing, cf_verb_observing, true, "puts the observer in force that writes to the observation channel") \
 	X(observed, cf_verb_observed, true, "what the observer was called with since `observing`")

@@ -1,6 +1,6 @@
-#include "loadgen/client/tsan.h"
+#include "lib/client/tsan.h"
 
-#ifdef LG_TSAN
+#ifdef KC_TSAN
 
 #include <errno.h>
 #include <pthread.h>
@@ -10,7 +10,7 @@
 
 /* glibc's C11 types are its pthread types under other names, so that the casts below are what it does itself. */
 
-void lg_tsan_threads(void)
+void kc_tsan_threads(void)
 {
 }
 
@@ -119,9 +119,12 @@ int cnd_wait(cnd_t *cond, mtx_t *mutex)
 int cnd_timedwait(cnd_t *restrict cond, mtx_t *restrict mutex, const struct timespec *restrict until)
 {
 	switch (pthread_cond_timedwait((pthread_cond_t *)cond, (pthread_mutex_t *)mutex, until)) {
-	case 0: return thrd_success;
-	case ETIMEDOUT: return thrd_timedout;
-	default: return thrd_error;
+	case 0:
+		return thrd_success;
+	case ETIMEDOUT:
+		return thrd_timedout;
+	default:
+		return thrd_error;
 	}
 }
 

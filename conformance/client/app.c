@@ -1,0 +1,229 @@
+/* The child's side of child.h: the job, stages, failures, and clients with the job's properties. */
+#include "conformance/client/app.h"
+
+#include <pthread.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "conformance/base/member.h"
+#include "conformance/client/child.h"
+
+/* The first librdkafka whose SCRAM nonce Kafka 3.8.1 and later accept. */
+enum { SCRAM_FIXED = 0x020601ff, TEXT_SIZE = 600 };
+
+static json_t *job;
+static char stage[200];
+static int64_t deadline;
+
+/* Guards the output and `hint`, because librdkafka logs from its own threads. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+/* The likeliest cause of a timeout: a feature that the broker's versions rule out, or else the last warning. */
+static char hint[TEXT_SIZE];
+static bool hint_is_feature;
+
+static void print_take(json_t *message)
+{
+	json_dumpf(message, stdout, JSON_COMPACT);
+	putchar('\n');
+	fflush(stdout);
+	json_decref(message);
+}
+
+static _Noreturn void end_take(json_t *message)
+{
+	pthread_mutex_lock(&lock);
+	print_take(message);
+	_exit(0);
+}
+
+/* ---- stages and failures ---- */
+
+void cf_app_stage(const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(stage, sizeof stage, format, ap);
+	va_end(ap);
+	deadline = kc_now_ms() + cf_integer(job, "stageMs", 0);
+	pthread_mutex_lock(&lock);
+	print_take(json_pack("{s:s}", "stage", stage));
+	pthread_mutex_unlock(&lock);
+}
+
+int cf_app_left_ms(void)
+{
+	int64_t left = deadline - kc_now_ms();
+
+	return left > 0 ? (int)left : 1;
+}
+
+bool cf_app_expired(void)
+{
+	return kc_now_ms() >= deadline;
+}
+
+void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
+{
+	char detail[TEXT_SIZE], text[3 * TEXT_SIZE];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(detail, sizeof detail, format, ap);
+	va_end(ap);
+	pthread_mutex_lock(&lock);
+	bool hinted = *hint && (code < 0 || cf_app_expired());
+
+	snprintf(text, sizeof text, "%s: %s%s%s", stage, detail, hinted ? "; " : "", hinted ? hint : "");
+	pthread_mutex_unlock(&lock);
+	kt_clean(text);
+	end_take(json_pack("{s:s, s:i}", "failure", text, "code", code));
+}
+
+void cf_app_skip(const char *obstacle)
+{
+	end_take(json_pack("{s:o}", "obstacle", json_sprintf("librdkafka %s %s", rd_kafka_version_str(), obstacle)));
+}
+
+void cf_app_check(rd_kafka_resp_err_t code)
+{
+	if (code)
+		cf_app_fail(code, "%s", rd_kafka_err2str(code));
+}
+
+void cf_app_check_error(rd_kafka_error_t *error)
+{
+	if (error)
+		cf_app_fail(rd_kafka_error_code(error), "%s", rd_kafka_error_string(error));
+}
+
+void cf_app_expect(const char *subject, int64_t expected, int64_t actual)
+{
+	if (actual != expected)
+		cf_app_fail(0, "%s: expected %lld, got %lld", subject, (long long)expected, (long long)actual);
+}
+
+/* ---- clients ---- */
+
+static bool has_old_scram(void)
+{
+	return strstr(cf_text(json_object_get(job, "properties"), "sasl.mechanism"), "SCRAM") &&
+	       rd_kafka_version() < SCRAM_FIXED;
+}
+
+static void skip_old_scram(void)
+{
+	if (has_old_scram())
+		cf_app_skip("has a SCRAM login that current brokers reject; 2.6.1 corrects it");
+}
+
+/* With debug=feature, librdkafka logs "Feature NAME: API (MIN..MAX) NOT supported by broker". */
+static const char *missing_feature(const char *text)
+{
+	static const char *const needed[] = {"Feature MsgVer2:", "Feature BrokerGroupCoordinator:",
+					     "Feature IdempotentProducer:", "Feature OffsetTime:"};
+
+	for (size_t i = 0; strstr(text, "NOT supported") && i < sizeof needed / sizeof *needed; i++)
+		if (strstr(text, needed[i]))
+			return strstr(text, needed[i]);
+	return NULL;
+}
+
+static void on_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
+{
+	const char *feature = missing_feature(text);
+	char line[TEXT_SIZE];
+
+	(void)rk;
+	if (level > LOG_WARNING && !feature)
+		return;
+	snprintf(line, sizeof line, "%s: %s", feature ? "version negotiation" : facility, feature ? feature : text);
+	kt_clean(line);
+	pthread_mutex_lock(&lock);
+	print_take(json_pack("{s:s}", "log", line));
+	if (!hint_is_feature && strcmp(facility, "CONFWARN") != 0) {
+		memcpy(hint, line, sizeof hint);
+		hint_is_feature = feature != NULL;
+	}
+	pthread_mutex_unlock(&lock);
+	/* Further attempts could lock the user out. */
+	if (strstr(text, "SASL authentication error")) {
+		skip_old_scram();
+		end_take(json_pack("{s:s+}", "failure", "log in: ", line));
+	}
+}
+
+static void refresh_token(rd_kafka_t *rk, const char *config, void *opaque)
+{
+	(void)config;
+	(void)opaque;
+	kc_rd_supply_token(rk, &(struct kc_login){.token_file = (char *)cf_text(job, "tokenFile")});
+}
+
+rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...)
+{
+	rd_kafka_conf_t *conf = rd_kafka_conf_new();
+	struct kt_err err = {0};
+	const char *name;
+	json_t *value;
+	va_list ap;
+
+	kc_rd_set(conf, "client.id", "kassay-client", &err);
+	kc_rd_set(conf, "debug", "feature", &err);
+	kc_rd_set(conf, "allow.auto.create.topics", "false", &err);
+	kc_rd_set(conf, "socket.nagle.disable", "true", &err);
+	json_object_foreach (json_object_get(job, "properties"), name, value)
+		kc_rd_set(conf, name, json_string_value(value), &err);
+	va_start(ap, type);
+	while ((name = va_arg(ap, const char *)))
+		kc_rd_set(conf, name, va_arg(ap, const char *), &err);
+	va_end(ap);
+	rd_kafka_conf_set_log_cb(conf, on_log);
+	if (type == RD_KAFKA_PRODUCER)
+		rd_kafka_conf_set_dr_msg_cb(conf, cf_app_on_delivery);
+	if (json_object_get(job, "tokenFile"))
+		kc_rd_use_tokens(conf, refresh_token);
+	rd_kafka_t *client = err.code ? NULL : kc_rd_new(type, conf, &err);
+
+	if (!client) {
+		kt_clean(err.text);
+		end_take(json_pack("{s:s}", "obstacle", err.text));
+	}
+	return client;
+}
+
+int cf_child_main(void)
+{
+	static const struct {
+		const char *name;
+		void (*run)(struct cf_app *app);
+	} apps[] = {
+#define CF_X(name, function, group, transactions) {name, function},
+		CF_APPS(CF_X)
+#undef CF_X
+	};
+
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	job = json_loadf(stdin, 0, NULL);
+	struct cf_app app = {
+		.topic = cf_text(job, "topic"),
+		.id = cf_text(job, "id"),
+		.partitions = (int)cf_integer(job, "partitions", 1),
+		.replicas = (int)cf_integer(job, "replicas", 1),
+	};
+
+	if (cf_flag(job, "strictScram"))
+		skip_old_scram();
+	for (size_t i = 0; i < sizeof apps / sizeof *apps; i++) {
+		if (strcmp(apps[i].name, cf_text(job, "application")) != 0)
+			continue;
+		apps[i].run(&app);
+		end_take(json_pack("{s:i, s:s}", "records", app.verified, "librdkafka", rd_kafka_version_str()));
+	}
+	return EXIT_FAILURE;
+}

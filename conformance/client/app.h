@@ -1,0 +1,101 @@
+/* What the applications share. They run in the child process (child.h), where the first failure ends the process, so
+ * no function here returns an error and nothing is freed.
+ *
+ * Records are numbered from 0. Record n goes to partition n % partitions, and its key, value, header and timestamp
+ * follow from n. A reader therefore knows exactly which record must come next in each partition.
+ */
+#ifndef KASSAY_CONFORMANCE_APP_H
+#define KASSAY_CONFORMANCE_APP_H
+
+#include "lib/client/rdkafka.h"
+
+enum { CF_APP_MAX_RECORDS = 2000, CF_APP_MAX_PARTITIONS = 8, CF_APP_POLL_MS = 10 };
+
+struct cf_app {
+	const char *topic, *id;
+	int partitions, replicas;
+	int verified; /* records that were read and found right */
+};
+
+/* The records that were written to a topic. */
+struct cf_app_log {
+	const char *topic;
+	int partitions, count, unreported;
+	int64_t epoch;			     /* the timestamp of record 0 */
+	int64_t offsets[CF_APP_MAX_RECORDS]; /* from delivery reports; negative if unknown */
+	bool aborted[CF_APP_MAX_RECORDS];
+};
+
+/* The progress of one reader, or of a whole group, through a log. */
+struct cf_app_cursor {
+	struct cf_app_log *log;
+	bool uncommitted;		 /* aborted records are expected too */
+	int next[CF_APP_MAX_PARTITIONS]; /* the number of each partition's next record */
+};
+
+/* X(name, function, whether it has a group, whether it has a transactional id) */
+#define CF_APPS(X)                                           \
+	X("produce", cf_app_produce, false, false)           \
+	X("idempotence", cf_app_idempotence, false, false)   \
+	X("consume", cf_app_consume, false, false)           \
+	X("seek", cf_app_seek, false, false)                 \
+	X("group", cf_app_group, true, false)                \
+	X("offsets", cf_app_offsets, true, false)            \
+	X("transactions", cf_app_transactions, false, true)  \
+	X("exactly-once", cf_app_exactly_once, true, true)   \
+	X("topic-admin", cf_app_topic_admin, false, false)   \
+	X("config-admin", cf_app_config_admin, false, false) \
+	X("group-admin", cf_app_group_admin, true, false)
+
+#define CF_X(name, function, group, transactions) void function(struct cf_app *app);
+CF_APPS(CF_X)
+#undef CF_X
+
+/* ---- app.c: stages, failures and clients ---- */
+
+/* Begins a stage. Its name completes "failed to ...". */
+__attribute__((format(printf, 1, 2))) void cf_app_stage(const char *format, ...);
+/* The time left for the stage, at least 1 ms. */
+int cf_app_left_ms(void);
+bool cf_app_expired(void);
+/* code is the error that librdkafka returned, or 0. */
+__attribute__((format(printf, 2, 3))) _Noreturn void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...);
+_Noreturn void cf_app_skip(const char *obstacle);
+/* Fail unless the call succeeded. */
+void cf_app_check(rd_kafka_resp_err_t code);
+void cf_app_check_error(rd_kafka_error_t *error);
+void cf_app_expect(const char *subject, int64_t expected, int64_t actual);
+/* A client with the job's properties and these names and values, which end with NULL. */
+__attribute__((sentinel)) rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...);
+
+/* ---- records.c: writing and verifying ---- */
+
+void cf_app_log_init(struct cf_app_log *log, const char *topic, int partitions);
+int64_t cf_app_timestamp(const struct cf_app_log *log, int number);
+/* Writes the next `count` records and waits for their delivery reports. */
+void cf_app_write(rd_kafka_t *producer, struct cf_app_log *log, int count);
+void cf_app_on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void *opaque);
+
+/* A cursor before record `first`. */
+struct cf_app_cursor cf_app_cursor(struct cf_app_log *log, int first);
+/* The number of records that the cursor has yet to pass. */
+int cf_app_remaining(const struct cf_app_cursor *cursor);
+/* Checks that a polled message, which is taken and may be NULL, is the next record of its partition. Returns true if
+ * it was a record. */
+bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_message_t *message);
+/* Fails if the stage has expired while records are missing. */
+void cf_app_check_progress(const struct cf_app_cursor *cursor);
+/* Reads every partition from `offset` to its end without a group, and verifies that it has exactly the cursor's
+ * records. The consumer needs enable.partition.eof. */
+void cf_app_read(struct cf_app *app, rd_kafka_t *consumer, struct cf_app_cursor cursor, int64_t offset);
+/* The same for the whole log, with a default consumer. */
+void cf_app_read_back(struct cf_app *app, struct cf_app_log *log);
+
+/* ---- group.c ---- */
+
+/* A consumer of the application's group that has subscribed to the topic. */
+rd_kafka_t *cf_app_subscribe(const struct cf_app *app);
+/* Polls a group's consumer until it has read `count` further records. */
+void cf_app_poll(struct cf_app *app, rd_kafka_t *consumer, struct cf_app_cursor *cursor, int count);
+
+#endif

@@ -1,0 +1,28 @@
+/* Runs an application on librdkafka in a child process, so that a hang or a crash of the client becomes a verdict.
+ *
+ * The child is this program, started with CF_CHILD_ARGUMENT. It reads a job from its standard input:
+ *
+ *	{"application", "topic", "partitions", "replicas", "id", "stageMs", "strictScram", "tokenFile",
+ *	 "properties": {...}}
+ *
+ * `id` names its group and its transactional id. It writes one JSON object per line: {"stage": TEXT} before each stage,
+ * {"log": TEXT} for each warning of librdkafka, and at the end one of {"records": N}, {"failure": TEXT, "code": N} and
+ * {"obstacle": TEXT}. An obstacle is a shortcoming of the installed librdkafka.
+ */
+#ifndef KASSAY_CONFORMANCE_CHILD_H
+#define KASSAY_CONFORMANCE_CHILD_H
+
+#include <jansson.h>
+
+#include "lib/client/login.h"
+
+#define CF_CHILD_ARGUMENT "--librdkafka-child"
+
+/* Adds the login to the job, runs it, and returns a new object: the members of the last line, "stages" ([{"stage",
+ * "ms"}]), "slowestStageMs" and "log". A hang or a crash is a "failure". NULL with err if no child can be started. */
+json_t *cf_child_run(json_t *job, const struct kc_login *login, struct kt_err *err);
+
+/* The child's main function. */
+int cf_child_main(void);
+
+#endif

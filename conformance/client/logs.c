@@ -1,0 +1,105 @@
+/* Applications that write and read without groups or transactions. */
+#include "conformance/client/app.h"
+
+static struct cf_app_log written;
+
+static void check_offsets(int first, int end)
+{
+	for (int number = first; number < end; number++)
+		cf_app_expect("the offset in a delivery report", number / written.partitions, written.offsets[number]);
+}
+
+void cf_app_produce(struct cf_app *app)
+{
+	/* acks=0 comes last, because nothing orders its records before those of another producer. */
+	static const char *const settings[][2] = {{"none", "1"}, {"gzip", "all"}, {"snappy", "all"},
+						  {"lz4", "1"},	 {"zstd", "all"}, {"none", "0"}};
+
+	cf_app_log_init(&written, app->topic, app->partitions);
+	for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
+		const char *codec = settings[i][0], *acks = settings[i][1];
+		int first = written.count;
+
+		cf_app_stage("produce with compression.type=%s and acks=%s", codec, acks);
+		/* Without idempotence, a retry may reorder requests that are in flight together. */
+		cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "compression.type", codec, "acks", acks, "max.in.flight",
+					   "1", NULL),
+			     &written, 60);
+		if (*acks != '0')
+			check_offsets(first, written.count);
+	}
+	cf_app_read_back(app, &written);
+}
+
+void cf_app_idempotence(struct cf_app *app)
+{
+	cf_app_log_init(&written, app->topic, app->partitions);
+	for (int producer = 1; producer <= 2; producer++) {
+		cf_app_stage("produce small batches with idempotent producer %d", producer);
+		cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "enable.idempotence", "true", "batch.num.messages", "10",
+					   NULL),
+			     &written, 200);
+	}
+	check_offsets(0, written.count);
+	cf_app_read_back(app, &written);
+}
+
+static void fill(const struct cf_app *app, int count)
+{
+	cf_app_stage("produce the records to read");
+	cf_app_log_init(&written, app->topic, app->partitions);
+	cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "batch.num.messages", "20", "max.in.flight", "1", NULL), &written,
+		     count);
+}
+
+static rd_kafka_t *reader(const char *name, const char *value)
+{
+	return cf_app_client(RD_KAFKA_CONSUMER, "enable.partition.eof", "true", "check.crcs", "true",
+			     "fetch.wait.max.ms", "100", name, value, NULL);
+}
+
+void cf_app_consume(struct cf_app *app)
+{
+	enum { INSIDE_A_BATCH = 107 };
+
+	fill(app, 600);
+	cf_app_stage("consume in fetches that are smaller than some batches");
+	cf_app_read(app, reader("max.partition.fetch.bytes", "4096"), cf_app_cursor(&written, 0), 0);
+	cf_app_stage("consume from the middle of a batch");
+	cf_app_read(app, reader("auto.offset.reset", "error"),
+		    cf_app_cursor(&written, INSIDE_A_BATCH * app->partitions), INSIDE_A_BATCH);
+}
+
+static void expect_offset_at(rd_kafka_t *consumer, int64_t timestamp, int64_t expected)
+{
+	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
+
+	rd_kafka_topic_partition_list_add(list, written.topic, 0)->offset = timestamp;
+	cf_app_check(rd_kafka_offsets_for_times(consumer, list, cf_app_left_ms()));
+	cf_app_check(list->elems[0].err);
+	cf_app_expect("offset", expected, list->elems[0].offset);
+}
+
+void cf_app_seek(struct cf_app *app)
+{
+	enum { LENGTH = 50, MIDDLE = 27, TAIL = 5 };
+	rd_kafka_t *consumer = reader("auto.offset.reset", "earliest");
+	int64_t low, high;
+
+	fill(app, LENGTH * app->partitions);
+	cf_app_stage("find the earliest and the latest offset");
+	cf_app_check(rd_kafka_query_watermark_offsets(consumer, app->topic, 0, &low, &high, cf_app_left_ms()));
+	cf_app_expect("the earliest offset", 0, low);
+	cf_app_expect("the latest offset", LENGTH, high);
+	cf_app_stage("find the offset of a record's timestamp");
+	expect_offset_at(consumer, cf_app_timestamp(&written, MIDDLE * app->partitions), MIDDLE);
+	cf_app_stage("find the offset of a time between two records");
+	expect_offset_at(consumer, cf_app_timestamp(&written, MIDDLE * app->partitions) + 1, MIDDLE + 1);
+	cf_app_stage("find the offset of a time after the last record");
+	expect_offset_at(consumer, cf_app_timestamp(&written, written.count), RD_KAFKA_OFFSET_END);
+	cf_app_stage("consume the last records");
+	cf_app_read(app, consumer, cf_app_cursor(&written, (LENGTH - TAIL) * app->partitions),
+		    RD_KAFKA_OFFSET_TAIL(TAIL));
+	cf_app_stage("reset an offset that is out of range to the earliest");
+	cf_app_read(app, reader("auto.offset.reset", "earliest"), cf_app_cursor(&written, 0), 1000000);
+}

@@ -1,0 +1,101 @@
+/* client: an application on librdkafka, in a child process.
+ *
+ * The send guard cannot see the child's requests. The verb therefore accepts only topics of the run, and chooses the
+ * group and the transactional id itself. */
+#include <string.h>
+
+#include "conformance/client/app.h"
+#include "conformance/client/child.h"
+#include "conformance/run/verbs/verbs.h"
+#include "lib/text/address.h"
+
+/* A stage may take this many timeouts of the profile. Brokers of metadata.version 3.8-IV0 and later check the SCRAM
+ * nonce strictly. */
+enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20 };
+
+const struct cf_arg cf_args_client[] = {
+	{"application", CF_ARG_STR, true, "its name, such as \"transactions\""},
+	{"topic", CF_ARG_STR, true, "a topic of the run"},
+	{"partitions", CF_ARG_INT, false, "how many the topic has; 1 unless given"},
+	{0},
+};
+
+static const struct application {
+	const char *name;
+	bool group, transactions;
+} applications[] = {
+#define CF_X(name, function, group, transactions) {name, group, transactions},
+	CF_APPS(CF_X)
+#undef CF_X
+};
+
+static const struct application *find_application(json_t *args)
+{
+	for (size_t i = 0; i < sizeof applications / sizeof *applications; i++)
+		if (strcmp(applications[i].name, cf_text(args, "application")) == 0)
+			return &applications[i];
+	return NULL;
+}
+
+static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err)
+{
+	const char *prefix = cf_text(run->vars, "run"), *topic = cf_text(args, "topic");
+	json_int_t partitions = cf_integer(args, "partitions", 1);
+
+	if (!find_application(args))
+		return kt_fail(err, KT_EUSAGE, "application: \"%s\" is unknown", cf_text(args, "application"));
+	if (strncmp(topic, prefix, strlen(prefix)) != 0 || topic[strlen(prefix)] != '-')
+		return kt_fail(err, KT_EUSAGE, "topic: must begin with \"${run}-\"");
+	if (partitions < 1 || partitions > CF_APP_MAX_PARTITIONS)
+		return kt_fail(err, KT_EUSAGE, "partitions: must be 1 to %d", CF_APP_MAX_PARTITIONS);
+	return 0;
+}
+
+static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
+{
+	const struct cf_target *target = run->target;
+	int replicas = target->profile->replication_factor;
+	char address[KT_ADDRESS_MAX];
+	json_t *job = json_pack("{s:O, s:i, s:i, s:b, s:{s:s}}", "id", id, "replicas", replicas ? replicas : 1,
+				"stageMs", STAGE_TIMEOUTS * target->profile->timeout, "strictScram",
+				target->max_level >= STRICT_SCRAM_LEVEL, "properties", "bootstrap.servers",
+				kt_address(address, sizeof address, target->host, target->port));
+
+	json_object_update(job, args);
+	return job;
+}
+
+static int judge(struct cf_run *run, json_t *report, struct kt_err *err)
+{
+	int code = (int)cf_integer(report, "code", 0);
+
+	if (json_object_get(report, "obstacle"))
+		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
+	if (cf_is_denial(code))
+		return kt_fail(err, KT_EABSENT, "missing ACL or policy: librdkafka got %s", kw_error_name(code));
+	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
+		run->obstacles.throttled = true;
+	if (json_object_get(report, "failure"))
+		return kt_fail(err, KT_ECORRUPT, "librdkafka failed to %s", cf_text(report, "failure"));
+	return 0;
+}
+
+int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	if (check_args(run, args, err))
+		return err->code;
+	json_t *id = json_sprintf("%s-client", cf_text(run->vars, "run")), *job = make_job(run, args, id);
+
+	cf_append_unique(run->topics, json_incref(json_object_get(args, "topic")));
+	if (find_application(args)->group)
+		cf_append_unique(run->groups, json_incref(id));
+	if (find_application(args)->transactions)
+		cf_append_unique(run->transactions, json_incref(id));
+	out->subject = cf_child_run(job, &run->target->profile->login, err);
+	out->evidence = json_pack("{s:O}", "request", args);
+	out->answered = true;
+	out->fate = CF_NO_CONNECTION;
+	json_decref(job);
+	json_decref(id);
+	return out->subject ? judge(run, out->subject, err) : err->code;
+}

@@ -1,0 +1,66 @@
+#!/bin/bash
+# The cases that run librdkafka can fail: on wrong data, on failed version negotiation, and if the client dies or hangs.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+c=$build/conformance
+only_cases sanity client
+# A stage may take six timeouts.
+echo '{"timeoutMs": 500}' >"$dir/quick.json"
+run() { "$c" run -b "$bootstrap" --skip 'sanity.*' "$@"; }
+# rules [RULE...]: replaces all rules.
+rules() {
+	curl -fsS -X DELETE "$control/v1/rules" || exit 1
+	while [ $# -gt 0 ]; do
+		curl -fsS -X PUT "$control/v1/rules/$#" -d "$1" || exit 1
+		shift
+	done
+} >/dev/null
+# rule API ACTION: a rule for the requests of librdkafka alone.
+rule() { printf '{"match": {"api": "%s", "clientId": "kassay-client"}, "action": %s}' "$1" "$2"; }
+
+start --port 0 || exit 1
+rules "$(rule Fetch '{"set": {"responses.partitions.abortedTransactions": []}}')" \
+	"$(rule OffsetCommit '{"ackWithoutApply": true}')" "$(rule TxnOffsetCommit '{"ackWithoutApply": true}')" \
+	"$(rule ListOffsets '{"set": {"topics.partitions.offset": 0}}')" \
+	"$(rule CreatePartitions '{"error": "INVALID_REQUEST"}')" "$(rule AlterConfigs '{"error": "INVALID_CONFIG"}')" \
+	"$(rule ListGroups '{"set": {"groups": []}}')"
+expect 1 'a broker with a bug in each workflow' run --jobs 8 --skip client.produce --skip client.idempotence \
+	--skip client.consume
+says '^fail +client.transactions .*read_committed: the aborted record [0-9]+ was delivered'
+says '^fail +client.group .*was delivered again'
+says '^fail +client.exactly-once .*resume after the last committed transaction: record 0 was delivered again'
+says '^fail +client.offsets .*the committed offset: expected 7, got -1'
+says '^fail +client.seek .*the latest offset: expected 50, got 0'
+says '^fail +client.topic-admin .*add a partition: expected NO_ERROR, got INVALID_REQUEST'
+says '^fail +client.config-admin '
+says '^fail +client.group-admin .*a group with a member is missing'
+says '^  transactions +broken '
+
+rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
+expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume
+says ': 3 fail, '
+rules "$(rule Produce '{"error": "TOPIC_AUTHORIZATION_FAILED"}')"
+expect 4 'a missing ACL is no failure' run --only client.produce
+says '^unsupported +client.produce  missing ACL'
+
+versions=$(printf '{"apiKey": %s, "minVersion": 0, "maxVersion": 4},' 0 1 2 3 8 9)
+rules "$(rule ApiVersions '{"set": {"apiKeys": ['"$versions"'{"apiKey": 10, "minVersion": 3, "maxVersion": 3}]}}')"
+expect 1 'versions that the client lacks' run --only client.offsets --profile "$dir/quick.json"
+says 'version negotiation: Feature BrokerGroupCoordinator: FindCoordinator'
+
+# signalled SIGNAL OPTION...: a run whose client gets the signal while the broker holds its Produce.
+signalled() {
+	local runner child deadline=$((SECONDS + 60))
+	rules "$(rule Produce '{"hold": true}')"
+	"$c" run -b "$bootstrap" --skip 'sanity.*' --only client.produce "${@:2}" &
+	runner=$!
+	until curl -fsS "$control/v1/rules/1" | jq -e '.hits > 0' >/dev/null || [ $SECONDS -ge $deadline ]; do :; done
+	read -r child _ < <(cat /proc/"$runner"/task/*/children)
+	kill "-$1" "$child"
+	wait "$runner"
+}
+expect 1 'a client that dies' signalled KILL
+says '^fail +client.produce .*the client crashed \(Killed\)'
+expect 1 'a client that hangs' signalled STOP --profile "$dir/quick.json"
+says '^fail +client.produce .*the client hung'
+finish
