@@ -26,6 +26,8 @@
 	X(OBSERVER, "observer", "observer.class.name is a broker config (KIP-388)", NULL)                           \
 	X(DYNAMIC_OBSERVER, "dynamic-observer", "observer.class.name can be altered at run time", NULL)             \
 	X(RESTART, "restart", "the broker can be restarted with other static configs", NULL)                        \
+	X(SASL, "sasl", "the run logs in with SASL, so connections without a login can be tested", NULL)            \
+	X(UNPRIVILEGED, "unprivileged", "the settings of a principal without rights are given", NULL)               \
 	X(CONTROL, "control", "the kit's control API, through which observers can be read", NULL)                   \
 	X(OBSERVATIONS, "observations", "a file to which the target's observer writes what it is called with",      \
 	  "--set observer.JournalObserver.file=FILE")

@@ -72,7 +72,10 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 		if (!target->can[i].uncertain)
 			json_object_set_new(claims, cf_capability_name((enum cf_capability)i),
 					    json_boolean(target->can[i].present));
-	json_object_del(claims, cf_capability_name(CF_CAN_RESTART)); /* it depends on the profile, not the target */
+	/* These depend on the profile and the options, not on the target. */
+	json_object_del(claims, cf_capability_name(CF_CAN_RESTART));
+	json_object_del(claims, cf_capability_name(CF_CAN_SASL));
+	json_object_del(claims, cf_capability_name(CF_CAN_UNPRIVILEGED));
 	json_object_set_new(profile, "capabilities", claims);
 	if (kt_json_write(given.write, profile, JSON_INDENT(1), &err)) {
 		kt_complain(PROGRAM, &err);

@@ -114,6 +114,7 @@ struct session {
 	char seed[24];
 	struct kt_list repeat;           /* the options, but for the address and the cases */
 	char profile[PATH_MAX], data[PATH_MAX], command_config[PATH_MAX], factor[12];   /* words of it */
+	char unprivileged[PATH_MAX];
 	bool lines, color, progress;     /* on standard output; on a terminal's standard error */
 	bool nothing;                    /* to run again */
 	bool lost;                       /* no memory for a row or the result */
@@ -250,6 +251,9 @@ static int make_repeat(struct session *session)
 		failed |= kt_list_add(words, "--cluster-wide");
 	if (given.target.command_config)
 		failed |= add_path(words, "--command-config", given.target.command_config, session->command_config);
+	if (given.target.unprivileged_config)
+		failed |= add_path(words, "--unprivileged-config", given.target.unprivileged_config,
+				   session->unprivileged);
 	if (given.target.topic_prefix)
 		failed |= kt_list_add(words, "--topic-prefix") || kt_list_add(words, given.target.topic_prefix);
 	snprintf(session->factor, sizeof session->factor, "%d", given.target.replication_factor);

@@ -1,6 +1,7 @@
 #include "conformance/cli/setup.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/run/calibrate.h"
@@ -34,6 +35,27 @@ int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err)
 	return file && kc_login_load(login, file, err) == 0 ? kc_login_check(login, err) : err->code;
 }
 
+static int load_unprivileged(struct cf_profile *profile, const char *file, struct kt_err *err)
+{
+	const struct kc_login *own = &profile->login;
+	struct kc_login *other;
+
+	if (!file)
+		return 0;
+	other = profile->unprivileged = calloc(1, sizeof *other);
+	if (!other)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (cf_login_load(other, file, err))
+		return err->code;
+	if (own->tls != other->tls || own->sasl != other->sasl)
+		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: security.protocol must be that of the run");
+	if (own->user && other->user && strcmp(own->user, other->user) == 0)
+		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: must name another user than the run's own");
+	if (!other->sasl && !other->tls)
+		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: needs SASL or TLS to name a principal");
+	return 0;
+}
+
 int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program)
 {
 	struct cf_profile *profile = &setup->profile;
@@ -47,7 +69,8 @@ int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *opt
 		profile->topicPrefix = options->topic_prefix;
 	if (!cf_prefix_is_valid(profile->topicPrefix))
 		kt_fail(&err, KT_EUSAGE, "--topic-prefix: must be at most 60 letters, digits, '.', '_' or '-'");
-	else if (cf_login_load(&profile->login, options->command_config, &err) == 0)
+	else if (cf_login_load(&profile->login, options->command_config, &err) == 0 &&
+		 load_unprivileged(profile, options->unprivileged_config, &err) == 0)
 		return 0;
 	kt_complain(program, &err);
 	return KT_EXIT_USAGE;

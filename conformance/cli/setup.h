@@ -15,7 +15,7 @@ struct cf_setup {
 
 /* Options that override the profile. */
 struct cf_target_options {
-	const char *command_config, *control_token, *topic_prefix;
+	const char *command_config, *unprivileged_config, *control_token, *topic_prefix;
 	int replication_factor;
 	bool cluster_wide, destructive;
 };
@@ -27,6 +27,8 @@ struct cf_target_options {
 /* For commands that run cases. */
 #define CF_TARGET_OPTIONS(to)                                                                                   \
 	CF_COMMAND_CONFIG_OPTION(&(to)->command_config), CF_PREFIX_OPTION(to),                                  \
+	KT_STR(0, "unprivileged-config", "FILE", &(to)->unprivileged_config,                                    \
+	       "client properties of a principal without rights, for the authorization cases"),                 \
 	KT_STR(0, "control-token", "TOKEN", &(to)->control_token,                                               \
 	       "token of a fakebroker's control API ($KASSAY_CONTROL_TOKEN)"),                                  \
 	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \

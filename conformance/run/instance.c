@@ -275,6 +275,7 @@ static void set_variables(struct cf_run *run)
 	cf_run_set(run, "level", json_integer(target->level));
 	cf_run_set(run, "minLevel", json_integer(target->min_level));
 	cf_run_set(run, "maxLevel", json_integer(target->max_level));
+	cf_run_set(run, "mechanism", json_string(kc_mechanism_name(target->profile->login.mechanism)));
 	cf_run_set(run, "principal",
 		   json_sprintf("User:%s", target->profile->login.user ? target->profile->login.user : "ANONYMOUS"));
 	if (run->instance->version >= 0)

@@ -67,7 +67,7 @@ static json_t *run_all(const struct cf_killer *killer, const char *mutant, struc
 {
 	static const struct kt_list all;
 	const struct cf_selection selection = {.only = killer->cases, .skip = &all, .destructive = true,
-					       .no_clients = true};
+					       .for_mutants = true};
 	struct cf_items items = {0};
 	json_t *rows = NULL;
 

@@ -118,7 +118,7 @@ struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_de
 		find_leader(run, to, &link, err);
 	else if (to.role == CF_TO_GROUP || to.role == CF_TO_TRANSACTION)
 		find_coordinator(run, to, &link, err);
-	if (err->code || (to.other && find_other(target, &link, err)))
+	if (err->code || (to.other && find_other(target, &link, err)) || cf_target_act_as(target, actor, &link, err))
 		return NULL;
 	return keep_link(run, actor, &link, err);
 }

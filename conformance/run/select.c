@@ -45,11 +45,18 @@ static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
 	return false;
 }
 
+/* Mutants run without SASL, and with deadlines that are too short for a real client. */
+static bool suits_mutants(const struct cf_case *cas)
+{
+	return strcmp(cas->family, "client") != 0 && strcmp(cas->family, "authentication") != 0 &&
+	       strcmp(cas->family, "authorization") != 0;
+}
+
 static bool selected(const struct cf_selection *selection, const struct cf_instance *instance)
 {
 	const char *origin = cf_origin_words[cf_case_heaviest(instance->cas)->origin];
 
-	if (selection->no_clients && strcmp(instance->cas->family, "client") == 0)
+	if (selection->for_mutants && !suits_mutants(instance->cas))
 		return false;
 	if (selection->rerun && !is_wanted_again(selection->rerun, instance))
 		return false;

@@ -239,6 +239,8 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 	int denial = cf_find_error(response, cf_is_denial);
 	struct cf_run *run = arg;
 
+	if (link->stranger)
+		return;
 	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
 	run->obstacles.throttled = run->obstacles.retriable == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
 				   (link->request.api == KW_API_Fetch &&

@@ -12,7 +12,8 @@
 
 /* What every instance has; see set_variables() in instance.c. */
 static const char *const own_variables[] = {"run", "broker", "brokerId", "newBroker", "clusterId", "controllerId",
-					    "principal", "level", "minLevel", "maxLevel", "version", "i"};
+					    "principal", "mechanism",
+					    "level", "minLevel", "maxLevel", "version", "i"};
 
 struct lint {
 	const struct cf_suite *suite;

@@ -202,6 +202,9 @@ void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int n
 void cf_profile_fini(struct cf_profile *profile)
 {
 	kc_login_fini(&profile->login);
+	if (profile->unprivileged)
+		kc_login_fini(profile->unprivileged);
+	free(profile->unprivileged);
 	json_decref(profile->names);
 	free(profile->disabled);
 	free(profile->failures);

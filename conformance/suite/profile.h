@@ -33,6 +33,7 @@ struct cf_profile {
 	char controller_host[KT_HOST_MAX];
 	int controller_port;
 	struct kc_login login;
+	struct kc_login *unprivileged;           /* of a principal without rights, or NULL; owned */
 	const char *observations;                /* file of the observation channel, or NULL */
 	json_t *restart;                         /* words of the command that restarts the broker, or NULL */
 	bool steered_validators;                 /* the broker's static chain is SteeredFirst, SteeredSecond */

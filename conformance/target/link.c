@@ -14,7 +14,7 @@
 #define CLIENT_ID "kassay-conformance"
 
 enum { API_VERSIONS = 18, PIECE_GAP_MS = 5, CORRELATION_AT = 8 /* in a frame with its size */ };
-enum { THROTTLE_MAX_MS = 30000, RETRY_TIMEOUTS = 3, RETRY_PAUSE_MS = 50 };
+enum { THROTTLE_MAX_MS = 30000, RETRY_TIMEOUTS = 3, RETRY_PAUSE_MS = 50, CLOSE_WAIT_MS = 200 };
 
 /* ---- whose fault ---- */
 
@@ -458,6 +458,8 @@ static enum cf_fate find_fate(struct cf_link *link, json_t *evidence)
 		return CF_UNASKED;
 	if (!link->conn)
 		return CF_CLOSED;
+	if (link->before_login && kc_wait_close(link->conn, kc_now_ms() + CLOSE_WAIT_MS) == KC_OPEN)
+		return link->due.n ? CF_SILENT : CF_KEPT;
 	/* What came before the end can no longer be read once the peer has refused the probe. */
 	if (kc_wait_close(link->conn, kc_now_ms()) == KC_OPEN && send_probe(link, &probe))
 		return await(link, &probe, evidence);

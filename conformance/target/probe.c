@@ -441,6 +441,29 @@ static void probe_restart(struct cf_target *target)
 		found(target, CF_CAN_RESTART, false, "the profile has no restart command");
 }
 
+/* A wrong password is tried once here, not once in every case. */
+static int probe_logins(struct cf_target *target, struct kt_err *err)
+{
+	const struct cf_profile *profile = target->profile;
+	struct cf_link link = cf_target_broker(target);
+	struct kt_err why = {0};
+
+	target->anonymous = profile->login;
+	target->anonymous.sasl = false;
+	if (profile->login.sasl)
+		found(target, CF_CAN_SASL, true, "the run logs in with %s",
+		      kc_mechanism_name(profile->login.mechanism));
+	else
+		found(target, CF_CAN_SASL, false, "the run has no SASL login (--command-config)");
+	found(target, CF_CAN_UNPRIVILEGED, profile->unprivileged != NULL, "--unprivileged-config is %s",
+	      profile->unprivileged ? "given" : "not given");
+	link.login = profile->unprivileged;
+	if (profile->unprivileged && cf_link_open(&link, &why))
+		kt_fail(err, why.code, "--unprivileged-config: cannot log in: %s", why.text);
+	cf_link_close(&link);
+	return err->code;
+}
+
 /* A supported feature that is not finalized is at level 0. */
 static void add_feature_settings(struct cf_target *target)
 {
@@ -506,5 +529,5 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */
 	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->can[CF_CAN_CONTROL].present
 									  : profile->cluster_wide == CF_CLAIMS_PRESENT;
-	return 0;
+	return probe_logins(target, err);
 }

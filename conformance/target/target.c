@@ -46,6 +46,21 @@ struct cf_link cf_target_controller(const struct cf_target *target)
 	return link;
 }
 
+int cf_target_act_as(const struct cf_target *target, const char *actor, struct cf_link *link, struct kt_err *err)
+{
+	bool anonymous = strcmp(actor, CF_ANONYMOUS) == 0;
+	enum cf_capability needed = anonymous ? CF_CAN_SASL : CF_CAN_UNPRIVILEGED;
+
+	if (!anonymous && strcmp(actor, CF_UNPRIVILEGED) != 0)
+		return 0;
+	if (!target->can[needed].present)
+		return kt_fail(err, KT_EABSENT, "%s: %s", cf_capability_name(needed), target->can[needed].evidence);
+	link->login = anonymous ? &target->anonymous : target->profile->unprivileged;
+	link->stranger = true;
+	link->before_login = anonymous;
+	return 0;
+}
+
 struct cf_link cf_target_node(const struct cf_target *target, const char *id)
 {
 	struct cf_link link = cf_target_broker(target);

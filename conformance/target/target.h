@@ -8,6 +8,10 @@
 #include "conformance/target/link.h"
 #include "conformance/suite/profile.h"
 
+/* Actors whose connections have no SASL login, and the login of --unprivileged-config. */
+#define CF_ANONYMOUS "anonymous"
+#define CF_UNPRIVILEGED "unprivileged"
+
 #define CF_VALIDATOR_CLASSES "record.validator.classes"
 
 enum cf_compaction { CF_COMPACTION_UNKNOWN, CF_COMPACTION_SEEN, CF_COMPACTION_ABSENT };
@@ -32,6 +36,7 @@ struct cf_target {
 	bool ignores_validate_only;      /* it applied a request that was only to be validated */
 	bool journaled;                  /* cluster-wide changes are written to the undo journal */
 	bool steered;                    /* topic names choose the validators, not topic configs */
+	struct kc_login anonymous;       /* the profile's login without SASL; it borrows the TLS settings */
 	bool owns_restart;               /* the profile has a restart command and names no other broker */
 	bool keeps_topics;               /* topics cannot be deleted */
 	bool settings_denied;            /* an ACL hides the broker's configs */
@@ -56,6 +61,10 @@ int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_e
 /* Links to the broker and the controller of the target, not yet open. */
 struct cf_link cf_target_broker(const struct cf_target *target);
 struct cf_link cf_target_controller(const struct cf_target *target);
+
+/* Gives a link that is not yet open the login of a reserved actor; other actors keep theirs. KT_EABSENT if the run has
+ * no such login. */
+int cf_target_act_as(const struct cf_target *target, const char *actor, struct cf_link *link, struct kt_err *err);
 
 /* A link to the broker with this id, or to the target's broker if Metadata lists none. */
 struct cf_link cf_target_node(const struct cf_target *target, const char *id);
