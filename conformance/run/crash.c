@@ -34,6 +34,12 @@ static void list_ids(json_t *rows, char *note, size_t size)
 			 i + 1 < json_array_size(rows) ? ", " : ".");
 }
 
+void cf_acquit(json_t *row)
+{
+	set_verdict(row, CF_INCONCLUSIVE, "the target was lost while this case and others were running");
+	json_object_del(row, "crashed");
+}
+
 /* Fails the row and makes its last request a step. `after` gets ", after ListOffsets 3", or "". */
 static void convict(json_t *row, const char *when, char *after, size_t size)
 {
@@ -67,8 +73,7 @@ size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 			candidates++;
 		}
 		if (cf_row_verdict(row) != CF_PASS)
-			set_verdict(row, CF_INCONCLUSIVE,
-				    "the target was lost while this case and others were running");
+			cf_acquit(row);
 	}
 	certain = json_array_size(suspects) == 1 || candidates == 1 || (staggered && candidates > 0);
 	row = json_array_get(suspects, culprit);

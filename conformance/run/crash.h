@@ -16,6 +16,9 @@
  * explanation. Returns the index of the culprit. */
 size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size);
 
+/* Makes the row of a case that was running, but is not the culprit, inconclusive. */
+void cf_acquit(json_t *row);
+
 /* Returns the row "setup.target", new, if the target was lost while the trail was recorded; otherwise NULL. */
 json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size);
 

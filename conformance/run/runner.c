@@ -230,6 +230,8 @@ static void investigate(struct cf_runner *runner, struct work *work)
 	if (work->investigating && !convicted) {
 		json_decref(work->rows[guessed]);
 		work->rows[guessed] = json_incref(guess);
+	} else if (convicted && work->rows[guessed] == guess) {
+		cf_acquit(guess);
 	}
 	json_decref(suspects);
 }

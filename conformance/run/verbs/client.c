@@ -65,6 +65,15 @@ static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
 	return job;
 }
 
+static void plan_undo(struct cf_run *run, json_t *args, json_t *id)
+{
+	cf_append_unique(run->topics, json_incref(json_object_get(args, "topic")));
+	if (find_application(args)->group)
+		cf_append_unique(run->groups, json_incref(id));
+	if (find_application(args)->transactions)
+		cf_append_unique(run->transactions, json_incref(id));
+}
+
 static int judge(struct cf_run *run, json_t *report, struct kt_err *err)
 {
 	int code = (int)cf_integer(report, "code", 0);
@@ -72,7 +81,8 @@ static int judge(struct cf_run *run, json_t *report, struct kt_err *err)
 	if (json_object_get(report, "obstacle"))
 		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
 	if (cf_is_denial(code))
-		return kt_fail(err, KT_EABSENT, "missing ACL or policy: librdkafka got %s", kw_error_name(code));
+		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
+			 "missing ACL or policy: librdkafka got %s", kw_error_name(code));
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		run->obstacles.throttled = true;
 	if (json_object_get(report, "failure"))
@@ -86,12 +96,9 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 		return err->code;
 	json_t *id = json_sprintf("%s-client", cf_text(run->vars, "run")), *job = make_job(run, args, id);
 
-	cf_append_unique(run->topics, json_incref(json_object_get(args, "topic")));
-	if (find_application(args)->group)
-		cf_append_unique(run->groups, json_incref(id));
-	if (find_application(args)->transactions)
-		cf_append_unique(run->transactions, json_incref(id));
 	out->subject = cf_child_run(job, &run->target->profile->login, err);
+	if (!json_object_get(out->subject, "obstacle"))
+		plan_undo(run, args, id);
 	out->evidence = json_pack("{s:O}", "request", args);
 	out->answered = true;
 	out->fate = CF_NO_CONNECTION;
