@@ -15,6 +15,7 @@
 	X(probe, cf_command_probe, "detect a broker's capabilities")                        \
 	X(replay, cf_command_replay, "send an incident, a case or a capture again")                             \
 	X(inspect, cf_command_inspect, "decode segments, batches or frames and locate invalid bytes") \
+	X(scan, cf_command_scan, "find the records of a live topic that consumers cannot deserialize") \
 	X(capture, cf_command_capture, "save a live broker's batches to a file, unchanged")                   \
 	X(report, cf_command_report, "compare several results on one page")        \
 	X(mutants, cf_command_mutants, "mutation-test the suite")   \

@@ -6,31 +6,29 @@
 #include <unistd.h>
 
 #include "conformance/cli/setup.h"
-#include "kw_messages.h"
-#include "lib/client/cluster.h"
+#include "conformance/scan/reader.h"
 #include "lib/client/login.h"
-#include "lib/wire/record_time.h"
-#include "lib/wire/set.h"
 
 #define PROGRAM "conformance capture"
 
-/* The last version that names topics. */
-enum { FETCH = 1, FETCH_BY_NAME = 12 };
-enum { TIMEOUT_MS = 10000, APPEARS_MS = 3000, WAIT_MS = 500, ANSWER_MAX = 64 << 20, TOPIC_MAX = 249 };
+enum { TIMEOUT_MS = 10000, TOPIC_MAX = 249 };
 
 static struct {
 	const char *bootstrap, *topic, *out, *command_config;
 	int partition, batches;
 	int64_t offset;
-} given = {.batches = 1, .offset = -1};
+	bool to_end;
+} given = {.offset = -1};
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
 	CF_COMMAND_CONFIG_OPTION(&given.command_config),
 	KT_STR(0, "topic", "NAME", &given.topic, "topic to read (required)"),
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "partition to read (0)"),
-	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX, "start at the batch that holds this offset (required)"),
+	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX,
+		 "start at the batch that holds this offset (required; with --to-end, the first one)"),
 	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches (1)"),
+	KT_FLAG(0, "to-end", &given.to_end, "instead, all batches up to where the partition ends now"),
 	KT_STR(0, "out", "FILE", &given.out, "file to write, - for standard output (required)"),
 	KT_END
 };
@@ -47,75 +45,9 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "the batches are in the file",
 		[KT_EXIT_USAGE] = "wrong usage, or a file that cannot be written",
 		[KT_EXIT_ENGINE] = "the broker cannot be reached, or refuses",
-		[KT_EXIT_INCOMPLETE] = "there are fewer batches",
+		[KT_EXIT_INCOMPLETE] = "there are fewer batches, or the end was not reached",
 	},
 };
-
-static const struct kw_FetchRequest *make_request(int64_t offset, int version, struct kw_arena *arena)
-{
-	struct kw_FetchRequest *request = kw_new(&kw_msg_FetchRequest, arena);
-	struct kw_FetchRequest_FetchTopic *topic = kw_new_array(&kw_FetchRequest_FetchTopic_struct, 1, arena);
-	struct kw_FetchRequest_FetchPartition *partition =
-		kw_new_array(&kw_FetchRequest_FetchPartition_struct, 1, arena);
-
-	if (!request || !topic || !partition)
-		return NULL;
-	request->maxWaitMs = WAIT_MS;
-	request->minBytes = 1;
-	request->maxBytes = ANSWER_MAX;
-	if (version >= 7)
-		request->sessionEpoch = -1;
-	request->topics.v = topic;
-	request->topics.n = 1;
-	topic->topic = kw_str(given.topic);
-	topic->partitions.v = partition;
-	topic->partitions.n = 1;
-	partition->partition = given.partition;
-	partition->fetchOffset = offset;
-	partition->partitionMaxBytes = ANSWER_MAX;
-	return request;
-}
-
-/* The partition's part of the answer, in the arena. */
-static int fetch(struct kc_cluster *cluster, int64_t offset, struct kw_arena *arena,
-		 const struct kw_FetchResponse_PartitionData **out, struct kt_err *err)
-{
-	int64_t now = kc_now_ms(), deadline = now + TIMEOUT_MS;
-	const struct kw_FetchRequest *request;
-	const struct kw_FetchResponse *response;
-	struct kc_conn *conn;
-	void *answer;
-	int version;
-
-	if (kc_cluster_leader(cluster, given.topic, given.partition, now + APPEARS_MS, deadline, &conn, err))
-		return err->code;
-	version = kc_version(conn, FETCH, FETCH_BY_NAME);
-	if (version < 0)
-		return kt_fail(err, KT_EVERSION, "the broker serves no version of Fetch up to %d", FETCH_BY_NAME);
-	request = make_request(offset, version, arena);
-	if (!request)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	if (kc_call(conn, FETCH, version, request, deadline, arena, &answer, err))
-		return err->code;
-	response = answer;
-	if (response->errorCode || response->responses.n != 1 || response->responses.v[0].partitions.n != 1)
-		return kt_fail(err, KT_EPEER, "Fetch was answered with %s", kw_error_name(response->errorCode));
-	*out = &response->responses.v[0].partitions.v[0];
-	if ((*out)->errorCode)
-		return kt_fail(err, KT_EPEER, "%s-%d at offset %lld: %s", given.topic, given.partition,
-			       (long long)offset, kw_error_name((*out)->errorCode));
-	return 0;
-}
-
-/* Where the entry behind this one begins. */
-static int64_t next_offset(const struct kw_entry *entry)
-{
-	struct kw_batch batch;
-
-	if (entry->magic == 2 && kw_batch_parse(entry->p, entry->size, &batch, NULL) == 0)
-		return kw_next_offset(&batch);
-	return kw_wrap_add(entry->offset, 1);
-}
 
 /* The file is made when there is something to write, so that a capture that fails early leaves an older file alone. */
 static int open_out(FILE **f, struct kt_err *err)
@@ -126,15 +58,15 @@ static int open_out(FILE **f, struct kt_err *err)
 }
 
 /* Writes whole entries until there are enough; what cannot be told apart is written as it is and ends the capture. */
-static int write_set(const struct kw_records *records, FILE *f, int *left, int64_t *offset)
+static int write_set(const struct kw_records *records, FILE *f, int *left, int64_t *offset, int64_t end)
 {
 	struct kw_set set = {.p = records->p, .n = records->n > 0 ? (size_t)records->n : 0};
 	struct kw_entry entry;
 	int code = 0, n = 0;
 
-	while (*left > 0 && (code = kw_set_next(&set, &entry, NULL)) > 0) {
+	while (*left > 0 && *offset < end && (code = kw_set_next(&set, &entry, NULL)) > 0) {
 		fwrite(entry.p, 1, entry.size, f);
-		*offset = next_offset(&entry);
+		*offset = cf_offset_after(&entry);
 		(*left)--;
 		n++;
 	}
@@ -146,20 +78,49 @@ static int write_set(const struct kw_records *records, FILE *f, int *left, int64
 	return n;
 }
 
+static int fetch(struct cf_topic *topic, int64_t offset, struct kw_arena *arena,
+		 const struct kw_FetchResponse_PartitionData **data, struct kt_err *err)
+{
+	struct kt_err why = {0};
+
+	if (cf_topic_fetch(topic, given.partition, offset, arena, data, &why) == 0)
+		return 0;
+	return kt_fail(err, KT_EPEER, "%s-%d at offset %lld: %s", given.topic, given.partition, (long long)offset,
+		       why.text);
+}
+
+static int report_shortfall(int left, int64_t offset, int64_t end)
+{
+	if (given.to_end ? offset >= end : left == 0)
+		return KT_EXIT_OK;
+	if (given.to_end)
+		fprintf(stderr, "%s: %s-%d cannot be read beyond offset %lld, though it ends at %lld\n", PROGRAM,
+			given.topic, given.partition, (long long)offset, (long long)end);
+	else
+		fprintf(stderr, "%s: %s-%d has %d batches from offset %lld on, not %d\n", PROGRAM, given.topic,
+			given.partition, given.batches - left, (long long)given.offset, given.batches);
+	return KT_EXIT_INCOMPLETE;
+}
+
 static int capture(struct kc_cluster *cluster, FILE **f, struct kt_err *err)
 {
-	int left = given.batches, got = 1;
-	int64_t offset = given.offset;
+	struct cf_topic topic = {.cluster = cluster, .name = given.topic};
+	int left = given.to_end ? INT32_MAX : given.batches, got = 1;
+	int64_t offset = given.offset, end = INT64_MAX;
 
-	while (left > 0 && got > 0) {
+	if (offset < 0 && cf_topic_offset(&topic, given.partition, CF_LOG_START, &offset, err))
+		return KT_EXIT_ENGINE;
+	while (left > 0 && got > 0 && offset < end) {
 		const struct kw_FetchResponse_PartitionData *partition = NULL;
 		int64_t from = offset;
 		struct kw_arena arena;
 
 		kw_arena_init(&arena, 0);
 		got = 0;
-		if (fetch(cluster, offset, &arena, &partition, err) == 0 && open_out(f, err) == 0)
-			got = write_set(&partition->records, *f, &left, &offset);
+		if (fetch(&topic, offset, &arena, &partition, err) == 0 && open_out(f, err) == 0) {
+			end = given.to_end && end == INT64_MAX ? partition->highWatermark : end;
+			got = write_set(&partition->records, *f, &left, &offset, end);
+		}
 		kw_arena_fini(&arena);
 		if (err->code)
 			return err->code == KT_EFILE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
@@ -167,10 +128,7 @@ static int capture(struct kc_cluster *cluster, FILE **f, struct kt_err *err)
 		if (offset <= from && left > 0)
 			break;
 	}
-	if (left > 0)
-		fprintf(stderr, "%s: %s-%d has %d batches from offset %lld on, not %d\n", PROGRAM, given.topic,
-			given.partition, given.batches - left, (long long)given.offset, given.batches);
-	return left > 0 ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+	return report_shortfall(left, offset, end);
 }
 
 static int capture_to_file(struct kt_err *err)
@@ -206,10 +164,15 @@ int cf_command_capture(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	if (!given.bootstrap || !given.topic || !given.out || given.offset < 0) {
+	if (!given.bootstrap || !given.topic || !given.out || (given.offset < 0 && !given.to_end)) {
 		fprintf(stderr, "%s: needs --bootstrap-server, --topic, --offset and --out\n", PROGRAM);
 		return KT_EXIT_USAGE;
 	}
+	if (given.to_end && given.batches) {
+		fprintf(stderr, "%s: give either --batches or --to-end\n", PROGRAM);
+		return KT_EXIT_USAGE;
+	}
+	given.batches += !given.batches;
 	if (strlen(given.topic) > TOPIC_MAX) {
 		fprintf(stderr, "%s: --topic: a topic's name has at most %d bytes\n", PROGRAM, TOPIC_MAX);
 		return KT_EXIT_USAGE;

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
@@ -10,6 +9,7 @@
 #include "conformance/inspect/excerpt.h"
 #include "conformance/inspect/file.h"
 #include "conformance/inspect/indexes.h"
+#include "conformance/inspect/poison.h"
 
 #define PROGRAM "conformance inspect"
 
@@ -24,7 +24,10 @@ static struct {
 	struct cf_asked asked;
 	struct cf_pcap_filter pcap;
 	struct cf_excerpt excerpt;
+	struct cf_schema_options schemas;
 } given = {.now = -1, .excerpt.offset = -1};
+
+static struct cf_payloads payloads;
 
 static const struct kt_opt options[] = {
 	KT_GROUP("Input type (detected from name and content)"),
@@ -36,6 +39,9 @@ static const struct kt_opt options[] = {
 	       "batches (the error code of 4.4, for produced batches)"),
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "such as cleanup.policy=compact; may be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX, "the broker's clock, in ms since 1970 (the current time)"),
+	KT_GROUP("Checking keys, values and headers"),
+	CF_SCHEMA_OPTIONS(&given.schemas),
+	KT_STR(0, "command-config", "FILE", &given.schemas.command_config, "client properties for the schema registry"),
 	KT_GROUP("Network captures"),
 	KT_INT(0, "port", "N", &given.pcap.port, 1, 65535, "the broker's port (detected from the requests)"),
 	KT_INT(0, "connection", "N", &given.pcap.connection, 1, INT32_MAX, "only this connection"),
@@ -64,6 +70,7 @@ static const struct kt_cli cli = {
 		 "incident, case or failure folder. - is standard input. Offsets with ~ count in decompressed data.",
 	.examples = "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
+		    "  conformance inspect /var/lib/kafka/orders-0 --quiet --schemas schemas/\n"
 		    "  conformance inspect incident.json\n"
 		    "  conformance inspect out/failures/records.crc.mismatch@v9\n"
 		    "  conformance inspect orders.pcap --brief\n"
@@ -73,7 +80,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "nothing is wrong, or the incident was written",
 		[KT_EXIT_VERDICT] = "something is wrong in a file",
 		[KT_EXIT_USAGE] = "wrong usage, or a file that is unreadable or ambiguous",
-		[KT_EXIT_INCOMPLETE] = "nothing is wrong in what is there, but bytes are missing",
+		[KT_EXIT_INCOMPLETE] = "nothing wrong was found, but bytes are missing or records are unchecked",
 	},
 };
 
@@ -119,7 +126,11 @@ static void show_summary(const struct cf_inspector *inspector, const char *file)
 	if (inspector->batches)
 		printf("%zu %s, %zu %s, ", inspector->batches, inspector->batches == 1 ? "batch" : "batches",
 		       inspector->nrecords, inspector->nrecords == 1 ? "record" : "records");
-	if (inspector->faults == 0) {
+	if (inspector->unchecked)
+		printf("%zu unchecked, ", inspector->unchecked);
+	if (inspector->faults == 0 && inspector->unchecked) {
+		printf("nothing wrong in the rest");
+	} else if (inspector->faults == 0) {
 		printf(inspector->incomplete ? "nothing wrong in what is there; bytes are missing" : "nothing wrong");
 	} else {
 		printf("%zu wrong; first ", inspector->faults);
@@ -145,6 +156,9 @@ static struct cf_inspector new_inspector(const char *file)
 	inspector.asked = &given.asked;
 	inspector.format = cf_record_format_of(kw_str(given.topic ? given.topic : given.asked.topic));
 	inspector.partition = kw_crc32c((uint32_t)given.asked.partition, given.asked.topic, strlen(given.asked.topic));
+	if (!kw_log_partition_of(file, inspector.origin.topic, &inspector.origin.partition))
+		inspector.origin = (struct cf_partition_name){.partition = -1};
+	inspector.payloads = &payloads;
 	inspector.progress = isatty(STDERR_FILENO) ? show_progress : NULL;
 	if (given.incident)
 		inspector.visitor = cf_excerpt_visitor(&given.excerpt);
@@ -170,6 +184,26 @@ static int complain(const char *file, struct kt_err *err)
 	return KT_EXIT_USAGE;
 }
 
+/* An incident's own schemas apply unless others are given. */
+static int inspect_input(struct cf_inspector *inspector, struct cf_input *input, struct kt_err *err)
+{
+	const struct cf_schema_options carried = {.schemas = input->path};
+	bool carries = input->kind == CF_IN_DOCUMENT && json_object_get(input->document.root, "schemas") &&
+		       !cf_schema_options_given(&given.schemas) && !given.incident && strcmp(input->path, "-") != 0;
+
+	if (carries && cf_checks_open(&payloads.checks, &carried, err))
+		return err->code;
+	inspector->repeats = input->kind == CF_IN_PCAP || input->kind == CF_IN_DOCUMENT;
+	if (!given.incident && payloads.checks.n == 0)
+		memset(payloads.census, 0, sizeof payloads.census);
+	payloads.census[CF_VALUES].has_schemas = payloads.checks.catalog && !payloads.checks.catalog->untagged.schema;
+	cf_inspect_input(inspector, input, &given.pcap, err);
+	cf_poison_note_outliers(inspector);
+	if (carries)
+		cf_checks_fini(&payloads.checks);
+	return err->code;
+}
+
 static int inspect_file(const char *file, int64_t *log_end)
 {
 	struct cf_inspector inspector = new_inspector(file);
@@ -182,7 +216,7 @@ static int inspect_file(const char *file, int64_t *log_end)
 	if (cf_input_open(&input, file, &given.reading.hint, &err) || check_options(&input, &err))
 		show_error(file, &err);
 	else
-		cf_inspect_input(&inspector, &input, &given.pcap, &err);
+		inspect_input(&inspector, &input, &err);
 	cf_input_fini(&input);
 	if (given.json)
 		putchar('\n');
@@ -191,6 +225,7 @@ static int inspect_file(const char *file, int64_t *log_end)
 	if (err.code)
 		return complain(file, &err);
 	show_summary(&inspector, file);
+	inspector.incomplete |= inspector.unchecked > 0;
 	return inspector.faults ? KT_EXIT_VERDICT : inspector.incomplete ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
@@ -271,7 +306,9 @@ static int write_incident(int status)
 	struct kt_err err = {0};
 	json_t *incident = NULL;
 
-	if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
+	if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
+		kt_fail(&err, KT_ETYPE, "no invalid record was found, but not all records could be checked");
+	else if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
 		kt_fail(&err, KT_ETYPE, "the fault is in no batch or frame, so an incident cannot preserve it");
 	else
 		incident = cf_excerpt_to_incident(&given.excerpt, &given.asked, &given.configs, !given.no_mask, &err);
@@ -288,22 +325,6 @@ static int write_incident(int status)
 	return status;
 }
 
-/* `inspect --to-incident *.log` must not destroy the first segment, nor `*.json` a hand-written incident. */
-static bool may_overwrite(const char *file)
-{
-	struct stat st;
-	const char *id;
-	json_t *json;
-	bool is_incident;
-
-	if (stat(file, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_size == 0 && !cf_is_broker_file(file)))
-		return true;
-	json = json_load_file(file, 0, NULL);
-	is_incident = json_unpack(json, "{s:s, s:[!]}", "id", &id, "source") == 0 && strcmp(id, "incident") == 0;
-	json_decref(json);
-	return is_incident;
-}
-
 static int resolve_options(struct kt_err *err)
 {
 	given.pcap.brief = given.brief && !given.incident;
@@ -314,10 +335,10 @@ static int resolve_options(struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--topic: \"%s\" is none of Kafka's internal topics", given.topic);
 	if (!given.incident && (given.no_mask || given.excerpt.offset >= 0))
 		return kt_fail(err, KT_EUSAGE, "--offset and --no-mask need --to-incident");
-	if (given.incident && !may_overwrite(given.incident))
-		return kt_fail(err, KT_EUSAGE, "--to-incident: %s exists and was not written by this option",
-			       given.incident);
-	if (cf_reading_resolve(&given.reading, err))
+	if (given.incident && cf_incident_may_overwrite(given.incident, err))
+		return err->code;
+	given.excerpt.payloads = &payloads;
+	if (cf_reading_resolve(&given.reading, err) || cf_checks_open(&payloads.checks, &given.schemas, err))
 		return err->code;
 	return cf_asked_init(&given.asked, given.release, &given.configs, given.now, err);
 }
@@ -342,7 +363,10 @@ int cf_command_inspect(int argc, char **argv)
 
 		count(&totals, is_log_dir ? inspect_directory(argv[i]) : inspect_file(argv[i], NULL));
 	}
+	if (payloads.checks.n > 0 && !given.json && !given.incident)
+		cf_formats_print(stdout, payloads.census);
 	status = given.incident && totals.worst != KT_EXIT_USAGE ? write_incident(totals.worst) : totals.worst;
 	cf_excerpt_fini(&given.excerpt);
+	cf_payloads_fini(&payloads);
 	return status;
 }

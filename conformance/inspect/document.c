@@ -12,6 +12,7 @@ struct document {
 	struct cf_inspector *inspector;
 	struct kt_err *err;
 	int shown;
+	bool has_log;
 	char path[400];
 };
 
@@ -42,6 +43,7 @@ static bool is_log(const struct document *document)
 static void show_batches(struct document *document, json_t *batches)
 {
 	enum kw_role role = document->inspector->role;
+	struct cf_payloads *payloads = document->inspector->payloads;
 	struct kw_buf buf = {0};
 	struct kw_slice bytes;
 
@@ -52,6 +54,8 @@ static void show_batches(struct document *document, json_t *batches)
 	}
 	if (is_log(document))
 		document->inspector->role = KW_STORED;
+	else if (document->has_log)   /* an incident's request repeats records of its log */
+		document->inspector->payloads = NULL;
 	if (kw_batches_from_json(batches, &buf, document->err) == 0) {
 		bytes = (struct kw_slice){buf.p, buf.n};
 		begin(document, "batches");
@@ -59,6 +63,7 @@ static void show_batches(struct document *document, json_t *batches)
 		cf_tree_close(&document->inspector->tree);
 	}
 	document->inspector->role = role;
+	document->inspector->payloads = payloads;
 	kw_buf_fini(&buf);
 }
 
@@ -149,7 +154,7 @@ static void walk(struct document *document, json_t *json)
 
 int cf_inspect_document(struct cf_inspector *inspector, json_t *json, struct kt_err *err)
 {
-	struct document document = {.inspector = inspector, .err = err};
+	struct document document = {.inspector = inspector, .err = err, .has_log = json_object_get(json, "log")};
 
 	walk(&document, json);
 	return err->code ? err->code : document.shown;

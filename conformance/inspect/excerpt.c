@@ -53,6 +53,7 @@ static void restart(struct cf_excerpt *excerpt, const struct cf_inspector *inspe
 	excerpt->role = inspector->role;
 	excerpt->version = inspector->in_produce ? inspector->version : -1;
 	excerpt->partition = inspector->partition;
+	excerpt->origin = inspector->origin;
 	if (previous->n > 0 && excerpt->previous_partition == inspector->partition)
 		keep(excerpt, (struct kw_slice){previous->p, previous->n});
 	excerpt->focus = excerpt->n;

@@ -8,7 +8,8 @@
 enum { CF_EXCERPT_BATCHES = 20 };
 
 struct cf_excerpt {
-	int64_t offset; /* selects the batch instead of a fault; -1 = no */
+	int64_t offset;		      /* selects the batch instead of a fault; -1 = no */
+	struct cf_payloads *payloads; /* that have found the poison records; may be NULL */
 	/* Zeroed at first. */
 	struct kw_buf entries[2 * CF_EXCERPT_BATCHES]; /* leaves room for the markers */
 	size_t n, focus;
@@ -16,6 +17,7 @@ struct cf_excerpt {
 	enum kw_role role;
 	int version; /* of the Produce request, or -1 */
 	uint32_t partition;
+	struct cf_partition_name origin;
 	struct kw_buf previous, frame_bytes;
 	uint32_t previous_partition;
 	struct kw_object frame; /* if frame_bytes has any */
@@ -28,5 +30,8 @@ void cf_excerpt_fini(struct cf_excerpt *excerpt);
  * would change the diagnosis. */
 json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
 			       const struct kt_list *topic_configs, bool mask, struct kt_err *err);
+
+/* KT_EUSAGE if the file exists and is not an incident that was written by the function above. */
+int cf_incident_may_overwrite(const char *file, struct kt_err *err);
 
 #endif

@@ -255,11 +255,11 @@ static bool is_wrong(struct show *show, const struct cf_exchange *exchange)
 
 	counting.tree = (struct cf_tree){0};
 	counting.visitor = (struct cf_visitor){0};
-	counting.faults = 0;
+	counting.faults = counting.unchecked = 0;
 	show->inspector = &counting;
 	show_frames(show, exchange);
 	show->inspector = inspector;
-	if (counting.faults == 0 && !exchange->fault) {
+	if (counting.faults + counting.unchecked == 0 && !exchange->fault) {
 		inspector->batches = counting.batches;
 		inspector->nrecords = counting.nrecords;
 		inspector->incomplete = counting.incomplete;

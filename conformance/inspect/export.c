@@ -1,5 +1,8 @@
 /* Writes an excerpt as an incident: a request with the response to expect, and a log or rule for consumers. */
+#include <sys/stat.h>
+
 #include "conformance/inspect/excerpt.h"
+#include "conformance/inspect/input.h"
 #include "conformance/inspect/mask.h"
 #include "lib/text/base64.h"
 #include "lib/wire/errors.h"
@@ -14,6 +17,8 @@ struct writer {
 	bool mask;
 	struct cf_inspector result; /* has judged the bytes that were written */
 	struct kt_err *err;
+	struct cf_payload_mask payloads; /* its own `payloads` is NULL unless records were checked */
+	size_t kept;			 /* values that could not be masked completely */
 };
 
 static void refuse_masking(struct writer *writer)
@@ -48,6 +53,22 @@ static uint32_t diagnosis(const struct kw_buf *bytes, enum kw_role role)
 	return hash;
 }
 
+static void mask_entry(struct writer *writer, const struct kw_buf *original, struct kw_buf *masked)
+{
+	struct cf_payload_mask *payloads = writer->payloads.payloads ? &writer->payloads : NULL;
+	struct kw_slice bytes = {original->p, original->n};
+
+	cf_mask_entry(bytes, payloads, masked);
+	if (payloads && payloads->lacks_schema)
+		kt_fail(writer->err, KT_EUSAGE,
+			"masking needs the schemas to keep the valid records valid; give "
+			"--schema-registry or --schemas, or --no-mask to write the original bytes");
+	if (payloads &&
+	    (payloads->failed ||
+	     cf_findings_hash(payloads, bytes) != cf_findings_hash(payloads, (struct kw_slice){masked->p, masked->n})))
+		refuse_masking(writer);
+}
+
 /* Concatenates entries [from, to) in out, and returns them in the form of "batches". */
 static json_t *put_entries(struct writer *writer, size_t from, size_t to, bool mask, struct kw_buf *out)
 {
@@ -59,7 +80,7 @@ static json_t *put_entries(struct writer *writer, size_t from, size_t to, bool m
 		const struct kw_buf *entry = mask ? &masked : original;
 
 		if (mask)
-			cf_mask_entry((struct kw_slice){original->p, original->n}, &masked);
+			mask_entry(writer, original, &masked);
 		if (diagnosis(entry, writer->excerpt->role) != diagnosis(original, writer->excerpt->role))
 			refuse_masking(writer);
 		kw_put(out, entry->p, entry->n);
@@ -109,6 +130,10 @@ static json_t *batch_members(struct writer *writer)
 	struct kw_buf log = {0};
 	json_t *batches = put_entries(writer, 0, excerpt->n, writer->mask, &log);
 
+	writer->kept = writer->payloads.masker.kept;
+	writer->result.payloads = writer->payloads.payloads;
+	writer->result.origin = excerpt->origin;
+	writer->result.repeats = true;
 	writer->result.role = excerpt->role;
 	writer->result.in_produce = true;
 	writer->result.version = excerpt->version < 0			   ? PRODUCE_VERSION
@@ -193,7 +218,7 @@ static json_t *frame_members(struct writer *writer)
 
 /* ---- the document ---- */
 
-static json_t *topic_member(const struct kt_list *settings)
+static json_t *topic_member(const char *name, const struct kt_list *settings)
 {
 	json_t *configs = json_object();
 
@@ -202,13 +227,55 @@ static json_t *topic_member(const struct kt_list *settings)
 
 		json_object_setn_new(configs, settings->v[i], n, json_string(settings->v[i] + n + 1));
 	}
-	return json_pack("{s:s, s:o}", "name", TOPIC, "configs", configs);
+	return json_pack("{s:s, s:o}", "name", name, "configs", configs);
+}
+
+static bool is_topic_name(const char *name)
+{
+	return *name && !name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")];
+}
+
+/* Without validators nothing says which record is bad, and masking would make them all undecodable. */
+static json_t *schemas_member(struct writer *writer)
+{
+	const struct cf_excerpt *excerpt = writer->excerpt;
+	struct cf_payload_mask source = {.payloads = excerpt->payloads, .origin = &excerpt->origin};
+	json_t *schemas = json_array();
+	bool structured = false;
+
+	for (size_t i = 0; source.payloads && i < excerpt->n && !excerpt->frame_bytes.n; i++)
+		structured |= cf_collect_schemas(
+			&source, (struct kw_slice){excerpt->entries[i].p, excerpt->entries[i].n}, schemas);
+	if (structured && writer->mask && !writer->payloads.payloads && writer->result.faults == 0 &&
+	    (excerpt->offset >= 0 ||
+	     (kp_census_is_tagged(excerpt->payloads->census) && kp_census_has_outliers(excerpt->payloads->census))))
+		kt_fail(writer->err, KT_EUSAGE,
+			"the batches are valid, and masking would lose a fault in their payloads; give "
+			"--schema-registry, --schemas or --schema, or --no-mask to write the original bytes");
+	if (json_array_size(schemas) > 0)
+		return schemas;
+	json_decref(schemas);
+	return NULL;
+}
+
+static json_t *text_member(const struct writer *writer)
+{
+	if (!writer->mask)
+		return json_string("The bytes are the original ones.");
+	if (!writer->payloads.payloads)
+		return json_string("Keys, values, headers and names are masked.");
+	return json_sprintf(
+		"Strings, numbers and bytes are masked. The topic, schemas, field and header names, booleans "
+		"and enums are not. Values of which a schema or a fault needs some characters: %zu.",
+		writer->kept);
 }
 
 json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
 			       const struct kt_list *topic_configs, bool mask, struct kt_err *err)
 {
-	struct writer writer = {excerpt, *asked, mask, {.asked = &writer.asked}, err};
+	struct writer writer = {
+		.excerpt = excerpt, .asked = *asked, .mask = mask, .result.asked = &writer.asked, .err = err};
+	bool has_payloads = cf_payloads_active(excerpt->payloads) && !excerpt->frame_bytes.n;
 	json_t *members, *incident;
 
 	if (excerpt->offset >= 0 && !excerpt->found)
@@ -217,20 +284,42 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 		kt_fail(err, KT_ETYPE, "an incident needs a batch or a malformed frame, and the input has neither");
 	if (err->code)
 		return NULL;
-	snprintf(writer.asked.topic, sizeof writer.asked.topic, TOPIC); /* Kafka's messages name it */
+	/* Kafka's messages name the topic. A consumer of schemas needs its real name, from which subjects derive. */
+	snprintf(writer.asked.topic, sizeof writer.asked.topic, "%s",
+		 has_payloads && is_topic_name(excerpt->origin.topic) ? excerpt->origin.topic : TOPIC);
+	writer.payloads = (struct cf_payload_mask){.payloads = has_payloads ? excerpt->payloads : NULL,
+						   .origin = &excerpt->origin};
 	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
 	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
 		kt_fail(err, KT_ETYPE,
 			"the fault is not in the bytes that an incident holds; --offset writes them anyway");
 	kt_clean(writer.result.first);
-	incident = json_pack("{s:s, s:s, s:[], s:s, s:o}", "id", "incident", "title",
+	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
 			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",
-			     mask ? "Keys, values, headers and names are masked." : "The bytes are the original ones.",
-			     "topic", topic_member(topic_configs));
+			     text_member(&writer), "topic", topic_member(writer.asked.topic, topic_configs), "schemas",
+			     schemas_member(&writer));
 	if (json_object_update_new(incident, members) != 0)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (!err->code)
 		return incident;
 	json_decref(incident);
 	return NULL;
+}
+
+/* `inspect --to-incident *.log` must not destroy the first segment, nor `*.json` a hand-written incident. */
+int cf_incident_may_overwrite(const char *file, struct kt_err *err)
+{
+	struct stat st;
+	const char *id;
+	json_t *json;
+	bool is_incident;
+
+	if (stat(file, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_size == 0 && !cf_is_broker_file(file)))
+		return 0;
+	json = json_load_file(file, 0, NULL);
+	is_incident = json_unpack(json, "{s:s, s:[!]}", "id", &id, "source") == 0 && strcmp(id, "incident") == 0;
+	json_decref(json);
+	return is_incident
+		       ? 0
+		       : kt_fail(err, KT_EUSAGE, "--to-incident: %s exists and was not written by this option", file);
 }

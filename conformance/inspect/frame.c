@@ -17,6 +17,7 @@ struct frame {
 	size_t wrong_at;                 /* byte that broke the reading, SIZE_MAX = none */
 	int api, version;
 	struct kw_slice topic;           /* name or id; the last one so far */
+	bool topic_is_id;
 	uint32_t partition;
 	bool request;
 	bool other_protocol;             /* its group is no consumer group */
@@ -229,6 +230,7 @@ static void note_context(struct frame *frame, const struct kw_span *span, const 
 {
 	struct kw_slice content = kw_object_field(frame->object, &frame->map, span);
 
+	frame->topic_is_id |= !strcmp(name, "topicId");
 	if (!strcmp(name, "topic") || !strcmp(name, "name") || !strcmp(name, "topicId"))
 		frame->topic = content;
 	else if ((!strcmp(name, "partitionIndex") || !strcmp(name, "index")) && content.n == sizeof(int32_t))
@@ -263,6 +265,9 @@ static void show_records_field(struct frame *frame, const struct kw_span *span, 
 	inspector->excerpt = span->end == span->len_end;
 	inspector->format = format ? format : format_of(frame->topic);
 	inspector->partition = kw_crc32c(frame->partition, frame->topic.p, frame->topic.n);
+	inspector->origin.partition = (int32_t)frame->partition;
+	snprintf(inspector->origin.topic, sizeof inspector->origin.topic, "%.*s",
+		 frame->topic_is_id ? 0 : (int)frame->topic.n, frame->topic.n ? (const char *)frame->topic.p : "");
 	inspector->in_produce = frame->request && frame->api == PRODUCE;
 	inspector->version = frame->version;
 	cf_inspect_set(inspector, frame->bytes, span->len_end, n, -1);

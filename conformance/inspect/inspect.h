@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_INSPECT_INSPECT_H
 
 #include "conformance/inspect/nested.h"
+#include "conformance/inspect/payloads.h"
 #include "conformance/inspect/tree.h"
 #include "lib/text/opt.h"
 #include "lib/wire/check.h"
@@ -51,6 +52,10 @@ struct cf_inspector {
 	bool role_given;         /* by the user */
 	enum cf_record_format format;
 	uint32_t partition;      /* a hash of topic and partition of the batches in a frame */
+	struct cf_partition_name origin; /* the same by name, as far as it is known */
+	struct cf_payloads *payloads;   /* NULL: records are opaque */
+	bool repeats;            /* a batch may come more than once, so records are not counted by format */
+	size_t unchecked;        /* records that a validator could not check */
 	struct kw_reading forwarded;    /* of the response to the last Envelope request */
 	struct cf_visitor visitor;
 	const struct cf_asked *asked;   /* NULL = nobody */

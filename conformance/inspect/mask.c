@@ -19,13 +19,19 @@ static void wipe_field(struct cf_record_field field)
 	wipe(field.bytes.p, field.end);
 }
 
-static void mask_records(const uint8_t *p, size_t n, bool control)
+static void mask_records(const uint8_t *p, size_t n, bool control, struct cf_payload_mask *payloads)
 {
 	struct cf_cursor cursor = {.p = p, .end = p + n};
 	struct cf_record_fields record;
 
 	do {
+		const uint8_t *start = cursor.p;
+
 		record = cf_cursor_record(&cursor);
+		if (payloads && !control && record.whole) {
+			cf_mask_payloads(payloads, &record, (size_t)(cursor.p - start));
+			continue;
+		}
 		if (!control || record.key.bytes.n != CONTROL_KEY_SIZE)
 			wipe_field(record.key);
 		wipe_field(record.value);
@@ -105,7 +111,7 @@ static void mask_messages(uint8_t *p, size_t n)
 }
 
 /* Masks the compressed data from `at` to the end of a whole entry. */
-static void recompress(struct kw_buf *entry, size_t at, int codec)
+static void recompress(struct kw_buf *entry, size_t at, int codec, struct cf_payload_mask *payloads)
 {
 	int magic = entry->p[KW_E_MAGIC];
 	struct kw_deflate_opts form = {.lz4_historic = magic == 0,
@@ -120,7 +126,7 @@ static void recompress(struct kw_buf *entry, size_t at, int codec)
 		if (magic < 2)
 			mask_messages(plain.p, plain.n);
 		else
-			mask_records(plain.p, plain.n, false);
+			mask_records(plain.p, plain.n, false, payloads);
 		entry->n = at;
 		kw_compress_as(codec, &form, plain.p, plain.n, entry, NULL);
 		kw_wr32(entry->p + KW_E_LENGTH, (uint32_t)(entry->n - KW_E_BODY));
@@ -137,7 +143,7 @@ static bool is_intact_marker(const struct kw_buf *entry)
 	       kw_rd32(entry->p + KW_B_CRC) == 0;
 }
 
-static void mask_content(struct kw_buf *entry, bool may_resize)
+static void mask_content(struct kw_buf *entry, bool may_resize, struct cf_payload_mask *payloads)
 {
 	bool legacy = entry->p[KW_E_MAGIC] < 2;
 	struct kw_legacy message;
@@ -146,7 +152,7 @@ static void mask_content(struct kw_buf *entry, bool may_resize)
 	if (legacy && may_resize && kw_legacy_parse(entry->p, entry->n, &message, NULL) == 0 &&
 	    message.attributes & KW_A_CODEC && message.value.n > 0) {
 		mask_message_field(message_key(entry->p, entry->n), entry->p + entry->n);
-		recompress(entry, (size_t)(message.value.p - entry->p), message.attributes & KW_A_CODEC);
+		recompress(entry, (size_t)(message.value.p - entry->p), message.attributes & KW_A_CODEC, NULL);
 	} else if (legacy) {
 		mask_message(entry->p, entry->n);
 	}
@@ -154,11 +160,11 @@ static void mask_content(struct kw_buf *entry, bool may_resize)
 		return;
 	attributes = kw_rd16(entry->p + KW_B_ATTRIBUTES);
 	if (attributes & KW_A_CODEC && may_resize)
-		recompress(entry, KW_B_RECORDS, attributes & KW_A_CODEC);
+		recompress(entry, KW_B_RECORDS, attributes & KW_A_CODEC, payloads);
 	else if (attributes & KW_A_CODEC)
 		mask_stream(entry->p + KW_B_RECORDS, entry->n - KW_B_RECORDS);
 	else if (!is_intact_marker(entry))
-		mask_records(entry->p + KW_B_RECORDS, entry->n - KW_B_RECORDS, attributes & KW_A_CONTROL);
+		mask_records(entry->p + KW_B_RECORDS, entry->n - KW_B_RECORDS, attributes & KW_A_CONTROL, payloads);
 }
 
 /* These bytes may be the middle of a payload, so only the reason why they are no entry is kept. */
@@ -197,7 +203,7 @@ static void mask_damaged_header(const uint8_t *p, size_t n)
 	}
 }
 
-static void mask_entry(struct kw_slice bytes, bool may_resize, struct kw_buf *out)
+static void mask_entry(struct kw_slice bytes, bool may_resize, struct cf_payload_mask *payloads, struct kw_buf *out)
 {
 	struct kw_entry entry;
 	int found = kw_set_next(&(struct kw_set){.p = bytes.p, .n = bytes.n}, &entry, NULL);
@@ -208,12 +214,12 @@ static void mask_entry(struct kw_slice bytes, bool may_resize, struct kw_buf *ou
 		out->failed = copy.failed;
 	} else if (found > 0) {
 		toggle_crc(copy.p, copy.n);
-		mask_content(&copy, may_resize);
+		mask_content(&copy, may_resize, kw_entry_check(&entry, NULL) ? NULL : payloads);
 		if (kw_entry_check(&entry, NULL))
 			mask_damaged_header(copy.p, copy.n);
 		toggle_crc(copy.p, copy.n);
 	} else if (found == KT_ETRUNC && entry.magic >= 0 && kw_rd16(bytes.p) == 0) {
-		mask_content(&copy, false);
+		mask_content(&copy, false, NULL);
 		mask_damaged_header(copy.p, copy.n);
 	} else {
 		mask_garbage(copy.p, copy.n);
@@ -222,9 +228,9 @@ static void mask_entry(struct kw_slice bytes, bool may_resize, struct kw_buf *ou
 	kw_buf_fini(&copy);
 }
 
-void cf_mask_entry(struct kw_slice entry, struct kw_buf *out)
+void cf_mask_entry(struct kw_slice entry, struct cf_payload_mask *payloads, struct kw_buf *out)
 {
-	mask_entry(entry, true, out);
+	mask_entry(entry, true, payloads, out);
 }
 
 /* ---- frames ---- */
@@ -236,8 +242,8 @@ static void mask_set_in_place(struct kw_slice records, uint8_t *to)
 	struct kw_entry entry;
 
 	while (kw_set_next(&set, &entry, NULL) > 0)
-		mask_entry((struct kw_slice){entry.p, entry.size}, false, &masked);
-	mask_entry((struct kw_slice){set.p + set.at, set.n - set.at}, false, &masked);
+		mask_entry((struct kw_slice){entry.p, entry.size}, false, NULL, &masked);
+	mask_entry((struct kw_slice){set.p + set.at, set.n - set.at}, false, NULL, &masked);
 	if (masked.n == records.n && masked.n > 0)
 		memcpy(to, masked.p, masked.n);
 	kw_buf_fini(&masked);

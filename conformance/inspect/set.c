@@ -1,6 +1,7 @@
 /* Batches and messages, and their records. */
 #include <inttypes.h>
 
+#include "conformance/inspect/poison.h"
 #include "conformance/inspect/record_cursor.h"
 #include "conformance/inspect/records.h"
 #include "lib/wire/errors.h"
@@ -412,7 +413,7 @@ static void visit(const struct cf_inspector *inspector, const uint8_t *p, size_t
 		inspector->visitor.entry(inspector->visitor.arg, inspector, (struct kw_slice){p, n}, invalid);
 }
 
-static int64_t show_entry(struct entry *entry, const struct cf_set_position *position)
+static int64_t show_entry(struct entry *entry, const struct cf_set_position *position, struct cf_poison *poison)
 {
 	struct cf_inspector *inspector = entry->inspector;
 	size_t faults = inspector->faults;
@@ -420,6 +421,8 @@ static int64_t show_entry(struct entry *entry, const struct cf_set_position *pos
 	check_order(entry, position);
 	check_alone(entry);
 	kw_entry_faults(&entry->entry, inspector->role, keep_fault, entry);
+	if (entry->faults.n)
+		cf_poison_end(poison);
 	if (inspector->quiet && inspector->role == KW_STORED && !entry->faults.n)
 		count_records(entry);
 	else if (entry->entry.magic == 2)
@@ -427,6 +430,8 @@ static int64_t show_entry(struct entry *entry, const struct cf_set_position *pos
 	else
 		show_message(entry);
 	kw_buf_fini(&entry->inflated);
+	if (!entry->faults.n)
+		cf_poison_check(poison, &entry->entry);
 	visit(inspector, entry->entry.p, entry->entry.size, inspector->faults > faults);
 	/* A damaged baseOffset or lastOffsetDelta is no fault of the next batch. */
 	if (entry->faults.n && (overflows(entry, position) || kw_entry_check(&entry->entry, NULL)))
@@ -470,16 +475,19 @@ void cf_inspect_batches(struct cf_inspector *inspector, const struct kw_slice *b
 	struct kw_set set = {.p = bytes->p + at, .n = n};
 	struct entry entry = {.inspector = inspector, .bytes = bytes, .end = set.p + n, .number = position->number};
 	struct kt_err err = {0};
+	struct cf_poison poison;
 	size_t nrecords;
 	int code;
 
+	cf_poison_begin(&poison, inspector, (struct kw_slice){set.p, set.n});
 	while ((code = kw_set_next(&set, &entry.entry, &err)) > 0) {
 		entry.entry.at += at;
 		entry.faults.n = 0;
-		position->next_offset = show_entry(&entry, position);
+		position->next_offset = show_entry(&entry, position, &poison);
 		position->number = ++entry.number;
 		inspector->batches++;
 	}
+	cf_poison_end(&poison);
 	entry.entry.at += at;
 	nrecords = inspector->nrecords;
 	entry.faults.n = 0;

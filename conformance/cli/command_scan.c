@@ -1,0 +1,203 @@
+/* scan: which record of a live topic would stop a consumer? */
+#include <ctype.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "conformance/cli/setup.h"
+#include "conformance/scan/scan.h"
+#include "lib/client/login.h"
+#include "lib/text/number.h"
+
+#define PROGRAM "conformance scan"
+
+enum { CONNECT_MS = 10000, RETRY_MS = 20000, TOPIC_MAX = 249, MS = 1000, READ_COMMITTED = 1 };
+
+static const char *const isolation_levels[] = {"read_uncommitted", "read_committed", NULL};
+
+static struct {
+	const char *bootstrap, *topic, *from, *group, *incident;
+	int partition, isolation;
+	bool json, no_mask;
+	struct cf_schema_options schemas;
+} given = {.partition = -1, .isolation = READ_COMMITTED};
+
+static const struct kt_opt options[] = {
+	KT_GROUP("What to read"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster (required)"),
+	KT_STR(0, "command-config", "FILE", &given.schemas.command_config,
+	       "client properties for the brokers and the schema registry"),
+	KT_STR('t', "topic", "NAME", &given.topic, "the topic (required)"),
+	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "only this partition"),
+	KT_STR(0, "from", "OFFSET|TIME", &given.from,
+	       "start at an offset, at a time such as 2026-01-31T09:30:00Z, or 90s, 15m, 2h or 7d ago"),
+	KT_STR(0, "group", "NAME", &given.group,
+	       "start at this group's committed offsets, and print the command that skips the first invalid record"),
+	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
+		  "read_uncommitted also reads aborted and open transactions (read_committed)"),
+	KT_GROUP("Checks (without any, records are compared with the topic's usual format)"),
+	CF_SCHEMA_OPTIONS(&given.schemas),
+	KT_GROUP("Output"),
+	KT_FLAG(0, "json", &given.json, "one JSON document, with every invalid record"),
+	KT_STR(0, "to-incident", "FILE", &given.incident,
+	       "also write the first invalid record, its neighbours and their schemas as an incident file"),
+	KT_FLAG(0, "no-mask", &given.no_mask, "keep the data of keys, values and headers in the incident"),
+	KT_END};
+
+static const struct kt_cli cli = {
+	.program = PROGRAM,
+	.options = options,
+	.about = "Reads a topic up to its current end, and reports the records that a consumer cannot "
+		 "deserialize, with the field and the byte. It joins no group and commits nothing.",
+	.examples = "  conformance scan -b localhost:9092 --topic orders\n"
+		    "  conformance scan -b localhost:9092 --topic orders --group billing \\\n"
+		    "    --schema-registry http://localhost:8081 --to-incident bug.json\n"
+		    "  conformance scan -b localhost:9092 --topic orders --from 2h --schema order.proto\n"
+		    "  conformance scan -b localhost:9092 --topic orders --set record.validator.Utf8.part=headers",
+	.exits =
+		{
+			[KT_EXIT_OK] = "no record is invalid",
+			[KT_EXIT_VERDICT] = "a record is invalid",
+			[KT_EXIT_USAGE] = "wrong usage, topic or schema file, or no incident was written",
+			[KT_EXIT_ENGINE] = "the cluster cannot be reached, or denies access",
+			[KT_EXIT_INCOMPLETE] =
+				"no record is known to be invalid, but some could not be read or checked",
+		},
+};
+
+/* ---- options ---- */
+
+static bool parse_age(const char *text, int64_t *ms)
+{
+	static const char units[] = "smhd";
+	static const int seconds[] = {1, 60, 3600, 86400};
+	size_t n = strspn(text, "0123456789");
+	const char *unit = n > 0 && n < 7 && text[n] && !text[n + 1] ? strchr(units, text[n]) : NULL;
+
+	if (unit)
+		*ms = (time(NULL) - strtoll(text, NULL, 10) * seconds[unit - units]) * MS;
+	return unit;
+}
+
+/* ISO 8601. Without a zone it is UTC, like the times in the output. */
+static bool parse_time(const char *text, int64_t *ms)
+{
+	static const char *const formats[] = {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
+					      "%Y-%m-%d %H:%M", "%Y-%m-%d"};
+	struct tm tm = {0}, zone = {0};
+	const char *rest = NULL;
+	int fraction = 0;
+
+	for (size_t i = 0; !rest && i < sizeof formats / sizeof *formats; i++)
+		rest = strptime(text, formats[i], memset(&tm, 0, sizeof tm));
+	if (rest && *rest == '.')
+		for (int scale = MS / 10; isdigit((unsigned char)*++rest); scale /= 10)
+			fraction += (*rest - '0') * scale;
+	if (rest && *rest)
+		rest = strptime(rest, "%z", &zone);
+	*ms = (timegm(&tm) - zone.tm_gmtoff) * MS + fraction;
+	return rest && !*rest;
+}
+
+static int read_options(struct cf_scan *scan, struct kt_err *err)
+{
+	if (!given.bootstrap || !given.topic)
+		return kt_fail(err, KT_EUSAGE, "needs --bootstrap-server and --topic");
+	if (strlen(given.topic) > TOPIC_MAX)
+		return kt_fail(err, KT_EUSAGE, "--topic: a topic's name has at most %d bytes", TOPIC_MAX);
+	if (given.from && given.group)
+		return kt_fail(err, KT_EUSAGE, "--from and --group both say where to start; give only one");
+	if (given.no_mask && !given.incident)
+		return kt_fail(err, KT_EUSAGE, "--no-mask needs --to-incident");
+	if (given.incident && strcmp(given.incident, "-") == 0)
+		return kt_fail(err, KT_EUSAGE,
+			       "--to-incident needs a file, because the report goes to standard output");
+	if (given.incident && cf_incident_may_overwrite(given.incident, err))
+		return err->code;
+	if (!given.from || kt_parse_int(given.from, 0, INT64_MAX, &scan->offset, NULL) == 0)
+		return 0;
+	if (!parse_age(given.from, &scan->time_ms) && !parse_time(given.from, &scan->time_ms))
+		return kt_fail(err, KT_EUSAGE,
+			       "--from: '%s' is not an offset, a time such as 2026-01-31T09:30:00Z, or an "
+			       "age such as 15m",
+			       given.from);
+	scan->time_ms = scan->time_ms > 0 ? scan->time_ms : 0;
+	return 0;
+}
+
+/* ---- the scan ---- */
+
+static int write_incident(const struct cf_scan *scan, struct kt_err *err)
+{
+	const struct kt_list no_configs = {0};
+	struct cf_asked asked;
+	json_t *incident = NULL;
+
+	if (cf_asked_init(&asked, NULL, &no_configs, -1, err) == 0)
+		incident = cf_excerpt_to_incident(scan->excerpt, &asked, &no_configs, !given.no_mask, err);
+	if (incident)
+		kt_json_write(given.incident, incident, JSON_INDENT(2), err);
+	json_decref(incident);
+	return err->code;
+}
+
+static int run(struct cf_scan *scan, struct kt_err *err)
+{
+	const struct cf_scan_totals *totals = &scan->totals;
+	struct cf_scan_report report;
+	bool written = false;
+
+	cf_catch_signals();
+	cf_scan_report_begin(&report, scan->payloads, given.topic,
+			     (struct cf_scan_group){given.group, given.bootstrap, given.schemas.command_config},
+			     given.json);
+	scan->report = &report;
+	cf_scan_run(scan);
+	if (scan->excerpt && scan->excerpt->found)
+		written = write_incident(scan, err) == 0;
+	else if (scan->excerpt)
+		cf_scan_report_note(&report, "there is no invalid record to write to %s", given.incident);
+	cf_scan_report_end(&report, totals, written ? given.incident : NULL);
+	if (err->code) {
+		snprintf(err->path, sizeof err->path, "--to-incident");
+		return KT_EXIT_USAGE;
+	}
+	return totals->invalid				 ? KT_EXIT_VERDICT
+	       : totals->incomplete || totals->unchecked ? KT_EXIT_INCOMPLETE
+							 : KT_EXIT_OK;
+}
+
+int cf_command_scan(int argc, char **argv)
+{
+	static struct cf_payloads payloads;
+	static struct cf_excerpt excerpt = {.offset = -1, .payloads = &payloads};
+	static struct cf_scan scan = {
+		.offset = -1, .time_ms = -1, .payloads = &payloads, .interrupted = &cf_interrupted};
+	struct kc_login login = {0};
+	struct kt_err err = {0};
+	int status;
+
+	if (!kt_cli_begin(&cli, &argc, argv, &status))
+		return status;
+	scan.topic = (struct cf_topic){
+		.name = given.topic, .retry_ms = RETRY_MS, .read_committed = given.isolation == READ_COMMITTED};
+	scan.partition = given.partition;
+	scan.group = given.group;
+	scan.excerpt = given.incident ? &excerpt : NULL;
+	if (read_options(&scan, &err) || cf_login_load(&login, given.schemas.command_config, &err) ||
+	    cf_checks_open(&payloads.checks, &given.schemas, &err))
+		status = KT_EXIT_USAGE;
+	else if (kc_cluster_open(given.bootstrap, "kassay-conformance", &login, kc_now_ms() + CONNECT_MS,
+				 &scan.topic.cluster, &err) ||
+		 cf_scan_open(&scan, &err))
+		status = err.code == KT_EABSENT || err.code == KT_ESYNTAX ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+	else
+		status = run(&scan, &err);
+	if (err.code)
+		kt_complain(PROGRAM, &err);
+	cf_scan_fini(&scan);
+	cf_excerpt_fini(&excerpt);
+	cf_payloads_fini(&payloads);
+	kc_cluster_free(scan.topic.cluster);
+	kc_login_fini(&login);
+	return status;
+}

@@ -1,0 +1,50 @@
+/* The built-in record validators as inspect and scan run them, configured by the command line. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_CHECKS_H
+#define KASSAY_CONFORMANCE_INSPECT_CHECKS_H
+
+#include "lib/text/opt.h"
+#include "lib/validators/validators.h"
+
+struct cf_schema_options {
+	const char *registry, *schemas, *schema, *command_config;
+	struct kt_list settings;
+};
+
+#define CF_SCHEMA_OPTIONS(to)                                                                                          \
+	KT_STR(0, "schema-registry", "URL", &(to)->registry,                                                           \
+	       "check values against the schemas of this registry, and keys if most have a schema id"),                \
+		KT_STR(0, "schemas", "DIR", &(to)->schemas, "the same for a folder of ID.avsc, ID.proto and ID.json"), \
+		KT_STR(0, "schema", "FILE", &(to)->schema, "the one schema of values that have no schema id"),         \
+		KT_LIST(0, "set", "NAME=VALUE", &(to)->settings,                                                       \
+			"record.validator.NAME.OPTION or record.validator.classes, as for fakebroker; may be repeated")
+
+static inline bool cf_schema_options_given(const struct cf_schema_options *options)
+{
+	return options->registry || options->schemas || options->schema || options->settings.n > 0;
+}
+
+struct cf_check {
+	struct kv_host host; /* first, so that the callbacks find the rest */
+	const struct cf_schema_options *options;
+	const struct kassay_validator_class *class;
+	const char *topics; /* globs; NULL for all */
+	void *instance;
+	bool for_tagged_keys; /* a second PayloadSchema, which applies if most keys have a schema id */
+};
+
+enum { CF_CHECKS_MAX = 32 };
+
+/* Zeroed at first; must not be moved once it is open. */
+struct cf_checks {
+	struct cf_check v[CF_CHECKS_MAX];
+	size_t n;
+	const struct kp_catalog *catalog; /* of PayloadSchema, or NULL */
+};
+
+/* A validator runs if it is in record.validator.classes or if one of its options is set. */
+int cf_checks_open(struct cf_checks *checks, const struct cf_schema_options *options, struct kt_err *err);
+void cf_checks_fini(struct cf_checks *checks);
+/* Whether the option `topics` lets the check see a topic; NULL is an unknown topic, which all checks see. */
+bool cf_check_concerns(const struct cf_check *check, const char *topic);
+
+#endif

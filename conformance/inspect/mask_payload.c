@@ -1,0 +1,157 @@
+#include "conformance/inspect/mask_payload.h"
+
+#include <stdlib.h>
+
+#include "lib/payload/json.h"
+
+struct hasher {
+	struct cf_reporter reporter;
+	uint32_t hash;
+};
+
+static void hash_finding(struct cf_reporter *reporter, const struct cf_finding *finding)
+{
+	struct hasher *hasher = (struct hasher *)reporter;
+
+	hasher->hash = kw_crc32c(hasher->hash, &finding->offset, sizeof finding->offset);
+	hasher->hash = kw_crc32c(hasher->hash, finding->reason, strlen(finding->reason)) | 1;
+}
+
+static bool parse_entry(struct kw_slice bytes, struct kw_entry *entry)
+{
+	return kw_set_next(&(struct kw_set){.p = bytes.p, .n = bytes.n}, entry, NULL) > 0 &&
+	       kw_entry_check(entry, NULL) == 0;
+}
+
+uint32_t cf_findings_hash(struct cf_payload_mask *mask, struct kw_slice bytes)
+{
+	struct hasher hasher = {.reporter.found = hash_finding};
+	struct kw_entry entry;
+
+	if (parse_entry(bytes, &entry))
+		cf_payloads_pass(mask->payloads, &entry,
+				 &(struct cf_pass){.origin = mask->origin,
+						   .from = INT64_MIN,
+						   .to = INT64_MAX,
+						   .reporter = &hasher.reporter});
+	return hasher.hash;
+}
+
+/* ---- masking ---- */
+
+struct original {
+	struct cf_payloads *payloads;
+	const struct cf_record *record;
+	uint32_t findings;
+};
+
+static uint32_t findings_of(const struct original *original)
+{
+	struct hasher hasher = {.reporter.found = hash_finding};
+
+	cf_payloads_check(original->payloads, original->record, &hasher.reporter);
+	return hasher.hash;
+}
+
+static bool is_unchanged(void *arg)
+{
+	const struct original *original = arg;
+
+	return findings_of(original) == original->findings;
+}
+
+static void add_part(struct cf_payload_mask *mask, const struct original *original, bool is_key)
+{
+	struct kp_result result;
+	struct kp_part part = cf_payloads_resolve(mask->payloads, original->record, is_key, &result);
+	const uint8_t *payload = part.data.n > 0 ? part.data.p + result.payload_at : NULL;
+	size_t n = payload ? (size_t)part.data.n - result.payload_at : 0;
+
+	mask->lacks_schema |= !is_key && result.tagged && !result.type.schema && !original->findings && n > 0 &&
+			      !kp_json_check(payload, n, NULL);
+	kp_mask_add(&mask->masker, &result.type, (uint8_t *)payload, n);
+}
+
+void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_fields *fields, size_t size)
+{
+	struct kw_header *headers = calloc(fields->nheaders > 0 ? (size_t)fields->nheaders : 1, sizeof *headers);
+	struct kw_item item = {
+		.key = fields->key.bytes, .value = fields->value.bytes, .headers = headers, .size = size};
+	struct cf_cursor cursor = fields->headers;
+	struct cf_record record;
+	struct original original = {mask->payloads, &record, 0};
+
+	mask->failed |= !headers;
+	for (; headers && item.nheaders < fields->nheaders; item.nheaders++) {
+		struct kw_bytes name = cf_cursor_field(&cursor).bytes;
+		struct kw_header *header = &headers[item.nheaders];
+
+		*header = (struct kw_header){{(const char *)name.p, name.n}, cf_cursor_field(&cursor).bytes};
+		if (kw_str_is(header->key, KP_KEY_HEADER) || kw_str_is(header->key, KP_VALUE_HEADER))
+			continue;
+		if (header->value.n > 0)
+			kp_mask_add(&mask->masker, NULL, (uint8_t *)header->value.p, (size_t)header->value.n);
+	}
+	cf_record_init(&record, &item, mask->origin);
+	original.findings = findings_of(&original);
+	add_part(mask, &original, true);
+	add_part(mask, &original, false);
+	mask->masker.unchanged = is_unchanged;
+	mask->masker.arg = &original;
+	mask->failed |= !kp_mask_apply(&mask->masker, size);
+	free(headers);
+}
+
+/* ---- schemas ---- */
+
+struct collector {
+	struct cf_payload_mask *mask;
+	json_t *schemas;
+	const struct kp_schema *last[2];
+	bool structured;
+};
+
+static void add_schema(json_t *schemas, const struct kp_result *result)
+{
+	json_t *entry = kp_folder_entry_json(result->tagged ? &result->id : NULL, &result->type), *other;
+	size_t i;
+
+	json_array_foreach (schemas, i, other) {
+		if (json_equal(entry, other)) {
+			json_decref(entry);
+			return;
+		}
+	}
+	json_array_append_new(schemas, entry);
+}
+
+/* A schema of another subject is left out, so that its id stays invalid. */
+static int collect_record(void *arg, int32_t index, const struct kw_item *item)
+{
+	struct collector *collector = arg;
+	struct kp_result result;
+	struct cf_record record;
+
+	(void)index;
+	cf_record_init(&record, item, collector->mask->origin);
+	for (int which = CF_KEYS; which >= CF_VALUES; which--) {
+		cf_payloads_resolve(collector->mask->payloads, &record, which == CF_KEYS, &result);
+		if (result.type.schema && !result.foreign && result.type.schema != collector->last[which])
+			add_schema(collector->schemas, &result);
+		collector->last[which] = result.foreign ? NULL : result.type.schema;
+	}
+	collector->structured |= result.tagged || (item->value.n > 0 && *item->value.p == '{' &&
+						   kp_json_check(item->value.p, (size_t)item->value.n, NULL));
+	return 0;
+}
+
+bool cf_collect_schemas(struct cf_payload_mask *mask, struct kw_slice bytes, json_t *schemas)
+{
+	struct collector collector = {.mask = mask, .schemas = schemas};
+	struct kw_entry entry;
+	enum kw_walk why;
+
+	if (parse_entry(bytes, &entry) && !(entry.magic == 2 && kw_rd16(entry.p + KW_B_ATTRIBUTES) & KW_A_CONTROL))
+		kw_entry_walk(&entry, NULL, collect_record, &collector, &why, NULL);
+	return collector.structured;
+}

@@ -1,0 +1,26 @@
+/* Masks records so that the valid ones stay valid and the poison records keep their findings. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_MASK_PAYLOAD_H
+#define KASSAY_CONFORMANCE_INSPECT_MASK_PAYLOAD_H
+
+#include "conformance/inspect/payloads.h"
+#include "conformance/inspect/record_cursor.h"
+#include "lib/payload/mask.h"
+
+/* Zeroed except for the first two members. */
+struct cf_payload_mask {
+	struct cf_payloads *payloads;
+	const struct cf_partition_name *origin;
+	struct kp_masker masker;
+	bool lacks_schema; /* a value with a schema id had no findings, but masking has made it undecodable */
+	bool failed;
+};
+
+/* Masks a whole record in place. Header names stay. */
+void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_fields *fields, size_t size);
+/* Equal for entries whose records have the same findings. */
+uint32_t cf_findings_hash(struct cf_payload_mask *mask, struct kw_slice entry);
+/* Adds the schemas of an entry's records to an incident's "schemas", unless they are there. Returns whether any value
+ * is JSON or has a schema id. */
+bool cf_collect_schemas(struct cf_payload_mask *mask, struct kw_slice entry, json_t *schemas);
+
+#endif

@@ -1,0 +1,246 @@
+#include "conformance/inspect/payloads.h"
+
+#include "lib/wire/errors.h"
+
+enum { KEYS_SAMPLED = 1000 };
+
+void cf_payloads_fini(struct cf_payloads *payloads)
+{
+	cf_checks_fini(&payloads->checks);
+	kw_buf_fini(&payloads->inflated);
+}
+
+/* ---- single records ---- */
+
+static struct kassay_header header_at(const struct kassay_record *view, int32_t i)
+{
+	const struct kw_header *headers = ((const struct cf_record *)view)->item->headers;
+
+	if (i < 0 || i >= view->header_count)
+		return (struct kassay_header){{NULL, -1}, {NULL, -1}};
+	return (struct kassay_header){{headers[i].key.s, headers[i].key.n}, {headers[i].value.p, headers[i].value.n}};
+}
+
+void cf_record_init(struct cf_record *record, const struct kw_item *item, const struct cf_partition_name *origin)
+{
+	*record = (struct cf_record){
+		.view = {.struct_size = sizeof record->view,
+			 .topic = origin->topic,
+			 .partition = origin->partition,
+			 .key = {item->key.p, item->key.n},
+			 .value = {item->value.p, item->value.n},
+			 .timestamp = item->timestamp,
+			 .header_count = item->headers ? item->nheaders : 0,
+			 .record_size = (int32_t)item->size,
+			 .header = header_at},
+		.item = item,
+		.origin = origin,
+		.producer_id = -1,
+	};
+}
+
+static const char *topic_of(const struct cf_partition_name *origin)
+{
+	return *origin->topic ? origin->topic : NULL;
+}
+
+bool cf_payloads_checks_keys(const struct cf_payloads *payloads)
+{
+	return 2 * payloads->keys_tagged > payloads->keys_sampled;
+}
+
+struct kp_part cf_payloads_resolve(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
+				   struct kp_result *result)
+{
+	const struct kp_catalog *catalog = payloads->checks.catalog;
+	struct kp_part part = kv_record_part(&record->view, is_key);
+	struct kp_tag tag;
+
+	*result = (struct kp_result){0};
+	if (part.data.n < 0)
+		return part;
+	if (catalog && (!is_key || (!catalog->untagged.schema && kp_tag_guess(&part, &tag)))) {
+		kp_catalog_check(catalog, topic_of(record->origin), &part, result);
+	} else if (kp_tag_guess(&part, &tag)) {
+		result->tagged = true;
+		result->id = tag.id;
+		result->payload_at = tag.in_header ? 0 : (size_t)part.data.n - tag.rest.n;
+	}
+	return part;
+}
+
+static void report(const struct cf_record *record, const char *part, char *reason, bool unchecked,
+		   struct cf_reporter *reporter)
+{
+	kt_clean(reason);
+	reporter->found(reporter,
+			&(struct cf_finding){record, record->origin->partition, record->item->offset,
+					     record->item->timestamp, record->producer_id, part, reason, unchecked});
+}
+
+static int compare_with_baseline(const struct cf_payloads *payloads, const struct cf_record *record,
+				 struct cf_reporter *reporter)
+{
+	int result = KASSAY_OK;
+	char reason[1024];
+
+	for (int which = CF_KEYS; which >= CF_VALUES; which--) {
+		struct kp_part part = kv_record_part(&record->view, which == CF_KEYS);
+
+		if (kp_census_differs(&payloads->baseline[which], &part, reason, sizeof reason)) {
+			report(record, kp_part_name(&part), reason, false, reporter);
+			result = KASSAY_REFUSE;
+		}
+	}
+	return result;
+}
+
+/* Unlike a broker it goes on after a rejection, but reports each part once. */
+int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter)
+{
+	int result = payloads->baseline ? compare_with_baseline(payloads, record, reporter) : KASSAY_OK;
+	const char *blamed[CF_CHECKS_MAX];
+	size_t nblamed = 0;
+	char text[1024];
+
+	for (const struct cf_check *check = payloads->checks.v; check < payloads->checks.v + payloads->checks.n;
+	     check++) {
+		struct kv_verdict verdict = {{sizeof verdict, {text, sizeof text}, KW_ERR_INVALID_RECORD}, "record"};
+		size_t i = 0;
+		int rc;
+
+		if ((check->for_tagged_keys && !cf_payloads_checks_keys(payloads)) ||
+		    !cf_check_concerns(check, topic_of(record->origin)))
+			continue;
+		*text = '\0';
+		rc = check->class->validate(check->instance, &record->view, &verdict.verdict);
+		while (rc != KASSAY_OK && i < nblamed && strcmp(blamed[i], verdict.part) != 0)
+			i++;
+		if (rc == KASSAY_OK || i < nblamed)
+			continue;
+		if (rc == KASSAY_REFUSE)
+			blamed[nblamed++] = verdict.part;
+		if (!*text)
+			snprintf(text, sizeof text, "rejected by %s", check->class->name);
+		report(record, verdict.part, text, rc != KASSAY_REFUSE, reporter);
+		result = rc == KASSAY_REFUSE || result == KASSAY_REFUSE ? KASSAY_REFUSE : KV_UNCHECKED;
+	}
+	if (result == KASSAY_OK && reporter->passed)
+		reporter->passed(reporter);
+	return result;
+}
+
+/* ---- batches ---- */
+
+struct walk {
+	struct cf_payloads *payloads;
+	struct cf_pass *pass;
+	int64_t producer_id;
+	int codec;
+};
+
+static void count(struct cf_payloads *payloads, struct kp_census *census, const struct cf_record *record, bool is_key)
+{
+	struct kp_part part = kv_record_part(&record->view, is_key);
+	struct kp_group *group = kp_census_add(census, &part, record->origin->partition, record->item->offset);
+	struct kp_result result;
+
+	if (!group || !group->tagged || !payloads->checks.catalog)
+		return;
+	cf_payloads_resolve(payloads, record, is_key, &result);
+	if (result.tagged && result.type.schema)
+		snprintf(group->schema, sizeof group->schema, "%s%s%s", kp_format_names[result.type.schema->format],
+			 *kp_type_name(&result.type) ? " " : "", kp_type_name(&result.type));
+	kt_clean(group->schema);
+}
+
+static int visit_record(void *arg, int32_t index, const struct kw_item *item)
+{
+	const struct walk *walk = arg;
+	struct cf_pass *pass = walk->pass;
+	struct cf_record record;
+	int result = KASSAY_OK;
+
+	if (item->offset < pass->from || item->offset >= pass->to)
+		return 0;
+	cf_record_init(&record, item, pass->origin);
+	record.producer_id = walk->producer_id;
+	record.view.index = index;
+	record.view.codec = walk->codec;
+	if (pass->census) {
+		count(walk->payloads, &pass->census[CF_VALUES], &record, false);
+		count(walk->payloads, &pass->census[CF_KEYS], &record, true);
+	}
+	if (pass->reporter)
+		result = cf_payloads_check(walk->payloads, &record, pass->reporter);
+	pass->records++;
+	pass->invalid += result == KASSAY_REFUSE;
+	pass->unchecked += result == KV_UNCHECKED;
+	return 0;
+}
+
+static int walk_entry(struct walk *walk, const struct kw_entry *entry, kw_item_fn *visit, struct kt_err *err)
+{
+	enum kw_walk why;
+	int rc = kw_entry_check(entry, err);
+
+	walk->producer_id = -1;
+	if (entry->magic == 2 && entry->size >= KW_B_RECORDS) {
+		walk->producer_id = (int64_t)kw_rd64(entry->p + KW_B_PRODUCER_ID);
+		if (rc == 0 && kw_rd16(entry->p + KW_B_ATTRIBUTES) & KW_A_CONTROL)
+			return 0;
+	}
+	if (rc)
+		return rc;
+	walk->codec = kw_entry_codec(entry);
+	return kw_entry_walk(entry, &(struct kw_walk_opts){.inflated = &walk->payloads->inflated}, visit, walk, &why,
+			     err);
+}
+
+void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry, struct cf_pass *pass)
+{
+	struct walk walk = {.payloads = payloads, .pass = pass};
+	struct kt_err err;
+	char reason[600];
+
+	kt_err_init(&err);
+	if (walk_entry(&walk, entry, visit_record, &err) == 0)
+		return;
+	++*(err.code == KT_ECORRUPT ? &pass->invalid : &pass->unchecked);
+	snprintf(reason, sizeof reason, "the batch cannot be read: %s", err.text);
+	if (pass->reporter)
+		pass->reporter->found(pass->reporter, &(struct cf_finding){NULL, pass->origin->partition, entry->offset,
+									   KW_NO_TIMESTAMP, walk.producer_id, "batch",
+									   reason, err.code != KT_ECORRUPT});
+}
+
+/* A serialized long has the size and often the first byte of a short tagged key. */
+static int sample_key(void *arg, int32_t index, const struct kw_item *item)
+{
+	const struct walk *walk = arg;
+	struct cf_payloads *payloads = walk->payloads;
+	struct kp_result result;
+	struct cf_record record;
+	struct kp_part key;
+	struct kp_tag tag;
+
+	(void)index;
+	cf_record_init(&record, item, walk->pass->origin);
+	key = kv_record_part(&record.view, true);
+	if (key.data.n < 0)
+		return 0;
+	payloads->keys_tagged +=
+		kp_tag_guess(&key, &tag) &&
+		(key.data.n != sizeof(int64_t) ||
+		 kp_catalog_check(payloads->checks.catalog, topic_of(record.origin), &key, &result) == KP_VALID);
+	return ++payloads->keys_sampled >= KEYS_SAMPLED;
+}
+
+void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *entry,
+			const struct cf_partition_name *origin)
+{
+	struct walk walk = {.payloads = payloads, .pass = &(struct cf_pass){.origin = origin}};
+
+	if (payloads->checks.catalog && payloads->keys_sampled < KEYS_SAMPLED)
+		walk_entry(&walk, entry, sample_key, NULL);
+}

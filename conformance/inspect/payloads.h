@@ -1,0 +1,82 @@
+/* Finds poison records in intact batches: runs the validators, or else compares each record with the topic's format. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_PAYLOADS_H
+#define KASSAY_CONFORMANCE_INSPECT_PAYLOADS_H
+
+#include "conformance/inspect/checks.h"
+#include "lib/payload/shape.h"
+#include "lib/wire/buf.h"
+#include "lib/wire/set.h"
+
+/* Where a batch lies. */
+struct cf_partition_name {
+	char topic[256];   /* empty if it is unknown */
+	int32_t partition; /* -1 if it is unknown */
+};
+
+/* A record as validators see it. Valid during a callback. */
+struct cf_record {
+	struct kassay_record view;
+	const struct kw_item *item;
+	const struct cf_partition_name *origin;
+	int64_t producer_id;
+};
+
+struct cf_finding {
+	const struct cf_record *record; /* NULL if the whole batch is unreadable */
+	int32_t partition;
+	int64_t offset, timestamp, producer_id;
+	const char *part; /* "key", "value", "header", "record" or "batch" */
+	const char *reason;
+	bool unchecked; /* neither valid nor invalid */
+};
+
+struct cf_reporter {
+	void (*found)(struct cf_reporter *self, const struct cf_finding *finding);
+	void (*passed)(struct cf_reporter *self); /* a record without findings; may be NULL */
+};
+
+enum { CF_VALUES, CF_KEYS };
+
+/* Zeroed at first. */
+struct cf_payloads {
+	struct cf_checks checks;
+	struct kp_census census[2];	  /* CF_VALUES and CF_KEYS */
+	const struct kp_census *baseline; /* two more, from which records must not differ; or NULL */
+	int64_t keys_sampled, keys_tagged;
+	struct kw_buf inflated;
+};
+
+void cf_payloads_fini(struct cf_payloads *payloads);
+/* Whether anything can be found. */
+static inline bool cf_payloads_active(const struct cf_payloads *payloads)
+{
+	return payloads && (payloads->checks.n > 0 || payloads->baseline);
+}
+
+/* Records from offset `from` up to `to`, exclusive. */
+struct cf_pass {
+	const struct cf_partition_name *origin;
+	int64_t from, to;
+	struct kp_census *census;     /* two that count the records, or NULL */
+	struct cf_reporter *reporter; /* NULL: nothing is checked */
+	/* Results, which add up. */
+	int64_t records, invalid, unchecked;
+};
+
+/* Visits the data records of a batch or message. An unreadable one, such as with a wrong CRC, is one finding. */
+void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry, struct cf_pass *pass);
+/* Samples the first keys of a topic, which decide whether keys are checked against schemas. */
+void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *entry,
+			const struct cf_partition_name *origin);
+bool cf_payloads_checks_keys(const struct cf_payloads *payloads);
+
+/* ---- single records ---- */
+
+void cf_record_init(struct cf_record *record, const struct kw_item *item, const struct cf_partition_name *origin);
+/* Returns KASSAY_OK, KASSAY_REFUSE if any finding is certain, or else KV_UNCHECKED. */
+int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter);
+/* Finds the schema of a key or value, and where its payload begins. Without a schema, result->type.schema is NULL. */
+struct kp_part cf_payloads_resolve(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
+				   struct kp_result *result);
+
+#endif

@@ -1,0 +1,292 @@
+#include "conformance/scan/scan.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "conformance/scan/reader.h"
+
+enum { LOOKBACK = 1000, SAMPLED_PARTITIONS = 8, TERMINAL_PROGRESS_MS = 200, LOG_PROGRESS_MS = 5000 };
+
+/* SAMPLE and LEARN read a little, and report nothing. */
+enum purpose { SAMPLE, LEARN, COUNT, CHECK, COUNT_AND_CHECK };
+
+struct pass {
+	struct cf_reader reader;
+	struct cf_scan *scan;
+	enum purpose purpose;
+	struct cf_inspector source; /* what an excerpt needs to know of its batches */
+	struct cf_pass live, aborted;
+};
+
+static bool is_selected(const struct cf_scan *scan, int32_t partition)
+{
+	return scan->partition < 0 || scan->partition == partition;
+}
+
+/* ---- where to read ---- */
+
+int cf_scan_open(struct cf_scan *scan, struct kt_err *err)
+{
+	int64_t *committed;
+
+	if (cf_topic_partitions(&scan->topic, &scan->npartitions, err))
+		return err->code;
+	if (scan->partition >= scan->npartitions)
+		return kt_fail(err, KT_EABSENT, "topic '%s' has no partition %d, only 0 to %d", scan->topic.name,
+			       (int)scan->partition, (int)scan->npartitions - 1);
+	scan->spans = calloc((size_t)scan->npartitions + 1, sizeof *scan->spans);
+	committed = calloc((size_t)scan->npartitions + 1, sizeof *committed);
+	if (!scan->spans || !committed)
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	else if (scan->group)
+		cf_topic_committed(&scan->topic, scan->group, scan->npartitions, committed, err);
+	for (int32_t i = 0; !err->code && i < scan->npartitions; i++)
+		scan->spans[i].start = scan->group ? committed[i] : scan->offset;
+	free(committed);
+	return err->code;
+}
+
+void cf_scan_fini(struct cf_scan *scan)
+{
+	free(scan->spans);
+}
+
+/* An open transaction hides what follows it from read_committed consumers. */
+static int note_unstable(struct cf_scan *scan, int32_t partition, int64_t high_watermark, struct kt_err *err)
+{
+	struct cf_scan_span *span = &scan->spans[partition];
+	int rc = cf_topic_offset(&scan->topic, partition, CF_LOG_END, &span->end, err);
+
+	if (rc == 0 && span->end < high_watermark)
+		cf_scan_report_note(scan->report,
+				    "partition %d has an open transaction, so offsets %" PRId64 " to %" PRId64
+				    " were not read; --isolation-level read_uncommitted reads them",
+				    (int)partition, span->end, high_watermark - 1);
+	return rc;
+}
+
+static int find_span(struct cf_scan *scan, int32_t partition, struct kt_err *err)
+{
+	struct cf_scan_span *span = &scan->spans[partition];
+	struct cf_topic *topic = &scan->topic;
+	bool read_committed = topic->read_committed;
+	int64_t high_watermark = 0;
+
+	topic->read_committed = false;
+	if (cf_topic_offset(topic, partition, CF_LOG_START, &span->first, err) == 0 &&
+	    cf_topic_offset(topic, partition, CF_LOG_END, &high_watermark, err) == 0 && scan->time_ms >= 0 &&
+	    cf_topic_offset(topic, partition, scan->time_ms, &span->start, err) == 0 && span->start < 0)
+		span->start = high_watermark;
+	topic->read_committed = read_committed;
+	span->end = high_watermark;
+	if (err->code || (read_committed && note_unstable(scan, partition, high_watermark, err)))
+		return err->code;
+	span->committed = scan->group && span->start >= span->first && span->start <= high_watermark;
+	if (scan->group && !span->committed && span->first < span->end)
+		cf_scan_report_note(scan->report, "group '%s' has %s partition %d, which is read from its start",
+				    scan->group, span->start < 0 ? "no committed offset for" : "an offset outside of",
+				    (int)partition);
+	else if (span->start > high_watermark && !scan->group)
+		cf_scan_report_note(scan->report, "partition %d ends at offset %" PRId64 ", before --from",
+				    (int)partition, high_watermark);
+	if (span->start < span->first || (scan->group && !span->committed))
+		span->start = span->first;
+	return 0;
+}
+
+static void fail_partition(struct cf_scan *scan, int32_t partition, int64_t offset, const struct kt_err *err)
+{
+	scan->totals.incomplete = true;
+	cf_scan_report_note(scan->report, "cannot read partition %d from offset %" PRId64 ": %s", (int)partition,
+			    offset > 0 ? offset : 0, err->text);
+}
+
+static void find_spans(struct cf_scan *scan)
+{
+	for (int32_t i = 0; i < scan->npartitions; i++) {
+		struct cf_scan_span *span = &scan->spans[i];
+		struct kt_err err = {0};
+
+		if (is_selected(scan, i) && !*scan->interrupted && find_span(scan, i, &err))
+			fail_partition(scan, i, span->start, &err);
+		if (!is_selected(scan, i) || err.code || *scan->interrupted)
+			*span = (struct cf_scan_span){0};
+		scan->offsets += span->end > span->start ? span->end - span->start : 0;
+	}
+}
+
+/* ---- passes ---- */
+
+static void show_progress(const struct pass *pass)
+{
+	static int terminal = -1;
+	struct cf_scan *scan = pass->scan;
+	int64_t now = kc_now_ms(), done = scan->offsets_done + pass->reader.position - pass->live.from;
+
+	terminal = terminal < 0 ? isatty(STDERR_FILENO) : terminal;
+	if (now - scan->progress_ms < (terminal ? TERMINAL_PROGRESS_MS : LOG_PROGRESS_MS))
+		return;
+	scan->progress_ms = now;
+	fprintf(stderr, "%s%s: %.0f %% of %" PRId64 " offsets, at partition %d%s", terminal ? "\r\033[K" : "",
+		pass->purpose == CHECK ? "second pass" : "scanning", 100.0 * (double)done / (double)scan->offsets,
+		scan->offsets, (int)pass->reader.partition, terminal ? "\r" : "\n");
+}
+
+static void ignore(struct cf_reporter *reporter, const struct cf_finding *finding)
+{
+	(void)reporter;
+	(void)finding;
+}
+
+static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, bool aborted)
+{
+	struct pass *pass = (struct pass *)reader;
+	struct cf_scan *scan = pass->scan;
+	int64_t invalid = pass->live.invalid;
+
+	if (pass->purpose == SAMPLE)
+		cf_payloads_sample(scan->payloads, entry, &pass->source.origin);
+	else
+		cf_payloads_pass(scan->payloads, entry, aborted ? &pass->aborted : &pass->live);
+	if (pass->live.reporter && scan->excerpt && !aborted)
+		cf_excerpt_visitor(scan->excerpt)
+			.entry(scan->excerpt, &pass->source, (struct kw_slice){entry->p, entry->size},
+			       pass->live.invalid > invalid);
+	if (pass->purpose >= COUNT)
+		show_progress(pass);
+	return !*scan->interrupted;
+}
+
+static void add_totals(const struct pass *pass, const struct kt_err *err)
+{
+	struct cf_scan *scan = pass->scan;
+	const struct cf_reader *reader = &pass->reader;
+	struct cf_scan_totals *totals = &scan->totals;
+
+	if (pass->purpose != CHECK) {
+		totals->records += pass->live.records;
+		totals->aborted += pass->aborted.records;
+	}
+	totals->invalid += pass->live.invalid + reader->corrupt;
+	totals->unchecked += pass->live.unchecked;
+	totals->aborted_invalid += pass->aborted.invalid;
+	if (reader->corrupt && pass->live.reporter)
+		pass->live.reporter->found(pass->live.reporter,
+					   &(struct cf_finding){NULL, reader->partition, reader->position, -1, -1,
+								"batch", err->text, false});
+	if (err->code && (pass->purpose != CHECK || !reader->corrupt))
+		fail_partition(scan, reader->partition, reader->position, err);
+	if (reader->deleted)
+		cf_scan_report_note(scan->report, "%" PRId64 " offsets of partition %d were deleted during the scan",
+				    reader->deleted, (int)reader->partition);
+}
+
+static void read_partition(struct cf_scan *scan, int32_t partition, enum purpose purpose, int64_t from, int64_t to)
+{
+	struct pass pass = {
+		.reader =
+			{.topic = &scan->topic, .partition = partition, .position = from, .end = to, .batch = on_batch},
+		.scan = scan,
+		.purpose = purpose,
+		.source = {.role = KW_STORED, .partition = (uint32_t)partition, .origin.partition = partition},
+	};
+	struct cf_reporter silent = {.found = ignore};
+	struct kt_err err = {0};
+
+	snprintf(pass.source.origin.topic, sizeof pass.source.origin.topic, "%s", scan->topic.name);
+	pass.live = pass.aborted = (struct cf_pass){.origin = &pass.source.origin, .from = from, .to = to};
+	pass.live.census = purpose == LEARN ? scan->baseline : purpose == CHECK ? NULL : scan->payloads->census;
+	if (purpose >= CHECK) {
+		pass.live.reporter = &scan->report->reporter;
+		pass.aborted.reporter = &silent;
+	}
+	if (from >= to || *scan->interrupted)
+		return;
+	cf_reader_run(&pass.reader, &err);
+	if (purpose < COUNT)
+		return;
+	add_totals(&pass, &err);
+	scan->offsets_done += to - from;
+	cf_scan_report_end_partition(scan->report);
+}
+
+static void read_all(struct cf_scan *scan, enum purpose purpose)
+{
+	scan->offsets_done = 0;
+	for (int32_t i = 0; i < scan->npartitions; i++)
+		read_partition(scan, i, purpose, scan->spans[i].start, scan->spans[i].end);
+}
+
+/* Reads the records that a group has just consumed, or else the first ones, of a few partitions. */
+static void look_around(struct cf_scan *scan, enum purpose purpose)
+{
+	for (int32_t i = 0, n = 0; i < scan->npartitions && n < SAMPLED_PARTITIONS; i++) {
+		const struct cf_scan_span *span = &scan->spans[i];
+		bool back = span->committed && span->start > span->first;
+		int64_t from = !back				      ? span->start
+			       : span->start - span->first > LOOKBACK ? span->start - LOOKBACK
+								      : span->first;
+		int64_t to = back ? span->start : span->end - from > LOOKBACK ? from + LOOKBACK : span->end;
+
+		if (from < to && (back || purpose == SAMPLE)) {
+			read_partition(scan, i, purpose, from, to < span->end ? to : span->end);
+			n++;
+		}
+	}
+}
+
+static void compare_formats(struct cf_scan *scan)
+{
+	struct cf_payloads *payloads = scan->payloads;
+
+	look_around(scan, LEARN);
+	if (kp_census_total(&scan->baseline[CF_VALUES]) > 0) {
+		payloads->baseline = scan->baseline;
+		read_all(scan, COUNT_AND_CHECK);
+	} else {
+		read_all(scan, COUNT);
+		payloads->baseline = payloads->census;
+		if (!*scan->interrupted && (scan->totals.invalid || scan->totals.unchecked ||
+					    kp_census_has_outliers(&payloads->census[CF_VALUES]) ||
+					    kp_census_has_outliers(&payloads->census[CF_KEYS]))) {
+			scan->totals.invalid = scan->totals.unchecked = scan->totals.aborted_invalid = 0;
+			read_all(scan, CHECK);
+		}
+	}
+	cf_scan_report_note(scan->report, "no schemas were given, so records were only compared with the topic's usual "
+					  "format; see --schema-registry, --schemas and --schema");
+}
+
+void cf_scan_run(struct cf_scan *scan)
+{
+	struct cf_payloads *payloads = scan->payloads;
+	struct cf_scan_totals *totals = &scan->totals;
+	const struct kp_catalog *catalog = payloads->checks.catalog;
+
+	scan->progress_ms = kc_now_ms();
+	payloads->census[CF_VALUES].has_schemas = catalog && !catalog->untagged.schema;
+	find_spans(scan);
+	if (catalog)
+		look_around(scan, SAMPLE);
+	payloads->census[CF_KEYS].has_schemas =
+		payloads->census[CF_VALUES].has_schemas && cf_payloads_checks_keys(payloads);
+	if (payloads->checks.n > 0)
+		read_all(scan, COUNT_AND_CHECK);
+	else
+		compare_formats(scan);
+	if (isatty(STDERR_FILENO))
+		fputs("\r\033[K", stderr);
+	if (totals->aborted)
+		cf_scan_report_note(scan->report, "%" PRId64 " record%s of aborted transactions %s skipped",
+				    totals->aborted, totals->aborted == 1 ? "" : "s",
+				    totals->aborted == 1 ? "was" : "were");
+	if (totals->aborted_invalid)
+		cf_scan_report_note(scan->report,
+				    "invalid records among them: %" PRId64 ". Java consumers read them by default; "
+				    "--isolation-level read_uncommitted lists them",
+				    totals->aborted_invalid);
+	if (*scan->interrupted)
+		cf_scan_report_note(scan->report, "the scan was interrupted");
+	totals->incomplete |= *scan->interrupted != 0;
+}

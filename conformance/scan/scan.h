@@ -1,0 +1,45 @@
+/* Scans the partitions of a live topic for poison records.
+ *
+ * With validators, one pass checks each record. Without, records are compared with the topic's usual format. A group's
+ * last consumed records tell that format; otherwise a first pass counts formats, and a second is needed only if they
+ * differ.
+ */
+#ifndef KASSAY_CONFORMANCE_SCAN_SCAN_H
+#define KASSAY_CONFORMANCE_SCAN_SCAN_H
+
+#include <signal.h>
+
+#include "conformance/inspect/excerpt.h"
+#include "conformance/scan/report.h"
+#include "conformance/scan/topic.h"
+
+struct cf_scan_span {
+	int64_t first;	    /* of the log */
+	int64_t start, end; /* what is scanned */
+	bool committed;	    /* the group has consumed the records before start */
+};
+
+struct cf_scan {
+	struct cf_topic topic;
+	int32_t partition;	 /* -1 for all */
+	int64_t offset, time_ms; /* where to start; -1 if not given */
+	const char *group;	 /* or NULL */
+	struct cf_payloads *payloads;
+	struct cf_scan_report *report;
+	struct cf_excerpt *excerpt; /* collects an incident; may be NULL */
+	volatile sig_atomic_t *interrupted;
+	/* Zeroed at first. */
+	struct cf_scan_span *spans;
+	int32_t npartitions;
+	struct kp_census baseline[2];
+	struct cf_scan_totals totals;
+	int64_t offsets, offsets_done, progress_ms;
+};
+
+/* Finds the partitions and the group's offsets. KT_EABSENT if there is no such topic or partition. */
+int cf_scan_open(struct cf_scan *scan, struct kt_err *err);
+/* Reads up to where each partition ends when the scan begins. Failures become notes and make it incomplete. */
+void cf_scan_run(struct cf_scan *scan);
+void cf_scan_fini(struct cf_scan *scan);
+
+#endif

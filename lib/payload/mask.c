@@ -1,0 +1,249 @@
+#include "lib/payload/mask.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "lib/text/array.h"
+
+/* A fault is decided by its first bytes. */
+enum { FAULT_BYTES = 12, WORK_MAX = 1 << 30, CHECK_COST = 256 };
+
+enum kind { TEXT, JSON_TEXT, DIGITS, ZEROS, VARINT, OPAQUE };
+
+struct kp_masked {
+	enum kind kind;
+	uint8_t *p;
+	size_t n;
+};
+
+static void add(struct kp_masker *masker, enum kind kind, const uint8_t *p, size_t n)
+{
+	if (!KT_RESERVE(masker->values, masker->capacity, masker->n + 1))
+		masker->failed = true;
+	else if (n > 0)
+		masker->values[masker->n++] = (struct kp_masked){kind, (uint8_t *)p, n};
+}
+
+/* ---- finding the values ---- */
+
+struct collector {
+	struct kp_visitor visitor;
+	struct kp_masker *masker;
+	const uint8_t *reached;
+};
+
+static void collect(struct kp_visitor *visitor, const struct kp_event *event)
+{
+	struct collector *collector = (struct collector *)visitor;
+	bool is_text = event->kind == KP_STRING || event->kind == KP_MAP_KEY;
+
+	if (!event->p || event->kind == KP_BOOLEAN)
+		return;
+	add(collector->masker, is_text ? TEXT : event->kind == KP_VARINT ? VARINT : ZEROS, event->p, event->n);
+	collector->reached = event->p + event->n;
+}
+
+static void add_opaque(struct kp_masker *masker, const uint8_t *p, const uint8_t *end)
+{
+	size_t head = end - p < FAULT_BYTES ? (size_t)(end - p) : FAULT_BYTES;
+
+	add(masker, OPAQUE, p, head);
+	add(masker, OPAQUE, p + head, (size_t)(end - p) - head);
+}
+
+static void add_binary(struct kp_masker *masker, const struct kp_type *type, const uint8_t *p, size_t n)
+{
+	struct collector collector = {{collect}, masker, p};
+	struct kp_fault fault;
+
+	if (!kp_type_check(type, p, n, &collector.visitor, &fault))
+		add_opaque(masker, p + fault.at > collector.reached ? p + fault.at : collector.reached, p + n);
+}
+
+static const uint8_t *add_json_string(struct kp_masker *masker, const uint8_t *p, const uint8_t *end)
+{
+	const uint8_t *start = p, *next;
+
+	while (p < end && *p != '"')
+		p += *p == '\\' && end - p > 1 ? 2 : 1;
+	for (next = p + (p < end); next < end && isspace(*next);)
+		next++;
+	if (next == end || *next != ':')
+		add(masker, JSON_TEXT, start, (size_t)(p - start));
+	return next;
+}
+
+/* Goes by characters and not by the grammar, so that invalid JSON is masked too. */
+static void add_json(struct kp_masker *masker, const uint8_t *p, const uint8_t *end)
+{
+	while (p < end) {
+		size_t n = 0;
+
+		while (p + n < end && (!p[n] || !strchr("\"{}[],: \t\r\n", p[n])))
+			n++;
+		bool is_word = (n == 4 && (!memcmp(p, "true", n) || !memcmp(p, "null", n))) ||
+			       (n == 5 && !memcmp(p, "false", n));
+		size_t numeric = 0;
+
+		while (numeric < n && p[numeric] && strchr("0123456789+-.eE", p[numeric]))
+			numeric++;
+		if (!is_word)
+			add(masker, numeric == n ? DIGITS : TEXT, p, n);
+		p = n > 0 ? p + n : *p == '"' ? add_json_string(masker, p + 1, end) : p + 1;
+	}
+}
+
+void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *p, size_t n)
+{
+	const struct kp_schema *schema = type ? type->schema : NULL;
+
+	if (n == 0)
+		return;
+	if (schema && !schema->json)
+		add_binary(masker, type, p, n);
+	else if (schema || *p == '{' || *p == '[')
+		add_json(masker, p, p + n);
+	else if (kt_utf8_valid(p, n) == n)
+		add(masker, TEXT, p, n);
+	else
+		add_opaque(masker, p, p + n);
+}
+
+/* ---- masking one value ---- */
+
+/* Consumers parse UUIDs and dates even where no schema demands it. In a form, h is any hexadecimal digit. */
+static size_t mask_known_form(uint8_t *p, size_t n)
+{
+	static const char *const forms[][2] = {
+		{"hhhhhhhh-hhhh-hhhh-hhhh-hhhhhhhhhhhh", "00000000-0000-4000-8000-000000000000"},
+		{"hhhh-hh-hh", "2000-01-01"},
+	};
+
+	for (size_t form = 0; form < sizeof forms / sizeof *forms; form++) {
+		size_t size = strlen(forms[form][0]), i = 0;
+
+		while (i < size && i < n && (forms[form][0][i] == 'h' ? isxdigit(p[i]) : p[i] == '-'))
+			i++;
+		if (i < size)
+			continue;
+		memcpy(p, forms[form][1], size);
+		for (; i < n && p[i] && strchr("0123456789T :.+-Z", p[i]); i++)
+			p[i] = isdigit(p[i]) ? '0' : p[i];
+		return i;
+	}
+	return 0;
+}
+
+/* Keeps the length in bytes and in characters. */
+static size_t mask_character(enum kind kind, uint8_t *p, size_t n)
+{
+	static const char *const standins[] = {"x", "\xc3\x97", "\xe2\x9c\x95", "\xf0\x9d\x91\xa5"};
+	size_t size = *p < 0xc0 ? 1 : *p < 0xe0 ? 2 : *p < 0xf0 ? 3 : 4;
+
+	if (kind == JSON_TEXT && *p == '\\' && n >= 6 && p[1] == 'u') {
+		bool surrogate = (p[2] | 0x20) == 'd' && p[3] >= '8';
+
+		memcpy(p + 2, !surrogate ? "0078" : (p[3] | 0x20) < 'c' ? "d835" : "dc65", 4);
+		return 6;
+	}
+	if (kind == JSON_TEXT && *p == '\\' && n >= 2)
+		return 2;
+	size = size <= n && kt_utf8_valid(p, size) == size ? size : 1;
+	memcpy(p, standins[size - 1], size);
+	return size;
+}
+
+/* Masks the character or byte at offset `at`, and returns its size. */
+static size_t mask_unit(const struct kp_masked *value, size_t at)
+{
+	uint8_t *p = value->p + at;
+
+	if (value->kind == TEXT || value->kind == JSON_TEXT)
+		return mask_character(value->kind, p, value->n - at);
+	if (value->kind == DIGITS)
+		*p = isdigit(*p) ? '1' : *p;
+	else
+		*p = value->kind == OPAQUE ? 'x' : value->kind == VARINT ? *p & 0x80 : 0;
+	return 1;
+}
+
+static void mask_value(const struct kp_masked *value)
+{
+	size_t at = value->kind == TEXT || value->kind == JSON_TEXT ? mask_known_form(value->p, value->n) : 0;
+
+	while (at < value->n)
+		at += mask_unit(value, at);
+}
+
+/* ---- keeping the verdict ---- */
+
+struct attempt {
+	struct kp_masker *masker;
+	int64_t checks; /* that are left */
+};
+
+static bool unchanged(struct attempt *attempt)
+{
+	return attempt->checks-- > 0 && attempt->masker->unchanged(attempt->masker->arg);
+}
+
+/* Returns whether anything of the original is left. */
+static bool mask_units(struct attempt *attempt, const struct kp_masked *value, const uint8_t *original)
+{
+	bool kept = false;
+
+	for (size_t at = 0, size; at < value->n && attempt->checks > 0; at += size) {
+		const char *other = value->kind == DIGITS ? "095" : "aXA01\xff";
+
+		size = mask_unit(value, at);
+		while (!unchanged(attempt)) {
+			if (size > 1 || !*other) {
+				memcpy(value->p + at, original + at, size);
+				kept = true;
+				break;
+			}
+			value->p[at] = (uint8_t)*other++;
+		}
+	}
+	return kept;
+}
+
+/* originals has the values' bytes, one after the other. */
+static void mask_carefully(struct attempt *attempt, const uint8_t *originals)
+{
+	struct kp_masker *masker = attempt->masker;
+	const struct kp_masked *value, *end = masker->values + masker->n;
+	const uint8_t *original = originals;
+
+	for (value = masker->values; value < end; original += value++->n)
+		memcpy(value->p, original, value->n);
+	for (value = masker->values, original = originals; value < end; original += value++->n) {
+		mask_value(value);
+		if (unchanged(attempt))
+			continue;
+		memcpy(value->p, original, value->n);
+		masker->kept += mask_units(attempt, value, original);
+	}
+}
+
+bool kp_mask_apply(struct kp_masker *masker, size_t size)
+{
+	struct attempt attempt = {masker, (int64_t)(WORK_MAX / (size + CHECK_COST)) + 2};
+	size_t total = 0;
+	uint8_t *originals;
+	bool ok;
+
+	for (size_t i = 0; i < masker->n; i++)
+		total += masker->values[i].n;
+	ok = (originals = malloc(total + 1)) && !masker->failed;
+	for (size_t i = 0, at = 0; ok && i < masker->n; at += masker->values[i++].n) {
+		memcpy(originals + at, masker->values[i].p, masker->values[i].n);
+		mask_value(&masker->values[i]);
+	}
+	if (ok && !unchanged(&attempt))
+		mask_carefully(&attempt, originals);
+	free(originals);
+	free(masker->values);
+	*masker = (struct kp_masker){.unchanged = masker->unchanged, .arg = masker->arg, .kept = masker->kept};
+	return ok && attempt.checks > 0;
+}

@@ -1,0 +1,27 @@
+/* Overwrites the user data of a record in place, without changing its size or what a check says about it.
+ *
+ * The caller adds the record's fields, which are split into values: strings, numbers and bytes. All values are masked
+ * at once. If that changes the verdict they are masked one by one, and a value that matters character by character. So
+ * only what the verdict depends on is left, such as a member of an enum or the fixed part of a pattern.
+ */
+#ifndef KASSAY_PAYLOAD_MASK_H
+#define KASSAY_PAYLOAD_MASK_H
+
+#include "lib/payload/schema.h"
+
+struct kp_masker {
+	bool (*unchanged)(void *arg); /* whether the verdict is still the original one */
+	void *arg;
+	size_t kept; /* values of which a part had to stay; adds up over records */
+	/* Zeroed at first. */
+	struct kp_masked *values;
+	size_t n, capacity;
+	bool failed;
+};
+
+/* Adds a payload. type may be NULL. Field names and the structure of JSON stay. */
+void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *p, size_t n);
+/* Masks what was added, and forgets it. False without memory, or if it would take too many checks of `size` bytes. */
+bool kp_mask_apply(struct kp_masker *masker, size_t size);
+
+#endif
