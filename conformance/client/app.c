@@ -22,9 +22,8 @@ static int64_t deadline;
 
 /* Guards the output and `hint`, because librdkafka logs from its own threads. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-/* The likeliest cause of a timeout: a feature that the broker's versions rule out, or else the last warning. */
+/* The last warning, which is the likeliest cause of a timeout. */
 static char hint[TEXT_SIZE];
-static bool hint_is_feature;
 
 static void print_take(json_t *message)
 {
@@ -122,34 +121,18 @@ static void skip_old_scram(void)
 		cf_app_skip("has a SCRAM login that current brokers reject; 2.6.1 corrects it");
 }
 
-/* With debug=feature, librdkafka logs "Feature NAME: API (MIN..MAX) NOT supported by broker". */
-static const char *missing_feature(const char *text)
-{
-	static const char *const needed[] = {"Feature MsgVer2:", "Feature BrokerGroupCoordinator:",
-					     "Feature IdempotentProducer:", "Feature OffsetTime:"};
-
-	for (size_t i = 0; strstr(text, "NOT supported") && i < sizeof needed / sizeof *needed; i++)
-		if (strstr(text, needed[i]))
-			return strstr(text, needed[i]);
-	return NULL;
-}
-
 static void on_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
 {
-	const char *feature = missing_feature(text);
 	char line[TEXT_SIZE];
 
 	(void)rk;
-	if (level > LOG_WARNING && !feature)
+	if (level > LOG_WARNING || strcmp(facility, "CONFWARN") == 0)
 		return;
-	snprintf(line, sizeof line, "%s: %s", feature ? "version negotiation" : facility, feature ? feature : text);
+	snprintf(line, sizeof line, "%s: %s", facility, text);
 	kt_clean(line);
 	pthread_mutex_lock(&lock);
 	print_take(json_pack("{s:s}", "log", line));
-	if (!hint_is_feature && strcmp(facility, "CONFWARN") != 0) {
-		memcpy(hint, line, sizeof hint);
-		hint_is_feature = feature != NULL;
-	}
+	memcpy(hint, line, sizeof hint);
 	pthread_mutex_unlock(&lock);
 	/* Further attempts could lock the user out. */
 	if (strstr(text, "SASL authentication error")) {
@@ -174,7 +157,6 @@ rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...)
 	va_list ap;
 
 	kc_rd_set(conf, "client.id", "kassay-client", &err);
-	kc_rd_set(conf, "debug", "feature", &err);
 	kc_rd_set(conf, "allow.auto.create.topics", "false", &err);
 	kc_rd_set(conf, "socket.nagle.disable", "true", &err);
 	json_object_foreach (json_object_get(job, "properties"), name, value)

@@ -7,7 +7,7 @@
 #include "conformance/report/overview.h"
 #include "conformance/run/workflows.h"
 
-enum { KEY_SIZE = 400 };
+enum { KEY_SIZE = 400, MAX_DIFFERENCE = 180 };
 
 static const struct {
 	const char *word, *title;
@@ -49,12 +49,17 @@ static json_t *summarize(json_t *row)
 	json_t *step = cf_row_decisive_step(row);
 	const char *api = *cf_text(step, "api") ? cf_text(step, "api") : cf_text(step, "verb");
 	const char *difference = cf_text(step, "reason");
+	char text[KEY_SIZE];
 
 	if (cf_row_verdict(row) != CF_FAIL && (cf_row_verdict(row) == CF_XPASS || !*difference))
 		return json_sprintf("%s: %s", cf_text(row, "verdict"), cf_text(row, "reason"));
 	if (cf_flag(row, "crashed") || !*api)
 		return json_string(cf_text(row, "reason"));
-	return json_sprintf("%s: %s", api, *difference ? difference : cf_text(row, "reason"));
+	if (!*difference)
+		difference = cf_text(row, "reason");
+	snprintf(text, sizeof text, "%s: %.*s%s", api, MAX_DIFFERENCE, difference,
+		 strlen(difference) > MAX_DIFFERENCE ? "..." : "");
+	return cf_clean_json(text);
 }
 
 /* Returns the end of the quoted text, or of the bracketed index or value, that begins at text. */

@@ -24,7 +24,7 @@ static const char *why_unanswered(const struct cf_outcome *out)
 	case CF_SILENT:
 		return "the connection stayed open and silent";
 	case CF_KEPT:
-		return "the broker skipped the request and served the next one";
+		return "none came in time, although the next request was served";
 	default:
 		return "none came";
 	}

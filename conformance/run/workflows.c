@@ -32,8 +32,9 @@ static json_t *why_not_offered(const struct cf_workflow *workflow, json_t *apis)
 
 	for (const char *const *api = workflow->apis; *api; api++) {
 		size_t used = strlen(missing);
+		json_t *max = json_array_get(json_object_get(apis, *api), 1);
 
-		if (!json_object_get(apis, *api))
+		if (!max || json_integer_value(max) < 0)
 			snprintf(missing + used, sizeof missing - used, "%s%s", used ? ", " : "", *api);
 	}
 	return *missing ? json_sprintf("the broker does not list %s", missing) : NULL;

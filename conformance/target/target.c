@@ -111,7 +111,7 @@ bool cf_target_lists(json_t *apis, int api, int *min, int *max)
 			continue;
 		*min = (int)json_integer_value(json_object_get(row, "minVersion"));
 		*max = (int)json_integer_value(json_object_get(row, "maxVersion"));
-		return true;
+		return *max >= 0; /* Some brokers list -1 to -1 for an API that they lack. */
 	}
 	return false;
 }

@@ -43,10 +43,18 @@ rules "$(rule Produce '{"error": "TOPIC_AUTHORIZATION_FAILED"}')"
 expect 4 'a missing ACL is no failure' run --only client.produce
 says '^unsupported +client.produce  missing ACL'
 
-versions=$(printf '{"apiKey": %s, "minVersion": 0, "maxVersion": 4},' 0 1 2 3 8 9)
-rules "$(rule ApiVersions '{"set": {"apiKeys": ['"$versions"'{"apiKey": 10, "minVersion": 3, "maxVersion": 3}]}}')"
-expect 1 'versions that the client lacks' run --only client.offsets --profile "$dir/quick.json"
-says 'version negotiation: Feature BrokerGroupCoordinator: FindCoordinator'
+# lists KEY VERSION: the broker lists old versions of the APIs that client.offsets needs, but only this one of KEY.
+lists() {
+	rules "$(jq -nc --argjson key "$1" --argjson version "$2" '{match: {api: "ApiVersions"}, action: {set: {apiKeys:
+		[(0, 1, 2, 3, 8, 9, 10, 18, 19, 20) | {apiKey: ., minVersion: 0, maxVersion: 4} |
+			if .apiKey == $key then .minVersion = $version | .maxVersion = $version else . end]}}}')"
+}
+lists 10 3
+expect 1 'a version that no librdkafka has' run --only client.offsets --profile "$dir/quick.json"
+says 'cannot negotiate versions: the broker lists FindCoordinator 3 to 3'
+lists 1 12
+expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets
+says '^pass +client|^unsupported +client.offsets  librdkafka .* may be too old for a broker whose lowest Fetch is 12'
 
 # signalled SIGNAL OPTION...: a run whose client gets the signal while the broker holds its Produce.
 signalled() {

@@ -6,6 +6,7 @@
 
 #include "conformance/client/app.h"
 #include "conformance/client/child.h"
+#include "conformance/client/versions.h"
 #include "conformance/run/verbs/verbs.h"
 #include "lib/text/address.h"
 
@@ -74,7 +75,8 @@ static void plan_undo(struct cf_run *run, json_t *args, json_t *id)
 		cf_append_unique(run->transactions, json_incref(id));
 }
 
-static int judge(struct cf_run *run, json_t *report, struct kt_err *err)
+/* `mismatch` is "", or the versions that explain a failure. */
+static int judge(struct cf_run *run, json_t *report, const char *mismatch, struct kt_err *err)
 {
 	int code = (int)cf_integer(report, "code", 0);
 
@@ -85,6 +87,8 @@ static int judge(struct cf_run *run, json_t *report, struct kt_err *err)
 			 "missing ACL or policy: librdkafka got %s", kw_error_name(code));
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		run->obstacles.throttled = true;
+	if (json_object_get(report, "failure") && *mismatch)
+		return kt_fail(err, KT_ECORRUPT, "librdkafka cannot negotiate versions: %s", mismatch);
 	if (json_object_get(report, "failure"))
 		return kt_fail(err, KT_ECORRUPT, "librdkafka failed to %s", cf_text(report, "failure"));
 	return 0;
@@ -92,8 +96,12 @@ static int judge(struct cf_run *run, json_t *report, struct kt_err *err)
 
 int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
+	char mismatch[200] = "";
+
 	if (check_args(run, args, err))
 		return err->code;
+	if (cf_client_fit(run->target, run->instance->cas, mismatch, sizeof mismatch) == CF_CLIENT_TOO_OLD)
+		return kt_fail(err, KT_EABSENT, "%s", mismatch);
 	json_t *id = json_sprintf("%s-client", cf_text(run->vars, "run")), *job = make_job(run, args, id);
 
 	out->subject = cf_child_run(job, &run->target->profile->login, err);
@@ -104,5 +112,5 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	out->fate = CF_NO_CONNECTION;
 	json_decref(job);
 	json_decref(id);
-	return out->subject ? judge(run, out->subject, err) : err->code;
+	return out->subject ? judge(run, out->subject, mismatch, err) : err->code;
 }
