@@ -16,7 +16,11 @@ static const struct batching {
 		const char *from, *to;
 	} moved[MOVED_MAX];
 } batchings[] = {
-	{KW_API_OffsetFetch, 8, "groups", "groups[0]", {{"groupId", "groupId"}, {"topics", "topics"}}},
+	{KW_API_OffsetFetch,
+	 8,
+	 "groups",
+	 "groups[0]",
+	 {{"groupId", "groupId"}, {"topics", "topics"}, {"memberId", "memberId"}, {"memberEpoch", "memberEpoch"}}},
 	{KW_API_LeaveGroup, 3, "members", "members[0]", {{"memberId", "memberId"}}},
 	{KW_API_FindCoordinator, 4, "coordinatorKeys", "coordinators[0]", {{"key", NULL}}},
 	{KW_API_AddPartitionsToTxn,
@@ -153,7 +157,6 @@ void cf_port_response(const struct cf_port *port, json_t *body)
 	if (cf_integer(body, "errorCode", 0) == 0)
 		json_object_update(body, result);
 	json_object_set(body, "resultsByTopicV3AndBelow", json_object_get(result, "topicResults"));
-	/* Version 1 has error codes only for partitions. */
-	if (port->api == KW_API_OffsetFetch && port->version < 2)
-		json_object_set_new(body, "errorCode", json_integer(0));
+	if (kw_field_find(kw_response(port->api)->root, "errorCode") && !json_object_get(body, "errorCode"))
+		json_object_set_new(body, "errorCode", json_integer(KW_ERR_NONE));
 }

@@ -9,6 +9,9 @@
 
 #define CF_ZERO_UUID "AAAAAAAAAAAAAAAAAAAAAA"
 
+/* The first version of Metadata with allowAutoTopicCreation. */
+enum { CF_METADATA_WITHOUT_CREATION = 4 };
+
 enum cf_config_resource { CF_CONFIG_TOPIC = 2, CF_CONFIG_BROKER = 4, CF_CONFIG_GROUP = 32 };
 enum cf_config_operation { CF_CONFIG_SET, CF_CONFIG_DELETE };
 enum cf_config_source { CF_SOURCE_DYNAMIC_BROKER = 2, CF_SOURCE_DYNAMIC_DEFAULT, CF_SOURCE_STATIC, CF_SOURCE_BUILT_IN };

@@ -26,7 +26,7 @@ const struct cf_workflow cf_workflows[] = {
 	{"config-admin", "describe and change the configs of topics",
 	 APIS("DescribeConfigs", "IncrementalAlterConfigs")},
 	{"group-admin", "list, describe, reset and delete consumer groups",
-	 APIS("FindCoordinator", "ListGroups", "DescribeGroups")},
+	 APIS("FindCoordinator", "JoinGroup", "OffsetCommit", "ListGroups", "DescribeGroups")},
 	{"routing", "find leaders and coordinators, and be corrected when it asks another broker", APIS("Metadata")},
 	{"authentication", "rely on clients without valid credentials being rejected",
 	 APIS("SaslHandshake", "SaslAuthenticate")},

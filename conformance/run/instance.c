@@ -66,9 +66,11 @@ static int ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome
 	run->obstacles = (struct cf_obstacles){0};
 	json_object_clear(run->asked);
 	run->actor = step->actor;
+	run->misroute = step->misroute;
 	if (cf_args_check(step->verb, &obj, true) == 0)
 		step->verb->run(run, args, out, err);
 	run->actor = "";
+	run->misroute = false;
 	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION)
 		out->fate = cf_link_fate(run->used, out->evidence);
 	json_decref(args);
@@ -299,7 +301,7 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
 			return j;
 		if (j.verdict > whole.verdict)
-			*transient = run->obstacles.retriable || run->obstacles.throttled;
+			*transient = run->obstacles.retriable || run->obstacles.throttled || run->obstacles.too_slow;
 		if (j.verdict > CF_PASS_LENIENT) {
 			snprintf(whole.reason, sizeof whole.reason, "step %zu %s: %.900s", i + 1,
 				 steps->v[i].verb->name, j.reason);

@@ -50,12 +50,24 @@ struct cf_link *cf_run_lookup(struct cf_run *run)
 	return &run->lookup;
 }
 
+/* Before version 4, Metadata cannot ask about a topic without creating it. */
+static bool would_create(const struct cf_run *run, const char *topic)
+{
+	json_t *name = json_string(topic);
+	int min, max;
+	bool creates = cf_target_lists(run->target->apis, KW_API_Metadata, &min, &max) &&
+		       max < CF_METADATA_WITHOUT_CREATION && !cf_contains(run->topics, name);
+
+	json_decref(name);
+	return creates;
+}
+
 static int find_leader(struct cf_run *run, struct cf_destination to, struct cf_link *link, struct kt_err *err)
 {
 	json_t *metadata = NULL, *row;
 	char path[80];
 
-	if (run->target->brokers < 2)
+	if (run->target->brokers < 2 || would_create(run, to.name))
 		return 0;
 	if (cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
 			 json_pack("{s:[{s:s}], s:b}", "topics", "name", to.name, "allowAutoTopicCreation", 0),
@@ -118,6 +130,10 @@ struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_de
 		find_leader(run, to, &link, err);
 	else if (to.role == CF_TO_GROUP || to.role == CF_TO_TRANSACTION)
 		find_coordinator(run, to, &link, err);
+	if (run->misroute && to.role >= CF_TO_LEADER) {
+		to.other = true;
+		run->misroute = false;
+	}
 	if (err->code || (to.other && find_other(target, &link, err)) || cf_target_act_as(target, actor, &link, err))
 		return NULL;
 	return keep_link(run, actor, &link, err);

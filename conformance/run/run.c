@@ -1,5 +1,6 @@
 #include "conformance/run/run.h"
 
+#include "conformance/run/actors/history.h"
 #include "lib/text/random.h"
 
 /* splitmix64 */
@@ -29,6 +30,7 @@ void cf_run_fini(struct cf_run *run)
 	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
 			   run->transactions, run->groups, run->violations, run->static_configs};
 
+	cf_history_free(run->history);
 	cf_link_close(&run->lookup);
 	for (size_t i = 0; i < run->nlinks; i++)
 		cf_link_close(&run->links[i].link);

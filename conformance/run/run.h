@@ -35,6 +35,7 @@ struct cf_obstacles {
 	const char *limited_field;       /* the response field that shows it; NULL if there was no limit */
 	int retriable;                   /* a retriable error code in the last response, or 0 */
 	bool throttled;                  /* a quota rejected the last request or emptied its response */
+	bool too_slow;                   /* the kit missed a deadline of the protocol */
 };
 
 struct cf_run {
@@ -42,10 +43,12 @@ struct cf_run {
 	const struct cf_instance *instance;
 	json_t *vars;                    /* variable -> value */
 	const char *actor;               /* of the step that runs; "" outside steps, and for steps without `as` */
+	bool misroute;                   /* of the step that runs, until that has happened */
 	struct cf_actor_link links[CF_LINKS];
 	size_t nlinks;
 	struct cf_pending pending[CF_PENDING];   /* oldest first */
 	size_t npending;
+	struct cf_history *history;      /* actors/history.h; NULL until a step needs it */
 	struct cf_link lookup;           /* finds leaders and coordinators without disturbing those links */
 	struct cf_link *used;            /* by the step that runs; its fate is judged. NULL = none */
 	json_t *asked;                   /* object: what cf_link_ask() leaves behind where the answer cannot be read */

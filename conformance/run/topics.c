@@ -21,15 +21,20 @@ static json_t *metadata_request(const char *name)
 	return json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0);
 }
 
-/* The first config that is missing from the topic defaults which the target described, or NULL. */
+/* Whether the target described its topic defaults, and this config is not among them. */
+static bool lacks_config(const struct cf_target *target, const char *name)
+{
+	return json_object_get(target->settings, "cleanup.policy") && !json_object_get(target->settings, name);
+}
+
+/* The first config that the target lacks, or NULL. */
 static const char *unknown_config(const struct cf_target *target, json_t *rows)
 {
 	json_t *row;
 	size_t i;
 
 	json_array_foreach(rows, i, row)
-		if (json_object_get(target->settings, "cleanup.policy") &&
-		    !json_object_get(target->settings, cf_text(row, "name")))
+		if (lacks_config(target, cf_text(row, "name")))
 			return cf_text(row, "name");
 	return NULL;
 }
@@ -43,7 +48,7 @@ static json_t *config_rows(json_t *spec, json_t *pins, const struct cf_run *run,
 	if (!expanded)
 		return NULL;
 	json_object_foreach(json_object_get(spec, "optionalConfigs"), name, value)
-		if (json_object_get(run->target->settings, name))
+		if (!lacks_config(run->target, name))
 			json_object_set_new(expanded, name, json_deep_copy(value));
 	json_object_update_missing(expanded, pins);
 	if (run->target->steered)
@@ -131,7 +136,7 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 	*led = partitions;
 	if (configs && create_once(run, name, configs, partitions, true, &first)) {
 		if (first.code == KT_EABSENT && !unknown_config(run->target, configs))
-			auto_create(run, name, configs, partitions, err);
+			auto_create(run, name, configs, cf_flag(spec, "orFewer") ? 1 : partitions, err);
 		else
 			create_once(run, name, configs, partitions, false, err);
 		*led = 1;

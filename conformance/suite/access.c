@@ -190,6 +190,14 @@ static const struct {
 	{"client", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
 	{"client", {KW_API_JoinGroup, CF_GROUP, "topic", "Read", true}},
 	{"compact", {KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}},
+	{"init", {KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true}},
+	{"write", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
+	{"read", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
+	{"seek", {KW_API_ListOffsets, CF_TOPIC, "topic", "Describe", false}},
+	{"commit", {KW_API_OffsetCommit, CF_TOPIC, "offsets.topic", "Read", false}},
+	{"createTopic", {KW_API_CreateTopics, CF_TOPIC, "topic", "Create", true}},
+	{"growTopic", {KW_API_CreatePartitions, CF_TOPIC, "topic", "Alter", true}},
+	{"deleteTopic", {KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}},
 	{"register", {KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true}},
 	{"register", {KW_API_UnregisterBroker, CF_CLUSTER, "", "Alter", true}},
 	{"level", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
@@ -243,6 +251,10 @@ static void step_access(const struct cf_step *step, cf_access_fn *visit, void *a
 		config_verb_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
 	else if (strcmp(verb, "describe") == 0)
 		config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
+	else if (strcmp(verb, "group") == 0 || strcmp(verb, "commit") == 0)
+		visit(arg,
+		      &(struct cf_access){*verb == 'g' ? KW_API_JoinGroup : KW_API_OffsetCommit, CF_GROUP,
+					  *cf_text(args, "group") ? cf_text(args, "group") : "$run", "Read", true});
 	else if (strcmp(verb, "control") == 0 && control_changes_cluster(args))
 		visit(arg, &(struct cf_access){-1, CF_CLUSTER, "", "Alter", true});
 	json_array_foreach (json_object_get(args, "requests"), i, request)

@@ -71,10 +71,11 @@ static bool has_strict(const struct cf_step *step)
 	return step->nalternatives == 0;
 }
 
+/* The step of an actor checks its responses without an expectation. */
 static bool has_question(const struct cf_steps *steps)
 {
 	for (size_t i = 0; i < steps->n; i++)
-		if (steps->v[i].nalternatives)
+		if (steps->v[i].nalternatives || *steps->v[i].actor)
 			return true;
 	return false;
 }

@@ -280,6 +280,7 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 	read_capture(step, obj);
 	kt_obj_int(obj, "within", 1, 60000, &step->within);
 	kt_obj_bool(obj, "minor", &step->minor);
+	kt_obj_bool(obj, "misroute", &step->misroute);
 	if (kt_obj_str(obj, "as", &step->actor) && strlen(step->actor) > ACTOR_MAX)
 		return kt_obj_fail(obj, "as", KT_ELIMIT, "an actor's name has at most %d characters", ACTOR_MAX);
 	if (kt_obj_done(obj))

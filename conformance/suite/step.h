@@ -34,6 +34,7 @@ struct cf_step {
 	int within;              /* ms; > 0: try again until it is as expected or the time is up */
 	const char *actor;       /* whose connections and state the step uses; "" = those of the case */
 	bool minor;              /* a failure is only lenient, and the case goes on */
+	bool misroute;           /* the first request for a leader or coordinator goes to another broker */
 	int iteration;           /* $i, in a block that repeats; else -1 */
 	char path[40];           /* "$.steps[2]" */
 };

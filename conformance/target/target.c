@@ -161,12 +161,17 @@ static bool has_level(const struct cf_target *target, int level, char *why, size
 	return level >= target->min_level && level <= target->max_level;
 }
 
-/* A setting that the target does not report is assumed to fit. */
+/* A setting that the target does not report is assumed to fit. Only a broker that says so has the transactions of
+ * KIP-890, or creates topics automatically. */
 static bool has_setting(const struct cf_target *target, const struct cf_setting_need *need, char *why, size_t size)
 {
 	const char *actual = json_string_value(json_object_get(target->settings, need->name));
 	long long bound = strtoll(need->value, NULL, 10);
 
+	if (!actual && strcmp(need->name, "transaction.version") == 0)
+		actual = "0";
+	if (!actual && strcmp(need->name, "auto.create.topics.enable") == 0 && strcmp(need->value, "true") == 0)
+		actual = "not reported";
 	if (!actual)
 		return true;
 	if (need->relation == '=' || need->relation == '~') {

@@ -16,6 +16,18 @@
 	X(fetch, cf_verb_fetch, true, "one partition's records, decoded")                                        \
 	X(compact, cf_verb_compact, true, "a round of log compaction: asked for, or waited for")                 \
 	X(endOffset, cf_verb_end_offset, true, "the offset behind the last record: was anything appended?")      \
+	X(init, cf_verb_init, false, "an actor becomes an idempotent or transactional producer")                 \
+	X(write, cf_verb_write, false, "an actor produces records, which the history keeps")                     \
+	X(retry, cf_verb_retry, false, "an actor sends its last Produce requests again")                         \
+	X(end, cf_verb_end, false, "an actor commits or aborts its transaction")                                 \
+	X(read, cf_verb_read, false, "an actor consumes to the end, and must get the history's records")         \
+	X(seek, cf_verb_seek, false, "an actor looks up offsets, which must fit the history")                    \
+	X(commit, cf_verb_commit, false, "an actor commits offsets")                                             \
+	X(committed, cf_verb_committed, true, "a group's offsets, read in every way that the broker offers")     \
+	X(group, cf_verb_group, false, "actors join or leave a group, until each partition has one owner")       \
+	X(createTopic, cf_verb_create_topic, false, "an actor creates a topic and waits for its leaders")        \
+	X(growTopic, cf_verb_grow_topic, false, "an actor adds partitions and waits for their leaders")          \
+	X(deleteTopic, cf_verb_delete_topic, false, "an actor deletes a topic and waits until it is gone")       \
 	X(probe, cf_verb_probe, false, "a harmless request that must be answered")                               \
 	X(alter, cf_verb_alter, true, "IncrementalAlterConfigs for one resource")                                \
 	X(describe, cf_verb_describe, true, "DescribeConfigs for one resource")                                  \

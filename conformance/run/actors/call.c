@@ -1,0 +1,238 @@
+#include "conformance/run/actors/call.h"
+
+#include <poll.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "lib/client/retry.h"
+
+enum { PATIENCE_TIMEOUTS = 3, PAUSE_MS = 20 };
+
+bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	*call = (struct cf_call){.run = run, .args = args, .out = out, .err = err, .started_at = kc_now_ms()};
+	call->actor = cf_actor_find(run, run->actor, err);
+	return call->actor != NULL;
+}
+
+int cf_call_end(struct cf_call *call, json_t *subject)
+{
+	struct cf_outcome *out = call->out;
+
+	/* Of a step that went well, the last of its many exchanges shows nothing. */
+	if (cf_call_ok(call))
+		cf_outcome_fini(out);
+	if (!out->evidence)
+		out->evidence = json_object();
+	if (!call->error)
+		call->run->obstacles.retriable = 0;
+	else
+		json_object_set_new(subject, "errorMessage", json_string(call->message));
+	json_object_set_new(subject, "errorCode", json_integer(call->error));
+	json_decref(out->subject);
+	out->subject = subject;
+	out->answered = true;
+	out->elapsed_ms = kc_now_ms() - call->started_at;
+	out->fate = CF_NO_CONNECTION;
+	return call->err->code;
+}
+
+void cf_call_reject(struct cf_call *call, int error)
+{
+	json_t *evidence = call->out->evidence;
+
+	if (!cf_call_ok(call) || !error)
+		return;
+	call->error = error;
+	call->run->obstacles.retriable = kc_is_retriable(error) ? error : 0;
+	snprintf(call->message, sizeof call->message, "%s %d returned %s (%d)", cf_text(evidence, "api"),
+		 (int)cf_integer(evidence, "version", -1), kw_error_name(error), error);
+}
+
+void cf_call_violation(struct cf_call *call, const char *format, ...)
+{
+	char text[sizeof call->err->text];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(text, sizeof text, format, ap);
+	va_end(ap);
+	if (cf_call_ok(call))
+		kt_fail(call->err, KT_ECORRUPT, "%s", text);
+}
+
+int64_t cf_call_deadline(const struct cf_call *call)
+{
+	return kc_now_ms() + (int64_t)PATIENCE_TIMEOUTS * call->run->target->profile->timeout;
+}
+
+bool cf_call_pause(int64_t deadline)
+{
+	return kc_now_ms() < deadline && poll(NULL, 0, PAUSE_MS) >= 0;
+}
+
+/* A broker learns of a new topic some time after the controller. */
+bool cf_is_transient(int error)
+{
+	return kc_is_retriable(error) || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
+}
+
+static bool is_any(int error)
+{
+	return error != KW_ERR_NONE;
+}
+
+int cf_first_error(json_t *response)
+{
+	return cf_find_error(response, is_any);
+}
+
+struct cf_versions cf_call_versions(const struct cf_call *call, int api)
+{
+	return cf_step_versions(call->run, api, json_object_get(call->args, "version"));
+}
+
+bool cf_call_send(struct cf_call *call, struct cf_request *request, struct cf_versions versions, json_t *body)
+{
+	if (cf_call_ok(call) && cf_request_send(call->run, request, versions, json_incref(body), NULL, call->err))
+		cf_request_fini(request);
+	json_decref(body);
+	return cf_call_ok(call);
+}
+
+json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
+{
+	struct cf_link *link = request->link;
+	struct cf_outcome *out = call->out;
+
+	if (!cf_call_ok(call) || cf_request_receive(request, out, call->err))
+		return NULL;
+	if (*cf_text(out->evidence, "unreadable"))
+		cf_call_violation(call, "%s", cf_text(out->evidence, "unreadable"));
+	else if (!out->answered)
+		cf_call_violation(call, "expected a response to %s %d, but the broker %s",
+				  kw_api_name(request->port.api), request->port.version,
+				  link->conn && kc_fate(link->conn) == KC_OPEN ? "sent none in time"
+									       : "closed the connection");
+	if (cf_call_ok(call))
+		return out->body;
+	cf_link_close(link);
+	return NULL;
+}
+
+json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, struct cf_versions versions, json_t *body)
+{
+	int64_t deadline = cf_call_deadline(call);
+	json_t *response = NULL;
+
+	while (cf_call_ok(call)) {
+		struct cf_request request = {.link = cf_run_route(call->run, call->actor->name, to, call->err),
+					     .port = {.api = api, .lossy = api == KW_API_Metadata}};
+
+		cf_call_send(call, &request, versions, json_incref(body));
+		response = cf_call_receive(call, &request);
+		if (!cf_find_error(response, cf_is_transient) || !cf_call_pause(deadline))
+			break;
+	}
+	json_decref(body);
+	if (cf_call_ok(call))
+		cf_call_reject(call, cf_first_error(response));
+	/* The retries are used up, so the case is not repeated either. */
+	call->run->obstacles.retriable = 0;
+	return cf_call_ok(call) ? response : NULL;
+}
+
+static void add_partitions(struct cf_call *call, json_t *brokers, json_t *topic, json_t *only, json_t *partitions)
+{
+	for (json_int_t index = 0; index < (json_int_t)json_array_size(json_object_get(topic, "partitions")); index++) {
+		json_t *partition = cf_partition_new(call->run, cf_text(topic, "name"), NULL, index), *described;
+		char path[64];
+
+		snprintf(path, sizeof path, "partitions[partitionIndex=%lld]", (long long)index);
+		described = cf_at(topic, path);
+		if (!cf_contains(brokers, json_object_get(described, "leaderId")))
+			cf_call_violation(call, "Metadata lists no broker that leads partition %s",
+					  cf_text(partition, "label"));
+		json_object_set(partition, "leader", json_object_get(described, "leaderId"));
+		json_object_set_new(partition, "leaderEpoch", json_integer(cf_integer(described, "leaderEpoch", -1)));
+		if (!only || cf_contains(only, json_object_get(partition, "partition")))
+			json_array_append(partitions, partition);
+		json_decref(partition);
+	}
+}
+
+json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only)
+{
+	json_t *names = cf_collect(topics, ""), *asked = json_array(), *partitions = json_array(), *response = NULL;
+	json_t *name, *brokers;
+	size_t i;
+
+	json_array_foreach (names, i, name)
+		json_array_append_new(asked, json_pack("{s:O}", "name", name));
+	if (json_array_size(names) > 0)
+		response = cf_call_ask(call, (struct cf_destination){0}, KW_API_Metadata,
+				       cf_step_versions(call->run, KW_API_Metadata, NULL),
+				       json_pack("{s:O, s:b}", "topics", asked, "allowAutoTopicCreation", 0));
+	brokers = cf_collect(response, "brokers.nodeId");
+	for (i = 0; response && i < json_array_size(names); i++) {
+		const char *text = json_string_value(json_array_get(names, i));
+		json_t *topic;
+		char path[300];
+
+		snprintf(path, sizeof path, "topics[name=%s]", text ? text : "");
+		topic = cf_at(response, path);
+		if (!cf_at(topic, "partitions[0]"))
+			cf_call_violation(call, "Metadata lists no partition of the topic %s", text ? text : "");
+		else if (!json_object_get(call->run->topic_ids, text))
+			cf_topic_note_id(call->run, text, json_object_get(topic, "topicId"));
+		add_partitions(call, brokers, topic, only, partitions);
+	}
+	json_decref(names);
+	json_decref(brokers);
+	json_decref(asked);
+	return partitions;
+}
+
+json_t *cf_call_leaders(struct cf_call *call)
+{
+	json_t *partitions = cf_call_partitions(call, json_object_get(call->args, "topic"),
+						json_object_get(call->args, "partitions"));
+	json_t *leaders = json_object(), *partition;
+	size_t i;
+
+	if (cf_call_ok(call) && json_array_size(partitions) == 0)
+		kt_fail(call->err, KT_EPEER, "Metadata lists none of the step's partitions");
+	json_array_foreach (partitions, i, partition) {
+		char id[24];
+
+		snprintf(id, sizeof id, "%lld", (long long)cf_integer(partition, "leader", -1));
+		json_array_append(cf_array_member(leaders, id), partition);
+	}
+	json_decref(partitions);
+	return leaders;
+}
+
+struct cf_destination cf_leader_of(json_t *partition)
+{
+	return (struct cf_destination){.role = CF_TO_LEADER,
+				       .name = cf_text(partition, "topic"),
+				       .partition = (int)cf_integer(partition, "partition", 0)};
+}
+
+json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,
+			    json_t *partition)
+{
+	json_t *topic, *result;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(response, topics), i, topic) {
+		if (!json_equal(json_object_get(topic, name), json_object_get(partition, "topic")))
+			continue;
+		json_array_foreach (json_object_get(topic, list), k, result)
+			if (json_equal(json_object_get(result, index), json_object_get(partition, "partition")))
+				return result;
+	}
+	return NULL;
+}

@@ -1,0 +1,63 @@
+/* The requests of one step of an actor.
+ *
+ * The first problem ends the step, and later functions do nothing. A Kafka error code becomes the step's subject, so
+ * that a case can expect it. A missing response, or one that contradicts the history, fails the step. */
+#ifndef KASSAY_CONFORMANCE_CALL_H
+#define KASSAY_CONFORMANCE_CALL_H
+
+#include "conformance/run/actors/history.h"
+
+struct cf_call {
+	struct cf_run *run;
+	struct cf_actor *actor;
+	json_t *args;
+	struct cf_outcome *out; /* has the last exchange */
+	struct kt_err *err;
+	int64_t started_at;
+	int error; /* the Kafka error that ended the step, or 0 */
+	char message[200];
+};
+
+bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err);
+/* Takes subject, an object. Returns the verb's result. */
+int cf_call_end(struct cf_call *call, json_t *subject);
+
+static inline bool cf_call_ok(const struct cf_call *call)
+{
+	return !call->error && !call->err->code;
+}
+
+/* Ends the step with an error code of the last response. */
+void cf_call_reject(struct cf_call *call, int error);
+/* Fails the step. */
+__attribute__((format(printf, 2, 3))) void cf_call_violation(struct cf_call *call, const char *format, ...);
+
+/* The time until which an actor retries, or waits for progress. */
+int64_t cf_call_deadline(const struct cf_call *call);
+/* Pauses before a retry. False if the deadline has passed. */
+bool cf_call_pause(int64_t deadline);
+/* Whether a client retries after this error. */
+bool cf_is_transient(int error);
+/* The first error code at any depth of a response, or 0. */
+int cf_first_error(json_t *response);
+
+/* The versions that the step allows for the verb's main API. */
+struct cf_versions cf_call_versions(const struct cf_call *call, int api);
+/* Sends body, which is taken. False if the step has ended. */
+bool cf_call_send(struct cf_call *call, struct cf_request *request, struct cf_versions versions, json_t *body);
+/* The portable response, valid until the next one; NULL if the step has ended. */
+json_t *cf_call_receive(struct cf_call *call, struct cf_request *request);
+/* Both, on the actor's connection to `to`, with retries. Any other error code ends the step. */
+json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, struct cf_versions versions, json_t *body);
+
+/* A new array of the partitions of a topic, or of an array of topics, with their leaders. `only` is NULL or an array of
+ * partition numbers. */
+json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only);
+/* The same for the step's `topic` and `partitions`, as an object of leader -> array of partitions. */
+json_t *cf_call_leaders(struct cf_call *call);
+struct cf_destination cf_leader_of(json_t *partition);
+/* The element for a partition in a response: response.topics[name=...].list[index=...]. */
+json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,
+			    json_t *partition);
+
+#endif

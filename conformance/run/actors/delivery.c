@@ -1,0 +1,174 @@
+#include "conformance/run/actors/delivery.h"
+
+#include <string.h>
+
+#include "conformance/base/match.h"
+#include "conformance/run/verbs/verbs.h"
+#include "lib/wire/batch.h"
+
+struct delivery {
+	struct cf_call *call;
+	const char *label;
+	json_t *log;
+	size_t readable; /* entries of the log that the consumer may reach */
+	bool committed_only;
+	json_t *aborted;  /* the response's aborted transactions that have not begun yet */
+	json_t *aborting; /* ids of the producers whose batches are skipped now */
+	json_int_t position, delivered;
+};
+
+static bool reads_committed(const struct cf_call *call)
+{
+	return cf_integer(call->args, "isolationLevel", 0) == 1;
+}
+
+static size_t readable(const struct cf_call *call, json_t *log)
+{
+	return reads_committed(call) ? cf_log_stable(log) : json_array_size(log);
+}
+
+json_int_t cf_delivery_goal(struct cf_call *call, json_t *partition)
+{
+	json_t *log = cf_log_of(call->run->history, partition);
+
+	return cf_entry_offset(json_array_get(log, readable(call, log) - 1)) + 1;
+}
+
+static bool is_aborted(json_t *entry)
+{
+	return strcmp(cf_entry_state(entry), "aborted") == 0;
+}
+
+/* Whether compaction may have removed an entry. */
+static bool is_obsolete(json_t *log, size_t index)
+{
+	json_t *key = json_object_get(json_object_get(json_array_get(log, index), "record"), "key");
+
+	for (size_t i = index + 1; i < json_array_size(log); i++)
+		if (!is_aborted(json_array_get(log, i)) &&
+		    json_equal(key, json_object_get(json_object_get(json_array_get(log, i), "record"), "key")))
+			return true;
+	return is_aborted(json_array_get(log, index));
+}
+
+/* Moves the position forward over offsets that were not delivered. */
+static void skip_to(struct delivery *d, json_int_t offset)
+{
+	for (size_t i = cf_log_search(d->log, d->position); i < cf_log_search(d->log, offset); i++) {
+		json_t *entry = json_array_get(d->log, i);
+
+		if ((d->committed_only && is_aborted(entry)) ||
+		    (cf_flag(d->call->args, "compacted") && is_obsolete(d->log, i)))
+			continue;
+		cf_call_violation(d->call, "a consumer loses the %s record at offset %lld of partition %s",
+				  json_object_get(entry, "transaction") ? cf_entry_state(entry) : "acknowledged",
+				  (long long)cf_entry_offset(entry), d->label);
+	}
+	if (offset > d->position)
+		d->position = offset;
+}
+
+static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
+{
+	json_int_t offset = cf_integer(record, "offset", -1);
+	size_t index = cf_log_search(d->log, offset);
+	json_t *entry = json_array_get(d->log, index), *expected;
+	struct cf_mismatch why = {0};
+
+	if (offset < d->position)
+		return;
+	skip_to(d, offset);
+	d->position = offset + 1;
+	d->delivered++;
+	if (cf_entry_offset(entry) != offset)
+		cf_call_violation(d->call,
+				  "a consumer receives a record at offset %lld of partition %s, where no Produce "
+				  "was acknowledged",
+				  (long long)offset, d->label);
+	else if (d->committed_only && (index >= d->readable || is_aborted(entry)))
+		cf_call_violation(d->call,
+				  "a read_committed consumer receives offset %lld of partition %s, which is %s",
+				  (long long)offset, d->label,
+				  is_aborted(entry) ? "in an aborted transaction" : "in or after an open transaction");
+	expected = json_copy(json_object_get(entry, "record"));
+	if (broker_time)
+		json_object_del(expected, "timestamp");
+	if (expected && !cf_match(expected, record, &why))
+		cf_call_violation(d->call, "the record at offset %lld of partition %s has changed: %s: %s",
+				  (long long)offset, d->label, why.path, why.text);
+	json_decref(expected);
+}
+
+static bool is_abort_marker(json_t *record)
+{
+	return strcmp(cf_text(json_object_get(record, "key"), "hex"), "00000000") == 0;
+}
+
+/* A transaction of the response's list begins at its first offset, and ends at its producer's next abort marker. */
+static bool in_aborted_transaction(struct delivery *d, json_t *batch, json_int_t last, json_t *first_record)
+{
+	json_t *producer = json_object_get(batch, "producerId");
+	json_int_t attributes = cf_integer(batch, "attributes", 0);
+
+	for (size_t i = json_array_size(d->aborted); i-- > 0;) {
+		json_t *transaction = json_array_get(d->aborted, i);
+
+		if (cf_integer(transaction, "firstOffset", 0) <= last) {
+			cf_append_unique(d->aborting, json_incref(json_object_get(transaction, "producerId")));
+			json_array_remove(d->aborted, i);
+		}
+	}
+	for (size_t i = json_array_size(d->aborting); i-- > 0;)
+		if ((attributes & KW_A_CONTROL) && is_abort_marker(first_record) &&
+		    json_equal(json_array_get(d->aborting, i), producer))
+			json_array_remove(d->aborting, i);
+	return (attributes & KW_A_TRANSACTIONAL) && cf_contains(d->aborting, producer);
+}
+
+/* records[first] is the first record of the batch. */
+static void deliver_batch(struct delivery *d, json_t *batch, json_t *records, size_t first)
+{
+	json_int_t last = cf_integer(batch, "baseOffset", 0) + cf_integer(batch, "lastOffsetDelta", 0);
+	json_int_t attributes = cf_integer(batch, "attributes", 0), count = cf_integer(batch, "count", 0);
+	bool skipped = d->committed_only &&
+		       in_aborted_transaction(d, batch, last, count > 0 ? json_array_get(records, first) : NULL);
+
+	if (!cf_flag(batch, "crcIsRight"))
+		cf_call_violation(d->call, "the batch at offset %lld of partition %s has a wrong CRC",
+				  (long long)cf_integer(batch, "baseOffset", 0), d->label);
+	for (size_t i = 0; !skipped && !(attributes & KW_A_CONTROL) && (json_int_t)i < count; i++)
+		deliver_record(d, json_array_get(records, first + i), attributes & KW_A_LOG_APPEND_TIME);
+	skip_to(d, last + 1);
+}
+
+json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, json_int_t *position)
+{
+	struct delivery d = {.call = call,
+			     .label = cf_text(partition, "label"),
+			     .log = cf_log_of(call->run->history, partition),
+			     .committed_only = reads_committed(call),
+			     .aborted = cf_collect(fetched, "abortedTransactions"),
+			     .aborting = json_array(),
+			     .position = *position};
+	json_t *decoded = json_pack("{s:[], s:[]}", "records", "batches"),
+	       *records = json_object_get(decoded, "records");
+	json_t *batch, *last;
+	size_t i, first = 0;
+
+	d.readable = readable(call, d.log);
+	cf_records_decode(fetched, decoded);
+	last = json_array_get(records, json_array_size(records) - 1);
+	if (json_object_get(last, "unreadable"))
+		cf_call_violation(call, "a batch of partition %s cannot be decoded: %s", d.label,
+				  cf_text(last, "unreadable"));
+	json_array_foreach (json_object_get(decoded, "batches"), i, batch) {
+		if (cf_call_ok(call))
+			deliver_batch(&d, batch, records, first);
+		first += (size_t)cf_integer(batch, "count", 0);
+	}
+	json_decref(decoded);
+	json_decref(d.aborted);
+	json_decref(d.aborting);
+	*position = d.position;
+	return d.delivered;
+}

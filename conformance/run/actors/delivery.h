@@ -1,0 +1,13 @@
+/* What a consumer delivers to its application from a fetched partition, checked against the history. */
+#ifndef KASSAY_CONFORMANCE_DELIVERY_H
+#define KASSAY_CONFORMANCE_DELIVERY_H
+
+#include "conformance/run/actors/call.h"
+
+/* Delivers the records of `fetched` from *position on, as Kafka's Java consumer does, and moves *position past them.
+ * Fails the step unless they are exactly the records that the step's isolationLevel promises. Returns their number. */
+json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, json_int_t *position);
+/* The position that a consumer must reach on a partition. */
+json_int_t cf_delivery_goal(struct cf_call *call, json_t *partition);
+
+#endif

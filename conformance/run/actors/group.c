@@ -1,0 +1,322 @@
+/* group: members join, leave, die or restart, and all run until every partition has exactly one owner. */
+#include "conformance/run/actors/group.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "conformance/run/verbs/verbs.h"
+
+/* Kafka's defaults, for a broker that does not describe its own. */
+enum { SESSION_MS = 45000, MIN_SESSION_MS = 6000, INITIAL_DELAY_MS = 3000, REBALANCE_MS = 60000 };
+/* A shorter session could expire on a busy machine. */
+enum { SHORT_SESSION_MS = 2000, TICK_MS = 5 };
+
+const struct cf_arg cf_args_group[] = {
+	{"group", CF_ARG_STR, false, "$run unless given"},
+	{"join", CF_ARG_OBJECT, false, "actor -> its topics and settings; a member changes its subscription"},
+	{"leave", CF_ARG_ARRAY, false, "members that leave the group"},
+	{"kill", CF_ARG_ARRAY, false, "members that stop without leaving"},
+	{"restart", CF_ARG_ARRAY, false, "static members that stop and come back"},
+	{"refresh", CF_ARG_BOOL, false, "true: the leader rejoins, as it does when a topic has changed"},
+	{"idle", CF_ARG_BOOL, false, "true: then send heartbeats for longer than the shortest session"},
+	{"waitMs", CF_ARG_INT, false, "extra time that the group may take to settle"},
+	{0},
+};
+
+static int setting(const struct cf_group *group, const char *name, int fallback)
+{
+	const char *text = cf_text(group->call->run->target->settings, name);
+
+	return *text ? (int)strtol(text, NULL, 10) : fallback;
+}
+
+static const struct cf_member_protocol *protocol_of(const struct cf_actor *actor)
+{
+	return actor->member.protocol == CF_CONSUMER ? &cf_consumer_member : &cf_classic_member;
+}
+
+/* ---- the step's changes ---- */
+
+static int session_ms(const struct cf_group *group, const struct cf_member *member)
+{
+	int shortest = setting(group, "group.min.session.timeout.ms", MIN_SESSION_MS);
+	int wanted = cf_flag(member->spec, "shortSession") ? SHORT_SESSION_MS : SESSION_MS;
+
+	if (member->protocol == CF_CONSUMER)
+		return setting(group, "group.consumer.session.timeout.ms", SESSION_MS);
+	return MIN(MAX(wanted, shortest), setting(group, "group.max.session.timeout.ms", SESSION_MS));
+}
+
+static int read_spec(json_t *spec, int *protocol, struct kt_err *err)
+{
+	static const char *const protocols[] = {"eager", "cooperative", "consumer", NULL};
+	const char *text;
+	struct kt_obj obj;
+	struct kt_arr arr;
+	bool flag;
+	int ms;
+
+	kt_obj_open(&obj, NULL, spec, "join", err);
+	kt_obj_need(&obj, "topics", NULL);
+	kt_obj_enum(&obj, "protocol", protocols, protocol);
+	kt_obj_str(&obj, "pattern", &text);
+	kt_obj_str(&obj, "instanceId", &text);
+	kt_obj_bool(&obj, "shortSession", &flag);
+	kt_obj_int(&obj, "rebalanceTimeoutMs", 1, INT32_MAX, &ms);
+	for (int i = 0; i < 2; i++)
+		for (kt_obj_array(&obj, i ? "assignors" : "topics", &arr); kt_arr_str(&arr, &text);)
+			continue;
+	return kt_obj_done(&obj) ? (err->code = KT_EUSAGE) : 0;
+}
+
+static void start(struct cf_member *member)
+{
+	member->id[0] = '\0';
+	member->generation = -1;
+	member->contact_at = 0;
+	member->phase = CF_MUST_JOIN;
+}
+
+static void join(struct cf_group *group, const char *name, json_t *spec)
+{
+	struct cf_actor *actor = cf_actor_find(group->call->run, name, group->call->err);
+	int protocol = CF_EAGER;
+	struct cf_member *member;
+
+	if (!actor || read_spec(spec, &protocol, group->call->err))
+		return;
+	member = &actor->member;
+	if (member->phase == CF_GONE)
+		start(member);
+	json_decref(member->spec);
+	member->spec = json_incref(spec);
+	member->protocol = (enum cf_protocol)protocol;
+	member->session_ms = session_ms(group, member);
+	member->rebalance_ms = (int)cf_integer(spec, "rebalanceTimeoutMs", REBALANCE_MS);
+	member->phase = CF_MUST_JOIN;
+	snprintf(member->group, sizeof member->group, "%s", group->id);
+}
+
+enum ending { LEAVE, KILL, RESTART };
+
+/* A member keeps its id and generation, so that later steps can act as a zombie. Returns the time that the broker may
+ * take to notice. */
+static int stop(struct cf_group *group, const char *name, enum ending ending)
+{
+	struct cf_actor *actor = cf_actor_find(group->call->run, name ? name : "", group->call->err);
+	struct cf_member *member = actor ? &actor->member : NULL;
+
+	if (!member || member->phase == CF_GONE) {
+		kt_fail(group->call->err, KT_EUSAGE, "the actor \"%s\" is not a member", name ? name : "");
+		return 0;
+	}
+	cf_group_log(group, actor, "%s", ending == LEAVE ? "leaves" : ending == KILL ? "dies" : "restarts");
+	if (ending != KILL)
+		protocol_of(actor)->leave(group, actor, ending == RESTART);
+	cf_run_disconnect(group->call->run, actor->name);
+	cf_request_fini(&member->request);
+	json_object_clear(member->owned);
+	member->phase = CF_GONE;
+	if (ending == RESTART)
+		start(member);
+	return ending == KILL ? member->session_ms : 0;
+}
+
+/* Returns the extra time that the changes may take. */
+static int apply_changes(struct cf_group *group)
+{
+	static const char *const endings[] = {[LEAVE] = "leave", [KILL] = "kill", [RESTART] = "restart"};
+	json_t *args = group->call->args, *value;
+	const char *name;
+	int extra = 0;
+	size_t i;
+
+	for (enum ending ending = LEAVE; ending <= RESTART; ending++)
+		json_array_foreach (json_object_get(args, endings[ending]), i, value) {
+			int notice = stop(group, json_string_value(value), ending);
+
+			extra = MAX(extra, notice);
+		}
+	json_object_foreach (json_object_get(args, "join"), name, value)
+		join(group, name, value);
+	return extra;
+}
+
+/* Topics that do not exist have no partitions to own. */
+static void gather_members(struct cf_group *group)
+{
+	struct cf_run *run = group->call->run;
+	json_t *topics = json_array(), *topic;
+	size_t k;
+
+	for (size_t i = 0; i < run->history->nactors; i++) {
+		struct cf_member *member = &run->history->actors[i].member;
+
+		if (member->phase == CF_GONE || strcmp(member->group, group->id) != 0)
+			continue;
+		group->members[group->n++] = &run->history->actors[i];
+		member->confirmed = false;
+		member->due_at = kc_now_ms() + (member->phase == CF_STABLE ? CF_LAG_MS : 0);
+		if (member->leads && cf_flag(group->call->args, "refresh"))
+			member->phase = CF_MUST_JOIN;
+		json_array_foreach (json_object_get(member->spec, "topics"), k, topic)
+			if (cf_contains(run->topics, topic))
+				cf_append_unique(topics, json_incref(topic));
+	}
+	group->partitions = cf_call_partitions(group->call, topics, NULL);
+	json_decref(topics);
+	json_array_foreach (group->partitions, k, topic)
+		if (group->members[0]->member.protocol == CF_CONSUMER && !json_object_get(topic, "topicId"))
+			kt_fail(group->call->err, KT_EABSENT, "Metadata returns no topic ids");
+}
+
+/* ---- settling ---- */
+
+static bool subscribes(const struct cf_member *member, json_t *partition)
+{
+	return cf_contains(json_object_get(member->spec, "topics"), json_object_get(partition, "topic"));
+}
+
+static size_t count_owned(const struct cf_group *group, const struct cf_member *member, json_t *topic)
+{
+	json_t *partition;
+	size_t i, n = 0;
+
+	json_array_foreach (group->partitions, i, partition)
+		n += subscribes(member, partition) && json_object_get(member->owned, cf_text(partition, "key")) &&
+		     (!topic || json_equal(topic, json_object_get(partition, "topic")));
+	return n;
+}
+
+static bool partition_is_settled(const struct cf_group *group, json_t *partition, char *why, size_t size)
+{
+	const struct cf_actor *owner = NULL, *idle = NULL;
+
+	for (size_t i = 0; i < group->n; i++) {
+		const struct cf_member *member = &group->members[i]->member;
+
+		if (json_object_get(member->owned, cf_text(partition, "key")))
+			owner = group->members[i];
+		else if (subscribes(member, partition) && json_object_size(member->owned) == 0)
+			idle = group->members[i];
+	}
+	if (!owner)
+		snprintf(why, size, "partition %s has no owner", cf_text(partition, "label"));
+	else if (idle && count_owned(group, &owner->member, json_object_get(partition, "topic")) > 1)
+		snprintf(why, size, "member %s has no partition, while member %s has several", idle->name, owner->name);
+	else
+		return true;
+	return false;
+}
+
+static bool member_is_settled(const struct cf_group *group, const struct cf_actor *actor, char *why, size_t size)
+{
+	const struct cf_member *member = &actor->member;
+
+	if (member->last_error)
+		snprintf(why, size, "%s of member %s returns %s", kw_api_name(member->last_api), actor->name,
+			 kw_error_name(member->last_error));
+	else if (member->request.evidence)
+		snprintf(why, size, "%s of member %s gets no response", kw_api_name(member->last_api), actor->name);
+	else if (member->phase != CF_STABLE || !member->confirmed)
+		snprintf(why, size, "member %s keeps rebalancing", actor->name);
+	else if (count_owned(group, member, NULL) < json_object_size(member->owned))
+		snprintf(why, size, "member %s owns a partition that is not in its topics", actor->name);
+	else
+		return true;
+	return false;
+}
+
+static bool is_settled(const struct cf_group *group, char *why, size_t size)
+{
+	for (size_t i = 0; i < group->n; i++)
+		if (!member_is_settled(group, group->members[i], why, size))
+			return false;
+	for (size_t i = 0; i < json_array_size(group->partitions); i++)
+		if (!partition_is_settled(group, json_array_get(group->partitions, i), why, size))
+			return false;
+	return true;
+}
+
+/* Runs the members at least until `until`, and then until the group has settled. */
+static void settle(struct cf_group *group, int64_t until, int64_t extra)
+{
+	int64_t deadline = cf_call_deadline(group->call) + MAX(until - kc_now_ms(), 0) + extra;
+	char why[300];
+
+	while (cf_call_ok(group->call)) {
+		for (size_t i = 0; i < group->n && cf_call_ok(group->call); i++)
+			protocol_of(group->members[i])->advance(group, group->members[i]);
+		if (!is_settled(group, why, sizeof why)) {
+			if (kc_now_ms() > deadline)
+				cf_call_violation(group->call, "the group does not settle: %s", why);
+		} else if (kc_now_ms() >= until) {
+			return;
+		}
+		poll(NULL, 0, TICK_MS);
+	}
+}
+
+static void idle(struct cf_group *group)
+{
+	int shortest = group->members[0]->member.session_ms;
+
+	for (size_t i = 1; i < group->n; i++)
+		shortest = MIN(shortest, group->members[i]->member.session_ms);
+	settle(group, kc_now_ms() + shortest + shortest / 4, 0);
+}
+
+static json_t *describe(const struct cf_group *group)
+{
+	json_t *members = json_object(), *partition;
+	const char *leader = NULL;
+	size_t k;
+
+	for (size_t i = 0; i < group->n; i++) {
+		const struct cf_actor *actor = group->members[i];
+		json_t *owns = json_array();
+
+		json_array_foreach (group->partitions, k, partition)
+			if (json_object_get(actor->member.owned, cf_text(partition, "key")))
+				json_array_append(owns, json_object_get(partition, "label"));
+		json_object_set_new(
+			members, actor->name,
+			json_pack("{s:s, s:i, s:o, s:O*, s:O*}", "memberId", actor->member.id, "generation",
+				  actor->member.generation, "owns", owns, "metadata",
+				  json_object_get(actor->member.metadata, cf_text(actor->member.sync, "protocolName")),
+				  "assignment", actor->member.assignment));
+		if (actor->member.leads)
+			leader = actor->name;
+	}
+	return json_pack("{s:b, s:s?, s:o, s:O}", "rebalanced", group->rebalanced, "leader", leader, "members", members,
+			 "log", group->log);
+}
+
+int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct cf_call call;
+	struct cf_group group = {.call = &call, .id = cf_text(args, "group")};
+	int64_t extra = cf_integer(args, "waitMs", 0);
+	json_t *subject;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	if (!*group.id)
+		group.id = cf_text(run->vars, "run");
+	group.assignments = json_object();
+	group.log = json_array();
+	extra += apply_changes(&group) +
+		 2 * (int64_t)setting(&group, "group.initial.rebalance.delay.ms", INITIAL_DELAY_MS);
+	gather_members(&group);
+	settle(&group, 0, extra);
+	if (cf_flag(args, "idle") && group.n > 0)
+		idle(&group);
+	subject = describe(&group);
+	json_decref(group.partitions);
+	json_decref(group.assignments);
+	json_decref(group.log);
+	return cf_call_end(&call, subject);
+}

@@ -1,0 +1,51 @@
+/* A consumer group whose members are actors.
+ *
+ * group.c applies a step's changes and then advances each member in turn, without blocking, until the group has
+ * settled. member_classic.c and member_consumer.c are the two protocols. Members report the partitions that they get
+ * through cf_group_claim(), so a partition with two owners fails the step at the moment when it arises. */
+#ifndef KASSAY_CONFORMANCE_GROUP_H
+#define KASSAY_CONFORMANCE_GROUP_H
+
+#include "conformance/run/actors/call.h"
+
+/* Members react to a change only after CF_LAG_MS, which exposes a coordinator that does not wait for them. */
+enum { CF_HEARTBEAT_MS = 100, CF_LAG_MS = 200 };
+
+struct cf_group {
+	struct cf_call *call;
+	const char *id;
+	struct cf_actor *members[CF_ACTORS]; /* those that are running */
+	size_t n;
+	json_t *partitions;  /* of all topics that a member subscribes to */
+	json_t *assignments; /* generation -> member id -> the bytes that the leader assigned */
+	json_t *log;	     /* what happened, for reports */
+	bool rebalanced;     /* a member that was stable has rejoined or changed its partitions */
+};
+
+struct cf_member_protocol {
+	/* Sends the member's next request if that is due, or handles the response that has arrived. */
+	void (*advance)(struct cf_group *group, struct cf_actor *actor);
+	/* restarting: a static member that will come back. */
+	void (*leave)(struct cf_group *group, struct cf_actor *actor, bool restarting);
+};
+
+extern const struct cf_member_protocol cf_classic_member, cf_consumer_member;
+
+/* Sends body, which is taken, to the coordinator. The response is read by cf_member_receive(). */
+bool cf_member_send(struct cf_group *group, struct cf_actor *actor, int api, json_t *body);
+/* Returns the response, also one with an error code, or NULL. */
+json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor);
+/* Handles an error that the protocol has no answer to: a transient one is retried, and others end the step. */
+void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error);
+/* Adds partitions, an object of key -> partition, to those that a member owns. */
+void cf_group_claim(struct cf_group *group, struct cf_actor *actor, json_t *partitions);
+/* Makes every member confirm its state with another heartbeat. */
+void cf_group_changed(struct cf_group *group);
+__attribute__((format(printf, 3, 4))) void cf_group_log(struct cf_group *group, const struct cf_actor *actor,
+							const char *format, ...);
+
+/* A new object of key -> partition for a list of {"topic" or "topicId", "partitions"}, and back. */
+json_t *cf_partitions_from_list(const struct cf_run *run, json_t *list);
+json_t *cf_partitions_to_list(json_t *partitions, const char *name);
+
+#endif

@@ -1,0 +1,125 @@
+/* What members of both protocols do alike. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "conformance/run/actors/group.h"
+
+enum { LOG_LINES = 60, RETRY_MS = 50 };
+
+void cf_group_log(struct cf_group *group, const struct cf_actor *actor, const char *format, ...)
+{
+	char text[200];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(text, sizeof text, format, ap);
+	va_end(ap);
+	json_array_append_new(
+		group->log,
+		json_sprintf("%lld ms, %s: %s", (long long)(kc_now_ms() - group->call->started_at), actor->name, text));
+	if (json_array_size(group->log) > LOG_LINES)
+		json_array_remove(group->log, 0);
+}
+
+bool cf_member_send(struct cf_group *group, struct cf_actor *actor, int api, json_t *body)
+{
+	struct cf_member *member = &actor->member;
+	struct cf_call *call = group->call;
+
+	if (!member->link || cf_link_open(member->link, call->err))
+		member->link = cf_run_route(call->run, actor->name,
+					    (struct cf_destination){.role = CF_TO_GROUP, .name = group->id}, call->err);
+	json_object_set_new(body, "groupId", json_string(group->id));
+	member->request = (struct cf_request){.link = member->link, .port.api = api};
+	member->last_api = api;
+	member->last_error = 0;
+	return cf_call_send(call, &member->request, cf_step_versions(call->run, api, NULL), body);
+}
+
+json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor)
+{
+	struct cf_member *member = &actor->member;
+	json_t *response = cf_call_receive(group->call, &member->request);
+
+	member->last_error = cf_error_code(response);
+	if (member->last_error)
+		cf_group_log(group, actor, "%s returned %s", kw_api_name(member->last_api),
+			     kw_error_name(member->last_error));
+	else
+		member->contact_at = kc_now_ms();
+	return response;
+}
+
+void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
+{
+	struct cf_member *member = &actor->member;
+	bool expelled = error == KW_ERR_UNKNOWN_MEMBER_ID || error == KW_ERR_ILLEGAL_GENERATION ||
+			error == KW_ERR_FENCED_MEMBER_EPOCH;
+
+	if (cf_is_transient(error)) {
+		member->link = NULL;
+		member->due_at = kc_now_ms() + RETRY_MS;
+	} else if (expelled && member->contact_at &&
+		   member->link->sent_at - member->contact_at > member->session_ms / 2) {
+		kt_fail(group->call->err, KT_ETIMEOUT, "the kit was too slow to keep the session of member %s alive",
+			actor->name);
+		group->call->run->obstacles.too_slow = true;
+	} else if (expelled) {
+		cf_call_violation(group->call, "the coordinator expelled member %s within its session: %s returned %s",
+				  actor->name, kw_api_name(member->last_api), kw_error_name(error));
+	} else {
+		cf_call_reject(group->call, error);
+	}
+}
+
+void cf_group_changed(struct cf_group *group)
+{
+	for (size_t i = 0; i < group->n; i++)
+		group->members[i]->member.confirmed = false;
+}
+
+void cf_group_claim(struct cf_group *group, struct cf_actor *actor, json_t *partitions)
+{
+	json_t *partition;
+	const char *key;
+
+	json_object_foreach (partitions, key, partition)
+		for (size_t i = 0; i < group->n; i++)
+			if (group->members[i] != actor && json_object_get(group->members[i]->member.owned, key))
+				cf_call_violation(
+					group->call,
+					"partition %s has two owners: member %s got it while member %s still had it",
+					cf_text(partition, "label"), actor->name, group->members[i]->name);
+	json_object_update(actor->member.owned, partitions);
+	cf_group_log(group, actor, "is assigned %zu partitions in generation %d", json_object_size(partitions),
+		     actor->member.generation);
+	cf_group_changed(group);
+}
+
+json_t *cf_partitions_from_list(const struct cf_run *run, json_t *list)
+{
+	json_t *partitions = json_object(), *topic, *index;
+	size_t i, k;
+
+	json_array_foreach (list, i, topic)
+		json_array_foreach (json_object_get(topic, "partitions"), k, index) {
+			const char *id = json_string_value(json_object_get(topic, "topicId"));
+			json_t *partition = cf_partition_new(run, id ? NULL : cf_text(topic, "topic"), id,
+							     json_integer_value(index));
+
+			json_object_set_new(partitions, cf_text(partition, "key"), partition);
+		}
+	return partitions;
+}
+
+json_t *cf_partitions_to_list(json_t *partitions, const char *name)
+{
+	json_t *list = json_array(), *partition;
+	const char *key;
+
+	json_object_foreach (partitions, key, partition)
+		cf_partition_add(list, name, "partitions", partition,
+				 json_incref(json_object_get(partition, "partition")));
+	return list;
+}

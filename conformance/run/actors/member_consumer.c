@@ -1,0 +1,130 @@
+/* A member of the consumer protocol of KIP-848. As in Kafka's Java client, a heartbeat carries only what has changed.
+ */
+#include <stdio.h>
+
+#include "conformance/run/actors/group.h"
+
+enum { JOIN_EPOCH = 0, LEAVE_EPOCH = -1, STATIC_LEAVE_EPOCH = -2 };
+
+static json_t *identity(const struct cf_member *member, int epoch)
+{
+	return json_pack("{s:s, s:i, s:O?}", "memberId", member->id, "memberEpoch", epoch, "instanceId",
+			 json_object_get(member->spec, "instanceId"));
+}
+
+static void start(struct cf_member *member)
+{
+	struct kw_uuid id;
+
+	kw_uuid_random(&id);
+	kw_uuid_text(id, member->id);
+	member->generation = JOIN_EPOCH;
+	member->must_report = true;
+}
+
+static json_t *heartbeat_body(const struct cf_member *member)
+{
+	json_t *body = identity(member, member->generation), *pattern = json_object_get(member->spec, "pattern");
+
+	if (member->generation == JOIN_EPOCH)
+		json_object_update_new(body, json_pack("{s:i, s:O?}", "rebalanceTimeoutMs", member->rebalance_ms,
+						       "serverAssignor",
+						       json_array_get(json_object_get(member->spec, "assignors"), 0)));
+	if (member->must_subscribe)
+		json_object_update_new(body, json_pack("{s:o, s:O?}", "subscribedTopicNames",
+						       pattern ? json_array() : cf_collect(member->spec, "topics"),
+						       "subscribedTopicRegex", pattern));
+	if (member->must_report)
+		json_object_set_new(body, "topicPartitions", cf_partitions_to_list(member->owned, "topicId"));
+	return body;
+}
+
+/* New partitions are owned at once. Revoking the others takes a while, and is acknowledged afterwards. */
+static void reconcile(struct cf_group *group, struct cf_actor *actor, json_t *assignment)
+{
+	json_t *assigned = cf_partitions_from_list(group->call->run, json_object_get(assignment, "topicPartitions"));
+	struct cf_member *member = &actor->member;
+	bool revoking = member->assigned != NULL;
+
+	if (json_equal(assigned, revoking ? member->assigned : member->owned)) {
+		json_decref(assigned);
+		return;
+	}
+	cf_group_claim(group, actor, assigned);
+	json_decref(member->assigned);
+	member->assigned = assigned;
+	member->revoke_at = kc_now_ms();
+	if (json_object_size(member->owned) > json_object_size(assigned)) {
+		member->revoke_at += CF_LAG_MS;
+		group->rebalanced = true;
+	}
+}
+
+static void acknowledge(struct cf_member *member)
+{
+	json_decref(member->owned);
+	member->owned = member->assigned;
+	member->assigned = NULL;
+	member->must_report = true;
+	member->due_at = kc_now_ms();
+}
+
+static void handle_success(struct cf_group *group, struct cf_actor *actor, json_t *response)
+{
+	struct cf_member *member = &actor->member;
+	int epoch = (int)cf_integer(response, "memberEpoch", -1);
+	bool quiet = epoch == member->generation && !member->must_subscribe && !member->must_report;
+
+	if (epoch < member->generation)
+		cf_call_violation(group->call, "ConsumerGroupHeartbeat lowered the epoch of member %s", actor->name);
+	if (cf_integer(response, "heartbeatIntervalMs", 0) <= 0)
+		cf_call_violation(group->call, "ConsumerGroupHeartbeat returned no heartbeat interval");
+	if (*cf_text(response, "memberId"))
+		snprintf(member->id, sizeof member->id, "%s", cf_text(response, "memberId"));
+	member->generation = epoch;
+	member->must_subscribe = member->must_report = false;
+	member->phase = epoch > JOIN_EPOCH ? CF_STABLE : CF_JOINING;
+	member->due_at = kc_now_ms() + CF_HEARTBEAT_MS;
+	if (!quiet)
+		cf_group_changed(group);
+	member->confirmed = quiet && !member->assigned;
+	if (json_is_object(json_object_get(response, "assignment")))
+		reconcile(group, actor, json_object_get(response, "assignment"));
+}
+
+static void advance(struct cf_group *group, struct cf_actor *actor)
+{
+	struct cf_member *member = &actor->member;
+	json_t *response;
+
+	if (member->phase == CF_MUST_JOIN) {
+		if (member->generation <= JOIN_EPOCH || !*member->id)
+			start(member);
+		member->phase = CF_JOINING;
+		member->must_subscribe = true;
+		cf_group_log(group, actor, "subscribes");
+	}
+	if (member->assigned && kc_now_ms() >= member->revoke_at)
+		acknowledge(member);
+	if (kc_now_ms() < member->due_at)
+		return;
+	member->must_subscribe |= member->generation == JOIN_EPOCH;
+	member->must_report |= member->generation == JOIN_EPOCH;
+	cf_member_send(group, actor, KW_API_ConsumerGroupHeartbeat, heartbeat_body(member));
+	response = cf_member_receive(group, actor);
+	if (cf_error_code(response) == KW_ERR_UNSUPPORTED_VERSION)
+		kt_fail(group->call->err, KT_EABSENT, "the consumer protocol is switched off: UNSUPPORTED_VERSION");
+	else if (cf_error_code(response))
+		cf_member_fail(group, actor, cf_error_code(response));
+	else if (response)
+		handle_success(group, actor, response);
+}
+
+static void leave(struct cf_group *group, struct cf_actor *actor, bool restarting)
+{
+	cf_member_send(group, actor, KW_API_ConsumerGroupHeartbeat,
+		       identity(&actor->member, restarting ? STATIC_LEAVE_EPOCH : LEAVE_EPOCH));
+	cf_call_reject(group->call, cf_error_code(cf_member_receive(group, actor)));
+}
+
+const struct cf_member_protocol cf_consumer_member = {advance, leave};

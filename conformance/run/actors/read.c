@@ -1,0 +1,255 @@
+/* read: an actor fetches its partitions to the end, from where it left off. delivery.c checks the records. */
+#include <string.h>
+
+#include "conformance/run/actors/delivery.h"
+#include "conformance/run/verbs/verbs.h"
+
+enum { MAX_WAIT_MS = 50, MAX_BYTES = 50 << 20, PARTITION_MAX_BYTES = 1 << 20 };
+
+const struct cf_arg cf_args_read[] = {
+	{"topic", CF_ARG_ANY, true, "a name, or an array of names"},
+	{"partitions", CF_ARG_ARRAY, false, "all unless given"},
+	{"from", CF_ARG_INT, false, "the actor's position unless given, at first 0"},
+	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
+	{"maxBytes", CF_ARG_INT, false, "of a response; 50 MiB unless given"},
+	{"partitionMaxBytes", CF_ARG_INT, false, "1 MiB unless given"},
+	{"session", CF_ARG_BOOL, false, "true: use the actor's fetch session (KIP-227), if the broker grants one"},
+	{"compacted", CF_ARG_BOOL, false, "true: a record may be missing if a later one has its key"},
+	{"waitMs", CF_ARG_INT, false, "extra time that the broker may take to serve the next record"},
+	CF_VERSION_ARG,
+	{0},
+};
+
+/* The fetches from one leader. */
+struct reader {
+	struct cf_call *call;
+	json_t *partitions;
+	json_t *session; /* "partitions" maps keys to {"partition", "offset"} as the broker knows them */
+	json_int_t records, fetches;
+	int error; /* transient, of the last response */
+};
+
+static json_t *cursor_of(const struct reader *r, json_t *partition)
+{
+	return cf_object_member(r->call->actor->cursors, cf_text(partition, "key"));
+}
+
+static bool is_incremental(const struct reader *r)
+{
+	return cf_integer(r->session, "id", 0) != 0;
+}
+
+static json_t *find_partition(const struct reader *r, const char *key)
+{
+	json_t *partition;
+	size_t i;
+
+	json_array_foreach (r->partitions, i, partition)
+		if (strcmp(cf_text(partition, "key"), key) == 0)
+			return partition;
+	return NULL;
+}
+
+static json_t *forget_others(const struct reader *r, json_t *known)
+{
+	json_t *forgotten = json_array(), *entry;
+	const char *key;
+	void *next;
+
+	json_object_foreach_safe (known, next, key, entry) {
+		json_t *partition = json_object_get(entry, "partition");
+
+		if (find_partition(r, key))
+			continue;
+		cf_partition_add(forgotten, "topic", "partitions", partition,
+				 json_incref(json_object_get(partition, "partition")));
+		json_object_del(known, key);
+	}
+	return forgotten;
+}
+
+/* An incremental request names only the partitions whose position has changed. */
+static json_t *fetch_body(struct reader *r)
+{
+	json_t *args = r->call->args, *known = cf_object_member(r->session, "partitions"), *topics = json_array();
+	json_t *partition;
+	size_t i;
+
+	if (!is_incremental(r))
+		json_object_clear(known);
+	json_array_foreach (r->partitions, i, partition) {
+		json_int_t position = cf_integer(cursor_of(r, partition), "position", 0);
+		const char *key = cf_text(partition, "key");
+
+		if (cf_integer(json_object_get(known, key), "offset", -1) == position)
+			continue;
+		json_object_set_new(known, key, json_pack("{s:O, s:I}", "partition", partition, "offset", position));
+		cf_partition_add(topics, "topic", "partitions", partition,
+				 json_pack("{s:O, s:O, s:I, s:I}", "partition", json_object_get(partition, "partition"),
+					   "currentLeaderEpoch", json_object_get(partition, "leaderEpoch"),
+					   "fetchOffset", position, "partitionMaxBytes",
+					   cf_integer(args, "partitionMaxBytes", PARTITION_MAX_BYTES)));
+	}
+	return json_pack("{s:i, s:i, s:I, s:I, s:I, s:I, s:o, s:o}", "maxWaitMs", MAX_WAIT_MS, "minBytes", 1,
+			 "maxBytes", cf_integer(args, "maxBytes", MAX_BYTES), "isolationLevel",
+			 cf_integer(args, "isolationLevel", 0), "sessionId", cf_integer(r->session, "id", 0),
+			 "sessionEpoch", cf_integer(r->session, "epoch", cf_flag(args, "session") ? 0 : -1), "topics",
+			 topics, "forgottenTopicsData", forget_others(r, known));
+}
+
+static void advance_session(struct reader *r, json_t *response)
+{
+	json_int_t id = cf_integer(response, "sessionId", 0);
+
+	if (!id || cf_error_code(response) || !cf_flag(r->call->args, "session")) {
+		json_object_clear(r->session);
+		return;
+	}
+	json_object_set_new(r->session, "id", json_integer(id));
+	json_object_set_new(r->session, "epoch", json_integer(cf_integer(r->session, "epoch", 0) + 1));
+}
+
+static void note_error(struct reader *r, int error)
+{
+	if (cf_is_transient(error) || error == KW_ERR_FETCH_SESSION_ID_NOT_FOUND ||
+	    error == KW_ERR_INVALID_FETCH_SESSION_EPOCH)
+		r->error = error;
+	else
+		cf_call_reject(r->call, error);
+}
+
+/* Returns whether the position moved. */
+static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
+{
+	json_t *cursor = cursor_of(r, partition);
+	json_int_t before = cf_integer(cursor, "position", 0), position = before;
+	json_int_t replica = cf_integer(fetched, "preferredReadReplica", -1);
+	bool committed = cf_integer(r->call->args, "isolationLevel", 0) == 1;
+
+	if (cf_error_code(fetched)) {
+		note_error(r, cf_error_code(fetched));
+		return false;
+	}
+	if (replica != -1 && replica != cf_integer(partition, "leader", -1))
+		cf_call_violation(r->call, "Fetch redirects a consumer without a rack to replica %lld of partition %s",
+				  (long long)replica, cf_text(partition, "label"));
+	r->records += cf_deliver(r->call, partition, fetched, &position);
+	json_object_set_new(cursor, "position", json_integer(position));
+	json_object_set(cursor, "end", json_object_get(fetched, committed ? "lastStableOffset" : "highWatermark"));
+	return position > before;
+}
+
+/* Java's consumer discards a response that has other partitions than its session. */
+static bool take_response(struct reader *r, json_t *response)
+{
+	json_t *all = cf_collect(response, "responses.partitions"), *partition;
+	bool moved = false, complete = !is_incremental(r) && cf_integer(response, "throttleTimeMs", 0) == 0;
+	size_t i, found = 0;
+
+	json_array_foreach (r->partitions, i, partition) {
+		json_t *fetched =
+			cf_partition_result(response, "responses", "topic", "partitions", "partitionIndex", partition);
+
+		found += fetched != NULL;
+		if (fetched)
+			moved |= take_partition(r, partition, fetched);
+		else if (complete)
+			cf_call_violation(r->call, "the Fetch response omits partition %s",
+					  cf_text(partition, "label"));
+	}
+	if (found < json_array_size(all))
+		cf_call_violation(r->call,
+				  "the Fetch response has a partition that the consumer does not read, or one twice");
+	json_decref(all);
+	return moved;
+}
+
+/* The first partition on which the consumer has not reached the end, or the broker reports too early an end. */
+static json_t *unfinished(const struct reader *r)
+{
+	json_t *partition;
+	size_t i;
+
+	json_array_foreach (r->partitions, i, partition) {
+		json_t *cursor = cursor_of(r, partition);
+		json_int_t end = cf_integer(cursor, "end", -1);
+
+		if (end < cf_delivery_goal(r->call, partition) || cf_integer(cursor, "position", 0) < end)
+			return partition;
+	}
+	return NULL;
+}
+
+static void report_stall(struct reader *r, json_t *partition)
+{
+	json_t *cursor = cursor_of(r, partition);
+
+	cf_call_reject(r->call, r->error);
+	cf_call_violation(
+		r->call,
+		"a consumer does not reach the end of partition %s: it stays at offset %lld, the records end at "
+		"%lld, and Fetch reports %s %lld",
+		cf_text(partition, "label"), (long long)cf_integer(cursor, "position", 0),
+		(long long)cf_delivery_goal(r->call, partition),
+		cf_integer(r->call->args, "isolationLevel", 0) == 1 ? "last stable offset" : "high watermark",
+		(long long)cf_integer(cursor, "end", -1));
+}
+
+static void read_from_leader(struct reader *r)
+{
+	struct cf_call *call = r->call;
+	json_int_t extra = cf_integer(call->args, "waitMs", 0);
+	int64_t deadline = cf_call_deadline(call) + extra;
+	struct cf_link *link = NULL;
+
+	while (cf_call_ok(call)) {
+		struct cf_request request = {.port.api = KW_API_Fetch};
+		json_t *response;
+		bool moved = false;
+
+		if (!link || r->error)
+			link = cf_run_route(call->run, call->actor->name,
+					    cf_leader_of(json_array_get(r->partitions, 0)), call->err);
+		request.link = link;
+		cf_call_send(call, &request, cf_call_versions(call, KW_API_Fetch), fetch_body(r));
+		response = cf_call_receive(call, &request);
+		if (!response)
+			return;
+		r->fetches++;
+		r->error = 0;
+		if (cf_error_code(response))
+			note_error(r, cf_error_code(response));
+		else
+			moved = take_response(r, response);
+		advance_session(r, response);
+		if (!r->error && !unfinished(r))
+			return;
+		if (moved)
+			deadline = cf_call_deadline(call) + extra;
+		else if (!cf_call_pause(deadline))
+			report_stall(r, unfinished(r));
+	}
+}
+
+int cf_verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct cf_call call;
+	struct reader r = {.call = &call};
+	json_t *leaders, *partition;
+	const char *leader;
+	size_t i;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	if (!cf_flag(args, "session"))
+		json_object_clear(call.actor->sessions);
+	leaders = cf_call_leaders(&call);
+	json_object_foreach (leaders, leader, r.partitions) {
+		json_array_foreach (r.partitions, i, partition)
+			json_object_set(cursor_of(&r, partition), "position", json_object_get(args, "from"));
+		r.session = cf_object_member(call.actor->sessions, leader);
+		read_from_leader(&r);
+	}
+	json_decref(leaders);
+	return cf_call_end(&call, json_pack("{s:I, s:I}", "records", r.records, "fetches", r.fetches));
+}

@@ -1,0 +1,134 @@
+/* seek: an actor looks up the earliest offset, the latest offset and the offsets for many timestamps. */
+#include <string.h>
+
+#include "conformance/run/actors/call.h"
+#include "conformance/run/verbs/verbs.h"
+
+enum { LATEST = -1, EARLIEST = -2, SAMPLES = 24 };
+
+const struct cf_arg cf_args_seek[] = {
+	{"topic", CF_ARG_ANY, true, "a name, or an array of names"},
+	{"partitions", CF_ARG_ARRAY, false, "all unless given"},
+	{"start", CF_ARG_INT, false, "the log start offset; 0 unless given"},
+	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
+	CF_VERSION_ARG,
+	{0},
+};
+
+static json_int_t time_of(json_t *entry)
+{
+	return cf_integer(json_object_get(entry, "record"), "timestamp", -1);
+}
+
+static bool has_transactions(json_t *log)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (log, i, entry)
+		if (json_object_get(entry, "transaction"))
+			return true;
+	return false;
+}
+
+/* The history has no markers, so in a log with transactions it gives only a lower bound for the end. */
+static void check_latest(struct cf_call *call, json_t *partition, json_t *log, json_int_t got)
+{
+	json_t *open =
+		cf_integer(call->args, "isolationLevel", 0) == 1 ? json_array_get(log, cf_log_stable(log)) : NULL;
+	json_int_t end =
+		open ? cf_entry_offset(open) : cf_entry_offset(json_array_get(log, json_array_size(log) - 1)) + 1;
+
+	if (got < end || (got > end && (open || !has_transactions(log))))
+		cf_call_violation(call, "ListOffsets returned %lld as the latest offset of partition %s, but %s %lld",
+				  (long long)got, cf_text(partition, "label"),
+				  open ? "an open transaction begins at" : "its records end at", (long long)end);
+}
+
+static void check_time(struct cf_call *call, json_t *partition, json_t *log, json_int_t time, json_t *result)
+{
+	size_t i = cf_log_search(log, cf_integer(call->args, "start", 0));
+	json_t *entry;
+
+	while (i < json_array_size(log) && time_of(json_array_get(log, i)) < time)
+		i++;
+	entry = json_array_get(log, i);
+	if (cf_integer(result, "offset", -1) != cf_entry_offset(entry))
+		cf_call_violation(call, "ListOffsets by timestamp returned offset %lld of partition %s, not %lld",
+				  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),
+				  (long long)cf_entry_offset(entry));
+	else if (entry && cf_integer(result, "timestamp", -1) != time_of(entry))
+		cf_call_violation(
+			call, "ListOffsets by timestamp did not return the timestamp of offset %lld of partition %s",
+			(long long)cf_entry_offset(entry), cf_text(partition, "label"));
+}
+
+static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
+{
+	json_int_t start = cf_integer(call->args, "start", 0);
+	json_t *topics = json_array(), *partition, *response;
+	size_t i;
+
+	json_array_foreach (partitions, i, partition)
+		cf_partition_add(topics, "name", "partitions", partition,
+				 json_pack("{s:O, s:O, s:I}", "partitionIndex", json_object_get(partition, "partition"),
+					   "currentLeaderEpoch", json_object_get(partition, "leaderEpoch"), "timestamp",
+					   time));
+	response = cf_call_ask(call, cf_leader_of(json_array_get(partitions, 0)), KW_API_ListOffsets,
+			       cf_call_versions(call, KW_API_ListOffsets),
+			       json_pack("{s:i, s:I, s:i, s:o}", "replicaId", -1, "isolationLevel",
+					 cf_integer(call->args, "isolationLevel", 0), "timeoutMs",
+					 call->run->target->profile->timeout, "topics", topics));
+	for (i = 0; response && i < json_array_size(partitions); i++) {
+		json_t *result, *log;
+
+		partition = json_array_get(partitions, i);
+		result = cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition);
+		log = cf_log_of(call->run->history, partition);
+		if (!result)
+			cf_call_violation(call, "the ListOffsets response omits partition %s",
+					  cf_text(partition, "label"));
+		else if (time == LATEST)
+			check_latest(call, partition, log, cf_integer(result, "offset", -1));
+		else if (time != EARLIEST && !has_transactions(log))
+			check_time(call, partition, log, time, result);
+		else if (time == EARLIEST && cf_integer(result, "offset", -1) != start)
+			cf_call_violation(call,
+					  "ListOffsets returned %lld as the earliest offset of partition %s, not %lld",
+					  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),
+					  (long long)start);
+	}
+}
+
+/* Asks for the times of some records, and for the millisecond after each. */
+static void seek_on_leader(struct cf_call *call, json_t *partitions)
+{
+	json_t *log = cf_log_of(call->run->history, json_array_get(partitions, 0));
+	size_t n = has_transactions(log) ? 0 : json_array_size(log);
+
+	look_up(call, partitions, EARLIEST);
+	look_up(call, partitions, LATEST);
+	if (n > 0)
+		look_up(call, partitions, 0);
+	for (size_t i = 0; i < n && i < SAMPLES && cf_call_ok(call); i++) {
+		json_int_t time = time_of(json_array_get(log, n <= SAMPLES ? i : i * (n - 1) / (SAMPLES - 1)));
+
+		look_up(call, partitions, time);
+		look_up(call, partitions, time + 1);
+	}
+}
+
+int cf_verb_seek(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	json_t *leaders, *partitions;
+	struct cf_call call;
+	const char *leader;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	leaders = cf_call_leaders(&call);
+	json_object_foreach (leaders, leader, partitions)
+		seek_on_leader(&call, partitions);
+	json_decref(leaders);
+	return cf_call_end(&call, json_object());
+}

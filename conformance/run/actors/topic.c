@@ -1,0 +1,176 @@
+/* createTopic, growTopic and deleteTopic: an actor changes a topic, and waits until clients can see the change. */
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/actors/call.h"
+#include "conformance/run/verbs/verbs.h"
+
+enum { LATEST_OFFSET = -1 };
+
+const struct cf_arg cf_args_createTopic[] = {
+	{"topic", CF_ARG_STR, true, "name of the topic; the broker chooses its leaders"},
+	{"count", CF_ARG_INT, true, "of partitions"},
+	CF_VERSION_ARG,
+	{0},
+};
+
+const struct cf_arg cf_args_growTopic[] = {
+	{"topic", CF_ARG_STR, true, "name of the topic"},
+	{"count", CF_ARG_INT, true, "of partitions afterwards"},
+	CF_VERSION_ARG,
+	{0},
+};
+
+const struct cf_arg cf_args_deleteTopic[] = {
+	{"topic", CF_ARG_STR, true, "name of the topic"},
+	{"byId", CF_ARG_BOOL, false, "true: the request has the topic's id instead"},
+	CF_VERSION_ARG,
+	{0},
+};
+
+static void administer(struct cf_call *call, int api, const char *member, json_t *topic)
+{
+	cf_call_ask(call, (struct cf_destination){0}, api, cf_call_versions(call, api),
+		    json_pack("{s:[o], s:i}", member, topic, "timeoutMs", call->run->target->profile->timeout));
+}
+
+/* A leader serves a partition a moment after Metadata names it. */
+static void await_leaders(struct cf_call *call, json_t *partitions)
+{
+	json_t *partition;
+	int min, max;
+	size_t i;
+
+	if (!cf_target_lists(call->run->target->apis, KW_API_ListOffsets, &min, &max))
+		return;
+	json_array_foreach (partitions, i, partition)
+		cf_call_ask(call, cf_leader_of(partition), KW_API_ListOffsets, CF_ANY_VERSION,
+			    json_pack("{s:i, s:[{s:O, s:[{s:O, s:i}]}]}", "replicaId", -1, "topics", "name",
+				      json_object_get(partition, "topic"), "partitions", "partitionIndex",
+				      json_object_get(partition, "partition"), "timestamp", LATEST_OFFSET));
+}
+
+static int await_partitions(struct cf_call *call)
+{
+	size_t count = (size_t)cf_integer(call->args, "count", 0);
+	int64_t deadline = cf_call_deadline(call);
+	json_t *partitions = NULL;
+
+	do {
+		json_decref(partitions);
+		partitions = cf_call_partitions(call, json_object_get(call->args, "topic"), NULL);
+	} while (cf_call_ok(call) && json_array_size(partitions) != count && cf_call_pause(deadline));
+	if (json_array_size(partitions) != count)
+		cf_call_violation(call, "Metadata lists %zu partitions of the topic, not %zu",
+				  json_array_size(partitions), count);
+	if (cf_call_ok(call))
+		cf_topic_learn_id(call->run, cf_text(call->args, "topic"));
+	await_leaders(call, partitions);
+	json_decref(partitions);
+	return cf_call_end(call, json_pack("{s:O*}", "topicId",
+					   json_object_get(call->run->topic_ids, cf_text(call->args, "topic"))));
+}
+
+int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	int replicas = run->target->profile->replication_factor;
+	json_t *configs, *value;
+	struct cf_call call;
+	const char *name;
+	int64_t deadline;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	configs = json_array();
+	json_object_foreach (run->target->pins, name, value)
+		json_array_append_new(configs, json_pack("{s:s, s:o}", "name", name, "value", json_deep_copy(value)));
+	/* With ZooKeeper, the name of a deleted topic stays taken for a while. */
+	deadline = cf_call_deadline(&call);
+	do {
+		call.error = 0;
+		administer(&call, KW_API_CreateTopics, "topics",
+			   json_pack("{s:s, s:I, s:i, s:O}", "name", cf_text(args, "topic"), "numPartitions",
+				     cf_integer(args, "count", 1), "replicationFactor", replicas > 0 ? replicas : 1,
+				     "configs", configs));
+	} while (call.error == KW_ERR_TOPIC_ALREADY_EXISTS && cf_call_pause(deadline));
+	json_decref(configs);
+	return await_partitions(&call);
+}
+
+int cf_verb_grow_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct cf_call call;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	administer(&call, KW_API_CreatePartitions, "topics",
+		   json_pack("{s:s, s:I, s:n}", "name", cf_text(args, "topic"), "count", cf_integer(args, "count", 1),
+			     "assignments"));
+	return await_partitions(&call);
+}
+
+/* Old versions of Metadata would create the topic again, so they ask for all topics. */
+static bool is_listed(struct cf_call *call, const char *topic)
+{
+	struct cf_link *link = cf_run_link(call->run, "broker", NULL, call->err);
+	struct cf_request request = {.link = link, .port = {.api = KW_API_Metadata, .lossy = true}};
+	int version = link ? kc_version(link->conn, KW_API_Metadata, CF_LATEST) : 0;
+	json_t *body = json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0), *topics, *listed;
+	size_t i;
+
+	if (version >= CF_METADATA_WITHOUT_CREATION)
+		json_array_append_new(json_object_get(body, "topics"), json_pack("{s:s}", "name", topic));
+	else if (version > 0)
+		json_object_set_new(body, "topics", json_null());
+	cf_call_send(call, &request, CF_ANY_VERSION, body);
+	topics = json_object_get(cf_call_receive(call, &request), "topics");
+	json_array_foreach (topics, i, listed)
+		if (strcmp(cf_text(listed, "name"), topic) == 0)
+			return cf_at(listed, "partitions[0]") != NULL;
+	return false;
+}
+
+/* Without topic ids, a new topic of this name has the same partition keys. */
+static void forget(struct cf_call *call, json_t *partitions, const char *topic)
+{
+	struct cf_history *history = call->run->history;
+	json_t *partition;
+	size_t i;
+
+	json_array_foreach (partitions, i, partition) {
+		json_object_del(history->logs, cf_text(partition, "key"));
+		for (size_t k = 0; k < history->nactors; k++)
+			json_object_del(history->actors[k].cursors, cf_text(partition, "key"));
+	}
+	cf_topic_note_id(call->run, topic, NULL);
+	for (i = json_array_size(call->run->topics); i-- > 0;)
+		if (strcmp(json_string_value(json_array_get(call->run->topics, i)), topic) == 0)
+			json_array_remove(call->run->topics, i);
+}
+
+int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	const char *topic = cf_text(args, "topic");
+	struct cf_call call;
+	json_t *partitions;
+	int64_t deadline;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
+	if (!cf_flag(args, "byId"))
+		administer(&call, KW_API_DeleteTopics, "topicNames", json_string(topic));
+	else if (json_object_get(run->topic_ids, topic))
+		administer(&call, KW_API_DeleteTopics, "topics",
+			   json_pack("{s:O}", "topicId", json_object_get(run->topic_ids, topic)));
+	else
+		kt_fail(err, KT_EABSENT, "Metadata returns no topic ids");
+	deadline = cf_call_deadline(&call);
+	while (cf_call_ok(&call) && is_listed(&call, topic))
+		if (!cf_call_pause(deadline))
+			cf_call_violation(&call, "Metadata still lists the topic after DeleteTopics succeeded");
+	if (cf_call_ok(&call))
+		forget(&call, partitions, topic);
+	json_decref(partitions);
+	return cf_call_end(&call, json_object());
+}

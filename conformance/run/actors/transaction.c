@@ -1,0 +1,234 @@
+/* init and end: producer ids and transactions. */
+#include "conformance/run/actors/transaction.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "conformance/run/verbs/verbs.h"
+
+/* The first versions of KIP-890's protocol, and of AddPartitionsToTxn between brokers. */
+enum { NEW_PRODUCE = 12, NEW_END_TXN = 5, NEW_TXN_OFFSET_COMMIT = 5, BROKERS_ADD_PARTITIONS = 4 };
+enum { TIMEOUT_MS = 60000 };
+
+const struct cf_arg cf_args_init[] = {
+	{"transactionalId", CF_ARG_STR, false, "without it the producer is only idempotent"},
+	{"timeoutMs", CF_ARG_INT, false, "of transactions; 60000 unless given"},
+	{"bump", CF_ARG_BOOL, false, "true: go on under the next epoch, as after a failed batch (KIP-360)"},
+	CF_VERSION_ARG,
+	{0},
+};
+
+const struct cf_arg cf_args_end[] = {
+	{"outcome", CF_ARG_STR, true, "\"commit\", \"abort\", or \"timeout\" to leave the abort to the broker"},
+	{"twice", CF_ARG_BOOL, false, "true: repeat the request, as after a lost response"},
+	CF_VERSION_ARG,
+	{0},
+};
+
+static struct cf_destination coordinator(const struct cf_producer *producer)
+{
+	return (struct cf_destination){.role = *producer->transactional_id ? CF_TO_TRANSACTION : CF_TO_BROKER,
+				       .name = producer->transactional_id};
+}
+
+static bool allows(const struct cf_call *call, int api, struct cf_versions versions, int version)
+{
+	int min, max;
+
+	return cf_target_lists(call->run->target->apis, api, &min, &max) && MIN(max, versions.max) >= version;
+}
+
+static bool uses_new_protocol(const struct cf_call *call)
+{
+	struct cf_versions versions = cf_step_versions(call->run, KW_API_EndTxn, NULL);
+	int min, max, level;
+
+	cf_feature(call->run->target->apis, "transaction.version", &min, &max, &level);
+	return level >= 2 && versions.preferred >= NEW_END_TXN && allows(call, KW_API_EndTxn, versions, NEW_END_TXN);
+}
+
+/* Narrows the versions of an API to one protocol. Returns whether that is the new one. */
+static bool choose_protocol(const struct cf_call *call, int api, int first_new, struct cf_versions *versions)
+{
+	bool is_new;
+
+	*versions = cf_call_versions(call, api);
+	is_new = uses_new_protocol(call) && allows(call, api, *versions, first_new);
+	if (is_new)
+		versions->min = MAX(versions->min, first_new);
+	else
+		versions->preferred = MIN(versions->preferred, first_new - 1);
+	return is_new;
+}
+
+/* The partitions and groups of the open transaction. */
+static json_t *begin(struct cf_call *call)
+{
+	struct cf_producer *producer = &call->actor->producer;
+
+	if (!*producer->transactional_id)
+		kt_fail(call->err, KT_EUSAGE, "a transaction needs `init` with a transactionalId first");
+	if (!producer->transaction)
+		producer->transaction = json_pack("{s:s, s:{}}", "state", "open", "added");
+	return json_object_get(producer->transaction, "added");
+}
+
+static void finish(struct cf_producer *producer, const char *state)
+{
+	json_object_set_new(producer->transaction, "state", json_string(state));
+	json_decref(producer->transaction);
+	producer->transaction = NULL;
+}
+
+static json_t *identity(const struct cf_producer *producer)
+{
+	return json_pack("{s:s, s:I, s:i}", "transactionalId", producer->transactional_id, "producerId", producer->id,
+			 "producerEpoch", producer->epoch);
+}
+
+struct cf_versions cf_transaction_add_partitions(struct cf_call *call, json_t *partitions)
+{
+	struct cf_versions produce, add = cf_step_versions(call->run, KW_API_AddPartitionsToTxn, NULL);
+	const struct cf_producer *producer = &call->actor->producer;
+	json_t *added = begin(call), *topics, *partition;
+	size_t i;
+
+	if (choose_protocol(call, KW_API_Produce, NEW_PRODUCE, &produce))
+		return produce;
+	topics = json_array();
+	json_array_foreach (partitions, i, partition) {
+		if (!json_object_get(added, cf_text(partition, "key")))
+			cf_partition_add(topics, "name", "partitions", partition,
+					 json_incref(json_object_get(partition, "partition")));
+		json_object_set(added, cf_text(partition, "key"), partition);
+	}
+	add.preferred = MIN(add.preferred, BROKERS_ADD_PARTITIONS - 1);
+	if (json_array_size(topics) > 0)
+		cf_call_ask(call, coordinator(producer), KW_API_AddPartitionsToTxn, add,
+			    json_pack("{s:s, s:I, s:i, s:O}", "v3AndBelowTransactionalId", producer->transactional_id,
+				      "v3AndBelowProducerId", producer->id, "v3AndBelowProducerEpoch", producer->epoch,
+				      "v3AndBelowTopics", topics));
+	json_decref(topics);
+	return produce;
+}
+
+struct cf_versions cf_transaction_add_group(struct cf_call *call, const char *group)
+{
+	const struct cf_producer *producer = &call->actor->producer;
+	struct cf_versions commit;
+	json_t *body;
+
+	begin(call);
+	if (choose_protocol(call, KW_API_TxnOffsetCommit, NEW_TXN_OFFSET_COMMIT, &commit))
+		return commit;
+	body = identity(producer);
+	json_object_set_new(body, "groupId", json_string(group));
+	cf_call_ask(call, coordinator(producer), KW_API_AddOffsetsToTxn,
+		    cf_step_versions(call->run, KW_API_AddOffsetsToTxn, NULL), body);
+	return commit;
+}
+
+static void adopt(struct cf_producer *producer, json_int_t id, json_int_t epoch)
+{
+	producer->id = id;
+	producer->epoch = (int)epoch;
+	json_object_clear(producer->sequences);
+	json_array_clear(producer->recent);
+}
+
+/* A new producer must differ from every other, and aborts what its predecessors left open. */
+static void succeed(struct cf_call *call, json_int_t id, json_int_t epoch)
+{
+	struct cf_producer *producer = &call->actor->producer;
+	struct cf_history *history = call->run->history;
+
+	if (id < 0 || epoch < 0)
+		cf_call_violation(call, "InitProducerId returned a negative producer id or epoch");
+	for (size_t i = 0; i < history->nactors; i++) {
+		struct cf_producer *other = &history->actors[i].producer;
+		bool same =
+			*other->transactional_id && strcmp(other->transactional_id, producer->transactional_id) == 0;
+
+		if (other->id == id && !same)
+			cf_call_violation(call, "InitProducerId gave two unrelated producers the same producer id");
+		else if (other->id == id && epoch <= other->epoch)
+			cf_call_violation(call,
+					  "InitProducerId did not raise the epoch, so the old producer is not fenced");
+		if (same && other->transaction)
+			json_object_set_new(other->transaction, "state", json_string("aborted"));
+	}
+	finish(producer, "aborted");
+	adopt(producer, id, epoch);
+}
+
+static int end_step(struct cf_call *call)
+{
+	const struct cf_producer *producer = &call->actor->producer;
+
+	return cf_call_end(call, json_pack("{s:I, s:i}", "producerId", producer->id, "producerEpoch", producer->epoch));
+}
+
+int cf_verb_init(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	bool bump = cf_flag(args, "bump");
+	struct cf_producer *producer;
+	struct cf_call call;
+	json_t *response;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	producer = &call.actor->producer;
+	if (!bump)
+		snprintf(producer->transactional_id, CF_ID_SIZE, "%s", cf_text(args, "transactionalId"));
+	if (bump && !*producer->transactional_id) {
+		adopt(producer, producer->id, producer->epoch + 1);
+		return end_step(&call);
+	}
+	response = cf_call_ask(
+		&call, coordinator(producer), KW_API_InitProducerId, cf_call_versions(&call, KW_API_InitProducerId),
+		json_pack("{s:s?, s:I, s:I, s:i}", "transactionalId",
+			  *producer->transactional_id ? producer->transactional_id : NULL, "transactionTimeoutMs",
+			  cf_integer(args, "timeoutMs", TIMEOUT_MS), "producerId", bump ? producer->id : -1,
+			  "producerEpoch", bump ? producer->epoch : -1));
+	if (response)
+		succeed(&call, cf_integer(response, "producerId", -1), cf_integer(response, "producerEpoch", -1));
+	return end_step(&call);
+}
+
+static void end_transaction(struct cf_call *call, bool commit)
+{
+	struct cf_producer *producer = &call->actor->producer;
+	json_t *body = identity(producer), *response = NULL;
+	struct cf_versions versions;
+	bool is_new = choose_protocol(call, KW_API_EndTxn, NEW_END_TXN, &versions);
+
+	json_object_set_new(body, "committed", json_boolean(commit));
+	if (!is_new && versions.min >= NEW_END_TXN)
+		kt_fail(call->err, KT_EABSENT, "clients send EndTxn %d only with transaction.version 2", versions.min);
+	for (int i = 0; i <= (int)cf_flag(call->args, "twice"); i++)
+		response = cf_call_ask(call, coordinator(producer), KW_API_EndTxn, versions, json_incref(body));
+	json_decref(body);
+	if (!response)
+		return;
+	finish(producer, commit ? "committed" : "aborted");
+	if (cf_integer(response, "producerId", -1) >= 0)
+		adopt(producer, cf_integer(response, "producerId", -1), cf_integer(response, "producerEpoch", -1));
+}
+
+int cf_verb_end(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	const char *outcome = cf_text(args, "outcome");
+	struct cf_call call;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	begin(&call);
+	if (strcmp(outcome, "timeout") == 0)
+		json_object_set_new(call.actor->producer.transaction, "state", json_string("aborted"));
+	else if (strcmp(outcome, "commit") == 0 || strcmp(outcome, "abort") == 0)
+		end_transaction(&call, strcmp(outcome, "commit") == 0);
+	else
+		kt_fail(err, KT_EUSAGE, "outcome is \"commit\", \"abort\" or \"timeout\", not \"%s\"", outcome);
+	return end_step(&call);
+}

@@ -1,0 +1,387 @@
+/* write and retry: an actor produces records, and the history keeps those that the broker acknowledges. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/run/actors/transaction.h"
+#include "conformance/run/verbs/verbs.h"
+#include "lib/wire/batch.h"
+
+/* A broker remembers the last five batches of a producer, and clients have as many requests in flight. */
+enum { WINDOW = 5, IN_FLIGHT_MAX = 16, COUNT_MAX = 10000, SIZE_MAX_BYTES = 8 << 20, RECORD_GAP_MS = 3 };
+
+const struct cf_arg cf_args_write[] = {
+	{"topic", CF_ARG_ANY, true, "a name, or an array of names"},
+	{"partitions", CF_ARG_ARRAY, false, "all unless given"},
+	{"batches", CF_ARG_INT, false, "for each partition; 1 unless given"},
+	{"records", CF_ARG_INT, false, "in each batch; 3 unless given"},
+	{"size", CF_ARG_INT, false, "least bytes of a value"},
+	{"keys", CF_ARG_INT, false, "cycle through this many keys; otherwise keys are unique or null"},
+	{"codec", CF_ARG_STR, false, "none unless given"},
+	{"acks", CF_ARG_INT, false, "-1 unless given"},
+	{"inFlight", CF_ARG_INT, false, "requests that await a response at once; 1 unless given"},
+	{"parallel", CF_ARG_BOOL, false, "true: each request in flight has its own connection"},
+	{"shuffled", CF_ARG_BOOL, false, "true: timestamps are not in order"},
+	{"timeShiftMs", CF_ARG_INT, false, "added to the timestamps, which begin two minutes ago"},
+	CF_VERSION_ARG,
+	{0},
+};
+
+const struct cf_arg cf_args_retry[] = {
+	{"last", CF_ARG_INT, false, "how many Produce requests are sent again; 1 unless given, at most 5"},
+	{0},
+};
+
+/* A Produce request. Each of its batches is {"partition", "batch", "records"}, and gains "offset" when acknowledged. */
+struct flight {
+	struct cf_request request;
+	json_t *batches;
+};
+
+/* ---- generating records ---- */
+
+static json_t *new_value(struct cf_call *call, json_int_t number)
+{
+	size_t size = (size_t)cf_integer(call->args, "size", 0), n;
+	char *text = malloc(size + CF_ID_SIZE);
+	json_t *value;
+
+	if (!text)
+		return NULL;
+	n = (size_t)snprintf(text, CF_ID_SIZE, "%s record %lld ", call->actor->name, (long long)number);
+	for (; n < size; n++)
+		text[n] = (char)('a' + cf_random(call->run) % 26);
+	value = json_stringn(text, n);
+	free(text);
+	return value;
+}
+
+/* Some records have no key, some no value, and some have headers. */
+static json_t *new_record(struct cf_call *call, json_int_t nth_in_partition)
+{
+	json_int_t number = call->run->history->written++, keys = cf_integer(call->args, "keys", 0);
+	json_int_t time =
+		call->run->history->start_ms + cf_integer(call->args, "timeShiftMs", 0) + number * RECORD_GAP_MS;
+	json_t *key = json_sprintf("key-%lld", (long long)(keys > 0 ? nth_in_partition % keys : number));
+	json_t *record = json_pack("{s:o, s:o, s:[]}", "key", key, "value", new_value(call, number), "headers");
+
+	if (cf_flag(call->args, "shuffled"))
+		time += (json_int_t)(cf_random(call->run) % 200);
+	json_object_set_new(record, "timestamp", json_integer(time));
+	if (keys <= 0 && number % 5 == 3)
+		json_object_set_new(record, "key", json_null());
+	if (keys <= 0 && number % 11 == 7)
+		json_object_set_new(record, "value", json_null());
+	if (number % 4 == 1)
+		json_object_set_new(record, "headers",
+				    json_pack("[{s:s, s:o}, {s:s, s:n}]", "key", "n", "value",
+					      json_sprintf("%lld", (long long)number), "key", "n", "value"));
+	return record;
+}
+
+static void stamp(struct cf_producer *producer, json_t *partition, json_t *batch, json_int_t count)
+{
+	json_int_t sequence = cf_integer(producer->sequences, cf_text(partition, "key"), 0);
+
+	json_object_update_new(batch, json_pack("{s:I, s:i, s:I}", "producerId", producer->id, "producerEpoch",
+						producer->epoch, "baseSequence", sequence));
+	json_object_set_new(producer->sequences, cf_text(partition, "key"), json_integer(sequence + count));
+}
+
+static json_t *new_batch(struct cf_call *call, json_t *partition, json_int_t nth)
+{
+	const char *codec = json_string_value(json_object_get(call->args, "codec"));
+	struct cf_producer *producer = &call->actor->producer;
+	json_int_t count = cf_integer(call->args, "records", 3), base = 0;
+	json_t *records = json_array(), *batch = json_pack("{s:s*}", "codec", codec);
+
+	for (json_int_t i = 0; i < count; i++) {
+		json_t *record = new_record(call, nth * count + i), *encoded = json_copy(record);
+
+		if (i == 0)
+			base = cf_integer(record, "timestamp", 0);
+		json_object_del(encoded, "timestamp");
+		json_object_set_new(encoded, "timestampDelta", json_integer(cf_integer(record, "timestamp", 0) - base));
+		json_array_append_new(cf_array_member(batch, "records"), encoded);
+		json_array_append_new(records, record);
+	}
+	json_object_set_new(batch, "baseTimestamp", json_integer(base));
+	if (producer->id >= 0)
+		stamp(producer, partition, batch, count);
+	if (*producer->transactional_id)
+		json_object_set_new(batch, "attributes",
+				    json_integer(KW_A_TRANSACTIONAL | (codec ? kw_codec_find(codec) & KW_A_CODEC : 0)));
+	return json_pack("{s:O, s:o, s:o}", "partition", partition, "batch", batch, "records", records);
+}
+
+/* ---- requests ---- */
+
+static bool send_batches(struct cf_call *call, struct flight *flight, struct cf_link *link, struct cf_versions versions)
+{
+	const char *transactional_id = call->actor->producer.transactional_id;
+	json_t *topics = json_array(), *batch;
+	size_t i;
+
+	json_array_foreach (flight->batches, i, batch) {
+		json_t *partition = json_object_get(batch, "partition");
+
+		if (!json_object_get(batch, "offset"))
+			cf_partition_add(topics, "name", "partitionData", partition,
+					 json_pack("{s:O, s:{s:[O]}}", "index", json_object_get(partition, "partition"),
+						   "records", "batches", json_object_get(batch, "batch")));
+	}
+	flight->request = (struct cf_request){.link = link, .port.api = KW_API_Produce};
+	return cf_call_send(call, &flight->request, versions,
+			    json_pack("{s:s?, s:I, s:i, s:o}", "transactionalId",
+				      *transactional_id ? transactional_id : NULL, "acks",
+				      cf_integer(call->args, "acks", -1), "timeoutMs",
+				      call->run->target->profile->timeout, "topicData", topics));
+}
+
+static json_t *result_of(struct cf_call *call, json_t *response, json_t *partition)
+{
+	json_t *result = cf_partition_result(response, "responses", "name", "partitionResponses", "index", partition);
+
+	if (!result)
+		cf_call_violation(call, "the Produce response has no result for partition %s",
+				  cf_text(partition, "label"));
+	return result;
+}
+
+/* Only requests on different connections may overtake each other. */
+static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
+{
+	json_t *partition = json_object_get(batch, "partition"), *records = json_object_get(batch, "records"), *record;
+	json_t *log = cf_log_of(call->run->history, partition), *next;
+	size_t at = cf_log_search(log, offset), i;
+
+	next = json_array_get(log, at);
+	if (offset < 0 || (next && (!cf_flag(call->args, "parallel") ||
+				    cf_entry_offset(next) < offset + (json_int_t)json_array_size(records))))
+		cf_call_violation(call, "Produce returned base offset %lld for partition %s, which %s",
+				  (long long)offset, cf_text(partition, "label"),
+				  offset < 0 ? "is no offset" : "is not after the records acknowledged earlier");
+	json_object_set_new(batch, "offset", json_integer(offset));
+	json_array_foreach (records, i, record) {
+		json_object_set_new(record, "offset", json_integer(offset + (json_int_t)i));
+		json_array_insert_new(
+			log, at + i,
+			json_pack("{s:O, s:O*}", "record", record, "transaction", call->actor->producer.transaction));
+	}
+}
+
+/* Without a response, the records are expected at the end of the log. */
+static void assume_appended(struct cf_call *call, struct flight *flight)
+{
+	json_t *batch;
+	size_t i;
+
+	json_array_foreach (flight->batches, i, batch) {
+		json_t *log = cf_log_of(call->run->history, json_object_get(batch, "partition"));
+
+		acknowledge(call, batch, cf_entry_offset(json_array_get(log, json_array_size(log) - 1)) + 1);
+	}
+	cf_request_skip(&flight->request, call->out);
+	if (cf_link_fate(flight->request.link, call->out->evidence) != CF_KEPT)
+		cf_call_violation(call, "the connection is not usable after a Produce with acks=0");
+}
+
+/* Returns the first error of a batch, or 0. */
+static int receive_offsets(struct cf_call *call, struct flight *flight)
+{
+	json_t *response, *batch;
+	int error = 0;
+	size_t i;
+
+	if (cf_call_ok(call) && cf_integer(call->args, "acks", -1) == 0) {
+		assume_appended(call, flight);
+		return 0;
+	}
+	response = cf_call_receive(call, &flight->request);
+	json_array_foreach (flight->batches, i, batch) {
+		json_t *result = !response || json_object_get(batch, "offset")
+					 ? NULL
+					 : result_of(call, response, json_object_get(batch, "partition"));
+
+		if (result && !cf_error_code(result))
+			acknowledge(call, batch, cf_integer(result, "baseOffset", -1));
+		else if (!error)
+			error = cf_error_code(result);
+	}
+	return error;
+}
+
+/* After these errors the batch may be in the log, so that sending it again could duplicate it. */
+static bool may_resend(int error)
+{
+	return cf_is_transient(error) && error != KW_ERR_REQUEST_TIMED_OUT &&
+	       error != KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+}
+
+static void take_off(struct cf_call *call, struct flight *flight, json_t *partitions, json_int_t nth)
+{
+	json_t *recent = call->actor->producer.recent, *partition;
+	size_t i;
+
+	flight->batches = json_array();
+	json_array_foreach (partitions, i, partition)
+		json_array_append_new(flight->batches, new_batch(call, partition, nth));
+	json_array_append(recent, flight->batches);
+	if (json_array_size(recent) > WINDOW)
+		json_array_remove(recent, 0);
+}
+
+static void flight_fini(struct flight *flight)
+{
+	cf_request_fini(&flight->request);
+	json_decref(flight->batches);
+	flight->batches = NULL;
+}
+
+/* The first request goes alone, and is retried until the leader and the transaction are ready. */
+static struct cf_link *write_first(struct cf_call *call, json_t *partitions, struct cf_versions versions)
+{
+	int64_t deadline = cf_call_deadline(call);
+	struct flight flight = {0};
+	struct cf_link *link;
+	int error;
+
+	take_off(call, &flight, partitions, 0);
+	do {
+		link = cf_run_route(call->run, call->actor->name, cf_leader_of(json_array_get(partitions, 0)),
+				    call->err);
+		send_batches(call, &flight, link, versions);
+		error = receive_offsets(call, &flight);
+	} while (may_resend(error) && cf_call_pause(deadline));
+	cf_call_reject(call, error);
+	flight_fini(&flight);
+	return link;
+}
+
+static struct cf_link *parallel_link(struct cf_call *call, json_t *partitions, json_int_t slot)
+{
+	char name[CF_ACTOR_SIZE];
+
+	snprintf(name, sizeof name, "#writer%d", (int)slot);
+	return cf_run_route(call->run, name, cf_leader_of(json_array_get(partitions, 0)), call->err);
+}
+
+static void write_to_leader(struct cf_call *call, json_t *partitions)
+{
+	json_int_t count = cf_integer(call->args, "batches", 1), window = cf_integer(call->args, "inFlight", 1);
+	struct cf_versions versions = *call->actor->producer.transactional_id
+					      ? cf_transaction_add_partitions(call, partitions)
+					      : cf_call_versions(call, KW_API_Produce);
+	struct cf_link *link = cf_call_ok(call) ? write_first(call, partitions, versions) : NULL;
+	struct flight flights[IN_FLIGHT_MAX] = {0};
+
+	for (json_int_t nth = 1; nth < count + window && cf_call_ok(call); nth++) {
+		struct flight *flight = &flights[nth % window];
+
+		if (flight->batches)
+			cf_call_reject(call, receive_offsets(call, flight));
+		flight_fini(flight);
+		if (nth >= count || !cf_call_ok(call))
+			continue;
+		take_off(call, flight, partitions, nth);
+		send_batches(call, flight,
+			     cf_flag(call->args, "parallel") ? parallel_link(call, partitions, nth % window) : link,
+			     versions);
+	}
+	for (json_int_t i = 0; i < window; i++) {
+		if (flights[i].request.evidence)
+			cf_link_close(flights[i].request.link);
+		flight_fini(&flights[i]);
+	}
+}
+
+static int check_bounds(json_t *args, struct kt_err *err)
+{
+	static const struct {
+		const char *name;
+		json_int_t max;
+	} bounds[] = {
+		{"batches", COUNT_MAX}, {"records", COUNT_MAX}, {"size", SIZE_MAX_BYTES}, {"inFlight", IN_FLIGHT_MAX}};
+
+	for (size_t i = 0; i < sizeof bounds / sizeof *bounds; i++)
+		if (cf_integer(args, bounds[i].name, 1) < 1 || cf_integer(args, bounds[i].name, 1) > bounds[i].max)
+			return kt_fail(err, KT_EUSAGE, "%s: must be 1 to %lld", bounds[i].name,
+				       (long long)bounds[i].max);
+	return 0;
+}
+
+int cf_verb_write(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	json_t *leaders, *partitions;
+	struct cf_call call;
+	const char *leader;
+	json_int_t before;
+
+	if (check_bounds(args, err) || !cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	before = run->history->written;
+	leaders = cf_call_leaders(&call);
+	json_object_foreach (leaders, leader, partitions)
+		write_to_leader(&call, partitions);
+	json_decref(leaders);
+	return cf_call_end(&call, json_pack("{s:I}", "records", run->history->written - before));
+}
+
+/* ---- retry ---- */
+
+static void check_duplicates(struct cf_call *call, json_t *originals, json_t *response)
+{
+	json_t *original;
+	size_t i;
+
+	json_array_foreach (originals, i, original) {
+		json_t *partition = json_object_get(original, "partition"),
+		       *result = result_of(call, response, partition);
+		json_int_t offset = cf_integer(result, "baseOffset", -1);
+
+		if (cf_error_code(result) != KW_ERR_DUPLICATE_SEQUENCE_NUMBER)
+			cf_call_reject(call, cf_error_code(result));
+		if (!cf_error_code(result) && offset >= 0 && offset != cf_integer(original, "offset", -1))
+			cf_call_violation(call,
+					  "a retried batch for partition %s got offset %lld, but the original got %lld",
+					  cf_text(partition, "label"), (long long)offset,
+					  (long long)cf_integer(original, "offset", -1));
+	}
+}
+
+static void send_again(struct cf_call *call, json_t *originals)
+{
+	struct flight flight = {.batches = json_deep_copy(originals)};
+	json_t *partitions = cf_collect(originals, "partition"), *batch, *response;
+	struct cf_versions versions = *call->actor->producer.transactional_id
+					      ? cf_transaction_add_partitions(call, partitions)
+					      : cf_call_versions(call, KW_API_Produce);
+	size_t i;
+
+	json_array_foreach (flight.batches, i, batch)
+		json_object_del(batch, "offset");
+	send_batches(call, &flight,
+		     cf_run_route(call->run, call->actor->name, cf_leader_of(json_array_get(partitions, 0)), call->err),
+		     versions);
+	response = cf_call_receive(call, &flight.request);
+	if (response)
+		check_duplicates(call, originals, response);
+	flight_fini(&flight);
+	json_decref(partitions);
+}
+
+int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	size_t last = (size_t)cf_integer(args, "last", 1), n;
+	struct cf_call call;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	n = json_array_size(call.actor->producer.recent);
+	if (last < 1 || last > n)
+		return kt_fail(err, KT_EUSAGE, "last: must be 1 to %zu, the actor's recent Produce requests", n);
+	cf_run_disconnect(run, call.actor->name);
+	for (size_t i = n - last; i < n && cf_call_ok(&call); i++)
+		send_again(&call, json_array_get(call.actor->producer.recent, i));
+	return cf_call_end(&call, json_object());
+}
