@@ -78,6 +78,7 @@ static void on_signal(int number)
 struct trial {
 	const char *mutant;
 	bool *red;                   /* of each instance */
+	bool *selected;                /* of each instance: does it run? Lies in the allocation of red */
 	struct cf_mishap mishap;
 	bool done;
 };
@@ -195,14 +196,14 @@ static void finish(struct matrix *matrix, struct trial *trial)
 	pthread_mutex_unlock(&matrix->lock);
 }
 
-/* Cases outside --cases keep their listed outcome. */
+/* Cases that did not run keep their listed outcome. */
 static void assume_listed(const struct matrix *matrix, struct trial *trial)
 {
 	const struct cf_mutant_list *list = cf_mutant_find(&matrix->book, trial->mutant);
 	const struct cf_suite *suite = &matrix->setup.suite;
 
 	for (size_t i = 0; i < suite->ninstances; i++)
-		if (!cf_killer_runs(&matrix->killer, i))
+		if (!trial->selected[i])
 			trial->red[i] = cf_mutant_lists(list, &suite->instances[i]);
 }
 
@@ -218,7 +219,7 @@ static void *work_off(void *arg)
 		pthread_mutex_unlock(&matrix->lock);
 		if (!trial || interrupted)
 			return NULL;
-		cf_kill(&matrix->killer, trial->mutant, trial->red, &trial->mishap);
+		cf_kill(&matrix->killer, trial->mutant, trial->selected, trial->red, &trial->mishap);
 		assume_listed(matrix, trial);
 		if (!interrupted)
 			finish(matrix, trial);
@@ -298,6 +299,30 @@ static int check_globs(const struct matrix *matrix, struct kt_err *err)
 	return 0;
 }
 
+/* A workflow's case uses so much of a broker that most mutants fail it, and slowly. It runs against the mutants that
+ * list it, and against others only when --cases names it. */
+static bool is_selected(const struct matrix *matrix, const struct trial *trial, const struct cf_instance *instance)
+{
+	if (given.cases.n > 0)
+		return cf_globs_fit(&given.cases, instance);
+	return !instance->cas->workflow || cf_mutant_lists(cf_mutant_find(&matrix->book, trial->mutant), instance);
+}
+
+static int run_baseline(struct matrix *matrix, struct cf_mishap *mishap)
+{
+	size_t n = matrix->setup.suite.ninstances;
+	bool *selected = calloc(n + 1, sizeof *selected);
+
+	if (!selected)
+		return kt_fail(&mishap->err, KT_ENOMEM, "out of memory");
+	for (size_t t = 0; t < matrix->n; t++)
+		for (size_t i = 0; i < n; i++)
+			selected[i] |= matrix->trials[t].selected[i];
+	cf_killer_init(&matrix->killer, selected, mishap);
+	free(selected);
+	return mishap->err.code;
+}
+
 static int choose(struct matrix *matrix, struct kt_err *err)
 {
 	size_t ninstances = matrix->setup.suite.ninstances, i;
@@ -312,9 +337,12 @@ static int choose(struct matrix *matrix, struct kt_err *err)
 		if (!chosen(cf_text(row, "name")))
 			continue;
 		trial->mutant = cf_text(row, "name");
-		trial->red = calloc(ninstances + 1, sizeof *trial->red);
+		trial->red = calloc(2 * ninstances + 1, sizeof *trial->red);
 		if (!trial->red)
 			return kt_fail(err, KT_ENOMEM, "out of memory");
+		trial->selected = trial->red + ninstances;
+		for (size_t k = 0; k < ninstances; k++)
+			trial->selected[k] = is_selected(matrix, trial, &matrix->setup.suite.instances[k]);
 		matrix->n++;
 	}
 	matrix->of = matrix->n;
@@ -341,9 +369,8 @@ static int prepare(struct matrix *matrix, struct cf_mishap *mishap)
 	matrix->killer = (struct cf_killer){
 		.suite = &matrix->setup.suite, .profile = &matrix->setup.profile, .program = matrix->program,
 		.scenario = matrix->scenario, .jobs = CASES_AT_A_TIME, .seed = 1, .stop = &interrupted,
-		.cases = &given.cases,
 	};
-	if (cf_killer_init(&matrix->killer, mishap) == 0)
+	if (run_baseline(matrix, mishap) == 0)
 		return 0;
 	return err->code == KT_EPEER ? KT_EXIT_VERDICT : KT_EXIT_ENGINE;
 }

@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "conformance/suite/globs.h"
-
 static void no_row(void *arg, json_t *row, size_t done, size_t of)
 {
 	(void)arg;
@@ -63,16 +61,34 @@ out:
 	return rows;
 }
 
-static json_t *run_all(const struct cf_killer *killer, const char *mutant, struct cf_mishap *mishap)
+/* Keeps the selected items, and the sanity cases. */
+static void keep_selected(const struct cf_suite *suite, const bool *selected, struct cf_items *items)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < items->n; i++) {
+		size_t k = 0;
+
+		while (k < suite->ninstances && strcmp(suite->instances[k].id, items->v[i].instance.id) != 0)
+			k++;
+		if (k == suite->ninstances || selected[k] || strcmp(suite->instances[k].cas->family, "sanity") == 0)
+			items->v[kept++] = items->v[i];
+	}
+	items->n = kept;
+}
+
+static json_t *run_all(const struct cf_killer *killer, const char *mutant, const bool *selected,
+		       struct cf_mishap *mishap)
 {
 	static const struct kt_list all;
-	const struct cf_selection selection = {.only = killer->cases, .skip = &all, .destructive = true,
-					       .for_mutants = true};
+	const struct cf_selection selection = {.only = &all, .skip = &all, .destructive = true, .for_mutants = true};
 	struct cf_items items = {0};
 	json_t *rows = NULL;
 
-	if (cf_select(killer->suite, killer->profile, &selection, &items, &mishap->err) == 0)
+	if (cf_select(killer->suite, killer->profile, &selection, &items, &mishap->err) == 0) {
+		keep_selected(killer->suite, selected, &items);
 		rows = run(killer, mutant, 0, items, mishap);
+	}
 	free(items.v);
 	return rows;
 }
@@ -144,12 +160,7 @@ static int observe(struct cf_killer *killer, size_t i, json_t *rows, struct cf_m
 	return mishap->err.code;
 }
 
-bool cf_killer_runs(const struct cf_killer *killer, size_t index)
-{
-	return killer->cases->n == 0 || cf_globs_fit(killer->cases, &killer->suite->instances[index]);
-}
-
-int cf_killer_init(struct cf_killer *killer, struct cf_mishap *mishap)
+int cf_killer_init(struct cf_killer *killer, const bool *selected, struct cf_mishap *mishap)
 {
 	size_t n = killer->suite->ninstances;
 	json_t *rows;
@@ -158,9 +169,9 @@ int cf_killer_init(struct cf_killer *killer, struct cf_mishap *mishap)
 	killer->levels = calloc(n + 1, sizeof *killer->levels);
 	if (!killer->observed || !killer->levels)
 		return kt_fail(&mishap->err, KT_ENOMEM, "out of memory");
-	rows = run_all(killer, NULL, mishap);
+	rows = run_all(killer, NULL, selected, mishap);
 	for (size_t i = 0; rows && i < n && !mishap->err.code && !*killer->stop; i++)
-		if (cf_killer_runs(killer, i))
+		if (selected[i])
 			observe(killer, i, rows, mishap);
 	json_decref(rows);
 	return mishap->err.code;
@@ -176,13 +187,14 @@ void cf_killer_fini(struct cf_killer *killer)
 	killer->levels = NULL;
 }
 
-int cf_kill(const struct cf_killer *killer, const char *mutant, bool *red, struct cf_mishap *mishap)
+int cf_kill(const struct cf_killer *killer, const char *mutant, const bool *selected, bool *red,
+	    struct cf_mishap *mishap)
 {
 	const struct cf_suite *suite = killer->suite;
-	json_t *rows = run_all(killer, mutant, mishap);
+	json_t *rows = run_all(killer, mutant, selected, mishap);
 
 	for (size_t i = 0; rows && i < suite->ninstances; i++)
-		red[i] = cf_killer_runs(killer, i) && (killer->levels[i] || is_red(killer, i, rows));
+		red[i] = selected[i] && (killer->levels[i] || is_red(killer, i, rows));
 	json_decref(rows);
 	for (size_t i = 0; i < suite->ninstances && !mishap->err.code && !*killer->stop; i++) {
 		if (!red[i])

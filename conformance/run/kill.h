@@ -16,7 +16,6 @@ struct cf_killer {
 	const struct cf_suite *suite;
 	const struct cf_profile *profile;
 	const char *program, *scenario;      /* the fakebroker and what it is started with */
-	const struct kt_list *cases;         /* globs of the cases to run; empty means all */
 	int jobs;                            /* cases at a time */
 	uint64_t seed;
 	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
@@ -26,21 +25,19 @@ struct cf_killer {
 						can run; or 0 */
 };
 
-/* Runs the suite against the fakebroker without a mutant, on which every case must pass strictly. Fails with KT_EPEER
+/* Runs the selected instances on the fakebroker without a mutant, where each must pass strictly. Fails with KT_EPEER
  * and names the first that does not. cf_killer_fini() may be called whatever the outcome. */
-int cf_killer_init(struct cf_killer *killer, struct cf_mishap *mishap);
+int cf_killer_init(struct cf_killer *killer, const bool *selected, struct cf_mishap *mishap);
 void cf_killer_fini(struct cf_killer *killer);
 
-/* Whether the instance with this index in the suite is selected. */
-bool cf_killer_runs(const struct cf_killer *killer, size_t index);
-
-/* red has an element for each instance of the suite: did it notice the mutant?
+/* selected and red have an element for each instance of the suite: is it run, and did it notice the mutant?
  *
  * A case is red when --strict would not let it pass or, where it only observes, when it observed something else than on
  * the unbroken broker; one that cannot be asked because a capability seems to be missing is not red. It must be so
  * twice: among all others, and alone on a broker of its own, so that what one case leaves behind is not held against
  * another. Errors are those of starting a broker, finding out about it, and ending it: one that ended before is
  * KT_ESYS. */
-int cf_kill(const struct cf_killer *killer, const char *mutant, bool *red, struct cf_mishap *mishap);
+int cf_kill(const struct cf_killer *killer, const char *mutant, const bool *selected, bool *red,
+	    struct cf_mishap *mishap);
 
 #endif
