@@ -109,8 +109,8 @@ static json_t *judge(const struct cf_workflow *workflow, json_t *result, const s
 		if (cf_row_breaks_workflow(row))
 			json_array_append(json_object_get(entry, "failed"), json_object_get(row, "id"));
 	}
-	if (!settle(entry, CF_BROKEN, why_broken(entry)) &&
-	    !settle(entry, CF_NOT_OFFERED, why_not_offered(workflow, apis)))
+	if (!settle(entry, CF_NOT_OFFERED, why_not_offered(workflow, apis)) &&
+	    !settle(entry, CF_BROKEN, why_broken(entry)))
 		settle(entry, CF_UNTESTED, why_untested(workflow, suite, rows, cf_flag(result, "interrupted")));
 	json_decref(rows);
 	return entry;

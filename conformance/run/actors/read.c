@@ -154,7 +154,8 @@ static bool take_response(struct reader *r, json_t *response)
 		if (fetched)
 			moved |= take_partition(r, partition, fetched);
 		else if (complete)
-			cf_call_violation(r->call, "the Fetch response omits partition %s",
+			cf_call_violation(r->call,
+					  "the Fetch response omits partition %s, so a Java consumer discards it",
 					  cf_text(partition, "label"));
 	}
 	if (found < json_array_size(all))
