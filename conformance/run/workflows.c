@@ -63,7 +63,7 @@ static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_c
 		else
 			return json_sprintf("%s is %s: %s", id, cf_verdict_word(verdict), cf_text(row, "reason"));
 	}
-	return judged ? NULL : json_sprintf("%s (%s)", cf_text(unsupported, "reason"), cas->id);
+	return judged ? NULL : json_sprintf("%s is unsupported: %s", cas->id, cf_text(unsupported, "reason"));
 }
 
 static json_t *why_untested(const struct cf_workflow *workflow, const struct cf_suite *suite, json_t *rows,
@@ -83,6 +83,21 @@ static json_t *why_untested(const struct cf_workflow *workflow, const struct cf_
 		has_core = true;
 	}
 	return has_core ? NULL : json_string("the suite has no core case for it");
+}
+
+/* If every case is unsupported for the same reason, that reason is clearer without a case's id. */
+static json_t *why_nothing_ran(json_t *rows)
+{
+	json_t *reason = NULL, *row;
+	const char *id;
+
+	json_object_foreach (rows, id, row) {
+		if (cf_row_verdict(row) != CF_UNSUPPORTED ||
+		    (reason && !json_equal(reason, json_object_get(row, "reason"))))
+			return NULL;
+		reason = json_object_get(row, "reason");
+	}
+	return json_incref(reason);
 }
 
 static bool settle(json_t *entry, const char *status, json_t *reason)
@@ -112,6 +127,8 @@ static json_t *judge(const struct cf_workflow *workflow, json_t *result, const s
 	if (!settle(entry, CF_NOT_OFFERED, why_not_offered(workflow, apis)) &&
 	    !settle(entry, CF_BROKEN, why_broken(entry)))
 		settle(entry, CF_UNTESTED, why_untested(workflow, suite, rows, cf_flag(result, "interrupted")));
+	if (strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0)
+		settle(entry, CF_UNTESTED, why_nothing_ran(rows));
 	json_decref(rows);
 	return entry;
 }
