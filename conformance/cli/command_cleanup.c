@@ -9,7 +9,7 @@
 
 #define PROGRAM "conformance cleanup"
 
-enum { WATCH_MS = 1000, STALE_SECONDS = 3600 };
+enum { REMOVAL_POLL_MS = 200, WATCH_MS = 1000, STALE_SECONDS = 3600 };
 
 static struct {
 	const char *bootstrap, *profile, *data;
@@ -99,6 +99,26 @@ static void remove_one(struct cleanup *cleanup, enum cf_leftover kind, json_t *n
 	undo(cleanup, &run);
 }
 
+/* A broker may acknowledge a deletion before it has applied it, or without applying it. */
+static void await_removal(struct cleanup *cleanup, json_t *deleted)
+{
+	int64_t deadline = kc_now_ms() + 2 * (int64_t)cleanup->target->profile->timeout;
+	size_t left, i;
+
+	do {
+		struct kt_err ignored = {0};
+		json_t *names = cf_leftovers_find(cleanup->target, CF_LEFT_TOPIC, &ignored), *name;
+
+		left = 0;
+		json_array_foreach (names, i, name)
+			left += cf_contains(deleted, name);
+		json_decref(names);
+	} while (left > 0 && kc_now_ms() < deadline && poll(NULL, 0, REMOVAL_POLL_MS) == 0);
+	if (left > 0)
+		printf("  failed:    the broker still lists %zu of the deleted topics\n", left);
+	cleanup->failed += left;
+}
+
 static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 {
 	struct kt_err err = {0};
@@ -107,6 +127,8 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 
 	json_array_foreach (names, i, name)
 		remove_one(cleanup, kind, name);
+	if (kind == CF_LEFT_TOPIC && !given.dry_run && !cleanup->failed && json_array_size(names) > 0)
+		await_removal(cleanup, names);
 	json_decref(names);
 	if (err.code) {
 		kt_complain(PROGRAM, &err);

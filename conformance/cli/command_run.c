@@ -523,6 +523,10 @@ static int prepare(struct session *session)
 		kt_fail(&err, KT_EUSAGE, "several formats need --out DIR");
 	if (given.name && !kt_is_utf8(given.name))
 		kt_fail(&err, KT_EUSAGE, "--name: is not UTF-8");
+	if (given.out && given.baseline && cf_output_holds(given.out, given.baseline))
+		kt_fail(&err, KT_EUSAGE, "--baseline: this run would replace that file; copy it out of --out first");
+	if (session->nothing && given.required)
+		kt_fail(&err, KT_EUSAGE, "--require needs a workflow's cases, but --rerun selects none");
 	if (session->nothing && err.code == KT_OK) {
 		print_nothing();
 		return KT_EXIT_OK;

@@ -1,5 +1,17 @@
 #include "conformance/run/baseline.h"
 
+static json_int_t steps_run(json_t *row)
+{
+	return (json_int_t)json_array_size(json_object_get(row, "steps"));
+}
+
+/* A case that fails earlier than before no longer gets through steps that passed. */
+static bool is_worse(json_t *before, json_t *row)
+{
+	return (cf_flag(row, "crashed") && !cf_flag(before, "crashed")) ||
+	       steps_run(row) < cf_integer(before, "steps", 0);
+}
+
 json_t *cf_baseline_load(const char *file, struct kt_err *err)
 {
 	json_t *result = cf_result_load(file, err), *baseline = result ? json_object() : NULL, *row;
@@ -7,8 +19,8 @@ json_t *cf_baseline_load(const char *file, struct kt_err *err)
 
 	json_array_foreach (json_object_get(result, "cases"), i, row)
 		json_object_set_new(baseline, cf_text(row, "id"),
-				    json_pack("{s:s, s:b}", "verdict", cf_text(row, "verdict"), "crashed",
-					      cf_flag(row, "crashed")));
+				    json_pack("{s:s, s:b, s:I}", "verdict", cf_text(row, "verdict"), "crashed",
+					      cf_flag(row, "crashed"), "steps", steps_run(row)));
 	json_decref(result);
 	return baseline;
 }
@@ -19,14 +31,14 @@ static const char *change(json_t *before, json_t *row)
 	bool failed = was == CF_FAIL || was == CF_XFAIL;
 
 	if (is == CF_FAIL)
-		return failed && (cf_flag(before, "crashed") || !cf_flag(row, "crashed")) ? "known" : "new";
+		return failed && !is_worse(before, row) ? "known" : "new";
 	if (is == CF_XFAIL)
 		return NULL;
 	if (cf_verdict_judged(is))
 		return failed || is == CF_XPASS ? "fixed" : NULL;
 	if (cf_verdict_judged(was))
 		return "untested";
-	return cf_row_red(row) && cf_row_red(before) ? "known" : NULL;
+	return cf_row_red(row) && cf_row_red(before) && (is != CF_ERROR || was == CF_ERROR) ? "known" : NULL;
 }
 
 void cf_baseline_mark(json_t *baseline, json_t *row)

@@ -1,7 +1,7 @@
 /* Compares a run with an earlier result (--baseline). Verdicts stay as they are, so that each result can be the next
  * baseline; a row's member "baseline" changes how it counts (see cf_row_outcome()):
  *
- *	new       it fails, and did not fail before
+ *	new       it fails, and did not fail before, or only at a later step
  *	known     it fails, or cannot be judged, as before
  *	fixed     it passes, and failed before
  *	untested  it was judged before, and is not now
@@ -11,7 +11,7 @@
 
 #include "conformance/run/result.h"
 
-/* Loads a result and returns a new object: case id -> {"verdict", "crashed"}. NULL with err. */
+/* Loads a result and returns a new object: case id -> {"verdict", "crashed", "steps"}. NULL with err. */
 json_t *cf_baseline_load(const char *file, struct kt_err *err);
 void cf_baseline_mark(json_t *baseline, json_t *row);
 /* Returns the result's "baseline": a new object with "file" and the ids of the marked rows under each of the four

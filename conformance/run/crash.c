@@ -1,5 +1,6 @@
 #include "conformance/run/crash.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "conformance/run/redact.h"
@@ -110,17 +111,18 @@ static bool refuses_connections(const struct cf_target *target)
 
 	cf_link_open(&link, &err);
 	cf_link_close(&link);
-	return err.code == KT_ENET;
+	return err.code == KT_ENET && strstr(err.text, strerror(ECONNREFUSED));
 }
 
-/* A broker that hangs may still serve others, so restarting it needs --cluster-wide. One that is down does not. */
+/* A broker that hangs may still serve others, so restarting it needs --cluster-wide. One that is down does not,
+ * provided that the profile names it. */
 static bool may_restart(const struct cf_target *target)
 {
 	const struct cf_profile *profile = target->profile;
 
 	if (!target->owns_restart || profile->cluster_wide == CF_CLAIMS_ABSENT)
 		return false;
-	return profile->cluster_wide == CF_CLAIMS_PRESENT || refuses_connections(target);
+	return profile->cluster_wide == CF_CLAIMS_PRESENT || (profile->bootstrap && refuses_connections(target));
 }
 
 int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)

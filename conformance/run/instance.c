@@ -391,6 +391,8 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	run->watcher = &watcher;
 	set_variables(run);
 	j = cf_topics_create(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
+	if (j.verdict == CF_UNSUPPORTED && *run->obstacles.denied)
+		json_object_set_new(result, "denied", json_true());
 	run_cleanup(run, result);
 	run->watcher = NULL;
 	if (json_object_size(run->violations))

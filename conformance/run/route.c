@@ -5,6 +5,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/run.h"
+#include "lib/client/retry.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
 
@@ -89,6 +90,12 @@ static int find_leader(struct cf_run *run, struct cf_destination to, struct cf_l
 	return err->code;
 }
 
+/* Whether an error says nothing about the broker's conformance. */
+static bool may_pass(int error)
+{
+	return kc_is_retriable(error) || cf_is_denial(error);
+}
+
 /* Kafka creates the coordinator's internal topic at the first request, and returns retriable errors meanwhile. */
 static int find_coordinator(struct cf_run *run, struct cf_destination to, struct cf_link *link, struct kt_err *err)
 {
@@ -100,8 +107,8 @@ static int find_coordinator(struct cf_run *run, struct cf_destination to, struct
 			       to.role == CF_TO_GROUP ? KEY_GROUP : KEY_TRANSACTION),
 		     &response, err);
 	if (cf_error_code(response))
-		kt_fail(err, KT_ENET, "FindCoordinator for \"%s\" returned %s", to.name,
-			cf_error_text(response, why, sizeof why));
+		kt_fail(err, may_pass(cf_error_code(response)) ? KT_ENET : KT_ECORRUPT,
+			"FindCoordinator for \"%s\" returned %s", to.name, cf_error_text(response, why, sizeof why));
 	else if (response)
 		cf_node_address(response, link->host, &link->port, err);
 	json_decref(response);

@@ -176,10 +176,13 @@ static bool serves(struct cf_run *run, const char *name, int partitions, struct 
 void cf_topic_learn_id(struct cf_run *run, const char *name)
 {
 	struct kt_err err = {0};
-	json_t *answer = NULL;
+	json_t *answer = NULL, *topic;
+	size_t i;
 
 	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST, metadata_request(name), &answer, &err);
-	cf_topic_note_id(run, name, cf_at(answer, "topics[0].topicId"));
+	json_array_foreach(json_object_get(answer, "topics"), i, topic)
+		if (strcmp(cf_text(topic, "name"), name) == 0 && json_object_get(topic, "topicId"))
+			cf_topic_note_id(run, name, json_object_get(topic, "topicId"));
 	json_decref(answer);
 }
 

@@ -38,7 +38,7 @@ static bool is_foreign_id(const struct cf_run *run, const char *id)
 		return false;
 	json_object_foreach (run->topic_ids, name, topic)
 		if (strcmp(json_string_value(topic), id) == 0)
-			return false;
+			return !is_own(run, name);
 	cf_link_call(&link, KW_API_Metadata, CF_LATEST,
 		     json_pack("{s:[{s:s, s:n}], s:b}", "topics", "topicId", id, "name", "allowAutoTopicCreation", 0),
 		     &response, &err);

@@ -56,7 +56,7 @@ static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_c
 
 		if (!row)
 			return json_sprintf(stopped ? "the run stopped before %s" : "%s was not selected", id);
-		if (verdict == CF_UNSUPPORTED)
+		if (verdict == CF_UNSUPPORTED && !cf_flag(row, "denied"))
 			unsupported = row;
 		else if (cf_verdict_judged(verdict))
 			judged = true;

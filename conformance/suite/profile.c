@@ -177,26 +177,44 @@ int cf_profile_load(struct cf_profile *profile, const char *defaults, const char
 	return err->code;
 }
 
+/* Merges a profile into `merged`, which stays that of the oldest release. Takes doc. */
+static void merge_release(struct kt_json *merged, struct kt_json *doc)
+{
+	if (cf_integer(doc->root, "newestLevel", 0) < cf_integer(merged->root, "newestLevel", INT16_MAX)) {
+		struct kt_json newer = *merged;
+
+		*merged = *doc;
+		*doc = newer;
+	}
+	json_array_extend(json_object_get(merged->root, "expectedFailures"),
+			  json_object_get(doc->root, "expectedFailures"));
+	kt_json_fini(doc);
+}
+
 void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int newest_level)
 {
-	struct kt_err ignored = {0};
+	struct kt_err err = {0};
 	struct cf_files files;
+	struct kt_obj obj;
 
-	cf_files_find(&files, dir, &ignored);
-	for (size_t i = 0; i < files.n && !profile->failures; i++) {
-		struct kt_err err = {0};
-		struct kt_obj obj;
+	cf_files_find(&files, dir, &err);
+	for (size_t i = 0; i < files.n && newest_level > 0; i++) {
+		struct kt_err ignored = {0};
+		struct kt_json doc;
 
-		kt_json_fini(&profile->release);
-		if (kt_json_load(&profile->release, files.v[i], &err) ||
-		    cf_integer(profile->release.root, "newestLevel", 0) != newest_level)
-			continue;
-		kt_obj_root(&obj, &profile->release, &err);
-		profile->automatic = read_failures(profile, &obj) == 0;
-		if (!profile->automatic)
-			profile->nfailures = 0;
+		if (kt_json_load(&doc, files.v[i], &ignored) == 0 &&
+		    cf_integer(doc.root, "newestLevel", 0) >= newest_level)
+			merge_release(&profile->release, &doc);
+		else
+			kt_json_fini(&doc);
 	}
 	cf_files_fini(&files);
+	if (!profile->release.root)
+		return;
+	kt_obj_root(&obj, &profile->release, &err);
+	profile->automatic = read_failures(profile, &obj) == 0;
+	if (!profile->automatic)
+		profile->nfailures = 0;
 }
 
 void cf_profile_fini(struct cf_profile *profile)

@@ -53,9 +53,12 @@ static int choose_broker(struct cf_target *target, struct kt_err *err)
 {
 	json_t *brokers = json_object_get(target->metadata, "brokers");
 	json_t *given = broker_at(brokers, target->host, target->port), *chosen = given;
-	char was[KT_ADDRESS_MAX], is[KT_ADDRESS_MAX];
+	char was[KT_ADDRESS_MAX], is[KT_ADDRESS_MAX], path[64];
 
 	target->brokers = (int)json_array_size(brokers);
+	snprintf(path, sizeof path, "brokers[nodeId=%d]", (int)cf_integer(target->metadata, "controllerId", -1));
+	if (cf_target_has_zookeeper(target) && cf_at(target->metadata, path))
+		chosen = cf_at(target->metadata, path);
 	if (!chosen)
 		chosen = json_array_get(brokers, 0);
 	if (!chosen)
@@ -69,6 +72,10 @@ static int choose_broker(struct cf_target *target, struct kt_err *err)
 			 "Metadata lists %d brokers and none at %s: what was asked is broker %d at %s.",
 			 target->brokers, was, target->broker_id,
 			 kt_address(is, sizeof is, target->host, target->port));
+	else if (chosen != given)
+		snprintf(target->note, sizeof target->note,
+			 "Broker %d was tested, because with ZooKeeper only the controller serves admin requests.",
+			 target->broker_id);
 	kt_clean(target->note);
 	return 0;
 }

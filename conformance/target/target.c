@@ -116,6 +116,27 @@ bool cf_target_lists(json_t *apis, int api, int *min, int *max)
 	return false;
 }
 
+/* Other brokers have no use for the APIs that the ZooKeeper controller calls. */
+bool cf_target_has_zookeeper(const struct cf_target *target)
+{
+	int min, max;
+
+	return cf_target_lists(target->apis, KW_API_LeaderAndIsr, &min, &max) &&
+	       cf_target_lists(target->apis, KW_API_AlterPartition, &min, &max);
+}
+
+int cf_target_release_level(const struct cf_target *target)
+{
+	/* The last release with each version of Fetch: 3.0, 3.4, 3.6, 3.8 and 3.9. */
+	static const int by_fetch[] = {[12] = 1, [13] = 8, [15] = 14, [16] = 20, [17] = 21};
+	int min, max;
+
+	if (target->max_level > 0 || !cf_target_has_zookeeper(target) ||
+	    !cf_target_lists(target->apis, KW_API_Fetch, &min, &max) || max >= (int)(sizeof by_fetch / sizeof *by_fetch))
+		return target->max_level;
+	return by_fetch[max];
+}
+
 static json_t *row_of(json_t *apis, const char *list, const char *name)
 {
 	json_t *row;

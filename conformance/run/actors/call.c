@@ -73,9 +73,13 @@ bool cf_call_pause(int64_t deadline)
 	return kc_now_ms() < deadline && poll(NULL, 0, PAUSE_MS) >= 0;
 }
 
-/* A broker learns of a new topic some time after the controller. */
+/* A broker learns of a new topic some time after the controller. After the first three errors the same request is not
+ * sent again, because it may have taken effect or has a stale epoch; the whole case is repeated instead. */
 bool cf_is_transient(int error)
 {
+	if (error == KW_ERR_REQUEST_TIMED_OUT || error == KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
+	    error == KW_ERR_FENCED_LEADER_EPOCH)
+		return false;
 	return kc_is_retriable(error) || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
 }
 
@@ -139,8 +143,9 @@ json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, str
 	json_decref(body);
 	if (cf_call_ok(call))
 		cf_call_reject(call, cf_first_error(response));
-	/* The retries are used up, so the case is not repeated either. */
-	call->run->obstacles.retriable = 0;
+	/* Once the retries are used up, only a leader change is a reason to repeat the case. */
+	if (cf_is_transient(call->error) && call->error != KW_ERR_NOT_LEADER_OR_FOLLOWER)
+		call->run->obstacles.retriable = 0;
 	return cf_call_ok(call) ? response : NULL;
 }
 

@@ -162,6 +162,8 @@ json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, 
 		cf_call_violation(call, "a batch of partition %s cannot be decoded: %s", d.label,
 				  cf_text(last, "unreadable"));
 	json_array_foreach (json_object_get(decoded, "batches"), i, batch) {
+		if (cf_integer(batch, "baseOffset", 0) < 0 || cf_integer(batch, "baseOffset", 0) > INT64_MAX / 2)
+			cf_call_violation(call, "a batch of partition %s has an impossible base offset", d.label);
 		if (cf_call_ok(call))
 			deliver_batch(&d, batch, records, first);
 		first += (size_t)cf_integer(batch, "count", 0);

@@ -44,9 +44,9 @@ static void send_join(struct cf_group *group, struct cf_actor *actor)
 	json_decref(names);
 	json_object_update_new(body, json_pack("{s:i, s:i, s:s}", "sessionTimeoutMs", member->session_ms,
 					       "rebalanceTimeoutMs", member->rebalance_ms, "protocolType", "consumer"));
-	member->phase = CF_JOINING;
 	cf_group_log(group, actor, "joins");
-	cf_member_send(group, actor, KW_API_JoinGroup, body);
+	if (cf_member_send(group, actor, KW_API_JoinGroup, body))
+		member->phase = CF_JOINING;
 }
 
 static bool holds_a_subscription(const struct cf_group *group, const char *assignor, json_t *listed)
@@ -159,6 +159,12 @@ static void synced(struct cf_group *group, struct cf_actor *actor, json_t *respo
 	json_decref(partitions);
 }
 
+/* Before 4.0, Kafka can drop a new group together with the member id that it has just handed out. */
+static bool may_lose_id(const struct cf_member *member)
+{
+	return member->generation < 0 && *member->id && kc_now_ms() - member->link->sent_at < member->session_ms / 2;
+}
+
 static void handle_error(struct cf_group *group, struct cf_actor *actor, json_t *response)
 {
 	struct cf_member *member = &actor->member;
@@ -170,6 +176,8 @@ static void handle_error(struct cf_group *group, struct cf_actor *actor, json_t 
 	member->due_at = kc_now_ms();
 	if (error == KW_ERR_MEMBER_ID_REQUIRED && member->last_api == KW_API_JoinGroup && !*member->id)
 		snprintf(member->id, sizeof member->id, "%s", cf_text(response, "memberId"));
+	else if (error == KW_ERR_UNKNOWN_MEMBER_ID && may_lose_id(member))
+		member->id[0] = '\0';
 	else if (error != KW_ERR_REBALANCE_IN_PROGRESS && !stale_sync)
 		cf_member_fail(group, actor, error);
 	else if (member->last_api != KW_API_Heartbeat)
@@ -181,8 +189,10 @@ static void handle_response(struct cf_group *group, struct cf_actor *actor)
 	json_t *response = cf_member_receive(group, actor);
 	struct cf_member *member = &actor->member;
 
-	if (!response)
+	if (!response) {
+		member->phase = CF_MUST_JOIN;
 		return;
+	}
 	if (cf_error_code(response)) {
 		handle_error(group, actor, response);
 	} else if (member->phase == CF_JOINING) {
@@ -208,8 +218,8 @@ static void advance(struct cf_group *group, struct cf_actor *actor)
 	} else if (member->phase == CF_MUST_JOIN) {
 		send_join(group, actor);
 	} else if (member->phase == CF_MUST_SYNC) {
-		member->phase = CF_SYNCING;
-		cf_member_send(group, actor, KW_API_SyncGroup, json_incref(member->sync));
+		if (cf_member_send(group, actor, KW_API_SyncGroup, json_incref(member->sync)))
+			member->phase = CF_SYNCING;
 	} else {
 		heartbeat = identity(member);
 		json_object_set_new(heartbeat, "generationId", json_integer(member->generation));

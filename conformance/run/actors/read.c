@@ -118,7 +118,7 @@ static void note_error(struct reader *r, int error)
 		cf_call_reject(r->call, error);
 }
 
-/* Returns whether the position moved. */
+/* Returns whether the position moved towards the end of the history. */
 static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
 {
 	json_t *cursor = cursor_of(r, partition);
@@ -136,7 +136,7 @@ static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
 	r->records += cf_deliver(r->call, partition, fetched, &position);
 	json_object_set_new(cursor, "position", json_integer(position));
 	json_object_set(cursor, "end", json_object_get(fetched, committed ? "lastStableOffset" : "highWatermark"));
-	return position > before;
+	return position > before && before < cf_delivery_goal(r->call, partition);
 }
 
 /* Java's consumer discards a response that has other partitions than its session. */

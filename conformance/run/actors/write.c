@@ -211,13 +211,6 @@ static int receive_offsets(struct cf_call *call, struct flight *flight)
 	return error;
 }
 
-/* After these errors the batch may be in the log, so that sending it again could duplicate it. */
-static bool may_resend(int error)
-{
-	return cf_is_transient(error) && error != KW_ERR_REQUEST_TIMED_OUT &&
-	       error != KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
-}
-
 static void take_off(struct cf_call *call, struct flight *flight, json_t *partitions, json_int_t nth)
 {
 	json_t *recent = call->actor->producer.recent, *partition;
@@ -252,7 +245,7 @@ static struct cf_link *write_first(struct cf_call *call, json_t *partitions, str
 				    call->err);
 		send_batches(call, &flight, link, versions);
 		error = receive_offsets(call, &flight);
-	} while (may_resend(error) && cf_call_pause(deadline));
+	} while (cf_is_transient(error) && cf_call_pause(deadline));
 	cf_call_reject(call, error);
 	flight_fini(&flight);
 	return link;
