@@ -132,7 +132,8 @@ int cf_target_release_level(const struct cf_target *target)
 	int min, max;
 
 	if (target->max_level > 0 || !cf_target_has_zookeeper(target) ||
-	    !cf_target_lists(target->apis, KW_API_Fetch, &min, &max) || max >= (int)(sizeof by_fetch / sizeof *by_fetch))
+	    !cf_target_lists(target->apis, KW_API_Fetch, &min, &max) ||
+	    max >= (int)(sizeof by_fetch / sizeof *by_fetch))
 		return target->max_level;
 	return by_fetch[max];
 }

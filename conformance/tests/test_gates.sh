@@ -83,10 +83,12 @@ holds "$out/result.json" '[.causes[].cases] == [["configs.list@v0", "configs.lis
 says '^ +2  ListGroups: errorCode: expected NONE \(0\), got INVALID_REQUEST \(42\)$'
 check 'Markdown has the table' grep -q '^| group-admin | \*\*broken\*\* | 2 cases failed' "$out/summary.md"
 cp "$out/result.json" "$dir/bad.json"
-expect 0 'known failures pass with a baseline' run --baseline "$out/result.json"
+expect 0 'known failures pass with a baseline' run --baseline "$dir/bad.json"
 status 'but stay visible' group-admin broken
 check 'JUnit passes too' grep -q '^<testsuites .* failures="0" errors="0"' "$out/junit.xml"
-expect 0 'that result is a baseline too' run --baseline "$out/result.json"
+expect 2 'a run does not replace its baseline' run --baseline "$out/result.json"
+cp "$out/result.json" "$dir/next.json"
+expect 0 'that result is a baseline too' run --baseline "$dir/next.json"
 expect 1 'a baseline does not excuse --require' run --baseline "$dir/bad.json" --require group-admin
 rules "$(rejects ListTransactions)" "$(rejects ListPartitionReassignments)"
 expect 1 'a new failure' run --baseline "$dir/bad.json"

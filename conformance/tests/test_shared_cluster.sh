@@ -47,6 +47,8 @@ blocked "Produce $orders" "$(send Produce 7 '{"acks": 1, "topicData": [{"name": 
 blocked 'DeleteTopics on Topic' '{"send": {"api": "Metadata", "body": {"topics": [{"name": "kassay-orders"}],
 	"allowAutoTopicCreation": false}}, "expect": {}, "capture": {"id": "topics[0].topicId"}},'"
 	$(send DeleteTopics 6 '{"topics": [{"name": null, "topicId": "$id"}]}')"
+blocked 'DeleteTopics on Topic' '{"as": "admin", "deleteTopic": {"topic": "kassay-orders", "byId": true}}'
+blocked 'Produce on Topic' '{"as": "producer", "write": {"topic": "kassay-orders"}}'
 blocked 'Metadata on Topic new' "$(send Metadata 1 '{"topics": [{"name": "new"}]}')"
 blocked 'InitProducerId on TransactionalId pay' "$(send InitProducerId 4 '{"transactionalId": "pay"}')"
 raw() { printf '{"raw": {"hex": "%s", "size": true}, "expect": {}}' "$1"; }
