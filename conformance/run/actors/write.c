@@ -5,6 +5,7 @@
 
 #include "conformance/run/actors/transaction.h"
 #include "conformance/run/verbs/verbs.h"
+#include "lib/client/login.h"
 #include "lib/wire/batch.h"
 
 /* A broker remembers the last five batches of a producer, and clients have as many requests in flight. */
@@ -231,6 +232,14 @@ static void flight_fini(struct flight *flight)
 	flight->batches = NULL;
 }
 
+static void land(struct cf_call *call, struct flight *flight)
+{
+	if (!flight->batches || !cf_call_ok(call))
+		return;
+	cf_call_reject(call, receive_offsets(call, flight));
+	flight_fini(flight);
+}
+
 /* The first request goes alone, and is retried until the leader and the transaction are ready. */
 static struct cf_link *write_first(struct cf_call *call, json_t *partitions, struct cf_versions versions)
 {
@@ -268,14 +277,15 @@ static void write_to_leader(struct cf_call *call, json_t *partitions)
 	struct cf_link *link = cf_call_ok(call) ? write_first(call, partitions, versions) : NULL;
 	struct flight flights[IN_FLIGHT_MAX] = {0};
 
-	for (json_int_t nth = 1; nth < count + window && cf_call_ok(call); nth++) {
+	for (json_int_t nth = 1; nth <= count && cf_call_ok(call); nth++) {
 		struct flight *flight = &flights[nth % window];
+		/* A SASL session can be renewed only while no request is in flight. */
+		bool drain = nth == count || (link->conn && kc_reauth_due(link->conn));
 
-		if (flight->batches)
-			cf_call_reject(call, receive_offsets(call, flight));
-		flight_fini(flight);
-		if (nth >= count || !cf_call_ok(call))
-			continue;
+		for (json_int_t i = 0; i < (drain ? window : 1); i++)
+			land(call, &flights[(nth + i) % window]);
+		if (nth == count || !cf_call_ok(call))
+			break;
 		take_off(call, flight, partitions, nth);
 		send_batches(call, flight,
 			     cf_flag(call->args, "parallel") ? parallel_link(call, partitions, nth % window) : link,
