@@ -7,14 +7,6 @@ only_cases sanity client
 # A stage may take six timeouts.
 echo '{"timeoutMs": 500}' >"$dir/quick.json"
 run() { "$c" run -b "$bootstrap" --skip 'sanity.*' "$@"; }
-# rules [RULE...]: replaces all rules.
-rules() {
-	curl -fsS -X DELETE "$control/v1/rules" || exit 1
-	while [ $# -gt 0 ]; do
-		curl -fsS -X PUT "$control/v1/rules/$#" -d "$1" || exit 1
-		shift
-	done
-} >/dev/null
 # rule API ACTION: a rule for the requests of librdkafka alone.
 rule() { printf '{"match": {"api": "%s", "clientId": "kassay-client"}, "action": %s}' "$1" "$2"; }
 

@@ -7,7 +7,6 @@ only_cases sanity frames/length.string-empty.json frames/length.string-above.jso
 	configs/create.bad-name.json api/topics.validate-only.json records/crc.mismatch.json
 run() { "$c" run -b "$bootstrap" "$@"; }
 topics() { kcat -b "$bootstrap" -L | grep -ac '^  topic '; }
-rule() { curl -fsS -X PUT "$control/v1/rules/only" -d "$1" >/dev/null; }
 
 # ---- the broker ----
 
@@ -19,9 +18,9 @@ expect 0 'a dry run' run --dry-run
 equal 'neither creates a topic' "$(topics)" 0
 expect 1 'a run' run
 equal 'deletes what the broker should not have created' "$(topics)" 0
-rule '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
+rules '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
 expect 1 'a run that cannot delete' run
-curl -fsS -X DELETE "$control/v1/rules" >/dev/null
+rules
 expect 0 'cleanup' "$c" cleanup -b "$bootstrap" --force
 says '^topic +kassay-.*-a b$'
 says '^topic +kassay-.*-a[^ ]+$'
@@ -66,7 +65,7 @@ check 'is an error in JUnit' grep -q '^<testsuites .* errors="1"' "$out/junit.xm
 check 'and fails in TAP' grep -q '^not ok .* run.complete' "$out/result.tap"
 
 start --port 0 || exit 1
-rule '{"match": {"api": "Produce"}, "action": {"delay": 200}}'
+rules '{"match": {"api": "Produce"}, "action": {"delay": 200}}'
 mkfifo "$dir/lines"
 "$c" run -b "$bootstrap" "${all[@]}" --only 'records.*' --jobs 1 >"$dir/lines" 2>&1 &
 pids+=($!)

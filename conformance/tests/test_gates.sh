@@ -20,14 +20,6 @@ write_case quirk ListPartitionReassignments
 
 out=$dir/out
 run() { "$c" run -b "$bootstrap" --out "$out" --format junit --format tap --format markdown "$@"; }
-# rules [RULE...]: replaces all rules.
-rules() {
-	curl -fsS -X DELETE "$control/v1/rules" || exit 1
-	while [ $# -gt 0 ]; do
-		curl -fsS -X PUT "$control/v1/rules/$#" -d "$1" || exit 1
-		shift
-	done
-} >/dev/null
 rejects() { printf '{"match": {"api": "%s"}, "action": {"error": "INVALID_REQUEST"}}' "$1"; }
 # lists FILTER: a rule that replaces the broker's API list by what the jq filter makes of it.
 lists() {

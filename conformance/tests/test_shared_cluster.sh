@@ -17,14 +17,6 @@ start "$dir/scenario.json" --port 0 --nodes 3 --set compression.type=zstd \
 run() { "$c" run -b "$bootstrap" "$@"; }
 own=(run -b "$bootstrap" --data "$dir/data")
 cleanup() { "$c" cleanup -b "$bootstrap" --data "$dir/data" "$@"; }
-# rules [RULE...]: replaces all rules.
-rules() {
-	curl -fsS -X DELETE "$control/v1/rules" || exit 1
-	while [ $# -gt 0 ]; do
-		curl -fsS -X PUT "$control/v1/rules/$#" -d "$1" || exit 1
-		shift
-	done
-} >/dev/null
 # write_case STEPS: the only case of "$dir/data" besides the sanity case.
 write_case() {
 	printf '{"id": "configs.own", "title": "t\\u001b[2J", "requirements": ["configs.describe"],
