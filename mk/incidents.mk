@@ -5,13 +5,14 @@ $(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 INCIDENT_CLIENTS := $(BUILD)/incident-clients
 
 .PHONY: incidents
-incidents: $(BUILD)/fakebroker $(addprefix $(INCIDENT_CLIENTS)/,python/installed Incident.class incident)
+incidents: $(BUILD)/fakebroker $(BUILD)/clients-python/installed $(addprefix $(INCIDENT_CLIENTS)/,Incident.class incident)
 	@python3 -B fixtures/scripts/check/incidents.py $(BUILD) out/incidents $(INCIDENTS)
 
 # kafka-python leaves the codecs to other packages.
-$(INCIDENT_CLIENTS)/python/installed: fixtures/clients/requirements.txt
+$(BUILD)/clients-python/installed: fixtures/clients/requirements.txt
 	python3 -m venv $(@D)
-	$(@D)/bin/pip install --quiet -r $< lz4==4.4.5 python-snappy==0.7.3 xxhash==4.1.0 zstandard==0.26.0
+	$(@D)/bin/pip install --quiet -r $< 'confluent-kafka[json,protobuf]' \
+		lz4==4.4.5 python-snappy==0.7.3 xxhash==4.1.0 zstandard==0.26.0
 	@touch $@
 $(INCIDENT_CLIENTS)/Incident.class: fixtures/clients/Incident.java
 	javac -proc:none -cp "$$(fixtures/launchers/kafka.sh fetch)/*" -d $(@D) $<

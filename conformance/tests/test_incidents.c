@@ -34,7 +34,7 @@ static void every_file_becomes_a_case(void **state)
 
 	(void)state;
 	assert_int_equal(cf_files_find(&files, DIR, &err), 0);
-	assert_int_equal(files.n, 29);
+	assert_int_equal(files.n, 34);
 	for (size_t i = 0; i < files.n; i++) {
 		const char *base = strrchr(files.v[i], '/') + 1;
 		struct cf_incident incident;

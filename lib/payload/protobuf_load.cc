@@ -11,11 +11,6 @@
 #include <set>
 #include <stdexcept>
 
-/* The assertion in err.h is not C++. */
-#include "lib/text/members.h"
-#undef KT_ALL_MEMBERS
-#define KT_ALL_MEMBERS(...) static_assert(true)
-
 #include <jansson.h>
 
 extern "C" {

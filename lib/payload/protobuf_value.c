@@ -237,6 +237,15 @@ static const uint8_t *check_unknown(struct walk *walk, const struct kp_proto_mes
 	return check_value(walk, &cursor, wire, p);
 }
 
+/* A map entry without a value has the default one, which lacks any required field. */
+static inline bool needs_value(const struct kp_proto_message *message)
+{
+	const struct kp_proto_message *value =
+		message->is_map_entry && message->nfields == 2 ? message->fields[1].message : NULL;
+
+	return value && value->required_bits;
+}
+
 /* The index of a repeated field counts its adjacent occurrences, which is how serializers write them. */
 static const uint8_t *check_message(struct walk *walk, const struct kp_proto_message *message,
 				    const struct kp_path *path, uint32_t group, const uint8_t *p, const uint8_t *end)
@@ -268,7 +277,7 @@ static const uint8_t *check_message(struct walk *walk, const struct kp_proto_mes
 		if (!p)
 			return NULL;
 	}
-	walk->may_lack_required |= present != message->required_bits || present == UINT64_MAX;
+	walk->may_lack_required |= present != message->required_bits || present == UINT64_MAX || needs_value(message);
 	return group ? FAIL(walk, path, p, "the data ends inside a group") : p;
 }
 
@@ -326,6 +335,8 @@ static bool find_missing(struct walk *walk, const struct kp_proto_message *messa
 
 		if (field->required && !merged[i].present)
 			ok = FAIL(walk, &step, end, "the required field is missing");
+		else if (i == 1 && !merged[i].n && needs_value(message))
+			ok = FAIL(walk, &step, end, "the value is missing, but has required fields");
 		else if (merged[i].n && !field->repeated)
 			ok = find_missing(walk, field->message, &step, merged[i].v, merged[i].n);
 		for (step.index = 0; ok && field->repeated && (size_t)step.index < merged[i].n; step.index++)

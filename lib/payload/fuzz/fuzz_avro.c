@@ -1,9 +1,8 @@
-/* The number of a schema, then bytes: libavro must read every accepted value to its last byte. Then the input as the
- * text of a schema, and as a value of that schema. */
+/* The number of a schema, then bytes: libavro must read every accepted value to its last byte. Then the input as
+ * a schema, a NUL and a value. */
 #include <avro.h>
 
-#include "lib/payload/schema.h"
-#include "lib/text/fuzz/fuzz.h"
+#include "lib/payload/fuzz/payload.h"
 
 FUZZ_TARGET
 
@@ -67,7 +66,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	static struct kp_schema *schemas[SCHEMAS];
 	static avro_value_iface_t *ifaces[SCHEMAS];
 	struct kt_err err = {0};
-	struct kp_schema *own;
 
 	avro_set_allocator(take, NULL);
 	for (int i = 0; i < SCHEMAS && !schemas[i]; i++) {
@@ -81,10 +79,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 		return 0;
 	if (check(schemas[p[0] % SCHEMAS], p + 1, n - 1))
 		ask_libavro(ifaces[p[0] % SCHEMAS], p + 1, n - 1);
-	own = kp_schema_parse(KP_AVRO, (const char *)p, n, &err);
-	FUZZ_CHECK(!own != !err.code);
-	if (own)
-		check(own, p, n);
-	kp_schema_free(own);
+	fuzz_payload(KP_AVRO, p, n);
 	return 0;
 }

@@ -12,6 +12,7 @@
 	"enum State { option allow_alias = true; NEW = 0; OPEN = 0; } } message Other {}"
 #define OLD                                                                                                       \
 	"message Old { optional Pair pair = 1; repeated Pair pairs = 2; oneof o { Pair one = 3; int32 two = 4; }" \
+	"map<int32, Pair> by_id = 8;"                                                                             \
 	"optional string text = 5; optional Flag flag = 6; optional group G = 7 { required int32 g = 1; } }"      \
 	"message Pair { required int32 a = 1; required int32 b = 2; }"                                            \
 	"message Flag { required E e = 1; enum E { ON = 1; } }"
@@ -69,6 +70,7 @@ static void test_required_fields_count_after_merging(void **state)
 		{"12020801 12021001", "pairs[0].b: the required field is missing (at byte 4)"},
 		{"1a020801 2001 1a021001", "one.a: the required field is missing (at byte 10)"},
 		{"32020802", "flag.e: the required field is missing (at byte 4)"},
+		{"4200", "by_id[0].value: the value is missing, but has required fields (at byte 2)"},
 		{"3b3c", "g.g: the required field is missing (at byte 1)"},
 	};
 

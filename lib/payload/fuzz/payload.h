@@ -1,0 +1,65 @@
+/* What the fuzz targets of all formats check. */
+#ifndef KASSAY_PAYLOAD_FUZZ_PAYLOAD_H
+#define KASSAY_PAYLOAD_FUZZ_PAYLOAD_H
+
+#include "lib/payload/catalog.h"
+#include "lib/payload/decode.h"
+#include "lib/payload/mask.h"
+#include "lib/payload/shape.h"
+#include "lib/text/fuzz/fuzz.h"
+
+enum { FUZZ_MASKED_MAX = 128 };
+
+struct fuzz_value {
+	struct kp_type type;
+	uint8_t *p;
+	size_t n;
+	bool valid;
+};
+
+static inline bool fuzz_is_unchanged(void *arg)
+{
+	const struct fuzz_value *value = arg;
+
+	return kp_type_check(&value->type, value->p, value->n, NULL, &(struct kp_fault){0}) == value->valid;
+}
+
+/* Any bytes decode, and masking keeps their verdict. */
+static inline void fuzz_value(struct kp_schema *schema, const uint8_t *p, size_t n)
+{
+	struct fuzz_value value = {kp_type_of(schema), (uint8_t *)fuzz_text(p, n), n, false};
+	struct kp_masker masker = {.unchanged = fuzz_is_unchanged, .arg = &value};
+	struct kp_catalog catalog = {.folder = {.v = &(struct kp_folder_entry){{.number = 1}, schema}, .n = 1}};
+	struct kp_part part = {.data = {p, (int32_t)n}, .header.n = -1};
+	json_t *json = kp_decode(&value.type, p, n);
+	static struct kp_census census;
+	struct kp_result result;
+	struct kp_fault fault;
+
+	value.valid = kp_type_check(&value.type, p, n, NULL, &fault);
+	FUZZ_CHECK(json && (value.valid || (fault.at <= n && *fault.text)));
+	FUZZ_CHECK(kp_catalog_check(&catalog, "t", &part, &result) == KP_VALID || kt_is_utf8(result.reason));
+	kp_census_add(&census, &part, 0, 0);
+	kp_census_differs(&census, &part, result.reason, sizeof result.reason);
+	if (n <= FUZZ_MASKED_MAX) {
+		kp_mask_add(&masker, &value.type, value.p, n);
+		FUZZ_CHECK(kp_mask_apply(&masker, n) && fuzz_is_unchanged(&value));
+	}
+	json_decref(json);
+	free(value.p);
+}
+
+/* The input is a schema, a NUL and a value. */
+static inline void fuzz_payload(enum kp_format format, const uint8_t *p, size_t n)
+{
+	size_t size = strnlen((const char *)p, n), at = size + (size < n);
+	struct kt_err err = {0};
+	struct kp_schema *schema = kp_schema_parse(format, (const char *)p, size, &err);
+
+	FUZZ_CHECK(!schema != !err.code);
+	if (schema)
+		fuzz_value(schema, p + at, n - at);
+	kp_schema_free(schema);
+}
+
+#endif
