@@ -177,7 +177,7 @@ static json_t *as_case(json_t *mutation, json_t *reference, const char *id)
 				  cf_diff_configs(cf_text(mutation, "topic")));
 
 	return json_pack("{s:s, s:s, s:[s], s:{s:o}, s:[{s:{s:s, s:I, s:s, s:s, s:o}, s:o}]}", "id", id, "title",
-			 "What the reference answers, found by conformance diff", "requirements", "records.to-be-named",
+			 "Produce gets the same response as on the reference broker", "requirements", "records.to-be-named",
 			 "topics", "topic", topic, "steps", "send", "api", "Produce", "version",
 			 version > LAST_BY_NAME ? (json_int_t)LAST_BY_NAME : version, "to", "leader", "topic", "$topic",
 			 "body", case_body(mutation), "expect", case_expect(reference));
@@ -280,8 +280,10 @@ static int tell(struct session *session)
 	printf(session->old ? "; Produce 0 to 2 among them\n" : "\n");
 	if (session->shown == MOST_SHOWN)
 		printf("ended after %d differences\n", MOST_SHOWN);
-	if (cf_interrupted)
+	if (cf_interrupted) {
+		printf("interrupted after %d of %d requests\n", session->sent, given.count);
 		return KT_EXIT_INCOMPLETE;
+	}
 	return session->shown ? KT_EXIT_VERDICT : KT_EXIT_OK;
 }
 

@@ -1,6 +1,7 @@
 /* report: the matrix of several results. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "conformance/cli/command.h"
 #include "conformance/report/output.h"
@@ -22,6 +23,15 @@ static const struct kt_cli cli = {
 	.exits = {[KT_EXIT_USAGE] = "wrong usage, a file is no result, or the page cannot be written"},
 };
 
+/* A failure must not leave the page of other results. */
+static void remove_page(void)
+{
+	char path[PATH_MAX];
+
+	if (cf_path(path, sizeof path, "%s/report.html", out_dir))
+		unlink(path);
+}
+
 static void write_page(json_t *results, struct kt_err *err)
 {
 	if (kt_file_make_dir(out_dir, err) ||
@@ -42,6 +52,8 @@ int cf_command_report(int argc, char **argv)
 	results = json_array();
 	if (!out_dir)
 		kt_fail(&err, KT_EUSAGE, "no output directory: give --out DIR");
+	else
+		remove_page();
 	for (int i = 1; i < argc && err.code == KT_OK; i++) {
 		json_t *result = cf_result_load(argv[i], &err);
 

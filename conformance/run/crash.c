@@ -114,15 +114,14 @@ static bool refuses_connections(const struct cf_target *target)
 	return err.code == KT_ENET && strstr(err.text, strerror(ECONNREFUSED));
 }
 
-/* A broker that hangs may still serve others, so restarting it needs --cluster-wide. One that is down does not,
- * provided that the profile names it. */
+/* A broker that hangs may still serve others, so restarting it needs --cluster-wide. One that is down does not. */
 static bool may_restart(const struct cf_target *target)
 {
 	const struct cf_profile *profile = target->profile;
 
 	if (!target->owns_restart || profile->cluster_wide == CF_CLAIMS_ABSENT)
 		return false;
-	return profile->cluster_wide == CF_CLAIMS_PRESENT || (profile->bootstrap && refuses_connections(target));
+	return profile->cluster_wide == CF_CLAIMS_PRESENT || refuses_connections(target);
 }
 
 int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)

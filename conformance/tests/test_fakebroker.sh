@@ -146,7 +146,7 @@ kill -0 "$pid" || bad 'the broker is gone'
 capture() { "$build/conformance" capture -b "$at" --topic orders "$@"; }
 echo precious >"$dir/kept"
 expect 3 'capture beyond the end' capture --offset 99999999 --out "$dir/kept"
-says 'orders-0 at offset 99999999: OFFSET_OUT_OF_RANGE'
+says 'orders-0 at offset 99999999: Fetch failed with OFFSET_OUT_OF_RANGE'
 equal 'and the older file' "$(cat "$dir/kept")" precious
 expect 3 'capture of a topic that is not there' "$build/conformance" capture -b "$at" --topic nosuch --offset 0 \
 	--out "$dir/kept"
@@ -201,12 +201,12 @@ says '^[0-9]+ cases failed with INVALID_TIMESTAMP: do the clocks of this machine
 stop "$pid"
 start --port 0 --controller-port 0 --release 3.9 || exit 1
 at=$bootstrap
-expect 0 'an earlier release' run --only 'transactions.init.*'
+expect 0 'an earlier release' run --only registration.heartbeat.session
 says '^known differences of this Kafka release: kafka-3.9.json$'
 echo '{"expectedFailures": []}' >"$dir/exact.json"
-expect 1 'unless a profile expects otherwise' run --only 'transactions.init.*' --profile "$dir/exact.json"
+expect 1 'unless a profile expects otherwise' run --only registration.heartbeat.session --profile "$dir/exact.json"
 says '^1 of the 1 failures is as --profile .*/profiles/kafka-3.9.json expects$'
-expect 0 'with its profile' run --only 'transactions.init.*' --profile conformance/profiles/kafka-3.9.json
+expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json
 equal 'no hint' "$(grep -c 'as --profile' "$dir/log")" 0
 
 # Of what cannot be read there is no end to go on from.

@@ -528,7 +528,7 @@ static int find_offenders(struct gather *g)
 		return code;
 	n = fb_violations(view, g->check->level, g->arena, &found);
 	code = add_violations(g, found, n);
-	return code || !g->by_files || view->ntopics > 0 ? code : check_unnamed_topics(g, view);
+	return code || view->ntopics > 0 ? code : check_unnamed_topics(g, view);
 }
 
 /* Brokers of which nothing static is known, provided values, and hidden values of configurations that have rules. */

@@ -120,7 +120,8 @@ static int check_inherited(struct gather *g, const struct place *place)
 	const enum fb_scope scopes[] = {place->scope, FB_BROKER};
 	const char *why;
 
-	if (place->hidden || (place->isStatic ? g->has_statics : g->has_dynamics))
+	/* What a topic inherits is checked with the brokers' own values, where those are known. */
+	if (place->hidden || (place->scope != FB_GROUP && (place->isStatic ? g->has_statics : g->has_dynamics)))
 		return 0;
 	for (size_t i = 0; i < sizeof scopes / sizeof *scopes; i++) {
 		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, scopes[i], place->name);

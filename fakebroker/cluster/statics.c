@@ -3,6 +3,7 @@
 
 #include "fakebroker/cluster/cluster.h"
 #include "fakebroker/cluster/log_line.h"
+#include "lib/text/secret.h"
 
 /* Is it an option that its validator or observer does not have? */
 static int check_option(const struct fb_cluster *cluster, struct kw_str name, struct kt_err *err)
@@ -60,6 +61,9 @@ int fb_cluster_set_static(struct fb_cluster *cluster, int32_t node, struct kw_st
 	if (code || fb_configdef_find(cluster->defs, FB_BROKER, name))
 		return code;
 	near = fb_configdef_near(cluster->defs, FB_BROKER, name);
+	/* A line without its "=" has the value in its name. */
+	if (value.n <= 0 && near && kt_is_secret_name(near, strlen(near)))
+		name = kw_str(KT_HIDDEN);
 	fb_log_line(KASSAY_WARN, "%s%sthere is no broker configuration %.*s%s%s", where ? where : "", where ? ": " : "",
 		    name.n, name.s, near ? "; did you mean " : "", near ? near : "");
 	return 0;

@@ -61,6 +61,8 @@ int kc_parse_address(const char *list, char *host, size_t size, int *port, struc
 	size_t ndigits;
 	int64_t number;
 
+	if (memchr(address, '@', n))
+		return kt_fail(err, KT_ESYNTAX, "an address cannot contain credentials; write host:port");
 	if (bracketed) {
 		from++;
 		to--;

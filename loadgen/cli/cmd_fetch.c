@@ -297,8 +297,6 @@ static int check(struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "the engine wire needs --duration or --records to end");
 	if (given.out && kt_file_make_dir(given.out, err))
 		return err->code;
-	if (given.out)
-		lg_result_remove(given.out);
 	return lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);
 }
 
@@ -328,6 +326,8 @@ int lg_cmd_fetch(int argc, char **argv)
 
 	lg_plan_init(&plan);
 	if (kt_cli_begin(&cli, &argc, argv, &status)) {
+		if (given.out)
+			lg_result_remove(given.out);
 		status = run(&err);
 		if (err.code)
 			kt_complain(cli.program, &err);

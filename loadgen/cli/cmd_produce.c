@@ -6,6 +6,7 @@
 #include "lib/text/table.h"
 #include "loadgen/cli/commands.h"
 #include "loadgen/cli/options.h"
+#include "loadgen/run/report.h"
 
 /* Everything but what needs reading of its own goes into these directly. */
 static struct lg_plan plan;
@@ -213,6 +214,8 @@ int lg_cmd_produce(int argc, char **argv)
 	lg_phase_init(&phase);
 	topic.replication_factor = 1;
 	if (kt_cli_begin(&cli, &argc, argv, &status)) {
+		if (given.out && !given.list)
+			lg_result_remove(given.out);
 		if (given.list) {
 			status = list_illegal();
 		} else if (make_plan(&err)) {

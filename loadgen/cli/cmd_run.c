@@ -1,6 +1,7 @@
 #include "lib/text/opt.h"
 #include "loadgen/cli/commands.h"
 #include "loadgen/cli/options.h"
+#include "loadgen/run/report.h"
 
 static struct lg_plan plan;
 
@@ -66,8 +67,11 @@ int lg_cmd_run(int argc, char **argv)
 	int status;
 
 	lg_plan_init(&plan);
-	if (kt_cli_begin(&cli, &argc, argv, &status))
+	if (kt_cli_begin(&cli, &argc, argv, &status)) {
+		if (given.out)
+			lg_result_remove(given.out);
 		status = make_plan(argv[1], &err) ? KT_EXIT_USAGE : lg_execute(cli.program, &plan, given.out, true);
+	}
 	if (err.code)
 		kt_complain(cli.program, &err);
 	kt_list_fini(&given.records.headers);

@@ -61,6 +61,11 @@ with_topic() {
 expect 1 'a topic inherits from any broker' with_topic {} --node-set 2:log.segment.bytes=2097152
 says 'inherited from log.segment.bytes of broker 2'
 expect 0 'a topic with its own value' with_topic '{"segment.bytes": "16777216"}' --node-set 2:log.segment.bytes=2097152
+expect 1 'future topics inherit from --set too' run --set log.segment.bytes=2097152
+says 'all topics'
+echo ssl.keystore.passwordhunter2 >"$dir/glued.properties"
+run --properties "$dir/glued.properties" >"$dir/log" 2>&1
+equal 'a password without its separator is not printed' "$(grep -c hunter2 "$dir/log")" 0
 provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
 properties 0 '^incomplete' "${provider[0]}" "${provider[1]} "
 properties 0 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
