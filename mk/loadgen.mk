@@ -1,7 +1,8 @@
 # loadgen's long checks and benchmarks.
 
-# The page's style and script are embedded, which the compiler's dependencies do not say.
+# Embedded files, which the compiler does not list as dependencies.
 $(OBJ)/loadgen/run/html.o: loadgen/run/page.css loadgen/run/page.js
+$(OBJ)/loadgen/cost/workload.o: fixtures/scenarios/workload-mixed.json
 
 FAULTY_RELAY := $(OBJ)/loadgen/tests/faulty_relay
 tests: $(FAULTY_RELAY)

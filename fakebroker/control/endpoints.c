@@ -195,6 +195,12 @@ void fb_answer_waited(struct fb_answer *answer, bool met)
 
 /* ---- the rest ---- */
 
+static void get_memory(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	(void)rest;
+	answer->json = fb_memory_json(ask->cluster);
+}
+
 static void get_status(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
 	(void)rest;
@@ -412,6 +418,7 @@ static const struct endpoint {
 	bool (*known)(const char *rest);   /* of a prefix, for other methods: is there such a path? NULL: any is */
 } endpoints[] = {
 	{"GET",    "/v1/status",      get_status,     {NULL}, false, NULL},
+	{"GET",    "/v1/memory",      get_memory,     {NULL}, false, NULL},
 	{"GET",    "/v1/rules",       fb_get_rules,   {NULL}, false, NULL},
 	{"GET",    "/v1/rules/",      fb_get_rules,   {NULL}, false, NULL},
 	{"PUT",    "/v1/rules/",      fb_put_rule,    {NULL}, false, NULL},

@@ -77,6 +77,8 @@ fb_endpoint_fn fb_get_rules, fb_put_rule, fb_delete_rule, fb_delete_rules, fb_po
 	fb_post_reset;
 /* status.c */
 json_t *fb_status_json(struct fb_cluster *cluster);
+/* The heap in use, and the part of it that the logs hold. */
+json_t *fb_memory_json(struct fb_cluster *cluster);
 /* The bootstrap list of each listener, by name. */
 json_t *fb_listeners_json(const struct fb_cluster *cluster);
 json_t *fb_node_json(struct fb_cluster *cluster, const struct fb_node *node);

@@ -1,4 +1,5 @@
 /* The cluster as JSON. */
+#include <malloc.h>
 #include <unistd.h>
 
 #include "fakebroker/control/endpoints.h"
@@ -177,6 +178,37 @@ json_t *fb_status_json(struct fb_cluster *cluster)
 	if (cluster->proxy)
 		fb_proxy_amend_status(cluster->proxy, json);
 	return json;
+}
+
+/* Defined only under the sanitizers, which replace malloc(). */
+size_t __sanitizer_get_current_allocated_bytes(void) __attribute__((weak));
+
+static size_t heap_in_use(void)
+{
+	struct mallinfo2 info;
+
+	if (__sanitizer_get_current_allocated_bytes)
+		return __sanitizer_get_current_allocated_bytes();
+	info = mallinfo2();
+	return info.uordblks + info.hblkhd;
+}
+
+json_t *fb_memory_json(struct fb_cluster *cluster)
+{
+	size_t logs = fb_logs_pinned();
+
+	pthread_rwlock_rdlock(&cluster->lock);
+	for (size_t t = 0; t < cluster->ntopics; t++) {
+		for (int32_t i = 0; i < cluster->topics[t]->npartitions; i++) {
+			struct fb_partition *partition = cluster->topics[t]->partitions[i];
+
+			pthread_mutex_lock(&partition->lock);
+			logs += partition->log.cap * sizeof *partition->log.entries;
+			pthread_mutex_unlock(&partition->lock);
+		}
+	}
+	pthread_rwlock_unlock(&cluster->lock);
+	return json_pack("{s:I, s:I}", "heapBytes", (json_int_t)heap_in_use(), "logBytes", (json_int_t)logs);
 }
 
 json_t *fb_partition_json(struct fb_cluster *cluster, const char *topic, int32_t index)

@@ -17,13 +17,16 @@ enum { DEFAULT_RATE = 2000 };
 
 static struct {
 	const char *scenario, *bootstrap, *control, *a, *b, *out, *observer, *validator, *topic, *command_config;
+	const char *workload;
 	int what, mode, quads, pid, pid_a, pid_b, connections, rounds, batch, size;
 	int64_t seed;
-	double margin, rate, window, slice, warm_up;
+	int nrates;
+	double rates[LG_RATES_MAX], max_growth;
+	double margin, window, slice, warm_up;
 	bool json;
 	struct kt_list options;
 	struct lg_record_options records;
-} given = {.what = -1, .mode = -1, .seed = -1, .margin = -1, .warm_up = -1};
+} given = {.what = -1, .mode = -1, .seed = -1, .margin = -1, .warm_up = -1, .max_growth = -1};
 
 enum { OBSERVER, VALIDATOR };
 
@@ -47,6 +50,27 @@ static int read_margin(void *arg, const char *value, struct kt_err *err)
 	return 0;
 }
 
+static int read_rates(void *arg, const char *value, struct kt_err *err)
+{
+	(void)arg;
+	for (given.nrates = 0;; value++) {
+		size_t n = strcspn(value, ",");
+		double *rate = &given.rates[given.nrates];
+		char digits[64];
+
+		if (given.nrates == LG_RATES_MAX)
+			return kt_fail(err, KT_ELIMIT, "must have at most %d rates", LG_RATES_MAX);
+		snprintf(digits, sizeof digits, "%.*s", (int)n, value);
+		if (kt_parse_real(digits, 1, 1e7, rate, err))
+			return err->code;
+		if (given.nrates++ > 0 && *rate <= rate[-1])
+			return kt_fail(err, KT_ERANGE, "must list the rates in ascending order");
+		value += n;
+		if (!*value)
+			return 0;
+	}
+}
+
 static const struct kt_opt options[] = {
 	KT_GROUP("What is measured"),
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a fakebroker, or Kafka with the agent"),
@@ -56,9 +80,15 @@ static const struct kt_opt options[] = {
 	KT_CHOICE(0, "mode", "MODE", &given.mode, modes, "fakebroker: call observers inline or queued"),
 	KT_CALL(0, "margin", "P%", read_margin, NULL,
 		"acceptable increase of CPU and of time per request; gives a verdict"),
+	KT_REAL(0, "max-growth", "BYTES", &given.max_growth, 0, 1e9,
+		"fail if B keeps retaining more memory than this per request"),
 	KT_GROUP("Load"),
-	KT_REAL('r', "rate", "R", &given.rate, 1, 1e7, "requests per second (2000)"),
-	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX, "connections that share the rate (4)"),
+	KT_STR(0, "workload", "mixed|FILE", &given.workload,
+	       "a cluster's traffic: many producers, topics and consumer groups (default: one producer)"),
+	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
+		"requests per second (2000); several rates add a sweep, and the verdict uses the first"),
+	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
+	       "connections that share the rate (4, or as the workload says)"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX, "rounds of three windows (16)"),
 	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "seconds of a window (1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
@@ -94,20 +124,22 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = "loadgen cost",
 	.about = "Measures the overhead of an observer, a validator or a setting: the broker's CPU per request, "
-		 "latency and maximum throughput. Windows with it (B) and without it (A) alternate in random order, "
-		 "and A against A shows the noise. Afterwards the configuration is restored and the records are "
-		 "deleted.",
+		 "latency, memory and maximum throughput. Windows with it (B) and without it (A) alternate in random "
+		 "order, and A against A shows the noise. Afterwards the configuration is restored and the records "
+		 "are deleted.",
 	.options = options,
-	.examples = "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --rate 5000 --connections 8\n"
+	.examples = "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --workload mixed --margin 10%\n"
+		    "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --rate 1000,5000,20000\n"
 		    "loadgen cost -b 127.0.0.1:9092 --validator JsonSyntax --payload-file a.jsonl --out out/cost\n"
 		    "loadgen cost --scenario my-cost.json --control http://127.0.0.1:8080 "
 		    "-b 127.0.0.1:9092 --switch observer --margin 2%\n"
 		    "loadgen cost --scenario my-cost.json --a 127.0.0.1:9092 --b "
 		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --margin 5%",
-	.exits = {"within the margin, with 95 % confidence, or no margin was given", "beyond the margin",
+	.exits = {"within the margin, with 95 % confidence, or no margin was given",
+		  "beyond the margin or --max-growth",
 		  "wrong usage or scenario, or a topic that has records",
 		  "a target cannot be reached, does not respond, or rejects requests or the switch",
-		  "inconclusive: too noisy, stopped, or the observer or validator fails"},
+		  "inconclusive: too noisy, memory still growing, stopped, or the observer or validator fails"},
 };
 
 static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
@@ -134,10 +166,17 @@ static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
 
 static void take_load(struct lg_cost_spec *spec)
 {
-	bool windows = given.connections || given.rounds || given.window > 0 || given.slice > 0 || given.warm_up >= 0;
+	bool windows = given.connections || given.rounds || given.window > 0 || given.slice > 0 || given.warm_up >= 0 ||
+		       given.workload || given.max_growth >= 0;
 
-	if (given.rate > 0)
-		spec->rate = given.rate;
+	spec->nrates = given.nrates;
+	memcpy(spec->rates, given.rates, sizeof spec->rates);
+	spec->has_max_growth = given.max_growth >= 0;
+	spec->max_growth = given.max_growth;
+	if (spec->workload.connections)
+		spec->connections = spec->workload.connections;
+	if (given.nrates > 0)
+		spec->rate = given.rates[0];
 	else if (spec->rate == 0 && (windows || (!given.scenario && !given.quads)))
 		spec->rate = DEFAULT_RATE;
 	spec->connections = given.connections ? given.connections : spec->connections;
@@ -161,6 +200,8 @@ static int take_options(struct lg_cost_spec *spec, struct kt_err *err)
 		spec->seed = given.seed;
 	if (given.margin >= 0)
 		spec->margin = given.margin;
+	if (given.workload && lg_workload_load(&spec->workload, given.workload, err))
+		return err->code;
 	take_load(spec);
 	if (take_variant(spec, err))
 		return err->code;
@@ -211,6 +252,8 @@ static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "neither --margin nor the scenario says how much it may cost");
 	if (spec->rate > 0 && (given.quads || spec->ndoses > 0))
 		return kt_fail(err, KT_EUSAGE, "--quads and \"doses\" cannot be combined with a rate");
+	if (given.workload && (given.size || given.batch || spec->requests.api == LG_BLOCK_FETCH))
+		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with --size, --batch or the API fetch");
 	if (given.size && spec->requests.shape.values.n > 0)
 		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with a payload file");
 	if (spec->requests.shape.invalid.n > 0 && spec->requests.api == LG_BLOCK_FETCH)

@@ -38,11 +38,10 @@ static void put_record(const struct lg_requests *requests, struct lg_stamp *stam
 }
 
 /* The nth batch. Its values are the payloads in turn, unless a value is given. */
-static int put_batch(const struct lg_blocks *blocks, size_t nth, const struct kw_bytes *value, struct kw_buf *batch,
-		     struct kt_err *err)
+static int put_batch(const struct lg_requests *requests, size_t nth, const struct kw_bytes *value,
+		     struct kw_buf *batch, struct kt_err *err)
 {
-	const struct lg_requests *requests = blocks->requests;
-	struct lg_stamp stamp = {.topic = lg_topic_id(blocks->topic), .intended = lg_wall(),
+	struct lg_stamp stamp = {.topic = lg_topic_id(requests->topic), .intended = lg_wall(),
 				 .sequence = (int64_t)nth * requests->records};
 	struct kw_batch_spec spec = kw_batch_spec_default;
 	struct kw_buf area = {0}, letters = {0};
@@ -63,6 +62,25 @@ static int put_batch(const struct lg_blocks *blocks, size_t nth, const struct kw
 	kw_buf_fini(&area);
 	kw_buf_fini(&letters);
 	return err->code;
+}
+
+/* The number of records after which payloads and keys repeat. */
+static size_t distinct_records(const struct lg_requests *requests)
+{
+	size_t keys = requests->shape.key_mode == LG_KEY_NONE ? 1 : KEYS_MAX, values = MAX(requests->shape.values.n, 1);
+
+	return requests->api == LG_BLOCK_FETCH ? 1 : MAX(values, keys / values * values);
+}
+
+int lg_requests_batches(const struct lg_requests *requests, struct kw_buf *out, struct kt_err *err)
+{
+	struct kw_buf batch = {0};
+
+	for (size_t i = 0; i * (size_t)requests->records < distinct_records(requests) && !err->code; i++)
+		if (put_batch(requests, i, NULL, &batch, err) == 0)
+			kw_put(out, batch.p, batch.n);
+	kw_buf_fini(&batch);
+	return out->failed ? kw_buf_fail(out, err, "the batches are too large") : err->code;
 }
 
 static int put_produce(struct lg_blocks *blocks, const struct kw_buf *batch, struct kw_buf *out, struct kt_err *err)
@@ -186,19 +204,28 @@ static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResp
 	return 0;
 }
 
+int lg_blocks_decode(struct lg_blocks *blocks, int api, int version, struct kw_slice frame, int32_t expected,
+		     void **response, struct kt_err *err)
+{
+	int32_t correlation;
+
+	kw_arena_reset(&blocks->arena);
+	if (kc_decode(api, version, frame.p, frame.n, &blocks->arena, &correlation, response, err))
+		return err->code;
+	blocks->throttled |= kc_throttle_ms(api, *response) > 0;
+	if (correlation != expected)
+		return kt_fail(err, KT_ECORRUPT, "a response has correlation id %d instead of %d", (int)correlation,
+			       (int)expected);
+	return 0;
+}
+
 int lg_blocks_take(struct lg_blocks *blocks, const uint8_t *p, size_t n, int32_t expected, struct kt_err *err)
 {
 	int api = blocks->api;
-	int32_t correlation;
 	void *answer;
 
-	kw_arena_reset(&blocks->arena);
-	if (kc_decode(api, blocks->version, p, n, &blocks->arena, &correlation, &answer, err))
+	if (lg_blocks_decode(blocks, api, blocks->version, (struct kw_slice){p, n}, expected, &answer, err))
 		return err->code;
-	blocks->throttled |= kc_throttle_ms(api, answer) > 0;
-	if (correlation != expected)
-		return kt_fail(err, KT_ECORRUPT, "an answer with correlation id %d where %d is due", (int)correlation,
-			       (int)expected);
 	return api == LG_BLOCK_PRODUCE ? judge_produce(blocks, answer, err) : judge_fetch(blocks, answer, err);
 }
 
@@ -239,7 +266,7 @@ static int try_invalid(struct lg_blocks *blocks, size_t i, struct kw_buf *batch,
 	size_t n;
 
 	kw_buf_clear(&blocks->out);
-	if (put_batch(blocks, 0, &blocks->requests->shape.invalid.v[i], batch, err) ||
+	if (put_batch(blocks->requests, 0, &blocks->requests->shape.invalid.v[i], batch, err) ||
 	    put_produce(blocks, batch, &blocks->out, err) || kc_log_in(blocks->conn, soon(), err) ||
 	    kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err) ||
 	    kc_read_frame(blocks->conn, soon(), &p, &n, err) ||
@@ -277,12 +304,11 @@ static int pick_version(struct lg_blocks *blocks, int api, int max, struct kt_er
 static int prepare(struct lg_blocks *blocks, struct kw_buf *batch, struct kt_err *err)
 {
 	const struct lg_requests *requests = blocks->requests;
-	size_t keys = requests->shape.key_mode == LG_KEY_NONE ? 1 : KEYS_MAX, values = MAX(requests->shape.values.n, 1);
-	size_t records = requests->api == LG_BLOCK_FETCH ? 1 : MAX(values, keys / values * values);
+	size_t records = distinct_records(requests);
 
 	pick_version(blocks, LG_BLOCK_PRODUCE, PRODUCE_MAX, err);
 	for (size_t i = 0; i * (size_t)requests->records < records && !err->code; i++)
-		if (put_batch(blocks, i, NULL, batch, err) == 0)
+		if (put_batch(blocks->requests, i, NULL, batch, err) == 0)
 			put_produce(blocks, batch, &blocks->frames, err);
 	if (err->code || requests->api == LG_BLOCK_PRODUCE || lg_blocks_run(blocks, 1, err) ||
 	    pick_version(blocks, LG_BLOCK_FETCH, FETCH_MAX, err))

@@ -9,6 +9,7 @@
 #define LG_BLOCKS_CLIENT_ID "kassay-loadgen"
 
 enum { LG_BLOCK_MAX = 10000, LG_BLOCK_MS = 30000 };   /* requests; how long an answer may take */
+enum { LG_BLOCK_PARTITIONS_MAX = 1000 };
 
 enum lg_block_api { LG_BLOCK_PRODUCE = 0, LG_BLOCK_FETCH = 1 };   /* Kafka's keys */
 
@@ -23,6 +24,9 @@ struct lg_requests {
 	struct lg_shape shape;       /* keys, headers and payloads */
 	const struct kc_login *login;
 };
+
+struct lg_traffic;
+struct kw_CreateTopicsRequest_CreatableTopic;
 
 struct lg_blocks {
 	const struct lg_requests *requests;
@@ -44,8 +48,14 @@ struct lg_blocks {
 		int64_t records, end;   /* acknowledged since, in any order, and the offset after the last of them */
 	} *partitions;
 	bool written;                /* something that is to be deleted is there */
+	struct lg_traffic *traffic;  /* if not NULL: windows send this instead of the frames */
 	bool throttled;              /* a quota applied to a response */
 };
+
+/* Reads the members records, size, codec and acks (cost_spec.c). */
+void lg_read_batch_members(struct kt_obj *obj, int *records, int *size, int *codec, int *acks);
+/* Appends enough batches for every payload and key. */
+int lg_requests_batches(const struct lg_requests *requests, struct kw_buf *out, struct kt_err *err);
 
 /* Connects to a broker, makes the topic if it is not there, and with LG_BLOCK_FETCH writes what is fetched. KT_EUSAGE:
  * the topic is there and has records. lg_blocks_fini() may be called whatever the outcome. requests outlives it.
@@ -66,10 +76,24 @@ int lg_blocks_take(struct lg_blocks *blocks, const uint8_t *p, size_t n, int32_t
 /* and, once nothing is in flight, checks that the acknowledged batches left no gap for another writer's. */
 int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err);
 
+/* Decodes a response into blocks->arena, checks its correlation id and notes a throttle time. */
+int lg_blocks_decode(struct lg_blocks *blocks, int api, int version, struct kw_slice frame, int32_t expected,
+		     void **response, struct kt_err *err);
+
 /* ---- the topic (blocks_topic.c) ---- */
 
 /* Makes the topic, or finds it empty, and sets conn and next. */
 int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err);
+/* Gives a new topic, whose numPartitions is set, the replicas and configs of the model's topic. */
+int lg_blocks_copy_topic(struct lg_blocks *blocks, const struct lg_blocks *model,
+			 struct kw_CreateTopicsRequest_CreatableTopic *topic, struct kt_err *err);
+/* ListOffsets that waits for the leader of a new partition. */
+int lg_blocks_await_offset(struct lg_blocks *blocks, const char *topic, int32_t partition, int64_t which,
+			   int64_t *offset, struct kt_err *err);
+/* offsets has npartitions entries for each topic. */
+int lg_blocks_delete_records(struct lg_blocks *blocks, const struct kw_str *topics, int32_t ntopics,
+			     int32_t npartitions, const int64_t *offsets, struct kt_err *err);
+int lg_blocks_delete_topics(struct lg_blocks *blocks, struct kw_str *topics, int32_t n, struct kt_err *err);
 /* Deletes what was written here (DeleteRecords), and nothing else, so that the broker does not fill up. */
 int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err);
 /* Replaces conn, which may be broken or have unread responses, by one to this broker or, for -1, to the current leader.

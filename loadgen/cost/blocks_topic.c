@@ -53,6 +53,15 @@ static int copy_configs(struct lg_blocks *blocks, struct kw_CreateTopicsRequest_
 	return 0;
 }
 
+int lg_blocks_copy_topic(struct lg_blocks *blocks, const struct lg_blocks *model,
+			 struct kw_CreateTopicsRequest_CreatableTopic *topic, struct kt_err *err)
+{
+	memmove(blocks->replicas, model->replicas, sizeof blocks->replicas);
+	if (assign(blocks, topic, blocks->replicas, model->nreplicas, err))
+		return err->code;
+	return copy_configs(blocks, topic, model, err);
+}
+
 static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err)
 {
 	struct kw_CreateTopicsRequest_CreatableTopic topic = {
@@ -64,9 +73,7 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, st
 	struct kc_conn *conn;
 
 	if (twin) {
-		memcpy(blocks->replicas, twin->replicas, sizeof blocks->replicas);
-		assign(blocks, &topic, blocks->replicas, twin->nreplicas, err);
-		copy_configs(blocks, &topic, twin, err);
+		lg_blocks_copy_topic(blocks, twin, &topic, err);
 	} else if (kc_cluster_nodes(blocks->cluster, &nodes) > 1 && topic.numPartitions > 1) {
 		blocks->replicas[0] = nodes->id;
 		assign(blocks, &topic, blocks->replicas, 1, err);
@@ -84,15 +91,17 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, st
 }
 
 /* The leader of a new partition may not know yet that it is one. */
-static int await_offset(struct lg_blocks *blocks, int32_t partition, int64_t which, int64_t *offset, struct kt_err *err)
+int lg_blocks_await_offset(struct lg_blocks *blocks, const char *topic, int32_t partition, int64_t which,
+			   int64_t *offset, struct kt_err *err)
 {
 	for (int64_t deadline = soon();; lg_pause(20 * LG_MS)) {
 		struct kt_err why = {0};
 		int code;
 
-		if (lg_list_offset(blocks->conn, blocks->topic, partition, which, offset, &code, &why) == 0)
+		if (lg_list_offset(blocks->conn, topic, partition, which, offset, &code, &why) == 0)
 			return 0;
-		if (!lg_code_retriable(code) || kc_now_ms() >= deadline || lg_stopped())
+		if ((!lg_code_retriable(code) && code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION) ||
+		    kc_now_ms() >= deadline || lg_stopped())
 			return kt_fail(err, why.code, "%s", why.text);
 	}
 }
@@ -102,8 +111,8 @@ static int find_empty(struct lg_blocks *blocks, int32_t partition, struct kt_err
 {
 	int64_t first, *next = &blocks->partitions[partition].next;
 
-	if (await_offset(blocks, partition, LG_EARLIEST, &first, err) ||
-	    await_offset(blocks, partition, LG_LATEST, next, err) || *next == first)
+	if (lg_blocks_await_offset(blocks, blocks->topic, partition, LG_EARLIEST, &first, err) ||
+	    lg_blocks_await_offset(blocks, blocks->topic, partition, LG_LATEST, next, err) || *next == first)
 		return err->code;
 	return kt_fail(err, KT_EUSAGE, "topic \"%s\" has records, offsets %lld to %lld of partition %d, which "
 		       "would be deleted with those of the measurement: name another topic",
@@ -175,39 +184,33 @@ static int first_refusal(const struct kw_DeleteRecordsResponse *response)
 	return 0;
 }
 
-/* *code: Kafka's, of the first partition that refuses. */
-static int delete_records(struct lg_blocks *blocks, int *code, struct kt_err *err)
-{
-	int32_t n = blocks->requests->partitions;
-	struct kw_DeleteRecordsRequest_DeleteRecordsPartition *partitions;
-	struct kw_DeleteRecordsRequest_DeleteRecordsTopic topic = {.name = kw_str(blocks->topic)};
-	struct kw_DeleteRecordsRequest request = {.topics = {&topic, 1}, .timeoutMs = LG_BLOCK_MS};
-	void *answer;
-
-	kw_arena_reset(&blocks->arena);
-	partitions = kw_new_array(&kw_DeleteRecordsRequest_DeleteRecordsPartition_struct, n, &blocks->arena);
-	if (!partitions)
-		return kt_fail(err, KT_ENOMEM, "no memory");
-	for (int32_t i = 0; i < n; i++) {
-		partitions[i].partitionIndex = i;
-		partitions[i].offset = blocks->partitions[i].next;
-	}
-	topic.partitions.v = partitions;
-	topic.partitions.n = n;
-	if (kc_call(blocks->conn, KW_API_DeleteRecords, kc_version(blocks->conn, KW_API_DeleteRecords, -1), &request,
-		    soon(), &blocks->arena, &answer, err) == 0)
-		*code = first_refusal(answer);
-	return err->code;
-}
-
 /* With acks=1 the high watermark of a topic with several replicas, behind which nothing can be deleted, comes after the
  * answers. */
-int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err)
+int lg_blocks_delete_records(struct lg_blocks *blocks, const struct kw_str *topics, int32_t ntopics,
+			     int32_t npartitions, const int64_t *offsets, struct kt_err *err)
 {
+	struct kw_DeleteRecordsRequest request = {.topics.n = ntopics, .timeoutMs = LG_BLOCK_MS};
+	struct kw_DeleteRecordsRequest_DeleteRecordsPartition *partitions;
+	const struct kw_DeleteRecordsResponse *response;
 	int64_t deadline = soon();
-	int code = 0;
+	int code;
 
-	while (delete_records(blocks, &code, err) == 0 && code) {
+	kw_arena_reset(&blocks->arena);
+	request.topics.v = kw_alloc(&blocks->arena, (size_t)ntopics * sizeof *request.topics.v);
+	partitions = kw_alloc(&blocks->arena, (size_t)ntopics * (size_t)npartitions * sizeof *partitions);
+	if (!request.topics.v || !partitions)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (int32_t t = 0; t < ntopics; t++) {
+		request.topics.v[t].name = topics[t];
+		request.topics.v[t].partitions.v = partitions;
+		request.topics.v[t].partitions.n = npartitions;
+		for (int32_t i = 0; i < npartitions; i++, partitions++) {
+			partitions->partitionIndex = i;
+			partitions->offset = *offsets++;
+		}
+	}
+	while ((response = lg_call(blocks->conn, KW_API_DeleteRecords, -1, &request, &blocks->arena, err)) &&
+	       (code = first_refusal(response))) {
 		if (code != KW_ERR_OFFSET_OUT_OF_RANGE || kc_now_ms() >= deadline)
 			return lg_rejected("DeleteRecords", code, KW_NULL_STR, err);
 		lg_pause(10 * LG_MS);
@@ -215,16 +218,29 @@ int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err)
 	return err->code;
 }
 
-static int delete_topic(struct lg_blocks *blocks, struct kt_err *err)
+int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err)
+{
+	struct kw_str topic = kw_str(blocks->topic);
+	int64_t offsets[LG_BLOCK_PARTITIONS_MAX] = {0};
+
+	for (int i = 0; i < blocks->requests->partitions; i++)
+		offsets[i] = blocks->partitions[i].next;
+	return lg_blocks_delete_records(blocks, &topic, 1, blocks->requests->partitions, offsets, err);
+}
+
+int lg_blocks_delete_topics(struct lg_blocks *blocks, struct kw_str *topics, int32_t n, struct kt_err *err)
 {
 	enum { LAST_VERSION_WITH_NAMES = 5 };
-	struct kw_str name = kw_str(blocks->topic);
-	struct kw_DeleteTopicsRequest request = {.topicNames = {&name, 1}, .timeoutMs = LG_BLOCK_MS};
+	struct kw_DeleteTopicsRequest request = {.topicNames = {topics, n}, .timeoutMs = LG_BLOCK_MS};
 	const struct kw_DeleteTopicsResponse *response =
 		lg_call(blocks->conn, KW_API_DeleteTopics, LAST_VERSION_WITH_NAMES, &request, &blocks->arena, err);
 
-	if (response && response->responses.n > 0 && response->responses.v->errorCode)
-		lg_rejected("DeleteTopics", response->responses.v->errorCode, name, err);
+	for (int32_t i = 0; response && i < response->responses.n; i++) {
+		int code = response->responses.v[i].errorCode;
+
+		if (code && code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)
+			return lg_rejected("DeleteTopics", code, response->responses.v[i].name, err);
+	}
 	return err->code;
 }
 
@@ -251,7 +267,9 @@ int lg_blocks_redial(struct lg_blocks *blocks, int32_t broker, int64_t deadline,
 
 int lg_blocks_clear(struct lg_blocks *blocks, int64_t deadline, struct kt_err *err)
 {
+	struct kw_str topic = kw_str(blocks->topic);
+
 	if ((!blocks->temporary && !blocks->written) || lg_blocks_redial(blocks, -1, deadline, err))
 		return err->code;
-	return blocks->temporary ? delete_topic(blocks, err) : lg_blocks_trim(blocks, err);
+	return blocks->temporary ? lg_blocks_delete_topics(blocks, &topic, 1, err) : lg_blocks_trim(blocks, err);
 }

@@ -211,7 +211,7 @@ static void judge_line(struct lg_cost *cost)
 /* ---- the whole ---- */
 
 /* A hook that sleeps or blocks takes throughput without using CPU, so the time per request can veto a pass. */
-void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
+static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
 	const struct lg_comparison *one = &cost->v[0];
 	enum lg_cost_verdict by_time;
@@ -236,10 +236,62 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	}
 }
 
+/* A hook that is slow on a rare API hides in the average over all requests. */
+static void judge_apis(const struct lg_cost_spec *spec, struct lg_cost *cost)
+{
+	for (int api = 0; api < LG_APIS && spec->margin >= 0 && cost->verdict != LG_COST_FAIL; api++) {
+		const struct lg_api_latency *one = &cost->apis[api];
+		const char *ignored;
+
+		if (one->share == 0 || one->p50.share.low <= spec->margin)
+			continue;
+		cost->verdict = lg_quads_verdict(&one->p50, &one->p50_same, spec->margin, &ignored);
+		snprintf(cost->why_text, sizeof cost->why_text, "the median latency of %s grows by %.0f %%%s",
+			 kw_api_name(lg_api_keys[api]), one->p50.share.at * 100,
+			 cost->verdict == LG_COST_FAIL ? "" : ", but A against A is noisy");
+		cost->why = cost->why_text;
+	}
+}
+
+static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
+{
+	const struct lg_memory *memory = &cost->memory;
+	bool is_unknown = spec->has_max_growth && !memory->readings;
+
+	if (cost->verdict == LG_COST_FAIL || (spec->margin < 0 && !spec->has_max_growth) ||
+	    (!memory->growing && !is_unknown))
+		return;
+	cost->verdict = LG_COST_INCONCLUSIVE;
+	if (is_unknown) {
+		cost->why = "--max-growth needs a broker that reports its heap";
+		return;
+	}
+	if (spec->has_max_growth && memory->retained.ns.low > spec->max_growth)
+		cost->verdict = LG_COST_FAIL;
+	snprintf(cost->why_text, sizeof cost->why_text, "B retains %.0f bytes per request, %s", memory->retained.ns.at,
+		 cost->verdict == LG_COST_FAIL ? "which exceeds --max-growth" :
+						 "and has not levelled off; a large buffer may need more --rounds");
+	cost->why = cost->why_text;
+}
+
+void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
+{
+	judge_average(spec, cost);
+	judge_apis(spec, cost);
+	judge_memory(spec, cost);
+}
+
 static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 {
 	const double noticeable = 0.01;
 
+	if (!ruler->spec->workload.name)
+		json_array_append_new(cost->notes,
+				      json_sprintf("not covered: other APIs, many clients and topics, consumer "
+						   "groups%s; use --workload mixed",
+						   ruler->spec->rate > 0 ? "" : ", memory"));
+	if (ruler->spec->rate > 0 && !cost->memory.readings)
+		json_array_append_new(cost->notes, json_string("memory was not measured: the broker reports no heap"));
 	if (ruler->sides[LG_B].threads.n > 0)
 		json_array_append_new(cost->notes, json_sprintf("B's CPU includes the threads that it started (%d)",
 								ruler->sides[LG_B].threads.n));
@@ -287,6 +339,7 @@ void lg_cost_fini(struct lg_cost *cost)
 {
 	json_decref(cost->notes);
 	json_decref(cost->details);
+	json_decref(cost->memory.readings);
 }
 
 static void check_unverified_pid(const struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)

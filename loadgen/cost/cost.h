@@ -12,7 +12,7 @@
 
 enum lg_switch { LG_SWITCH_NONE, LG_SWITCH_OBSERVER, LG_SWITCH_VALIDATOR };
 
-enum { LG_DOSES_MAX = 16, LG_ROUNDS_MIN = 4, LG_ROUNDS_MAX = 300, LG_PERCENTILES = 3 };
+enum { LG_DOSES_MAX = 16, LG_RATES_MAX = 16, LG_ROUNDS_MIN = 4, LG_ROUNDS_MAX = 300, LG_PERCENTILES = 3 };
 enum { LG_A, LG_B };
 
 /* One of the two that are compared. */
@@ -39,6 +39,11 @@ struct lg_cost_spec {
 	const char *dose_mode;       /* "inline" or "queued" */
 	/* under load: windows of time instead of blocks */
 	double rate;                 /* requests per second; 0: blocks */
+	int nrates;                  /* more than 1: a sweep */
+	double rates[LG_RATES_MAX];  /* ascending; the first is `rate` */
+	struct lg_workload workload;
+	bool has_max_growth;
+	double max_growth;           /* bytes per request */
 	int connections, rounds;
 	double window, warm_up_seconds;   /* the latter negative: as fits the broker */
 	double slice;                /* seconds for which one window of a round runs before the next has its turn */
@@ -69,14 +74,30 @@ struct lg_comparison {
 
 extern const char *const lg_percentile_names[LG_PERCENTILES];   /* "p50", ... */
 
+struct lg_api_latency {
+	double share;                /* of the requests; 0: too few were sent */
+	struct lg_effect p50, p50_same, p99;
+};
+
+struct lg_memory {
+	json_t *readings;            /* NULL: not measured */
+	struct lg_effect retained, allocated;   /* bytes per request; the shares are meaningless */
+	int64_t requests, total_requests;       /* of B: in the last pass, and until its end */
+	double heap;                 /* bytes, at the end */
+	bool growing, is_jvm;
+};
+
 struct lg_cost {
 	bool has_cpu;
 	int n;                       /* comparisons: 1, or one per dose */
 	struct lg_comparison v[LG_DOSES_MAX];
+	struct lg_api_latency apis[LG_APIS];   /* with a workload */
+	struct lg_memory memory;
 	double seconds;
 	int repeated;                /* quads in which the CPU clock could not be read, and which were measured again */
 	enum lg_cost_verdict verdict;
 	const char *why;
+	char why_text[160];          /* storage for a `why` that is no constant */
 	struct lg_line line;         /* of doses */
 	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it, or the CPU clock does not go on */
 	const char *doubt;           /* the last reason why there can be no pass, or NULL */
@@ -141,5 +162,7 @@ int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant
 int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
 /* The Java agent's status, as a new reference; NULL and KT_EABSENT without the agent. */
 json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err);
+/* Runs a garbage collection and returns the heap's figures, as a new reference; NULL without the agent. */
+json_t *lg_agent_memory(struct lg_blocks *blocks, struct kt_err *err);
 
 #endif

@@ -9,7 +9,7 @@
 #include "lib/text/secret.h"
 #include "lib/text/table.h"
 #include "lib/wire/compress.h"
-#include "loadgen/cost/cost.h"
+#include "loadgen/cost/cost_details.h"
 #include "loadgen/run/print.h"
 
 static const char *const verdicts[] = {
@@ -124,12 +124,12 @@ static json_t *options_json(const struct lg_variant *variant)
 	return copy;
 }
 
-static void print_requests(const struct lg_cost_spec *spec, FILE *out)
+static void print_one_request(const struct lg_cost_spec *spec, FILE *out)
 {
 	const struct lg_requests *requests = &spec->requests;
 	char text[80];
 
-	lg_printf(out, "%s%s%s, %d partition%s, %d record%s ", spec->name ? spec->name : "", spec->name ? ": " : "",
+	lg_printf(out, "%s, %d partition%s, %d record%s ",
 		  requests->api == LG_BLOCK_PRODUCE ? "Produce" : "Fetch", requests->partitions,
 		  requests->partitions > 1 ? "s" : "", requests->records, requests->records > 1 ? "s" : "");
 	if (requests->shape.values.n > 0)
@@ -137,10 +137,23 @@ static void print_requests(const struct lg_cost_spec *spec, FILE *out)
 			lg_samples_text(&requests->shape.values, text, sizeof text), kw_codec_name(requests->codec));
 	else
 		fprintf(out, "of %d bytes each, %s, ", requests->size, kw_codec_name(requests->codec));
+}
+
+static void print_requests(const struct lg_cost_spec *spec, FILE *out)
+{
+	const struct lg_workload *workload = &spec->workload;
+
+	if (spec->name)
+		lg_printf(out, "%s: ", spec->name);
+	if (workload->name)
+		lg_printf(out, "workload %s: %d clients, %d topics, %d groups, ", workload->name, workload->clients,
+			  workload->topics, workload->groups);
+	else
+		print_one_request(spec, out);
 	if (spec->rate > 0)
 		fprintf(out, "%g requests/s, connections %d, %d rounds", spec->rate, spec->connections, spec->rounds);
 	else
-		fprintf(out, "blocks of %d, %d quads", requests->block, spec->quads);
+		fprintf(out, "blocks of %d, %d quads", spec->requests.block, spec->quads);
 	fprintf(out, ", seed %lld\n", (long long)spec->seed);
 }
 
@@ -212,6 +225,7 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 		print_head(out);
 		print_comparison(out, cost->has_cpu, target->b != NULL, &cost->v[0]);
 	}
+	lg_cost_print_details(spec, cost, out);
 	for (size_t i = 0; i < json_array_size(cost->notes); i++)
 		fprintf(out, "  note: %s\n", json_string_value(json_array_get(cost->notes, i)));
 	if (!cost->has_cpu && !target->b)
@@ -223,7 +237,7 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 			cost->repeated > 1 ? "s were" : " was");
 	if (spec->ndoses > 0)
 		fprintf(out, "%s: slope 1 within 10 %%%s%s\n", verdicts[cost->verdict], *why ? ": " : "", why);
-	else if (spec->margin < 0)
+	else if (spec->margin < 0 || why == cost->why_text)
 		fprintf(out, "%s: %s\n", verdicts[cost->verdict], *why ? why : "give --margin for a verdict");
 	else
 		fprintf(out, "%s: %s per request at most %.2f %% more%s%s\n", verdicts[cost->verdict],
@@ -232,30 +246,22 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 
 /* ---- JSON ---- */
 
-static json_t *interval_json(const struct lg_interval *interval)
-{
-	return json_pack("{s:f, s:f, s:f}", "at", interval->at, "low", interval->low, "high", interval->high);
-}
-
-static json_t *effect_json(const struct lg_effect *effect)
-{
-	return json_pack("{s:I, s:f, s:f, s:o, s:o}", "quads", (json_int_t)effect->n, "aNs", effect->a, "bNs",
-			 effect->b, "differenceNs", interval_json(&effect->ns), "share", interval_json(&effect->share));
-}
-
 static json_t *comparison_json(const struct lg_cost *cost, int i)
 {
 	const struct lg_comparison *comparison = &cost->v[i];
 
-	return json_pack("{s:o, s:o, s:o, s:o}", "cpu", cost->has_cpu ? effect_json(&comparison->cpu) : json_null(),
-			 "cpuSame", cost->has_cpu ? effect_json(&comparison->cpu_same) : json_null(),
-			 "service", effect_json(&comparison->wall), "serviceSame", effect_json(&comparison->wall_same));
+	return json_pack("{s:o, s:o, s:o, s:o}", "cpu",
+			 cost->has_cpu ? lg_effect_json(&comparison->cpu) : json_null(),
+			 "cpuSame", cost->has_cpu ? lg_effect_json(&comparison->cpu_same) : json_null(),
+			 "service", lg_effect_json(&comparison->wall), "serviceSame",
+			 lg_effect_json(&comparison->wall_same));
 }
 
 static json_t *throughput_json(const struct lg_effect *effect)
 {
 	return json_pack("{s:f, s:f, s:o, s:o}", "aPerSecond", effect->a, "bPerSecond", effect->b,
-			 "differencePerSecond", interval_json(&effect->ns), "share", interval_json(&effect->share));
+			 "differencePerSecond", lg_interval_json(&effect->ns), "share",
+			 lg_interval_json(&effect->share));
 }
 
 static void put_under_load(json_t *json, const struct lg_comparison *one)
@@ -264,8 +270,8 @@ static void put_under_load(json_t *json, const struct lg_comparison *one)
 
 	for (int i = 0; i < LG_PERCENTILES; i++) {
 		snprintf(same, sizeof same, "%sSame", lg_percentile_names[i]);
-		json_object_set_new(json, lg_percentile_names[i], effect_json(&one->latency[i]));
-		json_object_set_new(json, same, effect_json(&one->latency_same[i]));
+		json_object_set_new(json, lg_percentile_names[i], lg_effect_json(&one->latency[i]));
+		json_object_set_new(json, same, lg_effect_json(&one->latency_same[i]));
 	}
 	json_object_set_new(json, "throughput", throughput_json(&one->throughput));
 	json_object_set_new(json, "throughputSame", throughput_json(&one->throughput_same));
@@ -324,6 +330,7 @@ json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_targe
 		json_object_update_new(json, json_pack("{s:i, s:i, s:i, s:i}", "warm", spec->warm, "warmUp",
 						       spec->warm_up, "quads", spec->quads, "quadsRepeated",
 						       cost->repeated));
+	lg_cost_put_details(spec, cost, json);
 	json_object_set(json, "notes", cost->notes);
 	json_object_set_new(json, "seed", json_integer(spec->seed));
 	json_object_set_new(json, "a", target->b ? json_string(target->a) : variant_json(&spec->a));

@@ -25,23 +25,31 @@ void lg_cost_spec_fini(struct lg_cost_spec *spec)
 {
 	kw_arena_fini(&spec->arena);
 	json_decref(spec->own_options);
+	lg_workload_fini(&spec->workload);
 	kt_json_fini(&spec->json);
+}
+
+void lg_read_batch_members(struct kt_obj *obj, int *records, int *size, int *codec, int *acks)
+{
+	int leader_only;
+
+	kt_obj_int(obj, "records", 1, 10000, records);
+	kt_obj_int(obj, "size", 1, 1 << 20, size);
+	kt_obj_enum(obj, "codec", codecs, codec);
+	if (kt_obj_enum(obj, "acks", acks_names, &leader_only))
+		*acks = leader_only ? 1 : -1;
 }
 
 static void read_requests(struct kt_obj *root, struct lg_requests *requests)
 {
-	int api = LG_BLOCK_PRODUCE, acks = requests->acks == 1;
+	int api = LG_BLOCK_PRODUCE;
 
 	kt_obj_str(root, "topic", &requests->topic);
 	kt_obj_enum(root, "api", apis, &api);
-	kt_obj_int(root, "partitions", 1, 1000, &requests->partitions);
-	kt_obj_int(root, "records", 1, 10000, &requests->records);
-	kt_obj_int(root, "size", 1, 1 << 20, &requests->size);
-	kt_obj_enum(root, "codec", codecs, &requests->codec);
-	kt_obj_enum(root, "acks", acks_names, &acks);
+	kt_obj_int(root, "partitions", 1, LG_BLOCK_PARTITIONS_MAX, &requests->partitions);
+	lg_read_batch_members(root, &requests->records, &requests->size, &requests->codec, &requests->acks);
 	kt_obj_int(root, "block", 1, LG_BLOCK_MAX, &requests->block);
 	requests->api = (enum lg_block_api)api;
-	requests->acks = acks ? 1 : -1;
 }
 
 static void read_variant(struct kt_obj *root, const char *member, struct lg_variant *variant)

@@ -13,6 +13,7 @@
 #define OBSERVERS "observer.class.name"
 #define KEEP "observer.keep"
 #define AGENT_STATUS "kit.agent.status"
+#define AGENT_MEMORY "kit.agent.memory"
 
 /* ---- observers ---- */
 
@@ -152,6 +153,15 @@ json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err)
 		kt_fail(err, KT_EABSENT, "broker %s is neither a fakebroker nor Kafka with the agent (kafka.sh start "
 			"--agent); to measure another broker, compare two with --a and --b", switcher->broker);
 	return status;
+}
+
+json_t *lg_agent_memory(struct lg_blocks *blocks, struct kt_err *err)
+{
+	char broker[16];
+
+	snprintf(broker, sizeof broker, "%d", (int)blocks->leader.id);
+	return json_loads(describe(blocks, (struct lg_resource){LG_RESOURCE_BROKER, broker}, AGENT_MEMORY, err), 0,
+			  NULL);
 }
 
 /* Is this member of the agent's status the list that gets the requests? Its observer.keep is their client id. */

@@ -6,6 +6,8 @@
 
 /* The first request of a slice finds colder caches than the others. */
 enum { SLICE_REQUESTS_MIN = 32 };
+/* Latency by API has a resolution of 1 %, which keeps its many histograms small. */
+enum { API_DIGITS = 2 };
 
 /* A queue would drain between slices, which hides that its observer is too slow for the rate. */
 int lg_round_slices(const struct lg_ruler *ruler)
@@ -63,6 +65,10 @@ int lg_round_run_paced(struct lg_round *round, struct lg_ruler *ruler, int slice
 		kh_init_latency(&round->latency[role], err);
 		round->paced[role] = (struct lg_window){
 			.rate = ruler->spec->rate, .seconds = ruler->spec->window, .latency = &round->latency[role]};
+		for (int api = 0; api < LG_APIS && ruler->spec->workload.name; api++) {
+			kh_init(&round->by_api[role][api], KH_LATENCY_LOWEST, KH_LATENCY_HIGHEST, API_DIGITS, err);
+			round->paced[role].by_api = round->by_api[role];
+		}
 	}
 	if (run_windows(ruler, round->paced, slices, random, err))
 		return err->code;
@@ -80,8 +86,11 @@ int lg_round_run_saturated(struct lg_round *round, struct lg_ruler *ruler, uint6
 
 void lg_round_fini(struct lg_round *round)
 {
-	for (int role = 0; role < LG_ROLES; role++)
+	for (int role = 0; role < LG_ROLES; role++) {
 		kh_fini(&round->latency[role]);
+		for (int api = 0; api < LG_APIS; api++)
+			kh_fini(&round->by_api[role][api]);
+	}
 }
 
 /* ---- slices against whole windows ---- */

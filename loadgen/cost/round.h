@@ -12,7 +12,8 @@ enum { LG_CONTROL = LG_B + 1, LG_ROLES };
 /* Starts as all zero. */
 struct lg_round {
 	struct lg_window paced[LG_ROLES], saturated[LG_ROLES];
-	struct kh_hist latency[LG_ROLES]; /* of the paced windows */
+	struct kh_hist latency[LG_ROLES];	  /* of the paced windows */
+	struct kh_hist by_api[LG_ROLES][LG_APIS]; /* the same, with a workload */
 	double mean_latency[LG_ROLES];
 };
 

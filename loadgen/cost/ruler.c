@@ -7,6 +7,7 @@
 
 #include "loadgen/client/control.h"
 #include "loadgen/cost/process.h"
+#include "loadgen/cost/traffic.h"
 #include "loadgen/workload/clock.h"
 
 /* Its thread looks at a queue that was empty after 2 ms (docs/observers.md): a broker that has done nothing for QUIET
@@ -16,6 +17,8 @@
 #define PATIENCE (30 * LG_SECOND)
 /* How long the clean-up waits for a broker that has gone. */
 #define RESTART_MS 60000
+/* Deleting a workload's records makes Kafka write a file for each partition, so it waits until there are so many. */
+#define TRIM_BYTES (INT64_C(1) << 30)
 
 /* ---- clocks ---- */
 
@@ -168,7 +171,7 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 		return kt_fail(err, KT_EPLUGIN, "no verdict: %lld calls of \"%s\" failed; see the broker's log",
 			       (long long)state.failed, state.classes);
 	dropped = state.dropped - ruler->now.dropped;
-	if (dropped > 0 && (window->rate > 0 || window->seconds == 0))
+	if (dropped > 0 && !window->may_drop && (window->rate > 0 || window->seconds == 0))
 		return kt_fail(err, KT_EPEER, "the queue of \"%s\" was full, %lld exchanges are lost: make %s "
 			       "smaller, or observer.queue.entries larger", state.classes, (long long)dropped,
 			       window->rate > 0 ? "--rate" : "\"block\" of the scenario");
@@ -249,6 +252,7 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	if (checked && catch_up(ruler, which, window, err))
 		return err->code;
 	side->used.requests += window->requests;
+	side->requests += window->requests;
 	window->cpu = (double)(ruler->has_cpu ? side->used.cpu - before.cpu : window->requests);
 	window->threads_cpu = (double)(side->used.threads_cpu - before.threads_cpu);
 	return 0;
@@ -266,6 +270,15 @@ static void measure_baseline(struct lg_ruler *ruler, const struct lg_threads *ol
 	}
 }
 
+static int open_traffic(struct lg_ruler *ruler, int which, struct kt_err *err)
+{
+	struct lg_blocks *blocks = ruler->sides[which].blocks;
+
+	if (!ruler->spec->workload.name || blocks->traffic)
+		return 0;
+	return lg_traffic_open(blocks, &ruler->spec->workload, err);
+}
+
 /* Threads that start with the first requests are found too. */
 static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 {
@@ -275,12 +288,15 @@ static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	struct lg_threads threads;
 
 	side->id = lg_wall();
+	/* A workload's topics copy the validators, and the threads of those belong to the variant. */
+	if (ruler->target->what != LG_SWITCH_VALIDATOR && open_traffic(ruler, which, err))
+		return err->code;
 	lg_threads_list(&threads, ruler->pid);
 	if (ruler->target->what == LG_SWITCH_VALIDATOR) {
 		ruler->switcher.changed |= which == LG_B;
 		lg_set_validators(side->blocks, side->variant, err);
 	}
-	if (err->code || bring_about(ruler, which, err))
+	if (err->code || open_traffic(ruler, which, err) || bring_about(ruler, which, err))
 		return err->code;
 	ruler->queued |= ruler->now.queued;
 	if (which == LG_A && spec->rate > 0)
@@ -341,10 +357,12 @@ static int check_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	struct kt_err ignored = {0};
 	const char *control;
 
+	if (lg_control_find(which == LG_A ? target->a : target->b, ruler->spec->requests.login, &ruler->arena, &control,
+			    &ignored) == 0)
+		ruler->sides[which].control = control;
 	if (!ruler->has_cpu)
 		return 0;
-	if (lg_control_find(which == LG_A ? target->a : target->b, ruler->spec->requests.login, &switcher.blocks->arena,
-			    &control, &ignored) == 0) {
+	if (ruler->sides[which].control) {
 		lg_cost_process(control, &process, &ignored);
 	} else {
 		json_t *status;
@@ -402,7 +420,9 @@ static int open_one(struct lg_ruler *ruler, struct kt_err *err)
 int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const struct lg_cost_target *target,
 		  struct kt_err *err)
 {
-	*ruler = (struct lg_ruler){.spec = spec, .target = target, .claim = -1};
+	*ruler = (struct lg_ruler){.spec = spec, .target = target, .claim = -1, .opened_at = lg_now()};
+	kw_arena_init(&ruler->arena, 0);
+	ruler->sides[LG_A].control = ruler->sides[LG_B].control = target->control;
 	ruler->sides[LG_A].blocks = ruler->sides[LG_B].blocks = ruler->blocks;
 	if ((target->b ? open_two(ruler, err) : open_one(ruler, err)) || spec->rate == 0)
 		return err->code;
@@ -412,12 +432,29 @@ int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const
 	return err->code;
 }
 
+/* Redraws one line on a terminal; elsewhere, prints four lines per stage. */
+void lg_ruler_progress(const struct lg_ruler *ruler, const char *stage, size_t i, size_t n)
+{
+	bool terminal = isatty(STDERR_FILENO);
+
+	if (terminal || (ruler->spec->progress && i % ((n + 3) / 4) == 0))
+		fprintf(stderr, "%sloadgen cost: %s, round %zu of %zu, %.0f s%s", terminal ? "\r\033[K" : "", stage,
+			i + 1, n, (double)(lg_now() - ruler->opened_at) / 1e9, terminal ? "" : "\n");
+}
+
 /* B's observer must not see these requests outside of a window. */
 int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err)
 {
-	if (ruler->spec->requests.api == LG_BLOCK_PRODUCE && select_side(ruler, LG_A, false, err) == 0 &&
-	    lg_blocks_trim(&ruler->blocks[0], err) == 0 && ruler->blocks[1].written)
-		lg_blocks_trim(&ruler->blocks[1], err);
+	if (ruler->spec->requests.api != LG_BLOCK_PRODUCE || select_side(ruler, LG_A, false, err))
+		return err->code;
+	for (int i = 0; i < 2 && !err->code; i++) {
+		struct lg_blocks *blocks = &ruler->blocks[i];
+
+		if (blocks->traffic)
+			lg_traffic_trim(blocks->traffic, ruler->sides[i].control ? 1 : TRIM_BYTES, err);
+		else if (blocks->written)
+			lg_blocks_trim(blocks, err);
+	}
 	return err->code;
 }
 
@@ -432,6 +469,19 @@ static void add_leftover(struct kt_err *err, const char *text)
 	kt_clean(err->text);
 }
 
+static void close_traffic(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	char text[sizeof why.text];
+
+	if (traffic && lg_traffic_clear(traffic, deadline, &why)) {
+		snprintf(text, sizeof text, "cannot delete the topics and groups \"%s-*\": %.60s", traffic->prefix,
+			 why.text);
+		add_leftover(err, text);
+	}
+	lg_traffic_free(traffic);
+}
+
 void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + RESTART_MS;
@@ -444,6 +494,7 @@ void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 		struct lg_blocks *blocks = &ruler->blocks[i];
 
 		lg_sender_free(ruler->senders[i]);
+		close_traffic(blocks->traffic, deadline, err);
 		kt_err_init(&why);
 		if (lg_blocks_clear(blocks, deadline, &why) == 0)
 			continue;
@@ -453,6 +504,7 @@ void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 	}
 	lg_blocks_fini(&ruler->blocks[0]);
 	lg_blocks_fini(&ruler->blocks[1]);
+	kw_arena_fini(&ruler->arena);
 	if (ruler->claim >= 0)
 		close(ruler->claim);
 }

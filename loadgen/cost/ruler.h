@@ -13,6 +13,8 @@ struct lg_side {
 	const struct lg_variant *variant;
 	int64_t id;                    /* under which the broker keeps its observers */
 	struct lg_blocks *blocks;
+	const char *control;           /* URL of the control API, if the broker is a fakebroker */
+	int64_t requests;              /* since the variant was created */
 	clockid_t clock;               /* of the broker's CPU time */
 	struct lg_threads threads, compilers;
 	/* Sums over its windows since lg_ruler_reset(). */
@@ -37,10 +39,11 @@ struct lg_ruler {
 	struct lg_in_force now;        /* what the last switch brought */
 	bool queued;                   /* one of those that are compared is: observers are waited for */
 	int64_t dropped;               /* exchanges that found a queue full at maximum throughput */
-	int64_t reset_at;
+	int64_t opened_at, reset_at;
 	struct lg_threads known;       /* all threads, once both variants exist */
 	struct lg_threads older;       /* those from before either existed; their baseline is a window of A */
 	double baseline;               /* A's CPU per request before B existed */
+	struct kw_arena arena;
 };
 
 /* lg_ruler_close() is to be called whatever the outcome. spec and target outlive it. */
@@ -57,6 +60,8 @@ int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err);
 void lg_ruler_find_deferred(struct lg_ruler *ruler);
 /* Once, in the end: did threads that belong to neither side start later, and use more than 1 % of the CPU? */
 bool lg_ruler_has_late_threads(struct lg_ruler *ruler);
+/* Reports on standard error that round i of n begins. */
+void lg_ruler_progress(const struct lg_ruler *ruler, const char *stage, size_t i, size_t n);
 /* Deletes what was written so far. */
 int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err);
 /* Puts back what was in force, and deletes what was written. err may have an error already; what cannot be put back is

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "loadgen/client/dial.h"
+#include "loadgen/cost/traffic.h"
 #include "loadgen/workload/clock.h"
 
 enum { IN_FLIGHT = 16 };
@@ -14,6 +15,7 @@ struct connection {
 	struct kc_conn *conn;
 	uint32_t sent, received; /* also the correlation ids */
 	int64_t intended[IN_FLIGHT];
+	const struct lg_source *sources[IN_FLIGHT]; /* of a workload's requests */
 };
 
 struct lg_sender {
@@ -57,6 +59,8 @@ static int64_t next_due(const struct lg_window *window, int64_t now)
 	double elapsed = (double)(now - window->began) / 1e9;
 	double at = window->rate > 0 ? (double)window->requests / window->rate : elapsed;
 
+	if (window->limit > 0 && window->requests >= window->limit)
+		return INT64_MAX;
 	if (window->requests > 0 &&
 	    (at >= window->seconds || elapsed >= LG_WINDOW_OVERRUN * window->seconds || lg_stopped()))
 		return INT64_MAX;
@@ -78,8 +82,14 @@ static int fill(struct lg_sender *sender, struct connection *connection, int64_t
 		return err->code;
 	kw_buf_clear(out);
 	while (connection->sent - connection->received < IN_FLIGHT && (due = next_due(sender->window, now)) <= now) {
-		connection->intended[connection->sent % IN_FLIGHT] = due;
-		lg_blocks_put(sender->blocks, (int32_t)connection->sent++);
+		uint32_t slot = connection->sent % IN_FLIGHT;
+		int32_t correlation = (int32_t)connection->sent++;
+
+		connection->intended[slot] = due;
+		if (!sender->blocks->traffic)
+			lg_blocks_put(sender->blocks, correlation);
+		else if (lg_traffic_put(sender->blocks->traffic, correlation, &connection->sources[slot], err))
+			return err->code;
 		sender->window->requests++;
 		sender->in_flight++;
 		sender->last_progress = now;
@@ -87,6 +97,22 @@ static int fill(struct lg_sender *sender, struct connection *connection, int64_t
 	if (out->failed)
 		return kw_buf_fail(out, err, "the requests are too large");
 	return out->n > 0 ? kc_write(connection->conn, out->p, out->n, deadline, err) : 0;
+}
+
+static int take(struct lg_sender *sender, const struct connection *connection, const uint8_t *p, size_t n,
+		struct kt_err *err)
+{
+	const struct lg_source *source = connection->sources[connection->received % IN_FLIGHT];
+	int64_t latency = sender->last_progress - connection->intended[connection->received % IN_FLIGHT];
+	int32_t correlation = (int32_t)connection->received;
+
+	if (sender->window->latency)
+		kh_record(sender->window->latency, latency);
+	if (!source)
+		return lg_blocks_take(sender->blocks, p, n, correlation, err);
+	if (sender->window->by_api)
+		kh_record(&sender->window->by_api[source->api], latency);
+	return lg_traffic_take(sender->blocks->traffic, source, p, n, correlation, err);
 }
 
 /* After a rejection the other responses are still read, because only acknowledged records can be deleted. */
@@ -101,12 +127,9 @@ static void drain(struct lg_sender *sender, struct connection *connection, struc
 		if (kc_read_frame(connection->conn, 0, &p, &n, &why) == KT_ETIMEOUT)
 			return;
 		sender->last_progress = lg_now();
-		if (why.code || lg_blocks_take(sender->blocks, p, n, (int32_t)connection->received, &why)) {
+		if (why.code || take(sender, connection, p, n, &why)) {
 			kt_fail(err, why.code, "%s", why.text);
 			sender->broken |= why.code != KT_EPEER;
-		} else if (sender->window->latency) {
-			kh_record(sender->window->latency,
-				  sender->last_progress - connection->intended[connection->received % IN_FLIGHT]);
 		}
 		connection->received++;
 		sender->in_flight--;

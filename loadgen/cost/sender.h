@@ -3,7 +3,7 @@
 #define KASSAY_LOADGEN_SENDER_H
 
 #include "lib/hist/hist.h"
-#include "loadgen/cost/blocks.h"
+#include "loadgen/cost/workload.h"
 
 enum { LG_CONNECTIONS_MAX = 500 };
 /* A window that falls behind its rate stops sending at this multiple of its length. */
@@ -13,8 +13,11 @@ struct lg_window {
 	double rate;		 /* requests per second; 0: as fast as the broker responds */
 	double seconds;		 /* 0: one block instead */
 	int64_t enough;		 /* if not 0: after so many requests, it ends as soon as none is outstanding or due */
+	int64_t limit;		 /* if not 0: it ends after so many requests */
+	bool may_drop;		 /* an observer's queue may overflow, although there is a rate */
 	int slices;		 /* that have run before */
 	struct kh_hist *latency; /* from the intended time; may be NULL */
+	struct kh_hist *by_api;	 /* the same for each of the LG_APIS of a workload; may be NULL */
 	int64_t requests;
 	int64_t began, wall; /* ns of lg_now() */
 	double cpu;	     /* ns, of the broker; 1 per request if unknown */

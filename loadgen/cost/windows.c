@@ -1,11 +1,13 @@
 /* The comparison under load. Rounds at the given rate yield CPU and latency; shorter ones without a rate then yield the
- * maximum throughput. */
+ * maximum throughput. Memory is measured between the two, and a rate sweep comes last. */
 #include <math.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "loadgen/cost/memory.h"
 #include "loadgen/cost/round.h"
+#include "loadgen/cost/sweep.h"
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/workload/clock.h"
 
@@ -25,16 +27,6 @@ struct experiment {
 };
 
 /* ---- measuring ---- */
-
-/* Redraws one line on a terminal; elsewhere, prints four lines per stage. */
-static void show_progress(const struct experiment *experiment, const char *stage, size_t i, size_t n)
-{
-	bool terminal = isatty(STDERR_FILENO);
-
-	if (terminal || (experiment->ruler->spec->progress && i % ((n + 3) / 4) == 0))
-		fprintf(stderr, "%sloadgen cost: %s, round %zu of %zu, %.0f s%s", terminal ? "\r\033[K" : "", stage,
-			i + 1, n, (double)(lg_now() - experiment->began) / 1e9, terminal ? "" : "\n");
-}
 
 /* Which threads of a second broker belong to a hook is unknown. Only a JVM is worth the risk. */
 static bool may_keep_backlog(const struct lg_ruler *ruler, int side)
@@ -56,7 +48,7 @@ static int warm_up(struct experiment *experiment, struct kt_err *err)
 		seconds = ruler->target->control ? WARM_UP_NATIVE : WARM_UP_JVM;
 	n = (size_t)ceil(seconds / 2);
 	for (size_t i = 0; i < n && !lg_stopped(); i++) {
-		show_progress(experiment, "warm-up", i, n);
+		lg_ruler_progress(experiment->ruler, "warm-up", i, n);
 		for (int side = LG_B; side >= LG_A; side--) {
 			bool paced = i + 1 == n || may_keep_backlog(ruler, side);
 			struct lg_window window = {.rate = paced ? spec->rate : 0, .seconds = seconds / 2 / (double)n};
@@ -103,7 +95,7 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 	struct lg_ruler *ruler = experiment->ruler;
 
 	for (size_t i = 0; i < experiment->n; i++) {
-		show_progress(experiment, "CPU and latency", i, experiment->n);
+		lg_ruler_progress(experiment->ruler, "CPU and latency", i, experiment->n);
 		if (i < pilot && lg_round_run_paced(&experiment->spare[i], ruler, 1, &experiment->random, err))
 			return err->code;
 		if (lg_round_run_paced(&experiment->rounds[i], ruler, experiment->slices, &experiment->random, err))
@@ -143,7 +135,7 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 	experiment->ruler->dropped = 0;
 	lg_threads_cpu(&experiment->ruler->older);
 	for (size_t i = 0; i < experiment->n; i++) {
-		show_progress(experiment, "maximum throughput", i, experiment->n);
+		lg_ruler_progress(experiment->ruler, "maximum throughput", i, experiment->n);
 		if (lg_round_run_saturated(&experiment->rounds[i], experiment->ruler, &experiment->random, err))
 			return err->code;
 	}
@@ -166,6 +158,7 @@ struct measure {
 	const struct lg_round *rounds;
 	double (*of)(const struct measure *measure, int role, const size_t *picks, size_t n);
 	double percentile;
+	enum lg_api api;
 	int role; /* that A is compared with */
 };
 
@@ -202,6 +195,15 @@ static double latency(const struct measure *measure, int role, const size_t *pic
 
 	for (size_t i = 0; i < n; i++)
 		hists[i] = &measure->rounds[picks[i]].latency[role];
+	return (double)kh_pooled_percentile(hists, n, measure->percentile);
+}
+
+static double api_latency(const struct measure *measure, int role, const size_t *picks, size_t n)
+{
+	const struct kh_hist *hists[LG_ROUNDS_MAX] = {NULL};
+
+	for (size_t i = 0; i < n; i++)
+		hists[i] = &measure->rounds[picks[i]].by_api[role][measure->api];
 	return (double)kh_pooled_percentile(hists, n, measure->percentile);
 }
 
@@ -249,6 +251,31 @@ static void compare_all(const struct experiment *experiment, struct lg_compariso
 
 		compare(experiment, measure, &out->latency[i], &out->latency_same[i], err);
 	}
+}
+
+/* Leaves out an API that some window lacks, because a resample could then have no latency. */
+static void compare_api(const struct experiment *experiment, enum lg_api api, struct lg_api_latency *out,
+			struct kt_err *err)
+{
+	struct measure measure = {.of = api_latency, .api = api, .percentile = 50};
+	double requests = 0, all = 0;
+	struct lg_effect unused;
+
+	for (size_t i = 0; i < experiment->n; i++) {
+		struct lg_round *round = &experiment->rounds[i];
+
+		for (int role = 0; role < LG_ROLES; role++) {
+			if (round->by_api[role][api].total == 0)
+				return;
+			requests += (double)round->by_api[role][api].total;
+			all += (double)round->paced[role].requests;
+			kh_cumulate(&round->by_api[role][api]);
+		}
+	}
+	out->share = requests / all;
+	compare(experiment, measure, &out->p50, &out->p50_same, err);
+	measure.percentile = 99;
+	compare(experiment, measure, &out->p99, &unused, err);
 }
 
 /* ---- details for the plots ---- */
@@ -330,13 +357,18 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 	experiment.rounds = all;
 	experiment.spare = all + experiment.n;
 	if (warm_up(&experiment, err) == 0 && run_paced(&experiment, err) == 0 &&
+	    lg_measure_memory(ruler, ruler->queued || ruler->sides[LG_B].threads.n > 0, cost, err) == 0 &&
 	    run_saturated(&experiment, err) == 0) {
 		cost->details = details_json(&experiment, err);
 		compare_all(&experiment, &cost->v[0], err);
+		for (int api = 0; api < LG_APIS; api++)
+			compare_api(&experiment, (enum lg_api)api, &cost->apis[api], err);
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "A was still getting cheaper: raise --warm-up");
 		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
 			lg_cost_doubt(cost, "A used less CPU before B existed: B's work may fall into A's windows");
+		if (!err->code && ruler->spec->nrates > 1)
+			lg_sweep_rates(ruler, cost, err);
 	}
 	cost->cannot_tell = lg_stopped();
 	if (isatty(STDERR_FILENO))

@@ -3,14 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "loadgen/run/embed.h"
 #include "loadgen/run/report.h"
 
-#define EMBED(symbol, file)                                                                                         \
-	__asm__(".section .rodata\n.global " #symbol "\n" #symbol ":\n.incbin \"" file "\"\n.byte 0\n.previous\n"); \
-	extern const char symbol[]
-
-EMBED(lg_page_css, "loadgen/run/page.css");
-EMBED(lg_page_js, "loadgen/run/page.js");
+LG_EMBED(lg_page_css, "loadgen/run/page.css");
+LG_EMBED(lg_page_js, "loadgen/run/page.js");
 
 /* Escapes '<', so that no string in the result can end the script element. */
 static int put_json(const char *text, size_t n, void *out)

@@ -23,6 +23,7 @@ const number = value => value.toLocaleString('en', {maximumSignificantDigits: 3}
 const signed = (value, format) => (value < 0 ? '-' : '+') + format(Math.abs(value));
 const percent = share => number(share * 100) + ' %';
 const duration = ns => ns < 1e6 ? number(ns / 1e3) + ' µs' : ns < 1e9 ? number(ns / 1e6) + ' ms' : number(ns / 1e9) + ' s';
+const range = (v, format) => `${signed(v.at, format)} [${signed(v.low, format)}, ${signed(v.high, format)}]`;
 const bounds = values => [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
 
 function table(heads, rows) {
@@ -180,7 +181,6 @@ function renderComparison(comparison, margin) {
 		effect: comparison[key], same: comparison[key + 'Same'],
 		margin: ['cpu', 'service'].includes(key) && margin >= 0 ? margin : undefined,
 		unit: key === 'throughput' ? 'PerSecond' : 'Ns', format: key === 'throughput' ? number : duration}));
-	const range = (v, format) => `${signed(v.at, format)} [${signed(v.low, format)}, ${signed(v.high, format)}]`;
 	section('doseUs' in comparison ? `Dose of ${comparison.doseUs} µs` : 'B against A, with 95 % intervals',
 		table(['', 'A', 'B', 'B - A', 'B / A - 1'], measures.map(({name, effect, unit, format}) => [name,
 			format(effect['a' + unit]), format(effect['b' + unit]), range(effect['difference' + unit], format),
@@ -189,15 +189,45 @@ function renderComparison(comparison, margin) {
 			...margin >= 0 ? [{name: 'margin, ' + percent(margin), color: COLORS[2]}] : []]), ...measures.map(intervalPlot));
 }
 
+function renderApis(apis) {
+	const cells = effect => [duration(effect.aNs), duration(effect.bNs), range(effect.differenceNs, duration)];
+	section('Latency by API', table(['', 'share', 'p50 A', 'p50 B', 'B - A', 'p99 A', 'p99 B', 'B - A'],
+		Object.entries(apis).map(([name, api]) => [name, percent(api.share), ...cells(api.p50), ...cells(api.p99)])));
+}
+
+function renderMemory({retained, allocated, readings, growing, heapBytes}) {
+	const bytes = n => Math.abs(n) < 1e4 ? number(n) + ' B' : Math.abs(n) < 1e6 ? number(n / 1e3) + ' kB' : number(n / 1e6) + ' MB';
+	const row = (name, effect) => [name, bytes(effect.aBytes), bytes(effect.bBytes), range(effect.differenceBytes, bytes)];
+	section('Memory', table(['per request', 'A', 'B', 'B - A'],
+		[row('retained', retained), ...allocated ? [row('allocated', allocated)] : []]),
+		note(`B's memory ${growing ? 'was still growing' : 'was level'} at the end, with a heap of ${bytes(heapBytes)}. ` +
+			'The plot shows the growth during the requests of each variant.'),
+		chart(['A', 'B'].map(name => ({name, points: [[0, 0],
+			...readings.filter(r => r.variant === name).map(r => [r.requests, r.retainedBytes])]})),
+			{xFormat: count, yFormat: bytes}));
+}
+
+function renderSweep({rates, saturatesAt}) {
+	const series = ['p50', 'p99'].flatMap(key => ['a', 'b'].map(side => ({name: `${side.toUpperCase()} ${key}`,
+		points: rates.map(entry => [entry[side].throughput, entry[side][key]])})));
+	section('Latency against throughput', ...['a', 'b'].map(side => note(side.toUpperCase() +
+		(saturatesAt[side] ? ` saturates at ${count(saturatesAt[side])} requests/s.` : ' sustains all rates.'))),
+		chart(series, {xFormat: rate => count(rate) + '/s', yScale: logScale, yFormat: duration}));
+}
+
 function renderCost(result) {
 	const name = variant => typeof variant === 'string' ? variant : variant.classes || 'none';
 	heading(result.name || 'loadgen cost', (result.line ? '' : `A: ${name(result.a)}. B: ${name(result.b)}. `) +
+		(result.workload ? `Workload: ${result.workload.name}. ` : '') +
 		(result.rate ? `${count(result.rate)} requests/s on ${result.connections} connections. ` : '') +
 		`${result.machine.processors} × ${result.machine.processor}, load ${number(result.machine.load)}.`,
 		result.verdict, result.verdict, [result.why, ...result.notes]);
 	result.comparisons.forEach(comparison => renderComparison(comparison, result.margin));
 	if (!result.windows)
 		return;
+	for (const [part, render] of [[result.apis, renderApis], [result.memory, renderMemory], [result.sweep, renderSweep]])
+		if (part)
+			render(part);
 	section('Latency spectrum', spectrum([['A', result.latencyNs.a], ['B', result.latencyNs.b]]));
 	for (const key of ['cpu', 'p50', 'p99', 'throughput'].filter(key => result.comparisons[0][key]))
 		section(`Windows: ${MEASURES[key]}`, chart(['A', 'B'].map(variant => ({name: variant,

@@ -82,4 +82,11 @@ for topic in "${!wanted[@]}"; do
 	esac
 done
 
+start --port 0 || exit 1
+curl -s -X PUT "$control/v1/rules/r" \
+	-d '{"match": {"api": "Produce", "nth": 3}, "action": {"error": "UNKNOWN_TOPIC_OR_PARTITION"}}' >/dev/null
+expect 0 'an unknown topic is retriable' "$build/loadgen" produce -b "$bootstrap" -t t --partitions 1 -e wire -r 200 \
+	-d 0.5 --allow-errors retriable
+says UNKNOWN_TOPIC_OR_PARTITION
+
 finish

@@ -62,5 +62,7 @@ bool lg_allowed_has(const struct lg_allowed *allowed, int code)
 	for (int i = 0; i < allowed->n; i++)
 		if (allowed->codes[i] == code)
 			return true;
-	return allowed->retriable && lg_code_retriable(code);
+	/* A broker that has just restarted may not know the topic yet. */
+	return allowed->retriable && (lg_code_retriable(code) || code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ||
+				      code == KW_ERR_UNKNOWN_TOPIC_ID);
 }

@@ -1,0 +1,160 @@
+#include "loadgen/cost/cost_details.h"
+
+#include "lib/text/table.h"
+#include "loadgen/run/members.h"
+
+static void print_table(struct kt_table *table, FILE *out)
+{
+	fputc('\n', out);
+	kt_table_print(table, out, 0);
+	kt_table_fini(table);
+}
+
+static void add_effect(struct kt_table *table, const struct lg_effect *effect, double unit, int places)
+{
+	kt_table_add(table, "%.*f", places, effect->a / unit);
+	kt_table_add(table, "%.*f", places, effect->b / unit);
+	kt_table_add(table, "%+.*f [%+.*f, %+.*f]", places, effect->ns.at / unit, places, effect->ns.low / unit, places,
+		     effect->ns.high / unit);
+}
+
+static void print_apis(const struct lg_cost *cost, FILE *out)
+{
+	struct kt_table table;
+
+	kt_table_init(&table, "  latency by API, us", "share, %", "p50 A", "p50 B", "B - A [95 %]", "p99 A", "p99 B",
+		      "B - A [95 %]", NULL);
+	for (int api = 0; api < LG_APIS; api++) {
+		if (cost->apis[api].share == 0)
+			continue;
+		kt_table_add(&table, "  %s", kw_api_name(lg_api_keys[api]));
+		kt_table_add(&table, "%.1f", cost->apis[api].share * 100);
+		add_effect(&table, &cost->apis[api].p50, 1e3, 0);
+		add_effect(&table, &cost->apis[api].p99, 1e3, 0);
+	}
+	print_table(&table, out);
+}
+
+static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory *memory, FILE *out)
+{
+	struct kt_table table;
+
+	kt_table_init(&table, "  memory", "A", "B", "B - A [95 %]", NULL);
+	kt_table_add(&table, "  retained, bytes per request");
+	add_effect(&table, &memory->retained, 1, 1);
+	if (memory->is_jvm) {
+		kt_table_add(&table, "  allocated, bytes per request");
+		add_effect(&table, &memory->allocated, 1, 0);
+		kt_table_add(&table, "  allocated at the rate, MB/s");
+		add_effect(&table, &memory->allocated, 1e6 / spec->rate, 1);
+	}
+	print_table(&table, out);
+	fprintf(out, "  B's memory %s during the last %lld of its %lld requests; heap %s: %.1f MB\n",
+		memory->growing ? "was still growing" : "was level", (long long)memory->requests,
+		(long long)memory->total_requests, memory->is_jvm ? "after collection" : "without logs",
+		memory->heap / 1e6);
+}
+
+static void print_sweep(const json_t *sweep, FILE *out)
+{
+	static const char *const sides[] = {"a", "b"};
+	struct kt_table table;
+	json_t *entry;
+	size_t i;
+
+	kt_table_init(&table, "  rate sweep", "A: requests/s", "p50, us", "p99, us", "B: requests/s", "p50, us",
+		      "p99, us", NULL);
+	json_array_foreach (json_object_get(sweep, "rates"), i, entry) {
+		kt_table_add(&table, "%.10g", lg_number(entry, "rate"));
+		for (int side = LG_A; side <= LG_B; side++) {
+			const json_t *point = json_object_get(entry, sides[side]);
+
+			kt_table_add(&table, "%.0f", lg_number(point, "throughput"));
+			kt_table_add(&table, "%.0f", lg_number(point, "p50") / 1e3);
+			kt_table_add(&table, "%.0f", lg_number(point, "p99") / 1e3);
+		}
+	}
+	print_table(&table, out);
+	for (int side = LG_A; side <= LG_B; side++) {
+		double rate = lg_number(json_object_get(sweep, "saturatesAt"), sides[side]);
+
+		if (rate > 0)
+			fprintf(out, "  %c saturates at %.10g requests/s\n", "AB"[side], rate);
+		else
+			fprintf(out, "  %c sustains all of these rates\n", "AB"[side]);
+	}
+}
+
+void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost *cost, FILE *out)
+{
+	const json_t *sweep = json_object_get(cost->details, "sweep");
+
+	if (spec->workload.name)
+		print_apis(cost, out);
+	if (cost->memory.readings)
+		print_memory(spec, &cost->memory, out);
+	if (sweep)
+		print_sweep(sweep, out);
+	if (spec->rate > 0)
+		fputc('\n', out);
+}
+
+/* ---- JSON ---- */
+
+json_t *lg_interval_json(const struct lg_interval *interval)
+{
+	return json_pack("{s:f, s:f, s:f}", "at", interval->at, "low", interval->low, "high", interval->high);
+}
+
+json_t *lg_effect_json(const struct lg_effect *effect)
+{
+	return json_pack("{s:I, s:f, s:f, s:o, s:o}", "quads", (json_int_t)effect->n, "aNs", effect->a, "bNs",
+			 effect->b, "differenceNs", lg_interval_json(&effect->ns), "share",
+			 lg_interval_json(&effect->share));
+}
+
+static json_t *apis_json(const struct lg_cost *cost)
+{
+	json_t *json = json_object();
+
+	for (int api = 0; api < LG_APIS; api++) {
+		const struct lg_api_latency *one = &cost->apis[api];
+
+		if (one->share > 0)
+			json_object_set_new(
+				json, kw_api_name(lg_api_keys[api]),
+				json_pack("{s:f, s:o, s:o, s:o}", "share", one->share, "p50", lg_effect_json(&one->p50),
+					  "p50Same", lg_effect_json(&one->p50_same), "p99", lg_effect_json(&one->p99)));
+	}
+	return json;
+}
+
+static json_t *bytes_json(const struct lg_effect *effect)
+{
+	return json_pack("{s:f, s:f, s:o}", "aBytes", effect->a, "bBytes", effect->b, "differenceBytes",
+			 lg_interval_json(&effect->ns));
+}
+
+static json_t *memory_json(const struct lg_cost_spec *spec, const struct lg_memory *memory)
+{
+	return json_pack("{s:o, s:o?, s:b, s:I, s:I, s:o?, s:O}", "retained", bytes_json(&memory->retained),
+			 "allocated", memory->is_jvm ? bytes_json(&memory->allocated) : NULL, "growing",
+			 memory->growing, "requests", (json_int_t)memory->requests, "heapBytes",
+			 (json_int_t)memory->heap, "maxGrowth",
+			 spec->has_max_growth ? json_real(spec->max_growth) : NULL, "readings", memory->readings);
+}
+
+void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *cost, json_t *json)
+{
+	const struct lg_workload *workload = &spec->workload;
+
+	if (workload->name) {
+		json_object_set_new(json, "workload",
+				    json_pack("{s:s, s:i, s:i, s:i, s:i}", "name", workload->name, "clients",
+					      workload->clients, "topics", workload->topics, "partitions",
+					      workload->partitions, "groups", workload->groups));
+		json_object_set_new(json, "apis", apis_json(cost));
+	}
+	if (cost->memory.readings)
+		json_object_set_new(json, "memory", memory_json(spec, &cost->memory));
+}

@@ -1,0 +1,285 @@
+/* Encodes the requests of a workload and checks their responses. */
+#include "loadgen/cost/traffic.h"
+
+#include <sys/param.h>
+
+#include "kw_messages.h"
+#include "lib/client/retry.h"
+#include "loadgen/client/admin.h"
+
+enum { PARTITION_MAX_BYTES = 1 << 20, FETCH_MAX_BYTES = 50 << 20, BATCH_LENGTH_AT = 8 };
+
+#define NEW(type, n) kw_new_array(&kw_##type##_struct, n, &traffic->scratch)
+
+/* ---- requests; each builder returns NULL when out of memory ---- */
+
+static struct kw_records next_batch(struct lg_source *source)
+{
+	const uint8_t *batch = source->batches.p + source->cursor;
+	size_t size = BATCH_LENGTH_AT + sizeof(uint32_t) + kw_rd32(batch + BATCH_LENGTH_AT);
+
+	source->cursor = (source->cursor + size) % source->batches.n;
+	return (struct kw_records){.p = batch, .n = (int32_t)size};
+}
+
+static void *build_produce(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client)
+{
+	const struct lg_producer_class *class = source->class;
+	struct kw_ProduceRequest *request = NEW(ProduceRequest, 1);
+	struct kw_ProduceRequest_TopicProduceData *topics = NEW(ProduceRequest_TopicProduceData, class->topics);
+	struct kw_ProduceRequest_PartitionProduceData *partitions =
+		NEW(ProduceRequest_PartitionProduceData, class->topics * class->partitions);
+	uint64_t turn = lg_random(&traffic->random) >> 1;
+	/* If the clients are too few to write to all topics at once, they take the others in turn. */
+	int32_t reach = source->nclients * class->topics, laps = (traffic->workload->topics + reach - 1) / reach;
+	int32_t skip = (int32_t)((turn >> 32) % (uint64_t)laps) * reach;
+
+	if (!request || !topics || !partitions)
+		return NULL;
+	for (int32_t t = 0; t < class->topics; t++) {
+		topics[t].name = traffic->topics[lg_client_topic(traffic, client, skip + t)];
+		topics[t].partitionData.v = partitions;
+		topics[t].partitionData.n = class->partitions;
+		for (int32_t i = 0; i < class->partitions; i++, partitions++) {
+			partitions->index = (int32_t)((turn + (uint64_t)i) % (uint64_t)traffic->workload->partitions);
+			partitions->records = next_batch(source);
+			traffic->stored += partitions->records.n;
+		}
+	}
+	request->transactionalId = KW_NULL_STR;
+	request->acks = (int16_t) class->acks;
+	request->timeoutMs = LG_BLOCK_MS;
+	request->topicData.v = topics;
+	request->topicData.n = class->topics;
+	return request;
+}
+
+/* Reads what was acknowledged since the client's last Fetch. It does not wait, so its latency is the broker's work. */
+static void *build_fetch(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client)
+{
+	struct kw_FetchRequest *request = NEW(FetchRequest, 1);
+	struct kw_FetchRequest_FetchTopic *topics = NEW(FetchRequest_FetchTopic, client->ntopics);
+	struct kw_FetchRequest_FetchPartition *partitions = NEW(FetchRequest_FetchPartition, client->nassigned);
+	int32_t n = 0;
+
+	(void)source;
+	if (!request || !topics || !partitions)
+		return NULL;
+	for (int32_t i = 0; i < client->nassigned; i++) {
+		struct lg_assigned *assigned = &client->assigned[i];
+
+		if (lg_starts_topic(client, i)) {
+			topics[n].topic = traffic->topics[assigned->topic];
+			topics[n++].partitions.v = &partitions[i];
+		}
+		topics[n - 1].partitions.n++;
+		partitions[i].partition = assigned->partition;
+		partitions[i].fetchOffset = assigned->position;
+		partitions[i].partitionMaxBytes = PARTITION_MAX_BYTES;
+		assigned->position = *lg_traffic_end(traffic, assigned->topic, assigned->partition);
+	}
+	request->maxBytes = FETCH_MAX_BYTES;
+	request->topics.v = topics;
+	request->topics.n = n;
+	return request;
+}
+
+static void *build_commit(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client)
+{
+	struct kw_OffsetCommitRequest *request = NEW(OffsetCommitRequest, 1);
+	struct kw_OffsetCommitRequest_OffsetCommitRequestTopic *topics =
+		NEW(OffsetCommitRequest_OffsetCommitRequestTopic, client->ntopics);
+	struct kw_OffsetCommitRequest_OffsetCommitRequestPartition *partitions =
+		NEW(OffsetCommitRequest_OffsetCommitRequestPartition, client->nassigned);
+	int32_t n = 0;
+
+	(void)source;
+	if (!request || !topics || !partitions)
+		return NULL;
+	for (int32_t i = 0; i < client->nassigned; i++) {
+		if (lg_starts_topic(client, i)) {
+			topics[n].name = traffic->topics[client->assigned[i].topic];
+			topics[n++].partitions.v = &partitions[i];
+		}
+		topics[n - 1].partitions.n++;
+		partitions[i].partitionIndex = client->assigned[i].partition;
+		partitions[i].committedOffset = client->assigned[i].position;
+	}
+	request->groupId = kw_str(client->group);
+	request->generationIdOrMemberEpoch = client->generation;
+	request->memberId = client->member;
+	request->topics.v = topics;
+	request->topics.n = n;
+	return request;
+}
+
+static void *build_heartbeat(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client)
+{
+	struct kw_HeartbeatRequest *request = NEW(HeartbeatRequest, 1);
+
+	(void)source;
+	if (!request)
+		return NULL;
+	request->groupId = kw_str(client->group);
+	request->generationId = client->generation;
+	request->memberId = client->member;
+	return request;
+}
+
+static void *build_metadata(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client)
+{
+	struct kw_MetadataRequest *request = NEW(MetadataRequest, 1);
+	struct kw_MetadataRequest_MetadataRequestTopic *topics =
+		NEW(MetadataRequest_MetadataRequestTopic, client->ntopics);
+
+	(void)source;
+	if (!request || !topics)
+		return NULL;
+	for (int32_t t = 0; t < client->ntopics; t++)
+		topics[t].name = traffic->topics[lg_client_topic(traffic, client, t)];
+	request->allowAutoTopicCreation = false;
+	request->topics.v = topics;
+	request->topics.n = client->ntopics;
+	return request;
+}
+
+/* Steps of the golden ratio keep the shares nearly exact in any short run of requests, so that A and B get the same
+ * mix. Random choices would add to the noise. */
+static struct lg_source *next_source(struct lg_traffic *traffic)
+{
+	struct lg_source *source = traffic->sources;
+
+	traffic->phase += UINT64_C(0x9e3779b97f4a7c15);
+	while (source < traffic->sources + traffic->nsources - 1 && (double)traffic->phase * 0x1p-64 >= source->until)
+		source++;
+	return source;
+}
+
+/* The client id starts with that of the blocks, by which the Java agent selects the variant. */
+static int put_frame(struct lg_traffic *traffic, enum lg_api api, const struct lg_client *client, int32_t correlation,
+		     const void *request, struct kt_err *err)
+{
+	const size_t prefix = sizeof traffic->blocks->client_id - 1;
+	int key = lg_api_keys[api], version = traffic->versions[api];
+	char id[sizeof traffic->blocks->client_id + sizeof client->suffix];
+	struct kw_buf *out = &traffic->blocks->out;
+	struct kw_RequestHeader header = {
+		.requestApiKey = (int16_t)key, .requestApiVersion = (int16_t)version, .correlationId = correlation};
+	size_t start = out->n;
+
+	memcpy(id, traffic->blocks->client_id, prefix);
+	memcpy(id + prefix, client->suffix, sizeof client->suffix);
+	header.clientId = kw_str(id);
+	kw_put(out, "size", sizeof(uint32_t));
+	if (kw_encode(&kw_msg_RequestHeader, kw_request_header_version(key, version), &header, out, err) ||
+	    kw_encode(kw_request(key), version, request, out, err))
+		return err->code;
+	kw_wr32(out->p + start, (uint32_t)(out->n - start - sizeof(uint32_t)));
+	return 0;
+}
+
+int lg_traffic_put(struct lg_traffic *traffic, int32_t correlation, const struct lg_source **sent, struct kt_err *err)
+{
+	static void *(*const builders[LG_APIS])(struct lg_traffic *, struct lg_source *, struct lg_client *) = {
+		build_produce, build_fetch, build_commit, build_heartbeat, build_metadata};
+	struct lg_source *source = next_source(traffic);
+	struct lg_client *client = &source->clients[lg_random(&traffic->random) % (uint64_t)source->nclients];
+	const void *request;
+
+	kw_arena_reset(&traffic->scratch);
+	*sent = source;
+	request = builders[source->api](traffic, source, client);
+	if (!request)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	return put_frame(traffic, source->api, client, correlation, request, err);
+}
+
+/* ---- responses ---- */
+
+/* -1 unless the name is one of the workload's. */
+static int32_t topic_index(const struct lg_traffic *traffic, struct kw_str name)
+{
+	int32_t index = 0, count = traffic->workload->topics;
+
+	for (int32_t i = (int32_t)strlen(traffic->prefix) + 1; i < name.n && index < count; i++)
+		index = index * 10 + (uint8_t)(name.s[i] - '0');
+	return index < count && kw_str_eq(name, traffic->topics[index]) ? index : -1;
+}
+
+static int check_produce(struct lg_traffic *traffic, int records, const struct kw_ProduceResponse *response,
+			 struct kt_err *err)
+{
+	for (int32_t t = 0; t < response->responses.n; t++) {
+		const struct kw_ProduceResponse_TopicProduceResponse *topic = &response->responses.v[t];
+		int32_t index = topic_index(traffic, topic->name);
+
+		for (int32_t i = 0; i < topic->partitionResponses.n; i++) {
+			const struct kw_ProduceResponse_PartitionProduceResponse *one = &topic->partitionResponses.v[i];
+			int64_t *end;
+
+			if (one->errorCode)
+				return lg_rejected("Produce", one->errorCode, one->errorMessage, err);
+			if (index < 0 || one->index < 0 || one->index >= traffic->workload->partitions)
+				return kt_fail(err, KT_ECORRUPT, "the Produce response has an unknown partition");
+			end = lg_traffic_end(traffic, index, one->index);
+			*end = MAX(*end, MIN(one->baseOffset, INT64_MAX / 2) + records);
+		}
+	}
+	return 0;
+}
+
+static int fetch_error(const struct kw_FetchResponse *response)
+{
+	int code = response->errorCode;
+
+	for (int32_t t = 0; t < response->responses.n; t++)
+		for (int32_t i = 0; i < response->responses.v[t].partitions.n && !code; i++)
+			code = response->responses.v[t].partitions.v[i].errorCode;
+	return code;
+}
+
+static int commit_error(const struct kw_OffsetCommitResponse *response)
+{
+	int code = 0;
+
+	for (int32_t t = 0; t < response->topics.n; t++)
+		for (int32_t i = 0; i < response->topics.v[t].partitions.n && !code; i++)
+			code = response->topics.v[t].partitions.v[i].errorCode;
+	return code;
+}
+
+static int metadata_error(const struct kw_MetadataResponse *response)
+{
+	int code = response->errorCode;
+
+	for (int32_t t = 0; t < response->topics.n && !code; t++)
+		code = response->topics.v[t].errorCode;
+	return code;
+}
+
+int lg_traffic_take(struct lg_traffic *traffic, const struct lg_source *source, const uint8_t *p, size_t n,
+		    int32_t expected, struct kt_err *err)
+{
+	int key = lg_api_keys[source->api], code;
+	void *response;
+
+	if (lg_blocks_decode(traffic->blocks, key, traffic->versions[source->api], (struct kw_slice){p, n}, expected,
+			     &response, err))
+		return err->code;
+	switch (source->api) {
+	case LG_PRODUCE:
+		return check_produce(traffic, source->class->records, response, err);
+	case LG_FETCH:
+		code = fetch_error(response);
+		break;
+	case LG_COMMIT:
+		code = commit_error(response);
+		break;
+	case LG_HEARTBEAT:
+		code = ((const struct kw_HeartbeatResponse *)response)->errorCode;
+		break;
+	default:
+		code = metadata_error(response);
+	}
+	return code ? lg_rejected(kw_api_name(key), code, KW_NULL_STR, err) : 0;
+}

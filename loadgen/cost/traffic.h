@@ -1,0 +1,97 @@
+/* The traffic of a workload on one broker.
+ *
+ * Its topics are temporary copies of the measurement's topic, with the same leader, replicas and configs, and its
+ * groups have that leader as their coordinator. traffic_setup.c creates and deletes them, traffic_groups.c joins the
+ * groups, and traffic.c encodes the requests and checks the responses. Any connection can carry any client's request.
+ */
+#ifndef KASSAY_LOADGEN_TRAFFIC_H
+#define KASSAY_LOADGEN_TRAFFIC_H
+
+#include "loadgen/cost/workload.h"
+
+/* A partition that a consumer reads. */
+struct lg_assigned {
+	int32_t topic, partition;
+	int64_t position;
+};
+
+struct lg_client {
+	char suffix[24]; /* of its client id */
+	int32_t first_topic, ntopics;
+	/* consumers only */
+	const char *group;
+	struct kw_str member;
+	int32_t generation, nassigned;
+	struct lg_assigned *assigned; /* ordered by topic */
+};
+
+struct lg_group {
+	const char *id; /* NULL until its coordinator is known */
+	struct lg_client *members;
+	int nmembers;
+};
+
+/* Requests of one API from one class of clients. */
+struct lg_source {
+	enum lg_api api;
+	double until; /* the sum of the shares up to this source's, from 0 to 1 */
+	struct lg_client *clients;
+	int nclients;
+	const struct lg_producer_class *class;
+	struct kw_buf batches; /* sent in turn */
+	size_t cursor;
+};
+
+struct lg_traffic {
+	const struct lg_workload *workload;
+	struct lg_blocks *blocks;
+	char prefix[224];      /* of topic names and group ids */
+	struct kw_str *topics; /* PREFIX-0, PREFIX-1, ... */
+	int64_t *ends;	       /* acknowledged end offsets, by topic and partition */
+	struct lg_client *clients;
+	struct lg_group *groups;
+	struct lg_source sources[LG_CLASSES_MAX * LG_APIS];
+	int nsources;
+	int versions[LG_APIS];
+	uint64_t phase, random;
+	int64_t stored; /* bytes produced since the last trim */
+	bool has_topics;
+	struct kw_arena arena, scratch;
+};
+
+/* Creates topics and groups and sets blocks->traffic, also after a failure, so that they can be deleted. */
+int lg_traffic_open(struct lg_blocks *blocks, const struct lg_workload *workload, struct kt_err *err);
+/* Deletes the records if they have at least this many bytes. Nothing may be in flight. */
+int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *err);
+/* Deletes the topics and groups. Waits until the deadline for a broker that restarts. */
+int lg_traffic_clear(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
+void lg_traffic_free(struct lg_traffic *traffic);
+
+/* Appends the next request to blocks->out, and sets *source. */
+int lg_traffic_put(struct lg_traffic *traffic, int32_t correlation, const struct lg_source **source,
+		   struct kt_err *err);
+/* Checks a response. KT_EPEER if it has an error code. */
+int lg_traffic_take(struct lg_traffic *traffic, const struct lg_source *source, const uint8_t *p, size_t n,
+		    int32_t expected, struct kt_err *err);
+
+/* Makes all groups stable, with every consumer as a member. */
+int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err);
+int lg_traffic_delete_groups(struct lg_traffic *traffic, struct kt_err *err);
+
+/* The index of a client's nth topic. */
+static inline int32_t lg_client_topic(const struct lg_traffic *traffic, const struct lg_client *client, int32_t nth)
+{
+	return (client->first_topic + nth) % traffic->workload->topics;
+}
+
+static inline bool lg_starts_topic(const struct lg_client *client, int32_t i)
+{
+	return i == 0 || client->assigned[i].topic != client->assigned[i - 1].topic;
+}
+
+static inline int64_t *lg_traffic_end(const struct lg_traffic *traffic, int32_t topic, int32_t partition)
+{
+	return &traffic->ends[(size_t)topic * (size_t)traffic->workload->partitions + (size_t)partition];
+}
+
+#endif

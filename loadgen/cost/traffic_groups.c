@@ -1,0 +1,274 @@
+/* Forms the consumer groups of a workload with the classic protocol, and deletes them.
+ *
+ * A JoinGroup request blocks its connection, so each one that waits has a connection of its own. The leaders of all
+ * groups join at once, to share group.initial.rebalance.delay.ms. The other members then join group by group. */
+#include <sys/param.h>
+
+#include "kw_messages.h"
+#include "lib/client/retry.h"
+#include "lib/wire/errors.h"
+#include "loadgen/client/admin.h"
+#include "loadgen/client/dial.h"
+#include "loadgen/cost/traffic.h"
+#include "loadgen/workload/clock.h"
+
+enum { SESSION_MS = 1800000 }; /* Kafka's default limit: members send nothing between windows */
+enum { JOIN_MIN = 4, JOIN_MAX = 9, FIND_MAX = 3, LEAVE_MAX = 2, NAMES_TO_TRY = 1000 };
+
+#define PROTOCOL_TYPE "consumer"
+#define ASSIGNOR "roundrobin"
+
+struct joiner {
+	struct lg_traffic *traffic;
+	struct kc_conn *conns[MAX(LG_GROUPS_MAX, LG_MEMBERS_MAX)];
+	struct kw_buf buf;
+	int version; /* of JoinGroup */
+};
+
+static int64_t soon(void)
+{
+	return kc_now_ms() + LG_ADMIN_MS;
+}
+
+/* Waits a moment and returns true if the request should be sent again. */
+static bool should_retry(int code, int64_t deadline)
+{
+	if (!kc_is_retriable(code) || kc_now_ms() >= deadline || lg_stopped())
+		return false;
+	lg_pause(20 * LG_MS);
+	return true;
+}
+
+/* Tries ids until the measured broker is the coordinator. */
+static int name_group(struct lg_traffic *traffic, struct lg_group *group, int *serial, struct kt_err *err)
+{
+	struct lg_blocks *blocks = traffic->blocks;
+	int64_t deadline = soon();
+	char id[sizeof traffic->prefix + 32];
+
+	for (int last = *serial + NAMES_TO_TRY; *serial < last && !group->id;) {
+		const struct kw_FindCoordinatorResponse *response;
+
+		snprintf(id, sizeof id, "%s-group-%d", traffic->prefix, *serial);
+		response = lg_call(blocks->conn, KW_API_FindCoordinator, FIND_MAX,
+				   &(struct kw_FindCoordinatorRequest){.key = kw_str(id)}, &traffic->scratch, err);
+		if (!response)
+			return err->code;
+		if (should_retry(response->errorCode, deadline))
+			continue;
+		if (response->errorCode)
+			return lg_rejected("FindCoordinator", response->errorCode, response->errorMessage, err);
+		++*serial;
+		if (response->nodeId == blocks->leader.id)
+			group->id = kw_strndup(&traffic->arena, id, strlen(id));
+	}
+	for (int i = 0; i < group->nmembers; i++)
+		group->members[i].group = group->id;
+	return group->id ? 0 : kt_fail(err, KT_EPEER, "broker %d coordinates no consumer groups", blocks->leader.id);
+}
+
+/* Version 0 of a consumer protocol message, in the scratch arena. */
+static struct kw_bytes embed(struct joiner *joiner, const struct kw_msg *type, const void *message, struct kt_err *err)
+{
+	const char *copy = NULL;
+
+	kw_buf_clear(&joiner->buf);
+	kw_put(&joiner->buf, "\0", sizeof(int16_t));
+	if (kw_encode(type, 0, message, &joiner->buf, err) == 0)
+		copy = kw_strndup(&joiner->traffic->scratch, (const char *)joiner->buf.p, joiner->buf.n);
+	if (!copy)
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	return (struct kw_bytes){(const uint8_t *)copy, copy ? (int32_t)joiner->buf.n : 0};
+}
+
+static int send_join(struct joiner *joiner, int slot, const struct lg_client *client, struct kt_err *err)
+{
+	struct lg_traffic *traffic = joiner->traffic;
+	struct kc_conn **conn = &joiner->conns[slot];
+	struct kw_ConsumerProtocolSubscription *subscription =
+		kw_new(&kw_msg_ConsumerProtocolSubscription, &traffic->scratch);
+	struct kw_str *topics = kw_alloc(&traffic->scratch, (size_t)client->ntopics * sizeof *topics);
+	struct kw_JoinGroupRequest_JoinGroupRequestProtocol protocol = {.name = kw_str(ASSIGNOR)};
+	struct kw_JoinGroupRequest request = {.groupId = kw_str(client->group),
+					      .sessionTimeoutMs = SESSION_MS,
+					      .rebalanceTimeoutMs = LG_ADMIN_MS,
+					      .memberId = client->member,
+					      .groupInstanceId = KW_NULL_STR,
+					      .protocolType = kw_str(PROTOCOL_TYPE),
+					      .protocols = {&protocol, 1},
+					      .reason = KW_NULL_STR};
+
+	if (!subscription || !topics)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (int32_t t = 0; t < client->ntopics; t++)
+		topics[t] = traffic->topics[lg_client_topic(traffic, client, t)];
+	subscription->topics.v = topics;
+	subscription->topics.n = client->ntopics;
+	protocol.metadata = embed(joiner, &kw_msg_ConsumerProtocolSubscription, subscription, err);
+	kw_buf_clear(&joiner->buf);
+	if (err->code || (!*conn && lg_dial_host(traffic->blocks->leader.host, traffic->blocks->leader.port,
+						 traffic->blocks->requests->login, soon(), conn, err)))
+		return err->code;
+	if (kc_log_in(*conn, soon(), err) ||
+	    kc_encode(*conn, KW_API_JoinGroup, joiner->version, &request, &joiner->buf, NULL, err))
+		return err->code;
+	return kc_write(*conn, joiner->buf.p, joiner->buf.n, soon(), err);
+}
+
+/* Returns the response's error code, or 0 and sets err. */
+static int read_join(struct joiner *joiner, int slot, struct lg_client *client, struct kt_err *err)
+{
+	const struct kw_JoinGroupResponse *response;
+	int32_t correlation;
+	const uint8_t *p;
+	void *decoded;
+	size_t n;
+
+	if (kc_read_frame(joiner->conns[slot], soon(), &p, &n, err) ||
+	    kc_decode(KW_API_JoinGroup, joiner->version, p, n, &joiner->traffic->scratch, &correlation, &decoded, err))
+		return 0;
+	response = decoded;
+	client->generation = response->generationId;
+	if (response->errorCode == KW_ERR_MEMBER_ID_REQUIRED)
+		client->member = kw_str_dup(&joiner->traffic->arena, response->memberId);
+	return response->errorCode;
+}
+
+static int get_member_id(struct joiner *joiner, int slot, struct lg_client *client, struct kt_err *err)
+{
+	int64_t deadline = soon();
+	int code;
+
+	do
+		code = send_join(joiner, slot, client, err) ? 0 : read_join(joiner, slot, client, err);
+	while (should_retry(code, deadline));
+	if (err->code || code == KW_ERR_MEMBER_ID_REQUIRED)
+		return err->code;
+	return lg_rejected("JoinGroup without a member id", code, KW_NULL_STR, err);
+}
+
+static int finish_join(struct joiner *joiner, int slot, struct lg_client *client, struct kt_err *err)
+{
+	int code = read_join(joiner, slot, client, err);
+
+	return code ? lg_rejected("JoinGroup", code, KW_NULL_STR, err) : err->code;
+}
+
+static struct kw_bytes assignment_of(struct joiner *joiner, const struct lg_client *client, struct kt_err *err)
+{
+	struct kw_arena *arena = &joiner->traffic->scratch;
+	struct kw_ConsumerProtocolAssignment_TopicPartition *topics =
+		kw_new_array(&kw_ConsumerProtocolAssignment_TopicPartition_struct, client->ntopics, arena);
+	struct kw_ConsumerProtocolAssignment assignment = {.assignedPartitions = {topics, 0}};
+	int32_t *partitions = kw_alloc(arena, (size_t)client->nassigned * sizeof *partitions);
+	int32_t *n = &assignment.assignedPartitions.n;
+
+	for (int32_t i = 0; i < client->nassigned && topics && partitions; i++) {
+		if (lg_starts_topic(client, i)) {
+			topics[*n].topic = joiner->traffic->topics[client->assigned[i].topic];
+			topics[(*n)++].partitions.v = &partitions[i];
+		}
+		topics[*n - 1].partitions.n++;
+		partitions[i] = client->assigned[i].partition;
+	}
+	return embed(joiner, &kw_msg_ConsumerProtocolAssignment, &assignment, err);
+}
+
+/* Synchronizes the first n members. The first is the leader, and sends the assignments. */
+static int sync_members(struct joiner *joiner, const struct lg_group *group, int n, struct kt_err *err)
+{
+	struct kw_SyncGroupRequest_SyncGroupRequestAssignment assignments[LG_MEMBERS_MAX] = {0};
+	struct lg_traffic *traffic = joiner->traffic;
+
+	for (int i = 0; i < n; i++) {
+		assignments[i].memberId = group->members[i].member;
+		assignments[i].assignment = assignment_of(joiner, &group->members[i], err);
+	}
+	for (int i = 0; i < n && !err->code; i++) {
+		struct kw_SyncGroupRequest request = {.groupId = kw_str(group->id),
+						      .generationId = group->members[i].generation,
+						      .memberId = group->members[i].member,
+						      .groupInstanceId = KW_NULL_STR,
+						      .protocolType = kw_str(PROTOCOL_TYPE),
+						      .protocolName = kw_str(ASSIGNOR),
+						      .assignments = {assignments, i == 0 ? n : 0}};
+		const struct kw_SyncGroupResponse *response =
+			lg_call(traffic->blocks->conn, KW_API_SyncGroup, -1, &request, &traffic->scratch, err);
+
+		if (response && response->errorCode)
+			lg_rejected("SyncGroup", response->errorCode, KW_NULL_STR, err);
+	}
+	kw_arena_reset(&traffic->scratch);
+	return err->code;
+}
+
+/* The coordinator waits for every member that has an id, so one rebalance admits them all. */
+static int add_followers(struct joiner *joiner, struct lg_group *group, struct kt_err *err)
+{
+	for (int i = 1; i < group->nmembers && !err->code; i++)
+		get_member_id(joiner, i, &group->members[i], err);
+	for (int i = 0; i < group->nmembers && !err->code; i++)
+		send_join(joiner, i, &group->members[i], err);
+	for (int i = 0; i < group->nmembers && !err->code; i++)
+		finish_join(joiner, i, &group->members[i], err);
+	return err->code ? err->code : sync_members(joiner, group, group->nmembers, err);
+}
+
+int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err)
+{
+	struct joiner joiner = {.traffic = traffic,
+				.version = kc_version(traffic->blocks->conn, KW_API_JoinGroup, JOIN_MAX)};
+	struct lg_group *groups = traffic->groups;
+	int n = traffic->workload->groups, serial = 0;
+
+	if (n > 0 && joiner.version < JOIN_MIN)
+		return kt_fail(err, KT_EVERSION, "the workload needs JoinGroup v%d, which the broker lacks", JOIN_MIN);
+	for (int g = 0; g < n && !err->code; g++)
+		if (name_group(traffic, &groups[g], &serial, err) == 0 &&
+		    get_member_id(&joiner, g, groups[g].members, err) == 0)
+			send_join(&joiner, g, groups[g].members, err);
+	for (int g = 0; g < n && !err->code; g++)
+		if (finish_join(&joiner, g, groups[g].members, err) == 0)
+			sync_members(&joiner, &groups[g], 1, err);
+	for (int g = 0; g < n && !err->code; g++)
+		if (groups[g].nmembers > 1)
+			add_followers(&joiner, &groups[g], err);
+	for (size_t i = 0; i < sizeof joiner.conns / sizeof joiner.conns[0]; i++)
+		kc_free(joiner.conns[i]);
+	kw_buf_fini(&joiner.buf);
+	return err->code;
+}
+
+/* Returns the error code of DeleteGroups. A member that has gone already is no error. */
+static int delete_group(struct lg_traffic *traffic, const struct lg_group *group, struct kt_err *err)
+{
+	struct kc_conn *conn = traffic->blocks->conn;
+	const struct kw_DeleteGroupsResponse *response = NULL;
+	struct kw_str id = kw_str(group->id);
+
+	kw_arena_reset(&traffic->scratch);
+	for (int i = 0; i < group->nmembers && !err->code; i++)
+		lg_call(conn, KW_API_LeaveGroup, LEAVE_MAX,
+			&(struct kw_LeaveGroupRequest){.groupId = id, .memberId = group->members[i].member},
+			&traffic->scratch, err);
+	if (!err->code)
+		response = lg_call(conn, KW_API_DeleteGroups, -1,
+				   &(struct kw_DeleteGroupsRequest){.groupsNames = {&id, 1}}, &traffic->scratch, err);
+	return response && response->results.n > 0 ? response->results.v->errorCode : 0;
+}
+
+int lg_traffic_delete_groups(struct lg_traffic *traffic, struct kt_err *err)
+{
+	int64_t deadline = soon();
+
+	for (int g = 0; g < traffic->workload->groups && traffic->groups[g].id && !err->code; g++) {
+		int code;
+
+		do
+			code = delete_group(traffic, &traffic->groups[g], err);
+		while (should_retry(code, deadline));
+		if (code && code != KW_ERR_GROUP_ID_NOT_FOUND)
+			lg_rejected("DeleteGroups", code, KW_NULL_STR, err);
+	}
+	return err->code;
+}

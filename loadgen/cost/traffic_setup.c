@@ -1,0 +1,208 @@
+/* Creates the clients and topics of a workload, and deletes its records and topics. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "kw_messages.h"
+#include "lib/wire/errors.h"
+#include "loadgen/client/admin.h"
+#include "loadgen/cost/traffic.h"
+#include "loadgen/workload/clock.h"
+
+/* ---- clients ---- */
+
+static struct lg_source *add_source(struct lg_traffic *traffic, enum lg_api api, double share, int first, int n)
+{
+	struct lg_source *source = &traffic->sources[traffic->nsources];
+
+	if (share == 0)
+		return NULL;
+	*source = (struct lg_source){.api = api, .until = share, .clients = traffic->clients + first, .nclients = n};
+	if (traffic->nsources++ > 0)
+		source->until += source[-1].until;
+	return source;
+}
+
+/* Returns the number of clients. */
+static int add_producers(struct lg_traffic *traffic, struct kt_err *err)
+{
+	const struct lg_workload *workload = traffic->workload;
+	int n = 0, topic = 0;
+
+	for (int c = 0; c < workload->nproducers; c++) {
+		const struct lg_producer_class *class = &workload->producers[c];
+		struct lg_source *source = add_source(traffic, LG_PRODUCE, class->share, n, class->clients);
+		struct lg_requests requests = *traffic->blocks->requests;
+
+		for (int i = 0; i < class->clients; i++, n++) {
+			traffic->clients[n] = (struct lg_client){.first_topic = topic, .ntopics = class->topics};
+			snprintf(traffic->clients[n].suffix, sizeof traffic->clients[n].suffix, "-producer-%d", n);
+			topic = (topic + class->topics) % workload->topics;
+		}
+		if (!source)
+			continue;
+		requests.records = class->records;
+		requests.size = class->size;
+		requests.codec = class->codec;
+		source->class = class;
+		lg_requests_batches(&requests, &source->batches, err);
+	}
+	return n;
+}
+
+/* Deals the partitions of the group's topics to its members in turn. */
+static void assign(struct lg_traffic *traffic, struct lg_client *client, int member, int members)
+{
+	int partitions = traffic->workload->partitions, total = client->ntopics * partitions;
+
+	client->assigned = kw_alloc(&traffic->arena, (size_t)(total / members + 1) * sizeof *client->assigned);
+	for (int i = member; i < total && client->assigned; i += members)
+		client->assigned[client->nassigned++] = (struct lg_assigned){
+			.topic = lg_client_topic(traffic, client, i / partitions), .partition = i % partitions};
+}
+
+static void add_consumers(struct lg_traffic *traffic, int n)
+{
+	const struct lg_workload *workload = traffic->workload;
+	struct lg_group *group = traffic->groups;
+	int topic = 0;
+
+	for (int c = 0; c < workload->nconsumers; c++) {
+		const struct lg_consumer_class *class = &workload->consumers[c];
+
+		for (int api = 0; api < LG_APIS; api++)
+			add_source(traffic, (enum lg_api)api, class->shares[api], n, class->groups * class->members);
+		for (int g = 0; g < class->groups; g++) {
+			*group++ = (struct lg_group){.members = traffic->clients + n, .nmembers = class->members};
+			for (int member = 0; member < class->members; member++, n++) {
+				struct lg_client *client = &traffic->clients[n];
+
+				*client = (struct lg_client){.first_topic = topic, .ntopics = class->topics};
+				snprintf(client->suffix, sizeof client->suffix, "-consumer-%d", n);
+				assign(traffic, client, member, class->members);
+			}
+			topic = (topic + class->topics) % workload->topics;
+		}
+	}
+}
+
+static int add_clients(struct lg_traffic *traffic, struct kt_err *err)
+{
+	const struct lg_workload *workload = traffic->workload;
+	struct kw_arena *arena = &traffic->arena;
+
+	traffic->topics = kw_alloc(arena, (size_t)workload->topics * sizeof *traffic->topics);
+	traffic->ends = kw_alloc(arena, (size_t)workload->topics * (size_t)workload->partitions * sizeof(int64_t));
+	traffic->clients = kw_alloc(arena, (size_t)workload->clients * sizeof *traffic->clients);
+	traffic->groups = kw_alloc(arena, (size_t)workload->groups * sizeof *traffic->groups);
+	if (arena->failed)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (int t = 0; t < workload->topics; t++)
+		traffic->topics[t] = kw_str(kw_sprintf(arena, "%s-%d", traffic->prefix, t));
+	add_consumers(traffic, add_producers(traffic, err));
+	add_source(traffic, LG_METADATA, workload->metadata_share, 0, workload->clients);
+	for (int i = 0; i < traffic->nsources; i++)
+		traffic->sources[i].until /= traffic->sources[traffic->nsources - 1].until;
+	return arena->failed ? kt_fail(err, KT_ENOMEM, "out of memory") : err->code;
+}
+
+/* The upper limits are the last versions that name topics instead of their ids. */
+static int pick_versions(struct lg_traffic *traffic, struct kt_err *err)
+{
+	static const struct kw_range usable[LG_APIS] = {{3, 12}, {4, 12}, {2, 9}, {0, 4}, {4, 12}};
+
+	for (int i = 0; i < traffic->nsources; i++) {
+		enum lg_api api = traffic->sources[i].api;
+
+		traffic->versions[api] = kc_version(traffic->blocks->conn, lg_api_keys[api], usable[api].max);
+		if (traffic->versions[api] < usable[api].min)
+			return kt_fail(err, KT_EVERSION, "the workload needs %s v%d to v%d, which the broker lacks",
+				       kw_api_name(lg_api_keys[api]), usable[api].min, usable[api].max);
+	}
+	return 0;
+}
+
+/* ---- topics ---- */
+
+static int create_topics(struct lg_traffic *traffic, struct kt_err *err)
+{
+	int32_t n = traffic->workload->topics;
+	struct lg_blocks *blocks = traffic->blocks;
+	struct kw_CreateTopicsRequest_CreatableTopic model = {.numPartitions = traffic->workload->partitions};
+	struct kw_CreateTopicsRequest request = {.timeoutMs = LG_BLOCK_MS};
+	const struct kw_CreateTopicsResponse *response;
+
+	if (lg_blocks_copy_topic(blocks, blocks, &model, err))
+		return err->code;
+	request.topics.v = kw_alloc(&blocks->arena, (size_t)n * sizeof model);
+	if (!request.topics.v)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (; request.topics.n < n; request.topics.n++) {
+		model.name = traffic->topics[request.topics.n];
+		request.topics.v[request.topics.n] = model;
+	}
+	traffic->has_topics = true;
+	response = lg_call(blocks->conn, KW_API_CreateTopics, -1, &request, &blocks->arena, err);
+	for (int32_t t = 0; response && t < response->topics.n; t++)
+		if (response->topics.v[t].errorCode)
+			return lg_rejected("CreateTopics", response->topics.v[t].errorCode,
+					   response->topics.v[t].errorMessage, err);
+	for (int32_t i = 0; i < n * traffic->workload->partitions && !err->code; i++)
+		lg_blocks_await_offset(blocks, traffic->topics[i % n].s, i / n, LG_LATEST,
+				       lg_traffic_end(traffic, i % n, i / n), err);
+	return err->code;
+}
+
+int lg_traffic_open(struct lg_blocks *blocks, const struct lg_workload *workload, struct kt_err *err)
+{
+	struct lg_traffic *traffic = blocks->traffic = calloc(1, sizeof *traffic);
+
+	if (!traffic)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	traffic->workload = workload;
+	traffic->blocks = blocks;
+	/* The names of A's and B's topics have the same length. */
+	snprintf(traffic->prefix, sizeof traffic->prefix, "%.200s-%08" PRIx32, blocks->requests->topic,
+		 (uint32_t)lg_wall());
+	kw_arena_init(&traffic->arena, 0);
+	kw_arena_init(&traffic->scratch, 0);
+	if (add_clients(traffic, err) || pick_versions(traffic, err) || create_topics(traffic, err))
+		return err->code;
+	return lg_traffic_join(traffic, err);
+}
+
+int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *err)
+{
+	const struct lg_workload *workload = traffic->workload;
+
+	if (traffic->stored < bytes)
+		return 0;
+	traffic->stored = 0;
+	for (struct lg_client *client = traffic->clients; client < traffic->clients + workload->clients; client++)
+		for (int32_t i = 0; i < client->nassigned; i++)
+			client->assigned[i].position =
+				*lg_traffic_end(traffic, client->assigned[i].topic, client->assigned[i].partition);
+	return lg_blocks_delete_records(traffic->blocks, traffic->topics, workload->topics, workload->partitions,
+					traffic->ends, err);
+}
+
+int lg_traffic_clear(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
+{
+	struct lg_blocks *blocks = traffic->blocks;
+
+	if (!traffic->has_topics || lg_blocks_redial(blocks, blocks->leader.id, deadline, err))
+		return err->code;
+	if (lg_blocks_delete_topics(blocks, traffic->topics, traffic->workload->topics, err))
+		return err->code;
+	return lg_traffic_delete_groups(traffic, err);
+}
+
+void lg_traffic_free(struct lg_traffic *traffic)
+{
+	if (!traffic)
+		return;
+	for (int i = 0; i < traffic->nsources; i++)
+		kw_buf_fini(&traffic->sources[i].batches);
+	kw_arena_fini(&traffic->arena);
+	kw_arena_fini(&traffic->scratch);
+	free(traffic);
+}

@@ -1,0 +1,109 @@
+#include "loadgen/cost/workload.h"
+
+#include <string.h>
+
+#include "kw_messages.h"
+#include "loadgen/cost/sender.h"
+#include "loadgen/run/embed.h"
+
+LG_EMBED(lg_mixed_workload, "fixtures/scenarios/workload-mixed.json");
+
+enum { TOPICS_MAX = 5000, PARTITIONS_MAX = 20000, CLIENTS_MAX = 100000, SHARE_MAX = 1000000 };
+enum { REQUEST_BYTES_MAX = 32 << 20 };
+
+const int lg_api_keys[LG_APIS] = {KW_API_Produce, KW_API_Fetch, KW_API_OffsetCommit, KW_API_Heartbeat, KW_API_Metadata};
+
+static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
+{
+	struct lg_producer_class *class = &workload->producers[workload->nproducers++];
+
+	*class = (struct lg_producer_class){
+		.clients = 1, .topics = 1, .partitions = 1, .records = 1, .size = 100, .acks = 1};
+	kt_obj_need(obj, "share", NULL);
+	kt_obj_real(obj, "share", 0, SHARE_MAX, &class->share);
+	kt_obj_int(obj, "clients", 1, CLIENTS_MAX, &class->clients);
+	kt_obj_int(obj, "topics", 1, workload->topics, &class->topics);
+	kt_obj_int(obj, "partitions", 1, workload->partitions, &class->partitions);
+	lg_read_batch_members(obj, &class->records, &class->size, &class->codec, &class->acks);
+	if ((int64_t) class->topics * class->partitions * class->records * class->size > REQUEST_BYTES_MAX)
+		kt_obj_fail(obj, NULL, KT_ELIMIT, "a request would have more than %d MiB", REQUEST_BYTES_MAX >> 20);
+	workload->clients += class->clients;
+}
+
+static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
+{
+	struct lg_consumer_class *class = &workload->consumers[workload->nconsumers++];
+
+	*class = (struct lg_consumer_class){.groups = 1, .members = 1, .topics = 1};
+	kt_obj_need(obj, "fetch", "heartbeat", NULL);
+	kt_obj_int(obj, "groups", 1, LG_GROUPS_MAX, &class->groups);
+	kt_obj_int(obj, "members", 1, LG_MEMBERS_MAX, &class->members);
+	kt_obj_int(obj, "topics", 1, workload->topics, &class->topics);
+	kt_obj_real(obj, "fetch", 0, SHARE_MAX, &class->shares[LG_FETCH]);
+	kt_obj_real(obj, "commit", 0, SHARE_MAX, &class->shares[LG_COMMIT]);
+	kt_obj_real(obj, "heartbeat", 0, SHARE_MAX, &class->shares[LG_HEARTBEAT]);
+	if (class->members > class->topics * workload->partitions)
+		kt_obj_fail(obj, "members", KT_ERANGE, "must not exceed the group's %d partitions",
+			    class->topics * workload->partitions);
+	workload->clients += class->groups * class->members;
+	workload->groups += class->groups;
+	if (workload->groups > LG_GROUPS_MAX)
+		kt_obj_fail(obj, "groups", KT_ELIMIT, "the workload has more than %d groups", LG_GROUPS_MAX);
+}
+
+static void read_classes(struct kt_obj *root, const char *member, void (*read)(struct kt_obj *, struct lg_workload *),
+			 struct lg_workload *workload)
+{
+	struct kt_arr classes;
+	struct kt_obj class;
+
+	kt_obj_array(root, member, &classes);
+	if (classes.n > LG_CLASSES_MAX)
+		kt_obj_fail(root, member, KT_ELIMIT, "has more than %d entries", LG_CLASSES_MAX);
+	while (kt_arr_object(&classes, &class)) {
+		read(&class, workload);
+		kt_obj_done(&class);
+	}
+}
+
+static double total_share(const struct lg_workload *workload)
+{
+	double sum = workload->metadata_share;
+
+	for (int i = 0; i < workload->nproducers; i++)
+		sum += workload->producers[i].share;
+	for (int i = 0; i < workload->nconsumers; i++)
+		for (int api = 0; api < LG_APIS; api++)
+			sum += workload->consumers[i].shares[api];
+	return sum;
+}
+
+int lg_workload_load(struct lg_workload *workload, const char *source, struct kt_err *err)
+{
+	struct kt_obj root;
+
+	*workload = (struct lg_workload){.name = source, .topics = 1, .partitions = 1};
+	if (strcmp(source, "mixed") == 0)
+		kt_json_parse(&workload->json, source, lg_mixed_workload, strlen(lg_mixed_workload), err);
+	else
+		kt_json_load(&workload->json, source, err);
+	if (err->code)
+		return err->code;
+	kt_obj_root(&root, &workload->json, err);
+	if (!kt_obj_str(&root, "name", &workload->name) && !kt_is_utf8(source))
+		workload->name = "file";
+	kt_obj_int(&root, "topics", 1, TOPICS_MAX, &workload->topics);
+	kt_obj_int(&root, "partitions", 1, PARTITIONS_MAX / workload->topics, &workload->partitions);
+	kt_obj_int(&root, "connections", 1, LG_CONNECTIONS_MAX, &workload->connections);
+	kt_obj_real(&root, "metadata", 0, SHARE_MAX, &workload->metadata_share);
+	read_classes(&root, "producers", read_producers, workload);
+	read_classes(&root, "consumers", read_consumers, workload);
+	if (kt_obj_done(&root) == 0 && (workload->clients == 0 || total_share(workload) == 0))
+		kt_obj_fail(&root, NULL, KT_EUSAGE, "the workload needs producers or consumers with a share above 0");
+	return err->code;
+}
+
+void lg_workload_fini(struct lg_workload *workload)
+{
+	kt_json_fini(&workload->json);
+}

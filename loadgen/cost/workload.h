@@ -1,0 +1,43 @@
+/* A workload file: the topics, producers and consumer groups that `loadgen cost --workload` emulates. */
+#ifndef KASSAY_LOADGEN_WORKLOAD_H
+#define KASSAY_LOADGEN_WORKLOAD_H
+
+#include "lib/text/json.h"
+#include "loadgen/cost/blocks.h"
+
+/* The APIs of a workload. */
+enum lg_api { LG_PRODUCE, LG_FETCH, LG_COMMIT, LG_HEARTBEAT, LG_METADATA, LG_APIS };
+enum { LG_CLASSES_MAX = 16, LG_GROUPS_MAX = 400, LG_MEMBERS_MAX = 100 };
+
+extern const int lg_api_keys[LG_APIS];
+
+/* Clients that behave alike. A share is a weight in the total number of requests. */
+struct lg_producer_class {
+	int clients;
+	int topics, partitions; /* of a request; the latter per topic */
+	int records, size, codec, acks;
+	double share;
+};
+
+struct lg_consumer_class {
+	int groups, members; /* the latter per group */
+	int topics;	     /* that a group subscribes to */
+	double shares[LG_APIS];
+};
+
+struct lg_workload {
+	const char *name; /* NULL: there is no workload */
+	int topics, partitions, connections;
+	int nproducers, nconsumers;
+	struct lg_producer_class producers[LG_CLASSES_MAX];
+	struct lg_consumer_class consumers[LG_CLASSES_MAX];
+	double metadata_share;
+	int clients, groups; /* totals */
+	struct kt_json json;
+};
+
+/* source is "mixed" or a file name. Errors name file, line and member. Call lg_workload_fini() after a failure too. */
+int lg_workload_load(struct lg_workload *workload, const char *source, struct kt_err *err);
+void lg_workload_fini(struct lg_workload *workload);
+
+#endif

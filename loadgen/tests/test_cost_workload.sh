@@ -1,0 +1,54 @@
+#!/bin/bash
+# loadgen cost with a workload, memory growth and a rate sweep. The doses burn thread CPU time or sleep, so the lower
+# bounds hold on a busy machine too. `make check-doses` checks the accuracy.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+cost() { "$build/loadgen" cost -b "$bootstrap" --out "$dir/out" --rounds 4 --window 0.02 --warm-up 0 "$@"; }
+dose() { cost --workload mixed --observer Dose "${@/#/--option=Dose.}" "${more[@]}"; }
+result=$dir/out/result.json
+
+start --nodes 2 --port 0 --plugin "$build/plugins/doses.so" --set group.initial.rebalance.delay.ms=0 || exit 1
+
+more=(--rate 1000 --window 0.06)
+expect 0 'an observer that is slow on commits and heartbeats' dose shape=group us=2000
+says '^workload mixed: 210 clients, 100 topics, 40 groups'
+says '^  Heartbeat  '
+holds "$result" '.apis | map_values(.share * 20 | round * 5) | .Produce == 45 and .Fetch == 40 and length == 5'
+holds "$result" '.apis.Heartbeat.p50.bNs > 2000000 and .comparisons[0].cpu.bNs > 180000'
+
+more=(--max-growth 1000)
+expect 1 'a leak beyond --max-growth' dose shape=leak bytes=7000
+says '^fail: B retains [0-9]+ bytes per request'
+holds "$result" '.memory | .growing and (.retained.differenceBytes.at | 5600 < . and . < 8400)'
+expect 0 'a buffer that is full' dose shape=buffer bytes=7000 every=20
+holds "$result" '.memory.growing == false'
+
+echo '{"a": 1}' >"$dir/good"
+expect 0 'a validator with its payloads' cost --workload mixed --validator JsonSyntax --payload-file "$dir/good"
+expect 3 'the topics of B have the validator' cost --workload mixed --validator JsonSyntax
+says 'Produce: INVALID_RECORD'
+equal 'no topic of a workload stays' "$(kcat -L -b "$bootstrap" | grep -c 'topic "cost-')" 0
+
+echo '{"topics": 2, "producers": [{"share": 1, "topics": 2}]}' >"$dir/own.json"
+expect 0 'a sweep with a workload file' cost --workload "$dir/own.json" --observer Dose --option Dose.shape=sleep \
+	--option Dose.us=1000 --rate 200,50000 --connections 1
+says '^  B saturates at'
+holds "$result" '.sweep.rates | map(.rate) == [200, 50000] and .[1].b.saturated and .[1].b.throughput < 1000'
+holds "$result" '.apis | keys == ["Produce"]'
+expect 0 'without a workload' cost --observer TrafficObserver
+says 'note: not covered: .*use --workload mixed'
+
+while IFS='|' read -r text message; do
+	echo "$text" >"$dir/bad.json"
+	expect 2 "$text is rejected" cost --observer Dose --workload "$dir/bad.json"
+	says "bad.json:1: .*$message"
+done <<'EOF'
+{"metadata": 1}|needs producers or consumers
+{"producers": [{"share": 0}]}|needs producers or consumers
+{"producers": [{"share": 1, "partitions": 2}]}|partitions
+{"consumers": [{"fetch": 1, "heartbeat": 1, "members": 2}]}|must not exceed
+{"producer": []}|did you mean
+EOF
+expect 2 'rates out of order' cost --observer Dose --rate 2,1
+
+finish
