@@ -14,6 +14,12 @@ enum { SESSION_MS = 45000, MIN_SESSION_MS = 6000, INITIAL_DELAY_MS = 3000, REBAL
 /* A shorter session could expire on a busy machine. */
 enum { SHORT_SESSION_MS = 2000, TICK_MS = 5 };
 
+enum { LOSSY_RESPONSES = 3 };
+
+enum ending { LEAVE, KILL, RESTART };
+
+static const char *const endings[] = {[LEAVE] = "leave", [KILL] = "kill", [RESTART] = "restart", NULL};
+
 const struct cf_arg cf_args_group[] = {
 	{"group", CF_ARG_STR, false, "$run unless given"},
 	{"join", CF_ARG_OBJECT, false, "actor -> its topics and settings; a member changes its subscription"},
@@ -22,6 +28,7 @@ const struct cf_arg cf_args_group[] = {
 	{"restart", CF_ARG_ARRAY, false, "static members that stop and come back"},
 	{"refresh", CF_ARG_BOOL, false, "true: the leader rejoins, as it does when a topic has changed"},
 	{"idle", CF_ARG_BOOL, false, "true: then send heartbeats for longer than the shortest session"},
+	{"forMs", CF_ARG_INT, false, "then send heartbeats for this long"},
 	{"waitMs", CF_ARG_INT, false, "extra time that the group may take to settle"},
 	{0},
 };
@@ -57,7 +64,7 @@ static int read_spec(json_t *spec, int *protocol, struct kt_err *err)
 	struct kt_obj obj;
 	struct kt_arr arr;
 	bool flag;
-	int ms;
+	int ms, ending;
 
 	kt_obj_open(&obj, NULL, spec, "join", err);
 	kt_obj_need(&obj, "topics", NULL);
@@ -65,6 +72,8 @@ static int read_spec(json_t *spec, int *protocol, struct kt_err *err)
 	kt_obj_str(&obj, "pattern", &text);
 	kt_obj_str(&obj, "instanceId", &text);
 	kt_obj_bool(&obj, "shortSession", &flag);
+	kt_obj_bool(&obj, "lossy", &flag);
+	kt_obj_enum(&obj, "beforeSync", endings, &ending);
 	kt_obj_int(&obj, "rebalanceTimeoutMs", 1, INT32_MAX, &ms);
 	for (int i = 0; i < 2; i++)
 		for (kt_obj_array(&obj, i ? "assignors" : "topics", &arr); kt_arr_str(&arr, &text);)
@@ -100,8 +109,6 @@ static void join(struct cf_group *group, const char *name, json_t *spec)
 	snprintf(member->group, sizeof member->group, "%s", group->id);
 }
 
-enum ending { LEAVE, KILL, RESTART };
-
 /* A member keeps its id and generation, so that later steps can act as a zombie. Returns the time that the broker may
  * take to notice. */
 static int stop(struct cf_group *group, const char *name, enum ending ending)
@@ -128,7 +135,6 @@ static int stop(struct cf_group *group, const char *name, enum ending ending)
 /* Returns the extra time that the changes may take. */
 static int apply_changes(struct cf_group *group)
 {
-	static const char *const endings[] = {[LEAVE] = "leave", [KILL] = "kill", [RESTART] = "restart"};
 	json_t *args = group->call->args, *value;
 	const char *name;
 	int extra = 0;
@@ -159,6 +165,7 @@ static void gather_members(struct cf_group *group)
 			continue;
 		group->members[group->n++] = &run->history->actors[i];
 		member->confirmed = false;
+		member->losses = cf_flag(member->spec, "lossy") ? LOSSY_RESPONSES : 0;
 		member->due_at = kc_now_ms() + (member->phase == CF_STABLE ? CF_LAG_MS : 0);
 		if (member->leads && cf_flag(group->call->args, "refresh"))
 			member->phase = CF_MUST_JOIN;
@@ -241,6 +248,23 @@ static bool is_settled(const struct cf_group *group, char *why, size_t size)
 	return true;
 }
 
+/* Applies the setting beforeSync to the members that have just joined. Returns the extra time that this may take. */
+static int end_before_sync(struct cf_group *group)
+{
+	int extra = 0;
+
+	for (size_t i = group->n; i-- > 0;) {
+		struct cf_actor *actor = group->members[i];
+		const char *ending = cf_text(actor->member.spec, "beforeSync");
+
+		if (!*ending || actor->member.phase != CF_MUST_SYNC)
+			continue;
+		extra += stop(group, actor->name, strcmp(ending, endings[LEAVE]) == 0 ? LEAVE : KILL);
+		group->members[i] = group->members[--group->n];
+	}
+	return extra;
+}
+
 /* Runs the members at least until `until`, and then until the group has settled. */
 static void settle(struct cf_group *group, int64_t until, int64_t extra)
 {
@@ -250,6 +274,7 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 	while (cf_call_ok(group->call)) {
 		for (size_t i = 0; i < group->n && cf_call_ok(group->call); i++)
 			protocol_of(group->members[i])->advance(group, group->members[i]);
+		deadline += end_before_sync(group);
 		if (!is_settled(group, why, sizeof why)) {
 			if (kc_now_ms() > deadline)
 				cf_call_violation(group->call, "the group does not settle: %s", why);
@@ -314,6 +339,8 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	settle(&group, 0, extra);
 	if (cf_flag(args, "idle") && group.n > 0)
 		idle(&group);
+	if (json_object_get(args, "forMs"))
+		settle(&group, kc_now_ms() + cf_integer(args, "forMs", 0), 0);
 	subject = describe(&group);
 	json_decref(group.partitions);
 	json_decref(group.assignments);

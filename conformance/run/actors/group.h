@@ -35,6 +35,8 @@ extern const struct cf_member_protocol cf_classic_member, cf_consumer_member;
 bool cf_member_send(struct cf_group *group, struct cf_actor *actor, int api, json_t *body);
 /* Returns the response, also one with an error code, or NULL. */
 json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor);
+/* Whether the member drops the response just received, with its connection, as the setting `lossy` demands. */
+bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor);
 /* Handles an error that the protocol has no answer to: a transient one is retried, and others end the step. */
 void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error);
 /* Adds partitions, an object of key -> partition, to those that a member owns. */

@@ -28,8 +28,11 @@ struct cf_member {
 	char group[CF_ID_SIZE], id[CF_ID_SIZE];
 	int generation; /* or member epoch */
 	int session_ms, rebalance_ms;
+	int losses; /* responses that it will still lose in this step */
 	bool leads;
+	bool has_pattern;    /* KIP-848: the coordinator knows a regular expression of this member */
 	bool confirmed;	     /* it has sent a heartbeat since the group last changed */
+	bool must_send_all;  /* KIP-848: the next heartbeat is a full one */
 	bool must_subscribe; /* KIP-848: the next heartbeat carries the subscription */
 	bool must_report;    /* KIP-848: the next heartbeat carries the owned partitions */
 	json_t *owned;	     /* partition key -> partition */

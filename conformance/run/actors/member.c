@@ -51,6 +51,16 @@ json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor)
 	return response;
 }
 
+bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor)
+{
+	/* Every other response arrives, so that the member gets on. */
+	if (actor->member.losses == 0 || actor->member.losses-- % 2 == 0)
+		return false;
+	cf_group_log(group, actor, "loses the response to %s", kw_api_name(actor->member.last_api));
+	cf_run_disconnect(group->call->run, actor->name);
+	return true;
+}
+
 void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 {
 	struct cf_member *member = &actor->member;

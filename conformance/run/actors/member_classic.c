@@ -195,6 +195,8 @@ static void handle_response(struct cf_group *group, struct cf_actor *actor)
 	}
 	if (cf_error_code(response)) {
 		handle_error(group, actor, response);
+	} else if (member->phase == CF_SYNCING && cf_member_loses_response(group, actor)) {
+		member->phase = CF_MUST_JOIN;
 	} else if (member->phase == CF_JOINING) {
 		joined(group, actor, response);
 	} else if (member->phase == CF_SYNCING) {

@@ -19,22 +19,23 @@ static void start(struct cf_member *member)
 	kw_uuid_random(&id);
 	kw_uuid_text(id, member->id);
 	member->generation = JOIN_EPOCH;
-	member->must_report = true;
 }
 
+/* A full heartbeat has every field. An empty regular expression ends a subscription by pattern. */
 static json_t *heartbeat_body(const struct cf_member *member)
 {
-	json_t *body = identity(member, member->generation), *pattern = json_object_get(member->spec, "pattern");
+	json_t *body = identity(member, member->generation), *assignors = json_object_get(member->spec, "assignors");
+	const char *pattern = json_string_value(json_object_get(member->spec, "pattern"));
 
-	if (member->generation == JOIN_EPOCH)
+	if (member->must_send_all)
 		json_object_update_new(body, json_pack("{s:i, s:O?}", "rebalanceTimeoutMs", member->rebalance_ms,
-						       "serverAssignor",
-						       json_array_get(json_object_get(member->spec, "assignors"), 0)));
-	if (member->must_subscribe)
-		json_object_update_new(body, json_pack("{s:o, s:O?}", "subscribedTopicNames",
+						       "serverAssignor", json_array_get(assignors, 0)));
+	if (member->must_send_all || member->must_subscribe)
+		json_object_update_new(body, json_pack("{s:o, s:s?}", "subscribedTopicNames",
 						       pattern ? json_array() : cf_collect(member->spec, "topics"),
-						       "subscribedTopicRegex", pattern));
-	if (member->must_report)
+						       "subscribedTopicRegex",
+						       !pattern && member->has_pattern ? "" : pattern));
+	if (member->must_send_all || member->must_report)
 		json_object_set_new(body, "topicPartitions", cf_partitions_to_list(member->owned, "topicId"));
 	return body;
 }
@@ -82,7 +83,8 @@ static void handle_success(struct cf_group *group, struct cf_actor *actor, json_
 	if (*cf_text(response, "memberId"))
 		snprintf(member->id, sizeof member->id, "%s", cf_text(response, "memberId"));
 	member->generation = epoch;
-	member->must_subscribe = member->must_report = false;
+	member->must_send_all = member->must_subscribe = member->must_report = false;
+	member->has_pattern = json_object_get(member->spec, "pattern") != NULL;
 	member->phase = epoch > JOIN_EPOCH ? CF_STABLE : CF_JOINING;
 	member->due_at = kc_now_ms() + CF_HEARTBEAT_MS;
 	if (!quiet)
@@ -108,14 +110,16 @@ static void advance(struct cf_group *group, struct cf_actor *actor)
 		acknowledge(member);
 	if (kc_now_ms() < member->due_at)
 		return;
-	member->must_subscribe |= member->generation == JOIN_EPOCH;
-	member->must_report |= member->generation == JOIN_EPOCH;
+	member->must_send_all |= member->generation == JOIN_EPOCH;
 	cf_member_send(group, actor, KW_API_ConsumerGroupHeartbeat, heartbeat_body(member));
 	response = cf_member_receive(group, actor);
 	if (cf_error_code(response) == KW_ERR_UNSUPPORTED_VERSION)
 		kt_fail(group->call->err, KT_EABSENT, "the consumer protocol is switched off: UNSUPPORTED_VERSION");
 	else if (cf_error_code(response))
 		cf_member_fail(group, actor, cf_error_code(response));
+	else if (json_is_object(json_object_get(response, "assignment")) && !member->must_send_all &&
+		 cf_member_loses_response(group, actor))
+		member->must_send_all = true;
 	else if (response)
 		handle_success(group, actor, response);
 }

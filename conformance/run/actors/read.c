@@ -4,7 +4,7 @@
 #include "conformance/run/actors/delivery.h"
 #include "conformance/run/verbs/verbs.h"
 
-enum { MAX_WAIT_MS = 50, MAX_BYTES = 50 << 20, PARTITION_MAX_BYTES = 1 << 20 };
+enum { TURNS_PER_PARTITION = 3, MAX_WAIT_MS = 50, MAX_BYTES = 50 << 20, PARTITION_MAX_BYTES = 1 << 20 };
 
 const struct cf_arg cf_args_read[] = {
 	{"topic", CF_ARG_ANY, true, "a name, or an array of names"},
@@ -139,11 +139,26 @@ static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
 	return position > before && before < cf_delivery_goal(r->call, partition);
 }
 
+/* A client cannot reorder the partitions of a session, so the broker must take turns among them (KIP-227). */
+static void check_turns(struct reader *r, json_t *partition, json_int_t before)
+{
+	json_t *cursor = cursor_of(r, partition);
+	bool waits = is_incremental(r) && cf_integer(cursor, "position", 0) == before &&
+		     before < cf_delivery_goal(r->call, partition) && before < cf_integer(cursor, "end", 0);
+	json_int_t turns = waits ? cf_integer(cursor, "turnsMissed", 0) + 1 : 0;
+
+	json_object_set_new(cursor, "turnsMissed", json_integer(turns));
+	if (turns > TURNS_PER_PARTITION * (json_int_t)json_array_size(r->partitions))
+		cf_call_violation(r->call, "a fetch session keeps serving other partitions, so partition %s starves",
+				  cf_text(partition, "label"));
+}
+
 /* Java's consumer discards a response that has other partitions than its session. */
 static bool take_response(struct reader *r, json_t *response)
 {
 	json_t *all = cf_collect(response, "responses.partitions"), *partition;
 	bool moved = false, complete = !is_incremental(r) && cf_integer(response, "throttleTimeMs", 0) == 0;
+	json_t *before = json_array();
 	size_t i, found = 0;
 
 	json_array_foreach (r->partitions, i, partition) {
@@ -151,6 +166,7 @@ static bool take_response(struct reader *r, json_t *response)
 			cf_partition_result(response, "responses", "topic", "partitions", "partitionIndex", partition);
 
 		found += fetched != NULL;
+		json_array_append_new(before, json_integer(cf_integer(cursor_of(r, partition), "position", 0)));
 		if (fetched)
 			moved |= take_partition(r, partition, fetched);
 		else if (complete)
@@ -161,6 +177,9 @@ static bool take_response(struct reader *r, json_t *response)
 	if (found < json_array_size(all))
 		cf_call_violation(r->call,
 				  "the Fetch response has a partition that the consumer does not read, or one twice");
+	for (i = 0; moved && i < json_array_size(r->partitions); i++)
+		check_turns(r, json_array_get(r->partitions, i), json_integer_value(json_array_get(before, i)));
+	json_decref(before);
 	json_decref(all);
 	return moved;
 }

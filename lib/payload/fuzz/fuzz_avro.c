@@ -14,7 +14,7 @@ FUZZ_TARGET
 
 static const char *const texts[] = {
 	"[\"null\", \"boolean\", \"int\", \"long\", \"float\", \"double\", \"bytes\", \"string\"]",
-	NODE,
+	(NODE),
 	"{\"type\": \"map\", \"values\": {\"type\": \"array\", \"items\": [\"null\", \"bytes\"]}}",
 	"{\"type\": \"array\", \"items\": \"null\"}",
 	"{\"type\": \"array\", \"items\": {\"type\": \"fixed\", \"name\": \"F\", \"size\": 3}}",
