@@ -177,8 +177,8 @@ static json_t *as_case(json_t *mutation, json_t *reference, const char *id)
 				  cf_diff_configs(cf_text(mutation, "topic")));
 
 	return json_pack("{s:s, s:s, s:[s], s:{s:o}, s:[{s:{s:s, s:I, s:s, s:s, s:o}, s:o}]}", "id", id, "title",
-			 "Produce gets the same response as on the reference broker", "requirements", "records.to-be-named",
-			 "topics", "topic", topic, "steps", "send", "api", "Produce", "version",
+			 "Produce gets the same response as on the reference broker", "requirements",
+			 "records.to-be-named", "topics", "topic", topic, "steps", "send", "api", "Produce", "version",
 			 version > LAST_BY_NAME ? (json_int_t)LAST_BY_NAME : version, "to", "leader", "topic", "$topic",
 			 "body", case_body(mutation), "expect", case_expect(reference));
 }

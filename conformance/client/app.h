@@ -64,6 +64,8 @@ _Noreturn void cf_app_skip(const char *obstacle);
 /* Fail unless the call succeeded. */
 void cf_app_check(rd_kafka_resp_err_t code);
 void cf_app_check_error(rd_kafka_error_t *error);
+/* Whether the error says that a coordinator is starting or moving, so that the call may be repeated. */
+bool cf_app_coordinator_unready(rd_kafka_resp_err_t code);
 void cf_app_expect(const char *subject, int64_t expected, int64_t actual);
 /* A client with the job's properties and these names and values, which end with NULL. */
 __attribute__((sentinel)) rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...);

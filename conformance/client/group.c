@@ -1,4 +1,5 @@
 /* Applications with consumer groups and committed offsets. */
+#include <poll.h>
 #include <string.h>
 
 #include "conformance/client/app.h"
@@ -128,8 +129,13 @@ static rd_kafka_topic_partition_list_t *all_partitions(const struct cf_app *app,
 static void expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int64_t offset, const char *metadata)
 {
 	rd_kafka_topic_partition_list_t *list = all_partitions(app, RD_KAFKA_OFFSET_INVALID);
+	rd_kafka_resp_err_t code;
 
-	cf_app_check(rd_kafka_committed(consumer, list, cf_app_left_ms()));
+	/* librdkafka leaves this retry to the application. A new cluster needs it. */
+	while (cf_app_coordinator_unready(code = rd_kafka_committed(consumer, list, cf_app_left_ms())) &&
+	       !cf_app_expired())
+		poll(NULL, 0, CF_APP_POLL_MS);
+	cf_app_check(code);
 	for (int i = 0; i < list->cnt; i++) {
 		const rd_kafka_topic_partition_t *entry = &list->elems[i];
 

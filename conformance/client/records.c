@@ -162,13 +162,18 @@ static void verify_record(const struct cf_app_log *log, int number, const rd_kaf
 			      message->offset);
 }
 
+bool cf_app_coordinator_unready(rd_kafka_resp_err_t code)
+{
+	return code == RD_KAFKA_RESP_ERR_COORDINATOR_LOAD_IN_PROGRESS || code == RD_KAFKA_RESP_ERR_NOT_COORDINATOR ||
+	       code == RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE;
+}
+
 /* The client recovers from these by itself. */
 static bool is_transient(rd_kafka_resp_err_t code)
 {
 	return code == RD_KAFKA_RESP_ERR__PARTITION_EOF || code == RD_KAFKA_RESP_ERR__TRANSPORT ||
 	       code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
-	       code == RD_KAFKA_RESP_ERR_COORDINATOR_LOAD_IN_PROGRESS || code == RD_KAFKA_RESP_ERR_NOT_COORDINATOR ||
-	       code == RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE;
+	       cf_app_coordinator_unready(code);
 }
 
 bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_message_t *message)
