@@ -1,5 +1,6 @@
 #include "lib/payload/registry.h"
 
+#include <openssl/crypto.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stddef.h>
@@ -193,13 +194,11 @@ static void settle(struct kp_registry *registry, struct entry *entry, const stru
 	}
 }
 
-/* Runs while there is work, and holds a reference meanwhile. */
-static void *work(void *arg)
+/* Called with the lock, by whoever has set `working`. */
+static void drain(struct kp_registry *registry)
 {
-	struct kp_registry *registry = arg;
 	struct entry *entry;
 
-	pthread_mutex_lock(&registry->lock);
 	while ((entry = registry->queue)) {
 		struct kt_err err = {0};
 
@@ -209,12 +208,24 @@ static void *work(void *arg)
 		} else {
 			pthread_mutex_unlock(&registry->lock);
 			fetch(registry, entry, &err);
+			/* The process may exit as soon as the result is known, before a detached thread has ended. */
+			if (!registry->waits)
+				OPENSSL_thread_stop();
 			pthread_mutex_lock(&registry->lock);
 		}
 		settle(registry, entry, &err);
 		pthread_cond_broadcast(&registry->settled);
 	}
 	registry->working = false;
+}
+
+/* Runs while there is work, and holds a reference meanwhile. */
+static void *work(void *arg)
+{
+	struct kp_registry *registry = arg;
+
+	pthread_mutex_lock(&registry->lock);
+	drain(registry);
 	pthread_mutex_unlock(&registry->lock);
 	kp_registry_close(registry);
 	return NULL;
@@ -261,7 +272,7 @@ static const char *admit(struct kp_registry *registry, int64_t now)
 		return registry->outage;
 	if (registry->budget < MS)
 		return "lookups are paused, because too many schema ids were unknown";
-	if (!registry->working && !start_worker(registry))
+	if (!registry->waits && !registry->working && !start_worker(registry))
 		return "cannot start a thread for the lookup";
 	registry->budget -= MS;
 	return NULL;
@@ -293,7 +304,12 @@ static enum kp_verdict look_up(struct kp_registry *registry, const struct key *k
 		LL_APPEND(registry->queue, entry);
 	}
 	while (entry && entry->verdict == KP_PENDING && registry->waits) {
-		pthread_cond_wait(&registry->settled, &registry->lock);
+		if (registry->working) {
+			pthread_cond_wait(&registry->settled, &registry->lock);
+		} else {
+			registry->working = true;
+			drain(registry);
+		}
 		HASH_FIND(hh, registry->entries, key, size, entry);
 	}
 	if (!entry)

@@ -1,7 +1,7 @@
 /* A read-only client of a schema registry, with a cache. Any thread may use it.
  *
- * Lookups run on a thread of the client's own. A caller either waits for the result, or gets KP_PENDING and asks
- * again. What was found is cached for good, so it works while the registry is down. What was not found is asked again
+ * A caller either does a lookup itself, or gets KP_PENDING and asks again while a thread of the client's does
+ * it. What was found is cached for good, so it works while the registry is down. What was not found is asked again
  * after a while, and such lookups are rate limited, so unknown ids cannot flood the registry.
  */
 #ifndef KASSAY_PAYLOAD_REGISTRY_H
