@@ -163,6 +163,11 @@ static int prepare(struct kp_http *http, struct kt_err *err)
 		curl_easy_cleanup(curl);
 		return kt_fail(err, KT_ENET, PREFIX "ssl.* needs a libcurl that is built with OpenSSL");
 	}
+	if (http->tls.context) {
+		/* share_stores() replaces curl's default trust store, which may not exist. */
+		curl_easy_setopt(curl, CURLOPT_CAINFO, NULL);
+		curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+	}
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(curl, CURLOPT_PROXY, ""); /* direct, like the Kafka connections */
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
