@@ -218,82 +218,6 @@ check-address:
 check-thread:
 	$$(setarch -R true 2>/dev/null && echo setarch -R) env TEST_TIMEOUT=900 $(MAKE) check SAN=thread
 
-# Every fuzz target for FUZZ_SECONDS, FUZZ_JOBS of them (as many as there are processors) at a time, by libFuzzer; see docs/fuzzing.md.
-CLANG        ?= clang
-FUZZ_SECONDS ?= 10
-FUZZ_OPT     ?= -O1
-FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,undefined CFLAGS='$(FUZZ_OPT) -g'
-
-.PHONY: fuzz-smoke fuzz-build fuzzers
-fuzz-build:
-	@command -v $(CLANG) >/dev/null || { echo 'make fuzz-smoke needs clang (packages clang and libclang-rt-dev)'; exit 2; }
-	$(MAKE) $(FUZZ_BUILD) fuzzers
-fuzz-smoke: fuzz-build
-	@FUZZ_SECONDS=$(FUZZ_SECONDS) fixtures/scripts/fuzz/fuzz.sh $(FUZZERS:$(BUILD)/%=build-fuzz/%)
-fuzzers: $(FUZZERS)
-
-# Writes the seeds of all targets, which are checked in.
-SEEDS := $(OBJ)/lib/wire/fuzz/seeds
-.PHONY: fuzz-seeds
-fuzz-seeds: $(SEEDS)
-	@SEEDS=$(SEEDS) fixtures/scripts/fuzz/fuzz-seeds.sh
-$(SEEDS): $(SEEDS).o $(OBJ)/lib/wire/tests/random_message.o $(LIB_A)
-	$(call link)
-
-# Two brokers' configurations, key by key.
-COMPARE_CONFIGS := $(OBJ)/fakebroker/tests/compare_configs
-$(COMPARE_CONFIGS): $(COMPARE_CONFIGS).o $(LIB_A)
-	$(call link)
-
-# What a running Kafka 3.9 answers to a table of old requests; the program says how.
-MEASURE_OLD := $(OBJ)/fakebroker/tests/measure_old
-$(MEASURE_OLD): $(MEASURE_OLD).o $(LIB_A)
-	$(call link)
-
-# Limits are for plain gcc or clang with CFLAGS as they are above.
-.PHONY: bench
-bench: $(BENCHES)
-	@fixtures/scripts/bench/bench.sh $(BENCHES)
-
-IDLE  := $(OBJ)/fakebroker/bench/bench_idle
-LOAD  := $(OBJ)/fakebroker/bench/bench_load
-EMPTY := $(OBJ)/fakebroker/bench/empty
-SINK  := $(OBJ)/fakebroker/bench/sink
-KFAKE := $(OBJ)/fakebroker/bench/kfake
-PROGRAM := $(OBJ)/fakebroker/bench/program.o
-GO    ?= go
-# What record validators cost, and what they cost where there are none.
-BENCH_VALIDATORS := $(OBJ)/fakebroker/bench/bench_validators.o $(OBJ)/lib/text/bench/pairs.o
-.PHONY: bench-validators
-bench-validators: $(BENCH_VALIDATORS) $(BUILD)/libfakebroker.a $(LIB_A)
-	@COMPILE='$(subst ','\'',$(CC) $(CFLAGS) $(KCFLAGS))' LINK='$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -rdynamic' \
-		LIBS='$(fakebroker_LIBS) $(LIB_LIBS) $(PAYLOAD_LIBS)' fixtures/scripts/bench/bench-validators.sh $(BENCH_VALIDATORS) -- \
-		$(BUILD)/libfakebroker.a $(LIB_A)
-
-.PHONY: bench-broker
-bench-broker: $(BUILD)/fakebroker $(IDLE) $(LOAD) $(EMPTY) $(SINK)
-	@cd fakebroker/bench/kfake && $(GO) build -o $(abspath $(KFAKE)) . || rm -f $(abspath $(KFAKE))
-	@$(IDLE) $(BUILD)/fakebroker $(EMPTY); idle=$$?; \
-		$(LOAD) $(BUILD)/fakebroker $(SINK) $$(ls $(KFAKE) 2>/dev/null) && exit $$idle
-$(IDLE): $(IDLE).o $(PROGRAM) $(OBJ)/lib/text/bench/pairs.o
-	$(call link)
-OBSERVER := $(OBJ)/fakebroker/bench/bench_observer
-.PHONY: bench-observer
-bench-observer: $(OBSERVER)
-	@$(OBSERVER)
-.PHONY: bench-observer-cpu
-bench-observer-cpu: $(BUILD)/fakebroker $(BUILD)/loadgen
-	@BUILD=$(BUILD) fixtures/scripts/bench/observer-cost.sh
-$(OBSERVER): $(OBSERVER).o $(OBJ)/lib/text/bench/pairs.o $(BUILD)/libfakebroker.a $(LIB_A)
-	$(call link,-rdynamic $(fakebroker_LIBS))
-$(LOAD): $(LOAD).o $(OBJ)/fakebroker/bench/client.o $(PROGRAM) $(OBJ)/lib/text/bench/pairs.o
-	$(call link,-lrdkafka)
-$(SINK): $(SINK).o $(PROGRAM) $(LIB_A)
-	$(call link)
-$(EMPTY): $(EMPTY).o
-	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) $(KLDFLAGS) $(LDFLAGS) -Wl,--no-as-needed -o $@ $^ $(fakebroker_LIBS) $(LIB_LIBS)
-
 # Counts the allocations of the library.
 $(OBJ)/lib/wire/tests/test_allocations: LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 # Let them fail.
@@ -303,95 +227,29 @@ $(NO_MEMORY): $(OBJ)/lib/wire/tests/failing_malloc.o
 $(NO_MEMORY): LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 $(OBJ)/lib/wire/tests/test_no_memory: LDFLAGS += -Wl,--wrap=inflate
 
-.PHONY: check-kafka
-check-kafka: all $(COMPARE_CONFIGS)
-	@BUILD=$(BUILD) fixtures/scripts/check/check-kafka.sh
-	@BUILD=$(BUILD) fixtures/scripts/check/check-metadata-log.sh
-	@BUILD=$(BUILD) fixtures/scripts/check/check-configs.sh
+$(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 
-# Clients of other languages; CLIENTS names those that are wanted.
-.PHONY: check-clients
-check-clients: all
-	@BUILD=$(BUILD) fixtures/scripts/check/check-clients.sh
+# libavro is a second opinion in tests.
+$(OBJ)/lib/payload/tests/test_avro $(OBJ)/lib/payload/fuzz/fuzz_avro: private LIB_LIBS += -lavro
 
-# Every message of Kafka 3.9 and 4.4 against Kafka's own codec; KAFKA_LIBS_39 and KAFKA_LIBS_44 name folders of jars.
-COMPARE := $(OBJ)/lib/wire/tests/compare_codec
-$(COMPARE) $(addprefix $(OBJ)/lib/wire/tests/test_,message lengths tally): $(OBJ)/lib/wire/tests/random_message.o
-$(addprefix $(OBJ)/lib/wire/tests/test_,walk tally): $(OBJ)/lib/wire/tests/check_tally.o
-$(COMPARE) $(OBJ)/lib/wire/tests/test_lengths: $(OBJ)/lib/wire/tests/length_sites.o
-$(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
+FAULTY_RELAY := $(OBJ)/loadgen/tests/faulty_relay
+tests: $(FAULTY_RELAY)
+$(FAULTY_RELAY): $(FAULTY_RELAY).o $(LIB_A)
 	$(call link)
 
-# The suite against mutants of the fakebroker: each must turn exactly its listed cases red. Most of the time goes into waiting
-# for what must not come, so that there are six times as many at a time as processors. All of them take long, so that by
-# default a sample is drawn anew each time, which says its seed; MUTANTS=0 runs all.
-MUTANTS ?= 120
-.PHONY: check-mutants
-check-mutants: $(BUILD)/fakebroker $(BUILD)/conformance
-	$(BUILD)/conformance mutants --jobs $$((6 * $$(nproc))) --sample $(MUTANTS) $(if $(MUTANTS_SEED),--seed $(MUTANTS_SEED))
-
-# Asks a running Kafka what it answers to a table of Produce requests; the program says how.
-MEASURE := $(OBJ)/lib/client/tests/measure_produce
-.PHONY: measure-produce
-measure-produce: $(MEASURE)
-$(MEASURE): $(MEASURE).o $(LIB_A)
-	$(call link)
-
-.PHONY: check-schema
-check-schema: $(COMPARE)
-	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
-
-# One at a time, so that they do not disturb each other.
-.PHONY: check-long
-check-long:
-	for target in check-mutants fuzz-smoke check-thread check-kafka check-cluster check-settings check-proposals \
-		check-properties check-proxy check-upgrade check-helpers check-payloads check-poison soak cov; \
-		do $(MAKE) $$target || exit; done
+# Embedded files, which the compiler does not list as dependencies.
+$(OBJ)/loadgen/run/html.o: loadgen/run/page.css loadgen/run/page.js
+$(OBJ)/loadgen/cost/workload.o: fixtures/scenarios/workload-mixed.json
 
 .PHONY: demo
 demo: all
 	@BUILD=$(BUILD) fixtures/scripts/demo.sh
 
-.PHONY: cov
-cov:
-	@fixtures/packages/install.sh --ask gcovr
-	$(MAKE) check COV=1
-	@mkdir -p out/cov
-	gcovr -r . --object-directory build-cov --exclude '.*/tests/.*' --exclude 'build.*' \
-		--html-details out/cov/index.html --txt out/cov/summary.txt --print-summary
-
-# ---- install ---------------------------------------------------------------------------------------------------------
-
-.PHONY: install
-# Man pages come from running the programs; MANPAGES= skips them when cross-compiling.
-MANPAGES ?= $(BINS:=.1)
-install: $(BINS) $(LIB_A) $(MANPAGES)
-	install -d $(DESTDIR)$(PREFIX)/bin $(DESTDIR)$(PREFIX)/include/kassay $(DESTDIR)$(PREFIX)/lib/pkgconfig \
-		$(DESTDIR)$(PREFIX)/share/kassay $(addprefix $(DESTDIR)$(PREFIX)/include/kassay/,$(sort $(dir $(LIB_HEADERS))))
-	install -m 755 $(BINS) $(DESTDIR)$(PREFIX)/bin/
-	install -m 644 $(HOOKS) $(DESTDIR)$(PREFIX)/include/kassay/
-	for header in $(LIB_HEADERS); do install -m 644 $$header $(DESTDIR)$(PREFIX)/include/kassay/$$header || exit; done
-	install -m 644 $(BUILD)/gen/kw_messages.h $(DESTDIR)$(PREFIX)/include/kassay/
-	install -m 644 $(LIB_A) $(DESTDIR)$(PREFIX)/lib/
-	for pc in kassay kassay-wire; do sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@VERSION@|$(VERSION)|' \
-		-e 's|@LIBS@|$(LIB_LIBS)|' fixtures/packages/$$pc.pc.in > $(DESTDIR)$(PREFIX)/lib/pkgconfig/$$pc.pc || exit; done
-	cp -r conformance/cases conformance/requirements conformance/profiles conformance/mutants fixtures/scenarios fixtures/incidents \
-		fixtures/launchers fixtures/java fixtures/schemas fixtures/api fixtures/helpers fixtures/plugins \
-		$(DESTDIR)$(PREFIX)/share/kassay/
-	sed -i 's|"fixtures/|"$(PREFIX)/share/kassay/|' $(DESTDIR)$(PREFIX)/share/kassay/scenarios/*.json
-	install -D -t $(DESTDIR)$(PREFIX)/share/kassay/scripts fixtures/scripts/certificates.sh
-	install -D -m 644 conformance/diff/produce.json $(DESTDIR)$(PREFIX)/share/kassay/diff/produce.json
-	ln -sf ../share/kassay/launchers/kafka.sh $(DESTDIR)$(PREFIX)/bin/kassay-kafka
-	$(if $(MANPAGES),install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man1 $(MANPAGES))
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay README.md CONTRIBUTING.md
-	cp -r docs $(DESTDIR)$(PREFIX)/share/doc/kassay/
-	ln -sfn ../../kassay $(DESTDIR)$(PREFIX)/share/doc/kassay/fixtures
-
 .PHONY: clean
 clean:
-	rm -rf build build-* out
+	rm -rf build build-*
 
-include $(sort $(wildcard mk/*.mk))
+include mk/check.mk mk/bench.mk mk/lint.mk mk/package.mk
 
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
 .SECONDARY:

@@ -1,4 +1,4 @@
-/* Embeds a file of the source tree as a NUL-terminated string. mk/loadgen.mk must list the dependency. */
+/* Embeds a file of the source tree as a NUL-terminated string. The Makefile must list the dependency. */
 #ifndef KASSAY_LOADGEN_EMBED_H
 #define KASSAY_LOADGEN_EMBED_H
 

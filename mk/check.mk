@@ -1,0 +1,206 @@
+# The checks beyond `make check`. mk/help.txt says what each needs.
+
+GO ?= go
+
+# One at a time, so that they do not disturb each other.
+.PHONY: check-long
+check-long:
+	for target in check-mutants fuzz-smoke check-thread check-kafka check-cluster check-settings check-proposals \
+		check-properties check-proxy check-upgrade check-helpers check-payloads check-poison soak cov; \
+		do $(MAKE) $$target || exit; done
+
+# The suite against mutants of the fakebroker: each must turn exactly its listed cases red. Most of the time goes into waiting
+# for what must not come, so that there are six times as many at a time as processors. All of them take long, so that by
+# default a sample is drawn anew each time, which says its seed; MUTANTS=0 runs all.
+MUTANTS ?= 120
+.PHONY: check-mutants
+check-mutants: $(BUILD)/fakebroker $(BUILD)/conformance
+	$(BUILD)/conformance mutants --jobs $$((6 * $$(nproc))) --sample $(MUTANTS) $(if $(MUTANTS_SEED),--seed $(MUTANTS_SEED))
+
+.PHONY: cov
+cov:
+	@fixtures/packages/install.sh --ask gcovr
+	$(MAKE) check COV=1
+	@mkdir -p out/cov
+	gcovr -r . --object-directory build-cov --exclude '.*/tests/.*' --exclude 'build.*' \
+		--html-details out/cov/index.html --txt out/cov/summary.txt --print-summary
+
+# Every fuzz target for FUZZ_SECONDS, FUZZ_JOBS of them (as many as there are processors) at a time, by libFuzzer; see docs/fuzzing.md.
+CLANG        ?= clang
+FUZZ_SECONDS ?= 10
+FUZZ_OPT     ?= -O1
+FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,undefined CFLAGS='$(FUZZ_OPT) -g'
+
+.PHONY: fuzz-smoke fuzz-build fuzzers
+fuzz-build:
+	@command -v $(CLANG) >/dev/null || { echo 'make fuzz-smoke needs clang (packages clang and libclang-rt-dev)'; exit 2; }
+	$(MAKE) $(FUZZ_BUILD) fuzzers
+fuzz-smoke: fuzz-build
+	@FUZZ_SECONDS=$(FUZZ_SECONDS) fixtures/scripts/fuzz/fuzz.sh $(FUZZERS:$(BUILD)/%=build-fuzz/%)
+fuzzers: $(FUZZERS)
+
+# Writes the seeds of all targets, which are checked in.
+SEEDS := $(OBJ)/lib/wire/fuzz/seeds
+.PHONY: fuzz-seeds
+fuzz-seeds: $(SEEDS)
+	@SEEDS=$(SEEDS) fixtures/scripts/fuzz/fuzz-seeds.sh
+$(SEEDS): $(SEEDS).o $(OBJ)/lib/wire/tests/random_message.o $(LIB_A)
+	$(call link)
+
+# ---- against Apache Kafka --------------------------------------------------------------------------------------------
+
+# Two brokers' configurations, key by key.
+COMPARE_CONFIGS := $(OBJ)/fakebroker/tests/compare_configs
+$(COMPARE_CONFIGS): $(COMPARE_CONFIGS).o $(LIB_A)
+	$(call link)
+
+# What a running Kafka 3.9 answers to a table of old requests; the program says how.
+MEASURE_OLD := $(OBJ)/fakebroker/tests/measure_old
+$(MEASURE_OLD): $(MEASURE_OLD).o $(LIB_A)
+	$(call link)
+
+.PHONY: check-kafka
+check-kafka: all $(COMPARE_CONFIGS)
+	@BUILD=$(BUILD) fixtures/scripts/check/check-kafka.sh
+	@BUILD=$(BUILD) fixtures/scripts/check/check-metadata-log.sh
+	@BUILD=$(BUILD) fixtures/scripts/check/check-configs.sh
+
+# Asks a running Kafka what it answers to a table of Produce requests; the program says how.
+MEASURE := $(OBJ)/lib/client/tests/measure_produce
+.PHONY: measure-produce
+measure-produce: $(MEASURE)
+$(MEASURE): $(MEASURE).o $(LIB_A)
+	$(call link)
+
+# Every message of Kafka 3.9 and 4.4 against Kafka's own codec; KAFKA_LIBS_39 and KAFKA_LIBS_44 name folders of jars.
+COMPARE := $(OBJ)/lib/wire/tests/compare_codec
+$(COMPARE) $(addprefix $(OBJ)/lib/wire/tests/test_,message lengths tally): $(OBJ)/lib/wire/tests/random_message.o
+$(addprefix $(OBJ)/lib/wire/tests/test_,walk tally): $(OBJ)/lib/wire/tests/check_tally.o
+$(COMPARE) $(OBJ)/lib/wire/tests/test_lengths: $(OBJ)/lib/wire/tests/length_sites.o
+$(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
+	$(call link)
+
+.PHONY: check-schema
+check-schema: $(COMPARE)
+	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
+
+.PHONY: check-cluster check-settings check-proxy broker-matrix
+check-cluster check-settings check-proxy broker-matrix: all
+	@BUILD=$(BUILD) fixtures/scripts/check/$@.sh
+
+# The three proposals on Apache Kafka with the Java agent.
+.PHONY: check-proposals
+check-proposals: $(BUILD)/conformance
+	@BUILD=$(BUILD) fixtures/scripts/check/check-proposals.sh
+
+# fakebroker --check against Apache Kafka's own validation.
+.PHONY: check-properties
+check-properties: $(BUILD)/fakebroker
+	@python3 fixtures/oracle/compare_properties.py $< "$$(fixtures/launchers/kafka.sh fetch)"
+
+.PHONY: check-patterns
+check-patterns: $(OBJ)/lib/text/tests/test_java_pattern
+	@java fixtures/oracle/JavaPatterns.java 200000 | $< /dev/stdin
+
+# ---- with other clients ----------------------------------------------------------------------------------------------
+
+# Clients of other languages; CLIENTS names those that are wanted.
+.PHONY: check-clients
+check-clients: all
+	@BUILD=$(BUILD) fixtures/scripts/check/check-clients.sh
+
+.PHONY: check-clients-kafka
+check-clients-kafka:
+	@BROKER=kafka fixtures/scripts/check/check-clients.sh
+
+SOAK_SECONDS ?= 60
+SEED ?= 1
+
+.PHONY: check-helpers soak
+check-helpers soak: export FAKEBROKER = $(abspath $(BUILD)/fakebroker)
+
+check-helpers: $(BUILD)/fakebroker
+	cd fixtures/helpers/go && test -z "$$(gofmt -l .)" && $(GO) vet && $(GO) test -count=1
+	mvn -q -B -f fixtures/helpers/java test
+
+soak: $(BUILD)/fakebroker
+	@fixtures/packages/install.sh python3-kafka
+	@PYTHONPATH=fixtures/helpers/python /usr/bin/python3 -B fixtures/scripts/check/soak.py $(SOAK_SECONDS) $(SEED)
+
+INCIDENT_CLIENTS := $(BUILD)/incident-clients
+
+.PHONY: incidents
+incidents: $(BUILD)/fakebroker $(BUILD)/clients-python/installed $(addprefix $(INCIDENT_CLIENTS)/,Incident.class incident)
+	@python3 -B fixtures/scripts/check/incidents.py $(BUILD) out/incidents $(INCIDENTS)
+
+# kafka-python leaves the codecs to other packages.
+$(BUILD)/clients-python/installed: fixtures/clients/requirements.txt
+	python3 -m venv $(@D)
+	$(@D)/bin/pip install --quiet -r $< 'confluent-kafka[json,protobuf]' \
+		lz4==4.4.5 python-snappy==0.7.3 xxhash==4.1.0 zstandard==0.26.0
+	@touch $@
+$(INCIDENT_CLIENTS)/Incident.class: fixtures/clients/Incident.java
+	javac -proc:none -cp "$$(fixtures/launchers/kafka.sh fetch)/*" -d $(@D) $<
+$(INCIDENT_CLIENTS)/incident: $(wildcard fixtures/clients/go/incident/*)
+	cd $(<D) && $(GO) build -o $(abspath $@) .
+
+# ---- inspect ---------------------------------------------------------------------------------------------------------
+
+.PHONY: check-inspect check-damage
+check-damage: $(BUILD)/conformance $(BUILD)/fakebroker
+	@rm -rf out/check-damage
+	@python3 -B fixtures/oracle/damage/check.py $(BUILD) out/check-damage --seed $(or $(SEED),1) --draws $(or $(DRAWS),200)
+check-inspect: $(BUILD)/conformance $(BUILD)/fakebroker
+	@BUILD=$(BUILD) fixtures/scripts/check/check-inspect.sh
+
+# ---- loadgen ---------------------------------------------------------------------------------------------------------
+
+.PHONY: check-doses check-doses-kafka check-upgrade check-mpi
+check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
+	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh
+
+check-doses-kafka: $(BUILD)/loadgen
+	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh kafka
+
+check-upgrade: $(BUILD)/loadgen
+	@BUILD=$(BUILD) fixtures/scripts/check/check-upgrade.sh
+
+MPIRUN ?= mpirun --allow-run-as-root --oversubscribe --mca oob_tcp_if_include lo
+check-mpi: $(BUILD)/loadgen $(BUILD)/fakebroker
+	@BUILD=$(BUILD) MPIRUN='$(MPIRUN)' loadgen/tests/test_workers.sh
+
+# ---- payloads, against other implementations -------------------------------------------------------------------------
+
+PAYLOAD_TOOLS := $(addprefix $(OBJ)/lib/payload/tests/,json_suite verdicts)
+$(PAYLOAD_TOOLS): %: %.o $(LIB_A)
+	$(call link)
+
+# SUITE is a checkout of JSON-Schema-Test-Suite.
+.PHONY: check-json-schema
+check-json-schema: $(OBJ)/lib/payload/tests/json_suite
+	@$< $(SUITE)
+
+PEERS        := $(BUILD)/payload-tools
+PEER_JARS    := org.apache.avro:avro:1.12.0 com.google.protobuf:protobuf-java:4.36.2 org.slf4j:slf4j-api:2.0.13 \
+	$(foreach part,core databind annotations,com.fasterxml.jackson.core:jackson-$(part):2.17.2)
+PEER_CLIENTS := $(BUILD)/fakebroker $(BUILD)/conformance $(BUILD)/clients-python/installed
+maven_copy    = mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy -Dartifact=$(1) -DoutputDirectory=$(@D)
+check_payloads = BUILD=$(BUILD) fixtures/scripts/check/check-payloads.sh
+
+$(PEERS)/jars/fetched:
+	for jar in $(PEER_JARS); do $(call maven_copy,$$jar) || exit; done
+	@touch $@
+$(PEERS)/apicurio/fetched:
+	$(call maven_copy,io.apicurio:apicurio-registry-app:2.3.1.Final:tar.gz:all)
+	@touch $@
+$(PEERS)/srfake: $(wildcard fixtures/clients/srfake/*)
+	cd fixtures/clients/srfake && $(GO) build -o $(abspath $@) .
+
+.PHONY: check-payloads check-apicurio check-poison
+check-payloads: $(OBJ)/lib/payload/tests/verdicts $(PEERS)/jars/fetched $(PEERS)/srfake $(PEER_CLIENTS)
+	@fixtures/packages/install.sh --ask protobuf-compiler
+	@$(check_payloads) java srfake
+check-apicurio: $(PEERS)/apicurio/fetched $(PEER_CLIENTS)
+	@$(check_payloads) apicurio
+check-poison: $(PEERS)/srfake $(PEER_CLIENTS)
+	@$(check_payloads) kafka
