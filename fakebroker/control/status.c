@@ -189,6 +189,7 @@ static size_t heap_in_use(void)
 
 	if (__sanitizer_get_current_allocated_bytes)
 		return __sanitizer_get_current_allocated_bytes();
+	malloc_trim(0); /* so that the resident size, which the caller may read next, excludes free memory */
 	info = mallinfo2();
 	return info.uordblks + info.hblkhd;
 }
@@ -208,7 +209,8 @@ json_t *fb_memory_json(struct fb_cluster *cluster)
 		}
 	}
 	pthread_rwlock_unlock(&cluster->lock);
-	return json_pack("{s:I, s:I}", "heapBytes", (json_int_t)heap_in_use(), "logBytes", (json_int_t)logs);
+	return json_pack("{s:I, s:I, s:I}", "heapBytes", (json_int_t)heap_in_use(), "logBytes", (json_int_t)logs,
+			 "recordedBytes", (json_int_t)(cluster->recorder ? fb_recorder_heap(cluster->recorder) : 0));
 }
 
 json_t *fb_partition_json(struct fb_cluster *cluster, const char *topic, int32_t index)

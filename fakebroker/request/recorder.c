@@ -1,5 +1,6 @@
 #include "fakebroker/request/recorder.h"
 
+#include <malloc.h>
 #include <stdlib.h>
 
 #include "fakebroker/request/recorder_json.h"
@@ -66,6 +67,25 @@ void fb_recorder_free(struct fb_recorder *recorder)
 	free(recorder->ring);
 	pthread_mutex_destroy(&recorder->lock);
 	free(recorder);
+}
+
+static size_t heap_of(void *p)
+{
+	return p ? malloc_usable_size(p) + sizeof(size_t) : 0;
+}
+
+size_t fb_recorder_heap(struct fb_recorder *recorder)
+{
+	size_t bytes = 0;
+
+	pthread_mutex_lock(&recorder->lock);
+	for (size_t i = 0; i < recorder->n; i++) {
+		const struct fb_recorded *r = &recorder->ring[(recorder->first + i) % recorder->cap];
+
+		bytes += heap_of(r->frame) + heap_of(r->frame->p) + heap_of(r->response);
+	}
+	pthread_mutex_unlock(&recorder->lock);
+	return bytes;
 }
 
 static void add(struct fb_recorder *recorder, struct fb_recorded *r)

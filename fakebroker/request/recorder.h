@@ -13,6 +13,8 @@ enum { FB_RECORDED_REQUESTS = 10000 };   /* that a broker keeps */
 /* Keeps at most max_requests and max_bytes of frames. */
 struct fb_recorder *fb_recorder_new(size_t max_requests, size_t max_bytes);
 void fb_recorder_free(struct fb_recorder *recorder);
+/* The bytes of heap that the recorded requests and responses hold, with malloc's overhead. */
+size_t fb_recorder_heap(struct fb_recorder *recorder);
 
 /* Remembers a request and what became of it. response (whole frame, may be in runs) is NULL when there is none; fate is
  * "replied", "silent", "closed" or "muted". Cheap: the request's frame is referenced, the response's beginning is

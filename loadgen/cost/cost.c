@@ -210,83 +210,6 @@ static void judge_line(struct lg_cost *cost)
 
 /* ---- the whole ---- */
 
-/* A hook that sleeps or blocks takes throughput without using CPU, so the time per request can veto a pass. */
-static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
-{
-	const struct lg_comparison *one = &cost->v[0];
-	enum lg_cost_verdict by_time;
-
-	cost->verdict = LG_COST_MEASURED;
-	if (spec->margin < 0)
-		return;
-	cost->verdict = by_time = lg_quads_verdict(&one->wall, &one->wall_same, spec->margin, &cost->why);
-	if (!cost->has_cpu && by_time == LG_COST_PASS) {   /* the network or loadgen may have been the limit */
-		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "it is within the margin, but a pass needs the broker's CPU time: see --pid, --pid-a";
-	}
-	if (!cost->has_cpu)
-		return;
-	cost->verdict = lg_quads_verdict(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
-	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
-		cost->verdict = LG_COST_FAIL;
-		cost->why = "at full speed, the time per request grows by more than the margin";
-	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
-		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "CPU is within the margin, but the time per request at full speed may not be";
-	}
-}
-
-/* A hook that is slow on a rare API hides in the average over all requests. */
-static void judge_apis(const struct lg_cost_spec *spec, struct lg_cost *cost)
-{
-	for (int api = 0; api < LG_APIS && spec->margin >= 0 && cost->verdict != LG_COST_FAIL; api++) {
-		const struct lg_api_latency *one = &cost->apis[api];
-		const char *ignored;
-
-		if (one->share == 0 || one->p50.share.at <= spec->margin)
-			continue;
-		cost->verdict = lg_quads_verdict(&one->p50, &one->p50_same, spec->margin, &ignored);
-		snprintf(cost->why_text, sizeof cost->why_text, "the median latency of %s grows by %.0f %%%s",
-			 kw_api_name(lg_api_keys[api]), one->p50.share.at * 100,
-			 cost->verdict == LG_COST_FAIL ? "" : ", but that is within the noise");
-		cost->why = cost->why_text;
-	}
-}
-
-static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
-{
-	const struct lg_memory *memory = &cost->memory;
-	bool is_unknown = spec->has_max_growth && !memory->readings;
-
-	if (cost->verdict == LG_COST_FAIL || (spec->margin < 0 && !spec->has_max_growth) ||
-	    (!memory->growing && !is_unknown))
-		return;
-	cost->verdict = LG_COST_INCONCLUSIVE;
-	if (is_unknown) {
-		cost->why = "--max-growth needs a broker that reports its heap";
-		return;
-	}
-	cost->why = cost->why_text;
-	if (memory->stopped) {
-		snprintf(cost->why_text, sizeof cost->why_text, "B's memory stopped growing after %lld of its %lld "
-			 "requests, too late to confirm that it stays level: raise --rounds",
-			 (long long)memory->grew_until, (long long)memory->total_requests);
-		return;
-	}
-	if (spec->has_max_growth && memory->retained.ns.low > spec->max_growth)
-		cost->verdict = LG_COST_FAIL;
-	snprintf(cost->why_text, sizeof cost->why_text, "B retains %.0f bytes per request%s and has not levelled off "
-		 "after %lld requests; a buffer that holds more needs more --rounds", memory->retained.ns.at,
-		 cost->verdict == LG_COST_FAIL ? ", more than --max-growth," : "", (long long)memory->total_requests);
-}
-
-void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
-{
-	judge_average(spec, cost);
-	judge_apis(spec, cost);
-	judge_memory(spec, cost);
-}
-
 static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 {
 	const double noticeable = 0.01;
@@ -297,8 +220,8 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 						   "groups%s; use --workload mixed",
 						   ruler->spec->rate > 0 ? "" : ", memory"));
 	else
-		json_array_append_new(cost->notes, json_string("not covered: other APIs, such as those of "
-							       "rebalances; memory that a hook maps itself"));
+		json_array_append_new(cost->notes, json_string("not covered: APIs that the table lacks, such as those "
+							       "of transactions; new connections and client ids"));
 	if (ruler->spec->rate > 0 && !cost->memory.readings)
 		json_array_append_new(cost->notes, json_string("memory was not measured: the broker reports no heap"));
 	if (ruler->sides[LG_B].threads.n > 0)

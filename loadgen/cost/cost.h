@@ -7,13 +7,13 @@
 
 #include "lib/text/json.h"
 #include "loadgen/cost/blocks.h"
+#include "loadgen/cost/gauges.h"
 #include "loadgen/cost/quads.h"
 #include "loadgen/cost/sender.h"
 
 enum lg_switch { LG_SWITCH_NONE, LG_SWITCH_OBSERVER, LG_SWITCH_VALIDATOR };
 
 enum { LG_DOSES_MAX = 16, LG_RATES_MAX = 16, LG_ROUNDS_MIN = 4, LG_ROUNDS_MAX = 300, LG_PERCENTILES = 3 };
-enum { LG_A, LG_B };
 
 /* One of the two that are compared. */
 struct lg_variant {
@@ -76,18 +76,32 @@ extern const char *const lg_percentile_names[LG_PERCENTILES];   /* "p50", ... */
 
 struct lg_api_latency {
 	double share;                /* of the requests; 0: too few were sent */
-	struct lg_effect p50, p50_same, p99;
+	struct lg_effect p50, p50_same, p99, p99_same;
+};
+
+/* Of one gauge. */
+struct lg_growth {
+	struct lg_effect retained;   /* per request; the shares are meaningless */
+	double level;                /* at the end; 0: unknown */
+	int64_t grew_until;          /* requests of B when growth was last seen; 0: never */
+	bool growing;                /* it is not known to have levelled off */
+	bool stopped;                /* growth has stopped, but too recently to rule out an array that doubles */
 };
 
 struct lg_memory {
 	json_t *readings;            /* NULL: not measured */
-	struct lg_effect retained, allocated;   /* bytes per request; the shares are meaningless */
+	struct lg_growth gauges[LG_GAUGES];
+	struct lg_effect allocated;  /* bytes per request */
 	int64_t requests, total_requests;       /* of B: in the last pass, and until its end */
-	double heap;                 /* bytes, at the end */
-	int64_t grew_until;          /* requests of B when growth was last seen; 0: never */
-	bool growing;                /* it is not known to have levelled off */
-	bool stopped;                /* growth has stopped, but too recently to rule out an array that doubles */
+	bool preallocated;           /* resident memory grew inside mappings that existed already */
 	bool is_jvm;
+};
+
+enum { LG_STALLS = 3 };
+
+/* The longest response of each window or slice after the warm-up, in ns: the largest few, in descending order. */
+struct lg_stalls {
+	int64_t longest[LG_STALLS];
 };
 
 struct lg_cost {
@@ -96,6 +110,7 @@ struct lg_cost {
 	struct lg_comparison v[LG_DOSES_MAX];
 	struct lg_api_latency apis[LG_APIS];   /* with a workload */
 	struct lg_memory memory;
+	struct lg_stalls stalls[2];  /* under load */
 	double seconds;
 	int repeated;                /* quads in which the CPU clock could not be read, and which were measured again */
 	enum lg_cost_verdict verdict;
@@ -116,7 +131,7 @@ void lg_cost_fini(struct lg_cost *cost);
  * KT_EPLUGIN (the observer or validator does not work), KT_ENOMEM. */
 int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct lg_cost *cost,
 		struct kt_err *err);
-/* Sets verdict and why from the first comparison. */
+/* Sets verdict and why from the first comparison (verdict.c). */
 void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost);
 /* The exit code of the program after that. */
 int lg_cost_exit(const struct lg_cost *cost, const struct kt_err *err);
@@ -126,6 +141,8 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_target *target, const struct lg_cost *cost);
 
 /* ---- switching (cost_switch.c) ---- */
+
+#define LG_INTERFERENCE "another client changed the observer during the measurement: "
 
 /* The observers in force, with their counters summed over the brokers. */
 struct lg_in_force {

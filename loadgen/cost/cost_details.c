@@ -1,6 +1,7 @@
 #include "loadgen/cost/cost_details.h"
 
 #include "lib/text/table.h"
+#include "loadgen/cost/memory.h"
 #include "loadgen/run/members.h"
 
 static void print_table(struct kt_table *table, FILE *out)
@@ -37,11 +38,16 @@ static void print_apis(const struct lg_cost *cost, FILE *out)
 
 static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory *memory, FILE *out)
 {
+	const struct lg_growth *heap = &memory->gauges[LG_HEAP];
 	struct kt_table table;
 
 	kt_table_init(&table, "  memory", "A", "B", "B - A [95 %]", NULL);
 	kt_table_add(&table, "  retained, bytes per request");
-	add_effect(&table, &memory->retained, 1, 1);
+	add_effect(&table, &heap->retained, 1, 1);
+	if (memory->gauges[LG_RESIDENT].level > 0) {
+		kt_table_add(&table, "  resident, bytes per request");
+		add_effect(&table, &memory->gauges[LG_RESIDENT].retained, 1, 1);
+	}
 	if (memory->is_jvm) {
 		kt_table_add(&table, "  allocated, bytes per request");
 		add_effect(&table, &memory->allocated, 1, 0);
@@ -49,11 +55,16 @@ static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory
 		add_effect(&table, &memory->allocated, 1e6 / spec->rate, 1);
 	}
 	print_table(&table, out);
-	fprintf(out, "  B's memory %s during the last %lld of its %lld requests; heap %s: %.1f MB\n",
-		memory->growing && !memory->stopped ? "was still growing" : "was level",
-		(long long)(memory->stopped ? memory->total_requests - memory->grew_until : memory->requests),
+	fprintf(out, "  B's heap %s during the last %lld of its %lld requests; size %s: %.1f MB\n",
+		heap->growing && !heap->stopped ? "was still growing" : "was level",
+		(long long)(heap->stopped ? memory->total_requests - heap->grew_until : memory->requests),
 		(long long)memory->total_requests, memory->is_jvm ? "after collection" : "without logs",
-		memory->heap / 1e6);
+		heap->level / 1e6);
+	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES && memory->gauges[LG_RESIDENT].level > 0; gauge++)
+		fprintf(out, "%s%s %.0f%s (%s)%s", gauge == LG_RESIDENT ? "  " : ", ", lg_gauges[gauge].name,
+			memory->gauges[gauge].level / (gauge == LG_RESIDENT ? 1e6 : 1),
+			gauge == LG_RESIDENT ? " MB" : "", memory->gauges[gauge].growing ? "growing" : "level",
+			gauge + 1 == LG_GAUGES ? "\n" : "");
 }
 
 static void print_sweep(const json_t *sweep, FILE *out)
@@ -90,6 +101,9 @@ void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost
 {
 	const json_t *sweep = json_object_get(cost->details, "sweep");
 
+	if (spec->rate > 0)
+		fprintf(out, "  longest response in any stage after the warm-up: A %.1f ms, B %.1f ms\n",
+			(double)cost->stalls[LG_A].longest[0] / 1e6, (double)cost->stalls[LG_B].longest[0] / 1e6);
 	if (spec->workload.name)
 		print_apis(cost, out);
 	if (cost->memory.readings)
@@ -136,12 +150,30 @@ static json_t *bytes_json(const struct lg_effect *effect)
 			 lg_interval_json(&effect->ns));
 }
 
+static json_t *process_json(const struct lg_memory *memory)
+{
+	json_t *json = json_object();
+
+	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES; gauge++) {
+		const struct lg_growth *growth = &memory->gauges[gauge];
+
+		if (growth->level > 0)
+			json_object_set_new(json, lg_gauges[gauge].key,
+					    json_pack("{s:I, s:o, s:b}", "level", (json_int_t)growth->level,
+						      "perRequest", lg_interval_json(&growth->retained.ns), "growing",
+						      growth->growing));
+	}
+	return json;
+}
+
 static json_t *memory_json(const struct lg_cost_spec *spec, const struct lg_memory *memory)
 {
-	return json_pack("{s:o, s:o?, s:b, s:I, s:I, s:o?, s:O}", "retained", bytes_json(&memory->retained),
+	const struct lg_growth *heap = &memory->gauges[LG_HEAP];
+
+	return json_pack("{s:o, s:o?, s:b, s:I, s:I, s:o, s:o?, s:O}", "retained", bytes_json(&heap->retained),
 			 "allocated", memory->is_jvm ? bytes_json(&memory->allocated) : NULL, "growing",
-			 memory->growing, "requests", (json_int_t)memory->requests, "heapBytes",
-			 (json_int_t)memory->heap, "maxGrowth",
+			 lg_memory_is_growing(memory), "requests", (json_int_t)memory->requests, "heapBytes",
+			 (json_int_t)heap->level, "process", process_json(memory), "maxGrowth",
 			 spec->has_max_growth ? json_real(spec->max_growth) : NULL, "readings", memory->readings);
 }
 
@@ -156,6 +188,10 @@ void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *
 					      workload->partitions, "groups", workload->groups));
 		json_object_set_new(json, "apis", apis_json(cost));
 	}
+	if (spec->rate > 0)
+		json_object_set_new(json, "longestResponseNs",
+				    json_pack("{s:I, s:I}", "a", (json_int_t)cost->stalls[LG_A].longest[0], "b",
+					      (json_int_t)cost->stalls[LG_B].longest[0]));
 	if (cost->memory.readings)
 		json_object_set_new(json, "memory", memory_json(spec, &cost->memory));
 }

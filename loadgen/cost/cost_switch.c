@@ -177,7 +177,7 @@ static int read_agent(struct lg_switcher *switcher, struct lg_in_force *now, str
 	if (!is_selected(switcher, list))
 		list = json_object_get(status, "brokers");
 	if (take_observers(list, now, err) == 0 && switcher->changed && !is_selected(switcher, list))
-		kt_fail(err, KT_EPEER, "somebody else switches the broker, too: it has \"%s\"", now->classes);
+		kt_fail(err, KT_EPEER, LG_INTERFERENCE "it is now \"%s\"", now->classes);
 	json_decref(status);
 	return err->code;
 }

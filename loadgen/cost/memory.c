@@ -11,17 +11,29 @@ enum { PASS_ROUNDS = 8, ROUNDS_MIN = 3 };
 /* On a JVM, B's windows are so many times as long as A's, because only its requests fill a buffer. A fakebroker's heap
  * depends on the length of the last window, so there they are equal. */
 enum { JVM_B_TO_A = 4 };
-/* Growth below either limit cannot be told from the broker's own: bytes per request, and bytes per pass. */
-enum { RESOLUTION = 2, RESOLUTION_TOTAL = 256 << 10 };
+/* A gauge other than the heap must grow in so many windows of a pass. A single jump is the broker's own doing, such as
+ * rolling its log segments. */
+enum { STEADY_WINDOWS = 3 };
 /* The measurement ends after so much growth, to spare the broker. */
 enum { GROWTH_MAX = 256 << 20 };
 
+/* The bytes that a JVM has allocated are counted like a further gauge. */
+enum { ALLOCATED = LG_GAUGES, COUNTERS };
+
 struct reading {
-	double heap, limit, allocated; /* bytes; the last two are 0 unless the broker is a JVM */
+	double v[COUNTERS];
+	double limit;  /* of a JVM's heap, or 0 */
+	double mapped; /* bytes */
 };
 
 struct round {
-	double requests[2], retained[2], allocated[2];
+	double requests[2], added[COUNTERS][2];
+};
+
+/* The input of the bootstrap. */
+struct series {
+	const struct round *rounds;
+	int counter;
 };
 
 struct stage {
@@ -29,30 +41,37 @@ struct stage {
 	struct lg_memory *result;
 	bool paced;
 	int b_to_a;
-	struct reading last[2];
-	double requests[2], retained[2]; /* totals */
+	struct reading first, last[2]; /* the former of B's broker */
+	struct round total;
 	struct round rounds[PASS_ROUNDS];
 	size_t n;
 	uint64_t random;
 };
 
 /* A fakebroker's records are deleted first; a JVM keeps none on its heap. KT_EABSENT if the broker reports none. */
-static int read_heap(struct lg_ruler *ruler, int which, struct reading *reading, struct kt_err *err)
+static int take_reading(struct lg_ruler *ruler, int which, struct reading *reading, struct kt_err *err)
 {
 	const struct lg_side *side = &ruler->sides[which];
 	struct kt_err why = {0};
 	json_t *json;
+	double own;
 
 	if (side->control && lg_ruler_trim(ruler, err))
 		return err->code;
 	json = side->control ? lg_control_call(side->control, "GET", "/v1/memory", NULL, &why)
 			     : lg_agent_memory(side->blocks, &why);
-	*reading = (struct reading){lg_number(json, "heapBytes") - lg_number(json, "logBytes"),
-				    lg_number(json, "heapLimitBytes"), lg_number(json, "allocatedBytes")};
+	*reading = (struct reading){.limit = lg_number(json, "heapLimitBytes"), .mapped = lg_mapped_bytes(side->pid)};
+	own = lg_number(json, "logBytes") + lg_number(json, "recordedBytes");
+	reading->v[LG_HEAP] = lg_number(json, "heapBytes") - own;
+	reading->v[ALLOCATED] = lg_number(json, "allocatedBytes");
+	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES; gauge++)
+		reading->v[gauge] = lg_gauge_read(side->pid, (enum lg_gauge)gauge);
+	if (side->pid)
+		reading->v[LG_RESIDENT] = fmax(reading->v[LG_RESIDENT] - own, 1);
 	json_decref(json);
 	if (why.code && why.code != KT_EPEER)
 		return kt_fail(err, why.code, "cannot read the broker's heap: %s", why.text);
-	return reading->heap > 0 ? 0 : kt_fail(err, KT_EABSENT, "the broker no longer reports its heap");
+	return reading->v[LG_HEAP] > 0 ? 0 : kt_fail(err, KT_EABSENT, "the broker no longer reports its heap");
 }
 
 static int run_window(struct stage *stage, int side, struct lg_window window, struct round *round, struct kt_err *err)
@@ -63,96 +82,163 @@ static int run_window(struct stage *stage, int side, struct lg_window window, st
 		window.seconds /= stage->b_to_a;
 		window.limit = MAX(window.limit / stage->b_to_a, 1);
 	}
-	if (lg_ruler_measure(stage->ruler, side, &window, err) || read_heap(stage->ruler, side, &now, err))
+	if (lg_ruler_measure(stage->ruler, side, &window, err) || take_reading(stage->ruler, side, &now, err))
 		return err->code;
 	round->requests[side] = (double)window.requests;
-	round->retained[side] = now.heap - last->heap;
-	round->allocated[side] = fmax(now.allocated - last->allocated, 0); /* the count of a thread ends with it */
+	stage->total.requests[side] += round->requests[side];
+	for (int i = 0; i < COUNTERS; i++) {
+		round->added[i][side] = now.v[i] - last->v[i];
+		stage->total.added[i][side] += round->added[i][side];
+	}
+	round->added[ALLOCATED][side] = fmax(round->added[ALLOCATED][side], 0); /* a thread's count ends with it */
 	*last = now;
-	stage->requests[side] += round->requests[side];
-	stage->retained[side] += round->retained[side];
 	json_array_append_new(stage->result->readings,
-			      json_pack("{s:s, s:I, s:I, s:I}", "variant", side == LG_B ? "B" : "A", "requests",
-					(json_int_t)stage->requests[side], "retainedBytes",
-					(json_int_t)stage->retained[side], "heapBytes", (json_int_t)now.heap));
+			      json_pack("{s:s, s:I, s:I, s:I, s:I}", "variant", side == LG_B ? "B" : "A", "requests",
+					(json_int_t)stage->total.requests[side], "retainedBytes",
+					(json_int_t)stage->total.added[LG_HEAP][side], "heapBytes",
+					(json_int_t)now.v[LG_HEAP], "residentBytes", (json_int_t)now.v[LG_RESIDENT]));
 	return lg_stopped() ? kt_fail(err, KT_ETIMEOUT, "stopped") : 0;
 }
 
-static void per_request(const struct round *rounds, bool allocated, const size_t *picks, size_t n, double out[2])
+static double per_request(const struct series *series, int side, const size_t *picks, size_t n)
 {
-	for (int side = LG_A; side <= LG_B; side++) {
-		double bytes = 0, requests = 0;
+	double added = 0, requests = 0;
 
-		for (size_t i = 0; i < n; i++) {
-			bytes += allocated ? rounds[picks[i]].allocated[side] : rounds[picks[i]].retained[side];
-			requests += rounds[picks[i]].requests[side];
-		}
-		out[side] = bytes / requests;
+	for (size_t i = 0; i < n; i++) {
+		added += series->rounds[picks[i]].added[series->counter][side];
+		requests += series->rounds[picks[i]].requests[side];
 	}
+	return added / requests;
 }
 
-static void estimate_retained(const void *rounds, const size_t *picks, size_t n, double *a, double *b)
+static void estimate(const void *series, const size_t *picks, size_t n, double *a, double *b)
 {
-	double bytes[2];
-
-	per_request(rounds, false, picks, n, bytes);
-	*a = bytes[LG_A];
-	*b = bytes[LG_B];
+	*a = per_request(series, LG_A, picks, n);
+	*b = per_request(series, LG_B, picks, n);
 }
 
-static void estimate_allocated(const void *rounds, const size_t *picks, size_t n, double *a, double *b)
+static const struct reading *last_of_b(const struct stage *stage)
 {
-	double bytes[2];
-
-	per_request(rounds, true, picks, n, bytes);
-	*a = bytes[LG_A];
-	*b = bytes[LG_B];
+	return &stage->last[stage->ruler->target->b ? LG_B : LG_A];
 }
 
-static bool is_growth(const struct lg_memory *memory, double bytes_per_request)
+static bool is_growth(const struct lg_memory *memory, int gauge, double per_request)
 {
-	return bytes_per_request > RESOLUTION && bytes_per_request * (double)memory->requests > RESOLUTION_TOTAL;
+	return per_request > lg_gauges[gauge].resolution_per_request &&
+	       per_request * (double)memory->requests > lg_gauges[gauge].resolution_total;
 }
 
-/* The whole heap must have grown too. Otherwise memory that is only released during A's windows would count. */
-static bool has_grown(const struct lg_memory *memory, int b_to_a)
+static bool is_steady(const struct stage *stage, int gauge, int side)
 {
-	return is_growth(memory, fmin(memory->retained.ns.at, memory->retained.a / b_to_a + memory->retained.b));
+	int windows = 0;
+
+	for (const struct round *round = stage->rounds; round < stage->rounds + stage->n; round++)
+		windows += round->added[gauge][side] > lg_gauges[gauge].resolution_per_request * round->requests[side];
+	return gauge == LG_HEAP || windows >= STEADY_WINDOWS;
+}
+
+/* The total must have grown too. Otherwise what is only released during A's windows would count. Resident memory also
+ * follows the allocator and the garbage collector, so B must stand out from A. */
+static bool has_grown(const struct stage *stage, int gauge)
+{
+	const struct lg_effect *retained = &stage->result->gauges[gauge].retained;
+
+	if (gauge == LG_RESIDENT && retained->b < 2 * retained->a)
+		return false;
+	return is_steady(stage, gauge, LG_B) &&
+	       is_growth(stage->result, gauge, fmin(retained->ns.at, retained->a / stage->b_to_a + retained->b));
 }
 
 static bool has_room(const struct stage *stage)
 {
-	const struct reading *last = &stage->last[stage->ruler->target->b ? LG_B : LG_A];
+	const struct reading *last = last_of_b(stage);
+	double heap = stage->total.added[LG_HEAP][LG_B];
 
-	return stage->retained[LG_B] < GROWTH_MAX &&
-	       (last->limit == 0 || last->heap < last->limit / 3 * 2 || stage->retained[LG_B] < last->limit / 100);
+	if (stage->result->gauges[LG_RESIDENT].growing && stage->total.added[LG_RESIDENT][LG_B] >= GROWTH_MAX)
+		return false;
+	return heap < GROWTH_MAX &&
+	       (last->limit == 0 || last->v[LG_HEAP] < last->limit / 3 * 2 || heap < last->limit / 100);
 }
 
 /* Finds where growth ended in a pass that grew. A buffer grows from the first window until it is full, whereas an array
- * that doubles may jump in any window. */
-static void find_end_of_growth(struct stage *stage, int64_t before)
+ * that doubles may jump in any window. A count that grows slowly skips windows, so only a whole pass shows its end. */
+static void find_end_of_growth(const struct stage *stage, int gauge, int64_t before)
 {
-	const double level = stage->result->retained.b / 4;
-	struct lg_memory *memory = stage->result;
+	struct lg_growth *growth = &stage->result->gauges[gauge];
+	const double level = growth->retained.b / 4;
 	bool first_grew = false;
 
 	for (size_t i = 0; i < stage->n; i++) {
 		const struct round *round = &stage->rounds[i];
 
 		before += (int64_t)round->requests[LG_B];
-		if (round->retained[LG_B] <= level * round->requests[LG_B])
+		if (round->added[gauge][LG_B] <= level * round->requests[LG_B])
 			continue;
 		first_grew |= i == 0;
-		memory->grew_until = before;
+		growth->grew_until = before;
 	}
-	memory->stopped = first_grew && memory->grew_until < before;
+	growth->stopped =
+		first_grew && growth->grew_until < before - (gauge == LG_HEAP ? 0 : stage->result->requests / 4);
+}
+
+/* `before` is the number of B's requests before the pass. */
+static int evaluate_pass(const struct stage *stage, int64_t before, struct kt_err *err)
+{
+	struct lg_memory *memory = stage->result;
+
+	memory->total_requests = stage->ruler->sides[LG_B].requests;
+	memory->requests = memory->total_requests - before;
+	for (int i = 0; i < COUNTERS; i++)
+		if (lg_bootstrap(estimate, &(struct series){stage->rounds, i}, stage->n, stage->random,
+				 i == ALLOCATED ? &memory->allocated : &memory->gauges[i].retained))
+			return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (int gauge = 0; gauge < LG_GAUGES; gauge++) {
+		struct lg_growth *growth = &memory->gauges[gauge];
+
+		growth->level = last_of_b(stage)->v[gauge];
+		growth->growing = has_grown(stage, gauge);
+		if (growth->growing)
+			find_end_of_growth(stage, gauge, before);
+		else if (gauge == LG_HEAP && memory->total_requests < 2 * growth->grew_until)
+			growth->growing = growth->stopped = true;
+		growth->stopped &= growth->growing;
+	}
+	/* Growth of the heap is resident too. */
+	if (memory->gauges[LG_HEAP].growing &&
+	    memory->gauges[LG_RESIDENT].retained.ns.low < 2 * memory->gauges[LG_HEAP].retained.ns.high)
+		memory->gauges[LG_RESIDENT].growing = false;
+	memory->preallocated =
+		last_of_b(stage)->mapped - stage->first.mapped < stage->total.added[LG_RESIDENT][LG_B] / 2;
+	return 0;
+}
+
+bool lg_memory_is_growing(const struct lg_memory *memory)
+{
+	for (int gauge = 0; gauge < LG_GAUGES; gauge++)
+		if (memory->gauges[gauge].growing)
+			return true;
+	return false;
+}
+
+/* A thread that retains something on a timer does so in A's windows too. */
+static void check_timers(const struct stage *stage, struct lg_cost *cost)
+{
+	for (int gauge = 0; gauge < LG_GAUGES; gauge++) {
+		const struct lg_effect *retained = &cost->memory.gauges[gauge].retained;
+
+		if (!is_steady(stage, gauge, LG_A) || !is_steady(stage, gauge, LG_B) ||
+		    !is_growth(&cost->memory, gauge, fmin(retained->a, retained->b)))
+			continue;
+		cost->doubt = "B's threads may cause a leak that does not follow the requests";
+		json_array_append_new(cost->notes, json_sprintf("the broker's %s grew during A's requests too",
+								lg_gauges[gauge].name));
+	}
 }
 
 /* Each window of B ends after its share of the requests that B has seen, or after `seconds`. */
 static int run_pass(struct stage *stage, double seconds, struct kt_err *err)
 {
 	struct lg_ruler *ruler = stage->ruler;
-	struct lg_memory *memory = stage->result;
 	int64_t before = ruler->sides[LG_B].requests;
 	struct lg_window window = {.rate = stage->paced ? ruler->spec->rate : 0,
 				   .seconds = seconds,
@@ -168,18 +254,7 @@ static int run_pass(struct stage *stage, double seconds, struct kt_err *err)
 		if (i + 1 >= ROUNDS_MIN && !has_room(stage))
 			stage->n = i + 1;
 	}
-	if (lg_bootstrap(estimate_retained, stage->rounds, stage->n, stage->random, &memory->retained) ||
-	    lg_bootstrap(estimate_allocated, stage->rounds, stage->n, stage->random, &memory->allocated))
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	memory->requests = ruler->sides[LG_B].requests - before;
-	memory->total_requests = ruler->sides[LG_B].requests;
-	memory->growing = has_grown(memory, stage->b_to_a);
-	if (memory->growing)
-		find_end_of_growth(stage, before);
-	else if (memory->total_requests < 2 * memory->grew_until)
-		memory->growing = memory->stopped = true;
-	memory->stopped &= memory->growing;
-	return 0;
+	return evaluate_pass(stage, before, err);
 }
 
 int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, struct kt_err *err)
@@ -196,23 +271,21 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 	struct kt_err why = {0};
 
 	for (int side = LG_A; side <= (ruler->target->b ? LG_B : LG_A); side++)
-		if (read_heap(ruler, side, &stage.last[side], &why))
+		if (take_reading(ruler, side, &stage.last[side], &why))
 			return why.code == KT_EABSENT ? 0 : kt_fail(err, why.code, "%s", why.text);
 	cost->memory.readings = json_array();
-	cost->memory.is_jvm = stage.last[LG_A].allocated > 0;
+	cost->memory.is_jvm = stage.last[LG_A].v[ALLOCATED] > 0;
+	stage.first = *last_of_b(&stage);
 	stage.b_to_a = cost->memory.is_jvm ? JVM_B_TO_A : 1;
 	run_pass(&stage, paced ? seconds : 2 * seconds, err);
-	while (!err->code && cost->memory.growing && lg_now() < deadline && has_room(&stage))
+	while (!err->code && lg_memory_is_growing(&cost->memory) && lg_now() < deadline && has_room(&stage))
 		run_pass(&stage, paced || !cost->memory.is_jvm ? seconds : 1.5 * seconds, err);
-	ruler->short_of_memory = cost->memory.growing && !has_room(&stage);
+	ruler->short_of_memory = lg_memory_is_growing(&cost->memory) && !has_room(&stage);
 	if (ruler->short_of_memory)
 		json_array_append_new(cost->notes,
 				      json_string("to spare the broker's memory, the maximum throughput is "
 						  "from very few requests, and there is no rate sweep"));
-	/* A thread that retains memory on a timer does so in A's windows too. */
-	if (!cost->memory.growing && !ruler->target->b && ruler->sides[LG_B].threads.n > 0 &&
-	    is_growth(&cost->memory, fmin(cost->memory.retained.a, cost->memory.retained.b)))
-		lg_cost_doubt(cost, "the heap grows during A's requests too, which B's threads may cause");
-	cost->memory.heap = stage.last[ruler->target->b ? LG_B : LG_A].heap;
+	if (!lg_memory_is_growing(&cost->memory) && !ruler->target->b && ruler->sides[LG_B].threads.n > 0)
+		check_timers(&stage, cost);
 	return err->code;
 }

@@ -22,6 +22,7 @@ static void run_slice(struct lg_ruler *ruler, int role, struct lg_window *window
 {
 	struct lg_window slice = *window;
 
+	slice.role = role;
 	slice.enough = llround(share * window->seconds * window->rate) - window->requests;
 	if (window->slices > 0) {
 		slice.seconds -=

@@ -7,8 +7,6 @@
 
 #include "loadgen/cost/ruler.h"
 
-enum { LG_CONTROL = LG_B + 1, LG_ROLES };
-
 /* Starts as all zero. */
 struct lg_round {
 	struct lg_window paced[LG_ROLES], saturated[LG_ROLES];

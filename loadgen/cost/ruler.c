@@ -70,6 +70,7 @@ int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err)
 	ruler->reset_at = lg_now();
 	for (int side = LG_A; side <= LG_B; side++) {
 		ruler->sides[side].used = (struct lg_usage){0};
+		ruler->sides[side].stalls = (struct lg_stalls){0};
 		ruler->sides[side].own_cpu_before = own_cpu(ruler, side);
 	}
 	return lg_blocks_try_invalid(ruler->sides[LG_B].blocks, err);
@@ -147,14 +148,13 @@ static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *s
 	const char *has = state->classes, *given = ruler->now.classes;
 
 	if (strcmp(has, given) != 0)
-		return kt_fail(err, KT_EPEER, "somebody else switches the broker, too: it has \"%s\", and was given "
-			       "\"%s\"", has, given);
+		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "it is \"%s\" instead of \"%s\"", has, given);
 	if (state->queued != ruler->now.queued)
-		return kt_fail(err, KT_EPEER, "somebody else switches the broker, too: \"%s\" is %s, and was given %s",
-			       has, mode_of(state), mode_of(&ruler->now));
+		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "\"%s\" is %s instead of %s", has, mode_of(state),
+			       mode_of(&ruler->now));
 	if (!state->queued && state->seen - ruler->now.seen < due)
-		return kt_fail(err, KT_EPEER, "somebody else switches the broker, too: \"%s\" saw %lld of %lld "
-			       "requests", has, (long long)MAX(state->seen - ruler->now.seen, 0), (long long)due);
+		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "\"%s\" saw only %lld of %lld requests", has,
+			       (long long)MAX(state->seen - ruler->now.seen, 0), (long long)due);
 	return 0;
 }
 
@@ -230,6 +230,32 @@ static int send_block(const struct lg_cost_spec *spec, struct lg_blocks *blocks,
 	return err->code;
 }
 
+static void add_stall(struct lg_stalls *stalls, int64_t ns)
+{
+	for (int i = 0; i < LG_STALLS; i++) {
+		int64_t shorter = MIN(ns, stalls->longest[i]);
+
+		stalls->longest[i] = MAX(ns, stalls->longest[i]);
+		ns = shorter;
+	}
+}
+
+static const enum lg_gauge limited_gauges[] = {LG_RESIDENT, LG_DESCRIPTORS};
+
+/* Stops a fast leak once it has taken half of what was left. A gauge at its limit would also look level. */
+static int check_exhaustion(const struct lg_side *side, struct kt_err *err)
+{
+	for (size_t i = 0; i < sizeof limited_gauges / sizeof *limited_gauges && side->pid; i++) {
+		enum lg_gauge gauge = limited_gauges[i];
+
+		if (lg_gauge_read(side->pid, gauge) - side->before[gauge] > lg_gauge_headroom(side->pid, gauge))
+			return kt_fail(err, KT_EPLUGIN, "stopped after %lld requests of B, because the broker is "
+				       "running out of %s: B probably has a leak", (long long)side->requests,
+				       gauge == LG_RESIDENT ? "memory" : lg_gauges[gauge].name);
+	}
+	return 0;
+}
+
 int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err)
 {
 	struct lg_side *side = &ruler->sides[which];
@@ -249,10 +275,13 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	if (err->code)
 		return err->code;
 	add_when_quiet(ruler, which, from, ruler->queued ? QUIET : 0);
+	side->requests += window->requests;
+	if (which == LG_B && window->seconds > 0 && window->slices == 0 && check_exhaustion(side, err))
+		return err->code;
 	if (checked && catch_up(ruler, which, window, err))
 		return err->code;
 	side->used.requests += window->requests;
-	side->requests += window->requests;
+	add_stall(&side->stalls, window->longest);
 	window->cpu = (double)(ruler->has_cpu ? side->used.cpu - before.cpu : window->requests);
 	window->threads_cpu = (double)(side->used.threads_cpu - before.threads_cpu);
 	return 0;
@@ -299,6 +328,8 @@ static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	if (err->code || open_traffic(ruler, which, err) || bring_about(ruler, which, err))
 		return err->code;
 	ruler->queued |= ruler->now.queued;
+	for (size_t i = 0; i < sizeof limited_gauges / sizeof *limited_gauges; i++)
+		side->before[limited_gauges[i]] = lg_gauge_read(side->pid, limited_gauges[i]);
 	if (which == LG_A && spec->rate > 0)
 		measure_baseline(ruler, &threads, &first, err);
 	else
@@ -329,6 +360,7 @@ static int find_clocks(struct lg_ruler *ruler, pid_t a, pid_t b, struct kt_err *
 
 		if (code)
 			return kt_fail(err, KT_EUSAGE, "no CPU time of process %d: %s", pid, strerror(code));
+		ruler->sides[i].pid = pid;
 		lg_threads_list_compilers(&ruler->sides[i].compilers, pid);
 	}
 	return 0;

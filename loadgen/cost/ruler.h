@@ -15,6 +15,9 @@ struct lg_side {
 	struct lg_blocks *blocks;
 	const char *control;           /* URL of the control API, if the broker is a fakebroker */
 	int64_t requests;              /* since the variant was created */
+	pid_t pid;                     /* of the broker; 0: unknown */
+	double before[LG_GAUGES];      /* once the variant exists, but has had no request */
+	struct lg_stalls stalls;       /* since lg_ruler_reset() */
 	clockid_t clock;               /* of the broker's CPU time */
 	struct lg_threads threads, compilers;
 	/* Sums over its windows since lg_ruler_reset(). */
@@ -52,8 +55,9 @@ int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const
 		  struct kt_err *err);
 /* Creates the two variants that are compared from now on, and finds the threads that they start. */
 int lg_ruler_meet(struct lg_ruler *ruler, const struct lg_variant *const variants[2], struct kt_err *err);
-/* Fills in the results of a window of LG_A or LG_B. KT_EPLUGIN when an observer fails; KT_EPEER also when somebody else
- * switches the broker, or an observer's queue overflows; KT_ETIMEOUT also when observers do not catch up. */
+/* Fills in the results of a window of LG_A or LG_B. KT_EPLUGIN when an observer fails or exhausts the broker; KT_EPEER
+ * also when another client switches the broker, or an observer's queue overflows; KT_ETIMEOUT also when observers
+ * do not catch up. */
 int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err);
 /* Ends the warm-up, and checks that B rejects the invalid payloads. */
 int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err);

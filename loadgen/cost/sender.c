@@ -14,7 +14,7 @@ enum { IN_FLIGHT = 16 };
 struct connection {
 	struct kc_conn *conn;
 	uint32_t sent, received; /* also the correlation ids */
-	int64_t intended[IN_FLIGHT];
+	int64_t intended[IN_FLIGHT], sent_at[IN_FLIGHT];
 	const struct lg_source *sources[IN_FLIGHT]; /* of a workload's requests */
 };
 
@@ -86,9 +86,11 @@ static int fill(struct lg_sender *sender, struct connection *connection, int64_t
 		int32_t correlation = (int32_t)connection->sent++;
 
 		connection->intended[slot] = due;
+		connection->sent_at[slot] = now;
 		if (!sender->blocks->traffic)
 			lg_blocks_put(sender->blocks, correlation);
-		else if (lg_traffic_put(sender->blocks->traffic, correlation, &connection->sources[slot], err))
+		else if (lg_traffic_put(sender->blocks->traffic, sender->window->role, correlation,
+					&connection->sources[slot], err))
 			return err->code;
 		sender->window->requests++;
 		sender->in_flight++;
@@ -106,6 +108,8 @@ static int take(struct lg_sender *sender, const struct connection *connection, c
 	int64_t latency = sender->last_progress - connection->intended[connection->received % IN_FLIGHT];
 	int32_t correlation = (int32_t)connection->received;
 
+	sender->window->longest = MAX(sender->window->longest,
+				      sender->last_progress - connection->sent_at[connection->received % IN_FLIGHT]);
 	if (sender->window->latency)
 		kh_record(sender->window->latency, latency);
 	if (!source)
@@ -158,7 +162,7 @@ int lg_sender_run(struct lg_sender *sender, struct lg_blocks *blocks, struct lg_
 {
 	sender->blocks = blocks;
 	sender->window = window;
-	window->requests = 0;
+	window->requests = window->longest = 0;
 	window->began = lg_now();
 	while (!sender->broken) {
 		int64_t now = lg_now(), due;

@@ -5,6 +5,8 @@
 #include "lib/hist/hist.h"
 #include "loadgen/cost/workload.h"
 
+/* The variants, and the roles of a round's windows: the control is A again. */
+enum { LG_A, LG_B, LG_CONTROL, LG_ROLES };
 enum { LG_CONNECTIONS_MAX = 500 };
 /* A window that falls behind its rate stops sending at this multiple of its length. */
 enum { LG_WINDOW_OVERRUN = 2 };
@@ -15,11 +17,13 @@ struct lg_window {
 	int64_t enough;		 /* if not 0: after so many requests, it ends as soon as none is outstanding or due */
 	int64_t limit;		 /* if not 0: it ends after so many requests */
 	bool may_drop;		 /* an observer's queue may overflow, although there is a rate */
+	int role;		 /* selects the position in a workload's sequence of APIs */
 	int slices;		 /* that have run before */
 	struct kh_hist *latency; /* from the intended time; may be NULL */
 	struct kh_hist *by_api;	 /* the same for each of the LG_APIS of a workload; may be NULL */
 	int64_t requests;
 	int64_t began, wall; /* ns of lg_now() */
+	int64_t longest;     /* ns from sending a request to its response */
 	double cpu;	     /* ns, of the broker; 1 per request if unknown */
 	double threads_cpu;  /* the part of it that the hook's own threads used */
 };

@@ -23,16 +23,21 @@ static bool read_line(pid_t pid, pid_t tid, const char *file, char line[LINE])
 	return read;
 }
 
+static DIR *open_tasks(pid_t pid)
+{
+	char path[100];
+
+	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
+	return opendir(path);
+}
+
 void lg_threads_list(struct lg_threads *threads, pid_t pid)
 {
+	DIR *tasks = open_tasks(pid);
 	const struct dirent *entry;
-	char path[100];
-	DIR *tasks;
 
 	threads->pid = pid;
 	threads->n = 0;
-	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
-	tasks = opendir(path);
 	if (!tasks)
 		return;
 	while (threads->n < LG_THREADS_MAX && (entry = readdir(tasks)))
@@ -80,6 +85,21 @@ void lg_threads_keep_new(struct lg_threads *threads)
 			threads->v[kept++] = threads->v[i];
 	}
 	threads->n = kept;
+}
+
+int lg_threads_count(pid_t pid)
+{
+	DIR *tasks = open_tasks(pid);
+	const struct dirent *entry;
+	char name[LINE];
+	int n = 0;
+
+	if (!tasks)
+		return 0;
+	while ((entry = readdir(tasks)))
+		n += read_line(pid, (pid_t)strtol(entry->d_name, NULL, 10), "comm", name) && !is_runtime_thread(name);
+	closedir(tasks);
+	return n;
 }
 
 void lg_threads_list_compilers(struct lg_threads *threads, pid_t pid)

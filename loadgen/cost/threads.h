@@ -25,6 +25,8 @@ struct lg_threads {
 void lg_threads_list(struct lg_threads *threads, pid_t pid);
 /* Replaces a list by the threads that have started since, except for those of the JVM and of Kafka itself. */
 void lg_threads_keep_new(struct lg_threads *threads);
+/* The number of threads, except for those that the JVM and Kafka start on demand. */
+int lg_threads_count(pid_t pid);
 /* Lists the JIT compiler threads of a JVM. */
 void lg_threads_list_compilers(struct lg_threads *threads, pid_t pid);
 /* Their CPU time so far, in ns. */

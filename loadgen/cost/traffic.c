@@ -5,6 +5,7 @@
 
 #include "kw_messages.h"
 #include "lib/client/retry.h"
+#include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 
 enum { PARTITION_MAX_BYTES = 1 << 20, FETCH_MAX_BYTES = 50 << 20, BATCH_LENGTH_AT = 8 };
@@ -145,12 +146,12 @@ static void *build_metadata(struct lg_traffic *traffic, struct lg_source *source
 
 /* Steps of the golden ratio keep the shares nearly exact in any short run of requests, so that A and B get the same
  * mix. Random choices would add to the noise. */
-static struct lg_source *next_source(struct lg_traffic *traffic)
+static struct lg_source *next_source(struct lg_traffic *traffic, uint64_t *phase)
 {
 	struct lg_source *source = traffic->sources;
 
-	traffic->phase += UINT64_C(0x9e3779b97f4a7c15);
-	while (source < traffic->sources + traffic->nsources - 1 && (double)traffic->phase * 0x1p-64 >= source->until)
+	*phase += UINT64_C(0x9e3779b97f4a7c15);
+	while (source < traffic->sources + traffic->nsources - 1 && (double)*phase * 0x1p-64 >= source->until)
 		source++;
 	return source;
 }
@@ -178,17 +179,28 @@ static int put_frame(struct lg_traffic *traffic, enum lg_api api, const struct l
 	return 0;
 }
 
-int lg_traffic_put(struct lg_traffic *traffic, int32_t correlation, const struct lg_source **sent, struct kt_err *err)
+/* A leader's JoinGroup would start a rebalance, so the next follower sends it. */
+static struct lg_client *next_client(struct lg_traffic *traffic, const struct lg_source *source)
 {
-	static void *(*const builders[LG_APIS])(struct lg_traffic *, struct lg_source *, struct lg_client *) = {
-		build_produce, build_fetch, build_commit, build_heartbeat, build_metadata};
-	struct lg_source *source = next_source(traffic);
-	struct lg_client *client = &source->clients[lg_random(&traffic->random) % (uint64_t)source->nclients];
+	int i = (int)(lg_random(&traffic->random) % (uint64_t)source->nclients);
+
+	while (source->api == LG_JOIN_GROUP && !source->clients[i].is_follower)
+		i = (i + 1) % source->nclients;
+	return &source->clients[i];
+}
+
+int lg_traffic_put(struct lg_traffic *traffic, int role, int32_t correlation, const struct lg_source **sent,
+		   struct kt_err *err)
+{
+	static void *(*const builders[])(struct lg_traffic *, struct lg_source *, struct lg_client *) = {
+		build_produce, build_fetch, build_commit, build_heartbeat, build_metadata, lg_traffic_build_rare};
+	struct lg_source *source = next_source(traffic, &traffic->phases[role]);
+	struct lg_client *client = next_client(traffic, source);
 	const void *request;
 
 	kw_arena_reset(&traffic->scratch);
 	*sent = source;
-	request = builders[source->api](traffic, source, client);
+	request = builders[MIN(source->api, LG_FIRST_RARE)](traffic, source, client);
 	if (!request)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	return put_frame(traffic, source->api, client, correlation, request, err);
@@ -278,8 +290,11 @@ int lg_traffic_take(struct lg_traffic *traffic, const struct lg_source *source, 
 	case LG_HEARTBEAT:
 		code = ((const struct kw_HeartbeatResponse *)response)->errorCode;
 		break;
-	default:
+	case LG_METADATA:
 		code = metadata_error(response);
+		break;
+	default: /* a hook sees a rare request even if the broker rejects it, as an ACL may */
+		code = KW_ERR_NONE;
 	}
 	return code ? lg_rejected(kw_api_name(key), code, KW_NULL_STR, err) : 0;
 }

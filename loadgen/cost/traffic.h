@@ -7,7 +7,8 @@
 #ifndef KASSAY_LOADGEN_TRAFFIC_H
 #define KASSAY_LOADGEN_TRAFFIC_H
 
-#include "loadgen/cost/workload.h"
+#include "kw_messages.h"
+#include "loadgen/cost/sender.h"
 
 /* A partition that a consumer reads. */
 struct lg_assigned {
@@ -21,6 +22,7 @@ struct lg_client {
 	/* consumers only */
 	const char *group;
 	struct kw_str member;
+	bool is_follower; /* it is not the leader of its group */
 	int32_t generation, nassigned;
 	struct lg_assigned *assigned; /* ordered by topic */
 };
@@ -50,11 +52,11 @@ struct lg_traffic {
 	int64_t *ends;	       /* acknowledged end offsets, by topic and partition */
 	struct lg_client *clients;
 	struct lg_group *groups;
-	struct lg_source sources[LG_CLASSES_MAX * LG_APIS];
+	struct lg_source sources[LG_CLASSES_MAX * LG_FIRST_RARE + LG_APIS];
 	int nsources;
 	int versions[LG_APIS];
-	uint64_t phase, random;
-	int64_t stored; /* bytes produced since the last trim */
+	uint64_t phases[LG_ROLES], random; /* each role goes through the same sequence of APIs */
+	int64_t stored;			   /* bytes produced since the last trim */
 	bool has_topics;
 	struct kw_arena arena, scratch;
 };
@@ -67,12 +69,20 @@ int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *er
 int lg_traffic_clear(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
 void lg_traffic_free(struct lg_traffic *traffic);
 
+bool lg_traffic_sends(const struct lg_traffic *traffic, enum lg_api api);
+
 /* Appends the next request to blocks->out, and sets *source. */
-int lg_traffic_put(struct lg_traffic *traffic, int32_t correlation, const struct lg_source **source,
+int lg_traffic_put(struct lg_traffic *traffic, int role, int32_t correlation, const struct lg_source **source,
 		   struct kt_err *err);
 /* Checks a response. KT_EPEER if it has an error code. */
 int lg_traffic_take(struct lg_traffic *traffic, const struct lg_source *source, const uint8_t *p, size_t n,
 		    int32_t expected, struct kt_err *err);
+
+/* These three return a request in traffic->scratch, or NULL when out of memory. In a stable group, a follower's
+ * JoinGroup and any member's SyncGroup get their response at once. */
+void *lg_traffic_build_rare(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client);
+struct kw_JoinGroupRequest *lg_traffic_join_request(struct lg_traffic *traffic, const struct lg_client *client);
+struct kw_SyncGroupRequest *lg_traffic_sync_request(struct lg_traffic *traffic, const struct lg_client *client);
 
 /* Makes all groups stable, with every consumer as a member. */
 int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err);

@@ -67,37 +67,62 @@ static int name_group(struct lg_traffic *traffic, struct lg_group *group, int *s
 	return group->id ? 0 : kt_fail(err, KT_EPEER, "broker %d coordinates no consumer groups", blocks->leader.id);
 }
 
-static int send_join(struct joiner *joiner, int slot, const struct lg_client *client, struct kt_err *err)
+struct kw_JoinGroupRequest *lg_traffic_join_request(struct lg_traffic *traffic, const struct lg_client *client)
 {
-	struct lg_traffic *traffic = joiner->traffic;
-	struct kc_conn **conn = &joiner->conns[slot];
-	struct kw_ConsumerProtocolSubscription *subscription =
-		kw_new(&kw_msg_ConsumerProtocolSubscription, &traffic->scratch);
-	struct kw_str *topics = kw_alloc(&traffic->scratch, (size_t)client->ntopics * sizeof *topics);
-	struct kw_JoinGroupRequest_JoinGroupRequestProtocol protocol = {.name = kw_str(LG_ASSIGNOR)};
-	struct kw_JoinGroupRequest request = {.groupId = kw_str(client->group),
-					      .sessionTimeoutMs = SESSION_MS,
-					      .rebalanceTimeoutMs = LG_ADMIN_MS,
-					      .memberId = client->member,
-					      .groupInstanceId = KW_NULL_STR,
-					      .protocolType = kw_str(LG_PROTOCOL_TYPE),
-					      .protocols = {&protocol, 1},
-					      .reason = KW_NULL_STR};
+	struct kw_arena *arena = &traffic->scratch;
+	struct kw_ConsumerProtocolSubscription *subscription = kw_new(&kw_msg_ConsumerProtocolSubscription, arena);
+	struct kw_str *topics = kw_alloc(arena, (size_t)client->ntopics * sizeof *topics);
+	struct kw_JoinGroupRequest_JoinGroupRequestProtocol *protocol = kw_alloc(arena, sizeof *protocol);
+	struct kw_JoinGroupRequest *request = kw_new(kw_request(KW_API_JoinGroup), arena);
+	struct kt_err err = {0};
 
-	if (!subscription || !topics)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!subscription || !topics || !protocol || !request)
+		return NULL;
 	for (int32_t t = 0; t < client->ntopics; t++)
 		topics[t] = traffic->topics[lg_client_topic(traffic, client, t)];
 	subscription->topics.v = topics;
 	subscription->topics.n = client->ntopics;
-	protocol.metadata =
-		lg_consumer_protocol_encode(&kw_msg_ConsumerProtocolSubscription, subscription, &traffic->scratch, err);
+	protocol->name = kw_str(LG_ASSIGNOR);
+	protocol->metadata =
+		lg_consumer_protocol_encode(&kw_msg_ConsumerProtocolSubscription, subscription, arena, &err);
+	request->groupId = kw_str(client->group);
+	request->sessionTimeoutMs = SESSION_MS;
+	request->rebalanceTimeoutMs = LG_ADMIN_MS;
+	request->memberId = client->member;
+	request->protocolType = kw_str(LG_PROTOCOL_TYPE);
+	request->protocols.v = protocol;
+	request->protocols.n = 1;
+	return err.code ? NULL : request;
+}
+
+struct kw_SyncGroupRequest *lg_traffic_sync_request(struct lg_traffic *traffic, const struct lg_client *client)
+{
+	struct kw_SyncGroupRequest *request = kw_new(kw_request(KW_API_SyncGroup), &traffic->scratch);
+
+	if (!request)
+		return NULL;
+	request->groupId = kw_str(client->group);
+	request->generationId = client->generation;
+	request->memberId = client->member;
+	request->protocolType = kw_str(LG_PROTOCOL_TYPE);
+	request->protocolName = kw_str(LG_ASSIGNOR);
+	return request;
+}
+
+static int send_join(struct joiner *joiner, int slot, const struct lg_client *client, struct kt_err *err)
+{
+	struct lg_traffic *traffic = joiner->traffic;
+	struct kc_conn **conn = &joiner->conns[slot];
+	const struct kw_JoinGroupRequest *request = lg_traffic_join_request(traffic, client);
+
+	if (!request)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	kw_buf_clear(&joiner->buf);
 	if (err->code || (!*conn && lg_dial_host(traffic->blocks->leader.host, traffic->blocks->leader.port,
 						 traffic->blocks->requests->login, soon(), conn, err)))
 		return err->code;
 	if (kc_log_in(*conn, soon(), err) ||
-	    kc_encode(*conn, KW_API_JoinGroup, joiner->version, &request, &joiner->buf, NULL, err))
+	    kc_encode(*conn, KW_API_JoinGroup, joiner->version, request, &joiner->buf, NULL, err))
 		return err->code;
 	return kc_write(*conn, joiner->buf.p, joiner->buf.n, soon(), err);
 }
@@ -172,16 +197,14 @@ static int sync_members(struct joiner *joiner, const struct lg_group *group, int
 		assignments[i].assignment = assignment_of(joiner, &group->members[i], err);
 	}
 	for (int i = 0; i < n && !err->code; i++) {
-		struct kw_SyncGroupRequest request = {.groupId = kw_str(group->id),
-						      .generationId = group->members[i].generation,
-						      .memberId = group->members[i].member,
-						      .groupInstanceId = KW_NULL_STR,
-						      .protocolType = kw_str(LG_PROTOCOL_TYPE),
-						      .protocolName = kw_str(LG_ASSIGNOR),
-						      .assignments = {assignments, i == 0 ? n : 0}};
-		const struct kw_SyncGroupResponse *response =
-			lg_call(traffic->blocks->conn, KW_API_SyncGroup, -1, &request, &traffic->scratch, err);
+		struct kw_SyncGroupRequest *request = lg_traffic_sync_request(traffic, &group->members[i]);
+		const struct kw_SyncGroupResponse *response;
 
+		if (!request)
+			return kt_fail(err, KT_ENOMEM, "out of memory");
+		request->assignments.v = assignments;
+		request->assignments.n = i == 0 ? n : 0;
+		response = lg_call(traffic->blocks->conn, KW_API_SyncGroup, -1, request, &traffic->scratch, err);
 		if (response && response->errorCode)
 			lg_rejected("SyncGroup", response->errorCode, KW_NULL_STR, err);
 	}

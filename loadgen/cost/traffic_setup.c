@@ -8,6 +8,15 @@
 #include "loadgen/cost/traffic.h"
 #include "loadgen/workload/clock.h"
 
+/* The upper limits are the last versions that name topics instead of their ids, or one group instead of a list. */
+static const struct kw_range usable_versions[LG_APIS] = {
+	[LG_PRODUCE] = {3, 12},		[LG_FETCH] = {4, 12},		[LG_COMMIT] = {2, 9},
+	[LG_HEARTBEAT] = {0, 4},	[LG_METADATA] = {4, 12},	[LG_API_VERSIONS] = {0, 3},
+	[LG_LIST_OFFSETS] = {1, 7},	[LG_INIT_PRODUCER_ID] = {0, 4}, [LG_DESCRIBE_CONFIGS] = {1, 4},
+	[LG_FIND_COORDINATOR] = {0, 3}, [LG_JOIN_GROUP] = {4, 9},	[LG_SYNC_GROUP] = {0, 5},
+	[LG_LEAVE_GROUP] = {0, 2},	[LG_OFFSET_FETCH] = {1, 7},	[LG_DESCRIBE_GROUPS] = {0, 5},
+};
+
 /* ---- clients ---- */
 
 static struct lg_source *add_source(struct lg_traffic *traffic, enum lg_api api, double share, int first, int n)
@@ -77,6 +86,7 @@ static void add_consumers(struct lg_traffic *traffic, int n)
 				struct lg_client *client = &traffic->clients[n];
 
 				*client = (struct lg_client){.first_topic = topic, .ntopics = class->topics};
+				client->is_follower = member > 0;
 				snprintf(client->suffix, sizeof client->suffix, "-consumer-%d", n);
 				assign(traffic, client, member, class->members);
 			}
@@ -85,10 +95,27 @@ static void add_consumers(struct lg_traffic *traffic, int n)
 	}
 }
 
+/* Leaves out the APIs that the broker lacks or that no client can send. */
+static void add_rare_sources(struct lg_traffic *traffic, int producers)
+{
+	const struct lg_workload *workload = traffic->workload;
+	int consumers = workload->clients - producers;
+
+	for (int api = LG_FIRST_RARE; api < LG_APIS; api++) {
+		int first = api >= LG_FIND_COORDINATOR ? producers : 0;
+
+		if (first < workload->clients && traffic->versions[api] >= usable_versions[api].min &&
+		    (api != LG_JOIN_GROUP || consumers > workload->groups))
+			add_source(traffic, (enum lg_api)api, workload->other_share / (LG_APIS - LG_FIRST_RARE), first,
+				   workload->clients - first);
+	}
+}
+
 static int add_clients(struct lg_traffic *traffic, struct kt_err *err)
 {
 	const struct lg_workload *workload = traffic->workload;
 	struct kw_arena *arena = &traffic->arena;
+	int producers;
 
 	traffic->topics = kw_alloc(arena, (size_t)workload->topics * sizeof *traffic->topics);
 	traffic->ends = kw_alloc(arena, (size_t)workload->topics * (size_t)workload->partitions * sizeof(int64_t));
@@ -98,26 +125,30 @@ static int add_clients(struct lg_traffic *traffic, struct kt_err *err)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int t = 0; t < workload->topics; t++)
 		traffic->topics[t] = kw_str(kw_sprintf(arena, "%s-%d", traffic->prefix, t));
-	add_consumers(traffic, add_producers(traffic, err));
+	producers = add_producers(traffic, err);
+	add_consumers(traffic, producers);
 	add_source(traffic, LG_METADATA, workload->metadata_share, 0, workload->clients);
+	add_rare_sources(traffic, producers);
 	for (int i = 0; i < traffic->nsources; i++)
 		traffic->sources[i].until /= traffic->sources[traffic->nsources - 1].until;
 	return arena->failed ? kt_fail(err, KT_ENOMEM, "out of memory") : err->code;
 }
 
-/* The upper limits are the last versions that name topics instead of their ids. */
-static int pick_versions(struct lg_traffic *traffic, struct kt_err *err)
+bool lg_traffic_sends(const struct lg_traffic *traffic, enum lg_api api)
 {
-	static const struct kw_range usable[LG_APIS] = {{3, 12}, {4, 12}, {2, 9}, {0, 4}, {4, 12}};
+	for (int i = 0; i < traffic->nsources; i++)
+		if (traffic->sources[i].api == api)
+			return true;
+	return false;
+}
 
-	for (int i = 0; i < traffic->nsources; i++) {
-		enum lg_api api = traffic->sources[i].api;
-
-		traffic->versions[api] = kc_version(traffic->blocks->conn, lg_api_keys[api], usable[api].max);
-		if (traffic->versions[api] < usable[api].min)
+static int check_versions(const struct lg_traffic *traffic, struct kt_err *err)
+{
+	for (int api = 0; api < LG_APIS; api++)
+		if (lg_traffic_sends(traffic, (enum lg_api)api) && traffic->versions[api] < usable_versions[api].min)
 			return kt_fail(err, KT_EVERSION, "the workload needs %s v%d to v%d, which the broker lacks",
-				       kw_api_name(lg_api_keys[api]), usable[api].min, usable[api].max);
-	}
+				       kw_api_name(lg_api_keys[api]), usable_versions[api].min,
+				       usable_versions[api].max);
 	return 0;
 }
 
@@ -165,7 +196,9 @@ int lg_traffic_open(struct lg_blocks *blocks, const struct lg_workload *workload
 		 (uint32_t)lg_wall());
 	kw_arena_init(&traffic->arena, 0);
 	kw_arena_init(&traffic->scratch, 0);
-	if (add_clients(traffic, err) || pick_versions(traffic, err) || create_topics(traffic, err))
+	for (int api = 0; api < LG_APIS; api++)
+		traffic->versions[api] = kc_version(blocks->conn, lg_api_keys[api], usable_versions[api].max);
+	if (add_clients(traffic, err) || check_versions(traffic, err) || create_topics(traffic, err))
 		return err->code;
 	return lg_traffic_join(traffic, err);
 }

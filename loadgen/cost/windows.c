@@ -8,6 +8,7 @@
 #include "loadgen/cost/memory.h"
 #include "loadgen/cost/round.h"
 #include "loadgen/cost/sweep.h"
+#include "loadgen/cost/traffic.h"
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/workload/clock.h"
 
@@ -257,55 +258,60 @@ static void compare_all(const struct experiment *experiment, struct lg_compariso
 	}
 }
 
-/* Leaves out an API that some window lacks, because a resample could then have no latency. */
+/* Uses the rounds in which every role sent the API, because a resample could otherwise have no latency. */
 static void compare_api(const struct experiment *experiment, enum lg_api api, struct lg_api_latency *out,
 			struct kt_err *err)
 {
+	struct experiment usable = {.rounds = calloc(experiment->n, sizeof *usable.rounds),
+				    .random = experiment->random};
 	struct measure measure = {.of = api_latency, .api = api, .percentile = 50};
 	double requests = 0, all = 0;
-	struct lg_effect unused;
 
-	for (size_t i = 0; i < experiment->n; i++) {
-		struct lg_round *round = &experiment->rounds[i];
+	if (!usable.rounds) {
+		kt_fail(err, KT_ENOMEM, "out of memory");
+		return;
+	}
+	for (struct lg_round *round = experiment->rounds; round < experiment->rounds + experiment->n; round++) {
+		int roles = 0;
 
 		for (int role = 0; role < LG_ROLES; role++) {
-			if (round->by_api[role][api].total == 0)
-				return;
 			requests += (double)round->by_api[role][api].total;
 			all += (double)round->paced[role].requests;
-			kh_cumulate(&round->by_api[role][api]);
+			roles += round->by_api[role][api].total > 0;
 		}
+		for (int role = 0; role < LG_ROLES && roles == LG_ROLES; role++)
+			kh_cumulate(&round->by_api[role][api]);
+		if (roles == LG_ROLES)
+			usable.rounds[usable.n++] = *round;
 	}
-	out->share = requests / all;
-	compare(experiment, measure, &out->p50, &out->p50_same, err);
-	measure.percentile = 99;
-	compare(experiment, measure, &out->p99, &unused, err);
-}
-
-static bool is_sent(const struct lg_workload *workload, enum lg_api api)
-{
-	double share = api == LG_METADATA ? workload->metadata_share : 0;
-
-	for (int i = 0; i < workload->nproducers && api == LG_PRODUCE; i++)
-		share += workload->producers[i].share;
-	for (int i = 0; i < workload->nconsumers; i++)
-		share += workload->consumers[i].shares[api];
-	return share > 0;
+	if (usable.n >= LG_ROUNDS_MIN) {
+		out->share = requests / all;
+		compare(&usable, measure, &out->p50, &out->p50_same, err);
+		measure.percentile = 99;
+		compare(&usable, measure, &out->p99, &out->p99_same, err);
+	}
+	free(usable.rounds);
 }
 
 static void compare_apis(const struct experiment *experiment, struct kt_err *err)
 {
+	const struct lg_traffic *traffic = experiment->ruler->sides[LG_B].blocks->traffic;
 	struct lg_cost *cost = experiment->cost;
+	char missing[LG_APIS * 24] = "";
 
-	for (int api = 0; api < LG_APIS; api++) {
+	for (int api = 0; api < LG_APIS && traffic; api++) {
+		size_t n = strlen(missing);
+
 		compare_api(experiment, (enum lg_api)api, &cost->apis[api], err);
-		if (cost->apis[api].share > 0 || !is_sent(&experiment->ruler->spec->workload, (enum lg_api)api))
-			continue;
-		cost->doubt = "an API of the workload was not measured";
-		json_array_append_new(cost->notes,
-				      json_sprintf("some windows had no %s request: raise --window or its share",
-						   kw_api_name(lg_api_keys[api])));
+		if (cost->apis[api].share == 0 && lg_traffic_sends(traffic, (enum lg_api)api))
+			snprintf(missing + n, sizeof missing - n, "%s%s", n > 0 ? ", " : "",
+				 kw_api_name(lg_api_keys[api]));
 	}
+	if (!*missing)
+		return;
+	cost->doubt = "an API of the workload was not measured";
+	json_array_append_new(cost->notes,
+			      json_sprintf("too few requests of %s: raise --window or their share", missing));
 }
 
 /* ---- details for the plots ---- */
@@ -392,6 +398,8 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		cost->details = details_json(&experiment, err);
 		compare_all(&experiment, &cost->v[0], err);
 		compare_apis(&experiment, err);
+		for (int side = LG_A; side <= LG_B; side++)
+			cost->stalls[side] = ruler->sides[side].stalls;
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "A was still getting cheaper: raise --warm-up");
 		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)

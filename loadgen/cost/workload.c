@@ -11,7 +11,10 @@ LG_EMBED(lg_mixed_workload, "fixtures/scenarios/workload-mixed.json");
 enum { TOPICS_MAX = 5000, PARTITIONS_MAX = 20000, CLIENTS_MAX = 100000, SHARE_MAX = 1000000 };
 enum { REQUEST_BYTES_MAX = 32 << 20 };
 
-const int lg_api_keys[LG_APIS] = {KW_API_Produce, KW_API_Fetch, KW_API_OffsetCommit, KW_API_Heartbeat, KW_API_Metadata};
+const int lg_api_keys[LG_APIS] = {
+	KW_API_Produce,	    KW_API_Fetch,	KW_API_OffsetCommit,   KW_API_Heartbeat,       KW_API_Metadata,
+	KW_API_ApiVersions, KW_API_ListOffsets, KW_API_InitProducerId, KW_API_DescribeConfigs, KW_API_FindCoordinator,
+	KW_API_JoinGroup,   KW_API_SyncGroup,	KW_API_LeaveGroup,     KW_API_OffsetFetch,     KW_API_DescribeGroups};
 
 static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
 {
@@ -91,6 +94,7 @@ static int read_workload(struct lg_workload *workload, const char *source, struc
 	kt_obj_int(&root, "partitions", 1, PARTITIONS_MAX / workload->topics, &workload->partitions);
 	kt_obj_int(&root, "connections", 1, LG_CONNECTIONS_MAX, &workload->connections);
 	kt_obj_real(&root, "metadata", 0, SHARE_MAX, &workload->metadata_share);
+	kt_obj_real(&root, "other", 0, SHARE_MAX, &workload->other_share);
 	read_classes(&root, "producers", read_producers, workload);
 	read_classes(&root, "consumers", read_consumers, workload);
 	if (kt_obj_done(&root) == 0 && (workload->clients == 0 || total_share(workload) == 0))

@@ -5,8 +5,27 @@
 #include "lib/text/json.h"
 #include "loadgen/cost/blocks.h"
 
-/* The APIs of a workload. */
-enum lg_api { LG_PRODUCE, LG_FETCH, LG_COMMIT, LG_HEARTBEAT, LG_METADATA, LG_APIS };
+/* The APIs of a workload. The rare ones split its `other` share. */
+enum lg_api {
+	LG_PRODUCE,
+	LG_FETCH,
+	LG_COMMIT,
+	LG_HEARTBEAT,
+	LG_METADATA,
+	LG_FIRST_RARE,
+	LG_API_VERSIONS = LG_FIRST_RARE,
+	LG_LIST_OFFSETS,
+	LG_INIT_PRODUCER_ID,
+	LG_DESCRIBE_CONFIGS,
+	/* from here on, only consumers send them */
+	LG_FIND_COORDINATOR,
+	LG_JOIN_GROUP,
+	LG_SYNC_GROUP,
+	LG_LEAVE_GROUP,
+	LG_OFFSET_FETCH,
+	LG_DESCRIBE_GROUPS,
+	LG_APIS
+};
 enum { LG_CLASSES_MAX = 16, LG_GROUPS_MAX = 400, LG_MEMBERS_MAX = 100 };
 
 extern const int lg_api_keys[LG_APIS];
@@ -31,7 +50,7 @@ struct lg_workload {
 	int nproducers, nconsumers;
 	struct lg_producer_class producers[LG_CLASSES_MAX];
 	struct lg_consumer_class consumers[LG_CLASSES_MAX];
-	double metadata_share;
+	double metadata_share, other_share;
 	int clients, groups; /* totals */
 	struct kt_json json;
 };

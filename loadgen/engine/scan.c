@@ -1,5 +1,6 @@
 #include "loadgen/engine/scan.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -11,7 +12,7 @@
 
 enum { FETCH_VERSION = 11, FETCH_BYTES = 1 << 20, CONNECT_MS = 10000 };
 
-/* The timeout of a run that the user has stopped. */
+/* The timeout of a run that the user has stopped. A longer wait is announced. */
 #define STOPPED_PATIENCE (2 * LG_SECOND)
 
 struct scanner {
@@ -134,7 +135,7 @@ static bool advance(struct scanner *scanner, struct kt_err *why)
 static int scan_to_end(struct scanner *scanner, struct kt_err *err)
 {
 	struct lg_scan *scan = scanner->scan;
-	bool stopped = lg_stopped();
+	bool stopped = lg_stopped(), announced = false;
 	int64_t patience = stopped ? MIN(scan->patience, STOPPED_PATIENCE) : scan->patience, moved = lg_now();
 
 	while (!scanner->located || scan->cursor.position < scan->cursor.log_end) {
@@ -154,6 +155,11 @@ static int scan_to_end(struct scanner *scanner, struct kt_err *err)
 		}
 		if (why.code == KT_ENOMEM || (why.code && lg_now() - moved > patience))
 			return kt_fail(err, why.code, "%s", why.text);
+		if (why.code && !announced && lg_now() - moved > STOPPED_PATIENCE) {
+			fprintf(stderr, "loadgen: cannot read %s-%d (%s); retrying for up to %.0f s\n", scan->topic,
+				(int)scan->partition, why.text, (double)patience / 1e9);
+			announced = true;
+		}
 		if (why.code || !scanner->located)
 			lg_pause(50 * LG_MS);
 	}

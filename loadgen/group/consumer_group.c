@@ -17,6 +17,9 @@
 
 enum { DELETION_MS = 5000 };
 
+/* A longer wait for the end of a group is announced. */
+enum { QUIET_SECONDS = 3 };
+
 struct supervisor {
 	struct lg_consumer_group *group;
 	struct lg_member *slots[LG_GROUP_MEMBERS_MAX + 1];
@@ -204,8 +207,13 @@ void lg_consumer_group_drain(struct lg_consumer_group *group)
 
 void lg_consumer_group_join(struct lg_consumer_group *group)
 {
-	if (group->started)
-		pthread_join(group->supervisor, NULL);
+	struct timespec soon = {.tv_sec = time(NULL) + QUIET_SECONDS};
+
+	if (!group->started || pthread_timedjoin_np(group->supervisor, NULL, &soon) == 0)
+		return;
+	fprintf(stderr, "loadgen: waiting for the %s to catch up; a partition counts as stalled after %g s\n",
+		lg_group_role_names[group->role], group->spec->max_stall);
+	pthread_join(group->supervisor, NULL);
 }
 
 int lg_consumer_group_delete(const struct lg_consumer_group *group, struct kt_err *err)

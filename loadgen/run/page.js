@@ -206,11 +206,17 @@ function renderApis(apis) {
 		Object.entries(apis).map(([name, api]) => [name, percent(api.share), ...cells(api.p50), ...cells(api.p99)])));
 }
 
-function renderMemory({retained, allocated, readings, growing, heapBytes}) {
+const GAUGES = {resident: 'resident memory', threads: 'threads', fileDescriptors: 'file descriptors', mappings: 'memory mappings'};
+
+function renderMemory({retained, allocated, readings, growing, heapBytes, process = {}}) {
 	const bytes = n => Math.abs(n) < 1e4 ? number(n) + ' B' : Math.abs(n) < 1e6 ? number(n / 1e3) + ' kB' : number(n / 1e6) + ' MB';
 	const row = (name, effect) => [name, bytes(effect.aBytes), bytes(effect.bBytes), range(effect.differenceBytes, bytes)];
 	section('Memory', table(['per request', 'A', 'B', 'B - A'],
 		[row('retained', retained), ...allocated ? [row('allocated', allocated)] : []]),
+		table(['process', 'at the end', 'B - A per million requests', ''], Object.entries(process).map(([key, gauge]) => {
+			const format = key === 'resident' ? bytes : number;
+			return [GAUGES[key], format(gauge.level), range(gauge.perRequest, n => format(n * 1e6)), gauge.growing ? 'growing' : 'level'];
+		})),
 		note(`B's memory ${growing ? 'had not levelled off' : 'was level'} at the end, with a heap of ${bytes(heapBytes)}. ` +
 			'The plot shows the growth during the requests of each variant.'),
 		chart(['A', 'B'].map(name => ({name, points: [[0, 0],

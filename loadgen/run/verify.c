@@ -14,7 +14,7 @@
 #define GRACE_ACKS_1 (45 * LG_SECOND)
 
 /* Longer than librdkafka's longest pause between attempts to reconnect. */
-enum { LIVE_IDLE_MS = 15000, STOPPED_IDLE_MS = 2000 };
+enum { LIVE_IDLE_MS = 15000, BRIEF_IDLE_MS = 2000 };
 
 /* The state of verifying one partition. */
 struct verifier {
@@ -268,6 +268,8 @@ static bool verify_partition(struct verifier *verifier, const struct lg_reader_p
 /* The live reader ends first, so that all it saw was in the log before the final read. */
 static void finish_live_reader(struct lg_run *run)
 {
+	int more_ms = (int)MIN(run->plan->verify_timeout * 1e3, (double)LIVE_IDLE_MS) - BRIEF_IDLE_MS;
+
 	for (int t = 0; t < run->ntopics; t++) {
 		const struct verifier verifier = {.run = run, .topic = &run->topics[t]};
 
@@ -283,7 +285,10 @@ static void finish_live_reader(struct lg_run *run)
 			lg_reader_set_target(run->reader, verifier.topic->name, p, end);
 		}
 	}
-	lg_reader_wait(run->reader, run->stopped ? STOPPED_IDLE_MS : LIVE_IDLE_MS, !run->stopped);
+	if (!lg_reader_wait(run->reader, BRIEF_IDLE_MS, !run->stopped) && !lg_stopped() && more_ms > 0) {
+		fprintf(stderr, "loadgen: the live consumer is stuck; waiting up to %.0f s for it\n", more_ms / 1e3);
+		lg_reader_wait(run->reader, more_ms, true);
+	}
 	lg_reader_stop(run->reader);
 }
 

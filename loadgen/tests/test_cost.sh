@@ -111,14 +111,14 @@ somebody_switches() {
 	kill -INT "$running" 2>/dev/null
 	wait "$running"
 	equal 'somebody else switches' $? 3
-	says "^loadgen cost: somebody else switches the broker, too: $3"
+	says "^loadgen cost: another client changed the observer during the measurement: $3"
 }
-somebody_switches "$dir/slow.json" '{"classes": "SloObserver"}' 'it has "SloObserver", and was given "'
+somebody_switches "$dir/slow.json" '{"classes": "SloObserver"}' 'it is "SloObserver" instead of "'
 echo "{\"topic\": \"back\", \"block\": 500, \"a\": $slow, \"b\": $slow}" >"$dir/slows.json"
 somebody_switches "$dir/slows.json" '{"classes": "SlowObserver", "mode": "queued"}' \
-	'"SlowObserver" is queued, and was given inline'
+	'"SlowObserver" is queued instead of inline'
 somebody_switches "$dir/slows.json" '{"classes": "SlowObserver", "mode": "inline", "options": {}}' \
-	'"SlowObserver" saw [0-9]+ of (500|1000) requests'
+	'"SlowObserver" saw only [0-9]+ of (500|1000) requests'
 put observer '{"classes": "NoOpObserver"}'
 
 in_force validators '.checked == null'

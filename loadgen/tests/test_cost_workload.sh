@@ -13,7 +13,7 @@ more=(--rate 1000 --window 0.06)
 expect 0 'an observer that is slow on commits and heartbeats' dose shape=group us=2000
 says '^workload mixed: 210 clients, 100 topics, 40 groups'
 says '^  Heartbeat  '
-holds "$result" '.apis | map_values(.share * 20 | round * 5) | .Produce == 45 and .Fetch == 40 and length == 5'
+holds "$result" '.apis | map_values(.share * 20 | round * 5) | .Produce == 45 and .Fetch == 40'
 holds "$result" '.apis.Heartbeat.p50.bNs > 2000000 and .comparisons[0].cpu.bNs > 180000'
 
 more=(--max-growth 1000)
@@ -23,8 +23,18 @@ holds "$result" '.memory | .growing and (.retained.differenceBytes.at | 5600 < .
 more=(--margin 1000%)
 expect '1 4' 'a leak does not pass' dose shape=leak bytes=7000
 more=(--max-growth 1000)
+expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=20000
+says ': B retains [0-9]+ bytes per request outside the heap'
+expect 1 'a leak of file descriptors' dose shape=files every=20
+says '^fail: B leaks file descriptors'
 expect 0 'a buffer that is full' dose shape=buffer bytes=7000 every=20
 holds "$result" '.memory.growing == false'
+
+echo '{"producers": [{"share": 1}], "consumers": [{"members": 2, "topics": 2, "fetch": 0, "heartbeat": 1}],
+	"topics": 2, "other": 10}' >"$dir/other.json"
+expect 0 'every rare API is sent' cost --workload "$dir/other.json" --observer Dose \
+	--option=Dose.{shape=api,every=11,us=1000}
+holds "$result" '.apis | length == 12 and .JoinGroup.p50.bNs > 1000000'
 
 echo '{"a": 1}' >"$dir/good"
 expect 0 'a validator with its payloads' cost --workload mixed --validator JsonSyntax --payload-file "$dir/good"
@@ -41,7 +51,7 @@ rules
 
 echo '{"producers": [{"share": 2000}], "consumers": [{"fetch": 0, "heartbeat": 1}]}' >"$dir/rare.json"
 expect '1 4' 'an API that is too rare to measure' cost --workload "$dir/rare.json" --observer Dose --margin 1000%
-says 'some windows had no Heartbeat request'
+says 'too few requests of Heartbeat'
 
 echo '{"topics": 2, "producers": [{"share": 1, "topics": 2}]}' >"$dir/own.json"
 expect 0 'a sweep with a workload file' cost --workload "$dir/own.json" --observer Dose --option Dose.shape=sleep \
@@ -64,5 +74,10 @@ done <<'EOF'
 {"producer": []}|did you mean
 EOF
 expect 2 'rates out of order' cost --observer Dose --rate 2,1
+
+start --port 0 --plugin "$build/plugins/doses.so" || exit 1
+prlimit --pid "$pid" --nofile=200
+expect 4 'a fast leak stops the run' cost --observer Dose --option=Dose.{shape=files,every=1} --rate 500 --rounds 16
+says 'running out of file descriptors'
 
 finish

@@ -1,0 +1,152 @@
+/* Turns the figures of a comparison into a verdict. Each rule can only make the verdict worse. */
+#include <math.h>
+#include <stdarg.h>
+
+#include "kw_messages.h"
+#include "loadgen/cost/cost.h"
+#include "loadgen/workload/clock.h"
+
+#define RARE_SHARE 0.03
+/* Tail latency counts only if it grows by at least this much. */
+#define TAIL_MIN LG_MS
+/* Repeated stalls count from the first length, and a single one from the second. */
+#define STALL_MIN (100 * LG_MS)
+#define SINGLE_STALL_MIN (250 * LG_MS)
+
+/* The first reason for the worst verdict stays. */
+__attribute__((format(printf, 3, 4))) static void object(struct lg_cost *cost, enum lg_cost_verdict verdict,
+							 const char *format, ...)
+{
+	va_list arguments;
+
+	if (cost->verdict == LG_COST_FAIL || (cost->verdict == verdict && cost->why == cost->why_text))
+		return;
+	va_start(arguments, format);
+	vsnprintf(cost->why_text, sizeof cost->why_text, format, arguments);
+	va_end(arguments);
+	cost->verdict = verdict;
+	cost->why = cost->why_text;
+}
+
+/* The largest relative difference that A against A is consistent with. */
+static double noise_of(const struct lg_effect *same)
+{
+	return fmax(fabs(same->share.low), fabs(same->share.high));
+}
+
+/* A hook that sleeps or blocks takes throughput without using CPU, so the time per request can veto a pass. */
+static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
+{
+	const struct lg_comparison *one = &cost->v[0];
+	enum lg_cost_verdict by_time;
+
+	cost->verdict = LG_COST_MEASURED;
+	if (spec->margin < 0)
+		return;
+	cost->verdict = by_time = lg_quads_verdict(&one->wall, &one->wall_same, spec->margin, &cost->why);
+	if (!cost->has_cpu && by_time == LG_COST_PASS) { /* the network or loadgen may have been the limit */
+		cost->verdict = LG_COST_INCONCLUSIVE;
+		cost->why = "it is within the margin, but a pass needs the broker's CPU time: see --pid, --pid-a";
+	}
+	if (!cost->has_cpu)
+		return;
+	cost->verdict = lg_quads_verdict(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
+	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
+		cost->verdict = LG_COST_FAIL;
+		cost->why = "at full speed, the time per request grows by more than the margin";
+	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
+		cost->verdict = LG_COST_INCONCLUSIVE;
+		cost->why = "CPU is within the margin, but the time per request at full speed may not be";
+	}
+}
+
+/* A hook that is slow on one API hides in the average over all requests. The figures of a rare API are from few
+ * requests, so they must stand out from the noise: otherwise one of the many APIs would raise doubt in most runs. */
+static void judge_api(const struct lg_api_latency *api, const char *name, double margin, struct lg_cost *cost)
+{
+	bool rare = api->share < RARE_SHARE;
+	double tail_min = fmax(TAIL_MIN, rare ? cost->v[0].latency[LG_PERCENTILES - 1].a : 0);
+	const char *ignored;
+
+	if (rare ? api->p50.share.low > 0 && api->p50.share.at > margin + noise_of(&api->p50_same)
+		 : api->p50.share.at > margin) {
+		enum lg_cost_verdict verdict = lg_quads_verdict(&api->p50, &api->p50_same, margin, &ignored);
+
+		object(cost, verdict, "the median latency of %s grows by %.0f %%%s", name, api->p50.share.at * 100,
+		       verdict == LG_COST_FAIL ? "" : ", but that is within the noise: raise --rounds");
+	}
+	if (api->p99.ns.low > tail_min && api->p99.share.low > margin + noise_of(&api->p99_same))
+		object(cost, LG_COST_FAIL, "the p99 latency of %s grows from %.1f to %.1f ms", name, api->p99.a / LG_MS,
+		       api->p99.b / LG_MS);
+}
+
+/* A stall that is rarer than one in a thousand requests shows in no percentile, and leaves the averages noisy. */
+static void judge_stalls(double margin, struct lg_cost *cost)
+{
+	const int64_t *b = cost->stalls[LG_B].longest;
+	double a = (double)cost->stalls[LG_A].longest[0], allowed = (1 + margin) * a;
+
+	if ((double)b[LG_STALLS - 1] > fmax(STALL_MIN, 2 * allowed))
+		object(cost, LG_COST_FAIL,
+		       "B stalls the broker: at least %d times for %.0f ms or more, while A's longest response took "
+		       "%.0f ms",
+		       LG_STALLS, (double)b[LG_STALLS - 1] / LG_MS, a / LG_MS);
+	else if ((double)b[0] > fmax(SINGLE_STALL_MIN, 3 * allowed))
+		object(cost, LG_COST_INCONCLUSIVE,
+		       "a response took %.0f ms under B, but at most %.0f ms under A: raise --rounds to see whether "
+		       "that recurs",
+		       (double)b[0] / LG_MS, a / LG_MS);
+}
+
+/* --max-growth is in bytes, so it allows no growth of the other gauges. */
+static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, struct lg_cost *cost)
+{
+	const struct lg_growth *growth = &cost->memory.gauges[gauge];
+	const struct lg_interval *rate = &growth->retained.ns;
+	long long requests = cost->memory.total_requests;
+	bool beyond = spec->has_max_growth && rate->low > spec->max_growth;
+
+	if (growth->stopped)
+		object(cost, LG_COST_INCONCLUSIVE,
+		       "B's %s stopped growing after %lld of its %lld requests, too late to confirm that it stays "
+		       "level: raise --rounds",
+		       gauge <= LG_RESIDENT ? "memory" : lg_gauges[gauge].name, (long long)growth->grew_until,
+		       requests);
+	else if (gauge > LG_RESIDENT)
+		object(cost, spec->has_max_growth && rate->low > 0 ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
+		       "B leaks %s: one per %.0f requests, and still growing after %lld requests",
+		       lg_gauges[gauge].name, 1 / rate->at, requests);
+	else if (gauge == LG_RESIDENT && cost->memory.preallocated)
+		object(cost, LG_COST_INCONCLUSIVE,
+		       "B fills %.0f bytes per request of memory that it reserved earlier, and has not levelled off "
+		       "after %lld requests: raise --rounds",
+		       rate->at, requests);
+	else
+		object(cost, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
+		       "B retains %.0f bytes per request%s%s and has not levelled off after %lld requests; a buffer "
+		       "that holds more needs more --rounds",
+		       rate->at, gauge == LG_RESIDENT ? " outside the heap" : "",
+		       beyond ? ", more than --max-growth," : "", requests);
+}
+
+static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
+{
+	if (spec->has_max_growth && !cost->memory.readings)
+		object(cost, LG_COST_INCONCLUSIVE, "--max-growth needs a broker that reports its heap");
+	for (int gauge = 0; gauge < LG_GAUGES; gauge++)
+		if (cost->memory.gauges[gauge].growing)
+			judge_growth(spec, (enum lg_gauge)gauge, cost);
+}
+
+void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
+{
+	judge_average(spec, cost);
+	if (spec->margin >= 0 || spec->has_max_growth)
+		judge_memory(spec, cost);
+	if (spec->margin < 0)
+		return;
+	judge_stalls(spec->margin, cost);
+	for (int api = 0; api < LG_APIS; api++)
+		if (cost->apis[api].share > 0)
+			judge_api(&cost->apis[api], kw_api_name(lg_api_keys[api]), spec->margin, cost);
+}

@@ -1,0 +1,133 @@
+/* The rules of `loadgen cost`'s verdict, on made-up figures. Each test starts from a free observer. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <string.h>
+
+#include "loadgen/cost/cost.h"
+#include "loadgen/workload/clock.h"
+
+static struct lg_cost_spec spec;
+static struct lg_cost cost;
+
+/* B is `share` above A's `a` ns, give or take `error`. */
+static struct lg_effect effect(double a, double share, double error)
+{
+	return (struct lg_effect){.a = a,
+				  .b = a * (1 + share),
+				  .ns = {a * share, a * (share - error), a * (share + error)},
+				  .share = {share, share - error, share + error}};
+}
+
+static int free_observer(void **state)
+{
+	const struct lg_effect same = effect(2e5, 0, 0.05);
+
+	(void)state;
+	spec = (struct lg_cost_spec){.margin = 0.4};
+	cost = (struct lg_cost){.n = 1, .has_cpu = true, .memory.readings = json_true()};
+	cost.v[0] = (struct lg_comparison){.cpu = same, .cpu_same = same, .wall = same, .wall_same = same};
+	for (int api = 0; api < LG_APIS; api++)
+		cost.apis[api] = (struct lg_api_latency){api < LG_METADATA ? 0.2 : 0.002, same, same, same, same};
+	for (int side = LG_A; side <= LG_B; side++)
+		cost.stalls[side] = (struct lg_stalls){{20 * LG_MS, 15 * LG_MS, 10 * LG_MS}};
+	return 0;
+}
+
+static void expect(enum lg_cost_verdict verdict, const char *reason)
+{
+	cost.why = "";
+	lg_cost_judge(&spec, &cost);
+	if (cost.verdict != verdict || !strstr(cost.why, reason))
+		fail_msg("verdict %d, \"%s\"; expected %d, \"%s\"", cost.verdict, cost.why, verdict, reason);
+}
+
+static void median_of_a_frequent_api(void **state)
+{
+	(void)state;
+	expect(LG_COST_PASS, "");
+	cost.apis[LG_HEARTBEAT].p50 = effect(2e5, 0.42, 0.1);
+	expect(LG_COST_INCONCLUSIVE, "median latency of Heartbeat");
+	cost.apis[LG_HEARTBEAT].p50 = effect(2e5, 3, 0.1);
+	expect(LG_COST_FAIL, "median latency of Heartbeat grows by 300 %");
+	spec.margin = -1;
+	expect(LG_COST_MEASURED, "");
+}
+
+static void median_of_a_rare_api(void **state)
+{
+	(void)state;
+	cost.apis[LG_JOIN_GROUP].p50_same = effect(2e5, 0, 0.5);
+	cost.apis[LG_JOIN_GROUP].p50 = effect(2e5, 0.6, 0.5);
+	expect(LG_COST_PASS, "");
+	cost.apis[LG_JOIN_GROUP].p50 = effect(2e5, 3, 2.7);
+	expect(LG_COST_INCONCLUSIVE, "JoinGroup");
+	cost.apis[LG_OFFSET_FETCH].p50 = effect(2e5, 50, 2);
+	expect(LG_COST_FAIL, "OffsetFetch");
+}
+
+static void tail_of_an_api(void **state)
+{
+	(void)state;
+	cost.apis[LG_COMMIT].p99 = effect(2e5, 3, 1);
+	expect(LG_COST_PASS, "");
+	cost.apis[LG_COMMIT].p99 = effect(2e5, 24, 1);
+	expect(LG_COST_FAIL, "p99 latency of OffsetCommit grows from 0.2 to 5.0 ms");
+}
+
+static void stalls(void **state)
+{
+	(void)state;
+	cost.stalls[LG_B].longest[0] = 200 * LG_MS;
+	expect(LG_COST_PASS, "");
+	cost.stalls[LG_B].longest[0] = 500 * LG_MS;
+	expect(LG_COST_INCONCLUSIVE, "a response took 500 ms");
+	cost.stalls[LG_B] = (struct lg_stalls){{500 * LG_MS, 400 * LG_MS, 300 * LG_MS}};
+	expect(LG_COST_FAIL, "B stalls the broker");
+	cost.stalls[LG_A].longest[0] = 300 * LG_MS;
+	expect(LG_COST_PASS, "");
+}
+
+static void growth(void **state)
+{
+	static const char *const reasons[LG_GAUGES] = {"B retains 700 bytes per request", "outside the heap",
+						       "leaks threads", "leaks file descriptors",
+						       "leaks memory mappings"};
+
+	for (int gauge = 0; gauge < LG_GAUGES; gauge++) {
+		free_observer(state);
+		cost.memory.gauges[gauge] = (struct lg_growth){.retained.ns = {700, 650, 750}, .growing = true};
+		expect(LG_COST_INCONCLUSIVE, reasons[gauge]);
+		spec.has_max_growth = true;
+		spec.max_growth = 100;
+		expect(LG_COST_FAIL, reasons[gauge]);
+		cost.memory.gauges[gauge].stopped = true;
+		expect(LG_COST_INCONCLUSIVE, "stopped growing");
+	}
+}
+
+static void a_reserved_buffer_is_no_leak(void **state)
+{
+	(void)state;
+	spec.has_max_growth = true;
+	cost.memory.gauges[LG_RESIDENT] = (struct lg_growth){.retained.ns = {700, 650, 750}, .growing = true};
+	cost.memory.preallocated = true;
+	expect(LG_COST_INCONCLUSIVE, "reserved earlier");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(median_of_a_frequent_api, free_observer),
+		cmocka_unit_test_setup(median_of_a_rare_api, free_observer),
+		cmocka_unit_test_setup(tail_of_an_api, free_observer),
+		cmocka_unit_test_setup(stalls, free_observer),
+		cmocka_unit_test(growth),
+		cmocka_unit_test_setup(a_reserved_buffer_is_no_leak, free_observer),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
