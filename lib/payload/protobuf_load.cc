@@ -1,10 +1,20 @@
 /* The only use of libprotobuf: parses .proto text and descriptors, and copies the result into the tables of
  * protobuf.h. No exception and no C++ object leaves this file. */
+#include <google/protobuf/any.pb.h>
+#include <google/protobuf/api.pb.h>
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/duration.pb.h>
+#include <google/protobuf/empty.pb.h>
+#include <google/protobuf/field_mask.pb.h>
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/source_context.pb.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/timestamp.pb.h>
+#include <google/protobuf/type.pb.h>
+#include <google/protobuf/wrappers.pb.h>
 
 #include <algorithm>
 #include <map>
@@ -167,6 +177,21 @@ pb::FileDescriptorProto parse(const string &name, string text)
 
 /* ---- linking ---- */
 
+/* One type of each file is named here, because a static link includes only the files that are used. */
+const pb::FileDescriptor *well_known(const string &name)
+{
+	if (name.rfind("google/protobuf/", 0) != 0)
+		return nullptr;
+	for (const pb::Descriptor *type :
+	     {pb::Any::descriptor(), pb::Api::descriptor(), pb::FileDescriptorProto::descriptor(),
+	      pb::Duration::descriptor(), pb::Empty::descriptor(), pb::FieldMask::descriptor(),
+	      pb::SourceContext::descriptor(), pb::Struct::descriptor(), pb::Timestamp::descriptor(),
+	      pb::Type::descriptor(), pb::BoolValue::descriptor()})
+		if (type->file()->name() == name)
+			return type->file();
+	return nullptr;
+}
+
 struct Linker {
 	kp_sources *sources;
 	kt_err *err;
@@ -190,7 +215,7 @@ struct Linker {
 
 	pb::FileDescriptorProto find(const string &importer, const string &name)
 	{
-		const pb::FileDescriptor *compiled = pb::DescriptorPool::generated_pool()->FindFileByName(name);
+		const pb::FileDescriptor *compiled = well_known(name);
 		pb::FileDescriptorProto file;
 
 		if (compiled) {
