@@ -44,6 +44,8 @@ static void show_batches(struct document *document, json_t *batches)
 {
 	enum kw_role role = document->inspector->role;
 	struct cf_payloads *payloads = document->inspector->payloads;
+	size_t nbatches = document->inspector->batches, nrecords = document->inspector->nrecords;
+	bool repeats_log = document->has_log && !is_log(document);   /* as an incident's request does */
 	struct kw_buf buf = {0};
 	struct kw_slice bytes;
 
@@ -54,13 +56,17 @@ static void show_batches(struct document *document, json_t *batches)
 	}
 	if (is_log(document))
 		document->inspector->role = KW_STORED;
-	else if (document->has_log)   /* an incident's request repeats records of its log */
+	else if (repeats_log)
 		document->inspector->payloads = NULL;
 	if (kw_batches_from_json(batches, &buf, document->err) == 0) {
 		bytes = (struct kw_slice){buf.p, buf.n};
 		begin(document, "batches");
 		cf_inspect_set(document->inspector, &bytes, 0, bytes.n, -1);
 		cf_tree_close(&document->inspector->tree);
+	}
+	if (repeats_log) {
+		document->inspector->batches = nbatches;
+		document->inspector->nrecords = nrecords;
 	}
 	document->inspector->role = role;
 	document->inspector->payloads = payloads;

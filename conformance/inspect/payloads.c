@@ -188,7 +188,7 @@ static void find_hazard(struct cf_payloads *payloads, const struct cf_record *re
 
 	if (kp_tag_read(&value, &tag, NULL, 0) && !tag.in_header)
 		json = tag.rest;
-	if (json.n > 0 && (hazard = kp_json_hazard(json.p, json.n)))
+	if (json.n > 0 && (hazard = kp_json_hazard(json.p, json.n, &(size_t){0})))
 		snprintf(payloads->hazard, sizeof payloads->hazard,
 			 "the JSON of partition %d, offset %lld has %s, which some deserializers reject",
 			 (int)record->origin->partition, (long long)record->item->offset, hazard);

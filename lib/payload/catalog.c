@@ -18,6 +18,7 @@ int kp_catalog_use_untagged(struct kp_catalog *catalog, const char *message, str
 	catalog->untagged = kp_type_of(schema);
 	catalog->untagged.strict = catalog->strict;
 	catalog->untagged.logical = catalog->logical;
+	catalog->untagged.portable = catalog->portable;
 	if (schema->proto && schema->proto->nnested == 0)
 		return kt_fail(err, KT_EUSAGE, "the schema declares no message");
 	if (message && (!schema->proto || !(catalog->untagged.message = kp_proto_find(schema->proto, message))))
@@ -118,6 +119,7 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 	result->type = kp_type_of(schema);
 	result->type.strict = catalog->strict;
 	result->type.logical = catalog->logical;
+	result->type.portable = catalog->portable;
 	result->type.framed = true;
 	found->nmessages = schema->proto ? kp_indexes_read(schema->proto, &rest, found->messages) : 0;
 	if (found->nmessages) {

@@ -12,6 +12,7 @@ struct kp_catalog {
 	enum kp_strategy strategy;
 	bool strict;		 /* Protobuf: reject unknown fields and wrong wire types */
 	bool logical;		 /* Avro: check logical types */
+	bool portable;		 /* JSON: reject valid text that common parsers do not read */
 	struct kp_type untagged; /* set by kp_catalog_use_untagged() */
 };
 

@@ -16,10 +16,11 @@ enum kp_json_type { KP_JSON_NULL, KP_JSON_BOOLEAN, KP_JSON_NUMBER, KP_JSON_STRIN
 struct kp_token {
 	const uint8_t *p; /* in the text; a string's bytes are those between the quotes */
 	uint32_t n;
-	uint32_t span; /* tokens of this value, including itself */
-	uint8_t type;  /* enum kp_json_type */
-	bool plain;    /* a string without escapes; a number without fraction and exponent */
+	uint8_t type : 7;   /* enum kp_json_type */
+	bool plain : 1;	    /* a string without escapes; a number without fraction and exponent */
+	uint32_t span : 24; /* tokens of this value, including itself */
 };
+enum { KP_SPAN_MASK = (1 << 24) - 1, KP_TYPE_MASK = (1 << 7) - 1 };
 
 /* Must not be copied. */
 struct kp_tape {
@@ -62,8 +63,10 @@ size_t kp_json_decode(const struct kp_token *token, uint8_t *out);
 /* The decoded string with a NUL, in the arena. NULL if the token is NULL or no string, or without memory. */
 char *kp_json_text(const struct kp_token *token, struct kw_arena *arena);
 bool kp_json_text_is(const struct kp_token *token, const char *text);
-/* If a text is valid JSON but has something that common parsers reject, names that; else NULL. */
-const char *kp_json_hazard(const uint8_t *p, size_t n);
+/* If a text is valid JSON but has something that common parsers reject, names that and sets *at; else NULL. */
+const char *kp_json_hazard(const uint8_t *p, size_t n, size_t *at);
+/* Fails if the text has such a hazard. */
+bool kp_json_check_portable(const uint8_t *p, size_t n, struct kp_fault *fault);
 /* The value of the last member with that name. NULL if there is none, or if `object` is NULL or no object. */
 const struct kp_token *kp_json_member(const struct kp_token *object, const char *name);
 
@@ -75,6 +78,8 @@ bool kp_json_equal(const struct kp_token *a, const struct kp_token *b, int64_t *
 bool kp_json_find_duplicate(const struct kp_token *container, const struct kp_token **second, int64_t *steps);
 /* Fails if any object of the text has a name twice. */
 bool kp_json_check_unique_names(const uint8_t *p, size_t n, struct kp_fault *fault);
+/* The same for a parsed text that begins at p. */
+bool kp_json_has_unique_names(const struct kp_token *root, const uint8_t *p, struct kp_fault *fault);
 
 /* Writes the path from root to one of its tokens, such as "items[3].sku". */
 void kp_json_path(const struct kp_token *root, const struct kp_token *token, char *out, size_t size);

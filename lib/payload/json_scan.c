@@ -47,7 +47,7 @@ INLINE bool add(struct scanner *scanner, struct kp_tape *tape, const uint8_t *p,
 		return true;
 	if (tape->n == tape->capacity && !grow(tape))
 		return fail(scanner, p, "the text has too many values");
-	tape->v[tape->n++] = (struct kp_token){p, (uint32_t)(end - p), 1, (uint8_t)type, plain};
+	tape->v[tape->n++] = (struct kp_token){p, (uint32_t)(end - p), type & KP_TYPE_MASK, plain, 1};
 	return true;
 }
 
@@ -209,7 +209,7 @@ INLINE bool open_container(struct scanner *scanner, struct kp_tape *tape, const 
 		return true;
 	if (!add(scanner, tape, p, p, *p == '{' ? KP_JSON_OBJECT : KP_JSON_ARRAY, true))
 		return false;
-	tape->v[tape->n - 1].span = scanner->open;
+	tape->v[tape->n - 1].span = scanner->open & KP_SPAN_MASK;
 	scanner->open = (uint32_t)tape->n;
 	return true;
 }
@@ -221,7 +221,7 @@ INLINE void close_container(struct scanner *scanner, struct kp_tape *tape, const
 	struct kp_token *token = &tape->v[scanner->open - 1];
 
 	scanner->open = token->span;
-	token->span = (uint32_t)(tape->v + tape->n - token);
+	token->span = (uint32_t)(tape->v + tape->n - token) & KP_SPAN_MASK;
 	token->n = (uint32_t)(end - token->p);
 }
 

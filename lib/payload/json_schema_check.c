@@ -510,7 +510,7 @@ static void report(const struct run *run, const struct kp_token *root, const uin
 	const struct failure *failure = &run->failure;
 	const struct kp_token *token = run->limit ? run->limit_token : failure->token;
 	/* Most parsers keep only the last member of a name, so theirs may be another verdict. */
-	bool repeats = root->type >= KP_JSON_ARRAY && !kp_json_check_unique_names(root->p, root->n, fault);
+	bool repeats = !kp_json_has_unique_names(root, p, fault);
 	char text[sizeof fault->text];
 	size_t n;
 

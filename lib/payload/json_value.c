@@ -101,7 +101,7 @@ static bool strings_equal(const struct kp_token *a, const struct kp_token *b)
 	return false;
 }
 
-const char *kp_json_hazard(const uint8_t *p, size_t n)
+const char *kp_json_hazard(const uint8_t *p, size_t n, size_t *at)
 {
 	enum { PORTABLE_DEPTH = 1000 };
 	struct reader reader = {.p = p, .end = p + n};
@@ -113,6 +113,7 @@ const char *kp_json_hazard(const uint8_t *p, size_t n)
 	while (reader.p < reader.end) {
 		uint8_t c = *reader.p;
 
+		*at = (size_t)(reader.p - p);
 		if (c == '\\' && (read_escape(&reader) & ~0x7ffU) == SURROGATE_HIGH)
 			return "an unpaired surrogate";
 		reader.p += c != '\\';
@@ -122,6 +123,26 @@ const char *kp_json_hazard(const uint8_t *p, size_t n)
 			return "more than 1000 levels";
 	}
 	return NULL;
+}
+
+bool kp_json_check_portable(const uint8_t *p, size_t n, struct kp_fault *fault)
+{
+	size_t at;
+	const char *hazard = kp_json_hazard(p, n, &at);
+	struct kp_tape tape;
+
+	if (!hazard)
+		return true;
+	if (kp_json_parse(p, n, &tape, fault)) {
+		const struct kp_token *token = tape.v;
+
+		while (token + 1 < tape.v + tape.n && token[1].p <= p + at)
+			token++;
+		kp_fail(fault, NULL, at, "some parsers reject %s", hazard);
+		kp_json_path(tape.v, token, fault->path, sizeof fault->path);
+	}
+	kp_tape_fini(&tape);
+	return false;
 }
 
 /* ---- containers ---- */
@@ -284,53 +305,83 @@ static uint64_t hash_of(const struct kp_token *token)
 	return hash;
 }
 
-bool kp_json_find_duplicate(const struct kp_token *container, const struct kp_token **second, int64_t *steps)
-{
-	struct slot {
-		uint64_t hash;
-		const struct kp_token *token;
-	} few[2 * FEW] = {0}, *slots = few;
-	bool names = container->type == KP_JSON_OBJECT;
-	size_t size = sizeof few / sizeof *few, needed = 2 * kp_json_size(container);
+/* A slot has the distance of a token from its container, and above it some bits of its hash; 0 if it is free. */
+struct set {
+	uint32_t *slots;
+	size_t size;
+	size_t shares, share; /* a large container is searched in several passes, each for a share of the hashes */
+};
 
-	while (size < needed)
-		size *= 2;
-	if (size > sizeof few / sizeof *few && !(slots = calloc(size, sizeof *slots)))
-		return false;
-	*second = NULL;
-	*steps -= names ? 1 : container->span + container->n / FEW;
-	for (const struct kp_token *token = container + 1; token < kp_json_end(container) && !*second && *steps >= 0;
+/* The first child before `end` that equals an earlier one of its share, or else `end`. */
+static const struct kp_token *find_in_share(const struct kp_token *container, const struct kp_token *end,
+					    const struct set *set, int64_t *steps)
+{
+	const uint32_t distance = KP_JSON_TOKENS - 1;
+	bool names = container->type == KP_JSON_OBJECT;
+
+	for (const struct kp_token *token = container + 1; token < end && *steps >= 0;
 	     token = kp_json_end(token + names)) {
 		uint64_t hash = hash_of(token);
-		size_t i = hash & (size - 1);
+		uint32_t tag = (uint32_t)(hash >> 32) & ~distance;
+		size_t i = hash & (set->size - 1);
 
-		for (; slots[i].token && !*second; i = (i + 1) & (size - 1), --*steps)
-			if (slots[i].hash == hash && kp_json_equal(slots[i].token, token, steps))
-				*second = token;
-		slots[i] = (struct slot){hash, token};
+		if ((hash >> 32 & (set->shares - 1)) != set->share)
+			continue;
+		for (; set->slots[i] && *steps >= 0; i = (i + 1) & (set->size - 1), --*steps)
+			if ((set->slots[i] & ~distance) == tag &&
+			    kp_json_equal(container + (set->slots[i] & distance), token, steps))
+				return token;
+		set->slots[i] = tag | (uint32_t)(token - container);
 	}
-	if (slots != few)
-		free(slots);
+	return end;
+}
+
+bool kp_json_find_duplicate(const struct kp_token *container, const struct kp_token **second, int64_t *steps)
+{
+	enum { SLOTS_MAX = 1 << 19 };
+	uint32_t few[2 * FEW];
+	struct set set = {few, sizeof few / sizeof *few, 1, 0};
+	const struct kp_token *found = kp_json_end(container);
+
+	for (size_t needed = 2 * kp_json_size(container); set.size * set.shares < needed;)
+		*(set.size < SLOTS_MAX ? &set.size : &set.shares) *= 2;
+	if (set.size > sizeof few / sizeof *few && !(set.slots = malloc(set.size * sizeof *set.slots)))
+		return false;
+	*steps -= container->type == KP_JSON_OBJECT ? 1 : container->span + container->n / FEW;
+	for (; set.share < set.shares; set.share++) {
+		memset(set.slots, 0, set.size * sizeof *set.slots);
+		found = find_in_share(container, found, &set, steps);
+	}
+	*second = found < kp_json_end(container) ? found : NULL;
+	if (set.slots != few)
+		free(set.slots);
 	return *steps >= 0;
+}
+
+bool kp_json_has_unique_names(const struct kp_token *root, const uint8_t *p, struct kp_fault *fault)
+{
+	int64_t steps = ((int64_t)root->n + 1) * FEW;
+	const struct kp_token *second;
+
+	for (const struct kp_token *token = root; token < kp_json_end(root); token++) {
+		if (token->type != KP_JSON_OBJECT)
+			continue;
+		if (!kp_json_find_duplicate(token, &second, &steps))
+			return kp_fail(fault, NULL, (size_t)(token->p - p), "the object is too large to check");
+		if (second) {
+			kp_fail(fault, NULL, (size_t)(second->p - 1 - p), "duplicate member");
+			kp_json_path(root, second, fault->path, sizeof fault->path);
+			return false;
+		}
+	}
+	return true;
 }
 
 bool kp_json_check_unique_names(const uint8_t *p, size_t n, struct kp_fault *fault)
 {
-	int64_t steps = (int64_t)(n + 1) * FEW;
-	const struct kp_token *second = NULL;
 	struct kp_tape tape;
-	bool ok = kp_json_parse(p, n, &tape, fault);
+	bool ok = kp_json_parse(p, n, &tape, fault) && kp_json_has_unique_names(tape.v, p, fault);
 
-	for (size_t i = 0; ok && i < tape.n; i++) {
-		if (tape.v[i].type != KP_JSON_OBJECT)
-			continue;
-		if (!kp_json_find_duplicate(&tape.v[i], &second, &steps)) {
-			ok = kp_fail(fault, NULL, (size_t)(tape.v[i].p - p), "the object is too large to check");
-		} else if (second) {
-			ok = kp_fail(fault, NULL, (size_t)(second->p - 1 - p), "duplicate member");
-			kp_json_path(tape.v, second, fault->path, sizeof fault->path);
-		}
-	}
 	kp_tape_fini(&tape);
 	return ok;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/payload/avro.h"
+#include "lib/payload/json.h"
 #include "lib/payload/json_schema.h"
 #include "lib/payload/protobuf.h"
 
@@ -77,7 +78,8 @@ bool kp_type_check(const struct kp_type *type, const uint8_t *p, size_t n, struc
 	const struct kp_schema *schema = type->schema;
 
 	if (schema->json)
-		return kp_json_schema_check(schema->json, p, n, fault);
+		return kp_json_schema_check(schema->json, p, n, fault) &&
+		       (!type->portable || kp_json_check_portable(p, n, fault));
 	if (schema->proto)
 		return kp_proto_check(type->message, type->strict, p, n, visitor, fault);
 	if (!type->framed || schema->avro->kind != KP_AVRO_BYTES)

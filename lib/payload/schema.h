@@ -31,6 +31,7 @@ struct kp_type {
 	const struct kp_proto_message *message; /* of a Protobuf schema */
 	bool strict;				/* Protobuf: reject unknown fields and wrong wire types */
 	bool logical;				/* Avro: reject what a logical type's conversion fails on */
+	bool portable;				/* JSON: reject valid text that common parsers do not read */
 	bool framed;				/* registry serializers write the Avro type "bytes" without a length */
 };
 

@@ -227,6 +227,7 @@ const struct kassay_option kv_payload_schema_options[] = {
 	{"protobuf.message", "", "the message of schema.file, if it is not the first"},
 	{"protobuf.strict", "false", "true: reject unknown fields and wrong wire types"},
 	{"avro.logical.types", "true", "false: accept any value of a logical type's underlying type"},
+	{"json.portable", "false", "true: reject unpaired surrogates and over 1,000 levels, as some parsers do"},
 	KV_PART_OPTIONS("false"),
 	{0},
 };
@@ -261,11 +262,12 @@ int kv_payload_schema_create(const struct kassay_host *host, void **instance, st
 	struct kt_err err = {0};
 	int64_t timeout_ms;
 	int strategy;
-	bool strict, logical;
+	bool strict, logical, portable;
 
 	if (kv_option_parts(host, false, &parts, why) < 0 ||
 	    kv_option_bool(host, "protobuf.strict", false, &strict, why) < 0 ||
 	    kv_option_bool(host, "avro.logical.types", true, &logical, why) < 0 ||
+	    kv_option_bool(host, "json.portable", false, &portable, why) < 0 ||
 	    kv_option_word(host, "subject.strategy", kp_strategy_names, KP_ANY_STRATEGY, &strategy, why) < 0 ||
 	    kv_option_number(host, "registry.timeout.ms", 1, TIMEOUT_MAX_MS, KP_REGISTRY_TIMEOUT_MS, &timeout_ms, why) <
 		    0 ||
@@ -274,6 +276,7 @@ int kv_payload_schema_create(const struct kassay_host *host, void **instance, st
 	self->catalog.strategy = (enum kp_strategy)strategy;
 	self->catalog.strict = strict;
 	self->catalog.logical = logical;
+	self->catalog.portable = portable;
 	if (open_catalog(&self->catalog, host, (int)timeout_ms, &err)) {
 		kv_payload_schema_close(self);
 		return kv_create_failed(&err, why);

@@ -77,6 +77,28 @@ static void test_reasons(void **state)
 		assert_fault(cases[i][0], cases[i][1], cases[i][2]);
 }
 
+/* So many items are searched in several passes, which must still find the first duplicate. */
+static void test_large_unique_array(void **state)
+{
+	enum { ITEMS = 300000, SIZE = 8 * ITEMS };
+	struct kp_schema *schema = COMPILE(KP_JSON, "{'uniqueItems': true}");
+	char *text = test_malloc(SIZE);
+	size_t n = 0;
+
+	(void)state;
+	for (int i = 0; i < ITEMS; i++)
+		n += (size_t)snprintf(text + n, SIZE - n, "%c%d", i ? ',' : '[', i);
+	text[n] = ']';
+	assert_string_equal(fault_of(kp_type_of(schema), text, n + 1), "");
+	for (int first = 0; first < 4; first++) {
+		size_t end = n + (size_t)snprintf(text + n, SIZE - n, ",%d,4,5,6,7,8,9]", first);
+
+		assert_non_null(strstr(fault_of(kp_type_of(schema), text, end), "[300000]: the item is a duplicate"));
+	}
+	test_free(text);
+	kp_schema_free(schema);
+}
+
 static void test_what_is_not_supported_does_not_load(void **state)
 {
 	(void)state;
@@ -154,6 +176,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_syntax),
 		cmocka_unit_test(test_reasons),
+		cmocka_unit_test(test_large_unique_array),
 		cmocka_unit_test(test_what_is_not_supported_does_not_load),
 		cmocka_unit_test(test_references),
 		cmocka_unit_test(test_limits),
