@@ -149,7 +149,8 @@ $(INCIDENT_CLIENTS)/incident: $(wildcard fixtures/clients/go/incident/*)
 .PHONY: check-inspect check-damage
 check-damage: $(BUILD)/conformance $(BUILD)/fakebroker
 	@rm -rf out/check-damage
-	@python3 -B fixtures/oracle/damage/check.py $(BUILD) out/check-damage --seed $(or $(SEED),1) --draws $(or $(DRAWS),200)
+	@python3 -B fixtures/oracle/damage/check.py $(BUILD) out/check-damage --seed $(or $(SEED),1) --draws $(or $(DRAWS),200) \
+		$(if $(TOPIC),--topic $(TOPIC))
 check-inspect: $(BUILD)/conformance $(BUILD)/fakebroker
 	@BUILD=$(BUILD) fixtures/scripts/check/check-inspect.sh
 

@@ -122,7 +122,9 @@ static bool is_in_running_broker(const char *file)
 {
 	char dir[PATH_MAX];
 
-	snprintf(dir, sizeof dir, "%.*s..", (int)(basename(file) - file), file);
+	if (!kw_log_partition_above(file, dir))
+		return false;
+	*basename(dir) = '\0';
 	return kw_shutdown_of(dir) == KW_SHUTDOWN_RUNNING;
 }
 

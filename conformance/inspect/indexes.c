@@ -148,6 +148,9 @@ static void check_txn(struct index *index)
 	if (entry->firstOffset > entry->offset)
 		wrong(index, 10, 8, "firstOffset %" PRId64 " is above lastOffset %" PRId64, entry->firstOffset,
 		      entry->offset);
+	if (entry->lastStableOffset > entry->offset && entry->lastStableOffset - 1 > entry->offset)
+		wrong(index, 26, 8, "lastStableOffset %" PRId64 " is beyond the marker at %" PRId64,
+		      entry->lastStableOffset, entry->offset);
 	if (index->number > 0 && entry->offset <= index->before.offset)
 		wrong(index, 18, 8, "lastOffset %" PRId64 " does not increase: the previous entry has %" PRId64,
 		      entry->offset, index->before.offset);
@@ -194,7 +197,7 @@ static void check_size(struct index *index)
 	cf_inspect_fault(index->inspector, &place, &index->beside->bytes, index->beside->name, text, 0);
 }
 
-/* Kafka takes every slot of a closed segment's index for an entry. A first entry may be all zeros by chance. */
+/* Kafka takes every slot of a closed segment's index for an entry. A valid first entry can be all zeros. */
 static void check_trimmed(struct index *index, size_t n)
 {
 	size_t at = n * kw_index_entry_size(index->kind);

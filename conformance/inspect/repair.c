@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "kw_messages.h"
+#include "lib/wire/control.h"
 #include "lib/wire/input/log_dir.h"
 
 /* A script checks that the files are as they were inspected, builds each replacement beside them, and only then moves
@@ -14,8 +16,11 @@ struct script {
 	const char *dir;
 	json_t *saves; /* file names, as the keys of an object */
 	json_t *checks, *builds, *installs;
+	size_t markers; /* transaction markers that it writes */
 	bool is_unsafe; /* no commands are offered */
 };
+
+enum { MARKER_MAX = 128 };
 
 static const char *const advice[] = {
 	[KW_REMEDY_RESTORE] = "restore the directory from a backup, or have it replicated again if a majority of the "
@@ -26,6 +31,7 @@ static const char *const advice[] = {
 			     "rebuilds the indexes",
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
 	[KW_REMEDY_CUT_METADATA] = "truncate the metadata log at the gap; all later metadata changes are lost",
+	[KW_REMEDY_UNDELETE] = "put the segment back under its name before Kafka starts; Kafka rebuilds the indexes",
 	[KW_REMEDY_ACCEPT_LOSS] = "restore the missing data from a backup, or accept the loss",
 	[KW_REMEDY_TOPIC_ID] = "write the topic's id into partition.metadata, unless the data is from a deleted topic "
 			       "of the same name; kafka-topics.sh --describe shows the id",
@@ -102,9 +108,8 @@ static void replace(struct script *script, const char *name)
 
 static void replace_segment(struct script *script, const struct kw_log_segment *segment, char name[NAME_MAX])
 {
-	snprintf(name, NAME_MAX, "%020" PRId64 ".log", segment->true_base);
 	save_segment(script, segment);
-	replace(script, name);
+	replace(script, kw_offset_name(segment->true_base, ".log", name));
 }
 
 static void copy_bytes(struct script *script, const struct kw_log_segment *from, const char *to, size_t at, size_t end)
@@ -115,14 +120,74 @@ static void copy_bytes(struct script *script, const struct kw_log_segment *from,
 		    basename(from->path), at, end - at, to);
 }
 
+static void write_bytes(struct script *script, const char *to, const uint8_t *p, size_t n)
+{
+	char octal[4 * MARKER_MAX + 1] = "";
+
+	for (size_t i = 0, at = 0; i < n && i < MARKER_MAX; i++)
+		at += (size_t)snprintf(octal + at, sizeof octal - at, "\\%o", p[i]);
+	add(script->builds, "printf '%s' >>%s.repaired", octal, to);
+}
+
 static void write_offset(struct script *script, const char *to, int64_t offset)
 {
-	char octal[40] = "";
+	uint8_t bytes[sizeof offset];
 
-	for (size_t i = 0; i < sizeof offset; i++)
-		snprintf(octal + 4 * i, sizeof octal - 4 * i, "\\%03o",
-			 (unsigned)((uint64_t)offset >> (56 - 8 * i) & 0xff));
-	add(script->builds, "printf '%s' >>%s.repaired", octal, to);
+	kw_wr64(bytes, (uint64_t)offset);
+	write_bytes(script, to, bytes, sizeof bytes);
+}
+
+static void write_marker(struct script *script, const char *to, const struct kw_lost_marker *marker)
+{
+	bool is_abort = marker->outcome == KW_OUTCOME_ABORTED;
+	struct kw_batch_spec spec = kw_batch_spec_default;
+	struct kw_buf buf;
+
+	spec.baseOffset = marker->offset;
+	spec.partitionLeaderEpoch = marker->leader_epoch;
+	spec.baseTimestamp = marker->timestamp;
+	spec.producerId = marker->transaction.producer_id;
+	spec.producerEpoch = marker->transaction.epoch;
+	kw_buf_init(&buf, MARKER_MAX);
+	script->is_unsafe |= kw_control_build(&spec, is_abort ? KW_CONTROL_ABORT : KW_CONTROL_COMMIT, 0,
+					      &(struct kw_EndTxnMarker){0}, &buf, NULL) != 0;
+	add(script->builds, ": the %s marker of producer %" PRId64 " at offset %" PRId64, is_abort ? "abort" : "commit",
+	    spec.producerId, marker->offset);
+	write_bytes(script, to, buf.p, buf.n);
+	script->markers++;
+	kw_buf_fini(&buf);
+}
+
+static bool belongs_in(const struct kw_lost_marker *marker, const struct kw_log_segment *segment)
+{
+	return marker->segment == segment && marker->outcome != KW_OUTCOME_UNKNOWN;
+}
+
+static bool lacks_marker(const struct kw_partition *partition, const struct kw_log_segment *segment)
+{
+	for (size_t i = 0; i < partition->nlost; i++)
+		if (belongs_in(&partition->lost[i], segment))
+			return true;
+	return false;
+}
+
+/* Copies intact batches, with the lost markers that belong between or after them. */
+static void copy_batches(struct script *script, const struct kw_log_segment *from, const char *to, size_t at,
+			 size_t end)
+{
+	const struct kw_partition *partition = script->partition;
+	size_t start = at;
+
+	for (size_t i = 0; i < partition->nlost; i++) {
+		const struct kw_lost_marker *marker = &partition->lost[i];
+
+		if (!belongs_in(marker, from) || marker->at < start || marker->at > end)
+			continue;
+		copy_bytes(script, from, to, at, marker->at);
+		write_marker(script, to, marker);
+		at = marker->at;
+	}
+	copy_bytes(script, from, to, at, end);
 }
 
 /* The batches after a gap cannot be replayed, so the metadata log must end there. */
@@ -163,14 +228,14 @@ static bool rewrite(struct script *script, const struct kw_log_segment *segment)
 	for (size_t i = 0; i < scan->ndamage && scan->damage[i].at < end; i++) {
 		const struct kw_damage *damage = &scan->damage[i];
 
-		copy_bytes(script, segment, name, at, damage->at);
+		copy_batches(script, segment, name, at, damage->at);
 		if (ends_metadata(script, scan, damage))
 			return false;
 		if (damage->kind == KW_DAMAGE_OFFSET)
 			write_offset(script, name, damage->first);
 		at = damage->kind == KW_DAMAGE_OFFSET ? damage->at + sizeof(int64_t) : damage->end;
 	}
-	copy_bytes(script, segment, name, at, end);
+	copy_batches(script, segment, name, at, end);
 	return true;
 }
 
@@ -191,10 +256,7 @@ static bool is_copy(const struct kw_partition *partition, const struct kw_log_se
 /* The segments that a compaction was to replace are deleted from the first one on. */
 static bool is_needless_swap(const struct script *script, const struct kw_log_segment *segment)
 {
-	char name[NAME_MAX];
-
-	snprintf(name, sizeof name, "%020" PRId64 ".log", segment->base);
-	return *kw_log_name_parse(segment->path).state && exists(script, name) &&
+	return *kw_log_name_parse(segment->path).state && exists(script, KW_OFFSET_NAME(segment->base, ".log")) &&
 	       kw_report_mentions(&script->partition->report, segment->path);
 }
 
@@ -223,6 +285,8 @@ static void repair_segments(struct script *script)
 	const struct kw_partition *partition = script->partition;
 	char name[NAME_MAX];
 
+	for (size_t i = 0; i < partition->ndeleted; i++)
+		rewrite(script, &partition->deleted[i]);
 	for (size_t i = 0; i < partition->nsegments; i++) {
 		const struct kw_log_segment *segment = &partition->segments[i];
 		bool is_misnamed = segment->true_base != segment->base, continues = true;
@@ -238,7 +302,8 @@ static void repair_segments(struct script *script)
 			save_segment(script, segment);
 		} else if (is_misnamed && !name_is_free(partition, segment)) {
 			script->is_unsafe = true;
-		} else if (is_misnamed || segment->scan.ndamage || overlap_is_repeated(segment)) {
+		} else if (is_misnamed || segment->scan.ndamage || overlap_is_repeated(segment) ||
+			   lacks_marker(partition, segment)) {
 			continues = rewrite(script, segment);
 		} else if (segment->index_end > segment->scan.end || (segment->index_is_wrong && !segment->recovered)) {
 			save_indexes(script, segment);
@@ -268,10 +333,10 @@ static void remove_start_offset(struct script *script, const char *file)
 	script->is_unsafe |= strpbrk(name, "'\\") != NULL;
 	add(script->builds,
 	    "awk -v name='%s' 'NR > 2 && $1 \"-\" $2 != name { n++; rest = rest $0 \"\\n\" } "
-	    "END { printf \"0\\n%%d\\n%%s\", n, rest }' ../%s >../%s.repaired",
+	    "END { printf \"0\\n%%d\\n%%s\", n, rest }' \"$logs/%s\" >\"$logs/%s.repaired\"",
 	    name, file, file);
-	add(script->installs, "mv --backup=numbered ../%s \"$saved\"", file);
-	add(script->installs, "mv ../%s.repaired ../%s", file, file);
+	add(script->installs, "mv --backup=numbered \"$logs/%s\" \"$saved\"", file);
+	add(script->installs, "mv \"$logs/%s.repaired\" \"$logs/%s\"", file, file);
 }
 
 static void repair_file(struct script *script, const struct kw_finding *finding, bool is_cause)
@@ -330,13 +395,15 @@ static json_t *assemble(struct script *script)
 	char root[PATH_MAX], dir[PATH_MAX], saved[2 * PATH_MAX];
 	json_t *commands = json_array();
 
-	if ((!saves && !json_array_size(script->installs)) || !realpath(script->dir, dir) ||
+	if ((!saves && !json_array_size(script->installs)) || !kw_log_partition_path(script->dir, dir) ||
 	    !realpath(script->broker->dir, root))
 		return commands;
 	snprintf(saved, sizeof saved, "%s.saved/%s", has_broker ? root : dir,
 		 script->partition && has_broker ? basename(dir) : "");
 	add(commands, "( set -e");
 	add_with_words(script, commands, "saved=", saved);
+	if (script->partition && kw_report_has_remedy(&script->partition->report, KW_REMEDY_LOG_START))
+		add_with_words(script, commands, "logs=", root);
 	add_with_words(script, commands, "cd", dir);
 	if (json_array_size(script->checks))
 		add(commands, "unchanged() { [ \"$(stat -c %%s \"$1\")\" = \"$2\" ] || "
@@ -355,7 +422,7 @@ static json_t *assemble(struct script *script)
 	return commands;
 }
 
-static const char *caveat(const struct script *script, const struct kw_finding *cause, bool loses_data)
+static const char *caveat(const struct script *script, const struct kw_finding *cause)
 {
 	if (script->broker->shutdown == KW_SHUTDOWN_RUNNING)
 		return ". For the commands, stop the broker and inspect again";
@@ -364,11 +431,44 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 		       "do this only while they have a leader";
 	if (strcmp(cause->file, "lost+found") == 0)
 		return ". On a file system of its own, make log.dirs a subdirectory instead";
-	if (loses_data && script->partition->written.nproducers)
-		return ". After the rebuild, a transaction whose marker is lost shares the outcome "
-		       "of its producer's next "
-		       "one, or stays open until kafka-transactions.sh aborts it";
+	if (cause->remedy == KW_REMEDY_PROPERTIES && !script->broker->metadata)
+		return ". On a broker that uses ZooKeeper, only remove the file";
+	if (script->markers)
+		return ". The commands also write the lost transaction markers again, "
+		       "so that each transaction keeps its outcome";
 	return "";
+}
+
+/* Names the transactions whose outcome the files do not show. */
+static void add_undecided(const struct kw_partition *partition, json_t *repair)
+{
+	enum { NAMED_MAX = 5 };
+	const char *text = json_string_value(json_object_get(repair, "text"));
+	json_t *undecided = json_array();
+	char list[NAMED_MAX * 100] = "";
+
+	for (size_t i = 0, at = 0; i < partition->nlost; i++) {
+		const struct kw_transaction *it = &partition->lost[i].transaction;
+
+		if (partition->lost[i].outcome != KW_OUTCOME_UNKNOWN)
+			continue;
+		if (json_array_size(undecided) < NAMED_MAX)
+			at += (size_t)snprintf(list + at, sizeof list - at, "%s%s of producer %" PRId64, at ? ", " : "",
+					       KW_OFFSETS(it->first, it->last), it->producer_id);
+		json_array_append_new(undecided, json_pack("{s:I, s:I, s:I}", "producerId", (json_int_t)it->producer_id,
+							   "firstOffset", (json_int_t)it->first, "lastOffset",
+							   (json_int_t)it->last));
+	}
+	if (*list && text) {
+		const char *more = json_array_size(undecided) > NAMED_MAX ? " and others" : "";
+
+		json_object_set_new(repair, "text",
+				    json_sprintf("%s. The files do not show whether %s%s were committed or aborted: "
+						 "read_committed consumers may receive them, miss them or stall there",
+						 text, list, more));
+		json_object_set(repair, "undecided", undecided);
+	}
+	json_decref(undecided);
 }
 
 static json_t *advice_text(const struct script *script, const struct kw_finding *cause)
@@ -388,11 +488,11 @@ static json_t *advice_text(const struct script *script, const struct kw_finding 
 		    is_needless_swap(script, &partition->segments[i]))
 			return json_string("move the .swap files away; the segments that they replace are still there");
 	if (!loses_data)
-		return json_sprintf("%s%s", text, caveat(script, cause, false));
+		return json_sprintf("%s%s", text, caveat(script, cause));
 	return json_sprintf(
 		"if %s has all the data, move this directory away so that it is replicated again; otherwise %s%s",
 		partition->is_metadata ? "a majority of the controllers" : "another in-sync replica", text,
-		caveat(script, cause, true));
+		caveat(script, cause));
 }
 
 json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition *partition)
@@ -416,6 +516,8 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 		repair_file(&script, &report->findings[i], report->findings[i].remedy == report->findings->remedy);
 	repair =
 		json_pack("{s:o*, s:o}", "text", advice_text(&script, report->findings), "commands", assemble(&script));
+	if (partition)
+		add_undecided(partition, repair);
 	json_decref(script.saves);
 	json_decref(script.checks);
 	json_decref(script.builds);

@@ -131,6 +131,62 @@ fresh
 rm -r "$table"
 verdict 'a partition is removed' 'recreate table-1 empty'
 
+for base in 0 37 103; do
+	fresh
+	mv "$(file "$plain" $base log)"{,.deleted}
+	expect 1 "segment $base is renamed" inspect "$logs"
+	says 'cause: .*log.deleted: it holds the missing offsets'
+	repaired
+done
+fresh
+cp "$(file "$plain" 37 log)"{,.deleted}
+rm "$(file "$plain" 68 '')"*
+repair
+check 'a .deleted file with nothing that is missing stays' test -e "$(file "$plain" 37 log.deleted)"
+
+# ---- transactions ----
+
+committed='0-4 12-14 16-24 35-40 42-44 50-54 65-68 70-79 92-92 94-102'
+# keeps WHAT OFFSETS: after the repair, read_committed consumers get them.
+keeps() {
+	repair
+	start --port 0 --load "t:0=$ledger"
+	equal "$1" "$(served beginning)" "$2"
+}
+fresh
+zero "$(file "$ledger" 0 log)" 700 20
+keeps 'a lost abort marker is written again' "$committed"
+expect 0 'which leaves nothing to report' inspect "$logs"
+fresh
+zero "$(file "$ledger" 0 log)" 1770 20
+keeps 'so is a commit marker before an abort' "$committed"
+fresh
+truncate -s 2412 "$(file "$ledger" 77 log)"
+keeps 'and the last marker of the log' "$committed"
+crashed
+zero "$(file "$ledger" 0 log)" 700 20
+verdict 'a marker is lost in a crash' 'Kafka will truncate offsets 11 to 107'
+says 'read_committed consumers will stall at offset 6,'
+repaired
+fresh
+rm "$(file "$ledger" 77 log)"
+keeps 'a marker in a lost segment' '0-4 12-14 16-24 35-40 42-44 50-54 65-68 70-76'
+fresh
+put "$(file "$ledger" 0 log)" 685 '\001'
+keeps 'a marker with a wrong offset is not written twice' "$committed"
+fresh
+rm "$(file "$ledger" 39 '')"*
+expect 1 'a marker is lost with its index' inspect "$logs"
+says 'do not show whether offsets 35 to 38 of producer [0-9]* were committed or aborted'
+fresh
+mv "$(file "$ledger" 0 txnindex)" "$dir/other"
+mv "$(file "$ledger" 39 txnindex)" "$(file "$ledger" 0 txnindex)"
+mv "$dir/other" "$(file "$ledger" 39 txnindex)"
+start --port 0 --load "t:0=$ledger"
+equal 'swapped transaction indexes hide nothing' "$(served beginning)" \
+	'0-4 6-10 12-14 16-24 26-33 35-40 42-44 50-54 65-68 70-79 92-92 94-102'
+keeps 'and are rebuilt' "$committed"
+
 # ---- indexes and other files ----
 
 fresh
@@ -178,6 +234,20 @@ fresh
 zero "$metadata/00000000000000000220-0000000002.checkpoint" 1000 512
 verdict 'a damaged metadata snapshot' 'Kafka will not start'
 repaired
+
+fresh
+mv "$plain" "$dir/volume-9" && ln -s "$dir/volume-9" "$plain"
+expect 0 'a partition that is a symbolic link' inspect "$logs"
+printf '0\n1\nplain 4 50\n' >"$logs/log-start-offset-checkpoint"
+expect 1 'has the name and the broker of the link' inspect "$plain"
+says '^plain-4: Kafka will delete offsets 0 to 49 '
+repaired
+fresh
+rm -r "$metadata" "$plain/partition.metadata"
+printf 'version=0\nbroker.id=1\n' >"$logs/meta.properties"
+: >"$logs/.kafka_cleanshutdown"
+expect 0 'a broker that uses ZooKeeper' inspect "$logs"
+says 'note: this broker uses ZooKeeper'
 
 # ---- a partition alone ----
 

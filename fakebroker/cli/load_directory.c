@@ -103,18 +103,34 @@ static bool take_aborted(struct fb_txns *txns, const struct fb_log *log, const s
 	return true;
 }
 
+static int compare_first(const void *a, const void *b)
+{
+	const struct kw_transaction *x = a, *y = b;
+
+	return (x->first > y->first) - (x->first < y->first);
+}
+
+/* Transactions are opened in the order of their offsets, as when they were produced. */
 static bool take_open(struct fb_partition *partition, const struct kw_transactions *served)
 {
-	for (size_t i = 0; i < served->nproducers; i++) {
-		const struct kw_transaction *it = &served->producers[i];
-		const struct kw_batch batch = {
-			.attributes = KW_A_TRANSACTIONAL, .producerId = it->producer_id, .count = 1};
+	struct kw_transaction *sorted = calloc(served->nproducers + 1, sizeof *sorted);
+	bool done = sorted != NULL;
+	size_t n = 0;
 
-		if (it->first >= 0 && (fb_producers_reserve(&partition->producers) < 0 ||
-				       fb_producers_add(&partition->producers, &batch, it->first, it->since)))
-			return false;
+	for (size_t i = 0; done && i < served->nproducers; i++)
+		if (served->producers[i].first >= 0)
+			sorted[n++] = served->producers[i];
+	if (done)
+		qsort(sorted, n, sizeof *sorted, compare_first);
+	for (size_t i = 0; done && i < n; i++) {
+		const struct kw_batch batch = {
+			.attributes = KW_A_TRANSACTIONAL, .producerId = sorted[i].producer_id, .count = 1};
+
+		done = fb_producers_reserve(&partition->producers) >= 0 &&
+		       fb_producers_add(&partition->producers, &batch, sorted[i].first, sorted[i].since) == 0;
 	}
-	return true;
+	free(sorted);
+	return done;
 }
 
 int fb_load_state(struct fb_partition *partition, const struct kw_partition *source)

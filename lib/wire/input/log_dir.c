@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define DIGITS "0123456789"
 
@@ -83,13 +84,46 @@ bool kw_log_partition_parse(const char *dir, char topic[NAME_MAX + 1], int32_t *
 	return true;
 }
 
+bool kw_log_partition_path(const char *dir, char out[PATH_MAX])
+{
+	char given[PATH_MAX], parent[PATH_MAX], link[2 * PATH_MAX], topic[NAME_MAX + 1];
+	size_t n = strlen(dir);
+	const char *name;
+	int32_t partition;
+
+	while (n > 1 && (dir[n - 1] == '/' || (dir[n - 1] == '.' && dir[n - 2] == '/')))
+		n--;
+	snprintf(given, sizeof given, "%.*s", (int)n, dir);
+	name = basename(given);
+	snprintf(link, sizeof link, "%.*s.", (int)(name - given), given);
+	if (!realpath(dir, out) || !realpath(link, parent))
+		return false;
+	snprintf(link, sizeof link, "%s/meta.properties", parent);
+	if (kw_log_partition_parse(name, topic, &partition) &&
+	    (access(link, F_OK) == 0 || !kw_log_partition_parse(out, topic, &partition)))
+		return snprintf(out, PATH_MAX, "%s/%s", parent, name) < PATH_MAX;
+	return true;
+}
+
+bool kw_log_partition_above(const char *file, char out[PATH_MAX])
+{
+	char dir[PATH_MAX];
+	struct stat st;
+
+	if (lstat(file, &st) || (S_ISLNK(st.st_mode) ? !realpath(file, dir) : strlen(file) + 2 > sizeof dir))
+		return false;
+	if (!S_ISLNK(st.st_mode))
+		snprintf(dir, sizeof dir, "%s", file);
+	memcpy(basename(dir), ".", sizeof ".");
+	return kw_log_partition_path(dir, out);
+}
+
 bool kw_log_partition_of(const char *file, char topic[NAME_MAX + 1], int32_t *partition)
 {
 	char path[PATH_MAX];
 
-	if (!realpath(file, path))
+	if (!kw_log_partition_above(file, path))
 		return false;
-	*strrchr(path, '/') = '\0';
 	return kw_log_partition_parse(path, topic, partition);
 }
 

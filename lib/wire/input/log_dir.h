@@ -30,6 +30,11 @@ struct kw_log_name {
 
 struct kw_log_name kw_log_name_parse(const char *path);
 
+/* The absolute path of a partition directory. Kafka knows one that is a symbolic link by the link's name and place, so
+ * such a link is kept. */
+bool kw_log_partition_path(const char *dir, char out[PATH_MAX]);
+/* The same for the directory of a file. */
+bool kw_log_partition_above(const char *file, char out[PATH_MAX]);
 /* Reads topic and partition from the directory of a file: "orders-0" or "orders-0.ID-delete". */
 bool kw_log_partition_of(const char *file, char topic[NAME_MAX + 1], int32_t *partition);
 /* The same from the name of the directory itself. */

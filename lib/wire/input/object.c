@@ -157,7 +157,7 @@ static size_t message_size_by_crc(struct kw_slice entry)
 }
 
 /* A CRC is compared only where nothing or another batch follows, because a capture has so many bytes in cut batches
- * that it would otherwise match by chance. */
+ * that it would otherwise match by coincidence. */
 size_t kw_size_by_crc(struct kw_slice entry)
 {
 	size_t done = KW_B_ATTRIBUTES;

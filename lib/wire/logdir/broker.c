@@ -118,6 +118,10 @@ static void check_properties(struct kw_broker *broker)
 			 "%s is not here, so the metadata and the topic ids were not checked; "
 			 "it is lost unless metadata.log.dir or another log directory has it",
 			 KW_METADATA_PARTITION);
+	if (property(&props, "broker.id") && !broker->metadata)
+		snprintf(broker->report.note, sizeof broker->report.note,
+			 "this broker uses ZooKeeper, so topic ids and topic configurations were not checked; "
+			 "predictions follow Kafka 4.4's recovery");
 	kt_props_fini(&props);
 }
 
@@ -205,7 +209,7 @@ int kw_broker_open_above(struct kw_broker *broker, const char *partition_dir, st
 {
 	char dir[PATH_MAX];
 
-	if (realpath(partition_dir, dir))
+	if (kw_log_partition_path(partition_dir, dir))
 		strrchr(dir, '/')[strrchr(dir, '/') == dir] = '\0';
 	else
 		snprintf(dir, sizeof dir, "%s", KW_PATH_IN(partition_dir, ".."));

@@ -9,14 +9,6 @@ struct consumer {
 	int64_t position;
 };
 
-static bool is_missing(const struct kw_partition *partition, int64_t first, int64_t last)
-{
-	for (size_t i = 0; i < partition->nmissing; i++)
-		if (partition->missing[i].first <= last && partition->missing[i].last >= first)
-			return true;
-	return false;
-}
-
 /* Whether a segment that is not sound covers any of these offsets. */
 static bool touches_damage(const struct kw_partition *partition, int64_t first, int64_t last)
 {
@@ -40,7 +32,7 @@ static void advance(struct consumer *consumer, int64_t first, int64_t end)
 	struct kw_partition *partition = consumer->partition;
 	int64_t from = consumer->position, last = (first < partition->end ? first : partition->end) - 1;
 
-	if (from <= last && (is_missing(partition, from, last) || touches_damage(partition, from, last)))
+	if (from <= last && (kw_partition_misses(partition, from, last) || touches_damage(partition, from, last)))
 		kw_report_consequence(&partition->report, KW_EFFECT_SKIP, from, last, "consumers will silently skip %s",
 				      KW_OFFSETS(from, last));
 	if (end > consumer->position)

@@ -21,25 +21,26 @@ static int find_cleaned(void *arg, const char *path)
 	return 0;
 }
 
-static void add_segment(struct kw_partition *partition, const char *path, int64_t base, size_t size)
+static void add_segment(struct kw_partition *partition, const char *path, int64_t base, size_t size, bool is_deleted)
 {
 	struct kw_log_segment segment = {
 		.path = strdup(path), .base = base, .true_base = base, .file_size = size, .size = size, .kept = size};
 
-	if (segment.path && KT_RESERVE(partition->segments, partition->segments_cap, partition->nsegments + 1)) {
+	if (segment.path && is_deleted &&
+	    KT_RESERVE(partition->deleted, partition->deleted_cap, partition->ndeleted + 1)) {
+		partition->deleted[partition->ndeleted++] = segment;
+	} else if (segment.path && !is_deleted &&
+		   KT_RESERVE(partition->segments, partition->segments_cap, partition->nsegments + 1)) {
 		partition->segments[partition->nsegments++] = segment;
-		return;
+	} else {
+		free(segment.path);
+		kt_fail(partition->err, KT_ENOMEM, "out of memory");
 	}
-	free(segment.path);
-	kt_fail(partition->err, KT_ENOMEM, "out of memory");
 }
 
 static bool has_segment(const struct kw_partition *partition, int64_t base)
 {
-	char name[NAME_MAX];
-
-	snprintf(name, sizeof name, "%020" PRId64 ".log", base);
-	return access(KW_PATH_IN(partition->dir, name), F_OK) == 0;
+	return access(KW_PATH_IN(partition->dir, KW_OFFSET_NAME(base, ".log")), F_OK) == 0;
 }
 
 static int add_file(void *arg, const char *path)
@@ -49,14 +50,15 @@ static int add_file(void *arg, const char *path)
 	struct kw_log_name name = kw_log_name_parse(path);
 	bool is_swap =
 		strcmp(name.state, ".swap") == 0 && name.base_offset >= 0 && name.base_offset < listing->first_cleaned;
+	bool is_deleted = strcmp(name.state, ".deleted") == 0 && name.type == KW_FILE_SEGMENT && name.base_offset >= 0;
 	size_t digits = strspn(basename(path), "0123456789");
 	struct stat st;
 
 	if (name.type < KW_FILE_SEGMENT || name.type > KW_FILE_PRODUCER_SNAPSHOT ||
-	    name.type == KW_FILE_METADATA_SNAPSHOT || (*name.state && !is_swap) || stat(path, &st) ||
+	    name.type == KW_FILE_METADATA_SNAPSHOT || (*name.state && !is_swap && !is_deleted) || stat(path, &st) ||
 	    !S_ISREG(st.st_mode))
 		return 0;
-	if (digits == 0 || basename(path)[digits] != '.') {
+	if (!is_deleted && (digits == 0 || basename(path)[digits] != '.')) {
 		kw_report_no_start(&partition->report, "it cannot parse the file name %s", basename(path));
 		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, path,
 				  "the name has one of Kafka's suffixes, but is not an offset");
@@ -73,7 +75,7 @@ static int add_file(void *arg, const char *path)
 	} else if (name.base_offset < 0) {
 		return 0;
 	} else if (name.type == KW_FILE_SEGMENT) {
-		add_segment(partition, path, name.base_offset, (size_t)st.st_size);
+		add_segment(partition, path, name.base_offset, (size_t)st.st_size, is_deleted);
 	} else if (name.type == KW_FILE_PRODUCER_SNAPSHOT) {
 		KW_APPEND(partition->err, partition->snapshots, partition->nsnapshots, partition->snapshots_cap,
 			  name.base_offset);

@@ -9,7 +9,15 @@ static bool is_running(const struct kw_partition *partition)
 	return partition->shutdown == KW_SHUTDOWN_RUNNING;
 }
 
-static bool has_orphan(const struct kw_partition *partition, int64_t first, int64_t last)
+bool kw_partition_misses(const struct kw_partition *partition, int64_t first, int64_t last)
+{
+	for (size_t i = 0; i < partition->nmissing; i++)
+		if (partition->missing[i].first <= last && partition->missing[i].last >= first)
+			return true;
+	return false;
+}
+
+bool kw_partition_has_orphan(const struct kw_partition *partition, int64_t first, int64_t last)
 {
 	for (size_t i = 0; i < partition->norphans && !is_running(partition); i++)
 		if (partition->orphans[i] >= first && partition->orphans[i] <= last)
@@ -101,7 +109,7 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 	    (scan->ndamage && scan->damage[scan->ndamage - 1].next < 0) ||
 	    is_held_elsewhere(partition, tail.first, tail.last))
 		return;
-	if (has_orphan(partition, tail.first, tail.last))
+	if (kw_partition_has_orphan(partition, tail.first, tail.last))
 		evidence = "; the indexes of the lost segment are still there";
 	else if (segment->index_end > scan->end && !is_running(partition))
 		evidence = "; its indexes refer to batches after the end of the file";
@@ -123,12 +131,14 @@ static void check_head(struct kw_partition *partition)
 
 	if (first < 0 || first >= base || partition->is_metadata || is_running(partition))
 		return;
-	if (is_local || has_orphan(partition, 0, base - 1)) {
+	if (is_local || kw_partition_has_orphan(partition, 0, base - 1)) {
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, partition->segments->path,
 				  "the segments before this one are missing; the log start offset was %" PRId64, first);
 		kw_report_consequence(&partition->report, KW_EFFECT_LOST, first, base - 1,
 				      "the log will start at offset %" PRId64 ", without %s", base,
 				      KW_OFFSETS(first, base - 1));
+		KW_APPEND(partition->err, partition->missing, partition->nmissing, partition->missing_cap,
+			  (struct kw_offsets){first, base - 1});
 	} else if (!tiered) {
 		snprintf(partition->report.note, sizeof partition->report.note,
 			 "leader-epoch-checkpoint begins at offset %" PRId64 " and the first segment at %" PRId64

@@ -31,6 +31,12 @@ const char *kw_path_in(const char *dir, const char *name, char out[PATH_MAX])
 	return out;
 }
 
+const char *kw_offset_name(int64_t offset, const char *suffix, char out[NAME_MAX])
+{
+	snprintf(out, NAME_MAX, "%020" PRId64 "%s", offset, suffix);
+	return out;
+}
+
 /* After an interrupted swap, some of the files may already have their final names. */
 const char *kw_segment_file(const struct kw_log_segment *segment, const char *suffix, char out[PATH_MAX])
 {
@@ -85,7 +91,7 @@ static void read_name(struct kw_partition *partition)
 	char path[PATH_MAX];
 	int32_t index;
 
-	if (!realpath(partition->dir, path))
+	if (!kw_log_partition_path(partition->dir, path))
 		snprintf(path, sizeof path, "%s", partition->dir);
 	snprintf(partition->name, sizeof partition->name, "%.255s", basename(path));
 	if (kw_log_partition_parse(partition->name, partition->topic, &index) &&
@@ -102,10 +108,16 @@ int kw_partition_open(struct kw_partition *partition, const struct kw_broker *br
 		void (*run)(struct kw_partition *);
 		bool needs_start, for_metadata;
 	} steps[] = {
-		{kw_step_list_files, false, true},     {kw_step_scan_segments, false, true},
-		{kw_step_find_gaps, false, true},      {kw_step_recover, false, true},
-		{kw_step_load_producers, true, false}, {kw_step_apply_retention, true, false},
-		{kw_step_consume, true, false},	       {kw_step_check_transactions, true, false},
+		{kw_step_list_files, false, true},
+		{kw_step_scan_segments, false, true},
+		{kw_step_find_gaps, false, true},
+		{kw_step_find_deleted, false, false},
+		{kw_step_find_lost_markers, false, false},
+		{kw_step_recover, false, true},
+		{kw_step_load_producers, true, false},
+		{kw_step_apply_retention, true, false},
+		{kw_step_consume, true, false},
+		{kw_step_check_transactions, true, false},
 	};
 	size_t n = strlen(dir);
 
@@ -126,13 +138,20 @@ int kw_partition_open(struct kw_partition *partition, const struct kw_broker *br
 	return err->code;
 }
 
+static void free_segments(struct kw_log_segment *segments, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		free(segments[i].path);
+		kw_scan_fini(&segments[i].scan);
+	}
+	free(segments);
+}
+
 void kw_partition_fini(struct kw_partition *partition)
 {
-	KW_FOR_SEGMENTS (segment, partition) {
-		free(segment->path);
-		kw_scan_fini(&segment->scan);
-	}
-	free(partition->segments);
+	free_segments(partition->segments, partition->nsegments);
+	free_segments(partition->deleted, partition->ndeleted);
+	free(partition->lost);
 	free(partition->snapshots);
 	free(partition->orphans);
 	free(partition->missing);

@@ -34,6 +34,18 @@ struct kw_unreadable {
 	int16_t error;
 };
 
+enum kw_outcome { KW_OUTCOME_UNKNOWN, KW_OUTCOME_COMMITTED, KW_OUTCOME_ABORTED };
+
+/* A transaction that was open where offsets are lost. With an unknown outcome, its marker may not be among them. */
+struct kw_lost_marker {
+	struct kw_transaction transaction; /* up to the gap */
+	enum kw_outcome outcome;
+	int64_t offset, timestamp;
+	int32_t leader_epoch;
+	const struct kw_log_segment *segment; /* in which it belongs, at byte `at` */
+	size_t at;
+};
+
 struct kw_cursor {
 	const struct kw_log_segment *segment;
 	struct kw_reader reader;
@@ -63,6 +75,9 @@ struct kw_partition {
 	struct kw_offsets *missing;	/* gaps that compaction does not explain */
 	struct kw_unreadable *unreadable;
 	size_t nmissing, nunreadable, missing_cap, unreadable_cap;
+	struct kw_log_segment *deleted; /* the .log.deleted files that hold missing offsets */
+	struct kw_lost_marker *lost;	/* by offset */
+	size_t ndeleted, nlost, deleted_cap, lost_cap;
 	const struct kw_log_segment *cut_segment; /* for KW_REMEDY_CUT_METADATA: where the first gap ends */
 	size_t cut_at;
 	struct kw_cursor cursor;
@@ -93,6 +108,9 @@ int64_t kw_segment_limit(const struct kw_partition *partition, const struct kw_l
 /* The path of the segment's file with another suffix, such as ".index". Returns out. */
 const char *kw_segment_file(const struct kw_log_segment *segment, const char *suffix, char out[PATH_MAX]);
 
+/* The name of the file with an offset and a suffix. Returns out. */
+const char *kw_offset_name(int64_t offset, const char *suffix, char out[NAME_MAX]);
+#define KW_OFFSET_NAME(offset, suffix) kw_offset_name(offset, suffix, (char[NAME_MAX]){0})
 bool kw_is_regular_file(const char *path);
 /* The path of a file in a directory. Returns out. */
 const char *kw_path_in(const char *dir, const char *name, char out[PATH_MAX]);

@@ -1,56 +1,21 @@
 /* The transactions as Kafka sees them: the latest usable producer snapshot and the batches after it tell which are
  * open, and the transaction indexes tell which were aborted. They are then compared with the markers in the log. */
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 
-#include "kw_messages.h"
-#include "lib/text/file.h"
-#include "lib/wire/compress.h"
 #include "lib/wire/logdir/steps.h"
 
-enum { SNAPSHOT_VERSION = 1, CRC_AT = 2, PRODUCERS_AT = 6, SNAPSHOT_MAX = 256 << 20 };
 enum { MINUTE_MS = 60 * 1000, MAX_TIMEOUT_MS = 15 * MINUTE_MS }; /* the default of transaction.max.timeout.ms */
 
-static const char *snapshot_name(int64_t offset, char out[NAME_MAX])
-{
-	snprintf(out, NAME_MAX, "%020" PRId64 ".snapshot", offset);
-	return out;
-}
-
-/* False if Kafka discards the snapshot as corrupt. */
 static bool load_snapshot(struct kw_partition *partition, int64_t offset)
 {
-	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
-	const struct kw_ProducerSnapshot *snapshot = NULL;
-	char name[NAME_MAX], *content = NULL;
-	struct kt_err ignored = {0};
-	void *decoded;
-	size_t n = 0, used;
+	int64_t latest = -1;
+	bool is_valid = kw_transactions_read_snapshot(&partition->served, partition->dir, offset, &latest);
 
-	kt_file_read(KW_PATH_IN(partition->dir, snapshot_name(offset, name)), SNAPSHOT_MAX, &content, &n, &ignored);
-	if (content && n >= PRODUCERS_AT && kw_rd16((uint8_t *)content) == SNAPSHOT_VERSION &&
-	    kw_rd32((uint8_t *)content + CRC_AT) == kw_crc32c(0, content + PRODUCERS_AT, n - PRODUCERS_AT) &&
-	    kw_decode(&kw_msg_ProducerSnapshot, SNAPSHOT_VERSION, (uint8_t *)content + CRC_AT, n - CRC_AT, &arena,
-		      &decoded, &used, NULL) == 0)
-		snapshot = decoded;
-	for (int32_t i = 0; snapshot && i < snapshot->producerEntries.n; i++) {
-		const struct kw_ProducerSnapshot_ProducerEntry *entry = &snapshot->producerEntries.v[i];
-		struct kw_transaction *open = entry->currentTxnFirstOffset >= 0
-						      ? kw_transactions_of(&partition->served, entry->producerId)
-						      : NULL;
-
-		if (entry->lastOffset >= offset && !kw_report_mentions(&partition->report, name))
-			kw_report_finding(&partition->report, KW_REMEDY_REMOVE, name,
-					  "it holds the producer state of offset %" PRId64 " or later",
-					  entry->lastOffset);
-		if (open)
-			*open = (struct kw_transaction){entry->producerId, entry->currentTxnFirstOffset, -1, -1,
-							entry->timestamp};
-	}
-	kw_arena_fini(&arena);
-	free(content);
-	return snapshot != NULL;
+	if (latest >= offset)
+		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, KW_OFFSET_NAME(offset, ".snapshot"),
+				  "it holds the producer state of offset %" PRId64 " or later", latest);
+	return is_valid;
 }
 
 /* Returns the offset from which Kafka replays the log. */
@@ -73,19 +38,32 @@ static int64_t load_latest_snapshot(struct kw_partition *partition)
 	return partition->start;
 }
 
-static void read_txn_index(struct kw_partition *partition, const struct kw_log_segment *segment)
+/* A Fetch reads one segment. It lists the aborted transactions that begin before the end of that segment, and stops
+ * searching at the first entry whose last stable offset is not below that end. *stop is the highest such end so far. */
+static void keep_reachable(struct kw_transactions *served, size_t from, int64_t limit, int64_t *stop)
 {
-	struct kw_slice index = kw_segment_read_index(segment, KW_INDEX_TXN, partition->err);
-	struct kw_transactions *served = &partition->served;
-	size_t size = kw_index_entry_size(KW_INDEX_TXN);
-	struct kw_index_entry entry;
+	size_t kept = from;
 
-	for (size_t at = 0; at + size <= index.n; at += size) {
-		kw_index_read(KW_INDEX_TXN, 0, index.p + at, &entry);
-		KW_APPEND(partition->err, served->aborted, served->naborted, served->aborted_cap,
-			  (struct kw_transaction){entry.producerId, entry.firstOffset, entry.offset, -1, -1});
+	for (size_t i = from; i < served->naborted; i++) {
+		struct kw_transaction entry = served->aborted[i];
+
+		entry.first = entry.first > *stop ? entry.first : *stop;
+		if (entry.first < limit)
+			served->aborted[kept++] = entry;
+		if (entry.stable >= limit)
+			*stop = limit;
 	}
-	free((void *)index.p);
+	served->naborted = kept;
+}
+
+static void read_txn_index(struct kw_partition *partition, const struct kw_log_segment *segment, int64_t *stop)
+{
+	int64_t limit = kw_segment_limit(partition, segment);
+	size_t before = partition->served.naborted;
+	char path[PATH_MAX];
+
+	kw_transactions_read_index(&partition->served, kw_segment_file(segment, ".txnindex", path), partition->err);
+	keep_reachable(&partition->served, before, limit < INT64_MAX ? limit : partition->end, stop);
 }
 
 /* False if Kafka cannot frame the batches. */
@@ -117,7 +95,7 @@ static void check_rebuilt_index(struct kw_partition *partition, const struct kw_
 
 void kw_step_load_producers(struct kw_partition *partition)
 {
-	int64_t from = load_latest_snapshot(partition);
+	int64_t from = load_latest_snapshot(partition), stop = INT64_MIN;
 	bool is_fatal = partition->snapshot && partition->shutdown != KW_SHUTDOWN_RUNNING;
 
 	KW_FOR_SEGMENTS (segment, partition)
@@ -137,19 +115,12 @@ void kw_step_load_producers(struct kw_partition *partition)
 			check_rebuilt_index(partition, segment, before);
 		} else {
 			partition->served.naborted = before;
-			read_txn_index(partition, segment);
+			read_txn_index(partition, segment, &stop);
 		}
 	}
 }
 
 /* ---- comparing ---- */
-
-static int compare_transactions(const void *a, const void *b)
-{
-	const struct kw_transaction *x = a, *y = b;
-
-	return (x->last > y->last) - (x->last < y->last);
-}
 
 static const struct kw_log_segment *segment_holding(const struct kw_partition *partition, int64_t offset)
 {
@@ -173,17 +144,25 @@ static void report_aborted(struct kw_partition *partition, const struct kw_trans
 				      written->producer_id, KW_OFFSETS(written->first, written->last - 1));
 }
 
+/* Then the intact batches alone join two transactions into one. */
+static bool spans_lost_marker(const struct kw_partition *partition, const struct kw_transaction *written)
+{
+	for (size_t i = 0; i < partition->nlost; i++)
+		if (partition->lost[i].transaction.producer_id == written->producer_id &&
+		    partition->lost[i].offset > written->first && partition->lost[i].offset < written->last)
+			return true;
+	return false;
+}
+
 static void check_aborted(struct kw_partition *partition, const struct kw_transaction *written)
 {
-	const struct kw_transactions *served = &partition->served;
-	const struct kw_transaction *listed = served->naborted ? bsearch(written, served->aborted, served->naborted,
-									 sizeof *written, compare_transactions)
-							       : NULL;
+	const struct kw_transaction *listed = kw_transactions_aborted_at(&partition->served, written->last);
 	bool is_listed = listed && listed->producer_id == written->producer_id && listed->first <= written->first;
 	const struct kw_log_segment *segment = NULL;
 	char path[PATH_MAX];
 
-	if (is_listed && listed->first > written->after && partition->report.nfindings == 0)
+	if ((is_listed && listed->first > written->after && partition->report.nfindings == 0) ||
+	    (listed && listed->producer_id == written->producer_id && spans_lost_marker(partition, written)))
 		return;
 	segment = segment_holding(partition, written->last);
 	if (!segment || written->last < partition->start)
@@ -204,8 +183,40 @@ static void check_aborted(struct kw_partition *partition, const struct kw_transa
 			"the entry for the transaction of producer %" PRId64 " at %s is %s", written->producer_id,
 			KW_OFFSETS(written->first, written->last), listed ? "wrong" : "missing");
 	else if (!partition->report.nfindings)
-		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, snapshot_name(partition->snapshot, path),
+		kw_report_finding(&partition->report, KW_REMEDY_REMOVE,
+				  KW_OFFSET_NAME(partition->snapshot, ".snapshot"),
 				  "its open transactions differ from those in the log");
+}
+
+static bool is_served_as_aborted(const struct kw_transactions *served, const struct kw_transaction *it)
+{
+	for (size_t i = kw_transactions_aborted_from(served, it->first); i < served->naborted; i++)
+		if (served->aborted[i].producer_id == it->producer_id)
+			return served->aborted[i].first <= it->first;
+	return false;
+}
+
+static void check_lost(struct kw_partition *partition, const struct kw_lost_marker *marker)
+{
+	const struct kw_transaction *it = &marker->transaction, *open = kw_transactions_oldest(&partition->served);
+	bool is_hidden = is_served_as_aborted(&partition->served, it);
+
+	if (it->last < partition->start || it->first >= partition->end || !segment_holding(partition, it->first))
+		return;
+	if (open && open->first <= it->first) {
+		if (open->producer_id == it->producer_id && marker->outcome != KW_OUTCOME_UNKNOWN)
+			kw_report_consequence(&partition->report, KW_EFFECT_OPEN_TRANSACTION, open->first, open->first,
+					      "read_committed consumers will stall at offset %" PRId64
+					      ", because a transaction marker is lost",
+					      open->first);
+	} else if (marker->outcome == (is_hidden ? KW_OUTCOME_COMMITTED : KW_OUTCOME_ABORTED)) {
+		report_aborted(partition,
+			       &(struct kw_transaction){.producer_id = it->producer_id,
+							.first = it->first,
+							.last = it->last + 1,
+							.after = it->last},
+			       is_hidden ? it->first : -1);
+	}
 }
 
 static const char *time_text(int64_t ms, char out[32])
@@ -248,6 +259,8 @@ static void check_open(struct kw_partition *partition, const struct kw_transacti
 	int64_t age = age_of(partition, open->first, since);
 	char name[NAME_MAX];
 
+	if (kw_report_has(report, KW_EFFECT_OPEN_TRANSACTION))
+		return;
 	if (!has_ended && age <= MAX_TIMEOUT_MS) {
 		if (partition->shutdown != KW_SHUTDOWN_RUNNING && !*report->note)
 			snprintf(report->note, sizeof report->note,
@@ -266,7 +279,7 @@ static void check_open(struct kw_partition *partition, const struct kw_transacti
 				  "no marker ends the transaction that producer %" PRId64 " began at offset %" PRId64,
 				  open->producer_id, open->first);
 	else if (!report->nfindings)
-		kw_report_finding(report, KW_REMEDY_REMOVE, snapshot_name(partition->snapshot, name),
+		kw_report_finding(report, KW_REMEDY_REMOVE, KW_OFFSET_NAME(partition->snapshot, ".snapshot"),
 				  "it lists a transaction as open that the log has ended");
 }
 
@@ -275,8 +288,9 @@ void kw_step_check_transactions(struct kw_partition *partition)
 	struct kw_transactions *served = &partition->served;
 	const struct kw_transaction *open = kw_transactions_oldest(served);
 
-	if (served->naborted)
-		qsort(served->aborted, served->naborted, sizeof *served->aborted, compare_transactions);
+	kw_transactions_sort(served);
+	for (size_t i = 0; i < partition->nlost; i++)
+		check_lost(partition, &partition->lost[i]);
 	for (size_t i = 0; i < partition->written.naborted; i++)
 		check_aborted(partition, &partition->written.aborted[i]);
 	if (open)

@@ -69,6 +69,8 @@ static void read_header(const uint8_t *p, struct kw_stored *batch)
 	batch->last = (int64_t)(kw_rd64(p) + (uint64_t)(int64_t)(int32_t)kw_rd32(p + KW_B_LAST_OFFSET_DELTA));
 	batch->max_timestamp = (int64_t)kw_rd64(p + KW_B_MAX_TIMESTAMP);
 	batch->producer_id = (int64_t)kw_rd64(p + KW_B_PRODUCER_ID);
+	batch->producer_epoch = (int16_t)kw_rd16(p + KW_B_PRODUCER_EPOCH);
+	batch->leader_epoch = (int32_t)kw_rd32(p + KW_B_LEADER_EPOCH);
 	batch->count = (int32_t)kw_rd32(p + KW_B_COUNT);
 }
 

@@ -9,7 +9,8 @@ struct kw_stored {
 	size_t at, size;
 	int64_t first, last; /* a message has only its last offset */
 	int64_t max_timestamp, producer_id;
-	int32_t count, attributes;
+	int32_t count, attributes, leader_epoch;
+	int16_t producer_epoch;
 	int8_t magic;
 	uint32_t crc;
 };

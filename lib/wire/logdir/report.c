@@ -74,6 +74,14 @@ bool kw_report_has(const struct kw_report *report, enum kw_effect effect)
 	return false;
 }
 
+bool kw_report_has_remedy(const struct kw_report *report, enum kw_remedy remedy)
+{
+	for (size_t i = 0; i < report->nfindings; i++)
+		if (report->findings[i].remedy == remedy)
+			return true;
+	return false;
+}
+
 bool kw_report_mentions(const struct kw_report *report, const char *file)
 {
 	for (size_t i = 0; i < report->nfindings; i++)

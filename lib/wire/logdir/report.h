@@ -40,6 +40,7 @@ enum kw_remedy {
 	KW_REMEDY_RENAME,	   /* a segment under another one's name */
 	KW_REMEDY_EXCISE,	   /* remove the damaged ranges of a segment */
 	KW_REMEDY_CUT_METADATA,	   /* the metadata log cannot be replayed beyond a gap */
+	KW_REMEDY_UNDELETE,	   /* a .log.deleted file has missing offsets */
 	KW_REMEDY_ACCEPT_LOSS,	   /* data is missing, and the remaining files are usable */
 	KW_REMEDY_TOPIC_ID,	   /* write partition.metadata */
 	KW_REMEDY_PROPERTIES,	   /* write meta.properties */
@@ -80,6 +81,7 @@ void kw_report_finding(struct kw_report *report, enum kw_remedy remedy, const ch
 /* Adds the consequence "Kafka will not start: ...", unless it is there. */
 void kw_report_no_start(struct kw_report *report, const char *format, ...) __attribute__((format(printf, 2, 3)));
 bool kw_report_has(const struct kw_report *report, enum kw_effect effect);
+bool kw_report_has_remedy(const struct kw_report *report, enum kw_remedy remedy);
 bool kw_report_mentions(const struct kw_report *report, const char *file);
 void kw_report_fini(struct kw_report *report);
 

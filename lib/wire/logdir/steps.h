@@ -10,6 +10,8 @@
 void kw_step_list_files(struct kw_partition *partition);
 void kw_step_scan_segments(struct kw_partition *partition);
 void kw_step_find_gaps(struct kw_partition *partition);
+void kw_step_find_deleted(struct kw_partition *partition);
+void kw_step_find_lost_markers(struct kw_partition *partition);
 void kw_step_recover(struct kw_partition *partition);
 void kw_step_load_producers(struct kw_partition *partition);
 void kw_step_apply_retention(struct kw_partition *partition);
@@ -24,6 +26,9 @@ void kw_cursor_close(struct kw_cursor *cursor);
 /* The content of an index, to be freed. p is NULL if the file does not exist. */
 struct kw_slice kw_segment_read_index(const struct kw_log_segment *segment, enum kw_index index, struct kt_err *err);
 
+/* Whether any of these offsets is in partition->missing, or is the base offset of an index without a segment. */
+bool kw_partition_misses(const struct kw_partition *partition, int64_t first, int64_t last);
+bool kw_partition_has_orphan(const struct kw_partition *partition, int64_t first, int64_t last);
 int64_t kw_partition_config(const struct kw_partition *partition, const char *name, int64_t fallback);
 /* Whether cleanup.policy is known to include "compact" or "delete". */
 bool kw_partition_policy_has(const struct kw_partition *partition, const char *policy);

@@ -1,0 +1,54 @@
+/* Finds the .log.deleted files that hold missing offsets. Others are the normal work of retention or compaction. */
+#include <stdlib.h>
+
+#include "lib/wire/logdir/steps.h"
+
+static bool overlaps(const struct kw_log_segment *segment, int64_t first, int64_t end)
+{
+	return (segment->base >= first && segment->base < end) ||
+	       (segment->true_base < end && segment->scan.end > first);
+}
+
+static bool fills_gap(const struct kw_partition *partition, size_t kept, int64_t first, int64_t end)
+{
+	bool is_tail = first < partition->written_end;
+
+	KW_FOR_SEGMENTS (segment, partition) {
+		if (overlaps(segment, first, end))
+			return false;
+		is_tail &= segment->base < first;
+	}
+	return (is_tail || kw_partition_misses(partition, first, end - 1)) &&
+	       (kept == 0 || !overlaps(&partition->deleted[kept - 1], first, end));
+}
+
+static bool is_wanted(struct kw_partition *partition, size_t kept, struct kw_log_segment *segment)
+{
+	if (!kw_report_has_remedy(&partition->report, KW_REMEDY_ACCEPT_LOSS) ||
+	    partition->shutdown == KW_SHUTDOWN_RUNNING)
+		return false;
+	segment->scan = (struct kw_scan){.base = segment->base, .limit = INT64_MAX};
+	kw_scan_run(&segment->scan, kw_segment_reader(partition, segment));
+	kw_cursor_close(&partition->cursor);
+	return segment->scan.batches && fills_gap(partition, kept, segment->base, segment->scan.end);
+}
+
+void kw_step_find_deleted(struct kw_partition *partition)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < partition->ndeleted; i++) {
+		struct kw_log_segment *segment = &partition->deleted[i];
+
+		if (is_wanted(partition, kept, segment)) {
+			kw_report_finding(&partition->report, KW_REMEDY_UNDELETE, segment->path,
+					  "it holds the missing %s, and Kafka will delete it at start-up",
+					  KW_OFFSETS(segment->base, segment->scan.end - 1));
+			partition->deleted[kept++] = *segment;
+		} else {
+			free(segment->path);
+			kw_scan_fini(&segment->scan);
+		}
+	}
+	partition->ndeleted = kept;
+}
