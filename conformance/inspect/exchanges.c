@@ -285,6 +285,7 @@ static void show_content(struct show *show, const struct cf_exchange *exchange)
 	const struct cf_frame *frame;
 
 	memcpy(first, inspector->first, sizeof first);
+	inspector->first[0] = '\0';
 	inspector->faults = show->request_faults = 0;
 	if (!show->filter->brief || is_wrong(show, exchange))
 		show_frames(show, exchange);

@@ -14,6 +14,8 @@ enum {
 	MAP_MAX = 256 << 20,
 	WAITING_MAX = 1000,      /* requests of a connection that wait for their answers; clients have some five */
 	HELD_MAX = 64 << 20,     /* bytes of responses that wait for the response to an older request */
+	WAITING_BYTES = 32 << 20, /* of more than IN_FLIGHT requests that wait; socket buffers hold less */
+	IN_FLIGHT = 5,
 	TLS_HANDSHAKE = 0x16, TLS_MAJOR = 3,
 };
 
@@ -160,6 +162,7 @@ static struct cf_request *unlink_request(struct cf_dialog *dialog, struct cf_req
 	if (!*place)
 		dialog->last = place;
 	dialog->nwaiting--;
+	dialog->waiting_bytes -= request->bytes.n;
 	return request;
 }
 
@@ -262,13 +265,15 @@ static void on_request(struct cf_dialog *dialog, const struct cf_frame *frame)
 	else if (request->api == PRODUCE && acks_of(frame) == 0)
 		settle(request, NULL, "acks=0: no response is expected");
 	/* Of a capture without answers not all requests are kept to its end. */
-	if (dialog->nwaiting == WAITING_MAX) {
+	while (dialog->nwaiting == WAITING_MAX ||
+	       (dialog->nwaiting > IN_FLIGHT && dialog->waiting_bytes > WAITING_BYTES)) {
 		dialog->gave_up = true;
 		give_up_on_oldest(dialog);
 	}
 	*dialog->last = request;
 	dialog->last = &request->next;
 	dialog->nwaiting++;
+	dialog->waiting_bytes += request->bytes.n;
 	tell_settled(dialog);
 }
 

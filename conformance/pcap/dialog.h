@@ -33,6 +33,7 @@ struct cf_dialog {
 	struct cf_request *first, **last;   /* requests from the oldest one without a response on */
 	size_t nwaiting;                 /* of them */
 	size_t held;                     /* bytes of the responses that they hold */
+	size_t waiting_bytes;            /* of the requests themselves */
 	size_t proxy_header;             /* bytes of it that are still to be skipped */
 	bool gave_up;                    /* on one of them, since there were too many */
 	bool tokens;                     /* SaslHandshake v0 was answered: what has no header is a token */
