@@ -429,6 +429,9 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 	if (strcmp(cause->file, "quorum-state") == 0)
 		return ". The controller forgets its vote, so if there are others, "
 		       "do this only while they have a leader";
+	if (cause->remedy == KW_REMEDY_REMOVE && strcmp(cause->file, "log-start-offset-checkpoint") == 0)
+		return ". In every partition, records that DeleteRecords removed from a remaining segment become "
+		       "readable again";
 	if (strcmp(cause->file, "lost+found") == 0)
 		return ". On a file system of its own, make log.dirs a subdirectory instead";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && !script->broker->metadata)

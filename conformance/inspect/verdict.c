@@ -49,9 +49,9 @@ static void fold_file_faults(struct kw_report *report, json_t *faults)
 					      file);
 			remedy = KW_REMEDY_SKIP_RECORDS;
 		}
-		/* Kafka can read these, and does not start without them. */
+		/* Kafka can read these, and needs them. */
 		if (name.type == KW_FILE_PROPERTIES || name.type == KW_FILE_PARTITION_METADATA ||
-		    name.type == KW_FILE_JSON)
+		    name.type == KW_FILE_JSON || name.type == KW_FILE_OFFSET_CHECKPOINT)
 			remedy = KW_REMEDY_NONE;
 		kw_report_finding(report, remedy, file, "%s", json_string_value(fault));
 	}

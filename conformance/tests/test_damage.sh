@@ -207,6 +207,11 @@ for name in "$metadata/quorum-state" "$plain/partition.metadata"; do
 	verdict "an empty ${name##*/}" 'Kafka will not start'
 	repaired
 done
+for name in "$logs/recovery-point-offset-checkpoint" "$plain/partition.metadata"; do
+	fresh
+	sed -i '1s/$/ /' "$name"
+	verdict "a blank after the version in ${name##*/}" 'Kafka will not start'
+done
 fresh
 : >"$logs/meta.properties"
 expect 1 'a broker that cannot start concerns each partition' inspect "$plain"

@@ -1,5 +1,6 @@
 #include "lib/wire/logdir/checkpoint.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -12,6 +13,7 @@ enum { FILE_MAX = 256 << 20, WORDS_MAX = 3 };
 
 struct text {
 	char *start, *at, *end;
+	bool begins_blank, ends_blank; /* the latest line; Kafka trims none */
 };
 
 static enum kw_file_state read_text(const char *path, struct text *text)
@@ -43,6 +45,8 @@ static int next_words(struct text *text, char *words[WORDS_MAX])
 		return -1;
 	text->at += size + 1 + (line[size] == '\r' && line[size + 1] == '\n');
 	line[size] = '\0';
+	text->begins_blank = isblank((unsigned char)*line);
+	text->ends_blank = size > 0 && isblank((unsigned char)line[size - 1]);
 	for (char *word = strtok_r(line, " \t", &rest); word; word = strtok_r(NULL, " \t", &rest), n++)
 		if (n < WORDS_MAX)
 			words[n] = word;
@@ -68,7 +72,10 @@ static enum kw_file_state read_entries(const char *path, int width, void (*add)(
 	char *words[WORDS_MAX];
 
 	for (int n; state == KW_WELL_FORMED && (n = next_words(&text, words)) >= 0; lines++) {
-		if (lines < 2 ? n != 1 || !parse_number(words[0], &header[lines]) || header[0] != 0 : n != width)
+		bool is_padded = text.begins_blank || (lines < 2 && text.ends_blank);
+
+		if (is_padded ||
+		    (lines < 2 ? n != 1 || !parse_number(words[0], &header[lines]) || header[0] != 0 : n != width))
 			state = KW_MALFORMED;
 		else if (lines >= 2 &&
 			 !(parse_number(words[n - 2], &numbers[0]) && parse_number(words[n - 1], &numbers[1])))
@@ -122,8 +129,9 @@ enum kw_file_state kw_read_topic_id(const char *path, char id[23])
 
 	*id = '\0';
 	if (state == KW_WELL_FORMED && next_words(&text, words) == 2 && words[0][strlen(words[0]) - 1] == ':' &&
-	    parse_number(words[1], &version) && version >= 0 && next_words(&text, words) == 2 &&
-	    words[0][strlen(words[0]) - 1] == ':' && kw_uuid_parse(words[1], strlen(words[1]), &uuid) == 0)
+	    !text.ends_blank && parse_number(words[1], &version) && version >= 0 && next_words(&text, words) == 2 &&
+	    !text.ends_blank && words[0][strlen(words[0]) - 1] == ':' &&
+	    kw_uuid_parse(words[1], strlen(words[1]), &uuid) == 0)
 		kw_uuid_text(uuid, id);
 	free(text.start);
 	return state == KW_WELL_FORMED && !*id ? KW_MALFORMED : state;
