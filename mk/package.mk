@@ -39,3 +39,8 @@ deb:
 $(BUILD)/%.1: $(BUILD)/% fixtures/packages/man-page.sh
 	$(call say,GEN,$@)
 	$(Q)fixtures/packages/man-page.sh $< >$@.new && mv $@.new $@
+
+# Client properties files, with Kafka's Java client and with kassay.
+.PHONY: check-credentials
+check-credentials: $(BUILD)/conformance $(BUILD)/loadgen
+	@python3 fixtures/credentials/check.py $(BUILD)

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/text/array.h"
+#include "lib/text/process.h"
 
 static bool is_dir(const char *path)
 {
@@ -61,18 +62,13 @@ int cf_data_find(struct cf_data *data, const char *option, struct kt_err *err)
 {
 	const char *env = getenv("KASSAY_DATA");
 	char self[PATH_MAX];
-	ssize_t n;
 
 	if (!option && env && *env)
 		option = env;
 	if (option)
 		return settle(data, option) ? 0 : kt_fail(err, KT_EFILE, "%s holds no directory \"cases\"", option);
-	n = readlink("/proc/self/exe", self, sizeof self - 1);
-	if (n > 0) {
-		self[n] = '\0';
-		if (settle_beside(data, dirname(self)))
-			return 0;
-	}
+	if (kt_program_path(NULL, self) && settle_beside(data, dirname(self)))
+		return 0;
 	return kt_fail(err, KT_EFILE,
 		       "the cases are not beside this program; name their directory with --data or $KASSAY_DATA");
 }

@@ -17,6 +17,7 @@
 #include "conformance/cli/setup.h"
 #include "lib/text/file.h"
 #include "lib/text/near.h"
+#include "lib/text/process.h"
 
 #define PROGRAM "conformance mutants"
 
@@ -243,10 +244,9 @@ static void run_trials(struct matrix *matrix)
 
 static int find_program(struct matrix *matrix, struct kt_err *err)
 {
-	char self[PATH_MAX];
-	ssize_t n = readlink("/proc/self/exe", self, sizeof self - 1);
+	char self[PATH_MAX] = "";
 
-	self[n > 0 ? n : 0] = '\0';
+	kt_program_path(NULL, self);
 	if (given.fakebroker)
 		cf_path(matrix->program, sizeof matrix->program, "%s", given.fakebroker);
 	else

@@ -141,11 +141,13 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
 	}
 }
 
+static struct kc_oauth *oauth; /* made for the first client, if the job has its settings */
+
 static void refresh_token(rd_kafka_t *rk, const char *config, void *opaque)
 {
 	(void)config;
 	(void)opaque;
-	kc_rd_supply_token(rk, &(struct kc_login){.token_file = (char *)cf_text(job, "tokenFile")});
+	kc_rd_supply_token(rk, oauth);
 }
 
 rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...)
@@ -168,7 +170,9 @@ rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...)
 	rd_kafka_conf_set_log_cb(conf, on_log);
 	if (type == RD_KAFKA_PRODUCER)
 		rd_kafka_conf_set_dr_msg_cb(conf, cf_app_on_delivery);
-	if (json_object_get(job, "tokenFile"))
+	if (!oauth && json_object_get(job, "oauth"))
+		oauth = kc_oauth_new(json_object_get(job, "oauth"), &err);
+	if (oauth)
 		kc_rd_use_tokens(conf, refresh_token);
 	rd_kafka_t *client = err.code ? NULL : kc_rd_new(type, conf, &err);
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "conformance/base/member.h"
+#include "lib/text/process.h"
 
 /* The child reports its own timeouts with more detail, so it gets GRACE_MS longer. */
 enum { GRACE_MS = 3000, MAX_LOG_LINES = 40, LINE_SIZE = 4096 };
@@ -47,7 +48,7 @@ static int spawn(int input, int output, const struct kc_login *login, pid_t *pid
 	/* The properties name the keystore by its descriptor. */
 	if (login->identity)
 		posix_spawn_file_actions_adddup2(&files, fileno(login->identity), fileno(login->identity));
-	int code = posix_spawn(pid, "/proc/self/exe", &files, &attributes, argv, environ);
+	int code = posix_spawn(pid, kt_program_to_run(), &files, &attributes, argv, environ);
 
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attributes);
@@ -166,7 +167,7 @@ json_t *cf_child_run(json_t *job, const struct kc_login *login, struct kt_err *e
 	if (kc_login_export(login, add_property, cf_object_member(job, "properties"), &unusable))
 		return json_pack("{s:s}", "obstacle", unusable.text);
 	if (login->sasl && login->mechanism == KC_OAUTHBEARER)
-		json_object_set_new(job, "tokenFile", json_string(login->token_file));
+		json_object_set(job, "oauth", login->oauth_settings);
 	if (start(&child, job, login, err))
 		return NULL;
 	child.report = json_pack("{s:[{s:s}], s:[]}", "stages", "stage", "start", "log");

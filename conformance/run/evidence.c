@@ -15,6 +15,7 @@
 #include "lib/text/base64.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
+#include "lib/text/process.h"
 
 enum { DUMP_WIDTH = 16 };
 
@@ -137,7 +138,7 @@ static const char *own_path(void)
 {
 	static char path[PATH_MAX];
 
-	if (!path[0] && readlink("/proc/self/exe", path, sizeof path - 1) < 0)
+	if (!path[0] && !kt_program_path(NULL, path))
 		snprintf(path, sizeof path, "conformance");
 	return path;
 }

@@ -4,6 +4,7 @@
 #define KASSAY_CLIENT_CURL_H
 
 #include <curl/curl.h>
+#include <openssl/types.h>
 
 #include "lib/text/err.h"
 
@@ -22,5 +23,7 @@ extern struct kc_curl {
 
 /* A new handle for HTTP and HTTPS, without a proxy and without signals. NULL with KT_ESYS or KT_ENOMEM. */
 CURL *kc_curl_open(struct kt_err *err);
+/* Makes HTTPS use the truststore and keystore of a context that outlives the handle. False if libcurl lacks OpenSSL. */
+bool kc_curl_use_stores(CURL *curl, SSL_CTX *context);
 
 #endif

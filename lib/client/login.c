@@ -8,9 +8,6 @@
 
 #include "lib/security/keystore.h"
 #include "lib/text/jaas.h"
-#include "lib/text/textfile.h"
-
-enum { TOKEN_MAX = 1 << 20 };
 
 static const char *const protocols[2][2] = {{"PLAINTEXT", "SSL"}, {"SASL_PLAINTEXT", "SASL_SSL"}}; /* [sasl][tls] */
 
@@ -59,13 +56,27 @@ static int set_mechanism(struct kc_login *login, const char *value, struct kt_er
 		       "sasl.mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"%s\"", value);
 }
 
-static int set_token_url(struct kc_login *login, const char *value, struct kt_err *err)
+static int set_oauth(struct kc_login *login, const char *name, const char *value, struct kt_err *err)
 {
-	if (strncmp(value, "file:", strlen("file:")) != 0)
-		return kt_fail(err, KT_ERANGE, "sasl.oauthbearer.token.endpoint.url must be a file: URL; "
-			       "fetch the token into a file first");
-	value += strlen("file:");
-	return keep(&login->token_file, strncmp(value, "//", 2) == 0 ? value + 2 : value, err);
+	if (!login->oauth_settings)
+		login->oauth_settings = json_object();
+	if (json_object_set_new_nocheck(login->oauth_settings, name, json_string_nocheck(value)))
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	return 1;
+}
+
+/* The options of OAuthBearerLoginModule replace those of an earlier entry. */
+static int set_oauth_options(struct kc_login *login, const struct kt_jaas *jaas, struct kt_err *err)
+{
+	json_t *options = json_object();
+	int rc = set_oauth(login, KC_OAUTH_OPTIONS, "", err);
+
+	for (size_t i = 0; i < jaas->n; i++)
+		if (json_object_set_new_nocheck(options, jaas->v[i].name, json_string_nocheck(jaas->v[i].value)))
+			rc = KT_ENOMEM;
+	if (json_object_set_new(login->oauth_settings, KC_OAUTH_OPTIONS, options) || rc < 0)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	return 1;
 }
 
 static int set_user(struct kc_login *login, const char *value, struct kt_err *err)
@@ -86,7 +97,9 @@ static int set_jaas(struct kc_login *login, const char *value, struct kt_err *er
 	int rc = kt_jaas_parse(&jaas, value, strlen(value), &why);
 
 	if (rc == 0 && strstr(jaas.module, "OAuthBearer")) {
-		rc = 1;
+		rc = set_oauth_options(login, &jaas, &why);
+	} else if (rc == 0 && strstr(jaas.module, "Krb5")) {
+		rc = kt_fail(&why, KT_ERANGE, "Kerberos is not supported");
 	} else if (rc == 0) {
 		login->scram_module = strstr(jaas.module, "Scram") != NULL;
 		tokenauth = kt_jaas_find(&jaas, "tokenauth");
@@ -111,9 +124,11 @@ int kc_login_set(struct kc_login *login, const char *name, const char *value, st
 		{"security.protocol", set_protocol}, {"sasl.mechanism", set_mechanism},
 		{"sasl.mechanisms", set_mechanism},  {"sasl.username", set_user},
 		{"sasl.password", set_password},     {"sasl.jaas.config", set_jaas},
-		{"sasl.oauthbearer.token.endpoint.url", set_token_url},
 	};
 
+	json_object_del(login->problems, name);
+	if (kc_oauth_is_property(name))
+		return set_oauth(login, name, value, err);
 	for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
 		if (strcmp(properties[i].name, name) == 0)
 			return properties[i].set(login, value, err);
@@ -125,39 +140,35 @@ const struct kc_login *kc_login_for_controller(const struct kc_login *login)
 	return login && login->controller ? login->controller : login;
 }
 
-int kc_login_token(const struct kc_login *login, char **token, struct kt_err *err)
-{
-	const char *trimmed;
-	size_t n;
-	int rc;
-
-	if (!login->token_file)
-		return kt_fail(err, KT_EUSAGE, "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url=file:PATH");
-	rc = kt_text_read(login->token_file, TOKEN_MAX, token, &n, err);
-	if (rc)
-		return rc;
-	trimmed = kt_trim(*token);
-	memmove(*token, trimmed, strlen(trimmed) + 1);
-	if (**token && !strpbrk(*token, " \n\"\1"))
-		return 0;
-	free(*token);
-	*token = NULL;
-	return kt_fail(err, KT_EUSAGE, "%s must contain a bearer token and nothing else", login->token_file);
-}
-
 /* ---- checking ---- */
 
-static int check_sasl(const struct kc_login *login, struct kt_err *err)
+/* An unsupported mechanism is the cause of other problems, so it comes first. */
+static int check_problems(const struct kc_login *login, struct kt_err *err)
+{
+	json_t *problem = json_object_get(login->problems, "sasl.mechanism");
+	const char *name;
+
+	if (problem && login->sasl)
+		return kt_fail(err, KT_EUSAGE, "%s", json_string_value(problem));
+	json_object_foreach (login->problems, name, problem)
+		if (strncmp(name, "sasl.", strlen("sasl.")) == 0 ? login->sasl : login->tls)
+			return kt_fail(err, KT_EUSAGE, "%s", json_string_value(problem));
+	return 0;
+}
+
+static int check_sasl(struct kc_login *login, struct kt_err *err)
 {
 	char *token = NULL;
 	int rc = 0;
 
 	if (login->mechanism == KC_OAUTHBEARER)
-		rc = kc_login_token(login, &token, err);
+		rc = (login->oauth = kc_oauth_new(login->oauth_settings, err)) ?
+			kc_oauth_token(login->oauth, &token, err) : KT_EUSAGE;
 	else if (login->scram_module && login->mechanism == KC_PLAIN)   /* PLAIN would reveal the password */
 		rc = kt_fail(err, KT_EUSAGE, "ScramLoginModule needs sasl.mechanism=SCRAM-SHA-256 or SCRAM-SHA-512");
 	else if (!login->user || !login->password)
-		rc = kt_fail(err, KT_EUSAGE, "security.protocol=%s needs a user name and a password",
+		rc = kt_fail(err, KT_EUSAGE, "security.protocol=%s needs a user name and a password, in "
+			     "sasl.jaas.config or in sasl.username and sasl.password",
 			     login->tls ? "sasl_ssl" : "sasl_plaintext");
 	free(token);
 	return rc;
@@ -186,15 +197,19 @@ static void unload_stores(struct kc_login *login)
 	ks_tls_context_free(login->context);
 	if (login->identity)
 		fclose(login->identity);
+	kc_oauth_free(login->oauth);
+	login->oauth = NULL;
 	login->context = NULL;
 	login->identity = NULL;
 }
 
 int kc_login_check(struct kc_login *login, struct kt_err *err)
 {
-	int rc = login->sasl ? check_sasl(login, err) : 0;
+	int rc = check_problems(login, err);
 
 	unload_stores(login);
+	if (rc == 0 && login->sasl)
+		rc = check_sasl(login, err);
 	if (rc == 0 && login->tls) {
 		login->context = ks_tls_client_context(&login->ssl, err);
 		rc = login->context ? write_identity(login, err) : KT_EUSAGE;
@@ -209,7 +224,8 @@ void kc_login_fini(struct kc_login *login)
 	unload_stores(login);
 	ks_settings_fini(&login->ssl);
 	free(login->controller);
-	free(login->token_file);
+	json_decref(login->oauth_settings);
+	json_decref(login->problems);
 	free(login->user);
 	free(login->password);
 	memset(login, 0, sizeof *login);
@@ -226,7 +242,7 @@ static int export_properties(const struct kc_login *login, const char *ca_direct
 		{"sasl.mechanism", login->sasl ? kc_mechanism_name(login->mechanism) : NULL},
 		{"sasl.username", login->sasl ? login->user : NULL},
 		{"sasl.password", login->sasl ? login->password : NULL},
-		{"ssl.ca.location", ca_directory},
+		{"ssl.ca.location", ca_directory || ca_pem || !login->tls ? ca_directory : ks_system_ca_file()},
 		{"ssl.ca.pem", ca_pem},
 		{"ssl.certificate.location", login->identity ? identity : NULL},
 		{"ssl.key.location", login->identity ? identity : NULL},

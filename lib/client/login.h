@@ -3,6 +3,7 @@
 #define KASSAY_CLIENT_LOGIN_H
 
 #include "lib/client/client.h"
+#include "lib/client/oauth.h"
 #include "lib/security/tls.h"
 
 enum kc_mechanism { KC_PLAIN, KC_SCRAM_SHA_256, KC_SCRAM_SHA_512, KC_OAUTHBEARER };
@@ -15,7 +16,9 @@ struct kc_login {
 	bool escaped;                /* the credentials were written with a backslash in a properties file */
 	bool scram_module;           /* the JAAS entry names ScramLoginModule */
 	bool delegation_token;       /* user and password are a token's id and HMAC */
-	char *token_file;            /* OAUTHBEARER */
+	json_t *oauth_settings;      /* for kc_oauth_new() */
+	struct kc_oauth *oauth;      /* made by kc_login_check() */
+	json_t *problems;            /* a file's errors by property; they count only if the protocol uses it */
 	struct ks_settings ssl;
 	SSL_CTX *context;            /* made by kc_login_check() */
 	FILE *identity;              /* the keystore as an in-memory PEM file, for kc_login_export() */
@@ -28,7 +31,8 @@ int kc_login_set(struct kc_login *login, const char *name, const char *value, st
 /* Sets the security properties of a --command-config file. "controller.NAME" overrides NAME for controllers. Other
  * properties are ignored, with a warning on stderr if they concern security. */
 int kc_login_load(struct kc_login *login, const char *file, struct kt_err *err);
-/* Call this after the last property is set. It checks that the settings are complete and loads the stores. */
+/* Call this after the last property is set. It checks that the settings are complete, loads the stores and
+ * gets the first OAUTHBEARER token. */
 int kc_login_check(struct kc_login *login, struct kt_err *err);
 /* Forgets it all. */
 void kc_login_fini(struct kc_login *login);
@@ -36,11 +40,9 @@ void kc_login_fini(struct kc_login *login);
 /* The settings for a controller listener. login may be NULL. */
 const struct kc_login *kc_login_for_controller(const struct kc_login *login);
 const char *kc_mechanism_name(enum kc_mechanism mechanism);
-/* Reads the current OAUTHBEARER token, which the caller frees. */
-int kc_login_token(const struct kc_login *login, char **token, struct kt_err *err);
 
 /* Calls set with each librdkafka property that a checked login amounts to; set must copy the value. OAUTHBEARER
- * also needs a refresh callback that calls kc_login_token(). */
+ * also needs a refresh callback that calls kc_oauth_token(). */
 typedef int kc_property_fn(void *arg, const char *name, const char *value, struct kt_err *err);
 int kc_login_export(const struct kc_login *login, kc_property_fn *set, void *arg, struct kt_err *err);
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "lib/client/login.h"
-#include "lib/text/props.h"
+#include "lib/client/providers.h"
 #include "lib/text/textfile.h"
 
 #define CONTROLLER "controller."
@@ -14,37 +14,60 @@ static bool starts_with(const char *s, const char *prefix)
 	return strncmp(s, prefix, strlen(prefix)) == 0;
 }
 
-/* Java reads the file as ISO 8859-1, but librdkafka and the file system take its bytes as they are. Restores these
- * bytes if they are UTF-8. */
-static void restore_utf8(char *value)
+/* Properties that tune Java's implementation, and do not decide whether a client can connect. */
+static bool is_tuning(const char *name)
 {
-	char *bytes = strdup(value), *out = bytes;
-	const unsigned char *in = (const unsigned char *)value;
+	static const char *const prefixes[] = {
+		"sasl.kerberos.",    "sasl.login.refresh.", "sasl.login.retry.", "sasl.login.connect.",
+		"sasl.login.read.",  "ssl.protocol",	    "ssl.provider",	 "ssl.keymanager.",
+		"ssl.trustmanager.", "ssl.secure.random.",
+	};
 
-	if (!bytes)
-		return;
-	for (; *in && *in <= 0xc3; in += *in < 0x80 ? 1 : 2)
-		*out++ = (char)(*in < 0x80 ? *in : in[0] << 6 | (in[1] & 0x3f));
-	*out = '\0';
-	if (!*in && kt_is_utf8(bytes))
-		memcpy(value, bytes, (size_t)(out - bytes) + 1);
-	free(bytes);
+	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+		if (starts_with(name, prefixes[i]))
+			return true;
+	return false;
 }
 
-static int apply(struct kc_login *login, const struct kt_props *props, const char *name, const char *value,
-		 struct kt_err *err)
+static bool concerns_security(const char *name)
 {
-	char *copy = strdup(value);
+	return starts_with(name, "ssl.") || starts_with(name, "sasl.") || starts_with(name, "security.");
+}
+
+static int set(struct kc_login *login, const struct kt_props *props, const char *name, const char *value,
+	       struct kt_err *err)
+{
+	char *resolved = NULL;
+	int rc = kc_property_resolve(props, name, value, &resolved, err);
+
+	if (rc == 0)
+		rc = kc_login_set(login, name, kt_trim(resolved), err);
+	free(resolved);
+	return rc;
+}
+
+/* As in Java, an unusable SASL or TLS property is an error only if the protocol needs it; kc_login_check() decides. */
+static int apply(struct kc_login *login, const struct kt_props *props, const struct kt_prop *prop, const char *name,
+		 const char *file, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	char line[1024];
 	int rc;
 
-	if (!copy)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	if (strcmp(name, "sasl.jaas.config") != 0) /* only Java reads this one */
-		restore_utf8(copy);
-	rc = kc_login_set(login, name, kt_trim(copy), err);
-	free(copy);
-	if (rc > 0 && strstr(value, "${") && kt_props_find(props, "config.providers"))
-		return kt_fail(err, KT_EUSAGE, "%s refers to a config provider, which is not supported", name);
+	if (!concerns_security(name) && !starts_with(name, "enable.") && !starts_with(name, "https."))
+		return 0;
+	rc = set(login, props, name, prop->value, &why);
+	if (rc >= 0)
+		return rc;
+	snprintf(why.file, sizeof why.file, "%s", file);
+	why.line = prop->line;
+	if (!login->problems)
+		login->problems = json_object();
+	if (!starts_with(name, "security.") && rc != KT_ENOMEM &&
+	    json_object_set_new(login->problems, name, json_string(kt_err_line(&why, line, sizeof line))) == 0)
+		return 1;
+	if (err && !err->code)
+		*err = why;
 	return rc;
 }
 
@@ -65,16 +88,11 @@ static int apply_all(struct kc_login *login, const struct kt_props *props, const
 	for (size_t i = 0; i < props->n; i++) {
 		const struct kt_prop *prop = &props->v[i];
 		const char *name = starts_with(prop->name, prefix) ? prop->name + strlen(prefix) : "";
-		int rc = apply(login, props, name, prop->value, err);
+		int rc = apply(login, props, prop, name, file, err);
 
-		if (rc < 0 && err) {
-			snprintf(err->file, sizeof err->file, "%s", file);
-			err->line = prop->line;
-		}
 		if (rc < 0)
 			return rc;
-		if (rc == 0 && warn &&
-		    (starts_with(name, "ssl.") || starts_with(name, "sasl.") || starts_with(name, "security."))) {
+		if (rc == 0 && warn && concerns_security(name) && !is_tuning(name)) {
 			fprintf(stderr, "warning: --command-config line %d: ignoring unsupported property ",
 				prop->line);
 			kt_put_clean(stderr, may_hold_secret(prop) ? "(is a \"=\" missing?)" : prop->name);

@@ -5,7 +5,7 @@
 
 #include "lib/client/tsan.h"
 
-/* The token is opaque here. A short lifetime makes librdkafka come back for a renewed file. */
+/* The token is opaque here. A short lifetime makes librdkafka come back for a renewed one. */
 enum { TOKEN_LIFETIME_SECONDS = 10 };
 
 int kc_rd_set(void *conf, const char *name, const char *value, struct kt_err *err)
@@ -23,15 +23,18 @@ void kc_rd_use_tokens(rd_kafka_conf_t *conf, void (*refresh)(rd_kafka_t *rk, con
 	rd_kafka_conf_enable_sasl_queue(conf, 1);
 }
 
-void kc_rd_supply_token(rd_kafka_t *rk, const struct kc_login *login)
+void kc_rd_supply_token(rd_kafka_t *rk, struct kc_oauth *oauth)
 {
 	int64_t expiry_ms = ((int64_t)time(NULL) + TOKEN_LIFETIME_SECONDS) * 1000;
 	struct kt_err err = {0};
+	size_t n;
+	const char **extensions = kc_oauth_extensions(oauth, &n);
 	char *token = NULL;
 
-	if (kc_login_token(login, &token, &err))
+	if (kc_oauth_token(oauth, &token, &err))
 		rd_kafka_oauthbearer_set_token_failure(rk, err.text);
-	else if (rd_kafka_oauthbearer_set_token(rk, token, expiry_ms, "kassay", NULL, 0, err.text, sizeof err.text))
+	else if (rd_kafka_oauthbearer_set_token(rk, token, expiry_ms, "kassay", extensions, n, err.text,
+						sizeof err.text))
 		rd_kafka_oauthbearer_set_token_failure(rk, "librdkafka rejects the token");
 	free(token);
 }

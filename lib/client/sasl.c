@@ -139,16 +139,20 @@ static int run_scram(struct exchange *x)
 /* RFC 7628: the server accepts with an empty reply and rejects with a JSON one. */
 static int run_oauthbearer(struct exchange *x)
 {
-	char *token;
-	int rc = kc_login_token(x->login, &token, x->err);
+	size_t n;
+	const char **extensions = kc_oauth_extensions(x->login->oauth, &n);
+	char *token, *message;
+	int rc = kc_oauth_token(x->login->oauth, &token, x->err);
 
 	if (rc)
 		return rc;
-	rc = send_token(x, kw_str(kw_sprintf(&x->arena, "n,,\1auth=Bearer %s\1\1", token)));
+	message = kw_sprintf(&x->arena, "n,,\1auth=Bearer %s\1", token);
 	free(token);
+	for (size_t i = 0; message && i < n; i += 2)
+		message = kw_sprintf(&x->arena, "%s%s=%s\1", message, extensions[i], extensions[i + 1]);
+	rc = send_token(x, kw_str(message ? kw_sprintf(&x->arena, "%s\1", message) : NULL));
 	if (rc == 0 && x->reply.n > 0)
-		return kt_fail(x->err, KT_EPEER, "%s rejects the token in %s: %s", x->conn->peer, x->login->token_file,
-			       x->reply.s);
+		return kt_fail(x->err, KT_EPEER, "%s rejects the OAUTHBEARER token: %s", x->conn->peer, x->reply.s);
 	return rc;
 }
 

@@ -1,10 +1,10 @@
 #include "lib/payload/registry_http.h"
 
-#include <openssl/ssl.h>
 #include <stdlib.h>
 
 #include "lib/client/curl.h"
 #include "lib/client/login.h"
+#include "lib/client/providers.h"
 #include "lib/text/textfile.h"
 #include "lib/wire/arena.h"
 #include "lib/wire/buf.h"
@@ -94,16 +94,27 @@ static int set_property(struct kp_http *http, const char *name, const char *valu
 	return kc_login_set(&http->tls, key, value, err) < 0 ? err->code : 0;
 }
 
+static void apply(struct kp_http *http, const struct kt_props *props, const struct kt_prop *prop, struct kt_err *err)
+{
+	char *resolved = NULL, *value;
+
+	if (strncmp(prop->name, PREFIX, strlen(PREFIX)) != 0 && !strstr(prop->name, ".auth."))
+		return;
+	if (kc_property_resolve(props, prop->name, prop->value, &resolved, err) == 0 &&
+	    (value = kw_strndup(&http->arena, resolved, strlen(resolved))))
+		set_property(http, prop->name, kt_trim(value), err);
+	free(resolved);
+}
+
 struct kp_http *kp_http_new(const char *urls, const struct kt_props *props, struct kt_err *err)
 {
 	struct kp_http *http = calloc(1, sizeof *http);
-	char *list = http ? kw_strndup(&http->arena, urls, strlen(urls)) : NULL, *value;
+	char *list = http ? kw_strndup(&http->arena, urls, strlen(urls)) : NULL;
 
 	while (list && !err->code)
 		add_server(http, kt_trim(strsep(&list, ",")), err);
 	for (size_t i = 0; http && props && i < props->n && !err->code; i++)
-		if ((value = kw_strndup(&http->arena, props->v[i].value, strlen(props->v[i].value))))
-			set_property(http, props->v[i].name, kt_trim(value), err);
+		apply(http, props, &props->v[i], err);
 	if (http && !err->code) {
 		add_header(http, "Accept: ", "application/vnd.schemaregistry.v1+json, application/json");
 		http->tls.tls = http->has_tls_settings;
@@ -129,22 +140,6 @@ void kp_http_free(struct kp_http *http)
 
 /* ---- requests ---- */
 
-/* libcurl reads no Java keystores, so its context borrows the stores that lib/security has loaded. */
-static CURLcode share_stores(CURL *curl, void *context, void *loaded)
-{
-	X509 *certificate = SSL_CTX_get0_certificate(loaded);
-	STACK_OF(X509) *chain = NULL;
-
-	(void)curl;
-	SSL_CTX_set1_verify_cert_store(context, SSL_CTX_get_cert_store(loaded));
-	X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context),
-				    X509_VERIFY_PARAM_get_flags(SSL_CTX_get0_param(loaded)));
-	SSL_CTX_get0_chain_certs(loaded, &chain);
-	if (certificate && !SSL_CTX_use_cert_and_key(context, certificate, SSL_CTX_get0_privatekey(loaded), chain, 1))
-		return CURLE_SSL_CERTPROBLEM;
-	return CURLE_OK;
-}
-
 static size_t on_data(char *p, size_t size, size_t n, void *body)
 {
 	kw_put(body, p, size * n);
@@ -157,15 +152,9 @@ static int prepare(struct kp_http *http, struct kt_err *err)
 
 	if (!(curl = kc_curl_open(err)))
 		return KT_ESYS;
-	if (http->tls.context && (kc_curl.easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, share_stores) != CURLE_OK ||
-				  kc_curl.easy_setopt(curl, CURLOPT_SSL_CTX_DATA, http->tls.context) != CURLE_OK)) {
+	if (http->tls.context && !kc_curl_use_stores(curl, http->tls.context)) {
 		kc_curl.easy_cleanup(curl);
 		return kt_fail(err, KT_ENET, PREFIX "ssl.* needs a libcurl that is built with OpenSSL");
-	}
-	if (http->tls.context) {
-		/* share_stores() replaces curl's default trust store, which may not exist. */
-		kc_curl.easy_setopt(curl, CURLOPT_CAINFO, NULL);
-		kc_curl.easy_setopt(curl, CURLOPT_CAPATH, NULL);
 	}
 	kc_curl.easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, http->skips_host_check ? 0L : 2L);
 	kc_curl.easy_setopt(curl, CURLOPT_HTTPHEADER, http->headers);

@@ -3,12 +3,14 @@
 #include <ctype.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/pkcs12.h>
 #include <openssl/provider.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "lib/security/archive.h"
 #include "lib/text/file.h"
+#include "lib/text/process.h"
 #include "lib/text/textfile.h"
 
 enum { STORE_MAX = 16 << 20 };
@@ -84,70 +86,75 @@ static int read_pem(const struct loader *l, const char *text)
 	return rc;
 }
 
-/* Stores made by Java 8 are encrypted with RC2, which OpenSSL 3 keeps in its legacy provider. */
-static bool parse_pkcs12(PKCS12 *p12, const char *password, struct ks_store *store, X509 **own)
+static int take_key(const struct loader *l, struct ks_archive *archive)
 {
-	OSSL_PROVIDER *legacy = OSSL_PROVIDER_try_load(NULL, "legacy", 1);
-	bool parsed = PKCS12_parse(p12, password, &store->key, own, &store->certificates);
+	struct ks_store trusted = {0};
+	size_t best;
 
-	if (legacy)
-		OSSL_PROVIDER_unload(legacy);
-	return parsed;
+	if (archive->nkeys == 0 && archive->has_locked_key)
+		return kt_fail(l->err, KT_EUSAGE,
+			       "cannot decrypt the private key in %s: ssl.key.password is wrong or missing", l->name);
+	if (archive->nkeys > 1) /* its errors are reported when it is used */
+		ks_truststore_load(&trusted, l->settings, NULL);
+	best = ks_archive_best_key(archive, trusted.certificates);
+	ks_store_fini(&trusted);
+	if (EVP_PKEY_up_ref(archive->keys[best]))
+		l->store->key = archive->keys[best];
+	if (l->source->with_certificates)
+		l->store->certificates = ks_archive_chain(archive, archive->keys[best]);
+	return 0;
 }
 
-static int read_pkcs12(const struct loader *l, PKCS12 *p12)
+/* KT_EABSENT if the bytes are no binary store. */
+static int read_archive(const struct loader *l, const unsigned char *bytes, size_t n)
 {
-	struct ks_store parsed = {0};
-	X509 *own = NULL;
-	bool has_memory;
+	struct ks_archive archive = {
+		.file = l->name,
+		.password = ks_settings_get(l->settings, l->source->password),
+		.password_name = ks_setting_name(l->source->password),
+		.key_password = ks_settings_get(l->settings, KS_KEY_PASSWORD),
+		.wants_keys = l->source->with_key,
+	};
+	int rc = ks_jks_read(&archive, bytes, n, l->err);
 
-	if (!parse_pkcs12(p12, ks_settings_get(l->settings, l->source->password), &parsed, &own)) {
-		ks_store_fini(&parsed);
-		return kt_fail(l->err, KT_EUSAGE, "cannot decrypt %s: %s is wrong or missing", l->name,
-			       ks_setting_name(l->source->password));
+	if (rc == KT_EABSENT)
+		rc = ks_pkcs12_read(&archive, bytes, n, l->err);
+	if (rc == 0 && (archive.nkeys > 0 || archive.has_locked_key)) {
+		rc = take_key(l, &archive);
+	} else if (rc == 0 && l->source->with_certificates) {
+		l->store->certificates = archive.certificates;
+		l->store->is_archive = true;
+		archive.certificates = NULL;
 	}
-	has_memory = !own || add_certificate(l->store, own);
-	while (has_memory && sk_X509_num(parsed.certificates) > 0)
-		has_memory = add_certificate(l->store, sk_X509_shift(parsed.certificates));
-	if (l->source->with_key) {
-		l->store->key = parsed.key;
-		parsed.key = NULL;
-	}
-	ks_store_fini(&parsed);
-	return has_memory ? 0 : kt_fail(l->err, KT_ENOMEM, "out of memory");
-}
-
-static bool is_java_store(const char *bytes, size_t n)
-{
-	return n >= 4 && (memcmp(bytes, "\xfe\xed\xfe\xed", 4) == 0 || memcmp(bytes, "\xce\xce\xce\xce", 4) == 0);
+	ks_archive_fini(&archive);
+	return rc;
 }
 
 static int read_file(const struct loader *l)
 {
-	const unsigned char *der;
-	PKCS12 *p12;
 	char *bytes;
 	size_t n;
 	int rc = kt_file_read(l->name, STORE_MAX, &bytes, &n, l->err);
 
 	if (rc)
 		return rc;
-	der = (const unsigned char *)bytes;
-	p12 = d2i_PKCS12(NULL, &der, (long)n);
-	if (p12)
-		rc = read_pkcs12(l, p12);
-	else if (is_java_store(bytes, n))
-		rc = kt_fail(l->err, KT_EUSAGE,
-			     "JKS stores are not supported; convert with: keytool -importkeystore "
-			     "-srckeystore %s -destkeystore %s.p12 -deststoretype PKCS12",
-			     l->name, l->name);
-	else if (kt_text_normalize(&bytes, &n, NULL) == 0 && strstr(bytes, "-----BEGIN "))
+	rc = read_archive(l, (const unsigned char *)bytes, n);
+	if (rc == KT_EABSENT && kt_text_normalize(&bytes, &n, NULL) == 0 && strstr(bytes, "-----BEGIN "))
 		rc = read_pem(l, bytes);
-	else
-		rc = kt_fail(l->err, KT_EUSAGE, "%s is neither PEM nor PKCS#12", l->name);
-	PKCS12_free(p12);
+	else if (rc == KT_EABSENT)
+		rc = kt_fail(l->err, KT_EUSAGE, "%s is not a PEM, PKCS#12 or JKS file", l->name);
 	free(bytes);
 	return rc;
+}
+
+/* Java 8 encrypts stores with RC2, and keys may use DES. OpenSSL 3 keeps both in a module, which a bundle brings along.
+ */
+static OSSL_PROVIDER *load_legacy_ciphers(void)
+{
+	char path[PATH_MAX];
+	bool bundled = kt_program_path("../lib/kassay/legacy.so", path) && access(path, R_OK) == 0;
+
+	return OSSL_PROVIDER_try_load(NULL, bundled ? path : "legacy", 1);
 }
 
 static int load(struct ks_store *store, const struct ks_settings *settings, const struct source *source,
@@ -156,14 +163,18 @@ static int load(struct ks_store *store, const struct ks_settings *settings, cons
 	const char *pem = ks_settings_get(settings, source->pem), *file = ks_settings_get(settings, source->file);
 	const struct loader l = {store, settings, source, pem ? ks_setting_name(source->pem) : file, err};
 	char *lines = pem ? unfold_pem(pem) : NULL;
+	OSSL_PROVIDER *legacy;
 	int rc;
 
 	if (!l.name)
 		return 0;
+	legacy = load_legacy_ciphers();
 	rc = pem ? read_pem(&l, lines) : read_file(&l);
+	if (legacy)
+		OSSL_PROVIDER_unload(legacy);
 	free(lines);
 	ERR_clear_error();
-	if (rc == 0 && source->with_certificates && !store->certificates)
+	if (rc == 0 && source->with_certificates && !store->certificates && !(source->with_key && store->is_archive))
 		return kt_fail(err, KT_EUSAGE, "%s contains no certificate", l.name);
 	return rc;
 }
@@ -194,6 +205,8 @@ int ks_keystore_load(struct ks_store *store, const struct ks_settings *settings,
 	rc = load(store, settings, &chain, err);
 	if (rc == 0 && !store->key)
 		rc = load(store, settings, &key, err);
+	if (rc == 0 && !store->key && store->is_archive) /* Java connects without a certificate then */
+		ks_store_fini(store);
 	if (rc || (!store->key && !store->certificates))
 		return rc;
 	if (!store->key || !store->certificates)
@@ -201,6 +214,20 @@ int ks_keystore_load(struct ks_store *store, const struct ks_settings *settings,
 	if (!X509_check_private_key(sk_X509_value(store->certificates, 0), store->key))
 		return kt_fail(err, KT_EUSAGE, "the private key does not match the keystore's first certificate");
 	return 0;
+}
+
+const char *ks_system_ca_file(void)
+{
+	static const char *const files[] = {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
+					    "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"};
+
+	if (getenv(X509_get_default_cert_file_env()) || getenv(X509_get_default_cert_dir_env()) ||
+	    access(X509_get_default_cert_dir(), R_OK) == 0)
+		return NULL;
+	for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+		if (access(files[i], R_OK) == 0)
+			return files[i];
+	return NULL;
 }
 
 void ks_store_fini(struct ks_store *store)

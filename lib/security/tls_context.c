@@ -18,7 +18,8 @@ static bool trust(SSL_CTX *context, const struct ks_store *store)
 	if (store->directory)
 		return SSL_CTX_load_verify_dir(context, store->directory);
 	if (!store->certificates)
-		return SSL_CTX_set_default_verify_paths(context);
+		return ks_system_ca_file() ? SSL_CTX_load_verify_file(context, ks_system_ca_file())
+					   : SSL_CTX_set_default_verify_paths(context);
 	for (int i = 0; i < sk_X509_num(store->certificates); i++)
 		if (!X509_STORE_add_cert(SSL_CTX_get_cert_store(context), sk_X509_value(store->certificates, i)))
 			return false;
@@ -93,19 +94,33 @@ SSL_CTX *ks_tls_client_context(const struct ks_settings *settings, struct kt_err
 	return context_new(settings, ks_verifies_peer(settings) ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, err);
 }
 
+/* Negative if ssl.client.auth is invalid. */
+static int client_verification(const struct ks_settings *settings)
+{
+	if (ks_settings_equal(settings, KS_CLIENT_AUTH, "required"))
+		return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+	if (ks_settings_equal(settings, KS_CLIENT_AUTH, "requested"))
+		return SSL_VERIFY_PEER;
+	if (!ks_settings_get(settings, KS_CLIENT_AUTH) || ks_settings_equal(settings, KS_CLIENT_AUTH, "none"))
+		return SSL_VERIFY_NONE;
+	return -1;
+}
+
 SSL_CTX *ks_tls_server_context(const struct ks_settings *settings, struct kt_err *err)
 {
-	if (!ks_settings_get(settings, KS_KEYSTORE) && !ks_settings_get(settings, KS_KEYSTORE_PEM)) {
+	int verify = client_verification(settings);
+	SSL_CTX *context = NULL;
+
+	if (!ks_settings_get(settings, KS_KEYSTORE) && !ks_settings_get(settings, KS_KEYSTORE_PEM))
 		kt_fail(err, KT_EUSAGE, "TLS needs ssl.keystore.location or ssl.keystore.certificate.chain");
-		return NULL;
-	}
-	if (ks_settings_equal(settings, KS_CLIENT_AUTH, "required"))
-		return context_new(settings, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, err);
-	if (ks_settings_equal(settings, KS_CLIENT_AUTH, "requested"))
-		return context_new(settings, SSL_VERIFY_PEER, err);
-	if (!ks_settings_get(settings, KS_CLIENT_AUTH) || ks_settings_equal(settings, KS_CLIENT_AUTH, "none"))
-		return context_new(settings, SSL_VERIFY_NONE, err);
-	kt_fail(err, KT_EUSAGE, "ssl.client.auth must be required, requested or none");
+	else if (verify < 0)
+		kt_fail(err, KT_EUSAGE, "ssl.client.auth must be required, requested or none");
+	else
+		context = context_new(settings, verify, err);
+	if (!context || SSL_CTX_get0_privatekey(context))
+		return context;
+	kt_fail(err, KT_EUSAGE, "the keystore has no private key");
+	SSL_CTX_free(context);
 	return NULL;
 }
 

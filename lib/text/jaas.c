@@ -42,13 +42,25 @@ static char *read_quoted(struct reader *reader)
 	return word;
 }
 
+/* Where a comment at the reader's position ends; that position if there is none. */
+static char *skip_comment(const struct reader *reader)
+{
+	bool block = strncmp(reader->in, "/*", 2) == 0;
+	char *end;
+
+	if (!block && strncmp(reader->in, "//", 2) != 0)
+		return reader->in;
+	end = strstr(reader->in + 2, block ? "*/" : "\n");
+	return end ? end + (block ? 2 : 1) : reader->end;
+}
+
 /* The next word; "=" and ";" are words of their own. NULL at the end, or when a quotation does not end. */
 static char *next_word(struct reader *reader)
 {
 	char *word;
 
-	while (reader->in < reader->end && is_blank(*reader->in))
-		reader->in++;
+	while (reader->in < reader->end && (is_blank(*reader->in) || skip_comment(reader) > reader->in))
+		reader->in = is_blank(*reader->in) ? reader->in + 1 : skip_comment(reader);
 	reader->quoted = reader->in < reader->end && (*reader->in == '"' || *reader->in == '\'');
 	if (reader->in == reader->end)
 		return NULL;

@@ -3,7 +3,7 @@
  *	org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" user_alice="wonder";
  *
  * As in Kafka (JaasConfig, a StreamTokenizer): words are parted by blanks, quoted by " or ' with backslash escapes; an
- * option is NAME=VALUE; more than one entry is refused.
+ * option is NAME=VALUE; comments are those of Java; more than one entry is refused.
  */
 #ifndef KASSAY_TEXT_JAAS_H
 #define KASSAY_TEXT_JAAS_H

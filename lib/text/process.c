@@ -1,8 +1,10 @@
 #include "lib/text/process.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <sys/stat.h>
 
 /* The first line of a file of /proc. */
@@ -85,4 +87,22 @@ bool kt_process_is(pid_t pid, const char *text)
 		inode = namespace.st_ino;
 	snprintf(expected, sizeof expected, "%s %llu %ld %llu", boot, inode, innermost_pid(pid), start);
 	return strcmp(expected, text) == 0;
+}
+
+const char *kt_program_to_run(void)
+{
+	/* A bundle's launcher may run the dynamic loader as the executable. It then passes its own path as argv[0]. */
+	return getauxval(AT_BASE) == 0 ? program_invocation_name : "/proc/self/exe";
+}
+
+bool kt_program_path(const char *relative, char path[PATH_MAX])
+{
+	char *name;
+
+	if (!realpath(kt_program_to_run(), path))
+		return false;
+	name = strrchr(path, '/') + 1;
+	size_t room = PATH_MAX - (size_t)(name - path);
+
+	return !relative || (size_t)snprintf(name, room, "%s", relative) < room;
 }

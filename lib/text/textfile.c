@@ -1,12 +1,12 @@
 #include "lib/text/textfile.h"
 
 #include <ctype.h>
-#include <iconv.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/text/file.h"
+#include "lib/text/utf8.h"
 
 #define STARTS_WITH(text, n, mark) ((n) >= sizeof(mark) - 1 && memcmp(text, mark, sizeof(mark) - 1) == 0)
 
@@ -24,24 +24,51 @@ static const char *wide_encoding(const char *s, size_t n)
 	return NULL;
 }
 
+static uint32_t unit_at(const char *p, size_t width, bool little_endian)
+{
+	uint32_t unit = 0;
+
+	for (size_t i = 0; i < width; i++)
+		unit = unit << 8 | (unsigned char)p[little_endian ? width - 1 - i : i];
+	return unit;
+}
+
+/* Decodes one character and returns its size, or 0 if it is invalid. */
+static size_t decode(const char *encoding, const char *p, size_t n, uint32_t *c)
+{
+	enum { HIGH = 0xd800, LOW = 0xdc00, BITS = 10, PLANE = 0x10000, LAST = 0x10ffff };
+	size_t width = strstr(encoding, "16") ? 2 : 4;
+	bool little_endian = strstr(encoding, "LE");
+
+	if (n < width)
+		return 0;
+	*c = unit_at(p, width, little_endian);
+	if (width == 2 && n >= 4 && *c - HIGH < 1 << BITS) {
+		uint32_t low = unit_at(p + 2, 2, little_endian) - LOW;
+
+		*c = PLANE + ((*c - HIGH) << BITS) + low;
+		return low < 1 << BITS ? 4 : 0;
+	}
+	return *c > LAST || *c - HIGH < 2 << BITS ? 0 : width;
+}
+
+/* iconv() would need modules of the system's C library, which a bundle cannot rely on. */
 static int to_utf8(const char *encoding, char **text, size_t *n, struct kt_err *err)
 {
-	iconv_t converter = iconv_open("UTF-8", encoding);
-	size_t left = *n, room = *n / 2 * 3;
-	char *in = *text, *utf8, *out;
-	int rc = 0;
+	char *utf8 = malloc(*n / 2 * 3 + 1), *out = utf8;
 
-	if ((intptr_t)converter == -1)
-		return kt_fail(err, KT_ESYNTAX, "this system cannot convert %s; save the file as UTF-8", encoding);
-	out = utf8 = malloc(room + 1);
 	if (!utf8)
-		rc = kt_fail(err, KT_ENOMEM, "out of memory");
-	else if (iconv(converter, &in, &left, &out, &room) == (size_t)-1)
-		rc = kt_fail(err, KT_ESYNTAX, "invalid %s at byte %zu", encoding, *n - left);
-	iconv_close(converter);
-	if (rc) {
-		free(utf8);
-		return rc;
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (size_t at = 0; at < *n;) {
+		uint32_t c;
+		size_t size = decode(encoding, *text + at, *n - at, &c);
+
+		if (size == 0) {
+			free(utf8);
+			return kt_fail(err, KT_ESYNTAX, "invalid %s at byte %zu", encoding, at);
+		}
+		out = kt_utf8_put(out, c);
+		at += size;
 	}
 	free(*text);
 	*out = '\0';

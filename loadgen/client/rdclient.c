@@ -26,7 +26,7 @@ static void refresh_token(rd_kafka_t *rk, const char *config, void *opaque)
 	const struct lg_plan *plan = opaque;
 
 	(void)config;
-	kc_rd_supply_token(rk, &plan->login);
+	kc_rd_supply_token(rk, plan->login.oauth);
 }
 
 static int set_all(rd_kafka_conf_t *conf, const struct lg_properties *properties, struct kt_err *err)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/text/near.h"
+#include "lib/text/process.h"
 #include "lib/wire/input/log_dir.h"
 
 static bool find_directory(const char *data, char dir[PATH_MAX])
@@ -13,10 +14,8 @@ static bool find_directory(const char *data, char dir[PATH_MAX])
 
 	if (!data)
 		data = getenv("KASSAY_DATA");
-	if ((!data || !*data) && realpath("/proc/self/exe", program)) {
-		*strrchr(program, '/') = '\0';
+	if ((!data || !*data) && kt_program_path(".", program))
 		data = program;
-	}
 	for (size_t i = 0; data && i < sizeof places / sizeof *places; i++)
 		if (snprintf(dir, PATH_MAX, "%s/%s", data, places[i]) < PATH_MAX && kw_is_dir(dir))
 			return true;
