@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "fakebroker/cli/check.h"
+#include "fakebroker/cluster/advertised.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/control/endpoints.h"
 #include "fakebroker/rules/rules.h"
@@ -43,7 +44,7 @@ static json_t *addresses_of(struct fb_cluster *cluster)
 	char controller[KT_ADDRESS_MAX] = "";
 
 	if (!cluster->proxy)
-		kt_address(controller, sizeof controller, node->host, node->port);
+		fb_advertised_address(node, 0, controller);
 	json = json_pack("{s:s, s:s, s:s, s:i}", "bootstrap", bootstrap, "controller", controller,
 			 "control", cluster->control_url, "pid", (int)getpid());
 	if (json_object_size(listeners) > 1)

@@ -24,9 +24,7 @@ static bool brokers(struct fb_request *req, struct kw_MetadataResponse *response
 			continue;
 		n++;
 		out->nodeId = broker->view.id;
-		out->host = kw_str(
-			kw_strndup(&req->arena, broker->listeners[0].host, strlen(broker->listeners[0].host)));
-		out->port = fb_request_broker_port(req, broker);
+		fb_request_broker_address(req, broker, &out->host, &out->port);
 		out->rack = broker->rack ? kw_str(kw_strndup(&req->arena, broker->rack, strlen(broker->rack)))
 					 : KW_NULL_STR;
 	}

@@ -43,9 +43,9 @@ static void find(struct fb_request *req, struct kw_str key, int8_t type,
 		out->errorCode = KW_ERR_COORDINATOR_NOT_AVAILABLE;
 	out->errorMessage = kw_str(message_of(req, type, out->errorCode));
 	out->nodeId = out->errorCode ? -1 : node->id;
-	out->port = out->errorCode ? -1 : fb_request_node_port(req, node);
+	out->port = -1;
 	if (!out->errorCode)
-		out->host = kw_str(node->host);
+		fb_request_node_address(req, node, &out->host, &out->port);
 }
 
 static void answer_one(struct fb_request *req)

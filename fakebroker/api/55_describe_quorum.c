@@ -26,14 +26,15 @@ static bool fill(struct fb_request *req, int32_t index, struct kw_DescribeQuorum
 static bool nodes(struct fb_request *req, struct kw_DescribeQuorumResponse *response)
 {
 	const struct fb_node *controller = fb_cluster_node(req->cluster, FB_CONTROLLER_ID);
+	int32_t port;
 
 	if (!FB_RESPONSE_ARRAY(req, response->nodes, kw_DescribeQuorumResponse_Node_struct, 1) ||
 	    !FB_RESPONSE_ARRAY(req, response->nodes.v[0].listeners, kw_DescribeQuorumResponse_Listener_struct, 1))
 		return false;
 	response->nodes.v[0].nodeId = FB_CONTROLLER_ID;
 	response->nodes.v[0].listeners.v[0].name = kw_str("CONTROLLER");
-	response->nodes.v[0].listeners.v[0].host = kw_str(controller->host);
-	response->nodes.v[0].listeners.v[0].port = (uint16_t)controller->port;
+	fb_request_node_address(req, controller, &response->nodes.v[0].listeners.v[0].host, &port);
+	response->nodes.v[0].listeners.v[0].port = (uint16_t)port;
 	return true;
 }
 

@@ -24,9 +24,7 @@ static bool list_brokers(struct fb_request *req, struct kw_DescribeClusterRespon
 			continue;
 		n++;
 		out->brokerId = broker->view.id;
-		out->host = kw_str(
-			kw_strndup(&req->arena, broker->listeners[0].host, strlen(broker->listeners[0].host)));
-		out->port = fb_request_broker_port(req, broker);
+		fb_request_broker_address(req, broker, &out->host, &out->port);
 		out->rack = broker->rack ? kw_str(kw_strndup(&req->arena, broker->rack, strlen(broker->rack)))
 					 : KW_NULL_STR;
 		out->isFenced = fenced;
@@ -43,8 +41,7 @@ static bool list_controllers(struct fb_request *req, struct kw_DescribeClusterRe
 	if (!FB_RESPONSE_ARRAY(req, response->brokers, kw_DescribeClusterResponse_DescribeClusterBroker_struct, 1))
 		return false;
 	response->brokers.v[0].brokerId = controller->id;
-	response->brokers.v[0].host = kw_str(controller->host);
-	response->brokers.v[0].port = controller->port;
+	fb_request_node_address(req, controller, &response->brokers.v[0].host, &response->brokers.v[0].port);
 	response->brokers.v[0].rack = KW_NULL_STR;
 	response->controllerId = controller->id;
 	return true;

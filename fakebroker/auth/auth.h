@@ -9,6 +9,7 @@
 
 #include "fakebroker/config/values.h"
 #include "lib/security/tls.h"
+#include "lib/text/address.h"
 #include "lib/text/jaas.h"
 
 #define FB_ANONYMOUS "User:ANONYMOUS"
@@ -25,10 +26,17 @@ enum fb_mechanism fb_mechanism_find(struct kw_str name);
 
 enum { FB_MAX_LISTENERS = 8 };
 
-/* A broker's listener; read at the start and never changed. */
+/* An entry of advertised.listeners. An empty host stands for the node's, and port 0 for the bound one. */
+struct fb_advertised {
+	char host[KT_HOST_MAX];
+	int port;
+};
+
+/* A broker's listener; read at the start and never changed, except for `advertised`. */
 struct fb_auth {
 	char name[64];               /* of the listener */
 	int port;                    /* as configured, then as bound */
+	struct fb_advertised advertised; /* guarded by the cluster's lock */
 	enum fb_protocol protocol;
 	SSL_CTX *tls;                /* or NULL */
 	bool needs_certificate;      /* ssl.client.auth=required */

@@ -1,6 +1,7 @@
 #include "fakebroker/cli/listeners.h"
 
 #include "fakebroker/auth/credentials.h"
+#include "fakebroker/cluster/advertised.h"
 #include "fakebroker/cluster/log_line.h"
 #include "lib/text/textfile.h"
 
@@ -34,6 +35,36 @@ int fb_read_listeners(struct fb_cluster *cluster, struct kt_err *err)
 
 	for (struct fb_node *node = cluster->nodes; rc == 0 && !node->controller && !node->vacant; node++)
 		rc = read_listeners(cluster, node, err);
+	return rc;
+}
+
+/* ---- advertised.listeners ---- */
+
+struct advertiser {
+	struct fb_cluster *cluster;
+	bool applied;
+};
+
+static int advertise(void *arg, const struct fb_given *given, struct kt_err *err)
+{
+	struct advertiser *advertiser = arg;
+
+	if (given->file || !kw_str_is(given->name, "advertised.listeners"))
+		return 0;
+	advertiser->applied = true;
+	return fb_advertise(advertiser->cluster, given->node, given->value, err);
+}
+
+int fb_read_advertised(struct fb_cluster *cluster, const struct fb_properties_files *files,
+		       const struct fb_settings *settings, struct kt_err *err)
+{
+	struct advertiser advertiser = {cluster, false};
+	int rc = fb_given_each(files, settings, advertise, &advertiser, err);
+
+	if (!advertiser.applied &&
+	    fb_configs_static(cluster->configs, cluster->nodes[0].id, kw_str("advertised.listeners")).n > 0)
+		fb_log_line(KASSAY_WARN, "advertised.listeners from a file is not applied, because it could send "
+					 "clients to a real broker; use --set to apply it");
 	return rc;
 }
 

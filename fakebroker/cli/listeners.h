@@ -2,6 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_CLI_LISTENERS_H
 #define KASSAY_FAKEBROKER_CLI_LISTENERS_H
 
+#include "fakebroker/cli/configure.h"
 #include "fakebroker/cli/settings.h"
 #include "fakebroker/cluster/cluster.h"
 
@@ -11,5 +12,8 @@ int fb_read_listeners(struct fb_cluster *cluster, struct kt_err *err);
 int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err);
 /* Binds their ports on cluster->server. */
 int fb_open_listeners(struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err);
+/* Applies advertised.listeners from --set and --node-set. A file's value may be a real broker's, and is not applied. */
+int fb_read_advertised(struct fb_cluster *cluster, const struct fb_properties_files *files,
+		       const struct fb_settings *settings, struct kt_err *err);
 
 #endif

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "fakebroker/cli/upstream.h"
+#include "fakebroker/cluster/advertised.h"
 #include "fakebroker/hooks/kassay_validator.h"
+#include "lib/client/client.h"
 
 static const char *const lists[] = {"apis", "releases", "validators", "observers", "actions", "mutants", "faults",
 				    "events", "incidents", NULL};
@@ -35,7 +37,8 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "incident", "FILE", &given.incidents, "serve an incident file, or one of --list incidents"),
 	KT_GROUP("Addresses"),
 	KT_STR(0, "host", "ADDR", &given.host, "address to listen on (localhost: 127.0.0.1 and ::1)"),
-	KT_STR(0, "advertise", "ADDR", &given.advertise, "advertised address (--host if given, else 127.0.0.1)"),
+	KT_STR(0, "advertise", "ADDR", &given.advertise,
+	       "advertised host (--host if given, else 127.0.0.1); for mapped ports, --set advertised.listeners"),
 	KT_INT('p', "port", "P", &given.port, 0, 65535,
 	       "port of the first node, the others follow; 0 = any free ones (9092)"),
 	KT_INT(0, "controller-port", "P", &given.controller_port, 0, 65535, "port of the controller listener (any)"),
@@ -117,9 +120,18 @@ static const struct kt_cli cli = {
 	},
 };
 
-bool fb_is_any_address(const char *host)
+/* The first host in the last --set advertised.listeners; NULL if there is none. */
+static const char *advertised_host(const struct kt_list *set)
 {
-	return !*host || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+	static const char prefix[] = "advertised.listeners=";
+	static char host[KT_HOST_MAX];
+	const char *value = NULL;
+	int port;
+
+	for (size_t i = 0; i < set->n; i++)
+		if (strncmp(set->v[i], prefix, strlen(prefix)) == 0)
+			value = set->v[i] + strlen(prefix);
+	return value && kc_parse_address(value, host, sizeof host, &port, NULL) == 0 ? host : NULL;
 }
 
 static int judge(const struct fb_settings *settings, struct kt_err *err)
@@ -147,6 +159,8 @@ bool fb_settings_read(struct fb_settings *settings, int argc, char **argv, int *
 	settings->scenario = argc > 1 ? argv[1] : NULL;
 	if (!settings->control_token && token && *token)
 		settings->control_token = token;
+	if (!settings->advertise && settings->host && fb_is_any_address(settings->host))
+		settings->advertise = advertised_host(&settings->set);
 	if (!settings->advertise)
 		settings->advertise = settings->host ? settings->host : "127.0.0.1";
 	if (!settings->host)

@@ -40,8 +40,6 @@ struct fb_settings {
 
 /* Fills settings from argv. False: print nothing more and exit with *status. */
 bool fb_settings_read(struct fb_settings *settings, int argc, char **argv, int *status);
-/* True for a wildcard address, which clients cannot connect to. */
-bool fb_is_any_address(const char *host);
 /* Prints a table or JSON of what --list names. */
 int fb_list(const struct fb_settings *settings);
 

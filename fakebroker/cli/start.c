@@ -6,6 +6,7 @@
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/upstream.h"
 #include "fakebroker/cli/load.h"
+#include "fakebroker/cluster/advertised.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/cluster/memory.h"
@@ -375,6 +376,8 @@ int fb_start(struct fb_broker_process *process, const struct fb_settings *settin
 		code = fb_configure(process->cluster, &process->properties, settings, err);
 	if (!code)
 		code = fb_read_listeners(process->cluster, err);
+	if (!code && !settings->check)
+		code = fb_read_advertised(process->cluster, &process->properties, settings, err);
 	if (!code && settings->upstream)
 		code = fb_upstream_check_exposure(process->cluster, settings, err);
 	if (!code)
@@ -443,7 +446,7 @@ char *fb_bootstrap(const struct fb_cluster *cluster)
 	for (size_t i = 0; i < (cluster->proxy ? 1 : cluster->nnodes - 1); i++) {
 		char address[KT_ADDRESS_MAX];
 
-		kt_address(address, sizeof address, cluster->nodes[i].host, cluster->nodes[i].port);
+		fb_advertised_address(&cluster->nodes[i], 0, address);
 		if (i)
 			kw_put_u8(&buf, ',');
 		kw_put(&buf, address, strlen(address));

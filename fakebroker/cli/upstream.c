@@ -44,14 +44,9 @@ static bool has_prefix(const char *name, const char *const *prefixes)
 
 static void warn_of_ignored_configs(const struct kt_list *set)
 {
-	static const char *const used[] = {"listener",
-					   "ssl.",
-					   "sasl.",
-					   "connections.max.",
-					   "socket.request.max.bytes",
-					   "observer.",
-					   "record.validator.",
-					   "kit.refused.",
+	static const char *const used[] = {"listener",	"advertised.listeners", "ssl.",
+					   "sasl.",	"connections.max.",	"socket.request.max.bytes",
+					   "observer.", "record.validator.",	"kit.refused.",
 					   NULL};
 
 	for (size_t i = 0; i < set->n; i++)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cluster/advertised.h"
 #include "fakebroker/cluster/metadata_records.h"
 
 static size_t own_features(const struct fb_release *release, struct fb_feature_range *features)
@@ -46,8 +47,8 @@ static void unfence(struct fb_cluster *cluster, struct fb_broker *broker)
 static size_t own_listeners(const struct fb_node *node, struct fb_listener_view *out)
 {
 	for (size_t i = 0; i < node->nlisteners; i++)
-		out[i] = (struct fb_listener_view){kw_str(node->listeners[i].name), kw_str(node->host),
-						   (uint16_t)(i ? node->listeners[i].port : node->port),
+		out[i] = (struct fb_listener_view){kw_str(node->listeners[i].name), kw_str(fb_advertised_host(node, i)),
+						   (uint16_t)fb_advertised_port(node, i),
 						   (int16_t)node->listeners[i].protocol};
 	return node->nlisteners;
 }

@@ -431,6 +431,8 @@ static const struct endpoint {
 	{"DELETE", "/v1/requests",    delete_requests, {NULL}, false, NULL},
 	{"POST",   "/v1/wait",        post_wait,      {NULL}, false, NULL},
 	{"POST",   "/v1/nodes/",      fb_post_node,   {NULL}, true, fb_is_node_path},
+	{"GET",    "/v1/advertised-listeners", fb_get_advertised, {NULL}, false, NULL},
+	{"PUT",    "/v1/advertised-listeners", fb_put_advertised, {NULL}, true, NULL},
 	{"GET",    "/v1/clock",       get_clock,      {NULL}, false, NULL},
 	{"POST",   "/v1/clock",       post_clock,     {NULL}, false, NULL},
 	{"POST",   "/v1/partitions/*/append", post_append, {NULL}, false, NULL},

@@ -75,11 +75,13 @@ bool fb_open_body(const struct fb_ask *ask, struct kt_obj *obj, struct kt_err *e
 typedef void fb_endpoint_fn(const struct fb_ask *ask, const char *rest, struct fb_answer *answer);
 fb_endpoint_fn fb_get_rules, fb_put_rule, fb_delete_rule, fb_delete_rules, fb_post_release, fb_post_events,
 	fb_post_reset;
+/* nodes.c: /v1/advertised-listeners */
+fb_endpoint_fn fb_get_advertised, fb_put_advertised;
 /* status.c */
 json_t *fb_status_json(struct fb_cluster *cluster);
 /* The heap in use, and the part of it that the logs hold. */
 json_t *fb_memory_json(struct fb_cluster *cluster);
-/* The bootstrap list of each listener, by name. */
+/* The bootstrap list of each listener, by name. Once the broker serves, the caller holds the cluster's lock. */
 json_t *fb_listeners_json(const struct fb_cluster *cluster);
 json_t *fb_node_json(struct fb_cluster *cluster, const struct fb_node *node);
 /* NULL if there is no such partition. */

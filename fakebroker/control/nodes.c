@@ -1,6 +1,8 @@
-/* Stopping and starting brokers: POST /v1/nodes/ID/stop, and /v1/nodes/ID/start with static values to change. */
+/* Stopping and starting brokers: POST /v1/nodes/ID/stop, and /v1/nodes/ID/start with static values to change. And their
+ * addresses: /v1/advertised-listeners. */
 #include <stdlib.h>
 
+#include "fakebroker/cluster/advertised.h"
 #include "fakebroker/control/endpoints.h"
 #include "fakebroker/rules/events.h"
 #include "fakebroker/rules/scheduler.h"
@@ -125,4 +127,30 @@ void fb_post_node(const struct fb_ask *ask, const char *rest, struct fb_answer *
 		start(ask, node, answer);
 	}
 	fb_scheduler_resume(ask->cluster->scheduler);
+}
+
+void fb_get_advertised(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	(void)rest;
+	pthread_rwlock_rdlock(&ask->cluster->lock);
+	answer->json = fb_listeners_json(ask->cluster);
+	pthread_rwlock_unlock(&ask->cluster->lock);
+}
+
+void fb_put_advertised(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	const char *value = "";
+	int node = FB_ALL_NODES;
+	struct kt_err err = {0};
+	struct kt_obj obj;
+
+	if (!fb_open_body(ask, &obj, &err, answer))
+		return;
+	kt_obj_need(&obj, "value", NULL);
+	kt_obj_str(&obj, "value", &value);
+	kt_obj_int(&obj, "node", 0, INT32_MAX, &node);
+	if (kt_obj_done(&obj) || fb_advertise(ask->cluster, node, value, &err))
+		fb_answer_err(answer, &err);
+	else
+		fb_get_advertised(ask, rest, answer);
 }

@@ -2,6 +2,7 @@
 #include <malloc.h>
 #include <unistd.h>
 
+#include "fakebroker/cluster/advertised.h"
 #include "fakebroker/control/endpoints.h"
 #include "fakebroker/hooks/callers.h"
 #include "fakebroker/proxy/proxy.h"
@@ -126,7 +127,7 @@ json_t *fb_listeners_json(const struct fb_cluster *cluster)
 			const char *name = node->listeners[i].name;
 			const char *list = json_string_value(json_object_get(json, name));
 
-			kt_address(address, sizeof address, node->host, node->listeners[i].port);
+			fb_advertised_address(node, i, address);
 			json_object_set_new(json, name,
 					    list ? json_sprintf("%s,%s", list, address) : json_string(address));
 		}

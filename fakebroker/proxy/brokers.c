@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "fakebroker/cluster/advertised.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/net/bind.h"
 
@@ -31,6 +32,7 @@ static int open_listeners(struct fb_proxy *proxy, struct fb_node *node, struct k
 		struct fb_auth *listener = &node->listeners[node->nlisteners];
 
 		*listener = bootstrap->listeners[node->nlisteners];
+		fb_advertised_shift(&listener->advertised, (int)(node - bootstrap));
 		if (open_port(proxy, node, proxy->opts.port ? listener->port + (int)(node - bootstrap) : 0,
 			      &listener->port, err))
 			return err->code;

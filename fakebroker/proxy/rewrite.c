@@ -47,8 +47,9 @@ static bool rewrite_address(struct fb_request *req, const struct kw_struct *st, 
 	const struct fb_node *node = fb_brokers_learn(req->cluster->proxy, *id, *host, *port, err);
 
 	if (node) {
-		*host = kw_str(node->host);
-		*port = fb_request_node_port(req, node);
+		pthread_rwlock_rdlock(&req->cluster->lock);
+		fb_request_node_address(req, node, host, port);
+		pthread_rwlock_unlock(&req->cluster->lock);
 	}
 	return node != NULL;
 }

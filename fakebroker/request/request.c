@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "fakebroker/cluster/advertised.h"
 #include "lib/text/address.h"
 #include "lib/text/array.h"
 
@@ -23,19 +24,30 @@ int fb_request_keep_take(struct fb_request *req, struct fb_frame **frames, size_
 	return 0;
 }
 
-int fb_request_node_port(const struct fb_request *req, const struct fb_node *node)
+void fb_request_node_address(struct fb_request *req, const struct fb_node *node, struct kw_str *host, int32_t *port)
 {
+	size_t listener = 0;
+
 	for (size_t i = 1; i < node->nlisteners; i++)
 		if (strcmp(node->listeners[i].name, req->session->auth->name) == 0)
-			return node->listeners[i].port;
-	return node->port;
+			listener = i;
+	const char *name = fb_advertised_host(node, listener);
+
+	*host = kw_str(kw_strndup(&req->arena, name, strlen(name)));
+	*port = fb_advertised_port(node, listener);
 }
 
-int fb_request_broker_port(const struct fb_request *req, const struct fb_broker *broker)
+void fb_request_broker_address(struct fb_request *req, const struct fb_broker *broker, struct kw_str *host,
+			       int32_t *port)
 {
 	const struct fb_node *node = broker->own ? fb_cluster_node(req->cluster, broker->view.id) : NULL;
 
-	return node ? fb_request_node_port(req, node) : broker->listeners[0].port;
+	if (node) {
+		fb_request_node_address(req, node, host, port);
+	} else {
+		*host = kw_str(kw_sprintf(&req->arena, "%s", broker->listeners[0].host));
+		*port = broker->listeners[0].port;
+	}
 }
 
 static bool requires_authentication(const struct fb_cluster *cluster)

@@ -89,9 +89,11 @@ struct fb_request {
 	struct kassay_partition few[]; /* FB_FEW_PARTITIONS, not initialised: where partitions are if they fit */
 };
 
-/* The port to advertise to this client: that of the listener with the same name as its own, or else of the first. */
-int fb_request_node_port(const struct fb_request *req, const struct fb_node *node);
-int fb_request_broker_port(const struct fb_request *req, const struct fb_broker *broker);
+/* The address to advertise to this client: that of the listener with the same name as its own, or else of the first.
+ * The caller holds the cluster's lock. The host is in the request's arena. */
+void fb_request_node_address(struct fb_request *req, const struct fb_node *node, struct kw_str *host, int32_t *port);
+void fb_request_broker_address(struct fb_request *req, const struct fb_broker *broker, struct kw_str *host,
+			       int32_t *port);
 
 /* Which paths the client may name. */
 enum fb_trust fb_request_trust(const struct fb_request *req);
