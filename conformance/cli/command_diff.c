@@ -1,356 +1,304 @@
-/* diff: two brokers, and requests made by chance: where do they differ? */
-#include <signal.h>
+/* diff: sends generated requests to a reference and a target, and reports where they differ. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
-#include "conformance/cli/setup.h"
-#include "conformance/base/run_name.h"
-#include "conformance/diff/known.h"
-#include "conformance/diff/shrink.h"
-#include "conformance/diff/side.h"
-#include "conformance/run/evidence.h"
-#include "conformance/run/result.h"
 #include "conformance/base/seed.h"
+#include "conformance/cli/setup.h"
+#include "conformance/diff/produce.h"
+#include "conformance/diff/reference.h"
+#include "conformance/diff/save.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
 
 #define PROGRAM "conformance diff"
-#define UNNAMED "records.to-be-named" /* the requirement of a written case, until its user names one */
 
-enum { MOST_QUESTIONS = 120, MOST_SHOWN = 20 };
+enum { DEFAULT_COUNT = 1000, NAME_SIZE = 80 };
 
-static const char *const families[] = {"produce", NULL};
+static const char *const family_names[] = {"produce", "configs", "fetch", "groups", "transactions", NULL};
+static const struct cf_diff_family *const families[] = {&cf_family_writes, &cf_family_configs, &cf_family_fetch,
+						   &cf_family_groups, &cf_family_transactions};
 
 static struct {
-	const char *a, *b, *out, *data, *config, *config_b;
+	const char *a, *b, *out, *data, *config_b, *fakebroker;
+	struct cf_target_options target;
 	int64_t seed;
-	int count, family;
-} given = {.seed = -1, .count = 1000};
+	int count, family, seconds, jobs, max_findings;
+	bool valid_only;
+} given = {.seed = -1, .jobs = 16, .max_findings = 20};
 
 static const struct kt_opt options[] = {
 	KT_GROUP("Brokers"),
-	KT_STR(0, "a", "HOST:PORT", &given.a, "the reference (required)"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "the broker under test (required)"),
-	CF_COMMAND_CONFIG_OPTION(&given.config),
+	KT_STR(0, "a", "HOST:PORT", &given.a, "the reference (a fakebroker with the release and settings of --b)"),
+	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	KT_STR(0, "command-config-b", "FILE", &given.config_b, "the same for --b, if it differs"),
+	CF_PREFIX_OPTION(&given.target),
+	KT_STR(0, "fakebroker", "PATH", &given.fakebroker, "the fakebroker program (next to conformance)"),
 	KT_GROUP("Requests"),
-	KT_CHOICE(0, "family", "NAME", &given.family, families, "request type: produce (produce)"),
+	KT_CHOICE(0, "family", "NAME", &given.family, family_names,
+		  "produce, configs, fetch, groups or transactions (produce)"),
+	KT_FLAG(0, "valid-only", &given.valid_only, "send only what a correct client could send"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "random seed (a new one)"),
-	KT_INT(0, "count", "N", &given.count, 1, 10000000, "number of requests (1000)"),
+	KT_INT(0, "count", "N", &given.count, 1, 10000000,
+	       "number of sequences, or of malformed Produce requests (1000; no limit with --time-limit)"),
+	KT_INT(0, "time-limit", "SECONDS", &given.seconds, 1, 1000000,
+	       "begin no sequence after this time; findings are still shrunk"),
+	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000, "stop after this many different causes (20)"),
+	KT_INT('j', "jobs", "N", &given.jobs, 1, 256, "concurrent sequences (16)"),
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Output"),
-	KT_STR(0, "out", "DIR", &given.out, "write a case per difference that expects the response of --a"),
-	KT_END
+	KT_STR(0, "out", "DIR", &given.out, "write a case for each finding, which expects the reference's responses"),
+	KT_END,
 };
 
+static bool sends_sequences(void)
+{
+	return given.family != 0 || given.valid_only;
+}
+
+/* What the names of this run's files begin with. */
+static const char *stem(char text[NAME_SIZE])
+{
+	snprintf(text, NAME_SIZE, "%s-%lld", sends_sequences() ? family_names[given.family] : "diff",
+		 (long long)given.seed);
+	return text;
+}
+
+/* The findings of other seeds and families stay, so that a loop can collect them. */
 static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 {
-	char glob[64];
-	const struct kt_output cases[] = {{glob, "\"" UNNAMED "\""}, {0}};
+	char name[NAME_SIZE], cases[2 * NAME_SIZE], page[2 * NAME_SIZE];
+	const struct kt_output outputs[] = {
+		{cases, "\"" CF_UNNAMED_REQUIREMENT "\""}, {page, "<title>kassay conformance"}, {0}};
 
-	/* The findings of other seeds stay, so that a loop over seeds can collect them. */
-	snprintf(glob, sizeof glob, "diff-%lld-*[0-9].json", (long long)given.seed);
-	return given.out ? kt_outdir_clear(given.out, cases, inputs, err) : 0;
+	snprintf(cases, sizeof cases, "%s-*[0-9].json", stem(name));
+	snprintf(page, sizeof page, "%s.html", name);
+	return given.out ? kt_outdir_clear(given.out, outputs, inputs, err) : 0;
 }
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .options = options,
+	.program = PROGRAM,
+	.options = options,
 	.clear_output = clear_output,
-	.about = "Sends the same Produce requests, mostly invalid ones, to two brokers and compares responses, "
-		 "connection state and appended records. Each difference is minimized and printed. Temporary topics "
-		 "are created on both brokers and deleted at the end.",
-	.examples = "  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000 --out out/diff",
+	.about = "Sends the same generated requests to a reference and to the broker under test, and compares what "
+		 "clients may rely on. Each difference is shrunk, merged with others of its cause, and ranked by harm. "
+		 "The family produce sends single requests, most of them malformed; the others send sequences. The run "
+		 "changes only its own topics, groups and transactional ids.",
+	.examples = "  conformance diff --b localhost:9092 --family groups --valid-only --time-limit 60 --out out/diff\n"
+		    "  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000",
 	.exits = {
 		[KT_EXIT_OK] = "no difference, or known ones only",
-		[KT_EXIT_VERDICT] = "they differ",
+		[KT_EXIT_VERDICT] = "the brokers differ",
 		[KT_EXIT_USAGE] = "wrong usage or file; both are one broker",
-		[KT_EXIT_ENGINE] = "a broker cannot be reached",
-		[KT_EXIT_INCOMPLETE] = "interrupted",
+		[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
+		[KT_EXIT_INCOMPLETE] = "interrupted, or more than a tenth of the sequences could not be compared",
 	},
 };
 
 struct session {
-	struct cf_side a, b;
-	struct kc_login login_a, login_b;
-	struct cf_known known;
-	bool old;                  /* both serve Produce 0 to 2 */
-	int newest;                /* version of Produce that both list: of a newer one they could only differ */
-	int sent, shown;
-	struct kt_err err;         /* a broker that is gone */
+	struct cf_setup setups[CF_SIDES];
+	const char *addresses[CF_SIDES];
+	char program[PATH_MAX];
+	struct cf_fake fake;
+	struct cf_diff_limits limits;
+	struct kt_err err;
 };
 
-/* ---- one request ---- */
-
-/* Asks both. False when they cannot be asked; without memory for a mutation too. */
-static bool ask(struct session *session, json_t *mutation, json_t **a, json_t **b)
+static int complain(const struct kt_err *err)
 {
-	*a = *b = NULL;
-	if (cf_side_ask(&session->a, mutation, a, &session->err) ||
-	    cf_side_ask(&session->b, mutation, b, &session->err)) {
-		json_decref(*a);
-		*a = NULL;
-		return false;
-	}
-	return true;
-}
-
-static bool renew(struct session *session, json_t *mutation)
-{
-	json_t *kinds = mutation ? json_pack("[O]", json_object_get(mutation, "topic")) : NULL;
-	bool ok = cf_side_renew(&session->a, kinds, &session->err) == 0 &&
-		  cf_side_renew(&session->b, kinds, &session->err) == 0;
-
-	json_decref(kinds);
-	return ok;
-}
-
-static bool is_too_new(const struct session *session, json_t *mutation)
-{
-	return json_integer_value(json_object_get(mutation, "version")) > session->newest;
-}
-
-static bool differs(void *arg, json_t *mutation)
-{
-	struct session *session = arg;
-	json_t *a, *b;
-	bool differ = false;
-
-	if (cf_interrupted || session->err.code || is_too_new(session, mutation) || !renew(session, mutation))
-		return false;
-	if (ask(session, mutation, &a, &b))
-		differ = !json_equal(a, b);
-	/* Something that cannot be sent is nothing to look at. */
-	else if (session->err.code == KT_EUSAGE)
-		session->err = (struct kt_err){0};
-	json_decref(a);
-	json_decref(b);
-	return differ;
-}
-
-/* ---- what is told ---- */
-
-static void print_json(const char *what, json_t *json)
-{
-	char *text = json_dumps(json, JSON_COMPACT);
-
-	printf("  %-10s ", what);
-	kt_put_clean(stdout, text ? text : "");
-	printf("\n");
-	free(text);
-}
-
-/* ---- as a case ---- */
-
-/* By id a case cannot name its topic; the version before it answers alike. */
-enum { LAST_BY_NAME = 12 };
-
-static json_t *case_body(json_t *mutation)
-{
-	json_t *data = json_array(), *partition;
-	size_t i;
-
-	json_array_foreach(json_object_get(mutation, "partitions"), i, partition)
-		json_array_append_new(data, json_pack("{s:O, s:{s:O}}", "index", json_object_get(partition, "index"),
-						      "records", "batches", json_object_get(partition, "batches")));
-	return json_pack("{s:O, s:i, s:[{s:s, s:o}]}", "acks", json_object_get(mutation, "acks"), "timeoutMs", 5000,
-			 "topicData", "name", "$topic", "partitionData", data);
-}
-
-/* A case can ask for a connection that is kept or closed, and for no other. */
-static const char *case_connection(const char *fate)
-{
-	return strcmp(fate, "kept") == 0 || strcmp(fate, "closed") == 0 ? fate : "any";
-}
-
-/* The reference's answer is the right one. */
-static json_t *case_expect(json_t *reference)
-{
-	json_t *rows = json_array(), *partition;
-	size_t i;
-
-	if (!json_is_true(json_object_get(reference, "answered"))) {
-		json_decref(rows);
-		return json_pack("{s:s, s:s}", "answer", json_is_string(json_object_get(reference, "answered"))
-				 ? "any" : "none", "connection", case_connection(cf_text(reference, "connection")));
-	}
-	json_array_foreach(json_object_get(reference, "partitions"), i, partition)
-		json_array_append_new(rows, json_pack("{s:O, s:O, s:O}", "index", json_object_get(partition, "index"),
-						      "errorCode", json_object_get(partition, "errorCode"),
-						      "baseOffset", json_object_get(partition, "baseOffset")));
-	return json_pack("{s:{s:[{s:o}]}}", "body", "responses", "partitionResponses", rows);
-}
-
-static json_t *as_case(json_t *mutation, json_t *reference, const char *id)
-{
-	json_int_t version = json_integer_value(json_object_get(mutation, "version"));
-	json_t *topic = json_pack("{s:i, s:o}", "partitions", CF_DIFF_PARTITIONS, "configs",
-				  cf_diff_configs(cf_text(mutation, "topic")));
-
-	return json_pack("{s:s, s:s, s:[s], s:{s:o}, s:[{s:{s:s, s:I, s:s, s:s, s:o}, s:o}]}", "id", id, "title",
-			 "Produce gets the same response as on the reference broker", "requirements",
-			 UNNAMED, "topics", "topic", topic, "steps", "send", "api", "Produce", "version",
-			 version > LAST_BY_NAME ? (json_int_t)LAST_BY_NAME : version, "to", "leader", "topic", "$topic",
-			 "body", case_body(mutation), "expect", case_expect(reference));
-}
-
-static void write_case(struct session *session, json_t *mutation, json_t *reference)
-{
-	char id[64], path[PATH_MAX];
-	json_t *json;
-
-	snprintf(id, sizeof id, "records.diff-%lld-%d", (long long)given.seed, session->sent);
-	cf_path(path, sizeof path, "%s/%s.json", given.out, id + strlen("records."));
-	json = as_case(mutation, reference, id);
-	if (kt_json_write(path, json, JSON_INDENT(2), &session->err) == 0)
-		printf("  case       %s, for `conformance replay %s -b %s`\n", path, path, given.b);
-	json_decref(json);
-}
-
-/* ---- the run ---- */
-
-/* As small as it gets; as it was when it takes what went before it. */
-static void show(struct session *session, json_t *mutation, json_t *first_a, json_t *first_b)
-{
-	json_t *small = cf_shrink(mutation, differs, session, MOST_QUESTIONS), *a = NULL, *b = NULL;
-	bool alone = renew(session, small) && ask(session, small, &a, &b) && !json_equal(a, b);
-
-	printf("\nrequest %d of seed %lld%s:\n", session->sent, (long long)given.seed,
-	       alone ? "" : ", which alone, on empty logs, is answered alike");
-	session->shown++;
-	print_json("request", alone ? small : mutation);
-	print_json("a", alone ? a : first_a);
-	print_json("b", alone ? b : first_b);
-	if (given.out && alone)
-		write_case(session, small, a);
-	json_decref(a);
-	json_decref(b);
-	json_decref(small);
-	if (session->err.code == KT_OK)
-		renew(session, NULL);
-}
-
-/* After a known difference, too, the two logs may no longer be alike. */
-static void differ(struct session *session, json_t *mutation, json_t *a, json_t *b)
-{
-	if (cf_known_find(&session->known, mutation, a, b))
-		renew(session, mutation);
-	else
-		show(session, mutation, a, b);
-}
-
-/* False when it cannot go on. */
-static bool send_one(struct session *session, struct cf_dice *dice, int64_t now_ms)
-{
-	json_t *mutation = cf_mutation(dice, now_ms, session->old), *a, *b;
-	bool sent;
-
-	if (is_too_new(session, mutation))
-		json_object_set_new(mutation, "version", json_integer(session->newest));
-	sent = ask(session, mutation, &a, &b);
-	if (!sent && session->err.code == KT_EUSAGE) {
-		session->err = (struct kt_err){0};   /* an edit that finds nothing to edit: another one */
-		json_decref(mutation);
-		return true;
-	}
-	if (sent) {
-		session->sent++;
-		if (!json_equal(a, b))
-			differ(session, mutation, a, b);
-		json_decref(a);
-		json_decref(b);
-	}
-	json_decref(mutation);
-	return session->err.code == KT_OK;
-}
-
-static void run(struct session *session)
-{
-	struct cf_dice dice = {(uint64_t)given.seed};
-	bool progress = isatty(STDERR_FILENO);
-	int64_t now_ms = (int64_t)time(NULL) * 1000;
-
-	while (session->sent < given.count && session->shown < MOST_SHOWN && !cf_interrupted)
-		if (!send_one(session, &dice, now_ms))
-			break;
-		else if (progress && session->sent % 50 == 0)
-			fprintf(stderr, "\r%d of %d", session->sent, given.count);
-	if (progress)
-		fputs("\r\033[K", stderr);
-}
-
-static int tell(struct session *session)
-{
-	if (session->err.code) {
-		kt_complain(PROGRAM, &session->err);
-		return session->err.code == KT_EFILE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
-	}
-	printf("%s%d requests of seed %lld: %d different", session->shown ? "\n" : "", session->sent,
-	       (long long)given.seed, session->shown);
-	cf_known_print(&session->known, stdout);
-	printf(session->old ? "; Produce 0 to 2 among them\n" : "\n");
-	if (session->shown == MOST_SHOWN)
-		printf("ended after %d differences\n", MOST_SHOWN);
-	if (cf_interrupted) {
-		printf("interrupted after %d of %d requests\n", session->sent, given.count);
+	kt_complain(PROGRAM, err);
+	if (err->code == KT_EABSENT)
 		return KT_EXIT_INCOMPLETE;
-	}
-	return session->shown ? KT_EXIT_VERDICT : KT_EXIT_OK;
+	return err->code == KT_EUSAGE || err->code == KT_EFILE || err->code == KT_ESYNTAX || err->code == KT_ERANGE
+		       ? KT_EXIT_USAGE
+		       : KT_EXIT_ENGINE;
 }
 
-static int open_all(struct session *session, struct kt_err *err)
-{
-	struct cf_data data;
-	char prefix[64], name[CF_RUN_NAME_SIZE];
-	int a, b;
+/* ---- findings ---- */
 
-	cf_run_name_new(name);
-	snprintf(prefix, sizeof prefix, "kassay-%s-diff", name);
-	if (cf_data_find(&data, given.data, err) || cf_known_load(&session->known, data.dir, err) ||
-	    cf_login_load(&session->login_a, given.config, err) ||
-	    cf_login_load(&session->login_b, given.config_b ? given.config_b : given.config, err) ||
-	    (given.out && kt_file_make_dir(given.out, err)))
-		return KT_EXIT_USAGE;
-	if (cf_side_open(&session->a, "a", given.a, &session->login_a, prefix, err) ||
-	    cf_side_open(&session->b, "b", given.b, &session->login_b, prefix, err))
-		return err->code == KT_ESYNTAX || err->code == KT_ERANGE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
-	session->old = cf_side_serves_old(&session->a) && cf_side_serves_old(&session->b);
-	if ((a = cf_side_newest(&session->a, err)) < 0 || (b = cf_side_newest(&session->b, err)) < 0)
-		return KT_EXIT_ENGINE;
-	session->newest = a < b ? a : b;
-	renew(session, NULL);
-	*err = session->err;
-	return err->code == KT_EUSAGE ? KT_EXIT_USAGE : err->code ? KT_EXIT_ENGINE : 0;
+/* Prints and saves them. Returns their number. */
+static size_t show_findings(struct session *session, json_t *by_cause, bool can_replay)
+{
+	json_t *findings = cf_findings_rank(by_cause), *finding;
+	size_t i, n = json_array_size(findings);
+	char start[NAME_SIZE], name[2 * NAME_SIZE];
+
+	json_array_foreach (findings, i, finding) {
+		cf_finding_print(stdout, finding, i + 1, sends_sequences() ? "sequence" : "request");
+		snprintf(name, sizeof name, "%s-%zu", stem(start), i + 1);
+		if (given.out && json_object_get(finding, "case") && !session->err.code &&
+		    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records",
+				    *cf_text(finding, "name") ? cf_text(finding, "name") : name, &session->err) == 0)
+			printf("  case       %s, for `conformance replay %s -b %s`\n", cf_text(finding, "file"),
+			       cf_text(finding, "file"), given.b);
+	}
+	if (n > 0)
+		putchar('\n');
+	if (n > 0 && given.out && can_replay && !session->err.code &&
+	    cf_findings_report(findings, &session->setups[CF_B].suite, &session->setups[CF_B].target, given.out,
+			       stem(start), &session->err) == 0)
+		printf("report: %s/%s.html\n", given.out, start);
+	json_decref(findings);
+	return n;
+}
+
+static int conclude(const struct session *session, size_t shown, int found, bool complete)
+{
+	if (found >= given.max_findings)
+		printf("stopped after %d differences; --max-findings raises the limit\n", found);
+	if (cf_interrupted)
+		printf("interrupted\n");
+	if (session->err.code)
+		return complain(&session->err);
+	if (cf_interrupted)
+		return KT_EXIT_INCOMPLETE;
+	return shown ? KT_EXIT_VERDICT : complete ? KT_EXIT_OK : KT_EXIT_INCOMPLETE;
+}
+
+/* ---- the families ---- */
+
+static int compare_requests(struct session *session)
+{
+	const struct cf_profile *profiles[] = {&session->setups[CF_A].profile, &session->setups[CF_B].profile};
+	struct cf_produce_diff diff = {.limits = session->limits, .compares_messages = given.a != NULL};
+	size_t shown;
+	int status;
+
+	cf_produce_diff_run(&diff, session->addresses, profiles, session->setups[CF_B].suite.data.dir);
+	shown = show_findings(session, diff.findings, false);
+	if (diff.err.code) {
+		status = complain(&diff.err);
+	} else {
+		printf("%d requests of seed %lld: %zu different", diff.sent, (long long)given.seed, shown);
+		cf_known_print(&diff.known, stdout);
+		printf(diff.old ? "; Produce 0 to 2 among them\n" : "\n");
+		status = conclude(session, shown, (int)json_object_size(diff.findings), true);
+	}
+	cf_produce_diff_fini(&diff);
+	return status;
+}
+
+static void print_counts(const char *label, json_t *counts, json_t *except)
+{
+	const char *name;
+	json_t *count;
+
+	json_object_foreach (counts, name, count) {
+		if (json_object_get(except, name))
+			continue;
+		printf("%s (%lld): ", label, (long long)json_integer_value(count));
+		kt_put_clean(stdout, name);
+		putchar('\n');
+	}
+}
+
+static void print_gaps(const struct cf_search *search)
+{
+	for (size_t i = 0; i < json_array_size(search->absent); i++)
+		printf("%s%s", i ? ", " : "left out, because one broker lacks them: ",
+		       json_string_value(json_array_get(search->absent, i)));
+	if (json_array_size(search->absent) > 0)
+		putchar('\n');
+	print_counts("ended early", search->unfinished, NULL);
+	print_counts("did not recur with longer waits", search->unconfirmed, search->findings);
+}
+
+static int compare_sequences(struct session *session)
+{
+	struct cf_search search = {.targets = {&session->setups[CF_A].target, &session->setups[CF_B].target},
+				   .generator = {families[given.family], given.valid_only, NULL},
+				   .limits = session->limits,
+				   .jobs = given.jobs};
+	struct kt_err err = {0};
+	size_t shown;
+	int status;
+
+	if (families[given.family] == &cf_family_configs)
+		search.generator.topic_configs = cf_fake_list(session->program, "topic-configs", &err);
+	if (err.code || cf_search_run(&search, &err)) {
+		status = complain(&err);
+	} else {
+		shown = show_findings(session, search.findings, !search.lost[CF_B] && !cf_interrupted);
+		print_gaps(&search);
+		printf("%d sequences of seed %lld, %zu steps: %zu different\n", search.done, (long long)given.seed,
+		       search.steps, shown);
+		if (search.lost[CF_A] || (search.lost[CF_B] && shown == 0))
+			kt_fail(&session->err, KT_ENET, "the %s stopped responding", search.lost[CF_A] ? "reference" : "target");
+		status = conclude(session, shown, search.found, search.steps > 0 && search.broken_off * 10 <= search.done);
+	}
+	json_decref(search.generator.topic_configs);
+	cf_search_fini(&search);
+	return status;
+}
+
+/* ---- the brokers ---- */
+
+static int load(struct session *session, int side)
+{
+	struct cf_target_options target = given.target;
+	int status = cf_setup_load(&session->setups[side], given.data, NULL, PROGRAM);
+
+	if (side == CF_B && given.config_b)
+		target.command_config = given.config_b;
+	else if (side == CF_A && !given.a)
+		target.command_config = NULL;
+	session->setups[side].profile.cluster_wide = CF_CLAIMS_ABSENT; /* the guard stays on for a fakebroker too */
+	return status ? status : cf_setup_options(&session->setups[side], &target, PROGRAM);
+}
+
+static int reach(struct session *session, int side)
+{
+	int status = cf_setup_target(&session->setups[side], session->addresses[side], PROGRAM);
+
+	if (status == 0 && sends_sequences())
+		cf_setup_begin(&session->setups[side], PROGRAM);
+	return status;
+}
+
+static int prepare(struct session *session)
+{
+	int status = load(session, CF_B);
+
+	status = status ? status : load(session, CF_A);
+	if (status == 0 && given.out && kt_file_make_dir(given.out, &session->err))
+		return complain(&session->err);
+	session->addresses[CF_B] = given.b;
+	session->addresses[CF_A] = given.a ? given.a : session->fake.bootstrap;
+	cf_fake_find(session->program, given.fakebroker);
+	if (status == 0 && (sends_sequences() || !given.a))
+		status = reach(session, CF_B);
+	if (status == 0 && !given.a &&
+	    cf_reference_start(&session->fake, session->program, &session->setups[CF_B].target, stderr, &session->err))
+		return complain(&session->err);
+	return status == 0 && sends_sequences() ? reach(session, CF_A) : status;
 }
 
 int cf_command_diff(int argc, char **argv)
 {
 	struct session session = {0};
-	struct kt_err err = {0};
 	int status;
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	if (!given.a || !given.b) {
-		fprintf(stderr, "%s: needs --a and --b\n", PROGRAM);
+	if (!given.b) {
+		fprintf(stderr, "%s: needs --b, the broker under test\n", PROGRAM);
 		return KT_EXIT_USAGE;
 	}
 	if (given.seed < 0)
 		given.seed = cf_random_seed();
 	cf_catch_signals();
-	status = open_all(&session, &err);
-	if (status) {
-		kt_complain(PROGRAM, &err);
-	} else {
-		run(&session);
-		status = tell(&session);
-	}
-	cf_side_close(&session.a);
-	cf_side_close(&session.b);
-	kc_login_fini(&session.login_a);
-	kc_login_fini(&session.login_b);
-	cf_known_free(&session.known);
+	status = prepare(&session);
+	session.limits = (struct cf_diff_limits){
+		.seed = (uint64_t)given.seed,
+		.count = given.count ? given.count : given.seconds ? INT_MAX : DEFAULT_COUNT,
+		.max_findings = given.max_findings,
+		.deadline = given.seconds ? kc_now_ms() + 1000LL * given.seconds : INT64_MAX,
+		.stop = &cf_interrupted};
+	if (status == 0)
+		status = sends_sequences() ? compare_sequences(&session) : compare_requests(&session);
+	if (session.fake.pid)
+		cf_fake_stop(&session.fake, NULL);
+	for (int side = 0; side < CF_SIDES; side++)
+		cf_setup_fini(&session.setups[side]);
 	return status;
 }

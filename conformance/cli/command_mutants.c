@@ -1,6 +1,5 @@
 /* mutants: which cases notice which mutant of the fakebroker, and is that as it is listed? */
 #include <fnmatch.h>
-#include <libgen.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -244,19 +243,13 @@ static void run_trials(struct matrix *matrix)
 
 static int find_program(struct matrix *matrix, struct kt_err *err)
 {
-	char self[PATH_MAX] = "";
-
-	kt_program_path(NULL, self);
-	if (given.fakebroker)
-		cf_path(matrix->program, sizeof matrix->program, "%s", given.fakebroker);
-	else
-		cf_path(matrix->program, sizeof matrix->program, "%s/fakebroker", dirname(self));
+	cf_fake_find(matrix->program, given.fakebroker);
 	if (given.scenario)
 		cf_path(matrix->scenario, sizeof matrix->scenario, "%s", given.scenario);
 	else
 		cf_path(matrix->scenario, sizeof matrix->scenario, "%s/scenarios/demo.json",
 			matrix->setup.suite.data.fixtures);
-	matrix->mutants = cf_fake_mutants(matrix->program, err);
+	matrix->mutants = cf_fake_list(matrix->program, "mutants", err);
 	return err->code;
 }
 

@@ -9,7 +9,7 @@ struct cf_side {
 	const char *label;         /* "a", "b" */
 	struct cf_link link;
 	int broker_id;
-	char prefix[64];           /* of topics' names: the same on both sides, so that messages can be compared */
+	char prefix[96];           /* of topics' names: the same on both sides, so that messages can be compared */
 	int generation;            /* of the topics; a new one has empty logs */
 	json_t *topics;            /* kind -> {"name", "id", "ends": [offset of each partition]} */
 };

@@ -34,15 +34,6 @@ static enum cf_section section_of(json_t *row, enum cf_harm harm)
 	return harm == CF_DIFFERENT ? CF_DIFFERENCES : CF_VALIDATION;
 }
 
-/* Valid requests that go wrong come before invalid ones that are accepted. */
-static int rank_of(enum cf_harm harm)
-{
-	static const int ranks[] = {[CF_CRASHED] = 0,	       [CF_LOST_DATA] = 1, [CF_REJECTED_VALID] = 2,
-				    [CF_ACCEPTED_INVALID] = 3, [CF_DIFFERENT] = 4, [CF_HARM_NONE] = 5};
-
-	return ranks[harm];
-}
-
 /* Returns the API, or else the verb, and the difference as a new string. */
 static json_t *summarize(json_t *row)
 {
@@ -80,8 +71,7 @@ static const char *skip_enclosed(const char *text)
 	return text;
 }
 
-/* Masks what varies between the cases of one cause: words with digits, quoted texts, and brackets. */
-static void generalize(const char *text, char *key, size_t size)
+void cf_cause_generalize(const char *text, char *key, size_t size)
 {
 	size_t used = strlen(key);
 
@@ -121,7 +111,7 @@ static struct cause *find_or_add(struct causes *causes, json_t *summary, enum cf
 {
 	char key[KEY_SIZE] = {(char)('0' + harm)};
 
-	generalize(summary ? json_string_value(summary) : "", key, sizeof key);
+	cf_cause_generalize(summary ? json_string_value(summary) : "", key, sizeof key);
 	size_t index = (size_t)cf_integer(causes->by_key, key, (json_int_t)causes->n);
 
 	if (index == causes->n) {
@@ -167,7 +157,7 @@ static int worst_first(const void *left, const void *right)
 	if (a->section != b->section)
 		return a->section < b->section ? -1 : 1;
 	if (a->harm != b->harm)
-		return rank_of(a->harm) - rank_of(b->harm);
+		return cf_harm_rank(a->harm) - cf_harm_rank(b->harm);
 	if (count_a != count_b)
 		return count_a > count_b ? -1 : 1;
 	return (a->order > b->order) - (a->order < b->order);

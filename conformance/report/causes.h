@@ -14,6 +14,8 @@ const char *cf_section_title(enum cf_section section);
 json_t *cf_causes_in(json_t *result, enum cf_section section);
 /* The causes of all failures, for result.json. */
 json_t *cf_causes(json_t *result);
+/* Appends text to key, and masks what varies within one cause: words with digits, quoted texts, and brackets. */
+void cf_cause_generalize(const char *text, char *key, size_t size);
 /* Writes "; breaks a, b", or "" if the cause breaks no workflow. Returns buf. */
 const char *cf_cause_workflows(json_t *cause, char *buf, size_t size);
 

@@ -16,6 +16,14 @@ const char *cf_harm_title(enum cf_harm harm)
 	return titles[harm];
 }
 
+int cf_harm_rank(enum cf_harm harm)
+{
+	static const int ranks[] = {[CF_CRASHED] = 0,	       [CF_LOST_DATA] = 1, [CF_REJECTED_VALID] = 2,
+				    [CF_ACCEPTED_INVALID] = 3, [CF_DIFFERENT] = 4, [CF_HARM_NONE] = 5};
+
+	return ranks[harm];
+}
+
 static bool is(json_t *object, const char *name, const char *value)
 {
 	return strcmp(cf_text(object, name), value) == 0;
@@ -59,6 +67,9 @@ enum cf_harm cf_row_harm(json_t *row)
 		return CF_HARM_NONE;
 	if (cf_flag(row, "crashed"))
 		return CF_CRASHED;
+	for (enum cf_harm harm = CF_CRASHED; harm < CF_HARM_NONE; harm++) /* `diff` knows the harm */
+		if (is(row, "harm", cf_harm_title(harm)))
+			return harm;
 	if (is(row, "id", "invariants.batches"))
 		return CF_LOST_DATA;
 	return step_harm(cf_row_decisive_step(row));

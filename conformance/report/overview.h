@@ -9,6 +9,8 @@ enum cf_harm { CF_CRASHED, CF_ACCEPTED_INVALID, CF_LOST_DATA, CF_REJECTED_VALID,
 
 const char *cf_harm_title(enum cf_harm harm);
 /* Classifies a row by the first difference of its decisive step. */
+/* The order of causes: valid requests that go wrong come before invalid ones that are accepted. */
+int cf_harm_rank(enum cf_harm harm);
 enum cf_harm cf_row_harm(json_t *row);
 size_t cf_harm_count(json_t *result, enum cf_harm harm);
 

@@ -61,7 +61,7 @@ static int bind_variables(struct cf_run *run, const struct cf_step *step, struct
 	return err->code;
 }
 
-static int ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct kt_err *err)
+int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *args = bind_variables(run, step, err) ? NULL : cf_expand(step->args, run->vars, err);
 	struct kt_obj obj;
@@ -142,7 +142,7 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct kt_err err = {0};
 	struct cf_judgement j;
 
-	if (ask(run, step, out, &err) == 0 && run->skipped)
+	if (cf_step_ask(run, step, out, &err) == 0 && run->skipped)
 		return judgement(CF_PASS, "skipped: not possible at this point of the history");
 	if (err.code == KT_OK)
 		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
@@ -166,6 +166,11 @@ static int patience_ms(const struct cf_run *run, const struct cf_step *step)
 	bool reads = strcmp(step->verb->name, "fetch") == 0 || strcmp(step->verb->name, "endOffset") == 0;
 
 	return reads && !step->within && run->target->profile->replication_factor > 1 ? REPLICATION_MS : step->within;
+}
+
+static bool is_retried(const struct cf_run *run, const struct cf_step *step, int64_t start)
+{
+	return step->retriable && run->obstacles.retriable && kc_now_ms() < start + run->target->profile->timeout;
 }
 
 struct drawn {
@@ -204,7 +209,7 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 
 		cf_outcome_fini(&out);
 		j = allow_for_obstacles(run, ask_and_judge(run, step, &out));
-		if (!may_change(j.verdict) || kc_now_ms() >= deadline)
+		if (!may_change(j.verdict) || (kc_now_ms() >= deadline && !is_retried(run, step, start)))
 			break;
 		nanosleep(&ts, NULL);
 	}

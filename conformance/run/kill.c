@@ -33,7 +33,7 @@ static void died(struct cf_mishap *mishap, const struct kt_err *end, json_t *row
 static json_t *run(const struct cf_killer *killer, const char *mutant, int level, struct cf_items items,
 		   struct cf_mishap *mishap)
 {
-	const struct cf_fake_setup setup = {killer->program, killer->scenario, mutant, level};
+	const struct cf_fake_setup setup = {killer->program, killer->scenario, mutant, level, NULL};
 	struct cf_target target = {0};
 	struct cf_runner runner = {
 		.suite = killer->suite, .target = &target, .items = items, .jobs = killer->jobs, .seed = killer->seed,

@@ -1,5 +1,6 @@
 #include "conformance/run/request.h"
 
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -71,6 +72,19 @@ bool cf_request_is_ready(const struct cf_request *request)
 	struct kc_conn *conn = request->link->conn;
 
 	return !conn || kc_wait_close(conn, kc_now_ms()) != KC_OPEN || kc_has_frame(conn);
+}
+
+bool cf_request_is_held(const struct cf_request *request, json_t *args)
+{
+	enum { POLL_MS = 5 };
+	int64_t deadline = kc_now_ms() + cf_integer(args, "waitMs", 0);
+
+	while (json_object_get(args, "waitMs") && !cf_request_is_ready(request)) {
+		if (kc_now_ms() >= deadline)
+			return true;
+		poll(NULL, 0, POLL_MS);
+	}
+	return false;
 }
 
 void cf_request_skip(const struct cf_request *request, struct cf_outcome *out)

@@ -25,6 +25,8 @@ int cf_request_send(struct cf_run *run, struct cf_request *request, struct cf_ve
 		    json_t *extras, struct kt_err *err);
 /* Whether cf_request_receive() would return without waiting. */
 bool cf_request_is_ready(const struct cf_request *request);
+/* Whether a step's arguments have `waitMs`, and no response arrives in that time. */
+bool cf_request_is_held(const struct cf_request *request, json_t *args);
 /* Replaces *out with the response. Its body and subject are portable; its evidence is what the broker sent. */
 int cf_request_receive(struct cf_request *request, struct cf_outcome *out, struct kt_err *err);
 /* Replaces *out with the outcome of a request whose response is not read now. */

@@ -20,7 +20,7 @@ struct cf_actor_link {
 
 /* A request whose response a later step reads. */
 struct cf_pending {
-	const char *actor;
+	char actor[CF_ACTOR_SIZE];
 	struct cf_request request;
 };
 
@@ -91,6 +91,9 @@ int cf_run_exchange(struct cf_link *link, int api, int version, json_t *body, js
 /* The same, with edits of the frame (lib/wire/edit.h; NULL = none). */
 int cf_run_exchange_edited(struct cf_link *link, int api, int version, json_t *body, json_t *tags, json_t *edits,
 			   bool silent, struct cf_outcome *out, struct kt_err *err);
+
+/* Runs the verb of a step once, without judging the outcome. Errors are those of cf_verb_fn. */
+int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct kt_err *err);
 
 /* Sets a variable; value is taken. */
 void cf_run_set(struct cf_run *run, const char *name, json_t *value);

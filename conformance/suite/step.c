@@ -279,6 +279,7 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 	read_expect(step, obj);
 	read_capture(step, obj);
 	kt_obj_int(obj, "within", 1, 60000, &step->within);
+	kt_obj_bool(obj, "retriable", &step->retriable);
 	kt_obj_bool(obj, "minor", &step->minor);
 	kt_obj_bool(obj, "misroute", &step->misroute);
 	if (kt_obj_str(obj, "as", &step->actor) && *step->actor == '$')

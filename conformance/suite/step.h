@@ -33,6 +33,7 @@ struct cf_step {
 	size_t nalternatives;
 	int within;              /* ms; > 0: try again until it is as expected or the time is up */
 	const char *actor;       /* whose connections and state the step uses; "" = those of the case */
+	bool retriable;          /* an unexpected retriable error repeats the step */
 	bool minor;              /* a failure is only lenient, and the case goes on */
 	bool misroute;           /* the first request for a leader or coordinator goes to another broker */
 	bool drawn;              /* from `oneOf`: it is skipped if the state of the history does not allow it */

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -13,12 +14,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "conformance/base/data.h"
 #include "lib/client/client.h"
+#include "lib/text/process.h"
 
 /* Kafka's 9 s would be waited for in every run. */
 #define SESSION_TIMEOUT "broker.session.timeout.ms=1000"
 
-enum { READY_MS = 20000, OUTPUT_MAX = 1 << 20 };
+enum { READY_MS = 20000, OUTPUT_MAX = 1 << 20, OPTIONS_MAX = 400 };
 
 /* Runs argv with its standard output in *out, which the caller closes, and its standard error in log. */
 static int spawn(const char *const *argv, int log, pid_t *pid, int *out, struct kt_err *err)
@@ -138,9 +141,8 @@ static void read_said(struct cf_fake *fake)
 int cf_fake_start(struct cf_fake *fake, const struct cf_fake_setup *setup, struct kt_err *err)
 {
 	char journal[300], level[16];
-	const char *argv[16] = {setup->program, setup->scenario, "--port", "0", "--set", SESSION_TIMEOUT, "--set",
-				journal};
-	size_t n = 8;
+	const char *argv[16 + OPTIONS_MAX] = {setup->program, "--port", "0", "--set", SESSION_TIMEOUT, "--set", journal};
+	size_t n = 7;
 	int out;
 
 	memset(fake, 0, sizeof *fake);
@@ -153,6 +155,10 @@ int cf_fake_start(struct cf_fake *fake, const struct cf_fake_setup *setup, struc
 	}
 	snprintf(journal, sizeof journal, "observer.JournalObserver.file=%s", fake->journal);
 	snprintf(level, sizeof level, "%d", setup->level);
+	if (setup->scenario)
+		argv[n++] = setup->scenario;
+	for (size_t i = 0; i < json_array_size(setup->options) && i < OPTIONS_MAX; i++)
+		argv[n++] = json_string_value(json_array_get(setup->options, i));
 	if (setup->mutant) {
 		argv[n++] = "--mutant";
 		argv[n++] = setup->mutant;
@@ -188,9 +194,20 @@ int cf_fake_stop(struct cf_fake *fake, struct kt_err *err)
 	return code;
 }
 
-json_t *cf_fake_mutants(const char *program, struct kt_err *err)
+void cf_fake_find(char path[PATH_MAX], const char *option)
 {
-	const char *argv[] = {program, "--list", "mutants", "--json", NULL};
+	char self[PATH_MAX];
+
+	kt_program_path(NULL, self);
+	if (option)
+		cf_path(path, PATH_MAX, "%s", option);
+	else
+		cf_path(path, PATH_MAX, "%s/fakebroker", dirname(self));
+}
+
+json_t *cf_fake_list(const char *program, const char *what, struct kt_err *err)
+{
+	const char *argv[] = {program, "--list", what, "--json", NULL};
 	char *text = malloc(OUTPUT_MAX);
 	json_t *list = NULL;
 	struct kt_json doc;
@@ -208,10 +225,10 @@ json_t *cf_fake_mutants(const char *program, struct kt_err *err)
 		n += (size_t)got;
 	close(out);
 	if (await_end(pid, program, err) == 0) {
-		if (kt_json_parse(&doc, "--list mutants", text, n, NULL) == 0 && json_is_array(doc.root))
+		if (kt_json_parse(&doc, "--list", text, n, NULL) == 0 && json_is_array(doc.root))
 			list = json_incref(doc.root);
 		else
-			kt_fail(err, KT_ESYS, "%s is no fakebroker: `--list mutants --json` lists none", program);
+			kt_fail(err, KT_ESYS, "%s is no fakebroker: `--list %s --json` lists none", program, what);
 		kt_json_fini(&doc);
 	}
 	free(text);

@@ -2,6 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_FAKE_H
 #define KASSAY_CONFORMANCE_FAKE_H
 
+#include <limits.h>
 #include <sys/types.h>
 
 #include "lib/text/json.h"
@@ -17,9 +18,10 @@ struct cf_fake {
 };
 
 struct cf_fake_setup {
-	const char *program, *scenario;
+	const char *program, *scenario;   /* the scenario may be NULL */
 	const char *mutant;      /* NULL: none */
 	int level;               /* metadata.version; 0: the scenario's */
+	json_t *options;         /* array of further arguments, or NULL */
 };
 
 /* Starts the program on free ports of the loopback device, with an observation channel and with sessions of brokers
@@ -29,7 +31,9 @@ int cf_fake_start(struct cf_fake *fake, const struct cf_fake_setup *setup, struc
 /* Ends it, and fails with KT_ESYS unless it ended as it should. */
 int cf_fake_stop(struct cf_fake *fake, struct kt_err *err);
 
-/* What `program --list mutants --json` prints: a new value, NULL with err. Its standard error is the caller's. */
-json_t *cf_fake_mutants(const char *program, struct kt_err *err);
+/* What `program --list WHAT --json` prints: a new value, NULL with err. Its standard error is the caller's. */
+json_t *cf_fake_list(const char *program, const char *what, struct kt_err *err);
+/* The path of the program: `option` unless that is NULL, otherwise the fakebroker next to this program. */
+void cf_fake_find(char path[PATH_MAX], const char *option);
 
 #endif

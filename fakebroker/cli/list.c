@@ -6,6 +6,7 @@
 #include "fakebroker/rules/events.h"
 #include "fakebroker/hooks/plugin.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/config/configdef.h"
 #include "fakebroker/request/request.h"
 #include "fakebroker/cli/start.h"
 #include "lib/text/table.h"
@@ -138,6 +139,41 @@ static json_t *faults(const struct source *from)
 	return rows;
 }
 
+/* "LOW..HIGH" with either end open, "a|b", or "". */
+static json_t *valid_values(const struct fb_validator *validator)
+{
+	char text[256] = "";
+	size_t n = 0;
+
+	if (validator->has_min)
+		n += (size_t)snprintf(text, sizeof text, "%lld..", (long long)validator->lmin);
+	if (validator->has_max)
+		n += (size_t)snprintf(text + n, sizeof text - n, "%lld", (long long)validator->lmax);
+	for (const char *const *name = validator->names; name && *name && n < sizeof text; name++)
+		n += (size_t)snprintf(text + n, sizeof text - n, "%s%s", n ? "|" : "", *name);
+	return json_string(text);
+}
+
+static json_t *topic_configs(const struct source *from)
+{
+	static const char *const types[] = {
+#define FB_X(sym, num, name) [sym] = (name),
+		FB_CONFIG_TYPES(FB_X)
+#undef FB_X
+	};
+	struct fb_configdefs *defs = fb_configdefs_new_as_of(from->release->name);
+	const struct fb_configdef *def = NULL;
+	json_t *rows = json_array();
+
+	while (defs && (def = fb_configdef_next(defs, FB_TOPIC, def)))
+		if (def->origin == FB_FROM_KAFKA && !def->internal)
+			json_array_append_new(rows, json_pack("{s:s, s:s, s:s, s:o}", "name", def->name, "type",
+							      types[def->type], "default", def->def ? def->def : "",
+							      "valid", valid_values(&def->validator)));
+	fb_configdefs_free(defs);
+	return rows;
+}
+
 static int print_table(json_t *rows)
 {
 	struct kt_table table = {0};
@@ -181,6 +217,7 @@ int fb_list(const struct fb_settings *settings)
 		[FB_LIST_ACTIONS] = {actions, "\"action\" of a rule: in the scenario, or PUT /v1/rules/NAME"},
 		[FB_LIST_EVENTS] = {events, "POST /v1/events, a scenario's \"timeline\", or a rule's \"events\""},
 		[FB_LIST_INCIDENTS] = {incidents, "--incident NAME, of those that are served; conformance replay NAME"},
+		[FB_LIST_TOPIC_CONFIGS] = {topic_configs, NULL},
 		[FB_LIST_MUTANTS] = {mutants, "--mutant NAME"},
 		[FB_LIST_FAULTS] = {faults, "all of them: --set kit.imitate.faults=true; of one broker: --node-set "
 					    "ID:kit.imitate.faults=true"},

@@ -9,7 +9,7 @@
 #include "lib/client/client.h"
 
 static const char *const lists[] = {"apis", "releases", "validators", "observers", "actions", "mutants", "faults",
-				    "events", "incidents", NULL};
+				    "events", "incidents", "topic-configs", NULL};
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 
 static struct fb_settings given = {
@@ -86,7 +86,7 @@ static const struct kt_opt options[] = {
 		"what kafka-configs.sh --describe printed: the configuration of a running cluster, for --check"),
 	KT_GROUP("Lists"),
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
-		  "apis, releases, validators, observers, actions, events, incidents, mutants or faults"),
+		  "apis, releases, topic-configs, validators, observers, actions, events, incidents, mutants or faults"),
 	KT_FLAG(0, "json", &given.json, "the list, or what --check finds, as JSON"),
 	KT_END
 };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/base/match.h"
+#include "conformance/run/consumed.h"
 #include "conformance/run/verbs/verbs.h"
 #include "lib/wire/batch.h"
 
@@ -15,8 +16,7 @@ struct delivery {
 	json_t *log;
 	size_t readable; /* entries of the log that the consumer may reach */
 	bool committed_only;
-	json_t *aborted;  /* the response's aborted transactions that have not begun yet */
-	json_t *aborting; /* ids of the producers whose batches are skipped now */
+	struct cf_abort_filter filter;
 	json_int_t position, delivered;
 };
 
@@ -102,39 +102,13 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 	json_decref(expected);
 }
 
-static bool is_abort_marker(json_t *record)
-{
-	return strcmp(cf_text(json_object_get(record, "key"), "hex"), "00000000") == 0;
-}
-
-/* A transaction of the response's list begins at its first offset, and ends at its producer's next abort marker. */
-static bool in_aborted_transaction(struct delivery *d, json_t *batch, json_int_t last, json_t *first_record)
-{
-	json_t *producer = json_object_get(batch, "producerId");
-	json_int_t attributes = cf_integer(batch, "attributes", 0);
-
-	for (size_t i = json_array_size(d->aborted); i-- > 0;) {
-		json_t *transaction = json_array_get(d->aborted, i);
-
-		if (cf_integer(transaction, "firstOffset", 0) <= last) {
-			cf_append_unique(d->aborting, json_incref(json_object_get(transaction, "producerId")));
-			json_array_remove(d->aborted, i);
-		}
-	}
-	for (size_t i = json_array_size(d->aborting); i-- > 0;)
-		if ((attributes & KW_A_CONTROL) && is_abort_marker(first_record) &&
-		    json_equal(json_array_get(d->aborting, i), producer))
-			json_array_remove(d->aborting, i);
-	return (attributes & KW_A_TRANSACTIONAL) && cf_contains(d->aborting, producer);
-}
-
 /* records[first] is the first record of the batch. */
 static void deliver_batch(struct delivery *d, json_t *batch, json_t *records, size_t first)
 {
 	json_int_t last = cf_integer(batch, "baseOffset", 0) + cf_integer(batch, "lastOffsetDelta", 0);
 	json_int_t attributes = cf_integer(batch, "attributes", 0), count = cf_integer(batch, "count", 0);
 	bool skipped = d->committed_only &&
-		       in_aborted_transaction(d, batch, last, count > 0 ? json_array_get(records, first) : NULL);
+		       cf_abort_filter_skips(&d->filter, batch, count > 0 ? json_array_get(records, first) : NULL);
 
 	if (!cf_flag(batch, "crcIsRight"))
 		cf_call_violation(d->call, "the batch at offset %lld of partition %s has a wrong CRC",
@@ -150,8 +124,7 @@ json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, 
 			     .label = cf_text(partition, "label"),
 			     .log = cf_log_of(call->run->history, partition),
 			     .committed_only = reads_committed(call),
-			     .aborted = cf_collect(fetched, "abortedTransactions"),
-			     .aborting = json_array(),
+			     .filter = cf_abort_filter_new(fetched),
 			     .position = cf_integer(cursor, "position", 0)};
 	json_t *decoded = json_pack("{s:[], s:[]}", "records", "batches"),
 	       *records = json_object_get(decoded, "records");
@@ -173,8 +146,7 @@ json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, 
 		first += (size_t)cf_integer(batch, "count", 0);
 	}
 	json_decref(decoded);
-	json_decref(d.aborted);
-	json_decref(d.aborting);
+	cf_abort_filter_fini(&d.filter);
 	json_object_set_new(cursor, "position", json_integer(d.position));
 	json_object_set(cursor, "leaderEpoch", json_object_get(partition, "leaderEpoch"));
 	return d.delivered;

@@ -1,28 +1,15 @@
 /* receive: the response to a request that `send` did not await. */
-#include <poll.h>
 #include <string.h>
 
+#include "conformance/run/consumed.h"
 #include "conformance/run/verbs/verbs.h"
-
-enum { POLL_MS = 5 };
 
 const struct cf_arg cf_args_receive[] = {
 	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation is about"},
 	{"waitMs", CF_ARG_INT, false, "without a response in this time, the request stays pending"},
+	CF_DECODE_ARG,
 	{0},
 };
-
-static bool is_held(const struct cf_request *request, json_int_t ms)
-{
-	int64_t deadline = kc_now_ms() + ms;
-
-	while (!cf_request_is_ready(request)) {
-		if (kc_now_ms() >= deadline)
-			return true;
-		poll(NULL, 0, POLL_MS);
-	}
-	return false;
-}
 
 int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
@@ -33,13 +20,15 @@ int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 		oldest++;
 	if (oldest == end)
 		return kt_fail(err, KT_EUSAGE, "no request of this actor is pending");
-	if (json_object_get(args, "waitMs") && is_held(&oldest->request, cf_integer(args, "waitMs", 0))) {
+	if (cf_request_is_held(&oldest->request, args)) {
 		cf_request_skip(&oldest->request, out);
 		out->fate = CF_NO_CONNECTION;
 		return 0;
 	}
 	link = oldest->request.link;
 	cf_request_receive(&oldest->request, out, err);
+	if (cf_flag(args, "decode"))
+		cf_outcome_consume(out);
 	cf_outcome_select(out, "%s", cf_text(args, "at"));
 	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof *oldest);
 	run->npending--;

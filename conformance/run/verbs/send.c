@@ -1,4 +1,5 @@
 /* send: any request. */
+#include "conformance/run/consumed.h"
 #include "conformance/run/verbs/verbs.h"
 
 const struct cf_arg cf_args_send[] = {
@@ -13,6 +14,8 @@ const struct cf_arg cf_args_send[] = {
 	{"groupId", CF_ARG_STR, false, "the group whose coordinator is meant"},
 	{"other", CF_ARG_BOOL, false, "true: send it to any broker but that one"},
 	{"await", CF_ARG_BOOL, false, "false: leave the response to a later `receive`"},
+	{"waitMs", CF_ARG_INT, false, "without a response in this time, the request stays pending"},
+	CF_DECODE_ARG,
 	{"adapt", CF_ARG_BOOL, false, "true: drop the fields of body that the version lacks"},
 	{"at", CF_ARG_PATH, false, "path of the part of the answer that the expectation is about"},
 	{"tags", CF_ARG_ARRAY, false, "[{\"tag\": N, \"hex\": \"..\"}]: unknown tagged fields behind the body"},
@@ -40,7 +43,8 @@ static int leave_pending(struct cf_run *run, struct cf_request *request, struct 
 	cf_request_skip(request, out);
 	out->fate = CF_NO_CONNECTION;
 	if (run->npending < CF_PENDING) {
-		run->pending[run->npending++] = (struct cf_pending){run->actor, *request};
+		snprintf(run->pending[run->npending].actor, CF_ACTOR_SIZE, "%s", run->actor);
+		run->pending[run->npending++].request = *request;
 		return 0;
 	}
 	cf_request_fini(request);
@@ -51,9 +55,12 @@ int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 {
 	struct cf_request request = {0};
 
-	if (cf_send(run, args, &request, err) == 0 && json_is_false(json_object_get(args, "await")))
+	if (cf_send(run, args, &request, err) == 0 &&
+	    (json_is_false(json_object_get(args, "await")) || cf_request_is_held(&request, args)))
 		return leave_pending(run, &request, out, err);
 	cf_request_receive(&request, out, err);
+	if (cf_flag(args, "decode"))
+		cf_outcome_consume(out);
 	cf_outcome_select(out, "%s", cf_text(args, "at"));
 	return err->code;
 }

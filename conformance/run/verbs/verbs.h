@@ -5,6 +5,7 @@
 #include "conformance/run/run.h"
 
 #define CF_VERSION_ARG {"version", CF_ARG_VERSION, false, "a number, \"latest\" or {\"min\", \"max\"}"}
+#define CF_DECODE_ARG {"decode", CF_ARG_BOOL, false, "true: a Fetch response has the records that a consumer receives"}
 
 /* X(name, function, expectation needed, help) */
 #define CF_VERBS(X)                                                                                              \

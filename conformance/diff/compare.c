@@ -1,0 +1,302 @@
+#include "conformance/diff/compare.h"
+
+#include <string.h>
+
+#include "conformance/base/match.h"
+#include "conformance/base/vars.h"
+#include "conformance/diff/view.h"
+#include "conformance/report/causes.h"
+#include "conformance/report/overview.h"
+#include "conformance/run/actors/call.h"
+
+enum { TEXT_SIZE = 400, VALUE_SIZE = 120 };
+
+struct comparison {
+	const char *api;
+	json_t *differences;
+	const char *focus; /* the cause that the pattern must show, or NULL */
+	bool whole;
+	json_t *new_ids; /* variables that the response itself introduces, so a pattern cannot use them */
+};
+
+/* Fields whose values decide which records an application receives. */
+static const char data_fields[] = " appended assignment baseOffset committedOffset endOffset headers highWatermark key "
+				  "lastStableOffset lowWatermark memberAssignment nextOffset offset records timestamp "
+				  "unreadable ";
+static const char state_fields[] = " baseOffset generationId lowWatermark memberId producerEpoch producerId sessionId ";
+
+static bool is_among(const char *list, const char *field)
+{
+	char padded[VALUE_SIZE];
+
+	snprintf(padded, sizeof padded, " %s ", field);
+	return strstr(list, padded) != NULL;
+}
+
+/* Returns whether the difference is the one in focus. */
+static bool note(struct comparison *c, const char *cause, const char *text, enum cf_harm harm, bool diverges)
+{
+	char key[TEXT_SIZE], summary[2 * TEXT_SIZE];
+
+	snprintf(key, sizeof key, "%s %s", c->api, cause);
+	snprintf(summary, sizeof summary, "%s: %s", c->api, text);
+	json_array_append_new(c->differences, json_pack("{s:o, s:o, s:i, s:b}", "cause", cf_clean_json(key), "summary",
+							cf_clean_json(summary), "harm", harm, "diverges", diverges));
+	return c->focus && strcmp(c->focus, key) == 0;
+}
+
+static bool note_error(struct comparison *c, int a, int b)
+{
+	char text[TEXT_SIZE];
+
+	snprintf(text, sizeof text, "expected %s, got %s", kw_error_name(a), kw_error_name(b));
+	return note(c, text, text, !a ? CF_REJECTED_VALID : !b ? CF_ACCEPTED_INVALID : CF_DIFFERENT,
+		    !a || !b || a == KW_ERR_MEMBER_ID_REQUIRED || b == KW_ERR_MEMBER_ID_REQUIRED);
+}
+
+static bool note_value(struct comparison *c, const char *field, json_t *a, json_t *b, bool in_record)
+{
+	char text[TEXT_SIZE], a_text[VALUE_SIZE], b_text[VALUE_SIZE];
+
+	snprintf(text, sizeof text, "%s: expected %s, got %s", field, a ? cf_brief(a, a_text, sizeof a_text) : "nothing",
+		 b ? cf_brief(b, b_text, sizeof b_text) : "nothing");
+	return note(c, field, text, in_record || is_among(data_fields, field) ? CF_LOST_DATA : CF_DIFFERENT,
+		    is_among(state_fields, field));
+}
+
+/* ---- patterns ---- */
+
+static bool is(json_t *value, const char *text)
+{
+	return json_is_string(value) && strcmp(json_string_value(value), text) == 0;
+}
+
+/* Whether a case cannot name this value. */
+static bool is_nameless(const struct comparison *c, json_t *value)
+{
+	const char *text = json_is_string(value) ? json_string_value(value) : "";
+
+	return is(value, CF_UNKNOWN_ID) || (text[0] == '$' && json_object_get(c->new_ids, text + 1));
+}
+
+/* A pattern for a value of a view. */
+static json_t *pattern_of(const struct comparison *c, const char *field, json_t *value)
+{
+	json_t *pattern, *item;
+	const char *name;
+	size_t i;
+
+	if (!value || is_nameless(c, value))
+		return json_pack("{s:b}", value ? "$any" : "$absent", true);
+	if (is(value, CF_POSITIVE))
+		return json_pack("{s:[i, I]}", "$range", 1, (json_int_t)INT64_MAX);
+	if (is(value, CF_INHERITED))
+		return json_pack("{s:i}", "$not", 1);
+	if (cf_is_error_field(field))
+		return json_pack("{s:s}", "$error", kw_error_name((int)json_integer_value(value)));
+	if (!json_is_object(value) && !json_is_array(value))
+		return json_incref(value);
+	pattern = json_is_array(value) ? json_array() : json_object();
+	json_object_foreach (value, name, item)
+		json_object_set_new(pattern, name, pattern_of(c, name, item));
+	json_array_foreach (value, i, item)
+		json_array_append_new(pattern, pattern_of(c, "", item));
+	return json_array_size(value) > 1 && !cf_view_is_ordered(field) ? json_pack("{s:o}", "$contains", pattern)
+									: pattern;
+}
+
+static json_t *key_pattern(const struct comparison *c, json_t *element)
+{
+	json_t *key = cf_view_key(element), *pattern = pattern_of(c, "", key);
+
+	json_decref(key);
+	return pattern;
+}
+
+/* ---- the walk: each function notes the differences, and returns the pattern or NULL ---- */
+
+static json_t *walk(struct comparison *c, const char *field, json_t *a, json_t *b, bool in_record);
+
+static json_t *keys_of(json_t *list)
+{
+	json_t *keys = json_array(), *element;
+	size_t i;
+
+	json_array_foreach (list, i, element)
+		json_array_append_new(keys, cf_view_key(element));
+	return keys;
+}
+
+static json_t *first_missing(json_t *keys, json_t *from)
+{
+	for (size_t i = 0; i < json_array_size(keys); i++)
+		if (!cf_contains(from, json_array_get(keys, i)))
+			return json_array_get(keys, i);
+	return NULL;
+}
+
+/* For lists whose elements are not the same. A list of groups or configs has more elements than its view. */
+static json_t *other_elements(const struct comparison *c, const char *field, json_t *a_keys, json_t *b_keys)
+{
+	json_t *missing = first_missing(a_keys, b_keys), *extra = first_missing(b_keys, a_keys);
+	bool partial = strncmp(c->api, "List", 4) == 0 || strcmp(field, "configs") == 0 || strcmp(field, "synonyms") == 0;
+
+	if (cf_view_is_ordered(field))
+		return pattern_of(c, field, a_keys);
+	if (!partial && json_array_size(a_keys) != json_array_size(b_keys))
+		return json_pack("{s:I}", "$length", (json_int_t)json_array_size(a_keys));
+	if (missing || !extra)
+		return json_pack("{s:[o]}", "$contains", pattern_of(c, "", missing ? missing : json_array_get(a_keys, 0)));
+	return json_pack("{s:{s:[o]}}", "$not", "$contains", pattern_of(c, "", extra));
+}
+
+static json_t *walk_list(struct comparison *c, const char *field, json_t *a, json_t *b, bool in_record)
+{
+	json_t *a_keys = keys_of(a), *b_keys = keys_of(b), *patterns = json_array(), *pattern = NULL;
+	bool same = json_equal(a_keys, b_keys);
+
+	for (size_t i = 0; same && i < json_array_size(a); i++) {
+		json_t *element = json_array_get(a, i), *sub = walk(c, field, element, json_array_get(b, i), in_record);
+		json_t *key = sub ? key_pattern(c, element) : NULL;
+
+		json_object_update(key, sub);
+		json_array_append_new(patterns, key);
+		json_decref(sub);
+	}
+	if (!same && note_value(c, field, a_keys, b_keys, in_record))
+		pattern = other_elements(c, field, a_keys, b_keys);
+	else if (json_array_size(patterns))
+		pattern = json_pack("{s:O}", "$contains", patterns);
+	json_decref(a_keys);
+	json_decref(b_keys);
+	json_decref(patterns);
+	return pattern;
+}
+
+/* A broker may return fewer batches than the limits allow, if it returns some. Returns a new reference. */
+static json_t *up_to_where_b_stops(json_t *a, json_t *b)
+{
+	json_int_t stop = cf_integer(b, "nextOffset", -1);
+	json_t *records, *record;
+	size_t i;
+
+	if (stop <= 0 || stop >= cf_integer(a, "nextOffset", -1))
+		return json_incref(a);
+	records = json_array();
+	json_array_foreach (json_object_get(a, "records"), i, record)
+		if (cf_integer(record, "offset", 0) < stop)
+			json_array_append(records, record);
+	if (json_array_size(records) == 0 && json_array_size(json_object_get(a, "records")) > 0 &&
+	    cf_integer(cf_at(a, "records[0]"), "offset", 0) <= stop) {
+		json_decref(records);
+		return json_incref(a);
+	}
+	a = json_copy(a);
+	json_object_set_new(a, "records", records);
+	json_object_set_new(a, "nextOffset", json_integer(stop));
+	return a;
+}
+
+static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_record)
+{
+	json_t *pattern = json_object(), *value;
+	bool same_error = cf_integer(a, "errorCode", 0) == cf_integer(b, "errorCode", 0);
+	const char *name;
+
+	a = up_to_where_b_stops(a, b);
+	json_object_foreach (a, name, value)
+		if ((same_error || cf_is_error_field(name)) &&
+		    (strcmp(name, "nextOffset") != 0 ||
+		     json_equal(json_object_get(a, "records"), json_object_get(b, "records"))))
+			json_object_set_new(pattern, name,
+					    walk(c, name, value, json_object_get(b, name),
+						 in_record || strcmp(name, "records") == 0));
+	json_object_foreach (b, name, value)
+		if (same_error && !json_object_get(a, name))
+			json_object_set_new(pattern, name, walk(c, name, NULL, value, in_record));
+	json_decref(a);
+	if (json_object_size(pattern))
+		return pattern;
+	json_decref(pattern);
+	return NULL;
+}
+
+static json_t *walk(struct comparison *c, const char *field, json_t *a, json_t *b, bool in_record)
+{
+	bool in_focus;
+
+	if (json_is_object(a) && json_is_object(b))
+		return walk_object(c, a, b, in_record);
+	if (json_is_array(a) && json_is_array(b))
+		return walk_list(c, field, a, b, in_record);
+	if (json_equal(a, b))
+		return cf_is_error_field(field) || c->whole ? pattern_of(c, field, a) : NULL;
+	if (cf_is_error_field(field))
+		in_focus = note_error(c, (int)json_integer_value(a), (int)json_integer_value(b));
+	else
+		in_focus = note_value(c, field, a, b, in_record);
+	if (!in_focus)
+		return NULL;
+	return b && is_nameless(c, a) && !is_nameless(c, b) ? json_pack("{s:o}", "$not", pattern_of(c, field, b))
+							    : pattern_of(c, field, a);
+}
+
+static const char *describe_exchange(json_t *view)
+{
+	bool kept = strcmp(cf_text(view, "connection"), "kept") == 0;
+
+	if (json_is_true(json_object_get(view, "answered")))
+		return kept ? "a response" : "a response and a broken connection";
+	return kept ? "no response yet" : strcmp(cf_text(view, "connection"), "closed") == 0 ? "a closed connection"
+											    : "no response";
+}
+
+/* Compares what came before the bodies. Returns whether those are comparable. */
+static bool walk_exchange(struct comparison *c, json_t *a, json_t *b)
+{
+	const char *problem = cf_text(b, *cf_text(b, "violation") ? "violation" : "unreadable");
+	char text[TEXT_SIZE], cause[TEXT_SIZE] = "";
+
+	if (*problem && !json_object_get(a, "unreadable")) {
+		cf_cause_generalize(problem, cause, sizeof cause);
+		note(c, cause, problem, *cf_text(b, "violation") ? CF_LOST_DATA : CF_REJECTED_VALID, true);
+		return false;
+	}
+	if (strcmp(describe_exchange(a), describe_exchange(b)) == 0)
+		return true;
+	snprintf(text, sizeof text, "expected %s, got %s", describe_exchange(a), describe_exchange(b));
+	note(c, text, text,
+	     json_object_get(a, "body") && !cf_first_error(json_object_get(a, "body")) ? CF_REJECTED_VALID : CF_DIFFERENT,
+	     true);
+	return false;
+}
+
+json_t *cf_compare(const char *api, json_t *a, json_t *b)
+{
+	struct comparison c = {.api = api, .differences = json_array()};
+
+	if (walk_exchange(&c, a, b) && json_object_get(a, "body"))
+		json_decref(walk(&c, "body", json_object_get(a, "body"), json_object_get(b, "body"), false));
+	return c.differences;
+}
+
+json_t *cf_expectation(const char *api, json_t *a, json_t *b, const char *cause, bool whole)
+{
+	struct comparison c = {api, json_array(), cause, whole, json_object_get(a, "new")};
+	const char *connection = cf_text(a, "connection");
+	json_t *expect = json_object(), *body = NULL;
+
+	if (walk_exchange(&c, a, b) && json_object_get(a, "body"))
+		body = walk(&c, "body", json_object_get(a, "body"), json_object_get(b, "body"), false);
+	json_object_set(expect, "error", json_object_get(json_object_get(body, "errorCode"), "$error"));
+	json_object_del(body, "errorCode");
+	if (json_object_size(body))
+		json_object_set(expect, "body", body);
+	if (strcmp(connection, "kept") != 0)
+		json_object_set_new(expect, "connection", json_string(strcmp(connection, "closed") == 0 ? "closed" : "any"));
+	if (!cf_flag(a, "answered") || strcmp(connection, "kept") != 0)
+		json_object_set_new(expect, "answer", json_string(cf_flag(a, "answered") ? "any" : "none"));
+	json_decref(body);
+	json_decref(c.differences);
+	return expect;
+}

@@ -1,0 +1,71 @@
+/* Runs the steps of one sequence on the reference and on the target in lockstep, and compares each pair of responses.
+ *
+ * A step is in the format of cases, and runs through the same verbs and the same guard. Both brokers get the same
+ * step, in which variables stand for their ids. A retriable error repeats a request on the broker that returned it. A
+ * read that differs is repeated on both, because a broker may make a change visible after it has acknowledged it. */
+#ifndef KASSAY_CONFORMANCE_DIFF_PAIR_H
+#define KASSAY_CONFORMANCE_DIFF_PAIR_H
+
+#include "conformance/run/run.h"
+
+enum { CF_A, CF_B, CF_SIDES }; /* the reference and the target */
+
+struct cf_pace {
+	int settle_ms;	 /* a request that neither broker answers in this time counts as blocked */
+	int patience_ms; /* how long one broker may lag behind the other */
+};
+
+struct cf_pair_setup {
+	const struct cf_target *targets[CF_SIDES];
+	bool leader_epochs; /* both brokers number leader epochs from 0 */
+	struct cf_pace pace;
+	/* Whether a difference is established, so that waiting for it to pass is pointless. */
+	bool (*is_established)(void *arg, const char *cause);
+	void *arg;
+};
+
+/* Why a sequence takes no further steps. */
+enum cf_ending {
+	CF_RUNNING,
+	CF_DIVERGED, /* the brokers' states differ */
+	CF_CHOSE,    /* they made different legal choices */
+	CF_DENIED,   /* by an ACL or a policy */
+	CF_BROKE_OFF,
+};
+
+struct cf_pair {
+	struct cf_pair_setup setup;
+	struct cf_run runs[CF_SIDES];
+	struct cf_watcher watchers[CF_SIDES];
+	json_t *topics;	     /* as in a case */
+	json_t *log;	     /* of {"step", "api", "a", "b", "reads", "barrier"}; a and b are views */
+	json_t *differences; /* as from cf_compare(), each with the index of its "step" in the log */
+	json_t *ids;	     /* of struct cf_viewer */
+	json_t *blocked;     /* actor -> {"api", "scope"} of its blocked request */
+	json_t *responses;   /* actor -> the view of the body of a response to a blocked request */
+	enum cf_ending ending;
+	char reason[400]; /* of CF_DENIED and CF_BROKE_OFF */
+};
+
+struct cf_step_traits {
+	const char *scope; /* of struct cf_viewer */
+	bool may_block;	   /* until another actor does something */
+	bool changes;	   /* the broker's state, although its API only reads */
+	bool barrier;	   /* a read that waits for the effect of the step before */
+};
+
+void cf_pair_init(struct cf_pair *pair, const struct cf_pair_setup *setup, const char *run_name, size_t index);
+/* Deletes what the sequence created on both brokers. The log and the differences stay until cf_pair_fini(). */
+void cf_pair_undo(struct cf_pair *pair);
+void cf_pair_fini(struct cf_pair *pair);
+
+/* Creates "$topic" on both. spec is as in a case's `topics`, and is taken. As in a case, only a topic
+ * that gets records has the configs that undo unusual defaults. */
+void cf_pair_create_topic(struct cf_pair *pair, json_t *spec, bool gets_records);
+/* Runs a step, which is taken. Returns the view of the reference's response body, borrowed from the log; NULL if there
+ * is none, or the sequence has ended. */
+json_t *cf_pair_step(struct cf_pair *pair, json_t *step, struct cf_step_traits traits);
+/* Sends a request to both brokers whatever the ending is, without comparing or logging it. */
+void cf_pair_release(struct cf_pair *pair, json_t *step);
+
+#endif

@@ -1,0 +1,437 @@
+#include "conformance/diff/search.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/diff/findings.h"
+#include "conformance/report/causes.h"
+#include "conformance/report/overview.h"
+#include "conformance/run/leftovers.h"
+
+enum { SHRINK_PLAYS = 250, SHRINK_MS = 60000, PROGRESS_LOG_MS = 10000, PROGRESS_MS = 200, GIVE_UP_AFTER = 50 };
+
+static const struct cf_pace searching = {20, 1500}, shrinking = {20, 150}, confirming = {250, 3000};
+
+bool cf_diff_goes_on(const struct cf_diff_limits *limits, int begun, int findings)
+{
+	return begun < limits->count && findings < limits->max_findings && !*limits->stop &&
+	       kc_now_ms() < limits->deadline;
+}
+
+void cf_diff_progress(const struct cf_diff_limits *limits, int done, int findings, int64_t *shown_at)
+{
+	bool terminal = isatty(STDERR_FILENO);
+	int64_t now = kc_now_ms();
+
+	if (*shown_at == 0)
+		*shown_at = now;
+	if (now - *shown_at < (terminal ? PROGRESS_MS : PROGRESS_LOG_MS))
+		return;
+	*shown_at = now;
+	fprintf(stderr, "%s%d", terminal ? "\r\033[K" : "", done);
+	if (limits->count < INT_MAX)
+		fprintf(stderr, " of %d", limits->count);
+	fprintf(stderr, " compared, %d different", findings);
+	if (limits->deadline < INT64_MAX && limits->deadline > now)
+		fprintf(stderr, ", %lld s left", (long long)(limits->deadline - now) / 1000);
+	fputs(terminal ? "" : "\n", stderr);
+}
+
+void cf_diff_progress_end(void)
+{
+	if (isatty(STDERR_FILENO))
+		fputs("\r\033[K", stderr);
+}
+
+/* ---- one play of a sequence ---- */
+
+struct play {
+	struct cf_search *search;
+	const char *focus; /* the cause that is being confirmed or shrunk, or NULL */
+	struct cf_sequence seq;
+};
+
+static bool is_established(void *arg, const char *cause)
+{
+	struct play *play = arg;
+	bool established;
+
+	if (play->focus && strcmp(play->focus, cause) == 0)
+		return false;
+	pthread_mutex_lock(&play->search->lock);
+	established = cf_flag(json_object_get(play->search->findings, cause), "confirmed");
+	pthread_mutex_unlock(&play->search->lock);
+	return established;
+}
+
+static struct play *play_new(struct cf_search *search, struct cf_pace pace, const char *focus)
+{
+	struct play *play = malloc(sizeof *play);
+	struct cf_pair_setup setup = {
+		{search->targets[CF_A], search->targets[CF_B]}, search->leader_epochs, pace, is_established, play};
+	size_t index;
+
+	if (!play)
+		abort();
+	*play = (struct play){search, focus, {.generator = &search->generator, .absent = json_array()}};
+	pthread_mutex_lock(&search->lock);
+	index = search->plays++;
+	pthread_mutex_unlock(&search->lock);
+	cf_pair_init(&play->seq.pair, &setup, search->name, index);
+	return play;
+}
+
+static void play_free(struct play *play)
+{
+	if (!play)
+		return;
+	cf_pair_fini(&play->seq.pair);
+	json_decref(play->seq.absent);
+	free(play);
+}
+
+static json_t *find_difference(const struct play *play, const char *cause)
+{
+	json_t *difference;
+	size_t i;
+
+	json_array_foreach (play->seq.pair.differences, i, difference)
+		if (strcmp(cf_text(difference, "cause"), cause) == 0)
+			return difference;
+	return NULL;
+}
+
+/* Plays the actions. If the cause recurs, drops those after it and returns the play; otherwise NULL. */
+static struct play *reproduce(struct cf_search *search, struct cf_actions *actions, struct cf_pace pace,
+			      const char *cause)
+{
+	struct play *play = play_new(search, pace, cause);
+	json_t *difference;
+
+	cf_sequence_play(&play->seq, actions);
+	difference = find_difference(play, cause);
+	if (!difference) {
+		play_free(play);
+		return NULL;
+	}
+	while (actions->n > 1 && (json_int_t)actions->v[actions->n - 2].steps > cf_integer(difference, "step", 0))
+		actions->n--;
+	return play;
+}
+
+/* ---- shrinking ---- */
+
+struct shrinker {
+	struct cf_search *search;
+	const char *cause;
+	struct cf_pace pace;
+	struct cf_actions best;
+	int plays;
+	int64_t deadline;
+};
+
+static size_t length(const struct cf_actions *actions)
+{
+	return actions->v[actions->n - 1].steps;
+}
+
+static bool try_candidate(struct shrinker *s, struct cf_actions candidate)
+{
+	struct play *play;
+
+	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || *s->search->limits.stop)
+		return false;
+	play = reproduce(s->search, &candidate, s->pace, s->cause);
+	play_free(play);
+	if (!play || length(&candidate) > length(&s->best))
+		return false;
+	s->best = candidate;
+	return true;
+}
+
+static bool remove_actions(struct shrinker *s, size_t chunk)
+{
+	bool smaller = false;
+
+	for (size_t at = 1; at + chunk < s->best.n;) {
+		struct cf_actions candidate = s->best;
+
+		candidate.n -= chunk;
+		memmove(&candidate.v[at], &candidate.v[at + chunk], (candidate.n - at) * sizeof *candidate.v);
+		if (try_candidate(s, candidate))
+			smaller = true;
+		else
+			at += chunk > 2 ? chunk : 1;
+	}
+	return smaller;
+}
+
+/* Mutes an action's unusual choices: all at once, or else one by one. */
+static bool simplify_action(struct shrinker *s, size_t i)
+{
+	struct cf_actions candidate = s->best;
+	uint64_t unusual = candidate.v[i].unusual;
+	bool simpler = false;
+
+	candidate.v[i].muted = UINT64_MAX;
+	if (unusual && try_candidate(s, candidate))
+		return true;
+	for (uint64_t bit = 1; bit && (unusual & (unusual - 1)) && i < s->best.n; bit <<= 1) {
+		candidate = s->best;
+		candidate.v[i].muted |= bit;
+		if (s->best.v[i].unusual & bit)
+			simpler |= try_candidate(s, candidate);
+	}
+	return simpler;
+}
+
+static struct cf_actions shrink(struct cf_search *search, struct cf_actions actions, struct cf_pace pace,
+				const char *cause)
+{
+	struct shrinker s = {search, cause, pace, actions, 0, kc_now_ms() + SHRINK_MS};
+	bool smaller = true;
+
+	for (size_t chunk = actions.n / 2; chunk > 2; chunk /= 2)
+		remove_actions(&s, chunk);
+	while (smaller) {
+		smaller = remove_actions(&s, 1);
+		for (size_t i = 0; i < s.best.n; i++)
+			smaller |= simplify_action(&s, i);
+		smaller = smaller || remove_actions(&s, 2);
+	}
+	return s.best;
+}
+
+/* ---- findings ---- */
+
+static void count(json_t *counts, const char *name)
+{
+	json_object_set_new(counts, name, json_integer(cf_integer(counts, name, 0) + 1));
+}
+
+/* Counts a difference. Returns true if nobody is working on its cause, which then is the caller's. */
+static bool claim(struct cf_search *search, json_t *difference, int number)
+{
+	json_t *finding;
+	bool claimed;
+
+	pthread_mutex_lock(&search->lock);
+	finding = json_object_get(search->findings, cf_text(difference, "cause"));
+	claimed = !finding && search->found < search->limits.max_findings && !*search->limits.stop;
+	if (claimed) {
+		finding = json_deep_copy(difference);
+		json_object_set_new(finding, "origin", json_sprintf("sequence %d", number));
+		json_object_set_new(search->findings, cf_text(difference, "cause"), finding);
+	}
+	if (finding)
+		count(finding, "count");
+	pthread_mutex_unlock(&search->lock);
+	return claimed;
+}
+
+static void describe(struct cf_search *search, const struct play *play, const char *cause)
+{
+	json_t *difference = find_difference(play, cause), *finding;
+
+	pthread_mutex_lock(&search->lock);
+	finding = json_object_get(search->findings, cause);
+	search->found += !cf_flag(finding, "confirmed");
+	json_object_update_new(finding, json_deep_copy(difference));
+	json_object_set_new(finding, "confirmed", json_true());
+	cf_finding_describe(finding, &play->seq.pair, (size_t)cf_integer(difference, "step", 0));
+	pthread_mutex_unlock(&search->lock);
+}
+
+static void investigate(struct cf_search *search, struct cf_actions actions, const char *cause)
+{
+	struct play *play = reproduce(search, &actions, confirming, cause);
+
+	if (!play) {
+		pthread_mutex_lock(&search->lock);
+		json_object_del(search->findings, cause);
+		count(search->unconfirmed, cause);
+		pthread_mutex_unlock(&search->lock);
+		return;
+	}
+	describe(search, play, cause);
+	/* With short waits, shrinking can end at a sequence that only a slow broker fails. */
+	for (int attempt = 0; attempt < 2; attempt++) {
+		struct cf_actions small = shrink(search, actions, attempt == 0 ? shrinking : confirming, cause);
+
+		play_free(play);
+		play = reproduce(search, &small, confirming, cause);
+		if (play) {
+			describe(search, play, cause);
+			break;
+		}
+	}
+	play_free(play);
+}
+
+/* The sequences that run at the same time lose the broker too. The first one without a response is the example. */
+static void note_crash(struct cf_search *search, struct play *play, int number)
+{
+	struct cf_pair *pair = &play->seq.pair;
+	size_t last = json_array_size(pair->log) - 1;
+	json_t *entry = json_array_get(pair->log, last), *finding;
+
+	if (!entry || json_object_get(search->findings, "crash"))
+		return;
+	finding = json_pack("{s:s, s:o, s:i, s:o}", "cause", "crash", "summary",
+			    json_sprintf("the target stopped responding, last at %s", cf_text(entry, "api")), "harm",
+			    CF_CRASHED, "origin",
+			    json_sprintf(search->jobs > 1 ? "sequence %d; others ran at the same time, so confirm it with "
+							    "--jobs 1"
+							  : "sequence %d",
+					 number));
+	cf_finding_describe(finding, pair, last);
+	json_array_append_new(cf_at(finding, "case.steps"), json_pack("{s:{s:s}}", "probe", "on", "new"));
+	json_object_set_new(search->findings, "crash", finding);
+}
+
+static void account(struct cf_search *search, struct play *play, int number)
+{
+	const struct cf_pair *pair = &play->seq.pair;
+	bool troubled = pair->ending == CF_BROKE_OFF || pair->ending == CF_DIVERGED, lost[CF_SIDES];
+	char reason[sizeof pair->reason] = "";
+
+	for (int side = 0; side < CF_SIDES; side++)
+		lost[side] = troubled && !cf_target_is_alive(search->targets[side]);
+	pthread_mutex_lock(&search->lock);
+	for (int side = 0; side < CF_SIDES; side++)
+		search->lost[side] |= lost[side];
+	if (lost[CF_B]) {
+		note_crash(search, play, number);
+	} else if (pair->ending == CF_BROKE_OFF || pair->ending == CF_DENIED) {
+		cf_cause_generalize(pair->reason, reason, sizeof reason);
+		count(search->unfinished, reason);
+		search->broken_off += pair->ending == CF_BROKE_OFF;
+	}
+	for (size_t i = 0; i < json_array_size(play->seq.absent); i++)
+		cf_append_unique(search->absent, json_deep_copy(json_array_get(play->seq.absent, i)));
+	search->done++;
+	search->steps += json_array_size(pair->log);
+	cf_diff_progress(&search->limits, search->done, search->found, &search->shown_at);
+	pthread_mutex_unlock(&search->lock);
+	if (lost[CF_A] || lost[CF_B])
+		json_array_clear(pair->differences);
+}
+
+/* The number of the next sequence, or 0. */
+static int take_sequence(struct cf_search *search)
+{
+	int number = 0;
+
+	pthread_mutex_lock(&search->lock);
+	if (cf_diff_goes_on(&search->limits, search->begun, search->found) && !search->lost[CF_A] &&
+	    !search->lost[CF_B] && (search->broken_off < GIVE_UP_AFTER || search->broken_off < search->done))
+		number = ++search->begun;
+	pthread_mutex_unlock(&search->lock);
+	return number;
+}
+
+static void *work(void *arg)
+{
+	struct cf_search *search = arg;
+	int number;
+
+	while ((number = take_sequence(search))) {
+		struct cf_actions actions = cf_actions_draw(search->limits.seed, (uint64_t)number);
+		struct play *play = play_new(search, searching, NULL);
+		json_t *difference;
+		size_t i;
+
+		cf_sequence_play(&play->seq, &actions);
+		account(search, play, number);
+		json_array_foreach (play->seq.pair.differences, i, difference)
+			if (find_difference(play, cf_text(difference, "cause")) == difference &&
+			    claim(search, difference, number))
+				investigate(search, actions, cf_text(difference, "cause"));
+		play_free(play);
+	}
+	return NULL;
+}
+
+/* ---- before and after ---- */
+
+/* The first partition of a topic in a broker's Metadata; a new reference, or NULL. */
+static json_t *first_partition(struct cf_run *run, const char *topic)
+{
+	struct kt_err ignored = {0};
+	json_t *response = NULL, *partition;
+
+	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
+		     json_pack("{s:[{s:s}], s:b}", "topics", "name", topic, "allowAutoTopicCreation", false), &response,
+		     &ignored);
+	partition = json_incref(cf_at(response, "topics[0].partitions[0]"));
+	json_decref(response);
+	return partition;
+}
+
+/* Creates a topic on each broker, under different names. The target must not have the reference's. */
+static int inspect_brokers(struct cf_search *search, struct kt_err *err)
+{
+	struct play *play = play_new(search, searching, NULL);
+	struct cf_run *runs = play->seq.pair.runs;
+	char topic[CF_SIDES][200];
+	json_t *partition;
+
+	search->leader_epochs = true;
+	for (int side = 0; side < CF_SIDES && !err->code; side++) {
+		snprintf(topic[side], sizeof topic[side], "%s-%c", cf_text(runs[side].vars, "run"), 'a' + side);
+		cf_topic_create(&runs[side], topic[side], NULL, NULL, err);
+		partition = first_partition(&runs[side], topic[side]);
+		search->leader_epochs &= cf_integer(partition, "leaderEpoch", -1) == 0;
+		json_decref(partition);
+	}
+	partition = err->code ? NULL : first_partition(&runs[CF_A], topic[CF_B]);
+	if (partition)
+		kt_fail(err, KT_EUSAGE, "A and B are one broker, or of one cluster: both have the topic %s", topic[CF_B]);
+	else if (!err->code && cf_newest(&play->seq, search->generator.family->api, 0, CF_NEWEST) < 0)
+		kt_fail(err, KT_EABSENT, "nothing can be compared: the brokers have no version of %s in common",
+			kw_api_name(search->generator.family->api));
+	json_decref(partition);
+	cf_pair_undo(&play->seq.pair);
+	play_free(play);
+	return err->code;
+}
+
+int cf_search_run(struct cf_search *search, struct kt_err *err)
+{
+	pthread_t *threads = calloc((size_t)search->jobs, sizeof *threads);
+	int started = 0;
+
+	pthread_mutex_init(&search->lock, NULL);
+	cf_run_name_new(search->name);
+	search->findings = json_object();
+	search->absent = json_array();
+	search->unfinished = json_object();
+	search->unconfirmed = json_object();
+	if (inspect_brokers(search, err) == 0) {
+		while (threads && started < search->jobs - 1 && pthread_create(&threads[started], NULL, work, search) == 0)
+			started++;
+		work(search);
+	}
+	while (started > 0)
+		pthread_join(threads[--started], NULL);
+	free(threads);
+	cf_diff_progress_end();
+	for (int side = 0; side < CF_SIDES; side++) {
+		struct kt_err unswept = {0};
+
+		if (!search->lost[side])
+			cf_leftovers_sweep(search->targets[side], search->name, &unswept);
+	}
+	pthread_mutex_destroy(&search->lock);
+	return err->code;
+}
+
+void cf_search_fini(struct cf_search *search)
+{
+	json_decref(search->findings);
+	json_decref(search->absent);
+	json_decref(search->unfinished);
+	json_decref(search->unconfirmed);
+}

@@ -1,0 +1,53 @@
+/* Runs generated sequences on both brokers, several at a time, and turns each new difference into a finding.
+ *
+ * Sequences first run with short waits. A new difference counts only if it recurs with long ones; it is then shrunk. */
+#ifndef KASSAY_CONFORMANCE_DIFF_SEARCH_H
+#define KASSAY_CONFORMANCE_DIFF_SEARCH_H
+
+#include <pthread.h>
+#include <signal.h>
+
+#include "conformance/base/run_name.h"
+#include "conformance/diff/sequence.h"
+
+/* What ends a run of any family. */
+struct cf_diff_limits {
+	uint64_t seed;
+	int count;	  /* of requests or sequences */
+	int max_findings;
+	int64_t deadline; /* of kc_now_ms() */
+	const volatile sig_atomic_t *stop;
+};
+
+/* Whether a run that has done so much may go on. */
+bool cf_diff_goes_on(const struct cf_diff_limits *limits, int begun, int findings);
+/* On a terminal, rewrites a status line; otherwise prints one every ten seconds. `shown_at` is 0 at first. */
+void cf_diff_progress(const struct cf_diff_limits *limits, int done, int findings, int64_t *shown_at);
+void cf_diff_progress_end(void);
+
+struct cf_search {
+	const struct cf_target *targets[CF_SIDES];
+	struct cf_generator generator;
+	struct cf_diff_limits limits;
+	int jobs;
+
+	/* The results; `lock` guards them while the search runs. */
+	pthread_mutex_t lock;
+	char name[CF_RUN_NAME_SIZE];
+	bool leader_epochs;
+	json_t *findings;    /* cause -> finding (findings.h) */
+	json_t *absent;	     /* APIs that one broker lacks */
+	json_t *unfinished;  /* reason -> number of sequences that could not be compared to their end */
+	json_t *unconfirmed; /* summary of a difference that did not recur -> number of sequences */
+	int begun, done, found, broken_off;
+	size_t steps, plays;
+	int64_t shown_at;
+	bool lost[CF_SIDES]; /* the broker stopped responding */
+};
+
+/* KT_EUSAGE if both are one broker, KT_EABSENT if one lacks the family's API, or why a topic cannot be created.
+ * cf_search_fini() may be called whatever the outcome. */
+int cf_search_run(struct cf_search *search, struct kt_err *err);
+void cf_search_fini(struct cf_search *search);
+
+#endif
