@@ -16,7 +16,7 @@ enum { DEFAULT_COUNT = 1000, NAME_SIZE = 80 };
 
 static const char *const family_names[] = {"produce", "configs", "fetch", "groups", "transactions", NULL};
 static const struct cf_diff_family *const families[] = {&cf_family_writes, &cf_family_configs, &cf_family_fetch,
-						   &cf_family_groups, &cf_family_transactions};
+							&cf_family_groups, &cf_family_transactions};
 
 static struct {
 	const char *a, *b, *out, *data, *config_b, *fakebroker;
@@ -84,15 +84,18 @@ static const struct kt_cli cli = {
 		 "clients may rely on. Each difference is shrunk, merged with others of its cause, and ranked by harm. "
 		 "The family produce sends single requests, most of them malformed; the others send sequences. The run "
 		 "changes only its own topics, groups and transactional ids.",
-	.examples = "  conformance diff --b localhost:9092 --family groups --valid-only --time-limit 60 --out out/diff\n"
-		    "  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000",
-	.exits = {
-		[KT_EXIT_OK] = "no difference, or known ones only",
-		[KT_EXIT_VERDICT] = "the brokers differ",
-		[KT_EXIT_USAGE] = "wrong usage or file; both are one broker",
-		[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
-		[KT_EXIT_INCOMPLETE] = "interrupted, or more than a tenth of the sequences could not be compared",
-	},
+	.examples =
+		"  conformance diff --b localhost:9092 --family groups --valid-only --time-limit 60 --out out/diff\n"
+		"  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000",
+	.exits =
+		{
+			[KT_EXIT_OK] = "no difference, or known ones only",
+			[KT_EXIT_VERDICT] = "the brokers differ",
+			[KT_EXIT_USAGE] = "wrong usage or file; both are one broker",
+			[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
+			[KT_EXIT_INCOMPLETE] =
+				"interrupted, or more than a tenth of the sequences could not be compared",
+		},
 };
 
 struct session {
@@ -178,18 +181,15 @@ static int compare_requests(struct session *session)
 	return status;
 }
 
-static void print_counts(const char *label, json_t *counts, json_t *except)
+static void print_counts(const char *label, json_t *tallies, json_t *except)
 {
-	const char *name;
-	json_t *count;
+	const char *key;
+	json_t *entry;
 
-	json_object_foreach (counts, name, count) {
-		if (json_object_get(except, name))
-			continue;
-		printf("%s (%lld): ", label, (long long)json_integer_value(count));
-		kt_put_clean(stdout, name);
-		putchar('\n');
-	}
+	json_object_foreach (tallies, key, entry)
+		if (!json_object_get(except, cf_text(entry, "text")))
+			printf("%s (%lld): %s\n", label, (long long)cf_integer(entry, "count", 0),
+			       cf_text(entry, "text"));
 }
 
 static void print_gaps(const struct cf_search *search)
@@ -223,8 +223,10 @@ static int compare_sequences(struct session *session)
 		printf("%d sequences of seed %lld, %zu steps: %zu different\n", search.done, (long long)given.seed,
 		       search.steps, shown);
 		if (search.lost[CF_A] || (search.lost[CF_B] && shown == 0))
-			kt_fail(&session->err, KT_ENET, "the %s stopped responding", search.lost[CF_A] ? "reference" : "target");
-		status = conclude(session, shown, search.found, search.steps > 0 && search.broken_off * 10 <= search.done);
+			kt_fail(&session->err, KT_ENET, "the %s stopped responding",
+				search.lost[CF_A] ? "reference" : "target");
+		status = conclude(session, shown, search.found,
+				  search.steps > 0 && search.broken_off * 10 <= search.done);
 	}
 	json_decref(search.generator.topic_configs);
 	cf_search_fini(&search);
@@ -288,12 +290,14 @@ int cf_command_diff(int argc, char **argv)
 		given.seed = cf_random_seed();
 	cf_catch_signals();
 	status = prepare(&session);
-	session.limits = (struct cf_diff_limits){
-		.seed = (uint64_t)given.seed,
-		.count = given.count ? given.count : given.seconds ? INT_MAX : DEFAULT_COUNT,
-		.max_findings = given.max_findings,
-		.deadline = given.seconds ? kc_now_ms() + 1000LL * given.seconds : INT64_MAX,
-		.stop = &cf_interrupted};
+	session.limits =
+		(struct cf_diff_limits){.seed = (uint64_t)given.seed,
+					.count = given.count	 ? given.count
+						 : given.seconds ? INT_MAX
+								 : DEFAULT_COUNT,
+					.max_findings = given.max_findings,
+					.deadline = given.seconds ? kc_now_ms() + 1000LL * given.seconds : INT64_MAX,
+					.stop = &cf_interrupted};
 	if (status == 0)
 		status = sends_sequences() ? compare_sequences(&session) : compare_requests(&session);
 	if (session.fake.pid)

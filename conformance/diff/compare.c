@@ -50,7 +50,10 @@ static bool note_error(struct comparison *c, int a, int b)
 	char text[TEXT_SIZE];
 
 	snprintf(text, sizeof text, "expected %s, got %s", kw_error_name(a), kw_error_name(b));
-	return note(c, text, text, !a ? CF_REJECTED_VALID : !b ? CF_ACCEPTED_INVALID : CF_DIFFERENT,
+	return note(c, text, text,
+		    !a	 ? CF_REJECTED_VALID
+		    : !b ? CF_ACCEPTED_INVALID
+			 : CF_DIFFERENT,
 		    !a || !b || a == KW_ERR_MEMBER_ID_REQUIRED || b == KW_ERR_MEMBER_ID_REQUIRED);
 }
 
@@ -58,7 +61,8 @@ static bool note_value(struct comparison *c, const char *field, json_t *a, json_
 {
 	char text[TEXT_SIZE], a_text[VALUE_SIZE], b_text[VALUE_SIZE];
 
-	snprintf(text, sizeof text, "%s: expected %s, got %s", field, a ? cf_brief(a, a_text, sizeof a_text) : "nothing",
+	snprintf(text, sizeof text, "%s: expected %s, got %s", field,
+		 a ? cf_brief(a, a_text, sizeof a_text) : "nothing",
 		 b ? cf_brief(b, b_text, sizeof b_text) : "nothing");
 	return note(c, field, text, in_record || is_among(data_fields, field) ? CF_LOST_DATA : CF_DIFFERENT,
 		    is_among(state_fields, field));
@@ -139,14 +143,16 @@ static json_t *first_missing(json_t *keys, json_t *from)
 static json_t *other_elements(const struct comparison *c, const char *field, json_t *a_keys, json_t *b_keys)
 {
 	json_t *missing = first_missing(a_keys, b_keys), *extra = first_missing(b_keys, a_keys);
-	bool partial = strncmp(c->api, "List", 4) == 0 || strcmp(field, "configs") == 0 || strcmp(field, "synonyms") == 0;
+	bool partial =
+		strncmp(c->api, "List", 4) == 0 || strcmp(field, "configs") == 0 || strcmp(field, "synonyms") == 0;
 
 	if (cf_view_is_ordered(field))
 		return pattern_of(c, field, a_keys);
 	if (!partial && json_array_size(a_keys) != json_array_size(b_keys))
 		return json_pack("{s:I}", "$length", (json_int_t)json_array_size(a_keys));
 	if (missing || !extra)
-		return json_pack("{s:[o]}", "$contains", pattern_of(c, "", missing ? missing : json_array_get(a_keys, 0)));
+		return json_pack("{s:[o]}", "$contains",
+				 pattern_of(c, "", missing ? missing : json_array_get(a_keys, 0)));
 	return json_pack("{s:{s:[o]}}", "$not", "$contains", pattern_of(c, "", extra));
 }
 
@@ -247,8 +253,9 @@ static const char *describe_exchange(json_t *view)
 
 	if (json_is_true(json_object_get(view, "answered")))
 		return kept ? "a response" : "a response and a broken connection";
-	return kept ? "no response yet" : strcmp(cf_text(view, "connection"), "closed") == 0 ? "a closed connection"
-											    : "no response";
+	return kept						    ? "no response yet"
+	       : strcmp(cf_text(view, "connection"), "closed") == 0 ? "a closed connection"
+								    : "no response";
 }
 
 /* Compares what came before the bodies. Returns whether those are comparable. */
@@ -266,7 +273,8 @@ static bool walk_exchange(struct comparison *c, json_t *a, json_t *b)
 		return true;
 	snprintf(text, sizeof text, "expected %s, got %s", describe_exchange(a), describe_exchange(b));
 	note(c, text, text,
-	     json_object_get(a, "body") && !cf_first_error(json_object_get(a, "body")) ? CF_REJECTED_VALID : CF_DIFFERENT,
+	     json_object_get(a, "body") && !cf_first_error(json_object_get(a, "body")) ? CF_REJECTED_VALID
+										       : CF_DIFFERENT,
 	     true);
 	return false;
 }
@@ -293,7 +301,8 @@ json_t *cf_expectation(const char *api, json_t *a, json_t *b, const char *cause,
 	if (json_object_size(body))
 		json_object_set(expect, "body", body);
 	if (strcmp(connection, "kept") != 0)
-		json_object_set_new(expect, "connection", json_string(strcmp(connection, "closed") == 0 ? "closed" : "any"));
+		json_object_set_new(expect, "connection",
+				    json_string(strcmp(connection, "closed") == 0 ? "closed" : "any"));
 	if (!cf_flag(a, "answered") || strcmp(connection, "kept") != 0)
 		json_object_set_new(expect, "answer", json_string(cf_flag(a, "answered") ? "any" : "none"));
 	json_decref(body);

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 
 /* Returns a new array of {"cause", "summary", "harm", "diverges"}. The cause is the same for all differences in one
- * field of one API, or with one pair of error codes. `diverges` means that the brokers' states differ afterwards, if the
- * request changes state. */
+ * field of one API, or with one pair of error codes. `diverges` means that the brokers' states differ afterwards, if
+ * the request changes state. */
 json_t *cf_compare(const char *api, json_t *a, json_t *b);
 
 /* The `expect` of a step, which the reference meets. With a cause, the other broker fails it for that cause alone.

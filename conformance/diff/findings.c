@@ -25,8 +25,9 @@ static json_t *case_step(json_t *entry, const char *cause)
 		json_object_set_new(step, "within", json_integer(WITHIN_MS));
 	else if (json_object_get(step, "send"))
 		json_object_set_new(step, "retriable", json_true());
-	json_object_set_new(step, "expect",
-			    cf_expectation(cf_text(entry, "api"), a, json_object_get(entry, "b"), cause, waits && !cause));
+	json_object_set_new(
+		step, "expect",
+		cf_expectation(cf_text(entry, "api"), a, json_object_get(entry, "b"), cause, waits && !cause));
 	if (json_object_size(captured) > 0 && !cause)
 		json_object_update(cf_object_member(step, "capture"), captured);
 	return step;
@@ -71,9 +72,10 @@ void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t las
 		json_array_append_new(lines, step_line(entry, i + 1));
 		json_array_append(shape, json_object_get(entry, "api"));
 	}
-	json_object_update_new(finding, json_pack("{s:o, s:o, s:{s:O, s:[s], s:O*, s:o}}", "lines", lines, "shape", shape,
-						  "case", "title", json_object_get(finding, "summary"), "requirements",
-						  CF_UNNAMED_REQUIREMENT, "topics", spec ? pair->topics : NULL, "steps", steps));
+	json_object_update_new(finding,
+			       json_pack("{s:o, s:o, s:{s:O, s:[s], s:O*, s:o}}", "lines", lines, "shape", shape,
+					 "case", "title", json_object_get(finding, "summary"), "requirements",
+					 CF_UNNAMED_REQUIREMENT, "topics", spec ? pair->topics : NULL, "steps", steps));
 }
 
 static enum cf_harm harm_of(json_t *finding)

@@ -80,7 +80,8 @@ void cf_pair_create_topic(struct cf_pair *pair, json_t *spec, bool gets_records)
 		struct kt_err err = {0};
 
 		cf_run_set(run, "topic", json_sprintf("%s-topic", json_string_value(run->prefix)));
-		if (cf_topic_create(run, cf_text(run->vars, "topic"), spec, gets_records ? run->target->pins : NULL, &err))
+		if (cf_topic_create(run, cf_text(run->vars, "topic"), spec, gets_records ? run->target->pins : NULL,
+				    &err))
 			end(pair, CF_BROKE_OFF, side, err.text);
 	}
 }
@@ -115,8 +116,8 @@ static void check(struct exchange *x, int side, const struct kt_err *err)
 {
 	const struct cf_run *run = &x->pair->runs[side];
 	/* This is also how Kafka rejects DeleteRecords on a compacted topic. */
-	bool is_policy = strcmp(x->api, "DeleteRecords") == 0 &&
-			 cf_first_error(x->out[side].subject) == KW_ERR_POLICY_VIOLATION;
+	bool is_policy =
+		strcmp(x->api, "DeleteRecords") == 0 && cf_first_error(x->out[side].subject) == KW_ERR_POLICY_VIOLATION;
 
 	if ((*run->obstacles.denied && !is_policy) || *run->obstacles.blocked)
 		end(x->pair, CF_DENIED, side, *run->obstacles.denied ? run->obstacles.denied : run->obstacles.blocked);
@@ -158,8 +159,8 @@ static void send_request(struct exchange *x, int side)
 	struct kt_err err = {0};
 
 	set_view(x, side, NULL);
-	ask(&x->pair->runs[side], x->actor, "send", json_object_get(x->step, "send"), json_pack("{s:b}", "await", false),
-	    &x->out[side], &err);
+	ask(&x->pair->runs[side], x->actor, "send", json_object_get(x->step, "send"),
+	    json_pack("{s:b}", "await", false), &x->out[side], &err);
 	if (!is_violation(x, side, &err))
 		check(x, side, &err);
 }
@@ -232,8 +233,9 @@ static bool has_new_difference(const struct exchange *x)
 /* The other retriable errors describe a state that lasts until some actor changes it. */
 static bool passes_by_itself(int error)
 {
-	return kc_is_retriable(error) && error != KW_ERR_UNSTABLE_OFFSET_COMMIT && error != KW_ERR_FENCED_LEADER_EPOCH &&
-	       error != KW_ERR_UNKNOWN_LEADER_EPOCH && error != KW_ERR_REQUEST_TIMED_OUT;
+	return kc_is_retriable(error) && error != KW_ERR_UNSTABLE_OFFSET_COMMIT &&
+	       error != KW_ERR_FENCED_LEADER_EPOCH && error != KW_ERR_UNKNOWN_LEADER_EPOCH &&
+	       error != KW_ERR_REQUEST_TIMED_OUT;
 }
 
 static void retry(struct exchange *x)
@@ -297,9 +299,9 @@ static json_t *record(struct exchange *x, json_t *step)
 				pair->ending = CF_DIVERGED;
 		}
 		cf_view_remember(&viewer, x->views[CF_A]);
-		json_array_append_new(pair->log, json_pack("{s:O, s:s, s:O, s:O, s:b, s:b}", "step", step, "api", x->api,
-							   "a", x->views[CF_A], "b", x->views[CF_B], "reads", x->reads,
-							   "barrier", x->traits.barrier));
+		json_array_append_new(pair->log, json_pack("{s:O, s:s, s:O, s:O, s:b, s:b}", "step", step, "api",
+							   x->api, "a", x->views[CF_A], "b", x->views[CF_B], "reads",
+							   x->reads, "barrier", x->traits.barrier));
 	}
 	json_decref(step);
 	for (int side = 0; side < CF_SIDES; side++) {
@@ -382,7 +384,8 @@ static void capture(const struct exchange *x)
 
 	json_object_foreach (json_object_get(x->step, "capture"), name, path)
 		for (int side = 0; side < CF_SIDES; side++)
-			json_object_set(x->pair->runs[side].vars, name, cf_at(x->out[side].subject, json_string_value(path)));
+			json_object_set(x->pair->runs[side].vars, name,
+					cf_at(x->out[side].subject, json_string_value(path)));
 }
 
 json_t *cf_pair_step(struct cf_pair *pair, json_t *step, struct cf_step_traits traits)

@@ -29,8 +29,7 @@ static void drop_messages(json_t *outcome)
 static bool ask(struct cf_produce_diff *diff, json_t *mutation, json_t **a, json_t **b)
 {
 	*a = *b = NULL;
-	if (cf_side_ask(&diff->a, mutation, a, &diff->err) ||
-	    cf_side_ask(&diff->b, mutation, b, &diff->err)) {
+	if (cf_side_ask(&diff->a, mutation, a, &diff->err) || cf_side_ask(&diff->b, mutation, b, &diff->err)) {
 		json_decref(*a);
 		*a = NULL;
 		return false;
@@ -45,8 +44,7 @@ static bool ask(struct cf_produce_diff *diff, json_t *mutation, json_t **a, json
 static bool renew(struct cf_produce_diff *diff, json_t *mutation)
 {
 	json_t *kinds = mutation ? json_pack("[O]", json_object_get(mutation, "topic")) : NULL;
-	bool ok = cf_side_renew(&diff->a, kinds, &diff->err) == 0 &&
-		  cf_side_renew(&diff->b, kinds, &diff->err) == 0;
+	bool ok = cf_side_renew(&diff->a, kinds, &diff->err) == 0 && cf_side_renew(&diff->b, kinds, &diff->err) == 0;
 
 	json_decref(kinds);
 	return ok;
@@ -73,8 +71,8 @@ static json_t *first_difference(json_t *a, json_t *b)
 	json_t *first = json_incref(json_array_get(differences, 0));
 
 	if (!first && !json_equal(a, b))
-		first = json_pack("{s:s, s:s, s:i}", "cause", "Produce", "summary", "Produce: the outcomes differ", "harm",
-				  CF_DIFFERENT);
+		first = json_pack("{s:s, s:s, s:i}", "cause", "Produce", "summary", "Produce: the outcomes differ",
+				  "harm", CF_DIFFERENT);
 	json_decref(a_view);
 	json_decref(b_view);
 	json_decref(differences);
@@ -117,7 +115,7 @@ static json_t *case_body(json_t *mutation)
 	json_t *data = json_array(), *partition;
 	size_t i;
 
-	json_array_foreach(json_object_get(mutation, "partitions"), i, partition)
+	json_array_foreach (json_object_get(mutation, "partitions"), i, partition)
 		json_array_append_new(data, json_pack("{s:O, s:{s:O}}", "index", json_object_get(partition, "index"),
 						      "records", "batches", json_object_get(partition, "batches")));
 	return json_pack("{s:O, s:i, s:[{s:s, s:o}]}", "acks", json_object_get(mutation, "acks"), "timeoutMs", 5000,
@@ -138,10 +136,11 @@ static json_t *case_expect(json_t *reference)
 
 	if (!json_is_true(json_object_get(reference, "answered"))) {
 		json_decref(rows);
-		return json_pack("{s:s, s:s}", "answer", json_is_string(json_object_get(reference, "answered"))
-				 ? "any" : "none", "connection", case_connection(cf_text(reference, "connection")));
+		return json_pack("{s:s, s:s}", "answer",
+				 json_is_string(json_object_get(reference, "answered")) ? "any" : "none", "connection",
+				 case_connection(cf_text(reference, "connection")));
 	}
-	json_array_foreach(json_object_get(reference, "partitions"), i, partition)
+	json_array_foreach (json_object_get(reference, "partitions"), i, partition)
 		json_array_append_new(rows, json_pack("{s:O, s:O, s:O}", "index", json_object_get(partition, "index"),
 						      "errorCode", json_object_get(partition, "errorCode"),
 						      "baseOffset", json_object_get(partition, "baseOffset")));
@@ -180,13 +179,13 @@ static void describe(struct cf_produce_diff *diff, json_t *finding, json_t *muta
 	bool alone = renew(diff, small) && ask(diff, small, &a, &b) && !json_equal(a, b);
 
 	json_object_update_new(
-		finding, json_pack("{s:o, s:o, s:[o, o, o], s:O, s:o*}", "name",
-				   json_sprintf("diff-%llu-%d", (unsigned long long)diff->limits.seed, diff->sent),
-				   "origin",
-				   json_sprintf("request %d%s", diff->sent, alone ? "" : ", but not alone on empty logs"),
-				   "lines", line("request", alone ? small : mutation), line("a", alone ? a : first_a),
-				   line("b", alone ? b : first_b), "shape", alone ? small : mutation, "case",
-				   alone ? as_case(small, a) : NULL));
+		finding,
+		json_pack("{s:o, s:o, s:[o, o, o], s:O, s:o*}", "name",
+			  json_sprintf("diff-%llu-%d", (unsigned long long)diff->limits.seed, diff->sent), "origin",
+			  json_sprintf("request %d%s", diff->sent, alone ? "" : ", but not alone on empty logs"),
+			  "lines", line("request", alone ? small : mutation), line("a", alone ? a : first_a),
+			  line("b", alone ? b : first_b), "shape", alone ? small : mutation, "case",
+			  alone ? as_case(small, a) : NULL));
 	json_decref(a);
 	json_decref(b);
 	json_decref(small);

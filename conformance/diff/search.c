@@ -10,6 +10,7 @@
 #include "conformance/report/overview.h"
 #include "conformance/run/leftovers.h"
 
+enum { KEY_SIZE = 400 };
 enum { SHRINK_PLAYS = 250, SHRINK_MS = 60000, PROGRESS_LOG_MS = 10000, PROGRESS_MS = 200, GIVE_UP_AFTER = 50 };
 
 static const struct cf_pace searching = {20, 1500}, shrinking = {20, 150}, confirming = {250, 3000};
@@ -211,6 +212,19 @@ static void count(json_t *counts, const char *name)
 	json_object_set_new(counts, name, json_integer(cf_integer(counts, name, 0) + 1));
 }
 
+/* Counts something under its generalized text, and keeps the first text as the example. */
+static void tally(json_t *tallies, const char *text)
+{
+	char key[KEY_SIZE] = "";
+	json_t *entry;
+
+	cf_cause_generalize(text, key, sizeof key);
+	entry = cf_object_member(tallies, key);
+	if (!json_object_get(entry, "text"))
+		json_object_set_new(entry, "text", cf_clean_json(text));
+	count(entry, "count");
+}
+
 /* Counts a difference. Returns true if nobody is working on its cause, which then is the caller's. */
 static bool claim(struct cf_search *search, json_t *difference, int number)
 {
@@ -251,7 +265,7 @@ static void investigate(struct cf_search *search, struct cf_actions actions, con
 	if (!play) {
 		pthread_mutex_lock(&search->lock);
 		json_object_del(search->findings, cause);
-		count(search->unconfirmed, cause);
+		tally(search->unconfirmed, cause);
 		pthread_mutex_unlock(&search->lock);
 		return;
 	}
@@ -282,9 +296,10 @@ static void note_crash(struct cf_search *search, struct play *play, int number)
 	finding = json_pack("{s:s, s:o, s:i, s:o}", "cause", "crash", "summary",
 			    json_sprintf("the target stopped responding, last at %s", cf_text(entry, "api")), "harm",
 			    CF_CRASHED, "origin",
-			    json_sprintf(search->jobs > 1 ? "sequence %d; others ran at the same time, so confirm it with "
-							    "--jobs 1"
-							  : "sequence %d",
+			    json_sprintf(search->jobs > 1
+						 ? "sequence %d; others ran at the same time, so confirm it with "
+						   "--jobs 1"
+						 : "sequence %d",
 					 number));
 	cf_finding_describe(finding, pair, last);
 	json_array_append_new(cf_at(finding, "case.steps"), json_pack("{s:{s:s}}", "probe", "on", "new"));
@@ -295,7 +310,6 @@ static void account(struct cf_search *search, struct play *play, int number)
 {
 	const struct cf_pair *pair = &play->seq.pair;
 	bool troubled = pair->ending == CF_BROKE_OFF || pair->ending == CF_DIVERGED, lost[CF_SIDES];
-	char reason[sizeof pair->reason] = "";
 
 	for (int side = 0; side < CF_SIDES; side++)
 		lost[side] = troubled && !cf_target_is_alive(search->targets[side]);
@@ -305,8 +319,7 @@ static void account(struct cf_search *search, struct play *play, int number)
 	if (lost[CF_B]) {
 		note_crash(search, play, number);
 	} else if (pair->ending == CF_BROKE_OFF || pair->ending == CF_DENIED) {
-		cf_cause_generalize(pair->reason, reason, sizeof reason);
-		count(search->unfinished, reason);
+		tally(search->unfinished, pair->reason);
 		search->broken_off += pair->ending == CF_BROKE_OFF;
 	}
 	for (size_t i = 0; i < json_array_size(play->seq.absent); i++)
@@ -388,7 +401,8 @@ static int inspect_brokers(struct cf_search *search, struct kt_err *err)
 	}
 	partition = err->code ? NULL : first_partition(&runs[CF_A], topic[CF_B]);
 	if (partition)
-		kt_fail(err, KT_EUSAGE, "A and B are one broker, or of one cluster: both have the topic %s", topic[CF_B]);
+		kt_fail(err, KT_EUSAGE, "A and B are one broker, or of one cluster: both have the topic %s",
+			topic[CF_B]);
 	else if (!err->code && cf_newest(&play->seq, search->generator.family->api, 0, CF_NEWEST) < 0)
 		kt_fail(err, KT_EABSENT, "nothing can be compared: the brokers have no version of %s in common",
 			kw_api_name(search->generator.family->api));
@@ -410,7 +424,8 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	search->unfinished = json_object();
 	search->unconfirmed = json_object();
 	if (inspect_brokers(search, err) == 0) {
-		while (threads && started < search->jobs - 1 && pthread_create(&threads[started], NULL, work, search) == 0)
+		while (threads && started < search->jobs - 1 &&
+		       pthread_create(&threads[started], NULL, work, search) == 0)
 			started++;
 		work(search);
 	}

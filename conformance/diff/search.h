@@ -13,7 +13,7 @@
 /* What ends a run of any family. */
 struct cf_diff_limits {
 	uint64_t seed;
-	int count;	  /* of requests or sequences */
+	int count; /* of requests or sequences */
 	int max_findings;
 	int64_t deadline; /* of kc_now_ms() */
 	const volatile sig_atomic_t *stop;
@@ -37,8 +37,8 @@ struct cf_search {
 	bool leader_epochs;
 	json_t *findings;    /* cause -> finding (findings.h) */
 	json_t *absent;	     /* APIs that one broker lacks */
-	json_t *unfinished;  /* reason -> number of sequences that could not be compared to their end */
-	json_t *unconfirmed; /* summary of a difference that did not recur -> number of sequences */
+	json_t *unfinished;  /* why sequences ended early: its values are {"text", "count"} */
+	json_t *unconfirmed; /* the same for the causes that did not recur */
 	int begun, done, found, broken_off;
 	size_t steps, plays;
 	int64_t shown_at;

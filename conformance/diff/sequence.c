@@ -144,9 +144,10 @@ json_t *cf_ask_step(struct cf_ask ask, json_t *body)
 {
 	const char *to = ask.topic ? "leader" : ask.group || ask.transaction ? "coordinator" : NULL;
 
-	return json_pack("{s:s*, s:{s:s, s:{s:i, s:i}, s:b, s:s*, s:s*, s:s*, s:s*, s:o}}", "as", ask.actor, "send", "api",
-			 kw_api_name(ask.api), "version", "min", ask.version, "max", ask.version, "adapt", true, "to", to,
-			 "groupId", ask.group, "transactionalId", ask.transaction, "topic", ask.topic, "body", body);
+	return json_pack("{s:s*, s:{s:s, s:{s:i, s:i}, s:b, s:s*, s:s*, s:s*, s:s*, s:o}}", "as", ask.actor, "send",
+			 "api", kw_api_name(ask.api), "version", "min", ask.version, "max", ask.version, "adapt", true,
+			 "to", to, "groupId", ask.group, "transactionalId", ask.transaction, "topic", ask.topic, "body",
+			 body);
 }
 
 json_t *cf_ask(struct cf_sequence *seq, struct cf_ask ask, json_t *body)

@@ -260,22 +260,48 @@ static json_t *view_list(const struct walk *walk, const char *field, json_t *lis
 	return view;
 }
 
+/* Whether a field means nothing, or depends on the cluster, given the rest of its object. */
+static bool is_incidental(json_t *object, const char *field)
+{
+	const char *state = cf_text(object, "groupState");
+
+	if (strcmp(field, "resourceName") == 0)
+		return cf_integer(object, "resourceType", 0) == CF_CONFIG_BROKER;
+	if (strcmp(field, "protocolData") == 0)
+		return strcmp(state, "Stable") != 0;
+	return strcmp(field, "partitions") == 0 && strcmp(cf_text(object, "topic"), "__consumer_offsets") == 0;
+}
+
+/* The members of a group have a subscription and an assignment only while it is stable. */
+static void drop_unsettled(json_t *group)
+{
+	json_t *member;
+	size_t i;
+
+	if (strcmp(cf_text(group, "groupState"), "Stable") == 0)
+		return;
+	json_array_foreach (json_object_get(group, "members"), i, member) {
+		json_object_del(member, "memberAssignment");
+		json_object_del(member, "memberMetadata");
+	}
+}
+
 /* Of a rejected element, clients read only the error and what identifies it. */
 static json_t *view_object(const struct walk *walk, json_t *object, bool top)
 {
 	json_int_t error = cf_integer(object, "errorCode", 0);
-	bool is_broker = cf_integer(object, "resourceType", 0) == CF_CONFIG_BROKER;
 	json_t *view = json_object(), *value;
 	const char *name;
 
 	json_object_foreach (object, name, value) {
-		bool identifies = top ? error == KW_ERR_MEMBER_ID_REQUIRED && strcmp(name, "memberId") == 0
-				      : is_listed(keys, name) && strcmp(name, "offset") != 0 &&
-						strcmp(name, "producerId") != 0;
+		bool identifies =
+			top ? error == KW_ERR_MEMBER_ID_REQUIRED && strcmp(name, "memberId") == 0
+			    : is_listed(keys, name) && strcmp(name, "offset") != 0 && strcmp(name, "producerId") != 0;
 
-		if ((!error || identifies || cf_is_error_field(name)) && !(is_broker && strcmp(name, "resourceName") == 0))
+		if ((!error || identifies || cf_is_error_field(name)) && !is_incidental(object, name))
 			json_object_set_new(view, name, view_value(walk, name, value, top));
 	}
+	drop_unsettled(view);
 	return view;
 }
 

@@ -429,7 +429,7 @@ int16_t fb_txn_check_open(const struct fb_transactions *transactions, const stru
 /* Is it the request that ended the transaction, sent once more? Then its epoch is the one before the bump. */
 static bool is_retry(const struct fb_txn *txn, const struct fb_txn_producer *producer)
 {
-	if (!txn->bumped)
+	if (!txn->bumped || txn->state == FB_TXN_ONGOING)
 		return false;
 	if (producer->producerId == txn->producerId)
 		return producer->producerEpoch == txn->producerEpoch - 1;

@@ -154,6 +154,8 @@ static void end_sync_phase(struct fb_group *group, enum fb_classic_state next)
 		if (member->syncing)
 			fb_classic_touch(member);
 		member->syncing = false;
+		if (group->state == FB_COMPLETING_REBALANCE && next != FB_STABLE)
+			fb_group_set_str(&group->groups->memory, &member->assignment, kw_str(""));
 	}
 	enter_state(group, next);
 }

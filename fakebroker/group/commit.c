@@ -125,10 +125,10 @@ void fb_commit_apply(const struct fb_group_call *call, const struct fb_commit *c
 		return;
 	}
 	for (const struct fb_commit_item *item = commit->items; item; item = item->next) {
-		if (*item->error)
-			continue;
 		if (!group)
 			group = fb_group_new(call->groups, commit->group_id);
+		if (*item->error)
+			continue;
 		if (!group || !fb_offset_store(group, item->partition, &item->value, commit->producer_id))
 			*item->error = KW_ERR_UNKNOWN_SERVER_ERROR;
 	}

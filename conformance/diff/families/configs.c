@@ -1,4 +1,5 @@
-/* The family `configs`: topics are created, altered, described and deleted, with values from the table of topic configs. */
+/* The family `configs`: topics are created, altered, described and deleted, with values from the table of topic
+ * configs. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +13,7 @@ static const char *const names[TOPICS] = {"${run}-topic", "${run}-a.b", "${run}-
 
 struct state {
 	int partitions[TOPICS];
-	json_t *table;	  /* the rows that both brokers know */
+	json_t *table;	   /* the rows that both brokers know */
 	json_t *favorites; /* rows that this sequence mostly uses, so that its requests meet */
 };
 
@@ -47,8 +48,10 @@ static void draw_number(struct cf_sequence *seq, json_t *row, bool illegal, char
 {
 	static const char *const wrong[] = {"abc", "", "1.5x", "1e3x", "0x10", "1,2", "99999999999999999999"};
 	const char *valid = cf_text(row, "valid"), *dots = strstr(valid, "..");
-	long long usual = strtoll(cf_text(row, "default"), NULL, 10), widest = is_type(row, "INT") ? INT32_MAX : INT64_MAX;
-	long long min = dots ? strtoll(valid, NULL, 10) : -1, max = dots && dots[2] ? strtoll(dots + 2, NULL, 10) : widest;
+	long long usual = strtoll(cf_text(row, "default"), NULL, 10),
+		  widest = is_type(row, "INT") ? INT32_MAX : INT64_MAX;
+	long long min = dots ? strtoll(valid, NULL, 10) : -1,
+		  max = dots && dots[2] ? strtoll(dots + 2, NULL, 10) : widest;
 	/* A broker allocates its indexes at their full size. */
 	long long high = strcmp(cf_text(row, "name"), "segment.index.bytes") == 0 ? usual : max;
 	long long legal[] = {min, min + 1, high, usual, usual / 2 > min ? usual / 2 : min};
@@ -195,7 +198,7 @@ static void create(struct cf_sequence *seq)
 	await_topics(seq);
 }
 
-static void delete(struct cf_sequence *seq)
+static void delete (struct cf_sequence *seq)
 {
 	struct cf_ask ask = to_broker(seq, KW_API_DeleteTopics, 1);
 	const char *name = names[cf_draw(seq, TOPICS)];
@@ -267,7 +270,8 @@ static void validate_other(struct cf_sequence *seq)
 {
 	static const char *const legal[] = {"'log.retention.ms', 'value': '604800000'",
 					    "'compression.type', 'value': 'producer'"};
-	static const char *const illegal[] = {"'log.retention.ms', 'value': 'abc'", "'compression.type', 'value': 'abc'",
+	static const char *const illegal[] = {"'log.retention.ms', 'value': 'abc'",
+					      "'compression.type', 'value': 'abc'",
 					      "'auto.create.topics.enable', 'value': 'true'"};
 	static const struct {
 		int type;
@@ -279,7 +283,8 @@ static void validate_other(struct cf_sequence *seq)
 	int other = cf_draw(seq, (int)(sizeof wrong / sizeof *wrong));
 	const char *broker = cf_unusual(seq, 2) ? "" : "$broker";
 
-	if (seq->pair.setup.targets[CF_A]->ignores_validate_only || seq->pair.setup.targets[CF_B]->ignores_validate_only)
+	if (seq->pair.setup.targets[CF_A]->ignores_validate_only ||
+	    seq->pair.setup.targets[CF_B]->ignores_validate_only)
 		ask.version = -1;
 	cf_ask(seq, ask,
 	       json_pack("{s:[o], s:b}", "resources",
@@ -315,8 +320,13 @@ static bool is_usable(const struct cf_sequence *seq, const char *name)
 static const struct cf_operation *begin(struct cf_sequence *seq)
 {
 	static const struct cf_operation operations[] = {
-		{create, 20, false},	     {alter, 44, false},	       {describe, 8, false}, {delete, 4, false},
-		{grow, 3, false},	     {validate_other, 8, false},       {describe_other_broker, 1, true},
+		{create, 20, false},
+		{alter, 44, false},
+		{describe, 8, false},
+		{delete, 4, false},
+		{grow, 3, false},
+		{validate_other, 8, false},
+		{describe_other_broker, 1, true},
 		{0},
 	};
 	struct state *s = seq->state;

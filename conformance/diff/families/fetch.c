@@ -107,9 +107,9 @@ static bool start_producer(struct cf_sequence *seq)
 	int version = cf_version(seq, KW_API_InitProducerId, 0, CF_NEWEST);
 
 	if (!*s->producer) {
-		json_t *response =
-			cf_ask(seq, (struct cf_ask){.actor = "producer", .api = KW_API_InitProducerId, .version = version},
-			       cf_json("{'transactionalId': null, 'transactionTimeoutMs': 60000}"));
+		json_t *response = cf_ask(
+			seq, (struct cf_ask){.actor = "producer", .api = KW_API_InitProducerId, .version = version},
+			cf_json("{'transactionalId': null, 'transactionTimeoutMs': 60000}"));
 
 		cf_token(s->producer, response, "producerId");
 		cf_token(s->epoch, response, "producerEpoch");
@@ -119,7 +119,8 @@ static bool start_producer(struct cf_sequence *seq)
 
 static void write_idempotently(struct cf_sequence *seq)
 {
-	int version = cf_version(seq, KW_API_Produce, 3, CF_NEWEST), partitions[PARTITIONS], gap = cf_draw(seq, 2) * 2 - 1;
+	int version = cf_version(seq, KW_API_Produce, 3, CF_NEWEST), partitions[PARTITIONS],
+	    gap = cf_draw(seq, 2) * 2 - 1;
 	json_t *batch = cf_draw_batch(seq, version), *body = produce_body(seq, true);
 	struct state *s = seq->state;
 	int *next;
@@ -145,7 +146,8 @@ static void write_idempotently(struct cf_sequence *seq)
 static void retry_write(struct cf_sequence *seq)
 {
 	struct state *s = seq->state;
-	size_t n = json_array_size(s->sent), back = (size_t)cf_draw(seq, cf_invalid(seq, 3) ? 2 * REMEMBERED : REMEMBERED);
+	size_t n = json_array_size(s->sent),
+	       back = (size_t)cf_draw(seq, cf_invalid(seq, 3) ? 2 * REMEMBERED : REMEMBERED);
 	json_t *request = n ? json_array_get(s->sent, n - 1 - back % n) : NULL;
 
 	if (request)
@@ -170,7 +172,8 @@ static void delete_records(struct cf_sequence *seq)
 	}
 	body = cf_ask(seq, to_leader("admin", KW_API_DeleteRecords, version), body);
 	json_array_foreach (cf_at(body, "topics[0].partitions"), i, result) {
-		json_int_t index = cf_integer(result, "partitionIndex", 0), low = cf_integer(result, "lowWatermark", -1);
+		json_int_t index = cf_integer(result, "partitionIndex", 0),
+			   low = cf_integer(result, "lowWatermark", -1);
 
 		if (index >= 0 && index < PARTITIONS && low > s->start[index] && low <= s->end[index]) {
 			s->start[index] = low;
@@ -220,7 +223,8 @@ static void fetch(struct cf_sequence *seq)
 /* Blocks at the end of a partition, until a later action writes to it. */
 static void wait_for_records(struct cf_sequence *seq)
 {
-	struct cf_ask ask = to_leader("waiter", KW_API_Fetch, cf_version(seq, KW_API_Fetch, FIRST_WITH_ZSTD, CF_NEWEST));
+	struct cf_ask ask =
+		to_leader("waiter", KW_API_Fetch, cf_version(seq, KW_API_Fetch, FIRST_WITH_ZSTD, CF_NEWEST));
 	const struct state *s = seq->state;
 	int partitions[PARTITIONS];
 
@@ -266,7 +270,8 @@ static void close_session(struct cf_sequence *seq)
 
 	cf_ask(seq, in_session(s), closing_fetch(s));
 	if (cf_invalid(seq, 2))
-		cf_ask(seq, in_session(s), cf_json("{'sessionId': %s, 'sessionEpoch': %d}", s->session.id, s->session.epoch));
+		cf_ask(seq, in_session(s),
+		       cf_json("{'sessionId': %s, 'sessionEpoch': %d}", s->session.id, s->session.epoch));
 	*s->session.id = '\0';
 }
 
@@ -354,7 +359,8 @@ static void recreate_topic(struct cf_sequence *seq)
 		return;
 	cf_pair_step(&seq->pair, cf_json("{'as': 'admin', 'deleteTopic': {'topic': '$topic'}}"),
 		     (struct cf_step_traits){0});
-	cf_pair_step(&seq->pair, cf_json("{'as': 'admin', 'createTopic': {'topic': '$topic', 'count': %d}}", PARTITIONS),
+	cf_pair_step(&seq->pair,
+		     cf_json("{'as': 'admin', 'createTopic': {'topic': '$topic', 'count': %d}}", PARTITIONS),
 		     (struct cf_step_traits){0});
 	json_array_clear(sent);
 	*s = (struct state){.sent = sent};
@@ -384,10 +390,11 @@ static void create_topic(struct cf_sequence *seq)
 static const struct cf_operation *begin_fetch(struct cf_sequence *seq)
 {
 	static const struct cf_operation operations[] = {
-		{write_records, 40, false},    {write_idempotently, 12, false}, {retry_write, 4, false},
-		{delete_records, 14, false},   {fetch, 40, false},		{fetch_in_session, 40, false},
-		{wait_for_records, 3, false},  {list_offsets, 30, false},	{recreate_topic, 1, false},
-		{0},
+		{write_records, 40, false},   {write_idempotently, 12, false},
+		{retry_write, 4, false},      {delete_records, 14, false},
+		{fetch, 40, false},	      {fetch_in_session, 40, false},
+		{wait_for_records, 3, false}, {list_offsets, 30, false},
+		{recreate_topic, 1, false},   {0},
 	};
 
 	create_topic(seq);

@@ -36,7 +36,10 @@ json_t *cf_member_identity(struct cf_sequence *seq, const struct cf_drawn_member
 	if (group->is_consumer && !zombie && *member->generation)
 		number = member->generation;
 	body = cf_json("{'groupId': '" CF_GROUP_ID "', 'memberId': %s, '%s': %s}", stranger || !*id ? "'stranger'" : id,
-		       generation, ahead ? "100000" : *number ? number : "1");
+		       generation,
+		       ahead	 ? "100000"
+		       : *number ? number
+				 : "1");
 	if (member->is_static || misnamed)
 		cf_add(body, "", cf_json("{'groupInstanceId': '%s'}", misnamed ? "b" : member->name));
 	return body;
@@ -71,7 +74,9 @@ void cf_group_commit(struct cf_sequence *seq)
 		oldest = group->is_consumer ? FIRST_WITH_MEMBER_EPOCH : FIRST_COMMIT_WITH_INSTANCE;
 	}
 	json_object_set_new(body, "topics", cf_draw_commits(seq));
-	cf_ask(seq, cf_to_group(seq, "committer", KW_API_OffsetCommit, cf_version(seq, KW_API_OffsetCommit, oldest, CF_NEWEST)),
+	cf_ask(seq,
+	       cf_to_group(seq, "committer", KW_API_OffsetCommit,
+			   cf_version(seq, KW_API_OffsetCommit, oldest, CF_NEWEST)),
 	       body);
 }
 
@@ -125,9 +130,9 @@ static void list(struct cf_sequence *seq)
 static void delete_group(struct cf_sequence *seq)
 {
 	struct cf_drawn_group *group = seq->state;
-	json_t *response =
-		cf_ask(seq, cf_to_group(seq, "admin", KW_API_DeleteGroups, cf_version(seq, KW_API_DeleteGroups, 0, CF_NEWEST)),
-		       cf_json("{'groupsNames': ['" CF_GROUP_ID "']}"));
+	json_t *response = cf_ask(
+		seq, cf_to_group(seq, "admin", KW_API_DeleteGroups, cf_version(seq, KW_API_DeleteGroups, 0, CF_NEWEST)),
+		cf_json("{'groupsNames': ['" CF_GROUP_ID "']}"));
 
 	if (response && !cf_first_error(response))
 		snprintf(group->scope, sizeof group->scope, "%d", ++group->deletions);
@@ -175,7 +180,8 @@ static void actor_joins(struct cf_sequence *seq)
 
 	subscription = cf_unusual(seq, 2) ? subscription : 0;
 	if (subscription > 0 && group->assignments++ == 0)
-		cf_pair_step(&seq->pair, cf_json("{'as': 'admin', 'createTopic': {'topic': '${run}-other', 'count': 3}}"),
+		cf_pair_step(&seq->pair,
+			     cf_json("{'as': 'admin', 'createTopic': {'topic': '${run}-other', 'count': 3}}"),
 			     (struct cf_step_traits){0});
 	spec = cf_json("{'topics': [%s], 'protocol': '%s'}", subscriptions[subscription], protocol);
 	if (member->is_static)
@@ -205,7 +211,8 @@ static bool offers_consumer_protocol(struct cf_sequence *seq)
 		json_t *settings = seq->pair.setup.targets[side]->settings;
 		const char *protocols = cf_text(settings, "group.coordinator.rebalance.protocols");
 
-		if (strcmp(cf_text(settings, "group.version"), "0") == 0 || (*protocols && !strstr(protocols, "consumer")))
+		if (strcmp(cf_text(settings, "group.version"), "0") == 0 ||
+		    (*protocols && !strstr(protocols, "consumer")))
 			return false;
 	}
 	return cf_newest(seq, KW_API_ConsumerGroupHeartbeat, 0, CF_NEWEST) >= 0;
@@ -230,9 +237,11 @@ static const struct cf_operation *begin(struct cf_sequence *seq)
 	group->sticky_first = cf_unusual(seq, 2);
 	for (int i = 0; i < CF_GROUP_MEMBERS; i++)
 		group->members[i] = (struct cf_drawn_member){
-			.name = names[i], .is_static = cf_unusual(seq, 3) && cf_newest(seq, KW_API_JoinGroup, 5, CF_NEWEST) >= 0};
+			.name = names[i],
+			.is_static = cf_unusual(seq, 3) && cf_newest(seq, KW_API_JoinGroup, 5, CF_NEWEST) >= 0};
 	cf_pair_create_topic(&seq->pair, cf_json("{'partitions': 2}"), false);
 	return uses_actors ? histories : group->is_consumer ? cf_consumer_operations : cf_classic_operations;
 }
 
-const struct cf_diff_family cf_family_groups = {"groups", KW_API_OffsetCommit, sizeof(struct cf_drawn_group), begin, NULL};
+const struct cf_diff_family cf_family_groups = {"groups", KW_API_OffsetCommit, sizeof(struct cf_drawn_group), begin,
+						NULL};

@@ -1,4 +1,5 @@
-/* What the parts of the family `groups` share. A sequence uses the requests of one protocol, or the actors of histories. */
+/* What the parts of the family `groups` share. A sequence uses the requests of one protocol, or the actors of
+ * histories. */
 #ifndef KASSAY_CONFORMANCE_DIFF_FAMILIES_GROUPS_H
 #define KASSAY_CONFORMANCE_DIFF_FAMILIES_GROUPS_H
 

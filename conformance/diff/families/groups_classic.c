@@ -22,10 +22,16 @@ static bool is_blocked(const struct cf_sequence *seq, const struct cf_drawn_memb
 	return json_object_get(seq->pair.blocked, member->name) != NULL;
 }
 
-static struct cf_ask as_member(struct cf_sequence *seq, const struct cf_drawn_member *member, int api, int with_instance)
+static bool is_blocked_in(const struct cf_sequence *seq, const struct cf_drawn_member *member, const char *api)
 {
-	struct cf_ask ask =
-		cf_to_group(seq, member->name, api, cf_version(seq, api, member->is_static ? with_instance : 0, CF_NEWEST));
+	return strcmp(cf_text(json_object_get(seq->pair.blocked, member->name), "api"), api) == 0;
+}
+
+static struct cf_ask as_member(struct cf_sequence *seq, const struct cf_drawn_member *member, int api,
+			       int with_instance)
+{
+	struct cf_ask ask = cf_to_group(seq, member->name, api,
+					cf_version(seq, api, member->is_static ? with_instance : 0, CF_NEWEST));
 
 	ask.traits.may_block = api == KW_API_JoinGroup || api == KW_API_SyncGroup;
 	return ask;
@@ -56,8 +62,9 @@ static void on_response(struct cf_sequence *seq, struct cf_drawn_member *member,
 		if (*member->generation && strcmp(generation, member->generation) != 0)
 			memcpy(member->old_generation, member->generation, sizeof generation);
 		memcpy(member->generation, generation, sizeof generation);
-		member->leads = json_equal(json_object_get(response, "leader"), json_object_get(response, "memberId")) &&
-				!cf_flag(response, "skipAssignment");
+		member->leads =
+			json_equal(json_object_get(response, "leader"), json_object_get(response, "memberId")) &&
+			!cf_flag(response, "skipAssignment");
 		member->next = CF_NEXT_SYNC;
 		group->protocol = cf_text(response, "protocolName");
 	} else if (json_object_get(response, "assignment")) {
@@ -85,8 +92,8 @@ static json_t *protocols_of(const struct cf_drawn_group *group, const struct cf_
 	for (int i = 0; i < 2; i++)
 		if (member->protocols != 2 - i)
 			json_array_append_new(protocols,
-					      json_pack("{s:s, s:o}", "name", i == group->sticky_first ? "range" : "sticky",
-							"metadata",
+					      json_pack("{s:s, s:o}", "name",
+							i == group->sticky_first ? "range" : "sticky", "metadata",
 							tagged_bytes(member->name[0], 2 * member->subscription + i)));
 	return protocols;
 }
@@ -102,7 +109,10 @@ static void join(struct cf_sequence *seq, struct cf_drawn_member *member)
 		member->protocols = cf_unusual(seq, 4) ? protocols : 0;
 	body = cf_json("{'groupId': '" CF_GROUP_ID "', 'sessionTimeoutMs': %d, 'rebalanceTimeoutMs': 120000, "
 		       "'memberId': %s, 'protocolType': '%s'}",
-		       cf_invalid(seq, 40) ? 1 : 120000, stranger ? "'stranger'" : *member->id ? member->id : "''",
+		       cf_invalid(seq, 40) ? 1 : 120000,
+		       stranger	     ? "'stranger'"
+		       : *member->id ? member->id
+				     : "''",
 		       cf_invalid(seq, 30) && !*member->id && member->name[0] != 'a' ? "other" : "consumer");
 	json_object_set_new(body, "protocols", protocols_of(seq->state, member));
 	if (member->is_static)
@@ -128,7 +138,9 @@ static void sync(struct cf_sequence *seq, struct cf_drawn_member *member)
 	if (ask.version >= FIRST_SYNC_WITH_PROTOCOL && group->protocol)
 		cf_add(body, "",
 		       cf_json("{'protocolType': 'consumer', 'protocolName': '%s'}",
-			       cf_invalid(seq, 20) ? "other" : strcmp(group->protocol, "range") == 0 ? "range" : "sticky"));
+			       cf_invalid(seq, 20)		       ? "other"
+			       : strcmp(group->protocol, "range") == 0 ? "range"
+								       : "sticky"));
 	group->assignments++;
 	for (int i = 0; assigns && i < CF_GROUP_MEMBERS; i++)
 		if (*group->members[i].generation && !(omits && i == omitted))
@@ -180,8 +192,7 @@ static void advance_group(struct cf_sequence *seq)
 	bool joining = false;
 
 	for (int i = 0; i < CF_GROUP_MEMBERS; i++)
-		joining |= strcmp(cf_text(json_object_get(seq->pair.blocked, group->members[i].name), "api"),
-				  "JoinGroup") == 0;
+		joining |= is_blocked_in(seq, &group->members[i], "JoinGroup");
 	for (int i = 0; i < CF_GROUP_MEMBERS; i++) {
 		struct cf_drawn_member *member = &group->members[i];
 
@@ -241,6 +252,7 @@ static void leave(struct cf_sequence *seq)
 	struct cf_drawn_member *member = cf_draw_member(seq);
 	struct cf_ask ask = as_member(seq, member, KW_API_LeaveGroup, FIRST_WITH_INSTANCE);
 	json_t *body = cf_member_identity(seq, member, "generationId"), *response;
+	const struct cf_drawn_group *group = seq->state;
 	char id[CF_TOKEN_SIZE] = "";
 
 	cf_token(id, body, "memberId");
@@ -250,8 +262,15 @@ static void leave(struct cf_sequence *seq)
 	if (ask.version >= FIRST_WITH_INSTANCE) {
 		json_object_del(body, "groupId");
 		body = json_pack("{s:s, s:[o]}", "groupId", CF_GROUP_ID, "members", body);
+	} else {
+		json_object_del(body, "groupInstanceId");
 	}
 	ask.actor = "leaver";
+	/* Kafka never responds to the blocked SyncGroup of a member that has been removed. */
+	for (int i = 0; i < CF_GROUP_MEMBERS; i++)
+		if (is_blocked_in(seq, &group->members[i], "SyncGroup") &&
+		    (&group->members[i] == member || cf_at(body, "members[0].groupInstanceId")))
+			ask.version = -1;
 	if (!*member->id && !*member->old_id && !cf_invalid(seq, 3))
 		ask.version = -1;
 	response = cf_ask(seq, ask, body);
@@ -261,8 +280,14 @@ static void leave(struct cf_sequence *seq)
 }
 
 const struct cf_operation cf_classic_operations[] = {
-	{advance, 30, false},	    {advance_group, 22, false},	      {rejoin, 6, false},
-	{sync_again, 4, false},	    {send_heartbeat, 8, false},	      {restart, 6, false},
-	{leave, 7, false},	    {cf_group_commit, 14, false},     {cf_group_administer, 22, false},
+	{advance, 30, false},
+	{advance_group, 22, false},
+	{rejoin, 6, false},
+	{sync_again, 4, false},
+	{send_heartbeat, 8, false},
+	{restart, 6, false},
+	{leave, 7, false},
+	{cf_group_commit, 14, false},
+	{cf_group_administer, 22, false},
 	{0},
 };

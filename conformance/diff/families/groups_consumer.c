@@ -99,6 +99,10 @@ static void leave(struct cf_sequence *seq)
 }
 
 const struct cf_operation cf_consumer_operations[] = {
-	{join, 20, false}, {stay, 20, false}, {leave, 12, false}, {cf_group_commit, 18, false}, {cf_group_administer, 28, false},
+	{join, 20, false},
+	{stay, 20, false},
+	{leave, 12, false},
+	{cf_group_commit, 18, false},
+	{cf_group_administer, 28, false},
 	{0},
 };

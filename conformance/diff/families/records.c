@@ -3,6 +3,7 @@
 #include "conformance/base/vars.h"
 
 enum { FIRST_WITH_ZSTD = 7, FIRST_WITH_ALL_TOPICS = 2, FIRST_WITH_STABLE = 7, FIRST_WITH_GROUPS = 8 };
+enum { FIRST_WITH_MEMBER = 9 };
 
 long long cf_draw_time(struct cf_sequence *seq)
 {
@@ -19,7 +20,8 @@ static json_t *draw_record(struct cf_sequence *seq)
 	if (cf_unusual(seq, 8))
 		cf_add(record, "", cf_json(value % 2 ? "{'value': null}" : "{'value': ''}"));
 	if (cf_unusual(seq, 8))
-		cf_add(record, "", cf_json("{'headers': [{'key': 'h', 'value': '%d'}, {'key': 'h', 'value': null}]}", key));
+		cf_add(record, "",
+		       cf_json("{'headers': [{'key': 'h', 'value': '%d'}, {'key': 'h', 'value': null}]}", key));
 	return record;
 }
 
@@ -85,7 +87,7 @@ void cf_fetch_offsets(struct cf_sequence *seq, const char *group, const char *me
 		json_object_set_new(cf_at(body, "topics[0]"), "partitionIndexes", cf_json("[%d]", partition));
 	if (cf_unusual(seq, 4) && version >= FIRST_WITH_ALL_TOPICS)
 		json_object_set_new(body, "topics", json_null());
-	if (member)
+	if (member && version >= FIRST_WITH_MEMBER)
 		cf_add(body, "", cf_json("{%s}", member));
 	if (version >= FIRST_WITH_GROUPS)
 		body = json_pack("{s:[o]}", "groups", body);

@@ -44,7 +44,8 @@ static int protocol_version(struct cf_sequence *seq, int api, int oldest, int fi
 {
 	const struct state *s = seq->state;
 
-	return s->new_protocol ? cf_version(seq, api, first_new, CF_NEWEST) : cf_version(seq, api, oldest, first_new - 1);
+	return s->new_protocol ? cf_version(seq, api, first_new, CF_NEWEST)
+			       : cf_version(seq, api, oldest, first_new - 1);
 }
 
 static struct cf_ask to_coordinator(const struct producer *p, int api, int version)
@@ -57,7 +58,8 @@ static struct cf_ask to_leader(const char *actor, int api, int version)
 	return (struct cf_ask){.actor = actor, .api = api, .version = version, .topic = "$topic"};
 }
 
-/* Mostly the producer's own. Epochs of different producers are not comparable between brokers, so they are not mixed. */
+/* Mostly the producer's own. Epochs of different producers are not comparable between brokers, so they are not mixed.
+ */
 static struct identity draw_identity(struct cf_sequence *seq, const struct producer *p)
 {
 	struct identity identity = cf_invalid(seq, 12) && *p->before.id ? p->before : p->now;
@@ -128,7 +130,9 @@ static void init(struct cf_sequence *seq, struct producer *p)
 	static const int wrong_timeouts[] = {0, -1, INT32_MAX};
 	int version = cf_version(seq, KW_API_InitProducerId, 0, CF_NEWEST), timeout = CF_DRAW(seq, wrong_timeouts);
 	json_t *body = cf_json("{'transactionalId': '%s', 'transactionTimeoutMs': %d}", p->transaction,
-			       cf_invalid(seq, 20) ? timeout : cf_unusual(seq, 4) ? 120000 : 60000),
+			       cf_invalid(seq, 20)  ? timeout
+			       : cf_unusual(seq, 4) ? 120000
+						    : 60000),
 	       *response;
 	struct identity identity = draw_identity(seq, p);
 	struct state *s = seq->state;
@@ -177,9 +181,10 @@ static bool add_partition(struct cf_sequence *seq, struct producer *p, int parti
 {
 	int version = cf_version(seq, KW_API_AddPartitionsToTxn, 0, LAST_CLIENT_ADD);
 	struct identity identity = draw_identity(seq, p);
-	json_t *body = cf_json("{'v3AndBelowTransactionalId': '%s', 'v3AndBelowProducerId': %s, "
-			       "'v3AndBelowProducerEpoch': %s, 'v3AndBelowTopics': [{'name': '$topic', 'partitions': [%d]}]}",
-			       p->transaction, identity.id, identity.epoch, partition);
+	json_t *body =
+		cf_json("{'v3AndBelowTransactionalId': '%s', 'v3AndBelowProducerId': %s, "
+			"'v3AndBelowProducerEpoch': %s, 'v3AndBelowTopics': [{'name': '$topic', 'partitions': [%d]}]}",
+			p->transaction, identity.id, identity.epoch, partition);
 	bool both = cf_unusual(seq, 6);
 
 	if (both)
@@ -213,7 +218,8 @@ static void write_in_transaction(struct cf_sequence *seq)
 		identity = draw_identity(seq, p);
 		cf_add(batch, "",
 		       cf_json("{'producerId': %s, 'producerEpoch': %s, 'baseSequence': %d, 'attributes': %d}",
-			       identity.id, identity.epoch, p->sequence[partition] + gap, plain ? 0 : KW_A_TRANSACTIONAL));
+			       identity.id, identity.epoch, p->sequence[partition] + gap,
+			       plain ? 0 : KW_A_TRANSACTIONAL));
 	}
 	if (p && (s->new_protocol || p->added[partition] || unannounced || add_partition(seq, p, partition))) {
 		json_t *response = cf_ask(seq, to_leader(p->name, KW_API_Produce, version), json_incref(body));
@@ -247,14 +253,16 @@ static void commit_in_transaction(struct cf_sequence *seq)
 	s->has_offsets = true;
 	if (!s->new_protocol && !p->added_group && !unannounced)
 		p->added_group = succeeded(
-			seq, p, cf_ask(seq, to_coordinator(p, KW_API_AddOffsetsToTxn, add_version), json_deep_copy(body)));
+			seq, p,
+			cf_ask(seq, to_coordinator(p, KW_API_AddOffsetsToTxn, add_version), json_deep_copy(body)));
 	json_object_set_new(body, "topics", cf_draw_commits(seq));
 	if (stranger)
 		cf_add(body, "", cf_json("{'memberId': 'stranger', 'generationIdOrMemberEpoch': 1}"));
 	p->added_group |= s->new_protocol;
 	if (p->added_group || unannounced)
 		succeeded(seq, p,
-			  cf_ask(seq, (struct cf_ask){p->name, KW_API_TxnOffsetCommit, version, .group = GROUP}, json_incref(body)));
+			  cf_ask(seq, (struct cf_ask){p->name, KW_API_TxnOffsetCommit, version, .group = GROUP},
+				 json_incref(body)));
 	json_decref(body);
 }
 
