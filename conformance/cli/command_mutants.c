@@ -16,7 +16,6 @@
 #include "conformance/cli/setup.h"
 #include "lib/text/file.h"
 #include "lib/text/near.h"
-#include "lib/text/process.h"
 
 #define PROGRAM "conformance mutants"
 

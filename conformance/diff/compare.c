@@ -227,6 +227,16 @@ static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_r
 	return NULL;
 }
 
+/* Kafka verifies the writes of concurrent producers together, and chooses between these two by one producer's version.
+ */
+static bool is_unverified(const struct comparison *c, json_t *error)
+{
+	json_int_t code = json_integer_value(error);
+
+	return (code == KW_ERR_INVALID_TXN_STATE || code == KW_ERR_TRANSACTION_ABORTABLE) &&
+	       (strcmp(c->api, "Produce") == 0 || strcmp(c->api, "TxnOffsetCommit") == 0);
+}
+
 static json_t *walk(struct comparison *c, const char *field, json_t *a, json_t *b, bool in_record)
 {
 	bool in_focus;
@@ -235,6 +245,8 @@ static json_t *walk(struct comparison *c, const char *field, json_t *a, json_t *
 		return walk_object(c, a, b, in_record);
 	if (json_is_array(a) && json_is_array(b))
 		return walk_list(c, field, a, b, in_record);
+	if (cf_is_error_field(field) && is_unverified(c, a) && is_unverified(c, b))
+		return json_pack("{s:i}", "$not", KW_ERR_NONE);
 	if (json_equal(a, b))
 		return cf_is_error_field(field) || c->whole ? pattern_of(c, field, a) : NULL;
 	if (cf_is_error_field(field))
@@ -296,8 +308,8 @@ json_t *cf_expectation(const char *api, json_t *a, json_t *b, const char *cause,
 
 	if (walk_exchange(&c, a, b) && json_object_get(a, "body"))
 		body = walk(&c, "body", json_object_get(a, "body"), json_object_get(b, "body"), false);
-	json_object_set(expect, "error", json_object_get(json_object_get(body, "errorCode"), "$error"));
-	json_object_del(body, "errorCode");
+	if (json_object_set(expect, "error", json_object_get(json_object_get(body, "errorCode"), "$error")) == 0)
+		json_object_del(body, "errorCode");
 	if (json_object_size(body))
 		json_object_set(expect, "body", body);
 	if (strcmp(connection, "kept") != 0)

@@ -116,8 +116,7 @@ static void check(struct exchange *x, int side, const struct kt_err *err)
 {
 	const struct cf_run *run = &x->pair->runs[side];
 	/* This is also how Kafka rejects DeleteRecords on a compacted topic. */
-	bool is_policy =
-		strcmp(x->api, "DeleteRecords") == 0 && cf_first_error(x->out[side].subject) == KW_ERR_POLICY_VIOLATION;
+	bool is_policy = strcmp(x->api, "DeleteRecords") == 0 && strstr(run->obstacles.denied, "POLICY_VIOLATION");
 
 	if ((*run->obstacles.denied && !is_policy) || *run->obstacles.blocked)
 		end(x->pair, CF_DENIED, side, *run->obstacles.denied ? run->obstacles.denied : run->obstacles.blocked);

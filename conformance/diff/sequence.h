@@ -64,7 +64,7 @@ struct cf_actions cf_actions_draw(uint64_t seed, uint64_t n);
 /* Runs the actions on seq->pair, which is initialized, and cleans up. */
 void cf_sequence_play(struct cf_sequence *seq, struct cf_actions *actions);
 
-/* ---- for families ---- */
+/* ---- for families; draw at most once in a list of arguments, whose order depends on the compiler ---- */
 
 #define CF_DRAW(seq, array) CF_PICK(&(seq)->dice, array)
 

@@ -86,7 +86,8 @@ static const struct kt_opt options[] = {
 		"what kafka-configs.sh --describe printed: the configuration of a running cluster, for --check"),
 	KT_GROUP("Lists"),
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
-		  "apis, releases, topic-configs, validators, observers, actions, events, incidents, mutants or faults"),
+		  "apis, releases, topic-configs, validators, observers, actions, events, incidents, "
+		  "mutants or faults"),
 	KT_FLAG(0, "json", &given.json, "the list, or what --check finds, as JSON"),
 	KT_END
 };

@@ -55,10 +55,11 @@ static void draw_number(struct cf_sequence *seq, json_t *row, bool illegal, char
 	/* A broker allocates its indexes at their full size. */
 	long long high = strcmp(cf_text(row, "name"), "segment.index.bytes") == 0 ? usual : max;
 	long long legal[] = {min, min + 1, high, usual, usual / 2 > min ? usual / 2 : min};
+	bool padded = cf_unusual(seq, 12);
 	int roll = cf_draw(seq, 3);
 
 	if (!illegal)
-		snprintf(value, VALUE_SIZE, cf_unusual(seq, 12) ? " %lld " : "%lld", CF_DRAW(seq, legal));
+		snprintf(value, VALUE_SIZE, padded ? " %lld " : "%lld", CF_DRAW(seq, legal));
 	else if (roll == 0 && dots)
 		snprintf(value, VALUE_SIZE, "%lld", min - 1);
 	else if (roll == 1)
@@ -127,7 +128,7 @@ static json_t *draw_config(struct cf_sequence *seq, bool incremental)
 
 static json_t *draw_configs(struct cf_sequence *seq, int least, bool incremental)
 {
-	int n = least + cf_unusual(seq, 2) + cf_unusual(seq, 4);
+	int some = least + cf_unusual(seq, 2), n = some + cf_unusual(seq, 4);
 	json_t *configs = json_array(), *seen = json_array();
 	bool repeats = cf_invalid(seq, 4);
 

@@ -94,10 +94,11 @@ static void write_records(struct cf_sequence *seq)
 	int n = draw_partitions(seq, partitions);
 	json_t *body = produce_body(seq, false);
 
-	for (int i = 0; i < n; i++)
-		cf_add(body, "topicData[0].partitionData",
-		       cf_partition_data(cf_invalid(seq, 40) ? CF_UNKNOWN_PARTITION + i : partitions[i],
-					 cf_draw_batch(seq, version)));
+	for (int i = 0; i < n; i++) {
+		int partition = cf_invalid(seq, 40) ? CF_UNKNOWN_PARTITION + i : partitions[i];
+
+		cf_add(body, "topicData[0].partitionData", cf_partition_data(partition, cf_draw_batch(seq, version)));
+	}
 	produce(seq, version, body);
 }
 
@@ -164,10 +165,10 @@ static void delete_records(struct cf_sequence *seq)
 
 	for (int k = 0; k < n; k++) {
 		long long offset = draw_offset(seq, partitions[k]);
+		int partition = cf_invalid(seq, 15) ? CF_UNKNOWN_PARTITION + k : partitions[k];
 
 		cf_add(body, "topics[0].partitions",
-		       cf_json("{'partitionIndex': %d, 'offset': %lld}",
-			       cf_invalid(seq, 15) ? CF_UNKNOWN_PARTITION + k : partitions[k],
+		       cf_json("{'partitionIndex': %d, 'offset': %lld}", partition,
 			       cf_unusual(seq, 8) ? LATEST : offset));
 	}
 	body = cf_ask(seq, to_leader("admin", KW_API_DeleteRecords, version), body);
@@ -310,7 +311,7 @@ static long long draw_lookup(struct cf_sequence *seq, int version)
 {
 	enum { FIRST_WITH_MAX = 7, FIRST_WITH_LOCAL = 8 };
 	const struct state *s = seq->state;
-	long long time = cf_draw_time(seq) + 5LL * (cf_draw(seq, 3) - 1);
+	long long shift = 5LL * (cf_draw(seq, 3) - 1), time = cf_draw_time(seq) + shift;
 
 	switch (cf_draw(seq, 8)) {
 	case 0:
@@ -318,7 +319,7 @@ static long long draw_lookup(struct cf_sequence *seq, int version)
 		return LATEST;
 	case 2:
 		return EARLIEST;
-	case 3: /* Kafka may return a deleted record, and ties of its clock are chance */
+	case 3: /* Kafka may return a deleted record, and its clock may or may not tie */
 		return version >= FIRST_WITH_MAX && !s->trimmed && !s->append_time ? MAX_TIMESTAMP : time;
 	case 4:
 		return version >= FIRST_WITH_LOCAL ? EARLIEST_LOCAL : EARLIEST;

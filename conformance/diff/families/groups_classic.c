@@ -102,14 +102,14 @@ static void join(struct cf_sequence *seq, struct cf_drawn_member *member)
 {
 	struct cf_ask ask = as_member(seq, member, KW_API_JoinGroup, FIRST_JOIN_WITH_INSTANCE);
 	bool stranger = cf_invalid(seq, 30), abandons = cf_unusual(seq, 12);
-	int protocols = 1 + cf_draw(seq, 2);
+	int protocols = 1 + cf_draw(seq, 2), session_ms = cf_invalid(seq, 40) ? 1 : 120000;
 	json_t *body, *response;
 
 	if (!*member->id)
 		member->protocols = cf_unusual(seq, 4) ? protocols : 0;
 	body = cf_json("{'groupId': '" CF_GROUP_ID "', 'sessionTimeoutMs': %d, 'rebalanceTimeoutMs': 120000, "
 		       "'memberId': %s, 'protocolType': '%s'}",
-		       cf_invalid(seq, 40) ? 1 : 120000,
+		       session_ms,
 		       stranger	     ? "'stranger'"
 		       : *member->id ? member->id
 				     : "''",

@@ -345,7 +345,8 @@ static void verify(struct cf_sequence *seq)
  * coordinator's epoch is not known. */
 static void write_marker(struct cf_sequence *seq)
 {
-	int version = cf_version(seq, KW_API_WriteTxnMarkers, 0, CF_NEWEST), epoch = cf_draw(seq, 3);
+	int version = cf_version(seq, KW_API_WriteTxnMarkers, 0, CF_NEWEST),
+	    epoch = cf_unusual(seq, 6) ? -1 : cf_draw(seq, 3);
 	bool commits = cf_draw(seq, 2), writes = cf_draw(seq, 2);
 	json_t *batch = cf_json("{'baseTimestamp': %lld, 'records': [{'value': 'v'}], 'producerId': 7000000000000, "
 				"'producerEpoch': 1, 'baseSequence': 0}",
@@ -358,8 +359,7 @@ static void write_marker(struct cf_sequence *seq)
 	cf_ask(seq, to_leader("operator", KW_API_WriteTxnMarkers, version),
 	       cf_json("{'markers': [{'producerId': 7000000000000, 'producerEpoch': %d, 'transactionResult': %s, "
 		       "'topics': [{'name': '$topic', 'partitionIndexes': [%d]}], 'coordinatorEpoch': 0}]}",
-		       cf_unusual(seq, 6) ? -1 : epoch, commits ? "true" : "false",
-		       cf_unusual(seq, 6) ? CF_UNKNOWN_PARTITION : 0));
+		       epoch, commits ? "true" : "false", cf_unusual(seq, 6) ? CF_UNKNOWN_PARTITION : 0));
 }
 
 /* ---- reads ---- */
