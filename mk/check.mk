@@ -6,7 +6,8 @@ GO ?= go
 .PHONY: check-long
 check-long:
 	for target in check-mutants fuzz-smoke check-thread check-kafka check-cluster check-settings check-proposals \
-		check-properties check-proxy check-upgrade check-helpers check-payloads check-poison soak cov; \
+		check-properties check-proxy check-upgrade check-helpers check-payloads check-poison \
+		check-credentials check-workflow soak cov; \
 		do $(MAKE) $$target || exit; done
 
 # The suite against mutants of the fakebroker: each must turn exactly its listed cases red. Most of the time goes into waiting
@@ -205,3 +206,18 @@ check-apicurio: $(PEERS)/apicurio/fetched $(PEER_CLIENTS)
 	@$(check_payloads) apicurio
 check-poison: $(PEERS)/srfake $(PEER_CLIENTS)
 	@$(check_payloads) kafka
+
+# Client properties files, with Kafka's Java client and with kassay.
+.PHONY: check-credentials
+check-credentials: $(BUILD)/conformance $(BUILD)/loadgen
+	@python3 fixtures/credentials/check.py $(BUILD)
+
+.PHONY: check-bundle check-image check-workflow
+check-bundle: bundle $(PLUGINS)
+	@BUILD=$(BUILD) fixtures/scripts/check/check-bundle.sh out/$(BUNDLE_NAME).tar.gz
+check-image: image
+	@BUILD=$(BUILD) ENGINE='$(ENGINE)' fixtures/scripts/check/check-image.sh $(IMAGE)
+
+check-workflow:
+	sed -n '/^```yaml/,/^```/{/^```/!p}' docs/conformance-ci.md | \
+		$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.7 -

@@ -40,7 +40,35 @@ $(BUILD)/%.1: $(BUILD)/% fixtures/packages/man-page.sh
 	$(call say,GEN,$@)
 	$(Q)fixtures/packages/man-page.sh $< >$@.new && mv $@.new $@
 
-# Client properties files, with Kafka's Java client and with kassay.
-.PHONY: check-credentials
-check-credentials: $(BUILD)/conformance $(BUILD)/loadgen
-	@python3 fixtures/credentials/check.py $(BUILD)
+# ---- bundle and image ------------------------------------------------------------------------------------------------
+
+BUNDLE_NAME := kassay-$(VERSION)-linux-$(shell uname -m)
+BUNDLE      := $(BUILD)/bundle/$(BUNDLE_NAME)
+IMAGE       ?= kassay:$(VERSION)
+# The container engine, with its global options.
+ENGINE      ?= $(if $(shell command -v podman),podman,docker)
+
+$(BUILD)/bundle/%: fixtures/packages/bundle/%.c $(BUILD)/FLAGS.words
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(CC) -Os -std=gnu11 -D_GNU_SOURCE $(WARN) -o $@ $< $(HELPER_LINK)
+HELPER_LINK := -static -s
+$(BUILD)/bundle/runtime_check: HELPER_LINK := -Wl,--no-as-needed -lstdc++
+
+.PHONY: bundle image
+bundle: $(BUILD)/bundle/launcher $(BUILD)/bundle/runtime_check
+	@command -v patchelf >/dev/null || fixtures/packages/install.sh --ask patchelf
+	@mkdir -p out
+	rm -rf $(BUNDLE)
+	$(MAKE) -s install DESTDIR=$(BUNDLE)/ PREFIX=.
+	CC='$(CC)' fixtures/packages/bundle/assemble.sh $(BUNDLE) $(BUILD)/bundle
+	tar -C $(BUILD)/bundle --sort=name --owner=0 --group=0 --mode=go+rX,go-w -czf out/$(BUNDLE_NAME).tar.gz $(BUNDLE_NAME)
+
+# Only Docker's image format has a health check.
+image: bundle $(BUILD)/bundle/entrypoint
+	rm -rf $(BUILD)/image
+	install -d -m 1777 $(BUILD)/image/writable/tmp $(BUILD)/image/writable/work
+	install -D -m 644 -t $(BUILD)/image/etc/ssl/certs /etc/ssl/certs/ca-certificates.crt
+	install $(BUILD)/bundle/entrypoint $(BUILD)/image/
+	tar -C $(BUILD)/image -xpf out/$(BUNDLE_NAME).tar.gz && mv $(BUILD)/image/$(BUNDLE_NAME) $(BUILD)/image/kassay
+	BUILDAH_FORMAT=docker $(ENGINE) build -t $(IMAGE) -f fixtures/packages/bundle/Containerfile $(BUILD)/image
