@@ -26,6 +26,8 @@ static const char *const names[] = {
 	".kafka_cleanshutdown",
 	"recovery-point-offset-checkpoint",
 	"log-start-offset-checkpoint",
+	"t-0/00000000000000000039.log.deleted",
+	"t-0/00000000000000000039.txnindex",
 };
 
 enum { NAMES = sizeof names / sizeof *names };
