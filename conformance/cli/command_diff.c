@@ -42,7 +42,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "count", "N", &given.count, 1, 10000000,
 	       "number of sequences, or of malformed Produce requests (1000; no limit with --time-limit)"),
 	KT_INT(0, "time-limit", "SECONDS", &given.seconds, 1, 1000000,
-	       "begin no sequence after this time; findings are still shrunk"),
+	       "stop searching after this time, and shrinking 20 s later"),
 	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000, "stop after this many different causes (20)"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, 256, "concurrent sequences (16)"),
 	CF_DATA_OPTION(&given.data),

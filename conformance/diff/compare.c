@@ -92,6 +92,8 @@ static json_t *pattern_of(const struct comparison *c, const char *field, json_t 
 
 	if (!value || is_nameless(c, value))
 		return json_pack("{s:b}", value ? "$any" : "$absent", true);
+	if (is(value, CF_BROKER_TIME))
+		return json_pack("{s:[I, I]}", "$range", (json_int_t)CF_LAST_GENERATED_TIME, (json_int_t)INT64_MAX);
 	if (is(value, CF_POSITIVE))
 		return json_pack("{s:[i, I]}", "$range", 1, (json_int_t)INT64_MAX);
 	if (is(value, CF_INHERITED))
@@ -203,6 +205,17 @@ static json_t *up_to_where_b_stops(json_t *a, json_t *b)
 	return a;
 }
 
+/* For objects whose own error codes differ. One broker may reject the whole, and the other its parts. */
+static json_t *walk_rejection(struct comparison *c, json_t *a, json_t *b)
+{
+	int a_error = cf_first_error(a), b_error = cf_first_error(b);
+	json_t *own = json_object_get(a, "errorCode");
+
+	if (!a_error || !b_error || (cf_error_code(a) && cf_error_code(b)))
+		return walk(c, "errorCode", own, json_object_get(b, "errorCode"), false);
+	return a_error != b_error && note_error(c, a_error, b_error) ? pattern_of(c, "errorCode", own) : NULL;
+}
+
 static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_record)
 {
 	json_t *pattern = json_object(), *value;
@@ -211,20 +224,27 @@ static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_r
 
 	a = up_to_where_b_stops(a, b);
 	json_object_foreach (a, name, value)
-		if ((same_error || cf_is_error_field(name)) &&
-		    (strcmp(name, "nextOffset") != 0 ||
-		     json_equal(json_object_get(a, "records"), json_object_get(b, "records"))))
+		if (same_error && (strcmp(name, "nextOffset") != 0 ||
+				   json_equal(json_object_get(a, "records"), json_object_get(b, "records"))))
 			json_object_set_new(pattern, name,
 					    walk(c, name, value, json_object_get(b, name),
 						 in_record || strcmp(name, "records") == 0));
 	json_object_foreach (b, name, value)
 		if (same_error && !json_object_get(a, name))
 			json_object_set_new(pattern, name, walk(c, name, NULL, value, in_record));
+	if (!same_error)
+		json_object_set_new(pattern, "errorCode", walk_rejection(c, a, b));
 	json_decref(a);
 	if (json_object_size(pattern))
 		return pattern;
 	json_decref(pattern);
 	return NULL;
+}
+
+/* Clients treat a null text as an empty one, except in records and configs. */
+static bool is_empty_text(const char *field, json_t *value, bool in_record)
+{
+	return !in_record && strcmp(field, "value") != 0 && (json_is_null(value) || is(value, ""));
 }
 
 /* Kafka verifies the writes of concurrent producers together, and chooses between these two by one producer's version.
@@ -247,6 +267,8 @@ static json_t *walk(struct comparison *c, const char *field, json_t *a, json_t *
 		return walk_list(c, field, a, b, in_record);
 	if (cf_is_error_field(field) && is_unverified(c, a) && is_unverified(c, b))
 		return json_pack("{s:i}", "$not", KW_ERR_NONE);
+	if (is_empty_text(field, a, in_record) && is_empty_text(field, b, in_record))
+		return NULL;
 	if (json_equal(a, b))
 		return cf_is_error_field(field) || c->whole ? pattern_of(c, field, a) : NULL;
 	if (cf_is_error_field(field))

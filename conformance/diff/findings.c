@@ -58,6 +58,30 @@ static json_t *step_line(json_t *entry, size_t number)
 			    strcmp(a, b) != 0 ? "; target: " : "", strcmp(a, b) != 0 ? b : "");
 }
 
+/* In a case, a dollar sign would begin a variable. */
+static json_t *title_of(json_t *finding)
+{
+	char title[BODY_WIDTH];
+	size_t n = 0;
+
+	for (const char *c = cf_text(finding, "summary"); *c && n + 1 < sizeof title; c++)
+		if (*c != '$')
+			title[n++] = *c;
+	title[n] = '\0';
+	return cf_clean_json(title);
+}
+
+static json_t *causes_at(const struct cf_pair *pair, size_t step)
+{
+	json_t *causes = json_array(), *difference;
+	size_t i;
+
+	json_array_foreach (pair->differences, i, difference)
+		if (cf_integer(difference, "step", -1) == (json_int_t)step)
+			json_array_append(causes, json_object_get(difference, "cause"));
+	return causes;
+}
+
 void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t last_step)
 {
 	json_t *steps = json_array(), *lines = json_array(), *shape = json_array(), *spec;
@@ -72,10 +96,11 @@ void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t las
 		json_array_append_new(lines, step_line(entry, i + 1));
 		json_array_append(shape, json_object_get(entry, "api"));
 	}
+	json_object_set_new(finding, "companions", causes_at(pair, last_step));
 	json_object_update_new(finding,
-			       json_pack("{s:o, s:o, s:{s:O, s:[s], s:O*, s:o}}", "lines", lines, "shape", shape,
-					 "case", "title", json_object_get(finding, "summary"), "requirements",
-					 CF_UNNAMED_REQUIREMENT, "topics", spec ? pair->topics : NULL, "steps", steps));
+			       json_pack("{s:o, s:o, s:{s:o, s:[s], s:O*, s:o}}", "lines", lines, "shape", shape,
+					 "case", "title", title_of(finding), "requirements", CF_UNNAMED_REQUIREMENT,
+					 "topics", spec ? pair->topics : NULL, "steps", steps));
 }
 
 static enum cf_harm harm_of(json_t *finding)
@@ -92,8 +117,21 @@ static bool comes_before(json_t *left, json_t *right)
 	return strcmp(cf_text(left, "cause"), cf_text(right, "cause")) < 0;
 }
 
+static bool shows(json_t *finding, json_t *other)
+{
+	return cf_contains(json_object_get(finding, "companions"), json_object_get(other, "cause"));
+}
+
+/* Two shrunk examples have one cause if they need the same topic configs, if each shows both differences in one
+ * response, or if the same requests do the same harm. */
 static bool is_same_cause(json_t *left, json_t *right)
 {
+	static const char configs[] = "case.topics.topic.configs";
+
+	if (json_object_get(left, "companions") && json_equal(cf_at(left, configs), cf_at(right, configs)))
+		return true;
+	if (shows(left, right) && shows(right, left))
+		return true;
 	return harm_of(left) == harm_of(right) &&
 	       json_equal(json_object_get(left, "shape"), json_object_get(right, "shape"));
 }

@@ -14,7 +14,9 @@
  *   "origin"   the first of them, in words
  *   "lines"    the shrunk example, as text
  *   "case"     a case without an id, which the reference passes and the target fails; may be missing
- *   "shape"    the example's APIs; findings of one shape and harm are merged, and listed in "also" */
+ *   "shape"    the example's APIs
+ *   "companions"  the causes of all differences in the example's last response
+ *   "also"     the summaries of the findings that were merged into it */
 
 /* Gives a finding the lines, case and shape of a pair's log, up to the step that has the finding's cause. */
 void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t last_step);

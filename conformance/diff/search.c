@@ -11,7 +11,14 @@
 #include "conformance/run/leftovers.h"
 
 enum { KEY_SIZE = 400 };
-enum { SHRINK_PLAYS = 250, SHRINK_MS = 60000, PROGRESS_LOG_MS = 10000, PROGRESS_MS = 200, GIVE_UP_AFTER = 50 };
+enum {
+	SHRINK_PLAYS = 250,
+	SHRINK_MS = 60000,
+	OVERTIME_MS = 20000,
+	PROGRESS_LOG_MS = 10000,
+	PROGRESS_MS = 200,
+	GIVE_UP_AFTER = 50
+};
 
 static const struct cf_pace searching = {20, 1500}, shrinking = {20, 150}, confirming = {250, 3000};
 
@@ -19,6 +26,12 @@ bool cf_diff_goes_on(const struct cf_diff_limits *limits, int begun, int finding
 {
 	return begun < limits->count && findings < limits->max_findings && !*limits->stop &&
 	       kc_now_ms() < limits->deadline;
+}
+
+/* After the time limit, findings are still shrunk for a while. */
+static bool is_time_up(const struct cf_diff_limits *limits)
+{
+	return *limits->stop || kc_now_ms() - OVERTIME_MS > limits->deadline;
 }
 
 void cf_diff_progress(const struct cf_diff_limits *limits, int done, int findings, int64_t *shown_at)
@@ -142,7 +155,7 @@ static bool try_candidate(struct shrinker *s, struct cf_actions candidate)
 {
 	struct play *play;
 
-	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || *s->search->limits.stop)
+	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || is_time_up(&s->search->limits))
 		return false;
 	play = reproduce(s->search, &candidate, s->pace, s->cause);
 	play_free(play);
@@ -167,6 +180,18 @@ static bool remove_actions(struct shrinker *s, size_t chunk)
 			at += chunk > 2 ? chunk : 1;
 	}
 	return smaller;
+}
+
+/* Most reads are beside the point, so they go all at once. */
+static void remove_reads(struct shrinker *s)
+{
+	struct cf_actions candidate = {.n = 0};
+
+	for (size_t i = 0; i < s->best.n; i++)
+		if (i == 0 || i == s->best.n - 1 || s->best.v[i].writes)
+			candidate.v[candidate.n++] = s->best.v[i];
+	if (candidate.n < s->best.n)
+		try_candidate(s, candidate);
 }
 
 /* Mutes an action's unusual choices: all at once, or else one by one. */
@@ -194,7 +219,8 @@ static struct cf_actions shrink(struct cf_search *search, struct cf_actions acti
 	struct shrinker s = {search, cause, pace, actions, 0, kc_now_ms() + SHRINK_MS};
 	bool smaller = true;
 
-	for (size_t chunk = actions.n / 2; chunk > 2; chunk /= 2)
+	remove_reads(&s);
+	for (size_t chunk = s.best.n / 2; chunk > 2; chunk /= 2)
 		remove_actions(&s, chunk);
 	while (smaller) {
 		smaller = remove_actions(&s, 1);
@@ -233,7 +259,8 @@ static bool claim(struct cf_search *search, json_t *difference, int number)
 
 	pthread_mutex_lock(&search->lock);
 	finding = json_object_get(search->findings, cf_text(difference, "cause"));
-	claimed = !finding && search->found < search->limits.max_findings && !*search->limits.stop;
+	claimed = !finding && search->found < search->limits.max_findings &&
+		  (search->found == 0 || !is_time_up(&search->limits));
 	if (claimed) {
 		finding = json_deep_copy(difference);
 		json_object_set_new(finding, "origin", json_sprintf("sequence %d", number));
@@ -260,7 +287,7 @@ static void describe(struct cf_search *search, const struct play *play, const ch
 
 static void investigate(struct cf_search *search, struct cf_actions actions, const char *cause)
 {
-	struct play *play = reproduce(search, &actions, confirming, cause);
+	struct play *play = *search->limits.stop ? NULL : reproduce(search, &actions, confirming, cause);
 
 	if (!play) {
 		pthread_mutex_lock(&search->lock);
@@ -271,7 +298,7 @@ static void investigate(struct cf_search *search, struct cf_actions actions, con
 	}
 	describe(search, play, cause);
 	/* With short waits, shrinking can end at a sequence that only a slow broker fails. */
-	for (int attempt = 0; attempt < 2; attempt++) {
+	for (int attempt = 0; attempt < 2 && !is_time_up(&search->limits); attempt++) {
 		struct cf_actions small = shrink(search, actions, attempt == 0 ? shrinking : confirming, cause);
 
 		play_free(play);

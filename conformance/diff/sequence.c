@@ -57,6 +57,9 @@ void cf_sequence_play(struct cf_sequence *seq, struct cf_actions *actions)
 		else if (seq->pair.ending == CF_RUNNING)
 			run_operation(seq, operations);
 		seq->action->steps = json_array_size(seq->pair.log);
+		seq->action->writes = false;
+		for (size_t k = i ? actions->v[i - 1].steps : 0; k < seq->action->steps; k++)
+			seq->action->writes |= !cf_flag(json_array_get(seq->pair.log, k), "reads");
 	}
 	if (family->end)
 		family->end(seq);

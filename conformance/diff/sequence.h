@@ -14,6 +14,7 @@ struct cf_action {
 	uint64_t seed;
 	uint64_t unusual; /* out: bit n is set if the action's nth call of cf_unusual() returned true */
 	uint64_t muted;	  /* the calls that must return false */
+	bool writes;	  /* out: it had a step that is no read */
 	size_t steps;	  /* out: the length of the log after the action */
 };
 

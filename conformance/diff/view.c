@@ -267,6 +267,8 @@ static bool is_incidental(json_t *object, const char *field)
 
 	if (strcmp(field, "resourceName") == 0)
 		return cf_integer(object, "resourceType", 0) == CF_CONFIG_BROKER;
+	if (strcmp(field, "heartbeatIntervalMs") == 0)
+		return cf_integer(object, "memberEpoch", 0) < 0;
 	if (strcmp(field, "protocolData") == 0)
 		return strcmp(state, "Stable") != 0;
 	return strcmp(field, "partitions") == 0 && strcmp(cf_text(object, "topic"), "__consumer_offsets") == 0;
@@ -315,7 +317,9 @@ static json_t *view_value(const struct walk *walk, const char *field, json_t *va
 		return NULL;
 	if (rule.kind)
 		return view_id(walk, rule, value, top);
-	if ((rule.treatment == SIGN && number > 0) || (rule.treatment == TIME && number > CF_LAST_GENERATED_TIME))
+	if (rule.treatment == TIME && number > CF_LAST_GENERATED_TIME)
+		return json_string(CF_BROKER_TIME);
+	if (rule.treatment == SIGN && number > 0)
 		return json_string(CF_POSITIVE);
 	if (rule.treatment == SOURCE && number != TOPIC_SOURCE)
 		return json_string(CF_INHERITED);

@@ -8,7 +8,8 @@
 
 #include "conformance/run/run.h"
 
-#define CF_POSITIVE "(positive)"     /* a time, an interval or a member epoch */
+#define CF_POSITIVE "(positive)" /* a time or an interval */
+#define CF_BROKER_TIME "(broker time)"
 #define CF_UNKNOWN_ID "(unknown id)" /* no earlier response returned it */
 #define CF_INHERITED "(inherited)"   /* a config source other than the topic */
 

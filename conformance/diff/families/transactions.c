@@ -66,9 +66,14 @@ static struct identity draw_identity(struct cf_sequence *seq, const struct produ
 
 	if (cf_invalid(seq, 40))
 		strcpy(identity.epoch, "1000");
-	if (cf_invalid(seq, 40))
+	if (cf_invalid(seq, 30))
 		strcpy(identity.id, "8000000000000");
 	return identity;
+}
+
+static const char *draw_transactional_id(struct cf_sequence *seq, const struct producer *p)
+{
+	return cf_invalid(seq, 50) ? "" : p->transaction;
 }
 
 static bool is_open(const struct producer *p)
@@ -136,11 +141,11 @@ static void init(struct cf_sequence *seq, struct producer *p)
 	       *response;
 	struct identity identity = draw_identity(seq, p);
 	struct state *s = seq->state;
-	bool aborts = false;
+	bool aborts = false, stranger = cf_invalid(seq, 8);
 
 	if (cf_unusual(seq, 2) && *p->now.id && version >= FIRST_WITH_BUMP && (!is_open(p) || cf_invalid(seq, 2)))
 		cf_add(body, "",
-		       cf_json("{'producerId': %s, 'producerEpoch': %s}", identity.id,
+		       cf_json("{'producerId': %s, 'producerEpoch': %s}", stranger ? "8000000000000" : identity.id,
 			       cf_invalid(seq, 8) ? "-1" : identity.epoch));
 	if (cf_invalid(seq, 40))
 		cf_add(body, "", cf_json("{'transactionalId': ''}"));
@@ -184,7 +189,7 @@ static bool add_partition(struct cf_sequence *seq, struct producer *p, int parti
 	json_t *body =
 		cf_json("{'v3AndBelowTransactionalId': '%s', 'v3AndBelowProducerId': %s, "
 			"'v3AndBelowProducerEpoch': %s, 'v3AndBelowTopics': [{'name': '$topic', 'partitions': [%d]}]}",
-			p->transaction, identity.id, identity.epoch, partition);
+			draw_transactional_id(seq, p), identity.id, identity.epoch, partition);
 	bool both = cf_unusual(seq, 6);
 
 	if (both)
@@ -277,7 +282,7 @@ static void end_transaction(struct cf_sequence *seq)
 	if (!*p->now.id || (!is_open(p) && !needless))
 		return;
 	body = cf_json("{'transactionalId': '%s', 'producerId': %s, 'producerEpoch': %s, 'committed': %s}",
-		       p->transaction, identity.id, identity.epoch, commits ? "true" : "false");
+		       draw_transactional_id(seq, p), identity.id, identity.epoch, commits ? "true" : "false");
 	response = cf_ask(seq, to_coordinator(p, KW_API_EndTxn, version), json_incref(body));
 	if (succeeded(seq, p, response)) {
 		if (version >= NEW_END)
