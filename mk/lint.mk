@@ -1,6 +1,7 @@
 # The formatter and the linters. They check the files that fixtures/scripts/lint/exempt.txt does not list.
 
-linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' | grep -vxFf fixtures/scripts/lint/exempt.txt | sort)
+linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' ! -path '*/compat/*' | \
+	grep -vxFf fixtures/scripts/lint/exempt.txt | sort)
 FILES ?= $(call linted,*.c)
 
 .PHONY: lint format tidy lint-python

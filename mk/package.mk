@@ -21,7 +21,7 @@ install: $(BINS) $(LIB_A) $(MANPAGES)
 	install -D -m 644 conformance/diff/produce.json $(DESTDIR)$(PREFIX)/share/kassay/diff/produce.json
 	ln -sf ../share/kassay/launchers/kafka.sh $(DESTDIR)$(PREFIX)/bin/kassay-kafka
 	$(if $(MANPAGES),install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man1 $(MANPAGES))
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay README.md CONTRIBUTING.md
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay README.md CHANGELOG.md CONTRIBUTING.md
 	cp -r docs $(DESTDIR)$(PREFIX)/share/doc/kassay/
 	ln -sfn ../../kassay $(DESTDIR)$(PREFIX)/share/doc/kassay/fixtures
 
