@@ -210,7 +210,7 @@ check-poison: $(PEERS)/srfake $(PEER_CLIENTS)
 # Client properties files, with Kafka's Java client and with kassay.
 .PHONY: check-credentials
 check-credentials: $(BUILD)/conformance $(BUILD)/loadgen
-	@python3 fixtures/credentials/check.py $(BUILD)
+	@python3 fixtures/credentials/compare_clients.py $(BUILD)
 
 .PHONY: check-bundle check-image check-workflow
 check-bundle: bundle $(PLUGINS)
