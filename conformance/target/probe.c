@@ -8,6 +8,7 @@
 #include "conformance/base/member.h"
 #include "conformance/target/target.h"
 #include "conformance/base/vars.h"
+#include "lib/client/http.h"
 #include "lib/client/retry.h"
 #include "lib/text/address.h"
 
@@ -313,6 +314,8 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	snprintf(target->control_url, sizeof target->control_url, "%s", url ? url : "");
 	if (!target->control_url[0] && target->can[CF_CAN_CONTROL].present)
 		found(target, CF_CAN_CONTROL, false, "kit.control.url has no value");
+	else if (target->control_url[0] && kc_control_verify(url, target->cluster_id, &err) == KT_EABSENT)
+		found(target, CF_CAN_CONTROL, false, "%s", err.text);
 	json_decref(described);
 }
 

@@ -25,6 +25,7 @@ struct link {
 struct kc_cluster {
 	char *client_id;
 	const struct kc_login *login;
+	char id[256];
 	struct kc_node *nodes;
 	size_t nnodes;
 	struct link *links;      /* the bootstrap addresses first */
@@ -167,7 +168,14 @@ static int take_brokers(struct kc_cluster *cluster, const struct kw_MetadataResp
 	free(cluster->nodes);
 	cluster->nodes = nodes;
 	cluster->nnodes = n;
+	if (response->clusterId.n > 0)
+		snprintf(cluster->id, sizeof cluster->id, "%.*s", (int)response->clusterId.n, response->clusterId.s);
 	return 0;
+}
+
+const char *kc_cluster_id(const struct kc_cluster *cluster)
+{
+	return cluster->id;
 }
 
 /* Asks any broker for Metadata, of one topic or (NULL) of none, and keeps the brokers. */

@@ -29,6 +29,8 @@ void kc_cluster_free(struct kc_cluster *cluster);
 int kc_cluster_refresh(struct kc_cluster *cluster, int64_t deadline, struct kt_err *err);
 /* The brokers as last heard of, valid until the next call on cluster. */
 size_t kc_cluster_nodes(const struct kc_cluster *cluster, const struct kc_node **nodes);
+/* Its id as last heard of; "" if it has none. */
+const char *kc_cluster_id(const struct kc_cluster *cluster);
 
 /* Any broker; one with an open connection if there is one. */
 int kc_cluster_any(struct kc_cluster *cluster, int64_t deadline, struct kc_conn **conn, struct kt_err *err);

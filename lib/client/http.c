@@ -1,5 +1,6 @@
 #include "lib/client/http.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +11,7 @@
 
 #define SCHEME "http://"
 
-enum { ANSWER_MAX = 16 << 20, UNAUTHORIZED = 401 };
+enum { ANSWER_MAX = 16 << 20, UNAUTHORIZED = 401, VERIFY_MS = 10000 };
 
 int kc_http_server(const char *given, char *url, size_t size, struct kt_err *err)
 {
@@ -123,4 +124,24 @@ int kc_http(const char *method, const char *url, const char *body, int timeout, 
 		*answer = NULL;
 	}
 	return rc;
+}
+
+int kc_control_verify(const char *url, const char *cluster_id, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	char path[400], *body;
+	int status = 0;
+
+	snprintf(path, sizeof path, "%s/v1/status", url);
+	if (kc_http("GET", path, NULL, VERIFY_MS, &status, &body, &why) && status == UNAUTHORIZED)
+		return kt_fail(err, KT_EUSAGE, "%s", why.text);
+	if (why.code)
+		return kt_fail(err, KT_EABSENT, "the control API is unreachable: %s", why.text);
+	json_t *json = json_loads(body, 0, NULL);
+	const char *found = json_string_value(json_object_get(json, "clusterId"));
+	bool same = found && strcmp(found, cluster_id) == 0;
+
+	json_decref(json);
+	free(body);
+	return same ? 0 : kt_fail(err, KT_EABSENT, "%s is not the control API of this cluster", url);
 }

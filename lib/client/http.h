@@ -14,6 +14,10 @@ int kc_http(const char *method, const char *url, const char *body, int timeout, 
  * of `size` bytes, without that slash, so that a path can follow. KT_EUSAGE names what is wrong with it. */
 int kc_http_server(const char *given, char *url, size_t size, struct kt_err *err);
 
+/* Checks that the control API at url is that of this cluster; behind a port mapping, the URL that a fakebroker reports
+ * may lead elsewhere. KT_EUSAGE if the token is wrong, else KT_EABSENT. */
+int kc_control_verify(const char *url, const char *cluster_id, struct kt_err *err);
+
 #define KC_TOKEN_VARIABLE "KASSAY_CONTROL_TOKEN"
 
 /* Sets the bearer token of all requests, before threads start. With NULL it comes from KC_TOKEN_VARIABLE. */

@@ -34,7 +34,7 @@ struct kc_oauth {
 
 	pthread_mutex_t lock; /* of the endpoint's last token */
 	char *token;
-	int64_t renew_at;
+	int64_t renew_at, expires_at;
 };
 
 /* ---- settings ---- */
@@ -243,21 +243,30 @@ static int unsecured_token(const struct kc_oauth *oauth, char **token, struct kt
 	return *token ? 0 : kt_fail(err, KT_EUSAGE, "cannot make an unsecured token from sasl.jaas.config");
 }
 
-static int endpoint_token(struct kc_oauth *oauth, char **token, struct kt_err *err)
+/* While the last token is valid, a failure only postpones the renewal. */
+static int renew(struct kc_oauth *oauth, struct kt_err *err)
 {
-	int64_t lifetime_ms;
+	int64_t now = kc_now_ms(), lifetime_ms;
+	struct kt_err why = {0};
 	char *fresh;
-	int rc = 0;
+	int rc = kc_token_request(&oauth->endpoint, &fresh, &lifetime_ms, &why);
 
-	pthread_mutex_lock(&oauth->lock);
-	int64_t now = kc_now_ms();
-
-	if ((!oauth->token || now >= oauth->renew_at) &&
-	    (rc = kc_token_request(&oauth->endpoint, &fresh, &lifetime_ms, err)) == 0) {
+	if (rc == 0) {
 		free(oauth->token);
 		oauth->token = fresh;
-		oauth->renew_at = now + (lifetime_ms ? lifetime_ms : UNKNOWN_LIFETIME_MS) / 2;
+		oauth->expires_at = now + (lifetime_ms ? lifetime_ms : UNKNOWN_LIFETIME_MS);
+	} else if (!oauth->token || (now = kc_now_ms()) >= oauth->expires_at) {
+		return kt_fail(err, rc, "%s", why.text);
 	}
+	oauth->renew_at = now + (oauth->expires_at - now) / 2;
+	return 0;
+}
+
+static int endpoint_token(struct kc_oauth *oauth, char **token, struct kt_err *err)
+{
+	pthread_mutex_lock(&oauth->lock);
+	int rc = !oauth->token || kc_now_ms() >= oauth->renew_at ? renew(oauth, err) : 0;
+
 	if (rc == 0 && !(*token = strdup(oauth->token)))
 		rc = kt_fail(err, KT_ENOMEM, "out of memory");
 	pthread_mutex_unlock(&oauth->lock);

@@ -28,10 +28,12 @@ int lg_control_find(const char *bootstrap, const struct kc_login *login, struct 
 			lg_configs_describe(conn, (struct lg_resource){LG_RESOURCE_BROKER, id}, CONTROL_URL,
 					    LG_CONFIG_EFFECTIVE, arena, &configs, err);
 	}
-	kc_cluster_free(cluster);
 	*url = lg_config_value(&configs, CONTROL_URL);
 	if (!*url || !**url)
 		kt_fail(err, KT_EVERSION, "the broker has no control API: DescribeConfigs does not list " CONTROL_URL);
+	else
+		kc_control_verify(*url, kc_cluster_id(cluster), err);
+	kc_cluster_free(cluster);
 	return err->code;
 }
 

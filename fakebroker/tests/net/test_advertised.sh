@@ -67,6 +67,16 @@ through_mapping() {
 }
 through_mapping fake "$bootstrap"
 
+# Behind a mapping, the control URL may lead to another broker. Here it names that broker's address and port.
+start --port 0 --advertise 127.0.0.1 --host 127.0.0.2 --control-port "${control##*:}" \
+	--set advertised.listeners=PLAINTEXT://127.0.0.2:0 || exit 1
+expect 0 "another broker's control API" "$build/conformance" probe -b "$bootstrap"
+says '^control +no .* is not the control API of this cluster'
+echo '{"phases": [{"name": "p", "topic": "t", "rate": 1, "duration": 1}],
+	"steps": [{"at": 0, "name": "s", "stopNode": {"node": 1}}]}' >"$dir/stop.json"
+expect '2 3' 'is not told to stop a broker' "$build/loadgen" run "$dir/stop.json" -b "$bootstrap"
+says 'is not the control API of this cluster'
+
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 start --port 0 --upstream "$bootstrap" --set "advertised.listeners=PLAINTEXT://localhost:$port" || exit 1
 equal "the proxy's brokers follow its bootstrap port" "$bootstrap $(brokers "$(bound)")" "$want"
