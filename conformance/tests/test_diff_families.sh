@@ -1,0 +1,47 @@
+#!/bin/bash
+# diff with its own reference: no finding on correct brokers, and a small case for a bug of each family.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+only_cases sanity
+diff_broker() { "$build/conformance" diff --b "${bootstrap%%,*}" --seed 1 --jobs 6 "$@"; }
+quick=(--port 0 --set group.initial.rebalance.delay.ms=0)
+
+start "${quick[@]}" --nodes 3 --set offset.metadata.max.bytes=2 --set log.cleanup.policy=compact || exit 1
+for family in configs fetch groups transactions; do
+	expect 0 "$family on three correct brokers with unusual settings" diff_broker --family $family --count 6
+	says '^6 sequences of seed 1, [1-9][0-9]+ steps: 0 different$'
+done
+first=$(tail -1 "$dir/log")
+expect 0 'another number of jobs' diff_broker --family transactions --count 6 --jobs 2
+equal 'sends the same sequences' "$(tail -1 "$dir/log")" "$first"
+equal 'no topic is left' "$(curl -s "$control/v1/status" | jq '[.topics[] | select(.name | test("^kassay"))] | length')" 0
+equal 'no group is left' "$(count_groups kassay-)" 0
+
+start "${quick[@]}" || exit 1
+correct=$bootstrap
+expect 0 'valid writes' diff_broker --valid-only --count 3
+expect 0 'malformed Produce requests' diff_broker --count 30
+expect 2 'one broker on both sides' diff_broker --a "$bootstrap" --family fetch
+says 'A and B are one broker'
+expect 2 'a missing fakebroker' diff_broker --family fetch --fakebroker "$dir/none"
+rules '{"match": {"api": "CreateTopics"}, "action": {"error": "INVALID_REPLICATION_FACTOR"}}'
+expect 3 'a target that creates no topic' diff_broker --family fetch
+rules
+
+# finds FAMILY MUTANT HARM: the finding is small, and its case tells the mutant from a correct broker.
+finds() {
+	local case=$dir/out/$1-1-1.json
+	start "${quick[@]}" --mutant "$2" || exit 1
+	expect 1 "$2" diff_broker --family "$1" --valid-only --max-findings 1 --jobs 1 --out "$dir/out"
+	says "^Finding 1, $3"
+	holds "$case" '.steps | length <= 12'
+	check 'there is a report' grep -q "diff.$1-1-1" "$dir/out/$1-1.html"
+	expect 0 'a correct broker passes the case' "$build/conformance" replay "$case" -b "$correct"
+	expect 1 'the mutant fails it' "$build/conformance" replay "$case" -b "$bootstrap"
+}
+finds configs configs.numbers-read-only 'rejected valid data'
+finds fetch fetch.delete-all-refused 'rejected valid data'
+finds groups groups.assignment-lost 'lost or changed data'
+finds transactions transactions.init-keeps-epoch 'different code or field'
+
+finish
