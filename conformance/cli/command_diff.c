@@ -93,8 +93,7 @@ static const struct kt_cli cli = {
 			[KT_EXIT_VERDICT] = "the brokers differ",
 			[KT_EXIT_USAGE] = "wrong usage or file; both are one broker",
 			[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
-			[KT_EXIT_INCOMPLETE] =
-				"interrupted, or more than a tenth of the sequences could not be compared",
+			[KT_EXIT_INCOMPLETE] = "interrupted, or too little could be compared",
 		},
 };
 
@@ -119,21 +118,31 @@ static int complain(const struct kt_err *err)
 
 /* ---- findings ---- */
 
+static void save(struct session *session, json_t *finding, const char *name)
+{
+	if (given.out && json_object_get(finding, "case") && !session->err.code &&
+	    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records",
+			    *cf_text(finding, "name") ? cf_text(finding, "name") : name, &session->err) == 0)
+		printf("  case       %s, for `conformance replay %s -b %s`\n", cf_text(finding, "file"),
+		       cf_text(finding, "file"), given.b);
+}
+
 /* Prints and saves them. Returns their number. */
 static size_t show_findings(struct session *session, json_t *by_cause, bool can_replay)
 {
-	json_t *findings = cf_findings_rank(by_cause), *finding;
-	size_t i, n = json_array_size(findings);
+	json_t *findings = cf_findings_rank(by_cause), *finding, *merged;
+	size_t i, k, n = json_array_size(findings);
 	char start[NAME_SIZE], name[2 * NAME_SIZE];
 
 	json_array_foreach (findings, i, finding) {
 		cf_finding_print(stdout, finding, i + 1, sends_sequences() ? "sequence" : "request");
 		snprintf(name, sizeof name, "%s-%zu", stem(start), i + 1);
-		if (given.out && json_object_get(finding, "case") && !session->err.code &&
-		    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records",
-				    *cf_text(finding, "name") ? cf_text(finding, "name") : name, &session->err) == 0)
-			printf("  case       %s, for `conformance replay %s -b %s`\n", cf_text(finding, "file"),
-			       cf_text(finding, "file"), given.b);
+		save(session, finding, name);
+		json_array_foreach (json_object_get(finding, "also"), k, merged) {
+			printf("  also       %s\n", cf_text(merged, "summary"));
+			snprintf(name, sizeof name, "%s-%zu-%zu", start, i + 1, k + 2);
+			save(session, merged, name);
+		}
 	}
 	if (n > 0)
 		putchar('\n');
@@ -145,17 +154,17 @@ static size_t show_findings(struct session *session, json_t *by_cause, bool can_
 	return n;
 }
 
-static int conclude(const struct session *session, size_t shown, int found, bool complete)
+static int conclude(const struct session *session, size_t shown, int found)
 {
 	if (found >= given.max_findings)
-		printf("stopped after %d differences; --max-findings raises the limit\n", found);
+		printf("stopped early, because --max-findings %d was reached before merging\n", given.max_findings);
 	if (cf_interrupted)
 		printf("interrupted\n");
 	if (session->err.code)
 		return complain(&session->err);
 	if (cf_interrupted)
 		return KT_EXIT_INCOMPLETE;
-	return shown ? KT_EXIT_VERDICT : complete ? KT_EXIT_OK : KT_EXIT_INCOMPLETE;
+	return shown ? KT_EXIT_VERDICT : KT_EXIT_OK;
 }
 
 /* ---- the families ---- */
@@ -175,7 +184,9 @@ static int compare_requests(struct session *session)
 		printf("%d requests of seed %lld: %zu different", diff.sent, (long long)given.seed, shown);
 		cf_known_print(&diff.known, stdout);
 		printf(diff.old ? "; Produce 0 to 2 among them\n" : "\n");
-		status = conclude(session, shown, (int)json_object_size(diff.findings), true);
+		if (diff.sent == 0 && !cf_interrupted)
+			kt_fail(&session->err, KT_EABSENT, "no request was compared");
+		status = conclude(session, shown, (int)json_object_size(diff.findings));
 	}
 	cf_produce_diff_fini(&diff);
 	return status;
@@ -200,6 +211,7 @@ static void print_gaps(const struct cf_search *search)
 	if (json_array_size(search->absent) > 0)
 		putchar('\n');
 	print_counts("ended early", search->unfinished, NULL);
+	print_counts("left behind for `conformance cleanup`", search->left_behind, NULL);
 	print_counts("did not recur with longer waits", search->unconfirmed, search->findings);
 }
 
@@ -215,6 +227,9 @@ static int compare_sequences(struct session *session)
 
 	if (families[given.family] == &cf_family_configs)
 		search.generator.topic_configs = cf_fake_list(session->program, "topic-configs", &err);
+	if (search.targets[CF_B]->keeps_topics && !given.count)
+		kt_fail(&err, KT_EUSAGE,
+			"the target cannot delete topics, and each sequence creates one; give --count");
 	if (err.code || cf_search_run(&search, &err)) {
 		status = complain(&err);
 	} else {
@@ -225,8 +240,9 @@ static int compare_sequences(struct session *session)
 		if (search.lost[CF_A] || (search.lost[CF_B] && shown == 0))
 			kt_fail(&session->err, KT_ENET, "the %s stopped responding",
 				search.lost[CF_A] ? "reference" : "target");
-		status = conclude(session, shown, search.found,
-				  search.steps > 0 && search.broken_off * 10 <= search.done);
+		else if (shown == 0 && !cf_interrupted && !session->err.code)
+			cf_search_is_complete(&search, &session->err);
+		status = conclude(session, shown, search.found);
 	}
 	json_decref(search.generator.topic_configs);
 	cf_search_fini(&search);

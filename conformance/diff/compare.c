@@ -80,7 +80,8 @@ static bool is_nameless(const struct comparison *c, json_t *value)
 {
 	const char *text = json_is_string(value) ? json_string_value(value) : "";
 
-	return is(value, CF_UNKNOWN_ID) || (text[0] == '$' && json_object_get(c->new_ids, text + 1));
+	return is(value, CF_UNKNOWN_ID) || is(value, CF_LOWER) ||
+	       (text[0] == '$' && json_object_get(c->new_ids, text + 1));
 }
 
 /* A pattern for a value of a view. */
@@ -141,14 +142,16 @@ static json_t *first_missing(json_t *keys, json_t *from)
 	return NULL;
 }
 
-/* For lists whose elements are not the same. A list of groups or configs has more elements than its view. */
+/* For lists whose elements are not the same. A list of groups, configs or records may have more elements than its view.
+ */
 static json_t *other_elements(const struct comparison *c, const char *field, json_t *a_keys, json_t *b_keys)
 {
 	json_t *missing = first_missing(a_keys, b_keys), *extra = first_missing(b_keys, a_keys);
-	bool partial =
-		strncmp(c->api, "List", 4) == 0 || strcmp(field, "configs") == 0 || strcmp(field, "synonyms") == 0;
+	bool partial = cf_view_is_ordered(field) || strcmp(c->api, "ListGroups") == 0 ||
+		       strcmp(c->api, "ListTransactions") == 0 || strcmp(field, "configs") == 0 ||
+		       strcmp(field, "synonyms") == 0;
 
-	if (cf_view_is_ordered(field))
+	if (cf_view_is_ordered(field) && !missing && !extra)
 		return pattern_of(c, field, a_keys);
 	if (!partial && json_array_size(a_keys) != json_array_size(b_keys))
 		return json_pack("{s:I}", "$length", (json_int_t)json_array_size(a_keys));
@@ -181,28 +184,31 @@ static json_t *walk_list(struct comparison *c, const char *field, json_t *a, jso
 	return pattern;
 }
 
-/* A broker may return fewer batches than the limits allow, if it returns some. Returns a new reference. */
-static json_t *up_to_where_b_stops(json_t *a, json_t *b)
+/* A fetched partition without the records from another one's next offset on. Returns a new reference. */
+static json_t *up_to_end_of(json_t *partition, json_t *other)
 {
-	json_int_t stop = cf_integer(b, "nextOffset", -1);
+	json_int_t end = cf_integer(other, "nextOffset", -1);
 	json_t *records, *record;
 	size_t i;
 
-	if (stop <= 0 || stop >= cf_integer(a, "nextOffset", -1))
-		return json_incref(a);
+	if (end < 0 || end >= cf_integer(partition, "nextOffset", -1))
+		return json_incref(partition);
 	records = json_array();
-	json_array_foreach (json_object_get(a, "records"), i, record)
-		if (cf_integer(record, "offset", 0) < stop)
+	json_array_foreach (json_object_get(partition, "records"), i, record)
+		if (cf_integer(record, "offset", 0) < end)
 			json_array_append(records, record);
-	if (json_array_size(records) == 0 && json_array_size(json_object_get(a, "records")) > 0 &&
-	    cf_integer(cf_at(a, "records[0]"), "offset", 0) <= stop) {
-		json_decref(records);
-		return json_incref(a);
-	}
-	a = json_copy(a);
-	json_object_set_new(a, "records", records);
-	json_object_set_new(a, "nextOffset", json_integer(stop));
-	return a;
+	partition = json_copy(partition);
+	json_object_set_new(partition, "records", records);
+	json_object_set_new(partition, "nextOffset", json_integer(end));
+	return partition;
+}
+
+/* Whether a member adds nothing to the comparison of the records. */
+static bool is_auxiliary(const char *name, json_t *a, json_t *b)
+{
+	return strcmp(name, "batchCount") == 0 ||
+	       (strcmp(name, "nextOffset") == 0 &&
+		!json_equal(json_object_get(a, "records"), json_object_get(b, "records")));
 }
 
 /* For objects whose own error codes differ. One broker may reject the whole, and the other its parts. */
@@ -222,10 +228,11 @@ static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_r
 	bool same_error = cf_integer(a, "errorCode", 0) == cf_integer(b, "errorCode", 0);
 	const char *name;
 
-	a = up_to_where_b_stops(a, b);
+	/* The target may return fewer batches than the limits allow, and may have merged batches. */
+	a = up_to_end_of(a, b);
+	b = cf_integer(b, "batchCount", 0) == 1 ? up_to_end_of(b, a) : json_incref(b);
 	json_object_foreach (a, name, value)
-		if (same_error && (strcmp(name, "nextOffset") != 0 ||
-				   json_equal(json_object_get(a, "records"), json_object_get(b, "records"))))
+		if (same_error && !is_auxiliary(name, a, b))
 			json_object_set_new(pattern, name,
 					    walk(c, name, value, json_object_get(b, name),
 						 in_record || strcmp(name, "records") == 0));
@@ -235,6 +242,7 @@ static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_r
 	if (!same_error)
 		json_object_set_new(pattern, "errorCode", walk_rejection(c, a, b));
 	json_decref(a);
+	json_decref(b);
 	if (json_object_size(pattern))
 		return pattern;
 	json_decref(pattern);

@@ -15,7 +15,7 @@ static json_t *case_step(json_t *entry, const char *cause)
 	json_t *step = json_deep_copy(json_object_get(entry, "step")), *a = json_object_get(entry, "a");
 	json_t *args = json_object_get(step, json_object_get(step, "send") ? "send" : "receive");
 	json_t *captured = json_object_get(a, "new");
-	bool waits = cf_flag(entry, "reads") && (cause || cf_flag(entry, "barrier"));
+	bool waits = cf_flag(entry, cause ? "waits" : "barrier");
 
 	if (args && strcmp(cf_text(entry, "api"), "Fetch") == 0)
 		json_object_set_new(args, "decode", json_true());
@@ -156,17 +156,17 @@ json_t *cf_findings_rank(json_t *by_cause)
 			finding = json_array_get(ranked, k);
 			if (!is_same_cause(first, finding))
 				continue;
-			json_array_insert(cf_array_member(first, "also"), 0, json_object_get(finding, "summary"));
+			json_array_insert(cf_array_member(first, "also"), 0, finding);
 			json_array_remove(ranked, k);
 		}
 	}
 	return ranked;
 }
 
-static void print_lines(FILE *out, const char *label, json_t *lines)
+static void print_lines(FILE *out, json_t *lines)
 {
 	for (size_t i = 0; i < json_array_size(lines); i++) {
-		fprintf(out, "  %s", label);
+		fputs("  ", out);
 		kt_put_clean(out, json_string_value(json_array_get(lines, i)));
 		fputc('\n', out);
 	}
@@ -177,8 +177,8 @@ void cf_finding_print(FILE *out, json_t *finding, size_t rank, const char *unit)
 	json_int_t count = cf_integer(finding, "count", 1);
 
 	fprintf(out, "\nFinding %zu, %s: %s\n", rank, cf_harm_title(harm_of(finding)), cf_text(finding, "summary"));
-	print_lines(out, "also ", json_object_get(finding, "also"));
+
 	fprintf(out, "  in %lld %s%s, first in %s\n", (long long)count, unit, count == 1 ? "" : "s",
 		cf_text(finding, "origin"));
-	print_lines(out, "", json_object_get(finding, "lines"));
+	print_lines(out, json_object_get(finding, "lines"));
 }

@@ -16,7 +16,7 @@
  *   "case"     a case without an id, which the reference passes and the target fails; may be missing
  *   "shape"    the example's APIs
  *   "companions"  the causes of all differences in the example's last response
- *   "also"     the summaries of the findings that were merged into it */
+ *   "also"     the findings that were merged into it */
 
 /* Gives a finding the lines, case and shape of a pair's log, up to the step that has the finding's cause. */
 void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t last_step);

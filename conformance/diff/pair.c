@@ -21,7 +21,7 @@ struct exchange {
 	json_t *step;
 	const char *actor, *api; /* api is the verb if that is no `send` */
 	struct cf_step_traits traits;
-	bool reads, skipped;
+	bool reads, skipped, lagged;
 	struct cf_outcome out[CF_SIDES];
 	json_t *views[CF_SIDES], *differences;
 };
@@ -47,10 +47,12 @@ void cf_pair_init(struct cf_pair *pair, const struct cf_pair_setup *setup, const
 
 void cf_pair_undo(struct cf_pair *pair)
 {
-	for (int side = 0; side < CF_SIDES; side++) {
-		char ignored[500] = ""; /* the search sweeps up at its end */
+	for (int side = CF_SIDES; side-- > 0;) {
+		char note[sizeof pair->left_behind] = "";
 
-		cf_run_undo(&pair->runs[side], ignored, sizeof ignored);
+		cf_run_undo(&pair->runs[side], note, sizeof note);
+		if (!*pair->left_behind)
+			memcpy(pair->left_behind, note, sizeof note);
 	}
 }
 
@@ -118,12 +120,14 @@ static void check(struct exchange *x, int side, const struct kt_err *err)
 	/* This is also how Kafka rejects DeleteRecords on a compacted topic. */
 	bool is_policy = strcmp(x->api, "DeleteRecords") == 0 && strstr(run->obstacles.denied, "POLICY_VIOLATION");
 
-	if ((*run->obstacles.denied && !is_policy) || *run->obstacles.blocked)
-		end(x->pair, CF_DENIED, side, *run->obstacles.denied ? run->obstacles.denied : run->obstacles.blocked);
-	else if (err->code == KT_EABSENT)
-		end(x->pair, CF_CHOSE, side, err->text);
-	else if (err->code)
+	if (*run->obstacles.denied && x->traits.needs_cluster) {
+		*x->pair->setup.cluster_denied = true;
+		end(x->pair, CF_DENIED, side, run->obstacles.denied);
+	} else if (*run->obstacles.denied && !is_policy) {
+		end(x->pair, CF_BROKE_OFF, side, run->obstacles.denied);
+	} else if (err->code) {
 		end(x->pair, CF_BROKE_OFF, side, err->text);
+	}
 }
 
 static struct cf_viewer viewer_of(const struct exchange *x, int side)
@@ -237,6 +241,21 @@ static bool passes_by_itself(int error)
 	       error != KW_ERR_REQUEST_TIMED_OUT;
 }
 
+/* A consumer's records and offsets must be right at once, unless the log itself is behind. */
+static bool may_lag(const struct exchange *x)
+{
+	if (!x->reads || x->traits.barrier || (strcmp(x->api, "Fetch") != 0 && strcmp(x->api, "OffsetFetch") != 0))
+		return x->reads;
+	for (size_t i = 0; i < json_array_size(x->differences); i++) {
+		const char *cause = cf_text(json_array_get(x->differences, i), "cause");
+
+		if (strstr(cause, "highWatermark") || strstr(cause, "lastStableOffset") || strstr(cause, "UNSTABLE") ||
+		    strstr(cause, "OFFSET_OUT_OF_RANGE") || strstr(cause, "UNKNOWN_TOPIC"))
+			return true;
+	}
+	return false;
+}
+
 static void retry(struct exchange *x)
 {
 	int64_t deadline = kc_now_ms() + x->pair->setup.pace.patience_ms;
@@ -246,9 +265,10 @@ static void retry(struct exchange *x)
 
 		for (int side = 0; side < CF_SIDES; side++)
 			again[side] = cf_find_error(x->out[side].subject, passes_by_itself) ||
-				      (x->reads && is_new && cf_flag(x->views[side], "answered"));
+				      (is_new && may_lag(x) && cf_flag(x->views[side], "answered"));
 		if ((!again[CF_A] && !again[CF_B]) || (json_array_size(x->differences) > 0 && !is_new))
 			return;
+		x->lagged = x->reads;
 		poll(NULL, 0, RETRY_MS);
 		for (int side = 0; side < CF_SIDES; side++) {
 			if (again[side]) {
@@ -280,6 +300,19 @@ static bool chose_differently(const struct exchange *x)
 	       !cf_error_code(b) && (cf_integer(a, "sessionId", -1) == 0) != (cf_integer(b, "sessionId", -1) == 0);
 }
 
+/* A quota or a configured limit is no difference. */
+static void allow_for_limits(const struct exchange *x)
+{
+	for (int side = 0; side < CF_SIDES && json_array_size(x->differences) > 0; side++) {
+		const struct cf_obstacles *seen = &x->pair->runs[side].obstacles;
+
+		if (seen->throttled)
+			end(x->pair, CF_BROKE_OFF, side, "a quota throttled a request");
+		else if (seen->limited_field && cf_error_code(x->out[side].subject))
+			end(x->pair, CF_BROKE_OFF, side, seen->limit);
+	}
+}
+
 /* Appends the step, which is taken, to the log. Returns the reference's body. */
 static json_t *record(struct exchange *x, json_t *step)
 {
@@ -288,6 +321,7 @@ static json_t *record(struct exchange *x, json_t *step)
 	json_t *difference;
 	size_t i;
 
+	allow_for_limits(x);
 	if (pair->ending == CF_RUNNING && chose_differently(x))
 		pair->ending = CF_CHOSE;
 	if (pair->ending == CF_RUNNING) {
@@ -298,9 +332,10 @@ static json_t *record(struct exchange *x, json_t *step)
 				pair->ending = CF_DIVERGED;
 		}
 		cf_view_remember(&viewer, x->views[CF_A]);
-		json_array_append_new(pair->log, json_pack("{s:O, s:s, s:O, s:O, s:b, s:b}", "step", step, "api",
-							   x->api, "a", x->views[CF_A], "b", x->views[CF_B], "reads",
-							   x->reads, "barrier", x->traits.barrier));
+		json_array_append_new(pair->log,
+				      json_pack("{s:O, s:s, s:O, s:O, s:b, s:b, s:b}", "step", step, "api", x->api, "a",
+						x->views[CF_A], "b", x->views[CF_B], "reads", x->reads, "waits",
+						may_lag(x), "barrier", x->traits.barrier || x->lagged));
 	}
 	json_decref(step);
 	for (int side = 0; side < CF_SIDES; side++) {
@@ -409,14 +444,12 @@ json_t *cf_pair_step(struct cf_pair *pair, json_t *step, struct cf_step_traits t
 	return pair->ending == CF_RUNNING ? body : NULL;
 }
 
-void cf_pair_release(struct cf_pair *pair, json_t *step)
+void cf_pair_release(struct cf_pair *pair, int side, json_t *step)
 {
-	for (int side = 0; side < CF_SIDES; side++) {
-		struct cf_outcome out = {0};
-		struct kt_err ignored = {0};
+	struct cf_outcome out = {0};
+	struct kt_err ignored = {0};
 
-		ask(&pair->runs[side], "release", "send", json_object_get(step, "send"), json_object(), &out, &ignored);
-		cf_outcome_fini(&out);
-	}
+	ask(&pair->runs[side], "release", "send", json_object_get(step, "send"), json_object(), &out, &ignored);
+	cf_outcome_fini(&out);
 	json_decref(step);
 }

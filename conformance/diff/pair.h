@@ -2,7 +2,7 @@
  *
  * A step is in the format of cases, and runs through the same verbs and the same guard. Both brokers get the same
  * step, in which variables stand for their ids. A retriable error repeats a request on the broker that returned it. A
- * read that differs is repeated on both, because a broker may make a change visible after it has acknowledged it. */
+ * read is repeated on both if it may differ only because a change is not visible yet. */
 #ifndef KASSAY_CONFORMANCE_DIFF_PAIR_H
 #define KASSAY_CONFORMANCE_DIFF_PAIR_H
 
@@ -17,7 +17,9 @@ struct cf_pace {
 
 struct cf_pair_setup {
 	const struct cf_target *targets[CF_SIDES];
-	bool leader_epochs; /* both brokers number leader epochs from 0 */
+	bool leader_epochs;	     /* both brokers number leader epochs from 0 */
+	bool one_leader;	     /* all partitions of a topic have one leader, so a request may name several */
+	atomic_bool *cluster_denied; /* an ACL has denied a step that needs rights on the cluster */
 	struct cf_pace pace;
 	/* Whether a difference is established, so that waiting for it to pass is pointless. */
 	bool (*is_established)(void *arg, const char *cause);
@@ -27,10 +29,10 @@ struct cf_pair_setup {
 /* Why a sequence takes no further steps. */
 enum cf_ending {
 	CF_RUNNING,
-	CF_DIVERGED, /* the brokers' states differ */
-	CF_CHOSE,    /* they made different legal choices */
-	CF_DENIED,   /* by an ACL or a policy */
-	CF_BROKE_OFF,
+	CF_DIVERGED,  /* the brokers' states differ */
+	CF_CHOSE,     /* they made different legal choices */
+	CF_DENIED,    /* a step needs rights on the cluster */
+	CF_BROKE_OFF, /* for any other reason, which says nothing about the target's conformance */
 };
 
 struct cf_pair {
@@ -38,20 +40,22 @@ struct cf_pair {
 	struct cf_run runs[CF_SIDES];
 	struct cf_watcher watchers[CF_SIDES];
 	json_t *topics;	     /* as in a case */
-	json_t *log;	     /* of {"step", "api", "a", "b", "reads", "barrier"}; a and b are views */
+	json_t *log;	     /* of {"step", "api", "a", "b", "reads", "waits", "barrier"}; a and b are views */
 	json_t *differences; /* as from cf_compare(), each with the index of its "step" in the log */
 	json_t *ids;	     /* of struct cf_viewer */
 	json_t *blocked;     /* actor -> {"api", "scope"} of its blocked request */
 	json_t *responses;   /* actor -> the view of the body of a response to a blocked request */
 	enum cf_ending ending;
-	char reason[400]; /* of CF_DENIED and CF_BROKE_OFF */
+	char reason[400];      /* of CF_DENIED and CF_BROKE_OFF */
+	char left_behind[400]; /* what cf_pair_undo() could not delete, or "" */
 };
 
 struct cf_step_traits {
-	const char *scope; /* of struct cf_viewer */
-	bool may_block;	   /* until another actor does something */
-	bool changes;	   /* the broker's state, although its API only reads */
-	bool barrier;	   /* a read that waits for the effect of the step before */
+	const char *scope;  /* of struct cf_viewer */
+	bool may_block;	    /* until another actor does something */
+	bool changes;	    /* the broker's state, although its API only reads */
+	bool needs_cluster; /* rights on the cluster; without them, later sequences leave such steps out */
+	bool barrier;	    /* a read that waits for the effect of the step before */
 };
 
 void cf_pair_init(struct cf_pair *pair, const struct cf_pair_setup *setup, const char *run_name, size_t index);
@@ -65,7 +69,7 @@ void cf_pair_create_topic(struct cf_pair *pair, json_t *spec, bool gets_records)
 /* Runs a step, which is taken. Returns the view of the reference's response body, borrowed from the log; NULL if there
  * is none, or the sequence has ended. */
 json_t *cf_pair_step(struct cf_pair *pair, json_t *step, struct cf_step_traits traits);
-/* Sends a request to both brokers whatever the ending is, without comparing or logging it. */
-void cf_pair_release(struct cf_pair *pair, json_t *step);
+/* Sends a request to one broker whatever the ending is, without comparing or logging it. */
+void cf_pair_release(struct cf_pair *pair, int side, json_t *step);
 
 #endif

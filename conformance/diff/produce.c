@@ -91,7 +91,7 @@ static bool differs(void *arg, json_t *mutation)
 	json_t *a, *b, *difference = NULL;
 	bool differ;
 
-	if (*diff->limits.stop || diff->err.code || is_too_new(diff, mutation) || !renew(diff, mutation))
+	if (cf_diff_time_is_up(&diff->limits) || diff->err.code || is_too_new(diff, mutation) || !renew(diff, mutation))
 		return false;
 	if (ask(diff, mutation, &a, &b))
 		difference = first_difference(a, b);

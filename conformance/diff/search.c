@@ -8,9 +8,10 @@
 #include "conformance/diff/findings.h"
 #include "conformance/report/causes.h"
 #include "conformance/report/overview.h"
+#include "conformance/run/actors/call.h"
 #include "conformance/run/leftovers.h"
 
-enum { KEY_SIZE = 400 };
+enum { KEY_SIZE = 400, CONFIRMATIONS = 3, SCRATCH_PARTITIONS = 3, ENOUGH_TO_SUCCEED = 30 };
 enum {
 	SHRINK_PLAYS = 250,
 	SHRINK_MS = 60000,
@@ -28,8 +29,7 @@ bool cf_diff_goes_on(const struct cf_diff_limits *limits, int begun, int finding
 	       kc_now_ms() < limits->deadline;
 }
 
-/* After the time limit, findings are still shrunk for a while. */
-static bool is_time_up(const struct cf_diff_limits *limits)
+bool cf_diff_time_is_up(const struct cf_diff_limits *limits)
 {
 	return *limits->stop || kc_now_ms() - OVERTIME_MS > limits->deadline;
 }
@@ -83,8 +83,13 @@ static bool is_established(void *arg, const char *cause)
 static struct play *play_new(struct cf_search *search, struct cf_pace pace, const char *focus)
 {
 	struct play *play = malloc(sizeof *play);
-	struct cf_pair_setup setup = {
-		{search->targets[CF_A], search->targets[CF_B]}, search->leader_epochs, pace, is_established, play};
+	struct cf_pair_setup setup = {.targets = {search->targets[CF_A], search->targets[CF_B]},
+				      .leader_epochs = search->leader_epochs,
+				      .one_leader = search->one_leader,
+				      .cluster_denied = &search->cluster_denied,
+				      .pace = pace,
+				      .is_established = is_established,
+				      .arg = play};
 	size_t index;
 
 	if (!play)
@@ -155,7 +160,7 @@ static bool try_candidate(struct shrinker *s, struct cf_actions candidate)
 {
 	struct play *play;
 
-	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || is_time_up(&s->search->limits))
+	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || cf_diff_time_is_up(&s->search->limits))
 		return false;
 	play = reproduce(s->search, &candidate, s->pace, s->cause);
 	play_free(play);
@@ -260,7 +265,7 @@ static bool claim(struct cf_search *search, json_t *difference, int number)
 	pthread_mutex_lock(&search->lock);
 	finding = json_object_get(search->findings, cf_text(difference, "cause"));
 	claimed = !finding && search->found < search->limits.max_findings &&
-		  (search->found == 0 || !is_time_up(&search->limits));
+		  (search->found == 0 || !cf_diff_time_is_up(&search->limits));
 	if (claimed) {
 		finding = json_deep_copy(difference);
 		json_object_set_new(finding, "origin", json_sprintf("sequence %d", number));
@@ -287,7 +292,10 @@ static void describe(struct cf_search *search, const struct play *play, const ch
 
 static void investigate(struct cf_search *search, struct cf_actions actions, const char *cause)
 {
-	struct play *play = *search->limits.stop ? NULL : reproduce(search, &actions, confirming, cause);
+	struct play *play = NULL;
+
+	for (int i = 0; i < CONFIRMATIONS && !play && !*search->limits.stop; i++)
+		play = reproduce(search, &actions, confirming, cause);
 
 	if (!play) {
 		pthread_mutex_lock(&search->lock);
@@ -298,7 +306,7 @@ static void investigate(struct cf_search *search, struct cf_actions actions, con
 	}
 	describe(search, play, cause);
 	/* With short waits, shrinking can end at a sequence that only a slow broker fails. */
-	for (int attempt = 0; attempt < 2 && !is_time_up(&search->limits); attempt++) {
+	for (int attempt = 0; attempt < 2 && !cf_diff_time_is_up(&search->limits); attempt++) {
 		struct cf_actions small = shrink(search, actions, attempt == 0 ? shrinking : confirming, cause);
 
 		play_free(play);
@@ -333,6 +341,16 @@ static void note_crash(struct cf_search *search, struct play *play, int number)
 	json_object_set_new(search->findings, "crash", finding);
 }
 
+static void note_successes(struct cf_search *search, const struct cf_pair *pair)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (pair->log, i, entry)
+		if (cf_at(entry, "b.body") && !cf_first_error(cf_at(entry, "b.body")))
+			json_object_set_new(search->succeeded, cf_text(entry, "api"), json_true());
+}
+
 static void account(struct cf_search *search, struct play *play, int number)
 {
 	const struct cf_pair *pair = &play->seq.pair;
@@ -351,6 +369,9 @@ static void account(struct cf_search *search, struct play *play, int number)
 	}
 	for (size_t i = 0; i < json_array_size(play->seq.absent); i++)
 		cf_append_unique(search->absent, json_deep_copy(json_array_get(play->seq.absent, i)));
+	note_successes(search, pair);
+	if (*pair->left_behind && !lost[CF_B])
+		tally(search->left_behind, pair->left_behind);
 	search->done++;
 	search->steps += json_array_size(pair->log);
 	cf_diff_progress(&search->limits, search->done, search->found, &search->shown_at);
@@ -396,44 +417,58 @@ static void *work(void *arg)
 
 /* ---- before and after ---- */
 
-/* The first partition of a topic in a broker's Metadata; a new reference, or NULL. */
-static json_t *first_partition(struct cf_run *run, const char *topic)
+/* The partitions of a topic in a broker's Metadata; a new reference, or NULL. */
+static json_t *partitions_of(struct cf_run *run, const char *topic)
 {
 	struct kt_err ignored = {0};
-	json_t *response = NULL, *partition;
+	json_t *response = NULL, *partitions;
 
 	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
 		     json_pack("{s:[{s:s}], s:b}", "topics", "name", topic, "allowAutoTopicCreation", false), &response,
 		     &ignored);
-	partition = json_incref(cf_at(response, "topics[0].partitions[0]"));
+	partitions = json_incref(cf_at(response, "topics[0].partitions"));
 	json_decref(response);
-	return partition;
+	return partitions;
 }
 
-/* Creates a topic on each broker, under different names. The target must not have the reference's. */
+static void inspect_partitions(struct cf_search *search, json_t *partitions)
+{
+	json_t *partition;
+	size_t i;
+
+	search->leader_epochs &= json_array_size(partitions) > 0;
+	json_array_foreach (partitions, i, partition) {
+		search->leader_epochs &= cf_integer(partition, "leaderEpoch", -1) == 0;
+		search->one_leader &=
+			json_equal(json_object_get(partition, "leaderId"), cf_at(partitions, "[0].leaderId"));
+	}
+	json_decref(partitions);
+}
+
+/* Creates a topic on each broker, under different names. The reference must not have the target's. */
 static int inspect_brokers(struct cf_search *search, struct kt_err *err)
 {
+	json_t *spec = json_pack("{s:i}", "partitions", SCRATCH_PARTITIONS), *seen;
 	struct play *play = play_new(search, searching, NULL);
+	const int *apis = search->generator.family->apis;
 	struct cf_run *runs = play->seq.pair.runs;
-	char topic[CF_SIDES][200];
-	json_t *partition;
+	char topic[200];
 
-	search->leader_epochs = true;
+	search->leader_epochs = search->one_leader = true;
 	for (int side = 0; side < CF_SIDES && !err->code; side++) {
-		snprintf(topic[side], sizeof topic[side], "%s-%c", cf_text(runs[side].vars, "run"), 'a' + side);
-		cf_topic_create(&runs[side], topic[side], NULL, NULL, err);
-		partition = first_partition(&runs[side], topic[side]);
-		search->leader_epochs &= cf_integer(partition, "leaderEpoch", -1) == 0;
-		json_decref(partition);
+		snprintf(topic, sizeof topic, "%s-%c", cf_text(runs[side].vars, "run"), 'a' + side);
+		if (cf_topic_create(&runs[side], topic, spec, NULL, err) == 0)
+			inspect_partitions(search, partitions_of(&runs[side], topic));
 	}
-	partition = err->code ? NULL : first_partition(&runs[CF_A], topic[CF_B]);
-	if (partition)
-		kt_fail(err, KT_EUSAGE, "A and B are one broker, or of one cluster: both have the topic %s",
-			topic[CF_B]);
-	else if (!err->code && cf_newest(&play->seq, search->generator.family->api, 0, CF_NEWEST) < 0)
-		kt_fail(err, KT_EABSENT, "nothing can be compared: the brokers have no version of %s in common",
-			kw_api_name(search->generator.family->api));
-	json_decref(partition);
+	seen = err->code ? NULL : partitions_of(&runs[CF_A], topic);
+	if (json_array_size(seen) > 0)
+		kt_fail(err, KT_EUSAGE, "A and B are one broker, or of one cluster: both have the topic %s", topic);
+	for (int i = 0; i < CF_FAMILY_APIS && !err->code; i++)
+		if (cf_newest(&play->seq, apis[i], 0, CF_NEWEST) < 0)
+			kt_fail(err, KT_EABSENT, "nothing can be compared: the brokers have no version of %s in common",
+				kw_api_name(apis[i]));
+	json_decref(seen);
+	json_decref(spec);
 	cf_pair_undo(&play->seq.pair);
 	play_free(play);
 	return err->code;
@@ -450,6 +485,8 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	search->absent = json_array();
 	search->unfinished = json_object();
 	search->unconfirmed = json_object();
+	search->left_behind = json_object();
+	search->succeeded = json_object();
 	if (inspect_brokers(search, err) == 0) {
 		while (threads && started < search->jobs - 1 &&
 		       pthread_create(&threads[started], NULL, work, search) == 0)
@@ -463,15 +500,30 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	for (int side = 0; side < CF_SIDES; side++) {
 		struct kt_err unswept = {0};
 
-		if (!search->lost[side])
-			cf_leftovers_sweep(search->targets[side], search->name, &unswept);
+		if (!search->lost[side] && cf_leftovers_sweep(search->targets[side], search->name, &unswept))
+			tally(search->left_behind, unswept.text);
 	}
 	pthread_mutex_destroy(&search->lock);
 	return err->code;
 }
 
+bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
+{
+	const int *apis = search->generator.family->apis;
+
+	if (search->steps == 0 || search->broken_off * 10 > search->done)
+		kt_fail(why, KT_EABSENT, "%d of %d sequences could not be compared",
+			search->steps ? search->broken_off : search->done, search->done);
+	for (int i = 0; i < CF_FAMILY_APIS && search->done >= ENOUGH_TO_SUCCEED && !why->code; i++)
+		if (!json_object_get(search->succeeded, kw_api_name(apis[i])))
+			kt_fail(why, KT_EABSENT, "too little was compared: no %s succeeded", kw_api_name(apis[i]));
+	return !why->code;
+}
+
 void cf_search_fini(struct cf_search *search)
 {
+	json_decref(search->left_behind);
+	json_decref(search->succeeded);
 	json_decref(search->findings);
 	json_decref(search->absent);
 	json_decref(search->unfinished);

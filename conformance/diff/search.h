@@ -21,6 +21,8 @@ struct cf_diff_limits {
 
 /* Whether a run that has done so much may go on. */
 bool cf_diff_goes_on(const struct cf_diff_limits *limits, int begun, int findings);
+/* Whether shrinking must end too. It goes on for a while after the time limit. */
+bool cf_diff_time_is_up(const struct cf_diff_limits *limits);
 /* On a terminal, rewrites a status line; otherwise prints one every ten seconds. `shown_at` is 0 at first. */
 void cf_diff_progress(const struct cf_diff_limits *limits, int done, int findings, int64_t *shown_at);
 void cf_diff_progress_end(void);
@@ -34,11 +36,14 @@ struct cf_search {
 	/* The results; `lock` guards them while the search runs. */
 	pthread_mutex_t lock;
 	char name[CF_RUN_NAME_SIZE];
-	bool leader_epochs;
+	bool leader_epochs, one_leader;
+	atomic_bool cluster_denied;
 	json_t *findings;    /* cause -> finding (findings.h) */
 	json_t *absent;	     /* APIs that one broker lacks */
 	json_t *unfinished;  /* why sequences ended early: its values are {"text", "count"} */
 	json_t *unconfirmed; /* the same for the causes that did not recur */
+	json_t *left_behind; /* and for what could not be deleted */
+	json_t *succeeded;   /* has the APIs that have succeeded on the target */
 	int begun, done, found, broken_off;
 	size_t steps, plays;
 	int64_t shown_at;
@@ -48,6 +53,8 @@ struct cf_search {
 /* KT_EUSAGE if both are one broker, KT_EABSENT if one lacks the family's API, or why a topic cannot be created.
  * cf_search_fini() may be called whatever the outcome. */
 int cf_search_run(struct cf_search *search, struct kt_err *err);
+/* Whether enough was compared for the absence of findings to mean something. */
+bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why);
 void cf_search_fini(struct cf_search *search);
 
 #endif

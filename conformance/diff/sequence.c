@@ -145,17 +145,32 @@ void cf_add(json_t *json, const char *path, json_t *value)
 
 json_t *cf_ask_step(struct cf_ask ask, json_t *body)
 {
+	json_t *partition = ask.partition > 0 ? json_integer(ask.partition) : NULL;
 	const char *to = ask.topic ? "leader" : ask.group || ask.transaction ? "coordinator" : NULL;
 
-	return json_pack("{s:s*, s:{s:s, s:{s:i, s:i}, s:b, s:s*, s:s*, s:s*, s:s*, s:o}}", "as", ask.actor, "send",
-			 "api", kw_api_name(ask.api), "version", "min", ask.version, "max", ask.version, "adapt", true,
-			 "to", to, "groupId", ask.group, "transactionalId", ask.transaction, "topic", ask.topic, "body",
-			 body);
+	return json_pack("{s:s*, s:{s:s, s:{s:i, s:i}, s:b, s:s*, s:s*, s:s*, s:s*, s:o*, s:o}}", "as", ask.actor,
+			 "send", "api", kw_api_name(ask.api), "version", "min", ask.version, "max", ask.version,
+			 "adapt", true, "to", to, "groupId", ask.group, "transactionalId", ask.transaction, "topic",
+			 ask.topic, "partition", partition, "body", body);
+}
+
+/* The first partition that a request for a leader names. */
+static int first_partition(json_t *body)
+{
+	static const char *const paths[] = {"topicData[0].partitionData[0].index", "topics[0].partitions[0].partition",
+					    "topics[0].partitions[0].partitionIndex", "topics[0].partitionIndexes[0]"};
+
+	for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
+		if (cf_at(body, paths[i]))
+			return (int)json_integer_value(cf_at(body, paths[i]));
+	return 0;
 }
 
 json_t *cf_ask(struct cf_sequence *seq, struct cf_ask ask, json_t *body)
 {
-	if (ask.version >= 0)
+	if (ask.topic && !seq->pair.setup.one_leader)
+		ask.partition = first_partition(body);
+	if (ask.version >= 0 && !(ask.traits.needs_cluster && *seq->pair.setup.cluster_denied))
 		return cf_pair_step(&seq->pair, cf_ask_step(ask, body), ask.traits);
 	json_decref(body);
 	return NULL;

@@ -8,7 +8,7 @@
 #include "conformance/diff/dice.h"
 #include "conformance/diff/pair.h"
 
-enum { CF_ACTIONS_MAX = 40 };
+enum { CF_ACTIONS_MAX = 40, CF_FAMILY_APIS = 2 };
 
 struct cf_action {
 	uint64_t seed;
@@ -34,7 +34,7 @@ struct cf_operation {
 
 struct cf_diff_family {
 	const char *name;
-	int api; /* without which nothing can be compared */
+	int apis[CF_FAMILY_APIS]; /* a run in which these never succeed has compared too little */
 	size_t state_size;
 	/* Returns the operations of this sequence, which end with a NULL function. */
 	const struct cf_operation *(*begin)(struct cf_sequence *seq);
@@ -57,7 +57,7 @@ struct cf_sequence {
 	struct cf_action *action;
 	struct cf_dice dice;
 	int draws;	/* calls of cf_unusual() in this action */
-	json_t *absent; /* names of the APIs that were left out, because one broker lacks them */
+	json_t *absent; /* names of the APIs and configs that were left out, because one broker lacks them */
 };
 
 /* The actions of the nth sequence of a seed. */
@@ -95,6 +95,7 @@ struct cf_ask {
 	int api, version;
 	const char *group, *transaction, *topic; /* to whose coordinator or leader it goes; otherwise to the broker */
 	struct cf_step_traits traits;
+	int partition; /* whose leader is meant */
 };
 
 /* The `send` step for a body, which is taken. */

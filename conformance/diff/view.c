@@ -130,11 +130,11 @@ static const char *find_variable(const struct walk *walk, struct rule rule, json
 /* Only the top level of a response introduces ids. */
 static void introduce_ids(struct walk *walk, json_t *body)
 {
-	for (const struct rule *rule = rules; rule->kind; rule++) {
+	for (const struct rule *rule = rules; rule < rules + sizeof rules / sizeof *rules; rule++) {
 		json_t *value = json_object_get(body, rule->field);
 		char name[NAME_SIZE];
 
-		if (!value || strcmp(rule->field, "leader") == 0)
+		if (!value || !rule->kind || strcmp(rule->field, "leader") == 0)
 			continue;
 		snprintf(name, sizeof name, "%s%zu", rule->kind, walk->viewer->step);
 		cf_run_set(walk->viewer->run, name, json_incref(value));
@@ -158,6 +158,13 @@ void cf_view_remember(const struct cf_viewer *viewer, json_t *view)
 	}
 }
 
+static json_int_t latest_epoch(const struct cf_viewer *viewer, struct rule rule)
+{
+	const char *name = json_string_value(json_array_get(earlier_variables(viewer, rule), 0));
+
+	return name ? cf_integer(viewer->run->vars, name, -1) : -1;
+}
+
 static json_t *view_id(const struct walk *walk, struct rule rule, json_t *value, bool top)
 {
 	const char *name = find_variable(walk, rule, value);
@@ -166,6 +173,8 @@ static json_t *view_id(const struct walk *walk, struct rule rule, json_t *value,
 		return NULL;
 	if (is_no_id(rule, value))
 		return json_incref(value);
+	if (rule.treatment == EPOCH && json_integer_value(value) < latest_epoch(walk->viewer, rule))
+		return json_string(CF_LOWER);
 	return name ? json_sprintf("$%s", name) : json_string(CF_UNKNOWN_ID);
 }
 

@@ -10,6 +10,7 @@
 
 #define CF_POSITIVE "(positive)" /* a time or an interval */
 #define CF_BROKER_TIME "(broker time)"
+#define CF_LOWER "(lower than before)"
 #define CF_UNKNOWN_ID "(unknown id)" /* no earlier response returned it */
 #define CF_INHERITED "(inherited)"   /* a config source other than the topic */
 

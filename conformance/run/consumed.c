@@ -87,7 +87,8 @@ static void consume(json_t *partition, json_int_t from, bool committed_only)
 	if (at < json_array_size(records)) /* ends with the reason why a batch is unreadable */
 		json_array_append(received, json_array_get(records, json_array_size(records) - 1));
 	json_object_set_new(partition, "records", received);
-	json_object_set_new(partition, "nextOffset", json_integer(next));
+	json_object_set_new(partition, "nextOffset", json_integer(next > from ? next : -1));
+	json_object_set_new(partition, "batchCount", json_integer((json_int_t)i));
 	cf_abort_filter_fini(&filter);
 	json_decref(decoded);
 }

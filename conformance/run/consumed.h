@@ -16,7 +16,7 @@ void cf_abort_filter_fini(struct cf_abort_filter *filter);
 bool cf_abort_filter_skips(struct cf_abort_filter *filter, json_t *batch, json_t *first_record);
 
 /* In each partition of a Fetch response, replaces the bytes in `records` with the records that a consumer receives, and
- * adds `nextOffset`, its next position (-1 without a batch). Other responses stay as they are. */
+ * adds `batchCount` and `nextOffset`, its next position (-1 without progress). Other responses stay as they are. */
 void cf_outcome_consume(struct cf_outcome *out);
 
 #endif

@@ -42,6 +42,11 @@ static const struct {
 	 PARTITION("'nextOffset': 2, 'records': [" RECORD(1, 'b') "]"), "Fetch records"},
 	{"Fetch", PARTITION("'nextOffset': 1, 'records': [" RECORD(0, 'a') "]"),
 	 PARTITION("'nextOffset': -1, 'records': []"), "Fetch records"},
+	{"Fetch", PARTITION("'nextOffset': 1, 'batchCount': 1, 'records': [" RECORD(0, 'a') "]"),
+	 PARTITION("'nextOffset': 2, 'batchCount': 1, 'records': [" RECORD(0, 'a') ", " RECORD(1, 'b') "]"), NULL},
+	{"Fetch", PARTITION("'nextOffset': 1, 'batchCount': 1, 'records': [" RECORD(0, 'a') "]"),
+	 PARTITION("'nextOffset': 2, 'batchCount': 2, 'records': [" RECORD(0, 'a') ", " RECORD(1, 'b') "]"),
+	 "Fetch records"},
 	{"Fetch", PARTITION("'nextOffset': 1, 'records': [" RECORD(0, null) "]"),
 	 PARTITION("'nextOffset': 1, 'records': [{'offset': 0, 'value': '', 'headers': []}]"), "Fetch value"},
 };

@@ -6,7 +6,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/diff/sequence.h"
 
-enum { TOPICS = 3, VALUE_SIZE = 64, SET = 0, DELETE, APPEND, SUBTRACT };
+enum { TOPICS = 3, VALUE_SIZE = 64, SAFE_INDEX_BYTES = 1024, SET = 0, DELETE, APPEND, SUBTRACT };
 
 /* The last two collide, because metrics do not tell '.' from '_'. */
 static const char *const names[TOPICS] = {"${run}-topic", "${run}-a.b", "${run}-a_b"};
@@ -52,9 +52,11 @@ static void draw_number(struct cf_sequence *seq, json_t *row, bool illegal, char
 		  widest = is_type(row, "INT") ? INT32_MAX : INT64_MAX;
 	long long min = dots ? strtoll(valid, NULL, 10) : -1,
 		  max = dots && dots[2] ? strtoll(dots + 2, NULL, 10) : widest;
-	/* A broker allocates its indexes at their full size. */
-	long long high = strcmp(cf_text(row, "name"), "segment.index.bytes") == 0 ? usual : max;
-	long long legal[] = {min, min + 1, high, usual, usual / 2 > min ? usual / 2 : min};
+	/* Kafka allocates an index at its full size, and accepts sizes with which it then cannot create the partition.
+	 */
+	bool is_index = strcmp(cf_text(row, "name"), "segment.index.bytes") == 0;
+	long long low = is_index ? SAFE_INDEX_BYTES : min, high = is_index ? usual : max;
+	long long legal[] = {low, low + 1, high, usual, usual / 2 > low ? usual / 2 : low};
 	bool padded = cf_unusual(seq, 12);
 	int roll = cf_draw(seq, 3);
 
@@ -204,6 +206,8 @@ static void delete (struct cf_sequence *seq)
 	struct cf_ask ask = to_broker(seq, KW_API_DeleteTopics, 1);
 	const char *name = names[cf_draw(seq, TOPICS)];
 
+	if (seq->pair.setup.targets[CF_B]->keeps_topics)
+		return;
 	cf_ask(seq, ask, cf_json("{'topicNames': ['%s'], 'timeoutMs': 10000}", name));
 	await_topics(seq);
 }
@@ -266,14 +270,12 @@ static void alter(struct cf_sequence *seq)
 	describe_topic(seq, first);
 }
 
-/* Other resources are only validated, as in a default run. */
+/* Other resources are only validated, as in a default run. The values would do no harm if a broker applied them. */
 static void validate_other(struct cf_sequence *seq)
 {
-	static const char *const legal[] = {"'log.retention.ms', 'value': '604800000'",
-					    "'compression.type', 'value': 'producer'"};
-	static const char *const illegal[] = {"'log.retention.ms', 'value': 'abc'",
-					      "'compression.type', 'value': 'abc'",
-					      "'auto.create.topics.enable', 'value': 'true'"};
+	static const char *const legal[] = {"'log.cleaner.backoff.ms', 'value': '15000'"};
+	static const char *const illegal[] = {"'log.cleaner.backoff.ms', 'value': 'abc'",
+					      "'log.flush.offset.checkpoint.interval.ms', 'value': '60000'"};
 	static const struct {
 		int type;
 		const char *name;
@@ -284,6 +286,7 @@ static void validate_other(struct cf_sequence *seq)
 	int other = cf_draw(seq, (int)(sizeof wrong / sizeof *wrong));
 	const char *broker = cf_unusual(seq, 2) ? "" : "$broker";
 
+	ask.traits.needs_cluster = true;
 	if (seq->pair.setup.targets[CF_A]->ignores_validate_only ||
 	    seq->pair.setup.targets[CF_B]->ignores_validate_only)
 		ask.version = -1;
@@ -296,7 +299,10 @@ static void validate_other(struct cf_sequence *seq)
 
 static void describe_other_broker(struct cf_sequence *seq)
 {
-	cf_ask(seq, to_broker(seq, KW_API_DescribeConfigs, 1),
+	struct cf_ask ask = to_broker(seq, KW_API_DescribeConfigs, 1);
+
+	ask.traits.needs_cluster = true;
+	cf_ask(seq, ask,
 	       cf_json("{'resources': [{'resourceType': %d, 'resourceName': '99999', 'configurationKeys': "
 		       "['log.retention.ms']}]}",
 		       CF_CONFIG_BROKER));
@@ -315,7 +321,10 @@ static bool is_usable(const struct cf_sequence *seq, const char *name)
 	/* These depend on the cluster's tiered storage, or make a broker allocate whole segments. */
 	if (strncmp(name, "remote.", 7) == 0 || strcmp(name, "preallocate") == 0)
 		return false;
-	return knows(seq->pair.setup.targets[CF_A], name) && knows(seq->pair.setup.targets[CF_B], name);
+	if (knows(seq->pair.setup.targets[CF_A], name) && knows(seq->pair.setup.targets[CF_B], name))
+		return true;
+	cf_append_unique(seq->absent, json_string(name));
+	return false;
 }
 
 static const struct cf_operation *begin(struct cf_sequence *seq)
@@ -361,4 +370,5 @@ static void end(struct cf_sequence *seq)
 	json_decref(s->favorites);
 }
 
-const struct cf_diff_family cf_family_configs = {"configs", KW_API_CreateTopics, sizeof(struct state), begin, end};
+const struct cf_diff_family cf_family_configs = {
+	"configs", {KW_API_CreateTopics, KW_API_DescribeConfigs}, sizeof(struct state), begin, end};

@@ -16,7 +16,7 @@ struct state {
 	json_t *sent; /* the idempotent producer's last requests, oldest first */
 	struct {
 		char id[CF_TOKEN_SIZE]; /* "" without a session */
-		int epoch, version;
+		int epoch, version, isolation;
 	} session;
 };
 
@@ -32,7 +32,7 @@ static int draw_partitions(struct cf_sequence *seq, int partitions[PARTITIONS])
 
 	for (int i = 0; i < PARTITIONS; i++)
 		partitions[i] = (first + i) % PARTITIONS;
-	return cf_unusual(seq, 3) ? PARTITIONS : 1;
+	return cf_unusual(seq, 3) && seq->pair.setup.one_leader ? PARTITIONS : 1;
 }
 
 /* Mostly inside the log. A correct consumer can also be below it, after a deletion, or beyond it. */
@@ -246,9 +246,9 @@ static struct cf_ask in_session(const struct state *s)
 	return ask;
 }
 
-static json_t *closing_fetch(const struct state *s)
+static json_t *closing_fetch(const char *id)
 {
-	return cf_json("{'maxWaitMs': 0, 'minBytes': 1, 'sessionId': %s, 'sessionEpoch': -1}", s->session.id);
+	return cf_json("{'maxWaitMs': 0, 'minBytes': 1, 'sessionId': %s, 'sessionEpoch': -1}", id);
 }
 
 static void open_session(struct cf_sequence *seq)
@@ -258,6 +258,7 @@ static void open_session(struct cf_sequence *seq)
 	json_t *body = fetch_body(seq, partitions, draw_partitions(seq, partitions)), *response;
 
 	s->session.version = cf_version(seq, KW_API_Fetch, FIRST_WITH_SESSIONS, CF_NEWEST);
+	s->session.isolation = (int)cf_integer(body, "isolationLevel", 0);
 	cf_add(body, "", cf_json("{'sessionId': 0, 'sessionEpoch': 0}"));
 	response = cf_ask(seq, in_session(s), body);
 	if (json_is_string(json_object_get(response, "sessionId")))
@@ -269,7 +270,7 @@ static void close_session(struct cf_sequence *seq)
 {
 	struct state *s = seq->state;
 
-	cf_ask(seq, in_session(s), closing_fetch(s));
+	cf_ask(seq, in_session(s), closing_fetch(s->session.id));
 	if (cf_invalid(seq, 2))
 		cf_ask(seq, in_session(s),
 		       cf_json("{'sessionId': %s, 'sessionEpoch': %d}", s->session.id, s->session.epoch));
@@ -283,6 +284,8 @@ static void fetch_in_session(struct cf_sequence *seq)
 	struct cf_ask ask = in_session(s);
 	json_t *body, *response;
 
+	if (!seq->pair.setup.one_leader)
+		return;
 	if (!*s->session.id) {
 		open_session(seq);
 		return;
@@ -294,6 +297,7 @@ static void fetch_in_session(struct cf_sequence *seq)
 	body = fetch_body(seq, partitions, cf_unusual(seq, 2) ? n : 0);
 	cf_add(body, "",
 	       cf_json("{'sessionId': %s, 'sessionEpoch': %d}", s->session.id, s->session.epoch + cf_invalid(seq, 15)));
+	json_object_set_new(body, "isolationLevel", json_integer(s->session.isolation));
 	if (cf_unusual(seq, 4) && n == 1)
 		cf_add(body, "",
 		       cf_json("{'forgottenTopicsData': [{'topic': '$topic', 'partitions': [%d]}]}", partitions[1]));
@@ -358,6 +362,9 @@ static void recreate_topic(struct cf_sequence *seq)
 	if (*s->session.id || json_object_size(seq->pair.blocked) > 0 ||
 	    cf_newest(seq, KW_API_DeleteTopics, 0, CF_NEWEST) < 0 || seq->pair.setup.targets[CF_B]->keeps_topics)
 		return;
+	/* The brokers would choose the new leaders. */
+	if (seq->pair.setup.targets[CF_A]->brokers > 1 || seq->pair.setup.targets[CF_B]->brokers > 1)
+		return;
 	cf_pair_step(&seq->pair, cf_json("{'as': 'admin', 'deleteTopic': {'topic': '$topic'}}"),
 		     (struct cf_step_traits){0});
 	cf_pair_step(&seq->pair,
@@ -416,12 +423,29 @@ static const struct cf_operation *begin_writes(struct cf_sequence *seq)
 /* An open session would occupy a slot of the broker's cache for minutes. */
 static void end(struct cf_sequence *seq)
 {
+	struct cf_ask ask = to_leader(NULL, KW_API_Fetch, cf_newest(seq, KW_API_Fetch, 0, CF_NEWEST));
+	json_t *closed = json_array(), *id;
 	struct state *s = seq->state;
+	const char *name;
 
-	if (*s->session.id)
-		cf_pair_release(&seq->pair, cf_ask_step(in_session(s), closing_fetch(s)));
+	for (int side = 0; side < CF_SIDES; side++) {
+		json_object_foreach (seq->pair.runs[side].vars, name, id) {
+			char token[CF_TOKEN_SIZE];
+
+			if (strncmp(name, "session", strlen("session")) != 0 || !json_integer_value(id) ||
+			    cf_contains(closed, id))
+				continue;
+			snprintf(token, sizeof token, "%lld", (long long)json_integer_value(id));
+			cf_pair_release(&seq->pair, side, cf_ask_step(ask, closing_fetch(token)));
+			json_array_append(closed, id);
+		}
+		json_array_clear(closed);
+	}
+	json_decref(closed);
 	json_decref(s->sent);
 }
 
-const struct cf_diff_family cf_family_fetch = {"fetch", KW_API_Fetch, sizeof(struct state), begin_fetch, end};
-const struct cf_diff_family cf_family_writes = {"produce", KW_API_Produce, sizeof(struct state), begin_writes, end};
+const struct cf_diff_family cf_family_fetch = {
+	"fetch", {KW_API_Produce, KW_API_Fetch}, sizeof(struct state), begin_fetch, end};
+const struct cf_diff_family cf_family_writes = {
+	"produce", {KW_API_Produce, KW_API_Fetch}, sizeof(struct state), begin_writes, end};

@@ -114,7 +114,7 @@ static void describe(struct cf_sequence *seq)
 	       cf_json("{'%s': ['" CF_GROUP_ID "']}", api == KW_API_DescribeGroups ? "groups" : "groupIds"));
 }
 
-/* The state of a KIP-848 group depends on the broker's timing, so those versions that lack it list such a group. */
+/* For a KIP-848 group, ListGroups is version 3 or older, which omits the timing-dependent state. */
 static void list(struct cf_sequence *seq)
 {
 	static const char *const states[] = {"Stable", "Empty", "PreparingRebalance", "CompletingRebalance"};
@@ -176,10 +176,12 @@ static void actor_joins(struct cf_sequence *seq)
 	struct cf_drawn_group *group = seq->state;
 	int subscription = 1 + cf_draw(seq, 2);
 	const char *protocol = group->is_consumer ? "consumer" : group->sticky_first ? "cooperative" : "eager";
+	bool had_topic = group->has_other_topic;
 	json_t *spec;
 
 	subscription = cf_unusual(seq, 2) ? subscription : 0;
-	if (subscription > 0 && group->assignments++ == 0)
+	group->has_other_topic |= subscription > 0;
+	if (group->has_other_topic && !had_topic)
 		cf_pair_step(&seq->pair,
 			     cf_json("{'as': 'admin', 'createTopic': {'topic': '${run}-other', 'count': 3}}"),
 			     (struct cf_step_traits){0});
@@ -243,5 +245,5 @@ static const struct cf_operation *begin(struct cf_sequence *seq)
 	return uses_actors ? histories : group->is_consumer ? cf_consumer_operations : cf_classic_operations;
 }
 
-const struct cf_diff_family cf_family_groups = {"groups", KW_API_OffsetCommit, sizeof(struct cf_drawn_group), begin,
-						NULL};
+const struct cf_diff_family cf_family_groups = {
+	"groups", {KW_API_JoinGroup, KW_API_OffsetCommit}, sizeof(struct cf_drawn_group), begin, NULL};

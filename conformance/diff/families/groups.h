@@ -23,7 +23,8 @@ struct cf_drawn_member {
 
 struct cf_drawn_group {
 	struct cf_drawn_member members[CF_GROUP_MEMBERS];
-	bool is_consumer;     /* KIP-848 */
+	bool is_consumer; /* KIP-848 */
+	bool has_other_topic;
 	bool sticky_first;    /* the order of the assignors */
 	const char *protocol; /* that the last JoinGroup response named */
 	char scope[16];	      /* changes when the group is deleted */

@@ -102,7 +102,7 @@ static void join(struct cf_sequence *seq, struct cf_drawn_member *member)
 {
 	struct cf_ask ask = as_member(seq, member, KW_API_JoinGroup, FIRST_JOIN_WITH_INSTANCE);
 	bool stranger = cf_invalid(seq, 30), abandons = cf_unusual(seq, 12);
-	int protocols = 1 + cf_draw(seq, 2), session_ms = cf_invalid(seq, 40) ? 1 : 120000;
+	int protocols = 1 + cf_draw(seq, 2), session_ms = cf_invalid(seq, 40) ? 1 : 45000;
 	json_t *body, *response;
 
 	if (!*member->id)
@@ -230,7 +230,7 @@ static void send_heartbeat(struct cf_sequence *seq)
 {
 	struct cf_drawn_member *member = cf_draw_member(seq);
 
-	if (*member->generation || *member->old_generation || cf_invalid(seq, 3))
+	if (*member->generation || (*member->old_generation && !*member->id) || cf_invalid(seq, 3))
 		heartbeat(seq, member);
 }
 

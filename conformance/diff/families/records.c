@@ -10,12 +10,12 @@ long long cf_draw_time(struct cf_sequence *seq)
 	return 1700000000000LL + 10LL * cf_draw(seq, 20);
 }
 
-static json_t *draw_record(struct cf_sequence *seq)
+static json_t *draw_record(struct cf_sequence *seq, bool first)
 {
 	int key = cf_draw(seq, 4), value = cf_draw(seq, 1000), delta = 10 * (cf_draw(seq, 11) - 5);
 	json_t *record = cf_json("{'key': 'k%d', 'value': 'v%d'}", key, value);
 
-	if (cf_unusual(seq, 2))
+	if (first ? cf_invalid(seq, 4) : cf_unusual(seq, 2))
 		cf_add(record, "", cf_json("{'timestampDelta': %d}", delta));
 	if (cf_unusual(seq, 8))
 		cf_add(record, "", cf_json(value % 2 ? "{'value': null}" : "{'value': ''}"));
@@ -34,11 +34,11 @@ json_t *cf_draw_batch(struct cf_sequence *seq, int version)
 
 	if (cf_unusual(seq, 4))
 		cf_add(batch, "", cf_json("{'codec': '%s'}", codec));
-	cf_add(batch, "records", draw_record(seq));
+	cf_add(batch, "records", draw_record(seq, true));
 	if (cf_unusual(seq, 10))
 		cf_add(batch, "records[0]", cf_json("{'repeat': %d}", repeat));
 	for (more = cf_unusual(seq, 2) ? more : 0; more > 0; more--)
-		cf_add(batch, "records", draw_record(seq));
+		cf_add(batch, "records", draw_record(seq, false));
 	return batch;
 }
 
@@ -68,7 +68,7 @@ json_t *cf_draw_commits(struct cf_sequence *seq)
 		if (cf_unusual(seq, 12))
 			cf_add(commit, "", cf_json("{'committedMetadata': null}"));
 		if (cf_unusual(seq, 3))
-			cf_add(commit, "", cf_json("{'committedLeaderEpoch': %d}", tag % 3));
+			cf_add(commit, "", cf_json("{'committedLeaderEpoch': %d}", cf_invalid(seq, 2) ? tag % 3 : 0));
 		if (cf_unusual(seq, 12))
 			cf_add(commit, "", cf_json("{'committedOffset': %lld}", (1LL << 33) + offset));
 		if (cf_invalid(seq, 30))

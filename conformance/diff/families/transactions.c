@@ -9,6 +9,7 @@
 
 #define GROUP "${run}-group"
 
+enum { INIT_DRAWS = 16 }; /* more than init() makes */
 enum { PRODUCERS = 3, PARTITIONS = 2, LAST_CLIENT_ADD = 3, FIRST_WITH_BUMP = 3, FIRST_WITH_MEMBER = 3 };
 
 /* The first versions of KIP-890's protocol, in which partitions are added implicitly and EndTxn bumps the epoch. */
@@ -117,9 +118,13 @@ static void await_markers(struct cf_sequence *seq)
 	const struct state *s = seq->state;
 
 	ask.traits.barrier = true;
-	cf_ask(seq, ask,
-	       cf_json("{'replicaId': -1, 'topics': [{'name': '$topic', 'partitions': [{'partitionIndex': 0, "
-		       "'timestamp': -1}, {'partitionIndex': 1, 'timestamp': -1}]}]}"));
+	for (int first = 0; first < (seq->pair.setup.one_leader ? 1 : PARTITIONS); first++) {
+		json_t *body = cf_json("{'replicaId': -1, 'topics': [{'name': '$topic', 'partitions': []}]}");
+
+		for (int i = first; i < (seq->pair.setup.one_leader ? PARTITIONS : first + 1); i++)
+			cf_add(body, "topics[0].partitions", cf_json("{'partitionIndex': %d, 'timestamp': -1}", i));
+		cf_ask(seq, ask, body);
+	}
 	if (s->has_offsets)
 		cf_ask(seq,
 		       (struct cf_ask){"consumer", KW_API_OffsetFetch, cf_newest(seq, KW_API_OffsetFetch, 7, 7), GROUP,
@@ -136,7 +141,7 @@ static void init(struct cf_sequence *seq, struct producer *p)
 	int version = cf_version(seq, KW_API_InitProducerId, 0, CF_NEWEST), timeout = CF_DRAW(seq, wrong_timeouts);
 	json_t *body = cf_json("{'transactionalId': '%s', 'transactionTimeoutMs': %d}", p->transaction,
 			       cf_invalid(seq, 20)  ? timeout
-			       : cf_unusual(seq, 4) ? 120000
+			       : cf_unusual(seq, 4) ? 50000
 						    : 60000),
 	       *response;
 	struct identity identity = draw_identity(seq, p);
@@ -178,7 +183,7 @@ static struct producer *running_producer(struct cf_sequence *seq)
 	if (!*p->now.id)
 		init(seq, p);
 	seq->dice.state = dice.state + 1;
-	seq->draws = draws + 12;
+	seq->draws = draws + INIT_DRAWS;
 	return *p->now.id ? p : NULL;
 }
 
@@ -330,28 +335,52 @@ static void commit_plainly(struct cf_sequence *seq)
 	       json_pack("{s:s, s:o}", "groupId", GROUP, "topics", cf_draw_commits(seq)));
 }
 
-/* ---- what only brokers and operators send ---- */
+/* ---- what no client sends ---- */
+
+static void write_as_two(struct cf_sequence *seq)
+{
+	int version = protocol_version(seq, KW_API_Produce, 3, NEW_PRODUCE);
+	const struct producer *producers = ((struct state *)seq->state)->producers;
+	json_t *body;
+
+	if (!*producers[0].now.id || !*producers[1].now.id || !seq->pair.setup.one_leader)
+		return;
+	body = cf_json("{'transactionalId': '%s', 'acks': -1, 'timeoutMs': 5000, 'topicData': [{'name': '$topic', "
+		       "'partitionData': []}]}",
+		       producers[0].transaction);
+	for (int i = 0; i < PARTITIONS; i++)
+		cf_add(body, "topicData[0].partitionData",
+		       cf_partition_data(
+			       i, cf_json("{'baseTimestamp': %lld, 'records': [{'value': 'v'}], 'producerId': %s, "
+					  "'producerEpoch': %s, 'baseSequence': %d, 'attributes': %d}",
+					  cf_draw_time(seq), producers[i].now.id, producers[i].now.epoch,
+					  producers[i].sequence[i], KW_A_TRANSACTIONAL)));
+	cf_ask(seq, to_leader(producers[0].name, KW_API_Produce, version), body);
+}
 
 static void verify(struct cf_sequence *seq)
 {
 	struct producer *p = draw_producer(seq);
 	int version = cf_version(seq, KW_API_AddPartitionsToTxn, LAST_CLIENT_ADD + 1, CF_NEWEST);
+	struct cf_ask ask = to_coordinator(p, KW_API_AddPartitionsToTxn, version);
 	int first = cf_draw(seq, PARTITIONS), second = cf_draw(seq, PARTITIONS);
 	struct identity identity = draw_identity(seq, p);
 
+	ask.traits.needs_cluster = true;
 	if (*p->now.id)
-		cf_ask(seq, to_coordinator(p, KW_API_AddPartitionsToTxn, version),
+		cf_ask(seq, ask,
 		       cf_json("{'transactions': [{'transactionalId': '%s', 'producerId': %s, 'producerEpoch': %s, "
 			       "'verifyOnly': true, 'topics': [{'name': '$topic', 'partitions': [%d, %d]}]}]}",
 			       p->transaction, identity.id, identity.epoch, first, second));
 }
 
-/* As kafka-transactions.sh aborts a hanging transaction. The producer must have no open transaction, because its
- * coordinator's epoch is not known. */
+/* As kafka-transactions.sh aborts a hanging transaction. The producer id is made up, because a marker could fence the
+ * coordinator of a real one. */
 static void write_marker(struct cf_sequence *seq)
 {
 	int version = cf_version(seq, KW_API_WriteTxnMarkers, 0, CF_NEWEST),
-	    epoch = cf_unusual(seq, 6) ? -1 : cf_draw(seq, 3);
+	    epoch = cf_unusual(seq, 4) ? -1 - cf_draw(seq, 2) : cf_draw(seq, 3);
+	struct cf_ask ask = to_leader("operator", KW_API_WriteTxnMarkers, version);
 	bool commits = cf_draw(seq, 2), writes = cf_draw(seq, 2);
 	json_t *batch = cf_json("{'baseTimestamp': %lld, 'records': [{'value': 'v'}], 'producerId': 7000000000000, "
 				"'producerEpoch': 1, 'baseSequence': 0}",
@@ -361,7 +390,8 @@ static void write_marker(struct cf_sequence *seq)
 		cf_ask(seq, to_leader("operator", KW_API_Produce, cf_newest(seq, KW_API_Produce, 3, NEW_PRODUCE - 1)),
 		       produce_body(NULL, 0, json_incref(batch)));
 	json_decref(batch);
-	cf_ask(seq, to_leader("operator", KW_API_WriteTxnMarkers, version),
+	ask.traits.needs_cluster = true;
+	cf_ask(seq, ask,
 	       cf_json("{'markers': [{'producerId': 7000000000000, 'producerEpoch': %d, 'transactionResult': %s, "
 		       "'topics': [{'name': '$topic', 'partitionIndexes': [%d]}], 'coordinatorEpoch': 0}]}",
 		       epoch, commits ? "true" : "false", cf_unusual(seq, 6) ? CF_UNKNOWN_PARTITION : 0));
@@ -470,6 +500,7 @@ static const struct cf_operation *begin(struct cf_sequence *seq)
 		{retry, 10, false},
 		{write_plainly, 6, false},
 		{commit_plainly, 4, false},
+		{write_as_two, 2, true},
 		{verify, 4, true},
 		{write_marker, 3, true},
 		{consume, 26, false},
@@ -501,4 +532,5 @@ static void end(struct cf_sequence *seq)
 	}
 }
 
-const struct cf_diff_family cf_family_transactions = {"transactions", KW_API_EndTxn, sizeof(struct state), begin, end};
+const struct cf_diff_family cf_family_transactions = {
+	"transactions", {KW_API_Produce, KW_API_EndTxn}, sizeof(struct state), begin, end};
