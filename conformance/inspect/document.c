@@ -64,7 +64,8 @@ static void show_batches(struct document *document, json_t *batches)
 		cf_inspect_set(document->inspector, &bytes, 0, bytes.n, -1);
 		cf_tree_close(&document->inspector->tree);
 	}
-	if (repeats_log) {
+	/* Their payloads were not checked again, so they would count as valid. */
+	if (repeats_log && payloads && cf_payloads_active(payloads)) {
 		document->inspector->batches = nbatches;
 		document->inspector->nrecords = nrecords;
 	}
