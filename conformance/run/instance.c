@@ -47,7 +47,7 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 		return j;
 	if (*seen->denied)
 		return judgement(CF_UNSUPPORTED, seen->denied);
-	if (seen->limited_field && strstr(j.reason, seen->limited_field))
+	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
 		return judgement(CF_UNSUPPORTED, seen->limit);
 	if (j.verdict == CF_FAIL && seen->throttled)
 		return judgement(CF_INCONCLUSIVE, "the request was throttled by a quota");

@@ -1,6 +1,7 @@
 #include "conformance/run/judge.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "conformance/base/match.h"
 #include "conformance/base/protocol.h"
@@ -163,6 +164,9 @@ static json_t *expand(const struct cf_step *step, const struct cf_outcome *out, 
 
 static void set_reason(struct cf_judgement *j, const char *path, const char *text)
 {
+	const char *dot = strrchr(path, '.');
+
+	snprintf(j->field, sizeof j->field, "%.63s", dot ? dot + 1 : path);
 	snprintf(j->reason, sizeof j->reason, "%s%s%s", path, path[0] ? ": " : "", text);
 	kt_clean(j->reason);
 }
@@ -207,7 +211,7 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 			snprintf(j.alternative, sizeof j.alternative, "%s", alt->name ? alt->name : "");
 			j.grade = step->nalternatives ? cf_grade_words[alt->grade] : NULL;
 			if (!hides_difference(alt, alternatives, out))
-				j.reason[0] = '\0';
+				j.reason[0] = j.field[0] = '\0';
 			break;
 		}
 		if (frame && !connection)

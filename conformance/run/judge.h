@@ -10,6 +10,7 @@ extern const char *const cf_fate_words[];   /* by enum cf_fate */
 struct cf_judgement {
 	enum cf_verdict verdict;
 	char reason[1000];        /* why it is not a pass, else "" */
+	char field[64];           /* name of the response field that differs, without its path, or "" */
 	char alternative[160];    /* name of the alternative that fits, or "" */
 	const char *grade;        /* of that alternative, or NULL */
 };

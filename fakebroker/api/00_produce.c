@@ -7,8 +7,7 @@
 #include "fakebroker/cluster/memory.h"
 #include "fakebroker/config/twins.h"
 #include "fakebroker/log/lax.h"
-#include "fakebroker/log/mutant_verdict.h"
-#include "fakebroker/base/mutants.h"
+#include "fakebroker/log/verdict.h"
 #include "lib/wire/errors.h"
 
 /* ---- the request's partitions ---- */
@@ -91,14 +90,9 @@ static void resolve(struct fb_request *req, struct fb_produce_item *item)
 						    : fb_topic_find(req->cluster, item->topic->name);
 
 	item->partition = topic ? fb_topic_partition(topic, item->data->index) : NULL;
-	if (topic && !item->partition && fb_mutant(FB_M_PARTITION_ANY))
-		item->partition = fb_topic_partition(topic, 0);
 	if (!item->partition) {
-		if (fb_mutant(FB_M_UNKNOWN_TOPIC_CODE) && !topic)
-			fb_item_refuse(item, KW_ERR_INVALID_TOPIC_EXCEPTION, NULL);
-		else
-			fb_item_refuse(item, req->version >= 13 && !topic ? KW_ERR_UNKNOWN_TOPIC_ID
-									  : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION, NULL);
+		fb_item_refuse(item, req->version >= 13 && !topic ? KW_ERR_UNKNOWN_TOPIC_ID
+								  : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION, NULL);
 		return;
 	}
 	item->ref = fb_topic_ref(topic);
@@ -196,8 +190,6 @@ static void append(const struct fb_produce_items *all, struct fb_produce_item *i
 		store(req, item);
 		return;
 	}
-	if (fb_mutant(FB_M_ACKS_ZERO_DROPPED) && all->body->acks == 0)
-		return;
 	if (fb_verdict_check(&a, &item->data->records, &req->arena, &plan, &item->verdict) && plan) {
 		pthread_mutex_lock(&item->partition->lock);
 		if (item->partition->leaderEpoch == item->leaderEpoch)
@@ -218,7 +210,7 @@ static void take_its_word(const struct kw_records *records, struct kassay_partit
 
 	if (records->n <= KW_E_MAGIC)
 		return;
-	if (records->p[KW_E_MAGIC] < 2 && !fb_mutant(FB_M_LEGACY_UNCOUNTED))
+	if (records->p[KW_E_MAGIC] < 2)
 		fb_partition_count_messages(records, p);
 	else if (kw_batch_parse(records->p, (size_t)records->n, &batch, NULL) == 0 && batch.magic == 2 &&
 		 batch.count > 0)
@@ -271,14 +263,6 @@ static bool fail_whole(struct fb_produce_items *all, const struct fb_produce_ite
 	return false;
 }
 
-static void judge_shape(struct fb_request *req, struct fb_produce_item *item, bool *whole)
-{
-	if (fb_mutated())
-		fb_mutant_shape(req->version, &item->data->records, &req->arena, &item->verdict, whole);
-	else
-		kw_verdict_shape(req->version, &item->data->records, &req->arena, &item->verdict, whole);
-}
-
 /* Of those that fail the whole request the one that does: up to version 2, which Kafka 3.9 was the last to serve, not
  * the first in the request. NULL: none. */
 static const struct fb_produce_item *find_broken(struct fb_produce_items *all)
@@ -297,7 +281,7 @@ static const struct fb_produce_item *find_broken(struct fb_produce_items *all)
 
 		if (item->verdict.errorCode || (old && item->superseded))
 			continue;
-		judge_shape(all->req, item, &whole);
+		fb_verdict_shape(all->req->version, &item->data->records, &all->req->arena, &item->verdict, &whole);
 		rank = whole && old ? fb_hash_rank(item->topic->name, item->data->index, n) : 0;
 		if (whole && rank < least) {
 			broken = item;
@@ -326,12 +310,12 @@ static void settle_repeated(struct fb_produce_items *all)
 			item->superseded = item->untold = true;
 			if (has_wrong_shape(item))
 				bad = item;
-			else if (!good || !fb_mutant(FB_M_FIRST_TWIN_APPENDED))
+			else
 				good = item;
 		}
 		if (good)
 			good->superseded = false;
-		(bad && (!good || !fb_mutant(FB_M_WRONG_TWIN_UNTOLD)) ? bad : good)->untold = false;
+		(bad ? bad : good)->untold = false;
 	}
 }
 
@@ -347,23 +331,10 @@ static bool judge_shapes(struct fb_produce_items *all)
 	for (int32_t i = 0; i < all->n; i++) {
 		struct fb_produce_item *item = &all->v[i];
 
-		if (fb_item_is_judged(item) && !fb_mutant(FB_M_TWO_PRODUCERS_TAKEN) &&
-		    !kw_verdict_one_producer(&item->data->records, &first, &item->verdict))
+		if (fb_item_is_judged(item) && !fb_verdict_one_producer(&item->data->records, &first, &item->verdict))
 			return fail_whole(all, item);
 	}
 	return true;
-}
-
-/* Mutants that have one partition's refusal befall the others. */
-static void spread(struct fb_produce_items *all)
-{
-	int16_t error = 0;
-
-	for (int32_t i = 0; fb_mutant(FB_M_REFUSAL_SPREADS) && i < all->n; i++)
-		error = all->v[i].verdict.errorCode ? all->v[i].verdict.errorCode : error;
-	for (int32_t i = 0; i < all->n; i++)
-		if (error && !all->v[i].verdict.errorCode)
-			fb_item_refuse(&all->v[i], error, NULL);
 }
 
 /* Kafka fails when it comes to null records, and when it makes the answer to a request that failed as a whole: that has
@@ -382,8 +353,7 @@ static bool judge_request(struct fb_produce_items *all)
 	struct fb_request *req = all->req;
 	struct kw_verdict v;
 
-	if (!req->cluster->lax && !kw_verdict_request(all->body, &req->arena, &v) &&
-	    !(fb_mutated() && fb_mutant_goes_on(&v))) {
+	if (!req->cluster->lax && !fb_verdict_request(all->body, &req->arena, &v)) {
 		fail_all(all, &v);
 		return false;
 	}
@@ -414,7 +384,6 @@ static void judge(struct fb_produce_items *all)
 	for (int32_t i = 0; i < all->n; i++)
 		if (fb_item_is_judged(&all->v[i]))
 			append(all, &all->v[i]);
-	spread(all);
 }
 
 /* ---- the answer ---- */
@@ -489,7 +458,7 @@ static bool answer(struct fb_produce_items *all)
 	const struct fb_twins *twins = NULL;
 	int32_t i = 0, n = 0;
 
-	if (all->body->topicData.n > 1 && !fb_mutant(FB_M_TOPIC_ANSWERED_TWICE) && !(twins = find_same_topics(all)))
+	if (all->body->topicData.n > 1 && !(twins = find_same_topics(all)))
 		return false;
 	if (!make_topics(all, twins))
 		return false;
@@ -505,7 +474,7 @@ static bool answer(struct fb_produce_items *all)
 		}
 	}
 	for (int32_t t = 0; t < response->responses.n; t++)
-		if (response->responses.v[t].partitionResponses.n > 0 || fb_mutant(FB_M_EMPTY_TOPIC_ANSWERED))
+		if (response->responses.v[t].partitionResponses.n > 0)
 			response->responses.v[n++] = response->responses.v[t];
 	response->responses.n = n;
 	return true;
@@ -553,8 +522,6 @@ enum fb_outcome fb_produce(struct fb_request *req)
 
 	if (fb_chains_use_registry() && fb_produce_awaits_schemas(req))
 		return FB_WAIT;
-	if (fb_mutated())
-		fb_mutant_sets(req->body, &req->arena);
 	if (collect(&all)) {
 		judge(&all);
 		outcome = conclude(&all);

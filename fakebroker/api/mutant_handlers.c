@@ -67,18 +67,6 @@ static void drop_unnamed_topics(struct kw_MetadataResponse *response)
 	response->topics.n = n;
 }
 
-static enum fb_outcome mutate_acks(struct fb_request *req, enum fb_outcome outcome)
-{
-	int16_t acks = ((const struct kw_ProduceRequest *)req->body)->acks;
-
-	if (acks == 0 && outcome == FB_CLOSE && fb_mutant(FB_M_ACKS_ZERO_STAYS_OPEN))
-		return FB_SILENT;
-	if (acks != 1 || outcome != FB_REPLY)
-		return outcome;
-	req->twice = fb_mutant(FB_M_ACKS_ONE_ANSWERED_TWICE);
-	return fb_mutant(FB_M_ACKS_ONE_SILENT) ? FB_SILENT : FB_REPLY;
-}
-
 static bool names_no_transaction(const struct fb_request *req)
 {
 	enum { FIRST_BATCHED_VERSION = 4 };
@@ -91,8 +79,6 @@ static enum fb_outcome mutate_response(struct fb_request *req, enum fb_outcome o
 {
 	int api = req->api->key;
 
-	if (api == KW_API_Produce)
-		return mutate_acks(req, outcome);
 	if (outcome != FB_REPLY)
 		return outcome;
 	if (api == KW_API_Fetch && fb_mutant(FB_M_FETCH_WAIT_ANSWERED_TWICE))
@@ -109,6 +95,8 @@ enum fb_outcome fb_mutant_handle(struct fb_request *req, fb_handler *handler)
 	if (req->api->key == KW_API_UnregisterBroker && fb_mutant(FB_M_UNREGISTER_LIVE_REFUSED) &&
 	    is_live(req->cluster, req->body))
 		return fb_request_fail(req, KW_ERR_INVALID_REQUEST, NULL);
+	if (req->api->key == KW_API_Produce)
+		return fb_mutant_produce(req, handler);
 	mutate_request(req);
 	return mutate_response(req, fb_request_lead(req, handler));
 }

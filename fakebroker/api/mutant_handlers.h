@@ -6,5 +6,7 @@
 
 /* Like fb_request_lead(). */
 enum fb_outcome fb_mutant_handle(struct fb_request *req, fb_handler *handler);
+/* The same for Produce (mutant_produce.c). */
+enum fb_outcome fb_mutant_produce(struct fb_request *req, fb_handler *handler);
 
 #endif

@@ -24,19 +24,6 @@ static int no_memory(struct gather *g)
 	return kt_fail(g->err, KT_ENOMEM, "out of memory");
 }
 
-/* Room for one more behind n elements of an array in the arena, which grows at every power of two. */
-static void *grown(struct gather *g, void *v, size_t n, size_t size)
-{
-	void *more;
-
-	if (n & (n - 1))
-		return v;
-	more = kw_alloc(g->arena, (n ? 2 * n : 1) * size);
-	if (more && n)
-		memcpy(more, v, n * size);
-	return more;
-}
-
 static int add_broker(struct gather *g, int32_t id, bool known)
 {
 	struct broker *brokers;
@@ -47,7 +34,7 @@ static int add_broker(struct gather *g, int32_t id, bool known)
 		g->brokers[i].known |= known;
 		return 0;
 	}
-	brokers = grown(g, g->brokers, g->nbrokers, sizeof *brokers);
+	brokers = fb_check_grow(g, g->brokers, g->nbrokers, sizeof *brokers);
 	if (!brokers)
 		return no_memory(g);
 	g->brokers = brokers;
@@ -62,7 +49,7 @@ static int add_topic(struct gather *g, struct kw_str topic)
 	for (size_t i = 0; i < g->ntopics; i++)
 		if (kw_str_eq(g->topics[i], topic))
 			return 0;
-	topics = grown(g, g->topics, g->ntopics, sizeof *topics);
+	topics = fb_check_grow(g, g->topics, g->ntopics, sizeof *topics);
 	if (!topics)
 		return no_memory(g);
 	g->topics = topics;
@@ -90,21 +77,6 @@ static struct place *add_place(struct gather *g, const struct place *place)
 	return copy->name.n < 0 || copy->resource.n < 0 || copy->value.n != place->value.n ? NULL : copy;
 }
 
-static int add_offender(struct gather *g, const struct fb_offender *offender)
-{
-	struct fb_check *check = g->check;
-	struct fb_offender *offenders = grown(g, check->offenders, check->noffenders, sizeof *offenders);
-
-	if (!offenders)
-		return no_memory(g);
-	check->offenders = offenders;
-	offenders[check->noffenders] = *offender;
-	if (offender->violation.value.n >= 0 && fb_hides_config(g->cluster, offender->violation.name))
-		offenders[check->noffenders].violation.value = kw_str(KT_HIDDEN);
-	check->noffenders++;
-	return 0;
-}
-
 /* The strongest place of a value, which is the last one that was read; NULL if nobody is known to have set it. */
 static const struct place *find_place(const struct gather *g, enum fb_scope scope, struct kw_str resource,
 				      bool isStatic, struct kw_str name)
@@ -116,42 +88,12 @@ static const struct place *find_place(const struct gather *g, enum fb_scope scop
 	return NULL;
 }
 
-static const char *where_of(struct gather *g, enum fb_scope scope, struct kw_str resource, bool isStatic)
-{
-	if (isStatic && kw_str_is(resource, "*"))
-		return "all brokers static";
-	return fb_where(scope, resource, isStatic ? FB_LAYER_STATIC : FB_LAYER_DYNAMIC, g->arena);
-}
-
-int fb_check_reject(struct gather *g, const struct place *place, const char *message)
-{
-	enum fb_layer_kind layer = place->inherited ? FB_LAYER_DEFAULT :
-				   place->isStatic ? FB_LAYER_STATIC : FB_LAYER_DYNAMIC;
-	const char *where = place->inherited ? fb_where(place->scope, place->resource, layer, g->arena) :
-					       where_of(g, place->scope, place->resource, place->isStatic);
-	const struct fb_offender offender = {
-		.violation = {place->scope, place->resource, layer, where, place->name, place->value, message},
-		.file = place->file, .option = place->option, .line = place->line};
-
-	if (!where || !message)
-		return no_memory(g);
-	for (size_t i = 0; i < g->check->noffenders; i++) {
-		const struct fb_offender *other = &g->check->offenders[i];
-
-		if (other->line == place->line && other->option == place->option &&
-		    (place->inherited || kw_str_eq(other->violation.name, place->name)) &&
-		    strcmp(other->violation.where, where) == 0)
-			return 0;
-	}
-	return add_offender(g, &offender);
-}
-
 static int add_unjudged(struct gather *g, enum fb_scope scope, struct kw_str resource, bool isStatic,
 			struct kw_str name)
 {
 	struct fb_check *check = g->check;
-	struct fb_unjudged *unjudged = grown(g, check->unjudged, check->nunjudged, sizeof *unjudged);
-	const char *where = where_of(g, scope, resource, isStatic);
+	struct fb_unjudged *unjudged = fb_check_grow(g, check->unjudged, check->nunjudged, sizeof *unjudged);
+	const char *where = fb_check_where(g, scope, resource, isStatic);
 
 	if (!unjudged || !where)
 		return no_memory(g);
@@ -472,7 +414,7 @@ static int add_violations(struct gather *g, const struct fb_violation *found, in
 		if (is_refused(g->check, &found[i]))
 			continue;
 		find_origin(g, &offender);
-		if (add_offender(g, &offender) < 0)
+		if (fb_check_add(g, &offender) < 0)
 			return KT_ENOMEM;
 	}
 	return 0;
@@ -506,7 +448,7 @@ static int check_unnamed_topics(struct gather *g, const struct fb_cluster_view *
 				.violation = {FB_TOPIC, kw_str("*"), FB_LAYER_DEFAULT, "all topics default",
 					      kw_str(query.def->name), invalid[i].value, invalid[i].violation}};
 
-			if (invalid[i].source != FB_SRC_DEFAULT && add_offender(g, &offender) < 0)
+			if (invalid[i].source != FB_SRC_DEFAULT && fb_check_add(g, &offender) < 0)
 				return KT_ENOMEM;
 		}
 	}

@@ -43,7 +43,15 @@ struct gather {
 	struct kt_err *err;
 };
 
-/* All return 0 or KT_ENOMEM. */
+/* Makes room for one more after the n elements of an array in the arena. NULL when out of memory. */
+void *fb_check_grow(struct gather *g, void *v, size_t n, size_t size);
+/* Names a layer in reports, as in "broker 1 static". NULL when out of memory. */
+const char *fb_check_where(struct gather *g, enum fb_scope scope, struct kw_str resource, bool isStatic);
+
+/* The rest return 0 or KT_ENOMEM. */
+
+/* Adds an offender, and hides its value if it is a secret. */
+int fb_check_add(struct gather *g, const struct fb_offender *offender);
 
 /* Makes the value an offender, unless it already is one. */
 int fb_check_reject(struct gather *g, const struct place *place, const char *message);

@@ -280,24 +280,3 @@ struct kw_str fb_value_text(const struct fb_configdef *def, const struct fb_valu
 		return value->s;
 	}
 }
-
-struct kw_str fb_canonical(const struct fb_configdef *def, struct kw_str text, struct kw_arena *arena)
-{
-	struct fb_value value;
-	const char *message;
-
-	if (text.n < 0 || !fb_parse(def, text, arena, &value, &message))
-		return text;
-	/* Only for the duplicates that it drops. */
-	fb_validate(def, &def->validator, &value, arena, &message);
-	return fb_value_text(def, &value, arena);
-}
-
-bool fb_config_parse_check(const struct fb_configdef *def, struct kw_str text, struct kw_arena *arena,
-			   const char **message)
-{
-	struct fb_value value;
-
-	return fb_parse(def, text, arena, &value, message) &&
-	       fb_validate(def, &def->validator, &value, arena, message);
-}

@@ -125,7 +125,7 @@ static void bend_record_errors(struct kw_verdict *v, struct kw_arena *arena)
 
 /* ---- request and shape ---- */
 
-bool fb_mutant_goes_on(struct kw_verdict *v)
+static bool goes_on(struct kw_verdict *v)
 {
 	bool framing = v->rule >= 0;
 
@@ -138,6 +138,16 @@ bool fb_mutant_goes_on(struct kw_verdict *v)
 	return false;
 }
 
+bool fb_verdict_request(const struct kw_ProduceRequest *request, struct kw_arena *arena, struct kw_verdict *v)
+{
+	return kw_verdict_request(request, arena, v) || (fb_mutated() && goes_on(v));
+}
+
+bool fb_verdict_one_producer(const struct kw_records *records, struct kw_first_producer *first, struct kw_verdict *v)
+{
+	return fb_mutant(FB_M_TWO_PRODUCERS_TAKEN) || kw_verdict_one_producer(records, first, v);
+}
+
 static bool has_more(const struct kw_records *records)
 {
 	struct kw_slice rest = {records->p, records->n > 0 ? (size_t)records->n : 0};
@@ -147,9 +157,11 @@ static bool has_more(const struct kw_records *records)
 	return kw_next_batch(&rest, &batch, &rule) == KW_NEXT_BATCH && rest.n > 0;
 }
 
-bool fb_mutant_shape(int version, const struct kw_records *records, struct kw_arena *arena, struct kw_verdict *v,
-		     bool *whole)
+bool fb_verdict_shape(int version, const struct kw_records *records, struct kw_arena *arena, struct kw_verdict *v,
+		      bool *whole)
 {
+	if (!fb_mutated())
+		return kw_verdict_shape(version, records, arena, v, whole);
 	if (fb_mutant(FB_M_ZSTD_ALWAYS) && version < ZSTD_SINCE)
 		version = ZSTD_SINCE;
 	if (fb_mutant(FB_M_ZSTD_LATER) && version == ZSTD_SINCE)

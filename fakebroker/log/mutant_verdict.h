@@ -7,11 +7,6 @@
 
 /* Before anything is judged: leaves of each record set what a mutant reads of it. */
 void fb_mutant_sets(const struct kw_ProduceRequest *request, struct kw_arena *arena);
-/* After kw_verdict_request refused with v: does the request go on all the same? */
-bool fb_mutant_goes_on(struct kw_verdict *v);
-/* In the place of kw_verdict_shape. */
-bool fb_mutant_shape(int version, const struct kw_records *records, struct kw_arena *arena, struct kw_verdict *v,
-		     bool *whole);
 /* In the place of kw_verdict_check; leader is what that would be asked with. */
 bool fb_mutant_check(const struct fb_append *a, const struct kw_leader *leader, const struct kw_records *records,
 		     struct kw_arena *arena, struct kw_append_plan **plan, struct kw_verdict *v);

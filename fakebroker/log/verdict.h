@@ -28,6 +28,12 @@ struct fb_append {
 	struct kw_buf *inflated;         /* where, or NULL: struct kw_walk_opts */
 };
 
+/* The kw_verdict functions of the same names, with the active mutants applied (mutant_verdict.c). */
+bool fb_verdict_request(const struct kw_ProduceRequest *request, struct kw_arena *arena, struct kw_verdict *v);
+bool fb_verdict_shape(int version, const struct kw_records *records, struct kw_arena *arena, struct kw_verdict *v,
+		      bool *whole);
+bool fb_verdict_one_producer(const struct kw_records *records, struct kw_first_producer *first, struct kw_verdict *v);
+
 /* Stages I to K, which need no lock: header and records of the first batch; with a chain the records are read whole.
  * Returns true with *plan, what to append (NULL: nothing), or false with *v set when the batch is refused. Everything
  * lives in arena, or in the request's frame. Of a->log only logStartOffset is read, of a->producers nothing. */

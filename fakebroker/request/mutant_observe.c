@@ -17,6 +17,15 @@ static int count_calls(const struct kassay_exchange *view, bool produce)
 	return fb_mutant(FB_M_OBSERVED_TWICE) ? 2 : 1;
 }
 
+static bool begins_with_old_format(const struct kw_ProduceRequest *body)
+{
+	const struct kw_records *records = NULL;
+
+	if (body->topicData.n > 0 && body->topicData.v->partitionData.n > 0)
+		records = &body->topicData.v->partitionData.v->records;
+	return records && records->n > KW_E_MAGIC && records->p[KW_E_MAGIC] < 2;
+}
+
 static void mutate_partition(const struct fb_request *req, struct kassay_partition *p)
 {
 	if (fb_mutant(FB_M_CONSUMED_AS_PRODUCED))
@@ -27,6 +36,8 @@ static void mutate_partition(const struct fb_request *req, struct kassay_partiti
 		p->flags &= ~(uint32_t)KASSAY_DUPLICATE;
 	if (fb_mutant(FB_M_COMPRESSED_COUNTS_ONE) && p->codec > 0)
 		p->records = 1;
+	if (fb_mutant(FB_M_LEGACY_UNCOUNTED) && begins_with_old_format(req->body))
+		p->records = 0;
 	if (fb_mutant(FB_M_BYTES_WITH_FRAME))
 		p->bytes = (int64_t)req->frame->n;
 }
