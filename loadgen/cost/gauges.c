@@ -93,11 +93,12 @@ double lg_gauge_read(pid_t pid, enum lg_gauge gauge)
 	}
 }
 
-double lg_mapped_bytes(pid_t pid)
+double lg_mapped_bytes(pid_t pid, bool writable)
 {
 	char path[PATH];
 
-	return KIB * sum_fields(proc_path(path, pid, "status"), (const char *const[]){"VmSize:", NULL});
+	return KIB * sum_fields(proc_path(path, pid, "status"),
+				(const char *const[]){writable ? "VmData:" : "VmSize:", NULL});
 }
 
 double lg_gauge_headroom(pid_t pid, enum lg_gauge gauge)

@@ -2,6 +2,7 @@
 #ifndef KASSAY_LOADGEN_GAUGES_H
 #define KASSAY_LOADGEN_GAUGES_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 enum lg_gauge { LG_HEAP, LG_RESIDENT, LG_THREADS, LG_DESCRIPTORS, LG_MAPPINGS, LG_GAUGES };
@@ -17,8 +18,8 @@ extern const struct lg_gauge_info lg_gauges[LG_GAUGES];
 
 /* Returns 0 if /proc does not have the value. Resident memory is in bytes and excludes the page cache. */
 double lg_gauge_read(pid_t pid, enum lg_gauge gauge);
-/* The bytes of the process's address space, whether touched or not; 0 if unknown. */
-double lg_mapped_bytes(pid_t pid);
+/* The bytes of the process's address space, whether touched or not, or only of its private writable part. */
+double lg_mapped_bytes(pid_t pid, bool writable);
 /* How much more the process can get of resident memory or of file descriptors; NAN if unknown. */
 double lg_gauge_headroom(pid_t pid, enum lg_gauge gauge);
 

@@ -60,10 +60,13 @@ static int take_reading(struct lg_ruler *ruler, int which, struct reading *readi
 		return err->code;
 	json = side->control ? lg_control_call(side->control, "GET", "/v1/memory", NULL, &why)
 			     : lg_agent_memory(side->blocks, &why);
-	*reading = (struct reading){.limit = lg_number(json, "heapLimitBytes"), .mapped = lg_mapped_bytes(side->pid)};
+	*reading = (struct reading){.limit = lg_number(json, "heapLimitBytes")};
 	own = lg_number(json, "logBytes") + lg_number(json, "recordedBytes");
 	reading->v[LG_HEAP] = lg_number(json, "heapBytes") - own;
 	reading->v[ALLOCATED] = lg_number(json, "allocatedBytes");
+	/* On a JVM, native libraries use malloc, whose arenas are mapped in advance and become writable as they fill.
+	 */
+	reading->mapped = lg_mapped_bytes(side->pid, !side->control);
 	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES; gauge++)
 		reading->v[gauge] = lg_gauge_read(side->pid, (enum lg_gauge)gauge);
 	if (side->pid)
