@@ -75,7 +75,7 @@ static volatile sig_atomic_t asked_by;
 static void give_up(void)
 {
 	static const char text[] =
-		"fakebroker: a validator, an observer or the pipe of --record hangs: ending without it\n";
+		"fakebroker: exiting although a validator, an observer or the pipe of --record is still blocked\n";
 	ssize_t n = write(STDERR_FILENO, text, sizeof text - 1);
 
 	(void)n;

@@ -7,7 +7,7 @@ int main(int argc, char **argv)
 	static const struct kt_command commands[] = {
 		{"produce", "send records at a set rate, verify them", lg_cmd_produce},
 		{"fetch", "read a topic and check what the load generator wrote there", lg_cmd_fetch},
-		{"run", "run a scenario: phases of load, and changes of the cluster beside them", lg_cmd_run},
+		{"run", "run a scenario: phases of load, with concurrent changes to the cluster", lg_cmd_run},
 		{"cost", "measure the overhead of an observer, a validator or a setting", lg_cmd_cost},
 		{"merge", "combine the results of several workers", lg_cmd_merge},
 		{"report", "compare two clusters' audit files", lg_cmd_report},

@@ -11,8 +11,8 @@
 
 /* X(symbol, name, meaning, what a fakebroker has it with when that is given at its start, or NULL) */
 #define CF_CAPABILITIES(X)                                                                                          \
-	X(CONTROLLER, "controller", "a controller listener that can be reached", NULL)                              \
-	X(REGISTRATION, "registration", "the controller takes BrokerRegistration", NULL)                            \
+	X(CONTROLLER, "controller", "a reachable controller listener", NULL)                              \
+	X(REGISTRATION, "registration", "the controller serves BrokerRegistration", NULL)                            \
 	X(STATIC_CONFIGS, "static-configs", "BrokerRegistration version 5: static configs are reported (KIP-1294)", \
 	  NULL)                                                                                                     \
 	X(FEATURES, "features", "metadata.version is a finalized feature and UpdateFeatures is served", NULL)       \
@@ -21,15 +21,16 @@
 	X(TOPIC_VALIDATORS, "topic-validators", "record.validator.classes is a topic config", NULL)                 \
 	X(MV_CONFIG, "mv-config", "a broker config with metadata version rules (KIP-1294)", CF_DEMO)                \
 	X(MV_TOPIC_CONFIG, "mv-topic-config", "a topic config with metadata version rules (KIP-1294)", CF_DEMO)     \
-	X(MV_SYNONYM, "mv-synonym", "a broker config that a topic config with such rules inherits", CF_DEMO)        \
+	X(MV_SYNONYM, "mv-synonym", "a broker config inherited by a topic config that has metadata version " \
+	  "rules", CF_DEMO)        \
 	X(BROKERS, "brokers", "more than one broker", "--nodes 3")                                                  \
 	X(OBSERVER, "observer", "observer.class.name is a broker config (KIP-388)", NULL)                           \
 	X(DYNAMIC_OBSERVER, "dynamic-observer", "observer.class.name can be altered at run time", NULL)             \
 	X(RESTART, "restart", "the broker can be restarted with other static configs", NULL)                        \
 	X(SASL, "sasl", "the run logs in with SASL, so connections without a login can be tested", NULL)            \
-	X(UNPRIVILEGED, "unprivileged", "the settings of a principal without rights are given", NULL)               \
+	X(UNPRIVILEGED, "unprivileged", "--unprivileged-config names a principal without rights", NULL)               \
 	X(CONTROL, "control", "the kit's control API, through which observers can be read", NULL)                   \
-	X(OBSERVATIONS, "observations", "a file to which the target's observer writes what it is called with",      \
+	X(OBSERVATIONS, "observations", "a file in which the target's observer records its calls",      \
 	  "--set observer.JournalObserver.file=FILE")
 
 enum cf_capability {

@@ -158,7 +158,7 @@ static int check_range(json_t *operand, bool expanded, struct kt_err *err)
 	if (json_array_size(operand) != 2 || !may_be_number(low, expanded) || !may_be_number(high, expanded))
 		return kt_fail(err, KT_ETYPE, "must be an array of two numbers");
 	if (json_is_number(low) && json_is_number(high) && compare(low, high) > 0)
-		return kt_fail(err, KT_ERANGE, "holds no number: its low end is above its high end");
+		return kt_fail(err, KT_ERANGE, "is an empty range: its minimum is above its maximum");
 	return 0;
 }
 
@@ -250,9 +250,9 @@ static int check_contains(json_t *operand, bool expanded, struct kt_err *err)
 		return err->code;
 	json_array_foreach(operand, i, v)
 		if (json_is_string(v) && json_string_length(v) == 0)
-			return kt_fail(err, KT_EUSAGE, "holds an empty text, which is in every text");
+			return kt_fail(err, KT_EUSAGE, "contains an empty string, which matches everything");
 	return json_is_string(operand) && json_string_length(operand) == 0
-	       ? kt_fail(err, KT_EUSAGE, "must not be empty: that is in every text") : 0;
+	       ? kt_fail(err, KT_EUSAGE, "must not be empty, because an empty string matches everything") : 0;
 }
 
 struct elements {
@@ -488,7 +488,7 @@ static int check_members(json_t *pattern, bool expanded, struct kt_err *err)
 	json_t *sub;
 
 	json_object_foreach(pattern, name, sub) {
-		int rc = name[0] == '$' ? kt_fail(err, KT_EUNKNOWN, "an operator stands alone in its object")
+		int rc = name[0] == '$' ? kt_fail(err, KT_EUNKNOWN, "an operator must be the only member of its object")
 					: cf_pattern_check(sub, expanded, err);
 
 		if (rc) {

@@ -84,7 +84,7 @@ static size_t dollar_length(const char *s, struct kt_err *err)
 	if (s[1] == '$')
 		return 2;
 	if (n > 0) {
-		kt_fail(err, KT_ESYNTAX, "inside a text a variable is written ${%.*s}", (int)n, s + 1);
+		kt_fail(err, KT_ESYNTAX, "inside a string, write the variable as ${%.*s}", (int)n, s + 1);
 		return 0;
 	}
 	if (s[1] != '{')

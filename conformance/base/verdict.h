@@ -8,15 +8,17 @@
 
 /* X(symbol, word, enum kt_exit that it asks for, enum cf_tap, meaning) */
 #define CF_VERDICTS(X)                                                                                     \
-	X(PASS, "pass", OK, OK, "answered as required")                                                    \
-	X(PASS_LENIENT, "pass-lenient", OK, OK, "answered in a way that is allowed but not the right one") \
-	X(FAIL, "fail", VERDICT, NOT_OK, "answered otherwise than required")                               \
+	X(PASS, "pass", OK, OK, "the broker responded as required")                                                    \
+	X(PASS_LENIENT, "pass-lenient", OK, OK, "the response is tolerable, but differs from the reference") \
+	X(FAIL, "fail", VERDICT, NOT_OK, "the broker did not respond as required")                               \
 	X(XFAIL, "xfail", OK, TODO, "failed as the profile expects")                                       \
 	X(XPASS, "xpass", VERDICT, NOT_OK, "passed although the profile expects a failure")                \
-	X(UNSUPPORTED, "unsupported", OK, SKIP, "needs what the target does not have")                     \
-	X(DISABLED, "disabled", OK, SKIP, "left out by the user")                                          \
-	X(INCONCLUSIVE, "inconclusive", INCOMPLETE, NOT_OK, "could not be brought to its question")        \
-	X(ERROR, "error", ENGINE, NOT_OK, "could not be run because of a fault in the kit or the case")
+	X(UNSUPPORTED, "unsupported", OK, SKIP, "not run, because the target lacks a capability, setting or " \
+	  "ACL")                     \
+	X(DISABLED, "disabled", OK, SKIP, "skipped by an option or the " \
+	  "profile")                                          \
+	X(INCONCLUSIVE, "inconclusive", INCOMPLETE, NOT_OK, "the case could not reach its check")        \
+	X(ERROR, "error", ENGINE, NOT_OK, "not run, because of a bug in the kit or the case")
 
 enum cf_tap { CF_TAP_OK, CF_TAP_NOT_OK, CF_TAP_TODO, CF_TAP_SKIP };
 

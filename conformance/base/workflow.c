@@ -27,7 +27,7 @@ const struct cf_workflow cf_workflows[] = {
 	 APIS("DescribeConfigs", "IncrementalAlterConfigs")},
 	{"group-admin", "list, describe, reset and delete consumer groups",
 	 APIS("FindCoordinator", "JoinGroup", "OffsetCommit", "ListGroups", "DescribeGroups")},
-	{"routing", "find leaders and coordinators, and be corrected when it asks another broker", APIS("Metadata")},
+	{"routing", "find leaders and coordinators, and be redirected when it asks the wrong broker", APIS("Metadata")},
 	{"authentication", "rely on clients without valid credentials being rejected",
 	 APIS("SaslHandshake", "SaslAuthenticate")},
 	{"authorization", "rely on principals without rights being denied", APIS("Metadata")},

@@ -8,7 +8,7 @@
 /* X(name, function, help) */
 #define CF_COMMANDS(X)                                                                                        \
 	X(run, cf_command_run, "run the suite against a broker")                                              \
-	X(cleanup, cf_command_cleanup, "list and remove what a killed run left on a cluster")                 \
+	X(cleanup, cf_command_cleanup, "list and remove the leftovers of a killed run")                 \
 	X(list, cf_command_list, "list the cases")                                                     \
 	X(show, cf_command_show, "print a case with its requirements")    \
 	X(requirements, cf_command_requirements, "list the requirements and their cases")  \

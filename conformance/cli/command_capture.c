@@ -28,7 +28,7 @@ static const struct kt_opt options[] = {
 	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX,
 		 "start at the batch that holds this offset (required; with --to-end, the first one)"),
 	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches (1)"),
-	KT_FLAG(0, "to-end", &given.to_end, "instead, all batches up to where the partition ends now"),
+	KT_FLAG(0, "to-end", &given.to_end, "instead of --batches, read up to the partition's current end"),
 	KT_STR(0, "out", "FILE", &given.out, "file to write, - for standard output (required)"),
 	KT_END
 };
@@ -44,8 +44,8 @@ static const struct kt_cli cli = {
 	.exits = {
 		[KT_EXIT_OK] = "the batches are in the file",
 		[KT_EXIT_USAGE] = "wrong usage, or a file that cannot be written",
-		[KT_EXIT_ENGINE] = "the broker cannot be reached, or refuses",
-		[KT_EXIT_INCOMPLETE] = "there are fewer batches, or the end was not reached",
+		[KT_EXIT_ENGINE] = "the broker cannot be reached, or rejects the request",
+		[KT_EXIT_INCOMPLETE] = "the partition has fewer batches than requested, or its end was not reached",
 	},
 };
 
@@ -98,7 +98,8 @@ static int report_shortfall(int left, int64_t offset, int64_t end)
 		fprintf(stderr, "%s: %s-%d cannot be read beyond offset %lld, though it ends at %lld\n", PROGRAM,
 			given.topic, given.partition, (long long)offset, (long long)end);
 	else
-		fprintf(stderr, "%s: %s-%d has %d batches from offset %lld on, not %d\n", PROGRAM, given.topic,
+		fprintf(stderr, "%s: %s-%d has only %d batches from offset %lld on; %d were "
+			"requested\n", PROGRAM, given.topic,
 			given.partition, given.batches - left, (long long)given.offset, given.batches);
 	return KT_EXIT_INCOMPLETE;
 }

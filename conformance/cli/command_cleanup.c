@@ -23,7 +23,7 @@ static const struct kt_opt options[] = {
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run, "list the leftovers and change nothing"),
-	KT_FLAG(0, "force", &given.force, "also if a run seems active, and from journals older than an hour"),
+	KT_FLAG(0, "force", &given.force, "clean up even if a run seems active, and use journals older than an hour"),
 	CF_DATA_OPTION(&given.data),
 	KT_END,
 };
@@ -176,7 +176,8 @@ static void revert_journals(struct cleanup *cleanup)
 			cleanup->failed += !given.dry_run;
 		}
 		if (!given.force && !given.dry_run && (double)time(NULL) - cf_journal_time(entry) > STALE_SECONDS) {
-			print_line("  skipped:", "it may predate deliberate changes; use --force, or delete the file");
+			print_line("  skipped:", "the journal may be older than deliberate changes; use --force, or "
+						 "delete the file");
 			cleanup->failed++;
 			cf_run_fini(&run);
 		} else if (undo(cleanup, &run)) {

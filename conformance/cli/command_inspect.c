@@ -34,13 +34,13 @@ static struct cf_payloads payloads;
 static const struct kt_opt options[] = {
 	KT_GROUP("Input type (detected from name and content)"),
 	CF_READING_OPTIONS(&given.reading),
-	KT_STR(0, "topic", "NAME", &given.topic, "decode the records of __cluster_metadata, __consumer_offsets, "
-	       "__transaction_state or __share_group_state outside their directory; with schemas, any topic, for "
-	       "the check of subjects"),
+	KT_STR(0, "topic", "NAME", &given.topic, "decode records as those of __cluster_metadata, __consumer_offsets, "
+	       "__transaction_state or __share_group_state; with schemas, the topic whose subjects are checked"),
 	KT_GROUP("Predicting Kafka's response to a producer"),
-	KT_STR(0, "release", "R", &given.release, "show the full response of this release, 3.9 to 4.4, also for stored "
-	       "batches (the error code of 4.4, for produced batches)"),
-	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "such as cleanup.policy=compact; may be repeated"),
+	KT_STR(0, "release", "R", &given.release, "predict the full response of this Kafka release, 3.9 to 4.4, also "
+	       "for stored batches (default: the error code of 4.4, for produced batches)"),
+	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
+		"be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX, "the broker's clock, in ms since 1970 (the current time)"),
 	KT_GROUP("Checking keys, values and headers"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
@@ -56,12 +56,12 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "full", &given.full, "do not truncate long keys and values"),
 	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask SASL tokens and sensitive configs"),
 	KT_FLAG(0, "json", &given.json,
-		"the tree as JSON: one document for each file, readable or not, and one for a log directory"),
+		"print JSON: one document for each file, and one for a log directory"),
 	KT_GROUP("Sharing"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "instead of the tree, write the first fault as an incident file; - is standard output"),
-	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX, "take the batch at this offset instead"),
-	KT_FLAG(0, "no-mask", &given.no_mask, "keep keys, values, headers and names"),
+	       "write the first invalid batch or frame as an incident file; - is standard output"),
+	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX, "write the batch at this offset instead"),
+	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values, headers and names in the incident"),
 	KT_END
 };
 
@@ -114,11 +114,10 @@ static int check_options(const struct cf_input *input, struct kt_err *err)
 {
 	if (asks_for_exchanges() && input->kind != CF_IN_PCAP)
 		return kt_fail(err, KT_EUSAGE,
-			       "is not a network capture: --port, --connection, --exchange and --api are for those");
+			       "is not a network capture, so --port, --connection, --exchange and --api do not apply");
 	if (given.reading.hint.kind && input->kind == CF_IN_PCAP)
 		return kt_fail(err, KT_EUSAGE,
-			       "is a network capture: --request, --response, --stored and --produced "
-			       "are for others");
+			       "is a network capture, so --request, --response, --stored and --produced do not apply");
 	return 0;
 }
 
@@ -390,7 +389,7 @@ static int inspect_directory(const char *path)
 
 	inspect_tree(&totals, path);
 	if (totals.files == 0) {
-		kt_fail(&err, KT_ETYPE, "is a folder without a broker's files or the result.json of a failure");
+		kt_fail(&err, KT_ETYPE, "is a directory with neither a broker's files nor a failure's result.json");
 		show_error(path, &err);
 		return complain(path, &err);
 	}
@@ -415,7 +414,8 @@ static int write_incident(int status)
 	if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
 		kt_fail(&err, KT_ETYPE, "no invalid record was found, but not all records could be checked");
 	else if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
-		kt_fail(&err, KT_ETYPE, "the fault is in no batch or frame, so an incident cannot preserve it");
+		kt_fail(&err, KT_ETYPE, "the problem is not inside a batch or frame, so an incident cannot preserve "
+			"it");
 	else
 		incident = cf_excerpt_to_incident(&given.excerpt, &given.asked, &given.configs, !given.no_mask, &err);
 	if (incident && strcmp(given.incident, "-") == 0) {
@@ -436,9 +436,9 @@ static int resolve_options(struct kt_err *err)
 	given.pcap.brief = given.brief && !given.incident;
 	given.pcap.api = given.api ? kw_api_key(given.api) : -1;
 	if (given.api && given.pcap.api < 0)
-		return kt_fail(err, KT_EUSAGE, "--api: there is no API \"%s\"", given.api);
+		return kt_fail(err, KT_EUSAGE, "--api: unknown API \"%s\"", given.api);
 	if (given.topic && !cf_record_format_of(kw_str(given.topic)) && !cf_schema_options_given(&given.schemas))
-		return kt_fail(err, KT_EUSAGE, "--topic: \"%s\" is none of Kafka's internal topics", given.topic);
+		return kt_fail(err, KT_EUSAGE, "--topic: \"%s\" is not one of Kafka's internal topics", given.topic);
 	if (!given.incident && (given.no_mask || given.excerpt.offset >= 0))
 		return kt_fail(err, KT_EUSAGE, "--offset and --no-mask need --to-incident");
 	if (given.incident && cf_incident_may_overwrite(given.incident, err))

@@ -47,7 +47,7 @@ static const struct kt_opt list_options[] = {
 };
 
 static const struct kt_cli list_cli = {
-	.program = "conformance list", .about = "The cases of the suite, or the edits that they use.",
+	.program = "conformance list", .about = "Lists the cases of the suite, or the edits that they use.",
 	.options = list_options,
 	.examples = "  conformance list --only 'records.codec.*'",
 	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no case"},
@@ -157,7 +157,7 @@ static const struct kt_opt show_options[] = {
 
 static const struct kt_cli show_cli = {
 	.program = "conformance show", .args = "ID", .min_args = 1, .max_args = 1, .options = show_options,
-	.about = "A case as it is written, with the requirements that it proves.",
+	.about = "Prints a case's definition and the requirements that it tests.",
 	.examples = "  conformance show records.crc.mismatch",
 	.exits = {[KT_EXIT_USAGE] = "wrong usage, there is no such case, or a file is invalid"},
 };
@@ -323,7 +323,7 @@ static const struct kt_cli lint_cli = {
 	.program = "conformance lint", .options = lint_options,
 	.about = "Validates the case and requirement files. No target is needed.",
 	.exits = {[KT_EXIT_OK] = "nothing found", [KT_EXIT_VERDICT] = "a file is invalid",
-		  [KT_EXIT_USAGE] = "no cases are there"},
+		  [KT_EXIT_USAGE] = "no cases were found"},
 };
 
 static void finding(void *arg, const char *where, const char *text)

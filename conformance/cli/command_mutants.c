@@ -32,13 +32,13 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_STR(0, "fakebroker", "PATH", &given.fakebroker, "the fakebroker program (next to conformance)"),
 	KT_STR(0, "scenario", "FILE", &given.scenario, "the fakebroker's scenario (the bundled demo.json)"),
-	KT_LIST(0, "only", "GLOB", &given.only, "mutants whose name matches (records.*); may be repeated"),
+	KT_LIST(0, "only", "GLOB", &given.only, "select the mutants whose name matches (records.*); may be repeated"),
 	KT_LIST(0, "cases", "GLOB", &given.cases,
 		"run only these cases and assume that the others behave as listed; may be repeated"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "mutants at a time (2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "run a random sample of N mutants (0: all)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of --sample (random, printed at the end)"),
-	KT_FLAG(0, "write", &given.write, "update the kill lists"),
+	KT_FLAG(0, "write", &given.write, "update the lists of cases that each mutant fails"),
 	KT_FLAG(0, "json", &given.json, "print JSON instead of text"),
 	CF_DATA_OPTION(&given.data),
 	KT_END
@@ -46,9 +46,9 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
-	.about = "Tests the suite: starts the fakebroker with each of its mutants in turn (fakebroker --list "
-		 "mutants), runs all cases against it, and compares those that fail with the list in "
-		 "mutants/FAMILY.json. A case that is listed must notice the mutant, and no other may.",
+	.about = "Tests the suite: starts the fakebroker with each of its mutants in turn (fakebroker --list mutants), "
+		"runs all cases against it, and compares those that fail with the list in mutants/FAMILY.json. Exactly "
+		"the listed cases must fail.",
 	.options = options,
 	.examples =
 		"  conformance mutants\n"
@@ -59,7 +59,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "every mutant fails exactly its listed cases",
 		[KT_EXIT_VERDICT] = "a listed case passes, another one fails, or a case fails without any mutant",
 		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no mutant",
-		[KT_EXIT_ENGINE] = "a fakebroker cannot be started, or ended badly",
+		[KT_EXIT_ENGINE] = "a fakebroker could not be started, or crashed",
 		[KT_EXIT_INCOMPLETE] = "interrupted",
 	},
 };
@@ -177,8 +177,8 @@ static void tell(struct matrix *matrix, const struct trial *trial)
 		worsen(matrix, KT_EXIT_VERDICT);
 	if (matrix->talks) {
 		printf("%s  %s  %zu red\n", good ? "good  " : "differs", trial->mutant, count(matrix, trial));
-		print_ids(green, "listed, but green");
-		print_ids(extra, "red, but not listed");
+		print_ids(green, "listed, but passed");
+		print_ids(extra, "failed, but not listed");
 		fflush(stdout);
 	}
 	json_decref(green);
@@ -282,11 +282,11 @@ static int check_globs(const struct matrix *matrix, struct kt_err *err)
 			kt_near_offer(&near, cf_text(row, "name"));
 		}
 		if (!fits && near.best)
-			return kt_fail(err, KT_EUSAGE, "--only \"%.150s\" fits no mutant; did you mean \"%s\"?",
+			return kt_fail(err, KT_EUSAGE, "--only \"%.150s\" matches no mutant; did you mean \"%s\"?",
 				       given.only.v[i], near.best);
 		if (!fits)
-			return kt_fail(err, KT_EUSAGE, "--only \"%.150s\" fits no mutant; "
-				       "`fakebroker --list mutants` shows all", given.only.v[i]);
+			return kt_fail(err, KT_EUSAGE, "--only \"%.150s\" matches no mutant; `fakebroker --list "
+				       "mutants` shows all", given.only.v[i]);
 	}
 	return 0;
 }

@@ -35,7 +35,7 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
 	KT_STR(0, "profile", "FILE", &given.profile, "a profile of the target"),
 	CF_TARGET_OPTIONS(&given.target),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for generated values (1)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values (1)"),
 	KT_INT(0, "port", "N", &given.port, 1, 65535,
 	       "the broker's port in a capture (detected from the requests)"),
 	KT_INT(0, "timeout-ms", "N", &given.timeout_ms, 1, 3600000,
@@ -47,7 +47,7 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "list", &given.list, "list the incidents that come with the kit"),
 	KT_GROUP("Requests and batches, as for inspect"),
 	CF_READING_OPTIONS(&given.reading),
-	KT_STR(0, "topic", "NAME", &given.topic, "where batches go (the topic of their directory, or \"replay\")"),
+	KT_STR(0, "topic", "NAME", &given.topic, "topic for the batches (the topic of their directory, or \"replay\")"),
 	KT_END
 };
 
@@ -162,13 +162,13 @@ static void print_answer(json_t *step)
 	json_t *got = json_object_get(step, "got"), *code = json_object_get(got, "errorCode");
 
 	if (json_object_get(step, "unreadable"))
-		printf("an answer that cannot be read");
+		printf("a response that cannot be decoded");
 	else if ((!got || json_is_null(got)) && !cf_verdict_judged(cf_row_verdict(step)))
 		printf("not asked");
 	else if (!got || json_is_null(got))
-		put_clean("no answer, connection ", cf_text(step, "connection"));
+		put_clean("no response, connection ", cf_text(step, "connection"));
 	else if (!json_is_integer(code))
-		printf("an answer without error code");
+		printf("a response without an error code");
 	else if (json_integer_value(code) == 0)
 		print_none(got);
 	else
@@ -225,7 +225,7 @@ static void print_outcome(const struct cf_incident *incident, json_t *row)
 		bool end = strcmp(cf_text(step, "verb"), "endOffset") == 0;
 
 		if (!incident->steps && !end && answers++ > 0) {
-			put_clean("\nmended: ", incident->mended_title);
+			put_clean("\ncorrected: ", incident->mended_title);
 			putchar('\n');
 		}
 		print_step(end ? "left" : incident->steps ? word_of(&incident->cas->steps.v[i]) : "answer", step);
@@ -238,7 +238,7 @@ static void print_log(const struct cf_incident *incident, json_t *row)
 {
 	printf("\nlog        %zu bytes for clients to fetch", incident->log.n);
 	if (cf_row_verdict(row) == CF_UNSUPPORTED)
-		printf(", left out: this target has no control API through which they can be put into its log\n");
+		printf(", skipped: only a fakebroker can store them unchanged\n");
 	else
 		print_verdict(row);
 }
@@ -507,9 +507,9 @@ static int replay_file(struct cf_setup *setup, const char *file)
 	int status;
 
 	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && given.port && input.kind != CF_IN_PCAP)
-		kt_fail(&err, KT_EUSAGE, "is no capture: --port is for those");
+		kt_fail(&err, KT_EUSAGE, "is not a network capture, so --port does not apply");
 	if (given.topic && (input.kind == CF_IN_PCAP || json_object_get(input.document.root, "title")))
-		kt_fail(&err, KT_EUSAGE, "--topic is for batches; a request names its own");
+		kt_fail(&err, KT_EUSAGE, "--topic applies only to batches, because a request names its own topic");
 	if (json_object_get(input.document.root, "title") && input.stream.file == stdin)
 		kt_fail(&err, KT_EUSAGE, "a case or incident must be a file, not standard input");
 	if (err.code)

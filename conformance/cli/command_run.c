@@ -75,7 +75,8 @@ static const struct kt_opt options[] = {
 	KT_CALL(0, "format", "NAME", add_format, &given.formats,
 		"tap, junit, json, markdown or html: to standard output instead of text, or with --out, where it may "
 		"be repeated, into the directory"),
-	KT_STR(0, "out", "DIR", &given.out, "result.json, report.html and a folder for each failure"),
+	KT_STR(0, "out", "DIR", &given.out, "write result.json, report.html and a folder for each failure to this "
+	       "directory"),
 	KT_END
 };
 
@@ -239,8 +240,8 @@ static const char *sanity_note(json_t *rows)
 			first = false;
 	}
 	if (!first)
-		return "The target failed to create a topic, write and read, so the other verdicts say little.";
-	return last ? "" : "The target was healthy at the start and is not at the end: this run harmed it.";
+		return "Creating, writing or reading a topic failed, so the other verdicts are unreliable.";
+	return last ? "" : "The target was healthy before the run and is not afterwards: the run damaged it.";
 }
 
 /* Wherever it is run: with whole paths. */
@@ -437,7 +438,7 @@ static int complain_of_loss(void)
 {
 	struct kt_err err = {0};
 
-	kt_fail(&err, KT_ENOMEM, "out of memory: the results are lost, or some of them");
+	kt_fail(&err, KT_ENOMEM, "out of memory: some or all results are lost");
 	kt_complain(PROGRAM, &err);
 	return KT_EXIT_ENGINE;
 }
@@ -526,7 +527,7 @@ static int prepare(struct session *session)
 	if (given.out && given.baseline && cf_output_holds(given.out, given.baseline))
 		kt_fail(&err, KT_EUSAGE, "--baseline: this run would replace that file; copy it out of --out first");
 	if (session->nothing && given.required)
-		kt_fail(&err, KT_EUSAGE, "--require needs a workflow's cases, but --rerun selects none");
+		kt_fail(&err, KT_EUSAGE, "--require cannot be checked, because --rerun selects no case");
 	if (session->nothing && err.code == KT_OK) {
 		print_nothing();
 		return KT_EXIT_OK;

@@ -40,7 +40,7 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "json", &given.json, "one JSON document, with every invalid record"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
 	       "also write the first invalid record, its neighbours and their schemas as an incident file"),
-	KT_FLAG(0, "no-mask", &given.no_mask, "keep the data of keys, values and headers in the incident"),
+	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident"),
 	KT_END};
 
 static const struct kt_cli cli = {

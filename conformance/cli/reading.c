@@ -15,7 +15,7 @@ static int read_message(const char *option, const char *text, struct kw_reading 
 	snprintf(name, sizeof name, "%.*s", (int)(colon - text), text);
 	hint->msg = (hint->kind == KW_OBJECT_REQUEST ? kw_request : kw_response)(kw_api_key(name));
 	if (!hint->msg)
-		return kt_fail(err, KT_EUNKNOWN, "%s: there is no API \"%s\"", option, name);
+		return kt_fail(err, KT_EUNKNOWN, "%s: unknown API \"%s\"", option, name);
 	if (version < hint->msg->versions.min || version > hint->msg->versions.max)
 		return kt_fail(err, KT_EVERSION, "%s: %s has versions %d to %d", option, name, hint->msg->versions.min,
 			       hint->msg->versions.max);

@@ -13,14 +13,24 @@ struct cf_reading_options {
 
 extern const char *const cf_start_names[];
 
-#define CF_READING_OPTIONS(to)                                                                                      \
-	KT_FLAG(0, "request", &(to)->request, "a request; its header says which"),                                  \
-		KT_STR(0, "request-body", "API:VERSION", &(to)->request_body, "a request without size and header"), \
-		KT_STR(0, "response", "API:VERSION", &(to)->response, "the response to that request: Produce:9"),   \
-		KT_FLAG(0, "stored", &(to)->stored, "batches as a broker stores them"),                             \
-		KT_FLAG(0, "produced", &(to)->produced, "batches as a client sends them"),                          \
-		KT_CHOICE(0, "starts-at", "PART", &(to)->start, cf_start_names,                                     \
-			  "size, header or body; with one of the above, no other reading is tried (any)")
+#define CF_READING_OPTIONS(to)                                                  \
+	KT_FLAG(0, "request", &(to)->request,                                   \
+		"the input is a request with its "                              \
+		"header"),                                                      \
+		KT_STR(0, "request-body", "API:VERSION", &(to)->request_body,   \
+		       "the input is a request without size "                   \
+		       "and header"),                                           \
+		KT_STR(0, "response", "API:VERSION", &(to)->response,           \
+		       "the input is a response of this API and "               \
+		       "version, such as Produce:9"),                           \
+		KT_FLAG(0, "stored", &(to)->stored,                             \
+			"the input is batches as a broker stores "              \
+			"them"),                                                \
+		KT_FLAG(0, "produced", &(to)->produced,                         \
+			"the input is batches as a client sends "               \
+			"them"),                                                \
+		KT_CHOICE(0, "starts-at", "PART", &(to)->start, cf_start_names, \
+			  "where the input starts: size, header or body (detected)")
 
 /* Checks the options and sets options->hint. */
 int cf_reading_resolve(struct cf_reading_options *options, struct kt_err *err);

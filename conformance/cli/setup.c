@@ -31,7 +31,7 @@ int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err)
 	if (file)
 		kc_login_fini(login);
 	if (!login->how)
-		login->how = "--command-config gives it";
+		login->how = "set the login with --command-config";
 	return file && kc_login_load(login, file, err) == 0 ? kc_login_check(login, err) : err->code;
 }
 
@@ -48,9 +48,11 @@ static int load_unprivileged(struct cf_profile *profile, const char *file, struc
 	if (cf_login_load(other, file, err))
 		return err->code;
 	if (own->tls != other->tls || own->sasl != other->sasl)
-		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: security.protocol must be that of the run");
+		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: security.protocol must be the same as in "
+			       "--command-config");
 	if (own->user && other->user && strcmp(own->user, other->user) == 0)
-		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: must name another user than the run's own");
+		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: must name a different user than "
+			       "--command-config");
 	if (!other->sasl && !other->tls)
 		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: needs SASL or TLS to name a principal");
 	return 0;
@@ -96,7 +98,7 @@ int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *p
 	if (!bootstrap)
 		bootstrap = setup->profile.bootstrap;
 	if (!bootstrap) {
-		fprintf(stderr, "%s: which broker? Give --bootstrap-server HOST:PORT\n", program);
+		fprintf(stderr, "%s: no broker was given; use --bootstrap-server HOST:PORT\n", program);
 		return KT_EXIT_USAGE;
 	}
 	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) == 0 && fit_profile(setup, &err) == 0)
@@ -143,7 +145,8 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 	cf_catch_signals();
 	setup->target.journaled = true;
 	if (cf_calibrate(&setup->target, &err))
-		fprintf(stderr, "%s: warning: the topic defaults are unknown, so unusual ones can fail cases: %s\n",
+		fprintf(stderr, "%s: warning: cannot read the topic defaults, so cases may fail if they are unusual: "
+			"%s\n",
 			program, err.text);
 	if (setup->target.keeps_topics)
 		fprintf(stderr, "%s: warning: topics cannot be deleted, so every topic of this run stays (%s*)\n",

@@ -318,7 +318,7 @@ static bool has_holes(const struct cf_dialog *dialog, int side)
 static const char *why_alone(const struct cf_dialog *dialog)
 {
 	if (dialog->gave_up)
-		return "its request was not captured, or was the oldest of too many without a response";
+		return "its request was not captured, or was dropped because too many were pending";
 	return "its request was not captured";
 }
 
@@ -339,7 +339,7 @@ static void on_response(struct cf_dialog *dialog, const struct cf_frame *respons
 	while (dialog->first != request && has_holes(dialog, !dialog->client))
 		give_up_on_oldest(dialog);
 	if (dialog->first != request && !fault)
-		fault = "the response came before that to an older request";
+		fault = "the response arrived before the response to an earlier request";
 	if (request->api == SASL_HANDSHAKE && request->version == 0 && response->bytes.n >= SIZE_FIELD + 6)
 		dialog->tokens = kw_rd16(response->bytes.p + SIZE_FIELD + 4) == 0;
 	settle(request, fault, frame_remark(dialog, response));

@@ -197,7 +197,9 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 		if (objects->v[i].as.kind != KW_OBJECT_REQUEST)
 			continue;
 		if (sender->topic)
-			return kt_fail(sender->err, KT_EUSAGE, "--topic is for batches; a request names its own");
+			return kt_fail(sender->err, KT_EUSAGE,
+				       "--topic applies only to batches, because a request "
+				       "names its own topic");
 		send_request(sender, &objects->v[i]);
 		has_requests = true;
 	}
@@ -227,7 +229,7 @@ int cf_sender_finish(struct cf_sender *sender)
 
 	cf_link_close(&sender->link);
 	if (sender->accepted + sender->rejected + sender->not_sent == 0)
-		kt_fail(sender->err, KT_ETYPE, "holds no request and no data batch to send");
+		kt_fail(sender->err, KT_ETYPE, "contains no request and no data batch to send");
 	code = sender->err->code;
 	if (code)
 		return code == KT_ETYPE || code == KT_EFILE || code == KT_EUSAGE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;

@@ -22,8 +22,8 @@ enum {
 /* X(symbol, text) */
 #define FATES(X)                                                        \
 	X(SAME_BYTES, "same bytes")                                     \
-	X(SAME_ERRORS, "same error codes, other values")                \
-	X(SAME_FATE, "no answer, as recorded")                          \
+	X(SAME_ERRORS, "same error codes, different values")                \
+	X(SAME_FATE, "no response, as recorded")                          \
 	X(NOT_COMPARED, "sent, with nothing to compare")                \
 	X(NOT_SENT, "not sent")                                         \
 	X(DIFFERENT, "DIFFERENT")
@@ -173,11 +173,12 @@ static bool errors_differ(const struct kw_map *a, const struct kw_map *b, char *
 		return false;
 	if (x && y && strcmp(x->path, y->path) == 0)
 		snprintf(text, size,
-			 "%.150s was %s (%d), is %s (%d)", x->path, kw_error_name(was), was, kw_error_name(is), is);
+			 "%.150s was %s (%d), now %s (%d)", x->path, kw_error_name(was), was, kw_error_name(is), is);
 	else if (x)
 		snprintf(text, size, "%.150s was %s (%d), now no error", x->path, kw_error_name(was), was);
 	else
-		snprintf(text, size, "%.150s is %s (%d), was not", y->path, kw_error_name(is), is);
+		snprintf(text, size, "%.150s is %s (%d), but had no error when "
+			 "recorded", y->path, kw_error_name(is), is);
 	return true;
 }
 
@@ -197,7 +198,7 @@ static void other_values(const struct kw_map *a, const struct kw_map *b, char *t
 	if (n > PATHS_SHOWN && used < size)
 		used += (size_t)snprintf(text + used, size - used, " and %zu more", n - PATHS_SHOWN);
 	if ((i < a->n || i < b->n) && used < size)
-		snprintf(text + used, size - used, "%sother fields from %.80s on", used ? "; " : "",
+		snprintf(text + used, size - used, "%sfields differ, starting at %.80s", used ? "; " : "",
 			 i < b->n ? b->v[i].path : a->v[i].path);
 }
 
@@ -239,7 +240,7 @@ static void note_failure(struct replay *replay, const struct kt_err *why)
 	if (replay->answered || replay->timeouts < TIMEOUTS_MAX)
 		return;
 	kt_fail(replay->err, KT_ETIMEOUT,
-		"%d requests were sent on as many connections, none was answered: %s", TIMEOUTS_MAX,
+		"%d requests were sent on separate connections, and none got a response: %s", TIMEOUTS_MAX,
 		why->text);
 	replay->status = KT_EXIT_ENGINE;
 }
@@ -259,7 +260,8 @@ static int check_correlation(const struct cf_exchange *x, const uint8_t *p, size
 	got = kw_rd32(p);
 	if (got == sent || (was->n >= SIZE_FIELD + sizeof got && kw_rd32(was->p + SIZE_FIELD) == got))
 		return 0;
-	return kt_fail(why, KT_EPEER, "correlation id %d, sent was %d", (int)(int32_t)got, (int)(int32_t)sent);
+	return kt_fail(why, KT_EPEER, "the response has correlation id %d instead of "
+		       "%d", (int)(int32_t)got, (int)(int32_t)sent);
 }
 
 static enum fate receive(struct replay *replay, struct live *live, const struct cf_exchange *x, char *text, size_t size)
@@ -309,7 +311,7 @@ static enum fate expect_end(const struct replay *replay, struct live *live, cons
 		end_live(live);
 		return SAME_FATE;
 	}
-	snprintf(text, size, "the connection was closed, now %s",
+	snprintf(text, size, "the connection was closed in the recording, but now %s",
 		 kc_has_frame(live->conn) ? "there is a response" : "it is open");
 	/* What came behind it waited for the same end. */
 	end_live(live);
@@ -327,7 +329,7 @@ static enum fate send_request(struct replay *replay, const struct cf_exchange *x
 		return NOT_SENT;
 	}
 	if (!live->conn) {
-		snprintf(text, size, "the connection has ended already");
+		snprintf(text, size, "the connection is already closed");
 		return x->response ? DIFFERENT : NOT_SENT;
 	}
 	if (kc_write(live->conn, frame.p, frame.n, deadline(replay), &why)) {
@@ -473,10 +475,10 @@ int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, const str
 		cf_pcap_read(cf_pcap_in_memory(file),
 			     &(struct cf_pcap_ops){learn_exchange, on_ended, NULL, &replay, port}, &totals, NULL);
 	if (!bootstrap)
-		kt_fail(err, KT_EUSAGE, "--bootstrap-server says where to send it");
+		kt_fail(err, KT_EUSAGE, "give the target with --bootstrap-server");
 	else if (kc_parse_address(bootstrap, replay.host, sizeof replay.host, &replay.port, err) == 0 &&
 		 cf_pcap_read(cf_pcap_in_memory(file), &ops, &totals, err) == 0 && totals.packets == 0)
-		kt_fail(err, KT_EUNKNOWN, "holds no packets");
+		kt_fail(err, KT_EUNKNOWN, "contains no packets");
 	else if (err->code == 0 && totals.kafka == 0)
 		kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections speaks Kafka", totals.connections);
 	if (replay.status)

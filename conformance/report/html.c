@@ -79,15 +79,15 @@ static void put_legend(FILE *out)
 		fprintf(out, "<span class=\"v %s\">%s</span> %s<br>", cf_verdict_word((enum cf_verdict)v),
 			cf_verdict_word((enum cf_verdict)v), cf_verdict_meaning((enum cf_verdict)v));
 	fputs("</dd><dt>workflow</dt><dd><b>works</b>: every core case ran and passed. <b>broken</b>: one of its cases "
-	      "failed. <b>not-offered</b>: the broker does not list its APIs. <b>untested</b>: a core case could not "
-	      "be judged.</dd><dt>connection</dt><dd><b>kept</b>: the next request on the same connection got a "
-	      "response. <b>closed</b>: the broker closed it. <b>silent</b>: it is open, but no response comes. "
+	      "failed. <b>not-offered</b>: the broker does not list its APIs. <b>untested</b>: a core case did not run "
+	      "or was inconclusive.</dd><dt>connection</dt><dd><b>kept</b>: the next request on the same connection "
+	      "got a response. <b>closed</b>: the broker closed it. <b>silent</b>: it is open, but no response comes. "
 	      "<b>unasked</b>: a response matched no request.</dd><dt>level</dt><dd>The effect of an unmet "
 	      "requirement. <b class=\"level\">must</b>: the case fails. <b class=\"level\">should</b>: it passes "
-	      "leniently. <b class=\"level\">may</b> and <b class=\"level\">observe</b>: it is only recorded.</dd>"
-	      "<dt>origin</dt><dd>The source of a requirement. <b class=\"origin\">kafka</b>: the behavior of Apache "
-	      "Kafka. <b class=\"origin\">proposal</b>: the text of a KIP. <b class=\"origin\">kit</b>: a "
-	      "decision of kassay where a KIP is silent.</dd></dl></details>\n", out);
+	      "leniently. <b class=\"level\">may</b> and <b class=\"level\">observe</b>: it is only "
+	      "recorded.</dd><dt>origin</dt><dd>The source of a requirement. <b class=\"origin\">kafka</b>: the "
+	      "behavior of Apache Kafka. <b class=\"origin\">proposal</b>: the text of a KIP. <b "
+	      "class=\"origin\">kit</b>: a decision of kassay where a KIP is silent.</dd></dl></details>\n", out);
 }
 
 static void put_filters(FILE *out, const struct matrix *m)

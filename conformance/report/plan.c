@@ -85,7 +85,9 @@ static void print_acls(FILE *out, const struct plan *plan, const char *prefix)
 	kt_table_print(&table, out, 0);
 	kt_table_fini(&table);
 	if (json_object_size(plan->operations[CF_CLUSTER]) && !json_object_size(plan->cluster_changes))
-		fputs("Cluster ACLs serve reads, validateOnly requests and transactions on the run's topics.\n", out);
+		fputs("The Cluster ACLs are needed only for reads, validateOnly requests and transactions on the run's "
+		      "topics.\n",
+		      out);
 }
 
 void cf_plan_print(FILE *out, const struct cf_items *items, const struct cf_target *target)

@@ -9,10 +9,11 @@
 /* X(name, file in the output directory, function, help) */
 #define CF_FORMATS(X)                                                                                         \
 	X(tap, "result.tap", cf_write_tap, "Test Anything Protocol, version 13")                              \
-	X(junit, "junit.xml", cf_write_junit, "JUnit's XML, as build servers read it")                        \
-	X(json, "result.json", cf_write_json, "everything; the other formats are drawn from it")              \
+	X(junit, "junit.xml", cf_write_junit, "JUnit XML, for build servers")                        \
+	X(json, "result.json", cf_write_json, "the complete result, from which the other formats are " \
+	  "derived")              \
 	X(markdown, "summary.md", cf_write_markdown, "a summary for a CI job or a pull request")              \
-	X(html, "report.html", cf_write_html, "one page with every case, requirement and byte behind a verdict")
+	X(html, "report.html", cf_write_html, "one page with all cases, requirements, requests and responses")
 
 /* Writes one result so that a terminal can show it; false on failure of out. JSON may be of anything. */
 typedef bool cf_write_fn(FILE *out, json_t *result);

@@ -51,7 +51,7 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 	if (*cf_text(step, "api"))
 		snprintf(after, size, ", after %s %lld", cf_text(step, "api"), cf_integer(step, "version", 0));
 	else if (step)
-		snprintf(after, size, ", after bytes that are no known request");
+		snprintf(after, size, ", after bytes that are not a known request");
 	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s", when, after);
 	set_verdict(row, CF_FAIL, reason);
 	json_object_set_new(row, "crashed", json_true());
@@ -82,7 +82,7 @@ size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 	if (certain) {
 		snprintf(note, size, "The target was lost during %s%s.", cf_text(row, "id"), after);
 	} else {
-		snprintf(note, size, "The target was lost during one of these cases (--jobs 1 tells which): ");
+		snprintf(note, size, "The target was lost during one of these cases (--jobs 1 shows which): ");
 		list_ids(suspects, note, size);
 	}
 	return culprit;

@@ -143,7 +143,7 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct cf_judgement j;
 
 	if (cf_step_ask(run, step, out, &err) == 0 && run->skipped)
-		return judgement(CF_PASS, "skipped: not possible at this point of the history");
+		return judgement(CF_PASS, "skipped: this step is not possible after the previous ones");
 	if (err.code == KT_OK)
 		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
 									    : judge_success(out);

@@ -6,7 +6,7 @@
 
 #include "conformance/run/runner.h"
 
-#define ONLY_ALLOWED "only allowed, and --strict asks for the right answer: "
+#define ONLY_ALLOWED "tolerated only without --strict: "
 
 static void set(json_t *row, enum cf_verdict verdict, const char *reason)
 {
@@ -82,6 +82,7 @@ static const struct {
 	const char *former, *current;
 } outdated[] = {
 	{ONLY_ALLOWED, ONLY_ALLOWED},
+	{"only allowed, and --strict asks for the right answer: ", ONLY_ALLOWED},
 	{"records.length", "records.bytes"},
 	{"the answer to ", "the response to "},
 };
@@ -157,7 +158,7 @@ static bool expect_failure(json_t *row, const struct cf_expected_failure *failur
 		return true;
 	}
 	if (verdict == CF_FAIL)
-		say(row, CF_FAIL, "%s; expected was \"%s\"", cf_text(row, "reason"), failure->message);
+		say(row, CF_FAIL, "%s; the profile expects \"%s\"", cf_text(row, "reason"), failure->message);
 	if (verdict == CF_PASS_LENIENT && expects_lenient(row, failure, strict))
 		return true;
 	if (verdict == CF_PASS || verdict == CF_PASS_LENIENT)

@@ -85,7 +85,7 @@ static int find_leader(struct cf_run *run, struct cf_destination to, struct cf_l
 	if (row)
 		cf_node_address(row, link->host, &link->port, err);
 	else
-		kt_fail(err, KT_ENET, "Metadata names no broker");
+		kt_fail(err, KT_ENET, "Metadata lists no broker");
 	json_decref(metadata);
 	return err->code;
 }
@@ -153,7 +153,9 @@ static struct cf_link *route_by_word(struct cf_run *run, const char *word, struc
 	while (word && to.role <= CF_TO_TRANSACTION && strcmp(word, words[to.role]) != 0)
 		to.role++;
 	if (to.role > CF_TO_TRANSACTION)
-		kt_fail(err, KT_EUSAGE, "to is \"broker\", \"leader\", \"coordinator\" or \"controller\", not \"%s\"",
+		kt_fail(err, KT_EUSAGE,
+			"to: must be \"broker\", \"leader\", \"coordinator\" or \"controller\", not "
+			"\"%s\"",
 			word);
 	else if (to.role >= CF_TO_LEADER && !to.name)
 		kt_fail(err, KT_EUSAGE, "to \"leader\" needs \"topic\", to \"coordinator\" needs \"transactionalId\"");

@@ -155,8 +155,8 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 	if (chosen == 0 && !selection->rerun)
 		return kt_fail(err, KT_EUSAGE, "no case is selected: invariants are checked while other cases run");
 	if (chosen == 0)
-		return kt_fail(err, KT_EUSAGE, "no case is selected: of what failed in that result %s",
-			       selection->only->n ? "nothing fits --only" : "the suite has nothing");
+		return kt_fail(err, KT_EUSAGE, "no case is selected: for the failures in that result, %s",
+			       selection->only->n ? "--only matches no case" : "the suite has no case");
 	add_sanity(suite, profile, selection, items, CF_AT_END);
 	return 0;
 }

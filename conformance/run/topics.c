@@ -101,7 +101,8 @@ static int create_once(struct cf_run *run, const char *name, json_t *configs, in
 	if (cf_error_code(row) == 0 || cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
 		cf_append_unique(run->topics, json_string(name));
 	else if (cf_error_code(row) == KW_ERR_INVALID_CONFIG && unknown_config(run->target, configs))
-		kt_fail(err, KT_EABSENT, "the target has no topic config %s", unknown_config(run->target, configs));
+		kt_fail(err, KT_EABSENT, "the target does not support the topic config "
+			"%s", unknown_config(run->target, configs));
 	else
 		kt_fail(err, KT_ENET, "topic %s cannot be created: %s", name, cf_error_text(row, why, sizeof why));
 	json_decref(answer);
@@ -205,7 +206,7 @@ static int await(struct cf_run *run, const char *name, int partitions, struct kt
 			return kt_fail(err, KT_EABSENT, "%s", why.text);
 		if (kc_now_ms() > deadline || why.code == KT_ECORRUPT ||
 		    (why.code == KT_ENET && !cf_target_is_alive(run->target)))
-			return kt_fail(err, KT_ETIMEOUT, "topic %s has no leader that serves it: %s", name, why.text);
+			return kt_fail(err, KT_ETIMEOUT, "topic %s has no available leader: %s", name, why.text);
 		kt_err_init(&why);
 		pause_ms(POLL);
 	}
@@ -244,7 +245,8 @@ static int append_roles(struct cf_run *run, json_t *spec, char *name, size_t siz
 	comma = strchr(name, ',');
 	if (comma)
 		*comma = '.';
-	return strchr(name, ',') ? kt_fail(err, KT_EABSENT, "a steered chain has only two validators") : err->code;
+	return strchr(name, ',') ? kt_fail(err, KT_EABSENT, "a topic's name can select at most two "
+					   "validators") : err->code;
 }
 
 static void find_append(void *found, const struct cf_access *access)

@@ -36,7 +36,7 @@ static int read_id(struct cf_case *cas, struct kt_obj *obj)
 		return obj->err->code;
 	if (!is_slug(cas->id) || strlen(cas->id) > 100)
 		return kt_obj_fail(obj, "id", KT_ESYNTAX,
-				   "must be words of a-z, 0-9 and \"-\" with dots between, at most 100 characters");
+				   "must be dot-separated words of a-z, 0-9 and \"-\", at most 100 characters");
 	n = strcspn(cas->id, ".");
 	if (n >= sizeof cas->family)
 		return kt_obj_fail(obj, "id", KT_ELIMIT, "the family's name is too long");
@@ -89,7 +89,7 @@ static int read_requirements(struct cf_case *cas, struct kt_obj *obj, const stru
 			return unknown_requirement(&arr, lookup->reg, id);
 	}
 	if (arr.n == 0 && !lookup->foreign)
-		return kt_obj_fail(obj, "requirements", KT_EUSAGE, "a case proves at least one requirement");
+		return kt_obj_fail(obj, "requirements", KT_EUSAGE, "a case needs at least one requirement");
 	cas->unregistered = cas->nrequirements == 0 || cas->nrequirements < arr.n;
 	return obj->err->code;
 }
@@ -125,7 +125,7 @@ static int read_versions(struct cf_case *cas, struct kt_obj *obj)
 	if (!kt_obj_object(obj, "versions", &versions))
 		return obj->err->code;
 	if (json_object_size(versions.json) != 1)
-		return kt_obj_fail(obj, "versions", KT_EUSAGE, "names one API");
+		return kt_obj_fail(obj, "versions", KT_EUSAGE, "must name exactly one API");
 	kt_obj_each(&versions, &name);
 	cas->api = kw_api_key(name);
 	if (cas->api < 0)
@@ -139,7 +139,7 @@ static int read_versions(struct cf_case *cas, struct kt_obj *obj)
 			  &cas->versions[cas->nversions]))
 		cas->nversions++;
 	if (obj->err->code == KT_OK && cas->nversions == 0)
-		return kt_obj_fail(&versions, name, KT_EUSAGE, "names no version");
+		return kt_obj_fail(&versions, name, KT_EUSAGE, "must name at least one version");
 	return obj->err->code;
 }
 
@@ -214,7 +214,7 @@ static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct looku
 	if (cf_steps_read(&cas->steps, lookup->verbs, &steps) || cf_steps_read(&cas->cleanup, lookup->verbs, &cleanup))
 		return obj->err->code;
 	if (steps.n == 0)
-		return kt_obj_fail(obj, "steps", KT_EUSAGE, "a case has at least one step");
+		return kt_obj_fail(obj, "steps", KT_EUSAGE, "a case needs at least one step");
 	return kt_obj_done(obj);
 }
 

@@ -107,7 +107,7 @@ int cf_globs_check(const struct kt_list *globs, const char *option, const struct
 		if (!kt_is_utf8(globs->v[i]))
 			return kt_fail(err, KT_EUSAGE, "%s \"%.150s\" is not UTF-8", option, globs->v[i]);
 		if (!fits_any(globs->v[i], suite))
-			return kt_fail(err, KT_EUSAGE, "%s \"%.150s\" fits no case%s", option, globs->v[i],
+			return kt_fail(err, KT_EUSAGE, "%s \"%.150s\" matches no case%s", option, globs->v[i],
 				       hint(suite, globs->v[i], text));
 	}
 	return 0;
@@ -120,7 +120,7 @@ static int check_member(const struct cf_profile *profile, const char *path, cons
 
 	if (fits_any(glob, suite))
 		return 0;
-	return kt_json_fail(&profile->doc, path, err, KT_EUNKNOWN, "\"%.150s\" fits no case%s", glob,
+	return kt_json_fail(&profile->doc, path, err, KT_EUNKNOWN, "\"%.150s\" matches no case%s", glob,
 			    hint(suite, glob, text));
 }
 

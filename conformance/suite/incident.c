@@ -20,7 +20,7 @@ static int read_notes(struct cf_incident *incident, struct kt_obj *obj)
 	if (!kt_obj_array(obj, "notes", &arr))
 		return obj->err->code;
 	if (!incident->frame)
-		return kt_obj_fail(obj, "notes", KT_EUSAGE, "notes are about the bytes of \"frame\"");
+		return kt_obj_fail(obj, "notes", KT_EUSAGE, "notes need a \"frame\" to refer to");
 	incident->notes = calloc(arr.n + 1, sizeof *incident->notes);
 	if (!incident->notes)
 		return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");
@@ -73,7 +73,7 @@ static int read_log(struct cf_incident *incident, struct kt_obj *obj)
 		return obj->err->code;
 	if (!keep_offsets)
 		return kt_obj_fail(&log, "keepOffsets", KT_EUSAGE,
-				   "an incident's bytes are kept as they are: true is expected");
+				   "must be true, because an incident's bytes are stored unchanged");
 	if (!incident->topic)
 		return kt_obj_fail(obj, "log", KT_EUSAGE, "\"log\" needs \"topic\"");
 	incident->has_log = true;
@@ -208,7 +208,7 @@ static json_t *log_steps(const struct cf_incident *incident)
 				  "replicaId", -1, "maxWaitMs", 0, "minBytes", 1,
 				  "maxBytes", INT32_MAX, "topics", "topic", "$topic", "partitions", "partition", 0,
 				  "fetchOffset", 0, "partitionMaxBytes", INT32_MAX, "expect", "name",
-				  "fetched as they are", "error", "NONE", "body", "records", base64);
+				  "the bytes are fetched unchanged", "error", "NONE", "body", "records", base64);
 	}
 	free(base64);
 	return steps;

@@ -59,7 +59,7 @@ static void check_order(struct lint *lint)
 	const struct cf_requirement *heaviest = cf_case_heaviest(lint->cas), *first = lint->cas->requirements[0];
 
 	if (heaviest != first)
-		find(lint, lint->cas->file, "the requirement that weighs most, %s (%s), comes behind %s (%s)",
+		find(lint, lint->cas->file, "the strongest requirement, %s (%s), must come before %s (%s)",
 		     heaviest->id, cf_level_words[heaviest->level], first->id, cf_level_words[first->level]);
 }
 
@@ -206,7 +206,7 @@ static void check_request(struct lint *lint, json_t *request, const char *path)
 
 	if (api < 0) {
 		snprintf(below, sizeof below, "%s.api", path);
-		find_at(lint, below, "there is no such request");
+		find_at(lint, below, "unknown request type");
 		return;
 	}
 	snprintf(below, sizeof below, "%s.body", path);
@@ -235,19 +235,19 @@ static void check_steps(struct lint *lint)
 	const struct cf_case *cas = lint->cas;
 
 	if (!has_question(&cas->steps))
-		find(lint, cas->file, "no step expects anything");
+		find(lint, cas->file, "no step has an expectation");
 	for (size_t i = 0; i < cas->steps.n; i++) {
 		const struct cf_step *step = &cas->steps.v[i];
 		char path[80];
 
 		if (!has_strict(step))
-			find(lint, cas->file, "%s: no alternative is strict: what is the right answer?", step->path);
+			find(lint, cas->file, "%s: one alternative must be strict", step->path);
 		snprintf(path, sizeof path, "%s.%s", step->path, step->verb->name);
 		check_batches(lint, step->args, path);
 		check_requests(lint, step);
 		if (disturbs(step) && !cas->exclusive)
 			find(lint, cas->file,
-			     "%s: changes what other cases see, and the case is not exclusive", step->path);
+			     "%s: affects other cases, so the case must be exclusive", step->path);
 	}
 }
 
@@ -314,7 +314,7 @@ static void check_requirements(struct lint *lint)
 			for (size_t k = 0; k < lint->suite->cases[c]->nrequirements; k++)
 				proved |= lint->suite->cases[c]->requirements[k] == &reg->v[i];
 		if (!proved)
-			find(lint, reg->families[reg->v[i].family].doc.name, "no case proves %s", reg->v[i].id);
+			find(lint, reg->families[reg->v[i].family].doc.name, "no case tests %s", reg->v[i].id);
 	}
 }
 

@@ -20,7 +20,7 @@ static int read_list(struct cf_mutant_book *book, struct kt_obj *obj, const char
 		return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");
 	book->v = v;
 	if (cf_mutant_find(book, name))
-		return kt_obj_fail(obj, name, KT_EUSAGE, "the mutant has a list already");
+		return kt_obj_fail(obj, name, KT_EUSAGE, "the mutant is listed twice");
 	kt_obj_array(obj, name, &cases);
 	while (kt_arr_str(&cases, &id))
 		continue;
@@ -123,7 +123,7 @@ static size_t check_list(const struct cf_mutant_book *book, const struct cf_muta
 	json_t *id;
 
 	if (json_array_size(list->cases) == 0 && strcmp(list->mutant, CF_MUTANT_NONE) != 0) {
-		snprintf(text, sizeof text, "%s: no case notices this mutant", list->mutant);
+		snprintf(text, sizeof text, "%s: no case detects this mutant", list->mutant);
 		fn(arg, book->files[list->file].name, text);
 		found++;
 	}
@@ -173,9 +173,9 @@ size_t cf_mutant_book_lint(const struct cf_mutant_book *book, const struct cf_su
 			continue;
 		if (cf_mutant_lists(none, instance))
 			snprintf(text, sizeof text,
-				 "a mutant turns %s red: take it out of mutants/none.json", instance->id);
+				 "a mutant makes %s fail: remove it from mutants/none.json", instance->id);
 		else
-			snprintf(text, sizeof text, "no mutant turns %s red", instance->id);
+			snprintf(text, sizeof text, "no mutant makes %s fail", instance->id);
 		fn(arg, instance->cas->file, text);
 		found++;
 	}

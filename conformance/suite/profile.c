@@ -118,7 +118,7 @@ static int read_prefix(struct kt_obj *obj, const char **prefix)
 {
 	if (kt_obj_str(obj, "topicPrefix", prefix) && !cf_prefix_is_valid(*prefix))
 		return kt_obj_fail(obj, "topicPrefix", KT_ERANGE,
-				   "must be at most %d of the characters that names of topics have", PREFIX_MAX);
+				   "must be at most %d characters that are valid in a topic name", PREFIX_MAX);
 	return obj->err->code;
 }
 
@@ -169,7 +169,7 @@ int cf_profile_load(struct cf_profile *profile, const char *defaults, const char
 	profile->recovery_ms = RECOVERY_MS;
 	profile->topicPrefix = "kassay-";
 	profile->names = json_object();
-	profile->login.how = "--command-config, or \"login\" in a --profile gives it";
+	profile->login.how = "set the login with --command-config, or with \"login\" in a --profile";
 	if (kt_json_load(&profile->defaults, defaults, err) || read_profile(profile, &profile->defaults, false, err))
 		return err->code;
 	if (file && kt_json_load(&profile->doc, file, err) == 0)

@@ -203,7 +203,7 @@ static int read_expect(struct cf_step *step, struct kt_obj *obj)
 		if (read_alternative(alt, &sub))
 			break;
 		if (!alt->name)
-			return kt_obj_fail(&sub, NULL, KT_EUSAGE, "one of several alternatives needs a name");
+			return kt_obj_fail(&sub, NULL, KT_EUSAGE, "each of several alternatives needs a name");
 	}
 	return obj->err->code;
 }
@@ -219,7 +219,7 @@ static const struct cf_verb *find_verb(const struct cf_verb *verbs, struct kt_ob
 			continue;
 		if (found) {
 			kt_obj_fail(obj, verb->name, KT_EUSAGE,
-				    "a step has one verb, and \"%s\" is there already", found->name);
+				    "a step can have only one verb, and this one already has \"%s\"", found->name);
 			return NULL;
 		}
 		found = verb;

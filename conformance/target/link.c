@@ -37,7 +37,7 @@ static int blame(int api, int version, struct kt_err *err)
 		snprintf(number, sizeof number, " %d", version);
 	kt_err_line(err, line, sizeof line);
 	kt_err_init(err);
-	return kt_fail(err, KT_ECORRUPT, "the answer to %s%s cannot be read: %s", kw_api_name(api), number, line);
+	return kt_fail(err, KT_ECORRUPT, "the response to %s%s cannot be read: %s", kw_api_name(api), number, line);
 }
 
 /* ---- opening ---- */
@@ -300,7 +300,8 @@ static int check_correlation(struct cf_link *link, int32_t got, struct kt_err *e
 	if (!due)
 		return kt_fail(err, KT_ECORRUPT, "correlation id %d, and no request awaits an answer", (int)got);
 	if (got != sent)
-		return kt_fail(err, KT_ECORRUPT, "correlation id %d, sent was %d", (int)got, (int)sent);
+		return kt_fail(err, KT_ECORRUPT, "the response has correlation id %d instead of "
+			       "%d", (int)got, (int)sent);
 	return 0;
 }
 

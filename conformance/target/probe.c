@@ -70,7 +70,7 @@ static int choose_broker(struct cf_target *target, struct kt_err *err)
 		return err->code;
 	if (!given)
 		snprintf(target->note, sizeof target->note,
-			 "Metadata lists %d brokers and none at %s: what was asked is broker %d at %s.",
+			 "Metadata lists %d brokers, but none at %s; broker %d at %s was tested instead.",
 			 target->brokers, was, target->broker_id,
 			 kt_address(is, sizeof is, target->host, target->port));
 	else if (chosen != given)
@@ -163,7 +163,7 @@ static void find_controller(struct cf_target *target)
 					 "partitions", "partitionIndex", 0), &quorum, &err)) {
 		found(target, CF_CAN_CONTROLLER, false, "DescribeQuorum version 2: %s", err.text);
 	} else if (refusal_of(quorum)) {
-		found(target, CF_CAN_CONTROLLER, false, "DescribeQuorum answered %s",
+		found(target, CF_CAN_CONTROLLER, false, "DescribeQuorum returned %s",
 		      cf_error_text(refusal_of(quorum), why, sizeof why));
 	} else if (!take_listener(target, quorum, &err)) {
 		found(target, CF_CAN_CONTROLLER, false, "%s", err.text);
@@ -211,7 +211,7 @@ static void probe_controller(struct cf_target *target)
 	}
 	link = cf_target_controller(target);
 	if (ask_versions(&link, &target->controller_apis, &err))
-		found(target, CF_CAN_CONTROLLER, false, "%s does not answer ApiVersions: %s%s",
+		found(target, CF_CAN_CONTROLLER, false, "%s does not respond to ApiVersions: %s%s",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text,
 		      err.code == KT_EPEER ? " (controller.security.protocol sets it for controllers)" : "");
 	cf_link_close(&link);
@@ -262,7 +262,8 @@ static void find_observations(struct cf_target *target, json_t *described)
 		      "the profile names no file, and DescribeConfigs of broker %d does not list %s", target->broker_id,
 		      config);
 	} else if (access(dir, R_OK | X_OK) != 0) {
-		found(target, CF_CAN_OBSERVATIONS, false, "%s is %s, which is not here", config, own);
+		found(target, CF_CAN_OBSERVATIONS, false, "%s is %s, which does not exist on this "
+		      "machine", config, own);
 	} else {
 		found(target, CF_CAN_OBSERVATIONS, true, "DescribeConfigs of broker %d lists %s: %s", target->broker_id,
 		      config, own);
@@ -356,7 +357,8 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
 		      listed ? "lists" : "does not list", name);
 	else
-		found(target, capability, false, "no topic's configs can be read; a run finds out with its own topic");
+		found(target, capability, false, "cannot read any topic's configs; a run detects this with a topic of "
+		      "its own");
 	target->can[capability].uncertain = name && !described;
 }
 
@@ -409,7 +411,7 @@ static struct cf_ability topic_takes(struct cf_link *link, const char *stem, con
 
 		ability.present = code == KW_ERR_NONE;
 		ability.uncertain = kc_is_retriable(code) || code == KW_ERR_UNKNOWN_SERVER_ERROR;
-		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics with %s answered %s", name,
+		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics with %s returned %s", name,
 			 cf_error_text(cf_at(created, "topics[0]"), text, sizeof text));
 	}
 	kt_clean(ability.evidence);
@@ -495,7 +497,7 @@ static void probe_features(struct cf_target *target)
 
 	add_feature_settings(target);
 	if (target->level < 0)
-		found(target, CF_CAN_FEATURES, false, "ApiVersions names no finalized metadata.version");
+		found(target, CF_CAN_FEATURES, false, "ApiVersions lists no finalized metadata.version");
 	else if (!cf_target_lists(target->apis, UPDATE_FEATURES, &min, &max))
 		found(target, CF_CAN_FEATURES, false, "ApiVersions does not list UpdateFeatures");
 	else
@@ -507,7 +509,7 @@ static void probe_features(struct cf_target *target)
 		found(target, CF_CAN_ELR, true,
 		      "ApiVersions names level %d of eligible.leader.replicas.version as finalized", elr);
 	else
-		found(target, CF_CAN_ELR, false, "ApiVersions names no finalized eligible.leader.replicas.version");
+		found(target, CF_CAN_ELR, false, "ApiVersions lists no finalized eligible.leader.replicas.version");
 }
 
 int cf_target_probe(struct cf_target *target, const char *bootstrap, const struct cf_profile *profile,

@@ -19,7 +19,7 @@ int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_e
 
 	if (n == 0 || n >= KT_HOST_MAX || number < 1 || number > UINT16_MAX)
 		return kt_fail(err, KT_ENET, "the target names host %s, port %" JSON_INTEGER_FORMAT
-			       ", which is no address",
+			       ", which is not a valid address",
 			       cf_brief(json_object_get(node, "host"), brief, sizeof brief), number);
 	memcpy(host, text, n + 1);
 	*port = (int)number;

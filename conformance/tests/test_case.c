@@ -39,10 +39,11 @@ static void faults_name_file_line_and_member(void **state)
 	check_fault("{\"id\": \"a.b\", \"title\": \"t\",\n" STEPS ",\n\"needs\": [\"level:+28\"]}", 3, "$.needs[0]",
 		    "unknown capability \"level:+28\"");
 	check_fault("{\"id\": \"A.b\", \"title\": \"t\", " STEPS "}", 1, "$.id",
-		    "must be words of a-z, 0-9 and \"-\" with dots between, at most 100 characters");
+		    "must be dot-separated words of a-z, 0-9 and \"-\", at most 100 characters");
 	check_fault("{\"id\": \"a\", \"title\": \"t\", " STEPS "}", 1, "$.id",
-		    "must be words of a-z, 0-9 and \"-\" with dots between, at most 100 characters");
-	check_fault("{\"id\": \"a.b\", \"title\": \"t\", \"steps\": []}", 1, "$.steps", "a case has at least one step");
+		    "must be dot-separated words of a-z, 0-9 and \"-\", at most 100 characters");
+	check_fault("{\"id\": \"a.b\", \"title\": \"t\", \"steps\": []}", 1, "$.steps",
+		"a case needs at least one step");
 	check_fault("{\"id\": \"a.b\", \"title\": \"t\", \"versions\": {\"Prodce\": [9]}, " STEPS "}", 1,
 		    "$.versions.Prodce", "unknown API \"Prodce\"");
 	check_fault("{\"id\": \"a.b\", \"title\": \"t\", \"versions\": {\"Produce\": [9, 99]}, " STEPS "}", 1,
@@ -50,7 +51,7 @@ static void faults_name_file_line_and_member(void **state)
 	check_fault("{\"id\": \"a.b\", \"title\": \"t\", \"levels\": [29, 23], " STEPS "}", 1, "$.levels[1]",
 		    "must be 29 to 32767, not 23");
 	check_fault("{\"id\": \"a.b\", \"title\": \"for $topic only\", " STEPS "}", 1, "$.title",
-		    "inside a text a variable is written ${topic}");
+		    "inside a string, write the variable as ${topic}");
 }
 
 static void check_step(const char *step, const char *path, const char *wanted)
@@ -71,14 +72,14 @@ static void faults_of_steps(void **state)
 	check_step("{\"probe\": {}, \"capture\": {\"id\": \"topics[banana]\"}}", "$.steps[1].capture.id",
 		   "invalid path \"topics[banana]\": expected [INDEX] or [MEMBER=VALUE] at \"[banana]\"");
 	check_step("{\"probe\": {}, \"level\": {\"to\": 3}}", "$.steps[1].level",
-		   "a step has one verb, and \"probe\" is there already");
+		   "a step can have only one verb, and this one already has \"probe\"");
 	check_step("{\"produce\": {\"topic\": \"$t\", \"batches\": []}}", "$.steps[1]", "\"produce\" needs \"expect\"");
 	check_step("{\"produce\": {\"topic\": 7, \"batches\": []}, \"expect\": {}}", "$.steps[1].produce.topic",
 		   "must be a string");
 	check_step("{\"produce\": {\"batches\": []}, \"expect\": {}}", "$.steps[1].produce",
 		   "missing member \"topic\"");
 	check_step("{\"level\": {\"too\": 3}}", "$.steps[1].level",
-		   "missing member \"to\"; did you mean it by \"too\"?");
+		   "missing member \"to\"; is \"too\" a misspelling of it?");
 	check_step("{\"probe\": {\"onn\": \"new\"}}", "$.steps[1].probe.onn",
 		   "unknown member \"onn\"; did you mean \"on\"?");
 	check_step("{\"probe\": {}, \"expect\": {\"eror\": \"NONE\"}}", "$.steps[1].expect.eror",
@@ -90,7 +91,7 @@ static void faults_of_steps(void **state)
 	check_step("{\"probe\": {}, \"expect\": {\"body\": {\"a\": {\"$lenght\": 1}}}}", "$.steps[1].expect.body.a",
 		   "unknown operator \"$lenght\"; did you mean \"$length\"?");
 	check_step("{\"probe\": {}, \"expect\": [{\"error\": \"NONE\"}]}", "$.steps[1].expect[0]",
-		   "one of several alternatives needs a name");
+		   "each of several alternatives needs a name");
 	check_step("{\"probe\": {}, \"within\": 0}", "$.steps[1].within", "must be 1 to 60000, not 0");
 }
 

@@ -23,11 +23,11 @@ says '^ok 2 - records.crc.mismatch@v9$'
 expect 2 'no case is an error' run --only 'records.crc.mismach'
 says 'did you mean "records.crc.mismatch"'
 expect 2 'what is to be left out must be there' run --only 'sanity.*' --skip 'registraton.*'
-says '^conformance run: --skip "registraton.\*" fits no case; did you mean "registration.\*"\?$'
+says '^conformance run: --skip "registraton.\*" matches no case; did you mean "registration.\*"\?$'
 expect 2 'one glob of two' run --only 'sanity.*' --only nope
-says '^conformance run: --only "nope" fits no case'
+says '^conformance run: --only "nope" matches no case'
 expect 2 'list has the same rule' "$build/conformance" list --only nope
-says '^conformance list: --only "nope" fits no case; `conformance list` shows all$'
+says '^conformance list: --only "nope" matches no case; `conformance list` shows all$'
 expect 2 'no broker is an error' "$build/conformance" run
 expect 3 'a broker that is not there' "$build/conformance" run --bootstrap-server 127.0.0.1:1
 expect 4 'nothing but what is left out' run --only 'records.crc.*' --skip 'records.*' --skip 'sanity.*'
@@ -67,10 +67,10 @@ expect 2 'a profile that is not right' run --profile "$dir/bad.json"
 says 'bad.json:1: .*unknown member "capabilitis"; did you mean "capabilities"'
 echo '{"disabled": ["sanity.*", "registraton.*"]}' >"$dir/bad.json"
 expect 2 'a glob of a profile that fits nothing' run --profile "$dir/bad.json"
-says 'bad.json:1: \$.disabled\[1\]: "registraton.\*" fits no case; did you mean "registration.\*"\?$'
+says 'bad.json:1: \$.disabled\[1\]: "registraton.\*" matches no case; did you mean "registration.\*"\?$'
 echo '{"expectedFailures": [{"case": "records.crc.mismach", "message": "", "why": "x"}]}' >"$dir/bad.json"
 expect 2 'nor one that is expected to fail' run --profile "$dir/bad.json"
-says 'bad.json:1: \$.expectedFailures\[0\].case: "records.crc.mismach" fits no case; did you mean'
+says 'bad.json:1: \$.expectedFailures\[0\].case: "records.crc.mismach" matches no case; did you mean'
 
 for file in fixtures/incidents/*.json; do
 	id=$(basename "$file" .json)
@@ -113,13 +113,13 @@ says '^good +validators.reversed  1 red$'
 says '^3 of 3 mutants, [0-9]+ cases: each fails exactly its listed cases$'
 sed -i 's/"validators.order"/"validators.default"/' "$dir/data/mutants/validators.json"
 expect 1 'a mutant that is not as listed' mutants --only validators.reversed
-says '^ +listed, but green  validators.default$'
-says '^ +red, but not listed  validators.order$'
+says '^ +listed, but passed  validators.default$'
+says '^ +failed, but not listed  validators.order$'
 sed -i 's/"validators.default"/"validators.ordr"/' "$dir/data/mutants/validators.json"
 expect 1 'lint of a list with an unknown case' "$build/conformance" lint --data "$dir/data"
 says 'unknown case "validators.ordr"; did you mean "validators.order"'
 expect 2 'no mutant is an error' "$build/conformance" mutants --only 'records.crc-*' --only 'records.crc-befor-size'
-says 'fits no mutant; did you mean "records.crc-before-size"'
+says 'matches no mutant; did you mean "records.crc-before-size"'
 cat >"$dir/dies" <<-X
 	#!/bin/sh
 	case "\$*" in *--mutant*) ;; *) exec "$build/fakebroker" "\$@" ;; esac
@@ -138,7 +138,7 @@ says '^conformance mutants: .*/nosuch: No such file or directory$'
 expect 3 'a folder' mutants --fakebroker "$dir"
 says '^conformance mutants: .*: is a directory, not a program$'
 expect 3 'another program' mutants --fakebroker "$(type -P true)"
-says '^conformance mutants: .*/true is no fakebroker: `--list mutants --json` lists none$'
+says '^conformance mutants: .*/true is not a fakebroker: `--list mutants --json` lists no mutants$'
 expect 2 'a mutant that there is not' "$build/fakebroker" --mutant validators.reverse --check
 says 'unknown mutant "validators.reverse"; did you mean "validators.reversed"'
 
@@ -181,7 +181,7 @@ expect 0 'a level that is too low for a case' run --only 'registration.*'
 says '^unsupported, [0-9]+ cases?: metadata.version is 13, the case needs'
 equal 'hints about the scenario, which is all there' "$(grep -c 'was started without' "$dir/log")" 0
 expect 4 'a feature that is off' "$build/conformance" replay S24 --bootstrap-server "$at"
-says '^unsupported: elr: ApiVersions names no finalized eligible.leader.replicas.version$'
+says '^unsupported: elr: ApiVersions lists no finalized eligible.leader.replicas.version$'
 stop "$pid"
 start --port 0 --set log.cleaner.min.compaction.lag.ms=60000 --set log.cleaner.delete.retention.ms=0 \
 	--set log.message.timestamp.type=LogAppendTime --set compression.type=zstd || exit 1
@@ -244,10 +244,10 @@ cat >"$dir/data/cases/fetch/refused.json" <<-'X'
 X
 jq '.id = "fetch.beyond" | del(.steps[0])' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/beyond.json"
 expect 3 'a record beyond the end proves nothing' run --data "$dir/data" --only fetch.beyond
-says '^error +fetch.beyond  step 1 compact: there is no record 0 to be taken away: the log ends at offset 0$'
+says '^error +fetch.beyond  step 1 compact: record 0 cannot be compacted: the log ends at offset 0$'
 jq '.id = "fetch.kept" | .topics.topic = {}' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/kept.json"
 expect 3 'a topic that is not compacted' run --data "$dir/data" --only fetch.kept
-says '^error +fetch.kept  step 2 compact: the control API answers 4[0-9]+: [^{}?]+$'
+says '^error +fetch.kept  step 2 compact: the control API returned 4[0-9]+: [^{}?]+$'
 refuse Fetch NOT_LEADER_OR_FOLLOWER
 expect 0 'a refusal is no proof' run --data "$dir/data" --only fetch.refused --skip 'sanity.*'
 says '^pass +fetch.refused$'
@@ -256,6 +256,6 @@ expect 0 'a probe that may not see configurations' "$build/conformance" probe --
 says 'DescribeConfigs of broker 1: CLUSTER_AUTHORIZATION_FAILED \(31\)'
 refuse DescribeQuorum CLUSTER_AUTHORIZATION_FAILED
 expect 0 'nor the quorum' "$build/conformance" probe --bootstrap-server "$at"
-says 'DescribeQuorum answered CLUSTER_AUTHORIZATION_FAILED \(31\)'
+says 'DescribeQuorum returned CLUSTER_AUTHORIZATION_FAILED \(31\)'
 
 finish

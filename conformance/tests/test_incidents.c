@@ -270,10 +270,10 @@ static void faulty_files_are_refused(void **state)
 		const char *log, *text;    /* behind "log": a value, and perhaps more members */
 	} faulty[] = {
 		{"null, \"notes\": [{\"at\": 0, \"size\": 1, \"text\": \"t\"}]",
-		 "notes are about the bytes of \"frame\""},
+		 "notes need a \"frame\" to refer to"},
 		{"{}", "missing member \"keepOffsets\""},
 		{"{\"keepOffsets\": false, \"records\": {\"batches\": []}}",
-		 "an incident's bytes are kept as they are: true is expected"},
+		 "must be true, because an incident's bytes are stored unchanged"},
 		{"{\"keepOffsets\": true, \"records\": {\"batches\": [{\"count\": \"x\"}]}}",
 		 "must be a whole number, not a string"},
 	};

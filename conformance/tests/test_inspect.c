@@ -143,7 +143,7 @@ static void the_changed_byte_is_named(void **state)
 	copy = exact(input.objects.v->bytes.p, input.objects.v->bytes.n);
 	copy[60] = 7;
 	show_set(copy, input.objects.v->bytes.n, false);
-	assert_string_equal(inspector.first, "byte 57 of batch 0: count says 7, lastOffsetDelta says 4");
+	assert_string_equal(inspector.first, "byte 57 of batch 0: count is 7, which does not match lastOffsetDelta 4");
 	copy[60] = 5;
 	copy[100] ^= 4;
 	show_set(copy, input.objects.v->bytes.n, false);

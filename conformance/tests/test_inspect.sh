@@ -247,7 +247,7 @@ says 'did you mean "cleanup.policy"'
 # Wrong bytes.
 printf '\x07' | dd of="$segment" bs=1 seek=60 conv=notrunc 2>/dev/null
 expect 1 'a wrong count' inspect "$segment"
-says 'first byte 57 of batch 0: count says 7, lastOffsetDelta says 4$'
+says 'first byte 57 of batch 0: count is 7, which does not match lastOffsetDelta 4$'
 says '\^\^\^\^\^'
 truncate -s -1 "$segment"
 expect 1 'a cut segment' inspect "$segment"
@@ -291,13 +291,13 @@ says 'is not a network capture'
 expect 2 'no file' inspect "$dir/nothing"
 mkdir "$dir/folder"
 expect 2 'an empty folder' inspect "$dir/folder"
-says "is a folder without a broker's files or the result.json of a failure"
+says "is a directory with neither a broker's files nor a failure's result.json"
 expect 2 'nor can it be replayed' "$build/conformance" replay "$dir/folder"
 says 'has no log segments'
 for option in --stored --produced --request '--response Fetch:12'; do
 	# shellcheck disable=SC2086
 	expect 2 "a capture as $option" inspect $option "$dir/capture.pcap"
-	says 'is a network capture: --request, --response, --stored and --produced are for others$'
+	says 'is a network capture, so --request, --response, --stored and --produced do not apply$'
 done
 
 # Names that a terminal would obey, or that are no UTF-8.

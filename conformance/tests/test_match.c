@@ -156,7 +156,8 @@ static void patterns_are_checked(void **state)
 	check_pattern("{\"a\":{\"$range\":[1]}}", KT_ETYPE, "a.$range", "must be an array of two numbers");
 	check_pattern("{\"a\":{\"$any\":false}}", KT_ETYPE, "a.$any", "must be true");
 	check_pattern("{\"$error\":\"NO_SUCH\"}", KT_EUNKNOWN, "$error", "unknown error name \"NO_SUCH\"");
-	check_pattern("{\"$any\":true,\"b\":1}", KT_EUNKNOWN, "$any", "an operator stands alone in its object");
+	check_pattern("{\"$any\":true,\"b\":1}", KT_EUNKNOWN, "$any",
+		"an operator must be the only member of its object");
 	check_pattern("{\"$oneOf\":[]}", KT_ETYPE, "$oneOf", "must be an array of patterns");
 	check_pattern("{\"$oneOf\":\"$list\"}", 0, "", "");
 	check_pattern("{\"$plus\":[1]}", KT_ETYPE, "$plus", "must be an array of whole numbers");
@@ -174,10 +175,11 @@ static void patterns_can_fail(void **state)
 	check_pattern("{\"a\":{\"$range\":[\"x\",\"$b\"]}}", KT_ETYPE, "a.$range", "must be an array of two numbers");
 	check_pattern("{\"$range\":[1,\"$$b\"]}", KT_ETYPE, "$range", "must be an array of two numbers");
 	check_pattern("{\"$range\":[2,1]}", KT_ERANGE, "$range",
-		      "holds no number: its low end is above its high end");
-	check_pattern("{\"$contains\":\"\"}", KT_EUSAGE, "$contains", "must not be empty: that is in every text");
+		      "is an empty range: its minimum is above its maximum");
+	check_pattern("{\"$contains\":\"\"}", KT_EUSAGE, "$contains",
+		"must not be empty, because an empty string matches everything");
 	check_pattern("{\"$contains\":[\"a\",\"\"]}", KT_EUSAGE, "$contains",
-		      "holds an empty text, which is in every text");
+		      "contains an empty string, which matches everything");
 }
 
 /* Once variables have their values, they are operands like others. */

@@ -241,7 +241,7 @@ static void very_many_at_once(void **state)
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	assert_int_equal(inspector.faults, 0);
 	says("Metadata 1, 20 bytes, answered after 1.002000 s with 20 bytes");
-	says("its request was not captured, or was the oldest of too many without a response");
+	says("its request was not captured, or was dropped because too many were pending");
 }
 
 /* The same packets in the blocks of pcapng: section, interface, packets. */

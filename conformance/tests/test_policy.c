@@ -37,9 +37,9 @@ static void levels_weigh(void **state)
 	check("fail", "observe", "a.b", "why", true, "pass", "observe: why");
 	check("pass-lenient", "must", "a.b", "", false, "pass-lenient", "");
 	check("pass-lenient", "must", "a.b", "", true, "fail",
-	      "only allowed, and --strict asks for the right answer: other way");
+	      "tolerated only without --strict: other way");
 	check("pass-lenient", "should", "a.b", "", true, "fail",
-	      "only allowed, and --strict asks for the right answer: other way");
+	      "tolerated only without --strict: other way");
 	check("inconclusive", "should", "a.b", "why", false, "inconclusive", "why");
 }
 
@@ -60,7 +60,8 @@ static void former_wordings_match(void **state)
 	check("fail", "must", "old.silent", "step 1 send: expected a response, but none came", false, "xfail",
 	      "step 1 send: expected a response, but none came (old)");
 	check("fail", "must", "old.silent", "step 2 send: expected a response, but none came", false, "fail",
-	      "step 2 send: expected a response, but none came; expected was \"step 1 send: expected an answer, got\"");
+	      "step 2 send: expected a response, but none came; the profile expects \"step 1 send: "
+	      "expected an answer, got\"");
 }
 
 static void expected_failures(void **state)
@@ -69,7 +70,7 @@ static void expected_failures(void **state)
 	check("fail", "must", "records.crc.x", "step 1 produce: errorCode: no", false, "xfail",
 	      "step 1 produce: errorCode: no (issue 7)");
 	check("fail", "must", "records.crc.x", "step 2 endOffset: no", false, "fail",
-	      "step 2 endOffset: no; expected was \"step 1 produce: errorCode\"");
+	      "step 2 endOffset: no; the profile expects \"step 1 produce: errorCode\"");
 	check("pass", "must", "records.crc.x", "", false, "xpass", "it was expected to fail (issue 7)");
 	check("unsupported", "must", "records.crc.x", "no", false, "unsupported", "no");
 	check("pass", "must", "records.other", "", false, "pass", "");
@@ -87,14 +88,14 @@ static void expected_failures_of_less_than_a_must(void **state)
 			check("fail", levels[i], "records.crc.x", "step 1 produce: errorCode: no", strict, "xfail",
 			      "step 1 produce: errorCode: no (issue 7)");
 	check("fail", "should", "records.crc.x", "step 2: no", true, "fail",
-	      "step 2: no; expected was \"step 1 produce: errorCode\"");
+	      "step 2: no; the profile expects \"step 1 produce: errorCode\"");
 	check("fail", "should", "records.crc.x", "step 2: no", false, "pass-lenient",
-	      "should: step 2: no; expected was \"step 1 produce: errorCode\"");
+	      "should: step 2: no; the profile expects \"step 1 produce: errorCode\"");
 	check("fail", "observe", "records.crc.x", "step 2: no", true, "pass",
-	      "observe: step 2: no; expected was \"step 1 produce: errorCode\"");
+	      "observe: step 2: no; the profile expects \"step 1 produce: errorCode\"");
 	check("pass-lenient", "should", "records.crc.x", "", false, "xpass", "it was expected to fail (issue 7)");
 	check("pass-lenient", "must", "records.lenient", "", true, "xfail",
-	      "only allowed, and --strict asks for the right answer: other way (issue 8)");
+	      "tolerated only without --strict: other way (issue 8)");
 	check("pass-lenient", "must", "records.lenient", "", false, "pass-lenient", "");
 	check("pass-lenient", "observe", "records.lenient", "", true, "xpass", "it was expected to fail (issue 8)");
 }

@@ -63,8 +63,8 @@ start --port 0 --nodes 3
 expect 0 'replay' conformance replay "$dir/session.pcap" --bootstrap-server "${bootstrap%%,*}"
 says 'Produce +[0-9]+  same bytes'
 says 'Fetch +[0-9]+  same bytes'
-says 'Metadata +[0-9]+  same error codes, other values: brokers\[0\]\.port'
-says '^[0-9]+ same bytes; [0-9]+ same error codes, other values; 2 no answer, as recorded; [0-9]+ sent'
+says 'Metadata +[0-9]+  same error codes, different values: brokers\[0\]\.port'
+says '^[0-9]+ same bytes; [0-9]+ same error codes, different values; 2 no response, as recorded; [0-9]+ sent'
 equal 'records after it' "$(client -C -t numbers -e -q 2>/dev/null | wc -l)" 201
 size=$(wc -c <"$dir/session.pcap")
 head -c $((size / 2)) "$dir/session.pcap" >"$dir/cut.pcap"
@@ -74,13 +74,13 @@ says '^the capture is incomplete: packet [0-9]+, at byte [0-9]+, is cut off by t
 start --port 0 --nodes 3 --set message.max.bytes=100000
 expect 1 'replay where large records are refused' conformance replay "$dir/session.pcap" \
 	--bootstrap-server "${bootstrap%%,*}"
-says 'DIFFERENT: responses\[0\]\.partitionResponses\[0\]\.errorCode is MESSAGE_TOO_LARGE \(10\), was not'
+says 'DIFFERENT: responses\[0\]\.partitionResponses\[0\]\.errorCode is MESSAGE_TOO_LARGE \(10\), but had no error'
 kill -9 "$pid"
 wait "$pid" 2>/dev/null
 expect 3 'replay to nobody' conformance replay "$dir/session.pcap" --bootstrap-server "${bootstrap%%,*}"
 says 'Connection refused'
 expect 2 'replay to nowhere' conformance replay "$dir/session.pcap"
-says 'Give --bootstrap-server'
+says 'use --bootstrap-server'
 
 # ---- a client that breaks off, and one that resets; a broker that is asked to end ----
 
@@ -117,8 +117,8 @@ bootstrap=${line#*bootstrap=} bootstrap=${bootstrap%% *}
 for i in 1 2; do head -c 50000 /dev/zero | tr '\0' x | client -P -t large -D '|' >/dev/null 2>&1; done
 equal 'records of a broker that cannot record' "$(client -C -t large -e -q 2>/dev/null | wc -l)" 2
 cp "$dir/full.err" "$dir/log"
-says 'ERROR --record .*full.pcap: File too large: nothing more is recorded'
-equal 'lines about it' "$(grep -c 'nothing more' "$dir/log")" 1
+says 'ERROR --record .*full.pcap: File too large: recording has stopped'
+equal 'lines about it' "$(grep -c 'recording has stopped' "$dir/log")" 1
 timeout 60 "$build/conformance" inspect --brief "$dir/full.pcap" >"$dir/log" 2>&1
 says 'Metadata'
 equal 'packets that are cut off' "$(grep -c 'cut off' "$dir/log")" 0

@@ -112,7 +112,8 @@ static void a_target_that_answers_nothing(void **state)
 	capture_connections(20);
 	assert_int_equal(replay_to(scripts, 300), KT_EXIT_ENGINE);
 	assert_int_equal(err.code, KT_ETIMEOUT);
-	assert_int_equal(strncmp(err.text, "3 requests were sent on as many connections, none was answered: ", 63), 0);
+	assert_int_equal(strncmp(err.text,
+		"3 requests were sent on separate connections, and none got a response: ", 63), 0);
 }
 
 static void a_target_that_closes_or_sends_garbage(void **state)
@@ -198,7 +199,7 @@ static void no_packets(void **state)
 	file = (struct kw_slice){capture.file.p, capture.file.n};
 	err = (struct kt_err){0};
 	assert_int_equal(cf_replay_pcap(&file, "127.0.0.1:1", NULL, 0, 60, NULL, &err), KT_EXIT_USAGE);
-	assert_string_equal(err.text, "holds no packets");
+	assert_string_equal(err.text, "contains no packets");
 }
 
 static int give_back(void **state)

@@ -127,9 +127,9 @@ done
 for prefix in "$policy" "$(printf 'x%.0s' {1..61})"; do
 	echo "{\"topicPrefix\": \"$prefix\"}" >"$dir/bad.json"
 	expect 2 "a profile's topicPrefix" run --profile "$dir/bad.json" --only 'sanity.*'
-	says '/bad.json:1: \$.topicPrefix: must be at most 60 of the characters that names of topics have$'
+	says '/bad.json:1: \$.topicPrefix: must be at most 60 characters that are valid in a topic name$'
 done
 echo '{"controller": "[::1]:1"}' >"$dir/gone.json"
 expect 0 'a controller that is not there' "$c" probe -b "$at" --profile "$dir/gone.json"
-says '^controller +no +\[::1\]:1 does not answer ApiVersions: '
+says '^controller +no +\[::1\]:1 does not respond to ApiVersions: '
 finish

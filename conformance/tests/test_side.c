@@ -62,7 +62,7 @@ static void what_nobody_asked_for(void **state)
 	expect("unasked", json_true());
 	ask(FAULTY_OTHER_ID, -1, PATIENCE);
 	expect("unasked",
-	       json_string("unreadable: the answer to Produce 9 cannot be read: correlation id 8, sent was 1"));
+	       json_string("unreadable: the response to Produce 9 cannot be read: correlation id 8, sent was 1"));
 }
 
 /* Only who closes has closed. */
@@ -70,7 +70,7 @@ static void other_ends(void **state)
 {
 	(void)state;
 	ask(FAULTY_LONG, -1, PATIENCE);
-	expect("kept", json_string("unreadable: the answer to Produce 9 cannot be read: 2 bytes follow the body of "
+	expect("kept", json_string("unreadable: the response to Produce 9 cannot be read: 2 bytes follow the body of "
 				   "ProduceResponse"));
 	ask(FAULTY_CLOSE, -1, PATIENCE);
 	expect("closed", json_false());

@@ -126,7 +126,7 @@ static void lint_finds_a_heavier_requirement_behind(void **state)
 	cas->requirements[0] = cas->requirements[1];
 	cas->requirements[1] = first;
 	assert_int_equal(cf_lint(&suite, keep_finding, text), 1);
-	assert_string_equal(text, "the requirement that weighs most, validators.refuse (must), comes behind "
+	assert_string_equal(text, "the strongest requirement, validators.refuse (must), must come before "
 			    "validators.sequence (should)");
 	assert_int_equal(cf_case_level(cas), CF_MUST);
 	assert_ptr_equal(cf_case_heaviest(cas), first);
@@ -276,7 +276,7 @@ static void nothing_selected_is_an_error(void **state)
 	assert_int_equal(chosen("records.crc.mismach", NULL, NULL, &items, &err), 0);
 	assert_int_equal(err.code, KT_EUSAGE);
 	assert_string_equal(err.text,
-			    "--only \"records.crc.mismach\" fits no case; did you mean \"records.crc.mismatch\"?");
+			    "--only \"records.crc.mismach\" matches no case; did you mean \"records.crc.mismatch\"?");
 	free(items.v);
 }
 
@@ -301,7 +301,7 @@ static void a_glob_that_fits_nothing_is_an_error(void **state)
 
 		assert_int_equal(chosen(NULL, rows[i].glob, NULL, &items, &err), 0);
 		assert_int_equal(err.code, KT_EUSAGE);
-		snprintf(text, sizeof text, "--skip \"%s\" fits no case%s", rows[i].glob, rows[i].hint);
+		snprintf(text, sizeof text, "--skip \"%s\" matches no case%s", rows[i].glob, rows[i].hint);
 		assert_string_equal(err.text, text);
 		free(items.v);
 	}

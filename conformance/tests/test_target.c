@@ -106,7 +106,7 @@ static void that_another_is_asked_is_said(void **state)
 	probe(json_pack("[o, o]", broker(1, json_string("127.0.0.2"), peer.port),
 			broker(2, json_string("127.0.0.3"), peer.port)), cluster());
 	assert_int_equal(target.broker_id, 1);
-	snprintf(note, sizeof note, "Metadata lists 2 brokers and none at 127.0.0.1:%d: what was asked is broker 1 at "
+	snprintf(note, sizeof note, "Metadata lists 2 brokers, but none at 127.0.0.1:%d; broker 1 at "
 		 "127.0.0.2:%d.", peer.port, peer.port);
 	assert_string_equal(target.note, note);
 	json = cf_target_json(&target);
@@ -119,10 +119,10 @@ static void an_address_is_one_or_none(void **state)
 {
 	struct { json_t *host; int port; const char *said; } rows[] = {
 		{json_pack("{s:s}", "hex", "ff"), 1,
-		 "the target names host {\"hex\":\"ff\"}, port 1, which is no address"},
-		{json_string(""), 1, "the target names host \"\", port 1, which is no address"},
-		{json_string("a"), 0, "the target names host \"a\", port 0, which is no address"},
-		{json_string("a"), 65536, "the target names host \"a\", port 65536, which is no address"},
+		 "the target names host {\"hex\":\"ff\"}, port 1, which is not a valid address"},
+		{json_string(""), 1, "the target names host \"\", port 1, which is not a valid address"},
+		{json_string("a"), 0, "the target names host \"a\", port 0, which is not a valid address"},
+		{json_string("a"), 65536, "the target names host \"a\", port 65536, which is not a valid address"},
 	};
 
 	(void)state;

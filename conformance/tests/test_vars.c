@@ -89,7 +89,7 @@ static void faults_say_where(void **state)
 	check_fault("{\"a\":[\"x\",\"$topc\"]}", KT_EUNKNOWN, "a[1]",
 		    "variable $topc is not set; did you mean $topic?");
 	check_fault("\"$zzzzzzzz\"", KT_EUNKNOWN, "", "variable $zzzzzzzz is not set");
-	check_fault("{\"a\":\"topic:$topic\"}", KT_ESYNTAX, "a", "inside a text a variable is written ${topic}");
+	check_fault("{\"a\":\"topic:$topic\"}", KT_ESYNTAX, "a", "inside a string, write the variable as ${topic}");
 	check_fault("\"x${topic\"", KT_ESYNTAX, "", "\"${\" needs a name and \"}\"");
 }
 

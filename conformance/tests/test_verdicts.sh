@@ -44,14 +44,14 @@ for strict in '' --strict; do
 done
 echo '{"disabled": ["frames.software-name.*"]}' >"$dir/off.json"
 expect 4 'replay: what the profile leaves out' conf replay "$name" --profile "$dir/off.json"
-says '^disabled +frames.software-name.empty  left out by "frames.software-name.\*"$'
+says '^disabled +frames.software-name.empty  skipped by "frames.software-name.\*"$'
 
 # Under --strict a better answer is no worse than a worse one, where both are only observed.
 broker
 rule() { curl -s -o "$dir/rule" -X PUT "$control/v1/rules/one" -d '{"match": {"api": "Produce"}, "action": '"$1"'}'; }
 rule '{"error": "INVALID_RECORD"}'
 expect 0 'observed: a refusal' conf run --strict --only records.trailing.twelve --skip 'sanity.*'
-says '^pass-lenient +records.trailing.twelve  refused with another code$'
+says '^pass-lenient +records.trailing.twelve  rejected with another code$'
 rule '{"close": true}'
 expect 0 'observed: a closed connection' conf run --strict --only records.trailing.twelve --skip 'sanity.*'
 says '^pass +records.trailing.twelve  observe: step 1 produce: expected a response, but the broker closed'

@@ -110,7 +110,7 @@ static int read_name(struct fb_auth *auth, const struct fb_configs *configs, int
 		snprintf(auth->name, sizeof auth->name, "%.*s", name.n, name.s);
 		return 0;
 	}
-	return kt_fail(err, KT_EABSENT, "listeners: there is none for brokers");
+	return kt_fail(err, KT_EABSENT, "listeners: no broker listener is configured");
 }
 
 static int read_protocol(struct fb_auth *auth, const struct fb_configs *configs, int32_t node, struct kw_arena *arena,
@@ -128,8 +128,8 @@ static int read_protocol(struct fb_auth *auth, const struct fb_configs *configs,
 		for (auth->protocol = FB_PLAINTEXT; auth->protocol <= FB_SASL_SSL; auth->protocol++)
 			if (kw_str_is(protocol, names[auth->protocol]))
 				return 0;
-		return kt_fail(err, KT_ERANGE, "listener.security.protocol.map: listener %s has the protocol %.*s; "
-			       "served are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", auth->name, protocol.n,
+		return kt_fail(err, KT_ERANGE, "listener.security.protocol.map: listener %s has the protocol %.*s; the "
+			       "supported ones are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", auth->name, protocol.n,
 			       protocol.s);
 	}
 	return kt_fail(err, KT_ERANGE, "listener.security.protocol.map: there is no protocol for listener %s",
@@ -178,8 +178,9 @@ static int read_sasl(struct fb_auth *auth, const struct fb_configs *configs, int
 		code = read_users(auth, mechanism, configs, node, arena, err);
 	}
 	if (!any)
-		return kt_fail(err, KT_ERANGE, "sasl.enabled.mechanisms of listener %s is \"%.*s\"; served are PLAIN, "
-			       "SCRAM-SHA-256 and SCRAM-SHA-512", auth->name, mechanisms.n < 0 ? 0 : mechanisms.n,
+		return kt_fail(err, KT_ERANGE, "sasl.enabled.mechanisms of listener %s is \"%.*s\"; the supported ones "
+			       "are PLAIN, SCRAM-SHA-256 and "
+			       "SCRAM-SHA-512", auth->name, mechanisms.n < 0 ? 0 : mechanisms.n,
 			       mechanisms.s);
 	return code;
 }

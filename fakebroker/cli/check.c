@@ -133,7 +133,7 @@ static int check_node(const struct gather *g, const struct fb_given *given, stru
 	for (size_t i = 0; i < g->files->n; i++)
 		if (g->files->v[i].node == given->node)
 			return 0;
-	return kt_fail(err, KT_ERANGE, "there is no node %d; the files name others", given->node);
+	return kt_fail(err, KT_ERANGE, "node %d is not defined by any of the files", given->node);
 }
 
 static int add_unchecked(struct gather *g, const struct place *place, const char *reason)

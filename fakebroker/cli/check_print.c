@@ -68,17 +68,17 @@ static void print_unjudged(const struct fb_unjudged *unjudged)
 {
 	if (unjudged->name.n < 0)
 		fprintf(stderr,
-			"fakebroker: not judged, as it is not known: %s; describe it with --all, or give its "
-			"properties\n",
+			"fakebroker: not checked, because its configuration is unknown: %s; describe it with --all, or "
+			"give its properties\n",
 			unjudged->where);
 	else if (unjudged->reason)
-		fprintf(stderr, "fakebroker: not judged, as %s: %s %.*s\n", unjudged->reason, unjudged->where,
+		fprintf(stderr, "fakebroker: not checked, because %s: %s %.*s\n", unjudged->reason, unjudged->where,
 			FB_STR(unjudged->name));
 	else if (kw_str_is(unjudged->name, FB_UNSET_CONFIGS))
-		fprintf(stderr, "fakebroker: not judged, as the file is a fragment: %s, startup rules that need "
+		fprintf(stderr, "fakebroker: not checked, because the file is a fragment: %s, startup rules that need "
 			"configs it does not set\n", unjudged->where);
 	else
-		fprintf(stderr, "fakebroker: not judged, as its value cannot be seen: %s %.*s\n", unjudged->where,
+		fprintf(stderr, "fakebroker: not checked, because the value is hidden: %s %.*s\n", unjudged->where,
 			FB_STR(unjudged->name));
 }
 
@@ -94,7 +94,7 @@ static void print_text(const struct fb_check *check)
 	for (size_t i = 0; i < check->nunjudged; i++)
 		print_unjudged(&check->unjudged[i]);
 	if (check->noffenders)
-		fprintf(stderr, "fakebroker: %zu configuration%s illegal at metadata.version %d (%s)\n",
+		fprintf(stderr, "fakebroker: %zu configuration%s invalid at metadata.version %d (%s)\n",
 			check->noffenders, check->noffenders == 1 ? " is" : "s are", check->level,
 			fb_level_name(check->level));
 }

@@ -65,7 +65,7 @@ static int read_id(struct fb_properties *file, int32_t *id, struct kt_err *err)
 	if (!prop || strstr(prop->value, "${"))   /* left to a config provider */
 		return 0;
 	if (!fb_parse_long(fb_trim(kw_str(prop->value)), 0, INT32_MAX, &number)) {
-		kt_fail(err, KT_ERANGE, "%s=%s is no id of a node", prop->name, prop->value);
+		kt_fail(err, KT_ERANGE, "%s=%s is not a valid node id", prop->name, prop->value);
 		err->line = prop->line;
 		snprintf(err->file, sizeof err->file, "%s", file->file);
 		return KT_ERANGE;
@@ -96,7 +96,7 @@ static int load(struct fb_properties *file, const char *given, bool by_id, bool 
 		return code;
 	if (named < 0 && !only)
 		return kt_fail(err, KT_EUSAGE,
-			       "--properties %s: which node's? It has no node.id; say ID:%s", given, given);
+			       "--properties %s: the file has no node.id; name its node with ID:%s", given, given);
 	file->node = named;
 	return 0;
 }
@@ -115,7 +115,7 @@ int fb_properties_load(struct fb_properties_files *files, const struct kt_list *
 		for (size_t k = 0; k < i; k++)
 			if (files->v[k].node == file->node)
 				return kt_fail(err, KT_EUSAGE,
-					       "--properties: both %s and %s are of node %d", files->v[k].file,
+					       "--properties: both %s and %s configure node %d", files->v[k].file,
 					       file->file, file->node);
 	}
 	return 0;

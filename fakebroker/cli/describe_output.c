@@ -84,7 +84,7 @@ static int begin_resource(struct reader *r, struct kw_str line, enum fb_scope sc
 	r->scope = scope;
 	r->resource = resource;
 	if (scope == FB_BROKER && resource.n && !fb_parse_long(resource, 0, INT32_MAX, &id))
-		return fail(r, "a broker's number is expected", line);
+		return fail(r, "a broker id is expected", line);
 	return r->ops->heading(r->ops->arg, scope, resource, all, r->err);
 }
 
@@ -213,7 +213,7 @@ static int read_entry(struct reader *r, struct kw_str line)
 	int code = 0;
 
 	if (!r->headed)
-		return fail(r, "no heading says whose this is", line);
+		return fail(r, "this configuration has no heading that names its broker, topic or group", line);
 	if (at < 0 || !cut_back(&text, "}"))
 		return fail(r, "neither a heading nor a configuration", line);
 	text.n = at;

@@ -209,18 +209,19 @@ int fb_list(const struct fb_settings *settings)
 		const char *use;             /* told behind the table: how to get what it lists */
 	} lists[] = {
 		[FB_LIST_APIS] = {apis, NULL},
-		[FB_LIST_RELEASES] = {releases, "--release NAME, of those that are verified"},
-		[FB_LIST_VALIDATORS] = {validators, "of all topics: --set record.validator.classes=NAME,... --set "
-						    "record.validator.NAME.OPTION=VALUE; or configurations of a topic"},
+		[FB_LIST_RELEASES] = {releases, "select a verified release with --release NAME"},
+		[FB_LIST_VALIDATORS] = {validators, "for all topics: --set record.validator.classes=NAME,... --set "
+					"record.validator.NAME.OPTION=VALUE; or set these configs on a topic"},
 		[FB_LIST_OBSERVERS] = {observers, "--set observer.class.name=NAME,... --set "
 						  "observer.NAME.OPTION=VALUE; or PUT /v1/observer"},
 		[FB_LIST_ACTIONS] = {actions, "\"action\" of a rule: in the scenario, or PUT /v1/rules/NAME"},
 		[FB_LIST_EVENTS] = {events, "POST /v1/events, a scenario's \"timeline\", or a rule's \"events\""},
-		[FB_LIST_INCIDENTS] = {incidents, "--incident NAME, of those that are served; conformance replay NAME"},
+		[FB_LIST_INCIDENTS] = {incidents, "serve one with --incident NAME, or send it with conformance replay "
+				       "NAME"},
 		[FB_LIST_TOPIC_CONFIGS] = {topic_configs, NULL},
 		[FB_LIST_MUTANTS] = {mutants, "--mutant NAME"},
-		[FB_LIST_FAULTS] = {faults, "all of them: --set kit.imitate.faults=true; of one broker: --node-set "
-					    "ID:kit.imitate.faults=true"},
+		[FB_LIST_FAULTS] = {faults, "emulate them on all nodes with --set kit.imitate.faults=true, or on one "
+				    "broker with --node-set ID:kit.imitate.faults=true"},
 	};
 	int status = KT_EXIT_OK;
 	struct source from = {.settings = settings};

@@ -91,7 +91,10 @@ static int append(const struct load *load, struct kw_slice records)
 	    !kw_size_by_crc((struct kw_slice){set.p + set.at, set.n - set.at}))
 		records.n = set.at;
 	else if (code)
-		fb_log_line(KASSAY_WARN, "%s: ends with bytes that are no batch; they take one offset", load->path);
+		fb_log_line(KASSAY_WARN,
+			    "%s: ends with bytes that are not a batch; they occupy one "
+			    "offset",
+			    load->path);
 	log->now = fb_cluster_now(load->cluster);
 	if (load->renumbers || (load->produced && records.n > KW_E_MAGIC && records.p[KW_E_MAGIC] == 2))
 		code = fb_log_append_set(log, records.p, records.n, false, load->partition->leaderEpoch, load->err);
@@ -143,8 +146,10 @@ static int append_field(void *arg, int32_t partition, struct kw_slice records)
 	const struct load *load = arg;
 
 	if (load->fields > 1 && load->matching != 1)
-		return kt_fail(load->err, KT_ERANGE, "has %d partitions, of which %d are number %d", load->fields,
-			       load->matching, load->index);
+		return kt_fail(load->err, KT_ERANGE,
+			       "contains %d partitions, and %d of them have index "
+			       "%d",
+			       load->fields, load->matching, load->index);
 	return load->fields == 1 || partition == load->index ? append(load, records) : 0;
 }
 

@@ -44,7 +44,8 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "controller-port", "P", &given.controller_port, 0, 65535, "port of the controller listener (any)"),
 	KT_INT(0, "control-port", "P", &given.control_port, 0, 65535, "port of the control HTTP API (any)"),
 	KT_STR(0, "port-file", "FILE", &given.port_file,
-	       "written when ready: {\"bootstrap\", \"controller\", \"control\", \"pid\"}; \"listeners\" if several"),
+	       "when ready, write {\"bootstrap\", \"controller\", \"control\", \"pid\"} to this file, with "
+	       "\"listeners\" if there are several"),
 	KT_GROUP("Security"),
 	KT_LIST(0, "add-scram", "SPEC", &given.scram,
 		"create a SCRAM user, as kafka-storage does: SCRAM-SHA-256=[name=alice,password=secret]"),
@@ -71,10 +72,9 @@ static const struct kt_opt options[] = {
 		"batch of magic 2 gets base offset and leader epoch and takes up lastOffsetDelta + 1 offsets; "
 		"bytes after the last whole batch are stored unchanged at one offset. "
 		"Sequences and transactions are not tracked"),
-	KT_STR(0, "record", "FILE", &given.record, "every byte received and sent, as a pcap file: for Wireshark, "
-	       "inspect, replay. A pipe whose reader falls behind blocks the "
-	       "broker"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "for rules with a probability or jitter (1)"),
+	KT_STR(0, "record", "FILE", &given.record, "record all traffic as a pcap file, for Wireshark, inspect and "
+	       "replay. A pipe whose reader falls behind blocks the broker"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for rules with a probability or jitter (1)"),
 	KT_LIST(0, "mutant", "NAME", &given.mutants,
 		"enable a deliberate bug, for mutation testing; may be repeated"),
 	KT_CHOICE(0, "log-level", "L", &given.log_level, levels, "debug, info, warn or error, to stderr (warn)"),
@@ -88,7 +88,7 @@ static const struct kt_opt options[] = {
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
 		  "apis, releases, topic-configs, validators, observers, actions, events, incidents, "
 		  "mutants or faults"),
-	KT_FLAG(0, "json", &given.json, "the list, or what --check finds, as JSON"),
+	KT_FLAG(0, "json", &given.json, "print --list or --check as JSON"),
 	KT_END
 };
 
@@ -111,7 +111,8 @@ static const struct kt_cli cli = {
 		    "--properties node2/server.properties\n"
 		    "  fakebroker --record session.pcap\n",
 	.exits = {
-		[KT_EXIT_OK] = "ended by a signal, every expectation of the scenario met; or --check found nothing",
+		[KT_EXIT_OK] = "stopped by a signal with all expectations of the scenario met, or --check found "
+			"nothing invalid",
 		[KT_EXIT_VERDICT] = "an expectation of a rule was not met, or a scripted event failed; or --check "
 				    "found invalid configurations",
 		[KT_EXIT_USAGE] = "wrong option, scenario, configuration, plugin, or a busy port",
@@ -145,7 +146,7 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--control-token must not be empty");
 	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
-			       "--host %s needs --advertise: the address that clients are told", settings->host);
+			       "--host %s needs --advertise, the address that clients connect to", settings->host);
 	return fb_upstream_check_options(settings, err);
 }
 

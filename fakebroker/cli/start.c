@@ -32,7 +32,7 @@ static void recording_failed(const char *text)
 
 static void recording_waits(const char *file)
 {
-	fb_log_line(KASSAY_WARN, "--record %s: nobody reads this pipe yet; starting when somebody does", file);
+	fb_log_line(KASSAY_WARN, "--record %s: waiting for a reader to open this pipe", file);
 }
 
 /* As often as what happens by itself may be due, but no less than once a second and no more than every 10 ms. */
@@ -164,7 +164,7 @@ int fb_choose_release(const struct fb_settings *settings, const struct fb_releas
 	for (size_t i = 0; (other = fb_release_at(i)) && n < sizeof names; i++)
 		if (other->verified)
 			n += (size_t)snprintf(names + n, sizeof names - n, "%s%s", n ? ", " : "", other->name);
-	return kt_fail(err, KT_EUNKNOWN, "--release %s: releases to choose from are %s", name, names);
+	return kt_fail(err, KT_EUNKNOWN, "--release %s: the supported releases are %s", name, names);
 }
 
 static int make_cluster(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
@@ -346,7 +346,7 @@ static int mutate(const struct fb_settings *settings, struct kt_err *err)
 		if (fb_mutant((enum fb_mutant)i))
 			fb_log_line(KASSAY_WARN, "mutant %s: %s", fb_mutants[i].name, fb_mutants[i].breaks);
 	if (!code && settings->lax)
-		fb_log_line(KASSAY_WARN, "--lax: what is produced is stored unjudged");
+		fb_log_line(KASSAY_WARN, "--lax: produced data is stored without validation");
 	return code;
 }
 

@@ -25,7 +25,7 @@ void fb_controller_resign(struct fb_cluster *cluster)
 	}
 	pthread_rwlock_unlock(&cluster->lock);
 	if (!stopped)
-		fb_log_line(KASSAY_WARN, "the controller resigned; it leads again in %lld ms", (long long)ms);
+		fb_log_line(KASSAY_WARN, "the controller resigned, and will be re-elected in %lld ms", (long long)ms);
 }
 
 void fb_controller_end(struct fb_cluster *cluster)
@@ -38,7 +38,7 @@ void fb_controller_end(struct fb_cluster *cluster)
 	/* Before anybody starts it, who waits until it is closed. */
 	fb_server_close_soon(cluster->server, controller);
 	pthread_rwlock_unlock(&cluster->lock);
-	fb_log_line(KASSAY_WARN, "the controller, node %d, has ended", controller->id);
+	fb_log_line(KASSAY_WARN, "the controller, node %d, has exited", controller->id);
 }
 
 int fb_controller_start(struct fb_cluster *cluster, struct kt_err *err)
@@ -50,7 +50,7 @@ int fb_controller_start(struct fb_cluster *cluster, struct kt_err *err)
 	stopped = controller->stopped;
 	pthread_rwlock_unlock(&cluster->lock);
 	if (!stopped)
-		return kt_fail(err, KT_EUSAGE, "the controller, node %d, runs", controller->id);
+		return kt_fail(err, KT_EUSAGE, "the controller, node %d, is already running", controller->id);
 	if (fb_server_reopen(cluster->server, controller, err) < 0)
 		return err->code;
 	pthread_rwlock_wrlock(&cluster->lock);

@@ -199,7 +199,7 @@ void fb_metadata_close(struct fb_metadata_log *log, int64_t now)
 	if (!good) {
 		log->end = end;
 		drop(log, log->n);
-		fb_log_line(KASSAY_ERROR, "a record of the metadata log could not be made: it begins anew at offset "
+		fb_log_line(KASSAY_ERROR, "cannot write a metadata record, so the metadata log restarts at offset "
 			    "%lld", (long long)end);
 	}
 	fb_metadata_rewind(log, 0);

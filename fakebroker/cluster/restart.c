@@ -46,12 +46,12 @@ int fb_node_stop(struct fb_cluster *cluster, struct fb_node *node, bool *held, s
 		retire(cluster, node);
 	pthread_rwlock_unlock(&cluster->lock);
 	if (stopped)
-		return kt_fail(err, KT_EUSAGE, "broker %d is stopped already", node->id);
+		return kt_fail(err, KT_EUSAGE, "broker %d is already stopped", node->id);
 	*held = fb_server_close(cluster->server, node, CLOSE_MS, NULL) < 0;
 	fb_node_close_observer(cluster, node);
 	fb_fetch_sessions_clear(node->fetch_sessions);
 	fb_server_poke(cluster->server);   /* fetches that wait elsewhere look at their partitions again */
-	fb_log_line(KASSAY_INFO, "broker %d stopped%s", node->id, *held ? "; a request holds up a thread" : "");
+	fb_log_line(KASSAY_INFO, "broker %d stopped%s", node->id, *held ? "; a request is blocking a thread" : "");
 	return 0;
 }
 

@@ -96,8 +96,8 @@ int fb_static_check_restart(struct kw_str name, struct kt_err *err)
 		bool prefix = names[i][n - 1] == '.';
 
 		if (prefix ? (size_t)name.n > n && memcmp(name.s, names[i], n) == 0 : kw_str_is(name, names[i]))
-			return kt_fail(err, KT_ERANGE, "%.*s is read when fakebroker starts and not when a broker "
-				       "does; give it in the scenario or with --set", name.n, name.s);
+			return kt_fail(err, KT_ERANGE, "%.*s can be set only when fakebroker starts, not when a broker "
+				       "restarts; give it in the scenario or with --set", name.n, name.s);
 	}
 	return 0;
 }

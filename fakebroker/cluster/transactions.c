@@ -161,7 +161,8 @@ static int16_t mark(struct fb_cluster *cluster, const struct fb_txn_partition *a
 	error = fb_txns_mark(&partition->txns, &partition->log, &partition->producers, &marker, partition->leaderEpoch);
 	pthread_mutex_unlock(&partition->lock);
 	if (error)
-		fb_log_repeated(KASSAY_ERROR, "%s-%d: no marker for producer %lld: %s", at->topic->name, at->index,
+		fb_log_repeated(KASSAY_ERROR, "%s-%d: cannot write the transaction marker of producer %lld: "
+				"%s", at->topic->name, at->index,
 				(long long)marker.producerId, kw_error_name(error));
 	else
 		fb_txn_marked(cluster, partition, &marker);

@@ -230,7 +230,7 @@ static bool check_mv_rules(struct fb_alter *alter)
 	if (!all)
 		return true;
 	return fb_refuse(alter, KW_ERR_INVALID_CONFIG, "metadata.version %d%s%s%s makes this configuration of %s "
-		"illegal: %s", alter->facts->level, name ? " (" : "", name ? name : "", name ? ")" : "",
+			 "invalid: %s", alter->facts->level, name ? " (" : "", name ? name : "", name ? ")" : "",
 		resource_text(alter), all);
 }
 

@@ -314,7 +314,7 @@ static bool check_statics(struct registration *r)
 	if (!reason)
 		return no_memory(r);
 	return refuse(r, KW_ERR_INVALID_REGISTRATION,
-		      "metadata.version %d makes these configurations illegal: %s", level,
+		      "metadata.version %d makes these configurations invalid: %s", level,
 		reason);
 }
 

@@ -221,8 +221,8 @@ static const char *list_violations(struct upgrade *u, int16_t level, const struc
 	if (shown < n)
 		more = kw_sprintf(u->arena, "; and %zu more", n - shown);
 	all = fb_join(clauses, shown, "; ", u->arena);
-	return kw_sprintf(u->arena, "The update failed: metadata.version %d makes these configurations illegal: "
-		"%.*s%s", level, FB_STR(all), more ? more : "");
+	return kw_sprintf(u->arena, "The update failed: metadata.version %d makes these configurations invalid: "
+			  "%.*s%s", level, FB_STR(all), more ? more : "");
 }
 
 /* The answers before 4.0 are those of a TreeMap. */

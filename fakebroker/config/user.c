@@ -67,7 +67,7 @@ static void read_between(struct kt_obj *obj, const char *member, json_t *v, stru
 	read_at_least(obj, member, json_array_get(v, 0), validator);
 	read_at_most(obj, member, json_array_get(v, 1), validator);
 	if (validator->dmin > validator->dmax)
-		kt_obj_fail(obj, member, KT_ERANGE, "the first number is above the second");
+		kt_obj_fail(obj, member, KT_ERANGE, "the minimum is above the maximum");
 }
 
 static void read_max_entries(struct kt_obj *obj, const char *member, json_t *v, struct fb_validator *validator)
@@ -92,14 +92,14 @@ static void read_names(struct fb_configdefs *defs, struct kt_obj *obj, const cha
 	const char **names = kw_alloc(&defs->arena, (n + 1) * sizeof *names);
 
 	if (n == 0)
-		kt_obj_fail(obj, member, KT_ETYPE, "an array of words is expected");
+		kt_obj_fail(obj, member, KT_ETYPE, "an array of strings is expected");
 	for (size_t i = 0; names && i < n; i++) {
 		const char *word = json_string_value(json_array_get(v, i));
 
 		if (word)
 			names[i] = copy(defs, obj, word);
 		else
-			kt_obj_fail(obj, member, KT_ETYPE, "an array of words is expected");
+			kt_obj_fail(obj, member, KT_ETYPE, "an array of strings is expected");
 	}
 	validator->names = names;
 	if (!names)
@@ -163,12 +163,12 @@ static void read_validator(struct fb_configdefs *defs, struct kt_obj *obj, enum 
 		if (!v)
 			continue;
 		if (first)
-			kt_obj_fail(obj, name, KT_EUSAGE, "there can be only one of \"%s\" and \"%s\"", first, name);
+			kt_obj_fail(obj, name, KT_EUSAGE, "\"%s\" and \"%s\" cannot be combined", first, name);
 		if (members[i].type != (numeric(type) ? FB_INT : type))
-			kt_obj_fail(obj, name, KT_ETYPE, "\"%s\" is not for a configuration of type %s", name,
+			kt_obj_fail(obj, name, KT_ETYPE, "\"%s\" does not apply to a configuration of type %s", name,
 				fb_config_type_name(type));
 		else if (numeric(type) && type != FB_DOUBLE && !are_whole(v))
-			kt_obj_fail(obj, name, KT_ETYPE, "a configuration of type %s has whole numbers for bounds",
+			kt_obj_fail(obj, name, KT_ETYPE, "the bounds of a configuration of type %s must be integers",
 				    fb_config_type_name(type));
 		first = name;
 		if (members[i].read) {
@@ -236,14 +236,15 @@ static void extend(struct fb_configdefs *defs, struct kt_obj *obj, struct fb_con
 
 	for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
 		if (kt_obj_any(obj, others[i]))
-			kt_obj_fail(obj, others[i], KT_EUSAGE, "%s is defined: it takes \"mvValidators\" only",
+			kt_obj_fail(obj, others[i], KT_EUSAGE, "%s is already defined, so only \"mvValidators\" is "
+				    "allowed",
 				def->name);
 	}
 	kt_obj_need(obj, "mvValidators", NULL);
 	if (!kt_obj_object(obj, "mvValidators", &rules))
 		return;
 	if (def->nmv)
-		kt_obj_fail(obj, "mvValidators", KT_EUSAGE, "%s has validators by metadata.version already",
+		kt_obj_fail(obj, "mvValidators", KT_EUSAGE, "%s already has \"mvValidators\"",
 			def->name);
 	else
 		read_rules(defs, &rules, def->type, def);
@@ -273,7 +274,7 @@ static void read_synonym(struct fb_configdefs *defs, struct kt_obj *obj, struct 
 	if (!def->synonym)
 		return;
 	if (def->scope != FB_TOPIC && def->scope != FB_GROUP)
-		kt_obj_fail(obj, "synonym", KT_EUSAGE, "only a topic or group configuration has a broker's behind it");
+		kt_obj_fail(obj, "synonym", KT_EUSAGE, "only a topic or group configuration can have a broker synonym");
 	else if (!fb_configdef_find(defs, FB_BROKER, kw_str(def->synonym)))
 		kt_obj_fail(obj, "synonym", KT_EUNKNOWN, "there is no broker configuration %s", def->synonym);
 }
@@ -290,7 +291,7 @@ static void define(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_scope
 	kt_obj_enum(obj, "importance", importance_names, &importance);
 	def.importance = (enum fb_importance)importance;
 	if (kt_obj_enum(obj, "dynamic", dynamic_names, &dynamic) && scope != FB_BROKER)
-		kt_obj_fail(obj, "dynamic", KT_EUSAGE, "only a broker configuration can be anything but dynamic");
+		kt_obj_fail(obj, "dynamic", KT_EUSAGE, "\"dynamic\" applies only to broker configurations");
 	def.dynamic = (enum fb_dynamic)dynamic;
 	def.sensitive = def.type == FB_PASSWORD;
 	kt_obj_bool(obj, "sensitive", &def.sensitive);

@@ -241,13 +241,13 @@ static bool read_ask(struct evhttp_request *http, struct fb_ask *ask, struct fb_
 	ask->method = method_of(http);
 	ask->path = path ? evhttp_uridecode(path, 0, &n) : NULL;
 	if (evbuffer_get_length(evhttp_request_get_input_buffer(http)) > MAX_BODY)
-		fb_answer_error(answer, 413, "a body has at most %d bytes", MAX_BODY);
+		fb_answer_error(answer, 413, "the request body is larger than %d bytes", MAX_BODY);
 	else if (!ask->path)
-		fb_answer_error(answer, 400, "the path cannot be read");
+		fb_answer_error(answer, 400, "the URL path is malformed");
 	else if (strlen(ask->path) != n)
-		fb_answer_error(answer, 400, "the path has a NUL");
+		fb_answer_error(answer, 400, "the URL path contains a NUL byte");
 	else if (query && evhttp_parse_query_str(query, ask->params) < 0)
-		fb_answer_error(answer, 400, "the query cannot be read: NAME=VALUE&... is expected");
+		fb_answer_error(answer, 400, "the query string is malformed: NAME=VALUE&... is expected");
 	else if (read_body(http, &ask->body, &err) < 0)
 		fb_answer_err(answer, &err);
 	return !answer->json;

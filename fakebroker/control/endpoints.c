@@ -113,7 +113,7 @@ static void post_clock(const struct fb_ask *ask, const char *rest, struct fb_ans
 	kt_obj_int64(&obj, "advance", -MOST_MS, MOST_MS, &by);
 	kt_obj_bool(&obj, "frozen", &frozen);
 	if (kt_obj_done(&obj) == 0 && (now + by < 0 || now + by > MOST_MS))
-		kt_obj_fail(&obj, "advance", KT_ERANGE, "leads out of the years that there are timestamps for");
+		kt_obj_fail(&obj, "advance", KT_ERANGE, "would move the clock out of the range of timestamps");
 	if (err.code) {
 		fb_answer_err(answer, &err);
 		return;
@@ -566,7 +566,8 @@ void fb_endpoint(const struct fb_ask *ask, struct fb_answer *answer)
 		if (e->run != fb_post_reset)   /* which frees ask->cluster */
 			fb_mask_json(ask->cluster, answer->json);
 	} else if (answer->allow[0]) {
-		fb_answer_error(answer, 405, "%s has no %s; it has %s", ask->path, ask->method, answer->allow);
+		fb_answer_error(answer, 405, "%s does not support %s; it supports "
+				"%s", ask->path, ask->method, answer->allow);
 	} else {
 		answer_no_path(ask, answer);
 	}

@@ -130,7 +130,7 @@ int fb_tasks_init(struct fb_tasks *tasks, struct event_base *base, void (*finish
 int fb_tasks_serve(struct fb_tasks *tasks, struct kt_err *err)
 {
 	if (fb_thread_start(&tasks->thread, NULL, run, tasks) != 0)
-		return kt_fail(err, KT_ESYS, "cannot start the control API's thread for what takes its time");
+		return kt_fail(err, KT_ESYS, "cannot start the control API's worker thread");
 	tasks->running = true;
 	return 0;
 }

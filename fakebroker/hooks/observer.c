@@ -92,7 +92,7 @@ static int try_create(struct watcher *watcher, const char *entry, const struct f
 	class = class_of(watcher);
 	for (other = watcher->owner->watchers; other < watcher; other++)
 		if (!other->fallback && strcmp(class_of(other)->name, class->name) == 0)
-			return kt_fail(err, KT_EUSAGE, "it is in the list twice");
+			return kt_fail(err, KT_EUSAGE, "it is listed twice");
 	fb_host_init(&watcher->host, env, FB_OBSERVER_PREFIX, class->name);
 	if (class->create && class->create(&watcher->host.host, &watcher->instance, &why) != 0) {
 		fb_utf8_mend(text);
@@ -111,8 +111,8 @@ static int create(struct watcher *watcher, const char *entry, const struct fb_ho
 	if (rc < 0) {
 		entry = entry ? entry : "";
 		fb_utf8_mend(why.text);
-		fb_hook_log(env, KASSAY_ERROR, "creating an observer from the class name '%s' failed, "
-			    "NoOpObserver takes its place: %s", entry, why.text);
+		fb_hook_log(env, KASSAY_ERROR, "cannot create observer '%s', so NoOpObserver is used instead: "
+			    "%s", entry, why.text);
 		if (rc == KT_EUNKNOWN)   /* which names the entry itself */
 			kt_fail(err, rc, "%s", why.text);
 		else
@@ -456,7 +456,7 @@ int fb_observer_close(struct fb_observer *observer, int64_t timeout_ms, struct k
 			continue;
 		rc = kt_fail(err, KT_ETIMEOUT, "observer %s did not close within %lld ms", host->name,
 			     (long long)timeout_ms);
-		fb_hook_log(&host->env, KASSAY_ERROR, "observer %s did not close within %lld ms and is left alone",
+		fb_hook_log(&host->env, KASSAY_ERROR, "observer %s did not close within %lld ms and is abandoned",
 			    host->name, (long long)timeout_ms);
 	}
 	return rc;

@@ -20,8 +20,9 @@ static const char *const of_broker[] = {
 static const struct own {
 	const char *member, *name, *help;
 } owns[] = {
-	{"seen", "observer_exchanges_total", "Requests shown to the observer with their response"},
-	{"produce_seen", "observer_produce_requests_total", "Produce requests shown to the observer before the append"},
+	{"seen", "observer_exchanges_total", "Requests passed to the observer with their response"},
+	{"produce_seen", "observer_produce_requests_total", "Produce requests passed to the observer before the "
+	 "append"},
 	{"failed", "observer_failures_total", "Calls in which the observer failed"},
 	{"nanoseconds", "observer_nanoseconds_total", "Time spent in the observer"},
 	{"dropped", "observer_dropped_total", "Calls that were dropped because the observer's queue was full"},
@@ -73,9 +74,9 @@ static void json_metric(struct kassay_sink *sink, const char *name, const char *
 
 	self->samples = NULL;
 	if (!is_name(name))
-		why = "is not [a-z_]+";
+		why = "must match [a-z_]+";
 	else if (fb_metric_is_brokers(name))
-		why = "is the broker's";
+		why = "is reserved for the broker";
 	else if (json_object_get(self->metrics, name))
 		why = "comes twice";
 	if (why) {

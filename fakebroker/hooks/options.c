@@ -41,8 +41,8 @@ int fb_option_found(struct fb_option_search *search, enum fb_hook_kind kind, con
 	if (search->found || !search->class_found)
 		return 0;
 	if (search->near[0])
-		return kt_fail(err, KT_EUNKNOWN, "'%s' is no option, did you mean '%s'", search->name, search->near);
-	return kt_fail(err, KT_EUNKNOWN, "'%s' is no option", search->name);
+		return kt_fail(err, KT_EUNKNOWN, "unknown option '%s', did you mean '%s'", search->name, search->near);
+	return kt_fail(err, KT_EUNKNOWN, "unknown option '%s'", search->name);
 }
 
 /* ---- names, where the classes are known ---- */
@@ -110,8 +110,10 @@ int fb_option_of(struct fb_option_search *search, enum fb_hook_kind kind, const 
 	if (search->found)
 		return 0;
 	if (hint.text[0])
-		return kt_fail(err, KT_EUNKNOWN, "'%s' is no option of '%s', did you mean '%s'", search->name, classes,
+		return kt_fail(err, KT_EUNKNOWN, "'%s' is not an option of '%s', did you mean "
+			       "'%s'", search->name, classes,
 			       hint.text);
-	return kt_fail(err, KT_EUNKNOWN, "'%s' is no option of '%s': NAME.OPTION is expected, with a NAME of that list",
+	return kt_fail(err, KT_EUNKNOWN, "'%s' is not an option of '%s': expected NAME.OPTION, where NAME is one of "
+		       "these classes",
 		       search->name, classes);
 }

@@ -72,11 +72,12 @@ static const char name_chars[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRST
 static int check_class(enum fb_hook_kind kind, const char *file, const union fb_class *class, struct kt_err *err)
 {
 	if (class->head.struct_size < kinds[kind].class_size)
-		return kt_fail(err, KT_EPLUGIN, "plugin %s: a class of %zu bytes, at least %zu are needed", file,
+		return kt_fail(err, KT_EPLUGIN, "plugin %s: a class has struct_size %zu, but at least %zu is "
+			       "required", file,
 			       class->head.struct_size, kinds[kind].class_size);
 	/* The name becomes part of configs, of JSON and of metrics. */
 	if (!class->head.name || !*class->head.name || class->head.name[strspn(class->head.name, name_chars)])
-		return kt_fail(err, KT_EPLUGIN, "plugin %s: a class without a name, or with a wrong one", file);
+		return kt_fail(err, KT_EPLUGIN, "plugin %s: a class has a missing or invalid name", file);
 	if (kind == FB_HOOK_VALIDATOR ? !class->validator.validate : !class->observer.record)
 		return kt_fail(err, KT_EPLUGIN, "plugin %s: class %s has no function %s", file, class->head.name,
 			       kind == FB_HOOK_VALIDATOR ? "validate" : "record");

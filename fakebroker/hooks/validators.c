@@ -509,9 +509,9 @@ static int give_up(struct fb_chain *chain, struct fb_batch_place *place, size_t 
 	place->late = true;
 	if (retired == FB_MOST_RETIRED)
 		fb_hook_log(&link->host.env, KASSAY_ERROR,
-			    "validator %s was late %d times and fails every record from now on",
+			    "validator %s timed out %d times, and now fails every record",
 			    class_of(link)->name, retired);
-	return fail_at(chain, i, "no verdict in time", out);
+	return fail_at(chain, i, "the validator timed out", out);
 }
 
 static int validate_in_time(struct fb_chain *chain, struct fb_batch_place *place, int32_t index,
@@ -537,7 +537,7 @@ static int validate_in_time(struct fb_chain *chain, struct fb_batch_place *place
 			*out = errand->rejection;
 		rc = settle(chain, errand->which, errand->verdict, out);
 	} else {
-		rc = fail_at(chain, 0, "no thread for a worker", out);
+		rc = fail_at(chain, 0, "cannot start a worker thread", out);
 	}
 	free_errand(&errand->job);
 	return rc;

@@ -41,7 +41,7 @@ static void give_up(struct fb_capture *capture)
 {
 	char text[600];
 
-	snprintf(text, sizeof text, "%.300s: %s: nothing more is recorded", capture->name, strerror(errno));
+	snprintf(text, sizeof text, "%.300s: %s: recording has stopped", capture->name, strerror(errno));
 	atomic_store(&capture->ended, true);
 	if (ftruncate(capture->file, capture->size) == 0)
 		lseek(capture->file, capture->size, SEEK_SET);

@@ -244,7 +244,7 @@ static void lost_port(const struct fb_listener *listener)
 	char text[200];
 
 	snprintf(text, sizeof text,
-		 "port %d of a broker that is stopped cannot be held: %s", port_of(listener), strerror(errno));
+		 "cannot reserve port %d of a stopped broker: %s", port_of(listener), strerror(errno));
 	if (ops->warn)
 		ops->warn(ops->arg, text);
 }
@@ -311,7 +311,8 @@ static bool all_swept(const struct fb_server *server)
 
 static int held_up(struct kt_err *err)
 {
-	return kt_fail(err, KT_ETIMEOUT, "a request holds up a thread; its connections close when it is over");
+	return kt_fail(err, KT_ETIMEOUT, "a request is blocking a thread; that thread's connections close when it "
+		       "finishes");
 }
 
 void fb_server_close_soon(struct fb_server *server, const void *tag)

@@ -10,7 +10,7 @@ enum fb_outcome fb_request_mute(struct fb_request *req, enum fb_fault fault)
 {
 	int64_t idle = fb_session_max_idle(req->cluster, req->node);
 
-	fb_log_line(KASSAY_WARN, "node %d imitates %s: connection %llu is not answered any more", req->node->id,
+	fb_log_line(KASSAY_WARN, "node %d emulates %s: connection %llu gets no more responses", req->node->id,
 		    fb_faults[fault].name, (unsigned long long)fb_conn_id(req->conn));
 	if (req->cluster->recorder)
 		fb_recorder_add(req->cluster->recorder, req, NULL, "muted");
@@ -21,7 +21,7 @@ enum fb_outcome fb_request_mute(struct fb_request *req, enum fb_fault fault)
 
 void fb_request_topple(struct fb_request *req, enum fb_fault fault)
 {
-	fb_log_line(KASSAY_WARN, "node %d imitates %s: %s", req->node->id, fb_faults[fault].name,
+	fb_log_line(KASSAY_WARN, "node %d emulates %s: %s", req->node->id, fb_faults[fault].name,
 		    fb_faults[fault].source);
 	if (fb_faults[fault].fate == FB_RESIGN)
 		fb_controller_resign(req->cluster);

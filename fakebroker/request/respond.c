@@ -22,7 +22,7 @@ bool fb_response_encode(struct fb_request *req, struct kw_buf *frame)
 	kw_put_u32(frame, 0);
 	if (kw_encode(&kw_msg_ResponseHeader, kw_response_header_version(key, version), &header, frame, &err) ||
 	    kw_encode(kw_response(key), version, req->response, frame, &err)) {
-		fb_log_repeated(KASSAY_ERROR, "node %d: the answer to %s v%d cannot be encoded: %s", req->node->id,
+		fb_log_repeated(KASSAY_ERROR, "node %d: the response to %s v%d cannot be encoded: %s", req->node->id,
 				kw_api_name(key), req->version, kt_err_line(&err, line, sizeof line));
 		return false;
 	}

@@ -28,7 +28,7 @@ static bool needs_api(const struct member *m)
 static void read_flag(const struct member *m, struct fb_action *out)
 {
 	if (kt_obj_bool(m->obj, m->name, &out->given) && !out->given)
-		kt_obj_fail(m->obj, m->name, KT_ERANGE, "only true makes sense");
+		kt_obj_fail(m->obj, m->name, KT_ERANGE, "must be true, or be left out");
 }
 
 static void read_duration(const struct member *m, struct fb_action *out)
@@ -72,7 +72,7 @@ static void read_error(const struct member *m, struct fb_action *out)
 		return;
 	if (kw_error_code(name, &code) == 0) {
 		if (code == KW_ERR_NONE)
-			kt_obj_fail(m->obj, m->name, KT_ERANGE, "NONE is no error: a rule cannot ask for success");
+			kt_obj_fail(m->obj, m->name, KT_ERANGE, "NONE is not an error, so a rule cannot inject it");
 		out->error = (int16_t)code;
 		return;
 	}
@@ -95,7 +95,7 @@ static void read_ack(const struct member *m, struct fb_action *out)
 		if (writes[i] == m->rule->api)
 			return;
 	if (needs_api(m))
-		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "the response of %s is no plain acknowledgement",
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "cannot be used with %s, whose response carries data",
 			    kw_api_name(m->rule->api));
 }
 

@@ -125,7 +125,7 @@ static void read_config(struct kt_obj *obj, struct fb_node_changes *out)
 		const char *value = NULL;
 
 		if (!*name)
-			kt_obj_fail(&config, name, KT_ERANGE, "a configuration has a name");
+			kt_obj_fail(&config, name, KT_ERANGE, "a configuration name must not be empty");
 		if (!json_is_null(json_object_get(config.json, name)))
 			kt_obj_config(&config, name, &value);
 		out->changes[out->n++] = (struct fb_static_change){kw_str(name), kw_str(value)};
@@ -262,7 +262,9 @@ static const struct kind {
 	{"stopNode", stop_node, "{\"node\": 2}", "Stop a broker"},
 	{"startNode", start_node, "{\"node\": 2, \"config\": {\"num.partitions\": 3}}",
 	 "Start a broker, optionally with another static config or release"},
-	{"restartNode", restart_node, "{\"node\": 2, \"release\": \"4.1\"}", "Stop a broker, then start it likewise"},
+	{"restartNode", restart_node, "{\"node\": 2, \"release\": \"4.1\"}",
+	 "Stop a broker and start it again, "
+	 "optionally with another static config or release"},
 };
 
 enum { NKINDS = sizeof kinds / sizeof *kinds };

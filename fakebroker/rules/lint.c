@@ -195,6 +195,6 @@ void fb_rule_lint(const struct fb_rule *rule)
 	lint_glob(rule, "record.value", rule->record.value);
 	if (rule->nth && rule->every && rule->nth % rule->every != 0)
 		fb_log_line(KASSAY_WARN,
-			    "rule \"%.100s\": never matches, because match.nth is no multiple of match.every",
+			    "rule \"%.100s\": never matches, because match.nth is not a multiple of match.every",
 			    rule->name);
 }

@@ -155,11 +155,11 @@ static void read_expect(struct kt_obj *expect, struct fb_rule *rule)
 	if (kt_obj_done(expect) < 0)
 		return;
 	if (hits && at_least && rule->expect_at_least > rule->expect_hits)
-		kt_obj_fail(expect, "atLeast", KT_ERANGE, "%lld hits, but at least %lld of them, are never met",
+		kt_obj_fail(expect, "atLeast", KT_ERANGE, "the maximum of %lld hits is below the minimum of %lld",
 			    (long long)rule->expect_hits, (long long)rule->expect_at_least);
 	else if (rule->expect_hits > most || rule->expect_at_least > most)
 		kt_obj_fail(expect, rule->expect_hits > most ? "hits" : "atLeast", KT_ERANGE,
-			    "by its match the rule has at most %lld hit%s", (long long)most, most == 1 ? "" : "s");
+			    "the rule's match allows at most %lld hit%s", (long long)most, most == 1 ? "" : "s");
 }
 
 /* ---- the whole ---- */

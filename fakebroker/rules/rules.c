@@ -93,7 +93,7 @@ int fb_rules_put(struct fb_rules *rules, const char *name, struct kt_obj *json)
 	if (!rule)
 		return json->err->code;
 	if (name && rule->name && strcmp(rule->name, name) != 0) {
-		kt_obj_fail(json, "name", KT_ERANGE, "the rule is put as \"%.100s\"", name);
+		kt_obj_fail(json, "name", KT_ERANGE, "must equal the name in the URL, \"%.100s\"", name);
 		fb_rule_unref(rule);
 		return json->err->code;
 	}

@@ -32,8 +32,8 @@
 	X(KT_ECLOSED, -14, "connection closed by the peer")        \
 	X(KT_EPLUGIN, -15, "plugin cannot be used")                \
 	X(KT_ESYS, -16, "system call failed")                      \
-	X(KT_EPEER, -17, "the peer answered with an error")        \
-	X(KT_EABSENT, -18, "the peer does not have it")
+	X(KT_EPEER, -17, "the peer returned an error")        \
+	X(KT_EABSENT, -18, "not supported by the peer")
 
 enum kt_code {
 	KT_OK = 0,

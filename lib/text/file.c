@@ -100,7 +100,7 @@ static const char *why_not_open(const char *file, int error)
 {
 	struct stat st;
 
-	return error == ENXIO && stat(file, &st) == 0 && S_ISFIFO(st.st_mode) ? "nobody reads from it"
+	return error == ENXIO && stat(file, &st) == 0 && S_ISFIFO(st.st_mode) ? "the pipe has no reader"
 									     : strerror(error);
 }
 
@@ -188,7 +188,7 @@ int kt_file_hold_std(struct kt_err *err)
 		if (got == fd)
 			continue;
 		kt_fail(err, KT_ESYS, "/dev/null cannot be opened in place of descriptor %d, which is closed: %s", fd,
-			got < 0 ? strerror(errno) : "something else was opened there meanwhile");
+			got < 0 ? strerror(errno) : "another file was opened on that descriptor");
 		if (got >= 0)
 			close(got);
 		return KT_ESYS;

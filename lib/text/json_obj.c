@@ -190,7 +190,7 @@ static void missing(struct kt_obj *obj, const char *name)
 			kt_near_offer(&near, other);
 	}
 	if (near.best)
-		kt_obj_fail(obj, NULL, KT_EUNKNOWN, "missing member \"%s\"; did you mean it by \"%s\"?", name,
+		kt_obj_fail(obj, NULL, KT_EUNKNOWN, "missing member \"%s\"; is \"%s\" a misspelling of it?", name,
 			    near.best);
 	else
 		kt_obj_fail(obj, NULL, KT_EUNKNOWN, "missing member \"%s\"", name);

@@ -104,5 +104,5 @@ int kt_choose(const char *word, const char *const *names, int *v, struct kt_err 
 		return kt_fail(err, KT_EUNKNOWN, "unknown choice \"%s\"; did you mean \"%s\"?", word, near);
 	for (size_t i = 0; i < n && at < sizeof list; i++)
 		at += (size_t)snprintf(list + at, sizeof list - at, "%s%s", i ? ", " : "", names[i]);
-	return kt_fail(err, KT_EUNKNOWN, "unknown choice \"%s\"; there is %s", word, list);
+	return kt_fail(err, KT_EUNKNOWN, "unknown choice \"%s\"; the choices are %s", word, list);
 }

@@ -56,7 +56,7 @@ int kt_parse_int(const char *s, int64_t min, int64_t max, int64_t *v, struct kt_
 	errno = 0;
 	got = strtoll(s, NULL, 10);
 	if (errno == ERANGE)
-		return kt_fail(err, KT_ERANGE, "\"%s\" is beyond 64 bits", s);
+		return kt_fail(err, KT_ERANGE, "\"%s\" does not fit in 64 bits", s);
 	rc = kt_check_int(got, min, max, err);
 	if (rc == 0)
 		*v = got;
@@ -72,7 +72,7 @@ int kt_parse_real(const char *s, double min, double max, double *v, struct kt_er
 	if (!*s || *end || strspn(s, "+-.0123456789eE") != strlen(s))
 		return kt_fail(err, KT_ETYPE, "must be a number, not \"%s\"", s);
 	if (!isfinite(got))
-		return kt_fail(err, KT_ERANGE, "\"%s\" is beyond a double", s);
+		return kt_fail(err, KT_ERANGE, "\"%s\" does not fit in a double", s);
 	rc = kt_check_real(got, min, max, err);
 	if (rc == 0)
 		*v = got;

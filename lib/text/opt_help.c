@@ -92,7 +92,7 @@ static void print_commands(FILE *out, const struct kt_cli *cli)
 		if ((int)strlen(command->name) > widest)
 			widest = (int)strlen(command->name);
 	}
-	fprintf(out, "\nCommands (%s COMMAND --help says more):\n", cli->program);
+	fprintf(out, "\nCommands (see %s COMMAND --help):\n", cli->program);
 	for (command = cli->commands; command->name; command++)
 		print_row(out, command->name, widest + 4, command->help);
 }

@@ -130,12 +130,14 @@ static int take_item(pcre2_callout_enumerate_block *item, void *arg)
 
 	n = n < rest ? n : rest;    /* the library's reaches beyond the end for (?) there */
 	if (is_costly(source->pattern + begin, n))
-		return kt_fail(source->err, KT_ELIMIT, "has %.*s, which takes more than one pass over the text", (int)n,
+		return kt_fail(source->err, KT_ELIMIT, "uses %.*s, which is not supported because it needs "
+			       "backtracking", (int)n,
 			       source->pattern + begin);
 	/* Which makes blanks and comments of parts of the pattern, and a comment at the end of what is put behind
 	 * it. */
 	if (has_letter(source->pattern + begin, n, 'x'))
-		return kt_fail(source->err, KT_ELIMIT, "has %.*s: blanks in patterns always count", (int)n,
+		return kt_fail(source->err, KT_ELIMIT, "uses %.*s, which is not supported: spaces in patterns are "
+			       "always significant", (int)n,
 			       source->pattern + begin);
 	source->multiline |= has_letter(source->pattern + begin, n, 'm');
 	once = source->quotes ? 0 : repeated(source->pattern + begin, n);

@@ -53,7 +53,7 @@ int kv_option_number(const struct kassay_host *host, const char *name, int64_t m
 	char *end, wanted[96];
 	long long n;
 
-	snprintf(wanted, sizeof wanted, "a whole number of %lld to %lld", (long long)min, (long long)max);
+	snprintf(wanted, sizeof wanted, "a whole number from %lld to %lld", (long long)min, (long long)max);
 	*out = fallback;
 	if (!value)
 		return fallback < min ? bad(why, name, NULL, wanted) : 0;
@@ -71,7 +71,7 @@ int kv_option_real(const struct kassay_host *host, const char *name, double min,
 	const char *value = host->option(host, name);
 	char wanted[96];
 
-	snprintf(wanted, sizeof wanted, "a number of %g to %g", min, max);
+	snprintf(wanted, sizeof wanted, "a number from %g to %g", min, max);
 	*out = fallback;
 	return !value || kt_parse_real(value, min, max, out, NULL) == 0 ? 0 : bad(why, name, value, wanted);
 }
@@ -108,5 +108,5 @@ int kv_option_word(const struct kassay_host *host, const char *name, const char 
 int kv_option_text(const struct kassay_host *host, const char *name, const char **out, struct kassay_text *why)
 {
 	*out = host->option(host, name);
-	return *out && **out ? 0 : bad(why, name, *out, "a text that is not empty");
+	return *out && **out ? 0 : bad(why, name, *out, "a non-empty string");
 }

@@ -28,7 +28,7 @@ struct avro {
 };
 
 const struct kassay_option kv_avro_schema_options[] = {
-	{"schemas", NULL, "files with an Avro schema in JSON, comma-separated; one of them must fit"},
+	{"schemas", NULL, "Avro schema files, comma-separated; the data must match one of them"},
 	KV_PART_OPTIONS("false"),
 	{0},
 };

@@ -8,7 +8,7 @@ struct non_empty_value {
 };
 
 const struct kassay_option kv_non_empty_value_options[] = {
-	{"tombstones", "true", "false: refuse a null value as well"},
+	{"tombstones", "true", "false: also reject a null value"},
 	{0},
 };
 
@@ -44,7 +44,7 @@ struct max_record_size {
 };
 
 const struct kassay_option kv_max_record_size_options[] = {
-	{"bytes", NULL, "the most bytes of a record: key, value, headers and their lengths, before compression"},
+	{"bytes", NULL, "maximum size of a record before compression: key, value, headers and their lengths"},
 	{0},
 };
 

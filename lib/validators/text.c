@@ -133,7 +133,7 @@ int kv_utf8(void *instance, const struct kassay_record *record, struct kassay_ve
 
 const struct kassay_option kv_json_syntax_options[] = {
 	KV_PART_OPTIONS("false"),
-	{"unique.keys", "false", "true: refuse objects that have a member twice"},
+	{"unique.keys", "false", "true: reject objects with duplicate keys"},
 	{0},
 };
 

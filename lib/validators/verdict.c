@@ -36,8 +36,9 @@ struct reject_all {
 };
 
 const struct kassay_option kv_reject_all_options[] = {
-	{"text", "RejectAll: refused", "what the producer is told about each record"},
-	{"error", "87", "the validator's own error code; only 32 (INVALID_TIMESTAMP) gets through, others become 87"},
+	{"text", "RejectAll: refused", "the error message for each record"},
+	{"error", "87", "the validator's error code; all but 32 (INVALID_TIMESTAMP) are returned as 87 "
+	 "(INVALID_RECORD)"},
 	{0},
 };
 
@@ -89,9 +90,9 @@ struct reject_every {
 };
 
 const struct kassay_option kv_reject_every_options[] = {
-	{"n", "", "refuse the nth, 2nth, 3nth, ... record that the instance sees, of all clients together"},
-	{"share", "", "instead of n: refuse each record with this probability, 0 to 1"},
-	{"seed", "0", "with share: the same seed refuses the same records, by their number"},
+	{"n", "", "reject every nth record, counted over all clients"},
+	{"share", "", "instead of n: reject each record with this probability, 0 to 1"},
+	{"seed", "0", "with share: the same seed rejects the same positions in the sequence of records"},
 	{0},
 };
 
@@ -133,7 +134,8 @@ static int reject_share(struct reject_every *self, struct kassay_verdict *verdic
 
 	if (drawn(self->seed, number) >= self->share)
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "RejectEvery: record %llu is of the share %g", (unsigned long long)number,
+	return kv_validator_refuse(verdict, "RejectEvery: record %llu was chosen randomly, with probability "
+				   "%g", (unsigned long long)number,
 				   self->share);
 }
 
@@ -153,8 +155,8 @@ int kv_reject_every(void *instance, const struct kassay_record *record, struct k
 }
 
 const struct kassay_option kv_failing_options[] = {
-	{"n", "1", "fail at the nth, 2nth, 3nth, ... record that the instance sees; accept the others"},
-	{"create", "false", "true: fail when the validator is made, so that the list of validators is refused"},
+	{"n", "1", "fail on every nth record, and accept the others"},
+	{"create", "false", "true: fail at creation, so that the validator configuration is rejected"},
 	{0},
 };
 
@@ -168,7 +170,7 @@ int kv_failing_create(const struct kassay_host *host, void **instance, struct ka
 	    kv_option_number(host, "n", 1, INT32_MAX, 1, &n, why) < 0)
 		return -1;
 	if (fail) {
-		snprintf(why->text, why->size, "fails as it was told to");
+		snprintf(why->text, why->size, "fails as configured");
 		return -1;
 	}
 	self = kv_validator_alloc(sizeof *self, why);
@@ -185,14 +187,14 @@ int kv_failing(void *instance, const struct kassay_record *record, struct kassay
 	(void)record;
 	if (every_next(instance) == 0)
 		return KASSAY_OK;
-	snprintf(verdict->why.text, verdict->why.size, "fails as it was told to");
+	snprintf(verdict->why.text, verdict->why.size, "fails as configured");
 	return KASSAY_FAILED;
 }
 
 /* ---- Slow ---- */
 
 const struct kassay_option kv_slow_options[] = {
-	{"ms", NULL, "milliseconds that each record takes"},
+	{"ms", NULL, "delay of each record, in milliseconds"},
 	{0},
 };
 

@@ -32,7 +32,7 @@ struct kw_tcp_at {
 	X(KW_TCP_OPEN, "is open")                                   \
 	X(KW_TCP_CLOSED, "closed")                                  \
 	X(KW_TCP_RESET, "reset")                                    \
-	X(KW_TCP_REUSED, "gave way to another of the same ports")   \
+	X(KW_TCP_REUSED, "was replaced by a new connection on the same ports")   \
 	X(KW_TCP_CUT, "was open when the capture ended")
 
 enum kw_tcp_end {

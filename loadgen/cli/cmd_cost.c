@@ -90,8 +90,9 @@ static const struct kt_opt options[] = {
 		"requests per second (2000); several rates add a sweep, and the verdict uses the first"),
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
 	       "connections that share the rate (4, or as the workload says)"),
-	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX, "rounds of three windows (16)"),
-	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "seconds of a window (1)"),
+	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX, "number of rounds, each with three "
+	       "windows (16)"),
+	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "length of a window in seconds (1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
 		"switch between A and B after S seconds and at least 32 requests (0.02)"),
 	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (2 on a fakebroker, else 24)"),
@@ -102,7 +103,8 @@ static const struct kt_opt options[] = {
 	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "bytes of a value (100)"),
 	LG_OPT_RECORDS(given.records),
 	KT_GROUP("Scenario files (docs/observer-cost.md); options override them"),
-	KT_STR(0, "scenario", "FILE", &given.scenario, "requests and variants; without a rate, sent in short blocks"),
+	KT_STR(0, "scenario", "FILE", &given.scenario, "a file with the requests and variants; without a rate, they "
+	       "are sent in short blocks"),
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches, "whether its variants are observers or validators"),
 	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "number of ABBA groups of blocks"),
 	KT_GROUP("Access"),
@@ -218,13 +220,13 @@ static int take_options(struct lg_cost_spec *spec, struct kt_err *err)
 static int check_two(const struct lg_cost_spec *spec, struct kt_err *err)
 {
 	if (!given.a || !given.b)
-		return kt_fail(err, KT_EUSAGE, "--a and --b belong together");
+		return kt_fail(err, KT_EUSAGE, "--a and --b must be given together");
 	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0 || given.pid ||
 	    spec->b.mode || spec->b.options)
-		return kt_fail(err, KT_EUSAGE, "two brokers are compared as they are: no --switch, no "
-			       "--bootstrap-server, and no \"b\" or \"doses\" in the scenario");
+		return kt_fail(err, KT_EUSAGE, "--a and --b cannot be combined with --switch, --bootstrap-server, or "
+			       "\"b\" or \"doses\" in the scenario");
 	if (!given.pid_a != !given.pid_b)
-		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b belong together");
+		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b must be given together");
 	return 0;
 }
 
@@ -242,21 +244,22 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 	if (!spec->bootstrap)
 		return kt_fail(err, KT_EUSAGE, "neither --bootstrap-server nor the scenario names a broker");
 	if (given.pid_a || given.pid_b)
-		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b are of --a and --b; a fakebroker tells its own");
+		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b need --a and --b; a single fakebroker reports its "
+			       "own pid");
 	if (!spec->b.classes && spec->ndoses == 0)
 		return kt_fail(err, KT_EUSAGE,
-			       "the scenario has neither \"b\", what is compared with A, nor \"doses\"");
+			       "the scenario needs \"b\", the variant to compare with A, or \"doses\"");
 	if (spec->ndoses > 0 && strcmp(switches[given.what], "observer") != 0)
-		return kt_fail(err, KT_EUSAGE, "\"doses\" are of an observer");
+		return kt_fail(err, KT_EUSAGE, "\"doses\" apply only to observers");
 	if (given.what == VALIDATOR && (spec->a.mode || spec->b.mode))
-		return kt_fail(err, KT_EUSAGE, "only an observer has a mode");
+		return kt_fail(err, KT_EUSAGE, "a mode applies only to observers");
 	return 0;
 }
 
 static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 {
 	if (spec->margin < 0 && spec->ndoses == 0 && spec->rate == 0)
-		return kt_fail(err, KT_EUSAGE, "neither --margin nor the scenario says how much it may cost");
+		return kt_fail(err, KT_EUSAGE, "no margin was given; use --margin, or \"margin\" in the scenario");
 	if (spec->rate > 0 && (given.quads || spec->ndoses > 0))
 		return kt_fail(err, KT_EUSAGE, "--quads and \"doses\" cannot be combined with a rate");
 	if (given.workload && (given.size || given.batch || spec->requests.api == LG_BLOCK_FETCH))

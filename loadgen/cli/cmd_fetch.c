@@ -39,9 +39,9 @@ static const struct kt_opt options[] = {
 	KT_REAL('r', "rate", "R", &given.rate, 0.001, 1e8,
 		"rdkafka: records per second at most; wire: requests per second"),
 	KT_REAL('d', "duration", "S", &given.duration, 0.001, 1e6,
-		"seconds; without it the engine rdkafka reads up to where the partitions end now"),
+		"duration in seconds; without it, the rdkafka engine reads up to the current end"),
 	KT_INT64('n', "records", "N", &given.count, 1, INT64_C(1) << 40,
-		 "rdkafka: stop after so many records, if there are as many; wire: after so many requests"),
+		 "stop after this many records (rdkafka) or requests (wire)"),
 	KT_INT(0, "in-flight", "N", &given.in_flight, 1, 10000, "wire: outstanding requests per connection (32)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
 		"property of librdkafka; may be repeated. security.protocol and sasl.* also apply to loadgen's "
@@ -297,7 +297,7 @@ static int check(struct kt_err *err)
 	if (!plan.bootstrap || !given.topic)
 		return kt_fail(err, KT_EUSAGE, "--%s is missing", plan.bootstrap ? "topic" : "bootstrap-server");
 	if (given.engine == LG_WIRE && given.duration == 0 && given.count == 0)
-		return kt_fail(err, KT_EUSAGE, "the engine wire needs --duration or --records to end");
+		return kt_fail(err, KT_EUSAGE, "the wire engine needs --duration or --records");
 	if (given.out && kt_file_make_dir(given.out, err))
 		return err->code;
 	return lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);

@@ -37,7 +37,7 @@ static const struct kt_cli cli = {
 	.clear_output = clear_output,
 	.examples = "loadgen merge out/run/worker-* --out out/run",
 	.exits = {"no worker found a violation", "a worker found a violation",
-		  "wrong usage, a damaged file, or a worker that is missing, repeated or of another run", NULL,
+		  "wrong usage, a damaged file, or a worker that is missing, repeated or from another run", NULL,
 		  "a worker's run is inconclusive, or the workers did not run together"},
 };
 

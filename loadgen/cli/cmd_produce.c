@@ -100,7 +100,7 @@ static const struct kt_opt options[] = {
 		"records per second, rising or falling evenly to R2; 0 or none: as fast as possible"),
 	KT_REAL('d', "duration", "S", &phase.rate.seconds, 0.001, 1e6, "seconds"),
 	KT_INT64('n', "records", "N", &phase.rate.count, 1, INT64_C(1) << 40,
-		 "records; the load ends at whichever comes first"),
+		 "number of records; with --duration, the load ends at whichever comes first"),
 	KT_FLAG(0, "poisson", &given.poisson, "random intervals between records, with the rate as their mean"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
 		  "rdkafka: a real client's producer (default, if it can connect); wire: own requests, one batch each"),
@@ -110,7 +110,7 @@ static const struct kt_opt options[] = {
 	KT_REAL(0, "abort-share", "SHARE", &phase.abort_share, 0, 1, "share of the transactions to abort (0)"),
 	KT_GROUP("Records"),
 	KT_CALL('s', "size", "N[:N2]", read_size, NULL,
-		"bytes of the value, drawn evenly from N to N2 (256); at least 64"),
+		"value size in bytes, uniform from N to N2 (256); at least 64"),
 	LG_OPT_RECORDS(given.records),
 	KT_CHOICE('c', "codec", "NAME", &given.codec, codecs, "none (default), gzip, snappy, lz4 or zstd"),
 	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names, "acknowledgements to wait for (all)"),
@@ -225,7 +225,7 @@ static int make_plan(struct kt_err *err)
 	plan.topics = topics;
 	plan.ntopics = topic.partitions > 0 ? 1 : 0;
 	if (plan.ntopics == 0 && given.configs.n > 0)
-		return kt_fail(err, KT_EUSAGE, "--config is of a topic that --partitions creates");
+		return kt_fail(err, KT_EUSAGE, "--config needs --partitions, because it applies to the created topic");
 	if (given.size && given.records.files.values)
 		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with --payload-file");
 	if (phase.abort_share > 0 && phase.transaction == 0)
@@ -238,7 +238,7 @@ static int make_plan(struct kt_err *err)
 		rc = lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);
 	for (int i = 0; i < plan.properties.n && rc == 0; i++)
 		if (lg_property_owner(plan.properties.v[i].name))
-			rc = kt_fail(err, KT_EUSAGE, "%s is not set by --property but by an option of its own",
+			rc = kt_fail(err, KT_EUSAGE, "%s cannot be set with --property; it has its own option",
 				     plan.properties.v[i].name);
 	if (rc == 0)
 		rc = add_groups(err);

@@ -38,7 +38,7 @@ static int report(const char *a, const char *b, struct kt_err *err)
 	int status = KT_EXIT_USAGE;
 
 	if (!given.reconcile)
-		kt_fail(err, KT_EUSAGE, "what of these files? Give --reconcile");
+		kt_fail(err, KT_EUSAGE, "no report type was given; use --reconcile");
 	else if (lg_reconcile(a, b, &reconciliation, err) == 0)
 		status = reconciliation.folded || !reconciliation.ntopics ? KT_EXIT_INCOMPLETE :
 			 reconciliation.same ? KT_EXIT_OK : KT_EXIT_VERDICT;

@@ -73,7 +73,7 @@ static int count_partitions(const struct lg_plan *plan, const char *topic, int32
 		if (code == KW_ERR_NONE && metadata->topics.v->partitions.n > 0)
 			*n = metadata->topics.v->partitions.n;
 		else
-			kt_fail(err, KT_EUNKNOWN, "no metadata of topic %s: %s (%s)", topic,
+			kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s (%s)", topic,
 				code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ? "it does not exist" : "no partitions",
 				kw_error_name(code));
 	}
@@ -246,5 +246,5 @@ int lg_cluster_ranges(const struct lg_plan *plan, const char *topic, struct lg_r
 		lg_pause(50 * LG_MS);
 	}
 	free(listing);
-	return why.code ? kt_fail(err, KT_EPEER, "no offsets of topic %s: %s", topic, why.text) : 0;
+	return why.code ? kt_fail(err, KT_EPEER, "cannot get the offsets of topic %s: %s", topic, why.text) : 0;
 }

@@ -65,9 +65,9 @@ static int refresh(struct lg_routes *routes, struct kt_err *err)
 	if (rc)
 		return rc;
 	if (metadata->topics.n != 1 || metadata->topics.v[0].errorCode)
-		return kt_fail(err, KT_EUNKNOWN, "no metadata of topic %s: %s", routes->topic,
+		return kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s", routes->topic,
 			       metadata->topics.n == 1 ? kw_error_name(metadata->topics.v[0].errorCode) :
-			       "it is not in the answer");
+			       "the response does not list it");
 	if (metadata->brokers.n > LG_LANES_MAX)
 		return kt_fail(err, KT_ELIMIT, "the cluster has more than %d brokers", LG_LANES_MAX);
 	take_leaders(routes, metadata);

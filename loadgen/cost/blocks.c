@@ -149,7 +149,8 @@ static int judge_batch(struct lg_blocks *blocks, const struct kw_ProduceResponse
 	struct lg_written *written;
 
 	if (partition->index < 0 || partition->index >= blocks->requests->partitions)
-		return kt_fail(err, KT_ECORRUPT, "Produce answers for partition %d", (int)partition->index);
+		return kt_fail(err, KT_ECORRUPT, "the Produce response has the unexpected partition "
+			       "%d", (int)partition->index);
 	if (partition->errorCode)
 		return lg_rejected("Produce", partition->errorCode, partition->errorMessage, err);
 	written = &blocks->partitions[partition->index];
@@ -167,8 +168,8 @@ int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err)
 		const struct lg_written *written = &blocks->partitions[i];
 
 		if (written->records > 0)
-			return kt_fail(err, KT_EPEER, "somebody else writes to topic \"%s\", too: its partition %d "
-				       "gave a batch offset %lld, not %lld", blocks->topic, i,
+			return kt_fail(err, KT_EPEER, "another client writes to topic \"%s\": in partition %d, a batch "
+				       "got offset %lld instead of %lld", blocks->topic, i,
 				       (long long)(written->end - written->records), (long long)written->next);
 	}
 	return 0;
@@ -177,7 +178,7 @@ int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err)
 static int judge_produce(struct lg_blocks *blocks, const struct kw_ProduceResponse *response, struct kt_err *err)
 {
 	if (response->responses.n != 1 || response->responses.v[0].partitionResponses.n != blocks->requests->partitions)
-		return kt_fail(err, KT_ECORRUPT, "the answer to Produce has not the partitions that were asked for");
+		return kt_fail(err, KT_ECORRUPT, "the Produce response does not have the requested partitions");
 	for (int32_t i = 0; i < blocks->requests->partitions; i++)
 		if (judge_batch(blocks, &response->responses.v[0].partitionResponses.v[i], err))
 			return err->code;
@@ -189,7 +190,7 @@ static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResp
 	if (response->errorCode)
 		return lg_rejected("Fetch", response->errorCode, KW_NULL_STR, err);
 	if (response->responses.n != 1 || response->responses.v[0].partitions.n != blocks->requests->partitions)
-		return kt_fail(err, KT_ECORRUPT, "the answer to Fetch has not the partitions that were asked for");
+		return kt_fail(err, KT_ECORRUPT, "the Fetch response does not have the requested partitions");
 	for (int32_t i = 0; i < blocks->requests->partitions; i++) {
 		const struct kw_FetchResponse_PartitionData *partition = &response->responses.v[0].partitions.v[i];
 		struct kw_batch batch;
@@ -199,7 +200,7 @@ static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResp
 		if (partition->records.n < 0 ||
 		    kw_batch_parse(partition->records.p, (size_t)partition->records.n, &batch, NULL) ||
 		    batch.count != blocks->requests->records)
-			return kt_fail(err, KT_EPEER, "Fetch: the answer has not the batch that was written");
+			return kt_fail(err, KT_EPEER, "the Fetch response does not have the batch that was written");
 	}
 	return 0;
 }
@@ -297,7 +298,7 @@ static int pick_version(struct lg_blocks *blocks, int api, int max, struct kt_er
 	blocks->version = kc_version(blocks->conn, api, max);
 	blocks->api = api;
 	return blocks->version >= (api == LG_BLOCK_FETCH ? 4 : 3) ? 0 :
-	       kt_fail(err, KT_EVERSION, "the broker has no version of API %d that this engine uses", api);
+	       kt_fail(err, KT_EVERSION, "the broker and loadgen have no common version of API %d", api);
 }
 
 /* Enough distinct requests for every payload. What is fetched is written first, once. */

@@ -82,7 +82,7 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, st
 	    !(response = lg_call(conn, KW_API_CreateTopics, -1, &request, &blocks->arena, err)))
 		return err->code;
 	if (response->topics.n != 1)
-		return kt_fail(err, KT_ECORRUPT, "CreateTopics answers for %d topics", (int)response->topics.n);
+		return kt_fail(err, KT_ECORRUPT, "CreateTopics returned %d topics", (int)response->topics.n);
 	if (response->topics.v->errorCode && (twin || response->topics.v->errorCode != KW_ERR_TOPIC_ALREADY_EXISTS))
 		return lg_rejected("CreateTopics", response->topics.v->errorCode, response->topics.v->errorMessage,
 				   err);
@@ -114,8 +114,8 @@ static int find_empty(struct lg_blocks *blocks, int32_t partition, struct kt_err
 	if (lg_blocks_await_offset(blocks, blocks->topic, partition, LG_EARLIEST, &first, err) ||
 	    lg_blocks_await_offset(blocks, blocks->topic, partition, LG_LATEST, next, err) || *next == first)
 		return err->code;
-	return kt_fail(err, KT_EUSAGE, "topic \"%s\" has records, offsets %lld to %lld of partition %d, which "
-		       "would be deleted with those of the measurement: name another topic",
+	return kt_fail(err, KT_EUSAGE, "topic \"%s\" is not empty (offsets %lld to %lld of partition %d), and the "
+		       "measurement would delete its records: name another topic",
 		       blocks->topic, (long long)first, (long long)*next - 1, (int)partition);
 }
 
@@ -260,7 +260,7 @@ int lg_blocks_redial(struct lg_blocks *blocks, int32_t broker, int64_t deadline,
 		if (kc_now_ms() >= deadline)
 			return kt_fail(err, why.code, "%s", why.text);
 		if (first)
-			fputs("loadgen cost: waiting for the broker, to clean up\n", stderr);
+			fputs("loadgen cost: waiting for the broker to come back, in order to clean up\n", stderr);
 		lg_pause(100 * LG_MS);
 	}
 }

@@ -67,7 +67,7 @@ static int measure_quad(struct pair *pair, int a, int b, struct lg_quad *cpu, st
 			return 0;
 		if (++pair->cost->repeated > pair->ruler->spec->quads + REPEATS) {
 			kt_fail(err, KT_ETIMEOUT,
-				"the broker's CPU clock does not go on: make \"block\" of the scenario larger");
+				"the broker's CPU clock does not advance: raise \"block\" in the scenario");
 			return give_up(pair->cost, err);
 		}
 	}
@@ -205,7 +205,7 @@ static void judge_line(struct lg_cost *cost)
 	if (cost->line.slope > 1 - tenth && cost->line.slope < 1 + tenth && cost->line.worst < tenth)
 		return;
 	cost->verdict = LG_COST_FAIL;
-	cost->why = "what was added is not what was measured";
+	cost->why = "the measured overhead differs from the added one";
 }
 
 /* ---- the whole ---- */

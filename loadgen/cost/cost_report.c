@@ -197,7 +197,8 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	if (!target->b || cost->verdict != LG_COST_PASS || share->high >= 0)
 		return cost->why;
 	snprintf(text, size,
-		 "B was %.2f %% cheaper: start both anew and measure again, one process of each is one draw",
+		 "B was %.2f %% cheaper: restart both brokers and measure again, because two processes can differ "
+		 "randomly",
 		 -share->at * 100);
 	return text;
 }
@@ -229,7 +230,8 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	for (size_t i = 0; i < json_array_size(cost->notes); i++)
 		fprintf(out, "  note: %s\n", json_string_value(json_array_get(cost->notes, i)));
 	if (!cost->has_cpu && !target->b)
-		fprintf(out, "  no CPU time: the process of the broker is not one of this machine and pid namespace\n");
+		fprintf(out, "  no CPU time: the broker does not run on this machine, or is in another pid "
+			"namespace\n");
 	fprintf(out, "  %.1f s, %s, %s, %ld x %s, load %.1f\n", cost->seconds, machine.date, machine.system,
 		machine.processors, machine.processor, machine.load);
 	if (cost->repeated)

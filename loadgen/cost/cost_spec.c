@@ -114,7 +114,7 @@ static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 	read_variant(&root, "b", &spec->b);
 	read_doses(&root, spec);
 	if (spec->ndoses > 0 && spec->b.classes)
-		kt_obj_fail(&root, "doses", KT_EUSAGE, "doses take the place of \"b\": they are SlowObserver's");
+		kt_obj_fail(&root, "doses", KT_EUSAGE, "\"doses\" cannot be combined with \"b\"");
 	if (spec->warm > spec->requests.block)
 		kt_obj_fail(&root, "warm", KT_ERANGE, "must not be more than \"block\", %d", spec->requests.block);
 	return kt_obj_done(&root);

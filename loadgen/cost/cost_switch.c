@@ -47,12 +47,12 @@ static int check_same(json_t *brokers, struct kt_err *err)
 	size_t i;
 
 	if (!first)
-		return kt_fail(err, KT_EPEER, "the control API tells no broker's observers");
+		return kt_fail(err, KT_EPEER, "the control API reports no observers");
 	json_array_foreach(brokers, i, broker)
 		if (strcmp(lg_string(broker, "classes"), lg_string(first, "classes")) != 0 ||
 		    strcmp(mode_of(broker), mode_of(first)) != 0)
 			return kt_fail(err, KT_EPEER,
-				       "the brokers' observers differ: they could not be put back in the end");
+				       "the brokers have different observers, which could not be restored afterwards");
 	return 0;
 }
 

@@ -286,8 +286,8 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 	ruler->short_of_memory = lg_memory_is_growing(&cost->memory) && !has_room(&stage);
 	if (ruler->short_of_memory)
 		json_array_append_new(cost->notes,
-				      json_string("to spare the broker's memory, the maximum throughput is "
-						  "from very few requests, and there is no rate sweep"));
+				      json_string("to protect the broker's memory, the maximum throughput was measured "
+						  "with very few requests, and the rate sweep was skipped"));
 	if (!lg_memory_is_growing(&cost->memory) && !ruler->target->b && ruler->sides[LG_B].threads.n > 0)
 		check_timers(&stage, cost);
 	return err->code;

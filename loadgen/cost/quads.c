@@ -87,9 +87,9 @@ enum lg_cost_verdict lg_quads_verdict(const struct lg_effect *effect, const stru
 	if (effect->share.low > margin + off)
 		return LG_COST_FAIL;
 	if (none->low > third || none->high < -third)
-		*why = "A against A shows a difference of more than a third of the margin where there is none";
+		*why = "the two measurements of A differ by more than a third of the margin: the machine is too noisy";
 	else if (none->high - none->low > 2 * margin)
-		*why = "A against A spreads wider than the margin: measure longer, or on a quieter machine";
+		*why = "the noise of A against A exceeds the margin: measure longer, or on a quieter machine";
 	else if (effect->share.low > margin)
 		return LG_COST_FAIL;
 	else if (effect->share.high <= margin)

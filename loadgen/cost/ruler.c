@@ -172,8 +172,8 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 			       (long long)state.failed, state.classes);
 	dropped = state.dropped - ruler->now.dropped;
 	if (dropped > 0 && !window->may_drop && (window->rate > 0 || window->seconds == 0))
-		return kt_fail(err, KT_EPEER, "the queue of \"%s\" was full, %lld exchanges are lost: make %s "
-			       "smaller, or observer.queue.entries larger", state.classes, (long long)dropped,
+		return kt_fail(err, KT_EPEER, "the queue of \"%s\" overflowed and dropped %lld requests: lower %s, or "
+			       "raise observer.queue.entries", state.classes, (long long)dropped,
 			       window->rate > 0 ? "--rate" : "\"block\" of the scenario");
 	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->requests;
 	ruler->dropped += *done ? dropped : 0;

@@ -143,7 +143,8 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 	}
 	if (!experiment->ruler->short_of_memory && uses_older_threads(experiment, name)) {
 		lg_cost_doubt(experiment->cost,
-			      "threads from before this run may do B's work uncharged: restart the broker");
+			      "B may run its work on threads from an earlier run, which are not measured: restart the "
+			      "broker");
 		kt_clean(name);
 		json_array_append_new(experiment->cost->notes, json_sprintf("the busiest of them is \"%s\"", name));
 	}
@@ -152,7 +153,8 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 				      json_string("loadgen itself limited the maximum throughput"));
 	if (experiment->ruler->dropped > 0)
 		json_array_append_new(experiment->cost->notes,
-				      json_sprintf("at maximum throughput a full queue dropped %lld exchanges",
+				      json_sprintf("at maximum throughput, the observer's full queue dropped %lld "
+						   "requests",
 						   (long long)experiment->ruler->dropped));
 	return 0;
 }
@@ -401,7 +403,7 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		for (int side = LG_A; side <= LG_B; side++)
 			cost->stalls[side] = ruler->sides[side].stalls;
 		if (is_warming(&experiment))
-			lg_cost_doubt(cost, "A was still getting cheaper: raise --warm-up");
+			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
 		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
 			lg_cost_doubt(cost, "A used less CPU before B existed: B's work may fall into A's windows");
 		if (!err->code && ruler->spec->nrates > 1 && !ruler->short_of_memory)

@@ -122,11 +122,12 @@ static int open_producer(struct producer *producer, struct kt_err *err)
 		return err->code;
 	producer->rkt = rd_kafka_topic_new(producer->rk, phase->topic, NULL);
 	if (!producer->rkt)
-		return kt_fail(err, KT_EUSAGE, "librdkafka refuses the topic name \"%s\"", phase->topic);
+		return kt_fail(err, KT_EUSAGE, "librdkafka rejects the topic name \"%s\"", phase->topic);
 	/* the first record must not wait for what every later one finds ready */
 	code = rd_kafka_metadata(producer->rk, 0, producer->rkt, &metadata, REACH_MS);
 	if (code)
-		return kt_fail(err, KT_ENET, "no metadata of topic %s: %s", phase->topic, rd_kafka_err2str(code));
+		return kt_fail(err, KT_ENET, "cannot get the metadata of topic %s: "
+			       "%s", phase->topic, rd_kafka_err2str(code));
 	rd_kafka_metadata_destroy(metadata);
 	return phase->transaction > 0 ? lg_transactions_init(producer->rk, err) : 0;
 }

@@ -303,7 +303,7 @@ static bool queue_due(struct wire *wire, int64_t now)
 		wire->load->counters.held++;
 	if (!flight)
 		lg_parcel_give_up(parcel, wire->load, false,
-				  lane ? "no room on the connection for 30 s" : "no leader took it in time");
+				  lane ? "no room on the connection for 30 s" : "no leader was available in time");
 	else if (!queue_parcel(wire, lane, flight, parcel))
 		return false;
 	kw_buf_clear(&parcel->batch);
@@ -382,11 +382,11 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	if (rc)
 		return rc;
 	if (!parcel || correlation != parcel->correlation)
-		return kt_fail(err, KT_ECORRUPT, "an answer with correlation id %d that no request waits for",
+		return kt_fail(err, KT_ECORRUPT, "a response has the unexpected correlation id %d",
 			       (int)correlation);
 	partition = partition_of(response, parcel);
 	if (!partition)
-		return kt_fail(err, KT_ECORRUPT, "an answer that is not about the partition of its request");
+		return kt_fail(err, KT_ECORRUPT, "a response names a different partition than its request");
 	lg_parcel_judge(parcel, partition, &answer);
 	if (answer.code == 0 && !parcel->illegal) {
 		add_acked(wire, parcel, answer.offset);
@@ -428,7 +428,7 @@ static void wait_and_read(struct wire *wire, int64_t until)
 	lg_routes_poll(&wire->routes, until, read_lane, wire);
 	for (int i = 0; i < wire->routes.nlanes; i++)
 		if (overdue(&wire->flights[i]))
-			drop_lane(wire, &wire->routes.lanes[i], false, "no answer in time");
+			drop_lane(wire, &wire->routes.lanes[i], false, "no response in time");
 }
 
 /* ---- the loop ---- */

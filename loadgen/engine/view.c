@@ -66,7 +66,7 @@ static int open_topic(const struct lg_load *load, rd_kafka_t *rk, rd_kafka_topic
 	*rkt = rd_kafka_topic_new(rk, load->phase->topic, NULL);
 	code = *rkt ? rd_kafka_metadata(rk, 0, *rkt, &metadata, WAIT_MS) : rd_kafka_last_error();
 	if (code)
-		return kt_fail(err, KT_ENET, "librdkafka learns nothing of topic %s: %s", load->phase->topic,
+		return kt_fail(err, KT_ENET, "librdkafka got no metadata for topic %s: %s", load->phase->topic,
 			       rd_kafka_err2str(code));
 	rd_kafka_metadata_destroy(metadata);
 	return 0;
@@ -78,7 +78,7 @@ static int produce(rd_kafka_t *rk, rd_kafka_topic_t *rkt, const struct lg_draft 
 	rd_kafka_resp_err_t code = lg_rd_produce(rk, rkt, draft, sighting);
 
 	if (code)
-		return kt_fail(err, KT_EUSAGE, "librdkafka does not take a record: %s", rd_kafka_err2str(code));
+		return kt_fail(err, KT_EUSAGE, "librdkafka rejects a record: %s", rd_kafka_err2str(code));
 	return 0;
 }
 

@@ -268,7 +268,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		return rc;
 	response = decoded;
 	if (!flight || correlation != flight->correlation)
-		return kt_fail(err, KT_ECORRUPT, "an answer with correlation id %d where %d is due", (int)correlation,
+		return kt_fail(err, KT_ECORRUPT, "a response has correlation id %d instead of %d", (int)correlation,
 			       flight ? (int)flight->correlation : -1);
 	fetcher->stats->last = now;
 	fetcher->stats->throttled += response->throttleTimeMs > 0;
@@ -276,7 +276,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		lg_outcomes_add(&fetcher->stats->outcomes, NULL, response->errorCode, false, "");
 	else if (response->responses.n != 1 || response->responses.v[0].partitions.n != 1 ||
 		 response->responses.v[0].partitions.v[0].partitionIndex != flight->partition)
-		return kt_fail(err, KT_ECORRUPT, "an answer that is not about the partition of its request");
+		return kt_fail(err, KT_ECORRUPT, "a response names a different partition than its request");
 	else if (take_partition(fetcher, flight, &response->responses.v[0].partitions.v[0], now, err))
 		return err->code;
 	lg_ring_drop(&flights->ring);
@@ -301,7 +301,7 @@ static void read_until(struct fetcher *fetcher, int64_t until)
 		const struct flight *flight = oldest(&fetcher->flights[i]);
 
 		if (flight && lg_now() - flight->sent > ANSWER_MS * LG_MS)
-			drop_lane(fetcher, &fetcher->routes.lanes[i], "no answer in time");
+			drop_lane(fetcher, &fetcher->routes.lanes[i], "no response in time");
 	}
 }
 

@@ -156,10 +156,10 @@ static int check(const struct lines *lines, const char *const files[2], struct k
 		int64_t length = first->end - first->start;
 
 		if (i > 0 && by_bucket(line - 1, line) == 0)
-			return kt_fail(err, KT_ECORRUPT, "%s:%d: the bucket of line %d is there again",
+			return kt_fail(err, KT_ECORRUPT, "%s:%d: duplicate of the bucket in line %d",
 				       files[line->second], line->number, line[-1].number);
 		if (line->end - line->start != length || line->start % length != first->start % length)
-			return kt_fail(err, KT_ECORRUPT, "%s:%d: the bucket is not of the same length as that of %s:%d",
+			return kt_fail(err, KT_ECORRUPT, "%s:%d: the bucket length differs from that in %s:%d",
 				       files[line->second], line->number, files[first->second], first->number);
 	}
 	return 0;

@@ -12,9 +12,10 @@
 /* X(symbol, name, meaning) */
 #define LG_MATCHES(X)                                                                                          \
 	X(LG_EQUAL, "equal", "the same number of records")                                                     \
-	X(LG_SHIFTED, "shifted", "another number, but the same over all of the topic's buckets")               \
-	X(LG_MISSING, "missing", "the second has less, also over all buckets")                                 \
-	X(LG_SURPLUS, "surplus", "the second has more, also over all buckets")
+	X(LG_SHIFTED, "shifted", "a different count in this bucket, but the same total for the topic")               \
+	X(LG_MISSING, "missing", "the second file has fewer records, in this bucket and in " \
+	  "total")                                 \
+	X(LG_SURPLUS, "surplus", "the second file has more records, in this bucket and in total")
 
 enum lg_match {
 #define LG_X(sym, name, meaning) sym,

@@ -114,7 +114,7 @@ void lg_report_latencies(const struct lg_meter *meter, FILE *out)
 static void report_outcomes(const struct lg_load *load, FILE *out)
 {
 	if (load->outcomes.n > 0)
-		fprintf(out, "  answers (in %s)\n", load->phase->engine == LG_WIRE ? "batches" : "records");
+		fprintf(out, "  responses (in %s)\n", load->phase->engine == LG_WIRE ? "batches" : "records");
 	for (int i = 0; i < load->outcomes.n; i++) {
 		const struct lg_outcome *outcome = &load->outcomes.v[i];
 
@@ -193,7 +193,7 @@ static void report_phase(const struct lg_run *run, int i, const json_t *result, 
 	report_tally(run, i, out);
 	lg_groups_print(json_array_get(json_object_get(result, "phases"), (size_t)i), out);
 	if (phase->load.counters.not_sent > 0)
-		fprintf(out, "  note: the records that were not sent are in no latency\n");
+		fprintf(out, "  note: the latencies exclude the records that were not sent\n");
 	if (lg_limit_text(&phase->load, limit, sizeof limit)[0])
 		fprintf(out, "  note: %s\n", limit);
 	if (phase->load.counters.events > 0)
@@ -250,7 +250,7 @@ void lg_report_verdict(const json_t *result, FILE *out)
 	for (size_t i = 0; i < json_array_size(findings) && i < SHOWN; i++)
 		lg_printf(out, "  %s\n", json_string_value(json_array_get(findings, i)));
 	if (json_array_size(findings) > SHOWN)
-		fprintf(out, "  and %zu more in the findings of --out\n", json_array_size(findings) - SHOWN);
+		fprintf(out, "  and %zu more; --out writes all findings\n", json_array_size(findings) - SHOWN);
 	if (doubt[0])
 		lg_printf(out, violations > 0 ? "also inconclusive: %s\n" : "\ninconclusive: %s\n", doubt);
 }

@@ -111,7 +111,7 @@ static void tell(const struct lg_steps *steps, int i)
 	lg_printf(steps->out, "step %d at %.2f s  %s: ", i + 1, result->at,
 		step->name ? step->name : lg_step_text(step, text, sizeof text));
 	if (!result->done) {
-		lg_printf(steps->out, "no answer: %s\n", result->why);
+		lg_printf(steps->out, "no response: %s\n", result->why);
 	} else {
 		lg_printf(steps->out, "%s in %.1f ms, %s", lg_step_outcome(step, result, text, sizeof text),
 			result->took * 1e3, result->ok ? "as expected" : "NOT as expected: ");
@@ -246,7 +246,7 @@ static void *follow(void *arg)
 		}
 		if (cancelled || lg_stopped()) {
 			snprintf(result->why, sizeof result->why,
-				 lg_stopped() ? "the run ended before" : "skipped after a failed step");
+				 lg_stopped() ? "the run ended before this step" : "skipped after a failed step");
 			continue;
 		}
 		execute(steps, step, result);

@@ -259,8 +259,8 @@ static bool verify_partition(struct verifier *verifier, const struct lg_reader_p
 	if (log->complete)
 		explain_missing(verifier, &scan);
 	else
-		lg_run_doubt(run, "verification is incomplete: %s-%d cannot be read on from offset %lld: %s",
-			     log->topic, (int)log->partition, (long long)scan.cursor.position, err.text);
+		lg_run_doubt(run, "verification is incomplete: %s-%d cannot be read beyond offset %lld: %s", log->topic,
+			     (int)log->partition, (long long)scan.cursor.position, err.text);
 	lg_key_offsets_fini(&verifier->keys);
 	return log->complete;
 }

@@ -80,7 +80,7 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 		add_line(lines, "%s-%d: %" PRId64 " offset%s acknowledged twice, from offset %" PRId64, log->topic,
 			 partition, log->reused, plural(log->reused), log->first_reused);
 	if (log->bad_batches > 0)
-		add_line(lines, "%s-%d: the live read met a batch with a wrong CRC", log->topic, partition);
+		add_line(lines, "%s-%d: the live consumer got a batch with a wrong CRC", log->topic, partition);
 	if (log->stray > 0)
 		add_line(lines, "%s-%d: %" PRId64 " record%s corrupt, of no phase that sends there", log->topic,
 			 partition, log->stray, plural(log->stray));

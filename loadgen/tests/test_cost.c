@@ -23,7 +23,7 @@ static void exit_codes(void **state)
 		{KT_OK, false, LG_COST_PASS, KT_EXIT_OK},
 		{KT_OK, false, LG_COST_FAIL, KT_EXIT_VERDICT},
 		{KT_OK, false, LG_COST_INCONCLUSIVE, KT_EXIT_INCOMPLETE},
-		/* stopped, or no answer in time */
+		/* stopped, or no response in time */
 		{KT_ETIMEOUT, true, LG_COST_PASS, KT_EXIT_INCOMPLETE},
 		{KT_ETIMEOUT, false, LG_COST_PASS, KT_EXIT_ENGINE},
 		{KT_ENET, false, LG_COST_PASS, KT_EXIT_ENGINE},

@@ -62,11 +62,11 @@ expect '0 1 4' 'two brokers, elsewhere' cost --scenario "$dir/two.json" --a "$at
 says '^(pass|fail|inconclusive): service time per request'
 pid=$one_pid control=$one_control
 expect 2 'one broker that is both' cost --scenario "$dir/two.json" --a "$at" --b "$at" --quads 20 --margin 50%
-says 'topic "two" has records'
+says 'topic "two" is not empty'
 
 # ---- what was in force before is put back ---------------------------------------------------------------------------
 
-# in_force PATH FILTER: jq finds it true of what the control API answers.
+# in_force PATH FILTER: jq finds it true of what the control API returned.
 in_force() {
 	curl -s "$control/v1/$1" >"$dir/in_force"
 	holds "$dir/in_force" "$2"
@@ -135,7 +135,7 @@ in_force validators '.checked.classes == "AllowAll"'
 # ---- what it refuses ------------------------------------------------------------------------------------------------
 
 expect 2 'no margin' cost --scenario "$dir/two.json" --a "$at" --b "$at"
-says 'how much it may cost'
+says 'no margin was given'
 for margin in 2 0.02; do
 	expect 2 'a margin that may be percent or a share' cost --scenario "$dir/two.json" --a "$at" --b "$at" \
 		--margin "$margin"
@@ -144,7 +144,7 @@ done
 expect 2 'neither one nor two' cost --scenario "$dir/produce.json"
 says '--switch, or --a and --b'
 expect 2 'nothing to compare with' cost --scenario "$dir/two.json" "${one[@]}" --switch observer --margin 2%
-says 'has neither "b"'
+says 'needs "b"'
 for url in "${control#http://}" "$control/v1" http://nowhere; do
 	expect 2 "no address of a control API: $url" cost --scenario "$dir/produce.json" -b "$at" --control "$url" \
 		--switch observer
@@ -156,16 +156,16 @@ expect 2 'a misspelt member' cost --scenario "$dir/wrong.json" "${one[@]}" --swi
 says 'quads'
 echo '{"b": {"classes": "NoSuchObserver"}}' >"$dir/none.json"
 expect 3 'an observer that is not there' cost --scenario "$dir/none.json" "${one[@]}" --switch observer --margin 2%
-says 'the control API answers 400 to PUT /v1/observer: .*NoSuchObserver'
+says 'the control API returned 400 for PUT /v1/observer: .*NoSuchObserver'
 echo '{"b": {"classes": "SlowObserver", "options": {"SlowObserver.usec": "5"}}}' >"$dir/option.json"
 expect 3 'a misspelt option' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
-says "'SlowObserver.usec' is no option of 'SlowObserver', did you mean 'SlowObserver.us'"
+says "'SlowObserver.usec' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"
 echo '{"b": {"classes": "SlowObserver", "options": {"us": "100"}}}' >"$dir/option.json"
 expect 3 'an option without its observer' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
-says "'us' is no option of 'SlowObserver', did you mean 'SlowObserver.us'"
+says "'us' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"
 echo '{"b": {"classes": "RequiredHeader", "mode": "queued"}}' >"$dir/option.json"
 expect 2 'a mode of a validator' cost --scenario "$dir/option.json" "${one[@]}" --switch validator --margin 2%
-says 'only an observer has a mode'
+says 'a mode applies only to observers'
 echo '{"b": {"classes": "TrafficObserver"}}' >"$dir/observer.json"
 expect 3 'an observer among the validators' cost --scenario "$dir/observer.json" "${one[@]}" --switch validator \
 	--margin 2%

@@ -33,7 +33,7 @@ partition new-produce 0 "$empty"
 expect 0 'records of the user' "$build/loadgen" produce -b "$bootstrap" -t precious --partitions 1 -n 5
 for api in produce fetch; do
 	expect 2 "are not deleted, $api" cost --scenario "$(scenario precious $api 1)" "${one[@]}"
-	says '^loadgen cost: topic "precious" has records, offsets 0 to 4 of partition 0, which would be deleted with '
+	says '^loadgen cost: topic "precious" is not empty \(offsets 0 to 4 of partition 0\), and the '
 done
 partition precious 0 '.logStartOffset == 0 and .logEndOffset == 5'
 
@@ -46,7 +46,7 @@ timeout 20 bash -c "until curl -s $shared | jq -en 'input.logEndOffset > 100' >/
 "$build/loadgen" produce -b "$bootstrap" -t shared -n 1 >/dev/null 2>&1 || bad 'nothing is written meanwhile'
 wait "$running"
 equal 'somebody else writes' $? 3
-says '^loadgen cost: somebody else writes to topic "shared", too: its partition 0 gave a batch offset [0-9]+, not'
-partition shared 0 ".logStartOffset == $(sed -n 's/.*, not //p' "$dir/log") and .logEndOffset > .logStartOffset"
+says '^loadgen cost: another client writes to topic "shared": in partition 0, a batch got offset [0-9]+ instead of'
+partition shared 0 ".logStartOffset == $(sed -n 's/.* instead of //p' "$dir/log") and .logEndOffset > .logStartOffset"
 
 finish

@@ -188,7 +188,7 @@ static void test_bad_shares_are_refused(void **state)
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
 		assert_int_equal(lg_illegal_mix_add(&mix, "magic", bad[i], NULL), KT_ERANGE);
 	assert_int_equal(lg_illegal_mix_add(&mix, "magick", 0.1, &err), KT_EUNKNOWN);
-	assert_string_equal(err.text, "no illegal record is called \"magick\"; did you mean \"magic\"?");
+	assert_string_equal(err.text, "unknown kind of invalid record \"magick\"; did you mean \"magic\"?");
 	assert_int_equal(mix.n, 1);
 }
 

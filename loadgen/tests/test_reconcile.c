@@ -171,9 +171,9 @@ static void broken_files(void **state)
 	       ":2: $: not a row of AuditObserver: missing member \"node\"");
 	refuse("start,end,topic\n", KT_ESYNTAX, ":1: not a row of AuditObserver: '[' or '{' expected");
 	refuse(ROW(1000, 1000), KT_ERANGE, "$.end");
-	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT, ":2: the bucket of line 1 is there again");
-	refuse(ROW(1000, 3000), KT_ECORRUPT, "the bucket is not of the same length as that of");
-	refuse(ROW(1500, 2500), KT_ECORRUPT, "the bucket is not of the same length as that of");
+	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT, ":2: duplicate of the bucket in line 1");
+	refuse(ROW(1000, 3000), KT_ECORRUPT, "the bucket length differs from that in");
+	refuse(ROW(1500, 2500), KT_ECORRUPT, "the bucket length differs from that in");
 	refuse(ROW(9223372036854775807, 9223372036854775807), KT_ERANGE, "$.start");
 	refuse(MOST("r", 1000, 2000, 9223372036854775807, 1) MOST("s", 1000, 2000, 0, 1), 0, "");
 	refuse(MOST("r", 1000, 2000, 9223372036854775807, 1) MOST("s", 1000, 2000, 1, 1), KT_ERANGE,

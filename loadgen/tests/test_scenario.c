@@ -162,8 +162,8 @@ static void test_the_least_scenario(void **state)
 static void test_errors_name_file_line_member_and_the_nearest(void **state)
 {
 	static const struct { const char *text, *line; } wrong[] = {
-		{"{'phase': []}", "s.json:1: $: missing member \"phases\"; did you mean it by \"phase\"?"},
-		{"{'phases': []}", "s.json:1: $.phases: there must be a phase"},
+		{"{'phase': []}", "s.json:1: $: missing member \"phases\"; is \"phase\" a misspelling of it?"},
+		{"{'phases': []}", "s.json:1: $.phases: at least one phase is required"},
 		{PHASE(", 'ratee': 1"),
 		 "s.json:3: $.phases[0].ratee: unknown member \"ratee\"; did you mean \"rate\"?"},
 		{PHASE(", 'rate': '1'"), "s.json:3: $.phases[0].rate: must be a number, not a string"},
@@ -175,32 +175,33 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{PHASE(", 'size': {'min': 100, 'max': 99}"),
 		 "s.json:3: $.phases[0].size.max: must be at least \"min\""},
 		{PHASE(", 'illegal': [{'name': 'cr', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal[0].name: no illegal record is called \"cr\"; did you mean \"crc\"?"},
+		 "s.json:3: $.phases[0].illegal[0].name: unknown kind of invalid record \"cr\"; did you mean \"crc\"?"},
 		{PHASE(", 'engine': 'rdkafka', 'illegal': [{'name': 'crc', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal: crc spoils a whole batch, which only the engine wire can do"},
+		 "s.json:3: $.phases[0].illegal: crc corrupts a whole batch, which needs the wire engine"},
 		{PHASE(", 'illegal': [{'name': 'missing-header', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal: missing-header needs headers that legal records have"},
+		 "s.json:3: $.phases[0].illegal: missing-header needs valid records to have headers"},
 		{PHASE(", 'illegal': [{'name': 'null-key', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal: null-key needs keys that legal records have"},
+		 "s.json:3: $.phases[0].illegal: null-key needs valid records to have keys"},
 		{PHASE(", 'acks': 0, 'illegal': [{'name': 'empty-value', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal: with acks=0 no answer tells whether an illegal record was refused"},
+		 "s.json:3: $.phases[0].illegal: invalid records cannot be checked with acks=0, because "
+		 "there is no response"},
 		{PHASE(", 'acks': 2"), "s.json:3: $.phases[0].acks: must be -1 to 1, not 2"},
 		{PHASE(", 'headers': {'kassay': ''}"),
-		 "s.json:3: $.phases[0].headers.kassay: this header is the load generator's own"},
+		 "s.json:3: $.phases[0].headers.kassay: this header name is reserved for loadgen"},
 		{PHASE(", 'properties': {'acks': '1'}"),
 		 "s.json:3: $.phases[0].properties: acks is set by the member \"acks\""},
 		{PHASE(", 'engine': 'wire', 'properties': {'linger.ms': '1'}"),
-		 "s.json:3: $.phases[0].properties: the engine wire does not use librdkafka: it has no properties"},
+		 "s.json:3: $.phases[0].properties: librdkafka properties do not apply to the wire engine"},
 		{PHASE(", 'showRdkafkaView': true"),
 		 "s.json:3: $.phases[0].showRdkafkaView: "
-		 "librdkafka's view is shown of illegal records, and the phase has none"},
+		 "librdkafka's view needs a phase with invalid records"},
 		{"{'phases': [{'name': 'p', 'topic': 't', 'rate': 5}]}",
-		 "s.json:1: $.phases[0]: neither a duration nor a number of records ends the load"},
+		 "s.json:1: $.phases[0]: the load needs a duration or a number of records"},
 		{"{'phases': [{'name': 'a/b', 'topic': 't', 'records': 5}]}",
 		 "s.json:1: $.phases[0].name: must be letters, digits, dots, dashes and underscores"},
 		{"{'phases': [{'name': 'a', 'topic': 't', 'records': 5},\n{'name': 'a', 'topic': 't', "
 		 "'records': 5}]}",
-		 "s.json:2: $.phases[1].name: a phase before has the same name"},
+		 "s.json:2: $.phases[1].name: an earlier phase has the same name"},
 		{STEP("'at': 1"),
 		 "s.json:3: $.steps[0]: a step is exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
 		 "\"stopNode\", \"startNode\" and \"exec\""},
@@ -223,7 +224,7 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{STEP("'at': 1, 'startNode': {'node': 1, 'config': {'x': []}}"),
 		 "s.json:3: $.steps[0].startNode.config.x: must be a string, not an array"},
 		{STEP("'at': 2, 'upgrade': {'level': 1}}, {'at': 1, 'upgrade': {'level': 1}"),
-		 "s.json:3: $.steps[1].at: the steps must be in the order of time"},
+		 "s.json:3: $.steps[1].at: the steps must be in chronological order"},
 	};
 	char line[1024];
 

@@ -91,7 +91,7 @@ static void test_a_step_that_gets_no_answer(void **state)
 		assert_non_null(strstr(lg_steps_result(steps, i)->why, i == 0 ? "127.0.0.1:1" : "skipped"));
 	}
 	fclose(out);
-	assert_non_null(strstr(text, "upgrade metadata.version to 0: no answer: cannot connect to 127.0.0.1:1"));
+	assert_non_null(strstr(text, "upgrade metadata.version to 0: no response: cannot connect to 127.0.0.1:1"));
 	assert_null(strstr(text, "\nstep 2 at "));
 	free(text);
 	lg_steps_free(steps);

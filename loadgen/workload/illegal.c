@@ -158,16 +158,16 @@ int lg_illegal_mix_add(struct lg_illegal_mix *mix, const char *name, double shar
 	double sum = share;
 
 	if (!illegal)
-		return kt_fail(err, KT_EUNKNOWN, "no illegal record is called \"%s\"%s%s%s", name,
+		return kt_fail(err, KT_EUNKNOWN, "unknown kind of invalid record \"%s\"%s%s%s", name,
 			       near ? "; did you mean \"" : "", near ? near : "", near ? "\"?" : "");
 	if (!(share > 0 && share <= 1))
 		return kt_fail(err, KT_ERANGE, "the share of %s must be above 0 and at most 1", name);
 	for (int i = 0; i < mix->n; i++)
 		sum += mix->v[i].share;
 	if (sum > 1 + 1e-9)
-		return kt_fail(err, KT_ERANGE, "the shares of illegal records add up to %g, which is above 1", sum);
+		return kt_fail(err, KT_ERANGE, "the shares of invalid records add up to %g, which is above 1", sum);
 	if (mix->n == LG_ILLEGAL_MAX)
-		return kt_fail(err, KT_ELIMIT, "more than %d kinds of illegal records in one phase", LG_ILLEGAL_MAX);
+		return kt_fail(err, KT_ELIMIT, "more than %d kinds of invalid records in one phase", LG_ILLEGAL_MAX);
 	mix->v[mix->n++] = (struct lg_illegal_share){illegal, share};
 	return 0;
 }

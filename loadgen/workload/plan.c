@@ -88,16 +88,17 @@ const char *lg_property_owner(const char *name)
 static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *illegal, struct kt_err *err)
 {
 	if (phase->engine == LG_RDKAFKA && !illegal->spoil_record)
-		return kt_fail(err, KT_EUSAGE, "%s spoils a whole batch, which only the engine wire can do",
+		return kt_fail(err, KT_EUSAGE, "%s corrupts a whole batch, which needs the wire engine",
 			       illegal->name);
 	if (strcmp(illegal->name, "missing-header") == 0 && phase->shape.nheaders == 0)
-		return kt_fail(err, KT_EUSAGE, "missing-header needs headers that legal records have");
+		return kt_fail(err, KT_EUSAGE, "missing-header needs valid records to have headers");
 	if (strcmp(illegal->name, "null-key") == 0 && phase->shape.key_mode == LG_KEY_NONE)
-		return kt_fail(err, KT_EUSAGE, "null-key needs keys that legal records have");
+		return kt_fail(err, KT_EUSAGE, "null-key needs valid records to have keys");
 	if (strcmp(illegal->name, "invalid-payload") == 0 && phase->shape.invalid.n == 0)
 		return kt_fail(err, KT_EUSAGE, "invalid-payload needs a file of invalid payloads");
 	if (phase->acks == 0)
-		return kt_fail(err, KT_EUSAGE, "with acks=0 no answer tells whether an illegal record was refused");
+		return kt_fail(err, KT_EUSAGE, "invalid records cannot be checked with acks=0, because there is no "
+			       "response");
 	return 0;
 }
 
@@ -115,10 +116,10 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 		return rc;
 	*member = "properties";
 	if (phase->engine == LG_WIRE && phase->properties.n > 0)
-		return kt_fail(err, KT_EUSAGE, "the engine wire does not use librdkafka: it has no properties");
+		return kt_fail(err, KT_EUSAGE, "librdkafka properties do not apply to the wire engine");
 	*member = "transactions";
 	if (phase->transaction > 0 && (phase->engine != LG_RDKAFKA || phase->acks != -1 || phase->illegal.n > 0))
-		return kt_fail(err, KT_EUSAGE, "transactions need the rdkafka engine, acks=all and no illegal records");
+		return kt_fail(err, KT_EUSAGE, "transactions need the rdkafka engine, acks=all and no invalid records");
 	for (int role = 0; role < LG_GROUP_ROLES; role++) {
 		const struct lg_group_spec *group = &phase->groups[role];
 
@@ -134,7 +135,7 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 	}
 	*member = "showRdkafkaView";
 	if (phase->show_rdkafka_view && phase->illegal.n == 0)
-		return kt_fail(err, KT_EUSAGE, "librdkafka's view is shown of illegal records, and the phase has none");
+		return kt_fail(err, KT_EUSAGE, "librdkafka's view needs a phase with invalid records");
 	*member = NULL;
 	return 0;
 }

@@ -158,7 +158,7 @@ static void check_name(const struct lg_plan *plan, struct kt_obj *obj, const str
 		kt_obj_fail(obj, "name", KT_ESYNTAX, "must be letters, digits, dots, dashes and underscores");
 	for (int i = 0; i < plan->nphases; i++)
 		if (strcmp(plan->phases[i].name, phase->name) == 0)
-			kt_obj_fail(obj, "name", KT_EUSAGE, "a phase before has the same name");
+			kt_obj_fail(obj, "name", KT_EUSAGE, "an earlier phase has the same name");
 }
 
 static void read_load(struct kt_obj *obj, struct lg_phase *phase)
@@ -242,7 +242,7 @@ static void read_phases(struct lg_plan *plan, struct kt_obj *root)
 
 	kt_obj_array(root, "phases", &arr);
 	if (arr.json && arr.n == 0)
-		kt_obj_fail(root, "phases", KT_EUSAGE, "there must be a phase");
+		kt_obj_fail(root, "phases", KT_EUSAGE, "at least one phase is required");
 	plan->phases = kw_alloc(&plan->arena, arr.n * sizeof *plan->phases);
 	if (!plan->phases)
 		no_memory(root);
@@ -465,7 +465,7 @@ static void read_steps(struct lg_plan *plan, struct kt_obj *root)
 		no_memory(root);
 	while (kt_arr_object(&arr, &obj) && read_step(plan, &obj, &plan->steps[plan->nsteps]) == 0) {
 		if (plan->nsteps > 0 && plan->steps[plan->nsteps].at < plan->steps[plan->nsteps - 1].at)
-			kt_obj_fail(&obj, "at", KT_ERANGE, "the steps must be in the order of time");
+			kt_obj_fail(&obj, "at", KT_ERANGE, "the steps must be in chronological order");
 		plan->nsteps++;
 	}
 }

@@ -21,7 +21,7 @@ int lg_schedule_init(struct lg_schedule *schedule, const struct lg_plan_rate *ra
 	if (bad(rate->from) || bad(rate->to) || bad(rate->seconds) || rate->count < 0)
 		return kt_fail(err, KT_ERANGE, "rate, duration and number of records cannot be negative");
 	if (rate->seconds == 0 && rate->count == 0)
-		return kt_fail(err, KT_ERANGE, "neither a duration nor a number of records ends the load");
+		return kt_fail(err, KT_ERANGE, "the load needs a duration or a number of records");
 	schedule->from = rate->from;
 	schedule->to = rate->to;
 	schedule->poisson = rate->poisson;

@@ -15,9 +15,9 @@
 enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20 };
 
 const struct cf_arg cf_args_client[] = {
-	{"application", CF_ARG_STR, true, "its name, such as \"transactions\""},
+	{"application", CF_ARG_STR, true, "the application's name, such as \"transactions\""},
 	{"topic", CF_ARG_STR, true, "a topic of the run"},
-	{"partitions", CF_ARG_INT, false, "how many the topic has; 1 unless given"},
+	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (1)"},
 	{0},
 };
 

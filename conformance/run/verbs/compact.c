@@ -16,10 +16,10 @@
 enum { RESOURCE_TOPIC = 2, WAIT = 60000, POLL = 100, OK = 200 };
 
 const struct cf_arg cf_args_compact[] = {
-	{"topic", CF_ARG_STR, true, "name of the topic; it has min.cleanable.dirty.ratio 1"},
+	{"topic", CF_ARG_STR, true, "the topic, which must have min.cleanable.dirty.ratio=1"},
 	{"partition", CF_ARG_INT, false, "0 unless given"},
-	{"gone", CF_ARG_INT, true, "offset of a record that the round takes away"},
-	{"timeoutMs", CF_ARG_INT, false, "how long a broker may take that compacts by itself; 60000 unless given"},
+	{"gone", CF_ARG_INT, true, "offset of a record that compaction will remove"},
+	{"timeoutMs", CF_ARG_INT, false, "time to wait for the broker's cleaner, in ms (60000)"},
 	{0},
 };
 
@@ -29,7 +29,7 @@ static void refuse(int status, const char *answer, struct kt_err *err)
 	json_t *json = json_loads(answer, 0, NULL);
 	const char *why = json_string_value(json_object_get(json, "error"));
 
-	kt_fail(err, KT_EUSAGE, "the control API answers %d: %.300s", status, why ? why : answer);
+	kt_fail(err, KT_EUSAGE, "the control API returned %d: %.300s", status, why ? why : answer);
 	json_decref(json);
 }
 
@@ -61,7 +61,7 @@ static int set_ratio(struct cf_run *run, const char *topic, const char *value, s
 	row = cf_at(answer, "responses[0]");
 	if (!row || cf_error_code(row))
 		kt_fail(err, KT_EPEER, "min.cleanable.dirty.ratio of %s cannot be set to %s: %s", topic, value,
-			row ? cf_error_text(row, why, sizeof why) : "IncrementalAlterConfigs answered for no resource");
+			row ? cf_error_text(row, why, sizeof why) : "IncrementalAlterConfigs returned no resource");
 	json_decref(answer);
 	return err->code;
 }
@@ -116,7 +116,7 @@ static int must_be_within(struct cf_run *run, json_t *args, struct kt_err *err)
 	if (cf_verb_end_offset(run, ask, &out, err) == 0 && out.subject && cf_error_code(out.subject) == 0) {
 		end = json_integer_value(json_object_get(out.subject, "offset"));
 		if (offset < 0 || offset >= end)
-			kt_fail(err, KT_EUSAGE, "there is no record %lld to be taken away: the log ends at offset %lld",
+			kt_fail(err, KT_EUSAGE, "record %lld cannot be compacted: the log ends at offset %lld",
 				(long long)offset, (long long)end);
 	}
 	cf_outcome_fini(&out);
@@ -139,7 +139,8 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 		if (!cf_target_has(run->target, needs[i], why, sizeof why))
 			return kt_fail(err, KT_EABSENT, "%s", why);
 	if (state && *state == CF_COMPACTION_ABSENT)
-		return kt_fail(err, KT_ETIMEOUT, "not awaited: the target has compacted nothing in this run");
+		return kt_fail(err, KT_ETIMEOUT, "did not wait for the cleaner, because it has compacted nothing in "
+			       "this run");
 	if (set_ratio(run, topic, "0", err) || await(run, args, kc_now_ms() + ms, out, err))
 		return err->code;
 	if (cf_flag(out->subject, "gone") && state)

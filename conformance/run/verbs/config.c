@@ -14,15 +14,15 @@ const struct cf_arg cf_args_alter[] = {
 	{"delete", CF_ARG_ARRAY, false, "configs"},
 	{"append", CF_ARG_OBJECT, false, "list config -> elements"},
 	{"subtract", CF_ARG_OBJECT, false, "list config -> elements"},
-	{"validateOnly", CF_ARG_BOOL, false, "false unless given"},
-	{"to", CF_ARG_STR, false, "\"broker\" (unless given) or \"controller\""},
+	{"validateOnly", CF_ARG_BOOL, false, "default: false"},
+	{"to", CF_ARG_STR, false, "\"broker\" (default) or \"controller\""},
 	CF_VERSION_ARG,
 	{0},
 };
 
 const struct cf_arg cf_args_describe[] = {
 	{"resource", CF_ARG_STR, true, "as in alter"},
-	{"keys", CF_ARG_ARRAY, false, "configs; all unless given"},
+	{"keys", CF_ARG_ARRAY, false, "the configs to describe (all)"},
 	CF_VERSION_ARG,
 	{0},
 };

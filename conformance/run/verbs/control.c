@@ -11,7 +11,7 @@ const struct cf_arg cf_args_control[] = {
 	{"path", CF_ARG_STR, true, "\"/v1/observer\""},
 	{"method", CF_ARG_STR, false, "\"GET\" unless given"},
 	{"body", CF_ARG_ANY, false, "JSON to send"},
-	{"at", CF_ARG_PATH, false, "path of the part of {\"status\", \"body\"} that the expectation is about"},
+	{"at", CF_ARG_PATH, false, "path within {\"status\", \"body\"} that the expectation checks"},
 	{0},
 };
 

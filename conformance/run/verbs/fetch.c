@@ -16,11 +16,11 @@ enum { REST_MAX = 32 << 20 };
 const struct cf_arg cf_args_fetch[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"partition", CF_ARG_INT, false, "0 unless given"},
-	{"offset", CF_ARG_INT, true, "first offset that is wanted"},
+	{"offset", CF_ARG_INT, true, "first offset to fetch"},
 	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
 	{"other", CF_ARG_BOOL, false, "true: ask a broker that is not the leader"},
 	{"toEnd", CF_ARG_BOOL, false,
-	 "true: all up to the end, with the requests it takes in one time-out; the answer is the first one's"},
+	 "true: fetch up to the end of the log within one timeout; the expectation checks the first response"},
 	CF_VERSION_ARG,
 	{0},
 };

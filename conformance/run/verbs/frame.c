@@ -10,13 +10,14 @@
 enum { FRAME_MAX = 100 << 20 };
 
 const struct cf_arg cf_args_frame[] = {
-	{"hex", CF_ARG_STR, true, "the frame as it was recorded, its size in front; blanks are ignored"},
+	{"hex", CF_ARG_STR, true, "the recorded frame in hex, with its size; spaces are ignored"},
 	{"edits", CF_ARG_EDITS, false,
-	 "changes of the recording, see docs/edits.md; offsets count from its size field"},
-	{"rename", CF_ARG_OBJECT, false, "topic in the recording -> topic now, behind the edits; its length is redone"},
+	 "edits of the frame, see docs/edits.md; offsets count from its size field"},
+	{"rename", CF_ARG_OBJECT, false, "recorded topic name -> new name; applied after the edits, with corrected "
+	 "lengths"},
 	{"answer", CF_ARG_OBJECT, false, "{\"api\": NAME, \"version\": N}: read the answer as this"},
-	{"at", CF_ARG_PATH, false, "path of the part of the answer that the expectation is about"},
-	{"topic", CF_ARG_STR, false, "to whose leader it goes; else to the broker"},
+	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
+	{"topic", CF_ARG_STR, false, "send to this topic's leader instead of the tested broker"},
 	{0},
 };
 

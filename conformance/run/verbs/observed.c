@@ -14,7 +14,7 @@
 enum { POLL_MS = 20 };
 
 const struct cf_arg cf_args_observing[] = {
-	{"class", CF_ARG_STR, false, "observers to put in force; unless given that which writes to the channel"},
+	{"class", CF_ARG_STR, false, "the observers to configure (the one that writes the observation file)"},
 	{0},
 };
 
@@ -71,7 +71,7 @@ static int read_lines(const struct cf_run *run, FILE *f, json_t *args, json_t *l
 
 		number++;
 		if (!json_is_object(line))
-			kt_fail(err, KT_ESYNTAX, "%s: line %d of this case is no JSON object: %s",
+			kt_fail(err, KT_ESYNTAX, "%s: line %d of this case is not a JSON object: %s",
 				run->target->observations, number, line ? "it is another value" : why.text);
 		else if (is_wanted(run, args, line))
 			json_array_append(lines, line);
@@ -171,7 +171,7 @@ int cf_verb_observed(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 
 	out->fate = CF_NO_CONNECTION;
 	if (run->observed_from < 0)
-		kt_fail(err, KT_EUSAGE, "no step `observing` came before");
+		kt_fail(err, KT_EUSAGE, "needs an earlier `observing` step");
 	else
 		read_since(run, run->observed_from, args, lines, err);
 	n = json_array_size(lines);

@@ -6,8 +6,8 @@
 enum { METADATA = 3 };
 
 const struct cf_arg cf_args_probe[] = {
-	{"on", CF_ARG_STR, false, "\"same\" connection (unless given), or a \"new\" one"},
-	{"to", CF_ARG_STR, false, "\"broker\" (unless given) or \"controller\""},
+	{"on", CF_ARG_STR, false, "\"same\" connection (default), or a \"new\" one"},
+	{"to", CF_ARG_STR, false, "\"broker\" (default) or \"controller\""},
 	{0},
 };
 

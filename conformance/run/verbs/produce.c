@@ -6,9 +6,9 @@ enum { ACKS_ALL = -1 };
 const struct cf_arg cf_args_produce[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"partition", CF_ARG_INT, false, "0 unless given"},
-	{"batches", CF_ARG_ARRAY, true, "batches, right and wrong, in the form of lib/wire/batch.h"},
-	{"acks", CF_ARG_INT, false, "-1 unless given; with 0 no answer is read"},
-	{"transactionalId", CF_ARG_STR, false, "null unless given"},
+	{"batches", CF_ARG_ARRAY, true, "valid or invalid batches, as described in docs/records.md"},
+	{"acks", CF_ARG_INT, false, "default: -1; with 0 no response is read"},
+	{"transactionalId", CF_ARG_STR, false, "default: null"},
 	{"timeoutMs", CF_ARG_INT, false, "5000 unless given"},
 	{"other", CF_ARG_BOOL, false, "true: send it to a broker that is not the leader"},
 	CF_VERSION_ARG,

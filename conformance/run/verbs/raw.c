@@ -6,12 +6,13 @@
 #include "lib/text/base64.h"
 
 const struct cf_arg cf_args_raw[] = {
-	{"hex", CF_ARG_STR, true, "the bytes; blanks are ignored"},
-	{"size", CF_ARG_BOOL, false, "put the right frame size in front"},
-	{"halfClose", CF_ARG_BOOL, false, "end the sending side behind the bytes"},
+	{"hex", CF_ARG_STR, true, "the bytes in hex; spaces are ignored"},
+	{"size", CF_ARG_BOOL, false, "prepend the correct frame size"},
+	{"halfClose", CF_ARG_BOOL, false, "half-close the connection after the bytes"},
 	{"answer", CF_ARG_OBJECT, false, "{\"api\": NAME, \"version\": N}: read the answer as this"},
-	{"answers", CF_ARG_INT, false, "read so many answers; the subject is {\"correlationIds\": [..]}"},
-	{"to", CF_ARG_STR, false, "\"broker\" (unless given) or \"controller\""},
+	{"answers", CF_ARG_INT, false, "number of responses to read; the expectation checks {\"correlationIds\": "
+	 "[..]}"},
+	{"to", CF_ARG_STR, false, "\"broker\" (default) or \"controller\""},
 	{0},
 };
 

@@ -5,7 +5,7 @@
 #include "conformance/run/verbs/verbs.h"
 
 const struct cf_arg cf_args_receive[] = {
-	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation is about"},
+	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
 	{"waitMs", CF_ARG_INT, false, "without a response in this time, the request stays pending"},
 	CF_DECODE_ARG,
 	{0},

@@ -9,14 +9,14 @@ enum { BROKER_REGISTRATION = 62, FIRST_ZK = 1, FIRST_LOG_DIRS = 2, FIRST_EPOCH =
        STATIC_CONFIGS = 5 };
 
 const struct cf_arg cf_args_register[] = {
-	{"brokerId", CF_ARG_ANY, false, "one that no broker has, unless given"},
-	{"incarnationId", CF_ARG_STR, false, "a random uuid unless given"},
+	{"brokerId", CF_ARG_ANY, false, "default: an unused id"},
+	{"incarnationId", CF_ARG_STR, false, "default: a random uuid"},
 	{"features", CF_ARG_OBJECT, false,
-	 "feature -> [min, max], or null to leave it out; else what the controller supports"},
+	 "feature -> [min, max], or null to omit it; default: what the controller supports"},
 	{"staticConfigs", CF_ARG_OBJECT, false, "config -> value or null (sensitive); version 5"},
-	{"body", CF_ARG_OBJECT, false, "members of the request that replace the ones made up"},
+	{"body", CF_ARG_OBJECT, false, "request fields that override the defaults"},
 	{"tags", CF_ARG_ARRAY, false, "as in send"},
-	{"version", CF_ARG_INT, false, "4, or 5 with staticConfigs, unless given"},
+	{"version", CF_ARG_INT, false, "default: 4, or 5 with staticConfigs"},
 	{0},
 };
 

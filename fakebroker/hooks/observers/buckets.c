@@ -137,7 +137,7 @@ static void drop(struct fb_buckets *buckets, struct fb_bucket *bucket)
 	if (buckets->dropping)
 		return;
 	buckets->dropping = true;
-	snprintf(line, sizeof line, "rows are lost: the file takes none, and %zu buckets wait for it",
+	snprintf(line, sizeof line, "rows are lost: writing to the file is blocked, and %zu buckets are queued",
 		 buckets->waiting);
 	buckets->host->log(buckets->host, KASSAY_ERROR, line);
 }

@@ -32,7 +32,8 @@ typedef void fb_bucket_row(FILE *out, const struct fb_bucket *bucket, const stru
 #define FB_BUCKET_OPTIONS                                                                       \
 	{"file", NULL, "file that rows are appended to"},                                       \
 	{"bucket.ms", KV_OPTION_TEXT(FB_BUCKET_MS), "length of a bucket in milliseconds"},      \
-	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT), "most different names in a bucket that are counted apart"}
+	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT), "maximum number of distinct names per bucket; the rest count as " \
+	 "(other)"}
 
 /* For keys of so many names. head, which may be NULL, is written first if the file is empty. Reads the options; 0, or
  * -1 with the reason. */

@@ -23,9 +23,9 @@ struct failing {
 };
 
 const struct kassay_option fb_failing_observer_options[] = {
-	{"n", "1", "fail at the nth, 2nth, 3nth, ... exchange"},
+	{"n", "1", "fail on every nth request"},
 	{"produce", "false", "true: fail before every append as well (observe_produce)"},
-	{"create", "false", "true: fail when the observer is made, so that NoOpObserver takes its place"},
+	{"create", "false", "true: fail at creation, so that NoOpObserver is used instead"},
 	{0},
 };
 
@@ -41,7 +41,7 @@ int fb_failing_observer_create(const struct kassay_host *host, void **instance, 
 		return -1;
 	self = fail ? NULL : calloc(1, sizeof *self);
 	if (!self) {
-		snprintf(why->text, why->size, "%s", fail ? "fails as it was told to" : "out of memory");
+		snprintf(why->text, why->size, "%s", fail ? "fails as configured" : "out of memory");
 		return -1;
 	}
 	self->n = (uint64_t)n;
@@ -56,7 +56,7 @@ int fb_failing_observer_record(void *instance, const struct kassay_exchange *exc
 
 	if ((atomic_fetch_add_explicit(&self->seen, 1, memory_order_relaxed) + 1) % self->n != 0)
 		return 0;
-	snprintf(why->text, why->size, "fails at a request of API %s, as it was told to", exchange->api);
+	snprintf(why->text, why->size, "fails on a request of API %s, as configured", exchange->api);
 	return -1;
 }
 
@@ -67,7 +67,7 @@ int fb_failing_observer_produce(void *instance, const struct kassay_exchange *ex
 	(void)exchange;
 	if (!self->produce)
 		return 0;
-	snprintf(why->text, why->size, "fails before an append, as it was told to");
+	snprintf(why->text, why->size, "fails before an append, as configured");
 	return -1;
 }
 
@@ -85,10 +85,10 @@ struct slow {
 };
 
 const struct kassay_option fb_slow_observer_options[] = {
-	{"us", "0", "microseconds that each exchange takes"},
-	{"produce.us", "0", "microseconds that a Produce request takes before its append (observe_produce)"},
-	{"busy", "false", "true: spin instead of sleeping, which a timer cannot do for less than some 50 microseconds"},
-	{"close.us", "0", "microseconds that closing takes, whatever time-out it is given"},
+	{"us", "0", "delay of each request, in microseconds"},
+	{"produce.us", "0", "delay of each Produce request before its append (observe_produce), in microseconds"},
+	{"busy", "false", "true: spin instead of sleeping; needed for delays below about 50 microseconds"},
+	{"close.us", "0", "delay of closing, in microseconds, regardless of the timeout"},
 	{0},
 };
 

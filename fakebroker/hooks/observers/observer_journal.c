@@ -136,7 +136,7 @@ static int write_exchange(struct journal *self, const char *call, const struct k
 		return -1;
 	if (!self->failing)
 		return 0;
-	snprintf(why->text, why->size, "fails in %s, as it was told to", call);
+	snprintf(why->text, why->size, "fails in %s, as configured", call);
 	return -1;
 }
 

@@ -51,12 +51,12 @@ struct slo {
 #define WINDOW_S 300
 
 const struct kassay_option fb_slo_options[] = {
-	{"target.ms", KV_OPTION_TEXT(TARGET_MS), "a request that takes longer is slow"},
+	{"target.ms", KV_OPTION_TEXT(TARGET_MS), "latency target; slower requests are violations"},
 	{"fetch.wait.ms", KV_OPTION_TEXT(FETCH_WAIT_MS), "how long a Fetch may wait for data on top of target.ms"},
-	{"objective.ppm", KV_OPTION_TEXT(OBJECTIVE_PPM), "how many of a million requests must not be slow or fail"},
-	{"window.s", KV_OPTION_TEXT(WINDOW_S), "seconds that the burn rate looks back"},
+	{"objective.ppm", KV_OPTION_TEXT(OBJECTIVE_PPM), "requests per million that must succeed within the target"},
+	{"window.s", KV_OPTION_TEXT(WINDOW_S), "window of the burn rate, in seconds"},
 	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT),
-	 "most combinations of API, topic and principal that are counted apart"},
+	 "maximum number of distinct combinations of API, topic and principal"},
 	{0},
 };
 

@@ -37,13 +37,13 @@ enum { REQUESTS = 1, WHOLE = 2, RECORDS = 4, ERRORS = 8, EXCHANGE = REQUESTS | W
 	X(response_bytes, "response_bytes_total", "Bytes of response frames", WHOLE)                           \
 	X(queue_ns, "queue_nanoseconds_total", "Time from receipt to handling", WHOLE)                         \
 	X(service_ns, "service_nanoseconds_total", "Time from handling to the response, waiting included", WHOLE) \
-	X(throttle_ms, "throttle_milliseconds_total", "Throttle time that clients were told", WHOLE)           \
+	X(throttle_ms, "throttle_milliseconds_total", "Throttle time returned to clients", WHOLE)           \
 	X(errors, "errors_total", "Error codes other than NONE", ERRORS)
 
 /* X(member, end of the metric's name, help), by direction and outcome */
 #define FLOW_METRICS(X)                                                                                        \
 	X(records, "records_total", "Records, by the headers of their batches")                                \
-	X(bytes, "record_bytes_total", "Bytes of record sets, as compressed as they were sent")
+	X(bytes, "record_bytes_total", "Bytes of record sets, as sent (compressed)")
 
 enum table {
 #define X(sym, name, groups, ...) sym,
@@ -106,7 +106,7 @@ struct traffic {
 
 const struct kassay_option fb_traffic_options[] = {
 	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT),
-	 "most different names of each kind (and combinations of them) that are counted apart"},
+	 "maximum number of distinct names of each kind, and of their combinations"},
 	{0},
 };
 

@@ -386,7 +386,7 @@ static void our_brokers_tell_their_statics_later(void **state)
 	assert_false(fb_cluster_broker(later.process.cluster, 3)->view.reported);
 	json = talk(&later, c, "UpdateFeatures", 2, upgrade);
 	assert_int_equal(num_at(json, "errorCode"), 40);
-	assert_non_null(strstr(str_at(json, "errorMessage"), "illegal: broker 3 static kit.x=512: "));
+	assert_non_null(strstr(str_at(json, "errorMessage"), "invalid: broker 3 static kit.x=512: "));
 	json_decref(json);
 	assert_int_equal(fb_cluster_set_static(later.process.cluster, 3, kw_str("kit.x"), kw_str("1024"), NULL, NULL),
 			 0);

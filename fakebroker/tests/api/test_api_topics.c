@@ -208,10 +208,10 @@ static const struct {
 	{"record.validator.classes=NonEmptyValu", INVALID_CONFIG,
 	 "no validator 'NonEmptyValu', did you mean 'NonEmptyValue'"},
 	{"record.validator.classes=RequiredHeader", INVALID_CONFIG,
-	 "validator RequiredHeader: option name is not set: it must be a text that is not empty"},
+	 "validator RequiredHeader: option name is not set: it must be a non-empty string"},
 	{"record.validator.classes=RequiredHeader,record.validator.RequiredHeader.name=trace", 0, NULL},
 	{"record.validator.RequiredHeader.nmae=trace", INVALID_CONFIG,
-	 "'RequiredHeader.nmae' is no option, did you mean 'name'"},
+	 "unknown option 'RequiredHeader.nmae', did you mean 'name'"},
 	{"record.validator.Elsewhere.nmae=trace", 0, NULL},
 };
 

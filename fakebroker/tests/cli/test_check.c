@@ -209,9 +209,10 @@ static void outputs_are_read_or_refused(void **state)
 		{"", "f: this is not what kafka-configs.sh --describe prints"},
 		{"hello\n", "f:1: neither a heading nor a configuration: hello"},
 		{"  a=b sensitive=false synonyms={}\n",
-		 "f:1: no heading says whose this is: a=b sensitive=false synonyms={}"},
+		 "f:1: this configuration has no heading that names its broker, topic or group: a=b "
+		 "sensitive=false synonyms={}"},
 		{"All configs for broker x are:\n",
-		 "f:1: a broker's number is expected: All configs for broker x are:"},
+		 "f:1: a broker id is expected: All configs for broker x are:"},
 		{"All configs for topic t are:\n  a=b\n", "f:2: neither a heading nor a configuration: a=b"},
 		{"All configs for topic t are:\n  a=b synonyms={}\n",
 		 "f:2: neither a heading nor a configuration: a=b synonyms={}"},

@@ -87,8 +87,8 @@ for list in apis releases validators observers actions mutants faults; do
 	equal "rows of --list $list" "$(grep -c '"name":' "$dir/json")" \
 		"$(($(sed '/^$/,$d' "$dir/list" | grep -c '^ *[A-Za-z0-9]') - 1))"
 done
-equal 'how faults are switched on' "$("$fb" --list faults | tail -1)" \
-	'all of them: --set kit.imitate.faults=true; of one broker: --node-set ID:kit.imitate.faults=true'
+equal 'how faults are switched on' "$("$fb" --list faults | tail -1 | cut -d, -f1)" \
+	'emulate them on all nodes with --set kit.imitate.faults=true'
 check 'what Kafka answers' grep -q '^produce.snappy-preamble .*UNKNOWN_SERVER_ERROR (-1): .*; the broker goes on ' \
 	<("$fb" --list faults)
 check 'levels of a release to start at' grep -qE '^ *3.9 +4-21 ' <("$fb" --list releases)
@@ -115,12 +115,12 @@ refused '--port needs a value: --port P' --port
 refused '--port: must be 0 to 65535, not 70000' --port 70000
 refused '--nodes: must be 1 to 100, not 0' --nodes 0
 refused '--threads: must be 1 to 64, not 65' --threads 65
-refused '--log-level: unknown choice "loud"; there is debug, info, warn, error' --log-level loud
+refused '--log-level: unknown choice "loud"; the choices are debug, info, warn, error' --log-level loud
 refused '--list: unknown choice "api"; did you mean "apis"?' --list api
 refused '--json is for --list and --check' --json
 refused 'unexpected argument "b.json"' a.json b.json
 refused 'a.json: cannot be opened: No such file or directory' a.json
-refused '--host 0.0.0.0 needs --advertise: the address that clients are told' --host 0.0.0.0
+refused '--host 0.0.0.0 needs --advertise, the address that clients connect to' --host 0.0.0.0
 refused '--metadata-version: release 4.4 has no metadata.version 99; levels are 7 (3.3-IV3) to 33 (4.4-IV2)' \
 	--metadata-version 99
 refused "--nodes 2, but fixtures/scenarios/demo.json has 3 nodes" fixtures/scenarios/demo.json --nodes 2
@@ -146,7 +146,7 @@ refused '--node-set 4:a=b: there is no broker 4; brokers are 1 to 3' \
 printf 'num.io.threads=8\n' >"$dir/stray.properties"
 refused "$dir/stray.properties:1: there is no broker 7; brokers are 1 to 2" \
 	--check --nodes 2 --properties 7:"$dir/stray.properties"
-refused '--node-set 8:a=b: there is no node 8; the files name others' \
+refused '--node-set 8:a=b: node 8 is not defined by any of the files' \
 	--check --properties 7:"$dir/stray.properties" --node-set 8:a=b
 equal 'an option of a node that a file names' \
 	"$("$fb" --check --properties 7:"$dir/stray.properties" --node-set 7:num.io.threads=9)" \
@@ -166,11 +166,11 @@ equal 'exit code of properties that cannot be read' $? 2
 check 'the line of properties that cannot be read' grep -q "^fakebroker: $dir/bad.properties:2: " "$dir/err"
 refused "no validator 'Nope'" --port 0 --set record.validator.classes=Nope
 
-refused "--set record.validator.RequiredHeader.nmae=a: 'RequiredHeader.nmae' is no option, did you mean 'name'" \
+refused "--set record.validator.RequiredHeader.nmae=a: unknown option 'RequiredHeader.nmae', did you mean 'name'" \
 	--set record.validator.RequiredHeader.nmae=a
-refused "--node-set 1:observer.TrafficObserver.limits=1: 'TrafficObserver.limits' is no option, did you mean 'limit'" \
+refused "--node-set 1:observer.TrafficObserver.limits=1: unknown option 'TrafficObserver.limits', did you mean 'limit'" \
 	--node-set 1:observer.TrafficObserver.limits=1
-refused "--set record.validator.WireFormat.id=1: 'WireFormat.id' is no option, did you mean 'ids'" \
+refused "--set record.validator.WireFormat.id=1: unknown option 'WireFormat.id', did you mean 'ids'" \
 	--plugin "$plugins/wire_format.so" --set record.validator.WireFormat.id=1
 
 # ---- --check ----
@@ -208,7 +208,7 @@ equal 'an unknown name in files, checked' "$(warnings "$dir/err")" "$told"
 start "$dir/unknown.json" --port 0 "${files[@]}"
 stopped TERM 0
 equal 'an unknown name in files' "$(warnings "$err")" "$told"
-illegal='broker 2 cannot join: metadata.version 28 makes these configurations illegal: '
+illegal='broker 2 cannot join: metadata.version 28 makes these configurations invalid: '
 illegal+='broker 2 static kit.int.min=512: '
 illegal+='Invalid value 512 for configuration kit.int.min: Value must be at least 1024 (rule of level 28)'
 refused "$illegal" fixtures/scenarios/demo.json --metadata-version 28 --node-set 2:kit.int.min=512 --port 0
@@ -219,7 +219,7 @@ equal '--check names every offender' "$("$fb" fixtures/scenarios/demo.json --met
 --node-set 2:kit.int.min=512: broker 2 static kit.int.min=512: '"${illegal#*=512: }"'
 1'
 equal 'what --check says on stderr' "$(cat "$dir/err")" \
-	'fakebroker: 2 configurations are illegal at metadata.version 28 (4.2-IV0)'
+	'fakebroker: 2 configurations are invalid at metadata.version 28 (4.2-IV0)'
 equal 'findings come before their sum, in one pipe' \
 	"$("$fb" --set num.io.threads=0 --check 2>&1 | sed 's/^\(fakebroker\|--set\).*/\1/' | paste -sd' ')" \
 	'--set fakebroker'
@@ -239,7 +239,7 @@ equal 'the port file' "$(cat "$dir/ports")" \
 for address in ${bootstrap//,/ } "$controller"; do
 	equal "$address answers" "$(answers "$address")" 00000007
 done
-check 'the control API answers' grep -q '200 OK' <(get "$control" /v1/status)
+check 'the control API returned' grep -q '200 OK' <(get "$control" /v1/status)
 
 # ---- busy ports, side by side ----
 
@@ -277,7 +277,7 @@ done
 
 # A broker that is not an ordinary one says so.
 start --nodes 2 --port 0 --lax --mutant records.crc-unchecked --node-set 2:kit.imitate.faults=true
-check 'a line about --lax' grep -q ' WARN --lax: what is produced is stored unjudged$' "$err"
+check 'a line about --lax' grep -q ' WARN --lax: produced data is stored without validation$' "$err"
 check 'a line about its mutant' grep -q ' WARN mutant records.crc-unchecked: ' "$err"
 get "$control" /v1/status | tr -d ' \r\n' >"$dir/status"
 check 'status has --lax and its mutant' grep -qF '"lax":true,"mutants":["records.crc-unchecked"]' "$dir/status"
@@ -357,7 +357,7 @@ while read -r wanted until option; do
 	ended "$pid" 20
 	equal "exit code with ${option:-a scenario} that nobody opens" "$status" "$wanted"
 	equal "stderr with ${option:-a scenario} that nobody opens" \
-		"$(grep -v 'nobody reads this pipe yet' "$dir/err")" ''
+		"$(grep -v 'waiting for a reader' "$dir/err")" ''
 done <<'X'
 143 running --record
 143 running --properties
@@ -371,7 +371,7 @@ pid=$!
 pids+=("$pid")
 timeout 20 bash -c "until grep -qs reads '$dir/err'; do :; done"
 check 'a line about the reader that is missing' grep -qF \
-	" WARN --record $dir/unread: nobody reads this pipe yet; starting when somebody does" "$dir/err"
+	" WARN --record $dir/unread: waiting for a reader to open this pipe" "$dir/err"
 equal 'nothing is said to be ready' "$(cat "$dir/out")" ''
 cat "$dir/unread" >"$dir/read" &
 reader=$!
@@ -407,7 +407,7 @@ if [ -e "$plugins/slow_requests.so" ]; then
 fi
 
 start --nodes 3 --port 0 --set observer.class.name=Nope
-check 'an observer that is not there' grep -q "ERROR creating an observer from the class name 'Nope' failed" "$err"
+check 'an observer that is not there' grep -q "ERROR cannot create observer 'Nope'" "$err"
 stopped TERM 0
 start --nodes 3 --port 0 --set observer.class.name=SlowObserver --set observer.SlowObserver.close.us=60000000 \
 	--set observer.shutdown.timeout=100
@@ -417,7 +417,7 @@ equal 'observers that do not close' "$(grep -c 'observer SlowObserver did not cl
 ended "$hung" 30
 equal 'exit code of one whose observer hangs' "$status" 3
 equal 'what it says' "$(cat "$hung_err")" \
-	'fakebroker: a validator, an observer or the pipe of --record hangs: ending without it'
+	'fakebroker: exiting although a validator, an observer or the pipe of --record is still blocked'
 exec 4>&-
 
 finish

@@ -214,9 +214,9 @@ static void wrong_questions_are_answered(void **state)
 	refused(409, "state", "/v1/nodes/2/start", NULL, "broker 2 is already running");
 	http_error(&run, 400, "POST", "/v1/nodes/2/stop", "{}", "/v1/nodes/2/stop takes no body");
 	post(200, "/v1/nodes/2/stop", NULL);
-	refused(409, "state", "/v1/nodes/2/stop", NULL, "broker 2 is stopped already");
+	refused(409, "state", "/v1/nodes/2/stop", NULL, "broker 2 is already stopped");
 	http_error(&run, 400, "POST", "/v1/nodes/2/start", "{\"config\": {\"\": \"x\"}}",
-		   "body:1: $.config[\"\"]: a configuration has a name");
+		   "body:1: $.config[\"\"]: a configuration name must not be empty");
 	http_error(&run, 400, "POST", "/v1/nodes/2/start", "{\"confg\": {}}",
 		   "body:1: $.confg: unknown member \"confg\"; did you mean \"config\"?");
 	http_error(&run, 400, "POST", "/v1/nodes/2/start", "{\"config\": {\"kit.int.min\": [5]}}",
@@ -243,7 +243,8 @@ static void values_that_only_the_process_reads_are_refused(void **state)
 		for (int take = 0; take < 2; take++) {
 			snprintf(body, sizeof body, "{\"config\": {\"num.io.threads\": \"4\", \"%s\": %s}}", names[i],
 				 take ? "null" : "\"1\"");
-			snprintf(error, sizeof error, "%s is read when fakebroker starts and not when a broker does; "
+			snprintf(error, sizeof error,
+				"%s can be set only when fakebroker starts, not when a broker restarts; "
 				 "give it in the scenario or with --set", names[i]);
 			http_error(&run, 400, "POST", "/v1/nodes/2/start", body, error);
 		}
@@ -294,7 +295,7 @@ static void a_start_that_hangs_does_not_hold_up_the_api(void **state)
 	assert_int_equal(http.status, 200);
 	assert_int_equal(json_array_size(http.json), 3);
 	http_free(&http);
-	refused(409, "state", "/v1/nodes/3/stop", NULL, "broker 3 is stopped already");
+	refused(409, "state", "/v1/nodes/3/stop", NULL, "broker 3 is already stopped");
 	close(reader);
 	unlink(fifo);
 	rmdir(dir);
@@ -341,7 +342,7 @@ static void a_start_that_is_refused_leaves_it_stopped(void **state)
 {
 	struct fb_cluster *cluster = run.process.cluster;
 	int port = fb_cluster_node(cluster, 2)->port;
-	static const char why[] = "broker 2 cannot join: metadata.version 27 makes these configurations illegal: "
+	static const char why[] = "broker 2 cannot join: metadata.version 27 makes these configurations invalid: "
 				  "broker 2 static kit.int.min=0: Invalid value 0 for configuration kit.int.min: Value "
 				  "must be at least 1 (rule of level 25)";
 	json_t *json;
@@ -389,7 +390,7 @@ static void a_rolling_restart_with_corrected_values_frees_the_upgrade(void **sta
 	assert_int_equal(upgrade(one, 28), 0);
 	post(200, "/v1/nodes/2/stop", NULL);
 	http_error(&run, 409, "POST", "/v1/nodes/2/start", "{\"config\": {\"kit.int.min\": \"16\"}}",
-		   "broker 2 cannot join: metadata.version 28 makes these configurations illegal: broker 2 static "
+		   "broker 2 cannot join: metadata.version 28 makes these configurations invalid: broker 2 static "
 		   "kit.int.min=16: Invalid value 16 for configuration kit.int.min: Value must be at least 1024 "
 		   "(rule of level 28)");
 	kc_free(one);
@@ -461,7 +462,7 @@ static void a_refused_start_does_not_free_the_upgrade(void **state)
 	post(200, "/v1/nodes/2/stop", NULL);
 	assert_int_equal(upgrade(one, 28), KW_ERR_INVALID_CONFIG);
 	refused(409, "refused", "/v1/nodes/2/start", "{\"config\": {\"kit.secret\": \"swordfish\"}}",
-		"broker 2 cannot start: metadata.version 27 makes this configuration illegal: kit.secret: Invalid "
+		"broker 2 cannot start: metadata.version 27 makes this configuration invalid: kit.secret: Invalid "
 		"value [hidden] for configuration kit.secret: String must be one of: shibboleth (rule of level 25)");
 	assert_int_equal(upgrade(one, 28), KW_ERR_INVALID_CONFIG);
 	post(200, "/v1/nodes/2/start", "{\"config\": {\"kit.secret\": null, \"kit.int.min\": \"2048\"}}");

@@ -425,21 +425,21 @@ static void illegal_at_this_level(void **state)
 	c->facts.level = 27;
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "16", 0, NULL);
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "0", 40,
-	       AT("27", "4.1-IV1") "broker 1 illegal: Invalid value 0 for configuration kit.rises: Value must be at "
+	       AT("27", "4.1-IV1") "broker 1 invalid: Invalid value 0 for configuration kit.rises: Value must be at "
 	       "least 1 (rule of level 25)");
 	c->facts.level = 28;
 	expect(c, FB_BROKER, "", "kit.rises", FB_SET, "16", 40,
-	       AT("28", "4.2-IV0") "the cluster default illegal: Invalid value 16 for configuration kit.rises: Value "
+	       AT("28", "4.2-IV0") "the cluster default invalid: Invalid value 16 for configuration kit.rises: Value "
 	       "must be at least 1024 (rule of level 28)");
 	expect(c, FB_TOPIC, "t", "kit.falls", FB_SET, "16", 0, NULL);
 	c->facts.level = 27;
 	expect(c, FB_TOPIC, "t", "kit.falls", FB_SET, "16", 40,
-	       AT("27", "4.1-IV1") "topic t illegal: Invalid value 16 for configuration kit.falls: Value must be at "
+	       AT("27", "4.1-IV1") "topic t invalid: Invalid value 16 for configuration kit.falls: Value must be at "
 	       "least 1024 (rule of level 25)");
 	/* It is the controller's rule: straight there, it holds as well. Kafka's own checks come first. */
 	c->facts.controller = true;
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "0", 40,
-	       AT("27", "4.1-IV1") "broker 1 illegal: Invalid value 0 for configuration kit.rises: Value must be at "
+	       AT("27", "4.1-IV1") "broker 1 invalid: Invalid value 0 for configuration kit.rises: Value must be at "
 	       "least 1 (rule of level 25)");
 	expect(c, FB_BROKER, "99", "kit.rises", FB_SET, "0", 102, "No node with id 99 found.");
 	c->facts.controller = false;
@@ -461,14 +461,14 @@ static void only_touched_keys_count(void **state)
 	/* A deletion is judged by what is behind it: the cluster's value, the static one, the default. */
 	set(c, FB_BROKER, "", "kit.rises", "17");
 	expect(c, FB_BROKER, "1", "kit.rises", FB_DELETE, NULL, 40,
-	       AT("29", "4.2-IV1") "broker 1 illegal: Invalid value 17 for configuration kit.rises: Value must be at "
+	       AT("29", "4.2-IV1") "broker 1 invalid: Invalid value 17 for configuration kit.rises: Value must be at "
 	       "least 1024 (rule of level 28)");
 	expect(c, FB_TOPIC, "t", "kit.inherits", FB_DELETE, NULL, 40,
-	       AT("29", "4.2-IV1") "topic t illegal: Invalid value 16 for configuration kit.inherits: Value must be at "
+	       AT("29", "4.2-IV1") "topic t invalid: Invalid value 16 for configuration kit.inherits: Value must be at "
 	       "least 2048 (rule of level 29)");
 	assert_int_equal(fb_configs_set_static(c->configs, 1, kw_str("kit.rises"), kw_str("18"), NULL), 0);
 	expect(c, FB_BROKER, "", "kit.rises", FB_DELETE, NULL, 40,
-	       AT("29", "4.2-IV1") "the cluster default illegal: Invalid value 18 for configuration kit.rises: Value "
+	       AT("29", "4.2-IV1") "the cluster default invalid: Invalid value 18 for configuration kit.rises: Value "
 	       "must be at least 1024 (rule of level 28)");
 	assert_int_equal(fb_configs_set_static(c->configs, 1, kw_str("kit.rises"), kw_str("4096"), NULL), 0);
 	expect(c, FB_BROKER, "", "kit.rises", FB_DELETE, NULL, 0, NULL);
@@ -483,7 +483,7 @@ static void defaults_and_secrets(void **state)
 	c->facts.level = 31;
 	expect(c, FB_BROKER, "1", "kit.default", FB_SET, "6", 0, NULL);
 	expect(c, FB_BROKER, "1", "kit.default", FB_DELETE, NULL, 40,
-	       AT("31", "4.4-IV0") "broker 1 illegal: Invalid value 5 for configuration kit.default: Value must be at "
+	       AT("31", "4.4-IV0") "broker 1 invalid: Invalid value 5 for configuration kit.default: Value must be at "
 	       "least 6 (rule of level 31)");
 	expect(c, FB_BROKER, "1", "kit.secret", FB_SET, "", 42,
 	       "Cannot update these configs dynamically: [kit.secret]");
@@ -511,7 +511,7 @@ static void other_resources_still_apply(void **state)
 	assert_int_equal(answer.results[1].nchanges, 1);
 	assert_int_equal(fb_create_check(c->configs, &c->facts, kw_str("new"), &bad, 1, &c->arena, &result), 0);
 	assert_int_equal(result.errorCode, 40);
-	assert_non_null(strstr(result.errorMessage, "topic new illegal: Invalid value 1 for configuration kit.falls"));
+	assert_non_null(strstr(result.errorMessage, "topic new invalid: Invalid value 1 for configuration kit.falls"));
 }
 
 /* A name that an earlier release knew is in the log: it neither blocks a change nor comes back. */

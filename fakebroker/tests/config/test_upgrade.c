@@ -318,7 +318,7 @@ static void upgrade_names_every_offender(void **state)
 	ask(f, &(struct row){MV, 28, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 40);
 	assert_string_equal(answer.errorMessage,
-		"The update failed: metadata.version 28 makes these configurations illegal: "
+		"The update failed: metadata.version 28 makes these configurations invalid: "
 		"broker 2 static kit.rises=16: Invalid value 16 for configuration kit.rises: Value must be at least "
 		"1024 (rule of level 28); "
 		"cluster default kit.rises=17: Invalid value 17 for configuration kit.rises: Value must be at least "
@@ -333,7 +333,7 @@ static void upgrade_names_every_offender(void **state)
 	ask(f, &(struct row){MV, 29, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 40);
 	assert_string_equal(answer.errorMessage,
-		"The update failed: metadata.version 29 makes these configurations illegal: "
+		"The update failed: metadata.version 29 makes these configurations invalid: "
 		"cluster default kit.rises=17: Invalid value 17 for configuration kit.rises: Value must be at least "
 		"1024 (rule of level 28); "
 		"topic a default kit.inherits=17: Invalid value 17 for configuration kit.inherits: Value must be at "
@@ -359,7 +359,7 @@ static void defaults_count_and_secrets_do_not(void **state)
 	ask(f, &(struct row){MV, 31, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 40);
 	assert_string_equal(answer.errorMessage,
-		"The update failed: metadata.version 31 makes these configurations illegal: broker 2 default "
+		"The update failed: metadata.version 31 makes these configurations invalid: broker 2 default "
 		"kit.default=5: Invalid value 5 for configuration kit.default: Value must be at least 6 "
 		"(rule of level 31)");
 	/* A broker that told nothing is not held against its defaults. A dynamic value does not cure a static one. */
@@ -385,7 +385,7 @@ static void downgrade_is_checked_too(void **state)
 	ask(f, &(struct row){MV, 27, SD, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 40);
 	assert_string_equal(answer.errorMessage,
-		"The update failed: metadata.version 27 makes these configurations illegal: topic t kit.falls=16: "
+		"The update failed: metadata.version 27 makes these configurations invalid: topic t kit.falls=16: "
 		"Invalid value 16 for configuration kit.falls: Value must be at least 1024 (rule of level 25)");
 	/* Other features are none of its business, and Kafka's own checks come first. */
 	ask(f, &(struct row){TXN, 1, SD, NULL, 0, 0, NULL}, &answer);

@@ -100,7 +100,7 @@ static void check_message(const char *message, int to)
 	char begin[100];
 
 	snprintf(begin, sizeof begin,
-		 "The update failed: metadata.version %d makes these configurations illegal: ", to);
+		 "The update failed: metadata.version %d makes these configurations invalid: ", to);
 	if (strncmp(message, begin, strlen(begin)) != 0)
 		fail_msg("to %d: %s", to, message);
 	for (size_t i = 0; i < sizeof offences / sizeof *offences; i++) {

@@ -86,11 +86,11 @@ static const struct {
 	const char *method, *path, *body, *error;
 } bad[] = {
 	/* the query */
-	{400, "GET", "/v1/status%00x", NULL, "the path has a NUL"},
+	{400, "GET", "/v1/status%00x", NULL, "the URL path contains a NUL byte"},
 	{400, "GET", "/v1/status?x=1", NULL, "GET /v1/status has no parameter \"x\""},
 	{400, "GET", "/v1/requests?lmit=1", NULL,
 	 "GET /v1/requests has no parameter \"lmit\"; did you mean \"limit\"?"},
-	{400, "GET", "/v1/requests?limit", NULL, "the query cannot be read: NAME=VALUE&... is expected"},
+	{400, "GET", "/v1/requests?limit", NULL, "the query string is malformed: NAME=VALUE&... is expected"},
 	{400, "GET", "/v1/requests?limit=0", NULL, "limit: must be 1 to 10000, not 0"},
 	{400, "GET", "/v1/requests?limit=10001", NULL, "limit: must be 1 to 10000, not 10001"},
 	{400, "GET", "/v1/requests?after=-1", NULL, "after: must be at least 0, not -1"},
@@ -117,7 +117,7 @@ static const struct {
 	{400, "PUT", "/v1/rules/x", "{\n\"match\": {\n\"apis\": 1},\n\"action\": {\"close\": true}}",
 	 "body:3: $.match.apis: unknown member \"apis\"; did you mean \"api\"?"},
 	{400, "PUT", "/v1/rules/x", "{\"name\": \"y\", \"action\": {\"close\": true}}",
-	 "body:1: $.name: the rule is put as \"x\""},
+	 "body:1: $.name: must equal the name in the URL, \"x\""},
 	{400, "PUT", "/v1/rules/", "{\"action\": {\"close\": true}}",
 	 "PUT /v1/rules/NAME is expected, with a name in UTF-8"},
 	{400, "PUT", "/v1/rules/%ff", "{\"action\": {\"close\": true}}",
@@ -165,7 +165,7 @@ static void large_input_is_refused_or_read(void **state)
 	json_decref(http_json(&run, 408, "POST", "/v1/wait", text));
 	text[MEBI + sizeof body - 1] = ' ';
 	text[18 * MEBI - 1] = '\0';
-	http_error(&run, 413, "POST", "/v1/wait", text, "a body has at most 16777216 bytes");
+	http_error(&run, 413, "POST", "/v1/wait", text, "the request body is larger than 16777216 bytes");
 	memset(text, 'x', 100000);
 	memcpy(text, "/v1/", 4);
 	text[3000] = '\0';
@@ -362,21 +362,21 @@ static void options_of_no_observer_are_refused(void **state)
 		const char *classes, *option, *error;
 	} rows[] = {
 		{"SlowObserver", "SlowObserver.uss",
-		 "'SlowObserver.uss' is no option of 'SlowObserver', did you mean 'SlowObserver.us'"},
-		{"SlowObserver", "us", "'us' is no option of 'SlowObserver', did you mean 'SlowObserver.us'"},
+		 "'SlowObserver.uss' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"},
+		{"SlowObserver", "us", "'us' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"},
 		{"TrafficObserver", "limit",
-		 "'limit' is no option of 'TrafficObserver', did you mean 'TrafficObserver.limit'"},
+		 "'limit' is not an option of 'TrafficObserver', did you mean 'TrafficObserver.limit'"},
 		{"NoOpObserver, TrafficObserver", "observer.TrafficObserver.limit",
-		 "'observer.TrafficObserver.limit' is no option of 'NoOpObserver, TrafficObserver', did you mean "
+		 "'observer.TrafficObserver.limit' is not an option of 'NoOpObserver, TrafficObserver', did you mean "
 		 "'TrafficObserver.limit'"},
 		{"TrafficObserver", "Trafic.limit",
-		 "'Trafic.limit' is no option of 'TrafficObserver', did you mean 'TrafficObserver.limit'"},
+		 "'Trafic.limit' is not an option of 'TrafficObserver', did you mean 'TrafficObserver.limit'"},
 		{"TrafficObserver", "SlowObserver.us",
-		 "'SlowObserver.us' is no option of 'TrafficObserver': NAME.OPTION is expected, with a NAME of that "
-		 "list"},
+		 "'SlowObserver.us' is not an option of 'TrafficObserver': expected NAME.OPTION, where NAME is one of "
+		 "these classes"},
 		{"TrafficObserver", "queue.entries",
-		 "'queue.entries' is no option of 'TrafficObserver': NAME.OPTION is expected, with a NAME of that "
-		 "list"},
+		 "'queue.entries' is not an option of 'TrafficObserver': expected NAME.OPTION, where NAME is one of "
+		 "these classes"},
 	};
 	char body[300], error[400];
 	json_t *json;

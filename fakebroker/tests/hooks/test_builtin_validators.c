@@ -57,7 +57,7 @@ static void test_reject_share(void **state)
 	assert_refused("RejectEvery", both, KT_EPLUGIN,
 		       "validator RejectEvery: one of the options n and share must be set");
 	assert_refused("RejectEvery", odd, KT_EPLUGIN,
-		       "validator RejectEvery: option share is '1.5', but must be a number of 0 to 1");
+		       "validator RejectEvery: option share is '1.5', but must be a number from 0 to 1");
 }
 
 static void test_slow(void **state)

@@ -69,9 +69,9 @@ static void test_fallback(void **state)
 		{longer, NULL, KT_EUSAGE, "the name is too long"},
 		{" \t", NULL, KT_EUSAGE, "the name is blank"},
 		{"TraficObserver", NULL, KT_EUNKNOWN, "no observer 'TraficObserver', did you mean 'TrafficObserver'"},
-		{"FailingObserver", failing, KT_EPLUGIN, "fails as it was told to"},
+		{"FailingObserver", failing, KT_EPLUGIN, "fails as configured"},
 		{"TrafficObserver", bad_option, KT_EPLUGIN,
-		 "option limit is 'many', but must be a whole number of 1 to 100000"},
+		 "option limit is 'many', but must be a whole number from 1 to 100000"},
 	};
 	size_t i;
 
@@ -90,7 +90,7 @@ static void test_fallback(void **state)
 		assert_non_null(strstr(err.text, rows[i].reason));
 		assert_int_equal(fixture.lines, 1);
 		assert_int_equal(fixture.last_level, KASSAY_ERROR);
-		assert_non_null(strstr(fixture.last, "NoOpObserver takes its place"));
+		assert_non_null(strstr(fixture.last, "NoOpObserver is used instead"));
 		assert_non_null(strstr(fixture.last, rows[i].reason));
 		record_times(observer, 1);
 		json = fb_observer_json(observer);
@@ -115,7 +115,7 @@ static void test_list(void **state)
 	(void)state;
 	assert_int_equal(fb_observer_new("FailingObserver, TrafficObserver,TrafficObserver", &env, &observer, &err), 0);
 	assert_int_equal(err.code, KT_EUSAGE);
-	assert_string_equal(err.text, "observer 'TrafficObserver': it is in the list twice");
+	assert_string_equal(err.text, "observer 'TrafficObserver': it is listed twice");
 	record_times(observer, 2);
 	json = fb_observer_json(observer);
 	assert_int_equal(json_unpack(json, "{s:[{s:I}, {s:I}, {s:s}!]}", "observers", "failed", &failed, "seen", &seen,
@@ -136,7 +136,7 @@ static void test_check_option(void **state)
 	assert_int_equal(fb_observer_check_option(NULL, "observer.TrafficObserver.limit", NULL), 0);
 	assert_int_equal(fb_observer_check_option(NULL, "observer.Nobody.limits", NULL), 0);
 	assert_int_equal(fb_observer_check_option(NULL, "observer.TrafficObserver.limits", &err), KT_EUNKNOWN);
-	assert_string_equal(err.text, "'TrafficObserver.limits' is no option, did you mean 'limit'");
+	assert_string_equal(err.text, "unknown option 'TrafficObserver.limits', did you mean 'limit'");
 	fb_observer_unref(observer);
 }
 
@@ -154,7 +154,7 @@ static void test_failures_are_counted_and_logged_at_a_bounded_rate(void **state)
 	assert_int_equal(fixture.lines, 1);
 	assert_int_equal(fixture.last_level, KASSAY_ERROR);
 	assert_string_equal(fixture.last, "FailingObserver failed (failure 1): "
-					  "fails at a request of API Metadata, as it was told to");
+					  "fails on a request of API Metadata, as configured");
 	record_times(observer, 9998);
 	assert_int_equal(counter(observer, "seen"), 10000);
 	assert_int_equal(counter(observer, "failed"), 5000);
@@ -179,7 +179,7 @@ static void test_produce_callback(void **state)
 	assert_int_equal(counter(observer, "seen"), 0);
 	assert_int_equal(counter(observer, "failed"), 1);
 	assert_string_equal(fixture.last, "FailingObserver failed (failure 1): "
-					  "fails before an append, as it was told to");
+					  "fails before an append, as configured");
 	fb_observer_unref(observer);
 }
 

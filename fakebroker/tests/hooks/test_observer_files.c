@@ -252,7 +252,7 @@ static void no_reader_is_waited_for(void **state)
 		struct kt_err err = {0};
 
 		snprintf(name, sizeof name, "observer.%s.file", classes[i]);
-		snprintf(said, sizeof said, "observer '%s': %s: nobody reads from it", classes[i], pipe);
+		snprintf(said, sizeof said, "observer '%s': %s: the pipe has no reader", classes[i], pipe);
 		assert_int_equal(fb_observer_new(classes[i], &env, &observer, &err), 0);
 		assert_string_equal(err.text, said);
 		fb_observer_unref(observer);
@@ -305,7 +305,8 @@ static void audit_of_a_pipe_that_is_full(void **state)
 		while (metric(observer, "audit_lost_rows_total") < lost + 20 && shown < 100000000)
 			show(observer, (uint64_t)++shown, "User:x", rows, 1);
 	} while (metric(observer, "audit_rows_total") > written);
-	assert_non_null(strstr(fixture.last, "rows are lost: the file takes none, and 16 buckets wait for it"));
+	assert_non_null(strstr(fixture.last,
+		"rows are lost: writing to the file is blocked, and 16 buckets are queued"));
 	f = fdopen(fd, fcntl(fd, F_SETFL, 0) == 0 ? "r" : "");
 	assert_int_equal(pthread_create(&closing, NULL, unref, observer), 0);
 	for (; (json = next_line(f)); json_decref(json))
@@ -464,7 +465,7 @@ static void journal_lines(void **state)
 	(void)state;
 	show(observer, 1, "User:x", rows, 1);
 	show(observer, 2, "User:x", NULL, 0);
-	assert_string_equal(fixture.last, "JournalObserver failed (failure 1): fails in record, as it was told to");
+	assert_string_equal(fixture.last, "JournalObserver failed (failure 1): fails in record, as configured");
 	assert_int_equal(fb_observer_close(observer, 10000, NULL), 0);
 	fb_observer_unref(observer);
 	f = fopen(path, "r");

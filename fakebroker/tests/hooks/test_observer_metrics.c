@@ -45,12 +45,12 @@ static void names(void **state)
 	check((struct said){"queue_bytes", "bytes", "topic", "a\"b"},
 	      "{\"queue_bytes\":{\"help\":\"bytes\",\"samples\":[{\"topic\":\"a\\\"b\",\"value\":7}]}}", "");
 	check((struct said){"observer_exchanges_total", "x", NULL, NULL}, "{}",
-	      "metric 'observer_exchanges_total' is left out: the name is the broker's");
+	      "metric 'observer_exchanges_total' is left out: the name is reserved for the broker");
 	check((struct said){"connections", "x", NULL, NULL}, "{}",
-	      "metric 'connections' is left out: the name is the broker's");
-	check((struct said){"Bytes", "x", NULL, NULL}, "{}", "metric 'Bytes' is left out: the name is not [a-z_]+");
-	check((struct said){"", "x", NULL, NULL}, "{}", "metric '' is left out: the name is not [a-z_]+");
-	check((struct said){"b\xff", "x", NULL, NULL}, "{}", "metric 'b?' is left out: the name is not [a-z_]+");
+	      "metric 'connections' is left out: the name is reserved for the broker");
+	check((struct said){"Bytes", "x", NULL, NULL}, "{}", "metric 'Bytes' is left out: the name must match [a-z_]+");
+	check((struct said){"", "x", NULL, NULL}, "{}", "metric '' is left out: the name must match [a-z_]+");
+	check((struct said){"b\xff", "x", NULL, NULL}, "{}", "metric 'b?' is left out: the name must match [a-z_]+");
 }
 
 static void labels(void **state)

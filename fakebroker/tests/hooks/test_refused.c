@@ -353,10 +353,10 @@ static void wrong_chains_are_refused(void **state)
 		{"{}", "body:1: $: missing member \"configs\""},
 		{"{\"configs\": {\"retention.ms\": \"1\"}}",
 		 "body:1: $.configs[\"retention.ms\"]: is not a "
-		 "configuration of validators: record.validator.classes or record.validator.NAME.OPTION is expected"},
+		 "validator configuration: record.validator.classes or record.validator.NAME.OPTION is expected"},
 		{"{\"configs\": {\"record.validator.clases\": \"x\"}}",
 		 "body:1: "
-		 "$.configs[\"record.validator.clases\"]: is not a configuration of validators: "
+		 "$.configs[\"record.validator.clases\"]: is not a validator configuration: "
 		 "record.validator.classes or record.validator.NAME.OPTION is expected"},
 		{"{\"configs\": {\"record.validator.classes\": [1]}}",
 		 "body:1: $.configs[\"record.validator.classes\"]: must be a string, or null to delete it"},
@@ -366,15 +366,14 @@ static void wrong_chains_are_refused(void **state)
 		 "INVALID_CONFIG: no validator 'AlowAll', did you mean 'AllowAll'"},
 		{"{\"configs\": {\"record.validator.classes\": \"RejectEvery,RequiredHeader\", "
 		 "\"record.validator.RequiredHeadr.name\": \"h\"}}",
-		 "body:1: $.configs[\"record.validator.RequiredHeadr.name\"]: 'RequiredHeadr.name' is no option of "
+		 "body:1: $.configs[\"record.validator.RequiredHeadr.name\"]: 'RequiredHeadr.name' is not an option of "
 		 "'RejectEvery,RequiredHeader', did you mean 'RequiredHeader.name'"},
 		{"{\"configs\": {\"record.validator.classes\": \"RequiredHeader\", "
 		 "\"record.validator.RejectAll.text\": \"no\"}}",
-		 "body:1: $.configs[\"record.validator.RejectAll.text\"]: 'RejectAll.text' is no option of "
-		 "'RequiredHeader': NAME.OPTION is expected, with a NAME of that list"},
+		 "body:1: $.configs[\"record.validator.RejectAll.text\"]: 'RejectAll.text' is not an option of "
+		 "'RequiredHeader': expected NAME.OPTION, where NAME is one of these classes"},
 		{"{\"configs\": {\"record.validator.classes\": \"RequiredHeader\"}}",
-		 "INVALID_CONFIG: validator RequiredHeader: option name is not set: it must be a text that is not "
-		 "empty"},
+		 "INVALID_CONFIG: validator RequiredHeader: option name is not set: it must be a non-empty string"},
 	};
 
 	(void)state;

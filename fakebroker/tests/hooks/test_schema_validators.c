@@ -51,7 +51,7 @@ static void test_avro_schema(void **state)
 	assert_refused("AvroSchema", hole, KT_EPLUGIN,
 		       "validator AvroSchema: option schemas has an entry that is empty");
 	assert_refused("AvroSchema", NULL, KT_EPLUGIN,
-		       "validator AvroSchema: option schemas is not set: it must be a text that is not empty");
+		       "validator AvroSchema: option schemas is not set: it must be a non-empty string");
 }
 
 /* ---- SchemaId ---- */

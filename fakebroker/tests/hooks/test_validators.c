@@ -31,17 +31,17 @@ static void test_bad_lists(void **state)
 	assert_refused("AllowAll,", NULL, KT_EUSAGE, "the list of validators has an entry that is empty");
 	assert_refused("AllowAll, AllowAll", NULL, KT_EUSAGE, "validator AllowAll is in the list twice");
 	assert_refused("Slow", NULL, KT_EPLUGIN,
-		       "validator Slow: option ms is not set: it must be a whole number of 0 to 2147483647");
+		       "validator Slow: option ms is not set: it must be a whole number from 0 to 2147483647");
 	assert_refused("RejectEvery", NULL, KT_EPLUGIN,
 		       "validator RejectEvery: one of the options n and share must be set");
 	assert_refused("RejectEvery", (struct setting[]){{"record.validator.RejectEvery.n", "0"}, {0}}, KT_EPLUGIN,
-		       "validator RejectEvery: option n is '0', but must be a whole number of 1 to 2147483647");
+		       "validator RejectEvery: option n is '0', but must be a whole number from 1 to 2147483647");
 	assert_refused("Utf8", (struct setting[]){{"record.validator.Utf8.part", "body"}, {0}}, KT_EPLUGIN,
 		       "validator Utf8: option part is 'body', but must be one of value key both headers");
 	assert_refused("AllowAll", (struct setting[]){{"record.validator.AllowAll.topics", "a,,b"}, {0}}, KT_EUSAGE,
 		       "record.validator.AllowAll.topics has an empty entry");
 	assert_refused("Failing", (struct setting[]){{"record.validator.Failing.create", "true"}, {0}}, KT_EPLUGIN,
-		       "validator Failing: fails as it was told to");
+		       "validator Failing: fails as configured");
 }
 
 static void test_first_error_wins_in_list_order(void **state)
@@ -123,7 +123,7 @@ static void test_failing_validator_refuses_and_is_logged_once(void **state)
 		if (i == 0) {
 			assert_int_equal(fixture.lines, 1);
 			assert_int_equal(fixture.last_level, KASSAY_ERROR);
-			assert_string_equal(fixture.last, "Failing failed (failure 1): fails as it was told to");
+			assert_string_equal(fixture.last, "Failing failed (failure 1): fails as configured");
 		}
 	}
 	fb_chain_stats(chain, 0, &stats);
@@ -205,9 +205,9 @@ static void test_check_option(void **state)
 		{"record.validator.RequiredHeader.topics", NULL},
 		{"record.validator.AllowAll.topics", NULL},
 		{"record.validator.JsonSyntax.unique.keys", NULL},
-		{"record.validator.RequiredHeader.nmae", "'RequiredHeader.nmae' is no option, did you mean 'name'"},
+		{"record.validator.RequiredHeader.nmae", "unknown option 'RequiredHeader.nmae', did you mean 'name'"},
 		{"record.validator.RequiredHeaders.name", NULL},
-		{"record.validator.AllowAll.anything", "'AllowAll.anything' is no option"},
+		{"record.validator.AllowAll.anything", "unknown option 'AllowAll.anything'"},
 		{"record.validator.zzzzzz", NULL},
 	};
 	size_t i;

@@ -496,7 +496,7 @@ static void some_partitions_cannot_be_compacted(void **state)
 	(void)state;
 	make("deleting", "delete");
 	http_error(&run, 409, "POST", "/v1/partitions/deleting/0/compact", NULL,
-		   "cleanup.policy of topic deleting has no \"compact\"");
+		   "cleanup.policy of topic deleting does not include \"compact\"");
 	http_error(&run, 404, "POST", "/v1/partitions/deleting/1/compact", NULL,
 		   "there is no partition deleting/1; /v1/partitions/TOPIC/N is expected");
 	make("nonsense", "compact");

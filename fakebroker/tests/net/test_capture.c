@@ -209,7 +209,7 @@ static int complaints;
 static void count_complaint(const char *text)
 {
 	complaints++;
-	assert_non_null(strstr(text, "nothing more is recorded"));
+	assert_non_null(strstr(text, "recording has stopped"));
 }
 
 /* A reader that has gone: the first packet fails, and nothing is tried again. */

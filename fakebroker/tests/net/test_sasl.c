@@ -237,7 +237,7 @@ static void configuration(void **state)
 		 "listener SSL: TLS needs ssl.keystore.location or ssl.keystore.certificate.chain"},
 		{{"listeners=SASL_PLAINTEXT://:1"},
 		 1,
-		 "sasl.enabled.mechanisms of listener SASL_PLAINTEXT is \"GSSAPI\"; served are PLAIN, "
+		 "sasl.enabled.mechanisms of listener SASL_PLAINTEXT is \"GSSAPI\"; the supported ones are PLAIN, "
 		 "SCRAM-SHA-256 and SCRAM-SHA-512"},
 		{{"listeners=SASL_PLAINTEXT://:1", "sasl.enabled.mechanisms=PLAIN"},
 		 2,

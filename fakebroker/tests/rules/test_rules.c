@@ -407,12 +407,12 @@ static void expectations_can_be_met(void **state)
 	static const struct {
 		const char *match, *expect, *error;
 	} rows[] = {
-		{"{}", "{'hits': 1, 'atLeast': 2}", ".atLeast: 1 hits, but at least 2 of them, are never met"},
-		{"{'times': 2}", "{'hits': 3}", ".hits: by its match the rule has at most 2 hits"},
-		{"{'times': 2}", "{'atLeast': 3}", ".atLeast: by its match the rule has at most 2 hits"},
-		{"{'nth': 5}", "{'hits': 2}", ".hits: by its match the rule has at most 1 hit"},
-		{"{'nth': 5, 'every': 2}", "{'hits': 1}", ".hits: by its match the rule has at most 0 hits"},
-		{"{'probability': 0}", "{'atLeast': 1}", ".atLeast: by its match the rule has at most 0 hits"},
+		{"{}", "{'hits': 1, 'atLeast': 2}", ".atLeast: the maximum of 1 hits is below the minimum of 2"},
+		{"{'times': 2}", "{'hits': 3}", ".hits: the rule's match allows at most 2 hits"},
+		{"{'times': 2}", "{'atLeast': 3}", ".atLeast: the rule's match allows at most 2 hits"},
+		{"{'nth': 5}", "{'hits': 2}", ".hits: the rule's match allows at most 1 hit"},
+		{"{'nth': 5, 'every': 2}", "{'hits': 1}", ".hits: the rule's match allows at most 0 hits"},
+		{"{'probability': 0}", "{'atLeast': 1}", ".atLeast: the rule's match allows at most 0 hits"},
 		{"{}", "{'hits': 2, 'atLeast': 2}", NULL},
 		{"{'times': 2}", "{'hits': 2}", NULL},
 		{"{'nth': 6, 'every': 2}", "{'atLeast': 1}", NULL},

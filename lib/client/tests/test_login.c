@@ -151,7 +151,7 @@ static void properties(void **state)
 		 "sasl.mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"GSSAPI\""},
 		{"sasl.jaas.config", "M required;", KT_ERANGE, "sasl.jaas.config: username and password are expected"},
 		{"sasl.jaas.config", "M", KT_ESYNTAX,
-		 "sasl.jaas.config: the login module is followed by required, requisite, "
+		 "sasl.jaas.config: the login module must be followed by required, requisite, "
 		 "sufficient or optional"},
 		{"sasl.jaas.config", "M required username=u password=p;", 1, ""},
 		{"linger.ms", "5", 0, ""},

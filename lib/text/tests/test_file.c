@@ -177,7 +177,7 @@ static void pipes_and_sockets(void **state)
 	snprintf(address.sun_path, sizeof address.sun_path, "%s/socket", dir);
 	assert_int_equal(mkfifo(fifo, 0600), 0);
 	assert_int_equal(bind(sock, (const struct sockaddr *)&address, sizeof address), 0);
-	is_not_appended_to(fifo, "nobody reads from it");
+	is_not_appended_to(fifo, "the pipe has no reader");
 	is_not_appended_to(address.sun_path, "No such device or address");
 	reader = open(fifo, O_RDONLY | O_NONBLOCK);
 	fd = kt_file_append(fifo, NULL);

@@ -41,10 +41,10 @@ static void last_option_wins(void **state)
 static void refuses(void **state)
 {
 	static const struct { const char *text, *why; } rows[] = {
-		{"", "a JAAS entry begins with the class of a login module"},
-		{" ; ", "a JAAS entry begins with the class of a login module"},
-		{"M;", "the login module is followed by required, requisite, sufficient or optional"},
-		{"M needed;", "the login module is followed by required, requisite, sufficient or optional"},
+		{"", "a JAAS entry must begin with the class of a login module"},
+		{" ; ", "a JAAS entry must begin with the class of a login module"},
+		{"M;", "the login module must be followed by required, requisite, sufficient or optional"},
+		{"M needed;", "the login module must be followed by required, requisite, sufficient or optional"},
 		{"M required", "the JAAS entry is not terminated by a semicolon"},
 		{"M required a=\"b", "option 1 is not NAME=\"VALUE\"; escape a quote inside a value"},
 		{"M required a b;", "option 1 is not NAME=\"VALUE\"; escape a quote inside a value"},

@@ -128,7 +128,7 @@ static void needed_members_must_be_there(void **state)
 	kt_obj_str(&obj, "host", &s);
 	kt_obj_need(&obj, "id", NULL);
 	kt_obj_int(&obj, "id", 0, 9, &i);
-	assert_says("t.json:1: $: missing member \"id\"; did you mean it by \"idd\"?");
+	assert_says("t.json:1: $: missing member \"id\"; is \"idd\" a misspelling of it?");
 }
 
 static void the_first_failure_wins_and_stops_the_reading(void **state)
@@ -221,7 +221,7 @@ static void choices_are_listed_or_guessed(void **state)
 	assert_says("t.json:1: $.v: unknown choice \"gren\"; did you mean \"green\"?");
 	err = (struct kt_err){0};
 	assert_false(kt_obj_enum(&obj, "w", colours, &e));
-	assert_says("t.json:1: $.w: unknown choice \"octarine\"; there is red, green, blue");
+	assert_says("t.json:1: $.w: unknown choice \"octarine\"; the choices are red, green, blue");
 	assert_int_equal(e, 9);
 }
 

@@ -85,7 +85,7 @@ static void chooses_from_names(void **state)
 	assert_string_equal(err.text, "unknown choice \"Green\"; did you mean \"green\"?");
 	err = (struct kt_err){0};
 	assert_int_equal(kt_choose("octarine", colours, &v, &err), KT_EUNKNOWN);
-	assert_string_equal(err.text, "unknown choice \"octarine\"; there is red, green");
+	assert_string_equal(err.text, "unknown choice \"octarine\"; the choices are red, green");
 	assert_int_equal(v, 1);
 }
 

@@ -25,7 +25,7 @@ static void reads_whole_numbers(void **state)
 	for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
 		assert_int_equal(kt_parse_int(bad[i], INT64_MIN, INT64_MAX, &v, NULL), KT_ETYPE);
 	assert_int_equal(kt_parse_int("9223372036854775808", INT64_MIN, INT64_MAX, &v, &err), KT_ERANGE);
-	assert_string_equal(err.text, "\"9223372036854775808\" is beyond 64 bits");
+	assert_string_equal(err.text, "\"9223372036854775808\" does not fit in 64 bits");
 	assert_int_equal(v, 7);
 }
 

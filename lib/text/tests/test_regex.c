@@ -167,7 +167,7 @@ static void what_takes_more_than_one_pass(void **state)
 	assert_int_equal(compiled("^(a*)*(\\1)*b$"), KT_ELIMIT);
 	assert_string_equal(err.text, "has a back reference, to group 1");
 	assert_int_equal(compiled("a(?=b)"), KT_ELIMIT);
-	assert_string_equal(err.text, "has (?=, which takes more than one pass over the text");
+	assert_string_equal(err.text, "uses (?=, which is not supported because it needs backtracking");
 	matches("^(a)\\\\1$", "a\\1", true);
 }
 
@@ -179,7 +179,7 @@ static void free_spacing(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
 		assert_int_equal(compiled(wrong[i]), KT_ELIMIT);
-	assert_string_equal(err.text, "has (?^x): blanks in patterns always count");
+	assert_string_equal(err.text, "uses (?^x), which is not supported: spaces in patterns are always significant");
 	matches("^(?<x>a) (?P<xx>b)(?'x1'c)#$", "a bc#", true);
 }
 

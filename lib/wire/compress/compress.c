@@ -5,7 +5,7 @@ uint8_t *kw_sink_room(struct kw_sink *sink, size_t want)
 	uint8_t *room = kw_buf_room(sink->out, want);
 
 	if (!room)
-		kw_buf_fail(sink->out, sink->err, "no room for %zu inflated bytes more", want);
+		kw_buf_fail(sink->out, sink->err, "cannot allocate %zu more bytes for decompression", want);
 	return room;
 }
 
@@ -24,16 +24,17 @@ int kw_sink_add(struct kw_sink *sink, size_t n)
 int kw_sink_full(struct kw_sink *sink)
 {
 	if (sink->ratio)
-		return kt_fail(sink->err, KT_ELIMIT, "more than %zu inflated bytes: %zu for each compressed one",
+		return kt_fail(sink->err, KT_ELIMIT, "decompresses to more than %zu bytes, the limit of %zu per "
+			       "compressed byte",
 			       sink->max, sink->ratio);
-	return kt_fail(sink->err, KT_ELIMIT, "more than %zu inflated bytes", sink->max);
+	return kt_fail(sink->err, KT_ELIMIT, "decompresses to more than %zu bytes", sink->max);
 }
 
 static int none_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out, struct kt_err *err)
 {
 	(void)level;
 	kw_put(out, p, n);
-	return out->failed ? kw_buf_fail(out, err, "no room for %zu bytes more", n) : 0;
+	return out->failed ? kw_buf_fail(out, err, "cannot allocate %zu more bytes", n) : 0;
 }
 
 static int none_inflate(const uint8_t *p, size_t n, struct kw_sink *sink)

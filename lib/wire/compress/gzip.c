@@ -31,7 +31,7 @@ int kw_gzip_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out, s
 		room[XFL] = 0;   /* Java tells of no level */
 		out->n += z.total_out;
 	} else {
-		code = kw_buf_fail(out, err, "gzip: no room for %zu bytes", bound);
+		code = kw_buf_fail(out, err, "gzip: cannot allocate %zu bytes", bound);
 	}
 	deflateEnd(&z);
 	return code;
@@ -132,7 +132,7 @@ static int inflate_members(z_stream *z, const uint8_t *p, size_t n, struct kw_si
 		p = z->next_in;
 		n = z->avail_in;
 		if (n < TRAILER)
-			return kt_fail(sink->err, KT_ETRUNC, "gzip: trailer cut");
+			return kt_fail(sink->err, KT_ETRUNC, "gzip: truncated trailer");
 		if (kw_little32(p) != crc || kw_little32(p + 4) != (uint32_t)z->total_out)
 			return kt_fail(sink->err, KT_ECORRUPT, "gzip: Corrupt GZIP trailer");
 		p += TRAILER;

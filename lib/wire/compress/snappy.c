@@ -25,7 +25,7 @@ int kw_snappy_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out,
 		kw_wr32(room, (uint32_t)size);
 		out->n += 4 + size;
 	}
-	return out->failed ? kw_buf_fail(out, err, "snappy: no room for the output") : 0;
+	return out->failed ? kw_buf_fail(out, err, "snappy: cannot allocate the output") : 0;
 }
 
 int kw_snappy_deflate_raw(const uint8_t *p, size_t n, struct kw_buf *out, struct kt_err *err)
@@ -34,7 +34,7 @@ int kw_snappy_deflate_raw(const uint8_t *p, size_t n, struct kw_buf *out, struct
 	uint8_t *room = kw_buf_room(out, size);
 
 	if (!room)
-		return kw_buf_fail(out, err, "snappy: no room for %zu bytes", size);
+		return kw_buf_fail(out, err, "snappy: cannot allocate %zu bytes", size);
 	snappy_compress((const char *)p, n, (char *)room, &size);
 	out->n += size;
 	return 0;

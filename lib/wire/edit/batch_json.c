@@ -243,7 +243,7 @@ static void put_raw(struct kw_building *building, struct kt_obj *obj)
 		if (strcmp(name, "raw") == 0 || strcmp(name, "edits") == 0 ||
 		    (strcmp(name, "crc") == 0 && kw_obj_crc_is(obj, "fix")))
 			continue;
-		kt_obj_fail(obj, name, KT_ETYPE, "only edits and \"crc\": \"fix\" can stand beside \"raw\"");
+		kt_obj_fail(obj, name, KT_ETYPE, "\"raw\" can be combined only with edits and \"crc\": \"fix\"");
 	}
 	kw_obj_put_bytes(building, obj, "raw", &building->bytes);
 }
@@ -254,7 +254,7 @@ static void put_raw(struct kw_building *building, struct kt_obj *obj)
 static void fix_crc(struct kw_buf *bytes, struct kt_obj *obj, bool messages)
 {
 	if (bytes->n < KW_B_ATTRIBUTES)
-		kt_obj_fail(obj, "crc", KT_ERANGE, "%zu bytes have no room for it", bytes->n);
+		kt_obj_fail(obj, "crc", KT_ERANGE, "%zu bytes are too short to have this field", bytes->n);
 	else if (messages)
 		kw_messages_fix(bytes->p, bytes->n);
 	else

@@ -192,7 +192,7 @@ bool kw_place_read(struct kw_editing *editing, struct kt_obj *obj, const char *m
 		return false;
 	}
 	if (at > (int64_t)n || at < -(int64_t)n) {
-		kt_obj_fail(obj, member, KT_ERANGE, "byte %lld is not in the %zu bytes", (long long)at, n);
+		kt_obj_fail(obj, member, KT_ERANGE, "offset %lld is outside the %zu bytes of data", (long long)at, n);
 		return false;
 	}
 	*place = (struct kw_place){at < 0 ? n - (size_t)-at : (size_t)at, extra, NULL};

@@ -29,7 +29,7 @@ static bool read_value(struct kt_obj *obj, const char *const *words, int *word, 
 		return true;
 	}
 	kt_obj_fail(obj, "value", KT_ESYNTAX,
-		    "must be a number or \"%s\", perhaps with \"+N\" or \"-N\" behind it", words[0]);
+		    "must be a number or \"%s\", optionally followed by \"+N\" or \"-N\"", words[0]);
 	return false;
 }
 
@@ -107,7 +107,7 @@ void kw_edit_set(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	width = place.size;
 	if (!is_number(place.span) || width != place.span->end - place.span->start) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "is no number");
+		kt_obj_fail(obj, "at", KT_ETYPE, "is not a numeric field");
 		return;
 	}
 	if (place.span->coding == KW_FIXED) {
@@ -257,7 +257,7 @@ void kw_edit_swap(struct kw_editing *editing, struct kt_obj *obj)
 		a = first;
 	}
 	if (a.at + a.size > b.at || b.at + b.size > editing->buf->n) {
-		kt_obj_fail(obj, NULL, KT_ERANGE, "the fields must lie beside each other");
+		kt_obj_fail(obj, NULL, KT_ERANGE, "the fields must be adjacent");
 		return;
 	}
 	kw_put(&both, editing->buf->p + b.at, b.size);
@@ -397,7 +397,7 @@ static bool find_batch(struct kw_editing *editing, struct kt_obj *obj, size_t ne
 		*size = KW_B_LOG_OVERHEAD + (size_t)kw_rd32(*p + KW_B_LENGTH);
 	if (*size >= need && *size <= editing->buf->n - place.at)
 		return true;
-	kt_obj_fail(obj, at ? "at" : NULL, KT_ERANGE, "is no batch");
+	kt_obj_fail(obj, at ? "at" : NULL, KT_ERANGE, "is not a batch");
 	return false;
 }
 
@@ -441,7 +441,7 @@ void kw_edit_crc(struct kw_editing *editing, struct kt_obj *obj)
 static bool is_frame(struct kw_editing *editing, struct kt_obj *obj)
 {
 	if (!editing->frame)
-		kt_obj_fail(obj, "edit", KT_ETYPE, "is for frames only");
+		kt_obj_fail(obj, "edit", KT_ETYPE, "applies only to frames");
 	return obj->err->code == 0;
 }
 
@@ -478,7 +478,7 @@ void kw_edit_header_version(struct kw_editing *editing, struct kt_obj *obj)
 	client = kw_map_find(&editing->map, "header.clientId");
 	tags = kw_map_find(&editing->map, "header._taggedFields");
 	if (!id || id->end == id->start) {
-		kt_obj_fail(obj, NULL, KT_ETYPE, "the frame has no header that can be read");
+		kt_obj_fail(obj, NULL, KT_ETYPE, "the frame's header cannot be decoded");
 		return;
 	}
 	if (!kw_map_find(&editing->map, "header.requestApiKey") && version > 0) {   /* a response: no client id */
@@ -507,7 +507,7 @@ void kw_edit_split(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	while ((at = kt_arr_any(&arr))) {
 		if (editing->ncuts == KW_EDIT_CUTS) {
-			kt_obj_fail(obj, "at", KT_ELIMIT, "at most %d places", KW_EDIT_CUTS);
+			kt_obj_fail(obj, "at", KT_ELIMIT, "at most %d positions", KW_EDIT_CUTS);
 			return;
 		}
 		if (!kw_place_read(editing, obj, "at", at, 0, &place))

@@ -155,7 +155,7 @@ static int to_records(struct in *in, json_t *json, const struct kw_frame *frame,
 		return code;
 	}
 	if (json_object_size(json) != 1)
-		return fail(in, frame, KT_EUNKNOWN, "%s", "beside \"batches\" nothing else is allowed");
+		return fail(in, frame, KT_EUNKNOWN, "%s", "\"batches\" cannot be combined with other members");
 	kw_buf_init(&buf, 0);
 	code = kw_batches_from_json(batches, &buf, in->err);
 	if (!code) {
@@ -237,11 +237,12 @@ static int to_field(struct in *in, const struct kw_field *field, json_t *json, c
 	char *at = out + field->offset;
 
 	if (!kw_in(field->versions, in->version) && !(field->flags & KW_F_IGNORABLE))
-		return kw_frame_fail(frame, in->err, KT_EVERSION, "version %d of %s does not have it (it is in %d-%d)",
+		return kw_frame_fail(frame, in->err, KT_EVERSION, "version %d of %s does not have this field (versions "
+				     "%d-%d do)",
 				     in->version, in->msg->name, field->versions.min, field->versions.max);
 	if (json_is_null(json)) {
 		if (!kw_in(field->nullable, in->version))
-			return fail(in, frame, KT_ETYPE, "%s", "null where this version does not allow it");
+			return fail(in, frame, KT_ETYPE, "%s", "must not be null in this version");
 		set_null(field, at);
 		return 0;
 	}

@@ -41,7 +41,7 @@ static int map_frame(struct kw_map *map, const struct kw_msg *header, int header
 	code = kw_decode_map(header, header_version, frame->p, frame->n, map->arena, &decoded, &head, map, err);
 	map->prefix = NULL;
 	if (code == 0 && !msg)
-		code = kt_fail(err, KT_EVERSION, "there is no such API");
+		code = kt_fail(err, KT_EVERSION, "unknown API");
 	if (code == 0) {
 		code = kw_decode_map(msg, version, frame->p + head, frame->n - head, map->arena, &decoded, &body, map,
 				     err);

@@ -106,7 +106,7 @@ static inline uint8_t *put_length(struct enc *e, uint8_t *q, const struct kw_op 
 				  unsigned wide, int32_t n, size_t more, bool nullable)
 {
 	if (n < 0 && !nullable)
-		return fail(e, frame, KT_ETYPE, "null where this version does not allow it");
+		return fail(e, frame, KT_ETYPE, "must not be null in this version");
 	q = length_room(e, q, op->compact, wide, (uint32_t)n + 1, more);
 	if (!q)
 		return NULL;
@@ -194,7 +194,7 @@ static uint8_t *write_pointer(struct enc *e, uint8_t *q, const struct kw_op *op,
 	const void *sub = *(void *const *)(const void *)at;
 
 	if (!sub && !op->nullable)
-		return fail(e, frame, KT_ETYPE, "null where this version does not allow it");
+		return fail(e, frame, KT_ETYPE, "must not be null in this version");
 	if (op->nullable) {
 		q = room(e, q, 1);
 		if (!q)

@@ -67,13 +67,14 @@ static void each_fault_has_its_place(void **state)
 	} rows[] = {
 		/* role, batch, place, inflated, answer, words */
 		{KW_PRODUCED, "'baseOffset': 3, " TWO, 0, 8, false, 87, "baseOffset is 3"},
-		{KW_PRODUCED, "'crc': 1, " TWO, 17, 4, false, 2, "crc says 00000001"},
+		{KW_PRODUCED, "'crc': 1, " TWO, 17, 4, false, 2, "the stored crc is 00000001"},
 		{KW_PRODUCED, "'attributes': 5, " TWO, 21, 2, false, -1, "codec 5"},
 		{KW_PRODUCED, "'attributes': 32, " TWO, 21, 2, false, 87, "control bit"},
-		{KW_PRODUCED, "'lastOffsetDelta': 0, " TWO, 57, 4, false, 87, "count says 2, lastOffsetDelta says 0"},
+		{KW_PRODUCED, "'lastOffsetDelta': 0, " TWO, 57, 4, false, 87,
+			"count is 2, which does not match lastOffsetDelta 0"},
 		{KW_STORED,
 		 "'lastOffsetDelta': 0, 'edits': [{'edit': 'set', 'at': 'records[1].offsetDelta', 'value': 0}], " TWO,
-		 57, 4, false, 87, "count says 2, lastOffsetDelta says 0"},
+		 57, 4, false, 87, "count is 2, which does not match lastOffsetDelta 0"},
 		{KW_PRODUCED, "'lastOffsetDelta': -1, 'count': 0, " TWO, 23, 4, false, 87, "lastOffsetDelta is -1"},
 		{KW_PRODUCED, "'producerId': 4, " TWO, 53, 4, false, 87, "baseSequence is -1, with producerId 4"},
 		{KW_PRODUCED, "'edits': [{'edit': 'append', 'at': 'records', 'hex': '00'}], " TWO, 77, 1, false, 87,
@@ -169,7 +170,7 @@ static void every_flipped_bit_is_found(void **state)
 	for (size_t bit = 8 * KW_B_CRC; bit < 8 * buf.n; bit++) {
 		buf.p[bit / 8] ^= (uint8_t)(1 << bit % 8);
 		check(buf.p, buf.n, KW_STORED);
-		snprintf(hint, sizeof hint, "bit %zu of byte %zu is flipped", bit % 8, bit / 8);
+		snprintf(hint, sizeof hint, "flip of bit %zu in byte %zu", bit % 8, bit / 8);
 		if (bit < 8 * KW_B_ATTRIBUTES)
 			snprintf(hint, sizeof hint, "one bit of the crc is flipped");
 		if (!strstr(faults[0].text, hint))
@@ -189,7 +190,7 @@ static void wrong_kinds_of_checksum_are_named(void **state)
 	right = kw_rd32(buf.p + KW_B_CRC);
 	kw_wr32(buf.p + KW_B_CRC, __builtin_bswap32(right));
 	check(buf.p, buf.n, KW_PRODUCED);
-	assert_non_null(strstr(faults[0].text, "bytes in reverse"));
+	assert_non_null(strstr(faults[0].text, "byte-swapped"));
 	kw_wr32(buf.p + KW_B_CRC, right ^ 0x00110000);
 	check(buf.p, buf.n, KW_PRODUCED);
 	assert_null(strstr(faults[0].text, ";"));

@@ -234,7 +234,7 @@ static void what_is_refused(void **state)
 	} rows[] = {
 		{"[{'edit': 'set-lenght', 'at': 'topics', 'value': 1}]", KT_EUNKNOWN, "edits[0].edit", "set-length"},
 		{"[{'at': 'topics'}]", KT_EUNKNOWN, "edits[0]", "edit"},
-		{"[{'edit': 'set', 'at': 'topics', 'value': 1}]", KT_ETYPE, "edits[0].at", "number"},
+		{"[{'edit': 'set', 'at': 'topics', 'value': 1}]", KT_ETYPE, "edits[0].at", "numeric"},
 		{"[{'edit': 'set-length', 'at': 'topics'}]", KT_EUNKNOWN, "edits[0]", "value"},
 		{"[{'edit': 'set-length', 'at': 'topisc', 'value': 1}]", KT_EUNKNOWN, "edits[0].at", "\"topics\""},
 		{"[{'edit': 'set-length', 'at': 'topics', 'value': 'maximum'}]", KT_ESYNTAX, "edits[0].value", "max"},

@@ -328,7 +328,7 @@ static void ports_used_again(void **state)
 	add_between(&client, &broker, KW_TCP_ACK, 5001, 9001, "new", 0);
 	add_between(&client, &broker, KW_TCP_SYN, 7000, 0, "", 0); /* and without an end in front */
 	add_between(&client, &broker, KW_TCP_ACK, 7001, 9001, "newer", 0);
-	ends_as(" A:ab A. B. end 1 closed A:new end 2 gave way to another of the same ports A:newer"
+	ends_as(" A:ab A. B. end 1 closed A:new end 2 was replaced by a new connection on the same ports A:newer"
 		" end 3 was open when the capture ended");
 
 	/* Behind a reset something may have been under way. */
@@ -351,7 +351,8 @@ static void far_away(void **state)
 	from_client(KW_TCP_ACK, 2, 1, "b");
 	for (uint32_t i = 0; i < 4; i++)
 		add_between(&client, &broker, KW_TCP_ACK, 0x90000000 + i, 2001, "x", 0);
-	ends_as(" A:ab end 1 gave way to another of the same ports A:xx end 2 was open when the capture ended");
+	ends_as(" A:ab end 1 was replaced by a new connection on the same ports A:xx end 2 was open "
+	"when the capture ended");
 }
 
 static void numbers_wrap(void **state)

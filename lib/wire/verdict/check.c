@@ -64,15 +64,16 @@ static void guess(const struct kw_entry *entry, uint32_t stored, uint32_t comput
 
 	*out = '\0';
 	if (__builtin_bswap32(stored) == computed)
-		snprintf(out, size, "; that is the right one with its bytes in reverse");
+		snprintf(out, size, "; the stored CRC is correct but byte-swapped");
 	else if (stored == (uint32_t)crc32(0, p, (uInt)n))
-		snprintf(out, size, "; that is their CRC-32, not CRC-32C");
+		snprintf(out, size, "; the stored value is their CRC-32 instead of CRC-32C");
 	else if (stored == kw_crc32c(0, entry->p + KW_B_MAGIC, entry->size - KW_B_MAGIC))
-		snprintf(out, size, "; that is the CRC from the magic on");
+		snprintf(out, size, "; the stored CRC wrongly includes the magic byte");
 	else if ((turned & (turned - 1)) == 0)
 		snprintf(out, size, "; one bit of the crc is flipped");
 	else if (kw_crc32c_flip(n, turned, &at, &bit))
-		snprintf(out, size, "; bit %d of byte %zu is flipped, if no more is", bit, KW_B_ATTRIBUTES + at);
+		snprintf(out, size, "; a single flip of bit %d in byte %zu would explain "
+			 "this", bit, KW_B_ATTRIBUTES + at);
 }
 
 static void crc_words(const struct kw_batch *batch, const struct kw_entry *entry, char *out, size_t size)
@@ -81,7 +82,8 @@ static void crc_words(const struct kw_batch *batch, const struct kw_entry *entry
 	char hint[100];
 
 	guess(entry, batch->crc, computed, hint, sizeof hint);
-	snprintf(out, size, "crc says %08x, the bytes from attributes on have %08x%s", batch->crc, computed, hint);
+	snprintf(out, size, "the stored crc is %08x, but the bytes from attributes on give "
+		 "%08x%s", batch->crc, computed, hint);
 }
 
 /* ---- header ---- */
@@ -132,7 +134,7 @@ static void check_control(struct check *check, const struct kw_item *item)
 
 	if (check->stopped || kw_control_read_key(item->key, NULL, &type, &err) == 0)
 		return;
-	snprintf(fault.text, sizeof fault.text, "a control record whose key is none: %.180s", err.text);
+	snprintf(fault.text, sizeof fault.text, "a control record has an invalid key: %.180s", err.text);
 	check->stopped = check->fn(check->arg, &fault) != 0;
 }
 
@@ -235,7 +237,7 @@ static void check_message(struct check *check)
 	computed = kw_legacy_crc(entry->p, entry->size);
 	if (message.crc != computed)
 		find(check, KW_R_CRC, kw_rule_code(KW_R_CRC), KW_L_CRC, 4,
-		     "crc says %08x, the bytes from magic on have %08x", message.crc, computed);
+		     "the stored crc is %08x, but the bytes from magic on give %08x", message.crc, computed);
 	if (code) {
 		find(check, KW_RULES, KW_ERR_UNKNOWN_SERVER_ERROR, err.offset, 4, "%s", err.text);
 		return;
