@@ -8,6 +8,8 @@
 
 enum { TOPICS = 3, VALUE_SIZE = 64, SAFE_INDEX_BYTES = 1024, SET = 0, DELETE, APPEND, SUBTRACT };
 
+enum { FIRST_WITH_IDS = 10, FIRST_DELETING_BY_ID = 6 };
+
 /* The last two collide, because metrics do not tell '.' from '_'. */
 static const char *const names[TOPICS] = {"${run}-topic", "${run}-a.b", "${run}-a_b"};
 
@@ -160,6 +162,13 @@ static json_t *draw_new_topic(struct cf_sequence *seq, int index)
 	topic = cf_json("{'name': '%s', 'numPartitions': %d, 'replicationFactor': 1}", name, 1 + cf_unusual(seq, 4));
 	if (cf_invalid(seq, 12))
 		cf_add(topic, "", cf_json("{%s}", size));
+	else if (cf_unusual(seq, 5))
+		cf_add(topic, "",
+		       cf_json("{'numPartitions': -1, 'replicationFactor': -1, 'assignments': [{'partitionIndex': %d, "
+			       "'brokerIds': ['$brokerId']}]}",
+			       cf_invalid(seq, 4)));
+	else if (cf_unusual(seq, 8))
+		cf_add(topic, "", cf_json("{'numPartitions': -1}"));
 	json_object_set_new(topic, "configs", draw_configs(seq, 0, false));
 	return topic;
 }
@@ -184,7 +193,7 @@ static void await_topics(struct cf_sequence *seq)
 				s->partitions[k] = (int)json_array_size(json_object_get(topic, "partitions"));
 }
 
-static void create(struct cf_sequence *seq)
+static void create_topics(struct cf_sequence *seq)
 {
 	struct cf_ask ask = to_broker(seq, KW_API_CreateTopics, 1);
 	int first = cf_draw(seq, TOPICS), second = cf_invalid(seq, 4) ? first : (first + 1) % TOPICS;
@@ -201,14 +210,32 @@ static void create(struct cf_sequence *seq)
 	await_topics(seq);
 }
 
-static void delete (struct cf_sequence *seq)
+/* Only Metadata tells a client the id, so the step captures it there. */
+static json_t *delete_by_id(struct cf_sequence *seq, const char *name)
+{
+	struct cf_ask ask = {.api = KW_API_Metadata,
+			     .version = cf_newest(seq, KW_API_Metadata, FIRST_WITH_IDS, CF_NEWEST)};
+	json_t *step = cf_ask_step(ask, cf_json("{'topics': [{'name': '%s'}], 'allowAutoTopicCreation': false}", name));
+
+	cf_add(step, "", cf_json("{'capture': {'id': 'topics[0].topicId'}}"));
+	cf_pair_step(&seq->pair, step, ask.traits);
+	return cf_json("{'topics': [{'name': null, 'topicId': '$id'}%s], 'timeoutMs': 10000}",
+		       cf_invalid(seq, 5) ? ", {'name': '${run}-topic'}" : "");
+}
+
+static void delete_topic(struct cf_sequence *seq)
 {
 	struct cf_ask ask = to_broker(seq, KW_API_DeleteTopics, 1);
-	const char *name = names[cf_draw(seq, TOPICS)];
+	const struct state *s = seq->state;
+	int topic = draw_topic(seq);
+	bool by_id = cf_unusual(seq, 2) && ask.version >= FIRST_DELETING_BY_ID && s->partitions[topic] > 0 &&
+		     cf_newest(seq, KW_API_Metadata, FIRST_WITH_IDS, CF_NEWEST) >= 0;
 
 	if (seq->pair.setup.targets[CF_B]->keeps_topics)
 		return;
-	cf_ask(seq, ask, cf_json("{'topicNames': ['%s'], 'timeoutMs': 10000}", name));
+	cf_ask(seq, ask,
+	       by_id ? delete_by_id(seq, names[topic])
+		     : cf_json("{'topicNames': ['%s'], 'timeoutMs': 10000}", names[topic]));
 	await_topics(seq);
 }
 
@@ -217,12 +244,14 @@ static void grow(struct cf_sequence *seq)
 	struct cf_ask ask = to_broker(seq, KW_API_CreatePartitions, 0);
 	int topic = draw_topic(seq), fewer = cf_draw(seq, 2);
 	const struct state *s = seq->state;
+	bool placed = cf_unusual(seq, 2);
 	int count = s->partitions[topic] + (cf_invalid(seq, 3) ? -fewer : 1);
 
 	cf_ask(seq, ask,
-	       cf_json("{'topics': [{'name': '%s', 'count': %d, 'assignments': null}], 'timeoutMs': 10000, "
+	       cf_json("{'topics': [{'name': '%s', 'count': %d, 'assignments': %s}], 'timeoutMs': 10000, "
 		       "'validateOnly': %s}",
-		       names[topic], count, cf_unusual(seq, 4) ? "true" : "false"));
+		       names[topic], count, placed ? "[{'brokerIds': ['$brokerId']}]" : "null",
+		       cf_unusual(seq, 3) ? "true" : "false"));
 	await_topics(seq);
 }
 
@@ -233,15 +262,24 @@ static json_t *resource(int type, const char *name, json_t *configs)
 	return json_pack("{s:i, s:s, s:o*}", "resourceType", type, "resourceName", name, "configs", configs);
 }
 
-static void describe_topic(struct cf_sequence *seq, int topic)
+static json_t *described_resource(struct cf_sequence *seq, int topic, bool few)
 {
-	struct cf_ask ask = to_broker(seq, KW_API_DescribeConfigs, 1);
-	json_t *body = json_pack("{s:[o]}", "resources", resource(CF_CONFIG_TOPIC, names[topic], NULL));
+	json_t *described = resource(CF_CONFIG_TOPIC, names[topic], NULL);
 	const char *key = cf_text(draw_row(seq), "name");
 
-	cf_add(body, "resources[0]",
-	       cf_unusual(seq, 4) ? cf_json("{'configurationKeys': ['%s', 'no.such.config']}", key)
-				  : cf_json("{'configurationKeys': null}"));
+	json_object_set_new(described, "configurationKeys",
+			    few ? cf_json("['%s', 'no.such.config']", key) : json_null());
+	return described;
+}
+
+static void describe_topics(struct cf_sequence *seq, int first, int n)
+{
+	struct cf_ask ask = to_broker(seq, KW_API_DescribeConfigs, 1);
+	json_t *body = cf_json("{'resources': []}");
+
+	for (int i = 0; i < n; i++)
+		cf_add(body, "resources",
+		       described_resource(seq, (first + i) % TOPICS, cf_unusual(seq, n > 1 ? 2 : 6)));
 	if (cf_unusual(seq, 3))
 		cf_add(body, "", cf_json("{'includeSynonyms': true}"));
 	cf_ask(seq, ask, body);
@@ -249,7 +287,9 @@ static void describe_topic(struct cf_sequence *seq, int topic)
 
 static void describe(struct cf_sequence *seq)
 {
-	describe_topic(seq, draw_topic(seq));
+	int first = draw_topic(seq);
+
+	describe_topics(seq, first, cf_unusual(seq, 2) ? TOPICS : 1);
 }
 
 static void alter(struct cf_sequence *seq)
@@ -263,11 +303,12 @@ static void alter(struct cf_sequence *seq)
 
 	if (cf_unusual(seq, 6))
 		cf_add(body, "", cf_json("{'validateOnly': true}"));
-	cf_add(body, "resources", resource(CF_CONFIG_TOPIC, names[first], draw_configs(seq, 1, incremental)));
+	cf_add(body, "resources",
+	       resource(CF_CONFIG_TOPIC, names[first], draw_configs(seq, !cf_unusual(seq, 8), incremental)));
 	if (two)
 		cf_add(body, "resources", resource(CF_CONFIG_TOPIC, names[second], draw_configs(seq, 1, incremental)));
 	cf_ask(seq, ask, body);
-	describe_topic(seq, first);
+	describe_topics(seq, first, 1 + two);
 }
 
 /* Other resources are only validated, as in a default run. The values would do no harm if a broker applied them. */
@@ -330,15 +371,19 @@ static bool is_usable(const struct cf_sequence *seq, const char *name)
 static const struct cf_operation *begin(struct cf_sequence *seq)
 {
 	static const struct cf_operation operations[] = {
-		{create, 20, false},
+		{create_topics, 20, false},
 		{alter, 44, false},
-		{describe, 8, false},
-		{delete, 4, false},
-		{grow, 3, false},
+		{describe, 10, false},
+		{delete_topic, 7, false},
+		{grow, 6, false},
 		{validate_other, 8, false},
 		{describe_other_broker, 1, true},
 		{0},
 	};
+	/* Related configs are checked against each other. */
+	static const char *const themes[] = {
+		NULL, NULL, NULL, NULL, "compaction.lag", "retention.", "cleanup.policy", "compression."};
+	const char *theme = CF_DRAW(seq, themes);
 	struct state *s = seq->state;
 	json_t *row;
 	size_t i;
@@ -347,12 +392,12 @@ static const struct cf_operation *begin(struct cf_sequence *seq)
 	s->favorites = json_array();
 	json_array_foreach (seq->generator->topic_configs, i, row) {
 		const char *name = cf_text(row, "name");
+		bool favorite = theme ? strstr(name, theme) != NULL : cf_draw(seq, is_type(row, "LIST") ? 3 : 12) == 0;
 
-		if (is_usable(seq, name))
-			json_array_append(s->table, row);
-		/* Lists have more operations, and the lags are checked against each other. */
-		if (is_usable(seq, name) &&
-		    cf_draw(seq, is_type(row, "LIST") || strstr(name, "compaction.lag") ? 3 : 12) == 0)
+		if (!is_usable(seq, name))
+			continue;
+		json_array_append(s->table, row);
+		if (favorite)
 			json_array_append(s->favorites, row);
 	}
 	if (json_array_size(s->favorites) == 0)

@@ -10,7 +10,7 @@ enum { LATEST = -1, EARLIEST = -2, MAX_TIMESTAMP = -3, EARLIEST_LOCAL = -4 };
 
 struct state {
 	json_int_t start[PARTITIONS], end[PARTITIONS];
-	bool append_time, trimmed;
+	bool append_time, trimmed, waits_for_all;
 	char producer[CF_TOKEN_SIZE], epoch[CF_TOKEN_SIZE];
 	int sequence[PARTITIONS];
 	json_t *sent; /* the idempotent producer's last requests, oldest first */
@@ -46,6 +46,8 @@ static long long draw_offset(struct cf_sequence *seq, int partition)
 		return roll % 2 && start > 0 ? start - 1 : end + 1;
 	if (cf_invalid(seq, 40))
 		return -1;
+	if (cf_unusual(seq, 5))
+		return end;
 	return cf_unusual(seq, 3) ? start : start + roll % (end - start + 1);
 }
 
@@ -94,6 +96,10 @@ static void write_records(struct cf_sequence *seq)
 	int n = draw_partitions(seq, partitions);
 	json_t *body = produce_body(seq, false);
 
+	/* A waiting fetch may be woken after any partition of a write. */
+	if (((struct state *)seq->state)->waits_for_all && json_object_size(seq->pair.blocked) > 0)
+		n = 1;
+
 	for (int i = 0; i < n; i++) {
 		int partition = cf_invalid(seq, 40) ? CF_UNKNOWN_PARTITION + i : partitions[i];
 
@@ -118,19 +124,16 @@ static bool start_producer(struct cf_sequence *seq)
 	return *s->producer;
 }
 
-static void write_idempotently(struct cf_sequence *seq)
+static void write_in_sequence(struct cf_sequence *seq, int partition)
 {
-	int version = cf_version(seq, KW_API_Produce, 3, CF_NEWEST), partitions[PARTITIONS],
-	    gap = cf_draw(seq, 2) * 2 - 1;
+	int version = cf_version(seq, KW_API_Produce, 3, CF_NEWEST), gap = cf_draw(seq, 2) * 2 - 1;
 	json_t *batch = cf_draw_batch(seq, version), *body = produce_body(seq, true);
 	struct state *s = seq->state;
-	int *next;
+	int *next = &s->sequence[partition];
 
-	draw_partitions(seq, partitions);
-	next = &s->sequence[partitions[0]];
 	/* A broker need not check the sequence of a producer that it has no records of. */
 	gap = cf_invalid(seq, 6) && *next > 1 && !s->trimmed ? gap : 0;
-	cf_add(body, "topicData[0].partitionData", cf_partition_data(partitions[0], batch));
+	cf_add(body, "topicData[0].partitionData", cf_partition_data(partition, batch));
 	if (start_producer(seq)) {
 		cf_add(batch, "",
 		       cf_json("{'producerId': %s, 'producerEpoch': %s, 'baseSequence': %d}", s->producer, s->epoch,
@@ -141,6 +144,15 @@ static void write_idempotently(struct cf_sequence *seq)
 		}
 	}
 	json_decref(body);
+}
+
+static void write_idempotently(struct cf_sequence *seq)
+{
+	int partitions[PARTITIONS], n = cf_unusual(seq, 5) ? REMEMBERED : 1;
+
+	draw_partitions(seq, partitions);
+	while (n-- > 0)
+		write_in_sequence(seq, partitions[0]);
 }
 
 /* A client has at most five requests in flight; an older one is no longer recognized. */
@@ -221,21 +233,27 @@ static void fetch(struct cf_sequence *seq)
 	cf_ask(seq, to_leader("consumer", KW_API_Fetch, version), body);
 }
 
-/* Blocks at the end of a partition, until a later action writes to it. */
+/* Blocks at the end of its partitions, until a later action writes to one. */
 static void wait_for_records(struct cf_sequence *seq)
 {
 	struct cf_ask ask =
 		to_leader("waiter", KW_API_Fetch, cf_version(seq, KW_API_Fetch, FIRST_WITH_ZSTD, CF_NEWEST));
-	const struct state *s = seq->state;
-	int partitions[PARTITIONS];
+	int partitions[PARTITIONS], n = draw_partitions(seq, partitions);
+	struct state *s = seq->state;
+	json_t *body;
 
-	draw_partitions(seq, partitions);
+	if (json_object_get(seq->pair.blocked, ask.actor))
+		return;
+	body = cf_json("{'maxWaitMs': 120000, 'minBytes': 1, 'maxBytes': %d, 'topics': [{'topic': '$topic', "
+		       "'partitions': []}]}",
+		       ALL_BYTES);
+	for (int i = 0; i < n; i++)
+		cf_add(body, "topics[0].partitions",
+		       cf_json("{'partition': %d, 'fetchOffset': %lld, 'partitionMaxBytes': %d}", partitions[i],
+			       (long long)s->end[partitions[i]], ALL_BYTES));
+	s->waits_for_all = n > 1;
 	ask.traits.may_block = true;
-	if (!json_object_get(seq->pair.blocked, ask.actor))
-		cf_ask(seq, ask,
-		       cf_json("{'maxWaitMs': 120000, 'minBytes': 1, 'maxBytes': %d, 'topics': [{'topic': '$topic', "
-			       "'partitions': [{'partition': %d, 'fetchOffset': %lld, 'partitionMaxBytes': %d}]}]}",
-			       ALL_BYTES, partitions[0], (long long)s->end[partitions[0]], ALL_BYTES));
+	cf_ask(seq, ask, body);
 }
 
 static struct cf_ask in_session(const struct state *s)
@@ -399,9 +417,9 @@ static const struct cf_operation *begin_fetch(struct cf_sequence *seq)
 {
 	static const struct cf_operation operations[] = {
 		{write_records, 40, false},   {write_idempotently, 12, false},
-		{retry_write, 4, false},      {delete_records, 14, false},
+		{retry_write, 8, false},      {delete_records, 14, false},
 		{fetch, 40, false},	      {fetch_in_session, 40, false},
-		{wait_for_records, 3, false}, {list_offsets, 30, false},
+		{wait_for_records, 5, false}, {list_offsets, 30, false},
 		{recreate_topic, 1, false},   {0},
 	};
 

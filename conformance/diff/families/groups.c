@@ -188,6 +188,8 @@ static void actor_joins(struct cf_sequence *seq)
 	spec = cf_json("{'topics': [%s], 'protocol': '%s'}", subscriptions[subscription], protocol);
 	if (member->is_static)
 		cf_add(spec, "", cf_json("{'instanceId': '%s'}", member->name));
+	if (cf_unusual(seq, 6))
+		cf_add(spec, "", cf_json("{'lossy': true}"));
 	snprintf(member->id, sizeof member->id, "'$%sId'", member->name);
 	snprintf(member->generation, sizeof member->generation, "'$%sGeneration'", member->name);
 	settle(seq, json_pack("{s:{s:o}}", "join", member->name, spec));
@@ -223,7 +225,7 @@ static bool offers_consumer_protocol(struct cf_sequence *seq)
 static const struct cf_operation *begin(struct cf_sequence *seq)
 {
 	static const struct cf_operation histories[] = {
-		{actor_joins, 4, false},
+		{actor_joins, 6, false},
 		{actor_leaves, 2, false},
 		{cf_group_commit, 5, false},
 		{read_offsets, 4, false},
@@ -233,9 +235,9 @@ static const struct cf_operation *begin(struct cf_sequence *seq)
 	};
 	static const char *const names[] = {"a", "b", "c"};
 	struct cf_drawn_group *group = seq->state;
-	bool uses_actors = cf_draw(seq, 8) == 0;
+	bool uses_actors = cf_draw(seq, 4) == 0;
 
-	group->is_consumer = cf_draw(seq, 3) == 0 && offers_consumer_protocol(seq);
+	group->is_consumer = cf_draw(seq, uses_actors ? 2 : 3) == 0 && offers_consumer_protocol(seq);
 	group->sticky_first = cf_unusual(seq, 2);
 	for (int i = 0; i < CF_GROUP_MEMBERS; i++)
 		group->members[i] = (struct cf_drawn_member){

@@ -9,7 +9,7 @@
 
 #define GROUP "${run}-group"
 
-enum { INIT_DRAWS = 16 }; /* more than init() makes */
+enum { INIT_DRAWS = 20 }; /* more than init() makes */
 enum { PRODUCERS = 3, PARTITIONS = 2, LAST_CLIENT_ADD = 3, FIRST_WITH_BUMP = 3, FIRST_WITH_MEMBER = 3 };
 
 /* The first versions of KIP-890's protocol, in which partitions are added implicitly and EndTxn bumps the epoch. */
@@ -24,6 +24,7 @@ struct producer {
 	struct identity now, before; /* now.id is "" until InitProducerId, and after a fatal error */
 	int sequence[PARTITIONS];
 	bool added[PARTITIONS], added_group;
+	bool bumped;			 /* its last request was an InitProducerId that named its epoch */
 	json_t *last_produce, *last_end; /* for retries: {"version", "body"} */
 };
 
@@ -85,7 +86,7 @@ static bool is_open(const struct producer *p)
 static void forget_transaction(struct producer *p)
 {
 	memset(p->added, 0, sizeof p->added);
-	p->added_group = false;
+	p->added_group = p->bumped = false;
 	json_decref(p->last_produce);
 	p->last_produce = NULL;
 }
@@ -144,9 +145,10 @@ static void init(struct cf_sequence *seq, struct producer *p)
 			       : cf_unusual(seq, 4) ? 50000
 						    : 60000),
 	       *response;
-	struct identity identity = draw_identity(seq, p);
+	bool response_lost = cf_unusual(seq, 3) && *p->before.id && p->bumped;
+	struct identity identity = response_lost ? p->before : draw_identity(seq, p);
 	struct state *s = seq->state;
-	bool aborts = false, stranger = cf_invalid(seq, 8);
+	bool aborts = false, bumps, stranger = cf_invalid(seq, 8);
 
 	if (cf_unusual(seq, 2) && *p->now.id && version >= FIRST_WITH_BUMP && (!is_open(p) || cf_invalid(seq, 2)))
 		cf_add(body, "",
@@ -154,12 +156,14 @@ static void init(struct cf_sequence *seq, struct producer *p)
 			       cf_invalid(seq, 8) ? "-1" : identity.epoch));
 	if (cf_invalid(seq, 40))
 		cf_add(body, "", cf_json("{'transactionalId': ''}"));
+	bumps = json_object_get(body, "producerId") != NULL;
 	response = cf_ask(seq, to_coordinator(p, KW_API_InitProducerId, version), body);
 	for (int i = 0; i < PRODUCERS; i++)
 		aborts |= strcmp(s->producers[i].transaction, p->transaction) == 0 && is_open(&s->producers[i]);
 	if (succeeded(seq, p, response)) {
 		adopt_epoch(p, response);
 		forget_transaction(p);
+		p->bumped = bumps && !response_lost;
 		json_decref(p->last_end);
 		p->last_end = NULL;
 	}
@@ -315,8 +319,10 @@ static void retry(struct cf_sequence *seq)
 		cf_ask(seq, to_leader(p->name, KW_API_Produce, version), body);
 		return;
 	}
+	if (cf_invalid(seq, 3))
+		json_object_set_new(body, "committed", json_boolean(!cf_flag(body, "committed")));
 	body = cf_ask(seq, to_coordinator(p, KW_API_EndTxn, version), body);
-	if (body && !cf_error_code(body) && is_open(p))
+	if (body && !cf_error_code(body))
 		await_markers(seq);
 }
 
@@ -493,7 +499,7 @@ static bool offers_new_protocol(struct cf_sequence *seq)
 static const struct cf_operation *begin(struct cf_sequence *seq)
 {
 	static const struct cf_operation operations[] = {
-		{restart, 14, false},
+		{restart, 20, false},
 		{write_in_transaction, 50, false},
 		{commit_in_transaction, 18, false},
 		{end_transaction, 40, false},
