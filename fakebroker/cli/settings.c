@@ -144,6 +144,9 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--describe-output is for --check");
 	if (settings->control_token && !*settings->control_token)
 		return kt_fail(err, KT_EUSAGE, "--control-token must not be empty");
+	if (strchr(settings->advertise, ':') && strchr(settings->advertise, ':') == strrchr(settings->advertise, ':'))
+		return kt_fail(err, KT_EUSAGE, "%s is not a host; to advertise a port, --set "
+			       "advertised.listeners=PLAINTEXT://HOST:PORT", settings->advertise);
 	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
 			       "--host %s needs --advertise, the address that clients connect to", settings->host);

@@ -13,7 +13,6 @@ enum { ENTRIES_MAX = FB_MAX_LISTENERS + 1 };
 struct entry {
 	const char *listener;
 	struct fb_advertised address;
-	bool controller;
 };
 
 struct change {
@@ -99,7 +98,6 @@ static int parse(struct change *change, char *list, struct kt_err *err)
 			return kt_fail(err, KT_ERANGE, NAME ": listener %s is named twice", entry.listener);
 		if (change->n == ENTRIES_MAX)
 			return kt_fail(err, KT_ELIMIT, NAME ": more than %d listeners", ENTRIES_MAX);
-		entry.controller = strcasecmp(entry.listener, "CONTROLLER") == 0;
 		change->entries[change->n++] = entry;
 	}
 	return 0;
@@ -121,7 +119,7 @@ static int check_entry(const struct fb_cluster *cluster, const struct change *ch
 		       struct kt_err *err)
 {
 	const struct fb_node *first = NULL;
-	bool known = entry->controller;
+	bool known = false;
 
 	for (const struct fb_node *node = cluster->nodes; !node->controller; node++) {
 		if (!affects(change, node))
@@ -129,7 +127,7 @@ static int check_entry(const struct fb_cluster *cluster, const struct change *ch
 		first = first ? first : node;
 		for (size_t i = 0; i < node->nlisteners; i++)
 			known |= strcasecmp(node->listeners[i].name, entry->listener) == 0;
-		if (!entry->controller && entry->address.port + offset_of(cluster, change, node) > UINT16_MAX)
+		if (entry->address.port + offset_of(cluster, change, node) > UINT16_MAX)
 			return kt_fail(err, KT_ERANGE, NAME ": port %d leaves no port for broker %d",
 				       entry->address.port, node->id);
 	}
@@ -139,14 +137,26 @@ static int check_entry(const struct fb_cluster *cluster, const struct change *ch
 		       first->listeners[0].name);
 }
 
+/* The entry for the first of controller.listener.names, which is CONTROLLER by default. */
+static const struct entry *find_controller(const struct fb_cluster *cluster, const struct change *change)
+{
+	struct kw_str names =
+		fb_configs_static(cluster->configs, cluster->nodes->id, kw_str("controller.listener.names"));
+	char name[sizeof cluster->nodes->listeners->name] = "CONTROLLER", *rest = name;
+
+	if (names.n > 0)
+		snprintf(name, sizeof name, "%.*s", names.n, names.s);
+	return find(change, kt_trim(strsep(&rest, ",")));
+}
+
 static int apply(struct fb_cluster *cluster, const struct change *change, struct kt_err *err)
 {
-	const struct entry *controller = find(change, "CONTROLLER");
+	const struct entry *controller = find_controller(cluster, change);
 	struct fb_node *node;
 	bool any = false;
 
-	for (size_t i = 0; i < change->n; i++)
-		if (check_entry(cluster, change, &change->entries[i], err))
+	for (const struct entry *entry = change->entries; entry < change->entries + change->n; entry++)
+		if (entry != controller && check_entry(cluster, change, entry, err))
 			return err->code;
 	for (node = cluster->nodes; !node->controller; node++) {
 		for (size_t i = 0; affects(change, node) && i < node->nlisteners; i++) {

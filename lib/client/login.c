@@ -127,6 +127,8 @@ int kc_login_set(struct kc_login *login, const char *name, const char *value, st
 	};
 
 	json_object_del(login->problems, name);
+	if (strcmp(name, "ssl.keystore.type") == 0 && strcasecmp(value, "PKCS11") == 0)
+		return kt_fail(err, KT_ERANGE, "ssl.keystore.type PKCS11 is not supported; the key must be in a file");
 	if (kc_oauth_is_property(name))
 		return set_oauth(login, name, value, err);
 	for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)

@@ -14,13 +14,13 @@ static bool starts_with(const char *s, const char *prefix)
 	return strncmp(s, prefix, strlen(prefix)) == 0;
 }
 
-/* Properties that tune Java's implementation, and do not decide whether a client can connect. */
+/* Properties of Java's implementation. Ignoring one is harmless, or leads to an error that says more. */
 static bool is_tuning(const char *name)
 {
 	static const char *const prefixes[] = {
-		"sasl.kerberos.",    "sasl.login.refresh.", "sasl.login.retry.", "sasl.login.connect.",
-		"sasl.login.read.",  "ssl.protocol",	    "ssl.provider",	 "ssl.keymanager.",
-		"ssl.trustmanager.", "ssl.secure.random.",
+		"sasl.kerberos.",    "sasl.login.refresh.", "sasl.login.retry.",     "sasl.login.connect.",
+		"sasl.login.read.",  "ssl.protocol",	    "ssl.provider",	     "ssl.keymanager.",
+		"ssl.trustmanager.", "ssl.secure.random.",  "sasl.client.callback.",
 	};
 
 	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
@@ -102,6 +102,22 @@ static int apply_all(struct kc_login *login, const struct kt_props *props, const
 	return 0;
 }
 
+/* Two mistakes that otherwise show only as a failed connection. */
+static void warn_of_mistakes(const struct kt_props *props)
+{
+	for (const struct kt_prop *prop = props->v; prop < props->v + props->n; prop++) {
+		const char *protocol = strstr(prop->name, ".security.protocol"), *problem = NULL;
+
+		if (protocol && !starts_with(prop->name, CONTROLLER) && !kt_props_find(props, "security.protocol"))
+			problem = "security.protocol has a prefix, so it does not apply";
+		else if (concerns_security(prop->name) && strstr(prop->value, "${") &&
+			 !kt_props_find(props, "config.providers"))
+			problem = "${...} is taken literally, because config.providers is not set";
+		if (problem)
+			fprintf(stderr, "warning: --command-config line %d: %s\n", prop->line, problem);
+	}
+}
+
 static int load_controller(struct kc_login *login, const struct kt_props *props, const char *file, struct kt_err *err)
 {
 	bool overridden = false;
@@ -154,6 +170,8 @@ int kc_login_load(struct kc_login *login, const char *file, struct kt_err *err)
 		fputs("warning: --command-config has no properties\n", stderr);
 	if (rc == 0)
 		rc = reject_no_break_spaces(file, text, err);
+	if (rc == 0)
+		warn_of_mistakes(&props);
 	if (rc == 0)
 		rc = apply_all(login, &props, "", file, true, err);
 	if (rc == 0)

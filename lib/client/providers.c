@@ -106,7 +106,8 @@ static int from_file(const struct reference *ref)
 	const struct kt_prop *prop = NULL;
 	char *text = NULL;
 	size_t n = 0;
-	int rc = read_allowed(ref, ref->path, &text, &n);
+	int rc = *ref->path ? read_allowed(ref, ref->path, &text, &n)
+			    : kt_fail(ref->err, KT_EUSAGE, "expected ${%s:FILE:KEY}", ref->provider);
 
 	if (rc == 0 && (kt_text_normalize(&text, &n, NULL) || kt_props_parse(&props, ref->path, text, n, NULL)))
 		rc = kt_fail(ref->err, KT_EUSAGE, "%s is not a properties file", ref->path);
@@ -126,7 +127,7 @@ static int from_directory(const struct reference *ref)
 	int rc;
 
 	if (!*ref->path || strchr(ref->key, '/'))
-		return kt_fail(ref->err, KT_EUSAGE, "expected a directory and the name of a file in it");
+		return kt_fail(ref->err, KT_EUSAGE, "expected ${%s:DIRECTORY:FILE}", ref->provider);
 	snprintf(file, sizeof file, "%s/%s", ref->path, ref->key);
 	rc = read_allowed(ref, file, &text, &n);
 	if (text)

@@ -43,6 +43,8 @@ expect '2 3' 'typographic quotes' login 'sasl.jaas.config=M required username=â€
 says 'non-ASCII characters'
 expect 2 'a quote in a password' login 'sasl.jaas.config=M required username="a" password="x"planted";'
 equal 'the rest of the password is not echoed' "$(grep -c planted "$dir/log")" 0
+expect '2 3' 'a provider that is not declared' login sasl.username=alice 'sasl.password=${env:PASSWORD}'
+says 'line 5: .* is taken literally'
 expect 2 'a password without "="' login sasl.passwordplanted
 says 'line 4: ignoring'
 equal 'the password is not echoed' "$(grep -c planted "$dir/log")" 0

@@ -49,6 +49,10 @@ equal 'rejections and a reset change nothing' "$(brokers "$(bound)")" "$want ::1
 expect 0 'an empty value' put '{"value": ""}'
 equal 'restores the bound addresses' "$(brokers "$(bound)" | cut -d' ' -f1)" "$(bound)"
 expect 2 'an invalid value at startup' "$build/fakebroker" --port 0 --set advertised.listeners=SSL://localhost:1
+expect 2 'a port in --advertise' "$build/fakebroker" --port 0 --advertise localhost:1
+says 'to advertise a port'
+start --port 0 --set controller.listener.names=CTRL --set advertised.listeners=CTRL://localhost:7 || exit 1
+equal "the controller's listener by its own name" "$controller" localhost:7
 
 echo "advertised.listeners=PLAINTEXT://localhost:$port" >"$dir/server.properties"
 start --port 0 --properties "$dir/server.properties" --set group.initial.rebalance.delay.ms=0 || exit 1
