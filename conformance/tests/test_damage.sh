@@ -172,6 +172,10 @@ fresh
 rm "$(file "$ledger" 77 log)"
 keeps 'a marker in a lost segment' '0-4 12-14 16-24 35-40 42-44 50-54 65-68 70-76'
 fresh
+zero "$(file "$ledger" 39 log)" 0 2958
+expect 1 'a segment without an intact batch' inspect "$logs"
+says 'the commit marker for the transaction of producer [0-9]* at offsets 35 to 38 is lost'
+fresh
 put "$(file "$ledger" 0 log)" 685 '\001'
 keeps 'a marker with a wrong offset is not written twice' "$committed"
 fresh

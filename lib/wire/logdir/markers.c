@@ -71,8 +71,10 @@ static bool is_damaged_at(const struct kw_log_segment *segment, int64_t offset)
 
 static bool follows_damage(const struct search *search, struct kw_offsets gap)
 {
-	return is_damaged_at(search->order[search->holder], gap.first) ||
-	       is_damaged_at(search->order[search->current], gap.first);
+	for (size_t i = search->holder; i <= search->current; i++)
+		if (is_damaged_at(search->order[i], gap.first))
+			return true;
+	return false;
 }
 
 /* A segment may have been removed with its indexes, and a crash may have lost the latest entries. */
