@@ -1,11 +1,13 @@
 #include "loadgen/cost/gauges.h"
 
 #include <dirent.h>
+#include <linux/magic.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 
 #include "loadgen/cost/threads.h"
 
@@ -17,6 +19,7 @@ const struct lg_gauge_info lg_gauges[LG_GAUGES] = {
 	[LG_THREADS] = {"threads", "threads", 0, 2},
 	[LG_DESCRIPTORS] = {"fileDescriptors", "file descriptors", 0, 2},
 	[LG_MAPPINGS] = {"mappings", "memory mappings", 0, 16},
+	[LG_TIMERS] = {"timers", "POSIX timers", 0, 2},
 };
 
 static const char *proc_path(char path[PATH], pid_t pid, const char *file)
@@ -42,17 +45,51 @@ static double sum_fields(const char *path, const char *const *prefixes)
 	return sum;
 }
 
-static double count_lines(const char *path)
+static double count_lines(const char *path, const char *prefix)
 {
 	FILE *in = fopen(path, "r");
+	char *line = NULL;
+	size_t size = 0;
 	double n = 0;
 
 	if (!in)
 		return 0;
-	for (int c; (c = getc_unlocked(in)) != EOF;)
-		n += c == '\n';
+	while (getline(&line, &size, in) > 0)
+		n += strncmp(line, prefix, strlen(prefix)) == 0;
+	free(line);
 	fclose(in);
 	return n;
+}
+
+static double memory_file_bytes(pid_t pid)
+{
+	char folder[PATH], path[PATH + sizeof(struct dirent)];
+	DIR *dir = opendir(proc_path(folder, pid, "fd"));
+	const struct dirent *entry;
+	struct statfs system;
+	struct stat info;
+	double bytes = 0;
+
+	if (!dir)
+		return 0;
+	while ((entry = readdir(dir))) {
+		snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
+		if (stat(path, &info) == 0 && S_ISREG(info.st_mode) && info.st_nlink == 0 &&
+		    statfs(path, &system) == 0 && system.f_type == TMPFS_MAGIC)
+			bytes += (double)info.st_blocks * S_BLKSIZE;
+	}
+	closedir(dir);
+	return bytes;
+}
+
+/* An in-memory file that is mapped is also shared memory, so only the larger of the two counts. */
+static double resident_bytes(pid_t pid)
+{
+	char path[PATH];
+
+	proc_path(path, pid, "status");
+	return KIB * sum_fields(path, (const char *const[]){"RssAnon:", "VmSwap:", NULL}) +
+	       fmax(KIB * sum_fields(path, (const char *const[]){"RssShmem:", NULL}), memory_file_bytes(pid));
 }
 
 /* Since Linux 6.2, the size of /proc/PID/fd is the number of its entries. */
@@ -76,18 +113,19 @@ static double count_descriptors(const char *path)
 
 double lg_gauge_read(pid_t pid, enum lg_gauge gauge)
 {
-	static const char *const resident[] = {"RssAnon:", "RssShmem:", "VmSwap:", NULL};
 	char path[PATH];
 
 	switch (gauge) {
 	case LG_RESIDENT:
-		return KIB * sum_fields(proc_path(path, pid, "status"), resident);
+		return resident_bytes(pid);
 	case LG_THREADS:
 		return lg_threads_count(pid);
 	case LG_DESCRIPTORS:
 		return count_descriptors(proc_path(path, pid, "fd"));
 	case LG_MAPPINGS:
-		return count_lines(proc_path(path, pid, "maps"));
+		return count_lines(proc_path(path, pid, "maps"), "");
+	case LG_TIMERS:
+		return count_lines(proc_path(path, pid, "timers"), "ID:");
 	default:
 		return 0;
 	}
@@ -97,8 +135,8 @@ double lg_mapped_bytes(pid_t pid, bool writable)
 {
 	char path[PATH];
 
-	return KIB * sum_fields(proc_path(path, pid, "status"),
-				(const char *const[]){writable ? "VmData:" : "VmSize:", NULL});
+	return memory_file_bytes(pid) + KIB * sum_fields(proc_path(path, pid, "status"),
+							 (const char *const[]){writable ? "VmData:" : "VmSize:", NULL});
 }
 
 double lg_gauge_headroom(pid_t pid, enum lg_gauge gauge)

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-enum lg_gauge { LG_HEAP, LG_RESIDENT, LG_THREADS, LG_DESCRIPTORS, LG_MAPPINGS, LG_GAUGES };
+enum lg_gauge { LG_HEAP, LG_RESIDENT, LG_THREADS, LG_DESCRIPTORS, LG_MAPPINGS, LG_TIMERS, LG_GAUGES };
 
 struct lg_gauge_info {
 	const char *key;  /* in JSON */
@@ -16,9 +16,11 @@ struct lg_gauge_info {
 
 extern const struct lg_gauge_info lg_gauges[LG_GAUGES];
 
-/* Returns 0 if /proc does not have the value. Resident memory is in bytes and excludes the page cache. */
+/* Returns 0 if /proc does not have the value. Resident memory is in bytes. It excludes the page cache,
+ * but includes open in-memory files without a name, such as those of memfd_create(). */
 double lg_gauge_read(pid_t pid, enum lg_gauge gauge);
-/* The bytes of the process's address space, whether touched or not, or only of its private writable part. */
+/* The bytes of the process's address space, whether touched or not, or only of its private writable part, plus
+ * those of its in-memory files. */
 double lg_mapped_bytes(pid_t pid, bool writable);
 /* How much more the process can get of resident memory or of file descriptors; NAN if unknown. */
 double lg_gauge_headroom(pid_t pid, enum lg_gauge gauge);

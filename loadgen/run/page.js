@@ -206,7 +206,8 @@ function renderApis(apis) {
 		Object.entries(apis).map(([name, api]) => [name, percent(api.share), ...cells(api.p50), ...cells(api.p99)])));
 }
 
-const GAUGES = {resident: 'resident memory', threads: 'threads', fileDescriptors: 'file descriptors', mappings: 'memory mappings'};
+const GAUGES = {resident: 'resident memory', threads: 'threads', fileDescriptors: 'file descriptors', mappings: 'memory mappings',
+	timers: 'POSIX timers'};
 
 function renderMemory({retained, allocated, readings, growing, heapBytes, process = {}}) {
 	const bytes = n => Math.abs(n) < 1e4 ? number(n) + ' B' : Math.abs(n) < 1e6 ? number(n / 1e3) + ' kB' : number(n / 1e6) + ' MB';
