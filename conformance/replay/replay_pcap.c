@@ -260,7 +260,7 @@ static int check_correlation(const struct cf_exchange *x, const uint8_t *p, size
 	got = kw_rd32(p);
 	if (got == sent || (was->n >= SIZE_FIELD + sizeof got && kw_rd32(was->p + SIZE_FIELD) == got))
 		return 0;
-	return kt_fail(why, KT_EPEER, "the response has correlation id %d instead of "
+	return kt_fail(why, KT_EPEER, "correlation id %d instead of "
 		       "%d", (int)(int32_t)got, (int)(int32_t)sent);
 }
 

@@ -6,7 +6,7 @@
 
 #include "conformance/run/runner.h"
 
-#define ONLY_ALLOWED "tolerated only without --strict: "
+#define ONLY_ALLOWED "only allowed, and --strict asks for the right answer: "
 
 static void set(json_t *row, enum cf_verdict verdict, const char *reason)
 {
@@ -82,7 +82,8 @@ static const struct {
 	const char *former, *current;
 } outdated[] = {
 	{ONLY_ALLOWED, ONLY_ALLOWED},
-	{"only allowed, and --strict asks for the right answer: ", ONLY_ALLOWED},
+	{"that are no known", "that are not a known"},
+	{"crc says ", "the stored crc is "},
 	{"records.length", "records.bytes"},
 	{"the answer to ", "the response to "},
 };

@@ -300,7 +300,7 @@ static int check_correlation(struct cf_link *link, int32_t got, struct kt_err *e
 	if (!due)
 		return kt_fail(err, KT_ECORRUPT, "correlation id %d, and no request awaits an answer", (int)got);
 	if (got != sent)
-		return kt_fail(err, KT_ECORRUPT, "the response has correlation id %d instead of "
+		return kt_fail(err, KT_ECORRUPT, "correlation id %d instead of "
 			       "%d", (int)got, (int)sent);
 	return 0;
 }

@@ -124,16 +124,16 @@ static void a_late_answer(void **state)
 
 /* To Metadata 4 of client "c" with correlation id 5. */
 #define METADATA_5 "0000001000030004000000050001630000000000"
-#define OTHER "the answer to Metadata 4 cannot be read: correlation id 12, sent was 5"
+#define OTHER "the response to Metadata 4 cannot be read: correlation id 12 instead of 5"
 
 static void another_correlation_id(void **state)
 {
 	(void)state;
 	expect_failure(METADATA, FAULTY_OTHER_ID, "{'send': {" ASK "}, 'expect': {'body': {'brokers': []}}}",
-		       "step 1 send: the answer to Metadata 4 cannot be read: correlation id 8, sent was 1");
+		       "step 1 send: the response to Metadata 4 cannot be read: correlation id 8 instead of 1");
 	finish();
 	expect_failure(METADATA, FAULTY_OTHER_ID, "{'send': {" ASK "}, 'expect': {}}",
-		       "step 1 send: the answer to Metadata 4 cannot be read: correlation id 8, sent was 1");
+		       "step 1 send: the response to Metadata 4 cannot be read: correlation id 8 instead of 1");
 	finish();
 	expect_failure(METADATA, FAULTY_OTHER_ID, "{'raw': {'hex': '" METADATA_5 "', "
 		       "'answer': {'api': 'Metadata', 'version': 4}}, 'expect': {'body': {'brokers': []}}}",
@@ -148,11 +148,11 @@ static void another_correlation_id(void **state)
 	finish();
 	expect_failure(METADATA, FAULTY_OTHER_ID, "{'race': {'requests': [{'api': 'Metadata', 'body': {'topics': []}}"
 		       "]}, 'expect': {'body': {'answers': [{'brokers': []}]}}}",
-		       "step 1 race: the answer to Metadata 13 cannot be read: correlation id 8, sent was 1");
+		       "step 1 race: the response to Metadata 13 cannot be read: correlation id 8 instead of 1");
 	assert_int_equal(json_array_size(step("responseHex")), 1);
 	finish();
 	expect_failure(METADATA, FAULTY_OTHER_ID, "{'probe': {}}",
-		       "step 1 probe: the answer to Metadata 13 cannot be read: correlation id 8, sent was 1");
+		       "step 1 probe: the response to Metadata 13 cannot be read: correlation id 8 instead of 1");
 	finish();
 }
 
@@ -168,7 +168,7 @@ static void a_link_that_is_out_of_step_is_closed(void **state)
 	faulty_start(&faulty);
 	link.port = faulty.port;
 	assert_int_equal(cf_link_ask(&link, "ListGroups", 0, json_object(), &answer, &err), KT_ECORRUPT);
-	assert_string_equal(err.text, "the answer to ListGroups 0 cannot be read: correlation id 8, sent was 1");
+	assert_string_equal(err.text, "the response to ListGroups 0 cannot be read: correlation id 8 instead of 1");
 	assert_null(answer);
 	assert_null(link.conn);
 	err = (struct kt_err){0};
@@ -185,12 +185,12 @@ static void a_cut_or_long_answer(void **state)
 {
 	(void)state;
 	expect_failure(METADATA, FAULTY_LONG, "{'send': {" ASK "}, 'expect': {'body': {'brokers': []}}}",
-		       "step 1 send: the answer to Metadata 4 cannot be read: 2 bytes follow the body of "
+		       "step 1 send: the response to Metadata 4 cannot be read: 2 bytes follow the body of "
 		       "MetadataResponse");
 	assert_int_equal(json_array_size(step("responseHex")), 1);
 	finish();
 	expect_failure(METADATA, FAULTY_CUT, "{'send': {" ASK "}, 'expect': {}}",
-		       "step 1 send: the answer to Metadata 4 cannot be read: topics: 4 bytes are needed, 3 are left "
+		       "step 1 send: the response to Metadata 4 cannot be read: topics: 4 bytes are needed, 3 are left "
 		       "(at byte 18)");
 	finish();
 	run_case(METADATA, FAULTY_LONG, PATIENCE, "", "{'send': {" ASK "}, 'expect': {'answer': 'any'}}");
@@ -203,7 +203,7 @@ static void a_question_on_the_way(void **state)
 {
 	(void)state;
 	expect_failure(UPDATE_FEATURES, FAULTY_LONG, "{'level': {'to': 7}}",
-		       "step 1 level: the answer to UpdateFeatures 2 cannot be read: 2 bytes follow the body of "
+		       "step 1 level: the response to UpdateFeatures 2 cannot be read: 2 bytes follow the body of "
 		       "UpdateFeaturesResponse");
 	assert_string_equal(json_string_value(step("api")), "UpdateFeatures");
 	assert_int_equal(json_array_size(step("requestHex")), 1);
@@ -217,7 +217,7 @@ static void a_topic_that_cannot_be_made(void **state)
 	(void)state;
 	run_case(CREATE_TOPICS, FAULTY_CUT, PATIENCE, "'topics': {'x': {}}, ", "{'probe': {}}");
 	assert_string_equal(of("verdict"), "inconclusive");
-	assert_non_null(strstr(of("reason"), "the answer to CreateTopics 7 cannot be read: "));
+	assert_non_null(strstr(of("reason"), "the response to CreateTopics 7 cannot be read: "));
 	assert_string_equal(json_string_value(step("verb")), "topics");
 	assert_int_equal(json_array_size(step("responseHex")), 1);
 	finish();

@@ -147,7 +147,7 @@ static void the_changed_byte_is_named(void **state)
 	copy[60] = 5;
 	copy[100] ^= 4;
 	show_set(copy, input.objects.v->bytes.n, false);
-	assert_non_null(strstr(inspector.first, "bit 2 of byte 100 is flipped"));
+	assert_non_null(strstr(inspector.first, "flip of bit 2 in byte 100"));
 	free(copy);
 	cf_input_fini(&input);
 }

@@ -37,9 +37,9 @@ static void levels_weigh(void **state)
 	check("fail", "observe", "a.b", "why", true, "pass", "observe: why");
 	check("pass-lenient", "must", "a.b", "", false, "pass-lenient", "");
 	check("pass-lenient", "must", "a.b", "", true, "fail",
-	      "tolerated only without --strict: other way");
+	      "only allowed, and --strict asks for the right answer: other way");
 	check("pass-lenient", "should", "a.b", "", true, "fail",
-	      "tolerated only without --strict: other way");
+	      "only allowed, and --strict asks for the right answer: other way");
 	check("inconclusive", "should", "a.b", "why", false, "inconclusive", "why");
 }
 
@@ -95,7 +95,7 @@ static void expected_failures_of_less_than_a_must(void **state)
 	      "observe: step 2: no; the profile expects \"step 1 produce: errorCode\"");
 	check("pass-lenient", "should", "records.crc.x", "", false, "xpass", "it was expected to fail (issue 7)");
 	check("pass-lenient", "must", "records.lenient", "", true, "xfail",
-	      "tolerated only without --strict: other way (issue 8)");
+	      "only allowed, and --strict asks for the right answer: other way (issue 8)");
 	check("pass-lenient", "must", "records.lenient", "", false, "pass-lenient", "");
 	check("pass-lenient", "observe", "records.lenient", "", true, "xpass", "it was expected to fail (issue 8)");
 }

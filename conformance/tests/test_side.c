@@ -62,7 +62,7 @@ static void what_nobody_asked_for(void **state)
 	expect("unasked", json_true());
 	ask(FAULTY_OTHER_ID, -1, PATIENCE);
 	expect("unasked",
-	       json_string("unreadable: the response to Produce 9 cannot be read: correlation id 8, sent was 1"));
+	       json_string("unreadable: the response to Produce 9 cannot be read: correlation id 8 instead of 1"));
 }
 
 /* Only who closes has closed. */

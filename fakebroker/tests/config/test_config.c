@@ -315,9 +315,9 @@ static const struct {
 	{"{\"name\": \"a\", \"scope\": \"broker\", \"type\": \"INT\", \"validator\": {\"atMost\": 10.5}}",
 	 "$.configs[0].validator.atMost", "the bounds of a configuration of type INT must be integers"},
 	{"{\"name\": \"a\", \"scope\": \"broker\", \"type\": \"LONG\", \"validator\": {\"atLeast\": 1e300}}",
-	 "$.configs[0].validator.atLeast", "a configuration of type LONG must be integers"},
+	 "$.configs[0].validator.atLeast", "the bounds of a configuration of type LONG must be integers"},
 	{"{\"name\": \"a\", \"scope\": \"broker\", \"type\": \"SHORT\", \"validator\": {\"between\": [1, 2.5]}}",
-	 "$.configs[0].validator.between", "a configuration of type SHORT must be integers"},
+	 "$.configs[0].validator.between", "the bounds of a configuration of type SHORT must be integers"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {\"28\": {\"atMost\": 0.5}}}",
 	 "$.configs[0].mvValidators[\"28\"].atMost", "the bounds of a configuration of type INT must be integers"},
 	{"{\"name\": \"a\", \"scope\": \"broker\", \"type\": \"DOUBLE\", \"default\": \"1\", \"validator\": "

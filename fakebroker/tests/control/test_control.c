@@ -38,7 +38,7 @@ static void each_path_has_its_methods(void **state)
 				continue;
 			http = http_ask(&run, methods[k], paths[i].path, "{}");
 			assert_int_equal(http.status, 405);
-			snprintf(text, sizeof text, "%s has no %s; it has %s", paths[i].path, methods[k],
+			snprintf(text, sizeof text, "%s does not support %s; it supports %s", paths[i].path, methods[k],
 				 paths[i].methods);
 			assert_string_equal(str_at(http.json, "error"), text);
 			snprintf(text, sizeof text, "\r\nAllow: %s\r\n", paths[i].methods);

@@ -309,7 +309,7 @@ static void help_lists_the_commands(void **state)
 		"\n"
 		"Has commands.\n"
 		"\n"
-		"Commands (prog COMMAND --help):\n"
+		"Commands (see prog COMMAND --help):\n"
 		"  run     run a scenario\n"
 		"  report  make a report of results\n"
 		"\n"
