@@ -5,7 +5,7 @@ GO ?= go
 # One at a time, so that they do not disturb each other.
 .PHONY: check-long
 check-long:
-	for target in check-mutants fuzz-smoke check-thread check-kafka check-cluster check-settings check-proposals \
+	for target in check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 		check-properties check-proxy check-upgrade check-helpers check-payloads check-poison \
 		check-credentials check-workflow soak cov; \
 		do $(MAKE) $$target || exit; done
@@ -59,6 +59,10 @@ $(COMPARE_CONFIGS): $(COMPARE_CONFIGS).o $(LIB_A)
 MEASURE_OLD := $(OBJ)/fakebroker/tests/measure_old
 $(MEASURE_OLD): $(MEASURE_OLD).o $(LIB_A)
 	$(call link)
+
+.PHONY: check-diff check-diff-mutants
+check-diff check-diff-mutants: $(BUILD)/fakebroker $(BUILD)/conformance
+	@BUILD=$(BUILD) fixtures/scripts/check/$@.sh $(FAMILIES)
 
 .PHONY: check-kafka
 check-kafka: all $(COMPARE_CONFIGS)
