@@ -134,8 +134,7 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
 	print_take(json_pack("{s:s}", "log", line));
 	memcpy(hint, line, sizeof hint);
 	pthread_mutex_unlock(&lock);
-	/* The run's own connections have accepted the same certificate. */
-	if (strstr(text, "certificate verify failed"))
+	if (cf_flag(job, "lacksRoot") && strstr(text, "certificate verify failed"))
 		cf_app_skip("needs the root CA in the truststore");
 	/* Further attempts could lock the user out. */
 	if (strstr(text, "SASL authentication error")) {

@@ -168,6 +168,7 @@ json_t *cf_child_run(json_t *job, const struct kc_login *login, struct kt_err *e
 		return json_pack("{s:s}", "obstacle", unusable.text);
 	if (login->sasl && login->mechanism == KC_OAUTHBEARER)
 		json_object_set(job, "oauth", login->oauth_settings);
+	json_object_set_new(job, "lacksRoot", json_boolean(kc_login_lacks_root(login)));
 	if (start(&child, job, login, err))
 		return NULL;
 	child.report = json_pack("{s:[{s:s}], s:[]}", "stages", "stage", "start", "log");

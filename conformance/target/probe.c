@@ -197,6 +197,23 @@ static void probe_registration(struct cf_target *target)
 		      "the controller lists BrokerRegistration %d to %d; the kit's layout is assumed", min, max);
 }
 
+/* Behind a port mapping, the advertised address may be that of another cluster's controller. */
+static bool is_foreign_controller(const struct cf_target *target, struct cf_link *link)
+{
+	enum { CONTROLLER_ENDPOINT = 2 };
+	json_t *described = NULL;
+	int min, max;
+
+	if (cf_target_lists(target->controller_apis, KW_API_DescribeCluster, &min, &max) && min <= 1 && max >= 1)
+		cf_link_ask(link, "DescribeCluster", 1, json_pack("{s:i}", "endpointType", CONTROLLER_ENDPOINT),
+			    &described, &(struct kt_err){0});
+	const char *id = json_string_value(json_object_get(described, "clusterId"));
+	bool foreign = id && *id && *target->cluster_id && strcmp(id, target->cluster_id) != 0;
+
+	json_decref(described);
+	return foreign;
+}
+
 static void probe_controller(struct cf_target *target)
 {
 	struct cf_link link;
@@ -214,8 +231,11 @@ static void probe_controller(struct cf_target *target)
 		found(target, CF_CAN_CONTROLLER, false, "%s does not respond to ApiVersions: %s%s",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text,
 		      err.code == KT_EPEER ? " (controller.security.protocol sets it for controllers)" : "");
+	else if (is_foreign_controller(target, &link))
+		found(target, CF_CAN_CONTROLLER, false, "%s is the controller of another cluster",
+		      kt_address(address, sizeof address, target->controller_host, target->controller_port));
 	cf_link_close(&link);
-	if (err.code) {
+	if (!target->can[CF_CAN_CONTROLLER].present) {
 		target->can[CF_CAN_REGISTRATION] = target->can[CF_CAN_CONTROLLER];
 		target->can[CF_CAN_STATIC_CONFIGS] = target->can[CF_CAN_CONTROLLER];
 		return;
@@ -317,6 +337,8 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 		found(target, CF_CAN_CONTROL, false, "kit.control.url has no value");
 	else if (target->control_url[0] && kc_control_verify(url, target->cluster_id, &err) == KT_EABSENT)
 		found(target, CF_CAN_CONTROL, false, "%s", err.text);
+	if (err.code == KT_EABSENT) /* so that no control step reaches it */
+		*target->control_url = '\0';
 	json_decref(described);
 }
 

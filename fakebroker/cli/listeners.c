@@ -55,12 +55,24 @@ static int advertise(void *arg, const struct fb_given *given, struct kt_err *err
 	return fb_advertise(advertiser->cluster, given->node, given->value, err);
 }
 
+static void warn_of_shared_addresses(const struct fb_cluster *cluster)
+{
+	char one[KT_ADDRESS_MAX], other[KT_ADDRESS_MAX];
+
+	for (const struct fb_node *a = cluster->nodes; !a->controller; a++)
+		for (const struct fb_node *b = a + 1; a->listeners[0].advertised.port && !b->controller; b++)
+			if (strcmp(fb_advertised_address(a, 0, one), fb_advertised_address(b, 0, other)) == 0)
+				fb_log_line(KASSAY_WARN, "brokers %d and %d are both advertised at %s", a->id, b->id,
+					    one);
+}
+
 int fb_read_advertised(struct fb_cluster *cluster, const struct fb_properties_files *files,
 		       const struct fb_settings *settings, struct kt_err *err)
 {
 	struct advertiser advertiser = {cluster, false};
 	int rc = fb_given_each(files, settings, advertise, &advertiser, err);
 
+	warn_of_shared_addresses(cluster);
 	if (!advertiser.applied &&
 	    fb_configs_static(cluster->configs, cluster->nodes[0].id, kw_str("advertised.listeners")).n > 0)
 		fb_log_line(KASSAY_WARN, "advertised.listeners from a file is not applied, because it could send "

@@ -137,6 +137,17 @@ int kc_login_set(struct kc_login *login, const char *name, const char *value, st
 	return ks_settings_set(&login->ssl, name, value, err);
 }
 
+bool kc_login_lacks_root(const struct kc_login *login)
+{
+	struct ks_store trusted = {0};
+	bool lacks = login->tls && ks_truststore_load(&trusted, &login->ssl, NULL) == 0 && trusted.certificates;
+
+	for (int i = 0; lacks && i < sk_X509_num(trusted.certificates); i++)
+		lacks = X509_self_signed(sk_X509_value(trusted.certificates, i), 0) <= 0;
+	ks_store_fini(&trusted);
+	return lacks;
+}
+
 const struct kc_login *kc_login_for_controller(const struct kc_login *login)
 {
 	return login && login->controller ? login->controller : login;
@@ -153,7 +164,7 @@ static int check_problems(const struct kc_login *login, struct kt_err *err)
 	if (problem && login->sasl)
 		return kt_fail(err, KT_EUSAGE, "%s", json_string_value(problem));
 	json_object_foreach (login->problems, name, problem)
-		if (strncmp(name, "sasl.", strlen("sasl.")) == 0 ? login->sasl : login->tls)
+		if (strstr(name, "ssl.") ? login->tls : login->sasl)
 			return kt_fail(err, KT_EUSAGE, "%s", json_string_value(problem));
 	return 0;
 }
@@ -182,6 +193,8 @@ static int write_identity(struct kc_login *login, struct kt_err *err)
 	struct ks_store store;
 	int rc = ks_keystore_load(&store, &login->ssl, err);
 
+	if (rc == 0 && !store.key && ks_settings_get(&login->ssl, KS_KEYSTORE))
+		fputs("warning: the keystore has no private key, so no client certificate is sent\n", stderr);
 	if (rc == 0 && store.key) {
 		char *pem = ks_store_pem(&store);
 

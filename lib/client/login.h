@@ -37,6 +37,8 @@ int kc_login_check(struct kc_login *login, struct kt_err *err);
 /* Forgets it all. */
 void kc_login_fini(struct kc_login *login);
 
+/* True if the truststore has no root CA, without which librdkafka accepts no certificate. */
+bool kc_login_lacks_root(const struct kc_login *login);
 /* The settings for a controller listener. login may be NULL. */
 const struct kc_login *kc_login_for_controller(const struct kc_login *login);
 const char *kc_mechanism_name(enum kc_mechanism mechanism);

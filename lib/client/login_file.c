@@ -31,7 +31,8 @@ static bool is_tuning(const char *name)
 
 static bool concerns_security(const char *name)
 {
-	return starts_with(name, "ssl.") || starts_with(name, "sasl.") || starts_with(name, "security.");
+	return starts_with(name, "ssl.") || starts_with(name, "sasl.") || starts_with(name, "security.") ||
+	       starts_with(name, "enable.ssl.") || starts_with(name, "https.");
 }
 
 static int set(struct kc_login *login, const struct kt_props *props, const char *name, const char *value,
@@ -54,7 +55,7 @@ static int apply(struct kc_login *login, const struct kt_props *props, const str
 	char line[1024];
 	int rc;
 
-	if (!concerns_security(name) && !starts_with(name, "enable.") && !starts_with(name, "https."))
+	if (!concerns_security(name))
 		return 0;
 	rc = set(login, props, name, prop->value, &why);
 	if (rc >= 0)

@@ -21,6 +21,7 @@
 #define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
 enum { TOKEN_MAX = 1 << 20, EXTENSIONS_MAX = 32, UNSECURED_LIFETIME_S = 3600, UNKNOWN_LIFETIME_MS = 60000 };
+enum { RETRY_MS = 1000 };
 
 struct kc_oauth {
 	json_t *settings, *options;
@@ -32,9 +33,12 @@ struct kc_oauth {
 	const char *file;
 	struct kc_token_endpoint endpoint;
 
-	pthread_mutex_t lock; /* of the endpoint's last token */
+	pthread_mutex_t lock; /* of the rest, which is the state of the endpoint's token */
+	pthread_cond_t renewed;
+	bool renewing;
 	char *token;
 	int64_t renew_at, expires_at;
+	struct kt_err failure; /* of the last request */
 };
 
 /* ---- settings ---- */
@@ -47,7 +51,30 @@ static const char *after(const char *text, const char *prefix)
 
 bool kc_oauth_is_property(const char *name)
 {
-	return after(name, PREFIX) || strcmp(name, HANDLER) == 0 || strcmp(name, "https.ca.location") == 0;
+	static const char *const names[] = {
+		"token.endpoint.url",
+		"client.credentials.client.id",
+		"client.credentials.client.secret",
+		"client.id",
+		"client.secret",
+		"scope",
+		"extensions",
+		"header.urlencode",
+		"jwt.retriever.class",
+		"grant.type",
+		/* These need no action. */
+		"method",
+		"scope.claim.name",
+		"sub.claim.name",
+		"jwt.validator.class",
+		"assertion.file",
+	};
+	const char *rest = after(name, PREFIX);
+
+	for (size_t i = 0; rest && i < sizeof names / sizeof *names; i++)
+		if (strcmp(rest, names[i]) == 0)
+			return true;
+	return strcmp(name, HANDLER) == 0 || strcmp(name, "https.ca.location") == 0;
 }
 
 static const char *text_of(const json_t *object, const char *name)
@@ -116,6 +143,7 @@ static int read_stores(struct kc_oauth *oauth, struct kt_err *err)
 static int read_endpoint(struct kc_oauth *oauth, const char *url, struct kt_err *err)
 {
 	const char *urlencode = text_of(oauth->settings, PREFIX "header.urlencode");
+	const char *grant = text_of(oauth->settings, PREFIX "grant.type");
 	const char *retriever = text_of(oauth->settings, RETRIEVER);
 	struct kc_token_endpoint *endpoint = &oauth->endpoint;
 
@@ -135,6 +163,8 @@ static int read_endpoint(struct kc_oauth *oauth, const char *url, struct kt_err 
 		return kt_fail(err, KT_EUSAGE,
 			       RETRIEVER " %s is not supported; put a token into a file, and set " URL "=file:PATH",
 			       retriever);
+	if (grant && strcmp(grant, "client_credentials") != 0)
+		return kt_fail(err, KT_EUSAGE, PREFIX "grant.type must be client_credentials");
 	if (!endpoint->client_id || !endpoint->client_secret)
 		return kt_fail(err, KT_EUSAGE,
 			       "the token endpoint needs clientId and clientSecret in sasl.jaas.config; "
@@ -173,6 +203,7 @@ struct kc_oauth *kc_oauth_new(const json_t *settings, struct kt_err *err)
 		return NULL;
 	}
 	pthread_mutex_init(&oauth->lock, NULL);
+	pthread_cond_init(&oauth->renewed, NULL);
 	oauth->settings = json_deep_copy(settings);
 	oauth->options = json_object_get(oauth->settings, KC_OAUTH_OPTIONS);
 	if (choose_source(oauth, err) == 0 && read_extensions(oauth, err) == 0)
@@ -187,6 +218,7 @@ void kc_oauth_free(struct kc_oauth *oauth)
 		return;
 	ks_tls_context_free(oauth->endpoint.stores);
 	pthread_mutex_destroy(&oauth->lock);
+	pthread_cond_destroy(&oauth->renewed);
 	kw_arena_fini(&oauth->arena);
 	json_decref(oauth->settings);
 	free(oauth->token);
@@ -243,31 +275,42 @@ static int unsecured_token(const struct kc_oauth *oauth, char **token, struct kt
 	return *token ? 0 : kt_fail(err, KT_EUSAGE, "cannot make an unsecured token from sasl.jaas.config");
 }
 
-/* While the last token is valid, a failure only postpones the renewal. */
-static int renew(struct kc_oauth *oauth, struct kt_err *err)
+/* Releases the lock during the request. */
+static void renew(struct kc_oauth *oauth)
 {
-	int64_t now = kc_now_ms(), lifetime_ms;
+	int64_t asked = kc_now_ms(), lifetime_ms = 0;
 	struct kt_err why = {0};
-	char *fresh;
-	int rc = kc_token_request(&oauth->endpoint, &fresh, &lifetime_ms, &why);
+	char *fresh = NULL;
 
-	if (rc == 0) {
+	oauth->renewing = true;
+	pthread_mutex_unlock(&oauth->lock);
+	kc_token_request(&oauth->endpoint, &fresh, &lifetime_ms, &why);
+	pthread_mutex_lock(&oauth->lock);
+	oauth->renewing = false;
+	oauth->failure = why;
+	oauth->renew_at = kc_now_ms() + RETRY_MS;
+	if (fresh) {
 		free(oauth->token);
 		oauth->token = fresh;
-		oauth->expires_at = now + (lifetime_ms ? lifetime_ms : UNKNOWN_LIFETIME_MS);
-	} else if (!oauth->token || (now = kc_now_ms()) >= oauth->expires_at) {
-		return kt_fail(err, rc, "%s", why.text);
+		oauth->expires_at = asked + (lifetime_ms ? lifetime_ms : UNKNOWN_LIFETIME_MS);
+		oauth->renew_at = (asked + oauth->expires_at) / 2;
 	}
-	oauth->renew_at = now + (oauth->expires_at - now) / 2;
-	return 0;
+	pthread_cond_broadcast(&oauth->renewed);
 }
 
+/* One thread renews the token. Until it expires, the others use it, also if the renewal fails. */
 static int endpoint_token(struct kc_oauth *oauth, char **token, struct kt_err *err)
 {
-	pthread_mutex_lock(&oauth->lock);
-	int rc = !oauth->token || kc_now_ms() >= oauth->renew_at ? renew(oauth, err) : 0;
+	int rc = 0;
 
-	if (rc == 0 && !(*token = strdup(oauth->token)))
+	pthread_mutex_lock(&oauth->lock);
+	if (!oauth->renewing && kc_now_ms() >= oauth->renew_at)
+		renew(oauth);
+	while (oauth->renewing && kc_now_ms() >= oauth->expires_at)
+		pthread_cond_wait(&oauth->renewed, &oauth->lock);
+	if (oauth->failure.code && kc_now_ms() >= oauth->expires_at)
+		rc = kt_fail(err, oauth->failure.code, "%s", oauth->failure.text);
+	else if (!(*token = strdup(oauth->token)))
 		rc = kt_fail(err, KT_ENOMEM, "out of memory");
 	pthread_mutex_unlock(&oauth->lock);
 	return rc;

@@ -105,7 +105,7 @@ static const char *text_of(const json_t *json, const char *name)
 
 static int fail(const char *url, const struct response *response, const json_t *json, struct kt_err *err)
 {
-	const char *at = strrchr(url, '@'), *shown = at ? at + 1 : url;
+	const char *at = memrchr(url, '@', strcspn(url, "?")), *shown = at ? at + 1 : url;
 	int n = (int)strcspn(shown, "?");
 
 	if (response->code != CURLE_OK)

@@ -18,10 +18,14 @@ static EVP_PKEY *plain_key(const void *bag, const char *password)
 	return EVP_PKCS82PKEY(PKCS12_SAFEBAG_get0_p8inf(bag));
 }
 
+static bool read_bags(struct ks_archive *archive, const STACK_OF(PKCS12_SAFEBAG) * bags);
+
 static bool read_bag(struct ks_archive *archive, const PKCS12_SAFEBAG *bag)
 {
 	int type = PKCS12_SAFEBAG_get_nid(bag);
 
+	if (type == NID_safeContentsBag) /* the ASN.1 decoder has bounded the depth */
+		return read_bags(archive, PKCS12_SAFEBAG_get0_safes(bag));
 	if (type == NID_keyBag || type == NID_pkcs8ShroudedKeyBag)
 		ks_archive_add_key(archive, type == NID_keyBag ? plain_key : decrypt_key, bag);
 	if (type != NID_certBag || PKCS12_SAFEBAG_get_bag_nid(bag) != NID_x509Certificate)
@@ -31,6 +35,14 @@ static bool read_bag(struct ks_archive *archive, const PKCS12_SAFEBAG *bag)
 					  PKCS12_SAFEBAG_get0_attr(bag, NID_localKeyID) ? 0 : -1);
 }
 
+static bool read_bags(struct ks_archive *archive, const STACK_OF(PKCS12_SAFEBAG) * bags)
+{
+	for (int i = 0; i < sk_PKCS12_SAFEBAG_num(bags); i++)
+		if (!read_bag(archive, sk_PKCS12_SAFEBAG_value(bags, i)))
+			return false;
+	return true;
+}
+
 static int fail_damaged(const struct ks_archive *archive, struct kt_err *err)
 {
 	return kt_fail(err, KT_EUSAGE, "cannot read %s: the PKCS#12 data is damaged", archive->file);
@@ -38,7 +50,7 @@ static int fail_damaged(const struct ks_archive *archive, struct kt_err *err)
 
 static int read_safe(struct ks_archive *archive, PKCS7 *safe, struct kt_err *err)
 {
-	bool encrypted = PKCS7_type_is_encrypted(safe), intact = true;
+	bool encrypted = PKCS7_type_is_encrypted(safe), intact;
 	STACK_OF(PKCS12_SAFEBAG) * bags;
 
 	if (!encrypted && !PKCS7_type_is_data(safe))
@@ -49,8 +61,7 @@ static int read_safe(struct ks_archive *archive, PKCS7 *safe, struct kt_err *err
 			 : PKCS12_unpack_p7data(safe);
 	if (!bags)
 		return encrypted ? ks_archive_fail_password(archive, err) : fail_damaged(archive, err);
-	for (int i = 0; intact && i < sk_PKCS12_SAFEBAG_num(bags); i++)
-		intact = read_bag(archive, sk_PKCS12_SAFEBAG_value(bags, i));
+	intact = read_bags(archive, bags);
 	sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
 	return intact ? 0 : fail_damaged(archive, err);
 }

@@ -205,6 +205,19 @@ static int list_offsets(struct listing *listing, int lane, int64_t which, struct
 	return err->code;
 }
 
+/* Names the leader's address, since a wrong advertised listener is the usual cause. */
+static int fail_partition(const struct listing *listing, int32_t p, struct kt_err *err)
+{
+	const struct lg_routes *routes = &listing->routes;
+	const struct lg_lane *lane = routes->leaders[p] < 0 ? NULL : &routes->lanes[routes->leaders[p]];
+
+	if (!lane)
+		return kt_fail(err, KT_EPEER, "partition %d: %s", (int)p, kw_error_name(listing->code));
+	return kt_fail(err, KT_EPEER, "partition %d: its leader, broker %d, is advertised at %s:%d, which %s%s", (int)p,
+		       (int)lane->node, lane->host, lane->port, lane->conn ? "returns " : "cannot be reached",
+		       lane->conn ? kw_error_name(listing->code) : "");
+}
+
 static int list_ranges(struct listing *listing, const struct lg_plan *plan, const char *topic, int32_t n,
 		       struct kt_err *err)
 {
@@ -217,10 +230,10 @@ static int list_ranges(struct listing *listing, const struct lg_plan *plan, cons
 	for (int lane = 0; lane < routes->nlanes && !err->code; lane++)
 		if (routes->lanes[lane].conn && list_offsets(listing, lane, LG_EARLIEST, err) == 0)
 			list_offsets(listing, lane, LG_LATEST, err);
-	lg_routes_fini(routes);
 	for (int32_t p = 0; p < n && !err->code; p++)
 		if (listing->ranges[p].begin < 0 || listing->ranges[p].end < 0)
-			kt_fail(err, KT_EPEER, "partition %d: %s", (int)p, kw_error_name(listing->code));
+			fail_partition(listing, p, err);
+	lg_routes_fini(routes);
 	return err->code;
 }
 

@@ -53,6 +53,9 @@ expect 2 'a port in --advertise' "$build/fakebroker" --port 0 --advertise localh
 says 'to advertise a port'
 start --port 0 --set controller.listener.names=CTRL --set advertised.listeners=CTRL://localhost:7 || exit 1
 equal "the controller's listener by its own name" "$controller" localhost:7
+start --port 0 --nodes 2 --node-set "1:advertised.listeners=PLAINTEXT://localhost:$port" \
+	--node-set "2:advertised.listeners=PLAINTEXT://localhost:$port" || exit 1
+check 'a warning about one address for two brokers' grep -q 'both advertised at' "$err"
 
 echo "advertised.listeners=PLAINTEXT://localhost:$port" >"$dir/server.properties"
 start --port 0 --properties "$dir/server.properties" --set group.initial.rebalance.delay.ms=0 || exit 1
@@ -73,8 +76,9 @@ through_mapping fake "$bootstrap"
 
 # Behind a mapping, the control URL may lead to another broker. Here it names that broker's address and port.
 start --port 0 --advertise 127.0.0.1 --host 127.0.0.2 --control-port "${control##*:}" \
-	--set advertised.listeners=PLAINTEXT://127.0.0.2:0 || exit 1
+	--set "advertised.listeners=PLAINTEXT://127.0.0.2:0,CONTROLLER://$controller" || exit 1
 expect 0 "another broker's control API" "$build/conformance" probe -b "$bootstrap"
+says '^controller +no .* of another cluster'
 says '^control +no .* is not the control API of this cluster'
 echo '{"phases": [{"name": "p", "topic": "t", "rate": 1, "duration": 1}],
 	"steps": [{"at": 0, "name": "s", "stopNode": {"node": 1}}]}' >"$dir/stop.json"

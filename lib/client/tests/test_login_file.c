@@ -155,6 +155,9 @@ static void incomplete_oauth_settings(void **state)
 	(void)state;
 	assert_has(load(OAUTH), "needs sasl.oauthbearer.token.endpoint.url");
 	assert_has(load(OAUTH "sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:1"), "needs clientId");
+	assert_has(load(OAUTH "sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:1\nsasl.oauthbearer.grant.type=x"),
+		   "must be client_credentials");
+	assert_has(load(PROVIDERS OAUTH "https.ca.location=${env:KASSAY_UNSET}"), "is not set");
 	assert_has(load(OAUTH "sasl.oauthbearer.token.endpoint.url=127.0.0.1:1"), "must be an https:");
 	assert_has(load(OAUTH "sasl.login.callback.handler.class=a.B"), "a.B is not supported");
 	assert_has(load(OAUTH MODULE "unsecuredLoginStringClaim_sub=a extension_auth=b;"), "SASL extension");
