@@ -283,7 +283,11 @@ static void describe(struct cf_search *search, const struct play *play, const ch
 
 	pthread_mutex_lock(&search->lock);
 	finding = json_object_get(search->findings, cause);
-	search->found += !cf_flag(finding, "confirmed");
+	if (!cf_flag(finding, "confirmed")) {
+		search->found++;
+		cf_diff_progress_end();
+		fprintf(stderr, "found %s\n", cf_text(difference, "summary"));
+	}
 	json_object_update_new(finding, json_deep_copy(difference));
 	json_object_set_new(finding, "confirmed", json_true());
 	cf_finding_describe(finding, &play->seq.pair, (size_t)cf_integer(difference, "step", 0));

@@ -187,7 +187,6 @@ static int16_t complete(struct fb_cluster *cluster, struct fb_txn *txn, bool com
 	}
 	forget_partitions(txn);
 	txn->state = commit ? FB_TXN_COMPLETE_COMMIT : FB_TXN_COMPLETE_ABORT;
-	txn->bumped = bumped;
 	return error;
 }
 
@@ -270,7 +269,6 @@ static int16_t init_producer(struct fb_cluster *cluster, struct fb_txn *txn, str
 	txn->state = FB_TXN_EMPTY;
 	if (!fb_mutant(FB_M_TXN_START_STAYS) && !fb_release_before(cluster->release, "4.1"))
 		txn->started_ms = -1;
-	txn->bumped = false;
 	producer->producerId = txn->producerId;
 	producer->producerEpoch = txn->producerEpoch;
 	return 0;
@@ -430,7 +428,7 @@ int16_t fb_txn_check_open(const struct fb_transactions *transactions, const stru
 /* Is it the request that ended the transaction, sent once more? Then its epoch is the one before the bump. */
 static bool is_retry(const struct fb_txn *txn, const struct fb_txn_producer *producer)
 {
-	if (!txn->bumped || txn->state == FB_TXN_ONGOING)
+	if (txn->state != FB_TXN_COMPLETE_COMMIT && txn->state != FB_TXN_COMPLETE_ABORT)
 		return false;
 	if (producer->producerId == txn->producerId)
 		return producer->producerEpoch == txn->producerEpoch - 1;

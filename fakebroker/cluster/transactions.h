@@ -43,7 +43,6 @@ struct fb_txn {
 	int32_t timeoutMs;
 	enum fb_txn_state state;
 	int64_t started_ms;              /* of the last transaction of the producer; -1 before the first */
-	bool bumped;                     /* the last one was ended as transaction.version 2 has it */
 	struct fb_txn_partition *partitions; /* in an order of their own, none twice */
 	size_t n, cap;
 };

@@ -229,7 +229,9 @@ static void write_in_transaction(struct cf_sequence *seq)
 	json_object_del(batch, "codec"); /* it is part of the attributes */
 	body = produce_body(p && !plain ? p->transaction : NULL, partition, batch);
 	if (p) {
-		identity = draw_identity(seq, p);
+		/* A batch outside transactions is not verified, and a future epoch would fence the coordinator's
+		 * markers. */
+		identity = plain ? p->now : draw_identity(seq, p);
 		cf_add(batch, "",
 		       cf_json("{'producerId': %s, 'producerEpoch': %s, 'baseSequence': %d, 'attributes': %d}",
 			       identity.id, identity.epoch, p->sequence[partition] + gap,

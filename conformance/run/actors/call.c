@@ -247,3 +247,19 @@ json_t *cf_partition_result(json_t *response, const char *topics, const char *na
 	}
 	return NULL;
 }
+
+int cf_call_each_leader(struct cf_run *run, json_t *args, void (*visit)(struct cf_call *call, json_t *partitions),
+			struct cf_outcome *out, struct kt_err *err)
+{
+	json_t *leaders, *partitions;
+	struct cf_call call;
+	const char *leader;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	leaders = cf_call_leaders(&call);
+	json_object_foreach (leaders, leader, partitions)
+		visit(&call, partitions);
+	json_decref(leaders);
+	return cf_call_end(&call, json_object());
+}

@@ -57,6 +57,9 @@ json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, str
 json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only);
 /* The same for the step's `topic` and `partitions`, as an object of leader -> array of partitions. */
 json_t *cf_call_leaders(struct cf_call *call);
+/* A whole verb, which visits each of those arrays. */
+int cf_call_each_leader(struct cf_run *run, json_t *args, void (*visit)(struct cf_call *call, json_t *partitions),
+			struct cf_outcome *out, struct kt_err *err);
 struct cf_destination cf_leader_of(json_t *partition);
 /* The element for a partition in a response: response.topics[name=...].list[index=...]. */
 json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,

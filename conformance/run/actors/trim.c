@@ -43,15 +43,5 @@ static void trim_on_leader(struct cf_call *call, json_t *partitions)
 
 int cf_verb_trim(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	json_t *leaders, *partitions;
-	struct cf_call call;
-	const char *leader;
-
-	if (!cf_call_begin(&call, run, args, out, err))
-		return err->code;
-	leaders = cf_call_leaders(&call);
-	json_object_foreach (leaders, leader, partitions)
-		trim_on_leader(&call, partitions);
-	json_decref(leaders);
-	return cf_call_end(&call, json_object());
+	return cf_call_each_leader(run, args, trim_on_leader, out, err);
 }
