@@ -26,7 +26,7 @@ int main(int argc, char **argv)
 			  "an expectation or the verification failed",
 			  "wrong usage, scenario, file or directory",
 			  "the target cannot be reached, or the program itself failed",
-			  "stopped, incomplete or inconclusive"},
+			  "interrupted, incomplete or inconclusive"},
 	};
 
 	lg_stop_on_signals();

@@ -85,7 +85,7 @@ static int add_interface(struct cf_pcapng *reader, struct kw_slice body, struct 
 
 		size = number(reader, body.p + at + 2, 2);
 		if (at + 4 + size > body.n)
-			return kt_fail(err, KT_ESYNTAX, "an option exceeds its interface description");
+			return kt_fail(err, KT_ESYNTAX, "an Interface Description Block has a truncated option");
 		if (option == OPTION_RESOLUTION && size == 1)
 			it.per_second = units_per_second(body.p[at + 4]);
 		if (option == OPTION_OFFSET && size == sizeof it.offset)

@@ -229,7 +229,7 @@ json_t *cf_fake_list(const char *program, const char *what, struct kt_err *err)
 		if (kt_json_parse(&doc, "--list", text, n, NULL) == 0 && json_is_array(doc.root))
 			list = json_incref(doc.root);
 		else
-			kt_fail(err, KT_ESYS, "%s is no fakebroker: `--list %s --json` lists none", program, what);
+			kt_fail(err, KT_ESYS, "%s is not a fakebroker: `--list %s --json` lists none", program, what);
 		kt_json_fini(&doc);
 	}
 	free(text);

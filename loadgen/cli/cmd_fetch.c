@@ -70,7 +70,7 @@ static const struct kt_cli cli = {
 		    "loadgen fetch -b 127.0.0.1:9092 -t t -e wire --rate 500 --duration 10",
 	.exits = {"no record is corrupt", "a record is corrupt, or a response was an error", "wrong usage or directory",
 		  "the target cannot be reached",
-		  "stopped, a partition could not be read to its end, or not every request could be sent"},
+		  "interrupted; or a partition was not read to its end; or a request was not sent"},
 };
 
 /* ---- where to begin and to end ---- */
@@ -229,7 +229,7 @@ static void report_wire(const struct lg_fetch_stats *stats)
 {
 	double seconds = stats->last > stats->started ? (double)(stats->last - stats->started) / 1e9 : 0;
 
-	printf("sent %" PRId64 " requests in %.2f s: %" PRId64 " answers with records, %" PRId64 " without, %" PRId64
+	printf("sent %" PRId64 " requests in %.2f s: %" PRId64 " responses with records, %" PRId64 " without, %" PRId64
 	       " unanswered\n",
 	       stats->requests, seconds, stats->with_records, stats->without_records, stats->unanswered);
 	printf("  read %" PRId64 " records, %.3f MB/s of batches; intact %" PRId64 ", corrupt %" PRId64
@@ -241,7 +241,7 @@ static void report_wire(const struct lg_fetch_stats *stats)
 		printf("  not sent %" PRId64 ", which are in none of these: %s\n", stats->not_sent,
 		       stats->not_sent_why);
 	if (stats->empty.total > 0)
-		printf("  response time of empty answers, ms: p50 %.3f, p99 %.3f, max %.3f\n",
+		printf("  response time of empty responses, ms: p50 %.3f, p99 %.3f, max %.3f\n",
 		       (double)kh_percentile(&stats->empty, 50) / 1e6, (double)kh_percentile(&stats->empty, 99) / 1e6,
 		       (double)kh_max(&stats->empty) / 1e6);
 	for (int i = 0; i < stats->outcomes.n; i++) {

@@ -162,7 +162,7 @@ static const struct kt_cli cli = {
 	.exits = {"every record accounted for (unless --no-verify)",
 		  "the verification failed, or a response was unexpected",
 		  "wrong usage or directory", "the target cannot be reached",
-		  "stopped, or the verification is incomplete"},
+		  "interrupted, or the verification is incomplete"},
 };
 
 static int list_illegal(void)

@@ -42,7 +42,7 @@ static const struct kt_cli cli = {
 	.exits = {"every expectation met, every record accounted for (if verified)",
 		  "an expectation or the verification failed",
 		  "wrong usage, scenario or directory", "the target cannot be reached",
-		  "stopped, or the verification could not be completed"},
+		  "interrupted, or the verification is incomplete"},
 };
 
 static int make_plan(const char *file, struct kt_err *err)

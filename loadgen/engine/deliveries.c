@@ -206,5 +206,5 @@ int lg_deliveries_stop(struct lg_deliveries *deliveries, struct kt_err *err)
 	deliveries->done = true;
 	pthread_join(deliveries->thread, NULL);
 	rd_kafka_queue_destroy(deliveries->queue);
-	return deliveries->out_of_memory ? kt_fail(err, KT_ENOMEM, "no memory for the ledger") : 0;
+	return deliveries->out_of_memory ? kt_fail(err, KT_ENOMEM, "out of memory for tracking records") : 0;
 }

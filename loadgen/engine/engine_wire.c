@@ -336,7 +336,7 @@ static const struct kw_ProduceResponse_PartitionProduceResponse *partition_of(co
 static void settle_acked(struct wire *wire)
 {
 	if (wire->acked.n > 0 && lg_load_ack(wire->load, &wire->acked, wire->acked_offset, wire->read_at))
-		kt_fail(&wire->fatal, KT_ENOMEM, "no memory for the ledger");
+		kt_fail(&wire->fatal, KT_ENOMEM, "out of memory for tracking records");
 	wire->acked.n = 0;
 }
 
@@ -398,7 +398,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	lg_load_throttled(wire->load, ((struct kw_ProduceResponse *)response)->throttleTimeMs);
 	lg_routes_heed(&wire->routes, answer.code);
 	lg_ring_drop(&flights->ring);
-	return rc ? kt_fail(err, rc, "no memory for the ledger") : 0;
+	return rc ? kt_fail(err, rc, "out of memory for tracking records") : 0;
 }
 
 static bool overdue(const struct flights *flights)
@@ -527,7 +527,7 @@ int lg_wire_run(struct lg_load *load, struct kt_err *err)
 	int rc;
 
 	if (!wire)
-		return kt_fail(err, KT_ENOMEM, "no memory for the engine");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	wire->load = load;
 	wire->ahead_ring.max = AHEAD;
 	kw_arena_init(&wire->arena, 64 << 20);

@@ -131,7 +131,7 @@ int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct
 	if (parcel->first >= 0)
 		return encode(packer, parcel, err);
 	parcel->n = 0;
-	return kt_fail(err, KT_ENOMEM, "no memory for the ledger");
+	return kt_fail(err, KT_ENOMEM, "out of memory for tracking records");
 }
 
 /* ---- judging ---- */

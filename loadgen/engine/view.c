@@ -95,7 +95,7 @@ static int show(struct lg_load *load, rd_kafka_t *rk, rd_kafka_topic_t *rkt, str
 		struct lg_draft draft;
 
 		if (sequence < 0)
-			return kt_fail(err, KT_ENOMEM, "no memory for the ledger");
+			return kt_fail(err, KT_ENOMEM, "out of memory for tracking records");
 		lg_load_stamp(load, 0, sequence, lg_now(), &stamps[n]);
 		sightings[n] = (struct sighting){view, n, LG_UNKNOWN};
 		lg_draft_make(&draft, &load->phase->shape, &stamps[n], spread, value);

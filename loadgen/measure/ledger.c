@@ -111,7 +111,7 @@ int lg_ledger_new(int32_t npartitions, struct lg_ledger **out, struct kt_err *er
 		ledger->pages = calloc((size_t)npartitions, sizeof *ledger->pages);
 	if (!ledger || !ledger->pages) {
 		free(ledger);
-		return kt_fail(err, KT_ENOMEM, "no memory for the ledger of %d partitions", (int)npartitions);
+		return kt_fail(err, KT_ENOMEM, "out of memory for tracking %d partitions", (int)npartitions);
 	}
 	ledger->npartitions = npartitions;
 	for (int32_t i = 0; i < npartitions; i++)

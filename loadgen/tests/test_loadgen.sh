@@ -136,7 +136,7 @@ expect 0 'reading a topic' "$loadgen" fetch -b "$at" -t made --out "$dir/fetch"
 says 'corrupt 0, of others 0'
 holds "$dir/fetch/result.json" '.reader.complete and (.reader.partitions | length) == 2'
 expect 0 'Fetch requests at a rate' "$loadgen" fetch -b "$at" -t plain -e wire -r 500 -n 100
-says 'sent 100 requests in .* 100 answers with records, 0 without, 0 unanswered'
+says 'sent 100 requests in .* 100 responses with records, 0 without, 0 unanswered'
 says 'corrupt 0'
 expect 0 'ten records, and no more' "$loadgen" fetch -b "$at" -t plain -n 10
 says '^read 10 records'

@@ -20,7 +20,7 @@ const struct cf_arg cf_args_fetch[] = {
 	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
 	{"other", CF_ARG_BOOL, false, "true: ask a broker that is not the leader"},
 	{"toEnd", CF_ARG_BOOL, false,
-	 "true: fetch up to the end of the log within one timeout; the expectation checks the first response"},
+	 "true: repeat the Fetch until the end of the log, and collect all records"},
 	CF_VERSION_ARG,
 	{0},
 };

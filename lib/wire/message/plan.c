@@ -428,7 +428,7 @@ static const struct kw_plan *make(const struct kw_msg *msg, int version, kw_plan
 	}
 	pthread_mutex_unlock(&lock);
 	if (!plan)
-		kt_fail(err, KT_ENOMEM, "no memory for the plan of %s", msg->name);
+		kt_fail(err, KT_ENOMEM, "out of memory for the codec of %s", msg->name);
 	return plan;
 }
 
@@ -446,7 +446,7 @@ const struct kw_plan *kw_plan_make(const struct kw_msg *msg, int version, struct
 	at = of ? of[msg->id] : NULL;
 	if (at)
 		return make(msg, version, at + (version - msg->versions.min), err);
-	kt_fail(err, KT_ENOMEM, "no memory for the plans");
+	kt_fail(err, KT_ENOMEM, "out of memory for the codec");
 	return NULL;
 }
 
