@@ -138,7 +138,7 @@ says '^conformance mutants: .*/nosuch: No such file or directory$'
 expect 3 'a folder' mutants --fakebroker "$dir"
 says '^conformance mutants: .*: is a directory, not a program$'
 expect 3 'another program' mutants --fakebroker "$(type -P true)"
-says '^conformance mutants: .*/true is not a fakebroker: `--list mutants --json` lists no mutants$'
+says '^conformance mutants: .*/true is not a fakebroker: `--list mutants --json` lists none$'
 expect 2 'a mutant that there is not' "$build/fakebroker" --mutant validators.reverse --check
 says 'unknown mutant "validators.reverse"; did you mean "validators.reversed"'
 

@@ -168,7 +168,8 @@ refused "no validator 'Nope'" --port 0 --set record.validator.classes=Nope
 
 refused "--set record.validator.RequiredHeader.nmae=a: unknown option 'RequiredHeader.nmae', did you mean 'name'" \
 	--set record.validator.RequiredHeader.nmae=a
-refused "--node-set 1:observer.TrafficObserver.limits=1: unknown option 'TrafficObserver.limits', did you mean 'limit'" \
+refused "--node-set 1:observer.TrafficObserver.limits=1: unknown \
+option 'TrafficObserver.limits', did you mean 'limit'" \
 	--node-set 1:observer.TrafficObserver.limits=1
 refused "--set record.validator.WireFormat.id=1: unknown option 'WireFormat.id', did you mean 'ids'" \
 	--plugin "$plugins/wire_format.so" --set record.validator.WireFormat.id=1
