@@ -191,7 +191,7 @@ static json_t *view_text(const struct walk *walk, const char *text)
 	if (!copy)
 		return NULL;
 	if (strncmp(text, prefix, n) == 0) {
-		used = (size_t)sprintf(copy, "${run}");
+		used = (size_t)snprintf(copy, sizeof "${run}", "${run}");
 		text += n;
 	}
 	for (; *text; text++) {

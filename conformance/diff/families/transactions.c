@@ -67,9 +67,9 @@ static struct identity draw_identity(struct cf_sequence *seq, const struct produ
 	struct identity identity = cf_invalid(seq, 12) && *p->before.id ? p->before : p->now;
 
 	if (cf_invalid(seq, 40))
-		strcpy(identity.epoch, "1000");
+		snprintf(identity.epoch, sizeof identity.epoch, "1000");
 	if (cf_invalid(seq, 30))
-		strcpy(identity.id, "8000000000000");
+		snprintf(identity.id, sizeof identity.id, "8000000000000");
 	return identity;
 }
 
