@@ -7,8 +7,7 @@
 #include "lib/wire/message.h"
 
 enum {
-	PRODUCE = 0, CONTROLLED_SHUTDOWN = 7, SASL_HANDSHAKE = 17, API_VERSIONS = 18,
-	SIZE_FIELD = 4,
+	PRODUCE = 0, CONTROLLED_SHUTDOWN = 7, SASL_HANDSHAKE = 17, API_VERSIONS = 18, SIZE_FIELD = 4,
 	HEAD = 14,               /* size, API, version, correlation id, length of the client id */
 	EARLY_MAX = 64 << 10,    /* bytes of one side that are kept until the other begins */
 	MAP_MAX = 256 << 20,

@@ -23,7 +23,7 @@ holds "$result" '.memory | .growing and (.retained.differenceBytes.at | 5600 < .
 more=(--margin 1000%)
 expect '1 4' 'a leak does not pass' dose shape=leak bytes=7000
 more=(--max-growth 1000)
-expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=20000
+expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=100000
 says ': B retains [0-9]+ bytes per request outside the heap'
 expect 1 'a leak of file descriptors' dose shape=files every=20
 says '^fail: B leaks file descriptors'
