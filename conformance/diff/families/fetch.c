@@ -12,7 +12,7 @@ struct state {
 	json_int_t start[PARTITIONS], end[PARTITIONS];
 	bool append_time, trimmed, waits_for_all;
 	char producer[CF_TOKEN_SIZE], epoch[CF_TOKEN_SIZE];
-	int sequence[PARTITIONS];
+	int sequence[PARTITIONS], bumps;
 	json_t *sent; /* the idempotent producer's last requests, oldest first */
 	struct {
 		char id[CF_TOKEN_SIZE]; /* "" without a session */
@@ -153,6 +153,20 @@ static void write_idempotently(struct cf_sequence *seq)
 	draw_partitions(seq, partitions);
 	while (n-- > 0)
 		write_in_sequence(seq, partitions[0]);
+}
+
+/* KIP-360: after an error, an idempotent producer raises its own epoch and starts its sequences again. */
+static void bump_epoch(struct cf_sequence *seq)
+{
+	struct state *s = seq->state;
+
+	if (!*s->producer)
+		return;
+	snprintf(s->epoch, sizeof s->epoch, "%d", ++s->bumps);
+	memset(s->sequence, 0, sizeof s->sequence);
+	if (!cf_invalid(seq, 3))
+		json_array_clear(s->sent);
+	write_idempotently(seq);
 }
 
 /* A client has at most five requests in flight; an older one is no longer recognized. */
@@ -416,11 +430,17 @@ static void create_topic(struct cf_sequence *seq)
 static const struct cf_operation *begin_fetch(struct cf_sequence *seq)
 {
 	static const struct cf_operation operations[] = {
-		{write_records, 40, false},   {write_idempotently, 12, false},
-		{retry_write, 8, false},      {delete_records, 14, false},
-		{fetch, 40, false},	      {fetch_in_session, 40, false},
-		{wait_for_records, 5, false}, {list_offsets, 30, false},
-		{recreate_topic, 1, false},   {0},
+		{write_records, 40, false},
+		{write_idempotently, 12, false},
+		{retry_write, 8, false},
+		{bump_epoch, 5, false},
+		{delete_records, 14, false},
+		{fetch, 40, false},
+		{fetch_in_session, 40, false},
+		{wait_for_records, 5, false},
+		{list_offsets, 30, false},
+		{recreate_topic, 1, false},
+		{0},
 	};
 
 	create_topic(seq);
@@ -430,8 +450,13 @@ static const struct cf_operation *begin_fetch(struct cf_sequence *seq)
 static const struct cf_operation *begin_writes(struct cf_sequence *seq)
 {
 	static const struct cf_operation operations[] = {
-		{write_records, 6, false}, {write_idempotently, 8, false}, {retry_write, 3, false},
-		{fetch, 3, false},	   {list_offsets, 1, false},	   {0},
+		{write_records, 6, false},
+		{write_idempotently, 8, false},
+		{retry_write, 3, false},
+		{bump_epoch, 1, false},
+		{fetch, 3, false},
+		{list_offsets, 1, false},
+		{0},
 	};
 
 	create_topic(seq);
