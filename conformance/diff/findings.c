@@ -8,7 +8,7 @@
 #include "conformance/report/overview.h"
 #include "conformance/run/actors/call.h"
 
-enum { BLOCKED_MS = 500, WITHIN_MS = 3000, BODY_WIDTH = 400 };
+enum { BLOCKED_MS = 500, RESPONSE_MS = 8000, WITHIN_MS = 3000, BODY_WIDTH = 400 };
 
 static json_t *case_step(json_t *entry, const char *cause)
 {
@@ -21,6 +21,9 @@ static json_t *case_step(json_t *entry, const char *cause)
 		json_object_set_new(args, "decode", json_true());
 	if (args && !cf_flag(a, "answered") && strcmp(cf_text(a, "connection"), "kept") == 0)
 		json_object_set_new(args, "waitMs", json_integer(BLOCKED_MS));
+	else if (args && cause && !cf_flag(json_object_get(entry, "b"), "answered"))
+		json_object_set_new(args, "waitMs",
+				    json_integer(RESPONSE_MS)); /* instead of a whole rebalance timeout */
 	if (waits)
 		json_object_set_new(step, "within", json_integer(WITHIN_MS));
 	else if (json_object_get(step, "send"))

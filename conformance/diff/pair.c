@@ -301,7 +301,7 @@ static bool chose_differently(const struct exchange *x)
 	       !cf_error_code(b) && (cf_integer(a, "sessionId", -1) == 0) != (cf_integer(b, "sessionId", -1) == 0);
 }
 
-/* A quota or a configured limit is no difference. */
+/* A quota, or a limit that the target has configured, is no difference. */
 static void allow_for_limits(const struct exchange *x)
 {
 	for (int side = 0; side < CF_SIDES && json_array_size(x->differences) > 0; side++) {
@@ -309,7 +309,7 @@ static void allow_for_limits(const struct exchange *x)
 
 		if (seen->throttled)
 			end(x->pair, CF_BROKE_OFF, side, "a quota throttled a request");
-		else if (seen->limited_field && cf_error_code(x->out[side].subject))
+		else if (side == CF_B && seen->limited_field && cf_error_code(x->out[side].subject))
 			end(x->pair, CF_BROKE_OFF, side, seen->limit);
 	}
 }

@@ -38,7 +38,7 @@ struct cf_diff_family {
 	size_t state_size;
 	/* Returns the operations of this sequence, which end with a NULL function. */
 	const struct cf_operation *(*begin)(struct cf_sequence *seq);
-	void (*end)(struct cf_sequence *seq); /* may be NULL */
+	void (*end)(struct cf_sequence *seq);
 };
 
 extern const struct cf_diff_family cf_family_writes, cf_family_configs, cf_family_fetch, cf_family_groups,

@@ -265,7 +265,7 @@ static json_t *resource(int type, const char *name, json_t *configs)
 static json_t *described_resource(struct cf_sequence *seq, int topic, bool few)
 {
 	json_t *described = resource(CF_CONFIG_TOPIC, names[topic], NULL);
-	const char *key = cf_text(draw_row(seq), "name");
+	const char *known = cf_text(draw_row(seq), "name"), *key = cf_invalid(seq, 4) ? "no.such.key" : known;
 
 	json_object_set_new(described, "configurationKeys",
 			    few ? cf_json("['%s', 'no.such.config']", key) : json_null());

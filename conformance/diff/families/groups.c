@@ -247,5 +247,25 @@ static const struct cf_operation *begin(struct cf_sequence *seq)
 	return uses_actors ? histories : group->is_consumer ? cf_consumer_operations : cf_classic_operations;
 }
 
+/* A member id that was handed out but never used keeps a group from being deleted, and no description lists it. */
+static void end(struct cf_sequence *seq)
+{
+	struct cf_ask ask = cf_to_group(seq, NULL, KW_API_LeaveGroup, cf_newest(seq, KW_API_LeaveGroup, 0, CF_NEWEST));
+	json_t *entry, *field;
+	const char *name;
+	size_t i;
+
+	json_array_foreach (ask.version < 0 ? NULL : seq->pair.log, i, entry) {
+		if (cf_error_code(cf_at(entry, "a.body")) != KW_ERR_MEMBER_ID_REQUIRED)
+			continue;
+		json_object_foreach (cf_at(entry, "a.new"), name, field)
+			for (int side = 0; side < CF_SIDES; side++)
+				cf_pair_release(
+					&seq->pair, side,
+					cf_ask_step(ask, cf_json("{'groupId': '" CF_GROUP_ID "', 'memberId': '$%s'}",
+								 name)));
+	}
+}
+
 const struct cf_diff_family cf_family_groups = {
-	"groups", {KW_API_JoinGroup, KW_API_OffsetCommit}, sizeof(struct cf_drawn_group), begin, NULL};
+	"groups", {KW_API_JoinGroup, KW_API_OffsetCommit}, sizeof(struct cf_drawn_group), begin, end};
