@@ -222,6 +222,11 @@ static enum fate compare(const struct cf_exchange *x, const struct kw_slice *was
 		fate = DIFFERENT;
 	} else if (errors_differ(&a, &b, text, size)) {
 		fate = DIFFERENT;
+		/* A recording can have connections to a controller, which are replayed to a broker. */
+		if (x->api == KW_API_DescribeCluster && strstr(text, kw_error_name(KW_ERR_MISMATCHED_ENDPOINT_TYPE))) {
+			snprintf(text, size, "it was recorded on another kind of listener");
+			fate = NOT_COMPARED;
+		}
 	} else {
 		other_values(&a, &b, text, size);
 	}
