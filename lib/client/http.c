@@ -139,7 +139,7 @@ int kc_control_verify(const char *url, const char *cluster_id, struct kt_err *er
 		return kt_fail(err, KT_EABSENT, "the control API is unreachable: %s", why.text);
 	json_t *json = json_loads(body, 0, NULL);
 	const char *found = json_string_value(json_object_get(json, "clusterId"));
-	bool same = found && strcmp(found, cluster_id) == 0;
+	bool same = found && (!*cluster_id || strcmp(found, cluster_id) == 0); /* Metadata 0 and 1 have no id */
 
 	json_decref(json);
 	free(body);
