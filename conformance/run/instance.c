@@ -12,7 +12,7 @@
 #include "conformance/run/watch.h"
 #include "conformance/suite/access.h"
 
-enum { POLL = 25, REPLICATION_MS = 5000, ATTEMPTS = 3, RETRY_PAUSE_MS = 300 };
+enum { POLL = 25, REPLICATION_MS = 5000, ATTEMPTS = 3, RETRY_PAUSE_MS = 300, SKIPPED_WAIT_MS = 1000 };
 
 static struct cf_judgement judgement(enum cf_verdict verdict, const char *reason)
 {
@@ -215,6 +215,9 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 	}
 	if (j.verdict <= CF_PASS_LENIENT && !run->skipped)
 		capture(run, step, &out, &j);
+	/* A skipped step that was to wait for something, such as transaction markers, leaves time for it. */
+	if (step->minor && step->within && j.verdict == CF_UNSUPPORTED)
+		poll(NULL, 0, cf_profile_wait(run->target->profile, SKIPPED_WAIT_MS));
 	if (step->minor && (j.verdict == CF_FAIL || j.verdict == CF_UNSUPPORTED))
 		j.verdict = j.verdict == CF_FAIL ? CF_PASS_LENIENT : CF_PASS;
 	if (step->drawn)
