@@ -138,7 +138,8 @@ static void check_watermarks(const struct cf_sent_request *request, json_t *part
 	json_int_t stable = cf_integer(partition, "lastStableOffset", high);
 
 	(void)request;
-	REQUIRE(!succeeded(partition) || (start >= 0 && start <= stable && stable <= high),
+	/* Kafka's stable offset can lag behind a log start that DeleteRecords has just moved. */
+	REQUIRE(!succeeded(partition) || (start >= 0 && start <= high && stable >= 0 && stable <= high),
 		"logStartOffset %lld, lastStableOffset %lld and highWatermark %lld are not in order", start, stable,
 		high);
 }
@@ -233,8 +234,8 @@ const struct cf_invariant cf_invariants[] = {
 	{"invariants.throttle", "Throttle time is not negative", ANY_API, "", check_throttle},
 	{"invariants.produce", "A successful write has an offset and no record errors", KW_API_Produce,
 	 "responses.partitionResponses", check_produce},
-	{"invariants.watermarks", "0 <= log start offset <= last stable offset <= high watermark", KW_API_Fetch,
-	 "responses.partitions", check_watermarks},
+	{"invariants.watermarks", "The log start offset and last stable offset are from 0 to the high watermark",
+	 KW_API_Fetch, "responses.partitions", check_watermarks},
 	{"invariants.batches", "Fetched batches have valid CRCs and rising offsets below the readable end",
 	 KW_API_Fetch, "responses.partitions", check_batches},
 	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
