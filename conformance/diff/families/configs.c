@@ -396,7 +396,8 @@ static const struct cf_operation *begin(struct cf_sequence *seq)
 
 		if (!is_usable(seq, name))
 			continue;
-		json_array_append(s->table, row);
+		row = json_deep_copy(row); /* threads share the original, and its reference count */
+		json_array_append_new(s->table, row);
 		if (favorite)
 			json_array_append(s->favorites, row);
 	}
