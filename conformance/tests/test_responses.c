@@ -102,16 +102,19 @@ static const struct {
 
 static void every_invariant_can_pass_and_fail(void **state)
 {
-	size_t i;
+	const struct cf_invariant *untested = cf_invariants;
 
 	(void)state;
-	for (i = 0; i < sizeof examples / sizeof *examples; i++) {
+	for (size_t i = 0; i < sizeof examples / sizeof *examples; i++) {
+		/* The examples are in the order of the invariants, and an invariant may have several. */
+		if (untested->id && !strcmp(untested->id + strlen("invariants."), examples[i].invariant))
+			untested++;
 		assert_false(violates(examples[i].invariant, examples[i].api, examples[i].response, examples[i].good));
 		for (size_t k = 0; k < 3 && examples[i].bad[k]; k++)
 			if (!violates(examples[i].invariant, examples[i].api, examples[i].response, examples[i].bad[k]))
 				fail_msg("%s accepts %s", examples[i].invariant, examples[i].bad[k]);
 	}
-	assert_null(cf_invariants[i].id);
+	assert_null(untested->id);
 }
 
 static void patterns_lose_only_fields_of_other_versions(void **state)
