@@ -131,13 +131,18 @@ static void find_coordinator(struct lg_member *member, struct lg_coordinator *co
 		lg_pause(100 * LG_MS);
 }
 
+static bool connect_coordinator(struct lg_member *member, struct lg_coordinator *coordinator)
+{
+	if (!coordinator->conn && !lg_member_must_end(member))
+		find_coordinator(member, coordinator);
+	return coordinator->conn;
+}
+
 const void *lg_member_call(struct lg_member *member, struct lg_coordinator *coordinator, int api, const void *request)
 {
 	const void *response;
 
-	if (!coordinator->conn && !lg_member_must_end(member))
-		find_coordinator(member, coordinator);
-	if (!coordinator->conn)
+	if (!connect_coordinator(member, coordinator))
 		return NULL;
 	response = lg_member_exchange(member, coordinator->conn, api, request);
 	if (!response)
@@ -223,8 +228,7 @@ bool lg_member_read_offsets(struct lg_member *member, enum lg_offset_read which)
 	struct lg_history *history = &member->group->history;
 	int32_t *indexes = lg_member_alloc(member, (size_t)history->npartitions, sizeof *indexes), n = 0;
 	struct kw_OffsetFetchRequest_OffsetFetchRequestTopic topic = {.name = kw_str(history->topic)};
-	struct kw_OffsetFetchRequest request = {
-		.groupId = kw_str(member->group->id), .topics = {&topic, 1}, .requireStable = member->copier};
+	struct kw_OffsetFetchRequest request = {.groupId = kw_str(member->group->id), .topics = {&topic, 1}};
 	const struct kw_OffsetFetchResponse *response;
 
 	for (int32_t p = 0; indexes && p < history->npartitions; p++) {
@@ -238,6 +242,10 @@ bool lg_member_read_offsets(struct lg_member *member, enum lg_offset_read which)
 		return indexes;
 	topic.partitionIndexes.v = indexes;
 	topic.partitionIndexes.n = n;
+	if (!connect_coordinator(member, &member->coordinator))
+		return false;
+	/* As Kafka's consumer does: otherwise a new coordinator may return an old offset while replicas catch up. */
+	request.requireStable = version_of(member->coordinator.conn, KW_API_OffsetFetch) >= 7;
 	response = lg_member_call(member, &member->coordinator, KW_API_OffsetFetch, &request);
 	if (!response || lg_member_handle(member, &member->coordinator, KW_API_OffsetFetch, response->errorCode))
 		return false;

@@ -45,6 +45,8 @@ fault offset-ahead group 'exit: 1, offsetsNeverCommitted: 1, offsetsWentBack: 1,
 fault last-commit-lost group 'exit: 1, offsetsWentBack: 1' "$(rule OffsetCommit 4 'ackWithoutApply: true')"
 fault commit-lost-in-rebalance group 'exit: 1, offsetsWentBack: 1, reprocessedAfterCommit: 10' \
 	"$(rule OffsetCommit 3 'error: "ILLEGAL_GENERATION"')" "$(rule OffsetCommit 2 'ackWithoutApply: true')"
+fault old-offset-unless-stable group '' \
+	"$(rule OffsetFetch null 'set: {"topics.partitions.committedOffset": 0}' 'fields: {requireStable: false}')"
 fault commit-rejected group '' "$(rule OffsetCommit 3 'error: "ILLEGAL_GENERATION"')"
 fault commit-response-lost group '' "$(rule OffsetCommit 2 'loseResponse: true')"
 more='maxStall: 1' mutant=groups.assignment-lost fault no-assignment group 'exit: 1, stalledPartitions: 1, unread: 40'
