@@ -5,12 +5,12 @@
 int main(int argc, char **argv)
 {
 	static const struct kt_command commands[] = {
-		{"produce", "send records at a set rate, verify them", lg_cmd_produce},
-		{"fetch", "read a topic and check what the load generator wrote there", lg_cmd_fetch},
+		{"produce", "send records at a set rate, then read them back and verify them", lg_cmd_produce},
+		{"fetch", "read a topic and check the records that loadgen wrote to it", lg_cmd_fetch},
 		{"run", "run a scenario: phases of load, with concurrent changes to the cluster", lg_cmd_run},
 		{"cost", "measure the overhead of an observer, a validator or a setting", lg_cmd_cost},
 		{"merge", "combine the results of several workers", lg_cmd_merge},
-		{"report", "compare two clusters' audit files", lg_cmd_report},
+		{"report", "compare the record counts in two clusters' AuditObserver files", lg_cmd_report},
 		{0},
 	};
 	static const struct kt_cli cli = {
@@ -22,10 +22,10 @@ int main(int argc, char **argv)
 		.examples = "loadgen produce --bootstrap-server 127.0.0.1:9092 --topic t --rate 1000 --duration 10\n"
 			    "loadgen fetch --bootstrap-server 127.0.0.1:9092 --topic t\n"
 			    "loadgen run scenario.json --out out/run",
-		.exits = {"as expected, every record accounted for (if verified)",
+		.exits = {"success: every record is accounted for (if verification is on)",
 			  "an expectation or the verification failed",
-			  "wrong usage, scenario, file or directory",
-			  "the target cannot be reached, or the program itself failed",
+			  "invalid usage, scenario, file or directory",
+			  "the cluster cannot be reached, or the program itself failed",
 			  "interrupted, incomplete or inconclusive"},
 	};
 

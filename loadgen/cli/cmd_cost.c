@@ -60,7 +60,7 @@ static int read_rates(void *arg, const char *value, struct kt_err *err)
 		char digits[64];
 
 		if (given.nrates == LG_RATES_MAX)
-			return kt_fail(err, KT_ELIMIT, "must have at most %d rates", LG_RATES_MAX);
+			return kt_fail(err, KT_ELIMIT, "must list at most %d rates", LG_RATES_MAX);
 		snprintf(digits, sizeof digits, "%.*s", (int)n, value);
 		if (kt_parse_real(digits, 1, 1e7, rate, err))
 			return err->code;
@@ -73,53 +73,67 @@ static int read_rates(void *arg, const char *value, struct kt_err *err)
 }
 
 static const struct kt_opt options[] = {
-	KT_GROUP("What is measured"),
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a fakebroker, or Kafka with the agent"),
-	KT_STR(0, "observer", "CLASSES", &given.observer, "compare these observers with NoOpObserver"),
-	KT_STR(0, "validator", "CLASSES", &given.validator, "compare these validators with none"),
-	KT_LIST(0, "option", "NAME.OPTION=VALUE", &given.options, "fakebroker: an option of the hook; repeatable"),
-	KT_CHOICE(0, "mode", "MODE", &given.mode, modes, "fakebroker: call observers inline or queued"),
+	KT_GROUP("Subject of the measurement"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap,
+	       "address of a fakebroker, or of a Kafka broker that runs kassay's Java agent"),
+	KT_STR(0, "observer", "CLASSES", &given.observer,
+	       "measure these observer classes against NoOpObserver, which does nothing"),
+	KT_STR(0, "validator", "CLASSES", &given.validator,
+	       "measure these record validator classes against no validation"),
+	KT_LIST(0, "option", "NAME.OPTION=VALUE", &given.options,
+		"set an option of the observer or validator NAME (fakebroker only); may be repeated"),
+	KT_CHOICE(0, "mode", "MODE", &given.mode, modes,
+		  "call observers inline, or queued on another thread (fakebroker only)"),
 	KT_CALL(0, "margin", "P%", read_margin, NULL,
-		"acceptable increase of CPU and of time per request; gives a verdict"),
+		"acceptable increase of CPU and of time per request, in percent; turns the result into pass or fail"),
 	KT_REAL(0, "max-growth", "BYTES", &given.max_growth, 0, 1e9,
-		"fail if B keeps retaining more memory than this per request"),
+		"fail if the observer or validator leaks more than this many bytes per request"),
 	KT_GROUP("Load"),
 	KT_STR(0, "workload", "mixed|FILE", &given.workload,
-	       "a cluster's traffic: many producers, topics and consumer groups (default: one producer)"),
+	       "emulate a cluster's traffic, with many producers, topics and consumer groups (default: one producer)"),
 	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
-		"requests per second (2000); several rates add a sweep, and the verdict uses the first"),
+		"requests per second (default 2000); the verdict uses the first rate, and further rates add a table of "
+		"latency by rate"),
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
-	       "connections that share the rate (4, or as the workload says)"),
-	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX, "number of rounds, each with three "
-	       "windows (16)"),
-	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "length of a window in seconds (1)"),
+	       "number of connections that share the rate (default 4, or the workload's number)"),
+	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX,
+	       "number of measurement rounds, each with three time windows: A, B and A again (default 16)"),
+	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "length of a measurement window in seconds (default 1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
-		"switch between A and B after S seconds and at least 32 requests (0.02)"),
-	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (2 on a fakebroker, else 24)"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of the order of windows (1)"),
+		"within a round, alternate between A and B after S seconds and at least 32 requests (default 0.02)"),
+	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (default 2 on a fakebroker, else 24)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
+		 "random seed for the order of the measurement windows (default 1)"),
 	KT_GROUP("Records"),
-	KT_STR('t', "topic", "NAME", &given.topic, "a new or empty topic (cost)"),
-	KT_INT(0, "batch", "N", &given.batch, 1, 10000, "records per request (1)"),
-	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "bytes of a value (100)"),
+	KT_STR('t', "topic", "NAME", &given.topic,
+	       "topic to write to; it must be new or empty, because its records are deleted (default: cost)"),
+	KT_INT(0, "batch", "N", &given.batch, 1, 10000, "records per request (default 1)"),
+	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "size of a record value in bytes (default 100)"),
 	LG_OPT_RECORDS(given.records),
 	KT_GROUP("Scenario files (docs/observer-cost.md); options override them"),
-	KT_STR(0, "scenario", "FILE", &given.scenario, "a file with the requests and variants; without a rate, they "
-	       "are sent in short blocks"),
-	KT_CHOICE(0, "switch", "WHAT", &given.what, switches, "whether its variants are observers or validators"),
-	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "number of ABBA groups of blocks"),
+	KT_STR(0, "scenario", "FILE", &given.scenario, "JSON file that describes the requests and the variants A and "
+	       "B; without a rate, requests are sent in short pipelined blocks"),
+	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
+		  "whether the scenario's variants A and B are observers or validators"),
+	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "measure with short pipelined blocks of requests instead of "
+	       "a rate: N groups of four blocks (A, B, B, A)"),
 	KT_GROUP("Access"),
 	LG_OPT_COMMAND_CONFIG(&given.command_config),
-	KT_STR(0, "control", "URL", &given.control, "a fakebroker's control API (default: ask the broker)"),
+	KT_STR(0, "control", "URL", &given.control,
+	       "URL of the fakebroker's control API (default: the URL that the broker reports)"),
 	LG_OPT_CONTROL_TOKEN,
-	KT_INT(0, "pid", "PID", &given.pid, 1, INT32_MAX, "the broker's process, if it runs in a container"),
+	KT_INT(0, "pid", "PID", &given.pid, 1, INT32_MAX,
+	       "the broker's process id on this machine; needed if the broker runs in a container"),
 	KT_GROUP("Two brokers that differ in one setting"),
-	KT_STR(0, "a", "HOST:PORT", &given.a, "the baseline broker"),
-	KT_STR(0, "b", "HOST:PORT", &given.b, "the changed broker"),
-	KT_INT(0, "pid-a", "PID", &given.pid_a, 1, INT32_MAX, "process of A on this machine, for its CPU time"),
+	KT_STR(0, "a", "HOST:PORT", &given.a, "address of the baseline broker, A"),
+	KT_STR(0, "b", "HOST:PORT", &given.b, "address of the broker with the changed setting, B"),
+	KT_INT(0, "pid-a", "PID", &given.pid_a, 1, INT32_MAX,
+	       "process id of broker A on this machine, to measure its CPU time"),
 	KT_INT(0, "pid-b", "PID", &given.pid_b, 1, INT32_MAX,
-	       "process of B; without both, CPU is unknown and no pass is possible"),
+	       "process id of broker B; without --pid-a and --pid-b, CPU is not measured and the verdict cannot be a "
+	       "pass"),
 	KT_GROUP("Output"),
-	KT_FLAG('j', "json", &given.json, "print JSON"),
+	KT_FLAG('j', "json", &given.json, "print the result as JSON"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json and report.html to this directory"),
 	KT_END
 };
@@ -132,9 +146,9 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 static const struct kt_cli cli = {
 	.program = "loadgen cost",
 	.about = "Measures the overhead of an observer, a validator or a setting: the broker's CPU per request, "
-		 "latency, memory and maximum throughput. Windows with it (B) and without it (A) alternate in random "
-		 "order, and A against A shows the noise. Afterwards the configuration is restored and the records "
-		 "are deleted.",
+		"latency, memory and maximum throughput. Time windows with the change (B) and without it (A) alternate "
+		"in random order, and comparing two windows of A shows the noise. Afterwards the configuration is "
+		"restored and the records are deleted.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --workload mixed --margin 10%\n"
@@ -144,11 +158,13 @@ static const struct kt_cli cli = {
 		    "-b 127.0.0.1:9092 --switch observer --margin 2%\n"
 		    "loadgen cost --scenario my-cost.json --a 127.0.0.1:9092 --b "
 		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --margin 5%",
-	.exits = {"within the margin, with 95 % confidence, or no margin was given",
-		  "beyond the margin or --max-growth",
-		  "wrong usage or scenario, or a topic that has records",
-		  "a target cannot be reached, does not respond, or rejects requests or the switch",
-		  "inconclusive: too noisy, memory still growing, stopped, or the observer or validator fails"},
+	.exits = {"the overhead is within --margin with 95 % confidence, or no margin was given",
+		  "the overhead exceeds --margin, or the memory growth exceeds --max-growth",
+		  "invalid usage or scenario, or the topic is not empty",
+		  "a broker cannot be reached, does not respond, or rejects requests or the change of observer or "
+		  "validator",
+		  "inconclusive: too much noise, memory still growing, interrupted, or the observer or validator "
+		  "failed"},
 };
 
 static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
@@ -235,7 +251,8 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 	static char control[300];
 
 	if (given.what < 0)
-		return kt_fail(err, KT_EUSAGE, "give --observer, --validator, --switch, or --a and --b");
+		return kt_fail(err, KT_EUSAGE,
+			       "nothing to measure: give --observer, --validator, --switch, or --a and --b");
 	if (given.control && kc_http_server(given.control, control, sizeof control, err)) {
 		snprintf(err->path, sizeof err->path, "--control");
 		return err->code;
@@ -250,9 +267,11 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE,
 			       "the scenario needs \"b\", the variant to compare with A, or \"doses\"");
 	if (spec->ndoses > 0 && strcmp(switches[given.what], "observer") != 0)
-		return kt_fail(err, KT_EUSAGE, "\"doses\" apply only to observers");
+		return kt_fail(err, KT_EUSAGE,
+			       "\"doses\" in a scenario can be used only with observers, not with validators");
 	if (given.what == VALIDATOR && (spec->a.mode || spec->b.mode))
-		return kt_fail(err, KT_EUSAGE, "a mode applies only to observers");
+		return kt_fail(err, KT_EUSAGE,
+			       "a mode (inline or queued) can be set only for observers, not for validators");
 	return 0;
 }
 
@@ -261,13 +280,16 @@ static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 	if (spec->margin < 0 && spec->ndoses == 0 && spec->rate == 0)
 		return kt_fail(err, KT_EUSAGE, "no margin was given; use --margin, or \"margin\" in the scenario");
 	if (spec->rate > 0 && (given.quads || spec->ndoses > 0))
-		return kt_fail(err, KT_EUSAGE, "--quads and \"doses\" cannot be combined with a rate");
+		return kt_fail(err, KT_EUSAGE,
+			       "--quads and the scenario's \"doses\" cannot be combined with a request rate");
 	if (given.workload && (given.size || given.batch || spec->requests.api == LG_BLOCK_FETCH))
-		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with --size, --batch or the API fetch");
+		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with --size, --batch or \"api\": "
+			       "\"fetch\" in the scenario");
 	if (given.size && spec->requests.shape.values.n > 0)
 		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with a payload file");
 	if (spec->requests.shape.invalid.n > 0 && spec->requests.api == LG_BLOCK_FETCH)
-		return kt_fail(err, KT_EUSAGE, "invalid payloads need the API produce");
+		return kt_fail(err, KT_EUSAGE, "invalid payloads can be sent only in Produce requests, but the "
+			       "scenario has \"api\": \"fetch\"");
 	return given.a || given.b ? check_two(spec, err) : check_one(spec, err);
 }
 
@@ -291,8 +313,8 @@ static int find_target(struct lg_cost_spec *spec, struct lg_cost_target *target,
 	if (target->control || given.what == VALIDATOR)
 		return 0;
 	if (spec->a.mode || spec->a.options || spec->b.mode || spec->b.options || spec->ndoses > 0 || given.quads)
-		return kt_fail(err, KT_EUSAGE, "modes, options, doses and quads of an observer need a fakebroker; "
-			       "configure a Java observer with kafka.sh --set");
+		return kt_fail(err, KT_EUSAGE, "an observer's mode and options, --quads and \"doses\" work only on a "
+			       "fakebroker; configure a Java observer with kafka.sh --set");
 	if (spec->rate == 0)   /* a switch on Kafka takes too long for short blocks */
 		spec->rate = DEFAULT_RATE;
 	return 0;

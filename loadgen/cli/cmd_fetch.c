@@ -31,21 +31,23 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &plan.bootstrap, "bootstrap servers, separated by commas"),
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	KT_STR('t', "topic", "NAME", &given.topic, "topic to read"),
-	KT_STR(0, "from", "WHERE", &given.from, "earliest (default), latest, or an offset in each partition"),
+	KT_STR(0, "from", "WHERE", &given.from,
+	       "start position: earliest (default), latest, or an offset that applies to every partition"),
 	KT_GROUP("Load"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
-		  "rdkafka: a real client's consumer (default; where it cannot connect, loadgen's own consumer reads "
-		  "the same); wire: single Fetch requests that do not wait for data"),
+		  "rdkafka (default): read with librdkafka's consumer, or with loadgen's own if librdkafka cannot "
+		  "connect; wire: send individual Fetch requests that do not wait for data"),
 	KT_REAL('r', "rate", "R", &given.rate, 0.001, 1e8,
-		"rdkafka: records per second at most; wire: requests per second"),
+		"maximum records per second (rdkafka engine), or Fetch requests per second (wire engine)"),
 	KT_REAL('d', "duration", "S", &given.duration, 0.001, 1e6,
 		"duration in seconds; without it, the rdkafka engine reads up to the current end"),
 	KT_INT64('n', "records", "N", &given.count, 1, INT64_C(1) << 40,
-		 "stop after this many records (rdkafka) or requests (wire)"),
-	KT_INT(0, "in-flight", "N", &given.in_flight, 1, 10000, "wire: outstanding requests per connection (32)"),
+		 "stop after this many records (rdkafka engine) or Fetch requests (wire engine)"),
+	KT_INT(0, "in-flight", "N", &given.in_flight, 1, 10000,
+	       "maximum requests in flight per connection (wire engine only; default 32)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
-		"property of librdkafka; may be repeated. security.protocol and sasl.* also apply to loadgen's "
-		"own requests"),
+		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to "
+		"loadgen's own requests"),
 	KT_GROUP("Output"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json to this directory"),
 	KT_END
@@ -58,18 +60,19 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 
 static const struct kt_cli cli = {
 	.program = "loadgen fetch",
-	.about = "Reads a topic and checks every record that the load generator wrote: its checksum, its body, and "
-		 "its topic and partition.\n\nThe engine rdkafka reads without a group, as fast as it can or at most "
-		 "at a rate; its latency is counted from the intended time in the record, so it means something only "
-		 "on the machine that produced. The engine wire sends Fetch requests at a set rate and counts their "
-		 "latencies from the intended times, separately for empty responses.",
+	.about = "Reads a topic and checks every record that the load generator wrote: its checksum, its body, and its "
+		"topic and partition.\n\nThe rdkafka engine reads without a consumer group, as fast as possible or up "
+		"to --rate. Its latency counts from the scheduled send time stored in each record, so it is valid only "
+		"on the machine that produced the records. The wire engine sends Fetch requests at a set rate and "
+		"measures latency from each request's scheduled send time; empty responses are reported separately.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen fetch -b 127.0.0.1:9092 -t t\n"
 		    "loadgen fetch -b 127.0.0.1:9092 -t t --from latest --duration 30\n"
 		    "loadgen fetch -b 127.0.0.1:9092 -t t -e wire --rate 500 --duration 10",
-	.exits = {"no record is corrupt", "a record is corrupt, or a response was an error", "wrong usage or directory",
-		  "the target cannot be reached",
+	.exits = {"no record is corrupt", "a record is corrupt, or a response was an error",
+		  "invalid usage or output directory",
+		  "the cluster cannot be reached",
 		  "interrupted; or a partition was not read to its end; or a request was not sent"},
 };
 
@@ -158,12 +161,13 @@ static void report(const struct lg_reader *reader, const struct totals *totals, 
 
 	printf("read %" PRId64 " records, %" PRId64 " bytes in %.2f s: %.1f records/s, %.3f MB/s\n", totals->records,
 	       totals->bytes, seconds, (double)totals->records / seconds, (double)totals->bytes / seconds / 1e6);
-	printf("  intact %" PRId64 ", corrupt %" PRId64 ", of others %" PRId64 "\n",
+	printf("  intact %" PRId64 ", corrupt %" PRId64 ", not written by loadgen %" PRId64 "\n",
 	       totals->records - totals->corrupt - totals->foreign, totals->corrupt, totals->foreign);
-	printf("  by sequence numbers: duplicated %" PRId64 ", skipped %" PRId64 "\n",
+	printf("  records by loadgen's sequence numbers: duplicated %" PRId64 ", skipped %" PRId64 "\n",
 	       lg_reader_streams(reader)->duplicated, lg_reader_streams(reader)->skipped);
 	if (latency->total > 0)
-		printf("  from intended time to reading, ms: p50 %.3f, p90 %.3f, p99 %.3f, p99.9 %.3f, max %.3f\n",
+		printf("  latency from scheduled send time to consumption, ms: p50 %.3f, p90 %.3f, p99 %.3f, p99.9 "
+		       "%.3f, max %.3f\n",
 		       (double)kh_percentile(latency, 50) / 1e6, (double)kh_percentile(latency, 90) / 1e6,
 		       (double)kh_percentile(latency, 99) / 1e6, (double)kh_percentile(latency, 99.9) / 1e6,
 		       (double)kh_max(latency) / 1e6);
@@ -171,7 +175,7 @@ static void report(const struct lg_reader *reader, const struct totals *totals, 
 		const struct lg_reader_partition *at = lg_reader_at(reader, i);
 
 		if (at->damage[0])
-			printf("  corrupt in %s-%d: %s\n", at->topic, (int)at->partition, at->damage);
+			printf("  corrupt data in partition %s-%d: %s\n", at->topic, (int)at->partition, at->damage);
 		if (at->trouble[0])
 			printf("  %s-%d: %s\n", at->topic, (int)at->partition, at->trouble);
 	}
@@ -232,13 +236,13 @@ static void report_wire(const struct lg_fetch_stats *stats)
 	printf("sent %" PRId64 " requests in %.2f s: %" PRId64 " responses with records, %" PRId64 " without, %" PRId64
 	       " unanswered\n",
 	       stats->requests, seconds, stats->with_records, stats->without_records, stats->unanswered);
-	printf("  read %" PRId64 " records, %.3f MB/s of batches; intact %" PRId64 ", corrupt %" PRId64
-	       ", of others %" PRId64 "\n",
+	printf("  read %" PRId64 " records, %.3f MB/s of batches; intact %" PRId64 ", corrupt %" PRId64 ", not written "
+	       "by loadgen %" PRId64 "\n",
 	       stats->records, seconds > 0 ? (double)stats->bytes / seconds / 1e6 : 0, stats->intact, stats->corrupt,
 	       stats->foreign);
 	lg_report_latencies(&stats->meter, stdout);
 	if (stats->not_sent > 0)
-		printf("  not sent %" PRId64 ", which are in none of these: %s\n", stats->not_sent,
+		printf("  %" PRId64 " requests were not sent and are not in these figures: %s\n", stats->not_sent,
 		       stats->not_sent_why);
 	if (stats->empty.total > 0)
 		printf("  response time of empty responses, ms: p50 %.3f, p99 %.3f, max %.3f\n",
@@ -247,15 +251,17 @@ static void report_wire(const struct lg_fetch_stats *stats)
 	for (int i = 0; i < stats->outcomes.n; i++) {
 		const struct lg_outcome *outcome = &stats->outcomes.v[i];
 
-		printf("  %" PRId64 " times %s (%d)%s%s\n", outcome->count, lg_code_name(outcome->code), outcome->code,
+		printf("  %" PRId64 " times the result was %s (%d)%s%s\n",
+		       outcome->count, lg_code_name(outcome->code), outcome->code,
 		       outcome->text[0] ? ": " : "", outcome->text);
 	}
 	if (stats->damage[0])
-		printf("  first corrupt: %s\n", stats->damage);
+		printf("  first corrupt record or batch: %s\n", stats->damage);
 	if (stats->throttled > 0)
 		printf("  note: %" PRId64 " responses were throttled by a quota\n", stats->throttled);
 	if (stats->held > 0)
-		printf("  note: %" PRId64 " requests had to wait for room on their connection\n", stats->held);
+		printf("  note: %" PRId64 " requests were delayed because their connection was full (see "
+		       "--in-flight)\n", stats->held);
 }
 
 static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err)

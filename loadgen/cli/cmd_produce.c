@@ -46,7 +46,7 @@ static int read_rate(void *arg, const char *value, struct kt_err *err)
 
 	(void)arg;
 	if (!first)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	rc = kt_parse_real(first, 0, 1e8, &phase.rate.from, err);
 	return rc ? rc : kt_parse_real(second, 0, 1e8, &phase.rate.to, err);
 }
@@ -59,7 +59,7 @@ static int read_size(void *arg, const char *value, struct kt_err *err)
 
 	(void)arg;
 	if (!first)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	rc = kt_parse_int(first, LG_STAMP_SIZE, LG_RECORD_MAX, &min, err);
 	if (rc == 0)
 		rc = kt_parse_int(second, min, LG_RECORD_MAX, &max, err);
@@ -93,53 +93,66 @@ static const struct kt_opt options[] = {
 	KT_STR('t', "topic", "NAME", &phase.topic, "topic to write to; it must exist unless --partitions is given"),
 	KT_INT(0, "partitions", "N", &topic.partitions, 1, 100000,
 	       "create the topic with N partitions if it is missing"),
-	KT_INT(0, "replication-factor", "N", &topic.replication_factor, 1, 100, "replicas of a created topic (1)"),
-	KT_LIST(0, "config", "NAME=VALUE", &given.configs, "config of a created topic; may be repeated"),
+	KT_INT(0, "replication-factor", "N", &topic.replication_factor, 1, 100,
+	       "replication factor of the topic that --partitions creates (default 1)"),
+	KT_LIST(0, "config", "NAME=VALUE", &given.configs,
+		"config of the topic that --partitions creates; may be repeated"),
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
-		"records per second, rising or falling evenly to R2; 0 or none: as fast as possible"),
+		"records per second; R:R2 ramps linearly from R to R2; 0 or no rate sends as fast as possible"),
 	KT_REAL('d', "duration", "S", &phase.rate.seconds, 0.001, 1e6, "seconds"),
 	KT_INT64('n', "records", "N", &phase.rate.count, 1, INT64_C(1) << 40,
-		 "number of records; with --duration, the load ends at whichever comes first"),
-	KT_FLAG(0, "poisson", &given.poisson, "random intervals between records, with the rate as their mean"),
+		 "number of records to send; with --duration, the load ends at whichever limit comes first"),
+	KT_FLAG(0, "poisson", &given.poisson,
+		"send at random (Poisson) intervals instead of evenly, at the same average rate"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
-		  "rdkafka: a real client's producer (default, if it can connect); wire: own requests, one batch each"),
-	KT_INT(0, "batch", "N", &phase.batch, 1, 100000, "wire: records per batch (10)"),
-	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000, "wire: outstanding requests per connection (32)"),
-	KT_INT(0, "transaction", "N", &phase.transaction, 1, INT32_MAX, "rdkafka: send transactions of N records"),
-	KT_REAL(0, "abort-share", "SHARE", &phase.abort_share, 0, 1, "share of the transactions to abort (0)"),
+		  "rdkafka: produce with librdkafka (default, if it can connect); wire: send loadgen's own Produce "
+		  "requests, one batch each"),
+	KT_INT(0, "batch", "N", &phase.batch, 1, 100000, "records per batch (wire engine only; default 10)"),
+	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000,
+	       "maximum requests in flight per connection (wire engine only; default 32)"),
+	KT_INT(0, "transaction", "N", &phase.transaction, 1, INT32_MAX,
+	       "send the records in transactions of N records each (rdkafka engine only)"),
+	KT_REAL(0, "abort-share", "SHARE", &phase.abort_share, 0, 1,
+		"fraction of the transactions to abort, from 0 to 1 (default 0)"),
 	KT_GROUP("Records"),
 	KT_CALL('s', "size", "N[:N2]", read_size, NULL,
-		"value size in bytes, uniform from N to N2 (256); at least 64"),
+		"value size in bytes, at least 64 (default 256); N:N2 picks random sizes in that range"),
 	LG_OPT_RECORDS(given.records),
-	KT_CHOICE('c', "codec", "NAME", &given.codec, codecs, "none (default), gzip, snappy, lz4 or zstd"),
-	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names, "acknowledgements to wait for (all)"),
+	KT_CHOICE('c', "codec", "NAME", &given.codec, codecs,
+		  "compression codec: none (default), gzip, snappy, lz4 or zstd"),
+	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names, "the producer's acks setting (default: all)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
-		"property of librdkafka; may be repeated. security.protocol and sasl.* also apply to loadgen's "
-		"own requests"),
+		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to "
+		"loadgen's own requests"),
 	KT_GROUP("Invalid records"),
 	KT_CALL('i', "illegal", "NAME=SHARE", read_illegal, NULL,
-		"share of records (rdkafka) or batches (wire) that are invalid in this way; may be repeated"),
+		"make a fraction of the records (rdkafka engine) or batches (wire engine) invalid in the named way "
+		"(see --list-illegal); may be repeated"),
 	KT_FLAG(0, "list-illegal", &given.list, "print the kinds of invalid records and exit"),
-	KT_FLAG(0, "show-rdkafka-view", &given.view, "also show what librdkafka reports for each kind"),
+	KT_FLAG(0, "show-rdkafka-view", &given.view,
+		"also show the delivery reports that librdkafka gives for each kind of invalid record"),
 	KT_GROUP("Consumer groups"),
 	KT_INT(0, "group", "N", &group.members, 1, LG_GROUP_MEMBERS_MAX,
-	       "also read the records through a verified consumer group of N members"),
+	       "also consume the records with a consumer group of N members, and verify the group's reads and commits"),
 	KT_STR(0, "copy-to", "TOPIC", &given.copy_to,
-	       "also copy them to this topic exactly once, by a group of N (2) transactional members; --partitions "
-	       "creates it too"),
+	       "also copy the records to this topic exactly once, with a group of N (default 2) transactional members; "
+	       "--partitions creates this topic too"),
 	KT_CHOICE(0, "group-protocol", "NAME", &group.protocol, lg_group_protocol_names,
-		  "classic (default) or consumer (KIP-848)"),
+		  "consumer group protocol: classic (default) or consumer (KIP-848)"),
 	KT_REAL(0, "churn", "S", &group.churn, 0, 1e6,
-		"S seconds after each rebalance a member joins, leaves, is killed or freezes (5); 0: never"),
-	KT_REAL(0, "max-stall", "S", &group.max_stall, 0.1, 1e6, "fail if a group does not advance for longer (90)"),
+		"S seconds after each rebalance, a group member joins, leaves, is killed or freezes (default 5; 0 "
+		"disables this)"),
+	KT_REAL(0, "max-stall", "S", &group.max_stall, 0.1, 1e6,
+		"fail if a consumer group makes no progress for longer than this many seconds (default 90)"),
 	KT_GROUP("Verification and output"),
-	KT_FLAG(0, "no-verify", &given.no_verify, "do not read the records back"),
+	KT_FLAG(0, "no-verify", &given.no_verify, "do not read the records back to verify them"),
 	LG_OPT_ALLOW_ERRORS(&given.allow),
-	KT_REAL(0, "max-unavailable", "S", &phase.max_unavailable, 0, 1e6, "fail if writes are unavailable for longer"),
+	KT_REAL(0, "max-unavailable", "S", &phase.max_unavailable, 0, 1e6,
+		"fail if writes are unavailable for more than this many seconds in total"),
 	KT_REAL(0, "verify-timeout", "S", &plan.verify_timeout, 0.1, 1e6,
-		"how long the final read waits for an unavailable partition (30)"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of every random choice (1)"),
+		"seconds for which the final verification waits for an unavailable partition (default 30)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for all random choices (default 1)"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and produce.hlog to this directory"),
 	LG_OPT_WORKERS(plan),
 	KT_END
@@ -159,9 +172,9 @@ static const struct kt_cli cli = {
 	.examples = "loadgen produce -b 127.0.0.1:9092 -t t --rate 1000 --duration 10 --codec lz4\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t --partitions 3 --rate 100:5000 -d 30 -X linger.ms=0\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t -e wire --rate 2000 -d 5 --illegal crc=0.01 --out out/crc",
-	.exits = {"every record accounted for (unless --no-verify)",
+	.exits = {"every record is accounted for (not checked with --no-verify)",
 		  "the verification failed, or a response was unexpected",
-		  "wrong usage or directory", "the target cannot be reached",
+		  "invalid usage or output directory", "the cluster cannot be reached",
 		  "interrupted, or the verification is incomplete"},
 };
 
@@ -170,7 +183,7 @@ static int list_illegal(void)
 	struct kt_table table;
 	int rc;
 
-	kt_table_init(&table, "name", "spoils", "error", "what is wrong", "refused by", NULL);
+	kt_table_init(&table, "name", "affects", "error", "defect", "rejected by", NULL);
 	for (size_t i = 0; i < lg_illegal_count(); i++) {
 		const struct lg_illegal *illegal = lg_illegal_at(i);
 

@@ -12,8 +12,8 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_FLAG(0, "reconcile", &given.reconcile,
 		"compare two audit files by topic and time bucket"),
-	KT_FLAG('j', "json", &given.json, "print JSON"),
-	KT_FLAG(0, "all", &given.all, "also list the buckets that are equal"),
+	KT_FLAG('j', "json", &given.json, "print the result as JSON"),
+	KT_FLAG(0, "all", &given.all, "also list the time buckets whose counts are equal in both files"),
 	KT_END
 };
 
@@ -27,9 +27,11 @@ static const struct kt_cli cli = {
 	.options = options,
 	.examples = "loadgen report --reconcile primary.jsonl mirror.jsonl\n"
 		    "loadgen report --reconcile primary.jsonl mirror.jsonl --json | jq .topics",
-	.exits = {"the totals of every topic are equal", "the totals of a topic differ",
-		  "wrong usage, or a file that is damaged or not from AuditObserver", "out of memory",
-		  "inconclusive: neither file has a row, or some topics were summed as (other)"},
+	.exits = {"every topic has the same record count in both files",
+		  "a topic's record count differs between the files",
+		  "invalid usage, or a file that is corrupt or not from AuditObserver", "out of memory",
+		  "inconclusive: both files are empty, or the observer hit its topic limit and summed some topics as "
+		  "\"(other)\""},
 };
 
 static int report(const char *a, const char *b, struct kt_err *err)

@@ -17,7 +17,7 @@ static const struct kt_opt options[] = {
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	LG_OPT_CONTROL_TOKEN,
 	KT_FLAG(0, "allow-exec", &given.allow_exec, "let the scenario's \"exec\" steps run their commands"),
-	KT_GROUP("For all phases, on top of the scenario"),
+	KT_GROUP("Options for all phases, in addition to the scenario's settings"),
 	LG_OPT_ALLOW_ERRORS(&given.allow),
 	LG_OPT_RECORDS(given.records),
 	LG_OPT_WORKERS(plan),
@@ -34,14 +34,14 @@ static const struct kt_cli cli = {
 	.args = "SCENARIO.json",
 	.min_args = 1,
 	.max_args = 1,
-	.about = "Creates the topics of the scenario that are missing, runs its phases one after the other with its "
-		 "steps beside them, reads everything back and verifies it.",
+	.about = "Creates the scenario's missing topics and runs its load phases one after the other, while its steps "
+		"(upgrades, config changes, restarts) run concurrently. Then reads all records back and verifies them.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen run upgrade.json --bootstrap-server 127.0.0.1:9092 --out out/upgrade",
-	.exits = {"every expectation met, every record accounted for (if verified)",
+	.exits = {"every expectation was met, and every record is accounted for (if verification is on)",
 		  "an expectation or the verification failed",
-		  "wrong usage, scenario or directory", "the target cannot be reached",
+		  "invalid usage, scenario or output directory", "the cluster cannot be reached",
 		  "interrupted, or the verification is incomplete"},
 };
 

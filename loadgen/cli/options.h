@@ -30,23 +30,23 @@ kt_opt_fn lg_option_worker, lg_option_start_at, lg_option_control_token;
 
 #define LG_OPT_ALLOW_ERRORS(list) \
 	KT_STR(0, "allow-errors", "LIST", list, \
-	       "tolerated errors: retriable, or names separated by commas. Data loss still fails the run")
+	       "errors to tolerate: retriable, or a list of error names. Data loss still fails the run")
 
 #define LG_OPT_RECORDS(given) \
-	KT_STR('k', "key", "none|sequence|N", &(given).key, "no key (default), a key per record, or one of N keys"), \
-	KT_STR(0, "key-file", "FILE", &(given).files.keys, "keys to choose from, one per line"), \
-	KT_LIST('H', "header", "NAME=VALUE", &(given).headers, "header of every record; may be repeated"), \
+	KT_STR('k', "key", "none|sequence|N", &(given).key, "record keys: none (default), one per record, or N keys"), \
+	KT_STR(0, "key-file", "FILE", &(given).files.keys, "file of record keys to choose from, one per line"), \
+	KT_LIST('H', "header", "NAME=VALUE", &(given).headers, "header to add to every record; may be repeated"), \
 	KT_STR(0, "payload-file", "PATH", &(given).files.values, \
 	       "values to send in turn: a file with one per line, or a directory with one per file"), \
 	KT_STR(0, "invalid-payload-file", "PATH", &(given).files.invalid, "values that the broker must reject"), \
 	KT_CHOICE(0, "payload-format", "NAME", &(given).files.format, lg_sample_formats, \
-		  "lines (default), or binary: a file is one value")
+		  "lines (default): one value per line; binary: one per file")
 
 #define LG_OPT_WORKERS(plan) \
 	KT_GROUP("Several machines"), \
 	KT_CALL(0, "worker", "I/N|auto", lg_option_worker, &(plan).worker, \
-		"send share I (from 0) of N, and write to DIR/worker-I; auto or auto/N reads the variables of " \
-		"Open MPI, Slurm or a Kubernetes indexed job"), \
+		"run as worker I (from 0) of N and write to DIR/worker-I; auto or auto/N takes I from " \
+		"the environment of Open MPI, Slurm or a Kubernetes indexed job"), \
 	KT_CALL(0, "start-at", "TIME", lg_option_start_at, &(plan).start_at, \
 		"start the load at this time: seconds since 1970, or like 2030-01-31T12:00:00Z")
 /* clang-format on */

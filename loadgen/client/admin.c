@@ -23,7 +23,7 @@ const void *lg_call(struct kc_conn *conn, int api, int max_version, const void *
 	void *response = NULL;
 
 	if (version < 0)
-		kt_fail(err, KT_EVERSION, "the broker does not offer %s", kw_api_name(api));
+		kt_fail(err, KT_EVERSION, "the broker does not support %s", kw_api_name(api));
 	else if (kc_call(conn, api, version, request, kc_now_ms() + LG_ADMIN_MS, arena, &response, err))
 		return NULL;
 	return response;
@@ -68,7 +68,8 @@ int lg_configs_describe(struct kc_conn *conn, struct lg_resource resource, const
 	if (!response)
 		return err->code;
 	if (response->results.n != 1)
-		return kt_fail(err, KT_ECORRUPT, "DescribeConfigs returned %d resources", (int)response->results.n);
+		return kt_fail(err, KT_ECORRUPT, "DescribeConfigs returned %d resources instead of one",
+			       (int)response->results.n);
 	if (response->results.v->errorCode)
 		return lg_rejected("DescribeConfigs", response->results.v->errorCode, response->results.v->errorMessage,
 				   err);
@@ -108,7 +109,7 @@ int lg_configs_alter(struct kc_conn *conn, struct lg_alteration *alteration, str
 	if (!response)
 		return err->code;
 	if (response->responses.n != 1)
-		return kt_fail(err, KT_ECORRUPT, "IncrementalAlterConfigs returned %d resources",
+		return kt_fail(err, KT_ECORRUPT, "IncrementalAlterConfigs returned %d resources instead of one",
 			       (int)response->responses.n);
 	alteration->code = response->responses.v->errorCode;
 	alteration->message = response->responses.v->errorMessage;

@@ -74,7 +74,8 @@ static int count_partitions(const struct lg_plan *plan, const char *topic, int32
 			*n = metadata->topics.v->partitions.n;
 		else
 			kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s (%s)", topic,
-				code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ? "it does not exist" : "no partitions",
+				code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ? "the topic does not exist" :
+					"the topic has no partitions",
 				kw_error_name(code));
 	}
 	kc_free(conn);
@@ -140,7 +141,8 @@ static int create_topic(struct kc_conn *conn, const struct lg_topic *topic, stru
 	if (!response)
 		return err->code;
 	if (response->topics.n != 1)
-		return kt_fail(err, KT_ECORRUPT, "CreateTopics returned %d topics", (int)response->topics.n);
+		return kt_fail(err, KT_ECORRUPT, "CreateTopics returned %d topics instead of one",
+			       (int)response->topics.n);
 	code = response->topics.v->errorCode;
 	/* After a timeout the creation goes on. */
 	if (code == KW_ERR_NONE || code == KW_ERR_TOPIC_ALREADY_EXISTS || code == KW_ERR_REQUEST_TIMED_OUT)

@@ -53,7 +53,7 @@ json_t *lg_control_call(const char *control, const char *method, const char *pat
 	if (json && status == HTTP_OK)
 		return json;
 	why = json_string_value(json_object_get(json, "error"));
-	kt_fail(err, KT_EPEER, "the control API returned %d for %s %s: %s", status, method, path,
+	kt_fail(err, KT_EPEER, "the control API returned HTTP status %d for %s %s: %s", status, method, path,
 		why ? why : "no reason given");
 	json_decref(json);
 	return NULL;

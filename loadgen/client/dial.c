@@ -108,9 +108,9 @@ int lg_metadata(struct kc_conn *conn, const char *topic, int64_t deadline, struc
 
 	wanted = kw_new_array(&kw_MetadataRequest_MetadataRequestTopic_struct, 1, arena);
 	if (!request || !wanted)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (version < 1)
-		return kt_fail(err, KT_EVERSION, "the broker does not offer Metadata version 1 or later");
+		return kt_fail(err, KT_EVERSION, "the broker does not support Metadata version 1 or later");
 	wanted->name = kw_str(topic);
 	request->topics.v = wanted;
 	request->topics.n = topic ? 1 : 0;
@@ -176,7 +176,7 @@ int lg_dial_node(const char *bootstrap, int32_t node, const struct kc_login *log
 		break;
 	}
 	if (rc == 0 && !*out)
-		rc = kt_fail(err, KT_ENET, "no broker has the id %d", (int)node);
+		rc = kt_fail(err, KT_ENET, "the cluster's metadata lists no broker with id %d", (int)node);
 	kw_arena_fini(&arena);
 	return rc;
 }

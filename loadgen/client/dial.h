@@ -5,7 +5,7 @@
 #include "kw_messages.h"
 #include "lib/client/login.h"
 
-#define LG_LOGIN_HINT "set the login with --command-config FILE"
+#define LG_LOGIN_HINT "give the TLS and SASL settings with --command-config FILE"
 
 /* Connects to the first address of "host:port,host:port" that answers, negotiates versions and logs in. login outlives
  * *out. deadline is in ms of kc_now_ms(). *out is NULL on failure. */

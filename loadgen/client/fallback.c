@@ -19,9 +19,9 @@ static const char *hint_for(const struct kc_login *login, rd_kafka_resp_err_t co
 	bool scram = login->mechanism == KC_SCRAM_SHA_256 || login->mechanism == KC_SCRAM_SHA_512;
 
 	if (code == RD_KAFKA_RESP_ERR__SSL && strstr(text, "certificate verify failed"))
-		return "it needs the root CA in the truststore";
+		return "librdkafka needs the root CA certificate in the truststore";
 	if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION && scram && rd_kafka_version() < SCRAM_FIXED)
-		return "SCRAM with Kafka 4 needs 2.6.1 or later";
+		return "SCRAM with Kafka 4 needs librdkafka 2.6.1 or later";
 	return text;
 }
 
@@ -85,12 +85,13 @@ static int announce(const struct lg_plan *plan, const struct limits *limits, boo
 		snprintf(why, sizeof why, "librdkafka %s does not renew SASL sessions, which expire after %g s",
 			 rd_kafka_version_str(), limits->session);
 	if (required && limits->connect.code)
-		return kt_fail(err, limits->connect.code, "the settings work with the wire engine, but %s", why);
+		return kt_fail(err, limits->connect.code, "the connection settings work with the wire engine, but %s",
+			       why);
 	if (replaced)
 		fprintf(stderr, "loadgen: using the wire engine%s, because %s\n",
 			plan->properties.n > 0 ? ", without librdkafka's properties" : "", why);
 	else if (limits->session > 0)
-		fprintf(stderr, "loadgen: warning: %s; requests in flight then fail\n", why);
+		fprintf(stderr, "loadgen: warning: %s; requests in flight will fail when a session expires\n", why);
 	return 0;
 }
 

@@ -67,9 +67,10 @@ static int refresh(struct lg_routes *routes, struct kt_err *err)
 	if (metadata->topics.n != 1 || metadata->topics.v[0].errorCode)
 		return kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s", routes->topic,
 			       metadata->topics.n == 1 ? kw_error_name(metadata->topics.v[0].errorCode) :
-			       "the response does not list it");
+			       "the Metadata response does not list the topic");
 	if (metadata->brokers.n > LG_LANES_MAX)
-		return kt_fail(err, KT_ELIMIT, "the cluster has more than %d brokers", LG_LANES_MAX);
+		return kt_fail(err, KT_ELIMIT, "the cluster has more than %d brokers, which is loadgen's limit",
+			       LG_LANES_MAX);
 	take_leaders(routes, metadata);
 	routes->stale = false;
 	return 0;
@@ -85,7 +86,7 @@ static int open_lane(const struct lg_routes *routes, struct lg_lane *lane, struc
 	if (lane->version < routes->version_min) {
 		kc_free(lane->conn);
 		lane->conn = NULL;
-		return kt_fail(err, KT_EVERSION, "broker %d does not offer %s version %d or later", (int)lane->node,
+		return kt_fail(err, KT_EVERSION, "broker %d does not support %s version %d or later", (int)lane->node,
 			       kw_api_name(routes->api_key), routes->version_min);
 	}
 	return 0;

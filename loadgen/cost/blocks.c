@@ -80,7 +80,9 @@ int lg_requests_batches(const struct lg_requests *requests, struct kw_buf *out, 
 		if (put_batch(requests, i, NULL, &batch, err) == 0)
 			kw_put(out, batch.p, batch.n);
 	kw_buf_fini(&batch);
-	return out->failed ? kw_buf_fail(out, err, "the batches are too large") : err->code;
+	return out->failed ? kw_buf_fail(out, err,
+					 "the record batches are too large to send; use fewer or smaller records")
+					 : err->code;
 }
 
 static int put_produce(struct lg_blocks *blocks, const struct kw_buf *batch, struct kw_buf *out, struct kt_err *err)
@@ -96,7 +98,7 @@ static int put_produce(struct lg_blocks *blocks, const struct kw_buf *batch, str
 	kw_arena_reset(&blocks->arena);
 	data = kw_new_array(&kw_ProduceRequest_PartitionProduceData_struct, n, &blocks->arena);
 	if (!data)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int32_t i = 0; i < n; i++) {
 		data[i].index = i;
 		data[i].records = (struct kw_records){.p = batch->p, .n = (int32_t)batch->n};
@@ -116,7 +118,7 @@ static int put_fetch(struct lg_blocks *blocks, int version, const struct kw_buf 
 
 	data = kw_new_array(&kw_FetchRequest_FetchPartition_struct, n, &blocks->arena);
 	if (!request || !data)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int32_t i = 0; i < n; i++) {
 		data[i].partition = i;
 		data[i].fetchOffset = blocks->partitions[i].next - blocks->requests->records;
@@ -149,8 +151,8 @@ static int judge_batch(struct lg_blocks *blocks, const struct kw_ProduceResponse
 	struct lg_written *written;
 
 	if (partition->index < 0 || partition->index >= blocks->requests->partitions)
-		return kt_fail(err, KT_ECORRUPT, "the Produce response has the unexpected partition "
-			       "%d", (int)partition->index);
+		return kt_fail(err, KT_ECORRUPT, "the Produce response lists partition %d, which was not expected",
+			       (int)partition->index);
 	if (partition->errorCode)
 		return lg_rejected("Produce", partition->errorCode, partition->errorMessage, err);
 	written = &blocks->partitions[partition->index];
@@ -178,7 +180,7 @@ int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err)
 static int judge_produce(struct lg_blocks *blocks, const struct kw_ProduceResponse *response, struct kt_err *err)
 {
 	if (response->responses.n != 1 || response->responses.v[0].partitionResponses.n != blocks->requests->partitions)
-		return kt_fail(err, KT_ECORRUPT, "the Produce response does not have the requested partitions");
+		return kt_fail(err, KT_ECORRUPT, "the Produce response does not list the requested partitions");
 	for (int32_t i = 0; i < blocks->requests->partitions; i++)
 		if (judge_batch(blocks, &response->responses.v[0].partitionResponses.v[i], err))
 			return err->code;
@@ -190,7 +192,7 @@ static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResp
 	if (response->errorCode)
 		return lg_rejected("Fetch", response->errorCode, KW_NULL_STR, err);
 	if (response->responses.n != 1 || response->responses.v[0].partitions.n != blocks->requests->partitions)
-		return kt_fail(err, KT_ECORRUPT, "the Fetch response does not have the requested partitions");
+		return kt_fail(err, KT_ECORRUPT, "the Fetch response does not list the requested partitions");
 	for (int32_t i = 0; i < blocks->requests->partitions; i++) {
 		const struct kw_FetchResponse_PartitionData *partition = &response->responses.v[0].partitions.v[i];
 		struct kw_batch batch;
@@ -200,7 +202,7 @@ static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResp
 		if (partition->records.n < 0 ||
 		    kw_batch_parse(partition->records.p, (size_t)partition->records.n, &batch, NULL) ||
 		    batch.count != blocks->requests->records)
-			return kt_fail(err, KT_EPEER, "the Fetch response does not have the batch that was written");
+			return kt_fail(err, KT_EPEER, "the Fetch response does not contain the batch that was written");
 	}
 	return 0;
 }
@@ -243,7 +245,8 @@ int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err)
 	for (int i = 0; i < n; i++)
 		lg_blocks_put(blocks, ++blocks->correlation);
 	if (blocks->out.failed)
-		return kw_buf_fail(&blocks->out, err, "a block is too large");
+		return kw_buf_fail(&blocks->out, err, "a block of pipelined requests is too large; lower \"block\" in "
+				   "the scenario, or the record size");
 	broken = kc_log_in(blocks->conn, soon(), err) ||
 		 kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err);
 	for (int i = 0; i < n && !broken; i++) {
@@ -278,7 +281,7 @@ static int try_invalid(struct lg_blocks *blocks, size_t i, struct kw_buf *batch,
 	    response->responses.v->partitionResponses.v->errorCode == KW_ERR_INVALID_RECORD)
 		return 0;
 	judge_produce(blocks, response, err);
-	return kt_fail(err, KT_EPLUGIN, "no verdict: B accepted invalid payload %zu", i + 1);
+	return kt_fail(err, KT_EPLUGIN, "no verdict: the validator under test (B) accepted invalid payload %zu", i + 1);
 }
 
 int lg_blocks_try_invalid(struct lg_blocks *blocks, struct kt_err *err)
@@ -298,7 +301,7 @@ static int pick_version(struct lg_blocks *blocks, int api, int max, struct kt_er
 	blocks->version = kc_version(blocks->conn, api, max);
 	blocks->api = api;
 	return blocks->version >= (api == LG_BLOCK_FETCH ? 4 : 3) ? 0 :
-	       kt_fail(err, KT_EVERSION, "the broker and loadgen have no common version of API %d", api);
+	       kt_fail(err, KT_EVERSION, "the broker supports no version of API key %d that loadgen can use", api);
 }
 
 /* Enough distinct requests for every payload. What is fetched is written first, once. */

@@ -24,7 +24,7 @@ static int assign(struct lg_blocks *blocks, struct kw_CreateTopicsRequest_Creata
 	topic->assignments.v = kw_new_array(&kw_CreateTopicsRequest_CreatableReplicaAssignment_struct,
 					    topic->assignments.n, &blocks->arena);
 	if (!topic->assignments.v)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	topic->numPartitions = topic->replicationFactor = -1;
 	for (int32_t i = 0; i < topic->assignments.n; i++) {
 		topic->assignments.v[i].partitionIndex = i;
@@ -45,7 +45,7 @@ static int copy_configs(struct lg_blocks *blocks, struct kw_CreateTopicsRequest_
 	topic->configs.n = own.n;
 	topic->configs.v = kw_new_array(&kw_CreateTopicsRequest_CreatableTopicConfig_struct, own.n, &blocks->arena);
 	if (!topic->configs.v && own.n > 0)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int i = 0; i < own.n; i++) {
 		topic->configs.v[i].name = kw_str(own.v[i].name);
 		topic->configs.v[i].value = kw_str(own.v[i].value);
@@ -82,7 +82,8 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, st
 	    !(response = lg_call(conn, KW_API_CreateTopics, -1, &request, &blocks->arena, err)))
 		return err->code;
 	if (response->topics.n != 1)
-		return kt_fail(err, KT_ECORRUPT, "CreateTopics returned %d topics", (int)response->topics.n);
+		return kt_fail(err, KT_ECORRUPT, "CreateTopics returned %d topics instead of one",
+			       (int)response->topics.n);
 	if (response->topics.v->errorCode && (twin || response->topics.v->errorCode != KW_ERR_TOPIC_ALREADY_EXISTS))
 		return lg_rejected("CreateTopics", response->topics.v->errorCode, response->topics.v->errorMessage,
 				   err);
@@ -151,7 +152,8 @@ static int find_replicas(struct lg_blocks *blocks, struct kt_err *err)
 	}
 	if (led == blocks->requests->partitions)
 		return 0;
-	return kt_fail(err, KT_EPEER, "topic \"%s\" does not have %d partitions with one leader: name another topic",
+	return kt_fail(err, KT_EPEER,
+		       "topic \"%s\" must have %d partitions, all with the same leader: name another topic",
 		       blocks->topic, blocks->requests->partitions);
 }
 
@@ -163,7 +165,7 @@ int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin,
 		snprintf(blocks->topic, sizeof blocks->topic, "%s", blocks->requests->topic);
 	blocks->partitions = calloc((size_t)blocks->requests->partitions, sizeof *blocks->partitions);
 	if (!blocks->partitions)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (make_topic(blocks, twin, err) == 0 &&
 	    kc_cluster_leader(blocks->cluster, blocks->topic, 0, soon(), soon(), &blocks->conn, err) == 0 &&
 	    find_empty(blocks, 0, err) == 0)

@@ -67,7 +67,8 @@ static int measure_quad(struct pair *pair, int a, int b, struct lg_quad *cpu, st
 			return 0;
 		if (++pair->cost->repeated > pair->ruler->spec->quads + REPEATS) {
 			kt_fail(err, KT_ETIMEOUT,
-				"the broker's CPU clock does not advance: raise \"block\" in the scenario");
+				"the broker's CPU time did not advance during a block of requests: raise \"block\" "
+				"(requests per block) in the scenario");
 			return give_up(pair->cost, err);
 		}
 	}
@@ -83,7 +84,7 @@ static int judge(const struct quads *quads, size_t n, uint64_t seed, struct lg_c
 	    lg_quads_judge(quads->wall, n, seed, &comparison->wall) ||
 	    lg_quads_judge(quads->cpu_same, n, seed, &comparison->cpu_same) ||
 	    lg_quads_judge(quads->wall_same, n, seed, &comparison->wall_same))
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	return 0;
 }
 
@@ -111,7 +112,9 @@ static int measure_all(struct pair *pair, const struct quads *quads, size_t n, s
 			return err->code;
 		if (lg_stopped()) {
 			*err = (struct kt_err){0};
-			kt_fail(err, KT_ETIMEOUT, "stopped after %zu of %zu quads", i > warm_up ? i - warm_up : 0, n);
+			kt_fail(err, KT_ETIMEOUT,
+				"the measurement was stopped after %zu of %zu quads (groups of four request blocks)",
+				i > warm_up ? i - warm_up : 0, n);
 			return give_up(pair->cost, err);
 		}
 	}
@@ -137,7 +140,7 @@ static int compare_blocks(struct pair *pair, struct lg_comparison *comparison, s
 	struct quads quads = {all, all + n, all + 2 * n, all + 3 * n};
 
 	if (!all)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (measure_all(pair, &quads, n, err) == 0) {
 		lg_ruler_find_deferred(pair->ruler);
 		add_deferred(pair->ruler, &quads, n);
@@ -167,7 +170,7 @@ static int make_dose(int us, const char *mode, struct lg_variant *variant, struc
 		.classes = "SlowObserver", .mode = mode,
 		.options = json_pack("{s:s, s:s}", "SlowObserver.us", text, "SlowObserver.busy", "true"),
 	};
-	return variant->options ? 0 : kt_fail(err, KT_ENOMEM, "no memory");
+	return variant->options ? 0 : kt_fail(err, KT_ENOMEM, "out of memory");
 }
 
 static int compare_doses(struct pair *pair, struct kt_err *err)
@@ -205,7 +208,7 @@ static void judge_line(struct lg_cost *cost)
 	if (cost->line.slope > 1 - tenth && cost->line.slope < 1 + tenth && cost->line.worst < tenth)
 		return;
 	cost->verdict = LG_COST_FAIL;
-	cost->why = "the measured overhead differs from the added one";
+	cost->why = "the measured overhead differs from the delay that SlowObserver added";
 }
 
 /* ---- the whole ---- */
@@ -216,24 +219,27 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 
 	if (!ruler->spec->workload.name)
 		json_array_append_new(cost->notes,
-				      json_sprintf("not covered: other APIs, many clients and topics, consumer "
-						   "groups%s; use --workload mixed",
+				      json_sprintf("this measurement does not cover other APIs, many clients and "
+						   "topics, consumer groups%s; use --workload mixed",
 						   ruler->spec->rate > 0 ? "" : ", memory"));
 	else
-		json_array_append_new(cost->notes, json_string("not covered: APIs that the table lacks, such as those "
-							       "of transactions; new connections and client ids"));
+		json_array_append_new(cost->notes, json_string("this measurement does not cover new connections, new "
+			"client ids, or APIs that are not in the table, such as the transaction APIs"));
 	if (ruler->spec->rate > 0 && !cost->memory.readings)
-		json_array_append_new(cost->notes, json_string("memory was not measured: the broker reports no heap"));
+		json_array_append_new(cost->notes, json_string(
+			"memory was not measured: the broker does not report its heap size"));
 	if (ruler->sides[LG_B].threads.n > 0)
-		json_array_append_new(cost->notes, json_sprintf("B's CPU includes the threads that it started (%d)",
+		json_array_append_new(cost->notes, json_sprintf(
+			"B's CPU time includes the threads that its observer or validator started (%d)",
 								ruler->sides[LG_B].threads.n));
 	for (int i = LG_A; i <= LG_B && ruler->target->b; i++)
 		if (ruler->sides[i].deferred > noticeable * cost->v[0].cpu.a)
 			json_array_append_new(cost->notes,
-					      json_sprintf("%c's CPU includes %.1f us from between its windows",
+					      json_sprintf("broker %c's CPU time per request includes %.1f us that it "
+						      "used between its measurement windows",
 							   "AB"[i], ruler->sides[i].deferred / 1e3));
 	if (cost->verdict == LG_COST_FAIL && !*cost->why)
-		cost->why = "this margin is exceeded";
+		cost->why = "the overhead exceeds this margin";
 	if (cost->verdict == LG_COST_PASS && cost->doubt) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = cost->doubt;
@@ -255,7 +261,8 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 	} else if (spec->ndoses == 0 && compare(&pair, &cost->v[0], err) == 0) {
 		cost->n = 1;
 		if (lg_ruler_has_late_threads(ruler))
-			lg_cost_doubt(cost, "threads that began after the first window used CPU: raise --window");
+			lg_cost_doubt(cost, "threads that started after the first measurement window used CPU time "
+				      "that may not be counted: raise --window");
 		lg_cost_judge(spec, cost);
 	}
 	add_notes(ruler, cost);
@@ -283,8 +290,9 @@ static void check_unverified_pid(const struct lg_ruler *ruler, struct lg_cost *c
 		kt_fail(err, KT_EUSAGE, "process %d used no CPU time during the measurement, so it is not the broker",
 			(int)(side == LG_B && ruler->target->b ? ruler->target->pid_b : ruler->target->pid_a));
 	}
-	json_array_append_new(cost->notes, json_string("the broker does not report its process, so the given pid is "
-						       "not verified; it must not be a port forwarder's"));
+	json_array_append_new(cost->notes, json_string("the broker does not report its process id, so the given pid "
+						       "cannot be verified; make sure that it is the broker's, not a "
+						       "port forwarder's"));
 }
 
 int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct lg_cost *cost,

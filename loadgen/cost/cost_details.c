@@ -51,19 +51,19 @@ static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory
 	if (memory->is_jvm) {
 		kt_table_add(&table, "  allocated, bytes per request");
 		add_effect(&table, &memory->allocated, 1, 0);
-		kt_table_add(&table, "  allocated at the rate, MB/s");
+		kt_table_add(&table, "  allocated at this request rate, MB/s");
 		add_effect(&table, &memory->allocated, 1e6 / spec->rate, 1);
 	}
 	print_table(&table, out);
 	fprintf(out, "  B's heap %s during the last %lld of its %lld requests; size %s: %.1f MB\n",
-		heap->growing && !heap->stopped ? "was still growing" : "was level",
+		heap->growing && !heap->stopped ? "was still growing" : "was stable",
 		(long long)(heap->stopped ? memory->total_requests - heap->grew_until : memory->requests),
-		(long long)memory->total_requests, memory->is_jvm ? "after collection" : "without logs",
-		heap->level / 1e6);
+		(long long)memory->total_requests,
+		memory->is_jvm ? "after garbage collection" : "without partition logs", heap->level / 1e6);
 	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES && memory->gauges[LG_RESIDENT].level > 0; gauge++)
 		fprintf(out, "%s%s %.0f%s (%s)%s", gauge == LG_RESIDENT ? "  " : ", ", lg_gauges[gauge].name,
 			memory->gauges[gauge].level / (gauge == LG_RESIDENT ? 1e6 : 1),
-			gauge == LG_RESIDENT ? " MB" : "", memory->gauges[gauge].growing ? "growing" : "level",
+			gauge == LG_RESIDENT ? " MB" : "", memory->gauges[gauge].growing ? "growing" : "stable",
 			gauge + 1 == LG_GAUGES ? "\n" : "");
 }
 
@@ -102,7 +102,7 @@ void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost
 	const json_t *sweep = json_object_get(cost->details, "sweep");
 
 	if (spec->rate > 0)
-		fprintf(out, "  longest response in any stage after the warm-up: A %.1f ms, B %.1f ms\n",
+		fprintf(out, "  longest response time after the warm-up: A %.1f ms, B %.1f ms\n",
 			(double)cost->stalls[LG_A].longest[0] / 1e6, (double)cost->stalls[LG_B].longest[0] / 1e6);
 	if (spec->workload.name)
 		print_apis(cost, out);

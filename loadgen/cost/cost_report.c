@@ -153,7 +153,8 @@ static void print_requests(const struct lg_cost_spec *spec, FILE *out)
 	if (spec->rate > 0)
 		fprintf(out, "%g requests/s, connections %d, %d rounds", spec->rate, spec->connections, spec->rounds);
 	else
-		fprintf(out, "blocks of %d, %d quads", spec->requests.block, spec->quads);
+		fprintf(out, "%d requests per block, %d quads (groups of four blocks)",
+			spec->requests.block, spec->quads);
 	fprintf(out, ", seed %lld\n", (long long)spec->seed);
 }
 
@@ -175,7 +176,7 @@ static void print_variant(FILE *out, char name, const struct lg_variant *variant
 static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *cost, FILE *out)
 {
 	fprintf(out, "  SlowObserver, %s\n", spec->dose_mode);
-	fprintf(out, "  %-10s %12s  %-24s  %s\n", "dose, us", "B - A, us", "95 %", "A against A, us");
+	fprintf(out, "  %-10s %12s  %-24s  %s\n", "added, us", "B - A, us", "95 %", "A against A, us");
 	for (int i = 0; i < cost->n; i++) {
 		const struct lg_comparison *one = &cost->v[i];
 		const struct lg_interval *v = cost->has_cpu ? &one->cpu.ns : &one->wall.ns;
@@ -184,7 +185,8 @@ static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *c
 		fprintf(out, "  %-10d %12.3f  [%.3f, %.3f]      %+.3f [%+.3f, %+.3f]\n", spec->doses[i], v->at / 1e3,
 			v->low / 1e3, v->high / 1e3, same->at / 1e3, same->low / 1e3, same->high / 1e3);
 	}
-	fprintf(out, "  slope %.3f, the point farthest from the line is off by %.1f %% of the greatest dose\n",
+	fprintf(out, "  measured against added delay: slope %.3f (ideally 1); the largest deviation from the fitted "
+		"line is %.1f %% of the largest delay\n",
 		cost->line.slope, cost->line.worst * 100);
 }
 
@@ -197,8 +199,8 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	if (!target->b || cost->verdict != LG_COST_PASS || share->high >= 0)
 		return cost->why;
 	snprintf(text, size,
-		 "B was %.2f %% cheaper: restart both brokers and measure again, because two processes can differ "
-		 "randomly",
+		 "broker B was %.2f %% cheaper than A: restart both brokers and measure again, because two processes "
+		 "can differ randomly",
 		 -share->at * 100);
 	return text;
 }
@@ -230,19 +232,21 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	for (size_t i = 0; i < json_array_size(cost->notes); i++)
 		fprintf(out, "  note: %s\n", json_string_value(json_array_get(cost->notes, i)));
 	if (!cost->has_cpu && !target->b)
-		fprintf(out, "  no CPU time: the broker does not run on this machine, or is in another pid "
-			"namespace\n");
+		fprintf(out, "  CPU time was not measured: the broker does not run on this machine, or is in another "
+			"pid namespace\n");
 	fprintf(out, "  %.1f s, %s, %s, %ld x %s, load %.1f\n", cost->seconds, machine.date, machine.system,
 		machine.processors, machine.processor, machine.load);
 	if (cost->repeated)
-		fprintf(out, "  %d quad%s measured again: the CPU clock could not be read\n", cost->repeated,
+		fprintf(out, "  %d group%s measured again (four request blocks each), because the broker's CPU time "
+			"could not be read\n", cost->repeated,
 			cost->repeated > 1 ? "s were" : " was");
 	if (spec->ndoses > 0)
-		fprintf(out, "%s: slope 1 within 10 %%%s%s\n", verdicts[cost->verdict], *why ? ": " : "", why);
+		fprintf(out, "%s: measured overhead must be within 10 %% of the added delay%s%s\n",
+			verdicts[cost->verdict], *why ? ": " : "", why);
 	else if (spec->margin < 0 || why == cost->why_text)
 		fprintf(out, "%s: %s\n", verdicts[cost->verdict], *why ? why : "give --margin for a verdict");
 	else
-		fprintf(out, "%s: %s per request at most %.2f %% more%s%s\n", verdicts[cost->verdict],
+		fprintf(out, "%s: the allowed increase of %s per request is %.2f %%%s%s\n", verdicts[cost->verdict],
 			cost->has_cpu ? "CPU" : "service time", spec->margin * 100, *why ? ": " : "", why);
 }
 

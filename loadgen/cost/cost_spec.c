@@ -82,7 +82,7 @@ static void read_doses(struct kt_obj *root, struct lg_cost_spec *spec)
 	kt_obj_array(root, "doses", &arr);
 	while (kt_arr_int(&arr, 0, 1000000, &us)) {
 		if (spec->ndoses == LG_DOSES_MAX) {
-			kt_obj_fail(root, "doses", KT_ELIMIT, "more than %d doses", LG_DOSES_MAX);
+			kt_obj_fail(root, "doses", KT_ELIMIT, "must list at most %d delays", LG_DOSES_MAX);
 			return;
 		}
 		spec->doses[spec->ndoses++] = us;
@@ -116,7 +116,7 @@ static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 	if (spec->ndoses > 0 && spec->b.classes)
 		kt_obj_fail(&root, "doses", KT_EUSAGE, "\"doses\" cannot be combined with \"b\"");
 	if (spec->warm > spec->requests.block)
-		kt_obj_fail(&root, "warm", KT_ERANGE, "must not be more than \"block\", %d", spec->requests.block);
+		kt_obj_fail(&root, "warm", KT_ERANGE, "must not exceed \"block\", which is %d", spec->requests.block);
 	return kt_obj_done(&root);
 }
 

@@ -52,7 +52,8 @@ static int check_same(json_t *brokers, struct kt_err *err)
 		if (strcmp(lg_string(broker, "classes"), lg_string(first, "classes")) != 0 ||
 		    strcmp(mode_of(broker), mode_of(first)) != 0)
 			return kt_fail(err, KT_EPEER,
-				       "the brokers have different observers, which could not be restored afterwards");
+				       "the brokers do not all have the same observers, so their configuration could "
+				       "not be restored after the measurement");
 	return 0;
 }
 
@@ -177,7 +178,7 @@ static int read_agent(struct lg_switcher *switcher, struct lg_in_force *now, str
 	if (!is_selected(switcher, list))
 		list = json_object_get(status, "brokers");
 	if (take_observers(list, now, err) == 0 && switcher->changed && !is_selected(switcher, list))
-		kt_fail(err, KT_EPEER, LG_INTERFERENCE "it is now \"%s\"", now->classes);
+		kt_fail(err, KT_EPEER, LG_INTERFERENCE "the observer is now \"%s\"", now->classes);
 	json_decref(status);
 	return err->code;
 }
@@ -237,14 +238,14 @@ static int validator_configs(const struct lg_variant *variant, struct kw_arena *
 
 	configs->v = kw_alloc(arena, (1 + json_object_size(variant->options)) * sizeof *configs->v);
 	if (!configs->v)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	configs->v[0] = (struct lg_property){VALIDATORS, variant->classes};
 	configs->n = 1;
 	json_object_foreach(variant->options, option, value) {
 		const char *name = kw_sprintf(arena, "record.validator.%s", option);
 
 		if (!name)
-			return kt_fail(err, KT_ENOMEM, "no memory");
+			return kt_fail(err, KT_ENOMEM, "out of memory");
 		configs->v[configs->n++] = (struct lg_property){name, json_string_value(value)};
 	}
 	return 0;
@@ -266,7 +267,8 @@ int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *varia
 	const char *has = describe(blocks, topic_of(blocks), VALIDATORS, err);
 
 	if (!same_list(has ? has : "", variant->classes))
-		kt_fail(err, KT_EPEER, "topic \"%s\" has the validators \"%s\", but was given \"%s\"", blocks->topic,
+		kt_fail(err, KT_EPEER, "topic \"%s\" reports the validators \"%s\", although loadgen configured \"%s\"",
+			blocks->topic,
 			has ? has : "", variant->classes);
 	return err->code;
 }

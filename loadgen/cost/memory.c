@@ -73,8 +73,8 @@ static int take_reading(struct lg_ruler *ruler, int which, struct reading *readi
 		reading->v[LG_RESIDENT] = fmax(reading->v[LG_RESIDENT] - own, 1);
 	json_decref(json);
 	if (why.code && why.code != KT_EPEER)
-		return kt_fail(err, why.code, "cannot read the broker's heap: %s", why.text);
-	return reading->v[LG_HEAP] > 0 ? 0 : kt_fail(err, KT_EABSENT, "the broker no longer reports its heap");
+		return kt_fail(err, why.code, "cannot read the broker's heap size: %s", why.text);
+	return reading->v[LG_HEAP] > 0 ? 0 : kt_fail(err, KT_EABSENT, "the broker no longer reports its heap size");
 }
 
 static int run_window(struct stage *stage, int side, struct lg_window window, struct round *round, struct kt_err *err)
@@ -232,9 +232,10 @@ static void check_timers(const struct stage *stage, struct lg_cost *cost)
 		if (!is_steady(stage, gauge, LG_A) || !is_steady(stage, gauge, LG_B) ||
 		    !is_growth(&cost->memory, gauge, fmin(retained->a, retained->b)))
 			continue;
-		cost->doubt = "B's threads may cause a leak that does not follow the requests";
-		json_array_append_new(cost->notes, json_sprintf("the broker's %s grew during A's requests too",
-								lg_gauges[gauge].name));
+		cost->doubt = "the broker grew under both A and B, so a background thread of B may be leaking";
+		json_array_append_new(cost->notes,
+				      json_sprintf("the broker's %s grew during the baseline's (A's) requests too",
+						   lg_gauges[gauge].name));
 	}
 }
 
@@ -286,8 +287,9 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 	ruler->short_of_memory = lg_memory_is_growing(&cost->memory) && !has_room(&stage);
 	if (ruler->short_of_memory)
 		json_array_append_new(cost->notes,
-				      json_string("to protect the broker's memory, the maximum throughput was measured "
-						  "with very few requests, and the rate sweep was skipped"));
+				      json_string("because the broker was running low on memory, the maximum "
+						  "throughput was measured with very few requests, and the rate sweep "
+						  "was skipped"));
 	if (!lg_memory_is_growing(&cost->memory) && !ruler->target->b && ruler->sides[LG_B].threads.n > 0)
 		check_timers(&stage, cost);
 	return err->code;

@@ -87,15 +87,18 @@ enum lg_cost_verdict lg_quads_verdict(const struct lg_effect *effect, const stru
 	if (effect->share.low > margin + off)
 		return LG_COST_FAIL;
 	if (none->low > third || none->high < -third)
-		*why = "the two measurements of A differ by more than a third of the margin: the machine is too noisy";
+		*why = "the two measurements of the baseline (A) differ by more than a third of the margin: the "
+			"machine is too noisy";
 	else if (none->high - none->low > 2 * margin)
-		*why = "the noise of A against A exceeds the margin: measure longer, or on a quieter machine";
+		*why = "the noise between two measurements of the baseline (A) exceeds the margin: measure longer, or "
+			"on a quieter machine";
 	else if (effect->share.low > margin)
 		return LG_COST_FAIL;
 	else if (effect->share.high <= margin)
 		return LG_COST_PASS;
 	else
-		*why = "the margin lies within the interval: measure longer, or on a quieter machine";
+		*why = "the margin lies within the overhead's 95 % confidence interval: measure longer, or on a "
+			"quieter machine";
 	return LG_COST_INCONCLUSIVE;
 }
 

@@ -148,7 +148,7 @@ static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *s
 	const char *has = state->classes, *given = ruler->now.classes;
 
 	if (strcmp(has, given) != 0)
-		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "it is \"%s\" instead of \"%s\"", has, given);
+		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "the observer is \"%s\" instead of \"%s\"", has, given);
 	if (state->queued != ruler->now.queued)
 		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "\"%s\" is %s instead of %s", has, mode_of(state),
 			       mode_of(&ruler->now));
@@ -168,12 +168,13 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 	if (lg_read_observer(&ruler->switcher, &state, err) || check_alone(ruler, &state, window->requests, err))
 		return err->code;
 	if (state.failed > 0)
-		return kt_fail(err, KT_EPLUGIN, "no verdict: %lld calls of \"%s\" failed; see the broker's log",
+		return kt_fail(err, KT_EPLUGIN,
+			       "no verdict: %lld calls of observer \"%s\" failed; see the broker's log",
 			       (long long)state.failed, state.classes);
 	dropped = state.dropped - ruler->now.dropped;
 	if (dropped > 0 && !window->may_drop && (window->rate > 0 || window->seconds == 0))
-		return kt_fail(err, KT_EPEER, "the queue of \"%s\" overflowed and dropped %lld requests: lower %s, or "
-			       "raise observer.queue.entries", state.classes, (long long)dropped,
+		return kt_fail(err, KT_EPEER, "the queue of observer \"%s\" overflowed and dropped %lld requests: "
+			       "lower %s, or raise observer.queue.entries", state.classes, (long long)dropped,
 			       window->rate > 0 ? "--rate" : "\"block\" of the scenario");
 	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->requests;
 	ruler->dropped += *done ? dropped : 0;
@@ -192,7 +193,8 @@ static int catch_up(struct lg_ruler *ruler, int side, const struct lg_window *wi
 		if (lg_stopped())
 			return kt_fail(err, KT_ETIMEOUT, "stopped");
 		if (lg_now() > deadline)
-			return kt_fail(err, KT_ETIMEOUT, "\"%s\" has not seen all of %lld requests after %d s",
+			return kt_fail(err, KT_ETIMEOUT,
+				       "observer \"%s\" has not processed all %lld queued requests after %d s",
 				       ruler->now.classes, (long long)window->requests, (int)(PATIENCE / LG_SECOND));
 		quiet = quiet < QUIET_MAX ? 2 * quiet : quiet;
 		add_when_quiet(ruler, side, read_clocks(ruler, side), quiet);
@@ -249,8 +251,9 @@ static int check_exhaustion(const struct lg_side *side, struct kt_err *err)
 		enum lg_gauge gauge = limited_gauges[i];
 
 		if (lg_gauge_read(side->pid, gauge) - side->before[gauge] > lg_gauge_headroom(side->pid, gauge))
-			return kt_fail(err, KT_EPLUGIN, "stopped after %lld requests of B, because the broker is "
-				       "running out of %s: B probably has a leak", (long long)side->requests,
+			return kt_fail(err, KT_EPLUGIN, "the measurement was stopped after %lld requests, because the "
+				       "broker is running out of %s: the observer or validator under test (B) probably "
+				       "has a leak", (long long)side->requests,
 				       gauge == LG_RESIDENT ? "memory" : lg_gauges[gauge].name);
 	}
 	return 0;
@@ -359,7 +362,8 @@ static int find_clocks(struct lg_ruler *ruler, pid_t a, pid_t b, struct kt_err *
 		int pid = i == LG_A ? a : b, code = clock_getcpuclockid(pid, &ruler->sides[i].clock);
 
 		if (code)
-			return kt_fail(err, KT_EUSAGE, "no CPU time of process %d: %s", pid, strerror(code));
+			return kt_fail(err, KT_EUSAGE, "cannot read the CPU time of process %d: %s",
+				       pid, strerror(code));
 		ruler->sides[i].pid = pid;
 		lg_threads_list_compilers(&ruler->sides[i].compilers, pid);
 	}
@@ -374,7 +378,7 @@ static int check_pid(struct lg_ruler *ruler, const char *option, pid_t pid, cons
 	if (!pid || !*process->text || kt_process_is(pid, process->text))
 		return 0;
 	if (process->pid)
-		return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process, which is %d", option, (int)pid,
+		return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process id, which is %d", option, (int)pid,
 			       (int)process->pid);
 	return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process; give this machine's pid of the broker "
 		       "itself, not of a port forwarder or a container's init", option, (int)pid);

@@ -97,7 +97,7 @@ static int fill(struct lg_sender *sender, struct connection *connection, int64_t
 		sender->last_progress = now;
 	}
 	if (out->failed)
-		return kw_buf_fail(out, err, "the requests are too large");
+		return kw_buf_fail(out, err, "the requests are too large to send; use fewer or smaller records");
 	return out->n > 0 ? kc_write(connection->conn, out->p, out->n, deadline, err) : 0;
 }
 
@@ -153,7 +153,7 @@ static void await_responses(struct lg_sender *sender, int64_t until, struct kt_e
 		if (sender->fds[i].revents || kc_has_frame(sender->connections[i].conn))
 			drain(sender, &sender->connections[i], err);
 	if (sender->in_flight > 0 && now - sender->last_progress > LG_BLOCK_MS * LG_MS) {
-		kt_fail(err, KT_ETIMEOUT, "no response for %d s", LG_BLOCK_MS / 1000);
+		kt_fail(err, KT_ETIMEOUT, "the broker sent no response for %d s", LG_BLOCK_MS / 1000);
 		sender->broken = true;
 	}
 }

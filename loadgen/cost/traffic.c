@@ -232,7 +232,8 @@ static int check_produce(struct lg_traffic *traffic, int records, const struct k
 			if (one->errorCode)
 				return lg_rejected("Produce", one->errorCode, one->errorMessage, err);
 			if (index < 0 || one->index < 0 || one->index >= traffic->workload->partitions)
-				return kt_fail(err, KT_ECORRUPT, "the Produce response has an unknown partition");
+				return kt_fail(err, KT_ECORRUPT,
+					       "the Produce response lists a partition that was not in the request");
 			end = lg_traffic_end(traffic, index, one->index);
 			*end = MAX(*end, MIN(one->baseOffset, INT64_MAX / 2) + records);
 		}

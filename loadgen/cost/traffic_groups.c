@@ -64,7 +64,11 @@ static int name_group(struct lg_traffic *traffic, struct lg_group *group, int *s
 	}
 	for (int i = 0; i < group->nmembers; i++)
 		group->members[i].group = group->id;
-	return group->id ? 0 : kt_fail(err, KT_EPEER, "broker %d coordinates no consumer groups", blocks->leader.id);
+	return group->id ? 0
+			 : kt_fail(err, KT_EPEER,
+				   "broker %d, the topic's leader, is not the coordinator of any "
+				   "consumer group that the workload tried",
+				   blocks->leader.id);
 }
 
 struct kw_JoinGroupRequest *lg_traffic_join_request(struct lg_traffic *traffic, const struct lg_client *client)
@@ -156,7 +160,7 @@ static int get_member_id(struct joiner *joiner, int slot, struct lg_client *clie
 	while (should_retry(code, deadline));
 	if (err->code || code == KW_ERR_MEMBER_ID_REQUIRED)
 		return err->code;
-	return lg_rejected("JoinGroup without a member id", code, KW_NULL_STR, err);
+	return lg_rejected("the JoinGroup response has no member id", code, KW_NULL_STR, err);
 }
 
 static int finish_join(struct joiner *joiner, int slot, struct lg_client *client, struct kt_err *err)
@@ -232,7 +236,8 @@ int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err)
 	int n = traffic->workload->groups, serial = 0;
 
 	if (n > 0 && joiner.version < JOIN_MIN)
-		return kt_fail(err, KT_EVERSION, "the workload needs JoinGroup v%d, which the broker lacks", JOIN_MIN);
+		return kt_fail(err, KT_EVERSION, "the workload needs JoinGroup v%d, which the broker does not support",
+			       JOIN_MIN);
 	for (int g = 0; g < n && !err->code; g++)
 		if (name_group(traffic, &groups[g], &serial, err) == 0 &&
 		    get_member_id(&joiner, g, groups[g].members, err) == 0)

@@ -146,9 +146,9 @@ static int check_versions(const struct lg_traffic *traffic, struct kt_err *err)
 {
 	for (int api = 0; api < LG_APIS; api++)
 		if (lg_traffic_sends(traffic, (enum lg_api)api) && traffic->versions[api] < usable_versions[api].min)
-			return kt_fail(err, KT_EVERSION, "the workload needs %s v%d to v%d, which the broker lacks",
-				       kw_api_name(lg_api_keys[api]), usable_versions[api].min,
-				       usable_versions[api].max);
+			return kt_fail(
+				err, KT_EVERSION, "the workload needs %s v%d to v%d, which the broker does not support",
+				kw_api_name(lg_api_keys[api]), usable_versions[api].min, usable_versions[api].max);
 	return 0;
 }
 

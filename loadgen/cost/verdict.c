@@ -46,7 +46,8 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	cost->verdict = by_time = lg_quads_verdict(&one->wall, &one->wall_same, spec->margin, &cost->why);
 	if (!cost->has_cpu && by_time == LG_COST_PASS) { /* the network or loadgen may have been the limit */
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "it is within the margin, but a pass needs the broker's CPU time: see --pid, --pid-a";
+		cost->why = "the time per request is within the margin, but a pass also needs the broker's CPU time: "
+			    "give --pid, or --pid-a and --pid-b";
 	}
 	if (!cost->has_cpu)
 		return;
@@ -56,7 +57,7 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 		cost->why = "at full speed, the time per request grows by more than the margin";
 	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "CPU is within the margin, but the time per request at full speed may not be";
+		cost->why = "the CPU overhead is within the margin, but the time per request at full speed may not be";
 	}
 }
 
@@ -88,8 +89,8 @@ static void judge_stalls(double margin, struct lg_cost *cost)
 
 	if ((double)b[LG_STALLS - 1] > fmax(STALL_MIN, 2 * allowed))
 		object(cost, LG_COST_FAIL,
-		       "B stalls the broker: at least %d times for %.0f ms or more, while A's longest response took "
-		       "%.0f ms",
+		       "B stalls the broker: at least %d responses took %.0f ms or more, while the longest response of "
+		       "the baseline (A) took %.0f ms",
 		       LG_STALLS, (double)b[LG_STALLS - 1] / LG_MS, a / LG_MS);
 	else if ((double)b[0] > fmax(SINGLE_STALL_MIN, 3 * allowed))
 		object(cost, LG_COST_INCONCLUSIVE,
@@ -109,22 +110,22 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 	if (growth->stopped)
 		object(cost, LG_COST_INCONCLUSIVE,
 		       "B's %s stopped growing after %lld of its %lld requests, too late to confirm that it stays "
-		       "level: raise --rounds",
+		       "stable: raise --rounds",
 		       gauge <= LG_RESIDENT ? "memory" : lg_gauges[gauge].name, (long long)growth->grew_until,
 		       requests);
 	else if (gauge > LG_RESIDENT)
 		object(cost, spec->has_max_growth && rate->low > 0 ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
-		       "B leaks %s: one per %.0f requests, and still growing after %lld requests",
+		       "B leaks %s: one more every %.0f requests, and still growing after %lld requests",
 		       lg_gauges[gauge].name, 1 / rate->at, requests);
 	else if (gauge == LG_RESIDENT && cost->memory.preallocated)
 		object(cost, LG_COST_INCONCLUSIVE,
-		       "B fills %.0f bytes per request of memory that it reserved earlier, and has not levelled off "
-		       "after %lld requests: raise --rounds",
+		       "B's use of previously reserved memory grows by %.0f bytes per request, and has not levelled "
+		       "off after %lld requests: raise --rounds",
 		       rate->at, requests);
 	else
 		object(cost, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
-		       "B retains %.0f bytes per request%s%s and has not levelled off after %lld requests; a buffer "
-		       "that holds more needs more --rounds",
+		       "B retains %.0f bytes per request%s%s and has not levelled off after %lld requests; if this is "
+		       "a large bounded buffer, raise --rounds to let it fill",
 		       rate->at, gauge == LG_RESIDENT ? " outside the heap" : "",
 		       beyond ? ", more than --max-growth," : "", requests);
 }
@@ -132,7 +133,9 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
 	if (spec->has_max_growth && !cost->memory.readings)
-		object(cost, LG_COST_INCONCLUSIVE, "--max-growth needs a broker that reports its heap");
+		object(cost, LG_COST_INCONCLUSIVE,
+		       "--max-growth needs a broker that reports its heap size (a "
+		       "fakebroker, or Kafka with kassay's Java agent)");
 	for (int gauge = 0; gauge < LG_GAUGES; gauge++)
 		if (cost->memory.gauges[gauge].growing)
 			judge_growth(spec, (enum lg_gauge)gauge, cost);

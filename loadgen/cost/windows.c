@@ -86,7 +86,8 @@ static void use_whole_windows(struct experiment *experiment)
 	experiment->spare = sliced;
 	experiment->slices = 1;
 	json_array_append_new(experiment->cost->notes,
-			      json_string("slices changed B's overhead, so whole windows were used"));
+			      json_string("alternating between A and B in short slices (--slice) distorted B's "
+					  "overhead, so whole windows were measured instead"));
 }
 
 /* The first third of the rounds also runs in whole windows, to check the slices. */
@@ -143,14 +144,16 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 	}
 	if (!experiment->ruler->short_of_memory && uses_older_threads(experiment, name)) {
 		lg_cost_doubt(experiment->cost,
-			      "B may run its work on threads from an earlier run, which are not measured: restart the "
-			      "broker");
+			      "B may run its work on broker threads that existed before this run, whose CPU time is "
+			      "not attributed to B: restart the broker");
 		kt_clean(name);
-		json_array_append_new(experiment->cost->notes, json_sprintf("the busiest of them is \"%s\"", name));
+		json_array_append_new(experiment->cost->notes,
+				      json_sprintf("the busiest thread that existed before this run is \"%s\"", name));
 	}
 	if ((double)(clock() - cpu) / CLOCKS_PER_SEC > 0.9 * (double)(lg_now() - began) / 1e9)
 		json_array_append_new(experiment->cost->notes,
-				      json_string("loadgen itself limited the maximum throughput"));
+				      json_string("the maximum throughput was limited by loadgen's own CPU, not by the "
+						  "broker"));
 	if (experiment->ruler->dropped > 0)
 		json_array_append_new(experiment->cost->notes,
 				      json_sprintf("at maximum throughput, the observer's full queue dropped %lld "
@@ -313,7 +316,9 @@ static void compare_apis(const struct experiment *experiment, struct kt_err *err
 		return;
 	cost->doubt = "an API of the workload was not measured";
 	json_array_append_new(cost->notes,
-			      json_sprintf("too few requests of %s: raise --window or their share", missing));
+			      json_sprintf("too few %s requests to measure their latency: raise --window, or their "
+					   "share in the workload",
+					   missing));
 }
 
 /* ---- details for the plots ---- */
@@ -352,10 +357,11 @@ static json_t *latency_json(const struct experiment *experiment, int role, struc
 	rate = (double)sum.total / seconds;
 	if (rate < 0.9 * experiment->ruler->spec->rate)
 		json_array_append_new(experiment->cost->notes,
-				      json_sprintf("%c reached only %.0f requests/s; its latency grows with the window",
+				      json_sprintf("%c reached only %.0f requests/s, less than --rate, so a backlog "
+						   "built up and its latency depends on --window",
 						   "AB"[role], rate));
 	if (rate < 0.9 * experiment->ruler->spec->rate)
-		experiment->cost->doubt = "the rate was not reached";
+		experiment->cost->doubt = "the broker did not reach the request rate: lower --rate";
 	json = lg_hist_json(&sum);
 	kh_fini(&sum);
 	return json;
@@ -405,7 +411,8 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
 		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
-			lg_cost_doubt(cost, "A used less CPU before B existed: B's work may fall into A's windows");
+			lg_cost_doubt(cost, "the baseline (A) used less CPU before B was installed, so some of B's "
+					    "work may have been counted for A");
 		if (!err->code && ruler->spec->nrates > 1 && !ruler->short_of_memory)
 			lg_sweep_rates(ruler, cost, err);
 	}

@@ -29,7 +29,8 @@ static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
 	kt_obj_int(obj, "partitions", 1, workload->partitions, &class->partitions);
 	lg_read_batch_members(obj, &class->records, &class->size, &class->codec, &class->acks);
 	if ((int64_t) class->topics * class->partitions * class->records * class->size > REQUEST_BYTES_MAX)
-		kt_obj_fail(obj, NULL, KT_ELIMIT, "a request would have more than %d MiB", REQUEST_BYTES_MAX >> 20);
+		kt_obj_fail(obj, NULL, KT_ELIMIT, "a request of this workload would be larger than %d MiB",
+			    REQUEST_BYTES_MAX >> 20);
 	workload->clients += class->clients;
 }
 
@@ -62,7 +63,7 @@ static void read_classes(struct kt_obj *root, const char *member, void (*read)(s
 
 	kt_obj_array(root, member, &classes);
 	if (classes.n > LG_CLASSES_MAX)
-		kt_obj_fail(root, member, KT_ELIMIT, "has more than %d entries", LG_CLASSES_MAX);
+		kt_obj_fail(root, member, KT_ELIMIT, "must have at most %d entries", LG_CLASSES_MAX);
 	while (kt_arr_object(&classes, &class)) {
 		read(&class, workload);
 		kt_obj_done(&class);

@@ -64,7 +64,8 @@ static int set_transactional_id(const struct lg_load *load, rd_kafka_conf_t *con
 	char id[300];
 
 	if (load->phase->transaction == 0)
-		return given ? kt_fail(err, KT_EUSAGE, "transactional.id needs --transaction or \"transactions\"") : 0;
+		return given ? kt_fail(err, KT_EUSAGE, "the property transactional.id needs --transaction, or "
+				       "\"transactions\" in the scenario") : 0;
 	if (given && load->plan->worker.count == 0)
 		return 0;
 	if (given)
@@ -90,7 +91,8 @@ static rd_kafka_conf_t *make_conf(struct lg_load *load, struct kt_err *err)
 	    kc_rd_set(conf, "statistics.interval.ms", interval, err) || set_transactional_id(load, conf, err))
 		goto fail;
 	if (conf_is(conf, "delivery.report.only.error", "true")) {
-		kt_fail(err, KT_EUSAGE, "delivery.report.only.error would hide the acknowledgements to be verified");
+		kt_fail(err, KT_EUSAGE, "the property delivery.report.only.error cannot be used: loadgen needs every "
+			"delivery report to verify the records");
 		goto fail;
 	}
 	lg_deliveries_configure(conf);

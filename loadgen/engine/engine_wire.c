@@ -71,7 +71,7 @@ static struct lg_parcel *new_flight(const struct wire *wire, struct flights *fli
 		flights->ring.max = wire->load->phase->in_flight;
 		flights->parcels = calloc((size_t)flights->ring.max, sizeof *flights->parcels);
 		if (!flights->parcels)
-			kt_fail(err, KT_ENOMEM, "no memory");
+			kt_fail(err, KT_ENOMEM, "out of memory");
 	}
 	place = flights->parcels ? lg_ring_take(&flights->ring) : -1;
 	return place < 0 ? NULL : &flights->parcels[place];
@@ -303,7 +303,8 @@ static bool queue_due(struct wire *wire, int64_t now)
 		wire->load->counters.held++;
 	if (!flight)
 		lg_parcel_give_up(parcel, wire->load, false,
-				  lane ? "no room on the connection for 30 s" : "no leader was available in time");
+				  lane ? "the connection to the leader was full for 30 s" :
+				  "no partition leader became available in time");
 	else if (!queue_parcel(wire, lane, flight, parcel))
 		return false;
 	kw_buf_clear(&parcel->batch);
@@ -428,7 +429,7 @@ static void wait_and_read(struct wire *wire, int64_t until)
 	lg_routes_poll(&wire->routes, until, read_lane, wire);
 	for (int i = 0; i < wire->routes.nlanes; i++)
 		if (overdue(&wire->flights[i]))
-			drop_lane(wire, &wire->routes.lanes[i], false, "no response in time");
+			drop_lane(wire, &wire->routes.lanes[i], false, "the request timed out without a response");
 }
 
 /* ---- the loop ---- */

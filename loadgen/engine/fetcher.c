@@ -169,7 +169,8 @@ static int read_response(void *arg, struct lg_lane *lane, const uint8_t *p, size
 	if (kc_decode(KW_API_Fetch, lane->version, p, n, &fetcher->arena, &correlation, &decoded, err))
 		return err->code;
 	if (!fetcher->slots[index].sent || correlation != fetcher->slots[index].correlation)
-		return kt_fail(err, KT_ECORRUPT, "Fetch returned the unknown correlation id %d", (int)correlation);
+		return kt_fail(err, KT_ECORRUPT, "a Fetch response has the unexpected correlation id %d",
+			       (int)correlation);
 	response = decoded;
 	if (response->errorCode)
 		note_error(fetcher, index, response->errorCode);

@@ -189,7 +189,7 @@ static void describe(const struct kw_ProduceResponse_PartitionProduceResponse *p
 	if (first.n > 0)
 		add(text, " \"%.*s\"", first.n < FIRST ? first.n : FIRST, first.s);
 	if (message.n < 0)
-		add(text, ", no message");
+		add(text, ", no error message");
 	else
 		add(text, ", message \"%.*s\"%s", message.n < MESSAGE ? message.n : MESSAGE, message.s,
 		    message.n > MESSAGE ? "..." : "");

@@ -63,7 +63,7 @@ static int locate(struct scanner *scanner, struct kt_err *err)
 	    lg_list_offset(scanner->leader, scan->topic, scan->partition, LG_LATEST, &end, &code, err))
 		return err->code;
 	if (scan->log_start < 0 || scan->log_start > end || end > LG_OFFSET_MAX)
-		return kt_fail(err, KT_ECORRUPT, "ListOffsets returned the range %lld to %lld",
+		return kt_fail(err, KT_ECORRUPT, "ListOffsets returned the invalid offset range %lld to %lld",
 			       (long long)scan->log_start, (long long)end);
 	if (!scanner->grace_end)
 		scanner->grace_end = lg_now() + scan->grace;
@@ -127,7 +127,7 @@ static bool advance(struct scanner *scanner, struct kt_err *why)
 		return false;
 	}
 	if (fetching && scanner->scan->cursor.position == before)
-		kt_fail(why, KT_ETIMEOUT, "Fetch returns no records%s",
+		kt_fail(why, KT_ETIMEOUT, "Fetch returns no records before the end offset%s",
 			scanner->scan->committed ? "; a transaction may be open" : "");
 	return !was_located || scanner->scan->cursor.position > before;
 }

@@ -96,7 +96,7 @@ static int encode(struct fetcher *fetcher, struct lg_lane *lane, struct flight *
 	kw_arena_reset(&fetcher->arena);
 	request = kw_new(kw_request(API_FETCH), &fetcher->arena);
 	if (!request)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	request->maxBytes = fetcher->opts->max_bytes;
 	request->topics.v = &topic;
 	request->topics.n = 1;
@@ -112,7 +112,7 @@ static struct flight *new_flight(const struct fetcher *fetcher, struct flights *
 		flights->ring.max = fetcher->opts->in_flight;
 		flights->v = calloc((size_t)flights->ring.max, sizeof *flights->v);
 		if (!flights->v)
-			kt_fail(err, KT_ENOMEM, "no memory");
+			kt_fail(err, KT_ENOMEM, "out of memory");
 	}
 	place = flights->v ? lg_ring_take(&flights->ring) : -1;
 	return place < 0 ? NULL : &flights->v[place];
@@ -132,7 +132,7 @@ static bool send_request(struct fetcher *fetcher, int32_t partition, int64_t int
 	if (!flight) {
 		if (err.code || lane)   /* else nothing was tried, and what was said before still holds */
 			snprintf(why, sizeof fetcher->stats->not_sent_why, "%.150s",
-				 lane ? "no room on the connection for 30 s" : err.text);
+				 lane ? "the connection to the leader was full for 30 s" : err.text);
 		return false;
 	}
 	*flight = (struct flight){
@@ -301,7 +301,7 @@ static void read_until(struct fetcher *fetcher, int64_t until)
 		const struct flight *flight = oldest(&fetcher->flights[i]);
 
 		if (flight && lg_now() - flight->sent > ANSWER_MS * LG_MS)
-			drop_lane(fetcher, &fetcher->routes.lanes[i], "no response in time");
+			drop_lane(fetcher, &fetcher->routes.lanes[i], "the request timed out without a response");
 	}
 }
 
@@ -353,7 +353,7 @@ int lg_wire_fetch(const struct lg_fetch_opts *opts, struct lg_fetch_stats *stats
 	int rc;
 
 	if (!fetcher)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	fetcher->opts = opts;
 	fetcher->stats = stats;
 	fetcher->topic = lg_topic_id(opts->topic);
@@ -361,7 +361,7 @@ int lg_wire_fetch(const struct lg_fetch_opts *opts, struct lg_fetch_stats *stats
 	kw_arena_init(&fetcher->arena, 512 << 20);
 	fetcher->positions = calloc((size_t)opts->npartitions, sizeof *fetcher->positions);
 	rc = fetcher->positions ? lg_schedule_init(&fetcher->schedule, &opts->rate, opts->seed, err) :
-	     kt_fail(err, KT_ENOMEM, "no memory");
+	     kt_fail(err, KT_ENOMEM, "out of memory");
 	if (rc == 0)
 		rc = lg_routes_open(&fetcher->routes, opts->bootstrap, opts->login, opts->topic, opts->npartitions,
 				    API_FETCH, VERSION_MIN, VERSION_MAX, err);

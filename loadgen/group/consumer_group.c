@@ -152,7 +152,7 @@ static void check_rebalance(const struct supervisor *supervisor)
 
 	if (!supervisor->steady_at && lg_now() - supervisor->began_at > (int64_t)((group->spec->max_stall + 1) * 1e9))
 		lg_history_count(&group->history, LG_G_UNSETTLED, 1, -1,
-				 "not all members were in the group again after %g s", group->spec->max_stall);
+				 "not all members had rejoined the group after %g s", group->spec->max_stall);
 }
 
 static void *supervise(void *arg)

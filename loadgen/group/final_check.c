@@ -32,7 +32,7 @@ static int scan_partition(struct check *check, struct lg_scan *scan, struct kt_e
 	scan->cursor.arg = check;
 	if (lg_scan(scan, &check->cluster, &why) == 0)
 		return 0;
-	return kt_fail(err, why.code, "%s-%d cannot be read on from offset %" PRId64 ": %s", scan->topic,
+	return kt_fail(err, why.code, "%s-%d cannot be read beyond offset %" PRId64 ": %s", scan->topic,
 		       (int)scan->partition, scan->cursor.position, why.text);
 }
 
@@ -80,11 +80,11 @@ static int on_copy(void *arg, int64_t offset, const struct kw_batch *batch, cons
 	if (received.partition < 0 || received.partition >= check->history->npartitions ||
 	    received.partition % check->group->ntarget != check->partition ||
 	    !lg_offset_set_has(&check->history->partitions[received.partition].processed, source)) {
-		on_damaged_copy(check, offset, "no member wrote it there");
+		on_damaged_copy(check, offset, "no group member wrote this record to this partition");
 		return 0;
 	}
 	if (lg_group_record_state(check->group, &received) != LG_PAYLOAD_INTACT)
-		on_damaged_copy(check, offset, "it differs from its source");
+		on_damaged_copy(check, offset, "the copy differs from the source record");
 	count_copy(check, received.partition, source, offset);
 	return 0;
 }
@@ -154,7 +154,8 @@ static int read_source(struct check *check, bool compacted, struct kt_err *err)
 			continue;
 		absent = lg_offset_set_count(processed, scan.log_start) - check->found;
 		if (absent > 0)
-			lg_history_count(check->history, LG_G_NOT_IN_LOG, absent, check->partition, "of the source");
+			lg_history_count(check->history, LG_G_NOT_IN_LOG, absent, check->partition,
+					 "of the source topic");
 	}
 	return err->code;
 }

@@ -185,7 +185,7 @@ void lg_history_process(struct lg_history *history, int32_t partition, int64_t o
 	int seen = lg_offset_set_add(&at->processed, offset);
 
 	if (seen < 0)
-		kt_fail(&history->failure, KT_ENOMEM, "cannot keep track of offset %" PRId64, offset);
+		kt_fail(&history->failure, KT_ENOMEM, "out of memory for tracking offset %" PRId64, offset);
 	else if (seen && offset < floor)
 		lg_history_count(history, LG_G_REPROCESSED_COMMITTED, 1, partition, "at offset %" PRId64, offset);
 	else

@@ -25,7 +25,7 @@
 	X(LG_G_NOT_IN_LOG, "processedButNotInLog", "record", "processed, but aborted or not in the log") \
 	X(LG_G_CORRUPT, "corrupt", "record", "corrupt") \
 	X(LG_G_WENT_BACK, "offsetsWentBack", "committed offset", "went back") \
-	X(LG_G_NEVER_COMMITTED, "offsetsNeverCommitted", "offset", "returned that no member committed") \
+	X(LG_G_NEVER_COMMITTED, "offsetsNeverCommitted", "offset", "returned by OffsetFetch but never committed") \
 	X(LG_G_UNFENCED, "staleCommitsAccepted", "commit", "accepted from a member that had lost the partition") \
 	X(LG_G_STALLED, "stalledPartitions", "partition", "stalled") \
 	X(LG_G_UNSETTLED, "stalledRebalances", "rebalance", "stalled") \

@@ -41,7 +41,7 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	enum lg_payload_state state = lg_group_record_state(member->group, &received);
 
 	if (state == LG_PAYLOAD_CORRUPT)
-		on_damaged(owned, offset, "it differs from what was sent");
+		on_damaged(owned, offset, "the consumed record differs from the produced record");
 	if (state != LG_PAYLOAD_INTACT)
 		return 0;
 	if (member->records == member->group->spec->records ||

@@ -52,12 +52,13 @@ int lg_hist_add_json(struct kh_hist *sum, const json_t *json, struct kt_err *err
 
 	if (json_unpack((json_t *)json, "{s:s, s:I, s:I, s:I, s:I}", "histogram", &encoded, "count", &count, "min",
 			&min, "max", &max, "clamped", &clamped))
-		return kt_fail(err, KT_ECORRUPT, "a histogram is missing");
+		return kt_fail(err, KT_ECORRUPT, "the result lacks a latency histogram");
 	rc = kh_init_latency(&part, err);
 	if (rc == 0)
 		rc = kh_add_encoded(&part, encoded, err);
 	if (rc == 0 && (count != part.total || clamped < 0 || clamped > count || !kh_refine(&part, min, max)))
-		rc = kt_fail(err, KT_ECORRUPT, "a histogram contradicts its summary");
+		rc = kt_fail(err, KT_ECORRUPT,
+			     "a latency histogram in the result does not match the summary figures stored with it");
 	part.clamped = clamped;
 	if (rc == 0)
 		rc = kh_add(sum, &part, err);

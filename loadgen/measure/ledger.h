@@ -54,7 +54,7 @@ const char *lg_guarantee_text(const struct lg_guarantee *guarantee);
 	X(reordered, "reordered", "reordered", guarantee->ordered)                          \
 	X(corrupt, "corrupt", "corrupt", true)                                              \
 	X(misplaced, "misplaced", "not at the acknowledged offset", true)                   \
-	X(inconsistent, "inconsistent", "skipped or moved in the live read", guarantee->kept) \
+	X(inconsistent, "inconsistent", "skipped or moved for the live consumer", guarantee->kept) \
 	X(refused_present, "refusedButPresent", "refused but present", true)                \
 	X(aborted_present, "abortedButVisible", "aborted but visible", true)                \
 	X(unsent_present, "neverSentButPresent", "never sent but present", true)            \

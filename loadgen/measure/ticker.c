@@ -94,7 +94,7 @@ static FILE *open_log(const struct lg_phase *phase, const char *out, const char 
 	snprintf(path, PATH_MAX, "%s/%s.hlog", out, phase->name);
 	log = fopen(path, mode);
 	if (!log)
-		kt_fail(err, KT_EFILE, "%s cannot be written: %s", path, strerror(errno));
+		kt_fail(err, KT_EFILE, "cannot write %s: %s", path, strerror(errno));
 	return log;
 }
 
@@ -130,7 +130,7 @@ int lg_ticker_start(struct lg_load *load, const char *out, bool progress, struct
 
 	*ticker = NULL;
 	if (!made)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	made->load = load;
 	made->progress = progress;
 	made->start = made->logged = lg_now();

@@ -80,7 +80,7 @@ void lg_around_print(const json_t *result, FILE *out)
 	json_t *step;
 	size_t i;
 
-	kt_table_init(&table, "step", "at s", "p99 ms before", "during", "after", "errors before", "during", "after",
+	kt_table_init(&table, "step", "time, s", "p99 ms before", "during", "after", "errors before", "during", "after",
 		      NULL);
 	json_array_foreach (json_object_get(result, "steps"), i, step)
 		if (json_object_get(step, "load"))

@@ -29,7 +29,7 @@ static int check_target(const struct lg_plan *plan, const char *topic, struct kt
 				       plan->phases[i].name);
 	lg_cleanup_update(&cleanup, plan, topic);
 	if (cleanup.compacts)
-		return kt_fail(err, KT_EUSAGE, "cannot verify a copy in topic %s: it is compacted", topic);
+		return kt_fail(err, KT_EUSAGE, "cannot verify a copy in topic %s: the topic is compacted", topic);
 	return 0;
 }
 
@@ -181,7 +181,7 @@ static void print_group(const json_t *group, int role, FILE *out)
 		  role == LG_COPY ? "to " : "", lg_string(group, "to"), role == LG_COPY ? ", " : "",
 		  lg_integer(group, "members"), lg_string(group, "protocol"),
 		  json_is_true(json_object_get(group, "complete")) ? "" : "; not fully verified");
-	fprintf(out, "    processed %lld, skipped %lld, reprocessed before a commit %lld, after it %lld\n",
+	fprintf(out, "    processed %lld, skipped %lld, reprocessed before a commit %lld, after a commit %lld\n",
 		n[LG_G_PROCESSED], n[LG_G_SKIPPED], n[LG_G_REPROCESSED], n[LG_G_REPROCESSED_COMMITTED]);
 	fprintf(out, "    commits %lld, offsets that went back %lld, stalled partitions %lld\n", n[LG_G_COMMITS],
 		n[LG_G_WENT_BACK], n[LG_G_STALLED]);

@@ -85,7 +85,7 @@ static int check_workers(struct kt_json *results, size_t n, struct kt_err *err)
 		json_int_t index = (size_t)i < n ? worker_member(&results[i], "index") : count;
 
 		if (index < i)
-			return kt_fail(err, KT_EUSAGE, "worker %lld is given twice", index);
+			return kt_fail(err, KT_EUSAGE, "the result of worker %lld is given twice", index);
 		if (index > i)
 			return kt_fail(err, KT_EUSAGE, "the result of worker %lld of %lld is missing", i, count);
 	}
@@ -252,7 +252,8 @@ static void add_verdict(json_t *merged, const json_t *result, size_t worker)
 			json_array_append_new(json_object_get(merged, "findings"),
 					      json_sprintf("worker %zu: %s", worker, json_string_value(finding)));
 	if (!*doubt && read_too_early(merged, result))
-		doubt = "the final read began before the last step ended; set \"verifyAt\"";
+		doubt = "the final verification began before the scenario's last step ended; set \"verifyAt\" in the "
+			"scenario";
 	if (*doubt && !*lg_string(merged, "doubt"))
 		json_object_set_new(merged, "doubt", json_sprintf("worker %zu: %s", worker, doubt));
 }

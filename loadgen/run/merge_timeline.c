@@ -45,7 +45,7 @@ static int add_interval(struct kh_hist *hist, struct source *source, const char 
 		added = kh_add_encoded(hist, strrchr(line, ',') + 1, NULL) == 0;
 	}
 	free(line);
-	return added ? 0 : kt_fail(err, KT_ECORRUPT, "%s is damaged or incomplete", source->path);
+	return added ? 0 : kt_fail(err, KT_ECORRUPT, "%s is corrupt or incomplete", source->path);
 }
 
 /* NULL if the worker was not running in this second of the phase. */

@@ -141,7 +141,7 @@ function renderTimeline({phases, steps}) {
 	const bands = steps.map((s, i) => ({...s, color: GREY, label: String(i + 1), title: s.step})).filter(s => s.load)
 		.concat(phases.flatMap(p => p.outages).map(o => ({...o, color: '#d52b00', title: 'unavailable'})));
 	const axes = {bands, xFormat: s => count(s) + ' s'};
-	section('Throughput, records per second', note(bands.length ? 'Grey: numbered steps. Red: unavailable.' : ''),
+	section('Throughput, records per second', note(bands.length ? 'Grey: scenario steps. Red: writes unavailable.' : ''),
 		chart([over(whole, 'acknowledged', s => s.acked / s.seconds), over(whole, 'errors', s => s.errors / s.seconds)],
 			{...axes, yFormat: count}));
 	section('Response time', chart(['p50', 'p99', 'p99.9', 'max'].map(name => over(seconds, name, s => s[name])),
@@ -150,17 +150,17 @@ function renderTimeline({phases, steps}) {
 
 function renderSteps(steps) {
 	const periods = (step, format) => step.load ? Object.values(step.load).map(format).join(' / ') : '-';
-	section('Steps', table(['step', 'at', 'took', 'outcome', 'p99 before / during / after', 'errors'],
+	section('Steps', table(['step', 'start', 'duration', 'outcome', 'p99 before / during / after', 'errors'],
 		steps.map((s, i) => [`${i + 1}. ${s.step}`, number(s.at) + ' s', duration(s.seconds * 1e9), s.ok ? 'ok' : s.why,
 			periods(s, p => p.acked ? duration(p.p99Ns) : '-'), periods(s, p => count(p.errors))])));
 }
 
 function renderGroups(phases) {
 	const groups = phases.flatMap(p => ['group', 'copy'].filter(role => p[role]).map(role => [`${p.name}, ${role}`, p[role]]));
-	const counts = {processed: 'processed', skipped: 'skipped', reprocessed: 'reprocessed', offsetsWentBack: 'offsets went back',
-		stalledPartitions: 'stalled', copied: 'copied', copiesMissing: 'missing', copiesDuplicated: 'duplicated'};
+	const counts = {processed: 'processed', skipped: 'skipped', reprocessed: 'reprocessed', offsetsWentBack: 'offset regressions',
+		stalledPartitions: 'stalled partitions', copied: 'copied', copiesMissing: 'copies missing', copiesDuplicated: 'copies duplicated'};
 	if (groups.length)
-		section('Consumer groups', table(['group', ...Object.values(counts), 'pause: median / longest'],
+		section('Consumer groups', table(['group', ...Object.values(counts), 'rebalance pause: median / longest'],
 			groups.map(([name, {total, pauseNs}]) => [name, ...Object.keys(counts).map(key => count(total[key])),
 				pauseNs.count ? `${duration(pauseNs.p50)} / ${duration(pauseNs.max)}` : '-'])));
 }
@@ -171,7 +171,7 @@ function renderRun(result) {
 		doubt ? ['inconclusive', 'Inconclusive'] : ['pass', result.finalRead ? 'OK' : 'OK (records were not verified)'];
 	heading(result.name || 'loadgen run', `${result.target}, ${new Date(result.beganMs).toISOString()}` +
 		(result.workers ? `, ${result.workers} workers` : ''), kind, verdict, [...result.findings.slice(0, 20), doubt]);
-	document.body.append(table(['phase', 'acked', 'per second', ...findings, 'unavailable', 'p99'],
+	document.body.append(table(['phase', 'acked', 'acked/s', ...findings, 'unavailable', 'p99'],
 		phases.map(p => [`${p.name} (${p.engine})`, count(p.records.acked), number(p.perSecond.acked),
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
 			duration(p.latencyNs.response.p99)])),
@@ -180,7 +180,7 @@ function renderRun(result) {
 	renderTimeline(result);
 	if (result.steps.length)
 		renderSteps(result.steps);
-	section('Latency spectrum', spectrum(phases.flatMap(p =>
+	section('Latency by percentile', spectrum(phases.flatMap(p =>
 		[[p.name + ': response time', p.latencyNs.response], [p.name + ': service time', p.latencyNs.service]])));
 }
 
@@ -192,17 +192,17 @@ function renderComparison(comparison, margin) {
 		effect: comparison[key], same: comparison[key + 'Same'],
 		margin: ['cpu', 'service'].includes(key) && margin >= 0 ? margin : undefined,
 		unit: key === 'throughput' ? 'PerSecond' : 'Ns', format: key === 'throughput' ? number : duration}));
-	section('doseUs' in comparison ? `Dose of ${comparison.doseUs} µs` : 'B against A, with 95 % intervals',
+	section('doseUs' in comparison ? `Added delay of ${comparison.doseUs} µs` : 'B against the baseline A, with 95 % confidence intervals',
 		table(['', 'A', 'B', 'B - A', 'B / A - 1'], measures.map(({name, effect, unit, format}) => [name,
 			format(effect['a' + unit]), format(effect['b' + unit]), range(effect['difference' + unit], format),
 			range(effect.share, percent)])),
-		html('br', {}), legend([{name: 'B against A', color: COLORS[1]}, {name: 'A against A', color: GREY},
+		html('br', {}), legend([{name: 'B against A', color: COLORS[1]}, {name: 'A against A (noise)', color: GREY},
 			...margin >= 0 ? [{name: 'margin, ' + percent(margin), color: COLORS[2]}] : []]), ...measures.map(intervalPlot));
 }
 
 function renderApis(apis) {
 	const cells = effect => [duration(effect.aNs), duration(effect.bNs), range(effect.differenceNs, duration)];
-	section('Latency by API', table(['', 'share', 'p50 A', 'p50 B', 'B - A', 'p99 A', 'p99 B', 'B - A'],
+	section('Latency by API', table(['', 'share of requests', 'p50 A', 'p50 B', 'B - A', 'p99 A', 'p99 B', 'B - A'],
 		Object.entries(apis).map(([name, api]) => [name, percent(api.share), ...cells(api.p50), ...cells(api.p99)])));
 }
 
@@ -216,9 +216,9 @@ function renderMemory({retained, allocated, readings, growing, heapBytes, proces
 		[row('retained', retained), ...allocated ? [row('allocated', allocated)] : []]),
 		table(['process', 'at the end', 'B - A per million requests', ''], Object.entries(process).map(([key, gauge]) => {
 			const format = key === 'resident' ? bytes : number;
-			return [GAUGES[key], format(gauge.level), range(gauge.perRequest, n => format(n * 1e6)), gauge.growing ? 'growing' : 'level'];
+			return [GAUGES[key], format(gauge.level), range(gauge.perRequest, n => format(n * 1e6)), gauge.growing ? 'growing' : 'stable'];
 		})),
-		note(`B's memory ${growing ? 'had not levelled off' : 'was level'} at the end, with a heap of ${bytes(heapBytes)}. ` +
+		note(`B's memory ${growing ? 'had not levelled off' : 'was stable'} at the end, with a heap of ${bytes(heapBytes)}. ` +
 			'The plot shows the growth during the requests of each variant.'),
 		chart(['A', 'B'].map(name => ({name, points: [[0, 0],
 			...readings.filter(r => r.variant === name).map(r => [r.requests, r.retainedBytes])]})),
@@ -238,7 +238,7 @@ function renderCost(result) {
 	heading(result.name || 'loadgen cost', (result.line ? '' : `A: ${name(result.a)}. B: ${name(result.b)}. `) +
 		(result.workload ? `Workload: ${result.workload.name}. ` : '') +
 		(result.rate ? `${count(result.rate)} requests/s on ${result.connections} connections. ` : '') +
-		`${result.machine.processors} × ${result.machine.processor}, load ${number(result.machine.load)}.`,
+		`${result.machine.processors} × ${result.machine.processor}, load average ${number(result.machine.load)}.`,
 		result.verdict, result.verdict, [result.why, ...result.notes]);
 	result.comparisons.forEach(comparison => renderComparison(comparison, result.margin));
 	if (!result.windows)
@@ -246,9 +246,9 @@ function renderCost(result) {
 	for (const [part, render] of [[result.apis, renderApis], [result.memory, renderMemory], [result.sweep, renderSweep]])
 		if (part)
 			render(part);
-	section('Latency spectrum', spectrum([['A', result.latencyNs.a], ['B', result.latencyNs.b]]));
+	section('Latency by percentile', spectrum([['A', result.latencyNs.a], ['B', result.latencyNs.b]]));
 	for (const key of ['cpu', 'p50', 'p99', 'throughput'].filter(key => result.comparisons[0][key]))
-		section(`Windows: ${MEASURES[key]}`, chart(['A', 'B'].map(variant => ({name: variant,
+		section(`${MEASURES[key]} in each measurement window`, chart(['A', 'B'].map(variant => ({name: variant,
 			points: result.windows.filter(w => w.variant === variant && key in w).map(w => [w.at, w[key]])
 				.sort((a, b) => a[0] - b[0])})),
 			{xFormat: s => count(s) + ' s', yFormat: key === 'throughput' ? count : duration}));

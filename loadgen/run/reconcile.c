@@ -102,7 +102,7 @@ static int read_line(struct lines *lines, const char *file, const char *text, si
 		*err = why;
 		err->line = number;
 		if (another)
-			snprintf(err->text, sizeof err->text, "not a row of AuditObserver: %.450s", why.text);
+			snprintf(err->text, sizeof err->text, "the line is not an AuditObserver row: %.450s", why.text);
 		kt_clean(err->text);
 	}
 	return why.code;
@@ -156,10 +156,11 @@ static int check(const struct lines *lines, const char *const files[2], struct k
 		int64_t length = first->end - first->start;
 
 		if (i > 0 && by_bucket(line - 1, line) == 0)
-			return kt_fail(err, KT_ECORRUPT, "%s:%d: duplicate of the bucket in line %d",
+			return kt_fail(err, KT_ECORRUPT, "%s:%d: duplicate of the time bucket in line %d",
 				       files[line->second], line->number, line[-1].number);
 		if (line->end - line->start != length || line->start % length != first->start % length)
-			return kt_fail(err, KT_ECORRUPT, "%s:%d: the bucket length differs from that in %s:%d",
+			return kt_fail(err, KT_ECORRUPT,
+				       "%s:%d: the length of the time bucket differs from that in %s:%d",
 				       files[line->second], line->number, files[first->second], first->number);
 	}
 	return 0;
@@ -210,7 +211,7 @@ static int sum(const struct lines *lines, const char *const files[2], struct lg_
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 		/* A topic has at least what each of its buckets has. */
 		if (!add(bucket, &lines->v[i]) || !add(topic, &lines->v[i]))
-			return kt_fail(err, KT_ERANGE, "%s:%d: the sums of topic \"%.100s\" are above 2^63-1",
+			return kt_fail(err, KT_ERANGE, "%s:%d: the totals of topic \"%.100s\" exceed 2^63-1",
 				       files[lines->v[i].second], lines->v[i].number, lines->v[i].topic);
 	}
 	out->same = out->ntopics > 0;   /* audits that never wrote a row prove nothing */
@@ -329,12 +330,12 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 	}
 	print_rows(reconciliation->topics, reconciliation->ntopics, true, out);
 	if (all ? reconciliation->nbuckets > 0 : unequal > 0) {
-		fprintf(out, "\n%s\n", all ? "buckets" : "buckets that are not equal");
+		fprintf(out, "\n%s\n", all ? "buckets" : "time buckets whose counts differ");
 		print_rows(reconciliation->buckets, reconciliation->nbuckets, all, out);
 	}
 	if (reconciliation->folded)
-		fprintf(out, "\ninconclusive: topics beyond an observer's limit are counted together, as (other); "
-			"observer.AuditObserver.limit must be greater\n");
+		fprintf(out, "\ninconclusive: AuditObserver reached its topic limit and counted the remaining topics "
+			"together as (other); raise observer.AuditObserver.limit\n");
 	else
-		fprintf(out, "\n%s\n", reconciliation->same ? "ok" : "not the same");
+		fprintf(out, "\n%s\n", reconciliation->same ? "ok" : "the record counts differ");
 }

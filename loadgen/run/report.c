@@ -18,13 +18,12 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 		snprintf(buf, size, "no rate was set: the load was closed-loop, so the schedule lag is 0 and "
 			 "the response time is the service time");
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
-		snprintf(buf, size, "the client's queue or connection had no room for %" PRId64 " when they were due, "
-			 "and the schedule lag reached %.1f ms (p99): the broker, or the client's settings, take less "
-			 "than this rate",
+		snprintf(buf, size, "the client's queue or connection was full for %" PRId64 " scheduled sends, which "
+			 "were up to %.1f ms late (p99): the broker or the client's settings cannot sustain this rate",
 			 (int64_t)load->counters.held, (double)lag / 1e6);
 	else if (late)
-		snprintf(buf, size, "the generator was the limit: its own schedule lag reached %.1f ms (p99), so the "
-			 "response times are not the broker's", (double)lag / 1e6);
+		snprintf(buf, size, "loadgen itself was the bottleneck: it sent up to %.1f ms late (p99), so the "
+			 "response times overstate the broker's latency", (double)lag / 1e6);
 	return buf;
 }
 
@@ -40,7 +39,7 @@ static void report_plan(const struct lg_load *load, FILE *out)
 	fprintf(out, "(%d partition%s), engine %s, acks=%s, codec %s\n",
 		(int)load->npartitions, load->npartitions == 1 ? "" : "s", lg_engine_names[phase->engine],
 		phase->acks < 0 ? "all" : phase->acks == 0 ? "0" : "1", kw_codec_name(phase->codec));
-	fprintf(out, "  asked        ");
+	fprintf(out, "  requested    ");
 	if (rate->from + rate->to == 0)
 		fprintf(out, "as fast as possible");
 	else if (rate->from == rate->to)
@@ -69,8 +68,9 @@ static void report_counts(const struct lg_load *load, FILE *out)
 		fprintf(out, ", %.1f records per request", load->records_per_request);
 	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s\n", (int64_t)counters->acked,
 		lg_load_rate(load, counters->acked, lg_load_end(load)));
-	fprintf(out, "  refused      %-10" PRId64 " refused with batch %" PRId64 ", failed %" PRId64
-		", unknown %" PRId64, (int64_t)counters->refused, (int64_t)counters->refused_with_batch,
+	fprintf(out, "  refused      %-10" PRId64 " refused with an invalid record's batch %" PRId64 ", failed "
+		"%" PRId64 ", outcome unknown %"
+		PRId64, (int64_t)counters->refused, (int64_t)counters->refused_with_batch,
 		(int64_t)counters->failed, (int64_t)counters->unknown);
 	if (counters->not_sent > 0)
 		fprintf(out, ", not sent %" PRId64, (int64_t)counters->not_sent);
@@ -133,8 +133,10 @@ static void report_view(const struct lg_run_phase *phase, FILE *out)
 
 		if (!view->illegal)
 			continue;
-		fprintf(out, "  librdkafka's view of %s (%s)%s\n", view->illegal->name, view->illegal->what,
-			view->made ? ", one batch of three records" : ": it never builds such a batch");
+		fprintf(out, "  librdkafka's delivery reports for %s (%s)%s\n",
+			view->illegal->name, view->illegal->what,
+			view->made ? ", one batch of three records" :
+			": none, because librdkafka cannot build such a batch");
 		for (int r = 0; r < LG_VIEW_RECORDS && view->made; r++)
 			fprintf(out, "    %-8s %s (%d): %s\n", r == LG_VIEW_ILLEGAL ? "illegal" : "legal",
 				lg_code_name(view->records[r].code), view->records[r].code, view->records[r].text);
@@ -151,7 +153,7 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 	lg_run_tally(run, i, -1, &tally);
 	fprintf(out, "  guarantee    %s\n", lg_guarantee_text(&load->guarantee));
 	if (!load->guarantee.once && load->guarantee.counted && tally.duplicated > 0)
-		fprintf(out, "               the client resent at most %" PRId64 "\n", load->guarantee.resent);
+		fprintf(out, "               the client resent at most %" PRId64 " records\n", load->guarantee.resent);
 	if (!run->verified) {
 		fprintf(out, "  verified     no: %s\n", run->doubt);
 		return;
@@ -162,7 +164,7 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		tally.duplicated && lg_duplicates_allowed(&tally, &load->guarantee) ? " (allowed)" : "",
 		tally.reordered,
 		tally.reordered && !load->guarantee.ordered ? " (allowed)" : "", tally.corrupt);
-	fprintf(out, "               refused but present %" PRId64 ", unacknowledged but present %" PRId64 "\n",
+	fprintf(out, "               in the log although refused %" PRId64 ", although unacknowledged %" PRId64 "\n",
 		tally.refused_present, tally.unacked_present);
 	if (tally.unsent_present > 0)
 		fprintf(out, "               never sent but present %" PRId64 "\n", tally.unsent_present);
@@ -172,7 +174,8 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		fprintf(out, "               aborted %" PRId64 ", aborted but visible %" PRId64 "\n",
 			tally.fates[LG_ABORTED], tally.aborted_present);
 	if (tally.expired + tally.compacted > 0)
-		fprintf(out, "               expired %" PRId64 ", compacted %" PRId64 "\n", tally.expired,
+		fprintf(out, "               removed by retention %" PRId64 ", by compaction %" PRId64 "\n",
+			tally.expired,
 			tally.compacted);
 }
 
@@ -183,7 +186,7 @@ static void report_phase(const struct lg_run *run, int i, const json_t *result, 
 
 	report_plan(&phase->load, out);
 	if (!phase->load.started) {
-		fprintf(out, "  not begun%s%s\n", phase->err.code ? ": " : "", phase->err.text);
+		fprintf(out, "  the phase did not start%s%s\n", phase->err.code ? ": " : "", phase->err.text);
 		return;
 	}
 	report_counts(&phase->load, out);
@@ -197,7 +200,7 @@ static void report_phase(const struct lg_run *run, int i, const json_t *result, 
 	if (lg_limit_text(&phase->load, limit, sizeof limit)[0])
 		fprintf(out, "  note: %s\n", limit);
 	if (phase->load.counters.events > 0)
-		fprintf(out, "  note: the client reported %" PRId64 " disturbances, the last one: %s\n",
+		fprintf(out, "  note: the client reported %" PRId64 " errors; the last was: %s\n",
 			(int64_t)phase->load.counters.events, phase->load.event);
 	if (phase->err.code)
 		fprintf(out, "  ended early: %s\n", phase->err.text);
@@ -216,11 +219,13 @@ static void report_reader(const struct lg_run *run, FILE *out)
 
 		foreign += at->foreign;
 		if (at->damage[0])
-			lg_printf(out, "  corrupt in %s-%d: %s\n", at->topic, (int)at->partition, at->damage);
+			lg_printf(out, "  corrupt data in partition %s-%d: %s\n",
+				  at->topic, (int)at->partition, at->damage);
 	}
-	fprintf(out, "  note: the broker also served the verifying consumer during the load\n");
+	fprintf(out, "  note: loadgen's verifying consumer also read from the broker during the load, which adds to "
+		"that load\n");
 	if (foreign > 0)
-		fprintf(out, "  %" PRId64 " records of others were in the same partitions\n", foreign);
+		fprintf(out, "  %" PRId64 " records in the same partitions were not written by this run\n", foreign);
 }
 
 static void report_steps(const json_t *result, FILE *out)

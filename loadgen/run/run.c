@@ -36,8 +36,8 @@ static void add_hint(struct kt_err *err)
 {
 	size_t n = strlen(err->text);
 
-	snprintf(err->text + n, sizeof err->text - n, "; to create it give --partitions N, or name it under \"topics\" "
-		 "in the scenario");
+	snprintf(err->text + n, sizeof err->text - n,
+		 "; to create the topic, give --partitions N or list it under \"topics\" in the scenario");
 }
 
 static int look_at_topic(const struct lg_plan *plan, struct lg_run_topic *topic, struct kt_err *err)
@@ -55,7 +55,7 @@ static int prepare_topics(struct lg_run *run, struct kt_err *err)
 
 	run->topics = calloc((size_t)run->plan->nphases, sizeof *run->topics);
 	if (!run->topics)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	list_topics(run);
 	for (int i = 0; i < run->plan->ntopics && rc == 0; i++)
 		rc = lg_cluster_create(run->plan, &run->plan->topics[i], err);
@@ -79,7 +79,7 @@ static int prepare_phases(struct lg_run *run, struct kt_err *err)
 
 	run->phases = calloc((size_t)run->plan->nphases, sizeof *run->phases);
 	if (!run->phases)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int i = 0; i < run->plan->nphases && rc == 0; i++) {
 		const struct lg_run_topic *topic = topic_of(run, run->plan->phases[i].topic);
 
@@ -191,7 +191,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	phase->load.origin = run->start;
 	phase->load.end = phase->load.phase->until_steps ? &run->steps_end : NULL;
 	if (lg_ticker_start(&phase->load, opts->out, opts->progress, &ticker, &phase->err)) {
-		lg_run_doubt(run, "phase %s did not begin: %s", phase->load.phase->name, phase->err.text);
+		lg_run_doubt(run, "phase %s did not start: %s", phase->load.phase->name, phase->err.text);
 		return;
 	}
 	lg_groups_start(phase);
@@ -218,9 +218,10 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		 phase->load.phase->max_unavailable < 0)
 		lg_run_doubt(run, "writes were still failing when the load ended");
 	else if (untried && !lg_stopped())
-		lg_run_doubt(run, "phase %s did not try %s%s: send more records, or raise its share",
+		lg_run_doubt(run, "phase %s did not test the invalid record kind %s%s: send more records, or raise "
+			     "that kind's share",
 			     phase->load.phase->name, untried->name,
-			     lg_outcomes_rejected(&phase->load.outcomes, untried) ? " with every value" : "");
+			     lg_outcomes_rejected(&phase->load.outcomes, untried) ? " with every invalid payload" : "");
 }
 
 static void await_start(struct lg_run *run)

@@ -42,7 +42,8 @@ int lg_step_node_answer(int status, const char *answer, struct lg_step_result *r
 	snprintf(result->message, sizeof result->message, "%s", why ? why : "");
 	kt_clean(result->message);
 	json_decref(json);
-	return result->done ? 0 : kt_fail(err, KT_EPEER, "the control API returned %d: %s", status, result->message);
+	return result->done ? 0 : kt_fail(err, KT_EPEER, "the control API returned HTTP status %d: %s",
+					  status, result->message);
 }
 
 int lg_step_node(const struct lg_step *step, const char *control, int timeout, struct lg_step_result *result,

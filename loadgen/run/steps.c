@@ -96,7 +96,8 @@ void lg_step_judge(const struct lg_step *step, struct lg_step_result *result)
 	for (int i = 0; i < step->nmessages && result->ok; i++) {
 		result->ok = strstr(result->message, step->messages[i]) != NULL;
 		if (!result->ok)
-			snprintf(result->why, sizeof result->why, "the message lacks \"%s\"", step->messages[i]);
+			snprintf(result->why, sizeof result->why, "the error message does not contain \"%s\"",
+				 step->messages[i]);
 	}
 }
 
@@ -135,7 +136,7 @@ static void take_answer(struct lg_step_result *result, int16_t error, struct kw_
 
 static int no_memory(struct kt_err *err)
 {
-	return kt_fail(err, KT_ENOMEM, "no memory");
+	return kt_fail(err, KT_ENOMEM, "out of memory");
 }
 
 static int update_features(const struct lg_step *step, struct kc_conn *conn, int64_t deadline, struct kw_arena *arena,
@@ -151,7 +152,7 @@ static int update_features(const struct lg_step *step, struct kc_conn *conn, int
 	if (!request || !update)
 		return no_memory(err);
 	if (version < 0)
-		return kt_fail(err, KT_EVERSION, "the broker does not offer UpdateFeatures");
+		return kt_fail(err, KT_EVERSION, "the broker does not support UpdateFeatures");
 	update->feature = kw_str(step->feature);
 	update->maxVersionLevel = (int16_t)step->level;
 	if (version == 0)
@@ -269,7 +270,8 @@ static int find_control(struct lg_steps *steps, struct kt_err *err)
 		snprintf(steps->control, sizeof steps->control, "%s", url);
 	kw_arena_fini(&arena);
 	if (why.code == KT_EVERSION)
-		return kt_fail(err, KT_EUSAGE, "stopNode and startNode need a fakebroker; use an \"exec\" step");
+		return kt_fail(err, KT_EUSAGE, "the steps stopNode and startNode work only on a fakebroker; for other "
+			       "brokers, use an \"exec\" step");
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 }
 

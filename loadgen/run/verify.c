@@ -126,7 +126,8 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	log->records++;
 	if (state == LG_PAYLOAD_INTACT && !received.has_create_time && verifier->topic->cleanup.described &&
 	    !verifier->topic->cleanup.append_time) {
-		snprintf(damage, sizeof damage, "the batch has LogAppendTime, but the topic has CreateTime");
+		snprintf(damage, sizeof damage,
+			 "the batch's timestamp type is LogAppendTime, but the topic is configured with CreateTime");
 		state = LG_PAYLOAD_CORRUPT;
 	}
 	if (state != LG_PAYLOAD_FOREIGN)
@@ -215,12 +216,15 @@ static void explain_missing(struct verifier *verifier, const struct lg_scan *sca
 	if (cleanup->compacts && scan->cursor.records > 0)
 		log_bytes = log_bytes / scan->cursor.records * MIN(log->log_end - log->log_start, INT32_MAX);
 	if (!cleanup->described && verifier->expired + verifier->superseded > 0)
-		lg_run_doubt(run, "%s-%d lacks records that cleanup may have removed, but DescribeConfigs failed",
+		lg_run_doubt(run,
+			     "%s-%d lacks records; DescribeConfigs failed, so loadgen cannot tell whether "
+			     "retention or compaction removed them",
 			     log->topic, (int)log->partition);
 	else if (verifier->expired > 0 && !lg_cleanup_explains(cleanup, run->plan, log->topic, log->partition,
 							       log->log_start, verifier->youngest_expired, log_bytes))
 		lg_run_doubt(run,
-			     "%s-%d: %lld records are below the log start offset, and retention does not explain it",
+			     "%s-%d: %lld records are below the log start offset, and the topic's retention settings "
+			     "do not explain their removal",
 			     log->topic, (int)log->partition, (long long)verifier->expired);
 }
 
@@ -286,7 +290,10 @@ static void finish_live_reader(struct lg_run *run)
 		}
 	}
 	if (!lg_reader_wait(run->reader, BRIEF_IDLE_MS, !run->stopped) && !lg_stopped() && more_ms > 0) {
-		fprintf(stderr, "loadgen: the live consumer is stuck; waiting up to %.0f s for it\n", more_ms / 1e3);
+		fprintf(stderr,
+			"loadgen: the consumer that verifies records during the load is stuck; waiting up to "
+			"%.0f s for it\n",
+			more_ms / 1e3);
 		lg_reader_wait(run->reader, more_ms, true);
 	}
 	lg_reader_stop(run->reader);
@@ -309,9 +316,9 @@ static void check_live_end(const struct verifier *verifier, const struct lg_read
 	const struct lg_log_check *log = verifier->log;
 
 	if (live->position >= log->log_start && live->position < MIN(live->target, log->log_end))
-		lg_run_doubt(verifier->run, "the live consumer stopped at offset %lld of %s-%d: %s",
+		lg_run_doubt(verifier->run, "the verifying consumer stopped at offset %lld of %s-%d: %s",
 			     (long long)live->position, log->topic, (int)log->partition,
-			     live->trouble[0] ? live->trouble : "no more records came");
+			     live->trouble[0] ? live->trouble : "no more records arrived");
 }
 
 /* The checks that span the partitions of a topic, whose logs are the last ones. */

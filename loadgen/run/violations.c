@@ -32,10 +32,10 @@ static void add_lost_range(json_t *lines, const char *topic, const struct lg_los
 
 	strftime(time, sizeof time, "%FT%TZ", gmtime_r(&second, &utc));
 	if (range->offset == LG_NO_OFFSET)
-		add_line(lines, "%s-%d: lost sequence numbers %" PRId64 " to %" PRId64, topic, (int)range->partition,
-			 range->sequence, range->sequence + range->count - 1);
+		add_line(lines, "%s-%d: lost the records with loadgen's sequence numbers %" PRId64 " to %" PRId64,
+			 topic, (int)range->partition, range->sequence, range->sequence + range->count - 1);
 	else
-		add_line(lines, "%s-%d: lost offsets %" PRId64 " to %" PRId64 ", acknowledged from %s", topic,
+		add_line(lines, "%s-%d: lost offsets %" PRId64 " to %" PRId64 ", first acknowledged at %s", topic,
 			 (int)range->partition, range->offset, range->offset + range->count - 1, time);
 }
 
@@ -77,13 +77,16 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 		add_line(lines, "%s-%d: the end offset went back from %" PRId64 " (acknowledged or read) to %" PRId64,
 			 log->topic, partition, log->known_end, log->log_end);
 	if (log->reused > 0)
-		add_line(lines, "%s-%d: %" PRId64 " offset%s acknowledged twice, from offset %" PRId64, log->topic,
-			 partition, log->reused, plural(log->reused), log->first_reused);
+		add_line(lines, "%s-%d: %" PRId64 " offset%s acknowledged twice, starting at offset %" PRId64,
+			 log->topic, partition, log->reused, plural(log->reused), log->first_reused);
 	if (log->bad_batches > 0)
-		add_line(lines, "%s-%d: the live consumer got a batch with a wrong CRC", log->topic, partition);
+		add_line(lines, "%s-%d: the verifying consumer received a batch with a wrong CRC", log->topic,
+			 partition);
 	if (log->stray > 0)
-		add_line(lines, "%s-%d: %" PRId64 " record%s corrupt, of no phase that sends there", log->topic,
-			 partition, log->stray, plural(log->stray));
+		add_line(lines,
+			 "%s-%d: %" PRId64 " record%s corrupt: written by this run, but by no phase that "
+			 "produces to this partition",
+			 log->topic, partition, log->stray, plural(log->stray));
 }
 
 static void add_responses(json_t *lines, const struct lg_load *load)
@@ -96,12 +99,14 @@ static void add_responses(json_t *lines, const struct lg_load *load)
 
 		if (!outcome->expected)
 			add_line(lines, "%s: %" PRId64 " %s %s: %s (%d)%s", phase->name, outcome->count,
-				 outcome->illegal ? outcome->illegal->name : "legal",
+				 outcome->illegal ? outcome->illegal->name : "valid",
 				 units[phase->engine][outcome->count != 1], lg_code_name(outcome->code), outcome->code,
-				 lg_code_retriable(outcome->code) ? "; not a loss, see --allow-errors" : "");
+				 lg_code_retriable(outcome->code)
+					 ? "; this error is retriable and not data loss, see --allow-errors"
+					 : "");
 	}
 	if (lg_load_too_unavailable(load))
-		add_line(lines, "%s: unavailable for %.1f s, more than the allowed %g s", phase->name,
+		add_line(lines, "%s: writes were unavailable for %.1f s, more than the allowed %g s", phase->name,
 			 (double)load->outages.total / 1e9, phase->max_unavailable);
 }
 

@@ -26,9 +26,9 @@ curl -s "$control/metrics" >"$dir/log"
 says '^kassay_observer_exchanges_total\{.*TrafficObserver|^kassay_observer_exchanges_total\{.*NoOpObserver'
 expect '0 1 4' 'the text' cost --scenario "$dir/produce.json" "${one[@]}" --control "$control/" \
 	--switch observer --margin 50%
-says '^Produce, 2 partitions, 10 records of 100 bytes each, lz4, blocks of 20, 20 quads, seed 1$'
+says '^Produce, 2 partitions, 10 records of 100 bytes each, lz4, 20 requests per block, 20 quads .*, seed 1$'
 says '^  CPU, A against A +[0-9.]+ +[0-9.]+ '
-says '^(pass|fail|inconclusive): CPU per request at most 50\.00 % more'
+says '^(pass|fail|inconclusive): the allowed increase of CPU per request is 50\.00 %'
 
 echo '{"topic": "checked", "block": 20, "b": {"classes": "NonEmptyValue"}}' >"$dir/validator.json"
 expect '0 1 4' 'a validator' cost --scenario "$dir/validator.json" "${one[@]}" --switch validator --margin 50% --json
@@ -38,7 +38,7 @@ echo '{"topic": "slow", "api": "fetch", "block": 10, "warm": 1, "doses": [0, 200
 expect '0 1' 'doses' cost --scenario "$dir/dose.json" "${one[@]}" --switch observer
 says '^  SlowObserver, inline$'
 says '^  200 +[0-9.]+ '
-says '^(pass|fail): slope 1 within 10 %'
+says '^(pass|fail): measured overhead must be within 10 %'
 
 echo '{"topic": "two", "block": 20}' >"$dir/two.json"
 one_pid=$pid one_control=$control
@@ -48,7 +48,7 @@ expect '0 1 4' 'two brokers' cost --scenario "$dir/two.json" --a "$at" --b "$boo
 says '^  CPU, against itself '
 expect 2 'swapped pids' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$pid" --pid-b "$one_pid" \
 	--quads 20 --margin 50%
-says "pid-a $pid is not the broker's process, which is $one_pid"
+says "pid-a $pid is not the broker's process id, which is $one_pid"
 expect 2 "another process's pid" cost --scenario "$dir/two.json" -b "$at" --observer TrafficObserver --pid "$pid" \
 	--quads 20 --margin 50%
 says "pid $pid is not the broker's process"
@@ -90,7 +90,7 @@ running=$!
 timeout 20 bash -c "until curl -s $control/v1/observer | grep -q SlowObserver; do :; done" || bad 'it does not switch'
 mv "$dir/log" "$dir/first"
 expect 3 'one measurement at a time' cost --scenario "$dir/slow.json" "${one[@]}" --switch observer --margin 50%
-says "^loadgen cost: another \`loadgen cost\` measures the broker at $control\$"
+says "^loadgen cost: another \`loadgen cost\` is already measuring the broker at $control\$"
 mv "$dir/first" "$dir/log"
 kill -INT "$running"
 wait "$running"
@@ -156,7 +156,7 @@ expect 2 'a misspelt member' cost --scenario "$dir/wrong.json" "${one[@]}" --swi
 says 'quads'
 echo '{"b": {"classes": "NoSuchObserver"}}' >"$dir/none.json"
 expect 3 'an observer that is not there' cost --scenario "$dir/none.json" "${one[@]}" --switch observer --margin 2%
-says 'the control API returned 400 for PUT /v1/observer: .*NoSuchObserver'
+says 'the control API returned HTTP status 400 for PUT /v1/observer: .*NoSuchObserver'
 echo '{"b": {"classes": "SlowObserver", "options": {"SlowObserver.usec": "5"}}}' >"$dir/option.json"
 expect 3 'a misspelt option' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
 says "'SlowObserver.usec' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"
@@ -165,7 +165,7 @@ expect 3 'an option without its observer' cost --scenario "$dir/option.json" "${
 says "'us' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"
 echo '{"b": {"classes": "RequiredHeader", "mode": "queued"}}' >"$dir/option.json"
 expect 2 'a mode of a validator' cost --scenario "$dir/option.json" "${one[@]}" --switch validator --margin 2%
-says 'a mode applies only to observers'
+says 'can be set only for observers'
 echo '{"b": {"classes": "TrafficObserver"}}' >"$dir/observer.json"
 expect 3 'an observer among the validators' cost --scenario "$dir/observer.json" "${one[@]}" --switch validator \
 	--margin 2%

@@ -57,8 +57,8 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	holds "$dir/status" '.pid == 1'
 	expect '0 1 4' 'a broker elsewhere' cost --scenario "$dir/same.json" --control "$control" -b "$bootstrap" \
 		--switch observer --quads 20 --margin 50%
-	says '^  no CPU time: the broker does not run on this machine, or is in another pid namespace$'
-	says '^(pass|fail|inconclusive): service time per request at most 50\.00 % more'
+	says '^  CPU time was not measured: the broker does not run on this machine, or is in another pid namespace$'
+	says '^(pass|fail|inconclusive): the allowed increase of service time per request is 50\.00 %'
 	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer --quads 20 --margin 50%)
 	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"
 	says "is not the broker's process; give"

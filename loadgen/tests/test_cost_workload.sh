@@ -51,7 +51,7 @@ rules
 
 echo '{"producers": [{"share": 2000}], "consumers": [{"fetch": 0, "heartbeat": 1}]}' >"$dir/rare.json"
 expect '1 4' 'an API that is too rare to measure' cost --workload "$dir/rare.json" --observer Dose --margin 1000%
-says 'too few requests of Heartbeat'
+says 'too few Heartbeat requests'
 
 echo '{"topics": 2, "producers": [{"share": 1, "topics": 2}]}' >"$dir/own.json"
 expect 0 'a sweep with a workload file' cost --workload "$dir/own.json" --observer Dose --option Dose.shape=sleep \
@@ -60,7 +60,7 @@ says '^  B saturates at'
 holds "$result" '.sweep.rates | map(.rate) == [200, 50000] and .[1].b.saturated and .[1].b.throughput < 1000'
 holds "$result" '.apis | keys == ["Produce"]'
 expect 0 'without a workload' cost --observer TrafficObserver
-says 'note: not covered: .*use --workload mixed'
+says 'note: this measurement does not cover .*use --workload mixed'
 
 while IFS='|' read -r text message; do
 	echo "$text" >"$dir/bad.json"

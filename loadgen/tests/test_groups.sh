@@ -158,7 +158,7 @@ done
 expect '0 4' merge "$build/loadgen" merge "$dir"/workers/worker-*
 says 'copied 100, missing 0, duplicated 0'
 expect 0 'fetch does not take copies for corrupt records' "$build/loadgen" fetch -b "$healthy" -t b
-says 'corrupt 0, of others 100'
+says 'corrupt 0, not written by loadgen 100'
 expect 2 'a copy to its own topic' produce --copy-to a
 expect 2 'a compacted copy' produce --copy-to c --config cleanup.policy=compact
 expect 2 'a group without verification' produce --group 1 --no-verify

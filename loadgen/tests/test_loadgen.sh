@@ -100,7 +100,7 @@ says '^t .* 5 +6 +1 +surplus$'
 holds "$dir/rec.json" '.same == false and (.topics | length) == 1 and .topics[0].match == "surplus"'
 row "$dir/b.jsonl" 1 3000 1
 expect 2 'a bucket twice' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/b.jsonl"
-says 'b.jsonl:3: duplicate of the bucket in line 2'
+says 'b.jsonl:3: duplicate of the time bucket in line 2'
 true >"$dir/empty.jsonl"
 expect 4 'audits without a row' "$loadgen" report --reconcile "$dir/empty.jsonl" "$dir/empty.jsonl"
 says '^nothing to compare: neither file has a row$'
@@ -133,7 +133,7 @@ says '^empty-value +record +87'
 # ---- fetch ----------------------------------------------------------------------------------------------------------
 
 expect 0 'reading a topic' "$loadgen" fetch -b "$at" -t made --out "$dir/fetch"
-says 'corrupt 0, of others 0'
+says 'corrupt 0, not written by loadgen 0'
 holds "$dir/fetch/result.json" '.reader.complete and (.reader.partitions | length) == 2'
 expect 0 'Fetch requests at a rate' "$loadgen" fetch -b "$at" -t plain -e wire -r 500 -n 100
 says 'sent 100 requests in .* 100 responses with records, 0 without, 0 unanswered'
@@ -181,8 +181,8 @@ says '^steps: 3 of 3 as expected$'
 holds "$dir/up/result.json" '(.steps | all(.ok)) and (.phases | length) == 2'
 sed 's/"broker 2", /"broker 3", /' "$dir/upgrade.json" >"$dir/wrong.json"
 expect 1 'an expectation that is not met' "$loadgen" run "$dir/wrong.json" -b "$at"
-says 'NOT as expected: the message lacks "broker 3"'
-says '^  step 1: the message lacks "broker 3", got INVALID_CONFIG \(40\): .*broker 2'
+says 'NOT as expected: the error message does not contain "broker 3"'
+says '^  step 1: the error message does not contain "broker 3", got INVALID_CONFIG \(40\): .*broker 2'
 jq 'del(.steps[0].expect) | .steps |= .[:1]' "$dir/upgrade.json" >"$dir/wrong.json"
 expect 1 'a code that is not met' "$loadgen" run "$dir/wrong.json" -b "$at"
 says '^  step 1: expected NONE \(0\), got INVALID_CONFIG \(40\): '
@@ -208,7 +208,7 @@ printf '{"records": "%s"}' "$(base64 -w 0 "$dir/stray")" |
 	curl -sf "$control/v1/partitions/there/0/append" -d @- >/dev/null || bad 'the stray batch'
 wait "$run"
 equal 'exit code with a stray record' $? 1
-says '^  there-0: 10 records corrupt, of no phase that sends there$'
+says '^  there-0: 10 records corrupt: written by this run, but by no phase that produces to this partition$'
 says '^FAILED: 10 violations$'
 
 # ---- a broker that misbehaves ---------------------------------------------------------------------------------------
@@ -221,7 +221,7 @@ rule() {
 
 rule '{"error": "NOT_LEADER_OR_FOLLOWER"}'
 expect 1 'another leader' produce -t plain -e wire -n 100 -r 2000
-says 'failed 0, unknown 10'
+says 'failed 0, outcome unknown 10'
 says 'legal +1  NOT_LEADER_OR_FOLLOWER \(6\)  UNEXPECTED'
 rule '{"close": true}'
 expect 1 'a connection that is closed' produce -t plain -e wire -n 100 -r 2000 --out "$dir/odd"
@@ -250,20 +250,20 @@ expect 2 'a misspelt member' "$loadgen" run "$dir/wrong.json" -b "$at"
 says "wrong.json:4: .*unknown member \"rat\"; did you mean \"rate\"\?"
 sed 's/"rate": 1000/"partitions": 3/' "$dir/upgrade.json" >"$dir/wrong.json"
 expect 2 'partitions of a phase' "$loadgen" run "$dir/wrong.json" -b "$at"
-says 'described in its member "topics"'
+says 'topics to create under "topics"'
 expect 2 'a misspelt option' produce -t plain --rat 5 -n 1
 says 'did you mean'
 expect 2 'a property of an option of its own' produce -t plain -n 1 -X acks=1
 expect 2 'no broker' "$loadgen" produce -t plain -n 1
 expect 3 'a broker that is not there' "$loadgen" produce -b 127.0.0.1:1 -t plain -n 1
 expect 3 'a topic that is not there' produce -t nowhere -n 1
-says 'UNKNOWN_TOPIC_OR_PARTITION\); to create it give --partitions N'
+says 'UNKNOWN_TOPIC_OR_PARTITION\); to create the topic, give --partitions N'
 module=org.apache.kafka.common.security.plain.PlainLoginModule
 start --port 0 --set listeners=SASL_PLAINTEXT://:9092 --set sasl.enabled.mechanisms=PLAIN \
 	--set "listener.name.sasl_plaintext.plain.sasl.jaas.config=$module required user_alice=a;" || cat "$err"
 login=(-X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X sasl.username=alice)
 expect 3 'a listener that wants a login' "$loadgen" produce -b "$bootstrap" -t t -n 1
-says 'closed the connection at the first request .* wants a SASL login; set the login with --command-config '
+says 'closed the connection at the first request .* wants a SASL login; give .* --command-config '
 expect 3 'a login that is refused' "$loadgen" produce -b "$bootstrap" -t t -n 1 "${login[@]}" -X sasl.password=b
 says 'SASL_AUTHENTICATION_FAILED \(58\)'
 for engine in rdkafka wire; do
@@ -273,12 +273,12 @@ for engine in rdkafka wire; do
 done
 expect 3 'a capture where one must log in' "$build/conformance" capture -b "$bootstrap" --topic t --offset 0 \
 	--out "$dir/kept"
-says 'wants a SASL login; set the login with --command-config'
+says 'wants a SASL login; give the TLS and SASL settings with --command-config'
 expect 3 'a run where one must log in' "$build/conformance" run -b "$bootstrap"
-says 'wants a SASL login; set the login with --command-config'
+says 'wants a SASL login; give the TLS and SASL settings with --command-config'
 mkdir -p "$dir/blocked/produce.hlog"
 expect 2 'a log that cannot be written' produce -t plain -n 1 --out "$dir/blocked"
-says 'produce.hlog cannot be written: Is a directory'
+says 'cannot write .*produce.hlog: Is a directory'
 expect 4 'stopped by the user' timeout --foreground --preserve-status -s INT 1 "$loadgen" produce -b "$at" -t plain \
 	-r 200 -d 60
 
@@ -286,11 +286,11 @@ expect 4 'stopped by the user' timeout --foreground --preserve-status -s INT 1 "
 
 wait "$slow_produce"
 equal 'exit code where two records find no room' $? 1
-check 'why they do not' grep -q '^  *no room on the connection for 30 s$' "$dir/slow.produced"
+check 'why they do not' grep -q '^  *the connection to the leader was full for 30 s$' "$dir/slow.produced"
 holds "$dir/slow.produce/result.json" '.phases[0].records | .sent == 2 and .acked == 2 and .notSent == 2'
 wait "$slow_fetch"
 equal 'exit code where two requests find no room' $? 4
-check 'and that is said' grep -qx '  not sent 2, which are in none of these: no room on the connection for 30 s' \
+check 'and that is said' grep -qx '  2 requests were not sent .*: the connection to the leader was full' \
 	"$dir/slow.fetched"
 holds "$dir/slow.fetch/result.json" '.requests == 2 and .notSent == 2 and .withRecords == 2'
 

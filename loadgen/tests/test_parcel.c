@@ -286,7 +286,7 @@ static void test_a_legal_batch_that_is_refused(void **state)
 	pack(4, NULL);
 	answer = judge(19, NULL, NULL, 0);
 	assert_false(answer.expected);
-	assert_string_equal(answer.text, "record_errors [], no message; expected NONE (0)");
+	assert_string_equal(answer.text, "record_errors [], no error message; expected NONE (0)");
 	settle(&answer);
 	assert_int_equal(load.counters.failed, 4);
 	pack(4, NULL);

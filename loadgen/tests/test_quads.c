@@ -158,13 +158,13 @@ static void test_verdicts(void **state)
 		{0.020, 0.030, -0.002, 0.002, LG_COST_INCONCLUSIVE, "the margin lies within"},
 		/* A against A is off by less than a third of the margin, or by more */
 		{0.000, 0.010, 0.001, 0.004, LG_COST_PASS, ""},
-		{0.000, 0.010, 0.007, 0.012, LG_COST_INCONCLUSIVE, "the two measurements of A differ"},
-		{0.030, 0.040, -0.012, -0.007, LG_COST_INCONCLUSIVE, "the two measurements of A differ"},
-		{0.000, 0.010, -0.030, 0.030, LG_COST_INCONCLUSIVE, "the noise of A against A"},
+		{0.000, 0.010, 0.007, 0.012, LG_COST_INCONCLUSIVE, "the two measurements of"},
+		{0.030, 0.040, -0.012, -0.007, LG_COST_INCONCLUSIVE, "the two measurements of"},
+		{0.000, 0.010, -0.030, 0.030, LG_COST_INCONCLUSIVE, "the noise between two"},
 		/* beyond doubt, whatever A against A does: above the margin by more than its farther end */
 		{53.20, 65.00, -0.020, 0.029, LG_COST_FAIL, ""},
 		{0.051, 0.060, -0.030, 0.020, LG_COST_FAIL, ""},
-		{0.050, 0.060, -0.030, 0.020, LG_COST_INCONCLUSIVE, "the noise of A against A"},
+		{0.050, 0.060, -0.030, 0.020, LG_COST_INCONCLUSIVE, "the noise between two"},
 		{0.033, 0.040, -0.012, -0.007, LG_COST_FAIL, ""},
 	};
 

@@ -168,18 +168,18 @@ static void broken_files(void **state)
 	refuse("{\n", KT_ESYNTAX, ":1:");
 	refuse("{\"v\":2}\n", KT_ERANGE, "$.v");
 	refuse(ROW(1000, 2000) "{\"v\":1}\n", KT_EUNKNOWN,
-	       ":2: $: not a row of AuditObserver: missing member \"node\"");
-	refuse("start,end,topic\n", KT_ESYNTAX, ":1: not a row of AuditObserver: '[' or '{' expected");
+	       ":2: $: the line is not an AuditObserver row: missing member \"node\"");
+	refuse("start,end,topic\n", KT_ESYNTAX, ":1: the line is not an AuditObserver row: '[' or '{' expected");
 	refuse(ROW(1000, 1000), KT_ERANGE, "$.end");
-	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT, ":2: duplicate of the bucket in line 1");
-	refuse(ROW(1000, 3000), KT_ECORRUPT, "the bucket length differs from that in");
-	refuse(ROW(1500, 2500), KT_ECORRUPT, "the bucket length differs from that in");
+	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT, ":2: duplicate of the time bucket in line 1");
+	refuse(ROW(1000, 3000), KT_ECORRUPT, "time bucket differs from that in");
+	refuse(ROW(1500, 2500), KT_ECORRUPT, "time bucket differs from that in");
 	refuse(ROW(9223372036854775807, 9223372036854775807), KT_ERANGE, "$.start");
 	refuse(MOST("r", 1000, 2000, 9223372036854775807, 1) MOST("s", 1000, 2000, 0, 1), 0, "");
 	refuse(MOST("r", 1000, 2000, 9223372036854775807, 1) MOST("s", 1000, 2000, 1, 1), KT_ERANGE,
-	       ":2: the sums of topic \"t\" are above");
+	       ":2: the totals of topic \"t\" exceed");
 	refuse(MOST("r", 1000, 2000, 1, 9223372036854775807) MOST("r", 2000, 3000, 1, 1), KT_ERANGE,
-	       ":2: the sums of topic \"t\" are above");
+	       ":2: the totals of topic \"t\" exceed");
 	assert_int_equal(lg_reconcile(a, "/nowhere", &got, &err), KT_EFILE);
 	lg_reconciliation_fini(&got);
 }

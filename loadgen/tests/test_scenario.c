@@ -189,24 +189,24 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{PHASE(", 'headers': {'kassay': ''}"),
 		 "s.json:3: $.phases[0].headers.kassay: this header name is reserved for loadgen"},
 		{PHASE(", 'properties': {'acks': '1'}"),
-		 "s.json:3: $.phases[0].properties: acks is set by the member \"acks\""},
+		 "s.json:3: $.phases[0].properties: acks cannot be set as a property; use the field \"acks\" instead"},
 		{PHASE(", 'engine': 'wire', 'properties': {'linger.ms': '1'}"),
 		 "s.json:3: $.phases[0].properties: librdkafka properties do not apply to the wire engine"},
 		{PHASE(", 'showRdkafkaView': true"),
 		 "s.json:3: $.phases[0].showRdkafkaView: "
-		 "librdkafka's view needs a phase with invalid records"},
+		 "--show-rdkafka-view needs a phase with invalid records"},
 		{"{'phases': [{'name': 'p', 'topic': 't', 'rate': 5}]}",
 		 "s.json:1: $.phases[0]: the load needs a duration or a number of records"},
 		{"{'phases': [{'name': 'a/b', 'topic': 't', 'records': 5}]}",
-		 "s.json:1: $.phases[0].name: must be letters, digits, dots, dashes and underscores"},
+		 "s.json:1: $.phases[0].name: must contain only letters, digits, dots, dashes and underscores"},
 		{"{'phases': [{'name': 'a', 'topic': 't', 'records': 5},\n{'name': 'a', 'topic': 't', "
 		 "'records': 5}]}",
 		 "s.json:2: $.phases[1].name: an earlier phase has the same name"},
 		{STEP("'at': 1"),
-		 "s.json:3: $.steps[0]: a step is exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
+		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
 		 "\"stopNode\", \"startNode\" and \"exec\""},
 		{STEP("'at': 1, 'upgrade': {'level': 1}, 'downgrade': {'level': 1}"),
-		 "s.json:3: $.steps[0]: a step is exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
+		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
 		 "\"stopNode\", \"startNode\" and \"exec\""},
 		{STEP("'at': 1, 'upgrade': {}"), "s.json:3: $.steps[0].upgrade: missing member \"level\""},
 		{STEP("'at': 1, 'upgrade': {'level': 40000}"),
@@ -262,7 +262,7 @@ static void test_properties_are_cut_at_the_first_equals(void **state)
 	assert_string_equal(properties.v[1].value, "");
 	assert_int_equal(lg_properties_cut(&plan.arena, &(const char *){"=x"}, 1, &(struct lg_properties){0}, &err),
 			 KT_ESYNTAX);
-	assert_string_equal(err.text, "NAME=VALUE number 1 of -X or --config does not begin with a name and \"=\"");
+	assert_string_equal(err.text, "argument 1 of -X or --config is not of the form NAME=VALUE");
 }
 
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

@@ -45,7 +45,7 @@ says '^  payloads +2 values of 0 to 2 bytes$'
 expect 0 'a line break in a name' run '{name: "a\nok\nb", phases: [{name: "p", topic: "pretty", records: 1}]}'
 says '^a\?ok\?b: run '
 expect 2 'a property without "="' produce -t pretty -X acks=1 -X sasl.password:planted=
-says 'NAME=VALUE number 2 '
+says 'argument 2 of -X '
 equal 'it is not echoed' "$(grep -c planted "$dir/log")" 0
 expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-payload-file "$dir/bad" -i invalid-payload=1
 json=(-t json-wire -n 1000 --payload-file "$dir/good" --invalid-payload-file "$dir/bad")
@@ -60,10 +60,10 @@ expect 1 'a valid value among the invalid ones' produce "${json[@]}" --invalid-p
 says 'invalid-payload records?: NONE'
 for engine in wire rdkafka; do
 	expect 4 "no invalid value was sent, $engine" produce "${json[@]}" -t lax -e $engine -n 10
-	says 'did not try invalid-payload:'
+	says 'did not test the invalid record kind invalid-payload:'
 done
 expect 4 'only some were' produce "${json[@]}" -e wire -n 1 -i invalid-payload=1
-says 'did not try invalid-payload with every value'
+says 'kind invalid-payload with every invalid payload'
 expect 0 'Avro through its validator' produce -t avro -e wire -n 20 --config record.validator.classes=AvroSchema \
 	--config record.validator.AvroSchema.schemas=fixtures/schemas/payment.avsc --payload-format binary \
 	--payload-file fixtures/schemas/payment.bin
@@ -104,7 +104,7 @@ holds "$result" '.phases[0].total.expired == 10'
 claim_start markers 10
 expect 4 'markers are no compacted records' produce -t markers -n 20 -s 100 -k sequence --transaction 1 \
 	--config cleanup.policy=compact,delete --config retention.bytes=11000
-says 'retention does not explain it'
+says 'retention settings do not explain'
 
 # ---- steps ----
 
@@ -157,7 +157,7 @@ expect 1 'too much unavailability' produce -t down -e wire -n 10 --allow-errors 
 curl -fsSo /dev/null -X PUT "$control/v1/rules/view" -d '{"match": {"api": "Produce", "topic": "view", "nth": 2},
 	"action": {"errorAfterApply": "REQUEST_TIMED_OUT"}}'
 expect 4 "a timeout of librdkafka's view" produce -t view -e wire -n 1 -k 3 -i null-key=0.0001 --show-rdkafka-view
-says 'refused but present 0, unacknowledged but present 3'
+says 'although refused 0, although unacknowledged 3'
 rule fatal '{"error": "OUT_OF_ORDER_SEQUENCE_NUMBER"}'
 expect 1 'a fatal error ends the phase' produce -t fatal -r 100 -d 30 -X enable.idempotence=true
 says 'ended early: the producer failed fatally'
@@ -180,6 +180,6 @@ expect 0 'eviction is no loss' produce -t small -e wire -n 500
 holds "$result" '.phases[0].total | .expired > 400 and .read + .expired == 500'
 claim_start beyond 990
 expect 4 'but does not explain a later log start' produce -t beyond -e wire -n 1000
-says 'retention does not explain it'
+says 'retention settings do not explain'
 
 finish

@@ -62,7 +62,7 @@ expect 1 'fetch beyond the end without the root' loadgen fetch -t t --from 10000
 for needs in '-e rdkafka' '--transaction 1'; do
 	# shellcheck disable=SC2086 # two words
 	expect 3 "$needs without the root" loadgen produce -t t -n 1 $needs
-	says 'the settings work with the wire engine'
+	says 'settings work with the wire engine'
 done
 
 start --port 0 --set listeners=SASL_PLAINTEXT://:0 --set sasl.enabled.mechanisms=SCRAM-SHA-512 \

@@ -57,7 +57,7 @@ static void test_judging(void **state)
 	assert_true(judged(&step, 40, "broker 2: kit.int.min must be at least 1024").ok);
 	result = judged(&step, 40, "broker 2: kit.int.min is bad");
 	assert_false(result.ok);
-	assert_string_equal(result.why, "the message lacks \"1024\"");
+	assert_string_equal(result.why, "the error message does not contain \"1024\"");
 	result = judged(&step, 0, "");
 	assert_false(result.ok);
 	assert_string_equal(result.why, "expected INVALID_CONFIG (40)");

@@ -88,14 +88,18 @@ const char *lg_property_owner(const char *name)
 static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *illegal, struct kt_err *err)
 {
 	if (phase->engine == LG_RDKAFKA && !illegal->spoil_record)
-		return kt_fail(err, KT_EUSAGE, "%s corrupts a whole batch, which needs the wire engine",
+		return kt_fail(err, KT_EUSAGE,
+			       "the invalid record kind %s corrupts a whole batch, which needs the wire engine",
 			       illegal->name);
 	if (strcmp(illegal->name, "missing-header") == 0 && phase->shape.nheaders == 0)
-		return kt_fail(err, KT_EUSAGE, "missing-header needs valid records to have headers");
+		return kt_fail(err, KT_EUSAGE,
+			       "the invalid record kind missing-header needs valid records to have headers (--header)");
 	if (strcmp(illegal->name, "null-key") == 0 && phase->shape.key_mode == LG_KEY_NONE)
-		return kt_fail(err, KT_EUSAGE, "null-key needs valid records to have keys");
+		return kt_fail(err, KT_EUSAGE,
+			       "the invalid record kind null-key needs valid records to have keys (--key)");
 	if (strcmp(illegal->name, "invalid-payload") == 0 && phase->shape.invalid.n == 0)
-		return kt_fail(err, KT_EUSAGE, "invalid-payload needs a file of invalid payloads");
+		return kt_fail(err, KT_EUSAGE, "the invalid record kind invalid-payload needs a file of invalid "
+			       "payloads (--invalid-payload-file)");
 	if (phase->acks == 0)
 		return kt_fail(err, KT_EUSAGE, "invalid records cannot be checked with acks=0, because there is no "
 			       "response");
@@ -130,12 +134,13 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 			return kt_fail(err, KT_EUSAGE, "the prefix of a group id must have at most 200 bytes");
 		if (group->members > 0 && group->churn > 0 && group->protocol == LG_CLASSIC &&
 		    group->max_stall <= group->session)
-			return kt_fail(err, KT_EUSAGE, "the limit on stalls must exceed the session timeout of %g s, "
-				       "for which a killed member keeps its partitions", group->session);
+			return kt_fail(err, KT_EUSAGE, "the stall limit (--max-stall) must exceed the session timeout "
+				       "of %g s, because a killed member keeps its partitions for that long",
+				       group->session);
 	}
 	*member = "showRdkafkaView";
 	if (phase->show_rdkafka_view && phase->illegal.n == 0)
-		return kt_fail(err, KT_EUSAGE, "librdkafka's view needs a phase with invalid records");
+		return kt_fail(err, KT_EUSAGE, "--show-rdkafka-view needs a phase with invalid records");
 	*member = NULL;
 	return 0;
 }
@@ -148,7 +153,7 @@ int lg_property_cut(struct kw_arena *arena, const char *text, struct lg_property
 		return kt_fail(err, KT_ESYNTAX, "must be NAME=VALUE");
 	property->name = kw_strndup(arena, text, (size_t)(equals - text));
 	property->value = equals + 1;
-	return property->name ? 0 : kt_fail(err, KT_ENOMEM, "no memory");
+	return property->name ? 0 : kt_fail(err, KT_ENOMEM, "out of memory");
 }
 
 int lg_properties_cut(struct kw_arena *arena, const char *const *texts, size_t n, struct lg_properties *properties,
@@ -158,14 +163,14 @@ int lg_properties_cut(struct kw_arena *arena, const char *const *texts, size_t n
 
 	properties->v = kw_alloc(arena, n * sizeof *properties->v);
 	if (!properties->v)
-		return kt_fail(err, KT_ENOMEM, "no memory");
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (size_t i = 0; i < n && rc == 0; i++) {
 		size_t length = strcspn(texts[i], "=: \t");
 
 		/* The text is not quoted, because it may hold a password. */
 		if (length == 0 || texts[i][length] != '=')
-			return kt_fail(err, KT_ESYNTAX, "NAME=VALUE number %zu of -X or --config does not begin "
-				       "with a name and \"=\"", i + 1);
+			return kt_fail(err, KT_ESYNTAX, "argument %zu of -X or --config is not of the form NAME=VALUE",
+				       i + 1);
 		rc = lg_property_cut(arena, texts[i], &properties->v[properties->n++], err);
 	}
 	return rc;

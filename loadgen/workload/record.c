@@ -130,7 +130,7 @@ static const char *contradiction(const struct lg_received *received, const struc
 	const struct kw_bytes *value = in_header ? &record->value : NULL;
 
 	if (stamp->topic != received->topic || stamp->partition != received->partition)
-		return "the record was sent to another partition";
+		return "the record was found in a different partition than it was sent to";
 	if ((stamp->flags & LG_STAMP_DIGEST) &&
 	    stamp->digest != digest_of(record->key, record->headers, record->nheaders, value))
 		return in_header ? "the key, value or headers differ from what was sent" :
@@ -157,7 +157,8 @@ enum lg_payload_state lg_record_check(const struct lg_received *received, uint64
 			bytes = &record->headers[i].value;
 	state = lg_payload_read(bytes->p, bytes->n < 0 ? 0 : (size_t)bytes->n, stamp, &wrong);
 	if (state == LG_PAYLOAD_CORRUPT)
-		snprintf(damage, LG_DAMAGE_TEXT, "the bytes differ from what was sent (%d bytes, wrong from byte %zu)",
+		snprintf(damage, LG_DAMAGE_TEXT,
+			 "the bytes differ from what was sent (%d bytes; the first difference is at byte %zu)",
 			 (int)bytes->n, wrong);
 	if (state != LG_PAYLOAD_INTACT)
 		return state;

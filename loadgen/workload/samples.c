@@ -15,7 +15,7 @@ const char *const lg_sample_formats[] = {"lines", "binary", NULL};
 
 static int too_large(const char *path, struct kt_err *err)
 {
-	return kt_fail(err, KT_ELIMIT, "%s: the samples do not fit in memory", path);
+	return kt_fail(err, KT_ELIMIT, "%s: the file's contents do not fit in memory", path);
 }
 
 static int load_binary(struct kw_bytes *sample, const char *path, struct kw_arena *arena, struct kt_err *err)
@@ -47,7 +47,7 @@ static int is_sample(const struct dirent *entry)
 
 	for (size_t i = 0; entry->d_name[0] != '.' && i < sizeof leftovers / sizeof *leftovers; i++) {
 		if (fnmatch(leftovers[i], entry->d_name, FNM_CASEFOLD) == 0) {
-			warn(entry->d_name, "is not sent: its name is that of a backup or system file");
+			warn(entry->d_name, "is not sent: its name looks like a backup or system file");
 			return false;
 		}
 	}

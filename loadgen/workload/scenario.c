@@ -13,7 +13,7 @@
 
 static int no_memory(struct kt_obj *obj)
 {
-	return kt_obj_fail(obj, NULL, KT_ENOMEM, "no memory");
+	return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");
 }
 
 /* {"name": "value", ...} */
@@ -45,7 +45,8 @@ static void read_client_properties(struct lg_plan *plan, struct kt_obj *obj, str
 	read_properties(plan, obj, "properties", properties);
 	for (int i = 0; i < properties->n; i++)
 		if (lg_property_owner(properties->v[i].name))
-			kt_obj_fail(obj, "properties", KT_EUSAGE, "%s is set by the member \"%s\"",
+			kt_obj_fail(obj, "properties", KT_EUSAGE,
+				    "%s cannot be set as a property; use the field \"%s\" instead",
 				    properties->v[i].name, lg_property_owner(properties->v[i].name));
 }
 
@@ -155,7 +156,7 @@ static void check_name(const struct lg_plan *plan, struct kt_obj *obj, const str
 	if (!phase->name)
 		return;
 	if (!good_name(phase->name))
-		kt_obj_fail(obj, "name", KT_ESYNTAX, "must be letters, digits, dots, dashes and underscores");
+		kt_obj_fail(obj, "name", KT_ESYNTAX, "must contain only letters, digits, dots, dashes and underscores");
 	for (int i = 0; i < plan->nphases; i++)
 		if (strcmp(plan->phases[i].name, phase->name) == 0)
 			kt_obj_fail(obj, "name", KT_EUSAGE, "an earlier phase has the same name");
@@ -228,8 +229,8 @@ static int read_phase(struct lg_plan *plan, struct kt_obj *obj, struct lg_phase 
 	kt_obj_bool(obj, "showRdkafkaView", &phase->show_rdkafka_view);
 	read_client_properties(plan, obj, &phase->properties);
 	if (json_object_get(obj->json, "partitions"))
-		kt_obj_fail(obj, "partitions", KT_EUNKNOWN, "unknown member \"partitions\"; a topic that the scenario "
-			    "creates is described in its member \"topics\"");
+		kt_obj_fail(obj, "partitions", KT_EUNKNOWN, "a phase has no field \"partitions\"; describe the topics "
+			    "to create under \"topics\" in the scenario");
 	if (kt_obj_done(obj) == 0 && (lg_phase_mix_invalid(phase, &wrong) || lg_phase_check(phase, &member, &wrong)))
 		kt_obj_fail(obj, json_object_get(obj->json, member) ? member : NULL, wrong.code, "%s", wrong.text);
 	return obj->err->code;
@@ -413,7 +414,7 @@ static void read_expectation(struct kt_obj *parent, struct lg_step *step)
 	kt_obj_array(&obj, "message", &arr);
 	while (kt_arr_str(&arr, &text)) {
 		if (step->nmessages == LG_STEP_MESSAGES)
-			kt_arr_fail(&arr, KT_ELIMIT, "more than %d texts", LG_STEP_MESSAGES);
+			kt_arr_fail(&arr, KT_ELIMIT, "must list at most %d expected messages", LG_STEP_MESSAGES);
 		else
 			step->messages[step->nmessages++] = text;
 	}
@@ -436,7 +437,7 @@ static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *s
 		n += kt_obj_any(obj, actions[i]) != NULL;
 	if (obj->err->code == 0 && n != 1)
 		return kt_obj_fail(obj, NULL, KT_EUSAGE,
-				   "a step is exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
+				   "a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
 				   "\"stopNode\", \"startNode\" and \"exec\"");
 	if (kt_obj_any(obj, "exec")) {
 		read_exec(plan, obj, step);

@@ -20,8 +20,8 @@ static int set_worker(struct lg_worker *worker, const char *index, const char *c
 	int64_t i, n;
 
 	if (kt_parse_int(count, 1, LG_WORKERS_MAX, &n, NULL) || kt_parse_int(index, 0, n - 1, &i, NULL))
-		return kt_fail(err, KT_EUSAGE, "\"%s/%s\" is not I/N with 0 <= I < N <= %d", index, count,
-			       LG_WORKERS_MAX);
+		return kt_fail(err, KT_EUSAGE, "\"%s/%s\" is not a valid worker: expected I/N with 0 <= I < N <= %d",
+			       index, count, LG_WORKERS_MAX);
 	*worker = (struct lg_worker){(int)i, (int)n};
 	return 0;
 }
@@ -36,11 +36,15 @@ static int from_environment(struct lg_worker *worker, const char *count, struct 
 		if (!count)
 			count = getenv(launchers[i].count);
 		if (!count)
-			return kt_fail(err, KT_EUSAGE, "%s is set but %s is not; use auto/N", launchers[i].index,
-				       launchers[i].count);
+			return kt_fail(err, KT_EUSAGE,
+				       "the environment variable %s is set but %s is not; give the "
+				       "number of workers with auto/N",
+				       launchers[i].index, launchers[i].count);
 		return set_worker(worker, index, count, err);
 	}
-	return kt_fail(err, KT_EUSAGE, "none of OMPI_COMM_WORLD_RANK, SLURM_PROCID and JOB_COMPLETION_INDEX is set");
+	return kt_fail(err, KT_EUSAGE,
+		       "cannot determine the worker index: none of the environment variables "
+		       "OMPI_COMM_WORLD_RANK, SLURM_PROCID and JOB_COMPLETION_INDEX is set");
 }
 
 int lg_worker_parse(struct lg_worker *worker, const char *text, struct kt_err *err)
@@ -66,8 +70,8 @@ int lg_start_time_parse(const char *text, int64_t *wall, struct kt_err *err)
 	else
 		kt_parse_real(text, 0, 9e9, &seconds, NULL);
 	if (seconds < 1e9 || seconds > 9e9)
-		return kt_fail(err, KT_EUSAGE, "must be seconds since 1970 or like 2030-01-31T12:00:00Z, not \"%s\"",
-			       text);
+		return kt_fail(err, KT_EUSAGE,
+			       "must be seconds since 1970 or a time such as 2030-01-31T12:00:00Z, not \"%s\"", text);
 	*wall = (int64_t)(seconds * 1e9);
 	return 0;
 }
