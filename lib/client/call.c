@@ -21,7 +21,7 @@ int kc_encode(struct kc_conn *conn, int api_key, int version, const void *reques
 	int rc;
 
 	if (!msg)
-		return kt_fail(err, KT_EVERSION, "there is no API %d", api_key);
+		return kt_fail(err, KT_EVERSION, "unknown API key %d", api_key);
 	if (correlation)
 		*correlation = header.correlationId;
 	kw_put_u32(out, 0);
@@ -43,9 +43,9 @@ int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_ar
 	int rc;
 
 	if (!msg)
-		return kt_fail(err, KT_EVERSION, "there is no API %d", api_key);
+		return kt_fail(err, KT_EVERSION, "unknown API key %d", api_key);
 	if (!frame)
-		return kt_fail(err, KT_ENOMEM, "out of memory for an answer of %zu bytes", n);
+		return kt_fail(err, KT_ENOMEM, "out of memory for a response of %zu bytes", n);
 	if (n > 0)
 		memcpy(frame, p, n);
 	rc = kw_decode(&kw_msg_ResponseHeader, kw_response_header_version(api_key, version), frame, n, arena, &header,
@@ -83,10 +83,12 @@ static int exchange(struct kc_conn *conn, int api_key, int version, const void *
 	if (rc < 0)
 		return rc;
 	if (*n < 4)
-		return kt_fail(err, KT_ETRUNC, "%s answered with %zu bytes, too few for a header", conn->peer, *n);
+		return kt_fail(err, KT_ETRUNC,
+			       "%s sent a response of %zu bytes, which is too short for a response header",
+			       conn->peer, *n);
 	answered = (int32_t)kw_rd32(*p);
 	if (answered != correlation)
-		return kt_fail(err, KT_ECORRUPT, "%s answered with correlation id %d instead of %d", conn->peer,
+		return kt_fail(err, KT_ECORRUPT, "%s responded with correlation id %d instead of %d", conn->peer,
 			       (int)answered, (int)correlation);
 	return 0;
 }
@@ -210,7 +212,7 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 		version = next > 0 ? next : 0;
 	}
 	if (response->errorCode != 0)
-		return kt_fail(err, KT_EPEER, "%s answers ApiVersions %d with %s (%d)", conn->peer, version,
+		return kt_fail(err, KT_EPEER, "%s responded to ApiVersions v%d with %s (%d)", conn->peer, version,
 			       kw_error_name(response->errorCode), response->errorCode);
 	conn->versions = response;
 	conn->answered = false;

@@ -140,7 +140,8 @@ int kc_cluster_any(struct kc_cluster *cluster, int64_t deadline, struct kc_conn 
 static int take_host(struct kc_node *node, struct kw_str host, struct kt_err *err)
 {
 	if (host.n < 1 || (size_t)host.n >= sizeof node->host)
-		return kt_fail(err, KT_EPEER, "the host name of node %d has %d bytes", (int)node->id, (int)host.n);
+		return kt_fail(err, KT_EPEER, "the host name of node %d has an invalid length of %d bytes",
+			       (int)node->id, (int)host.n);
 	snprintf(node->host, sizeof node->host, "%.*s", (int)host.n, host.s);
 	return 0;
 }
@@ -195,7 +196,7 @@ static int ask_metadata(struct kc_cluster *cluster, const char *topic, int64_t d
 		return rc;
 	version = kc_version(conn, METADATA, -1);
 	if (version < 0)
-		return kt_fail(err, KT_EVERSION, "the broker serves no version of Metadata that we know");
+		return kt_fail(err, KT_EVERSION, "the broker supports no Metadata version that this client supports");
 	request->topics.v = &one;
 	request->topics.n = topic ? 1 : 0;
 	request->allowAutoTopicCreation = version < 4;   /* cannot be forbidden before */
@@ -248,7 +249,7 @@ int kc_cluster_node(struct kc_cluster *cluster, int32_t id, int64_t deadline, st
 		node = find_node(cluster, id);
 	}
 	if (!node)
-		return kt_fail(err, KT_EUNKNOWN, "there is no broker %d", (int)id);
+		return kt_fail(err, KT_EUNKNOWN, "the cluster's metadata lists no broker with id %d", (int)id);
 	return connect_node(cluster, node, deadline, conn, err);
 }
 
@@ -293,7 +294,8 @@ int kc_cluster_leader(struct kc_cluster *cluster, const char *topic, int32_t par
 			return kc_cluster_node(cluster, leader, deadline, conn, err);
 		if ((code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && code != KW_ERR_LEADER_NOT_AVAILABLE) ||
 		    kc_now_ms() + RETRY_MS >= appears)
-			return kt_fail(err, KT_EPEER, "no leader of %s-%d: %s (%d)", topic, (int)partition,
+			return kt_fail(err, KT_EPEER, "cannot find the leader of partition %s-%d: %s (%d)",
+				       topic, (int)partition,
 				       kw_error_name(code), code);
 		poll(NULL, 0, RETRY_MS);
 	}
@@ -309,13 +311,13 @@ static int controller_id(const struct kw_DescribeQuorumResponse *response, int32
 	char why[400];
 
 	if (code == 0 && (response->topics.n < 1 || response->topics.v[0].partitions.n < 1))
-		return kt_fail(err, KT_EPEER, "DescribeQuorum is answered without the metadata partition");
+		return kt_fail(err, KT_EPEER, "the DescribeQuorum response does not list the metadata partition");
 	if (code == 0) {
 		code = response->topics.v[0].partitions.v[0].errorCode;
 		message = response->topics.v[0].partitions.v[0].errorMessage;
 	}
 	if (code != 0)
-		return kt_fail(err, KT_EPEER, "DescribeQuorum is answered with %s",
+		return kt_fail(err, KT_EPEER, "DescribeQuorum failed with %s",
 			       kw_error_text(code, message, why, sizeof why));
 	*id = response->topics.v[0].partitions.v[0].leaderId;
 	return 0;
@@ -336,7 +338,8 @@ static int controller_node(const struct kw_DescribeQuorumResponse *response, str
 	}
 	if (rc < 0)
 		return rc;
-	return kt_fail(err, KT_EPEER, "DescribeQuorum names no listener of the active controller, node %d",
+	return kt_fail(err, KT_EPEER,
+		       "the DescribeQuorum response lists no listener for the active controller, node %d",
 		       (int)node->id);
 }
 
@@ -352,7 +355,8 @@ static int ask_quorum(struct kc_conn *conn, int64_t deadline, struct kw_arena *a
 	void *decoded;
 
 	if (version < 2)
-		return kt_fail(err, KT_EVERSION, "brokers without DescribeQuorum 2 do not say where the controller is");
+		return kt_fail(err, KT_EVERSION, "cannot find the controller's address: the broker does not support "
+			       "DescribeQuorum v2 or later");
 	rc = kc_call(conn, DESCRIBE_QUORUM, version, &request, deadline, arena, &decoded, err);
 	return rc < 0 ? rc : controller_node(decoded, node, err);
 }

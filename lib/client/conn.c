@@ -68,15 +68,16 @@ int kc_parse_address(const char *list, char *host, size_t size, int *port, struc
 		to--;
 	}
 	if (!colon || from == to || (!bracketed && memchr(from, ':', (size_t)(to - from))))
-		return kt_fail(err, KT_ESYNTAX, "\"%.*s\" is no address; write host:port or [::1]:port", (int)n,
+		return kt_fail(err, KT_ESYNTAX, "\"%.*s\" is not a valid address; write host:port or [::1]:port",
+			       (int)n,
 			       address);
 	if ((size_t)(to - from) >= size)
-		return kt_fail(err, KT_ESYNTAX, "the host name in \"%.*s\" is too long", (int)n, address);
+		return kt_fail(err, KT_ESYNTAX, "the host name in the address \"%.*s\" is too long", (int)n, address);
 	ndigits = (size_t)(address + n - colon - 1);
 	snprintf(digits, sizeof digits, "%.*s", (int)ndigits, colon + 1);
 	if (ndigits >= sizeof digits || !strchr("0123456789", *digits) ||
 	    kt_parse_int(digits, 1, 65535, &number, NULL) < 0)
-		return kt_fail(err, KT_ESYNTAX, "\"%.*s\" has no port from 1 to 65535", (int)n, address);
+		return kt_fail(err, KT_ESYNTAX, "the address \"%.*s\" needs a port from 1 to 65535", (int)n, address);
 	memcpy(host, from, (size_t)(to - from));
 	host[to - from] = '\0';
 	*port = (int)number;
@@ -181,7 +182,7 @@ int kc_connect(const char *host, int port, const char *client_id, int64_t deadli
 	snprintf(service, sizeof service, "%d", port);
 	rc = getaddrinfo(host, service, &hints, &list);
 	if (rc != 0) {
-		rc = kt_fail(err, KT_ENET, "cannot look up %s: %s", host, gai_strerror(rc));
+		rc = kt_fail(err, KT_ENET, "cannot resolve the host name %s: %s", host, gai_strerror(rc));
 		goto out;
 	}
 	conn->transport.fd = connect_any(list, deadline);
@@ -247,15 +248,16 @@ static size_t unread(const struct kc_conn *conn)
 
 static int fail_memory(const struct kc_conn *conn, struct kt_err *err)
 {
-	return kt_fail(err, KT_ENOMEM, "out of memory with %zu bytes of %s unread", unread(conn), conn->peer);
+	return kt_fail(err, KT_ENOMEM, "out of memory while buffering %zu unread bytes from %s",
+		       unread(conn), conn->peer);
 }
 
 static const char *certificate_hint(const struct kc_conn *conn)
 {
 	if (conn->versions || conn->answered || !ks_tls_certificate_requested(&conn->transport))
 		return "";
-	return conn->login->identity ? "; it may not trust the client certificate"
-				     : "; it asks for a client certificate (see ssl.keystore.location)";
+	return conn->login->identity ? "; the server may not trust the client certificate"
+				     : "; the server asks for a client certificate (see ssl.keystore.location)";
 }
 
 static int fail_ended(const struct kc_conn *conn, const char *when, struct kt_err *err)
@@ -362,14 +364,16 @@ int kc_read_frame(struct kc_conn *conn, int64_t deadline, const uint8_t **p, siz
 			return kt_fail(err, KT_EPEER, "%s responded with a TLS alert: set security.protocol to SSL or "
 				       "SASL_SSL in --command-config", conn->peer);
 		if (size < 0)
-			return kt_fail(err, KT_ECORRUPT, "%s sent a frame size of %d", conn->peer, (int)size);
+			return kt_fail(err, KT_ECORRUPT, "%s sent an invalid frame size of %d", conn->peer, (int)size);
 		if (size > LARGEST_FRAME)
-			return kt_fail(err, KT_ELIMIT, "%s announced a frame of %d bytes", conn->peer, (int)size);
+			return kt_fail(err, KT_ELIMIT,
+				       "%s announced a response frame of %d bytes, which exceeds the size limit",
+				       conn->peer, (int)size);
 		if (conn->fate != KC_OPEN)
 			return fail_ended(conn, unread(conn) ? " in the middle of a frame" : "", err);
 		rc = await(conn, deadline);
 		if (rc == KT_ETIMEOUT)
-			return kt_fail(err, rc, "no answer from %s in time", conn->peer);
+			return kt_fail(err, rc, "timed out waiting for a response from %s", conn->peer);
 		if (rc < 0)
 			return fail_memory(conn, err);
 	}
@@ -421,11 +425,13 @@ int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, st
 		if (errno != EAGAIN) {
 			/* EPIPE: the peer had closed in order before it refused these bytes. */
 			end(conn, errno == EPIPE ? KC_CLOSED : KC_RESET, errno);
-			return fail_ended(conn, " before it had read all", err);
+			return fail_ended(conn, " before the whole request was sent", err);
 		}
 		ready = wait_for(conn->transport.fd, listening ? POLLIN | POLLOUT : POLLOUT, deadline);
 		if (ready == 0)
-			return kt_fail(err, KT_ETIMEOUT, "%s did not take all bytes in time", conn->peer);
+			return kt_fail(err, KT_ETIMEOUT,
+				       "timed out sending a request to %s, which is not reading from the connection",
+				       conn->peer);
 		if ((ready & POLLIN) && receive(conn) < 0)
 			return fail_memory(conn, err);
 	}

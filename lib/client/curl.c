@@ -21,7 +21,7 @@ static void load(void)
 	if (!found)
 		snprintf(failure, sizeof failure, "%s", dlerror());
 	else if (kc_curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-		snprintf(failure, sizeof failure, "its initialization failed");
+		snprintf(failure, sizeof failure, "libcurl's initialization failed");
 }
 
 CURL *kc_curl_open(struct kt_err *err)

@@ -26,12 +26,13 @@ int kc_http_server(const char *given, char *url, size_t size, struct kt_err *err
 		n--;
 	snprintf(text, sizeof text, "%.*s", (int)n, address);
 	if (n >= sizeof text || strpbrk(text, "/, ") || kc_parse_address(text, host, sizeof host, &port, NULL) < 0)
-		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not an address as " SCHEME "host:port", given);
+		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not a URL of the form " SCHEME "host:port", given);
 	if (!has_scheme)
-		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not an address as " SCHEME "host:port; did you mean \""
+		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not a URL of the form "
+			       SCHEME "host:port; did you mean \""
 			       SCHEME "%s\"?", given, text);
 	if ((size_t)snprintf(url, size, "%s%s", scheme, text) >= size)
-		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is too long", given);
+		return kt_fail(err, KT_EUSAGE, "the URL \"%.200s\" is too long", given);
 	return 0;
 }
 
@@ -59,11 +60,12 @@ static int fail_transfer(CURL *curl, CURLcode code, const char *url, struct kt_e
 		kc_curl.easy_getinfo(curl, CURLINFO_OS_ERRNO, &system_error);
 		return kt_fail(err, KT_ENET, "cannot connect to %.*s: %s", n, host, strerror((int)system_error));
 	case CURLE_OPERATION_TIMEDOUT:
-		return kt_fail(err, KT_ETIMEOUT, "no answer from %.*s in time", n, host);
+		return kt_fail(err, KT_ETIMEOUT, "timed out waiting for an HTTP response from %.*s", n, host);
 	case CURLE_WRITE_ERROR:
-		return kt_fail(err, KT_ELIMIT, "%.*s sends more than %d bytes", n, host, ANSWER_MAX);
+		return kt_fail(err, KT_ELIMIT, "the HTTP response from %.*s exceeds the limit of %d bytes",
+			       n, host, ANSWER_MAX);
 	case CURLE_URL_MALFORMAT:
-		return kt_fail(err, KT_EUSAGE, "\"%s\" is not an address as http://host:port/path", url);
+		return kt_fail(err, KT_EUSAGE, "\"%s\" is not a URL of the form http://host:port/path", url);
 	default:
 		return kt_fail(err, KT_ENET, "HTTP request to %.*s failed: %s", n, host, kc_curl.easy_strerror(code));
 	}
@@ -86,7 +88,8 @@ static int transfer(CURL *curl, const char *url, int *status, struct kt_err *err
 	kc_curl.easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response_code);
 	*status = (int)response_code;
 	if (*status == UNAUTHORIZED)
-		return kt_fail(err, KT_EUSAGE, "the control token is %s: set --control-token or " KC_TOKEN_VARIABLE,
+		return kt_fail(err, KT_EUSAGE, "the token for the control API is %s: set --control-token or "
+			       KC_TOKEN_VARIABLE,
 			       token && *token ? "wrong" : "missing");
 	return 0;
 }

@@ -38,7 +38,8 @@ static int set_protocol(struct kc_login *login, const char *value, struct kt_err
 
 	if (strcasecmp(value, protocols[sasl][tls]) != 0)
 		return kt_fail(err, KT_ERANGE,
-			       "security.protocol is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"%s\"", value);
+			       "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"%s\"",
+			       value);
 	login->sasl = sasl;
 	login->tls = tls;
 	return 1;
@@ -53,7 +54,7 @@ static int set_mechanism(struct kc_login *login, const char *value, struct kt_er
 		}
 	}
 	return kt_fail(err, KT_ERANGE,
-		       "sasl.mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"%s\"", value);
+		       "sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"%s\"", value);
 }
 
 static int set_oauth(struct kc_login *login, const char *name, const char *value, struct kt_err *err)
@@ -107,7 +108,7 @@ static int set_jaas(struct kc_login *login, const char *value, struct kt_err *er
 		user = kt_jaas_find(&jaas, "username");
 		password = kt_jaas_find(&jaas, "password");
 		if (!user || !password)
-			rc = kt_fail(&why, KT_ERANGE, "username and password are expected");
+			rc = kt_fail(&why, KT_ERANGE, "the options username and password are required");
 		else if ((rc = set_user(login, user, &why)) > 0)
 			rc = set_password(login, password, &why);
 	}

@@ -110,7 +110,7 @@ static void warn_of_mistakes(const struct kt_props *props)
 		const char *protocol = strstr(prop->name, ".security.protocol"), *problem = NULL;
 
 		if (protocol && !starts_with(prop->name, CONTROLLER) && !kt_props_find(props, "security.protocol"))
-			problem = "security.protocol has a prefix, so it does not apply";
+			problem = "security.protocol has a prefix here, so this line is ignored; remove the prefix";
 		else if (concerns_security(prop->name) && strstr(prop->value, "${") &&
 			 !kt_props_find(props, "config.providers"))
 			problem = "${...} is taken literally, because config.providers is not set";
@@ -142,7 +142,9 @@ static int reject_no_break_spaces(const char *file, const char *text, struct kt_
 		size_t n = strcspn(text, "\n");
 
 		if (!strchr("#!", text[strspn(text, " \t")]) && memmem(text, n, KT_NO_BREAK_SPACE, 2))
-			return kt_fail(err, KT_ESYNTAX, "%s:%d: no-break space; use a space, or \\u00a0 if it is meant",
+			return kt_fail(err, KT_ESYNTAX,
+				       "%s:%d: the line contains a no-break space (U+00A0); use a "
+				       "normal space, or write \\u00a0 if it is intended",
 				       file, line);
 		text += n + (text[n] == '\n');
 	}
@@ -168,7 +170,7 @@ int kc_login_load(struct kc_login *login, const char *file, struct kt_err *err)
 		return rc;
 	rc = kt_props_parse(&props, file, text, n, err);
 	if (rc == 0 && props.n == 0)
-		fputs("warning: --command-config has no properties\n", stderr);
+		fputs("warning: the --command-config file has no properties\n", stderr);
 	if (rc == 0)
 		rc = reject_no_break_spaces(file, text, err);
 	if (rc == 0)

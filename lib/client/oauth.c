@@ -96,9 +96,11 @@ static const char *first_of(const struct kc_oauth *oauth, const char *java, cons
 static int add_extension(struct kc_oauth *oauth, const char *name, const char *value, struct kt_err *err)
 {
 	if (!*name || name[strspn(name, LETTERS)] || strcmp(name, "auth") == 0 || !value || strchr(value, '\1'))
-		return kt_fail(err, KT_EUSAGE, "the SASL extension \"%s\" needs a name of letters, and a value", name);
+		return kt_fail(err, KT_EUSAGE,
+			       "the SASL extension \"%s\" must have a value, and its name must contain only letters",
+			       name);
 	if (oauth->nextensions == sizeof oauth->extensions / sizeof *oauth->extensions)
-		return kt_fail(err, KT_EUSAGE, "there are more than %d SASL extensions", EXTENSIONS_MAX);
+		return kt_fail(err, KT_EUSAGE, "at most %d SASL extensions are supported", EXTENSIONS_MAX);
 	oauth->extensions[oauth->nextensions++] = name;
 	oauth->extensions[oauth->nextensions++] = value;
 	return 0;
@@ -191,7 +193,8 @@ static int choose_source(struct kc_oauth *oauth, struct kt_err *err)
 	json_object_foreach (oauth->options, name, value)
 		if (after(name, UNSECURED "StringClaim_"))
 			return 0;
-	return kt_fail(err, KT_EUSAGE, "OAUTHBEARER needs " URL ": a token endpoint, or file:PATH of a token");
+	return kt_fail(err, KT_EUSAGE,
+		       "OAUTHBEARER needs " URL ": the URL of a token endpoint, or file:PATH for a file with a token");
 }
 
 struct kc_oauth *kc_oauth_new(const json_t *settings, struct kt_err *err)
@@ -272,7 +275,10 @@ static int unsecured_token(const struct kc_oauth *oauth, char **token, struct kt
 	}
 	free(payload);
 	json_decref(claims);
-	return *token ? 0 : kt_fail(err, KT_EUSAGE, "cannot make an unsecured token from sasl.jaas.config");
+	return *token ? 0
+		      : kt_fail(err, KT_EUSAGE,
+				"cannot create an unsecured OAUTHBEARER token from the options in "
+				"sasl.jaas.config");
 }
 
 /* Releases the lock during the request. */

@@ -94,7 +94,8 @@ static int read_allowed(const struct reference *ref, const char *file, char **te
 	struct kt_err why = {0};
 
 	if (allowed && *allowed && !any_entry(allowed, contains_path, file))
-		return kt_fail(ref->err, KT_EUSAGE, "%s is missing or outside the provider's allowed.paths", file);
+		return kt_fail(ref->err, KT_EUSAGE,
+			       "%s does not exist, or is outside the config provider's allowed.paths", file);
 	if (kt_file_read(file, VALUE_MAX, text, n, &why))
 		return kt_fail(ref->err, KT_EUSAGE, "%s: %s", file, why.text);
 	return 0;
@@ -148,7 +149,8 @@ static int from_environment(const struct reference *ref)
 
 		kt_java_pattern_fini(&pattern);
 		if (!matches)
-			return kt_fail(ref->err, KT_EUSAGE, "%s does not match allowlist.pattern", ref->key);
+			return kt_fail(ref->err, KT_EUSAGE, "%s does not match the config provider's allowlist.pattern",
+				       ref->key);
 	}
 	if (!value)
 		return kt_fail(ref->err, KT_EUSAGE, "the environment variable %s is not set", ref->key);

@@ -35,7 +35,7 @@ void kc_rd_supply_token(rd_kafka_t *rk, struct kc_oauth *oauth)
 		rd_kafka_oauthbearer_set_token_failure(rk, err.text);
 	else if (rd_kafka_oauthbearer_set_token(rk, token, expiry_ms, "kassay", extensions, n, err.text,
 						sizeof err.text))
-		rd_kafka_oauthbearer_set_token_failure(rk, "librdkafka rejects the token");
+		rd_kafka_oauthbearer_set_token_failure(rk, "librdkafka rejected the OAUTHBEARER token");
 	free(token);
 }
 

@@ -37,7 +37,7 @@ static int handshake(struct exchange *x)
 				  response->mechanisms.v[i].n, response->mechanisms.v[i].s);
 	if (response->errorCode == KW_ERR_ILLEGAL_SASL_STATE)
 		hint = ": this listener does not use SASL (see security.protocol)";
-	return kt_fail(x->err, KT_EPEER, "%s answers SaslHandshake with %s (%d)%s", x->conn->peer,
+	return kt_fail(x->err, KT_EPEER, "%s responded to SaslHandshake with %s (%d)%s", x->conn->peer,
 		       kw_error_name(response->errorCode), response->errorCode, hint ? hint : "");
 }
 
@@ -98,7 +98,7 @@ static int send_token(struct exchange *x, struct kw_str token)
 		return rc;
 	response = decoded;
 	if (response->errorCode != KW_ERR_NONE)
-		return kt_fail(x->err, KT_EPEER, "%s answers SaslAuthenticate with %s%s", x->conn->peer,
+		return kt_fail(x->err, KT_EPEER, "%s responded to SaslAuthenticate with %s%s", x->conn->peer,
 			       kw_error_text(response->errorCode, response->errorMessage, why, sizeof why),
 			       credentials_hint(x->login));
 	x->lifetime_ms = response->sessionLifetimeMs;
@@ -113,7 +113,8 @@ static int run_plain(struct exchange *x)
 	int rc = send_token(x, token);
 
 	if (rc == 0 && x->version < 0 && x->reply.n > 0)
-		return kt_fail(x->err, KT_EPEER, "%s answers the token with %d bytes, but PLAIN has none to say",
+		return kt_fail(x->err, KT_EPEER,
+			       "%s returned %d bytes of SASL data, but a successful PLAIN authentication returns none",
 			       x->conn->peer, x->reply.n);
 	return rc;
 }
@@ -152,7 +153,7 @@ static int run_oauthbearer(struct exchange *x)
 		message = kw_sprintf(&x->arena, "%s%s=%s\1", message, extensions[i], extensions[i + 1]);
 	rc = send_token(x, kw_str(message ? kw_sprintf(&x->arena, "%s\1", message) : NULL));
 	if (rc == 0 && x->reply.n > 0)
-		return kt_fail(x->err, KT_EPEER, "%s rejects the OAUTHBEARER token: %s", x->conn->peer, x->reply.s);
+		return kt_fail(x->err, KT_EPEER, "%s rejected the OAUTHBEARER token: %s", x->conn->peer, x->reply.s);
 	return rc;
 }
 
@@ -230,6 +231,6 @@ void kc_explain_close(const struct kc_conn *conn, struct kt_err *err)
 		return;
 	n = strlen(err->text);
 	snprintf(err->text + n, sizeof err->text - n,
-		 " at the first request after ApiVersions, as a listener does that wants a SASL login%s%s",
+		 " at the first request after ApiVersions, so the listener probably requires SASL authentication%s%s",
 		 how ? "; " : "", how ? how : "");
 }

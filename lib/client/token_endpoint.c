@@ -109,15 +109,16 @@ static int fail(const char *url, const struct response *response, const json_t *
 	int n = (int)strcspn(shown, "?");
 
 	if (response->code != CURLE_OK)
-		return kt_fail(err, KT_ENET, "cannot get a token from %.*s: %s%s", n, shown,
+		return kt_fail(err, KT_ENET, "cannot get an OAuth token from %.*s: %s%s", n, shown,
 			       kc_curl.easy_strerror(response->code),
 			       response->code == CURLE_PEER_FAILED_VERIFICATION
-				       ? "; its truststore is the option ssl.truststore.location of sasl.jaas.config"
+				       ? "; set the token endpoint's truststore with the option "
+					 "ssl.truststore.location in sasl.jaas.config"
 				       : "");
 	if (response->status == OK || response->status == CREATED)
-		return kt_fail(err, KT_EPEER, "cannot get a token from %.*s: the response has no access_token", n,
-			       shown);
-	return kt_fail(err, KT_EPEER, "cannot get a token from %.*s: HTTP %ld%s%.50s%s%.200s", n, shown,
+		return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %.*s: the response has no access_token",
+			       n, shown);
+	return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %.*s: HTTP %ld%s%.50s%s%.200s", n, shown,
 		       response->status, *text_of(json, "error") ? ", " : "", text_of(json, "error"),
 		       *text_of(json, "error_description") ? ": " : "", text_of(json, "error_description"));
 }

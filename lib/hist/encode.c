@@ -104,7 +104,7 @@ char *kh_encode(const struct kh_hist *hist, struct kt_err *err)
 		kt_base64_encode(packed, DEFLATED_HEADER + npacked, false, text);
 out:
 	if (!text)
-		kt_fail(err, KT_ENOMEM, "no memory to encode a histogram");
+		kt_fail(err, KT_ENOMEM, "out of memory while encoding a histogram");
 	free(plain);
 	free(packed);
 	return text;
@@ -156,10 +156,11 @@ int kh_add_encoded(struct kh_hist *hist, const char *text, struct kt_err *err)
 	int rc = 0;
 
 	if (!packed || !plain)
-		rc = kt_fail(err, KT_ENOMEM, "no memory to decode a histogram");
+		rc = kt_fail(err, KT_ENOMEM, "out of memory while decoding a histogram");
 	else if (size < 0 || uncompress(plain, &n, packed + DEFLATED_HEADER, (uLong)size) != Z_OK ||
 		 !add_v2(hist, plain, n))
-		rc = kt_fail(err, KT_ECORRUPT, "a histogram is damaged, or has another range or precision");
+		rc = kt_fail(err, KT_ECORRUPT, "cannot decode a histogram: it is corrupt, or has a different range or "
+			     "precision than expected");
 	free(packed);
 	free(plain);
 	return rc;

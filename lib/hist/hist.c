@@ -35,21 +35,23 @@ int kh_init(struct kh_hist *hist, int64_t lowest, int64_t highest, int digits, s
 	memset(hist, 0, sizeof *hist);
 	clear(hist);
 	if (lowest < 1 || highest / 2 < lowest)
-		return kt_fail(err, KT_ERANGE, "a histogram's range must start at 1 or more and span a factor of 2");
+		return kt_fail(err, KT_ERANGE, "a histogram's lowest value must be at least 1, and its highest value "
+			       "at least twice the lowest");
 	if (digits < 1 || digits > 5)
-		return kt_fail(err, KT_ERANGE, "a histogram has 1 to 5 significant digits, not %d", digits);
+		return kt_fail(err, KT_ERANGE, "a histogram must have 1 to 5 significant digits, not %d", digits);
 	hist->lowest = lowest;
 	hist->highest = highest;
 	hist->digits = digits;
 	hist->unit_shift = log2_floor((uint64_t)lowest);
 	hist->half_shift = sub_bucket_shift(digits) - 1;
 	if (hist->unit_shift + hist->half_shift > 60)
-		return kt_fail(err, KT_ERANGE, "a histogram from %lld with %d digits exceeds 64 bits",
+		return kt_fail(err, KT_ERANGE, "a histogram with the lowest value %lld and %d significant digits does "
+			       "not fit in 64 bits",
 			       (long long)lowest, digits);
 	hist->mask = ((INT64_C(2) << hist->half_shift) - 1) << hist->unit_shift;
 	hist->ncounts = ((kh_index_of(hist, highest) >> hist->half_shift) + 1) << hist->half_shift;
 	hist->counts = calloc((size_t)hist->ncounts, sizeof *hist->counts);
-	return hist->counts ? 0 : kt_fail(err, KT_ENOMEM, "no memory for a histogram");
+	return hist->counts ? 0 : kt_fail(err, KT_ENOMEM, "out of memory for a histogram");
 }
 
 int kh_init_latency(struct kh_hist *hist, struct kt_err *err)

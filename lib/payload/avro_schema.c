@@ -220,7 +220,7 @@ static struct kp_avro_member *make_members(struct compiler *compiler, struct kp_
 					   const char *what)
 {
 	if (!kp_json_is(list, KP_JSON_ARRAY))
-		return fail(compiler, "'%.80s' has no array of %s", type->name, what);
+		return fail(compiler, "'%.80s' must have an array of %s", type->name, what);
 	type->n = (int64_t)kp_json_size(list);
 	type->members = kw_alloc(compiler->arena, (size_t)type->n * sizeof *type->members);
 	return type->members ? type->members : fail(compiler, "out of memory");
@@ -354,7 +354,7 @@ static const struct kp_avro *compile_type(struct compiler *compiler, const struc
 	else if (json->type == KP_JSON_OBJECT)
 		type = compile_object(compiler, json, scope);
 	else
-		type = fail(compiler, "a type in %.80s is neither a name, an object nor an array", scope.owner);
+		type = fail(compiler, "a type in %.80s must be a type name, an object or an array", scope.owner);
 	compiler->depth--;
 	return type;
 }

@@ -38,7 +38,7 @@ static inline const uint8_t *read_long(struct walk *walk, const struct kp_path *
 	if (used > 0)
 		return p + used;
 	*v = 0;
-	return FAIL(walk, path, p, used ? "a number has more than 10 bytes" : "the data ends inside a number");
+	return FAIL(walk, path, p, used ? "a varint is longer than 10 bytes" : "the data ends inside a varint");
 }
 
 static inline const uint8_t *read_index(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
@@ -82,7 +82,7 @@ static const uint8_t *check_fixed(struct walk *walk, enum kp_avro_kind kind, int
 	if (n > walk->end - p)
 		return FAIL(walk, path, p, "the data ends after %td of %" PRId64 " bytes", walk->end - p, n);
 	if (kind == KP_AVRO_BOOLEAN && *p > 1)
-		return FAIL(walk, path, p, "a boolean is 0x%02x", *p);
+		return FAIL(walk, path, p, "a boolean is 0x%02x, but must be 0 or 1", *p);
 	if (walk->visitor)
 		emit_fixed(walk, kind, path, p, (size_t)n);
 	return p + n;
@@ -144,7 +144,7 @@ static const uint8_t *check_record(struct walk *walk, const struct kp_avro *type
 
 	walk->records -= type->n;
 	if (walk->records < 0)
-		return FAIL(walk, path, p, "there are too many fields for so few bytes");
+		return FAIL(walk, path, p, "the value has too many fields for its size in bytes to be validated");
 	EMIT(walk, path, .kind = KP_BEGIN_OBJECT);
 	for (int64_t i = 0; i < type->n; i++) {
 		field.field = type->members[i].name;
@@ -165,7 +165,7 @@ static const uint8_t *read_block(struct walk *walk, const struct kp_path *path, 
 	if (!next || *count >= 0)
 		return next;
 	if (*count == INT64_MIN || !(next = read_long(walk, path, next, size)) || *size < 0 || *size > walk->end - next)
-		return FAIL(walk, path, p, "a block of items has an invalid size");
+		return FAIL(walk, path, p, "a block of array or map items has an invalid size");
 	*count = -*count;
 	return next;
 }
@@ -183,14 +183,17 @@ static const uint8_t *check_blocks(struct walk *walk, const struct kp_avro *type
 
 		for (; count > 0; count--, item.index++) {
 			if (walk->items-- == 0)
-				return FAIL(walk, &item, p, "there are too many items for so few bytes");
+				return FAIL(walk, &item, p,
+					    "the array or map declares too many items for the size of the data");
 			if (type->kind == KP_AVRO_MAP && !(p = check_bytes(walk, KP_MAP_KEY, &item, p)))
 				return NULL;
 			if (!(p = check_value(walk, type->items, &item, p)))
 				return NULL;
 		}
 		if (size >= 0 && p - start != size)
-			return FAIL(walk, path, p, "a block of %" PRId64 " bytes has %td", size, p - start);
+			return FAIL(walk, path, p,
+				    "a block of items declares %" PRId64 " bytes, but its items take %td", size,
+				    p - start);
 	}
 	if (p)
 		EMIT(walk, path, .kind = KP_END);
@@ -258,6 +261,6 @@ bool kp_avro_check(const struct kp_avro *type, bool logical, const uint8_t *p, s
 
 	if (!end || end == walk.end)
 		return end != NULL;
-	return kp_fail(fault, NULL, (size_t)(end - p), "%td byte%s left over", walk.end - end,
-		       walk.end - end == 1 ? " is" : "s are");
+	return kp_fail(fault, NULL, (size_t)(end - p), "%td byte%s left over after the end of the value",
+		       walk.end - end, walk.end - end == 1 ? " is" : "s are");
 }

@@ -20,7 +20,7 @@ int kp_catalog_use_untagged(struct kp_catalog *catalog, const char *message, str
 	catalog->untagged.logical = catalog->logical;
 	catalog->untagged.portable = catalog->portable;
 	if (schema->proto && schema->proto->nnested == 0)
-		return kt_fail(err, KT_EUSAGE, "the schema declares no message");
+		return kt_fail(err, KT_EUSAGE, "the Protobuf schema declares no message");
 	if (message && (!schema->proto || !(catalog->untagged.message = kp_proto_find(schema->proto, message))))
 		return kt_fail(err, KT_EUNKNOWN, "the schema has no Protobuf message '%s'", message);
 	return 0;
@@ -184,12 +184,13 @@ static enum kp_verdict reject_payload(const struct kp_part *part, const struct k
 	char schema[200], line[520];
 
 	if (result->payload_at == 0 && has_prefix(part))
-		hint = result->tagged ? "; the schema id header takes precedence over what may be a prefix"
-				      : "; it may begin with a schema id";
+		hint = result->tagged ? "; the data may also begin with a schema id, but the schema id in the record "
+					"header takes precedence"
+				      : "; the data may begin with a schema id, which is not expected here";
 	else if (result->type.schema->avro && strstr(fault->text, "logical type"))
-		hint = "; avro.logical.types=false accepts it";
+		hint = "; avro.logical.types=false turns this check off";
 	else if (ends_with_window(part, fault, result))
-		hint = "; if Kafka Streams has appended a window, set part=value";
+		hint = "; if Kafka Streams has appended a window to the key, set part=value";
 	return conclude(result, KP_INVALID, "the %s does not match %s: %s%s", kp_part_name(part),
 			describe_schema(result, schema, sizeof schema),
 			kp_fault_line(fault, result->payload_at, line, sizeof line), hint);

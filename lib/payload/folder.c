@@ -106,7 +106,7 @@ static int read_sources(struct reader *reader, const char *file, struct kp_sourc
 		}
 	}
 	if (reader->format == KP_FORMATS)
-		return kt_fail(err, KT_EUSAGE, "%s: the name must end with .avsc, .json, .proto or .desc", file);
+		return kt_fail(err, KT_EUSAGE, "%s: the file name must end with .avsc, .json, .proto or .desc", file);
 	if (allow(reader->files, file, err) ||
 	    (binary ? kt_file_read : kt_text_read)(file, KP_SOURCE_MAX, &text, &n, err))
 		return err->code;
@@ -236,7 +236,9 @@ static int read_entry(struct kp_folder *folder, struct reader *reader, const cha
 	snprintf(stem, sizeof stem, "%.*s", dot ? (int)(dot - name) : 0, name);
 	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
 		if (second && holds_schemas(path) && !is_used(reader, path))
-			return kt_fail(err, KT_EUSAGE, "%s has schemas, but subfolders are read only for references",
+			return kt_fail(err, KT_EUSAGE,
+				       "the subfolder %s contains schemas, but schemas in subfolders "
+				       "are read only when another schema refers to them",
 				       path);
 	} else if (kp_id_parse(stem, &id)) {
 		return second ? 0 : add_entry(folder, &id, read_schema(reader, path, KP_FORMATS, err), err);
@@ -327,7 +329,10 @@ static void read_incident(struct kp_folder *folder, const char *file, const char
 	if (kt_json_parse(&doc, file, text, n, err) == 0) {
 		kt_obj_root(&root, &doc, err);
 		if (!kt_obj_array(&root, "schemas", &schemas))
-			kt_fail(err, KT_EUSAGE, "%s is not a folder, a list or an incident with schemas", file);
+			kt_fail(err, KT_EUSAGE,
+				"%s is not a folder of schemas, a file of 'ID = FILE' lines, or an "
+				"incident file with schemas",
+				file);
 		while (kt_arr_object(&schemas, &schema))
 			read_carried(folder, &schema);
 	}
@@ -392,7 +397,7 @@ int kp_folder_read(struct kp_folder *folder, const char *path, const struct kp_f
 	qsort(folder->v, folder->n, sizeof *folder->v, kp_id_compare);
 	for (size_t i = 1; i < folder->n; i++)
 		if (kp_id_compare(&folder->v[i], &folder->v[i - 1]) == 0)
-			return kt_fail(err, KT_EUSAGE, "%s has schema %s twice", path,
+			return kt_fail(err, KT_EUSAGE, "%s defines the schema id %s twice", path,
 				       kp_id_text(&folder->v[i].id, text));
 	return 0;
 }

@@ -50,12 +50,12 @@ int kp_id_compare(const void *a, const void *b)
 static const char *guess_content(const uint8_t *p, size_t n)
 {
 	if (n >= 4 && memcmp(p, "Obj\1", 4) == 0)
-		return "; it is an Avro container file";
+		return "; the data is an Avro container file";
 	if (n >= 2 && memcmp(p, "\xc3\1", 2) == 0)
-		return "; it has Avro's single-object encoding";
+		return "; the data has Avro's single-object encoding";
 	if (!isdigit(*p) && kp_json_check(p, n, NULL))
-		return "; it is plain JSON";
-	return isprint(*p) && kt_utf8_valid(p, n) == n ? "; it is plain text" : "";
+		return "; the data is plain JSON";
+	return isprint(*p) && kt_utf8_valid(p, n) == n ? "; the data is plain text" : "";
 }
 
 static void explain(const struct kp_part *part, struct kw_bytes bytes, char *reason, size_t size)

@@ -173,7 +173,7 @@ struct kp_pattern *kp_pattern_new(const char *text, size_t n, struct kt_err *err
 	if (!pattern || translated.failed)
 		rc = kt_fail(err, KT_ENOMEM, "out of memory");
 	else if (n > KT_REGEX_LONGEST)
-		rc = kt_fail(err, KT_ELIMIT, "it is longer than %d bytes", KT_REGEX_LONGEST);
+		rc = kt_fail(err, KT_ELIMIT, "the pattern is longer than %d bytes", KT_REGEX_LONGEST);
 	else
 		rc = compile(pattern, &translated, err);
 	kw_buf_fini(&translated);

@@ -46,7 +46,7 @@ INLINE bool add(struct scanner *scanner, struct kp_tape *tape, const uint8_t *p,
 	if (!tape)
 		return true;
 	if (tape->n == tape->capacity && !grow(tape))
-		return fail(scanner, p, "the text has too many values");
+		return fail(scanner, p, "the JSON text has too many values");
 	tape->v[tape->n++] = (struct kp_token){p, (uint32_t)(end - p), type & KP_TYPE_MASK, plain, 1};
 	return true;
 }
@@ -165,7 +165,7 @@ INLINE const uint8_t *scan_number(struct scanner *scanner, struct kp_tape *tape,
 			return NULL;
 	}
 	if (may_overflow && !fits_double(start, p))
-		return fail(scanner, start, "a number does not fit a double");
+		return fail(scanner, start, "a number is out of the range of a double");
 	return add(scanner, tape, start, p, KP_JSON_NUMBER, p == integer_end) ? p : NULL;
 }
 
@@ -253,7 +253,7 @@ INLINE bool scan(struct scanner *scanner, struct kp_tape *tape, const uint8_t *p
 		for (;;) {
 			p = skip_space(p, end);
 			if (depth == 0)
-				return p == end || fail(scanner, p, "more text follows the value");
+				return p == end || fail(scanner, p, "unexpected text follows the JSON value");
 			if (p < end && *p == ',')
 				break;
 			if (p == end || *p != closer)

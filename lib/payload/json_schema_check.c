@@ -98,7 +98,9 @@ __attribute__((noinline)) static bool matches(struct run *run, const struct kp_p
 			 : 0;
 
 	free(string.heap);
-	return rc >= 0 ? rc : give_up(run, token, "matching the pattern takes too many steps, or over 32 MiB");
+	return rc >= 0 ? rc
+		       : give_up(run, token,
+				 "matching the schema's pattern exceeds the limit on steps or on memory (32 MiB)");
 }
 
 __attribute__((noinline)) static const struct kp_property *
@@ -347,7 +349,7 @@ static bool apply_size(struct run *run, const struct kp_rule *rule, const struct
 	n = size_of(run, token);
 	if (is_min && token->type == KP_JSON_OBJECT && rule->min > 1 && n >= rule->min &&
 	    (!kp_json_find_duplicate(token, &second, &run->steps) || second))
-		return give_up(run, token, "minProperties cannot be checked");
+		return give_up(run, token, "minProperties cannot be checked for this object");
 	return (is_min ? n >= rule->min : n <= rule->max) || fail(run, rule, token, n);
 }
 
@@ -407,7 +409,8 @@ static inline bool apply_rule(struct run *run, const struct kp_rule *rule, const
 static bool apply_rules(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen)
 {
 	const struct scope *outer = run->scope, scope = {outer, node->resource};
-	bool ok = ++run->depth <= KP_JSON_SCHEMA_DEPTH || give_up(run, token, "too many schemas are nested");
+	bool ok = ++run->depth <= KP_JSON_SCHEMA_DEPTH ||
+		  give_up(run, token, "the schemas are nested too deeply to validate the value");
 
 	if (!outer || outer->resource != node->resource)
 		run->scope = &scope;
@@ -429,7 +432,7 @@ __attribute__((noinline)) static bool is_whole(const struct kp_node *node, const
 static inline bool apply(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen)
 {
 	if (--run->steps < 0)
-		return give_up(run, token, "the check takes too many steps");
+		return give_up(run, token, "validating the value exceeds the limit on steps");
 	if (!(node->types >> token->type & 1) &&
 	    !(token->type == KP_JSON_NUMBER && node->types & KP_INTEGERS && (token->plain || is_whole(node, token)))) {
 		run->failure = (struct failure){.token = token, .node = node};
@@ -482,15 +485,15 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 	else if (rule->kind == KP_RULE_MEMBERS)
 		snprintf(out, size, "additionalProperties does not allow this property");
 	else if (rule->kind == KP_RULE_UNEVALUATED || rule->kind == KP_RULE_PROPERTY_NAMES)
-		snprintf(out, size, "%s does not allow it", rule->keyword);
+		snprintf(out, size, "%s does not allow this property or item", rule->keyword);
 	else if (rule->kind == KP_RULE_UNIQUE)
 		snprintf(out, size, "the item is a duplicate, but uniqueItems is set");
 	else if (rule->kind == KP_RULE_ENUM)
-		snprintf(out, size, "the value is not in the enum");
+		snprintf(out, size, "the value is not one of the schema's enum values");
 	else if (rule->kind == KP_RULE_CONST)
-		snprintf(out, size, "the value differs from the const");
+		snprintf(out, size, "the value differs from the schema's const value");
 	else if (rule->kind == KP_RULE_NOT)
-		snprintf(out, size, "the value matches the schema of 'not'");
+		snprintf(out, size, "the value matches the schema under 'not', which is forbidden");
 	else if (rule->kind == KP_RULE_ANY_OF || rule->kind == KP_RULE_ONE_OF)
 		snprintf(out, size, "the value matches %" PRIu64 " of the schemas of %s", failure->count,
 			 rule->keyword);
@@ -519,7 +522,7 @@ static void report(const struct run *run, const struct kp_token *root, const uin
 	else
 		(failure->rule ? describe_rule : describe_type)(failure, text, sizeof text);
 	kp_fail(fault, NULL, (size_t)(token->p - p) - (token->type == KP_JSON_STRING), "%s%s", text,
-		repeats ? "; an object has a name twice" : "");
+		repeats ? "; an object has a duplicate property name" : "");
 	kp_json_path(root, token, fault->path, sizeof fault->path);
 	n = strlen(fault->path);
 	if (failure->name && !run->limit)
@@ -541,7 +544,7 @@ bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p,
 		ok = apply(&run, schema->root, tape.v, NULL);
 		/* A comparison that ran out of steps has returned false, which `not` would turn into a pass. */
 		if (run.steps < 0)
-			ok = give_up(&run, tape.v, "the check takes too many steps");
+			ok = give_up(&run, tape.v, "validating the value exceeds the limit on steps");
 		if (!ok)
 			report(&run, tape.v, p, fault);
 	}

@@ -120,7 +120,7 @@ const char *kp_json_hazard(const uint8_t *p, size_t n, size_t *at)
 		in_string ^= c == '"';
 		depth += in_string ? 0 : (c == '[' || c == '{') - (c == ']' || c == '}');
 		if (depth > PORTABLE_DEPTH)
-			return "more than 1000 levels";
+			return "more than 1000 levels of nesting";
 	}
 	return NULL;
 }
@@ -367,9 +367,10 @@ bool kp_json_has_unique_names(const struct kp_token *root, const uint8_t *p, str
 		if (token->type != KP_JSON_OBJECT)
 			continue;
 		if (!kp_json_find_duplicate(token, &second, &steps))
-			return kp_fail(fault, NULL, (size_t)(token->p - p), "the object is too large to check");
+			return kp_fail(fault, NULL, (size_t)(token->p - p),
+				       "the object is too large to check for duplicate keys");
 		if (second) {
-			kp_fail(fault, NULL, (size_t)(second->p - 1 - p), "duplicate member");
+			kp_fail(fault, NULL, (size_t)(second->p - 1 - p), "the object has a duplicate key");
 			kp_json_path(root, second, fault->path, sizeof fault->path);
 			return false;
 		}

@@ -137,7 +137,7 @@ static inline const uint8_t *read_varint(struct walk *walk, const struct kp_path
 	if (used > 0)
 		return p + used;
 	*v = 0;
-	return FAIL(walk, path, p, used ? "a number has more than 10 bytes" : "the data ends inside a number");
+	return FAIL(walk, path, p, used ? "a varint is longer than 10 bytes" : "the data ends inside a varint");
 }
 
 static inline const uint8_t *check_number(struct walk *walk, const struct cursor *cursor, int wire, const uint8_t *p,
@@ -229,10 +229,10 @@ static const uint8_t *check_unknown(struct walk *walk, const struct kp_proto_mes
 	if (wire > KP_WIRE_I32)
 		return FAIL(walk, &cursor.path, tag, "a tag has the invalid wire type %d", wire);
 	if (wire == KP_WIRE_END_GROUP)
-		return FAIL(walk, &cursor.path, tag, "a group ends that has not begun");
+		return FAIL(walk, &cursor.path, tag, "an end-group tag has no matching start-group tag");
 	if (walk->strict && known)
-		return FAIL(walk, &cursor.path, tag, "the wire type is %s, not %s", wire_names[wire],
-			    wire_names[known->wire]);
+		return FAIL(walk, &cursor.path, tag, "the wire type is %s, but the schema requires %s",
+			    wire_names[wire], wire_names[known->wire]);
 	if (walk->strict)
 		return FAIL(walk, &cursor.path, tag, "%s has no field with this number", message->name);
 	return check_value(walk, &cursor, wire, p);
@@ -333,7 +333,7 @@ static bool find_missing(struct walk *walk, const struct kp_proto_message *messa
 		for (const uint8_t *p = parts[i].p; ok && walk->steps >= 0 && p < parts[i].p + parts[i].n;)
 			ok = (p = merge_field(walk, message, merged, p, parts[i].p + parts[i].n));
 	if (ok && walk->steps < 0)
-		ok = FAIL(walk, path, end, "the search for required fields takes too many steps");
+		ok = FAIL(walk, path, end, "checking the required fields exceeds the limit on steps");
 	for (size_t i = 0; ok && i < message->nfields; i++) {
 		const struct kp_proto_field *field = &message->fields[i];
 		struct kp_path step = {path, field->name, -1};
@@ -341,7 +341,8 @@ static bool find_missing(struct walk *walk, const struct kp_proto_message *messa
 		if (field->required && !merged[i].present)
 			ok = FAIL(walk, &step, end, "the required field is missing");
 		else if (i == 1 && !merged[i].n && needs_value(message))
-			ok = FAIL(walk, &step, end, "the value is missing, but has required fields");
+			ok = FAIL(walk, &step, end,
+				  "the map entry has no value, but the value's type has required fields");
 		else if (merged[i].n && !field->repeated)
 			ok = find_missing(walk, field->message, &step, merged[i].v, merged[i].n);
 		for (step.index = 0; ok && field->repeated && (size_t)step.index < merged[i].n; step.index++)

@@ -307,9 +307,9 @@ static const char *admit(struct kp_registry *registry, struct budget *budget, in
 	if (now < registry->down_until)
 		return registry->outage;
 	if (budget->left < MS)
-		return "lookups are paused, because too many schema ids were unknown";
+		return "schema registry lookups are paused, because too many schema ids were unknown";
 	if (!registry->waits && !registry->working && !start_worker(registry))
-		return "cannot start a thread for the lookup";
+		return "cannot start a thread for the schema registry lookup";
 	budget->left -= MS;
 	return NULL;
 }
@@ -355,7 +355,8 @@ static enum kp_verdict look_up(struct kp_registry *registry, const struct key *k
 	if (entry->verdict == KP_VALID)
 		*schema = entry->schema;
 	else
-		snprintf(why, why_size, "%s", entry->verdict == KP_PENDING ? "the lookup takes too long" : entry->why);
+		snprintf(why, why_size, "%s",
+			 entry->verdict == KP_PENDING ? "the schema registry lookup timed out" : entry->why);
 	return entry->verdict;
 }
 

@@ -43,7 +43,7 @@ static int add_source(const struct fetch *fetch, struct kp_sources *sources, con
 			continue;
 		if (get_version(fetch, subject, version, &referred, &why))
 			return kt_fail(fetch->err, why.code == KT_ENET ? KT_ENET : KT_EPEER,
-				       "cannot fetch its reference '%.100s': %s", name, why.text);
+				       "cannot fetch the referenced schema '%.100s': %s", name, why.text);
 		add_source(fetch, sources, name, referred);
 		json_decref(referred);
 		if (fetch->err->code)
@@ -65,7 +65,7 @@ static int get_schema(const struct fetch *fetch, const struct kp_id *id, json_t 
 	rc = get_schema(fetch, &(struct kp_id){.number = INT32_MAX}, json);
 	json_decref(*json);
 	*json = NULL;
-	return rc ? rc : kt_fail(fetch->err, KT_EABSENT, "the registry has no GUIDs");
+	return rc ? rc : kt_fail(fetch->err, KT_EABSENT, "the schema registry does not support schema GUIDs");
 }
 
 int kp_fetch_schema(struct kp_http *http, const struct kp_id *id, int64_t deadline, struct kp_schema **schema,
@@ -83,14 +83,14 @@ int kp_fetch_schema(struct kp_http *http, const struct kp_id *id, int64_t deadli
 		return err->code;
 	type = json_string_value(json_object_get(json, "schemaType"));
 	if (type && *type && kt_choose(type, kp_schema_types, &format, NULL))
-		kt_fail(err, KT_ESYNTAX, "its type '%.40s' is not supported", type);
+		kt_fail(err, KT_ESYNTAX, "the schema type '%.40s' is not supported", type);
 	else
 		add_source(&fetch, &sources, "", json);
 	json_decref(json);
 	if (err->code)
 		kw_arena_fini(&sources.arena);
 	else if (!(*schema = kp_schema_new((enum kp_format)format, &sources, &why)))
-		kt_fail(err, KT_ESYNTAX, "cannot load it as %s: %s", kp_format_names[format], why.text);
+		kt_fail(err, KT_ESYNTAX, "cannot load the schema as %s: %s", kp_format_names[format], why.text);
 	return err->code;
 }
 
@@ -115,7 +115,7 @@ static int search_owners(const struct fetch *fetch, json_t *owners, const char *
 
 	/* Every schema has a subject, but permissions may hide it. */
 	if (json_array_size(owners) == 0)
-		return kt_fail(fetch->err, KT_EPEER, "the registry lists no subject for it");
+		return kt_fail(fetch->err, KT_EPEER, "the registry lists no subject for the schema");
 	json_array_foreach (owners, i, owner) {
 		if (!(subject = json_string_value(json_object_get(owner, "subject"))))
 			return kt_fail(fetch->err, KT_EPEER, "the registry's list of subjects is malformed");

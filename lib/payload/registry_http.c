@@ -51,7 +51,7 @@ static int add_server(struct kp_http *http, char *url, struct kt_err *err)
 			err, KT_EUSAGE,
 			"the registry's URL has a '/' before its '@'; write it as %%2F, or use basic.auth.user.info");
 	if (http->n == URLS_MAX)
-		return kt_fail(err, KT_ELIMIT, "the registry may have at most %d URLs", URLS_MAX);
+		return kt_fail(err, KT_ELIMIT, "at most %d schema registry URLs can be given", URLS_MAX);
 	http->servers[http->n++] = (struct server){url, kw_sprintf(&http->arena, "%.*s%s", (int)scheme, url, host)};
 	return 0;
 }
@@ -154,7 +154,9 @@ static int prepare(struct kp_http *http, struct kt_err *err)
 		return KT_ESYS;
 	if (http->tls.context && !kc_curl_use_stores(curl, http->tls.context)) {
 		kc_curl.easy_cleanup(curl);
-		return kt_fail(err, KT_ENET, PREFIX "ssl.* needs a libcurl that is built with OpenSSL");
+		return kt_fail(err, KT_ENET,
+			       PREFIX
+			       "the ssl.* settings of the schema registry need a libcurl that is built with OpenSSL");
 	}
 	kc_curl.easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, http->skips_host_check ? 0L : 2L);
 	kc_curl.easy_setopt(curl, CURLOPT_HTTPHEADER, http->headers);
@@ -180,7 +182,7 @@ static int interpret(const struct server *server, const char *path, long status,
 	if (status == NOT_FOUND &&
 	    (code / 100 != NOT_FOUND || (code == NO_SUBJECT && strncmp(path, "/schemas/", strlen("/schemas/")) == 0)))
 		return kt_fail(err, KT_EUNKNOWN,
-			       "%s responds with HTTP 404, but not as a schema registry; check its path",
+			       "%s responds with HTTP 404, but not as a schema registry; check the URL's path",
 			       server->shown);
 	return kt_fail(err,
 		       status == NOT_FOUND			     ? KT_EABSENT

@@ -46,7 +46,7 @@ static bool check_protobuf(struct kw_slice data, bool indexed, struct kp_fault *
 		while (count > 0 && index >= 0 && p && (p = kw_take_varint(p, end, &index)))
 			count--;
 	if (!p || count != 0 || index < 0)
-		return kp_fail(fault, NULL, 0, "it has no valid message index");
+		return kp_fail(fault, NULL, 0, "the data has no valid Protobuf message index");
 	if (kp_proto_check(&any_message, false, p, (size_t)(end - p), NULL, fault))
 		return true;
 	fault->at += (size_t)(p - data.p);
@@ -224,7 +224,7 @@ static bool find_fault(const struct kp_group *group, enum kp_shape wanted, struc
 		return !kp_json_check(data.p, data.n, fault);
 	if (wanted == KP_SHAPE_PROTOBUF)
 		return !check_protobuf(data, group->tagged && !group->in_header, fault);
-	return wanted == KP_SHAPE_TEXT && good < data.n && !kp_fail(fault, NULL, good, "it is not UTF-8");
+	return wanted == KP_SHAPE_TEXT && good < data.n && !kp_fail(fault, NULL, good, "the data is not UTF-8");
 }
 
 bool kp_census_differs(const struct kp_census *census, const struct kp_part *part, char *reason, size_t size)
@@ -243,9 +243,9 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	if (explained)
 		kp_fault_line(&fault, (size_t)part->data.n - payload.n, line, sizeof line);
 	else if (group.shape == KP_SHAPE_BINARY)
-		snprintf(line, sizeof line, "it is binary and begins with 0x%02x", payload.n ? *payload.p : 0);
+		snprintf(line, sizeof line, "the data is binary and begins with 0x%02x", payload.n ? *payload.p : 0);
 	else
-		snprintf(line, sizeof line, "it is %s", kp_shape_names[group.shape]);
+		snprintf(line, sizeof line, "the data is %s", kp_shape_names[group.shape]);
 	/* Text can be a well-formed message. */
 	if (wanted == KP_SHAPE_PROTOBUF && group.shape == KP_SHAPE_TEXT && !explained)
 		return false;

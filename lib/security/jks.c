@@ -221,9 +221,9 @@ int ks_jks_read(struct ks_archive *archive, const unsigned char *bytes, size_t n
 	}
 	trailer = take(&reader, SHA_DIGEST_LENGTH);
 	if (reader.failed)
-		return kt_fail(err, KT_EUSAGE, "cannot read %s: the JKS data is damaged or incomplete", archive->file);
+		return kt_fail(err, KT_EUSAGE, "cannot read %s: the JKS data is corrupt or incomplete", archive->file);
 	if (!check_password(archive->password, (struct span){bytes, (size_t)(trailer.p - bytes)}, trailer))
-		return kt_fail(err, KT_EUSAGE, "cannot verify %s: %s is wrong, or the file is damaged", archive->file,
+		return kt_fail(err, KT_EUSAGE, "cannot verify %s: %s is wrong, or the file is corrupt", archive->file,
 			       archive->password_name);
 	return 0;
 }

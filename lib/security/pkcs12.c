@@ -45,7 +45,7 @@ static bool read_bags(struct ks_archive *archive, const STACK_OF(PKCS12_SAFEBAG)
 
 static int fail_damaged(const struct ks_archive *archive, struct kt_err *err)
 {
-	return kt_fail(err, KT_EUSAGE, "cannot read %s: the PKCS#12 data is damaged", archive->file);
+	return kt_fail(err, KT_EUSAGE, "cannot read %s: the PKCS#12 data is corrupt", archive->file);
 }
 
 static int read_safe(struct ks_archive *archive, PKCS7 *safe, struct kt_err *err)

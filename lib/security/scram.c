@@ -183,9 +183,9 @@ int ks_scram_client_final(struct ks_scram *scram, const char *in, const char *pa
 	    !read_attribute(&cursor, 'i', text, sizeof text))
 		return malformed(err);
 	if (strncmp(nonce, scram->nonce, strlen(scram->nonce)) != 0)
-		return kt_fail(err, KT_EPEER, "the server's SCRAM nonce does not extend the client's");
+		return kt_fail(err, KT_EPEER, "the server's SCRAM nonce does not begin with the client's nonce");
 	if (kt_parse_int(text, KS_SCRAM_ITERATIONS_MIN, ITERATIONS_MAX, &iterations, NULL) < 0)
-		return kt_fail(err, KT_EPEER, "the server's SCRAM iteration count is not from %d to %d",
+		return kt_fail(err, KT_EPEER, "the server's SCRAM iteration count is outside the range %d to %d",
 			       KS_SCRAM_ITERATIONS_MIN, ITERATIONS_MAX);
 	c->iterations = (int)iterations;
 	snprintf(scram->out, sizeof scram->out, "c=biws,r=%s", nonce);

@@ -58,17 +58,17 @@ static int fail_handshake(SSL *ssl, int error, struct kt_err *err)
 
 	if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH)
 		return kt_fail(err, KT_EPEER,
-			       "its certificate is not valid for this host name "
-			       "(an empty ssl.endpoint.identification.algorithm turns the check off)");
+			       "the peer's certificate is not valid for this host name (an empty "
+			       "ssl.endpoint.identification.algorithm turns the check off)");
 	if (verdict != X509_V_OK)
-		return kt_fail(err, KT_EPEER, "its certificate is not trusted: %s (see ssl.truststore.location)",
+		return kt_fail(err, KT_EPEER, "the peer's certificate is not trusted: %s (see ssl.truststore.location)",
 			       X509_verify_cert_error_string(verdict));
 	if (SSL_get_state(ssl) == TLS_ST_CW_CLNT_HELLO && error != SSL_ERROR_SSL)
 		return kt_fail(err, KT_ECLOSED,
-			       "it closed the connection, as a listener without TLS does "
-			       "(see security.protocol)");
+			       "the peer closed the connection, so the listener may not use TLS (see "
+			       "security.protocol)");
 	if (error != SSL_ERROR_SSL)
-		return kt_fail(err, KT_ECLOSED, "it closed the connection");
+		return kt_fail(err, KT_ECLOSED, "the peer closed the connection");
 	return kt_fail(err, KT_EPEER, "%s", last_reason());
 }
 

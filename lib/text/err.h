@@ -17,18 +17,18 @@
 /* X(symbol, value, text) */
 #define KT_ERRORS(X)                                               \
 	X(KT_ENOMEM, -1, "out of memory")                          \
-	X(KT_EUSAGE, -2, "wrong usage")                            \
+	X(KT_EUSAGE, -2, "invalid usage")                          \
 	X(KT_EFILE, -3, "file cannot be read or written")          \
-	X(KT_ESYNTAX, -4, "not well formed")                       \
+	X(KT_ESYNTAX, -4, "malformed input")                       \
 	X(KT_EUNKNOWN, -5, "unknown name")                         \
 	X(KT_ETYPE, -6, "wrong type")                              \
 	X(KT_ERANGE, -7, "value out of range")                     \
 	X(KT_ETRUNC, -8, "input ends too early")                   \
 	X(KT_ELIMIT, -9, "a limit is exceeded")                    \
-	X(KT_EVERSION, -10, "not in this version")                 \
+	X(KT_EVERSION, -10, "version mismatch")                    \
 	X(KT_ECORRUPT, -11, "data is corrupt")                     \
 	X(KT_ENET, -12, "network failure")                         \
-	X(KT_ETIMEOUT, -13, "deadline passed")                     \
+	X(KT_ETIMEOUT, -13, "timed out")                           \
 	X(KT_ECLOSED, -14, "connection closed by the peer")        \
 	X(KT_EPLUGIN, -15, "plugin cannot be used")                \
 	X(KT_ESYS, -16, "system call failed")                      \

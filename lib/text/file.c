@@ -40,7 +40,7 @@ static int read_all(FILE *f, size_t max, char **text, size_t *n, struct kt_err *
 				cap = max + 2;
 			grown = realloc(*text, cap);
 			if (!grown)
-				return kt_fail(err, KT_ENOMEM, "out of memory at %zu bytes", *n);
+				return kt_fail(err, KT_ENOMEM, "out of memory after reading %zu bytes", *n);
 			*text = grown;
 		}
 		got = fread(*text + *n, 1, cap - 1 - *n, f);
@@ -162,7 +162,7 @@ int kt_file_make_dir(const char *path, struct kt_err *err)
 	size_t n = strlen(path);
 
 	if (n == 0 || n >= sizeof part)
-		return kt_fail(err, KT_EFILE, "\"%s\" is not the name of a directory", path);
+		return kt_fail(err, KT_EFILE, "\"%s\" is not a valid directory name", path);
 	memcpy(part, path, n + 1);
 	for (size_t i = 1; i <= n; i++) {
 		if (part[i] != '/' && part[i] != '\0')

@@ -110,7 +110,8 @@ static int read_options(struct kt_jaas *jaas, struct reader *reader, struct kt_e
 		jaas->v = grown;
 		if (!is(reader, take_word(reader), "=") || !(value = take_word(reader)) || is(reader, value, ";"))
 			return kt_fail(err, KT_ESYNTAX,
-				       "option %zu is not NAME=\"VALUE\"; escape a quote inside a value", jaas->n + 1);
+				       "JAAS option %zu is not of the form NAME=\"VALUE\"; a quote inside a value must "
+				       "be escaped with a backslash", jaas->n + 1);
 		jaas->v[jaas->n++] = (struct kt_jaas_option){name, value};
 	}
 	if (!name)

@@ -67,7 +67,7 @@ static unsigned read_digits(struct translator *t, int base, size_t min, size_t m
 	memcpy(digits, t->at, n);
 	t->at += n;
 	if (n < min)
-		reject(t, "an escape has too few digits");
+		reject(t, "an escape sequence has too few digits");
 	return (unsigned)strtoul(digits, NULL, base);
 }
 
@@ -106,7 +106,7 @@ static unsigned read_character(struct translator *t)
 		return (unsigned)codes[strchr(names, t->at[-1]) - names];
 	}
 	if (*t->at == '\\' && (!t->at[1] || is_one_of(t->at[1], LETTERS DIGITS))) {
-		reject(t, "this escape is not supported");
+		reject(t, "this escape sequence is not supported");
 		return 0;
 	}
 	skip(t, "\\");
@@ -194,7 +194,7 @@ static void translate_property(struct translator *t)
 	if ((braces && name[n] != '}') || !(find_ascii_class(name, n) || is_listed(categories, name, n))) {
 		reject(t, "only POSIX classes and general categories are supported");
 	} else if (t->flags.ignore_case && is_listed(" Lower Upper Lu Ll Lt ", name, n)) {
-		reject(t, "this class is not supported with (?i)");
+		reject(t, "this character class is not supported with (?i)");
 	} else if (find_ascii_class(name, n)) {
 		put_ascii_class(t, find_ascii_class(name, n), t->at[1] == 'P');
 		t->at = name + n + 1;
@@ -229,7 +229,7 @@ static void translate_range(struct translator *t)
 		high = read_character(t);
 	}
 	if (high < low)
-		reject(t, "a range is out of order");
+		reject(t, "a character range ends before it starts");
 	put_range(t, low, high);
 }
 
@@ -239,7 +239,7 @@ static void translate_class(struct translator *t)
 	copy(t, t->at[1] == '^' ? 2 : 1);
 	for (const char *first = t->at; *t->at && (*t->at != ']' || t->at == first);) {
 		if (*t->at == '[' || strncmp(t->at, "&&", 2) == 0)
-			reject(t, "nested classes and && are not supported; write \\[, \\& or \\p{Alpha}");
+			reject(t, "nested character classes and && are not supported; write \\[, \\& or \\p{Alpha}");
 		else if (strncmp(t->at, "\\v-", 3) == 0)
 			reject(t, "\\v cannot start a range");
 		else if (at_named_class(t))
@@ -264,7 +264,8 @@ static void read_flags(struct translator *t)
 		else if (on && skip(t, "-"))
 			on = false;
 		else
-			reject(t, "only the flags i and s are supported, and no lookaround or atomic groups");
+			reject(t,
+			       "only the flags i and s are supported; lookaround and atomic groups are not supported");
 	}
 }
 
@@ -366,7 +367,7 @@ static bool translate_alternatives(struct translator *t)
 		} else if (translate_item(t)) {
 			ends = true;
 			if (*t->at && !is_one_of(*t->at, "|)"))
-				reject(t, "$ is supported only at the end; use \\z elsewhere");
+				reject(t, "$ is supported only at the end of the pattern; use \\z elsewhere");
 		}
 	}
 	return ends;
@@ -390,7 +391,8 @@ static int compile(struct kt_regex **regex, const char *pattern, enum kt_regex_e
 	if (fclose(t.out) != 0)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (n > KT_REGEX_LONGEST)
-		kt_fail(err, KT_ELIMIT, "is longer than %d bytes after translation", KT_REGEX_LONGEST);
+		kt_fail(err, KT_ELIMIT, "is longer than %d bytes after translation from Java's syntax to PCRE2's",
+			KT_REGEX_LONGEST);
 	if (!err->code)
 		kt_regex_compile(regex, text, n, extent, err);
 	free(text);

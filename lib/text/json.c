@@ -41,7 +41,8 @@ static int check_limits(const struct kt_json *doc, size_t max_values, struct kt_
 		if (depth > DEEPEST)
 			return kt_json_fail(doc, "", err, KT_ELIMIT, "nesting exceeds the depth limit of %d", DEEPEST);
 		if (values > max_values)
-			return kt_json_fail(doc, "", err, KT_ELIMIT, "more than the limit of %zu values", max_values);
+			return kt_json_fail(doc, "", err, KT_ELIMIT,
+					    "the JSON text has more than the limit of %zu values", max_values);
 	}
 	return 0;
 }

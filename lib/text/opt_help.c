@@ -8,7 +8,7 @@ enum {
 };
 
 const struct kt_opt kt_opt_own[] = {
-	KT_FLAG('h', "help", NULL, "print this"),
+	KT_FLAG('h', "help", NULL, "print this help"),
 	KT_FLAG(0, "version", NULL, "print the version"),
 	KT_END
 };
@@ -112,7 +112,7 @@ static void print_lines(FILE *out, const char *title, const char *lines)
 static void print_exits(FILE *out, const char *const *exits)
 {
 	static const char *const common[KT_EXITS] = {
-		[KT_EXIT_OK] = "done", [KT_EXIT_USAGE] = "wrong usage",
+		[KT_EXIT_OK] = "success", [KT_EXIT_USAGE] = "invalid usage",
 		[KT_EXIT_ENGINE] = "out of memory, or the output cannot be written",
 	};
 	char code[16];

@@ -34,7 +34,7 @@ static int read_start(pid_t pid, unsigned long long *start, struct kt_err *err)
 		return rc;
 	behind = strrchr(line, ')');
 	if (!behind || sscanf(behind, ") %*c" SIX SIX SIX " %llu", start) != 1)
-		return kt_fail(err, KT_ESYS, "%s has no start time", file);
+		return kt_fail(err, KT_ESYS, "%s does not contain the process's start time", file);
 	return 0;
 }
 

@@ -131,7 +131,7 @@ static int convert(const char *p, const char *end, char **out, struct kt_err *er
 		if (c < 0)
 			return kt_fail(err, KT_ESYNTAX, "malformed \\u escape");
 		if (c == 0)
-			return kt_fail(err, KT_ESYNTAX, "a NUL character");
+			return kt_fail(err, KT_ESYNTAX, "a property must not contain a NUL character");
 		*out = kt_utf8_put(*out, (uint32_t)c);
 	}
 	*(*out)++ = '\0';

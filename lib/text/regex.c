@@ -177,7 +177,8 @@ static int check(struct source *source, pcre2_compile_context *limits)
 		return library_failed(rc, offset, source->err);
 	pcre2_pattern_info(code, PCRE2_INFO_BACKREFMAX, &back_reference);
 	rc = back_reference ? kt_fail(source->err, KT_ELIMIT,
-				      "has a back reference, to group %u", (unsigned)back_reference)
+				      "has a back reference to group %u, which is not supported",
+				      (unsigned)back_reference)
 			    : pcre2_callout_enumerate(code, take_item, source);
 	pcre2_code_free(code);
 	return rc;

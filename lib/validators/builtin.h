@@ -43,8 +43,8 @@ struct kv_parts {
 	bool has_headers;         /* set before kv_option_parts(): `part` may be "headers" */
 };
 #define KV_PART_OPTIONS(empty_)                                                 \
-	{"part", "value", "what to check: value, key or both"},               \
-	{"nulls", "true", "false: reject null, such as a tombstone"},   \
+	{"part", "value", "the part of the record to validate: value, key or both"},               \
+	{"nulls", "true", "false: reject a null key or value, such as a tombstone"},   \
 	{"empty", (empty_), "true: accept empty data without checking it; false: reject it"}
 /* empty: the fallback of that option, as in KV_PART_OPTIONS. */
 int kv_option_parts(const struct kassay_host *host, bool empty, struct kv_parts *out, struct kassay_text *why);

@@ -27,7 +27,7 @@ struct required_header {
 };
 
 const struct kassay_option kv_required_header_options[] = {
-	{"name", NULL, "names of the headers, comma-separated"},
+	{"name", NULL, "names of the required headers, comma-separated"},
 	{"nulls", "true", "false: reject a header whose value is null"},
 	{"empty", "true", "false: reject a header whose value is empty"},
 	{0},
@@ -87,7 +87,7 @@ struct topic_tag {
 };
 
 const struct kassay_option kv_topic_tag_options[] = {
-	{"header", "topic", "name of the header"},
+	{"header", "topic", "name of the header that must contain the topic's name"},
 	{"required", "true", "false: accept records without the header"},
 	{0},
 };
@@ -127,7 +127,7 @@ int kv_topic_tag(void *instance, const struct kassay_record *record, struct kass
 		return KASSAY_OK;
 	if (header.value.size < 0)
 		return kv_validator_refuse(verdict, "TopicTag: header '%s' is null", self->header);
-	return kv_validator_refuse(verdict, "TopicTag: header '%s' names topic '%.*s', the record was sent to '%s'",
+	return kv_validator_refuse(verdict, "TopicTag: header '%s' names topic '%.*s', but the record was sent to '%s'",
 				   self->header, (int)header.value.size, (const char *)header.value.data,
 				   record->topic);
 }
@@ -142,8 +142,9 @@ struct header_pattern {
 };
 
 const struct kassay_option kv_header_pattern_options[] = {
-	{"name", NULL, "names of the headers, comma-separated; * is any text"},
-	{"pattern", NULL, "Java regular expression; matches anywhere in a header's value unless it has ^ and $"},
+	{"name", NULL, "names of the headers to check, comma-separated; * is a wildcard"},
+	{"pattern", NULL,
+	 "Java regular expression; it may match anywhere in a header's value, unless anchored with ^ and $"},
 	{"required", "false", "true: reject records that have none of these headers"},
 	{"nulls", "false", "true: accept a header whose value is null"},
 	{0},

@@ -106,7 +106,7 @@ struct schema_id {
 
 const struct kassay_option kv_schema_id_options[] = {
 	{"ids", "", "the schema ids that are allowed, comma-separated"},
-	{"ids.file", "", "a file with more ids, one per line; # begins a comment"},
+	{"ids.file", "", "a file with further allowed schema ids, one per line; # begins a comment"},
 	{"guids", "", "the schema GUIDs that are allowed, comma-separated"},
 	KV_PART_OPTIONS("false"),
 	{0},
@@ -216,18 +216,24 @@ struct payload_check {
 };
 
 const struct kassay_option kv_payload_schema_options[] = {
-	{"schemas", "", "a folder of ID.avsc, ID.proto and ID.json, a file with lines ID = FILE, or an incident"},
-	{"registry", "", "the URL of a schema registry, for the ids that `schemas` lacks"},
-	{"registry.config.file", "", "the registry's credentials and TLS settings, in Confluent's client properties"},
-	{"registry.timeout.ms", "5000", "the time limit of one lookup"},
+	{"schemas", "",
+	 "the schemas: a folder of files named ID.avsc, ID.proto or ID.json, a file of ID = FILE lines, "
+	 "or an incident file"},
+	{"registry", "", "the URL of a schema registry, for the schema ids that the option `schemas` does not define"},
+	{"registry.config.file", "",
+	 "a file with the registry's credentials and TLS settings, as Confluent client properties"},
+	{"registry.timeout.ms", "5000", "the timeout of one schema registry lookup, in milliseconds"},
 	{"subject.strategy", "any",
-	 "the subject that a registry's id must belong to: topic, record, topic-record, any "
-	 "of these, or none"},
-	{"schema.file", "", "instead of schemas and registry: the one schema of data that has no schema id"},
-	{"protobuf.message", "", "the message of schema.file, if it is not the first"},
-	{"protobuf.strict", "false", "true: reject unknown fields and wrong wire types"},
-	{"avro.logical.types", "true", "false: accept any value of a logical type's underlying type"},
-	{"json.portable", "false", "true: reject unpaired surrogates and over 1,000 levels, as some parsers do"},
+	 "the subject naming strategy that a schema id from the registry must satisfy: topic, record, topic-record, "
+	 "any of these, or none"},
+	{"schema.file", "",
+	 "a single schema for data that carries no schema id; replaces the options schemas and registry"},
+	{"protobuf.message", "", "the Protobuf message type in schema.file to validate against (default: the first)"},
+	{"protobuf.strict", "false", "true: reject unknown Protobuf fields and wrong wire types"},
+	{"avro.logical.types", "true",
+	 "false: check only the underlying type of an Avro logical type (such as uuid or date), not its value"},
+	{"json.portable", "false",
+	 "true: reject JSON that some parsers cannot read: unpaired surrogates, or over 1,000 levels of nesting"},
 	KV_PART_OPTIONS("false"),
 	{0},
 };

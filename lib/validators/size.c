@@ -69,6 +69,6 @@ int kv_max_record_size(void *instance, const struct kassay_record *record, struc
 
 	if (record->record_size <= self->bytes)
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "MaxRecordSize: the record has %d bytes, at most %lld are allowed",
+	return kv_validator_refuse(verdict, "MaxRecordSize: the record has %d bytes, but at most %lld are allowed",
 			 (int)record->record_size, (long long)self->bytes);
 }

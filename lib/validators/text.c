@@ -16,7 +16,7 @@ struct key_pattern {
 };
 
 const struct kassay_option kv_key_pattern_options[] = {
-	{"pattern", NULL, "Java regular expression; matches anywhere in the key unless it has ^ and $"},
+	{"pattern", NULL, "Java regular expression; it may match anywhere in the key, unless anchored with ^ and $"},
 	{"nulls", "false", "true: accept records without a key"},
 	{0},
 };
@@ -78,7 +78,8 @@ struct utf8 {
 
 const struct kassay_option kv_utf8_options[] = {
 	KV_PART_OPTIONS("true"),
-	{"headers", "", "also check the values of these headers, comma-separated; * is any text. With part=headers: *"},
+	{"headers", "", "also check the values of these headers, comma-separated; * is a wildcard, and is the default "
+	 "with part=headers"},
 	{0},
 };
 

@@ -37,8 +37,8 @@ struct reject_all {
 
 const struct kassay_option kv_reject_all_options[] = {
 	{"text", "RejectAll: refused", "the error message for each record"},
-	{"error", "87", "the validator's error code; all but 32 (INVALID_TIMESTAMP) are returned as 87 "
-	 "(INVALID_RECORD)"},
+	{"error", "87", "the error code that the validator returns; clients see every code except 32 "
+	 "(INVALID_TIMESTAMP) as 87 (INVALID_RECORD)"},
 	{0},
 };
 
@@ -92,7 +92,8 @@ struct reject_every {
 const struct kassay_option kv_reject_every_options[] = {
 	{"n", "", "reject every nth record, counted over all clients"},
 	{"share", "", "instead of n: reject each record with this probability, 0 to 1"},
-	{"seed", "0", "with share: the same seed rejects the same positions in the sequence of records"},
+	{"seed", "0",
+	 "random seed for the option share; the same seed rejects the same positions in the sequence of records"},
 	{0},
 };
 
@@ -134,8 +135,9 @@ static int reject_share(struct reject_every *self, struct kassay_verdict *verdic
 
 	if (drawn(self->seed, number) >= self->share)
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "RejectEvery: record %llu was chosen randomly, with probability "
-				   "%g", (unsigned long long)number,
+	return kv_validator_refuse(verdict,
+				   "RejectEvery: record %llu was randomly chosen for rejection, with probability %g",
+				   (unsigned long long)number,
 				   self->share);
 }
 
@@ -150,7 +152,8 @@ int kv_reject_every(void *instance, const struct kassay_record *record, struct k
 	number = every_next(&self->every);
 	if (number == 0)
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "RejectEvery: record %llu is one of every %llu", (unsigned long long)number,
+	return kv_validator_refuse(verdict, "RejectEvery: record %llu is rejected, as is one record in every %llu",
+				   (unsigned long long)number,
 				   (unsigned long long)self->every.n);
 }
 
@@ -170,7 +173,7 @@ int kv_failing_create(const struct kassay_host *host, void **instance, struct ka
 	    kv_option_number(host, "n", 1, INT32_MAX, 1, &n, why) < 0)
 		return -1;
 	if (fail) {
-		snprintf(why->text, why->size, "fails as configured");
+		snprintf(why->text, why->size, "the validator deliberately fails as configured");
 		return -1;
 	}
 	self = kv_validator_alloc(sizeof *self, why);
@@ -187,7 +190,7 @@ int kv_failing(void *instance, const struct kassay_record *record, struct kassay
 	(void)record;
 	if (every_next(instance) == 0)
 		return KASSAY_OK;
-	snprintf(verdict->why.text, verdict->why.size, "fails as configured");
+	snprintf(verdict->why.text, verdict->why.size, "the validator deliberately fails as configured");
 	return KASSAY_FAILED;
 }
 

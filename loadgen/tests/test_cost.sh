@@ -1,6 +1,6 @@
 #!/bin/bash
 # loadgen cost as a user runs it, with so few quads that only what must hold on any machine is asked: reports are
-# complete, the broker is switched, and wrong usage is refused.
+# complete, the broker is switched, and invalid usage is refused.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 cost() { "$build/loadgen" cost "$@"; }
@@ -148,7 +148,7 @@ says 'needs "b"'
 for url in "${control#http://}" "$control/v1" http://nowhere; do
 	expect 2 "no address of a control API: $url" cost --scenario "$dir/produce.json" -b "$at" --control "$url" \
 		--switch observer
-	says "^loadgen cost: --control: \"$url\" is not an address as http://host:port"
+	says "^loadgen cost: --control: \"$url\" is not a URL of the form http://host:port"
 done
 expect 2 'two brokers and a switch' cost --scenario "$dir/produce.json" --a "$at" --b "$at" --switch observer
 echo '{"topic": "x", "quad": 5}' >"$dir/wrong.json"

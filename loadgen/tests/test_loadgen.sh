@@ -263,7 +263,7 @@ start --port 0 --set listeners=SASL_PLAINTEXT://:9092 --set sasl.enabled.mechani
 	--set "listener.name.sasl_plaintext.plain.sasl.jaas.config=$module required user_alice=a;" || cat "$err"
 login=(-X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X sasl.username=alice)
 expect 3 'a listener that wants a login' "$loadgen" produce -b "$bootstrap" -t t -n 1
-says 'closed the connection at the first request .* wants a SASL login; give .* --command-config '
+says 'closed the connection at the first request .* requires SASL authentication; give .* --command-config '
 expect 3 'a login that is refused' "$loadgen" produce -b "$bootstrap" -t t -n 1 "${login[@]}" -X sasl.password=b
 says 'SASL_AUTHENTICATION_FAILED \(58\)'
 for engine in rdkafka wire; do
@@ -273,9 +273,9 @@ for engine in rdkafka wire; do
 done
 expect 3 'a capture where one must log in' "$build/conformance" capture -b "$bootstrap" --topic t --offset 0 \
 	--out "$dir/kept"
-says 'wants a SASL login; give the TLS and SASL settings with --command-config'
+says 'requires SASL authentication; give the TLS and SASL settings with --command-config'
 expect 3 'a run where one must log in' "$build/conformance" run -b "$bootstrap"
-says 'wants a SASL login; give the TLS and SASL settings with --command-config'
+says 'requires SASL authentication; give the TLS and SASL settings with --command-config'
 mkdir -p "$dir/blocked/produce.hlog"
 expect 2 'a log that cannot be written' produce -t plain -n 1 --out "$dir/blocked"
 says 'cannot write .*produce.hlog: Is a directory'

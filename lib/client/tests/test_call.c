@@ -164,7 +164,7 @@ static void endless_refusal_is_an_error(void **state)
 	(void)state;
 	begin(script);
 	assert_int_equal(negotiate(), KT_EPEER);
-	assert_non_null(strstr(err.text, "answers ApiVersions 0 with UNSUPPORTED_VERSION (35)"));
+	assert_non_null(strstr(err.text, "responded to ApiVersions v0 with UNSUPPORTED_VERSION (35)"));
 	assert_null(kc_api_versions(conn));
 	end();
 	assert_int_equal(peer.nframes, 5);   /* 5, 3, 2, 1, 0 */
@@ -181,7 +181,7 @@ static void other_errors_are_named(void **state)
 	(void)state;
 	begin(script);
 	assert_int_equal(negotiate(), KT_EPEER);
-	assert_non_null(strstr(err.text, "answers ApiVersions 5 with INVALID_REQUEST (42)"));
+	assert_non_null(strstr(err.text, "responded to ApiVersions v5 with INVALID_REQUEST (42)"));
 	assert_int_equal(negotiate(), 0);
 	end();
 	peer_fini(&peer);
@@ -208,7 +208,7 @@ static void encodes_whole_frames(void **state)
 	assert_memory_equal(out.p, "\0\0\0\x13" "\0\x0a\0\0\0\0\0\0\0\6tester" "\0\1g", 23);
 	assert_memory_equal(out.p + 23, "\0\0\0\x15" "\0\x0a\0\3\0\0\0\1\0\6tester\0" "\2g\0\0", 25);
 	assert_int_equal(kc_encode(conn, 9999, 0, request, &out, NULL, &err), KT_EVERSION);
-	assert_string_equal(err.text, "there is no API 9999");
+	assert_string_equal(err.text, "unknown API key 9999");
 	assert_int_equal(kc_encode(conn, FIND_COORDINATOR, 99, request, &out, NULL, NULL), KT_EVERSION);
 	kw_buf_fini(&out);
 	end();
@@ -275,9 +275,9 @@ static void a_foreign_correlation_id_is_refused(void **state)
 	(void)state;
 	begin(script);
 	assert_int_equal(call_coordinator(&response), KT_ECORRUPT);
-	assert_non_null(strstr(err.text, "answered with correlation id -2 instead of 0"));
+	assert_non_null(strstr(err.text, "responded with correlation id -2 instead of 0"));
 	assert_int_equal(call_coordinator(&response), KT_ETRUNC);
-	assert_non_null(strstr(err.text, "answered with 3 bytes, too few for a header"));
+	assert_non_null(strstr(err.text, "sent a response of 3 bytes, which is too short"));
 	end();
 	peer_fini(&peer);
 }

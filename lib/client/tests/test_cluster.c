@@ -175,7 +175,7 @@ static void an_unknown_node_is_asked_for_again(void **state)
 	fill_in(one);
 	open_cluster(first, nobody);
 	assert_int_equal(kc_cluster_node(cluster, 7, kc_now_ms() + PATIENCE, &conn, &err), KT_EUNKNOWN);
-	assert_string_equal(err.text, "there is no broker 7");
+	assert_string_equal(err.text, "the cluster's metadata lists no broker with id 7");
 	finish();
 }
 
@@ -220,7 +220,7 @@ static void no_leader_is_an_error(void **state)
 	open_cluster(first, nobody);
 	assert_int_equal(kc_cluster_leader(cluster, "t", 0, kc_now_ms() + PATIENCE, kc_now_ms() + PATIENCE, &conn,
 					   &err), KT_EPEER);
-	assert_string_equal(err.text, "no leader of t-0: TOPIC_AUTHORIZATION_FAILED (29)");
+	assert_string_equal(err.text, "cannot find the leader of partition t-0: TOPIC_AUTHORIZATION_FAILED (29)");
 	err = (struct kt_err){0};
 	assert_int_equal(kc_cluster_leader(cluster, "t", 0, kc_now_ms() + 20, kc_now_ms() + 20, &conn, &err),
 			 KT_ETIMEOUT);
@@ -248,7 +248,7 @@ static void dead_bootstrap_addresses_are_passed_over(void **state)
 	peer_fini(&dead);
 	err = (struct kt_err){0};
 	assert_int_equal(kc_cluster_open("a:1,b", NULL, NULL, 0, &cluster, &err), KT_ESYNTAX);
-	assert_string_equal(err.text, "\"b\" is no address; write host:port or [::1]:port");
+	assert_string_equal(err.text, "\"b\" is not a valid address; write host:port or [::1]:port");
 }
 
 static void closed_connections_are_replaced(void **state)
@@ -294,7 +294,8 @@ static void the_controller_is_found_by_its_quorum(void **state)
 	assert_int_equal(kc_cluster_any(cluster, kc_now_ms() + PATIENCE, &broker, &err), 0);
 	assert_ptr_not_equal(conn, broker);
 	assert_int_equal(kc_cluster_controller(cluster, kc_now_ms() + PATIENCE, &conn, &err), KT_EPEER);
-	assert_string_equal(err.text, "DescribeQuorum names no listener of the active controller, node 8");
+	assert_string_equal(err.text,
+			    "the DescribeQuorum response lists no listener for the active controller, node 8");
 	finish();
 }
 
@@ -313,7 +314,7 @@ static void a_quorum_may_be_refused(void **state)
 	open_cluster(first, nobody);
 	assert_int_equal(kc_cluster_controller(cluster, kc_now_ms() + PATIENCE, &conn, &err), KT_EPEER);
 	assert_string_equal(err.text,
-			    "DescribeQuorum is answered with CLUSTER_AUTHORIZATION_FAILED (31): Not for you.");
+			    "DescribeQuorum failed with CLUSTER_AUTHORIZATION_FAILED (31): Not for you.");
 	finish();
 }
 

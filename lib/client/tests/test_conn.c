@@ -216,7 +216,7 @@ static void silence_ends_at_the_deadline(void **state)
 	before = kc_now_ms();
 	assert_int_equal(kc_read_frame(conn, before + 30, &p, &n, &err), KT_ETIMEOUT);
 	assert_true(kc_now_ms() >= before + 30);
-	snprintf(expected, sizeof expected, "no answer from 127.0.0.1:%d in time", peer.port);
+	snprintf(expected, sizeof expected, "timed out waiting for a response from 127.0.0.1:%d", peer.port);
 	assert_string_equal(err.text, expected);
 	assert_int_equal(kc_wait_close(conn, kc_now_ms() + 5), KC_OPEN);
 	finish();
@@ -232,13 +232,13 @@ static void impossible_sizes_are_refused_and_stay(void **state)
 	(void)state;
 	begin(negative);
 	assert_int_equal(read_frame(&p, &n), KT_ECORRUPT);
-	assert_non_null(strstr(err.text, "sent a frame size of -1"));
+	assert_non_null(strstr(err.text, "sent an invalid frame size of -1"));
 	assert_int_equal(read_frame(&p, &n), KT_ECORRUPT);
 	assert_false(kc_has_frame(conn));
 	finish();
 	begin(large);
 	assert_int_equal(read_frame(&p, &n), KT_ELIMIT);
-	assert_non_null(strstr(err.text, "announced a frame of 134217729 bytes"));
+	assert_non_null(strstr(err.text, "announced a response frame of 134217729 bytes"));
 	finish();
 }
 
@@ -302,7 +302,7 @@ static void a_peer_that_does_not_read_ends_at_the_deadline(void **state)
 	(void)state;
 	begin(script);
 	assert_int_equal(kc_write(conn, much, sizeof much, kc_now_ms() + 30, &err), KT_ETIMEOUT);
-	assert_non_null(strstr(err.text, "did not take all bytes in time"));
+	assert_non_null(strstr(err.text, "timed out sending a request"));
 	assert_int_equal(kc_fate(conn), KC_OPEN);
 	sem_post(&peer.go);
 	finish();
@@ -350,14 +350,14 @@ static void servers_of_http(void **state)
 		{"http://127.0.0.1:8080", "http://127.0.0.1:8080", NULL},
 		{"http://127.0.0.1:8080/", "http://127.0.0.1:8080", NULL},
 		{"http://[::1]:80", "http://[::1]:80", NULL},
-		{"127.0.0.1:8080", NULL, "\"127.0.0.1:8080\" is not an address as http://host:port; did you mean "
+		{"127.0.0.1:8080", NULL, "\"127.0.0.1:8080\" is not a URL of the form http://host:port; did you mean "
 		 "\"http://127.0.0.1:8080\"?"},
 		{"https://host:1/", "https://host:1", NULL},
-		{"http://host:1/v1", NULL, "\"http://host:1/v1\" is not an address as http://host:port"},
-		{"http://host/x:1", NULL, "\"http://host/x:1\" is not an address as http://host:port"},
-		{"http://host:1,other:1", NULL, "\"http://host:1,other:1\" is not an address as http://host:port"},
-		{"http://host", NULL, "\"http://host\" is not an address as http://host:port"},
-		{"", NULL, "\"\" is not an address as http://host:port"},
+		{"http://host:1/v1", NULL, "\"http://host:1/v1\" is not a URL of the form http://host:port"},
+		{"http://host/x:1", NULL, "\"http://host/x:1\" is not a URL of the form http://host:port"},
+		{"http://host:1,other:1", NULL, "\"http://host:1,other:1\" is not a URL of the form http://host:port"},
+		{"http://host", NULL, "\"http://host\" is not a URL of the form http://host:port"},
+		{"", NULL, "\"\" is not a URL of the form http://host:port"},
 	};
 
 	(void)state;

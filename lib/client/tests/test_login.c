@@ -129,15 +129,15 @@ static void refusals_are_told(void **state)
 
 	(void)state;
 	assert_int_equal(log_in(mechanism, &err), KT_EPEER);
-	assert_non_null(strstr(err.text, "answers SaslHandshake with UNSUPPORTED_SASL_MECHANISM (33)"));
+	assert_non_null(strstr(err.text, "responded to SaslHandshake with UNSUPPORTED_SASL_MECHANISM (33)"));
 	peer_fini(&peer);
 	assert_int_equal(log_in(password, &err), KT_EPEER);
-	assert_non_null(strstr(err.text, "answers SaslAuthenticate with SASL_AUTHENTICATION_FAILED (58): no"));
+	assert_non_null(strstr(err.text, "responded to SaslAuthenticate with SASL_AUTHENTICATION_FAILED (58): no"));
 	peer_fini(&peer);
 	assert_int_equal(log_in(token, &err), KT_ECLOSED);
 	peer_fini(&peer);
 	assert_int_equal(log_in(talkative, &err), KT_EPEER);
-	assert_non_null(strstr(err.text, "answers the token with 3 bytes, but PLAIN has none to say"));
+	assert_non_null(strstr(err.text, "returned 3 bytes of SASL data"));
 	peer_fini(&peer);
 }
 
@@ -146,10 +146,11 @@ static void properties(void **state)
 	static const struct { const char *name, *value; int code; const char *why;
 	} rows[] = {
 		{"security.protocol", "TLS", KT_ERANGE,
-		 "security.protocol is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"TLS\""},
+		 "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"TLS\""},
 		{"sasl.mechanisms", "GSSAPI", KT_ERANGE,
-		 "sasl.mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"GSSAPI\""},
-		{"sasl.jaas.config", "M required;", KT_ERANGE, "sasl.jaas.config: username and password are expected"},
+		 "sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"GSSAPI\""},
+		{"sasl.jaas.config", "M required;", KT_ERANGE,
+		 "sasl.jaas.config: the options username and password are required"},
 		{"sasl.jaas.config", "M", KT_ESYNTAX,
 		 "sasl.jaas.config: the login module must be followed by required, requisite, "
 		 "sufficient or optional"},

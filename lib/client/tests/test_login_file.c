@@ -79,7 +79,7 @@ static void providers(void **state)
 	assert_has(load(PROVIDERS PLAIN "sasl.password=${vault:a:b}"), "example.Vault is not supported");
 	assert_has(load(PROVIDERS PLAIN "config.providers.env.param.allowlist.pattern=KASSAY\n"
 					"sasl.password=${env:KASSAY_TEST}"),
-		   "does not match allowlist.pattern");
+		   "does not match the config provider's allowlist.pattern");
 	assert_has(load(PROVIDERS PLAIN "config.providers.file.param.allowed.paths=lib/text\n"
 					"sasl.password=${file:lib/text/../../Makefile:VERSION}"),
 		   "allowed.paths");
@@ -92,7 +92,7 @@ static void only_used_properties_must_be_valid(void **state)
 
 	(void)state;
 	assert_string_equal(load(PROVIDERS "%sssl.key.password=${env:KASSAY_UNSET}", kerberos), "");
-	assert_has(load("%ssecurity.protocol=SASL_PLAINTEXT", kerberos), ":2: sasl.mechanism is PLAIN");
+	assert_has(load("%ssecurity.protocol=SASL_PLAINTEXT", kerberos), ":2: sasl.mechanism must be PLAIN");
 	assert_has(load(PROVIDERS "security.protocol=SSL\nssl.key.password=${env:KASSAY_UNSET}"), "is not set");
 	assert_has(load(PROVIDERS "security.protocol=${env:KASSAY_UNSET}"), "is not set");
 }

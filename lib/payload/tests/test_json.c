@@ -18,14 +18,14 @@ static void test_syntax(void **state)
 	static const char *const cases[][2] = {
 		{" {'a': [1, -0.5e+3, true, null, '\\ud800 \xc3\xa9 a long string of plain ASCII']} ", ""},
 		{"1.7e308", ""},
-		{"1.8e308", "a number does not fit a double (at byte 0)"},
+		{"1.8e308", "a number is out of the range of a double (at byte 0)"},
 		{"{'a': [1, {'b': tru}]}", "a[1].b: expected a value (at byte 16)"},
 		{"{'a': 'K\xf6ln'}", "a: a string is not UTF-8 (at byte 8)"},
 		{"{'a': 'cut", "a: the text ends inside a string (at byte 10)"},
 		{"{'a': [1", "a: expected ',' or ']', but the text ends (at byte 8)"},
 		{"'a\tb'", "a string has an unescaped control character (at byte 2)"},
 		{"'\\x'", "a string has an invalid escape (at byte 1)"},
-		{"01", "more text follows the value (at byte 1)"},
+		{"01", "unexpected text follows the JSON value (at byte 1)"},
 		{"[1.]", "expected a digit (at byte 3)"},
 		{"\xef\xbb\xbf{}", "expected a value, found a byte order mark (at byte 0)"},
 		{"[}", "expected a value (at byte 1)"},
@@ -55,9 +55,11 @@ static void test_reasons(void **state)
 		{"{'anyOf': [{'type': 'null'}, {'type': 'string'}]}", "1",
 		 "the value matches 0 of the schemas of anyOf (at byte 0)"},
 		{"{'const': {'a': 1, 'b': 2}}", "{'a': 1, 'a': 1}",
-		 "the value differs from the const; an object has a name twice (at byte 0)"},
+		 "the value differs from the schema's const value; an object has a duplicate property name (at byte "
+		 "0)"},
 		{"{'minProperties': 2}", "{'a': 1, 'a': 1}",
-		 "minProperties cannot be checked; an object has a name twice (at byte 0)"},
+		 "minProperties cannot be checked for this object; an object has a duplicate property name (at byte "
+		 "0)"},
 		{"{'prefixItems': [{'type': 'null'}]}", "[1]", "[0]: expected null, found a number (at byte 1)"},
 		{"{'pattern': '\\\\d'}", "''", "the string does not match the pattern \\d (at byte 0)"},
 		{"{'multipleOf': 0.01}", "19.99", ""},
@@ -69,7 +71,7 @@ static void test_reasons(void **state)
 		{"{'pattern': '^(?!x)[\\\\w-.]+\\\\u0041$'}", "'a-.A'", ""},
 		{"{'pattern': '^a$'}", "'a\\n'", "the string does not match the pattern ^a$ (at byte 0)"},
 		{DRAFT_2020 "'anyOf': [{'properties': {'a': true}}], 'unevaluatedProperties': false}",
-		 "{'a': 1, 'b': 2}", "b: unevaluatedProperties does not allow it (at byte 9)"},
+		 "{'a': 1, 'b': 2}", "b: unevaluatedProperties does not allow this property or item (at byte 9)"},
 	};
 
 	(void)state;
@@ -134,10 +136,11 @@ static void test_limits(void **state)
 	static char text[100002];
 
 	(void)state;
-	assert_fault("{'not': {'$ref': '#'}}", "1", "too many schemas are nested (at byte 0)");
+	assert_fault("{'not': {'$ref': '#'}}", "1",
+		     "the schemas are nested too deeply to validate the value (at byte 0)");
 	memset(text, '[', 40);
 	memset(text + 40, ']', 40);
-	assert_non_null(strstr(fault_of(kp_type_of(doubling), text, 80), "too many steps"));
+	assert_non_null(strstr(fault_of(kp_type_of(doubling), text, 80), "exceeds the limit on steps"));
 	kp_schema_free(doubling);
 	memset(text, 'a', sizeof text);
 	text[0] = text[sizeof text - 1] = '"';
@@ -155,7 +158,7 @@ static void test_patterns_on_long_strings(void **state)
 		{"{'pattern': '^[A-Za-z0-9+/=]*$'}", ""},
 		{"{'pattern': '^(?!\\\\s*$)(.|\\\\n)*$'}", ""},
 		{"{'pattern': '^(?=a)[0-9]'}", "does not match the pattern"},
-		{"{'not': {'pattern': '(?=[a-z]*[0-9])'}}", "too many steps"},
+		{"{'not': {'pattern': '(?=[a-z]*[0-9])'}}", "exceeds the limit on steps"},
 	};
 	static char text[200000];
 

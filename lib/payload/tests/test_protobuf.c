@@ -42,17 +42,18 @@ static void test_proto3(void **state)
 		{"1a050a03eda080", "tags[0].key: the string is not UTF-8 (at byte 4)"},
 		{"0a0561", "id: the data ends after 1 of 5 bytes (at byte 1)"},
 		{"2203010000", "codes[0]: the data ends after 3 of 4 bytes (at byte 2)"},
-		{"2a020880", "at.seconds: the data ends inside a number (at byte 3)"},
-		{"c03e ffffffffffffffffffff01", "state: a number has more than 10 bytes (at byte 2)"},
+		{"2a020880", "at.seconds: the data ends inside a varint (at byte 3)"},
+		{"c03e ffffffffffffffffffff01", "state: a varint is longer than 10 bytes (at byte 2)"},
 		{"0000", "a tag has the field number 0 (at byte 0)"},
 		{"0e", "id: a tag has the invalid wire type 6 (at byte 0)"},
-		{"5c", "#11: a group ends that has not begun (at byte 0)"},
+		{"5c", "#11: an end-group tag has no matching start-group tag (at byte 0)"},
 		{"5b0801", "#11: the data ends inside a group (at byte 3)"},
 	};
 	static const struct row strict[] = {
 		{"0a0161 220401000000", ""},
 		{"6869", "#13: shop.Order has no field with this number (at byte 0)"},
-		{"12020801", "lines[0].sku: the wire type is varint, not length-delimited (at byte 2)"},
+		{"12020801",
+		 "lines[0].sku: the wire type is varint, but the schema requires length-delimited (at byte 2)"},
 	};
 
 	(void)state;
@@ -70,7 +71,8 @@ static void test_required_fields_count_after_merging(void **state)
 		{"12020801 12021001", "pairs[0].b: the required field is missing (at byte 4)"},
 		{"1a020801 2001 1a021001", "one.a: the required field is missing (at byte 10)"},
 		{"32020802", "flag.e: the required field is missing (at byte 4)"},
-		{"4200", "by_id[0].value: the value is missing, but has required fields (at byte 2)"},
+		{"4200",
+		 "by_id[0].value: the map entry has no value, but the value's type has required fields (at byte 2)"},
 		{"3b3c", "g.g: the required field is missing (at byte 1)"},
 	};
 
@@ -179,7 +181,7 @@ static void test_the_search_for_required_fields_is_bounded(void **state)
 	for (size_t i = 0; i < sizeof bytes; i += 2)
 		bytes[i] = 0x0a;
 	assert_non_null(strstr(fault_of(kp_type_of(schema), bytes, 20), "r: the required field is missing"));
-	assert_non_null(strstr(fault_of(kp_type_of(schema), bytes, sizeof bytes), "too many steps"));
+	assert_non_null(strstr(fault_of(kp_type_of(schema), bytes, sizeof bytes), "exceeds the limit on steps"));
 	kp_schema_free(schema);
 }
 

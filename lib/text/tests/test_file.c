@@ -230,7 +230,7 @@ static void directories_are_made(void **state)
 	assert_string_equal(err.text, text);
 	kt_err_init(&err);
 	assert_int_equal(kt_file_make_dir("", &err), KT_EFILE);
-	assert_string_equal(err.text, "\"\" is not the name of a directory");
+	assert_string_equal(err.text, "\"\" is not a valid directory name");
 }
 
 int main(void)

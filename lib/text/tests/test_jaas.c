@@ -46,10 +46,14 @@ static void refuses(void **state)
 		{"M;", "the login module must be followed by required, requisite, sufficient or optional"},
 		{"M needed;", "the login module must be followed by required, requisite, sufficient or optional"},
 		{"M required", "the JAAS entry is not terminated by a semicolon"},
-		{"M required a=\"b", "option 1 is not NAME=\"VALUE\"; escape a quote inside a value"},
-		{"M required a b;", "option 1 is not NAME=\"VALUE\"; escape a quote inside a value"},
-		{"M required a='1''2' b=c;", "option 2 is not NAME=\"VALUE\"; escape a quote inside a value"},
-		{"M required a=;", "option 1 is not NAME=\"VALUE\"; escape a quote inside a value"},
+		{"M required a=\"b", "JAAS option 1 is not of the form NAME=\"VALUE\"; a quote inside a value must be "
+		 "escaped with a backslash"},
+		{"M required a b;", "JAAS option 1 is not of the form NAME=\"VALUE\"; a quote inside a value must be "
+		 "escaped with a backslash"},
+		{"M required a='1''2' b=c;", "JAAS option 2 is not of the form NAME=\"VALUE\"; a quote inside a value "
+		 "must be escaped with a backslash"},
+		{"M required a=;", "JAAS option 1 is not of the form NAME=\"VALUE\"; a quote inside a value must be "
+		 "escaped with a backslash"},
 		{"M required a=secret", "the JAAS entry is not terminated by a semicolon"},
 		{"M required; N required;", "there is more than one JAAS entry"},
 		{"M required; \"N required;", "there is more than one JAAS entry"},

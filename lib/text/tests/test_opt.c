@@ -64,7 +64,7 @@ static const struct kt_cli cli = {
 	.about = "Does this and that.",
 	.options = options,
 	.examples = "prog run -j a.json\nprog run --port 9092",
-	.exits = {[KT_EXIT_OK] = "all well", [KT_EXIT_USAGE] = "wrong usage"},
+	.exits = {[KT_EXIT_OK] = "all well", [KT_EXIT_USAGE] = "invalid usage"},
 };
 
 /* Parses NAME and the words after it; text gets what was printed. */
@@ -224,7 +224,7 @@ static void help_comes_from_the_table(void **state)
 		"  -v, --verbose         say more\n"
 		"\n"
 		"Help:\n"
-		"  -h, --help            print this\n"
+		"  -h, --help            print this help\n"
 		"      --version         print the version\n"
 		"\n"
 		"Examples:\n"
@@ -233,7 +233,7 @@ static void help_comes_from_the_table(void **state)
 		"\n"
 		"Exit codes:\n"
 		"  0  all well\n"
-		"  2  wrong usage\n"
+		"  2  invalid usage\n"
 		"  3  out of memory, or the output cannot be written\n");
 }
 
@@ -314,12 +314,12 @@ static void help_lists_the_commands(void **state)
 		"  report  make a report of results\n"
 		"\n"
 		"Help:\n"
-		"  -h, --help     print this\n"
+		"  -h, --help     print this help\n"
 		"      --version  print the version\n"
 		"\n"
 		"Exit codes:\n"
-		"  0  done\n"
-		"  2  wrong usage\n"
+		"  0  success\n"
+		"  2  invalid usage\n"
 		"  3  out of memory, or the output cannot be written\n");
 }
 

@@ -105,7 +105,8 @@ static void says_where_a_line_is_malformed(void **state)
 	assert_int_equal(parse_bytes("a=\\u12", 6), KT_ESYNTAX);
 	assert_int_equal(parse_bytes("a=\\u0000", 8), KT_ESYNTAX);
 	assert_int_equal(parse_bytes("\n\na=\0", 5), KT_ESYNTAX);
-	assert_string_equal(kt_err_line(&err, line, sizeof line), "t.properties:3: a NUL character");
+	assert_string_equal(kt_err_line(&err, line, sizeof line),
+			    "t.properties:3: a property must not contain a NUL character");
 }
 
 static void many_properties_are_cheap(void **state)

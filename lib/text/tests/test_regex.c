@@ -165,7 +165,7 @@ static void what_takes_more_than_one_pass(void **state)
 		if (compiled(wrong[i]) != KT_ELIMIT)
 			fail_msg("%s is taken, or %s", wrong[i], err.text);
 	assert_int_equal(compiled("^(a*)*(\\1)*b$"), KT_ELIMIT);
-	assert_string_equal(err.text, "has a back reference, to group 1");
+	assert_string_equal(err.text, "has a back reference to group 1, which is not supported");
 	assert_int_equal(compiled("a(?=b)"), KT_ELIMIT);
 	assert_string_equal(err.text, "uses (?=, which is not supported because it needs backtracking");
 	matches("^(a)\\\\1$", "a\\1", true);

@@ -46,10 +46,10 @@ static int read_tcp(struct packet *packet)
 	size_t head, there, all;
 
 	if (!p)
-		return bad(packet, KT_ETRUNC, "the TCP head is cut off");
+		return bad(packet, KT_ETRUNC, "the TCP header is truncated");
 	head = (size_t)(p[12] >> 4) * 4;
 	if (head < TCP_HEAD || head > packet->wire_n - packet->at)
-		return bad(packet, KT_ECORRUPT, "the TCP head has a size that cannot be");
+		return bad(packet, KT_ECORRUPT, "the TCP header has an invalid length");
 	segment->from.port = kw_rd16(p);
 	segment->to.port = kw_rd16(p + 2);
 	segment->seq = kw_rd32(p + 4);
@@ -70,7 +70,7 @@ static int end_at(struct packet *packet, size_t at, size_t size, size_t least)
 	if (size == 0)
 		return 0;
 	if (size < least || size > packet->wire_n - at)
-		return bad(packet, KT_ECORRUPT, "the IP packet has a length that cannot be");
+		return bad(packet, KT_ECORRUPT, "the IP packet has an invalid length");
 	packet->wire_n = at + size;
 	if (packet->n > packet->wire_n)
 		packet->n = packet->wire_n;
@@ -85,21 +85,21 @@ static int read_ipv4(struct packet *packet)
 	size_t head;
 
 	if (!p)
-		return bad(packet, KT_ETRUNC, "the IPv4 head is cut off");
+		return bad(packet, KT_ETRUNC, "the IPv4 header is truncated");
 	head = (size_t)(p[0] & 15) * 4;
 	if (p[0] >> 4 != 4 || head < IPV4_HEAD)
-		return bad(packet, KT_ECORRUPT, "no IPv4 head, where one should be");
+		return bad(packet, KT_ECORRUPT, "the packet lacks the expected IPv4 header");
 	if (p[9] != TCP)
 		return 0;
 	if (kw_rd16(p + 6) & (MORE_FRAGMENTS | FRAGMENT_OFFSET))
-		return bad(packet, KT_EVERSION, "a fragment of an IPv4 packet, which is not put together");
+		return bad(packet, KT_EVERSION, "the packet is an IPv4 fragment, and fragments are not reassembled");
 	if (end_at(packet, packet->at, kw_rd16(p + 2), head))
 		return KT_ECORRUPT;
 	packet->segment->from.family = packet->segment->to.family = 4;
 	memcpy(packet->segment->from.address, p + 12, 4);
 	memcpy(packet->segment->to.address, p + 16, 4);
 	if (!look(packet, head))
-		return bad(packet, KT_ETRUNC, "the options of the IPv4 head are cut off");
+		return bad(packet, KT_ETRUNC, "the options of the IPv4 header are truncated");
 	packet->at += head;
 	return read_tcp(packet);
 }
@@ -126,9 +126,9 @@ static int read_ipv6(struct packet *packet)
 	size_t size;
 
 	if (!p)
-		return bad(packet, KT_ETRUNC, "the IPv6 head is cut off");
+		return bad(packet, KT_ETRUNC, "the IPv6 header is truncated");
 	if (p[0] >> 4 != 6)
-		return bad(packet, KT_ECORRUPT, "no IPv6 head, where one should be");
+		return bad(packet, KT_ECORRUPT, "the packet lacks the expected IPv6 header");
 	size = kw_rd16(p + 4);
 	if (end_at(packet, packet->at + IPV6_HEAD, size, 0))
 		return KT_ECORRUPT;
@@ -143,9 +143,10 @@ static int read_ipv6(struct packet *packet)
 		if (!p || !size)
 			return 0;
 		if (protocol == FRAGMENT && (kw_rd16(p + 2) & 0xfff9) != 0)
-			return bad(packet, KT_EVERSION, "a fragment of an IPv6 packet, which is not put together");
+			return bad(packet, KT_EVERSION,
+				   "the packet is an IPv6 fragment, and fragments are not reassembled");
 		if (!look(packet, size))
-			return bad(packet, KT_ETRUNC, "an extension of the IPv6 head is cut off");
+			return bad(packet, KT_ETRUNC, "an IPv6 extension header is truncated");
 		protocol = p[0];
 		packet->at += size;
 	}
@@ -164,7 +165,7 @@ static int link_raw(struct packet *packet)
 	const uint8_t *p = look(packet, 1);
 
 	if (!p)
-		return bad(packet, KT_ETRUNC, "an empty packet");
+		return bad(packet, KT_ETRUNC, "the packet is empty");
 	return p[0] >> 4 == 6 ? read_ipv6(packet) : read_ipv4(packet);
 }
 
@@ -175,7 +176,7 @@ static int link_null(struct packet *packet)
 	const uint8_t *p = look(packet, 5);
 
 	if (!p)
-		return bad(packet, KT_ETRUNC, "the packet ends in its loopback head");
+		return bad(packet, KT_ETRUNC, "the loopback header is truncated");
 	packet->at += 4;
 	return p[4] >> 4 == 4 || p[4] >> 4 == 6 ? link_raw(packet) : 0;
 }
@@ -186,13 +187,13 @@ static int link_ethernet(struct packet *packet)
 	unsigned type;
 
 	if (!p)
-		return bad(packet, KT_ETRUNC, "the Ethernet head is cut off");
+		return bad(packet, KT_ETRUNC, "the Ethernet header is truncated");
 	type = kw_rd16(p + 12);
 	packet->at += 14;
 	while (type == VLAN || type == PROVIDER_VLAN || type == OLD_VLAN) {
 		p = look(packet, 4);
 		if (!p)
-			return bad(packet, KT_ETRUNC, "the VLAN tag is cut off");
+			return bad(packet, KT_ETRUNC, "the VLAN tag is truncated");
 		type = kw_rd16(p + 2);
 		packet->at += 4;
 	}
@@ -204,7 +205,7 @@ static int cooked(struct packet *packet, size_t head, size_t type_at)
 	const uint8_t *p = look(packet, head);
 
 	if (!p)
-		return bad(packet, KT_ETRUNC, "the cooked head is cut off");
+		return bad(packet, KT_ETRUNC, "the Linux cooked capture header is truncated");
 	packet->at += head;
 	return read_network(packet, kw_rd16(p + type_at));
 }
@@ -250,7 +251,7 @@ int kw_packet_read(int link, const uint8_t *p, size_t n, size_t wire_n, struct k
 	int i = find_link(link);
 
 	*segment = (struct kw_segment){0};
-	return i < 0 ? bad(&packet, KT_EVERSION, "a link type that is not known") : links[i].read(&packet);
+	return i < 0 ? bad(&packet, KT_EVERSION, "the capture's link type is not supported") : links[i].read(&packet);
 }
 
 /* ---- endpoints ---- */

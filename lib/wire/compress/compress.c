@@ -78,7 +78,7 @@ static int check(int codec, size_t n, struct kt_err *err)
 	if (!kw_codec_name(codec))
 		return kt_fail(err, KT_EUNKNOWN, "Unknown compression type id: %d", codec);
 	if (n > INT32_MAX)
-		return kt_fail(err, KT_ELIMIT, "%zu bytes are more than a batch can hold", n);
+		return kt_fail(err, KT_ELIMIT, "%zu bytes are too many to compress into one batch", n);
 	return 0;
 }
 

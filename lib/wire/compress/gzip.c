@@ -50,7 +50,7 @@ static size_t header_size(const uint8_t *p, size_t n, const char **wrong)
 {
 	size_t at = HEADER;
 
-	*wrong = "header cut";
+	*wrong = "truncated header";
 	if (n < HEADER)
 		return 0;
 	*wrong = "Not in GZIP format";
@@ -59,7 +59,7 @@ static size_t header_size(const uint8_t *p, size_t n, const char **wrong)
 	*wrong = "Unsupported compression method";
 	if (p[2] != Z_DEFLATED)
 		return 0;
-	*wrong = "header cut";
+	*wrong = "truncated header";
 	if (p[3] & FEXTRA) {
 		if (n - at < 2)
 			return 0;

@@ -49,7 +49,8 @@ static int inflate_block(const uint8_t *p, size_t n, struct kw_sink *sink)
 		return kt_fail(sink->err, KT_ECORRUPT, "snappy: PARSING_ERROR(2)");
 	/* The densest code is 3 bytes for a copy of 64: a claim beyond that is a lie, and not worth an allocation. */
 	if (len / 64 > n / 3)
-		return kt_fail(sink->err, KT_ECORRUPT, "snappy: %zu bytes cannot inflate to %zu", n, len);
+		return kt_fail(sink->err, KT_ECORRUPT,
+			       "snappy: %zu compressed bytes cannot decompress to the declared size of %zu", n, len);
 	if (len > left)
 		return kw_sink_full(sink);
 	room = kw_sink_room(sink, len);

@@ -32,7 +32,8 @@ int kw_zstd_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out, s
 		left = ZSTD_compressStream2(ctx, &to, &nothing, ZSTD_e_end);
 	ZSTD_freeCCtx(ctx);
 	if (left)
-		return kt_fail(err, KT_ENOMEM, "zstd: %s", ZSTD_isError(left) ? ZSTD_getErrorName(left) : "no room");
+		return kt_fail(err, KT_ENOMEM, "zstd: %s", ZSTD_isError(left) ? ZSTD_getErrorName(left) :
+			       "the output buffer is too small");
 	out->n += to.pos;
 	return 0;
 }

@@ -254,7 +254,8 @@ static void put_raw(struct kw_building *building, struct kt_obj *obj)
 static void fix_crc(struct kw_buf *bytes, struct kt_obj *obj, bool messages)
 {
 	if (bytes->n < KW_B_ATTRIBUTES)
-		kt_obj_fail(obj, "crc", KT_ERANGE, "%zu bytes are too short to have this field", bytes->n);
+		kt_obj_fail(obj, "crc", KT_ERANGE, "the batch has only %zu bytes, too few to contain a CRC field",
+			    bytes->n);
 	else if (messages)
 		kw_messages_fix(bytes->p, bytes->n);
 	else
@@ -309,7 +310,7 @@ int kw_batches_from_json(json_t *batches, struct kw_buf *out, struct kt_err *err
 		if (out->failed == KT_ENOMEM)
 			kt_arr_fail(&arr, KT_ENOMEM, "out of memory");
 		else if (out->failed || out->n - start > KW_JSON_MAX)
-			kt_arr_fail(&arr, KT_ELIMIT, "more than %d bytes of batches", KW_JSON_MAX);
+			kt_arr_fail(&arr, KT_ELIMIT, "the batches exceed the limit of %d bytes", KW_JSON_MAX);
 	}
 	if (arr.err->code)
 		out->n = start;

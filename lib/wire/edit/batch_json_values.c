@@ -95,7 +95,7 @@ void kw_obj_full(struct kt_obj *obj, const char *name, const struct kw_buf *buf,
 {
 	struct kt_err why = {0};
 
-	kw_buf_fail(buf, &why, "more than %d bytes%s", KW_JSON_MAX, of);
+	kw_buf_fail(buf, &why, "exceeds the limit of %d bytes%s", KW_JSON_MAX, of);
 	kt_obj_fail(obj, name, why.code, "%s", why.text);
 }
 

@@ -212,7 +212,9 @@ bool kw_place_at(struct kw_editing *editing, struct kt_obj *obj, size_t extra, s
 	if (kt_obj_int(obj, "size", 0, INT_MAX, &size))
 		place->size = (size_t)size;
 	if (place->at > editing->buf->n || place->size > editing->buf->n - place->at)
-		kt_obj_fail(obj, NULL, KT_ERANGE, "%zu bytes at %zu go beyond the end at %zu", place->size, place->at,
+		kt_obj_fail(obj, NULL, KT_ERANGE,
+			    "%zu bytes at offset %zu extend beyond the end of the data, at offset %zu",
+			    place->size, place->at,
 			    editing->buf->n);
 	return obj->err->code == 0;
 }
@@ -254,7 +256,8 @@ bool kw_splice(struct kw_editing *editing, struct kt_obj *obj, size_t at, size_t
 	if (!copy || (n > size && !kw_buf_room(buf, n - size))) {
 		int code = copy ? buf->failed : KT_ENOMEM;
 
-		kt_obj_fail(obj, NULL, code, "%s", code == KT_ENOMEM ? "out of memory" : "too many bytes");
+		kt_obj_fail(obj, NULL, code, "%s", code == KT_ENOMEM ? "out of memory" :
+			    "the edited data is too large");
 		return false;
 	}
 	memmove(buf->p + at + n, buf->p + at + size, buf->n - at - size);

@@ -146,7 +146,7 @@ void kw_edit_set_length(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	span = place.span;
 	if (!has_length(span)) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "has no length");
+		kt_obj_fail(obj, "at", KT_ETYPE, "names a field that has no length prefix");
 		return;
 	}
 	width = span->len_end - span->len_at;
@@ -157,7 +157,7 @@ void kw_edit_set_length(struct kw_editing *editing, struct kt_obj *obj)
 	else if (word == REMAINING)
 		v += (int64_t)(editing->buf->n - span->len_end);
 	if (!fits(v, span->coding == KW_FIXED ? width : 4)) {
-		kt_obj_fail(obj, "value", KT_ERANGE, "%lld does not fit into the length", (long long)v);
+		kt_obj_fail(obj, "value", KT_ERANGE, "%lld does not fit into the field's length prefix", (long long)v);
 		return;
 	}
 	n = put_coded(bytes, span->coding, width, v, false);
@@ -177,7 +177,7 @@ void kw_edit_overlong(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	kt_obj_int(obj, "size", 2, VARINT_LONGEST, &size);
 	if (!place.span || place.span->coding == KW_FIXED) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "has no varint");
+		kt_obj_fail(obj, "at", KT_ETYPE, "names a field that is not a varint and has no varint length");
 		return;
 	}
 	at = place.span->len_at == place.span->len_end ? place.at : place.span->len_at;
@@ -211,7 +211,7 @@ void kw_edit_insert(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	kt_obj_int(obj, "plus", 0, INT_MAX, &plus);
 	if ((size_t)plus > editing->buf->n - place.at)
-		kt_obj_fail(obj, "plus", KT_ERANGE, "goes beyond the end");
+		kt_obj_fail(obj, "plus", KT_ERANGE, "points beyond the end of the data");
 	else
 		kw_splice(editing, obj, place.at + (size_t)plus, 0, with.p, (size_t)with.n);
 }
@@ -278,7 +278,7 @@ void kw_edit_truncate(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	kt_obj_int(obj, "plus", 0, INT_MAX, &plus);
 	if ((size_t)plus > editing->buf->n - place.at)
-		kt_obj_fail(obj, "plus", KT_ERANGE, "goes beyond the end");
+		kt_obj_fail(obj, "plus", KT_ERANGE, "points beyond the end of the data");
 	else
 		kw_splice(editing, obj, place.at + (size_t)plus, editing->buf->n - place.at - (size_t)plus, NULL, 0);
 }
@@ -295,7 +295,7 @@ void kw_edit_flip_bit(struct kw_editing *editing, struct kt_obj *obj)
 	kt_obj_int(obj, "bit", 0, INT_MAX, &bit);
 	at = place.at + (size_t)plus + (size_t)bit / 8;
 	if (at >= editing->buf->n || (place.span && at >= place.at + place.size))
-		kt_obj_fail(obj, "bit", KT_ERANGE, "is not in the field");
+		kt_obj_fail(obj, "bit", KT_ERANGE, "is beyond the last bit of the field");
 	else if (!obj->err->code)
 		editing->buf->p[at] ^= (uint8_t)(1 << bit % 8);
 }
@@ -328,7 +328,8 @@ void kw_edit_insert_tag(struct kw_editing *editing, struct kt_obj *obj)
 			  *path && path[strlen(path) - 1] != '.' ? "." : "");
 	tags = path ? kw_map_find(&editing->map, path) : NULL;
 	if (!tags) {
-		kt_obj_fail(obj, *path == '_' ? NULL : "at", KT_EUNKNOWN, "has no tagged fields");
+		kt_obj_fail(obj, *path == '_' ? NULL : "at", KT_EUNKNOWN,
+			    "does not name a message or struct that has tagged fields");
 		return;
 	}
 	kw_get_uvarint(editing->buf->p + tags->len_at, editing->buf->p + tags->len_end, &count);
@@ -372,7 +373,7 @@ void kw_edit_rename(struct kw_editing *editing, struct kt_obj *obj)
 		rewrite(editing, obj, span, to);
 	}
 	if (!found)
-		kt_obj_fail(obj, "from", KT_EUNKNOWN, "no string \"%s\"", from);
+		kt_obj_fail(obj, "from", KT_EUNKNOWN, "no string field has the value \"%s\"", from);
 }
 
 /* ---- batches ---- */
@@ -386,7 +387,7 @@ static bool find_batch(struct kw_editing *editing, struct kt_obj *obj, size_t ne
 	if (obj->err->code)
 		return false;
 	if (!at && editing->frame) {
-		kt_obj_fail(obj, NULL, KT_ETYPE, "needs \"at\": the batch");
+		kt_obj_fail(obj, NULL, KT_ETYPE, "this edit needs \"at\" to name the record batch");
 		return false;
 	}
 	if (at && !kw_place_read(editing, obj, "at", at, 0, &place))
@@ -397,7 +398,7 @@ static bool find_batch(struct kw_editing *editing, struct kt_obj *obj, size_t ne
 		*size = KW_B_LOG_OVERHEAD + (size_t)kw_rd32(*p + KW_B_LENGTH);
 	if (*size >= need && *size <= editing->buf->n - place.at)
 		return true;
-	kt_obj_fail(obj, at ? "at" : NULL, KT_ERANGE, "is not a batch");
+	kt_obj_fail(obj, at ? "at" : NULL, KT_ERANGE, "does not point to a record batch");
 	return false;
 }
 
@@ -441,7 +442,7 @@ void kw_edit_crc(struct kw_editing *editing, struct kt_obj *obj)
 static bool is_frame(struct kw_editing *editing, struct kt_obj *obj)
 {
 	if (!editing->frame)
-		kt_obj_fail(obj, "edit", KT_ETYPE, "applies only to frames");
+		kt_obj_fail(obj, "edit", KT_ETYPE, "this edit applies only to a whole request or response frame");
 	return obj->err->code == 0;
 }
 
@@ -507,7 +508,7 @@ void kw_edit_split(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	while ((at = kt_arr_any(&arr))) {
 		if (editing->ncuts == KW_EDIT_CUTS) {
-			kt_obj_fail(obj, "at", KT_ELIMIT, "at most %d positions", KW_EDIT_CUTS);
+			kt_obj_fail(obj, "at", KT_ELIMIT, "must list at most %d positions", KW_EDIT_CUTS);
 			return;
 		}
 		if (!kw_place_read(editing, obj, "at", at, 0, &place))

@@ -47,7 +47,7 @@ static int to_int(struct in *in, const struct kw_field *field, json_t *json, cha
 	if (!json_is_integer(json))
 		return fail(in, frame, KT_ETYPE, "an integer is expected, not %s", type_name(json));
 	if (v < ints[field->type].min || v > ints[field->type].max)
-		return kw_frame_fail(frame, in->err, KT_ERANGE, "%lld is outside %lld..%lld", (long long)v,
+		return kw_frame_fail(frame, in->err, KT_ERANGE, "%lld is outside the range %lld..%lld", (long long)v,
 				     (long long)ints[field->type].min, (long long)ints[field->type].max);
 	switch (kw_type_size(field)) {
 	case 1: *(int8_t *)at = (int8_t)v; break;

@@ -64,7 +64,8 @@ static bool reserve_filler(struct rebuild *r, int64_t size)
 {
 	if ((uint64_t)size > kw_implied_max(r->objects) - r->implied) {
 		r->err->line = r->line;
-		kt_fail(r->err, KT_ELIMIT, "the dump describes more than %zu MiB that it does not show",
+		kt_fail(r->err, KT_ELIMIT,
+			"the kafka-dump-log output omits more than %zu MiB of record data, too much to reconstruct",
 			kw_implied_max(r->objects) >> 20);
 		return false;
 	}
@@ -152,7 +153,7 @@ static bool put_batch(struct rebuild *r)
 	size_t at = r->log.n;
 
 	if (r->records.failed)
-		kw_buf_fail(&r->records, r->err, "a batch is too large");
+		kw_buf_fail(&r->records, r->err, "a batch in the kafka-dump-log output is too large to reconstruct");
 	return kw_batch_wrap(&r->spec, r->records.p, r->records.n, r->count, last_offset_delta(r), &r->log, r->err) ==
 		       0 &&
 	       kw_rd32(r->log.p + at + KW_B_CRC) == number(r->header, "crc", -1);

@@ -159,7 +159,9 @@ static void finish(struct dump *dump)
 	if (!dump->from)
 		return;
 	if (dump->star_line)
-		reject(dump, dump->star_line, "the dump ends with \"*\", so the number of repeated rows is unknown");
+		reject(dump, dump->star_line,
+		       "the hex dump ends with a \"*\" line (repeated rows), so the number of "
+		       "repeated rows is unknown");
 	if (dump->width && bytes->n > last_row_at(dump) + dump->width)
 		bytes->n = last_row_at(dump) + dump->width;
 	if (!dump->width && !dump->first.marked)
@@ -173,7 +175,8 @@ static void repeat_row(struct dump *dump, uint64_t step, size_t size)
 	struct kw_buf *bytes = &dump->scan->bytes;
 
 	if (size == 0 || step % size || step > dump->scan->implied_max - dump->implied) {
-		reject(dump, dump->line, "\"*\" must stand for whole rows, and for at most %zu MiB",
+		reject(dump, dump->line,
+		       "a \"*\" line (repeated rows) in a hex dump must stand for whole rows, and for at most %zu MiB",
 		       dump->scan->implied_max >> 20);
 		return;
 	}
@@ -195,9 +198,12 @@ static void advance(struct dump *dump, const struct row *row)
 		bytes->n -= size - (size_t)step;
 		dump->width = step > dump->width ? (size_t)step : dump->width;
 	} else if (dump->stray_line) {
-		reject(dump, dump->stray_line, "is no line of a dump, as those before");
+		reject(dump, dump->stray_line,
+		       "this line interrupts the hex dump: it does not have the format of the preceding rows");
 	} else {
-		reject(dump, dump->line, "begins at offset %" PRIx64 ", but the bytes before end at %" PRIx64,
+		reject(dump, dump->line,
+		       "this row of the hex dump begins at offset %" PRIx64
+		       ", but the preceding rows end at offset %" PRIx64,
 		       row->offset, dump->last.offset + size);
 	}
 }

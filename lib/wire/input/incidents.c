@@ -64,9 +64,13 @@ int kw_incident_find(const char *data, const char *name, char path[PATH_MAX], st
 			found = find_directory(data, dir) && snprintf(path, PATH_MAX, "%s/%s.json", dir, id) < PATH_MAX;
 	}
 	if (!found && near.best)
-		kt_fail(err, KT_EUNKNOWN, "\"%s\" is no file and no incident; did you mean \"%s\"?", name, near.best);
+		kt_fail(err, KT_EUNKNOWN,
+			"\"%s\" is neither a file nor the name of a bundled incident; did you mean \"%s\"?", name,
+			near.best);
 	else if (!found)
-		kt_fail(err, KT_EUNKNOWN, "\"%s\" is no file and no incident; `conformance replay --list` lists them",
+		kt_fail(err, KT_EUNKNOWN,
+			"\"%s\" is neither a file nor the name of a bundled incident; `conformance "
+			"replay --list` lists the incidents",
 			name);
 	json_decref(rows);
 	return found ? 0 : KT_EUNKNOWN;

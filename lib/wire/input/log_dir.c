@@ -162,7 +162,8 @@ static int each(const char *dir, int (*filter)(const struct dirent *), kw_path_f
 	}
 	free(entries);
 	if (n == 0 && filter == is_live_segment)
-		return kt_fail(err, KT_ETYPE, "has no log segments; a partition directory is expected");
+		return kt_fail(err, KT_ETYPE,
+			       "the directory has no log segments; give a partition directory, such as orders-0");
 	return code;
 }
 

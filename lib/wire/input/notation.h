@@ -38,7 +38,7 @@ struct kw_scan {
 static inline void kw_scan_emit(struct kw_scan *scan, const char *from, const char *to, bool leftover)
 {
 	if (scan->bytes.failed)
-		kw_buf_fail(&scan->bytes, &scan->err, "too many bytes");
+		kw_buf_fail(&scan->bytes, &scan->err, "the decoded input is too large");
 	else if (scan->bytes.n > 0)
 		scan->found(scan->arg, &(struct kw_run){{scan->bytes.p, scan->bytes.n}, from, to, leftover});
 	kw_buf_clear(&scan->bytes);

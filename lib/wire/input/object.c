@@ -67,7 +67,7 @@ static int decode(const struct kw_object *object, struct kw_arena *arena, struct
 	if (code)
 		return code;
 	if (!as->msg)
-		return kt_fail(err, KT_EVERSION, "there is no such API");
+		return kt_fail(err, KT_EVERSION, "the request has an unknown API key");
 	return decode_part(object, as->msg, as->version, arena, map, end, err);
 }
 
@@ -498,12 +498,12 @@ static int accept_guess(const struct guess *guess, struct kw_object *object, str
 	*object = guess->best;
 	if (!object->fit)
 		return kt_fail(err, KT_ETYPE,
-			       "holds neither batches nor a request, nor a response that can be identified; "
-			       "--request, --request-body, --response, --stored or --produced says what it is");
+			       "the input is not recognized as record batches, a request or a response; give its type "
+			       "with --request, --request-body, --response, --stored or --produced");
 	if (guess->rival)
 		return kt_fail(err, KT_EUSAGE,
-			       "is ambiguous: both %s %d and %s fit; --response API:VERSION or --request-body "
-			       "API:VERSION decides",
+			       "the input is ambiguous: it decodes both as %s v%d and as %s; choose with --response "
+			       "API:VERSION or --request-body API:VERSION",
 			       object->as.msg->name, object->as.version, guess->rival->name);
 	return 0;
 }
@@ -536,15 +536,15 @@ static int check_hint(const struct kw_reading *hint, struct kw_object *object, s
 			return accept_guess(&guess, object, err);
 		*object = guess.best;
 		return kt_fail(err, KT_EUSAGE,
-			       "does not decode as requested, but as: %s; correct --request, --response, --stored or"
-			       " --produced, or insist with --starts-at",
+			       "the input does not decode as the requested type, but as: %s; correct --request, "
+			       "--response, --stored or --produced, or force the type by adding --starts-at",
 			       kw_object_describe(object, text, sizeof text));
 	}
 	if (object->fit || hint->kind == KW_OBJECT_BATCHES)
 		return 0;
 	return kt_fail(err, KT_ETYPE,
-		       "does not decode as requested, with or without size and header; --starts-at size, "
-		       "header or body decides");
+		       "the input does not decode as the requested type, with or without a size prefix and header; say "
+		       "where it begins with --starts-at size, header or body");
 }
 
 int kw_identify(struct kw_slice bytes, const struct kw_reading *hint, struct kw_object *object, struct kt_err *err)

@@ -229,9 +229,11 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 	int code = identify(attempt, bytes, &err);
 
 	if (!code && leftover && lost_a_digit(&objects->v[objects->n - 1]))
-		code = kt_fail(&err, KT_EUSAGE, "ends in the middle of a byte: a digit was lost or added");
+		code = kt_fail(&err, KT_EUSAGE, "the input ends in the middle of a byte: a digit was lost or added");
 	if (!code && !attempt->search->hint->start && has_gap(&objects->v[first]))
-		code = kt_fail(&err, KT_ETYPE, "seems to have lost bytes in its middle; --starts-at shows it anyway");
+		code = kt_fail(&err, KT_ETYPE,
+			       "bytes seem to be missing from the middle of the input; give "
+			       "--starts-at to decode it anyway");
 	if (code || !is_trusted(attempt->search, &objects->v[first], characters)) {
 		objects->n = first;
 		objects->skipped += bytes.n >= SKIPPED_MIN ? bytes.n : 0;
@@ -285,7 +287,9 @@ static void add_literal(struct attempt *attempt, struct kw_slice bytes, size_t c
 	if (object.fit == KW_FIT_VALID && !kw_object_each_records(&object, is_invalid, NULL))
 		lossy = NULL;
 	if (lossy && !memchr(bytes.p, UINT8_MAX, bytes.n)) {
-		kt_fail(&attempt->err, KT_ETYPE, "was decoded as UTF-8, which replaced bytes by U+FFFD");
+		kt_fail(&attempt->err, KT_ETYPE,
+			"the bytes were converted to UTF-8 text earlier, which replaced some "
+			"of them with U+FFFD, so they cannot be recovered");
 		attempt->noise += characters;
 		return;
 	}
@@ -523,10 +527,10 @@ static int read_text(struct kw_objects *objects, char *text, const struct kw_rea
 	if (objects->n > 0)
 		return 0;
 	if (best->err.code)
-		return kt_fail(err, best->err.code, "read as %s, it %s", objects->notation, best->err.text);
+		return kt_fail(err, best->err.code, "read as %s: %s", objects->notation, best->err.text);
 	return kt_fail(err, KT_ETYPE,
-		       "is text, with neither batches nor a request or response in a known notation (hex, "
-		       "hex dump, list of numbers, string literal, base64, kafka-dump-log)");
+		       "the input is text, but contains no record batch, request or response in a supported notation "
+		       "(hex, hex dump, list of numbers, string literal, base64, kafka-dump-log)");
 }
 
 static bool is_control(uint8_t c)

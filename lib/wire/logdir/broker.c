@@ -53,7 +53,8 @@ static void read_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 	if (state <= KW_WELL_FORMED)
 		return;
 	kw_report_finding(&broker->report, KW_REMEDY_REMOVE, file,
-			  "expected version 0, the number of entries, and lines of topic, partition and offset");
+			  "the checkpoint file is malformed: expected version 0, the number of entries, and lines of "
+			  "topic, partition and offset");
 	if (state == KW_MALFORMED) {
 		kw_report_no_start(&broker->report, "it cannot parse %s", file);
 	} else if (which == KW_HIGH_WATERMARK) {
@@ -83,7 +84,7 @@ static const char *fault_of_properties(const struct kt_props *props)
 	struct kw_uuid id;
 
 	if (directory && kw_uuid_parse(directory, strlen(directory), &id))
-		return "directory.id is not a valid id";
+		return "directory.id is not a valid UUID";
 	if ((!version || strcmp(version, "0") == 0) && is_node_id(property(props, "broker.id")))
 		return NULL;
 	if (!version || strcmp(version, "1") != 0)
@@ -115,8 +116,8 @@ static void check_properties(struct kw_broker *broker)
 	}
 	if (property(&props, "node.id") && !broker->metadata)
 		snprintf(broker->report.note, sizeof broker->report.note,
-			 "%s is not here, so the metadata and the topic ids were not checked; "
-			 "it is lost unless metadata.log.dir or another log directory has it",
+			 "%s is not in this log directory, so the cluster metadata and the topic ids were not checked; "
+			 "the metadata log is lost unless it is in metadata.log.dir or another log directory",
 			 KW_METADATA_PARTITION);
 	if (property(&props, "broker.id") && !broker->metadata)
 		snprintf(broker->report.note, sizeof broker->report.note,
@@ -133,9 +134,9 @@ static int check_directory_name(void *arg, const char *path)
 
 	if (kw_is_dir(path) && !kw_log_partition_parse(path, topic, &index) &&
 	    strcmp(basename(path), "remote-log-index-cache") != 0) {
-		kw_report_no_start(&broker->report, "it takes the directory %s for a partition", basename(path));
+		kw_report_no_start(&broker->report, "it mistakes the directory %s for a partition", basename(path));
 		kw_report_finding(&broker->report, KW_REMEDY_REMOVE, path,
-				  "the name is not of the form TOPIC-PARTITION");
+				  "the directory name is not of the form TOPIC-PARTITION");
 	}
 	return 0;
 }
@@ -166,9 +167,10 @@ static void check_missing_partitions(struct kw_broker *broker)
 		    !kw_log_partition_parse(name, topic, &index) ||
 		    (broker->shutdown != KW_SHUTDOWN_CLEAN && !json_object_get(broker->topics, topic)))
 			continue;
-		kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1, "Kafka will recreate %s empty", name);
+		kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1,
+				      "Kafka will recreate %s as an empty partition", name);
 		kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, name,
-				  "the directory is missing, but %s lists it with offset %" PRId64,
+				  "the partition directory is missing, but %s lists it with offset %" PRId64,
 				  checkpoint_files[KW_RECOVERY_POINT], (int64_t)json_integer_value(end));
 	}
 }

@@ -64,7 +64,7 @@ static const char *read_response(struct consumer *consumer, const struct kw_loca
 		if (p && (int32_t)kw_rd32(p + KW_E_LENGTH) < KW_E_MIN_LENGTH)
 			return "an invalid batch length";
 		if (batch.magic < 0 || batch.magic > 2)
-			return "an invalid magic";
+			return "an invalid magic byte";
 		if (framing != KW_FRAMED)
 			return NULL;
 		if (!kw_reader_crc_matches(reader, &batch))

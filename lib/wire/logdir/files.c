@@ -61,7 +61,8 @@ static int add_file(void *arg, const char *path)
 	if (!is_deleted && (digits == 0 || basename(path)[digits] != '.')) {
 		kw_report_no_start(&partition->report, "it cannot parse the file name %s", basename(path));
 		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, path,
-				  "the name has one of Kafka's suffixes, but is not an offset");
+				  "the file name has one of Kafka's suffixes, but the part before the suffix is not an "
+				  "offset");
 	} else if (name.base_offset < 0 && name.type == KW_FILE_SEGMENT) {
 		/* Kafka parses the offset, and then opens or creates the file whose name has it in 20 digits. */
 		bool has_twin = has_segment(partition, strtoll(basename(path), NULL, 10));
@@ -71,7 +72,7 @@ static int add_file(void *arg, const char *path)
 					      "Kafka will not read %s, and will create an empty segment at its offset",
 					      basename(path));
 		kw_report_finding(&partition->report, has_twin ? KW_REMEDY_REMOVE : KW_REMEDY_RENAME, path,
-				  "the offset in the name does not have 20 digits");
+				  "the offset in the file name does not have 20 digits");
 	} else if (name.base_offset < 0) {
 		return 0;
 	} else if (name.type == KW_FILE_SEGMENT) {
@@ -121,7 +122,8 @@ static void check_epochs(struct kw_partition *partition)
 	partition->first_epoch_start = -1;
 	kw_report_no_start(&partition->report, "it cannot parse %s", file);
 	kw_report_finding(&partition->report, KW_REMEDY_REMOVE, file,
-			  "expected version 0, the number of entries, and lines of epoch and start offset");
+			  "the file is malformed: expected version 0, the number of entries, and lines of epoch and "
+			  "start offset");
 }
 
 static void check_topic_id(struct kw_partition *partition)
@@ -144,7 +146,7 @@ static void check_topic_id(struct kw_partition *partition)
 	if (state == KW_MALFORMED) {
 		kw_report_no_start(report, "it cannot parse %s", file);
 		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
-				  "expected the lines \"version: 0\" and \"topic_id: ID\"");
+				  "the file is malformed: expected the lines \"version: 0\" and \"topic_id: ID\"");
 	} else if (expected && strcmp(id, expected) != 0) {
 		if (partition->is_metadata)
 			kw_report_no_start(report, "the metadata log has a wrong topic id");
@@ -152,8 +154,9 @@ static void check_topic_id(struct kw_partition *partition)
 			kw_report_consequence(
 				report, KW_EFFECT_STRAY, -1, -1,
 				"Kafka will set the directory aside as stray and recreate the partition empty");
-		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file, "%s%s, and the topic's id is %s",
-				  *id ? "the id is " : "the file is missing", id, expected);
+		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
+				  "%s%s, but the topic's id in the cluster metadata is %s",
+				  *id ? "the topic id in this file is " : "the file is missing", id, expected);
 	} else if (broker->serves_nothing && !partition->is_metadata) {
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1, "Kafka will not serve the partition");
 	} else if (!expected && broker->forgets_topics && !partition->is_metadata) {

@@ -83,8 +83,8 @@ static void report_gap(struct kw_partition *partition, const struct kw_log_segme
 		KW_APPEND(partition->err, partition->missing, partition->nmissing, partition->missing_cap, gap);
 	} else if (!*report->note && !kw_partition_policy_has(partition, "compact")) {
 		snprintf(report->note, sizeof report->note,
-			 "there is a gap at %s, which is data loss unless the topic is compacted; "
-			 "--topic-config cleanup.policy=delete or compact decides",
+			 "there is a gap at %s, which is data loss unless the topic is compacted; give the topic's "
+			 "policy with --topic-config cleanup.policy=delete or compact",
 			 KW_OFFSETS(gap.first, gap.last));
 	}
 }
@@ -112,9 +112,9 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 	if (kw_partition_has_orphan(partition, tail.first, tail.last))
 		evidence = "; the indexes of the lost segment are still there";
 	else if (segment->index_end > scan->end && !is_running(partition))
-		evidence = "; its indexes refer to batches after the end of the file";
+		evidence = "; the segment's indexes refer to batches after the end of the file";
 	else if (cleaner_would_keep(partition, tail.last))
-		evidence = "; compaction would have kept the last of them";
+		evidence = "; compaction would have kept the last of these offsets";
 	report_gap(partition, segment, tail, evidence);
 }
 

@@ -169,7 +169,7 @@ static void replay_snapshot(struct replay *replay)
 	struct kw_report *report = &replay->log->report;
 	struct kw_scan scan = {.limit = INT64_MAX, .visit = replay_batch, .arg = replay};
 	struct kw_reader reader;
-	char text[300] = "the snapshot ends without its footer";
+	char text[300] = "the metadata snapshot ends without its footer record";
 	bool is_cut = true;
 
 	if (kw_reader_open(&reader, replay->snapshot, replay->log->err) == 0)
@@ -230,8 +230,10 @@ static void report_failure(const struct replay *replay)
 				  KW_OFFSETS(log->missing->first, log->missing->last),
 				  log->missing->first == log->missing->last ? "is" : "are");
 	else if (!log->report.nfindings && replay->broker->snapshot)
-		kw_report_finding(&log->report, snapshot_remedy(replay), replay->snapshot,
-				  "the snapshot does not hold the state at offset %" PRId64, replay->broker->snapshot);
+		kw_report_finding(
+			&log->report, snapshot_remedy(replay), replay->snapshot,
+			"the metadata snapshot does not contain the complete cluster state at offset %" PRId64,
+			replay->broker->snapshot);
 	else if (!log->report.nfindings)
 		kw_report_finding(&log->report, KW_REMEDY_RESTORE, log->name,
 				  "the metadata records contradict each other");
@@ -256,7 +258,8 @@ static void check_quorum_state(struct kw_broker *broker)
 					 "currentVoters", &voters))) {
 		kw_report_no_start(&log->report, "it cannot parse %s", file);
 		kw_report_finding(&log->report, KW_REMEDY_REMOVE, file,
-				  is_empty ? "the file is empty" : "expected the election state as JSON");
+				  is_empty ? "the file is empty"
+					   : "the file is malformed: expected the quorum's election state as JSON");
 	} else if (json_array_size(voters) == 1) {
 		json_unpack(voters, "[{s:i}]", "voterId", &broker->sole_voter);
 	}
@@ -273,7 +276,7 @@ void kw_replay_metadata(struct kw_broker *broker)
 	if (log->start > broker->snapshot && broker->shutdown != KW_SHUTDOWN_UNKNOWN) {
 		kw_report_no_start(&log->report, "the metadata before offset %" PRId64 " is missing", log->start);
 		kw_report_finding(&log->report, KW_REMEDY_RESTORE, log->segments->path,
-				  "no snapshot covers the offsets before this segment");
+				  "no metadata snapshot covers the offsets before this segment");
 	}
 	replay.is_unsure = log->start > broker->snapshot;
 	if (*replay.snapshot)

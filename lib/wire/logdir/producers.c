@@ -14,7 +14,9 @@ static bool load_snapshot(struct kw_partition *partition, int64_t offset)
 
 	if (latest >= offset)
 		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, KW_OFFSET_NAME(offset, ".snapshot"),
-				  "it holds the producer state of offset %" PRId64 " or later", latest);
+				  "this producer snapshot holds state from offset %" PRId64 " or later, which is "
+				  "beyond the offset in its name",
+				  latest);
 	return is_valid;
 }
 
@@ -180,12 +182,12 @@ static void check_aborted(struct kw_partition *partition, const struct kw_transa
 	if (!segment->recovered)
 		kw_report_finding(
 			&partition->report, KW_REMEDY_REBUILD_INDEXES, kw_segment_file(segment, ".txnindex", path),
-			"the entry for the transaction of producer %" PRId64 " at %s is %s", written->producer_id,
-			KW_OFFSETS(written->first, written->last), listed ? "wrong" : "missing");
+			"the transaction index entry for the transaction of producer %" PRId64 " at %s is %s",
+			written->producer_id, KW_OFFSETS(written->first, written->last), listed ? "wrong" : "missing");
 	else if (!partition->report.nfindings)
 		kw_report_finding(&partition->report, KW_REMEDY_REMOVE,
 				  KW_OFFSET_NAME(partition->snapshot, ".snapshot"),
-				  "its open transactions differ from those in the log");
+				  "the open transactions in this producer snapshot differ from those in the log");
 }
 
 static bool is_served_as_aborted(const struct kw_transactions *served, const struct kw_transaction *it)
@@ -276,11 +278,13 @@ static void check_open(struct kw_partition *partition, const struct kw_transacti
 			      open->first, open->producer_id, time_text(since, name), age / MINUTE_MS);
 	if (!has_ended)
 		kw_report_finding(report, KW_REMEDY_ABORT, partition->name,
-				  "no marker ends the transaction that producer %" PRId64 " began at offset %" PRId64,
+				  "no commit or abort marker ends the transaction that producer %" PRId64 " began at "
+				  "offset %" PRId64,
 				  open->producer_id, open->first);
 	else if (!report->nfindings)
 		kw_report_finding(report, KW_REMEDY_REMOVE, KW_OFFSET_NAME(partition->snapshot, ".snapshot"),
-				  "it lists a transaction as open that the log has ended");
+				  "this producer snapshot lists a transaction as open, although the log has its commit "
+				  "or abort marker");
 }
 
 void kw_step_check_transactions(struct kw_partition *partition)

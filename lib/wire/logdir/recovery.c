@@ -120,7 +120,7 @@ static bool recover(struct kw_partition *partition, struct kw_log_segment *segme
 				   "recovery finds offset %" PRId64 " in %s, outside the segment's range", batch.last,
 				   KW_SEGMENT_NAME(segment));
 	else if (outcome == INVALID_OFFSET && !is_unflushed)
-		kw_report_no_start(&partition->report, "it cannot rebuild the indexes of %s, whose offsets go back",
+		kw_report_no_start(&partition->report, "it cannot rebuild the indexes of %s, whose offsets decrease",
 				   KW_SEGMENT_NAME(segment));
 	else if (outcome == INVALID_OFFSET)
 		segment->kept = 0;
@@ -145,7 +145,7 @@ static bool passes_sanity_check(struct kw_partition *partition, const struct kw_
 		kw_segment_file(segment, ".txnindex", path);
 		kw_report_no_start(&partition->report, "it cannot parse %s", basename(path));
 		kw_report_finding(&partition->report, KW_REMEDY_REBUILD_INDEXES, path,
-				  "entry %zu has the unknown version %d", at / size, entry.version);
+				  "transaction index entry %zu has the unknown version %d", at / size, entry.version);
 	}
 	free((void *)index.p);
 	return passes;
@@ -236,6 +236,6 @@ void kw_step_recover(struct kw_partition *partition)
 		partition->start = partition->end = 0;
 	else if (partition->end < partition->written_end && !kw_report_has(&partition->report, KW_EFFECT_TRUNCATE))
 		kw_report_consequence(&partition->report, KW_EFFECT_LOST, partition->end, partition->written_end - 1,
-				      "Kafka will lose %s and append new records there",
+				      "Kafka will lose %s and reuse these offsets for new records",
 				      KW_OFFSETS(partition->end, partition->written_end - 1));
 }

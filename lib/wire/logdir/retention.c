@@ -27,8 +27,8 @@ void kw_step_apply_retention(struct kw_partition *partition)
 		if (is_wrong)
 			kw_report_finding(&partition->report, KW_REMEDY_REBUILD_INDEXES,
 					  kw_segment_file(segment, ".timeindex", path),
-					  "the last entry has timestamp %" PRId64
-					  ", but the segment's largest is %" PRId64,
+					  "the last time index entry has timestamp %" PRId64 ", but the segment's "
+					  "largest is %" PRId64,
 					  segment->index_time, segment->scan.max_timestamp);
 		is_oldest &= expires;
 		follows_expired &= expires || (segment->index_time >= 0 &&

@@ -148,7 +148,7 @@ static void report_damage(struct kw_partition *partition, struct kw_log_segment 
 		segment->kept = segment->size = scan->damage[--scan->ndamage].at;
 	if (segment->true_base != segment->base)
 		kw_report_finding(&partition->report, KW_REMEDY_RENAME, segment->path,
-				  "the file holds %s, which do not match its name",
+				  "the segment holds %s, but its file name gives a different base offset",
 				  KW_OFFSETS(segment->true_base, scan->end - 1));
 	for (size_t i = 0; i < scan->ndamage; i++) {
 		kw_damage_text(&scan->damage[i], scan->limit, text, sizeof text);
@@ -156,7 +156,7 @@ static void report_damage(struct kw_partition *partition, struct kw_log_segment 
 	}
 	if (scan->overlap_at)
 		kw_report_finding(&partition->report, KW_REMEDY_EXCISE, segment->path,
-				  "from byte %zu it overlaps the next segment, with %s", scan->overlap_at,
+				  "from byte %zu on, this segment overlaps the next segment at %s", scan->overlap_at,
 				  KW_OFFSETS(scan->limit, scan->end - 1));
 }
 

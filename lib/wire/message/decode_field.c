@@ -180,7 +180,7 @@ static inline const uint8_t *length(struct kw_dec *d, const uint8_t *p, const st
 		return NULL;
 	if (*n < 0) {
 		*n = -1;
-		return nullable ? p : fail(d, p, frame, KT_ECORRUPT, "a value that cannot be null is null");
+		return nullable ? p : fail(d, p, frame, KT_ECORRUPT, "a non-nullable field is null");
 	}
 	return kw_has(d, p, (size_t)*n) ? p : truncated(d, p, frame, (size_t)*n);
 }
@@ -255,7 +255,7 @@ static const uint8_t *read_count(struct kw_dec *d, const uint8_t *p, const struc
 		return NULL;
 	if (*n < 0) {
 		*n = -1;
-		return op->nullable ? p : fail(d, p, frame, KT_ECORRUPT, "an array that cannot be null is null");
+		return op->nullable ? p : fail(d, p, frame, KT_ECORRUPT, "a non-nullable array is null");
 	}
 	if ((int64_t)*n * op->elem_min <= d->end - p)
 		return p;
@@ -265,7 +265,8 @@ static const uint8_t *read_count(struct kw_dec *d, const uint8_t *p, const struc
 	}
 	if (!d->err)
 		return fail(d, p, frame, KT_ECORRUPT, "");
-	snprintf(text, sizeof text, "%d elements cannot lie in the %zu bytes left", (int)*n, (size_t)(d->end - p));
+	snprintf(text, sizeof text, "the array declares %d elements, which cannot fit in the remaining %zu bytes",
+		 (int)*n, (size_t)(d->end - p));
 	return fail(d, p, frame, KT_ECORRUPT, text);
 }
 
@@ -382,7 +383,7 @@ static const uint8_t *read_unknown_tag(struct kw_dec *d, const uint8_t *p, const
 				       const struct kw_frame *frame)
 {
 	if (is_of_another_version(plan, tag))
-		return fail(d, p, frame, KT_ECORRUPT, "a tagged field of another version");
+		return fail(d, p, frame, KT_ECORRUPT, "the tagged field is not valid in this version of the message");
 	if (!kw_has(d, p, size))
 		return truncated(d, p, frame, size);
 	if (!unknown->v && !(unknown->v = kw_alloc(d->arena, left * sizeof *unknown->v)))
@@ -411,7 +412,7 @@ static const uint8_t *read_tagged(struct kw_dec *d, const uint8_t *p, const stru
 	end_length(d, p, span);
 	if (p && n > (size_t)(d->end - p) / 2)
 		return fail(d, p, frame, d->prefix ? KT_ETRUNC : KT_ECORRUPT,
-			    "more tagged fields than the bytes left can hold");
+			    "the number of tagged fields is too large for the remaining bytes");
 	for (uint32_t i = 0; p && i < n; i++) {
 		const struct kw_op *op;
 

@@ -334,7 +334,7 @@ static __attribute__((noinline)) bool check_absent(struct enc *e, const struct k
 	}
 	if (plan->flexible || !tags_of(plan, in)->n)
 		return true;
-	fail(e, frame->up, KT_EVERSION, "has tagged fields, but this version is not flexible");
+	fail(e, frame->up, KT_EVERSION, "has tagged fields, but this version does not support them");
 	return false;
 }
 

@@ -68,12 +68,12 @@ int kw_control_read_value(int type, struct kw_bytes value, struct kw_arena *aren
 	int known;
 
 	if (!control)
-		return kt_fail(err, KT_EUNKNOWN, "there is no control record type %d", type);
+		return kt_fail(err, KT_EUNKNOWN, "unknown control record type %d", type);
 	if (control->prefixed && value.n < MARKER_SIZE)
 		return kt_fail(err, KT_ECORRUPT, "Invalid value size found for end transaction marker. Must have at "
 			       "least %d bytes, but found only %d", MARKER_SIZE, value.n < 0 ? 0 : value.n);
 	if (value.n < 2)
-		return kt_fail(err, KT_ETRUNC, "%d bytes do not hold the version of a control record",
+		return kt_fail(err, KT_ETRUNC, "the control record's value has %d bytes, too few for its version field",
 			       value.n < 0 ? 0 : value.n);
 	*version = known = (int16_t)kw_rd16(value.p);
 	if (known < 0)
@@ -104,7 +104,7 @@ int kw_control_build(const struct kw_batch_spec *spec, int type, int version, co
 	int code;
 
 	if (!control)
-		return kt_fail(err, KT_EUNKNOWN, "there is no control record type %d", type);
+		return kt_fail(err, KT_EUNKNOWN, "unknown control record type %d", type);
 	control_spec.attributes |= control->prefixed ? KW_A_CONTROL | KW_A_TRANSACTIONAL : KW_A_CONTROL;
 	kw_wr16(key + 2, (uint16_t)type);
 	kw_buf_init(&value, INT32_MAX);

@@ -78,7 +78,7 @@ static int put_down(const struct kw_entry *entry, int magic, int64_t firstOffset
 	else
 		kw_put(out, entry->p, entry->size);
 	if (code == 0 && out->failed)
-		code = kw_buf_fail(out, &fault, "the converted set is too large");
+		code = kw_buf_fail(out, &fault, "the converted message set is too large");
 	return code ? kw_fail_at(err, code, entry->at, "%s", fault.text) : 0;
 }
 
@@ -92,7 +92,7 @@ int kw_convert_down(const uint8_t *p, size_t n, int magic, int64_t firstOffset, 
 	int code = 0, next = 0;
 
 	if (magic < 0 || magic > 2)
-		return kt_fail(err, KT_ERANGE, "there is no magic %d", magic);
+		return kt_fail(err, KT_ERANGE, "unknown message format (magic %d)", magic);
 	while (code == 0 && (next = kw_set_next(&set, &entry, &fault)) > 0)
 		code = put_down(&entry, magic, firstOffset, opts, out, err);
 	if (code == 0 && next == KT_ECORRUPT)
@@ -175,7 +175,9 @@ static int check_entry(const struct kw_entry *entry, const struct kw_entry *firs
 	if (code)
 		return code;
 	if (entry->magic >= magic)
-		return kw_fail_at(err, KT_ERANGE, entry->at, "magic %d is not older than %d", entry->magic, magic);
+		return kw_fail_at(err, KT_ERANGE, entry->at,
+				  "cannot up-convert: the batch's magic %d is not older than the target magic %d",
+				  entry->magic, magic);
 	if (first && compressed)
 		return kw_fail_at(err, KT_ECORRUPT, entry->at, "Compressed outer record has more than one batch");
 	if (first && entry->magic != first->magic)
@@ -245,7 +247,7 @@ int kw_convert_up(const uint8_t *p, size_t n, const struct kw_convert_up *to, co
 	int code;
 
 	if (to->magic != 1 && to->magic != 2)
-		return kt_fail(err, KT_ERANGE, "no conversion up to magic %d", to->magic);
+		return kt_fail(err, KT_ERANGE, "cannot up-convert to magic %d", to->magic);
 	kw_legacy_set_init(&up.set, &spec, out);
 	kw_buf_init(&up.area, 0);
 	code = read_set(&up, &set, opts, &first, err);

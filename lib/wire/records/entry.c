@@ -23,7 +23,8 @@ int kw_entry_parse(const uint8_t *p, size_t n, struct kw_entry *entry, struct kt
 {
 	*entry = (struct kw_entry){.p = p, .magic = -1};
 	if (n < KW_E_BODY)
-		return kt_fail(err, KT_ETRUNC, "%zu bytes do not hold the length of a batch", n);
+		return kt_fail(err, KT_ETRUNC,
+			       "only %zu bytes are left, too few for a batch's offset and length fields", n);
 	entry->offset = (int64_t)kw_rd64(p + KW_E_OFFSET);
 	entry->length = (int32_t)kw_rd32(p + KW_E_LENGTH);
 	if (n > KW_E_MAGIC)
@@ -34,6 +35,7 @@ int kw_entry_parse(const uint8_t *p, size_t n, struct kw_entry *entry, struct kt
 				  KW_E_MIN_LENGTH);
 	entry->size = (size_t)entry->length + KW_E_BODY;
 	if (entry->size > n)
-		return kt_fail(err, KT_ETRUNC, "%zu bytes of a batch of %zu", n, entry->size);
+		return kt_fail(err, KT_ETRUNC, "the batch is truncated: only %zu of its %zu bytes are present",
+			       n, entry->size);
 	return 0;
 }

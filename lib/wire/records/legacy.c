@@ -22,11 +22,14 @@ static int read_bytes(const struct kw_legacy *legacy, const char *what, size_t *
 	int32_t n;
 
 	if (left < 4)
-		return kw_fail_at(err, KT_ECORRUPT, *at, "%zu bytes do not hold the length of the %s", left, what);
+		return kw_fail_at(err, KT_ECORRUPT, *at,
+				  "only %zu bytes are left in the message, too few for the length of the %s",
+				  left, what);
 	n = (int32_t)kw_rd32(legacy->p + *at);
 	left -= 4;
 	if (n > 0 && (size_t)n > left)
-		return kw_fail_at(err, KT_ECORRUPT, *at, "%s of %d bytes in a message that has %zu bytes left", what, n,
+		return kw_fail_at(err, KT_ECORRUPT, *at,
+				  "the %s declares %d bytes, but the message has only %zu bytes left", what, n,
 				  left);
 	*at += 4;
 	if (n >= 0) {
@@ -152,7 +155,7 @@ static int next_inner(struct walk *walk, const uint8_t *p, size_t *size)
 		return stop(walk, KW_WALK_BAD_RECORD, at,
 			    "Invalid record size: %d exceeds the configured maximum record size of %d.", length, max);
 	if ((size_t)length > kw_walk_memory(walk->opts))
-		return stop(walk, KW_WALK_LIMIT, at, "no memory for a message of %d bytes", length);
+		return stop(walk, KW_WALK_LIMIT, at, "out of memory for a message of %d bytes", length);
 	if ((size_t)length > left - KW_E_BODY)
 		return walk->fault ? broken(walk) : 0;
 	*size = (size_t)length + KW_E_BODY;

@@ -176,7 +176,7 @@ static int grow_headers(struct walk *walk, size_t n)
 	struct kw_header *headers = realloc(first ? NULL : walk->headers, 2 * n * sizeof *headers);
 
 	if (!headers)
-		return stop_short(walk, KT_ENOMEM, walk->area.p, "no memory for record headers");
+		return stop_short(walk, KT_ENOMEM, walk->area.p, "out of memory for record headers");
 	if (first)
 		memcpy(headers, walk->few, sizeof walk->few);
 	walk->headers = headers;
@@ -260,7 +260,7 @@ static int check_stream_size(struct walk *walk, const uint8_t *at, int32_t size)
 			    "Invalid record size: %d exceeds the configured maximum record size of %d.", size,
 			    walk->record_max);
 	if ((size_t)size > walk->memory)
-		return stop(walk, KW_WALK_LIMIT, at, "no memory for a record of %d bytes", size);
+		return stop(walk, KW_WALK_LIMIT, at, "out of memory for a record of %d bytes", size);
 	if (walk->skip || size <= area->end - area->p)
 		return 0;
 	if (area->fault)

@@ -4,7 +4,7 @@
  * make the same bytes of it again, the same JSON, and the same bytes of our JSON; a random message of Kafka's comes
  * here likewise. Damaged messages are read by both or by none, and alike (by 4.4; 3.9 took more). Rows of golden.def
  * are made again. Every difference is a line; the last line counts message-versions and rows.
- * Exit code 0, or 1 if anything differs, 2 for wrong usage, 3 if Java cannot run.
+ * Exit code 0, or 1 if anything differs, 2 for invalid usage, 3 if Java cannot run.
  */
 #include <inttypes.h>
 #include <stdlib.h>

@@ -143,8 +143,8 @@ static void lengths_that_cannot_be(void **state)
 		{48, KT_ECORRUPT,
 		 "Record batch is corrupt (the size 60 is smaller than the minimum allowed overhead 61)"},
 		{49, 0, ""},
-		{0x41 + 1, KT_ETRUNC, "77 bytes of a batch of 78"},
-		{INT32_MAX, KT_ETRUNC, "77 bytes of a batch of 2147483659"},
+		{0x41 + 1, KT_ETRUNC, "the batch is truncated: only 77 of its 78 bytes are present"},
+		{INT32_MAX, KT_ETRUNC, "the batch is truncated: only 77 of its 2147483659 bytes are present"},
 	};
 	size_t n = unhex(two_records);
 

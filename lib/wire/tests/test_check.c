@@ -88,7 +88,7 @@ static void each_fault_has_its_place(void **state)
 		 "'codec': 'lz4', 'edits': [{'edit': 'set', 'at': 'records[1].offsetDelta', 'value': 0}], " TWO, 8, 8,
 		 true, 0, "record 1 has offset delta 0"},
 		{KW_STORED, "'maxTimestamp': 9, " TWO, 35, 8, false, 0,
-		 "maxTimestamp is 9, the greatest of the records is 5"},
+		 "maxTimestamp is 9, but the largest record timestamp is 5"},
 		{KW_STORED, "'attributes': 32, " TWO, 61, 8, false, 0, "control record"},
 		{KW_PRODUCED, "'length': 40, " TWO, 8, 4, false, 2, "length is 40"},
 	};
@@ -172,7 +172,7 @@ static void every_flipped_bit_is_found(void **state)
 		check(buf.p, buf.n, KW_STORED);
 		snprintf(hint, sizeof hint, "flip of bit %zu in byte %zu", bit % 8, bit / 8);
 		if (bit < 8 * KW_B_ATTRIBUTES)
-			snprintf(hint, sizeof hint, "one bit of the crc is flipped");
+			snprintf(hint, sizeof hint, "one bit of the stored CRC is flipped");
 		if (!strstr(faults[0].text, hint))
 			fail_msg("\"%s\" for %s", faults[0].text, hint);
 		buf.p[bit / 8] ^= (uint8_t)(1 << bit % 8);

@@ -117,9 +117,10 @@ static void values_that_cannot_be_read(void **state)
 		 "Must have at least 6 bytes, but found only 0"},
 		{KW_CONTROL_ABORT, "ffff00000000", KT_ECORRUPT, "Invalid version found for end transaction marker: -1. "
 		 "May indicate data corruption"},
-		{KW_CONTROL_LEADER_CHANGE, "00", KT_ETRUNC, "1 bytes do not hold the version of a control record"},
+		{KW_CONTROL_LEADER_CHANGE, "00", KT_ETRUNC,
+		 "the control record's value has 1 bytes, too few for its version field"},
 		{KW_CONTROL_SNAPSHOT_FOOTER, "0000", KT_ETRUNC, NULL},
-		{7, "0000", KT_EUNKNOWN, "there is no control record type 7"},
+		{7, "0000", KT_EUNKNOWN, "unknown control record type 7"},
 	};
 
 	(void)state;

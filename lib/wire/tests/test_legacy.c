@@ -86,15 +86,15 @@ static void places_of_faults(void **state)
 		{"0000000000000001 0000000d 00000000 00 00 ffffffff ffffffff", 8,
 		 "Record size 13 is less than the minimum record overhead (14)"},
 		{"0000000000000001 0000000e 00000000 00 00 00000001 ffffffff", 23,
-		 "3 bytes do not hold the length of the value"},
+		 "only 3 bytes are left in the message, too few for the length of the value"},
 		{"0000000000000001 0000000e 00000000 00 00 00000005 ffffffff", 18,
-		 "key of 5 bytes in a message that has 4 bytes left"},
+		 "the key declares 5 bytes, but the message has only 4 bytes left"},
 		{"0000000000000001 0000000f 00000000 00 00 ffffffff 00000002 61", 22,
-		 "value of 2 bytes in a message that has 1 bytes left"},
+		 "the value declares 2 bytes, but the message has only 1 bytes left"},
 		{"0000000000000001 0000000e 00000000 01 00 0000000000000000", 26,
-		 "0 bytes do not hold the length of the key"},
+		 "only 0 bytes are left in the message, too few for the length of the key"},
 		{"0000000000000001 00000016 00000000 01 00 0000000000000000 ffffffff 7fffffff", 30,
-		 "value of 2147483647 bytes in a message that has 0 bytes left"},
+		 "the value declares 2147483647 bytes, but the message has only 0 bytes left"},
 	};
 	struct kw_legacy message;
 
@@ -233,7 +233,7 @@ static void what_a_cut_off_message_states(void **state)
 	err = (struct kt_err){0};
 	assert_int_equal(kw_legacy_walk(&wrapper, &before_44, count, &seen, &why, &err), KT_ELIMIT);
 	assert_int_equal(why, KW_WALK_LIMIT);
-	assert_string_equal(err.text, "no memory for a message of 2147483647 bytes");
+	assert_string_equal(err.text, "out of memory for a message of 2147483647 bytes");
 	before_44.inflate_max = INT32_MAX;
 	assert_int_equal(kw_legacy_walk(&wrapper, &before_44, count, &seen, &why, NULL), 0);
 	assert_int_equal(kw_legacy_walk(&wrapper, NULL, count, &seen, &why, NULL), KT_ECORRUPT);

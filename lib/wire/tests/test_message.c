@@ -179,7 +179,7 @@ static void tags_that_kafka_refuses(void **state)
 	err = (struct kt_err){0};
 	assert_int_equal(kw_decode(&kw_msg_PartitionRecord, 0, early, sizeof early, &arena, &out, NULL, &err),
 			 KT_ECORRUPT);
-	assert_string_equal(err.text, "a tagged field of another version");
+	assert_string_equal(err.text, "the tagged field is not valid in this version of the message");
 	kw_arena_fini(&arena);
 }
 

@@ -177,13 +177,13 @@ static void what_is_wrong_is_told(void **state)
 		size_t offset;
 		const char *text;
 	} faults[] = {
-		{0, 0x55, KT_ECORRUPT, 0, "no IPv4 head, where one should be"},
-		{0, 0x44, KT_ECORRUPT, 0, "no IPv4 head, where one should be"},
-		{2, 0xff, KT_ECORRUPT, 0, "the IP packet has a length that cannot be"},
-		{6, 0x20, KT_EVERSION, 0, "a fragment of an IPv4 packet, which is not put together"},
+		{0, 0x55, KT_ECORRUPT, 0, "the packet lacks the expected IPv4 header"},
+		{0, 0x44, KT_ECORRUPT, 0, "the packet lacks the expected IPv4 header"},
+		{2, 0xff, KT_ECORRUPT, 0, "the IP packet has an invalid length"},
+		{6, 0x20, KT_EVERSION, 0, "the packet is an IPv4 fragment, and fragments are not reassembled"},
 		{9, 17, 0, 0, ""},
-		{32, 0x40, KT_ECORRUPT, 20, "the TCP head has a size that cannot be"},
-		{32, 0xf0, KT_ECORRUPT, 20, "the TCP head has a size that cannot be"},
+		{32, 0x40, KT_ECORRUPT, 20, "the TCP header has an invalid length"},
+		{32, 0xf0, KT_ECORRUPT, 20, "the TCP header has an invalid length"},
 	};
 	struct kw_segment segment;
 

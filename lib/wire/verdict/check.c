@@ -66,11 +66,11 @@ static void guess(const struct kw_entry *entry, uint32_t stored, uint32_t comput
 	if (__builtin_bswap32(stored) == computed)
 		snprintf(out, size, "; the stored CRC is correct but byte-swapped");
 	else if (stored == (uint32_t)crc32(0, p, (uInt)n))
-		snprintf(out, size, "; the stored value is their CRC-32 instead of CRC-32C");
+		snprintf(out, size, "; the stored value was computed with CRC-32 instead of CRC-32C");
 	else if (stored == kw_crc32c(0, entry->p + KW_B_MAGIC, entry->size - KW_B_MAGIC))
 		snprintf(out, size, "; the stored CRC wrongly includes the magic byte");
 	else if ((turned & (turned - 1)) == 0)
-		snprintf(out, size, "; one bit of the crc is flipped");
+		snprintf(out, size, "; one bit of the stored CRC is flipped");
 	else if (kw_crc32c_flip(n, turned, &at, &bit))
 		snprintf(out, size, "; a single flip of bit %d in byte %zu would explain "
 			 "this", bit, KW_B_ATTRIBUTES + at);
@@ -82,8 +82,7 @@ static void crc_words(const struct kw_batch *batch, const struct kw_entry *entry
 	char hint[100];
 
 	guess(entry, batch->crc, computed, hint, sizeof hint);
-	snprintf(out, size, "the stored crc is %08x, but the bytes from attributes on give "
-		 "%08x%s", batch->crc, computed, hint);
+	snprintf(out, size, "the stored crc is %08x, but the batch's bytes give %08x%s", batch->crc, computed, hint);
 }
 
 /* ---- header ---- */
@@ -157,8 +156,9 @@ static int see_record(void *arg, int32_t index, const struct kw_item *item)
 		struct kw_fault fault = of_record(check, item);
 
 		check->told = true;
-		snprintf(fault.text, sizeof fault.text, "record %d has offset delta %" PRId64 ", its place is behind %"
-			 PRId64 " and not behind %d", index, delta, check->last, batch->lastOffsetDelta);
+		snprintf(fault.text, sizeof fault.text, "record %d has offset delta %" PRId64 ", but it must be "
+			 "greater than %" PRId64 " and at most lastOffsetDelta %d",
+			 index, delta, check->last, batch->lastOffsetDelta);
 		check->stopped = check->fn(check->arg, &fault) != 0;
 	}
 	check->last = delta;
@@ -189,7 +189,7 @@ static void check_records(struct check *check)
 	if (check->n == 0)
 		snprintf(fault.text, sizeof fault.text, "%.230s", err.text);
 	else
-		snprintf(fault.text, sizeof fault.text, "after %d good %s: %.200s", check->n,
+		snprintf(fault.text, sizeof fault.text, "after %d valid %s: %.200s", check->n,
 			 check->n == 1 ? "record" : "records", err.text);
 	check->stopped = check->fn(check->arg, &fault) != 0;
 }
@@ -202,7 +202,7 @@ static void check_max_timestamp(struct check *check)
 	if (check->role == KW_STORED && check->n > 0 && check->n == batch->count &&
 	    !(batch->attributes & (KW_A_LOG_APPEND_TIME | KW_A_CONTROL)) && check->maxTimestamp != batch->maxTimestamp)
 		find(check, KW_RULES, 0, KW_B_MAX_TIMESTAMP, 8,
-		     "maxTimestamp is %" PRId64 ", the greatest of the records is %" PRId64,
+		     "maxTimestamp is %" PRId64 ", but the largest record timestamp is %" PRId64,
 		     batch->maxTimestamp, check->maxTimestamp);
 }
 
@@ -237,7 +237,7 @@ static void check_message(struct check *check)
 	computed = kw_legacy_crc(entry->p, entry->size);
 	if (message.crc != computed)
 		find(check, KW_R_CRC, kw_rule_code(KW_R_CRC), KW_L_CRC, 4,
-		     "the stored crc is %08x, but the bytes from magic on give %08x", message.crc, computed);
+		     "the stored crc is %08x, but the message's bytes give %08x", message.crc, computed);
 	if (code) {
 		find(check, KW_RULES, KW_ERR_UNKNOWN_SERVER_ERROR, err.offset, 4, "%s", err.text);
 		return;

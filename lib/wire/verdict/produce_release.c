@@ -56,7 +56,7 @@ static int set_maxMessageBytes(struct kw_topic_conf *conf, const char *value, st
 static int set_maxDecompressedMessageBytes(struct kw_topic_conf *conf, const char *value, struct kt_err *err)
 {
 	if (conf->maxDecompressedMessageBytes < 0)
-		return kt_fail(err, KT_EVERSION, "is new in Kafka 4.4");
+		return kt_fail(err, KT_EVERSION, "exists only in Kafka 4.4 and later");
 	return set_int32(value, 1, &conf->maxDecompressedMessageBytes, err);
 }
 
