@@ -78,7 +78,7 @@ static void reads_addresses(void **state)
 		assert_int_equal(kc_parse_address(bad[i], host, sizeof host, &port, NULL), KT_ESYNTAX);
 	err = (struct kt_err){0};
 	assert_int_equal(kc_parse_address("localhost:9092", host, 9, &port, &err), KT_ESYNTAX);
-	assert_string_equal(err.text, "the host name in \"localhost:9092\" is too long");
+	assert_string_equal(err.text, "the host name in the address \"localhost:9092\" is too long");
 	assert_int_equal(kc_parse_address("localhost:9092", host, 10, &port, NULL), 0);
 }
 
