@@ -17,7 +17,8 @@
 	  NULL)                                                                                                     \
 	X(FEATURES, "features", "metadata.version is a finalized feature and UpdateFeatures is served", NULL)       \
 	X(ELR, "elr", "eligible.leader.replicas.version is finalized at 1 or above (KIP-966)", NULL)                \
-	X(VALIDATORS, "validators", "validators can be chosen by topic config or by topic name (KIP-729)", NULL)    \
+	X(VALIDATORS, "validators", "record validators can be selected by topic config or by topic name (KIP-729)", \
+	  NULL)                                                                                                     \
 	X(TOPIC_VALIDATORS, "topic-validators", "record.validator.classes is a topic config", NULL)                 \
 	X(MV_CONFIG, "mv-config", "a broker config with metadata version rules (KIP-1294)", CF_DEMO)                \
 	X(MV_TOPIC_CONFIG, "mv-topic-config", "a topic config with metadata version rules (KIP-1294)", CF_DEMO)     \
@@ -28,8 +29,8 @@
 	X(DYNAMIC_OBSERVER, "dynamic-observer", "observer.class.name can be altered at run time", NULL)             \
 	X(RESTART, "restart", "the broker can be restarted with other static configs", NULL)                        \
 	X(SASL, "sasl", "the run logs in with SASL, so connections without a login can be tested", NULL)            \
-	X(UNPRIVILEGED, "unprivileged", "--unprivileged-config names a principal without rights", NULL)               \
-	X(CONTROL, "control", "the kit's control API, through which observers can be read", NULL)                   \
+	X(UNPRIVILEGED, "unprivileged", "--unprivileged-config names a principal without ACLs", NULL)                 \
+	X(CONTROL, "control", "a fakebroker control API, which reports the observers' data", NULL)                  \
 	X(OBSERVATIONS, "observations", "a file in which the target's observer records its calls",      \
 	  "--set observer.JournalObserver.file=FILE")
 

@@ -70,7 +70,8 @@ int cf_data_find(struct cf_data *data, const char *option, struct kt_err *err)
 	if (kt_program_path(NULL, self) && settle_beside(data, dirname(self)))
 		return 0;
 	return kt_fail(err, KT_EFILE,
-		       "the cases are not beside this program; name their directory with --data or $KASSAY_DATA");
+		       "cannot find the test cases next to this program; give their directory with --data or "
+		       "$KASSAY_DATA");
 }
 
 static int add(struct cf_files *files, const char *path)

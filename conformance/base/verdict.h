@@ -9,7 +9,7 @@
 /* X(symbol, word, enum kt_exit that it asks for, enum cf_tap, meaning) */
 #define CF_VERDICTS(X)                                                                                     \
 	X(PASS, "pass", OK, OK, "the broker responded as required")                                                    \
-	X(PASS_LENIENT, "pass-lenient", OK, OK, "the response is tolerable, but differs from the reference") \
+	X(PASS_LENIENT, "pass-lenient", OK, OK, "the response is acceptable, but differs from the reference behavior") \
 	X(FAIL, "fail", VERDICT, NOT_OK, "the broker did not respond as required")                               \
 	X(XFAIL, "xfail", OK, TODO, "failed as the profile expects")                                       \
 	X(XPASS, "xpass", VERDICT, NOT_OK, "passed although the profile expects a failure")                \
@@ -17,7 +17,8 @@
 	  "ACL")                     \
 	X(DISABLED, "disabled", OK, SKIP, "skipped by an option or the " \
 	  "profile")                                          \
-	X(INCONCLUSIVE, "inconclusive", INCOMPLETE, NOT_OK, "the case could not reach its check")        \
+	X(INCONCLUSIVE, "inconclusive", INCOMPLETE, NOT_OK,                                              \
+	  "the case could not get as far as the behavior that it tests")                                 \
 	X(ERROR, "error", ENGINE, NOT_OK, "not run, because of a bug in the kit or the case")
 
 enum cf_tap { CF_TAP_OK, CF_TAP_NOT_OK, CF_TAP_TODO, CF_TAP_SKIP };

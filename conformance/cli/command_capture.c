@@ -24,10 +24,10 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
 	CF_COMMAND_CONFIG_OPTION(&given.command_config),
 	KT_STR(0, "topic", "NAME", &given.topic, "topic to read (required)"),
-	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "partition to read (0)"),
+	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "partition to read (default: 0)"),
 	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX,
-		 "start at the batch that holds this offset (required; with --to-end, the first one)"),
-	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches (1)"),
+		 "start at the batch that holds this offset (required; with --to-end, the default is the first batch)"),
+	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches (default: 1)"),
 	KT_FLAG(0, "to-end", &given.to_end, "instead of --batches, read up to the partition's current end"),
 	KT_STR(0, "out", "FILE", &given.out, "file to write, - for standard output (required)"),
 	KT_END
@@ -42,7 +42,7 @@ static const struct kt_cli cli = {
 		    "--out orders-42.batches\n"
 		    "  conformance inspect --stored orders-42.batches",
 	.exits = {
-		[KT_EXIT_OK] = "the batches are in the file",
+		[KT_EXIT_OK] = "the batches were written to the file",
 		[KT_EXIT_USAGE] = "wrong usage, or a file that cannot be written",
 		[KT_EXIT_ENGINE] = "the broker cannot be reached, or rejects the request",
 		[KT_EXIT_INCOMPLETE] = "the partition has fewer batches than requested, or its end was not reached",
@@ -98,8 +98,8 @@ static int report_shortfall(int left, int64_t offset, int64_t end)
 		fprintf(stderr, "%s: %s-%d cannot be read beyond offset %lld, though it ends at %lld\n", PROGRAM,
 			given.topic, given.partition, (long long)offset, (long long)end);
 	else
-		fprintf(stderr, "%s: %s-%d has only %d batches from offset %lld on; %d were "
-			"requested\n", PROGRAM, given.topic,
+		fprintf(stderr, "%s: %s-%d has only %d batches starting at offset %lld; %d were requested\n",
+			PROGRAM, given.topic,
 			given.partition, given.batches - left, (long long)given.offset, given.batches);
 	return KT_EXIT_INCOMPLETE;
 }

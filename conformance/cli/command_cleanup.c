@@ -19,11 +19,12 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "the profile of the run"),
+	KT_STR(0, "profile", "FILE", &given.profile, "the profile that the killed run used"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run, "list the leftovers and change nothing"),
-	KT_FLAG(0, "force", &given.force, "clean up even if a run seems active, and use journals older than an hour"),
+	KT_FLAG(0, "force", &given.force,
+		"clean up even if a run seems active, and revert cluster changes recorded more than an hour ago"),
 	CF_DATA_OPTION(&given.data),
 	KT_END,
 };
@@ -37,10 +38,10 @@ static const struct kt_cli cli = {
 	.examples = "  conformance cleanup --bootstrap-server localhost:9092 --dry-run",
 	.exits =
 		{
-			[KT_EXIT_OK] = "nothing is left, or --dry-run listed it",
+			[KT_EXIT_OK] = "all leftovers were removed, or listed with --dry-run",
 			[KT_EXIT_USAGE] = "wrong usage, or an invalid file",
 			[KT_EXIT_ENGINE] = "the target cannot be reached",
-			[KT_EXIT_INCOMPLETE] = "something could not be listed or removed",
+			[KT_EXIT_INCOMPLETE] = "some leftovers could not be listed or removed",
 		},
 };
 
@@ -152,7 +153,7 @@ static void print_changes(const struct cf_run *run)
 		}
 	}
 	if (run->level >= 0)
-		printf("%-12s metadata.version, back to %d\n", "feature", run->level);
+		printf("%-12s metadata.version, to be restored to %d\n", "feature", run->level);
 }
 
 static void revert_journals(struct cleanup *cleanup)
@@ -171,13 +172,14 @@ static void revert_journals(struct cleanup *cleanup)
 		print_line("journal", path);
 		print_changes(&run);
 		if (json_object_get(entry, "restarted")) {
-			printf("%-12s %lld may have a case's static configs: restart it with its own\n", "broker",
-			       cf_integer(entry, "restarted", -1));
+			printf("%-12s %lld may still run with static configs set by a test case; restart it with its "
+			       "original configuration\n",
+			       "broker", cf_integer(entry, "restarted", -1));
 			cleanup->failed += !given.dry_run;
 		}
 		if (!given.force && !given.dry_run && (double)time(NULL) - cf_journal_time(entry) > STALE_SECONDS) {
-			print_line("  skipped:", "the journal may be older than deliberate changes; use --force, or "
-						 "delete the file");
+			print_line("  skipped:", "this undo journal is over an hour old, and applying it could revert "
+						 "later, deliberate changes; use --force, or delete the file");
 			cleanup->failed++;
 			cf_run_fini(&run);
 		} else if (undo(cleanup, &run)) {
@@ -218,7 +220,7 @@ static int clean(const struct cf_target *target)
 	for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
 		remove_all(&cleanup, kind);
 	revert_journals(&cleanup);
-	printf("leftovers under \"%s\": %zu found", target->profile->topicPrefix, cleanup.found);
+	printf("leftovers with prefix \"%s\": %zu found", target->profile->topicPrefix, cleanup.found);
 	if (cleanup.failed)
 		printf(", %zu failed", cleanup.failed);
 	else if (cleanup.found)

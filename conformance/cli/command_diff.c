@@ -29,25 +29,31 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_GROUP("Brokers"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "the broker under test (required)"),
-	KT_STR(0, "a", "HOST:PORT", &given.a, "the reference (a fakebroker with the release and settings of --b)"),
+	KT_STR(0, "a", "HOST:PORT", &given.a,
+	       "the reference broker (default: a fakebroker with the Kafka release and settings of --b)"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
-	KT_STR(0, "command-config-b", "FILE", &given.config_b, "the same for --b, if it differs"),
+	KT_STR(0, "command-config-b", "FILE", &given.config_b,
+	       "client properties for --b, if they differ from --command-config"),
 	CF_PREFIX_OPTION(&given.target),
-	KT_STR(0, "fakebroker", "PATH", &given.fakebroker, "the fakebroker program (next to conformance)"),
+	KT_STR(0, "fakebroker", "PATH", &given.fakebroker,
+	       "path of the fakebroker program (default: next to the conformance program)"),
 	KT_GROUP("Requests"),
 	KT_CHOICE(0, "family", "NAME", &given.family, family_names,
-		  "produce, configs, fetch, groups or transactions (produce)"),
-	KT_FLAG(0, "valid-only", &given.valid_only, "send only what a correct client could send"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "random seed (a new one)"),
+		  "requests to generate: produce, configs, fetch, groups or transactions (default: produce)"),
+	KT_FLAG(0, "valid-only", &given.valid_only, "send only requests that a correct client could send"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of the request generator (default: random)"),
 	KT_INT(0, "count", "N", &given.count, 1, 10000000,
-	       "number of sequences, or of malformed Produce requests (1000; no limit with --time-limit)"),
+	       "number of request sequences, or of single requests with --family produce (default: 1000; no limit with "
+	       "--time-limit)"),
 	KT_INT(0, "time-limit", "SECONDS", &given.seconds, 1, 1000000,
-	       "stop searching after this time, and shrinking 20 s later"),
-	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000, "stop after this many different causes (20)"),
-	KT_INT('j', "jobs", "N", &given.jobs, 1, 256, "concurrent sequences (16)"),
+	       "stop searching after this time; minimizing the findings may take 20 s more"),
+	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000,
+	       "stop after finding this many distinct differences (default: 20)"),
+	KT_INT('j', "jobs", "N", &given.jobs, 1, 256, "number of request sequences to run concurrently (default: 16)"),
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Output"),
-	KT_STR(0, "out", "DIR", &given.out, "write a case for each finding, which expects the reference's responses"),
+	KT_STR(0, "out", "DIR", &given.out,
+	       "save each difference in this directory as a test case that expects the reference broker's responses"),
 	KT_END,
 };
 
@@ -80,20 +86,21 @@ static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
 	.clear_output = clear_output,
-	.about = "Sends the same generated requests to a reference and to the broker under test, and compares what "
-		 "clients may rely on. Each difference is shrunk, merged with others of its cause, and ranked by harm. "
-		 "The family produce sends single requests, most of them malformed; the others send sequences. The run "
-		 "changes only its own topics, groups and transactional ids.",
+	.about = "Sends the same generated requests to a reference broker and to the broker under test, and compares "
+		 "the response fields that clients rely on. Each difference is minimized, merged with differences of "
+		 "the same cause, and ranked by severity. --family produce sends single requests, most of them "
+		 "malformed; the other families send request sequences. The run changes only its own topics, groups "
+		 "and transactional ids.",
 	.examples =
 		"  conformance diff --b localhost:9092 --family groups --valid-only --time-limit 60 --out out/diff\n"
 		"  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000",
 	.exits =
 		{
-			[KT_EXIT_OK] = "no difference, or known ones only",
+			[KT_EXIT_OK] = "the brokers do not differ, or only in known ways",
 			[KT_EXIT_VERDICT] = "the brokers differ",
-			[KT_EXIT_USAGE] = "wrong usage or file; both are one broker",
+			[KT_EXIT_USAGE] = "wrong usage, an invalid file, or --a and --b are the same cluster",
 			[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
-			[KT_EXIT_INCOMPLETE] = "interrupted, or too little could be compared",
+			[KT_EXIT_INCOMPLETE] = "the run was interrupted, or too few requests could be compared",
 		},
 };
 
@@ -123,7 +130,7 @@ static void save(struct session *session, json_t *finding, const char *name)
 	if (given.out && json_object_get(finding, "case") && !session->err.code &&
 	    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records",
 			    *cf_text(finding, "name") ? cf_text(finding, "name") : name, &session->err) == 0)
-		printf("  case       %s, for `conformance replay %s -b %s`\n", cf_text(finding, "file"),
+		printf("  case       %s; reproduce with `conformance replay %s -b %s`\n", cf_text(finding, "file"),
 		       cf_text(finding, "file"), given.b);
 }
 
@@ -157,7 +164,9 @@ static size_t show_findings(struct session *session, json_t *by_cause, bool can_
 static int conclude(const struct session *session, size_t shown, int found)
 {
 	if (found >= given.max_findings)
-		printf("stopped early, because --max-findings %d was reached before merging\n", given.max_findings);
+		printf("stopped early, because --max-findings %d was reached (counted before findings with the same "
+		       "cause are merged)\n",
+		       given.max_findings);
 	if (cf_interrupted)
 		printf("interrupted\n");
 	if (session->err.code)
@@ -183,7 +192,7 @@ static int compare_requests(struct session *session)
 	} else {
 		printf("%d requests of seed %lld: %zu different", diff.sent, (long long)given.seed, shown);
 		cf_known_print(&diff.known, stdout);
-		printf(diff.old ? "; Produce 0 to 2 among them\n" : "\n");
+		printf(diff.old ? "; the requests included Produce v0 to v2\n" : "\n");
 		if (diff.sent == 0 && !cf_interrupted)
 			kt_fail(&session->err, KT_EABSENT, "no request was compared");
 		status = conclude(session, shown, (int)json_object_size(diff.findings));
@@ -206,13 +215,14 @@ static void print_counts(const char *label, json_t *tallies, json_t *except)
 static void print_gaps(const struct cf_search *search)
 {
 	for (size_t i = 0; i < json_array_size(search->absent); i++)
-		printf("%s%s", i ? ", " : "left out, because one broker lacks them: ",
+		printf("%s%s", i ? ", " : "APIs not compared, because one of the brokers does not support them: ",
 		       json_string_value(json_array_get(search->absent, i)));
 	if (json_array_size(search->absent) > 0)
 		putchar('\n');
-	print_counts("ended early", search->unfinished, NULL);
-	print_counts("left behind for `conformance cleanup`", search->left_behind, NULL);
-	print_counts("did not recur with longer waits", search->unconfirmed, search->findings);
+	print_counts("sequences that ended early", search->unfinished, NULL);
+	print_counts("not deleted, run `conformance cleanup`", search->left_behind, NULL);
+	print_counts("differences that disappeared when retried with longer timeouts", search->unconfirmed,
+		     search->findings);
 }
 
 static int compare_sequences(struct session *session)
@@ -229,7 +239,8 @@ static int compare_sequences(struct session *session)
 		search.generator.topic_configs = cf_fake_list(session->program, "topic-configs", &err);
 	if (search.targets[CF_B]->keeps_topics && !given.count)
 		kt_fail(&err, KT_EUSAGE,
-			"the target cannot delete topics, and each sequence creates one; give --count");
+			"the target cannot delete topics, and each sequence creates a topic; limit their number "
+			"with --count");
 	if (err.code || cf_search_run(&search, &err)) {
 		status = complain(&err);
 	} else {

@@ -38,21 +38,25 @@ static const struct kt_opt options[] = {
 	       "__transaction_state or __share_group_state; with schemas, the topic whose subjects are checked"),
 	KT_GROUP("Predicting Kafka's response to a producer"),
 	KT_STR(0, "release", "R", &given.release, "predict the full response of this Kafka release, 3.9 to 4.4, also "
-	       "for stored batches (default: the error code of 4.4, for produced batches)"),
+						  "for stored batches (default: only Kafka 4.4's error code, and only "
+						  "for batches from a producer)"),
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
 		"be repeated"),
-	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX, "the broker's clock, in ms since 1970 (the current time)"),
+	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX,
+		 "the broker's clock, in ms since 1970 (default: the current time)"),
 	KT_GROUP("Checking keys, values and headers"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_STR(0, "command-config", "FILE", &given.schemas.command_config, "client properties for the schema registry"),
 	KT_GROUP("Network captures"),
-	KT_INT(0, "port", "N", &given.pcap.port, 1, 65535, "the broker's port (detected from the requests)"),
-	KT_INT(0, "connection", "N", &given.pcap.connection, 1, INT32_MAX, "only this connection"),
-	KT_INT(0, "exchange", "N", &given.pcap.exchange, 1, INT32_MAX, "only this request and its response"),
-	KT_STR(0, "api", "API", &given.api, "only requests of this API, such as Produce"),
+	KT_INT(0, "port", "N", &given.pcap.port, 1, 65535, "the broker's port (default: detected from the requests)"),
+	KT_INT(0, "connection", "N", &given.pcap.connection, 1, INT32_MAX, "show only the connection with this number"),
+	KT_INT(0, "exchange", "N", &given.pcap.exchange, 1, INT32_MAX,
+	       "show only the request and response with this exchange number"),
+	KT_STR(0, "api", "API", &given.api, "show only requests of this API, such as Produce"),
 	KT_GROUP("Output"),
-	KT_FLAG(0, "brief", &given.brief, "one line for each valid batch or exchange"),
-	KT_FLAG(0, "quiet", &given.quiet, "only invalid batches and exchanges, and the summary"),
+	KT_FLAG(0, "brief", &given.brief, "print only one line for each valid batch or request/response pair"),
+	KT_FLAG(0, "quiet", &given.quiet, "print only invalid batches, invalid requests and responses, and "
+					  "the summary"),
 	KT_FLAG(0, "full", &given.full, "do not truncate long keys and values"),
 	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask SASL tokens and sensitive configs"),
 	KT_FLAG(0, "json", &given.json,
@@ -60,7 +64,8 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Sharing"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
 	       "write the first invalid batch or frame as an incident file; - is standard output"),
-	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX, "write the batch at this offset instead"),
+	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
+		 "with --to-incident, write the batch at this offset instead of the first invalid batch"),
 	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values, headers and names in the incident"),
 	KT_END
 };
@@ -70,8 +75,9 @@ static const struct kt_cli cli = {
 	.about = "Decodes Kafka data, shows each field with its offset, and finds the first invalid byte. FILE is "
 		 "anything in a broker's log directory or such a directory; a pcap or pcapng capture; batches, "
 		 "requests or responses, binary or as programs and dump tools print them; kafka-dump-log output; or an "
-		 "incident, case or failure folder. - is standard input. Offsets with ~ count in decompressed data. "
-		 "For a directory, the summary says what Kafka will do with it, why, and how to repair it.",
+		 "incident, case or failure folder. - is standard input. Byte positions marked ~ refer to decompressed "
+		 "data. For a directory, the summary predicts how Kafka will handle it, and gives the cause and "
+		 "the repair.",
 	.examples = "  conformance inspect /var/lib/kafka --quiet\n"
 		    "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
@@ -82,8 +88,8 @@ static const struct kt_cli cli = {
 		    "  conformance inspect orders.pcap --exchange 17\n"
 		    "  xxd -p response.bin | conformance inspect - --response Fetch:12",
 	.exits = {
-		[KT_EXIT_OK] = "nothing is wrong, or the incident was written",
-		[KT_EXIT_VERDICT] = "something is wrong in a file or directory",
+		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
+		[KT_EXIT_VERDICT] = "a file or directory has invalid data",
 		[KT_EXIT_USAGE] = "wrong usage, or a file that is unreadable or ambiguous",
 		[KT_EXIT_INCOMPLETE] = "nothing wrong was found, but bytes are missing or records are unchecked",
 	},
@@ -389,7 +395,8 @@ static int inspect_directory(const char *path)
 
 	inspect_tree(&totals, path);
 	if (totals.files == 0) {
-		kt_fail(&err, KT_ETYPE, "is a directory with neither a broker's files nor a failure's result.json");
+		kt_fail(&err, KT_ETYPE,
+			"is a directory that contains neither Kafka log files nor the result.json of a failed case");
 		show_error(path, &err);
 		return complain(path, &err);
 	}

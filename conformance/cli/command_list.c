@@ -38,9 +38,10 @@ static struct {
 } list_given;
 
 static const struct kt_opt list_options[] = {
-	KT_LIST(0, "only", "GLOB", &list_given.only, "cases whose id matches; may be repeated"),
+	KT_LIST(0, "only", "GLOB", &list_given.only, "list only cases whose id matches this glob; may be repeated"),
 	KT_LIST(0, "skip", "GLOB", &list_given.skip, "leave out cases whose id matches; may be repeated"),
-	KT_FLAG(0, "edits", &list_given.edits, "list the edits of frames and batches instead of the cases"),
+	KT_FLAG(0, "edits", &list_given.edits,
+		"list the byte edits that cases can apply to frames and batches, instead of the cases"),
 	KT_FLAG(0, "json", &list_given.json, "print JSON"),
 	CF_DATA_OPTION(&list_given.data),
 	KT_END
@@ -102,7 +103,7 @@ static void list_edits(void)
 	json_t *out = json_array();
 	struct kt_table table;
 
-	kt_table_init(&table, "edit", "members", "what it does", NULL);
+	kt_table_init(&table, "edit", "members", "description", NULL);
 	for (size_t i = 0; kw_edit_row(i, &name, &members, &help); i++) {
 		kt_table_add(&table, "%s", name);
 		kt_table_add(&table, "%s", members);
@@ -243,9 +244,9 @@ static const struct kt_opt requirements_options[] = {
 static const struct kt_cli requirements_cli = {
 	.program = "conformance requirements",
 	.options = requirements_options,
-	.about = "Lists each requirement with its level, origin and number of cases. The origin is "
-		 "\"proposal\" for the text of a proposal, \"kafka\" for Apache Kafka's behaviour, \"kit\" for a "
-		 "decision of this kit where a proposal is silent.",
+	.about = "Lists each requirement with its level, origin and number of cases. The origin is \"proposal\" for "
+		 "the text of a KIP, \"kafka\" for Apache Kafka's behaviour, \"kit\" for a decision of this kit where "
+		 "a KIP leaves the behaviour open.",
 	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is invalid"},
 };
 
@@ -322,7 +323,7 @@ static const struct kt_opt lint_options[] = {
 static const struct kt_cli lint_cli = {
 	.program = "conformance lint", .options = lint_options,
 	.about = "Validates the case and requirement files. No target is needed.",
-	.exits = {[KT_EXIT_OK] = "nothing found", [KT_EXIT_VERDICT] = "a file is invalid",
+	.exits = {[KT_EXIT_OK] = "all files are valid", [KT_EXIT_VERDICT] = "a file is invalid",
 		  [KT_EXIT_USAGE] = "no cases were found"},
 };
 

@@ -30,15 +30,17 @@ static struct {
 } given = {.jobs = 2, .seed = -1};
 
 static const struct kt_opt options[] = {
-	KT_STR(0, "fakebroker", "PATH", &given.fakebroker, "the fakebroker program (next to conformance)"),
-	KT_STR(0, "scenario", "FILE", &given.scenario, "the fakebroker's scenario (the bundled demo.json)"),
-	KT_LIST(0, "only", "GLOB", &given.only, "select the mutants whose name matches (records.*); may be repeated"),
+	KT_STR(0, "fakebroker", "PATH", &given.fakebroker,
+	       "path of the fakebroker program (default: next to the conformance program)"),
+	KT_STR(0, "scenario", "FILE", &given.scenario, "the fakebroker's scenario (default: the bundled demo.json)"),
+	KT_LIST(0, "only", "GLOB", &given.only, "select the mutants (deliberate fakebroker bugs) whose name matches, "
+						"such as records.*; may be repeated"),
 	KT_LIST(0, "cases", "GLOB", &given.cases,
 		"run only these cases and assume that the others behave as listed; may be repeated"),
-	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "mutants at a time (2)"),
+	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "number of mutants to test concurrently (default: 2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "run a random sample of N mutants (0: all)"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of --sample (random, printed at the end)"),
-	KT_FLAG(0, "write", &given.write, "update the lists of cases that each mutant fails"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of --sample (default: random, printed at the end)"),
+	KT_FLAG(0, "write", &given.write, "rewrite mutants/FAMILY.json with the cases that fail under each mutant"),
 	KT_FLAG(0, "json", &given.json, "print JSON instead of text"),
 	CF_DATA_OPTION(&given.data),
 	KT_END
@@ -46,9 +48,9 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
-	.about = "Tests the suite: starts the fakebroker with each of its mutants in turn (fakebroker --list mutants), "
-		"runs all cases against it, and compares those that fail with the list in mutants/FAMILY.json. Exactly "
-		"the listed cases must fail.",
+	.about = "Tests the suite: starts the fakebroker with each of its mutants (deliberate bugs; see fakebroker "
+		 "--list mutants) in turn, runs all cases against it, and compares those that fail with the list in "
+		 "mutants/FAMILY.json. Exactly the listed cases must fail.",
 	.options = options,
 	.examples =
 		"  conformance mutants\n"
@@ -56,8 +58,9 @@ static const struct kt_cli cli = {
 		"  conformance mutants --sample 50\n"
 		"  conformance mutants --only validators.ignored --write && git diff conformance/mutants",
 	.exits = {
-		[KT_EXIT_OK] = "every mutant fails exactly its listed cases",
-		[KT_EXIT_VERDICT] = "a listed case passes, another one fails, or a case fails without any mutant",
+		[KT_EXIT_OK] = "under every mutant, exactly the expected cases fail",
+		[KT_EXIT_VERDICT] = "a case that should detect a mutant passes, an unlisted case fails, or a case "
+				    "fails without any mutant",
 		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no mutant",
 		[KT_EXIT_ENGINE] = "a fakebroker could not be started, or crashed",
 		[KT_EXIT_INCOMPLETE] = "interrupted",
@@ -176,9 +179,9 @@ static void tell(struct matrix *matrix, const struct trial *trial)
 	if (!good)
 		worsen(matrix, KT_EXIT_VERDICT);
 	if (matrix->talks) {
-		printf("%s  %s  %zu red\n", good ? "good  " : "differs", trial->mutant, count(matrix, trial));
-		print_ids(green, "listed, but passed");
-		print_ids(extra, "failed, but not listed");
+		printf("%s  %s  %zu failed\n", good ? "good  " : "differs", trial->mutant, count(matrix, trial));
+		print_ids(green, "expected to fail, but passed");
+		print_ids(extra, "failed unexpectedly");
 		fflush(stdout);
 	}
 	json_decref(green);
@@ -519,13 +522,14 @@ static void print_json(const struct matrix *matrix)
 static void print_outcome(const struct matrix *matrix)
 {
 	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, matrix->setup.suite.ninstances,
-	       given.write ? "the lists are written" :
-	       matrix->status == KT_EXIT_OK ? "each fails exactly its listed cases" :
-	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "not as listed");
+	       given.write ? "the lists of expected failures were updated" :
+	       matrix->status == KT_EXIT_OK ? "exactly the expected cases fail under each mutant" :
+	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "the failing cases differ from the "
+								      "expected lists");
 	if (given.cases.n)
 		puts("only the cases selected by --cases were run");
 	if (matrix->n < matrix->of)
-		printf("a sample, drawn by --seed %lld: the others were not run\n", (long long)given.seed);
+		printf("only a random sample of the mutants was run (--seed %lld)\n", (long long)given.seed);
 }
 
 static void conclude(struct matrix *matrix)

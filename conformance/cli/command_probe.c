@@ -17,10 +17,11 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "profile with addresses and hook names"),
+	KT_STR(0, "profile", "FILE", &given.profile,
+	       "JSON profile with the target's addresses and its names for validators and observers"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
-	KT_FLAG(0, "json", &given.json, "print everything that was found, API versions and features included"),
+	KT_FLAG(0, "json", &given.json, "print all probe results, including API versions and features"),
 	KT_STR(0, "write", "FILE", &given.write, "write a profile that declares the detected capabilities"),
 	CF_DATA_OPTION(&given.data),
 	KT_END
@@ -81,7 +82,8 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 		kt_complain(PROGRAM, &err);
 	} else {
 		kt_put_clean(stderr, given.write);
-		fprintf(stderr, ": a profile that claims these %d capabilities, present or absent; run with --profile ",
+		fprintf(stderr, ": wrote a profile that declares these %d capabilities as present or absent; use it "
+				"with --profile ",
 			(int)json_object_size(claims));
 		kt_put_clean(stderr, given.write);
 		fputc('\n', stderr);

@@ -33,21 +33,23 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "a profile of the target"),
+	KT_STR(0, "profile", "FILE", &given.profile, "JSON profile of the target broker"),
 	CF_TARGET_OPTIONS(&given.target),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values (1)"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values (default: 1)"),
 	KT_INT(0, "port", "N", &given.port, 1, 65535,
-	       "the broker's port in a capture (detected from the requests)"),
+	       "the broker's port in a capture (default: detected from the requests)"),
 	KT_INT(0, "timeout-ms", "N", &given.timeout_ms, 1, 3600000,
-	       "response timeout for CAPTURE and DATA (30000)"),
+	       "response timeout for CAPTURE and DATA (default: 30000)"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
 		"allow a case that can crash the target or change it permanently"),
-	KT_FLAG(0, "strict", &given.strict, "also fail lenient outcomes and unmet \"should\" requirements"),
+	KT_FLAG(0, "strict", &given.strict,
+		"treat tolerated deviations (lenient passes) and unmet \"should\" requirements as failures"),
 	CF_DATA_OPTION(&given.data),
 	KT_FLAG(0, "list", &given.list, "list the incidents that come with the kit"),
 	KT_GROUP("Requests and batches, as for inspect"),
 	CF_READING_OPTIONS(&given.reading),
-	KT_STR(0, "topic", "NAME", &given.topic, "topic for the batches (the topic of their directory, or \"replay\")"),
+	KT_STR(0, "topic", "NAME", &given.topic,
+	       "topic for the batches (default: the topic of their directory, or \"replay\")"),
 	KT_END
 };
 
@@ -55,23 +57,23 @@ static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "INCIDENT | FAILURE | CASE | CAPTURE | DATA", .max_args = 1,
 	.options = options,
 	.about = "Sends recorded requests to a broker and checks the responses. INCIDENT is a file, or an id or name "
-		 "from --list; its request goes to a new topic, followed by a corrected one. FAILURE is a folder from "
-		 "`conformance run --out`, and CASE a case file, whose unregistered requirements count as \"must\". "
-		 "CAPTURE is a pcap or pcapng file; the responses are compared with the recorded ones. "
-		 "DATA is a request, batches, a segment or a partition directory, in any form that inspect reads. "
-		 "The topics of CAPTURE and DATA are created. Without --cluster-wide they get temporary names, and "
-		 "other writes are blocked.",
+		 "from --list; its request goes to a new topic, followed by a corrected request. FAILURE is a folder "
+		 "from `conformance run --out`, and CASE a case file, whose unregistered requirements count as "
+		 "\"must\". CAPTURE is a pcap or pcapng file; the responses are compared with the recorded ones. DATA "
+		 "is a request, batches, a segment or a partition directory, in any form that inspect reads. The "
+		 "topics of CAPTURE and DATA are created. Without --cluster-wide they get temporary names, and other "
+		 "writes are blocked.",
 	.examples = "  conformance replay S03 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/failures/records.crc.mismatch@v9 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"
 		    "  conformance replay session.pcap --bootstrap-server localhost:9092",
 	.exits = {
-		[KT_EXIT_OK] = "as expected",
-		[KT_EXIT_VERDICT] = "not as expected, or DATA was rejected",
-		[KT_EXIT_USAGE] = "wrong usage or file",
+		[KT_EXIT_OK] = "the broker responded as expected",
+		[KT_EXIT_VERDICT] = "the broker did not respond as expected, or rejected DATA",
+		[KT_EXIT_USAGE] = "wrong usage, or an invalid file",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or responds to no request of a capture",
-		[KT_EXIT_INCOMPLETE] = "inconclusive, unsupported or disabled; the input is incomplete, or not all of "
-				       "it could be sent",
+		[KT_EXIT_INCOMPLETE] = "the case was inconclusive, unsupported or disabled, or the input is incomplete "
+				       "or could not be sent in full",
 	},
 };
 
@@ -164,7 +166,7 @@ static void print_answer(json_t *step)
 	if (json_object_get(step, "unreadable"))
 		printf("a response that cannot be decoded");
 	else if ((!got || json_is_null(got)) && !cf_verdict_judged(cf_row_verdict(step)))
-		printf("not asked");
+		printf("request not sent");
 	else if (!got || json_is_null(got))
 		put_clean("no response, connection ", cf_text(step, "connection"));
 	else if (!json_is_integer(code))
@@ -193,7 +195,7 @@ static void print_step(const char *what, json_t *step)
 	else
 		print_answer(step);
 	if (cf_row_verdict(step) <= CF_PASS_LENIENT) {
-		put_clean("  -- ", *alternative ? alternative : "as expected");
+		put_clean("  -- ", *alternative ? alternative : "the broker responded as expected");
 	} else {
 		put_clean("  -- NOT AS EXPECTED: ", cf_text(step, "reason"));
 	}
@@ -312,7 +314,8 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 	int status;
 
 	if (cf_incident_load(&incident, cf_verbs, file, &err) == 0 && !incident.cas)
-		kt_fail(&err, KT_ETYPE, "%s has no request; `fakebroker --incident` serves it to a client", file);
+		kt_fail(&err, KT_ETYPE,
+			"%s has no request to replay; use `fakebroker --incident` to serve it to a client", file);
 	if (err.code) {
 		kt_complain(PROGRAM, &err);
 		status = KT_EXIT_USAGE;
@@ -553,7 +556,7 @@ static int replay_named(struct cf_setup *setup, const char *name)
 	struct stat st;
 
 	if (!name)
-		kt_fail(&err, KT_EUSAGE, "an input or --list is needed; see --help");
+		kt_fail(&err, KT_EUSAGE, "no input was given; give a file, an incident id or --list, and see --help");
 	if (!name || cf_reading_resolve(&given.reading, &err))
 		return complain("", &err, KT_EXIT_USAGE);
 	if (cf_is_failure_folder(name))

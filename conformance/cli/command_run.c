@@ -48,33 +48,38 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap,
 	       "brokers of the cluster; the first one that responds is tested"),
 	KT_STR(0, "profile", "FILE", &given.profile,
-	       "JSON profile of the target: address, capabilities, hook names, expected failures"),
-	KT_STR(0, "name", "TEXT", &given.name, "name of the target in reports (its address)"),
+	       "JSON profile of the target: address, capabilities, validator and observer names, expected failures"),
+	KT_STR(0, "name", "TEXT", &given.name, "name of the target in reports (default: its address)"),
 	CF_TARGET_OPTIONS(&given.target),
-	KT_FLAG(0, "dry-run", &given.dry_run, "print what the run would change and the ACLs it needs, and stop"),
+	KT_FLAG(0, "dry-run", &given.dry_run,
+		"print the changes that the run would make and the ACLs it needs, without running any case"),
 	KT_GROUP("Cases"),
-	KT_LIST(0, "only", "GLOB", &given.only, "cases whose id matches (records.codec.*, *@v9); may be repeated"),
+	KT_LIST(0, "only", "GLOB", &given.only,
+		"run only cases whose id matches, such as records.codec.* or *@v9; may be repeated"),
 	KT_LIST(0, "skip", "GLOB", &given.skip, "cases to leave out; they are counted as disabled"),
 	KT_CHOICE(0, "origin", "ORIGIN", &given.origin, cf_origin_words,
-		  "only cases whose strongest requirement has this origin: proposal, kafka or kit"),
+		  "run only cases whose strongest requirement has this origin: proposal (a KIP), kafka or kit "
+		  "(kassay)"),
 	KT_STR(0, "rerun", "result.json", &given.rerun,
-	       "only the cases that had an unexpected verdict in that result, or did not run"),
+	       "run only the cases that had an unexpected verdict or did not run in this earlier result.json"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
 		"also run the cases that leave the target changed or can crash it"),
-	KT_FLAG(0, "strict", &given.strict, "treat lenient passes as failures"),
+	KT_FLAG(0, "strict", &given.strict, "treat lenient passes (tolerated deviations from Kafka) as failures"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX,
-	       "cases at a time (16); those that change the cluster run alone"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values such as UUIDs (random)"),
+	       "number of cases to run concurrently (default: 16); cases that change the cluster run alone"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
+		 "seed for generated values such as UUIDs (default: random)"),
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Exit code"),
 	KT_STR(0, "baseline", "result.json", &given.baseline,
-	       "fail only for new failures and for cases that are no longer tested, and list the fixed ones"),
+	       "compare with this earlier result.json: fail only for new failures and for cases that are no longer "
+	       "tested, and list the fixed cases"),
 	KT_CALL(0, "require", "WORKFLOW,...", cf_workflows_parse, &given.required,
 		"also fail unless these workflows work, such as produce,consume,consumer-group"),
 	KT_GROUP("Output"),
 	KT_CALL(0, "format", "NAME", add_format, &given.formats,
-		"tap, junit, json, markdown or html: to standard output instead of text, or with --out, where it may "
-		"be repeated, into the directory"),
+		"report format: tap, junit, json, markdown or html. Replaces the text on standard output; with --out, "
+		"it is written to that directory and may be repeated"),
 	KT_STR(0, "out", "DIR", &given.out, "write result.json, report.html and a folder for each failure to this "
 	       "directory"),
 	KT_END
@@ -94,9 +99,9 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
-	.about = "Detects the broker's capabilities, runs the cases that apply and reports which workflows of "
-		 "applications work. By default it changes only its own topics, groups and transactions, and "
-		 "removes them again.",
+	.about = "Detects the broker's capabilities, runs the cases that apply and reports which application workflows "
+		 "(such as produce or consume) work. By default it changes only its own topics, groups and "
+		 "transactions, and removes them again.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples =
@@ -107,12 +112,12 @@ static const struct kt_cli cli = {
 		"  conformance run --bootstrap-server localhost:9092 --rerun out/kafka/result.json\n"
 		"  conformance run --bootstrap-server localhost:9092 --baseline main.json --require produce,consume",
 	.exits = {
-		[KT_EXIT_OK] = "every case as expected",
-		[KT_EXIT_VERDICT] = "a case failed or passed against expectation, a required workflow does not work, "
-				    "or a case of the baseline is no longer tested",
+		[KT_EXIT_OK] = "every case had the expected result",
+		[KT_EXIT_VERDICT] = "a case failed or passed unexpectedly, a required workflow does not work, or a "
+				    "case of the baseline is no longer tested",
 		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no case",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
-		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none could be run, or it was interrupted",
+		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, no case could be run, or the run was interrupted",
 	},
 };
 
@@ -329,8 +334,8 @@ static json_t *run_note(const struct session *session, const struct cf_runner *r
 		return json_sprintf("The run was interrupted: %zu of %zu cases were run.", json_array_size(rows),
 				    runner->items.n);
 	if (session->setup_crash)
-		return json_sprintf("%s It came back, and the run went on.", session->setup_note);
-	return json_string(crashed ? "The target crashed and came back, and the run went on." : sanity_note(rows));
+		return json_sprintf("%s The broker came back, and the run continued.", session->setup_note);
+	return json_string(crashed ? "The target crashed and came back, and the run continued." : sanity_note(rows));
 }
 
 static void warn_of_leftovers(const struct cf_target *target)
@@ -470,7 +475,7 @@ static void print_nothing(void)
 {
 	printf("every case of ");
 	kt_put_clean(stdout, given.rerun);
-	printf(" was run and was as expected: there is nothing to run again\n");
+	printf(" had the expected result, so there is nothing to run again\n");
 }
 
 /* Probes and calibrates the target. Returns 0 or the exit code. */
@@ -525,7 +530,8 @@ static int prepare(struct session *session)
 	if (given.name && !kt_is_utf8(given.name))
 		kt_fail(&err, KT_EUSAGE, "--name: is not UTF-8");
 	if (given.out && given.baseline && cf_output_holds(given.out, given.baseline))
-		kt_fail(&err, KT_EUSAGE, "--baseline: this run would replace that file; copy it out of --out first");
+		kt_fail(&err, KT_EUSAGE, "--baseline: this run would overwrite the baseline file; copy it out of the "
+					 "--out directory first");
 	if (session->nothing && given.required)
 		kt_fail(&err, KT_EUSAGE, "--require cannot be checked, because --rerun selects no case");
 	if (session->nothing && err.code == KT_OK) {

@@ -27,17 +27,17 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "command-config", "FILE", &given.schemas.command_config,
 	       "client properties for the brokers and the schema registry"),
 	KT_STR('t', "topic", "NAME", &given.topic, "the topic (required)"),
-	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "only this partition"),
+	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "scan only this partition"),
 	KT_STR(0, "from", "OFFSET|TIME", &given.from,
 	       "start at an offset, at a time such as 2026-01-31T09:30:00Z, or 90s, 15m, 2h or 7d ago"),
 	KT_STR(0, "group", "NAME", &given.group,
 	       "start at this group's committed offsets, and print the command that skips the first invalid record"),
 	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
-		  "read_uncommitted also reads aborted and open transactions (read_committed)"),
-	KT_GROUP("Checks (without any, records are compared with the topic's usual format)"),
+		  "read_uncommitted also reads aborted and open transactions (default: read_committed)"),
+	KT_GROUP("Checks (if no check is given, records are compared with the topic's usual format)"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_GROUP("Output"),
-	KT_FLAG(0, "json", &given.json, "one JSON document, with every invalid record"),
+	KT_FLAG(0, "json", &given.json, "print one JSON document that lists every invalid record"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
 	       "also write the first invalid record, its neighbours and their schemas as an incident file"),
 	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident"),
@@ -57,7 +57,8 @@ static const struct kt_cli cli = {
 		{
 			[KT_EXIT_OK] = "no record is invalid",
 			[KT_EXIT_VERDICT] = "a record is invalid",
-			[KT_EXIT_USAGE] = "wrong usage, topic or schema file, or no incident was written",
+			[KT_EXIT_USAGE] = "wrong usage, an unknown topic, an invalid schema file, or the incident file "
+					  "could not be written",
 			[KT_EXIT_ENGINE] = "the cluster cannot be reached, or denies access",
 			[KT_EXIT_INCOMPLETE] =
 				"no record is known to be invalid, but some could not be read or checked",
@@ -105,7 +106,7 @@ static int read_options(struct cf_scan *scan, struct kt_err *err)
 	if (strlen(given.topic) > TOPIC_MAX)
 		return kt_fail(err, KT_EUSAGE, "--topic: a topic's name has at most %d bytes", TOPIC_MAX);
 	if (given.from && given.group)
-		return kt_fail(err, KT_EUSAGE, "--from and --group both say where to start; give only one");
+		return kt_fail(err, KT_EUSAGE, "--from and --group both set the start position; give only one");
 	if (given.no_mask && !given.incident)
 		return kt_fail(err, KT_EUSAGE, "--no-mask needs --to-incident");
 	if (given.incident && strcmp(given.incident, "-") == 0)

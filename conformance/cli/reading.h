@@ -30,7 +30,7 @@ extern const char *const cf_start_names[];
 			"the input is batches as a client sends "               \
 			"them"),                                                \
 		KT_CHOICE(0, "starts-at", "PART", &(to)->start, cf_start_names, \
-			  "where the input starts: size, header or body (detected)")
+			  "the part of the frame at which the input starts: size, header or body (default: detected)")
 
 /* Checks the options and sets options->hint. */
 int cf_reading_resolve(struct cf_reading_options *options, struct kt_err *err);

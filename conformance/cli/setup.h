@@ -22,17 +22,17 @@ struct cf_target_options {
 
 #define CF_PREFIX_OPTION(to) \
 	KT_STR(0, "topic-prefix", "TEXT", &(to)->topic_prefix, \
-	       "prefix of topics, groups and transactional ids (kassay-)")
+	       "prefix of topics, groups and transactional ids (default: kassay-)")
 
 /* For commands that run cases. */
 #define CF_TARGET_OPTIONS(to)                                                                                   \
 	CF_COMMAND_CONFIG_OPTION(&(to)->command_config), CF_PREFIX_OPTION(to),                                  \
 	KT_STR(0, "unprivileged-config", "FILE", &(to)->unprivileged_config,                                    \
-	       "client properties of a principal without rights, for the authorization cases"),                 \
+	       "client properties of a principal without ACLs, for the authorization cases"),                   \
 	KT_STR(0, "control-token", "TOKEN", &(to)->control_token,                                               \
-	       "token of a fakebroker's control API ($KASSAY_CONTROL_TOKEN)"),                                  \
+	       "token of a fakebroker's control API (default: $KASSAY_CONTROL_TOKEN)"),                         \
 	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \
-	       "replication factor of the test topics (1)"),                                                    \
+	       "replication factor of the test topics (default: 1)"),                                           \
 	KT_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                         \
 		"let cases register brokers and change broker configs and feature levels; this can damage the " \
 		"topics of other users. Implied by --destructive, on a fakebroker, and if every selected case " \

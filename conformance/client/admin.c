@@ -22,7 +22,7 @@ static rd_kafka_event_t *await_result(void)
 	rd_kafka_event_t *event = rd_kafka_queue_poll(results, cf_app_left_ms());
 
 	if (!event)
-		cf_app_fail(RD_KAFKA_RESP_ERR__TIMED_OUT, "no result came in time");
+		cf_app_fail(RD_KAFKA_RESP_ERR__TIMED_OUT, "the admin request timed out");
 	if (rd_kafka_event_error(event))
 		cf_app_fail(rd_kafka_event_error(event), "%s", rd_kafka_event_error_string(event));
 	return event;
@@ -182,7 +182,7 @@ static void expect_one_member(const struct cf_app *app)
 	const rd_kafka_topic_partition_list_t *owned = rd_kafka_MemberAssignment_partitions(
 		rd_kafka_MemberDescription_assignment(rd_kafka_ConsumerGroupDescription_member(groups[0], 0)));
 
-	cf_app_expect("the number of the member's partitions", app->partitions, owned ? owned->cnt : 0);
+	cf_app_expect("the number of partitions assigned to the member", app->partitions, owned ? owned->cnt : 0);
 }
 
 static rd_kafka_resp_err_t delete_group(const char *group)
@@ -213,7 +213,7 @@ void cf_app_group_admin(struct cf_app *app)
 	cf_app_check(rd_kafka_commit(member, NULL, 0));
 	cf_app_stage("list the groups");
 	if (!is_listed(app->id))
-		cf_app_fail(0, "a group with a member is missing");
+		cf_app_fail(0, "the list of groups omits a group that has a member");
 	cf_app_stage("describe the group");
 	expect_one_member(app);
 	cf_app_stage("delete the group after its member has left");
@@ -223,7 +223,7 @@ void cf_app_group_admin(struct cf_app *app)
 	cf_app_check(code);
 	while (is_listed(app->id))
 		if (!may_retry())
-			cf_app_fail(0, "the group is still listed");
+			cf_app_fail(0, "the deleted group is still listed");
 }
 
 #else
@@ -231,7 +231,7 @@ void cf_app_group_admin(struct cf_app *app)
 void cf_app_group_admin(struct cf_app *app)
 {
 	(void)app;
-	cf_app_skip("cannot describe consumer groups; 2.0 can");
+	cf_app_skip("cannot describe consumer groups; that needs librdkafka 2.0 or later");
 }
 
 #endif

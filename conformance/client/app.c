@@ -118,7 +118,7 @@ static bool has_old_scram(void)
 static void skip_old_scram(void)
 {
 	if (has_old_scram())
-		cf_app_skip("has a SCRAM login that current brokers reject; 2.6.1 corrects it");
+		cf_app_skip("has a SCRAM bug that makes current brokers reject its login; librdkafka 2.6.1 fixes it");
 }
 
 static void on_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)

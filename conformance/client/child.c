@@ -151,11 +151,13 @@ static void finish(struct child *child, bool hung)
 	    json_object_get(report, "obstacle"))
 		return;
 	if (hung)
-		failure = json_sprintf("%s: the client hung", stage);
+		failure = json_sprintf("%s: the librdkafka client process hung", stage);
 	else if (WIFSIGNALED(status))
-		failure = json_sprintf("%s: the client crashed (%s)", stage, strsignal(WTERMSIG(status)));
+		failure = json_sprintf("%s: the librdkafka client process crashed (%s)", stage,
+				       strsignal(WTERMSIG(status)));
 	else
-		failure = json_sprintf("%s: the client exited with %d", stage, WEXITSTATUS(status));
+		failure = json_sprintf("%s: the librdkafka client process exited with code %d", stage,
+				       WEXITSTATUS(status));
 	json_object_set_new(report, "failure", failure);
 }
 

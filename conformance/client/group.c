@@ -56,7 +56,8 @@ static void await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_k
 		if ((a | b) == all && !(a & b) && (!second || __builtin_popcount(a) == app->partitions / 2))
 			return;
 		if (cf_app_expired())
-			cf_app_fail(0, "the members own %d of %d partitions in the end, %d of them twice",
+			cf_app_fail(0,
+				    "after the rebalance, %d of %d partitions are assigned, %d of them to two members",
 				    __builtin_popcount(a | b), app->partitions, __builtin_popcount(a & b));
 		cf_app_verify(app, cursor, rd_kafka_consumer_poll(first, CF_APP_POLL_MS));
 		if (second)
@@ -83,7 +84,7 @@ void cf_app_group(struct cf_app *app)
 	cf_app_log_init(&written, app->topic, app->partitions);
 	struct cf_app_cursor cursor = cf_app_cursor(&written, 0);
 
-	cf_app_stage("produce the records to read");
+	cf_app_stage("produce the test records");
 	cf_app_write(producer, &written, ROUND);
 	cf_app_stage("join a new group");
 	first = cf_app_subscribe(app);
@@ -163,12 +164,12 @@ void cf_app_offsets(struct cf_app *app)
 	rd_kafka_topic_partition_list_t *offsets = all_partitions(app, POSITION);
 	rd_kafka_t *consumer = standalone(app);
 
-	cf_app_stage("produce the records to read");
+	cf_app_stage("produce the test records");
 	cf_app_log_init(&written, app->topic, app->partitions);
 	cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &written, 20 * app->partitions);
 	cf_app_stage("fetch the offsets of a group without a commit");
 	expect_committed(app, consumer, -1, NULL);
-	cf_app_stage("commit without being a member");
+	cf_app_stage("commit offsets without joining the group");
 	for (int i = 0; i < offsets->cnt; i++) {
 		offsets->elems[i].metadata = strdup(metadata);
 		offsets->elems[i].metadata_size = strlen(metadata);

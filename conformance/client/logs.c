@@ -46,7 +46,7 @@ void cf_app_idempotence(struct cf_app *app)
 
 static void fill(const struct cf_app *app, int count)
 {
-	cf_app_stage("produce the records to read");
+	cf_app_stage("produce the test records");
 	cf_app_log_init(&written, app->topic, app->partitions);
 	cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "batch.num.messages", "20", "max.in.flight", "1", NULL), &written,
 		     count);

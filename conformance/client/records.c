@@ -132,7 +132,7 @@ static _Noreturn void fail_unexpected(const struct cf_app_log *log, int expected
 			cf_app_fail(0, "the aborted record %d was delivered", number);
 		if (number < expected)
 			cf_app_fail(0, "record %d was delivered again, or before the requested position", number);
-		cf_app_fail(0, "record %d was skipped; record %d came instead", expected, number);
+		cf_app_fail(0, "the consumer expected record %d, but received record %d", expected, number);
 	}
 	cf_app_fail(0, "the record at offset %lld has a key that was never written", (long long)message->offset);
 }
@@ -150,16 +150,16 @@ static void verify_record(const struct cf_app_log *log, int number, const rd_kaf
 	if (number >= log->count || !equals(message->key, message->key_len, key, key_size))
 		fail_unexpected(log, number, message);
 	if (!equals(message->payload, message->len, value, size))
-		cf_app_fail(0, "record %d has another value than was written", number);
+		cf_app_fail(0, "record %d was consumed with a value that differs from the produced value", number);
 	if (rd_kafka_message_headers(message, &headers) || rd_kafka_header_cnt(headers) != 1 ||
 	    rd_kafka_header_get_last(headers, HEADER, &header, &header_size) ||
 	    !equals(header, header_size, key, key_size))
-		cf_app_fail(0, "record %d has other headers than were written", number);
+		cf_app_fail(0, "record %d was consumed with headers that differ from the produced headers", number);
 	if (type != RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME)
 		cf_app_expect("the timestamp of a record", cf_app_timestamp(log, number), timestamp);
 	if (log->offsets[number] >= 0)
-		cf_app_expect("the offset of a record, as its delivery report gave it", log->offsets[number],
-			      message->offset);
+		cf_app_expect("the offset of a consumed record, compared with its delivery report",
+			      log->offsets[number], message->offset);
 }
 
 bool cf_app_coordinator_unready(rd_kafka_resp_err_t code)

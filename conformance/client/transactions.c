@@ -70,7 +70,7 @@ void cf_app_transactions(struct cf_app *app)
 
 	cf_app_stage("fence the replaced producer");
 	if (!rd_kafka_commit_transaction(producer, cf_app_left_ms()))
-		cf_app_fail(0, "its commit succeeded");
+		cf_app_fail(0, "the old producer could still commit its transaction");
 	cf_app_stage("commit a transaction of the new producer");
 	begin_and_write(successor);
 	end(successor, true);
@@ -101,14 +101,14 @@ void cf_app_exactly_once(struct cf_app *app)
 	snprintf(output_topic, sizeof output_topic, "%s-out", app->topic);
 	cf_app_log_init(&input, app->topic, 1);
 	cf_app_log_init(&output, output_topic, 1);
-	cf_app_stage("produce the records to copy");
+	cf_app_stage("produce the input records");
 	cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &input, 2 * BATCH);
 	cf_app_stage("initialize transactions");
 	rd_kafka_t *producer = transactional_producer(app), *consumer = cf_app_subscribe(app);
 
-	cf_app_stage("commit offsets together with the output");
+	cf_app_stage("commit a transaction with consumed offsets and output records");
 	copy_batch(app, consumer, producer, 0, true);
-	cf_app_stage("abort offsets together with the output");
+	cf_app_stage("abort a transaction with consumed offsets and output records");
 	copy_batch(app, consumer, producer, BATCH, false);
 	cf_app_check(rd_kafka_consumer_close(consumer));
 

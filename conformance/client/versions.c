@@ -57,12 +57,13 @@ enum cf_client_fit cf_client_fit(const struct cf_target *target, const struct cf
 		if (!uses(cas, limit->api) || !cf_target_lists(target->apis, limit->api, &min, &max))
 			continue;
 		if (min > limit->current) {
-			snprintf(why, size, "the broker lists %s %d to %d, and librdkafka 2.15 has at most %d", api,
+			snprintf(why, size,
+				 "the broker supports %s v%d to v%d, but librdkafka 2.15 supports at most v%d", api,
 				 min, max, limit->current);
 			return CF_BROKER_TOO_NEW;
 		}
 		if (min > limit->old && rd_kafka_version() < CURRENT_RELEASE && fit == CF_CLIENT_FITS) {
-			snprintf(why, size, "librdkafka %s may be too old for a broker whose lowest %s is %d",
+			snprintf(why, size, "librdkafka %s may be too old for a broker whose lowest %s version is %d",
 				 rd_kafka_version_str(), api, min);
 			fit = CF_CLIENT_TOO_OLD;
 		}

@@ -39,7 +39,7 @@ static json_t *case_step(json_t *entry, const char *cause)
 static const char *outcome_of(json_t *view)
 {
 	if (json_object_get(view, "violation") || json_object_get(view, "unreadable"))
-		return "a wrong response";
+		return "an invalid response";
 	if (!cf_flag(view, "answered"))
 		return strcmp(cf_text(view, "connection"), "closed") == 0 ? "closed" : "no response";
 	return kw_error_name(cf_first_error(json_object_get(view, "body")));
@@ -91,7 +91,8 @@ void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t las
 	char text[BODY_WIDTH];
 
 	if ((spec = json_object_get(pair->topics, "topic")))
-		json_array_append_new(lines, json_sprintf("    $topic is %s", cf_brief(spec, text, sizeof text)));
+		json_array_append_new(lines,
+				      json_sprintf("    $topic is created with %s", cf_brief(spec, text, sizeof text)));
 	for (size_t i = 0; i <= last_step && i < json_array_size(pair->log); i++) {
 		json_t *entry = json_array_get(pair->log, i);
 
@@ -181,7 +182,7 @@ void cf_finding_print(FILE *out, json_t *finding, size_t rank, const char *unit)
 
 	fprintf(out, "\nFinding %zu, %s: %s\n", rank, cf_harm_title(harm_of(finding)), cf_text(finding, "summary"));
 
-	fprintf(out, "  in %lld %s%s, first in %s\n", (long long)count, unit, count == 1 ? "" : "s",
+	fprintf(out, "  seen in %lld %s%s, first in %s\n", (long long)count, unit, count == 1 ? "" : "s",
 		cf_text(finding, "origin"));
 	print_lines(out, json_object_get(finding, "lines"));
 }

@@ -437,7 +437,7 @@ json_t *cf_pair_step(struct cf_pair *pair, json_t *step, struct cf_step_traits t
 	else
 		run_history_verb(&x);
 	if (x.skipped)
-		end(pair, CF_BROKE_OFF, CF_A, "a generated step is not possible in this history");
+		end(pair, CF_BROKE_OFF, CF_A, "a generated step cannot run in the state left by the earlier steps");
 	capture(&x);
 	body = record(&x, step);
 	if (!x.reads)

@@ -71,8 +71,8 @@ static json_t *first_difference(json_t *a, json_t *b)
 	json_t *first = json_incref(json_array_get(differences, 0));
 
 	if (!first && !json_equal(a, b))
-		first = json_pack("{s:s, s:s, s:i}", "cause", "Produce", "summary", "Produce: the outcomes differ",
-				  "harm", CF_DIFFERENT);
+		first = json_pack("{s:s, s:s, s:i}", "cause", "Produce", "summary",
+				  "Produce: the two brokers respond differently", "harm", CF_DIFFERENT);
 	json_decref(a_view);
 	json_decref(b_view);
 	json_decref(differences);
@@ -182,7 +182,10 @@ static void describe(struct cf_produce_diff *diff, json_t *finding, json_t *muta
 		finding,
 		json_pack("{s:o, s:o, s:[o, o, o], s:O, s:o*}", "name",
 			  json_sprintf("diff-%llu-%d", (unsigned long long)diff->limits.seed, diff->sent), "origin",
-			  json_sprintf("request %d%s", diff->sent, alone ? "" : ", but not alone on empty logs"),
+			  json_sprintf("request %d%s", diff->sent,
+				       alone ? ""
+					     : " (not reproducible as a single "
+					       "request to an empty topic)"),
 			  "lines", line("request", alone ? small : mutation), line("a", alone ? a : first_a),
 			  line("b", alone ? b : first_b), "shape", alone ? small : mutation, "case",
 			  alone ? as_case(small, a) : NULL));

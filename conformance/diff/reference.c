@@ -81,7 +81,7 @@ static void add_settings(const struct cf_fake_setup *setup, const struct cf_targ
 		json_array_append_new(setup->options, json_sprintf("%s=%s", name, json_string_value(value)));
 		if (!each || starts(setup))
 			continue;
-		fputs("warning: the reference rejects the target's ", log);
+		fputs("warning: the reference broker rejects the target's setting ", log);
 		kt_put_clean(log, json_string_value(json_array_get(setup->options, n + 1)));
 		fputs(", which may cause differences\n", log);
 		while (json_array_size(setup->options) > n)
@@ -106,10 +106,10 @@ int cf_reference_start(struct cf_fake *fake, const char *program, const struct c
 			cf_fake_start(fake, &setup, err);
 		}
 	} else {
-		kt_fail(err, KT_ESYS, "%s lists no release", program);
+		kt_fail(err, KT_ESYS, "%s lists no Kafka release that it can emulate", program);
 	}
 	if (!err->code)
-		fprintf(log, "reference: a fakebroker as Kafka %s, with %zu of the target's settings\n",
+		fprintf(log, "reference: a fakebroker emulating Kafka %s, with %zu settings copied from the target\n",
 			json_string_value(release), (json_array_size(setup.options) - json_array_size(base)) / 2);
 	json_decref(setup.options);
 	json_decref(base);

@@ -55,7 +55,8 @@ int cf_findings_report(json_t *findings, const struct cf_suite *suite, const str
 			json_array_append_new(rows, replay(finding, suite, target, err));
 	result = json_pack("{s:o, s:s, s:I, s:o, s:o}", "target", cf_target_json(target), "started", started, "ms",
 			   (json_int_t)(kc_now_ms() - start), "note",
-			   json_sprintf("The findings of conformance diff (%s), run as cases.", name), "cases", rows);
+			   json_sprintf("Differences found by `conformance diff` (%s), saved as test cases.", name),
+			   "cases", rows);
 	json_object_set_new(result, "causes", cf_causes(result));
 	cf_result_finish(result, &suite->reg);
 	snprintf(file, sizeof file, "%s.html", name);

@@ -332,14 +332,14 @@ static void note_crash(struct cf_search *search, struct play *play, int number)
 
 	if (!entry || json_object_get(search->findings, "crash"))
 		return;
-	finding = json_pack("{s:s, s:o, s:i, s:o}", "cause", "crash", "summary",
-			    json_sprintf("the target stopped responding, last at %s", cf_text(entry, "api")), "harm",
-			    CF_CRASHED, "origin",
-			    json_sprintf(search->jobs > 1
-						 ? "sequence %d; others ran at the same time, so confirm it with "
-						   "--jobs 1"
-						 : "sequence %d",
-					 number));
+	finding = json_pack(
+		"{s:s, s:o, s:i, s:o}", "cause", "crash", "summary",
+		json_sprintf("the target stopped responding; the last request was %s", cf_text(entry, "api")), "harm",
+		CF_CRASHED, "origin",
+		json_sprintf(search->jobs > 1 ? "sequence %d; other sequences ran concurrently, so confirm the "
+						"cause with --jobs 1"
+					      : "sequence %d",
+			     number));
 	cf_finding_describe(finding, pair, last);
 	json_array_append_new(cf_at(finding, "case.steps"), json_pack("{s:{s:s}}", "probe", "on", "new"));
 	json_object_set_new(search->findings, "crash", finding);
@@ -466,7 +466,7 @@ static int inspect_brokers(struct cf_search *search, struct kt_err *err)
 	}
 	seen = err->code ? NULL : partitions_of(&runs[CF_A], topic);
 	if (json_array_size(seen) > 0)
-		kt_fail(err, KT_EUSAGE, "A and B are one broker, or of one cluster: both have the topic %s", topic);
+		kt_fail(err, KT_EUSAGE, "--a and --b must be different clusters, but both have the topic %s", topic);
 	for (int i = 0; i < CF_FAMILY_APIS && !err->code; i++)
 		if (cf_newest(&play->seq, apis[i], 0, CF_NEWEST) < 0)
 			kt_fail(err, KT_EABSENT, "nothing can be compared: the brokers have no version of %s in common",
@@ -520,7 +520,8 @@ bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
 			search->steps ? search->broken_off : search->done, search->done);
 	for (int i = 0; i < CF_FAMILY_APIS && search->done >= ENOUGH_TO_SUCCEED && !why->code; i++)
 		if (!json_object_get(search->succeeded, kw_api_name(apis[i])))
-			kt_fail(why, KT_EABSENT, "too little was compared: no %s succeeded", kw_api_name(apis[i]));
+			kt_fail(why, KT_EABSENT, "the comparison is inconclusive: no %s request succeeded",
+				kw_api_name(apis[i]));
 	return !why->code;
 }
 

@@ -52,10 +52,10 @@ static int create(struct cf_side *side, const char *name, const char *kind, stru
 	row = cf_at(answer, "topics[0]");
 	/* The other side has just made it, under a name that nobody else has. */
 	if (cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
-		kt_fail(err, KT_EUSAGE, "A and B are one broker, or of one cluster: %s already has the topic %s",
+		kt_fail(err, KT_EUSAGE, "--a and --b must be different clusters, but %s already has the topic %s",
 			side->label, name);
 	else if (cf_error_code(row))
-		kt_fail(err, KT_EPEER, "%s: topic %s cannot be made: %s", side->label, name,
+		kt_fail(err, KT_EPEER, "%s: topic %s cannot be created: %s", side->label, name,
 			cf_error_text(row, why, sizeof why));
 	json_decref(answer);
 	return err->code;
@@ -105,7 +105,7 @@ static int await(struct cf_side *side, json_t *topic, struct kt_err *err)
 		pause_ms(POLL_MS);
 	}
 	if (err->code == KT_OK && !all_serve(answer))
-		kt_fail(err, KT_ETIMEOUT, "%s: topic %s has no leader that serves it", side->label,
+		kt_fail(err, KT_ETIMEOUT, "%s: topic %s has no available leader", side->label,
 			cf_text(topic, "name"));
 	json_decref(answer);
 	return err->code;

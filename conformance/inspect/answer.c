@@ -59,7 +59,7 @@ static void say_code(struct answer *answer)
 
 	snprintf(name, sizeof name, "Kafka %s answers", answer->asked->release->name);
 	snprintf(text, sizeof text, "%s (%d)%s", kw_error_name(answer->v.errorCode), answer->v.errorCode,
-		 answer->v.errorCode ? "" : ", as far as the bytes decide");
+		 answer->v.errorCode ? "" : ", judging by the batch alone, without broker state");
 	cf_tree_leaf(&answer->inspector->tree, &nowhere, name, json_integer(answer->v.errorCode), text, false);
 }
 
@@ -101,11 +101,11 @@ static void say_assumptions(struct answer *answer, bool rebased)
 	char text[300];
 
 	snprintf(text, sizeof text, "Produce %d%s%s", answer->version, rebased ? ", with baseOffset 0" : "",
-		 answer->asked->configured ? "" : ", a topic that nobody configured");
+		 answer->asked->configured ? "" : ", a topic with default configs");
 	if (kw_batch_parse(records->p, (size_t)records->n, &batch, NULL) == 0 && batch.magic == 2 &&
 	    batch.producerId >= 0)
 		snprintf(text + strlen(text), sizeof text - strlen(text),
-			 "; epoch and sequence (%s) that the partition's producer state expects",
+			 "; a producer epoch and sequence that match the partition's state (otherwise error %s)",
 			 batch.attributes & KW_A_TRANSACTIONAL ? "45, 47, and 48 outside of a transaction" : "45, 47");
 	say(answer, "taken for granted", text);
 }
@@ -142,8 +142,9 @@ static int show_closed(struct answer *answer, char *why, size_t size)
 	char name[40];
 
 	snprintf(name, sizeof name, "Kafka %s answers", release->name);
-	cf_tree_leaf(&answer->inspector->tree, &nowhere, name, json_null(), "nothing: it closes the connection", false);
-	snprintf(why, size, "Kafka %s serves Produce %d to %d, not %d", release->name, release->minVersion,
+	cf_tree_leaf(&answer->inspector->tree, &nowhere, name, json_null(), "no response: Kafka closes the connection",
+		     false);
+	snprintf(why, size, "Kafka %s supports Produce v%d to v%d, not v%d", release->name, release->minVersion,
 		 release->maxVersion, answer->version);
 	return KW_ERR_UNSUPPORTED_VERSION;
 }
@@ -172,7 +173,7 @@ int cf_inspect_answer(struct cf_inspector *inspector, const struct kw_slice *bat
 		return show_closed(&answer, why, size);
 	}
 	if (rebase && !copy) {
-		say(&answer, "answer", "could not be judged: out of memory");
+		say(&answer, "answer", "the batch could not be validated: out of memory");
 		inspector->incomplete = true;
 		return KW_ERR_NONE;
 	}

@@ -109,8 +109,7 @@ static void check_batches(struct epochs *epochs, const struct cf_segment *segmen
 			continue;
 		snprintf(text, sizeof text,
 			 "lists epoch %" PRId64 " for offset %" PRId64
-			 ", the batch there (byte %zu of the segment) has "
-			 "partitionLeaderEpoch %d",
+			 ", but the batch at that offset (byte %zu of the segment) has partitionLeaderEpoch %d",
 			 epochs->v[e].epoch, batch->first, batch->at, batch->leaderEpoch);
 		cf_beside_fault(epochs->inspector, epochs->beside, epochs->v[e].at, epochs->v[e].size, text);
 		faults++;
@@ -209,7 +208,7 @@ void cf_inspect_offsets(struct cf_inspector *inspector, const struct cf_beside *
 			break;
 	if (at < bytes->n || (bytes->n > 0 && line - 2 != count))
 		cf_beside_fault(inspector, beside, at < bytes->n ? at : bytes->n, at < bytes->n ? size : 0,
-				"expected a 0, the number of entries, and lines of topic, partition and offset");
+				"expected version 0, the number of entries, and lines of topic, partition and offset");
 }
 
 void cf_inspect_properties(struct cf_inspector *inspector, const struct cf_beside *beside)

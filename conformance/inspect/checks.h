@@ -10,13 +10,17 @@ struct cf_schema_options {
 	struct kt_list settings;
 };
 
-#define CF_SCHEMA_OPTIONS(to)                                                                                          \
-	KT_STR(0, "schema-registry", "URL", &(to)->registry,                                                           \
-	       "check values against the schemas of this registry, and keys if they have schema ids"),                 \
-		KT_STR(0, "schemas", "DIR", &(to)->schemas, "the same for a folder of ID.avsc, ID.proto and ID.json"), \
-		KT_STR(0, "schema", "FILE", &(to)->schema, "the one schema of values that have no schema id"),         \
-		KT_LIST(0, "set", "NAME=VALUE", &(to)->settings,                                                       \
-			"record.validator.NAME.OPTION or record.validator.classes, as for fakebroker; may be repeated")
+#define CF_SCHEMA_OPTIONS(to)                                                                                      \
+	KT_STR(0, "schema-registry", "URL", &(to)->registry,                                                       \
+	       "check values against the schemas of this registry, and keys if they have schema ids"),             \
+		KT_STR(0, "schemas", "DIR", &(to)->schemas,                                                        \
+		       "like --schema-registry, but read the schemas from a "                                      \
+		       "folder of ID.avsc, ID.proto and ID.json files"),                                           \
+		KT_STR(0, "schema", "FILE", &(to)->schema,                                                         \
+		       "check all values against this schema file; for values without a schema id"),               \
+		KT_LIST(0, "set", "NAME=VALUE", &(to)->settings,                                                   \
+			"set record.validator.NAME.OPTION or record.validator.classes, as for fakebroker; may be " \
+			"repeated")
 
 static inline bool cf_schema_options_given(const struct cf_schema_options *options)
 {

@@ -50,7 +50,7 @@ static void show_batches(struct document *document, json_t *batches)
 	struct kw_slice bytes;
 
 	if (cf_each_variable(batches, found, NULL)) {
-		begin(document, "batches with variables, which only a run can build");
+		begin(document, "these batches contain variables, which have values only when the case runs");
 		cf_tree_close(&document->inspector->tree);
 		return;
 	}

@@ -454,11 +454,11 @@ static int judge_choice(const struct show *show, const struct cf_pcap_totals *to
 		return kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections speaks Kafka%s",
 			       totals->connections, filter->port ? "" : "; name the broker's port with --port");
 	if (filter->connection && show->ntalked == 0)
-		return kt_fail(err, KT_EUNKNOWN, "there is no connection %d", filter->connection);
+		return kt_fail(err, KT_EUNKNOWN, "the capture has no connection %d", filter->connection);
 	if (show->shown == 0 && filter->exchange && !filter->connection && filter->api < 0)
-		return kt_fail(err, KT_EUNKNOWN, "there is no exchange %d", filter->exchange);
+		return kt_fail(err, KT_EUNKNOWN, "the capture has no exchange %d", filter->exchange);
 	if (show->shown == 0 && (filter->connection || filter->exchange || filter->api >= 0))
-		return kt_fail(err, KT_EUNKNOWN, "there is no such exchange");
+		return kt_fail(err, KT_EUNKNOWN, "no request in the capture matches the given filters");
 	return 0;
 }
 

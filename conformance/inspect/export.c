@@ -23,7 +23,8 @@ struct writer {
 
 static void refuse_masking(struct writer *writer)
 {
-	kt_fail(writer->err, KT_EUSAGE, "the fault does not survive masking; --no-mask writes the original bytes");
+	kt_fail(writer->err, KT_EUSAGE,
+		"masking the data would remove the defect from the incident; --no-mask writes the original bytes");
 }
 
 /* ---- batches ---- */
@@ -250,7 +251,7 @@ static json_t *schemas_member(struct writer *writer)
 	    (excerpt->offset >= 0 ||
 	     (kp_census_is_tagged(excerpt->payloads->census) && kp_census_has_outliers(excerpt->payloads->census))))
 		kt_fail(writer->err, KT_EUSAGE,
-			"the batches are valid, and masking would lose a fault in their payloads; give "
+			"the batches are valid, and masking would remove a defect in their payloads; give "
 			"--schema-registry, --schemas or --schema, or --no-mask to write the original bytes");
 	if (json_array_size(schemas) > 0)
 		return schemas;
@@ -261,15 +262,15 @@ static json_t *schemas_member(struct writer *writer)
 static json_t *text_member(const struct writer *writer)
 {
 	if (!writer->mask)
-		return json_string("The bytes are the original ones.");
+		return json_string("The bytes are original and unmasked.");
 	if (!writer->payloads.payloads)
 		return json_string("Keys, values, headers and names are masked.");
 	return json_sprintf(
-		"Strings, numbers and bytes are masked. The topic, schemas, field and header names, booleans "
-		"and enums are not. Values of which a schema or a fault needs some characters: %zu.%s",
+		"Strings, numbers and bytes are masked. The topic, schemas, field and header names, booleans and enums "
+		"are not. Values left partly unmasked to satisfy a schema or preserve the defect: %zu.%s",
 		writer->kept,
 		writer->payloads.masker.kept_names
-			? " All member names of JSON without a schema are kept, and may be data."
+			? " In JSON without a schema, member names are not masked and may contain sensitive data."
 			: "");
 }
 
@@ -295,7 +296,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
 	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
 		kt_fail(err, KT_ETYPE,
-			"the fault is not in the bytes that an incident holds; --offset writes them anyway");
+			"the incident would not reproduce the defect, which lies outside the bytes it holds; use "
+			"--offset to write it anyway");
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
 			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",
@@ -322,7 +324,9 @@ int cf_incident_may_overwrite(const char *file, struct kt_err *err)
 	json = json_load_file(file, 0, NULL);
 	is_incident = json_unpack(json, "{s:s, s:[!]}", "id", &id, "source") == 0 && strcmp(id, "incident") == 0;
 	json_decref(json);
-	return is_incident
-		       ? 0
-		       : kt_fail(err, KT_EUSAGE, "--to-incident: %s exists and was not written by this option", file);
+	return is_incident ? 0
+			   : kt_fail(err, KT_EUSAGE,
+				     "--to-incident: %s already exists and is not an incident written by "
+				     "--to-incident, so it is not overwritten",
+				     file);
 }

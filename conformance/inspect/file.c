@@ -25,13 +25,13 @@ static bool show_remainder(struct cf_inspector *inspector, const struct kw_strea
 	}
 	snprintf(where, sizeof where, "batch %zu", position->number);
 	cf_inspect_fault(inspector, &(struct cf_place){.at = KW_E_LENGTH, .size = sizeof entry.length}, &rest, where,
-			 stream->size && entry.magic == 2 ? "the length fits neither the file size nor the CRC"
-							  : "the length is implausibly large",
+			 stream->size && entry.magic == 2 ? "the batch length matches neither the file size nor the CRC"
+							  : "the batch length is implausibly large",
 			 0);
 	if (inspector->visitor.entry)
 		inspector->visitor.entry(inspector->visitor.arg, inspector, rest, true);
 	if (!recovery->why[0])
-		snprintf(recovery->why, sizeof recovery->why, "its length or crc is wrong");
+		snprintf(recovery->why, sizeof recovery->why, "the batch's length or CRC is wrong");
 	return true;
 }
 
@@ -249,11 +249,13 @@ bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects 
 		show_object(inspector, &objects->v[i], &ambiguous);
 	if (objects->approximate)
 		snprintf(inspector->note, sizeof inspector->note,
-			 "batches that the text does not show completely, rebuilt with filler and a new crc: %zu",
+			 "batches that are incomplete in the text dump, rebuilt with filler bytes and a new CRC: %zu",
 			 objects->approximate);
 	if (objects->skipped) {
 		snprintf(inspector->note, sizeof inspector->note,
-			 "bytes that are unidentified or in another notation: %zu", objects->skipped);
+			 "bytes skipped because they are not recognized as Kafka data or use a different text "
+			 "encoding: %zu",
+			 objects->skipped);
 		inspector->incomplete = true;
 	}
 	return !ambiguous;
@@ -296,11 +298,12 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 	case CF_IN_OBJECTS:
 		if (!cf_inspect_objects(inspector, &input->objects))
 			kt_fail(err, KT_EUSAGE,
-				"is valid in a log, but not from a producer; --stored or --produced decides");
+				"is valid as stored log data, but invalid as producer input; choose with --stored or "
+				"--produced");
 		break;
 	case CF_IN_DOCUMENT:
 		if (cf_inspect_document(inspector, input->document.root, err) == 0)
-			kt_fail(err, KT_ETYPE, "holds neither batches nor frames");
+			kt_fail(err, KT_ETYPE, "contains neither record batches nor Kafka requests or responses");
 		break;
 	case CF_IN_BESIDE:
 		cf_inspect_alone(inspector, input->path, &bytes, input->name.base_offset);

@@ -196,7 +196,7 @@ static void count_text(const struct frame *frame, const struct kw_span *span, ch
 		snprintf(out, size, "null");
 	else
 		snprintf(out, size, "%" PRId64 " %s", n,
-			 span->coding == KW_UVARINT ? "of them" : n == 1 ? "element" : "elements");
+			 span->coding == KW_UVARINT ? "in total" : n == 1 ? "element" : "elements");
 }
 
 /* ---- the tree ---- */
@@ -355,7 +355,7 @@ static void show_size(struct frame *frame)
 	cf_tree_leaf(&frame->inspector->tree, &place, "size", json_integer(size), NULL, wrong);
 	if (!wrong)
 		return;
-	snprintf(text, sizeof text, "says %d, and %zu bytes follow", size, frame->bytes->n - SIZE_FIELD);
+	snprintf(text, sizeof text, "declares %d bytes, but %zu bytes follow", size, frame->bytes->n - SIZE_FIELD);
 	cf_inspect_fault(frame->inspector, &place, frame->bytes, "size", text, 0);
 }
 
@@ -393,7 +393,8 @@ static void show_error(struct frame *frame, const struct kt_err *err, size_t ski
 	bool answered = err->code == KT_EVERSION && frame->api == API_VERSIONS;
 
 	if (answered && frame->version > 0) {
-		cf_tree_note(&frame->inspector->tree, "version", "newer than Kafka 4.4's, which a client may try");
+		cf_tree_note(&frame->inspector->tree, "version",
+			     "newer than Kafka 4.4 supports; a client may try such a version during negotiation");
 	} else if (err->code == KT_ENOMEM || (err->code == KT_EVERSION && frame->inspector->was_accepted)) {
 		cf_tree_note(&frame->inspector->tree, "not decoded", "%s", err->text);
 		frame->inspector->incomplete = true;
@@ -403,7 +404,8 @@ static void show_error(struct frame *frame, const struct kt_err *err, size_t ski
 	}
 	if (frame->request)
 		cf_tree_leaf(&frame->inspector->tree, &nowhere, "Kafka 4.4 answers", json_null(),
-			     answered ? "in version 0: UNSUPPORTED_VERSION (35)" : "nothing: it closes the connection",
+			     answered ? "in version 0: UNSUPPORTED_VERSION (35)" : "no response: Kafka closes the "
+										   "connection",
 			     false);
 }
 
@@ -423,7 +425,8 @@ static void show_fields(struct frame *frame)
 	size_t head = header_spans(&frame->map);
 
 	if (object->guessed)
-		cf_tree_note(&frame->inspector->tree, "assumed", "by content; versions %d to %d fit, and --%s decides",
+		cf_tree_note(&frame->inspector->tree, "assumed",
+			     "guessed from the content; versions %d to %d fit, use --%s to choose",
 			     object->min_version, object->as.version, frame->request ? "request-body" : "response");
 	if (object->as.start != KW_START_BODY)
 		show_part(frame, "header", 0, head);

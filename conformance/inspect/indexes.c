@@ -77,7 +77,7 @@ static void check_last_offset(struct index *index, const struct cf_batch_place *
 							 cf_segment_holding(index->segment, entry->offset);
 
 	if (!batch || batch->last != entry->offset)
-		wrong(index, 0, 4, "offset is %" PRId64 ", no batch ends with it", entry->offset);
+		wrong(index, 0, 4, "offset is %" PRId64 ", but no batch ends at that offset", entry->offset);
 	else if (batch->at < (size_t)entry->position)
 		wrong(index, 0, 4, "the batch that ends with offset %" PRId64 " begins at %zu, before position %d",
 		      entry->offset, batch->at, entry->position);
@@ -131,7 +131,7 @@ static void check_time(struct index *index)
 		wrong(index, 8, 4, "no batch has offset %" PRId64, entry->offset);
 	else if (entry->timestamp != batch->maxTimestamp)
 		wrong(index, 0, 8,
-		      "timestamp is %" PRId64 ", the batch with offset %" PRId64 " has maxTimestamp %" PRId64,
+		      "timestamp is %" PRId64 ", but the batch with offset %" PRId64 " has maxTimestamp %" PRId64,
 		      entry->timestamp, entry->offset, batch->maxTimestamp);
 	else if (batch->maxSoFar > entry->timestamp)
 		wrong(index, 0, 8, "timestamp is %" PRId64 ", but a batch before offset %" PRId64 " has %" PRId64,

@@ -311,24 +311,27 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 	switch (caveat) {
 	case CF_KEYS_UNDECIDED:
 		snprintf(text, size,
-			 "keys were not checked, because the schema ids that they may have cannot be looked up");
+			 "keys were not checked, because they may have schema ids, and no schemas are available to "
+			 "look them up");
 		return format && format->unchecked && skips_keys(payloads, topic);
 	case CF_JSON_HAZARD:
 		snprintf(text, size, "%s", payloads->hazard);
 		return *payloads->hazard;
 	case CF_EXACT_MULTIPLES:
 		snprintf(text, size,
-			 "multipleOf was checked exactly; deserializers that divide floats, such as Python's, "
-			 "reject some valid numbers, such as 19.99 for 0.01");
+			 "the JSON Schema keyword 'multipleOf' was checked with exact arithmetic; deserializers that "
+			 "divide floats, such as Python's, reject some valid numbers, such as 19.99 for 0.01");
 		return payloads->has_fractional_multiple;
 	case CF_KEYS_SKIPPED:
 		snprintf(text, size,
-			 "keys were not checked, though some have a schema id; "
-			 "--set record.validator.PayloadSchema.part=both checks all");
+			 "keys were not checked, though some have a schema id; --set "
+			 "record.validator.PayloadSchema.part=both checks keys and values");
 		return format && skips_keys(payloads, topic) &&
 		       (format->tagged || (keys->tagged && keys->size != sizeof(int64_t)));
 	case CF_SUBJECTS_SKIPPED:
-		snprintf(text, size, "subjects were not checked, because the topic is unknown; see --topic");
+		snprintf(text, size,
+			 "schema registry subjects were not checked, because the topic name is unknown; "
+			 "give it with --topic");
 		return catalog && catalog->registry && !*topic && payloads->census[CF_VALUES].tagged &&
 		       catalog->strategy != KP_RECORD_NAME && catalog->strategy != KP_NO_SUBJECT;
 	default:

@@ -27,7 +27,7 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 		return false;
 	}
 	if (!is_right(&entry)) {
-		snprintf(recovery->why, sizeof recovery->why, "its crc is wrong");
+		snprintf(recovery->why, sizeof recovery->why, "the batch's CRC is wrong");
 		return false;
 	}
 	if (entry.offset < recovery->first_offset) {
@@ -39,7 +39,8 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 	}
 	if (cf_overflows_segment(&entry, recovery->first_offset)) {
 		recovery->effect = "splits the segment at";
-		snprintf(recovery->why, sizeof recovery->why, "offset %" PRId64 " overflows it", entry.offset);
+		snprintf(recovery->why, sizeof recovery->why, "offset %" PRId64 " is too far above the segment's "
+										"base offset", entry.offset);
 		return false;
 	}
 	recovery->at += entry.size;

@@ -27,22 +27,25 @@ static const char *const advice[] = {
 			      "controllers has all the data",
 	[KW_REMEDY_LOG_START] = "remove the partition's line from the checkpoint before Kafka starts; records that "
 				"DeleteRecords removed from a remaining segment become readable again",
-	[KW_REMEDY_RENAME] = "give each segment the name of its first offset, in 20 digits, and remove copies; Kafka "
-			     "rebuilds the indexes",
+	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "
+			     "segments; Kafka rebuilds the indexes",
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
 	[KW_REMEDY_CUT_METADATA] = "truncate the metadata log at the gap; all later metadata changes are lost",
-	[KW_REMEDY_UNDELETE] = "put the segment back under its name before Kafka starts; Kafka rebuilds the indexes",
+	[KW_REMEDY_UNDELETE] = "restore the segment's original file name before Kafka starts; Kafka rebuilds "
+			       "the indexes",
 	[KW_REMEDY_ACCEPT_LOSS] = "restore the missing data from a backup, or accept the loss",
 	[KW_REMEDY_TOPIC_ID] = "write the topic's id into partition.metadata, unless the data is from a deleted topic "
 			       "of the same name; kafka-topics.sh --describe shows the id",
 	[KW_REMEDY_PROPERTIES] = "write meta.properties again; set NODE_ID to this node's node.id, and CLUSTER_ID to "
 				 "the cluster.id of another node or from the server log",
-	[KW_REMEDY_REMOVE] = "move it out of the log directory; Kafka recreates what it needs",
+	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
+			     "that it needs",
 	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",
-	[KW_REMEDY_ABORT] = "confirm it with kafka-transactions.sh find-hanging, then abort it on the running cluster",
+	[KW_REMEDY_ABORT] = "confirm the hanging transaction with kafka-transactions.sh find-hanging, then abort it on "
+			    "the running cluster",
 	[KW_REMEDY_DISCARD] = "move the file out of the log directory; Kafka does not need it",
 	[KW_REMEDY_SKIP_RECORDS] = "move the consumers past the invalid records, with kafka-consumer-groups.sh",
-	[KW_REMEDY_NONE] = "none is needed",
+	[KW_REMEDY_NONE] = "no repair is needed",
 };
 
 /* Prints a space and one word for the shell. A name that cannot be shown as it is makes the script unsafe. */
@@ -425,15 +428,15 @@ static json_t *assemble(struct script *script)
 static const char *caveat(const struct script *script, const struct kw_finding *cause)
 {
 	if (script->broker->shutdown == KW_SHUTDOWN_RUNNING)
-		return ". For the commands, stop the broker and inspect again";
+		return ". To get the repair commands, stop the broker and run inspect again";
 	if (strcmp(cause->file, "quorum-state") == 0)
-		return ". The controller forgets its vote, so if there are others, "
-		       "do this only while they have a leader";
+		return ". The controller forgets its vote, so if there are other controllers, do this only while their "
+		       "quorum has a leader";
 	if (cause->remedy == KW_REMEDY_REMOVE && strcmp(cause->file, "log-start-offset-checkpoint") == 0)
 		return ". In every partition, records that DeleteRecords removed from a remaining segment become "
 		       "readable again";
 	if (strcmp(cause->file, "lost+found") == 0)
-		return ". On a file system of its own, make log.dirs a subdirectory instead";
+		return ". If the log directory is the root of a file system, point log.dirs at a subdirectory instead";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && !script->broker->metadata)
 		return ". On a broker that uses ZooKeeper, only remove the file";
 	if (script->markers)

@@ -312,7 +312,7 @@ static void check_cut_entry(struct entry *entry)
 	size_t end = kw_size_by_crc((struct kw_slice){batch->p, batch->size});
 
 	if (end) {
-		snprintf(fault.text, sizeof fault.text, "length says %d, but the crc matches a length of %zu",
+		snprintf(fault.text, sizeof fault.text, "the length field is %d, but the CRC matches a length of %zu",
 			 batch->length, end - KW_E_BODY);
 	} else if (entry->entry.magic == 2 && batch->size > KW_B_RECORDS &&
 		   batch->count > (int64_t)batch->lastOffsetDelta + 1 && batch->count < batch->length) {
@@ -460,7 +460,7 @@ static void show_end(struct cf_inspector *inspector, const struct kw_slice *byte
 	snprintf(text, sizeof text, "%.200s%s", err->text,
 		 code == KT_ETRUNC ? ", then the data ends" : "");
 	if (inspector->rebuilt)
-		snprintf(text, sizeof text, "kafka-dump-log found invalid bytes here; zeros stand for them");
+		snprintf(text, sizeof text, "kafka-dump-log found invalid bytes here; they are shown as zeros");
 	if (code != KT_ETRUNC) {
 		place.at = at + err->offset;
 		place.size = err->offset - set->at == KW_E_MAGIC ? 1 : 4;

@@ -155,7 +155,8 @@ static void count_unserved(struct cf_verdict *verdict)
 		json_array_insert_new(
 			json_object_get(metadata, "consequences"), rank_of(metadata) == KW_EFFECT_NO_START,
 			json_pack("{s:s, s:o}", "kind", effects[KW_EFFECT_OFFLINE], "text",
-				  json_sprintf("Kafka will lose the topics of %zu partitions here, and not serve them",
+				  json_sprintf("Kafka will not know the topics of %zu partitions in this directory, "
+					       "and will not serve them",
 					       n)));
 }
 
@@ -220,12 +221,13 @@ static void print_report(FILE *out, json_t *report, const char *shutdown)
 	print_rest(out, "related:", findings);
 	fprintf(out, "  repair:  %s\n", text_of(repair, "text"));
 	if (json_array_size(commands))
-		fprintf(out, "           With the broker stopped, run this as its user:\n");
+		fprintf(out, "           With the broker stopped, run these commands as the broker's OS user:\n");
 	json_array_foreach (commands, i, command)
 		fprintf(out, "             %s\n", json_string_value(command));
 	if (json_object_get(report, "assumedShutdown"))
 		fprintf(out,
-			"  assumed: the last shutdown was %s; the broker's own files are not there to confirm it\n",
+			"  assumed: the last shutdown was %s; the log directory's top-level files, which would confirm "
+			"this, are not available\n",
 			text_of(report, "assumedShutdown"));
 	else if (strcmp(shutdown, "running") == 0)
 		fprintf(out, "  assumed: the running broker will be shut down cleanly\n");

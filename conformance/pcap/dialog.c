@@ -317,8 +317,8 @@ static bool has_holes(const struct cf_dialog *dialog, int side)
 static const char *why_alone(const struct cf_dialog *dialog)
 {
 	if (dialog->gave_up)
-		return "its request was not captured, or was dropped because too many were pending";
-	return "its request was not captured";
+		return "the request for this response was not captured, or was dropped because too many were pending";
+	return "the request for this response was not captured";
 }
 
 static void on_response(struct cf_dialog *dialog, const struct cf_frame *response)

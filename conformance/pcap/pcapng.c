@@ -77,7 +77,7 @@ static int add_interface(struct cf_pcapng *reader, struct kw_slice body, struct 
 	struct cf_interface it = {.per_second = SECOND_US};
 
 	if (body.n < INTERFACE_OPTIONS)
-		return kt_fail(err, KT_ESYNTAX, "an interface description is too short");
+		return kt_fail(err, KT_ESYNTAX, "a pcapng Interface Description Block is too short");
 	it.link = (int)number(reader, body.p, 2);
 	it.snapshot_length = (uint32_t)number(reader, body.p + 4, 4);
 	for (size_t at = INTERFACE_OPTIONS, size; at + 4 <= body.n; at += 4 + (size + 3) / 4 * 4) {
@@ -116,7 +116,8 @@ static int read_packet(const struct cf_pcapng *reader, uint64_t type, struct kw_
 		captured = number(reader, body.p + 12, 4);
 	}
 	if (id >= reader->ninterfaces)
-		return kt_fail(err, KT_ESYNTAX, "interface %zu is not described", id);
+		return kt_fail(err, KT_ESYNTAX,
+			       "a packet refers to interface %zu, which has no Interface Description Block", id);
 	it = &reader->interfaces[id];
 	if (is_simple && it->snapshot_length && captured > it->snapshot_length)
 		captured = it->snapshot_length;

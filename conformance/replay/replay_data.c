@@ -102,7 +102,7 @@ static void send_request(struct cf_sender *sender, const struct kw_object *reque
 
 	kw_object_describe(request, label, sizeof label);
 	if (request->fit == KW_FIT_TRUNCATED || request->bytes.n < KW_SIZE_FIELD) {
-		printf("%s: not sent: it is cut short\n", label);
+		printf("%s: not sent: the data is truncated\n", label);
 		sender->not_sent++;
 		return;
 	}
@@ -156,7 +156,7 @@ static void send_batch(void *arg, const struct cf_inspector *inspector, struct k
 
 	snprintf(label, sizeof label, "batch at offset %" PRId64, batch.baseOffset);
 	if (code == KT_ETRUNC && !invalid) {
-		printf("%s: not sent: it is cut short\n", label);
+		printf("%s: not sent: the data is truncated\n", label);
 		sender->not_sent++;
 	} else if (stored && !invalid && (batch.attributes & KW_A_CONTROL || batch.count == 0)) {
 		sender->markers++;
@@ -204,7 +204,7 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 		has_requests = true;
 	}
 	if (objects->skipped) {
-		printf("%zu bytes: not sent: they could not be identified\n", objects->skipped);
+		printf("%zu bytes: not sent: not recognized as a request or a batch\n", objects->skipped);
 		sender->not_sent++;
 	}
 	if (has_requests)
@@ -216,7 +216,7 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 	inspector.visitor = (struct cf_visitor){.entry = send_batch, .arg = sender};
 	if (cf_inspect_input(&inspector, input, NULL, sender->err) == 0 && input->kind == CF_IN_SEGMENT &&
 	    hides_batches(&input->stream)) {
-		printf("%s: later batches are not sent: none can be read from byte %zu on\n", input->path,
+		printf("%s: later batches are not sent: no batch can be read after byte %zu\n", input->path,
 		       input->stream.base);
 		sender->not_sent++;
 	}

@@ -24,7 +24,7 @@ enum {
 	X(SAME_BYTES, "same bytes")                                     \
 	X(SAME_ERRORS, "same error codes, different values")                \
 	X(SAME_FATE, "no response, as recorded")                          \
-	X(NOT_COMPARED, "sent, with nothing to compare")                \
+	X(NOT_COMPARED, "sent; no recorded response to compare with")   \
 	X(NOT_SENT, "not sent")                                         \
 	X(DIFFERENT, "DIFFERENT")
 
@@ -213,18 +213,20 @@ static enum fate compare(const struct cf_exchange *x, const struct kw_slice *was
 	if (was->n == is->n && memcmp(was->p, is->p, is->n) == 0)
 		return SAME_BYTES;
 	if (x->token || !cf_answer_known(x->api, x->response_version) || !cf_answer_known(x->api, version)) {
-		snprintf(text, size, "%zu bytes were recorded, and the response has %zu different ones", was->n, is->n);
+		snprintf(text, size, "the recorded response (%zu bytes) differs from the new response (%zu bytes)",
+			 was->n, is->n);
 		return DIFFERENT;
 	}
 	kw_arena_init(&arena, 0);
 	if (cf_answer_map(&a, x->api, x->response_version, was) != cf_answer_map(&b, x->api, version, is)) {
-		snprintf(text, size, "only one of the responses can be decoded");
+		snprintf(text, size, "either the recorded or the new response, but not both, can be decoded");
 		fate = DIFFERENT;
 	} else if (errors_differ(&a, &b, text, size)) {
 		fate = DIFFERENT;
 		/* A recording can have connections to a controller, which are replayed to a broker. */
 		if (x->api == KW_API_DescribeCluster && strstr(text, kw_error_name(KW_ERR_MISMATCHED_ENDPOINT_TYPE))) {
-			snprintf(text, size, "it was recorded on another kind of listener");
+			snprintf(text, size,
+				 "the request was recorded on a different listener type (broker or controller)");
 			fate = NOT_COMPARED;
 		}
 	} else {
@@ -260,13 +262,13 @@ static int check_correlation(const struct cf_exchange *x, const uint8_t *p, size
 	if (x->token || request->n < CORRELATION_AT + sizeof sent)
 		return 0;
 	if (n < sizeof got)
-		return kt_fail(why, KT_EPEER, "%zu bytes are too few for a correlation id", n);
+		return kt_fail(why, KT_EPEER, "the response has only %zu bytes, too few for a correlation id", n);
 	sent = kw_rd32(request->p + CORRELATION_AT);
 	got = kw_rd32(p);
 	if (got == sent || (was->n >= SIZE_FIELD + sizeof got && kw_rd32(was->p + SIZE_FIELD) == got))
 		return 0;
-	return kt_fail(why, KT_EPEER, "correlation id %d instead of "
-		       "%d", (int)(int32_t)got, (int)(int32_t)sent);
+	return kt_fail(why, KT_EPEER, "the response has correlation id %d instead of %d",
+		       (int)(int32_t)got, (int)(int32_t)sent);
 }
 
 static enum fate receive(struct replay *replay, struct live *live, const struct cf_exchange *x, char *text, size_t size)
@@ -279,7 +281,7 @@ static enum fate receive(struct replay *replay, struct live *live, const struct 
 	size_t n;
 
 	if (kc_read_frame(live->conn, deadline(replay), &p, &n, &why) || check_correlation(x, p, n, &why)) {
-		snprintf(text, size, "a response was recorded, now: %.200s", why.text);
+		snprintf(text, size, "the recording has a response, but the replay failed: %.200s", why.text);
 		end_live(live);
 		if (why.code == KT_EPEER)
 			replay->answered++;
@@ -317,7 +319,7 @@ static enum fate expect_end(const struct replay *replay, struct live *live, cons
 		return SAME_FATE;
 	}
 	snprintf(text, size, "the connection was closed in the recording, but now %s",
-		 kc_has_frame(live->conn) ? "there is a response" : "it is open");
+		 kc_has_frame(live->conn) ? "the broker sent a response" : "the connection stays open");
 	/* What came behind it waited for the same end. */
 	end_live(live);
 	return DIFFERENT;
@@ -341,7 +343,8 @@ static enum fate send_request(struct replay *replay, const struct cf_exchange *x
 		end_live(live);
 		if (!x->response && broker_ended(x))
 			return SAME_FATE;
-		snprintf(text, size, "was %s, now: %.200s", x->response ? "answered" : "taken", why.text);
+		snprintf(text, size, "the request was %s in the recording, but the replay failed: %.200s",
+			 x->response ? "answered" : "accepted", why.text);
 		return DIFFERENT;
 	}
 	return x->response ? receive(replay, live, x, text, size) : expect_end(replay, live, x, text, size);

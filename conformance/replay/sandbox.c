@@ -297,7 +297,9 @@ static int guard(struct cf_sandbox *sandbox, const struct kw_buf *frame, struct 
 		return err->code;
 	/* The broker would take the excess for another request, which the guard has not seen. */
 	if (kw_rd32(frame->p) < frame->n - KW_SIZE_FIELD)
-		return kt_fail(err, KT_EUSAGE, CF_NOT_CLUSTER_WIDE " (blocked a frame that is longer than its size)");
+		return kt_fail(err, KT_EUSAGE,
+			       CF_NOT_CLUSTER_WIDE " (blocked a frame that is longer than its size "
+						   "field declares)");
 	link = *broker;
 	link.request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	/* The target has not shown that it honours this flag. */

@@ -87,7 +87,8 @@ static void put_legend(FILE *out)
 	      "leniently. <b class=\"level\">may</b> and <b class=\"level\">observe</b>: it is only "
 	      "recorded.</dd><dt>origin</dt><dd>The source of a requirement. <b class=\"origin\">kafka</b>: the "
 	      "behavior of Apache Kafka. <b class=\"origin\">proposal</b>: the text of a KIP. <b "
-	      "class=\"origin\">kit</b>: a decision of kassay where a KIP is silent.</dd></dl></details>\n", out);
+	      "class=\"origin\">kit</b>: a decision of kassay where a KIP leaves the behavior "
+	      "open.</dd></dl></details>\n", out);
 }
 
 static void put_filters(FILE *out, const struct matrix *m)

@@ -287,12 +287,14 @@ json_t *cf_remarks(json_t *result)
 	json_t *remarks = json_array(), *target = json_object_get(result, "target");
 
 	if (*cf_text(target, "releaseProfile"))
-		json_array_append_new(remarks, json_sprintf("known differences of this Kafka release: %s",
+		json_array_append_new(remarks, json_sprintf("applied the profile of known differences for this Kafka "
+							    "release: %s",
 							    cf_text(target, "releaseProfile")));
 	add_remark(remarks, result, "retriedAfter", "retriedAfter", "repeated after a retriable error:");
-	add_remark(remarks, result, "leftBehind", "leftBehind", "left behind by");
-	add_remark(remarks, result, "unrestored", "leftBehind", "THE CLUSTER IS STILL CHANGED by");
+	add_remark(remarks, result, "leftBehind", "leftBehind", "test resources not deleted after case");
+	add_remark(remarks, result, "unrestored", "leftBehind", "CLUSTER CHANGE NOT REVERTED after case");
 	if (cf_flag(target, "keepsTopics"))
-		json_array_append_new(remarks, json_string("left behind: all topics, because they cannot be deleted"));
+		json_array_append_new(remarks, json_string("all test topics remain on the broker, because it does not "
+							   "allow deleting topics"));
 	return remarks;
 }

@@ -63,7 +63,7 @@ static void print_cluster_changes(FILE *out, const struct plan *plan)
 		fputc('\n', out);
 	}
 	if (plan->withheld)
-		fprintf(out, "%zu more would run with --cluster-wide.\n", plan->withheld);
+		fprintf(out, "%zu more cases would run with --cluster-wide.\n", plan->withheld);
 }
 
 static void print_acls(FILE *out, const struct plan *plan, const char *prefix)
@@ -72,7 +72,7 @@ static void print_acls(FILE *out, const struct plan *plan, const char *prefix)
 	const char *operation;
 	json_t *cases;
 
-	fputs("\nACLs needed (a case that lacks one is unsupported):\n", out);
+	fputs("\nACLs needed (a case whose ACL is missing is reported as unsupported):\n", out);
 	kt_table_init(&table, "resource", "prefix", "operation", "cases", NULL);
 	for (enum cf_resource resource = CF_TOPIC; resource <= CF_CLUSTER; resource++) {
 		json_object_foreach (plan->operations[resource], operation, cases) {

@@ -39,7 +39,7 @@ static void save_value(json_t *saved, json_t *current, const char *name, struct 
 	if (err->code || json_object_get(saved, name))
 		return;
 	if (json_is_null(value))
-		kt_fail(err, KT_EPEER, "%s is sensitive", name);
+		kt_fail(err, KT_EPEER, "%s is a sensitive config, so its value cannot be read", name);
 	else
 		json_object_set(saved, name, value ? value : json_null());
 }
@@ -79,7 +79,8 @@ void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *re
 			save_resource(run, resource, replaces_all, &err);
 	if (err.code)
 		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
-			 "blocked a change of broker configs that could not be undone: %.300s", err.text);
+			 "the broker config change was not sent, because it could not be reverted afterwards: %.300s",
+			 err.text);
 }
 
 static bool has_value(struct cf_link *link, const char *resource, const char *name, json_t *value)
@@ -111,7 +112,7 @@ static int restore_value(struct cf_link *link, const char *resource, const char 
 		if (cf_error_code(result))
 			kt_fail(err, KT_EPEER, "%s", cf_error_text(result, why, sizeof why));
 		else if (kc_now_ms() > deadline)
-			kt_fail(err, KT_ETIMEOUT, "the broker still reports another value");
+			kt_fail(err, KT_ETIMEOUT, "the broker does not report the original value");
 		else
 			poll(NULL, 0, POLL_MS);
 	}

@@ -37,7 +37,8 @@ static void list_ids(json_t *rows, char *note, size_t size)
 
 void cf_acquit(json_t *row)
 {
-	set_verdict(row, CF_INCONCLUSIVE, "the target was lost while this case and others were running");
+	set_verdict(row, CF_INCONCLUSIVE,
+		    "the broker crashed or stopped responding while this case and others were running");
 	json_object_del(row, "crashed");
 }
 
@@ -55,7 +56,7 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s", when, after);
 	set_verdict(row, CF_FAIL, reason);
 	json_object_set_new(row, "crashed", json_true());
-	set_verdict(step, CF_FAIL, "the last request before the target was lost");
+	set_verdict(step, CF_FAIL, "the last request before the broker stopped responding");
 	json_object_set_new(step, "verb", json_string("crash"));
 	json_array_append(json_object_get(row, "steps"), step);
 }
@@ -80,9 +81,11 @@ size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 	row = json_array_get(suspects, culprit);
 	convict(row, certain ? "this case" : "this case or a concurrent one", after, sizeof after);
 	if (certain) {
-		snprintf(note, size, "The target was lost during %s%s.", cf_text(row, "id"), after);
+		snprintf(note, size, "The broker stopped responding during %s%s.", cf_text(row, "id"), after);
 	} else {
-		snprintf(note, size, "The target was lost during one of these cases (--jobs 1 shows which): ");
+		snprintf(note, size,
+			 "The broker stopped responding during one of these cases (--jobs 1 shows "
+			 "which): ");
 		list_ids(suspects, note, size);
 	}
 	return culprit;
@@ -100,7 +103,7 @@ json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size)
 
 	convict(row, "set-up", after, sizeof after);
 	json_object_del(row, CF_LAST_REQUEST);
-	snprintf(note, size, "The target was lost during set-up%s.", after);
+	snprintf(note, size, "The broker stopped responding during set-up%s.", after);
 	return cf_redact_take(row);
 }
 
@@ -129,11 +132,13 @@ int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop
 	if (cf_target_is_alive(target))
 		return 0;
 	if (!*stop && may_restart(target)) {
-		fputs("conformance run: the target is lost; running the profile's restart command\n", stderr);
+		fputs("conformance run: the broker stopped responding; running the profile's restart command\n",
+		      stderr);
 		if (cf_restart_command(target, NULL, err))
 			return err->code;
 	} else if (!*stop && target->profile->recovery_ms > 0) {
-		fprintf(stderr, "conformance run: the target is lost; waiting up to %d s for it to come back\n",
+		fprintf(stderr,
+			"conformance run: the broker stopped responding; waiting up to %d s for it to come back\n",
 			target->profile->recovery_ms / 1000);
 	}
 	for (int64_t deadline = kc_now_ms() + target->profile->recovery_ms; !*stop;) {
@@ -142,5 +147,5 @@ int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop
 		if (kc_now_ms() >= deadline)
 			break;
 	}
-	return kt_fail(err, KT_ETIMEOUT, "the target did not come back");
+	return kt_fail(err, KT_ETIMEOUT, "the broker did not come back");
 }

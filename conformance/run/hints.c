@@ -43,9 +43,9 @@ static size_t known_to(const char *defaults, const char *file, json_t *rows)
 
 static void tell_profile(FILE *out, size_t known, size_t failures, const char *profile)
 {
-	fprintf(out, "%zu of the %zu failures %s as --profile ", known, failures, known == 1 ? "is" : "are");
+	fprintf(out, "%zu of the %zu failures %s expected with --profile ", known, failures, known == 1 ? "is" : "are");
 	kt_put_clean(out, profile);
-	fputs(" expects\n", out);
+	fputs("\n", out);
 }
 
 static void hint_profile(FILE *out, json_t *rows, const char *data, size_t failures)

@@ -143,7 +143,7 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct cf_judgement j;
 
 	if (cf_step_ask(run, step, out, &err) == 0 && run->skipped)
-		return judgement(CF_PASS, "skipped: this step is not possible after the previous ones");
+		return judgement(CF_PASS, "step skipped: the earlier steps left a state in which it cannot run");
 	if (err.code == KT_OK)
 		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
 									    : judge_success(out);
@@ -280,12 +280,12 @@ bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_tar
 	}
 	if (cas->min_level >= 0 && (target->level < cas->min_level || target->level > cas->max_level)) {
 		snprintf(why, sizeof why,
-			 "metadata.version is %d, the case needs %d to %d", target->level, cas->min_level,
+			 "metadata.version is %d, but the case needs %d to %d", target->level, cas->min_level,
 			 cas->max_level);
 		return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
 	if (cf_each_variable(cas->doc.root, find_missing, &missing)) {
-		snprintf(why, sizeof why, "the profile has no name for %s", missing.name);
+		snprintf(why, sizeof why, "the profile defines no config name for %s", missing.name);
 		return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
 	if (!target->cluster_wide && cf_case_changes_cluster(cas))
@@ -414,7 +414,8 @@ static struct cf_judgement allow_for_hidden_settings(const struct cf_run *run, s
 	for (size_t i = 0; j.verdict == CF_FAIL && run->target->settings_denied && i < cas->nneeds; i++) {
 		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
 			continue;
-		snprintf(why, sizeof why, "missing ACL: DescribeConfigs on Cluster; %s could explain a difference",
+		snprintf(why, sizeof why, "missing ACL: DescribeConfigs on Cluster; without it %s cannot be read, and "
+					  "its value could explain the unexpected result",
 			 need.name);
 		return judgement(CF_UNSUPPORTED, why);
 	}

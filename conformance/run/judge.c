@@ -26,9 +26,9 @@ static const char *why_unanswered(const struct cf_outcome *out)
 	case CF_SILENT:
 		return "the connection stayed open and silent";
 	case CF_KEPT:
-		return "none came in time, although the next request was served";
+		return "the broker sent no response in time, although it responded to the next request";
 	default:
-		return "none came";
+		return "the broker sent no response";
 	}
 }
 

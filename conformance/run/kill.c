@@ -99,7 +99,7 @@ static json_t *run_one(const struct cf_killer *killer, const char *mutant, size_
 	json_t *rows = run(killer, mutant, killer->levels[i], (struct cf_items){&item, 1}, mishap);
 
 	if (!rows)
-		snprintf(mishap->err.path, sizeof mishap->err.path, "%s alone", item.instance.id);
+		snprintf(mishap->err.path, sizeof mishap->err.path, "while running only %s", item.instance.id);
 	return rows;
 }
 

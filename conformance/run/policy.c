@@ -86,6 +86,11 @@ static const struct {
 	{"crc says ", "the stored crc is "},
 	{"records.length", "records.bytes"},
 	{"the answer to ", "the response to "},
+	{"on: no answer", "on: no response"},
+	{"the answer does not tell", "the Fetch response omits"},
+	{"further requests with", "more Fetch requests"},
+	{"the target does not answer", "the broker no longer responds"},
+	{"and no request awaits", "but no request is waiting"},
 };
 
 static bool has_prefix(const char *text, const char *prefix)

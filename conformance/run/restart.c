@@ -181,10 +181,13 @@ static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err
 
 		if (!isalpha((unsigned char)*name) || !is_plain(name) ||
 		    !(is_plain(json_string_value(value)) || is_profile_name(run->target->profile, value)))
-			kt_fail(err, KT_EUSAGE, "set.%s: name and value must be text of letters, digits and ._-,:/#",
+			kt_fail(err, KT_EUSAGE, "set.%s: name and value must be strings of letters, digits and ._-,:/#",
 				name);
 		else if (source == CF_SOURCE_DYNAMIC_BROKER || source == CF_SOURCE_DYNAMIC_DEFAULT)
-			kt_fail(err, KT_EABSENT, "%s has a dynamic value, which overrides static ones", name);
+			kt_fail(err, KT_EABSENT,
+				"%s is set as a dynamic config, which would override the static value "
+				"set by the restart",
+				name);
 		else if (!json_equal(value, json_object_get(original, "value")))
 			json_object_set(changes, name, value);
 	}

@@ -110,7 +110,7 @@ static void trim_list(json_t *step, const char *name, size_t max)
 
 		if (n <= max * 2)
 			continue;
-		snprintf(more, sizeof more, "... %zu bytes in all", n / 2);
+		snprintf(more, sizeof more, "... %zu bytes in total", n / 2);
 		json_array_set_new(list, i, json_sprintf("%.*s%s", (int)max * 2, json_string_value(hex), more));
 	}
 }

@@ -19,7 +19,7 @@ static struct cf_link *keep_link(struct cf_run *run, const char *actor, const st
 		kept++;
 	if (kept == end) {
 		if (run->nlinks == CF_LINKS) {
-			kt_fail(err, KT_ELIMIT, "a case has at most %d connections", CF_LINKS);
+			kt_fail(err, KT_ELIMIT, "a case can open at most %d connections", CF_LINKS);
 			return NULL;
 		}
 		run->nlinks++;
@@ -158,7 +158,9 @@ static struct cf_link *route_by_word(struct cf_run *run, const char *word, struc
 			"\"%s\"",
 			word);
 	else if (to.role >= CF_TO_LEADER && !to.name)
-		kt_fail(err, KT_EUSAGE, "to \"leader\" needs \"topic\", to \"coordinator\" needs \"transactionalId\"");
+		kt_fail(err, KT_EUSAGE,
+			"\"to\": \"leader\" requires \"topic\", and \"to\": \"coordinator\" requires "
+			"\"transactionalId\"");
 	return err->code ? NULL : cf_run_route(run, run->actor, to, err);
 }
 

@@ -33,7 +33,7 @@ static json_t *disabled_row(const struct cf_item *item)
 	if (strcmp(item->disabled_by, CF_NOT_DESTRUCTIVE) == 0)
 		snprintf(reason, sizeof reason, "%s", item->disabled_by);
 	else
-		snprintf(reason, sizeof reason, "skipped by \"%.160s\"", item->disabled_by);
+		snprintf(reason, sizeof reason, "skipped by the pattern \"%.160s\"", item->disabled_by);
 	return json_pack("{s:s, s:s, s:o, s:s, s:i, s:[]}", "id", item->instance.id, "verdict", "disabled", "reason",
 			 cf_clean_json(reason), "alternative", "", "ms", 0, "steps");
 }
@@ -262,7 +262,8 @@ static void supervise(struct cf_runner *runner, struct work *work)
 			 cf_text(first, "reason"));
 	} else if (sanity && cf_row_verdict(first) == CF_INCONCLUSIVE) {
 		snprintf(runner->stopped, sizeof runner->stopped,
-			 "The sanity case could not run, so the run stopped; --skip 'sanity.*' runs the others.");
+			 "The initial sanity check (create, write and read a topic) could not run, so the run stopped; "
+			 "use --skip 'sanity.*' to run the other cases.");
 	}
 }
 

@@ -153,9 +153,10 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 	if (chosen == 0 && selection->origin)
 		return kt_fail(err, KT_EUSAGE, "no selected case has the origin %s", selection->origin);
 	if (chosen == 0 && !selection->rerun)
-		return kt_fail(err, KT_EUSAGE, "no case is selected: invariants are checked while other cases run");
+		return kt_fail(err, KT_EUSAGE, "no case is selected: the selection has only invariants, which are "
+					       "checked during other cases and cannot run alone");
 	if (chosen == 0)
-		return kt_fail(err, KT_EUSAGE, "no case is selected: for the failures in that result, %s",
+		return kt_fail(err, KT_EUSAGE, "no case is selected: among the failures in the --rerun result, %s",
 			       selection->only->n ? "--only matches no case" : "the suite has no case");
 	add_sanity(suite, profile, selection, items, CF_AT_END);
 	return 0;

@@ -116,11 +116,13 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 	json_t *response = NULL;
 
 	if (json_array_size(configs) > 0)
-		return kt_fail(err, KT_EABSENT, "the target does not list CreateTopics, so topics cannot have configs");
+		return kt_fail(err, KT_EABSENT,
+			       "the target does not support CreateTopics, so a topic with configs cannot be created");
 	if (link && cf_link_call(link, KW_API_Metadata, CF_LATEST, json_pack("{s:[{s:s}]}", "topics", "name", name),
 				 &response, err) == 0 &&
 	    (int)json_array_size(cf_at(response, "topics[0].partitions")) < partitions)
-		kt_fail(err, KT_EABSENT, "the target does not list CreateTopics, and auto-creates too few partitions");
+		kt_fail(err, KT_EABSENT, "the target does not support CreateTopics, and its auto-created topics have "
+					 "too few partitions for this case");
 	cf_append_unique(run->topics, json_string(name));
 	json_decref(response);
 	return err->code;
@@ -164,7 +166,7 @@ static bool serves(struct cf_run *run, const char *name, int partitions, struct 
 				      asked), &answer, err);
 	else if (link && cf_link_call(link, KW_API_Metadata, CF_LATEST, metadata_request(name), &answer, err) == 0 &&
 		 !cf_at(answer, "topics[0].partitions[0]"))
-		kt_fail(err, KT_EPEER, "Metadata lists no partition");
+		kt_fail(err, KT_EPEER, "the Metadata response has no partitions for the topic");
 	json_array_foreach(cf_at(answer, "topics[0].partitions"), i, row)
 		if (cf_error_code(row))
 			kt_fail(err, KT_EPEER, "%s returned %s", version >= 0 ? "ListOffsets" : "Metadata",
@@ -245,8 +247,8 @@ static int append_roles(struct cf_run *run, json_t *spec, char *name, size_t siz
 	comma = strchr(name, ',');
 	if (comma)
 		*comma = '.';
-	return strchr(name, ',') ? kt_fail(err, KT_EABSENT, "a topic's name can select at most two "
-					   "validators") : err->code;
+	return strchr(name, ',') ? kt_fail(err, KT_EABSENT, "this target selects validators by topic name, which "
+							    "allows at most two validators per topic") : err->code;
 }
 
 static void find_append(void *found, const struct cf_access *access)

@@ -23,7 +23,7 @@ static json_t *failure_row(const struct cf_invariant *invariant, json_t *first, 
 
 	json_object_update(step, violation_in(first, invariant));
 	reason = json_sprintf("%s: %s (in %zu %s %s)", cf_text(step, "api"), cf_text(step, "reason"), count,
-			      count == 1 ? "case," : "cases, first", cf_text(first, "id"));
+			      count == 1 ? "case," : "cases, first in", cf_text(first, "id"));
 	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:s, s:i, s:[o]}", "id", invariant->id, "family",
 			 CF_INVARIANTS, "title", invariant->title, "level", "must", "verdict", "fail", "reason", reason,
 			 "alternative", "", "foundIn", cf_text(first, "id"), "ms", 0, "steps", step);

@@ -160,8 +160,8 @@ static void describe_denial(struct cf_run *run, const struct cf_sent_request *re
 	char pattern[80] = "";
 
 	if (code == KW_ERR_POLICY_VIOLATION || code == KW_ERR_TOPIC_DELETION_DISABLED) {
-		snprintf(seen->denied, sizeof seen->denied, "policy: %s returned %s", kw_api_name(request->api),
-			 kw_error_name(code));
+		snprintf(seen->denied, sizeof seen->denied, "denied by a broker policy: %s returned %s",
+			 kw_api_name(request->api), kw_error_name(code));
 		return;
 	}
 	if (code == KW_ERR_TOPIC_AUTHORIZATION_FAILED)

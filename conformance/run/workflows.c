@@ -37,7 +37,7 @@ static json_t *why_not_offered(const struct cf_workflow *workflow, json_t *apis)
 		if (!max || json_integer_value(max) < 0)
 			snprintf(missing + used, sizeof missing - used, "%s%s", used ? ", " : "", *api);
 	}
-	return *missing ? json_sprintf("the broker does not list %s", missing) : NULL;
+	return *missing ? json_sprintf("the broker does not list %s in ApiVersions", missing) : NULL;
 }
 
 /* A case counts as run if each of its versions was either judged or unsupported, and at least one was judged. */
@@ -82,7 +82,7 @@ static json_t *why_untested(const struct cf_workflow *workflow, const struct cf_
 			return reason;
 		has_core = true;
 	}
-	return has_core ? NULL : json_string("the suite has no core case for it");
+	return has_core ? NULL : json_string("the suite has no core case that tests this workflow");
 }
 
 /* If every case is unsupported for the same reason, that reason is clearer without a case's id. */

@@ -70,8 +70,9 @@ static void print_skips(const struct cf_scan_report *report)
 		fputs("  ", stdout);
 		kt_put_clean(stdout, json_string_value(json_object_get(skip, "command")));
 		if (others)
-			printf("\n    This also skips the %lld record%s between the committed offset and them.", others,
-			       plural(others));
+			printf("\n    This also skips the %lld record%s between the committed offset and the invalid "
+			       "records.",
+			       others, plural(others));
 		putchar('\n');
 	}
 }

@@ -99,7 +99,8 @@ static int find_span(struct cf_scan *scan, int32_t partition, struct kt_err *err
 		return err->code;
 	span->committed = scan->group && span->start >= span->first && span->start <= high_watermark;
 	if (scan->group && !span->committed && span->first < span->end)
-		cf_scan_report_note(scan->report, "group '%s' has %s partition %d, which is read from its start",
+		cf_scan_report_note(scan->report,
+				    "group '%s' has %s partition %d, so the partition is read from its start",
 				    scan->group, span->start < 0 ? "no committed offset for" : "an offset outside of",
 				    (int)partition);
 	else if (span->start > high_watermark && !scan->group)
@@ -273,8 +274,10 @@ static void note_format_change(struct cf_scan *scan)
 
 	if (later)
 		cf_scan_report_note(scan->report,
-				    "the first values %s, but most are %s, from partition %d, offset %" PRId64
-				    "; if the first ones are right, the others are the poison records",
+				    "the first record values %s, but most values are %s, starting at partition %d, "
+				    "offset %" PRId64
+				    "; if the first format is the intended format, the later records are the "
+				    "invalid records",
 				    first->tagged ? "have a schema id" : "are JSON", kp_shape_names[later->shape],
 				    (int)later->partition, later->offset);
 }
@@ -346,7 +349,7 @@ void cf_scan_run(struct cf_scan *scan)
 				    totals->aborted == 1 ? "was" : "were");
 	if (totals->aborted_invalid)
 		cf_scan_report_note(scan->report,
-				    "invalid records among them: %" PRId64
+				    "invalid records in aborted transactions: %" PRId64
 				    ", the first at %s. Java consumers read them "
 				    "by default; --isolation-level read_uncommitted lists them",
 				    totals->aborted_invalid, scan->first_aborted);

@@ -60,7 +60,8 @@ static int add_block(const struct scope *outer, struct kt_obj *block)
 	uint64_t random;
 
 	if (++scope.depth > DEPTH_MAX)
-		return kt_obj_fail(block, NULL, KT_ELIMIT, "blocks nest at most %d deep", DEPTH_MAX);
+		return kt_obj_fail(block, NULL, KT_ELIMIT, "blocks of steps can be nested at most %d levels deep",
+				   DEPTH_MAX);
 	if (choices == 0 && json_array_size(json_object_get(block->json, "steps")) == 0)
 		return kt_obj_fail(block, NULL, KT_EUSAGE,
 				   "a block needs \"steps\" or \"oneOf\" with at least one step");
@@ -85,7 +86,7 @@ static int add_block(const struct scope *outer, struct kt_obj *block)
 static int add_element(const struct scope *scope, struct kt_obj *obj)
 {
 	if (scope->steps->n >= STEPS_MAX)
-		return kt_obj_fail(obj, NULL, KT_ELIMIT, "a case has at most %d steps", STEPS_MAX);
+		return kt_obj_fail(obj, NULL, KT_ELIMIT, "a case can have at most %d steps", STEPS_MAX);
 	if (json_object_get(obj->json, "repeat") || json_object_get(obj->json, "steps") ||
 	    json_object_get(obj->json, "oneOf"))
 		return add_block(scope, obj);

@@ -178,7 +178,7 @@ static int read_levels(struct cf_case *cas, struct kt_obj *obj)
 	if (!kt_obj_array(obj, "levels", &arr))
 		return obj->err->code;
 	if (arr.n != 2)
-		return kt_obj_fail(obj, "levels", KT_EUSAGE, "must be the lowest and the highest level");
+		return kt_obj_fail(obj, "levels", KT_EUSAGE, "must be [lowest, highest] metadata.version level");
 	if (kt_arr_int(&arr, 1, 32767, &cas->min_level))
 		kt_arr_int(&arr, cas->min_level, 32767, &cas->max_level);
 	return obj->err->code;
@@ -344,7 +344,8 @@ static int add_case(struct cf_suite *suite, const char *file, struct kt_err *err
 		return err->code;
 	other = find_case(suite, cas->id);
 	if (other) {
-		kt_json_fail(&cas->doc, "$.id", err, KT_EUSAGE, "%s has the id \"%s\" too", other->file, cas->id);
+		kt_json_fail(&cas->doc, "$.id", err, KT_EUSAGE, "duplicate case id: %s also has the id \"%s\"",
+			     other->file, cas->id);
 		cf_case_free(cas);
 		return err->code;
 	}

@@ -50,7 +50,7 @@ static void check_place(struct lint *lint)
 	if (n < m || strcmp(cas->file + n - m, end) != 0)
 		find(lint, cas->file, "the case %s belongs in cases%s", cas->id, end);
 	if (!cf_family_find(&lint->suite->reg, cas->family))
-		find(lint, cas->file, "no requirements/%s.json describes the family", cas->family);
+		find(lint, cas->file, "the case's family has no file requirements/%s.json", cas->family);
 }
 
 /* It says how much a failure matters, so readers look for it first. */
@@ -241,7 +241,8 @@ static void check_steps(struct lint *lint)
 		char path[80];
 
 		if (!has_strict(step))
-			find(lint, cas->file, "%s: one alternative must be strict", step->path);
+			find(lint, cas->file, "%s: at least one expected outcome must be strict, not lenient",
+			     step->path);
 		snprintf(path, sizeof path, "%s.%s", step->path, step->verb->name);
 		check_batches(lint, step->args, path);
 		check_requests(lint, step);
@@ -279,7 +280,8 @@ static void check_topics(struct lint *lint)
 		for (size_t i = 0; i < sizeof compaction_configs / sizeof *compaction_configs; i++)
 			if (!json_object_get(json_object_get(spec, "configs"), compaction_configs[i]) &&
 			    !json_object_get(json_object_get(spec, "optionalConfigs"), compaction_configs[i]))
-				find(lint, cas->file, "topics.%s is compacted, and leaves %s to the broker's default",
+				find(lint, cas->file, "topics.%s is compacted, so it must set %s instead of relying on "
+						      "the broker's default",
 				     topic, compaction_configs[i]);
 }
 
@@ -299,7 +301,7 @@ static int check_variable(void *arg, const char *name)
 	for (size_t i = 0; i < steps->n; i++)
 		if (json_object_get(steps->v[i].capture, name) || json_object_get(steps->v[i].vars, name))
 			return 0;
-	find(lint, lint->cas->file, "nothing sets the variable $%s", name);
+	find(lint, lint->cas->file, "no step sets the variable $%s", name);
 	return 0;
 }
 

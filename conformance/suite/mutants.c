@@ -167,15 +167,17 @@ size_t cf_mutant_book_lint(const struct cf_mutant_book *book, const struct cf_su
 		found += check_list(book, &book->v[i], suite, fn, arg);
 	for (size_t i = 0; i < suite->ninstances; i++) {
 		const struct cf_instance *instance = &suite->instances[i];
-		char text[200];
+		char text[300];
 
 		if (!cf_mutant_wanted(instance) || cf_mutant_kills(book, instance) != cf_mutant_lists(none, instance))
 			continue;
 		if (cf_mutant_lists(none, instance))
 			snprintf(text, sizeof text,
-				 "a mutant makes %s fail: remove it from mutants/none.json", instance->id);
+				 "a mutant now makes case %s fail: remove the case from mutants/none.json, the list of "
+				 "cases without a mutant", instance->id);
 		else
-			snprintf(text, sizeof text, "no mutant makes %s fail", instance->id);
+			snprintf(text, sizeof text, "no mutant (deliberate fakebroker bug) makes case %s fail",
+				 instance->id);
 		fn(arg, instance->cas->file, text);
 		found++;
 	}

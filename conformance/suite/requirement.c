@@ -39,7 +39,7 @@ static int read_row(struct cf_register *reg, struct kt_obj *obj, size_t family)
 	if (!in_family(row.id, reg->families[family].name))
 		return kt_obj_fail(obj, "id", KT_EUSAGE, "must begin with \"%s.\"", reg->families[family].name);
 	if (cf_requirement_find(reg, row.id))
-		return kt_obj_fail(obj, "id", KT_EUSAGE, "there are two requirements \"%s\"", row.id);
+		return kt_obj_fail(obj, "id", KT_EUSAGE, "duplicate requirement id \"%s\"", row.id);
 	place = add(reg);
 	if (!place)
 		return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");

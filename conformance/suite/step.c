@@ -203,7 +203,8 @@ static int read_expect(struct cf_step *step, struct kt_obj *obj)
 		if (read_alternative(alt, &sub))
 			break;
 		if (!alt->name)
-			return kt_obj_fail(&sub, NULL, KT_EUSAGE, "each of several alternatives needs a name");
+			return kt_obj_fail(&sub, NULL, KT_EUSAGE,
+					   "if a step has several expected outcomes, each needs a name");
 	}
 	return obj->err->code;
 }
@@ -219,7 +220,7 @@ static const struct cf_verb *find_verb(const struct cf_verb *verbs, struct kt_ob
 			continue;
 		if (found) {
 			kt_obj_fail(obj, verb->name, KT_EUSAGE,
-				    "a step can have only one verb, and this one already has \"%s\"", found->name);
+				    "a step can have only one verb, and this step already has \"%s\"", found->name);
 			return NULL;
 		}
 		found = verb;
@@ -287,11 +288,14 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 	if (!step->actor)
 		return kt_obj_fail(obj, "as", KT_EUNKNOWN, "the variable must be a name from the block's \"draw\"");
 	if (strlen(step->actor) > ACTOR_MAX)
-		return kt_obj_fail(obj, "as", KT_ELIMIT, "an actor's name has at most %d characters", ACTOR_MAX);
+		return kt_obj_fail(obj, "as", KT_ELIMIT,
+				   "the name of an actor (a simulated client) can have at most %d characters",
+				   ACTOR_MAX);
 	if (kt_obj_done(obj))
 		return obj->err->code;
 	if (json_is_false(json_object_get(step->args, "await")) && step->nalternatives)
-		return kt_obj_fail(obj, "expect", KT_EUSAGE, "belongs to the step that receives the response");
+		return kt_obj_fail(obj, "expect", KT_EUSAGE,
+				   "must be on the `receive` step, because this step does not wait for the response");
 	if (step->verb->need_expect && step->nalternatives == 0 && !json_is_false(json_object_get(step->args, "await")))
 		return kt_obj_fail(obj, NULL, KT_EUSAGE, "\"%s\" needs \"expect\"", step->verb->name);
 	return 0;

@@ -82,7 +82,7 @@ static int read_line(int fd, char *line, size_t size, struct kt_err *err)
 		if (got < 0 && errno == EINTR)
 			continue;
 		if (got <= 0)
-			return kt_fail(err, KT_ESYS, "the fakebroker does not start");
+			return kt_fail(err, KT_ESYS, "the fakebroker failed to start");
 		if (line[n] == '\n')
 			break;
 		n++;
@@ -229,7 +229,8 @@ json_t *cf_fake_list(const char *program, const char *what, struct kt_err *err)
 		if (kt_json_parse(&doc, "--list", text, n, NULL) == 0 && json_is_array(doc.root))
 			list = json_incref(doc.root);
 		else
-			kt_fail(err, KT_ESYS, "%s is not a fakebroker: `--list %s --json` lists none", program, what);
+			kt_fail(err, KT_ESYS, "%s is not a fakebroker: `--list %s --json` returned no entries",
+				program, what);
 		kt_json_fini(&doc);
 	}
 	free(text);

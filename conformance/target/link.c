@@ -106,7 +106,7 @@ int cf_link_version(struct cf_link *link, int api, int version, int max, struct 
 		version = kc_version(link->conn, api, max);
 		if (version < 0)
 			kt_fail(err, KT_EABSENT,
-				"the target lists no version of %s that the kit knows", kw_api_name(api));
+				"the target supports no version of %s that kassay implements", kw_api_name(api));
 		return version;
 	}
 	if (!kc_advertised(link->conn, api, &low, &high))
@@ -298,7 +298,8 @@ static int check_correlation(struct cf_link *link, int32_t got, struct kt_err *e
 	if (!cf_due_settle(&link->due, got))
 		link->unasked = true;
 	if (!due)
-		return kt_fail(err, KT_ECORRUPT, "correlation id %d, and no request awaits an answer", (int)got);
+		return kt_fail(err, KT_ECORRUPT, "correlation id %d, but no request is waiting for a response",
+			       (int)got);
 	if (got != sent)
 		return kt_fail(err, KT_ECORRUPT, "correlation id %d instead of "
 			       "%d", (int)got, (int)sent);

@@ -59,7 +59,7 @@ json_t *cf_negotiate(const struct kc_conn *conn, struct cf_port *port, struct cf
 		json_decref(copy);
 	}
 	if (misfit)
-		kt_fail(err, KT_EABSENT, "the target lists %s %d to %d, and version %d cannot carry this step's %s",
+		kt_fail(err, KT_EABSENT, "the target lists %s %d to %d, and version %d has no field for this step's %s",
 			kw_api_name(port->api), low, high, port->version, misfit);
 	else
 		explain(port->api, low, high, versions, err);

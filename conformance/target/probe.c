@@ -132,7 +132,7 @@ static bool take_listener(struct cf_target *target, json_t *quorum, struct kt_er
 	snprintf(path, sizeof path, "nodes[nodeId=%d].listeners[0]", (int)json_integer_value(leader));
 	listener = cf_at(quorum, path);
 	if (!listener)
-		kt_fail(err, KT_ENET, "DescribeQuorum names no listener of the leader");
+		kt_fail(err, KT_ENET, "DescribeQuorum returned no listener for the active controller");
 	else
 		cf_node_address(listener, target->controller_host, &target->controller_port, err);
 	target->controller_id = (int)json_integer_value(leader);
@@ -194,7 +194,8 @@ static void probe_registration(struct cf_target *target)
 		found(target, CF_CAN_STATIC_CONFIGS, false, "the profile sets staticConfigs to false");
 	else if (!target->profile->registration.nfields)
 		found(target, CF_CAN_STATIC_CONFIGS, true,
-		      "the controller lists BrokerRegistration %d to %d; the kit's layout is assumed", min, max);
+		      "the controller lists BrokerRegistration %d to %d; kassay's wire format for static configs "
+		      "is assumed", min, max);
 }
 
 /* Behind a port mapping, the advertised address may be that of another cluster's controller. */
@@ -222,8 +223,8 @@ static void probe_controller(struct cf_target *target)
 
 	find_controller(target);
 	if (!target->can[CF_CAN_CONTROLLER].present) {
-		found(target, CF_CAN_REGISTRATION, false, "there is no controller listener to ask");
-		found(target, CF_CAN_STATIC_CONFIGS, false, "there is no controller listener to ask");
+		found(target, CF_CAN_REGISTRATION, false, "no controller listener is known");
+		found(target, CF_CAN_STATIC_CONFIGS, false, "no controller listener is known");
 		return;
 	}
 	link = cf_target_controller(target);
@@ -256,7 +257,7 @@ static json_t *broker_config(json_t *described, const char *name)
 static void lists_config(struct cf_target *target, enum cf_capability capability, json_t *described, const char *name)
 {
 	if (!name)
-		found(target, capability, false, "the profile names no such config");
+		found(target, capability, false, "the profile names no config for this capability");
 	else if (!broker_config(described, name))
 		found(target, capability, false,
 		      "DescribeConfigs of broker %d does not list %s", target->broker_id, name);
@@ -279,7 +280,8 @@ static void find_observations(struct cf_target *target, json_t *described)
 		found(target, CF_CAN_OBSERVATIONS, true, "the profile names %s", given);
 	} else if (!own) {
 		found(target, CF_CAN_OBSERVATIONS, false,
-		      "the profile names no file, and DescribeConfigs of broker %d does not list %s", target->broker_id,
+		      "the profile names no observation file, and DescribeConfigs of broker %d does not list %s",
+		      target->broker_id,
 		      config);
 	} else if (access(dir, R_OK | X_OK) != 0) {
 		found(target, CF_CAN_OBSERVATIONS, false, "%s is %s, which does not exist on this "
@@ -374,13 +376,13 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 	bool listed = name && broker_config(described, name);
 
 	if (!name)
-		found(target, capability, false, "the profile names no such config");
+		found(target, capability, false, "the profile names no config for this capability");
 	else if (described)
 		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
 		      listed ? "lists" : "does not list", name);
 	else
-		found(target, capability, false, "cannot read any topic's configs; a run detects this with a topic of "
-		      "its own");
+		found(target, capability, false, "cannot read any topic's configs; `conformance run` detects this "
+						 "capability by creating a test topic");
 	target->can[capability].uncertain = name && !described;
 }
 
@@ -404,11 +406,14 @@ static void probe_validators(struct cf_target *target)
 	target->steered = target->profile->steered_validators || (first && strstr(first, "SteeredSecond"));
 	target->can[CF_CAN_VALIDATORS] = *by_topic;
 	if (target->steered) {
-		found(target, CF_CAN_VALIDATORS, true, "%s names the steered validators", first ? "the broker's chain"
+		found(target, CF_CAN_VALIDATORS, true, "%s lists the test validators SteeredFirst and SteeredSecond, "
+						       "which act according to the topic name",
+		      first ? "the broker's validator list"
 												: "the profile");
-		found(target, CF_CAN_TOPIC_VALIDATORS, false, "the broker's static chain is tested instead");
+		found(target, CF_CAN_TOPIC_VALIDATORS, false, "the broker's static validator list is tested instead");
 	} else if (!by_topic->present && json_object_get(target->settings, CF_VALIDATOR_CLASSES)) {
-		found(target, CF_CAN_VALIDATORS, false, "the broker's chain is not SteeredFirst,SteeredSecond, and %s",
+		found(target, CF_CAN_VALIDATORS, false,
+		      "the broker's validator list is not SteeredFirst,SteeredSecond, and %s",
 		      by_topic->evidence);
 	}
 }
@@ -464,9 +469,9 @@ static void probe_restart(struct cf_target *target)
 	const struct cf_profile *profile = target->profile;
 
 	if (profile->restart && !target->owns_restart)
-		found(target, CF_CAN_RESTART, false, "the profile's command is for %s", profile->bootstrap);
+		found(target, CF_CAN_RESTART, false, "the profile's restart command is for %s", profile->bootstrap);
 	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
-		found(target, CF_CAN_RESTART, false, "the profile's command runs only with --cluster-wide");
+		found(target, CF_CAN_RESTART, false, "the profile's restart command runs only with --cluster-wide");
 	else if (profile->restart)
 		found(target, CF_CAN_RESTART, true, "the profile has a restart command");
 	else if (target->can[CF_CAN_CONTROL].present)
@@ -529,7 +534,7 @@ static void probe_features(struct cf_target *target)
 	cf_feature(target->apis, "eligible.leader.replicas.version", &min, &max, &elr);
 	if (elr >= 1)
 		found(target, CF_CAN_ELR, true,
-		      "ApiVersions names level %d of eligible.leader.replicas.version as finalized", elr);
+		      "ApiVersions reports finalized level %d for eligible.leader.replicas.version", elr);
 	else
 		found(target, CF_CAN_ELR, false, "ApiVersions lists no finalized eligible.leader.replicas.version");
 }

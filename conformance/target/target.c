@@ -18,7 +18,7 @@ int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_e
 	char brief[400];
 
 	if (n == 0 || n >= KT_HOST_MAX || number < 1 || number > UINT16_MAX)
-		return kt_fail(err, KT_ENET, "the target names host %s, port %" JSON_INTEGER_FORMAT
+		return kt_fail(err, KT_ENET, "the target advertises host %s, port %" JSON_INTEGER_FORMAT
 			       ", which is not a valid address",
 			       cf_brief(json_object_get(node, "host"), brief, sizeof brief), number);
 	memcpy(host, text, n + 1);
@@ -197,10 +197,11 @@ static bool has_setting(const struct cf_target *target, const struct cf_setting_
 	if (!actual)
 		return true;
 	if (need->relation == '=' || need->relation == '~') {
-		snprintf(why, size, "setting: %s is %s, the case needs %s", need->name, actual, need->value);
+		snprintf(why, size, "setting: %s is %s, but the case needs %s", need->name, actual, need->value);
 		return need->relation == '=' ? !strcasecmp(actual, need->value) : !!strcasestr(actual, need->value);
 	}
-	snprintf(why, size, "setting: %s is %s, the case needs %c= %lld", need->name, actual, need->relation, bound);
+	snprintf(why, size, "setting: %s is %s, but the case needs %c= %lld",
+		 need->name, actual, need->relation, bound);
 	return need->relation == '<' ? strtoll(actual, NULL, 10) <= bound : strtoll(actual, NULL, 10) >= bound;
 }
 

@@ -72,7 +72,7 @@ static void faults_of_steps(void **state)
 	check_step("{\"probe\": {}, \"capture\": {\"id\": \"topics[banana]\"}}", "$.steps[1].capture.id",
 		   "invalid path \"topics[banana]\": expected [INDEX] or [MEMBER=VALUE] at \"[banana]\"");
 	check_step("{\"probe\": {}, \"level\": {\"to\": 3}}", "$.steps[1].level",
-		   "a step can have only one verb, and this one already has \"probe\"");
+		   "a step can have only one verb, and this step already has \"probe\"");
 	check_step("{\"produce\": {\"topic\": \"$t\", \"batches\": []}}", "$.steps[1]", "\"produce\" needs \"expect\"");
 	check_step("{\"produce\": {\"topic\": 7, \"batches\": []}, \"expect\": {}}", "$.steps[1].produce.topic",
 		   "must be a string");
@@ -91,7 +91,7 @@ static void faults_of_steps(void **state)
 	check_step("{\"probe\": {}, \"expect\": {\"body\": {\"a\": {\"$lenght\": 1}}}}", "$.steps[1].expect.body.a",
 		   "unknown operator \"$lenght\"; did you mean \"$length\"?");
 	check_step("{\"probe\": {}, \"expect\": [{\"error\": \"NONE\"}]}", "$.steps[1].expect[0]",
-		   "each of several alternatives needs a name");
+		   "if a step has several expected outcomes, each needs a name");
 	check_step("{\"probe\": {}, \"within\": 0}", "$.steps[1].within", "must be 1 to 60000, not 0");
 }
 
@@ -108,7 +108,7 @@ static void faults_of_blocks(void **state)
 	check_step("{\"draw\": {\"p\": [1]}, \"steps\": [{\"as\": \"$p\", \"probe\": {}}]}", "$.steps[1].steps[0].as",
 		   "the variable must be a name from the block's \"draw\"");
 	check_step("{\"repeat\": 500, \"steps\": [{\"repeat\": 500, " STEPS "}]}", "$.steps[1].steps[0].steps[0]",
-		   "a case has at most 5000 steps");
+		   "a case can have at most 5000 steps");
 }
 
 /* The actor of each step of a random block, one letter each. */

@@ -25,7 +25,7 @@ says '^fail +client.offsets .*the committed offset: expected 7, got -1'
 says '^fail +client.seek .*the latest offset: expected 50, got 0'
 says '^fail +client.topic-admin .*add a partition: expected NO_ERROR, got INVALID_REQUEST'
 says '^fail +client.config-admin '
-says '^fail +client.group-admin .*a group with a member is missing'
+says '^fail +client.group-admin .*omits a group that has a member'
 says '^  transactions +broken '
 
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
@@ -43,7 +43,7 @@ lists() {
 }
 lists 10 3
 expect 1 'a version that no librdkafka has' run --only client.offsets --profile "$dir/quick.json"
-says 'cannot negotiate versions: the broker lists FindCoordinator 3 to 3'
+says 'cannot negotiate versions: the broker supports FindCoordinator v3 to v3'
 lists 1 12
 expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets
 says '^pass +client|^unsupported +client.offsets  librdkafka .* may be too old for a broker whose lowest Fetch is 12'
@@ -60,7 +60,7 @@ signalled() {
 	wait "$runner"
 }
 expect 1 'a client that dies' signalled KILL
-says '^fail +client.produce .*the client crashed \(Killed\)'
+says '^fail +client.produce .*client process crashed \(Killed\)'
 expect 1 'a client that hangs' signalled STOP --profile "$dir/quick.json"
-says '^fail +client.produce .*the client hung'
+says '^fail +client.produce .*client process hung'
 finish

@@ -22,7 +22,7 @@ correct=$bootstrap
 expect 0 'valid writes' diff_broker --valid-only --count 3
 expect 0 'malformed Produce requests' diff_broker --count 30
 expect 2 'one broker on both sides' diff_broker --a "$bootstrap" --family fetch
-says 'A and B are one broker'
+says 'must be different clusters'
 expect 2 'a missing fakebroker' diff_broker --family fetch --fakebroker "$dir/none"
 rules '{"match": {"api": "CreateTopics"}, "action": {"error": "INVALID_REPLICATION_FACTOR"}}'
 expect 3 'a target that creates no topic' diff_broker --family fetch

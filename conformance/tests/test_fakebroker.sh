@@ -61,7 +61,7 @@ says '^xpass +validators.first-record'
 says '^fail +profile.validators'
 echo '{"names": {"validator.non-empty": null}}' >"$dir/none.json"
 expect 0 'a name that the target does not have' run --profile "$dir/none.json" --only validators.first-record
-says '^unsupported +validators.first-record  the profile has no name for validator.non-empty'
+says '^unsupported +validators.first-record  the profile defines no config name for validator.non-empty'
 echo '{"capabilitis": {}}' >"$dir/bad.json"
 expect 2 'a profile that is not right' run --profile "$dir/bad.json"
 says 'bad.json:1: .*unknown member "capabilitis"; did you mean "capabilities"'
@@ -109,12 +109,12 @@ find "$dir/data/cases" -name '*.json' ! -path '*/sanity/*' ! -name 'crc.*' ! -na
 	! -name 'default.json' -delete
 mutants() { "$build/conformance" mutants --data "$dir/data" "$@"; }
 expect 0 'three mutants' mutants --only records.crc-before-size --only validators.reversed --only frames.limit-inclusive
-says '^good +validators.reversed  1 red$'
-says '^3 of 3 mutants, [0-9]+ cases: each fails exactly its listed cases$'
+says '^good +validators.reversed  1 failed$'
+says '^3 of 3 mutants, [0-9]+ cases: exactly the expected cases fail under each mutant$'
 sed -i 's/"validators.order"/"validators.default"/' "$dir/data/mutants/validators.json"
 expect 1 'a mutant that is not as listed' mutants --only validators.reversed
-says '^ +listed, but passed  validators.default$'
-says '^ +failed, but not listed  validators.order$'
+says '^ +expected to fail, but passed  validators.default$'
+says '^ +failed unexpectedly  validators.order$'
 sed -i 's/"validators.default"/"validators.ordr"/' "$dir/data/mutants/validators.json"
 expect 1 'lint of a list with an unknown case' "$build/conformance" lint --data "$dir/data"
 says 'unknown case "validators.ordr"; did you mean "validators.order"'
@@ -138,7 +138,7 @@ says '^conformance mutants: .*/nosuch: No such file or directory$'
 expect 3 'a folder' mutants --fakebroker "$dir"
 says '^conformance mutants: .*: is a directory, not a program$'
 expect 3 'another program' mutants --fakebroker "$(type -P true)"
-says '^conformance mutants: .*/true is not a fakebroker: `--list mutants --json` lists none$'
+says '^conformance mutants: .*/true is not a fakebroker: `--list mutants --json` returned no entries$'
 expect 2 'a mutant that there is not' "$build/fakebroker" --mutant validators.reverse --check
 says 'unknown mutant "validators.reverse"; did you mean "validators.reversed"'
 
@@ -178,7 +178,7 @@ says '^unsupported +mvconfig.alter.refused  ApiVersions lists metadata.version 7
 says '^pass +mvconfig.alter.no-rule$'
 demo --metadata-version 13
 expect 0 'a level that is too low for a case' run --only 'registration.*'
-says '^unsupported, [0-9]+ cases?: metadata.version is 13, the case needs'
+says '^unsupported, [0-9]+ cases?: metadata.version is 13, but the case needs'
 equal 'hints about the scenario, which is all there' "$(grep -c 'was started without' "$dir/log")" 0
 expect 4 'a feature that is off' "$build/conformance" replay S24 --bootstrap-server "$at"
 says '^unsupported: elr: ApiVersions lists no finalized eligible.leader.replicas.version$'
@@ -202,12 +202,12 @@ stop "$pid"
 start --port 0 --controller-port 0 --release 3.9 || exit 1
 at=$bootstrap
 expect 0 'an earlier release' run --only registration.heartbeat.session
-says '^known differences of this Kafka release: kafka-3.9.json$'
+says '^applied the profile of known differences for this Kafka release: kafka-3.9.json$'
 echo '{"expectedFailures": []}' >"$dir/exact.json"
 expect 1 'unless a profile expects otherwise' run --only registration.heartbeat.session --profile "$dir/exact.json"
-says '^1 of the 1 failures is as --profile .*/profiles/kafka-3.9.json expects$'
+says '^1 of the 1 failures is expected with --profile .*/profiles/kafka-3.9.json$'
 expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json
-equal 'no hint' "$(grep -c 'as --profile' "$dir/log")" 0
+equal 'no hint' "$(grep -c 'with --profile' "$dir/log")" 0
 
 # Of what cannot be read there is no end to go on from.
 cat >"$dir/data/cases/fetch/unreadable.json" <<-'X'

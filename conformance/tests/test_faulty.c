@@ -307,13 +307,14 @@ static void a_log_that_never_ends(void **state)
 	faulty.answer = never_ends;
 	run_case(-1, FAULTY_SOUND, 200, "", TO_END);
 	assert_string_equal(of("verdict"), "fail");
-	assert_non_null(strstr(of("reason"), "do not bring the end, offset 2147483647"));
+	assert_non_null(strstr(of("reason"), "without reaching the end offset 2147483647"));
 	assert_true(json_array_size(step("responseHex")) > 2);
 	assert_int_equal(json_array_size(step("responseHex")), json_array_size(step("requestHex")));
 	finish();
 	faulty.answer = never_ends_and_is_large;
 	run_case(-1, FAULTY_SOUND, 10 * PATIENCE, "", TO_END);
-	assert_non_null(strstr(of("reason"), "the log cannot be read from offset 5 on: 4 further requests with 33554"));
+	assert_non_null(strstr(of("reason"),
+			       "the log cannot be read from offset 5 on: 4 more Fetch requests returned 33554"));
 	finish();
 }
 

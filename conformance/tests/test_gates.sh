@@ -60,7 +60,7 @@ rules "$(lists 'map(select(.apiKey != 16))')"
 expect 0 'a broker without ListGroups' run
 status 'does not offer the workflow' group-admin not-offered
 expect 1 'which --require reports' run --require group-admin
-says 'not-offered +REQUIRED: the broker does not list ListGroups$'
+says 'not-offered +REQUIRED: the broker does not list ListGroups in ApiVersions$'
 expect 1 'and so does a baseline' run --baseline "$dir/good.json"
 says '^Compared with .*: 0 new, 2 no longer tested, 0 fixed, 0 known$'
 check 'also in JUnit' grep -q '<failure message="no longer tested: ' "$out/junit.xml"
@@ -132,7 +132,7 @@ holds "$out/result.json" '[.cases[] | select(.verdict != "pass").id] == ["setup.
 echo '{"recoveryMs": 0}' >"$dir/impatient.json"
 rules "$(crashes ListOffsets)"
 expect 1 'a broker that stays down' run --profile "$dir/impatient.json"
-says '^The target was lost during set-up, after ListOffsets [0-9]+\. The run stopped'
+says '^The broker stopped responding during set-up, after ListOffsets [0-9]+\. The run stopped'
 check 'the bytes are saved' test -s "$out/failures/setup.target/1-crash.request"
 holds "$out/result.json" '.interrupted and all(.workflows[]; .status != "works")'
 finish

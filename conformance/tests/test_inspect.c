@@ -207,7 +207,7 @@ static void the_wrong_length_is_named(void **state)
 	(void)state;
 	show_frame(p, n, -1, -1, false);
 	assert_string_equal(inspector.first, "byte 16 of topics[0].name: 48 bytes are needed, 3 are left");
-	assert_says("nothing: it closes the connection");
+	assert_says("no response: Kafka closes the connection");
 }
 
 static void frames_cut_and_changed(void **state)

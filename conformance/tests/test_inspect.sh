@@ -120,7 +120,7 @@ says 'first byte 8 of 0+\.index, entry 1: the batch that ends with offset 5 begi
 fresh
 put $old.index 91 '\062'
 expect 1 'an offset that the segment has not' inspect --brief "$orders/$old.log"
-says 'first byte 88 of 0+\.index, entry 11: offset is 50, no batch ends with it$'
+says 'first byte 88 of 0+\.index, entry 11: offset is 50, but no batch ends at that offset$'
 fresh
 put $old.index 88 '\00\00\00\044\00\00\017\0377'
 expect 1 'a position behind the end' inspect --brief "$orders/$old.log"
@@ -136,7 +136,7 @@ says 'timeindex: 139 bytes, which is not a multiple of the entry size 12$'
 fresh
 put $old.timeindex 7 '\065'
 expect 1 'a wrong timestamp' inspect --brief "$orders/$old.log"
-says 'timeindex, entry 0: timestamp is 1796001017653, the batch with offset 3 has maxTimestamp 1796001017652$'
+says 'timeindex, entry 0: timestamp is 1796001017653, but the batch with offset 3 has maxTimestamp 1796001017652$'
 fresh
 put $old.timeindex 23 '\0144'
 expect 1 'an offset that the segment does not have' inspect --brief "$orders/$old.log"
@@ -161,7 +161,7 @@ says 'snapshot: stored CRC is 195a985b, computed CRC is'
 fresh
 printf '0\n1\n3 0\n' >"$orders/leader-epoch-checkpoint"
 expect 1 'another leader epoch' inspect --brief "$orders/$active.log"
-there='the batch there \(byte 0 of the segment\) has partitionLeaderEpoch 0'
+there='but the batch at that offset \(byte 0 of the segment\) has partitionLeaderEpoch 0'
 says "leader-epoch-checkpoint: lists epoch 3 for offset 37, $there\$"
 printf '0\n2\n3 0\n' >"$orders/leader-epoch-checkpoint"
 expect 1 'a checkpoint that is cut' inspect "$orders/leader-epoch-checkpoint"
@@ -172,7 +172,7 @@ fresh
 # What the same broker made of these when it recovered its log: it cut the segment at bytes 93, 372 and 465.
 put $active.log 150 '\0377'
 expect 1 'a batch with a wrong byte' inspect --brief "$orders/$active.log"
-says 'log recovery +truncates the segment at byte 93 \(batch 1\): its crc is wrong'
+says 'log recovery +truncates the segment at byte 93 \(batch 1\): the batch.s CRC is wrong'
 fresh
 truncate -s 455 "$orders/$active.log"
 expect 1 'a segment that is cut' inspect --brief "$orders/$active.log"
@@ -196,20 +196,20 @@ says 'Kafka 4.4 answers +INVALID_RECORD \(87\)$'
 expect 1 'another release' inspect --release 4.1.1 fixtures/incidents/S03.json
 says 'Kafka 4.1 answers +INVALID_RECORD \(87\)$'
 says 'broker log +Inconsistent batch offset range \[0, 0\] and count of records 2 in topic partition topic-0$'
-says 'meters that move +InvalidOffsetOrSequenceRecordsPerSec \+1, FailedProduceRequestsPerSec \+1$'
-says 'assumptions +Produce 3, a topic that nobody configured$'
+says 'metrics changed +InvalidOffsetOrSequenceRecordsPerSec \+1, FailedProduceRequestsPerSec \+1$'
+says 'assumptions +Produce 3, a topic with default configs$'
 head -c 521 <(unhex <"$data/kafka-4.4.0-none.hex") >"$dir/batch"
 expect 1 'a time to come' inspect --release 4.4 --now 1795990000000 "$dir/batch"
 says 'Kafka 4.4 answers +INVALID_TIMESTAMP \(32\)$'
 says 'record_errors, 0 +Timestamp 1795995367737 of message with offset 0 is out of range'
 says 'first byte 0 of batch 0: record 0: Timestamp 1795995367737'
 expect 0 'which 3.9 did not mind' inspect --release 3.9 --now 1795990000000 "$dir/batch"
-says 'Kafka 3.9 answers +NONE \(0\), as far as the bytes decide$'
+says 'Kafka 3.9 answers +NONE \(0\), judging by the batch alone, without broker state$'
 expect 0 'nor a topic with another limit' inspect --release 4.4 --now 1795990000000 "$dir/batch" \
 	--topic-config message.timestamp.after.max.ms=9000000
 expect 1 'a topic with a smaller limit' inspect --topic-config max.message.bytes=520 "$dir/batch"
 says 'MESSAGE_TOO_LARGE \(10\)$'
-says 'meters that move +BytesRejectedPerSec \+521$'
+says 'metrics changed +BytesRejectedPerSec \+521$'
 expect 0 'of a segment too, in the words of its topic' inspect --release 4.4 --topic-config cleanup.policy=compact \
 	"$orders/$old.log"
 says 'Clients are not allowed to write control records in topic partition orders-0$'
@@ -221,7 +221,7 @@ X
 expect 1 'an old message' inspect --release 4.0 "$dir/old.json"
 says 'Kafka 4.0 answers +INVALID_RECORD \(87\)$'
 expect 1 'which 3.9 took' inspect --release 3.9 "$dir/old.json"
-says 'Kafka 3.9 answers +NONE \(0\), as far as the bytes decide$'
+says 'Kafka 3.9 answers +NONE \(0\), judging by the batch alone, without broker state$'
 says 'assumptions +Produce 2, '
 # Produce 2 with two messages of magic 1: the whole record set is judged.
 {
@@ -234,11 +234,11 @@ says 'Kafka 3.9 answers +CORRUPT_MESSAGE \(2\)$'
 crc=$(sed -n 's/.*computed: \(........\).*/\1/p' "$dir/log" | head -1)
 sed -i "s/eb2ed3ae/$crc/" "$dir/produce2.hex"
 expect 0 'an old request' inspect --release 3.9 "$dir/produce2.hex"
-says 'Kafka 3.9 answers +NONE \(0\), as far as the bytes decide$'
+says 'Kafka 3.9 answers +NONE \(0\), judging by the batch alone, without broker state$'
 says 'assumptions +Produce 2, '
 expect 1 'which 4.0 does not serve' inspect --release 4.0 "$dir/produce2.hex"
-says 'Kafka 4.0 answers +nothing: it closes the connection$'
-says 'Kafka 4.0 serves Produce 3 to 12, not 2$'
+says 'Kafka 4.0 answers +no response: Kafka closes the connection$'
+says 'Kafka 4.0 supports Produce v3 to v12, not v2$'
 expect 2 'no such release' inspect --release 2.8 "$dir/batch"
 says 'must be one of 3.9, 4.0, 4.1, 4.2, 4.3, 4.4, not "2.8"'
 expect 2 'no such configuration' inspect --topic-config cleanup.polcy=compact "$dir/batch"
@@ -291,7 +291,7 @@ says 'is not a network capture'
 expect 2 'no file' inspect "$dir/nothing"
 mkdir "$dir/folder"
 expect 2 'an empty folder' inspect "$dir/folder"
-says "is a directory with neither a broker's files nor a failure's result.json"
+says "is a directory that contains neither Kafka log files nor the result.json of a failed case"
 expect 2 'nor can it be replayed' "$build/conformance" replay "$dir/folder"
 says 'has no log segments'
 for option in --stored --produced --request '--response Fetch:12'; do
@@ -345,7 +345,7 @@ rm "$dir/large.hex"
 expect 2 'no file that it knows' inspect Makefile
 says 'neither batches nor a request'
 expect 2 'a document without bytes' inspect conformance/requirements/frames.json
-says 'neither batches nor frames'
+says 'neither record batches nor Kafka requests'
 expect 2 'a response to what' inspect --response Produce "$dir/response"
 says 'must be API:VERSION'
 head -c 5000000 /dev/zero >"$dir/zeros"

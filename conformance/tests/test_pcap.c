@@ -270,9 +270,8 @@ static void holes_in_frames(void **state)
 	client(METADATA("00000003"));
 	broker(METADATA_ANSWER("00000003"));
 	capture_close(&capture, true);
-	is_read("1 Metadata 1 c1 20@0/20@0\n"
-		"1 ? -1 c2 -/20@20 its request was not captured\n"
-		"1 Metadata 1 c3 20@40/20@40\n");
+	is_read("1 Metadata 1 c1 20@0/20@0\n1 ? -1 c2 -/20@20 the request for this response was not captured\n1 "
+		"Metadata 1 c3 20@40/20@40\n");
 }
 
 /* A capture of so few bytes of each packet that the client id is not in it, nor in a request the correlation id. */

@@ -68,7 +68,7 @@ static void shown_as_trees(void **state)
 	says("its beginning was not captured");
 	says("packets 19, TCP 19; connections 3, Kafka 3");
 	assert_true(inspector.incomplete);
-	says("newer than Kafka 4.4's, which a client may try");
+	says("newer than Kafka 4.4 supports; a client may try such a version");
 	assert_int_equal(inspector.faults, 1);
 	assert_non_null(strstr(inspector.first, "byte 16 of topics"));
 }
@@ -94,14 +94,14 @@ static void some_of_it(void **state)
 	assert_null(strstr(text, "ApiVersions"));
 	assert_int_equal(show(&(struct cf_pcap_filter){.api = -1, .exchange = 99}, false, &inspector, &err),
 			 KT_EUNKNOWN);
-	assert_string_equal(err.text, "there is no exchange 99");
+	assert_string_equal(err.text, "the capture has no exchange 99");
 	err = (struct kt_err){0};
 	assert_int_equal(show(&(struct cf_pcap_filter){.api = -1, .connection = 99}, false, &inspector, &err),
 			 KT_EUNKNOWN);
-	assert_string_equal(err.text, "there is no connection 99");
+	assert_string_equal(err.text, "the capture has no connection 99");
 	err = (struct kt_err){0};
 	assert_int_equal(show(&(struct cf_pcap_filter){.api = 3, .exchange = 1}, false, &inspector, &err), KT_EUNKNOWN);
-	assert_string_equal(err.text, "there is no such exchange");
+	assert_string_equal(err.text, "no request in the capture matches the given filters");
 	err = (struct kt_err){0};
 	assert_int_equal(show(&(struct cf_pcap_filter){.api = -1, .port = 77}, false, &inspector, &err), KT_EUNKNOWN);
 	assert_string_equal(err.text, "none of its 3 connections speaks Kafka");
@@ -241,7 +241,7 @@ static void very_many_at_once(void **state)
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	assert_int_equal(inspector.faults, 0);
 	says("Metadata 1, 20 bytes, answered after 1.002000 s with 20 bytes");
-	says("its request was not captured, or was dropped because too many were pending");
+	says("the request for this response was not captured, or was dropped because too many were pending");
 }
 
 /* The same packets in the blocks of pcapng: section, interface, packets. */

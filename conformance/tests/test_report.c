@@ -245,7 +245,7 @@ static void long_bytes_are_cut(void **state)
 	cf_row_trim(big, 4);
 	cut = json_string_value(
 		json_array_get(json_object_get(json_array_get(json_object_get(big, "steps"), 0), "requestHex"), 0));
-	assert_string_equal(cut, "00112233... 10 bytes in all");
+	assert_string_equal(cut, "00112233... 10 bytes in total");
 	json_decref(big);
 }
 

@@ -71,7 +71,7 @@ expect 1 'where the tool gave up' inspect <(cat $data/dump-log.txt; echo 'Corrup
 expect 1 'too large a length is no cut' inspect <(echo "${batch:0:20}11${batch:22}")
 expect 0 'a retry' inspect <(echo "$batch$batch")
 expect '1 4' 'a second notation' inspect <(base64 "$dir/request"; echo "then: ${batch:0:300}ff${batch:302}")
-says 'in another notation'
+says 'a different text encoding'
 expect 2 'a lost first row' inspect <(od -Ax -tx1 "$dir/request" | sed 1d)
 expect 4 'a cut request that also fits a body' inspect <(echo 000000310015000200000005000772646b61666b61)
 says 'DeleteRecords 2'
@@ -98,7 +98,7 @@ for records in "$batch" "$message"; do
 	expect 0 'a fetch size cuts the last batch' inspect --response Fetch:4 <(fetched "$records${records:0:70}")
 	fetched "${records:0:20}11${records:22}$records" >"$dir/fetched"
 	expect 1 'a corrupt length is no such cut' inspect --response Fetch:4 --quiet "$dir/fetched"
-	says 'but the crc matches'
+	says 'but the CRC matches'
 	expect 0 'and can be shared' inspect --response Fetch:4 --to-incident - "$dir/fetched"
 done
 
@@ -207,7 +207,7 @@ done
 expect 0 'a paste in two notations' "$build/fakebroker" --check --load "t:0=$dir/text"
 says 'bytes are not served'
 expect 0 'a partition loaded twice' "$build/fakebroker" --check --load "t:0=$orders" --load "t:0=$orders"
-says 'the offsets of t-0 go back: it begins at 41, but the next offset is 42'
+says 'the offsets of t-0 go backwards: the loaded data begins at 41, but the next offset is 42'
 expect 3 'an incident on a full disk' inspect "$dir/long" --to-incident /dev/full
 says 'No space left'
 

@@ -57,7 +57,7 @@ cp "$dir/log" "$dir/rest.json"
 ids=$(jq -c .notRun "$dir/part/result.json")
 holds "$dir/rest.json" "[.cases[].id] - ([.cases[].id] - $ids) | length == $left"
 expect 0 'after that there is nothing' run --rerun "$dir/rest.json"
-says '^every case of .*/rest.json was run and was as expected: there is nothing to run again$'
+says '^every case of .*/rest.json had the expected result, so there is nothing to run again$'
 
 echo '{"capabilities": {"observations": true}}' >"$dir/claim.json"
 expect 1 'a claim that is wrong' run --profile "$dir/claim.json" --only 'sanity.*' --format json

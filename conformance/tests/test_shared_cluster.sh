@@ -126,7 +126,7 @@ hold "$(alter 777)"
 end_held KILL
 rm -r "$XDG_STATE_HOME"
 expect 0 'cleanup without a journal' cleanup
-says '^leftovers under "kassay-": 2 found, all removed$'
+says '^leftovers with prefix "kassay-": 2 found, all removed$'
 
 hold "$(alter 888)"
 end_held HUP
@@ -160,7 +160,7 @@ says '^not run, 1 case'
 
 start --port 0 --mutant api.log-start-missing || exit 1
 expect 1 'a violated invariant' run --only 'sanity.*'
-says '^fail +invariants.watermarks  Fetch: logStartOffset -1, .* \(in 2 cases, first sanity.target\)$'
+says '^fail +invariants.watermarks  Fetch: logStartOffset -1, .* \(in 2 cases, first in sanity.target\)$'
 expect 0 'can be skipped' run --only 'sanity.*' --skip invariants.watermarks
 
 start --port 0 --mutant configs.validate-only-applies || exit 1

@@ -56,7 +56,7 @@ expect 0 'another broker' with "{$logging, \"bootstrap\": \"127.0.0.1:1\"}" vali
 says 'command is for 127.0.0.1:1'
 expect 4 'a command that restarts something else' with "{$logging}" validators.restart-empty --cluster-wide
 expect 4 'cleanup reports it' "$build/conformance" cleanup -b "$bootstrap"
-says 'restart it with its own'
+says 'restart it with its original configuration'
 sed -i 's/classes": ""/classes": "a b"/' "$KASSAY_DATA/cases/validators/restart-empty.json"
 expect 3 'a value that needs quoting' with "{$logging}" validators.restart-empty --cluster-wide
 equal 'one call and its reversal' "$(paste -sd ';' "$dir/calls")" '1 record.validator.classes=;1'

@@ -79,8 +79,8 @@ static void lint_finds_what_is_left_to_the_broker(void **state)
 	(void)state;
 	json_object_del(configs, "min.compaction.lag.ms");
 	assert_int_equal(cf_lint(&suite, keep_finding, text), 1);
-	assert_string_equal(text, "topics.topic is compacted, and leaves min.compaction.lag.ms to the broker's "
-			    "default");
+	assert_string_equal(text, "topics.topic is compacted, so it must set min.compaction.lag.ms instead of relying "
+				  "on the broker's default");
 	json_object_set_new(configs, "min.compaction.lag.ms", lag);
 }
 

@@ -119,10 +119,10 @@ static void an_address_is_one_or_none(void **state)
 {
 	struct { json_t *host; int port; const char *said; } rows[] = {
 		{json_pack("{s:s}", "hex", "ff"), 1,
-		 "the target names host {\"hex\":\"ff\"}, port 1, which is not a valid address"},
-		{json_string(""), 1, "the target names host \"\", port 1, which is not a valid address"},
-		{json_string("a"), 0, "the target names host \"a\", port 0, which is not a valid address"},
-		{json_string("a"), 65536, "the target names host \"a\", port 65536, which is not a valid address"},
+		 "the target advertises host {\"hex\":\"ff\"}, port 1, which is not a valid address"},
+		{json_string(""), 1, "the target advertises host \"\", port 1, which is not a valid address"},
+		{json_string("a"), 0, "the target advertises host \"a\", port 0, which is not a valid address"},
+		{json_string("a"), 65536, "the target advertises host \"a\", port 65536, which is not a valid address"},
 	};
 
 	(void)state;

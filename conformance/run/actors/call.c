@@ -53,7 +53,7 @@ void cf_call_reject(struct cf_call *call, int error)
 		return;
 	call->error = error;
 	call->run->obstacles.retriable = kc_is_retriable(error) ? error : 0;
-	snprintf(call->message, sizeof call->message, "%s %d returned %s (%d)", cf_text(evidence, "api"),
+	snprintf(call->message, sizeof call->message, "%s v%d returned %s (%d)", cf_text(evidence, "api"),
 		 (int)cf_integer(evidence, "version", -1), kw_error_name(error), error);
 }
 
@@ -122,9 +122,9 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	if (*cf_text(out->evidence, "unreadable"))
 		cf_call_violation(call, "%s", cf_text(out->evidence, "unreadable"));
 	else if (!out->answered)
-		cf_call_violation(call, "expected a response to %s %d, but the broker %s",
+		cf_call_violation(call, "expected a response to %s v%d, but the broker %s",
 				  kw_api_name(request->port.api), request->port.version,
-				  link->conn && kc_fate(link->conn) == KC_OPEN ? "sent none in time"
+				  link->conn && kc_fate(link->conn) == KC_OPEN ? "did not respond in time"
 									       : "closed the connection");
 	if (cf_call_ok(call))
 		return out->body;
@@ -164,7 +164,7 @@ static void add_partitions(struct cf_call *call, json_t *brokers, json_t *topic,
 		snprintf(path, sizeof path, "partitions[partitionIndex=%lld]", (long long)index);
 		described = cf_at(topic, path);
 		if (!cf_contains(brokers, json_object_get(described, "leaderId")))
-			cf_call_violation(call, "Metadata lists no broker that leads partition %s",
+			cf_call_violation(call, "the Metadata response has no leader for partition %s",
 					  cf_text(partition, "label"));
 		json_object_set(partition, "leader", json_object_get(described, "leaderId"));
 		json_object_set_new(partition, "leaderEpoch", json_integer(cf_integer(described, "leaderEpoch", -1)));
@@ -195,7 +195,8 @@ json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only)
 		snprintf(path, sizeof path, "topics[name=%s]", text ? text : "");
 		topic = cf_at(response, path);
 		if (!cf_at(topic, "partitions[0]"))
-			cf_call_violation(call, "Metadata lists no partition of the topic %s", text ? text : "");
+			cf_call_violation(call, "the Metadata response has no partitions for topic %s",
+					  text ? text : "");
 		else if (!json_object_get(call->run->topic_ids, text))
 			cf_topic_note_id(call->run, text, json_object_get(topic, "topicId"));
 		add_partitions(call, brokers, topic, only, partitions);
@@ -214,7 +215,7 @@ json_t *cf_call_leaders(struct cf_call *call)
 	size_t i;
 
 	if (cf_call_ok(call) && json_array_size(partitions) == 0)
-		kt_fail(call->err, KT_EPEER, "Metadata lists none of the step's partitions");
+		kt_fail(call->err, KT_EPEER, "the Metadata response has none of the partitions that this step uses");
 	json_array_foreach (partitions, i, partition) {
 		char id[24];
 

@@ -82,7 +82,8 @@ bool cf_commits_match(const struct cf_history *history, const char *group, json_
 			 (long long)cf_integer(entry, "offset", -1), cf_text(partition, "label"),
 			 (long long)cf_integer(json_object_get(written, "value"), "offset", -1));
 	else
-		snprintf(why, size, "OffsetFetch returned another %s for partition %s than the group's last commit had",
+		snprintf(why, size,
+			 "OffsetFetch returned a %s value for partition %s that differs from the group's last commit",
 			 field, cf_text(partition, "label"));
 	return false;
 }

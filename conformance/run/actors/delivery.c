@@ -63,7 +63,7 @@ static void skip_to(struct delivery *d, json_int_t offset)
 		if ((d->committed_only && is_aborted(entry)) ||
 		    (cf_flag(d->call->args, "compacted") && is_obsolete(d->log, i)))
 			continue;
-		cf_call_violation(d->call, "a consumer loses the %s record at offset %lld of partition %s",
+		cf_call_violation(d->call, "the consumer never received the %s record at offset %lld of partition %s",
 				  json_object_get(entry, "transaction") ? cf_entry_state(entry) : "acknowledged",
 				  (long long)cf_entry_offset(entry), d->label);
 	}
@@ -85,19 +85,20 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 	d->delivered++;
 	if (cf_entry_offset(entry) != offset)
 		cf_call_violation(d->call,
-				  "a consumer receives a record at offset %lld of partition %s, where no Produce "
-				  "was acknowledged",
+				  "the consumer received a record at offset %lld of partition %s, but no Produce was "
+				  "acknowledged at that offset",
 				  (long long)offset, d->label);
 	else if (d->committed_only && (index >= d->readable || is_aborted(entry)))
 		cf_call_violation(d->call,
-				  "a read_committed consumer receives offset %lld of partition %s, which is %s",
+				  "a read_committed consumer received offset %lld of partition %s, which is %s",
 				  (long long)offset, d->label,
 				  is_aborted(entry) ? "in an aborted transaction" : "in or after an open transaction");
 	expected = json_copy(json_object_get(entry, "record"));
 	if (broker_time)
 		json_object_del(expected, "timestamp");
 	if (expected && !cf_match(expected, record, &why))
-		cf_call_violation(d->call, "the record at offset %lld of partition %s has changed: %s: %s",
+		cf_call_violation(d->call,
+				  "the record at offset %lld of partition %s differs from the produced record: %s: %s",
 				  (long long)offset, d->label, why.path, why.text);
 	json_decref(expected);
 }
@@ -139,7 +140,7 @@ json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, 
 				  cf_text(last, "unreadable"));
 	json_array_foreach (json_object_get(decoded, "batches"), i, batch) {
 		if (cf_integer(batch, "baseOffset", 0) < 0 || cf_integer(batch, "baseOffset", 0) > INT64_MAX / 2)
-			cf_call_violation(call, "a batch of partition %s has an impossible base offset", d.label);
+			cf_call_violation(call, "a batch of partition %s has an invalid base offset", d.label);
 		if (cf_call_ok(call))
 			deliver_batch(&d, batch, records, first);
 		json_object_set(cursor, "batchEpoch", json_object_get(batch, "partitionLeaderEpoch"));
@@ -175,7 +176,7 @@ void cf_delivery_validate(struct cf_call *call, json_t *partition, json_t *curso
 	if (end < cf_integer(cursor, "position", 0))
 		cf_call_violation(call,
 				  "OffsetForLeaderEpoch returned end offset %lld for partition %s, so a consumer at "
-				  "offset %lld takes the log for truncated",
+				  "offset %lld wrongly concludes that the log was truncated",
 				  (long long)end, cf_text(partition, "label"),
 				  (long long)cf_integer(cursor, "position", 0));
 }

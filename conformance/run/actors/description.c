@@ -33,14 +33,16 @@ static void check_member(struct cf_group *group, const struct cf_actor *actor, j
 									       "topicPartitions"));
 
 	if (!described)
-		cf_call_violation(group->call, "the description of the group omits member %s", actor->name);
+		cf_call_violation(group->call, "the broker's group description omits member %s", actor->name);
 	else if (!json_equal(owned, actor->member.owned))
 		cf_call_violation(group->call,
-				  "the description of the group shows other partitions than member %s owns",
+				  "the assignment of member %s in the broker's group description differs from the "
+				  "partitions that the member owns",
 				  actor->name);
 	else if (instance && json_object_get(actor->member.spec, "instanceId") &&
 		 !json_equal(instance, json_object_get(actor->member.spec, "instanceId")))
-		cf_call_violation(group->call, "the description of the group lacks the instance id of member %s",
+		cf_call_violation(group->call,
+				  "the broker's group description lacks the group.instance.id of member %s",
 				  actor->name);
 	json_decref(owned);
 }
@@ -51,10 +53,10 @@ void cf_group_check_description(struct cf_group *group)
 	json_t *description = ask(group, classic), *members = json_object_get(description, "members");
 
 	if (classic && strcmp(cf_text(description, "groupState"), "Stable") != 0)
-		cf_call_violation(group->call, "the description of a stable group shows the state \"%s\"",
+		cf_call_violation(group->call, "the group is stable, but the broker describes its state as \"%s\"",
 				  cf_text(description, "groupState"));
 	if (json_array_size(members) != group->n)
-		cf_call_violation(group->call, "the description of the group has %zu members, not %zu",
+		cf_call_violation(group->call, "the broker's group description has %zu members, expected %zu",
 				  json_array_size(members), group->n);
 	for (size_t i = 0; i < group->n; i++)
 		check_member(group, group->members[i], find_member(members, group->members[i]->member.id), classic);

@@ -22,18 +22,21 @@ static const char *const endings[] = {
 	[LEAVE] = "leave", [KILL] = "kill", [CLOSE] = "close", [RESTART] = "restart", NULL};
 
 const struct cf_arg cf_args_group[] = {
-	{"group", CF_ARG_STR, false, "$run unless given"},
-	{"join", CF_ARG_OBJECT, false, "actor -> its topics and settings; a member changes its subscription"},
+	{"group", CF_ARG_STR, false, "group id (default: $run)"},
+	{"join", CF_ARG_OBJECT, false,
+	 "clients that join, each with its topics and settings; for a current member, its new subscription"},
 	{"leave", CF_ARG_ARRAY, false, "members that leave the group"},
-	{"kill", CF_ARG_ARRAY, false, "members that stop without leaving"},
-	{"close", CF_ARG_ARRAY, false, "static members that shut down and stay away"},
-	{"restart", CF_ARG_ARRAY, false, "static members that stop and come back"},
-	{"refresh", CF_ARG_BOOL, false, "true: the leader rejoins, as it does when a topic has changed"},
-	{"idle", CF_ARG_BOOL, false, "true: then send heartbeats for longer than the shortest session"},
-	{"forMs", CF_ARG_INT, false, "then send heartbeats for this long"},
-	{"interruptMs", CF_ARG_INT, false, "end the step after this long, even in the middle of a rebalance"},
-	{"describe", CF_ARG_BOOL, false, "true: the coordinator must then describe the group as its members know it"},
-	{"waitMs", CF_ARG_INT, false, "extra time that the group may take to settle"},
+	{"kill", CF_ARG_ARRAY, false, "members that stop sending heartbeats without leaving the group"},
+	{"close", CF_ARG_ARRAY, false, "static members that shut down and do not rejoin"},
+	{"restart", CF_ARG_ARRAY, false, "static members that restart and rejoin"},
+	{"refresh", CF_ARG_BOOL, false, "true: the group leader rejoins, as after a change of topic metadata"},
+	{"idle", CF_ARG_BOOL, false,
+	 "true: after the rebalance, send heartbeats for longer than the shortest session timeout"},
+	{"forMs", CF_ARG_INT, false, "time to keep sending heartbeats after the rebalance, in ms"},
+	{"interruptMs", CF_ARG_INT, false, "end the step after this many ms, even during a rebalance"},
+	{"describe", CF_ARG_BOOL, false,
+	 "true: check that the coordinator's group description matches the members' state"},
+	{"waitMs", CF_ARG_INT, false, "extra time allowed for the group to become stable, in ms"},
 	{0},
 };
 
@@ -141,7 +144,8 @@ static int stop(struct cf_group *group, const char *name, enum ending ending)
 	struct cf_member *member = actor ? &actor->member : NULL;
 
 	if (!member || member->phase == CF_GONE) {
-		kt_fail(group->call->err, KT_EUSAGE, "the actor \"%s\" is not a member", name ? name : "");
+		kt_fail(group->call->err, KT_EUSAGE, "the client \"%s\" is not a member of the group",
+			name ? name : "");
 		return 0;
 	}
 	cf_group_log(group, actor, "%s", events[ending]);
@@ -222,7 +226,7 @@ static void gather_members(struct cf_group *group)
 	json_decref(topics);
 	json_array_foreach (group->partitions, k, topic)
 		if (group->members[0]->member.protocol == CF_CONSUMER && !json_object_get(topic, "topicId"))
-			kt_fail(group->call->err, KT_EABSENT, "Metadata returns no topic ids");
+			kt_fail(group->call->err, KT_EABSENT, "the broker's Metadata response has no topic ids");
 }
 
 /* ---- settling ---- */
@@ -256,7 +260,7 @@ static bool partition_is_settled(const struct cf_group *group, json_t *partition
 			idle = group->members[i];
 	}
 	if (!owner)
-		snprintf(why, size, "partition %s has no owner", cf_text(partition, "label"));
+		snprintf(why, size, "partition %s is not assigned to any group member", cf_text(partition, "label"));
 	else if (idle && count_owned(group, &owner->member, json_object_get(partition, "topic")) > 1)
 		snprintf(why, size, "member %s has no partition, while member %s has several", idle->name, owner->name);
 	else
@@ -269,16 +273,19 @@ static bool member_is_settled(const struct cf_group *group, const struct cf_acto
 	const struct cf_member *member = &actor->member;
 
 	if (cf_member_is_overdue(member))
-		snprintf(why, size, "member %s is not expelled after its rebalance timeout", actor->name);
+		snprintf(why, size, "member %s was not removed from the group after its rebalance timeout",
+			 actor->name);
 	else if (member->last_error)
-		snprintf(why, size, "%s of member %s returns %s", kw_api_name(member->last_api), actor->name,
-			 kw_error_name(member->last_error));
+		snprintf(why, size, "the %s request of member %s returned %s", kw_api_name(member->last_api),
+			 actor->name, kw_error_name(member->last_error));
 	else if (member->request.evidence)
-		snprintf(why, size, "%s of member %s gets no response", kw_api_name(member->last_api), actor->name);
+		snprintf(why, size, "the %s request of member %s got no response", kw_api_name(member->last_api),
+			 actor->name);
 	else if (member->phase != CF_STABLE || !member->confirmed)
 		snprintf(why, size, "member %s keeps rebalancing", actor->name);
 	else if (count_owned(group, member, NULL) < json_object_size(member->owned))
-		snprintf(why, size, "member %s owns a partition that is not in its topics", actor->name);
+		snprintf(why, size, "member %s is assigned a partition of a topic that it does not subscribe to",
+			 actor->name);
 	else
 		return true;
 	return false;
@@ -332,7 +339,7 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 		deadline += tick(group);
 		if (!is_settled(group, why, sizeof why)) {
 			if (kc_now_ms() > deadline)
-				cf_call_violation(group->call, "the group does not settle: %s", why);
+				cf_call_violation(group->call, "the consumer group did not become stable: %s", why);
 		} else if (kc_now_ms() >= until) {
 			return;
 		}

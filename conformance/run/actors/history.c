@@ -28,8 +28,10 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 		if (strcmp(history->actors[i].name, name) == 0)
 			return &history->actors[i];
 	if (history->nactors == CF_ACTORS || strlen(name) >= sizeof actor->name) {
-		kt_fail(err, KT_ELIMIT, "a case has at most %d actors, with names of under %zu characters", CF_ACTORS,
-			sizeof actor->name);
+		kt_fail(err, KT_ELIMIT,
+			"a case has at most %d actors (simulated clients), each with a name shorter "
+			"than %zu characters",
+			CF_ACTORS, sizeof actor->name);
 		return NULL;
 	}
 	actor = &history->actors[history->nactors++];

@@ -56,7 +56,8 @@ bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor)
 	/* Every other response arrives, so that the member gets on. */
 	if (actor->member.losses == 0 || actor->member.losses-- % 2 == 0)
 		return false;
-	cf_group_log(group, actor, "loses the response to %s", kw_api_name(actor->member.last_api));
+	cf_group_log(group, actor, "discards the %s response, to simulate its loss",
+		     kw_api_name(actor->member.last_api));
 	cf_run_disconnect(group->call->run, actor->name);
 	return true;
 }
@@ -89,11 +90,14 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 		member->phase = CF_GONE;
 	} else if (expelled && member->contact_at &&
 		   member->link->sent_at - member->contact_at > member->session_ms / 2) {
-		kt_fail(group->call->err, KT_ETIMEOUT, "the kit was too slow to keep the session of member %s alive",
+		kt_fail(group->call->err, KT_ETIMEOUT,
+			"the test client sent heartbeats too late to keep the session of group member %s alive",
 			actor->name);
 		group->call->run->obstacles.too_slow = true;
 	} else if (expelled) {
-		cf_call_violation(group->call, "the coordinator expelled member %s within its session: %s returned %s",
+		cf_call_violation(group->call,
+				  "the coordinator removed member %s from the group before its session "
+				  "timeout: %s returned %s",
 				  actor->name, kw_api_name(member->last_api), kw_error_name(error));
 	} else {
 		cf_call_reject(group->call, error);
@@ -117,7 +121,8 @@ void cf_group_claim(struct cf_group *group, struct cf_actor *actor, json_t *part
 			    !cf_member_is_overdue(&group->members[i]->member))
 				cf_call_violation(
 					group->call,
-					"partition %s has two owners: member %s got it while member %s still had it",
+					"partition %s has two owners: it was assigned to member %s before member %s "
+					"had revoked it",
 					cf_text(partition, "label"), actor->name, group->members[i]->name);
 	json_object_update(actor->member.owned, partitions);
 	cf_group_log(group, actor, "is assigned %zu partitions in generation %d", json_object_size(partitions),

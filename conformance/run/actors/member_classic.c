@@ -76,7 +76,8 @@ static json_t *lead(struct cf_group *group, struct cf_actor *actor, json_t *resp
 		if (!holds_a_subscription(group, cf_text(response, "protocolName"), each))
 			cf_call_violation(
 				group->call,
-				"JoinGroup gave the leader other metadata than a member sent for the chosen assignor");
+				"the member metadata that JoinGroup returned to the group leader differs from the "
+				"metadata that the member sent for the chosen assignor");
 	assignments = cf_assign(group, &actor->member, members);
 	snprintf(generation, sizeof generation, "%d", actor->member.generation);
 	json_array_foreach (assignments, i, each)
@@ -90,13 +91,13 @@ static void check_join(struct cf_group *group, struct cf_actor *actor, json_t *r
 	const char *id = cf_text(response, "memberId");
 
 	if (!*id)
-		cf_call_violation(group->call, "JoinGroup gave member %s no member id", actor->name);
+		cf_call_violation(group->call, "JoinGroup returned no member id to member %s", actor->name);
 	if (!json_object_get(actor->member.metadata, cf_text(response, "protocolName")))
 		cf_call_violation(group->call, "JoinGroup chose the assignor \"%s\", which member %s does not support",
 				  cf_text(response, "protocolName"), actor->name);
 	if (json_is_string(json_object_get(response, "protocolType")) &&
 	    strcmp(cf_text(response, "protocolType"), "consumer") != 0)
-		cf_call_violation(group->call, "JoinGroup returned another protocol type than \"consumer\"");
+		cf_call_violation(group->call, "JoinGroup returned a protocol type other than \"consumer\"");
 	for (size_t i = 0; i < group->n; i++)
 		if (group->members[i] != actor && strcmp(group->members[i]->member.id, id) == 0)
 			cf_call_violation(group->call, "JoinGroup gave the members %s and %s the same member id",
@@ -137,10 +138,12 @@ static void check_sync(struct cf_group *group, struct cf_actor *actor, json_t *r
 	assigned = json_object_get(json_object_get(group->assignments, generation), member->id);
 	if (assigned && !json_equal(assigned, json_object_get(response, "assignment")))
 		cf_call_violation(group->call, "SyncGroup gave member %s %s", actor->name,
-				  *cf_text(response, "assignment") ? "another assignment than the leader sent for it"
-								   : "an empty assignment instead of the leader's");
+				  *cf_text(response, "assignment") ? "an assignment that differs from the assignment "
+								     "sent by the group leader"
+								   : "an empty assignment instead of the assignment "
+								     "sent by the group leader");
 	if (json_is_string(name) && !json_equal(name, json_object_get(member->sync, "protocolName")))
-		cf_call_violation(group->call, "SyncGroup returned another assignor than JoinGroup");
+		cf_call_violation(group->call, "SyncGroup and JoinGroup returned different assignors (protocol names)");
 }
 
 /* A cooperative member that loses partitions rejoins, so that they can go to their new owner. */

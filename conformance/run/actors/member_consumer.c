@@ -123,7 +123,8 @@ static void advance(struct cf_group *group, struct cf_actor *actor)
 	cf_member_send(group, actor, KW_API_ConsumerGroupHeartbeat, heartbeat_body(member));
 	response = cf_member_receive(group, actor);
 	if (cf_error_code(response) == KW_ERR_UNSUPPORTED_VERSION)
-		kt_fail(group->call->err, KT_EABSENT, "the consumer protocol is switched off: UNSUPPORTED_VERSION");
+		kt_fail(group->call->err, KT_EABSENT,
+			"the KIP-848 consumer protocol is disabled on the broker: UNSUPPORTED_VERSION");
 	else if (cf_error_code(response))
 		cf_member_fail(group, actor, cf_error_code(response));
 	else if (json_is_object(json_object_get(response, "assignment")) && !member->must_send_all &&

@@ -10,7 +10,7 @@ enum { FEWEST_REPLICAS = 2 };
 
 const struct cf_arg cf_args_move[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
-	{"partition", CF_ARG_INT, false, "0 unless given"},
+	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{0},
 };
 
@@ -73,13 +73,13 @@ int cf_verb_move(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	partition = describe(&call, &brokers);
 	replicas = choose_replicas(partition, brokers);
 	if (cf_call_ok(&call) && json_array_size(replicas) == 0)
-		kt_fail(err, KT_EABSENT, "no other broker can take the partition");
+		kt_fail(err, KT_EABSENT, "the cluster has no other broker to reassign the partition to");
 	cf_call_ask(&call, (struct cf_destination){0}, KW_API_AlterPartitionReassignments, CF_ANY_VERSION,
 		    json_pack("{s:i, s:[{s:s, s:[{s:I, s:O}]}]}", "timeoutMs", run->target->profile->timeout, "topics",
 			      "name", cf_text(args, "topic"), "partitions", "partitionIndex",
 			      cf_integer(args, "partition", 0), "replicas", replicas));
 	if (is_refusal(call.error) && !err->code)
-		kt_fail(err, KT_EABSENT, "the broker does not reassign the partition: %s", call.message);
+		kt_fail(err, KT_EABSENT, "the partition reassignment failed: %s", call.message);
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && !has_moved(describe(&call, NULL), replicas))
 		if (!cf_call_pause(deadline))

@@ -14,17 +14,19 @@ enum { WITH_ALL_TOPICS = 2, WITH_REQUIRE_STABLE = 7, WITH_MEMBER_EPOCH = 9 };
 enum { COMMIT_WITH_EPOCH = 6, TXN_COMMIT_WITH_EPOCH = 2 };
 
 const struct cf_arg cf_args_commit[] = {
-	{"offsets", CF_ARG_ARRAY, true, "of {\"topic\", \"partition\", \"offset\", \"metadata\", \"leaderEpoch\"}"},
-	{"group", CF_ARG_STR, false, "$run unless given"},
-	{"member", CF_ARG_STR, false, "the actor whose membership the commit names; this one unless given"},
-	{"transactional", CF_ARG_BOOL, false, "true: commit within the actor's transaction"},
+	{"offsets", CF_ARG_ARRAY, true,
+	 "offsets to commit, each {\"topic\", \"partition\", \"offset\", \"metadata\", \"leaderEpoch\"}"},
+	{"group", CF_ARG_STR, false, "group id (default: $run)"},
+	{"member", CF_ARG_STR, false,
+	 "the client whose member id and generation the commit carries (default: the committing client)"},
+	{"transactional", CF_ARG_BOOL, false, "true: commit within the client's open transaction"},
 	CF_VERSION_ARG,
 	{0},
 };
 
 const struct cf_arg cf_args_committed[] = {
-	{"topic", CF_ARG_ANY, true, "a name, or an array of the names of all topics that may have offsets"},
-	{"group", CF_ARG_STR, false, "$run unless given"},
+	{"topic", CF_ARG_ANY, true, "topic name, or an array of all topics that may have committed offsets"},
+	{"group", CF_ARG_STR, false, "group id (default: $run)"},
 	{"pending", CF_ARG_BOOL, false, "true: do not wait for open transactions"},
 	CF_VERSION_ARG,
 	{0},
@@ -163,7 +165,7 @@ static json_t *read_back(const struct reading *reading, int version, bool all_to
 			cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition);
 
 		if (!result && !all_topics)
-			cf_call_violation(call, "the response to OffsetFetch %d omits partition %s", version,
+			cf_call_violation(call, "the response to OffsetFetch v%d omits partition %s", version,
 					  cf_text(partition, "label"));
 		if (cf_integer(result, "committedOffset", -1) != -1)
 			json_array_append_new(offsets, json_pack("{s:O, s:O, s:O, s:s, s:O*}", "topic",
@@ -174,7 +176,8 @@ static json_t *read_back(const struct reading *reading, int version, bool all_to
 								 json_object_get(result, "committedLeaderEpoch")));
 	}
 	if (count_offsets(response) > json_array_size(offsets))
-		cf_call_violation(call, "OffsetFetch %d returned an offset for a topic that the group has none for",
+		cf_call_violation(call,
+				  "OffsetFetch v%d returned an offset for a topic to which the group never committed",
 				  version);
 	return offsets;
 }
@@ -188,8 +191,10 @@ static void compare(const struct reading *reading, json_t *newest, int version, 
 	if (!cf_match(offsets, newest, &why))
 		cf_call_violation(
 			reading->call,
-			"OffsetFetch %d for %s disagrees with the newest version for named partitions: %s%s%s", version,
-			all_topics ? "all topics" : "named partitions", why.path, *why.path ? ": " : "", why.text);
+			"OffsetFetch v%d for %s returned different offsets than the newest OffsetFetch version for "
+			"explicitly listed partitions: %s%s%s",
+			version, all_topics ? "all topics" : "explicitly listed partitions", why.path,
+			*why.path ? ": " : "", why.text);
 	json_decref(offsets);
 }
 
@@ -225,7 +230,8 @@ static void check_unstable(struct cf_call *call, int version, json_t *partition)
 	response = cf_call_receive(call, &request);
 	if (response && !cf_is_transient(cf_first_error(response)))
 		cf_call_violation(call,
-				  "OffsetFetch with requireStable does not wait for the pending offset of partition %s",
+				  "OffsetFetch with requireStable ignored the pending transactional offset commit of "
+				  "partition %s",
 				  cf_text(partition, "label"));
 	json_decref(partitions);
 }

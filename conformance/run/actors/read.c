@@ -8,17 +8,22 @@
 enum { TURNS_PER_PARTITION = 3, MAX_WAIT_MS = 50, MAX_BYTES = 50 << 20, PARTITION_MAX_BYTES = 1 << 20 };
 
 const struct cf_arg cf_args_read[] = {
-	{"topic", CF_ARG_ANY, true, "a name, or an array of names"},
-	{"partitions", CF_ARG_ARRAY, false, "all unless given"},
-	{"from", CF_ARG_INT, false, "the actor's position unless given, at first the log start"},
-	{"fromPercent", CF_ARG_INT, false, "begin at this percentage of the records"},
-	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
-	{"maxBytes", CF_ARG_INT, false, "of a response; 50 MiB unless given"},
-	{"partitionMaxBytes", CF_ARG_INT, false, "1 MiB unless given"},
-	{"session", CF_ARG_BOOL, false, "true: use the actor's fetch session (KIP-227), if the broker grants one"},
-	{"compacted", CF_ARG_BOOL, false, "true: a record may be missing if a later one has its key"},
-	{"resume", CF_ARG_BOOL, false, "true: first validate the position, as a restarted consumer does"},
-	{"waitMs", CF_ARG_INT, false, "extra time that the broker may take to serve the next record"},
+	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
+	{"partitions", CF_ARG_ARRAY, false, "partitions to read (default: all)"},
+	{"from", CF_ARG_INT, false,
+	 "first offset to read (default: the consumer's position, initially the log start offset)"},
+	{"fromPercent", CF_ARG_INT, false, "start reading after this percentage of the produced records"},
+	{"isolationLevel", CF_ARG_INT, false,
+	 "isolation level: 0 for read_uncommitted (default), 1 for "
+	 "read_committed"},
+	{"maxBytes", CF_ARG_INT, false, "maximum size of a Fetch response (default: 50 MiB)"},
+	{"partitionMaxBytes", CF_ARG_INT, false, "maximum bytes per partition in a Fetch response (default: 1 MiB)"},
+	{"session", CF_ARG_BOOL, false, "true: use an incremental fetch session (KIP-227), if the broker creates it"},
+	{"compacted", CF_ARG_BOOL, false,
+	 "true: allow for compaction: a record may be missing if a later record has the same key"},
+	{"resume", CF_ARG_BOOL, false,
+	 "true: first validate the position with OffsetForLeaderEpoch, as a restarted consumer does"},
+	{"waitMs", CF_ARG_INT, false, "extra time allowed for the broker to return the next record, in ms"},
 	CF_VERSION_ARG,
 	{0},
 };
@@ -151,7 +156,9 @@ static void check_turns(struct reader *r, json_t *partition, json_int_t before)
 
 	json_object_set_new(cursor, "turnsMissed", json_integer(turns));
 	if (turns > TURNS_PER_PARTITION * (json_int_t)json_array_size(r->partitions))
-		cf_call_violation(r->call, "a fetch session keeps serving other partitions, so partition %s starves",
+		cf_call_violation(r->call,
+				  "a fetch session keeps returning records of other partitions and never of "
+				  "partition %s",
 				  cf_text(partition, "label"));
 }
 
@@ -178,7 +185,8 @@ static bool take_response(struct reader *r, json_t *response)
 	}
 	if (found < json_array_size(all))
 		cf_call_violation(r->call,
-				  "the Fetch response has a partition that the consumer does not read, or one twice");
+				  "the Fetch response contains a partition that was not requested, or a duplicate "
+				  "partition");
 	for (i = 0; moved && i < json_array_size(r->partitions); i++)
 		check_turns(r, json_array_get(r->partitions, i), json_integer_value(json_array_get(before, i)));
 	json_decref(before);
@@ -209,8 +217,8 @@ static void report_stall(struct reader *r, json_t *partition)
 	cf_call_reject(r->call, r->error);
 	cf_call_violation(
 		r->call,
-		"a consumer does not reach the end of partition %s: it stays at offset %lld, the records end at "
-		"%lld, and Fetch reports %s %lld",
+		"the consumer did not reach the end of partition %s: it is stuck at offset %lld, the produced records "
+		"end at %lld, and Fetch reports %s %lld",
 		cf_text(partition, "label"), (long long)cf_integer(cursor, "position", 0),
 		(long long)cf_delivery_goal(r->call, partition),
 		cf_integer(r->call->args, "isolationLevel", 0) == 1 ? "last stable offset" : "high watermark",

@@ -7,10 +7,12 @@
 enum { LATEST = -1, EARLIEST = -2, SAMPLES = 24 };
 
 const struct cf_arg cf_args_seek[] = {
-	{"topic", CF_ARG_ANY, true, "a name, or an array of names"},
-	{"partitions", CF_ARG_ARRAY, false, "all unless given"},
-	{"start", CF_ARG_INT, false, "the log start offset; where `trim` left it unless given"},
-	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
+	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
+	{"partitions", CF_ARG_ARRAY, false, "partitions to look up (default: all)"},
+	{"start", CF_ARG_INT, false, "expected log start offset (default: the result of the last `trim` step)"},
+	{"isolationLevel", CF_ARG_INT, false,
+	 "isolation level: 0 for read_uncommitted (default), 1 for "
+	 "read_committed"},
 	CF_VERSION_ARG,
 	{0},
 };
@@ -47,7 +49,8 @@ static void check_latest(struct cf_call *call, json_t *partition, json_t *log, j
 	if (got < end || (got > end && (open || !has_transactions(log))))
 		cf_call_violation(call, "ListOffsets returned %lld as the latest offset of partition %s, but %s %lld",
 				  (long long)got, cf_text(partition, "label"),
-				  open ? "an open transaction begins at" : "its records end at", (long long)end);
+				  open ? "an open transaction begins at" : "the produced records end at",
+				  (long long)end);
 }
 
 static void check_time(struct cf_call *call, json_t *partition, json_t *log, json_int_t time, json_t *result)
@@ -59,7 +62,7 @@ static void check_time(struct cf_call *call, json_t *partition, json_t *log, jso
 		i++;
 	entry = json_array_get(log, i);
 	if (cf_integer(result, "offset", -1) != cf_entry_offset(entry))
-		cf_call_violation(call, "ListOffsets by timestamp returned offset %lld of partition %s, not %lld",
+		cf_call_violation(call, "ListOffsets by timestamp returned offset %lld of partition %s, expected %lld",
 				  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),
 				  (long long)cf_entry_offset(entry));
 	else if (entry && cf_integer(result, "timestamp", -1) != time_of(entry))
@@ -98,7 +101,8 @@ static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
 			check_time(call, partition, log, time, result);
 		else if (time == EARLIEST && cf_integer(result, "offset", -1) != start_of(call, partition))
 			cf_call_violation(call,
-					  "ListOffsets returned %lld as the earliest offset of partition %s, not %lld",
+					  "ListOffsets returned %lld as the earliest offset of partition %s, "
+					  "expected %lld",
 					  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),
 					  (long long)start_of(call, partition));
 	}

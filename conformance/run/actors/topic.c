@@ -9,21 +9,21 @@ enum { LATEST_OFFSET = -1, DELETION_MS = 25000 };
 
 const struct cf_arg cf_args_createTopic[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic; the broker chooses its leaders"},
-	{"count", CF_ARG_INT, true, "of partitions"},
+	{"count", CF_ARG_INT, true, "number of partitions"},
 	CF_VERSION_ARG,
 	{0},
 };
 
 const struct cf_arg cf_args_growTopic[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
-	{"count", CF_ARG_INT, true, "of partitions afterwards"},
+	{"count", CF_ARG_INT, true, "new total number of partitions"},
 	CF_VERSION_ARG,
 	{0},
 };
 
 const struct cf_arg cf_args_deleteTopic[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
-	{"byId", CF_ARG_BOOL, false, "true: the request has the topic's id instead"},
+	{"byId", CF_ARG_BOOL, false, "true: delete the topic by id instead of by name"},
 	CF_VERSION_ARG,
 	{0},
 };
@@ -61,7 +61,7 @@ static int await_partitions(struct cf_call *call)
 		partitions = cf_call_partitions(call, json_object_get(call->args, "topic"), NULL);
 	} while (cf_call_ok(call) && json_array_size(partitions) != count && cf_call_pause(deadline));
 	if (json_array_size(partitions) != count)
-		cf_call_violation(call, "Metadata lists %zu partitions of the topic, not %zu",
+		cf_call_violation(call, "Metadata lists %zu partitions of the topic, expected %zu",
 				  json_array_size(partitions), count);
 	if (cf_call_ok(call))
 		cf_topic_learn_id(call->run, cf_text(call->args, "topic"));
@@ -165,7 +165,7 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		administer(&call, KW_API_DeleteTopics, "topics",
 			   json_pack("{s:O}", "topicId", json_object_get(run->topic_ids, topic)));
 	else
-		kt_fail(err, KT_EABSENT, "Metadata returns no topic ids");
+		kt_fail(err, KT_EABSENT, "the broker's Metadata response has no topic ids");
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && is_listed(&call, topic))
 		if (!cf_call_pause(deadline))

@@ -12,9 +12,10 @@ enum { NEW_PRODUCE = 12, NEW_END_TXN = 5, NEW_TXN_OFFSET_COMMIT = 5, BROKERS_ADD
 enum { TIMEOUT_MS = 60000 };
 
 const struct cf_arg cf_args_init[] = {
-	{"transactionalId", CF_ARG_STR, false, "without it the producer is only idempotent"},
-	{"timeoutMs", CF_ARG_INT, false, "of transactions; 60000 unless given"},
-	{"bump", CF_ARG_BOOL, false, "true: go on under the next epoch, as after a failed batch (KIP-360)"},
+	{"transactionalId", CF_ARG_STR, false,
+	 "transactional id; if omitted, the producer is idempotent but not transactional"},
+	{"timeoutMs", CF_ARG_INT, false, "transaction timeout in ms (default: 60000)"},
+	{"bump", CF_ARG_BOOL, false, "true: bump the producer epoch, as after a failed batch (KIP-360)"},
 	CF_VERSION_ARG,
 	{0},
 };
@@ -68,7 +69,8 @@ static json_t *begin(struct cf_call *call)
 	struct cf_producer *producer = &call->actor->producer;
 
 	if (!*producer->transactional_id)
-		kt_fail(call->err, KT_EUSAGE, "a transaction needs `init` with a transactionalId first");
+		kt_fail(call->err, KT_EUSAGE,
+			"a transactional step needs an earlier `init` step with a transactionalId");
 	if (!producer->transaction)
 		producer->transaction = json_pack("{s:s, s:{}}", "state", "open", "added");
 	return json_object_get(producer->transaction, "added");
@@ -211,7 +213,9 @@ static void end_transaction(struct cf_call *call, bool commit)
 
 	json_object_set_new(body, "committed", json_boolean(commit));
 	if (!is_new && versions.min >= NEW_END_TXN)
-		kt_fail(call->err, KT_EABSENT, "clients send EndTxn %d only with transaction.version 2", versions.min);
+		kt_fail(call->err, KT_EABSENT,
+			"EndTxn v%d is not tested, because clients send it only with transaction.version 2",
+			versions.min);
 	for (int i = 0; i <= (int)cf_flag(call->args, "twice"); i++)
 		response = cf_call_ask(call, coordinator(producer), KW_API_EndTxn, versions, json_incref(body));
 	json_decref(body);
@@ -237,6 +241,6 @@ int cf_verb_end(struct cf_run *run, json_t *args, struct cf_outcome *out, struct
 	else if (strcmp(outcome, "commit") == 0 || strcmp(outcome, "abort") == 0)
 		end_transaction(&call, strcmp(outcome, "commit") == 0);
 	else
-		kt_fail(err, KT_EUSAGE, "outcome is \"commit\", \"abort\" or \"timeout\", not \"%s\"", outcome);
+		kt_fail(err, KT_EUSAGE, "outcome: must be \"commit\", \"abort\" or \"timeout\", not \"%s\"", outcome);
 	return end_step(&call);
 }

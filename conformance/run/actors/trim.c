@@ -3,9 +3,9 @@
 #include "conformance/run/verbs/verbs.h"
 
 const struct cf_arg cf_args_trim[] = {
-	{"topic", CF_ARG_ANY, true, "a name, or an array of names"},
-	{"partitions", CF_ARG_ARRAY, false, "all unless given"},
-	{"percent", CF_ARG_INT, true, "of the records before the first open transaction"},
+	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
+	{"partitions", CF_ARG_ARRAY, false, "partitions to delete records from (default: all)"},
+	{"percent", CF_ARG_INT, true, "percentage to delete of the records before the first open transaction"},
 	CF_VERSION_ARG,
 	{0},
 };
@@ -35,7 +35,8 @@ static void trim_on_leader(struct cf_call *call, json_t *partitions)
 
 		if (got != cf_log_start(history, partition))
 			cf_call_violation(call,
-					  "DeleteRecords returned %lld as the log start of partition %s, not %lld",
+					  "DeleteRecords returned %lld as the log start offset of partition %s, "
+					  "expected %lld",
 					  (long long)got, cf_text(partition, "label"),
 					  (long long)cf_log_start(history, partition));
 	}

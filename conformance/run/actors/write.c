@@ -13,26 +13,27 @@ enum { WINDOW = 5, IN_FLIGHT_MAX = 16, COUNT_MAX = 10000, SIZE_MAX_BYTES = 8 << 
 enum { KEY_PADDING = 300 };
 
 const struct cf_arg cf_args_write[] = {
-	{"topic", CF_ARG_ANY, true, "a name, or an array of names"},
-	{"partitions", CF_ARG_ARRAY, false, "all unless given"},
-	{"batches", CF_ARG_INT, false, "for each partition; 1 unless given"},
-	{"records", CF_ARG_INT, false, "in each batch; 3 unless given"},
-	{"size", CF_ARG_INT, false, "least bytes of a value"},
+	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
+	{"partitions", CF_ARG_ARRAY, false, "partitions to produce to (default: all)"},
+	{"batches", CF_ARG_INT, false, "number of batches per partition (default: 1)"},
+	{"records", CF_ARG_INT, false, "number of records per batch (default: 3)"},
+	{"size", CF_ARG_INT, false, "minimum size of a record value, in bytes"},
 	{"keys", CF_ARG_INT, false, "cycle through this many keys; otherwise keys are unique or null"},
-	{"codec", CF_ARG_STR, false, "none unless given"},
-	{"acks", CF_ARG_INT, false, "-1 unless given"},
-	{"inFlight", CF_ARG_INT, false, "requests that await a response at once; 1 unless given"},
+	{"codec", CF_ARG_STR, false, "compression codec (default: none)"},
+	{"acks", CF_ARG_INT, false, "acks of the Produce requests (default: -1)"},
+	{"inFlight", CF_ARG_INT, false, "maximum number of in-flight Produce requests (default: 1)"},
 	{"parallel", CF_ARG_BOOL, false, "true: each request in flight has its own connection"},
 	{"together", CF_ARG_BOOL, false, "true: send all partitions to one leader first, as with stale metadata"},
-	{"shuffled", CF_ARG_BOOL, false, "true: timestamps are not in order"},
-	{"appendTime", CF_ARG_ANY, false, "true if all topics have LogAppendTime, or the name of the one that has"},
-	{"timeShiftMs", CF_ARG_INT, false, "added to the timestamps, which begin two minutes ago"},
+	{"shuffled", CF_ARG_BOOL, false, "true: produce records with out-of-order timestamps"},
+	{"appendTime", CF_ARG_ANY, false,
+	 "true if all topics use LogAppendTime, or the name of the only topic that uses it"},
+	{"timeShiftMs", CF_ARG_INT, false, "ms to add to the record timestamps, which start two minutes in the past"},
 	CF_VERSION_ARG,
 	{0},
 };
 
 const struct cf_arg cf_args_retry[] = {
-	{"last", CF_ARG_INT, false, "how many Produce requests are sent again; 1 unless given, at most 5"},
+	{"last", CF_ARG_INT, false, "number of recent Produce requests to resend (default: 1, at most 5)"},
 	{0},
 };
 
@@ -177,7 +178,9 @@ static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 				    cf_entry_offset(next) < offset + (json_int_t)json_array_size(records))))
 		cf_call_violation(call, "Produce returned base offset %lld for partition %s, which %s",
 				  (long long)offset, cf_text(partition, "label"),
-				  offset < 0 ? "is no offset" : "is not after the records acknowledged earlier");
+				  offset < 0 ? "is not a "
+					       "valid offset"
+					     : "is not after the records acknowledged earlier");
 	json_object_set_new(batch, "offset", json_integer(offset));
 	json_array_foreach (records, i, record) {
 		json_object_set_new(record, "offset", json_integer(offset + (json_int_t)i));
@@ -195,7 +198,7 @@ static void take_append_time(struct cf_call *call, json_t *batch, json_int_t tim
 	size_t i;
 
 	if (expected != (time > 0))
-		cf_call_violation(call, "Produce returned %s append time for partition %s, which has %s",
+		cf_call_violation(call, "Produce returned %s append time for partition %s, whose topic uses %s",
 				  expected ? "no" : "an", cf_text(partition, "label"),
 				  expected ? "LogAppendTime" : "CreateTime");
 	json_array_foreach (expected ? json_object_get(batch, "records") : NULL, i, record)
@@ -354,7 +357,7 @@ static int check_bounds(json_t *args, struct kt_err *err)
 
 	for (size_t i = 0; i < sizeof bounds / sizeof *bounds; i++)
 		if (cf_integer(args, bounds[i].name, 1) < 1 || cf_integer(args, bounds[i].name, 1) > bounds[i].max)
-			return kt_fail(err, KT_EUSAGE, "%s: must be 1 to %lld", bounds[i].name,
+			return kt_fail(err, KT_EUSAGE, "%s: must be between 1 and %lld", bounds[i].name,
 				       (long long)bounds[i].max);
 	return 0;
 }
@@ -437,7 +440,10 @@ int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (cf_call_skips(&call, last > n))
 		return cf_call_end(&call, json_object());
 	if (last < 1 || last > n)
-		return kt_fail(err, KT_EUSAGE, "last: must be 1 to %zu, the actor's recent Produce requests", n);
+		return kt_fail(err, KT_EUSAGE,
+			       "last: must be between 1 and %zu, the number of the client's Produce "
+			       "requests that can be resent",
+			       n);
 	cf_run_disconnect(run, call.actor->name);
 	for (size_t i = n - last; i < n && cf_call_ok(&call); i++)
 		send_again(&call, json_array_get(call.actor->producer.recent, i));

@@ -15,9 +15,9 @@
 enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20 };
 
 const struct cf_arg cf_args_client[] = {
-	{"application", CF_ARG_STR, true, "the application's name, such as \"transactions\""},
-	{"topic", CF_ARG_STR, true, "a topic of the run"},
-	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (1)"},
+	{"application", CF_ARG_STR, true, "name of the librdkafka test application, such as \"transactions\""},
+	{"topic", CF_ARG_STR, true, "topic name, which must begin with ${run}-"},
+	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (default: 1)"},
 	{0},
 };
 
@@ -48,7 +48,7 @@ static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err
 	if (strncmp(topic, prefix, strlen(prefix)) != 0 || topic[strlen(prefix)] != '-')
 		return kt_fail(err, KT_EUSAGE, "topic: must begin with \"${run}-\"");
 	if (partitions < 1 || partitions > CF_APP_MAX_PARTITIONS)
-		return kt_fail(err, KT_EUSAGE, "partitions: must be 1 to %d", CF_APP_MAX_PARTITIONS);
+		return kt_fail(err, KT_EUSAGE, "partitions: must be between 1 and %d", CF_APP_MAX_PARTITIONS);
 	return 0;
 }
 

@@ -17,9 +17,9 @@ enum { RESOURCE_TOPIC = 2, WAIT = 60000, POLL = 100, OK = 200 };
 
 const struct cf_arg cf_args_compact[] = {
 	{"topic", CF_ARG_STR, true, "the topic, which must have min.cleanable.dirty.ratio=1"},
-	{"partition", CF_ARG_INT, false, "0 unless given"},
+	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{"gone", CF_ARG_INT, true, "offset of a record that compaction will remove"},
-	{"timeoutMs", CF_ARG_INT, false, "time to wait for the broker's cleaner, in ms (60000)"},
+	{"timeoutMs", CF_ARG_INT, false, "time to wait for the broker's log cleaner, in ms (default: 60000)"},
 	{0},
 };
 
@@ -139,8 +139,8 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 		if (!cf_target_has(run->target, needs[i], why, sizeof why))
 			return kt_fail(err, KT_EABSENT, "%s", why);
 	if (state && *state == CF_COMPACTION_ABSENT)
-		return kt_fail(err, KT_ETIMEOUT, "did not wait for the cleaner, because it has compacted nothing in "
-			       "this run");
+		return kt_fail(err, KT_ETIMEOUT, "did not wait for the broker's log cleaner, because it has compacted "
+						 "nothing in this run");
 	if (set_ratio(run, topic, "0", err) || await(run, args, kc_now_ms() + ms, out, err))
 		return err->code;
 	if (cf_flag(out->subject, "gone") && state)
@@ -149,7 +149,8 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 		return set_ratio(run, topic, "1", err);
 	if (state)
 		atomic_compare_exchange_strong(state, &unknown, CF_COMPACTION_ABSENT);
-	return kt_fail(err, KT_ETIMEOUT, "not compacted within %lld s", (long long)ms / 1000);
+	return kt_fail(err, KT_ETIMEOUT, "the log cleaner did not compact the partition within %lld s",
+		       (long long)ms / 1000);
 }
 
 int cf_verb_compact(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)

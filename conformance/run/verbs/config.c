@@ -10,19 +10,19 @@ enum { INCREMENTAL_ALTER_CONFIGS = 44, DESCRIBE_CONFIGS = 32 };
 const struct cf_arg cf_args_alter[] = {
 	{"resource", CF_ARG_STR, true,
 	 "\"topic:NAME\", \"broker:ID\", \"broker:\" (all), \"group:ID\", \"client-metrics:NAME\""},
-	{"set", CF_ARG_OBJECT, false, "config -> value or null"},
-	{"delete", CF_ARG_ARRAY, false, "configs"},
-	{"append", CF_ARG_OBJECT, false, "list config -> elements"},
-	{"subtract", CF_ARG_OBJECT, false, "list config -> elements"},
-	{"validateOnly", CF_ARG_BOOL, false, "default: false"},
+	{"set", CF_ARG_OBJECT, false, "map of config names to values or null"},
+	{"delete", CF_ARG_ARRAY, false, "names of the configs to delete"},
+	{"append", CF_ARG_OBJECT, false, "map of list-type config names to list elements"},
+	{"subtract", CF_ARG_OBJECT, false, "map of list-type config names to list elements"},
+	{"validateOnly", CF_ARG_BOOL, false, "true: validate the change without applying it (default: false)"},
 	{"to", CF_ARG_STR, false, "\"broker\" (default) or \"controller\""},
 	CF_VERSION_ARG,
 	{0},
 };
 
 const struct cf_arg cf_args_describe[] = {
-	{"resource", CF_ARG_STR, true, "as in alter"},
-	{"keys", CF_ARG_ARRAY, false, "the configs to describe (all)"},
+	{"resource", CF_ARG_STR, true, "the config resource, in the same format as for `alter`"},
+	{"keys", CF_ARG_ARRAY, false, "the configs to describe (default: all)"},
 	CF_VERSION_ARG,
 	{0},
 };
@@ -49,7 +49,7 @@ static int split_resource(json_t *args, int *type, const char **name, struct kt_
 			return 0;
 		}
 	return kt_fail(err, KT_EUSAGE,
-		       "resource: must be \"topic:NAME\", \"broker:ID\" or the like, not \"%s\"", resource);
+		       "resource: must be \"topic:NAME\", \"broker:ID\" or another TYPE:NAME, not \"%s\"", resource);
 }
 
 static json_t *alterations(json_t *args)
@@ -81,7 +81,8 @@ int cf_verb_alter(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		return err->code;
 	cf_run_ask(run, link, INCREMENTAL_ALTER_CONFIGS, args,
 		   json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", type, "resourceName", name,
-			     "configs", alterations(args), "validateOnly", cf_flag(args, "validateOnly")),
+			     "names of the configs to delete",
+			     alterations(args), "validateOnly", cf_flag(args, "validateOnly")),
 		   out, err);
 	cf_outcome_select(out, "responses[0]");
 	return err->code;

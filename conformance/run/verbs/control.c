@@ -9,8 +9,8 @@
 
 const struct cf_arg cf_args_control[] = {
 	{"path", CF_ARG_STR, true, "\"/v1/observer\""},
-	{"method", CF_ARG_STR, false, "\"GET\" unless given"},
-	{"body", CF_ARG_ANY, false, "JSON to send"},
+	{"method", CF_ARG_STR, false, "HTTP method (default: GET)"},
+	{"body", CF_ARG_ANY, false, "JSON body of the HTTP request"},
 	{"at", CF_ARG_PATH, false, "path within {\"status\", \"body\"} that the expectation checks"},
 	{0},
 };

@@ -15,10 +15,11 @@ enum { REST_MAX = 32 << 20 };
 
 const struct cf_arg cf_args_fetch[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
-	{"partition", CF_ARG_INT, false, "0 unless given"},
+	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{"offset", CF_ARG_INT, true, "first offset to fetch"},
-	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
-	{"other", CF_ARG_BOOL, false, "true: ask a broker that is not the leader"},
+	{"isolationLevel", CF_ARG_INT, false, "isolation level: 0 for read_uncommitted (default), 1 for "
+					      "read_committed"},
+	{"other", CF_ARG_BOOL, false, "true: fetch from a broker that is not the leader"},
 	{"toEnd", CF_ARG_BOOL, false,
 	 "true: repeat the Fetch until the end of the log, and collect all records"},
 	CF_VERSION_ARG,
@@ -27,9 +28,10 @@ const struct cf_arg cf_args_fetch[] = {
 
 const struct cf_arg cf_args_endOffset[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
-	{"partition", CF_ARG_INT, false, "0 unless given"},
-	{"isolationLevel", CF_ARG_INT, false, "0, read_uncommitted, unless given; 1: read_committed"},
-	{"other", CF_ARG_BOOL, false, "true: ask a broker that is not the leader"},
+	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
+	{"isolationLevel", CF_ARG_INT, false, "isolation level: 0 for read_uncommitted (default), 1 for "
+					      "read_committed"},
+	{"other", CF_ARG_BOOL, false, "true: fetch from a broker that is not the leader"},
 	CF_VERSION_ARG,
 	{0},
 };
@@ -193,13 +195,13 @@ static json_int_t take_more(struct rest *rest, json_int_t from, struct cf_outcom
 
 	keep_bytes(rest, more->evidence);
 	if (!more->answered)
-		return broken_off(rest, from, "no answer");
+		return broken_off(rest, from, "no response to Fetch");
 	if (unreadable)
 		return broken_off(rest, from, "%s", unreadable);
 	if (cf_error_code(more->body))
 		return broken_off(rest, from, "%s", cf_error_text(more->body, why, sizeof why));
 	if (!partition)
-		return broken_off(rest, from, "the answer does not tell of the partition");
+		return broken_off(rest, from, "the Fetch response omits the partition");
 	if (cf_error_code(partition))
 		return broken_off(rest, from, "%s", cf_error_text(partition, why, sizeof why));
 	return cf_records_decode(partition, rest->out->subject);
@@ -218,7 +220,8 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 
 		from = next;
 		if (kc_now_ms() > rest->deadline || rest->bytes > REST_MAX) {
-			broken_off(rest, from, "%d further requests with %zu bytes do not bring the end, offset %lld",
+			broken_off(rest, from,
+				   "%d more Fetch requests returned %zu bytes without reaching the end offset %lld",
 				   rest->asked, rest->bytes, (long long)end);
 			break;
 		}

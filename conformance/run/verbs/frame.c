@@ -15,7 +15,8 @@ const struct cf_arg cf_args_frame[] = {
 	 "edits of the frame, see docs/edits.md; offsets count from its size field"},
 	{"rename", CF_ARG_OBJECT, false, "recorded topic name -> new name; applied after the edits, with corrected "
 	 "lengths"},
-	{"answer", CF_ARG_OBJECT, false, "{\"api\": NAME, \"version\": N}: read the answer as this"},
+	{"answer", CF_ARG_OBJECT, false, "{\"api\": NAME, \"version\": N}: decode the response as this API "
+					 "and version"},
 	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
 	{"topic", CF_ARG_STR, false, "send to this topic's leader instead of the tested broker"},
 	{0},
@@ -30,7 +31,7 @@ static int put_hex(struct kw_buf *buf, const char *hex, struct kt_err *err)
 	if (size >= 0)
 		kw_put(buf, p, (size_t)size);
 	free(p);
-	return size < 0 ? kt_fail(err, KT_ESYNTAX, "hex: not pairs of hexadecimal digits") : 0;
+	return size < 0 ? kt_fail(err, KT_ESYNTAX, "hex: must be pairs of hexadecimal digits") : 0;
 }
 
 /* The edits, and those that rename topics, which come last: edits count offsets in the recording. */

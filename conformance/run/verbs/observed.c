@@ -14,15 +14,16 @@
 enum { POLL_MS = 20 };
 
 const struct cf_arg cf_args_observing[] = {
-	{"class", CF_ARG_STR, false, "the observers to configure (the one that writes the observation file)"},
+	{"class", CF_ARG_STR, false,
+	 "the observers to configure (default: the observer that writes the observation file)"},
 	{0},
 };
 
 const struct cf_arg cf_args_observed[] = {
-	{"call", CF_ARG_STR, false, "only this call: configure, observe_produce, record, close"},
-	{"instance", CF_ARG_STR, false, "only calls of this instance"},
-	{"api", CF_ARG_STR, false, "only requests of this API"},
-	{"topic", CF_ARG_STR, false, "only requests that name this topic"},
+	{"call", CF_ARG_STR, false, "select only this observer callback: configure, observe_produce, record, close"},
+	{"instance", CF_ARG_STR, false, "select only calls to this observer instance"},
+	{"api", CF_ARG_STR, false, "select only observed requests of this API"},
+	{"topic", CF_ARG_STR, false, "select only observed requests that name this topic"},
 	{0},
 };
 
@@ -72,7 +73,8 @@ static int read_lines(const struct cf_run *run, FILE *f, json_t *args, json_t *l
 		number++;
 		if (!json_is_object(line))
 			kt_fail(err, KT_ESYNTAX, "%s: line %d of this case is not a JSON object: %s",
-				run->target->observations, number, line ? "it is another value" : why.text);
+				run->target->observations, number, line ? "the line holds a different "
+									  "JSON type" : why.text);
 		else if (is_wanted(run, args, line))
 			json_array_append(lines, line);
 		json_decref(line);
@@ -171,7 +173,7 @@ int cf_verb_observed(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 
 	out->fate = CF_NO_CONNECTION;
 	if (run->observed_from < 0)
-		kt_fail(err, KT_EUSAGE, "needs an earlier `observing` step");
+		kt_fail(err, KT_EUSAGE, "an `observed` step needs an earlier `observing` step");
 	else
 		read_since(run, run->observed_from, args, lines, err);
 	n = json_array_size(lines);

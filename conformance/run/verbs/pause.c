@@ -6,7 +6,7 @@
 enum { PAUSE_MAX_MS = 5000 };
 
 const struct cf_arg cf_args_pause[] = {
-	{"ms", CF_ARG_INT, true, "at most 5000"},
+	{"ms", CF_ARG_INT, true, "length of the pause in ms, at most 5000"},
 	{0},
 };
 
@@ -16,7 +16,7 @@ int cf_verb_pause(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 
 	(void)run;
 	if (ms < 1 || ms > PAUSE_MAX_MS)
-		return kt_fail(err, KT_EUSAGE, "ms: must be 1 to %d", PAUSE_MAX_MS);
+		return kt_fail(err, KT_EUSAGE, "ms: must be between 1 and %d", PAUSE_MAX_MS);
 	poll(NULL, 0, (int)ms);
 	out->answered = true;
 	out->fate = CF_NO_CONNECTION;

@@ -30,5 +30,6 @@ int cf_verb_probe(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (err->code || cf_run_exchange(link, api, version, controller ? json_object() : json_pack("{s:[]}", "topics"),
 					 NULL, false, out, err))
 		return err->code;
-	return out->answered ? 0 : kt_fail(err, KT_ECLOSED, "the target does not answer a harmless request any more");
+	return out->answered ? 0 : kt_fail(err, KT_ECLOSED,
+					   "the broker no longer responds to a valid follow-up request");
 }

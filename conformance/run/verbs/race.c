@@ -4,7 +4,7 @@
 enum { MOST = 8 };
 
 const struct cf_arg cf_args_race[] = {
-	{"requests", CF_ARG_ARRAY, true, "up to 8 objects like the arguments of `send`"},
+	{"requests", CF_ARG_ARRAY, true, "up to 8 concurrent requests, each with the arguments of a `send` step"},
 	{0},
 };
 
@@ -38,7 +38,7 @@ int cf_verb_race(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	size_t n = json_array_size(list);
 
 	if (n == 0 || n > MOST)
-		return kt_fail(err, KT_EUSAGE, "requests: must be 1 to %d", MOST);
+		return kt_fail(err, KT_EUSAGE, "requests: must contain 1 to %d requests", MOST);
 	/* All connections are open before the first request leaves. */
 	for (size_t i = 0; i < 2 * n && err->code == KT_OK; i++) {
 		run->actor = actors[i % n];

@@ -9,7 +9,8 @@ const struct cf_arg cf_args_raw[] = {
 	{"hex", CF_ARG_STR, true, "the bytes in hex; spaces are ignored"},
 	{"size", CF_ARG_BOOL, false, "prepend the correct frame size"},
 	{"halfClose", CF_ARG_BOOL, false, "half-close the connection after the bytes"},
-	{"answer", CF_ARG_OBJECT, false, "{\"api\": NAME, \"version\": N}: read the answer as this"},
+	{"answer", CF_ARG_OBJECT, false, "{\"api\": NAME, \"version\": N}: decode the response as this API "
+					 "and version"},
 	{"answers", CF_ARG_INT, false, "number of responses to read; the expectation checks {\"correlationIds\": "
 	 "[..]}"},
 	{"to", CF_ARG_STR, false, "\"broker\" (default) or \"controller\""},
@@ -26,7 +27,7 @@ static int bytes_of(json_t *args, struct kw_buf *buf, struct kt_err *err)
 	if (!p)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	else if (size < 0)
-		kt_fail(err, KT_ESYNTAX, "hex: not pairs of hexadecimal digits");
+		kt_fail(err, KT_ESYNTAX, "hex: must be pairs of hexadecimal digits");
 	if (size >= 0) {
 		if (json_is_true(json_object_get(args, "size")))
 			kw_put_u32(buf, (uint32_t)size);

@@ -6,7 +6,7 @@
 
 const struct cf_arg cf_args_receive[] = {
 	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
-	{"waitMs", CF_ARG_INT, false, "without a response in this time, the request stays pending"},
+	{"waitMs", CF_ARG_INT, false, "time to wait for the response, in ms; after it the request stays pending"},
 	CF_DECODE_ARG,
 	{0},
 };
@@ -19,7 +19,7 @@ int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	while (oldest < end && strcmp(oldest->actor, run->actor) != 0)
 		oldest++;
 	if (oldest == end)
-		return kt_fail(err, KT_EUSAGE, "no request of this actor is pending");
+		return kt_fail(err, KT_EUSAGE, "this client has no pending request to receive a response for");
 	if (cf_request_is_held(&oldest->request, args)) {
 		cf_request_skip(&oldest->request, out);
 		out->fate = CF_NO_CONNECTION;

@@ -9,14 +9,15 @@ enum { BROKER_REGISTRATION = 62, FIRST_ZK = 1, FIRST_LOG_DIRS = 2, FIRST_EPOCH =
        STATIC_CONFIGS = 5 };
 
 const struct cf_arg cf_args_register[] = {
-	{"brokerId", CF_ARG_ANY, false, "default: an unused id"},
-	{"incarnationId", CF_ARG_STR, false, "default: a random uuid"},
+	{"brokerId", CF_ARG_ANY, false, "broker id to register (default: an unused id)"},
+	{"incarnationId", CF_ARG_STR, false, "incarnation id (default: a random UUID)"},
 	{"features", CF_ARG_OBJECT, false,
-	 "feature -> [min, max], or null to omit it; default: what the controller supports"},
-	{"staticConfigs", CF_ARG_OBJECT, false, "config -> value or null (sensitive); version 5"},
+	 "map of features to [min, max], or to null to omit a feature (default: the controller's supported ranges)"},
+	{"staticConfigs", CF_ARG_OBJECT, false,
+	 "map of static configs to values, null for a sensitive value; needs version 5"},
 	{"body", CF_ARG_OBJECT, false, "request fields that override the defaults"},
-	{"tags", CF_ARG_ARRAY, false, "as in send"},
-	{"version", CF_ARG_INT, false, "default: 4, or 5 with staticConfigs"},
+	{"tags", CF_ARG_ARRAY, false, "unknown tagged fields to append, as for `send`"},
+	{"version", CF_ARG_INT, false, "BrokerRegistration version (default: 4, or 5 with staticConfigs)"},
 	{0},
 };
 

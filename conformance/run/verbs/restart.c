@@ -3,7 +3,8 @@
 #include "conformance/run/verbs/verbs.h"
 
 const struct cf_arg cf_args_restart[] = {
-	{"set", CF_ARG_OBJECT, false, "static config -> value, on top of the original configuration"},
+	{"set", CF_ARG_OBJECT, false,
+	 "map of static configs to values, which override the broker's original configuration"},
 	{0},
 };
 

@@ -3,18 +3,18 @@
 #include "conformance/run/verbs/verbs.h"
 
 const struct cf_arg cf_args_send[] = {
-	{"api", CF_ARG_STR, true, "Kafka's name of the request: \"CreateTopics\""},
+	{"api", CF_ARG_STR, true, "name of the Kafka API, such as \"CreateTopics\""},
 	CF_VERSION_ARG,
 	{"body", CF_ARG_OBJECT, true, "the request as JSON"},
 	{"to", CF_ARG_STR, false, "\"broker\" (default), \"controller\", \"leader\" of \"topic\", \"coordinator\" of "
 	 "\"transactionalId\""},
 	{"topic", CF_ARG_STR, false, "the topic whose leader gets the request"},
-	{"partition", CF_ARG_INT, false, "the partition of that topic (0)"},
+	{"partition", CF_ARG_INT, false, "the partition whose leader gets the request (default: 0)"},
 	{"transactionalId", CF_ARG_STR, false, "the transactional id whose coordinator gets the request"},
 	{"groupId", CF_ARG_STR, false, "the group whose coordinator gets the request"},
-	{"other", CF_ARG_BOOL, false, "true: send it to any broker but that one"},
+	{"other", CF_ARG_BOOL, false, "true: send the request to a broker other than the leader or coordinator"},
 	{"await", CF_ARG_BOOL, false, "false: leave the response to a later `receive`"},
-	{"waitMs", CF_ARG_INT, false, "without a response in this time, the request stays pending"},
+	{"waitMs", CF_ARG_INT, false, "time to wait for the response, in ms; after it the request stays pending"},
 	CF_DECODE_ARG,
 	{"adapt", CF_ARG_BOOL, false, "true: drop the fields of body that the version lacks"},
 	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
@@ -48,7 +48,7 @@ static int leave_pending(struct cf_run *run, struct cf_request *request, struct 
 		return 0;
 	}
 	cf_request_fini(request);
-	return kt_fail(err, KT_ELIMIT, "a case has at most %d pending requests", CF_PENDING);
+	return kt_fail(err, KT_ELIMIT, "a case can have at most %d pending requests", CF_PENDING);
 }
 
 int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)

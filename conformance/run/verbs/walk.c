@@ -11,8 +11,9 @@ enum { UPGRADE = 1, SAFE_DOWNGRADE = 2, UNSAFE_DOWNGRADE = 3, SHOWN = 10, ILLEGA
        INVALID = KW_ERR_INVALID_UPDATE_VERSION };
 
 const struct cf_arg cf_args_walk[] = {
-	{"to", CF_ARG_INT, true, "the last level to upgrade to and test from"},
-	{"changes", CF_ARG_ARRAY, true, "levels that changed metadata records, which no downgrade may cross"},
+	{"to", CF_ARG_INT, true, "the highest metadata.version level to upgrade to and test"},
+	{"changes", CF_ARG_ARRAY, true,
+	 "metadata.version levels that changed the metadata format, so a downgrade across them must fail"},
 	{"illegal", CF_ARG_ARRAY, false, "[{\"levels\": [first, last], \"names\": [...]}]: levels at which a config is "
 	 "invalid, and the names in the error message"},
 	{0},
