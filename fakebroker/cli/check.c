@@ -148,7 +148,7 @@ static int note_classes(struct gather *g, const struct place *place)
 {
 	if (place->hidden || !fb_names_class(g->cluster->defs, place->scope, place->name, place->value, g->by_files))
 		return 0;
-	return add_unchecked(g, place, "classes are not loaded");
+	return add_unchecked(g, place, "fakebroker cannot load Java classes");
 }
 
 static int take(void *arg, const struct fb_given *given, struct kt_err *err)
@@ -239,7 +239,7 @@ static int output_value(void *arg, const struct fb_output_value *value, struct k
 	if (value->scope == FB_TOPIC && note_classes(g, added) < 0)
 		return KT_ENOMEM;
 	if (value->scope != FB_BROKER && !fb_configdef_find(g->cluster->defs, value->scope, value->name) &&
-	    add_unchecked(g, added, "this release has no such config") < 0)
+	    add_unchecked(g, added, "the selected Kafka release has no such config") < 0)
 		return KT_ENOMEM;
 	return !place.hidden && fb_configs_apply(g->cluster->configs, &change, 1) < 0 ? no_memory(g) : 0;
 }

@@ -68,15 +68,15 @@ static void print_unjudged(const struct fb_unjudged *unjudged)
 {
 	if (unjudged->name.n < 0)
 		fprintf(stderr,
-			"fakebroker: not checked, because its configuration is unknown: %s; describe it with --all, or "
-			"give its properties\n",
+			"fakebroker: not checked, because the node's configuration is unknown: %s; use "
+			"kafka-configs.sh --describe --all, or give its file with --properties\n",
 			unjudged->where);
 	else if (unjudged->reason)
 		fprintf(stderr, "fakebroker: not checked, because %s: %s %.*s\n", unjudged->reason, unjudged->where,
 			FB_STR(unjudged->name));
 	else if (kw_str_is(unjudged->name, FB_UNSET_CONFIGS))
-		fprintf(stderr, "fakebroker: not checked, because the file is a fragment: %s, startup rules that need "
-			"configs it does not set\n", unjudged->where);
+		fprintf(stderr, "fakebroker: not checked, because the file is only a partial configuration: %s, "
+				"startup checks that depend on configs missing from the file\n", unjudged->where);
 	else
 		fprintf(stderr, "fakebroker: not checked, because the value is hidden: %s %.*s\n", unjudged->where,
 			FB_STR(unjudged->name));

@@ -163,7 +163,7 @@ static int read_synonym(struct reader *r, struct kw_str text, struct kw_str line
 			continue;
 		equals = memchr(text.s, '=', (size_t)text.n);
 		if (!equals)
-			return fail(r, "a synonym without value", line);
+			return fail(r, "a config synonym has no value", line);
 		value.name = (struct kw_str){text.s, (int32_t)(equals - text.s)};
 		value.value = (struct kw_str){equals + 1, text.n - value.name.n - 1};
 		if (sensitive)
@@ -200,7 +200,8 @@ static int read_shown(struct reader *r, struct kw_str shown, struct kw_str first
 	if (kw_str_eq(first_synonym, shown) || kw_str_is(value.value, "null"))
 		return 0;
 	if (repeated)
-		return fail(r, "the value differs from its first synonym; edit both", shown);
+		return fail(r, "the config's value differs from the first entry in its synonyms={...}; if you edit the "
+			       "file, change both", shown);
 	return r->all && !value.inherited ? 0 : r->ops->value(r->ops->arg, &value, r->err);
 }
 
@@ -215,11 +216,11 @@ static int read_entry(struct reader *r, struct kw_str line)
 	if (!r->headed)
 		return fail(r, "this configuration has no heading that names its broker, topic or group", line);
 	if (at < 0 || !cut_back(&text, "}"))
-		return fail(r, "neither a heading nor a configuration", line);
+		return fail(r, "the line is neither a heading nor a config entry of kafka-configs.sh output", line);
 	text.n = at;
 	sensitive = cut_back(&text, " sensitive=true");
 	if ((!sensitive && !cut_back(&text, " sensitive=false")) || !memchr(text.s, '=', (size_t)text.n))
-		return fail(r, "neither a heading nor a configuration", line);
+		return fail(r, "the line is neither a heading nor a config entry of kafka-configs.sh output", line);
 	shown = text;
 	text = (struct kw_str){line.s + at, line.n - at - 1};
 	cut_front(&text, " synonyms={");
@@ -276,9 +277,9 @@ static int read_line(struct reader *r, struct kw_str given)
 	}
 	r->skips = skipped;
 	if (cut_front(&start, "Topic:"))
-		return fail(r, "this is from kafka-topics.sh; use kafka-configs.sh --describe --all", line);
+		return fail(r, "the file is output of kafka-topics.sh; use kafka-configs.sh --describe --all", line);
 	if (line.s == given.s && find_last(line, " sensitive=") < 0)
-		return fail(r, "neither a heading nor a configuration", line);
+		return fail(r, "the line is neither a heading nor a config entry of kafka-configs.sh output", line);
 	return r->skips ? 0 : read_entry(r, line);
 }
 
@@ -299,7 +300,7 @@ int fb_output_read(const char *file, const char *text, size_t n, const struct fb
 	}
 	if (code || r.headed)
 		return code;
-	kt_fail(err, KT_EUNKNOWN, "this is not what kafka-configs.sh --describe prints");
+	kt_fail(err, KT_EUNKNOWN, "the file is not output of kafka-configs.sh --describe");
 	snprintf(err->file, sizeof err->file, "%s", file);
 	return KT_EUNKNOWN;
 }

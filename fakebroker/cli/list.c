@@ -216,12 +216,12 @@ int fb_list(const struct fb_settings *settings)
 						  "observer.NAME.OPTION=VALUE; or PUT /v1/observer"},
 		[FB_LIST_ACTIONS] = {actions, "\"action\" of a rule: in the scenario, or PUT /v1/rules/NAME"},
 		[FB_LIST_EVENTS] = {events, "POST /v1/events, a scenario's \"timeline\", or a rule's \"events\""},
-		[FB_LIST_INCIDENTS] = {incidents, "serve one with --incident NAME, or send it with conformance replay "
-				       "NAME"},
+		[FB_LIST_INCIDENTS] = {incidents, "serve an incident with --incident NAME, or send it with conformance "
+						  "replay NAME"},
 		[FB_LIST_TOPIC_CONFIGS] = {topic_configs, NULL},
 		[FB_LIST_MUTANTS] = {mutants, "--mutant NAME"},
-		[FB_LIST_FAULTS] = {faults, "emulate them on all nodes with --set kit.imitate.faults=true, or on one "
-				    "broker with --node-set ID:kit.imitate.faults=true"},
+		[FB_LIST_FAULTS] = {faults, "emulate these Kafka bugs on all nodes with --set kit.imitate.faults=true, "
+					    "or on one broker with --node-set ID:kit.imitate.faults=true"},
 	};
 	int status = KT_EXIT_OK;
 	struct source from = {.settings = settings};

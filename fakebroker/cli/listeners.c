@@ -17,7 +17,7 @@ static int read_listeners(const struct fb_cluster *cluster, struct fb_node *node
 		if (fb_auth_init(&listener, cluster->configs, node->id, i, &why) == KT_EABSENT)
 			break;
 		if (node->nlisteners == FB_MAX_LISTENERS)
-			kt_fail(&why, KT_ELIMIT, "a broker has at most %d listeners", FB_MAX_LISTENERS);
+			kt_fail(&why, KT_ELIMIT, "a broker can have at most %d listeners", FB_MAX_LISTENERS);
 		if (why.code) {
 			fb_log_line(KASSAY_WARN, "node %d: skipping a listener: %s", node->id,
 				    kt_err_line(&why, line, sizeof line));
@@ -165,7 +165,8 @@ static int open_first(struct fb_cluster *cluster, struct fb_node *node, const st
 	int rc;
 
 	if (port > UINT16_MAX)
-		return kt_fail(err, KT_ERANGE, "--port %d leaves no port for broker %d", settings->port, node->id);
+		return kt_fail(err, KT_ERANGE, "--port %d is too high: the port of broker %d would exceed 65535",
+			       settings->port, node->id);
 	snprintf(node->host, sizeof node->host, "%s", settings->advertise);
 	rc = fb_server_listen(cluster->server, settings->host, port, node, &node->port, err);
 	node->listeners[0].port = node->port;

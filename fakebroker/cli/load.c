@@ -55,8 +55,8 @@ static void warn_if_offsets_go_back(const struct load *load, size_t first, int64
 
 	if (first > 0 && first < log->n && !log->entries[first].opaque && log->entries[first].baseOffset < end_before)
 		fb_log_line(KASSAY_WARN,
-			    "%s: the offsets of %s-%d go back: it begins at %" PRId64
-			    ", but the next offset is %" PRId64 "; is it loaded twice?",
+			    "%s: the offsets of %s-%d go backwards: the loaded data begins at %" PRId64
+			    ", but the next offset is %" PRId64 "; is the file loaded twice?",
 			    load->path, load->topic, load->index, log->entries[first].baseOffset, end_before);
 }
 
@@ -169,13 +169,17 @@ static void load_objects(struct load *load, struct kw_slice content)
 		kw_object_each_records(&objects.v[i], append_field, load);
 	}
 	if (objects.approximate)
-		fb_log_line(KASSAY_WARN, "%s: %zu batches are rebuilt with filler", load->path, objects.approximate);
+		fb_log_line(KASSAY_WARN,
+			    "%s: %zu batches are incomplete in the text dump and were rebuilt with filler bytes",
+			    load->path, objects.approximate);
 	if (objects.skipped && objects.n > 0)
-		fb_log_line(KASSAY_WARN, "%s: %zu bytes are not served: they are unidentified or in another notation",
+		fb_log_line(KASSAY_WARN,
+			    "%s: %zu bytes are not served: they are not recognized as batches or use a "
+			    "different text encoding",
 			    load->path, objects.skipped);
 	if (load->partition->log.n == before)
 		kt_fail(load->err, KT_ETYPE,
-			"no whole batch was found; name it *.log to load it as a segment, or convert a "
+			"no complete batch was found; name the file *.log to load it as a segment, or convert a "
 			"network capture with `conformance inspect --to-incident`");
 	kw_objects_fini(&objects);
 }

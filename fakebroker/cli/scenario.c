@@ -43,7 +43,7 @@ static int read_level(struct fb_scenario *scenario, struct top *top)
 		scenario->metadataVersion = json_string_value(v);
 	} else if (v) {
 		return kt_obj_fail(&top->obj, "metadataVersion", KT_ETYPE,
-				   "a level like 29 or \"4.2-IV1\" is expected");
+				   "a metadata.version level such as 29 or \"4.2-IV1\" is expected");
 	}
 	return 0;
 }
@@ -266,7 +266,8 @@ static void read_producers(struct kt_arr *arr, struct fb_cluster *cluster, struc
 			break;
 		at = fb_topic_partition(topic, partition);
 		if (fb_producers_find(&at->producers, producer.producerId))
-			kt_obj_fail(&obj, "producerId", KT_ERANGE, "partition %d has two producers %lld", partition,
+			kt_obj_fail(&obj, "producerId", KT_ERANGE, "partition %d lists producer id %lld twice",
+				    partition,
 				    (long long)producer.producerId);
 		else if (fb_producers_set(&at->producers, producer.producerId, producer.producerEpoch, sequence,
 					  at->log.logEndOffset, fb_cluster_now(cluster)) < 0)
@@ -297,7 +298,7 @@ static void read_transactions(struct top *top, struct fb_cluster *cluster)
 		if (kt_obj_done(&obj))
 			break;
 		if (fb_txn_find(cluster->transactions, producer.transactionalId))
-			kt_obj_fail(&obj, "transactionalId", KT_ERANGE, "there are two transactional ids %s", id);
+			kt_obj_fail(&obj, "transactionalId", KT_ERANGE, "transactional id %s is listed twice", id);
 		else if (fb_txn_set(cluster, &producer, timeout) < 0)
 			kt_obj_fail(&obj, NULL, KT_ENOMEM, "out of memory");
 	}
@@ -331,7 +332,7 @@ static void refuse_config(struct kt_obj *config, const struct fb_cluster *cluste
 
 	if (name && !fb_configdef_find(cluster->defs, FB_TOPIC, kw_str(name)))
 		near = fb_configdef_near(cluster->defs, FB_TOPIC, kw_str(name));
-	kt_obj_fail(config, name, KT_ERANGE, "%s%s%s%s", message ? message : "not legal",
+	kt_obj_fail(config, name, KT_ERANGE, "%s%s%s%s", message ? message : "invalid value",
 		    near ? "; did you mean \"" : "", near ? near : "", near ? "\"?" : "");
 }
 

@@ -51,7 +51,9 @@ static void warn_of_ignored_configs(const struct kt_list *set)
 
 	for (size_t i = 0; i < set->n; i++)
 		if (!has_prefix(set->v[i], used))
-			fb_log_line(KASSAY_WARN, "--set %.*s does not configure the upstream cluster",
+			fb_log_line(KASSAY_WARN,
+				    "--set %.*s has no effect with --upstream, because the proxy does not "
+				    "configure the upstream cluster",
 				    (int)strcspn(set->v[i], "="), set->v[i]);
 }
 

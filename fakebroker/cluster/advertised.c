@@ -128,13 +128,15 @@ static int check_entry(const struct fb_cluster *cluster, const struct change *ch
 		for (size_t i = 0; i < node->nlisteners; i++)
 			known |= strcasecmp(node->listeners[i].name, entry->listener) == 0;
 		if (entry->address.port + offset_of(cluster, change, node) > UINT16_MAX)
-			return kt_fail(err, KT_ERANGE, NAME ": port %d leaves no port for broker %d",
+			return kt_fail(err, KT_ERANGE,
+				       NAME ": port %d is too high: the port of broker %d would "
+					    "exceed 65535",
 				       entry->address.port, node->id);
 	}
 	if (known || !first)
 		return 0;
-	return kt_fail(err, KT_EUNKNOWN, NAME ": %s is not in listeners, whose first is %s", entry->listener,
-		       first->listeners[0].name);
+	return kt_fail(err, KT_EUNKNOWN, NAME ": %s is not defined in listeners (the first listener is %s)",
+		       entry->listener, first->listeners[0].name);
 }
 
 /* The entry for the first of controller.listener.names, which is CONTROLLER by default. */

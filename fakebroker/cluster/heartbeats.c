@@ -81,11 +81,11 @@ void fb_broker_beat(struct fb_cluster *cluster, struct fb_broker *broker, const 
 		return;
 	broker->contact_ns = fb_now_ns();
 	if (beat->wantShutDown && !fb_mutant(FB_M_SHUTDOWN_UNFENCED))
-		set_fenced(cluster, broker, true, "it is shutting down");
+		set_fenced(cluster, broker, true, "the broker is shutting down");
 	else if (beat->wantFence)
-		set_fenced(cluster, broker, true, "it requested that");
+		set_fenced(cluster, broker, true, "the broker asked to be fenced");
 	else if (caughtUp || fb_mutant(FB_M_BEHIND_UNFENCED))
-		set_fenced(cluster, broker, false, "it has caught up");
+		set_fenced(cluster, broker, false, "the broker has caught up with the metadata log");
 	answer->isFenced = broker->fenced;
 	answer->shouldShutDown = beat->wantShutDown;
 	if (beat->wantShutDown && fb_mutant(FB_M_SHUTDOWN_ENDS_SESSION))

@@ -9,7 +9,7 @@
 	X(FB_MUTE,    "the connection stays open and hangs")                                             \
 	X(FB_RESIGN,  "the controller resigns, and is elected again 1 to 2 s later")                     \
 	X(FB_END,     "the connection is closed, and the controller's process ends")                     \
-	X(FB_SURVIVE, "the broker goes on")
+	X(FB_SURVIVE, "the broker keeps running")
 
 enum fb_fate {
 #define FB_X(sym, text) sym,

@@ -300,7 +300,8 @@ static bool check_statics(struct registration *r)
 
 	r->answer->keepsStatics = r->request->version >= FB_STATICS_VERSION && fb_level_keeps_statics(cluster, level);
 	if (fb_mutant_rejects_statics(cluster, r->request, r->answer->keepsStatics))
-		return refuse(r, KW_ERR_INVALID_REGISTRATION, "a mutant rejects the static configs");
+		return refuse(r, KW_ERR_INVALID_REGISTRATION,
+			      "the static configs are rejected by a deliberate bug (--mutant)");
 	if (!r->answer->keepsStatics || fb_mutant(FB_M_MV_REGISTER_UNCHECKED))
 		return true;
 	if (fb_mutant(FB_M_MV_REGISTER_NEWEST))

@@ -535,10 +535,11 @@ static void answer_no_path(const struct fb_ask *ask, struct fb_answer *answer)
 			kt_near_offer(&near, name);
 	}
 	if (near.best)
-		fb_answer_error(answer, 404, "there is no path %s; did you mean %.*s%s?", ask->path, (int)parent,
+		fb_answer_error(answer, 404, "the control API has no path %s; did you mean %.*s%s?",
+				ask->path, (int)parent,
 				ask->path, near.best);
 	else
-		fb_answer_error(answer, 404, "there is no path %s", ask->path);
+		fb_answer_error(answer, 404, "the control API has no path %s", ask->path);
 }
 
 static bool needs_local_state(const struct endpoint *e)

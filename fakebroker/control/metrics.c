@@ -76,11 +76,11 @@ static void put_validator_seconds(struct kw_buf *buf, const char *topic, const s
 
 static void put_validators(struct fb_cluster *cluster, struct kw_buf *buf)
 {
-	put(buf, "# HELP kassay_validator_records_total records that a validator saw, by outcome\n# TYPE "
-	    "kassay_validator_records_total counter\n");
+	put(buf, "# HELP kassay_validator_records_total records checked by a validator, by outcome\n# TYPE "
+		 "kassay_validator_records_total counter\n");
 	each_validator(cluster, buf, put_validator_records);
-	put(buf, "# HELP kassay_validator_seconds_total time that a validator took\n"
-		 "# TYPE kassay_validator_seconds_total counter\n");
+	put(buf, "# HELP kassay_validator_seconds_total time spent in a validator\n# TYPE "
+		 "kassay_validator_seconds_total counter\n");
 	each_validator(cluster, buf, put_validator_seconds);
 }
 

@@ -88,7 +88,7 @@ static void post_controller(const struct fb_ask *ask, const struct fb_node *node
 		fb_answer_error(answer, 400, "%s takes no body", ask->path);
 	else if (!starts)
 		kt_fail(&err, KT_EUSAGE, "node %d is the controller, which %s", node->id,
-			fb_controller_away(ask->cluster) == INT64_MAX ? "has ended" : "cannot be stopped");
+			fb_controller_away(ask->cluster) == INT64_MAX ? "has exited" : "cannot be stopped");
 	else if (fb_controller_start(ask->cluster, &err) == 0)
 		answer_node(ask->cluster, node, false, answer);
 	if (err.code)
@@ -116,7 +116,8 @@ void fb_post_node(const struct fb_ask *ask, const char *rest, struct fb_answer *
 	fb_scheduler_pause(ask->cluster->scheduler);
 	if (!fb_is_node_path(rest)) {
 		fb_answer_error(answer, 404,
-				"there is no path %s; /v1/nodes/ID/stop or /v1/nodes/ID/start is expected", ask->path);
+				"the control API has no path %s; /v1/nodes/ID/stop or /v1/nodes/ID/start is expected",
+				ask->path);
 	} else if (!node) {
 		fb_answer_error(answer, 404, "there is no node \"%.*s\"", (int)(slash - rest), rest);
 	} else if (node->controller) {

@@ -92,7 +92,7 @@ static int try_create(struct watcher *watcher, const char *entry, const struct f
 	class = class_of(watcher);
 	for (other = watcher->owner->watchers; other < watcher; other++)
 		if (!other->fallback && strcmp(class_of(other)->name, class->name) == 0)
-			return kt_fail(err, KT_EUSAGE, "it is listed twice");
+			return kt_fail(err, KT_EUSAGE, "the observer is listed twice");
 	fb_host_init(&watcher->host, env, FB_OBSERVER_PREFIX, class->name);
 	if (class->create && class->create(&watcher->host.host, &watcher->instance, &why) != 0) {
 		fb_utf8_mend(text);

@@ -78,7 +78,7 @@ static void json_metric(struct kassay_sink *sink, const char *name, const char *
 	else if (fb_metric_is_brokers(name))
 		why = "is reserved for the broker";
 	else if (json_object_get(self->metrics, name))
-		why = "comes twice";
+		why = "is used twice";
 	if (why) {
 		snprintf(self->wrong, self->wrong_size, "metric '%s' is left out: the name %s", name, why);
 		return;

@@ -107,7 +107,7 @@ static const char *local_objection(const char *path, enum use use)
 	struct stat st;
 
 	if (has_foreign_link(path))
-		return "passes through another user's link";
+		return "contains a symbolic link that another user owns";
 	if (lstat(path, &st) != 0)
 		return use == LOAD ? "does not exist" : NULL;
 	if (use == WRITE && strcmp(path, "/dev/null") == 0)
@@ -194,8 +194,9 @@ static int check_url(enum fb_trust trust, struct kw_str name, struct kw_str url,
 	for (const struct grant *g = grants; g; g = g->next)
 		if (g->uses == REQUEST && kw_str_is(url, g->path))
 			return 0;
-	return kt_fail(err, KT_EFILE, "%.*s: this client may name only a registry that was set at startup", name.n,
-		       name.s);
+	return kt_fail(err, KT_EFILE,
+		       "%.*s: this client may use only a schema registry that was configured when fakebroker started",
+		       name.n, name.s);
 }
 
 int fb_paths_check(enum fb_trust trust, struct kw_str name, struct kw_str value, struct kt_err *err)
@@ -209,7 +210,8 @@ int fb_paths_check(enum fb_trust trust, struct kw_str name, struct kw_str value,
 		return check_url(trust, name, value, err);
 	if (kw_str_is(name, "record.validator.PayloadSchema.registry.config.file") && !has_credentials) {
 		if (trust != FB_TRUST_STARTUP)
-			return kt_fail(err, KT_EFILE, "%.*s: a client may set this only if it was set at startup",
+			return kt_fail(err, KT_EFILE,
+				       "%.*s: a client may set this option only if it was set when fakebroker started",
 				       name.n, name.s);
 		if (!sealed)
 			has_credentials = true;

@@ -91,7 +91,8 @@ static int check_table(enum fb_hook_kind kind, const char *file, const union tab
 	int rc = 0;
 
 	if (table->head.abi != k->abi)
-		return kt_fail(err, KT_EPLUGIN, "plugin %s has %s ABI %u, this broker has %u", file, k->what,
+		return kt_fail(err, KT_EPLUGIN, "plugin %s has %s ABI version %u, but this broker requires %u",
+			       file, k->what,
 			       table->head.abi, k->abi);
 	if (table->head.struct_size < k->table_size)
 		return kt_fail(err, KT_EPLUGIN, "plugin %s: %s has %u bytes, at least %zu are needed", file, k->symbol,

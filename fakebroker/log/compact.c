@@ -94,7 +94,7 @@ static int read_type(const struct round *round, const struct kw_batch *batch, in
 	*type = -1;
 	code = kw_batch_walk(batch, &round->opts, take_type, type, &why, NULL);
 	if (code < 0 && code != KT_ENOMEM)
-		return kt_fail(round->err, KT_ECORRUPT, "no control record can be read in it");
+		return kt_fail(round->err, KT_ECORRUPT, "the control batch has no readable control record");
 	return code < 0 ? code : 0;
 }
 

@@ -361,12 +361,14 @@ static int place_entry(const struct kw_entry *entry, bool whole, bool keep_offse
 	int32_t delta = is_batch(entry) ? (int32_t)kw_rd32(entry->p + KW_B_LAST_OFFSET_DELTA) : 0;
 
 	if (entry->size > INT32_MAX)
-		return kw_fail_at(err, KT_ELIMIT, entry->at, "what lies here is larger than a records field can be");
+		return kw_fail_at(err, KT_ELIMIT, entry->at,
+				  "the data at this position exceeds the 2 GiB limit of a records field");
 	if (whole && !is_batch(entry) && !keep_offsets)
 		return kw_fail_at(err, KT_ERANGE, entry->at, "messages of magic %d need \"keepOffsets\"", entry->magic);
 	if (offset < *end || offset > MAX_KEPT_OFFSET)
 		return kw_fail_at(err, KT_ERANGE, entry->at,
-				  "offset %lld is not in %lld..%lld: the log ends there, and offsets rise",
+				  "offset %lld is outside %lld..%lld: appended offsets must not be below the log end "
+				  "offset or above the maximum",
 				  (long long)offset, (long long)*end, (long long)MAX_KEPT_OFFSET);
 	/* A message has the offset of its last record; where the first one is, only its inside knows. */
 	*out = (struct fb_entry){.baseOffset = is_batch(entry) ? offset : *end,

@@ -308,7 +308,7 @@ static bool validate(void *arg, const struct kw_batch *batch, int32_t index, con
 	if (!early && !chain_accepts(bent, index, record, code, text))
 		return false;
 	if (fb_mutant_refuses_record(bent->a, batch, index, record))
-		return refuse_record(bent, KW_ERR_INVALID_RECORD, "The record is not as it should be", code, text);
+		return refuse_record(bent, KW_ERR_INVALID_RECORD, "The record is invalid", code, text);
 	return true;
 }
 
@@ -399,7 +399,7 @@ static bool judge(const struct bent *bent, const struct kw_records *records, str
 		return false;
 	}
 	if ((good || v->rule > KW_R_NO_BATCH) && fb_mutant_refuses_header(&bent->batch))
-		return refuse(bent, KW_R_COUNT, "The header of the record batch is not as it should be", v);
+		return refuse(bent, KW_R_COUNT, "The header of the record batch is invalid", v);
 	if (!good)
 		return bend_refusal(bent, plan, v);
 	bend_plan(*plan);

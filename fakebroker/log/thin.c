@@ -82,7 +82,7 @@ static int put_record(void *arg, int32_t index, const struct kw_record *record)
 	if (timestamp < 0 && timestamp != KW_NO_TIMESTAMP)
 		return unwritable(work, "Invalid negative timestamp", timestamp);
 	if (offset <= work->lastOffset)
-		return unwritable(work, "Offsets must increase monotonically, but there is", offset);
+		return unwritable(work, "Offsets must increase monotonically, but the batch has offset", offset);
 	work->lastOffset = offset;
 	if (work->records.n == 0 && work->horizon < 0)
 		work->spec.baseTimestamp = timestamp;
@@ -98,7 +98,8 @@ static int put_record(void *arg, int32_t index, const struct kw_record *record)
 	if (kw_record_recode_keys(&copy, &work->arena) < 0)
 		return kt_fail(work->err, KT_ENOMEM, "out of memory");
 	kw_record_put(&work->records, &copy);
-	return work->records.failed ? kw_buf_fail(&work->records, work->err, "its records are larger than 1 GiB") : 0;
+	return work->records.failed ? kw_buf_fail(&work->records, work->err,
+						  "the batch's records are larger than 1 GiB") : 0;
 }
 
 /* What the new batch has of the old one's. */

@@ -13,7 +13,8 @@ static int open_port(struct fb_proxy *proxy, struct fb_node *node, int port, int
 	struct kt_err why = {0};
 
 	if (port > UINT16_MAX)
-		kt_fail(&why, KT_ERANGE, "--port %d leaves no port for it", proxy->opts.port);
+		kt_fail(&why, KT_ERANGE, "--port %d is too high: this broker's port would exceed 65535",
+			proxy->opts.port);
 	else if (fb_server_listen(server, proxy->opts.host, port, node, bound, &why) == 0)
 		return 0;
 	if ((!proxy->started && node->nlisteners == 0) || port == 0)
@@ -176,7 +177,10 @@ int fb_upstream_candidate(struct fb_upstream *upstream, unsigned index, char hos
 	pthread_mutex_lock(&proxy->lock);
 	rc = kc_parse_address(address ? address : proxy->upstreams[1 + index].address, host, KT_HOST_MAX, port, err);
 	if (rc == 0 && is_own_address(proxy, host, *port))
-		rc = kt_fail(err, KT_ENET, "port %d of %s is the proxy's own; choose another --port", *port, host);
+		rc = kt_fail(err, KT_ENET,
+			     "port %d of %s is the proxy's own port, so the proxy would forward to "
+			     "itself; choose another --port",
+			     *port, host);
 	pthread_mutex_unlock(&proxy->lock);
 	return rc;
 }
@@ -215,7 +219,7 @@ static void candidate_failed(struct fb_upstream *upstream, unsigned candidate, c
 void fb_upstream_hung_up(struct fb_upstream *upstream, unsigned candidate)
 {
 	fail_over(upstream, candidate);
-	candidate_failed(upstream, candidate, "a close instead of an ApiVersions response");
+	candidate_failed(upstream, candidate, "the connection was closed without an ApiVersions response");
 }
 
 /* Late responses end `failing`, so an episode of slowness ends only after a quiet period. */

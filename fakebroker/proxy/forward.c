@@ -114,7 +114,7 @@ static enum fb_outcome read_response(struct fb_forward *fw)
 
 	kt_err_init(&err);
 	if (fw->response->n < sizeof(int32_t) || (int32_t)kw_rd32(fw->response->p) != req->header->correlationId) {
-		kt_fail(&err, KT_ECORRUPT, "its correlation id is not the request's");
+		kt_fail(&err, KT_ECORRUPT, "the response's correlation id does not match the request");
 		return fail(req, "response", &err);
 	}
 	rc = fb_rewrite(req, fw->version, fw->response, &err);

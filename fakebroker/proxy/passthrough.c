@@ -52,7 +52,8 @@ static int begin(struct fb_passthrough *sasl, const struct fb_request *req, stru
 	if (req->version > 0)
 		return 0;
 	if (sasl->mechanism == FB_NMECHANISMS && !sasl->oauth)
-		return kt_fail(err, KT_EVERSION, "version 0 passes through only for PLAIN, SCRAM and OAUTHBEARER");
+		return kt_fail(err, KT_EVERSION,
+			       "the proxy forwards SaslHandshake v0 only for PLAIN, SCRAM and OAUTHBEARER");
 	sasl->bare_tokens = sasl->rounds;
 	return 0;
 }

@@ -103,7 +103,7 @@ static int check_passthrough(const struct fb_node *node, struct kt_err *err)
 		if (fb_auth_has_sasl(&node->listeners[i]))
 			return kt_fail(err, KT_EUSAGE,
 				       "the upstream cluster requires SASL: put credentials in --command-config, or "
-				       "remove SASL from listener %s to pass the clients' through",
+				       "remove SASL from listener %s to forward the clients' own credentials",
 				       node->listeners[i].name);
 	return 0;
 }

@@ -73,7 +73,10 @@ static enum fb_outcome parse_header(struct fb_request *req, size_t *used)
 		return ignored(FB_M_BAD_HEADER_IGNORED, unparsed(req, "request header of %s: %s", kw_api_name(key),
 								 kt_err_line(&err, line, sizeof line)));
 	req->header = header;
-	return fb_mutant_refuses_request_header(req, *used) ? unparsed(req, "a mutant rejects the header") : FB_REPLY;
+	return fb_mutant_refuses_request_header(req, *used)
+		       ? unparsed(req, "the request header is rejected by a deliberate "
+				       "bug (--mutant)")
+		       : FB_REPLY;
 }
 
 /* An ApiVersions version that we do not have is answered in version 0, with the versions that we have; Kafka reads the
@@ -92,7 +95,7 @@ static enum fb_outcome parse_body(struct fb_request *req, size_t at)
 			return ignored(FB_M_VERSION_IGNORED, unparsed(req, "%s version %d is not supported",
 								      kw_api_name(api->key), req->version));
 		if (fb_mutant(FB_M_API_VERSIONS_CLOSES))
-			return unparsed(req, "a mutant closes the connection");
+			return unparsed(req, "the connection is closed by a deliberate bug (--mutant)");
 		req->header_version_override = 0;
 		return FB_REPLY;
 	}
@@ -104,7 +107,10 @@ static enum fb_outcome parse_body(struct fb_request *req, size_t at)
 	if (!fb_mutant(FB_M_NAMES_AS_SENT) && kw_recode_strings(kw_request(api->key), body, &req->arena))
 		return unparsed(req, "out of memory");
 	req->body = fb_mutated() ? fb_mutate_fields(req, kw_request(api->key), req->version, body) : body;
-	return fb_mutant_refuses_request_body(req, at) ? unparsed(req, "a mutant rejects the body") : FB_REPLY;
+	return fb_mutant_refuses_request_body(req, at)
+		       ? unparsed(req, "the request body is rejected by a deliberate bug "
+				       "(--mutant)")
+		       : FB_REPLY;
 }
 
 enum fb_outcome fb_request_parse(struct fb_request *req)

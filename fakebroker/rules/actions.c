@@ -21,7 +21,7 @@ struct member {
 static bool needs_api(const struct member *m)
 {
 	if (m->rule->api == FB_ANY)
-		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "needs match.api");
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "can be used only in a rule that sets match.api");
 	return m->rule->api != FB_ANY;
 }
 
@@ -137,7 +137,8 @@ static void check_position(const struct member *m, struct kt_obj *edit, const ch
 		fb_field_resolve(&field, kw_response(m->rule->api), path, &rest, &why);
 	for (int i = 0; i + 1 < field.depth; i++)
 		if (kw_field_is_array(field.steps[i].field) && field.steps[i].index == FB_ALL_ELEMENTS)
-			kt_fail(&why, KT_ESYNTAX, "an edit needs an index: %s[0]", field.steps[i].field->name);
+			kt_fail(&why, KT_ESYNTAX, "the path of an edit needs an array index, such as %s[0]",
+				field.steps[i].field->name);
 	for (int i = 0;
 	     m->rule->version != FB_ANY && strncmp(path, "header.", strlen("header.")) != 0 && i < field.depth; i++)
 		if (!kw_field_exists(field.steps[i].field, m->rule->version))

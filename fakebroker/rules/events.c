@@ -202,8 +202,8 @@ void fb_node_changes_read(struct kt_obj *obj, struct fb_node_changes *out)
 		return;
 	out->release = fb_release_find(name);
 	if (!out->release || !out->release->verified)
-		kt_obj_fail(obj, "release", KT_EUNKNOWN, "no verified release %s; see fakebroker --list releases",
-			    name);
+		kt_obj_fail(obj, "release", KT_EUNKNOWN,
+			    "Kafka release %s cannot be emulated; see fakebroker --list releases", name);
 }
 
 static void stop_node(struct event *e)
@@ -251,12 +251,12 @@ static const struct kind {
 	{"moveCoordinator", move_coordinator, "{\"group\": \"g\", \"node\": 2}",
 	 "Move the coordinator of a group or transactionalId"},
 	{"setIsr", set_isr, "{\"topic\": \"t\", \"partition\": 0, \"isr\": [2]}",
-	 "Shrink or expand the ISR, until a broker starts"},
+	 "Shrink or expand a partition's ISR; the change lasts until a broker starts"},
 	{"uncleanElection", elect_unclean, "{\"topic\": \"t\", \"partition\": 0, \"node\": 1, \"truncateTo\": 0}",
-	 "Elect a leader that lacks the batch at this offset and all later ones"},
+	 "Elect an unclean leader, which loses the batch at truncateTo and all later batches"},
 	{"rebalance", rebalance, "{\"group\": \"g\"}", "Force a group with members to rebalance"},
 	{"capApiVersions", cap_api_versions, "{\"api\": \"Produce\", \"max\": 7}",
-	 "Cap the advertised version on one node or all; a null max lifts the cap"},
+	 "Limit an API's advertised version on one node or all nodes; a null max removes the limit"},
 	{"seedConfigs", seed_configs, "{\"topic\": \"t\", \"config\": {\"segment.bytes\": 1024}}",
 	 "Store unvalidated configs for a topic, group, node or all brokers"},
 	{"stopNode", stop_node, "{\"node\": 2}", "Stop a broker"},

@@ -41,7 +41,8 @@ int fb_field_resolve(struct fb_field *out, const struct kw_msg *msg, const char 
 		if (!*cursor.rest || (rest && field->type == KW_RECORDS))
 			break;
 		if (*cursor.rest != '.' || !field->sub || out->depth == FB_PATH_DEPTH)
-			return kt_fail(err, KT_ESYNTAX, "\"%.60s\" cannot follow %s", cursor.rest, name);
+			return kt_fail(err, KT_ESYNTAX, "invalid field path: \"%.60s\" cannot follow %s", cursor.rest,
+				       name);
 		st = field->sub;
 	}
 	if (rest)
@@ -133,7 +134,9 @@ static int read_field(struct fb_field *f, struct kt_obj *obj, const char *path, 
 		return kt_fail(err, KT_EVERSION, "%s v%d does not have this field", msg->name, version);
 	type = last_field(f)->type;
 	if (msg->kind == KW_REQUEST && (type == KW_STRUCT || type == KW_RECORDS))
-		return kt_fail(err, KT_ETYPE, "cannot be compared; name a field inside it, or use \"record\"");
+		return kt_fail(err, KT_ETYPE,
+			       "is a structure or record set and cannot be compared; name a field "
+			       "inside it, or use \"record\"");
 	if (msg->kind != KW_REQUEST || type < KW_INT8 || type > KW_INT64 || !json_is_object(value))
 		return decode_value(f, msg, version, value, arena, err);
 	read_range(f, obj, path);

@@ -166,7 +166,10 @@ static void lint_field(const struct fb_rule *rule, const struct fb_field *condit
 	snprintf(name, sizeof name, "fields: %s", field->name);
 	if (most && (field->type == KW_UINT16 ? condition->min > UINT16_MAX || condition->max < 0
 					      : condition->min > most || condition->max < -most - 1))
-		fb_log_line(KASSAY_WARN, "rule \"%.100s\": match.%s never has a value in that range", rule->name, name);
+		fb_log_line(KASSAY_WARN,
+			    "rule \"%.100s\": match.%s never matches, because the field cannot have a "
+			    "value in the given range",
+			    rule->name, name);
 	if (!text || text->n <= 0 || snprintf(glob, sizeof glob, "%.*s", text->n, text->s) >= (int)sizeof glob)
 		return;
 	if (field->entity == KW_ENTITY_TOPIC)

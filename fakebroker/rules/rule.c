@@ -68,7 +68,8 @@ static void check_version(struct kt_obj *match, const struct fb_rule *rule, cons
 static void check_node(struct kt_obj *match, const struct fb_rule *rule, const struct fb_cluster *cluster)
 {
 	if (rule->node != FB_ANY && !cluster->proxy && !fb_cluster_node(cluster, rule->node))
-		kt_obj_fail(match, "node", KT_ERANGE, "there is no node %d; brokers are 1 to %d, the controller is %d",
+		kt_obj_fail(match, "node", KT_ERANGE,
+			    "there is no node %d; the broker ids are 1 to %d, and the controller id is %d",
 			    rule->node, (int)cluster->nnodes - 1, FB_CONTROLLER_ID);
 }
 
@@ -109,7 +110,7 @@ static void read_fields(struct kt_obj *match, struct fb_rule *rule)
 	if (!kt_obj_object(match, "fields", &fields))
 		return;
 	if (rule->api == FB_ANY)
-		kt_obj_fail(match, "fields", KT_EUSAGE, "needs match.api");
+		kt_obj_fail(match, "fields", KT_EUSAGE, "can be used only in a rule that sets match.api");
 	else
 		rule->fields = fb_fields_read(&fields, kw_request(rule->api), rule->version, &rule->arena);
 }
@@ -171,7 +172,7 @@ static void read_rule(struct kt_obj *json, struct fb_rule *rule, struct fb_clust
 	kt_obj_need(json, "action", NULL);
 	rule->name = copy(json, "name");
 	if (rule->name && !*rule->name)
-		kt_obj_fail(json, "name", KT_ERANGE, "a name is expected");
+		kt_obj_fail(json, "name", KT_ERANGE, "a rule name is expected");
 	kt_obj_object(json, "match", &match);
 	kt_obj_object(json, "action", &action);
 	kt_obj_object(json, "expect", &expect);

@@ -30,8 +30,8 @@ typedef void fb_bucket_row(FILE *out, const struct fb_bucket *bucket, const stru
 
 /* The options that every class with buckets has, to be named in its list. */
 #define FB_BUCKET_OPTIONS                                                                       \
-	{"file", NULL, "file that rows are appended to"},                                       \
-	{"bucket.ms", KV_OPTION_TEXT(FB_BUCKET_MS), "length of a bucket in milliseconds"},      \
+	{"file", NULL, "output file, to which rows are appended"},                              \
+	{"bucket.ms", KV_OPTION_TEXT(FB_BUCKET_MS), "length of a time bucket in milliseconds"}, \
 	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT), "maximum number of distinct names per bucket; the rest count as " \
 	 "(other)"}
 

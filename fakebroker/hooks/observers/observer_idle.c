@@ -41,7 +41,8 @@ int fb_failing_observer_create(const struct kassay_host *host, void **instance, 
 		return -1;
 	self = fail ? NULL : calloc(1, sizeof *self);
 	if (!self) {
-		snprintf(why->text, why->size, "%s", fail ? "fails as configured" : "out of memory");
+		snprintf(why->text, why->size, "%s", fail ? "the observer failed deliberately, as "
+							    "configured" : "out of memory");
 		return -1;
 	}
 	self->n = (uint64_t)n;
@@ -56,7 +57,8 @@ int fb_failing_observer_record(void *instance, const struct kassay_exchange *exc
 
 	if ((atomic_fetch_add_explicit(&self->seen, 1, memory_order_relaxed) + 1) % self->n != 0)
 		return 0;
-	snprintf(why->text, why->size, "fails on a request of API %s, as configured", exchange->api);
+	snprintf(why->text, why->size, "the observer failed deliberately on a request of API %s, as configured",
+		 exchange->api);
 	return -1;
 }
 
@@ -67,7 +69,7 @@ int fb_failing_observer_produce(void *instance, const struct kassay_exchange *ex
 	(void)exchange;
 	if (!self->produce)
 		return 0;
-	snprintf(why->text, why->size, "fails before an append, as configured");
+	snprintf(why->text, why->size, "the observer failed deliberately before an append, as configured");
 	return -1;
 }
 
@@ -88,7 +90,7 @@ const struct kassay_option fb_slow_observer_options[] = {
 	{"us", "0", "delay of each request, in microseconds"},
 	{"produce.us", "0", "delay of each Produce request before its append (observe_produce), in microseconds"},
 	{"busy", "false", "true: spin instead of sleeping; needed for delays below about 50 microseconds"},
-	{"close.us", "0", "delay of closing, in microseconds, regardless of the timeout"},
+	{"close.us", "0", "delay of the observer's close(), in microseconds, regardless of the close timeout"},
 	{0},
 };
 

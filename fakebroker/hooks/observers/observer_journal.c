@@ -24,7 +24,7 @@ struct journal {
 };
 
 const struct kassay_option fb_journal_options[] = {
-	{"file", NULL, "file that a line of JSON is appended to for every call"},
+	{"file", NULL, "output file; one JSON line is appended for every observer call"},
 	{"fail", "false", "true: fail in record and observe_produce, once the line is written"},
 	{0},
 };
@@ -57,7 +57,7 @@ static int end(struct journal *self, FILE *out, char **text, const size_t *size,
 		pthread_mutex_unlock(&self->lock);
 	}
 	if (code < 0 && why)
-		snprintf(why->text, why->size, "a line is lost: %s", strerror(errno));
+		snprintf(why->text, why->size, "cannot write a line to the journal file: %s", strerror(errno));
 	free(*text);
 	return code;
 }
@@ -136,7 +136,7 @@ static int write_exchange(struct journal *self, const char *call, const struct k
 		return -1;
 	if (!self->failing)
 		return 0;
-	snprintf(why->text, why->size, "fails in %s, as configured", call);
+	snprintf(why->text, why->size, "deliberate failure in %s", call);
 	return -1;
 }
 

@@ -228,7 +228,8 @@ static void report_histogram(const struct report *report)
 {
 	struct kassay_label labels[4];
 
-	report->sink->metric(report->sink, "slo_requests_total", "Requests that took at most le milliseconds");
+	report->sink->metric(report->sink, "slo_requests_total",
+			     "Requests whose latency in milliseconds was at most the le label");
 	for (uint32_t i = 0; i < report->n; i++) {
 		int64_t sum = 0;
 
@@ -260,9 +261,10 @@ void fb_slo_collect(void *instance, struct kassay_sink *sink)
 		return;
 	report.rows = copy;
 	report_histogram(&report);
-	report_numbers(&report, "slo_nanoseconds_total", "Time from receipt to the built response", nanoseconds);
+	report_numbers(&report, "slo_nanoseconds_total", "Time from receiving a request until its response is built",
+		       nanoseconds);
 	report_numbers(&report, "slo_violations_total", "Requests that were slow or had an error", slow);
 	report_numbers(&report, "slo_burn_permille",
-		       "Violations in the window, in thousandths of what the objective allows", burn);
+		       "Error budget burn rate in the window, in thousandths (1000 uses exactly the budget)", burn);
 	free(copy);
 }

@@ -35,14 +35,15 @@ enum { REQUESTS = 1, WHOLE = 2, RECORDS = 4, ERRORS = 8, EXCHANGE = REQUESTS | W
 	X(requests, "requests_total", "Requests", REQUESTS)                                                    \
 	X(request_bytes, "request_bytes_total", "Bytes of request frames", WHOLE)                              \
 	X(response_bytes, "response_bytes_total", "Bytes of response frames", WHOLE)                           \
-	X(queue_ns, "queue_nanoseconds_total", "Time from receipt to handling", WHOLE)                         \
-	X(service_ns, "service_nanoseconds_total", "Time from handling to the response, waiting included", WHOLE) \
+	X(queue_ns, "queue_nanoseconds_total", "Time from receiving a request to the start of its handling", WHOLE) \
+	X(service_ns, "service_nanoseconds_total",                                                                \
+	  "Time from the start of request handling to the response, including waits", WHOLE)                      \
 	X(throttle_ms, "throttle_milliseconds_total", "Throttle time returned to clients", WHOLE)           \
 	X(errors, "errors_total", "Error codes other than NONE", ERRORS)
 
 /* X(member, end of the metric's name, help), by direction and outcome */
 #define FLOW_METRICS(X)                                                                                        \
-	X(records, "records_total", "Records, by the headers of their batches")                                \
+	X(records, "records_total", "Number of records, as declared in the batch headers")                     \
 	X(bytes, "record_bytes_total", "Bytes of record sets, as sent (compressed)")
 
 enum table {
@@ -106,7 +107,7 @@ struct traffic {
 
 const struct kassay_option fb_traffic_options[] = {
 	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT),
-	 "maximum number of distinct names of each kind, and of their combinations"},
+	 "maximum number of distinct topics, principals, addresses and client ids to track, and of their combinations"},
 	{0},
 };
 

@@ -206,18 +206,19 @@ static void outputs_are_read_or_refused(void **state)
 		{"Dynamic configs for topic t are:\r\n  a=b sensitive=false synonyms={}\r\n", ""},
 		{"Dynamic configs for broker-logger 1 are:\n  root=INFO sensitive=false synonyms={}\n", ""},
 		{"Quota configs for user-principal 'u' are producer_byte_rate=1.0\n", ""},
-		{"", "f: this is not what kafka-configs.sh --describe prints"},
-		{"hello\n", "f:1: neither a heading nor a configuration: hello"},
+		{"", "f: the file is not output of kafka-configs.sh --describe"},
+		{"hello\n", "f:1: the line is neither a heading nor a config entry of kafka-configs.sh output: hello"},
 		{"  a=b sensitive=false synonyms={}\n",
 		 "f:1: this configuration has no heading that names its broker, topic or group: a=b "
 		 "sensitive=false synonyms={}"},
 		{"All configs for broker x are:\n",
 		 "f:1: a broker id is expected: All configs for broker x are:"},
-		{"All configs for topic t are:\n  a=b\n", "f:2: neither a heading nor a configuration: a=b"},
+		{"All configs for topic t are:\n  a=b\n",
+		 "f:2: the line is neither a heading nor a config entry of kafka-configs.sh output: a=b"},
 		{"All configs for topic t are:\n  a=b synonyms={}\n",
-		 "f:2: neither a heading nor a configuration: a=b synonyms={}"},
+		 "f:2: the line is neither a heading nor a config entry of kafka-configs.sh output: a=b synonyms={}"},
 		{"All configs for broker 1 are:\n  a=b sensitive=false synonyms={STATIC_BROKER_CONFIG:a}\n",
-		 "f:2: a synonym without value: a=b sensitive=false synonyms={STATIC_BROKER_CONFIG:a}"},
+		 "f:2: a config synonym has no value: a=b sensitive=false synonyms={STATIC_BROKER_CONFIG:a}"},
 	};
 	static const struct fb_output_ops ops = {ignore_value, ignore_heading, NULL};
 

@@ -88,8 +88,8 @@ for list in apis releases validators observers actions mutants faults; do
 		"$(($(sed '/^$/,$d' "$dir/list" | grep -c '^ *[A-Za-z0-9]') - 1))"
 done
 equal 'how faults are switched on' "$("$fb" --list faults | tail -1 | cut -d, -f1)" \
-	'emulate them on all nodes with --set kit.imitate.faults=true'
-check 'what Kafka answers' grep -q '^produce.snappy-preamble .*UNKNOWN_SERVER_ERROR (-1): .*; the broker goes on ' \
+	'emulate these Kafka bugs on all nodes with --set kit.imitate.faults=true'
+check 'the response' grep -q '^produce.snappy-preamble .*UNKNOWN_SERVER_ERROR (-1): .*; the broker keeps running ' \
 	<("$fb" --list faults)
 check 'levels of a release to start at' grep -qE '^ *3.9 +4-21 ' <("$fb" --list releases)
 refused '--metadata-version: release 3.9 has no metadata.version 3; levels are 4 (3.3-IV0) to 21 (3.9-IV0)' \
@@ -117,14 +117,14 @@ refused '--nodes: must be 1 to 100, not 0' --nodes 0
 refused '--threads: must be 1 to 64, not 65' --threads 65
 refused '--log-level: unknown choice "loud"; the choices are debug, info, warn, error' --log-level loud
 refused '--list: unknown choice "api"; did you mean "apis"?' --list api
-refused '--json is for --list and --check' --json
+refused '--json can be used only with --list or --check' --json
 refused 'unexpected argument "b.json"' a.json b.json
 refused 'a.json: cannot be opened: No such file or directory' a.json
 refused '--host 0.0.0.0 needs --advertise, the address that clients connect to' --host 0.0.0.0
 refused '--metadata-version: release 4.4 has no metadata.version 99; levels are 7 (3.3-IV3) to 33 (4.4-IV2)' \
 	--metadata-version 99
 refused "--nodes 2, but fixtures/scenarios/demo.json has 3 nodes" fixtures/scenarios/demo.json --nodes 2
-refused '--port 65535 leaves no port for broker 2' --port 65535 --nodes 2
+refused '--port 65535 is too high: the port of broker 2 would exceed 65535' --port 65535 --nodes 2
 refused '--set num.partitions: NAME=VALUE is expected' --set num.partitions
 refused '--set =1: NAME=VALUE is expected' --set =1
 refused '--set num.partitions=x: Invalid value x for configuration num.partitions: Not a number of type INT' \
@@ -224,7 +224,7 @@ equal 'what --check says on stderr' "$(cat "$dir/err")" \
 equal 'findings come before their sum, in one pipe' \
 	"$("$fb" --set num.io.threads=0 --check 2>&1 | sed 's/^\(fakebroker\|--set\).*/\1/' | paste -sd' ')" \
 	'--set fakebroker'
-refused '--describe-output is for --check' --describe-output "$dir/none"
+refused '--describe-output can be used only with --check' --describe-output "$dir/none"
 refused "$dir/none: cannot be opened: No such file or directory" --check --describe-output "$dir/none"
 
 # ---- ready line and port file ----

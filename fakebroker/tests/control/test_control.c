@@ -74,7 +74,7 @@ static void other_paths_are_not_found(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-		snprintf(text, sizeof text, "there is no path %s%s%s%s", wrong[i].path,
+		snprintf(text, sizeof text, "the control API has no path %s%s%s%s", wrong[i].path,
 			 wrong[i].meant ? "; did you mean " : "", wrong[i].meant ? wrong[i].meant : "",
 			 wrong[i].meant ? "?" : "");
 		http_error(&run, 404, wrong[i].method, wrong[i].path, NULL, text);

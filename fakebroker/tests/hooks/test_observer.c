@@ -69,7 +69,7 @@ static void test_fallback(void **state)
 		{longer, NULL, KT_EUSAGE, "the name is too long"},
 		{" \t", NULL, KT_EUSAGE, "the name is blank"},
 		{"TraficObserver", NULL, KT_EUNKNOWN, "no observer 'TraficObserver', did you mean 'TrafficObserver'"},
-		{"FailingObserver", failing, KT_EPLUGIN, "fails as configured"},
+		{"FailingObserver", failing, KT_EPLUGIN, "the observer failed deliberately, as configured"},
 		{"TrafficObserver", bad_option, KT_EPLUGIN,
 		 "option limit is 'many', but must be a whole number from 1 to 100000"},
 	};
@@ -115,7 +115,7 @@ static void test_list(void **state)
 	(void)state;
 	assert_int_equal(fb_observer_new("FailingObserver, TrafficObserver,TrafficObserver", &env, &observer, &err), 0);
 	assert_int_equal(err.code, KT_EUSAGE);
-	assert_string_equal(err.text, "observer 'TrafficObserver': it is listed twice");
+	assert_string_equal(err.text, "observer 'TrafficObserver': the observer is listed twice");
 	record_times(observer, 2);
 	json = fb_observer_json(observer);
 	assert_int_equal(json_unpack(json, "{s:[{s:I}, {s:I}, {s:s}!]}", "observers", "failed", &failed, "seen", &seen,
@@ -153,8 +153,8 @@ static void test_failures_are_counted_and_logged_at_a_bounded_rate(void **state)
 	record_times(observer, 2);
 	assert_int_equal(fixture.lines, 1);
 	assert_int_equal(fixture.last_level, KASSAY_ERROR);
-	assert_string_equal(fixture.last, "FailingObserver failed (failure 1): "
-					  "fails on a request of API Metadata, as configured");
+	assert_string_equal(fixture.last, "FailingObserver failed (failure 1): the observer failed deliberately on a "
+					  "request of API Metadata, as configured");
 	record_times(observer, 9998);
 	assert_int_equal(counter(observer, "seen"), 10000);
 	assert_int_equal(counter(observer, "failed"), 5000);
@@ -178,8 +178,8 @@ static void test_produce_callback(void **state)
 	assert_int_equal(counter(observer, "produce_seen"), 1);
 	assert_int_equal(counter(observer, "seen"), 0);
 	assert_int_equal(counter(observer, "failed"), 1);
-	assert_string_equal(fixture.last, "FailingObserver failed (failure 1): "
-					  "fails before an append, as configured");
+	assert_string_equal(fixture.last, "FailingObserver failed (failure 1): the observer failed deliberately before "
+					  "an append, as configured");
 	fb_observer_unref(observer);
 }
 

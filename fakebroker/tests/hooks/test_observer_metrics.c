@@ -84,7 +84,7 @@ static void a_metric_comes_once(void **state)
 	fb_metrics_collect(&class, twice, metrics, wrong, sizeof wrong);
 	samples = json_object_get(json_object_get(metrics, "a"), "samples");
 	assert_int_equal(json_array_size(samples), 1);
-	assert_string_equal(wrong, "metric 'a' is left out: the name comes twice");
+	assert_string_equal(wrong, "metric 'a' is left out: the name is used twice");
 	json_decref(metrics);
 }
 

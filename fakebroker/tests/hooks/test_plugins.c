@@ -144,7 +144,8 @@ static void test_bad_validator_plugins(void **state)
 	assert_validator_fails(entry_of("wire_format", ""), KT_EUNKNOWN, "no validator ''");
 	assert_validator_fails(entry_of("slow_requests", "SlowRequests"), KT_EUNKNOWN,
 			       "has no symbol kassay_validator");
-	assert_validator_fails(entry_of("broken_tables", "X"), KT_EPLUGIN, "has validator ABI 99, this broker has 1");
+	assert_validator_fails(entry_of("broken_tables", "X"), KT_EPLUGIN,
+			       "has validator ABI version 99, but this broker requires 1");
 	assert_validator_fails(entry_of("broken_classes", "Hollow"), KT_EPLUGIN,
 			       "class Hollow has no function validate");
 	assert_validator_fails(entry_of("wire_format", "WireFormat"), KT_EPLUGIN,

@@ -68,7 +68,7 @@ for entry in 'banana:' 'banana:DYNAMIC_TOPIC_CONFIG:segment.bytes=2000000' \
 	printf 'Dynamic configs for topic t are:\n  segment.bytes=%s sensitive=false synonyms={%s}\n' \
 		"${entry%%:*}" "${entry#*:}" >"$dir/described.txt"
 	expect '1 2' "edited: $entry" "$build/fakebroker" --check --describe-output "$dir/described.txt"
-	says 'Invalid value banana|differs from its first synonym'
+	says 'Invalid value banana|differs from the first entry in its synonyms'
 done
 printf 'Dynamic configs for topic t are:\n  gone=1 sensitive=false synonyms={}\n' >"$dir/described.txt"
 expect 0 'classes and unknown names' "$build/fakebroker" --check --set principal.builder.class=no.Such \

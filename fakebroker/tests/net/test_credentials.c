@@ -102,8 +102,8 @@ static void paths_need_authentication(void **state)
 		assert_non_null(strstr(str_at(json, "responses.0.errorMessage"), "--allow-path"));
 		assert_non_null(strstr(create_with(configs[i][0], configs[i][1]), "--allow-path"));
 	}
-	assert_non_null(
-		strstr(create_with("record.validator.PayloadSchema.registry", "http://127.0.0.1:1"), "set at startup"));
+	assert_non_null(strstr(create_with("record.validator.PayloadSchema.registry", "http://127.0.0.1:1"),
+			       "when fakebroker started"));
 	assert_int_equal(log_in("admin"), 0);
 	assert_null(create_with(configs[1][0], configs[1][1]));
 }
