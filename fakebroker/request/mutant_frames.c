@@ -44,9 +44,9 @@ bool fb_mutant_misses_body_fault(const struct kt_err *err)
 	} rows[] = {
 		{FB_M_BODY_END_UNSEEN, "", "bytes are needed"},
 		{FB_M_RECORDS_END_UNSEEN, "records", "bytes are needed"},
-		{FB_M_NULL_UNSEEN, "", "cannot be null"},
-		{FB_M_ARRAY_COUNT_UNSEEN, "", "elements cannot lie"},
-		{FB_M_TAG_COUNT_UNSEEN, "", "more tagged fields"},
+		{FB_M_NULL_UNSEEN, "", "a non-nullable"},
+		{FB_M_ARRAY_COUNT_UNSEEN, "", "elements, which cannot fit"},
+		{FB_M_TAG_COUNT_UNSEEN, "", "number of tagged fields is too large"},
 		{FB_M_LONG_STRING_UNSEEN, "", "longer than 32767 bytes"},
 		{FB_M_LONG_LENGTH_UNSEEN, "", "varint is too long"},
 	};
