@@ -25,14 +25,6 @@ static const char data_fields[] = " appended assignment baseOffset committedOffs
 				  "unreadable ";
 static const char state_fields[] = " baseOffset generationId lowWatermark memberId producerEpoch producerId sessionId ";
 
-static bool is_among(const char *list, const char *field)
-{
-	char padded[VALUE_SIZE];
-
-	snprintf(padded, sizeof padded, " %s ", field);
-	return strstr(list, padded) != NULL;
-}
-
 /* Returns whether the difference is the one in focus. */
 static bool note(struct comparison *c, const char *cause, const char *text, enum cf_harm harm, bool diverges)
 {
@@ -64,8 +56,8 @@ static bool note_value(struct comparison *c, const char *field, json_t *a, json_
 	snprintf(text, sizeof text, "%s: expected %s, got %s", field,
 		 a ? cf_brief(a, a_text, sizeof a_text) : "nothing",
 		 b ? cf_brief(b, b_text, sizeof b_text) : "nothing");
-	return note(c, field, text, in_record || is_among(data_fields, field) ? CF_LOST_DATA : CF_DIFFERENT,
-		    is_among(state_fields, field));
+	return note(c, field, text, in_record || cf_is_listed(data_fields, field) ? CF_LOST_DATA : CF_DIFFERENT,
+		    cf_is_listed(state_fields, field));
 }
 
 /* ---- patterns ---- */

@@ -50,7 +50,7 @@ static const char dropped[] =
 static const char keys[] = " groupId index memberId name offset partition partitionIndex producerId resourceName "
 			   "resourceType topic transactionalId ";
 
-static bool is_listed(const char *list, const char *word)
+bool cf_is_listed(const char *list, const char *word)
 {
 	char padded[NAME_SIZE];
 
@@ -74,7 +74,7 @@ json_t *cf_view_key(json_t *element)
 	const char *name;
 
 	json_object_foreach (element, name, value)
-		if (is_listed(keys, name) && (strcmp(name, "offset") != 0 || json_object_get(element, "headers")))
+		if (cf_is_listed(keys, name) && (strcmp(name, "offset") != 0 || json_object_get(element, "headers")))
 			json_object_set(key, name, value);
 	return key;
 }
@@ -90,7 +90,7 @@ static struct rule rule_for(int api, const char *field)
 	for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
 		if (strcmp(rules[i].field, field) == 0 && (rules[i].api == ANY_API || rules[i].api == api))
 			return rules[i];
-	return (struct rule){.field = field, .treatment = is_listed(dropped, field) ? DROP : KEEP};
+	return (struct rule){.field = field, .treatment = cf_is_listed(dropped, field) ? DROP : KEEP};
 }
 
 /* ---- ids ---- */
@@ -305,9 +305,9 @@ static json_t *view_object(const struct walk *walk, json_t *object, bool top)
 	const char *name;
 
 	json_object_foreach (object, name, value) {
-		bool identifies =
-			top ? error == KW_ERR_MEMBER_ID_REQUIRED && strcmp(name, "memberId") == 0
-			    : is_listed(keys, name) && strcmp(name, "offset") != 0 && strcmp(name, "producerId") != 0;
+		bool identifies = top ? error == KW_ERR_MEMBER_ID_REQUIRED && strcmp(name, "memberId") == 0
+				      : cf_is_listed(keys, name) && strcmp(name, "offset") != 0 &&
+						  strcmp(name, "producerId") != 0;
 
 		if ((!error || identifies || cf_is_error_field(name)) && !is_incidental(object, name))
 			json_object_set_new(view, name, view_value(walk, name, value, top));

@@ -37,5 +37,7 @@ json_t *cf_view_key(json_t *element);
 /* Whether the order of the list in this field is promised. */
 bool cf_view_is_ordered(const char *field);
 bool cf_is_error_field(const char *field);
+/* `list` has a space before and after each word. */
+bool cf_is_listed(const char *list, const char *word);
 
 #endif

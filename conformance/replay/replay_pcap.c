@@ -156,6 +156,17 @@ static const struct kw_span *next_error(const struct kw_map *map, size_t *i)
 	return NULL;
 }
 
+static bool has_error(const struct kw_map *map, int code)
+{
+	const struct kw_span *span;
+	size_t i = 0;
+
+	while ((span = next_error(map, &i)))
+		if (cf_answer_error(map, span) == code)
+			return true;
+	return false;
+}
+
 /* The first error code that one has and the other has not, in text. */
 static bool errors_differ(const struct kw_map *a, const struct kw_map *b, char *text, size_t size)
 {
@@ -224,7 +235,8 @@ static enum fate compare(const struct cf_exchange *x, const struct kw_slice *was
 	} else if (errors_differ(&a, &b, text, size)) {
 		fate = DIFFERENT;
 		/* A recording can have connections to a controller, which are replayed to a broker. */
-		if (x->api == KW_API_DescribeCluster && strstr(text, kw_error_name(KW_ERR_MISMATCHED_ENDPOINT_TYPE))) {
+		if (x->api == KW_API_DescribeCluster && (has_error(&a, KW_ERR_MISMATCHED_ENDPOINT_TYPE) ||
+							 has_error(&b, KW_ERR_MISMATCHED_ENDPOINT_TYPE))) {
 			snprintf(text, size,
 				 "the request was recorded on a different listener type (broker or controller)");
 			fate = NOT_COMPARED;

@@ -20,11 +20,6 @@ struct state {
 	} session;
 };
 
-static struct cf_ask to_leader(const char *actor, int api, int version)
-{
-	return (struct cf_ask){.actor = actor, .api = api, .version = version, .topic = "$topic"};
-}
-
 /* One partition, or all of them in any rotation. */
 static int draw_partitions(struct cf_sequence *seq, int partitions[PARTITIONS])
 {
@@ -70,7 +65,7 @@ static json_t *produce_body(struct cf_sequence *seq, bool acks_all)
 /* Takes the body. Returns whether the first partition accepted its batch. */
 static bool produce(struct cf_sequence *seq, int version, json_t *body)
 {
-	json_t *response = cf_ask(seq, to_leader("producer", KW_API_Produce, version), json_incref(body)), *data;
+	json_t *response = cf_ask(seq, cf_to_leader("producer", KW_API_Produce, version), json_incref(body)), *data;
 	struct state *s = seq->state;
 	bool accepted = false;
 	size_t i;
@@ -197,7 +192,7 @@ static void delete_records(struct cf_sequence *seq)
 		       cf_json("{'partitionIndex': %d, 'offset': %lld}", partition,
 			       cf_unusual(seq, 8) ? LATEST : offset));
 	}
-	body = cf_ask(seq, to_leader("admin", KW_API_DeleteRecords, version), body);
+	body = cf_ask(seq, cf_to_leader("admin", KW_API_DeleteRecords, version), body);
 	json_array_foreach (cf_at(body, "topics[0].partitions"), i, result) {
 		json_int_t index = cf_integer(result, "partitionIndex", 0),
 			   low = cf_integer(result, "lowWatermark", -1);
@@ -244,14 +239,14 @@ static void fetch(struct cf_sequence *seq)
 		cf_add(body, "topics[0].partitions[0]", cf_json("{'lastFetchedEpoch': %d}", cf_draw(seq, 2)));
 	if (cf_invalid(seq, 60))
 		cf_add(body, "", cf_json("{'isolationLevel': 2}"));
-	cf_ask(seq, to_leader("consumer", KW_API_Fetch, version), body);
+	cf_ask(seq, cf_to_leader("consumer", KW_API_Fetch, version), body);
 }
 
 /* Blocks at the end of its partitions, until a later action writes to one. */
 static void wait_for_records(struct cf_sequence *seq)
 {
 	struct cf_ask ask =
-		to_leader("waiter", KW_API_Fetch, cf_version(seq, KW_API_Fetch, FIRST_WITH_ZSTD, CF_NEWEST));
+		cf_to_leader("waiter", KW_API_Fetch, cf_version(seq, KW_API_Fetch, FIRST_WITH_ZSTD, CF_NEWEST));
 	int partitions[PARTITIONS], n = draw_partitions(seq, partitions);
 	struct state *s = seq->state;
 	json_t *body;
@@ -272,7 +267,7 @@ static void wait_for_records(struct cf_sequence *seq)
 
 static struct cf_ask in_session(const struct state *s)
 {
-	struct cf_ask ask = to_leader("session", KW_API_Fetch, s->session.version);
+	struct cf_ask ask = cf_to_leader("session", KW_API_Fetch, s->session.version);
 
 	ask.traits.changes = true;
 	return ask;
@@ -383,7 +378,7 @@ static void list_offsets(struct cf_sequence *seq)
 	}
 	if (cf_unusual(seq, 4))
 		cf_add(body, "", cf_json("{'isolationLevel': %d}", cf_invalid(seq, 8) ? 2 : 1));
-	cf_ask(seq, to_leader("consumer", KW_API_ListOffsets, version), body);
+	cf_ask(seq, cf_to_leader("consumer", KW_API_ListOffsets, version), body);
 }
 
 static void recreate_topic(struct cf_sequence *seq)
@@ -466,7 +461,7 @@ static const struct cf_operation *begin_writes(struct cf_sequence *seq)
 /* An open session would occupy a slot of the broker's cache for minutes. */
 static void end(struct cf_sequence *seq)
 {
-	struct cf_ask ask = to_leader(NULL, KW_API_Fetch, cf_newest(seq, KW_API_Fetch, 0, CF_NEWEST));
+	struct cf_ask ask = cf_to_leader(NULL, KW_API_Fetch, cf_newest(seq, KW_API_Fetch, 0, CF_NEWEST));
 	json_t *closed = json_array(), *id;
 	struct state *s = seq->state;
 	const char *name;

@@ -5,6 +5,11 @@
 enum { FIRST_WITH_ZSTD = 7, FIRST_WITH_ALL_TOPICS = 2, FIRST_WITH_STABLE = 7, FIRST_WITH_GROUPS = 8 };
 enum { FIRST_WITH_MEMBER = 9 };
 
+struct cf_ask cf_to_leader(const char *actor, int api, int version)
+{
+	return (struct cf_ask){.actor = actor, .api = api, .version = version, .topic = "$topic"};
+}
+
 long long cf_draw_time(struct cf_sequence *seq)
 {
 	return 1700000000000LL + 10LL * cf_draw(seq, 20);

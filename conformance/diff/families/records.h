@@ -6,6 +6,8 @@
 
 enum { CF_UNKNOWN_PARTITION = 77 };
 
+/* A request to the leader of "$topic". */
+struct cf_ask cf_to_leader(const char *actor, int api, int version);
 /* A timestamp from the range of generated records. */
 long long cf_draw_time(struct cf_sequence *seq);
 /* A batch of one or more records with keys, for Produce of this version. */

@@ -55,11 +55,6 @@ static struct cf_ask to_coordinator(const struct producer *p, int api, int versi
 	return (struct cf_ask){p->name, api, version, .transaction = p->transaction, .traits.scope = p->transaction};
 }
 
-static struct cf_ask to_leader(const char *actor, int api, int version)
-{
-	return (struct cf_ask){.actor = actor, .api = api, .version = version, .topic = "$topic"};
-}
-
 /* Mostly the producer's own. Epochs of different producers are not comparable between brokers, so they are not mixed.
  */
 static struct identity draw_identity(struct cf_sequence *seq, const struct producer *p)
@@ -115,7 +110,8 @@ static bool succeeded(struct cf_sequence *seq, struct producer *p, json_t *respo
 /* Kafka writes markers after it has responded. Later steps need them in the log. */
 static void await_markers(struct cf_sequence *seq)
 {
-	struct cf_ask ask = to_leader("consumer", KW_API_ListOffsets, cf_newest(seq, KW_API_ListOffsets, 2, CF_NEWEST));
+	struct cf_ask ask =
+		cf_to_leader("consumer", KW_API_ListOffsets, cf_newest(seq, KW_API_ListOffsets, 2, CF_NEWEST));
 	const struct state *s = seq->state;
 
 	ask.traits.barrier = true;
@@ -238,7 +234,7 @@ static void write_in_transaction(struct cf_sequence *seq)
 			       plain ? 0 : KW_A_TRANSACTIONAL));
 	}
 	if (p && (s->new_protocol || p->added[partition] || unannounced || add_partition(seq, p, partition))) {
-		json_t *response = cf_ask(seq, to_leader(p->name, KW_API_Produce, version), json_incref(body));
+		json_t *response = cf_ask(seq, cf_to_leader(p->name, KW_API_Produce, version), json_incref(body));
 
 		/* With KIP-890, a rejected batch may still have begun the transaction. */
 		p->added[partition] |= s->new_protocol && !plain;
@@ -318,7 +314,7 @@ static void retry(struct cf_sequence *seq)
 		return;
 	body = json_deep_copy(json_object_get(request, "body"));
 	if (!ends) {
-		cf_ask(seq, to_leader(p->name, KW_API_Produce, version), body);
+		cf_ask(seq, cf_to_leader(p->name, KW_API_Produce, version), body);
 		return;
 	}
 	if (cf_invalid(seq, 3))
@@ -332,7 +328,8 @@ static void write_plainly(struct cf_sequence *seq)
 {
 	int version = cf_version(seq, KW_API_Produce, 3, CF_NEWEST), partition = cf_unusual(seq, 3);
 
-	cf_ask(seq, to_leader("plain", KW_API_Produce, version), produce_body(NULL, partition, cf_draw_batch(seq, 0)));
+	cf_ask(seq, cf_to_leader("plain", KW_API_Produce, version),
+	       produce_body(NULL, partition, cf_draw_batch(seq, 0)));
 }
 
 static void commit_plainly(struct cf_sequence *seq)
@@ -363,7 +360,7 @@ static void write_as_two(struct cf_sequence *seq)
 					  "'producerEpoch': %s, 'baseSequence': %d, 'attributes': %d}",
 					  cf_draw_time(seq), producers[i].now.id, producers[i].now.epoch,
 					  producers[i].sequence[i], KW_A_TRANSACTIONAL)));
-	cf_ask(seq, to_leader(producers[0].name, KW_API_Produce, version), body);
+	cf_ask(seq, cf_to_leader(producers[0].name, KW_API_Produce, version), body);
 }
 
 static void verify(struct cf_sequence *seq)
@@ -388,14 +385,15 @@ static void write_marker(struct cf_sequence *seq)
 {
 	int version = cf_version(seq, KW_API_WriteTxnMarkers, 0, CF_NEWEST),
 	    epoch = cf_unusual(seq, 4) ? -1 - cf_draw(seq, 2) : cf_draw(seq, 3);
-	struct cf_ask ask = to_leader("operator", KW_API_WriteTxnMarkers, version);
+	struct cf_ask ask = cf_to_leader("operator", KW_API_WriteTxnMarkers, version);
 	bool commits = cf_draw(seq, 2), writes = cf_draw(seq, 2);
 	json_t *batch = cf_json("{'baseTimestamp': %lld, 'records': [{'value': 'v'}], 'producerId': 7000000000000, "
 				"'producerEpoch': 1, 'baseSequence': 0}",
 				cf_draw_time(seq));
 
 	if (writes && version >= 0)
-		cf_ask(seq, to_leader("operator", KW_API_Produce, cf_newest(seq, KW_API_Produce, 3, NEW_PRODUCE - 1)),
+		cf_ask(seq,
+		       cf_to_leader("operator", KW_API_Produce, cf_newest(seq, KW_API_Produce, 3, NEW_PRODUCE - 1)),
 		       produce_body(NULL, 0, json_incref(batch)));
 	json_decref(batch);
 	ask.traits.needs_cluster = true;
@@ -412,7 +410,7 @@ static void consume(struct cf_sequence *seq)
 	int version = cf_version(seq, KW_API_Fetch, 4, CF_NEWEST), offset = cf_draw(seq, 8);
 	bool uncommitted = cf_unusual(seq, 5), later = cf_unusual(seq, 2), one_batch = cf_unusual(seq, 5);
 
-	cf_ask(seq, to_leader("consumer", KW_API_Fetch, version),
+	cf_ask(seq, cf_to_leader("consumer", KW_API_Fetch, version),
 	       cf_json("{'maxWaitMs': 5, 'minBytes': 1, 'isolationLevel': %d, 'topics': [{'topic': '$topic', "
 		       "'partitions': [{'partition': %d, 'fetchOffset': %d, 'partitionMaxBytes': %d}]}]}",
 		       !uncommitted, cf_unusual(seq, 3), later ? offset : 0, one_batch ? 1 : 1 << 20));
@@ -423,7 +421,7 @@ static void seek(struct cf_sequence *seq)
 	int version = cf_version(seq, KW_API_ListOffsets, 2, CF_NEWEST), partition = cf_unusual(seq, 3);
 	long long time = cf_draw_time(seq);
 
-	cf_ask(seq, to_leader("consumer", KW_API_ListOffsets, version),
+	cf_ask(seq, cf_to_leader("consumer", KW_API_ListOffsets, version),
 	       cf_json("{'replicaId': -1, 'isolationLevel': 1, 'topics': [{'name': '$topic', 'partitions': "
 		       "[{'partitionIndex': %d, 'timestamp': %lld}]}]}",
 		       partition, cf_unusual(seq, 3) ? time : -1));
@@ -435,7 +433,7 @@ static void validate_position(struct cf_sequence *seq)
 	bool future = cf_invalid(seq, 4), unknown = cf_invalid(seq, 4);
 
 	if (seq->pair.setup.leader_epochs)
-		cf_ask(seq, to_leader("consumer", KW_API_OffsetForLeaderEpoch, version),
+		cf_ask(seq, cf_to_leader("consumer", KW_API_OffsetForLeaderEpoch, version),
 		       cf_json("{'replicaId': -1, 'topics': [{'topic': '$topic', 'partitions': [{'partition': 0, "
 			       "'currentLeaderEpoch': %d, 'leaderEpoch': %d}]}]}",
 			       future, unknown));
@@ -461,7 +459,7 @@ static void describe_producers(struct cf_sequence *seq)
 	int version = cf_version(seq, KW_API_DescribeProducers, 0, CF_NEWEST), partition = cf_unusual(seq, 3);
 	bool misnamed = cf_invalid(seq, 10);
 
-	cf_ask(seq, to_leader("admin", KW_API_DescribeProducers, version),
+	cf_ask(seq, cf_to_leader("admin", KW_API_DescribeProducers, version),
 	       cf_json("{'topics': [{'name': '%s', 'partitionIndexes': [%d]}]}", misnamed ? "${run} ?" : "$topic",
 		       cf_invalid(seq, 10) ? CF_UNKNOWN_PARTITION : partition));
 }
