@@ -230,10 +230,59 @@ static void check_requests(struct lint *lint, const struct cf_step *step)
 	}
 }
 
+static bool has_verb(const struct cf_step *step, const char *one, const char *other)
+{
+	return strcmp(step->verb->name, one) == 0 || strcmp(step->verb->name, other) == 0;
+}
+
+/* Adds an actor's name, which may be a drawn variable, to a map of names to step paths. */
+static void add_actor(json_t *actors, const struct cf_step *step, const char *text)
+{
+	json_t *given = json_string(text), *name = given ? cf_expand(given, step->vars, &(struct kt_err){0}) : NULL;
+
+	if (json_is_string(name))
+		json_object_set_new(actors, json_string_value(name), json_string(step->path));
+	json_decref(name);
+	json_decref(given);
+}
+
+/* A drawn step is skipped while its actor has not started, so one with a misspelt actor would never run. */
+static void check_drawn_actors(struct lint *lint)
+{
+	static const char *const endings[] = {"leave", "kill", "close", "restart"};
+	json_t *started = json_object(), *needed = json_object(), *value;
+	const char *name;
+	size_t k;
+
+	for (size_t i = 0; i < lint->cas->steps.n; i++) {
+		const struct cf_step *step = &lint->cas->steps.v[i];
+
+		if (has_verb(step, "init", "write"))
+			add_actor(started, step, step->actor);
+		json_object_foreach(json_object_get(step->args, "join"), name, value)
+			add_actor(started, step, name);
+		if (!step->drawn)
+			continue;
+		if (has_verb(step, "end", "retry"))
+			add_actor(needed, step, step->actor);
+		add_actor(needed, step, json_string_value(json_object_get(step->args, "member")));
+		for (size_t e = 0; e < sizeof endings / sizeof *endings; e++)
+			json_array_foreach(json_object_get(step->args, endings[e]), k, value)
+				add_actor(needed, step, json_string_value(value));
+	}
+	json_object_foreach(needed, name, value)
+		if (!json_object_get(started, name))
+			find_at(lint, json_string_value(value),
+				"the step is always skipped: the actor \"%s\" never produces or joins a group", name);
+	json_decref(started);
+	json_decref(needed);
+}
+
 static void check_steps(struct lint *lint)
 {
 	const struct cf_case *cas = lint->cas;
 
+	check_drawn_actors(lint);
 	if (!has_question(&cas->steps))
 		find(lint, cas->file, "no step has an expectation");
 	for (size_t i = 0; i < cas->steps.n; i++) {

@@ -115,6 +115,25 @@ static void lint_finds_what_no_request_has(void **state)
 	assert_int_equal(cf_lint(&suite, keep_finding, text), 0);
 }
 
+static void lint_finds_a_misspelt_actor_in_a_drawn_step(void **state)
+{
+	struct cf_step *step = NULL;
+	const char *actor;
+	char text[200] = "";
+
+	(void)state;
+	for (size_t c = 0; c < suite.ncases && !step; c++)
+		for (size_t i = 0; i < suite.cases[c]->steps.n && !step; i++)
+			if (suite.cases[c]->steps.v[i].drawn && !strcmp(suite.cases[c]->steps.v[i].verb->name, "end"))
+				step = &suite.cases[c]->steps.v[i];
+	assert_non_null(step);
+	actor = step->actor;
+	step->actor = "prodcer";
+	assert_int_equal(cf_lint(&suite, keep_finding, text), 1);
+	assert_string_equal(text, "the step is always skipped: the actor \"prodcer\" never produces or joins a group");
+	step->actor = actor;
+}
+
 static void lint_finds_a_heavier_requirement_behind(void **state)
 {
 	struct cf_case *cas = case_named("validators.transaction");
@@ -383,6 +402,7 @@ int main(void)
 		cmocka_unit_test(lint_finds_nothing),
 		cmocka_unit_test(lint_finds_what_is_left_to_the_broker),
 		cmocka_unit_test(lint_finds_what_no_request_has),
+		cmocka_unit_test(lint_finds_a_misspelt_actor_in_a_drawn_step),
 		cmocka_unit_test(lint_finds_a_heavier_requirement_behind),
 		cmocka_unit_test(foreign_cases_are_weighed),
 		cmocka_unit_test(families_are_there),
