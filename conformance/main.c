@@ -27,7 +27,7 @@ static const struct kt_cli cli = {
 	.exits = {
 		[KT_EXIT_OK] = "every case as expected",
 		[KT_EXIT_VERDICT] = "a case failed, or passed against expectation",
-		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid",
+		[KT_EXIT_USAGE] = "invalid usage, or a file is invalid",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or the program itself failed",
 		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none could be run, or it was interrupted",
 	},

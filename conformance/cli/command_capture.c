@@ -43,7 +43,7 @@ static const struct kt_cli cli = {
 		    "  conformance inspect --stored orders-42.batches",
 	.exits = {
 		[KT_EXIT_OK] = "the batches were written to the file",
-		[KT_EXIT_USAGE] = "wrong usage, or a file that cannot be written",
+		[KT_EXIT_USAGE] = "invalid usage, or a file that cannot be written",
 		[KT_EXIT_ENGINE] = "the broker cannot be reached, or rejects the request",
 		[KT_EXIT_INCOMPLETE] = "the partition has fewer batches than requested, or its end was not reached",
 	},

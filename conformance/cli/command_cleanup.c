@@ -39,7 +39,7 @@ static const struct kt_cli cli = {
 	.exits =
 		{
 			[KT_EXIT_OK] = "all leftovers were removed, or listed with --dry-run",
-			[KT_EXIT_USAGE] = "wrong usage, or an invalid file",
+			[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 			[KT_EXIT_ENGINE] = "the target cannot be reached",
 			[KT_EXIT_INCOMPLETE] = "some leftovers could not be listed or removed",
 		},

@@ -98,7 +98,7 @@ static const struct kt_cli cli = {
 		{
 			[KT_EXIT_OK] = "the brokers do not differ, or only in known ways",
 			[KT_EXIT_VERDICT] = "the brokers differ",
-			[KT_EXIT_USAGE] = "wrong usage, an invalid file, or --a and --b are the same cluster",
+			[KT_EXIT_USAGE] = "invalid usage, an invalid file, or --a and --b are the same cluster",
 			[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
 			[KT_EXIT_INCOMPLETE] = "the run was interrupted, or too few requests could be compared",
 		},

@@ -90,7 +90,7 @@ static const struct kt_cli cli = {
 	.exits = {
 		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
 		[KT_EXIT_VERDICT] = "a file or directory has invalid data",
-		[KT_EXIT_USAGE] = "wrong usage, or a file that is unreadable or ambiguous",
+		[KT_EXIT_USAGE] = "invalid usage, or a file that is unreadable or ambiguous",
 		[KT_EXIT_INCOMPLETE] = "nothing wrong was found, but bytes are missing or records are unchecked",
 	},
 };

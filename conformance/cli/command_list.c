@@ -51,7 +51,7 @@ static const struct kt_cli list_cli = {
 	.program = "conformance list", .about = "Lists the cases of the suite, or the edits that they use.",
 	.options = list_options,
 	.examples = "  conformance list --only 'records.codec.*'",
-	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no case"},
+	.exits = {[KT_EXIT_USAGE] = "invalid usage, or a file is invalid; a glob matches no case"},
 };
 
 static bool listed(const struct cf_instance *instance)
@@ -160,7 +160,7 @@ static const struct kt_cli show_cli = {
 	.program = "conformance show", .args = "ID", .min_args = 1, .max_args = 1, .options = show_options,
 	.about = "Prints a case's definition and the requirements that it tests.",
 	.examples = "  conformance show records.crc.mismatch",
-	.exits = {[KT_EXIT_USAGE] = "wrong usage, there is no such case, or a file is invalid"},
+	.exits = {[KT_EXIT_USAGE] = "invalid usage, there is no such case, or a file is invalid"},
 };
 
 /* Also by the id of an instance ("...@v9"). */
@@ -247,7 +247,7 @@ static const struct kt_cli requirements_cli = {
 	.about = "Lists each requirement with its level, origin and number of cases. The origin is \"proposal\" for "
 		 "the text of a KIP, \"kafka\" for Apache Kafka's behaviour, \"kit\" for a decision of this kit where "
 		 "a KIP leaves the behaviour open.",
-	.exits = {[KT_EXIT_USAGE] = "wrong usage, or a file is invalid"},
+	.exits = {[KT_EXIT_USAGE] = "invalid usage, or a file is invalid"},
 };
 
 static int proofs(const struct cf_suite *suite, const struct cf_requirement *row)

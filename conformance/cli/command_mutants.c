@@ -61,7 +61,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "under every mutant, exactly the expected cases fail",
 		[KT_EXIT_VERDICT] = "a case that should detect a mutant passes, an unlisted case fails, or a case "
 				    "fails without any mutant",
-		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no mutant",
+		[KT_EXIT_USAGE] = "invalid usage, or a file is invalid; a glob matches no mutant",
 		[KT_EXIT_ENGINE] = "a fakebroker could not be started, or crashed",
 		[KT_EXIT_INCOMPLETE] = "interrupted",
 	},

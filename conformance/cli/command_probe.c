@@ -34,7 +34,7 @@ static const struct kt_cli cli = {
 		    "  conformance probe --bootstrap-server localhost:9092 --write my-broker.json",
 	.exits = {
 		[KT_EXIT_OK] = "success",
-		[KT_EXIT_USAGE] = "wrong usage, an invalid profile, or a file that cannot be written",
+		[KT_EXIT_USAGE] = "invalid usage, an invalid profile, or a file that cannot be written",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or the program itself failed",
 	},
 };

@@ -70,7 +70,7 @@ static const struct kt_cli cli = {
 	.exits = {
 		[KT_EXIT_OK] = "the broker responded as expected",
 		[KT_EXIT_VERDICT] = "the broker did not respond as expected, or rejected DATA",
-		[KT_EXIT_USAGE] = "wrong usage, or an invalid file",
+		[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or responds to no request of a capture",
 		[KT_EXIT_INCOMPLETE] = "the case was inconclusive, unsupported or disabled, or the input is incomplete "
 				       "or could not be sent in full",

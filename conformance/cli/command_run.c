@@ -115,7 +115,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "every case had the expected result",
 		[KT_EXIT_VERDICT] = "a case failed or passed unexpectedly, a required workflow does not work, or a "
 				    "case of the baseline is no longer tested",
-		[KT_EXIT_USAGE] = "wrong usage, or a file is invalid; a glob matches no case",
+		[KT_EXIT_USAGE] = "invalid usage, or a file is invalid; a glob matches no case",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
 		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, no case could be run, or the run was interrupted",
 	},

@@ -6,7 +6,8 @@
 
 #include "conformance/run/runner.h"
 
-#define ONLY_ALLOWED "only allowed, and --strict asks for the right answer: "
+#define ONLY_ALLOWED "--strict rejects a response that is only tolerated: "
+#define FORMER_ONLY_ALLOWED "only allowed, and --strict asks for the right answer: "
 
 static void set(json_t *row, enum cf_verdict verdict, const char *reason)
 {
@@ -74,6 +75,7 @@ static const struct {
 } rewordings[] = {
 	{"expected a response, but", "expected an answer, got none"},
 	{"expected no response, got one", "expected no answer, got one"},
+	{ONLY_ALLOWED, FORMER_ONLY_ALLOWED},
 };
 
 /* What follows these texts in a stored message has changed: names of alternatives, and lengths, which were those of
@@ -81,7 +83,10 @@ static const struct {
 static const struct {
 	const char *former, *current;
 } outdated[] = {
-	{ONLY_ALLOWED, ONLY_ALLOWED},
+	{FORMER_ONLY_ALLOWED, ONLY_ALLOWED},
+	{"\"unreadable\"", "\"unreadable\""},
+	{"sent a frame size of", "sent an invalid frame size of"},
+	{"announced a frame of", "announced a response frame of"},
 	{"that are no known", "that are not a known"},
 	{"crc says ", "the stored crc is "},
 	{"records.length", "records.bytes"},
@@ -168,7 +173,7 @@ static bool expect_failure(json_t *row, const struct cf_expected_failure *failur
 	if (verdict == CF_PASS_LENIENT && expects_lenient(row, failure, strict))
 		return true;
 	if (verdict == CF_PASS || verdict == CF_PASS_LENIENT)
-		say(row, CF_XPASS, "it was expected to fail (%s)", failure->why);
+		say(row, CF_XPASS, "the case passed, but the profile expects it to fail (%s)", failure->why);
 	return verdict != CF_FAIL;
 }
 

@@ -129,13 +129,13 @@ rm "$(file "$table" 39 log)"
 verdict 'a compacted segment is removed' '^table-1: consumers will silently skip offsets .* to 7[0-9]$'
 fresh
 rm -r "$table"
-verdict 'a partition is removed' 'recreate table-1 empty'
+verdict 'a partition is removed' 'recreate table-1 as an empty partition'
 
 for base in 0 37 103; do
 	fresh
 	mv "$(file "$plain" $base log)"{,.deleted}
 	expect 1 "segment $base is renamed" inspect "$logs"
-	says 'cause: .*log.deleted: it holds the missing offsets'
+	says 'cause: .*log.deleted: this segment is marked for deletion but holds the missing offsets'
 	repaired
 done
 fresh

@@ -150,7 +150,7 @@ says 'orders-0 at offset 99999999: Fetch failed with OFFSET_OUT_OF_RANGE'
 equal 'and the older file' "$(cat "$dir/kept")" precious
 expect 3 'capture of a topic that is not there' "$build/conformance" capture -b "$at" --topic nosuch --offset 0 \
 	--out "$dir/kept"
-says 'no leader of nosuch-0: UNKNOWN_TOPIC_OR_PARTITION'
+says 'cannot find the leader of partition nosuch-0: UNKNOWN_TOPIC_OR_PARTITION'
 expect 2 'capture of a name that no topic has' capture --topic "$(printf 'x%.0s' {1..250})" --offset 0 --out "$dir/kept"
 expect 2 'capture from what is no address' "$build/conformance" capture -b 127.0.0.1:99999 --topic t --offset 0 \
 	--out "$dir/kept"

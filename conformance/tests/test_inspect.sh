@@ -70,10 +70,11 @@ expect 0 'lines that hexdump left out' inspect "$dir/starred.txt"
 says '^.*starred.txt: 1 batch, 1 record, nothing wrong$'
 sed 3d "$dir/starred.txt" >"$dir/gone.txt"
 expect 2 'a line that is gone' inspect --stored "$dir/gone.txt"
-says 'gone.txt:3: begins at offset 30, but the bytes before end at 20$'
+says 'gone.txt:3: this row of the hex dump begins at offset 30, but the preceding rows end at offset 20$'
 sed 's/^\*$/.../' "$dir/starred.txt" >"$dir/dots.txt"
 "$build/conformance" inspect --json "$dir/dots.txt" >"$dir/json" 2>"$dir/log"
-holds "$dir/json" '.fields[-1].value == "line 7: is no line of a dump, as those before"'
+holds "$dir/json" '.fields[-1].value ==
+	"line 7: this line interrupts the hex dump: it does not have the format of the preceding rows"'
 cat >"$dir/1-send.request.hex" <<-'X'
 	000000  00 00 00 19 00 03 00 01 00 00 00 07 00 02 6d 65  ..............me
 	000010  00 00 00 02 00 03 61 62 63 00 02 64 65           ......abc..de
@@ -251,7 +252,7 @@ says 'first byte 57 of batch 0: count is 7, which does not match lastOffsetDelta
 says '\^\^\^\^\^'
 truncate -s -1 "$segment"
 expect 1 'a cut segment' inspect "$segment"
-says '520 bytes of a batch of 521, then the data ends'
+says 'only 520 of its 521 bytes are present, then the data ends'
 expect 1 'batches of a broker are none of a client' inspect --produced "$data/kafka-4.4.0-txn.hex"
 says 'INVALID_RECORD \(87\)'
 
@@ -343,7 +344,7 @@ expect 1 'large hex' inspect --stored --brief "$dir/large.hex"
 says 'record batches, as hex$'
 rm "$dir/large.hex"
 expect 2 'no file that it knows' inspect Makefile
-says 'neither batches nor a request'
+says 'record batch(es)?, .*request'
 expect 2 'a document without bytes' inspect conformance/requirements/frames.json
 says 'neither record batches nor Kafka requests'
 expect 2 'a response to what' inspect --response Produce "$dir/response"

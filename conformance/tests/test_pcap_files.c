@@ -169,7 +169,8 @@ static void files_that_are_wrong(void **state)
 	err = (struct kt_err){0};
 	assert_int_equal(read_as(0, &err), 0);
 	assert_int_equal(totals.unread, 1);
-	assert_string_equal(totals.unread_text, "packet 1, which ends at byte 80: no IPv4 head, where one should be");
+	assert_string_equal(totals.unread_text,
+			    "packet 1, which ends at byte 80: the packet lacks the expected IPv4 header");
 }
 
 static void no_packets(void **state)
@@ -190,7 +191,7 @@ static void no_packets(void **state)
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	assert_string_equal(inspector.note,
 			    "no packet could be read: packet 1, which ends at byte 81: no IPv4 head, "
-			    "where one should be");
+			    "lacks the expected IP");
 	assert_true(inspector.incomplete);
 	capture.file.n = 10;
 	assert_int_equal(show(&filter, false, &inspector, &err), KT_ESYNTAX);

@@ -11,6 +11,7 @@ static struct cf_expected_failure expected[] = {
 	{.glob = "records.crc.*", .message = "step 1 produce: errorCode", .why = "issue 7"},
 	{.glob = "records.lenient", .message = "only allowed", .why = "issue 8"},
 	{.glob = "old.length", .message = "step 4 send: records.length: expected 2000, got 4", .why = "old"},
+	{.glob = "old.lenient", .message = "only allowed, and --strict asks for the right answer: x", .why = "old"},
 	{.glob = "old.silent", .message = "step 1 send: expected an answer, got", .why = "old"},
 };
 
@@ -37,9 +38,9 @@ static void levels_weigh(void **state)
 	check("fail", "observe", "a.b", "why", true, "pass", "observe: why");
 	check("pass-lenient", "must", "a.b", "", false, "pass-lenient", "");
 	check("pass-lenient", "must", "a.b", "", true, "fail",
-	      "only allowed, and --strict asks for the right answer: other way");
+	      "--strict rejects a response that is only tolerated: other way");
 	check("pass-lenient", "should", "a.b", "", true, "fail",
-	      "only allowed, and --strict asks for the right answer: other way");
+	      "--strict rejects a response that is only tolerated: other way");
 	check("inconclusive", "should", "a.b", "why", false, "inconclusive", "why");
 }
 
@@ -57,6 +58,8 @@ static void former_wordings_match(void **state)
 	(void)state;
 	check("fail", "must", "old.length", "step 4 send: records.bytes: expected 1500, got 1", false, "xfail",
 	      "step 4 send: records.bytes: expected 1500, got 1 (old)");
+	check("pass-lenient", "must", "old.lenient", "other way", true, "xfail",
+	      "--strict rejects a response that is only tolerated: other way (old)");
 	check("fail", "must", "old.silent", "step 1 send: expected a response, but none came", false, "xfail",
 	      "step 1 send: expected a response, but none came (old)");
 	check("fail", "must", "old.silent", "step 2 send: expected a response, but none came", false, "fail",
@@ -71,7 +74,8 @@ static void expected_failures(void **state)
 	      "step 1 produce: errorCode: no (issue 7)");
 	check("fail", "must", "records.crc.x", "step 2 endOffset: no", false, "fail",
 	      "step 2 endOffset: no; the profile expects \"step 1 produce: errorCode\"");
-	check("pass", "must", "records.crc.x", "", false, "xpass", "it was expected to fail (issue 7)");
+	check("pass", "must", "records.crc.x", "", false, "xpass",
+	      "the case passed, but the profile expects it to fail (issue 7)");
 	check("unsupported", "must", "records.crc.x", "no", false, "unsupported", "no");
 	check("pass", "must", "records.other", "", false, "pass", "");
 	check("inconclusive", "must", "records.crc.x", "gone", true, "inconclusive", "gone");
@@ -93,11 +97,13 @@ static void expected_failures_of_less_than_a_must(void **state)
 	      "should: step 2: no; the profile expects \"step 1 produce: errorCode\"");
 	check("fail", "observe", "records.crc.x", "step 2: no", true, "pass",
 	      "observe: step 2: no; the profile expects \"step 1 produce: errorCode\"");
-	check("pass-lenient", "should", "records.crc.x", "", false, "xpass", "it was expected to fail (issue 7)");
+	check("pass-lenient", "should", "records.crc.x", "", false, "xpass",
+	      "the case passed, but the profile expects it to fail (issue 7)");
 	check("pass-lenient", "must", "records.lenient", "", true, "xfail",
-	      "only allowed, and --strict asks for the right answer: other way (issue 8)");
+	      "--strict rejects a response that is only tolerated: other way (issue 8)");
 	check("pass-lenient", "must", "records.lenient", "", false, "pass-lenient", "");
-	check("pass-lenient", "observe", "records.lenient", "", true, "xpass", "it was expected to fail (issue 8)");
+	check("pass-lenient", "observe", "records.lenient", "", true, "xpass",
+	      "the case passed, but the profile expects it to fail (issue 8)");
 }
 
 int main(void)

@@ -122,7 +122,7 @@ done
 for member in bootstrap controller; do
 	echo "{\"$member\": \"nonsense\"}" >"$dir/bad.json"
 	expect 2 "a profile's $member" run --profile "$dir/bad.json" --only 'sanity.*'
-	says "/bad.json:1: \\$.$member: \"nonsense\" is no address; write host:port or \\[::1\\]:port$"
+	says "/bad.json:1: \\$.$member: \"nonsense\" is not a valid address; write host:port or \\[::1\\]:port$"
 done
 for prefix in "$policy" "$(printf 'x%.0s' {1..61})"; do
 	echo "{\"topicPrefix\": \"$prefix\"}" >"$dir/bad.json"

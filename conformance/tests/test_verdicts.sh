@@ -51,7 +51,7 @@ broker
 rule() { curl -s -o "$dir/rule" -X PUT "$control/v1/rules/one" -d '{"match": {"api": "Produce"}, "action": '"$1"'}'; }
 rule '{"error": "INVALID_RECORD"}'
 expect 0 'observed: a refusal' conf run --strict --only records.trailing.twelve --skip 'sanity.*'
-says '^pass-lenient +records.trailing.twelve  rejected with another code$'
+says '^pass-lenient +records.trailing.twelve  rejected, but with a different error code than expected$'
 rule '{"close": true}'
 expect 0 'observed: a closed connection' conf run --strict --only records.trailing.twelve --skip 'sanity.*'
 says '^pass +records.trailing.twelve  observe: step 1 produce: expected a response, but the broker closed'

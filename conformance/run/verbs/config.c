@@ -81,8 +81,7 @@ int cf_verb_alter(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		return err->code;
 	cf_run_ask(run, link, INCREMENTAL_ALTER_CONFIGS, args,
 		   json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", type, "resourceName", name,
-			     "names of the configs to delete",
-			     alterations(args), "validateOnly", cf_flag(args, "validateOnly")),
+			     "configs", alterations(args), "validateOnly", cf_flag(args, "validateOnly")),
 		   out, err);
 	cf_outcome_select(out, "responses[0]");
 	return err->code;

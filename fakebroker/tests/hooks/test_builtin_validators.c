@@ -12,7 +12,7 @@ static void test_reject_every(void **state)
 	(void)state;
 	for (i = 1; i <= 9; i++)
 		assert_int_equal(fb_chain_validate(chain, &orders, 0, &record, &rejection), i % 3 == 0);
-	assert_string_equal(rejection.text, "RejectEvery: record 9 is one of every 3");
+	assert_string_equal(rejection.text, "RejectEvery: record 9 is rejected, as is one record in every 3");
 	fb_chain_unref(chain);
 }
 
@@ -95,7 +95,7 @@ static void test_max_record_size(void **state)
 	assert_null(judge("MaxRecordSize", settings, &record));
 	record.size = 101;
 	assert_string_equal(judge("MaxRecordSize", settings, &record),
-			    "MaxRecordSize: the record has 101 bytes, at most 100 are allowed");
+			    "MaxRecordSize: the record has 101 bytes, but at most 100 are allowed");
 }
 
 static void test_key_pattern(void **state)
@@ -289,7 +289,7 @@ static void test_topic_tag(void **state)
 	assert_null(judge("TopicTag", NULL, &record));
 	header.value = (struct kw_bytes){(const uint8_t *)"audit", 5};
 	assert_string_equal(judge("TopicTag", NULL, &record),
-			    "TopicTag: header 'topic' names topic 'audit', the record was sent to 'orders'");
+			    "TopicTag: header 'topic' names topic 'audit', but the record was sent to 'orders'");
 	assert_null(judge("TopicTag", lenient, &record));
 	header.value = (struct kw_bytes){NULL, -1};
 	assert_string_equal(judge("TopicTag", NULL, &record), "TopicTag: header 'topic' is null");

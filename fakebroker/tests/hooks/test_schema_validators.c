@@ -43,7 +43,7 @@ static void test_avro_schema(void **state)
 	assert_null(judge_hex("AvroSchema", two, ORDER));
 	assert_string_equal(judge_hex("AvroSchema", two, "0e"),
 			    "AvroSchema: the value matches none of the 2 schemas; for shop.Payment: cents: the "
-			    "data ends inside a number (at byte 1)");
+			    "data ends inside a varint (at byte 1)");
 	assert_refused("AvroSchema", none, KT_EPLUGIN,
 		       "validator AvroSchema: fixtures/schemas/none.avsc: cannot be opened: No such file or directory");
 	assert_refused("AvroSchema", text, KT_EPLUGIN, "validator AvroSchema: fixtures/schemas/allowed.txt: cannot "
@@ -71,7 +71,7 @@ static void test_schema_id(void **state)
 		{"0000000007", NULL},
 		{"00ffffffff" "61", NULL},
 		{"0000000008", "SchemaId: schema 8 is not allowed for the value"},
-		{"7b22613a7d", "SchemaId: the value has no schema id: unknown magic byte 0x7b; it is plain text "
+		{"7b22613a7d", "SchemaId: the value has no schema id: unknown magic byte 0x7b; the data is plain text "
 			       "(at byte 0)"},
 		{"00000000", "SchemaId: the value is too short for a schema id (at byte 4)"},
 	};
@@ -107,9 +107,9 @@ static void assert_payloads(const char *schemas)
 		{"0000000003" "7b7d", NULL},
 		{"0000000004" "7b7d", "PayloadSchema: the value has the unknown schema id 4 (at byte 1)"},
 		{"0000000002" PAYMENT "00", "PayloadSchema: the value does not match schema 2 (Avro shop.Payment): "
-					    "1 byte is left over (at byte 9)"},
+					    "1 byte is left over after the end of the value (at byte 9)"},
 		{"0000000002", "PayloadSchema: the value does not match schema 2 (Avro shop.Payment): order: the "
-			       "data ends inside a number (at byte 5)"},
+			       "data ends inside a varint (at byte 5)"},
 		{"0000000003" "5b5d", "PayloadSchema: the value does not match schema 3 (JSON Schema Refund): "
 				      "expected an object, found an array (at byte 5)"},
 		{"0000000003", "PayloadSchema: the value does not match schema 3 (JSON Schema Refund): expected a "
@@ -164,7 +164,7 @@ static void test_bad_lists_of_schemas(void **state)
 	assert_list("# nothing\n\n", " has no schema");
 	assert_list("1\n", "a line 'ID = FILE' is expected, not '1'");
 	assert_list("one = x.avsc\n", "a line 'ID = FILE' is expected, not 'one'");
-	assert_list("1 = x.xsd\n", "x.xsd: the name must end with .avsc, .json, .proto or .desc");
+	assert_list("1 = x.xsd\n", "x.xsd: the file name must end with .avsc, .json, .proto or .desc");
 	assert_list("1 = none.avsc\n", "none.avsc: cannot be opened: No such file or directory");
 }
 
