@@ -66,7 +66,7 @@ struct cf_inspector {
 	json_t *file_faults;     /* if not NULL: gets the first fault of each file of a log directory, by its name */
 	size_t batches, nrecords, faults;   /* seen so far */
 	char first[400];         /* the first fault in one sentence, "" = none */
-	char note[300];          /* what else the last line says, without control characters; "" = nothing */
+	char note[800];          /* what else the last line says, without control characters; "" = nothing */
 	/* Called now and then with the bytes that are done, NULL = not. */
 	void (*progress)(void *arg, size_t done, size_t all);
 	void *progress_arg;

@@ -24,7 +24,7 @@ enum {
 	X(SAME_BYTES, "same bytes")                                     \
 	X(SAME_ERRORS, "same error codes, different values")                \
 	X(SAME_FATE, "no response, as recorded")                          \
-	X(NOT_COMPARED, "sent; no recorded response to compare with")   \
+	X(NOT_COMPARED, "sent, but not compared")                       \
 	X(NOT_SENT, "not sent")                                         \
 	X(DIFFERENT, "DIFFERENT")
 

@@ -84,7 +84,6 @@ static const struct {
 	const char *former, *current;
 } outdated[] = {
 	{FORMER_ONLY_ALLOWED, ONLY_ALLOWED},
-	{"\"unreadable\"", "\"unreadable\""},
 	{"sent a frame size of", "sent an invalid frame size of"},
 	{"announced a frame of", "announced a response frame of"},
 	{"that are no known", "that are not a known"},

@@ -230,52 +230,75 @@ static void check_requests(struct lint *lint, const struct cf_step *step)
 	}
 }
 
-static bool has_verb(const struct cf_step *step, const char *one, const char *other)
-{
-	return strcmp(step->verb->name, one) == 0 || strcmp(step->verb->name, other) == 0;
-}
-
-/* Adds an actor's name, which may be a drawn variable, to a map of names to step paths. */
-static void add_actor(json_t *actors, const struct cf_step *step, const char *text)
+/* `text` may be a drawn variable. */
+static bool is_actor(const struct cf_step *step, const char *text, const char *actor)
 {
 	json_t *given = json_string(text), *name = given ? cf_expand(given, step->vars, &(struct kt_err){0}) : NULL;
+	bool same = json_is_string(name) && strcmp(json_string_value(name), actor) == 0;
 
-	if (json_is_string(name))
-		json_object_set_new(actors, json_string_value(name), json_string(step->path));
 	json_decref(name);
 	json_decref(given);
+	return same;
+}
+
+/* Whether a step with this verb starts the actor; for `group`, whether the actor joins. */
+static bool is_started(const struct cf_steps *steps, const char *verb, const char *actor)
+{
+	const char *name;
+	json_t *settings;
+
+	for (const struct cf_step *step = steps->v; step < steps->v + steps->n; step++) {
+		if (strcmp(step->verb->name, verb) != 0)
+			continue;
+		if (strcmp(verb, "group") != 0 && strcmp(step->actor, actor) == 0)
+			return true;
+		json_object_foreach(json_object_get(step->args, "join"), name, settings)
+			if (is_actor(step, name, actor))
+				return true;
+	}
+	return false;
+}
+
+static bool has_joined(const struct cf_steps *steps, const struct cf_step *step, json_t *member)
+{
+	json_t *name = member ? cf_expand(member, step->vars, &(struct kt_err){0}) : NULL;
+	bool joined = !json_is_string(name) || is_started(steps, "group", json_string_value(name));
+
+	json_decref(name);
+	return joined;
+}
+
+static bool can_run(const struct cf_steps *steps, const struct cf_step *step)
+{
+	static const char *const endings[] = {"leave", "kill", "close", "restart"};
+	json_t *member;
+	size_t k;
+
+	if (strcmp(step->verb->name, "end") == 0)
+		return is_started(steps, "init", step->actor);
+	if (strcmp(step->verb->name, "retry") == 0)
+		return is_started(steps, "write", step->actor);
+	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
+		json_array_foreach(json_object_get(step->args, endings[i]), k, member)
+			if (!has_joined(steps, step, member))
+				return false;
+	return has_joined(steps, step, json_object_get(step->args, "member"));
 }
 
 /* A drawn step is skipped while its actor has not started, so one with a misspelt actor would never run. */
 static void check_drawn_actors(struct lint *lint)
 {
-	static const char *const endings[] = {"leave", "kill", "close", "restart"};
-	json_t *started = json_object(), *needed = json_object(), *value;
-	const char *name;
-	size_t k;
+	const struct cf_steps *steps = &lint->cas->steps;
+	json_t *runs = json_object(), *value;
+	const char *path;
 
-	for (size_t i = 0; i < lint->cas->steps.n; i++) {
-		const struct cf_step *step = &lint->cas->steps.v[i];
-
-		if (has_verb(step, "init", "write"))
-			add_actor(started, step, step->actor);
-		json_object_foreach(json_object_get(step->args, "join"), name, value)
-			add_actor(started, step, name);
-		if (!step->drawn)
-			continue;
-		if (has_verb(step, "end", "retry"))
-			add_actor(needed, step, step->actor);
-		add_actor(needed, step, json_string_value(json_object_get(step->args, "member")));
-		for (size_t e = 0; e < sizeof endings / sizeof *endings; e++)
-			json_array_foreach(json_object_get(step->args, endings[e]), k, value)
-				add_actor(needed, step, json_string_value(value));
-	}
-	json_object_foreach(needed, name, value)
-		if (!json_object_get(started, name))
-			find_at(lint, json_string_value(value),
-				"the step is always skipped: the actor \"%s\" never produces or joins a group", name);
-	json_decref(started);
-	json_decref(needed);
+	for (const struct cf_step *step = steps->v; step < steps->v + steps->n; step++)
+		if (step->drawn && !json_is_true(json_object_get(runs, step->path)))
+			json_object_set_new(runs, step->path, json_boolean(can_run(steps, step)));
+	json_object_foreach(runs, path, value)
+		if (json_is_false(value))
+			find_at(lint, path, "the step is always skipped, because no step starts its actor");
+	json_decref(runs);
 }
 
 static void check_steps(struct lint *lint)

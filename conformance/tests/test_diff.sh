@@ -19,7 +19,7 @@ says '^60 requests of seed 1: [0-9]+ different'
 case=$(find "$dir/out" -name '*.json' | sort | head -1)
 got=$(jq -c '.steps[0].send | [.version, (.body.topicData[0].partitionData | length)]' "$case")
 if [ "$got" = '[8,1]' ]; then ok 'the smallest request is written as a case'; else bad "the case has $got"; fi
-says "^  case +$case, for \`conformance replay $case -b $b\`\$"
+says "^  case +$case; reproduce with \`conformance replay $case -b $b\`\$"
 expect 0 'which the reference passes' "$build/conformance" replay "$case" -b "$a"
 says '^pass +records.diff-1-[0-9]+$'
 expect 1 'and the other does not' "$build/conformance" replay "$case" -b "$b"

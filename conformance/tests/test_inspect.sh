@@ -214,7 +214,7 @@ says 'metrics changed +BytesRejectedPerSec \+521$'
 expect 0 'of a segment too, in the words of its topic' inspect --release 4.4 --topic-config cleanup.policy=compact \
 	"$orders/$old.log"
 says 'Clients are not allowed to write control records in topic partition orders-0$'
-says 'epoch and sequence \(45, 47, and 48 outside of a transaction\)'
+says 'epoch and sequence that match .*otherwise error 45, 47, and 48 outside of a transaction'
 says 'Produce 13, with baseOffset 0'
 cat >"$dir/old.json" <<-'X'
 	{"batches": [{"magic": 1, "records": [{"key": "k", "value": "v", "timestamp": 1}]}]}

@@ -190,8 +190,8 @@ static void no_packets(void **state)
 	capture.file.p[KW_PCAP_HEAD + 16] = 0x55;
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	assert_string_equal(inspector.note,
-			    "no packet could be read: packet 1, which ends at byte 81: no IPv4 head, "
-			    "lacks the expected IP");
+			    "no packet could be read: packet 1, which ends at byte 81: "
+			    "the packet lacks the expected IPv4 header");
 	assert_true(inspector.incomplete);
 	capture.file.n = 10;
 	assert_int_equal(show(&filter, false, &inspector, &err), KT_ESYNTAX);

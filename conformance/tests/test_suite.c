@@ -117,21 +117,15 @@ static void lint_finds_what_no_request_has(void **state)
 
 static void lint_finds_a_misspelt_actor_in_a_drawn_step(void **state)
 {
-	struct cf_step *step = NULL;
-	const char *actor;
+	/* The block's first rounds take its steps in order; the third restarts the member z. */
+	json_t *restart = json_object_get(case_named("groups.admin.describe-changes")->steps.v[3].args, "restart");
 	char text[200] = "";
 
 	(void)state;
-	for (size_t c = 0; c < suite.ncases && !step; c++)
-		for (size_t i = 0; i < suite.cases[c]->steps.n && !step; i++)
-			if (suite.cases[c]->steps.v[i].drawn && !strcmp(suite.cases[c]->steps.v[i].verb->name, "end"))
-				step = &suite.cases[c]->steps.v[i];
-	assert_non_null(step);
-	actor = step->actor;
-	step->actor = "prodcer";
+	assert_int_equal(json_array_set_new(restart, 0, json_string("y")), 0);
 	assert_int_equal(cf_lint(&suite, keep_finding, text), 1);
-	assert_string_equal(text, "the step is always skipped: the actor \"prodcer\" never produces or joins a group");
-	step->actor = actor;
+	assert_string_equal(text, "the step is always skipped, because no step starts its actor");
+	json_array_set_new(restart, 0, json_string("z"));
 }
 
 static void lint_finds_a_heavier_requirement_behind(void **state)

@@ -246,8 +246,10 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	else if (spec->margin < 0 || why == cost->why_text)
 		fprintf(out, "%s: %s\n", verdicts[cost->verdict], *why ? why : "give --margin for a verdict");
 	else
-		fprintf(out, "%s: the allowed increase of %s per request is %.2f %%%s%s\n", verdicts[cost->verdict],
-			cost->has_cpu ? "CPU" : "service time", spec->margin * 100, *why ? ": " : "", why);
+		fprintf(out, "%s: %s per request changed by %+.2f %% (margin %.2f %%)%s%s\n", verdicts[cost->verdict],
+			cost->has_cpu ? "CPU" : "service time",
+			(cost->has_cpu ? cost->v[0].cpu : cost->v[0].wall).share.at * 100, spec->margin * 100,
+			*why ? "; " : "", why);
 }
 
 /* ---- JSON ---- */

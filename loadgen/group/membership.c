@@ -88,7 +88,7 @@ static void take_assignment(struct lg_member *member, struct kw_bytes bytes, int
 	if (!assigned || bytes.n < (int32_t)prefix ||
 	    kw_decode(&kw_msg_ConsumerProtocolAssignment, 0, bytes.p + prefix, (size_t)bytes.n - prefix, &member->arena,
 		      &decoded, &used, NULL)) {
-		lg_history_error(&member->group->history, "SyncGroup", "the response has no valid assignment");
+		lg_history_error(&member->group->history, "SyncGroup", "no valid assignment");
 		return;
 	}
 	assignment = decoded;

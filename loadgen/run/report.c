@@ -18,11 +18,11 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 		snprintf(buf, size, "no rate was set: the load was closed-loop, so the schedule lag is 0 and "
 			 "the response time is the service time");
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
-		snprintf(buf, size, "the client's queue or connection was full for %" PRId64 " scheduled sends, which "
-			 "were up to %.1f ms late (p99): the broker or the client's settings cannot sustain this rate",
-			 (int64_t)load->counters.held, (double)lag / 1e6);
+		snprintf(buf, size, "the client's queue or connection was full for %" PRId64 " scheduled sends, and "
+			 "the p99 schedule lag was %.1f ms: the broker or the client's settings cannot sustain "
+			 "this rate", (int64_t)load->counters.held, (double)lag / 1e6);
 	else if (late)
-		snprintf(buf, size, "loadgen itself was the bottleneck: it sent up to %.1f ms late (p99), so the "
+		snprintf(buf, size, "loadgen itself was the bottleneck: its p99 schedule lag was %.1f ms, so the "
 			 "response times overstate the broker's latency", (double)lag / 1e6);
 	return buf;
 }

@@ -28,7 +28,7 @@ expect '0 1 4' 'the text' cost --scenario "$dir/produce.json" "${one[@]}" --cont
 	--switch observer --margin 50%
 says '^Produce, 2 partitions, 10 records of 100 bytes each, lz4, 20 requests per block, 20 quads .*, seed 1$'
 says '^  CPU, A against A +[0-9.]+ +[0-9.]+ '
-says '^(pass|fail|inconclusive): the allowed increase of CPU per request is 50\.00 %'
+says '^(pass|fail|inconclusive): CPU per request changed by .* \(margin 50\.00 %\)'
 
 echo '{"topic": "checked", "block": 20, "b": {"classes": "NonEmptyValue"}}' >"$dir/validator.json"
 expect '0 1 4' 'a validator' cost --scenario "$dir/validator.json" "${one[@]}" --switch validator --margin 50% --json
@@ -113,7 +113,7 @@ somebody_switches() {
 	equal 'somebody else switches' $? 3
 	says "^loadgen cost: another client changed the observer during the measurement: $3"
 }
-somebody_switches "$dir/slow.json" '{"classes": "SloObserver"}' 'it is "SloObserver" instead of "'
+somebody_switches "$dir/slow.json" '{"classes": "SloObserver"}' 'the observer is "SloObserver" instead of "'
 echo "{\"topic\": \"back\", \"block\": 500, \"a\": $slow, \"b\": $slow}" >"$dir/slows.json"
 somebody_switches "$dir/slows.json" '{"classes": "SlowObserver", "mode": "queued"}' \
 	'"SlowObserver" is queued instead of inline'

@@ -38,7 +38,7 @@ expect '1 4' 'a thread that starts late' cost --observer Dose --option Dose.shap
 says 'threads that started after the first measurement window'
 
 expect 4 'an observer that fails' cost --observer FailingObserver "${short[@]}" --margin 1000%
-says 'no verdict: [0-9]+ calls of "FailingObserver" failed'
+says 'no verdict: [0-9]+ calls of observer "FailingObserver" failed'
 equal 'and leaves no earlier result' "$(ls "$dir/out")" ''
 
 printf '{"a": 1}\n[2]\n' >"$dir/good"

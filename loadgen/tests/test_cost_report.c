@@ -51,8 +51,8 @@ static void one_quad_and_several(void **state)
 /* Whoever reads the verdict alone learns that B may have drawn the better process. */
 static void two_brokers_of_which_one_is_cheaper(void **state)
 {
-	static const char line[] = "\npass: the allowed increase of service time per request is 5.00 %: broker B was "
-		"20.00 % cheaper than A: "
+	static const char line[] = "\npass: service time per request changed by -20.00 % (margin 5.00 %); "
+		"broker B was 20.00 % cheaper than A: "
 				   "restart both brokers and measure again, because two processes can differ "
 				   "randomly\n";
 	json_t *json;
@@ -64,17 +64,17 @@ static void two_brokers_of_which_one_is_cheaper(void **state)
 	assert_non_null(strstr(json_string_value(json_object_get(json, "why")), "B was 20.00 % cheaper"));
 	json_decref(json);
 	cost.v[0].wall.share.high = 0.01;
-	says("\npass: the allowed increase of service time per request is 5.00 %\n", true);
+	says("\npass: service time per request changed by -20.00 % (margin 5.00 %)\n", true);
 	cost.has_cpu = true;   /* the verdict's measure */
 	cost.v[0].wall.share.high = -0.12;
 	says("cheaper", false);
 	cost.v[0].cpu.share = cost.v[0].wall.share;
-	says("\npass: the allowed increase of CPU per request is 5.00 %: broker B was 20.00 % cheaper", true);
+	says("\npass: CPU per request changed by -20.00 % (margin 5.00 %); broker B was 20.00 % cheaper", true);
 	/* within one process it is B's doing */
 	target = (struct lg_cost_target){0};
 	spec.a.classes = "TrafficObserver";
 	spec.b.classes = "NoOpObserver";
-	says("\npass: the allowed increase of CPU per request is 5.00 %\n", true);
+	says("\npass: CPU per request changed by -20.00 % (margin 5.00 %)\n", true);
 }
 
 int main(void)

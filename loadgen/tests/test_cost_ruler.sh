@@ -42,7 +42,7 @@ start --port 0 --controller-port 0 --control-port 0 --set observer.queue.entries
 jq -n --argjson slow "$slow" '{topic: "full", block: 20, b: ($slow + {mode: "queued"})}' >"$dir/full.json"
 expect 3 'a queue that is full' cost --scenario "$dir/full.json" --control "$control" -b "$bootstrap" \
 	--switch observer --margin 50%
-says '^loadgen cost: the queue of "SlowObserver" overflowed and dropped [0-9]+ requests: lower "block" '
+says '^loadgen cost: the queue of observer "SlowObserver" overflowed and dropped [0-9]+ requests: lower "block" '
 
 # In a namespace of its own the broker has a pid that here is another process's.
 mkdir "$dir/elsewhere"
@@ -58,7 +58,7 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	expect '0 1 4' 'a broker elsewhere' cost --scenario "$dir/same.json" --control "$control" -b "$bootstrap" \
 		--switch observer --quads 20 --margin 50%
 	says '^  CPU time was not measured: the broker does not run on this machine, or is in another pid namespace$'
-	says '^(pass|fail|inconclusive): the allowed increase of service time per request is 50\.00 %'
+	says '^(pass|fail|inconclusive): service time per request changed by .* \(margin 50\.00 %\)'
 	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer --quads 20 --margin 50%)
 	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"
 	says "is not the broker's process; give"

@@ -273,9 +273,9 @@ for engine in rdkafka wire; do
 done
 expect 3 'a capture where one must log in' "$build/conformance" capture -b "$bootstrap" --topic t --offset 0 \
 	--out "$dir/kept"
-says 'requires SASL authentication; give the TLS and SASL settings with --command-config'
+says 'requires SASL authentication; set the login with --command-config'
 expect 3 'a run where one must log in' "$build/conformance" run -b "$bootstrap"
-says 'requires SASL authentication; give the TLS and SASL settings with --command-config'
+says 'requires SASL authentication; set the login with --command-config'
 mkdir -p "$dir/blocked/produce.hlog"
 expect 2 'a log that cannot be written' produce -t plain -n 1 --out "$dir/blocked"
 says 'cannot write .*produce.hlog: Is a directory'
@@ -290,7 +290,7 @@ check 'why they do not' grep -q '^  *the connection to the leader was full for 3
 holds "$dir/slow.produce/result.json" '.phases[0].records | .sent == 2 and .acked == 2 and .notSent == 2'
 wait "$slow_fetch"
 equal 'exit code where two requests find no room' $? 4
-check 'and that is said' grep -qx '  2 requests were not sent .*: the connection to the leader was full' \
+check 'and that is said' grep -qx '  2 requests were not sent .*: the connection to the leader was full.*' \
 	"$dir/slow.fetched"
 holds "$dir/slow.fetch/result.json" '.requests == 2 and .notSent == 2 and .withRecords == 2'
 

@@ -177,7 +177,8 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{PHASE(", 'illegal': [{'name': 'cr', 'share': 0.1}]"),
 		 "s.json:3: $.phases[0].illegal[0].name: unknown kind of invalid record \"cr\"; did you mean \"crc\"?"},
 		{PHASE(", 'engine': 'rdkafka', 'illegal': [{'name': 'crc', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal: crc corrupts a whole batch, which needs the wire engine"},
+		 "s.json:3: $.phases[0].illegal: the invalid record kind crc corrupts a whole batch, "
+		 "which needs the wire engine"},
 		{PHASE(", 'illegal': [{'name': 'missing-header', 'share': 0.1}]"),
 		 "s.json:3: $.phases[0].illegal: missing-header needs valid records to have headers"},
 		{PHASE(", 'illegal': [{'name': 'null-key', 'share': 0.1}]"),

@@ -123,7 +123,7 @@ refused 'a.json: cannot be opened: No such file or directory' a.json
 refused '--host 0.0.0.0 needs --advertise, the address that clients connect to' --host 0.0.0.0
 refused '--metadata-version: release 4.4 has no metadata.version 99; levels are 7 (3.3-IV3) to 33 (4.4-IV2)' \
 	--metadata-version 99
-refused "--nodes 2, but fixtures/scenarios/demo.json has 3 nodes" fixtures/scenarios/demo.json --nodes 2
+refused "--nodes is 2, but fixtures/scenarios/demo.json defines 3 nodes" fixtures/scenarios/demo.json --nodes 2
 refused '--port 65535 is too high: the port of broker 2 would exceed 65535' --port 65535 --nodes 2
 refused '--set num.partitions: NAME=VALUE is expected' --set num.partitions
 refused '--set =1: NAME=VALUE is expected' --set =1

@@ -36,7 +36,7 @@ list_groups='\0\0\0\x0a\0\x10\0\0\0\0\0\x01\0\0'
 
 fails 2 'needs --upstream' --audit
 fails 2 'cannot be used with --upstream' --upstream "$open" --nodes 3
-fails 2 'is no address' --upstream nowhere
+fails 2 'is not a valid address' --upstream nowhere
 fails 2 'partitions: not available with --upstream' --upstream "$open" fixtures/scenarios/schemas.json
 exposed=(--upstream "$secured" --command-config "$dir/bob" --advertise 127.0.0.1)
 fails 2 'would let anyone use the credentials' "${exposed[@]}" --host 0.0.0.0

@@ -17,7 +17,7 @@ static const struct row rows[] = {
 	{"'null'", "", ""},
 	{"'null'", "00", "1 byte is left over after the end of the value (at byte 0)"},
 	{"'boolean'", "01", ""},
-	{"'boolean'", "02", "a boolean is 0x02 (at byte 0)"},
+	{"'boolean'", "02", "a boolean is 0x02, but must be 0 or 1 (at byte 0)"},
 	{"'boolean'", "", "the data ends after 0 of 1 bytes (at byte 0)"},
 	{"'int'", "feffffff0f", ""},
 	{"'int'", "8080808010", "an int has more than 32 bits (at byte 0)"},

@@ -182,7 +182,7 @@ INLINE bool get_length(struct reader *r, const char *name, bool nullable, int32_
 	if (*n >= 0)
 		return has(r, name, (size_t)*n);
 	*n = -1;
-	return nullable || broke(r->context, r->p, KT_ECORRUPT, name, "a value that cannot be null is null");
+	return nullable || broke(r->context, r->p, KT_ECORRUPT, name, "a non-nullable field is null");
 }
 
 INLINE bool get_string(struct reader *r, const char *name, bool nullable, struct kw_str *v)
@@ -221,11 +221,11 @@ INLINE bool get_array(struct reader *r, const char *name, bool nullable, size_t 
 	*n = (int32_t)(count - 1);
 	if (*n < 0) {
 		*n = -1;
-		return nullable || broke(r->context, r->p, KT_ECORRUPT, name, "an array that cannot be null is null");
+		return nullable || broke(r->context, r->p, KT_ECORRUPT, name, "a non-nullable array is null");
 	}
 	if (__builtin_expect((size_t)*n * least > left(r), 0))
 		return broke(r->context, r->p, KT_ECORRUPT, name,
-			     "%d elements cannot lie in the %zu bytes left", (int)*n,
+			     "the array declares %d elements, which cannot fit in the remaining %zu bytes", (int)*n,
 			     left(r));
 	if (*n == 0)
 		return true;
@@ -253,7 +253,8 @@ INLINE bool get_tag_count(struct reader *r, const char *name, uint32_t *n)
 	if (!get_uvarint(r, name, n))
 		return false;
 	return *n <= left(r) / 2 ||
-	       broke(r->context, r->p, KT_ECORRUPT, name, "more tagged fields than the bytes left can hold");
+	       broke(r->context, r->p, KT_ECORRUPT, name,
+		     "the number of tagged fields is too large for the remaining bytes");
 }
 
 /* A tagged field that the version does not know; below `others` lie the tags of other versions. `more` can still come,
@@ -262,7 +263,8 @@ static bool keep_tag(struct reader *r, const char *name, uint32_t tag, uint32_t 
 		     struct kw_arena *arena, struct kw_tags *unknown)
 {
 	if (tag < others)
-		return broke(r->context, r->p, KT_ECORRUPT, name, "a tagged field of another version");
+		return broke(r->context, r->p, KT_ECORRUPT, name,
+			     "the tagged field is not valid in this version of the message");
 	if (!has(r, name, size))
 		return false;
 	if (!unknown->v)

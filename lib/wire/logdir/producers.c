@@ -15,7 +15,7 @@ static bool load_snapshot(struct kw_partition *partition, int64_t offset)
 	if (latest >= offset)
 		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, KW_OFFSET_NAME(offset, ".snapshot"),
 				  "this producer snapshot holds state from offset %" PRId64 " or later, which is "
-				  "beyond the offset in its name",
+				  "not below the offset in its name",
 				  latest);
 	return is_valid;
 }

@@ -82,7 +82,8 @@ static void crc_words(const struct kw_batch *batch, const struct kw_entry *entry
 	char hint[100];
 
 	guess(entry, batch->crc, computed, hint, sizeof hint);
-	snprintf(out, size, "the stored crc is %08x, but the batch's bytes give %08x%s", batch->crc, computed, hint);
+	snprintf(out, size, "the stored crc is %08x, but the crc of the bytes from attributes to the end is %08x%s",
+		 batch->crc, computed, hint);
 }
 
 /* ---- header ---- */
@@ -237,7 +238,8 @@ static void check_message(struct check *check)
 	computed = kw_legacy_crc(entry->p, entry->size);
 	if (message.crc != computed)
 		find(check, KW_R_CRC, kw_rule_code(KW_R_CRC), KW_L_CRC, 4,
-		     "the stored crc is %08x, but the message's bytes give %08x", message.crc, computed);
+		     "the stored crc is %08x, but the crc of the bytes from magic to the end is %08x",
+		     message.crc, computed);
 	if (code) {
 		find(check, KW_RULES, KW_ERR_UNKNOWN_SERVER_ERROR, err.offset, 4, "%s", err.text);
 		return;
