@@ -185,8 +185,8 @@ static void test_java_patterns(void **state)
 	}
 	for (size_t i = 0; i < sizeof rejected / sizeof *rejected; i++) {
 		settings[0].value = rejected[i][0];
-		snprintf(message, sizeof message, "validator KeyPattern: option pattern is '%s': nested character classes "
-			 "and && are not supported; write \\[, \\& or \\p{Alpha} (at '%s')",
+		snprintf(message, sizeof message, "validator KeyPattern: option pattern is '%s': nested "
+			 "character classes and && are not supported; write \\[, \\& or \\p{Alpha} (at '%s')",
 			 rejected[i][0], rejected[i][1]);
 		assert_refused("KeyPattern", settings, KT_EPLUGIN, message);
 	}
