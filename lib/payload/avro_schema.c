@@ -30,7 +30,7 @@ static const struct kp_avro logical_types[] = {
 	LOGICAL(LONG, "long", "timestamp-micros", YEARS(DAY * 1000000)),
 	LOGICAL(LONG, "long", "local-timestamp-millis", YEARS(DAY * 1000)),
 	LOGICAL(LONG, "long", "local-timestamp-micros", YEARS(DAY * 1000000)),
-	LOGICAL(BYTES, "bytes", "decimal", 1, INT64_MAX, "has no bytes"),
+	LOGICAL(BYTES, "bytes", "decimal", 1, INT64_MAX, "is empty (0 bytes)"),
 	LOGICAL(STRING, "string", "uuid", 0, 0, "is not 32 hexadecimal digits in the form 8-4-4-4-12"),
 };
 
@@ -270,7 +270,7 @@ static const struct kp_avro *compile_fixed(struct compiler *compiler, struct kp_
 	uint64_t n;
 
 	if (!size)
-		return fail(compiler, "'%.80s' has no size", type->name);
+		return fail(compiler, "the fixed type '%.80s' has no 'size'", type->name);
 	if (!kp_json_count(size, &n) || n > INT32_MAX)
 		return fail(compiler, "the size of '%.80s' must be an integer from 0 to %d%s", type->name, INT32_MAX,
 			    size->type == KP_JSON_STRING ? ", without quotes" : "");
@@ -285,7 +285,7 @@ static const struct kp_avro *compile_collection(struct compiler *compiler, const
 	struct kp_avro *type = kw_alloc(compiler->arena, sizeof *type);
 
 	if (!items || !type)
-		return fail(compiler, "%s in %.80s has no %s", is_map ? "a map" : "an array", scope.owner,
+		return fail(compiler, "%s in %.80s has no '%s'", is_map ? "a map" : "an array", scope.owner,
 			    is_map ? "values" : "items");
 	*type = (struct kp_avro){.kind = is_map ? KP_AVRO_MAP : KP_AVRO_ARRAY,
 				 .name = is_map ? "map" : "array",

@@ -48,8 +48,9 @@ static inline const uint8_t *read_index(struct walk *walk, const struct kp_avro 
 
 	if (!next || (*v >= 0 && *v < type->n && next - p <= KW_VARINT_MAX))
 		return next;
-	return FAIL(walk, path, p, "the %s has no %s %" PRId64, type->kind == KP_AVRO_ENUM ? "enum" : "union",
-		    type->kind == KP_AVRO_ENUM ? "symbol" : "branch", *v);
+	return FAIL(walk, path, p, "the %s has no %s with index %" PRId64,
+		    type->kind == KP_AVRO_ENUM ? "enum" : "union", type->kind == KP_AVRO_ENUM ? "symbol" : "branch",
+		    *v);
 }
 
 static const uint8_t *check_integer(struct walk *walk, bool is_int, const struct kp_path *path, const uint8_t *p)
@@ -144,7 +145,8 @@ static const uint8_t *check_record(struct walk *walk, const struct kp_avro *type
 
 	walk->records -= type->n;
 	if (walk->records < 0)
-		return FAIL(walk, path, p, "the value has too many fields for its size in bytes to be validated");
+		return FAIL(walk, path, p,
+			    "validation stopped: the schema expands to too many fields for data of this size");
 	EMIT(walk, path, .kind = KP_BEGIN_OBJECT);
 	for (int64_t i = 0; i < type->n; i++) {
 		field.field = type->members[i].name;

@@ -184,9 +184,9 @@ static enum kp_verdict reject_payload(const struct kp_part *part, const struct k
 	char schema[200], line[520];
 
 	if (result->payload_at == 0 && has_prefix(part))
-		hint = result->tagged ? "; the data may also begin with a schema id, but the schema id in the record "
-					"header takes precedence"
-				      : "; the data may begin with a schema id, which is not expected here";
+		hint = result->tagged ? "; the data appears to begin with a schema id, but the schema id in the "
+					"record header takes precedence"
+				      : "; the data appears to begin with a schema id, but no id is expected";
 	else if (result->type.schema->avro && strstr(fault->text, "logical type"))
 		hint = "; avro.logical.types=false turns this check off";
 	else if (ends_with_window(part, fault, result))

@@ -270,7 +270,7 @@ static int read_line(struct kp_folder *folder, struct reader *reader, const char
 		return kt_fail(err, KT_ESYNTAX, "%s: a line 'ID = FILE' is expected, not '%s'", list, line);
 	file = kt_trim(file);
 	if (snprintf(path, sizeof path, "%s%s", *file == '/' ? "" : reader->dirs[1], file) >= (int)sizeof path)
-		return kt_fail(err, KT_ELIMIT, "%s: a path is too long", list);
+		return kt_fail(err, KT_ELIMIT, "%s: a schema path listed in this file is too long", list);
 	return add_entry(folder, &id, read_schema(reader, path, KP_FORMATS, err), err);
 }
 
@@ -309,7 +309,7 @@ static void read_carried(struct kp_folder *folder, struct kt_obj *obj)
 		kt_obj_done(&reference);
 	}
 	if (!text && folder->untagged)
-		kt_obj_fail(obj, NULL, KT_EUSAGE, "only one schema may lack an id");
+		kt_obj_fail(obj, NULL, KT_EUSAGE, "'id' is missing, and only one schema may omit it");
 	kt_obj_done(obj);
 	schema = kp_schema_new((enum kp_format)format, &sources, obj->err);
 	if (schema && text) {

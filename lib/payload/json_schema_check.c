@@ -100,7 +100,7 @@ __attribute__((noinline)) static bool matches(struct run *run, const struct kp_p
 	free(string.heap);
 	return rc >= 0 ? rc
 		       : give_up(run, token,
-				 "matching the schema's pattern exceeds the limit on steps or on memory (32 MiB)");
+				 "matching the schema's pattern takes too many steps or more than 32 MiB of memory");
 }
 
 __attribute__((noinline)) static const struct kp_property *
@@ -432,7 +432,7 @@ __attribute__((noinline)) static bool is_whole(const struct kp_node *node, const
 static inline bool apply(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen)
 {
 	if (--run->steps < 0)
-		return give_up(run, token, "validating the value exceeds the limit on steps");
+		return give_up(run, token, "validation stopped: the value takes too many steps to check");
 	if (!(node->types >> token->type & 1) &&
 	    !(token->type == KP_JSON_NUMBER && node->types & KP_INTEGERS && (token->plain || is_whole(node, token)))) {
 		run->failure = (struct failure){.token = token, .node = node};
@@ -479,11 +479,11 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 	const char *value = (const char *)rule->value->p;
 
 	if (failure->name && rule->kind == KP_RULE_DEPENDENCY)
-		snprintf(out, size, "the property is missing, but '%.*s' requires it", n, value);
+		snprintf(out, size, "the property is required when '%.*s' is present", n, value);
 	else if (failure->name)
 		snprintf(out, size, "the required property is missing");
 	else if (rule->kind == KP_RULE_MEMBERS)
-		snprintf(out, size, "additionalProperties does not allow this property");
+		snprintf(out, size, "the schema's additionalProperties forbids this property");
 	else if (rule->kind == KP_RULE_UNEVALUATED || rule->kind == KP_RULE_PROPERTY_NAMES)
 		snprintf(out, size, "%s does not allow this property or item", rule->keyword);
 	else if (rule->kind == KP_RULE_UNIQUE)
@@ -495,7 +495,7 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 	else if (rule->kind == KP_RULE_NOT)
 		snprintf(out, size, "the value matches the schema under 'not', which is forbidden");
 	else if (rule->kind == KP_RULE_ANY_OF || rule->kind == KP_RULE_ONE_OF)
-		snprintf(out, size, "the value matches %" PRIu64 " of the schemas of %s", failure->count,
+		snprintf(out, size, "the value matches %" PRIu64 " of the schemas listed in '%s'", failure->count,
 			 rule->keyword);
 	else if (rule->kind == KP_RULE_CONTAINS)
 		snprintf(out, size, "too %s items match the schema of 'contains'",
@@ -503,9 +503,10 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 	else if (rule->kind == KP_RULE_PATTERN)
 		describe_pattern(rule->value, out, size);
 	else if (rule->kind == KP_RULE_MIN_SIZE || rule->kind == KP_RULE_MAX_SIZE)
-		snprintf(out, size, "the size %" PRIu64 " violates %s %.*s", failure->count, rule->keyword, n, value);
+		snprintf(out, size, "the size %" PRIu64 " violates the schema's '%s' of %.*s", failure->count,
+			 rule->keyword, n, value);
 	else
-		snprintf(out, size, "the number violates %s %.*s", rule->keyword, n, value);
+		snprintf(out, size, "the number violates the schema's '%s' of %.*s", rule->keyword, n, value);
 }
 
 static void report(const struct run *run, const struct kp_token *root, const uint8_t *p, struct kp_fault *fault)
@@ -544,7 +545,7 @@ bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p,
 		ok = apply(&run, schema->root, tape.v, NULL);
 		/* A comparison that ran out of steps has returned false, which `not` would turn into a pass. */
 		if (run.steps < 0)
-			ok = give_up(&run, tape.v, "validating the value exceeds the limit on steps");
+			ok = give_up(&run, tape.v, "validation stopped: the value takes too many steps to check");
 		if (!ok)
 			report(&run, tape.v, p, fault);
 	}

@@ -333,7 +333,7 @@ static bool find_missing(struct walk *walk, const struct kp_proto_message *messa
 		for (const uint8_t *p = parts[i].p; ok && walk->steps >= 0 && p < parts[i].p + parts[i].n;)
 			ok = (p = merge_field(walk, message, merged, p, parts[i].p + parts[i].n));
 	if (ok && walk->steps < 0)
-		ok = FAIL(walk, path, end, "checking the required fields exceeds the limit on steps");
+		ok = FAIL(walk, path, end, "validation stopped: checking required fields takes too many steps");
 	for (size_t i = 0; ok && i < message->nfields; i++) {
 		const struct kp_proto_field *field = &message->fields[i];
 		struct kp_path step = {path, field->name, -1};

@@ -49,7 +49,7 @@ static int add_server(struct kp_http *http, char *url, struct kt_err *err)
 	if (at && memchr(url + scheme, '/', (size_t)(at - url) - scheme))
 		return kt_fail(
 			err, KT_EUSAGE,
-			"the registry's URL has a '/' before its '@'; write it as %%2F, or use basic.auth.user.info");
+			"the credentials in the registry's URL contain '/'; write %%2F, or use basic.auth.user.info");
 	if (http->n == URLS_MAX)
 		return kt_fail(err, KT_ELIMIT, "at most %d schema registry URLs can be given", URLS_MAX);
 	http->servers[http->n++] = (struct server){url, kw_sprintf(&http->arena, "%.*s%s", (int)scheme, url, host)};
@@ -182,7 +182,7 @@ static int interpret(const struct server *server, const char *path, long status,
 	if (status == NOT_FOUND &&
 	    (code / 100 != NOT_FOUND || (code == NO_SUBJECT && strncmp(path, "/schemas/", strlen("/schemas/")) == 0)))
 		return kt_fail(err, KT_EUNKNOWN,
-			       "%s responds with HTTP 404, but not as a schema registry; check the URL's path",
+			       "%s returned HTTP 404 and does not look like a schema registry; check the URL's path",
 			       server->shown);
 	return kt_fail(err,
 		       status == NOT_FOUND			     ? KT_EABSENT

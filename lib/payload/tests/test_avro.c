@@ -37,12 +37,14 @@ static const struct row rows[] = {
 	{"{'type': 'fixed', 'name': 'F', 'size': 3}", "010203", ""},
 	{"{'type': 'fixed', 'name': 'F', 'size': 3}", "0102", "the data ends after 2 of 3 bytes (at byte 0)"},
 	{"{'type': 'enum', 'name': 'E', 'symbols': ['A', 'B']}", "02", ""},
-	{"{'type': 'enum', 'name': 'E', 'symbols': ['A', 'B']}", "04", "the enum has no symbol 2 (at byte 0)"},
-	{"{'type': 'enum', 'name': 'E', 'symbols': ['A', 'B']}", "01", "the enum has no symbol -1 (at byte 0)"},
+	{"{'type': 'enum', 'name': 'E', 'symbols': ['A', 'B']}", "04",
+	 "the enum has no symbol with index 2 (at byte 0)"},
+	{"{'type': 'enum', 'name': 'E', 'symbols': ['A', 'B']}", "01",
+	 "the enum has no symbol with index -1 (at byte 0)"},
 	/* 2^32 is no other name for 0. */
-	{"['null', 'int']", "8080808020", "the union has no branch 4294967296 (at byte 0)"},
+	{"['null', 'int']", "8080808020", "the union has no branch with index 4294967296 (at byte 0)"},
 	{"['null', 'int']", "0206", ""},
-	{"['null', 'int']", "04", "the union has no branch 2 (at byte 0)"},
+	{"['null', 'int']", "04", "the union has no branch with index 2 (at byte 0)"},
 	{"{'type': 'array', 'items': 'int'}", "00", ""},
 	{"{'type': 'array', 'items': 'int'}", "0402 0400", ""},
 	{"{'type': 'array', 'items': 'int'}", "0402 04 020600", ""},
@@ -60,7 +62,7 @@ static const struct row rows[] = {
 	{"{'type': 'map', 'values': 'boolean'}", "02 0261 01 00", ""},
 	{"{'type': 'map', 'values': 'boolean'}", "02 02ff 01 00", "[0]: the string is not UTF-8 (at byte 2)"},
 	{NODE, "0202 00", ""},
-	{NODE, "0202 04", "next.next.next: the union has no branch 2 (at byte 2)"},
+	{NODE, "0202 04", "next.next.next: the union has no branch with index 2 (at byte 2)"},
 	{PAIR, "0202 02 026b 0476 7700 00", ""},
 	{PAIR, "0202 02 026b 0a76 7700 00", "ys[0][0]: the data ends after 4 of 5 bytes (at byte 5)"},
 };
@@ -158,7 +160,8 @@ static void test_references(void **state)
 
 	(void)state;
 	assert_string_equal(fault_of_hex(kp_type_of(schema), "0200"), "");
-	assert_string_equal(fault_of_hex(kp_type_of(schema), "0202"), "unit: the enum has no symbol 1 (at byte 1)");
+	assert_string_equal(fault_of_hex(kp_type_of(schema), "0202"),
+			    "unit: the enum has no symbol with index 1 (at byte 1)");
 	kp_schema_free(schema);
 }
 

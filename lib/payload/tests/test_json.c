@@ -47,13 +47,13 @@ static void test_reasons(void **state)
 		{"{'items': {'required': ['sku']}}", "[{'sku': 1}, {}]",
 		 "[1].sku: the required property is missing (at byte 13)"},
 		{"{'additionalProperties': false}", "{'x': 1}",
-		 "x: additionalProperties does not allow this property (at byte 1)"},
+		 "x: the schema's additionalProperties forbids this property (at byte 1)"},
 		{"{'oneOf': [{'type': 'null'}, {'properties': {'a': {'minimum': 1}}}]}", "{'a': 0}",
-		 "a: the number violates minimum 1 (at byte 6)"},
+		 "a: the number violates the schema's 'minimum' of 1 (at byte 6)"},
 		{"{'anyOf': [{'properties': {'kind': {'const': 1}}}, {'required': ['x']}]}", "{'kind': 2}",
 		 "x: the required property is missing (at byte 0)"},
 		{"{'anyOf': [{'type': 'null'}, {'type': 'string'}]}", "1",
-		 "the value matches 0 of the schemas of anyOf (at byte 0)"},
+		 "the value matches 0 of the schemas listed in 'anyOf' (at byte 0)"},
 		{"{'const': {'a': 1, 'b': 2}}", "{'a': 1, 'a': 1}",
 		 "the value differs from the schema's const value; an object has a duplicate property name (at byte "
 		 "0)"},
@@ -64,7 +64,7 @@ static void test_reasons(void **state)
 		{"{'pattern': '\\\\d'}", "''", "the string does not match the pattern \\d (at byte 0)"},
 		{"{'multipleOf': 0.01}", "19.99", ""},
 		{"{'maximum': 9223372036854775807}", "9223372036854775808",
-		 "the number violates maximum 9223372036854775807 (at byte 0)"},
+		 "the number violates the schema's 'maximum' of 9223372036854775807 (at byte 0)"},
 		{"{'maxLength': 1}", "'\\ud83d\\ude00'", ""},
 		{"{'uniqueItems': true}", "[{'a': 1, 'b': 2}, {'b': 2.0, 'a': 1}]",
 		 "[1]: the item is a duplicate, but uniqueItems is set (at byte 19)"},
@@ -140,7 +140,7 @@ static void test_limits(void **state)
 		     "the schemas are nested too deeply to validate the value (at byte 0)");
 	memset(text, '[', 40);
 	memset(text + 40, ']', 40);
-	assert_non_null(strstr(fault_of(kp_type_of(doubling), text, 80), "exceeds the limit on steps"));
+	assert_non_null(strstr(fault_of(kp_type_of(doubling), text, 80), "takes too many steps"));
 	kp_schema_free(doubling);
 	memset(text, 'a', sizeof text);
 	text[0] = text[sizeof text - 1] = '"';
@@ -158,7 +158,7 @@ static void test_patterns_on_long_strings(void **state)
 		{"{'pattern': '^[A-Za-z0-9+/=]*$'}", ""},
 		{"{'pattern': '^(?!\\\\s*$)(.|\\\\n)*$'}", ""},
 		{"{'pattern': '^(?=a)[0-9]'}", "does not match the pattern"},
-		{"{'not': {'pattern': '(?=[a-z]*[0-9])'}}", "exceeds the limit on steps"},
+		{"{'not': {'pattern': '(?=[a-z]*[0-9])'}}", "takes too many steps"},
 	};
 	static char text[200000];
 

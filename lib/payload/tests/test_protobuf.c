@@ -181,7 +181,7 @@ static void test_the_search_for_required_fields_is_bounded(void **state)
 	for (size_t i = 0; i < sizeof bytes; i += 2)
 		bytes[i] = 0x0a;
 	assert_non_null(strstr(fault_of(kp_type_of(schema), bytes, 20), "r: the required field is missing"));
-	assert_non_null(strstr(fault_of(kp_type_of(schema), bytes, sizeof bytes), "exceeds the limit on steps"));
+	assert_non_null(strstr(fault_of(kp_type_of(schema), bytes, sizeof bytes), "takes too many steps"));
 	kp_schema_free(schema);
 }
 
