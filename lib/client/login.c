@@ -108,7 +108,7 @@ static int set_jaas(struct kc_login *login, const char *value, struct kt_err *er
 		user = kt_jaas_find(&jaas, "username");
 		password = kt_jaas_find(&jaas, "password");
 		if (!user || !password)
-			rc = kt_fail(&why, KT_ERANGE, "the options username and password are required");
+			rc = kt_fail(&why, KT_ERANGE, "the options 'username' and 'password' are required");
 		else if ((rc = set_user(login, user, &why)) > 0)
 			rc = set_password(login, password, &why);
 	}
@@ -201,7 +201,8 @@ static int write_identity(struct kc_login *login, struct kt_err *err)
 
 		login->identity = fdopen(memfd_create("keystore", MFD_CLOEXEC), "w");
 		if (!pem || !login->identity || fputs(pem, login->identity) < 0 || fflush(login->identity))
-			rc = kt_fail(err, KT_ESYS, "cannot keep the keystore in memory: %s", strerror(errno));
+			rc = kt_fail(err, KT_ESYS, "cannot copy the keystore to an in-memory file: %s",
+				     strerror(errno));
 		free(pem);
 	}
 	ks_store_fini(&store);

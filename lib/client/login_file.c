@@ -110,7 +110,7 @@ static void warn_of_mistakes(const struct kt_props *props)
 		const char *protocol = strstr(prop->name, ".security.protocol"), *problem = NULL;
 
 		if (protocol && !starts_with(prop->name, CONTROLLER) && !kt_props_find(props, "security.protocol"))
-			problem = "security.protocol has a prefix here, so this line is ignored; remove the prefix";
+			problem = "a property named PREFIX.security.protocol is ignored; remove the prefix";
 		else if (concerns_security(prop->name) && strstr(prop->value, "${") &&
 			 !kt_props_find(props, "config.providers"))
 			problem = "${...} is taken literally, because config.providers is not set";

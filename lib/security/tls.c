@@ -65,7 +65,7 @@ static int fail_handshake(SSL *ssl, int error, struct kt_err *err)
 			       X509_verify_cert_error_string(verdict));
 	if (SSL_get_state(ssl) == TLS_ST_CW_CLNT_HELLO && error != SSL_ERROR_SSL)
 		return kt_fail(err, KT_ECLOSED,
-			       "the peer closed the connection, so the listener may not use TLS (see "
+			       "the peer closed the connection; the listener probably does not use TLS (see "
 			       "security.protocol)");
 	if (error != SSL_ERROR_SSL)
 		return kt_fail(err, KT_ECLOSED, "the peer closed the connection");

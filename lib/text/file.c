@@ -187,8 +187,9 @@ int kt_file_hold_std(struct kt_err *err)
 		got = open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
 		if (got == fd)
 			continue;
-		kt_fail(err, KT_ESYS, "/dev/null cannot be opened in place of descriptor %d, which is closed: %s", fd,
-			got < 0 ? strerror(errno) : "another file was opened on that descriptor");
+		kt_fail(err, KT_ESYS,
+			"file descriptor %d was closed at startup and cannot be redirected to /dev/null: %s", fd,
+			got < 0 ? strerror(errno) : "another file has taken the descriptor");
 		if (got >= 0)
 			close(got);
 		return KT_ESYS;

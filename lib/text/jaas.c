@@ -142,7 +142,8 @@ int kt_jaas_parse(struct kt_jaas *jaas, const char *text, size_t n, struct kt_er
 	flag = take_word(&reader);
 	if (!is_flag(flag))
 		return kt_fail(err, KT_ESYNTAX,
-			       "the login module must be followed by required, requisite, sufficient or optional");
+			       "the login module must be followed by a flag: required, requisite, sufficient or "
+			       "optional");
 	return read_options(jaas, &reader, err);
 }
 

@@ -192,7 +192,7 @@ static void translate_property(struct translator *t)
 	size_t n = braces ? strspn(name, LETTERS) : strnlen(name, 1);
 
 	if ((braces && name[n] != '}') || !(find_ascii_class(name, n) || is_listed(categories, name, n))) {
-		reject(t, "only POSIX classes and general categories are supported");
+		reject(t, "\\p{...} supports only POSIX classes and Unicode general categories");
 	} else if (t->flags.ignore_case && is_listed(" Lower Upper Lu Ll Lt ", name, n)) {
 		reject(t, "this character class is not supported with (?i)");
 	} else if (find_ascii_class(name, n)) {

@@ -144,7 +144,7 @@ int kt_json_write(const char *file, const json_t *json, size_t flags, struct kt_
 	bool direct = is_special(file), written;
 
 	if (!json)
-		return kt_fail(err, KT_EFILE, "%s cannot be written: not UTF-8", file);
+		return kt_fail(err, KT_EFILE, "%s cannot be written: the content is not valid UTF-8", file);
 	if (!direct && snprintf(part, sizeof part, "%s.part", file) >= (int)sizeof part)
 		return kt_fail(err, KT_EFILE, "%s cannot be written: the name is too long", file);
 	errno = 0;

@@ -65,7 +65,8 @@ int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const stru
 			continue;
 		/* Workers that share the directory clear it at the same time. */
 		if (unlink(path) && errno != ENOENT)
-			rc = kt_fail(err, KT_EFILE, "cannot remove the earlier %s: %s", path, strerror(errno));
+			rc = kt_fail(err, KT_EFILE, "cannot remove %s, left by a previous run: %s", path,
+				     strerror(errno));
 	}
 	closedir(listing);
 	return rc;

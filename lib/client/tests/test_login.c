@@ -150,9 +150,9 @@ static void properties(void **state)
 		{"sasl.mechanisms", "GSSAPI", KT_ERANGE,
 		 "sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"GSSAPI\""},
 		{"sasl.jaas.config", "M required;", KT_ERANGE,
-		 "sasl.jaas.config: the options username and password are required"},
+		 "sasl.jaas.config: the options 'username' and 'password' are required"},
 		{"sasl.jaas.config", "M", KT_ESYNTAX,
-		 "sasl.jaas.config: the login module must be followed by required, requisite, "
+		 "sasl.jaas.config: the login module must be followed by a flag: required, requisite, "
 		 "sufficient or optional"},
 		{"sasl.jaas.config", "M required username=u password=p;", 1, ""},
 		{"linger.ms", "5", 0, ""},

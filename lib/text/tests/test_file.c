@@ -137,7 +137,7 @@ static int not_held_in_child(void)
 	close(1);
 	if (setrlimit(RLIMIT_NOFILE, &none) != 0 || kt_file_hold_std(&err) != KT_ESYS)
 		return 1;
-	return strcmp(err.text, "/dev/null cannot be opened in place of descriptor 1, which is closed: "
+	return strcmp(err.text, "file descriptor 1 was closed at startup and cannot be redirected to /dev/null: "
 				"Too many open files") ? 2 : 0;
 }
 

@@ -43,8 +43,9 @@ static void refuses(void **state)
 	static const struct { const char *text, *why; } rows[] = {
 		{"", "a JAAS entry must begin with the class of a login module"},
 		{" ; ", "a JAAS entry must begin with the class of a login module"},
-		{"M;", "the login module must be followed by required, requisite, sufficient or optional"},
-		{"M needed;", "the login module must be followed by required, requisite, sufficient or optional"},
+		{"M;", "the login module must be followed by a flag: required, requisite, sufficient or optional"},
+		{"M needed;",
+		 "the login module must be followed by a flag: required, requisite, sufficient or optional"},
 		{"M required", "the JAAS entry is not terminated by a semicolon"},
 		{"M required a=\"b", "JAAS option 1 is not of the form NAME=\"VALUE\"; a quote inside a value must be "
 		 "escaped with a backslash"},
