@@ -24,8 +24,8 @@ int kw_sink_add(struct kw_sink *sink, size_t n)
 int kw_sink_full(struct kw_sink *sink)
 {
 	if (sink->ratio)
-		return kt_fail(sink->err, KT_ELIMIT, "decompresses to more than %zu bytes, the limit of %zu per "
-			       "compressed byte",
+		return kt_fail(sink->err, KT_ELIMIT, "decompresses to more than %zu bytes, which exceeds the limit of "
+						     "%zu times the compressed size",
 			       sink->max, sink->ratio);
 	return kt_fail(sink->err, KT_ELIMIT, "decompresses to more than %zu bytes", sink->max);
 }

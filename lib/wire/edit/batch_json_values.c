@@ -81,7 +81,7 @@ void kw_obj_bytes(struct kw_building *building, struct kt_obj *obj, const char *
 		return;
 	}
 	if (!json_is_object(json) || json_object_size(json) != 1) {
-		kt_obj_fail(obj, name, KT_ETYPE, "must be a string or an object of \"hex\", \"base64\" or \"size\"");
+		kt_obj_fail(obj, name, KT_ETYPE, "must be a string or an object with \"hex\", \"base64\" or \"size\"");
 		return;
 	}
 	kt_obj_object(obj, name, &sub);

@@ -146,7 +146,7 @@ void kw_edit_set_length(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	span = place.span;
 	if (!has_length(span)) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "names a field that has no length prefix");
+		kt_obj_fail(obj, "at", KT_ETYPE, "refers to a field that has no length prefix");
 		return;
 	}
 	width = span->len_end - span->len_at;
@@ -177,14 +177,14 @@ void kw_edit_overlong(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	kt_obj_int(obj, "size", 2, VARINT_LONGEST, &size);
 	if (!place.span || place.span->coding == KW_FIXED) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "names a field that is not a varint and has no varint length");
+		kt_obj_fail(obj, "at", KT_ETYPE, "refers to a field that is not a varint and has no varint length");
 		return;
 	}
 	at = place.span->len_at == place.span->len_end ? place.at : place.span->len_at;
 	n = (at == place.at && place.span->len_at == place.span->len_end ? place.span->end : place.span->len_end) - at;
 	p = editing->buf->p + at;
 	if (kw_get_leb128(p, p + n, KW_VARLONG_MAX, &v) <= 0 || n >= (size_t)size) {
-		kt_obj_fail(obj, "size", KT_ERANGE, "must be more than the %zu bytes that the varint has", n);
+		kt_obj_fail(obj, "size", KT_ERANGE, "must be greater than the varint's current size of %zu bytes", n);
 		return;
 	}
 	kw_splice(editing, obj, at, n, bytes, put_leb128(bytes, v, (size_t)size));
@@ -329,7 +329,7 @@ void kw_edit_insert_tag(struct kw_editing *editing, struct kt_obj *obj)
 	tags = path ? kw_map_find(&editing->map, path) : NULL;
 	if (!tags) {
 		kt_obj_fail(obj, *path == '_' ? NULL : "at", KT_EUNKNOWN,
-			    "does not name a message or struct that has tagged fields");
+			    "does not refer to a message or struct that has tagged fields");
 		return;
 	}
 	kw_get_uvarint(editing->buf->p + tags->len_at, editing->buf->p + tags->len_end, &count);
@@ -387,7 +387,7 @@ static bool find_batch(struct kw_editing *editing, struct kt_obj *obj, size_t ne
 	if (obj->err->code)
 		return false;
 	if (!at && editing->frame) {
-		kt_obj_fail(obj, NULL, KT_ETYPE, "this edit needs \"at\" to name the record batch");
+		kt_obj_fail(obj, NULL, KT_ETYPE, "this edit needs \"at\" to specify the record batch");
 		return false;
 	}
 	if (at && !kw_place_read(editing, obj, "at", at, 0, &place))

@@ -543,8 +543,8 @@ static int check_hint(const struct kw_reading *hint, struct kw_object *object, s
 	if (object->fit || hint->kind == KW_OBJECT_BATCHES)
 		return 0;
 	return kt_fail(err, KT_ETYPE,
-		       "the input does not decode as the requested type, with or without a size prefix and header; say "
-		       "where it begins with --starts-at size, header or body");
+		       "the input does not decode as the requested type, with or without a size prefix and header; "
+		       "specify where it begins with --starts-at size, header or body");
 }
 
 int kw_identify(struct kw_slice bytes, const struct kw_reading *hint, struct kw_object *object, struct kt_err *err)

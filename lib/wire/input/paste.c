@@ -229,7 +229,9 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 	int code = identify(attempt, bytes, &err);
 
 	if (!code && leftover && lost_a_digit(&objects->v[objects->n - 1]))
-		code = kt_fail(&err, KT_EUSAGE, "the input ends in the middle of a byte: a digit was lost or added");
+		code = kt_fail(&err, KT_EUSAGE,
+			       "the input text ends in the middle of a byte: a digit "
+			       "was lost or added");
 	if (!code && !attempt->search->hint->start && has_gap(&objects->v[first]))
 		code = kt_fail(&err, KT_ETYPE,
 			       "bytes seem to be missing from the middle of the input; give "

@@ -151,9 +151,9 @@ static void check_topic_id(struct kw_partition *partition)
 		if (partition->is_metadata)
 			kw_report_no_start(report, "the metadata log has a wrong topic id");
 		else
-			kw_report_consequence(
-				report, KW_EFFECT_STRAY, -1, -1,
-				"Kafka will set the directory aside as stray and recreate the partition empty");
+			kw_report_consequence(report, KW_EFFECT_STRAY, -1, -1,
+					      "Kafka will rename the directory as a stray partition and create an "
+					      "empty partition in its place");
 		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
 				  "%s%s, but the topic's id in the cluster metadata is %s",
 				  *id ? "the topic id in this file is " : "the file is missing", id, expected);

@@ -222,7 +222,7 @@ static void report_failure(const struct replay *replay)
 {
 	struct kw_partition *log = replay->log;
 
-	kw_report_no_start(&log->report, "the metadata record at offset %" PRId64 " refers to %s that is missing",
+	kw_report_no_start(&log->report, "the metadata record at offset %" PRId64 " refers to %s that does not exist",
 			   replay->failed_at, replay->failure);
 	if (log->cut_segment && log->nmissing)
 		kw_report_finding(&log->report, KW_REMEDY_CUT_METADATA, log->cut_segment->path,

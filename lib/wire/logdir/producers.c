@@ -14,8 +14,9 @@ static bool load_snapshot(struct kw_partition *partition, int64_t offset)
 
 	if (latest >= offset)
 		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, KW_OFFSET_NAME(offset, ".snapshot"),
-				  "this producer snapshot holds state from offset %" PRId64 " or later, which is "
-				  "not below the offset in its name",
+				  "this producer snapshot holds state from offset "
+				  "%" PRId64 " or later, but should "
+				  "cover only offsets below the offset in its file name",
 				  latest);
 	return is_valid;
 }

@@ -27,8 +27,9 @@ void kw_step_apply_retention(struct kw_partition *partition)
 		if (is_wrong)
 			kw_report_finding(&partition->report, KW_REMEDY_REBUILD_INDEXES,
 					  kw_segment_file(segment, ".timeindex", path),
-					  "the last time index entry has timestamp %" PRId64 ", but the segment's "
-					  "largest is %" PRId64,
+					  "the last time index entry has timestamp "
+					  "%" PRId64 ", but the segment's "
+					  "largest timestamp is %" PRId64,
 					  segment->index_time, segment->scan.max_timestamp);
 		is_oldest &= expires;
 		follows_expired &= expires || (segment->index_time >= 0 &&
@@ -42,7 +43,7 @@ void kw_step_apply_retention(struct kw_partition *partition)
 					      KW_OFFSETS(segment->base, end - 1));
 		} else if (expires) {
 			kw_report_consequence(&partition->report, KW_EFFECT_EARLY_DELETE, segment->base, end - 1,
-					      "Kafka will delete %s early, as soon as the segments before them expire",
+					      "Kafka will delete %s early, as soon as the preceding segments expire",
 					      KW_OFFSETS(segment->base, end - 1));
 		} else if (is_wrong) {
 			kw_report_consequence(&partition->report, KW_EFFECT_SEEK, segment->base, end - 1,

@@ -189,7 +189,8 @@ static void stops_at_the_ratio(void **state)
 	assert_limited(KW_ZSTD, 16 * MIB + 1, 0, 0, false);
 	assert_limited(KW_GZIP, 40 * MIB, 0, 0, true);
 	assert_limited(KW_ZSTD, MIB + 1, 7, MIB, false);
-	assert_string_equal(err.text, "decompresses to more than 1048576 bytes, the limit of 7 per compressed byte");
+	assert_string_equal(err.text, "decompresses to more than 1048576 bytes, which exceeds the "
+				      "limit of 7 times the compressed size");
 }
 
 static void unknown_codecs(void **state)
