@@ -43,7 +43,7 @@ static int read_margin(void *arg, const char *value, struct kt_err *err)
 	(void)arg;
 	if (n == 0 || value[n - 1] != '%')
 		return kt_fail(err, KT_ETYPE,
-			       "must be a percentage such as \"2%%\" (a share of 0.02), not \"%s\"", value);
+			       "must be a percentage such as \"2%%\", not \"%s\"", value);
 	snprintf(digits, sizeof digits, "%.*s", (int)(n - 1), value);
 	if (kt_parse_real(digits, 0, 1000, &given.margin, err))
 		return err->code;
@@ -77,31 +77,35 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap,
 	       "address of a fakebroker, or of a Kafka broker that runs kassay's Java agent"),
 	KT_STR(0, "observer", "CLASSES", &given.observer,
-	       "measure these observer classes against NoOpObserver, which does nothing"),
+	       "compare these observer classes with NoOpObserver, which does nothing"),
 	KT_STR(0, "validator", "CLASSES", &given.validator,
-	       "measure these record validator classes against no validation"),
+	       "compare these record validator classes with running no validator"),
 	KT_LIST(0, "option", "NAME.OPTION=VALUE", &given.options,
 		"set an option of the observer or validator NAME (fakebroker only); may be repeated"),
 	KT_CHOICE(0, "mode", "MODE", &given.mode, modes,
 		  "call observers inline, or queued on another thread (fakebroker only)"),
 	KT_CALL(0, "margin", "P%", read_margin, NULL,
-		"acceptable increase of CPU and of time per request, in percent; turns the result into pass or fail"),
+		"maximum acceptable increase in CPU and time per request, in percent; required for a "
+		"pass or fail verdict"),
 	KT_REAL(0, "max-growth", "BYTES", &given.max_growth, 0, 1e9,
 		"fail if the observer or validator leaks more than this many bytes per request"),
 	KT_GROUP("Load"),
 	KT_STR(0, "workload", "mixed|FILE", &given.workload,
 	       "emulate a cluster's traffic, with many producers, topics and consumer groups (default: one producer)"),
 	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
-		"requests per second (default 2000); the verdict uses the first rate, and further rates add a table of "
-		"latency by rate"),
+		"requests per second (default 2000); with a list of rates, the first determines the verdict and the "
+		"others add a table of latency by rate"),
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
-	       "number of connections that share the rate (default 4, or the workload's number)"),
+	       "number of connections over which the requests are spread (default 4, or as --workload defines)"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX,
-	       "number of measurement rounds, each with three time windows: A, B and A again (default 16)"),
+	       "number of measurement rounds, each with three time windows: baseline (A), change (B) and baseline "
+	       "again (default 16)"),
 	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "length of a measurement window in seconds (default 1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
-		"within a round, alternate between A and B after S seconds and at least 32 requests (default 0.02)"),
-	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (default 2 on a fakebroker, else 24)"),
+		"within a round, switch between baseline (A) and change (B) every S seconds, but no more often than "
+		"every 32 requests (default 0.02)"),
+	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (default 2 on a fakebroker, 24 on "
+							    "other brokers)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
 		 "random seed for the order of the measurement windows (default 1)"),
 	KT_GROUP("Records"),
@@ -111,12 +115,13 @@ static const struct kt_opt options[] = {
 	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "size of a record value in bytes (default 100)"),
 	LG_OPT_RECORDS(given.records),
 	KT_GROUP("Scenario files (docs/observer-cost.md); options override them"),
-	KT_STR(0, "scenario", "FILE", &given.scenario, "JSON file that describes the requests and the variants A and "
-	       "B; without a rate, requests are sent in short pipelined blocks"),
+	KT_STR(0, "scenario", "FILE", &given.scenario, "JSON file that describes the requests, the baseline (A) and "
+						       "the change (B); if no rate is set, requests are sent in short "
+						       "pipelined bursts"),
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
 		  "whether the scenario's variants A and B are observers or validators"),
-	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "measure with short pipelined blocks of requests instead of "
-	       "a rate: N groups of four blocks (A, B, B, A)"),
+	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "instead of sending at a fixed rate, send N groups of four "
+							   "short pipelined request bursts, in the order A, B, B, A"),
 	KT_GROUP("Access"),
 	LG_OPT_COMMAND_CONFIG(&given.command_config),
 	KT_STR(0, "control", "URL", &given.control,
@@ -124,7 +129,7 @@ static const struct kt_opt options[] = {
 	LG_OPT_CONTROL_TOKEN,
 	KT_INT(0, "pid", "PID", &given.pid, 1, INT32_MAX,
 	       "the broker's process id on this machine; needed if the broker runs in a container"),
-	KT_GROUP("Two brokers that differ in one setting"),
+	KT_GROUP("Comparing two brokers that differ in one setting"),
 	KT_STR(0, "a", "HOST:PORT", &given.a, "address of the baseline broker, A"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "address of the broker with the changed setting, B"),
 	KT_INT(0, "pid-a", "PID", &given.pid_a, 1, INT32_MAX,
@@ -163,8 +168,8 @@ static const struct kt_cli cli = {
 		  "invalid usage or scenario, or the topic is not empty",
 		  "a broker cannot be reached, does not respond, or rejects requests or the change of observer or "
 		  "validator",
-		  "inconclusive: too much noise, memory still growing, interrupted, or the observer or validator "
-		  "failed"},
+		  "inconclusive: the measurement was too noisy or was interrupted, memory was still growing, or the "
+		  "observer or validator failed"},
 };
 
 static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
@@ -259,13 +264,15 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 	}
 	given.control = given.control ? control : NULL;
 	if (!spec->bootstrap)
-		return kt_fail(err, KT_EUSAGE, "neither --bootstrap-server nor the scenario names a broker");
+		return kt_fail(err, KT_EUSAGE, "no broker address was given, either with --bootstrap-server "
+					       "or in the scenario");
 	if (given.pid_a || given.pid_b)
 		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b need --a and --b; a single fakebroker reports its "
 			       "own pid");
 	if (!spec->b.classes && spec->ndoses == 0)
 		return kt_fail(err, KT_EUSAGE,
-			       "the scenario needs \"b\", the variant to compare with A, or \"doses\"");
+			       "the scenario needs \"b\", the variant to compare with the baseline, or \"doses\", a "
+			       "list of delays to inject");
 	if (spec->ndoses > 0 && strcmp(switches[given.what], "observer") != 0)
 		return kt_fail(err, KT_EUSAGE,
 			       "\"doses\" in a scenario can be used only with observers, not with validators");

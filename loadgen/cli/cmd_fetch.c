@@ -35,8 +35,8 @@ static const struct kt_opt options[] = {
 	       "start position: earliest (default), latest, or an offset that applies to every partition"),
 	KT_GROUP("Load"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
-		  "rdkafka (default): read with librdkafka's consumer, or with loadgen's own if librdkafka cannot "
-		  "connect; wire: send individual Fetch requests that do not wait for data"),
+		  "rdkafka (default): read with librdkafka's consumer, or with loadgen's built-in consumer if "
+		  "librdkafka cannot connect; wire: send individual Fetch requests that do not wait for data"),
 	KT_REAL('r', "rate", "R", &given.rate, 0.001, 1e8,
 		"maximum records per second (rdkafka engine), or Fetch requests per second (wire engine)"),
 	KT_REAL('d', "duration", "S", &given.duration, 0.001, 1e6,
@@ -73,7 +73,7 @@ static const struct kt_cli cli = {
 	.exits = {"no record is corrupt", "a record is corrupt, or a response was an error",
 		  "invalid usage or output directory",
 		  "the cluster cannot be reached",
-		  "interrupted; or a partition was not read to its end; or a request was not sent"},
+		  "the run was interrupted, a partition was not read to its end, or a request was not sent"},
 };
 
 /* ---- where to begin and to end ---- */
@@ -163,7 +163,7 @@ static void report(const struct lg_reader *reader, const struct totals *totals, 
 	       totals->bytes, seconds, (double)totals->records / seconds, (double)totals->bytes / seconds / 1e6);
 	printf("  intact %" PRId64 ", corrupt %" PRId64 ", not written by loadgen %" PRId64 "\n",
 	       totals->records - totals->corrupt - totals->foreign, totals->corrupt, totals->foreign);
-	printf("  records by loadgen's sequence numbers: duplicated %" PRId64 ", skipped %" PRId64 "\n",
+	printf("  sequence number check: records duplicated %" PRId64 ", skipped %" PRId64 "\n",
 	       lg_reader_streams(reader)->duplicated, lg_reader_streams(reader)->skipped);
 	if (latency->total > 0)
 		printf("  latency from scheduled send time to consumption, ms: p50 %.3f, p90 %.3f, p99 %.3f, p99.9 "
@@ -251,7 +251,7 @@ static void report_wire(const struct lg_fetch_stats *stats)
 	for (int i = 0; i < stats->outcomes.n; i++) {
 		const struct lg_outcome *outcome = &stats->outcomes.v[i];
 
-		printf("  %" PRId64 " times the result was %s (%d)%s%s\n",
+		printf("  %" PRId64 " requests ended with %s (%d)%s%s\n",
 		       outcome->count, lg_code_name(outcome->code), outcome->code,
 		       outcome->text[0] ? ": " : "", outcome->text);
 	}
@@ -260,8 +260,8 @@ static void report_wire(const struct lg_fetch_stats *stats)
 	if (stats->throttled > 0)
 		printf("  note: %" PRId64 " responses were throttled by a quota\n", stats->throttled);
 	if (stats->held > 0)
-		printf("  note: %" PRId64 " requests were delayed because their connection was full (see "
-		       "--in-flight)\n", stats->held);
+		printf("  note: %" PRId64 " requests were delayed because their connection had "
+					  "reached the --in-flight limit\n", stats->held);
 }
 
 static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err)

@@ -99,7 +99,7 @@ static const struct kt_opt options[] = {
 		"config of the topic that --partitions creates; may be repeated"),
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
-		"records per second; R:R2 ramps linearly from R to R2; 0 or no rate sends as fast as possible"),
+		"records per second; R:R2 ramps linearly from R to R2; if 0 or omitted, send as fast as possible"),
 	KT_REAL('d', "duration", "S", &phase.rate.seconds, 0.001, 1e6, "seconds"),
 	KT_INT64('n', "records", "N", &phase.rate.count, 1, INT64_C(1) << 40,
 		 "number of records to send; with --duration, the load ends at whichever limit comes first"),
@@ -127,8 +127,8 @@ static const struct kt_opt options[] = {
 		"loadgen's own requests"),
 	KT_GROUP("Invalid records"),
 	KT_CALL('i', "illegal", "NAME=SHARE", read_illegal, NULL,
-		"make a fraction of the records (rdkafka engine) or batches (wire engine) invalid in the named way "
-		"(see --list-illegal); may be repeated"),
+		"inject the given kind of defect (see --list-illegal) into a fraction of the records (rdkafka engine) "
+		"or batches (wire engine); may be repeated"),
 	KT_FLAG(0, "list-illegal", &given.list, "print the kinds of invalid records and exit"),
 	KT_FLAG(0, "show-rdkafka-view", &given.view,
 		"also show the delivery reports that librdkafka gives for each kind of invalid record"),
@@ -141,8 +141,8 @@ static const struct kt_opt options[] = {
 	KT_CHOICE(0, "group-protocol", "NAME", &group.protocol, lg_group_protocol_names,
 		  "consumer group protocol: classic (default) or consumer (KIP-848)"),
 	KT_REAL(0, "churn", "S", &group.churn, 0, 1e6,
-		"S seconds after each rebalance, a group member joins, leaves, is killed or freezes (default 5; 0 "
-		"disables this)"),
+		"trigger a new rebalance S seconds after each one ends, by adding, removing, killing or pausing a "
+		"group member (default 5; 0 disables this)"),
 	KT_REAL(0, "max-stall", "S", &group.max_stall, 0.1, 1e6,
 		"fail if a consumer group makes no progress for longer than this many seconds (default 90)"),
 	KT_GROUP("Verification and output"),
@@ -151,7 +151,7 @@ static const struct kt_opt options[] = {
 	KT_REAL(0, "max-unavailable", "S", &phase.max_unavailable, 0, 1e6,
 		"fail if writes are unavailable for more than this many seconds in total"),
 	KT_REAL(0, "verify-timeout", "S", &plan.verify_timeout, 0.1, 1e6,
-		"seconds for which the final verification waits for an unavailable partition (default 30)"),
+		"maximum seconds that the final verification waits for an unavailable partition (default 30)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for all random choices (default 1)"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and produce.hlog to this directory"),
 	LG_OPT_WORKERS(plan),

@@ -12,7 +12,8 @@ static struct {
 } given;
 
 static const struct kt_opt options[] = {
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "bootstrap servers; overrides the scenario's"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "bootstrap servers; overrides "
+		"the address in the scenario"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and histogram logs to this directory"),
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	LG_OPT_CONTROL_TOKEN,
@@ -54,7 +55,8 @@ static int make_plan(const char *file, struct kt_err *err)
 	if (given.bootstrap)
 		plan.bootstrap = given.bootstrap;
 	if (!plan.bootstrap)
-		return kt_fail(err, KT_EUSAGE, "neither --bootstrap-server nor the scenario names a broker");
+		return kt_fail(err, KT_EUSAGE, "no broker address was given, either with --bootstrap-server "
+					       "or in the scenario");
 	for (int i = 0; i < plan.nsteps; i++)
 		if (plan.steps[i].action == LG_STEP_EXEC && !given.allow_exec)
 			return kt_fail(err, KT_EUSAGE, "step %d runs the command %s, which needs --allow-exec", i + 1,

@@ -281,7 +281,8 @@ static int try_invalid(struct lg_blocks *blocks, size_t i, struct kw_buf *batch,
 	    response->responses.v->partitionResponses.v->errorCode == KW_ERR_INVALID_RECORD)
 		return 0;
 	judge_produce(blocks, response, err);
-	return kt_fail(err, KT_EPLUGIN, "no verdict: the validator under test (B) accepted invalid payload %zu", i + 1);
+	return kt_fail(err, KT_EPLUGIN, "no verdict: the validator under test (B) accepted "
+					"invalid payload number %zu", i + 1);
 }
 
 int lg_blocks_try_invalid(struct lg_blocks *blocks, struct kt_err *err)

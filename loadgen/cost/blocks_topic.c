@@ -116,7 +116,7 @@ static int find_empty(struct lg_blocks *blocks, int32_t partition, struct kt_err
 	    lg_blocks_await_offset(blocks, blocks->topic, partition, LG_LATEST, next, err) || *next == first)
 		return err->code;
 	return kt_fail(err, KT_EUSAGE, "topic \"%s\" is not empty (offsets %lld to %lld of partition %d), and the "
-		       "measurement would delete its records: name another topic",
+		       "measurement would delete its records: choose another with --topic",
 		       blocks->topic, (long long)first, (long long)*next - 1, (int)partition);
 }
 
@@ -153,7 +153,7 @@ static int find_replicas(struct lg_blocks *blocks, struct kt_err *err)
 	if (led == blocks->requests->partitions)
 		return 0;
 	return kt_fail(err, KT_EPEER,
-		       "topic \"%s\" must have %d partitions, all with the same leader: name another topic",
+		       "topic \"%s\" must have %d partitions, all with the same leader: choose another with --topic",
 		       blocks->topic, blocks->requests->partitions);
 }
 

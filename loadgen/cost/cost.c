@@ -219,8 +219,8 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 
 	if (!ruler->spec->workload.name)
 		json_array_append_new(cost->notes,
-				      json_sprintf("this measurement does not cover other APIs, many clients and "
-						   "topics, consumer groups%s; use --workload mixed",
+				      json_sprintf("this measurement does not cover: other APIs, many clients and "
+						   "topics, consumer groups%s; use --workload mixed to include them",
 						   ruler->spec->rate > 0 ? "" : ", memory"));
 	else
 		json_array_append_new(cost->notes, json_string("this measurement does not cover new connections, new "
@@ -230,7 +230,7 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 			"memory was not measured: the broker does not report its heap size"));
 	if (ruler->sides[LG_B].threads.n > 0)
 		json_array_append_new(cost->notes, json_sprintf(
-			"B's CPU time includes the threads that its observer or validator started (%d)",
+			"B's CPU time includes the threads that its observer or validator started (threads: %d)",
 								ruler->sides[LG_B].threads.n));
 	for (int i = LG_A; i <= LG_B && ruler->target->b; i++)
 		if (ruler->sides[i].deferred > noticeable * cost->v[0].cpu.a)
@@ -239,7 +239,7 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 						      "used between its measurement windows",
 							   "AB"[i], ruler->sides[i].deferred / 1e3));
 	if (cost->verdict == LG_COST_FAIL && !*cost->why)
-		cost->why = "the overhead exceeds this margin";
+		cost->why = "the overhead exceeds the margin";
 	if (cost->verdict == LG_COST_PASS && cost->doubt) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = cost->doubt;

@@ -42,10 +42,10 @@ static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory
 	struct kt_table table;
 
 	kt_table_init(&table, "  memory", "A", "B", "B - A [95 %]", NULL);
-	kt_table_add(&table, "  retained, bytes per request");
+	kt_table_add(&table, "  heap growth, bytes per request");
 	add_effect(&table, &heap->retained, 1, 1);
 	if (memory->gauges[LG_RESIDENT].level > 0) {
-		kt_table_add(&table, "  resident, bytes per request");
+		kt_table_add(&table, "  RSS growth, bytes per request");
 		add_effect(&table, &memory->gauges[LG_RESIDENT].retained, 1, 1);
 	}
 	if (memory->is_jvm) {
@@ -93,7 +93,7 @@ static void print_sweep(const json_t *sweep, FILE *out)
 		if (rate > 0)
 			fprintf(out, "  %c saturates at %.10g requests/s\n", "AB"[side], rate);
 		else
-			fprintf(out, "  %c sustains all of these rates\n", "AB"[side]);
+			fprintf(out, "  %c sustains all of the measured rates\n", "AB"[side]);
 	}
 }
 

@@ -72,10 +72,10 @@ static void print_comparison(FILE *out, bool has_cpu, bool two, const struct lg_
 {
 	if (has_cpu) {
 		print_effect(out, "CPU", &comparison->cpu);
-		print_effect(out, two ? "CPU, against itself" : "CPU, A against A", &comparison->cpu_same);
+		print_effect(out, two ? "CPU, same broker" : "CPU, A against A", &comparison->cpu_same);
 	}
 	print_effect(out, "service", &comparison->wall);
-	print_effect(out, two ? "service, against itself" : "service, A against A", &comparison->wall_same);
+	print_effect(out, two ? "service, same broker" : "service, A against A", &comparison->wall_same);
 }
 
 static void add_row(struct kt_table *table, const char *name, double unit, const struct lg_effect *effect,
@@ -185,8 +185,8 @@ static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *c
 		fprintf(out, "  %-10d %12.3f  [%.3f, %.3f]      %+.3f [%+.3f, %+.3f]\n", spec->doses[i], v->at / 1e3,
 			v->low / 1e3, v->high / 1e3, same->at / 1e3, same->low / 1e3, same->high / 1e3);
 	}
-	fprintf(out, "  measured against added delay: slope %.3f (ideally 1); the largest deviation from the fitted "
-		"line is %.1f %% of the largest delay\n",
+	fprintf(out, "  linear fit of measured overhead to injected delay: slope %.3f (ideally 1); the largest "
+		     "deviation from the fitted line is %.1f %% of the largest delay\n",
 		cost->line.slope, cost->line.worst * 100);
 }
 
@@ -199,8 +199,8 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	if (!target->b || cost->verdict != LG_COST_PASS || share->high >= 0)
 		return cost->why;
 	snprintf(text, size,
-		 "broker B was %.2f %% cheaper than A: restart both brokers and measure again, because two processes "
-		 "can differ randomly",
+		 "broker B cost %.2f %% less per request than A: restart both brokers and measure again, because two "
+		 "processes can differ randomly",
 		 -share->at * 100);
 	return text;
 }

@@ -232,7 +232,8 @@ static void check_timers(const struct stage *stage, struct lg_cost *cost)
 		if (!is_steady(stage, gauge, LG_A) || !is_steady(stage, gauge, LG_B) ||
 		    !is_growth(&cost->memory, gauge, fmin(retained->a, retained->b)))
 			continue;
-		cost->doubt = "the broker grew under both A and B, so a background thread of B may be leaking";
+		cost->doubt = "the broker's resource usage grew under both the baseline (A) and the change (B), so a "
+			      "background thread of B may be leaking";
 		json_array_append_new(cost->notes,
 				      json_sprintf("the broker's %s grew during the baseline's (A's) requests too",
 						   lg_gauges[gauge].name));

@@ -148,7 +148,8 @@ static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *s
 	const char *has = state->classes, *given = ruler->now.classes;
 
 	if (strcmp(has, given) != 0)
-		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "the observer is \"%s\" instead of \"%s\"", has, given);
+		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "the active observer is \"%s\" instead of "
+							      "\"%s\"", has, given);
 	if (state->queued != ruler->now.queued)
 		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "\"%s\" is %s instead of %s", has, mode_of(state),
 			       mode_of(&ruler->now));

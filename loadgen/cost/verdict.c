@@ -57,7 +57,8 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 		cost->why = "at full speed, the time per request grows by more than the margin";
 	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "the CPU overhead is within the margin, but the time per request at full speed may not be";
+		cost->why = "the CPU overhead is within the margin, but the time per request at full speed may exceed "
+			    "it";
 	}
 }
 
@@ -89,13 +90,13 @@ static void judge_stalls(double margin, struct lg_cost *cost)
 
 	if ((double)b[LG_STALLS - 1] > fmax(STALL_MIN, 2 * allowed))
 		object(cost, LG_COST_FAIL,
-		       "B stalls the broker: at least %d responses took %.0f ms or more, while the longest response of "
-		       "the baseline (A) took %.0f ms",
+		       "the change (B) stalls the broker: at least %d responses took %.0f ms or more, while the "
+		       "longest response of the baseline (A) took %.0f ms",
 		       LG_STALLS, (double)b[LG_STALLS - 1] / LG_MS, a / LG_MS);
 	else if ((double)b[0] > fmax(SINGLE_STALL_MIN, 3 * allowed))
 		object(cost, LG_COST_INCONCLUSIVE,
-		       "a response took %.0f ms under B, but at most %.0f ms under A: raise --rounds to see whether "
-		       "that recurs",
+		       "a response took %.0f ms with the change (B), but at most %.0f ms with the baseline (A): raise "
+		       "--rounds to see whether that recurs",
 		       (double)b[0] / LG_MS, a / LG_MS);
 }
 

@@ -314,7 +314,7 @@ static void compare_apis(const struct experiment *experiment, struct kt_err *err
 	}
 	if (!*missing)
 		return;
-	cost->doubt = "an API of the workload was not measured";
+	cost->doubt = "no latency was measured for one of the workload's APIs";
 	json_array_append_new(cost->notes,
 			      json_sprintf("too few %s requests to measure their latency: raise --window, or their "
 					   "share in the workload",

@@ -47,7 +47,9 @@ static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
 	kt_obj_real(obj, "commit", 0, SHARE_MAX, &class->shares[LG_COMMIT]);
 	kt_obj_real(obj, "heartbeat", 0, SHARE_MAX, &class->shares[LG_HEARTBEAT]);
 	if (class->members > class->topics * workload->partitions)
-		kt_obj_fail(obj, "members", KT_ERANGE, "must not exceed the group's %d partitions",
+		kt_obj_fail(obj, "members", KT_ERANGE,
+			    "must not exceed the number of partitions "
+			    "that the group consumes, %d",
 			    class->topics * workload->partitions);
 	workload->clients += class->groups * class->members;
 	workload->groups += class->groups;

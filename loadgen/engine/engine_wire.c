@@ -303,7 +303,7 @@ static bool queue_due(struct wire *wire, int64_t now)
 		wire->load->counters.held++;
 	if (!flight)
 		lg_parcel_give_up(parcel, wire->load, false,
-				  lane ? "the connection to the leader was full for 30 s" :
+				  lane ? "the connection to the leader had no room for another request for 30 s" :
 				  "no partition leader became available in time");
 	else if (!queue_parcel(wire, lane, flight, parcel))
 		return false;
@@ -387,7 +387,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 			       (int)correlation);
 	partition = partition_of(response, parcel);
 	if (!partition)
-		return kt_fail(err, KT_ECORRUPT, "a response names a different partition than its request");
+		return kt_fail(err, KT_ECORRUPT, "a response is for a different partition than its request");
 	lg_parcel_judge(parcel, partition, &answer);
 	if (answer.code == 0 && !parcel->illegal) {
 		add_acked(wire, parcel, answer.offset);

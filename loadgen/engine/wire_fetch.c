@@ -132,7 +132,8 @@ static bool send_request(struct fetcher *fetcher, int32_t partition, int64_t int
 	if (!flight) {
 		if (err.code || lane)   /* else nothing was tried, and what was said before still holds */
 			snprintf(why, sizeof fetcher->stats->not_sent_why, "%.150s",
-				 lane ? "the connection to the leader was full for 30 s" : err.text);
+				 lane ? "the connection to the leader had no room for another request for 30 "
+					"s" : err.text);
 		return false;
 	}
 	*flight = (struct flight){
@@ -276,7 +277,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		lg_outcomes_add(&fetcher->stats->outcomes, NULL, response->errorCode, false, "");
 	else if (response->responses.n != 1 || response->responses.v[0].partitions.n != 1 ||
 		 response->responses.v[0].partitions.v[0].partitionIndex != flight->partition)
-		return kt_fail(err, KT_ECORRUPT, "a response names a different partition than its request");
+		return kt_fail(err, KT_ECORRUPT, "a response is for a different partition than its request");
 	else if (take_partition(fetcher, flight, &response->responses.v[0].partitions.v[0], now, err))
 		return err->code;
 	lg_ring_drop(&flights->ring);

@@ -68,11 +68,11 @@ static bool must_be_present(enum lg_fate fate)
 const char *lg_guarantee_text(const struct lg_guarantee *guarantee)
 {
 	if (!guarantee->kept)
-		return "none (acks=0): a lost record is no violation";
+		return "none (acks=0): records may be lost";
 	if (guarantee->once && guarantee->ordered)
-		return "every acknowledged record once and in order";
+		return "every acknowledged record exactly once, in order";
 	if (guarantee->once)
-		return "every acknowledged record once, in any order";
+		return "every acknowledged record exactly once, in any order";
 	if (guarantee->ordered)
 		return "every acknowledged record at least once, in order";
 	return "every acknowledged record at least once, in any order";

@@ -183,7 +183,7 @@ static void print_group(const json_t *group, int role, FILE *out)
 		  json_is_true(json_object_get(group, "complete")) ? "" : "; not fully verified");
 	fprintf(out, "    processed %lld, skipped %lld, reprocessed before a commit %lld, after a commit %lld\n",
 		n[LG_G_PROCESSED], n[LG_G_SKIPPED], n[LG_G_REPROCESSED], n[LG_G_REPROCESSED_COMMITTED]);
-	fprintf(out, "    commits %lld, offsets that went back %lld, stalled partitions %lld\n", n[LG_G_COMMITS],
+	fprintf(out, "    commits %lld, committed offset rewinds %lld, stalled partitions %lld\n", n[LG_G_COMMITS],
 		n[LG_G_WENT_BACK], n[LG_G_STALLED]);
 	if (role == LG_COPY)
 		fprintf(out,

@@ -15,8 +15,8 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 
 	buf[0] = '\0';
 	if (load->phase->rate.from + load->phase->rate.to == 0)
-		snprintf(buf, size, "no rate was set: the load was closed-loop, so the schedule lag is 0 and "
-			 "the response time is the service time");
+		snprintf(buf, size, "no rate was set, so records were sent as fast as possible: the schedule lag is 0, "
+				    "and response time equals service time");
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
 		snprintf(buf, size, "the client's queue or connection was full for %" PRId64 " scheduled sends, and "
 			 "the p99 schedule lag was %.1f ms: the broker or the client's settings cannot sustain "
@@ -68,9 +68,9 @@ static void report_counts(const struct lg_load *load, FILE *out)
 		fprintf(out, ", %.1f records per request", load->records_per_request);
 	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s\n", (int64_t)counters->acked,
 		lg_load_rate(load, counters->acked, lg_load_end(load)));
-	fprintf(out, "  refused      %-10" PRId64 " refused with an invalid record's batch %" PRId64 ", failed "
-		"%" PRId64 ", outcome unknown %"
-		PRId64, (int64_t)counters->refused, (int64_t)counters->refused_with_batch,
+	fprintf(out, "  refused      %-10" PRId64 " valid records refused along with an invalid record %" PRId64
+		", failed %" PRId64 ", outcome unknown %" PRId64,
+		(int64_t)counters->refused, (int64_t)counters->refused_with_batch,
 		(int64_t)counters->failed, (int64_t)counters->unknown);
 	if (counters->not_sent > 0)
 		fprintf(out, ", not sent %" PRId64, (int64_t)counters->not_sent);
@@ -82,7 +82,7 @@ static void report_counts(const struct lg_load *load, FILE *out)
 		fprintf(out, "  unavailable  %.1f s in %d period%s\n", (double)load->outages.total / 1e9,
 			load->outages.n, load->outages.n == 1 ? "" : "s");
 	if (counters->throttled > 0)
-		fprintf(out, "  throttled    %" PRId64 " responses, for %.1f s in all: a quota limits this client\n",
+		fprintf(out, "  throttled    %" PRId64 " responses, for %.1f s in total: a quota limits this client\n",
 			(int64_t)counters->throttled, (double)counters->throttle_ms / 1e3);
 }
 
@@ -164,12 +164,13 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		tally.duplicated && lg_duplicates_allowed(&tally, &load->guarantee) ? " (allowed)" : "",
 		tally.reordered,
 		tally.reordered && !load->guarantee.ordered ? " (allowed)" : "", tally.corrupt);
-	fprintf(out, "               in the log although refused %" PRId64 ", although unacknowledged %" PRId64 "\n",
+	fprintf(out, "               refused but in the log %" PRId64 ", unacknowledged but in the log %" PRId64 "\n",
 		tally.refused_present, tally.unacked_present);
 	if (tally.unsent_present > 0)
-		fprintf(out, "               never sent but present %" PRId64 "\n", tally.unsent_present);
+		fprintf(out, "               never sent but in the log %" PRId64 "\n", tally.unsent_present);
 	if (tally.misplaced > 0)
-		fprintf(out, "               not at the acknowledged offset %" PRId64 "\n", tally.misplaced);
+		fprintf(out, "               found at a different offset than acknowledged %" PRId64 "\n",
+			tally.misplaced);
 	if (load->phase->transaction > 0)
 		fprintf(out, "               aborted %" PRId64 ", aborted but visible %" PRId64 "\n",
 			tally.fates[LG_ABORTED], tally.aborted_present);

@@ -217,7 +217,7 @@ static void explain_missing(struct verifier *verifier, const struct lg_scan *sca
 		log_bytes = log_bytes / scan->cursor.records * MIN(log->log_end - log->log_start, INT32_MAX);
 	if (!cleanup->described && verifier->expired + verifier->superseded > 0)
 		lg_run_doubt(run,
-			     "%s-%d lacks records; DescribeConfigs failed, so loadgen cannot tell whether "
+			     "%s-%d is missing records; DescribeConfigs failed, so loadgen cannot tell whether "
 			     "retention or compaction removed them",
 			     log->topic, (int)log->partition);
 	else if (verifier->expired > 0 && !lg_cleanup_explains(cleanup, run->plan, log->topic, log->partition,

@@ -84,8 +84,8 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 			 partition);
 	if (log->stray > 0)
 		add_line(lines,
-			 "%s-%d: %" PRId64 " record%s corrupt: written by this run, but by no phase that "
-			 "produces to this partition",
+			 "%s-%d: %" PRId64 " record%s corrupt: marked as written by this run, but by a phase that does "
+			 "not produce to this partition",
 			 log->topic, partition, log->stray, plural(log->stray));
 }
 
@@ -102,7 +102,8 @@ static void add_responses(json_t *lines, const struct lg_load *load)
 				 outcome->illegal ? outcome->illegal->name : "valid",
 				 units[phase->engine][outcome->count != 1], lg_code_name(outcome->code), outcome->code,
 				 lg_code_retriable(outcome->code)
-					 ? "; this error is retriable and not data loss, see --allow-errors"
+					 ? "; this error is retriable and is not data loss; use --allow-errors to "
+					   "tolerate it"
 					 : "");
 	}
 	if (lg_load_too_unavailable(load))

@@ -45,7 +45,7 @@ one_pid=$pid one_control=$control
 start --port 0 --controller-port 0 || exit 1
 expect '0 1 4' 'two brokers' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" \
 	--pid-b "$pid" --quads 20 --margin 50%
-says '^  CPU, against itself '
+says '^  CPU, same broker '
 expect 2 'swapped pids' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$pid" --pid-b "$one_pid" \
 	--quads 20 --margin 50%
 says "pid-a $pid is not the broker's process id, which is $one_pid"
@@ -113,7 +113,7 @@ somebody_switches() {
 	equal 'somebody else switches' $? 3
 	says "^loadgen cost: another client changed the observer during the measurement: $3"
 }
-somebody_switches "$dir/slow.json" '{"classes": "SloObserver"}' 'the observer is "SloObserver" instead of "'
+somebody_switches "$dir/slow.json" '{"classes": "SloObserver"}' 'the active observer is "SloObserver" instead of "'
 echo "{\"topic\": \"back\", \"block\": 500, \"a\": $slow, \"b\": $slow}" >"$dir/slows.json"
 somebody_switches "$dir/slows.json" '{"classes": "SlowObserver", "mode": "queued"}' \
 	'"SlowObserver" is queued instead of inline'
@@ -139,7 +139,7 @@ says 'no margin was given'
 for margin in 2 0.02; do
 	expect 2 'a margin that may be percent or a share' cost --scenario "$dir/two.json" --a "$at" --b "$at" \
 		--margin "$margin"
-	says "must be a percentage such as \"2%\" \(a share of 0.02\), not \"$margin\""
+	says "must be a percentage such as \"2%\", not \"$margin\""
 done
 expect 2 'neither one nor two' cost --scenario "$dir/produce.json"
 says '--switch, or --a and --b'

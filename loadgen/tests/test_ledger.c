@@ -217,11 +217,11 @@ static void test_words(void **state)
 	(void)state;
 	assert_string_equal(lg_fate_name(LG_REFUSED_WITH_BATCH), "refused with batch");
 	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){true, true, true, false, 0}),
-			    "every acknowledged record once and in order");
+			    "every acknowledged record exactly once, in order");
 	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){true, false, false, false, 0}),
 			    "every acknowledged record at least once, in any order");
 	assert_string_equal(lg_guarantee_text(&(struct lg_guarantee){false, true, true, false, 0}),
-			    "none (acks=0): a lost record is no violation");
+			    "none (acks=0): records may be lost");
 }
 
 static void duplicates_beyond_those_resent(void **state)

@@ -49,7 +49,7 @@ holds "$dir/rd/result.json" '.phases[0].latencyNs |
 check 'produce.hlog has intervals' grep -q '^Tag=response,0.000,' "$dir/rd/produce.hlog"
 expect 0 'an idempotent producer, Poisson arrivals, a ramp' \
 	produce -t plain -r 500:3000 -n 500 --poisson -X enable.idempotence=true
-says 'guarantee +every acknowledged record once and in order'
+says 'guarantee +every acknowledged record exactly once, in order'
 for codec in none gzip snappy lz4 zstd; do
 	expect 0 "wire with $codec" produce -t plain -e wire -n 500 -r 5000 -c $codec -s 64:400
 done
@@ -208,7 +208,7 @@ printf '{"records": "%s"}' "$(base64 -w 0 "$dir/stray")" |
 	curl -sf "$control/v1/partitions/there/0/append" -d @- >/dev/null || bad 'the stray batch'
 wait "$run"
 equal 'exit code with a stray record' $? 1
-says '^  there-0: 10 records corrupt: written by this run, but by no phase that produces to this partition$'
+says '^  there-0: 10 records corrupt: marked as written by this run, but by a phase that does not .* partition$'
 says '^FAILED: 10 violations$'
 
 # ---- a broker that misbehaves ---------------------------------------------------------------------------------------
@@ -286,11 +286,12 @@ expect 4 'stopped by the user' timeout --foreground --preserve-status -s INT 1 "
 
 wait "$slow_produce"
 equal 'exit code where two records find no room' $? 1
-check 'why they do not' grep -q '^  *the connection to the leader was full for 30 s$' "$dir/slow.produced"
+check 'why they do not' grep -q '^  *the connection to the leader had no room for another request for 30 s$' \
+	"$dir/slow.produced"
 holds "$dir/slow.produce/result.json" '.phases[0].records | .sent == 2 and .acked == 2 and .notSent == 2'
 wait "$slow_fetch"
 equal 'exit code where two requests find no room' $? 4
-check 'and that is said' grep -qx '  2 requests were not sent .*: the connection to the leader was full.*' \
+check 'and that is said' grep -qx '  2 requests were not sent .*: the connection to the leader had no room.*' \
 	"$dir/slow.fetched"
 holds "$dir/slow.fetch/result.json" '.requests == 2 and .notSent == 2 and .withRecords == 2'
 

@@ -177,7 +177,7 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{PHASE(", 'illegal': [{'name': 'cr', 'share': 0.1}]"),
 		 "s.json:3: $.phases[0].illegal[0].name: unknown kind of invalid record \"cr\"; did you mean \"crc\"?"},
 		{PHASE(", 'engine': 'rdkafka', 'illegal': [{'name': 'crc', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal: the invalid record kind crc corrupts a whole batch, "
+		 "s.json:3: $.phases[0].illegal: the invalid record kind \"crc\" corrupts a whole batch, "
 		 "which needs the wire engine"},
 		{PHASE(", 'illegal': [{'name': 'missing-header', 'share': 0.1}]"),
 		 "s.json:3: $.phases[0].illegal: missing-header needs valid records to have headers"},
@@ -216,7 +216,7 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "s.json:3: $.steps[0].expect.error: "
 		 "Kafka has no error \"INVALID_CONFG\"; did you mean \"INVALID_CONFIG\"?"},
 		{STEP("'at': 1, 'alterConfigs': {'resource': {'type': 'topic', 'name': 't'}}"),
-		 "s.json:3: $.steps[0].alterConfigs: neither \"set\" nor \"delete\" names a config"},
+		 "s.json:3: $.steps[0].alterConfigs: at least one config must be listed in \"set\" or \"delete\""},
 		{STEP("'at': 1, 'stopNode': {'node': 0}"),
 		 "s.json:3: $.steps[0].stopNode.node: must be at least 1, not 0"},
 		{STEP("'at': 1, 'stopNode': {'node': 1, 'config': {}}"),

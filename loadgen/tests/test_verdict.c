@@ -86,7 +86,7 @@ static void stalls(void **state)
 	cost.stalls[LG_B].longest[0] = 500 * LG_MS;
 	expect(LG_COST_INCONCLUSIVE, "a response took 500 ms");
 	cost.stalls[LG_B] = (struct lg_stalls){{500 * LG_MS, 400 * LG_MS, 300 * LG_MS}};
-	expect(LG_COST_FAIL, "B stalls the broker");
+	expect(LG_COST_FAIL, "the change (B) stalls the broker");
 	cost.stalls[LG_A].longest[0] = 300 * LG_MS;
 	expect(LG_COST_PASS, "");
 }

@@ -161,7 +161,8 @@ int lg_illegal_mix_add(struct lg_illegal_mix *mix, const char *name, double shar
 		return kt_fail(err, KT_EUNKNOWN, "unknown kind of invalid record \"%s\"%s%s%s", name,
 			       near ? "; did you mean \"" : "", near ? near : "", near ? "\"?" : "");
 	if (!(share > 0 && share <= 1))
-		return kt_fail(err, KT_ERANGE, "the share of %s must be above 0 and at most 1", name);
+		return kt_fail(err, KT_ERANGE, "the fraction for the invalid record kind \"%s\" must be above "
+					       "0 and at most 1", name);
 	for (int i = 0; i < mix->n; i++)
 		sum += mix->v[i].share;
 	if (sum > 1 + 1e-9)

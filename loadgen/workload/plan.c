@@ -89,16 +89,17 @@ static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *
 {
 	if (phase->engine == LG_RDKAFKA && !illegal->spoil_record)
 		return kt_fail(err, KT_EUSAGE,
-			       "the invalid record kind %s corrupts a whole batch, which needs the wire engine",
+			       "the invalid record kind \"%s\" corrupts a whole batch, which needs the wire engine",
 			       illegal->name);
 	if (strcmp(illegal->name, "missing-header") == 0 && phase->shape.nheaders == 0)
 		return kt_fail(err, KT_EUSAGE,
-			       "the invalid record kind missing-header needs valid records to have headers (--header)");
+			       "the invalid record kind \"missing-header\" needs valid records "
+			       "to have headers (--header)");
 	if (strcmp(illegal->name, "null-key") == 0 && phase->shape.key_mode == LG_KEY_NONE)
 		return kt_fail(err, KT_EUSAGE,
-			       "the invalid record kind null-key needs valid records to have keys (--key)");
+			       "the invalid record kind \"null-key\" needs valid records to have keys (--key)");
 	if (strcmp(illegal->name, "invalid-payload") == 0 && phase->shape.invalid.n == 0)
-		return kt_fail(err, KT_EUSAGE, "the invalid record kind invalid-payload needs a file of invalid "
+		return kt_fail(err, KT_EUSAGE, "the invalid record kind \"invalid-payload\" needs a file of invalid "
 			       "payloads (--invalid-payload-file)");
 	if (phase->acks == 0)
 		return kt_fail(err, KT_EUSAGE, "invalid records cannot be checked with acks=0, because there is no "

@@ -280,7 +280,7 @@ static void read_exec(struct lg_plan *plan, struct kt_obj *parent, struct lg_ste
 	kt_obj_need(&obj, "argv", NULL);
 	kt_obj_real(&obj, "timeout", 0.001, 1e6, &step->timeout);
 	if (kt_obj_array(&obj, "argv", &arr) && arr.n == 0)
-		kt_obj_fail(&obj, "argv", KT_EUSAGE, "must name a program");
+		kt_obj_fail(&obj, "argv", KT_EUSAGE, "must specify a program to run");
 	step->argv = kw_alloc(&plan->arena, (arr.n + 1) * sizeof *step->argv);
 	if (!step->argv) {
 		no_memory(&obj);
@@ -356,7 +356,7 @@ static void read_config_change(struct lg_plan *plan, struct kt_obj *parent, stru
 	read_deletes(plan, &obj, &step->changes);
 	kt_obj_bool(&obj, "validateOnly", &step->validate_only);
 	if (kt_obj_done(&obj) == 0 && step->changes.n == 0)
-		kt_obj_fail(&obj, NULL, KT_EUSAGE, "neither \"set\" nor \"delete\" names a config");
+		kt_obj_fail(&obj, NULL, KT_EUSAGE, "at least one config must be listed in \"set\" or \"delete\"");
 }
 
 /* {"node": 2}, and to start {"config": {NAME: text or null}} */
