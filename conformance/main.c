@@ -25,11 +25,11 @@ static const struct kt_cli cli = {
 		"  conformance probe --bootstrap-server localhost:9092\n"
 		"  conformance report out/kafka/result.json out/mine/result.json --out out/matrix",
 	.exits = {
-		[KT_EXIT_OK] = "every case as expected",
-		[KT_EXIT_VERDICT] = "a case failed, or passed against expectation",
+		[KT_EXIT_OK] = "every case had the expected result",
+		[KT_EXIT_VERDICT] = "a case failed, or passed although it was expected to fail",
 		[KT_EXIT_USAGE] = "invalid usage, or a file is invalid",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or the program itself failed",
-		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none could be run, or it was interrupted",
+		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, no case could be run, or the run was interrupted",
 	},
 };
 

@@ -91,7 +91,7 @@ static size_t dollar_length(const char *s, struct kt_err *err)
 		return 1;
 	n = name_length(s + 2);
 	if (n == 0 || s[2 + n] != '}') {
-		kt_fail(err, KT_ESYNTAX, "\"${\" needs a name and \"}\"");
+		kt_fail(err, KT_ESYNTAX, "\"${\" must be followed by a variable name and \"}\"");
 		return 0;
 	}
 	return n + 3;

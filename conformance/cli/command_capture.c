@@ -21,13 +21,13 @@ static struct {
 } given = {.offset = -1};
 
 static const struct kt_opt options[] = {
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
 	CF_COMMAND_CONFIG_OPTION(&given.command_config),
 	KT_STR(0, "topic", "NAME", &given.topic, "topic to read (required)"),
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "partition to read (default: 0)"),
 	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX,
 		 "start at the batch that holds this offset (required; with --to-end, the default is the first batch)"),
-	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches (default: 1)"),
+	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches to capture (default: 1)"),
 	KT_FLAG(0, "to-end", &given.to_end, "instead of --batches, read up to the partition's current end"),
 	KT_STR(0, "out", "FILE", &given.out, "file to write, - for standard output (required)"),
 	KT_END
@@ -155,7 +155,7 @@ static int capture_to_file(struct kt_err *err)
 	if (!f && strcmp(given.out, "-") != 0 && stat(given.out, &older) == 0 && S_ISREG(older.st_mode)) {
 		struct kt_err note = {0};
 
-		kt_fail(&note, KT_EFILE, "nothing was captured; %s still has its earlier content", given.out);
+		kt_fail(&note, KT_EFILE, "nothing was captured; %s was left unchanged", given.out);
 		kt_complain(PROGRAM, &note);
 	}
 	if (f && f != stdout)
@@ -183,7 +183,8 @@ int cf_command_capture(int argc, char **argv)
 	}
 	given.batches += !given.batches;
 	if (strlen(given.topic) > TOPIC_MAX) {
-		fprintf(stderr, "%s: --topic: a topic's name has at most %d bytes\n", PROGRAM, TOPIC_MAX);
+		fprintf(stderr, "%s: --topic: the topic name is longer than the "
+				"limit of %d bytes\n", PROGRAM, TOPIC_MAX);
 		return KT_EXIT_USAGE;
 	}
 	if (stat(given.out, &st) == 0 && S_ISDIR(st.st_mode)) {

@@ -18,11 +18,13 @@ static struct {
 } given;
 
 static const struct kt_opt options[] = {
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "the profile that the killed run used"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
+	KT_STR(0, "profile", "FILE", &given.profile, "JSON profile that was used by the run to clean up after"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
-	KT_FLAG(0, "dry-run", &given.dry_run, "list the leftovers and change nothing"),
+	KT_FLAG(0, "dry-run", &given.dry_run,
+		"list the leftover topics, groups and "
+		"transactions without removing them"),
 	KT_FLAG(0, "force", &given.force,
 		"clean up even if a run seems active, and revert cluster changes recorded more than an hour ago"),
 	CF_DATA_OPTION(&given.data),
@@ -32,9 +34,9 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
-	.about = "Aborts the transactions and deletes the groups and topics that runs with this prefix created. "
-		 "Other names under the prefix are left alone. "
-		 "Also reverts the cluster-wide changes of runs that were killed on this machine.",
+	.about = "Aborts the transactions and deletes the groups and topics left behind by conformance runs with the "
+		 "same --topic-prefix. Other topics and groups whose names have that prefix are not touched. Also "
+		 "reverts the cluster-wide changes of runs that were killed on this machine.",
 	.examples = "  conformance cleanup --bootstrap-server localhost:9092 --dry-run",
 	.exits =
 		{
@@ -213,7 +215,9 @@ static int clean(const struct cf_target *target)
 	/* Twice, because the last requests of a killed run may still take effect. */
 	for (int seen = 0; !given.dry_run && !given.force && run_is_active(target);) {
 		if (++seen == 2) {
-			fputs(PROGRAM ": a run with this prefix is in progress; wait for it, or use --force\n", stderr);
+			fputs(PROGRAM ": a conformance run with the same topic prefix is in progress; wait for it, or "
+				      "use --force\n",
+			      stderr);
 			return KT_EXIT_INCOMPLETE;
 		}
 	}

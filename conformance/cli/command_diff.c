@@ -96,7 +96,7 @@ static const struct kt_cli cli = {
 		"  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000",
 	.exits =
 		{
-			[KT_EXIT_OK] = "the brokers do not differ, or only in known ways",
+			[KT_EXIT_OK] = "no differences were found, other than known differences",
 			[KT_EXIT_VERDICT] = "the brokers differ",
 			[KT_EXIT_USAGE] = "invalid usage, an invalid file, or --a and --b are the same cluster",
 			[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
@@ -190,7 +190,7 @@ static int compare_requests(struct session *session)
 	if (diff.err.code) {
 		status = complain(&diff.err);
 	} else {
-		printf("%d requests of seed %lld: %zu different", diff.sent, (long long)given.seed, shown);
+		printf("%d requests sent (seed %lld), differences found: %zu", diff.sent, (long long)given.seed, shown);
 		cf_known_print(&diff.known, stdout);
 		printf(diff.old ? "; the requests included Produce v0 to v2\n" : "\n");
 		if (diff.sent == 0 && !cf_interrupted)
@@ -219,8 +219,8 @@ static void print_gaps(const struct cf_search *search)
 		       json_string_value(json_array_get(search->absent, i)));
 	if (json_array_size(search->absent) > 0)
 		putchar('\n');
-	print_counts("sequences that ended early", search->unfinished, NULL);
-	print_counts("not deleted, run `conformance cleanup`", search->left_behind, NULL);
+	print_counts("request sequences that ended early", search->unfinished, NULL);
+	print_counts("test resources that were not deleted (run `conformance cleanup`)", search->left_behind, NULL);
 	print_counts("differences that disappeared when retried with longer timeouts", search->unconfirmed,
 		     search->findings);
 }
@@ -239,17 +239,18 @@ static int compare_sequences(struct session *session)
 		search.generator.topic_configs = cf_fake_list(session->program, "topic-configs", &err);
 	if (search.targets[CF_B]->keeps_topics && !given.count)
 		kt_fail(&err, KT_EUSAGE,
-			"the target cannot delete topics, and each sequence creates a topic; limit their number "
-			"with --count");
+			"the target cannot delete topics, and each sequence creates a topic; limit the number of "
+			"sequences with --count");
 	if (err.code || cf_search_run(&search, &err)) {
 		status = complain(&err);
 	} else {
 		shown = show_findings(session, search.findings, !search.lost[CF_B] && !cf_interrupted);
 		print_gaps(&search);
-		printf("%d sequences of seed %lld, %zu steps: %zu different\n", search.done, (long long)given.seed,
-		       search.steps, shown);
+		printf("%d request sequences run (seed %lld, %zu "
+		       "steps), differences found: %zu\n",
+		       search.done, (long long)given.seed, search.steps, shown);
 		if (search.lost[CF_A] || (search.lost[CF_B] && shown == 0))
-			kt_fail(&session->err, KT_ENET, "the %s stopped responding",
+			kt_fail(&session->err, KT_ENET, "the %s broker stopped responding",
 				search.lost[CF_A] ? "reference" : "target");
 		else if (shown == 0 && !cf_interrupted && !session->err.code)
 			cf_search_is_complete(&search, &session->err);

@@ -34,16 +34,18 @@ static struct cf_payloads payloads;
 static const struct kt_opt options[] = {
 	KT_GROUP("Input type (detected from name and content)"),
 	CF_READING_OPTIONS(&given.reading),
-	KT_STR(0, "topic", "NAME", &given.topic, "decode records as those of __cluster_metadata, __consumer_offsets, "
-	       "__transaction_state or __share_group_state; with schemas, the topic whose subjects are checked"),
+	KT_STR(0, "topic", "NAME", &given.topic, "topic that the data comes from. Records of __cluster_metadata, "
+						 "__consumer_offsets, __transaction_state and __share_group_state are "
+						 "decoded. When schemas are checked, the topic determines the schema "
+						 "registry subjects"),
 	KT_GROUP("Predicting Kafka's response to a producer"),
-	KT_STR(0, "release", "R", &given.release, "predict the full response of this Kafka release, 3.9 to 4.4, also "
-						  "for stored batches (default: only Kafka 4.4's error code, and only "
-						  "for batches from a producer)"),
+	KT_STR(0, "release", "R", &given.release, "predict the full Produce response of this Kafka release (3.9 to "
+						  "4.4) for every batch. By default only Kafka 4.4's error code is "
+						  "shown, and batches stored by a broker get no prediction"),
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
 		"be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX,
-		 "the broker's clock, in ms since 1970 (default: the current time)"),
+		 "broker time for timestamp validation, in ms since 1970 (default: the current time)"),
 	KT_GROUP("Checking keys, values and headers"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_STR(0, "command-config", "FILE", &given.schemas.command_config, "client properties for the schema registry"),
@@ -72,12 +74,11 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "FILE...", .min_args = 1, .max_args = -1, .options = options,
-	.about = "Decodes Kafka data, shows each field with its offset, and finds the first invalid byte. FILE is "
-		 "anything in a broker's log directory or such a directory; a pcap or pcapng capture; batches, "
-		 "requests or responses, binary or as programs and dump tools print them; kafka-dump-log output; or an "
-		 "incident, case or failure folder. - is standard input. Byte positions marked ~ refer to decompressed "
-		 "data. For a directory, the summary predicts how Kafka will handle it, and gives the cause and "
-		 "the repair.",
+	.about = "Decodes Kafka data, shows each field with its offset, and finds the first invalid byte. FILE can be "
+		 "a broker's log directory or any file in it; a pcap or pcapng capture; batches, requests or "
+		 "responses, in binary or as text such as a hex dump; kafka-dump-log output; or an incident, case or "
+		 "failure folder. - is standard input. Byte positions marked ~ refer to decompressed data. For a "
+		 "directory, the summary predicts how Kafka will handle it, and gives the cause and the repair.",
 	.examples = "  conformance inspect /var/lib/kafka --quiet\n"
 		    "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
@@ -89,7 +90,7 @@ static const struct kt_cli cli = {
 		    "  xxd -p response.bin | conformance inspect - --response Fetch:12",
 	.exits = {
 		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
-		[KT_EXIT_VERDICT] = "a file or directory has invalid data",
+		[KT_EXIT_VERDICT] = "a file or directory contains invalid data",
 		[KT_EXIT_USAGE] = "invalid usage, or a file that is unreadable or ambiguous",
 		[KT_EXIT_INCOMPLETE] = "nothing wrong was found, but bytes are missing or records are unchecked",
 	},
@@ -421,8 +422,8 @@ static int write_incident(int status)
 	if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
 		kt_fail(&err, KT_ETYPE, "no invalid record was found, but not all records could be checked");
 	else if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
-		kt_fail(&err, KT_ETYPE, "the problem is not inside a batch or frame, so an incident cannot preserve "
-			"it");
+		kt_fail(&err, KT_ETYPE, "the problem is not inside a batch or frame, so it cannot be saved as an "
+					"incident file");
 	else
 		incident = cf_excerpt_to_incident(&given.excerpt, &given.asked, &given.configs, !given.no_mask, &err);
 	if (incident && strcmp(given.incident, "-") == 0) {

@@ -39,7 +39,7 @@ static struct {
 
 static const struct kt_opt list_options[] = {
 	KT_LIST(0, "only", "GLOB", &list_given.only, "list only cases whose id matches this glob; may be repeated"),
-	KT_LIST(0, "skip", "GLOB", &list_given.skip, "leave out cases whose id matches; may be repeated"),
+	KT_LIST(0, "skip", "GLOB", &list_given.skip, "omit cases whose id matches this glob; may be repeated"),
 	KT_FLAG(0, "edits", &list_given.edits,
 		"list the byte edits that cases can apply to frames and batches, instead of the cases"),
 	KT_FLAG(0, "json", &list_given.json, "print JSON"),
@@ -48,10 +48,11 @@ static const struct kt_opt list_options[] = {
 };
 
 static const struct kt_cli list_cli = {
-	.program = "conformance list", .about = "Lists the cases of the suite, or the edits that they use.",
+	.program = "conformance list", .about = "Lists the test cases, or the byte edits that cases can apply to "
+						"frames and batches.",
 	.options = list_options,
 	.examples = "  conformance list --only 'records.codec.*'",
-	.exits = {[KT_EXIT_USAGE] = "invalid usage, or a file is invalid; a glob matches no case"},
+	.exits = {[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no case"},
 };
 
 static bool listed(const struct cf_instance *instance)
@@ -160,7 +161,7 @@ static const struct kt_cli show_cli = {
 	.program = "conformance show", .args = "ID", .min_args = 1, .max_args = 1, .options = show_options,
 	.about = "Prints a case's definition and the requirements that it tests.",
 	.examples = "  conformance show records.crc.mismatch",
-	.exits = {[KT_EXIT_USAGE] = "invalid usage, there is no such case, or a file is invalid"},
+	.exits = {[KT_EXIT_USAGE] = "invalid usage, an unknown case id, or an invalid file"},
 };
 
 /* Also by the id of an instance ("...@v9"). */

@@ -32,11 +32,13 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_STR(0, "fakebroker", "PATH", &given.fakebroker,
 	       "path of the fakebroker program (default: next to the conformance program)"),
-	KT_STR(0, "scenario", "FILE", &given.scenario, "the fakebroker's scenario (default: the bundled demo.json)"),
+	KT_STR(0, "scenario", "FILE", &given.scenario, "scenario file that configures the fakebroker (default: the "
+						       "bundled demo.json)"),
 	KT_LIST(0, "only", "GLOB", &given.only, "select the mutants (deliberate fakebroker bugs) whose name matches, "
 						"such as records.*; may be repeated"),
 	KT_LIST(0, "cases", "GLOB", &given.cases,
-		"run only these cases and assume that the others behave as listed; may be repeated"),
+		"run only the matching cases; the other cases are assumed to pass or fail as listed in "
+		"mutants/FAMILY.json; may be repeated"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "number of mutants to test concurrently (default: 2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "run a random sample of N mutants (0: all)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of --sample (default: random, printed at the end)"),
@@ -61,7 +63,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "under every mutant, exactly the expected cases fail",
 		[KT_EXIT_VERDICT] = "a case that should detect a mutant passes, an unlisted case fails, or a case "
 				    "fails without any mutant",
-		[KT_EXIT_USAGE] = "invalid usage, or a file is invalid; a glob matches no mutant",
+		[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no mutant",
 		[KT_EXIT_ENGINE] = "a fakebroker could not be started, or crashed",
 		[KT_EXIT_INCOMPLETE] = "interrupted",
 	},

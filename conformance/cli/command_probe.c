@@ -16,9 +16,9 @@ static struct {
 } given;
 
 static const struct kt_opt options[] = {
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
 	KT_STR(0, "profile", "FILE", &given.profile,
-	       "JSON profile with the target's addresses and its names for validators and observers"),
+	       "JSON profile of the broker under test: its addresses and the names of its validators and observers"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "json", &given.json, "print all probe results, including API versions and features"),

@@ -32,24 +32,24 @@ static struct {
 } given = {.seed = 1, .timeout_ms = 30000};
 
 static const struct kt_opt options[] = {
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
 	KT_STR(0, "profile", "FILE", &given.profile, "JSON profile of the target broker"),
 	CF_TARGET_OPTIONS(&given.target),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values (default: 1)"),
 	KT_INT(0, "port", "N", &given.port, 1, 65535,
 	       "the broker's port in a capture (default: detected from the requests)"),
 	KT_INT(0, "timeout-ms", "N", &given.timeout_ms, 1, 3600000,
-	       "response timeout for CAPTURE and DATA (default: 30000)"),
+	       "response timeout in ms when replaying CAPTURE or DATA (default: 30000)"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
 		"allow a case that can crash the target or change it permanently"),
 	KT_FLAG(0, "strict", &given.strict,
 		"treat tolerated deviations (lenient passes) and unmet \"should\" requirements as failures"),
 	CF_DATA_OPTION(&given.data),
-	KT_FLAG(0, "list", &given.list, "list the incidents that come with the kit"),
-	KT_GROUP("Requests and batches, as for inspect"),
+	KT_FLAG(0, "list", &given.list, "list the bundled incidents (recorded invalid requests and batches)"),
+	KT_GROUP("Type of DATA (same options as `conformance inspect`)"),
 	CF_READING_OPTIONS(&given.reading),
 	KT_STR(0, "topic", "NAME", &given.topic,
-	       "topic for the batches (default: the topic of their directory, or \"replay\")"),
+	       "topic to produce the batches to (default: the topic in the partition directory's name, or \"replay\")"),
 	KT_END
 };
 
@@ -58,11 +58,11 @@ static const struct kt_cli cli = {
 	.options = options,
 	.about = "Sends recorded requests to a broker and checks the responses. INCIDENT is a file, or an id or name "
 		 "from --list; its request goes to a new topic, followed by a corrected request. FAILURE is a folder "
-		 "from `conformance run --out`, and CASE a case file, whose unregistered requirements count as "
-		 "\"must\". CAPTURE is a pcap or pcapng file; the responses are compared with the recorded ones. DATA "
-		 "is a request, batches, a segment or a partition directory, in any form that inspect reads. The "
-		 "topics of CAPTURE and DATA are created. Without --cluster-wide they get temporary names, and other "
-		 "writes are blocked.",
+		 "from `conformance run --out`, and CASE is a test case file; any requirement in it that the suite "
+		 "does not define is treated as mandatory. CAPTURE is a pcap or pcapng file; the responses are "
+		 "compared with the recorded ones. DATA is a request, batches, a segment or a partition directory, in "
+		 "any form that inspect reads. The topics of CAPTURE and DATA are created. Without --cluster-wide they "
+		 "get temporary names, and other writes are blocked.",
 	.examples = "  conformance replay S03 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/failures/records.crc.mismatch@v9 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"
@@ -240,7 +240,7 @@ static void print_log(const struct cf_incident *incident, json_t *row)
 {
 	printf("\nlog        %zu bytes for clients to fetch", incident->log.n);
 	if (cf_row_verdict(row) == CF_UNSUPPORTED)
-		printf(", skipped: only a fakebroker can store them unchanged\n");
+		printf(", skipped: only a fakebroker can put these bytes into its log unchanged\n");
 	else
 		print_verdict(row);
 }

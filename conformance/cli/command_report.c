@@ -28,7 +28,8 @@ static const struct kt_cli cli = {
 	.clear_output = clear_output,
 	.about = "Writes an HTML page that compares results side by side, with a row for each case.",
 	.examples = "  conformance report out/kafka/result.json out/mine/result.json --out out/matrix",
-	.exits = {[KT_EXIT_USAGE] = "invalid usage, a file that is not a result, or the page cannot be written"},
+	.exits = {[KT_EXIT_USAGE] = "invalid usage, an input that is not a result.json, or a report that cannot be "
+				    "written"},
 };
 
 static void write_page(json_t *results, struct kt_err *err)

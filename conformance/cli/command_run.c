@@ -56,14 +56,14 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Cases"),
 	KT_LIST(0, "only", "GLOB", &given.only,
 		"run only cases whose id matches, such as records.codec.* or *@v9; may be repeated"),
-	KT_LIST(0, "skip", "GLOB", &given.skip, "cases to leave out; they are counted as disabled"),
+	KT_LIST(0, "skip", "GLOB", &given.skip, "skip cases whose id matches this glob; they are reported as disabled"),
 	KT_CHOICE(0, "origin", "ORIGIN", &given.origin, cf_origin_words,
-		  "run only cases whose strongest requirement has this origin: proposal (a KIP), kafka or kit "
-		  "(kassay)"),
+		  "run only cases whose main requirement comes from this source: proposal (a KIP), kafka (Apache "
+		  "Kafka's behaviour) or kit (a decision of kassay)"),
 	KT_STR(0, "rerun", "result.json", &given.rerun,
 	       "run only the cases that had an unexpected verdict or did not run in this earlier result.json"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
-		"also run the cases that leave the target changed or can crash it"),
+		"also run the cases that can permanently change or crash the broker"),
 	KT_FLAG(0, "strict", &given.strict, "treat lenient passes (tolerated deviations from Kafka) as failures"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX,
 	       "number of cases to run concurrently (default: 16); cases that change the cluster run alone"),
@@ -75,7 +75,8 @@ static const struct kt_opt options[] = {
 	       "compare with this earlier result.json: fail only for new failures and for cases that are no longer "
 	       "tested, and list the fixed cases"),
 	KT_CALL(0, "require", "WORKFLOW,...", cf_workflows_parse, &given.required,
-		"also fail unless these workflows work, such as produce,consume,consumer-group"),
+		"fail the run unless these application workflows are shown to work, such as "
+		"produce,consume,consumer-group"),
 	KT_GROUP("Output"),
 	KT_CALL(0, "format", "NAME", add_format, &given.formats,
 		"report format: tap, junit, json, markdown or html. Replaces the text on standard output; with --out, "
@@ -115,7 +116,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "every case had the expected result",
 		[KT_EXIT_VERDICT] = "a case failed or passed unexpectedly, a required workflow does not work, or a "
 				    "case of the baseline is no longer tested",
-		[KT_EXIT_USAGE] = "invalid usage, or a file is invalid; a glob matches no case",
+		[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no case",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
 		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, no case could be run, or the run was interrupted",
 	},
@@ -246,7 +247,8 @@ static const char *sanity_note(json_t *rows)
 	}
 	if (!first)
 		return "Creating, writing or reading a topic failed, so the other verdicts are unreliable.";
-	return last ? "" : "The target was healthy before the run and is not afterwards: the run damaged it.";
+	return last ? "" : "The target passed the sanity check before the run but failed it afterwards: the run "
+			   "damaged it.";
 }
 
 /* Wherever it is run: with whole paths. */
@@ -528,7 +530,7 @@ static int prepare(struct session *session)
 	if (!given.out && given.formats.n > 1)
 		kt_fail(&err, KT_EUSAGE, "several formats need --out DIR");
 	if (given.name && !kt_is_utf8(given.name))
-		kt_fail(&err, KT_EUSAGE, "--name: is not UTF-8");
+		kt_fail(&err, KT_EUSAGE, "--name: the name is not valid UTF-8");
 	if (given.out && given.baseline && cf_output_holds(given.out, given.baseline))
 		kt_fail(&err, KT_EUSAGE, "--baseline: this run would overwrite the baseline file; copy it out of the "
 					 "--out directory first");

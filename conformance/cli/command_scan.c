@@ -23,23 +23,23 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_GROUP("What to read"),
-	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "a broker of the cluster (required)"),
+	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster (required)"),
 	KT_STR(0, "command-config", "FILE", &given.schemas.command_config,
 	       "client properties for the brokers and the schema registry"),
-	KT_STR('t', "topic", "NAME", &given.topic, "the topic (required)"),
+	KT_STR('t', "topic", "NAME", &given.topic, "topic to scan (required)"),
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "scan only this partition"),
 	KT_STR(0, "from", "OFFSET|TIME", &given.from,
-	       "start at an offset, at a time such as 2026-01-31T09:30:00Z, or 90s, 15m, 2h or 7d ago"),
+	       "start at an offset, at a time such as 2026-01-31T09:30:00Z, or at an age such as 90s, 15m, 2h or 7d"),
 	KT_STR(0, "group", "NAME", &given.group,
 	       "start at this group's committed offsets, and print the command that skips the first invalid record"),
 	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
 		  "read_uncommitted also reads aborted and open transactions (default: read_committed)"),
-	KT_GROUP("Checks (if no check is given, records are compared with the topic's usual format)"),
+	KT_GROUP("Checks (if no check is given, records are compared with the most common format in the topic)"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "json", &given.json, "print one JSON document that lists every invalid record"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "also write the first invalid record, its neighbours and their schemas as an incident file"),
+	       "also save the first invalid record, adjacent records and their schemas as an incident file for replay"),
 	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident"),
 	KT_END};
 
@@ -47,7 +47,7 @@ static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
 	.about = "Reads a topic up to its current end, and reports the records that a consumer cannot "
-		 "deserialize, with the field and the byte. It joins no group and commits nothing.",
+		 "deserialize, with the field and byte position of each error. It joins no group and commits nothing.",
 	.examples = "  conformance scan -b localhost:9092 --topic orders\n"
 		    "  conformance scan -b localhost:9092 --topic orders --group billing \\\n"
 		    "    --schema-registry http://localhost:8081 --to-incident bug.json\n"
@@ -104,7 +104,10 @@ static int read_options(struct cf_scan *scan, struct kt_err *err)
 	if (!given.bootstrap || !given.topic)
 		return kt_fail(err, KT_EUSAGE, "needs --bootstrap-server and --topic");
 	if (strlen(given.topic) > TOPIC_MAX)
-		return kt_fail(err, KT_EUSAGE, "--topic: a topic's name has at most %d bytes", TOPIC_MAX);
+		return kt_fail(err, KT_EUSAGE,
+			       "--topic: the topic name is longer than the "
+			       "limit of %d bytes",
+			       TOPIC_MAX);
 	if (given.from && given.group)
 		return kt_fail(err, KT_EUSAGE, "--from and --group both set the start position; give only one");
 	if (given.no_mask && !given.incident)

@@ -54,7 +54,8 @@ static int load_unprivileged(struct cf_profile *profile, const char *file, struc
 		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: must name a different user than "
 			       "--command-config");
 	if (!other->sasl && !other->tls)
-		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: needs SASL or TLS to name a principal");
+		return kt_fail(err, KT_EUSAGE, "--unprivileged-config: must use SASL or TLS, so that the broker can "
+					       "identify the principal");
 	return 0;
 }
 
@@ -145,11 +146,12 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 	cf_catch_signals();
 	setup->target.journaled = true;
 	if (cf_calibrate(&setup->target, &err))
-		fprintf(stderr, "%s: warning: cannot read the topic defaults, so cases may fail if they are unusual: "
-			"%s\n",
+		fprintf(stderr, "%s: warning: cannot read the topic defaults, so cases may fail if the broker has "
+				"non-standard defaults: %s\n",
 			program, err.text);
 	if (setup->target.keeps_topics)
-		fprintf(stderr, "%s: warning: topics cannot be deleted, so every topic of this run stays (%s*)\n",
+		fprintf(stderr, "%s: warning: topics cannot be deleted, so the topics that this run creates (%s*) will "
+				"remain on the broker\n",
 			program, setup->profile.topicPrefix);
 }
 

@@ -71,7 +71,7 @@ static int start(struct child *child, json_t *job, const struct kc_login *login,
 	}
 	if (input >= 0)
 		close(input);
-	return code ? kt_fail(err, KT_ESYS, "cannot start the client's process: %s", strerror(code)) : 0;
+	return code ? kt_fail(err, KT_ESYS, "cannot start the librdkafka client process: %s", strerror(code)) : 0;
 }
 
 static json_t *current_stage(const struct child *child)

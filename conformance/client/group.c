@@ -144,7 +144,7 @@ static void expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int
 		cf_app_expect("the committed offset", offset, entry->offset < 0 ? -1 : entry->offset);
 		if (metadata && (entry->metadata_size != strlen(metadata) ||
 				 memcmp(entry->metadata, metadata, entry->metadata_size) != 0))
-			cf_app_fail(0, "the metadata of the commit was not returned");
+			cf_app_fail(0, "the metadata of the committed offset was not returned");
 	}
 }
 
@@ -167,7 +167,7 @@ void cf_app_offsets(struct cf_app *app)
 	cf_app_stage("produce the test records");
 	cf_app_log_init(&written, app->topic, app->partitions);
 	cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &written, 20 * app->partitions);
-	cf_app_stage("fetch the offsets of a group without a commit");
+	cf_app_stage("fetch the offsets of a group that has not committed any");
 	expect_committed(app, consumer, -1, NULL);
 	cf_app_stage("commit offsets without joining the group");
 	for (int i = 0; i < offsets->cnt; i++) {

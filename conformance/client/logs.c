@@ -63,7 +63,7 @@ void cf_app_consume(struct cf_app *app)
 	enum { INSIDE_A_BATCH = 107 };
 
 	fill(app, 600);
-	cf_app_stage("consume in fetches that are smaller than some batches");
+	cf_app_stage("consume with a fetch size limit that is smaller than some batches");
 	cf_app_read(app, reader("max.partition.fetch.bytes", "4096"), cf_app_cursor(&written, 0), 0);
 	cf_app_stage("consume from the middle of a batch");
 	cf_app_read(app, reader("auto.offset.reset", "error"),
@@ -100,6 +100,6 @@ void cf_app_seek(struct cf_app *app)
 	cf_app_stage("consume the last records");
 	cf_app_read(app, consumer, cf_app_cursor(&written, (LENGTH - TAIL) * app->partitions),
 		    RD_KAFKA_OFFSET_TAIL(TAIL));
-	cf_app_stage("reset an offset that is out of range to the earliest");
+	cf_app_stage("reset an out-of-range position to the earliest offset");
 	cf_app_read(app, reader("auto.offset.reset", "earliest"), cf_app_cursor(&written, 0), 1000000);
 }

@@ -180,7 +180,7 @@ void cf_finding_print(FILE *out, json_t *finding, size_t rank, const char *unit)
 {
 	json_int_t count = cf_integer(finding, "count", 1);
 
-	fprintf(out, "\nFinding %zu, %s: %s\n", rank, cf_harm_title(harm_of(finding)), cf_text(finding, "summary"));
+	fprintf(out, "\nFinding %zu, %s: %s\n", rank, cf_harm_label(harm_of(finding)), cf_text(finding, "summary"));
 
 	fprintf(out, "  seen in %lld %s%s, first in %s\n", (long long)count, unit, count == 1 ? "" : "s",
 		cf_text(finding, "origin"));

@@ -106,7 +106,7 @@ int cf_reference_start(struct cf_fake *fake, const char *program, const struct c
 			cf_fake_start(fake, &setup, err);
 		}
 	} else {
-		kt_fail(err, KT_ESYS, "%s lists no Kafka release that it can emulate", program);
+		kt_fail(err, KT_ESYS, "%s does not report which Kafka releases it can emulate", program);
 	}
 	if (!err->code)
 		fprintf(log, "reference: a fakebroker emulating Kafka %s, with %zu settings copied from the target\n",

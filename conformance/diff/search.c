@@ -469,7 +469,9 @@ static int inspect_brokers(struct cf_search *search, struct kt_err *err)
 		kt_fail(err, KT_EUSAGE, "--a and --b must be different clusters, but both have the topic %s", topic);
 	for (int i = 0; i < CF_FAMILY_APIS && !err->code; i++)
 		if (cf_newest(&play->seq, apis[i], 0, CF_NEWEST) < 0)
-			kt_fail(err, KT_EABSENT, "nothing can be compared: the brokers have no version of %s in common",
+			kt_fail(err, KT_EABSENT,
+				"nothing can be compared: the two brokers have no version "
+				"of %s in common",
 				kw_api_name(apis[i]));
 	json_decref(seen);
 	json_decref(spec);

@@ -105,8 +105,10 @@ static void say_assumptions(struct answer *answer, bool rebased)
 	if (kw_batch_parse(records->p, (size_t)records->n, &batch, NULL) == 0 && batch.magic == 2 &&
 	    batch.producerId >= 0)
 		snprintf(text + strlen(text), sizeof text - strlen(text),
-			 "; a producer epoch and sequence that match the partition's state (otherwise error %s)",
-			 batch.attributes & KW_A_TRANSACTIONAL ? "45, 47, and 48 outside of a transaction" : "45, 47");
+			 "; a producer epoch and sequence that match the partition's state (otherwise Kafka returns "
+			 "error code %s)",
+			 batch.attributes & KW_A_TRANSACTIONAL ? "45 or 47, or 48 if no transaction is "
+				 "open" : "45 or 47");
 	say(answer, "taken for granted", text);
 }
 

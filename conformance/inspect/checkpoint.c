@@ -88,7 +88,7 @@ static void check_epochs(struct epochs *epochs)
 
 		if (epoch->epoch <= epoch[-1].epoch || epoch->start <= epoch[-1].start)
 			cf_beside_fault(epochs->inspector, epochs->beside, epoch->at, epoch->size,
-			      "epochs and their first offsets must increase");
+			      "the leader epoch or its start offset is not greater than in the previous entry");
 	}
 }
 
@@ -167,7 +167,7 @@ void cf_inspect_partition(struct cf_inspector *inspector, const struct cf_beside
 		if (!next_line(bytes, &at, &size) || size < n || memcmp(bytes->p + at, topic_id, n) != 0 ||
 		    kw_uuid_parse((const char *)bytes->p + at + n, without_return(bytes, at, size) - n, &id)) {
 			cf_beside_fault(inspector, beside, at < bytes->n ? at : bytes->n, at < bytes->n ? size : 0,
-			      "the second line is not \"topic_id: \" and an id");
+			      "the second line is not of the form \"topic_id: ID\"");
 		} else {
 			kw_uuid_text(id, text);
 			cf_tree_leaf(&inspector->tree, &(struct cf_place){at + n, size - n, false, false}, "topic id",

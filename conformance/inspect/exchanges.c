@@ -166,7 +166,7 @@ static void show_frame(struct show *show, const struct cf_exchange *exchange, co
 	snprintf(text, sizeof text, "packet %" PRIu64 "%s, %s", frame->begin.packet, end, date);
 	cf_tree_open(&inspector->tree, &place, request ? "request" : "response", text);
 	if (frame->missing) {
-		snprintf(text, sizeof text, "%" PRIu64 " bytes are not in the capture, the first of them byte %zu",
+		snprintf(text, sizeof text, "%" PRIu64 " bytes are not in the capture, starting at byte %zu",
 			 frame->missing, frame->bytes.n);
 		cf_tree_leaf(&inspector->tree, &nowhere, "missing", json_integer((json_int_t)frame->missing), text,
 			     false);
@@ -451,8 +451,8 @@ static int judge_choice(const struct show *show, const struct cf_pcap_totals *to
 			       "and none is plaintext Kafka",
 			       totals->tls, totals->connections);
 	if (totals->kafka == 0)
-		return kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections speaks Kafka%s",
-			       totals->connections, filter->port ? "" : "; name the broker's port with --port");
+		return kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections uses the Kafka protocol%s",
+			       totals->connections, filter->port ? "" : "; specify the broker's port with --port");
 	if (filter->connection && show->ntalked == 0)
 		return kt_fail(err, KT_EUNKNOWN, "the capture has no connection %d", filter->connection);
 	if (show->shown == 0 && filter->exchange && !filter->connection && filter->api < 0)

@@ -251,8 +251,9 @@ static json_t *schemas_member(struct writer *writer)
 	    (excerpt->offset >= 0 ||
 	     (kp_census_is_tagged(excerpt->payloads->census) && kp_census_has_outliers(excerpt->payloads->census))))
 		kt_fail(writer->err, KT_EUSAGE,
-			"the batches are valid, and masking would remove a defect in their payloads; give "
-			"--schema-registry, --schemas or --schema, or --no-mask to write the original bytes");
+			"the batches are valid, so the defect may be in their keys or values, which masking would "
+			"overwrite; give --schema-registry, --schemas or --schema, or --no-mask to "
+			"write the original bytes");
 	if (json_array_size(schemas) > 0)
 		return schemas;
 	json_decref(schemas);
@@ -283,7 +284,7 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	json_t *members, *incident;
 
 	if (excerpt->offset >= 0 && !excerpt->found)
-		kt_fail(err, KT_ERANGE, "no batch reaches --offset %lld", (long long)excerpt->offset);
+		kt_fail(err, KT_ERANGE, "--offset %lld is beyond the last batch", (long long)excerpt->offset);
 	else if (excerpt->n == 0 && excerpt->frame_bytes.n == 0)
 		kt_fail(err, KT_ETYPE, "an incident needs a batch or a malformed frame, and the input has neither");
 	if (err->code)
@@ -296,8 +297,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
 	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
 		kt_fail(err, KT_ETYPE,
-			"the incident would not reproduce the defect, which lies outside the bytes it holds; use "
-			"--offset to write it anyway");
+			"the incident would not reproduce the defect, because the defect is outside the batch or frame "
+			"that would be saved; use --offset to write it anyway");
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
 			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",

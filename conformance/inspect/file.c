@@ -215,8 +215,10 @@ static void show_batches(struct cf_inspector *inspector, struct kw_slice bytes, 
 	cf_inspect_set(inspector, &bytes, 0, bytes.n, -1);
 	inspector->was_accepted = false;
 	cf_tree_note(&inspector->tree, "assumed",
-		     inspector->role == KW_STORED ? "stored by a broker; --produced applies the rules for producers"
-						  : "sent by a producer; --stored applies the rules for logs");
+		     inspector->role == KW_STORED ? "stored by a broker; use --produced to validate the batches as "
+						    "producer input"
+						  : "sent by a producer; use --stored to validate the batches as "
+						    "stored log data");
 }
 
 static void show_object(struct cf_inspector *inspector, const struct kw_object *object, bool *ambiguous)

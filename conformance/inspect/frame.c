@@ -426,7 +426,7 @@ static void show_fields(struct frame *frame)
 
 	if (object->guessed)
 		cf_tree_note(&frame->inspector->tree, "assumed",
-			     "guessed from the content; versions %d to %d fit, use --%s to choose",
+			     "guessed from the content; versions %d to %d all match, use --%s to choose",
 			     object->min_version, object->as.version, frame->request ? "request-body" : "response");
 	if (object->as.start != KW_START_BODY)
 		show_part(frame, "header", 0, head);

@@ -79,7 +79,9 @@ static void check_last_offset(struct index *index, const struct cf_batch_place *
 	if (!batch || batch->last != entry->offset)
 		wrong(index, 0, 4, "offset is %" PRId64 ", but no batch ends at that offset", entry->offset);
 	else if (batch->at < (size_t)entry->position)
-		wrong(index, 0, 4, "the batch that ends with offset %" PRId64 " begins at %zu, before position %d",
+		wrong(index, 0, 4, "the batch that ends with offset "
+				   "%" PRId64 " begins at byte %zu, "
+			"before the entry's position %d",
 		      entry->offset, batch->at, entry->position);
 }
 
@@ -103,7 +105,7 @@ static void check_offset(struct index *index)
 		return;
 	batch = cf_segment_at(index->segment, (size_t)entry->position);
 	if (!batch && (size_t)entry->position >= index->segment->end)
-		wrong(index, 4, 4, "position %d is after the last readable batch, which ends at %zu",
+		wrong(index, 4, 4, "position %d is after the last readable batch, which ends at byte %zu",
 		      entry->position, index->segment->end);
 	else if (!batch)
 		wrong(index, 4, 4, "no batch begins at position %d", entry->position);
@@ -149,7 +151,7 @@ static void check_txn(struct index *index)
 		wrong(index, 10, 8, "firstOffset %" PRId64 " is above lastOffset %" PRId64, entry->firstOffset,
 		      entry->offset);
 	if (entry->lastStableOffset > entry->offset && entry->lastStableOffset - 1 > entry->offset)
-		wrong(index, 26, 8, "lastStableOffset %" PRId64 " is beyond the marker at %" PRId64,
+		wrong(index, 26, 8, "lastStableOffset %" PRId64 " is beyond the abort marker at offset %" PRId64,
 		      entry->lastStableOffset, entry->offset);
 	if (index->number > 0 && entry->offset <= index->before.offset)
 		wrong(index, 18, 8, "lastOffset %" PRId64 " does not increase: the previous entry has %" PRId64,

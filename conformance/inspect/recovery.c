@@ -31,7 +31,7 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 		return false;
 	}
 	if (entry.offset < recovery->first_offset) {
-		recovery->effect = "fails, and the broker does not start, at";
+		recovery->effect = "fails and prevents broker startup at";
 		snprintf(recovery->why, sizeof recovery->why,
 			 "offset %" PRId64 " is below the segment's base offset %" PRId64, entry.offset,
 			 recovery->first_offset);

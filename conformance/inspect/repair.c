@@ -23,8 +23,8 @@ struct script {
 enum { MARKER_MAX = 128 };
 
 static const char *const advice[] = {
-	[KW_REMEDY_RESTORE] = "restore the directory from a backup, or have it replicated again if a majority of the "
-			      "controllers has all the data",
+	[KW_REMEDY_RESTORE] = "restore the directory from a backup, or, if a majority of the controllers has all the "
+			      "data, let this controller replicate it from them",
 	[KW_REMEDY_LOG_START] = "remove the partition's line from the checkpoint before Kafka starts; records that "
 				"DeleteRecords removed from a remaining segment become readable again",
 	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "

@@ -229,7 +229,8 @@ static void show_records(struct entry *entry)
 	snprintf(text, sizeof text, "%zu bytes", size);
 	if (codec != KW_NONE) {
 		kw_decompress(codec, batch->p + KW_B_RECORDS, size, KW_INFLATE_MAX, &entry->inflated, NULL);
-		snprintf(text, sizeof text, "%zu bytes of %s, %zu decompressed; positions with ~ refer to those", size,
+		snprintf(text, sizeof text, "%zu bytes of %s, %zu decompressed; ~ marks positions "
+					    "in the decompressed data", size,
 			 codec_text(codec), entry->inflated.n);
 	}
 	cf_tree_open(&entry->inspector->tree, &place, "records", text);
@@ -383,7 +384,9 @@ static void check_order(struct entry *entry, const struct cf_set_position *posit
 			 position->next_offset - 1);
 	else if (overflows(entry, position))
 		snprintf(fault.text, sizeof fault.text,
-			 "%s is %" PRId64 ", but a segment that begins at %" PRId64 " holds only 2^31 offsets", name,
+			 "%s is %" PRId64 ", but a segment that begins at "
+					  "%" PRId64 " can span at most 2^31 "
+				 "offsets", name,
 			 offset, position->base_offset);
 	if (fault.text[0])
 		keep_fault(entry, &fault);

@@ -45,7 +45,8 @@ static void fold_file_faults(struct kw_report *report, json_t *faults)
 			remedy = KW_REMEDY_NONE;
 		} else if (name.type == KW_FILE_SEGMENT && !*name.state) {
 			kw_report_consequence(report, KW_EFFECT_INVALID_RECORDS, -1, -1,
-					      "Kafka will serve invalid records from %s, because their CRC is valid",
+					      "Kafka will serve the invalid records in %s to consumers, because the "
+					      "batch CRC is correct",
 					      file);
 			remedy = KW_REMEDY_SKIP_RECORDS;
 		}

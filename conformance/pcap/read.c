@@ -122,7 +122,8 @@ static int add_packet(struct reader *reader, const struct cf_packet *packet, siz
 		reader->dialogs.begin_us = at.time_us;
 	got = kw_link_name(packet->link) ? kw_packet_read(packet->link, packet->captured.p, packet->captured.n,
 							  packet->length, &segment, &why)
-					 : kt_fail(&why, KT_ETYPE, "link type %d cannot be read", packet->link);
+					 : kt_fail(&why, KT_ETYPE, "the capture's link type "
+						 "%d is not supported", packet->link);
 	if (got < 0 && totals->unread++ == 0)
 		snprintf(totals->unread_text, sizeof totals->unread_text, "packet %llu, which ends at byte %zu: %.150s",
 			 (unsigned long long)at.packet, offset, why.text);

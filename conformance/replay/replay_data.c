@@ -161,7 +161,7 @@ static void send_batch(void *arg, const struct cf_inspector *inspector, struct k
 	} else if (stored && !invalid && (batch.attributes & KW_A_CONTROL || batch.count == 0)) {
 		sender->markers++;
 	} else if (stored && !invalid && batch.count <= batch.lastOffsetDelta) {
-		printf("%s: not sent: no producer can send a compacted batch\n", label);
+		printf("%s: not sent: the batch was compacted, and producers cannot send such batches\n", label);
 		sender->not_sent++;
 	} else if (!sender->err->code) {
 		kw_put(&copy, bytes.p, bytes.n);

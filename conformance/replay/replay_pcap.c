@@ -230,7 +230,7 @@ static enum fate compare(const struct cf_exchange *x, const struct kw_slice *was
 	}
 	kw_arena_init(&arena, 0);
 	if (cf_answer_map(&a, x->api, x->response_version, was) != cf_answer_map(&b, x->api, version, is)) {
-		snprintf(text, size, "either the recorded or the new response, but not both, can be decoded");
+		snprintf(text, size, "only one of the recorded response and the new response can be decoded");
 		fate = DIFFERENT;
 	} else if (errors_differ(&a, &b, text, size)) {
 		fate = DIFFERENT;
@@ -500,7 +500,8 @@ int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, const str
 		 cf_pcap_read(cf_pcap_in_memory(file), &ops, &totals, err) == 0 && totals.packets == 0)
 		kt_fail(err, KT_EUNKNOWN, "contains no packets");
 	else if (err->code == 0 && totals.kafka == 0)
-		kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections speaks Kafka", totals.connections);
+		kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections "
+			"uses the Kafka protocol", totals.connections);
 	if (replay.status)
 		status = replay.status;
 	else if (err->code == 0)

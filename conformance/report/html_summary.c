@@ -161,7 +161,7 @@ static void put_harms(FILE *out, json_t *result)
 		size_t count = cf_harm_count(result, harm);
 
 		fprintf(out, "<span class=\"%s\"><b>%zu</b> %s</span>", count ? "fail" : "none", count,
-			cf_harm_title(harm));
+			cf_harm_label(harm));
 	}
 	fputs("</div>", out);
 }
@@ -296,7 +296,7 @@ static void put_target(FILE *out, const struct column *column)
 	put_note(out, cf_text(target, "note"));
 	put_baseline(out, column);
 	put_causes(out, column, CF_APPLICATIONS);
-	fputs("<h3>All failures by harm</h3>", out);
+	fputs("<h3>All failures by impact</h3>", out);
 	put_harms(out, result);
 	for (enum cf_section section = CF_VALIDATION; section < CF_NSECTIONS; section++)
 		put_causes(out, column, section);

@@ -85,7 +85,7 @@ static void put_baseline(FILE *out, json_t *result)
 static void put_harms(FILE *out, json_t *result)
 {
 	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
-		fprintf(out, "%s%zu %s", harm ? ", " : "", cf_harm_count(result, harm), cf_harm_title(harm));
+		fprintf(out, "%s%zu %s", harm ? ", " : "", cf_harm_count(result, harm), cf_harm_label(harm));
 	fputs(".\n\n", out);
 }
 

@@ -16,6 +16,11 @@ const char *cf_harm_title(enum cf_harm harm)
 	return titles[harm];
 }
 
+const char *cf_harm_label(enum cf_harm harm)
+{
+	return harm == CF_DIFFERENT ? "returned an unexpected error code or field value" : cf_harm_title(harm);
+}
+
 int cf_harm_rank(enum cf_harm harm)
 {
 	static const int ranks[] = {[CF_CRASHED] = 0,	       [CF_LOST_DATA] = 1, [CF_REJECTED_VALID] = 2,
@@ -290,7 +295,7 @@ json_t *cf_remarks(json_t *result)
 		json_array_append_new(remarks, json_sprintf("applied the profile of known differences for this Kafka "
 							    "release: %s",
 							    cf_text(target, "releaseProfile")));
-	add_remark(remarks, result, "retriedAfter", "retriedAfter", "repeated after a retriable error:");
+	add_remark(remarks, result, "retriedAfter", "retriedAfter", "cases retried after a retriable error:");
 	add_remark(remarks, result, "leftBehind", "leftBehind", "test resources not deleted after case");
 	add_remark(remarks, result, "unrestored", "leftBehind", "CLUSTER CHANGE NOT REVERTED after case");
 	if (cf_flag(target, "keepsTopics"))

@@ -8,6 +8,7 @@
 enum cf_harm { CF_CRASHED, CF_ACCEPTED_INVALID, CF_LOST_DATA, CF_REJECTED_VALID, CF_DIFFERENT, CF_HARM_NONE };
 
 const char *cf_harm_title(enum cf_harm harm);
+const char *cf_harm_label(enum cf_harm harm); /* for display; the title is the value in JSON */
 /* Classifies a row by the first difference of its decisive step. */
 /* The order of causes: valid requests that go wrong come before invalid ones that are accepted. */
 int cf_harm_rank(enum cf_harm harm);

@@ -81,7 +81,7 @@ static void print_harm(FILE *out, json_t *result, enum cf_harm harm, bool color)
 {
 	size_t count = cf_harm_count(result, harm);
 
-	fprintf(out, color && count ? "\033[1;31m%5zu  %s\033[m\n" : "%5zu  %s\n", count, cf_harm_title(harm));
+	fprintf(out, color && count ? "\033[1;31m%5zu  %s\033[m\n" : "%5zu  %s\n", count, cf_harm_label(harm));
 }
 
 static void print_table_take(FILE *out, const char *title, json_t *families)
@@ -132,7 +132,7 @@ static void print_section(FILE *out, json_t *result, enum cf_section section, bo
 	json_decref(causes);
 	if (section != CF_VALIDATION)
 		return;
-	fputs("\nAll failures by harm:\n", out);
+	fputs("\nAll failures by impact:\n", out);
 	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
 		print_harm(out, result, harm, color);
 	print_table_take(out, "requirements", cf_count_by_origin(result));
@@ -175,7 +175,7 @@ static void print_untested(FILE *out, json_t *result)
 		put(out, ": ", cf_text(entry, "reason"), "\n");
 	}
 	if (rest)
-		fprintf(out, "and %lld more for other reasons\n", rest);
+		fprintf(out, "and %lld more not tested for other reasons\n", rest);
 	json_decref(reasons);
 }
 

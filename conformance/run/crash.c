@@ -52,7 +52,7 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 	if (*cf_text(step, "api"))
 		snprintf(after, size, ", after %s %lld", cf_text(step, "api"), cf_integer(step, "version", 0));
 	else if (step)
-		snprintf(after, size, ", after bytes that are not a known request");
+		snprintf(after, size, ", after receiving bytes that are not a recognized request");
 	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s", when, after);
 	set_verdict(row, CF_FAIL, reason);
 	json_object_set_new(row, "crashed", json_true());
@@ -98,7 +98,7 @@ json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size)
 	if (trail->request.n == 0 || (!trail->refused && cf_target_is_alive(trail->target)))
 		return NULL;
 	json_t *row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:[], s:o}", "id", CF_SETUP ".target", "family",
-				CF_SETUP, "title", "The broker survives the requests that prepare a run", "level",
+				CF_SETUP, "title", "The broker stays up during the set-up requests of a run", "level",
 				"must", "alternative", "", "ms", 0, "steps", CF_LAST_REQUEST, cf_trail_request(trail));
 
 	convict(row, "set-up", after, sizeof after);

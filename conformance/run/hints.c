@@ -99,8 +99,8 @@ void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, con
 	size_t timestamps = count_failures(rows, NULL, "got INVALID_TIMESTAMP (32)");
 
 	if (timestamps >= CLOCK_FAILURES)
-		fprintf(out, "%zu cases failed with INVALID_TIMESTAMP: do the clocks of this machine and of the "
-			"broker agree?\n", timestamps);
+		fprintf(out, "%zu cases failed with INVALID_TIMESTAMP: check that the clocks of this machine and the "
+			     "broker are in sync\n", timestamps);
 	if (failures)
 		hint_profile(out, rows, data, failures);
 	hint_capabilities(out, rows, target);

@@ -143,7 +143,7 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct cf_judgement j;
 
 	if (cf_step_ask(run, step, out, &err) == 0 && run->skipped)
-		return judgement(CF_PASS, "step skipped: the earlier steps left a state in which it cannot run");
+		return judgement(CF_PASS, "step skipped: its preconditions are not met after the earlier steps");
 	if (err.code == KT_OK)
 		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
 									    : judge_success(out);
@@ -414,8 +414,8 @@ static struct cf_judgement allow_for_hidden_settings(const struct cf_run *run, s
 	for (size_t i = 0; j.verdict == CF_FAIL && run->target->settings_denied && i < cas->nneeds; i++) {
 		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
 			continue;
-		snprintf(why, sizeof why, "missing ACL: DescribeConfigs on Cluster; without it %s cannot be read, and "
-					  "its value could explain the unexpected result",
+		snprintf(why, sizeof why, "missing ACL: DescribeConfigs on Cluster; the broker config %s cannot be "
+					  "read, and its value could explain the unexpected result",
 			 need.name);
 		return judgement(CF_UNSUPPORTED, why);
 	}

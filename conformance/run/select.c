@@ -151,7 +151,7 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 	for (enum turn turn = RECORDS; turn < TURNS; turn++)
 		chosen += add_cases(suite, profile, selection, items, turn);
 	if (chosen == 0 && selection->origin)
-		return kt_fail(err, KT_EUSAGE, "no selected case has the origin %s", selection->origin);
+		return kt_fail(err, KT_EUSAGE, "no selected case matches --origin %s", selection->origin);
 	if (chosen == 0 && !selection->rerun)
 		return kt_fail(err, KT_EUSAGE, "no case is selected: the selection has only invariants, which are "
 					       "checked during other cases and cannot run alone");

@@ -101,7 +101,11 @@ static int find_span(struct cf_scan *scan, int32_t partition, struct kt_err *err
 	if (scan->group && !span->committed && span->first < span->end)
 		cf_scan_report_note(scan->report,
 				    "group '%s' has %s partition %d, so the partition is read from its start",
-				    scan->group, span->start < 0 ? "no committed offset for" : "an offset outside of",
+				    scan->group,
+				    span->start < 0 ? "no committed offset "
+						      "for"
+						    : "an out-of-range "
+						      "committed offset for",
 				    (int)partition);
 	else if (span->start > high_watermark && !scan->group)
 		cf_scan_report_note(scan->report, "partition %d ends at offset %" PRId64 ", before --from",
@@ -275,9 +279,8 @@ static void note_format_change(struct cf_scan *scan)
 	if (later)
 		cf_scan_report_note(scan->report,
 				    "the first record values %s, but most values are %s, starting at partition %d, "
-				    "offset %" PRId64
-				    "; if the first format is the intended format, the later records are the "
-				    "invalid records",
+				    "offset %" PRId64 "; if the earlier format is the intended one, the later "
+				    "records are invalid instead",
 				    first->tagged ? "have a schema id" : "are JSON", kp_shape_names[later->shape],
 				    (int)later->partition, later->offset);
 }
@@ -301,8 +304,8 @@ static void compare_formats(struct cf_scan *scan)
 			read_all(scan, CHECK);
 		}
 	}
-	cf_scan_report_note(scan->report, "no schemas were given, so records were only compared with the topic's usual "
-					  "format; see --schema-registry, --schemas and --schema");
+	cf_scan_report_note(scan->report, "no schemas were given, so records were only compared with the most common "
+					  "format in the topic; see --schema-registry, --schemas and --schema");
 }
 
 static void note_caveats(struct cf_scan *scan)
@@ -329,7 +332,7 @@ void cf_scan_run(struct cf_scan *scan)
 	if (scan->group && !scan->group_known) {
 		cf_scan_report_note(scan->report,
 				    "no command to skip records is shown, because group '%s' has no "
-				    "offsets for this topic; check its name",
+				    "offsets for this topic; check the group name",
 				    scan->group);
 		scan->report->group.name = NULL;
 	}

@@ -178,7 +178,8 @@ static int read_levels(struct cf_case *cas, struct kt_obj *obj)
 	if (!kt_obj_array(obj, "levels", &arr))
 		return obj->err->code;
 	if (arr.n != 2)
-		return kt_obj_fail(obj, "levels", KT_EUSAGE, "must be [lowest, highest] metadata.version level");
+		return kt_obj_fail(obj, "levels", KT_EUSAGE, "must be a range of "
+							     "metadata.version levels, [lowest, highest]");
 	if (kt_arr_int(&arr, 1, 32767, &cas->min_level))
 		kt_arr_int(&arr, cas->min_level, 32767, &cas->max_level);
 	return obj->err->code;

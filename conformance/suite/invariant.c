@@ -140,8 +140,9 @@ static void check_watermarks(const struct cf_sent_request *request, json_t *part
 	(void)request;
 	/* Kafka's stable offset can lag behind a log start that DeleteRecords has just moved. */
 	REQUIRE(!succeeded(partition) || (start >= 0 && start <= high && stable >= 0 && stable <= high),
-		"logStartOffset %lld, lastStableOffset %lld and highWatermark %lld are not in order", start, stable,
-		high);
+		"logStartOffset %lld, lastStableOffset %lld and highWatermark %lld are "
+		"not in ascending order",
+		start, stable, high);
 }
 
 static void check_record_set(struct kw_set *set, json_int_t end, struct kt_err *why)
@@ -155,7 +156,10 @@ static void check_record_set(struct kw_set *set, json_int_t end, struct kt_err *
 		json_int_t offset = entry.offset;
 
 		REQUIRE(offset >= next, "the batch at offset %lld begins before offset %lld", offset, next);
-		REQUIRE(offset < end, "the batch at offset %lld is beyond the readable end, %lld", offset, end);
+		REQUIRE(offset < end,
+			"the batch at offset %lld is beyond the high watermark or "
+			"last stable offset, %lld",
+			offset, end);
 		next = entry.magic == 2 && kw_batch_parse(entry.p, entry.size, &batch, NULL) == 0
 			       ? kw_next_offset(&batch)
 			       : kw_wrap_add(offset, 1);
@@ -183,7 +187,9 @@ static void check_offset(const struct cf_sent_request *request, json_t *partitio
 
 	(void)request;
 	REQUIRE(!succeeded(partition) || offset >= 0 || (offset == -1 && timestamp == -1),
-		"offset %lld has timestamp %lld", offset, timestamp);
+		"the lookup succeeded, but returned the invalid pair of offset "
+		"%lld and timestamp %lld",
+		offset, timestamp);
 }
 
 static void check_brokers(const struct cf_sent_request *request, json_t *response, struct kt_err *why)
@@ -209,7 +215,10 @@ static void check_partitions(const struct cf_sent_request *request, json_t *topi
 		json_int_t index = cf_integer(partition, "partitionIndex", 0);
 		json_t *replicas = json_object_get(partition, "replicaNodes");
 
-		REQUIRE((size_t)index < json_array_size(partitions), "partition %lld leaves a gap", index);
+		REQUIRE((size_t)index < json_array_size(partitions),
+			"the partition indexes are not consecutive: %lld "
+			"is out of range",
+			index);
 		REQUIRE(!succeeded(partition) || cf_contains(replicas, json_object_get(partition, "leaderId")),
 			"the leader of partition %lld is not a replica", index);
 		require_subset(json_object_get(partition, "isrNodes"), replicas, "is in the ISR but not a replica",
@@ -234,16 +243,20 @@ const struct cf_invariant cf_invariants[] = {
 	{"invariants.throttle", "Throttle time is not negative", ANY_API, "", check_throttle},
 	{"invariants.produce", "A successful write has an offset and no record errors", KW_API_Produce,
 	 "responses.partitionResponses", check_produce},
-	{"invariants.watermarks", "The log start offset and last stable offset are from 0 to the high watermark",
+	{"invariants.watermarks", "The log start offset and last stable offset lie between 0 and the high watermark",
 	 KW_API_Fetch, "responses.partitions", check_watermarks},
-	{"invariants.batches", "Fetched batches have valid CRCs and rising offsets below the readable end",
+	{"invariants.batches",
+	 "Fetched batches have valid CRCs and increasing offsets below the high watermark or "
+	 "last stable offset",
 	 KW_API_Fetch, "responses.partitions", check_batches},
 	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
 	 "topics.partitions", check_offset},
-	{"invariants.brokers", "Broker ids are unique and include the controller id", KW_API_Metadata, "",
+	{"invariants.brokers", "Broker ids in Metadata are unique and include the controller id", KW_API_Metadata, "",
 	 check_brokers},
-	{"invariants.partitions", "Partitions are numbered from 0; leader and ISR are replicas", KW_API_Metadata,
-	 "topics", check_partitions},
+	{"invariants.partitions",
+	 "Partitions are numbered from 0, and the leader and ISR members "
+	 "are among the replicas",
+	 KW_API_Metadata, "topics", check_partitions},
 	{"invariants.configs", "Config names are unique and sensitive values are withheld", KW_API_DescribeConfigs,
 	 "results", check_configs},
 	{0},

@@ -320,7 +320,8 @@ static void check_steps(struct lint *lint)
 		check_requests(lint, step);
 		if (disturbs(step) && !cas->exclusive)
 			find(lint, cas->file,
-			     "%s: affects other cases, so the case must be exclusive", step->path);
+			     "%s: affects other cases, so the case must be marked \"exclusive\" to run "
+			     "alone", step->path);
 	}
 }
 

@@ -173,8 +173,8 @@ size_t cf_mutant_book_lint(const struct cf_mutant_book *book, const struct cf_su
 			continue;
 		if (cf_mutant_lists(none, instance))
 			snprintf(text, sizeof text,
-				 "a mutant now makes case %s fail: remove the case from mutants/none.json, the list of "
-				 "cases without a mutant", instance->id);
+				 "a mutant now makes case %s fail: remove the case from mutants/none.json, which lists "
+				 "the cases that no mutant makes fail", instance->id);
 		else
 			snprintf(text, sizeof text, "no mutant (deliberate fakebroker bug) makes case %s fail",
 				 instance->id);

@@ -119,7 +119,7 @@ static int read_prefix(struct kt_obj *obj, const char **prefix)
 {
 	if (kt_obj_str(obj, "topicPrefix", prefix) && !cf_prefix_is_valid(*prefix))
 		return kt_obj_fail(obj, "topicPrefix", KT_ERANGE,
-				   "must be at most %d characters that are valid in a topic name", PREFIX_MAX);
+				   "must have at most %d characters, all of them valid in a topic name", PREFIX_MAX);
 	return obj->err->code;
 }
 

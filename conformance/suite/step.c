@@ -220,7 +220,8 @@ static const struct cf_verb *find_verb(const struct cf_verb *verbs, struct kt_ob
 			continue;
 		if (found) {
 			kt_obj_fail(obj, verb->name, KT_EUSAGE,
-				    "a step can have only one verb, and this step already has \"%s\"", found->name);
+				    "a step can have only one verb (action), and this step already has "
+				    "\"%s\"", found->name);
 			return NULL;
 		}
 		found = verb;

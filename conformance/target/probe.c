@@ -168,7 +168,7 @@ static void find_controller(struct cf_target *target)
 	} else if (!take_listener(target, quorum, &err)) {
 		found(target, CF_CAN_CONTROLLER, false, "%s", err.text);
 	} else {
-		found(target, CF_CAN_CONTROLLER, true, "DescribeQuorum names node %d at %s", target->controller_id,
+		found(target, CF_CAN_CONTROLLER, true, "DescribeQuorum reports node %d at %s", target->controller_id,
 		      kt_address(why, sizeof why, target->controller_host, target->controller_port));
 	}
 	json_decref(quorum);
@@ -194,8 +194,8 @@ static void probe_registration(struct cf_target *target)
 		found(target, CF_CAN_STATIC_CONFIGS, false, "the profile sets staticConfigs to false");
 	else if (!target->profile->registration.nfields)
 		found(target, CF_CAN_STATIC_CONFIGS, true,
-		      "the controller lists BrokerRegistration %d to %d; kassay's wire format for static configs "
-		      "is assumed", min, max);
+		      "the controller lists BrokerRegistration %d to %d; assuming that it encodes "
+		      "static configs as kassay does", min, max);
 }
 
 /* Behind a port mapping, the advertised address may be that of another cluster's controller. */
@@ -231,7 +231,8 @@ static void probe_controller(struct cf_target *target)
 	if (ask_versions(&link, &target->controller_apis, &err))
 		found(target, CF_CAN_CONTROLLER, false, "%s does not respond to ApiVersions: %s%s",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text,
-		      err.code == KT_EPEER ? " (controller.security.protocol sets it for controllers)" : "");
+		      err.code == KT_EPEER ? " (if the controller uses a different security protocol, set "
+					     "controller.security.protocol)" : "");
 	else if (is_foreign_controller(target, &link))
 		found(target, CF_CAN_CONTROLLER, false, "%s is the controller of another cluster",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port));
@@ -257,7 +258,7 @@ static json_t *broker_config(json_t *described, const char *name)
 static void lists_config(struct cf_target *target, enum cf_capability capability, json_t *described, const char *name)
 {
 	if (!name)
-		found(target, capability, false, "the profile names no config for this capability");
+		found(target, capability, false, "the profile does not specify which config indicates this capability");
 	else if (!broker_config(described, name))
 		found(target, capability, false,
 		      "DescribeConfigs of broker %d does not list %s", target->broker_id, name);
@@ -280,7 +281,7 @@ static void find_observations(struct cf_target *target, json_t *described)
 		found(target, CF_CAN_OBSERVATIONS, true, "the profile names %s", given);
 	} else if (!own) {
 		found(target, CF_CAN_OBSERVATIONS, false,
-		      "the profile names no observation file, and DescribeConfigs of broker %d does not list %s",
+		      "the profile specifies no observation file, and DescribeConfigs of broker %d does not list %s",
 		      target->broker_id,
 		      config);
 	} else if (access(dir, R_OK | X_OK) != 0) {
@@ -376,7 +377,7 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 	bool listed = name && broker_config(described, name);
 
 	if (!name)
-		found(target, capability, false, "the profile names no config for this capability");
+		found(target, capability, false, "the profile does not specify which config indicates this capability");
 	else if (described)
 		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
 		      listed ? "lists" : "does not list", name);

@@ -72,7 +72,7 @@ static void faults_of_steps(void **state)
 	check_step("{\"probe\": {}, \"capture\": {\"id\": \"topics[banana]\"}}", "$.steps[1].capture.id",
 		   "invalid path \"topics[banana]\": expected [INDEX] or [MEMBER=VALUE] at \"[banana]\"");
 	check_step("{\"probe\": {}, \"level\": {\"to\": 3}}", "$.steps[1].level",
-		   "a step can have only one verb, and this step already has \"probe\"");
+		   "a step can have only one verb (action), and this step already has \"probe\"");
 	check_step("{\"produce\": {\"topic\": \"$t\", \"batches\": []}}", "$.steps[1]", "\"produce\" needs \"expect\"");
 	check_step("{\"produce\": {\"topic\": 7, \"batches\": []}, \"expect\": {}}", "$.steps[1].produce.topic",
 		   "must be a string");
@@ -101,7 +101,7 @@ static void faults_of_blocks(void **state)
 	check_step("{\"repeat\": 2, \"oneOf\": []}", "$.steps[1]",
 		   "a block needs \"steps\" or \"oneOf\" with at least one step");
 	check_step("{\"oneOf\": [{\"probe\": {}}, {\"probe\": {}}]}", "$.steps[1].repeat",
-		   "must be at least 2, the number of choices");
+		   "must not be less than the number of choices, which is 2");
 	check_step("{\"repeat\": 2, \"oneOf\": [{\"probe\": {}}, {\"prbe\": {}}]}", "$.steps[1].oneOf[1].prbe",
 		   "unknown verb \"prbe\"; did you mean \"probe\"?");
 	check_step("{\"draw\": {\"p\": []}, " STEPS "}", "$.steps[1].draw.p", "needs at least one value");

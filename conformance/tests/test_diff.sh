@@ -10,12 +10,12 @@ start --port 0 || exit 1
 b=$bootstrap
 
 expect 0 'two that are alike' diff_brokers --a "$a" --b "$b" --seed 1 --count 400
-says '^400 requests of seed 1: 0 different'
+says '^400 requests sent \(seed 1\), differences found: 0'
 curl -s -o "$dir/rule" -X PUT "$control/v1/rules/bent" \
 	-d '{"match": {"api": "Produce", "version": 8}, "action": {"error": "KAFKA_STORAGE_ERROR"}}'
 expect 1 'one that is bent' diff_brokers --a "$a" --b "$b" --seed 1 --count 60 --out "$dir/out"
 says '"errorCode":56'
-says '^60 requests of seed 1: [0-9]+ different'
+says '^60 requests sent \(seed 1\), differences found: [0-9]+'
 case=$(find "$dir/out" -name '*.json' | sort | head -1)
 got=$(jq -c '.steps[0].send | [.version, (.body.topicData[0].partitionData | length)]' "$case")
 if [ "$got" = '[8,1]' ]; then ok 'the smallest request is written as a case'; else bad "the case has $got"; fi

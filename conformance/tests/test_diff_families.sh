@@ -9,7 +9,7 @@ quick=(--port 0 --set group.initial.rebalance.delay.ms=0)
 start "${quick[@]}" --nodes 3 --set offset.metadata.max.bytes=2 --set log.cleanup.policy=compact || exit 1
 for family in configs fetch groups transactions; do
 	expect 0 "$family on three correct brokers with unusual settings" diff_broker --family $family --count 6
-	says '^6 sequences of seed 1, [1-9][0-9]+ steps: 0 different$'
+	says '^6 request sequences run \(seed 1, [1-9][0-9]+ steps\), differences found: 0$'
 done
 first=$(tail -1 "$dir/log")
 expect 0 'another number of jobs' diff_broker --family transactions --count 6 --jobs 2
@@ -42,6 +42,6 @@ finds() {
 finds configs configs.numbers-read-only 'rejected valid data'
 finds fetch fetch.delete-all-refused 'rejected valid data'
 finds groups groups.assignment-lost 'lost or changed data'
-finds transactions transactions.init-keeps-epoch 'different code or field'
+finds transactions transactions.init-keeps-epoch 'returned an unexpected error code or field value'
 
 finish

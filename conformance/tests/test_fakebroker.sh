@@ -197,7 +197,7 @@ hint='^The fakebroker .*demo.json \(mv-config, mv-topic-config, mv-synonym\), --
 says "$hint"'--set observer.*=FILE \(observations\)$'
 curl -sX POST "$control/v1/clock" -d '{"advance": -86400000}' >/dev/null
 expect 1 'a clock that is a day behind' run --only 'records.codec.*' --skip 'sanity.*'
-says '^[0-9]+ cases failed with INVALID_TIMESTAMP: do the clocks of this machine and of the broker agree\?$'
+says '^[0-9]+ cases failed with INVALID_TIMESTAMP: check that the clocks of this machine and the broker are in sync$'
 stop "$pid"
 start --port 0 --controller-port 0 --release 3.9 || exit 1
 at=$bootstrap

@@ -69,7 +69,7 @@ echo mine | tee "$out"/{junit.xml,summary.md,report.html,result.json,failures/a/
 expect 3 "a directory with another program's reports" "$c" run -b 127.0.0.1:1 "${all[@]}"
 equal 'keeps them' "$(find "$out" -type f | wc -l)" 6
 expect 3 'a capture that fails' "$c" capture -b 127.0.0.1:1 --topic t --to-end --out "$out/summary.md"
-says 'nothing was captured; .*summary.md still has its earlier content'
+says 'nothing was captured; .*summary.md was left unchanged'
 rm -r "$out"
 
 small_disk() { (trap '' XFSZ && ulimit -f 8 && exec "$c" "$@"); }

@@ -117,7 +117,7 @@ says 'first byte 12 of 0+\.index, entry 1: no batch begins at position 547$'
 fresh
 put $old.index 11 '\05'
 expect 1 'an offset in front of the position' inspect --brief "$orders/$old.log"
-says 'first byte 8 of 0+\.index, entry 1: the batch that ends with offset 5 begins at 455, before position 546$'
+says 'first byte 8 of 0+\.index, entry 1: the batch that ends with offset 5 begins at byte 455, before .* position 546$'
 fresh
 put $old.index 91 '\062'
 expect 1 'an offset that the segment has not' inspect --brief "$orders/$old.log"
@@ -125,7 +125,7 @@ says 'first byte 88 of 0+\.index, entry 11: offset is 50, but no batch ends at t
 fresh
 put $old.index 88 '\00\00\00\044\00\00\017\0377'
 expect 1 'a position behind the end' inspect --brief "$orders/$old.log"
-says 'entry 11: position 4095 is after the last readable batch, which ends at 3318$'
+says 'entry 11: position 4095 is after the last readable batch, which ends at byte 3318$'
 fresh
 put $old.index 8 '\00\00\00\00\00\00\00\00'
 expect 1 'zeros in front of other entries' inspect "$orders/$old.index"
@@ -185,7 +185,7 @@ says 'log recovery +truncates the segment at byte 465 \(batch 5\): Record size 0
 fresh
 put $active.log 100 '\05'
 expect 1 'an offset in front of the segment' inspect --brief "$orders/$active.log"
-says 'log recovery +fails, and the broker does not start, at byte 93 \(batch 1\): offset 5 is below'
+says 'log recovery +fails and prevents broker startup at byte 93 \(batch 1\): offset 5 is below'
 fresh
 put $active.log 109 '\07'
 expect 1 'a magic that Kafka does not have' inspect --brief "$orders/$active.log"
@@ -214,7 +214,7 @@ says 'metrics changed +BytesRejectedPerSec \+521$'
 expect 0 'of a segment too, in the words of its topic' inspect --release 4.4 --topic-config cleanup.policy=compact \
 	"$orders/$old.log"
 says 'Clients are not allowed to write control records in topic partition orders-0$'
-says 'epoch and sequence that match .*otherwise error 45, 47, and 48 outside of a transaction'
+says 'epoch and sequence that match .*otherwise Kafka returns error code 45 or 47, or 48 if no transaction is open'
 says 'Produce 13, with baseOffset 0'
 cat >"$dir/old.json" <<-'X'
 	{"batches": [{"magic": 1, "records": [{"key": "k", "value": "v", "timestamp": 1}]}]}

@@ -104,7 +104,7 @@ static void some_of_it(void **state)
 	assert_string_equal(err.text, "no request in the capture matches the given filters");
 	err = (struct kt_err){0};
 	assert_int_equal(show(&(struct cf_pcap_filter){.api = -1, .port = 77}, false, &inspector, &err), KT_EUNKNOWN);
-	assert_string_equal(err.text, "none of its 3 connections speaks Kafka");
+	assert_string_equal(err.text, "none of its 3 connections uses the Kafka protocol");
 }
 
 static void shown_as_json(void **state)

@@ -12,7 +12,7 @@ run() { "$c" run --bootstrap-server "$at" --seed 1 "$@"; }
 # ---- text that is none, and text that is cut ----
 
 expect 2 'a name that is no text' run --only 'records.crc.mismatch@v9' --name $'caf\xe9'
-says '^conformance run: --name: is not UTF-8$'
+says '^conformance run: --name: the name is not valid UTF-8$'
 expect 2 'nor a glob' run --only $'records.crc.[!\xff]*'
 says '^conformance run: --only "records.crc.\[!\?\]\*" is not UTF-8$'
 mkdir "$dir/caf"$'\xe9'
@@ -127,7 +127,7 @@ done
 for prefix in "$policy" "$(printf 'x%.0s' {1..61})"; do
 	echo "{\"topicPrefix\": \"$prefix\"}" >"$dir/bad.json"
 	expect 2 "a profile's topicPrefix" run --profile "$dir/bad.json" --only 'sanity.*'
-	says '/bad.json:1: \$.topicPrefix: must be at most 60 characters that are valid in a topic name$'
+	says '/bad.json:1: \$.topicPrefix: must have at most 60 characters, all of them valid in a topic name$'
 done
 echo '{"controller": "[::1]:1"}' >"$dir/gone.json"
 expect 0 'a controller that is not there' "$c" probe -b "$at" --profile "$dir/gone.json"

@@ -26,7 +26,7 @@ says '^validators: proposal +[0-9]+ +0 +0 +0 +0 +0$'
 expect 0 'a valid static value' run --strict --only mvconfig.default --only mvconfig.alter.delete \
 	--only mvconfig.alter.validate-only
 expect 2 '--origin selects' run --origin proposal --only validators.failing
-says 'no selected case has the origin proposal'
+says 'no selected case matches --origin proposal'
 
 cat >"$dir/restart" <<-'SCRIPT'
 	#!/bin/bash

@@ -90,7 +90,7 @@ static void faults_say_where(void **state)
 		    "variable $topc is not set; did you mean $topic?");
 	check_fault("\"$zzzzzzzz\"", KT_EUNKNOWN, "", "variable $zzzzzzzz is not set");
 	check_fault("{\"a\":\"topic:$topic\"}", KT_ESYNTAX, "a", "inside a string, write the variable as ${topic}");
-	check_fault("\"x${topic\"", KT_ESYNTAX, "", "\"${\" needs a name and \"}\"");
+	check_fault("\"x${topic\"", KT_ESYNTAX, "", "\"${\" must be followed by a variable name and \"}\"");
 }
 
 static int note(void *arg, const char *name)

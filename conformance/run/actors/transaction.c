@@ -159,8 +159,8 @@ static void succeed(struct cf_call *call, json_int_t id, json_int_t epoch)
 		if (other->id == id && !same)
 			cf_call_violation(call, "InitProducerId gave two unrelated producers the same producer id");
 		else if (other->id == id && epoch <= other->epoch)
-			cf_call_violation(call,
-					  "InitProducerId did not raise the epoch, so the old producer is not fenced");
+			cf_call_violation(call, "InitProducerId did not bump the producer epoch, so the old "
+						"producer is not fenced");
 		if (same && other->transaction)
 			json_object_set_new(other->transaction, "state", json_string("aborted"));
 	}
