@@ -54,7 +54,7 @@ int kv_required_header_create(const struct kassay_host *host, void **instance, s
 	for (name = self->names; (rc = kv_list_next(&list, name, room)) > 0 && *name; name += strlen(name) + 1)
 		;
 	if (rc != 0) {
-		snprintf(why->text, why->size, "option name has an empty entry");
+		snprintf(why->text, why->size, "option 'name' contains an empty header name");
 		free(self);
 		return -1;
 	}
@@ -167,7 +167,7 @@ int kv_header_pattern_create(const struct kassay_host *host, void **instance, st
 	memcpy(self->names, names, strlen(names) + 1);
 	snprintf(self->pattern, sizeof self->pattern, "%s", pattern);
 	if (kt_java_pattern_init(&self->regex, pattern, KT_REGEX_FOUND, &err) < 0) {
-		snprintf(why->text, why->size, "option pattern is '%s': %s", pattern, err.text);
+		snprintf(why->text, why->size, "option 'pattern' has the invalid value '%s': %s", pattern, err.text);
 		free(self);
 		return -1;
 	}

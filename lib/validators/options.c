@@ -40,9 +40,9 @@ size_t kv_list_entries(const char *list)
 static int bad(struct kassay_text *why, const char *name, const char *value, const char *wanted)
 {
 	if (value)
-		snprintf(why->text, why->size, "option %s is '%s', but must be %s", name, value, wanted);
+		snprintf(why->text, why->size, "option '%s' is '%s', but must be %s", name, value, wanted);
 	else
-		snprintf(why->text, why->size, "option %s is not set: it must be %s", name, wanted);
+		snprintf(why->text, why->size, "option '%s' is not set: it must be %s", name, wanted);
 	return -1;
 }
 

@@ -47,7 +47,7 @@ int kv_avro_schema_create(const struct kassay_host *host, void **instance, struc
 	self->parts = parts;
 	for (int rc; !err.code && (rc = kv_list_next(&list, file, sizeof file)) != 0;) {
 		if (rc < 0 || !*file)
-			kt_fail(&err, KT_EUSAGE, "option schemas has an entry that is %s",
+			kt_fail(&err, KT_EUSAGE, "option 'schemas' has an entry that is %s",
 				rc < 0 ? "too long" : "empty");
 		else
 			self->schemas[self->n++] = kp_schema_read(file, KP_AVRO, files_of(host), &err);
@@ -158,7 +158,7 @@ int kv_schema_id_create(const struct kassay_host *host, void **instance, struct 
 		return -1;
 	self->parts = parts;
 	if (!list && !file && !guids)
-		kt_fail(&err, KT_EUSAGE, "one of the options ids, ids.file and guids must be set");
+		kt_fail(&err, KT_EUSAGE, "one of the options 'ids', 'ids.file' and 'guids' must be set");
 	add_list(self, list, false, &err);
 	add_list(self, guids, true, &err);
 	if (file && !err.code)
@@ -217,17 +217,17 @@ struct payload_check {
 
 const struct kassay_option kv_payload_schema_options[] = {
 	{"schemas", "",
-	 "the schemas: a folder of files named ID.avsc, ID.proto or ID.json, a file of ID = FILE lines, "
-	 "or an incident file"},
+	 "where to read schemas from: a directory of files named ID.avsc, ID.proto or ID.json; an index file with "
+	 "lines of the form ID = FILE; or an incident file"},
 	{"registry", "", "the URL of a schema registry, for the schema ids that the option `schemas` does not define"},
 	{"registry.config.file", "",
 	 "a file with the registry's credentials and TLS settings, as Confluent client properties"},
 	{"registry.timeout.ms", "5000", "the timeout of one schema registry lookup, in milliseconds"},
 	{"subject.strategy", "any",
-	 "the subject naming strategy that a schema id from the registry must satisfy: topic, record, topic-record, "
-	 "any of these, or none"},
+	 "the subject name strategy under which a record's schema must be registered: 'topic', 'record', "
+	 "'topic-record', 'any' (any of the three) or 'none' (no check)"},
 	{"schema.file", "",
-	 "a single schema for data that carries no schema id; replaces the options schemas and registry"},
+	 "a schema file for data that carries no schema id; use it instead of the options 'schemas' and 'registry'"},
 	{"protobuf.message", "", "the Protobuf message type in schema.file to validate against (default: the first)"},
 	{"protobuf.strict", "false", "true: reject unknown Protobuf fields and wrong wire types"},
 	{"avro.logical.types", "true",
@@ -248,7 +248,8 @@ static int open_catalog(struct kp_catalog *catalog, const struct kassay_host *ho
 
 	if (!file == (!schemas && !registry.urls))
 		return kt_fail(err, KT_EUSAGE,
-			       "set either schema.file, or one or both of the options schemas and registry");
+			       "set either the option 'schema.file', or one or both of the options 'schemas' and "
+			       "'registry'");
 	if (file)
 		catalog->folder.untagged = kp_schema_read(file, KP_FORMATS, registry.files, err);
 	if (schemas)
@@ -258,7 +259,8 @@ static int open_catalog(struct kp_catalog *catalog, const struct kassay_host *ho
 	catalog->strict |= catalog->folder.strict;
 	if (catalog->folder.untagged && !err->code)
 		return kp_catalog_use_untagged(catalog, message ? message : catalog->folder.message, err);
-	return message ? kt_fail(err, KT_EUSAGE, "option protobuf.message needs schema.file") : err->code;
+	return message ? kt_fail(err, KT_EUSAGE, "option 'protobuf.message' requires the option 'schema.file'")
+		       : err->code;
 }
 
 int kv_payload_schema_create(const struct kassay_host *host, void **instance, struct kassay_text *why)

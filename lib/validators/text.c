@@ -36,7 +36,7 @@ int kv_key_pattern_create(const struct kassay_host *host, void **instance, struc
 	self->nulls = nulls;
 	snprintf(self->pattern, sizeof self->pattern, "%s", pattern);
 	if (kt_java_pattern_init(&self->regex, pattern, KT_REGEX_FOUND, &err) < 0) {
-		snprintf(why->text, why->size, "option pattern is '%s': %s", pattern, err.text);
+		snprintf(why->text, why->size, "option 'pattern' has the invalid value '%s': %s", pattern, err.text);
 		free(self);
 		return -1;
 	}
@@ -78,8 +78,8 @@ struct utf8 {
 
 const struct kassay_option kv_utf8_options[] = {
 	KV_PART_OPTIONS("true"),
-	{"headers", "", "also check the values of these headers, comma-separated; * is a wildcard, and is the default "
-	 "with part=headers"},
+	{"headers", "", "comma-separated names of headers whose values are also checked; * is a wildcard. With "
+			"part=headers, all headers are checked by default"},
 	{0},
 };
 

@@ -91,9 +91,9 @@ struct reject_every {
 
 const struct kassay_option kv_reject_every_options[] = {
 	{"n", "", "reject every nth record, counted over all clients"},
-	{"share", "", "instead of n: reject each record with this probability, 0 to 1"},
+	{"share", "", "probability of rejecting each record, 0 to 1; an alternative to the option 'n'"},
 	{"seed", "0",
-	 "random seed for the option share; the same seed rejects the same positions in the sequence of records"},
+	 "random seed for the option 'share'; the same seed and record order give the same rejections"},
 	{0},
 };
 
@@ -105,7 +105,7 @@ int kv_reject_every_create(const struct kassay_host *host, void **instance, stru
 	double share;
 
 	if ((host->option(host, "n") != NULL) == by_share) {
-		snprintf(why->text, why->size, "one of the options n and share must be set");
+		snprintf(why->text, why->size, "one of the options 'n' and 'share' must be set");
 		return -1;
 	}
 	if ((!by_share && kv_option_number(host, "n", 1, INT32_MAX, 0, &n, why) < 0) ||
@@ -197,7 +197,7 @@ int kv_failing(void *instance, const struct kassay_record *record, struct kassay
 /* ---- Slow ---- */
 
 const struct kassay_option kv_slow_options[] = {
-	{"ms", NULL, "delay of each record, in milliseconds"},
+	{"ms", NULL, "delay before each record is accepted, in milliseconds"},
 	{0},
 };
 
