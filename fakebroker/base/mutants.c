@@ -26,7 +26,7 @@ static int switch_on(bool *on, const char *name, struct kt_err *err)
 	}
 	if (near.best)
 		return kt_fail(err, KT_EUNKNOWN, "unknown mutant \"%s\"; did you mean \"%s\"?", name, near.best);
-	return kt_fail(err, KT_EUNKNOWN, "unknown mutant \"%s\"; --list mutants shows all", name);
+	return kt_fail(err, KT_EUNKNOWN, "unknown mutant \"%s\"; see fakebroker --list mutants", name);
 }
 
 int fb_mutants_switch(const char *const *names, size_t n, struct kt_err *err)

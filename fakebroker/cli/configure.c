@@ -96,7 +96,8 @@ static int load(struct fb_properties *file, const char *given, bool by_id, bool 
 		return code;
 	if (named < 0 && !only)
 		return kt_fail(err, KT_EUSAGE,
-			       "--properties %s: the file has no node.id; name its node with ID:%s", given, given);
+			       "--properties %s: the file has no node.id; specify its node with --properties ID:%s",
+			       given, given);
 	file->node = named;
 	return 0;
 }

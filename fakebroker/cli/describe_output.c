@@ -84,7 +84,7 @@ static int begin_resource(struct reader *r, struct kw_str line, enum fb_scope sc
 	r->scope = scope;
 	r->resource = resource;
 	if (scope == FB_BROKER && resource.n && !fb_parse_long(resource, 0, INT32_MAX, &id))
-		return fail(r, "a broker id is expected", line);
+		return fail(r, "the heading has no valid broker id", line);
 	return r->ops->heading(r->ops->arg, scope, resource, all, r->err);
 }
 
@@ -111,7 +111,7 @@ static bool read_heading(struct reader *r, struct kw_str line, int *code)
 		if (!cut_front(&text, headings[i].begin))
 			continue;
 		*code = text.n ? begin_resource(r, line, headings[i].scope, text, all)
-			       : fail(r, "a name is expected", line);
+			       : fail(r, "the heading has no resource name", line);
 		return true;
 	}
 	r->skips = cut_front(&text, "broker-logger ");

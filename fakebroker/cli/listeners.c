@@ -147,7 +147,9 @@ int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *set
 		free(copy);
 	}
 	if (rc == KT_ESYNTAX)
-		return kt_fail(err, rc, "--add-scram: expected SCRAM-SHA-256=[name=NAME,password=PASSWORD], or -512");
+		return kt_fail(err, rc,
+			       "--add-scram: expected SCRAM-SHA-256=[name=NAME,password=PASSWORD], or the "
+			       "same with SCRAM-SHA-512");
 	for (const struct fb_node *node = cluster->nodes; !node->controller; node++)
 		for (size_t i = 0; i < node->nlisteners; i++)
 			for (enum ks_scram_hash hash = KS_SHA_256; rc == 0 && hash <= KS_SHA_512; hash++)

@@ -147,8 +147,8 @@ static int append_field(void *arg, int32_t partition, struct kw_slice records)
 
 	if (load->fields > 1 && load->matching != 1)
 		return kt_fail(load->err, KT_ERANGE,
-			       "contains %d partitions, and %d of them have index "
-			       "%d",
+			       "cannot select the partition to load: the file contains %d partitions, and %d of them "
+			       "have index %d",
 			       load->fields, load->matching, load->index);
 	return load->fields == 1 || partition == load->index ? append(load, records) : 0;
 }

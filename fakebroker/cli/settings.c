@@ -19,28 +19,32 @@ static struct fb_settings given = {
 static const struct kt_opt options[] = {
 	KT_GROUP("Cluster"),
 	KT_INT(0, "nodes", "N", &given.nodes, 1, 100,
-	       "number of brokers, with ids 1..N; the controller has id 1000 (default: 1, or the scenario's number)"),
+	       "number of brokers; they get the ids 1 to N, and the controller gets id 1000 (default: as in the "
+	       "scenario file, or 1)"),
 	KT_STR(0, "release", "R", &given.release,
-	       "Apache Kafka release to emulate, 3.9, 4.1 or 4.4: its configurations, features and API versions "
+	       "emulate the configs, features and API versions of this Apache Kafka release: 3.9, 4.1 or 4.4 "
 	       "(default: 4.4)"),
 	KT_STR(0, "metadata-version", "V", &given.metadata_version,
-	       "initial metadata.version, such as 29 or 4.2-IV1 (default: the newest, 33, 4.4-IV2)"),
+	       "initial metadata.version, as a level such as 29 or a name such as 4.2-IV1 (default: the newest, "
+	       "which is level 33 or 4.4-IV2)"),
 	KT_LIST(0, "properties", "[ID:]FILE", &given.properties,
-		"server.properties of all nodes, or of node ID. If repeated, a file without ID applies to the node "
-		"in its node.id"),
-	KT_LIST(0, "set", "NAME=VALUE", &given.set, "static configuration of all nodes; overrides --properties"),
+		"server.properties file for all nodes, or only for node ID. With several files, a file without the "
+		"ID: prefix applies to the node that its node.id specifies"),
+	KT_LIST(0, "set", "NAME=VALUE", &given.set, "set a static config on all nodes; overrides --properties"),
 	KT_LIST(0, "node-set", "ID:NAME=VALUE", &given.node_set,
-		"static configuration of one broker; overrides --set for that broker"),
+		"set a static config on one broker; overrides --set for that broker"),
 	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "load validators and observers from this library"),
 	KT_LIST(0, "load", "TOPIC:PARTITION=PATH", &given.loads,
-		"serve a segment, partition directory or dump of batches unchanged; may be repeated"),
-	KT_LIST(0, "incident", "FILE", &given.incidents, "serve the records and rules of an incident (a recorded "
-							 "failure): a file, or a name from --list incidents"),
+		"load a log segment, partition directory or dump of record batches into a partition, and serve the "
+		"data unchanged; may be repeated"),
+	KT_LIST(0, "incident", "FILE", &given.incidents,
+		"reproduce an incident (a recorded failure) by loading its records and fault injection rules; FILE "
+		"is a path, or a name from --list incidents"),
 	KT_GROUP("Addresses"),
 	KT_STR(0, "host", "ADDR", &given.host, "address to listen on (default: localhost, both 127.0.0.1 and ::1)"),
 	KT_STR(0, "advertise", "ADDR", &given.advertise,
-	       "advertised host (default: --host if given, else 127.0.0.1); for mapped ports, --set "
-	       "advertised.listeners"),
+	       "host to advertise to clients (default: --host if given, else 127.0.0.1); to advertise different "
+	       "ports too, use --set advertised.listeners=..."),
 	KT_INT('p', "port", "P", &given.port, 0, 65535,
 	       "port of the first broker; the other brokers use the next ports; 0 picks free ports (default: 9092)"),
 	KT_INT(0, "controller-port", "P", &given.controller_port, 0, 65535,
@@ -48,13 +52,14 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "control-port", "P", &given.control_port, 0, 65535,
 	       "port of the control HTTP API (default: a free port)"),
 	KT_STR(0, "port-file", "FILE", &given.port_file,
-	       "when ready, write {\"bootstrap\", \"controller\", \"control\", \"pid\"} to this file, with "
-	       "\"listeners\" if there are several"),
+	       "once the cluster is ready, write its addresses and process id to this file as JSON, with the keys "
+	       "\"bootstrap\", \"controller\", \"control\" and \"pid\"; brokers with several listeners add "
+	       "\"listeners\""),
 	KT_GROUP("Security"),
 	KT_LIST(0, "add-scram", "SPEC", &given.scram,
 		"create a SCRAM user, as kafka-storage does: SCRAM-SHA-256=[name=alice,password=secret]"),
 	KT_LIST(0, "allow-path", "DIR", &given.allowed_paths,
-		"clients may name plugins, schemas and output files below this directory"),
+		"allow plugin, schema and output file paths under DIR in configs that clients set at run time"),
 	KT_STR(0, "control-host", "ADDR", &given.control_host,
 	       "listen address of the control API (default: the --host address)"),
 	KT_STR(0, "control-token", "T", &given.control_token,
@@ -62,42 +67,46 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask passwords and sensitive configs"),
 	KT_GROUP("Proxy"),
 	KT_STR(0, "upstream", "HOST:PORT", &given.upstream,
-	       "forward requests to the cluster with these bootstrap servers, through rules, validators and "
-	       "observers; clients bootstrap from --port"),
+	       "run as a proxy for the Kafka cluster at these bootstrap servers, applying rules, validators and "
+	       "observers to the traffic; clients connect to --port"),
 	KT_STR(0, "command-config", "FILE", &given.command_config, "TLS and SASL properties for the upstream cluster"),
 	KT_INT(0, "upstream-timeout", "MS", &given.upstream_timeout, 10, 3600000,
 	       "timeout for connecting to an upstream broker; a broker that does not respond for this long is logged "
 	       "as slow (default: 10000)"),
-	KT_FLAG(0, "audit", &given.audit, "count and keep the records that validators reject, but forward them"),
+	KT_FLAG(0, "audit", &given.audit, "forward records even if a validator rejects them; the rejected records "
+					  "are still counted and kept for inspection"),
 	KT_GROUP("Running"),
 	KT_INT(0, "threads", "N", &given.threads, 1, 64,
 	       "number of event loop threads; with 1, requests are handled in a deterministic order (default: 1)"),
 	KT_FLAG(0, "exit-on-eof", &given.exit_on_eof,
 		"shut down when standard input ends, for example a pipe from the test process that started the broker"),
 	KT_FLAG(0, "lax", &given.lax,
-		"store produced bytes without validation, if the request decodes and names a partition. A whole "
-		"batch of magic 2 gets base offset and leader epoch and takes up lastOffsetDelta + 1 offsets; "
-		"bytes after the last whole batch are stored unchanged at one offset. "
-		"Sequences and transactions are not tracked"),
-	KT_STR(0, "record", "FILE", &given.record, "record all traffic as a pcap file, for Wireshark, inspect and "
-	       "replay. A pipe whose reader falls behind blocks the broker"),
-	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for rules with a probability or jitter (default: 1)"),
+		"store produced data without validation, provided that the Produce request itself can be decoded. "
+		"Each complete v2 batch is assigned a base offset and leader epoch, and occupies lastOffsetDelta + 1 "
+		"offsets. Any bytes after the last complete batch are stored unchanged and occupy one offset. "
+		"Sequence numbers and transactions are not tracked"),
+	KT_STR(0, "record", "FILE", &given.record,
+		"record all traffic to a pcap file, for Wireshark, `conformance inspect` or `conformance replay`. If "
+		"FILE is a pipe, a slow reader blocks the broker"),
+	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
+		"random seed for fault injection rules that use a probability or jitter (default: 1)"),
 	KT_LIST(0, "mutant", "NAME", &given.mutants,
 		"enable a deliberate bug, for mutation testing; may be repeated"),
 	KT_CHOICE(0, "log-level", "L", &given.log_level, levels,
 		  "level of the log on stderr: debug, info, warn or error (default: warn)"),
 	KT_GROUP("Checking"),
 	KT_FLAG(0, "check", &given.check,
-		"do not start: report the configurations that are invalid at --metadata-version (exit code 1), or "
-		"errors in the files (exit code 2). The nodes come from the scenario, or else from the files"),
+		"validate the configuration instead of starting: report configs that are invalid at "
+		"--metadata-version (exit code 1) and errors in the input files (exit code 2). Checks the scenario's "
+		"nodes, or else the nodes that the config files define"),
 	KT_LIST(0, "describe-output", "FILE", &given.described,
-		"file with the output of kafka-configs.sh --describe: the configuration of a running cluster, "
-		"for --check"),
+		"with --check: validate a running cluster's configs, read from this saved output of kafka-configs.sh "
+		"--describe"),
 	KT_GROUP("Lists"),
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
 		  "print a table and exit: apis, releases, topic-configs, validators, observers, actions, events, "
 		  "incidents, mutants or faults"),
-	KT_FLAG(0, "json", &given.json, "print --list or --check as JSON"),
+	KT_FLAG(0, "json", &given.json, "print the output of --list or --check as JSON"),
 	KT_END
 };
 
@@ -122,9 +131,10 @@ static const struct kt_cli cli = {
 	.exits = {
 		[KT_EXIT_OK] = "stopped by a signal with all expectations of the scenario met, or --check found "
 			"nothing invalid",
-		[KT_EXIT_VERDICT] = "an expectation of a rule was not met, or a scripted event failed; or --check "
-				    "found invalid configurations",
-		[KT_EXIT_USAGE] = "wrong option, scenario, configuration, plugin, or a busy port",
+		[KT_EXIT_VERDICT] = "a rule did not match the expected number of requests, a scripted event failed, "
+				    "or --check found invalid configurations",
+		[KT_EXIT_USAGE] = "an option, scenario, configuration or plugin is invalid, or a port is already in "
+				  "use",
 		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; out of memory or threads; the "
 				   "output cannot be written; or a validator, an observer or the pipe of --record hung "
 				   "during shutdown",
@@ -154,8 +164,8 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 	if (settings->control_token && !*settings->control_token)
 		return kt_fail(err, KT_EUSAGE, "--control-token must not be empty");
 	if (strchr(settings->advertise, ':') && strchr(settings->advertise, ':') == strrchr(settings->advertise, ':'))
-		return kt_fail(err, KT_EUSAGE, "%s is not a host; to advertise a port, --set "
-			       "advertised.listeners=PLAINTEXT://HOST:PORT", settings->advertise);
+		return kt_fail(err, KT_EUSAGE, "%s is not a host name; to advertise a port, use --set "
+					       "advertised.listeners=PLAINTEXT://HOST:PORT", settings->advertise);
 	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
 			       "--host %s needs --advertise, the address that clients connect to", settings->host);

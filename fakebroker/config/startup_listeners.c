@@ -243,7 +243,8 @@ static void check_roles(struct node *node)
 		return;
 	for (size_t i = 0; i < node->listeners.n; i++)
 		if (lacks_name(&node->controllers, before(node->listeners.v[i], ':')))
-			reject(node, LISTENERS, "Only a broker may have %.*s", FB_STR(node->listeners.v[i]));
+			reject(node, LISTENERS, "A controller-only node must not have the non-controller listener %.*s",
+			       FB_STR(node->listeners.v[i]));
 }
 
 void fb_startup_check_listeners(struct node *node)

@@ -105,7 +105,7 @@ static void check_log(struct node *node)
 	    get_number(node, "log.cleaner.threads", &threads) && threads > 0 &&
 	    value / threads <= CLEANER_BYTES_PER_THREAD)
 		reject(node, "log.cleaner.dedupe.buffer.size",
-		       "Value must exceed 1 MiB for each of log.cleaner.threads");
+		       "Value must exceed 1 MiB per cleaner thread (log.cleaner.threads)");
 	if (!dirs.known || lacks_name(&node->roles, kw_str("broker")) ||
 	    (cordoned.n == 1 && kw_str_is(cordoned.v[0], "*")))
 		return;

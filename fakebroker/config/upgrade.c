@@ -131,7 +131,7 @@ static bool check_update(struct upgrade *u, const struct fb_feature_update *upda
 	if (!check_supported(u, update, feature))
 		return false;
 	if (level == now && fb_mutant(FB_M_SAME_LEVEL_REFUSED))
-		return refuse_update(u, update, "It has that version.");
+		return refuse_update(u, update, "The feature is already at that version.");
 	if (level < now && type == FB_UPGRADE && !fb_mutant(FB_M_DOWNGRADE_BY_UPGRADE))
 		return refuse_update(u, update, "Can't downgrade the version of this feature without setting the "
 			"upgrade type to either safe or unsafe downgrade.");

@@ -75,14 +75,15 @@ static void read_max_entries(struct kt_obj *obj, const char *member, json_t *v, 
 	validator->kind = FB_V_ENTRIES;
 	validator->lmax = json_integer_value(v);
 	if (!json_is_integer(v) || validator->lmax < 0)
-		kt_obj_fail(obj, member, KT_ETYPE, "a number of entries is expected");
+		kt_obj_fail(obj, member, KT_ETYPE,
+			"must be a non-negative integer, the maximum number of list entries");
 }
 
 static void read_non_empty(struct kt_obj *obj, const char *member, json_t *v, struct fb_validator *validator)
 {
 	validator->kind = FB_V_NONEMPTY;
 	if (!json_is_true(v))
-		kt_obj_fail(obj, member, KT_ETYPE, "true is expected");
+		kt_obj_fail(obj, member, KT_ETYPE, "must be true, or be left out");
 }
 
 static void read_names(struct fb_configdefs *defs, struct kt_obj *obj, const char *member, json_t *v,
@@ -322,7 +323,7 @@ int fb_configdefs_add_json(struct fb_configdefs *defs, struct kt_arr *configs)
 		if (obj.err->code)
 			break;
 		if (!*name)
-			kt_obj_fail(&obj, "name", KT_ERANGE, "a name is expected");
+			kt_obj_fail(&obj, "name", KT_ERANGE, "the configuration name must not be empty");
 		known = fb_configdef_find(defs, scopes[scope], kw_str(name));
 		if (known && strcmp(known->name, name) == 0)
 			extend(defs, &obj, fb_configdefs_own(defs, known));

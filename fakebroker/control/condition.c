@@ -69,7 +69,7 @@ void fb_condition_read(struct fb_condition *c, struct kt_obj *obj, struct fb_clu
 	else
 		read_requests(c, obj, cluster);
 	if (cluster->proxy && !c->rule && c->kind != FB_AWAIT_REQUESTS)
-		kt_obj_fail(obj, NULL, KT_EUSAGE, "waits for offsets, groups and the timeline are " FB_NOT_IN_PROXY);
+		kt_obj_fail(obj, NULL, KT_EUSAGE, "waiting for offsets, groups or the timeline is " FB_NOT_IN_PROXY);
 }
 
 /* -1 if there is no such object. */

@@ -387,7 +387,7 @@ static void get_metadata_log(const struct fb_ask *ask, const char *rest, struct 
 	if (format && strcmp(format, "segment") == 0) {
 		get_segment(ask->cluster, answer);
 	} else if (format && strcmp(format, "json") != 0) {
-		fb_answer_error(answer, 400, "format: json or segment is expected");
+		fb_answer_error(answer, 400, "parameter \"format\" must be \"json\" or \"segment\"");
 	} else {
 		give_take(answer, fb_metadata_json(ask->cluster, from, limit));
 	}

@@ -43,12 +43,14 @@ bool fb_guard_admits(const struct fb_guard *guard, bool on_loopback, struct evht
 	const char *authority = evhttp_find_header(headers, "Host"), *origin = evhttp_find_header(headers, "Origin");
 
 	if (origin && !is_own_origin(guard, origin, authority)) {
-		fb_answer_error(answer, FORBIDDEN, "requests from a foreign Origin are rejected");
+		fb_answer_error(answer, FORBIDDEN, "the control API rejects cross-origin requests (Origin header)");
 	} else if (on_loopback && authority && !is_own_host(guard, authority)) {
 		fb_answer_error(answer, FORBIDDEN, "the Host header must be a loopback address or --control-host");
 	} else if (guard->token && !has_token(evhttp_find_header(headers, "Authorization"), guard->token)) {
 		evhttp_add_header(evhttp_request_get_output_headers(http), "WWW-Authenticate", "Bearer");
-		fb_answer_error(answer, UNAUTHORIZED, "send the --control-token as \"Authorization: Bearer TOKEN\"");
+		fb_answer_error(
+			answer, UNAUTHORIZED,
+			"the token is missing or wrong; send the --control-token as \"Authorization: Bearer TOKEN\"");
 	} else {
 		return true;
 	}

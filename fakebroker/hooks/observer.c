@@ -85,7 +85,8 @@ static int try_create(struct watcher *watcher, const char *entry, const struct f
 	const struct kassay_observer_class *class;
 	const struct watcher *other;
 	int rc = entry && *entry ? fb_class_find(FB_HOOK_OBSERVER, entry, env, &watcher->ref, err)
-				 : kt_fail(err, KT_EUSAGE, "the name is %s", entry ? "blank" : "too long");
+				 : kt_fail(err, KT_EUSAGE,
+					 "the observer's class name is %s", entry ? "blank" : "too long");
 
 	if (rc < 0)
 		return rc;

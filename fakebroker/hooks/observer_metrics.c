@@ -105,7 +105,8 @@ static void json_sample(struct kassay_sink *sink, const struct kassay_label *lab
 			json_object_set_new(sample, labels[i].name, json_text(labels[i].value));
 		else
 			snprintf(self->wrong, self->wrong_size,
-				 "label '%s' is left out: the name is not [a-z_]+, or is node, observer or value",
+				 "metric label '%s' is left out: label names must match [a-z_]+ and must not be "
+				 "'node', 'observer' or 'value'",
 				 labels[i].name);
 	}
 	json_object_set_new(sample, "value", json_integer(value));

@@ -95,7 +95,8 @@ static int check_table(enum fb_hook_kind kind, const char *file, const union tab
 			       file, k->what,
 			       table->head.abi, k->abi);
 	if (table->head.struct_size < k->table_size)
-		return kt_fail(err, KT_EPLUGIN, "plugin %s: %s has %u bytes, at least %zu are needed", file, k->symbol,
+		return kt_fail(err, KT_EPLUGIN, "plugin %s: %s has struct_size %u, but at least %zu is required",
+						file, k->symbol,
 			       table->head.struct_size, k->table_size);
 	if (kind == FB_HOOK_VALIDATOR ? !table->validator.classes : !table->observer.classes)
 		return kt_fail(err, KT_EPLUGIN, "plugin %s: %s has no list of classes", file, k->symbol);

@@ -364,7 +364,8 @@ static int place_entry(const struct kw_entry *entry, bool whole, bool keep_offse
 		return kw_fail_at(err, KT_ELIMIT, entry->at,
 				  "the data at this position exceeds the 2 GiB limit of a records field");
 	if (whole && !is_batch(entry) && !keep_offsets)
-		return kw_fail_at(err, KT_ERANGE, entry->at, "messages of magic %d need \"keepOffsets\"", entry->magic);
+		return kw_fail_at(err, KT_ERANGE, entry->at,
+			"legacy messages (magic %d) can be appended only with \"keepOffsets\": true", entry->magic);
 	if (offset < *end || offset > MAX_KEPT_OFFSET)
 		return kw_fail_at(err, KT_ERANGE, entry->at,
 				  "offset %lld is outside %lld..%lld: appended offsets must not be below the log end "

@@ -60,7 +60,7 @@ static struct fb_upstream *add_broker(struct fb_proxy *proxy, int32_t id, struct
 	if (node->vacant)
 		return NULL;
 	if (fb_node_observe(cluster, node, &why))
-		fb_log_line(KASSAY_ERROR, "broker %d has no observer: %s", id, why.text);
+		fb_log_line(KASSAY_ERROR, "cannot set up the observers for broker %d: %s", id, why.text);
 	return &proxy->upstreams[proxy->nupstreams++];
 }
 
@@ -239,5 +239,5 @@ void fb_upstream_slow(struct fb_upstream *upstream, unsigned candidate)
 void fb_upstream_responded(struct fb_upstream *upstream)
 {
 	if (upstream->failing && atomic_exchange(&upstream->failing, false))
-		fb_log_line(KASSAY_INFO, "the upstream of node %d responds again", upstream->node->id);
+		fb_log_line(KASSAY_INFO, "upstream broker %d is responding again", upstream->node->id);
 }

@@ -115,7 +115,8 @@ static void read_fields(const struct member *m, struct fb_action *out)
 	struct kt_obj obj;
 
 	if (m->rule->selectors & FB_ROLE_RECORDS)
-		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "cannot be combined with match.record; select a partition");
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE,
+			    "cannot be combined with match.record; match on a partition instead");
 	if (needs_api(m) && kt_obj_object(m->obj, m->name, &obj))
 		out->fields = fb_fields_read(&obj, kw_response(m->rule->api), m->rule->version, &m->rule->arena);
 }

@@ -258,7 +258,7 @@ static const struct kind {
 	{"capApiVersions", cap_api_versions, "{\"api\": \"Produce\", \"max\": 7}",
 	 "Limit an API's advertised version on one node or all nodes; a null max removes the limit"},
 	{"seedConfigs", seed_configs, "{\"topic\": \"t\", \"config\": {\"segment.bytes\": 1024}}",
-	 "Store unvalidated configs for a topic, group, node or all brokers"},
+	 "Set configs of a topic, group, node or all brokers without validation"},
 	{"stopNode", stop_node, "{\"node\": 2}", "Stop a broker"},
 	{"startNode", start_node, "{\"node\": 2, \"config\": {\"num.partitions\": 3}}",
 	 "Start a broker, optionally with another static config or release"},

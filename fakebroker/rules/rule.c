@@ -160,7 +160,8 @@ static void read_expect(struct kt_obj *expect, struct fb_rule *rule)
 			    (long long)rule->expect_hits, (long long)rule->expect_at_least);
 	else if (rule->expect_hits > most || rule->expect_at_least > most)
 		kt_obj_fail(expect, rule->expect_hits > most ? "hits" : "atLeast", KT_ERANGE,
-			    "the rule's match allows at most %lld hit%s", (long long)most, most == 1 ? "" : "s");
+			    "can never be met: the rule's match allows at most %lld hit%s",
+			    (long long)most, most == 1 ? "" : "s");
 }
 
 /* ---- the whole ---- */

@@ -25,7 +25,7 @@ struct journal {
 
 const struct kassay_option fb_journal_options[] = {
 	{"file", NULL, "output file; one JSON line is appended for every observer call"},
-	{"fail", "false", "true: fail in record and observe_produce, once the line is written"},
+	{"fail", "false", "true: make each record() and observe_produce() call fail after writing its line"},
 	{0},
 };
 

@@ -52,9 +52,12 @@ struct slo {
 
 const struct kassay_option fb_slo_options[] = {
 	{"target.ms", KV_OPTION_TEXT(TARGET_MS), "latency target; slower requests are violations"},
-	{"fetch.wait.ms", KV_OPTION_TEXT(FETCH_WAIT_MS), "how long a Fetch may wait for data on top of target.ms"},
-	{"objective.ppm", KV_OPTION_TEXT(OBJECTIVE_PPM), "requests per million that must succeed within the target"},
-	{"window.s", KV_OPTION_TEXT(WINDOW_S), "window of the burn rate, in seconds"},
+	{"fetch.wait.ms", KV_OPTION_TEXT(FETCH_WAIT_MS),
+		"extra time that a Fetch may spend waiting for data, in addition to 'target.ms'"},
+	{"objective.ppm", KV_OPTION_TEXT(OBJECTIVE_PPM),
+		"the SLO: how many requests per million must succeed within the latency target"},
+	{"window.s", KV_OPTION_TEXT(WINDOW_S), "time window over which the error budget burn rate is computed, in "
+					       "seconds"},
 	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT),
 	 "maximum number of distinct combinations of API, topic and principal"},
 	{0},
@@ -229,7 +232,7 @@ static void report_histogram(const struct report *report)
 	struct kassay_label labels[4];
 
 	report->sink->metric(report->sink, "slo_requests_total",
-			     "Requests whose latency in milliseconds was at most the le label");
+			     "Latency histogram: requests that took at most 'le' milliseconds");
 	for (uint32_t i = 0; i < report->n; i++) {
 		int64_t sum = 0;
 

@@ -208,7 +208,7 @@ static const struct {
 	{"record.validator.classes=NonEmptyValu", INVALID_CONFIG,
 	 "no validator 'NonEmptyValu', did you mean 'NonEmptyValue'"},
 	{"record.validator.classes=RequiredHeader", INVALID_CONFIG,
-	 "validator RequiredHeader: option name is not set: it must be a non-empty string"},
+	 "validator RequiredHeader: option 'name' is not set: it must be a non-empty string"},
 	{"record.validator.classes=RequiredHeader,record.validator.RequiredHeader.name=trace", 0, NULL},
 	{"record.validator.RequiredHeader.nmae=trace", INVALID_CONFIG,
 	 "unknown option 'RequiredHeader.nmae', did you mean 'name'"},
@@ -281,8 +281,8 @@ static void what_is_set_is_there(void **state)
 		    "'configurationKeys': ['flush.ms', 'retention.ms']}], 'includeDocumentation': true}");
 	assert_null(str_at(json, "results.0.configs.0.documentation"));   /* nothing is done with it */
 	assert_string_equal(str_at(json, "results.0.configs.1.documentation"),
-			    "Segments whose newest record is older by the "
-			    "broker's clock are removed; -1: never.");
+			    "Retention time in milliseconds. A segment is deleted once its newest record "
+			    "exceeds this age. -1 means no time limit.");
 	json_decref(json);
 }
 

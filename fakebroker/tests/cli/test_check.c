@@ -212,7 +212,7 @@ static void outputs_are_read_or_refused(void **state)
 		 "f:1: this configuration has no heading that names its broker, topic or group: a=b "
 		 "sensitive=false synonyms={}"},
 		{"All configs for broker x are:\n",
-		 "f:1: a broker id is expected: All configs for broker x are:"},
+		 "f:1: the heading has no valid broker id: All configs for broker x are:"},
 		{"All configs for topic t are:\n  a=b\n",
 		 "f:2: the line is neither a heading nor a config entry of kafka-configs.sh output: a=b"},
 		{"All configs for topic t are:\n  a=b synonyms={}\n",

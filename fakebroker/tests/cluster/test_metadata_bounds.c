@@ -247,7 +247,8 @@ static void the_endpoint_knows_its_parameters(void **state)
 
 	(void)state;
 	running_start(&run, &settings);
-	http_error(&run, 400, "GET", "/v1/metadata-log?format=xml", NULL, "format: json or segment is expected");
+	http_error(&run, 400, "GET", "/v1/metadata-log?format=xml", NULL,
+		   "parameter \"format\" must be \"json\" or \"segment\"");
 	http_error(&run, 400, "GET", "/v1/metadata-log?fromat=json", NULL,
 		   "GET /v1/metadata-log has no parameter \"fromat\"; did you mean \"format\"?");
 	http = http_ask(&run, "GET", "/v1/metadata-log?format=segment", NULL);

@@ -144,7 +144,7 @@ static void what_is_no_batch_is_served_too(void **state)
 		EMPTY("0000000000000006", "00000000", "fffffff6"));
 	fetches(5, "00000000000000000000ffff02" EMPTY("0000000000000006", "00000000", "fffffff6"));
 	refused("{'records': {'hex': '" MESSAGE("0000000000000000") "'}}",
-		"messages of magic 1 need \"keepOffsets\" (at byte 0)");
+		"legacy messages (magic 1) can be appended only with \"keepOffsets\": true (at byte 0)");
 }
 
 static void a_fetch_cuts_short_entries_as_well(void **state)
@@ -195,7 +195,8 @@ static void producers_know_nothing_of_it(void **state)
 
 static void input_is_checked(void **state)
 {
-	static const char form[] = "base64 is expected, or an object with one of \"hex\", \"base64\" and \"batches\"";
+	static const char form[] =
+		"must be a base64 string, or an object with one of \"hex\", \"base64\" and \"batches\"";
 	char error[200];
 
 	(void)state;

@@ -55,9 +55,9 @@ static void test_reject_share(void **state)
 	assert_int_equal(count_refused("0", "7", 1000, &first), 0);
 	assert_int_equal(count_refused("1", "7", 1000, &first), 1000);
 	assert_refused("RejectEvery", both, KT_EPLUGIN,
-		       "validator RejectEvery: one of the options n and share must be set");
+		       "validator RejectEvery: one of the options 'n' and 'share' must be set");
 	assert_refused("RejectEvery", odd, KT_EPLUGIN,
-		       "validator RejectEvery: option share is '1.5', but must be a number from 0 to 1");
+		       "validator RejectEvery: option 'share' is '1.5', but must be a number from 0 to 1");
 }
 
 static void test_slow(void **state)
@@ -128,7 +128,7 @@ static void test_key_pattern(void **state)
 	assert_string_equal(judge_key("KeyPattern", costly, letters), "KeyPattern: the key of 31999 bytes cannot be "
 								      "matched with .*a.{100}$: a limit is exceeded");
 	assert_refused("KeyPattern", bad, KT_EPLUGIN,
-		       "validator KeyPattern: option pattern is 'a[b': missing ]");
+		       "validator KeyPattern: option 'pattern' has the invalid value 'a[b': missing ]");
 }
 
 static void test_utf8(void **state)
@@ -185,7 +185,8 @@ static void test_java_patterns(void **state)
 	}
 	for (size_t i = 0; i < sizeof rejected / sizeof *rejected; i++) {
 		settings[0].value = rejected[i][0];
-		snprintf(message, sizeof message, "validator KeyPattern: option pattern is '%s': nested "
+		snprintf(message, sizeof message, "validator KeyPattern: option 'pattern' has the invalid value "
+			 "'%s': nested "
 			 "character classes and && are not supported; write \\[, \\& or \\p{Alpha} (at '%s')",
 			 rejected[i][0], rejected[i][1]);
 		assert_refused("KeyPattern", settings, KT_EPLUGIN, message);
@@ -275,7 +276,8 @@ static void test_required_header(void **state)
 	headers[2].value = (struct kw_bytes){NULL, 0};
 	assert_string_equal(judge("RequiredHeader", not_empty, &record), "RequiredHeader: header 'tenant' is empty");
 	assert_null(judge("RequiredHeader", filled, &record));
-	assert_refused("RequiredHeader", blank, KT_EPLUGIN, "validator RequiredHeader: option name has an empty entry");
+	assert_refused("RequiredHeader", blank, KT_EPLUGIN,
+		       "validator RequiredHeader: option 'name' contains an empty header name");
 }
 
 static void test_topic_tag(void **state)

@@ -65,13 +65,13 @@ static void test_fallback(void **state)
 		int code;
 		const char *reason;
 	} rows[] = {
-		{"", NULL, KT_EUSAGE, "the name is blank"},
-		{longer, NULL, KT_EUSAGE, "the name is too long"},
-		{" \t", NULL, KT_EUSAGE, "the name is blank"},
+		{"", NULL, KT_EUSAGE, "the observer's class name is blank"},
+		{longer, NULL, KT_EUSAGE, "the observer's class name is too long"},
+		{" \t", NULL, KT_EUSAGE, "the observer's class name is blank"},
 		{"TraficObserver", NULL, KT_EUNKNOWN, "no observer 'TraficObserver', did you mean 'TrafficObserver'"},
 		{"FailingObserver", failing, KT_EPLUGIN, "the observer failed deliberately, as configured"},
 		{"TrafficObserver", bad_option, KT_EPLUGIN,
-		 "option limit is 'many', but must be a whole number from 1 to 100000"},
+		 "option 'limit' is 'many', but must be a whole number from 1 to 100000"},
 	};
 	size_t i;
 

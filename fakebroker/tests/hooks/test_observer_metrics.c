@@ -61,7 +61,8 @@ static void labels(void **state)
 	(void)state;
 	for (size_t i = 0; taken[i]; i++) {
 		snprintf(wrong, sizeof wrong,
-			 "label '%s' is left out: the name is not [a-z_]+, or is node, observer or value", taken[i]);
+			 "metric label '%s' is left out: label names must match [a-z_]+ and must not be "
+			 "'node', 'observer' or 'value'", taken[i]);
 		check((struct said){"a", "x", taken[i], "b"}, "{\"a\":{\"help\":\"x\",\"samples\":[{\"value\":7}]}}",
 		      wrong);
 	}

@@ -373,7 +373,7 @@ static void wrong_chains_are_refused(void **state)
 		 "body:1: $.configs[\"record.validator.RejectAll.text\"]: 'RejectAll.text' is not an option of "
 		 "'RequiredHeader': expected NAME.OPTION, where NAME is one of these classes"},
 		{"{\"configs\": {\"record.validator.classes\": \"RequiredHeader\"}}",
-		 "INVALID_CONFIG: validator RequiredHeader: option name is not set: it must be a non-empty string"},
+		 "INVALID_CONFIG: validator RequiredHeader: option 'name' is not set: it must be a non-empty string"},
 	};
 
 	(void)state;

@@ -49,9 +49,9 @@ static void test_avro_schema(void **state)
 	assert_refused("AvroSchema", text, KT_EPLUGIN, "validator AvroSchema: fixtures/schemas/allowed.txt: cannot "
 		       "load the Avro schema: invalid JSON in line 1: expected a value");
 	assert_refused("AvroSchema", hole, KT_EPLUGIN,
-		       "validator AvroSchema: option schemas has an entry that is empty");
+		       "validator AvroSchema: option 'schemas' has an entry that is empty");
 	assert_refused("AvroSchema", NULL, KT_EPLUGIN,
-		       "validator AvroSchema: option schemas is not set: it must be a non-empty string");
+		       "validator AvroSchema: option 'schemas' is not set: it must be a non-empty string");
 }
 
 /* ---- SchemaId ---- */
@@ -89,7 +89,7 @@ static void test_schema_id(void **state)
 	assert_null(judge_hex("SchemaId", file, "0000000009"));
 	assert_non_null(judge_hex("SchemaId", file, "0000000003"));
 	assert_refused("SchemaId", NULL, KT_EPLUGIN,
-		       "validator SchemaId: one of the options ids, ids.file and guids must be set");
+		       "validator SchemaId: one of the options 'ids', 'ids.file' and 'guids' must be set");
 	assert_refused("SchemaId", odd, KT_EPLUGIN, "validator SchemaId: 'x' is not a schema id");
 	assert_refused("SchemaId", large, KT_EPLUGIN, "validator SchemaId: '4294967296' is not a schema id");
 }

@@ -487,7 +487,7 @@ static void what_is_too_old_goes_behind_the_round(void **state)
 	assert_int_equal(produce(&run, conn, "old2", ancient), 0);
 	json_decref(http_json(&run, 200, "POST", "/v1/partitions/old2/0/append", "{\"records\": {\"hex\": \"00\"}}"));
 	http_error(&run, 409, "POST", "/v1/partitions/old2/0/compact", "{\"roll\": true}",
-		   "batch at offset 1: only batches of magic 2 are compacted");
+		   "batch at offset 1: legacy messages cannot be compacted, only batches of magic 2");
 	assert_int_equal(partition_of("old2")->log.logStartOffset, 0);
 }
 
@@ -504,7 +504,7 @@ static void some_partitions_cannot_be_compacted(void **state)
 	json_decref(
 		http_json(&run, 200, "POST", "/v1/partitions/nonsense/0/append", "{\"records\": {\"hex\": \"00\"}}"));
 	http_error(&run, 409, "POST", "/v1/partitions/nonsense/0/compact", "{\"roll\": true}",
-		   "batch at offset 1: only batches of magic 2 are compacted");
+		   "batch at offset 1: legacy messages cannot be compacted, only batches of magic 2");
 	assert_int_equal(partition_of("nonsense")->log.n, 2);
 }
 
