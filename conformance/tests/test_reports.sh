@@ -46,7 +46,7 @@ expect 4 'cut short' inspect "$dir/text"
 says 'magic +2$'
 echo "$body" >"$dir/body"
 expect 0 'a body alone' inspect "$dir/body"
-says 'versions 3 to 8 fit'
+says 'versions 3 to 8 all match'
 expect 2 'a wrong option' inspect --response Fetch:10 "$dir/request"
 says 'but as: Produce 7 request'
 expect 1 'insisting on it' inspect --response Fetch:10 --starts-at size "$dir/request"

@@ -219,7 +219,7 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 
 	if (!ruler->spec->workload.name)
 		json_array_append_new(cost->notes,
-				      json_sprintf("this measurement does not cover: other APIs, many clients and "
+				      json_sprintf("this measurement does not cover other APIs, many clients and "
 						   "topics, consumer groups%s; use --workload mixed to include them",
 						   ruler->spec->rate > 0 ? "" : ", memory"));
 	else

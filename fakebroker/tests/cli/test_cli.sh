@@ -95,7 +95,7 @@ check 'levels of a release to start at' grep -qE '^ *3.9 +4-21 ' <("$fb" --list 
 refused '--metadata-version: release 3.9 has no metadata.version 3; levels are 4 (3.3-IV0) to 21 (3.9-IV0)' \
 	--release 3.9 --metadata-version 3
 check '--list apis of a release' grep -qE '^ *0 +Produce +0-11 +broker' <("$fb" --release 3.9 --list apis)
-check '--list faults' grep -qE '^transactions.none-to-add +AddPartitionsToTxn 4, 5: no transactions ' \
+check '--list faults' grep -qE '^transactions.none-to-add +AddPartitionsToTxn 4, 5: an empty transaction list ' \
 	<("$fb" --list faults)
 check '--list apis' grep -qE '^ *57 +UpdateFeatures +0-2 +broker controller' <("$fb" --list apis)
 check '--list mutants' grep -q '^records.crc-unchecked ' <("$fb" --list mutants)

@@ -159,7 +159,7 @@ static void test_bad_observer_plugins(void **state)
 	assert_observer_falls_back(entry_of("slow_requests", "SlowRequest"), KT_EUNKNOWN,
 				   "did you mean 'SlowRequests'");
 	assert_observer_falls_back(entry_of("wire_format", "WireFormat"), KT_EUNKNOWN, "has no symbol kassay_observer");
-	assert_observer_falls_back(entry_of("broken_tables", "X"), KT_EPLUGIN, "kassay_observer has 8 bytes");
+	assert_observer_falls_back(entry_of("broken_tables", "X"), KT_EPLUGIN, "has struct_size 8, but");
 	assert_observer_falls_back(entry_of("broken_classes", "Stunted"), KT_EPLUGIN,
 		"a class has struct_size 16, but at least ");
 }

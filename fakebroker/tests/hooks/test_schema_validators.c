@@ -38,7 +38,7 @@ static void test_avro_schema(void **state)
 	assert_null(judge_hex("AvroSchema", one, PAYMENT));
 	assert_string_equal(judge_hex("AvroSchema", one, ORDER),
 			    "AvroSchema: the value does not match the schema shop.Payment: note: the union has no "
-			    "branch -54 (at byte 2)");
+			    "branch with index -54 (at byte 2)");
 	assert_null(judge_hex("AvroSchema", two, PAYMENT));
 	assert_null(judge_hex("AvroSchema", two, ORDER));
 	assert_string_equal(judge_hex("AvroSchema", two, "0e"),
