@@ -59,7 +59,7 @@ static void say_code(struct answer *answer)
 
 	snprintf(name, sizeof name, "Kafka %s answers", answer->asked->release->name);
 	snprintf(text, sizeof text, "%s (%d)%s", kw_error_name(answer->v.errorCode), answer->v.errorCode,
-		 answer->v.errorCode ? "" : ", judging by the batch alone, without broker state");
+		 answer->v.errorCode ? "" : ", based on the batch alone; broker state is not considered");
 	cf_tree_leaf(&answer->inspector->tree, &nowhere, name, json_integer(answer->v.errorCode), text, false);
 }
 

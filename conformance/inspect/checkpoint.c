@@ -132,8 +132,8 @@ void cf_inspect_epochs(struct cf_inspector *inspector, const struct cf_beside *b
 	}
 	if (wrong != SIZE_MAX)
 		cf_beside_fault(inspector, beside, wrong, wrong < beside->bytes.n,
-		      "expected version 0, the number of entries, "
-		      "and lines of epoch and first offset");
+		      "the file is malformed: expected version 0, the number of entries, and then one \"EPOCH "
+		      "START_OFFSET\" line per entry");
 	check_epochs(&epochs);
 	if (segment && !segment->is_growing && epochs.n > 0)
 		check_batches(&epochs, segment);
@@ -208,7 +208,8 @@ void cf_inspect_offsets(struct cf_inspector *inspector, const struct cf_beside *
 			break;
 	if (at < bytes->n || (bytes->n > 0 && line - 2 != count))
 		cf_beside_fault(inspector, beside, at < bytes->n ? at : bytes->n, at < bytes->n ? size : 0,
-				"expected version 0, the number of entries, and lines of topic, partition and offset");
+				"the file is malformed: expected version 0, the number of entries, and then one "
+				"\"TOPIC PARTITION OFFSET\" line per entry");
 }
 
 void cf_inspect_properties(struct cf_inspector *inspector, const struct cf_beside *beside)

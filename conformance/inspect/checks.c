@@ -150,8 +150,8 @@ int cf_checks_open(struct cf_checks *checks, const struct cf_schema_options *opt
 
 	if (options->schema && (options->registry || options->schemas))
 		return kt_fail(err, KT_EUSAGE,
-			       "--schema applies to values that have no schema id, so it cannot be combined with "
-			       "--schemas or --schema-registry");
+			       "--schema cannot be combined with --schemas or --schema-registry: --schema is for "
+			       "record values without a schema id, and the other two look up schema ids");
 	for (size_t i = 0; !err->code && i < options->settings.n; i++)
 		if ((option = split(options->settings.v[i], name, err)) && (class = find_class(name, err)))
 			check_option(class, option, err);

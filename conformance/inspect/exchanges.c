@@ -373,7 +373,7 @@ static void connection_text(const struct cf_talked *talked, char *out, size_t si
 		n = (size_t)snprintf(out, size, "%s and %s, %s, ", client, broker, cf_talk_text(talked->talk));
 	n += (size_t)snprintf(out + n, size - n, "%" PRIu64 " and %" PRIu64 " bytes, %s%s", conn->bytes[side],
 			      conn->bytes[!side], ends[conn->end],
-			      conn->opened ? "" : ", its beginning was not captured");
+			      conn->opened ? "" : ", the start of the connection was not captured");
 	if (missing)
 		n += (size_t)snprintf(out + n, size - n, ", %" PRIu64 " bytes missing", missing);
 	if (skipped)
@@ -447,11 +447,12 @@ static int judge_choice(const struct show *show, const struct cf_pcap_totals *to
 	}
 	if (totals->kafka == 0 && totals->tls)
 		return kt_fail(err, KT_EUNKNOWN,
-			       "%" PRIu64 " of its %" PRIu64 " connections use TLS, which is not decrypted, "
-			       "and none is plaintext Kafka",
+			       "the capture has no plaintext Kafka connection; %" PRIu64 " of its %" PRIu64 " "
+			       "connections use TLS, which is not decrypted",
 			       totals->tls, totals->connections);
 	if (totals->kafka == 0)
-		return kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections uses the Kafka protocol%s",
+		return kt_fail(err, KT_EUNKNOWN,
+			       "none of the capture's %" PRIu64 " connections uses the Kafka protocol%s",
 			       totals->connections, filter->port ? "" : "; specify the broker's port with --port");
 	if (filter->connection && show->ntalked == 0)
 		return kt_fail(err, KT_EUNKNOWN, "the capture has no connection %d", filter->connection);

@@ -24,7 +24,8 @@ struct writer {
 static void refuse_masking(struct writer *writer)
 {
 	kt_fail(writer->err, KT_EUSAGE,
-		"masking the data would remove the defect from the incident; --no-mask writes the original bytes");
+		"cannot write the incident file: masking the data would remove the defect; use --no-mask to write "
+		"the original bytes");
 }
 
 /* ---- batches ---- */
@@ -62,8 +63,8 @@ static void mask_entry(struct writer *writer, const struct kw_buf *original, str
 	cf_mask_entry(bytes, payloads, masked);
 	if (payloads && payloads->lacks_schema)
 		kt_fail(writer->err, KT_EUSAGE,
-			"masking needs the schemas to keep the valid records valid; give "
-			"--schema-registry or --schemas, or --no-mask to write the original bytes");
+			"cannot mask the records without their schemas, because valid records would become invalid; "
+			"give --schema-registry or --schemas, or --no-mask to write the original bytes");
 	if (payloads &&
 	    (payloads->failed ||
 	     cf_findings_hash(payloads, bytes) != cf_findings_hash(payloads, (struct kw_slice){masked->p, masked->n})))
@@ -251,9 +252,9 @@ static json_t *schemas_member(struct writer *writer)
 	    (excerpt->offset >= 0 ||
 	     (kp_census_is_tagged(excerpt->payloads->census) && kp_census_has_outliers(excerpt->payloads->census))))
 		kt_fail(writer->err, KT_EUSAGE,
-			"the batches are valid, so the defect may be in their keys or values, which masking would "
-			"overwrite; give --schema-registry, --schemas or --schema, or --no-mask to "
-			"write the original bytes");
+			"cannot write the incident file: the batches are valid, so the defect may be in their keys "
+			"or values, which masking would overwrite; give --schema-registry, --schemas or --schema, or "
+			"--no-mask to write the original bytes");
 	if (json_array_size(schemas) > 0)
 		return schemas;
 	json_decref(schemas);
@@ -286,7 +287,9 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	if (excerpt->offset >= 0 && !excerpt->found)
 		kt_fail(err, KT_ERANGE, "--offset %lld is beyond the last batch", (long long)excerpt->offset);
 	else if (excerpt->n == 0 && excerpt->frame_bytes.n == 0)
-		kt_fail(err, KT_ETYPE, "an incident needs a batch or a malformed frame, and the input has neither");
+		kt_fail(err, KT_ETYPE,
+			"cannot write the incident file: the input contains neither a record batch nor a malformed "
+			"frame");
 	if (err->code)
 		return NULL;
 	/* Kafka's messages name the topic. A consumer of schemas needs its real name, from which subjects derive. */
@@ -297,8 +300,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
 	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
 		kt_fail(err, KT_ETYPE,
-			"the incident would not reproduce the defect, because the defect is outside the batch or frame "
-			"that would be saved; use --offset to write it anyway");
+			"the incident file would not reproduce the defect, which is outside the batch or frame that "
+			"would be saved; select a batch with --offset to write the file anyway");
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
 			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",

@@ -14,7 +14,8 @@ static bool show_remainder(struct cf_inspector *inspector, const struct kw_strea
 	char where[40];
 
 	if (!is_closed && kw_stream_is_preallocated(stream)) {
-		cf_tree_note(&inspector->tree, "preallocated", "%zu zero bytes, as with log.preallocate=true",
+		cf_tree_note(&inspector->tree, "preallocated",
+			     "%zu zero bytes of unused space, as written by a broker with log.preallocate=true",
 			     stream->size - stream->base);
 		return false;
 	}
@@ -251,12 +252,13 @@ bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects 
 		show_object(inspector, &objects->v[i], &ambiguous);
 	if (objects->approximate)
 		snprintf(inspector->note, sizeof inspector->note,
-			 "batches that are incomplete in the text dump, rebuilt with filler bytes and a new CRC: %zu",
+			 "the text dump omits some data, so %zu of its batches had to be rebuilt with filler bytes "
+			 "and a new CRC",
 			 objects->approximate);
 	if (objects->skipped) {
 		snprintf(inspector->note, sizeof inspector->note,
-			 "bytes skipped because they are not recognized as Kafka data or use a different text "
-			 "encoding: %zu",
+			 "skipped %zu of the input's bytes, which are not recognized as Kafka data or use a "
+			 "different text encoding",
 			 objects->skipped);
 		inspector->incomplete = true;
 	}

@@ -426,7 +426,8 @@ static void show_fields(struct frame *frame)
 
 	if (object->guessed)
 		cf_tree_note(&frame->inspector->tree, "assumed",
-			     "guessed from the content; versions %d to %d all match, use --%s to choose",
+			     "the API and version were guessed from the content; versions %d to %d all match, so use "
+			     "--%s to choose one",
 			     object->min_version, object->as.version, frame->request ? "request-body" : "response");
 	if (object->as.start != KW_START_BODY)
 		show_part(frame, "header", 0, head);

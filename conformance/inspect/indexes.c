@@ -94,10 +94,10 @@ static void check_offset(struct index *index)
 		wrong(index, 0, 4, "offset %" PRId64 " is below the segment's base offset %" PRId64,
 		      entry->offset, index->beside->first_offset);
 	else if (index->number > 0 && entry->offset <= before->offset)
-		wrong(index, 0, 4, "offset %" PRId64 " does not increase: the previous entry has %" PRId64,
+		wrong(index, 0, 4, "offset %" PRId64 " is not greater than the previous entry's offset %" PRId64,
 		      entry->offset, before->offset);
 	if (entry->position < 0 || (index->number > 0 && entry->position <= before->position)) {
-		wrong(index, 4, 4, "position %d does not increase: the previous entry has %d", entry->position,
+		wrong(index, 4, 4, "position %d is not greater than the previous entry's position %d", entry->position,
 		      before->position);
 		return;
 	}
@@ -119,10 +119,11 @@ static void check_time(struct index *index)
 	const struct cf_batch_place *batch;
 
 	if (index->number > 0 && entry->timestamp <= before->timestamp)
-		wrong(index, 0, 8, "timestamp %" PRId64 " does not increase: the previous entry has %" PRId64,
+		wrong(index, 0, 8, "timestamp %" PRId64 " is not greater than the previous entry's timestamp %" PRId64,
 		      entry->timestamp, before->timestamp);
 	if (index->number > 0 && entry->offset < before->offset) {
-		wrong(index, 8, 4, "offset %" PRId64 " decreases: the previous entry has %" PRId64, entry->offset,
+		wrong(index, 8, 4,
+		      "offset %" PRId64 " is less than the previous entry's offset %" PRId64, entry->offset,
 		      before->offset);
 		return;
 	}
@@ -136,7 +137,9 @@ static void check_time(struct index *index)
 		      "timestamp is %" PRId64 ", but the batch with offset %" PRId64 " has maxTimestamp %" PRId64,
 		      entry->timestamp, entry->offset, batch->maxTimestamp);
 	else if (batch->maxSoFar > entry->timestamp)
-		wrong(index, 0, 8, "timestamp is %" PRId64 ", but a batch before offset %" PRId64 " has %" PRId64,
+		wrong(index, 0, 8,
+		      "timestamp is %" PRId64 ", but a batch before offset %" PRId64 " has the larger timestamp "
+		      "%" PRId64,
 		      entry->timestamp, entry->offset, batch->maxSoFar);
 }
 
@@ -154,13 +157,14 @@ static void check_txn(struct index *index)
 		wrong(index, 26, 8, "lastStableOffset %" PRId64 " is beyond the abort marker at offset %" PRId64,
 		      entry->lastStableOffset, entry->offset);
 	if (index->number > 0 && entry->offset <= index->before.offset)
-		wrong(index, 18, 8, "lastOffset %" PRId64 " does not increase: the previous entry has %" PRId64,
+		wrong(index, 18, 8,
+		      "lastOffset %" PRId64 " is not greater than the previous entry's lastOffset %" PRId64,
 		      entry->offset, index->before.offset);
 	if (!index->segment || cf_segment_is_damaged(index->segment, -1, entry->offset))
 		return;
 	marker = cf_segment_holding(index->segment, entry->offset);
 	if (!marker && !index->segment->holes)
-		wrong(index, 18, 8, "no batch has lastOffset %" PRId64, entry->offset);
+		wrong(index, 18, 8, "no batch in the segment contains the entry's lastOffset %" PRId64, entry->offset);
 	else if (marker && (!marker->abort || marker->producerId != entry->producerId))
 		wrong(index, 18, 8, "at lastOffset %" PRId64 " there is no abort marker of producer %" PRId64,
 		      entry->offset, entry->producerId);
@@ -208,7 +212,8 @@ static void check_trimmed(struct index *index, size_t n)
 	    index->segment->n > 0 && index->segment->v[index->segment->n - 1].maxSoFar == 0)
 		return;
 	cf_beside_fault(index->inspector, index->beside, at, index->beside->bytes.n - at,
-			"zeros in the index of a closed segment; only the active segment's indexes are preallocated");
+			"the index ends with zero bytes although its segment is closed; only the active segment's "
+			"indexes are preallocated");
 }
 
 /* An aborted transaction that is not in the index is shown to consumers that read committed records only. Compaction

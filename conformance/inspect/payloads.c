@@ -190,7 +190,7 @@ static void find_hazard(struct cf_payloads *payloads, const struct cf_record *re
 		json = tag.rest;
 	if (json.n > 0 && (hazard = kp_json_hazard(json.p, json.n, &(size_t){0})))
 		snprintf(payloads->hazard, sizeof payloads->hazard,
-			 "the JSON of partition %d, offset %lld has %s, which some deserializers reject",
+			 "the JSON in the record at partition %d, offset %lld has %s, which some deserializers reject",
 			 (int)record->origin->partition, (long long)record->item->offset, hazard);
 }
 
@@ -311,8 +311,8 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 	switch (caveat) {
 	case CF_KEYS_UNDECIDED:
 		snprintf(text, size,
-			 "keys were not checked, because they may have schema ids, and no schemas are available to "
-			 "look them up");
+			 "record keys were not checked: they may contain schema ids, but no schemas were given to "
+			 "resolve the ids");
 		return format && format->unchecked && skips_keys(payloads, topic);
 	case CF_JSON_HAZARD:
 		snprintf(text, size, "%s", payloads->hazard);

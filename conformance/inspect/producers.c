@@ -52,7 +52,8 @@ static void show_snapshot(struct cf_inspector *inspector, const struct cf_beside
 	char text[120];
 
 	if (version != SNAPSHOT_VERSION)
-		kt_fail(&err, KT_EVERSION, "version is %d, but Kafka supports only 1", version);
+		kt_fail(&err, KT_EVERSION,
+			"the producer snapshot has version %d, but Kafka supports only version 1", version);
 	else if (kw_decode(&kw_msg_ProducerSnapshot, version, bytes->p + CRC_AT, bytes->n - CRC_AT, arena, &decoded,
 			   &used, &err) == 0)
 		snapshot = decoded;

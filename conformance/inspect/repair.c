@@ -44,7 +44,8 @@ static const char *const advice[] = {
 	[KW_REMEDY_ABORT] = "confirm the hanging transaction with kafka-transactions.sh find-hanging, then abort it on "
 			    "the running cluster",
 	[KW_REMEDY_DISCARD] = "move the file out of the log directory; Kafka does not need it",
-	[KW_REMEDY_SKIP_RECORDS] = "move the consumers past the invalid records, with kafka-consumer-groups.sh",
+	[KW_REMEDY_SKIP_RECORDS] = "reset the consumer groups' offsets past the invalid records with "
+				   "kafka-consumer-groups.sh",
 	[KW_REMEDY_NONE] = "no repair is needed",
 };
 
@@ -492,11 +493,13 @@ static json_t *advice_text(const struct script *script, const struct kw_finding 
 	for (size_t i = 0; partition && i < partition->nsegments; i++)
 		if (strcmp(basename(partition->segments[i].path), cause->file) == 0 &&
 		    is_needless_swap(script, &partition->segments[i]))
-			return json_string("move the .swap files away; the segments that they replace are still there");
+			return json_string("move the .swap files out of the log directory; the original segments "
+					   "that they would replace still exist");
 	if (!loses_data)
 		return json_sprintf("%s%s", text, caveat(script, cause));
 	return json_sprintf(
-		"if %s has all the data, move this directory away so that it is replicated again; otherwise %s%s",
+		"if %s has all the data, move this directory out of the log directory so that Kafka replicates it "
+		"again; otherwise %s%s",
 		partition->is_metadata ? "a majority of the controllers" : "another in-sync replica", text,
 		caveat(script, cause));
 }

@@ -59,7 +59,7 @@ static void fold_file_faults(struct kw_report *report, json_t *faults)
 	json_object_clear(faults);
 	if (report->nfindings && !report->nconsequences)
 		kw_report_consequence(report, KW_EFFECT_NONE, -1, -1,
-				      "Kafka will start, and no effect on consumers is known");
+				      "Kafka will start, and the problems found have no known effect on consumers");
 }
 
 static json_t *report_json(const char *name, const struct kw_report *report, json_t *repair)
@@ -156,8 +156,8 @@ static void count_unserved(struct cf_verdict *verdict)
 		json_array_insert_new(
 			json_object_get(metadata, "consequences"), rank_of(metadata) == KW_EFFECT_NO_START,
 			json_pack("{s:s, s:o}", "kind", effects[KW_EFFECT_OFFLINE], "text",
-				  json_sprintf("Kafka will not know the topics of %zu partitions in this directory, "
-					       "and will not serve them",
+				  json_sprintf("Kafka will not serve %zu partitions in this log directory, because "
+					       "the metadata of their topics is lost",
 					       n)));
 }
 

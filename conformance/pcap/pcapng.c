@@ -51,14 +51,15 @@ static int read_block(struct cf_pcapng *reader, struct kt_err *err)
 		reader->ninterfaces = 0;
 	}
 	if (!reader->in_section)
-		return kt_fail(err, KT_ESYNTAX, "the section header has no byte order mark");
+		return kt_fail(err, KT_ESYNTAX, "the pcapng Section Header Block has no valid byte-order magic");
 	length = number(reader, block->p + 4, 4);
 	if (length < BLOCK_MIN || length > BLOCK_MAX || length % 4)
 		return kt_fail(err, KT_ESYNTAX, "invalid block length %zu", length);
 	if (length > BLOCK_MIN && (code = read_bytes(reader, length - BLOCK_MIN, err)))
 		return code;
 	if (number(reader, block->p + length - TRAILER, TRAILER) != length)
-		return kt_fail(err, KT_ESYNTAX, "the lengths at the beginning and the end of a block differ");
+		return kt_fail(err, KT_ESYNTAX,
+			       "the length fields at the beginning and the end of a pcapng block differ");
 	return 0;
 }
 
@@ -122,7 +123,8 @@ static int read_packet(const struct cf_pcapng *reader, uint64_t type, struct kw_
 	if (is_simple && it->snapshot_length && captured > it->snapshot_length)
 		captured = it->snapshot_length;
 	if (captured > body.n - data)
-		return kt_fail(err, KT_ESYNTAX, "the captured length %zu exceeds the block", captured);
+		return kt_fail(err, KT_ESYNTAX, "the packet's captured length %zu exceeds the size of its pcapng block",
+			       captured);
 	packet->link = it->link;
 	packet->captured = (struct kw_slice){body.p + data, captured};
 	packet->seconds = (int64_t)(time / it->per_second + it->offset);

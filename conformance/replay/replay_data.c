@@ -30,7 +30,8 @@ static bool check_connection(struct cf_sender *sender, const char *label)
 
 	cf_link_fate(&sender->link, NULL);
 	kept = sender->link.conn != NULL;
-	printf("%s: acks=0, and the connection %s\n", label, kept ? "stayed open" : "was closed");
+	printf("%s: sent with acks=0, so no response is expected; the connection %s\n", label,
+	       kept ? "stayed open" : "was closed");
 	return kept;
 }
 
@@ -161,7 +162,9 @@ static void send_batch(void *arg, const struct cf_inspector *inspector, struct k
 	} else if (stored && !invalid && (batch.attributes & KW_A_CONTROL || batch.count == 0)) {
 		sender->markers++;
 	} else if (stored && !invalid && batch.count <= batch.lastOffsetDelta) {
-		printf("%s: not sent: the batch was compacted, and producers cannot send such batches\n", label);
+		printf("%s: not sent: compaction removed records from the batch, and a producer cannot send a batch "
+		       "with offset gaps\n",
+		       label);
 		sender->not_sent++;
 	} else if (!sender->err->code) {
 		kw_put(&copy, bytes.p, bytes.n);
@@ -198,8 +201,8 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 			continue;
 		if (sender->topic)
 			return kt_fail(sender->err, KT_EUSAGE,
-				       "--topic applies only to batches, because a request "
-				       "names its own topic");
+				       "--topic cannot be used with a request, which already contains its topic; the "
+				       "option applies only to record batches");
 		send_request(sender, &objects->v[i]);
 		has_requests = true;
 	}
@@ -235,7 +238,7 @@ int cf_sender_finish(struct cf_sender *sender)
 		return code == KT_ETYPE || code == KT_EFILE || code == KT_EUSAGE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
 	printf("%zu accepted, %zu rejected, %zu not sent", sender->accepted, sender->rejected, sender->not_sent);
 	if (sender->markers)
-		printf("; %zu control or empty batches skipped, which only a broker can write", sender->markers);
+		printf("; %zu control or empty batches skipped, because producers cannot send them", sender->markers);
 	putchar('\n');
 	return sender->rejected ? KT_EXIT_VERDICT : sender->not_sent ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }

@@ -186,7 +186,8 @@ static bool errors_differ(const struct kw_map *a, const struct kw_map *b, char *
 		snprintf(text, size,
 			 "%.150s was %s (%d), now %s (%d)", x->path, kw_error_name(was), was, kw_error_name(is), is);
 	else if (x)
-		snprintf(text, size, "%.150s was %s (%d), now no error", x->path, kw_error_name(was), was);
+		snprintf(text, size,
+			 "%.150s was %s (%d) when recorded, but now has no error", x->path, kw_error_name(was), was);
 	else
 		snprintf(text, size, "%.150s is %s (%d), but had no error when "
 			 "recorded", y->path, kw_error_name(is), is);
@@ -209,7 +210,8 @@ static void other_values(const struct kw_map *a, const struct kw_map *b, char *t
 	if (n > PATHS_SHOWN && used < size)
 		used += (size_t)snprintf(text + used, size - used, " and %zu more", n - PATHS_SHOWN);
 	if ((i < a->n || i < b->n) && used < size)
-		snprintf(text + used, size - used, "%sfields differ, starting at %.80s", used ? "; " : "",
+		snprintf(text + used, size - used,
+			 "%sthe responses have different fields, starting at %.80s", used ? "; " : "",
 			 i < b->n ? b->v[i].path : a->v[i].path);
 }
 
@@ -259,7 +261,7 @@ static void note_failure(struct replay *replay, const struct kt_err *why)
 	if (replay->answered || replay->timeouts < TIMEOUTS_MAX)
 		return;
 	kt_fail(replay->err, KT_ETIMEOUT,
-		"%d requests were sent on separate connections, and none got a response: %s", TIMEOUTS_MAX,
+		"the target did not respond to any of %d requests, each sent on its own connection: %s", TIMEOUTS_MAX,
 		why->text);
 	replay->status = KT_EXIT_ENGINE;
 }
@@ -389,7 +391,7 @@ static enum fate replay_request(struct replay *replay, const struct cf_exchange 
 	struct kt_err why = {0};
 
 	if (request->missing) {
-		snprintf(text, size, "%" PRIu64 " of its bytes are not in the capture", request->missing);
+		snprintf(text, size, "the capture lacks %" PRIu64 " of the request's bytes", request->missing);
 		return NOT_SENT;
 	}
 	if (!replay->sandbox)
@@ -455,10 +457,11 @@ static bool print_lacks(const struct cf_pcap_totals *totals)
 	if (totals->truncated)
 		printf("the capture is incomplete: %s\n", totals->truncated_text);
 	if (totals->unread)
-		printf("the capture is incomplete: packets that cannot be read: %" PRIu64 "; the first is %s\n",
+		printf("the capture is incomplete: %" PRIu64 " of its packets cannot be read; the first is %s\n",
 		       totals->unread, totals->unread_text);
 	if (totals->missing)
-		printf("the capture is incomplete: bytes that are missing: %" PRIu64 "\n", totals->missing);
+		printf("the capture is incomplete: it lacks %" PRIu64 " of the bytes that were sent\n",
+		       totals->missing);
 	return totals->truncated || totals->unread || totals->missing;
 }
 
@@ -500,8 +503,8 @@ int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, const str
 		 cf_pcap_read(cf_pcap_in_memory(file), &ops, &totals, err) == 0 && totals.packets == 0)
 		kt_fail(err, KT_EUNKNOWN, "contains no packets");
 	else if (err->code == 0 && totals.kafka == 0)
-		kt_fail(err, KT_EUNKNOWN, "none of its %" PRIu64 " connections "
-			"uses the Kafka protocol", totals.connections);
+		kt_fail(err, KT_EUNKNOWN,
+			"none of the capture's %" PRIu64 " connections uses the Kafka protocol", totals.connections);
 	if (replay.status)
 		status = replay.status;
 	else if (err->code == 0)

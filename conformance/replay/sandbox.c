@@ -170,7 +170,7 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 		kt_fail(err, KT_EUSAGE, CF_NOT_CLUSTER_WIDE " (needs a topic of %lld partitions)", partitions);
 	} else if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
 		printf("created topic %s (partitions: %lld)%s\n", name, partitions,
-		       sandbox->isolated ? ", until the replay ends" : "");
+		       sandbox->isolated ? "; it will be deleted when the replay ends" : "");
 		topic = describe_topic(sandbox, name, err);
 		json_object_set_new(topic, "created", json_true());
 	}
@@ -346,7 +346,8 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 	if (sandbox->isolated)
 		cf_run_undo(&sandbox->run, failure, sizeof failure);
 	if (*failure)
-		fprintf(stderr, "conformance replay: cleanup failed, see `conformance cleanup`: %s\n", failure);
+		fprintf(stderr, "conformance replay: cleanup failed (run `conformance cleanup` to retry): %s\n",
+			failure);
 	cf_run_fini(&sandbox->run);
 	json_decref(sandbox->names);
 	json_decref(sandbox->partitions);

@@ -111,7 +111,8 @@ int cf_reader_run(struct cf_reader *reader, struct kt_err *err)
 		empty = reader->position > before ? 0 : empty + 1;
 		if (going && empty == EMPTY_FETCHES)
 			return kt_fail(err, KT_EPEER,
-				       "the broker returns no batch, though the log ends at offset %" PRId64,
+				       "repeated fetches returned no batch, although the log continues up to offset "
+				       "%" PRId64,
 				       reader->end);
 	}
 	return err->code;

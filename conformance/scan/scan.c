@@ -278,9 +278,9 @@ static void note_format_change(struct cf_scan *scan)
 
 	if (later)
 		cf_scan_report_note(scan->report,
-				    "the first record values %s, but most values are %s, starting at partition %d, "
-				    "offset %" PRId64 "; if the earlier format is the intended one, the later "
-				    "records are invalid instead",
+				    "the value format changes: the earliest values %s, but most values are %s, "
+				    "starting at partition %d, offset %" PRId64 ". If the earlier format is the "
+				    "intended one, the later records are the invalid ones",
 				    first->tagged ? "have a schema id" : "are JSON", kp_shape_names[later->shape],
 				    (int)later->partition, later->offset);
 }
@@ -304,8 +304,9 @@ static void compare_formats(struct cf_scan *scan)
 			read_all(scan, CHECK);
 		}
 	}
-	cf_scan_report_note(scan->report, "no schemas were given, so records were only compared with the most common "
-					  "format in the topic; see --schema-registry, --schemas and --schema");
+	cf_scan_report_note(scan->report,
+			    "no schemas were given, so records were only compared with the most common format in the "
+			    "topic; to validate them, use --schema-registry, --schemas or --schema");
 }
 
 static void note_caveats(struct cf_scan *scan)
@@ -352,9 +353,9 @@ void cf_scan_run(struct cf_scan *scan)
 				    totals->aborted == 1 ? "was" : "were");
 	if (totals->aborted_invalid)
 		cf_scan_report_note(scan->report,
-				    "invalid records in aborted transactions: %" PRId64
-				    ", the first at %s. Java consumers read them "
-				    "by default; --isolation-level read_uncommitted lists them",
+				    "aborted transactions contain invalid records (%" PRId64 " in total, the first "
+				    "at %s). Java consumers read aborted records by default; --isolation-level "
+				    "read_uncommitted lists them",
 				    totals->aborted_invalid, scan->first_aborted);
 	/* Whether such a record stops the group depends on its isolation level, which the broker does not know. */
 	totals->incomplete |= scan->group && totals->aborted_invalid;

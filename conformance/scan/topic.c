@@ -74,7 +74,8 @@ static int call_once(struct cf_topic *topic, struct call *call, struct kt_err *e
 		return err->code;
 	version = kc_version(conn, call->api, call->max_version);
 	if (version < call->min_version)
-		return kt_fail(err, KT_EVERSION, "the broker supports no version of %s from %d to %d",
+		return kt_fail(err, KT_EVERSION,
+			       "the broker does not support %s in any of the required versions (%d to %d)",
 			       kw_api_name(call->api), call->min_version, call->max_version);
 	if (kc_call(conn, call->api, version, call->request, deadline, call->arena, &response, err)) {
 		kc_cluster_drop(topic->cluster, conn);

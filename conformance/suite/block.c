@@ -68,9 +68,7 @@ static int add_block(const struct scope *outer, struct kt_obj *block)
 	kt_obj_int(block, "repeat", 1, REPEAT_MAX, &rounds);
 	if ((size_t)rounds < choices)
 		return kt_obj_fail(block, "repeat", KT_EUSAGE,
-				   "must not be less than the number of "
-				   "choices, which is %zu",
-				   choices);
+				   "must be at least %zu, the number of choices in \"oneOf\"", choices);
 	if (kt_obj_int(block, "seed", 0, INT32_MAX, &seed)) {
 		random = (uint64_t)seed;
 		scope.random = &random;

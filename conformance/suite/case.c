@@ -39,7 +39,7 @@ static int read_id(struct cf_case *cas, struct kt_obj *obj)
 				   "must be dot-separated words of a-z, 0-9 and \"-\", at most 100 characters");
 	n = strcspn(cas->id, ".");
 	if (n >= sizeof cas->family)
-		return kt_obj_fail(obj, "id", KT_ELIMIT, "the family's name is too long");
+		return kt_obj_fail(obj, "id", KT_ELIMIT, "the first word of the case id (the family name) is too long");
 	memcpy(cas->family, cas->id, n);
 	return 0;
 }

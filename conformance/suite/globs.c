@@ -93,7 +93,7 @@ static const char *hint(const struct cf_suite *suite, const char *glob, char out
 	else if (near.best)
 		snprintf(out, HINT_MAX, "; did you mean \"%s%s\"?", near.best, family ? ".*" : "");
 	else
-		snprintf(out, HINT_MAX, "; `conformance list` shows all");
+		snprintf(out, HINT_MAX, "; `conformance list` shows all cases");
 	return out;
 }
 

@@ -20,7 +20,8 @@ static int read_notes(struct cf_incident *incident, struct kt_obj *obj)
 	if (!kt_obj_array(obj, "notes", &arr))
 		return obj->err->code;
 	if (!incident->frame)
-		return kt_obj_fail(obj, "notes", KT_EUSAGE, "notes describe a frame, but \"frame\" is missing");
+		return kt_obj_fail(obj, "notes", KT_EUSAGE,
+				   "\"notes\" annotate the bytes of \"frame\", but the incident has no \"frame\"");
 	incident->notes = calloc(arr.n + 1, sizeof *incident->notes);
 	if (!incident->notes)
 		return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");

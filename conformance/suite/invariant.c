@@ -127,9 +127,9 @@ static void check_produce(const struct cf_sent_request *request, json_t *partiti
 	(void)request;
 	if (!succeeded(partition))
 		return;
-	REQUIRE(offset >= 0, "a successful write has baseOffset %lld", offset);
+	REQUIRE(offset >= 0, "the Produce response reports success, but has the negative baseOffset %lld", offset);
 	REQUIRE(json_array_size(json_object_get(partition, "recordErrors")) == 0,
-		"a successful write has recordErrors");
+		"the Produce response reports success, but has recordErrors");
 }
 
 static void check_watermarks(const struct cf_sent_request *request, json_t *partition, struct kt_err *why)
@@ -155,10 +155,11 @@ static void check_record_set(struct kw_set *set, json_int_t end, struct kt_err *
 	while (kw_set_next(set, &entry, &err) > 0 && kw_entry_check(&entry, &err) == 0) {
 		json_int_t offset = entry.offset;
 
-		REQUIRE(offset >= next, "the batch at offset %lld begins before offset %lld", offset, next);
+		REQUIRE(offset >= next, "the batch at offset %lld is out of order: its offset should be at least %lld",
+			offset, next);
 		REQUIRE(offset < end,
-			"the batch at offset %lld is beyond the high watermark or "
-			"last stable offset, %lld",
+			"the batch at offset %lld was returned, although the high watermark or last stable offset is "
+			"%lld",
 			offset, end);
 		next = entry.magic == 2 && kw_batch_parse(entry.p, entry.size, &batch, NULL) == 0
 			       ? kw_next_offset(&batch)
@@ -220,7 +221,7 @@ static void check_partitions(const struct cf_sent_request *request, json_t *topi
 			"is out of range",
 			index);
 		REQUIRE(!succeeded(partition) || cf_contains(replicas, json_object_get(partition, "leaderId")),
-			"the leader of partition %lld is not a replica", index);
+			"the leader of partition %lld is not in its replica list", index);
 		require_subset(json_object_get(partition, "isrNodes"), replicas, "is in the ISR but not a replica",
 			       why);
 	}

@@ -50,7 +50,8 @@ static void check_place(struct lint *lint)
 	if (n < m || strcmp(cas->file + n - m, end) != 0)
 		find(lint, cas->file, "the case %s belongs in cases%s", cas->id, end);
 	if (!cf_family_find(&lint->suite->reg, cas->family))
-		find(lint, cas->file, "the case's family has no file requirements/%s.json", cas->family);
+		find(lint, cas->file,
+		     "the requirements file for the case's family, requirements/%s.json, is missing", cas->family);
 }
 
 /* It says how much a failure matters, so readers look for it first. */
@@ -297,7 +298,9 @@ static void check_drawn_actors(struct lint *lint)
 			json_object_set_new(runs, step->path, json_boolean(can_run(steps, step)));
 	json_object_foreach(runs, path, value)
 		if (json_is_false(value))
-			find_at(lint, path, "the step is always skipped, because no step starts its actor");
+			find_at(lint, path,
+				"the step is always skipped, because no step starts its actor (the simulated client "
+				"named in \"as\")");
 	json_decref(runs);
 }
 
@@ -320,8 +323,8 @@ static void check_steps(struct lint *lint)
 		check_requests(lint, step);
 		if (disturbs(step) && !cas->exclusive)
 			find(lint, cas->file,
-			     "%s: affects other cases, so the case must be marked \"exclusive\" to run "
-			     "alone", step->path);
+			     "%s: the step affects other cases, so the case must be marked \"exclusive\" to run alone",
+			     step->path);
 	}
 }
 

@@ -20,7 +20,7 @@ static int read_list(struct cf_mutant_book *book, struct kt_obj *obj, const char
 		return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");
 	book->v = v;
 	if (cf_mutant_find(book, name))
-		return kt_obj_fail(obj, name, KT_EUSAGE, "the mutant is listed twice");
+		return kt_obj_fail(obj, name, KT_EUSAGE, "this mutant (a deliberate fakebroker bug) is listed twice");
 	kt_obj_array(obj, name, &cases);
 	while (kt_arr_str(&cases, &id))
 		continue;
@@ -123,7 +123,8 @@ static size_t check_list(const struct cf_mutant_book *book, const struct cf_muta
 	json_t *id;
 
 	if (json_array_size(list->cases) == 0 && strcmp(list->mutant, CF_MUTANT_NONE) != 0) {
-		snprintf(text, sizeof text, "%s: no case detects this mutant", list->mutant);
+		snprintf(text, sizeof text,
+			 "%s: no case detects this mutant (a deliberate fakebroker bug)", list->mutant);
 		fn(arg, book->files[list->file].name, text);
 		found++;
 	}
@@ -173,10 +174,10 @@ size_t cf_mutant_book_lint(const struct cf_mutant_book *book, const struct cf_su
 			continue;
 		if (cf_mutant_lists(none, instance))
 			snprintf(text, sizeof text,
-				 "a mutant now makes case %s fail: remove the case from mutants/none.json, which lists "
-				 "the cases that no mutant makes fail", instance->id);
+				 "case %s now detects a mutant (a deliberate fakebroker bug): remove the case from "
+				 "mutants/none.json, the list of cases that detect no mutant", instance->id);
 		else
-			snprintf(text, sizeof text, "no mutant (deliberate fakebroker bug) makes case %s fail",
+			snprintf(text, sizeof text, "case %s does not detect any mutant (a deliberate fakebroker bug)",
 				 instance->id);
 		fn(arg, instance->cas->file, text);
 		found++;

@@ -101,12 +101,12 @@ static void faults_of_blocks(void **state)
 	check_step("{\"repeat\": 2, \"oneOf\": []}", "$.steps[1]",
 		   "a block needs \"steps\" or \"oneOf\" with at least one step");
 	check_step("{\"oneOf\": [{\"probe\": {}}, {\"probe\": {}}]}", "$.steps[1].repeat",
-		   "must not be less than the number of choices, which is 2");
+		   "must be at least 2, the number of choices in \"oneOf\"");
 	check_step("{\"repeat\": 2, \"oneOf\": [{\"probe\": {}}, {\"prbe\": {}}]}", "$.steps[1].oneOf[1].prbe",
 		   "unknown verb \"prbe\"; did you mean \"probe\"?");
 	check_step("{\"draw\": {\"p\": []}, " STEPS "}", "$.steps[1].draw.p", "needs at least one value");
 	check_step("{\"draw\": {\"p\": [1]}, \"steps\": [{\"as\": \"$p\", \"probe\": {}}]}", "$.steps[1].steps[0].as",
-		   "the variable must be a name from the block's \"draw\"");
+		   "refers to a variable that is not defined as a string in the \"draw\" of an enclosing block");
 	check_step("{\"repeat\": 500, \"steps\": [{\"repeat\": 500, " STEPS "}]}", "$.steps[1].steps[0].steps[0]",
 		   "a case can have at most 5000 steps");
 }

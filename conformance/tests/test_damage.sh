@@ -68,7 +68,7 @@ check 'with a warning' grep -q 'silently skip offsets 34 to 36' "$err"
 
 fresh
 head -c 511 "$(file "$plain" 37 log)" >>"$(file "$plain" 0 log)"
-verdict 'an overlap' 'no effect on consumers is known'
+verdict 'an overlap' 'have no known effect on consumers'
 start --port 0 --load "t:0=$plain"
 equal 'is served once' "$(served beginning)" 0-124
 repaired
@@ -92,7 +92,7 @@ equal 'passes on to the next segment' "$(served beginning)" '0-41 68-124'
 
 fresh
 tail -c 269 "$(file "$plain" 37 log)" >"$dir/rest" && cat "$dir/rest" >>"$(file "$plain" 37 log)"
-verdict 'a repeated batch' 'after offset 67 Kafka will serve records from offset 65 on'
+verdict 'a repeated batch' 'out of order: offset 67 is followed by offset 65;'
 repaired
 
 fresh

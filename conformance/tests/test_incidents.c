@@ -270,7 +270,7 @@ static void faulty_files_are_refused(void **state)
 		const char *log, *text;    /* behind "log": a value, and perhaps more members */
 	} faulty[] = {
 		{"null, \"notes\": [{\"at\": 0, \"size\": 1, \"text\": \"t\"}]",
-		 "notes describe a frame, but \"frame\" is missing"},
+		 "\"notes\" annotate the bytes of \"frame\", but the incident has no \"frame\""},
 		{"{}", "missing member \"keepOffsets\""},
 		{"{\"keepOffsets\": false, \"records\": {\"batches\": []}}",
 		 "must be true, because an incident's bytes are stored unchanged"},

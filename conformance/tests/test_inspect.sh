@@ -129,7 +129,7 @@ says 'entry 11: position 4095 is after the last readable batch, which ends at by
 fresh
 put $old.index 8 '\00\00\00\00\00\00\00\00'
 expect 1 'zeros in front of other entries' inspect "$orders/$old.index"
-says 'entry 1: offset 0 does not increase: the previous entry has 3$'
+says 'entry 1: offset 0 is not greater than the previous entry.s offset 3$'
 fresh
 truncate -s 139 "$orders/$old.timeindex"
 expect 1 'a cut index' inspect --brief "$orders/$old.log"
@@ -205,7 +205,7 @@ says 'Kafka 4.4 answers +INVALID_TIMESTAMP \(32\)$'
 says 'record_errors, 0 +Timestamp 1795995367737 of message with offset 0 is out of range'
 says 'first byte 0 of batch 0: record 0: Timestamp 1795995367737'
 expect 0 'which 3.9 did not mind' inspect --release 3.9 --now 1795990000000 "$dir/batch"
-says 'Kafka 3.9 answers +NONE \(0\), judging by the batch alone, without broker state$'
+says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
 expect 0 'nor a topic with another limit' inspect --release 4.4 --now 1795990000000 "$dir/batch" \
 	--topic-config message.timestamp.after.max.ms=9000000
 expect 1 'a topic with a smaller limit' inspect --topic-config max.message.bytes=520 "$dir/batch"
@@ -222,7 +222,7 @@ X
 expect 1 'an old message' inspect --release 4.0 "$dir/old.json"
 says 'Kafka 4.0 answers +INVALID_RECORD \(87\)$'
 expect 1 'which 3.9 took' inspect --release 3.9 "$dir/old.json"
-says 'Kafka 3.9 answers +NONE \(0\), judging by the batch alone, without broker state$'
+says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
 says 'assumptions +Produce 2, '
 # Produce 2 with two messages of magic 1: the whole record set is judged.
 {
@@ -235,7 +235,7 @@ says 'Kafka 3.9 answers +CORRUPT_MESSAGE \(2\)$'
 crc=$(sed -n 's/.*computed: \(........\).*/\1/p' "$dir/log" | head -1)
 sed -i "s/eb2ed3ae/$crc/" "$dir/produce2.hex"
 expect 0 'an old request' inspect --release 3.9 "$dir/produce2.hex"
-says 'Kafka 3.9 answers +NONE \(0\), judging by the batch alone, without broker state$'
+says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
 says 'assumptions +Produce 2, '
 expect 1 'which 4.0 does not serve' inspect --release 4.0 "$dir/produce2.hex"
 says 'Kafka 4.0 answers +no response: Kafka closes the connection$'

@@ -65,7 +65,7 @@ static void shown_as_trees(void **state)
 	says("remark                acks=0: no response is expected");
 	says("token                 \"[hidden]\"");
 	says("connection 2          client 10.0.0.1:40001, broker 10.0.0.2:9092, 2 exchanges, 37 and 18 bytes, closed");
-	says("its beginning was not captured");
+	says("the start of the connection was not captured");
 	says("packets 19, TCP 19; connections 3, Kafka 3");
 	assert_true(inspector.incomplete);
 	says("newer than Kafka 4.4 supports; a client may try such a version");
@@ -104,7 +104,7 @@ static void some_of_it(void **state)
 	assert_string_equal(err.text, "no request in the capture matches the given filters");
 	err = (struct kt_err){0};
 	assert_int_equal(show(&(struct cf_pcap_filter){.api = -1, .port = 77}, false, &inspector, &err), KT_EUNKNOWN);
-	assert_string_equal(err.text, "none of its 3 connections uses the Kafka protocol");
+	assert_string_equal(err.text, "none of the capture's 3 connections uses the Kafka protocol");
 }
 
 static void shown_as_json(void **state)

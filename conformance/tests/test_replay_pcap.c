@@ -113,7 +113,7 @@ static void a_target_that_answers_nothing(void **state)
 	assert_int_equal(replay_to(scripts, 300), KT_EXIT_ENGINE);
 	assert_int_equal(err.code, KT_ETIMEOUT);
 	assert_int_equal(strncmp(err.text,
-		"3 requests were sent on separate connections, and none got a response: ", 63), 0);
+		"the target did not respond to any of 3 requests, each sent on its own connection: ", 82), 0);
 }
 
 static void a_target_that_closes_or_sends_garbage(void **state)

@@ -124,7 +124,8 @@ static void lint_finds_a_misspelt_actor_in_a_drawn_step(void **state)
 	(void)state;
 	assert_int_equal(json_array_set_new(restart, 0, json_string("y")), 0);
 	assert_int_equal(cf_lint(&suite, keep_finding, text), 1);
-	assert_string_equal(text, "the step is always skipped, because no step starts its actor");
+	assert_string_equal(text, "the step is always skipped, because no step starts its actor (the simulated "
+				  "client named in \"as\")");
 	json_array_set_new(restart, 0, json_string("z"));
 }
 
@@ -302,8 +303,8 @@ static void a_glob_that_fits_nothing_is_an_error(void **state)
 		{"records.codek.*", "; did you mean \"records.codec.*\"?"},
 		{"records.crc", "; did you mean \"records.crc.*\"?"},
 		{"records.crc.mismach@v9", "; did you mean \"records.crc.mismatch@v9\"?"},
-		{"*.registraton", "; `conformance list` shows all"},
-		{"", "; `conformance list` shows all"},
+		{"*.registraton", "; `conformance list` shows all cases"},
+		{"", "; `conformance list` shows all cases"},
 	};
 
 	(void)state;
