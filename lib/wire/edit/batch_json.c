@@ -243,7 +243,7 @@ static void put_raw(struct kw_building *building, struct kt_obj *obj)
 		if (strcmp(name, "raw") == 0 || strcmp(name, "edits") == 0 ||
 		    (strcmp(name, "crc") == 0 && kw_obj_crc_is(obj, "fix")))
 			continue;
-		kt_obj_fail(obj, name, KT_ETYPE, "\"raw\" can be combined only with edits and \"crc\": \"fix\"");
+		kt_obj_fail(obj, name, KT_ETYPE, "\"raw\" can be combined only with \"edits\" and \"crc\": \"fix\"");
 	}
 	kw_obj_put_bytes(building, obj, "raw", &building->bytes);
 }

@@ -119,7 +119,8 @@ void kw_edit_set(struct kw_editing *editing, struct kt_obj *obj)
 	} else {
 		width = place.span->type == KW_INT64 ? 8 : 4;
 		if (word >= 0) {
-			kt_obj_fail(obj, "value", KT_ETYPE, "must be a number here");
+			kt_obj_fail(obj, "value", KT_ETYPE,
+				    "must be a number, because \"actual\" cannot be used with a varint field");
 			return;
 		}
 	}

@@ -53,8 +53,8 @@ static void read_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 	if (state <= KW_WELL_FORMED)
 		return;
 	kw_report_finding(&broker->report, KW_REMEDY_REMOVE, file,
-			  "the checkpoint file is malformed: expected version 0, the number of entries, and lines of "
-			  "topic, partition and offset");
+			  "the checkpoint file is malformed: expected version 0, the number of entries, and then one "
+			  "\"TOPIC PARTITION OFFSET\" line per entry");
 	if (state == KW_MALFORMED) {
 		kw_report_no_start(&broker->report, "it cannot parse %s", file);
 	} else if (which == KW_HIGH_WATERMARK) {
@@ -88,7 +88,7 @@ static const char *fault_of_properties(const struct kt_props *props)
 	if ((!version || strcmp(version, "0") == 0) && is_node_id(property(props, "broker.id")))
 		return NULL;
 	if (!version || strcmp(version, "1") != 0)
-		return "version=1 is missing";
+		return "the line \"version=1\" is missing";
 	if (!is_node_id(node))
 		return "node.id is missing or not a number";
 	return property(props, "cluster.id") ? NULL : "cluster.id is missing";

@@ -139,8 +139,9 @@ static void report_disorder(struct kw_partition *partition, const struct kw_log_
 		    damage->at < segment->kept &&
 		    kw_reader_frame(kw_segment_reader(partition, segment), damage->at, &batch) == KW_FRAMED)
 			kw_report_consequence(&partition->report, KW_EFFECT_DISORDER, batch.first, batch.last,
-					      "after offset %" PRId64 " Kafka will serve records from offset %" PRId64
-					      " on; librdkafka can deliver them twice or under wrong offsets",
+					      "Kafka will serve records out of order: offset %" PRId64 " is followed "
+					      "by offset %" PRId64 "; librdkafka can deliver these records twice or "
+					      "with wrong offsets",
 					      damage->first - 1, batch.first);
 	}
 }

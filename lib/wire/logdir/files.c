@@ -61,8 +61,8 @@ static int add_file(void *arg, const char *path)
 	if (!is_deleted && (digits == 0 || basename(path)[digits] != '.')) {
 		kw_report_no_start(&partition->report, "it cannot parse the file name %s", basename(path));
 		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, path,
-				  "the file name has one of Kafka's suffixes, but the part before the suffix is not an "
-				  "offset");
+				  "the file has an extension that Kafka uses for segment files, but the rest of its "
+				  "name is not an offset");
 	} else if (name.base_offset < 0 && name.type == KW_FILE_SEGMENT) {
 		/* Kafka parses the offset, and then opens or creates the file whose name has it in 20 digits. */
 		bool has_twin = has_segment(partition, strtoll(basename(path), NULL, 10));
@@ -122,8 +122,8 @@ static void check_epochs(struct kw_partition *partition)
 	partition->first_epoch_start = -1;
 	kw_report_no_start(&partition->report, "it cannot parse %s", file);
 	kw_report_finding(&partition->report, KW_REMEDY_REMOVE, file,
-			  "the file is malformed: expected version 0, the number of entries, and lines of epoch and "
-			  "start offset");
+			  "the file is malformed: expected version 0, the number of entries, and then one \"EPOCH "
+			  "START_OFFSET\" line per entry");
 }
 
 static void check_topic_id(struct kw_partition *partition)

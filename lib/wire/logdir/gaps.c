@@ -114,7 +114,7 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 	else if (segment->index_end > scan->end && !is_running(partition))
 		evidence = "; the segment's indexes refer to batches after the end of the file";
 	else if (cleaner_would_keep(partition, tail.last))
-		evidence = "; compaction would have kept the last of these offsets";
+		evidence = "; compaction cannot explain the gap, because it would have kept the last of these offsets";
 	report_gap(partition, segment, tail, evidence);
 }
 
@@ -135,7 +135,7 @@ static void check_head(struct kw_partition *partition)
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, partition->segments->path,
 				  "the segments before this one are missing; the log start offset was %" PRId64, first);
 		kw_report_consequence(&partition->report, KW_EFFECT_LOST, first, base - 1,
-				      "the log will start at offset %" PRId64 ", without %s", base,
+				      "the log will start at offset %" PRId64 ", so consumers cannot read %s", base,
 				      KW_OFFSETS(first, base - 1));
 		KW_APPEND(partition->err, partition->missing, partition->nmissing, partition->missing_cap,
 			  (struct kw_offsets){first, base - 1});

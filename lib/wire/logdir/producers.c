@@ -92,7 +92,7 @@ static void check_rebuilt_index(struct kw_partition *partition, const struct kw_
 {
 	for (size_t i = first + 1; i < partition->served.naborted; i++)
 		if (partition->served.aborted[i].last <= partition->served.aborted[i - 1].last)
-			kw_report_no_start(&partition->report, "recovery finds abort markers out of order in %s",
+			kw_report_no_start(&partition->report, "log recovery finds abort markers out of order in %s",
 					   KW_SEGMENT_NAME(segment));
 }
 

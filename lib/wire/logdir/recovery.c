@@ -117,8 +117,9 @@ static bool recover(struct kw_partition *partition, struct kw_log_segment *segme
 	if (outcome == OVERFLOW &&
 	    !(find_end(partition, segment, &end) && end > segment->base && overflows(segment, end - 1)))
 		kw_report_no_start(&partition->report,
-				   "recovery finds offset %" PRId64 " in %s, outside the segment's range", batch.last,
-				   KW_SEGMENT_NAME(segment));
+				   "log recovery finds offset %" PRId64 " in %s, which is outside the segment's "
+				   "offset range",
+				   batch.last, KW_SEGMENT_NAME(segment));
 	else if (outcome == INVALID_OFFSET && !is_unflushed)
 		kw_report_no_start(&partition->report, "it cannot rebuild the indexes of %s, whose offsets decrease",
 				   KW_SEGMENT_NAME(segment));
@@ -205,7 +206,8 @@ static void apply_start_checkpoint(struct kw_partition *partition)
 		kw_report_consequence(&partition->report, KW_EFFECT_DELETE, before, last,
 				      "Kafka will delete %s at start-up", KW_OFFSETS(before, last));
 		kw_report_finding(&partition->report, KW_REMEDY_LOG_START, file,
-				  "the log start offset is %" PRId64 ", but the partition's files begin at %" PRId64,
+				  "this checkpoint sets the log start offset to %" PRId64 ", but the partition's "
+				  "files begin at offset %" PRId64,
 				  checkpoint, before);
 	}
 	partition->start = checkpoint;

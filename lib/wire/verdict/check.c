@@ -68,7 +68,7 @@ static void guess(const struct kw_entry *entry, uint32_t stored, uint32_t comput
 	else if (stored == (uint32_t)crc32(0, p, (uInt)n))
 		snprintf(out, size, "; the stored value was computed with CRC-32 instead of CRC-32C");
 	else if (stored == kw_crc32c(0, entry->p + KW_B_MAGIC, entry->size - KW_B_MAGIC))
-		snprintf(out, size, "; the stored CRC wrongly includes the magic byte");
+		snprintf(out, size, "; the stored CRC was wrongly computed over the magic byte as well");
 	else if ((turned & (turned - 1)) == 0)
 		snprintf(out, size, "; one bit of the stored CRC is flipped");
 	else if (kw_crc32c_flip(n, turned, &at, &bit))

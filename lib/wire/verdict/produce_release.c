@@ -162,5 +162,6 @@ int kw_topic_conf_set(struct kw_topic_conf *conf, const char *name, const char *
 	if (near.best)
 		return kt_fail(err, KT_EUNKNOWN, "unknown topic configuration \"%s\"; did you mean \"%s\"?", name,
 			       near.best);
-	return kt_fail(err, KT_EUNKNOWN, "topic configuration \"%s\" does not affect validation", name);
+	return kt_fail(err, KT_EUNKNOWN,
+		       "topic configuration \"%s\" is unknown or does not affect batch validation", name);
 }
