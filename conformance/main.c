@@ -16,7 +16,8 @@ static const struct kt_cli cli = {
 	.args = "COMMAND ...",
 	.about = "Sends valid and invalid requests to a Kafka broker and checks the responses: record batches, "
 		 "configuration, features, registration, malformed frames, and the proposals for record validators "
-		 "(KIP-729), metadata version aware configuration (KIP-1294) and observers (KIP-388).",
+		 "(KIP-729), config validation that depends on metadata.version (KIP-1294) and request observer "
+		 "plugins (KIP-388).",
 	.commands = commands,
 	.examples =
 		"  conformance run --bootstrap-server localhost:9092\n"

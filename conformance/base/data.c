@@ -97,7 +97,7 @@ static int walk(struct cf_files *files, const char *dir, struct kt_err *err)
 		if (e->d_name[0] == '.')
 			continue;
 		if (!cf_path(path, sizeof path, "%s/%s", dir, e->d_name))
-			rc = kt_fail(err, KT_EFILE, "%s: the path of a file in this directory is too long", dir);
+			rc = kt_fail(err, KT_EFILE, "%s: this directory contains a file whose path is too long", dir);
 		else if (is_dir(path))
 			rc = walk(files, path, err);
 		else if (dot && strcmp(dot, ".json") == 0 && add(files, path))

@@ -14,14 +14,15 @@ static void read_fields(struct cf_registration_layout *layout, struct kt_obj *ob
 		while (field < CF_LAYOUT_FIELDS && strcmp(name, names[field]) != 0)
 			field++;
 		if (field == CF_LAYOUT_FIELDS || seen[field]) {
-			kt_arr_fail(list, KT_ERANGE, "must be name, value or isSensitive, each at most once");
+			kt_arr_fail(list, KT_ERANGE,
+				    "must be \"name\", \"value\" or \"isSensitive\", and must not be repeated");
 			return;
 		}
 		seen[field] = true;
 		layout->fields[layout->nfields++] = field;
 	}
 	if (!seen[NAME] || !seen[VALUE])
-		kt_obj_fail(obj, "fields", KT_ERANGE, "must include name and value");
+		kt_obj_fail(obj, "fields", KT_ERANGE, "must include \"name\" and \"value\"");
 }
 
 int cf_registration_layout_read(struct cf_registration_layout *layout, struct kt_obj *profile)

@@ -5,12 +5,11 @@
 #define APIS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 const struct cf_workflow cf_workflows[] = {
-	{"produce", "produce with every acks setting and codec, including to an auto-created topic", APIS("Produce")},
+	{"produce", "produce with every acks setting and codec, and produce to an auto-created topic", APIS("Produce")},
 	{"idempotent-produce", "retry Produce requests without duplicates or reordering",
 	 APIS("Produce", "InitProducerId")},
 	{"consume", "consume every record once and in order, from any offset, over many fetches", APIS("Fetch")},
-	{"seek",
-	 "look up the earliest and latest offsets and offsets by timestamp, and recover from an out-of-range offset",
+	{"seek", "look up offsets (earliest, latest or by timestamp) and recover from an out-of-range offset",
 	 APIS("ListOffsets")},
 	{"consumer-group", "rebalance a consumer group's partitions while members, subscriptions and topics change",
 	 APIS("FindCoordinator", "JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup")},
@@ -33,9 +32,9 @@ const struct cf_workflow cf_workflows[] = {
 	 "find leaders and coordinators, and be redirected after a request "
 	 "to the wrong broker",
 	 APIS("Metadata")},
-	{"authentication", "rely on clients without valid credentials being rejected",
+	{"authentication", "rely on the broker to reject any client that has no valid credentials",
 	 APIS("SaslHandshake", "SaslAuthenticate")},
-	{"authorization", "rely on principals without ACLs being denied", APIS("Metadata")},
+	{"authorization", "rely on the broker to deny any principal that has no ACL", APIS("Metadata")},
 	{0},
 };
 

@@ -45,7 +45,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "the batches were written to the file",
 		[KT_EXIT_USAGE] = "invalid usage, or a file that cannot be written",
 		[KT_EXIT_ENGINE] = "the broker cannot be reached, or rejects the request",
-		[KT_EXIT_INCOMPLETE] = "the partition has fewer batches than requested, or its end was not reached",
+		[KT_EXIT_INCOMPLETE] = "the partition has fewer batches than requested, or could not be read to its "
+				       "end",
 	},
 };
 
@@ -95,7 +96,9 @@ static int report_shortfall(int left, int64_t offset, int64_t end)
 	if (given.to_end ? offset >= end : left == 0)
 		return KT_EXIT_OK;
 	if (given.to_end)
-		fprintf(stderr, "%s: %s-%d cannot be read beyond offset %lld, though it ends at %lld\n", PROGRAM,
+		fprintf(stderr,
+			"%s: partition %s-%d cannot be read beyond offset %lld, although its end offset is %lld\n",
+			PROGRAM,
 			given.topic, given.partition, (long long)offset, (long long)end);
 	else
 		fprintf(stderr, "%s: %s-%d has only %d batches starting at offset %lld; %d were requested\n",

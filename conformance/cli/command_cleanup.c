@@ -19,7 +19,8 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "JSON profile that was used by the run to clean up after"),
+	KT_STR(0, "profile", "FILE", &given.profile,
+	       "the profile (JSON file of broker settings) used by the run that left the resources"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run,
@@ -155,7 +156,7 @@ static void print_changes(const struct cf_run *run)
 		}
 	}
 	if (run->level >= 0)
-		printf("%-12s metadata.version, to be restored to %d\n", "feature", run->level);
+		printf("%-12s metadata.version, to be restored to level %d\n", "feature", run->level);
 }
 
 static void revert_journals(struct cleanup *cleanup)
@@ -180,8 +181,10 @@ static void revert_journals(struct cleanup *cleanup)
 			cleanup->failed += !given.dry_run;
 		}
 		if (!given.force && !given.dry_run && (double)time(NULL) - cf_journal_time(entry) > STALE_SECONDS) {
-			print_line("  skipped:", "this undo journal is over an hour old, and applying it could revert "
-						 "later, deliberate changes; use --force, or delete the file");
+			print_line("  skipped:",
+				   "this journal of a run's cluster changes is over an hour old, so restoring its "
+				   "values could overwrite deliberate changes made since; use --force, or delete the "
+				   "file");
 			cleanup->failed++;
 			cf_run_fini(&run);
 		} else if (undo(cleanup, &run)) {

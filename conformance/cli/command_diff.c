@@ -46,7 +46,7 @@ static const struct kt_opt options[] = {
 	       "number of request sequences, or of single requests with --family produce (default: 1000; no limit with "
 	       "--time-limit)"),
 	KT_INT(0, "time-limit", "SECONDS", &given.seconds, 1, 1000000,
-	       "stop searching after this time; minimizing the findings may take 20 s more"),
+	       "stop searching after this time; minimizing the differences found may take another 20 s"),
 	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000,
 	       "stop after finding this many distinct differences (default: 20)"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, 256, "number of request sequences to run concurrently (default: 16)"),
@@ -164,8 +164,8 @@ static size_t show_findings(struct session *session, json_t *by_cause, bool can_
 static int conclude(const struct session *session, size_t shown, int found)
 {
 	if (found >= given.max_findings)
-		printf("stopped early, because --max-findings %d was reached (counted before findings with the same "
-		       "cause are merged)\n",
+		printf("stopped early, because --max-findings %d was reached; differences with the same cause are "
+		       "merged afterwards, so fewer may be shown\n",
 		       given.max_findings);
 	if (cf_interrupted)
 		printf("interrupted\n");

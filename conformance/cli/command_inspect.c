@@ -39,9 +39,10 @@ static const struct kt_opt options[] = {
 						 "decoded. When schemas are checked, the topic determines the schema "
 						 "registry subjects"),
 	KT_GROUP("Predicting Kafka's response to a producer"),
-	KT_STR(0, "release", "R", &given.release, "predict the full Produce response of this Kafka release (3.9 to "
-						  "4.4) for every batch. By default only Kafka 4.4's error code is "
-						  "shown, and batches stored by a broker get no prediction"),
+	KT_STR(0, "release", "R", &given.release,
+	       "predict the full Produce response of this Kafka release (3.9 to 4.4) for every batch. Without this "
+	       "option, only Kafka 4.4's error code is predicted, and only for batches that do not come from a "
+	       "broker's log"),
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
 		"be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX,
@@ -53,7 +54,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "port", "N", &given.pcap.port, 1, 65535, "the broker's port (default: detected from the requests)"),
 	KT_INT(0, "connection", "N", &given.pcap.connection, 1, INT32_MAX, "show only the connection with this number"),
 	KT_INT(0, "exchange", "N", &given.pcap.exchange, 1, INT32_MAX,
-	       "show only the request and response with this exchange number"),
+	       "show only the request/response pair with this number"),
 	KT_STR(0, "api", "API", &given.api, "show only requests of this API, such as Produce"),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "brief", &given.brief, "print only one line for each valid batch or request/response pair"),
@@ -65,7 +66,8 @@ static const struct kt_opt options[] = {
 		"print JSON: one document for each file, and one for a log directory"),
 	KT_GROUP("Sharing"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "write the first invalid batch or frame as an incident file; - is standard output"),
+	       "save the first invalid batch or frame as an incident file for `conformance replay`; - is standard "
+	       "output"),
 	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
 		 "with --to-incident, write the batch at this offset instead of the first invalid batch"),
 	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values, headers and names in the incident"),
@@ -140,9 +142,9 @@ static void show_summary(const struct cf_inspector *inspector, const char *file)
 	if (inspector->unchecked)
 		printf("%zu unchecked, ", inspector->unchecked);
 	if (inspector->faults == 0 && inspector->unchecked) {
-		printf("nothing wrong in the rest");
+		printf("nothing wrong in the checked data");
 	} else if (inspector->faults == 0) {
-		printf(inspector->incomplete ? "nothing wrong in the available data; bytes are missing"
+		printf(inspector->incomplete ? "nothing wrong in the available data, but some bytes are missing"
 					     : "nothing wrong");
 	} else {
 		printf("%zu wrong; first ", inspector->faults);
@@ -422,8 +424,8 @@ static int write_incident(int status)
 	if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
 		kt_fail(&err, KT_ETYPE, "no invalid record was found, but not all records could be checked");
 	else if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
-		kt_fail(&err, KT_ETYPE, "the problem is not inside a batch or frame, so it cannot be saved as an "
-					"incident file");
+		kt_fail(&err, KT_ETYPE,
+			"the invalid data is not inside a batch or frame, so it cannot be saved as an incident file");
 	else
 		incident = cf_excerpt_to_incident(&given.excerpt, &given.asked, &given.configs, !given.no_mask, &err);
 	if (incident && strcmp(given.incident, "-") == 0) {

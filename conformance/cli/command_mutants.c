@@ -37,7 +37,7 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "only", "GLOB", &given.only, "select the mutants (deliberate fakebroker bugs) whose name matches, "
 						"such as records.*; may be repeated"),
 	KT_LIST(0, "cases", "GLOB", &given.cases,
-		"run only the matching cases; the other cases are assumed to pass or fail as listed in "
+		"run only the cases whose id matches; all other cases are assumed to pass or fail as listed in "
 		"mutants/FAMILY.json; may be repeated"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "number of mutants to test concurrently (default: 2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "run a random sample of N mutants (0: all)"),
@@ -290,8 +290,9 @@ static int check_globs(const struct matrix *matrix, struct kt_err *err)
 			return kt_fail(err, KT_EUSAGE, "--only \"%.150s\" matches no mutant; did you mean \"%s\"?",
 				       given.only.v[i], near.best);
 		if (!fits)
-			return kt_fail(err, KT_EUSAGE, "--only \"%.150s\" matches no mutant; `fakebroker --list "
-				       "mutants` shows all", given.only.v[i]);
+			return kt_fail(err, KT_EUSAGE,
+				       "--only \"%.150s\" matches no mutant; `fakebroker --list mutants` lists them",
+				       given.only.v[i]);
 	}
 	return 0;
 }
@@ -345,7 +346,9 @@ static int choose(struct matrix *matrix, struct kt_err *err)
 	matrix->of = matrix->n;
 	if (given.sample > 0 && (size_t)given.sample < matrix->n)
 		draw(matrix);
-	return matrix->n ? 0 : kt_fail(err, KT_EUSAGE, "no mutant is selected; `fakebroker --list mutants` shows all");
+	return matrix->n ? 0 : kt_fail(err, KT_EUSAGE,
+				       "no mutant (deliberate fakebroker bug) is selected; `fakebroker --list "
+				       "mutants` lists them");
 }
 
 static int prepare(struct matrix *matrix, struct cf_mishap *mishap)
@@ -526,8 +529,8 @@ static void print_outcome(const struct matrix *matrix)
 	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, matrix->setup.suite.ninstances,
 	       given.write ? "the lists of expected failures were updated" :
 	       matrix->status == KT_EXIT_OK ? "exactly the expected cases fail under each mutant" :
-	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "the failing cases differ from the "
-								      "expected lists");
+	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "the cases that failed differ from the lists "
+								      "of expected failures");
 	if (given.cases.n)
 		puts("only the cases selected by --cases were run");
 	if (matrix->n < matrix->of)

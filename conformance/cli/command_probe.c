@@ -18,11 +18,13 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
 	KT_STR(0, "profile", "FILE", &given.profile,
-	       "JSON profile of the broker under test: its addresses and the names of its validators and observers"),
+	       "JSON file that describes the broker under test: its addresses and the names of its record validator "
+	       "and request observer plugins"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "json", &given.json, "print all probe results, including API versions and features"),
-	KT_STR(0, "write", "FILE", &given.write, "write a profile that declares the detected capabilities"),
+	KT_STR(0, "write", "FILE", &given.write,
+	       "save the detected capabilities as a profile, a JSON file for --profile"),
 	CF_DATA_OPTION(&given.data),
 	KT_END
 };

@@ -33,7 +33,7 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "JSON profile of the target broker"),
+	KT_STR(0, "profile", "FILE", &given.profile, "JSON file of the target broker's settings and expected failures"),
 	CF_TARGET_OPTIONS(&given.target),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values (default: 1)"),
 	KT_INT(0, "port", "N", &given.port, 1, 65535,
@@ -43,7 +43,7 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "destructive", &given.target.destructive,
 		"allow a case that can crash the target or change it permanently"),
 	KT_FLAG(0, "strict", &given.strict,
-		"treat tolerated deviations (lenient passes) and unmet \"should\" requirements as failures"),
+		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),
 	CF_DATA_OPTION(&given.data),
 	KT_FLAG(0, "list", &given.list, "list the bundled incidents (recorded invalid requests and batches)"),
 	KT_GROUP("Type of DATA (same options as `conformance inspect`)"),
@@ -60,9 +60,10 @@ static const struct kt_cli cli = {
 		 "from --list; its request goes to a new topic, followed by a corrected request. FAILURE is a folder "
 		 "from `conformance run --out`, and CASE is a test case file; any requirement in it that the suite "
 		 "does not define is treated as mandatory. CAPTURE is a pcap or pcapng file; the responses are "
-		 "compared with the recorded ones. DATA is a request, batches, a segment or a partition directory, in "
-		 "any form that inspect reads. The topics of CAPTURE and DATA are created. Without --cluster-wide they "
-		 "get temporary names, and other writes are blocked.",
+		 "compared with the recorded ones. DATA is a request, batches, a segment or a partition directory, "
+		 "in any form that inspect reads. The topics that CAPTURE or DATA uses are created first. Without "
+		 "--cluster-wide, they get temporary names, and requests that would change anything else are not "
+		 "sent.",
 	.examples = "  conformance replay S03 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/failures/records.crc.mismatch@v9 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"

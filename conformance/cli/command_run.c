@@ -48,7 +48,7 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap,
 	       "brokers of the cluster; the first one that responds is tested"),
 	KT_STR(0, "profile", "FILE", &given.profile,
-	       "JSON profile of the target: address, capabilities, validator and observer names, expected failures"),
+	       "JSON file that describes the target: its address, capabilities, plugin names and expected failures"),
 	KT_STR(0, "name", "TEXT", &given.name, "name of the target in reports (default: its address)"),
 	CF_TARGET_OPTIONS(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run,
@@ -79,8 +79,8 @@ static const struct kt_opt options[] = {
 		"produce,consume,consumer-group"),
 	KT_GROUP("Output"),
 	KT_CALL(0, "format", "NAME", add_format, &given.formats,
-		"report format: tap, junit, json, markdown or html. Replaces the text on standard output; with --out, "
-		"it is written to that directory and may be repeated"),
+		"report format: tap, junit, json, markdown or html. The report replaces the text on standard output. "
+		"With --out, it is written to that directory instead, and --format may be repeated"),
 	KT_STR(0, "out", "DIR", &given.out, "write result.json, report.html and a folder for each failure to this "
 	       "directory"),
 	KT_END
@@ -247,8 +247,8 @@ static const char *sanity_note(json_t *rows)
 	}
 	if (!first)
 		return "Creating, writing or reading a topic failed, so the other verdicts are unreliable.";
-	return last ? "" : "The target passed the sanity check before the run but failed it afterwards: the run "
-			   "damaged it.";
+	return last ? "" : "Creating, writing and reading a topic worked before the run but failed afterwards: the "
+			   "run damaged the target.";
 }
 
 /* Wherever it is run: with whole paths. */
@@ -346,8 +346,9 @@ static void warn_of_leftovers(const struct cf_target *target)
 	json_t *topics = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored), *journals = cf_journal_find(target);
 
 	if (json_array_size(topics) || json_array_size(journals))
-		fprintf(stderr, PROGRAM ": warning: other runs have left topics (%zu) or cluster-wide changes (%zu), "
-			"or are still running; see `conformance cleanup --dry-run`\n",
+		fprintf(stderr, PROGRAM ": warning: found %zu topic(s) and %zu cluster-wide change(s) of other runs, "
+					"which were interrupted or are still running; see `conformance cleanup "
+					"--dry-run`\n",
 			json_array_size(topics), json_array_size(journals));
 	json_decref(topics);
 	json_decref(journals);
@@ -528,7 +529,7 @@ static int prepare(struct session *session)
 	if (status)
 		return status;
 	if (!given.out && given.formats.n > 1)
-		kt_fail(&err, KT_EUSAGE, "several formats need --out DIR");
+		kt_fail(&err, KT_EUSAGE, "more than one --format needs --out DIR");
 	if (given.name && !kt_is_utf8(given.name))
 		kt_fail(&err, KT_EUSAGE, "--name: the name is not valid UTF-8");
 	if (given.out && given.baseline && cf_output_holds(given.out, given.baseline))

@@ -34,7 +34,7 @@ static const struct kt_opt options[] = {
 	       "start at this group's committed offsets, and print the command that skips the first invalid record"),
 	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
 		  "read_uncommitted also reads aborted and open transactions (default: read_committed)"),
-	KT_GROUP("Checks (if no check is given, records are compared with the most common format in the topic)"),
+	KT_GROUP("Checks (by default, each record must have the format that is most common in the topic)"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "json", &given.json, "print one JSON document that lists every invalid record"),

@@ -114,8 +114,9 @@ void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program)
 	if (setup->target.cluster_wide || setup->profile.cluster_wide == CF_CLAIMS_ABSENT)
 		return;
 	setup->target.cluster_wide = setup->target.own_names_only = true;
-	fprintf(stderr, "%s: warning: only cluster-wide cases are selected, which implies --cluster-wide; they can "
-		"affect other users of the cluster\n", program);
+	fprintf(stderr,
+		"%s: warning: only cluster-wide cases are selected, so they run as if --cluster-wide were given; "
+		"they can affect other users of the cluster\n", program);
 }
 
 volatile sig_atomic_t cf_interrupted;

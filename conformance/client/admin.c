@@ -50,7 +50,7 @@ static void expect_topic_result(topics_fn *topics_of, rd_kafka_resp_err_t expect
 	size_t count;
 	const rd_kafka_topic_result_t **topics = topics_of(await_result(), &count);
 
-	cf_app_expect("the number of results", 1, (int64_t)count);
+	cf_app_expect("the number of results in the admin response", 1, (int64_t)count);
 	expect_code(expected, rd_kafka_topic_result_error(topics[0]));
 }
 
@@ -111,7 +111,7 @@ static const rd_kafka_ConfigResource_t *await_resource(resources_fn *resources_o
 	size_t count;
 	const rd_kafka_ConfigResource_t **resources = resources_of(await_result(), &count);
 
-	cf_app_expect("the number of results", 1, (int64_t)count);
+	cf_app_expect("the number of results in the admin response", 1, (int64_t)count);
 	return resources[0];
 }
 
@@ -176,9 +176,10 @@ static void expect_one_member(const struct cf_app *app)
 	const rd_kafka_ConsumerGroupDescription_t **groups =
 		rd_kafka_DescribeConsumerGroups_result_groups(await_result(), &count);
 
-	cf_app_expect("the number of results", 1, (int64_t)count);
+	cf_app_expect("the number of results in the admin response", 1, (int64_t)count);
 	cf_app_check(rd_kafka_error_code(rd_kafka_ConsumerGroupDescription_error(groups[0])));
-	cf_app_expect("the number of members", 1, (int64_t)rd_kafka_ConsumerGroupDescription_member_count(groups[0]));
+	cf_app_expect("the number of members in the group's description", 1,
+		      (int64_t)rd_kafka_ConsumerGroupDescription_member_count(groups[0]));
 	const rd_kafka_topic_partition_list_t *owned = rd_kafka_MemberAssignment_partitions(
 		rd_kafka_MemberDescription_assignment(rd_kafka_ConsumerGroupDescription_member(groups[0], 0)));
 
@@ -193,7 +194,7 @@ static rd_kafka_resp_err_t delete_group(const char *group)
 	rd_kafka_DeleteGroups(admin, &deletion, 1, NULL, results);
 	const rd_kafka_group_result_t **groups = rd_kafka_DeleteGroups_result_groups(await_result(), &count);
 
-	cf_app_expect("the number of results", 1, (int64_t)count);
+	cf_app_expect("the number of results in the admin response", 1, (int64_t)count);
 	return rd_kafka_error_code(rd_kafka_group_result_error(groups[0]));
 }
 

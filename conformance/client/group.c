@@ -57,7 +57,8 @@ static void await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_k
 			return;
 		if (cf_app_expired())
 			cf_app_fail(0,
-				    "after the rebalance, %d of %d partitions are assigned, %d of them to two members",
+				    "after the rebalance, %d of %d partitions are assigned, and %d are assigned to "
+				    "two members at once",
 				    __builtin_popcount(a | b), app->partitions, __builtin_popcount(a & b));
 		cf_app_verify(app, cursor, rd_kafka_consumer_poll(first, CF_APP_POLL_MS));
 		if (second)

@@ -63,7 +63,7 @@ void cf_app_consume(struct cf_app *app)
 	enum { INSIDE_A_BATCH = 107 };
 
 	fill(app, 600);
-	cf_app_stage("consume with a fetch size limit that is smaller than some batches");
+	cf_app_stage("consume batches that are larger than the fetch size limit");
 	cf_app_read(app, reader("max.partition.fetch.bytes", "4096"), cf_app_cursor(&written, 0), 0);
 	cf_app_stage("consume from the middle of a batch");
 	cf_app_read(app, reader("auto.offset.reset", "error"),

@@ -188,7 +188,9 @@ bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_me
 		cf_app_fail(message->err, "%s", rd_kafka_message_errstr(message));
 	if (is_record) {
 		if (message->partition < 0 || message->partition >= log->partitions)
-			cf_app_fail(0, "a record came from the unknown partition %d", (int)message->partition);
+			cf_app_fail(0,
+				    "the consumer received a record from partition %d, which the topic does not have",
+				    (int)message->partition);
 		int *next = &cursor->next[message->partition];
 
 		while (*next < log->count && !is_expected(cursor, *next))

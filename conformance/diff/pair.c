@@ -308,7 +308,7 @@ static void allow_for_limits(const struct exchange *x)
 		const struct cf_obstacles *seen = &x->pair->runs[side].obstacles;
 
 		if (seen->throttled)
-			end(x->pair, CF_BROKE_OFF, side, "a quota throttled a request");
+			end(x->pair, CF_BROKE_OFF, side, "a request was throttled by a broker quota");
 		else if (side == CF_B && seen->limited_field && cf_error_code(x->out[side].subject))
 			end(x->pair, CF_BROKE_OFF, side, seen->limit);
 	}

@@ -78,13 +78,15 @@ static void put_legend(FILE *out)
 	for (int v = 0; v < CF_NVERDICTS; v++)
 		fprintf(out, "<span class=\"v %s\">%s</span> %s<br>", cf_verdict_word((enum cf_verdict)v),
 			cf_verdict_word((enum cf_verdict)v), cf_verdict_meaning((enum cf_verdict)v));
-	fputs("</dd><dt>workflow</dt><dd><b>works</b>: every core case ran and passed. <b>broken</b>: one of its cases "
-	      "failed. <b>not-offered</b>: the broker does not list its APIs. <b>untested</b>: a core case did not run "
-	      "or was inconclusive.</dd><dt>connection</dt><dd><b>kept</b>: the next request on the same connection "
-	      "got a response. <b>closed</b>: the broker closed it. <b>silent</b>: it is open, but no response comes. "
-	      "<b>unasked</b>: a response matched no request.</dd><dt>level</dt><dd>The effect of an unmet "
-	      "requirement. <b class=\"level\">must</b>: the case fails. <b class=\"level\">should</b>: it passes "
-	      "leniently. <b class=\"level\">may</b> and <b class=\"level\">observe</b>: it is only "
+	fputs("</dd><dt>workflow</dt><dd><b>works</b>: all of the workflow's essential (core) cases ran and passed. "
+	      "<b>broken</b>: one of its cases failed. <b>not-offered</b>: the broker does not advertise the APIs "
+	      "that the workflow needs. <b>untested</b>: a core case did not run or was "
+	      "inconclusive.</dd><dt>connection</dt><dd><b>kept</b>: the next request on the same connection got a "
+	      "response. <b>closed</b>: the broker closed it. <b>silent</b>: the connection stayed open, but the "
+	      "next request got no response. <b>unasked</b>: a response matched no "
+	      "request.</dd><dt>level</dt><dd>The effect of an unmet requirement. <b class=\"level\">must</b>: the "
+	      "case fails. <b class=\"level\">should</b>: the case passes, marked as lenient. <b "
+	      "class=\"level\">may</b> and <b class=\"level\">observe</b>: the deviation is only "
 	      "recorded.</dd><dt>origin</dt><dd>The source of a requirement. <b class=\"origin\">kafka</b>: the "
 	      "behavior of Apache Kafka. <b class=\"origin\">proposal</b>: the text of a KIP. <b "
 	      "class=\"origin\">kit</b>: a decision of kassay where a KIP leaves the behavior "

@@ -292,8 +292,9 @@ json_t *cf_remarks(json_t *result)
 	json_t *remarks = json_array(), *target = json_object_get(result, "target");
 
 	if (*cf_text(target, "releaseProfile"))
-		json_array_append_new(remarks, json_sprintf("applied the profile of known differences for this Kafka "
-							    "release: %s",
+		json_array_append_new(remarks, json_sprintf("the broker was detected as an older Kafka release, so "
+							    "that release's known differences from Kafka 4.4 are not "
+							    "counted as failures (listed in %s)",
 							    cf_text(target, "releaseProfile")));
 	add_remark(remarks, result, "retriedAfter", "retriedAfter", "cases retried after a retriable error:");
 	add_remark(remarks, result, "leftBehind", "leftBehind", "test resources not deleted after case");

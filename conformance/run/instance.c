@@ -280,12 +280,13 @@ bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_tar
 	}
 	if (cas->min_level >= 0 && (target->level < cas->min_level || target->level > cas->max_level)) {
 		snprintf(why, sizeof why,
-			 "metadata.version is %d, but the case needs %d to %d", target->level, cas->min_level,
+			 "metadata.version is at level %d, but the case needs a level from %d to %d",
+			 target->level, cas->min_level,
 			 cas->max_level);
 		return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
 	if (cf_each_variable(cas->doc.root, find_missing, &missing)) {
-		snprintf(why, sizeof why, "the profile defines no config name for %s", missing.name);
+		snprintf(why, sizeof why, "the profile (--profile) defines no config name for %s", missing.name);
 		return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
 	if (!target->cluster_wide && cf_case_changes_cluster(cas))
@@ -414,8 +415,9 @@ static struct cf_judgement allow_for_hidden_settings(const struct cf_run *run, s
 	for (size_t i = 0; j.verdict == CF_FAIL && run->target->settings_denied && i < cas->nneeds; i++) {
 		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
 			continue;
-		snprintf(why, sizeof why, "missing ACL: DescribeConfigs on Cluster; the broker config %s cannot be "
-					  "read, and its value could explain the unexpected result",
+		snprintf(why, sizeof why,
+			 "missing ACL: DescribeConfigs on Cluster; the result was unexpected, but may be caused by "
+			 "the broker config %s, which cannot be read",
 			 need.name);
 		return judgement(CF_UNSUPPORTED, why);
 	}

@@ -150,7 +150,8 @@ static int observe(struct cf_killer *killer, size_t i, json_t *rows, struct cf_m
 	}
 	if (!mishap->err.code && !*killer->stop && (!row || cf_row_verdict(row) != CF_PASS))
 		kt_fail(&mishap->err, KT_EPEER,
-			"%s does not pass on the fakebroker without a mutant: %s %s", instance->id,
+			"%s does not pass on the fakebroker even without a mutant (a deliberate bug): %s %s",
+			instance->id,
 			row ? cf_text(row, "verdict") : "", row ? cf_text(row, "reason") : "");
 	killer->observed[i] = strdup(row ? cf_text(row, "alternative") : "");
 	if (!killer->observed[i])

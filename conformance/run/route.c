@@ -19,7 +19,7 @@ static struct cf_link *keep_link(struct cf_run *run, const char *actor, const st
 		kept++;
 	if (kept == end) {
 		if (run->nlinks == CF_LINKS) {
-			kt_fail(err, KT_ELIMIT, "a case can open at most %d connections", CF_LINKS);
+			kt_fail(err, KT_ELIMIT, "the case opens too many connections; the limit is %d", CF_LINKS);
 			return NULL;
 		}
 		run->nlinks++;

@@ -258,7 +258,8 @@ static void supervise(struct cf_runner *runner, struct work *work)
 		handle_loss(runner, work);
 	} else if (sanity && strstr(cf_text(first, "reason"), "missing ACL")) {
 		snprintf(runner->stopped, sizeof runner->stopped,
-			 "Nothing can be tested: %s. Choose --topic-prefix, or grant the ACLs that --dry-run lists.",
+			 "Nothing can be tested: %s. Set --topic-prefix to a prefix that your ACLs allow, or grant "
+			 "the ACLs that --dry-run lists.",
 			 cf_text(first, "reason"));
 	} else if (sanity && cf_row_verdict(first) == CF_INCONCLUSIVE) {
 		snprintf(runner->stopped, sizeof runner->stopped,

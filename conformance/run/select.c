@@ -153,8 +153,9 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 	if (chosen == 0 && selection->origin)
 		return kt_fail(err, KT_EUSAGE, "no selected case matches --origin %s", selection->origin);
 	if (chosen == 0 && !selection->rerun)
-		return kt_fail(err, KT_EUSAGE, "no case is selected: the selection has only invariants, which are "
-					       "checked during other cases and cannot run alone");
+		return kt_fail(err, KT_EUSAGE,
+			       "no case is selected: the selection contains only invariants, which are checks "
+			       "applied to the responses in other cases and cannot run alone");
 	if (chosen == 0)
 		return kt_fail(err, KT_EUSAGE, "no case is selected: among the failures in the --rerun result, %s",
 			       selection->only->n ? "--only matches no case" : "the suite has no case");

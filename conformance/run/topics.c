@@ -247,8 +247,9 @@ static int append_roles(struct cf_run *run, json_t *spec, char *name, size_t siz
 	comma = strchr(name, ',');
 	if (comma)
 		*comma = '.';
-	return strchr(name, ',') ? kt_fail(err, KT_EABSENT, "this target selects validators by topic name, which "
-							    "allows at most two validators per topic") : err->code;
+	return strchr(name, ',') ? kt_fail(err, KT_EABSENT,
+					   "the case needs more than two record validators on a topic, but this "
+					   "target selects them by topic name, which allows only two") : err->code;
 }
 
 static void find_append(void *found, const struct cf_access *access)

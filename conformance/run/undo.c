@@ -54,7 +54,7 @@ static int await_level(const struct cf_run *run, struct cf_link *link, int level
 		char address[KT_ADDRESS_MAX];
 
 		if (kc_now_ms() > deadline)
-			return kt_fail(err, KT_ETIMEOUT, "%s does not report metadata.version %d",
+			return kt_fail(err, KT_ETIMEOUT, "timed out waiting for %s to report metadata.version level %d",
 				       kt_address(address, sizeof address, link->host, link->port), level);
 		nanosleep(&ts, NULL);
 	}
@@ -109,7 +109,7 @@ int cf_level_move(struct cf_run *run, int level, struct kt_err *err)
 		return err->code;
 	told = cf_features_told(answer);
 	if (cf_error_code(told))
-		kt_fail(err, KT_ENET, "metadata.version cannot be changed from %d to %d: %s", now, level,
+		kt_fail(err, KT_ENET, "metadata.version cannot be changed from level %d to %d: %s", now, level,
 			cf_error_text(told, why, sizeof why));
 	else
 		await_level_everywhere(run, link, level, err);

@@ -82,7 +82,7 @@ static json_t *why_untested(const struct cf_workflow *workflow, const struct cf_
 			return reason;
 		has_core = true;
 	}
-	return has_core ? NULL : json_string("the suite has no core case that tests this workflow");
+	return has_core ? NULL : json_string("the suite has no essential (core) case for this workflow");
 }
 
 /* If every case is unsupported for the same reason, that reason is clearer without a case's id. */

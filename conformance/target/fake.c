@@ -101,7 +101,8 @@ static int read_ready(struct cf_fake *fake, int fd, struct kt_err *err)
 	if (read_line(fd, line, sizeof line, err))
 		return err->code;
 	if (strncmp(line, begin, sizeof begin - 1) != 0)
-		return kt_fail(err, KT_ESYS, "the fakebroker printed this instead of its ready line: %.200s", line);
+		return kt_fail(err, KT_ESYS,
+			       "expected the fakebroker to report that it is ready, but it printed: %.200s", line);
 	snprintf(fake->bootstrap, sizeof fake->bootstrap, "%.*s", (int)strcspn(address, ", "), address);
 	return 0;
 }

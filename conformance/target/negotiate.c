@@ -25,11 +25,12 @@ static void explain(int api, int low, int high, struct cf_versions wanted, struc
 	const char *name = kw_api_name(api);
 
 	if (wanted.min == wanted.max)
-		kt_fail(err, KT_EABSENT, "the target lists %s %d to %d, not %d", name, low, high, wanted.min);
+		kt_fail(err, KT_EABSENT, "the target lists %s versions %d to %d, not %d", name, low, high, wanted.min);
 	else if (high < wanted.min)
-		kt_fail(err, KT_EABSENT, "the target lists %s %d to %d, not %d or later", name, low, high, wanted.min);
+		kt_fail(err, KT_EABSENT, "the target lists %s versions %d to %d, not %d or later", name, low, high,
+			wanted.min);
 	else
-		kt_fail(err, KT_EABSENT, "the target lists %s %d to %d, not %d or earlier", name, low, high,
+		kt_fail(err, KT_EABSENT, "the target lists %s versions %d to %d, not %d or earlier", name, low, high,
 			wanted.max);
 }
 
@@ -40,7 +41,7 @@ json_t *cf_negotiate(const struct kc_conn *conn, struct cf_port *port, struct cf
 	int low, high, first, last, start;
 
 	if (!kc_advertised(conn, port->api, &low, &high)) {
-		kt_fail(err, KT_EABSENT, "the target does not list %s", kw_api_name(port->api));
+		kt_fail(err, KT_EABSENT, "the target does not list %s in ApiVersions", kw_api_name(port->api));
 		return NULL;
 	}
 	if (versions.min != versions.max)
@@ -59,7 +60,8 @@ json_t *cf_negotiate(const struct kc_conn *conn, struct cf_port *port, struct cf
 		json_decref(copy);
 	}
 	if (misfit)
-		kt_fail(err, KT_EABSENT, "the target lists %s %d to %d, and version %d has no field for this step's %s",
+		kt_fail(err, KT_EABSENT,
+			"the target lists %s versions %d to %d, but version %d lacks a field that this step needs: %s",
 			kw_api_name(port->api), low, high, port->version, misfit);
 	else
 		explain(port->api, low, high, versions, err);

@@ -90,8 +90,9 @@ static int refuse_controller(const struct cf_target *target, struct kt_err *err)
 	if (cf_target_lists(target->apis, METADATA, &min, &max) ||
 	    !cf_target_lists(target->apis, BROKER_REGISTRATION, &min, &max))
 		return 0;
-	return kt_fail(err, KT_EUSAGE, "%s is the listener of a controller: it serves BrokerRegistration and no "
-		       "Metadata; give the address of a broker",
+	return kt_fail(err, KT_EUSAGE,
+		       "%s is the listener of a controller: it serves BrokerRegistration but not Metadata; give the "
+		       "address of a broker",
 		       kt_address(address, sizeof address, target->host, target->port));
 }
 
@@ -186,16 +187,16 @@ static void probe_registration(struct cf_target *target)
 		      "the controller's ApiVersions does not list BrokerRegistration");
 		return;
 	}
-	found(target, CF_CAN_REGISTRATION, true, "the controller lists BrokerRegistration %d to %d", min, max);
+	found(target, CF_CAN_REGISTRATION, true, "the controller lists BrokerRegistration versions %d to %d", min, max);
 	target->can[CF_CAN_STATIC_CONFIGS] = target->can[CF_CAN_REGISTRATION];
 	if (max < CF_STATIC_CONFIGS_VERSION)
 		target->can[CF_CAN_STATIC_CONFIGS].present = false;
 	else if (target->profile->registration.unrelated)
-		found(target, CF_CAN_STATIC_CONFIGS, false, "the profile sets staticConfigs to false");
+		found(target, CF_CAN_STATIC_CONFIGS, false, "the profile (--profile) sets \"staticConfigs\" to false");
 	else if (!target->profile->registration.nfields)
 		found(target, CF_CAN_STATIC_CONFIGS, true,
-		      "the controller lists BrokerRegistration %d to %d; assuming that it encodes "
-		      "static configs as kassay does", min, max);
+		      "the controller lists BrokerRegistration versions %d to %d; it is assumed to use kassay's "
+		      "encoding of static configs (KIP-1294)", min, max);
 }
 
 /* Behind a port mapping, the advertised address may be that of another cluster's controller. */
@@ -258,7 +259,8 @@ static json_t *broker_config(json_t *described, const char *name)
 static void lists_config(struct cf_target *target, enum cf_capability capability, json_t *described, const char *name)
 {
 	if (!name)
-		found(target, capability, false, "the profile does not specify which config indicates this capability");
+		found(target, capability, false,
+		      "the profile (--profile) does not name the config that this capability is detected by");
 	else if (!broker_config(described, name))
 		found(target, capability, false,
 		      "DescribeConfigs of broker %d does not list %s", target->broker_id, name);
@@ -281,7 +283,8 @@ static void find_observations(struct cf_target *target, json_t *described)
 		found(target, CF_CAN_OBSERVATIONS, true, "the profile names %s", given);
 	} else if (!own) {
 		found(target, CF_CAN_OBSERVATIONS, false,
-		      "the profile specifies no observation file, and DescribeConfigs of broker %d does not list %s",
+		      "the profile (--profile) names no output file of a request observer plugin, and "
+		      "DescribeConfigs of broker %d does not list %s",
 		      target->broker_id,
 		      config);
 	} else if (access(dir, R_OK | X_OK) != 0) {
@@ -337,7 +340,7 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	url = json_string_value(json_object_get(broker_config(described, "kit.control.url"), "value"));
 	snprintf(target->control_url, sizeof target->control_url, "%s", url ? url : "");
 	if (!target->control_url[0] && target->can[CF_CAN_CONTROL].present)
-		found(target, CF_CAN_CONTROL, false, "kit.control.url has no value");
+		found(target, CF_CAN_CONTROL, false, "the broker config kit.control.url has no value");
 	else if (target->control_url[0] && kc_control_verify(url, target->cluster_id, &err) == KT_EABSENT)
 		found(target, CF_CAN_CONTROL, false, "%s", err.text);
 	if (err.code == KT_EABSENT) /* so that no control step reaches it */
@@ -377,7 +380,8 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 	bool listed = name && broker_config(described, name);
 
 	if (!name)
-		found(target, capability, false, "the profile does not specify which config indicates this capability");
+		found(target, capability, false,
+		      "the profile (--profile) does not name the config that this capability is detected by");
 	else if (described)
 		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
 		      listed ? "lists" : "does not list", name);
@@ -411,10 +415,11 @@ static void probe_validators(struct cf_target *target)
 						       "which act according to the topic name",
 		      first ? "the broker's validator list"
 												: "the profile");
-		found(target, CF_CAN_TOPIC_VALIDATORS, false, "the broker's static validator list is tested instead");
+		found(target, CF_CAN_TOPIC_VALIDATORS, false,
+		      "the validators in the broker's static config are tested instead of per-topic validators");
 	} else if (!by_topic->present && json_object_get(target->settings, CF_VALIDATOR_CLASSES)) {
 		found(target, CF_CAN_VALIDATORS, false,
-		      "the broker's validator list is not SteeredFirst,SteeredSecond, and %s",
+		      "the broker is not configured with the test validators SteeredFirst and SteeredSecond, and %s",
 		      by_topic->evidence);
 	}
 }
@@ -470,7 +475,8 @@ static void probe_restart(struct cf_target *target)
 	const struct cf_profile *profile = target->profile;
 
 	if (profile->restart && !target->owns_restart)
-		found(target, CF_CAN_RESTART, false, "the profile's restart command is for %s", profile->bootstrap);
+		found(target, CF_CAN_RESTART, false,
+		      "the profile's restart command is for a different broker address, %s", profile->bootstrap);
 	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
 		found(target, CF_CAN_RESTART, false, "the profile's restart command runs only with --cluster-wide");
 	else if (profile->restart)
@@ -478,7 +484,7 @@ static void probe_restart(struct cf_target *target)
 	else if (target->can[CF_CAN_CONTROL].present)
 		found(target, CF_CAN_RESTART, true, "the control API stops and starts brokers");
 	else
-		found(target, CF_CAN_RESTART, false, "the profile has no restart command");
+		found(target, CF_CAN_RESTART, false, "the profile (--profile) has no command to restart the broker");
 }
 
 /* A wrong password is tried once here, not once in every case. */
@@ -494,7 +500,7 @@ static int probe_logins(struct cf_target *target, struct kt_err *err)
 		found(target, CF_CAN_SASL, true, "the run logs in with %s",
 		      kc_mechanism_name(profile->login.mechanism));
 	else
-		found(target, CF_CAN_SASL, false, "the run has no SASL login (--command-config)");
+		found(target, CF_CAN_SASL, false, "no SASL login is configured; give one with --command-config");
 	found(target, CF_CAN_UNPRIVILEGED, profile->unprivileged != NULL, "--unprivileged-config is %s",
 	      profile->unprivileged ? "given" : "not given");
 	link.login = profile->unprivileged;
@@ -530,7 +536,7 @@ static void probe_features(struct cf_target *target)
 		found(target, CF_CAN_FEATURES, false, "ApiVersions does not list UpdateFeatures");
 	else
 		found(target, CF_CAN_FEATURES, true,
-		      "metadata.version %d is finalized, %d to %d are supported", target->level,
+		      "metadata.version is finalized at level %d; levels %d to %d are supported", target->level,
 		      target->min_level, target->max_level);
 	cf_feature(target->apis, "eligible.leader.replicas.version", &min, &max, &elr);
 	if (elr >= 1)

@@ -171,7 +171,8 @@ static bool has_api(const struct cf_target *target, int api, int version, char *
 			continue;
 		if (version < 0 || (version >= min && version <= max))
 			return true;
-		snprintf(why, size, "ApiVersions lists %s %d to %d, not %d", kw_api_name(api), min, max, version);
+		snprintf(why, size,
+			 "ApiVersions lists %s versions %d to %d, not %d", kw_api_name(api), min, max, version);
 	}
 	return false;
 }
@@ -179,7 +180,8 @@ static bool has_api(const struct cf_target *target, int api, int version, char *
 static bool has_level(const struct cf_target *target, int level, char *why, size_t size)
 {
 	snprintf(why, size,
-		 "ApiVersions lists metadata.version %d to %d, not %d", target->min_level, target->max_level, level);
+		 "ApiVersions lists metadata.version levels %d to %d, not %d",
+		 target->min_level, target->max_level, level);
 	return level >= target->min_level && level <= target->max_level;
 }
 

@@ -43,7 +43,7 @@ lists() {
 }
 lists 10 3
 expect 1 'a version that no librdkafka has' run --only client.offsets --profile "$dir/quick.json"
-says 'cannot negotiate versions: the broker supports FindCoordinator v3 to v3'
+says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
 lists 1 12
 expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets
 says '^pass +client|^unsupported +client.offsets  librdkafka .* too old .* lowest Fetch version is 12'

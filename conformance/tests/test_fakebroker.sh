@@ -61,7 +61,7 @@ says '^xpass +validators.first-record'
 says '^fail +profile.validators'
 echo '{"names": {"validator.non-empty": null}}' >"$dir/none.json"
 expect 0 'a name that the target does not have' run --profile "$dir/none.json" --only validators.first-record
-says '^unsupported +validators.first-record  the profile defines no config name for validator.non-empty'
+says '^unsupported +validators.first-record  the profile \(--profile\) defines no config name for validator.non-empty'
 echo '{"capabilitis": {}}' >"$dir/bad.json"
 expect 2 'a profile that is not right' run --profile "$dir/bad.json"
 says 'bad.json:1: .*unknown member "capabilitis"; did you mean "capabilities"'
@@ -170,15 +170,15 @@ expect 0 'all levels, as Kafka has them' run --only features.walk --destructive 
 says '^pass +features.walk$'
 demo --set kit.registration.version=4
 expect 0 'an old controller is not sent what it does not list' run --only 'mvconfig.register.*'
-says '^unsupported +mvconfig.register.refused  .*the controller lists BrokerRegistration 0 to 4$'
+says '^unsupported +mvconfig.register.refused  .*the controller lists BrokerRegistration versions 0 to 4$'
 
 demo --release 4.1
 expect 0 'a level that the release does not have' run --only 'mvconfig.alter.*'
-says '^unsupported +mvconfig.alter.refused  ApiVersions lists metadata.version 7 to 27, not 28$'
+says '^unsupported +mvconfig.alter.refused  ApiVersions lists metadata.version levels 7 to 27, not 28$'
 says '^pass +mvconfig.alter.no-rule$'
 demo --metadata-version 13
 expect 0 'a level that is too low for a case' run --only 'registration.*'
-says '^unsupported, [0-9]+ cases?: metadata.version is 13, but the case needs'
+says '^unsupported, [0-9]+ cases?: metadata.version is at level 13, but the case needs'
 equal 'hints about the scenario, which is all there' "$(grep -c 'was started without' "$dir/log")" 0
 expect 4 'a feature that is off' "$build/conformance" replay S24 --bootstrap-server "$at"
 says '^unsupported: elr: ApiVersions lists no finalized eligible.leader.replicas.version$'
@@ -202,7 +202,7 @@ stop "$pid"
 start --port 0 --controller-port 0 --release 3.9 || exit 1
 at=$bootstrap
 expect 0 'an earlier release' run --only registration.heartbeat.session
-says '^applied the profile of known differences for this Kafka release: kafka-3.9.json$'
+says '^the broker was detected as an older Kafka release, .* failures \(listed in kafka-3.9.json\)$'
 echo '{"expectedFailures": []}' >"$dir/exact.json"
 expect 1 'unless a profile expects otherwise' run --only registration.heartbeat.session --profile "$dir/exact.json"
 says '^1 of the 1 failures is expected with --profile .*/profiles/kafka-3.9.json$'

@@ -51,11 +51,11 @@ write_case "$(send DeleteTopics 5 '{"topicNames": ["kassay-orders"]}')"
 jq '.exclusive = true' "$dir/data/cases/configs/own.json" >"$dir/exclusive.json"
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
 expect 4 'a foreign file does not imply --cluster-wide' "$c" replay -b "$bootstrap" "$dir/exclusive.json"
-check 'and gets no such warning' awk '/implies --cluster-wide/ { exit 1 }' "$dir/log"
+check 'and gets no such warning' awk '/as if --cluster-wide were given/ { exit 1 }' "$dir/log"
 cp "$dir/exclusive.json" "$dir/data/cases/configs/own.json"
 expect 4 'an implied --cluster-wide still guards topics' "$c" replay -b "$bootstrap" --data "$dir/data" \
 	"$dir/exclusive.json"
-says 'implies --cluster-wide'
+says 'as if --cluster-wide were given'
 rules
 check 'the foreign topic is still there' curl -fs "$control/v1/partitions/kassay-orders/0"
 
@@ -138,7 +138,7 @@ config_is "undo restores the operator's value" 777
 hold "$(alter 999)"', {"register": {}, "expect": {"error": "NONE"}}'
 end_held KILL
 config_is 'a killed run leaves its value' 999
-says 'warning: other runs have left topics \(1\) or cluster-wide changes \(1\)'
+says 'warning: found 1 topic\(s\) and 1 cluster-wide change\(s\) of other runs'
 rules '{"match": {"api": "IncrementalAlterConfigs", "times": 1}, "action": {"error": "INVALID_CONFIG"}}'
 expect 4 'a cleanup that is rejected' cleanup
 says 'log.cleaner.backoff.ms of broker "" cannot be restored: INVALID_CONFIG'

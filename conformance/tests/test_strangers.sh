@@ -41,5 +41,5 @@ expect 1 'a broker that lets everybody in' run --command-config "$dir/alice" --o
 holds "$dir/out/result.json" '[.cases[] | select(.family == "authentication" and .verdict != "fail").id] ==
 	["authentication.handshake.mechanisms"]'
 expect 0 'without a login' run --only 'authentication.*'
-says '^  authentication +untested +sasl: the run has no SASL login'
+says '^  authentication +untested +sasl: no SASL login is configured'
 finish

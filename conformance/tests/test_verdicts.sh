@@ -104,7 +104,7 @@ cat >"$dir/lacks.json" <<-'X'
 	 {"send": {"api": "BrokerHeartbeat", "body": {}}, "expect": {"error": "NONE"}}]}
 X
 expect 4 'what the target does not list' conf replay "$dir/lacks.json"
-says '^unsupported +x.lacks  the target does not list BrokerHeartbeat$'
+says '^unsupported +x.lacks  the target does not list BrokerHeartbeat in ApiVersions$'
 # What the target may still make is waited for, as long as the case says.
 cat >"$dir/channel.json" <<-X
 	{"observations": "$dir/observed.jsonl", "names": {"observer.journal": null}}

@@ -262,7 +262,9 @@ static bool partition_is_settled(const struct cf_group *group, json_t *partition
 	if (!owner)
 		snprintf(why, size, "partition %s is not assigned to any group member", cf_text(partition, "label"));
 	else if (idle && count_owned(group, &owner->member, json_object_get(partition, "topic")) > 1)
-		snprintf(why, size, "member %s has no partition, while member %s has several", idle->name, owner->name);
+		snprintf(why, size,
+			 "the assignment is unbalanced: member %s has no partition, while member %s has several",
+			 idle->name, owner->name);
 	else
 		return true;
 	return false;

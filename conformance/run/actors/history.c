@@ -29,8 +29,8 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 			return &history->actors[i];
 	if (history->nactors == CF_ACTORS || strlen(name) >= sizeof actor->name) {
 		kt_fail(err, KT_ELIMIT,
-			"a case has at most %d actors (simulated clients), each with a name shorter "
-			"than %zu characters",
+			"too many actors (simulated clients), or an actor's name is too long: a case can have %d "
+			"actors, with names shorter than %zu characters",
 			CF_ACTORS, sizeof actor->name);
 		return NULL;
 	}

@@ -91,7 +91,8 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 	} else if (expelled && member->contact_at &&
 		   member->link->sent_at - member->contact_at > member->session_ms / 2) {
 		kt_fail(group->call->err, KT_ETIMEOUT,
-			"the test client sent heartbeats too late to keep the session of group member %s alive",
+			"the session of group member %s may have expired because the test client itself sent its "
+			"heartbeats too late",
 			actor->name);
 		group->call->run->obstacles.too_slow = true;
 	} else if (expelled) {

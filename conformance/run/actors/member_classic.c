@@ -76,7 +76,7 @@ static json_t *lead(struct cf_group *group, struct cf_actor *actor, json_t *resp
 		if (!holds_a_subscription(group, cf_text(response, "protocolName"), each))
 			cf_call_violation(
 				group->call,
-				"the member metadata that JoinGroup returned to the group leader differs from the "
+				"JoinGroup gave the group leader wrong metadata for a member: it differs from the "
 				"metadata that the member sent for the chosen assignor");
 	assignments = cf_assign(group, &actor->member, members);
 	snprintf(generation, sizeof generation, "%d", actor->member.generation);

@@ -139,7 +139,9 @@ static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
 		return false;
 	}
 	if (replica != -1 && replica != cf_integer(partition, "leader", -1))
-		cf_call_violation(r->call, "Fetch redirects a consumer without a rack to replica %lld of partition %s",
+		cf_call_violation(r->call,
+				  "Fetch named replica %lld as the preferred read replica of partition %s, although "
+				  "the consumer sent no rack id",
 				  (long long)replica, cf_text(partition, "label"));
 	r->records += cf_deliver(r->call, partition, fetched, cursor);
 	json_object_set(cursor, "end", json_object_get(fetched, committed ? "lastStableOffset" : "highWatermark"));

@@ -88,7 +88,8 @@ static int judge(struct cf_run *run, json_t *report, const char *mismatch, struc
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		run->obstacles.throttled = true;
 	if (json_object_get(report, "failure") && *mismatch)
-		return kt_fail(err, KT_ECORRUPT, "librdkafka cannot negotiate versions: %s", mismatch);
+		return kt_fail(err, KT_ECORRUPT, "librdkafka cannot negotiate API versions with the broker: %s",
+			       mismatch);
 	if (json_object_get(report, "failure"))
 		return kt_fail(err, KT_ECORRUPT, "librdkafka failed to %s", cf_text(report, "failure"));
 	return 0;

@@ -139,8 +139,9 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 		if (!cf_target_has(run->target, needs[i], why, sizeof why))
 			return kt_fail(err, KT_EABSENT, "%s", why);
 	if (state && *state == CF_COMPACTION_ABSENT)
-		return kt_fail(err, KT_ETIMEOUT, "did not wait for the broker's log cleaner, because it has compacted "
-						 "nothing in this run");
+		return kt_fail(err, KT_ETIMEOUT,
+			       "the wait for compaction was skipped, because the broker's log cleaner compacted "
+			       "nothing for an earlier case of this run");
 	if (set_ratio(run, topic, "0", err) || await(run, args, kc_now_ms() + ms, out, err))
 		return err->code;
 	if (cf_flag(out->subject, "gone") && state)

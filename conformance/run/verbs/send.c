@@ -48,7 +48,8 @@ static int leave_pending(struct cf_run *run, struct cf_request *request, struct 
 		return 0;
 	}
 	cf_request_fini(request);
-	return kt_fail(err, KT_ELIMIT, "a case can have at most %d pending requests", CF_PENDING);
+	return kt_fail(err, KT_ELIMIT,
+		       "the case has too many requests waiting for a response; the limit is %d", CF_PENDING);
 }
 
 int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
