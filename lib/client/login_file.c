@@ -110,7 +110,7 @@ static void warn_of_mistakes(const struct kt_props *props)
 		const char *protocol = strstr(prop->name, ".security.protocol"), *problem = NULL;
 
 		if (protocol && !starts_with(prop->name, CONTROLLER) && !kt_props_find(props, "security.protocol"))
-			problem = "a property named PREFIX.security.protocol is ignored; remove the prefix";
+			problem = "security.protocol is ignored here because its name has a prefix; remove the prefix";
 		else if (concerns_security(prop->name) && strstr(prop->value, "${") &&
 			 !kt_props_find(props, "config.providers"))
 			problem = "${...} is taken literally, because config.providers is not set";

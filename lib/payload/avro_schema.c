@@ -326,7 +326,7 @@ static const struct kp_avro *compile_object(struct compiler *compiler, const str
 	struct kp_avro *type;
 
 	if (!kind)
-		return fail(compiler, "an object in %.80s has no type", scope.owner);
+		return fail(compiler, "a type definition in %.80s has no 'type' attribute", scope.owner);
 	if (kp_json_text_is(kind, "record") || kp_json_text_is(kind, "error"))
 		return (type = define(compiler, json, KP_AVRO_RECORD, scope)) ? compile_record(compiler, type, json)
 									      : NULL;

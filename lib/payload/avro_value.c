@@ -194,8 +194,8 @@ static const uint8_t *check_blocks(struct walk *walk, const struct kp_avro *type
 		}
 		if (size >= 0 && p - start != size)
 			return FAIL(walk, path, p,
-				    "a block of items declares %" PRId64 " bytes, but its items take %td", size,
-				    p - start);
+				    "a block of array or map items declares %" PRId64 " bytes, but its items take %td",
+				    size, p - start);
 	}
 	if (p)
 		EMIT(walk, path, .kind = KP_END);

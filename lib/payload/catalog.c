@@ -163,9 +163,10 @@ static enum kp_verdict reject_indexes(const struct kp_part *part, const struct f
 
 	describe_schema(result, schema, sizeof schema);
 	if (found->tag.in_header)
-		return conclude(result, KP_INVALID, "the header __%s_schema_id has no valid message index for %s",
+		return conclude(result, KP_INVALID,
+				"the header __%s_schema_id has no valid Protobuf message index for %s",
 				kp_part_name(part), schema);
-	return conclude(result, KP_INVALID, "the %s has %s message index after the id of %s (at byte %zu)",
+	return conclude(result, KP_INVALID, "the %s has %s Protobuf message index after the id of %s (at byte %zu)",
 			kp_part_name(part), lacking ? "no" : "an invalid", schema, result->payload_at);
 }
 
@@ -190,7 +191,7 @@ static enum kp_verdict reject_payload(const struct kp_part *part, const struct k
 	else if (result->type.schema->avro && strstr(fault->text, "logical type"))
 		hint = "; avro.logical.types=false turns this check off";
 	else if (ends_with_window(part, fault, result))
-		hint = "; if Kafka Streams has appended a window to the key, set part=value";
+		hint = "; if Kafka Streams has appended a window to the key, set part=value to validate only the value";
 	return conclude(result, KP_INVALID, "the %s does not match %s: %s%s", kp_part_name(part),
 			describe_schema(result, schema, sizeof schema),
 			kp_fault_line(fault, result->payload_at, line, sizeof line), hint);

@@ -136,7 +136,7 @@ static struct kp_schema *read_schema(struct reader *reader, const char *file, en
 			: reader->format == KP_JSON ? "JSON Schema"
 						    : "Protobuf schema",
 			kp_files_may_quote(reader->files) ? kt_err_line(&reader->problem, line, sizeof line)
-							  : "fakebroker --check shows the cause");
+							  : "run fakebroker --check to see the cause");
 	return schema;
 }
 
@@ -309,7 +309,8 @@ static void read_carried(struct kp_folder *folder, struct kt_obj *obj)
 		kt_obj_done(&reference);
 	}
 	if (!text && folder->untagged)
-		kt_obj_fail(obj, NULL, KT_EUSAGE, "'id' is missing, and only one schema may omit it");
+		kt_obj_fail(obj, NULL, KT_EUSAGE,
+			    "'id' is missing here and in an earlier schema, but only one schema may omit it");
 	kt_obj_done(obj);
 	schema = kp_schema_new((enum kp_format)format, &sources, obj->err);
 	if (schema && text) {
@@ -374,7 +375,7 @@ static void read_file(struct kp_folder *folder, struct reader *reader, const cha
 		for (at = text; !why->code && (line = kp_next_line(&at));)
 			read_line(folder, reader, file, line, why);
 	if (hidden.code)
-		kt_fail(err, hidden.code, "%s: entry %zu is invalid (fakebroker --check shows the cause)", file,
+		kt_fail(err, hidden.code, "%s: entry %zu is invalid (run fakebroker --check to see the cause)", file,
 			folder->n + 1);
 	free(text);
 }
@@ -393,7 +394,8 @@ int kp_folder_read(struct kp_folder *folder, const char *path, const struct kp_f
 	}
 	kw_buf_fini(&reader.used);
 	if (err->code || folder->n == 0)
-		return err->code || folder->untagged ? err->code : kt_fail(err, KT_EUSAGE, "%s has no schema", path);
+		return err->code || folder->untagged ? err->code
+						     : kt_fail(err, KT_EUSAGE, "%s contains no schema", path);
 	qsort(folder->v, folder->n, sizeof *folder->v, kp_id_compare);
 	for (size_t i = 1; i < folder->n; i++)
 		if (kp_id_compare(&folder->v[i], &folder->v[i - 1]) == 0)

@@ -459,7 +459,7 @@ static void describe_type(const struct failure *failure, char *out, size_t size)
 	if (n)
 		snprintf(out + n, size - n, ", found %s", names[failure->token->type]);
 	else
-		snprintf(out, size, "the schema allows no value here");
+		snprintf(out, size, "the schema rejects every value at this position");
 }
 
 static void describe_pattern(const struct kp_token *pattern, char *out, size_t size)
@@ -498,7 +498,7 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 		snprintf(out, size, "the value matches %" PRIu64 " of the schemas listed in '%s'", failure->count,
 			 rule->keyword);
 	else if (rule->kind == KP_RULE_CONTAINS)
-		snprintf(out, size, "too %s items match the schema of 'contains'",
+		snprintf(out, size, "too %s array items match the schema under 'contains'",
 			 failure->count < rule->min ? "few" : "many");
 	else if (rule->kind == KP_RULE_PATTERN)
 		describe_pattern(rule->value, out, size);

@@ -425,7 +425,8 @@ bool kp_compile_keywords(struct kp_compiler *compiler, struct kp_node *node)
 			continue;
 		compiler->too_early |= draft < keyword->first;
 		if (draft < keyword->first || draft > keyword->last)
-			return FAIL(&context, context.value, "this keyword is not part of %s; $schema must specify %s",
+			return FAIL(&context, context.value,
+				    "this keyword is not part of %s; to use it, $schema must specify %s",
 				    kp_draft_names[draft],
 				    kp_draft_names[draft < keyword->first ? keyword->first : keyword->last]);
 		if (keyword->compile && !keyword->compile(&context, &(struct kp_rule){.kind = keyword->kind,

@@ -138,7 +138,7 @@ bool kp_json_check_portable(const uint8_t *p, size_t n, struct kp_fault *fault)
 
 		while (token + 1 < tape.v + tape.n && token[1].p <= p + at)
 			token++;
-		kp_fail(fault, NULL, at, "some parsers reject %s", hazard);
+		kp_fail(fault, NULL, at, "the JSON text has %s, which some parsers reject", hazard);
 		kp_json_path(tape.v, token, fault->path, sizeof fault->path);
 	}
 	kp_tape_fini(&tape);

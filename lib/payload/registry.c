@@ -307,7 +307,8 @@ static const char *admit(struct kp_registry *registry, struct budget *budget, in
 	if (now < registry->down_until)
 		return registry->outage;
 	if (budget->left < MS)
-		return "schema registry lookups are paused, because too many schema ids were unknown";
+		return "schema registry lookups are paused, because too many recent lookups were for unknown schema "
+		       "ids";
 	if (!registry->waits && !registry->working && !start_worker(registry))
 		return "cannot start a thread for the schema registry lookup";
 	budget->left -= MS;

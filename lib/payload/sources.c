@@ -8,7 +8,7 @@ const struct kp_source *kp_sources_add(struct kp_sources *sources, const char *n
 	struct kp_source **end = &sources->first, *source;
 
 	if (n > KP_SOURCE_MAX || sources->n > KP_REFERENCES_MAX) {
-		kt_fail(err, KT_ELIMIT, "a schema may have at most %d bytes and %d references", KP_SOURCE_MAX,
+		kt_fail(err, KT_ELIMIT, "the schema exceeds the limit of %d bytes or of %d references", KP_SOURCE_MAX,
 			KP_REFERENCES_MAX);
 		return NULL;
 	}

@@ -88,7 +88,7 @@ struct topic_tag {
 
 const struct kassay_option kv_topic_tag_options[] = {
 	{"header", "topic", "name of the header that must contain the topic's name"},
-	{"required", "true", "false: accept records without the header"},
+	{"required", "true", "false: also accept records that lack this header"},
 	{0},
 };
 

@@ -141,8 +141,8 @@ static void add_file(struct schema_id *self, const char *file, const struct kp_f
 		return;
 	for (at = text; !err->code && (line = kp_next_line(&at)); number++)
 		if (add_id(self, line, false, kp_files_may_quote(files) ? err : NULL))
-			kt_fail(err, KT_ESYNTAX, "%s: entry %zu is invalid (fakebroker --check shows the cause)", file,
-				number);
+			kt_fail(err, KT_ESYNTAX, "%s: entry %zu is invalid (run fakebroker --check to see the cause)",
+				file, number);
 	free(text);
 }
 
@@ -219,7 +219,9 @@ const struct kassay_option kv_payload_schema_options[] = {
 	{"schemas", "",
 	 "where to read schemas from: a directory of files named ID.avsc, ID.proto or ID.json; an index file with "
 	 "lines of the form ID = FILE; or an incident file"},
-	{"registry", "", "the URL of a schema registry, for the schema ids that the option `schemas` does not define"},
+	{"registry", "",
+	 "the URL of a schema registry, in which to look up schema ids that the option 'schemas' does "
+	 "not define"},
 	{"registry.config.file", "",
 	 "a file with the registry's credentials and TLS settings, as Confluent client properties"},
 	{"registry.timeout.ms", "5000", "the timeout of one schema registry lookup, in milliseconds"},
@@ -231,7 +233,7 @@ const struct kassay_option kv_payload_schema_options[] = {
 	{"protobuf.message", "", "the Protobuf message type in schema.file to validate against (default: the first)"},
 	{"protobuf.strict", "false", "true: reject unknown Protobuf fields and wrong wire types"},
 	{"avro.logical.types", "true",
-	 "false: check only the underlying type of an Avro logical type (such as uuid or date), not its value"},
+	 "false: ignore Avro logical types (such as uuid or date), and check only their underlying types"},
 	{"json.portable", "false",
 	 "true: reject JSON that some parsers cannot read: unpaired surrogates, or over 1,000 levels of nesting"},
 	KV_PART_OPTIONS("false"),

@@ -37,8 +37,8 @@ struct reject_all {
 
 const struct kassay_option kv_reject_all_options[] = {
 	{"text", "RejectAll: refused", "the error message for each record"},
-	{"error", "87", "the error code that the validator returns; clients see every code except 32 "
-	 "(INVALID_TIMESTAMP) as 87 (INVALID_RECORD)"},
+	{"error", "87", "the error code that the validator returns; the broker passes 32 (INVALID_TIMESTAMP) on to the "
+			"client, and replaces any other code with 87 (INVALID_RECORD)"},
 	{0},
 };
 
@@ -152,7 +152,9 @@ int kv_reject_every(void *instance, const struct kassay_record *record, struct k
 	number = every_next(&self->every);
 	if (number == 0)
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "RejectEvery: record %llu is rejected, as is one record in every %llu",
+	return kv_validator_refuse(verdict,
+				   "RejectEvery: record %llu is rejected, because this validator rejects one record in "
+				   "every %llu",
 				   (unsigned long long)number,
 				   (unsigned long long)self->every.n);
 }
@@ -173,7 +175,7 @@ int kv_failing_create(const struct kassay_host *host, void **instance, struct ka
 	    kv_option_number(host, "n", 1, INT32_MAX, 1, &n, why) < 0)
 		return -1;
 	if (fail) {
-		snprintf(why->text, why->size, "the validator deliberately fails as configured");
+		snprintf(why->text, why->size, "the validator failed deliberately, to emulate a broken validator");
 		return -1;
 	}
 	self = kv_validator_alloc(sizeof *self, why);
@@ -190,7 +192,8 @@ int kv_failing(void *instance, const struct kassay_record *record, struct kassay
 	(void)record;
 	if (every_next(instance) == 0)
 		return KASSAY_OK;
-	snprintf(verdict->why.text, verdict->why.size, "the validator deliberately fails as configured");
+	snprintf(verdict->why.text, verdict->why.size,
+		 "the validator failed deliberately, to emulate a broken validator");
 	return KASSAY_FAILED;
 }
 

@@ -50,7 +50,7 @@ static const struct row rows[] = {
 	{"{'type': 'array', 'items': 'int'}", "0402 04 020600", ""},
 	{"{'type': 'array', 'items': 'int'}", "0304 0204 00", ""},
 	{"{'type': 'array', 'items': 'int'}", "0306 0204 00",
-	 "a block of items declares 3 bytes, but its items take 2 (at byte 4)"},
+	 "a block of array or map items declares 3 bytes, but its items take 2 (at byte 4)"},
 	{"{'type': 'array', 'items': 'int'}", "0364 0204 00",
 	 "a block of array or map items has an invalid size (at byte 0)"},
 	{"{'type': 'array', 'items': 'int'}", "ffffffffffffffffff01 00",
