@@ -8,8 +8,9 @@ int main(int argc, char **argv)
 		{"produce", "send records at a set rate, then read them back and verify them", lg_cmd_produce},
 		{"fetch", "read a topic and check the records that loadgen wrote to it", lg_cmd_fetch},
 		{"run", "run a scenario: phases of load, with concurrent changes to the cluster", lg_cmd_run},
-		{"cost", "measure the overhead of an observer, a validator or a setting", lg_cmd_cost},
-		{"merge", "combine the results of several workers", lg_cmd_merge},
+		{"cost", "measure the overhead of a request observer, a record validator or a broker setting",
+		 lg_cmd_cost},
+		{"merge", "combine the results of several loadgen processes (--worker)", lg_cmd_merge},
 		{"report", "compare the record counts in two clusters' AuditObserver files", lg_cmd_report},
 		{0},
 	};

@@ -77,13 +77,14 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap,
 	       "address of a fakebroker, or of a Kafka broker that runs kassay's Java agent"),
 	KT_STR(0, "observer", "CLASSES", &given.observer,
-	       "compare these observer classes with NoOpObserver, which does nothing"),
+	       "measure these request observer plugins; the baseline is NoOpObserver, which does nothing"),
 	KT_STR(0, "validator", "CLASSES", &given.validator,
-	       "compare these record validator classes with running no validator"),
+	       "measure these record validator plugins; the baseline is no validator"),
 	KT_LIST(0, "option", "NAME.OPTION=VALUE", &given.options,
 		"set an option of the observer or validator NAME (fakebroker only); may be repeated"),
 	KT_CHOICE(0, "mode", "MODE", &given.mode, modes,
-		  "call observers inline, or queued on another thread (fakebroker only)"),
+		  "inline: call observers on the thread that handles the request; queued: call them on a separate "
+		  "thread (fakebroker only)"),
 	KT_CALL(0, "margin", "P%", read_margin, NULL,
 		"maximum acceptable increase in CPU and time per request, in percent; required for a "
 		"pass or fail verdict"),
@@ -93,8 +94,8 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "workload", "mixed|FILE", &given.workload,
 	       "emulate a cluster's traffic, with many producers, topics and consumer groups (default: one producer)"),
 	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
-		"requests per second (default 2000); with a list of rates, the first determines the verdict and the "
-		"others add a table of latency by rate"),
+		"requests per second (default 2000). If several rates are listed, the verdict is based on the first, "
+		"and the report adds a table of the latency at each rate"),
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
 	       "number of connections over which the requests are spread (default 4, or as --workload defines)"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX,
@@ -115,11 +116,11 @@ static const struct kt_opt options[] = {
 	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "size of a record value in bytes (default 100)"),
 	LG_OPT_RECORDS(given.records),
 	KT_GROUP("Scenario files (docs/observer-cost.md); options override them"),
-	KT_STR(0, "scenario", "FILE", &given.scenario, "JSON file that describes the requests, the baseline (A) and "
-						       "the change (B); if no rate is set, requests are sent in short "
-						       "pipelined bursts"),
+	KT_STR(0, "scenario", "FILE", &given.scenario,
+	       "JSON file that describes the requests, the baseline (A) and the change (B); without a request rate, "
+	       "the requests are sent in short pipelined bursts (see --quads)"),
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
-		  "whether the scenario's variants A and B are observers or validators"),
+		  "the kind of plugin that the scenario's baseline (A) and change (B) name: observer or validator"),
 	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "instead of sending at a fixed rate, send N groups of four "
 							   "short pipelined request bursts, in the order A, B, B, A"),
 	KT_GROUP("Access"),
@@ -128,7 +129,8 @@ static const struct kt_opt options[] = {
 	       "URL of the fakebroker's control API (default: the URL that the broker reports)"),
 	LG_OPT_CONTROL_TOKEN,
 	KT_INT(0, "pid", "PID", &given.pid, 1, INT32_MAX,
-	       "the broker's process id on this machine; needed if the broker runs in a container"),
+	       "the broker's process id on this machine, to measure its CPU time; needed if the broker runs in a "
+	       "container"),
 	KT_GROUP("Comparing two brokers that differ in one setting"),
 	KT_STR(0, "a", "HOST:PORT", &given.a, "address of the baseline broker, A"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "address of the broker with the changed setting, B"),
@@ -150,10 +152,10 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 
 static const struct kt_cli cli = {
 	.program = "loadgen cost",
-	.about = "Measures the overhead of an observer, a validator or a setting: the broker's CPU per request, "
-		"latency, memory and maximum throughput. Time windows with the change (B) and without it (A) alternate "
-		"in random order, and comparing two windows of A shows the noise. Afterwards the configuration is "
-		"restored and the records are deleted.",
+	.about = "Measures the overhead of a request observer plugin, a record validator plugin or a broker setting: "
+		 "the broker's CPU per request, latency, memory and maximum throughput. Time windows with the change "
+		 "(B) and without it (A) alternate in random order, and comparing two windows of A shows the noise. "
+		 "Afterwards the configuration is restored and the records are deleted.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --workload mixed --margin 10%\n"
@@ -166,7 +168,7 @@ static const struct kt_cli cli = {
 	.exits = {"the overhead is within --margin with 95 % confidence, or no margin was given",
 		  "the overhead exceeds --margin, or the memory growth exceeds --max-growth",
 		  "invalid usage or scenario, or the topic is not empty",
-		  "a broker cannot be reached, does not respond, or rejects requests or the change of observer or "
+		  "a broker cannot be reached, does not respond, rejects requests, or fails to install the observer or "
 		  "validator",
 		  "inconclusive: the measurement was too noisy or was interrupted, memory was still growing, or the "
 		  "observer or validator failed"},
@@ -271,11 +273,12 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 			       "own pid");
 	if (!spec->b.classes && spec->ndoses == 0)
 		return kt_fail(err, KT_EUSAGE,
-			       "the scenario needs \"b\", the variant to compare with the baseline, or \"doses\", a "
-			       "list of delays to inject");
+			       "the scenario needs either \"b\" (the configuration to compare with the baseline) or "
+			       "\"doses\" (a list of delays to inject)");
 	if (spec->ndoses > 0 && strcmp(switches[given.what], "observer") != 0)
 		return kt_fail(err, KT_EUSAGE,
-			       "\"doses\" in a scenario can be used only with observers, not with validators");
+			       "\"doses\" (injected delays) in a scenario can be used only with observers, not with "
+			       "validators");
 	if (given.what == VALIDATOR && (spec->a.mode || spec->b.mode))
 		return kt_fail(err, KT_EUSAGE,
 			       "a mode (inline or queued) can be set only for observers, not for validators");
@@ -285,10 +288,13 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 {
 	if (spec->margin < 0 && spec->ndoses == 0 && spec->rate == 0)
-		return kt_fail(err, KT_EUSAGE, "no margin was given; use --margin, or \"margin\" in the scenario");
+		return kt_fail(err, KT_EUSAGE,
+			       "no margin was given; set the maximum acceptable overhead with --margin, or with "
+			       "\"margin\" in the scenario");
 	if (spec->rate > 0 && (given.quads || spec->ndoses > 0))
 		return kt_fail(err, KT_EUSAGE,
-			       "--quads and the scenario's \"doses\" cannot be combined with a request rate");
+			       "--quads and the scenario's \"doses\" send requests in bursts, so they cannot be "
+			       "combined with a request rate");
 	if (given.workload && (given.size || given.batch || spec->requests.api == LG_BLOCK_FETCH))
 		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with --size, --batch or \"api\": "
 			       "\"fetch\" in the scenario");

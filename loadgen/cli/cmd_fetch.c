@@ -40,7 +40,7 @@ static const struct kt_opt options[] = {
 	KT_REAL('r', "rate", "R", &given.rate, 0.001, 1e8,
 		"maximum records per second (rdkafka engine), or Fetch requests per second (wire engine)"),
 	KT_REAL('d', "duration", "S", &given.duration, 0.001, 1e6,
-		"duration in seconds; without it, the rdkafka engine reads up to the current end"),
+		"duration in seconds; by default, the rdkafka engine stops at the topic's current end offsets"),
 	KT_INT64('n', "records", "N", &given.count, 1, INT64_C(1) << 40,
 		 "stop after this many records (rdkafka engine) or Fetch requests (wire engine)"),
 	KT_INT(0, "in-flight", "N", &given.in_flight, 1, 10000,
@@ -60,17 +60,18 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 
 static const struct kt_cli cli = {
 	.program = "loadgen fetch",
-	.about = "Reads a topic and checks every record that the load generator wrote: its checksum, its body, and its "
-		"topic and partition.\n\nThe rdkafka engine reads without a consumer group, as fast as possible or up "
-		"to --rate. Its latency counts from the scheduled send time stored in each record, so it is valid only "
-		"on the machine that produced the records. The wire engine sends Fetch requests at a set rate and "
-		"measures latency from each request's scheduled send time; empty responses are reported separately.",
+	.about = "Reads a topic and checks that every record written by loadgen has the right checksum and contents, "
+		 "and is in the topic and partition that it was sent to.\n\nThe rdkafka engine reads without a "
+		 "consumer group, as fast as possible or up to --rate. Its latency counts from the scheduled send time "
+		 "stored in each record, so it is valid only on the machine that produced the records. The wire engine "
+		 "sends Fetch requests at a set rate and measures latency from each request's scheduled send time; "
+		 "empty responses are reported separately.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen fetch -b 127.0.0.1:9092 -t t\n"
 		    "loadgen fetch -b 127.0.0.1:9092 -t t --from latest --duration 30\n"
 		    "loadgen fetch -b 127.0.0.1:9092 -t t -e wire --rate 500 --duration 10",
-	.exits = {"no record is corrupt", "a record is corrupt, or a response was an error",
+	.exits = {"no record is corrupt", "a record is corrupt, or the broker returned an error",
 		  "invalid usage or output directory",
 		  "the cluster cannot be reached",
 		  "the run was interrupted, a partition was not read to its end, or a request was not sent"},
@@ -163,7 +164,7 @@ static void report(const struct lg_reader *reader, const struct totals *totals, 
 	       totals->bytes, seconds, (double)totals->records / seconds, (double)totals->bytes / seconds / 1e6);
 	printf("  intact %" PRId64 ", corrupt %" PRId64 ", not written by loadgen %" PRId64 "\n",
 	       totals->records - totals->corrupt - totals->foreign, totals->corrupt, totals->foreign);
-	printf("  sequence number check: records duplicated %" PRId64 ", skipped %" PRId64 "\n",
+	printf("  check of loadgen's sequence numbers: duplicated records %" PRId64 ", skipped %" PRId64 "\n",
 	       lg_reader_streams(reader)->duplicated, lg_reader_streams(reader)->skipped);
 	if (latency->total > 0)
 		printf("  latency from scheduled send time to consumption, ms: p50 %.3f, p90 %.3f, p99 %.3f, p99.9 "
@@ -303,7 +304,7 @@ static int check(struct kt_err *err)
 	if (!plan.bootstrap || !given.topic)
 		return kt_fail(err, KT_EUSAGE, "--%s is missing", plan.bootstrap ? "topic" : "bootstrap-server");
 	if (given.engine == LG_WIRE && given.duration == 0 && given.count == 0)
-		return kt_fail(err, KT_EUSAGE, "the wire engine needs --duration or --records");
+		return kt_fail(err, KT_EUSAGE, "the wire engine (--engine wire) needs --duration or --records");
 	if (given.out && kt_file_make_dir(given.out, err))
 		return err->code;
 	return lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);

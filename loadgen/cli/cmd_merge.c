@@ -31,8 +31,9 @@ static const struct kt_cli cli = {
 	.args = "WORKER-DIR...",
 	.min_args = 1,
 	.max_args = -1,
-	.about = "Combines the results of all workers of one run. Counts and histograms are added exactly. Each "
-		 "argument is a worker's output directory, or the result.json in it.",
+	.about = "Combines the results of the workers (loadgen processes started with --worker) of one run. Counts and "
+		 "histograms are summed without loss of precision. Each argument is a worker's output directory, or "
+		 "the result.json in it.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen merge out/run/worker-* --out out/run",

@@ -106,8 +106,8 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "poisson", &given.poisson,
 		"send at random (Poisson) intervals instead of evenly, at the same average rate"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
-		  "rdkafka: produce with librdkafka (default, if it can connect); wire: send loadgen's own Produce "
-		  "requests, one batch each"),
+		  "rdkafka (default): produce with librdkafka; wire: produce with loadgen's built-in client, one batch "
+		  "per request. The default changes to wire if librdkafka cannot connect"),
 	KT_INT(0, "batch", "N", &phase.batch, 1, 100000, "records per batch (wire engine only; default 10)"),
 	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000,
 	       "maximum requests in flight per connection (wire engine only; default 32)"),
@@ -131,13 +131,13 @@ static const struct kt_opt options[] = {
 		"or batches (wire engine); may be repeated"),
 	KT_FLAG(0, "list-illegal", &given.list, "print the kinds of invalid records and exit"),
 	KT_FLAG(0, "show-rdkafka-view", &given.view,
-		"also show the delivery reports that librdkafka gives for each kind of invalid record"),
+		"also show the errors that a librdkafka producer reports for each kind of invalid record"),
 	KT_GROUP("Consumer groups"),
 	KT_INT(0, "group", "N", &group.members, 1, LG_GROUP_MEMBERS_MAX,
 	       "also consume the records with a consumer group of N members, and verify the group's reads and commits"),
 	KT_STR(0, "copy-to", "TOPIC", &given.copy_to,
-	       "also copy the records to this topic exactly once, with a group of N (default 2) transactional members; "
-	       "--partitions creates this topic too"),
+	       "also copy the records to this topic in exactly-once transactions, using a consumer group of --group "
+	       "members (default 2); --partitions creates this topic too"),
 	KT_CHOICE(0, "group-protocol", "NAME", &group.protocol, lg_group_protocol_names,
 		  "consumer group protocol: classic (default) or consumer (KIP-848)"),
 	KT_REAL(0, "churn", "S", &group.churn, 0, 1e6,
@@ -238,7 +238,9 @@ static int make_plan(struct kt_err *err)
 	plan.topics = topics;
 	plan.ntopics = topic.partitions > 0 ? 1 : 0;
 	if (plan.ntopics == 0 && given.configs.n > 0)
-		return kt_fail(err, KT_EUSAGE, "--config needs --partitions, because it applies to the created topic");
+		return kt_fail(err, KT_EUSAGE,
+			       "--config needs --partitions, because topic configs are set only when loadgen creates "
+			       "the topic");
 	if (given.size && given.records.files.values)
 		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with --payload-file");
 	if (phase.abort_share > 0 && phase.transaction == 0)
@@ -251,7 +253,9 @@ static int make_plan(struct kt_err *err)
 		rc = lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);
 	for (int i = 0; i < plan.properties.n && rc == 0; i++)
 		if (lg_property_owner(plan.properties.v[i].name))
-			rc = kt_fail(err, KT_EUSAGE, "%s cannot be set with --property; it has its own option",
+			rc = kt_fail(err, KT_EUSAGE,
+				     "%s cannot be set with --property; use loadgen's own option (--acks, --codec or "
+				     "--bootstrap-server)",
 				     plan.properties.v[i].name);
 	if (rc == 0)
 		rc = add_groups(err);

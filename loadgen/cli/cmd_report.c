@@ -11,7 +11,7 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_FLAG(0, "reconcile", &given.reconcile,
-		"compare two audit files by topic and time bucket"),
+		"compare the record counts in two files from the AuditObserver plugin, by topic and time bucket"),
 	KT_FLAG('j', "json", &given.json, "print the result as JSON"),
 	KT_FLAG(0, "all", &given.all, "also list the time buckets whose counts are equal in both files"),
 	KT_END
@@ -30,8 +30,8 @@ static const struct kt_cli cli = {
 	.exits = {"every topic has the same record count in both files",
 		  "a topic's record count differs between the files",
 		  "invalid usage, or a file that is corrupt or not from AuditObserver", "out of memory",
-		  "inconclusive: both files are empty, or the observer hit its topic limit and summed some topics as "
-		  "\"(other)\""},
+		  "inconclusive: both files are empty, or AuditObserver reached its topic limit and counted the "
+		  "remaining topics together as \"(other)\""},
 };
 
 static int report(const char *a, const char *b, struct kt_err *err)

@@ -85,7 +85,8 @@ static int announce(const struct lg_plan *plan, const struct limits *limits, boo
 		snprintf(why, sizeof why, "librdkafka %s does not renew SASL sessions, which expire after %g s",
 			 rd_kafka_version_str(), limits->session);
 	if (required && limits->connect.code)
-		return kt_fail(err, limits->connect.code, "the connection settings work with the wire engine, but %s",
+		return kt_fail(err, limits->connect.code,
+			       "the connection settings work with the wire engine (loadgen's built-in client), but %s",
 			       why);
 	if (replaced)
 		fprintf(stderr, "loadgen: using the wire engine%s, because %s\n",

@@ -219,9 +219,9 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 
 	if (!ruler->spec->workload.name)
 		json_array_append_new(cost->notes,
-				      json_sprintf("this measurement does not cover other APIs, many clients and "
-						   "topics, consumer groups%s; use --workload mixed to include them",
-						   ruler->spec->rate > 0 ? "" : ", memory"));
+				      json_sprintf("only one kind of request was measured; use --workload mixed to "
+						   "also cover other APIs, many clients and topics, consumer groups%s",
+						   ruler->spec->rate > 0 ? "" : " and memory"));
 	else
 		json_array_append_new(cost->notes, json_string("this measurement does not cover new connections, new "
 			"client ids, or APIs that are not in the table, such as the transaction APIs"));
@@ -235,8 +235,8 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	for (int i = LG_A; i <= LG_B && ruler->target->b; i++)
 		if (ruler->sides[i].deferred > noticeable * cost->v[0].cpu.a)
 			json_array_append_new(cost->notes,
-					      json_sprintf("broker %c's CPU time per request includes %.1f us that it "
-						      "used between its measurement windows",
+					      json_sprintf("broker %c kept using CPU between its measurement windows; "
+							   "this adds %.1f us to its CPU time per request",
 							   "AB"[i], ruler->sides[i].deferred / 1e3));
 	if (cost->verdict == LG_COST_FAIL && !*cost->why)
 		cost->why = "the overhead exceeds the margin";
@@ -247,7 +247,7 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (!ruler->blocks[0].throttled && !ruler->blocks[1].throttled)
 		return;
 	cost->verdict = LG_COST_INCONCLUSIVE;
-	cost->why = "a quota throttled the requests";
+	cost->why = "a broker quota throttled the requests, which distorts the measurement";
 }
 
 static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
@@ -261,8 +261,9 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 	} else if (spec->ndoses == 0 && compare(&pair, &cost->v[0], err) == 0) {
 		cost->n = 1;
 		if (lg_ruler_has_late_threads(ruler))
-			lg_cost_doubt(cost, "threads that started after the first measurement window used CPU time "
-				      "that may not be counted: raise --window");
+			lg_cost_doubt(cost,
+				      "the broker started threads after the first measurement window, and their CPU "
+				      "time may be missing from the result: raise --window");
 		lg_cost_judge(spec, cost);
 	}
 	add_notes(ruler, cost);

@@ -55,11 +55,12 @@ static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory
 		add_effect(&table, &memory->allocated, 1e6 / spec->rate, 1);
 	}
 	print_table(&table, out);
-	fprintf(out, "  B's heap %s during the last %lld of its %lld requests; size %s: %.1f MB\n",
+	fprintf(out,
+		"  with the change (B), the heap %s during the last %lld of %lld requests; its size %s is %.1f MB\n",
 		heap->growing && !heap->stopped ? "was still growing" : "was stable",
 		(long long)(heap->stopped ? memory->total_requests - heap->grew_until : memory->requests),
 		(long long)memory->total_requests,
-		memory->is_jvm ? "after garbage collection" : "without partition logs", heap->level / 1e6);
+		memory->is_jvm ? "after garbage collection" : "excluding the partition logs", heap->level / 1e6);
 	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES && memory->gauges[LG_RESIDENT].level > 0; gauge++)
 		fprintf(out, "%s%s %.0f%s (%s)%s", gauge == LG_RESIDENT ? "  " : ", ", lg_gauges[gauge].name,
 			memory->gauges[gauge].level / (gauge == LG_RESIDENT ? 1e6 : 1),

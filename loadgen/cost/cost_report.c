@@ -199,8 +199,8 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	if (!target->b || cost->verdict != LG_COST_PASS || share->high >= 0)
 		return cost->why;
 	snprintf(text, size,
-		 "broker B cost %.2f %% less per request than A: restart both brokers and measure again, because two "
-		 "processes can differ randomly",
+		 "broker B cost %.2f %% less per request than A, which may be random variation between processes: "
+		 "restart both brokers and measure again",
 		 -share->at * 100);
 	return text;
 }
@@ -237,9 +237,8 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	fprintf(out, "  %.1f s, %s, %s, %ld x %s, load %.1f\n", cost->seconds, machine.date, machine.system,
 		machine.processors, machine.processor, machine.load);
 	if (cost->repeated)
-		fprintf(out, "  %d group%s measured again (four request blocks each), because the broker's CPU time "
-			"could not be read\n", cost->repeated,
-			cost->repeated > 1 ? "s were" : " was");
+		fprintf(out, "  %d measurement%s repeated, because the broker's CPU time could not be read\n",
+			cost->repeated, cost->repeated > 1 ? "s were" : " was");
 	if (spec->ndoses > 0)
 		fprintf(out, "%s: measured overhead must be within 10 %% of the added delay%s%s\n",
 			verdicts[cost->verdict], *why ? ": " : "", why);

@@ -151,8 +151,10 @@ json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err)
 	json_t *status = json_loads(describe(switcher->blocks, broker_of(switcher), AGENT_STATUS, err), 0, NULL);
 
 	if (!status)
-		kt_fail(err, KT_EABSENT, "broker %s is neither a fakebroker nor Kafka with the agent (kafka.sh start "
-			"--agent); to measure another broker, compare two with --a and --b", switcher->broker);
+		kt_fail(err, KT_EABSENT,
+			"broker %s is neither a fakebroker nor Kafka with the agent (kafka.sh start --agent), so "
+			"loadgen cannot switch its observer; start two brokers and compare them with --a and --b",
+			switcher->broker);
 	return status;
 }
 

@@ -176,7 +176,7 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 	if (dropped > 0 && !window->may_drop && (window->rate > 0 || window->seconds == 0))
 		return kt_fail(err, KT_EPEER, "the queue of observer \"%s\" overflowed and dropped %lld requests: "
 			       "lower %s, or raise observer.queue.entries", state.classes, (long long)dropped,
-			       window->rate > 0 ? "--rate" : "\"block\" of the scenario");
+			       window->rate > 0 ? "--rate" : "\"block\" (requests per block) in the scenario");
 	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->requests;
 	ruler->dropped += *done ? dropped : 0;
 	return 0;
@@ -381,8 +381,9 @@ static int check_pid(struct lg_ruler *ruler, const char *option, pid_t pid, cons
 	if (process->pid)
 		return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process id, which is %d", option, (int)pid,
 			       (int)process->pid);
-	return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process; give this machine's pid of the broker "
-		       "itself, not of a port forwarder or a container's init", option, (int)pid);
+	return kt_fail(err, KT_EUSAGE,
+		       "%s %d is not the broker's process; give the pid that the broker has on this machine, not the "
+		       "pid of a port forwarder or of a container's init process", option, (int)pid);
 }
 
 /* One of two brokers, which need not be a fakebroker or have the agent. */

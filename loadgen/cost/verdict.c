@@ -54,11 +54,11 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	cost->verdict = lg_quads_verdict(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
 	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
 		cost->verdict = LG_COST_FAIL;
-		cost->why = "at full speed, the time per request grows by more than the margin";
+		cost->why = "at maximum throughput, the time per request grows by more than the margin";
 	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "the CPU overhead is within the margin, but the time per request at full speed may exceed "
-			    "it";
+		cost->why = "the CPU overhead is within the margin, but the increase in time per request at maximum "
+			    "throughput may exceed the margin";
 	}
 }
 
@@ -110,23 +110,24 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 
 	if (growth->stopped)
 		object(cost, LG_COST_INCONCLUSIVE,
-		       "B's %s stopped growing after %lld of its %lld requests, too late to confirm that it stays "
-		       "stable: raise --rounds",
+		       "with the change (B), the use of %s stopped growing after %lld of %lld requests, too late to "
+		       "rule out a leak: raise --rounds",
 		       gauge <= LG_RESIDENT ? "memory" : lg_gauges[gauge].name, (long long)growth->grew_until,
 		       requests);
 	else if (gauge > LG_RESIDENT)
 		object(cost, spec->has_max_growth && rate->low > 0 ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
-		       "B leaks %s: one more every %.0f requests, and still growing after %lld requests",
+		       "the change (B) leaks %s: their number rises by one every %.0f requests, and was still growing "
+		       "after %lld requests",
 		       lg_gauges[gauge].name, 1 / rate->at, requests);
 	else if (gauge == LG_RESIDENT && cost->memory.preallocated)
 		object(cost, LG_COST_INCONCLUSIVE,
-		       "B's use of previously reserved memory grows by %.0f bytes per request, and has not levelled "
-		       "off after %lld requests: raise --rounds",
+		       "with the change (B), resident memory grows by %.0f bytes per request as previously reserved "
+		       "memory is filled, and has not levelled off after %lld requests: raise --rounds",
 		       rate->at, requests);
 	else
 		object(cost, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
-		       "B retains %.0f bytes per request%s%s and has not levelled off after %lld requests; if this is "
-		       "a large bounded buffer, raise --rounds to let it fill",
+		       "the change (B) retains %.0f bytes per request%s%s and has not levelled off after %lld "
+		       "requests; if this is a large bounded buffer, raise --rounds to let it fill",
 		       rate->at, gauge == LG_RESIDENT ? " outside the heap" : "",
 		       beyond ? ", more than --max-growth," : "", requests);
 }

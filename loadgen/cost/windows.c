@@ -86,8 +86,8 @@ static void use_whole_windows(struct experiment *experiment)
 	experiment->spare = sliced;
 	experiment->slices = 1;
 	json_array_append_new(experiment->cost->notes,
-			      json_string("alternating between A and B in short slices (--slice) distorted B's "
-					  "overhead, so whole windows were measured instead"));
+			      json_string("switching rapidly between baseline and change (--slice) distorted the "
+					  "overhead, so each was measured for whole windows (--window) instead"));
 }
 
 /* The first third of the rounds also runs in whole windows, to check the slices. */
@@ -144,11 +144,13 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 	}
 	if (!experiment->ruler->short_of_memory && uses_older_threads(experiment, name)) {
 		lg_cost_doubt(experiment->cost,
-			      "B may run its work on broker threads that existed before this run, whose CPU time is "
-			      "not attributed to B: restart the broker");
+			      "the overhead may be understated, because the change (B) may be using broker threads "
+			      "that existed before this run: restart the broker and measure again");
 		kt_clean(name);
 		json_array_append_new(experiment->cost->notes,
-				      json_sprintf("the busiest thread that existed before this run is \"%s\"", name));
+				      json_sprintf("the change (B) may be using broker threads that existed before "
+						   "this run; the busiest of them is \"%s\"",
+						   name));
 	}
 	if ((double)(clock() - cpu) / CLOCKS_PER_SEC > 0.9 * (double)(lg_now() - began) / 1e9)
 		json_array_append_new(experiment->cost->notes,
@@ -156,8 +158,8 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 						  "broker"));
 	if (experiment->ruler->dropped > 0)
 		json_array_append_new(experiment->cost->notes,
-				      json_sprintf("at maximum throughput, the observer's full queue dropped %lld "
-						   "requests",
+				      json_sprintf("at maximum throughput, the observer's queue overflowed and dropped "
+						   "%lld requests",
 						   (long long)experiment->ruler->dropped));
 	return 0;
 }
@@ -411,8 +413,9 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
 		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
-			lg_cost_doubt(cost, "the baseline (A) used less CPU before B was installed, so some of B's "
-					    "work may have been counted for A");
+			lg_cost_doubt(cost,
+				      "the overhead may be understated: the baseline (A) used less CPU before B was "
+				      "installed, so some of B's work may have been counted for A");
 		if (!err->code && ruler->spec->nrates > 1 && !ruler->short_of_memory)
 			lg_sweep_rates(ruler, cost, err);
 	}

@@ -303,7 +303,8 @@ static bool queue_due(struct wire *wire, int64_t now)
 		wire->load->counters.held++;
 	if (!flight)
 		lg_parcel_give_up(parcel, wire->load, false,
-				  lane ? "the connection to the leader had no room for another request for 30 s" :
+				  lane ? "no request could be sent for 30 s, because too many requests to the "
+					 "partition leader were pending" :
 				  "no partition leader became available in time");
 	else if (!queue_parcel(wire, lane, flight, parcel))
 		return false;

@@ -19,7 +19,7 @@ int lg_reader_new(const struct lg_reader_opts *opts, lg_ledger_of *ledger_of, vo
 
 	*out = reader;
 	if (!reader)
-		return kt_fail(err, KT_ENOMEM, "no memory for a reader");
+		return kt_fail(err, KT_ENOMEM, "out of memory while creating a consumer");
 	reader->opts = *opts;
 	reader->ledger_of = ledger_of;
 	reader->arg = arg;

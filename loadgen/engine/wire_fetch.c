@@ -132,8 +132,8 @@ static bool send_request(struct fetcher *fetcher, int32_t partition, int64_t int
 	if (!flight) {
 		if (err.code || lane)   /* else nothing was tried, and what was said before still holds */
 			snprintf(why, sizeof fetcher->stats->not_sent_why, "%.150s",
-				 lane ? "the connection to the leader had no room for another request for 30 "
-					"s" : err.text);
+				 lane ? "no request could be sent for 30 s, because too many requests to the partition "
+					"leader were pending" : err.text);
 		return false;
 	}
 	*flight = (struct flight){

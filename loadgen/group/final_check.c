@@ -104,7 +104,8 @@ static int read_copies(struct check *check, struct kt_err *err)
 				       .cursor = {.record = on_copy, .damaged = on_damaged_copy}};
 
 		if (scan_partition(check, &scan, err) == 0 && scan.log_start > scan.from)
-			kt_fail(err, KT_EABSENT, "%s-%d now starts at offset %" PRId64 ", so copies may have expired",
+			kt_fail(err, KT_EABSENT,
+				"%s-%d now starts at offset %" PRId64 ", so retention may have deleted copied records",
 				scan.topic, (int)scan.partition, scan.log_start);
 	}
 	return err->code;

@@ -25,8 +25,9 @@ static int check_target(const struct lg_plan *plan, const char *topic, struct kt
 
 	for (int i = 0; i < plan->nphases; i++)
 		if (strcmp(plan->phases[i].topic, topic) == 0)
-			return kt_fail(err, KT_EUSAGE, "cannot copy to topic %s: phase %s writes to it", topic,
-				       plan->phases[i].name);
+			return kt_fail(err, KT_EUSAGE,
+				       "cannot copy records to topic %s, because phase %s also produces to that topic",
+				       topic, plan->phases[i].name);
 	lg_cleanup_update(&cleanup, plan, topic);
 	if (cleanup.compacts)
 		return kt_fail(err, KT_EUSAGE, "cannot verify a copy in topic %s: the topic is compacted", topic);
@@ -180,7 +181,9 @@ static void print_group(const json_t *group, int role, FILE *out)
 	lg_printf(out, "  %-12s %s%s%smembers %lld, %s protocol%s\n", lg_group_role_names[role],
 		  role == LG_COPY ? "to " : "", lg_string(group, "to"), role == LG_COPY ? ", " : "",
 		  lg_integer(group, "members"), lg_string(group, "protocol"),
-		  json_is_true(json_object_get(group, "complete")) ? "" : "; not fully verified");
+		  json_is_true(json_object_get(group, "complete"))
+			  ? ""
+			  : "; the final check did not finish, so the counts below may be incomplete");
 	fprintf(out, "    processed %lld, skipped %lld, reprocessed before a commit %lld, after a commit %lld\n",
 		n[LG_G_PROCESSED], n[LG_G_SKIPPED], n[LG_G_REPROCESSED], n[LG_G_REPROCESSED_COMMITTED]);
 	fprintf(out, "    commits %lld, committed offset rewinds %lld, stalled partitions %lld\n", n[LG_G_COMMITS],

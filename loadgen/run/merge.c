@@ -286,7 +286,9 @@ static void check_overlap(json_t *merged, const struct kt_json *results, size_t 
 				json_sprintf("the workers began phase %s up to %.1f s apart, so the combined rate is "
 					     "overstated; %s",
 					     lg_string(phase, "name"), last - first,
-					     index ? "limit the earlier phases by duration" : "see --start-at"));
+					     index ? "give the earlier phases a duration instead of a number of "
+						     "records"
+						   : "see --start-at"));
 	}
 }
 

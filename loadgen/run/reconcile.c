@@ -156,7 +156,7 @@ static int check(const struct lines *lines, const char *const files[2], struct k
 		int64_t length = first->end - first->start;
 
 		if (i > 0 && by_bucket(line - 1, line) == 0)
-			return kt_fail(err, KT_ECORRUPT, "%s:%d: duplicate of the time bucket in line %d",
+			return kt_fail(err, KT_ECORRUPT, "%s:%d: this row repeats the topic and time bucket of line %d",
 				       files[line->second], line->number, line[-1].number);
 		if (line->end - line->start != length || line->start % length != first->start % length)
 			return kt_fail(err, KT_ECORRUPT,

@@ -15,14 +15,16 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 
 	buf[0] = '\0';
 	if (load->phase->rate.from + load->phase->rate.to == 0)
-		snprintf(buf, size, "no rate was set, so records were sent as fast as possible: the schedule lag is 0, "
-				    "and response time equals service time");
+		snprintf(buf, size,
+			 "no rate was set, so records were sent as fast as possible and had no scheduled send time: "
+			 "the schedule lag is 0, and response time equals service time");
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
-		snprintf(buf, size, "the client's queue or connection was full for %" PRId64 " scheduled sends, and "
-			 "the p99 schedule lag was %.1f ms: the broker or the client's settings cannot sustain "
-			 "this rate", (int64_t)load->counters.held, (double)lag / 1e6);
+		snprintf(buf, size, "the client's queue or connection was full for %" PRId64 " scheduled sends, so "
+			 "records were sent late (p99 schedule lag %.1f ms): the broker or the client's settings "
+			 "cannot sustain this rate", (int64_t)load->counters.held, (double)lag / 1e6);
 	else if (late)
-		snprintf(buf, size, "loadgen itself was the bottleneck: its p99 schedule lag was %.1f ms, so the "
+		snprintf(buf, size,
+			 "loadgen itself was the bottleneck: it sent records late (p99 schedule lag %.1f ms), so the "
 			 "response times overstate the broker's latency", (double)lag / 1e6);
 	return buf;
 }
@@ -68,8 +70,8 @@ static void report_counts(const struct lg_load *load, FILE *out)
 		fprintf(out, ", %.1f records per request", load->records_per_request);
 	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s\n", (int64_t)counters->acked,
 		lg_load_rate(load, counters->acked, lg_load_end(load)));
-	fprintf(out, "  refused      %-10" PRId64 " valid records refused along with an invalid record %" PRId64
-		", failed %" PRId64 ", outcome unknown %" PRId64,
+	fprintf(out, "  refused      %-10" PRId64 " valid records refused because their batch had an invalid record "
+		"%" PRId64 ", failed %" PRId64 ", outcome unknown %" PRId64,
 		(int64_t)counters->refused, (int64_t)counters->refused_with_batch,
 		(int64_t)counters->failed, (int64_t)counters->unknown);
 	if (counters->not_sent > 0)
@@ -223,8 +225,9 @@ static void report_reader(const struct lg_run *run, FILE *out)
 			lg_printf(out, "  corrupt data in partition %s-%d: %s\n",
 				  at->topic, (int)at->partition, at->damage);
 	}
-	fprintf(out, "  note: loadgen's verifying consumer also read from the broker during the load, which adds to "
-		"that load\n");
+	fprintf(out,
+		"  note: loadgen consumed the records during the run to verify them, which put additional load on the "
+		"broker\n");
 	if (foreign > 0)
 		fprintf(out, "  %" PRId64 " records in the same partitions were not written by this run\n", foreign);
 }
@@ -256,7 +259,8 @@ void lg_report_verdict(const json_t *result, FILE *out)
 	for (size_t i = 0; i < json_array_size(findings) && i < SHOWN; i++)
 		lg_printf(out, "  %s\n", json_string_value(json_array_get(findings, i)));
 	if (json_array_size(findings) > SHOWN)
-		fprintf(out, "  and %zu more; --out writes all findings\n", json_array_size(findings) - SHOWN);
+		fprintf(out, "  and %zu more; use --out to write all findings to result.json\n",
+			json_array_size(findings) - SHOWN);
 	if (doubt[0])
 		lg_printf(out, violations > 0 ? "also inconclusive: %s\n" : "\ninconclusive: %s\n", doubt);
 }

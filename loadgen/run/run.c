@@ -166,8 +166,8 @@ static void verify(struct lg_run *run)
 /* Where no line is drawn again and again, one for each phase has to do. */
 static void tell_begin(const struct lg_run *run)
 {
-	lg_printf(stderr, "loadgen: %d phase%s against %s\n", run->plan->nphases, run->plan->nphases == 1 ? "" : "s",
-		  run->plan->bootstrap);
+	lg_printf(stderr, "loadgen: running %d phase%s against %s\n", run->plan->nphases,
+		  run->plan->nphases == 1 ? "" : "s", run->plan->bootstrap);
 }
 
 static void tell_end(const struct lg_run *run, int i)

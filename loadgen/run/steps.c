@@ -247,7 +247,8 @@ static void *follow(void *arg)
 		}
 		if (cancelled || lg_stopped()) {
 			snprintf(result->why, sizeof result->why,
-				 lg_stopped() ? "the run ended before this step" : "skipped after a failed step");
+				 lg_stopped() ? "the run ended before this step"
+					      : "skipped, because an earlier step failed");
 			continue;
 		}
 		execute(steps, step, result);

@@ -74,7 +74,9 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 	if (lg_log_went_back(log) && log->missing)
 		add_line(lines, "%s-%d: the partition no longer exists", log->topic, partition);
 	else if (lg_log_went_back(log))
-		add_line(lines, "%s-%d: the end offset went back from %" PRId64 " (acknowledged or read) to %" PRId64,
+		add_line(lines,
+			 "%s-%d: the end offset went back from %" PRId64 " to %" PRId64
+			 ", although records had been acknowledged or read up to the higher offset",
 			 log->topic, partition, log->known_end, log->log_end);
 	if (log->reused > 0)
 		add_line(lines, "%s-%d: %" PRId64 " offset%s acknowledged twice, starting at offset %" PRId64,
@@ -84,8 +86,8 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 			 partition);
 	if (log->stray > 0)
 		add_line(lines,
-			 "%s-%d: %" PRId64 " record%s corrupt: marked as written by this run, but by a phase that does "
-			 "not produce to this partition",
+			 "%s-%d: %" PRId64 " record%s corrupt: marked as written by a phase of this run that does not "
+			 "produce to this partition",
 			 log->topic, partition, log->stray, plural(log->stray));
 }
 

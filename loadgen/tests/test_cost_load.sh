@@ -35,7 +35,7 @@ holds "$result" '.comparisons[0].cpu.bNs > 100000'
 
 expect '1 4' 'a thread that starts late' cost --observer Dose --option Dose.shape=late --option Dose.every=25 \
 	--option Dose.us=8000 "${short[@]}" --margin 1000%
-says 'threads that started after the first measurement window'
+says 'started threads after the first measurement window'
 
 expect 4 'an observer that fails' cost --observer FailingObserver "${short[@]}" --margin 1000%
 says 'no verdict: [0-9]+ calls of observer "FailingObserver" failed'

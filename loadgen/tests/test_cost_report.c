@@ -41,20 +41,19 @@ static void says(const char *line, bool due)
 static void one_quad_and_several(void **state)
 {
 	(void)state;
-	says("measured again", false);
+	says("repeated, because", false);
 	cost.repeated = 1;
-	says("\n  1 group was measured again ", true);
+	says("\n  1 measurement was repeated, ", true);
 	cost.repeated = 2;
-	says("\n  2 groups were measured again ", true);
+	says("\n  2 measurements were repeated, ", true);
 }
 
 /* Whoever reads the verdict alone learns that B may have drawn the better process. */
 static void two_brokers_of_which_one_is_cheaper(void **state)
 {
-	static const char line[] = "\npass: service time per request changed by -20.00 % (margin 5.00 %); "
-		"broker B cost 20.00 % less per request than A: "
-				   "restart both brokers and measure again, because two processes can differ "
-				   "randomly\n";
+	static const char line[] = "\npass: service time per request changed by -20.00 % (margin 5.00 %); broker B "
+				   "cost 20.00 % less per request than A, which may be random variation between "
+				   "processes: restart both brokers and measure again\n";
 	json_t *json;
 
 	(void)state;

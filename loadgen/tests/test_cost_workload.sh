@@ -18,15 +18,15 @@ holds "$result" '.apis.Heartbeat.p50.bNs > 2000000 and .comparisons[0].cpu.bNs >
 
 more=(--max-growth 1000)
 expect 1 'a leak beyond --max-growth' dose shape=leak bytes=7000
-says '^fail: B retains [0-9]+ bytes per request'
+says '^fail: the change \(B\) retains [0-9]+ bytes per request'
 holds "$result" '.memory | .growing and (.retained.differenceBytes.at | 5600 < . and . < 8400)'
 more=(--margin 1000%)
 expect '1 4' 'a leak does not pass' dose shape=leak bytes=7000
 more=(--max-growth 1000)
 expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=100000
-says ': B retains [0-9]+ bytes per request outside the heap'
+says ': the change \(B\) retains [0-9]+ bytes per request outside the heap'
 expect 1 'a leak of file descriptors' dose shape=files every=20
-says '^fail: B leaks file descriptors'
+says '^fail: the change \(B\) leaks file descriptors'
 expect 0 'a buffer that is full' dose shape=buffer bytes=7000 every=20
 holds "$result" '.memory.growing == false'
 
@@ -60,7 +60,7 @@ says '^  B saturates at'
 holds "$result" '.sweep.rates | map(.rate) == [200, 50000] and .[1].b.saturated and .[1].b.throughput < 1000'
 holds "$result" '.apis | keys == ["Produce"]'
 expect 0 'without a workload' cost --observer TrafficObserver
-says 'note: this measurement does not cover .*use --workload mixed'
+says 'note: only one kind of request was measured; use --workload mixed'
 
 while IFS='|' read -r text message; do
 	echo "$text" >"$dir/bad.json"

@@ -100,7 +100,7 @@ says '^t .* 5 +6 +1 +surplus$'
 holds "$dir/rec.json" '.same == false and (.topics | length) == 1 and .topics[0].match == "surplus"'
 row "$dir/b.jsonl" 1 3000 1
 expect 2 'a bucket twice' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/b.jsonl"
-says 'b.jsonl:3: duplicate of the time bucket in line 2'
+says 'b.jsonl:3: this row repeats the topic and time bucket of line 2'
 true >"$dir/empty.jsonl"
 expect 4 'audits without a row' "$loadgen" report --reconcile "$dir/empty.jsonl" "$dir/empty.jsonl"
 says '^nothing to compare: neither file has a row$'
@@ -208,7 +208,7 @@ printf '{"records": "%s"}' "$(base64 -w 0 "$dir/stray")" |
 	curl -sf "$control/v1/partitions/there/0/append" -d @- >/dev/null || bad 'the stray batch'
 wait "$run"
 equal 'exit code with a stray record' $? 1
-says '^  there-0: 10 records corrupt: marked as written by this run, but by a phase that does not .* partition$'
+says '^  there-0: 10 records corrupt: marked as written by a phase of this run that does not .* partition$'
 says '^FAILED: 10 violations$'
 
 # ---- a broker that misbehaves ---------------------------------------------------------------------------------------
@@ -286,12 +286,12 @@ expect 4 'stopped by the user' timeout --foreground --preserve-status -s INT 1 "
 
 wait "$slow_produce"
 equal 'exit code where two records find no room' $? 1
-check 'why they do not' grep -q '^  *the connection to the leader had no room for another request for 30 s$' \
+check 'why they do not' grep -q '^  *no request could be sent for 30 s, because too many .* were pending$' \
 	"$dir/slow.produced"
 holds "$dir/slow.produce/result.json" '.phases[0].records | .sent == 2 and .acked == 2 and .notSent == 2'
 wait "$slow_fetch"
 equal 'exit code where two requests find no room' $? 4
-check 'and that is said' grep -qx '  2 requests were not sent .*: the connection to the leader had no room.*' \
+check 'and that is said' grep -qx '  2 requests were not sent .*: no request could be sent for 30 s.*' \
 	"$dir/slow.fetched"
 holds "$dir/slow.fetch/result.json" '.requests == 2 and .notSent == 2 and .withRecords == 2'
 

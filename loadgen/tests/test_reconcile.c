@@ -171,7 +171,8 @@ static void broken_files(void **state)
 	       ":2: $: the line is not an AuditObserver row: missing member \"node\"");
 	refuse("start,end,topic\n", KT_ESYNTAX, ":1: the line is not an AuditObserver row: '[' or '{' expected");
 	refuse(ROW(1000, 1000), KT_ERANGE, "$.end");
-	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT, ":2: duplicate of the time bucket in line 1");
+	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT,
+	       ":2: this row repeats the topic and time bucket of line 1");
 	refuse(ROW(1000, 3000), KT_ECORRUPT, "time bucket differs from that in");
 	refuse(ROW(1500, 2500), KT_ECORRUPT, "time bucket differs from that in");
 	refuse(ROW(9223372036854775807, 9223372036854775807), KT_ERANGE, "$.start");

@@ -180,11 +180,11 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "s.json:3: $.phases[0].illegal: the invalid record kind \"crc\" corrupts a whole batch, "
 		 "which needs the wire engine"},
 		{PHASE(", 'illegal': [{'name': 'missing-header', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal: the invalid record kind \"missing-header\" needs valid records "
-		 "to have headers (--header)"},
+		 "s.json:3: $.phases[0].illegal: the invalid record kind \"missing-header\" can be used only if the "
+		 "valid records have headers (--header)"},
 		{PHASE(", 'illegal': [{'name': 'null-key', 'share': 0.1}]"),
-		 "s.json:3: $.phases[0].illegal: the invalid record kind \"null-key\" needs valid records "
-		 "to have keys (--key)"},
+		 "s.json:3: $.phases[0].illegal: the invalid record kind \"null-key\" can be used only if the valid "
+		 "records have keys (--key)"},
 		{PHASE(", 'acks': 0, 'illegal': [{'name': 'empty-value', 'share': 0.1}]"),
 		 "s.json:3: $.phases[0].illegal: invalid records cannot be checked with acks=0, because "
 		 "there is no response"},

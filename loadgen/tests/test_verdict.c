@@ -94,8 +94,8 @@ static void stalls(void **state)
 static void growth(void **state)
 {
 	static const char *const reasons[LG_GAUGES] = {
-		"B retains 700 bytes per request", "outside the heap",	    "leaks threads",
-		"leaks file descriptors",	   "leaks memory mappings", "leaks POSIX timers"};
+		"retains 700 bytes per request", "outside the heap",	  "leaks threads",
+		"leaks file descriptors",	 "leaks memory mappings", "leaks POSIX timers"};
 
 	for (int gauge = 0; gauge < LG_GAUGES; gauge++) {
 		free_observer(state);

@@ -73,7 +73,7 @@ for topic in "${!wanted[@]}"; do
 	IFS=. read -r name first n _ <<<"$topic"
 	case $name in
 	late-drop) says "$topic-0: lost offsets $first to $((first + n - 1)), first acknowledged at 2" ;;
-	truncate) says "the end offset went back from 40 .* to $first\$" ;;
+	truncate) says "the end offset went back from 40 to $first, although" ;;
 	header | crc) expect 1 "fetch finds $topic" "$build/loadgen" fetch -b "127.0.0.1:$port" -t "$topic" ;;
 	duplicate | swallow)
 		expect 0 "fetch reads $topic" "$build/loadgen" fetch -b "$bootstrap" -t "$topic"

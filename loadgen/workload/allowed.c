@@ -52,7 +52,8 @@ int lg_allowed_add(struct lg_allowed *allowed, const char *name, struct kt_err *
 			       "\"%s\" is neither \"retriable\" nor an error name such as REQUEST_TIMED_OUT%s", name,
 			       kw_error_name_hint(name, hint));
 	if (allowed->n == LG_ALLOWED_MAX)
-		return kt_fail(err, KT_ELIMIT, "at most %d errors can be allowed", LG_ALLOWED_MAX);
+		return kt_fail(err, KT_ELIMIT, "the list of allowed errors has more than the maximum of %d entries",
+			       LG_ALLOWED_MAX);
 	allowed->codes[allowed->n++] = code;
 	return 0;
 }

@@ -41,7 +41,9 @@ int lg_plan_divide(struct lg_plan *plan, struct kt_err *err)
 		struct lg_plan_rate *rate = &plan->phases[i].rate;
 
 		if (rate->count > 0 && rate->count < workers)
-			return kt_fail(err, KT_EUSAGE, "phase %s has fewer records than workers", plan->phases[i].name);
+			return kt_fail(err, KT_EUSAGE,
+				       "phase %s cannot be split among the workers (--worker), because it has fewer "
+				       "records than workers", plan->phases[i].name);
 		if (plan->phases[i].until_steps)
 			return kt_fail(err, KT_EUSAGE, "\"untilStepsDone\" cannot be used with several workers");
 		rate->from /= workers;
@@ -93,11 +95,12 @@ static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *
 			       illegal->name);
 	if (strcmp(illegal->name, "missing-header") == 0 && phase->shape.nheaders == 0)
 		return kt_fail(err, KT_EUSAGE,
-			       "the invalid record kind \"missing-header\" needs valid records "
-			       "to have headers (--header)");
+			       "the invalid record kind \"missing-header\" can be used only if the valid records have "
+			       "headers (--header)");
 	if (strcmp(illegal->name, "null-key") == 0 && phase->shape.key_mode == LG_KEY_NONE)
 		return kt_fail(err, KT_EUSAGE,
-			       "the invalid record kind \"null-key\" needs valid records to have keys (--key)");
+			       "the invalid record kind \"null-key\" can be used only if the valid records have keys "
+			       "(--key)");
 	if (strcmp(illegal->name, "invalid-payload") == 0 && phase->shape.invalid.n == 0)
 		return kt_fail(err, KT_EUSAGE, "the invalid record kind \"invalid-payload\" needs a file of invalid "
 			       "payloads (--invalid-payload-file)");
@@ -124,7 +127,9 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 		return kt_fail(err, KT_EUSAGE, "librdkafka properties do not apply to the wire engine");
 	*member = "transactions";
 	if (phase->transaction > 0 && (phase->engine != LG_RDKAFKA || phase->acks != -1 || phase->illegal.n > 0))
-		return kt_fail(err, KT_EUSAGE, "transactions need the rdkafka engine, acks=all and no invalid records");
+		return kt_fail(err, KT_EUSAGE,
+			       "transactions need the rdkafka engine and acks=all, and cannot be combined with invalid "
+			       "records");
 	for (int role = 0; role < LG_GROUP_ROLES; role++) {
 		const struct lg_group_spec *group = &phase->groups[role];
 

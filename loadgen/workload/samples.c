@@ -142,7 +142,9 @@ static int load_lines(struct lg_samples *samples, const char *path, struct kw_ar
 	copy = kw_strndup(arena, text, n);
 	free(text);
 	if (copy && strlen(copy) != n)
-		return kt_fail(err, KT_ESYNTAX, "%s is not text; use the payload format \"binary\", or a directory",
+		return kt_fail(err, KT_ESYNTAX,
+			       "%s is not text; use the payload format \"binary\", or give a directory with one file "
+			       "per value",
 			       path);
 	samples->v = copy ? kw_alloc(arena, split_lines(copy, NULL) * sizeof *samples->v) : NULL;
 	if (!samples->v)
