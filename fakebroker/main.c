@@ -75,7 +75,8 @@ static volatile sig_atomic_t asked_by;
 static void give_up(void)
 {
 	static const char text[] =
-		"fakebroker: exiting although a validator, an observer or the pipe of --record is still blocked\n";
+		"fakebroker: exiting without a clean shutdown: a record validator, a request observer or a write to "
+		"the --record pipe is still blocked\n";
 	ssize_t n = write(STDERR_FILENO, text, sizeof text - 1);
 
 	(void)n;
@@ -148,7 +149,7 @@ static int watch_stdin(struct kt_err *err)
 	pthread_t thread;
 
 	if (fb_thread_start(&thread, NULL, terminate_on_eof, NULL) != 0)
-		return kt_fail(err, KT_ESYS, "cannot start the thread of --exit-on-eof");
+		return kt_fail(err, KT_ESYS, "--exit-on-eof: cannot start the thread that watches standard input");
 	pthread_detach(thread);
 	return 0;
 }
@@ -188,7 +189,7 @@ static int run(const struct fb_settings *settings)
 	}
 	while (sem_wait(&asked_to_end) < 0)
 		;
-	fb_log_line(KASSAY_INFO, "signal %d: shutting down", (int)asked_by);
+	fb_log_line(KASSAY_INFO, "received signal %d, shutting down", (int)asked_by);
 	fb_stop_serving(&process);
 	alarm(0);
 	status = judge_expectations(process.cluster);

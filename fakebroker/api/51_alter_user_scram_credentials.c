@@ -54,7 +54,10 @@ static const char *upsert(struct fb_cluster *cluster, const upsertion *in)
 		return "The salt is too long";
 	memcpy(credential.salt, in->salt.p, credential.nsalt);
 	ks_scram_set_salted_password(&credential, in->saltedPassword.p, (size_t)in->saltedPassword.n);
-	return fb_scram_put(&cluster->scram_users, in->name, &credential) ? "Too many users, or too long a name" : NULL;
+	return fb_scram_put(&cluster->scram_users, in->name, &credential) ? "The credential cannot be stored: there "
+									    "are too many SCRAM users, or the user "
+									    "name is too long"
+									  : NULL;
 }
 
 static void apply(struct fb_cluster *cluster, const struct kw_AlterUserScramCredentialsRequest *body,

@@ -47,7 +47,8 @@ static struct fb_register_answer not_registered(const struct fb_request *req, in
 
 	return (struct fb_register_answer){
 		.errorCode = KW_ERR_UNKNOWN_SERVER_ERROR,
-		.reason = code == KT_ELIMIT ? "the record would be larger than 8388608 bytes" : "out of memory",
+		.reason = code == KT_ELIMIT ? "the registration's metadata record would be larger than 8388608 bytes"
+					    : "out of memory",
 		.fault = topples ? FB_F_LARGE_BATCH : FB_NO_FAULT,
 	};
 }

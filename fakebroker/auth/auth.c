@@ -104,7 +104,7 @@ static int read_name(struct fb_auth *auth, const struct fb_configs *configs, int
 			continue;
 		if (name.n <= 0 || name.n >= (int32_t)sizeof auth->name)
 			return kt_fail(err, KT_ERANGE,
-				       "listeners: NAME://HOST:PORT is expected, with a name of at most %d bytes",
+				       "listeners: each entry must be NAME://HOST:PORT, where NAME has 1 to %d bytes",
 				       (int)sizeof auth->name - 1);
 		auth->port = port_of(entry);
 		snprintf(auth->name, sizeof auth->name, "%.*s", name.n, name.s);
@@ -149,7 +149,9 @@ static int read_users(struct fb_auth *auth, enum fb_mechanism mechanism, const s
 		return 0;
 	if (jaas.n < 0)
 		return kt_fail(err, KT_ERANGE,
-			       "listener %s needs listener.name.NAME.plain.sasl.jaas.config (NAME in lower case)",
+			       "listener %s uses SASL/PLAIN but has no JAAS config; set "
+			       "listener.name.NAME.plain.sasl.jaas.config, where NAME is the listener name in lower "
+			       "case",
 			       auth->name);
 	if (kt_jaas_parse(&auth->jaas[mechanism], jaas.s, (size_t)jaas.n, &why) < 0)
 		return kt_fail(err, why.code, "%s of listener %s: %s", names[mechanism], auth->name, why.text);

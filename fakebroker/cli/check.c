@@ -133,7 +133,8 @@ static int check_node(const struct gather *g, const struct fb_given *given, stru
 	for (size_t i = 0; i < g->files->n; i++)
 		if (g->files->v[i].node == given->node)
 			return 0;
-	return kt_fail(err, KT_ERANGE, "node %d is not defined by any of the files", given->node);
+	return kt_fail(err, KT_ERANGE, "node %d is not defined in any --properties or --describe-output file",
+		       given->node);
 }
 
 static int add_unchecked(struct gather *g, const struct place *place, const char *reason)

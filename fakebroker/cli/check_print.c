@@ -68,17 +68,18 @@ static void print_unjudged(const struct fb_unjudged *unjudged)
 {
 	if (unjudged->name.n < 0)
 		fprintf(stderr,
-			"fakebroker: not checked, because the node's configuration is unknown: %s; use "
-			"kafka-configs.sh --describe --all, or give its file with --properties\n",
+			"fakebroker: %s was not checked, because the node's configuration is unknown; use the output "
+			"of kafka-configs.sh --describe --all, or pass the node's server.properties with "
+			"--properties\n",
 			unjudged->where);
 	else if (unjudged->reason)
 		fprintf(stderr, "fakebroker: not checked, because %s: %s %.*s\n", unjudged->reason, unjudged->where,
 			FB_STR(unjudged->name));
 	else if (kw_str_is(unjudged->name, FB_UNSET_CONFIGS))
-		fprintf(stderr, "fakebroker: not checked, because the file is only a partial configuration: %s, "
-				"startup checks that depend on configs missing from the file\n", unjudged->where);
+		fprintf(stderr, "fakebroker: %s: the file is only a partial configuration, so the startup checks "
+				"that need the missing configs were skipped\n", unjudged->where);
 	else
-		fprintf(stderr, "fakebroker: not checked, because the value is hidden: %s %.*s\n", unjudged->where,
+		fprintf(stderr, "fakebroker: %s %.*s was not checked, because its value is hidden\n", unjudged->where,
 			FB_STR(unjudged->name));
 }
 
@@ -87,7 +88,7 @@ static void print_text(const struct fb_check *check)
 	for (size_t i = 0; i < check->noffenders; i++)
 		print_offender(&check->offenders[i]);
 	if (!check->noffenders && check->nunjudged)
-		printf("incomplete: no invalid value found, %zu not checked\n", check->nunjudged);
+		printf("incomplete: no invalid value found; %zu item(s) not checked\n", check->nunjudged);
 	else if (!check->noffenders)
 		printf("ok\n");
 	fflush(stdout);   /* what is said of it on stderr comes behind it, in one pipe, too */

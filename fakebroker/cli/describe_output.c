@@ -214,7 +214,8 @@ static int read_entry(struct reader *r, struct kw_str line)
 	int code = 0;
 
 	if (!r->headed)
-		return fail(r, "this configuration has no heading that names its broker, topic or group", line);
+		return fail(r, "this config entry is not preceded by a heading that names its broker, topic or group",
+			    line);
 	if (at < 0 || !cut_back(&text, "}"))
 		return fail(r, "the line is neither a heading nor a config entry of kafka-configs.sh output", line);
 	text.n = at;

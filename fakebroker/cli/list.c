@@ -209,17 +209,22 @@ int fb_list(const struct fb_settings *settings)
 		const char *use;             /* told behind the table: how to get what it lists */
 	} lists[] = {
 		[FB_LIST_APIS] = {apis, NULL},
-		[FB_LIST_RELEASES] = {releases, "select a verified release with --release NAME"},
-		[FB_LIST_VALIDATORS] = {validators, "for all topics: --set record.validator.classes=NAME,... --set "
-					"record.validator.NAME.OPTION=VALUE; or set these configs on a topic"},
-		[FB_LIST_OBSERVERS] = {observers, "--set observer.class.name=NAME,... --set "
-						  "observer.NAME.OPTION=VALUE; or PUT /v1/observer"},
-		[FB_LIST_ACTIONS] = {actions, "\"action\" of a rule: in the scenario, or PUT /v1/rules/NAME"},
-		[FB_LIST_EVENTS] = {events, "POST /v1/events, a scenario's \"timeline\", or a rule's \"events\""},
-		[FB_LIST_INCIDENTS] = {incidents, "serve an incident with --incident NAME, or send it with conformance "
-						  "replay NAME"},
+		[FB_LIST_RELEASES] = {releases, "emulate one of the verified Kafka releases with --release NAME"},
+		[FB_LIST_VALIDATORS] = {validators, "enable validators for all topics with --set "
+						    "record.validator.classes=NAME,... --set "
+						    "record.validator.NAME.OPTION=VALUE, or set the same configs on "
+						    "one topic"},
+		[FB_LIST_OBSERVERS] = {observers, "enable request observers (KIP-388 plugins) with --set "
+						  "observer.class.name=NAME,... --set observer.NAME.OPTION=VALUE, or "
+						  "at run time with PUT /v1/observer"},
+		[FB_LIST_ACTIONS] = {actions, "use these in the \"action\" object of a fault injection rule; define "
+					      "rules in the scenario file or with PUT /v1/rules/NAME"},
+		[FB_LIST_EVENTS] = {events, "trigger an event with POST /v1/events, from a scenario's \"timeline\", "
+					    "or from a rule's \"events\" action"},
+		[FB_LIST_INCIDENTS] = {incidents, "reproduce an incident (a recorded failure) with --incident NAME, "
+						  "or send it to a broker with `conformance replay NAME`"},
 		[FB_LIST_TOPIC_CONFIGS] = {topic_configs, NULL},
-		[FB_LIST_MUTANTS] = {mutants, "--mutant NAME"},
+		[FB_LIST_MUTANTS] = {mutants, "enable a mutant (a deliberate fakebroker bug) with --mutant NAME"},
 		[FB_LIST_FAULTS] = {faults, "emulate these Kafka bugs on all nodes with --set kit.imitate.faults=true, "
 					    "or on one broker with --node-set ID:kit.imitate.faults=true"},
 	};

@@ -76,7 +76,7 @@ int fb_read_advertised(struct fb_cluster *cluster, const struct fb_properties_fi
 	if (!advertiser.applied &&
 	    fb_configs_static(cluster->configs, cluster->nodes[0].id, kw_str("advertised.listeners")).n > 0)
 		fb_log_line(KASSAY_WARN, "advertised.listeners from a file is not applied, because it could send "
-					 "clients to a real broker; use --set to apply it");
+					 "clients to a real broker; to apply it, use --set advertised.listeners=...");
 	return rc;
 }
 

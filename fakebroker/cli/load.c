@@ -67,10 +67,12 @@ static int account(const struct load *load, size_t before)
 
 	if (load->cluster->log_limit && fb_logs_pinned() - load->pinned_before > load->cluster->log_limit)
 		return kt_fail(load->err, KT_ELIMIT,
-			       "does not fit into memory; raise kit.log.total.max.bytes with --set");
+			       "the data exceeds the memory limit for all logs; raise kit.log.total.max.bytes with "
+			       "--set");
 	if (log->dropped)
 		return kt_fail(load->err, KT_ELIMIT,
-			       "does not fit into the partition; raise kit.log.max.bytes with --set");
+			       "the data exceeds the memory limit for one partition; raise kit.log.max.bytes with "
+			       "--set");
 	for (size_t i = before; i < log->n; i++)
 		if (!log->entries[i].opaque && adopt_ids(load, &log->entries[i]))
 			return kt_fail(load->err, KT_ENOMEM, "out of memory");
@@ -92,8 +94,8 @@ static int append(const struct load *load, struct kw_slice records)
 		records.n = set.at;
 	else if (code)
 		fb_log_line(KASSAY_WARN,
-			    "%s: ends with bytes that are not a batch; they occupy one "
-			    "offset",
+			    "%s: the data ends with bytes that are not a record batch; they are served unchanged and "
+			    "occupy one offset",
 			    load->path);
 	log->now = fb_cluster_now(load->cluster);
 	if (load->renumbers || (load->produced && records.n > KW_E_MAGIC && records.p[KW_E_MAGIC] == 2))
@@ -179,8 +181,8 @@ static void load_objects(struct load *load, struct kw_slice content)
 			    load->path, objects.skipped);
 	if (load->partition->log.n == before)
 		kt_fail(load->err, KT_ETYPE,
-			"no complete batch was found; name the file *.log to load it as a segment, or convert a "
-			"network capture with `conformance inspect --to-incident`");
+			"no complete batch was found; if the file is a log segment, rename it to end in .log; if it "
+			"is a network capture, convert it with `conformance inspect --to-incident`");
 	kw_objects_fini(&objects);
 }
 
@@ -213,8 +215,8 @@ static void warn_of_damage(const struct load *load, const struct kw_report *repo
 			fb_log_line(KASSAY_WARN, "%s: %s", load->path, report->consequences[i].text);
 	if (report->nfindings && report->findings->remedy != KW_REMEDY_ABORT)
 		fb_log_line(KASSAY_WARN, "%s: %s: %s. %s", load->path, report->findings->file, report->findings->text,
-			    is_emulated ? "The directory is served as Kafka would serve it; "
-					  "load a segment file to serve its bytes as they are"
+			    is_emulated ? "The directory is served as Kafka would serve it; to serve a segment's "
+					  "bytes unchanged, pass the segment file to --load"
 					: "Unlike Kafka, fakebroker serves the segments as they are");
 }
 
@@ -362,7 +364,8 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 		fb_append_read(&log, &records, &keep_offsets);
 	else if (!rules && !(topic.json && kt_obj_str(&root, "frame", &frame)))
 		kt_fail(load->err, KT_ETYPE,
-			"has no \"log\" or \"rules\" to serve; `conformance replay` sends it to a broker");
+			"the incident has no \"log\" or \"rules\" that fakebroker could serve; send it to a broker "
+			"with `conformance replay` instead");
 	load->renumbers = records.n > 0 && !keep_offsets;
 	snprintf(load->topic, sizeof load->topic, "%s", name);
 	if (!load->err->code &&

@@ -67,7 +67,8 @@ int fb_reset(void *arg, struct kt_err *err)
 	/* Closes no listener, but fails if a hook blocks an event loop, which could not be stopped. */
 	if (fb_server_close(process->server, NULL, BLOCKED_MS, NULL))
 		return kt_fail(err, KT_ETIMEOUT,
-			       "a validator or observer is blocking a request; see stuckHooks in /v1/status");
+			       "cannot reset the cluster: a record validator or request observer is blocking a "
+			       "request; see stuckHooks in /v1/status");
 	next.cluster = NULL;
 	if (build(&next, process->cluster, err) == 0)
 		return switch_over(process, next.cluster, err);

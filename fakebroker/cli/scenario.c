@@ -283,7 +283,8 @@ static void read_transactions(struct top *top, struct fb_cluster *cluster)
 	if (top->transactions.n > 0 && cluster->nbrokers > 0)
 		fb_txn_topic(cluster, &cluster->nodes[0]);
 	if (top->transactions.n > 0 && cluster->nbrokers > 0 && !fb_txn_coordinator(cluster, kw_str("")))
-		kt_fail(top->obj.err, KT_ERANGE, "cannot create __transaction_state; the log has the cause");
+		kt_fail(top->obj.err, KT_ERANGE, "cannot create topic __transaction_state; see fakebroker's log on "
+						 "stderr for the cause");
 	while (kt_arr_object(&top->transactions, &obj)) {
 		struct fb_txn_producer producer = {0};
 		const char *id = NULL;
@@ -375,7 +376,8 @@ static struct fb_topic *make_topic(struct kt_obj *obj, struct kt_obj *config, st
 	else if (fb_topic_judge_name(cluster, kw_str(topic->name), arena, &text))
 		kt_obj_fail(obj, "name", KT_ERANGE, "%s", text ? text : "out of memory");
 	else if (topic->rf > brokers)
-		kt_obj_fail(obj, "replicationFactor", KT_ERANGE, "%d replicas need %d brokers, there %s %d", topic->rf,
+		kt_obj_fail(obj, "replicationFactor", KT_ERANGE,
+			    "%d replicas need %d brokers, but there %s only %d", topic->rf,
 			    topic->rf, brokers == 1 ? "is" : "are", brokers);
 	else if (check_configs(config, cluster, topic, level, arena, &result))
 		return NULL;

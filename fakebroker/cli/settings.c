@@ -33,7 +33,8 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "set", "NAME=VALUE", &given.set, "set a static config on all nodes; overrides --properties"),
 	KT_LIST(0, "node-set", "ID:NAME=VALUE", &given.node_set,
 		"set a static config on one broker; overrides --set for that broker"),
-	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "load validators and observers from this library"),
+	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "load record validators and request observers from this "
+							"shared library"),
 	KT_LIST(0, "load", "TOPIC:PARTITION=PATH", &given.loads,
 		"load a log segment, partition directory or dump of record batches into a partition, and serve the "
 		"data unchanged; may be repeated"),
@@ -64,11 +65,12 @@ static const struct kt_opt options[] = {
 	       "listen address of the control API (default: the --host address)"),
 	KT_STR(0, "control-token", "T", &given.control_token,
 	       "bearer token that the control API requires (default: $KASSAY_CONTROL_TOKEN, or none)"),
-	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask passwords and sensitive configs"),
+	KT_FLAG(0, "show-secrets", &given.show_secrets, "show passwords and sensitive config values instead of "
+							"masking them"),
 	KT_GROUP("Proxy"),
 	KT_STR(0, "upstream", "HOST:PORT", &given.upstream,
-	       "run as a proxy for the Kafka cluster at these bootstrap servers, applying rules, validators and "
-	       "observers to the traffic; clients connect to --port"),
+	       "run as a proxy for the Kafka cluster at these bootstrap servers, applying fault injection rules, "
+	       "record validators and request observers to the traffic; clients connect to --port"),
 	KT_STR(0, "command-config", "FILE", &given.command_config, "TLS and SASL properties for the upstream cluster"),
 	KT_INT(0, "upstream-timeout", "MS", &given.upstream_timeout, 10, 3600000,
 	       "timeout for connecting to an upstream broker; a broker that does not respond for this long is logged "
@@ -91,14 +93,15 @@ static const struct kt_opt options[] = {
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
 		"random seed for fault injection rules that use a probability or jitter (default: 1)"),
 	KT_LIST(0, "mutant", "NAME", &given.mutants,
-		"enable a deliberate bug, for mutation testing; may be repeated"),
+		"enable a mutant, a deliberate fakebroker bug that a test should detect (see --list mutants); may be "
+		"repeated"),
 	KT_CHOICE(0, "log-level", "L", &given.log_level, levels,
 		  "level of the log on stderr: debug, info, warn or error (default: warn)"),
 	KT_GROUP("Checking"),
 	KT_FLAG(0, "check", &given.check,
 		"validate the configuration instead of starting: report configs that are invalid at "
-		"--metadata-version (exit code 1) and errors in the input files (exit code 2). Checks the scenario's "
-		"nodes, or else the nodes that the config files define"),
+		"--metadata-version (exit code 1) and errors in the input files (exit code 2). If the scenario "
+		"defines nodes, these are checked; otherwise, the nodes that the config files define"),
 	KT_LIST(0, "describe-output", "FILE", &given.described,
 		"with --check: validate a running cluster's configs, read from this saved output of kafka-configs.sh "
 		"--describe"),
@@ -116,8 +119,8 @@ static const struct kt_cli cli = {
 	.max_args = 1,
 	.about = "Starts a scriptable Kafka cluster in one process. It responds as Apache Kafka 4.4 does, and "
 		 "implements record validators (KIP-729), configuration rules that depend on metadata.version "
-		 "(KIP-1294) and observers (KIP-388). Once it accepts connections, it prints a line that begins with "
-		 "\"ready\"; SIGTERM or SIGINT ends it.",
+		 "(KIP-1294) and request observer plugins (KIP-388). Once it accepts connections, it prints a line "
+		 "that begins with \"ready\"; SIGTERM or SIGINT ends it.",
 	.options = options,
 	.examples = "  fakebroker --nodes 3\n"
 		    "  fakebroker scenario.json --port 0 --port-file /tmp/ports.json\n"
@@ -136,8 +139,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_USAGE] = "an option, scenario, configuration or plugin is invalid, or a port is already in "
 				  "use",
 		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; out of memory or threads; the "
-				   "output cannot be written; or a validator, an observer or the pipe of --record hung "
-				   "during shutdown",
+				   "output cannot be written; or shutdown was blocked by a record validator, a "
+				   "request observer or a write to the --record pipe",
 	},
 };
 
@@ -168,7 +171,8 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 					       "advertised.listeners=PLAINTEXT://HOST:PORT", settings->advertise);
 	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
-			       "--host %s needs --advertise, the address that clients connect to", settings->host);
+			       "--host %s needs --advertise with an address that clients can connect to, not a "
+			       "wildcard address", settings->host);
 	return fb_upstream_check_options(settings, err);
 }
 

@@ -136,7 +136,8 @@ static int choose_level(const struct fb_broker_process *process, const struct fb
 	if (*level >= least && *level <= range->max)
 		return 0;
 	return kt_json_fail(doc, doc ? "$.metadataVersion" : "--metadata-version", err, KT_ERANGE,
-			    "release %s has no metadata.version %s; levels are %d (%s) to %d (%s)", release->name,
+			    "Kafka release %s does not support metadata.version %s; the supported levels are %d (%s) "
+			    "to %d (%s)", release->name,
 			    version, least, fb_level_name(least), range->max, fb_level_name(range->max));
 }
 

@@ -120,8 +120,9 @@ int fb_upstream_check_exposure(const struct fb_cluster *cluster, const struct fb
 	for (size_t i = 0; exposed && i < node->nlisteners; i++)
 		if (!authenticates(&node->listeners[i]))
 			return kt_fail(err, KT_EUSAGE,
-				       "--host %s would let anyone use the credentials in %s: listen on loopback, or "
-				       "require SASL, or a client certificate with a truststore, on listener %s",
+				       "--host %s would let anyone use the credentials in %s: listen on a loopback "
+				       "address, or make listener %s authenticate clients with SASL or with client "
+				       "certificates and a truststore",
 				       settings->host, settings->command_config, node->listeners[i].name);
 	if (!kt_is_loopback(control_host) && !settings->control_token)
 		return kt_fail(err, KT_EUSAGE,

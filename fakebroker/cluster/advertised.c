@@ -93,9 +93,10 @@ static int parse(struct change *change, char *list, struct kt_err *err)
 		if (!split(text, &entry))
 			return kt_fail(err, KT_ESYNTAX, NAME ": expected LISTENER://HOST:PORT, not \"%s\"", shown);
 		if (*entry.address.host && fb_is_any_address(entry.address.host))
-			return kt_fail(err, KT_ERANGE, NAME ": clients cannot connect to %s", entry.address.host);
+			return kt_fail(err, KT_ERANGE, NAME ": clients cannot connect to the wildcard address %s",
+				       entry.address.host);
 		if (find(change, entry.listener))
-			return kt_fail(err, KT_ERANGE, NAME ": listener %s is named twice", entry.listener);
+			return kt_fail(err, KT_ERANGE, NAME ": listener %s is listed twice", entry.listener);
 		if (change->n == ENTRIES_MAX)
 			return kt_fail(err, KT_ELIMIT, NAME ": more than %d listeners", ENTRIES_MAX);
 		change->entries[change->n++] = entry;

@@ -54,8 +54,10 @@ int fb_move_coordinator(struct fb_cluster *cluster, enum fb_coordinator_type typ
 	fb_topic_ensure(cluster, &cluster->nodes[0], topic);
 	pthread_rwlock_wrlock(&cluster->lock);
 	partition = fb_coordinator_partition(cluster, topic, key);
-	return end(cluster, partition ? move(cluster, partition, node, err)
-				      : kt_fail(err, KT_EUNKNOWN, "topic %s cannot be created", topic));
+	return end(cluster,
+		   partition ? move(cluster, partition, node, err)
+			     : kt_fail(err, KT_EUNKNOWN,
+				       "cannot move the coordinator: its internal topic %s cannot be created", topic));
 }
 
 static int check_isr(const struct fb_cluster *cluster, const struct fb_partition *partition, const struct fb_ids *isr,

@@ -109,7 +109,8 @@ void fb_log_repeated(enum kassay_level level, const char *fmt, ...)
 	if (!fb_log_is_due(text, fb_hook_now(), &left_out))
 		return;
 	if (left_out.same || left_out.others)
-		fb_log_line(level, "%s (suppressed since the last line: %llu like this, %llu others)", text,
+		fb_log_line(level, "%s (rate-limited log: %llu repeats of this message and %llu other messages were "
+				   "suppressed)", text,
 			    (unsigned long long)left_out.same, (unsigned long long)left_out.others);
 	else
 		fb_log_line(level, "%s", text);

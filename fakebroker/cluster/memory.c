@@ -72,6 +72,8 @@ void fb_memory_enforce(struct fb_cluster *cluster)
 	while (largest > 0)
 		largest = evict_above(cluster, largest / 16 * 15, target);
 	pthread_rwlock_unlock(&cluster->lock);
-	fb_log_repeated(KASSAY_WARN, "logs exceed kit.log.total.max.bytes=%zu: evicted their oldest batches",
+	fb_log_repeated(KASSAY_WARN,
+			"the partition logs exceeded kit.log.total.max.bytes=%zu, so their oldest "
+			"batches were evicted",
 			cluster->log_limit);
 }

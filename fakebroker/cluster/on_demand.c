@@ -112,12 +112,12 @@ static void ask(struct demand *demand, const struct kw_CreateTopicsRequest *body
 	struct kw_CreateTopicsResponse response = {0};
 
 	if (!fb_topics_create(&creation, body, &response))
-		fb_log_repeated(KASSAY_ERROR, "no memory to create topics on demand");
+		fb_log_repeated(KASSAY_ERROR, "cannot auto-create topics: out of memory");
 	for (int32_t i = 0; i < response.topics.n; i++) {
 		const struct kw_CreateTopicsResponse_CreatableTopicResult *topic = &response.topics.v[i];
 
 		if (topic->errorCode)
-			fb_log_repeated(KASSAY_WARN, "topic %.*s cannot be created on demand: %.*s",
+			fb_log_repeated(KASSAY_WARN, "cannot auto-create topic %.*s: %.*s",
 					FB_STR(topic->name), FB_STR(topic->errorMessage));
 	}
 }

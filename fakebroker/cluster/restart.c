@@ -51,7 +51,8 @@ int fb_node_stop(struct fb_cluster *cluster, struct fb_node *node, bool *held, s
 	fb_node_close_observer(cluster, node);
 	fb_fetch_sessions_clear(node->fetch_sessions);
 	fb_server_poke(cluster->server);   /* fetches that wait elsewhere look at their partitions again */
-	fb_log_line(KASSAY_INFO, "broker %d stopped%s", node->id, *held ? "; a request is blocking a thread" : "");
+	fb_log_line(KASSAY_INFO, "broker %d stopped%s", node->id, *held ? ", but one of its threads is still blocked "
+									  "by a request" : "");
 	return 0;
 }
 
@@ -152,7 +153,7 @@ int fb_node_start(struct fb_cluster *cluster, struct fb_node *node, const struct
 		fb_server_reopen(cluster->server, node, &why);
 	conclude(cluster, node, &why);
 	if (why.code) {
-		fb_log_line(KASSAY_WARN, "broker %d does not start: %s", node->id, why.text);
+		fb_log_line(KASSAY_WARN, "broker %d failed to start: %s", node->id, why.text);
 		return kt_fail(err, why.code, "%s", why.text);
 	}
 	fb_log_line(KASSAY_INFO, "broker %d started", node->id);

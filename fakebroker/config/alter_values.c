@@ -24,7 +24,8 @@ bool fb_refuse(struct fb_alter *alter, int16_t code, const char *fmt, ...)
 
 bool fb_refuse_memory(struct fb_alter *alter)
 {
-	return fb_refuse(alter, KW_ERR_UNKNOWN_SERVER_ERROR, "The request needs more memory than one request may take");
+	return fb_refuse(alter, KW_ERR_UNKNOWN_SERVER_ERROR,
+			 "Processing the request would exceed the broker's memory limit per request");
 }
 
 struct kw_str fb_alter_value(struct fb_alter *alter, const struct fb_kvs *merged, const char *name)

@@ -44,6 +44,6 @@ bool fb_mv_check(const struct fb_configdef *def, int16_t level, struct kw_str te
 	else if (rule->message)
 		*message = fill(rule->message, level, arena);
 	else if (*message)
-		*message = kw_sprintf(arena, "%s (rule of level %d)", *message, rule->level);
+		*message = kw_sprintf(arena, "%s (since metadata.version %d)", *message, rule->level);
 	return false;
 }

@@ -13,7 +13,8 @@
 const struct fb_mv_rule *fb_mv_rule_at(const struct fb_configdef *def, int16_t level);
 
 /* True if value is legal at level. value null stands for the default of def. Otherwise *message says why, e.g.
- * "Invalid value 16 for configuration kit.int.min: Value must be at least 1024 (rule of level 28)", allocated in arena.
+ * "Invalid value 16 for configuration kit.int.min: Value must be at least 1024 (since metadata.version 28)",
+ * allocated in arena.
  * Runs the plain validator, too: its message comes without a rule. */
 bool fb_mv_check(const struct fb_configdef *def, int16_t level, struct kw_str value, struct kw_arena *arena,
 		 const char **message);

@@ -226,7 +226,7 @@ static void check_roles(struct node *node)
 		return;
 	check_voters(node, is_controller);
 	if (!is_controller && is_true(node, AUTO_JOIN))
-		reject(node, AUTO_JOIN, "Only a controller may join the quorum");
+		reject(node, AUTO_JOIN, "Only a node with the controller role may auto-join the controller quorum");
 	for (size_t i = 0; i < node->controllers.n; i++) {
 		struct kw_str name = node->controllers.v[i];
 

@@ -220,7 +220,8 @@ static void read_rules(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_c
 	qsort(rules, n, sizeof *rules, by_level);
 	for (size_t i = 1; i < n; i++) {
 		if (rules[i].level == rules[i - 1].level)
-			kt_obj_fail(obj, NULL, KT_ERANGE, "metadata.version %d has two validators", rules[i].level);
+			kt_obj_fail(obj, NULL, KT_ERANGE,
+				    "two validators are defined for metadata.version level %d", rules[i].level);
 	}
 	def->mv = rules;
 	def->nmv = n;
@@ -237,8 +238,8 @@ static void extend(struct fb_configdefs *defs, struct kt_obj *obj, struct fb_con
 
 	for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
 		if (kt_obj_any(obj, others[i]))
-			kt_obj_fail(obj, others[i], KT_EUSAGE, "%s is already defined, so only \"mvValidators\" is "
-				    "allowed",
+			kt_obj_fail(obj, others[i], KT_EUSAGE,
+				    "config %s is already defined, so this entry may only add \"mvValidators\" to it",
 				def->name);
 	}
 	kt_obj_need(obj, "mvValidators", NULL);

@@ -38,7 +38,7 @@ static int put_set(json_t *json, struct kw_buf *out, struct kt_err *err)
 	if (json_object_size(json) != 1)
 		return kt_fail(err, KT_ETYPE, "%s", FORM);
 	if (hex)
-		return put_digits(hex, kt_hex_decode, "must be pairs of hex digits", out, err);
+		return put_digits(hex, kt_hex_decode, "must be a hex string with two digits per byte", out, err);
 	if (base64)
 		return put_digits(base64, kt_base64_decode, "not valid base64", out, err);
 	if (batches)

@@ -113,7 +113,8 @@ static void post_clock(const struct fb_ask *ask, const char *rest, struct fb_ans
 	kt_obj_int64(&obj, "advance", -MOST_MS, MOST_MS, &by);
 	kt_obj_bool(&obj, "frozen", &frozen);
 	if (kt_obj_done(&obj) == 0 && (now + by < 0 || now + by > MOST_MS))
-		kt_obj_fail(&obj, "advance", KT_ERANGE, "would move the clock out of the range of timestamps");
+		kt_obj_fail(&obj, "advance", KT_ERANGE, "would move the broker's clock outside the range of valid "
+							"timestamps");
 	if (err.code) {
 		fb_answer_err(answer, &err);
 		return;
@@ -225,7 +226,8 @@ bool fb_partition_path(const char *rest, size_t n, struct fb_partition_path *pat
 
 void fb_answer_no_partition(const char *rest, size_t n, struct fb_answer *answer)
 {
-	fb_answer_error(answer, 404, "there is no partition %.*s; /v1/partitions/TOPIC/N is expected", (int)n, rest);
+	fb_answer_error(answer, 404, "there is no partition %.*s; the path must be /v1/partitions/TOPIC/PARTITION",
+			(int)n, rest);
 }
 
 static void get_partition(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)

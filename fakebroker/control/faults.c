@@ -23,7 +23,8 @@ void fb_put_rule(const struct fb_ask *ask, const char *rest, struct fb_answer *a
 	json_t *name = json_string(rest);
 
 	if (!*rest || !name)
-		fb_answer_error(answer, HTTP_BADREQUEST, "PUT /v1/rules/NAME is expected, with a name in UTF-8");
+		fb_answer_error(answer, HTTP_BADREQUEST,
+				"the path must be /v1/rules/NAME, where NAME is a rule name in UTF-8");
 	else if (!fb_open_body(ask, &obj, &err, answer))
 		;
 	else if (fb_rules_put(ask->cluster->rules, rest, &obj) < 0)

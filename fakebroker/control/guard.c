@@ -45,7 +45,9 @@ bool fb_guard_admits(const struct fb_guard *guard, bool on_loopback, struct evht
 	if (origin && !is_own_origin(guard, origin, authority)) {
 		fb_answer_error(answer, FORBIDDEN, "the control API rejects cross-origin requests (Origin header)");
 	} else if (on_loopback && authority && !is_own_host(guard, authority)) {
-		fb_answer_error(answer, FORBIDDEN, "the Host header must be a loopback address or --control-host");
+		fb_answer_error(answer, FORBIDDEN,
+				"the control API rejects the request: its Host header is neither "
+				"a loopback address nor the value of --control-host");
 	} else if (guard->token && !has_token(evhttp_find_header(headers, "Authorization"), guard->token)) {
 		evhttp_add_header(evhttp_request_get_output_headers(http), "WWW-Authenticate", "Bearer");
 		fb_answer_error(

@@ -24,7 +24,8 @@ static void session_expired(void *arg)
 		fb_classic_touch(member);
 		return;
 	}
-	fb_log_line(KASSAY_INFO, "group %.*s: session of %.*s expired", FB_STR(member->group->id), FB_STR(member->id));
+	fb_log_line(KASSAY_INFO, "group %.*s: the session of member %.*s expired", FB_STR(member->group->id),
+		    FB_STR(member->id));
 	fb_classic_remove(member);
 }
 

@@ -21,7 +21,9 @@ void *fb_group_alloc_with(struct fb_group_memory *memory, size_t size, size_t ov
 	size += sizeof *header + overhead;
 	header = size <= memory->limit - memory->used ? calloc(1, size - overhead) : NULL;
 	if (!header) {
-		fb_log_repeated(KASSAY_ERROR, "the group coordinator is out of memory; kit.groups.max.bytes is %zu",
+		fb_log_repeated(KASSAY_ERROR,
+				"the group coordinator is out of memory; its limit, "
+				"kit.groups.max.bytes, is %zu",
 				memory->limit);
 		return NULL;
 	}

@@ -20,12 +20,13 @@ static const char *const of_broker[] = {
 static const struct own {
 	const char *member, *name, *help;
 } owns[] = {
-	{"seen", "observer_exchanges_total", "Requests passed to the observer with their response"},
-	{"produce_seen", "observer_produce_requests_total", "Produce requests passed to the observer before the "
-	 "append"},
-	{"failed", "observer_failures_total", "Calls in which the observer failed"},
-	{"nanoseconds", "observer_nanoseconds_total", "Time spent in the observer"},
-	{"dropped", "observer_dropped_total", "Calls that were dropped because the observer's queue was full"},
+	{"seen", "observer_exchanges_total", "Requests passed, with their responses, to the request observer plugin"},
+	{"produce_seen", "observer_produce_requests_total",
+	 "Produce requests passed to the request observer plugin before their records were appended"},
+	{"failed", "observer_failures_total", "Calls to the request observer plugin that failed"},
+	{"nanoseconds", "observer_nanoseconds_total", "Time spent in the request observer plugin"},
+	{"dropped", "observer_dropped_total", "Calls to the request observer plugin that were dropped because its "
+					      "queue was full"},
 };
 
 bool fb_metric_is_brokers(const char *name)

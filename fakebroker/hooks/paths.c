@@ -134,7 +134,9 @@ static int check_path(enum fb_trust trust, struct kw_str name, struct kw_str giv
 		return grant(path, (int)use, err);
 	if (is_granted(path, use))
 		return 0;
-	objection = trust == FB_TRUST_LOCAL ? local_objection(path, use) : "is not allowed for this client";
+	objection = trust == FB_TRUST_LOCAL ? local_objection(path, use)
+					    : "is outside the paths that this client "
+					      "may use";
 	if (!objection)
 		return 0;
 	return kt_fail(err, KT_EFILE, "%.*s: %.250s %s (see fakebroker --allow-path)", name.n, name.s, path, objection);

@@ -199,7 +199,7 @@ int fb_plugin_check(const char *file, struct kt_err *err)
 		}
 	}
 	if (!found)
-		rc = kt_fail(err, KT_EPLUGIN, "plugin %s has neither symbol %s nor %s", file,
+		rc = kt_fail(err, KT_EPLUGIN, "plugin %s exports neither the symbol %s nor the symbol %s", file,
 			     kinds[FB_HOOK_VALIDATOR].symbol, kinds[FB_HOOK_OBSERVER].symbol);
 	dlclose(handle);
 	return rc;

@@ -116,7 +116,7 @@ static int check_unique(const struct fb_chain *chain, const struct link *link, s
 
 	for (other = chain->links; other < link; other++)
 		if (strcmp(class_of(other)->name, name) == 0)
-			return kt_fail(err, KT_EUSAGE, "validator %s is in the list twice", name);
+			return kt_fail(err, KT_EUSAGE, "validator %s is listed twice", name);
 	return 0;
 }
 
@@ -509,7 +509,8 @@ static int give_up(struct fb_chain *chain, struct fb_batch_place *place, size_t 
 	place->late = true;
 	if (retired == FB_MOST_RETIRED)
 		fb_hook_log(&link->host.env, KASSAY_ERROR,
-			    "validator %s timed out %d times, and now fails every record",
+			    "validator %s timed out %d times, so every further record is treated as a validator "
+			    "failure",
 			    class_of(link)->name, retired);
 	return fail_at(chain, i, "the validator timed out", out);
 }

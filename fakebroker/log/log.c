@@ -368,8 +368,8 @@ static int place_entry(const struct kw_entry *entry, bool whole, bool keep_offse
 			"legacy messages (magic %d) can be appended only with \"keepOffsets\": true", entry->magic);
 	if (offset < *end || offset > MAX_KEPT_OFFSET)
 		return kw_fail_at(err, KT_ERANGE, entry->at,
-				  "offset %lld is outside %lld..%lld: appended offsets must not be below the log end "
-				  "offset or above the maximum",
+				  "cannot append at offset %lld: the offset must be between the log end offset "
+				  "(%lld) and %lld",
 				  (long long)offset, (long long)*end, (long long)MAX_KEPT_OFFSET);
 	/* A message has the offset of its last record; where the first one is, only its inside knows. */
 	*out = (struct fb_entry){.baseOffset = is_batch(entry) ? offset : *end,

@@ -311,8 +311,8 @@ static bool all_swept(const struct fb_server *server)
 
 static int held_up(struct kt_err *err)
 {
-	return kt_fail(err, KT_ETIMEOUT, "a request is blocking a thread; that thread's connections close when it "
-		       "finishes");
+	return kt_fail(err, KT_ETIMEOUT, "a request is blocking a broker thread; that thread's connections stay open "
+					 "until the request finishes");
 }
 
 void fb_server_close_soon(struct fb_server *server, const void *tag)

@@ -172,7 +172,7 @@ int fb_server_new(const struct fb_server_opts *opts, const struct fb_server_ops 
 	for (int i = 0; server->loops && i < opts->threads; i++) {
 		if (loop_init(server, &server->loops[i]) < 0) {
 			fb_server_free(server);
-			return kt_fail(err, KT_ENOMEM, "no memory for event loop %d", i);
+			return kt_fail(err, KT_ENOMEM, "cannot create event loop %d: out of memory", i);
 		}
 	}
 	if (!server->loops) {

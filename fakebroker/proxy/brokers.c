@@ -19,7 +19,8 @@ static int open_port(struct fb_proxy *proxy, struct fb_node *node, int port, int
 		return 0;
 	if ((!proxy->started && node->nlisteners == 0) || port == 0)
 		return kt_fail(err, why.code, "broker %d: %s", node->id, why.text);
-	fb_log_line(KASSAY_WARN, "broker %d: %s; using a free port", node->id, why.text);
+	fb_log_line(KASSAY_WARN, "broker %d: %s; the proxy uses a free port for this broker instead", node->id,
+		    why.text);
 	return fb_server_listen(server, proxy->opts.host, 0, node, bound, err);
 }
 

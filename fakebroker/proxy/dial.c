@@ -58,7 +58,9 @@ static int connect_any(struct fb_dial *dial, struct kt_err *err)
 		dial->candidate = i % n;
 		if (connect_to(dial, i, err) == 0) {
 			if (last.code)
-				fb_log_repeated(KASSAY_WARN, "upstream bootstrap: %s; using another broker", last.text);
+				fb_log_repeated(KASSAY_WARN,
+						"an upstream bootstrap server failed: %s; using another broker",
+						last.text);
 			return 0;
 		}
 		last = *err;

@@ -73,7 +73,9 @@ static enum fb_outcome on_drain_resume(void *arg, struct fb_conn *conn, void *st
 static void report_loss(const struct fb_upstream *upstream, const struct fb_conn *conn)
 {
 	if (fb_conn_unsent(conn) > 0)
-		fb_log_repeated(KASSAY_WARN, "upstream broker %d: dropped %zu unsent bytes of an acks=0 producer",
+		fb_log_repeated(KASSAY_WARN,
+				"upstream broker %d: %zu bytes of acks=0 Produce requests were dropped "
+				"before they could be forwarded",
 				upstream->node->id, fb_conn_unsent(conn));
 }
 

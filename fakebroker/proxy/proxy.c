@@ -81,7 +81,10 @@ static int fetch_metadata(struct fb_proxy *proxy, struct kw_arena *arena, void *
 	kc_use_login(conn, &proxy->login);
 	rc = kc_negotiate(conn, deadline, err);
 	if (rc == 0 && kc_version(conn, KW_API_Metadata, -1) < 0)
-		rc = kt_fail(err, KT_EPEER, "port %d of %s does not serve Metadata: is it a controller?", port, host);
+		rc = kt_fail(err, KT_EPEER,
+			     "port %d of %s does not support Metadata requests; --upstream must be a "
+			     "broker listener, not a controller listener",
+			     port, host);
 	if (rc == 0) {
 		rc = kc_call(conn, KW_API_Metadata, kc_version(conn, KW_API_Metadata, -1), &no_topics, deadline, arena,
 			     metadata, err);
@@ -129,7 +132,7 @@ int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 	else
 		rc = check_passthrough(bootstrap->node, err);
 	if (rc == 0 && proxy->opts.audit && !fb_topics_have_validators(proxy->cluster, &arena))
-		fb_log_line(KASSAY_WARN, "--audit checks nothing until record.validator.classes is set");
+		fb_log_line(KASSAY_WARN, "--audit has no effect until record.validator.classes is set");
 	proxy->started = true;
 	kw_arena_fini(&arena);
 	return rc;

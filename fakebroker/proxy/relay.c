@@ -44,7 +44,7 @@ static int decode(struct fb_request *req, struct kt_err *err)
 
 static bool reject(struct fb_request *req, const char *reason)
 {
-	fb_log_line(KASSAY_INFO, "node %d: closing connection %llu of %s: %s", req->node->id,
+	fb_log_line(KASSAY_INFO, "node %d: closing connection %llu from %s: %s", req->node->id,
 		    (unsigned long long)fb_conn_id(req->conn), fb_conn_address(req->conn), reason);
 	fb_recorder_add_unparsed(req->cluster->recorder, req->node, req->conn, req->frame, reason);
 	return false;
@@ -59,7 +59,10 @@ static bool admit_opaque(struct fb_request *req, const struct kt_err *err)
 		 kt_err_line(err, line, sizeof line));
 	if (!fb_sasl_authenticated(req) || (req->api && fb_rewrite_required(req->api->key)))
 		return reject(req, reason);
-	fb_log_repeated(KASSAY_WARN, "forwarding a request that rules and observers cannot see: %s", reason);
+	fb_log_repeated(KASSAY_WARN,
+			"a request cannot be decoded, so it is forwarded without applying rules or "
+			"observers: %s",
+			reason);
 	fb_recorder_add_opaque(req->cluster->recorder, req, reason);
 	return true;
 }

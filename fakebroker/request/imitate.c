@@ -10,8 +10,8 @@ enum fb_outcome fb_request_mute(struct fb_request *req, enum fb_fault fault)
 {
 	int64_t idle = fb_session_max_idle(req->cluster, req->node);
 
-	fb_log_line(KASSAY_WARN, "node %d emulates %s: connection %llu gets no more responses", req->node->id,
-		    fb_faults[fault].name, (unsigned long long)fb_conn_id(req->conn));
+	fb_log_line(KASSAY_WARN, "node %d emulates the Kafka bug %s: connection %llu gets no more responses",
+		    req->node->id, fb_faults[fault].name, (unsigned long long)fb_conn_id(req->conn));
 	if (req->cluster->recorder)
 		fb_recorder_add(req->cluster->recorder, req, NULL, "muted");
 	fb_conn_sleep(req->conn, idle < 0 ? INT32_MAX : idle);

@@ -16,7 +16,7 @@ static enum fb_outcome ignored(enum fb_mutant mutant, enum fb_outcome outcome)
 
 static void log_closing(const struct fb_request *req, const char *reason)
 {
-	fb_log_line(KASSAY_INFO, "node %d: closing connection %llu of %s: %s", req->node->id,
+	fb_log_line(KASSAY_INFO, "node %d: closing connection %llu from %s: %s", req->node->id,
 		    (unsigned long long)fb_conn_id(req->conn), fb_conn_address(req->conn), reason);
 }
 
@@ -63,15 +63,17 @@ static enum fb_outcome parse_header(struct fb_request *req, size_t *used)
 	req->api = fb_api_find(key);
 	req->version = version;
 	if (!req->api)
-		return ignored(FB_M_UNKNOWN_KEY_IGNORED, unparsed(req, "API key %d (%s) is not served", key,
-								  kw_api_name(key) ? kw_api_name(key) : "unknown"));
+		return ignored(FB_M_UNKNOWN_KEY_IGNORED,
+			       unparsed(req, "API key %d (%s) is not supported by fakebroker", key,
+					kw_api_name(key) ? kw_api_name(key) : "unknown"));
 	if (!(req->api->listeners & (req->node->controller ? FB_ON_CONTROLLER : FB_ON_BROKER)))
 		return ignored(FB_M_LISTENER_IGNORED,
 			       unparsed(req, "%s is not served on this listener", kw_api_name(key)));
 	if (kw_decode(&kw_msg_RequestHeader, header_version(key, version), frame->p, frame->n, &req->arena, &header,
 		      used, &err) < 0)
-		return ignored(FB_M_BAD_HEADER_IGNORED, unparsed(req, "request header of %s: %s", kw_api_name(key),
-								 kt_err_line(&err, line, sizeof line)));
+		return ignored(FB_M_BAD_HEADER_IGNORED,
+			       unparsed(req, "cannot decode the request header of %s: %s", kw_api_name(key),
+					kt_err_line(&err, line, sizeof line)));
 	req->header = header;
 	return fb_mutant_refuses_request_header(req, *used)
 		       ? unparsed(req, "the request header is rejected by a deliberate "

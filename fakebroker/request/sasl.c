@@ -63,7 +63,7 @@ const char *fb_sasl_log_in(struct fb_request *req, const uint8_t *token, size_t 
 	if (!message && user)
 		message = accept_user(req, user);
 	if (message)
-		fb_log_line(KASSAY_INFO, "node %d: connection %llu of %s: %s", req->node->id,
+		fb_log_line(KASSAY_INFO, "node %d: connection %llu from %s: %s", req->node->id,
 			    (unsigned long long)fb_conn_id(req->conn), fb_conn_address(req->conn), message);
 	return message;
 }
@@ -121,7 +121,8 @@ enum fb_outcome fb_sasl_gate(struct fb_request *req, const char **why)
 	int key = req->api->key;
 
 	if (state == FB_AUTH_DONE && has_expired(req) && key != SASL_HANDSHAKE) {
-		*why = "the session has expired (connections.max.reauth.ms)";
+		*why = "the SASL session has expired: the client did not re-authenticate within "
+		       "connections.max.reauth.ms";
 		return FB_CLOSE;
 	}
 	if (state == FB_AUTH_DONE)

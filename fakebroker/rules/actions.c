@@ -95,7 +95,9 @@ static void read_ack(const struct member *m, struct fb_action *out)
 		if (writes[i] == m->rule->api)
 			return;
 	if (needs_api(m))
-		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "cannot be used with %s, whose response carries data",
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE,
+			    "cannot be used with %s: a successful response would need "
+			    "data that only applying the request produces",
 			    kw_api_name(m->rule->api));
 }
 
@@ -138,7 +140,9 @@ static void check_position(const struct member *m, struct kt_obj *edit, const ch
 		fb_field_resolve(&field, kw_response(m->rule->api), path, &rest, &why);
 	for (int i = 0; i + 1 < field.depth; i++)
 		if (kw_field_is_array(field.steps[i].field) && field.steps[i].index == FB_ALL_ELEMENTS)
-			kt_fail(&why, KT_ESYNTAX, "the path of an edit needs an array index, such as %s[0]",
+			kt_fail(&why, KT_ESYNTAX,
+				"the field path goes through an array and needs an index, such as "
+				"%s[0]",
 				field.steps[i].field->name);
 	for (int i = 0;
 	     m->rule->version != FB_ANY && strncmp(path, "header.", strlen("header.")) != 0 && i < field.depth; i++)

@@ -263,8 +263,7 @@ static const struct kind {
 	{"startNode", start_node, "{\"node\": 2, \"config\": {\"num.partitions\": 3}}",
 	 "Start a broker, optionally with another static config or release"},
 	{"restartNode", restart_node, "{\"node\": 2, \"release\": \"4.1\"}",
-	 "Stop a broker and start it again, "
-	 "optionally with another static config or release"},
+	 "Restart a broker, optionally with another static config or release"},
 };
 
 enum { NKINDS = sizeof kinds / sizeof *kinds };

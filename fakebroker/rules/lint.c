@@ -99,7 +99,7 @@ static const char *glob_defect(const char *glob)
 			const unsigned char *range = (const unsigned char *)at + 1;
 
 			if (at + 3 < end && range[1] == '-' && range[0] > range[2] && range[0] < 0x80)
-				return "has a reversed range, which matches no character";
+				return "has a reversed character range, such as [z-a], which matches no character";
 			at += at + 3 < end && range[1] == '-' ? 2 : 0;
 		}
 	}
@@ -153,7 +153,8 @@ static void lint_topic_glob(const struct fb_rule *rule, const char *condition, c
 		warn(rule, condition, glob, glob_defect(glob));
 	else if (!can_match_topic(glob))
 		warn(rule, condition, glob,
-		     "matches no valid topic name; it is one glob, not a regular expression or a list");
+		     "matches no valid topic name; the pattern must be a single glob, not a regular expression or a "
+		     "list");
 }
 
 static void lint_field(const struct fb_rule *rule, const struct fb_field *condition)

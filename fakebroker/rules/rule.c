@@ -45,7 +45,7 @@ int fb_api_read(struct kt_obj *match, const struct fb_cluster *cluster)
 	kt_near_init(&near, name);
 	for (size_t i = 0; (api = fb_api_at(i)); i++)
 		kt_near_offer(&near, kw_api_name(api->key));
-	kt_obj_fail(match, "api", KT_EUNKNOWN, "API \"%.60s\" is not served%s%s%s", name,
+	kt_obj_fail(match, "api", KT_EUNKNOWN, "API \"%.60s\" is unknown or not supported by fakebroker%s%s%s", name,
 		    near.best ? "; did you mean \"" : "", near.best ? near.best : "", near.best ? "\"?" : "");
 	return FB_ANY;
 }
@@ -160,7 +160,7 @@ static void read_expect(struct kt_obj *expect, struct fb_rule *rule)
 			    (long long)rule->expect_hits, (long long)rule->expect_at_least);
 	else if (rule->expect_hits > most || rule->expect_at_least > most)
 		kt_obj_fail(expect, rule->expect_hits > most ? "hits" : "atLeast", KT_ERANGE,
-			    "can never be met: the rule's match allows at most %lld hit%s",
+			    "can never be met: the rule's \"match\" limits it to at most %lld hit%s",
 			    (long long)most, most == 1 ? "" : "s");
 }
 
@@ -173,7 +173,7 @@ static void read_rule(struct kt_obj *json, struct fb_rule *rule, struct fb_clust
 	kt_obj_need(json, "action", NULL);
 	rule->name = copy(json, "name");
 	if (rule->name && !*rule->name)
-		kt_obj_fail(json, "name", KT_ERANGE, "a rule name is expected");
+		kt_obj_fail(json, "name", KT_ERANGE, "the rule name must not be empty");
 	kt_obj_object(json, "match", &match);
 	kt_obj_object(json, "action", &action);
 	kt_obj_object(json, "expect", &expect);

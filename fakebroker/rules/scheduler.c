@@ -98,7 +98,7 @@ static bool ensure_thread(struct fb_scheduler *s)
 	if (!s->started && !s->stopping) {
 		s->started = fb_thread_start(&s->thread, NULL, work, s) == 0;
 		if (!s->started)
-			note_failure(s, "cannot start a thread");
+			note_failure(s, "cannot start the thread that runs cluster events");
 	}
 	return s->started;
 }

@@ -113,7 +113,7 @@ static void write_bucket(struct fb_buckets *buckets, const struct fb_bucket *buc
 	char line[160];
 
 	if (rows && !good) {
-		snprintf(line, sizeof line, "%lld rows are lost: %s", (long long)rows,
+		snprintf(line, sizeof line, "%lld output rows are lost: %s", (long long)rows,
 			 text ? strerror(errno) : "out of memory");
 		buckets->host->log(buckets->host, KASSAY_ERROR, line);
 	}
@@ -137,7 +137,8 @@ static void drop(struct fb_buckets *buckets, struct fb_bucket *bucket)
 	if (buckets->dropping)
 		return;
 	buckets->dropping = true;
-	snprintf(line, sizeof line, "rows are lost: writing to the file is blocked, and %zu buckets are queued",
+	snprintf(line, sizeof line, "rows are lost: writing to the output file is blocked, and %zu time buckets are "
+				    "already queued",
 		 buckets->waiting);
 	buckets->host->log(buckets->host, KASSAY_ERROR, line);
 }

@@ -23,7 +23,7 @@ struct failing {
 };
 
 const struct kassay_option fb_failing_observer_options[] = {
-	{"n", "1", "fail on every nth request"},
+	{"n", "1", "make the observer fail on every nth request"},
 	{"produce", "false", "true: also fail in observe_produce, the call before each Produce append"},
 	{"create", "false", "true: fail at creation, so that NoOpObserver is used instead"},
 	{0},

@@ -51,7 +51,8 @@ struct slo {
 #define WINDOW_S 300
 
 const struct kassay_option fb_slo_options[] = {
-	{"target.ms", KV_OPTION_TEXT(TARGET_MS), "latency target; slower requests are violations"},
+	{"target.ms", KV_OPTION_TEXT(TARGET_MS), "latency target in milliseconds; a slower request counts as an SLO "
+						 "violation"},
 	{"fetch.wait.ms", KV_OPTION_TEXT(FETCH_WAIT_MS),
 		"extra time that a Fetch may spend waiting for data, in addition to 'target.ms'"},
 	{"objective.ppm", KV_OPTION_TEXT(OBJECTIVE_PPM),
@@ -268,6 +269,7 @@ void fb_slo_collect(void *instance, struct kassay_sink *sink)
 		       nanoseconds);
 	report_numbers(&report, "slo_violations_total", "Requests that were slow or had an error", slow);
 	report_numbers(&report, "slo_burn_permille",
-		       "Error budget burn rate in the window, in thousandths (1000 uses exactly the budget)", burn);
+		       "Error budget burn rate in the window, in thousandths; at 1000, the budget is used up exactly",
+		       burn);
 	free(copy);
 }

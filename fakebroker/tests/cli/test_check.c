@@ -209,7 +209,7 @@ static void outputs_are_read_or_refused(void **state)
 		{"", "f: the file is not output of kafka-configs.sh --describe"},
 		{"hello\n", "f:1: the line is neither a heading nor a config entry of kafka-configs.sh output: hello"},
 		{"  a=b sensitive=false synonyms={}\n",
-		 "f:1: this configuration has no heading that names its broker, topic or group: a=b "
+		 "f:1: this config entry is not preceded by a heading that names its broker, topic or group: a=b "
 		 "sensitive=false synonyms={}"},
 		{"All configs for broker x are:\n",
 		 "f:1: the heading has no valid broker id: All configs for broker x are:"},

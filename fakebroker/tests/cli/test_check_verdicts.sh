@@ -29,7 +29,7 @@ described() {
 properties 1 'pin=\[hidden\]: Invalid value \[hidden\]' pin=swordfish
 run --json --properties "$dir/server.properties" >"$dir/result.json"
 holds "$dir/result.json" '.offenders[0].value == "[hidden]"'
-properties 1 'Only a controller may join' controller.quorum.auto.join.enable=true
+properties 1 'controller role may auto-join' controller.quorum.auto.join.enable=true
 properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=10.0.0.0/8:100
 properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=2001:db8::/32:100
 properties 0 '^ok' max.connections.per.ip.overrides=::1:100,a.b:1
@@ -74,8 +74,8 @@ properties 0 '^ok' "${provider[@]}"
 
 topic='All configs for topic t'
 described 1 'topic t default .*=1024' "$topic" segment.bytes=1024 DYNAMIC_BROKER_CONFIG:log.segment.bytes=1024
-described 1 'rule of level 28' "$topic" retention.ms=3600000 STATIC_BROKER_CONFIG:log.retention.hours=1
-described 1 'rule of level 28' "$topic" segment.bytes=2097152 STATIC_BROKER_CONFIG:log.segment.bytes=2097152
+described 1 'since metadata.version 28' "$topic" retention.ms=3600000 STATIC_BROKER_CONFIG:log.retention.hours=1
+described 1 'since metadata.version 28' "$topic" segment.bytes=2097152 STATIC_BROKER_CONFIG:log.segment.bytes=2097152
 expect 0 'properties replace inherited values' run --describe-output "$dir/described" \
 	--properties "$dir/server.properties"
 described 1 'must be at most' 'Dynamic configs for topic t' min.compaction.lag.ms=2 '' max.compaction.lag.ms=1 ''

@@ -92,7 +92,8 @@ equal 'how faults are switched on' "$("$fb" --list faults | tail -1 | cut -d, -f
 check 'the response' grep -q '^produce.snappy-preamble .*UNKNOWN_SERVER_ERROR (-1): .*; the broker keeps running ' \
 	<("$fb" --list faults)
 check 'levels of a release to start at' grep -qE '^ *3.9 +4-21 ' <("$fb" --list releases)
-refused '--metadata-version: release 3.9 has no metadata.version 3; levels are 4 (3.3-IV0) to 21 (3.9-IV0)' \
+refused '--metadata-version: Kafka release 3.9 does not support metadata.version 3; '\
+'the supported levels are 4 (3.3-IV0) to 21 (3.9-IV0)' \
 	--release 3.9 --metadata-version 3
 check '--list apis of a release' grep -qE '^ *0 +Produce +0-11 +broker' <("$fb" --release 3.9 --list apis)
 check '--list faults' grep -qE '^transactions.none-to-add +AddPartitionsToTxn 4, 5: an empty transaction list ' \
@@ -120,8 +121,10 @@ refused '--list: unknown choice "api"; did you mean "apis"?' --list api
 refused '--json can be used only with --list or --check' --json
 refused 'unexpected argument "b.json"' a.json b.json
 refused 'a.json: cannot be opened: No such file or directory' a.json
-refused '--host 0.0.0.0 needs --advertise, the address that clients connect to' --host 0.0.0.0
-refused '--metadata-version: release 4.4 has no metadata.version 99; levels are 7 (3.3-IV3) to 33 (4.4-IV2)' \
+refused '--host 0.0.0.0 needs --advertise with an address that clients can connect to, not a wildcard address' \
+	--host 0.0.0.0
+refused '--metadata-version: Kafka release 4.4 does not support metadata.version 99; '\
+'the supported levels are 7 (3.3-IV3) to 33 (4.4-IV2)' \
 	--metadata-version 99
 refused "--nodes is 2, but fixtures/scenarios/demo.json defines 3 nodes" fixtures/scenarios/demo.json --nodes 2
 refused '--port 65535 is too high: the port of broker 2 would exceed 65535' --port 65535 --nodes 2
@@ -132,25 +135,25 @@ refused '--set num.partitions=x: Invalid value x for configuration num.partition
 refused '--node-set num.partitions=1: ID:NAME=VALUE is expected' --node-set num.partitions=1
 refused '--node-set 1x:num.partitions=1: ID:NAME=VALUE is expected' --node-set 1x:num.partitions=1
 refused '--node-set 4294967297:a=b: ID:NAME=VALUE is expected' --node-set 4294967297:a=b
-refused '--node-set 2:a=b: there is no broker 2; brokers are 1 to 1' --node-set 2:a=b
-refused '--node-set 1000:a=b: there is no broker 1000; brokers are 1 to 1' --node-set 1000:a=b
+refused '--node-set 2:a=b: there is no broker 2; the broker ids are 1 to 1' --node-set 2:a=b
+refused '--node-set 1000:a=b: there is no broker 1000; the broker ids are 1 to 1' --node-set 1000:a=b
 for id in 3 1000 5000; do
-	refused "--node-set $id:kit.imitate.faults=true: there is no broker $id; brokers are 1 to 2" \
+	refused "--node-set $id:kit.imitate.faults=true: there is no broker $id; the broker ids are 1 to 2" \
 		--check --nodes 2 --node-set $id:kit.imitate.faults=true
 done
-refused '--node-set 2:a=b: there is no broker 2; brokers are 1 to 1' --check --node-set 2:a=b
+refused '--node-set 2:a=b: there is no broker 2; the broker ids are 1 to 1' --check --node-set 2:a=b
 refused 'listener SSL: TLS needs ssl.keystore.location or ssl.keystore.certificate.chain' \
 	--check --set listeners=SSL://:9092
-refused '--node-set 4:a=b: there is no broker 4; brokers are 1 to 3' \
+refused '--node-set 4:a=b: there is no broker 4; the broker ids are 1 to 3' \
 	fixtures/scenarios/demo.json --check --node-set 4:a=b
 printf 'num.io.threads=8\n' >"$dir/stray.properties"
-refused "$dir/stray.properties:1: there is no broker 7; brokers are 1 to 2" \
+refused "$dir/stray.properties:1: there is no broker 7; the broker ids are 1 to 2" \
 	--check --nodes 2 --properties 7:"$dir/stray.properties"
-refused '--node-set 8:a=b: node 8 is not defined by any of the files' \
+refused '--node-set 8:a=b: node 8 is not defined in any --properties or --describe-output file' \
 	--check --properties 7:"$dir/stray.properties" --node-set 8:a=b
 equal 'an option of a node that a file names' \
 	"$("$fb" --check --properties 7:"$dir/stray.properties" --node-set 7:num.io.threads=9)" \
-	'incomplete: no invalid value found, 1 not checked'
+	'incomplete: no invalid value found; 1 item(s) not checked'
 refused '--node-set 1:num.partitions=x: Invalid value x for configuration num.partitions: Not a number of type INT' \
 	--node-set 1:num.partitions=x
 none=$dir/none.so
@@ -211,7 +214,7 @@ stopped TERM 0
 equal 'an unknown name in files' "$(warnings "$err")" "$told"
 illegal='broker 2 cannot join: metadata.version 28 makes these configurations invalid: '
 illegal+='broker 2 static kit.int.min=512: '
-illegal+='Invalid value 512 for configuration kit.int.min: Value must be at least 1024 (rule of level 28)'
+illegal+='Invalid value 512 for configuration kit.int.min: Value must be at least 1024 (since metadata.version 28)'
 refused "$illegal" fixtures/scenarios/demo.json --metadata-version 28 --node-set 2:kit.int.min=512 --port 0
 equal '--check names every offender' "$("$fb" fixtures/scenarios/demo.json --metadata-version 28 \
 	--node-set 2:kit.int.min=512 --set num.io.threads=0 --check 2>"$dir/err"; echo $?)" \
@@ -418,7 +421,8 @@ equal 'observers that do not close' "$(grep -c 'observer SlowObserver did not cl
 ended "$hung" 30
 equal 'exit code of one whose observer hangs' "$status" 3
 equal 'what it says' "$(cat "$hung_err")" \
-	'fakebroker: exiting although a validator, an observer or the pipe of --record is still blocked'
+	'fakebroker: exiting without a clean shutdown: '\
+'a record validator, a request observer or a write to the --record pipe is still blocked'
 exec 4>&-
 
 finish

@@ -343,8 +343,8 @@ static void a_start_that_is_refused_leaves_it_stopped(void **state)
 	struct fb_cluster *cluster = run.process.cluster;
 	int port = fb_cluster_node(cluster, 2)->port;
 	static const char why[] = "broker 2 cannot join: metadata.version 27 makes these configurations invalid: "
-				  "broker 2 static kit.int.min=0: Invalid value 0 for configuration kit.int.min: Value "
-				  "must be at least 1 (rule of level 25)";
+				  "broker 2 static kit.int.min=0: Invalid value 0 for configuration kit.int.min: "
+				  "Value must be at least 1 (since metadata.version 25)";
 	json_t *json;
 
 	(void)state;
@@ -392,7 +392,7 @@ static void a_rolling_restart_with_corrected_values_frees_the_upgrade(void **sta
 	http_error(&run, 409, "POST", "/v1/nodes/2/start", "{\"config\": {\"kit.int.min\": \"16\"}}",
 		   "broker 2 cannot join: metadata.version 28 makes these configurations invalid: broker 2 static "
 		   "kit.int.min=16: Invalid value 16 for configuration kit.int.min: Value must be at least 1024 "
-		   "(rule of level 28)");
+		   "(since metadata.version 28)");
 	kc_free(one);
 }
 
@@ -463,7 +463,8 @@ static void a_refused_start_does_not_free_the_upgrade(void **state)
 	assert_int_equal(upgrade(one, 28), KW_ERR_INVALID_CONFIG);
 	refused(409, "refused", "/v1/nodes/2/start", "{\"config\": {\"kit.secret\": \"swordfish\"}}",
 		"broker 2 cannot start: metadata.version 27 makes this configuration invalid: kit.secret: Invalid "
-		"value [hidden] for configuration kit.secret: String must be one of: shibboleth (rule of level 25)");
+		"value [hidden] for configuration kit.secret: String must be one of: shibboleth (since "
+		"metadata.version 25)");
 	assert_int_equal(upgrade(one, 28), KW_ERR_INVALID_CONFIG);
 	post(200, "/v1/nodes/2/start", "{\"config\": {\"kit.secret\": null, \"kit.int.min\": \"2048\"}}");
 	assert_int_equal(upgrade(one, 28), 0);

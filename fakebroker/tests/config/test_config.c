@@ -329,13 +329,14 @@ static const struct {
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {\"99\": {}}}",
 	 "$.configs[0].mvValidators[\"99\"]", "there is no metadata.version 99"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {\"28\": {}, \"4.2-IV0\": {}}}",
-	 "$.configs[0].mvValidators", "metadata.version 28 has two validators"},
+	 "$.configs[0].mvValidators", "two validators are defined for metadata.version level 28"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"dynamic\": \"read-only\"}",
 	 "$.configs[0].dynamic", "\"dynamic\" applies only to broker configurations"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"synonym\": \"nope\"}", "$.configs[0].synonym",
 	 "there is no broker configuration nope"},
 	{"{\"name\": \"retention.ms\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {}}",
-	 "$.configs[0].type", "retention.ms is already defined, so only \"mvValidators\" is allowed"},
+	 "$.configs[0].type", "config retention.ms is already defined, so this entry may only add \"mvValidators\" "
+			      "to it"},
 	{"{\"name\": \"retention.ms\", \"scope\": \"topic\"}", "$.configs[0]", "missing member \"mvValidators\""},
 	{"{\"name\": \"log.dirs\", \"scope\": \"broker\", \"mvValidators\": {}}", "$.configs[0].mvValidators",
 	 "log.dirs already has \"mvValidators\""},
@@ -372,13 +373,14 @@ static const struct {
 	{FB_BROKER, "kit.int.min", "x", 24, "Invalid value x for configuration kit.int.min: Not a number of type INT"},
 	/* the greatest level that is not above */
 	{FB_BROKER, "kit.int.min", "0", 25,
-	 "Invalid value 0 for configuration kit.int.min: Value must be at least 1 (rule of level 25)"},
+	 "Invalid value 0 for configuration kit.int.min: Value must be at least 1 (since metadata.version 25)"},
 	{FB_BROKER, "kit.int.min", "1", 27, NULL},
 	{FB_BROKER, "kit.int.min", "16", 28,
-	 "Invalid value 16 for configuration kit.int.min: Value must be at least 1024 (rule of level 28)"},
+	 "Invalid value 16 for configuration kit.int.min: Value must be at least 1024 (since metadata.version 28)"},
 	{FB_BROKER, "kit.int.min", "1024", 29, NULL},
 	{FB_BROKER, "kit.int.min", "1024", 30,
-	 "Invalid value 1024 for configuration kit.int.min: Value must be at least 1048576 (rule of level 30)"},
+	 "Invalid value 1024 for configuration kit.int.min: Value must be at least 1048576 (since metadata.version "
+	 "30)"},
 	{FB_BROKER, "kit.int.min", "1048576", 33, NULL},
 	/* the plain validator stays */
 	{FB_BROKER, "kit.int.min", "-1", 25,
@@ -386,24 +388,26 @@ static const struct {
 	/* null is the default */
 	{FB_BROKER, "kit.int.min", NULL, 28, NULL},
 	{FB_BROKER, "kit.int.min", NULL, 30,
-	 "Invalid value 4096 for configuration kit.int.min: Value must be at least 1048576 (rule of level 30)"},
+	 "Invalid value 4096 for configuration kit.int.min: Value must be at least 1048576 (since metadata.version "
+	 "30)"},
 	{FB_TOPIC, "kit.mode", NULL, 27, NULL},
 	{FB_TOPIC, "kit.mode", NULL, 28,
-	 "Invalid value old for configuration kit.mode: String must be one of: new, newer (rule of level 28)"},
+	 "Invalid value old for configuration kit.mode: String must be one of: new, newer (since metadata.version 28)"},
 	/* a rule that ends */
 	{FB_TOPIC, "kit.window", "0.8", 26, NULL},
 	{FB_TOPIC, "kit.window", "0.8", 27,
-	 "Invalid value 0.8 for configuration kit.window: Value must be no more than 0.75 (rule of level 27)"},
+	 "Invalid value 0.8 for configuration kit.window: Value must be no more than 0.75 (since metadata.version 27)"},
 	{FB_TOPIC, "kit.window", "-1", 29,
-	 "Invalid value -1.0 for configuration kit.window: Value must be at least 0 (rule of level 27)"},
+	 "Invalid value -1.0 for configuration kit.window: Value must be at least 0 (since metadata.version 27)"},
 	{FB_TOPIC, "kit.window", "0.8", 30, NULL},
 	{FB_TOPIC, "kit.list", "a,b", 7, NULL},
 	{FB_TOPIC, "kit.list", "a,b,c", 7,
-	 "Invalid value a,b,c for configuration kit.list: List must have no more than 2 entries (rule of level 7)"},
+	 "Invalid value a,b,c for configuration kit.list: List must have no more than 2 entries (since "
+	 "metadata.version 7)"},
 	/* a secret that is not told is not checked; one that is told is not repeated */
 	{FB_BROKER, "kit.secret", NULL, 28, NULL},
 	{FB_BROKER, "kit.secret", "", 28,
-	 "Invalid value [hidden] for configuration kit.secret: String must be non-empty (rule of level 28)"},
+	 "Invalid value [hidden] for configuration kit.secret: String must be non-empty (since metadata.version 28)"},
 	/* Kafka's own */
 	{FB_BROKER, "log.dirs", "/a", 7, NULL},
 	{FB_BROKER, "log.dirs", "/a,/b", 16, "Multiple log directories (aka JBOD) are not supported in the current "
@@ -415,8 +419,8 @@ static const struct {
 	{FB_BROKER, "cordoned.log.dirs", "/a", 30, NULL},
 	{FB_BROKER, "log.segment.bytes", "1048576", 29, NULL},
 	{FB_BROKER, "log.segment.bytes", "1048576", 30,
-	 "Invalid value 1048576 for configuration log.segment.bytes: Value must be at least 2097152 "
-	 "(rule of level 30)"},
+	 "Invalid value 1048576 for configuration log.segment.bytes: Value must be at least 2097152 (since "
+	 "metadata.version 30)"},
 };
 
 static void rules_by_level(void **state)

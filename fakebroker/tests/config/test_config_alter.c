@@ -426,21 +426,21 @@ static void illegal_at_this_level(void **state)
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "16", 0, NULL);
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "0", 40,
 	       AT("27", "4.1-IV1") "broker 1 invalid: Invalid value 0 for configuration kit.rises: Value must be at "
-	       "least 1 (rule of level 25)");
+				   "least 1 (since metadata.version 25)");
 	c->facts.level = 28;
 	expect(c, FB_BROKER, "", "kit.rises", FB_SET, "16", 40,
 	       AT("28", "4.2-IV0") "the cluster default invalid: Invalid value 16 for configuration kit.rises: Value "
-	       "must be at least 1024 (rule of level 28)");
+				   "must be at least 1024 (since metadata.version 28)");
 	expect(c, FB_TOPIC, "t", "kit.falls", FB_SET, "16", 0, NULL);
 	c->facts.level = 27;
 	expect(c, FB_TOPIC, "t", "kit.falls", FB_SET, "16", 40,
 	       AT("27", "4.1-IV1") "topic t invalid: Invalid value 16 for configuration kit.falls: Value must be at "
-	       "least 1024 (rule of level 25)");
+				   "least 1024 (since metadata.version 25)");
 	/* It is the controller's rule: straight there, it holds as well. Kafka's own checks come first. */
 	c->facts.controller = true;
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "0", 40,
 	       AT("27", "4.1-IV1") "broker 1 invalid: Invalid value 0 for configuration kit.rises: Value must be at "
-	       "least 1 (rule of level 25)");
+				   "least 1 (since metadata.version 25)");
 	expect(c, FB_BROKER, "99", "kit.rises", FB_SET, "0", 102, "No node with id 99 found.");
 	c->facts.controller = false;
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "x", 42, "Invalid value x for configuration kit.rises: Not a "
@@ -462,14 +462,14 @@ static void only_touched_keys_count(void **state)
 	set(c, FB_BROKER, "", "kit.rises", "17");
 	expect(c, FB_BROKER, "1", "kit.rises", FB_DELETE, NULL, 40,
 	       AT("29", "4.2-IV1") "broker 1 invalid: Invalid value 17 for configuration kit.rises: Value must be at "
-	       "least 1024 (rule of level 28)");
+				   "least 1024 (since metadata.version 28)");
 	expect(c, FB_TOPIC, "t", "kit.inherits", FB_DELETE, NULL, 40,
-	       AT("29", "4.2-IV1") "topic t invalid: Invalid value 16 for configuration kit.inherits: Value must be at "
-	       "least 2048 (rule of level 29)");
+	       AT("29", "4.2-IV1") "topic t invalid: Invalid value 16 for configuration kit.inherits: Value must be "
+				   "at least 2048 (since metadata.version 29)");
 	assert_int_equal(fb_configs_set_static(c->configs, 1, kw_str("kit.rises"), kw_str("18"), NULL), 0);
 	expect(c, FB_BROKER, "", "kit.rises", FB_DELETE, NULL, 40,
 	       AT("29", "4.2-IV1") "the cluster default invalid: Invalid value 18 for configuration kit.rises: Value "
-	       "must be at least 1024 (rule of level 28)");
+				   "must be at least 1024 (since metadata.version 28)");
 	assert_int_equal(fb_configs_set_static(c->configs, 1, kw_str("kit.rises"), kw_str("4096"), NULL), 0);
 	expect(c, FB_BROKER, "", "kit.rises", FB_DELETE, NULL, 0, NULL);
 	expect(c, FB_BROKER, "1", "kit.rises", FB_DELETE, NULL, 0, NULL);
@@ -483,8 +483,8 @@ static void defaults_and_secrets(void **state)
 	c->facts.level = 31;
 	expect(c, FB_BROKER, "1", "kit.default", FB_SET, "6", 0, NULL);
 	expect(c, FB_BROKER, "1", "kit.default", FB_DELETE, NULL, 40,
-	       AT("31", "4.4-IV0") "broker 1 invalid: Invalid value 5 for configuration kit.default: Value must be at "
-	       "least 6 (rule of level 31)");
+	       AT("31", "4.4-IV0") "broker 1 invalid: Invalid value 5 for configuration kit.default: Value must be "
+				   "at least 6 (since metadata.version 31)");
 	expect(c, FB_BROKER, "1", "kit.secret", FB_SET, "", 42,
 	       "Cannot update these configs dynamically: [kit.secret]");
 	c->facts.controller = true;

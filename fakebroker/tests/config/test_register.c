@@ -315,15 +315,15 @@ static void static_configs(void **state)
 	request.statics = bad;
 	request.nstatics = 3;
 	expect(f, &request, 119, "metadata.version 33 makes these configurations invalid: broker 5 static "
-	       "kit.rises=16: Invalid value 16 for configuration kit.rises: Value must be at least 1024 "
-	       "(rule of level 28)");
+				 "kit.rises=16: Invalid value 16 for configuration kit.rises: Value must be at least "
+				 "1024 (since metadata.version 28)");
 	request.statics = fine;
 	expect(f, &request, 0, NULL);
 	/* What it does not report has its default, which may be illegal. */
 	request.nstatics = 1;
 	expect(f, &request, 119, "metadata.version 33 makes these configurations invalid: broker 5 default "
-	       "kit.default=5: Invalid value 5 for configuration kit.default: Value must be at least 6 "
-	       "(rule of level 31)");
+				 "kit.default=5: Invalid value 5 for configuration kit.default: Value must be at "
+				 "least 6 (since metadata.version 31)");
 	/* A request that cannot tell is not held against it. */
 	request.version = 4;
 	expect(f, &request, 0, NULL);

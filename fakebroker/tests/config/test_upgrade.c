@@ -318,13 +318,11 @@ static void upgrade_names_every_offender(void **state)
 	ask(f, &(struct row){MV, 28, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 40);
 	assert_string_equal(answer.errorMessage,
-		"The update failed: metadata.version 28 makes these configurations invalid: "
-		"broker 2 static kit.rises=16: Invalid value 16 for configuration kit.rises: Value must be at least "
-		"1024 (rule of level 28); "
-		"cluster default kit.rises=17: Invalid value 17 for configuration kit.rises: Value must be at least "
-		"1024 (rule of level 28); "
-		"broker 1 dynamic kit.rises=18: Invalid value 18 for configuration kit.rises: Value must be at least "
-		"1024 (rule of level 28)");
+		"The update failed: metadata.version 28 makes these configurations invalid: broker 2 static "
+		"kit.rises=16: Invalid value 16 for configuration kit.rises: Value must be at least 1024 (since "
+		"metadata.version 28); cluster default kit.rises=17: Invalid value 17 for configuration kit.rises: "
+		"Value must be at least 1024 (since metadata.version 28); broker 1 dynamic kit.rises=18: Invalid "
+		"value 18 for configuration kit.rises: Value must be at least 1024 (since metadata.version 28)");
 	assert_memory_equal(&answer.levels, &f->view.levels, sizeof answer.levels);
 	/* 29: topics inherit the cluster's 17, except one that has its own. */
 	set(f, FB_TOPIC, "b", "kit.inherits", "4096");
@@ -333,11 +331,11 @@ static void upgrade_names_every_offender(void **state)
 	ask(f, &(struct row){MV, 29, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 40);
 	assert_string_equal(answer.errorMessage,
-		"The update failed: metadata.version 29 makes these configurations invalid: "
-		"cluster default kit.rises=17: Invalid value 17 for configuration kit.rises: Value must be at least "
-		"1024 (rule of level 28); "
-		"topic a default kit.inherits=17: Invalid value 17 for configuration kit.inherits: Value must be at "
-		"least 2048 (rule of level 29) (inherited from kit.rises of the cluster default)");
+		"The update failed: metadata.version 29 makes these configurations invalid: cluster default "
+		"kit.rises=17: Invalid value 17 for configuration kit.rises: Value must be at least 1024 (since "
+		"metadata.version 28); topic a default kit.inherits=17: Invalid value 17 for configuration "
+		"kit.inherits: Value must be at least 2048 (since metadata.version 29) (inherited from kit.rises of "
+		"the cluster default)");
 	set(f, FB_BROKER, "", "kit.rises", NULL);
 	ask(f, &(struct row){MV, 30, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 0);
@@ -360,8 +358,8 @@ static void defaults_count_and_secrets_do_not(void **state)
 	assert_int_equal(answer.errorCode, 40);
 	assert_string_equal(answer.errorMessage,
 		"The update failed: metadata.version 31 makes these configurations invalid: broker 2 default "
-		"kit.default=5: Invalid value 5 for configuration kit.default: Value must be at least 6 "
-		"(rule of level 31)");
+		"kit.default=5: Invalid value 5 for configuration kit.default: Value must be at least 6 (since "
+		"metadata.version 31)");
 	/* A broker that told nothing is not held against its defaults. A dynamic value does not cure a static one. */
 	f->brokers[1].reported = false;
 	ask(f, &(struct row){MV, 31, U, NULL, 0, 0, NULL}, &answer);
@@ -386,7 +384,8 @@ static void downgrade_is_checked_too(void **state)
 	assert_int_equal(answer.errorCode, 40);
 	assert_string_equal(answer.errorMessage,
 		"The update failed: metadata.version 27 makes these configurations invalid: topic t kit.falls=16: "
-		"Invalid value 16 for configuration kit.falls: Value must be at least 1024 (rule of level 25)");
+		"Invalid value 16 for configuration kit.falls: Value must be at least 1024 (since metadata.version "
+		"25)");
 	/* Other features are none of its business, and Kafka's own checks come first. */
 	ask(f, &(struct row){TXN, 1, SD, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 0);

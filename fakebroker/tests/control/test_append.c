@@ -123,11 +123,11 @@ static void all_bytes_stay_if_offsets_do(void **state)
 	fetches(11, "");
 	refused("{'keepOffsets': true, 'records': {'hex': '" EMPTY("000000000000000b", "00000000", "00000000")
 		EMPTY("000000000000000b", "00000000", "00000000") "'}}",
-		"offset 11 is outside 12..4611686018427387903: appended offsets must not be below the log end offset "
-		"or above the maximum (at byte 61)");
+		"cannot append at offset 11: the offset must be between the log end offset (12) and "
+		"4611686018427387903 (at byte 61)");
 	refused("{'keepOffsets': true, 'records': {'hex': '" EMPTY("7fffffffffffffff", "00000000", "00000000") "'}}",
-		"offset 9223372036854775807 is outside 11..4611686018427387903: appended offsets must not be below the "
-		"log end offset or above the maximum (at byte 0)");
+		"cannot append at offset 9223372036854775807: the offset must be between the log end offset (11) and "
+		"4611686018427387903 (at byte 0)");
 	fetches(11, "");
 }
 
@@ -207,7 +207,7 @@ static void input_is_checked(void **state)
 	refused("{'records': {'hex': '', 'base64': ''}}", error);
 	refused("{'records': {'hexx': ''}}", error);
 	refused("{'records': {'hex': 7}}", error);
-	refused("{'records': {'hex': '012'}}", "body:1: $.records: must be pairs of hex digits");
+	refused("{'records': {'hex': '012'}}", "body:1: $.records: must be a hex string with two digits per byte");
 	refused("{'records': {'base64': '='}}", "body:1: $.records: not valid base64");
 	refused("{'records': {'batches': [{'recrods': []}]}}",
 		"body:1: $.records.batches[0].recrods: unknown member \"recrods\"; did you mean \"records\"?");
@@ -215,11 +215,11 @@ static void input_is_checked(void **state)
 	refused("{'records': '', 'offsets': 1}", "body:1: $.offsets: unknown member \"offsets\"");
 	http_error(&run, 400, "POST", path, NULL, "POST /v1/partitions/t/0/append needs a body: a JSON object");
 	http_error(&run, 404, "POST", "/v1/partitions/t/1/append", "{\"records\": \"\"}",
-		   "there is no partition t/1; /v1/partitions/TOPIC/N is expected");
+		   "there is no partition t/1; the path must be /v1/partitions/TOPIC/PARTITION");
 	http_error(&run, 404, "POST", "/v1/partitions/append", "{}",
 		   "the control API has no path /v1/partitions/append");
 	http_error(&run, 404, "POST", "/v1/partitions//append", "{}",
-		   "there is no partition ; /v1/partitions/TOPIC/N is expected");
+		   "there is no partition ; the path must be /v1/partitions/TOPIC/PARTITION");
 }
 
 /* An append wakes a fetch that waits. */

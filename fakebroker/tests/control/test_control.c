@@ -119,9 +119,9 @@ static const struct {
 	{400, "PUT", "/v1/rules/x", "{\"name\": \"y\", \"action\": {\"close\": true}}",
 	 "body:1: $.name: must equal the name in the URL, \"x\""},
 	{400, "PUT", "/v1/rules/", "{\"action\": {\"close\": true}}",
-	 "PUT /v1/rules/NAME is expected, with a name in UTF-8"},
+	 "the path must be /v1/rules/NAME, where NAME is a rule name in UTF-8"},
 	{400, "PUT", "/v1/rules/%ff", "{\"action\": {\"close\": true}}",
-	 "PUT /v1/rules/NAME is expected, with a name in UTF-8"},
+	 "the path must be /v1/rules/NAME, where NAME is a rule name in UTF-8"},
 	{404, "GET", "/v1/rules/nope", NULL, "there is no rule \"nope\""},
 	{404, "DELETE", "/v1/rules/nope", NULL, "there is no rule \"nope\""},
 	{400, "PUT", "/v1/observer", NULL, "PUT /v1/observer needs a body: a JSON object"},
@@ -129,20 +129,27 @@ static const struct {
 	{400, "PUT", "/v1/observer", "{\"classes\": \"TrafficObservr\"}",
 	 "no observer 'TrafficObservr', did you mean 'TrafficObserver'"},
 	/* partitions */
-	{404, "GET", "/v1/partitions/t/1", NULL, "there is no partition t/1; /v1/partitions/TOPIC/N is expected"},
-	{404, "GET", "/v1/partitions/t/-1", NULL, "there is no partition t/-1; /v1/partitions/TOPIC/N is expected"},
-	{404, "GET", "/v1/partitions/t/+0", NULL, "there is no partition t/+0; /v1/partitions/TOPIC/N is expected"},
-	{404, "GET", "/v1/partitions/t/-0", NULL, "there is no partition t/-0; /v1/partitions/TOPIC/N is expected"},
+	{404, "GET", "/v1/partitions/t/1", NULL, "there is no partition t/1; the path must be "
+						 "/v1/partitions/TOPIC/PARTITION"},
+	{404, "GET", "/v1/partitions/t/-1", NULL, "there is no partition t/-1; the path must be "
+						  "/v1/partitions/TOPIC/PARTITION"},
+	{404, "GET", "/v1/partitions/t/+0", NULL, "there is no partition t/+0; the path must be "
+						  "/v1/partitions/TOPIC/PARTITION"},
+	{404, "GET", "/v1/partitions/t/-0", NULL, "there is no partition t/-0; the path must be "
+						  "/v1/partitions/TOPIC/PARTITION"},
 	{404, "POST", "/v1/partitions/t/+0/compact", NULL,
-	 "there is no partition t/+0; /v1/partitions/TOPIC/N is expected"},
+	 "there is no partition t/+0; the path must be /v1/partitions/TOPIC/PARTITION"},
 	{404, "POST", "/v1/partitions/t/+0/append", "{}",
-	 "there is no partition t/+0; /v1/partitions/TOPIC/N is expected"},
+	 "there is no partition t/+0; the path must be /v1/partitions/TOPIC/PARTITION"},
 	{404, "POST", "/v1/nodes/+1/stop", NULL, "there is no node \"+1\""},
 	{404, "GET", "/v1/partitions/t/4294967296", NULL,
-	 "there is no partition t/4294967296; /v1/partitions/TOPIC/N is expected"},
-	{404, "GET", "/v1/partitions/t/0x0", NULL, "there is no partition t/0x0; /v1/partitions/TOPIC/N is expected"},
-	{404, "GET", "/v1/partitions/t", NULL, "there is no partition t; /v1/partitions/TOPIC/N is expected"},
-	{404, "GET", "/v1/partitions/nope/0", NULL, "there is no partition nope/0; /v1/partitions/TOPIC/N is expected"},
+	 "there is no partition t/4294967296; the path must be /v1/partitions/TOPIC/PARTITION"},
+	{404, "GET", "/v1/partitions/t/0x0", NULL, "there is no partition t/0x0; the path must be "
+						   "/v1/partitions/TOPIC/PARTITION"},
+	{404, "GET", "/v1/partitions/t", NULL, "there is no partition t; the path must be "
+					       "/v1/partitions/TOPIC/PARTITION"},
+	{404, "GET", "/v1/partitions/nope/0", NULL, "there is no partition nope/0; the path must be "
+						    "/v1/partitions/TOPIC/PARTITION"},
 };
 
 static void bad_input_is_told(void **state)
@@ -372,11 +379,11 @@ static void options_of_no_observer_are_refused(void **state)
 		{"TrafficObserver", "Trafic.limit",
 		 "'Trafic.limit' is not an option of 'TrafficObserver', did you mean 'TrafficObserver.limit'"},
 		{"TrafficObserver", "SlowObserver.us",
-		 "'SlowObserver.us' is not an option of 'TrafficObserver': expected NAME.OPTION, where NAME is one of "
-		 "these classes"},
+		 "'SlowObserver.us' is not an option of 'TrafficObserver': write it as CLASS.OPTION, where CLASS is "
+		 "one of the listed classes"},
 		{"TrafficObserver", "queue.entries",
-		 "'queue.entries' is not an option of 'TrafficObserver': expected NAME.OPTION, where NAME is one of "
-		 "these classes"},
+		 "'queue.entries' is not an option of 'TrafficObserver': write it as CLASS.OPTION, where CLASS is "
+		 "one of the listed classes"},
 	};
 	char body[300], error[400];
 	json_t *json;

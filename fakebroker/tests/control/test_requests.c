@@ -208,7 +208,7 @@ static void fates_are_told(void **state)
 	assert_null(str_at(list, "0.request.header.clientId"));
 	assert_null(at(list, "0.response"));
 	assert_string_equal(str_at(list, "1.fate"), "closed");
-	assert_string_equal(str_at(list, "1.reason"), "API key 999 (unknown) is not served");
+	assert_string_equal(str_at(list, "1.reason"), "API key 999 (unknown) is not supported by fakebroker");
 	assert_null(at(list, "1.api"));
 	json_decref(list);
 	kc_free(conn);

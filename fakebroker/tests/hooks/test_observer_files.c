@@ -232,7 +232,7 @@ static void audit_cannot_write(void **state)
 	show(observer, 1, "User:x", rows, 1);
 	fb_observer_unref(observer);
 	assert_int_equal(fixture.lines, 1);
-	assert_string_equal(fixture.last, "AuditObserver: 1 rows are lost: No space left on device");
+	assert_string_equal(fixture.last, "AuditObserver: 1 output rows are lost: No space left on device");
 }
 
 static void no_reader_is_waited_for(void **state)
@@ -305,7 +305,7 @@ static void audit_of_a_pipe_that_is_full(void **state)
 		while (metric(observer, "audit_lost_rows_total") < lost + 20 && shown < 100000000)
 			show(observer, (uint64_t)++shown, "User:x", rows, 1);
 	} while (metric(observer, "audit_rows_total") > written);
-	assert_non_null(strstr(fixture.last, "writing to the file is blocked, and 16 buckets are queued"));
+	assert_non_null(strstr(fixture.last, "output file is blocked, and 16 time buckets are"));
 	f = fdopen(fd, fcntl(fd, F_SETFL, 0) == 0 ? "r" : "");
 	assert_int_equal(pthread_create(&closing, NULL, unref, observer), 0);
 	for (; (json = next_line(f)); json_decref(json))

@@ -177,7 +177,7 @@ static void test_check_of_a_file(void **state)
 	assert_int_equal(fb_plugin_check("no-such.so", NULL), KT_EPLUGIN);
 	assert_int_not_equal(dladdr((const void *)(uintptr_t)_assert_true, &cmocka), 0);
 	assert_int_equal(fb_plugin_check(cmocka.dli_fname, &err), KT_EPLUGIN);
-	assert_non_null(strstr(err.text, "neither symbol kassay_validator nor kassay_observer"));
+	assert_non_null(strstr(err.text, "neither the symbol kassay_validator nor the symbol kassay_observer"));
 }
 
 int main(void)

@@ -73,7 +73,7 @@ done
 printf 'Dynamic configs for topic t are:\n  gone=1 sensitive=false synonyms={}\n' >"$dir/described.txt"
 expect 0 'classes and unknown names' "$build/fakebroker" --check --set principal.builder.class=no.Such \
 	--set group.consumer.assignors=sticky --describe-output "$dir/described.txt"
-says '^incomplete.* 3 not checked'
+says '^incomplete.* 3 item.s. not checked'
 echo group.coordinator.rebalance.protocols=consumer >"$dir/server.properties"
 expect 1 'the classic protocol is required' "$build/fakebroker" --check --properties "$dir/server.properties"
 expect 2 'a bad SCRAM user' "$build/fakebroker" --check --add-scram 'SCRAM-SHA-256=[name=a,pasword=b]'

@@ -29,7 +29,7 @@ static void test_bad_lists(void **state)
 	assert_refused("Whatever1234", NULL, KT_EUNKNOWN, "no validator 'Whatever1234'");
 	assert_refused("AllowAll,,RejectAll", NULL, KT_EUSAGE, "the list of validators has an entry that is empty");
 	assert_refused("AllowAll,", NULL, KT_EUSAGE, "the list of validators has an entry that is empty");
-	assert_refused("AllowAll, AllowAll", NULL, KT_EUSAGE, "validator AllowAll is in the list twice");
+	assert_refused("AllowAll, AllowAll", NULL, KT_EUSAGE, "validator AllowAll is listed twice");
 	assert_refused("Slow", NULL, KT_EPLUGIN,
 		       "validator Slow: option 'ms' is not set: it must be a whole number from 0 to 2147483647");
 	assert_refused("RejectEvery", NULL, KT_EPLUGIN,

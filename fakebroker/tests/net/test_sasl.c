@@ -241,7 +241,8 @@ static void configuration(void **state)
 		 "SCRAM-SHA-256 and SCRAM-SHA-512"},
 		{{"listeners=SASL_PLAINTEXT://:1", "sasl.enabled.mechanisms=PLAIN"},
 		 2,
-		 "listener SASL_PLAINTEXT needs listener.name.NAME.plain.sasl.jaas.config (NAME in lower case)"},
+		 "listener SASL_PLAINTEXT uses SASL/PLAIN but has no JAAS config; set "
+		 "listener.name.NAME.plain.sasl.jaas.config, where NAME is the listener name in lower case"},
 		{{"listeners=SASL_PLAINTEXT://:1", "sasl.enabled.mechanisms=PLAIN",
 		  "listener.name.sasl_plaintext.plain.sasl.jaas.config=Module required"},
 		 3,

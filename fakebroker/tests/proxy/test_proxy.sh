@@ -102,7 +102,7 @@ proxy "$open"
 pids+=($!)
 check 'acks=0 data is queued' curl -fs "$control/v1/wait" -d '{"api": "Produce", "count": 2, "timeoutMs": 30000}'
 ends
-check 'its loss is logged' grep -q 'unsent bytes of an acks=0 producer' "$err"
+check 'its loss is logged' grep -q 'bytes of acks=0 Produce requests were dropped' "$err"
 curl -fso /dev/null -X DELETE "$upstream_control/v1/rules"
 
 proxy "$open"
@@ -111,7 +111,7 @@ expect 0 'conformance' "$build/conformance" run -b "$bootstrap" --out "$dir/run"
 holds "$dir/run/result.json" '.target.clusterWide == false and .counts.disabled == 1 and .counts.pass > 2'
 for node in 1 2; do curl -fso /dev/null -X POST "$upstream_control/v1/nodes/$node/stop"; done
 for _ in 1 2 3; do equal 'a client of a dead cluster is disconnected' "$(raw "$api_versions" | wc -c)" 0; done
-equal 'the outage is logged once' "$(grep -c 'upstream bootstrap: cannot connect' "$err")" 1
+equal 'the outage is logged once' "$(grep -c 'upstream bootstrap server failed: cannot connect' "$err")" 1
 fails 3 'cannot connect' --upstream "$open"
 curl -fso /dev/null -X POST "$upstream_control/v1/nodes/2/start"
 expect 0 'the proxy recovers' client -L -m 60
