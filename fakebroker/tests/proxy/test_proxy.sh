@@ -43,7 +43,7 @@ fails 2 'would let anyone use the credentials' "${exposed[@]}" --host 0.0.0.0
 tls_listener=(--set listeners=SSL://:0 --set ssl.keystore.location="$dir/broker.p12"
 	--set ssl.keystore.password=changeit)
 for truststore in '' probe; do
-	fails 2 'with a truststore' "${exposed[@]}" --host 0.0.0.0 "${tls_listener[@]}" --set ssl.client.auth=required \
+	fails 2 'and a truststore' "${exposed[@]}" --host 0.0.0.0 "${tls_listener[@]}" --set ssl.client.auth=required \
 		--set "ssl.truststore.location=$truststore"
 done
 fails 2 'remove SASL from listener' --upstream "$secured" --command-config "$dir/tls" \
