@@ -513,7 +513,7 @@ static int replay_file(struct cf_setup *setup, const char *file)
 	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && given.port && input.kind != CF_IN_PCAP)
 		kt_fail(&err, KT_EUSAGE, "is not a network capture, so --port does not apply");
 	if (given.topic && (input.kind == CF_IN_PCAP || json_object_get(input.document.root, "title")))
-		kt_fail(&err, KT_EUSAGE, "--topic applies only to batches, because a request names its own topic");
+		kt_fail(&err, KT_EUSAGE, "--topic cannot be used with a request, which already contains its topic");
 	if (json_object_get(input.document.root, "title") && input.stream.file == stdin)
 		kt_fail(&err, KT_EUSAGE, "a case or incident must be a file, not standard input");
 	if (err.code)

@@ -27,7 +27,7 @@ says '^conformance run: --skip "registraton.\*" matches no case; did you mean "r
 expect 2 'one glob of two' run --only 'sanity.*' --only nope
 says '^conformance run: --only "nope" matches no case'
 expect 2 'list has the same rule' "$build/conformance" list --only nope
-says '^conformance list: --only "nope" matches no case; `conformance list` shows all$'
+says '^conformance list: --only "nope" matches no case; `conformance list` shows all cases$'
 expect 2 'no broker is an error' "$build/conformance" run
 expect 3 'a broker that is not there' "$build/conformance" run --bootstrap-server 127.0.0.1:1
 expect 4 'nothing but what is left out' run --only 'records.crc.*' --skip 'records.*' --skip 'sanity.*'

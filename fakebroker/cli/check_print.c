@@ -73,8 +73,8 @@ static void print_unjudged(const struct fb_unjudged *unjudged)
 			"--properties\n",
 			unjudged->where);
 	else if (unjudged->reason)
-		fprintf(stderr, "fakebroker: not checked, because %s: %s %.*s\n", unjudged->reason, unjudged->where,
-			FB_STR(unjudged->name));
+		fprintf(stderr, "fakebroker: %s: %.*s was not checked, because %s\n", unjudged->where,
+			FB_STR(unjudged->name), unjudged->reason);
 	else if (kw_str_is(unjudged->name, FB_UNSET_CONFIGS))
 		fprintf(stderr, "fakebroker: %s: the file is only a partial configuration, so the startup checks "
 				"that need the missing configs were skipped\n", unjudged->where);

@@ -12,7 +12,8 @@ static void test_reject_every(void **state)
 	(void)state;
 	for (i = 1; i <= 9; i++)
 		assert_int_equal(fb_chain_validate(chain, &orders, 0, &record, &rejection), i % 3 == 0);
-	assert_string_equal(rejection.text, "RejectEvery: record 9 is rejected, as is one record in every 3");
+	assert_string_equal(rejection.text, "RejectEvery: record 9 is rejected, because this validator rejects one "
+					    "record in every 3");
 	fb_chain_unref(chain);
 }
 

@@ -161,7 +161,7 @@ static void test_bad_lists_of_schemas(void **state)
 	assert_non_null(getcwd(cwd, sizeof cwd));
 	snprintf(text, sizeof text, "1 = %s/" SCHEMAS "order.avsc\n1=%s/" SCHEMAS "registry/3.json\n", cwd, cwd);
 	assert_list(text, " defines the schema id 1 twice");
-	assert_list("# nothing\n\n", " has no schema");
+	assert_list("# nothing\n\n", " contains no schema");
 	assert_list("1\n", "a line 'ID = FILE' is expected, not '1'");
 	assert_list("one = x.avsc\n", "a line 'ID = FILE' is expected, not 'one'");
 	assert_list("1 = x.xsd\n", "x.xsd: the file name must end with .avsc, .json, .proto or .desc");

@@ -41,7 +41,7 @@ static void test_bad_lists(void **state)
 	assert_refused("AllowAll", (struct setting[]){{"record.validator.AllowAll.topics", "a,,b"}, {0}}, KT_EUSAGE,
 		       "record.validator.AllowAll.topics has an empty entry");
 	assert_refused("Failing", (struct setting[]){{"record.validator.Failing.create", "true"}, {0}}, KT_EPLUGIN,
-		       "validator Failing: the validator deliberately fails as configured");
+		       "validator Failing: the validator failed deliberately, to emulate a broken validator");
 }
 
 static void test_first_error_wins_in_list_order(void **state)
@@ -124,7 +124,8 @@ static void test_failing_validator_refuses_and_is_logged_once(void **state)
 			assert_int_equal(fixture.lines, 1);
 			assert_int_equal(fixture.last_level, KASSAY_ERROR);
 			assert_string_equal(fixture.last,
-				"Failing failed (failure 1): the validator deliberately fails as configured");
+				"Failing failed (failure 1): the validator failed deliberately, to emulate a broken "
+				"validator");
 		}
 	}
 	fb_chain_stats(chain, 0, &stats);
