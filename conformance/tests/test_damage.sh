@@ -119,7 +119,7 @@ mv "$dir/other" "$(file "$plain" 68 log)"
 verdict 'swapped segments' 'consumers will silently skip offsets 37 to 67$'
 repaired
 
-for lost in '0 without offsets 0 to 36' '37 skip offsets 37 to 67' '103 lose offsets 103 to 124'; do
+for lost in '0 cannot read offsets 0 to 36' '37 skip offsets 37 to 67' '103 lose offsets 103 to 124'; do
 	fresh
 	rm "$(file "$plain" "${lost%% *}" '')"*
 	verdict "segment ${lost%% *} is removed" "${lost#* }"
@@ -242,6 +242,16 @@ repaired
 fresh
 zero "$metadata/00000000000000000220-0000000002.checkpoint" 1000 512
 verdict 'a damaged metadata snapshot' 'Kafka will not start'
+repaired
+old=$metadata/00000000000000000062-0000000001.checkpoint new=$metadata/00000000000000000220-0000000002.checkpoint
+fresh
+mv "$old" "$dir/old" && mv "$new" "$old" && mv "$dir/old" "$new"
+verdict 'swapped metadata snapshots' 'Kafka will (not start|load outdated cluster metadata)'
+says 'gives offset 62, but its contents are from another offset'
+repaired
+fresh
+cp "$new" "${new/220/222}"
+verdict 'a metadata snapshot under a later offset of its epoch' 'outdated cluster metadata, .* before offset 222$'
 repaired
 
 fresh

@@ -15,10 +15,12 @@ struct replay {
 	struct kw_broker *broker;
 	struct kw_partition *log;
 	char snapshot[PATH_MAX];
-	int64_t fallback; /* the end offset of the snapshot before it, or 0 */
-	json_t *names;	  /* of the topics, by id */
-	json_t *epochs;	  /* of the registered brokers, by id */
-	bool is_unsure;	  /* a record could not be decoded, perhaps because it is from a later release */
+	bool is_misnamed; /* the snapshot holds the state of another offset */
+	int64_t fallback; /* the end offset of the last rightly named snapshot before it, or 0 */
+	bool is_log_intact;
+	json_t *names;	/* of the topics, by id */
+	json_t *epochs; /* of the registered brokers, by id */
+	bool is_unsure; /* a record could not be decoded, perhaps because it is from a later release */
 	int64_t failed_at;
 	const char *failure;
 	int control_type; /* of the last batch; -1 for data */
@@ -144,6 +146,64 @@ static void replay_batch(void *arg, struct kw_reader *reader, const struct kw_st
 
 /* ---- the snapshot ---- */
 
+static int read_header_time(void *arg, int32_t index, const struct kw_item *item)
+{
+	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
+	int type, version;
+	void *header;
+
+	(void)index;
+	if (kw_control_read_key(item->key, NULL, &type, NULL) == 0 && type == KW_CONTROL_SNAPSHOT_HEADER &&
+	    kw_control_read_value(type, item->value, &arena, &version, &header, NULL) == 0)
+		*(int64_t *)arg = ((struct kw_SnapshotHeaderRecord *)header)->lastContainedLogTimestamp;
+	kw_arena_fini(&arena);
+	return 1;
+}
+
+/* The timestamp of the intact batch that ends at an offset, or -1. */
+static int64_t log_time_at(struct kw_partition *log, int64_t offset)
+{
+	struct kw_stored batch;
+
+	KW_FOR_SEGMENTS (segment, log) {
+		struct kw_reader *reader;
+
+		if (segment->removed || segment->base > offset || kw_segment_limit(log, segment) <= offset)
+			continue;
+		reader = kw_segment_reader(log, segment);
+		for (size_t at = 0; kw_reader_frame(reader, at, &batch) == KW_FRAMED; at += batch.size)
+			if (batch.last == offset && kw_reader_crc_matches(reader, &batch))
+				return batch.max_timestamp;
+	}
+	return -1;
+}
+
+/* Kafka takes a snapshot's offset and epoch from its name alone. The snapshot's header batch has the true epoch, and
+ * the timestamp of the last log batch that the snapshot includes. */
+static bool is_misnamed(const struct replay *replay, const char *path, int64_t end, int64_t epoch)
+{
+	struct kw_partition *log = replay->log;
+	int64_t header_time = -1, log_time = replay->is_log_intact ? log_time_at(log, end - 1) : -1;
+	struct kw_stored header = {0};
+	struct kw_reader reader;
+
+	if (kw_reader_open(&reader, path, log->err) == 0 && kw_reader_frame(&reader, 0, &header) == KW_FRAMED &&
+	    kw_reader_crc_matches(&reader, &header))
+		kw_reader_walk(&reader, &header, read_header_time, &header_time);
+	kw_reader_close(&reader);
+	if (end == 0 || header_time < 0)
+		return false;
+	return log_time > 0 && header_time > 0 ? header_time != log_time : header.leader_epoch != epoch;
+}
+
+static void report_misnamed(const struct replay *replay, enum kw_remedy remedy)
+{
+	kw_report_finding(&replay->log->report, remedy, replay->snapshot,
+			  "the name of this metadata snapshot gives offset %" PRId64
+			  ", but its contents are from another offset",
+			  replay->broker->snapshot);
+}
+
 static int find_snapshot(void *arg, const char *path)
 {
 	struct replay *replay = arg;
@@ -152,8 +212,13 @@ static int find_snapshot(void *arg, const char *path)
 	if (strspn(name, "0123456789") == OFFSET_DIGITS && name[OFFSET_DIGITS] == '-' &&
 	    strspn(name + OFFSET_DIGITS + 1, "0123456789") == EPOCH_DIGITS &&
 	    strcmp(name + OFFSET_DIGITS + 1 + EPOCH_DIGITS, ".checkpoint") == 0) {
-		replay->fallback = replay->broker->snapshot;
+		if (replay->is_misnamed)
+			report_misnamed(replay, KW_REMEDY_REMOVE);
+		else
+			replay->fallback = replay->broker->snapshot;
 		replay->broker->snapshot = strtoll(name, NULL, 10);
+		replay->is_misnamed = is_misnamed(replay, path, replay->broker->snapshot,
+						  strtoll(name + OFFSET_DIGITS + 1, NULL, 10));
 		snprintf(replay->snapshot, sizeof replay->snapshot, "%s", path);
 	}
 	return 0;
@@ -186,6 +251,12 @@ static void replay_snapshot(struct replay *replay)
 		else if (!scan.ndamage ||
 			 (scan.damage->kind != KW_DAMAGE_ORDER && scan.damage->kind != KW_DAMAGE_OFFSET))
 			kw_report_no_start(report, "it cannot read the latest metadata snapshot");
+	} else if (replay->is_misnamed) {
+		report_misnamed(replay, snapshot_remedy(replay));
+		kw_report_consequence(
+			report, KW_EFFECT_LOST, -1, -1,
+			"Kafka will load outdated cluster metadata, without some changes before offset %" PRId64,
+			replay->broker->snapshot);
 	}
 	kw_scan_fini(&scan);
 	kw_reader_close(&reader);
@@ -271,6 +342,7 @@ void kw_replay_metadata(struct kw_broker *broker)
 	struct kw_partition *log = broker->metadata;
 	struct replay replay = {.broker = broker, .log = log, .names = json_object(), .epochs = json_object()};
 
+	replay.is_log_intact = !log->report.nfindings;
 	check_quorum_state(broker);
 	kw_dir_each(log->dir, find_snapshot, &replay, log->err);
 	if (log->start > broker->snapshot && broker->shutdown != KW_SHUTDOWN_UNKNOWN) {
