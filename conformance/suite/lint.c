@@ -299,8 +299,8 @@ static void check_drawn_actors(struct lint *lint)
 	json_object_foreach(runs, path, value)
 		if (json_is_false(value))
 			find_at(lint, path,
-				"the step is always skipped, because no step starts its actor (the simulated client "
-				"named in \"as\")");
+				"the step is always skipped: no step starts its producer, or joins the group "
+				"member that it names");
 	json_decref(runs);
 }
 

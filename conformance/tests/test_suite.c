@@ -124,8 +124,8 @@ static void lint_finds_a_misspelt_actor_in_a_drawn_step(void **state)
 	(void)state;
 	assert_int_equal(json_array_set_new(restart, 0, json_string("y")), 0);
 	assert_int_equal(cf_lint(&suite, keep_finding, text), 1);
-	assert_string_equal(text, "the step is always skipped, because no step starts its actor (the simulated "
-				  "client named in \"as\")");
+	assert_string_equal(text, "the step is always skipped: no step starts its producer, or joins the group "
+				  "member that it names");
 	json_array_set_new(restart, 0, json_string("z"));
 }
 
