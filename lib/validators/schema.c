@@ -217,8 +217,8 @@ struct payload_check {
 
 const struct kassay_option kv_payload_schema_options[] = {
 	{"schemas", "",
-	 "where to read schemas from: a directory of files named ID.avsc, ID.proto or ID.json; an index file with "
-	 "lines of the form ID = FILE; or an incident file"},
+	 "the source of the schemas: a directory of files named ID.avsc, ID.proto or ID.json; an index file with "
+	 "lines of the form ID = FILE; or an incident file, as saved by conformance scan"},
 	{"registry", "",
 	 "the URL of a schema registry, in which to look up schema ids that the option 'schemas' does "
 	 "not define"},

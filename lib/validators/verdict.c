@@ -161,7 +161,8 @@ int kv_reject_every(void *instance, const struct kassay_record *record, struct k
 
 const struct kassay_option kv_failing_options[] = {
 	{"n", "1", "fail on every nth record, and accept the others"},
-	{"create", "false", "true: fail at creation, so that the validator configuration is rejected"},
+	{"create", "false",
+	 "true: fail when the validator is created, so that the broker rejects the validator configuration"},
 	{0},
 };
 
