@@ -22,8 +22,8 @@ void *fb_group_alloc_with(struct fb_group_memory *memory, size_t size, size_t ov
 	header = size <= memory->limit - memory->used ? calloc(1, size - overhead) : NULL;
 	if (!header) {
 		fb_log_repeated(KASSAY_ERROR,
-				"the group coordinator is out of memory; its limit, "
-				"kit.groups.max.bytes, is %zu",
+				"the group coordinator is out of memory; its limit is %zu bytes, set by the broker "
+				"config kit.groups.max.bytes",
 				memory->limit);
 		return NULL;
 	}

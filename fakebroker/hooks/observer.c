@@ -457,7 +457,8 @@ int fb_observer_close(struct fb_observer *observer, int64_t timeout_ms, struct k
 			continue;
 		rc = kt_fail(err, KT_ETIMEOUT, "observer %s did not close within %lld ms", host->name,
 			     (long long)timeout_ms);
-		fb_hook_log(&host->env, KASSAY_ERROR, "observer %s did not close within %lld ms and is abandoned",
+		fb_hook_log(&host->env, KASSAY_ERROR,
+			    "observer %s did not close within %lld ms; the broker no longer waits for it",
 			    host->name, (long long)timeout_ms);
 	}
 	return rc;

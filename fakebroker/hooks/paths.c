@@ -197,7 +197,8 @@ static int check_url(enum fb_trust trust, struct kw_str name, struct kw_str url,
 		if (g->uses == REQUEST && kw_str_is(url, g->path))
 			return 0;
 	return kt_fail(err, KT_EFILE,
-		       "%.*s: this client may use only a schema registry that was configured when fakebroker started",
+		       "%.*s: this client may not set a new schema registry URL; use a URL that was configured when "
+		       "fakebroker started",
 		       name.n, name.s);
 }
 

@@ -77,7 +77,9 @@ static int check_class(enum fb_hook_kind kind, const char *file, const union fb_
 			       class->head.struct_size, kinds[kind].class_size);
 	/* The name becomes part of configs, of JSON and of metrics. */
 	if (!class->head.name || !*class->head.name || class->head.name[strspn(class->head.name, name_chars)])
-		return kt_fail(err, KT_EPLUGIN, "plugin %s: a class has a missing or invalid name", file);
+		return kt_fail(err, KT_EPLUGIN,
+			       "plugin %s: a class has a missing or invalid name; a name consists of letters, digits, "
+			       "'_', '.' and '-'", file);
 	if (kind == FB_HOOK_VALIDATOR ? !class->validator.validate : !class->observer.record)
 		return kt_fail(err, KT_EPLUGIN, "plugin %s: class %s has no function %s", file, class->head.name,
 			       kind == FB_HOOK_VALIDATOR ? "validate" : "record");
@@ -99,7 +101,8 @@ static int check_table(enum fb_hook_kind kind, const char *file, const union tab
 						file, k->symbol,
 			       table->head.struct_size, k->table_size);
 	if (kind == FB_HOOK_VALIDATOR ? !table->validator.classes : !table->observer.classes)
-		return kt_fail(err, KT_EPLUGIN, "plugin %s: %s has no list of classes", file, k->symbol);
+		return kt_fail(err, KT_EPLUGIN,
+			       "plugin %s: the member 'classes' of the exported struct %s is NULL", file, k->symbol);
 	for (i = 0; rc == 0 && class_at(kind, table, i); i++)
 		rc = check_class(kind, file, class_at(kind, table, i), err);
 	return rc;

@@ -509,8 +509,8 @@ static int give_up(struct fb_chain *chain, struct fb_batch_place *place, size_t 
 	place->late = true;
 	if (retired == FB_MOST_RETIRED)
 		fb_hook_log(&link->host.env, KASSAY_ERROR,
-			    "validator %s timed out %d times, so every further record is treated as a validator "
-			    "failure",
+			    "validator %s timed out %d times and is no longer called; every further record that needs "
+			    "this validator fails validation",
 			    class_of(link)->name, retired);
 	return fail_at(chain, i, "the validator timed out", out);
 }

@@ -362,7 +362,7 @@ static int place_entry(const struct kw_entry *entry, bool whole, bool keep_offse
 
 	if (entry->size > INT32_MAX)
 		return kw_fail_at(err, KT_ELIMIT, entry->at,
-				  "the data at this position exceeds the 2 GiB limit of a records field");
+				  "the batch or message is larger than 2 GiB, the limit of a Fetch response");
 	if (whole && !is_batch(entry) && !keep_offsets)
 		return kw_fail_at(err, KT_ERANGE, entry->at,
 			"legacy messages (magic %d) can be appended only with \"keepOffsets\": true", entry->magic);

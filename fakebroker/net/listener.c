@@ -63,7 +63,8 @@ static void warn_of_limit(struct fb_server *server, const char *cause)
 		return;
 	server->warned_of_limit = true;
 	getrlimit(RLIMIT_NOFILE, &files);
-	snprintf(text, sizeof text, "cannot accept a connection: %s (%d of at most %d are open; ulimit -n is %llu)",
+	snprintf(text, sizeof text,
+		 "cannot accept a connection: %s (%d connections are open, the limit is %d, and ulimit -n is %llu)",
 		 cause, atomic_load(&server->connections), server->opts.max_connections,
 		 (unsigned long long)files.rlim_cur);
 	server->ops.warn(server->ops.arg, text);
@@ -244,7 +245,8 @@ static void lost_port(const struct fb_listener *listener)
 	char text[200];
 
 	snprintf(text, sizeof text,
-		 "cannot reserve port %d of a stopped broker: %s", port_of(listener), strerror(errno));
+		 "cannot reserve port %d of a stopped broker: %s; another process may take the port before the broker "
+		 "restarts", port_of(listener), strerror(errno));
 	if (ops->warn)
 		ops->warn(ops->arg, text);
 }
@@ -311,8 +313,9 @@ static bool all_swept(const struct fb_server *server)
 
 static int held_up(struct kt_err *err)
 {
-	return kt_fail(err, KT_ETIMEOUT, "a request is blocking a broker thread; that thread's connections stay open "
-					 "until the request finishes");
+	return kt_fail(err, KT_ETIMEOUT,
+		       "a broker has not finished stopping, because a request is still blocking a broker thread; "
+		       "retry when that request finishes");
 }
 
 void fb_server_close_soon(struct fb_server *server, const void *tag)

@@ -51,7 +51,10 @@ static struct fb_upstream *add_broker(struct fb_proxy *proxy, int32_t id, struct
 	struct kt_err why = {0};
 
 	if (proxy->nupstreams == FB_MAX_NODES) {
-		kt_fail(err, KT_ELIMIT, "broker %d: the proxy supports at most %d broker ids", id, FB_MAX_NODES - 1);
+		kt_fail(err, KT_ELIMIT,
+			"cannot forward to broker %d: the proxy has already seen %d different broker ids, which is "
+			"its limit",
+			id, FB_MAX_NODES - 1);
 		return NULL;
 	}
 	pthread_rwlock_wrlock(&cluster->lock);

@@ -89,7 +89,9 @@ static int fetch_metadata(struct fb_proxy *proxy, struct kw_arena *arena, void *
 		rc = kc_call(conn, KW_API_Metadata, kc_version(conn, KW_API_Metadata, -1), &no_topics, deadline, arena,
 			     metadata, err);
 		if (rc && !proxy->login.sasl && kc_fate(conn) != KC_OPEN) {
-			fb_log_line(KASSAY_INFO, "the upstream cluster requires SASL; clients must authenticate");
+			fb_log_line(KASSAY_INFO,
+				    "the upstream cluster requires SASL; clients must authenticate with their own "
+				    "credentials, which the proxy forwards");
 			proxy->clients_need_sasl = true;
 			*metadata = NULL;
 			rc = 0;
@@ -132,7 +134,9 @@ int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 	else
 		rc = check_passthrough(bootstrap->node, err);
 	if (rc == 0 && proxy->opts.audit && !fb_topics_have_validators(proxy->cluster, &arena))
-		fb_log_line(KASSAY_WARN, "--audit has no effect until record.validator.classes is set");
+		fb_log_line(KASSAY_WARN,
+			    "--audit has no effect until record.validator.classes is set, because there is no record "
+			    "validator to run");
 	proxy->started = true;
 	kw_arena_fini(&arena);
 	return rc;

@@ -131,6 +131,6 @@ enum fb_outcome fb_sasl_gate(struct fb_request *req, const char **why)
 		return key == SASL_AUTHENTICATE ? FB_REPLY : refuse(req);
 	if (key == SASL_HANDSHAKE || (key == API_VERSIONS && state == FB_AUTH_FIRST))
 		return FB_REPLY;
-	*why = "the request arrived before authentication";
+	*why = "the request arrived before authentication; this listener requires SASL";
 	return FB_CLOSE;
 }

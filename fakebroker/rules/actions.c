@@ -96,8 +96,8 @@ static void read_ack(const struct member *m, struct fb_action *out)
 			return;
 	if (needs_api(m))
 		kt_obj_fail(m->obj, m->name, KT_EUSAGE,
-			    "cannot be used with %s: a successful response would need "
-			    "data that only applying the request produces",
+			    "cannot be used with %s: the broker cannot build a successful response without applying "
+			    "the request",
 			    kw_api_name(m->rule->api));
 }
 

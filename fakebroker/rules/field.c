@@ -135,8 +135,8 @@ static int read_field(struct fb_field *f, struct kt_obj *obj, const char *path, 
 	type = last_field(f)->type;
 	if (msg->kind == KW_REQUEST && (type == KW_STRUCT || type == KW_RECORDS))
 		return kt_fail(err, KT_ETYPE,
-			       "is a structure or record set and cannot be compared; name a field "
-			       "inside it, or use \"record\"");
+			       "is a structure or record set and cannot be compared; name a field inside it, or use "
+			       "match.record to match records");
 	if (msg->kind != KW_REQUEST || type < KW_INT8 || type > KW_INT64 || !json_is_object(value))
 		return decode_value(f, msg, version, value, arena, err);
 	read_range(f, obj, path);

@@ -156,7 +156,8 @@ static void read_expect(struct kt_obj *expect, struct fb_rule *rule)
 	if (kt_obj_done(expect) < 0)
 		return;
 	if (hits && at_least && rule->expect_at_least > rule->expect_hits)
-		kt_obj_fail(expect, "atLeast", KT_ERANGE, "the maximum of %lld hits is below the minimum of %lld",
+		kt_obj_fail(expect, "atLeast", KT_ERANGE,
+			    "can never be met: \"hits\" is %lld, which is less than \"atLeast\" (%lld)",
 			    (long long)rule->expect_hits, (long long)rule->expect_at_least);
 	else if (rule->expect_hits > most || rule->expect_at_least > most)
 		kt_obj_fail(expect, rule->expect_hits > most ? "hits" : "atLeast", KT_ERANGE,

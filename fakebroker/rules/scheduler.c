@@ -189,7 +189,7 @@ uint64_t fb_scheduler_submit(struct fb_scheduler *s, json_t *events)
 		if (json_array_size(s->queue) < QUEUE_MAX && json_array_append(s->queue, events) == 0)
 			ticket = ++s->submitted;
 		else
-			note_failure(s, "too many events are queued");
+			note_failure(s, "the event was dropped, because too many events are already waiting to run");
 	}
 	pthread_cond_signal(&s->changed);
 	pthread_mutex_unlock(&s->lock);

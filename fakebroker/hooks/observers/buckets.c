@@ -137,8 +137,9 @@ static void drop(struct fb_buckets *buckets, struct fb_bucket *bucket)
 	if (buckets->dropping)
 		return;
 	buckets->dropping = true;
-	snprintf(line, sizeof line, "rows are lost: writing to the output file is blocked, and %zu time buckets are "
-				    "already queued",
+	snprintf(line, sizeof line,
+		 "rows are lost: writing to the output file is blocked, and the rows of %zu time intervals are "
+		 "already waiting to be written",
 		 buckets->waiting);
 	buckets->host->log(buckets->host, KASSAY_ERROR, line);
 }

@@ -24,8 +24,9 @@ struct failing {
 
 const struct kassay_option fb_failing_observer_options[] = {
 	{"n", "1", "make the observer fail on every nth request"},
-	{"produce", "false", "true: also fail in observe_produce, the call before each Produce append"},
-	{"create", "false", "true: fail at creation, so that NoOpObserver is used instead"},
+	{"produce", "false",
+	 "true: also fail in observe_produce(), which the broker calls before it appends produced records"},
+	{"create", "false", "true: fail when the observer is created, so that the broker falls back to NoOpObserver"},
 	{0},
 };
 
@@ -88,7 +89,7 @@ struct slow {
 
 const struct kassay_option fb_slow_observer_options[] = {
 	{"us", "0", "delay of each request, in microseconds"},
-	{"produce.us", "0", "delay of each Produce request before its append (observe_produce), in microseconds"},
+	{"produce.us", "0", "delay of each Produce request before its records are appended, in microseconds"},
 	{"busy", "false", "true: busy-wait instead of sleeping; needed for delays below about 50 microseconds"},
 	{"close.us", "0", "delay of the observer's close(), in microseconds, regardless of the close timeout"},
 	{0},

@@ -407,7 +407,8 @@ static void expectations_can_be_met(void **state)
 	static const struct {
 		const char *match, *expect, *error;
 	} rows[] = {
-		{"{}", "{'hits': 1, 'atLeast': 2}", ".atLeast: the maximum of 1 hits is below the minimum of 2"},
+		{"{}", "{'hits': 1, 'atLeast': 2}",
+		 ".atLeast: can never be met: \"hits\" is 1, which is less than \"atLeast\" (2)"},
 		{"{'times': 2}", "{'hits': 3}",
 		 ".hits: can never be met: the rule's \"match\" limits it to at most 2 hits"},
 		{"{'times': 2}", "{'atLeast': 3}",
