@@ -146,5 +146,6 @@ int kc_control_verify(const char *url, const char *cluster_id, struct kt_err *er
 
 	json_decref(json);
 	free(body);
-	return same ? 0 : kt_fail(err, KT_EABSENT, "%s is not the control API of this cluster", url);
+	return same ? 0 : kt_fail(err, KT_EABSENT, "%s is not the control API of this cluster: it reports a different "
+						   "cluster id, or no cluster id", url);
 }

@@ -89,7 +89,8 @@ static enum kp_verdict check_subject(const struct kp_catalog *catalog, const cha
 	if (verdict == KP_INVALID)
 		return conclude(result, verdict, "the %s has %s, which %s", kp_part_name(part), schema, why);
 	return conclude(result, verdict,
-			"cannot look up the subject of the %s's %s: %s; subject.strategy=none skips this check",
+			"cannot look up the subject of the %s's %s: %s; the validator option subject.strategy=none "
+			"skips this check",
 			kp_part_name(part), schema, why);
 }
 
@@ -187,11 +188,13 @@ static enum kp_verdict reject_payload(const struct kp_part *part, const struct k
 	if (result->payload_at == 0 && has_prefix(part))
 		hint = result->tagged ? "; the data appears to begin with a schema id, but the schema id in the "
 					"record header takes precedence"
-				      : "; the data appears to begin with a schema id, but no id is expected";
+				      : "; the data appears to begin with a schema id, but the validator is configured "
+					"for data without an id";
 	else if (result->type.schema->avro && strstr(fault->text, "logical type"))
-		hint = "; avro.logical.types=false turns this check off";
+		hint = "; the validator option avro.logical.types=false turns this check off";
 	else if (ends_with_window(part, fault, result))
-		hint = "; if Kafka Streams has appended a window to the key, set part=value to validate only the value";
+		hint = "; if Kafka Streams has appended a window to the key, set the validator option part=value to "
+		       "validate only the value";
 	return conclude(result, KP_INVALID, "the %s does not match %s: %s%s", kp_part_name(part),
 			describe_schema(result, schema, sizeof schema),
 			kp_fault_line(fault, result->payload_at, line, sizeof line), hint);
