@@ -120,9 +120,12 @@ static const struct kt_opt options[] = {
 	       "JSON file that describes the requests, the baseline (A) and the change (B); without a request rate, "
 	       "the requests are sent in short pipelined bursts (see --quads)"),
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
-		  "the kind of plugin that the scenario's baseline (A) and change (B) name: observer or validator"),
-	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "instead of sending at a fixed rate, send N groups of four "
-							   "short pipelined request bursts, in the order A, B, B, A"),
+		  "whether the plugins named in the scenario file are request observers or record validators: observer "
+		  "or validator"),
+	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "instead of sending at a fixed rate, send short bursts of "
+							   "pipelined requests that alternate between the baseline (A) "
+							   "and the change (B); N is the number of comparisons, each "
+							   "of four bursts"),
 	KT_GROUP("Access"),
 	LG_OPT_COMMAND_CONFIG(&given.command_config),
 	KT_STR(0, "control", "URL", &given.control,
@@ -327,7 +330,7 @@ static int find_target(struct lg_cost_spec *spec, struct lg_cost_target *target,
 		return 0;
 	if (spec->a.mode || spec->a.options || spec->b.mode || spec->b.options || spec->ndoses > 0 || given.quads)
 		return kt_fail(err, KT_EUSAGE, "an observer's mode and options, --quads and \"doses\" work only on a "
-			       "fakebroker; configure a Java observer with kafka.sh --set");
+			       "fakebroker; on Kafka, set an observer's options in the broker's properties");
 	if (spec->rate == 0)   /* a switch on Kafka takes too long for short blocks */
 		spec->rate = DEFAULT_RATE;
 	return 0;

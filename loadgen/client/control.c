@@ -30,7 +30,9 @@ int lg_control_find(const char *bootstrap, const struct kc_login *login, struct 
 	}
 	*url = lg_config_value(&configs, CONTROL_URL);
 	if (!*url || !**url)
-		kt_fail(err, KT_EVERSION, "the broker has no control API: DescribeConfigs does not list " CONTROL_URL);
+		kt_fail(err, KT_EVERSION,
+			"the broker does not offer fakebroker's HTTP control API: its "
+			"DescribeConfigs response does not list " CONTROL_URL);
 	else
 		kc_control_verify(*url, kc_cluster_id(cluster), err);
 	kc_cluster_free(cluster);

@@ -89,8 +89,8 @@ static int announce(const struct lg_plan *plan, const struct limits *limits, boo
 			       "the connection settings work with the wire engine (loadgen's built-in client), but %s",
 			       why);
 	if (replaced)
-		fprintf(stderr, "loadgen: using the wire engine%s, because %s\n",
-			plan->properties.n > 0 ? ", without librdkafka's properties" : "", why);
+		fprintf(stderr, "loadgen: using the wire engine (loadgen's built-in client)%s, because %s\n",
+			plan->properties.n > 0 ? " and ignoring the librdkafka properties" : "", why);
 	else if (limits->session > 0)
 		fprintf(stderr, "loadgen: warning: %s; requests in flight will fail when a session expires\n", why);
 	return 0;

@@ -246,8 +246,8 @@ int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err)
 		lg_blocks_put(blocks, ++blocks->correlation);
 	if (blocks->out.failed)
 		return kw_buf_fail(&blocks->out, err,
-				   "a block of pipelined requests is too large; lower the record size, or \"block\" "
-				   "(requests per block) in the scenario");
+				   "a burst of pipelined requests is too large to send; lower the record size, or "
+				   "\"block\" (requests per burst) in the scenario file");
 	broken = kc_log_in(blocks->conn, soon(), err) ||
 		 kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err);
 	for (int i = 0; i < n && !broken; i++) {

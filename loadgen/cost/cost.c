@@ -67,8 +67,8 @@ static int measure_quad(struct pair *pair, int a, int b, struct lg_quad *cpu, st
 			return 0;
 		if (++pair->cost->repeated > pair->ruler->spec->quads + REPEATS) {
 			kt_fail(err, KT_ETIMEOUT,
-				"the broker's CPU time did not advance during a block of requests: raise \"block\" "
-				"(requests per block) in the scenario");
+				"the broker's CPU time did not advance during a burst of requests, so the burst is too "
+				"short to measure: raise \"block\" (requests per burst) in the scenario file");
 			return give_up(pair->cost, err);
 		}
 	}
@@ -113,7 +113,8 @@ static int measure_all(struct pair *pair, const struct quads *quads, size_t n, s
 		if (lg_stopped()) {
 			*err = (struct kt_err){0};
 			kt_fail(err, KT_ETIMEOUT,
-				"the measurement was stopped after %zu of %zu quads (groups of four request blocks)",
+				"the measurement was stopped after %zu of %zu comparisons of the baseline (A) with the "
+				"change (B)",
 				i > warm_up ? i - warm_up : 0, n);
 			return give_up(pair->cost, err);
 		}
@@ -208,7 +209,7 @@ static void judge_line(struct lg_cost *cost)
 	if (cost->line.slope > 1 - tenth && cost->line.slope < 1 + tenth && cost->line.worst < tenth)
 		return;
 	cost->verdict = LG_COST_FAIL;
-	cost->why = "the measured overhead differs from the delay that SlowObserver added";
+	cost->why = "the measured overhead differs from the known delay that the test plugin SlowObserver added";
 }
 
 /* ---- the whole ---- */
@@ -224,7 +225,7 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 						   ruler->spec->rate > 0 ? "and consumer groups" : "consumer groups and memory"));
 	else
 		json_array_append_new(cost->notes, json_string("this measurement does not cover new connections, new "
-			"client ids, or APIs that are not in the table, such as the transaction APIs"));
+			"client ids, or APIs that the workload does not use, such as the transaction APIs"));
 	if (ruler->spec->rate > 0 && !cost->memory.readings)
 		json_array_append_new(cost->notes, json_string(
 			"memory was not measured: the broker does not report its heap size"));

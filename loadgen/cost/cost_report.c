@@ -153,7 +153,7 @@ static void print_requests(const struct lg_cost_spec *spec, FILE *out)
 	if (spec->rate > 0)
 		fprintf(out, "%g requests/s, connections %d, %d rounds", spec->rate, spec->connections, spec->rounds);
 	else
-		fprintf(out, "%d requests per block, %d quads (groups of four blocks)",
+		fprintf(out, "bursts of %d requests that alternate between A and B, %d comparisons (--quads)",
 			spec->requests.block, spec->quads);
 	fprintf(out, ", seed %lld\n", (long long)spec->seed);
 }

@@ -152,8 +152,9 @@ json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err)
 
 	if (!status)
 		kt_fail(err, KT_EABSENT,
-			"broker %s is neither a fakebroker nor Kafka with the agent (kafka.sh start --agent), so "
-			"loadgen cannot switch its observer; start two brokers and compare them with --a and --b",
+			"broker %s is neither a fakebroker nor Kafka with kassay's Java agent (kafka.sh start "
+			"--agent), so loadgen cannot switch its observer; start two brokers and compare them "
+			"with --a and --b",
 			switcher->broker);
 	return status;
 }

@@ -42,14 +42,18 @@ int lg_cost_claim(const char *control, const struct lg_process *process, int *fd
 
 	*fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (*fd < 0)
-		return kt_fail(err, KT_ESYS, "cannot create the socket that guards against concurrent measurements: %s",
+		return kt_fail(err, KT_ESYS,
+			       "cannot check whether another `loadgen cost` is measuring this broker: "
+			       "creating the lock socket failed: %s",
 			       strerror(errno));
 	if (bind(*fd, (struct sockaddr *)&name, (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + used)) == 0)
 		return 0;
 	if (errno == EADDRINUSE)
 		kt_fail(err, KT_EPEER, "another `loadgen cost` is already measuring the broker at %s", control);
 	else
-		kt_fail(err, KT_ESYS, "cannot bind the socket that guards against concurrent measurements: %s",
+		kt_fail(err, KT_ESYS,
+			"cannot check whether another `loadgen cost` is measuring this broker: binding "
+			"the lock socket failed: %s",
 			strerror(errno));
 	close(*fd);
 	*fd = -1;

@@ -151,8 +151,8 @@ static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *s
 		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "the active observer is \"%s\" instead of "
 							      "\"%s\"", has, given);
 	if (state->queued != ruler->now.queued)
-		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "\"%s\" is %s instead of %s", has, mode_of(state),
-			       mode_of(&ruler->now));
+		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "\"%s\" is in %s mode instead of %s", has,
+			       mode_of(state), mode_of(&ruler->now));
 	if (!state->queued && state->seen - ruler->now.seen < due)
 		return kt_fail(err, KT_EPEER, LG_INTERFERENCE "\"%s\" saw only %lld of %lld requests", has,
 			       (long long)MAX(state->seen - ruler->now.seen, 0), (long long)due);
@@ -175,8 +175,9 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 	dropped = state.dropped - ruler->now.dropped;
 	if (dropped > 0 && !window->may_drop && (window->rate > 0 || window->seconds == 0))
 		return kt_fail(err, KT_EPEER, "the queue of observer \"%s\" overflowed and dropped %lld requests: "
-			       "lower %s, or raise observer.queue.entries", state.classes, (long long)dropped,
-			       window->rate > 0 ? "--rate" : "\"block\" (requests per block) in the scenario");
+			       "lower %s, or raise the broker config observer.queue.entries", state.classes,
+			       (long long)dropped,
+			       window->rate > 0 ? "--rate" : "\"block\" (requests per burst) in the scenario file");
 	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->requests;
 	ruler->dropped += *done ? dropped : 0;
 	return 0;

@@ -127,7 +127,8 @@ static bool advance(struct scanner *scanner, struct kt_err *why)
 		return false;
 	}
 	if (fetching && scanner->scan->cursor.position == before)
-		kt_fail(why, KT_ETIMEOUT, "Fetch returns no records, although the end offset has not been reached%s",
+		kt_fail(why, KT_ETIMEOUT,
+			"the Fetch response has no records, although the end offset has not been reached%s",
 			scanner->scan->committed ? "; a transaction may be open" : "");
 	return !was_located || scanner->scan->cursor.position > before;
 }

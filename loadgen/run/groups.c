@@ -44,7 +44,9 @@ int lg_groups_prepare(struct lg_run *run, int phase, const struct lg_range *befo
 		if (spec->members == 0)
 			continue;
 		if (!run->plan->verify)
-			return kt_fail(err, KT_EUSAGE, "the %s of phase %s needs verification, which is turned off",
+			return kt_fail(err, KT_EUSAGE,
+				       "the %s of phase %s needs verification, which is turned off; "
+				       "remove --no-verify, or remove \"verify\": false from the scenario file",
 				       lg_group_role_names[role], at->load.phase->name);
 		if (role != LG_COPY || check_target(run->plan, spec->to, err) == 0)
 			lg_consumer_group_new(&at->load, (enum lg_group_role)role, before, &at->groups[role], err);

@@ -252,8 +252,8 @@ static void add_verdict(json_t *merged, const json_t *result, size_t worker)
 			json_array_append_new(json_object_get(merged, "findings"),
 					      json_sprintf("worker %zu: %s", worker, json_string_value(finding)));
 	if (!*doubt && read_too_early(merged, result))
-		doubt = "the final verification began before the scenario's last step ended; set \"verifyAt\" in the "
-			"scenario";
+		doubt = "the final verification began before the scenario's last step ended; delay the verification "
+			"with \"verifyAt\" in the scenario file";
 	if (*doubt && !*lg_string(merged, "doubt"))
 		json_object_set_new(merged, "doubt", json_sprintf("worker %zu: %s", worker, doubt));
 }

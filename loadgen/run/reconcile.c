@@ -335,7 +335,7 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 	}
 	if (reconciliation->folded)
 		fprintf(out, "\ninconclusive: AuditObserver reached its topic limit and counted the remaining topics "
-			"together as (other); raise observer.AuditObserver.limit\n");
+			"together as (other); raise the broker config observer.AuditObserver.limit\n");
 	else
 		fprintf(out, "\n%s\n", reconciliation->same ? "ok" : "the record counts differ");
 }

@@ -86,8 +86,8 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 			 partition);
 	if (log->stray > 0)
 		add_line(lines,
-			 "%s-%d: %" PRId64 " record%s corrupt: marked as written by a phase of this run that does not "
-			 "produce to this partition",
+			 "%s-%d: %" PRId64 " record%s corrupt: found in this partition, but labelled with a load phase "
+			 "that does not produce to it",
 			 log->topic, partition, log->stray, plural(log->stray));
 }
 

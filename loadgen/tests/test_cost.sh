@@ -26,7 +26,7 @@ curl -s "$control/metrics" >"$dir/log"
 says '^kassay_observer_exchanges_total\{.*TrafficObserver|^kassay_observer_exchanges_total\{.*NoOpObserver'
 expect '0 1 4' 'the text' cost --scenario "$dir/produce.json" "${one[@]}" --control "$control/" \
 	--switch observer --margin 50%
-says '^Produce, 2 partitions, 10 records of 100 bytes each, lz4, 20 requests per block, 20 quads .*, seed 1$'
+says '^Produce, 2 partitions, 10 records of 100 bytes each, lz4, bursts of 20 .*, 20 comparisons .*, seed 1$'
 says '^  CPU, A against A +[0-9.]+ +[0-9.]+ '
 says '^(pass|fail|inconclusive): CPU per request changed by .* \(margin 50\.00 %\)'
 
@@ -95,7 +95,7 @@ mv "$dir/first" "$dir/log"
 kill -INT "$running"
 wait "$running"
 equal 'stopped by SIGINT' $? 4
-says 'stopped after [0-9]+ of 100000 quads'
+says 'stopped after [0-9]+ of 100000 comparisons'
 in_force observer "$traffic"
 # somebody_switches SCENARIO BODY WORDS: while that is measured somebody else puts that again and again.
 somebody_switches() {
@@ -116,7 +116,7 @@ somebody_switches() {
 somebody_switches "$dir/slow.json" '{"classes": "SloObserver"}' 'the active observer is "SloObserver" instead of "'
 echo "{\"topic\": \"back\", \"block\": 500, \"a\": $slow, \"b\": $slow}" >"$dir/slows.json"
 somebody_switches "$dir/slows.json" '{"classes": "SlowObserver", "mode": "queued"}' \
-	'"SlowObserver" is queued instead of inline'
+	'"SlowObserver" is in queued mode instead of inline'
 somebody_switches "$dir/slows.json" '{"classes": "SlowObserver", "mode": "inline", "options": {}}' \
 	'"SlowObserver" saw only [0-9]+ of (500|1000) requests'
 put observer '{"classes": "NoOpObserver"}'

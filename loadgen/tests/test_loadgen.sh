@@ -208,7 +208,7 @@ printf '{"records": "%s"}' "$(base64 -w 0 "$dir/stray")" |
 	curl -sf "$control/v1/partitions/there/0/append" -d @- >/dev/null || bad 'the stray batch'
 wait "$run"
 equal 'exit code with a stray record' $? 1
-says '^  there-0: 10 records corrupt: marked as written by a phase of this run that does not .* partition$'
+says '^  there-0: 10 records corrupt: found in this partition, but labelled with a load phase that does not '
 says '^FAILED: 10 violations$'
 
 # ---- a broker that misbehaves ---------------------------------------------------------------------------------------

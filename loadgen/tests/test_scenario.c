@@ -178,7 +178,7 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "s.json:3: $.phases[0].illegal[0].name: unknown kind of invalid record \"cr\"; did you mean \"crc\"?"},
 		{PHASE(", 'engine': 'rdkafka', 'illegal': [{'name': 'crc', 'share': 0.1}]"),
 		 "s.json:3: $.phases[0].illegal: the invalid record kind \"crc\" corrupts a whole batch, "
-		 "which needs the wire engine"},
+		 "which librdkafka cannot do; use loadgen's built-in client (--engine wire)"},
 		{PHASE(", 'illegal': [{'name': 'missing-header', 'share': 0.1}]"),
 		 "s.json:3: $.phases[0].illegal: the invalid record kind \"missing-header\" can be used only if the "
 		 "valid records have headers (--header)"},
@@ -194,7 +194,8 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{PHASE(", 'properties': {'acks': '1'}"),
 		 "s.json:3: $.phases[0].properties: acks cannot be set as a property; use the field \"acks\" instead"},
 		{PHASE(", 'engine': 'wire', 'properties': {'linger.ms': '1'}"),
-		 "s.json:3: $.phases[0].properties: librdkafka properties do not apply to the wire engine"},
+		 "s.json:3: $.phases[0].properties: librdkafka properties do not apply to the wire engine "
+		 "(loadgen's built-in client); remove them, or use --engine rdkafka"},
 		{PHASE(", 'showRdkafkaView': true"),
 		 "s.json:3: $.phases[0].showRdkafkaView: "
 		 "--show-rdkafka-view needs a phase with invalid records"},

@@ -52,7 +52,7 @@ equal 'the password is not echoed' "$(grep -c planted "$dir/log")" 0
 # librdkafka trusts only a root CA, and the wire engine any certificate of the truststore, as Java does.
 trust() { login sasl.username=alice sasl.password=planted-password "ssl.ca.location=$dir/broker.crt"; }
 expect 0 'a truststore without the root' trust
-says 'using the wire engine, because librdkafka .* needs the root CA'
+says 'using the wire engine .*, because librdkafka .* needs the root CA'
 says 'verified +read 1, lost 0'
 expect 0 'fetch without the root' loadgen fetch -t t
 says 'intact 2003, corrupt 0'

@@ -20,7 +20,8 @@ void lg_group_spec_read(struct lg_group_spec *spec, struct kt_obj *phase, enum l
 	kt_obj_real(&obj, "churn", 0, 1e6, &spec->churn);
 	if (kt_obj_real(&obj, "sessionTimeout", 0.1, 1800, &spec->session) && spec->protocol != LG_CLASSIC)
 		kt_obj_fail(&obj, "sessionTimeout", KT_EUSAGE,
-			    "cannot be set with the consumer group protocol (KIP-848), where it is a broker setting");
+			    "cannot be set with the group protocol \"consumer\" (KIP-848), which uses the broker "
+			    "config group.consumer.session.timeout.ms");
 	kt_obj_real(&obj, "maxStall", 0.1, 1e6, &spec->max_stall);
 	if (role == LG_COPY) {
 		kt_obj_need(&obj, "to", NULL);

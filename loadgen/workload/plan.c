@@ -91,7 +91,8 @@ static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *
 {
 	if (phase->engine == LG_RDKAFKA && !illegal->spoil_record)
 		return kt_fail(err, KT_EUSAGE,
-			       "the invalid record kind \"%s\" corrupts a whole batch, which needs the wire engine",
+			       "the invalid record kind \"%s\" corrupts a whole batch, which librdkafka cannot do; use "
+			       "loadgen's built-in client (--engine wire)",
 			       illegal->name);
 	if (strcmp(illegal->name, "missing-header") == 0 && phase->shape.nheaders == 0)
 		return kt_fail(err, KT_EUSAGE,
@@ -124,7 +125,8 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 		return rc;
 	*member = "properties";
 	if (phase->engine == LG_WIRE && phase->properties.n > 0)
-		return kt_fail(err, KT_EUSAGE, "librdkafka properties do not apply to the wire engine");
+		return kt_fail(err, KT_EUSAGE, "librdkafka properties do not apply to the wire engine (loadgen's "
+					       "built-in client); remove them, or use --engine rdkafka");
 	*member = "transactions";
 	if (phase->transaction > 0 && (phase->engine != LG_RDKAFKA || phase->acks != -1 || phase->illegal.n > 0))
 		return kt_fail(err, KT_EUSAGE,
