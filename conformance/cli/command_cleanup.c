@@ -182,9 +182,9 @@ static void revert_journals(struct cleanup *cleanup)
 		}
 		if (!given.force && !given.dry_run && (double)time(NULL) - cf_journal_time(entry) > STALE_SECONDS) {
 			print_line("  skipped:",
-				   "this journal of a run's cluster changes is over an hour old, so restoring its "
-				   "values could overwrite deliberate changes made since; use --force, or delete the "
-				   "file");
+				   "these changes are over an hour old, so reverting them could overwrite later, "
+				   "deliberate changes; use --force to revert them, or delete the journal file to "
+				   "keep them");
 			cleanup->failed++;
 			cf_run_fini(&run);
 		} else if (undo(cleanup, &run)) {

@@ -316,7 +316,8 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 
 	if (cf_incident_load(&incident, cf_verbs, file, &err) == 0 && !incident.cas)
 		kt_fail(&err, KT_ETYPE,
-			"%s has no request to replay; use `fakebroker --incident` to serve it to a client", file);
+			"%s has no request to replay; use `fakebroker --incident` to serve its recorded data to a "
+			"client", file);
 	if (err.code) {
 		kt_complain(PROGRAM, &err);
 		status = KT_EXIT_USAGE;
@@ -490,7 +491,9 @@ static int replay_recorded(struct cf_setup *setup, const char *path, struct cf_i
 
 	/* The capture may bring the login that the probe lacks. */
 	if (status == KT_EXIT_ENGINE && is_capture && setup->profile.cluster_wide == CF_CLAIMS_PRESENT) {
-		fprintf(stderr, "%s: warning: sending the capture without creating its topics\n", PROGRAM);
+		fprintf(stderr,
+			"%s: warning: the broker could not be probed, so the captured requests are sent without "
+			"first creating their topics\n", PROGRAM);
 		return complain(path, &err, replay_capture(setup, input, NULL, &err));
 	}
 	if (status)

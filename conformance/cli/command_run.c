@@ -328,7 +328,7 @@ static json_t *run_note(const struct session *session, const struct cf_runner *r
 		if (cf_flag(row, "crashed"))
 			crashed = row;
 	if (runner->stopped[0] && crashed)
-		return json_sprintf("%s Restart it, run `conformance cleanup`, and continue with --skip '%s'.",
+		return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --skip '%s'.",
 				    runner->stopped, cf_text(crashed, "case"));
 	if (runner->stopped[0])
 		return json_string(runner->stopped);

@@ -135,7 +135,8 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
 	memcpy(hint, line, sizeof hint);
 	pthread_mutex_unlock(&lock);
 	if (cf_flag(job, "lacksRoot") && strstr(text, "certificate verify failed"))
-		cf_app_skip("needs the root CA in the truststore");
+		cf_app_skip("cannot verify the broker's certificate; add the root CA to the truststore set in "
+			    "--command-config");
 	/* Further attempts could lock the user out. */
 	if (strstr(text, "SASL authentication error")) {
 		skip_old_scram();

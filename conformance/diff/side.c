@@ -52,7 +52,9 @@ static int create(struct cf_side *side, const char *name, const char *kind, stru
 	row = cf_at(answer, "topics[0]");
 	/* The other side has just made it, under a name that nobody else has. */
 	if (cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
-		kt_fail(err, KT_EUSAGE, "--a and --b must be different clusters, but %s already has the topic %s",
+		kt_fail(err, KT_EUSAGE,
+			"--a and --b must be different clusters, but cluster %s already has the topic %s, just "
+			"created on the other cluster",
 			side->label, name);
 	else if (cf_error_code(row))
 		kt_fail(err, KT_EPEER, "%s: topic %s cannot be created: %s", side->label, name,

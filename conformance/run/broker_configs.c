@@ -112,7 +112,7 @@ static int restore_value(struct cf_link *link, const char *resource, const char 
 		if (cf_error_code(result))
 			kt_fail(err, KT_EPEER, "%s", cf_error_text(result, why, sizeof why));
 		else if (kc_now_ms() > deadline)
-			kt_fail(err, KT_ETIMEOUT, "the broker does not report the original value");
+			kt_fail(err, KT_ETIMEOUT, "timed out waiting for DescribeConfigs to return the original value");
 		else
 			poll(NULL, 0, POLL_MS);
 	}

@@ -43,7 +43,9 @@ static size_t known_to(const char *defaults, const char *file, json_t *rows)
 
 static void tell_profile(FILE *out, size_t known, size_t failures, const char *profile)
 {
-	fprintf(out, "%zu of the %zu failures %s expected with --profile ", known, failures, known == 1 ? "is" : "are");
+	fprintf(out,
+		"%zu of the %zu failures %s known; to treat known failures as expected, run with --profile ",
+		known, failures, known == 1 ? "is" : "are");
 	kt_put_clean(out, profile);
 	fputs("\n", out);
 }

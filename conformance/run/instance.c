@@ -286,7 +286,9 @@ bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_tar
 		return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
 	if (cf_each_variable(cas->doc.root, find_missing, &missing)) {
-		snprintf(why, sizeof why, "the profile (--profile) defines no config name for %s", missing.name);
+		snprintf(why, sizeof why,
+			 "the case needs the name of a plugin or config: set \"%s\" under \"names\" in the "
+			 "--profile file", missing.name);
 		return *j = judgement(CF_UNSUPPORTED, why), false;
 	}
 	if (!target->cluster_wide && cf_case_changes_cluster(cas))

@@ -187,8 +187,8 @@ static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err
 				name);
 		else if (source == CF_SOURCE_DYNAMIC_BROKER || source == CF_SOURCE_DYNAMIC_DEFAULT)
 			kt_fail(err, KT_EABSENT,
-				"%s is set as a dynamic config, which would override the static value "
-				"set by the restart",
+				"the case must restart the broker with a new static value of %s, but an existing "
+				"dynamic config would override that value",
 				name);
 		else if (!json_equal(value, json_object_get(original, "value")))
 			json_object_set(changes, name, value);
@@ -218,8 +218,8 @@ static void check_values(const struct cf_run *run, json_t *changes, struct kt_er
 			json_object_get(changes, name) ? cf_text(changes, name) : cf_text(original, "value");
 
 		if (json_is_string(value) && strcmp(json_string_value(value), wanted) != 0)
-			kt_fail(err, KT_ENET, "after the restart %s is \"%s\", not \"%s\"", name,
-				json_string_value(value), wanted);
+			kt_fail(err, KT_ENET, "after the restart, the broker config %s is \"%s\", expected \"%s\"",
+				name, json_string_value(value), wanted);
 		json_decref(config);
 	}
 }

@@ -157,8 +157,8 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 			       "no case is selected: the selection contains only invariants, which are checks "
 			       "applied to the responses in other cases and cannot run alone");
 	if (chosen == 0)
-		return kt_fail(err, KT_EUSAGE, "no case is selected: among the failures in the --rerun result, %s",
-			       selection->only->n ? "--only matches no case" : "the suite has no case");
+		return kt_fail(err, KT_EUSAGE, "no case is selected: %s the failed cases in the --rerun file",
+			       selection->only->n ? "--only matches none of" : "the suite contains none of");
 	add_sanity(suite, profile, selection, items, CF_AT_END);
 	return 0;
 }

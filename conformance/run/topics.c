@@ -248,8 +248,9 @@ static int append_roles(struct cf_run *run, json_t *spec, char *name, size_t siz
 	if (comma)
 		*comma = '.';
 	return strchr(name, ',') ? kt_fail(err, KT_EABSENT,
-					   "the case needs more than two record validators on a topic, but this "
-					   "target selects them by topic name, which allows only two") : err->code;
+					   "the case needs three or more record validators on one topic; this "
+					   "broker reads a topic's validators from its name (TOPIC.validators.A.B), "
+					   "which can list at most two") : err->code;
 }
 
 static void find_append(void *found, const struct cf_access *access)

@@ -98,7 +98,9 @@ static void guard(struct cf_run *run, const struct cf_link *link)
 		cf_request_access(link->request.api, link->request.body, guard_access, run);
 	else if (!may_send_malformed(link) && !other_layout)
 		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
-			 CF_NOT_CLUSTER_WIDE " (blocked an undecodable request with API key %d)", link->request.api);
+			 CF_NOT_CLUSTER_WIDE " (blocked an undecodable request with API key %d, because it might "
+					     "change the cluster)",
+			 link->request.api);
 }
 
 /* Topics are recorded even for validateOnly, in case the broker ignores the flag. */

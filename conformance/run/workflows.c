@@ -55,7 +55,8 @@ static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_c
 		enum cf_verdict verdict = cf_row_verdict(row);
 
 		if (!row)
-			return json_sprintf(stopped ? "the run stopped before %s" : "%s was not selected", id);
+			return json_sprintf(stopped ? "the run stopped before case %s" : "case %s was not selected",
+					    id);
 		if (verdict == CF_UNSUPPORTED && !cf_flag(row, "denied"))
 			unsupported = row;
 		else if (cf_verdict_judged(verdict))

@@ -299,8 +299,8 @@ static void check_drawn_actors(struct lint *lint)
 	json_object_foreach(runs, path, value)
 		if (json_is_false(value))
 			find_at(lint, path,
-				"the step is always skipped: no step starts its producer, or joins the group "
-				"member that it names");
+				"the step is always skipped: it uses a producer that no step initializes, or a "
+				"member that no step adds to the group");
 	json_decref(runs);
 }
 
@@ -392,7 +392,8 @@ static void check_requirements(struct lint *lint)
 			for (size_t k = 0; k < lint->suite->cases[c]->nrequirements; k++)
 				proved |= lint->suite->cases[c]->requirements[k] == &reg->v[i];
 		if (!proved)
-			find(lint, reg->families[reg->v[i].family].doc.name, "no case tests %s", reg->v[i].id);
+			find(lint, reg->families[reg->v[i].family].doc.name,
+			     "no case tests the requirement %s", reg->v[i].id);
 	}
 }
 

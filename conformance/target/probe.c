@@ -158,7 +158,7 @@ static void find_controller(struct cf_target *target)
 	if (target->profile->controller) {
 		memcpy(target->controller_host, target->profile->controller_host, sizeof target->controller_host);
 		target->controller_port = target->profile->controller_port;
-		found(target, CF_CAN_CONTROLLER, true, "the profile names %s", target->profile->controller);
+		found(target, CF_CAN_CONTROLLER, true, "the --profile file specifies %s", target->profile->controller);
 	} else if (cf_link_ask(&link, "DescribeQuorum", 2,
 			       json_pack("{s:[{s:s, s:[{s:i}]}]}", "topics", "topicName", "__cluster_metadata",
 					 "partitions", "partitionIndex", 0), &quorum, &err)) {
@@ -224,16 +224,18 @@ static void probe_controller(struct cf_target *target)
 
 	find_controller(target);
 	if (!target->can[CF_CAN_CONTROLLER].present) {
-		found(target, CF_CAN_REGISTRATION, false, "no controller listener is known");
-		found(target, CF_CAN_STATIC_CONFIGS, false, "no controller listener is known");
+		found(target, CF_CAN_REGISTRATION, false,
+		      "the address of the controller is unknown; set \"controller\" in the --profile file");
+		found(target, CF_CAN_STATIC_CONFIGS, false,
+		      "the address of the controller is unknown; set \"controller\" in the --profile file");
 		return;
 	}
 	link = cf_target_controller(target);
 	if (ask_versions(&link, &target->controller_apis, &err))
 		found(target, CF_CAN_CONTROLLER, false, "%s does not respond to ApiVersions: %s%s",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text,
-		      err.code == KT_EPEER ? " (if the controller uses a different security protocol, set "
-					     "controller.security.protocol)" : "");
+		      err.code == KT_EPEER ? " (if the controller's security protocol differs from the brokers', "
+					     "set controller.security.protocol in the --command-config file)" : "");
 	else if (is_foreign_controller(target, &link))
 		found(target, CF_CAN_CONTROLLER, false, "%s is the controller of another cluster",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port));
@@ -260,7 +262,8 @@ static void lists_config(struct cf_target *target, enum cf_capability capability
 {
 	if (!name)
 		found(target, capability, false,
-		      "the profile (--profile) does not name the config that this capability is detected by");
+		      "detecting this capability needs the name of a config, which is not set under \"names\" in "
+		      "the --profile file");
 	else if (!broker_config(described, name))
 		found(target, capability, false,
 		      "DescribeConfigs of broker %d does not list %s", target->broker_id, name);
@@ -280,7 +283,7 @@ static void find_observations(struct cf_target *target, json_t *described)
 	snprintf(target->observations, sizeof target->observations, "%s", given ? given : own ? own : "");
 	snprintf(dir, sizeof dir, "%.*s", slash ? (int)(slash - own) : 1, slash ? own : ".");
 	if (given) {
-		found(target, CF_CAN_OBSERVATIONS, true, "the profile names %s", given);
+		found(target, CF_CAN_OBSERVATIONS, true, "the --profile file specifies %s", given);
 	} else if (!own) {
 		found(target, CF_CAN_OBSERVATIONS, false,
 		      "the profile (--profile) names no output file of a request observer plugin, and "
@@ -288,8 +291,9 @@ static void find_observations(struct cf_target *target, json_t *described)
 		      target->broker_id,
 		      config);
 	} else if (access(dir, R_OK | X_OK) != 0) {
-		found(target, CF_CAN_OBSERVATIONS, false, "%s is %s, which does not exist on this "
-		      "machine", config, own);
+		found(target, CF_CAN_OBSERVATIONS, false,
+		      "the broker config %s is %s, but that file's directory is not readable on this machine",
+		      config, own);
 	} else {
 		found(target, CF_CAN_OBSERVATIONS, true, "DescribeConfigs of broker %d lists %s: %s", target->broker_id,
 		      config, own);
@@ -334,13 +338,16 @@ static void probe_broker_configs(struct cf_target *target, struct cf_link *link)
 	lists_config(target, CF_CAN_OBSERVER, described, "observer.class.name");
 	target->can[CF_CAN_DYNAMIC_OBSERVER] = target->can[CF_CAN_OBSERVER];
 	if (cf_flag(broker_config(described, "observer.class.name"), "readOnly"))
-		found(target, CF_CAN_DYNAMIC_OBSERVER, false, "observer.class.name is read-only");
+		found(target, CF_CAN_DYNAMIC_OBSERVER, false,
+		      "the broker config observer.class.name cannot be changed at runtime");
 	lists_config(target, CF_CAN_CONTROL, described, "kit.control.url");
 	find_observations(target, described);
 	url = json_string_value(json_object_get(broker_config(described, "kit.control.url"), "value"));
 	snprintf(target->control_url, sizeof target->control_url, "%s", url ? url : "");
 	if (!target->control_url[0] && target->can[CF_CAN_CONTROL].present)
-		found(target, CF_CAN_CONTROL, false, "the broker config kit.control.url has no value");
+		found(target, CF_CAN_CONTROL, false,
+		      "the broker reports no address for the fakebroker control API: its config kit.control.url is "
+		      "empty");
 	else if (target->control_url[0] && kc_control_verify(url, target->cluster_id, &err) == KT_EABSENT)
 		found(target, CF_CAN_CONTROL, false, "%s", err.text);
 	if (err.code == KT_EABSENT) /* so that no control step reaches it */
@@ -381,7 +388,8 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 
 	if (!name)
 		found(target, capability, false,
-		      "the profile (--profile) does not name the config that this capability is detected by");
+		      "detecting this capability needs the name of a config, which is not set under \"names\" in "
+		      "the --profile file");
 	else if (described)
 		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
 		      listed ? "lists" : "does not list", name);
@@ -399,7 +407,8 @@ static void probe_topic_configs(struct cf_target *target, struct cf_link *link)
 	topic_lists_config(target, CF_CAN_TOPIC_VALIDATORS, described, CF_VALIDATOR_CLASSES);
 	topic_lists_config(target, CF_CAN_MV_TOPIC_CONFIG, described, mv_topic_config(target));
 	if (!described && target->can[CF_CAN_CONTROL].present && target->can[CF_CAN_OBSERVER].present)
-		found(target, CF_CAN_TOPIC_VALIDATORS, true, "a fakebroker has the topic config " CF_VALIDATOR_CLASSES);
+		found(target, CF_CAN_TOPIC_VALIDATORS, true,
+		      "the broker is a fakebroker, which supports the topic config " CF_VALIDATOR_CLASSES);
 	json_decref(described);
 }
 
@@ -458,8 +467,10 @@ void cf_target_try_topic_configs(struct cf_target *target, const char *stem)
 	struct cf_link link = cf_target_broker(target);
 
 	if (topic_takes(&link, stem, "kassay.no.such.config", "1").present) {
-		found(target, CF_CAN_TOPIC_VALIDATORS, false, "the target accepts topic configs of any name");
-		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "the target accepts topic configs of any name");
+		found(target, CF_CAN_TOPIC_VALIDATORS, false,
+		      "support cannot be detected, because the broker accepts even unknown topic configs");
+		found(target, CF_CAN_MV_TOPIC_CONFIG, false,
+		      "support cannot be detected, because the broker accepts even unknown topic configs");
 	} else {
 		target->can[CF_CAN_TOPIC_VALIDATORS] = topic_takes(&link, stem, CF_VALIDATOR_CLASSES, "");
 		if (mv_topic_config(target))
@@ -476,15 +487,17 @@ static void probe_restart(struct cf_target *target)
 
 	if (profile->restart && !target->owns_restart)
 		found(target, CF_CAN_RESTART, false,
-		      "the profile's restart command is for a different broker address, %s", profile->bootstrap);
+		      "the restart command in the --profile file is for %s, which is not the broker under test",
+		      profile->bootstrap);
 	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
 		found(target, CF_CAN_RESTART, false, "the profile's restart command runs only with --cluster-wide");
 	else if (profile->restart)
 		found(target, CF_CAN_RESTART, true, "the profile has a restart command");
 	else if (target->can[CF_CAN_CONTROL].present)
-		found(target, CF_CAN_RESTART, true, "the control API stops and starts brokers");
+		found(target, CF_CAN_RESTART, true, "the fakebroker's control API can stop and start brokers");
 	else
-		found(target, CF_CAN_RESTART, false, "the profile (--profile) has no command to restart the broker");
+		found(target, CF_CAN_RESTART, false,
+		      "no command to restart the broker is set; add \"restart\" to the --profile file");
 }
 
 /* A wrong password is tried once here, not once in every case. */

@@ -44,7 +44,7 @@ expect 2 'an output directory that is a file' diff_brokers --a "$a" --b "$b" --o
 says '/file: is a file, not a directory$'
 expect 2 'one broker is not two' diff_brokers --a "$a"
 expect 2 'nor is one twice' diff_brokers --a "$a" --b "$a"
-says '^conformance diff: --a and --b must be different clusters, but b already has the topic kassay-'
+says '^conformance diff: --a and --b must be different clusters, but cluster b already has the topic kassay-'
 equal 'which is left without their topics' "$(curl -s "$control_a/v1/status" | jq '.topics | length')" 0
 expect 2 'a family that there is not' diff_brokers --a "$a" --b "$b" --family frame
 expect 3 'a broker that is not there' diff_brokers --a "$a" --b 127.0.0.1:1

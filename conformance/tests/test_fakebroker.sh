@@ -61,7 +61,7 @@ says '^xpass +validators.first-record'
 says '^fail +profile.validators'
 echo '{"names": {"validator.non-empty": null}}' >"$dir/none.json"
 expect 0 'a name that the target does not have' run --profile "$dir/none.json" --only validators.first-record
-says '^unsupported +validators.first-record  the profile \(--profile\) defines no config name for validator.non-empty'
+says '^unsupported +validators.first-record  the case needs the name of a plugin or config: set "validator.non-empty"'
 echo '{"capabilitis": {}}' >"$dir/bad.json"
 expect 2 'a profile that is not right' run --profile "$dir/bad.json"
 says 'bad.json:1: .*unknown member "capabilitis"; did you mean "capabilities"'
@@ -205,7 +205,7 @@ expect 0 'an earlier release' run --only registration.heartbeat.session
 says '^the broker was detected as an older Kafka release, .* failures \(listed in kafka-3.9.json\)$'
 echo '{"expectedFailures": []}' >"$dir/exact.json"
 expect 1 'unless a profile expects otherwise' run --only registration.heartbeat.session --profile "$dir/exact.json"
-says '^1 of the 1 failures is expected with --profile .*/profiles/kafka-3.9.json$'
+says '^1 of the 1 failures is known; to treat known failures as expected, run with --profile .*/profiles/kafka-3.9.json$'
 expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json
 equal 'no hint' "$(grep -c 'with --profile' "$dir/log")" 0
 
@@ -247,7 +247,7 @@ expect 3 'a record beyond the end proves nothing' run --data "$dir/data" --only 
 says '^error +fetch.beyond  step 1 compact: record 0 cannot be compacted: the log ends at offset 0$'
 jq '.id = "fetch.kept" | .topics.topic = {}' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/kept.json"
 expect 3 'a topic that is not compacted' run --data "$dir/data" --only fetch.kept
-says '^error +fetch.kept  step 2 compact: the control API returned 4[0-9]+: [^{}?]+$'
+says '^error +fetch.kept  step 2 compact: the fakebroker.s control API returned HTTP status 4[0-9]+: [^{}?]+$'
 refuse Fetch NOT_LEADER_OR_FOLLOWER
 expect 0 'a refusal is no proof' run --data "$dir/data" --only fetch.refused --skip 'sanity.*'
 says '^pass +fetch.refused$'

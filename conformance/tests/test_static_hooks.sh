@@ -43,7 +43,7 @@ restart() {
 }
 expect 0 'a restart command' restart good
 expect 4 'a command that ignores its arguments' restart deaf
-says 'after the restart record.validator.classes is "SteeredFirst,SteeredSecond", not ""'
+says 'after the restart, the broker config record.validator.classes is "SteeredFirst,SteeredSecond", expected ""'
 expect 1 'a broker that starts only without the override' restart fragile
 says 'the restart command failed: .*no start'
 for program in false "$dir/missing"; do

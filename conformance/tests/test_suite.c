@@ -124,8 +124,9 @@ static void lint_finds_a_misspelt_actor_in_a_drawn_step(void **state)
 	(void)state;
 	assert_int_equal(json_array_set_new(restart, 0, json_string("y")), 0);
 	assert_int_equal(cf_lint(&suite, keep_finding, text), 1);
-	assert_string_equal(text, "the step is always skipped: no step starts its producer, or joins the group "
-				  "member that it names");
+	assert_string_equal(text,
+			    "the step is always skipped: it uses a producer that no step initializes, or a member "
+			    "that no step adds to the group");
 	json_array_set_new(restart, 0, json_string("z"));
 }
 

@@ -182,7 +182,8 @@ static bool take_response(struct reader *r, json_t *response)
 			moved |= take_partition(r, partition, fetched);
 		else if (complete)
 			cf_call_violation(r->call,
-					  "the Fetch response omits partition %s, so a Java consumer discards it",
+					  "the Fetch response omits partition %s, so a Java consumer discards the "
+					  "whole response",
 					  cf_text(partition, "label"));
 	}
 	if (found < json_array_size(all))

@@ -180,7 +180,7 @@ static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 				  (long long)offset, cf_text(partition, "label"),
 				  offset < 0 ? "is not a "
 					       "valid offset"
-					     : "is not after the records acknowledged earlier");
+					     : "is not higher than the offsets of previously acknowledged records");
 	json_object_set_new(batch, "offset", json_integer(offset));
 	json_array_foreach (records, i, record) {
 		json_object_set_new(record, "offset", json_integer(offset + (json_int_t)i));

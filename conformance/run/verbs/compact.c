@@ -29,7 +29,8 @@ static void refuse(int status, const char *answer, struct kt_err *err)
 	json_t *json = json_loads(answer, 0, NULL);
 	const char *why = json_string_value(json_object_get(json, "error"));
 
-	kt_fail(err, KT_EUSAGE, "the control API returned %d: %.300s", status, why ? why : answer);
+	kt_fail(err, KT_EUSAGE,
+		"the fakebroker's control API returned HTTP status %d: %.300s", status, why ? why : answer);
 	json_decref(json);
 }
 

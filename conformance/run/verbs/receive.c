@@ -19,7 +19,8 @@ int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	while (oldest < end && strcmp(oldest->actor, run->actor) != 0)
 		oldest++;
 	if (oldest == end)
-		return kt_fail(err, KT_EUSAGE, "this client has no pending request to receive a response for");
+		return kt_fail(err, KT_EUSAGE,
+			       "a `receive` step needs an earlier step of the same client with \"await\": false");
 	if (cf_request_is_held(&oldest->request, args)) {
 		cf_request_skip(&oldest->request, out);
 		out->fate = CF_NO_CONNECTION;
