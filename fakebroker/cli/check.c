@@ -149,7 +149,7 @@ static int note_classes(struct gather *g, const struct place *place)
 {
 	if (place->hidden || !fb_names_class(g->cluster->defs, place->scope, place->name, place->value, g->by_files))
 		return 0;
-	return add_unchecked(g, place, "fakebroker cannot load Java classes");
+	return add_unchecked(g, place, "its value names a Java class, which fakebroker cannot load");
 }
 
 static int take(void *arg, const struct fb_given *given, struct kt_err *err)

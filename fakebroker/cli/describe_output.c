@@ -111,7 +111,8 @@ static bool read_heading(struct reader *r, struct kw_str line, int *code)
 		if (!cut_front(&text, headings[i].begin))
 			continue;
 		*code = text.n ? begin_resource(r, line, headings[i].scope, text, all)
-			       : fail(r, "the heading has no resource name", line);
+			       : fail(r, "the heading does not name the broker, topic or group whose configs follow",
+				      line);
 		return true;
 	}
 	r->skips = cut_front(&text, "broker-logger ");
@@ -163,7 +164,7 @@ static int read_synonym(struct reader *r, struct kw_str text, struct kw_str line
 			continue;
 		equals = memchr(text.s, '=', (size_t)text.n);
 		if (!equals)
-			return fail(r, "a config synonym has no value", line);
+			return fail(r, "an entry in synonyms={...} has no value", line);
 		value.name = (struct kw_str){text.s, (int32_t)(equals - text.s)};
 		value.value = (struct kw_str){equals + 1, text.n - value.name.n - 1};
 		if (sensitive)

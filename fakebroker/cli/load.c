@@ -128,8 +128,10 @@ static void load_segment(struct load *load, struct kw_stream *stream, int64_t ba
 	while (!load->err->code && kw_stream_next_batches(stream, &batches, load->err))
 		append(load, batches);
 	if (!load->err->code && kw_stream_is_preallocated(stream))
-		fb_log_line(KASSAY_WARN, "%s: the %zu zero bytes at the end of a segment are not served", load->path,
-			    stream->size - stream->base);
+		fb_log_line(KASSAY_WARN,
+			    "%s: a segment ends with %zu zero bytes (preallocated space), which were "
+			    "not loaded",
+			    load->path, stream->size - stream->base);
 	else if (!load->err->code && kw_stream_read_all(stream, load->err) == 0)
 		append(load, kw_stream_window(stream));
 }
@@ -149,8 +151,9 @@ static int append_field(void *arg, int32_t partition, struct kw_slice records)
 
 	if (load->fields > 1 && load->matching != 1)
 		return kt_fail(load->err, KT_ERANGE,
-			       "cannot select the partition to load: the file contains %d partitions, and %d of them "
-			       "have index %d",
+			       "cannot select the records to load: a request or response in the file has records for "
+			       "%d partitions, of which %d have the requested partition number %d; exactly one must "
+			       "match",
 			       load->fields, load->matching, load->index);
 	return load->fields == 1 || partition == load->index ? append(load, records) : 0;
 }
@@ -176,8 +179,8 @@ static void load_objects(struct load *load, struct kw_slice content)
 			    load->path, objects.approximate);
 	if (objects.skipped && objects.n > 0)
 		fb_log_line(KASSAY_WARN,
-			    "%s: %zu bytes are not served: they are not recognized as batches or use a "
-			    "different text encoding",
+			    "%s: %zu bytes are not served: they are not record batches, or their text encoding (such "
+			    "as hex or base64) differs from the rest of the file",
 			    load->path, objects.skipped);
 	if (load->partition->log.n == before)
 		kt_fail(load->err, KT_ETYPE,
@@ -215,9 +218,11 @@ static void warn_of_damage(const struct load *load, const struct kw_report *repo
 			fb_log_line(KASSAY_WARN, "%s: %s", load->path, report->consequences[i].text);
 	if (report->nfindings && report->findings->remedy != KW_REMEDY_ABORT)
 		fb_log_line(KASSAY_WARN, "%s: %s: %s. %s", load->path, report->findings->file, report->findings->text,
-			    is_emulated ? "The directory is served as Kafka would serve it; to serve a segment's "
-					  "bytes unchanged, pass the segment file to --load"
-					: "Unlike Kafka, fakebroker serves the segments as they are");
+			    is_emulated ? "fakebroker serves the records that Kafka would serve after loading this "
+					  "directory; to serve a segment's bytes unchanged, pass the segment file to "
+					  "--load"
+					: "fakebroker does not emulate how Kafka handles this problem, and serves "
+					  "the segment files unchanged");
 }
 
 static void serve_as_kafka(const struct load *load, struct kw_partition *source)
@@ -364,8 +369,8 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 		fb_append_read(&log, &records, &keep_offsets);
 	else if (!rules && !(topic.json && kt_obj_str(&root, "frame", &frame)))
 		kt_fail(load->err, KT_ETYPE,
-			"the incident has no \"log\" or \"rules\" that fakebroker could serve; send it to a broker "
-			"with `conformance replay` instead");
+			"the incident file has no records to load (\"log\") and no fault injection rules "
+			"(\"rules\"); send its requests to a broker with `conformance replay` instead");
 	load->renumbers = records.n > 0 && !keep_offsets;
 	snprintf(load->topic, sizeof load->topic, "%s", name);
 	if (!load->err->code &&

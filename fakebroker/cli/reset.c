@@ -68,7 +68,7 @@ int fb_reset(void *arg, struct kt_err *err)
 	if (fb_server_close(process->server, NULL, BLOCKED_MS, NULL))
 		return kt_fail(err, KT_ETIMEOUT,
 			       "cannot reset the cluster: a record validator or request observer is blocking a "
-			       "request; see stuckHooks in /v1/status");
+			       "request; for details, see \"stuckHooks\" in the response to GET /v1/status");
 	next.cluster = NULL;
 	if (build(&next, process->cluster, err) == 0)
 		return switch_over(process, next.cluster, err);

@@ -430,7 +430,7 @@ static void read_rules(struct top *top, struct fb_cluster *cluster)
 		json_t *present = name ? fb_rules_get(cluster->rules, name) : NULL;
 
 		if (present)
-			kt_obj_fail(&rule, "name", KT_ERANGE, "there are two rules named %s", name);
+			kt_obj_fail(&rule, "name", KT_ERANGE, "there are two fault injection rules named %s", name);
 		else
 			fb_rules_put(cluster->rules, NULL, &rule);
 		json_decref(present);

@@ -54,13 +54,13 @@ static const struct kt_opt options[] = {
 	       "port of the control HTTP API (default: a free port)"),
 	KT_STR(0, "port-file", "FILE", &given.port_file,
 	       "once the cluster is ready, write its addresses and process id to this file as JSON, with the keys "
-	       "\"bootstrap\", \"controller\", \"control\" and \"pid\"; brokers with several listeners add "
-	       "\"listeners\""),
+	       "\"bootstrap\", \"controller\", \"control\" and \"pid\"; if brokers have several listeners, the file "
+	       "also has the key \"listeners\""),
 	KT_GROUP("Security"),
 	KT_LIST(0, "add-scram", "SPEC", &given.scram,
 		"create a SCRAM user, as kafka-storage does: SCRAM-SHA-256=[name=alice,password=secret]"),
 	KT_LIST(0, "allow-path", "DIR", &given.allowed_paths,
-		"allow plugin, schema and output file paths under DIR in configs that clients set at run time"),
+		"allow configs that clients set at run time to name plugin, schema and output files under DIR"),
 	KT_STR(0, "control-host", "ADDR", &given.control_host,
 	       "listen address of the control API (default: the --host address)"),
 	KT_STR(0, "control-token", "T", &given.control_token,
@@ -75,8 +75,9 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "upstream-timeout", "MS", &given.upstream_timeout, 10, 3600000,
 	       "timeout for connecting to an upstream broker; a broker that does not respond for this long is logged "
 	       "as slow (default: 10000)"),
-	KT_FLAG(0, "audit", &given.audit, "forward records even if a validator rejects them; the rejected records "
-					  "are still counted and kept for inspection"),
+	KT_FLAG(0, "audit", &given.audit, "with --upstream: forward records even if a record validator rejects them; "
+					  "the rejected records are still counted, and listed by GET "
+					  "/v1/validators/refused"),
 	KT_GROUP("Running"),
 	KT_INT(0, "threads", "N", &given.threads, 1, 64,
 	       "number of event loop threads; with 1, requests are handled in a deterministic order (default: 1)"),
@@ -100,8 +101,9 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Checking"),
 	KT_FLAG(0, "check", &given.check,
 		"validate the configuration instead of starting: report configs that are invalid at "
-		"--metadata-version (exit code 1) and errors in the input files (exit code 2). If the scenario "
-		"defines nodes, these are checked; otherwise, the nodes that the config files define"),
+		"--metadata-version (exit code 1) and errors in the input files (exit code 2). The check covers the "
+		"nodes in the scenario file, or if it defines no nodes, the nodes in the --properties and "
+		"--describe-output files"),
 	KT_LIST(0, "describe-output", "FILE", &given.described,
 		"with --check: validate a running cluster's configs, read from this saved output of kafka-configs.sh "
 		"--describe"),
@@ -120,7 +122,7 @@ static const struct kt_cli cli = {
 	.about = "Starts a scriptable Kafka cluster in one process. It responds as Apache Kafka 4.4 does, and "
 		 "implements record validators (KIP-729), configuration rules that depend on metadata.version "
 		 "(KIP-1294) and request observer plugins (KIP-388). Once it accepts connections, it prints a line "
-		 "that begins with \"ready\"; SIGTERM or SIGINT ends it.",
+		 "that begins with \"ready\"; SIGTERM or SIGINT stops the cluster.",
 	.options = options,
 	.examples = "  fakebroker --nodes 3\n"
 		    "  fakebroker scenario.json --port 0 --port-file /tmp/ports.json\n"
@@ -132,10 +134,10 @@ static const struct kt_cli cli = {
 		    "--properties node2/server.properties\n"
 		    "  fakebroker --record session.pcap\n",
 	.exits = {
-		[KT_EXIT_OK] = "stopped by a signal with all expectations of the scenario met, or --check found "
-			"nothing invalid",
-		[KT_EXIT_VERDICT] = "a rule did not match the expected number of requests, a scripted event failed, "
-				    "or --check found invalid configurations",
+		[KT_EXIT_OK] = "stopped by a signal, and every fault injection rule with an \"expect\" matched the "
+			       "expected number of requests; or --check found nothing invalid",
+		[KT_EXIT_VERDICT] = "a fault injection rule did not match the number of requests in its \"expect\", "
+				    "a scripted cluster event failed, or --check found invalid configurations",
 		[KT_EXIT_USAGE] = "an option, scenario, configuration or plugin is invalid, or a port is already in "
 				  "use",
 		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; out of memory or threads; the "

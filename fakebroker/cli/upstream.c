@@ -31,8 +31,8 @@ int fb_upstream_check_options(const struct fb_settings *settings, struct kt_err 
 		if (options[i].given && options[i].for_proxy != (settings->upstream != NULL))
 			return kt_fail(err, KT_EUSAGE, "--%s %s --upstream", options[i].name,
 				       options[i].for_proxy ? "needs"
-							    : "applies only to an emulated cluster, and cannot "
-							      "be used with");
+							    : "applies only to fakebroker's own cluster, not "
+							      "to a proxy, so it cannot be used with");
 	return 0;
 }
 

@@ -57,7 +57,9 @@ int fb_move_coordinator(struct fb_cluster *cluster, enum fb_coordinator_type typ
 	return end(cluster,
 		   partition ? move(cluster, partition, node, err)
 			     : kt_fail(err, KT_EUNKNOWN,
-				       "cannot move the coordinator: its internal topic %s cannot be created", topic));
+				       "cannot move the coordinator: the internal topic %s does not exist and cannot "
+				       "be created",
+				       topic));
 }
 
 static int check_isr(const struct fb_cluster *cluster, const struct fb_partition *partition, const struct fb_ids *isr,

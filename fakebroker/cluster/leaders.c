@@ -88,8 +88,8 @@ static void begin_epoch(const struct fb_cluster *cluster, struct fb_partition *p
 	if (cluster->events)
 		cluster->events->leader_changed(cluster, partition);
 	if (fb_epochs_begin(&partition->epochs, partition->leaderEpoch, partition->log.logEndOffset) < 0)
-		fb_log_line(KASSAY_ERROR, "out of memory while recording epoch %d of %s-%d", partition->leaderEpoch,
-			    partition->topic->name, partition->index);
+		fb_log_line(KASSAY_ERROR, "out of memory while recording leader epoch %d of %s-%d",
+			    partition->leaderEpoch, partition->topic->name, partition->index);
 }
 
 /* One that was only eligible is all of the ISR. */

@@ -73,7 +73,7 @@ void fb_memory_enforce(struct fb_cluster *cluster)
 		largest = evict_above(cluster, largest / 16 * 15, target);
 	pthread_rwlock_unlock(&cluster->lock);
 	fb_log_repeated(KASSAY_WARN,
-			"the partition logs exceeded kit.log.total.max.bytes=%zu, so their oldest "
-			"batches were evicted",
+			"the partition logs exceeded kit.log.total.max.bytes=%zu, so their oldest batches were "
+			"deleted; to keep more data, raise this limit with --set",
 			cluster->log_limit);
 }

@@ -199,8 +199,8 @@ void fb_metadata_close(struct fb_metadata_log *log, int64_t now)
 	if (!good) {
 		log->end = end;
 		drop(log, log->n);
-		fb_log_line(KASSAY_ERROR, "cannot write a metadata record, so the metadata log restarts at offset "
-			    "%lld", (long long)end);
+		fb_log_line(KASSAY_ERROR, "cannot write a metadata record, so all earlier records of the metadata "
+					  "log were discarded; the log now starts at offset %lld", (long long)end);
 	}
 	fb_metadata_rewind(log, 0);
 	kw_arena_reset(&log->arena);

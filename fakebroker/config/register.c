@@ -301,7 +301,8 @@ static bool check_statics(struct registration *r)
 	r->answer->keepsStatics = r->request->version >= FB_STATICS_VERSION && fb_level_keeps_statics(cluster, level);
 	if (fb_mutant_rejects_statics(cluster, r->request, r->answer->keepsStatics))
 		return refuse(r, KW_ERR_INVALID_REGISTRATION,
-			      "the static configs are rejected by a deliberate bug (--mutant)");
+			      "the controller rejected the broker's static configs because a deliberate fakebroker "
+			      "bug is enabled (--mutant)");
 	if (!r->answer->keepsStatics || fb_mutant(FB_M_MV_REGISTER_UNCHECKED))
 		return true;
 	if (fb_mutant(FB_M_MV_REGISTER_NEWEST))

@@ -207,7 +207,8 @@ static void check_voters(struct node *node, bool is_controller)
 		is_voter |= fb_parse_long(before(voters.v[i], '@'), 0, INT32_MAX, &voter) && voter == id;
 	if (is_voter != is_controller)
 		reject(node, VOTERS, "Node %" PRId64 " %s", id,
-		       is_voter ? "is only a broker and must not be a voter" : "is a controller and must be a voter");
+		       is_voter ? "does not have the controller role, so it must not be listed as a voter"
+				: "has the controller role, so it must be listed as a voter");
 }
 
 static bool has_lower_case(struct kw_str text)
@@ -235,7 +236,10 @@ static void check_roles(struct node *node)
 		if (is_controller && has_lower_case(name))
 			reject(node, CONTROLLER_NAMES, "Listener %.*s must be written in upper case", FB_STR(name));
 		if (!is_controller && find_name(&node->listeners, name))
-			reject(node, LISTENERS, "Only a controller may listen on %.*s", FB_STR(name));
+			reject(node, LISTENERS,
+			       "%.*s is a controller listener, but this node does not have the "
+			       "controller role",
+			       FB_STR(name));
 		if (!is_controller)
 			require_protocol(node, CONTROLLER_NAMES, name);
 	}

@@ -239,14 +239,18 @@ static void extend(struct fb_configdefs *defs, struct kt_obj *obj, struct fb_con
 	for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
 		if (kt_obj_any(obj, others[i]))
 			kt_obj_fail(obj, others[i], KT_EUSAGE,
-				    "config %s is already defined, so this entry may only add \"mvValidators\" to it",
+				    "config %s is built in or defined by an earlier entry, and cannot be redefined; "
+				    "this entry may contain only \"name\", \"scope\" and \"mvValidators\" "
+				    "(validation rules per metadata.version)",
 				def->name);
 	}
 	kt_obj_need(obj, "mvValidators", NULL);
 	if (!kt_obj_object(obj, "mvValidators", &rules))
 		return;
 	if (def->nmv)
-		kt_obj_fail(obj, "mvValidators", KT_EUSAGE, "%s already has \"mvValidators\"",
+		kt_obj_fail(obj, "mvValidators", KT_EUSAGE,
+			"%s already has validation rules per metadata.version (\"mvValidators\"), built in or from "
+			"an earlier entry; they cannot be replaced",
 			def->name);
 	else
 		read_rules(defs, &rules, def->type, def);
@@ -276,7 +280,8 @@ static void read_synonym(struct fb_configdefs *defs, struct kt_obj *obj, struct 
 	if (!def->synonym)
 		return;
 	if (def->scope != FB_TOPIC && def->scope != FB_GROUP)
-		kt_obj_fail(obj, "synonym", KT_EUSAGE, "only a topic or group configuration can have a broker synonym");
+		kt_obj_fail(obj, "synonym", KT_EUSAGE, "only a topic or group configuration can have a \"synonym\" "
+						       "(the broker configuration that supplies its default)");
 	else if (!fb_configdef_find(defs, FB_BROKER, kw_str(def->synonym)))
 		kt_obj_fail(obj, "synonym", KT_EUNKNOWN, "there is no broker configuration %s", def->synonym);
 }

@@ -10,7 +10,7 @@ static void read_rule(struct fb_condition *c, struct kt_obj *obj, struct fb_clus
 	json_t *rule = fb_rules_get(cluster->rules, c->rule);
 
 	if (!rule)
-		kt_obj_fail(obj, "rule", KT_EUNKNOWN, "there is no rule \"%s\"", c->rule);
+		kt_obj_fail(obj, "rule", KT_EUNKNOWN, "there is no fault injection rule \"%s\"", c->rule);
 	json_decref(rule);
 	c->kind = kt_obj_any(obj, "held") ? FB_AWAIT_HELD : FB_AWAIT_HITS;
 	kt_obj_int64(obj, c->kind == FB_AWAIT_HELD ? "held" : "hits", 1, INT64_MAX, &c->count);
@@ -69,7 +69,9 @@ void fb_condition_read(struct fb_condition *c, struct kt_obj *obj, struct fb_clu
 	else
 		read_requests(c, obj, cluster);
 	if (cluster->proxy && !c->rule && c->kind != FB_AWAIT_REQUESTS)
-		kt_obj_fail(obj, NULL, KT_EUSAGE, "waiting for offsets, groups or the timeline is " FB_NOT_IN_PROXY);
+		kt_obj_fail(obj, NULL, KT_EUSAGE,
+			    "waiting for partition offsets, consumer groups or the scenario's "
+			    "\"timeline\" is " FB_NOT_IN_PROXY);
 }
 
 /* -1 if there is no such object. */

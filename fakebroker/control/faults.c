@@ -13,7 +13,7 @@ void fb_get_rules(const struct fb_ask *ask, const char *rest, struct fb_answer *
 {
 	answer->json = *rest ? fb_rules_get(ask->cluster->rules, rest) : fb_rules_json(ask->cluster->rules);
 	if (!answer->json)
-		fb_answer_error(answer, HTTP_NOTFOUND, "there is no rule \"%s\"", rest);
+		fb_answer_error(answer, HTTP_NOTFOUND, "there is no fault injection rule \"%s\"", rest);
 }
 
 void fb_put_rule(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
@@ -39,7 +39,7 @@ void fb_delete_rule(const struct fb_ask *ask, const char *rest, struct fb_answer
 	if (fb_rules_delete(ask->cluster->rules, rest))
 		answer->json = json_object();
 	else
-		fb_answer_error(answer, HTTP_NOTFOUND, "there is no rule \"%s\"", rest);
+		fb_answer_error(answer, HTTP_NOTFOUND, "there is no fault injection rule \"%s\"", rest);
 }
 
 void fb_delete_rules(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
@@ -67,7 +67,7 @@ void fb_post_release(const struct fb_ask *ask, const char *rest, struct fb_answe
 	else if (fb_rules_release(ask->cluster->rules, name, count))
 		answer->json = json_object();
 	else
-		fb_answer_error(answer, HTTP_NOTFOUND, "there is no rule \"%s\"", name);
+		fb_answer_error(answer, HTTP_NOTFOUND, "there is no fault injection rule \"%s\"", name);
 }
 
 void fb_post_events(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)

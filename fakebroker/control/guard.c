@@ -52,7 +52,8 @@ bool fb_guard_admits(const struct fb_guard *guard, bool on_loopback, struct evht
 		evhttp_add_header(evhttp_request_get_output_headers(http), "WWW-Authenticate", "Bearer");
 		fb_answer_error(
 			answer, UNAUTHORIZED,
-			"the token is missing or wrong; send the --control-token as \"Authorization: Bearer TOKEN\"");
+			"the control API token is missing or wrong; send the value of --control-token in the header "
+			"\"Authorization: Bearer TOKEN\"");
 	} else {
 		return true;
 	}

@@ -218,7 +218,7 @@ static void outputs_are_read_or_refused(void **state)
 		{"All configs for topic t are:\n  a=b synonyms={}\n",
 		 "f:2: the line is neither a heading nor a config entry of kafka-configs.sh output: a=b synonyms={}"},
 		{"All configs for broker 1 are:\n  a=b sensitive=false synonyms={STATIC_BROKER_CONFIG:a}\n",
-		 "f:2: a config synonym has no value: a=b sensitive=false synonyms={STATIC_BROKER_CONFIG:a}"},
+		 "f:2: an entry in synonyms={...} has no value: a=b sensitive=false synonyms={STATIC_BROKER_CONFIG:a}"},
 	};
 	static const struct fb_output_ops ops = {ignore_value, ignore_heading, NULL};
 

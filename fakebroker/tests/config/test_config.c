@@ -335,11 +335,13 @@ static const struct {
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"synonym\": \"nope\"}", "$.configs[0].synonym",
 	 "there is no broker configuration nope"},
 	{"{\"name\": \"retention.ms\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {}}",
-	 "$.configs[0].type", "config retention.ms is already defined, so this entry may only add \"mvValidators\" "
-			      "to it"},
+	 "$.configs[0].type", "config retention.ms is built in or defined by an earlier entry, and cannot be "
+			      "redefined; this entry may contain only \"name\", \"scope\" and \"mvValidators\" "
+			      "(validation rules per metadata.version)"},
 	{"{\"name\": \"retention.ms\", \"scope\": \"topic\"}", "$.configs[0]", "missing member \"mvValidators\""},
 	{"{\"name\": \"log.dirs\", \"scope\": \"broker\", \"mvValidators\": {}}", "$.configs[0].mvValidators",
-	 "log.dirs already has \"mvValidators\""},
+	 "log.dirs already has validation rules per metadata.version (\"mvValidators\"), built in or from an earlier "
+	 "entry; they cannot be replaced"},
 };
 
 static void refuses_wrong_definitions(void **state)
