@@ -157,8 +157,8 @@ static void get_set_frame(const struct messages *messages, struct kt_obj *obj, s
 	if (!kw_obj_crc_is(obj, "fix") && messages->wrapped)
 		frame->has_crc = kw_obj_field(obj, "crc", 4, &frame->crc);
 	else if (!kw_obj_crc_is(obj, "fix") && kt_obj_any(obj, "crc"))
-		kt_obj_fail(obj, "crc", KT_ETYPE, "must be \"fix\", because each message of magic 0 or 1 has its own "
-			    "CRC");
+		kt_obj_fail(obj, "crc", KT_ETYPE, "must be \"fix\" (recompute the CRCs): an uncompressed message set "
+				 "of magic 0 or 1 has no batch CRC, only one CRC per message");
 	if (messages->wrapped)
 		frame->has_length = kw_obj_field(obj, "length", 4, &frame->length);
 }

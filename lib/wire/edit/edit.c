@@ -188,7 +188,7 @@ bool kw_place_read(struct kw_editing *editing, struct kt_obj *obj, const char *m
 	if (json_is_string(json))
 		return find_field(editing, obj, member, json_string_value(json), place);
 	if (!json_is_integer(json)) {
-		kt_obj_fail(obj, member, KT_ETYPE, "must be a field's path or an offset");
+		kt_obj_fail(obj, member, KT_ETYPE, "must be a field's path (a string) or a byte offset (an integer)");
 		return false;
 	}
 	if (at > (int64_t)n || at < -(int64_t)n) {

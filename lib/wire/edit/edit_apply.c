@@ -178,7 +178,8 @@ void kw_edit_overlong(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	kt_obj_int(obj, "size", 2, VARINT_LONGEST, &size);
 	if (!place.span || place.span->coding == KW_FIXED) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "refers to a field that is not a varint and has no varint length");
+		kt_obj_fail(obj, "at", KT_ETYPE, "must refer to a varint field, or to a field whose length prefix is a "
+				 "varint");
 		return;
 	}
 	at = place.span->len_at == place.span->len_end ? place.at : place.span->len_at;
@@ -431,7 +432,7 @@ void kw_edit_crc(struct kw_editing *editing, struct kt_obj *obj)
 	if (fix)
 		kt_obj_any(obj, "value");
 	else if (text)
-		kt_obj_fail(obj, "value", KT_ESYNTAX, "must be a number or \"fix\"");
+		kt_obj_fail(obj, "value", KT_ESYNTAX, "must be a number, or \"fix\" to recompute the CRC");
 	else
 		kt_obj_int64(obj, "value", INT32_MIN, UINT32_MAX, &crc);
 	if (find_batch(editing, obj, KW_B_ATTRIBUTES, &p, &size))

@@ -130,7 +130,8 @@ static json_t *from_struct(struct out *o, const struct kw_struct *st, const void
 		if (!kw_in(field->versions, o->version)) {
 			if (field->flags & KW_F_IGNORABLE || kw_field_is_default(field, in))
 				continue;
-			kw_frame_fail(&frame, o->err, KT_EVERSION, "is set, but version %d does not have it",
+			kw_frame_fail(&frame, o->err, KT_EVERSION, "is set, but version %d of the message does not "
+				"have this field",
 				      o->version);
 			goto fail;
 		}

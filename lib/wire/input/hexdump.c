@@ -176,7 +176,8 @@ static void repeat_row(struct dump *dump, uint64_t step, size_t size)
 
 	if (size == 0 || step % size || step > dump->scan->implied_max - dump->implied) {
 		reject(dump, dump->line,
-		       "a \"*\" line (repeated rows) in a hex dump must stand for whole rows, and for at most %zu MiB",
+		       "a \"*\" line (repeated rows) in the hex dump cannot be expanded: the omitted bytes are not a "
+		       "whole number of rows, or exceed the limit of %zu MiB",
 		       dump->scan->implied_max >> 20);
 		return;
 	}

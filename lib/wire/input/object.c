@@ -536,9 +536,9 @@ static int check_hint(const struct kw_reading *hint, struct kw_object *object, s
 			return accept_guess(&guess, object, err);
 		*object = guess.best;
 		return kt_fail(err, KT_EUSAGE,
-			       "the input does not decode as the requested type; it looks like this type instead: "
-			       "%s; correct --request, --response, --stored or --produced, or force the type by "
-			       "adding --starts-at",
+			       "the input does not decode as the type given on the command line; it looks like this "
+			       "type instead: %s; correct the option (--request, --response, --stored or --produced), "
+			       "or add --starts-at to decode the input as that type anyway",
 			       kw_object_describe(object, text, sizeof text));
 	}
 	if (object->fit || hint->kind == KW_OBJECT_BATCHES)

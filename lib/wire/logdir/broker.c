@@ -117,7 +117,7 @@ static void check_properties(struct kw_broker *broker)
 	if (property(&props, "node.id") && !broker->metadata)
 		snprintf(broker->report.note, sizeof broker->report.note,
 			 "%s is not in this log directory, so the cluster metadata and the topic ids were not checked; "
-			 "the metadata log is lost unless it is in metadata.log.dir or another log directory",
+			 "if it is not in metadata.log.dir or another log directory either, the metadata log is lost",
 			 KW_METADATA_PARTITION);
 	if (property(&props, "broker.id") && !broker->metadata)
 		snprintf(broker->report.note, sizeof broker->report.note,

@@ -114,7 +114,8 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 	else if (segment->index_end > scan->end && !is_running(partition))
 		evidence = "; the segment's indexes refer to batches after the end of the file";
 	else if (cleaner_would_keep(partition, tail.last))
-		evidence = "; compaction cannot explain the gap, because it would have kept the last of these offsets";
+		evidence = "; compaction cannot explain the gap, because the log cleaner would have kept the last "
+			   "missing offset";
 	report_gap(partition, segment, tail, evidence);
 }
 
@@ -185,7 +186,8 @@ static void check_tail(struct kw_partition *partition)
 	}
 	if (witness && !(last && last->scan.ndamage && last->scan.damage[last->scan.ndamage - 1].next < 0))
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, last ? last->path : partition->name,
-				  "the log ends before offset %" PRId64 ", but %s shows that it had reached %" PRId64,
+				  "the log ends before offset %" PRId64 ", but %s shows that the log had reached "
+				  "offset %" PRId64,
 				  end, witness, partition->written_end);
 }
 
