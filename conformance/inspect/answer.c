@@ -98,17 +98,20 @@ static void say_assumptions(struct answer *answer, bool rebased)
 {
 	const struct kw_records *records = &answer->records;
 	struct kw_batch batch;
-	char text[300];
+	char text[400];
 
-	snprintf(text, sizeof text, "Produce %d%s%s", answer->version, rebased ? ", with baseOffset 0" : "",
-		 answer->asked->configured ? "" : ", a topic with default configs");
+	snprintf(text, sizeof text, "sent in a Produce v%d request%s%s", answer->version,
+		 rebased ? ", with baseOffset reset to 0" : "",
+		 answer->asked->configured ? "" : ", to a topic with default configs");
 	if (kw_batch_parse(records->p, (size_t)records->n, &batch, NULL) == 0 && batch.magic == 2 &&
 	    batch.producerId >= 0)
 		snprintf(text + strlen(text), sizeof text - strlen(text),
 			 "; a producer epoch and sequence that match the partition's state (otherwise Kafka returns "
-			 "error code %s)",
-			 batch.attributes & KW_A_TRANSACTIONAL ? "45 or 47, or 48 if no transaction is "
-				 "open" : "45 or 47");
+			 "%s)",
+			 batch.attributes & KW_A_TRANSACTIONAL
+				 ? "OUT_OF_ORDER_SEQUENCE_NUMBER or INVALID_PRODUCER_EPOCH, or INVALID_TXN_STATE if no "
+				   "transaction is open"
+				 : "OUT_OF_ORDER_SEQUENCE_NUMBER or INVALID_PRODUCER_EPOCH");
 	say(answer, "taken for granted", text);
 }
 

@@ -50,7 +50,8 @@ static void show_batches(struct document *document, json_t *batches)
 	struct kw_slice bytes;
 
 	if (cf_each_variable(batches, found, NULL)) {
-		begin(document, "these batches contain variables, which have values only when the case runs");
+		begin(document, "these batches cannot be decoded: they contain variables that are set only while the "
+				"test case runs");
 		cf_tree_close(&document->inspector->tree);
 		return;
 	}

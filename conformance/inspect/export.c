@@ -269,7 +269,7 @@ static json_t *text_member(const struct writer *writer)
 		return json_string("Keys, values, headers and names are masked.");
 	return json_sprintf(
 		"Strings, numbers and bytes are masked. The topic, schemas, field and header names, booleans and enums "
-		"are not. Values left partly unmasked to satisfy a schema or preserve the defect: %zu.%s",
+		"are not. %zu of the values had to stay partly unmasked, to satisfy a schema or preserve the defect.%s",
 		writer->kept,
 		writer->payloads.masker.kept_names
 			? " In JSON without a schema, member names are not masked and may contain sensitive data."

@@ -26,7 +26,8 @@ static bool show_remainder(struct cf_inspector *inspector, const struct kw_strea
 	}
 	snprintf(where, sizeof where, "batch %zu", position->number);
 	cf_inspect_fault(inspector, &(struct cf_place){.at = KW_E_LENGTH, .size = sizeof entry.length}, &rest, where,
-			 stream->size && entry.magic == 2 ? "the batch length matches neither the file size nor the CRC"
+			 stream->size && entry.magic == 2 ? "the batch length is wrong: neither the end of the file "
+							    "nor the CRC confirms this length"
 							  : "the batch length is implausibly large",
 			 0);
 	if (inspector->visitor.entry)
@@ -252,8 +253,8 @@ bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects 
 		show_object(inspector, &objects->v[i], &ambiguous);
 	if (objects->approximate)
 		snprintf(inspector->note, sizeof inspector->note,
-			 "the text dump omits some data, so %zu of its batches had to be rebuilt with filler bytes "
-			 "and a new CRC",
+			 "the kafka-dump-log output omits some data, so %zu of its batches had to be rebuilt with "
+			 "filler bytes and a new CRC",
 			 objects->approximate);
 	if (objects->skipped) {
 		snprintf(inspector->note, sizeof inspector->note,
@@ -302,8 +303,8 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 	case CF_IN_OBJECTS:
 		if (!cf_inspect_objects(inspector, &input->objects))
 			kt_fail(err, KT_EUSAGE,
-				"is valid as stored log data, but invalid as producer input; choose with --stored or "
-				"--produced");
+				"is valid as stored log data, but invalid as producer input; specify its origin with "
+				"--stored (from a log) or --produced (from a producer)");
 		break;
 	case CF_IN_DOCUMENT:
 		if (cf_inspect_document(inspector, input->document.root, err) == 0)

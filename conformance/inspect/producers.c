@@ -57,8 +57,8 @@ static void show_snapshot(struct cf_inspector *inspector, const struct cf_beside
 	else if (kw_decode(&kw_msg_ProducerSnapshot, version, bytes->p + CRC_AT, bytes->n - CRC_AT, arena, &decoded,
 			   &used, &err) == 0)
 		snapshot = decoded;
-	snprintf(text, sizeof text, "producers before offset %" PRId64 ": %d", beside->first_offset,
-		 snapshot ? snapshot->producerEntries.n : 0);
+	snprintf(text, sizeof text, "producer state up to offset %" PRId64 " (exclusive); producers: %d",
+		 beside->first_offset, snapshot ? snapshot->producerEntries.n : 0);
 	cf_tree_open(&inspector->tree, &place, beside->name, text);
 	for (int32_t i = 0; snapshot && i < snapshot->producerEntries.n && beside->entries; i++)
 		show_producer(inspector, &snapshot->producerEntries.v[i]);

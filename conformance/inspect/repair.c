@@ -431,15 +431,15 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 	if (script->broker->shutdown == KW_SHUTDOWN_RUNNING)
 		return ". To get the repair commands, stop the broker and run inspect again";
 	if (strcmp(cause->file, "quorum-state") == 0)
-		return ". The controller forgets its vote, so if there are other controllers, do this only while their "
-		       "quorum has a leader";
+		return ". Without this file, the controller loses its KRaft election vote. If there are other "
+		       "controllers, do this only while their quorum has a leader";
 	if (cause->remedy == KW_REMEDY_REMOVE && strcmp(cause->file, "log-start-offset-checkpoint") == 0)
 		return ". In every partition, records that DeleteRecords removed from a remaining segment become "
 		       "readable again";
 	if (strcmp(cause->file, "lost+found") == 0)
 		return ". If the log directory is the root of a file system, point log.dirs at a subdirectory instead";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && !script->broker->metadata)
-		return ". On a broker that uses ZooKeeper, only remove the file";
+		return ". On a broker that uses ZooKeeper, removing the file is enough";
 	if (script->markers)
 		return ". The commands also write the lost transaction markers again, "
 		       "so that each transaction keeps its outcome";

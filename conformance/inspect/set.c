@@ -313,7 +313,8 @@ static void check_cut_entry(struct entry *entry)
 	size_t end = kw_size_by_crc((struct kw_slice){batch->p, batch->size});
 
 	if (end) {
-		snprintf(fault.text, sizeof fault.text, "the length field is %d, but the CRC matches a length of %zu",
+		snprintf(fault.text, sizeof fault.text, "the length field is %d, but should be %zu, the length at "
+							"which the CRC matches",
 			 batch->length, end - KW_E_BODY);
 	} else if (entry->entry.magic == 2 && batch->size > KW_B_RECORDS &&
 		   batch->count > (int64_t)batch->lastOffsetDelta + 1 && batch->count < batch->length) {

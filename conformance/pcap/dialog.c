@@ -317,7 +317,7 @@ static bool has_holes(const struct cf_dialog *dialog, int side)
 static const char *why_alone(const struct cf_dialog *dialog)
 {
 	if (dialog->gave_up)
-		return "the request for this response was not captured, or was dropped because too many were pending";
+		return "the request for this response was not captured, or the analysis dropped it to save memory";
 	return "the request for this response was not captured";
 }
 

@@ -219,7 +219,7 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 	inspector.visitor = (struct cf_visitor){.entry = send_batch, .arg = sender};
 	if (cf_inspect_input(&inspector, input, NULL, sender->err) == 0 && input->kind == CF_IN_SEGMENT &&
 	    hides_batches(&input->stream)) {
-		printf("%s: later batches are not sent: no batch can be read at byte %zu\n", input->path,
+		printf("%s: the rest of the file is not sent, because no batch can be read at byte %zu\n", input->path,
 		       input->stream.base);
 		sender->not_sent++;
 	}

@@ -232,7 +232,8 @@ static enum fate compare(const struct cf_exchange *x, const struct kw_slice *was
 	}
 	kw_arena_init(&arena, 0);
 	if (cf_answer_map(&a, x->api, x->response_version, was) != cf_answer_map(&b, x->api, version, is)) {
-		snprintf(text, size, "only one of the recorded response and the new response can be decoded");
+		snprintf(text, size, "the recorded response and the new response differ: one can be decoded and the "
+				     "other cannot");
 		fate = DIFFERENT;
 	} else if (errors_differ(&a, &b, text, size)) {
 		fate = DIFFERENT;
@@ -457,7 +458,7 @@ static bool print_lacks(const struct cf_pcap_totals *totals)
 	if (totals->truncated)
 		printf("the capture is incomplete: %s\n", totals->truncated_text);
 	if (totals->unread)
-		printf("the capture is incomplete: %" PRIu64 " of its packets cannot be read; the first is %s\n",
+		printf("the capture is incomplete: %" PRIu64 " of its packets cannot be read, starting with %s\n",
 		       totals->unread, totals->unread_text);
 	if (totals->missing)
 		printf("the capture is incomplete: it lacks %" PRIu64 " of the bytes that were sent\n",
@@ -498,7 +499,8 @@ int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, const str
 		cf_pcap_read(cf_pcap_in_memory(file),
 			     &(struct cf_pcap_ops){learn_exchange, on_ended, NULL, &replay, port}, &totals, NULL);
 	if (!bootstrap)
-		kt_fail(err, KT_EUSAGE, "give the target with --bootstrap-server");
+		kt_fail(err, KT_EUSAGE, "--bootstrap-server is required: give the address of the broker to replay the "
+					"capture to");
 	else if (kc_parse_address(bootstrap, replay.host, sizeof replay.host, &replay.port, err) == 0 &&
 		 cf_pcap_read(cf_pcap_in_memory(file), &ops, &totals, err) == 0 && totals.packets == 0)
 		kt_fail(err, KT_EUNKNOWN, "contains no packets");

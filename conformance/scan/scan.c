@@ -108,7 +108,9 @@ static int find_span(struct cf_scan *scan, int32_t partition, struct kt_err *err
 						      "committed offset for",
 				    (int)partition);
 	else if (span->start > high_watermark && !scan->group)
-		cf_scan_report_note(scan->report, "partition %d ends at offset %" PRId64 ", before --from",
+		cf_scan_report_note(scan->report,
+				    "partition %d ends at offset %" PRId64 ", before the start given "
+				    "with --from, so none of its records are read",
 				    (int)partition, high_watermark);
 	if (span->start < span->first || (scan->group && !span->committed))
 		span->start = span->first;
@@ -204,7 +206,9 @@ static void add_totals(const struct pass *pass, const struct kt_err *err)
 	if (err->code && (pass->purpose != CHECK || !reader->corrupt))
 		fail_partition(scan, reader->partition, reader->position, err);
 	if (reader->deleted)
-		cf_scan_report_note(scan->report, "%" PRId64 " offsets of partition %d were deleted during the scan",
+		cf_scan_report_note(scan->report,
+				    "%" PRId64 " offsets of partition %d were deleted from the log "
+				    "during the scan and could not be checked",
 				    reader->deleted, (int)reader->partition);
 }
 

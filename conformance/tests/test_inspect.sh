@@ -102,7 +102,7 @@ says '37 batches, 37 records, nothing wrong'
 expect 0 'an active segment, whose indexes have room' inspect --brief "$orders/$active.log"
 says 'offset index: 1 entry, 511 unused slots'
 says 'time index: 1 entry, 340 unused slots'
-says 'producers before offset 37: 1'
+says 'producer state up to offset 37 .exclusive.; producers: 1'
 expect 0 'each alone' inspect "$orders/$old".{index,timeindex,txnindex} "$orders/$active.snapshot" \
 	"$orders/leader-epoch-checkpoint" "$orders/partition.metadata"
 says '^ +8 +8 +entry 1 +offset 6 at byte 546$'
@@ -198,7 +198,7 @@ expect 1 'another release' inspect --release 4.1.1 fixtures/incidents/S03.json
 says 'Kafka 4.1 answers +INVALID_RECORD \(87\)$'
 says 'broker log +Inconsistent batch offset range \[0, 0\] and count of records 2 in topic partition topic-0$'
 says 'metrics changed +InvalidOffsetOrSequenceRecordsPerSec \+1, FailedProduceRequestsPerSec \+1$'
-says 'assumptions +Produce 3, a topic with default configs$'
+says 'assumptions +sent in a Produce v3 request, to a topic with default configs$'
 head -c 521 <(unhex <"$data/kafka-4.4.0-none.hex") >"$dir/batch"
 expect 1 'a time to come' inspect --release 4.4 --now 1795990000000 "$dir/batch"
 says 'Kafka 4.4 answers +INVALID_TIMESTAMP \(32\)$'
@@ -214,8 +214,8 @@ says 'metrics changed +BytesRejectedPerSec \+521$'
 expect 0 'of a segment too, in the words of its topic' inspect --release 4.4 --topic-config cleanup.policy=compact \
 	"$orders/$old.log"
 says 'Clients are not allowed to write control records in topic partition orders-0$'
-says 'epoch and sequence that match .*otherwise Kafka returns error code 45 or 47, or 48 if no transaction is open'
-says 'Produce 13, with baseOffset 0'
+says 'epoch and sequence that match .*returns OUT_OF_ORDER_SEQ.*_EPOCH, or INVALID_TXN_STATE if no transaction is open'
+says 'Produce v13 request, with baseOffset reset to 0'
 cat >"$dir/old.json" <<-'X'
 	{"batches": [{"magic": 1, "records": [{"key": "k", "value": "v", "timestamp": 1}]}]}
 X

@@ -242,7 +242,7 @@ static void very_many_at_once(void **state)
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	assert_int_equal(inspector.faults, 0);
 	says("Metadata 1, 20 bytes, answered after 1.002000 s with 20 bytes");
-	says("the request for this response was not captured, or was dropped because too many were pending");
+	says("the request for this response was not captured, or the analysis dropped it to save memory");
 }
 
 /* The same packets in the blocks of pcapng: section, interface, packets. */
