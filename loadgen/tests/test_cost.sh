@@ -144,7 +144,7 @@ done
 expect 2 'neither one nor two' cost --scenario "$dir/produce.json"
 says '--switch, or --a and --b'
 expect 2 'nothing to compare with' cost --scenario "$dir/two.json" "${one[@]}" --switch observer --margin 2%
-says 'needs "b"'
+says 'needs either "b"'
 for url in "${control#http://}" "$control/v1" http://nowhere; do
 	expect 2 "no address of a control API: $url" cost --scenario "$dir/produce.json" -b "$at" --control "$url" \
 		--switch observer

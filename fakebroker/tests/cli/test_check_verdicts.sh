@@ -69,7 +69,7 @@ equal 'a password without its separator is not printed' "$(grep -c hunter2 "$dir
 provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
 properties 0 '^incomplete' "${provider[0]}" "${provider[1]} "
 properties 0 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
-properties 0 '^incomplete.* 2 not' record.validator.classes=NoSuch observer.class.name=NoSuch
+properties 0 '^incomplete.* 2 item' record.validator.classes=NoSuch observer.class.name=NoSuch
 properties 0 '^ok' "${provider[@]}"
 
 topic='All configs for topic t'

@@ -445,7 +445,7 @@ static void many_offenders_fit_into_one_message(void **state)
 	ask(f, &(struct row){MV, 28, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 40);
 	assert_in_range(strlen(answer.errorMessage), 32000, 32767);
-	assert_string_equal(strrchr(answer.errorMessage, ';'), "; and 739 more");
+	assert_string_equal(strrchr(answer.errorMessage, ';'), "; and 757 more");
 }
 
 int main(void)
