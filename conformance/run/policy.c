@@ -86,7 +86,6 @@ static const struct {
 	{FORMER_ONLY_ALLOWED, ONLY_ALLOWED},
 	{"sent a frame size of", "sent an invalid frame size of"},
 	{"announced a frame of", "announced a response frame of"},
-	{"bytes that are no known", "receiving bytes that are not a recognized"},
 	{"a successful write has", "the Produce response reports success, but has"},
 	{"are not in order", "are not in ascending order"},
 	{"begins before offset", "is out of order"},

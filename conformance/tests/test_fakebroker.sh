@@ -205,7 +205,7 @@ expect 0 'an earlier release' run --only registration.heartbeat.session
 says '^the broker was detected as an older Kafka release, .* failures \(listed in kafka-3.9.json\)$'
 echo '{"expectedFailures": []}' >"$dir/exact.json"
 expect 1 'unless a profile expects otherwise' run --only registration.heartbeat.session --profile "$dir/exact.json"
-says '^1 of the 1 failures is known; to treat known failures as expected, run with --profile .*/profiles/kafka-3.9.json$'
+says '^1 of the 1 failures is known; .* as expected, run with --profile .*/profiles/kafka-3.9.json$'
 expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json
 equal 'no hint' "$(grep -c 'with --profile' "$dir/log")" 0
 

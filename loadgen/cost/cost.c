@@ -221,8 +221,9 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (!ruler->spec->workload.name)
 		json_array_append_new(cost->notes,
 				      json_sprintf("only one kind of request was measured; use --workload mixed to "
-						   "also cover other APIs, many clients and topics, %s",
-						   ruler->spec->rate > 0 ? "and consumer groups" : "consumer groups and memory"));
+						   "also cover other APIs, many clients and topics%s",
+						   ruler->spec->rate > 0 ? ", and consumer groups"
+									 : ", consumer groups and memory"));
 	else
 		json_array_append_new(cost->notes, json_string("this measurement does not cover new connections, new "
 			"client ids, or APIs that the workload does not use, such as the transaction APIs"));

@@ -154,8 +154,8 @@ static void test_verdicts(void **state)
 		{-0.05, -0.01, -0.002, 0.002, LG_COST_PASS, ""},
 		{0.010, 0.020, -0.002, 0.002, LG_COST_PASS, ""},
 		{0.021, 0.030, -0.002, 0.002, LG_COST_FAIL, ""},
-		{0.010, 0.021, -0.002, 0.002, LG_COST_INCONCLUSIVE, "above or below the margin"},
-		{0.020, 0.030, -0.002, 0.002, LG_COST_INCONCLUSIVE, "above or below the margin"},
+		{0.010, 0.021, -0.002, 0.002, LG_COST_INCONCLUSIVE, "the overhead may be above or below"},
+		{0.020, 0.030, -0.002, 0.002, LG_COST_INCONCLUSIVE, "the overhead may be above or below"},
 		/* A against A is off by less than a third of the margin, or by more */
 		{0.000, 0.010, 0.001, 0.004, LG_COST_PASS, ""},
 		{0.000, 0.010, 0.007, 0.012, LG_COST_INCONCLUSIVE, "the two measurements of"},

@@ -88,8 +88,9 @@ static void rules_come_and_go(void **state)
 	assert_string_equal(str_at(json, "1.name"), "two words");
 	json_decref(json);
 	delete("two%20words");
-	http_error(&run, 404, "GET", "/v1/rules/two%20words", NULL, "there is no rule \"two words\"");
-	http_error(&run, 404, "DELETE", "/v1/rules/two%20words", NULL, "there is no rule \"two words\"");
+	http_error(&run, 404, "GET", "/v1/rules/two%20words", NULL, "there is no fault injection rule \"two words\"");
+	http_error(&run, 404, "DELETE", "/v1/rules/two%20words", NULL, "there is no fault injection rule \"two "
+						"words\"");
 	delete("one");
 	json = http_json(&run, 200, "GET", "/v1/rules", NULL);
 	assert_int_equal(json_array_size(json), 0);
