@@ -40,7 +40,8 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 	if (cf_overflows_segment(&entry, recovery->first_offset)) {
 		recovery->effect = "splits the segment at";
 		snprintf(recovery->why, sizeof recovery->why,
-			 "the batch at offset %" PRId64 " reaches 2^31 or more offsets past the segment's base offset",
+			 "offset overflow: the batch at offset %" PRId64 " ends over 2147483647 offsets after the "
+			 "segment's base offset",
 			 entry.offset);
 		return false;
 	}

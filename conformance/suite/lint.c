@@ -316,8 +316,8 @@ static void check_steps(struct lint *lint)
 		char path[80];
 
 		if (!has_strict(step))
-			find(lint, cas->file, "%s: at least one expected outcome must be strict, not lenient",
-			     step->path);
+			find(lint, cas->file, "%s: every outcome in \"expect\" is only tolerated; add the outcome of a "
+			     "correct broker", step->path);
 		snprintf(path, sizeof path, "%s.%s", step->path, step->verb->name);
 		check_batches(lint, step->args, path);
 		check_requests(lint, step);

@@ -223,7 +223,7 @@ expect 1 'an old message' inspect --release 4.0 "$dir/old.json"
 says 'Kafka 4.0 answers +INVALID_RECORD \(87\)$'
 expect 1 'which 3.9 took' inspect --release 3.9 "$dir/old.json"
 says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
-says 'assumptions +Produce 2, '
+says 'assumptions +sent in a Produce v2 request, '
 # Produce 2 with two messages of magic 1: the whole record set is judged.
 {
 	echo '0000 0002 00000001 ffff 0001 00002710 00000001 0001 74 00000001 00000000 00000044'
@@ -236,7 +236,7 @@ crc=$(sed -n 's/.*computed: \(........\).*/\1/p' "$dir/log" | head -1)
 sed -i "s/eb2ed3ae/$crc/" "$dir/produce2.hex"
 expect 0 'an old request' inspect --release 3.9 "$dir/produce2.hex"
 says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
-says 'assumptions +Produce 2, '
+says 'assumptions +sent in a Produce v2 request, '
 expect 1 'which 4.0 does not serve' inspect --release 4.0 "$dir/produce2.hex"
 says 'Kafka 4.0 answers +no response: Kafka closes the connection$'
 says 'Kafka 4.0 supports Produce v3 to v12, not v2$'

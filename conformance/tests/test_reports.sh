@@ -98,7 +98,7 @@ for records in "$batch" "$message"; do
 	expect 0 'a fetch size cuts the last batch' inspect --response Fetch:4 <(fetched "$records${records:0:70}")
 	fetched "${records:0:20}11${records:22}$records" >"$dir/fetched"
 	expect 1 'a corrupt length is no such cut' inspect --response Fetch:4 --quiet "$dir/fetched"
-	says 'but the CRC matches'
+	says 'the length at which the CRC matches'
 	expect 0 'and can be shared' inspect --response Fetch:4 --to-incident - "$dir/fetched"
 done
 

@@ -170,7 +170,7 @@ static int check(struct source *source, pcre2_compile_context *limits)
 	int rc;
 
 	if (source->n > KT_REGEX_LONGEST)
-		return kt_fail(source->err, KT_ELIMIT, "is longer than %d bytes", KT_REGEX_LONGEST);
+		return kt_fail(source->err, KT_ELIMIT, "the pattern is longer than %d bytes", KT_REGEX_LONGEST);
 	source->quotes = memmem(source->pattern, source->n, "\\Q", 2);
 	code = pcre2_compile((PCRE2_SPTR)source->pattern, source->n, options, &rc, &offset, limits);
 	if (!code)

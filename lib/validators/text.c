@@ -56,8 +56,10 @@ int kv_key_pattern(void *instance, const struct kassay_record *record, struct ka
 	if (matches == 1)
 		return KASSAY_OK;
 	if (matches < 0)
-		return kv_validator_refuse(verdict, "KeyPattern: the key of %d bytes cannot be matched with %s: %s",
-					   (int)record->key.size, self->pattern, kt_strerror(matches));
+		return kv_validator_refuse(verdict, "KeyPattern: could not check the key of %d bytes against %s: %s",
+					   (int)record->key.size, self->pattern,
+					   matches == KT_ELIMIT ? "the key is too long for so complex a pattern"
+								: kt_strerror(matches));
 	return kv_validator_refuse(verdict, "KeyPattern: the key does not match %s", self->pattern);
 }
 

@@ -52,8 +52,8 @@ static int check_same(json_t *brokers, struct kt_err *err)
 		if (strcmp(lg_string(broker, "classes"), lg_string(first, "classes")) != 0 ||
 		    strcmp(mode_of(broker), mode_of(first)) != 0)
 			return kt_fail(err, KT_EPEER,
-				       "the brokers do not all have the same observers, so their configuration could "
-				       "not be restored after the measurement");
+				       "cannot start: the brokers do not all have the same observers, and loadgen "
+				       "can restore only one observer configuration; configure all brokers alike");
 	return 0;
 }
 

@@ -80,5 +80,5 @@ holds "$dir/log" '.logMemory | .bytes > 2000000 and .bytes <= .limit and .evicte
 http 200 "a large log" /v1/partitions/a/0
 holds "$dir/log" '.logStartOffset > 0 and .logEndOffset == 2000 and .droppedByLimit > 0'
 equal "a small log is spared" "$(timeout 60 kcat -b "$bootstrap" -C -t small -c 1 -q)" kept
-check "eviction is logged" grep -q 'kit.log.total.max.bytes.*evicted' "$err"
+check "eviction is logged" grep -q 'kit.log.total.max.bytes.*their oldest batches' "$err"
 finish

@@ -126,8 +126,9 @@ static void test_key_pattern(void **state)
 	assert_null(judge("KeyPattern", four, &(struct kw_record){.key = {(const uint8_t *)"\0\0\xff\n", 4}}));
 	assert_non_null(judge("KeyPattern", four, &(struct kw_record){.key = {(const uint8_t *)"\0\0\n\xff", 4}}));
 	memset(letters, 'a', sizeof letters - 1);
-	assert_string_equal(judge_key("KeyPattern", costly, letters), "KeyPattern: the key of 31999 bytes cannot be "
-								      "matched with .*a.{100}$: a limit is exceeded");
+	assert_string_equal(judge_key("KeyPattern", costly, letters),
+			    "KeyPattern: could not check the key of 31999 bytes against .*a.{100}$: the key is too "
+			    "long for so complex a pattern");
 	assert_refused("KeyPattern", bad, KT_EPLUGIN,
 		       "validator KeyPattern: option 'pattern' has the invalid value 'a[b': missing ]");
 }

@@ -195,7 +195,7 @@ static void patterns_that_are_too_large(void **state)
 	assert_int_equal(compiled(text), 0);
 	text[KT_REGEX_LONGEST] = 'a';
 	assert_int_equal(compiled(text), KT_ELIMIT);
-	assert_string_equal(err.text, "is longer than 4096 bytes");
+	assert_string_equal(err.text, "the pattern is longer than 4096 bytes");
 	memset(text, '(', 201);
 	memset(text + 201, ')', 201);
 	text[402] = '\0';
