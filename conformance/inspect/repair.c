@@ -327,7 +327,11 @@ static void write_properties(struct script *script, const char *file)
 	replace(script, file);
 	add(script->builds,
 	    "printf 'version=1\\nnode.id=%%s\\ncluster.id=%%s\\n' \"$NODE_ID\" \"$CLUSTER_ID\" >>%s.repaired", file);
-	add(script->builds, "grep -saxE -m1 'directory.id=[A-Za-z0-9_-]{22}' %s >>%s.repaired || true", file, file);
+	if (*script->broker->directory_id)
+		add(script->builds, "echo directory.id=%s >>%s.repaired", script->broker->directory_id, file);
+	else
+		add(script->builds, "grep -saxE -m1 'directory.id=[A-Za-z0-9_-]{22}' %s >>%s.repaired || true", file,
+		    file);
 }
 
 static void remove_start_offset(struct script *script, const char *file)
@@ -440,6 +444,8 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 		return ". If the log directory is the root of a file system, point log.dirs at a subdirectory instead";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && !script->broker->metadata)
 		return ". On a broker that uses ZooKeeper, removing the file is enough";
+	if (cause->remedy == KW_REMEDY_PROPERTIES && !*script->broker->directory_id)
+		return ". If partitions have no leader after the start, restart Kafka once more";
 	if (script->markers)
 		return ". The commands also write the lost transaction markers again, "
 		       "so that each transaction keeps its outcome";

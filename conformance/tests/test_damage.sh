@@ -220,6 +220,12 @@ fresh
 : >"$logs/meta.properties"
 expect 1 'a broker that cannot start concerns each partition' inspect "$plain"
 NODE_ID=1 CLUSTER_ID=a2Fzc2F5LWNoZWNrLW9uZQ repaired
+for edit in '/^directory.id/d' 's/^directory.id=..../directory.id=XXXX/'; do
+	fresh
+	sed -i "$edit" "$logs/meta.properties"
+	verdict "meta.properties after sed $edit" 'serve no partition of this directory'
+	NODE_ID=1 CLUSTER_ID=a2Fzc2F5LWNoZWNrLW9uZQ repaired
+done
 fresh
 printf '0\n2\nplain 4 50\nother 0 7\n' >"$logs/log-start-offset-checkpoint"
 verdict 'a wrong log start offset' 'Kafka will delete offsets 0 to 49 '

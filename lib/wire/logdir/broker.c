@@ -94,12 +94,56 @@ static const char *fault_of_properties(const struct kt_props *props)
 	return property(props, "cluster.id") ? NULL : "cluster.id is missing";
 }
 
+static int is_data_partition(void *arg, const char *path)
+{
+	char topic[NAME_MAX + 1];
+	int32_t index;
+
+	*(bool *)arg |= kw_is_dir(path) && kw_log_partition_parse(path, topic, &index) &&
+			strcmp(basename(path), KW_METADATA_PARTITION) != 0;
+	return 0;
+}
+
+/* The directory ids that the node registered. NULL if they are unknown, or if this is only its metadata.log.dir. */
+static json_t *registered_dirs(const struct kw_broker *broker, const char *node)
+{
+	json_t *brokers = broker->registered_dirs;
+	bool has_partitions = false;
+
+	kw_dir_each(broker->dir, is_data_partition, &has_partitions, broker->report.err);
+	if (!has_partitions)
+		return NULL;
+	if (is_node_id(node))
+		return json_object_get(brokers, node);
+	return json_object_size(brokers) == 1 ? json_object_iter_value(json_object_iter(brokers)) : NULL;
+}
+
+/* The controller takes replicas in an unregistered directory for offline, and elects no leader when they are moved. */
+static void check_directory_id(struct kw_broker *broker, const char *file, const char *id, json_t *registered)
+{
+	json_t *known;
+	size_t i;
+
+	if (!json_array_size(registered) || broker->shutdown == KW_SHUTDOWN_RUNNING)
+		return;
+	json_array_foreach (registered, i, known)
+		if (id && strcmp(id, json_string_value(known)) == 0)
+			return;
+	broker->serves_nothing = true;
+	kw_report_consequence(&broker->report, KW_EFFECT_OFFLINE, -1, -1,
+			      "Kafka will start, but serve no partition of this directory until it is restarted again");
+	kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, file, "%s",
+			  id ? "directory.id is not one of the directory ids that this broker registered"
+			     : "directory.id is missing, so Kafka will generate a new one");
+}
+
 static void check_properties(struct kw_broker *broker)
 {
 	static const char file[] = "meta.properties";
 	const char *fault = NULL;
 	struct kt_props props = {0};
 	struct kt_err err = {0};
+	json_t *registered;
 
 	if (!has_file(broker->dir, file))
 		fault = has_file(broker->dir, checkpoint_files[KW_RECOVERY_POINT]) && broker->metadata &&
@@ -110,9 +154,15 @@ static void check_properties(struct kw_broker *broker)
 		fault = err.text;
 	else
 		fault = fault_of_properties(&props);
+	registered = registered_dirs(broker, property(&props, "node.id"));
+	if (json_array_size(registered) == 1)
+		snprintf(broker->directory_id, sizeof broker->directory_id, "%s",
+			 json_string_value(json_array_get(registered, 0)));
 	if (fault) {
 		kw_report_no_start(&broker->report, "it finds no usable %s", file);
 		kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, file, "%s", fault);
+	} else {
+		check_directory_id(broker, file, property(&props, "directory.id"), registered);
 	}
 	if (property(&props, "node.id") && !broker->metadata)
 		snprintf(broker->report.note, sizeof broker->report.note,
@@ -182,6 +232,7 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 				     .shutdown = kw_shutdown_of(dir),
 				     .topics = json_object(),
 				     .broker_defaults = json_object(),
+				     .registered_dirs = json_object(),
 				     .sole_voter = -1,
 				     .report.err = err};
 	snprintf(broker->dir, sizeof broker->dir, "%s", dir);
@@ -227,6 +278,7 @@ void kw_broker_fini(struct kw_broker *broker)
 	free(broker->metadata);
 	json_decref(broker->topics);
 	json_decref(broker->broker_defaults);
+	json_decref(broker->registered_dirs);
 	kw_report_fini(&broker->report);
 }
 

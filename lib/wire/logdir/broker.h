@@ -28,6 +28,8 @@ struct kw_broker {
 	struct kw_partition *metadata;	     /* NULL if the metadata log is not in this directory */
 	json_t *topics;			     /* by name: {"id", "configs"}, from the metadata that Kafka will load */
 	json_t *broker_defaults;	     /* dynamic configuration */
+	json_t *registered_dirs;	     /* by broker id: the directory ids of its last registration */
+	char directory_id[23];		     /* of this directory according to the metadata; "" if unknown */
 	bool forgets_topics;		     /* metadata is lost, and no other controller has it */
 	bool serves_nothing;		     /* it starts, but cannot open any partition */
 	int32_t sole_voter;		     /* the id of the only controller; -1 if unknown or not alone */

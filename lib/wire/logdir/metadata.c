@@ -64,6 +64,18 @@ static const char *name_of(const struct replay *replay, struct kw_uuid id)
 	return json_string_value(json_object_get(replay->names, text));
 }
 
+static json_t *directory_ids(const struct kw_RegisterBrokerRecord *registration)
+{
+	json_t *ids = json_array();
+	char text[23];
+
+	for (int32_t i = 0; i < registration->logDirs.n; i++) {
+		kw_uuid_text(registration->logDirs.v[i], text);
+		json_array_append_new(ids, json_string(text));
+	}
+	return ids;
+}
+
 /* Returns what the record refers to in vain, or NULL. */
 static const char *apply(struct replay *replay, const struct kw_msg *msg, const void *record)
 {
@@ -82,6 +94,7 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 	} else if (msg == &kw_msg_RegisterBrokerRecord) {
 		snprintf(key, sizeof key, "%d", registration->brokerId);
 		json_object_set_new(replay->epochs, key, json_integer(registration->brokerEpoch));
+		json_object_set_new(replay->broker->registered_dirs, key, directory_ids(registration));
 	} else if (msg == &kw_msg_BrokerRegistrationChangeRecord) {
 		snprintf(key, sizeof key, "%d", change->brokerId);
 		if (!json_object_get(replay->epochs, key) ||
@@ -363,6 +376,8 @@ void kw_replay_metadata(struct kw_broker *broker)
 		kw_report_consequence(&log->report, KW_EFFECT_LOST, log->missing->first, log->missing->last,
 				      "Kafka will start without the metadata changes at %s",
 				      KW_OFFSETS(log->missing->first, log->missing->last));
+	if (replay.is_unsure || log->report.nconsequences) /* a later registration may be missing */
+		json_object_clear(broker->registered_dirs);
 	json_decref(replay.names);
 	json_decref(replay.epochs);
 }
