@@ -492,9 +492,9 @@ static bool check_create_nulls(struct fb_alter *alter)
 
 	if (!names)
 		return fb_refuse_memory(alter);
-	for (size_t i = 0; i < alter->ntouched; i++) {
-		if (alter->touched[i].value.n < 0)
-			names[nnull++] = alter->touched[i].name;
+	for (size_t i = 0; i < n; i++) {
+		if (alter->resource->configs[i].value.n < 0)
+			names[nnull++] = alter->resource->configs[i].name;
 	}
 	if (!nnull || fb_mutant(FB_M_CREATE_NULL_TAKEN))
 		return true;

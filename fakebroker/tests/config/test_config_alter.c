@@ -384,6 +384,8 @@ static const struct {
 	 "Null value not supported for topic configs: retention.ms,segment.bytes"},
 	{{{{"retention.ms", 12}, 0, {NULL, -1}}, {{"foo", 3}, 0, {"1", 1}}}, 2, 40,
 	 "Null value not supported for topic configs: retention.ms"},
+	{{{{"retention.ms", 12}, 0, {NULL, -1}}, {{"retention.ms", 12}, 0, {"1", 1}}}, 2, 40,
+	 "Null value not supported for topic configs: retention.ms"},
 	{{{{"local.retention.ms", 18}, 0, {"2000", 4}}, {{"retention.ms", 12}, 0, {"1000", 4}}}, 2, 0, NULL},
 	{{{{"min.compaction.lag.ms", 21}, 0, {"10", 2}}, {{"max.compaction.lag.ms", 21}, 0, {"5", 1}}}, 2, 40,
 	 "conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)"},
