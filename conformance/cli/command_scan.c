@@ -57,8 +57,7 @@ static const struct kt_cli cli = {
 		{
 			[KT_EXIT_OK] = "no record is invalid",
 			[KT_EXIT_VERDICT] = "a record is invalid",
-			[KT_EXIT_USAGE] = "invalid usage, an unknown topic, an invalid schema file, or the incident "
-					  "file could not be written",
+			[KT_EXIT_USAGE] = "invalid usage, topic or schema file, or an unwritable incident file",
 			[KT_EXIT_ENGINE] = "the cluster cannot be reached, or denies access",
 			[KT_EXIT_INCOMPLETE] =
 				"no record is known to be invalid, but some could not be read or checked",
