@@ -89,7 +89,6 @@ static const struct {
 	{"a successful write has", "the Produce response reports success, but has"},
 	{"are not in order", "are not in ascending order"},
 	{"begins before offset", "is out of order"},
-	{"is beyond the readable end", "was returned, although"},
 	{"ListOffsets: offset ", "ListOffsets: the lookup succeeded"},
 	{"Metadata: partition ", "Metadata: the partition indexes"},
 	{"is not a replica", "is not in its replica list"},

@@ -10,7 +10,7 @@
 
 #define REQUIRE(condition, ...) ((condition) ? 0 : kt_fail(why, KT_EPEER, __VA_ARGS__))
 
-enum { ANY_API = -1, READ_COMMITTED = 1, BRIEF = 160 };
+enum { ANY_API = -1, BRIEF = 160 };
 
 static bool succeeded(json_t *part)
 {
@@ -145,7 +145,8 @@ static void check_watermarks(const struct cf_sent_request *request, json_t *part
 		start, stable, high);
 }
 
-static void check_record_set(struct kw_set *set, json_int_t end, struct kt_err *why)
+/* Kafka takes a response's watermarks before it reads the log, so a batch may lie beyond them. */
+static void check_record_set(struct kw_set *set, struct kt_err *why)
 {
 	struct kt_err err = {0};
 	struct kw_entry entry;
@@ -157,10 +158,6 @@ static void check_record_set(struct kw_set *set, json_int_t end, struct kt_err *
 
 		REQUIRE(offset >= next, "the batch at offset %lld is out of order: its offset should be at least %lld",
 			offset, next);
-		REQUIRE(offset < end,
-			"the batch at offset %lld was returned, although the high watermark or last stable offset is "
-			"%lld",
-			offset, end);
 		next = entry.magic == 2 && kw_batch_parse(entry.p, entry.size, &batch, NULL) == 0
 			       ? kw_next_offset(&batch)
 			       : kw_wrap_add(offset, 1);
@@ -170,15 +167,14 @@ static void check_record_set(struct kw_set *set, json_int_t end, struct kt_err *
 
 static void check_batches(const struct cf_sent_request *request, json_t *partition, struct kt_err *why)
 {
-	bool committed = cf_integer(request->body, "isolationLevel", 0) == READ_COMMITTED;
 	const char *base64 = cf_text(partition, "records");
 	size_t length = strlen(base64);
 	uint8_t *bytes = malloc(length + 1);
 	long size = bytes ? kt_base64_decode(base64, length, bytes) : 0;
 
+	(void)request;
 	if (size > 0)
-		check_record_set(&(struct kw_set){.p = bytes, .n = (size_t)size},
-				 cf_integer(partition, committed ? "lastStableOffset" : "highWatermark", 0), why);
+		check_record_set(&(struct kw_set){.p = bytes, .n = (size_t)size}, why);
 	free(bytes);
 }
 
@@ -246,10 +242,8 @@ const struct cf_invariant cf_invariants[] = {
 	 "responses.partitionResponses", check_produce},
 	{"invariants.watermarks", "The log start offset and last stable offset lie between 0 and the high watermark",
 	 KW_API_Fetch, "responses.partitions", check_watermarks},
-	{"invariants.batches",
-	 "Fetched batches have valid CRCs and increasing offsets below the high watermark or "
-	 "last stable offset",
-	 KW_API_Fetch, "responses.partitions", check_batches},
+	{"invariants.batches", "Fetched batches have valid CRCs and increasing offsets", KW_API_Fetch,
+	 "responses.partitions", check_batches},
 	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
 	 "topics.partitions", check_offset},
 	{"invariants.brokers", "Broker ids in Metadata are unique and include the controller id", KW_API_Metadata, "",
