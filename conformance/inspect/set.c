@@ -186,7 +186,7 @@ static void crc_leaf(struct entry *entry, size_t at, uint32_t stored, uint32_t (
 	char text[60];
 
 	if (entry->cut)
-		snprintf(text, sizeof text, "%08x  cannot be checked", stored);
+		snprintf(text, sizeof text, "%08x  cannot be checked: the data is truncated", stored);
 	else if (stored == computed)
 		snprintf(text, sizeof text, "%08x  right", stored);
 	else
@@ -385,7 +385,7 @@ static void check_order(struct entry *entry, const struct cf_set_position *posit
 			 position->next_offset - 1);
 	else if (overflows(entry, position))
 		snprintf(fault.text, sizeof fault.text,
-			 "%s is %" PRId64 ", but a segment that begins at "
+			 "offset overflow: %s is %" PRId64 ", but a segment with base offset "
 					  "%" PRId64 " can span at most 2^31 "
 				 "offsets", name,
 			 offset, position->base_offset);

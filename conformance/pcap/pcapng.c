@@ -54,7 +54,7 @@ static int read_block(struct cf_pcapng *reader, struct kt_err *err)
 		return kt_fail(err, KT_ESYNTAX, "the pcapng Section Header Block has no valid byte-order magic");
 	length = number(reader, block->p + 4, 4);
 	if (length < BLOCK_MIN || length > BLOCK_MAX || length % 4)
-		return kt_fail(err, KT_ESYNTAX, "invalid block length %zu", length);
+		return kt_fail(err, KT_ESYNTAX, "a pcapng block has the invalid length %zu", length);
 	if (length > BLOCK_MIN && (code = read_bytes(reader, length - BLOCK_MIN, err)))
 		return code;
 	if (number(reader, block->p + length - TRAILER, TRAILER) != length)
@@ -93,7 +93,7 @@ static int add_interface(struct cf_pcapng *reader, struct kw_slice body, struct 
 			it.offset = number(reader, body.p + at + 4, size);
 	}
 	if (!it.per_second)
-		return kt_fail(err, KT_ESYNTAX, "an interface has an invalid timestamp resolution");
+		return kt_fail(err, KT_ESYNTAX, "a capture interface has an invalid timestamp resolution (if_tsresol)");
 	if (!KT_RESERVE(reader->interfaces, reader->cap, reader->ninterfaces + 1))
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	reader->interfaces[reader->ninterfaces++] = it;
@@ -109,7 +109,7 @@ static int read_packet(const struct cf_pcapng *reader, uint64_t type, struct kw_
 	uint64_t time = 0;
 
 	if (body.n < data)
-		return kt_fail(err, KT_ESYNTAX, "a packet block is too short");
+		return kt_fail(err, KT_ESYNTAX, "a pcapng packet block is too short for its header");
 	packet->length = captured = number(reader, body.p + data - 4, 4);
 	if (!is_simple) {
 		id = number(reader, body.p, type == OBSOLETE_PACKET_BLOCK ? 2 : 4);
