@@ -169,7 +169,7 @@ static void send_batch(void *arg, const struct cf_inspector *inspector, struct k
 	} else if (!sender->err->code) {
 		kw_put(&copy, bytes.p, bytes.n);
 		if (copy.failed)
-			kw_buf_fail(&copy, sender->err, "the batch is too large");
+			kw_buf_fail(&copy, sender->err, "the batch is too large to send");
 		else if (stored)
 			cf_make_producible(copy.p, copy.n);
 		produce(sender, (struct kw_slice){copy.p, copy.n}, label);
@@ -207,7 +207,8 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 		has_requests = true;
 	}
 	if (objects->skipped) {
-		printf("%zu bytes: not sent: not recognized as a request or a batch\n", objects->skipped);
+		printf("%zu bytes were not sent, because they are not recognized as a request or a batch\n",
+		       objects->skipped);
 		sender->not_sent++;
 	}
 	if (has_requests)

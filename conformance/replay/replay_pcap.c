@@ -241,7 +241,8 @@ static enum fate compare(const struct cf_exchange *x, const struct kw_slice *was
 		if (x->api == KW_API_DescribeCluster && (has_error(&a, KW_ERR_MISMATCHED_ENDPOINT_TYPE) ||
 							 has_error(&b, KW_ERR_MISMATCHED_ENDPOINT_TYPE))) {
 			snprintf(text, size,
-				 "the request was recorded on a different listener type (broker or controller)");
+				 "the recording and the replay use different endpoint types: one a broker, the other "
+				 "a controller");
 			fate = NOT_COMPARED;
 		}
 	} else {
@@ -296,7 +297,8 @@ static enum fate receive(struct replay *replay, struct live *live, const struct 
 	size_t n;
 
 	if (kc_read_frame(live->conn, deadline(replay), &p, &n, &why) || check_correlation(x, p, n, &why)) {
-		snprintf(text, size, "the recording has a response, but the replay failed: %.200s", why.text);
+		snprintf(text, size, "the recording has a response, but the replay got no valid response: %.200s",
+			 why.text);
 		end_live(live);
 		if (why.code == KT_EPEER)
 			replay->answered++;
@@ -351,14 +353,14 @@ static enum fate send_request(struct replay *replay, const struct cf_exchange *x
 		return NOT_SENT;
 	}
 	if (!live->conn) {
-		snprintf(text, size, "the connection is already closed");
+		snprintf(text, size, "the connection had already ended earlier in the replay");
 		return x->response ? DIFFERENT : NOT_SENT;
 	}
 	if (kc_write(live->conn, frame.p, frame.n, deadline(replay), &why)) {
 		end_live(live);
 		if (!x->response && broker_ended(x))
 			return SAME_FATE;
-		snprintf(text, size, "the request was %s in the recording, but the replay failed: %.200s",
+		snprintf(text, size, "the request was %s in the recording, but could not be sent now: %.200s",
 			 x->response ? "answered" : "accepted", why.text);
 		return DIFFERENT;
 	}

@@ -167,7 +167,8 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 	json_t *spec = json_pack("{s:I}", "partitions", partitions), *topic = NULL;
 
 	if (sandbox->isolated && partitions > SHARED_PARTITIONS_MAX) {
-		kt_fail(err, KT_EUSAGE, CF_NOT_CLUSTER_WIDE " (needs a topic of %lld partitions)", partitions);
+		kt_fail(err, KT_EUSAGE, CF_NOT_CLUSTER_WIDE " (the replay would create a topic with %lld partitions)",
+			partitions);
 	} else if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
 		printf("created topic %s (partitions: %lld)%s\n", name, partitions,
 		       sandbox->isolated ? "; it will be deleted when the replay ends" : "");
@@ -281,7 +282,7 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 		json_object_clear(sandbox->topics);
 	kw_put(&out->frame, frame.p + copied, frame.n - copied);
 	if (out->frame.failed)
-		return kw_buf_fail(&out->frame, err, "the request is too large");
+		return kw_buf_fail(&out->frame, err, "the request is too large to send");
 	/* A wrong size stays wrong by the same amount. */
 	if (out->frame.n != frame.n)
 		kw_wr32(out->frame.p, kw_rd32(frame.p) + (uint32_t)(out->frame.n - frame.n));
