@@ -29,7 +29,8 @@ int cf_output_write(const char *dir, const char *name, cf_write_fn *write, json_
 	errno = 0;
 	if (write_to(direct ? path : part, write, document) && (direct || rename(part, path) == 0))
 		return 0;
-	kt_fail(err, KT_EFILE, "%s cannot be written: %s", path, errno ? strerror(errno) : "not UTF-8");
+	kt_fail(err, KT_EFILE, "%s cannot be written: %s", path,
+		errno ? strerror(errno) : "the content is not valid UTF-8");
 	if (!direct)
 		unlink(part);
 	return KT_EFILE;

@@ -137,7 +137,7 @@ json_t *cf_baseline_line(json_t *result)
 
 	if (!baseline)
 		return NULL;
-	return json_sprintf("Compared with %s: %zu new, %zu no longer tested, %zu fixed, %zu known",
+	return json_sprintf("Compared with %s: %zu newly failing, %zu no longer tested, %zu fixed, %zu known to fail",
 			    cf_text(baseline, "file"), json_array_size(json_object_get(baseline, "new")),
 			    json_array_size(json_object_get(baseline, "untested")),
 			    json_array_size(json_object_get(baseline, "fixed")),

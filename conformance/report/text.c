@@ -175,7 +175,7 @@ static void print_untested(FILE *out, json_t *result)
 		put(out, ": ", cf_text(entry, "reason"), "\n");
 	}
 	if (rest)
-		fprintf(out, "and %lld more not tested for other reasons\n", rest);
+		fprintf(out, "cases not tested for other reasons: %lld\n", rest);
 	json_decref(reasons);
 }
 
