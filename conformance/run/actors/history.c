@@ -29,9 +29,9 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 			return &history->actors[i];
 	if (history->nactors == CF_ACTORS || strlen(name) >= sizeof actor->name) {
 		kt_fail(err, KT_ELIMIT,
-			"too many actors (simulated clients), or an actor's name is too long: a case can have %d "
+			"cannot add the actor (simulated client) \"%.60s\": a case can have at most %d "
 			"actors, with names shorter than %zu characters",
-			CF_ACTORS, sizeof actor->name);
+			name, CF_ACTORS, sizeof actor->name);
 		return NULL;
 	}
 	actor = &history->actors[history->nactors++];

@@ -79,7 +79,7 @@ int cf_verb_move(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 			      "name", cf_text(args, "topic"), "partitions", "partitionIndex",
 			      cf_integer(args, "partition", 0), "replicas", replicas));
 	if (is_refusal(call.error) && !err->code)
-		kt_fail(err, KT_EABSENT, "the partition reassignment failed: %s", call.message);
+		kt_fail(err, KT_EABSENT, "the broker rejected the partition reassignment: %s", call.message);
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && !has_moved(describe(&call, NULL), replicas))
 		if (!cf_call_pause(deadline))

@@ -241,6 +241,7 @@ int cf_verb_end(struct cf_run *run, json_t *args, struct cf_outcome *out, struct
 	else if (strcmp(outcome, "commit") == 0 || strcmp(outcome, "abort") == 0)
 		end_transaction(&call, strcmp(outcome, "commit") == 0);
 	else
-		kt_fail(err, KT_EUSAGE, "outcome: must be \"commit\", \"abort\" or \"timeout\", not \"%s\"", outcome);
+		kt_fail(err, KT_EUSAGE, "\"outcome\" must be \"commit\", \"abort\" or \"timeout\", not \"%s\"",
+			outcome);
 	return end_step(&call);
 }
