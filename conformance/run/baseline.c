@@ -19,8 +19,8 @@ json_t *cf_baseline_load(const char *file, struct kt_err *warning, struct kt_err
 
 	if (not_run > 0)
 		kt_fail(warning, KT_EUSAGE,
-			"warning: the baseline %s is incomplete: %zu of its cases did not run, and are not compared. "
-			"If they fail now, they count as new failures",
+			"warning: the baseline %s is incomplete: %zu of its cases did not run, so they have no "
+			"earlier result. If they fail now, they count as new failures",
 			file, not_run);
 	else if (result && cf_result_incomplete(result))
 		kt_fail(warning, KT_EUSAGE, "warning: the baseline %s is incomplete. %s", file,

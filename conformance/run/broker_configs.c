@@ -79,7 +79,8 @@ void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *re
 			save_resource(run, resource, replaces_all, &err);
 	if (err.code)
 		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
-			 "the broker config change was not sent, because reverting it would be impossible: %.300s",
+			 "the broker config change was not sent, because the current value could not be saved to "
+			 "restore it later: %.280s",
 			 err.text);
 }
 

@@ -50,7 +50,7 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
 		return judgement(CF_UNSUPPORTED, seen->limit);
 	if (j.verdict == CF_FAIL && seen->throttled)
-		return judgement(CF_INCONCLUSIVE, "the request was throttled by a quota");
+		return judgement(CF_INCONCLUSIVE, "the step did not pass, but a quota throttled the request");
 	return j;
 }
 
@@ -143,7 +143,7 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct cf_judgement j;
 
 	if (cf_step_ask(run, step, out, &err) == 0 && run->skipped)
-		return judgement(CF_PASS, "step skipped: its preconditions are not met after the earlier steps");
+		return judgement(CF_PASS, "step skipped: it does not apply to the state left by the earlier steps");
 	if (err.code == KT_OK)
 		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
 									    : judge_success(out);
@@ -418,8 +418,8 @@ static struct cf_judgement allow_for_hidden_settings(const struct cf_run *run, s
 		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
 			continue;
 		snprintf(why, sizeof why,
-			 "missing ACL: DescribeConfigs on Cluster; the result was unexpected, but may be caused by "
-			 "the broker config %s, which cannot be read",
+			 "missing ACL: DescribeConfigs on Cluster; the case did not pass, but its result depends on "
+			 "the broker config %s, which cannot be read without this ACL",
 			 need.name);
 		return judgement(CF_UNSUPPORTED, why);
 	}

@@ -68,8 +68,8 @@ void cf_journal_save(struct cf_run *run, json_t *pending)
 	if (pending)
 		cf_append_unique(json_object_get(entry, "brokers"), json_incref(pending));
 	if (!append(run, entry) && !atomic_flag_test_and_set(&warned))
-		fputs("warning: cannot write the journal that `conformance cleanup` needs to revert cluster changes; "
-		      "set XDG_STATE_HOME to a writable directory\n",
+		fputs("warning: cannot record this run's cluster changes in the journal file, so `conformance "
+		      "cleanup` will be unable to revert them; set XDG_STATE_HOME to a writable directory\n",
 		      stderr);
 	json_decref(entry);
 }

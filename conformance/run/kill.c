@@ -24,7 +24,7 @@ static void died(struct cf_mishap *mishap, const struct kt_err *end, json_t *row
 
 		if (verdict != CF_ERROR && verdict != CF_INCONCLUSIVE)
 			continue;
-		snprintf(mishap->err.path, sizeof mishap->err.path, "in or before %s", cf_text(row, "id"));
+		snprintf(mishap->err.path, sizeof mishap->err.path, "during or before case %s", cf_text(row, "id"));
 		return;
 	}
 }
@@ -99,7 +99,7 @@ static json_t *run_one(const struct cf_killer *killer, const char *mutant, size_
 	json_t *rows = run(killer, mutant, killer->levels[i], (struct cf_items){&item, 1}, mishap);
 
 	if (!rows)
-		snprintf(mishap->err.path, sizeof mishap->err.path, "while running only %s", item.instance.id);
+		snprintf(mishap->err.path, sizeof mishap->err.path, "while running case %s alone", item.instance.id);
 	return rows;
 }
 

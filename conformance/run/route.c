@@ -85,7 +85,7 @@ static int find_leader(struct cf_run *run, struct cf_destination to, struct cf_l
 	if (row)
 		cf_node_address(row, link->host, &link->port, err);
 	else
-		kt_fail(err, KT_ENET, "Metadata lists no broker");
+		kt_fail(err, KT_ENET, "the Metadata response lists no brokers");
 	json_decref(metadata);
 	return err->code;
 }
@@ -123,7 +123,7 @@ static int find_other(const struct cf_target *target, struct cf_link *link, stru
 	json_array_foreach (json_object_get(target->metadata, "brokers"), i, broker)
 		if (cf_integer(broker, "port", 0) != link->port || strcmp(cf_text(broker, "host"), link->host) != 0)
 			return cf_node_address(broker, link->host, &link->port, err);
-	return kt_fail(err, KT_EABSENT, "the target has only one broker");
+	return kt_fail(err, KT_EABSENT, "the case needs a second broker, but the cluster has only one");
 }
 
 struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)

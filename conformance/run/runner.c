@@ -179,7 +179,7 @@ static bool recover(struct cf_runner *runner)
 	struct kt_err err = {0};
 
 	if (++runner->crashes >= MAX_CRASHES)
-		kt_fail(&err, KT_ELIMIT, "the target has crashed %d times", runner->crashes);
+		kt_fail(&err, KT_ELIMIT, "the broker has crashed or stopped responding %d times", runner->crashes);
 	else
 		cf_recover(runner->target, runner->stop, &err);
 	if (err.code)

@@ -101,8 +101,8 @@ static int create_once(struct cf_run *run, const char *name, json_t *configs, in
 	if (cf_error_code(row) == 0 || cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
 		cf_append_unique(run->topics, json_string(name));
 	else if (cf_error_code(row) == KW_ERR_INVALID_CONFIG && unknown_config(run->target, configs))
-		kt_fail(err, KT_EABSENT, "the target does not support the topic config "
-			"%s", unknown_config(run->target, configs));
+		kt_fail(err, KT_EABSENT, "the broker does not support the topic config "
+					 "%s", unknown_config(run->target, configs));
 	else
 		kt_fail(err, KT_ENET, "topic %s cannot be created: %s", name, cf_error_text(row, why, sizeof why));
 	json_decref(answer);
@@ -117,11 +117,11 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 
 	if (json_array_size(configs) > 0)
 		return kt_fail(err, KT_EABSENT,
-			       "the target does not support CreateTopics, so a topic with configs cannot be created");
+			       "the case needs a topic with configs, but the broker does not support CreateTopics");
 	if (link && cf_link_call(link, KW_API_Metadata, CF_LATEST, json_pack("{s:[{s:s}]}", "topics", "name", name),
 				 &response, err) == 0 &&
 	    (int)json_array_size(cf_at(response, "topics[0].partitions")) < partitions)
-		kt_fail(err, KT_EABSENT, "the target does not support CreateTopics, and its auto-created topics have "
+		kt_fail(err, KT_EABSENT, "the broker does not support CreateTopics, and its auto-created topics have "
 					 "too few partitions for this case");
 	cf_append_unique(run->topics, json_string(name));
 	json_decref(response);

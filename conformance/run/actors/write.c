@@ -441,8 +441,8 @@ int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		return cf_call_end(&call, json_object());
 	if (last < 1 || last > n)
 		return kt_fail(err, KT_EUSAGE,
-			       "last: must be between 1 and %zu, because the client has only that many Produce "
-			       "requests to resend",
+			       "last: must be between 1 and %zu, the number of recent Produce requests that the "
+			       "client can resend",
 			       n);
 	cf_run_disconnect(run, call.actor->name);
 	for (size_t i = n - last; i < n && cf_call_ok(&call); i++)

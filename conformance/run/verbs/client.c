@@ -44,7 +44,8 @@ static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err
 	json_int_t partitions = cf_integer(args, "partitions", 1);
 
 	if (!find_application(args))
-		return kt_fail(err, KT_EUSAGE, "application: \"%s\" is unknown", cf_text(args, "application"));
+		return kt_fail(err, KT_EUSAGE, "application: there is no librdkafka test application named \"%s\"",
+			       cf_text(args, "application"));
 	if (strncmp(topic, prefix, strlen(prefix)) != 0 || topic[strlen(prefix)] != '-')
 		return kt_fail(err, KT_EUSAGE, "topic: must begin with \"${run}-\"");
 	if (partitions < 1 || partitions > CF_APP_MAX_PARTITIONS)

@@ -62,7 +62,7 @@ static int set_ratio(struct cf_run *run, const char *topic, const char *value, s
 	row = cf_at(answer, "responses[0]");
 	if (!row || cf_error_code(row))
 		kt_fail(err, KT_EPEER, "min.cleanable.dirty.ratio of %s cannot be set to %s: %s", topic, value,
-			row ? cf_error_text(row, why, sizeof why) : "IncrementalAlterConfigs returned no resource");
+			row ? cf_error_text(row, why, sizeof why) : "the IncrementalAlterConfigs response is empty");
 	json_decref(answer);
 	return err->code;
 }
@@ -117,7 +117,7 @@ static int must_be_within(struct cf_run *run, json_t *args, struct kt_err *err)
 	if (cf_verb_end_offset(run, ask, &out, err) == 0 && out.subject && cf_error_code(out.subject) == 0) {
 		end = json_integer_value(json_object_get(out.subject, "offset"));
 		if (offset < 0 || offset >= end)
-			kt_fail(err, KT_EUSAGE, "record %lld cannot be compacted: the log ends at offset %lld",
+			kt_fail(err, KT_EUSAGE, "offset: no record to compact at offset %lld; the log ends at %lld",
 				(long long)offset, (long long)end);
 	}
 	cf_outcome_fini(&out);
@@ -141,8 +141,8 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 			return kt_fail(err, KT_EABSENT, "%s", why);
 	if (state && *state == CF_COMPACTION_ABSENT)
 		return kt_fail(err, KT_ETIMEOUT,
-			       "the wait for compaction was skipped, because the broker's log cleaner compacted "
-			       "nothing for an earlier case of this run");
+			       "did not wait for compaction, because an earlier case of this run already timed "
+			       "out waiting for the broker's log cleaner");
 	if (set_ratio(run, topic, "0", err) || await(run, args, kc_now_ms() + ms, out, err))
 		return err->code;
 	if (cf_flag(out->subject, "gone") && state)

@@ -74,8 +74,7 @@ static int read_lines(const struct cf_run *run, FILE *f, json_t *args, json_t *l
 		if (!json_is_object(line))
 			kt_fail(err, KT_ESYNTAX,
 				"%s: line %d of this case's observer output is not a JSON object: %s",
-				run->target->observations, number, line ? "the line holds a different "
-									  "JSON type" : why.text);
+				run->target->observations, number, line ? "it is a JSON array" : why.text);
 		else if (is_wanted(run, args, line))
 			json_array_append(lines, line);
 		json_decref(line);

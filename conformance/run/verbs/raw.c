@@ -43,7 +43,8 @@ int cf_read_raw(struct cf_link *link, json_t *answer, struct cf_outcome *out, st
 	int api = name ? kw_api_key(name) : -1, version = (int)json_integer_value(json_object_get(answer, "version"));
 
 	if (answer && api < 0)
-		return kt_fail(err, KT_EUSAGE, "answer: needs \"api\" and \"version\"");
+		return kt_fail(err, KT_EUSAGE,
+			       "answer: must name a known Kafka API, as in {\"api\": \"Metadata\", \"version\": 12}");
 	return cf_run_take_answer(link, api, version, out, err);
 }
 
