@@ -45,8 +45,8 @@ int cf_scan_open(struct cf_scan *scan, struct kt_err *err)
 	if (cf_topic_partitions(&scan->topic, &scan->npartitions, err))
 		return err->code;
 	if (scan->partition >= scan->npartitions)
-		return kt_fail(err, KT_EABSENT, "topic '%s' has no partition %d, only 0 to %d", scan->topic.name,
-			       (int)scan->partition, (int)scan->npartitions - 1);
+		return kt_fail(err, KT_EABSENT, "topic '%s' has no partition %d; its partitions are 0 to %d",
+			       scan->topic.name, (int)scan->partition, (int)scan->npartitions - 1);
 	scan->spans = calloc((size_t)scan->npartitions + 1, sizeof *scan->spans);
 	committed = calloc((size_t)scan->npartitions + 1, sizeof *committed);
 	if (!scan->spans || !committed)
@@ -336,8 +336,8 @@ void cf_scan_run(struct cf_scan *scan)
 	find_spans(scan);
 	if (scan->group && !scan->group_known) {
 		cf_scan_report_note(scan->report,
-				    "no command to skip records is shown, because group '%s' has no "
-				    "offsets for this topic; check the group name",
+				    "group '%s' has no committed offsets for this topic, so no command to skip "
+				    "invalid records is shown; check the group name",
 				    scan->group);
 		scan->report->group.name = NULL;
 	}
@@ -358,8 +358,8 @@ void cf_scan_run(struct cf_scan *scan)
 	if (totals->aborted_invalid)
 		cf_scan_report_note(scan->report,
 				    "aborted transactions contain invalid records (%" PRId64 " in total, the first "
-				    "at %s). Java consumers read aborted records by default; --isolation-level "
-				    "read_uncommitted lists them",
+				    "at %s). Java consumers read aborted records by default; to list them, "
+				    "scan with --isolation-level read_uncommitted",
 				    totals->aborted_invalid, scan->first_aborted);
 	/* Whether such a record stops the group depends on its isolation level, which the broker does not know. */
 	totals->incomplete |= scan->group && totals->aborted_invalid;
