@@ -89,7 +89,8 @@ static int read_requirements(struct cf_case *cas, struct kt_obj *obj, const stru
 			return unknown_requirement(&arr, lookup->reg, id);
 	}
 	if (arr.n == 0 && !lookup->foreign)
-		return kt_obj_fail(obj, "requirements", KT_EUSAGE, "a case needs at least one requirement");
+		return kt_obj_fail(obj, "requirements", KT_EUSAGE,
+				   "a case must list the id of at least one requirement that it tests");
 	cas->unregistered = cas->nrequirements == 0 || cas->nrequirements < arr.n;
 	return obj->err->code;
 }
@@ -125,7 +126,8 @@ static int read_versions(struct cf_case *cas, struct kt_obj *obj)
 	if (!kt_obj_object(obj, "versions", &versions))
 		return obj->err->code;
 	if (json_object_size(versions.json) != 1)
-		return kt_obj_fail(obj, "versions", KT_EUSAGE, "must name exactly one API");
+		return kt_obj_fail(obj, "versions", KT_EUSAGE,
+				   "must name exactly one API, as in {\"Produce\": [3, 9]}");
 	kt_obj_each(&versions, &name);
 	cas->api = kw_api_key(name);
 	if (cas->api < 0)

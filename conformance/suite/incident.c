@@ -76,7 +76,7 @@ static int read_log(struct cf_incident *incident, struct kt_obj *obj)
 		return kt_obj_fail(&log, "keepOffsets", KT_EUSAGE,
 				   "must be true, because an incident's bytes are stored unchanged");
 	if (!incident->topic)
-		return kt_obj_fail(obj, "log", KT_EUSAGE, "\"log\" needs \"topic\"");
+		return kt_obj_fail(obj, "log", KT_EUSAGE, "an incident with a \"log\" must also have a \"topic\"");
 	incident->has_log = true;
 	if (kw_batches_from_json(batches, &incident->log, obj->err))
 		return kt_obj_place(&records, "batches");
@@ -240,7 +240,7 @@ static int make_case(const struct cf_incident *incident, json_t *json, struct cf
 	if (text)
 		cf_case_parse(incident->verbs, incident->doc.name, text, out, err);
 	else
-		kt_fail(err, KT_ETYPE, "\"answer\" needs \"api\" and \"version\"");
+		kt_fail(err, KT_ETYPE, "the incident's \"answer\" must have the members \"api\" and \"version\"");
 	free(text);
 	json_decref(json);
 	return err->code;
