@@ -37,7 +37,9 @@ static int read_row(struct cf_register *reg, struct kt_obj *obj, size_t family)
 	if (kt_obj_done(obj))
 		return obj->err->code;
 	if (!in_family(row.id, reg->families[family].name))
-		return kt_obj_fail(obj, "id", KT_EUSAGE, "must begin with \"%s.\"", reg->families[family].name);
+		return kt_obj_fail(obj, "id", KT_EUSAGE,
+				   "the requirement id must begin with its family's prefix, \"%s.\"",
+				   reg->families[family].name);
 	if (cf_requirement_find(reg, row.id))
 		return kt_obj_fail(obj, "id", KT_EUSAGE, "duplicate requirement id \"%s\"", row.id);
 	place = add(reg);

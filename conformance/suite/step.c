@@ -140,7 +140,7 @@ json_t *cf_error_pattern(json_t *error, struct kt_err *err)
 	if (!json_is_object(error))
 		return named_error(error, err);
 	if (json_object_size(error) != 1 || !json_object_get(error, "$not")) {
-		kt_fail(err, KT_ETYPE, "must be a name, an array of names, or {\"$not\": NAME}");
+		kt_fail(err, KT_ETYPE, "must be a Kafka error name, an array of such names, or {\"$not\": NAME}");
 		return NULL;
 	}
 	inner = cf_error_pattern(json_object_get(error, "$not"), err);
@@ -250,7 +250,7 @@ static int no_verb(const struct cf_verb *verbs, struct kt_obj *obj)
 		strncat(known, verb == verbs ? "" : ", ", sizeof known - strlen(known) - 1);
 		strncat(known, verb->name, sizeof known - strlen(known) - 1);
 	}
-	return kt_obj_fail(obj, NULL, KT_EUSAGE, "a step needs a verb: one of %s", known);
+	return kt_obj_fail(obj, NULL, KT_EUSAGE, "the step has no verb (action); add one of these members: %s", known);
 }
 
 static int read_capture(struct cf_step *step, struct kt_obj *obj)
@@ -298,7 +298,8 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 		return obj->err->code;
 	if (json_is_false(json_object_get(step->args, "await")) && step->nalternatives)
 		return kt_obj_fail(obj, "expect", KT_EUSAGE,
-				   "must be on the `receive` step, because this step does not wait for the response");
+				   "a step with \"await\": false does not wait for the response; move \"expect\" "
+				   "to the later `receive` step");
 	if (step->verb->need_expect && step->nalternatives == 0 && !json_is_false(json_object_get(step->args, "await")))
 		return kt_obj_fail(obj, NULL, KT_EUSAGE, "\"%s\" needs \"expect\"", step->verb->name);
 	return 0;

@@ -72,7 +72,7 @@ int cf_due_sent(struct cf_due *due, const uint8_t *p, size_t n, struct kt_err *e
 	} else {
 		kw_put(&due->rest, p + at, n - at);
 	}
-	return due->rest.failed ? kw_buf_fail(&due->rest, err, "the frame is too large") : 0;
+	return due->rest.failed ? kw_buf_fail(&due->rest, err, "the request frame is too large to buffer") : 0;
 }
 
 static size_t find(const struct cf_due *due, int32_t id)

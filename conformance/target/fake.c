@@ -77,7 +77,8 @@ static int read_line(int fd, char *line, size_t size, struct kt_err *err)
 		ssize_t got;
 
 		if (left <= 0 || poll(&ready, 1, (int)left) == 0)
-			return kt_fail(err, KT_ETIMEOUT, "the fakebroker is not ready after %d s", READY_MS / 1000);
+			return kt_fail(err, KT_ETIMEOUT, "the fakebroker did not become ready within %d s",
+				       READY_MS / 1000);
 		got = read(fd, line + n, 1);
 		if (got < 0 && errno == EINTR)
 			continue;

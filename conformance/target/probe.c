@@ -158,18 +158,20 @@ static void find_controller(struct cf_target *target)
 	if (target->profile->controller) {
 		memcpy(target->controller_host, target->profile->controller_host, sizeof target->controller_host);
 		target->controller_port = target->profile->controller_port;
-		found(target, CF_CAN_CONTROLLER, true, "the --profile file specifies %s", target->profile->controller);
+		found(target, CF_CAN_CONTROLLER, true, "the --profile file gives the controller's address as %s",
+		      target->profile->controller);
 	} else if (cf_link_ask(&link, "DescribeQuorum", 2,
 			       json_pack("{s:[{s:s, s:[{s:i}]}]}", "topics", "topicName", "__cluster_metadata",
 					 "partitions", "partitionIndex", 0), &quorum, &err)) {
-		found(target, CF_CAN_CONTROLLER, false, "DescribeQuorum version 2: %s", err.text);
+		found(target, CF_CAN_CONTROLLER, false, "cannot find the controller with DescribeQuorum: %s", err.text);
 	} else if (refusal_of(quorum)) {
 		found(target, CF_CAN_CONTROLLER, false, "DescribeQuorum returned %s",
 		      cf_error_text(refusal_of(quorum), why, sizeof why));
 	} else if (!take_listener(target, quorum, &err)) {
 		found(target, CF_CAN_CONTROLLER, false, "%s", err.text);
 	} else {
-		found(target, CF_CAN_CONTROLLER, true, "DescribeQuorum reports node %d at %s", target->controller_id,
+		found(target, CF_CAN_CONTROLLER, true, "DescribeQuorum reports the active controller as node %d at %s",
+		      target->controller_id,
 		      kt_address(why, sizeof why, target->controller_host, target->controller_port));
 	}
 	json_decref(quorum);
@@ -192,11 +194,14 @@ static void probe_registration(struct cf_target *target)
 	if (max < CF_STATIC_CONFIGS_VERSION)
 		target->can[CF_CAN_STATIC_CONFIGS].present = false;
 	else if (target->profile->registration.unrelated)
-		found(target, CF_CAN_STATIC_CONFIGS, false, "the profile (--profile) sets \"staticConfigs\" to false");
+		found(target, CF_CAN_STATIC_CONFIGS, false,
+		      "the --profile file declares that BrokerRegistration v5 does not carry static configs "
+		      "(\"staticConfigs\": false)");
 	else if (!target->profile->registration.nfields)
 		found(target, CF_CAN_STATIC_CONFIGS, true,
-		      "the controller lists BrokerRegistration versions %d to %d; it is assumed to use kassay's "
-		      "encoding of static configs (KIP-1294)", min, max);
+		      "the controller lists BrokerRegistration versions %d to %d; v5 is assumed to carry static "
+		      "configs (KIP-1294) in kassay's default layout, which \"staticConfigs\" in the --profile file "
+		      "can override", min, max);
 }
 
 /* Behind a port mapping, the advertised address may be that of another cluster's controller. */
@@ -225,9 +230,9 @@ static void probe_controller(struct cf_target *target)
 	find_controller(target);
 	if (!target->can[CF_CAN_CONTROLLER].present) {
 		found(target, CF_CAN_REGISTRATION, false,
-		      "the address of the controller is unknown; set \"controller\" in the --profile file");
+		      "the controller's address is unknown; set \"controller\" to HOST:PORT in the --profile file");
 		found(target, CF_CAN_STATIC_CONFIGS, false,
-		      "the address of the controller is unknown; set \"controller\" in the --profile file");
+		      "the controller's address is unknown; set \"controller\" to HOST:PORT in the --profile file");
 		return;
 	}
 	link = cf_target_controller(target);
@@ -262,8 +267,8 @@ static void lists_config(struct cf_target *target, enum cf_capability capability
 {
 	if (!name)
 		found(target, capability, false,
-		      "detecting this capability needs the name of a config, which is not set under \"names\" in "
-		      "the --profile file");
+		      "no broker config to test is named; set \"%s\" under \"names\" in the --profile file",
+		      capability == CF_CAN_MV_SYNONYM ? "mv.synonym-config" : "mv.broker-config");
 	else if (!broker_config(described, name))
 		found(target, capability, false,
 		      "DescribeConfigs of broker %d does not list %s", target->broker_id, name);
@@ -283,13 +288,13 @@ static void find_observations(struct cf_target *target, json_t *described)
 	snprintf(target->observations, sizeof target->observations, "%s", given ? given : own ? own : "");
 	snprintf(dir, sizeof dir, "%.*s", slash ? (int)(slash - own) : 1, slash ? own : ".");
 	if (given) {
-		found(target, CF_CAN_OBSERVATIONS, true, "the --profile file specifies %s", given);
+		found(target, CF_CAN_OBSERVATIONS, true,
+		      "the --profile file names %s as the output file of the request observer plugin", given);
 	} else if (!own) {
 		found(target, CF_CAN_OBSERVATIONS, false,
-		      "the profile (--profile) names no output file of a request observer plugin, and "
-		      "DescribeConfigs of broker %d does not list %s",
-		      target->broker_id,
-		      config);
+		      "no output file of a request observer plugin is known: the --profile file does not set "
+		      "\"observations\", and DescribeConfigs of broker %d does not list %s",
+		      target->broker_id, config);
 	} else if (access(dir, R_OK | X_OK) != 0) {
 		found(target, CF_CAN_OBSERVATIONS, false,
 		      "the broker config %s is %s, but that file's directory is not readable on this machine",
@@ -388,8 +393,8 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 
 	if (!name)
 		found(target, capability, false,
-		      "detecting this capability needs the name of a config, which is not set under \"names\" in "
-		      "the --profile file");
+		      "no topic config to test is named; set \"mv.topic-config\" under \"names\" in the "
+		      "--profile file");
 	else if (described)
 		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
 		      listed ? "lists" : "does not list", name);
@@ -420,15 +425,16 @@ static void probe_validators(struct cf_target *target)
 	target->steered = target->profile->steered_validators || (first && strstr(first, "SteeredSecond"));
 	target->can[CF_CAN_VALIDATORS] = *by_topic;
 	if (target->steered) {
-		found(target, CF_CAN_VALIDATORS, true, "%s lists the test validators SteeredFirst and SteeredSecond, "
-						       "which act according to the topic name",
-		      first ? "the broker's validator list"
-												: "the profile");
+		found(target, CF_CAN_VALIDATORS, true, "according to %s, the broker runs the test validators "
+						       "SteeredFirst and SteeredSecond, whose behavior is selected by "
+						       "the topic name",
+		      first ? "the config " CF_VALIDATOR_CLASSES : "the --profile file");
 		found(target, CF_CAN_TOPIC_VALIDATORS, false,
 		      "the validators in the broker's static config are tested instead of per-topic validators");
 	} else if (!by_topic->present && json_object_get(target->settings, CF_VALIDATOR_CLASSES)) {
 		found(target, CF_CAN_VALIDATORS, false,
-		      "the broker is not configured with the test validators SteeredFirst and SteeredSecond, and %s",
+		      "the broker config " CF_VALIDATOR_CLASSES " lacks the test validators SteeredFirst and "
+		      "SteeredSecond, and validators cannot be set per topic: %s",
 		      by_topic->evidence);
 	}
 }
@@ -453,7 +459,8 @@ static struct cf_ability topic_takes(struct cf_link *link, const char *stem, con
 
 		ability.present = code == KW_ERR_NONE;
 		ability.uncertain = kc_is_retriable(code) || code == KW_ERR_UNKNOWN_SERVER_ERROR;
-		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics with %s returned %s", name,
+		snprintf(ability.evidence, sizeof ability.evidence,
+			 "CreateTopics (validateOnly) with the topic config %s returned %s", name,
 			 cf_error_text(cf_at(created, "topics[0]"), text, sizeof text));
 	}
 	kt_clean(ability.evidence);
@@ -468,9 +475,9 @@ void cf_target_try_topic_configs(struct cf_target *target, const char *stem)
 
 	if (topic_takes(&link, stem, "kassay.no.such.config", "1").present) {
 		found(target, CF_CAN_TOPIC_VALIDATORS, false,
-		      "support cannot be detected, because the broker accepts even unknown topic configs");
+		      "cannot detect support for this topic config: CreateTopics accepts even unknown configs");
 		found(target, CF_CAN_MV_TOPIC_CONFIG, false,
-		      "support cannot be detected, because the broker accepts even unknown topic configs");
+		      "cannot detect support for this topic config: CreateTopics accepts even unknown configs");
 	} else {
 		target->can[CF_CAN_TOPIC_VALIDATORS] = topic_takes(&link, stem, CF_VALIDATOR_CLASSES, "");
 		if (mv_topic_config(target))
@@ -487,17 +494,18 @@ static void probe_restart(struct cf_target *target)
 
 	if (profile->restart && !target->owns_restart)
 		found(target, CF_CAN_RESTART, false,
-		      "the restart command in the --profile file is for %s, which is not the broker under test",
+		      "the restart command is not used: the --profile file names the broker %s, but a different "
+		      "address is being tested",
 		      profile->bootstrap);
 	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
-		found(target, CF_CAN_RESTART, false, "the profile's restart command runs only with --cluster-wide");
+		found(target, CF_CAN_RESTART, false, "the --profile restart command runs only with --cluster-wide");
 	else if (profile->restart)
-		found(target, CF_CAN_RESTART, true, "the profile has a restart command");
+		found(target, CF_CAN_RESTART, true, "the --profile file has a restart command");
 	else if (target->can[CF_CAN_CONTROL].present)
 		found(target, CF_CAN_RESTART, true, "the fakebroker's control API can stop and start brokers");
 	else
 		found(target, CF_CAN_RESTART, false,
-		      "no command to restart the broker is set; add \"restart\" to the --profile file");
+		      "no broker restart command is set; add \"restart\": [PROGRAM, ARG, ...] to the --profile file");
 }
 
 /* A wrong password is tried once here, not once in every case. */
@@ -510,7 +518,7 @@ static int probe_logins(struct cf_target *target, struct kt_err *err)
 	target->anonymous = profile->login;
 	target->anonymous.sasl = false;
 	if (profile->login.sasl)
-		found(target, CF_CAN_SASL, true, "the run logs in with %s",
+		found(target, CF_CAN_SASL, true, "the suite authenticates with SASL mechanism %s",
 		      kc_mechanism_name(profile->login.mechanism));
 	else
 		found(target, CF_CAN_SASL, false, "no SASL login is configured; give one with --command-config");

@@ -199,7 +199,8 @@ static bool has_setting(const struct cf_target *target, const struct cf_setting_
 	if (!actual)
 		return true;
 	if (need->relation == '=' || need->relation == '~') {
-		snprintf(why, size, "setting: %s is %s, but the case needs %s", need->name, actual, need->value);
+		snprintf(why, size, "setting: %s is %s, but the case needs %s%s", need->name, actual,
+			 need->relation == '~' ? "a value that contains " : "", need->value);
 		return need->relation == '=' ? !strcasecmp(actual, need->value) : !!strcasestr(actual, need->value);
 	}
 	snprintf(why, size, "setting: %s is %s, but the case needs %c= %lld",
