@@ -51,7 +51,7 @@ static const char *upsert(struct fb_cluster *cluster, const upsertion *in)
 	if (in->iterations > FB_SCRAM_ITERATIONS_MAX)
 		return "Too many iterations";
 	if (credential.nsalt > sizeof credential.salt)
-		return "The salt is too long";
+		return "The SCRAM salt is longer than this broker can store";
 	memcpy(credential.salt, in->salt.p, credential.nsalt);
 	ks_scram_set_salted_password(&credential, in->saltedPassword.p, (size_t)in->saltedPassword.n);
 	return fb_scram_put(&cluster->scram_users, in->name, &credential) ? "The credential cannot be stored: there "
