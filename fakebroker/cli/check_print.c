@@ -79,8 +79,9 @@ static void print_unjudged(const struct fb_unjudged *unjudged)
 		fprintf(stderr, "fakebroker: %s: the file is not a complete server.properties, so Kafka's startup "
 				"checks that need the missing configs were skipped\n", unjudged->where);
 	else
-		fprintf(stderr, "fakebroker: %s %.*s was not checked, because its value is hidden: it is sensitive "
-				"or comes from a config provider\n", unjudged->where, FB_STR(unjudged->name));
+		fprintf(stderr, "fakebroker: %s %.*s was not checked, because its value is unknown: the value "
+				"is hidden as sensitive or comes from a config provider\n",
+			unjudged->where, FB_STR(unjudged->name));
 }
 
 static void print_text(const struct fb_check *check)

@@ -96,8 +96,8 @@ static int load(struct fb_properties *file, const char *given, bool by_id, bool 
 		return code;
 	if (named < 0 && !only)
 		return kt_fail(err, KT_EUSAGE,
-			       "--properties %s: the file has no node.id; specify its node with --properties ID:%s",
-			       given, given);
+			       "--properties %s: the file has no node.id; put the node's id before the file name, "
+			       "as in --properties 1:%s", given, given);
 	file->node = named;
 	return 0;
 }
@@ -116,8 +116,8 @@ int fb_properties_load(struct fb_properties_files *files, const struct kt_list *
 		for (size_t k = 0; k < i; k++)
 			if (files->v[k].node == file->node)
 				return kt_fail(err, KT_EUSAGE,
-					       "--properties: both %s and %s configure node %d", files->v[k].file,
-					       file->file, file->node);
+					       "--properties: both %s and %s configure node %d; pass only one file per "
+					       "node", files->v[k].file, file->file, file->node);
 	}
 	return 0;
 }

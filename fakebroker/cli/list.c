@@ -209,7 +209,8 @@ int fb_list(const struct fb_settings *settings)
 		const char *use;             /* told behind the table: how to get what it lists */
 	} lists[] = {
 		[FB_LIST_APIS] = {apis, NULL},
-		[FB_LIST_RELEASES] = {releases, "emulate one of the verified Kafka releases with --release NAME"},
+		[FB_LIST_RELEASES] = {releases, "emulate a Kafka release with --release NAME; only releases marked "
+						"\"verified\" (compared with a real broker) can be emulated"},
 		[FB_LIST_VALIDATORS] = {validators, "enable validators for all topics with --set "
 						    "record.validator.classes=NAME,... --set "
 						    "record.validator.NAME.OPTION=VALUE, or set the same configs on "

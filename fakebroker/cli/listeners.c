@@ -62,8 +62,10 @@ static void warn_of_shared_addresses(const struct fb_cluster *cluster)
 	for (const struct fb_node *a = cluster->nodes; !a->controller; a++)
 		for (const struct fb_node *b = a + 1; a->listeners[0].advertised.port && !b->controller; b++)
 			if (strcmp(fb_advertised_address(a, 0, one), fb_advertised_address(b, 0, other)) == 0)
-				fb_log_line(KASSAY_WARN, "brokers %d and %d are both advertised at %s", a->id, b->id,
-					    one);
+				fb_log_line(KASSAY_WARN,
+					    "brokers %d and %d are both advertised at %s, so clients cannot address "
+					    "them separately; check advertised.listeners",
+					    a->id, b->id, one);
 }
 
 int fb_read_advertised(struct fb_cluster *cluster, const struct fb_properties_files *files,
@@ -154,7 +156,12 @@ int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *set
 		for (size_t i = 0; i < node->nlisteners; i++)
 			for (enum ks_scram_hash hash = KS_SHA_256; rc == 0 && hash <= KS_SHA_512; hash++)
 				rc = add_jaas_users(cluster, &node->listeners[i], hash);
-	return rc ? kt_fail(err, rc, "cannot add a SCRAM user: %s", kt_strerror(rc)) : 0;
+	if (rc == KT_ELIMIT)
+		return kt_fail(err, rc,
+			       "cannot add a SCRAM user: the user name is longer than %d bytes, or the "
+			       "limit of %d users is reached",
+			       KS_SCRAM_FIELD_MAX - 1, FB_SCRAM_USERS_MAX);
+	return rc ? kt_fail(err, rc, "cannot add a SCRAM user: out of memory") : 0;
 }
 
 /* ---- ports ---- */

@@ -152,9 +152,8 @@ static int append_field(void *arg, int32_t partition, struct kw_slice records)
 	if (load->fields > 1 && load->matching != 1)
 		return kt_fail(load->err, KT_ERANGE,
 			       "cannot select the records to load: a request or response in the file has records for "
-			       "%d partitions, of which %d have the requested partition number %d; exactly one must "
-			       "match",
-			       load->fields, load->matching, load->index);
+			       "%d partitions, but partition %d occurs in it %d times instead of exactly once",
+			       load->fields, load->index, load->matching);
 	return load->fields == 1 || partition == load->index ? append(load, records) : 0;
 }
 
@@ -175,7 +174,8 @@ static void load_objects(struct load *load, struct kw_slice content)
 	}
 	if (objects.approximate)
 		fb_log_line(KASSAY_WARN,
-			    "%s: %zu batches are incomplete in the text dump and were rebuilt with filler bytes",
+			    "%s: the kafka-dump-log.sh output does not show the full contents of %zu batches, so "
+			    "they were rebuilt with filler bytes",
 			    load->path, objects.approximate);
 	if (objects.skipped && objects.n > 0)
 		fb_log_line(KASSAY_WARN,
@@ -305,7 +305,8 @@ static int finish(const struct load *load)
 		snprintf(load->err->file, sizeof load->err->file, "%s", load->path);
 	if (!load->err->code && fb_producers_first_unstable(&partition->producers) != FB_NO_TXN)
 		fb_log_line(KASSAY_WARN,
-			    "%s: a transaction is open, so read_committed consumers stop at offset %" PRId64,
+			    "%s: the loaded data contains an open transaction, so read_committed consumers "
+			    "stop at offset %" PRId64,
 			    load->path, fb_last_stable_offset(&partition->log, &partition->producers));
 	return load->err->code;
 }
@@ -334,7 +335,7 @@ static int load_spec(struct load *load, const char *spec, const struct kt_list *
 
 	if (!parse_spec(spec, load))
 		return kt_fail(load->err, KT_EUSAGE,
-			       "--load %s: must be TOPIC:PARTITION=PATH, with a partition below %d", spec,
+			       "--load %s: expected TOPIC:PARTITION=PATH, with a partition number below %d", spec,
 			       FB_MAX_PARTITIONS);
 	for (size_t i = 0; i < all->n; i++)
 		if (parse_spec(all->v[i], &other) && strcmp(other.topic, load->topic) == 0 && other.index >= partitions)

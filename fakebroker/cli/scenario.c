@@ -266,9 +266,8 @@ static void read_producers(struct kt_arr *arr, struct fb_cluster *cluster, struc
 			break;
 		at = fb_topic_partition(topic, partition);
 		if (fb_producers_find(&at->producers, producer.producerId))
-			kt_obj_fail(&obj, "producerId", KT_ERANGE, "partition %d lists producer id %lld twice",
-				    partition,
-				    (long long)producer.producerId);
+			kt_obj_fail(&obj, "producerId", KT_ERANGE, "producer id %lld is listed twice for partition %d",
+				    (long long)producer.producerId, partition);
 		else if (fb_producers_set(&at->producers, producer.producerId, producer.producerEpoch, sequence,
 					  at->log.logEndOffset, fb_cluster_now(cluster)) < 0)
 			kt_obj_fail(&obj, NULL, KT_ENOMEM, "out of memory");
@@ -377,7 +376,7 @@ static struct fb_topic *make_topic(struct kt_obj *obj, struct kt_obj *config, st
 		kt_obj_fail(obj, "name", KT_ERANGE, "%s", text ? text : "out of memory");
 	else if (topic->rf > brokers)
 		kt_obj_fail(obj, "replicationFactor", KT_ERANGE,
-			    "%d replicas need %d brokers, but there %s only %d", topic->rf,
+			    "replication factor %d needs %d brokers, but there %s only %d", topic->rf,
 			    topic->rf, brokers == 1 ? "is" : "are", brokers);
 	else if (check_configs(config, cluster, topic, level, arena, &result))
 		return NULL;

@@ -60,7 +60,8 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "add-scram", "SPEC", &given.scram,
 		"create a SCRAM user, as kafka-storage does: SCRAM-SHA-256=[name=alice,password=secret]"),
 	KT_LIST(0, "allow-path", "DIR", &given.allowed_paths,
-		"allow configs that clients set at run time to name plugin, schema and output files under DIR"),
+		"allow clients to use plugin, schema and output files under DIR when they configure record validators "
+		"or request observers at run time"),
 	KT_STR(0, "control-host", "ADDR", &given.control_host,
 	       "listen address of the control API (default: the --host address)"),
 	KT_STR(0, "control-token", "T", &given.control_token,
@@ -71,7 +72,8 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "upstream", "HOST:PORT", &given.upstream,
 	       "run as a proxy for the Kafka cluster at these bootstrap servers, applying fault injection rules, "
 	       "record validators and request observers to the traffic; clients connect to --port"),
-	KT_STR(0, "command-config", "FILE", &given.command_config, "TLS and SASL properties for the upstream cluster"),
+	KT_STR(0, "command-config", "FILE", &given.command_config,
+	       "client properties file with the TLS and SASL settings for the upstream cluster"),
 	KT_INT(0, "upstream-timeout", "MS", &given.upstream_timeout, 10, 3600000,
 	       "timeout for connecting to an upstream broker; a broker that does not respond for this long is logged "
 	       "as slow (default: 10000)"),
@@ -169,8 +171,9 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 	if (settings->control_token && !*settings->control_token)
 		return kt_fail(err, KT_EUSAGE, "--control-token must not be empty");
 	if (strchr(settings->advertise, ':') && strchr(settings->advertise, ':') == strrchr(settings->advertise, ':'))
-		return kt_fail(err, KT_EUSAGE, "%s is not a host name; to advertise a port, use --set "
-					       "advertised.listeners=PLAINTEXT://HOST:PORT", settings->advertise);
+		return kt_fail(err, KT_EUSAGE,
+			       "%s is not a host name: --host and --advertise accept no port; to advertise a port, use "
+			       "--set advertised.listeners=PLAINTEXT://HOST:PORT", settings->advertise);
 	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
 			       "--host %s needs --advertise with an address that clients can connect to, not a "

@@ -166,7 +166,8 @@ int fb_choose_release(const struct fb_settings *settings, const struct fb_releas
 	for (size_t i = 0; (other = fb_release_at(i)) && n < sizeof names; i++)
 		if (other->verified)
 			n += (size_t)snprintf(names + n, sizeof names - n, "%s%s", n ? ", " : "", other->name);
-	return kt_fail(err, KT_EUNKNOWN, "--release %s: the supported releases are %s", name, names);
+	return kt_fail(err, KT_EUNKNOWN, "--release %s: cannot emulate this Kafka release; the supported releases "
+		       "are %s", name, names);
 }
 
 static int make_cluster(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
