@@ -98,7 +98,7 @@ static int parse(struct change *change, char *list, struct kt_err *err)
 		if (find(change, entry.listener))
 			return kt_fail(err, KT_ERANGE, NAME ": listener %s is listed twice", entry.listener);
 		if (change->n == ENTRIES_MAX)
-			return kt_fail(err, KT_ELIMIT, NAME ": more than %d listeners", ENTRIES_MAX);
+			return kt_fail(err, KT_ELIMIT, NAME ": at most %d listeners can be listed", ENTRIES_MAX);
 		change->entries[change->n++] = entry;
 	}
 	return 0;
@@ -136,7 +136,9 @@ static int check_entry(const struct fb_cluster *cluster, const struct change *ch
 	}
 	if (known || !first)
 		return 0;
-	return kt_fail(err, KT_EUNKNOWN, NAME ": %s is not defined in listeners (the first listener is %s)",
+	return kt_fail(err, KT_EUNKNOWN,
+		       NAME ": listener %s is not defined in the \"listeners\" config; use a defined "
+			    "listener, such as %s",
 		       entry->listener, first->listeners[0].name);
 }
 

@@ -38,7 +38,8 @@ void fb_controller_end(struct fb_cluster *cluster)
 	/* Before anybody starts it, who waits until it is closed. */
 	fb_server_close_soon(cluster->server, controller);
 	pthread_rwlock_unlock(&cluster->lock);
-	fb_log_line(KASSAY_WARN, "the controller, node %d, has exited", controller->id);
+	fb_log_line(KASSAY_WARN, "the controller, node %d, has exited; restart it with POST /v1/nodes/%d/start",
+		    controller->id, controller->id);
 }
 
 int fb_controller_start(struct fb_cluster *cluster, struct kt_err *err)

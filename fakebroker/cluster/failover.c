@@ -69,12 +69,15 @@ static int check_isr(const struct fb_cluster *cluster, const struct fb_partition
 		if (check_running(cluster, isr->v[i], err) < 0)
 			return KT_ERANGE;
 		if (!fb_partition_is_at(partition, isr->v[i]))
-			return kt_fail(err, KT_ERANGE, "broker %d holds no replica of the partition", isr->v[i]);
+			return kt_fail(err, KT_ERANGE,
+				       "broker %d cannot be in the ISR, because it holds no replica of the partition",
+				       isr->v[i]);
 		if (fb_ids_contain(&(struct fb_ids){isr->v, i}, isr->v[i]))
 			return kt_fail(err, KT_ERANGE, "the ISR lists broker %d twice", isr->v[i]);
 	}
 	if (!fb_ids_contain(isr, partition->leader))
-		return kt_fail(err, KT_ERANGE, "the ISR must include the leader (%d)", partition->leader);
+		return kt_fail(err, KT_ERANGE, "the ISR must include the partition's leader (broker %d)",
+			       partition->leader);
 	return 0;
 }
 
@@ -98,8 +101,10 @@ static int truncate_and_elect(struct fb_cluster *cluster, struct fb_partition *p
 	struct fb_log *log = &partition->log;
 
 	if (offset < log->logStartOffset || offset > log->logEndOffset)
-		return kt_fail(err, KT_ERANGE, "offset %lld is outside the log (%lld to %lld)", (long long)offset,
-			       (long long)log->logStartOffset, (long long)log->logEndOffset);
+		return kt_fail(err, KT_ERANGE,
+			       "cannot truncate the log to offset %lld: the log start offset is %lld and the log "
+			       "end offset is %lld",
+			       (long long)offset, (long long)log->logStartOffset, (long long)log->logEndOffset);
 	if (fb_truncate(log, &partition->producers, &partition->txns, offset) < 0)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	fb_partition_set_leader(cluster, partition, node);
