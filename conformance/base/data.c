@@ -66,7 +66,9 @@ int cf_data_find(struct cf_data *data, const char *option, struct kt_err *err)
 	if (!option && env && *env)
 		option = env;
 	if (option)
-		return settle(data, option) ? 0 : kt_fail(err, KT_EFILE, "%s has no \"cases\" directory", option);
+		return settle(data, option) ? 0 : kt_fail(err, KT_EFILE,
+			"%s has no \"cases\" directory; point --data or $KASSAY_DATA at the directory that contains "
+			"cases/ and requirements/", option);
 	if (kt_program_path(NULL, self) && settle_beside(data, dirname(self)))
 		return 0;
 	return kt_fail(err, KT_EFILE,

@@ -101,9 +101,9 @@ static int report_shortfall(int left, int64_t offset, int64_t end)
 			PROGRAM,
 			given.topic, given.partition, (long long)offset, (long long)end);
 	else
-		fprintf(stderr, "%s: %s-%d has only %d batches starting at offset %lld; %d were requested\n",
+		fprintf(stderr, "%s: partition %s-%d has only %d of the %d requested batches from offset %lld on\n",
 			PROGRAM, given.topic,
-			given.partition, given.batches - left, (long long)given.offset, given.batches);
+			given.partition, given.batches - left, given.batches, (long long)given.offset);
 	return KT_EXIT_INCOMPLETE;
 }
 
@@ -177,11 +177,11 @@ int cf_command_capture(int argc, char **argv)
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	if (!given.bootstrap || !given.topic || !given.out || (given.offset < 0 && !given.to_end)) {
-		fprintf(stderr, "%s: needs --bootstrap-server, --topic, --offset and --out\n", PROGRAM);
+		fprintf(stderr, "%s: needs --bootstrap-server, --topic, --out, and --offset or --to-end\n", PROGRAM);
 		return KT_EXIT_USAGE;
 	}
 	if (given.to_end && given.batches) {
-		fprintf(stderr, "%s: give either --batches or --to-end\n", PROGRAM);
+		fprintf(stderr, "%s: --batches and --to-end cannot be combined\n", PROGRAM);
 		return KT_EXIT_USAGE;
 	}
 	given.batches += !given.batches;

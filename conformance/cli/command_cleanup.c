@@ -24,8 +24,7 @@ static const struct kt_opt options[] = {
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run,
-		"list the leftover topics, groups and "
-		"transactions without removing them"),
+		"list the leftover topics, groups and transactions without removing them"),
 	KT_FLAG(0, "force", &given.force,
 		"clean up even if a run seems active, and revert cluster changes recorded more than an hour ago"),
 	CF_DATA_OPTION(&given.data),
@@ -218,8 +217,8 @@ static int clean(const struct cf_target *target)
 	/* Twice, because the last requests of a killed run may still take effect. */
 	for (int seen = 0; !given.dry_run && !given.force && run_is_active(target);) {
 		if (++seen == 2) {
-			fputs(PROGRAM ": a conformance run with the same topic prefix is in progress; wait for it, or "
-				      "use --force\n",
+			fputs(PROGRAM ": nothing was removed, because a conformance run with the same topic prefix "
+				      "is in progress; wait for it to end, or use --force\n",
 			      stderr);
 			return KT_EXIT_INCOMPLETE;
 		}
@@ -229,7 +228,7 @@ static int clean(const struct cf_target *target)
 	revert_journals(&cleanup);
 	printf("leftovers with prefix \"%s\": %zu found", target->profile->topicPrefix, cleanup.found);
 	if (cleanup.failed)
-		printf(", %zu failed", cleanup.failed);
+		printf(", %zu could not be cleaned up", cleanup.failed);
 	else if (cleanup.found)
 		printf(", %s", given.dry_run ? "none removed (--dry-run)" : "all removed");
 	putchar('\n');

@@ -30,7 +30,8 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Brokers"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "the broker under test (required)"),
 	KT_STR(0, "a", "HOST:PORT", &given.a,
-	       "the reference broker (default: a fakebroker with the Kafka release and settings of --b)"),
+	       "the reference broker (default: start a fakebroker that emulates the Kafka release and settings of the "
+	       "broker under test)"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	KT_STR(0, "command-config-b", "FILE", &given.config_b,
 	       "client properties for --b, if they differ from --command-config"),
@@ -96,7 +97,7 @@ static const struct kt_cli cli = {
 		"  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000",
 	.exits =
 		{
-			[KT_EXIT_OK] = "no differences were found, other than known differences",
+			[KT_EXIT_OK] = "no differences were found, apart from those reported as known",
 			[KT_EXIT_VERDICT] = "the brokers differ",
 			[KT_EXIT_USAGE] = "invalid usage, an invalid file, or --a and --b are the same cluster",
 			[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
@@ -239,8 +240,8 @@ static int compare_sequences(struct session *session)
 		search.generator.topic_configs = cf_fake_list(session->program, "topic-configs", &err);
 	if (search.targets[CF_B]->keeps_topics && !given.count)
 		kt_fail(&err, KT_EUSAGE,
-			"the target cannot delete topics, and each sequence creates a topic; limit the number of "
-			"sequences with --count");
+			"the comparison was not started: each request sequence creates a topic, and the broker under "
+			"test cannot delete topics; limit the number of sequences with --count");
 	if (err.code || cf_search_run(&search, &err)) {
 		status = complain(&err);
 	} else {
@@ -250,8 +251,8 @@ static int compare_sequences(struct session *session)
 		       "steps), differences found: %zu\n",
 		       search.done, (long long)given.seed, search.steps, shown);
 		if (search.lost[CF_A] || (search.lost[CF_B] && shown == 0))
-			kt_fail(&session->err, KT_ENET, "the %s broker stopped responding",
-				search.lost[CF_A] ? "reference" : "target");
+			kt_fail(&session->err, KT_ENET, "the %s stopped responding",
+				search.lost[CF_A] ? "reference broker" : "broker under test");
 		else if (shown == 0 && !cf_interrupted && !session->err.code)
 			cf_search_is_complete(&search, &session->err);
 		status = conclude(session, shown, search.found);

@@ -32,7 +32,7 @@ static struct {
 static struct cf_payloads payloads;
 
 static const struct kt_opt options[] = {
-	KT_GROUP("Input type (detected from name and content)"),
+	KT_GROUP("Input type (by default, detected from the file's name and content)"),
 	CF_READING_OPTIONS(&given.reading),
 	KT_STR(0, "topic", "NAME", &given.topic, "topic that the data comes from. Records of __cluster_metadata, "
 						 "__consumer_offsets, __transaction_state and __share_group_state are "
@@ -76,11 +76,12 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "FILE...", .min_args = 1, .max_args = -1, .options = options,
-	.about = "Decodes Kafka data, shows each field with its offset, and finds the first invalid byte. FILE can be "
-		 "a broker's log directory or any file in it; a pcap or pcapng capture; batches, requests or "
-		 "responses, in binary or as text such as a hex dump; kafka-dump-log output; or an incident, case or "
-		 "failure folder. - is standard input. Byte positions marked ~ refer to decompressed data. For a "
-		 "directory, the summary predicts how Kafka will handle it, and gives the cause and the repair.",
+	.about = "Decodes Kafka data, shows each field with its byte position, and finds the first invalid byte. "
+		 "FILE can be a broker's log directory or any file in it; a pcap or pcapng capture; batches, "
+		 "requests or responses, in binary or as text such as a hex dump; kafka-dump-log output; an incident "
+		 "or test case file; or a failure folder from `conformance run --out`. - is standard input. Byte "
+		 "positions marked ~ refer to decompressed data. For a directory, the summary predicts how Kafka "
+		 "will handle it, and gives the cause and the repair.",
 	.examples = "  conformance inspect /var/lib/kafka --quiet\n"
 		    "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
@@ -93,7 +94,7 @@ static const struct kt_cli cli = {
 	.exits = {
 		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
 		[KT_EXIT_VERDICT] = "a file or directory contains invalid data",
-		[KT_EXIT_USAGE] = "invalid usage, or a file that is unreadable or ambiguous",
+		[KT_EXIT_USAGE] = "invalid usage, an unreadable file, or a file whose type cannot be detected",
 		[KT_EXIT_INCOMPLETE] = "nothing wrong was found, but bytes are missing or records are unchecked",
 	},
 };
@@ -422,7 +423,8 @@ static int write_incident(int status)
 	json_t *incident = NULL;
 
 	if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
-		kt_fail(&err, KT_ETYPE, "no invalid record was found, but not all records could be checked");
+		kt_fail(&err, KT_ETYPE, "no incident file was written: no invalid record was found, but not all "
+					"records could be checked");
 	else if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
 		kt_fail(&err, KT_ETYPE,
 			"the invalid data is not inside a batch or frame, so it cannot be saved as an incident file");
@@ -448,7 +450,9 @@ static int resolve_options(struct kt_err *err)
 	if (given.api && given.pcap.api < 0)
 		return kt_fail(err, KT_EUSAGE, "--api: unknown API \"%s\"", given.api);
 	if (given.topic && !cf_record_format_of(kw_str(given.topic)) && !cf_schema_options_given(&given.schemas))
-		return kt_fail(err, KT_EUSAGE, "--topic: \"%s\" is not one of Kafka's internal topics", given.topic);
+		return kt_fail(err, KT_EUSAGE,
+			       "--topic: \"%s\" is not one of Kafka's internal topics; for other topics, --topic "
+			       "applies only with a schema option such as --schema-registry", given.topic);
 	if (!given.incident && (given.no_mask || given.excerpt.offset >= 0))
 		return kt_fail(err, KT_EUSAGE, "--offset and --no-mask need --to-incident");
 	if (given.incident && cf_incident_may_overwrite(given.incident, err))

@@ -366,8 +366,8 @@ int cf_command_lint(int argc, char **argv)
 	}
 	found = cf_lint(&suite, finding, NULL);
 	found += lint_mutants(&suite);
-	printf("%zu cases, %zu instances, %zu requirements: %zu findings\n", suite.ncases, suite.ninstances,
-	       suite.reg.n, found);
+	printf("%zu cases (%zu counting each API version), %zu requirements: %zu problems found\n", suite.ncases,
+	       suite.ninstances, suite.reg.n, found);
 	cf_suite_fini(&suite);
 	return found ? KT_EXIT_VERDICT : KT_EXIT_OK;
 }

@@ -395,7 +395,7 @@ static void complain_of_unknown(struct matrix *matrix)
 
 		if (strcmp(list->mutant, CF_MUTANT_NONE) == 0 || exists(matrix, list->mutant))
 			continue;
-		fprintf(stderr, "%s: %s: the fakebroker has no mutant \"%s\"\n", PROGRAM,
+		fprintf(stderr, "%s: %s: the fakebroker has no mutant (deliberate bug) named \"%s\"\n", PROGRAM,
 			matrix->book.files[list->file].name, list->mutant);
 		worsen(matrix, KT_EXIT_VERDICT);
 	}

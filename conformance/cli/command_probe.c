@@ -47,7 +47,7 @@ static void print_table(const struct cf_target *target)
 	struct kt_table table;
 	char address[KT_ADDRESS_MAX], hint[400];
 
-	printf("broker %d of %d at ", target->broker_id, target->brokers);
+	printf("broker %d (brokers in the cluster: %d) at ", target->broker_id, target->brokers);
 	kt_put_clean(stdout, kt_address(address, sizeof address, target->host, target->port));
 	printf(", cluster ");
 	kt_put_clean(stdout, target->cluster_id);

@@ -239,7 +239,7 @@ static void print_outcome(const struct cf_incident *incident, json_t *row)
 /* The log is served by a fakebroker, or not at all. */
 static void print_log(const struct cf_incident *incident, json_t *row)
 {
-	printf("\nlog        %zu bytes for clients to fetch", incident->log.n);
+	printf("\nlog        %zu bytes of recorded log data for clients to fetch", incident->log.n);
 	if (cf_row_verdict(row) == CF_UNSUPPORTED)
 		printf(", skipped: only a fakebroker can put these bytes into its log unchanged\n");
 	else
@@ -516,9 +516,9 @@ static int replay_file(struct cf_setup *setup, const char *file)
 	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && given.port && input.kind != CF_IN_PCAP)
 		kt_fail(&err, KT_EUSAGE, "is not a network capture, so --port does not apply");
 	if (given.topic && (input.kind == CF_IN_PCAP || json_object_get(input.document.root, "title")))
-		kt_fail(&err, KT_EUSAGE, "--topic cannot be used with a request, which already contains its topic");
+		kt_fail(&err, KT_EUSAGE, "--topic does not apply to a network capture, test case or incident");
 	if (json_object_get(input.document.root, "title") && input.stream.file == stdin)
-		kt_fail(&err, KT_EUSAGE, "a case or incident must be a file, not standard input");
+		kt_fail(&err, KT_EUSAGE, "a test case or incident cannot be read from standard input; give its path");
 	if (err.code)
 		status = complain(file, &err, KT_EXIT_USAGE);
 	else if (json_object_get(input.document.root, "requirements"))
@@ -560,7 +560,7 @@ static int replay_named(struct cf_setup *setup, const char *name)
 	struct stat st;
 
 	if (!name)
-		kt_fail(&err, KT_EUSAGE, "no input was given; give a file, an incident id or --list, and see --help");
+		kt_fail(&err, KT_EUSAGE, "nothing to replay; give a file, a folder or an incident id (see --list)");
 	if (!name || cf_reading_resolve(&given.reading, &err))
 		return complain("", &err, KT_EXIT_USAGE);
 	if (cf_is_failure_folder(name))

@@ -114,8 +114,8 @@ static const struct kt_cli cli = {
 		"  conformance run --bootstrap-server localhost:9092 --baseline main.json --require produce,consume",
 	.exits = {
 		[KT_EXIT_OK] = "every case had the expected result",
-		[KT_EXIT_VERDICT] = "a case failed or passed unexpectedly, a required workflow does not work, or a "
-				    "case of the baseline is no longer tested",
+		[KT_EXIT_VERDICT] = "a case failed unexpectedly, an expected failure passed, a --require workflow does "
+				    "not work, or a case in the --baseline file is no longer tested",
 		[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no case",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
 		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, no case could be run, or the run was interrupted",
@@ -246,7 +246,7 @@ static const char *sanity_note(json_t *rows)
 			first = false;
 	}
 	if (!first)
-		return "Creating, writing or reading a topic failed, so the other verdicts are unreliable.";
+		return "The basic check (create a topic, produce, fetch) failed, so the other results are unreliable.";
 	return last ? "" : "Creating, writing and reading a topic worked before the run but failed afterwards: the "
 			   "run damaged the target.";
 }
@@ -529,14 +529,15 @@ static int prepare(struct session *session)
 	if (status)
 		return status;
 	if (!given.out && given.formats.n > 1)
-		kt_fail(&err, KT_EUSAGE, "more than one --format needs --out DIR");
+		kt_fail(&err, KT_EUSAGE, "--format can be repeated only together with --out DIR");
 	if (given.name && !kt_is_utf8(given.name))
 		kt_fail(&err, KT_EUSAGE, "--name: the name is not valid UTF-8");
 	if (given.out && given.baseline && cf_output_holds(given.out, given.baseline))
 		kt_fail(&err, KT_EUSAGE, "--baseline: this run would overwrite the baseline file; copy it out of the "
 					 "--out directory first");
 	if (session->nothing && given.required)
-		kt_fail(&err, KT_EUSAGE, "--require cannot be checked, because --rerun selects no case");
+		kt_fail(&err, KT_EUSAGE, "--require cannot be checked: no case would run, because every case in the "
+					 "--rerun file had the expected result");
 	if (session->nothing && err.code == KT_OK) {
 		print_nothing();
 		return KT_EXIT_OK;

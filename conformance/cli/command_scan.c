@@ -34,7 +34,7 @@ static const struct kt_opt options[] = {
 	       "start at this group's committed offsets, and print the command that skips the first invalid record"),
 	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
 		  "read_uncommitted also reads aborted and open transactions (default: read_committed)"),
-	KT_GROUP("Checks (by default, each record must have the format that is most common in the topic)"),
+	KT_GROUP("Checks (by default, each record must have the topic's most common serialization format)"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "json", &given.json, "print one JSON document that lists every invalid record"),
@@ -57,7 +57,8 @@ static const struct kt_cli cli = {
 		{
 			[KT_EXIT_OK] = "no record is invalid",
 			[KT_EXIT_VERDICT] = "a record is invalid",
-			[KT_EXIT_USAGE] = "invalid usage, topic or schema file, or an unwritable incident file",
+			[KT_EXIT_USAGE] =
+				"invalid usage, an unknown topic, an invalid schema, or an unwritable incident file",
 			[KT_EXIT_ENGINE] = "the cluster cannot be reached, or denies access",
 			[KT_EXIT_INCOMPLETE] =
 				"no record is known to be invalid, but some could not be read or checked",
@@ -112,8 +113,9 @@ static int read_options(struct cf_scan *scan, struct kt_err *err)
 	if (given.no_mask && !given.incident)
 		return kt_fail(err, KT_EUSAGE, "--no-mask needs --to-incident");
 	if (given.incident && strcmp(given.incident, "-") == 0)
-		return kt_fail(err, KT_EUSAGE,
-			       "--to-incident needs a file, because the report goes to standard output");
+		return kt_fail(
+			err, KT_EUSAGE,
+			"--to-incident needs a file name, not \"-\", because the report goes to standard output");
 	if (given.incident && cf_incident_may_overwrite(given.incident, err))
 		return err->code;
 	if (!given.from || kt_parse_int(given.from, 0, INT64_MAX, &scan->offset, NULL) == 0)

@@ -17,8 +17,8 @@ static int read_message(const char *option, const char *text, struct kw_reading 
 	if (!hint->msg)
 		return kt_fail(err, KT_EUNKNOWN, "%s: unknown API \"%s\"", option, name);
 	if (version < hint->msg->versions.min || version > hint->msg->versions.max)
-		return kt_fail(err, KT_EVERSION, "%s: %s has versions %d to %d", option, name, hint->msg->versions.min,
-			       hint->msg->versions.max);
+		return kt_fail(err, KT_EVERSION, "%s: unknown version %ld; %s has versions %d to %d", option, version,
+			       name, hint->msg->versions.min, hint->msg->versions.max);
 	hint->version = (int)version;
 	return 0;
 }
@@ -35,7 +35,9 @@ int cf_reading_resolve(struct cf_reading_options *options, struct kt_err *err)
 			       "%s one of --request, --request-body, --response, --stored and --produced",
 			       kinds ? "give only" : "--starts-at needs");
 	if (options->request && hint->start == KW_START_BODY)
-		return kt_fail(err, KT_EUSAGE, "a request without its header needs --request-body API:VERSION");
+		return kt_fail(err, KT_EUSAGE,
+			       "--request cannot be used with --starts-at body; for a request without its header, use "
+			       "--request-body API:VERSION");
 	if (options->request_body) {
 		*hint = (struct kw_reading){.kind = KW_OBJECT_REQUEST, .start = hint->start};
 		return read_message("--request-body", options->request_body, hint, err);
