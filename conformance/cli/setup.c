@@ -84,7 +84,8 @@ static int fit_profile(struct cf_setup *setup, struct kt_err *err)
 	char dir[PATH_MAX];
 
 	if (setup->profile.replication_factor > setup->target.brokers)
-		return kt_fail(err, KT_EUSAGE, "--replication-factor %d exceeds the number of brokers, %d",
+		return kt_fail(err, KT_EUSAGE,
+			       "--replication-factor %d exceeds the number of brokers in the cluster (%d)",
 			       setup->profile.replication_factor, setup->target.brokers);
 	cf_path(dir, sizeof dir, "%s/profiles", setup->suite.data.dir);
 	if (!setup->profile.doc.root)

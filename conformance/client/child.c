@@ -28,7 +28,8 @@ struct child {
 static int add_property(void *properties, const char *name, const char *value, struct kt_err *err)
 {
 	if (json_object_set_new(properties, name, json_string(value)))
-		return kt_fail(err, KT_EUSAGE, "%s is not UTF-8", name);
+		return kt_fail(err, KT_EUSAGE,
+			       "cannot pass the client property %s to librdkafka: its value is not UTF-8", name);
 	return 0;
 }
 
