@@ -286,7 +286,7 @@ static const char *describe_exchange(json_t *view)
 	bool kept = strcmp(cf_text(view, "connection"), "kept") == 0;
 
 	if (json_is_true(json_object_get(view, "answered")))
-		return kept ? "a response" : "a response and a broken connection";
+		return kept ? "a response" : "a response followed by a broken connection";
 	return kept						    ? "no response yet"
 	       : strcmp(cf_text(view, "connection"), "closed") == 0 ? "a closed connection"
 								    : "no response";

@@ -83,7 +83,8 @@ static void add_settings(const struct cf_fake_setup *setup, const struct cf_targ
 			continue;
 		fputs("warning: the reference broker rejects the target's setting ", log);
 		kt_put_clean(log, json_string_value(json_array_get(setup->options, n + 1)));
-		fputs(", which may cause differences\n", log);
+		fputs("; the reference runs without this setting, so some reported differences may be due to it\n",
+		      log);
 		while (json_array_size(setup->options) > n)
 			json_array_remove(setup->options, n);
 	}
@@ -106,7 +107,9 @@ int cf_reference_start(struct cf_fake *fake, const char *program, const struct c
 			cf_fake_start(fake, &setup, err);
 		}
 	} else {
-		kt_fail(err, KT_ESYS, "%s does not report which Kafka releases it can emulate", program);
+		kt_fail(err, KT_ESYS,
+			"cannot start the reference broker: %s did not list the Kafka releases that it can emulate",
+			program);
 	}
 	if (!err->code)
 		fprintf(log, "reference: a fakebroker emulating Kafka %s, with %zu settings copied from the target\n",

@@ -518,11 +518,13 @@ bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
 	const int *apis = search->generator.family->apis;
 
 	if (search->steps == 0 || search->broken_off * 10 > search->done)
-		kt_fail(why, KT_EABSENT, "%d of %d request sequences could not be compared",
+		kt_fail(why, KT_EABSENT,
+			"the comparison is inconclusive: %d of %d request sequences could not be compared",
 			search->steps ? search->broken_off : search->done, search->done);
 	for (int i = 0; i < CF_FAMILY_APIS && search->done >= ENOUGH_TO_SUCCEED && !why->code; i++)
 		if (!json_object_get(search->succeeded, kw_api_name(apis[i])))
-			kt_fail(why, KT_EABSENT, "the comparison is inconclusive: no %s request succeeded",
+			kt_fail(why, KT_EABSENT,
+				"the comparison is inconclusive: no %s request succeeded on the target",
 				kw_api_name(apis[i]));
 	return !why->code;
 }

@@ -57,7 +57,7 @@ static int create(struct cf_side *side, const char *name, const char *kind, stru
 			"created on the other cluster",
 			side->label, name);
 	else if (cf_error_code(row))
-		kt_fail(err, KT_EPEER, "%s: topic %s cannot be created: %s", side->label, name,
+		kt_fail(err, KT_EPEER, "cluster %s: cannot create topic %s: %s", side->label, name,
 			cf_error_text(row, why, sizeof why));
 	json_decref(answer);
 	return err->code;
@@ -107,8 +107,8 @@ static int await(struct cf_side *side, json_t *topic, struct kt_err *err)
 		pause_ms(POLL_MS);
 	}
 	if (err->code == KT_OK && !all_serve(answer))
-		kt_fail(err, KT_ETIMEOUT, "%s: topic %s has no available leader", side->label,
-			cf_text(topic, "name"));
+		kt_fail(err, KT_ETIMEOUT, "cluster %s: timed out waiting for the partition leaders of topic %s",
+			side->label, cf_text(topic, "name"));
 	json_decref(answer);
 	return err->code;
 }
