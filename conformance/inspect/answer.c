@@ -106,8 +106,8 @@ static void say_assumptions(struct answer *answer, bool rebased)
 	if (kw_batch_parse(records->p, (size_t)records->n, &batch, NULL) == 0 && batch.magic == 2 &&
 	    batch.producerId >= 0)
 		snprintf(text + strlen(text), sizeof text - strlen(text),
-			 "; a producer epoch and sequence that match the partition's state (otherwise Kafka returns "
-			 "%s)",
+			 "; the batch has a producer epoch and sequence that match the partition's state (otherwise "
+			 "Kafka returns %s)",
 			 batch.attributes & KW_A_TRANSACTIONAL
 				 ? "OUT_OF_ORDER_SEQUENCE_NUMBER or INVALID_PRODUCER_EPOCH, or INVALID_TXN_STATE if no "
 				   "transaction is open"

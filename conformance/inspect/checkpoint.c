@@ -88,7 +88,8 @@ static void check_epochs(struct epochs *epochs)
 
 		if (epoch->epoch <= epoch[-1].epoch || epoch->start <= epoch[-1].start)
 			cf_beside_fault(epochs->inspector, epochs->beside, epoch->at, epoch->size,
-			      "the leader epoch or its start offset is not greater than in the previous entry");
+			      "the entries are out of order: each leader epoch and start offset must be greater than "
+			      "the previous entry's");
 	}
 }
 
@@ -158,7 +159,7 @@ void cf_inspect_partition(struct cf_inspector *inspector, const struct cf_beside
 	struct kw_uuid id;
 	char text[23];
 
-	cf_tree_open(&inspector->tree, &place, beside->name, "topic of the partition");
+	cf_tree_open(&inspector->tree, &place, beside->name, "the id of the partition's topic");
 	if (!next_line(bytes, &at, &size) || without_return(bytes, 0, size) != sizeof version - 1 ||
 	    memcmp(bytes->p, version, sizeof version - 1) != 0) {
 		cf_beside_fault(inspector, beside, 0, size, "the first line is not \"version: 0\"");

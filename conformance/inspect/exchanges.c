@@ -415,12 +415,15 @@ static void show_connections(struct show *show)
 static void show_totals(struct show *show, const struct cf_pcap_totals *totals)
 {
 	struct cf_tree *tree = &show->inspector->tree;
-	char text[400];
+	char text[400], label[160];
 
 	snprintf(text, sizeof text,
 		 "packets %" PRIu64 ", TCP %" PRIu64 "; connections %" PRIu64 ", Kafka %" PRIu64,
 		 totals->packets, totals->segments, totals->connections, totals->kafka);
-	cf_tree_leaf(tree, &nowhere, "in all", json_string(text), text, false);
+	snprintf(label, sizeof label,
+		 "packets: %" PRIu64 " (%" PRIu64 " TCP); connections: %" PRIu64 " (%" PRIu64 " Kafka)",
+		 totals->packets, totals->segments, totals->connections, totals->kafka);
+	cf_tree_leaf(tree, &nowhere, "in all", json_string(text), label, false);
 	if (totals->unread) {
 		snprintf(text, sizeof text, "%" PRIu64 "; the first is %s", totals->unread, totals->unread_text);
 		cf_tree_leaf(tree, &nowhere, "packets not read", json_string(text), text, false);

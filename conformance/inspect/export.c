@@ -285,7 +285,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	json_t *members, *incident;
 
 	if (excerpt->offset >= 0 && !excerpt->found)
-		kt_fail(err, KT_ERANGE, "--offset %lld is beyond the last batch", (long long)excerpt->offset);
+		kt_fail(err, KT_ERANGE, "cannot write the incident file: --offset %lld is beyond the last batch",
+			(long long)excerpt->offset);
 	else if (excerpt->n == 0 && excerpt->frame_bytes.n == 0)
 		kt_fail(err, KT_ETYPE,
 			"cannot write the incident file: the input contains neither a record batch nor a malformed "
@@ -300,8 +301,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
 	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
 		kt_fail(err, KT_ETYPE,
-			"the incident file would not reproduce the defect, which is outside the batch or frame that "
-			"would be saved; select a batch with --offset to write the file anyway");
+			"cannot write the incident file: the batch or frame to be saved does not reproduce the defect "
+			"on its own; select a batch with --offset to write the file anyway");
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
 			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",

@@ -217,10 +217,10 @@ static void show_batches(struct cf_inspector *inspector, struct kw_slice bytes, 
 	cf_inspect_set(inspector, &bytes, 0, bytes.n, -1);
 	inspector->was_accepted = false;
 	cf_tree_note(&inspector->tree, "assumed",
-		     inspector->role == KW_STORED ? "stored by a broker; use --produced to validate the batches as "
-						    "producer input"
-						  : "sent by a producer; use --stored to validate the batches as "
-						    "stored log data");
+		     inspector->role == KW_STORED ? "the batches were stored by a broker; use --produced to validate "
+						    "them as producer input"
+						  : "the batches were sent by a producer; use --stored to validate "
+						    "them as stored log data");
 }
 
 static void show_object(struct cf_inspector *inspector, const struct kw_object *object, bool *ambiguous)

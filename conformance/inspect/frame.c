@@ -371,7 +371,8 @@ static void show_rest(struct frame *frame, size_t end)
 		cf_tree_leaf(&frame->inspector->tree, &place, "bytes after the body",
 			     json_integer((json_int_t)place.size), text, false);
 	else
-		cf_inspect_fault(frame->inspector, &place, shown_bytes(frame), "", "bytes after the body", 0);
+		cf_inspect_fault(frame->inspector, &place, shown_bytes(frame), "",
+				 "unexpected bytes after the response body", 0);
 }
 
 /* The bytes that an error is about: a length that was read and cannot be, else the byte at which the reading broke. */
@@ -427,7 +428,7 @@ static void show_fields(struct frame *frame)
 	if (object->guessed)
 		cf_tree_note(&frame->inspector->tree, "assumed",
 			     "the API and version were guessed from the content; versions %d to %d all match, so use "
-			     "--%s to choose one",
+			     "--%s API:VERSION to choose one",
 			     object->min_version, object->as.version, frame->request ? "request-body" : "response");
 	if (object->as.start != KW_START_BODY)
 		show_part(frame, "header", 0, head);

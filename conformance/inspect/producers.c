@@ -14,7 +14,7 @@ static void show_producer(struct cf_inspector *inspector, const struct kw_Produc
 
 	snprintf(name, sizeof name, "producer %" PRId64, entry->producerId);
 	if (entry->currentTxnFirstOffset >= 0)
-		snprintf(open, sizeof open, ", a transaction open since offset %" PRId64, entry->currentTxnFirstOffset);
+		snprintf(open, sizeof open, ", open transaction since offset %" PRId64, entry->currentTxnFirstOffset);
 	snprintf(text, sizeof text, "epoch %d, last sequence %d at offset %" PRId64 "%s", entry->epoch,
 		 entry->lastSequence, entry->lastOffset, open);
 	cf_tree_leaf(&inspector->tree, &nowhere, name,
@@ -37,7 +37,7 @@ static void check_snapshot(struct cf_inspector *inspector, const struct cf_besid
 	}
 	if (CRC_AT + used < bytes->n)
 		cf_beside_fault(inspector, beside, CRC_AT + used, bytes->n - CRC_AT - used,
-				"bytes after the last producer");
+				"unexpected bytes after the last producer entry");
 }
 
 static void show_snapshot(struct cf_inspector *inspector, const struct cf_beside *beside, struct kw_arena *arena)

@@ -82,7 +82,8 @@ static void show_content(const struct area *area, struct cf_record_field key, st
 	if (area->control)
 		show_control(inspector, key.bytes, value.bytes);
 	else if (inspector->format && !decoded[1].json && value.bytes.n >= 0)
-		cf_tree_note(&inspector->tree, "not decoded", "damaged, or of an unknown type or version");
+		cf_tree_note(&inspector->tree, "not decoded",
+			     "the value is damaged, or has an unknown record type or version");
 }
 
 static void show_headers(const struct area *area, struct cf_cursor cursor, int64_t n)

@@ -25,19 +25,20 @@ enum { MARKER_MAX = 128 };
 static const char *const advice[] = {
 	[KW_REMEDY_RESTORE] = "restore the directory from a backup, or, if a majority of the controllers has all the "
 			      "data, let this controller replicate it from them",
-	[KW_REMEDY_LOG_START] = "remove the partition's line from the checkpoint before Kafka starts; records that "
-				"DeleteRecords removed from a remaining segment become readable again",
+	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts; "
+				"records that DeleteRecords removed from a remaining segment become readable again",
 	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "
 			     "segments; Kafka rebuilds the indexes",
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
 	[KW_REMEDY_CUT_METADATA] = "truncate the metadata log at the gap; all later metadata changes are lost",
-	[KW_REMEDY_UNDELETE] = "restore the segment's original file name before Kafka starts; Kafka rebuilds "
-			       "the indexes",
+	[KW_REMEDY_UNDELETE] = "remove the .deleted suffix from the segment's file name before Kafka starts; Kafka "
+			       "rebuilds the indexes",
 	[KW_REMEDY_ACCEPT_LOSS] = "restore the missing data from a backup, or accept the loss",
 	[KW_REMEDY_TOPIC_ID] = "write the topic's id into partition.metadata, unless the data is from a deleted topic "
 			       "of the same name; kafka-topics.sh --describe shows the id",
-	[KW_REMEDY_PROPERTIES] = "write meta.properties again; set NODE_ID to this node's node.id, and CLUSTER_ID to "
-				 "the cluster.id of another node or from the server log",
+	[KW_REMEDY_PROPERTIES] = "recreate meta.properties; the repair commands need the shell variables NODE_ID (this "
+				 "node's node.id) and CLUSTER_ID (the cluster.id, shown on another node or in the "
+				 "server log)",
 	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
 			     "that it needs",
 	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",
@@ -504,8 +505,8 @@ static json_t *advice_text(const struct script *script, const struct kw_finding 
 	if (!loses_data)
 		return json_sprintf("%s%s", text, caveat(script, cause));
 	return json_sprintf(
-		"if %s has all the data, move this directory out of the log directory so that Kafka replicates it "
-		"again; otherwise %s%s",
+		"if %s has all the data, move this partition's directory out of the log directory so that Kafka "
+		"replicates the partition again; otherwise %s%s",
 		partition->is_metadata ? "a majority of the controllers" : "another in-sync replica", text,
 		caveat(script, cause));
 }

@@ -119,7 +119,8 @@ int cf_segment_add(struct cf_segment *segment, const struct kw_slice *bytes, str
 			segment->first_offset = entry.offset;
 		entry.at = segment->end;
 		if (!add(segment, &entry))
-			return kt_fail(err, KT_ENOMEM, "out of memory at byte %zu", segment->end);
+			return kt_fail(err, KT_ENOMEM, "out of memory while reading the segment at byte %zu",
+				       segment->end);
 	}
 	return 0;
 }
