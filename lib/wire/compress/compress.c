@@ -24,10 +24,11 @@ int kw_sink_add(struct kw_sink *sink, size_t n)
 int kw_sink_full(struct kw_sink *sink)
 {
 	if (sink->ratio)
-		return kt_fail(sink->err, KT_ELIMIT, "decompresses to more than %zu bytes, which exceeds the limit of "
-						     "%zu times the compressed size",
+		return kt_fail(sink->err, KT_ELIMIT,
+			       "the data decompresses to more than %zu bytes, which exceeds the limit of "
+			       "%zu times the compressed size",
 			       sink->max, sink->ratio);
-	return kt_fail(sink->err, KT_ELIMIT, "decompresses to more than %zu bytes", sink->max);
+	return kt_fail(sink->err, KT_ELIMIT, "the data decompresses to more than the limit of %zu bytes", sink->max);
 }
 
 static int none_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out, struct kt_err *err)

@@ -85,7 +85,7 @@ static int deflate_slow(const uint8_t *p, size_t n, int level, struct kw_buf *ou
 	for (; n > 0; p += n < BLOCK ? n : BLOCK, n -= n < BLOCK ? n : BLOCK)
 		put_block(p, n < BLOCK ? (int)n : BLOCK, level, out);
 	put_little32(out, 0);
-	return out->failed ? kw_buf_fail(out, err, "lz4: the output buffer is too small") : 0;
+	return out->failed ? kw_buf_fail(out, err, "lz4: the compressed data exceeds the size limit") : 0;
 }
 
 int kw_lz4_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out, struct kt_err *err)

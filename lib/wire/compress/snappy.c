@@ -25,7 +25,7 @@ int kw_snappy_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out,
 		kw_wr32(room, (uint32_t)size);
 		out->n += 4 + size;
 	}
-	return out->failed ? kw_buf_fail(out, err, "snappy: cannot allocate the output") : 0;
+	return out->failed ? kw_buf_fail(out, err, "snappy: the compressed data exceeds the size limit") : 0;
 }
 
 int kw_snappy_deflate_raw(const uint8_t *p, size_t n, struct kw_buf *out, struct kt_err *err)

@@ -171,9 +171,10 @@ static bool find_field(struct kw_editing *editing, struct kt_obj *obj, const cha
 	for (size_t i = 0; i < editing->map.n; i++)
 		kt_near_offer(&near, editing->map.v[i].path);
 	if (near.best)
-		kt_obj_fail(obj, member, KT_EUNKNOWN, "no field \"%s\"; did you mean \"%s\"?", path, near.best);
+		kt_obj_fail(obj, member, KT_EUNKNOWN, "the data to edit has no field \"%s\"; did you mean \"%s\"?",
+			    path, near.best);
 	else
-		kt_obj_fail(obj, member, KT_EUNKNOWN, "no field \"%s\"", path);
+		kt_obj_fail(obj, member, KT_EUNKNOWN, "the data to edit has no field \"%s\"", path);
 	return false;
 }
 
@@ -213,7 +214,7 @@ bool kw_place_at(struct kw_editing *editing, struct kt_obj *obj, size_t extra, s
 		place->size = (size_t)size;
 	if (place->at > editing->buf->n || place->size > editing->buf->n - place->at)
 		kt_obj_fail(obj, NULL, KT_ERANGE,
-			    "%zu bytes at offset %zu extend beyond the end of the data, at offset %zu",
+			    "%zu bytes at offset %zu extend beyond the end of the data, which has %zu bytes",
 			    place->size, place->at,
 			    editing->buf->n);
 	return obj->err->code == 0;

@@ -29,7 +29,7 @@ static bool read_value(struct kt_obj *obj, const char *const *words, int *word, 
 		return true;
 	}
 	kt_obj_fail(obj, "value", KT_ESYNTAX,
-		    "must be a number or \"%s\", optionally followed by \"+N\" or \"-N\"", words[0]);
+		    "must be a number, \"%s\", \"%s+N\" or \"%s-N\"", words[0], words[0], words[0]);
 	return false;
 }
 
@@ -107,7 +107,7 @@ void kw_edit_set(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	width = place.size;
 	if (!is_number(place.span) || width != place.span->end - place.span->start) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "is not a numeric field");
+		kt_obj_fail(obj, "at", KT_ETYPE, "must refer to a whole integer or boolean field");
 		return;
 	}
 	if (place.span->coding == KW_FIXED) {
@@ -259,7 +259,8 @@ void kw_edit_swap(struct kw_editing *editing, struct kt_obj *obj)
 		a = first;
 	}
 	if (a.at + a.size > b.at || b.at + b.size > editing->buf->n) {
-		kt_obj_fail(obj, NULL, KT_ERANGE, "the fields must be adjacent");
+		kt_obj_fail(obj, NULL, KT_ERANGE,
+			    "cannot swap \"at\" and \"with\": they overlap or extend beyond the end of the data");
 		return;
 	}
 	kw_put(&both, editing->buf->p + b.at, b.size);
@@ -297,7 +298,7 @@ void kw_edit_flip_bit(struct kw_editing *editing, struct kt_obj *obj)
 	kt_obj_int(obj, "bit", 0, INT_MAX, &bit);
 	at = place.at + (size_t)plus + (size_t)bit / 8;
 	if (at >= editing->buf->n || (place.span && at >= place.at + place.size))
-		kt_obj_fail(obj, "bit", KT_ERANGE, "is beyond the last bit of the field");
+		kt_obj_fail(obj, "bit", KT_ERANGE, "points beyond the end of the field or of the data");
 	else if (!obj->err->code)
 		editing->buf->p[at] ^= (uint8_t)(1 << bit % 8);
 }
@@ -331,7 +332,7 @@ void kw_edit_insert_tag(struct kw_editing *editing, struct kt_obj *obj)
 	tags = path ? kw_map_find(&editing->map, path) : NULL;
 	if (!tags) {
 		kt_obj_fail(obj, *path == '_' ? NULL : "at", KT_EUNKNOWN,
-			    "does not refer to a message or struct that has tagged fields");
+			    "cannot add a tagged field: the target is not a message or struct of a flexible version");
 		return;
 	}
 	kw_get_uvarint(editing->buf->p + tags->len_at, editing->buf->p + tags->len_end, &count);
@@ -400,7 +401,7 @@ static bool find_batch(struct kw_editing *editing, struct kt_obj *obj, size_t ne
 		*size = KW_B_LOG_OVERHEAD + (size_t)kw_rd32(*p + KW_B_LENGTH);
 	if (*size >= need && *size <= editing->buf->n - place.at)
 		return true;
-	kt_obj_fail(obj, at ? "at" : NULL, KT_ERANGE, "does not point to a record batch");
+	kt_obj_fail(obj, at ? "at" : NULL, KT_ERANGE, "the bytes to edit are not a complete record batch");
 	return false;
 }
 

@@ -99,7 +99,7 @@ static int to_run(struct in *in, json_t *json, const struct kw_frame *frame, str
 	else
 		memcpy(p, json_string_value(value), n);
 	if (len < 0)
-		return fail(in, frame, KT_ESYNTAX, "%s", "not an even number of hex digits");
+		return fail(in, frame, KT_ESYNTAX, "%s", "\"hex\" must be an even number of hex digits");
 	*out = (struct kw_bytes){p, (int32_t)len};
 	return 0;
 }
@@ -242,7 +242,7 @@ static int to_field(struct in *in, const struct kw_field *field, json_t *json, c
 				     in->version, in->msg->name, field->versions.min, field->versions.max);
 	if (json_is_null(json)) {
 		if (!kw_in(field->nullable, in->version))
-			return fail(in, frame, KT_ETYPE, "%s", "must not be null in this version");
+			return fail(in, frame, KT_ETYPE, "%s", "must not be null in this API version");
 		set_null(field, at);
 		return 0;
 	}

@@ -203,8 +203,8 @@ static void advance(struct dump *dump, const struct row *row)
 		       "this line interrupts the hex dump: it does not have the format of the preceding rows");
 	} else {
 		reject(dump, dump->line,
-		       "this row of the hex dump begins at offset %" PRIx64
-		       ", but the preceding rows end at offset %" PRIx64,
+		       "this row of the hex dump begins at offset 0x%" PRIx64
+		       ", but the preceding rows end at offset 0x%" PRIx64,
 		       row->offset, dump->last.offset + size);
 	}
 }

@@ -482,7 +482,7 @@ static struct guess guess_object(struct kw_slice bytes)
 
 const char *kw_object_describe(const struct kw_object *object, char *out, size_t size)
 {
-	static const char *const missing[] = {"", "", " without size", " without size and header"};
+	static const char *const missing[] = {"", "", " without size prefix", " without size prefix and header"};
 	const struct kw_reading *as = &object->as;
 
 	if (as->kind == KW_OBJECT_BATCHES)
@@ -538,7 +538,7 @@ static int check_hint(const struct kw_reading *hint, struct kw_object *object, s
 		return kt_fail(err, KT_EUSAGE,
 			       "the input does not decode as the type given on the command line; it looks like this "
 			       "type instead: %s; correct the option (--request, --response, --stored or --produced), "
-			       "or add --starts-at to decode the input as that type anyway",
+			       "or force the given type by adding --starts-at size, header or body",
 			       kw_object_describe(object, text, sizeof text));
 	}
 	if (object->fit || hint->kind == KW_OBJECT_BATCHES)

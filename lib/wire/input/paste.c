@@ -234,8 +234,8 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 			       "was lost or added");
 	if (!code && !attempt->search->hint->start && has_gap(&objects->v[first]))
 		code = kt_fail(&err, KT_ETYPE,
-			       "bytes seem to be missing from the middle of the input; give "
-			       "--starts-at to decode it anyway");
+			       "bytes seem to be missing from the middle of the input; to decode it anyway, "
+			       "specify where it begins with --starts-at size, header or body");
 	if (code || !is_trusted(attempt->search, &objects->v[first], characters)) {
 		objects->n = first;
 		objects->skipped += bytes.n >= SKIPPED_MIN ? bytes.n : 0;

@@ -189,7 +189,7 @@ static void stops_at_the_ratio(void **state)
 	assert_limited(KW_ZSTD, 16 * MIB + 1, 0, 0, false);
 	assert_limited(KW_GZIP, 40 * MIB, 0, 0, true);
 	assert_limited(KW_ZSTD, MIB + 1, 7, MIB, false);
-	assert_string_equal(err.text, "decompresses to more than 1048576 bytes, which exceeds the "
+	assert_string_equal(err.text, "the data decompresses to more than 1048576 bytes, which exceeds the "
 				      "limit of 7 times the compressed size");
 }
 

@@ -234,7 +234,7 @@ static void what_is_refused(void **state)
 	} rows[] = {
 		{"[{'edit': 'set-lenght', 'at': 'topics', 'value': 1}]", KT_EUNKNOWN, "edits[0].edit", "set-length"},
 		{"[{'at': 'topics'}]", KT_EUNKNOWN, "edits[0]", "edit"},
-		{"[{'edit': 'set', 'at': 'topics', 'value': 1}]", KT_ETYPE, "edits[0].at", "numeric"},
+		{"[{'edit': 'set', 'at': 'topics', 'value': 1}]", KT_ETYPE, "edits[0].at", "integer"},
 		{"[{'edit': 'set-length', 'at': 'topics'}]", KT_EUNKNOWN, "edits[0]", "value"},
 		{"[{'edit': 'set-length', 'at': 'topisc', 'value': 1}]", KT_EUNKNOWN, "edits[0].at", "\"topics\""},
 		{"[{'edit': 'set-length', 'at': 'topics', 'value': 'maximum'}]", KT_ESYNTAX, "edits[0].value", "max"},
@@ -246,7 +246,7 @@ static void what_is_refused(void **state)
 		{"[{'edit': 'omit', 'at': true}]", KT_ETYPE, "edits[0].at", "path"},
 		{"[{'edit': 'half-close', 'at': 1}]", KT_EUNKNOWN, "edits[0].at", "at"},
 		{"[{'edit': 'replace', 'at': 0, 'hex': 'abc'}]", KT_ESYNTAX, "edits[0].hex", "hex"},
-		{"[{'edit': 'swap', 'at': 'topics', 'with': 'topics[0]'}]", KT_ERANGE, "edits[0]", "adjacent"},
+		{"[{'edit': 'swap', 'at': 'topics', 'with': 'topics[0]'}]", KT_ERANGE, "edits[0]", "overlap"},
 		{"[{'edit': 'insert-tag', 'tag': 1, 'hex': ''}]", KT_EUNKNOWN, "edits[0]", "tagged"},
 		{"[{'edit': 'overlong-varint', 'at': 'topics'}]", KT_ETYPE, "edits[0].at", "varint"},
 		{"[{'edit': 'rename', 'from': 'x', 'to': 'y'}]", KT_EUNKNOWN, "edits[0].from", "x"},
@@ -256,7 +256,7 @@ static void what_is_refused(void **state)
 		/* What earlier edits left of a field. */
 		{"[{'edit': 'replace', 'at': 'header.correlationId', 'hex': '000000000000000000'},"
 		 " {'edit': 'set', 'at': 'header.correlationId', 'value': 1}]",
-		 KT_ETYPE, "edits[1].at", "numeric"},
+		 KT_ETYPE, "edits[1].at", "integer"},
 		{"[{'edit': 'omit', 'at': 'header.correlationId'}, {'edit': 'header-version', 'value': 2}]", KT_ETYPE,
 		 "edits[1]", "header"},
 		{"[{'edit': 'insert', 'at': 'topics', 'plus': 2, 'hex': '0000000000000000'},"

@@ -113,7 +113,7 @@ static void words_have_numbers(void **state)
 		"The record batch size in the append to orders-3 is 68 bytes which exceeds the maximum configured "
 		"value of 1000).");
 	assert_string_equal(kw_rule_words(KW_R_TOO_LARGE, true, &facts, text, sizeof text),
-			    "the batch has 68 bytes, max.message.bytes is 1000");
+			    "the batch has 68 bytes, but max.message.bytes is 1000");
 	assert_string_equal(
 		kw_rule_words(KW_R_OLD_MAGIC, false, &facts, text, sizeof text),
 		"Produce requests with version 9 are only allowed to contain record batches with magic version 2");

@@ -492,7 +492,7 @@ static void inflates_no_further_than_asked(void **state)
 	pack_many(&packed, 1200);
 	assert_int_equal(walk_payload(KW_GZIP, packed.p, packed.n, 1200, &opts), KT_ELIMIT);
 	assert_int_equal(why, KW_WALK_LIMIT);
-	assert_string_equal(err.text, "decompresses to more than 10000 bytes");
+	assert_string_equal(err.text, "the data decompresses to more than the limit of 10000 bytes");
 	assert_true(seen > 500 && seen < 700);
 	kw_buf_fini(&packed);
 }
