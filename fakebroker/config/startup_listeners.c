@@ -77,7 +77,9 @@ static void check_protocol_map(struct node *node)
 		struct kw_str entry = node->protocols.v[i], protocol = after_last(entry, ':');
 
 		if (!is_secure(protocol) && !same_name(protocol, kw_str("PLAINTEXT")))
-			reject(node, PROTOCOL_MAP, "Invalid security protocol in '%.*s'", FB_STR(entry));
+			reject(node, PROTOCOL_MAP,
+			       "Invalid security protocol in '%.*s'; use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
+			       FB_STR(entry));
 	}
 }
 
@@ -92,7 +94,8 @@ static void check_endpoints(struct node *node, const struct list *list, bool bou
 		}
 		require_protocol(node, list->config, endpoint.name);
 		if (bound && (endpoint.port < 0 || endpoint.port > UINT16_MAX))
-			reject(node, list->config, "The port of %.*s is out of range", FB_STR(list->v[i]));
+			reject(node, list->config, "The port of listener %.*s must be between 0 and 65535",
+			       FB_STR(list->v[i]));
 		for (size_t k = 0; k < i; k++) {
 			if (kw_str_eq(list->v[k], list->v[i]) && !fb_configdefs_before(node->config->defs, "4.2"))
 				continue; /* Kafka drops exact duplicates */
@@ -121,7 +124,8 @@ static void check_advertised(struct node *node)
 		if (kw_str_is(endpoint.host, "0.0.0.0") && (for_broker || is_set(node, ADVERTISED)))
 			reject(node, list->config, ADVERTISED " cannot use the nonroutable meta-address 0.0.0.0");
 		if (for_broker && !listening && !lacks_name(&node->roles, kw_str("broker")))
-			reject(node, list->config, "Listener %.*s is not in " LISTENERS, FB_STR(endpoint.name));
+			reject(node, list->config, "Listener %.*s is not defined in '" LISTENERS "'",
+			       FB_STR(endpoint.name));
 	}
 }
 
@@ -142,7 +146,8 @@ static void check_inter_broker(struct node *node)
 	if (is_broker && lacks_name(&node->advertised, name))
 		reject(node, config, "The inter-broker listener %.*s is not in " ADVERTISED, FB_STR(name));
 	if ((is_broker || named) && find_name(&node->controllers, name))
-		reject(node, config, "The inter-broker listener %.*s is a controller listener", FB_STR(name));
+		reject(node, config, "The inter-broker listener %.*s must not also be listed in " CONTROLLER_NAMES,
+		       FB_STR(name));
 	if (is_set(node, INTER_BROKER_NAME)) {
 		const struct kw_str *entry = find_name(&node->protocols, name);
 
@@ -157,7 +162,8 @@ static void check_inter_broker(struct node *node)
 	struct list enabled = get_list(node, is_set(node, own) ? own : "sasl.enabled.mechanisms");
 
 	if (is_sasl(protocol) && enabled.known && mechanism.n >= 0 && !contains(&enabled, mechanism))
-		reject(node, mechanism_config, "%.*s must be included in %s", FB_STR(mechanism), enabled.config);
+		reject(node, mechanism_config, "The inter-broker SASL mechanism %.*s must be included in %s",
+		       FB_STR(mechanism), enabled.config);
 }
 
 static void check_early_start(struct node *node)
@@ -166,7 +172,8 @@ static void check_early_start(struct node *node)
 
 	for (size_t i = 0; i < early.n; i++)
 		if (lacks_name(&node->listeners, early.v[i]) && lacks_name(&node->controllers, early.v[i]))
-			reject(node, early.config, "Listener %.*s is not in " LISTENERS, FB_STR(early.v[i]));
+			reject(node, early.config, "Listener %.*s is not defined in '" LISTENERS "'",
+			       FB_STR(early.v[i]));
 }
 
 /* ---- roles ---- */
@@ -232,9 +239,10 @@ static void check_roles(struct node *node)
 		struct kw_str name = node->controllers.v[i];
 
 		if (is_controller && lacks_name(&node->listeners, name))
-			reject(node, CONTROLLER_NAMES, "Listener %.*s is not in " LISTENERS, FB_STR(name));
+			reject(node, CONTROLLER_NAMES, "Listener %.*s is not defined in '" LISTENERS "'", FB_STR(name));
 		if (is_controller && has_lower_case(name))
-			reject(node, CONTROLLER_NAMES, "Listener %.*s must be written in upper case", FB_STR(name));
+			reject(node, CONTROLLER_NAMES, "Listener name %.*s must be written in upper case",
+			       FB_STR(name));
 		if (!is_controller && find_name(&node->listeners, name))
 			reject(node, LISTENERS,
 			       "%.*s is a controller listener, but this node does not have the "

@@ -111,7 +111,8 @@ static void check_log(struct node *node)
 		return;
 	for (size_t i = 0; i < cordoned.n; i++)
 		if (!contains(&dirs, cordoned.v[i]))
-			reject(node, cordoned.config, "%.*s is not in %s", FB_STR(cordoned.v[i]), dirs.config);
+			reject(node, cordoned.config, "The cordoned directory %.*s is not listed in %s",
+			       FB_STR(cordoned.v[i]), dirs.config);
 }
 
 static void check_local_retention(struct node *node, const char *local_name, const char *total_name, int64_t unit)
@@ -122,7 +123,7 @@ static void check_local_retention(struct node *node, const char *local_name, con
 	    local == LOCAL_LIKE_TOTAL || __builtin_mul_overflow(total, unit, &total))
 		return;
 	if (local < 0 || local > total)
-		reject(node, local_name, "Local retention must not exceed %s", total_name);
+		reject(node, local_name, "Local retention must not be unlimited (-1) or exceed %s", total_name);
 }
 
 /* LogManager checks a broker's topic defaults after KafkaConfig is built. */
@@ -162,7 +163,8 @@ static void check_codec(struct node *node, const char *name)
 	int64_t id;
 
 	if (get_number(node, name, &id) && (id < 0 || id > LAST_CODEC_ID))
-		reject(node, name, "Unknown compression type id");
+		reject(node, name,
+		       "Unknown compression type id; use 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)");
 }
 
 bool fb_startup_ignores(struct kw_str name)
