@@ -38,7 +38,8 @@ static int add_source(const struct fetch *fetch, struct kp_sources *sources, con
 		struct kt_err why = {0};
 
 		if (json_unpack(reference, "{s:s, s:s, s:I}", "name", &name, "subject", &subject, "version", &version))
-			return kt_fail(fetch->err, KT_EPEER, "the registry's response has a malformed reference");
+			return kt_fail(fetch->err, KT_EPEER,
+				       "the registry's response has a malformed schema reference");
 		if (kp_sources_find(sources, name))
 			continue;
 		if (get_version(fetch, subject, version, &referred, &why))
@@ -115,7 +116,8 @@ static int search_owners(const struct fetch *fetch, json_t *owners, const char *
 
 	/* Every schema has a subject, but permissions may hide it. */
 	if (json_array_size(owners) == 0)
-		return kt_fail(fetch->err, KT_EPEER, "the registry lists no subject for the schema");
+		return kt_fail(fetch->err, KT_EPEER,
+			       "the registry lists no subject for the schema; check the registry user's permissions");
 	json_array_foreach (owners, i, owner) {
 		if (!(subject = json_string_value(json_object_get(owner, "subject"))))
 			return kt_fail(fetch->err, KT_EPEER, "the registry's list of subjects is malformed");
@@ -148,13 +150,13 @@ static bool search_subject(const struct fetch *fetch, const char *subject, const
 
 	kp_http_get(fetch->http, "/subjects/%s/versions?deleted=true", subject, NULL, fetch->deadline, &versions, &why);
 	if (versions && !json_is_array(versions))
-		kt_fail(&why, KT_EPEER, "the registry's list of versions is not an array");
+		kt_fail(&why, KT_EPEER, "the registry's list of the subject's versions is not a JSON array");
 	for (size_t i = json_array_size(versions); i-- > 0 && !found && (!why.code || why.code == KT_EABSENT);) {
 		kt_err_init(&why);
 		get_version(fetch, subject, json_integer_value(json_array_get(versions, i)), &version, &why);
 		found = is_same(version, id, schema);
 		if (version && !json_is_integer(json_object_get(version, "id")) && !found)
-			kt_fail(&why, KT_EPEER, "a version in the registry's response has no id");
+			kt_fail(&why, KT_EPEER, "the registry returned a subject version without a schema id");
 		json_decref(version);
 	}
 	json_decref(versions);

@@ -173,7 +173,7 @@ static int interpret(const struct server *server, const char *path, long status,
 	const char *message = json_string_value(json_object_get(json, "message"));
 
 	if (status == OK)
-		return json ? 0 : kt_fail(err, KT_EPEER, "the response of %s is not JSON", server->shown);
+		return json ? 0 : kt_fail(err, KT_EPEER, "the response from %s is not JSON", server->shown);
 	if (status == UNAUTHORIZED || status == FORBIDDEN)
 		return kt_fail(err, status == UNAUTHORIZED ? KT_ENET : KT_EPEER,
 			       "%s denies access (HTTP %ld); check basic.auth.user.info or bearer.auth.token",

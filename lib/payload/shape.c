@@ -46,7 +46,7 @@ static bool check_protobuf(struct kw_slice data, bool indexed, struct kp_fault *
 		while (count > 0 && index >= 0 && p && (p = kw_take_varint(p, end, &index)))
 			count--;
 	if (!p || count != 0 || index < 0)
-		return kp_fail(fault, NULL, 0, "the data has no valid Protobuf message index");
+		return kp_fail(fault, NULL, 0, "the schema id is not followed by valid Protobuf message indexes");
 	if (kp_proto_check(&any_message, false, p, (size_t)(end - p), NULL, fault))
 		return true;
 	fault->at += (size_t)(p - data.p);
