@@ -145,7 +145,7 @@ static int malformed(struct kt_err *err)
 
 static int too_long(struct kt_err *err)
 {
-	return kt_fail(err, KT_ELIMIT, "SCRAM message too long");
+	return kt_fail(err, KT_ELIMIT, "the SCRAM message is too long");
 }
 
 int ks_scram_init(struct ks_scram *scram, enum ks_scram_hash hash, struct kt_err *err)
@@ -203,7 +203,8 @@ int ks_scram_client_verify(struct ks_scram *scram, const char *in, struct kt_err
 
 	server_signature(scram, expected);
 	if (!read_attribute(&in, 'v', received, sizeof received) || strcmp(received, expected) != 0)
-		return kt_fail(err, KT_EPEER, "the server's SCRAM signature is wrong");
+		return kt_fail(err, KT_EPEER,
+			       "cannot authenticate the server: its SCRAM signature is missing or wrong");
 	return 0;
 }
 
