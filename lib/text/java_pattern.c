@@ -92,7 +92,7 @@ static unsigned read_character(struct translator *t)
 		unsigned c = read_digits(t, 16, 1, 6);
 
 		if (!skip(t, "}") || c > MAX_CODE_POINT)
-			reject(t, "invalid code point");
+			reject(t, "\\x{...} must contain a hexadecimal code point of at most 10FFFF");
 		return c;
 	}
 	if (skip(t, "\\x"))
@@ -194,7 +194,7 @@ static void translate_property(struct translator *t)
 	if ((braces && name[n] != '}') || !(find_ascii_class(name, n) || is_listed(categories, name, n))) {
 		reject(t, "\\p{...} supports only POSIX classes and Unicode general categories");
 	} else if (t->flags.ignore_case && is_listed(" Lower Upper Lu Ll Lt ", name, n)) {
-		reject(t, "this character class is not supported with (?i)");
+		reject(t, "upper-case and lower-case \\p{...} classes are not supported with (?i)");
 	} else if (find_ascii_class(name, n)) {
 		put_ascii_class(t, find_ascii_class(name, n), t->at[1] == 'P');
 		t->at = name + n + 1;
@@ -321,7 +321,7 @@ static bool translate_group(struct translator *t)
 static void translate_atom(struct translator *t)
 {
 	if (is_one_of(*t->at, "*+?{")) {
-		reject(t, "a quantifier is misplaced, malformed or possessive");
+		reject(t, "a quantifier is misplaced or malformed, or is possessive, which is not supported");
 	} else if (*t->at == '[') {
 		translate_class(t);
 	} else if (skip(t, ".")) {
@@ -391,7 +391,7 @@ static int compile(struct kt_regex **regex, const char *pattern, enum kt_regex_e
 	if (fclose(t.out) != 0)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (n > KT_REGEX_LONGEST)
-		kt_fail(err, KT_ELIMIT, "is longer than %d bytes after translation from Java's syntax to PCRE2's",
+		kt_fail(err, KT_ELIMIT, "the pattern exceeds the limit of %d bytes once translated to PCRE2 syntax",
 			KT_REGEX_LONGEST);
 	if (!err->code)
 		kt_regex_compile(regex, text, n, extent, err);
@@ -406,7 +406,7 @@ int kt_java_pattern_init(struct kt_java_pattern *pattern, const char *text, enum
 
 	*pattern = (struct kt_java_pattern){0};
 	if (!kt_is_utf8(text))
-		return kt_fail(err, KT_ESYNTAX, "is not UTF-8");
+		return kt_fail(err, KT_ESYNTAX, "the pattern is not UTF-8");
 	if (compile(&pattern->regex, text, extent, "[" TERMINATORS "]?\\z", &why) == 0 &&
 	    compile(&pattern->crlf, text, extent, "(?:\\r\\n)?\\z", &why) == 0)
 		return 0;

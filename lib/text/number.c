@@ -72,7 +72,7 @@ int kt_parse_real(const char *s, double min, double max, double *v, struct kt_er
 	if (!*s || *end || strspn(s, "+-.0123456789eE") != strlen(s))
 		return kt_fail(err, KT_ETYPE, "must be a number, not \"%s\"", s);
 	if (!isfinite(got))
-		return kt_fail(err, KT_ERANGE, "\"%s\" does not fit in a double", s);
+		return kt_fail(err, KT_ERANGE, "\"%s\" is outside the range of a 64-bit floating-point number", s);
 	rc = kt_check_real(got, min, max, err);
 	if (rc == 0)
 		*v = got;

@@ -130,14 +130,14 @@ static int take_item(pcre2_callout_enumerate_block *item, void *arg)
 
 	n = n < rest ? n : rest;    /* the library's reaches beyond the end for (?) there */
 	if (is_costly(source->pattern + begin, n))
-		return kt_fail(source->err, KT_ELIMIT, "uses %.*s, which is not supported because it needs "
-			       "backtracking", (int)n,
+		return kt_fail(source->err, KT_ELIMIT,
+			       "the pattern uses %.*s, which is not supported because it needs backtracking", (int)n,
 			       source->pattern + begin);
 	/* Which makes blanks and comments of parts of the pattern, and a comment at the end of what is put behind
 	 * it. */
 	if (has_letter(source->pattern + begin, n, 'x'))
-		return kt_fail(source->err, KT_ELIMIT, "uses %.*s, which is not supported: spaces in patterns are "
-			       "always significant", (int)n,
+		return kt_fail(source->err, KT_ELIMIT,
+			       "the pattern uses %.*s, but the flag x (ignore whitespace) is not supported", (int)n,
 			       source->pattern + begin);
 	source->multiline |= has_letter(source->pattern + begin, n, 'm');
 	once = source->quotes ? 0 : repeated(source->pattern + begin, n);
@@ -177,7 +177,7 @@ static int check(struct source *source, pcre2_compile_context *limits)
 		return library_failed(rc, offset, source->err);
 	pcre2_pattern_info(code, PCRE2_INFO_BACKREFMAX, &back_reference);
 	rc = back_reference ? kt_fail(source->err, KT_ELIMIT,
-				      "has a back reference to group %u, which is not supported",
+				      "the pattern has a back reference to group %u, which is not supported",
 				      (unsigned)back_reference)
 			    : pcre2_callout_enumerate(code, take_item, source);
 	pcre2_code_free(code);
