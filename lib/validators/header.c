@@ -28,8 +28,8 @@ struct required_header {
 
 const struct kassay_option kv_required_header_options[] = {
 	{"name", NULL, "names of the required headers, comma-separated"},
-	{"nulls", "true", "false: reject a header whose value is null"},
-	{"empty", "true", "false: reject a header whose value is empty"},
+	{"nulls", "true", "false: reject records in which a required header's value is null"},
+	{"empty", "true", "false: reject records in which a required header's value is empty"},
 	{0},
 };
 
@@ -195,7 +195,7 @@ int kv_header_pattern(void *instance, const struct kassay_record *record, struct
 			return kv_validator_refuse(verdict, "HeaderPattern: header '%.*s' %s %s", (int)header.key.size,
 						   header.key.data,
 						   header.value.size < 0 ? "is null, and so does not match"
-						   : matches < 0	 ? "is too long or too complex to match against"
+						   : matches < 0	 ? "is too long to be checked against"
 									 : "does not match",
 						   self->pattern);
 	}

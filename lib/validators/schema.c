@@ -74,7 +74,8 @@ static int check_avro(const void *self, const struct kp_part *part, struct kassa
 	}
 	kp_fault_line(&fault, 0, line, sizeof line);
 	if (avro->n > 1)
-		return kv_validator_refuse(verdict, "AvroSchema: the %s matches none of the %zu schemas; for %s: %s",
+		return kv_validator_refuse(verdict,
+					   "AvroSchema: the %s matches none of the %zu schemas; mismatch with %s: %s",
 					   kp_part_name(part), avro->n, kp_type_name(&type), line);
 	return kv_validator_refuse(verdict, "AvroSchema: the %s does not match the schema %s: %s", kp_part_name(part),
 				   kp_type_name(&type), line);
@@ -185,7 +186,7 @@ static int check_id(const void *self, const struct kp_part *part, struct kassay_
 		return KASSAY_OK;
 	return kv_validator_refuse(verdict, "SchemaId: schema %s is not allowed for the %s%s",
 				   kp_id_text(&tag.id, text), kp_part_name(part),
-				   tag.in_header ? " (in its header)" : "");
+				   tag.in_header ? " (the id was read from a record header)" : "");
 }
 
 int kv_schema_id(void *instance, const struct kassay_record *record, struct kassay_verdict *verdict)
@@ -218,7 +219,7 @@ struct payload_check {
 const struct kassay_option kv_payload_schema_options[] = {
 	{"schemas", "",
 	 "the source of the schemas: a directory of files named ID.avsc, ID.proto or ID.json; an index file with "
-	 "lines of the form ID = FILE; or an incident file, as saved by conformance scan"},
+	 "lines of the form ID = FILE; or an incident file (JSON) saved by the command 'conformance scan'"},
 	{"registry", "",
 	 "the URL of a schema registry, in which to look up schema ids that the option 'schemas' does "
 	 "not define"},

@@ -8,7 +8,7 @@ struct non_empty_value {
 };
 
 const struct kassay_option kv_non_empty_value_options[] = {
-	{"tombstones", "true", "true: accept tombstones (null values); false: reject them too"},
+	{"tombstones", "true", "true: accept tombstones (null values); false: reject them like empty values"},
 	{0},
 };
 

@@ -105,7 +105,7 @@ int kv_reject_every_create(const struct kassay_host *host, void **instance, stru
 	double share;
 
 	if ((host->option(host, "n") != NULL) == by_share) {
-		snprintf(why->text, why->size, "one of the options 'n' and 'share' must be set");
+		snprintf(why->text, why->size, "exactly one of the options 'n' and 'share' must be set");
 		return -1;
 	}
 	if ((!by_share && kv_option_number(host, "n", 1, INT32_MAX, 0, &n, why) < 0) ||
