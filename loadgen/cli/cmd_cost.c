@@ -115,13 +115,13 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "batch", "N", &given.batch, 1, 10000, "records per request (default 1)"),
 	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "size of a record value in bytes (default 100)"),
 	LG_OPT_RECORDS(given.records),
-	KT_GROUP("Scenario files (docs/observer-cost.md); options override them"),
+	KT_GROUP("Scenario files (docs/observer-cost.md); command-line options override their settings"),
 	KT_STR(0, "scenario", "FILE", &given.scenario,
 	       "JSON file that describes the requests, the baseline (A) and the change (B); without a request rate, "
 	       "the requests are sent in short pipelined bursts (see --quads)"),
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
-		  "whether the plugins named in the scenario file are request observers or record validators: observer "
-		  "or validator"),
+		  "the kind of plugin that the scenario file names: observer (request observers) or validator (record "
+		  "validators)"),
 	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "instead of sending at a fixed rate, send short bursts of "
 							   "pipelined requests that alternate between the baseline (A) "
 							   "and the change (B); N is the number of comparisons, each "
@@ -249,8 +249,9 @@ static int check_two(const struct lg_cost_spec *spec, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--a and --b must be given together");
 	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0 || given.pid ||
 	    spec->b.mode || spec->b.options)
-		return kt_fail(err, KT_EUSAGE, "--a and --b cannot be combined with --switch, --bootstrap-server, or "
-			       "\"b\" or \"doses\" in the scenario");
+		return kt_fail(err, KT_EUSAGE, "--a and --b compare two brokers as they are configured, so they cannot "
+			       "be combined with --bootstrap-server, --pid, --observer, --validator, --switch, --mode "
+			       "or --option, or with \"b\" or \"doses\" in the scenario");
 	if (!given.pid_a != !given.pid_b)
 		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b must be given together");
 	return 0;
@@ -272,8 +273,8 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "no broker address was given, either with --bootstrap-server "
 					       "or in the scenario");
 	if (given.pid_a || given.pid_b)
-		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b need --a and --b; a single fakebroker reports its "
-			       "own pid");
+		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b need --a and --b; for a single broker, "
+			       "use --pid");
 	if (!spec->b.classes && spec->ndoses == 0)
 		return kt_fail(err, KT_EUSAGE,
 			       "the scenario needs either \"b\" (the configuration to compare with the baseline) or "
@@ -296,8 +297,8 @@ static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 			       "\"margin\" in the scenario");
 	if (spec->rate > 0 && (given.quads || spec->ndoses > 0))
 		return kt_fail(err, KT_EUSAGE,
-			       "--quads and the scenario's \"doses\" send requests in bursts, so they cannot be "
-			       "combined with a request rate");
+			       "a request rate cannot be combined with --quads or with \"doses\" (injected delays) in "
+			       "the scenario, because both send the requests in bursts");
 	if (given.workload && (given.size || given.batch || spec->requests.api == LG_BLOCK_FETCH))
 		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with --size, --batch or \"api\": "
 			       "\"fetch\" in the scenario");
@@ -329,8 +330,9 @@ static int find_target(struct lg_cost_spec *spec, struct lg_cost_target *target,
 	if (target->control || given.what == VALIDATOR)
 		return 0;
 	if (spec->a.mode || spec->a.options || spec->b.mode || spec->b.options || spec->ndoses > 0 || given.quads)
-		return kt_fail(err, KT_EUSAGE, "an observer's mode and options, --quads and \"doses\" work only on a "
-			       "fakebroker; on Kafka, set an observer's options in the broker's properties");
+		return kt_fail(err, KT_EUSAGE, "the broker is not a fakebroker, so --mode, --option, --quads and the "
+			       "scenario's \"mode\", \"options\" and \"doses\" cannot be used; on Kafka, set an "
+			       "observer's options in the broker's properties");
 	if (spec->rate == 0)   /* a switch on Kafka takes too long for short blocks */
 		spec->rate = DEFAULT_RATE;
 	return 0;

@@ -280,7 +280,7 @@ static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err
 		begins[p] = ranges[p].begin;
 	opts.begins = begins;
 	if (!begins)
-		kt_fail(err, KT_ENOMEM, "no memory for %d partitions", (int)n);
+		kt_fail(err, KT_ENOMEM, "out of memory for %d partitions", (int)n);
 	if (lg_fetch_stats_init(&stats, err) || !begins || lg_wire_fetch(&opts, &stats, err)) {
 		status = lg_exit_of(err);
 	} else {

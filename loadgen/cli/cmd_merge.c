@@ -49,7 +49,8 @@ static int name_result(struct kt_json *result, const char *given, struct kt_err 
 
 	if (snprintf(result->name, sizeof result->name, "%s%s", given, directory ? "/result.json" : "") >=
 	    (int)sizeof result->name)
-		return kt_fail(err, KT_EUSAGE, "the path is too long: %s", given);
+		return kt_fail(err, KT_EUSAGE, "cannot read a worker's result, because its path is too long: %s",
+			       given);
 	return 0;
 }
 

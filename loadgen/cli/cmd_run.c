@@ -59,7 +59,8 @@ static int make_plan(const char *file, struct kt_err *err)
 					       "or in the scenario");
 	for (int i = 0; i < plan.nsteps; i++)
 		if (plan.steps[i].action == LG_STEP_EXEC && !given.allow_exec)
-			return kt_fail(err, KT_EUSAGE, "step %d runs the command %s, which needs --allow-exec", i + 1,
+			return kt_fail(err, KT_EUSAGE, "the scenario was not started: step %d would run the command "
+				       "\"%s\"; give --allow-exec to permit this", i + 1,
 				       plan.steps[i].argv[0]);
 	for (struct lg_phase *phase = plan.phases; phase < plan.phases + plan.nphases; phase++)
 		if (lg_record_options_apply(&given.records, &phase->shape, &plan.arena, err) ||

@@ -16,7 +16,8 @@ static int set_key(struct lg_shape *shape, const char *key, struct kt_err *err)
 	else if (kt_parse_int(key, 1, INT32_MAX, &shape->keys, NULL) == 0)
 		shape->key_mode = LG_KEY_COUNT;
 	else
-		return kt_fail(err, KT_EUSAGE, "--key: must be none, sequence or a number of keys, not \"%s\"", key);
+		return kt_fail(err, KT_EUSAGE,
+			       "--key: must be \"none\", \"sequence\" or the number of distinct keys, not \"%s\"", key);
 	return 0;
 }
 

@@ -46,7 +46,9 @@ static int check_inputs(const char *dir, const struct kt_list *inputs, struct kt
 	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
 		snprintf(path, sizeof path, "%s/%s", dir, names[i]);
 		if (kt_input_at(inputs, path) || (kt_input_at(inputs, dir) && access(path, F_OK) == 0))
-			return kt_fail(err, KT_EUSAGE, "--out would overwrite %s, which is an input", path);
+			return kt_fail(err, KT_EUSAGE,
+				       "--out would overwrite %s, which is an input file; choose another directory",
+				       path);
 	}
 	return 0;
 }
