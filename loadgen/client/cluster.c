@@ -75,7 +75,7 @@ static int count_partitions(const struct lg_plan *plan, const char *topic, int32
 		else
 			kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s (%s)", topic,
 				code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ? "the topic does not exist" :
-					"the topic has no partitions",
+					"the broker returned no partitions",
 				kw_error_name(code));
 	}
 	kc_free(conn);
@@ -215,8 +215,8 @@ static int fail_partition(const struct listing *listing, int32_t p, struct kt_er
 
 	if (!lane)
 		return kt_fail(err, KT_EPEER, "partition %d: %s", (int)p, kw_error_name(listing->code));
-	return kt_fail(err, KT_EPEER, "partition %d: its leader, broker %d, is advertised at %s:%d, which %s%s", (int)p,
-		       (int)lane->node, lane->host, lane->port, lane->conn ? "returns " : "cannot be reached",
+	return kt_fail(err, KT_EPEER, "the leader of partition %d (broker %d, advertised at %s:%d) %s%s", (int)p,
+		       (int)lane->node, lane->host, lane->port, lane->conn ? "returned " : "cannot be reached",
 		       lane->conn ? kw_error_name(listing->code) : "");
 }
 
@@ -252,7 +252,7 @@ int lg_cluster_ranges(const struct lg_plan *plan, const char *topic, struct lg_r
 	*ranges = calloc((size_t)*n, sizeof **ranges);
 	listing = *ranges ? calloc(1, sizeof *listing) : NULL;
 	if (!listing)
-		return kt_fail(err, KT_ENOMEM, "no memory for %d partitions", (int)*n);
+		return kt_fail(err, KT_ENOMEM, "out of memory for %d partitions", (int)*n);
 	listing->ranges = *ranges;
 	/* the leader of a new partition may not know yet that it is one */
 	while (list_ranges(listing, plan, topic, *n, &why) && why.code != KT_EVERSION && kc_now_ms() < deadline &&

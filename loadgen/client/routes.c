@@ -102,7 +102,7 @@ int lg_routes_init(struct lg_routes *routes, const char *bootstrap, const struct
 	kw_arena_init(&routes->arena, 64 << 20);
 	routes->leaders = calloc((size_t)npartitions, sizeof *routes->leaders);
 	if (!routes->leaders)
-		return kt_fail(err, KT_ENOMEM, "no memory for %d partitions", (int)npartitions);
+		return kt_fail(err, KT_ENOMEM, "out of memory for %d partitions", (int)npartitions);
 	for (int32_t p = 0; p < npartitions; p++)
 		routes->leaders[p] = -1;
 	return 0;
