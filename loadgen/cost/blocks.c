@@ -56,7 +56,7 @@ static int put_batch(const struct lg_requests *requests, size_t nth, const struc
 	spec.baseTimestamp = spec.maxTimestamp = stamp.intended / LG_MS;
 	kw_buf_clear(batch);
 	if (area.failed || letters.failed)
-		kt_fail(err, KT_ENOMEM, "no memory for a batch");
+		kt_fail(err, KT_ENOMEM, "out of memory for a record batch");
 	else
 		kw_batch_wrap(&spec, area.p, area.n, requests->records, requests->records - 1, batch, err);
 	kw_buf_fini(&area);
@@ -282,8 +282,8 @@ static int try_invalid(struct lg_blocks *blocks, size_t i, struct kw_buf *batch,
 	    response->responses.v->partitionResponses.v->errorCode == KW_ERR_INVALID_RECORD)
 		return 0;
 	judge_produce(blocks, response, err);
-	return kt_fail(err, KT_EPLUGIN, "no verdict: the validator under test (B) accepted "
-					"invalid payload number %zu", i + 1);
+	return kt_fail(err, KT_EPLUGIN, "no verdict: the validator under test (B) did not reject invalid payload "
+					"number %zu (--invalid-payload-file) with INVALID_RECORD", i + 1);
 }
 
 int lg_blocks_try_invalid(struct lg_blocks *blocks, struct kt_err *err)
@@ -303,7 +303,8 @@ static int pick_version(struct lg_blocks *blocks, int api, int max, struct kt_er
 	blocks->version = kc_version(blocks->conn, api, max);
 	blocks->api = api;
 	return blocks->version >= (api == LG_BLOCK_FETCH ? 4 : 3) ? 0 :
-	       kt_fail(err, KT_EVERSION, "the broker supports no version of API key %d that loadgen can use", api);
+	       kt_fail(err, KT_EVERSION, "the broker supports no version of the %s API that loadgen can use",
+		       kw_api_name(api));
 }
 
 /* Enough distinct requests for every payload. What is fetched is written first, once. */

@@ -153,7 +153,8 @@ static int find_replicas(struct lg_blocks *blocks, struct kt_err *err)
 	if (led == blocks->requests->partitions)
 		return 0;
 	return kt_fail(err, KT_EPEER,
-		       "topic \"%s\" must have %d partitions, all with the same leader: choose another with --topic",
+		       "topic \"%s\" cannot be used: the measurement needs %d partitions that all have the same "
+		       "leader; choose another topic with --topic",
 		       blocks->topic, blocks->requests->partitions);
 }
 

@@ -221,9 +221,9 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (!ruler->spec->workload.name)
 		json_array_append_new(cost->notes,
 				      json_sprintf("only one kind of request was measured; use --workload mixed to "
-						   "also cover other APIs, many clients and topics%s",
-						   ruler->spec->rate > 0 ? ", and consumer groups"
-									 : ", consumer groups and memory"));
+						   "also cover other APIs, many clients and topics, %s",
+						   ruler->spec->rate > 0 ? "and consumer groups"
+									 : "consumer groups, and memory usage"));
 	else
 		json_array_append_new(cost->notes, json_string("this measurement does not cover new connections, new "
 			"client ids, or APIs that the workload does not use, such as the transaction APIs"));
@@ -232,8 +232,8 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 			"memory was not measured: the broker does not report its heap size"));
 	if (ruler->sides[LG_B].threads.n > 0)
 		json_array_append_new(cost->notes, json_sprintf(
-			"B's CPU time includes the threads that its observer or validator started (threads: %d)",
-								ruler->sides[LG_B].threads.n));
+			"B's CPU time includes the %d background thread(s) that its observer or validator started",
+			ruler->sides[LG_B].threads.n));
 	for (int i = LG_A; i <= LG_B && ruler->target->b; i++)
 		if (ruler->sides[i].deferred > noticeable * cost->v[0].cpu.a)
 			json_array_append_new(cost->notes,

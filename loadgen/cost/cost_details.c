@@ -49,9 +49,9 @@ static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory
 		add_effect(&table, &memory->gauges[LG_RESIDENT].retained, 1, 1);
 	}
 	if (memory->is_jvm) {
-		kt_table_add(&table, "  allocated, bytes per request");
+		kt_table_add(&table, "  heap allocation, bytes per request");
 		add_effect(&table, &memory->allocated, 1, 0);
-		kt_table_add(&table, "  allocated at this request rate, MB/s");
+		kt_table_add(&table, "  heap allocation at this request rate, MB/s");
 		add_effect(&table, &memory->allocated, 1e6 / spec->rate, 1);
 	}
 	print_table(&table, out);

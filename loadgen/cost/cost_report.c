@@ -56,7 +56,7 @@ static void look_at(struct machine *machine)
 
 static void print_effect(FILE *out, const char *what, const struct lg_effect *effect)
 {
-	fprintf(out, "  %-23s %9.2f %9.2f  %+8.3f [%+.3f, %+.3f]  %+7.2f %% [%+.2f, %+.2f]\n", what, effect->a / 1e3,
+	fprintf(out, "  %-31s %9.2f %9.2f  %+8.3f [%+.3f, %+.3f]  %+7.2f %% [%+.2f, %+.2f]\n", what, effect->a / 1e3,
 		effect->b / 1e3,
 		effect->ns.at / 1e3, effect->ns.low / 1e3, effect->ns.high / 1e3, effect->share.at * 100,
 		effect->share.low * 100, effect->share.high * 100);
@@ -64,7 +64,7 @@ static void print_effect(FILE *out, const char *what, const struct lg_effect *ef
 
 static void print_head(FILE *out)
 {
-	fprintf(out, "  %-23s %9s %9s  %-26s  %s\n", "us per request", "A", "B", "B - A [95 %]", "B / A - 1 [95 %]");
+	fprintf(out, "  %-31s %9s %9s  %-26s  %s\n", "us per request", "A", "B", "B - A [95 %]", "B / A - 1 [95 %]");
 }
 
 /* two: brokers, each of which was held against itself. */
@@ -72,10 +72,11 @@ static void print_comparison(FILE *out, bool has_cpu, bool two, const struct lg_
 {
 	if (has_cpu) {
 		print_effect(out, "CPU", &comparison->cpu);
-		print_effect(out, two ? "CPU, same broker" : "CPU, A against A", &comparison->cpu_same);
+		print_effect(out, two ? "CPU, broker vs. itself" : "CPU, A against A", &comparison->cpu_same);
 	}
-	print_effect(out, "service", &comparison->wall);
-	print_effect(out, two ? "service, same broker" : "service, A against A", &comparison->wall_same);
+	print_effect(out, "service time", &comparison->wall);
+	print_effect(out, two ? "service time, broker vs. itself" : "service time, A against A",
+		     &comparison->wall_same);
 }
 
 static void add_row(struct kt_table *table, const char *name, double unit, const struct lg_effect *effect,
@@ -151,7 +152,8 @@ static void print_requests(const struct lg_cost_spec *spec, FILE *out)
 	else
 		print_one_request(spec, out);
 	if (spec->rate > 0)
-		fprintf(out, "%g requests/s, connections %d, %d rounds", spec->rate, spec->connections, spec->rounds);
+		fprintf(out, "%g requests/s, %d connection%s, %d rounds", spec->rate, spec->connections,
+			spec->connections > 1 ? "s" : "", spec->rounds);
 	else
 		fprintf(out, "bursts of %d requests that alternate between A and B, %d comparisons (--quads)",
 			spec->requests.block, spec->quads);

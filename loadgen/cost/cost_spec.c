@@ -114,9 +114,11 @@ static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 	read_variant(&root, "b", &spec->b);
 	read_doses(&root, spec);
 	if (spec->ndoses > 0 && spec->b.classes)
-		kt_obj_fail(&root, "doses", KT_EUSAGE, "\"doses\" cannot be combined with \"b\"");
+		kt_obj_fail(&root, "doses", KT_EUSAGE, "injected delays cannot be combined with \"b\" (the "
+			    "configuration to compare with the baseline); remove one of the two");
 	if (spec->warm > spec->requests.block)
-		kt_obj_fail(&root, "warm", KT_ERANGE, "must not exceed \"block\", which is %d", spec->requests.block);
+		kt_obj_fail(&root, "warm", KT_ERANGE, "must not exceed \"block\" (requests per burst), which is %d",
+			    spec->requests.block);
 	return kt_obj_done(&root);
 }
 

@@ -47,7 +47,8 @@ static int check_same(json_t *brokers, struct kt_err *err)
 	size_t i;
 
 	if (!first)
-		return kt_fail(err, KT_EPEER, "the control API reports no observers");
+		return kt_fail(err, KT_EPEER, "cannot read the observer configuration: the status response lists no "
+			       "brokers");
 	json_array_foreach(brokers, i, broker)
 		if (strcmp(lg_string(broker, "classes"), lg_string(first, "classes")) != 0 ||
 		    strcmp(mode_of(broker), mode_of(first)) != 0)
@@ -110,7 +111,7 @@ static int put_observer(const char *control, const struct lg_variant *variant, i
 				 "keep", id ? json_integer(id) : NULL);
 
 	if (!body)
-		return kt_fail(err, KT_EUSAGE, "the observer's name is not UTF-8");
+		return kt_fail(err, KT_EUSAGE, "cannot install the observer: its class name is not valid UTF-8");
 	if (call_observer(control, body, now, err))
 		hide_options(variant->options, err);
 	json_decref(body);
@@ -196,7 +197,8 @@ static int await_agent(struct lg_switcher *switcher, struct kt_err *err)
 		if (err->code || arrived)
 			return err->code;
 	}
-	return kt_fail(err, KT_ETIMEOUT, "broker %s did not apply " OBSERVERS "; see its log", switcher->broker);
+	return kt_fail(err, KT_ETIMEOUT, "cannot switch the observer: broker %s accepted the new value of " OBSERVERS
+		       ", but did not apply it in time; see the broker's log", switcher->broker);
 }
 
 int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err)

@@ -97,8 +97,8 @@ enum lg_cost_verdict lg_quads_verdict(const struct lg_effect *effect, const stru
 	else if (effect->share.high <= margin)
 		return LG_COST_PASS;
 	else
-		*why = "the overhead may be above or below the margin, which lies within its 95 % confidence interval: "
-		       "measure longer, or on a quieter machine";
+		*why = "the overhead may be above or below the margin, because the 95 % confidence interval includes "
+		       "the margin: measure longer, or on a quieter machine";
 	return LG_COST_INCONCLUSIVE;
 }
 
