@@ -61,7 +61,7 @@ static void read_at_most(struct kt_obj *obj, const char *member, json_t *v, stru
 static void read_between(struct kt_obj *obj, const char *member, json_t *v, struct fb_validator *validator)
 {
 	if (json_array_size(v) != 2) {
-		kt_obj_fail(obj, member, KT_ETYPE, "an array of two numbers is expected");
+		kt_obj_fail(obj, member, KT_ETYPE, "an array of two numbers is expected: [minimum, maximum]");
 		return;
 	}
 	read_at_least(obj, member, json_array_get(v, 0), validator);
@@ -93,7 +93,7 @@ static void read_names(struct fb_configdefs *defs, struct kt_obj *obj, const cha
 	const char **names = kw_alloc(&defs->arena, (n + 1) * sizeof *names);
 
 	if (n == 0)
-		kt_obj_fail(obj, member, KT_ETYPE, "an array of strings is expected");
+		kt_obj_fail(obj, member, KT_ETYPE, "a non-empty array of strings is expected");
 	for (size_t i = 0; names && i < n; i++) {
 		const char *word = json_string_value(json_array_get(v, i));
 
