@@ -107,7 +107,8 @@ void fb_post_compact(const struct fb_ask *ask, const char *rest, struct fb_answe
 	if (read_body(ask, &roll, &err) < 0) {
 		fb_answer_err(answer, &err);
 	} else if (!rules.compaction.compacts) {
-		kt_fail(&err, KT_EUSAGE, "cleanup.policy of topic %s does not include \"compact\"", path.topic);
+		kt_fail(&err, KT_EUSAGE, "cannot compact topic %s: its cleanup.policy does not include \"compact\"",
+			path.topic);
 		refuse(answer, "policy", &err);
 	} else {
 		compact(ask->cluster, partition, &rules, roll, answer);

@@ -98,7 +98,7 @@ void fb_post_reset(const struct fb_ask *ask, const char *rest, struct fb_answer 
 	(void)rest;
 	fb_rules_unmet(ask->cluster->rules, unmet, sizeof unmet);
 	if (json_is_array(ask->body.root) || json_object_size(ask->body.root) > 0)
-		fb_answer_error(answer, HTTP_BADREQUEST, "%s takes no body", ask->path);
+		fb_answer_error(answer, HTTP_BADREQUEST, "%s does not accept a request body", ask->path);
 	else if (ask->resetter.reset(ask->resetter.arg, &err))
 		fb_answer_error(answer, HTTP_STATE_CONFLICT, "cannot reset: %s", err.text);
 	else

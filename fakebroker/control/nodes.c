@@ -52,7 +52,7 @@ static void stop(const struct fb_ask *ask, struct fb_node *node, struct fb_answe
 	bool held = false;
 
 	if (ask->body.root)
-		fb_answer_error(answer, 400, "%s takes no body", ask->path);
+		fb_answer_error(answer, 400, "%s does not accept a request body", ask->path);
 	else if (fb_node_stop(ask->cluster, node, &held, &err) < 0)
 		refuse(answer, &err);
 	else
@@ -85,7 +85,7 @@ static void post_controller(const struct fb_ask *ask, const struct fb_node *node
 	struct kt_err err = {0};
 
 	if (ask->body.root)
-		fb_answer_error(answer, 400, "%s takes no body", ask->path);
+		fb_answer_error(answer, 400, "%s does not accept a request body", ask->path);
 	else if (!starts)
 		kt_fail(&err, KT_EUSAGE, "node %d is the controller, which %s", node->id,
 			fb_controller_away(ask->cluster) == INT64_MAX ? "has exited" : "cannot be stopped");
