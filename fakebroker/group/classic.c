@@ -11,7 +11,7 @@ static void enter_state(struct fb_group *group, enum fb_classic_state state)
 	group->state_since = group->groups->now;
 	if (state == FB_EMPTY)
 		group->empty_since = group->groups->clock;
-	fb_log_line(KASSAY_INFO, "group %.*s: %s, generation %d, %d members", FB_STR(group->id),
+	fb_log_line(KASSAY_INFO, "group %.*s: state %s, generation %d, %d members", FB_STR(group->id),
 		    fb_group_state_name(group), group->epoch, fb_group_size(group));
 	fb_group_wake(group);
 }
