@@ -264,7 +264,7 @@ int fb_queue_new(size_t entries, fb_queue_deliver *deliver, void *arg, struct fb
 	queue->deadline = NEVER;
 	if (fb_thread_start(&queue->thread, NULL, hand_over, queue) != 0) {
 		fb_queue_free(queue);
-		return kt_fail(err, KT_ESYS, "cannot start the observer queue's thread");
+		return kt_fail(err, KT_ESYS, "cannot start the thread that passes queued requests to the observer");
 	}
 	*out = queue;
 	return 0;

@@ -139,7 +139,8 @@ static int check_path(enum fb_trust trust, struct kw_str name, struct kw_str giv
 					      "may use";
 	if (!objection)
 		return 0;
-	return kt_fail(err, KT_EFILE, "%.*s: %.250s %s (see fakebroker --allow-path)", name.n, name.s, path, objection);
+	return kt_fail(err, KT_EFILE, "%.*s: %.250s %s (to allow the path, start fakebroker with --allow-path)", name.n,
+		       name.s, path, objection);
 }
 
 /* ---- configs ---- */

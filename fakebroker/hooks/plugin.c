@@ -136,8 +136,8 @@ static int find_in_file(enum fb_hook_kind kind, const char *file, const char *na
 	snprintf(where, sizeof where, " in plugin %s", file);
 	table = dlsym(out->handle, kinds[kind].symbol);
 	if (!table)
-		rc = kt_fail(err, KT_EUNKNOWN, "no %s '%s': plugin %s has no symbol %s", kinds[kind].what, name, file,
-			     kinds[kind].symbol);
+		rc = kt_fail(err, KT_EUNKNOWN, "cannot load %s '%s': plugin %s has no symbol %s", kinds[kind].what,
+			     name, file, kinds[kind].symbol);
 	else if ((rc = check_table(kind, file, table, err)) == 0) {
 		out->class = class_named(kind, table, name, &near);
 		if (!out->class)

@@ -65,8 +65,8 @@ static int read_topics(struct link *link, struct kt_err *err)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	while ((rc = kv_list_next(&list, at, room)) > 0 && *at)
 		at += strlen(at) + 1;
-	return rc == 0 ? 0 : kt_fail(err, KT_EUSAGE, "%s%s.%s has an empty entry", link->host.prefix, link->host.name,
-				     OPTION_TOPICS);
+	return rc == 0 ? 0 : kt_fail(err, KT_EUSAGE, "the topic list %s%s.%s has an empty entry", link->host.prefix,
+				     link->host.name, OPTION_TOPICS);
 }
 
 static int create_link(struct link *link, const char *entry, const struct fb_hook_env *env, struct kt_err *err)
@@ -538,7 +538,7 @@ static int validate_in_time(struct fb_chain *chain, struct fb_batch_place *place
 			*out = errand->rejection;
 		rc = settle(chain, errand->which, errand->verdict, out);
 	} else {
-		rc = fail_at(chain, 0, "cannot start a worker thread", out);
+		rc = fail_at(chain, 0, "the broker cannot start a thread to run the validator", out);
 	}
 	free_errand(&errand->job);
 	return rc;

@@ -324,7 +324,7 @@ int fb_buckets_new(const struct kassay_host *host, int parts, const char *head, 
 		*out = buckets;
 		return 0;
 	}
-	snprintf(why->text, why->size, "cannot start the writer thread");
+	snprintf(why->text, why->size, "cannot start the thread that writes the output file");
 fail:
 	destroy(buckets);
 	return -1;

@@ -91,7 +91,7 @@ const struct kassay_option fb_slow_observer_options[] = {
 	{"us", "0", "delay of each request, in microseconds"},
 	{"produce.us", "0", "delay of each Produce request before its records are appended, in microseconds"},
 	{"busy", "false", "true: busy-wait instead of sleeping; needed for delays below about 50 microseconds"},
-	{"close.us", "0", "delay of the observer's close(), in microseconds, regardless of the close timeout"},
+	{"close.us", "0", "time that the observer's close() takes, in microseconds; may exceed the close timeout"},
 	{0},
 };
 

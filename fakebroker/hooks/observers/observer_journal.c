@@ -136,7 +136,7 @@ static int write_exchange(struct journal *self, const char *call, const struct k
 		return -1;
 	if (!self->failing)
 		return 0;
-	snprintf(why->text, why->size, "deliberate failure in %s", call);
+	snprintf(why->text, why->size, "deliberate failure in %s(), because the option 'fail' is true", call);
 	return -1;
 }
 

@@ -54,7 +54,7 @@ const struct kassay_option fb_slo_options[] = {
 	{"target.ms", KV_OPTION_TEXT(TARGET_MS), "latency target in milliseconds; a slower request counts as an SLO "
 						 "violation"},
 	{"fetch.wait.ms", KV_OPTION_TEXT(FETCH_WAIT_MS),
-		"extra time that a Fetch may spend waiting for data, in addition to 'target.ms'"},
+		"milliseconds added to 'target.ms' for Fetch requests, which may wait for data"},
 	{"objective.ppm", KV_OPTION_TEXT(OBJECTIVE_PPM),
 		"the SLO: how many requests per million must succeed within the latency target"},
 	{"window.s", KV_OPTION_TEXT(WINDOW_S), "time window over which the error budget burn rate is computed, in "
@@ -267,9 +267,11 @@ void fb_slo_collect(void *instance, struct kassay_sink *sink)
 	report_histogram(&report);
 	report_numbers(&report, "slo_nanoseconds_total", "Time from receiving a request until its response is built",
 		       nanoseconds);
-	report_numbers(&report, "slo_violations_total", "Requests that were slow or had an error", slow);
+	report_numbers(&report, "slo_violations_total", "Requests that missed the latency target or had an error",
+		       slow);
 	report_numbers(&report, "slo_burn_permille",
-		       "Error budget burn rate in the window, in thousandths; at 1000, the budget is used up exactly",
+		       "Error budget burn rate over the last 'window.s' seconds, in thousandths; above 1000, the SLO "
+		       "is missed",
 		       burn);
 	free(copy);
 }

@@ -39,12 +39,12 @@ enum { REQUESTS = 1, WHOLE = 2, RECORDS = 4, ERRORS = 8, EXCHANGE = REQUESTS | W
 	X(service_ns, "service_nanoseconds_total",                                                                \
 	  "Time from the start of request handling to the response, including waits", WHOLE)                      \
 	X(throttle_ms, "throttle_milliseconds_total", "Throttle time returned to clients", WHOLE)           \
-	X(errors, "errors_total", "Error codes other than NONE", ERRORS)
+	X(errors, "errors_total", "Number of errors in responses", ERRORS)
 
 /* X(member, end of the metric's name, help), by direction and outcome */
 #define FLOW_METRICS(X)                                                                                        \
 	X(records, "records_total", "Number of records, as declared in the batch headers")                     \
-	X(bytes, "record_bytes_total", "Bytes of record sets, as sent (compressed)")
+	X(bytes, "record_bytes_total", "Bytes of record batches, as sent on the wire")
 
 enum table {
 #define X(sym, name, groups, ...) sym,
