@@ -105,7 +105,7 @@ static int pass(const struct round *round, struct fb_cleaned_txns *txns, const s
 	int type, code;
 
 	if (entry->opaque)
-		return kt_fail(round->err, KT_ECORRUPT, "legacy messages cannot be compacted, only batches of magic 2");
+		return kt_fail(round->err, KT_ECORRUPT, "fakebroker cannot compact legacy messages (magic 0 or 1)");
 	fb_entry_batch(entry, batch);
 	if (batch->attributes & KW_A_CONTROL) {
 		code = read_type(round, batch, &type);
