@@ -193,7 +193,7 @@ int fb_server_start(struct fb_server *server, struct kt_err *err)
 		int code = fb_thread_start(&server->loops[i].thread, NULL, run, &server->loops[i]);
 
 		if (code)
-			return kt_fail(err, KT_ESYS, "cannot start a thread: %s", strerror(code));
+			return kt_fail(err, KT_ESYS, "cannot start a network thread: %s", strerror(code));
 		server->loops[i].running = true;
 	}
 	return 0;
