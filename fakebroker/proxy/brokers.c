@@ -86,7 +86,8 @@ const struct fb_node *fb_brokers_learn(struct fb_proxy *proxy, int32_t id, struc
 		upstream = add_broker(proxy, id, err);
 	if (upstream && strcmp(upstream->address, address) != 0) {
 		memcpy(upstream->address, address, sizeof address);
-		fb_log_line(KASSAY_INFO, "port %d forwards to broker %d at %s", upstream->node->port, id, address);
+		fb_log_line(KASSAY_INFO, "proxy port %d forwards to broker %d at %s", upstream->node->port, id,
+			    address);
 	}
 	pthread_mutex_unlock(&proxy->lock);
 	return upstream ? upstream->node : NULL;

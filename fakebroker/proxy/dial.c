@@ -68,7 +68,7 @@ static int connect_any(struct fb_dial *dial, struct kt_err *err)
 			upstream->preferred = (i + 1) % n;
 	}
 	kt_err_init(err);
-	return kt_fail(err, KT_ENET, "%s%s", last.text, n > 1 ? "; the other addresses failed too" : "");
+	return kt_fail(err, KT_ENET, "%s%s", last.text, n > 1 ? "; the other known broker addresses failed too" : "");
 }
 
 static void *run(void *arg)

@@ -53,8 +53,8 @@ static int begin(struct fb_passthrough *sasl, const struct fb_request *req, stru
 		return 0;
 	if (sasl->mechanism == FB_NMECHANISMS && !sasl->oauth)
 		return kt_fail(err, KT_EVERSION,
-			       "the client's SASL mechanism needs SaslHandshake v1; with v0, the proxy supports only "
-			       "PLAIN, SCRAM and OAUTHBEARER");
+			       "the client must use SaslHandshake v1 for its SASL mechanism; with v0, the proxy "
+			       "supports only PLAIN, SCRAM and OAUTHBEARER");
 	sasl->bare_tokens = sasl->rounds;
 	return 0;
 }

@@ -128,7 +128,7 @@ int fb_proxy_discover(struct fb_proxy *proxy, struct kt_err *err)
 	} while (rc && ++bootstrap->preferred < fb_upstream_candidates(bootstrap));
 	if (rc)
 		rc = kt_fail(err, KT_ECLOSED, "--upstream: %s%s", why.text,
-			     bootstrap->preferred > 1 ? "; the other addresses failed too" : "");
+			     bootstrap->preferred > 1 ? "; the other bootstrap servers failed too" : "");
 	else if (metadata)
 		rc = fb_brokers_learn_all(proxy, metadata, &arena, err);
 	else

@@ -48,7 +48,8 @@ static struct fb_topic *ensure(struct fb_cluster *cluster, struct kw_str name, s
 		return topic;
 	make_room(cluster);
 	if (fb_topic_create(cluster, name, 1, 1, &replica, &topic, err))
-		fb_log_repeated(KASSAY_ERROR, "the proxy cannot track topic %.*s: %s", name.n, name.s, err->text);
+		fb_log_repeated(KASSAY_ERROR, "cannot add upstream topic %.*s to the proxy's list of topics: %s",
+				name.n, name.s, err->text);
 	return topic;
 }
 
