@@ -68,7 +68,8 @@ static enum fb_outcome parse_header(struct fb_request *req, size_t *used)
 					kw_api_name(key) ? kw_api_name(key) : "unknown"));
 	if (!(req->api->listeners & (req->node->controller ? FB_ON_CONTROLLER : FB_ON_BROKER)))
 		return ignored(FB_M_LISTENER_IGNORED,
-			       unparsed(req, "%s is not served on this listener", kw_api_name(key)));
+			       unparsed(req, "%s requests are not accepted on a %s listener", kw_api_name(key),
+					req->node->controller ? "controller" : "broker"));
 	if (kw_decode(&kw_msg_RequestHeader, header_version(key, version), frame->p, frame->n, &req->arena, &header,
 		      used, &err) < 0)
 		return ignored(FB_M_BAD_HEADER_IGNORED,
