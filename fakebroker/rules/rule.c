@@ -61,8 +61,8 @@ static void check_version(struct kt_obj *match, const struct fb_rule *rule, cons
 	versions = fb_api_versions_in(cluster->release, api);
 	if (rule->version < versions.min || rule->version > versions.max)
 		kt_obj_fail(match, "version", KT_ERANGE,
-			    "%s is served in versions %d to %d, not in %d", kw_api_name(api->key),
-			    versions.min, versions.max, rule->version);
+			    "the broker supports %s versions %d to %d, not version %d",
+			    kw_api_name(api->key), versions.min, versions.max, rule->version);
 }
 
 static void check_node(struct kt_obj *match, const struct fb_rule *rule, const struct fb_cluster *cluster)
@@ -79,7 +79,8 @@ static void add_selector(struct kt_obj *match, const char *name, enum fb_role ro
 
 	rule->selectors |= role;
 	if (rule->api != FB_ANY && !in_response && !(fb_api_roles(rule->api) & role))
-		kt_obj_fail(match, name, KT_EUSAGE, "does not apply to %s", kw_api_name(rule->api));
+		kt_obj_fail(match, name, KT_EUSAGE, "this condition cannot be used with %s requests",
+			    kw_api_name(rule->api));
 }
 
 static void read_selectors(struct kt_obj *match, struct fb_rule *rule)

@@ -131,7 +131,8 @@ void fb_scheduler_read_timeline(struct fb_scheduler *s, struct kt_arr *timeline)
 	for (; kt_arr_object(timeline, &event); previous = at) {
 		kt_obj_need(&event, "atMs", NULL);
 		if (kt_obj_int64(&event, "atMs", 0, INT32_MAX, &at) && at < previous)
-			kt_obj_fail(&event, "atMs", KT_ERANGE, "the timeline must be in chronological order");
+			kt_obj_fail(&event, "atMs", KT_ERANGE,
+				    "is less than the previous event's atMs; list the timeline in chronological order");
 		fb_event_check(s->cluster, &event);
 	}
 	s->timeline = json_incref(timeline->json);
