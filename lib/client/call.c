@@ -190,7 +190,8 @@ static void suggest_tls(struct kt_err *err)
 {
 	size_t n = strlen(err->text);
 
-	snprintf(err->text + n, sizeof err->text - n, "; if the listener uses TLS, set security.protocol");
+	snprintf(err->text + n, sizeof err->text - n,
+		 "; if the listener uses TLS, set security.protocol to SSL or SASL_SSL");
 }
 
 int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)

@@ -110,10 +110,10 @@ static void warn_of_mistakes(const struct kt_props *props)
 		const char *protocol = strstr(prop->name, ".security.protocol"), *problem = NULL;
 
 		if (protocol && !starts_with(prop->name, CONTROLLER) && !kt_props_find(props, "security.protocol"))
-			problem = "security.protocol is ignored here because its name has a prefix; remove the prefix";
+			problem = "the property is ignored because of its prefix; write plain security.protocol";
 		else if (concerns_security(prop->name) && strstr(prop->value, "${") &&
 			 !kt_props_find(props, "config.providers"))
-			problem = "${...} is taken literally, because config.providers is not set";
+			problem = "the ${...} placeholder is taken literally, because config.providers is not set";
 		if (problem)
 			fprintf(stderr, "warning: --command-config line %d: %s\n", prop->line, problem);
 	}

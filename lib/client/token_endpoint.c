@@ -43,7 +43,9 @@ static int prepare(CURL *curl, const struct kc_token_endpoint *endpoint, struct 
 	const char *form = endpoint->scope ? "grant_type=client_credentials&scope=" : "grant_type=client_credentials";
 
 	if (endpoint->stores && !kc_curl_use_stores(curl, endpoint->stores))
-		return kt_fail(err, KT_ESYS, "a truststore for the token endpoint needs a libcurl built with OpenSSL");
+		return kt_fail(err, KT_ESYS,
+			       "cannot use the truststore for the OAuth token endpoint: the installed libcurl is "
+			       "not built with OpenSSL");
 	kc_curl.easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, endpoint->verify_host ? 2L : 0L);
 	kc_curl.easy_setopt(curl, CURLOPT_HTTPHEADER, &headers);
 	kc_curl.easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)TIMEOUT_MS);
