@@ -187,8 +187,10 @@ static const char *read_name(struct compiler *compiler, const struct kp_token *j
 	if (!name)
 		return fail(compiler, "a %s in %.80s has no name", what, scope.owner);
 	if (!is_name(name, strcmp(what, "field") != 0))
-		return fail(compiler, "'%.80s' in %.80s is not a valid name (letters, digits and _)", name,
-			    scope.owner);
+		return fail(compiler,
+			    "'%.80s' in %.80s is not a valid name: use letters, digits and _, "
+			    "and do not begin with a digit",
+			    name, scope.owner);
 	return name;
 }
 
@@ -220,7 +222,7 @@ static struct kp_avro_member *make_members(struct compiler *compiler, struct kp_
 					   const char *what)
 {
 	if (!kp_json_is(list, KP_JSON_ARRAY))
-		return fail(compiler, "'%.80s' must have an array of %s", type->name, what);
+		return fail(compiler, "the type '%.80s' must have an array of %s", type->name, what);
 	type->n = (int64_t)kp_json_size(list);
 	type->members = kw_alloc(compiler->arena, (size_t)type->n * sizeof *type->members);
 	return type->members ? type->members : fail(compiler, "out of memory");
@@ -244,7 +246,7 @@ static const struct kp_avro *compile_record(struct compiler *compiler, struct kp
 		if (!(member->name = read_name(compiler, field, "field", scope)))
 			return NULL;
 		if (!field_type)
-			return fail(compiler, "'%.80s' in %.80s has no type", member->name, type->name);
+			return fail(compiler, "the field '%.80s' in %.80s has no type", member->name, type->name);
 		if (!(member++->type = compile_type(compiler, field_type, scope)))
 			return NULL;
 	}

@@ -112,8 +112,8 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 	if (!local && catalog->registry)
 		verdict = kp_registry_schema(catalog->registry, &result->id, &schema, why, sizeof why);
 	if (!schema && verdict != KP_INVALID)
-		return conclude(result, verdict, "cannot use schema %s of the %s: %s", kp_id_text(&result->id, id),
-				kp_part_name(part), why);
+		return conclude(result, verdict, "cannot use schema id %s to validate the %s: %s",
+				kp_id_text(&result->id, id), kp_part_name(part), why);
 	if (!schema)
 		return conclude(result, verdict, "the %s has the unknown schema id %s (%s)", kp_part_name(part),
 				kp_id_text(&result->id, id), found->tag.in_header ? "in its header" : "at byte 1");

@@ -244,7 +244,9 @@ static int read_entry(struct kp_folder *folder, struct reader *reader, const cha
 		return second ? 0 : add_entry(folder, &id, read_schema(reader, path, KP_FORMATS, err), err);
 	} else if (second && looks_like_schema(name) && !is_used(reader, path)) {
 		return kt_fail(err, KT_EUSAGE,
-			       "%s is not named ID.avsc, ID.json or ID.proto, and no schema refers to it", path);
+			       "%s is not named after a schema id (ID.avsc, ID.json or ID.proto), "
+			       "and no other schema refers to it",
+			       path);
 	}
 	return 0;
 }

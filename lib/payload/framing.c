@@ -67,8 +67,9 @@ static void explain(const struct kp_part *part, struct kw_bytes bytes, char *rea
 		snprintf(reason, size, "the %s has no schema id: unknown magic byte 0x%02x%s (at byte 0)", subject,
 			 *bytes.p, guess_content(bytes.p, (size_t)bytes.n));
 	else if (bytes.n > 0 && *bytes.p == MAGIC_GUID)
-		snprintf(reason, size, "the %s has the magic byte 0x01, but is too short for a GUID (at byte %d)",
-			 subject, (int)bytes.n);
+		snprintf(reason, size,
+			 "the %s has the magic byte 0x01, but is too short for a schema GUID (at byte %d)", subject,
+			 (int)bytes.n);
 	else
 		snprintf(reason, size, "the %s is too short for a schema id (at byte %d)", subject, (int)bytes.n);
 }

@@ -100,7 +100,8 @@ __attribute__((noinline)) static bool matches(struct run *run, const struct kp_p
 	free(string.heap);
 	return rc >= 0 ? rc
 		       : give_up(run, token,
-				 "matching the schema's pattern takes too many steps or more than 32 MiB of memory");
+				 "validation stopped: matching the schema's pattern takes too many steps "
+				 "or more than 32 MiB of memory");
 }
 
 __attribute__((noinline)) static const struct kp_property *
@@ -159,7 +160,7 @@ static bool apply_unique(struct run *run, const struct kp_rule *rule, const stru
 	const struct kp_token *second;
 
 	if (!kp_json_find_duplicate(array, &second, &run->steps))
-		return give_up(run, array, "the array is too large to check for duplicates");
+		return give_up(run, array, "validation stopped: the array is too large to check for uniqueItems");
 	return !second || fail(run, rule, second, 0);
 }
 
@@ -410,7 +411,7 @@ static bool apply_rules(struct run *run, const struct kp_node *node, const struc
 {
 	const struct scope *outer = run->scope, scope = {outer, node->resource};
 	bool ok = ++run->depth <= KP_JSON_SCHEMA_DEPTH ||
-		  give_up(run, token, "the schemas are nested too deeply to validate the value");
+		  give_up(run, token, "validation stopped: the subschemas are nested too deeply");
 
 	if (!outer || outer->resource != node->resource)
 		run->scope = &scope;
@@ -459,7 +460,7 @@ static void describe_type(const struct failure *failure, char *out, size_t size)
 	if (n)
 		snprintf(out + n, size - n, ", found %s", names[failure->token->type]);
 	else
-		snprintf(out, size, "the schema rejects every value at this position");
+		snprintf(out, size, "the schema allows no value here");
 }
 
 static void describe_pattern(const struct kp_token *pattern, char *out, size_t size)
@@ -495,8 +496,8 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 	else if (rule->kind == KP_RULE_NOT)
 		snprintf(out, size, "the value matches the schema under 'not', which is forbidden");
 	else if (rule->kind == KP_RULE_ANY_OF || rule->kind == KP_RULE_ONE_OF)
-		snprintf(out, size, "the value matches %" PRIu64 " of the schemas listed in '%s'", failure->count,
-			 rule->keyword);
+		snprintf(out, size, "the value matches %" PRIu64 " of the schemas in '%s', but must match %s one",
+			 failure->count, rule->keyword, rule->kind == KP_RULE_ONE_OF ? "exactly" : "at least");
 	else if (rule->kind == KP_RULE_CONTAINS)
 		snprintf(out, size, "too %s array items match the schema under 'contains'",
 			 failure->count < rule->min ? "few" : "many");

@@ -87,7 +87,7 @@ static bool read_draft(struct kp_compiler *compiler, struct kp_resource *resourc
 			return true;
 	}
 	return kp_compile_fail(compiler, resource, value,
-			       "the draft '%.100s' is not supported, only 04, 06, 07, 2019-09 and 2020-12",
+			       "'%.100s' is not a supported JSON Schema draft; use 04, 06, 07, 2019-09 or 2020-12",
 			       uri ? uri : "");
 }
 
@@ -167,7 +167,8 @@ const struct kp_node *kp_compile_node(struct kp_compiler *compiler, const struct
 	*node = (struct kp_node){.types = *json->p == 'f' ? 0 : KP_ANY_TYPE, .resource = resource, .json = json};
 	HASH_ADD_PTR(compiler->nodes, json, node);
 	if (++compiler->depth > NESTING_MAX)
-		ok = kp_compile_fail(compiler, resource, json, "schemas are nested more than %d deep", NESTING_MAX);
+		ok = kp_compile_fail(compiler, resource, json, "schemas are nested more than %d levels deep",
+				     NESTING_MAX);
 	else
 		ok = read_id(compiler, node) && read_anchors(compiler, node) && kp_compile_keywords(compiler, node);
 	compiler->depth--;
@@ -294,8 +295,8 @@ static bool resolve(struct kp_compiler *compiler, const struct kp_reference *ref
 		rule->node = anchor->node;
 	else if (resource && (!*fragment || *fragment == '/'))
 		rule->node = follow_pointer(compiler, resource, fragment);
-	return rule->node || kp_compile_fail(compiler, from, rule->value, "the %s '%.150s' was not found",
-					     resource ? "target" : "document", text ? text : "");
+	return rule->node || kp_compile_fail(compiler, from, rule->value, "the referenced %s '%.150s' was not found",
+					     resource ? "subschema" : "document", text ? text : "");
 }
 
 static bool resolve_all(struct kp_compiler *compiler)
@@ -307,8 +308,10 @@ static bool resolve_all(struct kp_compiler *compiler)
 		if (!resolve(compiler, reference))
 			return false;
 		if (compiler->steps > SEARCH_STEPS_MAX)
-			return kp_compile_fail(compiler, reference->node->resource, reference->rule->value,
-					       "resolving the references takes more than %d steps", SEARCH_STEPS_MAX);
+			return kp_compile_fail(
+				compiler, reference->node->resource, reference->rule->value,
+				"the schema is too complex: resolving its references takes more than %d steps",
+				SEARCH_STEPS_MAX);
 	}
 	return true;
 }
