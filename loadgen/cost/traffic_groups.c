@@ -66,8 +66,8 @@ static int name_group(struct lg_traffic *traffic, struct lg_group *group, int *s
 		group->members[i].group = group->id;
 	return group->id ? 0
 			 : kt_fail(err, KT_EPEER,
-				   "cannot set up the workload's consumer groups: no group id was found whose "
-				   "coordinator is broker %d, the topic's leader",
+				   "cannot set up the workload's consumer groups: their coordinator must be the "
+				   "topic's leader, broker %d, but every group id tried has another coordinator",
 				   blocks->leader.id);
 }
 

@@ -46,19 +46,20 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	cost->verdict = by_time = lg_quads_verdict(&one->wall, &one->wall_same, spec->margin, &cost->why);
 	if (!cost->has_cpu && by_time == LG_COST_PASS) { /* the network or loadgen may have been the limit */
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "the time per request is within the margin, but a pass also needs the broker's CPU time: "
-			    "give --pid, or --pid-a and --pid-b";
+		cost->why = "the increase in time per request is within --margin, but a pass also needs the "
+			    "broker's CPU time: give --pid, or --pid-a and --pid-b";
 	}
 	if (!cost->has_cpu)
 		return;
 	cost->verdict = lg_quads_verdict(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
 	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
 		cost->verdict = LG_COST_FAIL;
-		cost->why = "at maximum throughput, the time per request grows by more than the margin";
+		cost->why =
+			"at maximum throughput, the change (B) increases the time per request by more than --margin";
 	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "the CPU overhead is within the margin, but the increase in time per request at maximum "
-			    "throughput may exceed the margin";
+		cost->why = "the CPU overhead is within --margin, but the increase in time per request at maximum "
+			    "throughput may exceed that limit";
 	}
 }
 

@@ -363,7 +363,7 @@ static json_t *latency_json(const struct experiment *experiment, int role, struc
 						   "built up and its latency depends on --window",
 						   "AB"[role], rate));
 	if (rate < 0.9 * experiment->ruler->spec->rate)
-		experiment->cost->doubt = "the broker did not reach the request rate: lower --rate";
+		experiment->cost->doubt = "the broker could not keep up with the configured request rate: lower --rate";
 	json = lg_hist_json(&sum);
 	kh_fini(&sum);
 	return json;
@@ -414,8 +414,8 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
 		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
 			lg_cost_doubt(cost,
-				      "the overhead may be understated: the baseline (A) used less CPU before B was "
-				      "installed, so some of B's work may have been counted for A");
+				      "the overhead may be understated: the baseline (A) used less CPU before "
+				      "the change (B) was installed, so some of B's work may have been counted for A");
 		if (!err->code && ruler->spec->nrates > 1 && !ruler->short_of_memory)
 			lg_sweep_rates(ruler, cost, err);
 	}

@@ -48,8 +48,7 @@ static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
 	kt_obj_real(obj, "heartbeat", 0, SHARE_MAX, &class->shares[LG_HEARTBEAT]);
 	if (class->members > class->topics * workload->partitions)
 		kt_obj_fail(obj, "members", KT_ERANGE,
-			    "must not exceed the number of partitions "
-			    "that the group consumes, %d",
+			    "must not exceed %d, the number of partitions that the group consumes",
 			    class->topics * workload->partitions);
 	workload->clients += class->groups * class->members;
 	workload->groups += class->groups;
