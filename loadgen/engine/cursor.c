@@ -64,7 +64,8 @@ static int read_batch(struct lg_cursor *cursor, const struct kw_FetchResponse_Pa
 	if (rc == LG_CURSOR_FULL)
 		return rc;
 	if (rc == KT_ENOMEM || rc == KT_ELIMIT)
-		return kt_fail(err, rc, "no memory to read a batch");
+		return kt_fail(err, rc,
+			       "cannot read a record batch: the batch is too large, or loadgen is out of memory");
 	if (rc)
 		skip_damaged(cursor, batch, "the records of the batch cannot be decoded");
 	for (; aborted && cursor->control_type == KW_CONTROL_ABORT; aborted = find_aborted(data, batch))

@@ -189,7 +189,7 @@ int lg_deliveries_start(struct lg_deliveries *deliveries, struct lg_load *load, 
 	if (pthread_create(&deliveries->thread, NULL, serve, deliveries) == 0)
 		return 0;
 	rd_kafka_queue_destroy(deliveries->queue);
-	return kt_fail(err, KT_ESYS, "cannot start a thread");
+	return kt_fail(err, KT_ESYS, "cannot start the thread for librdkafka's delivery reports");
 }
 
 int64_t lg_deliveries_transmitted(struct lg_deliveries *deliveries)

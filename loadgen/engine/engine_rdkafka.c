@@ -218,7 +218,7 @@ static int send_span(struct producer *producer, struct lg_span span, const struc
 	span.first = lg_ledger_open(load->ledger, span.partition, span.n);
 	delivery = span.first < 0 ? NULL : lg_delivery_new(&span, illegal, producer->mixing);
 	if (!delivery)
-		return kt_fail(err, KT_ENOMEM, "no memory for a record");
+		return kt_fail(err, KT_ENOMEM, "out of memory while producing a record");
 	sent = hand_over_all(producer, delivery, &span);
 	bytes = (int64_t)sent * load->phase->shape.size_max;
 	for (; sent < span.n; sent++) {
@@ -382,7 +382,8 @@ int lg_rdkafka_run(struct lg_load *load, struct kt_err *err)
 
 	producer.value = malloc((size_t)load->phase->shape.size_max);
 	if (!producer.value)
-		rc = kt_fail(err, KT_ENOMEM, "no memory for a value of %d bytes", load->phase->shape.size_max);
+		rc = kt_fail(err, KT_ENOMEM, "out of memory for a record value of %d bytes",
+			     load->phase->shape.size_max);
 	if (rc || (rc = open_producer(&producer, err)))
 		goto out;
 	lg_precise_timers();

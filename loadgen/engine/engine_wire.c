@@ -384,11 +384,11 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	if (rc)
 		return rc;
 	if (!parcel || correlation != parcel->correlation)
-		return kt_fail(err, KT_ECORRUPT, "a response has the unexpected correlation id %d",
+		return kt_fail(err, KT_ECORRUPT, "a Produce response has the unexpected correlation id %d",
 			       (int)correlation);
 	partition = partition_of(response, parcel);
 	if (!partition)
-		return kt_fail(err, KT_ECORRUPT, "a response is for a different partition than its request");
+		return kt_fail(err, KT_ECORRUPT, "a Produce response is for a different partition than its request");
 	lg_parcel_judge(parcel, partition, &answer);
 	if (answer.code == 0 && !parcel->illegal) {
 		add_acked(wire, parcel, answer.offset);

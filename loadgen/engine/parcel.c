@@ -14,7 +14,7 @@ int lg_packer_init(struct lg_packer *packer, struct lg_load *load, struct kt_err
 	*packer = (struct lg_packer){.load = load, .random = lg_mix(load->plan->seed, load->number, 1)};
 	packer->value = malloc((size_t)load->phase->shape.size_max);
 	packer->value_at = calloc((size_t)load->phase->batch, sizeof *packer->value_at);
-	return packer->value && packer->value_at ? 0 : kt_fail(err, KT_ENOMEM, "no memory for a value");
+	return packer->value && packer->value_at ? 0 : kt_fail(err, KT_ENOMEM, "out of memory for a record value");
 }
 
 void lg_packer_fini(struct lg_packer *packer)

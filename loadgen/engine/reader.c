@@ -34,14 +34,15 @@ int lg_reader_add(struct lg_reader *reader, const char *topic, int32_t npartitio
 	struct lg_reader_topic *added;
 
 	if (!topics)
-		return kt_fail(err, KT_ENOMEM, "no memory for topic %s", topic);
+		return kt_fail(err, KT_ENOMEM, "out of memory while subscribing to topic %s", topic);
 	reader->topics = topics;
 	added = &topics[reader->ntopics];
 	*added = (struct lg_reader_topic){.name = topic, .id = lg_topic_id(topic), .npartitions = npartitions};
 	added->partitions = calloc((size_t)npartitions, sizeof *added->partitions);
 	reader->ntopics++;
 	if (!added->partitions)
-		return kt_fail(err, KT_ENOMEM, "no memory for %d partitions of topic %s", (int)npartitions, topic);
+		return kt_fail(err, KT_ENOMEM, "out of memory while subscribing to %d partitions of topic %s",
+			       (int)npartitions, topic);
 	for (int32_t i = 0; i < npartitions; i++)
 		added->partitions[i] = (struct lg_reader_partition){.topic = topic, .partition = i, .target = -1};
 	return 0;
@@ -182,7 +183,7 @@ int lg_reader_start(struct lg_reader *reader, struct kt_err *err)
 	if (reader->ops->open(reader, err))
 		return KT_EUSAGE;
 	if (pthread_create(&reader->thread, NULL, read_on, reader))
-		return kt_fail(err, KT_ESYS, "cannot start a thread");
+		return kt_fail(err, KT_ESYS, "cannot start the consumer thread");
 	reader->started = true;
 	return 0;
 }

@@ -78,7 +78,8 @@ static int produce(rd_kafka_t *rk, rd_kafka_topic_t *rkt, const struct lg_draft 
 	rd_kafka_resp_err_t code = lg_rd_produce(rk, rkt, draft, sighting);
 
 	if (code)
-		return kt_fail(err, KT_EUSAGE, "librdkafka rejects a record: %s", rd_kafka_err2str(code));
+		return kt_fail(err, KT_EUSAGE, "librdkafka refused to send a record for --show-rdkafka-view: %s",
+			       rd_kafka_err2str(code));
 	return 0;
 }
 
@@ -121,7 +122,7 @@ int lg_rdkafka_view(struct lg_load *load, struct lg_view *views, struct kt_err *
 	uint8_t *value = malloc((size_t)load->phase->shape.size_max);
 	rd_kafka_t *rk = value ? open_client(load, err) : NULL;
 	rd_kafka_topic_t *rkt = NULL;
-	int rc = value ? err->code : kt_fail(err, KT_ENOMEM, "no memory for a value");
+	int rc = value ? err->code : kt_fail(err, KT_ENOMEM, "out of memory for a record value");
 
 	if (rc == 0)
 		rc = open_topic(load, rk, &rkt, err);

@@ -269,7 +269,8 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		return rc;
 	response = decoded;
 	if (!flight || correlation != flight->correlation)
-		return kt_fail(err, KT_ECORRUPT, "a response has correlation id %d instead of %d", (int)correlation,
+		return kt_fail(err, KT_ECORRUPT, "a Fetch response has correlation id %d instead of %d",
+			       (int)correlation,
 			       flight ? (int)flight->correlation : -1);
 	fetcher->stats->last = now;
 	fetcher->stats->throttled += response->throttleTimeMs > 0;
@@ -277,7 +278,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		lg_outcomes_add(&fetcher->stats->outcomes, NULL, response->errorCode, false, "");
 	else if (response->responses.n != 1 || response->responses.v[0].partitions.n != 1 ||
 		 response->responses.v[0].partitions.v[0].partitionIndex != flight->partition)
-		return kt_fail(err, KT_ECORRUPT, "a response is for a different partition than its request");
+		return kt_fail(err, KT_ECORRUPT, "a Fetch response is for a different partition than its request");
 	else if (take_partition(fetcher, flight, &response->responses.v[0].partitions.v[0], now, err))
 		return err->code;
 	lg_ring_drop(&flights->ring);
