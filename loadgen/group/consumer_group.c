@@ -64,7 +64,8 @@ void lg_consumer_group_free(struct lg_consumer_group *group)
 
 static void fail_to_start(struct lg_consumer_group *group)
 {
-	lg_history_fail(&group->history, &(struct kt_err){.code = KT_ESYS, .text = "cannot start a thread"});
+	lg_history_fail(&group->history,
+			&(struct kt_err){.code = KT_ESYS, .text = "cannot start a thread for the consumer group"});
 }
 
 static void start_member(struct supervisor *supervisor, int slot)

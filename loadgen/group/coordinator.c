@@ -38,9 +38,11 @@ int lg_group_check_versions(const struct lg_consumer_group *group, const struct 
 	for (size_t i = 0; i < sizeof versions / sizeof *versions; i++)
 		if ((versions[i].needed_by & needs) &&
 		    kc_version(conn, versions[i].api, versions[i].max) < versions[i].min)
-			return kt_fail(err, KT_EVERSION, "the %s of phase %s needs %s v%d, which the broker lacks",
-				       lg_group_role_names[group->role], group->load->phase->name,
-				       kw_api_name(versions[i].api), versions[i].min);
+			return kt_fail(
+				err, KT_EVERSION,
+				"the \"%s\" consumers of phase %s need %s v%d, which the broker does not support",
+				lg_group_role_names[group->role], group->load->phase->name,
+				kw_api_name(versions[i].api), versions[i].min);
 	return 0;
 }
 

@@ -156,7 +156,7 @@ static int read_source(struct check *check, bool compacted, struct kt_err *err)
 		absent = lg_offset_set_count(processed, scan.log_start) - check->found;
 		if (absent > 0)
 			lg_history_count(check->history, LG_G_NOT_IN_LOG, absent, check->partition,
-					 "of the source topic");
+					 "in the source topic");
 	}
 	return err->code;
 }
@@ -169,7 +169,7 @@ static int read_offsets(struct lg_member *reader, struct kt_err *err)
 
 	while (!lg_member_read_offsets(reader, LG_READ_ALL)) {
 		if (lg_now() > deadline || lg_stopped())
-			return kt_fail(err, KT_ETIMEOUT, "the committed offsets cannot be read: %s",
+			return kt_fail(err, KT_ETIMEOUT, "cannot read the group's committed offsets: %s",
 				       reader->group->history.last_error);
 		kw_arena_reset(&reader->arena);
 		lg_pause(50 * LG_MS);
