@@ -52,7 +52,7 @@ int lg_hist_add_json(struct kh_hist *sum, const json_t *json, struct kt_err *err
 
 	if (json_unpack((json_t *)json, "{s:s, s:I, s:I, s:I, s:I}", "histogram", &encoded, "count", &count, "min",
 			&min, "max", &max, "clamped", &clamped))
-		return kt_fail(err, KT_ECORRUPT, "the result lacks a latency histogram");
+		return kt_fail(err, KT_ECORRUPT, "a latency histogram is missing from the result file");
 	rc = kh_init_latency(&part, err);
 	if (rc == 0)
 		rc = kh_add_encoded(&part, encoded, err);

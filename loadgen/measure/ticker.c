@@ -142,7 +142,7 @@ int lg_ticker_start(struct lg_load *load, const char *out, bool progress, struct
 	pthread_cond_init(&made->wake, &attr);
 	pthread_condattr_destroy(&attr);
 	if (rc == 0 && pthread_create(&made->thread, NULL, keep_ticking, made))
-		rc = kt_fail(err, KT_ESYS, "cannot start a thread");
+		rc = kt_fail(err, KT_ESYS, "cannot start the thread for progress output and the histogram log");
 	if (rc == 0) {
 		*ticker = made;
 		return 0;
