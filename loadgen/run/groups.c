@@ -30,7 +30,10 @@ static int check_target(const struct lg_plan *plan, const char *topic, struct kt
 				       topic, plan->phases[i].name);
 	lg_cleanup_update(&cleanup, plan, topic);
 	if (cleanup.compacts)
-		return kt_fail(err, KT_EUSAGE, "cannot verify a copy in topic %s: the topic is compacted", topic);
+		return kt_fail(
+			err, KT_EUSAGE,
+			"cannot copy records to topic %s: the topic is compacted, so the copies could not be verified",
+			topic);
 	return 0;
 }
 
@@ -45,7 +48,7 @@ int lg_groups_prepare(struct lg_run *run, int phase, const struct lg_range *befo
 			continue;
 		if (!run->plan->verify)
 			return kt_fail(err, KT_EUSAGE,
-				       "the %s of phase %s needs verification, which is turned off; "
+				       "the \"%s\" consumers of phase %s need verification, which is turned off; "
 				       "remove --no-verify, or remove \"verify\": false from the scenario file",
 				       lg_group_role_names[role], at->load.phase->name);
 		if (role != LG_COPY || check_target(run->plan, spec->to, err) == 0)
@@ -91,8 +94,8 @@ void lg_groups_check(struct lg_run *run)
 			if (!group || (!group->started && !group->history.failure.code))
 				continue;
 			if (lg_consumer_group_check(group, may_be_compacted(run, phase->topic), &err))
-				lg_run_doubt(run, "the %s of phase %s was not verified: %s", lg_group_role_names[role],
-					     phase->name, err.text);
+				lg_run_doubt(run, "cannot verify the \"%s\" consumers of phase %s: %s",
+					     lg_group_role_names[role], phase->name, err.text);
 			kt_err_init(&err);
 			if (lg_consumer_group_delete(group, &err))
 				lg_printf(stderr, "loadgen: warning: cannot delete group %s: %s\n", group->id,
@@ -186,7 +189,9 @@ static void print_group(const json_t *group, int role, FILE *out)
 		  json_is_true(json_object_get(group, "complete"))
 			  ? ""
 			  : "; the final check did not finish, so the counts below may be incomplete");
-	fprintf(out, "    processed %lld, skipped %lld, reprocessed before a commit %lld, after a commit %lld\n",
+	fprintf(out,
+		"    processed %lld, skipped %lld, reprocessed while uncommitted %lld, "
+		"reprocessed although committed %lld\n",
 		n[LG_G_PROCESSED], n[LG_G_SKIPPED], n[LG_G_REPROCESSED], n[LG_G_REPROCESSED_COMMITTED]);
 	fprintf(out, "    commits %lld, committed offset rewinds %lld, stalled partitions %lld\n", n[LG_G_COMMITS],
 		n[LG_G_WENT_BACK], n[LG_G_STALLED]);

@@ -75,10 +75,10 @@ static int check_workers(struct kt_json *results, size_t n, struct kt_err *err)
 		if (!is_worker_result(&results[i]))
 			return kt_fail(err, KT_EUSAGE, "%s is not the result of a run with --worker", results[i].name);
 		if (member || worker_member(&results[i], "count") != count)
-			return kt_fail(err, KT_EUSAGE,
-				       "%s and %s are from different runs: \"%s\" "
-				       "differs",
-				       results->name, results[i].name, member ? member : "worker");
+			return kt_fail(
+				err, KT_EUSAGE,
+				"%s and %s cannot be merged: they are from different runs (their field \"%s\" differs)",
+				results->name, results[i].name, member ? member : "worker");
 	}
 	qsort(results, n, sizeof *results, compare_workers);
 	for (json_int_t i = 0; i < count || (size_t)i < n; i++) {

@@ -119,7 +119,8 @@ static void open_source(struct source *source, const struct kt_json *result, siz
 	const char *slash = strrchr(result->name, '/'), *name = lg_string(phase, "name");
 
 	if (strchr(name, '/'))
-		kt_fail(err, KT_ECORRUPT, "%s: \"%s\" is not a phase name", result->name, name);
+		kt_fail(err, KT_ECORRUPT, "%s: the phase name \"%s\" is invalid, because it contains a slash",
+			result->name, name);
 	snprintf(source->path, sizeof source->path, "%.*s%s.hlog", slash ? (int)(slash + 1 - result->name) : 0,
 		 result->name, name);
 	source->start = lg_merge_phase_start(result->root, index) - start_ms / 1e3;

@@ -160,7 +160,8 @@ static int check(const struct lines *lines, const char *const files[2], struct k
 				       files[line->second], line->number, line[-1].number);
 		if (line->end - line->start != length || line->start % length != first->start % length)
 			return kt_fail(err, KT_ECORRUPT,
-				       "%s:%d: the length of the time bucket differs from that in %s:%d",
+				       "%s:%d: this row's time bucket differs in length or alignment from the bucket "
+				       "in %s:%d",
 				       files[line->second], line->number, files[first->second], first->number);
 	}
 	return 0;

@@ -70,8 +70,8 @@ static void report_counts(const struct lg_load *load, FILE *out)
 		fprintf(out, ", %.1f records per request", load->records_per_request);
 	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s\n", (int64_t)counters->acked,
 		lg_load_rate(load, counters->acked, lg_load_end(load)));
-	fprintf(out, "  refused      %-10" PRId64 " valid records refused because their batch had an invalid record "
-		"%" PRId64 ", failed %" PRId64 ", outcome unknown %" PRId64,
+	fprintf(out, "  refused      %-10" PRId64 " valid records refused because their batch had an invalid record: "
+		"%" PRId64 "; failed %" PRId64 ", outcome unknown %" PRId64,
 		(int64_t)counters->refused, (int64_t)counters->refused_with_batch,
 		(int64_t)counters->failed, (int64_t)counters->unknown);
 	if (counters->not_sent > 0)
@@ -166,18 +166,18 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		tally.duplicated && lg_duplicates_allowed(&tally, &load->guarantee) ? " (allowed)" : "",
 		tally.reordered,
 		tally.reordered && !load->guarantee.ordered ? " (allowed)" : "", tally.corrupt);
-	fprintf(out, "               refused but in the log %" PRId64 ", unacknowledged but in the log %" PRId64 "\n",
+	fprintf(out, "               refused but in the log: %" PRId64 ", unacknowledged but in the log: %" PRId64 "\n",
 		tally.refused_present, tally.unacked_present);
 	if (tally.unsent_present > 0)
-		fprintf(out, "               never sent but in the log %" PRId64 "\n", tally.unsent_present);
+		fprintf(out, "               never sent but in the log: %" PRId64 "\n", tally.unsent_present);
 	if (tally.misplaced > 0)
-		fprintf(out, "               found at a different offset than acknowledged %" PRId64 "\n",
+		fprintf(out, "               found at a different offset than acknowledged: %" PRId64 "\n",
 			tally.misplaced);
 	if (load->phase->transaction > 0)
-		fprintf(out, "               aborted %" PRId64 ", aborted but visible %" PRId64 "\n",
+		fprintf(out, "               records aborted: %" PRId64 ", aborted but visible: %" PRId64 "\n",
 			tally.fates[LG_ABORTED], tally.aborted_present);
 	if (tally.expired + tally.compacted > 0)
-		fprintf(out, "               removed by retention %" PRId64 ", by compaction %" PRId64 "\n",
+		fprintf(out, "               removed by retention: %" PRId64 ", by compaction: %" PRId64 "\n",
 			tally.expired,
 			tally.compacted);
 }

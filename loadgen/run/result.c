@@ -404,7 +404,7 @@ int lg_result_write(json_t *result, const char *directory, struct kt_err *err)
 	char path[1024];
 
 	if (!result)
-		return kt_fail(err, KT_ENOMEM, "no memory for the result");
+		return kt_fail(err, KT_ENOMEM, "cannot write result.json: out of memory");
 	snprintf(path, sizeof path, "%s/result.json", directory);
 	return kt_json_write(path, result, JSON_INDENT(2), err);
 }

@@ -218,8 +218,8 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		 phase->load.phase->max_unavailable < 0)
 		lg_run_doubt(run, "writes were still failing when the load ended");
 	else if (untried && !lg_stopped())
-		lg_run_doubt(run, "phase %s did not test the invalid record kind %s%s: send more records, or raise its "
-				  "fraction in --illegal",
+		lg_run_doubt(run, "phase %s did not test the invalid record kind %s%s: send more records, or raise "
+			     "that kind's fraction in --illegal",
 			     phase->load.phase->name, untried->name,
 			     lg_outcomes_rejected(&phase->load.outcomes, untried) ? " with every invalid payload" : "");
 }
@@ -229,9 +229,10 @@ static void await_start(struct lg_run *run)
 	int64_t wait = run->plan->start_at ? run->plan->start_at - lg_wall() : 0;
 
 	if (wait < -LG_SECOND)
-		lg_run_doubt(run, "the load began %.1f s after --start-at", (double)-wait / 1e9);
+		lg_run_doubt(run, "the load began %.1f s later than the time given with --start-at",
+			     (double)-wait / 1e9);
 	if (wait > LG_SECOND)
-		fprintf(stderr, "loadgen: waiting %.0f s for --start-at\n", (double)wait / 1e9);
+		fprintf(stderr, "loadgen: waiting %.0f s until the start time (--start-at)\n", (double)wait / 1e9);
 	lg_sleep_until(lg_now() + wait);
 	run->start = lg_now();
 	run->start_ms = lg_wall() / LG_MS;

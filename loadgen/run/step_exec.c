@@ -88,7 +88,8 @@ void lg_step_exec(const struct lg_step *step, struct lg_step_result *result)
 	int rc;
 
 	if (!output) {
-		snprintf(result->why, sizeof result->why, "cannot create a temporary file: %s", strerror(errno));
+		snprintf(result->why, sizeof result->why,
+			 "the command was not run: cannot create a temporary file for its output: %s", strerror(errno));
 		return;
 	}
 	rc = spawn(step->argv, fileno(output), &pid);

@@ -42,7 +42,7 @@ int lg_step_node_answer(int status, const char *answer, struct lg_step_result *r
 	snprintf(result->message, sizeof result->message, "%s", why ? why : "");
 	kt_clean(result->message);
 	json_decref(json);
-	return result->done ? 0 : kt_fail(err, KT_EPEER, "the control API returned HTTP status %d: %s",
+	return result->done ? 0 : kt_fail(err, KT_EPEER, "the fakebroker's control API returned HTTP status %d: %s",
 					  status, result->message);
 }
 

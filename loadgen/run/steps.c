@@ -298,7 +298,7 @@ int lg_steps_start(struct lg_steps *steps, int64_t start, _Atomic int64_t *end, 
 	steps->start = start;
 	steps->end = end;
 	if (steps->plan->nsteps > 0 && pthread_create(&steps->thread, NULL, follow, steps))
-		return kt_fail(err, KT_ESYS, "cannot start a thread");
+		return kt_fail(err, KT_ESYS, "cannot start the thread that runs the scenario's steps");
 	steps->running = steps->plan->nsteps > 0;
 	return 0;
 }
