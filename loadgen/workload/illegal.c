@@ -168,7 +168,7 @@ int lg_illegal_mix_add(struct lg_illegal_mix *mix, const char *name, double shar
 	if (sum > 1 + 1e-9)
 		return kt_fail(err, KT_ERANGE, "the fractions of invalid records add up to %g, which is above 1", sum);
 	if (mix->n == LG_ILLEGAL_MAX)
-		return kt_fail(err, KT_ELIMIT, "more than %d kinds of invalid records in one phase", LG_ILLEGAL_MAX);
+		return kt_fail(err, KT_ELIMIT, "a phase can have at most %d kinds of invalid records", LG_ILLEGAL_MAX);
 	mix->v[mix->n++] = (struct lg_illegal_share){illegal, share};
 	return 0;
 }

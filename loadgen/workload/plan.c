@@ -45,7 +45,8 @@ int lg_plan_divide(struct lg_plan *plan, struct kt_err *err)
 				       "phase %s cannot be split among the workers (--worker), because it has fewer "
 				       "records than workers", plan->phases[i].name);
 		if (plan->phases[i].until_steps)
-			return kt_fail(err, KT_EUSAGE, "\"untilStepsDone\" cannot be used with several workers");
+			return kt_fail(err, KT_EUSAGE, "a phase with \"untilStepsDone\" cannot be split among several "
+				       "workers (--worker)");
 		rate->from /= workers;
 		rate->to /= workers;
 		rate->count = rate->count / workers + (plan->worker.index < rate->count % workers);
@@ -137,7 +138,8 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 
 		*member = lg_group_role_names[role];
 		if (group->members > 0 && phase->acks == 0)
-			return kt_fail(err, KT_EUSAGE, "a consumer group cannot be verified with acks=0");
+			return kt_fail(err, KT_EUSAGE, "a consumer group cannot be verified when the producer uses "
+				       "acks=0; use acks=1 or acks=all");
 		if (group->members > 0 && strlen(group->id) > 200)
 			return kt_fail(err, KT_EUSAGE, "the prefix of a group id must have at most 200 bytes");
 		if (group->members > 0 && group->churn > 0 && group->protocol == LG_CLASSIC &&
@@ -148,7 +150,8 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 	}
 	*member = "showRdkafkaView";
 	if (phase->show_rdkafka_view && phase->illegal.n == 0)
-		return kt_fail(err, KT_EUSAGE, "--show-rdkafka-view needs a phase with invalid records");
+		return kt_fail(err, KT_EUSAGE, "--show-rdkafka-view reports on invalid records, but "
+			       "the phase sends none (see --illegal)");
 	*member = NULL;
 	return 0;
 }

@@ -20,7 +20,9 @@ static int set_worker(struct lg_worker *worker, const char *index, const char *c
 	int64_t i, n;
 
 	if (kt_parse_int(count, 1, LG_WORKERS_MAX, &n, NULL) || kt_parse_int(index, 0, n - 1, &i, NULL))
-		return kt_fail(err, KT_EUSAGE, "\"%s/%s\" is not a valid worker: expected I/N with 0 <= I < N <= %d",
+		return kt_fail(err, KT_EUSAGE,
+			       "\"%s/%s\" is not a valid worker: expected I/N, the worker's index and the "
+			       "number of workers, with 0 <= I < N <= %d",
 			       index, count, LG_WORKERS_MAX);
 	*worker = (struct lg_worker){(int)i, (int)n};
 	return 0;
@@ -37,8 +39,8 @@ static int from_environment(struct lg_worker *worker, const char *count, struct 
 			count = getenv(launchers[i].count);
 		if (!count)
 			return kt_fail(err, KT_EUSAGE,
-				       "the environment variable %s is set but %s is not; give the "
-				       "number of workers with auto/N",
+				       "the environment variable %s is set but %s is not; use --worker auto/N, "
+				       "where N is the number of workers",
 				       launchers[i].index, launchers[i].count);
 		return set_worker(worker, index, count, err);
 	}
