@@ -153,9 +153,6 @@ static void check_txn(struct index *index)
 	if (entry->firstOffset > entry->offset)
 		wrong(index, 10, 8, "firstOffset %" PRId64 " is above lastOffset %" PRId64, entry->firstOffset,
 		      entry->offset);
-	if (entry->lastStableOffset > entry->offset && entry->lastStableOffset - 1 > entry->offset)
-		wrong(index, 26, 8, "lastStableOffset %" PRId64 " is beyond the abort marker at offset %" PRId64,
-		      entry->lastStableOffset, entry->offset);
 	if (index->number > 0 && entry->offset <= index->before.offset)
 		wrong(index, 18, 8,
 		      "lastOffset %" PRId64 " is not greater than the previous entry's lastOffset %" PRId64,

@@ -205,6 +205,14 @@ fresh
 verdict 'an empty transaction index' 'read_committed consumers will receive aborted records'
 repaired
 
+# The next aborted transaction begins at offset 26. The first offset index entry after that batch is for offset 34.
+fresh
+put "$(file "$ledger" 0 txnindex)" 33 '\x21'
+expect 0 'a lastStableOffset beyond the marker, as followers write it' inspect "$logs"
+put "$(file "$ledger" 0 txnindex)" 33 '\x22'
+verdict 'a lastStableOffset that hides a transaction' 'can receive aborted records of producer 1 within offsets 26 to 33,'
+repaired
+
 for name in "$metadata/quorum-state" "$plain/partition.metadata"; do
 	fresh
 	: >"$name"

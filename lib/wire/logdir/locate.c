@@ -94,6 +94,12 @@ static size_t start_position(struct kw_partition *partition, int64_t offset, int
 	return look_up(cursor, n, offset, same_until);
 }
 
+size_t kw_segment_index_position(struct kw_partition *partition, const struct kw_log_segment *segment, int64_t offset)
+{
+	kw_segment_reader(partition, segment);
+	return start_position(partition, offset, &(int64_t){INT64_MAX});
+}
+
 /* Kafka decompresses a message of magic 0 or 1 to learn its first offset. */
 static bool cannot_be_opened(struct kw_reader *reader, const struct kw_stored *batch)
 {

@@ -191,6 +191,59 @@ static void check_aborted(struct kw_partition *partition, const struct kw_transa
 				  "the open transactions in this producer snapshot differ from those in the log");
 }
 
+/* A Fetch rounds its end up to an offset index entry or the end of the segment, and its search for aborted transactions
+ * stops at the first one whose last stable offset is not below that end. */
+static bool can_hide(struct kw_partition *partition, const struct kw_transaction *earlier,
+		     const struct kw_transaction *later)
+{
+	const struct kw_log_segment *segment = segment_holding(partition, later->first);
+
+	if (!segment || !kw_segment_is_sound(segment) || segment->base > earlier->last ||
+	    later->first < partition->start)
+		return false;
+	return kw_segment_limit(partition, segment) <= earlier->stable ||
+	       kw_segment_index_position(partition, segment, earlier->stable) >
+		       kw_segment_search(partition, segment, later->first).batch.at;
+}
+
+static void report_hidden(struct kw_partition *partition, const struct kw_transaction *earlier,
+			  const struct kw_transaction *later)
+{
+	const struct kw_log_segment *segment = segment_holding(partition, earlier->last);
+	int64_t last = (later->last < earlier->stable ? later->last : earlier->stable) - 1;
+	char path[PATH_MAX];
+
+	kw_report_consequence(&partition->report, KW_EFFECT_ABORTED_VISIBLE, later->first, last,
+			      "read_committed consumers can receive aborted records of producer %" PRId64
+			      " within %s, depending on their fetch size",
+			      later->producer_id, KW_OFFSETS(later->first, last));
+	if (segment)
+		kw_report_finding(
+			&partition->report, KW_REMEDY_REBUILD_INDEXES, kw_segment_file(segment, ".txnindex", path),
+			"the entry for the abort marker at offset %" PRId64 " has lastStableOffset %" PRId64
+			", which hides the aborted transaction that begins at offset %" PRId64 "%s",
+			earlier->last, earlier->stable, later->first,
+			earlier->stable > earlier->last + 1 ? "; Kafka can write such an entry on a follower" : "");
+}
+
+/* A follower that appends several batches at once can record a last stable offset beyond the marker. That is a fault
+ * only if it hides a later entry. */
+static void check_stable_offsets(struct kw_partition *partition)
+{
+	const struct kw_transaction *highest = NULL;
+
+	for (size_t i = 0; i < partition->served.naborted; i++) {
+		const struct kw_transaction *entry = &partition->served.aborted[i];
+		const struct kw_transaction *written = kw_transactions_aborted_at(&partition->written, entry->last);
+
+		if (highest && written && written->first == entry->first && entry->first < highest->stable &&
+		    can_hide(partition, highest, entry))
+			report_hidden(partition, highest, entry);
+		if (!highest || entry->stable > highest->stable)
+			highest = entry;
+	}
+}
+
 static bool is_served_as_aborted(const struct kw_transactions *served, const struct kw_transaction *it)
 {
 	for (size_t i = kw_transactions_aborted_from(served, it->first); i < served->naborted; i++)
@@ -298,6 +351,8 @@ void kw_step_check_transactions(struct kw_partition *partition)
 		check_lost(partition, &partition->lost[i]);
 	for (size_t i = 0; i < partition->written.naborted; i++)
 		check_aborted(partition, &partition->written.aborted[i]);
+	if (!partition->report.nconsequences)
+		check_stable_offsets(partition);
 	if (open)
 		check_open(partition, open);
 }

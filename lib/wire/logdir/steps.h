@@ -23,6 +23,8 @@ void kw_replay_metadata(struct kw_broker *broker);
 /* For kw_dir_each(): a file that only this user cannot read must not be taken for a damaged one. */
 int kw_require_readable(void *err, const char *path);
 void kw_cursor_close(struct kw_cursor *cursor);
+/* The position in the last offset index entry at or below an offset; 0 without one, or if the index is rebuilt. */
+size_t kw_segment_index_position(struct kw_partition *partition, const struct kw_log_segment *segment, int64_t offset);
 /* The content of an index, to be freed. p is NULL if the file does not exist. */
 struct kw_slice kw_segment_read_index(const struct kw_log_segment *segment, enum kw_index index, struct kt_err *err);
 
