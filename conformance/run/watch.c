@@ -236,10 +236,19 @@ static void note_created_topics(struct cf_run *run, json_t *request, json_t *res
 			cf_topic_note_id(run, cf_text(topic, "name"), json_object_get(topic, "topicId"));
 }
 
+/* Before version 3, DeleteTopics reports delete.topic.enable=false as INVALID_REQUEST. */
+static int find_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response)
+{
+	if (run->target->keeps_topics && request->api == KW_API_DeleteTopics && request->version < 3 &&
+	    cf_error_code(response) == KW_ERR_INVALID_REQUEST)
+		return KW_ERR_TOPIC_DELETION_DISABLED;
+	return cf_find_error(response, cf_is_denial);
+}
+
 static void on_response(void *arg, const struct cf_link *link, json_t *response)
 {
-	int denial = cf_find_error(response, cf_is_denial);
 	struct cf_run *run = arg;
+	int denial = find_denial(run, &link->request, response);
 
 	if (link->stranger)
 		return;

@@ -27,6 +27,17 @@ says '^topic +kassay-.*-a[^ ]+$'
 equal 'finds invalid names too' "$(topics)" 0
 stop "$pid"
 
+# Kafka reports delete.topic.enable=false as INVALID_REQUEST before DeleteTopics v3.
+start --port 0 || exit 1
+old='{"match": {"api": "DeleteTopics", "version": 1}, "action": {"error": "INVALID_REQUEST"}}'
+deleting=(--data conformance --only topics.recreate@v1 --only client.topic-admin)
+rules "$old"
+expect 1 'a broker that rejects only old deletions' run "${deleting[@]}"
+rules "$old" '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
+run "${deleting[@]}" --out "$dir/undeletable" >"$dir/log" 2>&1
+holds "$dir/undeletable/result.json" '.counts | .fail == 0 and .unsupported == 2'
+stop "$pid"
+
 # Cases must name topics through variables, or cleanup could not find them.
 # shellcheck disable=SC2016 # jq's variables
 equal 'no case names a topic outside the prefix' "$(jq -r '.id as $id | .steps | .. | objects |

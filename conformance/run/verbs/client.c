@@ -77,12 +77,17 @@ static void plan_undo(struct cf_run *run, json_t *args, json_t *id)
 }
 
 /* `mismatch` is "", or the versions that explain a failure. */
-static int judge(struct cf_run *run, json_t *report, const char *mismatch, struct kt_err *err)
+static int judge(struct cf_run *run, json_t *args, json_t *report, const char *mismatch, struct kt_err *err)
 {
 	int code = (int)cf_integer(report, "code", 0);
 
 	if (json_object_get(report, "obstacle"))
 		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
+	/* librdkafka uses a version of DeleteTopics that predates TOPIC_DELETION_DISABLED. */
+	if (code == KW_ERR_INVALID_REQUEST && run->target->keeps_topics &&
+	    strcmp(cf_text(args, "application"), "topic-admin") == 0)
+		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
+			 "the broker does not allow topic deletion");
 	if (cf_is_denial(code))
 		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
 			 "missing ACL or policy: librdkafka got %s", kw_error_name(code));
@@ -114,5 +119,5 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	out->fate = CF_NO_CONNECTION;
 	json_decref(job);
 	json_decref(id);
-	return out->subject ? judge(run, out->subject, mismatch, err) : err->code;
+	return out->subject ? judge(run, args, out->subject, mismatch, err) : err->code;
 }
