@@ -12,7 +12,7 @@ static int16_t delete_group(const struct fb_group_call *call, struct kw_str id)
 		return error;
 	if (!group)
 		return KW_ERR_GROUP_ID_NOT_FOUND;
-	if (group->members)
+	if (!fb_group_is_empty(group))
 		return KW_ERR_NON_EMPTY_GROUP;
 	fb_group_delete(group);
 	return 0;

@@ -37,7 +37,9 @@ static int16_t check_group(const struct fb_group *group)
 {
 	if (!group)
 		return KW_ERR_GROUP_ID_NOT_FOUND;
-	return group->members && !kw_str_is(group->protocol_type, FB_CONSUMER_PROTOCOL) ? KW_ERR_NON_EMPTY_GROUP : 0;
+	return !fb_group_is_empty(group) && !kw_str_is(group->protocol_type, FB_CONSUMER_PROTOCOL)
+		       ? KW_ERR_NON_EMPTY_GROUP
+		       : 0;
 }
 
 enum fb_outcome fb_offset_delete(struct fb_request *req)

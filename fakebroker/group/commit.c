@@ -74,7 +74,7 @@ static int16_t check_consumer(const struct fb_group *group, const struct fb_comm
 
 static int16_t check_committer(const struct fb_group *group, const struct fb_commit *commit)
 {
-	if (commit->epoch < 0 && (!group || !group->members))
+	if (commit->epoch < 0 && (!group || fb_group_is_empty(group)))
 		return 0;
 	if (!group)
 		return commit->has_epoch_errors ? KW_ERR_GROUP_ID_NOT_FOUND : KW_ERR_ILLEGAL_GENERATION;

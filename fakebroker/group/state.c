@@ -152,6 +152,11 @@ int32_t fb_group_size(const struct fb_group *group)
 	return (int32_t)HASH_COUNT(group->members);
 }
 
+bool fb_group_is_empty(const struct fb_group *group)
+{
+	return group->type == FB_GROUP_CLASSIC ? group->state == FB_EMPTY : !group->members;
+}
+
 const char *fb_group_type_name(const struct fb_group *group)
 {
 	return group->type == FB_GROUP_CLASSIC ? "classic" : "consumer";

@@ -140,6 +140,8 @@ void fb_group_free(struct fb_group *group);
 /* Retries the group's blocked requests. */
 void fb_group_wake(const struct fb_group *group);
 int32_t fb_group_size(const struct fb_group *group);
+/* A classic group without members is not empty while its rebalance waits for a reserved member id. */
+bool fb_group_is_empty(const struct fb_group *group);
 const char *fb_group_type_name(const struct fb_group *group);
 const char *fb_group_state_name(const struct fb_group *group);
 

@@ -136,6 +136,22 @@ static void reserved_ids_do_not_delay_the_first_rebalance_but_can_leave(void **s
 	expect_group("PreparingRebalance", 1);
 }
 
+static void a_rebalance_without_members_waits_for_reserved_ids(void **state)
+{
+	const char *id = join(true);
+
+	(void)state;
+	reserve_id();
+	assert_int_equal(ask_num(&run, conn, "errorCode", "LeaveGroup", 1, "{'groupId': 'g', 'memberId': '%s'}", id),
+			 0);
+	expect_group("PreparingRebalance", 0);
+	assert_int_equal(commit(), KW_ERR_UNKNOWN_MEMBER_ID);
+	assert_int_equal(ask_num(&run, conn, "results.0.errorCode", "DeleteGroups", 2, "{'groupsNames': ['g']}"),
+			 KW_ERR_NON_EMPTY_GROUP);
+	advance(7000);
+	assert_int_equal(commit(), 0);
+}
+
 static int64_t static_heartbeat(int epoch)
 {
 	return ask_num(&run, conn, "errorCode", "ConsumerGroupHeartbeat", 1,
@@ -318,6 +334,7 @@ int main(void)
 		CLUSTER_TEST(both_phases_time_out, NULL),
 		CLUSTER_TEST(the_initial_delay_collects_members, "group.initial.rebalance.delay.ms=3000"),
 		CLUSTER_TEST(reserved_ids_do_not_delay_the_first_rebalance_but_can_leave, NULL),
+		CLUSTER_TEST(a_rebalance_without_members_waits_for_reserved_ids, NULL),
 		CLUSTER_TEST(a_static_member_joins_again_only_after_leaving, NULL),
 		CLUSTER_TEST(idle_members_are_assigned_like_the_others, NULL),
 		CLUSTER_TEST(offsets_expire_after_the_group_empties, NULL),
