@@ -2,13 +2,18 @@
 
 GO ?= go
 
-# One at a time, so that they do not disturb each other.
+LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
+	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
+	soak cov
+
+# One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
 check-long:
-	for target in check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
-		check-properties check-proxy check-upgrade check-helpers check-payloads check-poison \
-		check-credentials check-workflow soak cov; \
-		do $(MAKE) $$target || exit; done
+	@failed=; for target in $(LONG_CHECKS); do \
+		began=$$(date +%s); $(MAKE) $$target || failed="$$failed $$target"; \
+		echo "check-long: $$target took $$(($$(date +%s) - began)) s"; \
+	done; \
+	[ -z "$$failed" ] || { echo "check-long failed:$$failed"; exit 1; }
 
 # The suite against mutants of the fakebroker: each must turn exactly its listed cases red. Most of the time goes into waiting
 # for what must not come, so that there are six times as many at a time as processors. All of them take long, so that by
