@@ -524,13 +524,20 @@ static void print_json(const struct matrix *matrix)
 	json_decref(out);
 }
 
+static const char *outcome_text(int status)
+{
+	if (status == KT_EXIT_OK)
+		return given.write ? "the lists of expected failures were updated" :
+				     "exactly the expected cases fail under each mutant";
+	if (status == KT_EXIT_VERDICT)
+		return "the cases that failed differ from the lists of expected failures";
+	return status == KT_EXIT_INCOMPLETE ? "interrupted" : "the run is incomplete because of the errors above";
+}
+
 static void print_outcome(const struct matrix *matrix)
 {
 	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, matrix->setup.suite.ninstances,
-	       given.write ? "the lists of expected failures were updated" :
-	       matrix->status == KT_EXIT_OK ? "exactly the expected cases fail under each mutant" :
-	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "the cases that failed differ from the lists "
-								      "of expected failures");
+	       outcome_text(matrix->status));
 	if (given.cases.n)
 		puts("only the cases selected by --cases were run");
 	if (matrix->n < matrix->of)
