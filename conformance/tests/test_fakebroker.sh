@@ -244,7 +244,7 @@ cat >"$dir/data/cases/fetch/refused.json" <<-'X'
 X
 jq '.id = "fetch.beyond" | del(.steps[0])' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/beyond.json"
 expect 3 'a record beyond the end proves nothing' run --data "$dir/data" --only fetch.beyond
-says '^error +fetch.beyond  step 1 compact: record 0 cannot be compacted: the log ends at offset 0$'
+says '^error +fetch.beyond  step 1 compact: offset: no record to compact at offset 0; the log ends at 0$'
 jq '.id = "fetch.kept" | .topics.topic = {}' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/kept.json"
 expect 3 'a topic that is not compacted' run --data "$dir/data" --only fetch.kept
 says '^error +fetch.kept  step 2 compact: the fakebroker.s control API returned HTTP status 4[0-9]+: [^{}?]+$'

@@ -62,7 +62,7 @@ status 'does not offer the workflow' group-admin not-offered
 expect 1 'which --require reports' run --require group-admin
 says 'not-offered +REQUIRED: the broker does not list ListGroups in ApiVersions$'
 expect 1 'and so does a baseline' run --baseline "$dir/good.json"
-says '^Compared with .*: 0 new, 2 no longer tested, 0 fixed, 0 known$'
+says '^Compared with .*: 0 newly failing, 2 no longer tested, 0 fixed, 0 known to fail$'
 check 'also in JUnit' grep -q '<failure message="no longer tested: ' "$out/junit.xml"
 
 # ---- causes and --baseline ----

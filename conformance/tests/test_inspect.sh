@@ -70,7 +70,7 @@ expect 0 'lines that hexdump left out' inspect "$dir/starred.txt"
 says '^.*starred.txt: 1 batch, 1 record, nothing wrong$'
 sed 3d "$dir/starred.txt" >"$dir/gone.txt"
 expect 2 'a line that is gone' inspect --stored "$dir/gone.txt"
-says 'gone.txt:3: this row of the hex dump begins at offset 30, but the preceding rows end at offset 20$'
+says 'gone.txt:3: this row of the hex dump begins at offset 0x30, but the preceding rows end at offset 0x20$'
 sed 's/^\*$/.../' "$dir/starred.txt" >"$dir/dots.txt"
 "$build/conformance" inspect --json "$dir/dots.txt" >"$dir/json" 2>"$dir/log"
 holds "$dir/json" '.fields[-1].value ==

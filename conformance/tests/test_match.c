@@ -152,7 +152,7 @@ static void patterns_are_checked(void **state)
 	check_pattern("{\"a\":[{\"$regx\":\"x\"}]}", KT_EUNKNOWN, "a[0]",
 		      "unknown operator \"$regx\"; did you mean \"$regex\"?");
 	check_pattern("{\"$regex\":\"(a)\\\\1\"}", KT_ELIMIT, "$regex",
-		      "not a regular expression: has a back reference to group 1, which is not supported");
+		      "not a regular expression: the pattern has a back reference to group 1, which is not supported");
 	check_pattern("{\"a\":{\"$range\":[1]}}", KT_ETYPE, "a.$range", "must be an array of two numbers");
 	check_pattern("{\"a\":{\"$any\":false}}", KT_ETYPE, "a.$any", "must be true");
 	check_pattern("{\"$error\":\"NO_SUCH\"}", KT_EUNKNOWN, "$error", "unknown error name \"NO_SUCH\"");

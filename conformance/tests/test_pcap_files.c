@@ -66,7 +66,7 @@ static void shown_as_trees(void **state)
 	says("token                 \"[hidden]\"");
 	says("connection 2          client 10.0.0.1:40001, broker 10.0.0.2:9092, 2 exchanges, 37 and 18 bytes, closed");
 	says("the start of the connection was not captured");
-	says("packets 19, TCP 19; connections 3, Kafka 3");
+	says("packets: 19 (19 TCP); connections: 3 (3 Kafka)");
 	assert_true(inspector.incomplete);
 	says("newer than Kafka 4.4 supports; a client may try such a version");
 	assert_int_equal(inspector.faults, 1);

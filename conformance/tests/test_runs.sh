@@ -112,9 +112,9 @@ node=0
 for at in ${bootstrap//,/ }; do
 	node=$((node + 1))
 	expect 0 "broker $node is asked" "$c" probe -b "$at"
-	says "^broker $node of 3 at $at, "
+	says "^broker $node \(brokers in the cluster: 3\) at $at, "
 	expect 0 "by another name, too" "$c" probe -b "localhost:${at##*:}"
-	says "^broker $node of 3 at $at, "
+	says "^broker $node \(brokers in the cluster: 3\) at $at, "
 done
 
 # ---- addresses of a profile ----

@@ -53,7 +53,7 @@ logging='"restart": ["sh", "-c", "echo $* >>'$dir'/calls", "sh", "{broker}"]'
 expect 0 'no consent' with "{$logging}" validators.restart-empty
 says 'runs only with --cluster-wide'
 expect 0 'another broker' with "{$logging, \"bootstrap\": \"127.0.0.1:1\"}" validators.restart-empty --cluster-wide
-says 'file is for 127.0.0.1:1, which is not the broker under test'
+says 'file names the broker 127.0.0.1:1, but a different address is being tested'
 expect 4 'a command that restarts something else' with "{$logging}" validators.restart-empty --cluster-wide
 expect 4 'cleanup reports it' "$build/conformance" cleanup -b "$bootstrap"
 says 'restart it with its original configuration'

@@ -120,7 +120,7 @@ static void report_outcomes(const struct lg_load *load, FILE *out)
 	for (int i = 0; i < load->outcomes.n; i++) {
 		const struct lg_outcome *outcome = &load->outcomes.v[i];
 
-		fprintf(out, "    %-18s %8" PRId64 "  %s (%d)%s\n", outcome->illegal ? outcome->illegal->name : "legal",
+		fprintf(out, "    %-18s %8" PRId64 "  %s (%d)%s\n", outcome->illegal ? outcome->illegal->name : "valid",
 			outcome->count, lg_code_name(outcome->code), outcome->code,
 			outcome->expected ? "" : "  UNEXPECTED");
 		if (outcome->text[0])
@@ -140,7 +140,7 @@ static void report_view(const struct lg_run_phase *phase, FILE *out)
 			view->made ? ", one batch of three records" :
 			": none, because librdkafka cannot build such a batch");
 		for (int r = 0; r < LG_VIEW_RECORDS && view->made; r++)
-			fprintf(out, "    %-8s %s (%d): %s\n", r == LG_VIEW_ILLEGAL ? "illegal" : "legal",
+			fprintf(out, "    %-8s %s (%d): %s\n", r == LG_VIEW_ILLEGAL ? "invalid" : "valid",
 				lg_code_name(view->records[r].code), view->records[r].code, view->records[r].text);
 	}
 }

@@ -45,7 +45,7 @@ one_pid=$pid one_control=$control
 start --port 0 --controller-port 0 || exit 1
 expect '0 1 4' 'two brokers' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" \
 	--pid-b "$pid" --quads 20 --margin 50%
-says '^  CPU, same broker '
+says '^  CPU, broker vs\. itself '
 expect 2 'swapped pids' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$pid" --pid-b "$one_pid" \
 	--quads 20 --margin 50%
 says "pid-a $pid is not the broker's process id, which is $one_pid"

@@ -62,7 +62,7 @@ expect 0 'a topic is created' produce -t made --partitions 2 --config cleanup.po
 	-n 500 -r 5000 -i null-key=0.1 --show-rdkafka-view
 says 'null-key +[0-9]+  INVALID_RECORD \(87\)$'
 says 'record_errors \[[0-9, ]+\] "Compacted topic cannot accept message without key'
-says 'illegal  INVALID_RECORD \(87\): Broker: Broker failed to validate record'
+says 'invalid  INVALID_RECORD \(87\): Broker: Broker failed to validate record'
 
 # ---- what an observer counted ---------------------------------------------------------------------------------------
 
@@ -126,7 +126,7 @@ expect 0 'the same through librdkafka' produce -t orders -H trace-id=x -n 500 -r
 expect 1 'a tombstone, which is accepted' produce -t orders -H trace-id=x -e wire -n 100 -r 5000 -i null-value=1
 says 'UNEXPECTED'
 expect 1 'legal records that a validator refuses' produce -t orders -n 1
-says 'legal +1  INVALID_RECORD \(87\)  UNEXPECTED'
+says 'valid +1  INVALID_RECORD \(87\)  UNEXPECTED'
 expect 0 'the list of kinds' "$loadgen" produce --list-illegal
 says '^empty-value +record +87'
 
@@ -222,10 +222,10 @@ rule() {
 rule '{"error": "NOT_LEADER_OR_FOLLOWER"}'
 expect 1 'another leader' produce -t plain -e wire -n 100 -r 2000
 says 'failed 0, outcome unknown 10'
-says 'legal +1  NOT_LEADER_OR_FOLLOWER \(6\)  UNEXPECTED'
+says 'valid +1  NOT_LEADER_OR_FOLLOWER \(6\)  UNEXPECTED'
 rule '{"close": true}'
 expect 1 'a connection that is closed' produce -t plain -e wire -n 100 -r 2000 --out "$dir/odd"
-says 'legal +[1-9][0-9]*  _TRANSPORT \(-195\)  UNEXPECTED'
+says 'valid +[1-9][0-9]*  _TRANSPORT \(-195\)  UNEXPECTED'
 holds "$dir/odd/result.json" \
 	'.phases[0] | .records.acked + .records.unknown == 100 and .records.acked >= 50 and .total.lost == 0'
 rule '{"close": true}'

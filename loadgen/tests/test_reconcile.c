@@ -173,8 +173,8 @@ static void broken_files(void **state)
 	refuse(ROW(1000, 1000), KT_ERANGE, "$.end");
 	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT,
 	       ":2: this row repeats the topic and time bucket of line 1");
-	refuse(ROW(1000, 3000), KT_ECORRUPT, "time bucket differs from that in");
-	refuse(ROW(1500, 2500), KT_ECORRUPT, "time bucket differs from that in");
+	refuse(ROW(1000, 3000), KT_ECORRUPT, "time bucket differs in length or alignment");
+	refuse(ROW(1500, 2500), KT_ECORRUPT, "time bucket differs in length or alignment");
 	refuse(ROW(9223372036854775807, 9223372036854775807), KT_ERANGE, "$.start");
 	refuse(MOST("r", 1000, 2000, 9223372036854775807, 1) MOST("s", 1000, 2000, 0, 1), 0, "");
 	refuse(MOST("r", 1000, 2000, 9223372036854775807, 1) MOST("s", 1000, 2000, 1, 1), KT_ERANGE,

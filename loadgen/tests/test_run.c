@@ -141,7 +141,7 @@ static void test_an_unexpected_refusal_is_a_violation(void **state)
 	lg_run_tally(&run, 0, -1, &tally);
 	assert_int_equal(tally.refused_present, 0);
 	text = report_of(&run);
-	assert_non_null(strstr(text, "legal                     1  INVALID_RECORD (87)  UNEXPECTED"));
+	assert_non_null(strstr(text, "valid                     1  INVALID_RECORD (87)  UNEXPECTED"));
 	assert_non_null(strstr(text, "FAILED: 1 violation\n  p: 1 valid record: INVALID_RECORD (87)\n"));
 	free(text);
 	lg_run_fini(&run);

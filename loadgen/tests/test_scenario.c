@@ -198,7 +198,7 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "(loadgen's built-in client); remove them, or use --engine rdkafka"},
 		{PHASE(", 'showRdkafkaView': true"),
 		 "s.json:3: $.phases[0].showRdkafkaView: "
-		 "--show-rdkafka-view needs a phase with invalid records"},
+		 "--show-rdkafka-view reports on invalid records, but the phase sends none (see --illegal)"},
 		{"{'phases': [{'name': 'p', 'topic': 't', 'rate': 5}]}",
 		 "s.json:1: $.phases[0]: the load needs a duration or a number of records"},
 		{"{'phases': [{'name': 'a/b', 'topic': 't', 'records': 5}]}",

@@ -212,7 +212,7 @@ static void wrong_questions_are_answered(void **state)
 		   "the control API has no path /v1/nodes/2; /v1/nodes/ID/stop or /v1/nodes/ID/start is expected");
 	refused(409, "state", "/v1/nodes/1000/stop", NULL, "node 1000 is the controller, which cannot be stopped");
 	refused(409, "state", "/v1/nodes/2/start", NULL, "broker 2 is already running");
-	http_error(&run, 400, "POST", "/v1/nodes/2/stop", "{}", "/v1/nodes/2/stop takes no body");
+	http_error(&run, 400, "POST", "/v1/nodes/2/stop", "{}", "/v1/nodes/2/stop does not accept a request body");
 	post(200, "/v1/nodes/2/stop", NULL);
 	refused(409, "state", "/v1/nodes/2/stop", NULL, "broker 2 is already stopped");
 	http_error(&run, 400, "POST", "/v1/nodes/2/start", "{\"config\": {\"\": \"x\"}}",
@@ -462,7 +462,7 @@ static void a_refused_start_does_not_free_the_upgrade(void **state)
 	post(200, "/v1/nodes/2/stop", NULL);
 	assert_int_equal(upgrade(one, 28), KW_ERR_INVALID_CONFIG);
 	refused(409, "refused", "/v1/nodes/2/start", "{\"config\": {\"kit.secret\": \"swordfish\"}}",
-		"broker 2 cannot start: metadata.version 27 makes this configuration invalid: kit.secret: Invalid "
+		"broker 2 cannot start: metadata.version 27 (4.1-IV1) makes this configuration invalid: kit.secret: Invalid "
 		"value [hidden] for configuration kit.secret: String must be one of: shibboleth (since "
 		"metadata.version 25)");
 	assert_int_equal(upgrade(one, 28), KW_ERR_INVALID_CONFIG);

@@ -56,7 +56,7 @@ static void test_reject_share(void **state)
 	assert_int_equal(count_refused("0", "7", 1000, &first), 0);
 	assert_int_equal(count_refused("1", "7", 1000, &first), 1000);
 	assert_refused("RejectEvery", both, KT_EPLUGIN,
-		       "validator RejectEvery: one of the options 'n' and 'share' must be set");
+		       "validator RejectEvery: exactly one of the options 'n' and 'share' must be set");
 	assert_refused("RejectEvery", odd, KT_EPLUGIN,
 		       "validator RejectEvery: option 'share' is '1.5', but must be a number from 0 to 1");
 }

@@ -359,7 +359,7 @@ static void wrong_chains_are_refused(void **state)
 		 "$.configs[\"record.validator.clases\"]: is not a validator configuration: "
 		 "record.validator.classes or record.validator.NAME.OPTION is expected"},
 		{"{\"configs\": {\"record.validator.classes\": [1]}}",
-		 "body:1: $.configs[\"record.validator.classes\"]: must be a string, or null to delete it"},
+		 "body:1: $.configs[\"record.validator.classes\"]: must be a string, or null to delete the config"},
 		{"{\"topic\": \"none\", \"configs\": {\"record.validator.classes\": \"AllowAll\"}}",
 		 "UNKNOWN_TOPIC_OR_PARTITION: The topic 'none' does not exist."},
 		{"{\"topic\": \"t\", \"configs\": {\"record.validator.classes\": \"AlowAll\"}}",

@@ -42,7 +42,7 @@ static void test_avro_schema(void **state)
 	assert_null(judge_hex("AvroSchema", two, PAYMENT));
 	assert_null(judge_hex("AvroSchema", two, ORDER));
 	assert_string_equal(judge_hex("AvroSchema", two, "0e"),
-			    "AvroSchema: the value matches none of the 2 schemas; for shop.Payment: cents: the "
+			    "AvroSchema: the value matches none of the 2 schemas; mismatch with shop.Payment: cents: the "
 			    "data ends inside a varint (at byte 1)");
 	assert_refused("AvroSchema", none, KT_EPLUGIN,
 		       "validator AvroSchema: fixtures/schemas/none.avsc: cannot be opened: No such file or directory");
@@ -115,7 +115,7 @@ static void assert_payloads(const char *schemas)
 		{"0000000003", "PayloadSchema: the value does not match schema 3 (JSON Schema Refund): expected a "
 			       "value, but the text ends (at byte 5)"},
 		{"00000000", "PayloadSchema: the value is too short for a schema id (at byte 4)"},
-		{"0100000001", "PayloadSchema: the value has the magic byte 0x01, but is too short for a GUID "
+		{"0100000001", "PayloadSchema: the value has the magic byte 0x01, but is too short for a schema GUID "
 			       "(at byte 5)"},
 	};
 
@@ -200,7 +200,7 @@ static void test_registry_serializers(void **state)
 	id[16]++;
 	assert_string_equal(judge("PayloadSchema", bytes, &record),
 			    "PayloadSchema: the value has the unknown schema id ab000000-0000-0000-0000-000000000008 "
-			    "(in its header)");
+			    "(the id was read from a record header)");
 	assert_non_null(judge("SchemaId", guids, &record));
 	assert_refused("SchemaId", short_guid, KT_EPLUGIN, "validator SchemaId: 'ab' is not a schema GUID");
 }

@@ -487,7 +487,7 @@ static void what_is_too_old_goes_behind_the_round(void **state)
 	assert_int_equal(produce(&run, conn, "old2", ancient), 0);
 	json_decref(http_json(&run, 200, "POST", "/v1/partitions/old2/0/append", "{\"records\": {\"hex\": \"00\"}}"));
 	http_error(&run, 409, "POST", "/v1/partitions/old2/0/compact", "{\"roll\": true}",
-		   "batch at offset 1: legacy messages cannot be compacted, only batches of magic 2");
+		   "batch at offset 1: fakebroker cannot compact legacy messages (magic 0 or 1)");
 	assert_int_equal(partition_of("old2")->log.logStartOffset, 0);
 }
 
@@ -496,7 +496,7 @@ static void some_partitions_cannot_be_compacted(void **state)
 	(void)state;
 	make("deleting", "delete");
 	http_error(&run, 409, "POST", "/v1/partitions/deleting/0/compact", NULL,
-		   "cleanup.policy of topic deleting does not include \"compact\"");
+		   "cannot compact topic deleting: its cleanup.policy does not include \"compact\"");
 	http_error(&run, 404, "POST", "/v1/partitions/deleting/1/compact", NULL,
 		   "there is no partition deleting/1; the path must be /v1/partitions/TOPIC/PARTITION");
 	make("nonsense", "compact");
@@ -504,7 +504,7 @@ static void some_partitions_cannot_be_compacted(void **state)
 	json_decref(
 		http_json(&run, 200, "POST", "/v1/partitions/nonsense/0/append", "{\"records\": {\"hex\": \"00\"}}"));
 	http_error(&run, 409, "POST", "/v1/partitions/nonsense/0/compact", "{\"roll\": true}",
-		   "batch at offset 1: legacy messages cannot be compacted, only batches of magic 2");
+		   "batch at offset 1: fakebroker cannot compact legacy messages (magic 0 or 1)");
 	assert_int_equal(partition_of("nonsense")->log.n, 2);
 }
 

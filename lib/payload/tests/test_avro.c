@@ -147,7 +147,7 @@ static void test_schema_errors(void **state)
 	assert_not_loaded(KP_AVRO, "['null', 'Money']", "the type 'Money' in the schema is not defined");
 	assert_not_loaded(KP_AVRO, "[" NODE "," NODE "]", "the type 'Node' is defined twice");
 	assert_not_loaded(KP_AVRO, "{'type': 'record', 'name': 'R', 'fields': [{'name': 'a'}]}",
-			  "'a' in R has no type");
+			  "the field 'a' in R has no type");
 }
 
 /* A reference need not be named after its type, and may come before or after those that it needs. */

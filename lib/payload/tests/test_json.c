@@ -53,7 +53,7 @@ static void test_reasons(void **state)
 		{"{'anyOf': [{'properties': {'kind': {'const': 1}}}, {'required': ['x']}]}", "{'kind': 2}",
 		 "x: the required property is missing (at byte 0)"},
 		{"{'anyOf': [{'type': 'null'}, {'type': 'string'}]}", "1",
-		 "the value matches 0 of the schemas listed in 'anyOf' (at byte 0)"},
+		 "the value matches 0 of the schemas in 'anyOf', but must match at least one (at byte 0)"},
 		{"{'const': {'a': 1, 'b': 2}}", "{'a': 1, 'a': 1}",
 		 "the value differs from the schema's const value; an object has a duplicate property name (at byte "
 		 "0)"},
@@ -112,8 +112,8 @@ static void test_what_is_not_supported_does_not_load(void **state)
 	assert_not_loaded(KP_JSON, "{'pattern': '('}", "pattern: the pattern is not supported");
 	assert_not_loaded(KP_JSON, "{'type': 'int'}", "type: must be null, boolean");
 	assert_not_loaded(KP_JSON, "{'required': true}", "required: must be an array");
-	assert_not_loaded(KP_JSON, "{'$ref': 'a.json'}", "the document 'a.json' was not found");
-	assert_not_loaded(KP_JSON, "{'$ref': '#/definitions/a'}", "the target '#/definitions/a' was not found");
+	assert_not_loaded(KP_JSON, "{'$ref': 'a.json'}", "the referenced document 'a.json' was not found");
+	assert_not_loaded(KP_JSON, "{'$ref': '#/definitions/a'}", "subschema '#/definitions/a' was not found");
 	assert_not_loaded(KP_JSON, "{\n\nx", "invalid JSON in line 3");
 }
 
@@ -137,7 +137,7 @@ static void test_limits(void **state)
 
 	(void)state;
 	assert_fault("{'not': {'$ref': '#'}}", "1",
-		     "the schemas are nested too deeply to validate the value (at byte 0)");
+		     "validation stopped: the subschemas are nested too deeply (at byte 0)");
 	memset(text, '[', 40);
 	memset(text + 40, ']', 40);
 	assert_non_null(strstr(fault_of(kp_type_of(doubling), text, 80), "takes too many steps"));

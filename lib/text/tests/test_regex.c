@@ -165,9 +165,9 @@ static void what_takes_more_than_one_pass(void **state)
 		if (compiled(wrong[i]) != KT_ELIMIT)
 			fail_msg("%s is taken, or %s", wrong[i], err.text);
 	assert_int_equal(compiled("^(a*)*(\\1)*b$"), KT_ELIMIT);
-	assert_string_equal(err.text, "has a back reference to group 1, which is not supported");
+	assert_string_equal(err.text, "the pattern has a back reference to group 1, which is not supported");
 	assert_int_equal(compiled("a(?=b)"), KT_ELIMIT);
-	assert_string_equal(err.text, "uses (?=, which is not supported because it needs backtracking");
+	assert_string_equal(err.text, "the pattern uses (?=, which is not supported because it needs backtracking");
 	matches("^(a)\\\\1$", "a\\1", true);
 }
 
@@ -179,7 +179,7 @@ static void free_spacing(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
 		assert_int_equal(compiled(wrong[i]), KT_ELIMIT);
-	assert_string_equal(err.text, "uses (?^x), which is not supported: spaces in patterns are always significant");
+	assert_string_equal(err.text, "the pattern uses (?^x), but the flag x (ignore whitespace) is not supported");
 	matches("^(?<x>a) (?P<xx>b)(?'x1'c)#$", "a bc#", true);
 }
 
