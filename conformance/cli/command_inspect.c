@@ -21,6 +21,7 @@ static struct {
 	bool json, full, brief, quiet, show_secrets, no_mask;
 	const char *release, *api, *topic, *incident;
 	struct kt_list configs;
+	json_t *log_dirs; /* in or below the arguments */
 	int64_t now;
 	struct cf_reading_options reading;
 	struct cf_asked asked;
@@ -81,7 +82,8 @@ static const struct kt_cli cli = {
 		 "requests or responses, in binary or as text such as a hex dump; kafka-dump-log output; an incident "
 		 "or test case file; or a failure folder from `conformance run --out`. - is standard input. Byte "
 		 "positions marked ~ refer to decompressed data. For a directory, the summary predicts how Kafka "
-		 "will handle it, and gives the cause and the repair.",
+		 "will handle it, and gives the cause and the repair. "
+		 "Pass all log directories of a broker together.",
 	.examples = "  conformance inspect /var/lib/kafka --quiet\n"
 		    "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
@@ -369,8 +371,9 @@ static int inspect_subdirectory(void *arg, const char *path)
 
 static void inspect_tree(struct totals *totals, const char *dir)
 {
-	struct cf_verdict verdict = {.broker = {.now = given.asked.now, .overrides = &given.configs},
-				     .file_faults = json_object()};
+	struct cf_verdict verdict = {
+		.broker = {.now = given.asked.now, .overrides = &given.configs, .log_dirs = given.log_dirs},
+		.file_faults = json_object()};
 	struct cf_verdict *outer = totals->verdict;
 	bool is_lone = !outer && is_partition(dir, NULL);
 
@@ -478,6 +481,9 @@ int cf_command_inspect(int argc, char **argv)
 	}
 	if (!isatty(STDOUT_FILENO))
 		setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
+	given.log_dirs = json_object();
+	for (int i = 1; i < argc; i++)
+		kw_find_log_dirs(argv[i], DEPTH_MAX - 1, given.log_dirs);
 	for (int i = 1; i < argc; i++) {
 		bool is_log_dir = kw_is_dir(argv[i]) && !cf_is_failure_folder(argv[i]);
 
@@ -488,5 +494,6 @@ int cf_command_inspect(int argc, char **argv)
 	status = given.incident && totals.worst != KT_EXIT_USAGE ? write_incident(totals.worst) : totals.worst;
 	cf_excerpt_fini(&given.excerpt);
 	cf_payloads_fini(&payloads);
+	json_decref(given.log_dirs);
 	return status;
 }

@@ -39,6 +39,10 @@ static const char *const advice[] = {
 	[KW_REMEDY_PROPERTIES] = "recreate meta.properties; the repair commands need the shell variables NODE_ID (this "
 				 "node's node.id) and CLUSTER_ID (the cluster.id, shown on another node or in the "
 				 "server log)",
+	[KW_REMEDY_IDENTITY] =
+		"correct the wrong meta.properties: the directories of a node need the same node.id and cluster.id, and each needs its own directory.id",
+	[KW_REMEDY_DUPLICATE] =
+		"move the outdated copy out of its log directory; inspect --json gives the logEndOffset of each copy",
 	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
 			     "that it needs",
 	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",
@@ -443,7 +447,7 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 		       "readable again";
 	if (strcmp(cause->file, "lost+found") == 0)
 		return ". If the log directory is the root of a file system, point log.dirs at a subdirectory instead";
-	if (cause->remedy == KW_REMEDY_PROPERTIES && !script->broker->metadata)
+	if (cause->remedy == KW_REMEDY_PROPERTIES && !script->broker->knows_metadata)
 		return ". On a broker that uses ZooKeeper, removing the file is enough";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && !*script->broker->directory_id)
 		return ". If partitions have no leader after the start, restart Kafka once more";

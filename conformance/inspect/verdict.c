@@ -146,19 +146,24 @@ static void count_unserved(struct cf_verdict *verdict)
 {
 	json_t *partition, *metadata = NULL;
 	size_t i, n = 0;
+	char text[200];
 
 	json_array_foreach (verdict->partitions, i, partition) {
 		n += is_follow_on(partition);
 		if (strcmp(text_of(partition, "name"), KW_METADATA_PARTITION) == 0)
 			metadata = partition;
 	}
-	if (n && metadata && verdict->broker.forgets_topics)
-		json_array_insert_new(
-			json_object_get(metadata, "consequences"), rank_of(metadata) == KW_EFFECT_NO_START,
-			json_pack("{s:s, s:o}", "kind", effects[KW_EFFECT_OFFLINE], "text",
-				  json_sprintf("Kafka will not serve %zu partitions in this log directory, because "
-					       "the metadata of their topics is lost",
-					       n)));
+	if (!n || !verdict->broker.forgets_topics)
+		return;
+	snprintf(text, sizeof text,
+		 "Kafka will not serve %zu partition%s in this log directory, because the cluster metadata has lost %s",
+		 n, n == 1 ? "" : "s", n == 1 ? "its topic" : "their topics");
+	if (metadata)
+		json_array_insert_new(json_object_get(metadata, "consequences"),
+				      rank_of(metadata) == KW_EFFECT_NO_START,
+				      json_pack("{s:s, s:s}", "kind", effects[KW_EFFECT_OFFLINE], "text", text));
+	else if (verdict->broker.npeers)
+		kw_report_consequence(&verdict->broker.report, KW_EFFECT_OFFLINE, -1, -1, "%s", text);
 }
 
 json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole)

@@ -211,6 +211,14 @@ put "$(file "$ledger" 0 txnindex)" 33 '\x21'
 expect 0 'a lastStableOffset beyond the marker, as followers write it' inspect "$logs"
 put "$(file "$ledger" 0 txnindex)" 33 '\x22'
 verdict 'a lastStableOffset that hides a transaction' 'can receive aborted records of producer 1 within offsets 26 to 33,'
+cut=$(file "$ledger" 77 log) && cp "$cut" "$dir/whole" && truncate -s -1 "$cut"
+expect 1 'and a torn tail as well' inspect "$logs"
+says 'can receive aborted records'
+cp "$dir/whole" "$cut"
+repaired
+fresh
+put "$(file "$ledger" 77 txnindex)" 62 '\x01'
+verdict 'a lastStableOffset beyond the log' 'transactions that are aborted in future'
 repaired
 
 for name in "$metadata/quorum-state" "$plain/partition.metadata"; do
@@ -260,13 +268,15 @@ repaired
 old=$metadata/00000000000000000062-0000000001.checkpoint new=$metadata/00000000000000000220-0000000002.checkpoint
 fresh
 mv "$old" "$dir/old" && mv "$new" "$old" && mv "$dir/old" "$new"
-verdict 'swapped metadata snapshots' 'Kafka will (not start|load outdated cluster metadata)'
-says 'gives offset 62, but its contents are from another offset'
+verdict 'swapped metadata snapshots' 'Kafka will (not start|trust the snapshot.s name)'
+says '62-0000000001.checkpoint: the contents of this metadata snapshot are not from the offset'
 repaired
-fresh
-cp "$new" "${new/220/222}"
-verdict 'a metadata snapshot under a later offset of its epoch' 'outdated cluster metadata, .* before offset 222$'
-repaired
+for name in 222-0000000002 200-0000000002 220-0000000009; do
+	fresh
+	mv "$new" "${new/220-0000000002/$name}"
+	verdict "a metadata snapshot renamed to $name" 'trust the snapshot.s name, and can lose cluster metadata'
+	repaired
+done
 
 fresh
 mv "$plain" "$dir/volume-9" && ln -s "$dir/volume-9" "$plain"
@@ -281,6 +291,53 @@ printf 'version=0\nbroker.id=1\n' >"$logs/meta.properties"
 : >"$logs/.kafka_cleanshutdown"
 expect 0 'a broker that uses ZooKeeper' inspect "$logs"
 says 'note: this broker uses ZooKeeper'
+
+# ---- the directories of one node ----
+
+second=$dir/second
+# Moves plain-4 by hand into a new, formatted directory of the same node.
+split() {
+	fresh && rm -rf "$second" && mkdir "$second" && mv "$plain" "$second"
+	sed 's/^directory.id=.*/directory.id=c2Vjb25kIGRpcmVjdG9yeQ/' "$logs/meta.properties" >"$second/meta.properties"
+}
+# together WHAT PATTERN
+together() { expect 1 "$1" inspect "$logs" "$second" && says "$2"; }
+
+split
+expect 0 'a partition that was moved to another log directory' inspect "$logs" "$second"
+expect 0 'also below a common parent' inspect "$dir"
+rm "$second/plain-4/partition.metadata"
+together 'the topic ids apply to both' '^plain-4: .* stray partition'
+split
+cp -r "$table" "$second"
+together 'a partition in both' 'table-1: this partition is also in'
+split
+cp "$logs/meta.properties" "$second"
+together 'a copied meta.properties' 'have the same directory.id'
+for name in node.id cluster.id; do
+	split
+	mv "$logs/meta.properties" "$dir/own" && cp "$second/meta.properties" "$logs"
+	sed "s/^$name=.*/$name=2/" "$dir/own" >"$second/meta.properties"
+	together "another $name in a registered directory" "have different values of $name"
+done
+fresh
+rm -r "$second" && cp -r "$logs" "$second"
+expect 0 'a backup is not a second log directory' inspect "$logs" "$second"
+rm -r "$second"
+
+for edit in 's/^node.id=.*/node.id=7/' 's/^directory.id=.*/directory.id=AAAAAAAAAAAAAAAAAAAAAQ/'; do
+	fresh
+	sed -i "$edit" "$logs/meta.properties"
+	verdict "meta.properties after sed $edit" 'Kafka will not start'
+	NODE_ID=1 CLUSTER_ID=a2Fzc2F5LWNoZWNrLW9uZQ repaired
+done
+fresh
+cp -r "$plain" "$logs/unknown-0"
+verdict 'a topic that the only controller does not know' 'will not serve 1 partition .* has lost its topic'
+fresh
+cp "$table/partition.metadata" "$plain" && cp "$new" "${new/220/222}"
+repair
+check 'no topic id is taken from damaged metadata' cmp "$table/partition.metadata" "$plain/partition.metadata"
 
 # ---- a partition alone ----
 

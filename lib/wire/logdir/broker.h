@@ -4,9 +4,8 @@
 
 #include "lib/text/opt.h"
 #include "lib/wire/logdir/checkpoint.h"
+#include "lib/wire/logdir/identity.h"
 #include "lib/wire/logdir/report.h"
-
-#define KW_METADATA_PARTITION "__cluster_metadata-0"
 
 enum kw_shutdown {
 	KW_SHUTDOWN_UNKNOWN, /* the directory has none of a broker's own files */
@@ -21,21 +20,28 @@ struct kw_broker {
 	/* Set by the caller. */
 	int64_t now;			 /* ms since the epoch */
 	const struct kt_list *overrides; /* NAME=VALUE for every topic; may be NULL */
+	json_t *log_dirs; /* from kw_find_log_dirs(): where to look for the node's other directories; may be NULL */
 
 	char dir[PATH_MAX];
+	struct kw_identity identity, *peers; /* of this directory, and of the node's other ones */
+	size_t npeers;
 	enum kw_shutdown shutdown;
+	bool was_used;			     /* it has a recovery point checkpoint */
 	json_t *checkpoints[KW_CHECKPOINTS]; /* offsets by partition name */
 	struct kw_partition *metadata;	     /* NULL if the metadata log is not in this directory */
-	json_t *topics;			     /* by name: {"id", "configs"}, from the metadata that Kafka will load */
+	bool knows_metadata;		     /* the metadata log is in this directory or in a peer */
+	json_t *topics;			     /* by name: {"id", "configs"} as Kafka will load them; {} if deleted */
 	json_t *broker_defaults;	     /* dynamic configuration */
-	json_t *registered_dirs;	     /* by broker id: the directory ids of its last registration */
+	json_t *registrations;		     /* by broker id: {"epoch", "dirs"}; empty if a later one may be missing */
 	char directory_id[23];		     /* of this directory according to the metadata; "" if unknown */
-	bool forgets_topics;		     /* metadata is lost, and no other controller has it */
-	bool serves_nothing;		     /* it starts, but cannot open any partition */
-	int32_t sole_voter;		     /* the id of the only controller; -1 if unknown or not alone */
-	int metadata_version;		     /* its feature level; 0 if unknown */
-	int64_t snapshot;		     /* the end offset of the metadata snapshot that Kafka loads */
-	struct kw_report report;	     /* of the broker's own files */
+	bool doubts_topics;	 /* the metadata is damaged or incomplete, so its topic ids may be outdated */
+	bool forgets_topics;	 /* metadata is lost, and no other controller has it */
+	bool serves_nothing;	 /* it starts, but cannot open any partition */
+	int32_t sole_voter;	 /* the id of the only controller; -1 if unknown or not alone */
+	char sole_voter_dir[23]; /* its directory id in a dynamic quorum; "" otherwise */
+	int metadata_version;	 /* its feature level; 0 if unknown */
+	int64_t snapshot;	 /* the end offset of the metadata snapshot that Kafka loads */
+	struct kw_report report; /* of the broker's own files */
 };
 
 /* Reads the broker's own files and its metadata log, if there are any. kw_broker_fini() must follow. */
@@ -47,6 +53,8 @@ void kw_broker_fini(struct kw_broker *broker);
 enum kw_shutdown kw_shutdown_of(const char *dir);
 /* -1 without an entry. */
 int64_t kw_broker_checkpoint(const struct kw_broker *broker, enum kw_checkpoint which, const char *partition);
+/* NULL if the metadata has no such topic. */
+const char *kw_broker_topic_id(const struct kw_broker *broker, const char *topic);
 /* The value from the overrides, the topic or the dynamic broker defaults; NULL if none has it. */
 const char *kw_broker_topic_config(const struct kw_broker *broker, const char *topic, const char *name);
 

@@ -130,16 +130,19 @@ static void check_topic_id(struct kw_partition *partition)
 {
 	static const char file[] = "partition.metadata";
 	const struct kw_broker *broker = partition->broker;
-	const char *expected =
-		json_string_value(json_object_get(json_object_get(broker->topics, partition->topic), "id"));
+	const char *expected = kw_broker_topic_id(broker, partition->topic);
 	struct kw_report *report = &partition->report;
 	char id[23];
 	enum kw_file_state state = kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
 	bool is_empty = partition->nsegments == 0 || (partition->nsegments == 1 && partition->segments->size == 0);
 
+	/* Damaged metadata may have the id of an earlier topic of this name. A repair must not write that. */
 	if (partition->is_metadata)
 		expected = state == KW_ABSENT ? NULL : "AAAAAAAAAAAAAAAAAAAAAQ";
-	snprintf(partition->topic_id, sizeof partition->topic_id, "%s", expected ? expected : "");
+	else if (broker->doubts_topics && expected && *id && strcmp(id, expected) != 0)
+		expected = NULL;
+	if (expected && (partition->is_metadata || !broker->doubts_topics))
+		snprintf(partition->topic_id, sizeof partition->topic_id, "%s", expected);
 	/* Kafka writes the file some time after it creates the directory. */
 	if (state != KW_WELL_FORMED && is_empty && (state == KW_ABSENT || broker->shutdown == KW_SHUTDOWN_RUNNING))
 		return;

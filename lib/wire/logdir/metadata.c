@@ -19,7 +19,6 @@ struct replay {
 	int64_t fallback; /* the end offset of the last rightly named snapshot before it, or 0 */
 	bool is_log_intact;
 	json_t *names;	/* of the topics, by id */
-	json_t *epochs; /* of the registered brokers, by id */
 	bool is_unsure; /* a record could not be decoded, perhaps because it is from a later release */
 	int64_t failed_at;
 	const char *failure;
@@ -83,7 +82,9 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 	const struct kw_BrokerRegistrationChangeRecord *change = record;
 	const struct kw_TopicRecord *topic = record;
 	const struct kw_FeatureLevelRecord *feature = record;
+	json_t *registrations = replay->broker->registrations;
 	const char *name = "";
+	json_int_t epoch;
 	char key[23];
 
 	if (msg == &kw_msg_ConfigRecord) {
@@ -93,12 +94,12 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 			replay->broker->metadata_version = feature->featureLevel;
 	} else if (msg == &kw_msg_RegisterBrokerRecord) {
 		snprintf(key, sizeof key, "%d", registration->brokerId);
-		json_object_set_new(replay->epochs, key, json_integer(registration->brokerEpoch));
-		json_object_set_new(replay->broker->registered_dirs, key, directory_ids(registration));
+		json_object_set_new(registrations, key,
+				    json_pack("{s:I, s:o}", "epoch", (json_int_t)registration->brokerEpoch, "dirs",
+					      directory_ids(registration)));
 	} else if (msg == &kw_msg_BrokerRegistrationChangeRecord) {
 		snprintf(key, sizeof key, "%d", change->brokerId);
-		if (!json_object_get(replay->epochs, key) ||
-		    json_integer_value(json_object_get(replay->epochs, key)) != change->brokerEpoch)
+		if (json_unpack(registrations, "{s:{s:I}}", key, "epoch", &epoch) || epoch != change->brokerEpoch)
 			return "a broker registration";
 	} else if (msg == &kw_msg_TopicRecord) {
 		kw_uuid_text(topic->topicId, key);
@@ -110,7 +111,7 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 	} else if (msg == &kw_msg_PartitionChangeRecord) {
 		name = name_of(replay, ((const struct kw_PartitionChangeRecord *)record)->topicId);
 	} else if ((name = name_of(replay, ((const struct kw_RemoveTopicRecord *)record)->topicId))) {
-		json_object_del(replay->broker->topics, name);
+		json_object_clear(json_object_get(replay->broker->topics, name));
 	}
 	return name ? NULL : "a topic";
 }
@@ -144,17 +145,33 @@ static int replay_record(void *arg, int32_t index, const struct kw_item *item)
 	return 0;
 }
 
-static int read_control_type(void *arg, int32_t index, const struct kw_item *item)
+/* A dynamic quorum keeps its voters in the log instead of quorum-state. */
+static int replay_control(void *arg, int32_t index, const struct kw_item *item)
 {
+	struct replay *replay = arg;
+	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
+	int version;
+	void *value;
+
 	(void)index;
-	kw_control_read_key(item->key, NULL, &((struct replay *)arg)->control_type, NULL);
-	return 1;
+	if (kw_control_read_key(item->key, NULL, &replay->control_type, NULL) == 0 &&
+	    replay->control_type == KW_CONTROL_KRAFT_VOTERS &&
+	    kw_control_read_value(replay->control_type, item->value, &arena, &version, &value, NULL) == 0) {
+		const struct kw_VotersRecord *record = value;
+
+		replay->broker->sole_voter = record->voters.n == 1 ? record->voters.v->voterId : -1;
+		*replay->broker->sole_voter_dir = '\0';
+		if (record->voters.n == 1)
+			kw_uuid_text(record->voters.v->voterDirectoryId, replay->broker->sole_voter_dir);
+	}
+	kw_arena_fini(&arena);
+	return 0;
 }
 
 static void replay_batch(void *arg, struct kw_reader *reader, const struct kw_stored *batch)
 {
 	((struct replay *)arg)->control_type = -1;
-	kw_reader_walk(reader, batch, batch->attributes & KW_A_CONTROL ? read_control_type : replay_record, arg);
+	kw_reader_walk(reader, batch, batch->attributes & KW_A_CONTROL ? replay_control : replay_record, arg);
 }
 
 /* ---- the snapshot ---- */
@@ -173,30 +190,25 @@ static int read_header_time(void *arg, int32_t index, const struct kw_item *item
 	return 1;
 }
 
-/* The timestamp of the intact batch that ends at an offset, or -1. */
-static int64_t log_time_at(struct kw_partition *log, int64_t offset)
+/* The header of a snapshot has the timestamp of its last log batch. A snapshot from the leader may lie beyond the
+ * log's end, but cannot be older than that end. */
+static bool contradicts_log(struct kw_partition *log, int64_t end, int64_t header_time)
 {
-	struct kw_stored batch;
+	int64_t last = (end < log->end ? end : log->end) - 1;
+	struct kw_location at = kw_partition_locate(log, last);
 
-	KW_FOR_SEGMENTS (segment, log) {
-		struct kw_reader *reader;
-
-		if (segment->removed || segment->base > offset || kw_segment_limit(log, segment) <= offset)
-			continue;
-		reader = kw_segment_reader(log, segment);
-		for (size_t at = 0; kw_reader_frame(reader, at, &batch) == KW_FRAMED; at += batch.size)
-			if (batch.last == offset && kw_reader_crc_matches(reader, &batch))
-				return batch.max_timestamp;
-	}
-	return -1;
+	if (!at.segment || at.batch.first > last || header_time <= 0 || at.batch.max_timestamp <= 0)
+		return false;
+	if (end > log->end)
+		return header_time < at.batch.max_timestamp;
+	return header_time != at.batch.max_timestamp;
 }
 
-/* Kafka takes a snapshot's offset and epoch from its name alone. The snapshot's header batch has the true epoch, and
- * the timestamp of the last log batch that the snapshot includes. */
+/* Kafka takes a snapshot's offset and epoch from its name alone. Its header batch has the true epoch. */
 static bool is_misnamed(const struct replay *replay, const char *path, int64_t end, int64_t epoch)
 {
 	struct kw_partition *log = replay->log;
-	int64_t header_time = -1, log_time = replay->is_log_intact ? log_time_at(log, end - 1) : -1;
+	int64_t header_time = -1;
 	struct kw_stored header = {0};
 	struct kw_reader reader;
 
@@ -206,15 +218,13 @@ static bool is_misnamed(const struct replay *replay, const char *path, int64_t e
 	kw_reader_close(&reader);
 	if (end == 0 || header_time < 0)
 		return false;
-	return log_time > 0 && header_time > 0 ? header_time != log_time : header.leader_epoch != epoch;
+	return header.leader_epoch != epoch || (replay->is_log_intact && contradicts_log(log, end, header_time));
 }
 
 static void report_misnamed(const struct replay *replay, enum kw_remedy remedy)
 {
 	kw_report_finding(&replay->log->report, remedy, replay->snapshot,
-			  "the name of this metadata snapshot gives offset %" PRId64
-			  ", but its contents are from another offset",
-			  replay->broker->snapshot);
+			  "the contents of this metadata snapshot are not from the offset and epoch in its name");
 }
 
 static int find_snapshot(void *arg, const char *path)
@@ -266,10 +276,8 @@ static void replay_snapshot(struct replay *replay)
 			kw_report_no_start(report, "it cannot read the latest metadata snapshot");
 	} else if (replay->is_misnamed) {
 		report_misnamed(replay, snapshot_remedy(replay));
-		kw_report_consequence(
-			report, KW_EFFECT_LOST, -1, -1,
-			"Kafka will load outdated cluster metadata, without some changes before offset %" PRId64,
-			replay->broker->snapshot);
+		kw_report_consequence(report, KW_EFFECT_LOST, -1, -1,
+				      "Kafka will trust the snapshot's name, and can lose cluster metadata changes");
 	}
 	kw_scan_fini(&scan);
 	kw_reader_close(&reader);
@@ -353,7 +361,7 @@ static void check_quorum_state(struct kw_broker *broker)
 void kw_replay_metadata(struct kw_broker *broker)
 {
 	struct kw_partition *log = broker->metadata;
-	struct replay replay = {.broker = broker, .log = log, .names = json_object(), .epochs = json_object()};
+	struct replay replay = {.broker = broker, .log = log, .names = json_object()};
 
 	replay.is_log_intact = !log->report.nfindings;
 	check_quorum_state(broker);
@@ -376,8 +384,10 @@ void kw_replay_metadata(struct kw_broker *broker)
 		kw_report_consequence(&log->report, KW_EFFECT_LOST, log->missing->first, log->missing->last,
 				      "Kafka will start without the metadata changes at %s",
 				      KW_OFFSETS(log->missing->first, log->missing->last));
-	if (replay.is_unsure || log->report.nconsequences) /* a later registration may be missing */
-		json_object_clear(broker->registered_dirs);
+	broker->doubts_topics = replay.is_unsure || log->report.nconsequences;
+	if (broker->doubts_topics) {
+		json_object_clear(broker->registrations);
+		*broker->sole_voter_dir = '\0';
+	}
 	json_decref(replay.names);
-	json_decref(replay.epochs);
 }

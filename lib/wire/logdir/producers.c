@@ -226,6 +226,23 @@ static void report_hidden(struct kw_partition *partition, const struct kw_transa
 			earlier->stable > earlier->last + 1 ? "; Kafka can write such an entry on a follower" : "");
 }
 
+static void report_beyond_end(struct kw_partition *partition, const struct kw_transaction *entry)
+{
+	const struct kw_log_segment *segment = segment_holding(partition, entry->last);
+	char path[PATH_MAX];
+
+	if (!segment)
+		return;
+	if (kw_segment_limit(partition, segment) == INT64_MAX)
+		kw_report_consequence(
+			&partition->report, KW_EFFECT_ABORTED_VISIBLE, -1, -1,
+			"read_committed consumers can receive the records of transactions that are aborted in future");
+	kw_report_finding(&partition->report, KW_REMEDY_REBUILD_INDEXES, kw_segment_file(segment, ".txnindex", path),
+			  "the entry for the abort marker at offset %" PRId64 " has lastStableOffset %" PRId64
+			  ", which is beyond the log end offset",
+			  entry->last, entry->stable);
+}
+
 /* A follower that appends several batches at once can record a last stable offset beyond the marker. That is a fault
  * only if it hides a later entry. */
 static void check_stable_offsets(struct kw_partition *partition)
@@ -239,7 +256,11 @@ static void check_stable_offsets(struct kw_partition *partition)
 		if (highest && written && written->first == entry->first && entry->first < highest->stable &&
 		    can_hide(partition, highest, entry))
 			report_hidden(partition, highest, entry);
-		if (!highest || entry->stable > highest->stable)
+		if (entry->stable > partition->end && partition->shutdown != KW_SHUTDOWN_RUNNING &&
+		    !partition->report.nfindings)
+			report_beyond_end(partition, entry);
+		if (!highest || entry->stable > highest->stable ||
+		    segment_holding(partition, entry->last) != segment_holding(partition, highest->last))
 			highest = entry;
 	}
 }
@@ -351,8 +372,8 @@ void kw_step_check_transactions(struct kw_partition *partition)
 		check_lost(partition, &partition->lost[i]);
 	for (size_t i = 0; i < partition->written.naborted; i++)
 		check_aborted(partition, &partition->written.aborted[i]);
-	if (!partition->report.nconsequences)
-		check_stable_offsets(partition);
 	if (open)
 		check_open(partition, open);
+	if (!kw_report_has(&partition->report, KW_EFFECT_ABORTED_VISIBLE))
+		check_stable_offsets(partition);
 }

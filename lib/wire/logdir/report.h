@@ -44,6 +44,8 @@ enum kw_remedy {
 	KW_REMEDY_ACCEPT_LOSS,	   /* data is missing, and the remaining files are usable */
 	KW_REMEDY_TOPIC_ID,	   /* write partition.metadata */
 	KW_REMEDY_PROPERTIES,	   /* write meta.properties */
+	KW_REMEDY_IDENTITY,	   /* one of two conflicting meta.properties files is wrong */
+	KW_REMEDY_DUPLICATE,	   /* a partition is in two log directories */
 	KW_REMEDY_REMOVE,	   /* Kafka recreates the file or does not need it */
 	KW_REMEDY_REBUILD_INDEXES, /* of the segment that the file belongs to */
 	KW_REMEDY_ABORT,	   /* a hanging transaction */

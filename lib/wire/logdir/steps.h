@@ -19,6 +19,11 @@ void kw_step_consume(struct kw_partition *partition);
 void kw_step_check_transactions(struct kw_partition *partition);
 /* For the metadata log, after recovery: checks what the controller replays, and fills in the broker's topics. */
 void kw_replay_metadata(struct kw_broker *broker);
+/* Finds the node's other directories, and takes the topics from the one with the metadata log. */
+void kw_node_find_peers(struct kw_broker *broker);
+/* Checks meta.properties and the list of partitions against those directories and the metadata. */
+void kw_node_check(struct kw_broker *broker);
+bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition);
 
 /* For kw_dir_each(): a file that only this user cannot read must not be taken for a damaged one. */
 int kw_require_readable(void *err, const char *path);

@@ -1,0 +1,37 @@
+/* What a log directory says about itself, and which other directories belong to the same node. */
+#ifndef KASSAY_WIRE_LOGDIR_IDENTITY_H
+#define KASSAY_WIRE_LOGDIR_IDENTITY_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/text/err.h"
+
+#define KW_METADATA_PARTITION "__cluster_metadata-0"
+#define KW_META_PROPERTIES "meta.properties"
+
+struct kw_identity {
+	const char *dir;
+	bool has_properties, uses_zookeeper, has_metadata;
+	char fault[200];		       /* why Kafka rejects meta.properties; "" if it does not */
+	int64_t node_id;		       /* -1 if unknown */
+	char cluster_id[64], directory_id[23]; /* "" if unknown */
+	json_t *partitions;		       /* topic names by directory name, the metadata log included */
+};
+
+/* `dir` must outlive the identity. */
+void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_err *err);
+void kw_identity_fini(struct kw_identity *identity);
+bool kw_identity_has_data(const struct kw_identity *identity);
+/* Whether a JSON array of directory ids has this directory's. */
+bool kw_identity_is_in(const struct kw_identity *identity, json_t *ids);
+
+/* Adds the real paths of the log directories at most `depth` levels below `path` to the keys of `dirs`. */
+void kw_find_log_dirs(const char *path, int depth, json_t *dirs);
+/* Returns an array of those keys of `dirs` that belong to the node of `self`, which registered the directory ids in
+ * `registered` (may be NULL). Finish each element, then free the array. */
+struct kw_identity *kw_identity_peers(const struct kw_identity *self, json_t *dirs, json_t *registered, size_t *n,
+				      struct kt_err *err);
+
+#endif

@@ -1,0 +1,254 @@
+/* Checks a log directory against its node: the other log directories, and the node's entries in the cluster metadata.
+ * Source: Kafka's MetaPropertiesEnsemble, LogManager and ReplicationControlManager. */
+#include <stdlib.h>
+
+#include "lib/wire/logdir/steps.h"
+
+#define FOR_PEERS(peer, broker) \
+	for (const struct kw_identity *peer = (broker)->peers; peer != (broker)->peers + (broker)->npeers; peer++)
+
+static json_int_t clean_shutdown_epoch(const struct kw_broker *broker)
+{
+	const char *path = KW_PATH_IN(broker->dir, ".kafka_cleanshutdown");
+	json_t *file = kw_is_regular_file(path) ? json_load_file(path, 0, NULL) : NULL;
+	json_int_t epoch = -1;
+
+	json_unpack(file, "{s:I}", "brokerEpoch", &epoch);
+	json_decref(file);
+	return epoch;
+}
+
+/* The node that used this directory according to the metadata, or else the one that meta.properties names. */
+static int64_t true_node_id(const struct kw_broker *broker)
+{
+	json_int_t epoch = clean_shutdown_epoch(broker);
+	int64_t node = broker->identity.node_id;
+	json_t *registration;
+	const char *id;
+
+	json_object_foreach (broker->registrations, id, registration) {
+		if (json_integer_value(json_object_get(registration, "epoch")) == epoch)
+			return strtoll(id, NULL, 10);
+		if (kw_identity_is_in(&broker->identity, json_object_get(registration, "dirs")) ||
+		    (node < 0 && json_object_size(broker->registrations) == 1))
+			node = strtoll(id, NULL, 10);
+	}
+	return node;
+}
+
+static json_t *registered_dirs(const struct kw_broker *broker)
+{
+	char id[24];
+
+	snprintf(id, sizeof id, "%" PRId64, true_node_id(broker));
+	return json_object_get(json_object_get(broker->registrations, id), "dirs");
+}
+
+/* The metadata log is in only one of a node's directories. */
+static void borrow_metadata(struct kw_broker *broker, const char *dir)
+{
+	struct kw_broker source = {.now = broker->now, .log_dirs = broker->log_dirs};
+
+	if (kw_broker_open(&source, dir, broker->report.err) == 0) {
+		json_object_update(broker->topics, source.topics);
+		json_object_update(broker->broker_defaults, source.broker_defaults);
+		json_object_update(broker->registrations, source.registrations);
+		broker->metadata_version = source.metadata_version;
+		broker->doubts_topics = source.doubts_topics;
+		broker->forgets_topics = source.forgets_topics;
+		broker->knows_metadata = true;
+	}
+	kw_broker_fini(&source);
+}
+
+void kw_node_find_peers(struct kw_broker *broker)
+{
+	broker->peers = kw_identity_peers(&broker->identity, broker->log_dirs, registered_dirs(broker), &broker->npeers,
+					  broker->report.err);
+	FOR_PEERS (peer, broker)
+		if (peer->has_metadata && !broker->knows_metadata)
+			borrow_metadata(broker, peer->dir);
+}
+
+bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition)
+{
+	FOR_PEERS (peer, broker)
+		if (json_object_get(peer->partitions, partition))
+			return true;
+	return false;
+}
+
+/* ---- the other directories ---- */
+
+static void report_conflict(struct kw_broker *broker, const struct kw_identity *peer, const char *what)
+{
+	kw_report_no_start(&broker->report, "the %s files of its log directories conflict", KW_META_PROPERTIES);
+	kw_report_finding(&broker->report, KW_REMEDY_IDENTITY, KW_META_PROPERTIES,
+			  "this directory and %s belong to one node, but have %s", peer->dir, what);
+}
+
+static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
+{
+	const struct kw_identity *self = &broker->identity;
+	bool are_valid = self->has_properties && !*self->fault && !*peer->fault;
+	const char *name;
+	json_t *topic;
+
+	if (are_valid && self->node_id != peer->node_id)
+		report_conflict(broker, peer, "different values of node.id");
+	else if (are_valid && strcmp(self->cluster_id, peer->cluster_id) != 0)
+		report_conflict(broker, peer, "different values of cluster.id");
+	else if (are_valid && *self->directory_id && strcmp(self->directory_id, peer->directory_id) == 0)
+		report_conflict(broker, peer, "the same directory.id");
+	json_object_foreach (self->partitions, name, topic) {
+		if (!json_object_get(peer->partitions, name))
+			continue;
+		kw_report_no_start(&broker->report, "a partition is in two of its log directories");
+		kw_report_finding(&broker->report, KW_REMEDY_DUPLICATE, name, "this partition is also in %s",
+				  peer->dir);
+	}
+}
+
+/* ---- meta.properties and the metadata ---- */
+
+/* Counts the registered directory ids that no peer has, and sets *id to one of them. */
+static size_t count_unclaimed(const struct kw_broker *broker, json_t *registered, const char **id)
+{
+	size_t i, n = 0;
+	json_t *it;
+
+	json_array_foreach (registered, i, it) {
+		bool is_claimed = false;
+
+		FOR_PEERS (peer, broker)
+			is_claimed |= strcmp(peer->directory_id, json_string_value(it)) == 0;
+		*id = is_claimed ? *id : json_string_value(it);
+		n += !is_claimed;
+	}
+	return n;
+}
+
+static void report_directory_id(struct kw_broker *broker, const char *owner)
+{
+	if (*broker->identity.directory_id)
+		kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, KW_META_PROPERTIES,
+				  "directory.id is not an id that the cluster metadata has for this %s", owner);
+	else
+		kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, KW_META_PROPERTIES,
+				  "directory.id is missing, so Kafka will generate a new one");
+}
+
+/* The controller takes replicas in an unregistered directory for offline, and elects no leader when they are moved.
+ * A directory that Kafka has not used yet is a new one, whatever was moved into it. */
+static void check_registration(struct kw_broker *broker, const char *unclaimed)
+{
+	const struct kw_identity *self = &broker->identity;
+
+	if (kw_identity_has_data(self) && broker->was_used) {
+		broker->serves_nothing = true;
+		kw_report_consequence(
+			&broker->report, KW_EFFECT_OFFLINE, -1, -1,
+			"Kafka will start, but serve no partition of this directory until it is restarted again");
+		report_directory_id(broker, "broker");
+	} else if (!json_object_size(self->partitions)) {
+		kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1,
+				      "Kafka will start without the partitions of one of its log directories");
+		kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, KW_META_PROPERTIES,
+				  "this directory is new, and the broker's directory with the id %s is not among the "
+				  "inspected ones",
+				  unclaimed);
+	}
+}
+
+/* Without meta.properties, a directory may be a partial copy, unless other files show that it is whole. */
+static const char *fault_of_properties(const struct kw_broker *broker)
+{
+	bool is_whole = broker->npeers || (broker->was_used && (broker->shutdown == KW_SHUTDOWN_CLEAN ||
+								(broker->metadata && broker->metadata->nsegments)));
+
+	return !broker->identity.has_properties && is_whole ? "the file is missing" : broker->identity.fault;
+}
+
+static void check_properties(struct kw_broker *broker, json_t *registered)
+{
+	const struct kw_identity *self = &broker->identity;
+	const char *fault = fault_of_properties(broker), *unclaimed = NULL;
+	bool is_voter = broker->metadata && *broker->sole_voter_dir && broker->sole_voter == true_node_id(broker);
+
+	if (count_unclaimed(broker, registered, &unclaimed) == 1 && kw_identity_has_data(self))
+		snprintf(broker->directory_id, sizeof broker->directory_id, "%s", unclaimed);
+	if (is_voter)
+		snprintf(broker->directory_id, sizeof broker->directory_id, "%s", broker->sole_voter_dir);
+	if (*fault) {
+		kw_report_no_start(&broker->report, "it finds no usable %s", KW_META_PROPERTIES);
+		kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, KW_META_PROPERTIES, "%s", fault);
+	} else if (!self->has_properties || broker->shutdown == KW_SHUTDOWN_RUNNING) {
+		return;
+	} else if (self->node_id != true_node_id(broker)) {
+		kw_report_no_start(&broker->report, "%s has the id of another node", KW_META_PROPERTIES);
+		kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, KW_META_PROPERTIES,
+				  "node.id is %" PRId64 ", but this directory was used by node %" PRId64, self->node_id,
+				  true_node_id(broker));
+	} else if (is_voter && strcmp(self->directory_id, broker->sole_voter_dir) != 0) {
+		kw_report_no_start(&broker->report, "the only controller does not find itself among the voters");
+		report_directory_id(broker, "controller");
+	} else if (unclaimed && !kw_identity_is_in(self, registered)) {
+		check_registration(broker, unclaimed);
+	}
+}
+
+static void check_topics_are_known(struct kw_broker *broker, const struct kw_identity *identity)
+{
+	const char *name;
+	json_t *topic;
+
+	json_object_foreach (identity->partitions, name, topic) {
+		if (broker->doubts_topics || strcmp(name, KW_METADATA_PARTITION) == 0 ||
+		    json_object_get(broker->topics, json_string_value(topic)))
+			continue;
+		broker->doubts_topics = broker->forgets_topics = true;
+		kw_report_consequence(&broker->metadata->report, KW_EFFECT_LOST, -1, -1,
+				      "Kafka will rename the partitions of unknown topics as stray partitions");
+		kw_report_finding(&broker->metadata->report, KW_REMEDY_RESTORE, KW_METADATA_PARTITION,
+				  "the cluster metadata lacks the topic of %s: either the metadata log is outdated, or "
+				  "that partition is from another cluster",
+				  name);
+	}
+}
+
+static void note_unchecked(struct kw_broker *broker, json_t *registered)
+{
+	char *note = broker->report.note;
+
+	if (broker->identity.uses_zookeeper && !broker->knows_metadata)
+		snprintf(note, sizeof broker->report.note,
+			 "this broker uses ZooKeeper, so topic ids and topic configurations were not checked; "
+			 "predictions follow Kafka 4.4's recovery");
+	else if (broker->identity.node_id >= 0 && !broker->knows_metadata)
+		snprintf(
+			note, sizeof broker->report.note,
+			"%s was not found, so the cluster metadata and the topic ids were not checked; pass the node's "
+			"metadata.log.dir and all its log.dirs together. If none of them has the metadata log, it is lost",
+			KW_METADATA_PARTITION);
+	else if (json_array_size(registered) > broker->npeers + kw_identity_has_data(&broker->identity))
+		snprintf(note, sizeof broker->report.note,
+			 "this broker has %zu log.dirs; pass all of them together to check them against each other",
+			 json_array_size(registered));
+}
+
+void kw_node_check(struct kw_broker *broker)
+{
+	json_t *registered = registered_dirs(broker);
+
+	FOR_PEERS (peer, broker)
+		check_peer(broker, peer);
+	check_properties(broker, registered);
+	note_unchecked(broker, registered);
+	/* Any other node fetches the metadata that it lacks from the controllers. */
+	if (!broker->metadata || broker->sole_voter < 0 || broker->sole_voter != broker->identity.node_id ||
+	    broker->shutdown == KW_SHUTDOWN_RUNNING)
+		return;
+	check_topics_are_known(broker, &broker->identity);
+	FOR_PEERS (peer, broker)
+		check_topics_are_known(broker, peer);
+}
