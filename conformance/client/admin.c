@@ -96,6 +96,8 @@ void cf_app_topic_admin(struct cf_app *app)
 	rd_kafka_CreatePartitions(admin, &growth, 1, NULL, results);
 	expect_topic_result(rd_kafka_CreatePartitions_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);
 	await_partitions(app->topic, 3);
+	if (app->keeps_topics)
+		cf_app_skip("cannot delete the topic, because the broker does not allow topic deletion");
 	cf_app_stage("delete the topic");
 	rd_kafka_DeleteTopics(admin, &deletion, 1, NULL, results);
 	expect_topic_result(rd_kafka_DeleteTopics_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);

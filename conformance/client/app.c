@@ -204,6 +204,7 @@ int cf_child_main(void)
 		.id = cf_text(job, "id"),
 		.partitions = (int)cf_integer(job, "partitions", 1),
 		.replicas = (int)cf_integer(job, "replicas", 1),
+		.keeps_topics = cf_flag(job, "keepsTopics"),
 	};
 
 	if (cf_flag(job, "strictScram"))

@@ -240,7 +240,7 @@ static void note_created_topics(struct cf_run *run, json_t *request, json_t *res
 static int find_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response)
 {
 	if (run->target->keeps_topics && request->api == KW_API_DeleteTopics && request->version < 3 &&
-	    cf_error_code(response) == KW_ERR_INVALID_REQUEST)
+	    cf_error_code(cf_at(response, "responses[0]")) == KW_ERR_INVALID_REQUEST)
 		return KW_ERR_TOPIC_DELETION_DISABLED;
 	return cf_find_error(response, cf_is_denial);
 }

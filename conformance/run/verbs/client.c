@@ -63,6 +63,7 @@ static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
 				target->max_level >= STRICT_SCRAM_LEVEL, "properties", "bootstrap.servers",
 				kt_address(address, sizeof address, target->host, target->port));
 
+	json_object_set_new(job, "keepsTopics", json_boolean(target->keeps_topics));
 	json_object_update(job, args);
 	return job;
 }
@@ -77,17 +78,12 @@ static void plan_undo(struct cf_run *run, json_t *args, json_t *id)
 }
 
 /* `mismatch` is "", or the versions that explain a failure. */
-static int judge(struct cf_run *run, json_t *args, json_t *report, const char *mismatch, struct kt_err *err)
+static int judge(struct cf_run *run, json_t *report, const char *mismatch, struct kt_err *err)
 {
 	int code = (int)cf_integer(report, "code", 0);
 
 	if (json_object_get(report, "obstacle"))
 		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
-	/* librdkafka uses a version of DeleteTopics that predates TOPIC_DELETION_DISABLED. */
-	if (code == KW_ERR_INVALID_REQUEST && run->target->keeps_topics &&
-	    strcmp(cf_text(args, "application"), "topic-admin") == 0)
-		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
-			 "the broker does not allow topic deletion");
 	if (cf_is_denial(code))
 		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
 			 "missing ACL or policy: librdkafka got %s", kw_error_name(code));
@@ -119,5 +115,5 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	out->fate = CF_NO_CONNECTION;
 	json_decref(job);
 	json_decref(id);
-	return out->subject ? judge(run, args, out->subject, mismatch, err) : err->code;
+	return out->subject ? judge(run, out->subject, mismatch, err) : err->code;
 }
