@@ -538,6 +538,8 @@ static void print_outcome(const struct matrix *matrix)
 {
 	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, matrix->setup.suite.ninstances,
 	       outcome_text(matrix->status));
+	if (given.write && matrix->status != KT_EXIT_OK)
+		puts("--write was applied to the mutants that finished");
 	if (given.cases.n)
 		puts("only the cases selected by --cases were run");
 	if (matrix->n < matrix->of)

@@ -57,8 +57,8 @@ static void await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_k
 			return;
 		if (cf_app_expired())
 			cf_app_fail(0,
-				    "the group did not reach a balanced assignment in time: %d of %d partitions are "
-				    "assigned, %d of them to two members at once",
+				    "after the rebalance, %d of %d partitions are assigned, and %d are assigned to "
+				    "two members at once",
 				    __builtin_popcount(a | b), app->partitions, __builtin_popcount(a & b));
 		cf_app_verify(app, cursor, rd_kafka_consumer_poll(first, CF_APP_POLL_MS));
 		if (second)
@@ -145,8 +145,7 @@ static void expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int
 		cf_app_expect("the committed offset", offset, entry->offset < 0 ? -1 : entry->offset);
 		if (metadata && (entry->metadata_size != strlen(metadata) ||
 				 memcmp(entry->metadata, metadata, entry->metadata_size) != 0))
-			cf_app_fail(0, "the broker did not return the metadata string that was committed with the "
-				       "offset");
+			cf_app_fail(0, "the metadata of the committed offset was not returned");
 	}
 }
 

@@ -56,7 +56,7 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s", when, after);
 	set_verdict(row, CF_FAIL, reason);
 	json_object_set_new(row, "crashed", json_true());
-	set_verdict(step, CF_FAIL, "this was the last request before the broker stopped responding");
+	set_verdict(step, CF_FAIL, "the last request before the broker stopped responding");
 	json_object_set_new(step, "verb", json_string("crash"));
 	json_array_append(json_object_get(row, "steps"), step);
 }
@@ -84,8 +84,8 @@ size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 		snprintf(note, size, "The broker stopped responding during %s%s.", cf_text(row, "id"), after);
 	} else {
 		snprintf(note, size,
-			 "The broker stopped responding during one of these cases (rerun with --jobs 1 to find "
-			 "out which): ");
+			 "The broker stopped responding during one of these cases (--jobs 1 shows "
+			 "which): ");
 		list_ids(suspects, note, size);
 	}
 	return culprit;

@@ -161,7 +161,7 @@ int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *set
 			       "cannot add a SCRAM user: the user name is longer than %d bytes, or the "
 			       "limit of %d users is reached",
 			       KS_SCRAM_FIELD_MAX - 1, FB_SCRAM_USERS_MAX);
-	return rc ? kt_fail(err, rc, "cannot add a SCRAM user: out of memory") : 0;
+	return rc ? kt_fail(err, rc, "cannot add a SCRAM user: %s", kt_strerror(rc)) : 0;
 }
 
 /* ---- ports ---- */

@@ -195,7 +195,7 @@ int kv_header_pattern(void *instance, const struct kassay_record *record, struct
 			return kv_validator_refuse(verdict, "HeaderPattern: header '%.*s' %s %s", (int)header.key.size,
 						   header.key.data,
 						   header.value.size < 0 ? "is null, and so does not match"
-						   : matches < 0	 ? "is too long to be checked against"
+						   : matches < 0	 ? "is too long for the complex pattern"
 									 : "does not match",
 						   self->pattern);
 	}

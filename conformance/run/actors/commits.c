@@ -83,7 +83,7 @@ bool cf_commits_match(const struct cf_history *history, const char *group, json_
 			 (long long)cf_integer(json_object_get(written, "value"), "offset", -1));
 	else
 		snprintf(why, size,
-			 "the %s that OffsetFetch returned for partition %s differs from the group's last commit",
+			 "OffsetFetch returned a %s value for partition %s that differs from the group's last commit",
 			 field, cf_text(partition, "label"));
 	return false;
 }

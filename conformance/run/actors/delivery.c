@@ -92,8 +92,7 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 		cf_call_violation(d->call,
 				  "a read_committed consumer received offset %lld of partition %s, which is %s",
 				  (long long)offset, d->label,
-				  is_aborted(entry) ? "in an aborted transaction"
-						    : "at or after the start of an open transaction");
+				  is_aborted(entry) ? "in an aborted transaction" : "in or after an open transaction");
 	expected = json_copy(json_object_get(entry, "record"));
 	if (broker_time)
 		json_object_del(expected, "timestamp");

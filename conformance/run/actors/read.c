@@ -159,8 +159,8 @@ static void check_turns(struct reader *r, json_t *partition, json_int_t before)
 	json_object_set_new(cursor, "turnsMissed", json_integer(turns));
 	if (turns > TURNS_PER_PARTITION * (json_int_t)json_array_size(r->partitions))
 		cf_call_violation(r->call,
-				  "the fetch session starves partition %s: Fetch keeps returning records only "
-				  "for other partitions",
+				  "a fetch session keeps returning records of other partitions and never of "
+				  "partition %s",
 				  cf_text(partition, "label"));
 }
 

@@ -33,12 +33,12 @@ properties 1 'controller role may auto-join' controller.quorum.auto.join.enable=
 properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=10.0.0.0/8:100
 properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=2001:db8::/32:100
 properties 0 '^ok' max.connections.per.ip.overrides=::1:100,a.b:1
-properties 1 'out of range' listeners=PLAINTEXT://:99092
+properties 1 'between 0 and 65535' listeners=PLAINTEXT://:99092
 properties 1 'must be at most' log.cleaner.{min.compaction.lag.ms=2,max.compaction.lag.ms=1}
 properties 1 'at least 0' log.flush.interval.ms=-1
-properties 1 'must not exceed log.retention.bytes' remote.log.storage.system.enable=true log.retention.bytes=1 \
+properties 1 'or exceed log.retention.bytes' remote.log.storage.system.enable=true log.retention.bytes=1 \
 	log.local.retention.bytes=2
-properties 1 'must not exceed log.retention.hours' remote.log.storage.system.enable=true log.local.retention.ms=-1
+properties 1 'or exceed log.retention.hours' remote.log.storage.system.enable=true log.local.retention.ms=-1
 properties 0 '^ok' process.roles=controller listeners=CONTROLLER://:9093 advertised.listeners=PLAINTEXT://a:9092
 properties 1 ':6: broker 4 static listener.name.plaintext.num' listener.name.plaintext.num.network.threads=1
 properties 1 '^all topics default segment.bytes=2097152: .*inherited from log.segment.bytes of broker 4' \

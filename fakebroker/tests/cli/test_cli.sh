@@ -89,7 +89,7 @@ for list in apis releases validators observers actions mutants faults; do
 done
 equal 'how faults are switched on' "$("$fb" --list faults | tail -1 | cut -d, -f1)" \
 	'emulate these Kafka bugs on all nodes with --set kit.imitate.faults=true'
-check 'the response' grep -q '^produce.snappy-preamble .*UNKNOWN_SERVER_ERROR (-1): .*; the broker keeps running ' \
+check 'the response' grep -q '^produce.snappy-preamble .*UNKNOWN_SERVER_ERROR (-1), .*; the broker keeps running ' \
 	<("$fb" --list faults)
 check 'levels of a release to start at' grep -qE '^ *3.9 +4-21 ' <("$fb" --list releases)
 refused '--metadata-version: Kafka release 3.9 does not support metadata.version 3; '\

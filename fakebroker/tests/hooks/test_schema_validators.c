@@ -200,7 +200,7 @@ static void test_registry_serializers(void **state)
 	id[16]++;
 	assert_string_equal(judge("PayloadSchema", bytes, &record),
 			    "PayloadSchema: the value has the unknown schema id ab000000-0000-0000-0000-000000000008 "
-			    "(the id was read from a record header)");
+			    "(in its header)");
 	assert_non_null(judge("SchemaId", guids, &record));
 	assert_refused("SchemaId", short_guid, KT_EPLUGIN, "validator SchemaId: 'ab' is not a schema GUID");
 }

@@ -249,7 +249,7 @@ static void every_version_of_every_api_can_fail(void **state)
 static void rules_that_cannot_apply_are_rejected(void **state)
 {
 	static const char *const rows[][3] = {
-		{"'api': 'Heartbeat', 'partition': 0", "'close': true", "$.match.partition: does not apply"},
+		{"'api': 'Heartbeat', 'partition': 0", "'close': true", "partition: this condition cannot"},
 		{"'api': 'Produce', 'fields': {'ack': 1}", "'close': true", "did you mean \"acks\""},
 		{"'api': 'Produce', 'fields': {'acks': []}", "'close': true", "$.match.fields.acks: "},
 		{"'api': 'Fetch', 'version': 4", "'set': {'sessionId': 1}", "$.action.set.sessionId: FetchResponse v4"},

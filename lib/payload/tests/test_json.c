@@ -104,7 +104,7 @@ static void test_large_unique_array(void **state)
 static void test_what_is_not_supported_does_not_load(void **state)
 {
 	(void)state;
-	assert_not_loaded(KP_JSON, "{'$schema': 'http://json-schema.org/draft-03/schema#'}", "is not supported");
+	assert_not_loaded(KP_JSON, "{'$schema': 'http://json-schema.org/draft-03/schema#'}", "is not a supported");
 	assert_not_loaded(KP_JSON,
 			  "{'$schema': 'http://json-schema.org/draft-07/schema#', 'items': {'prefixItems': []}}",
 			  "items.prefixItems: this keyword is not part of draft-07");
