@@ -529,17 +529,15 @@ static const char *outcome_text(int status)
 	if (status == KT_EXIT_OK)
 		return given.write ? "the lists of expected failures were updated" :
 				     "exactly the expected cases fail under each mutant";
-	if (status == KT_EXIT_VERDICT)
-		return "the cases that failed differ from the lists of expected failures";
-	return status == KT_EXIT_INCOMPLETE ? "interrupted" : "the run is incomplete because of the errors above";
+	if (status == KT_EXIT_INCOMPLETE)
+		return given.write ? "interrupted; the lists of the finished mutants were updated" : "interrupted";
+	return status == KT_EXIT_VERDICT ? "the failed cases differ from the expected ones" : "stopped by errors";
 }
 
 static void print_outcome(const struct matrix *matrix)
 {
 	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, matrix->setup.suite.ninstances,
 	       outcome_text(matrix->status));
-	if (given.write && matrix->status != KT_EXIT_OK)
-		puts("--write was applied to the mutants that finished");
 	if (given.cases.n)
 		puts("only the cases selected by --cases were run");
 	if (matrix->n < matrix->of)

@@ -39,8 +39,10 @@ static const char *const advice[] = {
 	[KW_REMEDY_PROPERTIES] = "recreate meta.properties; the repair commands need the shell variables NODE_ID (this "
 				 "node's node.id) and CLUSTER_ID (the cluster.id, shown on another node or in the "
 				 "server log)",
-	[KW_REMEDY_IDENTITY] =
-		"correct the wrong meta.properties: the directories of a node need the same node.id and cluster.id, and each needs its own directory.id",
+	[KW_REMEDY_IDENTITY] = "correct the wrong meta.properties: the directories of a node need the same node.id and "
+			       "cluster.id, and each needs its own directory.id",
+	[KW_REMEDY_UNKNOWN_TOPIC] = "if the directory was copied here, move it out of the log directory; if the topic "
+				    "should exist, restore the metadata log from a backup",
 	[KW_REMEDY_DUPLICATE] =
 		"move the outdated copy out of its log directory; inspect --json gives the logEndOffset of each copy",
 	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
@@ -328,6 +330,7 @@ static void repair_segments(struct script *script)
 
 static void write_properties(struct script *script, const char *file)
 {
+	script->is_unsafe |= script->broker->identity.uses_zookeeper; /* it needs version 0 */
 	add(script->checks, ": \"${NODE_ID:?}\" \"${CLUSTER_ID:?}\"");
 	replace(script, file);
 	add(script->builds,

@@ -162,7 +162,7 @@ static void count_unserved(struct cf_verdict *verdict)
 		json_array_insert_new(json_object_get(metadata, "consequences"),
 				      rank_of(metadata) == KW_EFFECT_NO_START,
 				      json_pack("{s:s, s:s}", "kind", effects[KW_EFFECT_OFFLINE], "text", text));
-	else if (verdict->broker.npeers)
+	else if (verdict->broker.peers.n)
 		kw_report_consequence(&verdict->broker.report, KW_EFFECT_OFFLINE, -1, -1, "%s", text);
 }
 

@@ -288,8 +288,8 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 		step->actor = json_string_value(json_object_get(step->vars, step->actor + 1));
 	if (!step->actor)
 		return kt_obj_fail(obj, "as", KT_EUNKNOWN,
-				   "refers to an unknown variable; define it with string values under \"draw\" in "
-				   "an enclosing block of steps");
+				   "the variable is undefined or not a string; define it in the \"draw\" of an "
+				   "enclosing block");
 	if (strlen(step->actor) > ACTOR_MAX)
 		return kt_obj_fail(obj, "as", KT_ELIMIT,
 				   "the name of an actor (a simulated client) can have at most %d characters",

@@ -106,8 +106,7 @@ static void faults_of_blocks(void **state)
 		   "unknown verb \"prbe\"; did you mean \"probe\"?");
 	check_step("{\"draw\": {\"p\": []}, " STEPS "}", "$.steps[1].draw.p", "needs at least one value");
 	check_step("{\"draw\": {\"p\": [1]}, \"steps\": [{\"as\": \"$p\", \"probe\": {}}]}", "$.steps[1].steps[0].as",
-		   "refers to an unknown variable; define it with string values under \"draw\" in an enclosing "
-		   "block of steps");
+		   "the variable is undefined or not a string; define it in the \"draw\" of an enclosing block");
 	check_step("{\"repeat\": 500, \"steps\": [{\"repeat\": 500, " STEPS "}]}", "$.steps[1].steps[0].steps[0]",
 		   "a case can have at most 5000 steps");
 }

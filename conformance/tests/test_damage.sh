@@ -210,7 +210,7 @@ fresh
 put "$(file "$ledger" 0 txnindex)" 33 '\x21'
 expect 0 'a lastStableOffset beyond the marker, as followers write it' inspect "$logs"
 put "$(file "$ledger" 0 txnindex)" 33 '\x22'
-verdict 'a lastStableOffset that hides a transaction' 'can receive aborted records of producer 1 within offsets 26 to 33,'
+verdict 'a lastStableOffset that hides a transaction' 'can receive aborted records .* offsets 26 to 33,'
 cut=$(file "$ledger" 77 log) && cp "$cut" "$dir/whole" && truncate -s -1 "$cut"
 expect 1 'and a torn tail as well' inspect "$logs"
 says 'can receive aborted records'
@@ -271,7 +271,7 @@ mv "$old" "$dir/old" && mv "$new" "$old" && mv "$dir/old" "$new"
 verdict 'swapped metadata snapshots' 'Kafka will (not start|trust the snapshot.s name)'
 says '62-0000000001.checkpoint: the contents of this metadata snapshot are not from the offset'
 repaired
-for name in 222-0000000002 200-0000000002 220-0000000009; do
+for name in 222-0000000002 175-0000000002 220-0000000009; do
 	fresh
 	mv "$new" "${new/220-0000000002/$name}"
 	verdict "a metadata snapshot renamed to $name" 'trust the snapshot.s name, and can lose cluster metadata'
@@ -323,6 +323,18 @@ done
 fresh
 rm -r "$second" && cp -r "$logs" "$second"
 expect 0 'a backup is not a second log directory' inspect "$logs" "$second"
+split
+rm "$second/meta.properties" && printf '0\n0\n' >"$second/recovery-point-offset-checkpoint"
+together 'a second directory without meta.properties' 'second: Kafka will not start'
+split
+cp -r "$second" "$dir/backup"
+inspect "$logs" "$second" "$dir/backup" >"$dir/log"
+says 'note: two of the inspected directories are copies'
+rm -r "$dir/backup"
+split
+cp -r "$table" "$second" && rm -r "$metadata"
+printf 'version=0\nbroker.id=1\n' | tee "$logs/meta.properties" >"$second/meta.properties"
+together 'a partition in both, without directory ids' 'table-1: this partition is also in'
 rm -r "$second"
 
 for edit in 's/^node.id=.*/node.id=7/' 's/^directory.id=.*/directory.id=AAAAAAAAAAAAAAAAAAAAAQ/'; do
@@ -333,7 +345,9 @@ for edit in 's/^node.id=.*/node.id=7/' 's/^directory.id=.*/directory.id=AAAAAAAA
 done
 fresh
 cp -r "$plain" "$logs/unknown-0"
-verdict 'a topic that the only controller does not know' 'will not serve 1 partition .* has lost its topic'
+verdict 'a partition from another cluster' '^unknown-0: Kafka will rename the directory as a stray partition'
+printf '0\n1\nunknown 0 125\n' >"$logs/recovery-point-offset-checkpoint"
+verdict 'a topic that the only controller has forgotten' 'will not serve 1 partition .* has lost its topic'
 fresh
 cp "$table/partition.metadata" "$plain" && cp "$new" "${new/220/222}"
 repair

@@ -152,8 +152,9 @@ static int append_field(void *arg, int32_t partition, struct kw_slice records)
 	if (load->fields > 1 && load->matching != 1)
 		return kt_fail(load->err, KT_ERANGE,
 			       "cannot select the records to load: a request or response in the file has records for "
-			       "%d partitions, but partition %d occurs in it %d times instead of exactly once",
-			       load->fields, load->index, load->matching);
+			       "%d partitions, but partition %d, which --load names, %s",
+			       load->fields, load->index,
+			       load->matching ? "occurs more than once" : "is not among them");
 	return load->fields == 1 || partition == load->index ? append(load, records) : 0;
 }
 

@@ -42,7 +42,8 @@ static void test_avro_schema(void **state)
 	assert_null(judge_hex("AvroSchema", two, PAYMENT));
 	assert_null(judge_hex("AvroSchema", two, ORDER));
 	assert_string_equal(judge_hex("AvroSchema", two, "0e"),
-			    "AvroSchema: the value matches none of the 2 schemas; mismatch with shop.Payment: cents: the "
+			    "AvroSchema: the value matches none of the 2 schemas; mismatch with shop.Payment: "
+			    "cents: the "
 			    "data ends inside a varint (at byte 1)");
 	assert_refused("AvroSchema", none, KT_EPLUGIN,
 		       "validator AvroSchema: fixtures/schemas/none.avsc: cannot be opened: No such file or directory");

@@ -7,7 +7,7 @@
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
 
-static const char *const checkpoint_files[KW_CHECKPOINTS] = {
+const char *const kw_checkpoint_files[KW_CHECKPOINTS] = {
 	[KW_RECOVERY_POINT] = "recovery-point-offset-checkpoint",
 	[KW_HIGH_WATERMARK] = "replication-offset-checkpoint",
 	[KW_LOG_START] = "log-start-offset-checkpoint",
@@ -37,14 +37,14 @@ enum kw_shutdown kw_shutdown_of(const char *dir)
 		return KW_SHUTDOWN_RUNNING;
 	if (has_file(dir, ".kafka_cleanshutdown"))
 		return KW_SHUTDOWN_CLEAN;
-	return has_file(dir, KW_META_PROPERTIES) || has_file(dir, checkpoint_files[KW_RECOVERY_POINT])
+	return has_file(dir, KW_META_PROPERTIES) || has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT])
 		       ? KW_SHUTDOWN_UNCLEAN
 		       : KW_SHUTDOWN_UNKNOWN;
 }
 
 static void read_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 {
-	const char *file = checkpoint_files[which];
+	const char *file = kw_checkpoint_files[which];
 	enum kw_file_state state = kw_read_offset_checkpoint(KW_PATH_IN(broker->dir, file), broker->checkpoints[which]);
 
 	if (state <= KW_WELL_FORMED)
@@ -107,7 +107,7 @@ static void check_missing_partitions(struct kw_broker *broker)
 			"Kafka will recreate %s as an empty partition, unless it is in another log directory", name);
 		kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, name,
 				  "the partition directory is missing, but %s lists it with offset %" PRId64,
-				  checkpoint_files[KW_RECOVERY_POINT], (int64_t)json_integer_value(end));
+				  kw_checkpoint_files[KW_RECOVERY_POINT], (int64_t)json_integer_value(end));
 	}
 }
 
@@ -116,7 +116,7 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 	*broker = (struct kw_broker){.now = broker->now,
 				     .overrides = broker->overrides,
 				     .log_dirs = broker->log_dirs,
-				     .was_used = has_file(dir, checkpoint_files[KW_RECOVERY_POINT]),
+				     .was_used = has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT]),
 				     .shutdown = kw_shutdown_of(dir),
 				     .topics = json_object(),
 				     .broker_defaults = json_object(),
@@ -140,7 +140,7 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 			kw_replay_metadata(broker);
 	}
 	kw_node_find_peers(broker);
-	if (broker->shutdown == KW_SHUTDOWN_UNKNOWN && !broker->npeers)
+	if (broker->shutdown == KW_SHUTDOWN_UNKNOWN && !broker->peers.n)
 		return err->code;
 	kw_node_check(broker);
 	kw_dir_each(dir, check_directory_name, broker, err);
@@ -171,9 +171,7 @@ void kw_broker_fini(struct kw_broker *broker)
 	json_decref(broker->broker_defaults);
 	json_decref(broker->registrations);
 	kw_identity_fini(&broker->identity);
-	for (size_t i = 0; i < broker->npeers; i++)
-		kw_identity_fini(&broker->peers[i]);
-	free(broker->peers);
+	kw_peers_fini(&broker->peers);
 	kw_report_fini(&broker->report);
 }
 

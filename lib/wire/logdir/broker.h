@@ -23,8 +23,8 @@ struct kw_broker {
 	json_t *log_dirs; /* from kw_find_log_dirs(): where to look for the node's other directories; may be NULL */
 
 	char dir[PATH_MAX];
-	struct kw_identity identity, *peers; /* of this directory, and of the node's other ones */
-	size_t npeers;
+	struct kw_identity identity;
+	struct kw_peers peers;
 	enum kw_shutdown shutdown;
 	bool was_used;			     /* it has a recovery point checkpoint */
 	json_t *checkpoints[KW_CHECKPOINTS]; /* offsets by partition name */
@@ -35,6 +35,7 @@ struct kw_broker {
 	json_t *registrations;		     /* by broker id: {"epoch", "dirs"}; empty if a later one may be missing */
 	char directory_id[23];		     /* of this directory according to the metadata; "" if unknown */
 	bool doubts_topics;	 /* the metadata is damaged or incomplete, so its topic ids may be outdated */
+	bool knows_all_topics;	 /* no other controller can supply a topic that the metadata lacks */
 	bool forgets_topics;	 /* metadata is lost, and no other controller has it */
 	bool serves_nothing;	 /* it starts, but cannot open any partition */
 	int32_t sole_voter;	 /* the id of the only controller; -1 if unknown or not alone */
@@ -49,6 +50,8 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 /* The same for the directory above a partition directory. */
 int kw_broker_open_above(struct kw_broker *broker, const char *partition_dir, struct kt_err *err);
 void kw_broker_fini(struct kw_broker *broker);
+
+extern const char *const kw_checkpoint_files[KW_CHECKPOINTS];
 
 enum kw_shutdown kw_shutdown_of(const char *dir);
 /* -1 without an entry. */

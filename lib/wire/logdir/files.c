@@ -162,6 +162,12 @@ static void check_topic_id(struct kw_partition *partition)
 				  *id ? "the topic id in this file is " : "the file is missing", id, expected);
 	} else if (broker->serves_nothing && !partition->is_metadata) {
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1, "Kafka will not serve the partition");
+	} else if (broker->knows_all_topics && !is_empty && !json_object_get(broker->topics, partition->topic) &&
+		   *partition->topic && !partition->is_metadata) {
+		kw_report_consequence(report, KW_EFFECT_STRAY, -1, -1,
+				      "Kafka will rename the directory as a stray partition");
+		kw_report_finding(report, KW_REMEDY_UNKNOWN_TOPIC, partition->name,
+				  "the cluster metadata has no topic of this name");
 	} else if (!expected && broker->forgets_topics && !partition->is_metadata) {
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
 				      "Kafka will not serve the partition, because the topic's metadata is lost");

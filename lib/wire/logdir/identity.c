@@ -138,57 +138,125 @@ void kw_find_log_dirs(const char *path, int depth, json_t *dirs)
 	search_dir(&(struct search){dirs, depth}, path);
 }
 
-/* A backup has the directory id of its original, and some of the same partitions. */
-static bool has_copy(const struct kw_identity *it, const struct kw_identity *all, size_t n)
+static size_t count_shared(const struct kw_identity *a, const struct kw_identity *b)
 {
 	const char *name;
 	json_t *topic;
+	size_t n = 0;
 
-	for (const struct kw_identity *other = all; other < all + n; other++) {
-		if (other == it || other->node_id != it->node_id || strcmp(other->directory_id, it->directory_id) != 0)
-			continue;
-		json_object_foreach (it->partitions, name, topic)
-			if (json_object_get(other->partitions, name))
-				return true;
-	}
+	json_object_foreach (a->partitions, name, topic)
+		n += json_object_get(b->partitions, name) != NULL;
+	return n;
+}
+
+/* All log directories that are inspected. */
+struct candidates {
+	struct kw_identity *v;
+	size_t n;
+};
+
+/* A backup has the ids of its original, and some of its partitions. Without directory ids, it must have most. */
+static bool has_backup(const struct candidates *all, const struct kw_identity *it)
+{
+	size_t most = *it->directory_id ? 0 : json_object_size(it->partitions) / 2;
+
+	for (const struct kw_identity *other = all->v; other < all->v + all->n; other++)
+		if (other != it && other->node_id == it->node_id &&
+		    strcmp(other->directory_id, it->directory_id) == 0 && count_shared(it, other) > most)
+			return true;
 	return false;
 }
 
-/* Two directories with a metadata log each are rather two clusters that were formatted with the same ids. */
-static bool is_peer(const struct kw_identity *self, const struct kw_identity *other, json_t *registered)
+static bool has_same_ids(const struct kw_identity *a, const struct kw_identity *b)
 {
-	if (kw_identity_is_in(other, registered) && (*self->directory_id || !other->has_metadata))
-		return true;
-	return self->node_id >= 0 && self->node_id == other->node_id &&
-	       strcmp(self->cluster_id, other->cluster_id) == 0 && !(self->has_metadata && other->has_metadata);
+	return a->node_id >= 0 && a->node_id == b->node_id && strcmp(a->cluster_id, b->cluster_id) == 0;
 }
 
-/* Where backups are among the directories, it is unknown which of them Kafka will use, so none is a peer. */
-struct kw_identity *kw_identity_peers(const struct kw_identity *self, json_t *dirs, json_t *registered, size_t *n,
-				      struct kt_err *err)
+/* Several metadata logs with the same ids are rather several clusters that were formatted alike. */
+static bool has_unique_ids(const struct candidates *all, const struct kw_identity *it)
 {
-	size_t size = json_object_size(dirs), count = 0;
-	struct kw_identity *all = calloc(size + 1, sizeof *all), *peers = calloc(size + 1, sizeof *peers), *own = NULL;
+	size_t logs = 0;
+
+	for (size_t i = 0; i < all->n; i++)
+		logs += all->v[i].has_metadata && has_same_ids(&all->v[i], it);
+	return logs <= 1;
+}
+
+/* A directory that lost its ids belongs to the only node, unless it repeats another directory's partitions. */
+static void adopt(const struct candidates *all, struct kw_identity *orphan)
+{
+	const struct kw_identity *node = NULL;
+
+	for (const struct kw_identity *other = all->v; other < all->v + all->n; other++) {
+		if (other == orphan)
+			continue;
+		if (count_shared(orphan, other) || (node && other->node_id >= 0 && !has_same_ids(node, other)))
+			return;
+		node = other->node_id >= 0 ? other : node;
+	}
+	if (node) {
+		orphan->node_id = node->node_id;
+		memcpy(orphan->cluster_id, node->cluster_id, sizeof orphan->cluster_id);
+	}
+}
+
+/* Where a directory has a backup, it is unknown which of the two Kafka will use, so neither is a peer. */
+static void select_peers(const struct candidates *all, const struct kw_identity *own, json_t *registered,
+			 struct kw_peers *peers)
+{
+	bool is_ambiguous = has_backup(all, own), is_unique = has_unique_ids(all, own);
+
+	for (const struct kw_identity *other = all->v; other < all->v + all->n; other++) {
+		bool is_registered =
+			kw_identity_is_in(other, registered) && (*own->directory_id || !other->has_metadata);
+
+		if (other == own || !(is_registered || (is_unique && has_same_ids(own, other))))
+			continue;
+		if (is_ambiguous || has_backup(all, other)) {
+			peers->skips_backup = true;
+		} else {
+			json_incref(other->partitions);
+			peers->v[peers->n++] = *other;
+		}
+	}
+}
+
+void kw_peers_find(struct kw_peers *peers, const char *dir, json_t *dirs, json_t *registered, struct kt_err *err)
+{
+	size_t size = json_object_size(dirs);
+	struct candidates all = {0};
+	struct kw_identity *own = NULL;
 	char real[PATH_MAX];
-	const char *dir;
+	const char *path;
 	json_t *unused;
 
-	*n = 0;
-	if (!all || !peers)
+	*peers = (struct kw_peers){0};
+	if (size < 2 || !realpath(dir, real))
+		return;
+	all.v = calloc(size, sizeof *all.v);
+	peers->v = calloc(size, sizeof *peers->v);
+	if (!all.v || !peers->v) {
 		kt_fail(err, KT_ENOMEM, "out of memory");
-	json_object_foreach (all &&peers &&size > 1 && realpath(self->dir, real) ? dirs : NULL, dir, unused) {
-		kw_identity_read(&all[count++], dir, NULL);
-		own = strcmp(dir, real) == 0 ? &all[count - 1] : own;
+		free(all.v);
+		return;
 	}
-	for (size_t i = 0; own && i < count; i++) {
-		if (&all[i] == own || !is_peer(self, &all[i], registered) || has_copy(&all[i], all, count) ||
-		    has_copy(own, all, count))
-			continue;
-		json_incref(all[i].partitions);
-		peers[(*n)++] = all[i];
+	json_object_foreach (dirs, path, unused) {
+		own = strcmp(path, real) == 0 ? &all.v[all.n] : own;
+		kw_identity_read(&all.v[all.n++], path, NULL);
 	}
-	for (size_t i = 0; i < count; i++)
-		kw_identity_fini(&all[i]);
-	free(all);
-	return peers;
+	for (size_t i = 0; i < all.n; i++)
+		if (all.v[i].node_id < 0)
+			adopt(&all, &all.v[i]);
+	if (own)
+		select_peers(&all, own, registered, peers);
+	for (size_t i = 0; i < all.n; i++)
+		kw_identity_fini(&all.v[i]);
+	free(all.v);
+}
+
+void kw_peers_fini(struct kw_peers *peers)
+{
+	for (size_t i = 0; i < peers->n; i++)
+		kw_identity_fini(&peers->v[i]);
+	free(peers->v);
 }

@@ -29,9 +29,16 @@ bool kw_identity_is_in(const struct kw_identity *identity, json_t *ids);
 
 /* Adds the real paths of the log directories at most `depth` levels below `path` to the keys of `dirs`. */
 void kw_find_log_dirs(const char *path, int depth, json_t *dirs);
-/* Returns an array of those keys of `dirs` that belong to the node of `self`, which registered the directory ids in
- * `registered` (may be NULL). Finish each element, then free the array. */
-struct kw_identity *kw_identity_peers(const struct kw_identity *self, json_t *dirs, json_t *registered, size_t *n,
-				      struct kt_err *err);
+
+/* The other log directories of a node. */
+struct kw_peers {
+	struct kw_identity *v;
+	size_t n;
+	bool skips_backup; /* a directory is left out, because a copy of it or of this one is among the candidates */
+};
+
+/* Selects the peers of `dir` from the keys of `dirs`. `registered` has its node's directory ids, and may be NULL. */
+void kw_peers_find(struct kw_peers *peers, const char *dir, json_t *dirs, json_t *registered, struct kt_err *err);
+void kw_peers_fini(struct kw_peers *peers);
 
 #endif

@@ -4,8 +4,9 @@
 
 #include "lib/wire/logdir/steps.h"
 
-#define FOR_PEERS(peer, broker) \
-	for (const struct kw_identity *peer = (broker)->peers; peer != (broker)->peers + (broker)->npeers; peer++)
+#define FOR_PEERS(peer, broker)                                                                                        \
+	for (const struct kw_identity *peer = (broker)->peers.v; peer && peer < (broker)->peers.v + (broker)->peers.n; \
+	     peer++)
 
 static json_int_t clean_shutdown_epoch(const struct kw_broker *broker)
 {
@@ -56,6 +57,7 @@ static void borrow_metadata(struct kw_broker *broker, const char *dir)
 		broker->metadata_version = source.metadata_version;
 		broker->doubts_topics = source.doubts_topics;
 		broker->forgets_topics = source.forgets_topics;
+		broker->knows_all_topics = source.knows_all_topics;
 		broker->knows_metadata = true;
 	}
 	kw_broker_fini(&source);
@@ -63,11 +65,13 @@ static void borrow_metadata(struct kw_broker *broker, const char *dir)
 
 void kw_node_find_peers(struct kw_broker *broker)
 {
-	broker->peers = kw_identity_peers(&broker->identity, broker->log_dirs, registered_dirs(broker), &broker->npeers,
-					  broker->report.err);
-	FOR_PEERS (peer, broker)
+	kw_peers_find(&broker->peers, broker->dir, broker->log_dirs, registered_dirs(broker), broker->report.err);
+	FOR_PEERS (peer, broker) {
+		if (broker->identity.node_id < 0)
+			broker->identity.node_id = peer->node_id;
 		if (peer->has_metadata && !broker->knows_metadata)
 			borrow_metadata(broker, peer->dir);
+	}
 }
 
 bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition)
@@ -90,7 +94,7 @@ static void report_conflict(struct kw_broker *broker, const struct kw_identity *
 static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
 {
 	const struct kw_identity *self = &broker->identity;
-	bool are_valid = self->has_properties && !*self->fault && !*peer->fault;
+	bool are_valid = self->has_properties && peer->has_properties && !*self->fault && !*peer->fault;
 	const char *name;
 	json_t *topic;
 
@@ -111,6 +115,14 @@ static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
 
 /* ---- meta.properties and the metadata ---- */
 
+static bool is_claimed(const struct kw_broker *broker, json_t *directory_id)
+{
+	FOR_PEERS (peer, broker)
+		if (strcmp(peer->directory_id, json_string_value(directory_id)) == 0)
+			return true;
+	return false;
+}
+
 /* Counts the registered directory ids that no peer has, and sets *id to one of them. */
 static size_t count_unclaimed(const struct kw_broker *broker, json_t *registered, const char **id)
 {
@@ -118,12 +130,10 @@ static size_t count_unclaimed(const struct kw_broker *broker, json_t *registered
 	json_t *it;
 
 	json_array_foreach (registered, i, it) {
-		bool is_claimed = false;
-
-		FOR_PEERS (peer, broker)
-			is_claimed |= strcmp(peer->directory_id, json_string_value(it)) == 0;
-		*id = is_claimed ? *id : json_string_value(it);
-		n += !is_claimed;
+		if (is_claimed(broker, it))
+			continue;
+		*id = json_string_value(it);
+		n++;
 	}
 	return n;
 }
@@ -153,18 +163,19 @@ static void check_registration(struct kw_broker *broker, const char *unclaimed)
 	} else if (!json_object_size(self->partitions)) {
 		kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1,
 				      "Kafka will start without the partitions of one of its log directories");
-		kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, KW_META_PROPERTIES,
-				  "this directory is new, and the broker's directory with the id %s is not among the "
-				  "inspected ones",
-				  unclaimed);
+		kw_report_finding(
+			&broker->report, KW_REMEDY_ACCEPT_LOSS, KW_META_PROPERTIES,
+			"this log directory is new, and no inspected directory has the directory.id %s that the broker "
+			"registered; its disk may be replaced or not mounted",
+			unclaimed);
 	}
 }
 
 /* Without meta.properties, a directory may be a partial copy, unless other files show that it is whole. */
 static const char *fault_of_properties(const struct kw_broker *broker)
 {
-	bool is_whole = broker->npeers || (broker->was_used && (broker->shutdown == KW_SHUTDOWN_CLEAN ||
-								(broker->metadata && broker->metadata->nsegments)));
+	bool is_whole = broker->peers.n || (broker->was_used && (broker->shutdown == KW_SHUTDOWN_CLEAN ||
+								 (broker->metadata && broker->metadata->nsegments)));
 
 	return !broker->identity.has_properties && is_whole ? "the file is missing" : broker->identity.fault;
 }
@@ -182,7 +193,7 @@ static void check_properties(struct kw_broker *broker, json_t *registered)
 	if (*fault) {
 		kw_report_no_start(&broker->report, "it finds no usable %s", KW_META_PROPERTIES);
 		kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, KW_META_PROPERTIES, "%s", fault);
-	} else if (!self->has_properties || broker->shutdown == KW_SHUTDOWN_RUNNING) {
+	} else if (!self->has_properties || self->uses_zookeeper || broker->shutdown == KW_SHUTDOWN_RUNNING) {
 		return;
 	} else if (self->node_id != true_node_id(broker)) {
 		kw_report_no_start(&broker->report, "%s has the id of another node", KW_META_PROPERTIES);
@@ -197,43 +208,65 @@ static void check_properties(struct kw_broker *broker, json_t *registered)
 	}
 }
 
-static void check_topics_are_known(struct kw_broker *broker, const struct kw_identity *identity)
+/* If Kafka had loaded a partition whose topic the metadata lacks, the metadata has gone back in time. */
+static void check_loaded_topics(struct kw_broker *broker, const struct kw_identity *identity)
 {
+	json_t *loaded = json_object(), *topic;
 	const char *name;
-	json_t *topic;
 
+	kw_read_offset_checkpoint(KW_PATH_IN(identity->dir, kw_checkpoint_files[KW_RECOVERY_POINT]), loaded);
 	json_object_foreach (identity->partitions, name, topic) {
-		if (broker->doubts_topics || strcmp(name, KW_METADATA_PARTITION) == 0 ||
+		if (broker->doubts_topics || !json_object_get(loaded, name) ||
+		    strcmp(name, KW_METADATA_PARTITION) == 0 ||
 		    json_object_get(broker->topics, json_string_value(topic)))
 			continue;
 		broker->doubts_topics = broker->forgets_topics = true;
 		kw_report_consequence(&broker->metadata->report, KW_EFFECT_LOST, -1, -1,
 				      "Kafka will rename the partitions of unknown topics as stray partitions");
-		kw_report_finding(&broker->metadata->report, KW_REMEDY_RESTORE, KW_METADATA_PARTITION,
-				  "the cluster metadata lacks the topic of %s: either the metadata log is outdated, or "
-				  "that partition is from another cluster",
-				  name);
+		kw_report_finding(
+			&broker->metadata->report, KW_REMEDY_RESTORE, KW_METADATA_PARTITION,
+			"the metadata log is outdated: it lacks the topic of %s, which this broker has served", name);
 	}
+	json_decref(loaded);
+}
+
+/* A registered directory id that neither this directory nor a peer has, or NULL. */
+static const char *find_absent(const struct kw_broker *broker, json_t *registered)
+{
+	json_t *id;
+	size_t i;
+
+	json_array_foreach (registered, i, id)
+		if (!is_claimed(broker, id) && strcmp(json_string_value(id), broker->identity.directory_id) != 0)
+			return json_string_value(id);
+	return NULL;
 }
 
 static void note_unchecked(struct kw_broker *broker, json_t *registered)
 {
+	const char *absent = find_absent(broker, registered);
+	size_t size = sizeof broker->report.note;
 	char *note = broker->report.note;
 
-	if (broker->identity.uses_zookeeper && !broker->knows_metadata)
-		snprintf(note, sizeof broker->report.note,
+	if (broker->peers.skips_backup)
+		snprintf(note, size,
+			 "two of the inspected directories are copies of each other, so this node's directories "
+			 "were not all checked against each other; pass only those that Kafka will use");
+	else if (broker->identity.uses_zookeeper && !broker->knows_metadata)
+		snprintf(note, size,
 			 "this broker uses ZooKeeper, so topic ids and topic configurations were not checked; "
 			 "predictions follow Kafka 4.4's recovery");
 	else if (broker->identity.node_id >= 0 && !broker->knows_metadata)
-		snprintf(
-			note, sizeof broker->report.note,
-			"%s was not found, so the cluster metadata and the topic ids were not checked; pass the node's "
-			"metadata.log.dir and all its log.dirs together. If none of them has the metadata log, it is lost",
-			KW_METADATA_PARTITION);
-	else if (json_array_size(registered) > broker->npeers + kw_identity_has_data(&broker->identity))
-		snprintf(note, sizeof broker->report.note,
-			 "this broker has %zu log.dirs; pass all of them together to check them against each other",
-			 json_array_size(registered));
+		snprintf(note, size,
+			 "%s was not found, so the cluster metadata and the topic ids were not checked; pass the "
+			 "node's metadata.log.dir and all its log.dirs together. If none of them has the metadata log, "
+			 "it is lost",
+			 KW_METADATA_PARTITION);
+	else if (absent && !broker->report.nfindings)
+		snprintf(note, size,
+			 "no inspected directory has the directory.id %s that this broker registered; pass all "
+			 "its log.dirs together. If none of them has that id, a log directory is lost",
+			 absent);
 }
 
 void kw_node_check(struct kw_broker *broker)
@@ -248,7 +281,8 @@ void kw_node_check(struct kw_broker *broker)
 	if (!broker->metadata || broker->sole_voter < 0 || broker->sole_voter != broker->identity.node_id ||
 	    broker->shutdown == KW_SHUTDOWN_RUNNING)
 		return;
-	check_topics_are_known(broker, &broker->identity);
+	check_loaded_topics(broker, &broker->identity);
 	FOR_PEERS (peer, broker)
-		check_topics_are_known(broker, peer);
+		check_loaded_topics(broker, peer);
+	broker->knows_all_topics = !broker->doubts_topics;
 }

@@ -247,21 +247,29 @@ static void report_beyond_end(struct kw_partition *partition, const struct kw_tr
  * only if it hides a later entry. */
 static void check_stable_offsets(struct kw_partition *partition)
 {
-	const struct kw_transaction *highest = NULL;
+	const struct kw_transaction *highest[2] = {
+		0}; /* of the previous segment with entries, and of the current one */
+	int64_t limit = INT64_MIN;
 
 	for (size_t i = 0; i < partition->served.naborted; i++) {
 		const struct kw_transaction *entry = &partition->served.aborted[i];
 		const struct kw_transaction *written = kw_transactions_aborted_at(&partition->written, entry->last);
 
-		if (highest && written && written->first == entry->first && entry->first < highest->stable &&
-		    can_hide(partition, highest, entry))
-			report_hidden(partition, highest, entry);
+		if (entry->last >= limit) {
+			const struct kw_log_segment *segment = segment_holding(partition, entry->last);
+
+			limit = segment ? kw_segment_limit(partition, segment) : limit;
+			highest[0] = highest[1];
+			highest[1] = NULL;
+		}
+		for (size_t k = 0; k < 2 && written && written->first == entry->first; k++)
+			if (highest[k] && entry->first < highest[k]->stable && can_hide(partition, highest[k], entry))
+				report_hidden(partition, highest[k], entry);
 		if (entry->stable > partition->end && partition->shutdown != KW_SHUTDOWN_RUNNING &&
 		    !partition->report.nfindings)
 			report_beyond_end(partition, entry);
-		if (!highest || entry->stable > highest->stable ||
-		    segment_holding(partition, entry->last) != segment_holding(partition, highest->last))
-			highest = entry;
+		if (!highest[1] || entry->stable > highest[1]->stable)
+			highest[1] = entry;
 	}
 }
 

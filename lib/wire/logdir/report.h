@@ -43,6 +43,7 @@ enum kw_remedy {
 	KW_REMEDY_UNDELETE,	   /* a .log.deleted file has missing offsets */
 	KW_REMEDY_ACCEPT_LOSS,	   /* data is missing, and the remaining files are usable */
 	KW_REMEDY_TOPIC_ID,	   /* write partition.metadata */
+	KW_REMEDY_UNKNOWN_TOPIC,   /* the partition is foreign, or the metadata is outdated */
 	KW_REMEDY_PROPERTIES,	   /* write meta.properties */
 	KW_REMEDY_IDENTITY,	   /* one of two conflicting meta.properties files is wrong */
 	KW_REMEDY_DUPLICATE,	   /* a partition is in two log directories */
