@@ -524,20 +524,14 @@ static void print_json(const struct matrix *matrix)
 	json_decref(out);
 }
 
-static const char *outcome_text(int status)
-{
-	if (status == KT_EXIT_OK)
-		return given.write ? "the lists of expected failures were updated" :
-				     "exactly the expected cases fail under each mutant";
-	if (status == KT_EXIT_INCOMPLETE)
-		return given.write ? "interrupted; the lists of the finished mutants were updated" : "interrupted";
-	return status == KT_EXIT_VERDICT ? "the failed cases differ from the expected ones" : "stopped by errors";
-}
-
 static void print_outcome(const struct matrix *matrix)
 {
 	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, matrix->setup.suite.ninstances,
-	       outcome_text(matrix->status));
+	       matrix->status == KT_EXIT_ENGINE ? "the run is incomplete because of the errors above" :
+	       given.write ? "the lists of expected failures were updated" :
+	       matrix->status == KT_EXIT_OK ? "exactly the expected cases fail under each mutant" :
+	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "the cases that failed differ from the lists "
+								      "of expected failures");
 	if (given.cases.n)
 		puts("only the cases selected by --cases were run");
 	if (matrix->n < matrix->of)

@@ -48,6 +48,9 @@ static const char *const advice[] = {
 	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
 			     "that it needs",
 	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",
+	[KW_REMEDY_REPLAY] =
+		"remove the indexes of the segment in which the transaction begins; Kafka then rebuilds the "
+		"producer state from the log",
 	[KW_REMEDY_ABORT] = "confirm the hanging transaction with kafka-transactions.sh find-hanging, then abort it on "
 			    "the running cluster",
 	[KW_REMEDY_DISCARD] = "move the file out of the log directory; Kafka does not need it",
@@ -355,6 +358,18 @@ static void remove_start_offset(struct script *script, const char *file)
 	add(script->installs, "mv \"$logs/%s.repaired\" \"$logs/%s\"", file, file);
 }
 
+/* Kafka rebuilds the producer state when it recovers a segment, which a missing index makes it do. */
+static void replay_from(struct script *script, int64_t offset)
+{
+	const struct kw_partition *partition = script->partition;
+	size_t n = partition->nsegments;
+
+	while (n > 1 && partition->segments[n - 1].base > offset)
+		n--;
+	if (n && !partition->is_metadata)
+		save_indexes(script, &partition->segments[n - 1]);
+}
+
 static void repair_file(struct script *script, const struct kw_finding *finding, bool is_cause)
 {
 	const struct kw_partition *partition = script->partition;
@@ -362,6 +377,9 @@ static void repair_file(struct script *script, const struct kw_finding *finding,
 
 	if (finding->remedy == KW_REMEDY_REMOVE || (finding->remedy == KW_REMEDY_DISCARD && is_cause)) {
 		save(script, finding->file);
+		/* After a clean shutdown, Kafka takes a partition without snapshots for one without producers. */
+		if (partition && kw_log_name_parse(finding->file).type == KW_FILE_PRODUCER_SNAPSHOT)
+			replay_from(script, INT64_MAX);
 	} else if (finding->remedy == KW_REMEDY_PROPERTIES) {
 		write_properties(script, finding->file);
 	} else if (!partition) {
@@ -370,6 +388,8 @@ static void repair_file(struct script *script, const struct kw_finding *finding,
 		replace(script, finding->file);
 		add(script->builds, "printf 'version: 0\\ntopic_id: %s' >>%s.repaired", partition->topic_id,
 		    finding->file);
+	} else if (finding->remedy == KW_REMEDY_REPLAY) {
+		replay_from(script, kw_transactions_oldest(&partition->written)->first);
 	} else if (finding->remedy == KW_REMEDY_LOG_START) {
 		remove_start_offset(script, finding->file);
 	} else if (finding->remedy == KW_REMEDY_REBUILD_INDEXES) {

@@ -221,6 +221,24 @@ put "$(file "$ledger" 77 txnindex)" 62 '\x01'
 verdict 'a lastStableOffset beyond the log' 'transactions that are aborted in future'
 repaired
 
+# The log ends in an open transaction, as after a shutdown before the last abort marker.
+reopen() {
+	fresh
+	truncate -s 2412 "$(file "$ledger" 77 log)"
+	truncate -s 24 "$(file "$ledger" 77 index)" && truncate -s 34 "$(file "$ledger" 77 txnindex)"
+	truncate -s 36 "$(file "$ledger" 77 timeindex)"
+	rm "$ledger"/*.snapshot
+	sed -i 's/^ledger 2 .*/ledger 2 107/' "$logs"/re*-offset-checkpoint
+}
+reopen
+verdict 'no producer snapshots' 'will receive uncommitted records of producer 1001 within offsets 104 to 106$'
+repair
+check 'the repair forces a replay' test ! -e "$(file "$ledger" 77 index)"
+reopen
+: >"$(file "$ledger" 107 snapshot)"
+repair
+check 'so does the removal of a corrupt snapshot' test ! -e "$(file "$ledger" 77 index)"
+
 for name in "$metadata/quorum-state" "$plain/partition.metadata"; do
 	fresh
 	: >"$name"
@@ -335,6 +353,12 @@ split
 cp -r "$table" "$second" && rm -r "$metadata"
 printf 'version=0\nbroker.id=1\n' | tee "$logs/meta.properties" >"$second/meta.properties"
 together 'a partition in both, without directory ids' 'table-1: this partition is also in'
+rm -r "$second"
+
+fresh
+mkdir -p "$second/lost+found" && mv "$metadata" "$second" && cp "$logs/meta.properties" "$second"
+sed -i 's/^directory.id=.*/directory.id=c2Vjb25kIGRpcmVjdG9yeQ/' "$second/meta.properties"
+expect 0 'lost+found in a separate metadata.log.dir' inspect "$logs" "$second"
 rm -r "$second"
 
 for edit in 's/^node.id=.*/node.id=7/' 's/^directory.id=.*/directory.id=AAAAAAAAAAAAAAAAAAAAAQ/'; do

@@ -65,7 +65,13 @@ static void borrow_metadata(struct kw_broker *broker, const char *dir)
 
 void kw_node_find_peers(struct kw_broker *broker)
 {
-	kw_peers_find(&broker->peers, broker->dir, broker->log_dirs, registered_dirs(broker), broker->report.err);
+	json_t *ids = json_array();
+
+	json_array_extend(ids, registered_dirs(broker));
+	if (*broker->sole_voter_dir && broker->sole_voter == true_node_id(broker))
+		json_array_append_new(ids, json_string(broker->sole_voter_dir));
+	kw_peers_find(&broker->peers, broker->dir, broker->log_dirs, ids, broker->report.err);
+	json_decref(ids);
 	FOR_PEERS (peer, broker) {
 		if (broker->identity.node_id < 0)
 			broker->identity.node_id = peer->node_id;
@@ -115,10 +121,10 @@ static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
 
 /* ---- meta.properties and the metadata ---- */
 
-static bool is_claimed(const struct kw_broker *broker, json_t *directory_id)
+static bool is_claimed(const struct kw_broker *broker, const char *directory_id)
 {
 	FOR_PEERS (peer, broker)
-		if (strcmp(peer->directory_id, json_string_value(directory_id)) == 0)
+		if (strcmp(peer->directory_id, directory_id) == 0)
 			return true;
 	return false;
 }
@@ -130,7 +136,7 @@ static size_t count_unclaimed(const struct kw_broker *broker, json_t *registered
 	json_t *it;
 
 	json_array_foreach (registered, i, it) {
-		if (is_claimed(broker, it))
+		if (is_claimed(broker, json_string_value(it)))
 			continue;
 		*id = json_string_value(it);
 		n++;
@@ -184,7 +190,8 @@ static void check_properties(struct kw_broker *broker, json_t *registered)
 {
 	const struct kw_identity *self = &broker->identity;
 	const char *fault = fault_of_properties(broker), *unclaimed = NULL;
-	bool is_voter = broker->metadata && *broker->sole_voter_dir && broker->sole_voter == true_node_id(broker);
+	bool is_voter = broker->metadata && *broker->sole_voter_dir && broker->sole_voter == true_node_id(broker) &&
+			!is_claimed(broker, broker->sole_voter_dir);
 
 	if (count_unclaimed(broker, registered, &unclaimed) == 1 && kw_identity_has_data(self))
 		snprintf(broker->directory_id, sizeof broker->directory_id, "%s", unclaimed);
@@ -237,7 +244,8 @@ static const char *find_absent(const struct kw_broker *broker, json_t *registere
 	size_t i;
 
 	json_array_foreach (registered, i, id)
-		if (!is_claimed(broker, id) && strcmp(json_string_value(id), broker->identity.directory_id) != 0)
+		if (!is_claimed(broker, json_string_value(id)) &&
+		    strcmp(json_string_value(id), broker->identity.directory_id) != 0)
 			return json_string_value(id);
 	return NULL;
 }
@@ -279,7 +287,7 @@ void kw_node_check(struct kw_broker *broker)
 	note_unchecked(broker, registered);
 	/* Any other node fetches the metadata that it lacks from the controllers. */
 	if (!broker->metadata || broker->sole_voter < 0 || broker->sole_voter != broker->identity.node_id ||
-	    broker->shutdown == KW_SHUTDOWN_RUNNING)
+	    broker->shutdown == KW_SHUTDOWN_RUNNING || kw_node_has_elsewhere(broker, KW_METADATA_PARTITION))
 		return;
 	check_loaded_topics(broker, &broker->identity);
 	FOR_PEERS (peer, broker)

@@ -370,6 +370,28 @@ static void check_open(struct kw_partition *partition, const struct kw_transacti
 				  "or abort marker");
 }
 
+/* Kafka does not read the log to correct a producer snapshot, nor to replace missing ones after a clean shutdown. */
+static void check_forgotten(struct kw_partition *partition, const struct kw_transaction *written)
+{
+	const struct kw_transaction *served = kw_transactions_oldest(&partition->served);
+
+	if ((served && served->first <= written->first) || written->first < partition->start ||
+	    written->last >= partition->end || partition->nlost || partition->report.nfindings ||
+	    partition->shutdown == KW_SHUTDOWN_RUNNING)
+		return;
+	kw_report_consequence(&partition->report, KW_EFFECT_ABORTED_VISIBLE, written->first, written->last,
+			      "read_committed consumers will receive uncommitted records of producer %" PRId64
+			      " within %s",
+			      written->producer_id, KW_OFFSETS(written->first, written->last));
+	if (partition->snapshot)
+		kw_report_finding(&partition->report, KW_REMEDY_REPLAY,
+				  KW_OFFSET_NAME(partition->snapshot, ".snapshot"),
+				  "this producer snapshot omits a transaction that is open in the log");
+	else
+		kw_report_finding(&partition->report, KW_REMEDY_REPLAY, partition->name,
+				  "the producer snapshots are missing, and a transaction is open in the log");
+}
+
 void kw_step_check_transactions(struct kw_partition *partition)
 {
 	struct kw_transactions *served = &partition->served;
@@ -382,6 +404,8 @@ void kw_step_check_transactions(struct kw_partition *partition)
 		check_aborted(partition, &partition->written.aborted[i]);
 	if (open)
 		check_open(partition, open);
+	if ((open = kw_transactions_oldest(&partition->written)))
+		check_forgotten(partition, open);
 	if (!kw_report_has(&partition->report, KW_EFFECT_ABORTED_VISIBLE))
 		check_stable_offsets(partition);
 }

@@ -49,6 +49,7 @@ enum kw_remedy {
 	KW_REMEDY_DUPLICATE,	   /* a partition is in two log directories */
 	KW_REMEDY_REMOVE,	   /* Kafka recreates the file or does not need it */
 	KW_REMEDY_REBUILD_INDEXES, /* of the segment that the file belongs to */
+	KW_REMEDY_REPLAY,	   /* the producer state, from the oldest open transaction on */
 	KW_REMEDY_ABORT,	   /* a hanging transaction */
 	KW_REMEDY_DISCARD,	   /* like KW_REMEDY_REMOVE, but only if there is no other cause */
 	KW_REMEDY_SKIP_RECORDS,
