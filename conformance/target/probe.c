@@ -200,8 +200,8 @@ static void probe_registration(struct cf_target *target)
 	else if (!target->profile->registration.nfields)
 		found(target, CF_CAN_STATIC_CONFIGS, true,
 		      "the controller lists BrokerRegistration versions %d to %d; v5 is assumed to carry static "
-		      "configs (KIP-1294) in kassay's default layout, which \"staticConfigs\" in the --profile file "
-		      "can override", min, max);
+		      "configs (KIP-1294). If its fields differ from kassay's default, set \"staticConfigs\" in "
+		      "the --profile file", min, max);
 }
 
 /* Behind a port mapping, the advertised address may be that of another cluster's controller. */

@@ -176,8 +176,8 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 			       "--set advertised.listeners=PLAINTEXT://HOST:PORT", settings->advertise);
 	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
-			       "--host %s needs --advertise with an address that clients can connect to, not a "
-			       "wildcard address", settings->host);
+			       "cannot advertise the wildcard address %s; set --advertise to an address that clients "
+			       "can connect to", settings->advertise);
 	return fb_upstream_check_options(settings, err);
 }
 

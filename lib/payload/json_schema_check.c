@@ -486,7 +486,7 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 	else if (rule->kind == KP_RULE_MEMBERS)
 		snprintf(out, size, "the schema's additionalProperties forbids this property");
 	else if (rule->kind == KP_RULE_UNEVALUATED || rule->kind == KP_RULE_PROPERTY_NAMES)
-		snprintf(out, size, "%s does not allow this property or item", rule->keyword);
+		snprintf(out, size, "the schema's %s forbids this element", rule->keyword);
 	else if (rule->kind == KP_RULE_UNIQUE)
 		snprintf(out, size, "the item is a duplicate, but uniqueItems is set");
 	else if (rule->kind == KP_RULE_ENUM)

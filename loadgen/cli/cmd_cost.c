@@ -122,10 +122,9 @@ static const struct kt_opt options[] = {
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
 		  "the kind of plugin that the scenario file names: observer (request observers) or validator (record "
 		  "validators)"),
-	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "instead of sending at a fixed rate, send short bursts of "
-							   "pipelined requests that alternate between the baseline (A) "
-							   "and the change (B); N is the number of comparisons, each "
-							   "of four bursts"),
+	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "run N comparisons instead of sending at a fixed rate. Each "
+							   "is four short bursts of pipelined requests: two with the "
+							   "baseline (A), two with the change (B)"),
 	KT_GROUP("Access"),
 	LG_OPT_COMMAND_CONFIG(&given.command_config),
 	KT_STR(0, "control", "URL", &given.control,

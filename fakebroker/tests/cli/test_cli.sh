@@ -121,7 +121,7 @@ refused '--list: unknown choice "api"; did you mean "apis"?' --list api
 refused '--json can be used only with --list or --check' --json
 refused 'unexpected argument "b.json"' a.json b.json
 refused 'a.json: cannot be opened: No such file or directory' a.json
-refused '--host 0.0.0.0 needs --advertise with an address that clients can connect to, not a wildcard address' \
+refused 'cannot advertise the wildcard address 0.0.0.0; set --advertise to an address that clients can connect to' \
 	--host 0.0.0.0
 refused '--metadata-version: Kafka release 4.4 does not support metadata.version 99; '\
 'the supported levels are 7 (3.3-IV3) to 33 (4.4-IV2)' \

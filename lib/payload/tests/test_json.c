@@ -71,7 +71,7 @@ static void test_reasons(void **state)
 		{"{'pattern': '^(?!x)[\\\\w-.]+\\\\u0041$'}", "'a-.A'", ""},
 		{"{'pattern': '^a$'}", "'a\\n'", "the string does not match the pattern ^a$ (at byte 0)"},
 		{DRAFT_2020 "'anyOf': [{'properties': {'a': true}}], 'unevaluatedProperties': false}",
-		 "{'a': 1, 'b': 2}", "b: unevaluatedProperties does not allow this property or item (at byte 9)"},
+		 "{'a': 1, 'b': 2}", "b: the schema's unevaluatedProperties forbids this element (at byte 9)"},
 	};
 
 	(void)state;
