@@ -238,6 +238,11 @@ reopen
 : >"$(file "$ledger" 107 snapshot)"
 repair
 check 'so does the removal of a corrupt snapshot' test ! -e "$(file "$ledger" 77 index)"
+reopen
+: >"$(file "$ledger" 107 log)"
+inspect "$logs" >"$dir/log"
+says 'ledger-2: note: read_committed consumers wait at offset 104 '
+equal 'an empty active segment without indexes also forces a replay' "$(grep -c uncommitted "$dir/log")" 0
 
 for name in "$metadata/quorum-state" "$plain/partition.metadata"; do
 	fresh
@@ -359,6 +364,13 @@ fresh
 mkdir -p "$second/lost+found" && mv "$metadata" "$second" && cp "$logs/meta.properties" "$second"
 sed -i 's/^directory.id=.*/directory.id=c2Vjb25kIGRpcmVjdG9yeQ/' "$second/meta.properties"
 expect 0 'lost+found in a separate metadata.log.dir' inspect "$logs" "$second"
+cp "$logs/meta.properties" "$second"
+expect 1 'lost+found in a log directory without partitions' inspect "$second"
+says 'mistakes the directory lost.found for a partition'
+split
+rm -r "$metadata" "$second/meta.properties" && printf '0\n0\n' >"$second/recovery-point-offset-checkpoint"
+printf 'version=0\nbroker.id=1\n' >"$logs/meta.properties"
+expect 0 'a broker that uses ZooKeeper needs no meta.properties' inspect "$logs" "$second"
 rm -r "$second"
 
 for edit in 's/^node.id=.*/node.id=7/' 's/^directory.id=.*/directory.id=AAAAAAAAAAAAAAAAAAAAAQ/'; do

@@ -144,7 +144,7 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 		return err->code;
 	kw_node_check(broker);
 	/* Kafka does not list a directory that is only its metadata.log.dir. */
-	if (!broker->metadata || broker->was_used || kw_identity_has_data(&broker->identity))
+	if (!kw_node_is_only_for_metadata(broker))
 		kw_dir_each(dir, check_directory_name, broker, err);
 	if (broker->shutdown != KW_SHUTDOWN_RUNNING)
 		check_missing_partitions(broker);

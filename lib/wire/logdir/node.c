@@ -73,6 +73,7 @@ void kw_node_find_peers(struct kw_broker *broker)
 	kw_peers_find(&broker->peers, broker->dir, broker->log_dirs, ids, broker->report.err);
 	json_decref(ids);
 	FOR_PEERS (peer, broker) {
+		broker->identity.uses_zookeeper |= peer->uses_zookeeper && !broker->identity.has_properties;
 		if (broker->identity.node_id < 0)
 			broker->identity.node_id = peer->node_id;
 		if (peer->has_metadata && !broker->knows_metadata)
@@ -86,6 +87,15 @@ bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition
 		if (json_object_get(peer->partitions, partition))
 			return true;
 	return false;
+}
+
+/* A combined node's directory looks the same until its first start succeeds, so other evidence is needed. */
+bool kw_node_is_only_for_metadata(const struct kw_broker *broker)
+{
+	if (!broker->metadata || broker->was_used || kw_identity_has_data(&broker->identity) ||
+	    kw_identity_is_in(&broker->identity, registered_dirs(broker)))
+		return false;
+	return broker->peers.n || json_object_size(broker->registrations);
 }
 
 /* ---- the other directories ---- */
@@ -183,7 +193,10 @@ static const char *fault_of_properties(const struct kw_broker *broker)
 	bool is_whole = broker->peers.n || (broker->was_used && (broker->shutdown == KW_SHUTDOWN_CLEAN ||
 								 (broker->metadata && broker->metadata->nsegments)));
 
-	return !broker->identity.has_properties && is_whole ? "the file is missing" : broker->identity.fault;
+	/* A broker that uses ZooKeeper writes the file itself. */
+	if (!broker->identity.has_properties && is_whole && !broker->identity.uses_zookeeper)
+		return "the file is missing";
+	return broker->identity.fault;
 }
 
 static void check_properties(struct kw_broker *broker, json_t *registered)

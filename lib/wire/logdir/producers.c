@@ -25,12 +25,16 @@ static bool load_snapshot(struct kw_partition *partition, int64_t offset)
 static int64_t load_latest_snapshot(struct kw_partition *partition)
 {
 	int64_t at_most = partition->end;
+	bool recovers = false;
 
-	KW_FOR_SEGMENTS (segment, partition)
-		if (segment->recovered && !segment->removed && segment->base < at_most)
-			at_most = segment->base;
+	KW_FOR_SEGMENTS (segment, partition) {
+		if (!segment->recovered || segment->removed)
+			continue;
+		recovers = true;
+		at_most = segment->base < at_most ? segment->base : at_most;
+	}
 	/* After a clean shutdown without snapshots, Kafka assumes that there is no producer state. */
-	if (partition->shutdown == KW_SHUTDOWN_CLEAN && !partition->nsnapshots && at_most == partition->end)
+	if (partition->shutdown == KW_SHUTDOWN_CLEAN && !partition->nsnapshots && !recovers)
 		return partition->end;
 	for (size_t i = partition->nsnapshots; i-- > 0;) {
 		int64_t offset = partition->snapshots[i];

@@ -23,6 +23,8 @@ void kw_replay_metadata(struct kw_broker *broker);
 void kw_node_find_peers(struct kw_broker *broker);
 /* Checks meta.properties and the list of partitions against those directories and the metadata. */
 void kw_node_check(struct kw_broker *broker);
+/* Whether the directory is a metadata.log.dir that is not one of the log.dirs. */
+bool kw_node_is_only_for_metadata(const struct kw_broker *broker);
 bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition);
 
 /* For kw_dir_each(): a file that only this user cannot read must not be taken for a damaged one. */
