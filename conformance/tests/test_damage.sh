@@ -259,12 +259,17 @@ fresh
 : >"$logs/meta.properties"
 expect 1 'a broker that cannot start concerns each partition' inspect "$plain"
 NODE_ID=1 CLUSTER_ID=a2Fzc2F5LWNoZWNrLW9uZQ repaired
-for edit in '/^directory.id/d' 's/^directory.id=..../directory.id=XXXX/'; do
+# edited_properties SED-SCRIPT PATTERN
+edited_properties() {
 	fresh
-	sed -i "$edit" "$logs/meta.properties"
-	verdict "meta.properties after sed $edit" 'serve no partition of this directory'
+	sed -i "$1" "$logs/meta.properties"
+	verdict "meta.properties after sed $1" "$2"
 	NODE_ID=1 CLUSTER_ID=a2Fzc2F5LWNoZWNrLW9uZQ repaired
-done
+}
+edited_properties '/^directory.id/d' 'serve no partition of this directory'
+edited_properties 's/^directory.id=..../directory.id=XXXX/' 'serve no partition of this directory'
+edited_properties 's/^node.id=.*/node.id=7/' 'Kafka will not start'
+edited_properties 's/^directory.id=.*/directory.id=AAAAAAAAAAAAAAAAAAAAAQ/' 'Kafka will not start'
 fresh
 printf '0\n2\nplain 4 50\nother 0 7\n' >"$logs/log-start-offset-checkpoint"
 verdict 'a wrong log start offset' 'Kafka will delete offsets 0 to 49 '
@@ -373,12 +378,6 @@ printf 'version=0\nbroker.id=1\n' >"$logs/meta.properties"
 expect 0 'a broker that uses ZooKeeper needs no meta.properties' inspect "$logs" "$second"
 rm -r "$second"
 
-for edit in 's/^node.id=.*/node.id=7/' 's/^directory.id=.*/directory.id=AAAAAAAAAAAAAAAAAAAAAQ/'; do
-	fresh
-	sed -i "$edit" "$logs/meta.properties"
-	verdict "meta.properties after sed $edit" 'Kafka will not start'
-	NODE_ID=1 CLUSTER_ID=a2Fzc2F5LWNoZWNrLW9uZQ repaired
-done
 fresh
 cp -r "$plain" "$logs/unknown-0"
 verdict 'a partition from another cluster' '^unknown-0: Kafka will rename the directory as a stray partition'

@@ -251,8 +251,8 @@ static void report_beyond_end(struct kw_partition *partition, const struct kw_tr
  * only if it hides a later entry. */
 static void check_stable_offsets(struct kw_partition *partition)
 {
-	const struct kw_transaction *highest[2] = {
-		0}; /* of the previous segment with entries, and of the current one */
+	/* Of the previous segment with entries, and of the current one. */
+	const struct kw_transaction *highest[2] = {0};
 	int64_t limit = INT64_MIN;
 
 	for (size_t i = 0; i < partition->served.naborted; i++) {
