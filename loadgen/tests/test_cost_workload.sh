@@ -25,10 +25,8 @@ expect '1 4' 'a leak does not pass' dose shape=leak bytes=7000
 more=(--max-growth 1000)
 expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=100000
 says ': the change \(B\) retains [0-9]+ bytes per request outside the heap'
-more=(--max-growth 1000 --rate 1000 --window 0.06) # enough requests for a verdict, also under a sanitizer
 expect 1 'a leak of file descriptors' dose shape=files every=20
 says '^fail: the change \(B\) leaks file descriptors'
-more=(--max-growth 1000)
 expect 0 'a buffer that is full' dose shape=buffer bytes=7000 every=20
 holds "$result" '.memory.growing == false'
 
