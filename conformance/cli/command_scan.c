@@ -29,9 +29,11 @@ static const struct kt_opt options[] = {
 	KT_STR('t', "topic", "NAME", &given.topic, "topic to scan (required)"),
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "scan only this partition"),
 	KT_STR(0, "from", "OFFSET|TIME", &given.from,
-	       "start at an offset, at a time such as 2026-01-31T09:30:00Z, or at an age such as 90s, 15m, 2h or 7d"),
+	       "where to start: an offset, a time such as 2026-01-31T09:30:00Z, or a duration before now such as "
+	       "90s, 15m, 2h or 7d"),
 	KT_STR(0, "group", "NAME", &given.group,
-	       "start at this group's committed offsets, and print the command that skips the first invalid record"),
+	       "start at this group's committed offsets, and print a kafka-consumer-groups.sh command that moves "
+	       "the group past the first invalid records"),
 	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
 		  "read_uncommitted also reads aborted and open transactions (default: read_committed)"),
 	KT_GROUP("Checks (by default, each record must have the topic's most common serialization format)"),
@@ -39,8 +41,9 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Output"),
 	KT_FLAG(0, "json", &given.json, "print one JSON document that lists every invalid record"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "also save the first invalid record, adjacent records and their schemas as an incident file for replay"),
-	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident"),
+	       "also save the first invalid record, adjacent records and their schemas as an incident file for "
+	       "'conformance replay'"),
+	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
 	KT_END};
 
 static const struct kt_cli cli = {
@@ -122,8 +125,8 @@ static int read_options(struct cf_scan *scan, struct kt_err *err)
 		return 0;
 	if (!parse_age(given.from, &scan->time_ms) && !parse_time(given.from, &scan->time_ms))
 		return kt_fail(err, KT_EUSAGE,
-			       "--from: '%s' is not an offset, a time such as 2026-01-31T09:30:00Z, or an "
-			       "age such as 15m",
+			       "--from: '%s' is not an offset, a time such as 2026-01-31T09:30:00Z, or a "
+			       "duration such as 15m",
 			       given.from);
 	scan->time_ms = scan->time_ms > 0 ? scan->time_ms : 0;
 	return 0;

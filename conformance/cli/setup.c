@@ -71,7 +71,8 @@ int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *opt
 	if (options->topic_prefix)
 		profile->topicPrefix = options->topic_prefix;
 	if (!cf_prefix_is_valid(profile->topicPrefix))
-		kt_fail(&err, KT_EUSAGE, "--topic-prefix: must be at most 60 letters, digits, '.', '_' or '-'");
+		kt_fail(&err, KT_EUSAGE, "--topic-prefix: must have at most 60 characters, and may contain only "
+					 "ASCII letters, digits, '.', '_' and '-'");
 	else if (cf_login_load(&profile->login, options->command_config, &err) == 0 &&
 		 load_unprivileged(profile, options->unprivileged_config, &err) == 0)
 		return 0;
@@ -148,8 +149,8 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 	cf_catch_signals();
 	setup->target.journaled = true;
 	if (cf_calibrate(&setup->target, &err))
-		fprintf(stderr, "%s: warning: cannot read the topic defaults, so cases may fail if the broker has "
-				"non-standard defaults: %s\n",
+		fprintf(stderr, "%s: warning: cannot read the broker's default topic configs (%s); cases may fail if "
+				"they differ from Kafka's defaults\n",
 			program, err.text);
 	if (setup->target.keeps_topics)
 		fprintf(stderr, "%s: warning: topics cannot be deleted, so the topics that this run creates (%s*) will "

@@ -63,7 +63,9 @@ enum cf_client_fit cf_client_fit(const struct cf_target *target, const struct cf
 			return CF_BROKER_TOO_NEW;
 		}
 		if (min > limit->old && rd_kafka_version() < CURRENT_RELEASE && fit == CF_CLIENT_FITS) {
-			snprintf(why, size, "librdkafka %s may be too old for a broker whose lowest %s version is %d",
+			snprintf(why, size,
+				 "librdkafka %s may be too old for this broker, which requires %s v%d or later; "
+				 "use librdkafka 2.15 or later",
 				 rd_kafka_version_str(), api, min);
 			fit = CF_CLIENT_TOO_OLD;
 		}
