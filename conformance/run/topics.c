@@ -208,7 +208,8 @@ static int await(struct cf_run *run, const char *name, int partitions, struct kt
 			return kt_fail(err, KT_EABSENT, "%s", why.text);
 		if (kc_now_ms() > deadline || why.code == KT_ECORRUPT ||
 		    (why.code == KT_ENET && !cf_target_is_alive(run->target)))
-			return kt_fail(err, KT_ETIMEOUT, "topic %s has no available leader: %s", name, why.text);
+			return kt_fail(err, KT_ETIMEOUT, "cannot confirm that topic %s has an available leader: %s",
+				       name, why.text);
 		kt_err_init(&why);
 		pause_ms(POLL);
 	}
@@ -248,9 +249,9 @@ static int append_roles(struct cf_run *run, json_t *spec, char *name, size_t siz
 	if (comma)
 		*comma = '.';
 	return strchr(name, ',') ? kt_fail(err, KT_EABSENT,
-					   "the case needs three or more record validators on one topic; this "
-					   "broker reads a topic's validators from its name (TOPIC.validators.A.B), "
-					   "which can list at most two") : err->code;
+					   "the case needs three or more record validators on one topic, but this "
+					   "broker selects validators by topic name, which allows at most two")
+				 : err->code;
 }
 
 static void find_append(void *found, const struct cf_access *access)

@@ -86,7 +86,7 @@ static int judge(struct cf_run *run, json_t *report, const char *mismatch, struc
 		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
 	if (cf_is_denial(code))
 		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
-			 "missing ACL or policy: librdkafka got %s", kw_error_name(code));
+			 "missing ACL, or denied by a broker policy: librdkafka received %s", kw_error_name(code));
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		run->obstacles.throttled = true;
 	if (json_object_get(report, "failure") && *mismatch)

@@ -61,7 +61,7 @@ static int set_ratio(struct cf_run *run, const char *topic, const char *value, s
 		return err->code;
 	row = cf_at(answer, "responses[0]");
 	if (!row || cf_error_code(row))
-		kt_fail(err, KT_EPEER, "min.cleanable.dirty.ratio of %s cannot be set to %s: %s", topic, value,
+		kt_fail(err, KT_EPEER, "cannot set min.cleanable.dirty.ratio=%s on topic %s: %s", value, topic,
 			row ? cf_error_text(row, why, sizeof why) : "the IncrementalAlterConfigs response is empty");
 	json_decref(answer);
 	return err->code;
@@ -117,7 +117,7 @@ static int must_be_within(struct cf_run *run, json_t *args, struct kt_err *err)
 	if (cf_verb_end_offset(run, ask, &out, err) == 0 && out.subject && cf_error_code(out.subject) == 0) {
 		end = json_integer_value(json_object_get(out.subject, "offset"));
 		if (offset < 0 || offset >= end)
-			kt_fail(err, KT_EUSAGE, "offset: no record to compact at offset %lld; the log ends at %lld",
+			kt_fail(err, KT_EUSAGE, "\"gone\": there is no record at offset %lld; the log ends at %lld",
 				(long long)offset, (long long)end);
 	}
 	cf_outcome_fini(&out);

@@ -49,7 +49,8 @@ static int split_resource(json_t *args, int *type, const char **name, struct kt_
 			return 0;
 		}
 	return kt_fail(err, KT_EUSAGE,
-		       "resource: must be \"topic:NAME\", \"broker:ID\" or another TYPE:NAME, not \"%s\"", resource);
+		       "resource: must be TYPE:NAME, not \"%s\"; the types are topic, broker, broker-logger, "
+		       "client-metrics and group", resource);
 }
 
 static json_t *alterations(json_t *args)

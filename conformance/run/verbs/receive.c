@@ -20,7 +20,8 @@ int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 		oldest++;
 	if (oldest == end)
 		return kt_fail(err, KT_EUSAGE,
-			       "a `receive` step needs an earlier step of the same client with \"await\": false");
+			       "no request is waiting for a response; set \"await\": false in an earlier step that "
+			       "has the same \"as\" value");
 	if (cf_request_is_held(&oldest->request, args)) {
 		cf_request_skip(&oldest->request, out);
 		out->fate = CF_NO_CONNECTION;
