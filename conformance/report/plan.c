@@ -85,7 +85,7 @@ static void print_acls(FILE *out, const struct plan *plan, const char *prefix)
 	kt_table_print(&table, out, 0);
 	kt_table_fini(&table);
 	if (json_object_size(plan->operations[CF_CLUSTER]) && !json_object_size(plan->cluster_changes))
-		fputs("The run uses the Cluster ACLs only to read, to send validateOnly requests, and for "
+		fputs("The run uses the Cluster ACLs only for read-only requests, validateOnly requests, and "
 		      "transactions on its own topics.\n",
 		      out);
 }

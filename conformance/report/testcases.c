@@ -19,7 +19,9 @@ static json_t *with_outcome(json_t *row)
 
 	json_object_set_new(copy, "verdict", json_string(cf_verdict_word(outcome)));
 	json_object_set_new(copy, "reason",
-			    json_sprintf("%s: %s", outcome == CF_FAIL ? "no longer tested" : "as in the baseline",
+			    json_sprintf("%s: %s",
+					 outcome == CF_FAIL ? "no longer tested (the baseline run tested it)"
+							    : "did not pass in the baseline run either",
 					 cf_text(row, "reason")));
 	return copy;
 }
@@ -32,7 +34,8 @@ static json_t *required_row(json_t *workflow)
 	snprintf(reason, sizeof reason, "%s: %s", cf_text(workflow, "status"), cf_text(workflow, "reason"));
 	kt_clean(id);
 	kt_clean(reason);
-	return test_row(id, cf_workflow_unmet(workflow) ? CF_FAIL : CF_PASS, "The required workflow works", reason);
+	return test_row(id, cf_workflow_unmet(workflow) ? CF_FAIL : CF_PASS, "A workflow named by --require must work",
+			reason);
 }
 
 json_t *cf_testcases(json_t *result)
@@ -51,7 +54,10 @@ json_t *cf_testcases(json_t *result)
 			json_array_append_new(rows, test_row(json_string_value(id), CF_DISABLED, "",
 							     "not run: the run stopped early"));
 	if (incomplete)
-		json_array_append_new(rows,
-				      test_row("run.complete", CF_INCONCLUSIVE, "The run is complete", incomplete));
+		json_array_append_new(
+			rows,
+			test_row("run.complete", CF_INCONCLUSIVE,
+				 "The run must finish, test at least one case and revert its cluster-wide changes",
+				 incomplete));
 	return rows;
 }

@@ -78,9 +78,10 @@ bool cf_commits_match(const struct cf_history *history, const char *group, json_
 		return true;
 	if (strcmp(field, "offset") == 0)
 		snprintf(why, size,
-			 "OffsetFetch returned offset %lld for partition %s, but the group's last commit is %lld",
+			 "OffsetFetch returned offset %lld for partition %s, but the group's last commit is %lld%s",
 			 (long long)cf_integer(entry, "offset", -1), cf_text(partition, "label"),
-			 (long long)cf_integer(json_object_get(written, "value"), "offset", -1));
+			 (long long)cf_integer(json_object_get(written, "value"), "offset", -1),
+			 entry && written ? "" : " (-1 means no committed offset)");
 	else
 		snprintf(why, size,
 			 "OffsetFetch returned a %s value for partition %s that differs from the group's last commit",

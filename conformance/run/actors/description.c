@@ -42,7 +42,8 @@ static void check_member(struct cf_group *group, const struct cf_actor *actor, j
 	else if (instance && json_object_get(actor->member.spec, "instanceId") &&
 		 !json_equal(instance, json_object_get(actor->member.spec, "instanceId")))
 		cf_call_violation(group->call,
-				  "the broker's group description lacks the group.instance.id of member %s",
+				  "the broker's group description lacks the group.instance.id of member %s "
+				  "(it is null or differs from the id that the member sent)",
 				  actor->name);
 	json_decref(owned);
 }
@@ -53,7 +54,9 @@ void cf_group_check_description(struct cf_group *group)
 	json_t *description = ask(group, classic), *members = json_object_get(description, "members");
 
 	if (classic && strcmp(cf_text(description, "groupState"), "Stable") != 0)
-		cf_call_violation(group->call, "the group is stable, but the broker describes its state as \"%s\"",
+		cf_call_violation(group->call,
+				  "the group is stable, but the broker describes its state as \"%s\" "
+				  "(all members have completed the rebalance, so the state must be \"Stable\")",
 				  cf_text(description, "groupState"));
 	if (json_array_size(members) != group->n)
 		cf_call_violation(group->call, "the broker's group description has %zu members, expected %zu",

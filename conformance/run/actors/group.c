@@ -144,7 +144,7 @@ static int stop(struct cf_group *group, const char *name, enum ending ending)
 	struct cf_member *member = actor ? &actor->member : NULL;
 
 	if (!member || member->phase == CF_GONE) {
-		kt_fail(group->call->err, KT_EUSAGE, "the client \"%s\" is not a member of the group",
+		kt_fail(group->call->err, KT_EUSAGE, "cannot stop the client \"%s\": it is not a member of the group",
 			name ? name : "");
 		return 0;
 	}
@@ -226,7 +226,9 @@ static void gather_members(struct cf_group *group)
 	json_decref(topics);
 	json_array_foreach (group->partitions, k, topic)
 		if (group->members[0]->member.protocol == CF_CONSUMER && !json_object_get(topic, "topicId"))
-			kt_fail(group->call->err, KT_EABSENT, "the broker's Metadata response has no topic ids");
+			kt_fail(group->call->err, KT_EABSENT,
+				"the KIP-848 consumer protocol needs topic ids, but the broker's "
+				"Metadata response has none");
 }
 
 /* ---- settling ---- */
@@ -275,7 +277,9 @@ static bool member_is_settled(const struct cf_group *group, const struct cf_acto
 	const struct cf_member *member = &actor->member;
 
 	if (cf_member_is_overdue(member))
-		snprintf(why, size, "member %s was not removed from the group after its rebalance timeout",
+		snprintf(why, size,
+			 "member %s was not removed from the group after its rebalance timeout "
+			 "(the case makes this member stall the rebalance)",
 			 actor->name);
 	else if (member->last_error)
 		snprintf(why, size, "the %s request of member %s returned %s", kw_api_name(member->last_api),

@@ -28,10 +28,10 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 		if (strcmp(history->actors[i].name, name) == 0)
 			return &history->actors[i];
 	if (history->nactors == CF_ACTORS || strlen(name) >= sizeof actor->name) {
-		kt_fail(err, KT_ELIMIT,
-			"cannot add the actor (simulated client) \"%.60s\": a case can have at most %d "
-			"actors, with names shorter than %zu characters",
-			name, CF_ACTORS, sizeof actor->name);
+		kt_fail(err, KT_ELIMIT, "cannot add the actor (simulated client) \"%.60s\": %s is %zu", name,
+			history->nactors == CF_ACTORS ? "the maximum number of actors in a case"
+						      : "the maximum length of an actor's name",
+			history->nactors == CF_ACTORS ? (size_t)CF_ACTORS : sizeof actor->name - 1);
 		return NULL;
 	}
 	actor = &history->actors[history->nactors++];

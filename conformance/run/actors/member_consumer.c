@@ -88,7 +88,8 @@ static void handle_success(struct cf_group *group, struct cf_actor *actor, json_
 	if (epoch < member->generation)
 		cf_call_violation(group->call, "ConsumerGroupHeartbeat lowered the epoch of member %s", actor->name);
 	if (cf_integer(response, "heartbeatIntervalMs", 0) <= 0)
-		cf_call_violation(group->call, "ConsumerGroupHeartbeat returned no heartbeat interval");
+		cf_call_violation(group->call, "ConsumerGroupHeartbeat returned no heartbeat interval "
+					       "(heartbeatIntervalMs must be greater than 0)");
 	if (*cf_text(response, "memberId"))
 		snprintf(member->id, sizeof member->id, "%s", cf_text(response, "memberId"));
 	member->generation = epoch;

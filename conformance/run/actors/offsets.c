@@ -231,7 +231,7 @@ static void check_unstable(struct cf_call *call, int version, json_t *partition)
 	if (response && !cf_is_transient(cf_first_error(response)))
 		cf_call_violation(call,
 				  "OffsetFetch with requireStable ignored the pending transactional offset commit of "
-				  "partition %s",
+				  "partition %s (it should return UNSTABLE_OFFSET_COMMIT)",
 				  cf_text(partition, "label"));
 	json_decref(partitions);
 }

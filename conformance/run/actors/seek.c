@@ -47,10 +47,11 @@ static void check_latest(struct cf_call *call, json_t *partition, json_t *log, j
 		open ? cf_entry_offset(open) : cf_entry_offset(json_array_get(log, json_array_size(log) - 1)) + 1;
 
 	if (got < end || (got > end && (open || !has_transactions(log))))
-		cf_call_violation(call, "ListOffsets returned %lld as the latest offset of partition %s, but %s %lld",
+		cf_call_violation(call, "ListOffsets returned %lld as the latest offset of partition %s, but %s %lld%s",
 				  (long long)got, cf_text(partition, "label"),
 				  open ? "an open transaction begins at" : "the produced records end at",
-				  (long long)end);
+				  (long long)end,
+				  open ? " (with read_committed, ListOffsets must return the last stable offset)" : "");
 }
 
 static void check_time(struct cf_call *call, json_t *partition, json_t *log, json_int_t time, json_t *result)
@@ -67,8 +68,11 @@ static void check_time(struct cf_call *call, json_t *partition, json_t *log, jso
 				  (long long)cf_entry_offset(entry));
 	else if (entry && cf_integer(result, "timestamp", -1) != time_of(entry))
 		cf_call_violation(
-			call, "ListOffsets by timestamp did not return the timestamp of offset %lld of partition %s",
-			(long long)cf_entry_offset(entry), cf_text(partition, "label"));
+			call,
+			"ListOffsets by timestamp did not return the timestamp of offset %lld of partition %s: "
+			"it returned %lld, but the record's timestamp is %lld",
+			(long long)cf_entry_offset(entry), cf_text(partition, "label"),
+			(long long)cf_integer(result, "timestamp", -1), (long long)time_of(entry));
 }
 
 static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)

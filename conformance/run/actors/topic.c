@@ -165,7 +165,8 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		administer(&call, KW_API_DeleteTopics, "topics",
 			   json_pack("{s:O}", "topicId", json_object_get(run->topic_ids, topic)));
 	else
-		kt_fail(err, KT_EABSENT, "the broker's Metadata response has no topic ids");
+		kt_fail(err, KT_EABSENT,
+			"the case deletes a topic by id, but the broker's Metadata response has no topic ids");
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && is_listed(&call, topic))
 		if (!cf_call_pause(deadline))
