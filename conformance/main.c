@@ -14,10 +14,10 @@ static const struct kt_command commands[] = {
 static const struct kt_cli cli = {
 	.program = "conformance",
 	.args = "COMMAND ...",
-	.about = "Sends valid and invalid requests to a Kafka broker and checks the responses: record batches, "
-		 "configuration, features, registration, malformed frames, and the proposals for record validators "
-		 "(KIP-729), config validation that depends on metadata.version (KIP-1294) and request observer "
-		 "plugins (KIP-388).",
+	.about = "Sends valid and invalid requests to a Kafka broker and checks the responses. The test cases "
+		 "cover record batches, configuration, feature versions, broker registration and malformed frames. "
+		 "They also cover three proposals: record validators (KIP-729), config validation that depends on "
+		 "metadata.version (KIP-1294) and request observer plugins (KIP-388).",
 	.commands = commands,
 	.examples =
 		"  conformance run --bootstrap-server localhost:9092\n"

@@ -156,8 +156,9 @@ static void count_unserved(struct cf_verdict *verdict)
 	if (!n || !verdict->broker.forgets_topics)
 		return;
 	snprintf(text, sizeof text,
-		 "Kafka will not serve %zu partition%s in this log directory, because the cluster metadata has lost %s",
-		 n, n == 1 ? "" : "s", n == 1 ? "its topic" : "their topics");
+		 "Kafka will not serve %zu partition%s in this log directory, because %s missing from the "
+		 "cluster metadata",
+		 n, n == 1 ? "" : "s", n == 1 ? "its topic is" : "their topics are");
 	if (metadata)
 		json_array_insert_new(json_object_get(metadata, "consequences"),
 				      rank_of(metadata) == KW_EFFECT_NO_START,
@@ -232,8 +233,8 @@ static void print_report(FILE *out, json_t *report, const char *shutdown)
 		fprintf(out, "             %s\n", json_string_value(command));
 	if (json_object_get(report, "assumedShutdown"))
 		fprintf(out,
-			"  assumed: the last shutdown was %s; the log directory's top-level files, which would confirm "
-			"this, are not available\n",
+			"  assumed: the last shutdown was %s (this cannot be confirmed without the log directory's "
+			"top-level files)\n",
 			text_of(report, "assumedShutdown"));
 	else if (strcmp(shutdown, "running") == 0)
 		fprintf(out, "  assumed: the running broker will be shut down cleanly\n");

@@ -176,7 +176,7 @@ static const char *frame_fault(const struct cf_dialog *dialog, const struct cf_f
 	if (frame->bad_size)
 		return "invalid frame size; the preceding frame may have been shorter or longer than it declared";
 	if (frame->cut && frame->missing == 0 && dialog->conn->end != KW_TCP_CUT && !was_abandoned(dialog, frame))
-		return "the connection ends inside the frame";
+		return "the connection ended before the frame was complete";
 	return NULL;
 }
 
@@ -317,7 +317,7 @@ static bool has_holes(const struct cf_dialog *dialog, int side)
 static const char *why_alone(const struct cf_dialog *dialog)
 {
 	if (dialog->gave_up)
-		return "the request for this response was not captured, or the analysis dropped it to save memory";
+		return "the request for this response was not captured, or kassay discarded it to save memory";
 	return "the request for this response was not captured";
 }
 

@@ -167,7 +167,7 @@ static int read_packets(struct reader *reader, pcap_t *pcap, struct kt_err *err)
 	if (!kw_link_name(link)) {
 		const char *name = pcap_datalink_val_to_name(link);
 
-		return kt_fail(err, KT_ETYPE, "packets of link type %d (%s) cannot be read", link,
+		return kt_fail(err, KT_ETYPE, "the capture's link type %d (%s) is not supported", link,
 			       name ? name : "unknown");
 	}
 	while (!code && (got = pcap_next_ex(pcap, &head, &p)) == 1) {
@@ -183,7 +183,7 @@ static int read_packets(struct reader *reader, pcap_t *pcap, struct kt_err *err)
 static int fail_header(const struct reader *reader, bool cut, const char *why, struct kt_err *err)
 {
 	if (cut)
-		return kt_fail(err, KT_ESYNTAX, "the file has %zu bytes, and ends inside the capture's header",
+		return kt_fail(err, KT_ESYNTAX, "the capture's header is truncated: the file has only %zu bytes",
 			       reader->size);
 	return kt_fail(err, KT_ESYNTAX, "the header of the capture cannot be read: %s", why);
 }

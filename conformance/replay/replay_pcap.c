@@ -22,7 +22,7 @@ enum {
 /* X(symbol, text) */
 #define FATES(X)                                                        \
 	X(SAME_BYTES, "same bytes")                                     \
-	X(SAME_ERRORS, "same error codes, different values")                \
+	X(SAME_ERRORS, "same error codes, other fields differ")         \
 	X(SAME_FATE, "no response, as recorded")                          \
 	X(NOT_COMPARED, "sent, but not compared")                       \
 	X(NOT_SENT, "not sent")                                         \
@@ -335,8 +335,8 @@ static enum fate expect_end(const struct replay *replay, struct live *live, cons
 		end_live(live);
 		return SAME_FATE;
 	}
-	snprintf(text, size, "the connection was closed in the recording, but now %s",
-		 kc_has_frame(live->conn) ? "the broker sent a response" : "the connection stays open");
+	snprintf(text, size, "the broker closed the connection in the recording, but %s in the replay",
+		 kc_has_frame(live->conn) ? "sent a response" : "kept it open");
 	/* What came behind it waited for the same end. */
 	end_live(live);
 	return DIFFERENT;
@@ -361,7 +361,7 @@ static enum fate send_request(struct replay *replay, const struct cf_exchange *x
 		if (!x->response && broker_ended(x))
 			return SAME_FATE;
 		snprintf(text, size, "the request was %s in the recording, but could not be sent now: %.200s",
-			 x->response ? "answered" : "accepted", why.text);
+			 x->response ? "answered" : "sent", why.text);
 		return DIFFERENT;
 	}
 	return x->response ? receive(replay, live, x, text, size) : expect_end(replay, live, x, text, size);
@@ -463,7 +463,7 @@ static bool print_lacks(const struct cf_pcap_totals *totals)
 		printf("the capture is incomplete: %" PRIu64 " of its packets cannot be read, starting with %s\n",
 		       totals->unread, totals->unread_text);
 	if (totals->missing)
-		printf("the capture is incomplete: it lacks %" PRIu64 " of the bytes that were sent\n",
+		printf("the capture is incomplete: %" PRIu64 " bytes are missing from its TCP streams\n",
 		       totals->missing);
 	return totals->truncated || totals->unread || totals->missing;
 }

@@ -167,7 +167,8 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 	json_t *spec = json_pack("{s:I}", "partitions", partitions), *topic = NULL;
 
 	if (sandbox->isolated && partitions > SHARED_PARTITIONS_MAX) {
-		kt_fail(err, KT_EUSAGE, CF_NOT_CLUSTER_WIDE " (the replay would create a topic with %lld partitions)",
+		kt_fail(err, KT_EUSAGE,
+			"the topic would have to be created with %lld partitions, which requires --cluster-wide",
 			partitions);
 	} else if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
 		printf("created topic %s (partitions: %lld)%s\n", name, partitions,
@@ -299,8 +300,8 @@ static int guard(struct cf_sandbox *sandbox, const struct kw_buf *frame, struct 
 	/* The broker would take the excess for another request, which the guard has not seen. */
 	if (kw_rd32(frame->p) < frame->n - KW_SIZE_FIELD)
 		return kt_fail(err, KT_EUSAGE,
-			       CF_NOT_CLUSTER_WIDE " (blocked a frame that is longer than its size "
-						   "field declares)");
+			       "the frame is longer than its size field declares, so the broker could read the "
+			       "extra bytes as another request; use --cluster-wide to send it anyway");
 	link = *broker;
 	link.request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	/* The target has not shown that it honours this flag. */

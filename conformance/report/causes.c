@@ -13,7 +13,7 @@ static const struct {
 	const char *word, *title;
 } sections[CF_NSECTIONS] = {
 	{"applications", "Failures that break applications"},
-	{"validation", "Validation of records and configs"},
+	{"validation", "Data validation and integrity failures"},
 	{"differences", "Other differences from Kafka"},
 	{"unjudged", "Inconclusive cases, errors and unexpected passes"},
 };

@@ -61,7 +61,7 @@ static void put_status(FILE *out, const struct column *column, json_t *workflow)
 		    cf_flag(workflow, "required") ? ", required</span> " : "</span> ");
 	fputs("<small>", out);
 	if (json_array_size(failed) > 1)
-		fprintf(out, "%zu cases, such as ", json_array_size(failed));
+		fprintf(out, "%zu cases failed, including ", json_array_size(failed));
 	if (json_array_size(failed))
 		put_case_link(out, column, json_array_get(failed, 0));
 	else
@@ -274,14 +274,14 @@ static void put_run(FILE *out, json_t *result)
 
 	fputs("<details><summary>Run</summary><dl>", out);
 	put_fact(out, "bootstrap", cf_text(target, "bootstrap"));
-	put_fact(out, "cluster", cf_text(target, "clusterId"));
+	put_fact(out, "cluster id", cf_text(target, "clusterId"));
 	snprintf(text, sizeof text, "%d", (int)json_integer_value(json_object_get(target, "metadataVersion")));
 	put_fact(out, "metadata.version", text);
 	put_fact(out, "started", cf_text(result, "started"));
 	snprintf(text, sizeof text, "%.1f s", (double)json_integer_value(json_object_get(result, "ms")) / 1000);
 	put_fact(out, "took", text);
 	put_fact(out, "seed", cf_text(result, "seed"));
-	put_fact(out, "kassay", cf_text(result, "kassay"));
+	put_fact(out, "kassay version", cf_text(result, "kassay"));
 	if (json_is_true(json_object_get(result, "strict")))
 		put_fact(out, "strict", "yes");
 	fputs("</dl></details>", out);

@@ -293,11 +293,11 @@ json_t *cf_remarks(json_t *result)
 
 	if (*cf_text(target, "releaseProfile"))
 		json_array_append_new(remarks, json_sprintf("the broker was detected as an older Kafka release, so "
-							    "that release's known differences from Kafka 4.4 are not "
-							    "counted as failures (listed in %s)",
+							    "its known differences from Kafka 4.4, listed in %s, are "
+							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
-	add_remark(remarks, result, "retriedAfter", "retriedAfter", "cases retried after a retriable error:");
-	add_remark(remarks, result, "leftBehind", "leftBehind", "test resources not deleted after case");
+	add_remark(remarks, result, "retriedAfter", "retriedAfter", "a retriable error caused a retry of case");
+	add_remark(remarks, result, "leftBehind", "leftBehind", "could not delete the test resources of case");
 	add_remark(remarks, result, "unrestored", "leftBehind", "CLUSTER CHANGE NOT REVERTED after case");
 	if (cf_flag(target, "keepsTopics"))
 		json_array_append_new(remarks, json_string("all test topics remain on the broker, because it does not "
