@@ -79,8 +79,7 @@ void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *re
 			save_resource(run, resource, replaces_all, &err);
 	if (err.code)
 		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
-			 "the broker config change was not sent, because the current value could not be saved to "
-			 "restore it later: %.280s",
+			 "kassay did not change the broker config, because it cannot back up the current value: %.280s",
 			 err.text);
 }
 
@@ -131,7 +130,8 @@ int cf_broker_configs_restore(const struct cf_target *target, const char *resour
 		struct kt_err why = {0};
 
 		if (restore_value(&link, resource, name, value, cf_profile_wait(target->profile, SETTLE_MS), &why))
-			kt_fail(err, why.code, "%s of broker \"%s\" cannot be restored: %s", name, resource, why.text);
+			kt_fail(err, why.code, "cannot restore the config %s (%s%s): %s", name,
+				*resource ? "broker " : "cluster-wide default", resource, why.text);
 	}
 	cf_link_close(&link);
 	return err->code;

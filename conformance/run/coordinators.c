@@ -84,8 +84,7 @@ int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
 	code = cf_error_code(cf_at(response, "results[0]"));
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND)
 		kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s%s", id, kw_error_name(code),
-			code == KW_ERR_NON_EMPTY_GROUP ? "; retry after the group's rebalance or member sessions have "
-							 "timed out"
+			code == KW_ERR_NON_EMPTY_GROUP ? "; run `conformance cleanup` after its members have timed out"
 						       : "");
 	json_decref(response);
 	return err->code;

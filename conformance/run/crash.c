@@ -50,13 +50,14 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 
 	*after = '\0';
 	if (*cf_text(step, "api"))
-		snprintf(after, size, ", after %s %lld", cf_text(step, "api"), cf_integer(step, "version", 0));
+		snprintf(after, size, ", after %s %lld (API and version of the last request)", cf_text(step, "api"),
+			 cf_integer(step, "version", 0));
 	else if (step)
 		snprintf(after, size, ", after receiving bytes that are not a recognized request");
 	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s", when, after);
 	set_verdict(row, CF_FAIL, reason);
 	json_object_set_new(row, "crashed", json_true());
-	set_verdict(step, CF_FAIL, "the last request before the broker stopped responding");
+	set_verdict(step, CF_FAIL, "the broker stopped responding after this request");
 	json_object_set_new(step, "verb", json_string("crash"));
 	json_array_append(json_object_get(row, "steps"), step);
 }

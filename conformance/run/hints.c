@@ -44,7 +44,8 @@ static size_t known_to(const char *defaults, const char *file, json_t *rows)
 static void tell_profile(FILE *out, size_t known, size_t failures, const char *profile)
 {
 	fprintf(out,
-		"%zu of the %zu failures %s known; to treat known failures as expected, run with --profile ",
+		"%zu of the %zu failures %s listed in a bundled profile; to treat listed failures as expected, "
+		"run with --profile ",
 		known, failures, known == 1 ? "is" : "are");
 	kt_put_clean(out, profile);
 	fputs("\n", out);

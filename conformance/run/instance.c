@@ -50,7 +50,7 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
 		return judgement(CF_UNSUPPORTED, seen->limit);
 	if (j.verdict == CF_FAIL && seen->throttled)
-		return judgement(CF_INCONCLUSIVE, "the step did not pass, but a quota throttled the request");
+		return judgement(CF_INCONCLUSIVE, "a quota throttled the request, so the failure is not counted");
 	return j;
 }
 
@@ -418,8 +418,8 @@ static struct cf_judgement allow_for_hidden_settings(const struct cf_run *run, s
 		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
 			continue;
 		snprintf(why, sizeof why,
-			 "missing ACL: DescribeConfigs on Cluster; the case did not pass, but its result depends on "
-			 "the broker config %s, which cannot be read without this ACL",
+			 "missing ACL: DescribeConfigs on Cluster; the case's failure is not counted, because the "
+			 "case depends on the broker config %s, which cannot be read",
 			 need.name);
 		return judgement(CF_UNSUPPORTED, why);
 	}

@@ -150,9 +150,9 @@ static int observe(struct cf_killer *killer, size_t i, json_t *rows, struct cf_m
 	}
 	if (!mishap->err.code && !*killer->stop && (!row || cf_row_verdict(row) != CF_PASS))
 		kt_fail(&mishap->err, KT_EPEER,
-			"%s does not pass on the fakebroker even without a mutant (a deliberate bug): %s %s",
-			instance->id,
-			row ? cf_text(row, "verdict") : "", row ? cf_text(row, "reason") : "");
+			"case %s cannot detect mutants, because it does not pass on the unmodified fakebroker: %s%s%s",
+			instance->id, row ? cf_text(row, "verdict") : "it did not run", row ? ": " : "",
+			row ? cf_text(row, "reason") : "");
 	killer->observed[i] = strdup(row ? cf_text(row, "alternative") : "");
 	if (!killer->observed[i])
 		kt_fail(&mishap->err, KT_ENOMEM, "out of memory");

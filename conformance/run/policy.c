@@ -174,7 +174,8 @@ static bool expect_failure(json_t *row, const struct cf_expected_failure *failur
 		return true;
 	}
 	if (verdict == CF_FAIL)
-		say(row, CF_FAIL, "%s; the profile expects \"%s\"", cf_text(row, "reason"), failure->message);
+		say(row, CF_FAIL, "%s; the profile expects \"%s\" as the failure reason", cf_text(row, "reason"),
+		    failure->message);
 	if (verdict == CF_PASS_LENIENT && expects_lenient(row, failure, strict))
 		return true;
 	if (verdict == CF_PASS || verdict == CF_PASS_LENIENT)

@@ -182,8 +182,8 @@ static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err
 		if (!isalpha((unsigned char)*name) || !is_plain(name) ||
 		    !(is_plain(json_string_value(value)) || is_profile_name(run->target->profile, value)))
 			kt_fail(err, KT_EUSAGE,
-				"set.%s: the config's name and value must be strings that contain only letters, "
-				"digits and the characters ._-,:/#",
+				"set.%s: the config's name must start with a letter; its name and value must be "
+				"strings of only letters, digits and the characters ._-,:/#",
 				name);
 		else if (source == CF_SOURCE_DYNAMIC_BROKER || source == CF_SOURCE_DYNAMIC_DEFAULT)
 			kt_fail(err, KT_EABSENT,

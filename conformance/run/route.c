@@ -154,13 +154,11 @@ static struct cf_link *route_by_word(struct cf_run *run, const char *word, struc
 		to.role++;
 	if (to.role > CF_TO_TRANSACTION)
 		kt_fail(err, KT_EUSAGE,
-			"to: must be \"broker\", \"leader\", \"coordinator\" or \"controller\", not "
-			"\"%s\"",
-			word);
+			"\"to\" must be \"broker\", \"leader\", \"coordinator\" or \"controller\", not \"%s\"", word);
 	else if (to.role >= CF_TO_LEADER && !to.name)
-		kt_fail(err, KT_EUSAGE,
-			"\"to\": \"leader\" requires \"topic\", and \"to\": \"coordinator\" requires "
-			"\"transactionalId\"");
+		kt_fail(err, KT_EUSAGE, "the step needs %s",
+			to.role == CF_TO_LEADER ? "\"topic\" to find the leader"
+						: "\"groupId\" or \"transactionalId\" to find the coordinator");
 	return err->code ? NULL : cf_run_route(run, run->actor, to, err);
 }
 

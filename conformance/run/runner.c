@@ -33,7 +33,8 @@ static json_t *disabled_row(const struct cf_item *item)
 	if (strcmp(item->disabled_by, CF_NOT_DESTRUCTIVE) == 0)
 		snprintf(reason, sizeof reason, "%s", item->disabled_by);
 	else
-		snprintf(reason, sizeof reason, "skipped by the pattern \"%.160s\"", item->disabled_by);
+		snprintf(reason, sizeof reason, "skipped by the pattern \"%.140s\" in --skip or in the profile",
+			 item->disabled_by);
 	return json_pack("{s:s, s:s, s:o, s:s, s:i, s:[]}", "id", item->instance.id, "verdict", "disabled", "reason",
 			 cf_clean_json(reason), "alternative", "", "ms", 0, "steps");
 }

@@ -154,8 +154,8 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 		return kt_fail(err, KT_EUSAGE, "no selected case matches --origin %s", selection->origin);
 	if (chosen == 0 && !selection->rerun)
 		return kt_fail(err, KT_EUSAGE,
-			       "no case is selected: the selection contains only invariants, which are checks "
-			       "applied to the responses in other cases and cannot run alone");
+			       "only invariants are selected, but they cannot run alone: they check the responses "
+			       "that other cases receive. Select at least one other case");
 	if (chosen == 0)
 		return kt_fail(err, KT_EUSAGE, "no case is selected: %s the failed cases in the --rerun file",
 			       selection->only->n ? "--only matches none of" : "the suite contains none of");

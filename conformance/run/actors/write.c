@@ -441,9 +441,7 @@ int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		return cf_call_end(&call, json_object());
 	if (last < 1 || last > n)
 		return kt_fail(err, KT_EUSAGE,
-			       "last: must be between 1 and %zu, the number of recent Produce requests that the "
-			       "client can resend",
-			       n);
+			       "\"last\" must be between 1 and the number of requests that can be resent (%zu)", n);
 	cf_run_disconnect(run, call.actor->name);
 	for (size_t i = n - last; i < n && cf_call_ok(&call); i++)
 		send_again(&call, json_array_get(call.actor->producer.recent, i));
