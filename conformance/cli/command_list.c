@@ -41,15 +41,14 @@ static const struct kt_opt list_options[] = {
 	KT_LIST(0, "only", "GLOB", &list_given.only, "list only cases whose id matches this glob; may be repeated"),
 	KT_LIST(0, "skip", "GLOB", &list_given.skip, "omit cases whose id matches this glob; may be repeated"),
 	KT_FLAG(0, "edits", &list_given.edits,
-		"list the byte edits that cases can apply to frames and batches, instead of the cases"),
+		"instead of the cases, list the byte-level edits that a case can make to a request or record batch"),
 	KT_FLAG(0, "json", &list_given.json, "print JSON"),
 	CF_DATA_OPTION(&list_given.data),
 	KT_END
 };
 
 static const struct kt_cli list_cli = {
-	.program = "conformance list", .about = "Lists the test cases, or the byte edits that cases can apply to "
-						"frames and batches.",
+	.program = "conformance list", .about = "Lists the test cases.",
 	.options = list_options,
 	.examples = "  conformance list --only 'records.codec.*'",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no case"},
@@ -104,7 +103,7 @@ static void list_edits(void)
 	json_t *out = json_array();
 	struct kt_table table;
 
-	kt_table_init(&table, "edit", "members", "description", NULL);
+	kt_table_init(&table, "edit", "parameters", "description", NULL);
 	for (size_t i = 0; kw_edit_row(i, &name, &members, &help); i++) {
 		kt_table_add(&table, "%s", name);
 		kt_table_add(&table, "%s", members);
@@ -245,9 +244,9 @@ static const struct kt_opt requirements_options[] = {
 static const struct kt_cli requirements_cli = {
 	.program = "conformance requirements",
 	.options = requirements_options,
-	.about = "Lists each requirement with its level, origin and number of cases. The origin is \"proposal\" for "
-		 "the text of a KIP, \"kafka\" for Apache Kafka's behaviour, \"kit\" for a decision of this kit where "
-		 "a KIP leaves the behaviour open.",
+	.about = "Lists each requirement with its level, origin and number of cases. The origin is \"proposal\" (the "
+		 "text of a KIP), \"kafka\" (Apache Kafka's behaviour) or \"kit\" (kassay's own rule, for example "
+		 "where a KIP leaves the behaviour open).",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, or a file is invalid"},
 };
 
@@ -366,8 +365,8 @@ int cf_command_lint(int argc, char **argv)
 	}
 	found = cf_lint(&suite, finding, NULL);
 	found += lint_mutants(&suite);
-	printf("%zu cases (%zu counting each API version), %zu requirements: %zu problems found\n", suite.ncases,
-	       suite.ninstances, suite.reg.n, found);
+	printf("%zu cases (%zu if each API version of a case counts separately), %zu requirements: "
+	       "%zu problems found\n", suite.ncases, suite.ninstances, suite.reg.n, found);
 	cf_suite_fini(&suite);
 	return found ? KT_EXIT_VERDICT : KT_EXIT_OK;
 }

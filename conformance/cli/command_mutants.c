@@ -37,8 +37,8 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "only", "GLOB", &given.only, "select the mutants (deliberate fakebroker bugs) whose name matches, "
 						"such as records.*; may be repeated"),
 	KT_LIST(0, "cases", "GLOB", &given.cases,
-		"run only the cases whose id matches; all other cases are assumed to pass or fail as listed in "
-		"mutants/FAMILY.json; may be repeated"),
+		"run only the cases whose id matches; may be repeated. The other cases are assumed to give their "
+		"expected results"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "number of mutants to test concurrently (default: 2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "run a random sample of N mutants (0: all)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of --sample (default: random, printed at the end)"),
@@ -50,9 +50,9 @@ static const struct kt_opt options[] = {
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
-	.about = "Tests the suite: starts the fakebroker with each of its mutants (deliberate bugs; see fakebroker "
-		 "--list mutants) in turn, runs all cases against it, and compares those that fail with the list in "
-		 "mutants/FAMILY.json. Exactly the listed cases must fail.",
+	.about = "Checks that the test cases detect broker bugs. Runs the cases against the fakebroker once for each "
+		 "mutant (a deliberate bug; see `fakebroker --list mutants`). Exactly the cases listed for the mutant "
+		 "in mutants/FAMILY.json must fail. FAMILY is the first part of the mutant's name, such as records.",
 	.options = options,
 	.examples =
 		"  conformance mutants\n"
@@ -61,8 +61,8 @@ static const struct kt_cli cli = {
 		"  conformance mutants --only validators.ignored --write && git diff conformance/mutants",
 	.exits = {
 		[KT_EXIT_OK] = "under every mutant, exactly the expected cases fail",
-		[KT_EXIT_VERDICT] = "a case that should detect a mutant passes, an unlisted case fails, or a case "
-				    "fails without any mutant",
+		[KT_EXIT_VERDICT] = "the failing cases differ from those listed for a mutant, no case detects a "
+				    "mutant, or a case fails with no mutant enabled",
 		[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no mutant",
 		[KT_EXIT_ENGINE] = "a fakebroker could not be started, or crashed",
 		[KT_EXIT_INCOMPLETE] = "interrupted",
@@ -159,7 +159,7 @@ static void tell_mishap(const struct cf_mishap *mishap, const char *mutant)
 {
 	char line[1200];
 
-	printf("error   %s  %s\n", mutant, kt_err_line(&mishap->err, line, sizeof line));
+	printf("error    %s  %s\n", mutant, kt_err_line(&mishap->err, line, sizeof line));
 	print_said(stdout, mishap->said);
 	fflush(stdout);
 }
@@ -181,7 +181,8 @@ static void tell(struct matrix *matrix, const struct trial *trial)
 	if (!good)
 		worsen(matrix, KT_EXIT_VERDICT);
 	if (matrix->talks) {
-		printf("%s  %s  %zu failed\n", good ? "good  " : "differs", trial->mutant, count(matrix, trial));
+		printf("%s  %s  detected by %zu case(s)\n", good ? "ok     " : "differs", trial->mutant,
+		       count(matrix, trial));
 		print_ids(green, "expected to fail, but passed");
 		print_ids(extra, "failed unexpectedly");
 		fflush(stdout);

@@ -22,7 +22,7 @@ static const struct kt_opt options[] = {
 	       "and request observer plugins"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
-	KT_FLAG(0, "json", &given.json, "print all probe results, including API versions and features"),
+	KT_FLAG(0, "json", &given.json, "print all probe results as JSON, including API versions and features"),
 	KT_STR(0, "write", "FILE", &given.write,
 	       "save the detected capabilities as a profile, a JSON file for --profile"),
 	CF_DATA_OPTION(&given.data),
@@ -84,7 +84,7 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 		kt_complain(PROGRAM, &err);
 	} else {
 		kt_put_clean(stderr, given.write);
-		fprintf(stderr, ": wrote a profile that declares these %d capabilities as present or absent; use it "
+		fprintf(stderr, ": wrote a profile that declares %d capabilities as present or absent; use it "
 				"with --profile ",
 			(int)json_object_size(claims));
 		kt_put_clean(stderr, given.write);

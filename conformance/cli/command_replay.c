@@ -33,7 +33,7 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile, "JSON file of the target broker's settings and expected failures"),
+	KT_STR(0, "profile", "FILE", &given.profile, "JSON file of the target's capabilities and expected failures"),
 	CF_TARGET_OPTIONS(&given.target),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values (default: 1)"),
 	KT_INT(0, "port", "N", &given.port, 1, 65535,
@@ -45,8 +45,8 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "strict", &given.strict,
 		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),
 	CF_DATA_OPTION(&given.data),
-	KT_FLAG(0, "list", &given.list, "list the bundled incidents (recorded invalid requests and batches)"),
-	KT_GROUP("Type of DATA (same options as `conformance inspect`)"),
+	KT_FLAG(0, "list", &given.list, "list the bundled incidents (requests and batches from bug reports)"),
+	KT_GROUP("Options for DATA"),
 	CF_READING_OPTIONS(&given.reading),
 	KT_STR(0, "topic", "NAME", &given.topic,
 	       "topic to produce the batches to (default: the topic in the partition directory's name, or \"replay\")"),
@@ -56,14 +56,16 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "INCIDENT | FAILURE | CASE | CAPTURE | DATA", .max_args = 1,
 	.options = options,
-	.about = "Sends recorded requests to a broker and checks the responses. INCIDENT is a file, or an id or name "
-		 "from --list; its request goes to a new topic, followed by a corrected request. FAILURE is a folder "
-		 "from `conformance run --out`, and CASE is a test case file; any requirement in it that the suite "
-		 "does not define is treated as mandatory. CAPTURE is a pcap or pcapng file; the responses are "
-		 "compared with the recorded ones. DATA is a request, batches, a segment or a partition directory, "
-		 "in any form that inspect reads. The topics that CAPTURE or DATA uses are created first. Without "
-		 "--cluster-wide, they get temporary names, and requests that would change anything else are not "
-		 "sent.",
+	.about = "Sends recorded requests to a broker and checks the responses.\n\n"
+		 "INCIDENT is an incident file, or an id or name from --list. Its request is sent to a new topic, "
+		 "followed by a corrected request if it has one.\n"
+		 "FAILURE is the folder that `conformance run --out` wrote for a failed case.\n"
+		 "CASE is a test case file. If it names an unknown requirement, it is run as a \"must\" case.\n"
+		 "CAPTURE is a pcap or pcapng file. The broker's responses are compared with the recorded ones.\n"
+		 "DATA is a request, record batches, a log segment or a partition directory, in any format that "
+		 "`conformance inspect` reads.\n\n"
+		 "For CAPTURE and DATA, the topics are created first. Without --cluster-wide, the topics get "
+		 "temporary names, and requests that would change the rest of the cluster are not sent.",
 	.examples = "  conformance replay S03 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/failures/records.crc.mismatch@v9 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"
@@ -163,13 +165,17 @@ static void print_none(json_t *got)
 static void print_answer(json_t *step)
 {
 	json_t *got = json_object_get(step, "got"), *code = json_object_get(got, "errorCode");
+	const char *connection = cf_text(step, "connection");
 
 	if (json_object_get(step, "unreadable"))
 		printf("a response that cannot be decoded");
 	else if ((!got || json_is_null(got)) && !cf_verdict_judged(cf_row_verdict(step)))
 		printf("request not sent");
 	else if (!got || json_is_null(got))
-		put_clean("no response, connection ", cf_text(step, "connection"));
+		printf("no response%s", strcmp(connection, "kept") == 0 ? "; the connection still works" :
+		       strcmp(connection, "closed") == 0 ? "; the broker closed the connection" :
+		       strcmp(connection, "silent") == 0 ? "; the connection is open but unresponsive" :
+		       strcmp(connection, "unasked") == 0 ? "; the broker sent data that matches no request" : "");
 	else if (!json_is_integer(code))
 		printf("a response without an error code");
 	else if (json_integer_value(code) == 0)
@@ -231,7 +237,7 @@ static void print_outcome(const struct cf_incident *incident, json_t *row)
 			put_clean("\ncorrected: ", incident->mended_title);
 			putchar('\n');
 		}
-		print_step(end ? "left" : incident->steps ? word_of(&incident->cas->steps.v[i]) : "answer", step);
+		print_step(end ? "stored" : incident->steps ? word_of(&incident->cas->steps.v[i]) : "response", step);
 	}
 	print_verdict(row);
 }
@@ -239,9 +245,9 @@ static void print_outcome(const struct cf_incident *incident, json_t *row)
 /* The log is served by a fakebroker, or not at all. */
 static void print_log(const struct cf_incident *incident, json_t *row)
 {
-	printf("\nlog        %zu bytes of recorded log data for clients to fetch", incident->log.n);
+	printf("\nlog check  Fetch must return the incident's %zu bytes of log data unchanged", incident->log.n);
 	if (cf_row_verdict(row) == CF_UNSUPPORTED)
-		printf(", skipped: only a fakebroker can put these bytes into its log unchanged\n");
+		printf(" (skipped: only a fakebroker can store raw log data)\n");
 	else
 		print_verdict(row);
 }

@@ -58,13 +58,15 @@ static const struct kt_opt options[] = {
 		"run only cases whose id matches, such as records.codec.* or *@v9; may be repeated"),
 	KT_LIST(0, "skip", "GLOB", &given.skip, "skip cases whose id matches this glob; they are reported as disabled"),
 	KT_CHOICE(0, "origin", "ORIGIN", &given.origin, cf_origin_words,
-		  "run only cases whose main requirement comes from this source: proposal (a KIP), kafka (Apache "
-		  "Kafka's behaviour) or kit (a decision of kassay)"),
+		  "run only cases with this origin, as shown by `conformance list`: proposal (a KIP), kafka (Apache "
+		  "Kafka's behaviour) or kit (kassay's own rules)"),
 	KT_STR(0, "rerun", "result.json", &given.rerun,
-	       "run only the cases that had an unexpected verdict or did not run in this earlier result.json"),
+	       "read this earlier result.json and run only the cases that had an unexpected result or were not "
+	       "reached"),
 	KT_FLAG(0, "destructive", &given.target.destructive,
 		"also run the cases that can permanently change or crash the broker"),
-	KT_FLAG(0, "strict", &given.strict, "treat lenient passes (tolerated deviations from Kafka) as failures"),
+	KT_FLAG(0, "strict", &given.strict,
+		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX,
 	       "number of cases to run concurrently (default: 16); cases that change the cluster run alone"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
@@ -72,15 +74,15 @@ static const struct kt_opt options[] = {
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Exit code"),
 	KT_STR(0, "baseline", "result.json", &given.baseline,
-	       "compare with this earlier result.json: fail only for new failures and for cases that are no longer "
-	       "tested, and list the fixed cases"),
+	       "compare with this earlier result.json and list the fixed cases. The run fails only for new failures, "
+	       "and for previously tested cases that are now skipped, unsupported or inconclusive"),
 	KT_CALL(0, "require", "WORKFLOW,...", cf_workflows_parse, &given.required,
 		"fail the run unless these application workflows are shown to work, such as "
 		"produce,consume,consumer-group"),
 	KT_GROUP("Output"),
 	KT_CALL(0, "format", "NAME", add_format, &given.formats,
-		"report format: tap, junit, json, markdown or html. The report replaces the text on standard output. "
-		"With --out, it is written to that directory instead, and --format may be repeated"),
+		"print the report as tap, junit, json, markdown or html instead of text. With --out, the report is "
+		"written to a file in DIR, and --format may be repeated"),
 	KT_STR(0, "out", "DIR", &given.out, "write result.json, report.html and a folder for each failure to this "
 	       "directory"),
 	KT_END
@@ -346,8 +348,8 @@ static void warn_of_leftovers(const struct cf_target *target)
 	json_t *topics = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored), *journals = cf_journal_find(target);
 
 	if (json_array_size(topics) || json_array_size(journals))
-		fprintf(stderr, PROGRAM ": warning: found %zu topic(s) and %zu cluster-wide change(s) of other runs, "
-					"which were interrupted or are still running; see `conformance cleanup "
+		fprintf(stderr, PROGRAM ": warning: found %zu topic(s) and %zu cluster-wide change(s) left by other "
+					"runs that were interrupted or are still running; see `conformance cleanup "
 					"--dry-run`\n",
 			json_array_size(topics), json_array_size(journals));
 	json_decref(topics);
