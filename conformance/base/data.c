@@ -72,8 +72,8 @@ int cf_data_find(struct cf_data *data, const char *option, struct kt_err *err)
 	if (kt_program_path(NULL, self) && settle_beside(data, dirname(self)))
 		return 0;
 	return kt_fail(err, KT_EFILE,
-		       "cannot find the test cases next to this program; give their directory with --data or "
-		       "$KASSAY_DATA");
+		       "cannot find the test cases next to this program; point --data or $KASSAY_DATA at the "
+		       "directory that contains cases/ and requirements/");
 }
 
 static int add(struct cf_files *files, const char *path)

@@ -122,7 +122,7 @@ static int check_list(json_t *operand, bool expanded, struct kt_err *err)
 	json_t *v;
 
 	if (!json_is_array(operand) || json_array_size(operand) == 0)
-		return kt_fail(err, KT_ETYPE, "must be an array of patterns");
+		return kt_fail(err, KT_ETYPE, "must be a non-empty array of patterns");
 	json_array_foreach(operand, i, v)
 		if (cf_pattern_check(v, expanded, err))
 			return err->code;
@@ -340,7 +340,7 @@ static int check_plus(json_t *operand, bool expanded, struct kt_err *err)
 	json_t *v;
 
 	if (json_array_size(operand) < 2)
-		return kt_fail(err, KT_ETYPE, "must be an array of whole numbers");
+		return kt_fail(err, KT_ETYPE, "must be an array of at least two whole numbers");
 	json_array_foreach(operand, i, v)
 		if (json_is_real(v) || !may_be_number(v, expanded))
 			return kt_fail(err, KT_ETYPE, "must be an array of whole numbers");

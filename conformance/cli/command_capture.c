@@ -26,7 +26,8 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "topic", "NAME", &given.topic, "topic to read (required)"),
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "partition to read (default: 0)"),
 	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX,
-		 "start at the batch that holds this offset (required; with --to-end, the default is the first batch)"),
+		 "start at the batch that contains this offset. Required unless --to-end is given, which starts at "
+		 "the log start offset by default"),
 	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches to capture (default: 1)"),
 	KT_FLAG(0, "to-end", &given.to_end, "instead of --batches, read up to the partition's current end"),
 	KT_STR(0, "out", "FILE", &given.out, "file to write, - for standard output (required)"),
@@ -101,9 +102,9 @@ static int report_shortfall(int left, int64_t offset, int64_t end)
 			PROGRAM,
 			given.topic, given.partition, (long long)offset, (long long)end);
 	else
-		fprintf(stderr, "%s: partition %s-%d has only %d of the %d requested batches from offset %lld on\n",
-			PROGRAM, given.topic,
-			given.partition, given.batches - left, given.batches, (long long)given.offset);
+		fprintf(stderr, "%s: captured only %d of the %d requested batches; no more could be read from "
+				"partition %s-%d\n",
+			PROGRAM, given.batches - left, given.batches, given.topic, given.partition);
 	return KT_EXIT_INCOMPLETE;
 }
 
@@ -177,7 +178,9 @@ int cf_command_capture(int argc, char **argv)
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	if (!given.bootstrap || !given.topic || !given.out || (given.offset < 0 && !given.to_end)) {
-		fprintf(stderr, "%s: needs --bootstrap-server, --topic, --out, and --offset or --to-end\n", PROGRAM);
+		fprintf(stderr, "%s: %s is required\n", PROGRAM,
+			!given.bootstrap ? "--bootstrap-server" : !given.topic ? "--topic"
+			: !given.out ? "--out" : "--offset or --to-end");
 		return KT_EXIT_USAGE;
 	}
 	if (given.to_end && given.batches) {

@@ -19,8 +19,7 @@ static struct {
 
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
-	KT_STR(0, "profile", "FILE", &given.profile,
-	       "the profile (JSON file of broker settings) used by the run that left the resources"),
+	KT_STR(0, "profile", "FILE", &given.profile, "the profile file that was given to `conformance run`, if any"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run,
@@ -35,14 +34,15 @@ static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
 	.about = "Aborts the transactions and deletes the groups and topics left behind by conformance runs with the "
-		 "same --topic-prefix. Other topics and groups whose names have that prefix are not touched. Also "
-		 "reverts the cluster-wide changes of runs that were killed on this machine.",
+		 "same --topic-prefix. They are recognized by their generated names, so your own topics and groups "
+		 "are kept even if they have that prefix. Also reverts the cluster-wide changes of runs that were "
+		 "killed on this machine.",
 	.examples = "  conformance cleanup --bootstrap-server localhost:9092 --dry-run",
 	.exits =
 		{
 			[KT_EXIT_OK] = "all leftovers were removed, or listed with --dry-run",
 			[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
-			[KT_EXIT_ENGINE] = "the target cannot be reached",
+			[KT_EXIT_ENGINE] = "the broker cannot be reached",
 			[KT_EXIT_INCOMPLETE] = "some leftovers could not be listed or removed",
 		},
 };
@@ -147,10 +147,11 @@ static void print_changes(const struct cf_run *run)
 	size_t i;
 
 	json_array_foreach (run->brokers, i, value)
-		printf("%-12s %lld\n", "broker", json_integer_value(value));
+		printf("%-12s %lld, to be unregistered\n", "broker", json_integer_value(value));
 	json_object_foreach (run->configs, resource, saved) {
 		json_object_foreach (saved, name, value) {
-			snprintf(text, sizeof text, "%s of broker %s", name, *resource ? resource : "defaults");
+			snprintf(text, sizeof text, "%s (%s%s), to be restored", name,
+				 *resource ? "broker " : "cluster-wide default", resource);
 			print_line("config", text);
 		}
 	}
@@ -174,8 +175,8 @@ static void revert_journals(struct cleanup *cleanup)
 		print_line("journal", path);
 		print_changes(&run);
 		if (json_object_get(entry, "restarted")) {
-			printf("%-12s %lld may still run with static configs set by a test case; restart it with its "
-			       "original configuration\n",
+			printf("%-12s %lld may still be running with static configs set by a test case; restart it "
+			       "with its original configuration\n",
 			       "broker", cf_integer(entry, "restarted", -1));
 			cleanup->failed += !given.dry_run;
 		}

@@ -44,8 +44,8 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "valid-only", &given.valid_only, "send only requests that a correct client could send"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of the request generator (default: random)"),
 	KT_INT(0, "count", "N", &given.count, 1, 10000000,
-	       "number of request sequences, or of single requests with --family produce (default: 1000; no limit with "
-	       "--time-limit)"),
+	       "number of requests or request sequences to send (default: 1000, or unlimited if --time-limit is "
+	       "given)"),
 	KT_INT(0, "time-limit", "SECONDS", &given.seconds, 1, 1000000,
 	       "stop searching after this time; minimizing the differences found may take another 20 s"),
 	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000,
@@ -97,7 +97,7 @@ static const struct kt_cli cli = {
 		"  conformance diff --a localhost:9092 --b localhost:9192 --seed 1 --count 5000",
 	.exits =
 		{
-			[KT_EXIT_OK] = "no differences were found, apart from those reported as known",
+			[KT_EXIT_OK] = "no differences were found, other than known Kafka bugs",
 			[KT_EXIT_VERDICT] = "the brokers differ",
 			[KT_EXIT_USAGE] = "invalid usage, an invalid file, or --a and --b are the same cluster",
 			[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
@@ -165,8 +165,8 @@ static size_t show_findings(struct session *session, json_t *by_cause, bool can_
 static int conclude(const struct session *session, size_t shown, int found)
 {
 	if (found >= given.max_findings)
-		printf("stopped early, because --max-findings %d was reached; differences with the same cause are "
-		       "merged afterwards, so fewer may be shown\n",
+		printf("stopped early at the limit of --max-findings %d; fewer differences may be listed, because "
+		       "those with the same cause are merged\n",
 		       given.max_findings);
 	if (cf_interrupted)
 		printf("interrupted\n");
@@ -221,7 +221,8 @@ static void print_gaps(const struct cf_search *search)
 	if (json_array_size(search->absent) > 0)
 		putchar('\n');
 	print_counts("request sequences that ended early", search->unfinished, NULL);
-	print_counts("test resources that were not deleted (run `conformance cleanup`)", search->left_behind, NULL);
+	print_counts("failed deletions of test resources, to be retried with `conformance cleanup`",
+		     search->left_behind, NULL);
 	print_counts("differences that disappeared when retried with longer timeouts", search->unconfirmed,
 		     search->findings);
 }

@@ -41,9 +41,9 @@ static const struct kt_opt options[] = {
 						 "registry subjects"),
 	KT_GROUP("Predicting Kafka's response to a producer"),
 	KT_STR(0, "release", "R", &given.release,
-	       "predict the full Produce response of this Kafka release (3.9 to 4.4) for every batch. Without this "
-	       "option, only Kafka 4.4's error code is predicted, and only for batches that do not come from a "
-	       "broker's log"),
+	       "Kafka release, 3.9 to 4.4 (default: 4.4). With --release or --topic-config, the full Produce response "
+	       "is predicted for every batch. Without them, only the error code is predicted, and batches from a "
+	       "broker's log get no prediction"),
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
 		"be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX,
@@ -71,7 +71,8 @@ static const struct kt_opt options[] = {
 	       "output"),
 	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
 		 "with --to-incident, write the batch at this offset instead of the first invalid batch"),
-	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values, headers and names in the incident"),
+	KT_FLAG(0, "no-mask", &given.no_mask,
+		"write the original bytes to the incident file, instead of masking user data such as keys and values"),
 	KT_END
 };
 
@@ -80,10 +81,10 @@ static const struct kt_cli cli = {
 	.about = "Decodes Kafka data, shows each field with its byte position, and finds the first invalid byte. "
 		 "FILE can be a broker's log directory or any file in it; a pcap or pcapng capture; batches, "
 		 "requests or responses, in binary or as text such as a hex dump; kafka-dump-log output; an incident "
-		 "or test case file; or a failure folder from `conformance run --out`. - is standard input. Byte "
-		 "positions marked ~ refer to decompressed data. For a directory, the summary predicts how Kafka "
-		 "will handle it, and gives the cause and the repair. "
-		 "Pass all log directories of a broker together.",
+		 "or test case file; or a failure folder from `conformance run --out`. Use - for standard input. "
+		 "Byte positions marked ~ refer to decompressed data. For a damaged log directory, the summary "
+		 "gives the cause of the damage, its effect on Kafka, and the repair. If a broker has several log "
+		 "directories, pass them all in one command.",
 	.examples = "  conformance inspect /var/lib/kafka --quiet\n"
 		    "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
@@ -97,7 +98,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
 		[KT_EXIT_VERDICT] = "a file or directory contains invalid data",
 		[KT_EXIT_USAGE] = "invalid usage, an unreadable file, or a file whose type cannot be detected",
-		[KT_EXIT_INCOMPLETE] = "nothing wrong was found, but bytes are missing or records are unchecked",
+		[KT_EXIT_INCOMPLETE] = "no invalid data was found, but the input is incomplete or some records could "
+				       "not be checked",
 	},
 };
 
@@ -150,7 +152,7 @@ static void show_summary(const struct cf_inspector *inspector, const char *file)
 		printf(inspector->incomplete ? "nothing wrong in the available data, but some bytes are missing"
 					     : "nothing wrong");
 	} else {
-		printf("%zu wrong; first ", inspector->faults);
+		printf("%zu error%s; first at ", inspector->faults, inspector->faults == 1 ? "" : "s");
 		kt_put_clean(stdout, inspector->first);
 	}
 	if (inspector->note[0]) {
@@ -454,8 +456,8 @@ static int resolve_options(struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--api: unknown API \"%s\"", given.api);
 	if (given.topic && !cf_record_format_of(kw_str(given.topic)) && !cf_schema_options_given(&given.schemas))
 		return kt_fail(err, KT_EUSAGE,
-			       "--topic: \"%s\" is not one of Kafka's internal topics; for other topics, --topic "
-			       "applies only with a schema option such as --schema-registry", given.topic);
+			       "--topic \"%s\" needs a schema option such as --schema-registry; only Kafka's internal "
+			       "topics can be decoded without one", given.topic);
 	if (!given.incident && (given.no_mask || given.excerpt.offset >= 0))
 		return kt_fail(err, KT_EUSAGE, "--offset and --no-mask need --to-incident");
 	if (given.incident && cf_incident_may_overwrite(given.incident, err))
