@@ -41,7 +41,7 @@ static const char *outcome_of(json_t *view)
 	if (json_object_get(view, "violation") || json_object_get(view, "unreadable"))
 		return "an invalid response";
 	if (!cf_flag(view, "answered"))
-		return strcmp(cf_text(view, "connection"), "closed") == 0 ? "closed" : "no response";
+		return strcmp(cf_text(view, "connection"), "closed") == 0 ? "connection closed" : "no response";
 	return kw_error_name(cf_first_error(json_object_get(view, "body")));
 }
 
@@ -57,8 +57,9 @@ static json_t *step_line(json_t *entry, size_t number)
 			 cf_brief(json_object_get(send, "body"), body, sizeof body));
 	else if (json_object_get(step, api))
 		cf_brief(json_object_get(step, api), what, sizeof what);
-	return json_sprintf("%2zu. %s%s%s %s -> %s%s%s", number, actor, *actor ? ": " : "", api, what, a,
-			    strcmp(a, b) != 0 ? "; target: " : "", strcmp(a, b) != 0 ? b : "");
+	return json_sprintf("%2zu. %s%s%s %s -> %s%s%s%s", number, actor, *actor ? ": " : "", api, what,
+			    strcmp(a, b) != 0 ? "reference: " : "", a, strcmp(a, b) != 0 ? "; target: " : "",
+			    strcmp(a, b) != 0 ? b : "");
 }
 
 /* In a case, a dollar sign would begin a variable. */
@@ -91,8 +92,8 @@ void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t las
 	char text[BODY_WIDTH];
 
 	if ((spec = json_object_get(pair->topics, "topic")))
-		json_array_append_new(lines,
-				      json_sprintf("    $topic is created with %s", cf_brief(spec, text, sizeof text)));
+		json_array_append_new(lines, json_sprintf("    setup: the test topic ($topic) is created with %s",
+							  cf_brief(spec, text, sizeof text)));
 	for (size_t i = 0; i <= last_step && i < json_array_size(pair->log); i++) {
 		json_t *entry = json_array_get(pair->log, i);
 

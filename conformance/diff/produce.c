@@ -186,8 +186,8 @@ static void describe(struct cf_produce_diff *diff, json_t *finding, json_t *muta
 				       alone ? ""
 					     : " (not reproducible as a single "
 					       "request to an empty topic)"),
-			  "lines", line("request", alone ? small : mutation), line("a", alone ? a : first_a),
-			  line("b", alone ? b : first_b), "shape", alone ? small : mutation, "case",
+			  "lines", line("request", alone ? small : mutation), line("reference", alone ? a : first_a),
+			  line("target", alone ? b : first_b), "shape", alone ? small : mutation, "case",
 			  alone ? as_case(small, a) : NULL));
 	json_decref(a);
 	json_decref(b);
@@ -238,8 +238,8 @@ static int open_sides(struct cf_produce_diff *diff, const char *const addresses[
 
 	cf_run_name_new(name);
 	snprintf(prefix, sizeof prefix, "%s%s-diff", profiles[CF_B]->topicPrefix, name);
-	if (cf_side_open(&diff->a, "a", addresses[CF_A], &profiles[CF_A]->login, prefix, &diff->err) ||
-	    cf_side_open(&diff->b, "b", addresses[CF_B], &profiles[CF_B]->login, prefix, &diff->err))
+	if (cf_side_open(&diff->a, "reference", addresses[CF_A], &profiles[CF_A]->login, prefix, &diff->err) ||
+	    cf_side_open(&diff->b, "target", addresses[CF_B], &profiles[CF_B]->login, prefix, &diff->err))
 		return diff->err.code;
 	diff->old = cf_side_serves_old(&diff->a) && cf_side_serves_old(&diff->b);
 	if ((a = cf_side_newest(&diff->a, &diff->err)) < 0 || (b = cf_side_newest(&diff->b, &diff->err)) < 0)

@@ -466,7 +466,10 @@ static int inspect_brokers(struct cf_search *search, struct kt_err *err)
 	}
 	seen = err->code ? NULL : partitions_of(&runs[CF_A], topic);
 	if (json_array_size(seen) > 0)
-		kt_fail(err, KT_EUSAGE, "--a and --b must be different clusters, but both have the topic %s", topic);
+		kt_fail(err, KT_EUSAGE,
+			"--a and --b must be different clusters, but the topic %s, just created on the target, also "
+			"exists on the reference",
+			topic);
 	for (int i = 0; i < CF_FAMILY_APIS && !err->code; i++)
 		if (cf_newest(&play->seq, apis[i], 0, CF_NEWEST) < 0)
 			kt_fail(err, KT_EABSENT,

@@ -53,11 +53,11 @@ static int create(struct cf_side *side, const char *name, const char *kind, stru
 	/* The other side has just made it, under a name that nobody else has. */
 	if (cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
 		kt_fail(err, KT_EUSAGE,
-			"--a and --b must be different clusters, but cluster %s already has the topic %s, just "
-			"created on the other cluster",
+			"--a and --b must be different clusters, but the %s cluster already has the topic %s, "
+			"just created on the other cluster",
 			side->label, name);
 	else if (cf_error_code(row))
-		kt_fail(err, KT_EPEER, "cluster %s: cannot create topic %s: %s", side->label, name,
+		kt_fail(err, KT_EPEER, "cannot create topic %s on the %s cluster: %s", name, side->label,
 			cf_error_text(row, why, sizeof why));
 	json_decref(answer);
 	return err->code;
@@ -107,8 +107,8 @@ static int await(struct cf_side *side, json_t *topic, struct kt_err *err)
 		pause_ms(POLL_MS);
 	}
 	if (err->code == KT_OK && !all_serve(answer))
-		kt_fail(err, KT_ETIMEOUT, "cluster %s: timed out waiting for the partition leaders of topic %s",
-			side->label, cf_text(topic, "name"));
+		kt_fail(err, KT_ETIMEOUT, "timed out waiting for the partition leaders of topic %s on the %s cluster",
+			cf_text(topic, "name"), side->label);
 	json_decref(answer);
 	return err->code;
 }

@@ -69,7 +69,8 @@ static void say_record_errors(struct answer *answer)
 	char name[40];
 
 	for (int32_t i = 0; i < v->nrecordErrors && i < ERRORS_SHOWN; i++) {
-		snprintf(name, sizeof name, "record_errors, %d", v->recordErrors[i].batchIndex);
+		snprintf(name, sizeof name, answer->inspector->tree.json ? "record_errors, %d" : "error in record %d",
+			 v->recordErrors[i].batchIndex);
 		say(answer, name, v->recordErrors[i].batchIndexErrorMessage.s);
 	}
 	if (v->nrecordErrors > ERRORS_SHOWN) {
@@ -100,7 +101,7 @@ static void say_assumptions(struct answer *answer, bool rebased)
 	struct kw_batch batch;
 	char text[400];
 
-	snprintf(text, sizeof text, "sent in a Produce v%d request%s%s", answer->version,
+	snprintf(text, sizeof text, "the batch is sent in a Produce v%d request%s%s", answer->version,
 		 rebased ? ", with baseOffset reset to 0" : "",
 		 answer->asked->configured ? "" : ", to a topic with default configs");
 	if (kw_batch_parse(records->p, (size_t)records->n, &batch, NULL) == 0 && batch.magic == 2 &&

@@ -166,7 +166,8 @@ static void show_frame(struct show *show, const struct cf_exchange *exchange, co
 	snprintf(text, sizeof text, "packet %" PRIu64 "%s, %s", frame->begin.packet, end, date);
 	cf_tree_open(&inspector->tree, &place, request ? "request" : "response", text);
 	if (frame->missing) {
-		snprintf(text, sizeof text, "%" PRIu64 " bytes are not in the capture, starting at byte %zu",
+		snprintf(text, sizeof text,
+			 "%" PRIu64 " bytes of this frame were not captured; the first gap is at byte %zu",
 			 frame->missing, frame->bytes.n);
 		cf_tree_leaf(&inspector->tree, &nowhere, "missing", json_integer((json_int_t)frame->missing), text,
 			     false);
@@ -371,13 +372,16 @@ static void connection_text(const struct cf_talked *talked, char *out, size_t si
 				     talked->exchanges, talked->exchanges == 1 ? "exchange" : "exchanges");
 	else
 		n = (size_t)snprintf(out, size, "%s and %s, %s, ", client, broker, cf_talk_text(talked->talk));
-	n += (size_t)snprintf(out + n, size - n, "%" PRIu64 " and %" PRIu64 " bytes, %s%s", conn->bytes[side],
-			      conn->bytes[!side], ends[conn->end],
+	n += (size_t)snprintf(out + n, size - n,
+			      talked->talk == CF_TALK_KAFKA
+				      ? "%" PRIu64 " request bytes, %" PRIu64 " response bytes, %s%s"
+				      : "%" PRIu64 " and %" PRIu64 " bytes sent, %s%s",
+			      conn->bytes[side], conn->bytes[!side], ends[conn->end],
 			      conn->opened ? "" : ", the start of the connection was not captured");
 	if (missing)
 		n += (size_t)snprintf(out + n, size - n, ", %" PRIu64 " bytes missing", missing);
 	if (skipped)
-		snprintf(out + n, size - n, ", %" PRIu64 " bytes skipped between frames", skipped);
+		snprintf(out + n, size - n, ", %" PRIu64 " bytes skipped (no frame found in them)", skipped);
 }
 
 /* Of chosen exchanges, only their own holes count. */
@@ -445,7 +449,8 @@ static int judge_choice(const struct show *show, const struct cf_pcap_totals *to
 		return 0;
 	}
 	if (totals->segments == 0 && totals->unread && counts_as_whole(filter)) {
-		snprintf(inspector->note, sizeof inspector->note, "no packet could be read: %s", totals->unread_text);
+		snprintf(inspector->note, sizeof inspector->note, "no packet could be read; the first error is in %s",
+			 totals->unread_text);
 		return 0;
 	}
 	if (totals->kafka == 0 && totals->tls)

@@ -252,9 +252,9 @@ static json_t *schemas_member(struct writer *writer)
 	    (excerpt->offset >= 0 ||
 	     (kp_census_is_tagged(excerpt->payloads->census) && kp_census_has_outliers(excerpt->payloads->census))))
 		kt_fail(writer->err, KT_EUSAGE,
-			"cannot write the incident file: the batches are valid, so the defect may be in their keys "
-			"or values, which masking would overwrite; give --schema-registry, --schemas or --schema, or "
-			"--no-mask to write the original bytes");
+			"cannot write the incident file: masking without schemas would erase any defect in the keys or "
+			"values; give --schema-registry, --schemas or --schema, or use --no-mask to write the "
+			"original bytes");
 	if (json_array_size(schemas) > 0)
 		return schemas;
 	json_decref(schemas);
@@ -268,8 +268,9 @@ static json_t *text_member(const struct writer *writer)
 	if (!writer->payloads.payloads)
 		return json_string("Keys, values, headers and names are masked.");
 	return json_sprintf(
-		"Strings, numbers and bytes are masked. The topic, schemas, field and header names, booleans and enums "
-		"are not. %zu of the values had to stay partly unmasked, to satisfy a schema or preserve the defect.%s",
+		"Strings, numbers and bytes are masked. The topic name, schemas, field names, header names, booleans "
+		"and enums are not masked. %zu of the values had to stay partly unmasked, to satisfy a schema "
+		"or preserve the defect.%s",
 		writer->kept,
 		writer->payloads.masker.kept_names
 			? " In JSON without a schema, member names are not masked and may contain sensitive data."
@@ -301,8 +302,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
 	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
 		kt_fail(err, KT_ETYPE,
-			"cannot write the incident file: the batch or frame to be saved does not reproduce the defect "
-			"on its own; select a batch with --offset to write the file anyway");
+			"cannot write the incident file: the defect disappears when the batch or frame is extracted "
+			"from the input; to save a batch anyway, select it with --offset");
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
 			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",
@@ -331,7 +332,6 @@ int cf_incident_may_overwrite(const char *file, struct kt_err *err)
 	json_decref(json);
 	return is_incident ? 0
 			   : kt_fail(err, KT_EUSAGE,
-				     "--to-incident: %s already exists and is not an incident written by "
-				     "--to-incident, so it is not overwritten",
+				     "--to-incident: refusing to overwrite %s, which was not written by --to-incident",
 				     file);
 }

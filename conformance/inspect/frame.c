@@ -355,7 +355,8 @@ static void show_size(struct frame *frame)
 	cf_tree_leaf(&frame->inspector->tree, &place, "size", json_integer(size), NULL, wrong);
 	if (!wrong)
 		return;
-	snprintf(text, sizeof text, "declares %d bytes, but %zu bytes follow", size, frame->bytes->n - SIZE_FIELD);
+	snprintf(text, sizeof text, "the size field declares %d bytes, but %zu bytes follow it", size,
+		 frame->bytes->n - SIZE_FIELD);
 	cf_inspect_fault(frame->inspector, &place, frame->bytes, "size", text, 0);
 }
 
@@ -395,7 +396,8 @@ static void show_error(struct frame *frame, const struct kt_err *err, size_t ski
 
 	if (answered && frame->version > 0) {
 		cf_tree_note(&frame->inspector->tree, "version",
-			     "newer than Kafka 4.4 supports; a client may try such a version during negotiation");
+			     "newer than Kafka 4.4 supports; a client may try such a version during negotiation, so "
+			     "this is not an error");
 	} else if (err->code == KT_ENOMEM || (err->code == KT_EVERSION && frame->inspector->was_accepted)) {
 		cf_tree_note(&frame->inspector->tree, "not decoded", "%s", err->text);
 		frame->inspector->incomplete = true;
@@ -405,8 +407,8 @@ static void show_error(struct frame *frame, const struct kt_err *err, size_t ski
 	}
 	if (frame->request)
 		cf_tree_leaf(&frame->inspector->tree, &nowhere, "Kafka 4.4 answers", json_null(),
-			     answered ? "in version 0: UNSUPPORTED_VERSION (35)" : "no response: Kafka closes the "
-										   "connection",
+			     answered ? "UNSUPPORTED_VERSION (35), in an ApiVersions v0 response"
+				      : "no response: Kafka closes the connection",
 			     false);
 }
 
@@ -414,8 +416,9 @@ static void show_cut(struct frame *frame, const struct kt_err *err)
 {
 	struct cf_inspector *inspector = frame->inspector;
 
-	snprintf(inspector->note, sizeof inspector->note, "the frame ends after %zu bytes, in %.120s: %.100s",
-		 frame->bytes->n, *err->path ? err->path : "tagged fields", err->text);
+	snprintf(inspector->note, sizeof inspector->note,
+		 "the frame is truncated after %zu bytes; cannot read %.120s: %.100s", frame->bytes->n,
+		 *err->path ? err->path : "tagged fields", err->text);
 	cf_tree_note(&inspector->tree, "cut short", "%s", inspector->note);
 	inspector->incomplete = true;
 }
@@ -425,7 +428,12 @@ static void show_fields(struct frame *frame)
 	const struct kw_object *object = frame->object;
 	size_t head = header_spans(&frame->map);
 
-	if (object->guessed)
+	if (object->guessed && object->min_version == object->as.version)
+		cf_tree_note(&frame->inspector->tree, "assumed",
+			     "the API and version were guessed from the content; to override them, use "
+			     "--%s API:VERSION",
+			     frame->request ? "request-body" : "response");
+	else if (object->guessed)
 		cf_tree_note(&frame->inspector->tree, "assumed",
 			     "the API and version were guessed from the content; versions %d to %d all match, so use "
 			     "--%s API:VERSION to choose one",

@@ -311,21 +311,22 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 	switch (caveat) {
 	case CF_KEYS_UNDECIDED:
 		snprintf(text, size,
-			 "record keys were not checked: they may contain schema ids, but no schemas were given to "
-			 "resolve the ids");
+			 "record keys were not checked: they may contain schema ids, but those schemas could not be "
+			 "loaded from the schema registry");
 		return format && format->unchecked && skips_keys(payloads, topic);
 	case CF_JSON_HAZARD:
 		snprintf(text, size, "%s", payloads->hazard);
 		return *payloads->hazard;
 	case CF_EXACT_MULTIPLES:
-		snprintf(text, size,
-			 "the JSON Schema keyword 'multipleOf' was checked with exact arithmetic; deserializers that "
-			 "divide floats, such as Python's, reject some valid numbers, such as 19.99 for 0.01");
+		snprintf(
+			text, size,
+			"the JSON Schema keyword 'multipleOf' was checked with exact arithmetic; deserializers that "
+			"use floating point, such as Python's, reject some valid numbers (19.99 with multipleOf 0.01)");
 		return payloads->has_fractional_multiple;
 	case CF_KEYS_SKIPPED:
 		snprintf(text, size,
-			 "keys were not checked, though some have a schema id; --set "
-			 "record.validator.PayloadSchema.part=both checks keys and values");
+			 "record keys were not checked, although some have a schema id; to check them too, use --set "
+			 "record.validator.PayloadSchema.part=both");
 		return format && skips_keys(payloads, topic) &&
 		       (format->tagged || (keys->tagged && keys->size != sizeof(int64_t)));
 	case CF_SUBJECTS_SKIPPED:

@@ -99,9 +99,8 @@ void cf_poison_note_outliers(struct cf_inspector *inspector)
 	for (size_t i = census->n; i-- > 0;)
 		if (!census->groups[i].tagged && census->groups[i].shape != KP_SHAPE_NULL)
 			snprintf(inspector->note, sizeof inspector->note,
-				 "record values were not validated against schemas, but %" PRId64 " of %" PRId64
-				 " values lack%s a schema id, the "
-				 "first at offset %" PRId64 "; to validate them, give --schema-registry or --schemas",
+				 "%" PRId64 " of %" PRId64 " record values lack%s a schema id (first at offset %" PRId64
+				 "); the values were not validated: give --schema-registry or --schemas",
 				 total - census->tagged, total, total - census->tagged == 1 ? "s" : "",
 				 census->groups[i].offset);
 }

@@ -224,6 +224,6 @@ void cf_formats_print(FILE *out, const struct kp_census *census)
 			else
 				others += census[which].groups[i].count;
 		if (others)
-			fprintf(out, "  %12" PRId64 "  other schema ids\n", others);
+			fprintf(out, "  %12" PRId64 "  with other schema ids\n", others);
 	}
 }

@@ -59,7 +59,7 @@ static void show_control(struct cf_inspector *inspector, struct kw_bytes key, st
 	if (msg && kw_control_read_value(type, value, &arena, &version, &decoded, NULL) == 0)
 		json = kw_to_json(msg, version < msg->versions.max ? version : msg->versions.max, decoded, NULL);
 	cf_tree_leaf(&inspector->tree, &nowhere, msg ? kw_control_name(type) : "unknown control record type",
-		     json ? json : json_null(), NULL, false);
+		     json ? json : json_null(), msg ? NULL : "(the value is not decoded)", false);
 	kw_arena_fini(&arena);
 	/* Only the metadata log has the other control records. */
 	if (msg && type > KW_CONTROL_COMMIT && !inspector->format)
