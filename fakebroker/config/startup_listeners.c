@@ -144,10 +144,12 @@ static void check_inter_broker(struct node *node)
 	struct kw_str protocol = name;
 
 	if (is_broker && lacks_name(&node->advertised, name))
-		reject(node, config, "The inter-broker listener %.*s is not in " ADVERTISED, FB_STR(name));
+		reject(node, config, "The %sinter-broker listener %.*s is not listed in '%s'%s",
+		       is_set(node, config) ? "" : "default ", FB_STR(name), node->advertised.config,
+		       is_set(node, config) ? "" : "; set " INTER_BROKER_NAME " to one of those listeners");
 	if ((is_broker || named) && find_name(&node->controllers, name))
-		reject(node, config, "The inter-broker listener %.*s must not also be listed in " CONTROLLER_NAMES,
-		       FB_STR(name));
+		reject(node, config, "The %sinter-broker listener %.*s must not also be listed in " CONTROLLER_NAMES,
+		       is_set(node, config) ? "" : "default ", FB_STR(name));
 	if (is_set(node, INTER_BROKER_NAME)) {
 		const struct kw_str *entry = find_name(&node->protocols, name);
 
@@ -162,8 +164,8 @@ static void check_inter_broker(struct node *node)
 	struct list enabled = get_list(node, is_set(node, own) ? own : "sasl.enabled.mechanisms");
 
 	if (is_sasl(protocol) && enabled.known && mechanism.n >= 0 && !contains(&enabled, mechanism))
-		reject(node, mechanism_config, "The inter-broker SASL mechanism %.*s must be included in %s",
-		       FB_STR(mechanism), enabled.config);
+		reject(node, mechanism_config, "The %sinter-broker SASL mechanism %.*s must be included in %s",
+		       is_set(node, mechanism_config) ? "" : "default ", FB_STR(mechanism), enabled.config);
 }
 
 static void check_early_start(struct node *node)

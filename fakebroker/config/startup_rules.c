@@ -123,7 +123,10 @@ static void check_local_retention(struct node *node, const char *local_name, con
 	    local == LOCAL_LIKE_TOTAL || __builtin_mul_overflow(total, unit, &total))
 		return;
 	if (local < 0 || local > total)
-		reject(node, local_name, "Local retention must not be unlimited (-1) or exceed %s", total_name);
+		reject(node, local_name,
+		       local < 0 ? "Local retention can be unlimited (-1) only if %s is also unlimited"
+				 : "Local retention must not exceed %s",
+		       total_name);
 }
 
 /* LogManager checks a broker's topic defaults after KafkaConfig is built. */
