@@ -148,8 +148,8 @@ static const char *resource_text(struct fb_alter *alter)
 	switch (alter->resource->resourceType) {
 	case FB_TOPIC: return kw_sprintf(alter->arena, "topic %.*s", FB_STR(name));
 	case FB_GROUP: return kw_sprintf(alter->arena, "group %.*s", FB_STR(name));
-	case FB_CLIENT_METRICS: return kw_sprintf(alter->arena, "client metrics %.*s", FB_STR(name));
-	default: return name.n ? kw_sprintf(alter->arena, "broker %.*s", FB_STR(name)) : "the cluster default";
+	case FB_CLIENT_METRICS: return kw_sprintf(alter->arena, "client metrics subscription %.*s", FB_STR(name));
+	default: return name.n ? kw_sprintf(alter->arena, "broker %.*s", FB_STR(name)) : "the cluster";
 	}
 }
 
@@ -229,8 +229,8 @@ static bool check_mv_rules(struct fb_alter *alter)
 		return fb_refuse_memory(alter);
 	if (!all)
 		return true;
-	return fb_refuse(alter, KW_ERR_INVALID_CONFIG, "metadata.version %d%s%s%s makes this configuration of %s "
-			 "invalid: %s", alter->facts->level, name ? " (" : "", name ? name : "", name ? ")" : "",
+	return fb_refuse(alter, KW_ERR_INVALID_CONFIG, "metadata.version %d%s%s%s does not allow this configuration "
+			 "for %s: %s", alter->facts->level, name ? " (" : "", name ? name : "", name ? ")" : "",
 		resource_text(alter), all);
 }
 

@@ -16,7 +16,7 @@ static const char *with_origin(const struct fb_inheritance *query, const char *m
 	if (!message)
 		return "out of memory";
 	if (origin->source == FB_SRC_DYNAMIC_DEFAULT)
-		return kw_sprintf(query->arena, "%s (inherited from %.*s of the cluster default)", message,
+		return kw_sprintf(query->arena, "%s (inherited from the cluster-wide %.*s)", message,
 				  FB_STR(origin->name));
 	if (!broker || origin->source == FB_SRC_DEFAULT)
 		return message;
