@@ -240,7 +240,7 @@ static int output_value(void *arg, const struct fb_output_value *value, struct k
 	if (value->scope == FB_TOPIC && note_classes(g, added) < 0)
 		return KT_ENOMEM;
 	if (value->scope != FB_BROKER && !fb_configdef_find(g->cluster->defs, value->scope, value->name) &&
-	    add_unchecked(g, added, "the selected Kafka release has no such config") < 0)
+	    add_unchecked(g, added, "the emulated Kafka release (see --release) has no such config") < 0)
 		return KT_ENOMEM;
 	return !place.hidden && fb_configs_apply(g->cluster->configs, &change, 1) < 0 ? no_memory(g) : 0;
 }

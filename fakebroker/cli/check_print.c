@@ -61,26 +61,27 @@ static void print_offender(const struct fb_offender *offender)
 		printf("%s: ", offender->option);
 	else if (offender->file)
 		printf("%s:%d: ", offender->file, offender->line);
-	printf("%s %.*s=%.*s: %s\n", v->where, FB_STR(v->name), FB_STR(v->value), v->message);
+	printf("%s config %.*s=%.*s: %s\n", v->where, FB_STR(v->name), FB_STR(v->value), v->message);
 }
 
 static void print_unjudged(const struct fb_unjudged *unjudged)
 {
 	if (unjudged->name.n < 0)
 		fprintf(stderr,
-			"fakebroker: %s was not checked, because the node's configuration is unknown; use the output "
-			"of kafka-configs.sh --describe --all, or pass the node's server.properties with "
-			"--properties\n",
+			"fakebroker: %s configs were not checked, because no input file lists them; pass the "
+			"broker's server.properties with --properties, or the output of kafka-configs.sh --describe "
+			"--all with --describe-output\n",
 			unjudged->where);
 	else if (unjudged->reason)
-		fprintf(stderr, "fakebroker: %s: %.*s was not checked, because %s\n", unjudged->where,
+		fprintf(stderr, "fakebroker: %s config %.*s was not checked, because %s\n", unjudged->where,
 			FB_STR(unjudged->name), unjudged->reason);
 	else if (kw_str_is(unjudged->name, FB_UNSET_CONFIGS))
-		fprintf(stderr, "fakebroker: %s: the file is not a complete server.properties, so Kafka's startup "
-				"checks that need the missing configs were skipped\n", unjudged->where);
+		fprintf(stderr, "fakebroker: %s configs were only partly checked, because the --properties file is "
+				"not a complete server.properties; Kafka's startup checks that need the missing "
+				"configs were skipped\n", unjudged->where);
 	else
-		fprintf(stderr, "fakebroker: %s %.*s was not checked, because its value is unknown: the value "
-				"is hidden as sensitive or comes from a config provider\n",
+		fprintf(stderr, "fakebroker: %s config %.*s was not checked, because its value is hidden as "
+				"sensitive or comes from a config provider\n",
 			unjudged->where, FB_STR(unjudged->name));
 }
 

@@ -214,7 +214,8 @@ int fb_given_check(struct fb_cluster *cluster, const struct fb_given *given, str
 	if (given->node == FB_ALL_NODES ||
 	    (given->node != FB_CONTROLLER_ID && fb_cluster_node(cluster, given->node)))
 		return 0;
-	return at_file(given, kt_fail(err, KT_ERANGE, "there is no broker %d; the broker ids are 1 to %d", given->node,
+	return at_file(given, kt_fail(err, KT_ERANGE, "there is no broker %d; %s %d", given->node,
+				      cluster->nnodes == 2 ? "the only broker id is" : "the broker ids are 1 to",
 				      (int)cluster->nnodes - 1), err);
 }
 

@@ -201,8 +201,8 @@ static int read_shown(struct reader *r, struct kw_str shown, struct kw_str first
 	if (kw_str_eq(first_synonym, shown) || kw_str_is(value.value, "null"))
 		return 0;
 	if (repeated)
-		return fail(r, "the config's value differs from the first entry in its synonyms={...}; if you edit the "
-			       "file, change both", shown);
+		return fail(r, "this config's value differs from the first entry in its synonyms={...} (if you edited "
+			       "one, edit the other too)", shown);
 	return r->all && !value.inherited ? 0 : r->ops->value(r->ops->arg, &value, r->err);
 }
 
@@ -279,7 +279,8 @@ static int read_line(struct reader *r, struct kw_str given)
 	}
 	r->skips = skipped;
 	if (cut_front(&start, "Topic:"))
-		return fail(r, "the file is output of kafka-topics.sh; use kafka-configs.sh --describe --all", line);
+		return fail(r, "expected output of kafka-configs.sh --describe, but this line is from kafka-topics.sh",
+			    line);
 	if (line.s == given.s && find_last(line, " sensitive=") < 0)
 		return fail(r, "the line is neither a heading nor a config entry of kafka-configs.sh output", line);
 	return r->skips ? 0 : read_entry(r, line);

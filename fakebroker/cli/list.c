@@ -211,19 +211,22 @@ int fb_list(const struct fb_settings *settings)
 		[FB_LIST_APIS] = {apis, NULL},
 		[FB_LIST_RELEASES] = {releases, "emulate a Kafka release with --release NAME; only releases marked "
 						"\"verified\" (compared with a real broker) can be emulated"},
-		[FB_LIST_VALIDATORS] = {validators, "enable validators for all topics with --set "
-						    "record.validator.classes=NAME,... --set "
-						    "record.validator.NAME.OPTION=VALUE, or set the same configs on "
-						    "one topic"},
+		[FB_LIST_VALIDATORS] = {validators, "enable validators with --set "
+						    "record.validator.classes=NAME[,NAME...]; "
+						    "configure them with --set record.validator.NAME.OPTION=VALUE. "
+						    "--set applies to all topics; for one topic, set these as topic "
+						    "configs"},
 		[FB_LIST_OBSERVERS] = {observers, "enable request observers (KIP-388 plugins) with --set "
-						  "observer.class.name=NAME,... --set observer.NAME.OPTION=VALUE, or "
-						  "at run time with PUT /v1/observer"},
+						  "observer.class.name=NAME[,NAME...]; configure them with --set "
+						  "observer.NAME.OPTION=VALUE. To change them at run time, use PUT "
+						  "/v1/observer"},
 		[FB_LIST_ACTIONS] = {actions, "use these in the \"action\" object of a fault injection rule; define "
 					      "rules in the scenario file or with PUT /v1/rules/NAME"},
 		[FB_LIST_EVENTS] = {events, "trigger an event with POST /v1/events, from a scenario's \"timeline\", "
 					    "or from a rule's \"events\" action"},
-		[FB_LIST_INCIDENTS] = {incidents, "reproduce an incident (a recorded failure) with --incident NAME, "
-						  "or send it to a broker with `conformance replay NAME`"},
+		[FB_LIST_INCIDENTS] = {incidents, "to reproduce an incident (a recorded failure), load its records "
+						  "and fault injection rules with --incident NAME, or send its "
+						  "requests to a broker with `conformance replay NAME`"},
 		[FB_LIST_TOPIC_CONFIGS] = {topic_configs, NULL},
 		[FB_LIST_MUTANTS] = {mutants, "enable a mutant (a deliberate fakebroker bug) with --mutant NAME"},
 		[FB_LIST_FAULTS] = {faults, "emulate these Kafka bugs on all nodes with --set kit.imitate.faults=true, "

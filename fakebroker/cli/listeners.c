@@ -193,8 +193,9 @@ static int open_further(struct fb_cluster *cluster, struct fb_node *node, struct
 		return 0;
 	rc = fb_server_listen(cluster->server, settings->host, 0, node, &listener->port, err);
 	if (rc == 0 && port)
-		fb_log_line(KASSAY_WARN, "node %d: port %d is already in use, so listener %s uses port %d instead",
-			    node->id, port, listener->name, listener->port);
+		fb_log_line(KASSAY_WARN,
+			    "node %d: port %d is in use or unavailable, so listener %s uses port %d instead", node->id,
+			    port, listener->name, listener->port);
 	return rc;
 }
 
