@@ -221,7 +221,8 @@ static void read_rules(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_c
 	for (size_t i = 1; i < n; i++) {
 		if (rules[i].level == rules[i - 1].level)
 			kt_obj_fail(obj, NULL, KT_ERANGE,
-				    "two validators are defined for metadata.version level %d", rules[i].level);
+				    "two keys refer to the same metadata.version, %s (level %d); remove one of them",
+				    fb_level_name(rules[i].level), rules[i].level);
 	}
 	def->mv = rules;
 	def->nmv = n;

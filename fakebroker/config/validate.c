@@ -209,7 +209,9 @@ static bool check_pattern(const struct call *call)
 	int matches = call->value->null ? 1 : kt_java_pattern_matches(&pattern->compiled, text.s, (size_t)text.n);
 
 	if (matches < 0)
-		return refuse(call, text, "String cannot be matched with %s: %s", pattern->text, kt_strerror(matches));
+		return refuse(call, text, "Cannot check the value against the pattern %s: %s", pattern->text,
+			      matches == KT_ELIMIT ? "the value is too long or the pattern is too complex" :
+						     kt_strerror(matches));
 	return matches || refuse(call, text, "String must match %s", pattern->text);
 }
 

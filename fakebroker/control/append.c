@@ -5,7 +5,8 @@
 #include "fakebroker/log/import.h"
 #include "lib/text/base64.h"
 
-static const char FORM[] = "must be a base64 string, or an object with one of \"hex\", \"base64\" and \"batches\"";
+static const char FORM[] =
+	"must be a base64 string, or an object with exactly one key: \"hex\", \"base64\" or \"batches\"";
 
 /* Appends what a string of digits says. */
 static int put_digits(json_t *json, long (*decode)(const char *, size_t, uint8_t *), const char *wrong,

@@ -69,9 +69,10 @@ void fb_condition_read(struct fb_condition *c, struct kt_obj *obj, struct fb_clu
 	else
 		read_requests(c, obj, cluster);
 	if (cluster->proxy && !c->rule && c->kind != FB_AWAIT_REQUESTS)
-		kt_obj_fail(obj, NULL, KT_EUSAGE,
-			    "waiting for partition offsets, consumer groups or the scenario's "
-			    "\"timeline\" is " FB_NOT_IN_PROXY);
+		kt_obj_fail(obj, NULL, KT_EUSAGE, "waiting for %s is " FB_NOT_IN_PROXY,
+			    c->topic   ? "a partition offset"
+			    : c->group ? "a consumer group"
+				       : "the scenario's \"timeline\"");
 }
 
 /* -1 if there is no such object. */

@@ -363,8 +363,9 @@ int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int
 			code = kt_fail(err, KT_ENOMEM, "out of memory");
 	control->on_loopback = kt_is_loopback(address);
 	if (!control->on_loopback && !guard->token)
-		fb_log_line(KASSAY_WARN, "the control API listens on %s without a token: anyone who can reach it "
-			    "controls the broker; set --control-token or --control-host", address);
+		fb_log_line(KASSAY_WARN, "the control API listens on %s without a token, so anyone who can reach it "
+			    "can control the broker; set --control-token, or set --control-host to a loopback address",
+			    address);
 	return code;
 }
 

@@ -29,7 +29,9 @@ void fb_answer_error(struct fb_answer *answer, int status, const char *fmt, ...)
 	answer->status = status;
 	answer->json = json_pack("{s:s}", "error", text);
 	if (!answer->json)
-		answer->json = json_pack("{s:s}", "error", "not UTF-8");
+		answer->json = json_pack("{s:s}", "error",
+					 "the request failed; the error message is omitted because it is not "
+					 "valid UTF-8");
 }
 
 void fb_answer_drop(struct fb_answer *answer)
@@ -226,7 +228,8 @@ bool fb_partition_path(const char *rest, size_t n, struct fb_partition_path *pat
 
 void fb_answer_no_partition(const char *rest, size_t n, struct fb_answer *answer)
 {
-	fb_answer_error(answer, 404, "there is no partition %.*s; the path must be /v1/partitions/TOPIC/PARTITION",
+	fb_answer_error(answer, 404,
+			"there is no partition %.*s; specify an existing partition as /v1/partitions/TOPIC/PARTITION",
 			(int)n, rest);
 }
 

@@ -59,8 +59,8 @@ static int read_config(const struct fb_cluster *cluster, struct kt_obj *configs,
 
 	if (!is_of_validators(name))
 		return kt_obj_fail(configs, name, KT_EUNKNOWN,
-				   "is not a validator configuration: " FB_VALIDATOR_PREFIX
-				   "classes or " FB_VALIDATOR_PREFIX "NAME.OPTION is expected");
+				   "not a validator config; the name must be " FB_VALIDATOR_PREFIX
+				   "classes or " FB_VALIDATOR_PREFIX "NAME.OPTION");
 	if (json_is_object(value) || json_is_array(value))
 		return kt_obj_fail(configs, name, KT_ETYPE, "must be a string, or null to delete the config");
 	if (!json_is_null(value) && !kt_obj_config(configs, name, &text))

@@ -147,8 +147,9 @@ static void timed_out(void *arg)
 {
 	struct fb_member *member = arg;
 
-	fb_log_line(KASSAY_INFO, "group %.*s: member %.*s timed out and is removed", FB_STR(member->group->id),
-		    FB_STR(member->id));
+	fb_log_line(KASSAY_INFO,
+		    "group %.*s: removing member %.*s because its session timeout or rebalance timeout expired",
+		    FB_STR(member->group->id), FB_STR(member->id));
 	fb_consumer_remove(member);
 }
 

@@ -88,6 +88,6 @@ void fb_hook_failed(struct fb_failures *failures, const struct fb_hook_env *env,
 
 	/* Of several threads that fail at once only one gets the turn. */
 	if (now >= next && atomic_compare_exchange_strong(&failures->next_log, &next, now + 1000000000))
-		fb_hook_log(env, KASSAY_ERROR, "%s failed (failure %llu): %s", name, (unsigned long long)count,
+		fb_hook_log(env, KASSAY_ERROR, "%s failed (failure count: %llu): %s", name, (unsigned long long)count,
 			    *why ? why : "no reason given");
 }
