@@ -56,7 +56,7 @@ static void warn_if_offsets_go_back(const struct load *load, size_t first, int64
 	if (first > 0 && first < log->n && !log->entries[first].opaque && log->entries[first].baseOffset < end_before)
 		fb_log_line(KASSAY_WARN,
 			    "%s: the offsets of %s-%d go backwards: the loaded data begins at %" PRId64
-			    ", but the next offset is %" PRId64 "; is the file loaded twice?",
+			    ", but the log end offset is already %" PRId64 "; is the file loaded twice?",
 			    load->path, load->topic, load->index, log->entries[first].baseOffset, end_before);
 }
 
@@ -151,10 +151,10 @@ static int append_field(void *arg, int32_t partition, struct kw_slice records)
 
 	if (load->fields > 1 && load->matching != 1)
 		return kt_fail(load->err, KT_ERANGE,
-			       "cannot select the records to load: a request or response in the file has records for "
-			       "%d partitions, but partition %d, which --load names, %s",
-			       load->fields, load->index,
-			       load->matching ? "occurs more than once" : "is not among them");
+			       "cannot load partition %d: a request or response in the file has records for %d "
+			       "partitions, %s partition %d",
+			       load->index, load->fields,
+			       load->matching ? "and more than one of them is" : "but none of them is", load->index);
 	return load->fields == 1 || partition == load->index ? append(load, records) : 0;
 }
 
@@ -185,8 +185,9 @@ static void load_objects(struct load *load, struct kw_slice content)
 			    load->path, objects.skipped);
 	if (load->partition->log.n == before)
 		kt_fail(load->err, KT_ETYPE,
-			"no complete batch was found; if the file is a log segment, rename it to end in .log; if it "
-			"is a network capture, convert it with `conformance inspect --to-incident`");
+			"no complete record batch was found. If the file is a log segment, rename it to end in .log. "
+			"If it is a network capture, convert it with `conformance inspect --to-incident` and pass "
+			"the result to --incident");
 	kw_objects_fini(&objects);
 }
 

@@ -28,16 +28,17 @@ static const struct kt_opt options[] = {
 	       "initial metadata.version, as a level such as 29 or a name such as 4.2-IV1 (default: the newest, "
 	       "which is level 33 or 4.4-IV2)"),
 	KT_LIST(0, "properties", "[ID:]FILE", &given.properties,
-		"server.properties file for all nodes, or only for node ID. With several files, a file without the "
-		"ID: prefix applies to the node that its node.id specifies"),
+		"read static configs from this server.properties file; may be repeated. A single file applies to all "
+		"nodes. With several files, each applies to the node that its node.id names. Use the ID: prefix to "
+		"choose the node yourself"),
 	KT_LIST(0, "set", "NAME=VALUE", &given.set, "set a static config on all nodes; overrides --properties"),
 	KT_LIST(0, "node-set", "ID:NAME=VALUE", &given.node_set,
 		"set a static config on one broker; overrides --set for that broker"),
 	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "load record validators and request observers from this "
 							"shared library"),
 	KT_LIST(0, "load", "TOPIC:PARTITION=PATH", &given.loads,
-		"load a log segment, partition directory or dump of record batches into a partition, and serve the "
-		"data unchanged; may be repeated"),
+		"load a log segment, partition directory or dump of record batches into a partition; may be "
+		"repeated. A file is served unchanged. A directory is loaded as Kafka would load it at startup"),
 	KT_LIST(0, "incident", "FILE", &given.incidents,
 		"reproduce an incident (a recorded failure) by loading its records and fault injection rules; FILE "
 		"is a path, or a name from --list incidents"),
@@ -51,7 +52,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "controller-port", "P", &given.controller_port, 0, 65535,
 	       "port of the controller listener (default: a free port)"),
 	KT_INT(0, "control-port", "P", &given.control_port, 0, 65535,
-	       "port of the control HTTP API (default: a free port)"),
+	       "port of the control API, the HTTP API for scripting the running cluster (default: a free port)"),
 	KT_STR(0, "port-file", "FILE", &given.port_file,
 	       "once the cluster is ready, write its addresses and process id to this file as JSON, with the keys "
 	       "\"bootstrap\", \"controller\", \"control\" and \"pid\"; if brokers have several listeners, the file "
@@ -84,7 +85,8 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "threads", "N", &given.threads, 1, 64,
 	       "number of event loop threads; with 1, requests are handled in a deterministic order (default: 1)"),
 	KT_FLAG(0, "exit-on-eof", &given.exit_on_eof,
-		"shut down when standard input ends, for example a pipe from the test process that started the broker"),
+		"shut down when standard input ends. If it is a pipe from the parent process, fakebroker exits when "
+		"the parent does"),
 	KT_FLAG(0, "lax", &given.lax,
 		"store produced data without validation, provided that the Produce request itself can be decoded. "
 		"Each complete v2 batch is assigned a base offset and leader epoch, and occupies lastOffsetDelta + 1 "
@@ -102,17 +104,17 @@ static const struct kt_opt options[] = {
 		  "level of the log on stderr: debug, info, warn or error (default: warn)"),
 	KT_GROUP("Checking"),
 	KT_FLAG(0, "check", &given.check,
-		"validate the configuration instead of starting: report configs that are invalid at "
-		"--metadata-version (exit code 1) and errors in the input files (exit code 2). The check covers the "
-		"nodes in the scenario file, or if it defines no nodes, the nodes in the --properties and "
-		"--describe-output files"),
+		"validate the configuration without starting the cluster. The exit code is 1 if a config is invalid "
+		"at --metadata-version, and 2 if an input file has an error. The list of nodes comes from --nodes or "
+		"the scenario file, or else from the --properties and --describe-output files"),
 	KT_LIST(0, "describe-output", "FILE", &given.described,
 		"with --check: validate a running cluster's configs, read from this saved output of kafka-configs.sh "
 		"--describe"),
 	KT_GROUP("Lists"),
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
-		  "print a table and exit: apis, releases, topic-configs, validators, observers, actions, events, "
-		  "incidents, mutants or faults"),
+		  "print a table and exit. WHAT is apis, releases, topic-configs, validators, observers, actions (of "
+		  "fault injection rules), events (scripted cluster events), incidents, mutants or faults (Apache "
+		  "Kafka bugs that fakebroker can emulate)"),
 	KT_FLAG(0, "json", &given.json, "print the output of --list or --check as JSON"),
 	KT_END
 };
@@ -136,10 +138,11 @@ static const struct kt_cli cli = {
 		    "--properties node2/server.properties\n"
 		    "  fakebroker --record session.pcap\n",
 	.exits = {
-		[KT_EXIT_OK] = "stopped by a signal, and every fault injection rule with an \"expect\" matched the "
-			       "expected number of requests; or --check found nothing invalid",
-		[KT_EXIT_VERDICT] = "a fault injection rule did not match the number of requests in its \"expect\", "
-				    "a scripted cluster event failed, or --check found invalid configurations",
+		[KT_EXIT_OK] = "--check found nothing invalid; or fakebroker was stopped by a signal, and each fault "
+			       "injection rule matched as many requests as its \"expect\" key requires",
+		[KT_EXIT_VERDICT] = "a fault injection rule matched more or fewer requests than its \"expect\" key "
+				    "requires; a scripted cluster event failed; or --check found invalid "
+				    "configurations",
 		[KT_EXIT_USAGE] = "an option, scenario, configuration or plugin is invalid, or a port is already in "
 				  "use",
 		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; out of memory or threads; the "
@@ -172,8 +175,10 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--control-token must not be empty");
 	if (strchr(settings->advertise, ':') && strchr(settings->advertise, ':') == strrchr(settings->advertise, ':'))
 		return kt_fail(err, KT_EUSAGE,
-			       "%s is not a host name: --host and --advertise accept no port; to advertise a port, use "
-			       "--set advertised.listeners=PLAINTEXT://HOST:PORT", settings->advertise);
+			       "%s includes a port, but --host and --advertise accept only a host. To set the listen "
+			       "port, use --port. To advertise a different port, use --set "
+			       "advertised.listeners=PLAINTEXT://HOST:PORT",
+			       settings->advertise);
 	if (fb_is_any_address(settings->advertise))
 		return kt_fail(err, KT_EUSAGE,
 			       "cannot advertise the wildcard address %s; set --advertise to an address that clients "

@@ -130,8 +130,8 @@ static int check_entry(const struct fb_cluster *cluster, const struct change *ch
 			known |= strcasecmp(node->listeners[i].name, entry->listener) == 0;
 		if (entry->address.port + offset_of(cluster, change, node) > UINT16_MAX)
 			return kt_fail(err, KT_ERANGE,
-				       NAME ": port %d is too high: the port of broker %d would "
-					    "exceed 65535",
+				       NAME ": port %d is too high: brokers are advertised on consecutive ports, so "
+					    "the port of broker %d would exceed 65535",
 				       entry->address.port, node->id);
 	}
 	if (known || !first)

@@ -76,8 +76,9 @@ static int check_isr(const struct fb_cluster *cluster, const struct fb_partition
 			return kt_fail(err, KT_ERANGE, "the ISR lists broker %d twice", isr->v[i]);
 	}
 	if (!fb_ids_contain(isr, partition->leader))
-		return kt_fail(err, KT_ERANGE, "the ISR must include the partition's leader (broker %d)",
-			       partition->leader);
+		return kt_fail(err, KT_ERANGE, "the ISR must include the partition's leader (broker %d)%s",
+			       partition->leader,
+			       partition->leader == FB_NO_LEADER ? ", but the partition has no leader" : "");
 	return 0;
 }
 
