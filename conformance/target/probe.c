@@ -189,7 +189,8 @@ static void probe_registration(struct cf_target *target)
 		      "the controller's ApiVersions does not list BrokerRegistration");
 		return;
 	}
-	found(target, CF_CAN_REGISTRATION, true, "the controller lists BrokerRegistration versions %d to %d", min, max);
+	found(target, CF_CAN_REGISTRATION, true, "the controller lists BrokerRegistration versions %d to %d%s", min,
+	      max, max < CF_STATIC_CONFIGS_VERSION ? " (reporting static configs needs version 5)" : "");
 	target->can[CF_CAN_STATIC_CONFIGS] = target->can[CF_CAN_REGISTRATION];
 	if (max < CF_STATIC_CONFIGS_VERSION)
 		target->can[CF_CAN_STATIC_CONFIGS].present = false;
@@ -242,7 +243,8 @@ static void probe_controller(struct cf_target *target)
 		      err.code == KT_EPEER ? " (if the controller's security protocol differs from the brokers', "
 					     "set controller.security.protocol in the --command-config file)" : "");
 	else if (is_foreign_controller(target, &link))
-		found(target, CF_CAN_CONTROLLER, false, "%s is the controller of another cluster",
+		found(target, CF_CAN_CONTROLLER, false, "%s is the controller of another cluster; set \"controller\" "
+		      "in the --profile file to the HOST:PORT of this cluster's controller",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port));
 	cf_link_close(&link);
 	if (!target->can[CF_CAN_CONTROLLER].present) {
@@ -266,12 +268,12 @@ static json_t *broker_config(json_t *described, const char *name)
 static void lists_config(struct cf_target *target, enum cf_capability capability, json_t *described, const char *name)
 {
 	if (!name)
-		found(target, capability, false,
-		      "no broker config to test is named; set \"%s\" under \"names\" in the --profile file",
+		found(target, capability, false, "the KIP-1294 cases need the name of a broker config to test; "
+		      "set \"%s\" under \"names\" in the --profile file",
 		      capability == CF_CAN_MV_SYNONYM ? "mv.synonym-config" : "mv.broker-config");
 	else if (!broker_config(described, name))
-		found(target, capability, false,
-		      "DescribeConfigs of broker %d does not list %s", target->broker_id, name);
+		found(target, capability, false, "DescribeConfigs of broker %d does not list %s%s", target->broker_id,
+		      name, capability == CF_CAN_CONTROL ? " (only a fakebroker has this config)" : "");
 	else
 		found(target, capability, true, "DescribeConfigs of broker %d lists %s", target->broker_id, name);
 }
@@ -292,9 +294,8 @@ static void find_observations(struct cf_target *target, json_t *described)
 		      "the --profile file names %s as the output file of the request observer plugin", given);
 	} else if (!own) {
 		found(target, CF_CAN_OBSERVATIONS, false,
-		      "no output file of a request observer plugin is known: the --profile file does not set "
-		      "\"observations\", and DescribeConfigs of broker %d does not list %s",
-		      target->broker_id, config);
+		      "cannot find the request observer plugin's output file: the --profile file does not set "
+		      "\"observations\", and DescribeConfigs of broker %d does not list %s", target->broker_id, config);
 	} else if (access(dir, R_OK | X_OK) != 0) {
 		found(target, CF_CAN_OBSERVATIONS, false,
 		      "the broker config %s is %s, but that file's directory is not readable on this machine",
@@ -392,15 +393,14 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 	bool listed = name && broker_config(described, name);
 
 	if (!name)
-		found(target, capability, false,
-		      "no topic config to test is named; set \"mv.topic-config\" under \"names\" in the "
-		      "--profile file");
+		found(target, capability, false, "the KIP-1294 cases need the name of a topic config to test; "
+		      "set \"mv.topic-config\" under \"names\" in the --profile file");
 	else if (described)
 		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
 		      listed ? "lists" : "does not list", name);
 	else
-		found(target, capability, false, "cannot read any topic's configs; `conformance run` detects this "
-						 "capability by creating a test topic");
+		found(target, capability, false, "found no topic whose configs can be read; `conformance run` detects "
+		      "this capability without an existing topic");
 	target->can[capability].uncertain = name && !described;
 }
 
@@ -433,9 +433,8 @@ static void probe_validators(struct cf_target *target)
 		      "the validators in the broker's static config are tested instead of per-topic validators");
 	} else if (!by_topic->present && json_object_get(target->settings, CF_VALIDATOR_CLASSES)) {
 		found(target, CF_CAN_VALIDATORS, false,
-		      "the broker config " CF_VALIDATOR_CLASSES " lacks the test validators SteeredFirst and "
-		      "SteeredSecond, and validators cannot be set per topic: %s",
-		      by_topic->evidence);
+		      "the broker config " CF_VALIDATOR_CLASSES " does not list the test validators SteeredFirst "
+		      "and SteeredSecond. Per-topic validators were not detected either: %s", by_topic->evidence);
 	}
 }
 
@@ -474,10 +473,10 @@ void cf_target_try_topic_configs(struct cf_target *target, const char *stem)
 	struct cf_link link = cf_target_broker(target);
 
 	if (topic_takes(&link, stem, "kassay.no.such.config", "1").present) {
-		found(target, CF_CAN_TOPIC_VALIDATORS, false,
-		      "cannot detect support for this topic config: CreateTopics accepts even unknown configs");
-		found(target, CF_CAN_MV_TOPIC_CONFIG, false,
-		      "cannot detect support for this topic config: CreateTopics accepts even unknown configs");
+		found(target, CF_CAN_TOPIC_VALIDATORS, false, "cannot detect support for the topic config "
+		      CF_VALIDATOR_CLASSES ", because CreateTopics accepts even unknown configs");
+		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "cannot detect support for a topic config with metadata "
+		      "version rules (KIP-1294), because CreateTopics accepts even unknown configs");
 	} else {
 		target->can[CF_CAN_TOPIC_VALIDATORS] = topic_takes(&link, stem, CF_VALIDATOR_CLASSES, "");
 		if (mv_topic_config(target))
@@ -498,7 +497,8 @@ static void probe_restart(struct cf_target *target)
 		      "address is being tested",
 		      profile->bootstrap);
 	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
-		found(target, CF_CAN_RESTART, false, "the --profile restart command runs only with --cluster-wide");
+		found(target, CF_CAN_RESTART, false,
+		      "the restart command in the --profile file runs only with --cluster-wide");
 	else if (profile->restart)
 		found(target, CF_CAN_RESTART, true, "the --profile file has a restart command");
 	else if (target->can[CF_CAN_CONTROL].present)

@@ -254,8 +254,8 @@ void cf_target_hint(const struct cf_target *target, const bool *missed, char *te
 			continue;
 		add_missed(target, missed, given, names, sizeof names);
 		if (*names)
-			snprintf(text + n, size - n, "%s%s (%s)", n ? ", " : "The fakebroker was started without ",
-				 given, names);
+			snprintf(text + n, size - n, "%s%s (for %s)",
+				 n ? ", " : "To enable missing capabilities, start the fakebroker with ", given, names);
 	}
 }
 

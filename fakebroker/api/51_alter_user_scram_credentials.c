@@ -54,10 +54,10 @@ static const char *upsert(struct fb_cluster *cluster, const upsertion *in)
 		return "The SCRAM salt is longer than this broker can store";
 	memcpy(credential.salt, in->salt.p, credential.nsalt);
 	ks_scram_set_salted_password(&credential, in->saltedPassword.p, (size_t)in->saltedPassword.n);
-	return fb_scram_put(&cluster->scram_users, in->name, &credential) ? "The credential cannot be stored: there "
-									    "are too many SCRAM users, or the user "
-									    "name is too long"
-									  : NULL;
+	return fb_scram_put(&cluster->scram_users, in->name, &credential)
+		       ? "The credential cannot be stored: this broker allows at most 10000 SCRAM users, with names "
+			 "of at most 255 bytes"
+		       : NULL;
 }
 
 static void apply(struct fb_cluster *cluster, const struct kw_AlterUserScramCredentialsRequest *body,

@@ -55,9 +55,8 @@ static void fail_all(struct fb_request *req, int16_t error)
 static void tell(const struct fb_request *req, const struct fb_fetch_want *want, const struct kt_err *err)
 {
 	fb_log_line(KASSAY_INFO,
-		    "node %d: the records of %.*s-%d cannot be down-converted for Fetch v%d, starting at offset %lld: "
-		    "%s", req->node->id,
-		    (int)want->topic.n, want->topic.s, want->data.partition, req->version,
+		    "node %d: cannot down-convert the records of %.*s-%d for a Fetch v%d request at offset %lld: %s",
+		    req->node->id, (int)want->topic.n, want->topic.s, want->data.partition, req->version,
 		    (long long)want->data.fetchOffset, err->text);
 }
 
