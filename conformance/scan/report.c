@@ -63,7 +63,8 @@ static void print_skips(const struct cf_scan_report *report)
 	size_t i;
 
 	if (json_array_size(report->skips) > 0)
-		puts("To skip the first invalid records, stop the group's consumers and run:");
+		puts("To skip the first range of invalid records in each partition, "
+		     "stop the group's consumers and run:");
 	json_array_foreach (report->skips, i, skip) {
 		json_int_t others = json_integer_value(json_object_get(skip, "otherRecords"));
 
@@ -207,8 +208,8 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 	size_t i;
 
 	if (report->hidden)
-		printf("%" PRId64 " more range%s not shown; --json lists every invalid record.\n", report->hidden,
-		       report->hidden == 1 ? " is" : "s are");
+		printf("%" PRId64 " more offset range%s not shown; --json lists every invalid record.\n",
+		       report->hidden, report->hidden == 1 ? " is" : "s are");
 	if (report->shown)
 		putchar('\n');
 	cf_formats_print(stdout, report->ranges.payloads->census);

@@ -282,9 +282,9 @@ static void note_format_change(struct cf_scan *scan)
 
 	if (later)
 		cf_scan_report_note(scan->report,
-				    "the value format changes: the earliest values %s, but most values are %s, "
-				    "starting at partition %d, offset %" PRId64 ". If the earlier format is the "
-				    "intended one, the later records are the invalid ones",
+				    "the earliest values %s, but most values are %s (first seen at partition %d, "
+				    "offset %" PRId64 "). The scan assumes that the most common format is correct; "
+				    "if the earlier format is correct, the later records are invalid instead",
 				    first->tagged ? "have a schema id" : "are JSON", kp_shape_names[later->shape],
 				    (int)later->partition, later->offset);
 }

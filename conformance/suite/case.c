@@ -36,10 +36,13 @@ static int read_id(struct cf_case *cas, struct kt_obj *obj)
 		return obj->err->code;
 	if (!is_slug(cas->id) || strlen(cas->id) > 100)
 		return kt_obj_fail(obj, "id", KT_ESYNTAX,
-				   "must be dot-separated words of a-z, 0-9 and \"-\", at most 100 characters");
+				   "must be two or more dot-separated words (a-z, 0-9 and \"-\"), at most 100 "
+				   "characters in total");
 	n = strcspn(cas->id, ".");
 	if (n >= sizeof cas->family)
-		return kt_obj_fail(obj, "id", KT_ELIMIT, "the first word of the case id (the family name) is too long");
+		return kt_obj_fail(obj, "id", KT_ELIMIT,
+				   "the first word of the case id (the family name) can have at most %zu characters",
+				   sizeof cas->family - 1);
 	memcpy(cas->family, cas->id, n);
 	return 0;
 }

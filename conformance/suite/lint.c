@@ -60,7 +60,8 @@ static void check_order(struct lint *lint)
 	const struct cf_requirement *heaviest = cf_case_heaviest(lint->cas), *first = lint->cas->requirements[0];
 
 	if (heaviest != first)
-		find(lint, lint->cas->file, "the strongest requirement, %s (%s), must come before %s (%s)",
+		find(lint, lint->cas->file,
+		     "list the strongest requirement first: move %s (level \"%s\") before %s (level \"%s\")",
 		     heaviest->id, cf_level_words[heaviest->level], first->id, cf_level_words[first->level]);
 }
 
@@ -207,7 +208,7 @@ static void check_request(struct lint *lint, json_t *request, const char *path)
 
 	if (api < 0) {
 		snprintf(below, sizeof below, "%s.api", path);
-		find_at(lint, below, "unknown request type");
+		find_at(lint, below, "must be the name of a Kafka API, such as \"Produce\"");
 		return;
 	}
 	snprintf(below, sizeof below, "%s.body", path);
@@ -316,8 +317,9 @@ static void check_steps(struct lint *lint)
 		char path[80];
 
 		if (!has_strict(step))
-			find(lint, cas->file, "%s: every outcome in \"expect\" is only tolerated; add the outcome of a "
-			     "correct broker", step->path);
+			find(lint, cas->file,
+			     "%s: every outcome in \"expect\" has the grade \"lenient\" or \"observe\"; add a "
+			     "\"strict\" outcome that describes a correct broker", step->path);
 		snprintf(path, sizeof path, "%s.%s", step->path, step->verb->name);
 		check_batches(lint, step->args, path);
 		check_requests(lint, step);

@@ -36,8 +36,8 @@ static int read_names(struct cf_profile *profile, struct kt_obj *obj, bool known
 			return kt_obj_fail(&names, name, KT_ETYPE, "must be a string or null");
 		if (known_only && !json_object_get(profile->names, name))
 			return kt_obj_fail(&names, name, KT_EUNKNOWN,
-					   "unknown name \"%s\"; profiles/default.json lists the names that cases use",
-					   name);
+					   "unknown key \"%s\"; the valid keys are listed under \"names\" in "
+					   "profiles/default.json", name);
 		json_object_set(profile->names, name, value);
 	}
 	return kt_obj_done(&names);
@@ -170,7 +170,7 @@ int cf_profile_load(struct cf_profile *profile, const char *defaults, const char
 	profile->recovery_ms = RECOVERY_MS;
 	profile->topicPrefix = "kassay-";
 	profile->names = json_object();
-	profile->login.how = "set the login with --command-config, or with \"login\" in a --profile";
+	profile->login.how = "set the login with --command-config, or with \"login\" in a --profile file";
 	if (kt_json_load(&profile->defaults, defaults, err) || read_profile(profile, &profile->defaults, false, err))
 		return err->code;
 	if (file && kt_json_load(&profile->doc, file, err) == 0)

@@ -110,10 +110,10 @@ int cf_link_version(struct cf_link *link, int api, int version, int max, struct 
 		return version;
 	}
 	if (!kc_advertised(link->conn, api, &low, &high))
-		return kt_fail(err, KT_EABSENT, "the target does not list %s", kw_api_name(api));
+		return kt_fail(err, KT_EABSENT, "the target does not list %s in ApiVersions", kw_api_name(api));
 	if (version < low || version > high)
 		return kt_fail(err, KT_EABSENT,
-			       "the target lists %s %d to %d, not %d", kw_api_name(api), low, high, version);
+			       "the target lists %s versions %d to %d, not %d", kw_api_name(api), low, high, version);
 	return version;
 }
 
@@ -213,7 +213,9 @@ static int read_tags(json_t *json, struct kw_tags *tags, struct kw_arena *arena,
 		long size = p && s ? kt_hex_decode(s, n, p) : -1;
 
 		if (size < 0 || !json_is_integer(json_object_get(entry, "tag")))
-			return kt_fail(err, KT_ETYPE, "tags: each needs \"tag\", a number, and \"hex\"");
+			return kt_fail(err, KT_ETYPE,
+				       "each element of \"tags\" must have \"tag\" (an integer) and \"hex\" (a string "
+				       "of hex digit pairs)");
 		tags->v[i].tag = (uint32_t)json_integer_value(json_object_get(entry, "tag"));
 		tags->v[i].data = (struct kw_bytes){p, (int32_t)size};
 		tags->n++;
@@ -231,7 +233,7 @@ static void encode_registration(struct cf_link *link, const struct kw_BrokerRegi
 		return;
 	cf_registration_layout_append(link->layout, request, frame);
 	if (frame->failed)
-		kw_buf_fail(frame, err, "the static configs are too large");
+		kw_buf_fail(frame, err, "the static configs are too large for a BrokerRegistration request");
 }
 
 int cf_link_encode(struct cf_link *link, int api, int version, json_t *body, json_t *tags, struct kw_buf *frame,
@@ -249,7 +251,9 @@ int cf_link_encode(struct cf_link *link, int api, int version, json_t *body, jso
 	if (!link->layout || api != KW_API_BrokerRegistration || version != CF_STATIC_CONFIGS_VERSION)
 		kc_encode(link->conn, api, version, request, frame, NULL, err);
 	else if (tags)
-		kt_fail(err, KT_EUSAGE, "tags cannot be combined with the profile's staticConfigs");
+		kt_fail(err, KT_EUSAGE,
+			"a BrokerRegistration v%d step cannot use \"tags\" when the profile sets \"staticConfigs\"",
+			version);
 	else
 		encode_registration(link, request, frame, err);
 out:
