@@ -20,7 +20,7 @@ static const char *const of_broker[] = {
 static const struct own {
 	const char *member, *name, *help;
 } owns[] = {
-	{"seen", "observer_exchanges_total", "Requests passed, with their responses, to the request observer plugin"},
+	{"seen", "observer_exchanges_total", "Request/response pairs passed to the request observer plugin"},
 	{"produce_seen", "observer_produce_requests_total",
 	 "Produce requests passed to the request observer plugin before their records were appended"},
 	{"failed", "observer_failures_total", "Calls to the request observer plugin that failed"},

@@ -113,7 +113,7 @@ int fb_option_of(struct fb_option_search *search, enum fb_hook_kind kind, const 
 		return kt_fail(err, KT_EUNKNOWN, "'%s' is not an option of '%s', did you mean "
 			       "'%s'", search->name, classes,
 			       hint.text);
-	return kt_fail(err, KT_EUNKNOWN, "'%s' is not an option of '%s': write it as CLASS.OPTION, where CLASS is "
-					 "one of the listed classes",
-		       search->name, classes);
+	return kt_fail(err, KT_EUNKNOWN, "'%s' is not an option of '%s'; for the valid CLASS.OPTION names, see "
+					 "fakebroker --list %s",
+		       search->name, classes, kind == FB_HOOK_VALIDATOR ? "validators" : "observers");
 }

@@ -139,8 +139,10 @@ static int check_path(enum fb_trust trust, struct kw_str name, struct kw_str giv
 					      "may use";
 	if (!objection)
 		return 0;
-	return kt_fail(err, KT_EFILE, "%.*s: %.250s %s (to allow the path, start fakebroker with --allow-path)", name.n,
-		       name.s, path, objection);
+	return kt_fail(err, KT_EFILE, "%.*s: %.250s %s%s", name.n, name.s, path, objection,
+		       strcmp(objection, "does not exist") == 0
+			       ? ""
+			       : " (to allow the path, start fakebroker with --allow-path)");
 }
 
 /* ---- configs ---- */
@@ -230,7 +232,9 @@ int fb_paths_check(enum fb_trust trust, struct kw_str name, struct kw_str value,
 	if (trust != FB_TRUST_STARTUP &&
 	    (is_list ? has_control(value) && (use != LOAD || memchr(value.s, '#', (size_t)value.n))
 		     : fb_trim(value).n != value.n))
-		return kt_fail(err, KT_EFILE, "%.*s: remove the white space around the path", name.n, name.s);
+		return kt_fail(err, KT_EFILE, "%.*s: remove %s", name.n, name.s,
+			       is_list ? "line breaks and other control characters from the value"
+				       : "the white space around the path");
 	if (is_list)
 		return check_list(trust, name, value, use, err);
 	return check_path(trust, name, fb_trim(value), use, err);

@@ -81,7 +81,7 @@ static int check_class(enum fb_hook_kind kind, const char *file, const union fb_
 			       "plugin %s: a class has a missing or invalid name; a name consists of letters, digits, "
 			       "'_', '.' and '-'", file);
 	if (kind == FB_HOOK_VALIDATOR ? !class->validator.validate : !class->observer.record)
-		return kt_fail(err, KT_EPLUGIN, "plugin %s: class %s has no function %s", file, class->head.name,
+		return kt_fail(err, KT_EPLUGIN, "plugin %s: class %s has no %s() function", file, class->head.name,
 			       kind == FB_HOOK_VALIDATOR ? "validate" : "record");
 	return 0;
 }

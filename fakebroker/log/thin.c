@@ -82,7 +82,7 @@ static int put_record(void *arg, int32_t index, const struct kw_record *record)
 	if (timestamp < 0 && timestamp != KW_NO_TIMESTAMP)
 		return unwritable(work, "Invalid negative timestamp", timestamp);
 	if (offset <= work->lastOffset)
-		return unwritable(work, "Offsets must increase monotonically, but the batch has offset", offset);
+		return unwritable(work, "record offsets must increase, but a record is out of order at offset", offset);
 	work->lastOffset = offset;
 	if (work->records.n == 0 && work->horizon < 0)
 		work->spec.baseTimestamp = timestamp;

@@ -244,5 +244,8 @@ void fb_upstream_slow(struct fb_upstream *upstream, unsigned candidate)
 void fb_upstream_responded(struct fb_upstream *upstream)
 {
 	if (upstream->failing && atomic_exchange(&upstream->failing, false))
-		fb_log_line(KASSAY_INFO, "upstream broker %d is responding again", upstream->node->id);
+		fb_log_line(KASSAY_INFO,
+			    is_bootstrap(upstream) ? "the upstream bootstrap server is responding again"
+						   : "upstream broker %d is responding again",
+			    upstream->node->id);
 }

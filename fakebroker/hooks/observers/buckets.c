@@ -138,8 +138,7 @@ static void drop(struct fb_buckets *buckets, struct fb_bucket *bucket)
 		return;
 	buckets->dropping = true;
 	snprintf(line, sizeof line,
-		 "rows are lost: writing to the output file is blocked, and the rows of %zu time intervals are "
-		 "already waiting to be written",
+		 "dropping output rows: writing to the output file is blocked, and %zu time buckets are already queued",
 		 buckets->waiting);
 	buckets->host->log(buckets->host, KASSAY_ERROR, line);
 }

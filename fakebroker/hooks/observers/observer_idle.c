@@ -58,8 +58,7 @@ int fb_failing_observer_record(void *instance, const struct kassay_exchange *exc
 
 	if ((atomic_fetch_add_explicit(&self->seen, 1, memory_order_relaxed) + 1) % self->n != 0)
 		return 0;
-	snprintf(why->text, why->size, "the observer failed deliberately on a request of API %s, as configured",
-		 exchange->api);
+	snprintf(why->text, why->size, "the observer failed deliberately, as configured (%s request)", exchange->api);
 	return -1;
 }
 

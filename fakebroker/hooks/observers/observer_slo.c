@@ -60,7 +60,7 @@ const struct kassay_option fb_slo_options[] = {
 	{"window.s", KV_OPTION_TEXT(WINDOW_S), "time window over which the error budget burn rate is computed, in "
 					       "seconds"},
 	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT),
-	 "maximum number of distinct combinations of API, topic and principal"},
+	 "maximum number of API, topic and principal combinations to track; the rest count as (other)"},
 	{0},
 };
 

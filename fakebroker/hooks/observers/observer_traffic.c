@@ -37,7 +37,7 @@ enum { REQUESTS = 1, WHOLE = 2, RECORDS = 4, ERRORS = 8, EXCHANGE = REQUESTS | W
 	X(response_bytes, "response_bytes_total", "Bytes of response frames", WHOLE)                           \
 	X(queue_ns, "queue_nanoseconds_total", "Time from receiving a request to the start of its handling", WHOLE) \
 	X(service_ns, "service_nanoseconds_total",                                                                \
-	  "Time from the start of request handling to the response, including waits", WHOLE)                      \
+	  "Time spent handling requests, including waits for fetch data or for acks=all", WHOLE)                  \
 	X(throttle_ms, "throttle_milliseconds_total", "Throttle time returned to clients", WHOLE)           \
 	X(errors, "errors_total", "Number of errors in responses", ERRORS)
 
@@ -107,7 +107,7 @@ struct traffic {
 
 const struct kassay_option fb_traffic_options[] = {
 	{"limit", KV_OPTION_TEXT(FB_TRAFFIC_LIMIT),
-	 "maximum number of distinct topics, principals, addresses and client ids to track, and of their combinations"},
+	 "maximum number of topics, principals, client ids etc. to track per metric; the rest count as (other)"},
 	{0},
 };
 
@@ -409,7 +409,9 @@ static void start_metric(struct kassay_sink *sink, enum table table, const char 
 	char full[64], text[128];
 
 	snprintf(full, sizeof full, "traffic_%s%s", tables[table].name, name);
-	snprintf(text, sizeof text, "%s, by %s", help, *tables[table].name ? tables[table].labels[0] : "API and error");
+	snprintf(text, sizeof text, "%s, by %s", help,
+		 table == FLOW ? "principal, client_id and topic" :
+		 *tables[table].name ? tables[table].labels[0] : "API and error");
 	sink->metric(sink, full, text);
 }
 
