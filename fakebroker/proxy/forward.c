@@ -25,7 +25,7 @@ static enum fb_outcome fail(const struct fb_request *req, const char *message, c
 {
 	char line[600];
 
-	fb_log_repeated(KASSAY_WARN, "node %d: cannot forward a %s v%d %s: %s", req->node->id,
+	fb_log_repeated(KASSAY_WARN, "node %d: cannot forward the %s v%d %s: %s", req->node->id,
 			kw_api_name(req->api->key), req->version, message, kt_err_line(err, line, sizeof line));
 	return FB_CLOSE;
 }

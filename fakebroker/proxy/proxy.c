@@ -106,10 +106,11 @@ static int check_passthrough(const struct fb_node *node, struct kt_err *err)
 {
 	for (size_t i = 0; i < node->nlisteners; i++)
 		if (fb_auth_has_sasl(&node->listeners[i]))
-			return kt_fail(err, KT_EUSAGE,
-				       "the upstream cluster requires SASL: put credentials in --command-config, or "
-				       "remove SASL from listener %s to forward the clients' own credentials",
-				       node->listeners[i].name);
+			return kt_fail(
+				err, KT_EUSAGE,
+				"the upstream cluster requires SASL: put credentials in the --command-config file, or "
+				"disable SASL on the proxy's listener %s to forward the clients' own credentials",
+				node->listeners[i].name);
 	return 0;
 }
 

@@ -98,7 +98,10 @@ static enum fb_outcome parse_body(struct fb_request *req, size_t at)
 			return ignored(FB_M_VERSION_IGNORED, unparsed(req, "%s version %d is not supported",
 								      kw_api_name(api->key), req->version));
 		if (fb_mutant(FB_M_API_VERSIONS_CLOSES))
-			return unparsed(req, "the connection is closed by a deliberate bug (--mutant)");
+			return unparsed(req,
+					"ApiVersions v%d is not supported, and a deliberate bug (--mutant) "
+					"suppresses the error response",
+					req->version);
 		req->header_version_override = 0;
 		return FB_REPLY;
 	}

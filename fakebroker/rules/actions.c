@@ -108,8 +108,8 @@ static void read_throttle(const struct member *m, struct fb_action *out)
 
 	kt_obj_int64(m->obj, m->name, 0, INT32_MAX, &out->ms);
 	if (msg && (!field || (m->rule->version != FB_ANY && !kw_field_exists(field, m->rule->version))))
-		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "%s has no throttleTimeMs%s", msg->name,
-			    field ? " in this version" : "");
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "%s has no throttleTimeMs field%s", msg->name,
+			    field ? " in the version given by match.version" : "");
 }
 
 static void read_fields(const struct member *m, struct fb_action *out)
@@ -147,7 +147,8 @@ static void check_position(const struct member *m, struct kt_obj *edit, const ch
 	for (int i = 0;
 	     m->rule->version != FB_ANY && strncmp(path, "header.", strlen("header.")) != 0 && i < field.depth; i++)
 		if (!kw_field_exists(field.steps[i].field, m->rule->version))
-			kt_fail(&why, KT_EVERSION, "version %d does not have this field", m->rule->version);
+			kt_fail(&why, KT_EVERSION, "version %d of the response does not have this field",
+				m->rule->version);
 	if (why.code)
 		kt_obj_fail(edit, name, why.code, "%s", why.text);
 }

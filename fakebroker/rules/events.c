@@ -247,23 +247,23 @@ static const struct kind {
 	const char *example, *help;
 } kinds[] = {
 	{"moveLeader", move_leader, "{\"topic\": \"t\", \"partition\": 0, \"node\": 2}",
-	 "Elect a leader in a new epoch; a null node takes the partition offline"},
+	 "Elect a partition leader in a new epoch; set node to null to take the partition offline"},
 	{"moveCoordinator", move_coordinator, "{\"group\": \"g\", \"node\": 2}",
 	 "Move the coordinator of a group or transactionalId"},
 	{"setIsr", set_isr, "{\"topic\": \"t\", \"partition\": 0, \"isr\": [2]}",
-	 "Shrink or expand a partition's ISR; the change lasts until a broker starts"},
+	 "Shrink or expand a partition's ISR; removed replicas rejoin it when any broker starts"},
 	{"uncleanElection", elect_unclean, "{\"topic\": \"t\", \"partition\": 0, \"node\": 1, \"truncateTo\": 0}",
-	 "Elect an unclean leader, which loses the batch at truncateTo and all later batches"},
-	{"rebalance", rebalance, "{\"group\": \"g\"}", "Force a group with members to rebalance"},
+	 "Force an unclean leader election that discards the batch at offset truncateTo and all later batches"},
+	{"rebalance", rebalance, "{\"group\": \"g\"}", "Force a non-empty group to rebalance"},
 	{"capApiVersions", cap_api_versions, "{\"api\": \"Produce\", \"max\": 7}",
-	 "Limit an API's advertised version on one node or all nodes; a null max removes the limit"},
+	 "Limit an API's highest advertised version on one node or all nodes; set max to null to remove the limit"},
 	{"seedConfigs", seed_configs, "{\"topic\": \"t\", \"config\": {\"segment.bytes\": 1024}}",
 	 "Set configs of a topic, group, node or all brokers without validation"},
 	{"stopNode", stop_node, "{\"node\": 2}", "Stop a broker"},
 	{"startNode", start_node, "{\"node\": 2, \"config\": {\"num.partitions\": 3}}",
-	 "Start a broker, optionally with another static config or release"},
+	 "Start a broker, optionally with changed static configs or as a different Kafka release"},
 	{"restartNode", restart_node, "{\"node\": 2, \"release\": \"4.1\"}",
-	 "Restart a broker, optionally with another static config or release"},
+	 "Restart a broker, optionally with changed static configs or as a different Kafka release"},
 };
 
 enum { NKINDS = sizeof kinds / sizeof *kinds };

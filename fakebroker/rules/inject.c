@@ -182,8 +182,8 @@ static enum progress run_edits(struct fb_injection *in, const struct fb_action *
 		in->changed = true;
 		return NEXT;
 	}
-	fb_log_repeated(KASSAY_WARN, "rule %s cannot edit a response and leaves it unchanged: %s: %s", in->rule->name,
-			err.path, err.text);
+	fb_log_repeated(KASSAY_WARN, "rule \"%s\": cannot apply the edits, so the response is left unchanged: %s: %s",
+			in->rule->name, err.path, err.text);
 	in->editing.ncuts = 0;
 	return run_encode(in, NULL);
 }

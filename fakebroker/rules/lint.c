@@ -51,9 +51,11 @@ static void lint_topic(const struct fb_rule *rule)
 	kw_arena_init(&arena, 0);
 	if (fb_topic_name_fault(kw_str(rule->topic), &arena))
 		warn(rule, "topic", rule->topic,
-		     "is not a valid topic name; match.topic is one exact name, and match.topicPattern is a glob");
+		     "is not a valid topic name; match.topic takes one exact name, so use "
+		     "match.topicPattern for a glob");
 	else if (rule->api != FB_ANY && !has_topic_field(kw_request(rule->api)->root))
-		warn(rule, "topic", rule->topic, "never matches, because requests of this API name no topics");
+		warn(rule, "topic", rule->topic,
+		     "never matches, because the request type in match.api has no topic field");
 	else if (!fb_glob_matches(rule->topic_pattern, kw_str(rule->topic)))
 		warn(rule, "topic", rule->topic, "never matches, because match.topicPattern excludes it");
 	kw_arena_fini(&arena);
@@ -139,10 +141,12 @@ static void lint_glob(const struct fb_rule *rule, const char *condition, const c
 	if (!glob)
 		return;
 	if (*glob == '^' || (strstr(glob, ".*") && glob[strlen(glob) - 1] == '$'))
-		warn(rule, condition, glob, "looks like a regular expression, but it is a glob with *, ? and [...]");
+		warn(rule, condition, glob,
+		     "looks like a regular expression, but is matched as a glob (wildcards: *, ? and [...])");
 	else if (has_json_array(glob))
 		warn(rule, condition, glob,
-		     "is a glob, in which [...] is a character class; write \\[ (in JSON, \\\\[) to match a bracket");
+		     "seems to contain a JSON array, but in a glob [...] is a character class; "
+		     "to match a literal bracket, write \\\\[ in the JSON string");
 	else if (glob_defect(glob))
 		warn(rule, condition, glob, glob_defect(glob));
 }
@@ -164,7 +168,7 @@ static void lint_field(const struct fb_rule *rule, const struct fb_field *condit
 	int64_t most = condition->value ? 0 : INT64_MAX >> (64 - 8 * kw_type_size(field));
 	char name[100], glob[1024];
 
-	snprintf(name, sizeof name, "fields: %s", field->name);
+	snprintf(name, sizeof name, "fields (field %s)", field->name);
 	if (most && (field->type == KW_UINT16 ? condition->min > UINT16_MAX || condition->max < 0
 					      : condition->min > most || condition->max < -most - 1))
 		fb_log_line(KASSAY_WARN,
