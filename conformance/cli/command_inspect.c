@@ -7,6 +7,7 @@
 
 #include "conformance/cli/command.h"
 #include "conformance/cli/reading.h"
+#include "conformance/inspect/deferred.h"
 #include "conformance/inspect/excerpt.h"
 #include "conformance/inspect/file.h"
 #include "conformance/inspect/indexes.h"
@@ -149,7 +150,7 @@ static void show_summary(const struct cf_inspector *inspector, const char *file)
 	if (inspector->faults == 0 && inspector->unchecked) {
 		printf("nothing wrong in the checked data");
 	} else if (inspector->faults == 0) {
-		printf(inspector->incomplete ? "nothing wrong in the available data, but some bytes are missing"
+		printf(inspector->incomplete ? "nothing wrong in the available data, but the check is incomplete"
 					     : "nothing wrong");
 	} else {
 		printf("%zu error%s; first at ", inspector->faults, inspector->faults == 1 ? "" : "s");
@@ -225,9 +226,12 @@ static int inspect_input(struct cf_inspector *inspector, struct cf_input *input,
 	return err->code;
 }
 
+/* file_faults is NULL unless the file was found in a directory. There, --quiet omits the intact files. */
 static int inspect_file(const char *file, int64_t *log_end, json_t *file_faults)
 {
 	struct cf_inspector inspector = new_inspector(file);
+	struct cf_deferred deferred = {.faults = &inspector.faults};
+	bool is_listed = !file_faults || !given.quiet || given.json || given.incident;
 	struct kt_err err = {0};
 	struct cf_input input;
 	size_t progress = 0;
@@ -235,18 +239,23 @@ static int inspect_file(const char *file, int64_t *log_end, json_t *file_faults)
 	inspector.progress_arg = &progress;
 	inspector.log_end = log_end;
 	inspector.file_faults = file_faults;
+	if (!is_listed)
+		inspector.tree.out = cf_deferred_open(&deferred);
 	if (cf_input_open(&input, file, &given.reading.hint, &err) || check_options(&input, &err))
 		show_error(file, &err);
 	else
 		inspect_input(&inspector, &input, &err);
 	cf_input_fini(&input);
+	is_listed |= err.code || inspector.faults || inspector.incomplete || inspector.unchecked || *inspector.note;
+	cf_deferred_close(&deferred, is_listed);
 	if (given.json)
 		putchar('\n');
 	if (progress)
 		fputs("\r\033[K", stderr);
 	if (err.code)
 		return complain(file, &err);
-	show_summary(&inspector, file);
+	if (is_listed)
+		show_summary(&inspector, file);
 	inspector.incomplete |= inspector.unchecked > 0;
 	return inspector.faults ? KT_EXIT_VERDICT : inspector.incomplete ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }

@@ -33,6 +33,7 @@ served() {
 
 fresh
 expect 0 'undamaged' inspect "$logs"
+equal '--quiet lists no intact file' "$(grep -cE '\.(log|index|snapshot)' "$dir/log")" 0
 crashed
 expect 0 'undamaged after a crash' inspect "$logs"
 
@@ -44,6 +45,7 @@ before=$(find "$logs" -type f -exec cksum {} + | sort)
 verdict 'a hole' '^plain-4: consumers will fail at offset 42 '
 says 'cause: .*offsets 42 to 44 are damaged; intact batches resume at offset 45, byte 888$'
 says '37.log: 9 batches'
+equal 'only the damaged segment is listed' "$(grep -c 'log segment$' "$dir/log")" 1
 equal 'inspect writes nothing' "$(find "$logs" -type f -exec cksum {} + | sort)" "$before"
 start --port 0 --load "t:0=$plain"
 equal 'the index leads past the hole' "$(served 65)" 65-124
@@ -382,7 +384,7 @@ fresh
 cp -r "$plain" "$logs/unknown-0"
 verdict 'a partition from another cluster' '^unknown-0: Kafka will rename the directory as a stray partition'
 printf '0\n1\nunknown 0 125\n' >"$logs/recovery-point-offset-checkpoint"
-verdict 'a topic that the only controller has forgotten' 'will not serve 1 partition .* has lost its topic'
+verdict 'a topic that the only controller has forgotten' 'will not serve 1 partition .* its topic is missing from the cluster metadata'
 fresh
 cp "$table/partition.metadata" "$plain" && cp "$new" "${new/220/222}"
 repair
