@@ -167,6 +167,17 @@ static bool has_error(const struct kw_map *map, int code)
 	return false;
 }
 
+static bool has_error_at(const struct kw_map *map, const char *path)
+{
+	const struct kw_span *span;
+	size_t i = 0;
+
+	while ((span = next_error(map, &i)))
+		if (strcmp(span->path, path) == 0)
+			return true;
+	return false;
+}
+
 /* The first error code that one has and the other has not, in text. */
 static bool errors_differ(const struct kw_map *a, const struct kw_map *b, char *text, size_t size)
 {
@@ -185,7 +196,7 @@ static bool errors_differ(const struct kw_map *a, const struct kw_map *b, char *
 	if (x && y && strcmp(x->path, y->path) == 0)
 		snprintf(text, size,
 			 "%.150s was %s (%d), now %s (%d)", x->path, kw_error_name(was), was, kw_error_name(is), is);
-	else if (x)
+	else if (x && (!y || !has_error_at(b, x->path)))
 		snprintf(text, size,
 			 "%.150s was %s (%d) when recorded, but now has no error", x->path, kw_error_name(was), was);
 	else

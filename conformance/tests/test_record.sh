@@ -35,7 +35,7 @@ kill -9 "$pid"
 wait "$pid" 2>/dev/null
 
 expect 1 'the recording' conformance inspect --brief "$dir/session.pcap"
-says '3 wrong; first request of exchange [0-9]+: '
+says '3 errors; first at request of exchange [0-9]+: '
 says 'Produce [0-9]+, [0-9]+ bytes, answered after'
 says 'Fetch [0-9]+, [0-9]+ bytes, answered after .* with [0-9]{6} bytes'
 says 'remark +acks=0: no response is expected'
@@ -63,8 +63,8 @@ start --port 0 --nodes 3
 expect 0 'replay' conformance replay "$dir/session.pcap" --bootstrap-server "${bootstrap%%,*}"
 says 'Produce +[0-9]+  same bytes'
 says 'Fetch +[0-9]+  same bytes'
-says 'Metadata +[0-9]+  same error codes, different values: brokers\[0\]\.port'
-says '^[0-9]+ same bytes; [0-9]+ same error codes, different values; 2 no response, as recorded; [0-9]+ sent'
+says 'Metadata +[0-9]+  same error codes, other fields differ: brokers\[0\]\.port'
+says '^[0-9]+ same bytes; [0-9]+ same error codes, other fields differ; 2 no response, as recorded; [0-9]+ sent'
 equal 'records after it' "$(client -C -t numbers -e -q 2>/dev/null | wc -l)" 201
 size=$(wc -c <"$dir/session.pcap")
 head -c $((size / 2)) "$dir/session.pcap" >"$dir/cut.pcap"
@@ -81,6 +81,14 @@ expect 3 'replay to nobody' conformance replay "$dir/session.pcap" --bootstrap-s
 says 'Connection refused'
 expect 2 'replay to nowhere' conformance replay "$dir/session.pcap"
 says 'use --bootstrap-server'
+
+# A Metadata request for the topics a and b: b is unknown in both runs, and a only in the replay.
+echo '{"topics": [{"name": "a"}]}' >"$dir/a.json"
+start --port 0 --set auto.create.topics.enable=false --record "$dir/unknown.pcap" "$dir/a.json"
+send "$bootstrap" '00000014 0003 0001 00000001 ffff 00000002 0001 61 0001 62  ffffff00'
+start --port 0 --set auto.create.topics.enable=false
+expect 1 'a new error before a recorded one' conformance replay "$dir/unknown.pcap" -b "$bootstrap"
+says 'topics\[0\]\.errorCode is UNKNOWN_TOPIC_OR_PARTITION \(3\), but had no error'
 
 # ---- a client that breaks off, and one that resets; a broker that is asked to end ----
 
@@ -99,9 +107,9 @@ kill -TERM "$pid"
 wait "$pid"
 exec 3>&-
 expect 1 'connections that break off' conformance inspect --brief "$dir/ends.pcap"
-says 'connection 1 .* 1 exchange, 14 and [0-9]+ bytes, reset'
-says 'wrong: the connection ends inside the frame'
-says 'connection 3 .* 1 exchange, 14 and [0-9]+ bytes, closed'
+says 'connection 1 .* 1 exchange, 14 request bytes, [0-9]+ response bytes, reset'
+says 'wrong: the connection ended before the frame was complete'
+says 'connection 3 .* 1 exchange, 14 request bytes, [0-9]+ response bytes, closed'
 
 # ---- a file that cannot be written, and one that cannot be written any more ----
 
