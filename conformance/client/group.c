@@ -56,10 +56,11 @@ static void await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_k
 		if ((a | b) == all && !(a & b) && (!second || __builtin_popcount(a) == app->partitions / 2))
 			return;
 		if (cf_app_expired())
-			cf_app_fail(0,
-				    "after the rebalance, %d of %d partitions are assigned, and %d are assigned to "
-				    "two members at once",
-				    __builtin_popcount(a | b), app->partitions, __builtin_popcount(a & b));
+			cf_app_fail(
+				0,
+				"the %d partitions were not assigned evenly in time: the first member has %d, the second has %d, and %d are assigned to both",
+				app->partitions, __builtin_popcount(a), __builtin_popcount(b),
+				__builtin_popcount(a & b));
 		cf_app_verify(app, cursor, rd_kafka_consumer_poll(first, CF_APP_POLL_MS));
 		if (second)
 			cf_app_verify(app, cursor, rd_kafka_consumer_poll(second, CF_APP_POLL_MS));
@@ -145,7 +146,7 @@ static void expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int
 		cf_app_expect("the committed offset", offset, entry->offset < 0 ? -1 : entry->offset);
 		if (metadata && (entry->metadata_size != strlen(metadata) ||
 				 memcmp(entry->metadata, metadata, entry->metadata_size) != 0))
-			cf_app_fail(0, "the metadata of the committed offset was not returned");
+			cf_app_fail(0, "the offset's metadata is missing, or differs from the committed metadata");
 	}
 }
 

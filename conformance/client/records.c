@@ -131,7 +131,8 @@ static _Noreturn void fail_unexpected(const struct cf_app_log *log, int expected
 		if (log->aborted[number])
 			cf_app_fail(0, "the aborted record %d was delivered", number);
 		if (number < expected)
-			cf_app_fail(0, "record %d was delivered again, or before the requested position", number);
+			cf_app_fail(0, "record %d was delivered again, or lies before the consumer's start offset",
+				    number);
 		cf_app_fail(0, "the consumer expected record %d, but received record %d", expected, number);
 	}
 	cf_app_fail(0, "the record at offset %lld has a key that was never written", (long long)message->offset);
@@ -157,9 +158,9 @@ static void verify_record(const struct cf_app_log *log, int number, const rd_kaf
 		cf_app_fail(0, "record %d was consumed with headers that differ from the produced headers", number);
 	if (type != RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME)
 		cf_app_expect("the timestamp of a record", cf_app_timestamp(log, number), timestamp);
-	if (log->offsets[number] >= 0)
-		cf_app_expect("the offset of a consumed record, compared with its delivery report",
-			      log->offsets[number], message->offset);
+	if (log->offsets[number] >= 0 && log->offsets[number] != message->offset)
+		cf_app_fail(0, "record %d was acknowledged at offset %lld, but consumed at offset %lld", number,
+			    (long long)log->offsets[number], (long long)message->offset);
 }
 
 bool cf_app_coordinator_unready(rd_kafka_resp_err_t code)

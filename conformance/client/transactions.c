@@ -70,7 +70,7 @@ void cf_app_transactions(struct cf_app *app)
 
 	cf_app_stage("fence the replaced producer");
 	if (!rd_kafka_commit_transaction(producer, cf_app_left_ms()))
-		cf_app_fail(0, "the old producer could still commit its transaction");
+		cf_app_fail(0, "the old producer's commit succeeded, but should have been rejected");
 	cf_app_stage("commit a transaction of the new producer");
 	begin_and_write(successor);
 	end(successor, true);

@@ -6,7 +6,7 @@
 #include "conformance/target/link.h"
 
 struct cf_side {
-	const char *label;         /* "a", "b" */
+	const char *label;         /* "reference", "target" */
 	struct cf_link link;
 	int broker_id;
 	char prefix[96];           /* of topics' names: the same on both sides, so that messages can be compared */

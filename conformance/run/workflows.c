@@ -62,9 +62,10 @@ static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_c
 		else if (cf_verdict_judged(verdict))
 			judged = true;
 		else
-			return json_sprintf("%s is %s: %s", id, cf_verdict_word(verdict), cf_text(row, "reason"));
+			return json_sprintf("case %s has the verdict '%s': %s", id, cf_verdict_word(verdict),
+					    cf_text(row, "reason"));
 	}
-	return judged ? NULL : json_sprintf("%s is unsupported: %s", cas->id, cf_text(unsupported, "reason"));
+	return judged ? NULL : json_sprintf("case %s is unsupported: %s", cas->id, cf_text(unsupported, "reason"));
 }
 
 static json_t *why_untested(const struct cf_workflow *workflow, const struct cf_suite *suite, json_t *rows,

@@ -39,9 +39,9 @@ static void faults_name_file_line_and_member(void **state)
 	check_fault("{\"id\": \"a.b\", \"title\": \"t\",\n" STEPS ",\n\"needs\": [\"level:+28\"]}", 3, "$.needs[0]",
 		    "unknown capability \"level:+28\"");
 	check_fault("{\"id\": \"A.b\", \"title\": \"t\", " STEPS "}", 1, "$.id",
-		    "must be dot-separated words of a-z, 0-9 and \"-\", at most 100 characters");
+		    "must be two or more dot-separated words (a-z, 0-9 and \"-\"), at most 100 characters in total");
 	check_fault("{\"id\": \"a\", \"title\": \"t\", " STEPS "}", 1, "$.id",
-		    "must be dot-separated words of a-z, 0-9 and \"-\", at most 100 characters");
+		    "must be two or more dot-separated words (a-z, 0-9 and \"-\"), at most 100 characters in total");
 	check_fault("{\"id\": \"a.b\", \"title\": \"t\", \"steps\": []}", 1, "$.steps",
 		"a case needs at least one step");
 	check_fault("{\"id\": \"a.b\", \"title\": \"t\", \"versions\": {\"Prodce\": [9]}, " STEPS "}", 1,

@@ -46,7 +46,7 @@ expect 1 'a version that no librdkafka has' run --only client.offsets --profile 
 says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
 lists 1 12
 expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets
-says '^pass +client|^unsupported +client.offsets  librdkafka .* too old .* lowest Fetch version is 12'
+says '^pass +client|^unsupported +client.offsets  librdkafka .* too old .* requires Fetch v12 or later'
 
 # signalled SIGNAL OPTION...: a run whose client gets the signal while the broker holds its Produce.
 signalled() {

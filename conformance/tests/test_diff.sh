@@ -34,7 +34,7 @@ expect 0 'a case of the suite, in all versions' "$build/conformance" replay \
 says '^pass +records.crc.mismatch@v9$'
 start --port 0 --mutant records.acks-zero-answered || exit 1
 expect 1 'one that answers acks=0' diff_brokers --a "$a" --b "$bootstrap" --seed 1 --count 10
-says '^  b +{"connection":"unasked","answered":false'
+says '^  target +{"connection":"unasked","answered":false'
 start --port 0 --release 3.9 || exit 1
 expect '0 1' 'two releases' diff_brokers --a "$bootstrap" --b "$a" --seed 6 --count 60
 if grep -q '"version":1[23]' "$dir/log"; then bad 'a version is sent that only one lists'
@@ -44,7 +44,7 @@ expect 2 'an output directory that is a file' diff_brokers --a "$a" --b "$b" --o
 says '/file: is a file, not a directory$'
 expect 2 'one broker is not two' diff_brokers --a "$a"
 expect 2 'nor is one twice' diff_brokers --a "$a" --b "$a"
-says '^conformance diff: --a and --b must be different clusters, but cluster b already has the topic kassay-'
+says '^conformance diff: --a and --b must be different clusters, but the target cluster already has the topic kassay-'
 equal 'which is left without their topics' "$(curl -s "$control_a/v1/status" | jq '.topics | length')" 0
 expect 2 'a family that there is not' diff_brokers --a "$a" --b "$b" --family frame
 expect 3 'a broker that is not there' diff_brokers --a "$a" --b 127.0.0.1:1

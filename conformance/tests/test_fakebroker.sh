@@ -109,7 +109,7 @@ find "$dir/data/cases" -name '*.json' ! -path '*/sanity/*' ! -name 'crc.*' ! -na
 	! -name 'default.json' -delete
 mutants() { "$build/conformance" mutants --data "$dir/data" "$@"; }
 expect 0 'three mutants' mutants --only records.crc-before-size --only validators.reversed --only frames.limit-inclusive
-says '^good +validators.reversed  1 failed$'
+says '^ok +validators.reversed  detected by 1 case\(s\)$'
 says '^3 of 3 mutants, [0-9]+ cases: exactly the expected cases fail under each mutant$'
 sed -i 's/"validators.order"/"validators.default"/' "$dir/data/mutants/validators.json"
 expect 1 'a mutant that is not as listed' mutants --only validators.reversed
@@ -170,7 +170,7 @@ expect 0 'all levels, as Kafka has them' run --only features.walk --destructive 
 says '^pass +features.walk$'
 demo --set kit.registration.version=4
 expect 0 'an old controller is not sent what it does not list' run --only 'mvconfig.register.*'
-says '^unsupported +mvconfig.register.refused  .*the controller lists BrokerRegistration versions 0 to 4$'
+says '^unsupported +mvconfig.register.refused  .*the controller lists BrokerRegistration versions 0 to 4 \('
 
 demo --release 4.1
 expect 0 'a level that the release does not have' run --only 'mvconfig.alter.*'
@@ -179,7 +179,7 @@ says '^pass +mvconfig.alter.no-rule$'
 demo --metadata-version 13
 expect 0 'a level that is too low for a case' run --only 'registration.*'
 says '^unsupported, [0-9]+ cases?: metadata.version is at level 13, but the case needs'
-equal 'hints about the scenario, which is all there' "$(grep -c 'was started without' "$dir/log")" 0
+equal 'hints about the scenario, which is all there' "$(grep -c 'start the fakebroker with' "$dir/log")" 0
 expect 4 'a feature that is off' "$build/conformance" replay S24 --bootstrap-server "$at"
 says '^unsupported: elr: ApiVersions lists no finalized eligible.leader.replicas.version$'
 stop "$pid"
@@ -191,10 +191,10 @@ stop "$pid"
 start --port 0 || exit 1
 at=$bootstrap
 expect 0 'a fakebroker without the scenario' run --only 'mvconfig.alter.*'
-says '^The fakebroker was started without the bundled scenario demo.json \(mv-config, mv-topic-config, mv-synonym\)$'
+says '^To enable .* fakebroker with the bundled scenario demo.json \(for mv-config, mv-topic-config, mv-synonym\)$'
 expect 0 'its probe' "$build/conformance" probe --bootstrap-server "$at"
-hint='^The fakebroker .*demo.json \(mv-config, mv-topic-config, mv-synonym\), --nodes 3 \(brokers\), '
-says "$hint"'--set observer.*=FILE \(observations\)$'
+hint='^To enable .*demo.json \(for mv-config, mv-topic-config, mv-synonym\), --nodes 3 \(for brokers\), '
+says "$hint"'--set observer.*=FILE \(for observations\)$'
 curl -sX POST "$control/v1/clock" -d '{"advance": -86400000}' >/dev/null
 expect 1 'a clock that is a day behind' run --only 'records.codec.*' --skip 'sanity.*'
 says '^[0-9]+ cases failed with INVALID_TIMESTAMP: check that the clocks of this machine and the broker are in sync$'
@@ -202,10 +202,10 @@ stop "$pid"
 start --port 0 --controller-port 0 --release 3.9 || exit 1
 at=$bootstrap
 expect 0 'an earlier release' run --only registration.heartbeat.session
-says '^the broker was detected as an older Kafka release, .* failures \(listed in kafka-3.9.json\)$'
+says '^the broker was detected as an older Kafka release, .* listed in kafka-3.9.json, .* failures$'
 echo '{"expectedFailures": []}' >"$dir/exact.json"
 expect 1 'unless a profile expects otherwise' run --only registration.heartbeat.session --profile "$dir/exact.json"
-says '^1 of the 1 failures is known; .* as expected, run with --profile .*/profiles/kafka-3.9.json$'
+says '^1 of the 1 failures is listed in .*; .* as expected, run with --profile .*/profiles/kafka-3.9.json$'
 expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json
 equal 'no hint' "$(grep -c 'with --profile' "$dir/log")" 0
 
@@ -244,7 +244,7 @@ cat >"$dir/data/cases/fetch/refused.json" <<-'X'
 X
 jq '.id = "fetch.beyond" | del(.steps[0])' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/beyond.json"
 expect 3 'a record beyond the end proves nothing' run --data "$dir/data" --only fetch.beyond
-says '^error +fetch.beyond  step 1 compact: offset: no record to compact at offset 0; the log ends at 0$'
+says '^error +fetch.beyond  step 1 compact: "gone": there is no record at offset 0; the log ends at 0$'
 jq '.id = "fetch.kept" | .topics.topic = {}' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/kept.json"
 expect 3 'a topic that is not compacted' run --data "$dir/data" --only fetch.kept
 says '^error +fetch.kept  step 2 compact: the fakebroker.s control API returned HTTP status 4[0-9]+: [^{}?]+$'

@@ -63,7 +63,7 @@ expect 1 'which --require reports' run --require group-admin
 says 'not-offered +REQUIRED: the broker does not list ListGroups in ApiVersions$'
 expect 1 'and so does a baseline' run --baseline "$dir/good.json"
 says '^Compared with .*: 0 newly failing, 2 no longer tested, 0 fixed, 0 known to fail$'
-check 'also in JUnit' grep -q '<failure message="no longer tested: ' "$out/junit.xml"
+check 'also in JUnit' grep -q '<failure message="no longer tested (the baseline run tested it): ' "$out/junit.xml"
 
 # ---- causes and --baseline ----
 
@@ -114,7 +114,7 @@ revive() { curl -fsS -X POST "$control/v1/nodes/1/start" >/dev/null; }
 rules "$(crashes ListTransactions)" '{"match": {"api": "DescribeCluster"}, "action": {"delay": 300}}'
 expect 1 'a crash with a restart command' run --profile "$dir/restart.json"
 holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.verdict != "pass").id] == ["configs.extra"]'
-says '^fail +configs.extra  the target crashed .* during this case, after ListTransactions [0-9]+$'
+says '^fail +configs.extra  the target crashed .* during this case, after ListTransactions [0-9]+ \(API .*\)$'
 check 'its bytes are saved' test -s "$out/failures/configs.extra/2-crash.request"
 
 rules "$(crashes ListTransactions)"
@@ -132,7 +132,7 @@ holds "$out/result.json" '[.cases[] | select(.verdict != "pass").id] == ["setup.
 echo '{"recoveryMs": 0}' >"$dir/impatient.json"
 rules "$(crashes ListOffsets)"
 expect 1 'a broker that stays down' run --profile "$dir/impatient.json"
-says '^The broker stopped responding during set-up, after ListOffsets [0-9]+\. The run stopped'
+says '^The broker stopped responding during set-up, after ListOffsets [0-9]+ \(API .*\)\. The run stopped'
 check 'the bytes are saved' test -s "$out/failures/setup.target/1-crash.request"
 holds "$out/result.json" '.interrupted and all(.workflows[]; .status != "works")'
 finish

@@ -193,7 +193,7 @@ static void requests_and_responses(void **state)
 	assert_int_equal(inspector.faults, 0);
 	p[3] = 99;
 	show_frame(p, n, -1, -1, false);
-	assert_string_equal(inspector.first, "byte 0 of size: declares 99 bytes, but 28 bytes follow");
+	assert_string_equal(inspector.first, "byte 0 of size: the size field declares 99 bytes, but 28 bytes follow it");
 	n = hex("00000007 00000001 0003 616263 00000001 00000000 0003 ffffffffffffffff ffffffffffffffff 00000000", p);
 	show_frame(p, n, 0, 2, false);
 	assert_says("UNKNOWN_TOPIC_OR_PARTITION");

@@ -113,15 +113,15 @@ says 'epoch 0 +from offset 0 on$'
 says 'topic id +1s6anpRoSdO5VRzzdzXfEQ$'
 put $old.index 12 '\00\00\02\043'
 expect 1 'a position inside of a batch' inspect --brief "$orders/$old.log"
-says 'first byte 12 of 0+\.index, entry 1: no batch begins at position 547$'
+says 'first at byte 12 of 0+\.index, entry 1: no batch begins at position 547$'
 fresh
 put $old.index 11 '\05'
 expect 1 'an offset in front of the position' inspect --brief "$orders/$old.log"
-says 'first byte 8 of 0+\.index, entry 1: the batch that ends with offset 5 begins at byte 455, before .* position 546$'
+says 'first at byte 8 of 0+\.index, entry 1: the batch that ends with offset 5 begins at byte 455, before .* position 546$'
 fresh
 put $old.index 91 '\062'
 expect 1 'an offset that the segment has not' inspect --brief "$orders/$old.log"
-says 'first byte 88 of 0+\.index, entry 11: offset is 50, but no batch ends at that offset$'
+says 'first at byte 88 of 0+\.index, entry 11: offset is 50, but no batch ends at that offset$'
 fresh
 put $old.index 88 '\00\00\00\044\00\00\017\0377'
 expect 1 'a position behind the end' inspect --brief "$orders/$old.log"
@@ -198,12 +198,12 @@ expect 1 'another release' inspect --release 4.1.1 fixtures/incidents/S03.json
 says 'Kafka 4.1 answers +INVALID_RECORD \(87\)$'
 says 'broker log +Inconsistent batch offset range \[0, 0\] and count of records 2 in topic partition topic-0$'
 says 'metrics changed +InvalidOffsetOrSequenceRecordsPerSec \+1, FailedProduceRequestsPerSec \+1$'
-says 'assumptions +sent in a Produce v3 request, to a topic with default configs$'
+says 'assumptions +the batch is sent in a Produce v3 request, to a topic with default configs$'
 head -c 521 <(unhex <"$data/kafka-4.4.0-none.hex") >"$dir/batch"
 expect 1 'a time to come' inspect --release 4.4 --now 1795990000000 "$dir/batch"
 says 'Kafka 4.4 answers +INVALID_TIMESTAMP \(32\)$'
-says 'record_errors, 0 +Timestamp 1795995367737 of message with offset 0 is out of range'
-says 'first byte 0 of batch 0: record 0: Timestamp 1795995367737'
+says 'error in record 0 +Timestamp 1795995367737 of message with offset 0 is out of range'
+says 'first at byte 0 of batch 0: record 0: Timestamp 1795995367737'
 expect 0 'which 3.9 did not mind' inspect --release 3.9 --now 1795990000000 "$dir/batch"
 says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
 expect 0 'nor a topic with another limit' inspect --release 4.4 --now 1795990000000 "$dir/batch" \
@@ -223,7 +223,7 @@ expect 1 'an old message' inspect --release 4.0 "$dir/old.json"
 says 'Kafka 4.0 answers +INVALID_RECORD \(87\)$'
 expect 1 'which 3.9 took' inspect --release 3.9 "$dir/old.json"
 says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
-says 'assumptions +sent in a Produce v2 request, '
+says 'assumptions +the batch is sent in a Produce v2 request, '
 # Produce 2 with two messages of magic 1: the whole record set is judged.
 {
 	echo '0000 0002 00000001 ffff 0001 00002710 00000001 0001 74 00000001 00000000 00000044'
@@ -236,7 +236,7 @@ crc=$(sed -n 's/.*computed: \(........\).*/\1/p' "$dir/log" | head -1)
 sed -i "s/eb2ed3ae/$crc/" "$dir/produce2.hex"
 expect 0 'an old request' inspect --release 3.9 "$dir/produce2.hex"
 says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
-says 'assumptions +sent in a Produce v2 request, '
+says 'assumptions +the batch is sent in a Produce v2 request, '
 expect 1 'which 4.0 does not serve' inspect --release 4.0 "$dir/produce2.hex"
 says 'Kafka 4.0 answers +no response: Kafka closes the connection$'
 says 'Kafka 4.0 supports Produce v3 to v12, not v2$'
@@ -248,7 +248,7 @@ says 'did you mean "cleanup.policy"'
 # Wrong bytes.
 printf '\x07' | dd of="$segment" bs=1 seek=60 conv=notrunc 2>/dev/null
 expect 1 'a wrong count' inspect "$segment"
-says 'first byte 57 of batch 0: count is 7, which does not match lastOffsetDelta 4$'
+says 'first at byte 57 of batch 0: count is 7, which does not match lastOffsetDelta 4$'
 says '\^\^\^\^\^'
 truncate -s -1 "$segment"
 expect 1 'a cut segment' inspect "$segment"

@@ -158,9 +158,9 @@ static void patterns_are_checked(void **state)
 	check_pattern("{\"$error\":\"NO_SUCH\"}", KT_EUNKNOWN, "$error", "unknown error name \"NO_SUCH\"");
 	check_pattern("{\"$any\":true,\"b\":1}", KT_EUNKNOWN, "$any",
 		"an operator must be the only member of its object");
-	check_pattern("{\"$oneOf\":[]}", KT_ETYPE, "$oneOf", "must be an array of patterns");
+	check_pattern("{\"$oneOf\":[]}", KT_ETYPE, "$oneOf", "must be a non-empty array of patterns");
 	check_pattern("{\"$oneOf\":\"$list\"}", 0, "", "");
-	check_pattern("{\"$plus\":[1]}", KT_ETYPE, "$plus", "must be an array of whole numbers");
+	check_pattern("{\"$plus\":[1]}", KT_ETYPE, "$plus", "must be an array of at least two whole numbers");
 }
 
 /* What fits everything, or nothing, asks nothing. */
@@ -189,7 +189,7 @@ static void values_are_checked(void **state)
 	check_as(true, "{\"$plus\":[\"$a\",1]}", KT_ETYPE, "$plus", "must be an array of whole numbers");
 	check_as(true, "{\"a\":{\"$not\":{\"$range\":[\"1\",2]}}}", KT_ETYPE, "a.$not.$range",
 		 "must be an array of two numbers");
-	check_as(true, "[{\"$oneOf\":\"$list\"}]", KT_ETYPE, "[0].$oneOf", "must be an array of patterns");
+	check_as(true, "[{\"$oneOf\":\"$list\"}]", KT_ETYPE, "[0].$oneOf", "must be a non-empty array of patterns");
 	check_as(true, "{\"$range\":[1,2]}", 0, "", "");
 }
 

@@ -138,14 +138,14 @@ static void sizes_that_are_wrong(void **state)
 	client(METADATA("00000001"));
 	broker("00000010 00000001 0000");
 	capture_close(&capture, false);
-	is_read("1 Metadata 1 c1 20@0/20@0 WRONG: the connection ends inside the frame\n");
+	is_read("1 Metadata 1 c1 20@0/20@0 WRONG: the connection ended before the frame was complete\n");
 	begin();
 	client("00000010 0003 0001 00000001 0002 6d");
 	is_read("1 Metadata 1 c1 20@0/- the capture ends inside the frame\n");
 	begin();
 	client("00000010 0003 0001 00000001 0002 6d");
 	capture_close(&capture, true);
-	is_read("1 Metadata 1 c1 20@0/- WRONG: the connection ends inside the frame\n");
+	is_read("1 Metadata 1 c1 20@0/- WRONG: the connection ended before the frame was complete\n");
 }
 
 /* ---- who is who ---- */

@@ -64,7 +64,7 @@ static void shown_as_trees(void **state)
 	says("wrong: byte 16 of topics: ");
 	says("remark                acks=0: no response is expected");
 	says("token                 \"[hidden]\"");
-	says("connection 2          client 10.0.0.1:40001, broker 10.0.0.2:9092, 2 exchanges, 37 and 18 bytes, closed");
+	says("connection 2          client 10.0.0.1:40001, broker 10.0.0.2:9092, 2 exchanges, " "37 request bytes, 18 response bytes, closed");
 	says("the start of the connection was not captured");
 	says("packets: 19 (19 TCP); connections: 3 (3 Kafka)");
 	assert_true(inspector.incomplete);
@@ -162,7 +162,7 @@ static void files_that_are_wrong(void **state)
 	kw_wr32(capture.file.p + 20, 147);
 	err = (struct kt_err){0};
 	assert_int_equal(read_as(0, &err), KT_ETYPE);
-	assert_string_equal(err.text, "packets of link type 147 (unknown) cannot be read");
+	assert_string_equal(err.text, "the capture's link type 147 (unknown) is not supported");
 	/* A packet that is no right one is passed over and told. */
 	make_all();
 	capture.file.p[KW_PCAP_HEAD + 16] = 0x55;
@@ -190,12 +190,12 @@ static void no_packets(void **state)
 	capture.file.p[KW_PCAP_HEAD + 16] = 0x55;
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	assert_string_equal(inspector.note,
-			    "no packet could be read: packet 1, which ends at byte 81: "
+			    "no packet could be read; the first error is in packet 1, which ends at byte 81: "
 			    "the packet lacks the expected IPv4 header");
 	assert_true(inspector.incomplete);
 	capture.file.n = 10;
 	assert_int_equal(show(&filter, false, &inspector, &err), KT_ESYNTAX);
-	assert_string_equal(err.text, "the file has 10 bytes, and ends inside the capture's header");
+	assert_string_equal(err.text, "the capture's header is truncated: the file has only 10 bytes");
 }
 
 /* Eight bytes more in front of each packet: interface, protocol, type. */
@@ -242,7 +242,7 @@ static void very_many_at_once(void **state)
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	assert_int_equal(inspector.faults, 0);
 	says("Metadata 1, 20 bytes, answered after 1.002000 s with 20 bytes");
-	says("the request for this response was not captured, or the analysis dropped it to save memory");
+	says("the request for this response was not captured, or kassay discarded it to save memory");
 }
 
 /* The same packets in the blocks of pcapng: section, interface, packets. */

@@ -64,7 +64,7 @@ static void former_wordings_match(void **state)
 	      "step 1 send: expected a response, but none came (old)");
 	check("fail", "must", "old.silent", "step 2 send: expected a response, but none came", false, "fail",
 	      "step 2 send: expected a response, but none came; the profile expects \"step 1 send: "
-	      "expected an answer, got\"");
+	      "expected an answer, got\" as the failure reason");
 }
 
 static void expected_failures(void **state)
@@ -73,7 +73,7 @@ static void expected_failures(void **state)
 	check("fail", "must", "records.crc.x", "step 1 produce: errorCode: no", false, "xfail",
 	      "step 1 produce: errorCode: no (issue 7)");
 	check("fail", "must", "records.crc.x", "step 2 endOffset: no", false, "fail",
-	      "step 2 endOffset: no; the profile expects \"step 1 produce: errorCode\"");
+	      "step 2 endOffset: no; the profile expects \"step 1 produce: errorCode\" as the failure reason");
 	check("pass", "must", "records.crc.x", "", false, "xpass",
 	      "the case passed, but the profile expects it to fail (issue 7)");
 	check("unsupported", "must", "records.crc.x", "no", false, "unsupported", "no");
@@ -92,11 +92,11 @@ static void expected_failures_of_less_than_a_must(void **state)
 			check("fail", levels[i], "records.crc.x", "step 1 produce: errorCode: no", strict, "xfail",
 			      "step 1 produce: errorCode: no (issue 7)");
 	check("fail", "should", "records.crc.x", "step 2: no", true, "fail",
-	      "step 2: no; the profile expects \"step 1 produce: errorCode\"");
+	      "step 2: no; the profile expects \"step 1 produce: errorCode\" as the failure reason");
 	check("fail", "should", "records.crc.x", "step 2: no", false, "pass-lenient",
-	      "should: step 2: no; the profile expects \"step 1 produce: errorCode\"");
+	      "should: step 2: no; the profile expects \"step 1 produce: errorCode\" as the failure reason");
 	check("fail", "observe", "records.crc.x", "step 2: no", true, "pass",
-	      "observe: step 2: no; the profile expects \"step 1 produce: errorCode\"");
+	      "observe: step 2: no; the profile expects \"step 1 produce: errorCode\" as the failure reason");
 	check("pass-lenient", "should", "records.crc.x", "", false, "xpass",
 	      "the case passed, but the profile expects it to fail (issue 7)");
 	check("pass-lenient", "must", "records.lenient", "", true, "xfail",

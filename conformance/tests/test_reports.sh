@@ -130,7 +130,7 @@ expect 0 'unless one is deleted' inspect "$dir/overlap-0"
 for ((i = 0; i < 4200; i++)); do printf '%016x%s' $((5 * i)) "${batch:16}"; done | unhex >"$dir/long"
 put "$dir/long" $((4100 * 521 + 100)) '\377'
 expect 1 'a fault beyond the first window of a pipe' inspect --quiet <(cat "$dir/long")
-says '4200 batches, 21000 records, 1 wrong; first byte 17 of batch 4100 \(byte 2136117 of the input\)'
+says '4200 batches, 21000 records, 1 error; first at byte 17 of batch 4100 \(byte 2136117 of the input\)'
 cp "$dir/long" "$dir/length"
 put "$dir/length" $((3 * 521 + 8)) '\100'
 expect 1 'a huge length in a pipe' inspect --quiet <(cat "$dir/length")
@@ -207,7 +207,7 @@ done
 expect 0 'a paste in two notations' "$build/fakebroker" --check --load "t:0=$dir/text"
 says 'bytes are not served'
 expect 0 'a partition loaded twice' "$build/fakebroker" --check --load "t:0=$orders" --load "t:0=$orders"
-says 'the offsets of t-0 go backwards: the loaded data begins at 41, but the next offset is 42'
+says 'the offsets of t-0 go backwards: the loaded data begins at 41, but the log end offset is already 42'
 expect 3 'an incident on a full disk' inspect "$dir/long" --to-incident /dev/full
 says 'No space left'
 

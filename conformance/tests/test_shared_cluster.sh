@@ -138,14 +138,14 @@ config_is "undo restores the operator's value" 777
 hold "$(alter 999)"', {"register": {}, "expect": {"error": "NONE"}}'
 end_held KILL
 config_is 'a killed run leaves its value' 999
-says 'warning: found 1 topic\(s\) and 1 cluster-wide change\(s\) of other runs'
+says 'warning: found 1 topic\(s\) and 1 cluster-wide change\(s\) left by other runs'
 rules '{"match": {"api": "IncrementalAlterConfigs", "times": 1}, "action": {"error": "INVALID_CONFIG"}}'
 expect 4 'a cleanup that is rejected' cleanup
-says 'log.cleaner.backoff.ms of broker "" cannot be restored: INVALID_CONFIG'
+says 'cannot restore the config log.cleaner.backoff.ms \(cluster-wide default\): INVALID_CONFIG'
 sed -i 's/"time":[0-9.]*/"time":1/' "$XDG_STATE_HOME"/kassay/undo/*
 expect 4 'an old journal is not applied' cleanup
 expect 0 'unless forced' cleanup --force
-says '^broker +[0-9]+$'
+says '^broker +[0-9]+, to be unregistered$'
 config_is "cleanup restores the operator's value" 777
 check 'and spares other topics under the prefix' curl -fs "$control/v1/partitions/kassay-orders/0"
 

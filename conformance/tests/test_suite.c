@@ -141,8 +141,8 @@ static void lint_finds_a_heavier_requirement_behind(void **state)
 	cas->requirements[0] = cas->requirements[1];
 	cas->requirements[1] = first;
 	assert_int_equal(cf_lint(&suite, keep_finding, text), 1);
-	assert_string_equal(text, "the strongest requirement, validators.refuse (must), must come before "
-			    "validators.sequence (should)");
+	assert_string_equal(text, "list the strongest requirement first: move validators.refuse (level \"must\") "
+			    "before validators.sequence (level \"should\")");
 	assert_int_equal(cf_case_level(cas), CF_MUST);
 	assert_ptr_equal(cf_case_heaviest(cas), first);
 	cas->requirements[1] = cas->requirements[0];

@@ -44,7 +44,7 @@ for strict in '' --strict; do
 done
 echo '{"disabled": ["frames.software-name.*"]}' >"$dir/off.json"
 expect 4 'replay: what the profile leaves out' conf replay "$name" --profile "$dir/off.json"
-says '^disabled +frames.software-name.empty  skipped by the pattern "frames.software-name.\*"$'
+says '^disabled +frames.software-name.empty  skipped by the pattern "frames.software-name.\*" in --skip .*$'
 
 # Under --strict a better answer is no worse than a worse one, where both are only observed.
 broker

@@ -63,13 +63,13 @@ static void skip_to(struct delivery *d, json_int_t offset)
 		if ((d->committed_only && is_aborted(entry)) ||
 		    (cf_flag(d->call->args, "compacted") && is_obsolete(d->log, i)))
 			continue;
-		cf_call_violation(d->call, "the consumer never received the %s record at offset %lld of partition %s%s",
-				  json_object_get(entry, "transaction") ? cf_entry_state(entry) : "acknowledged",
+		cf_call_violation(d->call, "the consumer never received the record at offset %lld of partition %s%s",
 				  (long long)cf_entry_offset(entry), d->label,
 				  is_aborted(entry)
-					  ? " (read_uncommitted must also return the records of aborted transactions)"
-				  : strcmp(cf_entry_state(entry), "open") == 0 ? " (its transaction is still open)"
-									       : "");
+					  ? "; read_uncommitted must also return the records of aborted transactions"
+				  : strcmp(cf_entry_state(entry), "open") == 0 ? ", whose transaction is still open"
+				  : json_object_get(entry, "transaction")      ? ", whose transaction was committed"
+									       : ", which the broker had acknowledged");
 	}
 	if (offset > d->position)
 		d->position = offset;

@@ -176,10 +176,9 @@ static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 	next = json_array_get(log, at);
 	if (offset < 0 || (next && (!cf_flag(call->args, "parallel") ||
 				    cf_entry_offset(next) < offset + (json_int_t)json_array_size(records))))
-		cf_call_violation(call, "Produce returned base offset %lld for partition %s, which %s",
-				  (long long)offset, cf_text(partition, "label"),
-				  offset < 0 ? "is not a "
-					       "valid offset"
+		cf_call_violation(call, "Produce to partition %s returned base offset %lld, which %s",
+				  cf_text(partition, "label"), (long long)offset,
+				  offset < 0 ? "is not a valid offset"
 					     : "is not higher than the offsets of previously acknowledged records");
 	json_object_set_new(batch, "offset", json_integer(offset));
 	json_array_foreach (records, i, record) {

@@ -36,12 +36,12 @@ properties 0 '^ok' max.connections.per.ip.overrides=::1:100,a.b:1
 properties 1 'between 0 and 65535' listeners=PLAINTEXT://:99092
 properties 1 'must be at most' log.cleaner.{min.compaction.lag.ms=2,max.compaction.lag.ms=1}
 properties 1 'at least 0' log.flush.interval.ms=-1
-properties 1 'or exceed log.retention.bytes' remote.log.storage.system.enable=true log.retention.bytes=1 \
+properties 1 'not exceed log.retention.bytes' remote.log.storage.system.enable=true log.retention.bytes=1 \
 	log.local.retention.bytes=2
-properties 1 'or exceed log.retention.hours' remote.log.storage.system.enable=true log.local.retention.ms=-1
+properties 1 'only if log.retention.hours' remote.log.storage.system.enable=true log.local.retention.ms=-1
 properties 0 '^ok' process.roles=controller listeners=CONTROLLER://:9093 advertised.listeners=PLAINTEXT://a:9092
-properties 1 ':6: broker 4 static listener.name.plaintext.num' listener.name.plaintext.num.network.threads=1
-properties 1 '^all topics default segment.bytes=2097152: .*inherited from log.segment.bytes of broker 4' \
+properties 1 ':6: broker 4 static config listener.name.plaintext.num' listener.name.plaintext.num.network.threads=1
+properties 1 '^all topics default config segment.bytes=2097152: .*inherited from log.segment.bytes of broker 4' \
 	log.segment.bytes=2097152
 properties 0 '^ok' process.roles=controller listeners=CONTROLLER://:9093 log.segment.bytes=2097152
 printf '%s\n' 'All configs for topic x are:' \
@@ -52,7 +52,7 @@ expect 1 "a controller's file does not replace an inherited value" run --propert
 properties 1 'segment.bytes=2097152' log.segment.bytes=2097152
 expect 1 "a broker's file with the inherited value" run --properties "$dir/server.properties" \
 	--describe-output "$dir/described"
-says 'topic x default segment.bytes=2097152'
+says 'topic x default config segment.bytes=2097152'
 # with_topic CONFIG OPTION...: two brokers and a topic with this config.
 with_topic() {
 	jq ".topics = [{name: \"x\", config: $1}]" "$dir/rules.json" >"$dir/topic.json"
@@ -79,5 +79,5 @@ described 1 'since metadata.version 28' "$topic" segment.bytes=2097152 STATIC_BR
 expect 0 'properties replace inherited values' run --describe-output "$dir/described" \
 	--properties "$dir/server.properties"
 described 1 'must be at most' 'Dynamic configs for topic t' min.compaction.lag.ms=2 '' max.compaction.lag.ms=1 ''
-described 1 'cluster default log.roll.ms' 'Default configs for brokers in the cluster' log.roll.ms=-5 ''
+described 1 'cluster default config log.roll.ms' 'Default configs for brokers in the cluster' log.roll.ms=-5 ''
 finish

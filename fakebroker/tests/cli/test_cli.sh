@@ -135,13 +135,13 @@ refused '--set num.partitions=x: Invalid value x for configuration num.partition
 refused '--node-set num.partitions=1: ID:NAME=VALUE is expected' --node-set num.partitions=1
 refused '--node-set 1x:num.partitions=1: ID:NAME=VALUE is expected' --node-set 1x:num.partitions=1
 refused '--node-set 4294967297:a=b: ID:NAME=VALUE is expected' --node-set 4294967297:a=b
-refused '--node-set 2:a=b: there is no broker 2; the broker ids are 1 to 1' --node-set 2:a=b
-refused '--node-set 1000:a=b: there is no broker 1000; the broker ids are 1 to 1' --node-set 1000:a=b
+refused '--node-set 2:a=b: there is no broker 2; the only broker id is 1' --node-set 2:a=b
+refused '--node-set 1000:a=b: there is no broker 1000; the only broker id is 1' --node-set 1000:a=b
 for id in 3 1000 5000; do
 	refused "--node-set $id:kit.imitate.faults=true: there is no broker $id; the broker ids are 1 to 2" \
 		--check --nodes 2 --node-set $id:kit.imitate.faults=true
 done
-refused '--node-set 2:a=b: there is no broker 2; the broker ids are 1 to 1' --check --node-set 2:a=b
+refused '--node-set 2:a=b: there is no broker 2; the only broker id is 1' --check --node-set 2:a=b
 refused 'listener SSL: TLS needs ssl.keystore.location or ssl.keystore.certificate.chain' \
 	--check --set listeners=SSL://:9092
 refused '--node-set 4:a=b: there is no broker 4; the broker ids are 1 to 3' \
@@ -218,9 +218,9 @@ illegal+='Invalid value 512 for configuration kit.int.min: Value must be at leas
 refused "$illegal" fixtures/scenarios/demo.json --metadata-version 28 --node-set 2:kit.int.min=512 --port 0
 equal '--check names every offender' "$("$fb" fixtures/scenarios/demo.json --metadata-version 28 \
 	--node-set 2:kit.int.min=512 --set num.io.threads=0 --check 2>"$dir/err"; echo $?)" \
-	'--set num.io.threads=0: all brokers static num.io.threads=0: '\
+	'--set num.io.threads=0: all brokers static config num.io.threads=0: '\
 'Invalid value 0 for configuration num.io.threads: Value must be at least 1
---node-set 2:kit.int.min=512: broker 2 static kit.int.min=512: '"${illegal#*=512: }"'
+--node-set 2:kit.int.min=512: broker 2 static config kit.int.min=512: '"${illegal#*=512: }"'
 1'
 equal 'what --check says on stderr' "$(cat "$dir/err")" \
 	'fakebroker: 2 configurations are invalid at metadata.version 28 (4.2-IV0)'

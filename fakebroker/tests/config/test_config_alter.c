@@ -417,7 +417,7 @@ static void creates_as_kafka(void **state)
 
 /* ---- the rules by metadata.version ---- */
 
-#define AT(level, name) "metadata.version " level " (" name ") makes this configuration of "
+#define AT(level, name) "metadata.version " level " (" name ") does not allow this configuration for "
 
 static void illegal_at_this_level(void **state)
 {
@@ -427,21 +427,21 @@ static void illegal_at_this_level(void **state)
 	c->facts.level = 27;
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "16", 0, NULL);
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "0", 40,
-	       AT("27", "4.1-IV1") "broker 1 invalid: Invalid value 0 for configuration kit.rises: Value must be at "
+	       AT("27", "4.1-IV1") "broker 1: Invalid value 0 for configuration kit.rises: Value must be at "
 				   "least 1 (since metadata.version 25)");
 	c->facts.level = 28;
 	expect(c, FB_BROKER, "", "kit.rises", FB_SET, "16", 40,
-	       AT("28", "4.2-IV0") "the cluster default invalid: Invalid value 16 for configuration kit.rises: Value "
+	       AT("28", "4.2-IV0") "the cluster: Invalid value 16 for configuration kit.rises: Value "
 				   "must be at least 1024 (since metadata.version 28)");
 	expect(c, FB_TOPIC, "t", "kit.falls", FB_SET, "16", 0, NULL);
 	c->facts.level = 27;
 	expect(c, FB_TOPIC, "t", "kit.falls", FB_SET, "16", 40,
-	       AT("27", "4.1-IV1") "topic t invalid: Invalid value 16 for configuration kit.falls: Value must be at "
+	       AT("27", "4.1-IV1") "topic t: Invalid value 16 for configuration kit.falls: Value must be at "
 				   "least 1024 (since metadata.version 25)");
 	/* It is the controller's rule: straight there, it holds as well. Kafka's own checks come first. */
 	c->facts.controller = true;
 	expect(c, FB_BROKER, "1", "kit.rises", FB_SET, "0", 40,
-	       AT("27", "4.1-IV1") "broker 1 invalid: Invalid value 0 for configuration kit.rises: Value must be at "
+	       AT("27", "4.1-IV1") "broker 1: Invalid value 0 for configuration kit.rises: Value must be at "
 				   "least 1 (since metadata.version 25)");
 	expect(c, FB_BROKER, "99", "kit.rises", FB_SET, "0", 102, "No node with id 99 found.");
 	c->facts.controller = false;
@@ -463,14 +463,14 @@ static void only_touched_keys_count(void **state)
 	/* A deletion is judged by what is behind it: the cluster's value, the static one, the default. */
 	set(c, FB_BROKER, "", "kit.rises", "17");
 	expect(c, FB_BROKER, "1", "kit.rises", FB_DELETE, NULL, 40,
-	       AT("29", "4.2-IV1") "broker 1 invalid: Invalid value 17 for configuration kit.rises: Value must be at "
+	       AT("29", "4.2-IV1") "broker 1: Invalid value 17 for configuration kit.rises: Value must be at "
 				   "least 1024 (since metadata.version 28)");
 	expect(c, FB_TOPIC, "t", "kit.inherits", FB_DELETE, NULL, 40,
-	       AT("29", "4.2-IV1") "topic t invalid: Invalid value 16 for configuration kit.inherits: Value must be "
+	       AT("29", "4.2-IV1") "topic t: Invalid value 16 for configuration kit.inherits: Value must be "
 				   "at least 2048 (since metadata.version 29)");
 	assert_int_equal(fb_configs_set_static(c->configs, 1, kw_str("kit.rises"), kw_str("18"), NULL), 0);
 	expect(c, FB_BROKER, "", "kit.rises", FB_DELETE, NULL, 40,
-	       AT("29", "4.2-IV1") "the cluster default invalid: Invalid value 18 for configuration kit.rises: Value "
+	       AT("29", "4.2-IV1") "the cluster: Invalid value 18 for configuration kit.rises: Value "
 				   "must be at least 1024 (since metadata.version 28)");
 	assert_int_equal(fb_configs_set_static(c->configs, 1, kw_str("kit.rises"), kw_str("4096"), NULL), 0);
 	expect(c, FB_BROKER, "", "kit.rises", FB_DELETE, NULL, 0, NULL);
@@ -485,7 +485,7 @@ static void defaults_and_secrets(void **state)
 	c->facts.level = 31;
 	expect(c, FB_BROKER, "1", "kit.default", FB_SET, "6", 0, NULL);
 	expect(c, FB_BROKER, "1", "kit.default", FB_DELETE, NULL, 40,
-	       AT("31", "4.4-IV0") "broker 1 invalid: Invalid value 5 for configuration kit.default: Value must be "
+	       AT("31", "4.4-IV0") "broker 1: Invalid value 5 for configuration kit.default: Value must be "
 				   "at least 6 (since metadata.version 31)");
 	expect(c, FB_BROKER, "1", "kit.secret", FB_SET, "", 42,
 	       "Cannot update these configs dynamically: [kit.secret]");
@@ -513,7 +513,7 @@ static void other_resources_still_apply(void **state)
 	assert_int_equal(answer.results[1].nchanges, 1);
 	assert_int_equal(fb_create_check(c->configs, &c->facts, kw_str("new"), &bad, 1, &c->arena, &result), 0);
 	assert_int_equal(result.errorCode, 40);
-	assert_non_null(strstr(result.errorMessage, "topic new invalid: Invalid value 1 for configuration kit.falls"));
+	assert_non_null(strstr(result.errorMessage, "topic new: Invalid value 1 for configuration kit.falls"));
 }
 
 /* A name that an earlier release knew is in the log: it neither blocks a change nor comes back. */

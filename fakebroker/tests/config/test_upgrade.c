@@ -334,8 +334,8 @@ static void upgrade_names_every_offender(void **state)
 		"The update failed: metadata.version 29 makes these configurations invalid: cluster default "
 		"kit.rises=17: Invalid value 17 for configuration kit.rises: Value must be at least 1024 (since "
 		"metadata.version 28); topic a default kit.inherits=17: Invalid value 17 for configuration "
-		"kit.inherits: Value must be at least 2048 (since metadata.version 29) (inherited from kit.rises of "
-		"the cluster default)");
+		"kit.inherits: Value must be at least 2048 (since metadata.version 29) (inherited from the "
+		"cluster-wide kit.rises)");
 	set(f, FB_BROKER, "", "kit.rises", NULL);
 	ask(f, &(struct row){MV, 30, U, NULL, 0, 0, NULL}, &answer);
 	assert_int_equal(answer.errorCode, 0);

@@ -196,7 +196,7 @@ static void producers_know_nothing_of_it(void **state)
 static void input_is_checked(void **state)
 {
 	static const char form[] =
-		"must be a base64 string, or an object with one of \"hex\", \"base64\" and \"batches\"";
+		"must be a base64 string, or an object with exactly one key: \"hex\", \"base64\" or \"batches\"";
 	char error[200];
 
 	(void)state;
@@ -215,11 +215,11 @@ static void input_is_checked(void **state)
 	refused("{'records': '', 'offsets': 1}", "body:1: $.offsets: unknown member \"offsets\"");
 	http_error(&run, 400, "POST", path, NULL, "POST /v1/partitions/t/0/append needs a body: a JSON object");
 	http_error(&run, 404, "POST", "/v1/partitions/t/1/append", "{\"records\": \"\"}",
-		   "there is no partition t/1; the path must be /v1/partitions/TOPIC/PARTITION");
+		   "there is no partition t/1; specify an existing partition as /v1/partitions/TOPIC/PARTITION");
 	http_error(&run, 404, "POST", "/v1/partitions/append", "{}",
 		   "the control API has no path /v1/partitions/append");
 	http_error(&run, 404, "POST", "/v1/partitions//append", "{}",
-		   "there is no partition ; the path must be /v1/partitions/TOPIC/PARTITION");
+		   "there is no partition ; specify an existing partition as /v1/partitions/TOPIC/PARTITION");
 }
 
 /* An append wakes a fetch that waits. */

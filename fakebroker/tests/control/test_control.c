@@ -129,26 +129,26 @@ static const struct {
 	{400, "PUT", "/v1/observer", "{\"classes\": \"TrafficObservr\"}",
 	 "no observer 'TrafficObservr', did you mean 'TrafficObserver'"},
 	/* partitions */
-	{404, "GET", "/v1/partitions/t/1", NULL, "there is no partition t/1; the path must be "
+	{404, "GET", "/v1/partitions/t/1", NULL, "there is no partition t/1; specify an existing partition as "
 						 "/v1/partitions/TOPIC/PARTITION"},
-	{404, "GET", "/v1/partitions/t/-1", NULL, "there is no partition t/-1; the path must be "
+	{404, "GET", "/v1/partitions/t/-1", NULL, "there is no partition t/-1; specify an existing partition as "
 						  "/v1/partitions/TOPIC/PARTITION"},
-	{404, "GET", "/v1/partitions/t/+0", NULL, "there is no partition t/+0; the path must be "
+	{404, "GET", "/v1/partitions/t/+0", NULL, "there is no partition t/+0; specify an existing partition as "
 						  "/v1/partitions/TOPIC/PARTITION"},
-	{404, "GET", "/v1/partitions/t/-0", NULL, "there is no partition t/-0; the path must be "
+	{404, "GET", "/v1/partitions/t/-0", NULL, "there is no partition t/-0; specify an existing partition as "
 						  "/v1/partitions/TOPIC/PARTITION"},
 	{404, "POST", "/v1/partitions/t/+0/compact", NULL,
-	 "there is no partition t/+0; the path must be /v1/partitions/TOPIC/PARTITION"},
+	 "there is no partition t/+0; specify an existing partition as /v1/partitions/TOPIC/PARTITION"},
 	{404, "POST", "/v1/partitions/t/+0/append", "{}",
-	 "there is no partition t/+0; the path must be /v1/partitions/TOPIC/PARTITION"},
+	 "there is no partition t/+0; specify an existing partition as /v1/partitions/TOPIC/PARTITION"},
 	{404, "POST", "/v1/nodes/+1/stop", NULL, "there is no node \"+1\""},
 	{404, "GET", "/v1/partitions/t/4294967296", NULL,
-	 "there is no partition t/4294967296; the path must be /v1/partitions/TOPIC/PARTITION"},
-	{404, "GET", "/v1/partitions/t/0x0", NULL, "there is no partition t/0x0; the path must be "
+	 "there is no partition t/4294967296; specify an existing partition as /v1/partitions/TOPIC/PARTITION"},
+	{404, "GET", "/v1/partitions/t/0x0", NULL, "there is no partition t/0x0; specify an existing partition as "
 						   "/v1/partitions/TOPIC/PARTITION"},
-	{404, "GET", "/v1/partitions/t", NULL, "there is no partition t; the path must be "
+	{404, "GET", "/v1/partitions/t", NULL, "there is no partition t; specify an existing partition as "
 					       "/v1/partitions/TOPIC/PARTITION"},
-	{404, "GET", "/v1/partitions/nope/0", NULL, "there is no partition nope/0; the path must be "
+	{404, "GET", "/v1/partitions/nope/0", NULL, "there is no partition nope/0; specify an existing partition as "
 						    "/v1/partitions/TOPIC/PARTITION"},
 };
 

@@ -352,12 +352,12 @@ static void wrong_chains_are_refused(void **state)
 	} rows[] = {
 		{"{}", "body:1: $: missing member \"configs\""},
 		{"{\"configs\": {\"retention.ms\": \"1\"}}",
-		 "body:1: $.configs[\"retention.ms\"]: is not a "
-		 "validator configuration: record.validator.classes or record.validator.NAME.OPTION is expected"},
+		 "body:1: $.configs[\"retention.ms\"]: not a "
+		 "validator config; the name must be record.validator.classes or record.validator.NAME.OPTION"},
 		{"{\"configs\": {\"record.validator.clases\": \"x\"}}",
 		 "body:1: "
-		 "$.configs[\"record.validator.clases\"]: is not a validator configuration: "
-		 "record.validator.classes or record.validator.NAME.OPTION is expected"},
+		 "$.configs[\"record.validator.clases\"]: not a validator config; the name must be "
+		 "record.validator.classes or record.validator.NAME.OPTION"},
 		{"{\"configs\": {\"record.validator.classes\": [1]}}",
 		 "body:1: $.configs[\"record.validator.classes\"]: must be a string, or null to delete the config"},
 		{"{\"topic\": \"none\", \"configs\": {\"record.validator.classes\": \"AllowAll\"}}",

@@ -498,7 +498,7 @@ static void some_partitions_cannot_be_compacted(void **state)
 	http_error(&run, 409, "POST", "/v1/partitions/deleting/0/compact", NULL,
 		   "cannot compact topic deleting: its cleanup.policy does not include \"compact\"");
 	http_error(&run, 404, "POST", "/v1/partitions/deleting/1/compact", NULL,
-		   "there is no partition deleting/1; the path must be /v1/partitions/TOPIC/PARTITION");
+		   "there is no partition deleting/1; specify an existing partition as /v1/partitions/TOPIC/PARTITION");
 	make("nonsense", "compact");
 	assert_int_equal(produce(&run, conn, "nonsense", BATCH("{'key': 'k'}")), 0);
 	json_decref(

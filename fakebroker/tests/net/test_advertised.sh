@@ -50,7 +50,7 @@ expect 0 'an empty value' put '{"value": ""}'
 equal 'restores the bound addresses' "$(brokers "$(bound)" | cut -d' ' -f1)" "$(bound)"
 expect 2 'an invalid value at startup' "$build/fakebroker" --port 0 --set advertised.listeners=SSL://localhost:1
 expect 2 'a port in --advertise' "$build/fakebroker" --port 0 --advertise localhost:1
-says 'to advertise a port'
+says 'To advertise a different port'
 start --port 0 --set controller.listener.names=CTRL --set advertised.listeners=CTRL://localhost:7 || exit 1
 equal "the controller's listener by its own name" "$controller" localhost:7
 start --port 0 --nodes 2 --node-set "1:advertised.listeners=PLAINTEXT://localhost:$port" \
