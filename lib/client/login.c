@@ -179,8 +179,8 @@ static int check_sasl(struct kc_login *login, struct kt_err *err)
 		rc = (login->oauth = kc_oauth_new(login->oauth_settings, err)) ?
 			kc_oauth_token(login->oauth, &token, err) : KT_EUSAGE;
 	else if (login->scram_module && login->mechanism == KC_PLAIN)   /* PLAIN would reveal the password */
-		rc = kt_fail(err, KT_EUSAGE, "sasl.jaas.config names ScramLoginModule, so set "
-			     "sasl.mechanism=SCRAM-SHA-256 or SCRAM-SHA-512");
+		rc = kt_fail(err, KT_EUSAGE, "sasl.jaas.config uses ScramLoginModule, but sasl.mechanism is PLAIN or "
+			     "not set; set it to SCRAM-SHA-256 or SCRAM-SHA-512");
 	else if (!login->user || !login->password)
 		rc = kt_fail(err, KT_EUSAGE, "security.protocol=%s needs a user name and a password, in "
 			     "sasl.jaas.config or in sasl.username and sasl.password",

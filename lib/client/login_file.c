@@ -96,7 +96,9 @@ static int apply_all(struct kc_login *login, const struct kt_props *props, const
 		if (rc == 0 && warn && concerns_security(name) && !is_tuning(name)) {
 			fprintf(stderr, "warning: --command-config line %d: ignoring unsupported property ",
 				prop->line);
-			kt_put_clean(stderr, may_hold_secret(prop) ? "(is a \"=\" missing?)" : prop->name);
+			kt_put_clean(stderr, may_hold_secret(prop) ? "(name hidden because it may contain a secret); "
+								     "check for a missing \"=\""
+								   : prop->name);
 			fputc('\n', stderr);
 		}
 	}
@@ -110,7 +112,7 @@ static void warn_of_mistakes(const struct kt_props *props)
 		const char *protocol = strstr(prop->name, ".security.protocol"), *problem = NULL;
 
 		if (protocol && !starts_with(prop->name, CONTROLLER) && !kt_props_find(props, "security.protocol"))
-			problem = "the property is ignored because of its prefix; write plain security.protocol";
+			problem = "security.protocol is ignored with this prefix; remove the prefix";
 		else if (concerns_security(prop->name) && strstr(prop->value, "${") &&
 			 !kt_props_find(props, "config.providers"))
 			problem = "the ${...} placeholder is taken literally, because config.providers is not set";
@@ -130,7 +132,7 @@ static int load_controller(struct kc_login *login, const struct kt_props *props,
 		return 0;
 	if (!login->controller && !(login->controller = calloc(1, sizeof *login->controller)))
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	login->controller->how = "see controller.security.protocol in --command-config";
+	login->controller->how = "set controller.security.protocol and the SASL settings in --command-config";
 	rc = apply_all(login->controller, props, "", file, false, err);
 	return rc ? rc : apply_all(login->controller, props, CONTROLLER, file, true, err);
 }

@@ -97,8 +97,8 @@ static int add_extension(struct kc_oauth *oauth, const char *name, const char *v
 {
 	if (!*name || name[strspn(name, LETTERS)] || strcmp(name, "auth") == 0 || !value || strchr(value, '\1'))
 		return kt_fail(err, KT_EUSAGE,
-			       "the SASL extension \"%s\" is invalid: it needs a value, and a name that contains "
-			       "only letters and is not \"auth\"",
+			       "the SASL extension \"%s\" is invalid: it must have a value, and its name must "
+			       "contain only letters and must not be \"auth\"",
 			       name);
 	if (oauth->nextensions == sizeof oauth->extensions / sizeof *oauth->extensions)
 		return kt_fail(err, KT_EUSAGE, "at most %d SASL extensions are supported", EXTENSIONS_MAX);

@@ -75,7 +75,7 @@ static const char *credentials_hint(const struct kc_login *login)
 {
 	if (!is_ascii(login->user) || !is_ascii(login->password))
 		return "; the credentials have non-ASCII characters, such as accents or typographic quotes "
-		       "(sasl.jaas.config is read as ISO 8859-1, like Java does)";
+		       "(as in Java, sasl.jaas.config is read as ISO 8859-1, not as UTF-8)";
 	return login->escaped ? "; the credentials were written with a backslash, which is an escape character in a "
 				"properties file (write \\\\ for a literal backslash)"
 			      : "";

@@ -1,5 +1,6 @@
 #include <arpa/inet.h>
 #include <endian.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -178,7 +179,7 @@ int kh_log_begin(FILE *out, int64_t start_ms, struct kt_err *err)
 	fprintf(out, "#[StartTime: %lld.%03d (seconds since epoch), %s]\n", (long long)s, (int)(start_ms % 1000), when);
 	fprintf(out, "#[BaseTime: %lld.%03d (seconds since epoch)]\n", (long long)s, (int)(start_ms % 1000));
 	fprintf(out, "\"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"\n");
-	return ferror(out) ? kt_fail(err, KT_EFILE, "cannot write the histogram log") : 0;
+	return ferror(out) ? kt_fail(err, KT_EFILE, "cannot write the histogram log: %s", strerror(errno)) : 0;
 }
 
 int kh_log_interval(FILE *out, const char *tag, double start_s, double length_s, const struct kh_hist *hist,
@@ -192,5 +193,5 @@ int kh_log_interval(FILE *out, const char *tag, double start_s, double length_s,
 		fprintf(out, "Tag=%s,", tag);
 	fprintf(out, "%.3f,%.3f,%.3f,%s\n", start_s, length_s, (double)kh_max(hist) / 1e6, text);
 	free(text);
-	return ferror(out) ? kt_fail(err, KT_EFILE, "cannot write the histogram log") : 0;
+	return ferror(out) ? kt_fail(err, KT_EFILE, "cannot write the histogram log: %s", strerror(errno)) : 0;
 }

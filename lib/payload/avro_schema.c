@@ -262,7 +262,7 @@ static const struct kp_avro *compile_enum(struct compiler *compiler, struct kp_a
 		return NULL;
 	KP_EACH_ITEM(symbol, symbols)
 	if (!(member++->name = kp_json_text(symbol, compiler->arena)))
-		return fail(compiler, "a symbol of '%.80s' is not a string", type->name);
+		return fail(compiler, "a symbol of the enum '%.80s' is not a string", type->name);
 	return type;
 }
 

@@ -146,7 +146,9 @@ static const uint8_t *check_record(struct walk *walk, const struct kp_avro *type
 	walk->records -= type->n;
 	if (walk->records < 0)
 		return FAIL(walk, path, p,
-			    "validation stopped: the schema expands to too many fields for data of this size");
+			    "validation stopped: the decoded value has too many fields "
+			    "(the limit is %d, plus %d per byte of data)",
+			    KP_AVRO_ITEMS, RECORDS_PER_BYTE);
 	EMIT(walk, path, .kind = KP_BEGIN_OBJECT);
 	for (int64_t i = 0; i < type->n; i++) {
 		field.field = type->members[i].name;

@@ -116,7 +116,8 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 				kp_id_text(&result->id, id), kp_part_name(part), why);
 	if (!schema)
 		return conclude(result, verdict, "the %s has the unknown schema id %s (%s)", kp_part_name(part),
-				kp_id_text(&result->id, id), found->tag.in_header ? "in its header" : "at byte 1");
+				kp_id_text(&result->id, id),
+				found->tag.in_header ? "in the record header" : "at byte 1");
 	result->type = kp_type_of(schema);
 	result->type.strict = catalog->strict;
 	result->type.logical = catalog->logical;
