@@ -135,8 +135,9 @@ static struct kp_schema *read_schema(struct reader *reader, const char *file, en
 			reader->format == KP_AVRO   ? "Avro schema"
 			: reader->format == KP_JSON ? "JSON Schema"
 						    : "Protobuf schema",
-			kp_files_may_quote(reader->files) ? kt_err_line(&reader->problem, line, sizeof line)
-							  : "run fakebroker --check to see the cause");
+			kp_files_may_quote(reader->files)
+				? kt_err_line(&reader->problem, line, sizeof line)
+				: "to see the cause, run fakebroker --check with the same validator options");
 	return schema;
 }
 
@@ -232,13 +233,13 @@ static int read_entry(struct kp_folder *folder, struct reader *reader, const cha
 	struct stat st;
 
 	if (snprintf(path, sizeof path, "%s%s", reader->dirs[1], name) >= (int)sizeof path)
-		return kt_fail(err, KT_ELIMIT, "%s: the path is too long", reader->dirs[1]);
+		return kt_fail(err, KT_ELIMIT, "%s: the path of a file in this folder is too long", reader->dirs[1]);
 	snprintf(stem, sizeof stem, "%.*s", dot ? (int)(dot - name) : 0, name);
 	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
 		if (second && holds_schemas(path) && !is_used(reader, path))
 			return kt_fail(err, KT_EUSAGE,
-				       "the subfolder %s contains schemas, but schemas in subfolders "
-				       "are read only when another schema refers to them",
+				       "the subfolder %s contains schemas that no other schema refers to; "
+				       "move them to the parent folder, or remove them",
 				       path);
 	} else if (kp_id_parse(stem, &id)) {
 		return second ? 0 : add_entry(folder, &id, read_schema(reader, path, KP_FORMATS, err), err);
@@ -269,7 +270,9 @@ static int read_line(struct kp_folder *folder, struct reader *reader, const char
 
 	strsep(&file, "=");
 	if (!file || !kp_id_parse(kt_trim(line), &id))
-		return kt_fail(err, KT_ESYNTAX, "%s: a line 'ID = FILE' is expected, not '%s'", list, line);
+		return kt_fail(err, KT_ESYNTAX,
+			       "%s: the line that begins with '%s' must be 'ID = FILE', where ID is a number or a GUID",
+			       list, line);
 	file = kt_trim(file);
 	if (snprintf(path, sizeof path, "%s%s", *file == '/' ? "" : reader->dirs[1], file) >= (int)sizeof path)
 		return kt_fail(err, KT_ELIMIT, "%s: a schema path listed in this file is too long", list);
@@ -377,8 +380,10 @@ static void read_file(struct kp_folder *folder, struct reader *reader, const cha
 		for (at = text; !why->code && (line = kp_next_line(&at));)
 			read_line(folder, reader, file, line, why);
 	if (hidden.code)
-		kt_fail(err, hidden.code, "%s: entry %zu is invalid (run fakebroker --check to see the cause)", file,
-			folder->n + 1);
+		kt_fail(err, hidden.code,
+			"%s: entry %zu is invalid; to see the cause, run fakebroker --check with the same "
+			"validator options",
+			file, folder->n + 1);
 	free(text);
 }
 

@@ -460,7 +460,7 @@ static void describe_type(const struct failure *failure, char *out, size_t size)
 	if (n)
 		snprintf(out + n, size - n, ", found %s", names[failure->token->type]);
 	else
-		snprintf(out, size, "the schema allows no value here");
+		snprintf(out, size, "the schema forbids any value here");
 }
 
 static void describe_pattern(const struct kp_token *pattern, char *out, size_t size)
@@ -486,7 +486,10 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 	else if (rule->kind == KP_RULE_MEMBERS)
 		snprintf(out, size, "the schema's additionalProperties forbids this property");
 	else if (rule->kind == KP_RULE_UNEVALUATED || rule->kind == KP_RULE_PROPERTY_NAMES)
-		snprintf(out, size, "the schema's %s forbids this element", rule->keyword);
+		snprintf(out, size, "the schema's %s forbids this %s", rule->keyword,
+			 rule->kind == KP_RULE_PROPERTY_NAMES ? "property name"
+			 : rule->types == KP_ARRAYS	      ? "array item"
+							      : "property");
 	else if (rule->kind == KP_RULE_UNIQUE)
 		snprintf(out, size, "the item is a duplicate, but uniqueItems is set");
 	else if (rule->kind == KP_RULE_ENUM)
@@ -504,7 +507,8 @@ static void describe_rule(const struct failure *failure, char *out, size_t size)
 	else if (rule->kind == KP_RULE_PATTERN)
 		describe_pattern(rule->value, out, size);
 	else if (rule->kind == KP_RULE_MIN_SIZE || rule->kind == KP_RULE_MAX_SIZE)
-		snprintf(out, size, "the size %" PRIu64 " violates the schema's '%s' of %.*s", failure->count,
+		snprintf(out, size, "the %s (%" PRIu64 ") violates the schema's '%s' of %.*s",
+			 failure->token->type == KP_JSON_OBJECT ? "number of properties" : "length", failure->count,
 			 rule->keyword, n, value);
 	else
 		snprintf(out, size, "the number violates the schema's '%s' of %.*s", rule->keyword, n, value);
@@ -524,7 +528,7 @@ static void report(const struct run *run, const struct kp_token *root, const uin
 	else
 		(failure->rule ? describe_rule : describe_type)(failure, text, sizeof text);
 	kp_fail(fault, NULL, (size_t)(token->p - p) - (token->type == KP_JSON_STRING), "%s%s", text,
-		repeats ? "; an object has a duplicate property name" : "");
+		repeats ? "; the JSON text has a duplicate property name, which may be the cause" : "");
 	kp_json_path(root, token, fault->path, sizeof fault->path);
 	n = strlen(fault->path);
 	if (failure->name && !run->limit)

@@ -98,7 +98,7 @@ static const struct kp_pattern *pattern_of(struct context *context, const struct
 		pattern = kp_pattern_new(text, n, &why);
 	if (pattern)
 		return schema->patterns[schema->npatterns++] = pattern;
-	FAIL(context, string, "the pattern is not supported: %s", why.code ? why.text : "out of memory");
+	FAIL(context, string, "cannot compile the pattern: %s", why.code ? why.text : "out of memory");
 	return NULL;
 }
 
@@ -114,7 +114,7 @@ static bool add_type(struct context *context, const struct kp_token *name)
 			return true;
 		}
 	}
-	return FAIL(context, name, "must be null, boolean, number, integer, string, array or object");
+	return FAIL(context, name, "must be 'null', 'boolean', 'number', 'integer', 'string', 'array' or 'object'");
 }
 
 static bool compile_type(struct context *context, struct kp_rule *rule)

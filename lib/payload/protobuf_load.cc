@@ -129,7 +129,7 @@ string edition_as_proto3(const string &name, const string &text)
 		const auto feature = unsupported.find(before[0]);
 
 		if (i == 2 && token != "\"2023\"" && token != "'2023'")
-			fail(name, "the edition " + token + " is not supported, only 2023");
+			fail(name, "the edition " + token + " is not supported; use edition 2023");
 		if (feature != unsupported.end() && feature->second == token)
 			fail(name, "the feature " + feature->first + " = " + token + " is not supported");
 		for (; line < tokenizer.current().line; line++)

@@ -171,7 +171,7 @@ static int fetch_membership(struct kp_registry *registry, const struct entry *en
 	if (kp_fetch_membership(registry->http, id, entry->member, subjects, n, deadline, &why) != KT_EABSENT)
 		return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 	return kt_fail(err, KT_EABSENT, "is not registered for the subject '%.150s'%s%.150s%s", n ? subjects[0] : "",
-		       *why.text ? ", but for '" : "", why.text, *why.text ? "'" : "");
+		       *why.text ? " (it is registered for '" : "", why.text, *why.text ? "')" : "");
 }
 
 /* Without the lock. Nobody else touches a pending entry. */

@@ -44,12 +44,13 @@ static int add_server(struct kp_http *http, char *url, struct kt_err *err)
 	while (n > scheme && url[n - 1] == '/')
 		url[--n] = '\0';
 	if (!scheme || !*host || strpbrk(url, " ?#"))
-		return kt_fail(err, KT_EUSAGE, "the registry's URL must be http[s]://HOST[:PORT][/PATH], not '%.100s'",
-			       host);
+		return kt_fail(err, KT_EUSAGE,
+			       "the registry's URL must be http[s]://HOST[:PORT][/PATH], not '%.*s%.100s'", (int)scheme,
+			       url, host);
 	if (at && memchr(url + scheme, '/', (size_t)(at - url) - scheme))
-		return kt_fail(
-			err, KT_EUSAGE,
-			"the credentials in the registry's URL contain '/'; write %%2F, or use basic.auth.user.info");
+		return kt_fail(err, KT_EUSAGE,
+			       "the credentials in the registry's URL contain '/'; encode it as %%2F, "
+			       "or use basic.auth.user.info");
 	if (http->n == URLS_MAX)
 		return kt_fail(err, KT_ELIMIT, "at most %d schema registry URLs can be given", URLS_MAX);
 	http->servers[http->n++] = (struct server){url, kw_sprintf(&http->arena, "%.*s%s", (int)scheme, url, host)};
@@ -154,9 +155,7 @@ static int prepare(struct kp_http *http, struct kt_err *err)
 		return KT_ESYS;
 	if (http->tls.context && !kc_curl_use_stores(curl, http->tls.context)) {
 		kc_curl.easy_cleanup(curl);
-		return kt_fail(err, KT_ENET,
-			       PREFIX
-			       "the ssl.* settings of the schema registry need a libcurl that is built with OpenSSL");
+		return kt_fail(err, KT_ENET, "the " PREFIX "ssl.* settings need a libcurl that is built with OpenSSL");
 	}
 	kc_curl.easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, http->skips_host_check ? 0L : 2L);
 	kc_curl.easy_setopt(curl, CURLOPT_HTTPHEADER, http->headers);
