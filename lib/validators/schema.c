@@ -74,9 +74,10 @@ static int check_avro(const void *self, const struct kp_part *part, struct kassa
 	}
 	kp_fault_line(&fault, 0, line, sizeof line);
 	if (avro->n > 1)
-		return kv_validator_refuse(verdict,
-					   "AvroSchema: the %s matches none of the %zu schemas; mismatch with %s: %s",
-					   kp_part_name(part), avro->n, kp_type_name(&type), line);
+		return kv_validator_refuse(
+			verdict,
+			"AvroSchema: the %s matches none of the %zu schemas; the error for the last schema (%s) is: %s",
+			kp_part_name(part), avro->n, kp_type_name(&type), line);
 	return kv_validator_refuse(verdict, "AvroSchema: the %s does not match the schema %s: %s", kp_part_name(part),
 				   kp_type_name(&type), line);
 }
@@ -130,7 +131,7 @@ static void add_list(struct schema_id *self, const char *list, bool is_guid, str
 	char entry[64];
 
 	for (int rc; !err->code && (rc = kv_list_next(&list, entry, sizeof entry)) != 0;)
-		add_id(self, rc < 0 ? "(too long)" : entry, is_guid, err);
+		add_id(self, rc < 0 ? "(entry too long)" : entry, is_guid, err);
 }
 
 static void add_file(struct schema_id *self, const char *file, const struct kp_files *files, struct kt_err *err)
@@ -142,8 +143,7 @@ static void add_file(struct schema_id *self, const char *file, const struct kp_f
 		return;
 	for (at = text; !err->code && (line = kp_next_line(&at)); number++)
 		if (add_id(self, line, false, kp_files_may_quote(files) ? err : NULL))
-			kt_fail(err, KT_ESYNTAX, "%s: entry %zu is invalid (run fakebroker --check to see the cause)",
-				file, number);
+			kt_fail(err, KT_ESYNTAX, "%s: entry %zu is not a valid schema id", file, number);
 	free(text);
 }
 
@@ -184,8 +184,8 @@ static int check_id(const void *self, const struct kp_part *part, struct kassay_
 		return kv_validator_refuse(verdict, "SchemaId: %s", text);
 	if (allowed->n && bsearch(&tag.id, allowed->ids, allowed->n, sizeof *allowed->ids, kp_id_compare))
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "SchemaId: schema %s is not allowed for the %s%s",
-				   kp_id_text(&tag.id, text), kp_part_name(part),
+	return kv_validator_refuse(verdict, "SchemaId: the %s has schema id %s, which is not allowed%s",
+				   kp_part_name(part), kp_id_text(&tag.id, text),
 				   tag.in_header ? " (the id was read from a record header)" : "");
 }
 
@@ -251,8 +251,8 @@ static int open_catalog(struct kp_catalog *catalog, const struct kassay_host *ho
 
 	if (!file == (!schemas && !registry.urls))
 		return kt_fail(err, KT_EUSAGE,
-			       "set either the option 'schema.file', or one or both of the options 'schemas' and "
-			       "'registry'");
+			       file ? "option 'schema.file' cannot be combined with 'schemas' or 'registry'"
+				    : "one of the options 'schemas', 'registry' and 'schema.file' must be set");
 	if (file)
 		catalog->folder.untagged = kp_schema_read(file, KP_FORMATS, registry.files, err);
 	if (schemas)

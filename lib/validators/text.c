@@ -58,7 +58,7 @@ int kv_key_pattern(void *instance, const struct kassay_record *record, struct ka
 	if (matches < 0)
 		return kv_validator_refuse(verdict, "KeyPattern: could not check the key of %d bytes against %s: %s",
 					   (int)record->key.size, self->pattern,
-					   matches == KT_ELIMIT ? "the key is too long for so complex a pattern"
+					   matches == KT_ELIMIT ? "the pattern is too complex for a key this long"
 								: kt_strerror(matches));
 	return kv_validator_refuse(verdict, "KeyPattern: the key does not match %s", self->pattern);
 }
@@ -172,7 +172,8 @@ static int check_json(const void *self, const struct kp_part *part, struct kassa
 	if ((json_syntax->unique ? kp_json_check_unique_names : kp_json_check)(part->data.p, (size_t)part->data.n,
 									       &fault))
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "JsonSyntax: the %s is not JSON: %s", kp_part_name(part),
+	return kv_validator_refuse(verdict, "JsonSyntax: the %s %s: %s", kp_part_name(part),
+				   json_syntax->unique ? "failed the JSON check" : "is not JSON",
 				   kp_fault_line(&fault, 0, line, sizeof line));
 }
 

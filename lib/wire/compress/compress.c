@@ -5,7 +5,8 @@ uint8_t *kw_sink_room(struct kw_sink *sink, size_t want)
 	uint8_t *room = kw_buf_room(sink->out, want);
 
 	if (!room)
-		kw_buf_fail(sink->out, sink->err, "cannot allocate %zu more bytes for decompression", want);
+		kw_buf_fail(sink->out, sink->err,
+			    "decompression needs %zu more bytes, which would exceed the buffer size limit", want);
 	return room;
 }
 
@@ -35,7 +36,7 @@ static int none_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *ou
 {
 	(void)level;
 	kw_put(out, p, n);
-	return out->failed ? kw_buf_fail(out, err, "cannot allocate %zu more bytes", n) : 0;
+	return out->failed ? kw_buf_fail(out, err, "adding %zu bytes would exceed the buffer size limit", n) : 0;
 }
 
 static int none_inflate(const uint8_t *p, size_t n, struct kw_sink *sink)

@@ -31,7 +31,9 @@ int kw_gzip_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out, s
 		room[XFL] = 0;   /* Java tells of no level */
 		out->n += z.total_out;
 	} else {
-		code = kw_buf_fail(out, err, "gzip: cannot allocate %zu bytes", bound);
+		code = kw_buf_fail(out, err,
+				   "gzip: compression needs %zu bytes, which would exceed the buffer size limit",
+				   bound);
 	}
 	deflateEnd(&z);
 	return code;

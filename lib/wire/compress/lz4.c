@@ -48,7 +48,9 @@ static int deflate_fast(const uint8_t *p, size_t n, struct kw_buf *out, struct k
 	uint8_t *room = kw_buf_room(out, bound);
 
 	if (!room)
-		return kw_buf_fail(out, err, "lz4: cannot allocate %zu bytes", bound);
+		return kw_buf_fail(out, err,
+				   "lz4: compression needs %zu bytes, which would exceed the buffer size limit",
+				   bound);
 	size = LZ4F_compressFrame(room, bound, p, n, &prefs);
 	if (LZ4F_isError(size))
 		return kt_fail(err, KT_ENOMEM, "lz4: %s", LZ4F_getErrorName(size));

@@ -34,7 +34,9 @@ int kw_snappy_deflate_raw(const uint8_t *p, size_t n, struct kw_buf *out, struct
 	uint8_t *room = kw_buf_room(out, size);
 
 	if (!room)
-		return kw_buf_fail(out, err, "snappy: cannot allocate %zu bytes", size);
+		return kw_buf_fail(out, err,
+				   "snappy: compression needs %zu bytes, which would exceed the buffer size limit",
+				   size);
 	snappy_compress((const char *)p, n, (char *)room, &size);
 	out->n += size;
 	return 0;

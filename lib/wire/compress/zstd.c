@@ -18,7 +18,9 @@ int kw_zstd_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out, s
 	ZSTD_CCtx *ctx;
 
 	if (!room)
-		return kw_buf_fail(out, err, "zstd: cannot allocate %zu bytes", bound);
+		return kw_buf_fail(out, err,
+				   "zstd: compression needs %zu bytes, which would exceed the buffer size limit",
+				   bound);
 	ctx = ZSTD_createCCtx();
 	if (!ctx)
 		return kt_fail(err, KT_ENOMEM, "zstd: out of memory");

@@ -202,8 +202,8 @@ static void set_crc(struct kw_building *building, struct kt_obj *obj, uint32_t s
 	if (kw_obj_crc_is(obj, "stale"))
 		crc = stale;
 	else if (json_is_string(kt_obj_any(obj, "crc")) && !kw_obj_crc_is(obj, "fix"))
-		kt_obj_fail(obj, "crc", KT_ESYNTAX, "must be a number, \"stale\" (the CRC before the edits) or \"fix\" "
-				 "(recompute the CRC)");
+		kt_obj_fail(obj, "crc", KT_ESYNTAX, "must be a number, \"stale\" (the CRC before header fields are "
+				 "overridden) or \"fix\" (the CRC after all edits)");
 	else if (!kw_obj_crc_is(obj, "fix"))
 		kt_obj_int64(obj, "crc", INT32_MIN, UINT32_MAX, &crc);
 	kw_wr32(p + KW_B_CRC, (uint32_t)crc);
@@ -244,8 +244,8 @@ static void put_raw(struct kw_building *building, struct kt_obj *obj)
 		if (strcmp(name, "raw") == 0 || strcmp(name, "edits") == 0 ||
 		    (strcmp(name, "crc") == 0 && kw_obj_crc_is(obj, "fix")))
 			continue;
-		kt_obj_fail(obj, name, KT_ETYPE, "cannot be used in a batch given as \"raw\" bytes, which accepts only "
-						 "\"edits\" and \"crc\": \"fix\"");
+		kt_obj_fail(obj, name, KT_ETYPE, "cannot be used with \"raw\"; a raw batch allows only \"edits\", and "
+						 "\"crc\" set to \"fix\"");
 	}
 	kw_obj_put_bytes(building, obj, "raw", &building->bytes);
 }

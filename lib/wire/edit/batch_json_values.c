@@ -23,7 +23,8 @@ bool kw_obj_time(struct kw_building *building, struct kt_obj *obj, const char *n
 		return kt_obj_int64(obj, name, INT64_MIN, INT64_MAX, v);
 	if (strncmp(text, "now", 3) != 0 ||
 	    (text[3] && (!strchr("+-", text[3]) || kt_parse_int(text + 3, -BY_MAX, BY_MAX, &by, NULL)))) {
-		kt_obj_fail(obj, name, KT_ESYNTAX, "must be a number, \"now\", \"now+MS\" or \"now-MS\"");
+		kt_obj_fail(obj, name, KT_ESYNTAX,
+			    "must be a number, \"now\", \"now+N\" or \"now-N\", where N is in milliseconds");
 		return false;
 	}
 	*v = building->now + by;
