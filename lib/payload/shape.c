@@ -257,8 +257,8 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 		snprintf(reason, size, "the %s has the schema id %s, but most %ss of the topic are plain %s", name,
 			 kp_id_text(&group.id, id), name, kp_shape_names[wanted]);
 	else
-		snprintf(reason, size, "the %s is not %s, unlike most %ss of %s%s: %s", name, kp_shape_names[wanted],
-			 name, group.tagged ? "schema " : "the topic", group.tagged ? kp_id_text(&group.id, id) : "",
-			 line);
+		snprintf(reason, size, "the %s is not %s, unlike most %ss %s%s: %s", name, kp_shape_names[wanted], name,
+			 group.tagged ? "with schema id " : "of the topic",
+			 group.tagged ? kp_id_text(&group.id, id) : "", line);
 	return true;
 }

@@ -8,8 +8,10 @@ const struct kp_source *kp_sources_add(struct kp_sources *sources, const char *n
 	struct kp_source **end = &sources->first, *source;
 
 	if (n > KP_SOURCE_MAX || sources->n > KP_REFERENCES_MAX) {
-		kt_fail(err, KT_ELIMIT, "the schema is larger than %d bytes, or references more than %d other schemas",
-			KP_SOURCE_MAX, KP_REFERENCES_MAX);
+		kt_fail(err, KT_ELIMIT,
+			n > KP_SOURCE_MAX ? "the schema is larger than the limit of %d bytes"
+					  : "the schema references more than %d other schemas",
+			n > KP_SOURCE_MAX ? KP_SOURCE_MAX : KP_REFERENCES_MAX);
 		return NULL;
 	}
 	source = kw_alloc(&sources->arena, sizeof *source);

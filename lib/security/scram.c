@@ -181,7 +181,7 @@ int ks_scram_client_final(struct ks_scram *scram, const char *in, const char *pa
 	if (!read_attribute(&cursor, 'r', nonce, sizeof nonce) ||
 	    !(c->nsalt = read_base64(&cursor, 's', c->salt, sizeof c->salt)) ||
 	    !read_attribute(&cursor, 'i', text, sizeof text))
-		return malformed(err);
+		return kt_fail(err, KT_EPEER, "malformed SCRAM message from the server");
 	if (strncmp(nonce, scram->nonce, strlen(scram->nonce)) != 0)
 		return kt_fail(err, KT_EPEER, "the server's SCRAM nonce does not begin with the client's nonce");
 	if (kt_parse_int(text, KS_SCRAM_ITERATIONS_MIN, ITERATIONS_MAX, &iterations, NULL) < 0)

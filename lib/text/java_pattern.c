@@ -239,7 +239,10 @@ static void translate_class(struct translator *t)
 	copy(t, t->at[1] == '^' ? 2 : 1);
 	for (const char *first = t->at; *t->at && (*t->at != ']' || t->at == first);) {
 		if (*t->at == '[' || strncmp(t->at, "&&", 2) == 0)
-			reject(t, "nested character classes and && are not supported; write \\[, \\& or \\p{Alpha}");
+			reject(t, *t->at == '['
+					  ? "nested character classes are not supported; write \\[ for a literal [, "
+					    "or \\p{Alpha} for [:alpha:]"
+					  : "&& is not supported in a character class; write \\& for a literal &");
 		else if (strncmp(t->at, "\\v-", 3) == 0)
 			reject(t, "\\v cannot start a range");
 		else if (at_named_class(t))
@@ -264,8 +267,9 @@ static void read_flags(struct translator *t)
 		else if (on && skip(t, "-"))
 			on = false;
 		else
-			reject(t,
-			       "only the flags i and s are supported; lookaround and atomic groups are not supported");
+			reject(t, is_one_of(t->at[*t->at == '<'], "=!>")
+					  ? "lookaround and atomic groups are not supported"
+					  : "only the flags i and s are supported");
 	}
 }
 
@@ -321,7 +325,7 @@ static bool translate_group(struct translator *t)
 static void translate_atom(struct translator *t)
 {
 	if (is_one_of(*t->at, "*+?{")) {
-		reject(t, "a quantifier is misplaced or malformed, or is possessive, which is not supported");
+		reject(t, "misplaced or malformed quantifier; possessive quantifiers such as a++ are not supported");
 	} else if (*t->at == '[') {
 		translate_class(t);
 	} else if (skip(t, ".")) {
@@ -367,7 +371,8 @@ static bool translate_alternatives(struct translator *t)
 		} else if (translate_item(t)) {
 			ends = true;
 			if (*t->at && !is_one_of(*t->at, "|)"))
-				reject(t, "$ is supported only at the end of the pattern; use \\z elsewhere");
+				reject(t, "$ is supported only at the end of the pattern; write \\$ for a literal $, "
+					  "or \\z for the end of the input");
 		}
 	}
 	return ends;
@@ -387,7 +392,7 @@ static int compile(struct kt_regex **regex, const char *pattern, enum kt_regex_e
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	translate_alternatives(&t);
 	if (*t.at)
-		reject(&t, "missing (");
+		reject(&t, "unmatched closing parenthesis");
 	if (fclose(t.out) != 0)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (n > KT_REGEX_LONGEST)

@@ -42,7 +42,7 @@ static int check_limits(const struct kt_json *doc, size_t max_values, struct kt_
 			return kt_json_fail(doc, "", err, KT_ELIMIT, "nesting exceeds the depth limit of %d", DEEPEST);
 		if (values > max_values)
 			return kt_json_fail(doc, "", err, KT_ELIMIT,
-					    "the JSON text has more than the limit of %zu values", max_values);
+					    "the JSON text exceeds the limit of %zu values", max_values);
 	}
 	return 0;
 }

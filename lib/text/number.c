@@ -14,7 +14,8 @@ static int out_of_range(const char *min, const char *max, const char *v, struct 
 		return kt_fail(err, KT_ERANGE, "must be at least %s, not %s", min, v);
 	if (!*min)
 		return kt_fail(err, KT_ERANGE, "must be at most %s, not %s", max, v);
-	return kt_fail(err, KT_ERANGE, "must be %s to %s, not %s", min, max, v);
+	return kt_fail(err, KT_ERANGE, "must be %s%s%s, not %s", min, strcmp(min, max) ? " to " : "",
+		       strcmp(min, max) ? max : "", v);
 }
 
 int kt_check_int(int64_t v, int64_t min, int64_t max, struct kt_err *err)

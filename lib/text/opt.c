@@ -253,7 +253,7 @@ static int count_arguments(const struct walk *walk)
 	if (cli->commands)
 		return 0;
 	if (n < cli->min_args)
-		return kt_fail(walk->err, KT_EUSAGE, "an argument is missing: %s", cli->args);
+		return kt_fail(walk->err, KT_EUSAGE, "an argument is missing; usage: %s %s", cli->program, cli->args);
 	if (cli->max_args >= 0 && n > cli->max_args)
 		return kt_fail(walk->err, KT_EUSAGE, "unexpected argument \"%s\"", walk->argv[1 + cli->max_args]);
 	return 0;

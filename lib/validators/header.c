@@ -195,13 +195,16 @@ int kv_header_pattern(void *instance, const struct kassay_record *record, struct
 			return kv_validator_refuse(verdict, "HeaderPattern: header '%.*s' %s %s", (int)header.key.size,
 						   header.key.data,
 						   header.value.size < 0 ? "is null, and so does not match"
-						   : matches < 0	 ? "is too long for the complex pattern"
+						   : matches < 0	 ? "is too long to be checked against"
 									 : "does not match",
 						   self->pattern);
 	}
 	if (found || !self->required)
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "HeaderPattern: header '%s' is missing", self->names);
+	return kv_validator_refuse(verdict,
+				   strchr(self->names, ',') ? "HeaderPattern: the record has none of the headers '%s'"
+							    : "HeaderPattern: header '%s' is missing",
+				   self->names);
 }
 
 void kv_header_pattern_close(void *instance)

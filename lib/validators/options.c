@@ -100,7 +100,7 @@ int kv_option_word(const struct kassay_host *host, const char *name, const char 
 		if (strcmp(words[*out], value) == 0)
 			return 0;
 		if (at < sizeof wanted)
-			at += (size_t)snprintf(wanted + at, sizeof wanted - at, " %s", words[*out]);
+			at += (size_t)snprintf(wanted + at, sizeof wanted - at, "%s %s", *out ? "," : "", words[*out]);
 	}
 	return bad(why, name, value, wanted);
 }
