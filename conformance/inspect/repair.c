@@ -470,7 +470,7 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 		       "readable again";
 	if (strcmp(cause->file, "lost+found") == 0)
 		return ". If the log directory is the root of a file system, point log.dirs at a subdirectory instead";
-	if (cause->remedy == KW_REMEDY_PROPERTIES && !script->broker->knows_metadata)
+	if (cause->remedy == KW_REMEDY_PROPERTIES && script->broker->image.state == KW_IMAGE_ABSENT)
 		return ". On a broker that uses ZooKeeper, removing the file is enough";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && !*script->broker->directory_id)
 		return ". If partitions have no leader after the start, restart Kafka once more";

@@ -153,7 +153,7 @@ static void count_unserved(struct cf_verdict *verdict)
 		if (strcmp(text_of(partition, "name"), KW_METADATA_PARTITION) == 0)
 			metadata = partition;
 	}
-	if (!n || !verdict->broker.forgets_topics)
+	if (!n || verdict->broker.image.state != KW_IMAGE_LOST)
 		return;
 	snprintf(text, sizeof text,
 		 "Kafka will not serve %zu partition%s in this log directory, because %s missing from the "

@@ -42,6 +42,17 @@ enum kw_shutdown kw_shutdown_of(const char *dir)
 		       : KW_SHUTDOWN_UNKNOWN;
 }
 
+static int64_t read_shutdown_epoch(const char *dir)
+{
+	const char *path = KW_PATH_IN(dir, ".kafka_cleanshutdown");
+	json_t *file = kw_is_regular_file(path) ? json_load_file(path, 0, NULL) : NULL;
+	json_int_t epoch = -1;
+
+	json_unpack(file, "{s:I}", "brokerEpoch", &epoch);
+	json_decref(file);
+	return epoch;
+}
+
 static void read_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 {
 	const char *file = kw_checkpoint_files[which];
@@ -113,16 +124,16 @@ static void check_missing_partitions(struct kw_broker *broker)
 
 int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err)
 {
-	*broker = (struct kw_broker){.now = broker->now,
-				     .overrides = broker->overrides,
-				     .log_dirs = broker->log_dirs,
-				     .was_used = has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT]),
-				     .shutdown = kw_shutdown_of(dir),
-				     .topics = json_object(),
-				     .broker_defaults = json_object(),
-				     .registrations = json_object(),
-				     .sole_voter = -1,
-				     .report.err = err};
+	*broker = (struct kw_broker){
+		.now = broker->now,
+		.overrides = broker->overrides,
+		.log_dirs = broker->log_dirs,
+		.was_used = has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT]),
+		.shutdown = kw_shutdown_of(dir),
+		.shutdown_epoch = read_shutdown_epoch(dir),
+		.image = {.topics = json_object(), .broker_defaults = json_object(), .registrations = json_object()},
+		.sole_voter = -1,
+		.report.err = err};
 	snprintf(broker->dir, sizeof broker->dir, "%s", dir);
 	if (broker->shutdown != KW_SHUTDOWN_UNKNOWN && kw_dir_each(dir, kw_require_readable, err, err))
 		return err->code;
@@ -131,8 +142,8 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 		read_checkpoint(broker, which);
 	}
 	kw_identity_read(&broker->identity, broker->dir, broker->shutdown == KW_SHUTDOWN_UNKNOWN ? NULL : err);
-	broker->knows_metadata = broker->identity.has_metadata;
 	if (broker->identity.has_metadata) {
+		broker->image.state = KW_IMAGE_INTACT;
 		broker->metadata = malloc(sizeof *broker->metadata);
 		if (!broker->metadata)
 			return kt_fail(err, KT_ENOMEM, "out of memory");
@@ -169,9 +180,9 @@ void kw_broker_fini(struct kw_broker *broker)
 	if (broker->metadata)
 		kw_partition_fini(broker->metadata);
 	free(broker->metadata);
-	json_decref(broker->topics);
-	json_decref(broker->broker_defaults);
-	json_decref(broker->registrations);
+	json_decref(broker->image.topics);
+	json_decref(broker->image.broker_defaults);
+	json_decref(broker->image.registrations);
 	kw_identity_fini(&broker->identity);
 	kw_peers_fini(&broker->peers);
 	kw_report_fini(&broker->report);
@@ -186,12 +197,12 @@ int64_t kw_broker_checkpoint(const struct kw_broker *broker, enum kw_checkpoint 
 
 const char *kw_broker_topic_id(const struct kw_broker *broker, const char *topic)
 {
-	return json_string_value(json_object_get(json_object_get(broker->topics, topic), "id"));
+	return json_string_value(json_object_get(json_object_get(broker->image.topics, topic), "id"));
 }
 
 const char *kw_broker_topic_config(const struct kw_broker *broker, const char *topic, const char *name)
 {
-	json_t *value = json_object_get(json_object_get(json_object_get(broker->topics, topic), "configs"), name);
+	json_t *value = json_object_get(json_object_get(json_object_get(broker->image.topics, topic), "configs"), name);
 	size_t n = strlen(name);
 	char synonym[100];
 
@@ -199,5 +210,5 @@ const char *kw_broker_topic_config(const struct kw_broker *broker, const char *t
 		if (strncmp(broker->overrides->v[i], name, n) == 0 && broker->overrides->v[i][n] == '=')
 			return broker->overrides->v[i] + n + 1;
 	snprintf(synonym, sizeof synonym, "log.%s", name);
-	return json_string_value(value ? value : json_object_get(broker->broker_defaults, synonym));
+	return json_string_value(value ? value : json_object_get(broker->image.broker_defaults, synonym));
 }

@@ -16,6 +16,24 @@ enum kw_shutdown {
 
 enum kw_checkpoint { KW_RECOVERY_POINT, KW_HIGH_WATERMARK, KW_LOG_START, KW_CLEANER_OFFSET, KW_CHECKPOINTS };
 
+/* How far the topics of a metadata image can be trusted. */
+enum kw_image_state {
+	KW_IMAGE_ABSENT,   /* no metadata log was found */
+	KW_IMAGE_COMPLETE, /* no other controller can supply a topic that it lacks */
+	KW_IMAGE_INTACT,   /* another controller may have newer metadata */
+	KW_IMAGE_DAMAGED,  /* its topic ids may be outdated */
+	KW_IMAGE_LOST,	   /* damaged, and no other controller has the missing metadata */
+};
+
+/* The cluster metadata as Kafka will load it. */
+struct kw_image {
+	enum kw_image_state state;
+	json_t *topics;		 /* by name: {"id", "configs"}; {} if deleted */
+	json_t *broker_defaults; /* dynamic configuration */
+	json_t *registrations;	 /* by broker id: {"epoch", "dirs"}; empty if a later one may be missing */
+	int version;		 /* the feature level of metadata.version; 0 if unknown */
+};
+
 struct kw_broker {
 	/* Set by the caller. */
 	int64_t now;			 /* ms since the epoch */
@@ -26,23 +44,17 @@ struct kw_broker {
 	struct kw_identity identity;
 	struct kw_peers peers;
 	enum kw_shutdown shutdown;
+	int64_t shutdown_epoch;		     /* the broker epoch of a clean shutdown; -1 if unknown */
 	bool was_used;			     /* it has a recovery point checkpoint */
 	json_t *checkpoints[KW_CHECKPOINTS]; /* offsets by partition name */
 	struct kw_partition *metadata;	     /* NULL if the metadata log is not in this directory */
-	bool knows_metadata;		     /* the metadata log is in this directory or in a peer */
-	json_t *topics;			     /* by name: {"id", "configs"} as Kafka will load them; {} if deleted */
-	json_t *broker_defaults;	     /* dynamic configuration */
-	json_t *registrations;		     /* by broker id: {"epoch", "dirs"}; empty if a later one may be missing */
+	struct kw_image image;		     /* from the metadata log in this directory or in a peer */
 	char directory_id[23];		     /* of this directory according to the metadata; "" if unknown */
-	bool doubts_topics;	 /* the metadata is damaged or incomplete, so its topic ids may be outdated */
-	bool knows_all_topics;	 /* no other controller can supply a topic that the metadata lacks */
-	bool forgets_topics;	 /* metadata is lost, and no other controller has it */
-	bool serves_nothing;	 /* it starts, but cannot open any partition */
-	int32_t sole_voter;	 /* the id of the only controller; -1 if unknown or not alone */
-	char sole_voter_dir[23]; /* its directory id in a dynamic quorum; "" otherwise */
-	int metadata_version;	 /* its feature level; 0 if unknown */
-	int64_t snapshot;	 /* the end offset of the metadata snapshot that Kafka loads */
-	struct kw_report report; /* of the broker's own files */
+	bool serves_nothing;		     /* it starts, but cannot open any partition */
+	int32_t sole_voter;		     /* the id of the only controller; -1 if unknown or not alone */
+	char sole_voter_dir[23];	     /* its directory id in a dynamic quorum; "" otherwise */
+	int64_t snapshot;		     /* the end offset of the metadata snapshot that Kafka loads */
+	struct kw_report report;	     /* of the broker's own files */
 };
 
 /* Reads the broker's own files and its metadata log, if there are any. kw_broker_fini() must follow. */

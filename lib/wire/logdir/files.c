@@ -131,6 +131,7 @@ static void check_topic_id(struct kw_partition *partition)
 	static const char file[] = "partition.metadata";
 	const struct kw_broker *broker = partition->broker;
 	const char *expected = kw_broker_topic_id(broker, partition->topic);
+	bool is_doubtful = broker->image.state >= KW_IMAGE_DAMAGED;
 	struct kw_report *report = &partition->report;
 	char id[23];
 	enum kw_file_state state = kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
@@ -139,9 +140,9 @@ static void check_topic_id(struct kw_partition *partition)
 	/* Damaged metadata may have the id of an earlier topic of this name. A repair must not write that. */
 	if (partition->is_metadata)
 		expected = state == KW_ABSENT ? NULL : "AAAAAAAAAAAAAAAAAAAAAQ";
-	else if (broker->doubts_topics && expected && *id && strcmp(id, expected) != 0)
+	else if (is_doubtful && expected && *id && strcmp(id, expected) != 0)
 		expected = NULL;
-	if (expected && (partition->is_metadata || !broker->doubts_topics))
+	if (expected && (partition->is_metadata || !is_doubtful))
 		snprintf(partition->topic_id, sizeof partition->topic_id, "%s", expected);
 	/* Kafka writes the file some time after it creates the directory. */
 	if (state != KW_WELL_FORMED && is_empty && (state == KW_ABSENT || broker->shutdown == KW_SHUTDOWN_RUNNING))
@@ -162,13 +163,14 @@ static void check_topic_id(struct kw_partition *partition)
 				  *id ? "the topic id in this file is " : "the file is missing", id, expected);
 	} else if (broker->serves_nothing && !partition->is_metadata) {
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1, "Kafka will not serve the partition");
-	} else if (broker->knows_all_topics && !is_empty && !json_object_get(broker->topics, partition->topic) &&
-		   *partition->topic && !partition->is_metadata) {
+	} else if (broker->image.state == KW_IMAGE_COMPLETE && !is_empty &&
+		   !json_object_get(broker->image.topics, partition->topic) && *partition->topic &&
+		   !partition->is_metadata) {
 		kw_report_consequence(report, KW_EFFECT_STRAY, -1, -1,
 				      "Kafka will rename the directory as a stray partition");
 		kw_report_finding(report, KW_REMEDY_UNKNOWN_TOPIC, partition->name,
 				  "the cluster metadata has no topic of this name");
-	} else if (!expected && broker->forgets_topics && !partition->is_metadata) {
+	} else if (!expected && broker->image.state == KW_IMAGE_LOST && !partition->is_metadata) {
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
 				      "Kafka will not serve the partition, because the topic's metadata is lost");
 	}

@@ -30,7 +30,7 @@ static bool cleaner_would_keep(const struct kw_partition *partition, int64_t off
 {
 	enum { METADATA_VERSION_4_0 = 22 };
 
-	return partition->broker->metadata_version >= METADATA_VERSION_4_0 && !is_running(partition) &&
+	return partition->broker->image.version >= METADATA_VERSION_4_0 && !is_running(partition) &&
 	       offset + 1 == kw_broker_checkpoint(partition->broker, KW_CLEANER_OFFSET, partition->name);
 }
 
@@ -127,8 +127,8 @@ static void check_head(struct kw_partition *partition)
 	int64_t checkpoint = kw_broker_checkpoint(broker, KW_LOG_START, partition->name);
 	int64_t first = partition->first_epoch_start > checkpoint ? partition->first_epoch_start : checkpoint;
 	int64_t base = partition->segments->base;
-	bool is_local =
-		tiered ? strcasecmp(tiered, "true") != 0 : json_object_get(broker->topics, partition->topic) != NULL;
+	bool is_local = tiered ? strcasecmp(tiered, "true") != 0
+			       : json_object_get(broker->image.topics, partition->topic) != NULL;
 
 	if (first < 0 || first >= base || partition->is_metadata || is_running(partition))
 		return;

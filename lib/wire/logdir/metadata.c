@@ -44,10 +44,10 @@ static void apply_config(struct kw_broker *broker, const struct kw_ConfigRecord 
 	json_t *configs = NULL;
 
 	if (record->resourceType == TOPIC_RESOURCE)
-		configs = member(member(broker->topics, record->resourceName.s, (size_t)record->resourceName.n),
+		configs = member(member(broker->image.topics, record->resourceName.s, (size_t)record->resourceName.n),
 				 "configs", strlen("configs"));
 	else if (record->resourceType == BROKER_RESOURCE && record->resourceName.n == 0)
-		configs = broker->broker_defaults;
+		configs = broker->image.broker_defaults;
 	if (configs && record->value.n < 0)
 		json_object_deln(configs, record->name.s, (size_t)record->name.n);
 	else if (configs)
@@ -82,7 +82,7 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 	const struct kw_BrokerRegistrationChangeRecord *change = record;
 	const struct kw_TopicRecord *topic = record;
 	const struct kw_FeatureLevelRecord *feature = record;
-	json_t *registrations = replay->broker->registrations;
+	json_t *registrations = replay->broker->image.registrations;
 	const char *name = "";
 	json_int_t epoch;
 	char key[23];
@@ -91,7 +91,7 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 		apply_config(replay->broker, record);
 	} else if (msg == &kw_msg_FeatureLevelRecord) {
 		if (kw_str_is(feature->name, "metadata.version"))
-			replay->broker->metadata_version = feature->featureLevel;
+			replay->broker->image.version = feature->featureLevel;
 	} else if (msg == &kw_msg_RegisterBrokerRecord) {
 		snprintf(key, sizeof key, "%d", registration->brokerId);
 		json_object_set_new(registrations, key,
@@ -104,14 +104,14 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 	} else if (msg == &kw_msg_TopicRecord) {
 		kw_uuid_text(topic->topicId, key);
 		json_object_set_new(replay->names, key, json_stringn(topic->name.s, (size_t)topic->name.n));
-		json_object_set_new(member(replay->broker->topics, topic->name.s, (size_t)topic->name.n), "id",
+		json_object_set_new(member(replay->broker->image.topics, topic->name.s, (size_t)topic->name.n), "id",
 				    json_string(key));
 	} else if (msg == &kw_msg_PartitionRecord) {
 		name = name_of(replay, ((const struct kw_PartitionRecord *)record)->topicId);
 	} else if (msg == &kw_msg_PartitionChangeRecord) {
 		name = name_of(replay, ((const struct kw_PartitionChangeRecord *)record)->topicId);
 	} else if ((name = name_of(replay, ((const struct kw_RemoveTopicRecord *)record)->topicId))) {
-		json_object_clear(json_object_get(replay->broker->topics, name));
+		json_object_clear(json_object_get(replay->broker->image.topics, name));
 	}
 	return name ? NULL : "a topic";
 }
@@ -377,16 +377,17 @@ void kw_replay_metadata(struct kw_broker *broker)
 	replay_log(&replay);
 	if (replay.failure)
 		report_failure(&replay);
-	broker->forgets_topics =
-		broker->sole_voter >= 0 && (kw_report_has(&log->report, KW_EFFECT_TRUNCATE) ||
-					    kw_report_has(&log->report, KW_EFFECT_LOST) || log->nmissing);
-	if (log->nmissing && log->missing->last >= broker->snapshot && !log->report.nconsequences)
-		kw_report_consequence(&log->report, KW_EFFECT_LOST, log->missing->first, log->missing->last,
-				      "Kafka will start without the metadata changes at %s",
-				      KW_OFFSETS(log->missing->first, log->missing->last));
-	broker->doubts_topics = replay.is_unsure || log->report.nconsequences;
-	if (broker->doubts_topics) {
-		json_object_clear(broker->registrations);
+	for (size_t i = 0; i < log->nmissing && !log->report.nconsequences; i++)
+		if (log->missing[i].last >= broker->snapshot)
+			kw_report_consequence(&log->report, KW_EFFECT_LOST, log->missing[i].first, log->missing[i].last,
+					      "Kafka will start without the metadata changes at %s",
+					      KW_OFFSETS(log->missing[i].first, log->missing[i].last));
+	if (replay.is_unsure || log->report.nconsequences) {
+		bool has_loss = kw_report_has(&log->report, KW_EFFECT_TRUNCATE) ||
+				kw_report_has(&log->report, KW_EFFECT_LOST) || log->nmissing;
+
+		broker->image.state = has_loss && broker->sole_voter >= 0 ? KW_IMAGE_LOST : KW_IMAGE_DAMAGED;
+		json_object_clear(broker->image.registrations);
 		*broker->sole_voter_dir = '\0';
 	}
 	json_decref(replay.names);

@@ -8,30 +8,18 @@
 	for (const struct kw_identity *peer = (broker)->peers.v; peer && peer < (broker)->peers.v + (broker)->peers.n; \
 	     peer++)
 
-static json_int_t clean_shutdown_epoch(const struct kw_broker *broker)
-{
-	const char *path = KW_PATH_IN(broker->dir, ".kafka_cleanshutdown");
-	json_t *file = kw_is_regular_file(path) ? json_load_file(path, 0, NULL) : NULL;
-	json_int_t epoch = -1;
-
-	json_unpack(file, "{s:I}", "brokerEpoch", &epoch);
-	json_decref(file);
-	return epoch;
-}
-
 /* The node that used this directory according to the metadata, or else the one that meta.properties names. */
 static int64_t true_node_id(const struct kw_broker *broker)
 {
-	json_int_t epoch = clean_shutdown_epoch(broker);
 	int64_t node = broker->identity.node_id;
 	json_t *registration;
 	const char *id;
 
-	json_object_foreach (broker->registrations, id, registration) {
-		if (json_integer_value(json_object_get(registration, "epoch")) == epoch)
+	json_object_foreach (broker->image.registrations, id, registration) {
+		if (json_integer_value(json_object_get(registration, "epoch")) == broker->shutdown_epoch)
 			return strtoll(id, NULL, 10);
 		if (kw_identity_is_in(&broker->identity, json_object_get(registration, "dirs")) ||
-		    (node < 0 && json_object_size(broker->registrations) == 1))
+		    (node < 0 && json_object_size(broker->image.registrations) == 1))
 			node = strtoll(id, NULL, 10);
 	}
 	return node;
@@ -42,7 +30,7 @@ static json_t *registered_dirs(const struct kw_broker *broker)
 	char id[24];
 
 	snprintf(id, sizeof id, "%" PRId64, true_node_id(broker));
-	return json_object_get(json_object_get(broker->registrations, id), "dirs");
+	return json_object_get(json_object_get(broker->image.registrations, id), "dirs");
 }
 
 /* The metadata log is in only one of a node's directories. */
@@ -51,14 +39,10 @@ static void borrow_metadata(struct kw_broker *broker, const char *dir)
 	struct kw_broker source = {.now = broker->now, .log_dirs = broker->log_dirs};
 
 	if (kw_broker_open(&source, dir, broker->report.err) == 0) {
-		json_object_update(broker->topics, source.topics);
-		json_object_update(broker->broker_defaults, source.broker_defaults);
-		json_object_update(broker->registrations, source.registrations);
-		broker->metadata_version = source.metadata_version;
-		broker->doubts_topics = source.doubts_topics;
-		broker->forgets_topics = source.forgets_topics;
-		broker->knows_all_topics = source.knows_all_topics;
-		broker->knows_metadata = true;
+		struct kw_image empty = broker->image;
+
+		broker->image = source.image;
+		source.image = empty;
 	}
 	kw_broker_fini(&source);
 }
@@ -76,7 +60,7 @@ void kw_node_find_peers(struct kw_broker *broker)
 		broker->identity.uses_zookeeper |= peer->uses_zookeeper && !broker->identity.has_properties;
 		if (broker->identity.node_id < 0)
 			broker->identity.node_id = peer->node_id;
-		if (peer->has_metadata && !broker->knows_metadata)
+		if (peer->has_metadata && broker->image.state == KW_IMAGE_ABSENT)
 			borrow_metadata(broker, peer->dir);
 	}
 }
@@ -95,7 +79,7 @@ bool kw_node_is_only_for_metadata(const struct kw_broker *broker)
 	if (!broker->metadata || broker->was_used || kw_identity_has_data(&broker->identity) ||
 	    kw_identity_is_in(&broker->identity, registered_dirs(broker)))
 		return false;
-	return broker->peers.n || json_object_size(broker->registrations);
+	return broker->peers.n || json_object_size(broker->image.registrations);
 }
 
 /* ---- the other directories ---- */
@@ -139,7 +123,7 @@ static bool is_claimed(const struct kw_broker *broker, const char *directory_id)
 	return false;
 }
 
-/* Counts the registered directory ids that no peer has, and sets *id to one of them. */
+/* Counts the registered directory ids that no peer has. Sets *id to one of them, if possible not this directory's. */
 static size_t count_unclaimed(const struct kw_broker *broker, json_t *registered, const char **id)
 {
 	size_t i, n = 0;
@@ -148,7 +132,8 @@ static size_t count_unclaimed(const struct kw_broker *broker, json_t *registered
 	json_array_foreach (registered, i, it) {
 		if (is_claimed(broker, json_string_value(it)))
 			continue;
-		*id = json_string_value(it);
+		if (!n || strcmp(json_string_value(it), broker->identity.directory_id) != 0)
+			*id = json_string_value(it);
 		n++;
 	}
 	return n;
@@ -236,11 +221,11 @@ static void check_loaded_topics(struct kw_broker *broker, const struct kw_identi
 
 	kw_read_offset_checkpoint(KW_PATH_IN(identity->dir, kw_checkpoint_files[KW_RECOVERY_POINT]), loaded);
 	json_object_foreach (identity->partitions, name, topic) {
-		if (broker->doubts_topics || !json_object_get(loaded, name) ||
+		if (broker->image.state >= KW_IMAGE_DAMAGED || !json_object_get(loaded, name) ||
 		    strcmp(name, KW_METADATA_PARTITION) == 0 ||
-		    json_object_get(broker->topics, json_string_value(topic)))
+		    json_object_get(broker->image.topics, json_string_value(topic)))
 			continue;
-		broker->doubts_topics = broker->forgets_topics = true;
+		broker->image.state = KW_IMAGE_LOST;
 		kw_report_consequence(&broker->metadata->report, KW_EFFECT_LOST, -1, -1,
 				      "Kafka will rename the partitions of unknown topics as stray partitions");
 		kw_report_finding(
@@ -250,22 +235,11 @@ static void check_loaded_topics(struct kw_broker *broker, const struct kw_identi
 	json_decref(loaded);
 }
 
-/* A registered directory id that neither this directory nor a peer has, or NULL. */
-static const char *find_absent(const struct kw_broker *broker, json_t *registered)
-{
-	json_t *id;
-	size_t i;
-
-	json_array_foreach (registered, i, id)
-		if (!is_claimed(broker, json_string_value(id)) &&
-		    strcmp(json_string_value(id), broker->identity.directory_id) != 0)
-			return json_string_value(id);
-	return NULL;
-}
-
 static void note_unchecked(struct kw_broker *broker, json_t *registered)
 {
-	const char *absent = find_absent(broker, registered);
+	const char *absent = NULL;
+	bool has_absent =
+		count_unclaimed(broker, registered, &absent) && strcmp(absent, broker->identity.directory_id) != 0;
 	size_t size = sizeof broker->report.note;
 	char *note = broker->report.note;
 
@@ -273,17 +247,17 @@ static void note_unchecked(struct kw_broker *broker, json_t *registered)
 		snprintf(note, size,
 			 "two of the inspected directories are copies of each other, so this node's directories "
 			 "were not all checked against each other; pass only those that Kafka will use");
-	else if (broker->identity.uses_zookeeper && !broker->knows_metadata)
+	else if (broker->identity.uses_zookeeper && broker->image.state == KW_IMAGE_ABSENT)
 		snprintf(note, size,
 			 "this broker uses ZooKeeper, so topic ids and topic configurations were not checked; "
 			 "predictions follow Kafka 4.4's recovery");
-	else if (broker->identity.node_id >= 0 && !broker->knows_metadata)
+	else if (broker->identity.node_id >= 0 && broker->image.state == KW_IMAGE_ABSENT)
 		snprintf(note, size,
 			 "%s was not found, so the cluster metadata and the topic ids were not checked; pass the "
 			 "node's metadata.log.dir and all its log.dirs together. If none of them has the metadata log, "
 			 "it is lost",
 			 KW_METADATA_PARTITION);
-	else if (absent && !broker->report.nfindings)
+	else if (has_absent && !broker->report.nfindings)
 		snprintf(note, size,
 			 "no inspected directory has the directory.id %s that this broker registered; pass all "
 			 "its log.dirs together. If none of them has that id, a log directory is lost",
@@ -305,5 +279,6 @@ void kw_node_check(struct kw_broker *broker)
 	check_loaded_topics(broker, &broker->identity);
 	FOR_PEERS (peer, broker)
 		check_loaded_topics(broker, peer);
-	broker->knows_all_topics = !broker->doubts_topics;
+	if (broker->image.state == KW_IMAGE_INTACT)
+		broker->image.state = KW_IMAGE_COMPLETE;
 }
