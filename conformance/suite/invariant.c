@@ -141,7 +141,7 @@ static void check_watermarks(const struct cf_sent_request *request, json_t *part
 	/* Kafka's stable offset can lag behind a log start that DeleteRecords has just moved. */
 	REQUIRE(!succeeded(partition) || (start >= 0 && start <= high && stable >= 0 && stable <= high),
 		"logStartOffset %lld, lastStableOffset %lld and highWatermark %lld are "
-		"not in ascending order",
+		"not in ascending order, or one is negative",
 		start, stable, high);
 }
 

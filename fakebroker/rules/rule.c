@@ -69,8 +69,9 @@ static void check_node(struct kt_obj *match, const struct fb_rule *rule, const s
 {
 	if (rule->node != FB_ANY && !cluster->proxy && !fb_cluster_node(cluster, rule->node))
 		kt_obj_fail(match, "node", KT_ERANGE,
-			    "there is no node %d; the broker ids are 1 to %d, and the controller id is %d",
-			    rule->node, (int)cluster->nnodes - 1, FB_CONTROLLER_ID);
+			    "there is no node %d; %s %d, and the controller id is %d", rule->node,
+			    cluster->nnodes == 2 ? "the only broker id is" : "the broker ids are 1 to",
+			    (int)cluster->nnodes - 1, FB_CONTROLLER_ID);
 }
 
 static void add_selector(struct kt_obj *match, const char *name, enum fb_role role, struct fb_rule *rule)
