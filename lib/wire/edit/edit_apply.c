@@ -29,7 +29,9 @@ static bool read_value(struct kt_obj *obj, const char *const *words, int *word, 
 		return true;
 	}
 	kt_obj_fail(obj, "value", KT_ESYNTAX,
-		    "must be a number, \"%s\", \"%s+N\" or \"%s-N\"", words[0], words[0], words[0]);
+		    "must be a number, or a keyword (%s%s%s%s%s) optionally followed by +N or -N", words[0],
+		    words[1] ? ", " : "", words[1] ? words[1] : "",
+		    words[1] && words[2] ? ", " : "", words[1] && words[2] ? words[2] : "");
 	return false;
 }
 
@@ -107,7 +109,7 @@ void kw_edit_set(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	width = place.size;
 	if (!is_number(place.span) || width != place.span->end - place.span->start) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "must refer to a whole integer or boolean field");
+		kt_obj_fail(obj, "at", KT_ETYPE, "must be the path of an integer or boolean field");
 		return;
 	}
 	if (place.span->coding == KW_FIXED) {
@@ -125,7 +127,8 @@ void kw_edit_set(struct kw_editing *editing, struct kt_obj *obj)
 		}
 	}
 	if (!fits(v, width) && word < 0) {
-		kt_obj_fail(obj, "value", KT_ERANGE, "%lld does not fit into %zu bytes", (long long)v, width);
+		kt_obj_fail(obj, "value", KT_ERANGE, "%lld is out of range for this %zu-bit field", (long long)v,
+			    8 * width);
 		return;
 	}
 	n = put_coded(bytes, place.span->coding, width, v, place.span->type == KW_INT64);
@@ -147,7 +150,7 @@ void kw_edit_set_length(struct kw_editing *editing, struct kt_obj *obj)
 		return;
 	span = place.span;
 	if (!has_length(span)) {
-		kt_obj_fail(obj, "at", KT_ETYPE, "refers to a field that has no length prefix");
+		kt_obj_fail(obj, "at", KT_ETYPE, "must be the path of a field with a length prefix or element count");
 		return;
 	}
 	width = span->len_end - span->len_at;
@@ -186,7 +189,7 @@ void kw_edit_overlong(struct kw_editing *editing, struct kt_obj *obj)
 	n = (at == place.at && place.span->len_at == place.span->len_end ? place.span->end : place.span->len_end) - at;
 	p = editing->buf->p + at;
 	if (kw_get_leb128(p, p + n, KW_VARLONG_MAX, &v) <= 0 || n >= (size_t)size) {
-		kt_obj_fail(obj, "size", KT_ERANGE, "must be greater than the varint's current size of %zu bytes", n);
+		kt_obj_fail(obj, "size", KT_ERANGE, "must be greater than %zu, the varint's current size in bytes", n);
 		return;
 	}
 	kw_splice(editing, obj, at, n, bytes, put_leb128(bytes, v, (size_t)size));
@@ -332,7 +335,8 @@ void kw_edit_insert_tag(struct kw_editing *editing, struct kt_obj *obj)
 	tags = path ? kw_map_find(&editing->map, path) : NULL;
 	if (!tags) {
 		kt_obj_fail(obj, *path == '_' ? NULL : "at", KT_EUNKNOWN,
-			    "cannot add a tagged field: the target is not a message or struct of a flexible version");
+			    "cannot add a tagged field here; the message version must be flexible, and \"at\" (if "
+			    "given) must be the path of a struct");
 		return;
 	}
 	kw_get_uvarint(editing->buf->p + tags->len_at, editing->buf->p + tags->len_end, &count);

@@ -488,7 +488,7 @@ const char *kw_object_describe(const struct kw_object *object, char *out, size_t
 	if (as->kind == KW_OBJECT_BATCHES)
 		snprintf(out, size, "record batches");
 	else
-		snprintf(out, size, "%s %d %s%s", as->msg ? kw_api_name(as->msg->key) : "unknown", as->version,
+		snprintf(out, size, "%s v%d %s%s", as->msg ? kw_api_name(as->msg->key) : "unknown", as->version,
 			 as->kind == KW_OBJECT_REQUEST ? "request" : "response", missing[as->start]);
 	return out;
 }
@@ -536,16 +536,15 @@ static int check_hint(const struct kw_reading *hint, struct kw_object *object, s
 			return accept_guess(&guess, object, err);
 		*object = guess.best;
 		return kt_fail(err, KT_EUSAGE,
-			       "the input does not decode as the type given on the command line; it looks like this "
-			       "type instead: %s; correct the option (--request, --response, --stored or --produced), "
-			       "or force the given type by adding --starts-at size, header or body",
+			       "the input does not decode as the type given on the command line (detected type: %s); "
+			       "correct the type, or add --starts-at size|header|body to force it",
 			       kw_object_describe(object, text, sizeof text));
 	}
 	if (object->fit || hint->kind == KW_OBJECT_BATCHES)
 		return 0;
 	return kt_fail(err, KT_ETYPE,
-		       "the input does not decode as the requested type, with or without a size prefix and header; "
-		       "specify where it begins with --starts-at size, header or body");
+		       "the input does not decode as the type given on the command line, with or without a size prefix "
+		       "and header; correct the type, or add --starts-at size|header|body to force it");
 }
 
 int kw_identify(struct kw_slice bytes, const struct kw_reading *hint, struct kw_object *object, struct kt_err *err)

@@ -39,19 +39,19 @@ static const struct kw_notation notations[] = {
 	DUMP("hex dump", 16, 16, false),
 	DUMP("hex dump of little-endian words", 16, 16, true),
 	DUMP("hex dump with decimal offsets", 16, 10, false),
-	DUMP("od hex bytes", 16, 8, false),
-	DUMP("od hex words", 16, 8, true),
-	DUMP("od octal words", 8, 8, true),
-	DUMP("od octal bytes", 8, 8, false),
-	DUMP("od decimal bytes", 10, 8, false),
-	DUMP("od decimal bytes", 10, 10, false),
-	DUMP("od decimal words", 10, 8, true),
-	DUMP("od characters", 0, 8, false),
-	DUMP("hexdump octal bytes", 8, 16, false),
-	DUMP("hexdump characters", 0, 16, false),
-	DUMP("hexdump decimal words", 10, 16, true),
-	DUMP("hexdump octal words", 8, 16, true),
-	DUMP("xxd bits", 2, 16, false),
+	DUMP("od output (hex bytes)", 16, 8, false),
+	DUMP("od output (hex words)", 16, 8, true),
+	DUMP("od output (octal words)", 8, 8, true),
+	DUMP("od output (octal bytes)", 8, 8, false),
+	DUMP("od output (decimal bytes)", 10, 8, false),
+	DUMP("od output (decimal bytes)", 10, 10, false),
+	DUMP("od output (decimal words)", 10, 8, true),
+	DUMP("od output (characters)", 0, 8, false),
+	DUMP("hexdump output (octal bytes)", 8, 16, false),
+	DUMP("hexdump output (characters)", 0, 16, false),
+	DUMP("hexdump output (decimal words)", 10, 16, true),
+	DUMP("hexdump output (octal words)", 8, 16, true),
+	DUMP("xxd output (bits)", 2, 16, false),
 	{.name = "hex", .scan = kw_scan_hex_groups, .radix = 16},
 	{.name = "hex", .scan = kw_scan_block, .radix = 16, .joins_lines = true},
 	{.name = "list of numbers", .scan = kw_scan_numbers, .radix = 10},
@@ -233,9 +233,10 @@ static void add_bytes(struct attempt *attempt, struct kw_slice bytes, size_t cha
 			       "the input text ends in the middle of a byte: a digit "
 			       "was lost or added");
 	if (!code && !attempt->search->hint->start && has_gap(&objects->v[first]))
-		code = kt_fail(&err, KT_ETYPE,
-			       "bytes seem to be missing from the middle of the input; to decode it anyway, "
-			       "specify where it begins with --starts-at size, header or body");
+		code = kt_fail(
+			&err, KT_ETYPE,
+			"bytes seem to be missing from the middle of the input; to decode it anyway, give both its "
+			"type (such as --response API:VERSION) and --starts-at size|header|body");
 	if (code || !is_trusted(attempt->search, &objects->v[first], characters)) {
 		objects->n = first;
 		objects->skipped += bytes.n >= SKIPPED_MIN ? bytes.n : 0;
@@ -290,8 +291,8 @@ static void add_literal(struct attempt *attempt, struct kw_slice bytes, size_t c
 		lossy = NULL;
 	if (lossy && !memchr(bytes.p, UINT8_MAX, bytes.n)) {
 		kt_fail(&attempt->err, KT_ETYPE,
-			"the bytes were converted to UTF-8 text earlier, which replaced some "
-			"of them with U+FFFD, so they cannot be recovered");
+			"the original bytes cannot be recovered: some were replaced with U+FFFD when the data was "
+			"converted to UTF-8 text");
 		attempt->noise += characters;
 		return;
 	}
@@ -529,7 +530,7 @@ static int read_text(struct kw_objects *objects, char *text, const struct kw_rea
 	if (objects->n > 0)
 		return 0;
 	if (best->err.code)
-		return kt_fail(err, best->err.code, "read as %s: %s", objects->notation, best->err.text);
+		return kt_fail(err, best->err.code, "the text was parsed as %s; %s", objects->notation, best->err.text);
 	return kt_fail(err, KT_ETYPE,
 		       "the input is text, but contains no record batch, request or response in a supported notation "
 		       "(hex, hex dump, list of numbers, string literal, base64, kafka-dump-log)");

@@ -20,8 +20,8 @@ static int fill(struct kw_stream *stream, size_t size, struct kt_err *err)
 
 		if (!room)
 			return kw_buf_fail(window, err,
-					   "the file is larger than 2 GiB, which is supported only for log segments "
-					   "and packet captures");
+					   "the file is larger than 2 GiB, the limit for input that must be read "
+					   "entirely into memory");
 		got = fread(room, 1, wanted, stream->file);
 		window->n += got;
 		stream->at_end = got < wanted;
