@@ -155,7 +155,9 @@ static int next_inner(struct walk *walk, const uint8_t *p, size_t *size)
 		return stop(walk, KW_WALK_BAD_RECORD, at,
 			    "Invalid record size: %d exceeds the configured maximum record size of %d.", length, max);
 	if ((size_t)length > kw_walk_memory(walk->opts))
-		return stop(walk, KW_WALK_LIMIT, at, "out of memory for a message of %d bytes", length);
+		return stop(walk, KW_WALK_LIMIT, at,
+			    "an inner message declares %d bytes, more than the decompression limit of %zu bytes",
+			    length, kw_walk_memory(walk->opts));
 	if ((size_t)length > left - KW_E_BODY)
 		return walk->fault ? broken(walk) : 0;
 	*size = (size_t)length + KW_E_BODY;

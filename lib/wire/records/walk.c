@@ -260,7 +260,9 @@ static int check_stream_size(struct walk *walk, const uint8_t *at, int32_t size)
 			    "Invalid record size: %d exceeds the configured maximum record size of %d.", size,
 			    walk->record_max);
 	if ((size_t)size > walk->memory)
-		return stop(walk, KW_WALK_LIMIT, at, "out of memory for a record of %d bytes", size);
+		return stop(walk, KW_WALK_LIMIT, at,
+			    "a record declares %d bytes, more than the decompression limit of %zu bytes", size,
+			    walk->memory);
 	if (walk->skip || size <= area->end - area->p)
 		return 0;
 	if (area->fault)

@@ -72,8 +72,8 @@ static void guess(const struct kw_entry *entry, uint32_t stored, uint32_t comput
 	else if ((turned & (turned - 1)) == 0)
 		snprintf(out, size, "; one bit of the stored CRC is flipped");
 	else if (kw_crc32c_flip(n, turned, &at, &bit))
-		snprintf(out, size, "; a single flip of bit %d in byte %zu would explain "
-			 "this", bit, KW_B_ATTRIBUTES + at);
+		snprintf(out, size, "; a single flip of bit %d in byte %zu of the batch would cause "
+			 "this mismatch", bit, KW_B_ATTRIBUTES + at);
 }
 
 static void crc_words(const struct kw_batch *batch, const struct kw_entry *entry, char *out, size_t size)
@@ -82,8 +82,8 @@ static void crc_words(const struct kw_batch *batch, const struct kw_entry *entry
 	char hint[100];
 
 	guess(entry, batch->crc, computed, hint, sizeof hint);
-	snprintf(out, size, "the stored crc is %08x, but the crc of the bytes from attributes to the end is %08x%s",
-		 batch->crc, computed, hint);
+	snprintf(out, size, "the stored crc is %08x, but the computed crc is %08x (from the attributes field to the "
+		 "end of the batch)%s", batch->crc, computed, hint);
 }
 
 /* ---- header ---- */
@@ -158,7 +158,7 @@ static int see_record(void *arg, int32_t index, const struct kw_item *item)
 
 		check->told = true;
 		snprintf(fault.text, sizeof fault.text, "record %d has offset delta %" PRId64 ", but it must be "
-			 "greater than %" PRId64 " and at most lastOffsetDelta %d",
+			 "greater than %" PRId64 " (deltas must increase) and at most %d (lastOffsetDelta)",
 			 index, delta, check->last, batch->lastOffsetDelta);
 		check->stopped = check->fn(check->arg, &fault) != 0;
 	}
@@ -238,8 +238,8 @@ static void check_message(struct check *check)
 	computed = kw_legacy_crc(entry->p, entry->size);
 	if (message.crc != computed)
 		find(check, KW_R_CRC, kw_rule_code(KW_R_CRC), KW_L_CRC, 4,
-		     "the stored crc is %08x, but the crc of the bytes from magic to the end is %08x",
-		     message.crc, computed);
+		     "the stored crc is %08x, but the computed crc is %08x (from the magic byte to the end of the "
+		     "message)", message.crc, computed);
 	if (code) {
 		find(check, KW_RULES, KW_ERR_UNKNOWN_SERVER_ERROR, err.offset, 4, "%s", err.text);
 		return;
