@@ -75,7 +75,7 @@ static int count_partitions(const struct lg_plan *plan, const char *topic, int32
 		else
 			kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s (%s)", topic,
 				code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ? "the topic does not exist" :
-					"the broker returned no partitions",
+					code ? "the broker returned an error" : "the broker returned no partitions",
 				kw_error_name(code));
 	}
 	kc_free(conn);

@@ -170,8 +170,8 @@ int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err)
 		const struct lg_written *written = &blocks->partitions[i];
 
 		if (written->records > 0)
-			return kt_fail(err, KT_EPEER, "another client writes to topic \"%s\": in partition %d, a batch "
-				       "got offset %lld instead of %lld", blocks->topic, i,
+			return kt_fail(err, KT_EPEER, "another client wrote to topic \"%s\" during the measurement: "
+				       "in partition %d, a batch got offset %lld instead of %lld", blocks->topic, i,
 				       (long long)(written->end - written->records), (long long)written->next);
 	}
 	return 0;
@@ -246,7 +246,7 @@ int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err)
 		lg_blocks_put(blocks, ++blocks->correlation);
 	if (blocks->out.failed)
 		return kw_buf_fail(&blocks->out, err,
-				   "a burst of pipelined requests is too large to send; lower the record size, or "
+				   "a burst of pipelined requests is too large to send; use smaller records, or lower "
 				   "\"block\" (requests per burst) in the scenario file");
 	broken = kc_log_in(blocks->conn, soon(), err) ||
 		 kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err);

@@ -23,8 +23,8 @@ static void print_apis(const struct lg_cost *cost, FILE *out)
 {
 	struct kt_table table;
 
-	kt_table_init(&table, "  latency by API, us", "share, %", "p50 A", "p50 B", "B - A [95 %]", "p99 A", "p99 B",
-		      "B - A [95 %]", NULL);
+	kt_table_init(&table, "  latency by API (us)", "% of requests", "p50 A", "p50 B", "B - A [95 % CI]", "p99 A",
+		      "p99 B", "B - A [95 % CI]", NULL);
 	for (int api = 0; api < LG_APIS; api++) {
 		if (cost->apis[api].share == 0)
 			continue;
@@ -41,7 +41,7 @@ static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory
 	const struct lg_growth *heap = &memory->gauges[LG_HEAP];
 	struct kt_table table;
 
-	kt_table_init(&table, "  memory", "A", "B", "B - A [95 %]", NULL);
+	kt_table_init(&table, "  memory", "A", "B", "B - A [95 % CI]", NULL);
 	kt_table_add(&table, "  heap growth, bytes per request");
 	add_effect(&table, &heap->retained, 1, 1);
 	if (memory->gauges[LG_RESIDENT].level > 0) {
@@ -75,8 +75,8 @@ static void print_sweep(const json_t *sweep, FILE *out)
 	json_t *entry;
 	size_t i;
 
-	kt_table_init(&table, "  rate sweep", "A: requests/s", "p50, us", "p99, us", "B: requests/s", "p50, us",
-		      "p99, us", NULL);
+	kt_table_init(&table, "  rate sweep", "A: requests/s", "p50 (us)", "p99 (us)", "B: requests/s", "p50 (us)",
+		      "p99 (us)", NULL);
 	json_array_foreach (json_object_get(sweep, "rates"), i, entry) {
 		kt_table_add(&table, "%.10g", lg_number(entry, "rate"));
 		for (int side = LG_A; side <= LG_B; side++) {

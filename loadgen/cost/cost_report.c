@@ -56,7 +56,7 @@ static void look_at(struct machine *machine)
 
 static void print_effect(FILE *out, const char *what, const struct lg_effect *effect)
 {
-	fprintf(out, "  %-31s %9.2f %9.2f  %+8.3f [%+.3f, %+.3f]  %+7.2f %% [%+.2f, %+.2f]\n", what, effect->a / 1e3,
+	fprintf(out, "  %-32s %9.2f %9.2f  %+8.3f [%+.3f, %+.3f]  %+7.2f %% [%+.2f, %+.2f]\n", what, effect->a / 1e3,
 		effect->b / 1e3,
 		effect->ns.at / 1e3, effect->ns.low / 1e3, effect->ns.high / 1e3, effect->share.at * 100,
 		effect->share.low * 100, effect->share.high * 100);
@@ -64,7 +64,8 @@ static void print_effect(FILE *out, const char *what, const struct lg_effect *ef
 
 static void print_head(FILE *out)
 {
-	fprintf(out, "  %-31s %9s %9s  %-26s  %s\n", "us per request", "A", "B", "B - A [95 %]", "B / A - 1 [95 %]");
+	fprintf(out, "  %-32s %9s %9s  %-26s  %s\n", "microseconds per request", "A", "B", "B - A [95 % CI]",
+		"change in % [95 % CI]");
 }
 
 /* two: brokers, each of which was held against itself. */
@@ -72,10 +73,10 @@ static void print_comparison(FILE *out, bool has_cpu, bool two, const struct lg_
 {
 	if (has_cpu) {
 		print_effect(out, "CPU", &comparison->cpu);
-		print_effect(out, two ? "CPU, broker vs. itself" : "CPU, A against A", &comparison->cpu_same);
+		print_effect(out, two ? "CPU noise (same broker)" : "CPU noise (A against A)", &comparison->cpu_same);
 	}
 	print_effect(out, "service time", &comparison->wall);
-	print_effect(out, two ? "service time, broker vs. itself" : "service time, A against A",
+	print_effect(out, two ? "service time noise (same broker)" : "service time noise (A against A)",
 		     &comparison->wall_same);
 }
 
@@ -101,11 +102,11 @@ static void print_under_load(FILE *out, bool has_cpu, const struct lg_comparison
 	struct kt_table table;
 	char name[32];
 
-	kt_table_init(&table, "", "A", "B", "B - A [95 %]", "B / A - 1, %", "A against A, %", NULL);
+	kt_table_init(&table, "", "A", "B", "B - A [95 % CI]", "change in %", "noise in % (A against A)", NULL);
 	if (has_cpu)
-		add_row(&table, "CPU per request, us", 1e3, &one->cpu, &one->cpu_same);
+		add_row(&table, "CPU per request (us)", 1e3, &one->cpu, &one->cpu_same);
 	for (int i = 0; i < LG_PERCENTILES; i++) {
-		snprintf(name, sizeof name, "%s, us", lg_percentile_names[i]);
+		snprintf(name, sizeof name, "%s (us)", lg_percentile_names[i]);
 		add_row(&table, name, 1e3, &one->latency[i], &one->latency_same[i]);
 	}
 	add_row(&table, "maximum requests/s", 1, &one->throughput, &one->throughput_same);
@@ -134,10 +135,10 @@ static void print_one_request(const struct lg_cost_spec *spec, FILE *out)
 		  requests->api == LG_BLOCK_PRODUCE ? "Produce" : "Fetch", requests->partitions,
 		  requests->partitions > 1 ? "s" : "", requests->records, requests->records > 1 ? "s" : "");
 	if (requests->shape.values.n > 0)
-		fprintf(out, "from the payload file (%s), %s, ",
+		fprintf(out, "from the payload file (%s), compression %s, ",
 			lg_samples_text(&requests->shape.values, text, sizeof text), kw_codec_name(requests->codec));
 	else
-		fprintf(out, "of %d bytes each, %s, ", requests->size, kw_codec_name(requests->codec));
+		fprintf(out, "of %d bytes, compression %s, ", requests->size, kw_codec_name(requests->codec));
 }
 
 static void print_requests(const struct lg_cost_spec *spec, FILE *out)
@@ -155,7 +156,7 @@ static void print_requests(const struct lg_cost_spec *spec, FILE *out)
 		fprintf(out, "%g requests/s, %d connection%s, %d rounds", spec->rate, spec->connections,
 			spec->connections > 1 ? "s" : "", spec->rounds);
 	else
-		fprintf(out, "bursts of %d requests that alternate between A and B, %d comparisons (--quads)",
+		fprintf(out, "bursts of %d requests each, %d comparisons of A with B (--quads)",
 			spec->requests.block, spec->quads);
 	fprintf(out, ", seed %lld\n", (long long)spec->seed);
 }
@@ -178,7 +179,7 @@ static void print_variant(FILE *out, char name, const struct lg_variant *variant
 static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *cost, FILE *out)
 {
 	fprintf(out, "  SlowObserver, %s\n", spec->dose_mode);
-	fprintf(out, "  %-10s %12s  %-24s  %s\n", "added, us", "B - A, us", "95 %", "A against A, us");
+	fprintf(out, "  %-10s %12s  %-24s  %s\n", "delay (us)", "B - A (us)", "95 % CI", "noise (A against A, us)");
 	for (int i = 0; i < cost->n; i++) {
 		const struct lg_comparison *one = &cost->v[i];
 		const struct lg_interval *v = cost->has_cpu ? &one->cpu.ns : &one->wall.ns;
@@ -188,7 +189,7 @@ static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *c
 			v->low / 1e3, v->high / 1e3, same->at / 1e3, same->low / 1e3, same->high / 1e3);
 	}
 	fprintf(out, "  linear fit of measured overhead to injected delay: slope %.3f (ideally 1); the largest "
-		     "deviation from the fitted line is %.1f %% of the largest delay\n",
+		     "deviation from the fitted line is %.1f %% of the largest measured overhead\n",
 		cost->line.slope, cost->line.worst * 100);
 }
 

@@ -235,7 +235,8 @@ static void check_timers(const struct stage *stage, struct lg_cost *cost)
 		cost->doubt = "the broker's resource usage grew under both the baseline (A) and the change (B), so a "
 			      "background thread of B may be leaking";
 		json_array_append_new(cost->notes,
-				      json_sprintf("the broker's use of %s grew even while the baseline (A) was active",
+				      json_sprintf("the broker's use of %s grew even while the baseline (A) was "
+						   "active, so a background thread of B may be leaking",
 						   lg_gauges[gauge].name));
 	}
 }

@@ -75,12 +75,14 @@ static void judge_api(const struct lg_api_latency *api, const char *name, double
 		 : api->p50.share.at > margin) {
 		enum lg_cost_verdict verdict = lg_quads_verdict(&api->p50, &api->p50_same, margin, &ignored);
 
-		object(cost, verdict, "the median latency of %s grows by %.0f %%%s", name, api->p50.share.at * 100,
+		object(cost, verdict, "the median latency of %s is %.0f %% higher with the change (B)%s", name,
+		       api->p50.share.at * 100,
 		       verdict == LG_COST_FAIL ? "" : ", but that is within the noise: raise --rounds");
 	}
 	if (api->p99.ns.low > tail_min && api->p99.share.low > margin + noise_of(&api->p99_same))
-		object(cost, LG_COST_FAIL, "the p99 latency of %s grows from %.1f to %.1f ms", name, api->p99.a / LG_MS,
-		       api->p99.b / LG_MS);
+		object(cost, LG_COST_FAIL,
+		       "the p99 latency of %s is %.1f ms with the baseline (A), but %.1f ms with the change (B)", name,
+		       api->p99.a / LG_MS, api->p99.b / LG_MS);
 }
 
 /* A stall that is rarer than one in a thousand requests shows in no percentile, and leaves the averages noisy. */
@@ -96,8 +98,8 @@ static void judge_stalls(double margin, struct lg_cost *cost)
 		       LG_STALLS, (double)b[LG_STALLS - 1] / LG_MS, a / LG_MS);
 	else if ((double)b[0] > fmax(SINGLE_STALL_MIN, 3 * allowed))
 		object(cost, LG_COST_INCONCLUSIVE,
-		       "a response took %.0f ms with the change (B), but at most %.0f ms with the baseline (A): raise "
-		       "--rounds to see whether that recurs",
+		       "a response took %.0f ms with the change (B), while the longest response of the baseline (A) "
+		       "took %.0f ms: raise --rounds to see whether that recurs",
 		       (double)b[0] / LG_MS, a / LG_MS);
 }
 
@@ -117,20 +119,20 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 		       requests);
 	else if (gauge > LG_RESIDENT)
 		object(cost, spec->has_max_growth && rate->low > 0 ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
-		       "the change (B) leaks %s: their number rises by one every %.0f requests, and was still growing "
+		       "the change (B) leaks %s: their number rises by %.5g per 1000 requests, and was still growing "
 		       "after %lld requests",
-		       lg_gauges[gauge].name, 1 / rate->at, requests);
+		       lg_gauges[gauge].name, 1000 * rate->at, requests);
 	else if (gauge == LG_RESIDENT && cost->memory.preallocated)
 		object(cost, LG_COST_INCONCLUSIVE,
-		       "with the change (B), resident memory grows by %.0f bytes per request as previously reserved "
-		       "memory is filled, and has not levelled off after %lld requests: raise --rounds",
+		       "with the change (B), resident memory was still growing by %.0f bytes per request after "
+		       "%lld requests; this may only be previously reserved memory filling up: raise --rounds",
 		       rate->at, requests);
 	else
 		object(cost, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
-		       "the change (B) retains %.0f bytes per request%s%s and has not levelled off after %lld "
-		       "requests; if this is a large bounded buffer, raise --rounds to let it fill",
+		       "the change (B) retains %.0f bytes per request%s%s, and memory usage was still growing "
+		       "after %lld requests; if a large bounded buffer is the cause, raise --rounds to let it fill",
 		       rate->at, gauge == LG_RESIDENT ? " outside the heap" : "",
-		       beyond ? ", more than --max-growth," : "", requests);
+		       beyond ? " (more than --max-growth)" : "", requests);
 }
 
 static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
