@@ -83,16 +83,17 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "option", "NAME.OPTION=VALUE", &given.options,
 		"set an option of the observer or validator NAME (fakebroker only); may be repeated"),
 	KT_CHOICE(0, "mode", "MODE", &given.mode, modes,
-		  "inline: call observers on the thread that handles the request; queued: call them on a separate "
-		  "thread (fakebroker only)"),
+		  "how observers are called (fakebroker only). inline: on the thread that handles the request; "
+		  "queued: on a separate thread"),
 	KT_CALL(0, "margin", "P%", read_margin, NULL,
-		"maximum acceptable increase in CPU and time per request, in percent; required for a "
+		"maximum acceptable increase in CPU time and elapsed time per request, in percent; required for a "
 		"pass or fail verdict"),
 	KT_REAL(0, "max-growth", "BYTES", &given.max_growth, 0, 1e9,
 		"fail if the observer or validator leaks more than this many bytes per request"),
 	KT_GROUP("Load"),
 	KT_STR(0, "workload", "mixed|FILE", &given.workload,
-	       "emulate a cluster's traffic, with many producers, topics and consumer groups (default: one producer)"),
+	       "emulate a cluster's traffic, with many producers, topics and consumer groups. Give \"mixed\" (built "
+	       "in) or a JSON workload file (default: one producer)"),
 	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
 		"requests per second (default 2000). If several rates are listed, the verdict is based on the first, "
 		"and the report adds a table of the latency at each rate"),
@@ -103,8 +104,8 @@ static const struct kt_opt options[] = {
 	       "again (default 16)"),
 	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "length of a measurement window in seconds (default 1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
-		"within a round, switch between baseline (A) and change (B) every S seconds, but no more often than "
-		"every 32 requests (default 0.02)"),
+		"interleave the three windows of a round in slices of S seconds (default 0.02); a slice has at least "
+		"32 requests"),
 	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (default 2 on a fakebroker, 24 on "
 							    "other brokers)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
@@ -155,8 +156,8 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 static const struct kt_cli cli = {
 	.program = "loadgen cost",
 	.about = "Measures the overhead of a request observer plugin, a record validator plugin or a broker setting: "
-		 "the broker's CPU per request, latency, memory and maximum throughput. Time windows with the change "
-		 "(B) and without it (A) alternate in random order, and comparing two windows of A shows the noise. "
+		 "the broker's CPU per request, latency, memory and maximum throughput. The baseline (A) and the "
+		 "change (B) are measured in turns, in random order. A is measured twice, to estimate the noise. "
 		 "Afterwards the configuration is restored and the records are deleted.",
 	.options = options,
 	.clear_output = clear_output,
@@ -172,8 +173,8 @@ static const struct kt_cli cli = {
 		  "invalid usage or scenario, or the topic is not empty",
 		  "a broker cannot be reached, does not respond, rejects requests, or fails to install the observer or "
 		  "validator",
-		  "inconclusive: the measurement was too noisy or was interrupted, memory was still growing, or the "
-		  "observer or validator failed"},
+		  "inconclusive: the measurement was too noisy or was interrupted, the broker's memory use was still "
+		  "growing, or the observer or validator failed"},
 };
 
 static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
@@ -248,9 +249,13 @@ static int check_two(const struct lg_cost_spec *spec, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--a and --b must be given together");
 	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0 || given.pid ||
 	    spec->b.mode || spec->b.options)
-		return kt_fail(err, KT_EUSAGE, "--a and --b compare two brokers as they are configured, so they cannot "
-			       "be combined with --bootstrap-server, --pid, --observer, --validator, --switch, --mode "
-			       "or --option, or with \"b\" or \"doses\" in the scenario");
+		return kt_fail(err, KT_EUSAGE, "%s cannot be used with --a and --b; it is only for measuring a plugin "
+			       "on a single broker",
+			       given.observer ? "--observer" : given.validator ? "--validator" :
+			       given.what >= 0 ? "--switch" : given.bootstrap ? "--bootstrap-server" :
+			       given.pid ? "--pid" : given.mode >= 0 ? "--mode" : given.options.n > 0 ? "--option" :
+			       spec->ndoses > 0 ? "the scenario file's \"doses\" key" :
+			       "the scenario file's \"b\" key");
 	if (!given.pid_a != !given.pid_b)
 		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b must be given together");
 	return 0;
@@ -262,7 +267,8 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 
 	if (given.what < 0)
 		return kt_fail(err, KT_EUSAGE,
-			       "nothing to measure: give --observer, --validator, --switch, or --a and --b");
+			       "nothing to measure: give --observer, --validator, --scenario with --switch, or --a and "
+			       "--b");
 	if (given.control && kc_http_server(given.control, control, sizeof control, err)) {
 		snprintf(err->path, sizeof err->path, "--control");
 		return err->code;
@@ -275,7 +281,8 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "--pid-a and --pid-b need --a and --b; for a single broker, "
 			       "use --pid");
 	if (!spec->b.classes && spec->ndoses == 0)
-		return kt_fail(err, KT_EUSAGE,
+		return kt_fail(err, KT_EUSAGE, "%s",
+			       !given.scenario ? "--switch needs --scenario" :
 			       "the scenario needs either \"b\" (the configuration to compare with the baseline) or "
 			       "\"doses\" (a list of delays to inject)");
 	if (spec->ndoses > 0 && strcmp(switches[given.what], "observer") != 0)
@@ -296,11 +303,18 @@ static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 			       "\"margin\" in the scenario");
 	if (spec->rate > 0 && (given.quads || spec->ndoses > 0))
 		return kt_fail(err, KT_EUSAGE,
-			       "a request rate cannot be combined with --quads or with \"doses\" (injected delays) in "
-			       "the scenario, because both send the requests in bursts");
+			       "%s sends the requests in bursts, so it cannot be combined with %s, which is for load "
+			       "at a fixed rate",
+			       given.quads ? "--quads" : "a scenario with \"doses\" (injected delays)",
+			       given.nrates > 0 ? "--rate" : given.workload ? "--workload" :
+			       given.connections ? "--connections" : given.rounds ? "--rounds" :
+			       given.window > 0 ? "--window" : given.slice > 0 ? "--slice" :
+			       given.warm_up >= 0 ? "--warm-up" : given.max_growth >= 0 ? "--max-growth" :
+			       "the scenario file's \"rate\" key");
 	if (given.workload && (given.size || given.batch || spec->requests.api == LG_BLOCK_FETCH))
-		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with --size, --batch or \"api\": "
-			       "\"fetch\" in the scenario");
+		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with %s",
+			       given.size ? "--size" : given.batch ? "--batch" :
+			       "a scenario that has \"api\": \"fetch\"");
 	if (given.size && spec->requests.shape.values.n > 0)
 		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with a payload file");
 	if (spec->requests.shape.invalid.n > 0 && spec->requests.api == LG_BLOCK_FETCH)
@@ -329,9 +343,14 @@ static int find_target(struct lg_cost_spec *spec, struct lg_cost_target *target,
 	if (target->control || given.what == VALIDATOR)
 		return 0;
 	if (spec->a.mode || spec->a.options || spec->b.mode || spec->b.options || spec->ndoses > 0 || given.quads)
-		return kt_fail(err, KT_EUSAGE, "the broker is not a fakebroker, so --mode, --option, --quads and the "
-			       "scenario's \"mode\", \"options\" and \"doses\" cannot be used; on Kafka, set an "
-			       "observer's options in the broker's properties");
+		return kt_fail(err, KT_EUSAGE, "%s cannot be used, because the broker is not a fakebroker%s",
+			       given.options.n > 0 ? "--option" :
+			       spec->a.options || spec->b.options ? "the scenario file's \"options\" key" :
+			       given.mode >= 0 ? "--mode" : given.quads ? "--quads" :
+			       spec->ndoses > 0 ? "the scenario file's \"doses\" key" :
+			       "the scenario file's \"mode\" key",
+			       spec->a.options || spec->b.options ?
+			       "; on Kafka, set the observer's options in the broker's properties" : "");
 	if (spec->rate == 0)   /* a switch on Kafka takes too long for short blocks */
 		spec->rate = DEFAULT_RATE;
 	return 0;

@@ -35,8 +35,9 @@ static const struct kt_opt options[] = {
 	       "start position: earliest (default), latest, or an offset that applies to every partition"),
 	KT_GROUP("Load"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
-		  "rdkafka (default): read with librdkafka's consumer, or with loadgen's built-in consumer if "
-		  "librdkafka cannot connect; wire: send individual Fetch requests that do not wait for data"),
+		  "rdkafka (default): read with librdkafka's consumer; wire: send individual Fetch requests that do "
+		  "not wait for data. If this option is omitted and librdkafka cannot connect, loadgen reads with its "
+		  "built-in consumer"),
 	KT_REAL('r', "rate", "R", &given.rate, 0.001, 1e8,
 		"maximum records per second (rdkafka engine), or Fetch requests per second (wire engine)"),
 	KT_REAL('d', "duration", "S", &given.duration, 0.001, 1e6,
@@ -46,8 +47,8 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "in-flight", "N", &given.in_flight, 1, 10000,
 	       "maximum requests in flight per connection (wire engine only; default 32)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
-		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to "
-		"loadgen's own requests"),
+		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to the "
+		"connections that loadgen opens without librdkafka"),
 	KT_GROUP("Output"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json to this directory"),
 	KT_END
@@ -164,7 +165,8 @@ static void report(const struct lg_reader *reader, const struct totals *totals, 
 	       totals->bytes, seconds, (double)totals->records / seconds, (double)totals->bytes / seconds / 1e6);
 	printf("  intact %" PRId64 ", corrupt %" PRId64 ", not written by loadgen %" PRId64 "\n",
 	       totals->records - totals->corrupt - totals->foreign, totals->corrupt, totals->foreign);
-	printf("  check of loadgen's sequence numbers: duplicated records %" PRId64 ", skipped %" PRId64 "\n",
+	printf("  duplicated records %" PRId64 ", missing %" PRId64 " (according to the sequence numbers that "
+	       "loadgen wrote into the records)\n",
 	       lg_reader_streams(reader)->duplicated, lg_reader_streams(reader)->skipped);
 	if (latency->total > 0)
 		printf("  latency from scheduled send time to consumption, ms: p50 %.3f, p90 %.3f, p99 %.3f, p99.9 "

@@ -38,8 +38,8 @@ static const struct kt_cli cli = {
 	.clear_output = clear_output,
 	.examples = "loadgen merge out/run/worker-* --out out/run",
 	.exits = {"no worker found a violation", "a worker found a violation, such as lost or duplicated records",
-		  "invalid usage, a corrupt file, or a worker's result is missing, given twice or from another run",
-		  NULL, "a worker's run is inconclusive, or the workers did not run at the same time"},
+		  "invalid usage, a corrupt file, or a result that is missing, given twice or from another run", NULL,
+		  "a worker's run is inconclusive, or the workers did not run at the same time"},
 };
 
 static int name_result(struct kt_json *result, const char *given, struct kt_err *err)

@@ -100,7 +100,7 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
 		"records per second; R:R2 ramps linearly from R to R2; if 0 or omitted, send as fast as possible"),
-	KT_REAL('d', "duration", "S", &phase.rate.seconds, 0.001, 1e6, "seconds"),
+	KT_REAL('d', "duration", "S", &phase.rate.seconds, 0.001, 1e6, "duration of the load in seconds"),
 	KT_INT64('n', "records", "N", &phase.rate.count, 1, INT64_C(1) << 40,
 		 "number of records to send; with --duration, the load ends at whichever limit comes first"),
 	KT_FLAG(0, "poisson", &given.poisson,
@@ -123,12 +123,12 @@ static const struct kt_opt options[] = {
 		  "compression codec: none (default), gzip, snappy, lz4 or zstd"),
 	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names, "the producer's acks setting (default: all)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
-		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to "
-		"loadgen's own requests"),
+		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to the "
+		"connections that loadgen opens without librdkafka"),
 	KT_GROUP("Invalid records"),
 	KT_CALL('i', "illegal", "NAME=SHARE", read_illegal, NULL,
-		"inject the given kind of defect (see --list-illegal) into a fraction of the records (rdkafka engine) "
-		"or batches (wire engine); may be repeated"),
+		"inject the defect NAME (see --list-illegal) into the fraction SHARE (0 to 1) of the records (rdkafka "
+		"engine) or batches (wire engine); may be repeated"),
 	KT_FLAG(0, "list-illegal", &given.list, "print the kinds of invalid records and exit"),
 	KT_FLAG(0, "show-rdkafka-view", &given.view,
 		"also show the errors that a librdkafka producer reports for each kind of invalid record"),
@@ -136,8 +136,8 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "group", "N", &group.members, 1, LG_GROUP_MEMBERS_MAX,
 	       "also consume the records with a consumer group of N members, and verify the group's reads and commits"),
 	KT_STR(0, "copy-to", "TOPIC", &given.copy_to,
-	       "also copy the records to this topic in exactly-once transactions, using a consumer group of --group "
-	       "members (default 2); --partitions creates this topic too"),
+	       "also copy the records to this topic, using a consumer group and exactly-once transactions. --group "
+	       "sets the number of members (default 2). --partitions creates this topic too"),
 	KT_CHOICE(0, "group-protocol", "NAME", &group.protocol, lg_group_protocol_names,
 		  "consumer group protocol: classic (default) or consumer (KIP-848)"),
 	KT_REAL(0, "churn", "S", &group.churn, 0, 1e6,
@@ -172,7 +172,7 @@ static const struct kt_cli cli = {
 	.examples = "loadgen produce -b 127.0.0.1:9092 -t t --rate 1000 --duration 10 --codec lz4\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t --partitions 3 --rate 100:5000 -d 30 -X linger.ms=0\n"
 		    "loadgen produce -b 127.0.0.1:9092 -t t -e wire --rate 2000 -d 5 --illegal crc=0.01 --out out/crc",
-	.exits = {"every record is accounted for (not checked with --no-verify)",
+	.exits = {"every response was as expected, and every record is accounted for (if verification is on)",
 		  "the verification failed, or a response was unexpected",
 		  "invalid usage or output directory", "the cluster cannot be reached",
 		  "interrupted, or the verification is incomplete"},

@@ -23,7 +23,8 @@ static const struct kt_cli cli = {
 	.min_args = 2,
 	.max_args = 2,
 	.about = "Compares the record counts per topic in two AuditObserver files, such as those of a cluster and "
-		 "its mirror. Only a topic's total must be equal; time buckets may differ, because a mirror lags.",
+		 "its mirror. Each topic's total must be the same in both files. The counts per time bucket may "
+		 "differ, because a mirror lags.",
 	.options = options,
 	.examples = "loadgen report --reconcile primary.jsonl mirror.jsonl\n"
 		    "loadgen report --reconcile primary.jsonl mirror.jsonl --json | jq .topics",

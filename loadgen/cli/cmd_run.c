@@ -35,8 +35,9 @@ static const struct kt_cli cli = {
 	.args = "SCENARIO.json",
 	.min_args = 1,
 	.max_args = 1,
-	.about = "Creates the scenario's missing topics and runs its load phases one after the other, while its steps "
-		"(upgrades, config changes, restarts) run concurrently. Then reads all records back and verifies them.",
+	.about = "Creates the scenario's missing topics and runs its load phases one after the other. The scenario's "
+		"steps (upgrades, config changes, restarts) run during the load. Afterwards, all records are read back "
+		"and verified.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen run upgrade.json --bootstrap-server 127.0.0.1:9092 --out out/upgrade",
