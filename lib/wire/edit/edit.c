@@ -296,9 +296,11 @@ static void write_size(struct kw_editing *editing)
 	struct kw_buf *frame = editing->buf;
 	int64_t size = (int64_t)frame->n - SIZE_FIELD;
 
-	if (editing->size_stale || frame->n < SIZE_FIELD)
+	if (frame->n < SIZE_FIELD)
 		return;
-	if (editing->size_given)
+	if (editing->size_stale)
+		size = editing->size + kw_rd32(frame->p);
+	else if (editing->size_given)
 		size = editing->size + (editing->size_relative ? size : 0);
 	kw_wr32(frame->p, (uint32_t)size);
 }

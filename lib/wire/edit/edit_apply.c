@@ -135,6 +135,19 @@ void kw_edit_set(struct kw_editing *editing, struct kt_obj *obj)
 	kw_splice(editing, obj, place.at, place.size, bytes, n);
 }
 
+/* The number of elements that an array's length prefix announces. */
+static int64_t element_count(const uint8_t *bytes, const struct kw_span *span)
+{
+	uint64_t v = 0;
+
+	if (span->coding == KW_FIXED)
+		return span->len_end - span->len_at == sizeof(int32_t) ? (int32_t)kw_rd32(bytes + span->len_at) : 0;
+	kw_get_leb128(bytes + span->len_at, bytes + span->len_end, KW_VARINT_MAX, &v);
+	if (span->coding == KW_ZIGZAG)
+		return (int64_t)(v >> 1) ^ -(int64_t)(v & 1);
+	return (int64_t)v - (span->coding == KW_COMPACT);
+}
+
 void kw_edit_set_length(struct kw_editing *editing, struct kt_obj *obj)
 {
 	enum { MAX, ACTUAL, REMAINING };
@@ -157,7 +170,7 @@ void kw_edit_set_length(struct kw_editing *editing, struct kt_obj *obj)
 	if (word == MAX)
 		v += span->coding == KW_FIXED && width < 4 ? ((int64_t)1 << (8 * width - 1)) - 1 : INT32_MAX;
 	else if (word == ACTUAL)
-		v += (int64_t)(span->end - span->len_end);
+		v += span->array ? element_count(editing->buf->p, span) : (int64_t)(span->end - span->len_end);
 	else if (word == REMAINING)
 		v += (int64_t)(editing->buf->n - span->len_end);
 	if (!fits(v, span->coding == KW_FIXED ? width : 4)) {

@@ -93,6 +93,7 @@ static void lengths(void **state)
 		{"topics", "-2", "fffffffe 0003 616263 0002 6465"},
 		{"topics", "-1", "ffffffff 0003 616263 0002 6465"},
 		{"topics", "'max'", "7fffffff 0003 616263 0002 6465"},
+		{"topics", "'actual+1'", "00000003 0003 616263 0002 6465"},
 		{"topics", "'remaining+1'", "0000000a 0003 616263 0002 6465"},
 		{"topics[0].name", "-2", "00000002 fffe 616263 0002 6465"},
 		{"topics[0].name", "'max'", "00000002 7fff 616263 0002 6465"},
@@ -126,6 +127,8 @@ static void compact_lengths(void **state)
 		    "00000024 0003 000c fffffffb ffff 00 02 " NO_ID "04 616263 00 01 07 00");
 	check_frame(NEW, "[{'edit': 'set-length', 'at': 'topics', 'value': 'max'}]",
 		    "00000028 " NEW_HEAD "8080808008 " NO_ID "04 616263 " NEW_TAIL);
+	check_frame(NEW, "[{'edit': 'set-length', 'at': 'topics', 'value': 'actual+1'}]",
+		    "00000024 " NEW_HEAD "03 " NO_ID "04 616263 " NEW_TAIL);
 	check_frame(NEW, "[{'edit': 'set-length', 'at': 'topics', 'value': -2}]",
 		    "00000028 " NEW_HEAD "ffffffff0f " NO_ID "04 616263 " NEW_TAIL);
 	check_frame(NEW, "[{'edit': 'set-length', 'at': '_taggedFields', 'value': 300}]",
@@ -201,6 +204,8 @@ static void frame_sizes_and_headers(void **state)
 		    "0000001b " HEAD "00000002 0003 616263 0002 6465 cc");
 	check_frame(OLD, "[{'edit': 'truncate', 'at': 'topics'}, {'edit': 'size', 'value': 'stale'}]",
 		    "00000019 " HEAD);
+	check_frame(OLD, "[{'edit': 'truncate', 'at': 'topics'}, {'edit': 'size', 'value': 'stale+1'}]",
+		    "0000001a " HEAD);
 	check_frame(OLD, "[{'edit': 'header-version', 'value': 2}]",
 		    "0000001a " HEAD "00 00000002 0003 616263 0002 6465");
 	check_frame(OLD, "[{'edit': 'header-version', 'value': 0}]",
