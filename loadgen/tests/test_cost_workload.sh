@@ -6,9 +6,9 @@ cd "$(dirname "$0")/../.." || exit 2
 cost() { "$build/loadgen" cost -b "$bootstrap" --out "$dir/out" --rounds 4 --window 0.02 --warm-up 0 "$@"; }
 dose() { cost --workload mixed --observer Dose "${@/#/--option=Dose.}" "${more[@]}"; }
 result=$dir/out/result.json
+start_cluster() { start --nodes 2 --port 0 --plugin "$build/plugins/doses.so" --set group.initial.rebalance.delay.ms=0; }
 
-start --nodes 2 --port 0 --plugin "$build/plugins/doses.so" --set group.initial.rebalance.delay.ms=0 || exit 1
-
+start_cluster || exit 1
 more=(--rate 1000 --window 0.06)
 expect 0 'an observer that is slow on commits and heartbeats' dose shape=group us=2000
 says '^workload mixed: 210 clients, 100 topics, 40 groups'
@@ -25,8 +25,14 @@ expect '1 4' 'a leak does not pass' dose shape=leak bytes=7000
 more=(--max-growth 1000)
 expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=100000
 says ': the change \(B\) retains [0-9]+ bytes per request outside the heap'
+more=(--max-growth 1000 --rate 1000 --window 0.06) # enough requests for a verdict, also under a sanitizer
 expect 1 'a leak of file descriptors' dose shape=files every=20
 says '^fail: the change \(B\) leaks file descriptors'
+
+# The leaks above would disturb the memory readings.
+kill "$pid"
+start_cluster || exit 1
+more=(--max-growth 1000)
 expect 0 'a buffer that is full' dose shape=buffer bytes=7000 every=20
 holds "$result" '.memory.growing == false'
 
