@@ -61,7 +61,10 @@ static void print_offender(const struct fb_offender *offender)
 		printf("%s: ", offender->option);
 	else if (offender->file)
 		printf("%s:%d: ", offender->file, offender->line);
-	printf("%s config %.*s=%.*s: %s\n", v->where, FB_STR(v->name), FB_STR(v->value), v->message);
+	if (v->value.n < 0)
+		printf("%s config %.*s: %s\n", v->where, FB_STR(v->name), v->message);
+	else
+		printf("%s config %.*s=%.*s: %s\n", v->where, FB_STR(v->name), FB_STR(v->value), v->message);
 }
 
 static void print_unjudged(const struct fb_unjudged *unjudged)

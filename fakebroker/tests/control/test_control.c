@@ -379,11 +379,11 @@ static void options_of_no_observer_are_refused(void **state)
 		{"TrafficObserver", "Trafic.limit",
 		 "'Trafic.limit' is not an option of 'TrafficObserver', did you mean 'TrafficObserver.limit'"},
 		{"TrafficObserver", "SlowObserver.us",
-		 "'SlowObserver.us' is not an option of 'TrafficObserver': write it as CLASS.OPTION, where CLASS is "
-		 "one of the listed classes"},
+		 "'SlowObserver.us' is not an option of 'TrafficObserver'; for the valid CLASS.OPTION names, "
+		 "see fakebroker --list observers"},
 		{"TrafficObserver", "queue.entries",
-		 "'queue.entries' is not an option of 'TrafficObserver': write it as CLASS.OPTION, where CLASS is "
-		 "one of the listed classes"},
+		 "'queue.entries' is not an option of 'TrafficObserver'; for the valid CLASS.OPTION names, "
+		 "see fakebroker --list observers"},
 	};
 	char body[300], error[400];
 	json_t *json;

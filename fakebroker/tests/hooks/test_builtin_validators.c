@@ -127,8 +127,8 @@ static void test_key_pattern(void **state)
 	assert_non_null(judge("KeyPattern", four, &(struct kw_record){.key = {(const uint8_t *)"\0\0\n\xff", 4}}));
 	memset(letters, 'a', sizeof letters - 1);
 	assert_string_equal(judge_key("KeyPattern", costly, letters),
-			    "KeyPattern: could not check the key of 31999 bytes against .*a.{100}$: the key is too "
-			    "long for so complex a pattern");
+			    "KeyPattern: could not check the key of 31999 bytes against .*a.{100}$: the pattern is "
+			    "too complex for a key this long");
 	assert_refused("KeyPattern", bad, KT_EPLUGIN,
 		       "validator KeyPattern: option 'pattern' has the invalid value 'a[b': missing ]");
 }

@@ -153,8 +153,8 @@ static void test_failures_are_counted_and_logged_at_a_bounded_rate(void **state)
 	record_times(observer, 2);
 	assert_int_equal(fixture.lines, 1);
 	assert_int_equal(fixture.last_level, KASSAY_ERROR);
-	assert_string_equal(fixture.last, "FailingObserver failed (failure count: 1): the observer failed deliberately on a "
-					  "request of API Metadata, as configured");
+	assert_string_equal(fixture.last, "FailingObserver failed (failure count: 1): the observer failed deliberately, "
+					  "as configured (Metadata request)");
 	record_times(observer, 9998);
 	assert_int_equal(counter(observer, "seen"), 10000);
 	assert_int_equal(counter(observer, "failed"), 5000);

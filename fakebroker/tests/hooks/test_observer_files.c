@@ -305,7 +305,7 @@ static void audit_of_a_pipe_that_is_full(void **state)
 		while (metric(observer, "audit_lost_rows_total") < lost + 20 && shown < 100000000)
 			show(observer, (uint64_t)++shown, "User:x", rows, 1);
 	} while (metric(observer, "audit_rows_total") > written);
-	assert_non_null(strstr(fixture.last, "output file is blocked, and the rows of 16 time intervals"));
+	assert_non_null(strstr(fixture.last, "output file is blocked, and 16 time buckets"));
 	f = fdopen(fd, fcntl(fd, F_SETFL, 0) == 0 ? "r" : "");
 	assert_int_equal(pthread_create(&closing, NULL, unref, observer), 0);
 	for (; (json = next_line(f)); json_decref(json))

@@ -147,7 +147,7 @@ static void test_bad_validator_plugins(void **state)
 	assert_validator_fails(entry_of("broken_tables", "X"), KT_EPLUGIN,
 			       "has validator ABI version 99, but this broker requires 1");
 	assert_validator_fails(entry_of("broken_classes", "Hollow"), KT_EPLUGIN,
-			       "class Hollow has no function validate");
+			       "class Hollow has no validate() function");
 	assert_validator_fails(entry_of("wire_format", "WireFormat"), KT_EPLUGIN,
 			       "validator WireFormat: option ids is not set");
 }

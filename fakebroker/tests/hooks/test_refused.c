@@ -371,7 +371,7 @@ static void wrong_chains_are_refused(void **state)
 		{"{\"configs\": {\"record.validator.classes\": \"RequiredHeader\", "
 		 "\"record.validator.RejectAll.text\": \"no\"}}",
 		 "body:1: $.configs[\"record.validator.RejectAll.text\"]: 'RejectAll.text' is not an option of "
-		 "'RequiredHeader': write it as CLASS.OPTION, where CLASS is one of the listed classes"},
+		 "'RequiredHeader'; for the valid CLASS.OPTION names, see fakebroker --list validators"},
 		{"{\"configs\": {\"record.validator.classes\": \"RequiredHeader\"}}",
 		 "INVALID_CONFIG: validator RequiredHeader: option 'name' is not set: it must be a non-empty string"},
 	};

@@ -42,8 +42,8 @@ static void test_avro_schema(void **state)
 	assert_null(judge_hex("AvroSchema", two, PAYMENT));
 	assert_null(judge_hex("AvroSchema", two, ORDER));
 	assert_string_equal(judge_hex("AvroSchema", two, "0e"),
-			    "AvroSchema: the value matches none of the 2 schemas; mismatch with shop.Payment: "
-			    "cents: the "
+			    "AvroSchema: the value matches none of the 2 schemas; the error for the last schema "
+			    "(shop.Payment) is: cents: the "
 			    "data ends inside a varint (at byte 1)");
 	assert_refused("AvroSchema", none, KT_EPLUGIN,
 		       "validator AvroSchema: fixtures/schemas/none.avsc: cannot be opened: No such file or directory");
@@ -71,7 +71,7 @@ static void test_schema_id(void **state)
 	} cases[] = {
 		{"0000000007", NULL},
 		{"00ffffffff" "61", NULL},
-		{"0000000008", "SchemaId: schema 8 is not allowed for the value"},
+		{"0000000008", "SchemaId: the value has schema id 8, which is not allowed"},
 		{"7b22613a7d", "SchemaId: the value has no schema id: unknown magic byte 0x7b; the data is plain text "
 			       "(at byte 0)"},
 		{"00000000", "SchemaId: the value is too short for a schema id (at byte 4)"},
@@ -163,8 +163,8 @@ static void test_bad_lists_of_schemas(void **state)
 	snprintf(text, sizeof text, "1 = %s/" SCHEMAS "order.avsc\n1=%s/" SCHEMAS "registry/3.json\n", cwd, cwd);
 	assert_list(text, " defines the schema id 1 twice");
 	assert_list("# nothing\n\n", " contains no schema");
-	assert_list("1\n", "a line 'ID = FILE' is expected, not '1'");
-	assert_list("one = x.avsc\n", "a line 'ID = FILE' is expected, not 'one'");
+	assert_list("1\n", "the line that begins with '1' must be 'ID = FILE', where ID is a number or a GUID");
+	assert_list("one = x.avsc\n", "the line that begins with 'one' must be 'ID = FILE', where ID is a number or a GUID");
 	assert_list("1 = x.xsd\n", "x.xsd: the file name must end with .avsc, .json, .proto or .desc");
 	assert_list("1 = none.avsc\n", "none.avsc: cannot be opened: No such file or directory");
 }
@@ -201,7 +201,7 @@ static void test_registry_serializers(void **state)
 	id[16]++;
 	assert_string_equal(judge("PayloadSchema", bytes, &record),
 			    "PayloadSchema: the value has the unknown schema id ab000000-0000-0000-0000-000000000008 "
-			    "(in its header)");
+			    "(in the record header)");
 	assert_non_null(judge("SchemaId", guids, &record));
 	assert_refused("SchemaId", short_guid, KT_EPLUGIN, "validator SchemaId: 'ab' is not a schema GUID");
 }

@@ -37,7 +37,7 @@ static void test_bad_lists(void **state)
 	assert_refused("RejectEvery", (struct setting[]){{"record.validator.RejectEvery.n", "0"}, {0}}, KT_EPLUGIN,
 		       "validator RejectEvery: option 'n' is '0', but must be a whole number from 1 to 2147483647");
 	assert_refused("Utf8", (struct setting[]){{"record.validator.Utf8.part", "body"}, {0}}, KT_EPLUGIN,
-		       "validator Utf8: option 'part' is 'body', but must be one of value key both headers");
+		       "validator Utf8: option 'part' is 'body', but must be one of value, key, both, headers");
 	assert_refused("AllowAll", (struct setting[]){{"record.validator.AllowAll.topics", "a,,b"}, {0}}, KT_EUSAGE,
 		       "the topic list record.validator.AllowAll.topics has an empty entry");
 	assert_refused("Failing", (struct setting[]){{"record.validator.Failing.create", "true"}, {0}}, KT_EPLUGIN,

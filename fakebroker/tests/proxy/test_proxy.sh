@@ -46,7 +46,7 @@ for truststore in '' probe; do
 	fails 2 'and a truststore' "${exposed[@]}" --host 0.0.0.0 "${tls_listener[@]}" --set ssl.client.auth=required \
 		--set "ssl.truststore.location=$truststore"
 done
-fails 2 'remove SASL from listener' --upstream "$secured" --command-config "$dir/tls" \
+fails 2 'disable SASL on the proxy.s listener' --upstream "$secured" --command-config "$dir/tls" \
 	--set listeners=SASL_PLAINTEXT://:0 --set sasl.enabled.mechanisms=SCRAM-SHA-256 "${alice[@]}"
 fails 2 'set --control-token' --upstream "$open" --control-host 0.0.0.0
 fails 2 'would let anyone use the credentials' --upstream "$secured" --host 0.0.0.0 --advertise 127.0.0.1 \

@@ -18,7 +18,7 @@ suspect=('{"topic": "orders*"}' '{"topic": "orders,payments"}' '{"topic": "order
 rules "${suspect[@]}"
 expect 0 'suspect rules are accepted' "$build/fakebroker" "$dir/rules.json" --check
 for i in "${!suspect[@]}"; do says "WARN rule \"rule-$((i + 1))\": "; done
-says 'match.topicPattern is a glob'
+says 'use match.topicPattern for a glob'
 
 rules '{"api": "Fetch", "topic": "a.b_c-1"}' '{"topicPattern": "orders-[!a-c]?\\.*"}' '{"principal": "*alice"}' \
 	'{"principal": "User:CN=*"}' '{"principal": "[Uu]ser:bob"}' '{"record": {"value": "*\"tags\":\\[\"a\"]*"}}' \

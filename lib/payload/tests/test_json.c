@@ -55,10 +55,10 @@ static void test_reasons(void **state)
 		{"{'anyOf': [{'type': 'null'}, {'type': 'string'}]}", "1",
 		 "the value matches 0 of the schemas in 'anyOf', but must match at least one (at byte 0)"},
 		{"{'const': {'a': 1, 'b': 2}}", "{'a': 1, 'a': 1}",
-		 "the value differs from the schema's const value; an object has a duplicate property name (at byte "
+		 "the value differs from the schema's const value; the JSON text has a duplicate property name, " "which may be the cause (at byte "
 		 "0)"},
 		{"{'minProperties': 2}", "{'a': 1, 'a': 1}",
-		 "minProperties cannot be checked for this object; an object has a duplicate property name (at byte "
+		 "minProperties cannot be checked for this object; the JSON text has a duplicate property name, " "which may be the cause (at byte "
 		 "0)"},
 		{"{'prefixItems': [{'type': 'null'}]}", "[1]", "[0]: expected null, found a number (at byte 1)"},
 		{"{'pattern': '\\\\d'}", "''", "the string does not match the pattern \\d (at byte 0)"},
@@ -71,7 +71,7 @@ static void test_reasons(void **state)
 		{"{'pattern': '^(?!x)[\\\\w-.]+\\\\u0041$'}", "'a-.A'", ""},
 		{"{'pattern': '^a$'}", "'a\\n'", "the string does not match the pattern ^a$ (at byte 0)"},
 		{DRAFT_2020 "'anyOf': [{'properties': {'a': true}}], 'unevaluatedProperties': false}",
-		 "{'a': 1, 'b': 2}", "b: the schema's unevaluatedProperties forbids this element (at byte 9)"},
+		 "{'a': 1, 'b': 2}", "b: the schema's unevaluatedProperties forbids this property (at byte 9)"},
 	};
 
 	(void)state;
@@ -109,8 +109,8 @@ static void test_what_is_not_supported_does_not_load(void **state)
 			  "{'$schema': 'http://json-schema.org/draft-07/schema#', 'items': {'prefixItems': []}}",
 			  "items.prefixItems: this keyword is not part of draft-07");
 	assert_not_loaded(KP_JSON, DRAFT_2020 "'items': [{}]}", "items: a schema must be an object or a boolean");
-	assert_not_loaded(KP_JSON, "{'pattern': '('}", "pattern: the pattern is not supported");
-	assert_not_loaded(KP_JSON, "{'type': 'int'}", "type: must be null, boolean");
+	assert_not_loaded(KP_JSON, "{'pattern': '('}", "pattern: cannot compile the pattern");
+	assert_not_loaded(KP_JSON, "{'type': 'int'}", "type: must be 'null', 'boolean'");
 	assert_not_loaded(KP_JSON, "{'required': true}", "required: must be an array");
 	assert_not_loaded(KP_JSON, "{'$ref': 'a.json'}", "the referenced document 'a.json' was not found");
 	assert_not_loaded(KP_JSON, "{'$ref': '#/definitions/a'}", "subschema '#/definitions/a' was not found");

@@ -142,7 +142,7 @@ static void test_loading(void **state)
 	assert_not_loaded(KP_PROTOBUF,
 			  "edition = '2023'; message A { A a = 1 [features.message_encoding = DELIMITED]; }",
 			  "message_encoding = DELIMITED is not supported");
-	assert_not_loaded(KP_PROTOBUF, "edition = '2024'; message A {}", "is not supported, only 2023");
+	assert_not_loaded(KP_PROTOBUF, "edition = '2024'; message A {}", "is not supported; use edition 2023");
 	for (size_t i = 0; i < 100; i++)
 		memcpy(deep + i * 10, "message A{", 10);
 	assert_not_loaded(KP_PROTOBUF, deep, "nested more than 64");

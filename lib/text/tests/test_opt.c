@@ -189,7 +189,7 @@ static void arguments_may_be_required(void **state)
 
 	(void)state;
 	assert_int_equal(parse_with(&one, (char *)NULL), KT_EUSAGE);
-	assert_string_equal(run.line, "an argument is missing: FILE");
+	assert_string_equal(run.line, "an argument is missing; usage: one FILE");
 	assert_int_equal(parse_with(&one, "a", "b", "c", (char *)NULL), 0);
 	assert_int_equal(run.argc, 4);
 	assert_int_equal(parse_with(&one, "--json", (char *)NULL), KT_EUSAGE);
