@@ -143,7 +143,7 @@ static void the_changed_byte_is_named(void **state)
 	copy = exact(input.objects.v->bytes.p, input.objects.v->bytes.n);
 	copy[60] = 7;
 	show_set(copy, input.objects.v->bytes.n, false);
-	assert_string_equal(inspector.first, "byte 57 of batch 0: count is 7, which does not match lastOffsetDelta 4");
+	assert_string_equal(inspector.first, "byte 57 of batch 0: the record count is 7, but lastOffsetDelta is 4; " "the count must not exceed lastOffsetDelta + 1");
 	copy[60] = 5;
 	copy[100] ^= 4;
 	show_set(copy, input.objects.v->bytes.n, false);
@@ -185,7 +185,7 @@ static void requests_and_responses(void **state)
 	(void)state;
 	show_frame(p, n, -1, -1, false);
 	assert_int_equal(inspector.faults, 0);
-	assert_says("Metadata 1 request");
+	assert_says("Metadata v1 request");
 	assert_says("\"abc\"");
 	assert_says("3, which Kafka ignores");
 	/* Without its size, too. */

@@ -248,7 +248,7 @@ says 'did you mean "cleanup.policy"'
 # Wrong bytes.
 printf '\x07' | dd of="$segment" bs=1 seek=60 conv=notrunc 2>/dev/null
 expect 1 'a wrong count' inspect "$segment"
-says 'first at byte 57 of batch 0: count is 7, which does not match lastOffsetDelta 4$'
+says 'first at byte 57 of batch 0: the record count is 7, but lastOffsetDelta is 4; the count must not exceed'
 says '\^\^\^\^\^'
 truncate -s -1 "$segment"
 expect 1 'a cut segment' inspect "$segment"
@@ -259,7 +259,7 @@ says 'INVALID_RECORD \(87\)'
 # Frames.
 echo '00000019 0003 0001 00000007 0002 6d65 00000002 0003 616263 0002 6465' >"$dir/request.hex"
 expect 0 'a request' inspect "$dir/request.hex"
-says 'Metadata 1 request'
+says 'Metadata v1 request'
 echo '00000010 00000007 0000 00000001 0012 0000 0004' | unhex >"$dir/response"
 expect 0 'a response' inspect --response ApiVersions:0 "$dir/response"
 says 'errorCode +0  NONE'
@@ -281,7 +281,7 @@ expect 4 'a capture' inspect "$dir/capture.pcap"
 says 'version +newer than Kafka 4.4'
 says 'connection 1, 0.004000 s, Produce 3, 30 bytes$'
 expect 0 'a chosen exchange' inspect --exchange 2 "$dir/capture.pcap"
-says 'Metadata 1 response'
+says 'Metadata v1 response'
 head -c 150 "$dir/capture.pcap" >"$dir/early.pcap"
 expect 2 'a capture that ends too early' inspect "$dir/early.pcap"
 says 'packet 3, at byte 136, is cut off by the end of the file'

@@ -60,7 +60,7 @@ static void shown_as_trees(void **state)
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	says("exchange 1            connection 1, 0.003000 s, ApiVersions 99, 16 bytes, answered after 0.001000 s with "
 	     "14 bytes, UNSUPPORTED_VERSION (35)");
-	says("ApiVersions 0 response");
+	says("ApiVersions v0 response");
 	says("wrong: byte 16 of topics: ");
 	says("remark                acks=0: no response is expected");
 	says("token                 \"[hidden]\"");

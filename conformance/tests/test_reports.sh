@@ -48,7 +48,7 @@ echo "$body" >"$dir/body"
 expect 0 'a body alone' inspect "$dir/body"
 says 'versions 3 to 8 all match'
 expect 2 'a wrong option' inspect --response Fetch:10 "$dir/request"
-says 'this type instead: Produce 7 request'
+says 'detected type: Produce v7 request'
 expect 1 'insisting on it' inspect --response Fetch:10 --starts-at size "$dir/request"
 echo '0000000a 00000005 00000000 001b' >"$dir/text"
 expect 2 'an ambiguous response' inspect "$dir/text"

@@ -26,8 +26,8 @@ curl -s "$control/metrics" >"$dir/log"
 says '^kassay_observer_exchanges_total\{.*TrafficObserver|^kassay_observer_exchanges_total\{.*NoOpObserver'
 expect '0 1 4' 'the text' cost --scenario "$dir/produce.json" "${one[@]}" --control "$control/" \
 	--switch observer --margin 50%
-says '^Produce, 2 partitions, 10 records of 100 bytes each, lz4, bursts of 20 .*, 20 comparisons .*, seed 1$'
-says '^  CPU, A against A +[0-9.]+ +[0-9.]+ '
+says '^Produce, 2 partitions, 10 records of 100 bytes, compression lz4, bursts of 20 .*, 20 comparisons .*, seed 1$'
+says '^  CPU noise \(A against A\) +[0-9.]+ +[0-9.]+ '
 says '^(pass|fail|inconclusive): CPU per request changed by .* \(margin 50\.00 %\)'
 
 echo '{"topic": "checked", "block": 20, "b": {"classes": "NonEmptyValue"}}' >"$dir/validator.json"
@@ -45,7 +45,7 @@ one_pid=$pid one_control=$control
 start --port 0 --controller-port 0 || exit 1
 expect '0 1 4' 'two brokers' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" \
 	--pid-b "$pid" --quads 20 --margin 50%
-says '^  CPU, broker vs\. itself '
+says '^  CPU noise \(same broker\) '
 expect 2 'swapped pids' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$pid" --pid-b "$one_pid" \
 	--quads 20 --margin 50%
 says "pid-a $pid is not the broker's process id, which is $one_pid"

@@ -64,7 +64,7 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	says "is not the broker's process; give"
 	expect '0 1 4' 'its pid on this machine' "${elsewhere[@]}" \
 		--pid "$(grep -ls "^PPid:.$pid\$" /proc/[0-9]*/status | cut -d / -f 3)"
-	says '^  CPU, A against A '
+	says '^  CPU noise \(A against A\) '
 else
 	echo "     not tried, a broker in another pid namespace: $(cat "$dir/log")"
 fi

@@ -46,7 +46,7 @@ timeout 20 bash -c "until curl -s $shared | jq -en 'input.logEndOffset > 100' >/
 "$build/loadgen" produce -b "$bootstrap" -t shared -n 1 >/dev/null 2>&1 || bad 'nothing is written meanwhile'
 wait "$running"
 equal 'somebody else writes' $? 3
-says '^loadgen cost: another client writes to topic "shared": in partition 0, a batch got offset [0-9]+ instead of'
+says '^loadgen cost: another client wrote to topic "shared" during the measurement: in partition 0, a batch got offset'
 partition shared 0 ".logStartOffset == $(sed -n 's/.* instead of //p' "$dir/log") and .logEndOffset > .logStartOffset"
 
 finish

@@ -77,7 +77,7 @@ expect 0 'unverified load through a small queue' produce -t fast -n 3000 --no-ve
 says '^ok \(records were not verified\)$'
 expect 0 'can be checked later' "$build/loadgen" fetch -b "$bootstrap" -t fast
 says 'intact 3000, corrupt 0'
-says 'duplicated records 0, skipped 0'
+says 'duplicated records 0, missing 0'
 
 # ---- cleanup ----
 

@@ -52,7 +52,7 @@ static void median_of_a_frequent_api(void **state)
 	cost.apis[LG_HEARTBEAT].p50 = effect(2e5, 0.42, 0.1);
 	expect(LG_COST_INCONCLUSIVE, "median latency of Heartbeat");
 	cost.apis[LG_HEARTBEAT].p50 = effect(2e5, 3, 0.1);
-	expect(LG_COST_FAIL, "median latency of Heartbeat grows by 300 %");
+	expect(LG_COST_FAIL, "median latency of Heartbeat is 300 % higher");
 	spec.margin = -1;
 	expect(LG_COST_MEASURED, "");
 }
@@ -75,7 +75,7 @@ static void tail_of_an_api(void **state)
 	cost.apis[LG_COMMIT].p99 = effect(2e5, 3, 1);
 	expect(LG_COST_PASS, "");
 	cost.apis[LG_COMMIT].p99 = effect(2e5, 24, 1);
-	expect(LG_COST_FAIL, "p99 latency of OffsetCommit grows from 0.2 to 5.0 ms");
+	expect(LG_COST_FAIL, "p99 latency of OffsetCommit is 0.2 ms with the baseline (A), but 5.0 ms");
 }
 
 static void stalls(void **state)

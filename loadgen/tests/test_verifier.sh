@@ -77,7 +77,7 @@ for topic in "${!wanted[@]}"; do
 	header | crc) expect 1 "fetch finds $topic" "$build/loadgen" fetch -b "127.0.0.1:$port" -t "$topic" ;;
 	duplicate | swallow)
 		expect 0 "fetch reads $topic" "$build/loadgen" fetch -b "$bootstrap" -t "$topic"
-		if [ "$name" = swallow ]; then says "records 0, skipped $n"; else says "records $n, skipped 0"; fi
+		if [ "$name" = swallow ]; then says "records 0, missing $n"; else says "records $n, missing 0"; fi
 		;;
 	esac
 done

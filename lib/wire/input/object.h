@@ -50,7 +50,7 @@ int kw_object_put_request(const struct kw_object *request, struct kw_buf *frame,
 size_t kw_size_by_crc(struct kw_slice entry);
 /* The last component of a span's path. */
 const char *kw_span_name(const struct kw_span *span);
-/* For example "Fetch 10 response without size prefix and header". Returns out. */
+/* For example "Fetch v10 response without size prefix and header". Returns out. */
 const char *kw_object_describe(const struct kw_object *object, char *out, size_t size);
 
 #endif

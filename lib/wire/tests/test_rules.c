@@ -118,7 +118,7 @@ static void words_have_numbers(void **state)
 		kw_rule_words(KW_R_OLD_MAGIC, false, &facts, text, sizeof text),
 		"Produce requests with version 9 are only allowed to contain record batches with magic version 2");
 	assert_string_equal(kw_rule_words(KW_R_OLD_MAGIC, true, &facts, text, sizeof text),
-			    "magic is 2, but Produce 3 and later require magic 2");
+			    "magic is 2, but Produce v3 and later require magic 2");
 	assert_string_equal(kw_rule_words(KW_R_RECORDS, true, &facts, text, sizeof text), "");
 	assert_string_equal(kw_rule_words(KW_R_TOO_LARGE, true, &facts, tiny, sizeof tiny), "the batch h");
 	assert_true(kw_rule_place(KW_R_NO_SEQUENCE, &at, &size) && at == KW_B_BASE_SEQUENCE && size == 4);
