@@ -86,8 +86,9 @@ static void use_whole_windows(struct experiment *experiment)
 	experiment->spare = sliced;
 	experiment->slices = 1;
 	json_array_append_new(experiment->cost->notes,
-			      json_string("switching rapidly between baseline and change (--slice) distorted the "
-					  "overhead, so each was measured for whole windows (--window) instead"));
+			      json_string("alternating between the baseline (A) and the change (B) in short slices "
+					  "(--slice) distorted the measurement, so A and B were measured in whole "
+					  "windows (--window) instead"));
 }
 
 /* The first third of the rounds also runs in whole windows, to check the slices. */
@@ -318,8 +319,8 @@ static void compare_apis(const struct experiment *experiment, struct kt_err *err
 		return;
 	cost->doubt = "no latency was measured for one of the workload's APIs";
 	json_array_append_new(cost->notes,
-			      json_sprintf("too few %s requests to measure their latency: raise --window, or their "
-					   "share in the workload",
+			      json_sprintf("too few %s requests to measure their latency: raise --window, or raise "
+					   "their share in the workload",
 					   missing));
 }
 
@@ -359,9 +360,9 @@ static json_t *latency_json(const struct experiment *experiment, int role, struc
 	rate = (double)sum.total / seconds;
 	if (rate < 0.9 * experiment->ruler->spec->rate)
 		json_array_append_new(experiment->cost->notes,
-				      json_sprintf("%c reached only %.0f requests/s, less than --rate, so a backlog "
-						   "built up and its latency depends on --window",
-						   "AB"[role], rate));
+				      json_sprintf("%s handled only %.0f requests/s, less than --rate; requests "
+						   "queued up, so the measured latency grows with --window",
+						   role ? "the change (B)" : "the baseline (A)", rate));
 	if (rate < 0.9 * experiment->ruler->spec->rate)
 		experiment->cost->doubt = "the broker could not keep up with the configured request rate: lower --rate";
 	json = lg_hist_json(&sum);
@@ -413,9 +414,10 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
 		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
-			lg_cost_doubt(cost,
-				      "the overhead may be understated: the baseline (A) used less CPU before "
-				      "the change (B) was installed, so some of B's work may have been counted for A");
+			lg_cost_doubt(
+				cost,
+				"the overhead may be understated: the baseline (A) used more CPU after the change "
+				"(B) was installed than before, so A's CPU time may include some of B's work");
 		if (!err->code && ruler->spec->nrates > 1 && !ruler->short_of_memory)
 			lg_sweep_rates(ruler, cost, err);
 	}

@@ -101,7 +101,8 @@ static int read_workload(struct lg_workload *workload, const char *source, struc
 	read_classes(&root, "consumers", read_consumers, workload);
 	if (kt_obj_done(&root) == 0 && (workload->clients == 0 || total_share(workload) == 0))
 		kt_obj_fail(&root, NULL, KT_EUSAGE,
-			    "the workload needs producers or consumers whose share of the requests is above 0");
+			    "the workload has no producer or consumer requests; add \"producers\" with a \"share\" "
+			    "above 0, or \"consumers\" with \"fetch\" above 0");
 	return err->code;
 }
 

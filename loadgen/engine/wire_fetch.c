@@ -269,9 +269,8 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		return rc;
 	response = decoded;
 	if (!flight || correlation != flight->correlation)
-		return kt_fail(err, KT_ECORRUPT, "a Fetch response has correlation id %d instead of %d",
-			       (int)correlation,
-			       flight ? (int)flight->correlation : -1);
+		return kt_fail(err, KT_ECORRUPT, "a Fetch response has the unexpected correlation id %d",
+			       (int)correlation);
 	fetcher->stats->last = now;
 	fetcher->stats->throttled += response->throttleTimeMs > 0;
 	if (response->errorCode)

@@ -42,8 +42,8 @@ static void on_damaged_copy(void *arg, int64_t offset, const char *why)
 {
 	const struct check *check = arg;
 
-	lg_history_count(check->history, LG_G_COPY_CORRUPT, 1, check->partition, "copied to offset %" PRId64 ": %s",
-			 offset, why);
+	lg_history_count(check->history, LG_G_COPY_CORRUPT, 1, -1, "%s-%d at offset %" PRId64 ": %s",
+			 check->group->spec->to, (int)check->partition, offset, why);
 }
 
 static void count_copy(struct check *check, int32_t partition, int64_t source, int64_t offset)
@@ -52,7 +52,8 @@ static void count_copy(struct check *check, int32_t partition, int64_t source, i
 
 	if (lg_offset_set_add(&copies->offsets, source)) {
 		lg_history_count(check->history, LG_G_COPY_DUPLICATED, 1, partition,
-				 "at offset %" PRId64 ", copied again to offset %" PRId64, source, offset);
+				 "at offset %" PRId64 "; the duplicate is in %s-%d at offset %" PRId64, source,
+				 check->group->spec->to, (int)check->partition, offset);
 		return;
 	}
 	lg_history_add(check->history, LG_G_COPIED);
@@ -156,7 +157,7 @@ static int read_source(struct check *check, bool compacted, struct kt_err *err)
 		absent = lg_offset_set_count(processed, scan.log_start) - check->found;
 		if (absent > 0)
 			lg_history_count(check->history, LG_G_NOT_IN_LOG, absent, check->partition,
-					 "in the source topic");
+					 "at an unknown offset");
 	}
 	return err->code;
 }

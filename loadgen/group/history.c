@@ -166,8 +166,7 @@ int64_t lg_history_read_offset(struct lg_history *history, int32_t partition, in
 		lg_history_count(history, LG_G_WENT_BACK, 1, partition, "from %" PRId64 " to %" PRId64, *floor, offset);
 	} else if ((position > at->attempted || (offset >= 0 && offset < begin)) && offset != at->reported) {
 		at->reported = offset;
-		lg_history_count(history, LG_G_NEVER_COMMITTED, 1, partition, "has the committed offset %" PRId64,
-				 offset);
+		lg_history_count(history, LG_G_NEVER_COMMITTED, 1, partition, "at offset %" PRId64, offset);
 	}
 	if (resume) {
 		at->committed = back ? position : MAX(at->committed, position);
@@ -249,9 +248,10 @@ struct lg_progress lg_history_progress(struct lg_history *history, int64_t max_s
 		bool done = at->end >= 0 && at->committed >= at->end, stalled = now - at->served > max_stall;
 
 		if (stalled && !at->stalled)
-			lg_history_count(history, LG_G_STALLED, 1, p, "for over %g s at offset %" PRId64 "%s%s",
-					 (double)max_stall / 1e9, at->committed,
-					 *history->last_error ? "; the last error was " : "", history->last_error);
+			lg_history_count(
+				history, LG_G_STALLED, 1, p, "made no progress for over %g s at offset %" PRId64 "%s%s",
+				(double)max_stall / 1e9, at->committed,
+				*history->last_error ? "; the group's last error was " : "", history->last_error);
 		at->stalled |= stalled;
 		progress.served = MIN(progress.served, at->begun ? at->served : 0);
 		progress.finished &= at->end >= 0 && (done || stalled);

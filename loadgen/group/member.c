@@ -198,7 +198,7 @@ static void read_records(struct lg_member *member)
 	for (int64_t until = lg_now() + ROUND; !member->full && lg_now() < until;)
 		lg_fetchers_poll(&member->fetcher, 1, until);
 	if (trouble->code && trouble->code != KT_EPEER)
-		lg_history_error(&member->group->history, "Fetch", "no response from the leader");
+		lg_history_error(&member->group->history, "Fetch", "no valid response from the leader");
 	kt_err_init(trouble);
 	skip_expired(member);
 }

@@ -155,21 +155,22 @@ void lg_groups_put(const struct lg_run_phase *phase, json_t *result)
 static void print_pauses(const json_t *group, FILE *out)
 {
 	const json_t *pause = json_object_get(group, "pauseNs"), *changes = json_object_get(group, "changes");
-	const char *separator = "    longest pause after ";
+	const char *separator = "    longest pause by type of member change: ";
 
 	if (lg_integer(pause, "count") == 0) {
 		fprintf(out, "    no partition was reassigned, so rebalances were not tested\n");
 		return;
 	}
-	fprintf(out, "    rebalances paused a partition %lld times: median %.2f s, longest %.2f s\n",
+	fprintf(out, "    rebalances paused the consumption of a partition %lld times: median %.2f s, longest %.2f s\n",
 		lg_integer(pause, "count"), lg_number(pause, "p50") / 1e9, lg_number(pause, "max") / 1e9);
 	for (int i = 0; i < LG_NO_CHANGE; i++) {
 		json_int_t n = lg_integer(changes, change_names[i]);
 
 		if (n == 0)
 			continue;
-		fprintf(out, "%s%lld %s%s: %.2f s", separator, n, change_names[i], n == 1 ? "" : "s",
-			lg_number(json_object_get(group, "longestPauseSeconds"), change_names[i]));
+		fprintf(out, "%s%s %.2f s (%lld %s%s)", separator, change_names[i],
+			lg_number(json_object_get(group, "longestPauseSeconds"), change_names[i]), n, change_names[i],
+			n == 1 ? "" : "s");
 		separator = "; ";
 	}
 	if (*separator == ';')
@@ -190,8 +191,8 @@ static void print_group(const json_t *group, int role, FILE *out)
 			  ? ""
 			  : "; the final check did not finish, so the counts below may be incomplete");
 	fprintf(out,
-		"    processed %lld, skipped %lld, reprocessed while uncommitted %lld, "
-		"reprocessed although committed %lld\n",
+		"    processed %lld, skipped %lld, reprocessed before commit %lld (allowed), "
+		"reprocessed after commit %lld\n",
 		n[LG_G_PROCESSED], n[LG_G_SKIPPED], n[LG_G_REPROCESSED], n[LG_G_REPROCESSED_COMMITTED]);
 	fprintf(out, "    commits %lld, committed offset rewinds %lld, stalled partitions %lld\n", n[LG_G_COMMITS],
 		n[LG_G_WENT_BACK], n[LG_G_STALLED]);

@@ -283,8 +283,8 @@ static void check_overlap(json_t *merged, const struct kt_json *results, size_t 
 		if (last - first > fmax(1, tolerance * seconds) && !*lg_string(merged, "doubt"))
 			json_object_set_new(
 				merged, "doubt",
-				json_sprintf("the workers began phase \"%s\" up to %.1f s apart, so the combined "
-					     "rate is overstated; %s",
+				json_sprintf("the workers' start times for phase \"%s\" differ by up to %.1f s, "
+					     "so the combined rate is overstated; %s",
 					     lg_string(phase, "name"), last - first,
 					     index ? "give the earlier phases a duration instead of a number of "
 						     "records"

@@ -331,7 +331,7 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 	}
 	print_rows(reconciliation->topics, reconciliation->ntopics, true, out);
 	if (all ? reconciliation->nbuckets > 0 : unequal > 0) {
-		fprintf(out, "\n%s\n", all ? "buckets" : "time buckets whose counts differ");
+		fprintf(out, "\n%s\n", all ? "all time buckets" : "time buckets whose counts differ");
 		print_rows(reconciliation->buckets, reconciliation->nbuckets, all, out);
 	}
 	if (reconciliation->folded)
