@@ -148,7 +148,7 @@ static void merge_phase(struct merger *merger, json_t *phase, int64_t start_ms, 
 	}
 	json_object_set_new(phase, "timeline", timeline);
 	if (merger->out && ferror(merger->out))
-		err->code = KT_ESYS;
+		kt_fail(err, KT_ESYS, "cannot write the histogram log");
 	if (merger->out && fclose(merger->out))
 		kt_fail(err, KT_ESYS, "cannot write the histogram log: %s", strerror(errno));
 	merger->out = NULL;
