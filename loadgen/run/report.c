@@ -16,12 +16,12 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 	buf[0] = '\0';
 	if (load->phase->rate.from + load->phase->rate.to == 0)
 		snprintf(buf, size,
-			 "no rate was set, so records were sent as fast as possible and had no scheduled send time: "
-			 "the schedule lag is 0, and response time equals service time");
+			 "no rate was set, so records were sent as fast as possible; without a schedule, "
+			 "the schedule lag is 0 and response time equals service time");
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
-		snprintf(buf, size, "the client's queue or connection was full for %" PRId64 " scheduled sends, so "
-			 "records were sent late (p99 schedule lag %.1f ms): the broker or the client's settings "
-			 "cannot sustain this rate", (int64_t)load->counters.held, (double)lag / 1e6);
+		snprintf(buf, size, "the broker or the client's settings cannot sustain this rate: %" PRId64 " sends "
+			 "were late because the client's queue or connection was full (p99 schedule lag %.1f ms)",
+			 (int64_t)load->counters.held, (double)lag / 1e6);
 	else if (late)
 		snprintf(buf, size,
 			 "loadgen itself was the bottleneck: it sent records late (p99 schedule lag %.1f ms), so the "
@@ -56,7 +56,8 @@ static void report_plan(const struct lg_load *load, FILE *out)
 	if (phase->shape.values.n > 0)
 		fprintf(out, "  payloads     %s\n", lg_samples_text(&phase->shape.values, text, sizeof text));
 	if (phase->shape.invalid.n > 0)
-		fprintf(out, "  payloads     %s, invalid\n", lg_samples_text(&phase->shape.invalid, text, sizeof text));
+		fprintf(out, "  payloads     %s (for the invalid records)\n",
+			lg_samples_text(&phase->shape.invalid, text, sizeof text));
 }
 
 static void report_counts(const struct lg_load *load, FILE *out)
@@ -70,8 +71,8 @@ static void report_counts(const struct lg_load *load, FILE *out)
 		fprintf(out, ", %.1f records per request", load->records_per_request);
 	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s\n", (int64_t)counters->acked,
 		lg_load_rate(load, counters->acked, lg_load_end(load)));
-	fprintf(out, "  refused      %-10" PRId64 " valid records refused because their batch had an invalid record: "
-		"%" PRId64 "; failed %" PRId64 ", outcome unknown %" PRId64,
+	fprintf(out, "  refused      %-10" PRId64 " (plus %" PRId64 " valid records batched with an invalid one)"
+		"; failed %" PRId64 ", outcome unknown %" PRId64,
 		(int64_t)counters->refused, (int64_t)counters->refused_with_batch,
 		(int64_t)counters->failed, (int64_t)counters->unknown);
 	if (counters->not_sent > 0)
@@ -116,7 +117,7 @@ void lg_report_latencies(const struct lg_meter *meter, FILE *out)
 static void report_outcomes(const struct lg_load *load, FILE *out)
 {
 	if (load->outcomes.n > 0)
-		fprintf(out, "  responses (in %s)\n", load->phase->engine == LG_WIRE ? "batches" : "records");
+		fprintf(out, "  responses (counted per %s)\n", load->phase->engine == LG_WIRE ? "batch" : "record");
 	for (int i = 0; i < load->outcomes.n; i++) {
 		const struct lg_outcome *outcome = &load->outcomes.v[i];
 
@@ -137,7 +138,7 @@ static void report_view(const struct lg_run_phase *phase, FILE *out)
 			continue;
 		fprintf(out, "  librdkafka's delivery reports for %s (%s)%s\n",
 			view->illegal->name, view->illegal->what,
-			view->made ? ", one batch of three records" :
+			view->made ? ", batched with two valid records:" :
 			": none, because librdkafka cannot build such a batch");
 		for (int r = 0; r < LG_VIEW_RECORDS && view->made; r++)
 			fprintf(out, "    %-8s %s (%d): %s\n", r == LG_VIEW_ILLEGAL ? "invalid" : "valid",
@@ -229,7 +230,8 @@ static void report_reader(const struct lg_run *run, FILE *out)
 		"  note: loadgen consumed the records during the run to verify them, which put additional load on the "
 		"broker\n");
 	if (foreign > 0)
-		fprintf(out, "  %" PRId64 " records in the same partitions were not written by this run\n", foreign);
+		fprintf(out, "  note: the partitions also contain %" PRId64 " records that do not belong to this run\n",
+			foreign);
 }
 
 static void report_steps(const json_t *result, FILE *out)

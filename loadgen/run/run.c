@@ -218,10 +218,11 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		 phase->load.phase->max_unavailable < 0)
 		lg_run_doubt(run, "writes were still failing when the load ended");
 	else if (untried && !lg_stopped())
-		lg_run_doubt(run, "phase %s did not test the invalid record kind %s%s: send more records, or raise "
-			     "that kind's fraction in --illegal",
-			     phase->load.phase->name, untried->name,
-			     lg_outcomes_rejected(&phase->load.outcomes, untried) ? " with every invalid payload" : "");
+		lg_run_doubt(run, "phase \"%s\" did not test %sthe invalid record kind \"%s\"; send more records, or "
+			     "raise that kind's fraction in --illegal",
+			     phase->load.phase->name,
+			     lg_outcomes_rejected(&phase->load.outcomes, untried) ? "every payload of " : "",
+			     untried->name);
 }
 
 static void await_start(struct lg_run *run)

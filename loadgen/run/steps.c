@@ -96,7 +96,7 @@ void lg_step_judge(const struct lg_step *step, struct lg_step_result *result)
 	for (int i = 0; i < step->nmessages && result->ok; i++) {
 		result->ok = strstr(result->message, step->messages[i]) != NULL;
 		if (!result->ok)
-			snprintf(result->why, sizeof result->why, "the error message does not contain \"%s\"",
+			snprintf(result->why, sizeof result->why, "expected an error message containing \"%s\"",
 				 step->messages[i]);
 	}
 }
@@ -112,7 +112,7 @@ static void tell(const struct lg_steps *steps, int i)
 	lg_printf(steps->out, "step %d at %.2f s  %s: ", i + 1, result->at,
 		step->name ? step->name : lg_step_text(step, text, sizeof text));
 	if (!result->done) {
-		lg_printf(steps->out, "no response: %s\n", result->why);
+		lg_printf(steps->out, "failed: %s\n", result->why);
 	} else {
 		lg_printf(steps->out, "%s in %.1f ms, %s", lg_step_outcome(step, result, text, sizeof text),
 			result->took * 1e3, result->ok ? "as expected" : "NOT as expected: ");

@@ -336,7 +336,8 @@ static void finish_topic(struct lg_run *run, const struct lg_run_topic *topic)
 			lg_ledger_resolve_transactions(load->ledger);
 		lg_run_tally(run, (int)load->number, -1, &tally);
 		if (!load->guarantee.kept && tally.lost > 0 && tally.seen == 0)
-			lg_run_doubt(run, "no record of phase %s is in the log", load->phase->name);
+			lg_run_doubt(run, "none of the records that phase \"%s\" sent with acks=0 is in the log",
+				     load->phase->name);
 	}
 }
 

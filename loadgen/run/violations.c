@@ -32,7 +32,8 @@ static void add_lost_range(json_t *lines, const char *topic, const struct lg_los
 
 	strftime(time, sizeof time, "%FT%TZ", gmtime_r(&second, &utc));
 	if (range->offset == LG_NO_OFFSET)
-		add_line(lines, "%s-%d: lost the records with loadgen's sequence numbers %" PRId64 " to %" PRId64,
+		add_line(lines,
+			 "%s-%d: lost records at unknown offsets (loadgen's record numbers %" PRId64 " to %" PRId64 ")",
 			 topic, (int)range->partition, range->sequence, range->sequence + range->count - 1);
 	else
 		add_line(lines, "%s-%d: lost offsets %" PRId64 " to %" PRId64 ", first acknowledged at %s", topic,
@@ -86,8 +87,8 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 			 partition);
 	if (log->stray > 0)
 		add_line(lines,
-			 "%s-%d: %" PRId64 " record%s corrupt: found in this partition, but labelled with a load phase "
-			 "that does not produce to it",
+			 "%s-%d: found %" PRId64
+			 " corrupt record%s that loadgen cannot match to any record it sent to this partition",
 			 log->topic, partition, log->stray, plural(log->stray));
 }
 
@@ -100,8 +101,9 @@ static void add_responses(json_t *lines, const struct lg_load *load)
 		const struct lg_outcome *outcome = &load->outcomes.v[i];
 
 		if (!outcome->expected)
-			add_line(lines, "%s: %" PRId64 " %s %s: %s (%d)%s", phase->name, outcome->count,
-				 outcome->illegal ? outcome->illegal->name : "valid",
+			add_line(lines, "%s: unexpected result for %" PRId64 " %s%s%s %s: %s (%d)%s", phase->name,
+				 outcome->count, outcome->illegal ? "invalid (" : "",
+				 outcome->illegal ? outcome->illegal->name : "valid", outcome->illegal ? ")" : "",
 				 units[phase->engine][outcome->count != 1], lg_code_name(outcome->code), outcome->code,
 				 lg_code_retriable(outcome->code)
 					 ? "; this error is retriable and is not data loss; use --allow-errors to "

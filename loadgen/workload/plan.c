@@ -130,9 +130,9 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 					       "built-in client); remove them, or use --engine rdkafka");
 	*member = "transactions";
 	if (phase->transaction > 0 && (phase->engine != LG_RDKAFKA || phase->acks != -1 || phase->illegal.n > 0))
-		return kt_fail(err, KT_EUSAGE,
-			       "transactions need the rdkafka engine and acks=all, and cannot be combined with invalid "
-			       "records");
+		return kt_fail(err, KT_EUSAGE, "transactions %s",
+			       phase->engine != LG_RDKAFKA ? "need the rdkafka engine" :
+			       phase->acks != -1 ? "need acks=all" : "cannot be combined with invalid records");
 	for (int role = 0; role < LG_GROUP_ROLES; role++) {
 		const struct lg_group_spec *group = &phase->groups[role];
 
@@ -145,7 +145,8 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 		if (group->members > 0 && group->churn > 0 && group->protocol == LG_CLASSIC &&
 		    group->max_stall <= group->session)
 			return kt_fail(err, KT_EUSAGE, "the stall limit (--max-stall) must exceed the session timeout "
-				       "of %g s, because a killed member keeps its partitions for that long",
+				       "of %g s, because a group member killed by --churn keeps its partitions for "
+				       "that long",
 				       group->session);
 	}
 	*member = "showRdkafkaView";
@@ -180,8 +181,8 @@ int lg_properties_cut(struct kw_arena *arena, const char *const *texts, size_t n
 
 		/* The text is not quoted, because it may hold a password. */
 		if (length == 0 || texts[i][length] != '=')
-			return kt_fail(err, KT_ESYNTAX, "argument %zu of -X or --config is not of the form NAME=VALUE",
-				       i + 1);
+			return kt_fail(err, KT_ESYNTAX, "each -X or --config value must be NAME=VALUE, but value "
+				       "number %zu is not", i + 1);
 		rc = lg_property_cut(arena, texts[i], &properties->v[properties->n++], err);
 	}
 	return rc;

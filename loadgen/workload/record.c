@@ -158,8 +158,8 @@ enum lg_payload_state lg_record_check(const struct lg_received *received, uint64
 	state = lg_payload_read(bytes->p, bytes->n < 0 ? 0 : (size_t)bytes->n, stamp, &wrong);
 	if (state == LG_PAYLOAD_CORRUPT)
 		snprintf(damage, LG_DAMAGE_TEXT,
-			 "the bytes differ from what was sent (%d bytes; the first difference is at byte %zu)",
-			 (int)bytes->n, wrong);
+			 "the %s differs from what was sent, starting at byte %zu of %d",
+			 bytes == &record->value ? "value" : "header \"" LG_STAMP_HEADER "\"", wrong, (int)bytes->n);
 	if (state != LG_PAYLOAD_INTACT)
 		return state;
 	if (run && stamp->run != run)

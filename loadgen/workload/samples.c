@@ -118,7 +118,7 @@ static bool is_indented(const struct kw_bytes *line)
 
 static void warn_of_document(const char *path, const char *text, size_t n, const struct lg_samples *lines)
 {
-#define BY_LINE ", but each line is a separate record; use --payload-format binary to send the file as one value"
+#define BY_LINE ", but each line is sent as a record; use --payload-format binary to send the file as one value"
 	bool indented = false;
 
 	for (size_t i = 1; i < lines->n; i++)

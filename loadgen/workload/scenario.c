@@ -156,7 +156,8 @@ static void check_name(const struct lg_plan *plan, struct kt_obj *obj, const str
 	if (!phase->name)
 		return;
 	if (!good_name(phase->name))
-		kt_obj_fail(obj, "name", KT_ESYNTAX, "must contain only letters, digits, dots, dashes and underscores");
+		kt_obj_fail(obj, "name", KT_ESYNTAX, "must consist of 1 to 100 letters, digits, dots, dashes or "
+			    "underscores, and must not start with a dot");
 	for (int i = 0; i < plan->nphases; i++)
 		if (strcmp(plan->phases[i].name, phase->name) == 0)
 			kt_obj_fail(obj, "name", KT_EUSAGE, "an earlier phase has the same name");

@@ -25,7 +25,7 @@ int lg_shape_add_header(struct lg_shape *shape, const char *name, const char *va
 	if (shape->nheaders == LG_HEADERS_MAX)
 		return kt_fail(err, KT_ELIMIT, "a record can have at most %d configured headers", LG_HEADERS_MAX);
 	if (strcmp(name, LG_STAMP_HEADER) == 0)
-		return kt_fail(err, KT_EUSAGE, "this header name is reserved for loadgen");
+		return kt_fail(err, KT_EUSAGE, "the header name \"%s\" is reserved for loadgen", name);
 	shape->headers[shape->nheaders++] = (struct lg_header_spec){name, value};
 	return 0;
 }

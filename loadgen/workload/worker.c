@@ -21,9 +21,9 @@ static int set_worker(struct lg_worker *worker, const char *index, const char *c
 
 	if (kt_parse_int(count, 1, LG_WORKERS_MAX, &n, NULL) || kt_parse_int(index, 0, n - 1, &i, NULL))
 		return kt_fail(err, KT_EUSAGE,
-			       "\"%s/%s\" is not a valid worker: expected I/N, the worker's index and the "
+			       "\"%s%s%s\" is not a valid worker: expected I/N, the worker's index and the "
 			       "number of workers, with 0 <= I < N <= %d",
-			       index, count, LG_WORKERS_MAX);
+			       index, *count ? "/" : "", count, LG_WORKERS_MAX);
 	*worker = (struct lg_worker){(int)i, (int)n};
 	return 0;
 }
