@@ -42,8 +42,8 @@ void kw_step_find_deleted(struct kw_partition *partition)
 
 		if (is_wanted(partition, kept, segment)) {
 			kw_report_finding(&partition->report, KW_REMEDY_UNDELETE, segment->path,
-					  "this segment is marked for deletion but holds the missing %s, and Kafka "
-					  "will delete it at start-up",
+					  "this segment holds the missing %s, but is marked for deletion; "
+					  "Kafka will delete it at start-up",
 					  KW_OFFSETS(segment->base, segment->scan.end - 1));
 			partition->deleted[kept++] = *segment;
 		} else {

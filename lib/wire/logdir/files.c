@@ -159,8 +159,9 @@ static void check_topic_id(struct kw_partition *partition)
 					      "Kafka will rename the directory as a stray partition and create an "
 					      "empty partition in its place");
 		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
-				  "%s%s, but the topic's id in the cluster metadata is %s",
-				  *id ? "the topic id in this file is " : "the file is missing", id, expected);
+				  "%s%s%s the topic's id in the cluster metadata is %s",
+				  *id ? "the topic id in this file is " : "the file is missing", id,
+				  *id ? ", but" : ";", expected);
 	} else if (broker->serves_nothing && !partition->is_metadata) {
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1, "Kafka will not serve the partition");
 	} else if (broker->image.state == KW_IMAGE_COMPLETE && !is_empty &&

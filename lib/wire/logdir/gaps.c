@@ -110,7 +110,7 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 	    is_held_elsewhere(partition, tail.first, tail.last))
 		return;
 	if (kw_partition_has_orphan(partition, tail.first, tail.last))
-		evidence = "; the indexes of the lost segment are still there";
+		evidence = "; a .log file is gone, but its index files remain";
 	else if (segment->index_end > scan->end && !is_running(partition))
 		evidence = "; the segment's indexes refer to batches after the end of the file";
 	else if (cleaner_would_keep(partition, tail.last))
@@ -186,8 +186,8 @@ static void check_tail(struct kw_partition *partition)
 	}
 	if (witness && !(last && last->scan.ndamage && last->scan.damage[last->scan.ndamage - 1].next < 0))
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, last ? last->path : partition->name,
-				  "the log ends before offset %" PRId64 ", but %s shows that the log had reached "
-				  "offset %" PRId64,
+				  "the log end offset on disk is %" PRId64 ", but %s shows that the log had "
+				  "reached offset %" PRId64,
 				  end, witness, partition->written_end);
 }
 

@@ -100,12 +100,15 @@ static void report_hidden(struct kw_partition *partition, const struct kw_transa
 			      " within %s, depending on their fetch size",
 			      later->producer_id, KW_OFFSETS(later->first, last));
 	if (segment)
-		kw_report_finding(
-			&partition->report, KW_REMEDY_REBUILD_INDEXES, kw_segment_file(segment, ".txnindex", path),
-			"the entry for the abort marker at offset %" PRId64 " has lastStableOffset %" PRId64
-			", which hides the aborted transaction that begins at offset %" PRId64 "%s",
-			earlier->last, earlier->stable, later->first,
-			earlier->stable > earlier->last + 1 ? "; Kafka can write such an entry on a follower" : "");
+		kw_report_finding(&partition->report, KW_REMEDY_REBUILD_INDEXES,
+				  kw_segment_file(segment, ".txnindex", path),
+				  "the entry for the abort marker at offset %" PRId64 " has lastStableOffset %" PRId64
+				  ", which is too high, so Kafka can overlook the aborted transaction that begins at "
+				  "offset %" PRId64 "%s",
+				  earlier->last, earlier->stable, later->first,
+				  earlier->stable > earlier->last + 1
+					  ? "; Kafka itself can write such an entry on a follower replica"
+					  : "");
 }
 
 static void report_beyond_end(struct kw_partition *partition, const struct kw_transaction *entry)
@@ -118,7 +121,7 @@ static void report_beyond_end(struct kw_partition *partition, const struct kw_tr
 	if (kw_segment_limit(partition, segment) == INT64_MAX)
 		kw_report_consequence(
 			&partition->report, KW_EFFECT_ABORTED_VISIBLE, -1, -1,
-			"read_committed consumers can receive the records of transactions that are aborted in future");
+			"if a transaction is aborted later, read_committed consumers can receive its records");
 	kw_report_finding(&partition->report, KW_REMEDY_REBUILD_INDEXES, kw_segment_file(segment, ".txnindex", path),
 			  "the entry for the abort marker at offset %" PRId64 " has lastStableOffset %" PRId64
 			  ", which is beyond the log end offset",

@@ -224,7 +224,7 @@ static bool is_misnamed(const struct replay *replay, const char *path, int64_t e
 static void report_misnamed(const struct replay *replay, enum kw_remedy remedy)
 {
 	kw_report_finding(&replay->log->report, remedy, replay->snapshot,
-			  "the contents of this metadata snapshot are not from the offset and epoch in its name");
+			  "the offset or epoch in the file name does not match the metadata snapshot's contents");
 }
 
 static int find_snapshot(void *arg, const char *path)
@@ -277,7 +277,7 @@ static void replay_snapshot(struct replay *replay)
 	} else if (replay->is_misnamed) {
 		report_misnamed(replay, snapshot_remedy(replay));
 		kw_report_consequence(report, KW_EFFECT_LOST, -1, -1,
-				      "Kafka will trust the snapshot's name, and can lose cluster metadata changes");
+				      "Kafka will load a misnamed snapshot, and can lose cluster metadata changes");
 	}
 	kw_scan_fini(&scan);
 	kw_reader_close(&reader);

@@ -143,7 +143,8 @@ static void report_directory_id(struct kw_broker *broker, const char *owner)
 {
 	if (*broker->identity.directory_id)
 		kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, KW_META_PROPERTIES,
-				  "directory.id is not an id that the cluster metadata has for this %s", owner);
+				  "directory.id matches no directory that the cluster metadata lists for this %s",
+				  owner);
 	else
 		kw_report_finding(&broker->report, KW_REMEDY_PROPERTIES, KW_META_PROPERTIES,
 				  "directory.id is missing, so Kafka will generate a new one");
@@ -159,15 +160,15 @@ static void check_registration(struct kw_broker *broker, const char *unclaimed)
 		broker->serves_nothing = true;
 		kw_report_consequence(
 			&broker->report, KW_EFFECT_OFFLINE, -1, -1,
-			"Kafka will start, but serve no partition of this directory until it is restarted again");
+			"Kafka will start, but this directory's partitions will stay offline until the next restart");
 		report_directory_id(broker, "broker");
 	} else if (!json_object_size(self->partitions)) {
 		kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1,
 				      "Kafka will start without the partitions of one of its log directories");
 		kw_report_finding(
 			&broker->report, KW_REMEDY_ACCEPT_LOSS, KW_META_PROPERTIES,
-			"this log directory is new, and no inspected directory has the directory.id %s that the broker "
-			"registered; its disk may be replaced or not mounted",
+			"this log directory is new, and the broker's registered directory (directory.id %s) is not "
+			"among those inspected; a disk may have been replaced, or may not be mounted",
 			unclaimed);
 	}
 }
@@ -206,7 +207,8 @@ static void check_properties(struct kw_broker *broker, json_t *registered)
 				  "node.id is %" PRId64 ", but this directory was used by node %" PRId64, self->node_id,
 				  true_node_id(broker));
 	} else if (is_voter && strcmp(self->directory_id, broker->sole_voter_dir) != 0) {
-		kw_report_no_start(&broker->report, "the only controller does not find itself among the voters");
+		kw_report_no_start(&broker->report,
+				   "the only controller's directory.id is not in the quorum's voter set");
 		report_directory_id(broker, "controller");
 	} else if (unclaimed && !kw_identity_is_in(self, registered)) {
 		check_registration(broker, unclaimed);
@@ -226,11 +228,13 @@ static void check_loaded_topics(struct kw_broker *broker, const struct kw_identi
 		    json_object_get(broker->image.topics, json_string_value(topic)))
 			continue;
 		broker->image.state = KW_IMAGE_LOST;
-		kw_report_consequence(&broker->metadata->report, KW_EFFECT_LOST, -1, -1,
-				      "Kafka will rename the partitions of unknown topics as stray partitions");
-		kw_report_finding(
-			&broker->metadata->report, KW_REMEDY_RESTORE, KW_METADATA_PARTITION,
-			"the metadata log is outdated: it lacks the topic of %s, which this broker has served", name);
+		kw_report_consequence(
+			&broker->metadata->report, KW_EFFECT_LOST, -1, -1,
+			"Kafka will rename partitions as stray if their topic is not in the metadata log");
+		kw_report_finding(&broker->metadata->report, KW_REMEDY_RESTORE, KW_METADATA_PARTITION,
+				  "the metadata log is outdated: this broker has served partition %s, but its topic "
+				  "is not in the cluster metadata",
+				  name);
 	}
 	json_decref(loaded);
 }
@@ -245,12 +249,12 @@ static void note_unchecked(struct kw_broker *broker, json_t *registered)
 
 	if (broker->peers.skips_backup)
 		snprintf(note, size,
-			 "two of the inspected directories are copies of each other, so this node's directories "
-			 "were not all checked against each other; pass only those that Kafka will use");
+			 "this node's log directories were not all cross-checked, because two of the inspected "
+			 "directories are copies of each other; pass only the directories that Kafka will use");
 	else if (broker->identity.uses_zookeeper && broker->image.state == KW_IMAGE_ABSENT)
 		snprintf(note, size,
 			 "this broker uses ZooKeeper, so topic ids and topic configurations were not checked; "
-			 "predictions follow Kafka 4.4's recovery");
+			 "the predictions assume that the broker recovers its logs as Kafka 4.4 does");
 	else if (broker->identity.node_id >= 0 && broker->image.state == KW_IMAGE_ABSENT)
 		snprintf(note, size,
 			 "%s was not found, so the cluster metadata and the topic ids were not checked; pass the "

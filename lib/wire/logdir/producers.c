@@ -9,10 +9,9 @@ static bool load_snapshot(struct kw_partition *partition, int64_t offset)
 
 	if (latest >= offset)
 		kw_report_finding(&partition->report, KW_REMEDY_REMOVE, KW_OFFSET_NAME(offset, ".snapshot"),
-				  "this producer snapshot holds state from offset "
-				  "%" PRId64 " or later, but should "
-				  "cover only offsets below the offset in its file name",
-				  latest);
+				  "this producer snapshot refers to offset %" PRId64 ", but according to its file "
+				  "name it covers only offsets below %" PRId64,
+				  latest, offset);
 	return is_valid;
 }
 

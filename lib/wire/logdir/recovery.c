@@ -121,8 +121,10 @@ static bool recover(struct kw_partition *partition, struct kw_log_segment *segme
 				   "offset range",
 				   batch.last, KW_SEGMENT_NAME(segment));
 	else if (outcome == INVALID_OFFSET && !is_unflushed)
-		kw_report_no_start(&partition->report, "it cannot rebuild the indexes of %s, whose offsets decrease",
-				   KW_SEGMENT_NAME(segment));
+		kw_report_no_start(
+			&partition->report,
+			"it cannot rebuild the indexes of %s, because the segment's offsets are out of order",
+			KW_SEGMENT_NAME(segment));
 	else if (outcome == INVALID_OFFSET)
 		segment->kept = 0;
 	kw_cursor_close(&partition->cursor);
