@@ -26,8 +26,8 @@ static bool show_remainder(struct cf_inspector *inspector, const struct kw_strea
 	}
 	snprintf(where, sizeof where, "batch %zu", position->number);
 	cf_inspect_fault(inspector, &(struct cf_place){.at = KW_E_LENGTH, .size = sizeof entry.length}, &rest, where,
-			 stream->size && entry.magic == 2 ? "the batch length is wrong: neither the end of the file "
-							    "nor the CRC confirms this length"
+			 stream->size && entry.magic == 2 ? "the batch length is wrong: the batch would extend past "
+							    "the end of the file or fail its CRC check"
 							  : "the batch length is implausibly large",
 			 0);
 	if (inspector->visitor.entry)
@@ -253,13 +253,13 @@ bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects 
 		show_object(inspector, &objects->v[i], &ambiguous);
 	if (objects->approximate)
 		snprintf(inspector->note, sizeof inspector->note,
-			 "the kafka-dump-log output omits some data, so %zu of its batches had to be rebuilt with "
-			 "filler bytes and a new CRC",
+			 "the kafka-dump-log output omits data for %zu of its batches, so kassay substituted "
+			 "filler bytes and recomputed the CRC",
 			 objects->approximate);
 	if (objects->skipped) {
 		snprintf(inspector->note, sizeof inspector->note,
 			 "skipped %zu of the input's bytes, which are not recognized as Kafka data or use a "
-			 "different text encoding",
+			 "different text encoding than the rest of the input",
 			 objects->skipped);
 		inspector->incomplete = true;
 	}
@@ -270,8 +270,8 @@ bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects 
 
 static void open_root(struct cf_inspector *inspector, const struct cf_input *input)
 {
-	static const char *const inputs[] = {"log segment", "network capture", "several objects", "kassay document",
-					     "log directory file"};
+	static const char *const inputs[] = {"log segment", "network capture", "requests, responses or batches",
+					     "kassay document", "log directory file"};
 	static const char *const kinds[] = {"", "record batches", "request", "response"};
 	const struct kw_objects *objects = &input->objects;
 	size_t size = input->stream.at_end ? input->stream.window.n : input->stream.size;

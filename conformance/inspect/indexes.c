@@ -97,8 +97,9 @@ static void check_offset(struct index *index)
 		wrong(index, 0, 4, "offset %" PRId64 " is not greater than the previous entry's offset %" PRId64,
 		      entry->offset, before->offset);
 	if (entry->position < 0 || (index->number > 0 && entry->position <= before->position)) {
-		wrong(index, 4, 4, "position %d is not greater than the previous entry's position %d", entry->position,
-		      before->position);
+		wrong(index, 4, 4, "position %d is %s %d", entry->position,
+		      entry->position < 0 ? "less than" : "not greater than the previous entry's position",
+		      entry->position < 0 ? 0 : before->position);
 		return;
 	}
 	if (!index->segment || cf_segment_is_damaged(index->segment, entry->position, entry->offset))
@@ -196,7 +197,7 @@ static void check_size(struct index *index)
 
 	if (rest == 0)
 		return;
-	snprintf(text, sizeof text, "%zu bytes, which is not a multiple of the entry size %zu", n, size);
+	snprintf(text, sizeof text, "the file size %zu is not a multiple of the entry size %zu", n, size);
 	cf_inspect_fault(index->inspector, &place, &index->beside->bytes, index->beside->name, text, 0);
 }
 

@@ -31,7 +31,7 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 		return false;
 	}
 	if (entry.offset < recovery->first_offset) {
-		recovery->effect = "fails and prevents broker startup at";
+		recovery->effect = "prevents broker startup because it fails at";
 		snprintf(recovery->why, sizeof recovery->why,
 			 "offset %" PRId64 " is below the segment's base offset %" PRId64, entry.offset,
 			 recovery->first_offset);
@@ -40,8 +40,8 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 	if (cf_overflows_segment(&entry, recovery->first_offset)) {
 		recovery->effect = "splits the segment at";
 		snprintf(recovery->why, sizeof recovery->why,
-			 "offset overflow: the batch at offset %" PRId64 " ends over 2147483647 offsets after the "
-			 "segment's base offset",
+			 "offset overflow: the batch at offset %" PRId64 " ends more than 2147483647 offsets after "
+			 "the segment's base offset",
 			 entry.offset);
 		return false;
 	}

@@ -23,10 +23,12 @@ struct script {
 enum { MARKER_MAX = 128 };
 
 static const char *const advice[] = {
-	[KW_REMEDY_RESTORE] = "restore the directory from a backup, or, if a majority of the controllers has all the "
-			      "data, let this controller replicate it from them",
-	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts; "
-				"records that DeleteRecords removed from a remaining segment become readable again",
+	[KW_REMEDY_RESTORE] = "restore this partition's directory from a backup. Or, if a majority of the controllers "
+			      "has all the data, move the directory out of the log directory so that Kafka "
+			      "replicates the partition again",
+	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts. "
+				"As a side effect, records deleted with DeleteRecords become readable again if "
+				"their segment still exists",
 	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "
 			     "segments; Kafka rebuilds the indexes",
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
@@ -463,11 +465,11 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 	if (script->broker->shutdown == KW_SHUTDOWN_RUNNING)
 		return ". To get the repair commands, stop the broker and run inspect again";
 	if (strcmp(cause->file, "quorum-state") == 0)
-		return ". Without this file, the controller loses its KRaft election vote. If there are other "
-		       "controllers, do this only while their quorum has a leader";
+		return ". Without this file, the controller forgets how it voted in the last KRaft election. "
+		       "If there are other controllers, do this only while their quorum has a leader";
 	if (cause->remedy == KW_REMEDY_REMOVE && strcmp(cause->file, "log-start-offset-checkpoint") == 0)
-		return ". In every partition, records that DeleteRecords removed from a remaining segment become "
-		       "readable again";
+		return ". As a side effect, records deleted with DeleteRecords become readable again in every "
+		       "partition if their segment still exists";
 	if (strcmp(cause->file, "lost+found") == 0)
 		return ". If the log directory is the root of a file system, point log.dirs at a subdirectory instead";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && script->broker->image.state == KW_IMAGE_ABSENT)
@@ -504,8 +506,9 @@ static void add_undecided(const struct kw_partition *partition, json_t *repair)
 		const char *more = json_array_size(undecided) > NAMED_MAX ? " and others" : "";
 
 		json_object_set_new(repair, "text",
-				    json_sprintf("%s. The files do not show whether %s%s were committed or aborted: "
-						 "read_committed consumers may receive them, miss them or stall there",
+				    json_sprintf("%s. The files do not show whether the records at %s%s "
+						 "were committed or aborted, so read_committed consumers "
+						 "may receive them, skip them or stall at them",
 						 text, list, more));
 		json_object_set(repair, "undecided", undecided);
 	}
@@ -533,7 +536,7 @@ static json_t *advice_text(const struct script *script, const struct kw_finding 
 		return json_sprintf("%s%s", text, caveat(script, cause));
 	return json_sprintf(
 		"if %s has all the data, move this partition's directory out of the log directory so that Kafka "
-		"replicates the partition again; otherwise %s%s",
+		"replicates the partition again. Otherwise, %s%s",
 		partition->is_metadata ? "a majority of the controllers" : "another in-sync replica", text,
 		caveat(script, cause));
 }

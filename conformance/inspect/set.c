@@ -27,7 +27,7 @@ static const char *codec_text(int codec)
 {
 	const char *name = kw_codec_name(codec);
 
-	return name ? name : "no codec";
+	return name ? name : "unknown codec";
 }
 
 static void attributes_text(int attributes, char *out, size_t size)
@@ -38,7 +38,7 @@ static void attributes_text(int attributes, char *out, size_t size)
 		 attributes & KW_A_LOG_APPEND_TIME ? "LogAppendTime" : "CreateTime",
 		 attributes & KW_A_TRANSACTIONAL ? ", transactional" : "", attributes & KW_A_CONTROL ? ", control" : "",
 		 attributes & KW_A_DELETE_HORIZON ? ", delete horizon" : "",
-		 attributes & ~known ? ", unused bits" : "");
+		 attributes & ~known ? ", unused bits set" : "");
 }
 
 /* ---- faults ---- */
@@ -259,7 +259,7 @@ static void show_batch(struct entry *entry)
 	codec = batch->attributes & KW_A_CODEC;
 	snprintf(text, sizeof text, "offsets %" PRId64 " to %" PRId64 ", %d %s, %s, %s", batch->baseOffset,
 		 kw_record_offset(batch, batch->lastOffsetDelta), batch->count,
-		 batch->attributes & KW_A_CONTROL ? "control" : batch->count == 1 ? "record" : "records",
+		 batch->attributes & KW_A_CONTROL ? "control record" : batch->count == 1 ? "record" : "records",
 		 codec_text(codec), cf_tree_timestamp(&entry->inspector->tree, batch->maxTimestamp));
 	cf_tree_open(&entry->inspector->tree, &place, name, text);
 	if (entry->inspector->records || entry->faults.n) {
@@ -376,13 +376,14 @@ static void check_order(struct entry *entry, const struct cf_set_position *posit
 	struct kw_fault fault = {.rule = KW_RULES, .size = 8};
 	const char *name = entry->entry.magic == 2 ? "baseOffset" : "offset";
 	int64_t offset = entry->entry.offset;
+	bool is_first = position->in_segment && position->next_offset == position->base_offset;
 
 	if (entry->inspector->role != KW_STORED || (entry->entry.magic != 2 && !position->in_segment))
 		return;
 	if (offset < position->next_offset)
-		snprintf(fault.text, sizeof fault.text,
-			 "%s is %" PRId64 ", but the preceding batches reach offset %" PRId64, name, offset,
-			 position->next_offset - 1);
+		snprintf(fault.text, sizeof fault.text, "%s is %" PRId64 ", but %s %" PRId64, name, offset,
+			 is_first ? "the segment's file name gives base offset" : "the preceding batches reach offset",
+			 is_first ? position->base_offset : position->next_offset - 1);
 	else if (overflows(entry, position))
 		snprintf(fault.text, sizeof fault.text,
 			 "offset overflow: %s is %" PRId64 ", but a segment with base offset "
@@ -461,8 +462,7 @@ static void show_end(struct cf_inspector *inspector, const struct kw_slice *byte
 		return;
 	}
 	snprintf(where, sizeof where, "batch %zu", number);
-	snprintf(text, sizeof text, "%.200s%s", err->text,
-		 code == KT_ETRUNC ? ", then the data ends" : "");
+	snprintf(text, sizeof text, "%.200s", err->text);
 	if (inspector->rebuilt)
 		snprintf(text, sizeof text, "kafka-dump-log found invalid bytes here; they are shown as zeros");
 	if (code != KT_ETRUNC) {
