@@ -6,7 +6,9 @@ cd "$(dirname "$0")/../.." || exit 2
 cost() { "$build/loadgen" cost -b "$bootstrap" --out "$dir/out" --rounds 4 --window 0.02 --warm-up 0 "$@"; }
 dose() { cost --workload mixed --observer Dose "${@/#/--option=Dose.}" "${more[@]}"; }
 result=$dir/out/result.json
-start_cluster() { start --nodes 2 --port 0 --plugin "$build/plugins/doses.so" --set group.initial.rebalance.delay.ms=0; }
+start_cluster() {
+	start --nodes 2 --port 0 --plugin "$build/plugins/doses.so" --set group.initial.rebalance.delay.ms=0
+}
 
 start_cluster || exit 1
 more=(--rate 1000 --window 0.06)
