@@ -56,11 +56,11 @@ static void await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_k
 		if ((a | b) == all && !(a & b) && (!second || __builtin_popcount(a) == app->partitions / 2))
 			return;
 		if (cf_app_expired())
-			cf_app_fail(
-				0,
-				"the %d partitions were not assigned evenly in time: the first member has %d, the second has %d, and %d are assigned to both",
-				app->partitions, __builtin_popcount(a), __builtin_popcount(b),
-				__builtin_popcount(a & b));
+			cf_app_fail(0,
+				    "the %d partitions were not assigned evenly in time: the first member has %d, the "
+				    "second has %d, and %d are assigned to both",
+				    app->partitions, __builtin_popcount(a), __builtin_popcount(b),
+				    __builtin_popcount(a & b));
 		cf_app_verify(app, cursor, rd_kafka_consumer_poll(first, CF_APP_POLL_MS));
 		if (second)
 			cf_app_verify(app, cursor, rd_kafka_consumer_poll(second, CF_APP_POLL_MS));

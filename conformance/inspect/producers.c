@@ -51,7 +51,9 @@ static void show_snapshot(struct cf_inspector *inspector, const struct cf_beside
 	void *decoded;
 	char text[120];
 
-	if (version != SNAPSHOT_VERSION)
+	if (bytes->n < CRC_AT)
+		kt_fail(&err, KT_EVERSION, "the producer snapshot is %s", bytes->n ? "truncated" : "empty");
+	else if (version != SNAPSHOT_VERSION)
 		kt_fail(&err, KT_EVERSION,
 			"the producer snapshot has version %d, but Kafka supports only version 1", version);
 	else if (kw_decode(&kw_msg_ProducerSnapshot, version, bytes->p + CRC_AT, bytes->n - CRC_AT, arena, &decoded,

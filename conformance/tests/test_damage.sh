@@ -137,7 +137,7 @@ for base in 0 37 103; do
 	fresh
 	mv "$(file "$plain" $base log)"{,.deleted}
 	expect 1 "segment $base is renamed" inspect "$logs"
-	says 'cause: .*log.deleted: this segment is marked for deletion but holds the missing offsets'
+	says 'cause: .*log.deleted: this segment holds the missing offsets .*, but is marked for deletion'
 	repaired
 done
 fresh
@@ -183,7 +183,7 @@ keeps 'a marker with a wrong offset is not written twice' "$committed"
 fresh
 rm "$(file "$ledger" 39 '')"*
 expect 1 'a marker is lost with its index' inspect "$logs"
-says 'do not show whether offsets 35 to 38 of producer [0-9]* were committed or aborted'
+says 'do not show whether the records at offsets 35 to 38 of producer [0-9]* were committed or aborted'
 fresh
 mv "$(file "$ledger" 0 txnindex)" "$dir/other"
 mv "$(file "$ledger" 39 txnindex)" "$(file "$ledger" 0 txnindex)"
@@ -220,7 +220,7 @@ cp "$dir/whole" "$cut"
 repaired
 fresh
 put "$(file "$ledger" 77 txnindex)" 62 '\x01'
-verdict 'a lastStableOffset beyond the log' 'transactions that are aborted in future'
+verdict 'a lastStableOffset beyond the log' 'if a transaction is aborted later'
 repaired
 
 # The log ends in an open transaction, as after a shutdown before the last abort marker.
@@ -238,6 +238,8 @@ repair
 check 'the repair forces a replay' test ! -e "$(file "$ledger" 77 index)"
 reopen
 : >"$(file "$ledger" 107 snapshot)"
+expect 1 'an empty producer snapshot' inspect "$logs"
+says 'the producer snapshot is empty'
 repair
 check 'so does the removal of a corrupt snapshot' test ! -e "$(file "$ledger" 77 index)"
 reopen
@@ -268,8 +270,8 @@ edited_properties() {
 	verdict "meta.properties after sed $1" "$2"
 	NODE_ID=1 CLUSTER_ID=a2Fzc2F5LWNoZWNrLW9uZQ repaired
 }
-edited_properties '/^directory.id/d' 'serve no partition of this directory'
-edited_properties 's/^directory.id=..../directory.id=XXXX/' 'serve no partition of this directory'
+edited_properties '/^directory.id/d' 'partitions will stay offline until the next restart'
+edited_properties 's/^directory.id=..../directory.id=XXXX/' 'partitions will stay offline until the next restart'
 edited_properties 's/^node.id=.*/node.id=7/' 'Kafka will not start'
 edited_properties 's/^directory.id=.*/directory.id=AAAAAAAAAAAAAAAAAAAAAQ/' 'Kafka will not start'
 fresh
@@ -298,13 +300,13 @@ repaired
 old=$metadata/00000000000000000062-0000000001.checkpoint new=$metadata/00000000000000000220-0000000002.checkpoint
 fresh
 mv "$old" "$dir/old" && mv "$new" "$old" && mv "$dir/old" "$new"
-verdict 'swapped metadata snapshots' 'Kafka will (not start|trust the snapshot.s name)'
-says '62-0000000001.checkpoint: the contents of this metadata snapshot are not from the offset'
+verdict 'swapped metadata snapshots' 'Kafka will (not start|load a misnamed snapshot)'
+says '62-0000000001.checkpoint: the offset or epoch in the file name does not match'
 repaired
 for name in 222-0000000002 175-0000000002 220-0000000009; do
 	fresh
 	mv "$new" "${new/220-0000000002/$name}"
-	verdict "a metadata snapshot renamed to $name" 'trust the snapshot.s name, and can lose cluster metadata'
+	verdict "a metadata snapshot renamed to $name" 'load a misnamed snapshot, and can lose cluster metadata'
 	repaired
 done
 
@@ -359,7 +361,7 @@ together 'a second directory without meta.properties' 'second: Kafka will not st
 split
 cp -r "$second" "$dir/backup"
 inspect "$logs" "$second" "$dir/backup" >"$dir/log"
-says 'note: two of the inspected directories are copies'
+says 'note: .*two of the inspected directories are copies'
 rm -r "$dir/backup"
 split
 cp -r "$table" "$second" && rm -r "$metadata"
@@ -384,7 +386,8 @@ fresh
 cp -r "$plain" "$logs/unknown-0"
 verdict 'a partition from another cluster' '^unknown-0: Kafka will rename the directory as a stray partition'
 printf '0\n1\nunknown 0 125\n' >"$logs/recovery-point-offset-checkpoint"
-verdict 'a topic that the only controller has forgotten' 'will not serve 1 partition .* its topic is missing from the cluster metadata'
+verdict 'a topic that the only controller has forgotten' \
+	'will not serve 1 partition .* its topic is missing from the cluster metadata'
 fresh
 cp "$table/partition.metadata" "$plain" && cp "$new" "${new/220/222}"
 repair

@@ -48,7 +48,7 @@ expect 2 'an unknown workflow' run --require routing,rooting
 says 'unknown workflow "rooting"'
 expect 1 'a required workflow that is not fully selected' run --require group-admin --skip '*@v0'
 status 'is untested' group-admin untested
-check 'which fails in JUnit' grep -q '<failure message="untested: configs.list@v0 is disabled' "$out/junit.xml"
+check 'which fails in JUnit' grep -q '<failure message="untested: case configs.list@v0 .*disabled' "$out/junit.xml"
 check 'and in TAP' grep -q '^not ok .* workflows.group-admin$' "$out/result.tap"
 expect 0 '--only' run --only '*@v4'
 status 'leaves it untested too' group-admin untested

@@ -143,7 +143,8 @@ static void the_changed_byte_is_named(void **state)
 	copy = exact(input.objects.v->bytes.p, input.objects.v->bytes.n);
 	copy[60] = 7;
 	show_set(copy, input.objects.v->bytes.n, false);
-	assert_string_equal(inspector.first, "byte 57 of batch 0: the record count is 7, but lastOffsetDelta is 4; " "the count must not exceed lastOffsetDelta + 1");
+	assert_string_equal(inspector.first, "byte 57 of batch 0: the record count is 7, but lastOffsetDelta is 4; "
+					     "the count must not exceed lastOffsetDelta + 1");
 	copy[60] = 5;
 	copy[100] ^= 4;
 	show_set(copy, input.objects.v->bytes.n, false);
@@ -193,7 +194,8 @@ static void requests_and_responses(void **state)
 	assert_int_equal(inspector.faults, 0);
 	p[3] = 99;
 	show_frame(p, n, -1, -1, false);
-	assert_string_equal(inspector.first, "byte 0 of size: the size field declares 99 bytes, but 28 bytes follow it");
+	assert_string_equal(inspector.first, "byte 0 of size: the size field declares 99 bytes, but 28 bytes follow "
+					     "it");
 	n = hex("00000007 00000001 0003 616263 00000001 00000000 0003 ffffffffffffffff ffffffffffffffff 00000000", p);
 	show_frame(p, n, 0, 2, false);
 	assert_says("UNKNOWN_TOPIC_OR_PARTITION");

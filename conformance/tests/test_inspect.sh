@@ -84,7 +84,7 @@ says '"abc"'
 "$build/conformance" inspect --stored - <"$segment" >"$dir/log" 2>&1 && says 'nothing wrong'
 cp "$segment" "$dir/00000000000000000007.log"
 expect 1 'a segment with a wrong name' inspect "$dir/00000000000000000007.log"
-says 'byte 0 of batch 0: baseOffset is 0, but the preceding batches reach offset 6'
+says 'byte 0 of batch 0: baseOffset is 0, but the segment.s file name gives base offset 7'
 
 # What lies beside a segment: Kafka 4.4.0 wrote all of it; the second segment is the active one.
 orders=$dir/orders-0
@@ -117,7 +117,7 @@ says 'first at byte 12 of 0+\.index, entry 1: no batch begins at position 547$'
 fresh
 put $old.index 11 '\05'
 expect 1 'an offset in front of the position' inspect --brief "$orders/$old.log"
-says 'first at byte 8 of 0+\.index, entry 1: the batch that ends with offset 5 begins at byte 455, before .* position 546$'
+says 'first at byte 8 of 0+\.index, entry 1: the batch that ends with offset 5 begins at byte 455, .* position 546$'
 fresh
 put $old.index 91 '\062'
 expect 1 'an offset that the segment has not' inspect --brief "$orders/$old.log"
@@ -133,7 +133,7 @@ says 'entry 1: offset 0 is not greater than the previous entry.s offset 3$'
 fresh
 truncate -s 139 "$orders/$old.timeindex"
 expect 1 'a cut index' inspect --brief "$orders/$old.log"
-says 'timeindex: 139 bytes, which is not a multiple of the entry size 12$'
+says 'timeindex: the file size 139 is not a multiple of the entry size 12$'
 fresh
 put $old.timeindex 7 '\065'
 expect 1 'a wrong timestamp' inspect --brief "$orders/$old.log"
@@ -185,7 +185,7 @@ says 'log recovery +truncates the segment at byte 465 \(batch 5\): Record size 0
 fresh
 put $active.log 100 '\05'
 expect 1 'an offset in front of the segment' inspect --brief "$orders/$active.log"
-says 'log recovery +fails and prevents broker startup at byte 93 \(batch 1\): offset 5 is below'
+says 'log recovery +prevents broker startup because it fails at byte 93 \(batch 1\): offset 5 is below'
 fresh
 put $active.log 109 '\07'
 expect 1 'a magic that Kafka does not have' inspect --brief "$orders/$active.log"
@@ -252,7 +252,7 @@ says 'first at byte 57 of batch 0: the record count is 7, but lastOffsetDelta is
 says '\^\^\^\^\^'
 truncate -s -1 "$segment"
 expect 1 'a cut segment' inspect "$segment"
-says 'only 520 of its 521 bytes are present, then the data ends'
+says 'only 520 of its 521 bytes are present'
 expect 1 'batches of a broker are none of a client' inspect --produced "$data/kafka-4.4.0-txn.hex"
 says 'INVALID_RECORD \(87\)'
 

@@ -64,7 +64,8 @@ static void shown_as_trees(void **state)
 	says("wrong: byte 16 of topics: ");
 	says("remark                acks=0: no response is expected");
 	says("token                 \"[hidden]\"");
-	says("connection 2          client 10.0.0.1:40001, broker 10.0.0.2:9092, 2 exchanges, " "37 request bytes, 18 response bytes, closed");
+	says("connection 2          client 10.0.0.1:40001, broker 10.0.0.2:9092, 2 exchanges, 37 request bytes, 18 "
+	     "response bytes, closed");
 	says("the start of the connection was not captured");
 	says("packets: 19 (19 TCP); connections: 3 (3 Kafka)");
 	assert_true(inspector.incomplete);

@@ -74,7 +74,7 @@ expect '1 4' 'a second notation' inspect <(base64 "$dir/request"; echo "then: ${
 says 'a different text encoding'
 expect 2 'a lost first row' inspect <(od -Ax -tx1 "$dir/request" | sed 1d)
 expect 4 'a cut request that also fits a body' inspect <(echo 000000310015000200000005000772646b61666b61)
-says 'DeleteRecords 2'
+says 'DeleteRecords v2'
 expect 4 'a second batch, cut inside a byte' inspect <(echo "$batch${batch:0:101}")
 expect 2 'a second batch that lost a digit' inspect <(echo "$batch${batch:0:200}${batch:201}")
 expect 4 'a cut escape before the next log entry' inspect <(sed 's/../\\x&/g; s/$/\\/' <<<"${batch:0:1000}"

@@ -75,8 +75,8 @@ while IFS='|' read -r text message; do
 	expect 2 "$text is rejected" cost --observer Dose --workload "$dir/bad.json"
 	says "bad.json:1: .*$message"
 done <<'EOF'
-{"metadata": 1}|needs producers or consumers
-{"producers": [{"share": 0}]}|needs producers or consumers
+{"metadata": 1}|has no producer or consumer requests
+{"producers": [{"share": 0}]}|has no producer or consumer requests
 {"producers": [{"share": 1, "partitions": 2}]}|partitions
 {"consumers": [{"fetch": 1, "heartbeat": 1, "members": 2}]}|must not exceed
 {"producer": []}|did you mean

@@ -181,8 +181,8 @@ says '^steps: 3 of 3 as expected$'
 holds "$dir/up/result.json" '(.steps | all(.ok)) and (.phases | length) == 2'
 sed 's/"broker 2", /"broker 3", /' "$dir/upgrade.json" >"$dir/wrong.json"
 expect 1 'an expectation that is not met' "$loadgen" run "$dir/wrong.json" -b "$at"
-says 'NOT as expected: the error message does not contain "broker 3"'
-says '^  step 1: the error message does not contain "broker 3", got INVALID_CONFIG \(40\): .*broker 2'
+says 'NOT as expected: expected an error message containing "broker 3"'
+says '^  step 1: expected an error message containing "broker 3", got INVALID_CONFIG \(40\): .*broker 2'
 jq 'del(.steps[0].expect) | .steps |= .[:1]' "$dir/upgrade.json" >"$dir/wrong.json"
 expect 1 'a code that is not met' "$loadgen" run "$dir/wrong.json" -b "$at"
 says '^  step 1: expected NONE \(0\), got INVALID_CONFIG \(40\): '
@@ -208,7 +208,7 @@ printf '{"records": "%s"}' "$(base64 -w 0 "$dir/stray")" |
 	curl -sf "$control/v1/partitions/there/0/append" -d @- >/dev/null || bad 'the stray batch'
 wait "$run"
 equal 'exit code with a stray record' $? 1
-says '^  there-0: 10 records corrupt: found in this partition, but labelled with a load phase that does not '
+says '^  there-0: found 10 corrupt records that loadgen cannot match to any record it sent to this partition'
 says '^FAILED: 10 violations$'
 
 # ---- a broker that misbehaves ---------------------------------------------------------------------------------------

@@ -142,7 +142,8 @@ static void test_an_unexpected_refusal_is_a_violation(void **state)
 	assert_int_equal(tally.refused_present, 0);
 	text = report_of(&run);
 	assert_non_null(strstr(text, "valid                     1  INVALID_RECORD (87)  UNEXPECTED"));
-	assert_non_null(strstr(text, "FAILED: 1 violation\n  p: 1 valid record: INVALID_RECORD (87)\n"));
+	assert_non_null(strstr(text, "FAILED: 1 violation\n  p: unexpected result for 1 valid record: "
+				     "INVALID_RECORD (87)\n"));
 	free(text);
 	lg_run_fini(&run);
 	lg_plan_fini(&plan);
@@ -322,8 +323,8 @@ static void test_the_reader_tells_records_apart(void **state)
 	assert_int_equal(at->foreign, 2);
 	assert_int_equal(at->corrupt, 2);
 	assert_string_equal(at->damage,
-			    "offset 1: the bytes differ from what was sent (100 bytes; the first difference is at byte "
-			    "80)");
+			    "offset 1: the value differs from what was sent, starting at byte "
+			    "80 of 100");
 	assert_int_equal(lg_reader_latency(reader)->total, 1);
 	lg_ledger_tally(ledger, 0, true, &tally);
 	assert_int_equal(tally.corrupt, 2);
@@ -421,7 +422,7 @@ static void test_limits_are_told(void **state)
 	kh_record(&load.meter.total[LG_RESPONSE], 30000 * INT64_C(1000000));
 	assert_string_equal(lg_limit_text(&load, text, sizeof text), "");
 	load.counters.held = 3;
-	assert_non_null(strstr(lg_limit_text(&load, text, sizeof text), "was full for 3 scheduled sends"));
+	assert_non_null(strstr(lg_limit_text(&load, text, sizeof text), "3 sends were late because"));
 	phase.rate.from = phase.rate.to = 0;
 	assert_non_null(strstr(lg_limit_text(&load, text, sizeof text), "no rate was set"));
 	lg_load_fini(&load);

@@ -190,7 +190,7 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "there is no response"},
 		{PHASE(", 'acks': 2"), "s.json:3: $.phases[0].acks: must be -1 to 1, not 2"},
 		{PHASE(", 'headers': {'kassay': ''}"),
-		 "s.json:3: $.phases[0].headers.kassay: this header name is reserved for loadgen"},
+		 "s.json:3: $.phases[0].headers.kassay: the header name \"kassay\" is reserved for loadgen"},
 		{PHASE(", 'properties': {'acks': '1'}"),
 		 "s.json:3: $.phases[0].properties: acks cannot be set as a property; use the field \"acks\" instead"},
 		{PHASE(", 'engine': 'wire', 'properties': {'linger.ms': '1'}"),
@@ -202,7 +202,8 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{"{'phases': [{'name': 'p', 'topic': 't', 'rate': 5}]}",
 		 "s.json:1: $.phases[0]: the load needs a duration or a number of records"},
 		{"{'phases': [{'name': 'a/b', 'topic': 't', 'records': 5}]}",
-		 "s.json:1: $.phases[0].name: must contain only letters, digits, dots, dashes and underscores"},
+		 "s.json:1: $.phases[0].name: must consist of 1 to 100 letters, digits, dots, dashes or "
+		 "underscores, and must not start with a dot"},
 		{"{'phases': [{'name': 'a', 'topic': 't', 'records': 5},\n{'name': 'a', 'topic': 't', "
 		 "'records': 5}]}",
 		 "s.json:2: $.phases[1].name: an earlier phase has the same name"},
@@ -266,7 +267,7 @@ static void test_properties_are_cut_at_the_first_equals(void **state)
 	assert_string_equal(properties.v[1].value, "");
 	assert_int_equal(lg_properties_cut(&plan.arena, &(const char *){"=x"}, 1, &(struct lg_properties){0}, &err),
 			 KT_ESYNTAX);
-	assert_string_equal(err.text, "argument 1 of -X or --config is not of the form NAME=VALUE");
+	assert_string_equal(err.text, "each -X or --config value must be NAME=VALUE, but value number 1 is not");
 }
 
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

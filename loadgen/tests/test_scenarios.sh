@@ -45,7 +45,7 @@ says '^  payloads +2 values of 0 to 2 bytes$'
 expect 0 'a line break in a name' run '{name: "a\nok\nb", phases: [{name: "p", topic: "pretty", records: 1}]}'
 says '^a\?ok\?b: run '
 expect 2 'a property without "="' produce -t pretty -X acks=1 -X sasl.password:planted=
-says 'argument 2 of -X '
+says 'value number 2 is not$'
 equal 'it is not echoed' "$(grep -c planted "$dir/log")" 0
 expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-payload-file "$dir/bad" -i invalid-payload=1
 json=(-t json-wire -n 1000 --payload-file "$dir/good" --invalid-payload-file "$dir/bad")
@@ -57,13 +57,13 @@ for line in $(seq 5); do
 		--payload-file "$dir/one-bad" -n 200 -i invalid-payload=0.5
 done
 expect 1 'a valid value among the invalid ones' produce "${json[@]}" --invalid-payload-file "$dir/mixed"
-says 'invalid-payload records?: NONE'
+says 'invalid \(invalid-payload\) records?: NONE'
 for engine in wire rdkafka; do
 	expect 4 "no invalid value was sent, $engine" produce "${json[@]}" -t lax -e $engine -n 10
-	says 'did not test the invalid record kind invalid-payload:'
+	says 'did not test the invalid record kind "invalid-payload";'
 done
 expect 4 'only some were' produce "${json[@]}" -e wire -n 1 -i invalid-payload=1
-says 'kind invalid-payload with every invalid payload'
+says 'every payload of the invalid record kind "invalid-payload"'
 expect 0 'Avro through its validator' produce -t avro -e wire -n 20 --config record.validator.classes=AvroSchema \
 	--config record.validator.AvroSchema.schemas=fixtures/schemas/payment.avsc --payload-format binary \
 	--payload-file fixtures/schemas/payment.bin

@@ -57,7 +57,7 @@ static void test_judging(void **state)
 	assert_true(judged(&step, 40, "broker 2: kit.int.min must be at least 1024").ok);
 	result = judged(&step, 40, "broker 2: kit.int.min is bad");
 	assert_false(result.ok);
-	assert_string_equal(result.why, "the error message does not contain \"1024\"");
+	assert_string_equal(result.why, "expected an error message containing \"1024\"");
 	result = judged(&step, 0, "");
 	assert_false(result.ok);
 	assert_string_equal(result.why, "expected INVALID_CONFIG (40)");
@@ -91,7 +91,7 @@ static void test_a_step_that_gets_no_answer(void **state)
 		assert_non_null(strstr(lg_steps_result(steps, i)->why, i == 0 ? "127.0.0.1:1" : "skipped"));
 	}
 	fclose(out);
-	assert_non_null(strstr(text, "upgrade metadata.version to 0: no response: cannot connect to 127.0.0.1:1"));
+	assert_non_null(strstr(text, "upgrade metadata.version to 0: failed: cannot connect to 127.0.0.1:1"));
 	assert_null(strstr(text, "\nstep 2 at "));
 	free(text);
 	lg_steps_free(steps);

@@ -68,7 +68,7 @@ expect 1 'a violation of one worker' changed '.violations = 2 | .findings = ["2 
 says 'worker 1: 2 records lost'
 expect 4 'a doubt of one worker' changed '.doubt = "stopped"'
 expect 4 'a worker that ran after the others' changed '.startMs += 50000'
-says 'began phase "produce" up to [0-9.]+ s apart'
+says 'start times for phase "produce" differ by up to [0-9.]+ s'
 holds "$dir/run/result.json" '.phases[0].timeline | (.[:48] | map(.acked) | add) == 667 and (map(.acked) | add) == 1000'
 for wrong in 3/3 1 auto; do
 	expect 2 "--worker $wrong" "${load[@]}" --worker $wrong

@@ -191,7 +191,8 @@ static void compare(const struct reading *reading, json_t *newest, int version, 
 	if (!cf_match(offsets, newest, &why))
 		cf_call_violation(
 			reading->call,
-			"OffsetFetch v%d for %s returned offsets that the newest OffsetFetch version does not confirm: %s%s%s",
+			"OffsetFetch v%d for %s returned offsets that the newest OffsetFetch version does not "
+			"confirm: %s%s%s",
 			version, all_topics ? "all topics" : "explicitly listed partitions", why.path,
 			*why.path ? ": " : "", why.text);
 	json_decref(offsets);

@@ -329,7 +329,8 @@ static const struct {
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {\"99\": {}}}",
 	 "$.configs[0].mvValidators[\"99\"]", "there is no metadata.version 99"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {\"28\": {}, \"4.2-IV0\": {}}}",
-	 "$.configs[0].mvValidators", "two keys refer to the same metadata.version, 4.2-IV0 (level 28); remove one of them"},
+	 "$.configs[0].mvValidators", "two keys refer to the same metadata.version, 4.2-IV0 (level 28); remove one "
+				      "of them"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"dynamic\": \"read-only\"}",
 	 "$.configs[0].dynamic", "\"dynamic\" applies only to broker configurations"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"synonym\": \"nope\"}", "$.configs[0].synonym",

@@ -173,8 +173,11 @@ static void test_java_patterns(void **state)
 		{"^\\u00e4\\0101$", "\u00e4A", "aA"}, {"^\\Q[[&&\\E[]a]&&$", "[[&&]&&", "a"},
 		{"^a.$", "ab\n", "a\r"}, {"(?i)k", "K", "\u212a"},
 	};
-	static const char *const rejected[][2] = {
-		{"^[a-z&&[^x]]+$", "&&[^x]]+$"}, {"^[a-c[x-z]]+$", "[x-z]]+$"}, {"[[:digit:]]", "[:digit:]]"},
+	static const char nested[] =
+		"nested character classes are not supported; write \\[ for a literal [, or \\p{Alpha} for [:alpha:]";
+	static const char *const rejected[][3] = {
+		{"^[a-z&&[^x]]+$", "&&[^x]]+$", "&& is not supported in a character class; write \\& for a literal &"},
+		{"^[a-c[x-z]]+$", "[x-z]]+$", nested}, {"[[:digit:]]", "[:digit:]]", nested},
 	};
 	struct setting settings[] = {{"record.validator.KeyPattern.pattern", NULL}, {0}};
 	char message[256];
@@ -188,9 +191,7 @@ static void test_java_patterns(void **state)
 	for (size_t i = 0; i < sizeof rejected / sizeof *rejected; i++) {
 		settings[0].value = rejected[i][0];
 		snprintf(message, sizeof message, "validator KeyPattern: option 'pattern' has the invalid value "
-			 "'%s': nested "
-			 "character classes and && are not supported; write \\[, \\& or \\p{Alpha} (at '%s')",
-			 rejected[i][0], rejected[i][1]);
+			 "'%s': %s (at '%s')", rejected[i][0], rejected[i][2], rejected[i][1]);
 		assert_refused("KeyPattern", settings, KT_EPLUGIN, message);
 	}
 }

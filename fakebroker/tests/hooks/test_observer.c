@@ -153,7 +153,8 @@ static void test_failures_are_counted_and_logged_at_a_bounded_rate(void **state)
 	record_times(observer, 2);
 	assert_int_equal(fixture.lines, 1);
 	assert_int_equal(fixture.last_level, KASSAY_ERROR);
-	assert_string_equal(fixture.last, "FailingObserver failed (failure count: 1): the observer failed deliberately, "
+	assert_string_equal(fixture.last, "FailingObserver failed (failure count: 1): the observer failed "
+					  "deliberately, "
 					  "as configured (Metadata request)");
 	record_times(observer, 9998);
 	assert_int_equal(counter(observer, "seen"), 10000);
@@ -178,7 +179,8 @@ static void test_produce_callback(void **state)
 	assert_int_equal(counter(observer, "produce_seen"), 1);
 	assert_int_equal(counter(observer, "seen"), 0);
 	assert_int_equal(counter(observer, "failed"), 1);
-	assert_string_equal(fixture.last, "FailingObserver failed (failure count: 1): the observer failed deliberately before "
+	assert_string_equal(fixture.last, "FailingObserver failed (failure count: 1): the observer failed "
+					  "deliberately before "
 					  "an append, as configured");
 	fb_observer_unref(observer);
 }

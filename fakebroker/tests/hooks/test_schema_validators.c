@@ -164,7 +164,8 @@ static void test_bad_lists_of_schemas(void **state)
 	assert_list(text, " defines the schema id 1 twice");
 	assert_list("# nothing\n\n", " contains no schema");
 	assert_list("1\n", "the line that begins with '1' must be 'ID = FILE', where ID is a number or a GUID");
-	assert_list("one = x.avsc\n", "the line that begins with 'one' must be 'ID = FILE', where ID is a number or a GUID");
+	assert_list("one = x.avsc\n", "the line that begins with 'one' must be 'ID = FILE', where ID is a number or "
+				      "a GUID");
 	assert_list("1 = x.xsd\n", "x.xsd: the file name must end with .avsc, .json, .proto or .desc");
 	assert_list("1 = none.avsc\n", "none.avsc: cannot be opened: No such file or directory");
 }

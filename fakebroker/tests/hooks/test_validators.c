@@ -124,7 +124,8 @@ static void test_failing_validator_refuses_and_is_logged_once(void **state)
 			assert_int_equal(fixture.lines, 1);
 			assert_int_equal(fixture.last_level, KASSAY_ERROR);
 			assert_string_equal(fixture.last,
-				"Failing failed (failure count: 1): the validator failed deliberately, to emulate a broken "
+				"Failing failed (failure count: 1): the validator failed deliberately, to emulate a "
+				"broken "
 				"validator");
 		}
 	}

@@ -55,10 +55,12 @@ static void test_reasons(void **state)
 		{"{'anyOf': [{'type': 'null'}, {'type': 'string'}]}", "1",
 		 "the value matches 0 of the schemas in 'anyOf', but must match at least one (at byte 0)"},
 		{"{'const': {'a': 1, 'b': 2}}", "{'a': 1, 'a': 1}",
-		 "the value differs from the schema's const value; the JSON text has a duplicate property name, " "which may be the cause (at byte "
+		 "the value differs from the schema's const value; the JSON text has a duplicate property name, "
+		 "which may be the cause (at byte "
 		 "0)"},
 		{"{'minProperties': 2}", "{'a': 1, 'a': 1}",
-		 "minProperties cannot be checked for this object; the JSON text has a duplicate property name, " "which may be the cause (at byte "
+		 "minProperties cannot be checked for this object; the JSON text has a duplicate property name, "
+		 "which may be the cause (at byte "
 		 "0)"},
 		{"{'prefixItems': [{'type': 'null'}]}", "[1]", "[0]: expected null, found a number (at byte 1)"},
 		{"{'pattern': '\\\\d'}", "''", "the string does not match the pattern \\d (at byte 0)"},

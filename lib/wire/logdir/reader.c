@@ -14,7 +14,7 @@ int kw_reader_open(struct kw_reader *reader, const char *path, struct kt_err *er
 {
 	struct stat st;
 
-	*reader = (struct kw_reader){.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .err = err};
+	*reader = (struct kw_reader){.path = path, .fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .err = err};
 	if (reader->fd < 0 || fstat(reader->fd, &st))
 		return kt_fail(err, KT_EFILE, "cannot open %s: %s", path, strerror(errno));
 	reader->size = (size_t)st.st_size;
@@ -44,7 +44,7 @@ const uint8_t *kw_reader_bytes(struct kw_reader *reader, size_t at, size_t n)
 	}
 	result = pread(reader->fd, window->p, wanted, (off_t)at);
 	if (result < 0)
-		kt_fail(reader->err, KT_EFILE, "cannot read byte %zu of a segment: %s", at, strerror(errno));
+		kt_fail(reader->err, KT_EFILE, "cannot read byte %zu of %s: %s", at, reader->path, strerror(errno));
 	got = result < 0 ? 0 : (size_t)result;
 	window->n = got == wanted ? got : (got > n ? got : n) + KW_B_RECORDS;
 	memset(window->p + got, 0, window->n - got);

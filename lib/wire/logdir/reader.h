@@ -22,6 +22,7 @@ enum kw_framing {
 };
 
 struct kw_reader {
+	const char *path;
 	int fd;
 	size_t size; /* may be lowered to emulate a truncation */
 	struct kw_buf window;
@@ -30,7 +31,7 @@ struct kw_reader {
 	struct kt_err *err; /* unreadable bytes read as zeros and set this */
 };
 
-/* kw_reader_close() must follow whatever the outcome. */
+/* `path` must outlive the reader. kw_reader_close() must follow whatever the outcome. */
 int kw_reader_open(struct kw_reader *reader, const char *path, struct kt_err *err);
 void kw_reader_close(struct kw_reader *reader);
 

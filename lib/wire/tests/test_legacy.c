@@ -233,7 +233,8 @@ static void what_a_cut_off_message_states(void **state)
 	err = (struct kt_err){0};
 	assert_int_equal(kw_legacy_walk(&wrapper, &before_44, count, &seen, &why, &err), KT_ELIMIT);
 	assert_int_equal(why, KW_WALK_LIMIT);
-	assert_string_equal(err.text, "an inner message declares 2147483647 bytes, " "more than the decompression limit of 268435456 bytes");
+	assert_string_equal(err.text, "an inner message declares 2147483647 bytes, more than the decompression "
+				      "limit of 268435456 bytes");
 	before_44.inflate_max = INT32_MAX;
 	assert_int_equal(kw_legacy_walk(&wrapper, &before_44, count, &seen, &why, NULL), 0);
 	assert_int_equal(kw_legacy_walk(&wrapper, NULL, count, &seen, &why, NULL), KT_ECORRUPT);

@@ -517,7 +517,8 @@ static void record_size_can_be_bounded(void **state)
 	assert_int_equal(kw_compress(KW_LZ4, area, n, &packed, NULL), 0);
 	assert_int_equal(walk_payload(KW_LZ4, packed.p, packed.n, 1, &before_44), KT_ELIMIT);
 	assert_int_equal(why, KW_WALK_LIMIT);
-	assert_string_equal(err.text, "a record declares 2147483647 bytes, " "more than the decompression limit of 268435456 bytes");
+	assert_string_equal(err.text, "a record declares 2147483647 bytes, more than the decompression limit of "
+				      "268435456 bytes");
 	kw_buf_clear(&packed);
 	n = (size_t)kt_hex_decode(OK, strlen(OK), area);
 	assert_int_equal(kw_compress(KW_LZ4, area, n, &packed, NULL), 0);
