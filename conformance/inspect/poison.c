@@ -93,7 +93,8 @@ void cf_poison_note_outliers(struct cf_inspector *inspector)
 	const struct kp_census *census = &inspector->payloads->census[CF_VALUES];
 	int64_t total = kp_census_total(census);
 
-	note_caveats(inspector);
+	if (inspector->batches)
+		note_caveats(inspector);
 	if (cf_payloads_active(inspector->payloads) || inspector->note[0] || !kp_census_is_tagged(census))
 		return;
 	for (size_t i = census->n; i-- > 0;)

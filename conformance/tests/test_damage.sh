@@ -34,6 +34,9 @@ served() {
 fresh
 expect 0 'undamaged' inspect "$logs"
 equal '--quiet lists no intact file' "$(grep -cE '\.(log|index|snapshot)' "$dir/log")" 0
+echo '{"multipleOf": 0.01}' >"$dir/caveat.json"
+expect 1 'a schema with a caveat' inspect --schema "$dir/caveat.json" "$logs"
+equal 'files without records get no caveat' "$(grep -c 'partition.metadata' "$dir/log")" 0
 crashed
 expect 0 'undamaged after a crash' inspect "$logs"
 
@@ -373,6 +376,12 @@ fresh
 mkdir -p "$second/lost+found" && mv "$metadata" "$second" && cp "$logs/meta.properties" "$second"
 sed -i 's/^directory.id=.*/directory.id=c2Vjb25kIGRpcmVjdG9yeQ/' "$second/meta.properties"
 expect 0 'lost+found in a separate metadata.log.dir' inspect "$logs" "$second"
+cp -r "$second" "$dir/controller"
+segments=("$dir"/controller/__cluster_metadata-0/*.log)
+truncate -s -1 "${segments[-1]}"
+expect 1 'and a torn metadata log in it' inspect "$dir/controller"
+equal 'does not make lost+found a finding' "$(grep -c 'lost.found' "$dir/log")" 0
+rm -r "$dir/controller"
 cp "$logs/meta.properties" "$second"
 expect 1 'lost+found in a log directory without partitions' inspect "$second"
 says 'mistakes the directory lost.found for a partition'

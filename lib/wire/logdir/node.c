@@ -79,7 +79,9 @@ bool kw_node_is_only_for_metadata(const struct kw_broker *broker)
 	if (!broker->metadata || broker->was_used || kw_identity_has_data(&broker->identity) ||
 	    kw_identity_is_in(&broker->identity, registered_dirs(broker)))
 		return false;
-	return broker->peers.n || json_object_size(broker->image.registrations);
+	/* A damaged image has no registrations. Its directory is reported anyway. */
+	return broker->peers.n || json_object_size(broker->image.registrations) ||
+	       broker->image.state >= KW_IMAGE_DAMAGED;
 }
 
 /* ---- the other directories ---- */
