@@ -25,7 +25,8 @@ holds "$result" '.memory | .growing and (.retained.differenceBytes.at | 5600 < .
 more=(--margin 1000%)
 expect '1 4' 'a leak does not pass' dose shape=leak bytes=7000
 more=(--max-growth 1000)
-expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=100000
+# The leak must exceed what a sanitizer's allocator releases at once.
+expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=400000
 says ': the change \(B\) retains [0-9]+ bytes per request outside the heap'
 more=(--max-growth 1000 --rate 1000 --window 0.06) # enough requests for a verdict, also under a sanitizer
 expect 1 'a leak of file descriptors' dose shape=files every=20
