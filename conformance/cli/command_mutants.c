@@ -527,12 +527,7 @@ static void print_json(const struct matrix *matrix)
 
 static void print_outcome(const struct matrix *matrix)
 {
-	const struct cf_suite *suite = &matrix->setup.suite;
-	size_t cases = 0;
-
-	for (size_t i = 0; i < suite->ninstances; i++)
-		cases += !given.cases.n || cf_globs_fit(&given.cases, &suite->instances[i]);
-	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, cases,
+	printf("%zu of %zu mutants, %zu cases: %s\n", matrix->told, matrix->of, matrix->setup.suite.ninstances,
 	       matrix->status == KT_EXIT_ENGINE ? "the run is incomplete because of the errors above" :
 	       given.write ? "the lists of expected failures were updated" :
 	       matrix->status == KT_EXIT_OK ? "exactly the expected cases fail under each mutant" :

@@ -257,9 +257,9 @@ static void show_batch(struct entry *entry)
 		return;
 	}
 	codec = batch->attributes & KW_A_CODEC;
-	snprintf(text, sizeof text, "offsets %" PRId64 " to %" PRId64 ", %d %s, %s, %s", batch->baseOffset,
+	snprintf(text, sizeof text, "offsets %" PRId64 " to %" PRId64 ", %d %srecord%s, %s, %s", batch->baseOffset,
 		 kw_record_offset(batch, batch->lastOffsetDelta), batch->count,
-		 batch->attributes & KW_A_CONTROL ? "control record" : batch->count == 1 ? "record" : "records",
+		 batch->attributes & KW_A_CONTROL ? "control " : "", batch->count == 1 ? "" : "s",
 		 codec_text(codec), cf_tree_timestamp(&entry->inspector->tree, batch->maxTimestamp));
 	cf_tree_open(&entry->inspector->tree, &place, name, text);
 	if (entry->inspector->records || entry->faults.n) {

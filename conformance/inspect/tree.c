@@ -211,7 +211,7 @@ void cf_tree_close(struct cf_tree *tree)
 static const char *label_of(const char *name)
 {
 	static const char *const labels[][2] = {
-		{"in all", "total"}, {"its log says", "broker log"}, {"taken for granted", "assumptions"},
+		{"in all", "total"}, {"its log says", "Kafka would log"}, {"taken for granted", "assumptions"},
 		{"meters that move", "metrics changed"}};
 
 	for (size_t i = 0; i < sizeof labels / sizeof *labels; i++)

@@ -474,8 +474,8 @@ static bool print_lacks(const struct cf_pcap_totals *totals)
 		printf("the capture is incomplete: %" PRIu64 " of its packets cannot be read, starting with %s\n",
 		       totals->unread, totals->unread_text);
 	if (totals->missing)
-		printf("the capture is incomplete: %" PRIu64 " bytes are missing from its TCP streams\n",
-		       totals->missing);
+		printf("the capture is incomplete: its TCP streams lack %" PRIu64 " byte%s\n", totals->missing,
+		       totals->missing == 1 ? "" : "s");
 	return totals->truncated || totals->unread || totals->missing;
 }
 

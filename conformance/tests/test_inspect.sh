@@ -196,7 +196,7 @@ expect 1 'the newest' inspect fixtures/incidents/S03.json
 says 'Kafka 4.4 answers +INVALID_RECORD \(87\)$'
 expect 1 'another release' inspect --release 4.1.1 fixtures/incidents/S03.json
 says 'Kafka 4.1 answers +INVALID_RECORD \(87\)$'
-says 'broker log +Inconsistent batch offset range \[0, 0\] and count of records 2 in topic partition topic-0$'
+says 'would log +Inconsistent batch offset range \[0, 0\] and count of records 2 in topic partition topic-0$'
 says 'metrics changed +InvalidOffsetOrSequenceRecordsPerSec \+1, FailedProduceRequestsPerSec \+1$'
 says 'assumptions +the batch is sent in a Produce v3 request, to a topic with default configs$'
 head -c 521 <(unhex <"$data/kafka-4.4.0-none.hex") >"$dir/batch"

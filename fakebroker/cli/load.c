@@ -151,10 +151,9 @@ static int append_field(void *arg, int32_t partition, struct kw_slice records)
 
 	if (load->fields > 1 && load->matching != 1)
 		return kt_fail(load->err, KT_ERANGE,
-			       "cannot load partition %d: a request or response in the file has records for %d "
-			       "partitions, %s partition %d",
-			       load->index, load->fields,
-			       load->matching ? "and more than one of them is" : "but none of them is", load->index);
+			       "cannot load partition %d: a request or response in the file has %s", load->index,
+			       load->matching ? "this partition number more than once; use a file with a single topic"
+					      : "records only for other partitions");
 	return load->fields == 1 || partition == load->index ? append(load, records) : 0;
 }
 

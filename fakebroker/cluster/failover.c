@@ -75,10 +75,11 @@ static int check_isr(const struct fb_cluster *cluster, const struct fb_partition
 		if (fb_ids_contain(&(struct fb_ids){isr->v, i}, isr->v[i]))
 			return kt_fail(err, KT_ERANGE, "the ISR lists broker %d twice", isr->v[i]);
 	}
+	if (partition->leader == FB_NO_LEADER)
+		return kt_fail(err, KT_ERANGE, "cannot set the ISR of a partition that has no leader");
 	if (!fb_ids_contain(isr, partition->leader))
-		return kt_fail(err, KT_ERANGE, "the ISR must include the partition's leader (broker %d)%s",
-			       partition->leader,
-			       partition->leader == FB_NO_LEADER ? ", but the partition has no leader" : "");
+		return kt_fail(err, KT_ERANGE, "the ISR must include the partition's leader (broker %d)",
+			       partition->leader);
 	return 0;
 }
 

@@ -28,7 +28,7 @@ static int check_sensitive(const struct fb_cluster_view *view, int32_t node, str
 	if (n == 0)
 		return 0;
 	return kt_fail(err, KT_ERANGE,
-		       "broker %d cannot start: metadata.version %d (%s) makes this configuration invalid: %.*s: %s",
+		       "broker %d cannot start: metadata.version %d (%s) does not allow this configuration: %.*s: %s",
 		       node, level, fb_level_name(level), found->name.n, found->name.s, found->message);
 }
 

@@ -268,9 +268,11 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	if (rc)
 		return rc;
 	response = decoded;
-	if (!flight || correlation != flight->correlation)
-		return kt_fail(err, KT_ECORRUPT, "a Fetch response has the unexpected correlation id %d",
-			       (int)correlation);
+	if (!flight)
+		return kt_fail(err, KT_ECORRUPT, "a Fetch response arrived, but no request is waiting for one");
+	if (correlation != flight->correlation)
+		return kt_fail(err, KT_ECORRUPT, "a Fetch response has correlation id %d instead of %d",
+			       (int)correlation, (int)flight->correlation);
 	fetcher->stats->last = now;
 	fetcher->stats->throttled += response->throttleTimeMs > 0;
 	if (response->errorCode)

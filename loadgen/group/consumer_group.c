@@ -213,9 +213,12 @@ void lg_consumer_group_join(struct lg_consumer_group *group)
 	if (!group->started || pthread_timedjoin_np(group->supervisor, NULL, &soon) == 0)
 		return;
 	fprintf(stderr,
-		"loadgen: waiting for the \"%s\" consumers to catch up with the producer; a partition counts as "
-		"stalled after %g s without progress\n",
-		lg_group_role_names[group->role], group->spec->max_stall);
+		"loadgen: waiting for the %s to catch up with the producer; a partition without progress for %g s "
+		"is reported as stalled\n",
+		group->role == LG_COPY ? "copying consumers"
+				       : "consumer "
+					 "group",
+		group->spec->max_stall);
 	pthread_join(group->supervisor, NULL);
 }
 

@@ -19,8 +19,9 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 			 "no rate was set, so records were sent as fast as possible; without a schedule, "
 			 "the schedule lag is 0 and response time equals service time");
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
-		snprintf(buf, size, "the broker or the client's settings cannot sustain this rate: %" PRId64 " sends "
-			 "were late because the client's queue or connection was full (p99 schedule lag %.1f ms)",
+		snprintf(buf, size, "the requested rate was not sustained: %" PRId64 " sends were late because "
+			 "loadgen's queue or connection was full (p99: %.1f ms late). Either the broker is too slow, "
+			 "or the producer settings limit the rate",
 			 (int64_t)load->counters.held, (double)lag / 1e6);
 	else if (late)
 		snprintf(buf, size,

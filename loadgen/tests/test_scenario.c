@@ -159,6 +159,17 @@ static void test_the_least_scenario(void **state)
 #define PHASE(members) "{\n'phases': [\n{'name': 'p', 'topic': 't', 'duration': 1" members "}\n]}"
 #define STEP(members) "{\n'phases': [{'name': 'p', 'topic': 't', 'duration': 1}],\n'steps': [{" members "}]}"
 
+static void assert_rejected(const char *text, const char *expected)
+{
+	struct kt_err err = {0};
+	char line[1024];
+
+	assert_int_not_equal(parse(text, &err), 0);
+	assert_string_equal(kt_err_line(&err, line, sizeof line), expected);
+	lg_plan_fini(&plan);
+	lg_plan_init(&plan);
+}
+
 static void test_errors_name_file_line_member_and_the_nearest(void **state)
 {
 	static const struct { const char *text, *line; } wrong[] = {
@@ -231,17 +242,10 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		{STEP("'at': 2, 'upgrade': {'level': 1}}, {'at': 1, 'upgrade': {'level': 1}"),
 		 "s.json:3: $.steps[1].at: the steps must be in chronological order"},
 	};
-	char line[1024];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
-		struct kt_err err = {0};
-
-		assert_int_not_equal(parse(wrong[i].text, &err), 0);
-		assert_string_equal(kt_err_line(&err, line, sizeof line), wrong[i].line);
-		lg_plan_fini(&plan);
-		lg_plan_init(&plan);
-	}
+	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
+		assert_rejected(wrong[i].text, wrong[i].line);
 }
 
 static void test_a_missing_file(void **state)

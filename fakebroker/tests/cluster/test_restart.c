@@ -462,7 +462,7 @@ static void a_refused_start_does_not_free_the_upgrade(void **state)
 	post(200, "/v1/nodes/2/stop", NULL);
 	assert_int_equal(upgrade(one, 28), KW_ERR_INVALID_CONFIG);
 	refused(409, "refused", "/v1/nodes/2/start", "{\"config\": {\"kit.secret\": \"swordfish\"}}",
-		"broker 2 cannot start: metadata.version 27 (4.1-IV1) makes this configuration invalid: "
+		"broker 2 cannot start: metadata.version 27 (4.1-IV1) does not allow this configuration: "
 		"kit.secret: Invalid "
 		"value [hidden] for configuration kit.secret: String must be one of: shibboleth (since "
 		"metadata.version 25)");

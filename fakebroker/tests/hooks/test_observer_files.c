@@ -464,8 +464,7 @@ static void journal_lines(void **state)
 	(void)state;
 	show(observer, 1, "User:x", rows, 1);
 	show(observer, 2, "User:x", NULL, 0);
-	assert_non_null(strstr(fixture.last, "JournalObserver failed (failure count: 1): deliberate failure in "
-					     "record()"));
+	assert_non_null(strstr(fixture.last, "JournalObserver failed (failure count: 1): deliberate failure"));
 	assert_int_equal(fb_observer_close(observer, 10000, NULL), 0);
 	fb_observer_unref(observer);
 	f = fopen(path, "r");
