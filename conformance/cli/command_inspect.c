@@ -295,7 +295,8 @@ static bool is_live_segment(const char *path)
 	char topic[NAME_MAX + 1];
 	int32_t partition;
 
-	return name.type == KW_FILE_SEGMENT && !*name.state && kw_log_partition_of(path, topic, &partition);
+	return name.type == KW_FILE_SEGMENT && name.base_offset >= 0 && !*name.state &&
+	       kw_log_partition_of(path, topic, &partition);
 }
 
 static bool is_running(const struct totals *totals)

@@ -289,6 +289,23 @@ fresh
 rm "$plain/partition.metadata"
 verdict 'no topic id' 'stray'
 repaired
+printf 'version: 0\ntopic_id: ZGVsZXRlZCB0b3BpYyBpZA' >"$plain/partition.metadata"
+verdict 'the id of a deleted topic' 'stray'
+repair
+check 'is not replaced' grep -q ZGVsZXRlZCB0b3BpYyBpZA "$plain/partition.metadata"
+fresh
+cp "$(file "$plain" 37 log)" "$(file "$plain" 37 bak.log)"
+expect 1 'a copy of a segment beside it' inspect "$logs"
+says 'cause: +0+37.bak.log: the file name is not an offset'
+repaired
+crashed
+rm -r "$plain"
+verdict 'a partition that only the high watermarks list' 'will recreate plain-4 as an empty partition'
+fresh
+rm "$logs/log-start-offset-checkpoint"
+sed -i '3s/ 0$/ 5/' "$plain/leader-epoch-checkpoint"
+expect 0 'no log start offsets' inspect "$logs"
+says 'serve the deleted records at offsets 0 to 4 again'
 fresh
 cp "$(file "$plain" 0 log)" "$plain/500.log"
 verdict 'a name without padding' 'Kafka will not read 500.log'
@@ -341,6 +358,12 @@ together() { expect 1 "$1" inspect "$logs" "$second" && says "$2"; }
 split
 expect 0 'a partition that was moved to another log directory' inspect "$logs" "$second"
 expect 0 'also below a common parent' inspect "$dir"
+cp -p "$logs"/re*-checkpoint "$second" && sed -i '2s/.*/0/; 3,$d' "$second"/re*-checkpoint
+touch "$logs/replication-offset-checkpoint"
+expect 0 'a kill between the clean shutdowns of two directories' inspect "$logs" "$second"
+touch -d '1 hour ago' "$second/replication-offset-checkpoint"
+together 'one directory from an earlier backup' 'log directories from different times'
+split
 rm "$second/plain-4/partition.metadata"
 together 'the topic ids apply to both' '^plain-4: .* stray partition'
 split

@@ -100,17 +100,18 @@ static bool has_partition(const char *dir, const char *name)
 }
 
 /* Only a clean shutdown is sure to leave a checkpoint without deleted partitions. */
-static void check_missing_partitions(struct kw_broker *broker)
+static void check_missing_partitions(struct kw_broker *broker, enum kw_checkpoint which)
 {
 	const char *name;
 	json_t *end;
 
-	json_object_foreach (broker->checkpoints[KW_RECOVERY_POINT], name, end) {
+	json_object_foreach (broker->checkpoints[which], name, end) {
 		char topic[NAME_MAX + 1];
 		int32_t index;
 
 		if (json_integer_value(end) <= 0 || has_partition(broker->dir, name) ||
 		    kw_node_has_elsewhere(broker, name) || !kw_log_partition_parse(name, topic, &index) ||
+		    kw_report_mentions(&broker->report, name) ||
 		    (broker->shutdown != KW_SHUTDOWN_CLEAN && !kw_broker_topic_id(broker, topic)))
 			continue;
 		kw_report_consequence(
@@ -118,7 +119,7 @@ static void check_missing_partitions(struct kw_broker *broker)
 			"Kafka will recreate %s as an empty partition, unless it is in another log directory", name);
 		kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, name,
 				  "the partition directory is missing, but %s lists it with offset %" PRId64,
-				  kw_checkpoint_files[KW_RECOVERY_POINT], (int64_t)json_integer_value(end));
+				  kw_checkpoint_files[which], (int64_t)json_integer_value(end));
 	}
 }
 
@@ -158,7 +159,10 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 	if (!kw_node_is_only_for_metadata(broker))
 		kw_dir_each(dir, check_directory_name, broker, err);
 	if (broker->shutdown != KW_SHUTDOWN_RUNNING)
-		check_missing_partitions(broker);
+		check_missing_partitions(broker, KW_RECOVERY_POINT);
+	/* After a crash, the recovery point of a partition with one segment is still 0. */
+	if (broker->shutdown == KW_SHUTDOWN_UNCLEAN)
+		check_missing_partitions(broker, KW_HIGH_WATERMARK);
 	return err->code;
 }
 

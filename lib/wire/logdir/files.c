@@ -6,6 +6,8 @@
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
 
+#define METADATA_TOPIC_ID "AAAAAAAAAAAAAAAAAAAAAQ"
+
 struct listing {
 	struct kw_partition *partition;
 	int64_t first_cleaned; /* a swap from this offset on was not complete */
@@ -72,7 +74,7 @@ static int add_file(void *arg, const char *path)
 					      "Kafka will not read %s, and will create an empty segment at its offset",
 					      basename(path));
 		kw_report_finding(&partition->report, has_twin ? KW_REMEDY_REMOVE : KW_REMEDY_RENAME, path,
-				  "the offset in the file name does not have 20 digits");
+				  "the file name is not an offset of 20 digits followed by .log");
 	} else if (name.base_offset < 0) {
 		return 0;
 	} else if (name.type == KW_FILE_SEGMENT) {
@@ -126,6 +128,23 @@ static void check_epochs(struct kw_partition *partition)
 			  "START_OFFSET\" line per entry");
 }
 
+/* A damaged id resembles the right one, and a swapped file has the id of another existing topic. */
+static bool is_of_deleted_topic(const struct kw_broker *broker, const char *id, const char *expected)
+{
+	size_t same = 0, n = strlen(id);
+	const char *name;
+	json_t *topic;
+
+	if (strcmp(id, METADATA_TOPIC_ID) == 0)
+		return false;
+	json_object_foreach (broker->image.topics, name, topic)
+		if (kw_broker_topic_id(broker, name) && strcmp(kw_broker_topic_id(broker, name), id) == 0)
+			return false;
+	for (size_t i = 0; i < n && expected[i]; i++)
+		same += id[i] == expected[i];
+	return same < n / 2;
+}
+
 static void check_topic_id(struct kw_partition *partition)
 {
 	static const char file[] = "partition.metadata";
@@ -139,7 +158,7 @@ static void check_topic_id(struct kw_partition *partition)
 
 	/* Damaged metadata may have the id of an earlier topic of this name. A repair must not write that. */
 	if (partition->is_metadata)
-		expected = state == KW_ABSENT ? NULL : "AAAAAAAAAAAAAAAAAAAAAQ";
+		expected = state == KW_ABSENT ? NULL : METADATA_TOPIC_ID;
 	else if (is_doubtful && expected && *id && strcmp(id, expected) != 0)
 		expected = NULL;
 	if (expected && (partition->is_metadata || !is_doubtful))
@@ -152,13 +171,15 @@ static void check_topic_id(struct kw_partition *partition)
 		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
 				  "the file is malformed: expected the lines \"version: 0\" and \"topic_id: ID\"");
 	} else if (expected && strcmp(id, expected) != 0) {
+		bool is_foreign = !partition->is_metadata && is_of_deleted_topic(broker, id, expected);
+
 		if (partition->is_metadata)
 			kw_report_no_start(report, "the metadata log has a wrong topic id");
 		else
 			kw_report_consequence(report, KW_EFFECT_STRAY, -1, -1,
 					      "Kafka will rename the directory as a stray partition and create an "
 					      "empty partition in its place");
-		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
+		kw_report_finding(report, is_foreign ? KW_REMEDY_DELETED_TOPIC : KW_REMEDY_TOPIC_ID, file,
 				  "%s%s%s the topic's id in the cluster metadata is %s",
 				  *id ? "the topic id in this file is " : "the file is missing", id,
 				  *id ? ", but" : ";", expected);

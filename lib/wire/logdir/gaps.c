@@ -2,6 +2,8 @@
  *
  * Retention and compaction also remove offsets, so a gap counts only with evidence: the topic's policy, the broker's
  * checkpoints, the leader epochs, the producer snapshots, or indexes that were left behind. */
+#include <unistd.h>
+
 #include "lib/wire/logdir/steps.h"
 
 static bool is_running(const struct kw_partition *partition)
@@ -130,7 +132,14 @@ static void check_head(struct kw_partition *partition)
 	bool is_local = tiered ? strcasecmp(tiered, "true") != 0
 			       : json_object_get(broker->image.topics, partition->topic) != NULL;
 
-	if (first < 0 || first >= base || partition->is_metadata || is_running(partition))
+	if (partition->is_metadata || is_running(partition))
+		return;
+	if (first > base && broker->was_used &&
+	    access(KW_PATH_IN(broker->dir, kw_checkpoint_files[KW_LOG_START]), F_OK))
+		snprintf(partition->report.note, sizeof partition->report.note,
+			 "%s is missing, so Kafka will serve the deleted records at %s again",
+			 kw_checkpoint_files[KW_LOG_START], KW_OFFSETS(base, first - 1));
+	if (first < 0 || first >= base)
 		return;
 	if (is_local || kw_partition_has_orphan(partition, 0, base - 1)) {
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, partition->segments->path,

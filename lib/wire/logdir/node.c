@@ -1,6 +1,7 @@
 /* Checks a log directory against its node: the other log directories, and the node's entries in the cluster metadata.
  * Source: Kafka's MetaPropertiesEnsemble, LogManager and ReplicationControlManager. */
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "lib/wire/logdir/steps.h"
 
@@ -91,6 +92,38 @@ static void report_conflict(struct kw_broker *broker, const struct kw_identity *
 	kw_report_no_start(&broker->report, "the %s files of its log directories conflict", KW_META_PROPERTIES);
 	kw_report_finding(&broker->report, KW_REMEDY_IDENTITY, KW_META_PROPERTIES,
 			  "this directory and %s belong to one node, but have %s", peer->dir, what);
+}
+
+static bool high_watermark_time(const char *dir, time_t *time)
+{
+	struct stat st;
+
+	if (stat(KW_PATH_IN(dir, kw_checkpoint_files[KW_HIGH_WATERMARK]), &st))
+		return false;
+	*time = st.st_mtime;
+	return true;
+}
+
+/* A broker that is killed while it stops can leave only some directories clean, but it has just written the high
+ * watermarks of all. Copying changes the times too, so both signs are needed. */
+static void check_same_shutdown(struct kw_broker *broker, const struct kw_identity *peer)
+{
+	enum { CHECKPOINT_SECONDS_MAX = 10 };
+	static const char file[] = ".kafka_cleanshutdown";
+	time_t own, other;
+
+	if (broker->shutdown != KW_SHUTDOWN_UNCLEAN || kw_shutdown_of(peer->dir) != KW_SHUTDOWN_CLEAN ||
+	    !kw_identity_has_data(&broker->identity) || !kw_identity_has_data(peer) ||
+	    !high_watermark_time(broker->dir, &own) || !high_watermark_time(peer->dir, &other) ||
+	    llabs(own - other) <= CHECKPOINT_SECONDS_MAX || kw_report_mentions(&broker->report, file))
+		return;
+	kw_report_consequence(
+		&broker->report, KW_EFFECT_LOST, -1, -1,
+		"Kafka will start with log directories from different times, and the older one can lack records");
+	kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, file,
+			  "the file is missing here but exists in %s; one of the two directories is a restored backup, "
+			  "or this one had gone offline",
+			  peer->dir);
 }
 
 static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
@@ -274,8 +307,10 @@ void kw_node_check(struct kw_broker *broker)
 {
 	json_t *registered = registered_dirs(broker);
 
-	FOR_PEERS (peer, broker)
+	FOR_PEERS (peer, broker) {
 		check_peer(broker, peer);
+		check_same_shutdown(broker, peer);
+	}
 	check_properties(broker, registered);
 	note_unchecked(broker, registered);
 	/* Any other node fetches the metadata that it lacks from the controllers. */
