@@ -27,7 +27,7 @@ static const char *const advice[] = {
 			      "has all the data, move the directory out of the log directory so that Kafka "
 			      "replicates the partition again",
 	[KW_REMEDY_DELETED_TOPIC] =
-		"the data is from a deleted topic of the same name, or from another cluster. Restore "
+		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
 		"the current topic's directory from a backup, or let Kafka set this one aside",
 	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts. "
 				"As a side effect, records deleted with DeleteRecords become readable again if "

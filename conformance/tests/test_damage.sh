@@ -289,6 +289,8 @@ fresh
 rm "$plain/partition.metadata"
 verdict 'no topic id' 'stray'
 repaired
+printf 'version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAA' >"$plain/partition.metadata"
+repaired
 printf 'version: 0\ntopic_id: ZGVsZXRlZCB0b3BpYyBpZA' >"$plain/partition.metadata"
 verdict 'the id of a deleted topic' 'stray'
 repair
@@ -298,9 +300,16 @@ cp "$(file "$plain" 37 log)" "$(file "$plain" 37 bak.log)"
 expect 1 'a copy of a segment beside it' inspect "$logs"
 says 'cause: +0+37.bak.log: the file name is not an offset'
 repaired
+mv "$(file "$plain" 37 log)" "$(file "$plain" 37 bak.log)" && : >"$(file "$plain" 37 log)"
+expect 1 'a renamed segment beside an empty one' inspect "$logs"
+says 'repair: +rename each segment'
+repair
+check 'the only copy stays' test -s "$(file "$plain" 37 bak.log)"
 crashed
 rm -r "$plain"
-verdict 'a partition that only the high watermarks list' 'will recreate plain-4 as an empty partition'
+expect 0 'a replica that was just removed, and only has a high watermark' inspect "$logs"
+printf '0\n1\nplain 4 0\n' >"$logs/recovery-point-offset-checkpoint"
+verdict 'a removed partition with recovery point 0' 'will recreate plain-4 as an empty partition'
 fresh
 rm "$logs/log-start-offset-checkpoint"
 sed -i '3s/ 0$/ 5/' "$plain/leader-epoch-checkpoint"

@@ -61,7 +61,7 @@ struct kw_log_name kw_log_name_parse(const char *path)
 	digits = strspn(name, DIGITS);
 	/* A metadata snapshot is named by its end offset. Kafka does not open a copy such as OFFSET.bak.log. */
 	if (digits == OFFSET_DIGITS && parsed.type != KW_FILE_METADATA_SNAPSHOT &&
-	    strchr(name, '.') == strrchr(name, '.'))
+	    (parsed.type != KW_FILE_SEGMENT || strchr(name, '.') == strrchr(name, '.')))
 		parsed.base_offset = strtoll(name, NULL, 10);
 	/* The cache of tiered storage names an index OFFSET_SEGMENTID. */
 	if (digits > 0 && name[digits] == '_' && parsed.type >= KW_FILE_OFFSET_INDEX &&

@@ -100,18 +100,20 @@ static bool has_partition(const char *dir, const char *name)
 }
 
 /* Only a clean shutdown is sure to leave a checkpoint without deleted partitions. */
-static void check_missing_partitions(struct kw_broker *broker, enum kw_checkpoint which)
+static void check_missing_partitions(struct kw_broker *broker)
 {
 	const char *name;
-	json_t *end;
+	json_t *point;
 
-	json_object_foreach (broker->checkpoints[which], name, end) {
+	json_object_foreach (broker->checkpoints[KW_RECOVERY_POINT], name, point) {
 		char topic[NAME_MAX + 1];
 		int32_t index;
+		/* After a crash, the recovery point of a partition with one segment is still 0. */
+		enum kw_checkpoint which = json_integer_value(point) > 0 ? KW_RECOVERY_POINT : KW_HIGH_WATERMARK;
+		int64_t end = kw_broker_checkpoint(broker, which, name);
 
-		if (json_integer_value(end) <= 0 || has_partition(broker->dir, name) ||
-		    kw_node_has_elsewhere(broker, name) || !kw_log_partition_parse(name, topic, &index) ||
-		    kw_report_mentions(&broker->report, name) ||
+		if (end <= 0 || has_partition(broker->dir, name) || kw_node_has_elsewhere(broker, name) ||
+		    !kw_log_partition_parse(name, topic, &index) ||
 		    (broker->shutdown != KW_SHUTDOWN_CLEAN && !kw_broker_topic_id(broker, topic)))
 			continue;
 		kw_report_consequence(
@@ -119,7 +121,7 @@ static void check_missing_partitions(struct kw_broker *broker, enum kw_checkpoin
 			"Kafka will recreate %s as an empty partition, unless it is in another log directory", name);
 		kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, name,
 				  "the partition directory is missing, but %s lists it with offset %" PRId64,
-				  kw_checkpoint_files[which], (int64_t)json_integer_value(end));
+				  kw_checkpoint_files[which], end);
 	}
 }
 
@@ -159,10 +161,7 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 	if (!kw_node_is_only_for_metadata(broker))
 		kw_dir_each(dir, check_directory_name, broker, err);
 	if (broker->shutdown != KW_SHUTDOWN_RUNNING)
-		check_missing_partitions(broker, KW_RECOVERY_POINT);
-	/* After a crash, the recovery point of a partition with one segment is still 0. */
-	if (broker->shutdown == KW_SHUTDOWN_UNCLEAN)
-		check_missing_partitions(broker, KW_HIGH_WATERMARK);
+		check_missing_partitions(broker);
 	return err->code;
 }
 

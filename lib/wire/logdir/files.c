@@ -6,6 +6,7 @@
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
 
+#define ZERO_TOPIC_ID "AAAAAAAAAAAAAAAAAAAAAA"
 #define METADATA_TOPIC_ID "AAAAAAAAAAAAAAAAAAAAAQ"
 
 struct listing {
@@ -45,6 +46,21 @@ static bool has_segment(const struct kw_partition *partition, int64_t base)
 	return access(KW_PATH_IN(partition->dir, KW_OFFSET_NAME(base, ".log")), F_OK) == 0;
 }
 
+/* Kafka parses the offset, and then opens or creates the file whose name has it in 20 digits. */
+static void report_misnamed(struct kw_partition *partition, const char *path, off_t size)
+{
+	const char *proper = KW_PATH_IN(partition->dir, KW_OFFSET_NAME(strtoll(basename(path), NULL, 10), ".log"));
+	struct stat st;
+	bool is_copy = stat(proper, &st) == 0 && st.st_size >= size;
+
+	if (!is_copy)
+		kw_report_consequence(&partition->report, KW_EFFECT_LOST, -1, -1,
+				      "Kafka will not read %s, and will use an empty or shorter segment in its place",
+				      basename(path));
+	kw_report_finding(&partition->report, is_copy ? KW_REMEDY_REMOVE : KW_REMEDY_RENAME, path,
+			  "the file name is not an offset of 20 digits followed by .log");
+}
+
 static int add_file(void *arg, const char *path)
 {
 	struct listing *listing = arg;
@@ -66,15 +82,7 @@ static int add_file(void *arg, const char *path)
 				  "the file has an extension that Kafka uses for segment files, but the rest of its "
 				  "name is not an offset");
 	} else if (name.base_offset < 0 && name.type == KW_FILE_SEGMENT) {
-		/* Kafka parses the offset, and then opens or creates the file whose name has it in 20 digits. */
-		bool has_twin = has_segment(partition, strtoll(basename(path), NULL, 10));
-
-		if (!has_twin)
-			kw_report_consequence(&partition->report, KW_EFFECT_LOST, -1, -1,
-					      "Kafka will not read %s, and will create an empty segment at its offset",
-					      basename(path));
-		kw_report_finding(&partition->report, has_twin ? KW_REMEDY_REMOVE : KW_REMEDY_RENAME, path,
-				  "the file name is not an offset of 20 digits followed by .log");
+		report_misnamed(partition, path, st.st_size);
 	} else if (name.base_offset < 0) {
 		return 0;
 	} else if (name.type == KW_FILE_SEGMENT) {
@@ -135,7 +143,7 @@ static bool is_of_deleted_topic(const struct kw_broker *broker, const char *id, 
 	const char *name;
 	json_t *topic;
 
-	if (strcmp(id, METADATA_TOPIC_ID) == 0)
+	if (strcmp(id, METADATA_TOPIC_ID) == 0 || strcmp(id, ZERO_TOPIC_ID) == 0)
 		return false;
 	json_object_foreach (broker->image.topics, name, topic)
 		if (kw_broker_topic_id(broker, name) && strcmp(kw_broker_topic_id(broker, name), id) == 0)
