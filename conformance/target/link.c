@@ -14,7 +14,7 @@
 #define CLIENT_ID "kassay-conformance"
 
 enum { API_VERSIONS = 18, PIECE_GAP_MS = 5, CORRELATION_AT = 8 /* in a frame with its size */ };
-enum { THROTTLE_MAX_MS = 30000, RETRY_TIMEOUTS = 3, RETRY_PAUSE_MS = 50, CLOSE_WAIT_MS = 200 };
+enum { THROTTLE_MAX_MS = 30000, RETRY_TIMEOUTS = 3, RETRY_PAUSE_MS = 50, CLOSE_WAIT_MS = 200, IDLE_MS = 2000 };
 
 /* ---- whose fault ---- */
 
@@ -75,6 +75,16 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 		cf_link_close(link);
 	}
 	return err->code;
+}
+
+int cf_link_reopen_idle(struct cf_link *link, struct kt_err *err)
+{
+	int64_t now = kc_now_ms();
+
+	if (!link->conn || !link->sent_at || link->due.n > 0 || now - link->sent_at < IDLE_MS ||
+	    kc_wait_close(link->conn, now) == KC_OPEN)
+		return 0;
+	return cf_link_open(link, err);
 }
 
 int cf_link_bootstrap(struct cf_link *link, const char *list, struct kt_err *err)
@@ -381,7 +391,8 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 	int64_t deadline = kc_now_ms() + (int64_t)RETRY_TIMEOUTS * link->timeout;
 	struct cf_versions versions = {0, INT16_MAX, max == CF_LATEST ? INT16_MAX : max};
 	struct cf_port port = {.api = api, .lossy = true};
-	json_t *ported = cf_link_open(link, err) ? NULL : cf_negotiate(link->conn, &port, versions, body, err);
+	bool is_open = !cf_link_reopen_idle(link, err) && !cf_link_open(link, err);
+	json_t *ported = is_open ? cf_negotiate(link->conn, &port, versions, body, err) : NULL;
 
 	*response = NULL;
 	while (ported && cf_link_ask(link, kw_api_name(api), port.version, json_incref(ported), response, err) == 0 &&

@@ -128,4 +128,11 @@ says '^inconclusive +x.observed  step 3 observed: .*/observed.jsonl: No such fil
 expect 0 'the level of the heaviest requirement' "$build/conformance" list --json --only validators.transaction
 holds "$dir/log" '.[0].level == "must"'
 
+broker --set connections.max.idle.ms=1500
+cat >"$dir/idle.json" <<-'X'
+	{"id": "x.idle", "title": "t", "requirements": ["x.x"], "topics": {"topic": {}}, "steps": [
+	 {"as": "p", "write": {"topic": "$topic"}}, {"pause": {"ms": 2500}}, {"as": "p", "write": {"topic": "$topic"}}]}
+X
+expect 0 'an actor reconnects after the broker closed its idle connection' conf replay "$dir/idle.json"
+
 finish

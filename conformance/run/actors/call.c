@@ -106,6 +106,8 @@ struct cf_versions cf_call_versions(const struct cf_call *call, int api)
 
 bool cf_call_send(struct cf_call *call, struct cf_request *request, struct cf_versions versions, json_t *body)
 {
+	if (cf_call_ok(call))
+		cf_link_reopen_idle(request->link, call->err);
 	if (cf_call_ok(call) && cf_request_send(call->run, request, versions, json_incref(body), NULL, call->err))
 		cf_request_fini(request);
 	json_decref(body);
