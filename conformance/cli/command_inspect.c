@@ -226,19 +226,20 @@ static int inspect_input(struct cf_inspector *inspector, struct cf_input *input,
 	return err->code;
 }
 
-/* file_faults is NULL unless the file was found in a directory. There, --quiet omits the intact files. */
-static int inspect_file(const char *file, int64_t *log_end, json_t *file_faults)
+/* `verdict` is that of the file's directory, or NULL for a file that was named. --quiet omits an intact file only in
+ * a directory. */
+static int inspect_file(const char *file, int64_t *log_end, const struct cf_verdict *verdict)
 {
 	struct cf_inspector inspector = new_inspector(file);
 	struct cf_deferred deferred = {.faults = &inspector.faults};
-	bool is_listed = !file_faults || !given.quiet || given.json || given.incident;
+	bool is_listed = !verdict || !given.quiet || given.json || given.incident;
 	struct kt_err err = {0};
 	struct cf_input input;
 	size_t progress = 0;
 
 	inspector.progress_arg = &progress;
 	inspector.log_end = log_end;
-	inspector.file_faults = file_faults;
+	inspector.file_faults = verdict ? verdict->file_faults : NULL;
 	if (!is_listed)
 		inspector.tree.out = cf_deferred_open(&deferred);
 	if (cf_input_open(&input, file, &given.reading.hint, &err) || check_options(&input, &err))
@@ -311,8 +312,7 @@ static int inspect_plain_file(void *arg, const char *path)
 
 	if (kw_is_regular_file(path) && cf_is_broker_file(path) && !cf_is_companion(path) &&
 	    !(is_running(totals) && *kw_log_name_parse(path).state))
-		count(totals, inspect_file(path, is_live_segment(path) ? &totals->log_end : NULL,
-					   totals->verdict ? totals->verdict->file_faults : NULL));
+		count(totals, inspect_file(path, is_live_segment(path) ? &totals->log_end : NULL, totals->verdict));
 	return 0;
 }
 

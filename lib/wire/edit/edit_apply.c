@@ -14,6 +14,7 @@ enum { VARINT_LONGEST = 16, SIZE_FIELD = 4 };
 static bool read_value(struct kt_obj *obj, const char *const *words, int *word, int64_t *v)
 {
 	const char *text = json_string_value(kt_obj_any(obj, "value")), *rest;
+	char list[64] = "";
 
 	*word = -1;
 	*v = 0;
@@ -28,10 +29,10 @@ static bool read_value(struct kt_obj *obj, const char *const *words, int *word, 
 		*word = i;
 		return true;
 	}
-	kt_obj_fail(obj, "value", KT_ESYNTAX,
-		    "must be a number, or a keyword (%s%s%s%s%s) optionally followed by +N or -N", words[0],
-		    words[1] ? ", " : "", words[1] ? words[1] : "",
-		    words[1] && words[2] ? ", " : "", words[1] && words[2] ? words[2] : "");
+	for (size_t i = 0, at = 0; words[i] && at < sizeof list; i++)
+		at += (size_t)snprintf(list + at, sizeof list - at, "%s%s", i ? ", " : "", words[i]);
+	kt_obj_fail(obj, "value", KT_ESYNTAX, "must be a number, or a keyword (%s) optionally followed by +N or -N",
+		    list);
 	return false;
 }
 
@@ -138,14 +139,15 @@ void kw_edit_set(struct kw_editing *editing, struct kt_obj *obj)
 /* The number of elements that an array's length prefix announces. */
 static int64_t element_count(const uint8_t *bytes, const struct kw_span *span)
 {
-	uint64_t v = 0;
+	const uint8_t *p = bytes + span->len_at, *end = bytes + span->len_end;
+	uint32_t raw;
+	int32_t count;
 
 	if (span->coding == KW_FIXED)
-		return span->len_end - span->len_at == sizeof(int32_t) ? (int32_t)kw_rd32(bytes + span->len_at) : 0;
-	kw_get_leb128(bytes + span->len_at, bytes + span->len_end, KW_VARINT_MAX, &v);
+		return end - p == sizeof(int32_t) ? (int32_t)kw_rd32(p) : 0;
 	if (span->coding == KW_ZIGZAG)
-		return (int64_t)(v >> 1) ^ -(int64_t)(v & 1);
-	return (int64_t)v - (span->coding == KW_COMPACT);
+		return kw_get_varint(p, end, &count) > 0 ? count : 0;
+	return kw_get_uvarint(p, end, &raw) > 0 ? (int64_t)raw - (span->coding == KW_COMPACT) : 0;
 }
 
 void kw_edit_set_length(struct kw_editing *editing, struct kt_obj *obj)
