@@ -7,8 +7,6 @@
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 
-#define CF_ZERO_UUID "AAAAAAAAAAAAAAAAAAAAAA"
-
 /* The first version of Metadata with allowAutoTopicCreation. */
 enum { CF_METADATA_WITHOUT_CREATION = 4 };
 

@@ -26,6 +26,8 @@ static const char *const advice[] = {
 	[KW_REMEDY_RESTORE] = "restore this partition's directory from a backup. Or, if a majority of the controllers "
 			      "has all the data, move the directory out of the log directory so that Kafka "
 			      "replicates the partition again",
+	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If the disk is lost, format the directory with "
+			    "kafka-storage.sh format --ignore-formatted; its partitions then start empty",
 	[KW_REMEDY_DELETED_TOPIC] =
 		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
 		"the current topic's directory from a backup, or let Kafka set this one aside",

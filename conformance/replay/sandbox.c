@@ -88,7 +88,7 @@ static bool fields_next(struct fields *fields)
 			kw_uuid_text(*(const struct kw_uuid *)p, fields->text);
 		else
 			snprintf(fields->text, sizeof fields->text, "%.*s", (int)(span->end - span->len_end), p);
-		if (strcmp(fields->text, CF_ZERO_UUID) != 0)
+		if (strcmp(fields->text, KW_ZERO_UUID) != 0)
 			return true;
 	}
 	return false;

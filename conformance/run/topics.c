@@ -191,7 +191,7 @@ void cf_topic_learn_id(struct cf_run *run, const char *name)
 
 void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id)
 {
-	if (json_is_string(id) && strcmp(json_string_value(id), CF_ZERO_UUID) != 0)
+	if (json_is_string(id) && strcmp(json_string_value(id), KW_ZERO_UUID) != 0)
 		json_object_set(run->topic_ids, name, id);
 	else
 		json_object_del(run->topic_ids, name);
@@ -280,7 +280,7 @@ int cf_topics_create(struct cf_run *run, struct kt_err *err)
 			break;
 		id = cf_text(run->topic_ids, name);
 		snprintf(id_variable, sizeof id_variable, "%s.id", variable);
-		cf_run_set(run, id_variable, json_string(*id ? id : CF_ZERO_UUID));
+		cf_run_set(run, id_variable, json_string(*id ? id : KW_ZERO_UUID));
 	}
 	return err->code;
 }

@@ -34,7 +34,7 @@ static bool is_foreign_id(const struct cf_run *run, const char *id)
 	const char *name;
 	bool foreign;
 
-	if (strcmp(id, CF_ZERO_UUID) == 0)
+	if (strcmp(id, KW_ZERO_UUID) == 0)
 		return false;
 	json_object_foreach (run->topic_ids, name, topic)
 		if (strcmp(json_string_value(topic), id) == 0)

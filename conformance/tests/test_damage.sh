@@ -6,7 +6,11 @@ cd "$(dirname "$0")/../.." || exit 2
 logs=$dir/logs
 plain=$logs/plain-4 ledger=$logs/ledger-2 table=$logs/table-1 metadata=$logs/__cluster_metadata-0
 
-fresh() { rm -rf "$logs" "$logs.saved" && tar -xzf conformance/tests/data/kafka-4.4.0-logs.tar.gz -C "$dir"; }
+# The archive has the files of only three of the 40 partitions in its metadata.
+fresh() {
+	rm -rf "$logs" "$logs.saved" && tar -xzf conformance/tests/data/kafka-4.4.0-logs.tar.gz -C "$dir" &&
+		mkdir -p "$logs"/{plain-{0..19},ledger-{0..11},table-{0..5},__consumer_offsets-0,__transaction_state-0}
+}
 crashed() { fresh && rm "$logs/.kafka_cleanshutdown" && printf '0\n0\n' >"$logs/recovery-point-offset-checkpoint"; }
 # file DIR OFFSET SUFFIX
 file() { printf '%s/%020d.%s' "$@"; }
@@ -311,6 +315,12 @@ expect 0 'a replica that was just removed, and only has a high watermark' inspec
 printf '0\n1\nplain 4 0\n' >"$logs/recovery-point-offset-checkpoint"
 verdict 'a removed partition with recovery point 0' 'will recreate plain-4 as an empty partition'
 fresh
+rm -r "$plain" "$logs"/*-checkpoint
+verdict 'a partition removed together with the checkpoints' 'will recreate plain-4 as an empty partition'
+says 'cause: +plain-4: .* the cluster metadata assigns it to this log directory'
+rm -r "$logs"/[a-z]*-[0-9]* "$logs"/__[ct]{onsumer,ransaction}*
+expect 0 'a copy of the metadata log alone' inspect "$logs"
+fresh
 rm "$logs/log-start-offset-checkpoint"
 sed -i '3s/ 0$/ 5/' "$plain/leader-epoch-checkpoint"
 expect 0 'no log start offsets' inspect "$logs"
@@ -375,6 +385,17 @@ together 'one directory from an earlier backup' 'log directories from different 
 split
 rm "$second/plain-4/partition.metadata"
 together 'the topic ids apply to both' '^plain-4: .* stray partition'
+split
+echo garbage >"$second/plain-4/leader-epoch-checkpoint"
+together 'a directory that fails beside another' '^plain-4: Kafka will take the whole log directory offline'
+echo garbage >"$table/leader-epoch-checkpoint"
+together 'unless it has the metadata log' '^table-1: Kafka will not start'
+split
+mv "$logs/meta.properties" "$dir/own" && cp "$second/meta.properties" "$logs" && rm -r "$second" "$logs"/*-checkpoint
+expect 0 'a registered directory that was not passed' inspect "$dir"
+mkdir -p "$second/lost+found"
+expect 1 'an empty mount point in its place' inspect "$dir"
+says 'cause: +second: this directory is empty'
 split
 cp -r "$table" "$second"
 together 'a partition in both' 'table-1: this partition is also in'

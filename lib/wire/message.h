@@ -150,6 +150,7 @@ json_t *kw_to_json(const struct kw_msg *msg, int version, const void *in, struct
 int kw_from_json(const struct kw_msg *msg, int version, json_t *json, struct kw_arena *arena, void **out,
 		 struct kt_err *err);
 
+#define KW_ZERO_UUID "AAAAAAAAAAAAAAAAAAAAAA"
 /* uuid as Kafka prints it: 22 characters of URL-safe base64 and a NUL. */
 void kw_uuid_text(struct kw_uuid id, char out[23]);
 /* And back: the n characters at s. 0 or KT_ESYNTAX. */

@@ -1,6 +1,5 @@
 /* Source: Kafka's LogManager. A log directory that fails stops the broker, unless it has others. */
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -53,10 +52,10 @@ static int64_t read_shutdown_epoch(const char *dir)
 	return epoch;
 }
 
-static void read_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
+static void check_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 {
 	const char *file = kw_checkpoint_files[which];
-	enum kw_file_state state = kw_read_offset_checkpoint(KW_PATH_IN(broker->dir, file), broker->checkpoints[which]);
+	enum kw_file_state state = broker->checkpoint_states[which];
 
 	if (state <= KW_WELL_FORMED)
 		return;
@@ -64,7 +63,7 @@ static void read_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 			  "the checkpoint file is malformed: expected version 0, the number of entries, and then one "
 			  "\"TOPIC PARTITION OFFSET\" line per entry");
 	if (state == KW_MALFORMED) {
-		kw_report_no_start(&broker->report, "it cannot parse %s", file);
+		kw_node_report_unparsable(broker, &broker->report, file);
 	} else if (which == KW_HIGH_WATERMARK) {
 		broker->serves_nothing = true;
 		kw_report_consequence(&broker->report, KW_EFFECT_OFFLINE, -1, -1,
@@ -87,44 +86,6 @@ static int check_directory_name(void *arg, const char *path)
 	return 0;
 }
 
-static int is_future_of(void *name, const char *path)
-{
-	size_t n = strlen(name);
-
-	return strncmp(basename(path), name, n) == 0 && fnmatch(".*-future", basename(path) + n, 0) == 0;
-}
-
-static bool has_partition(const char *dir, const char *name)
-{
-	return has_file(dir, name) || kw_dir_each(dir, is_future_of, (void *)name, NULL) > 0;
-}
-
-/* Only a clean shutdown is sure to leave a checkpoint without deleted partitions. */
-static void check_missing_partitions(struct kw_broker *broker)
-{
-	const char *name;
-	json_t *point;
-
-	json_object_foreach (broker->checkpoints[KW_RECOVERY_POINT], name, point) {
-		char topic[NAME_MAX + 1];
-		int32_t index;
-		/* After a crash, the recovery point of a partition with one segment is still 0. */
-		enum kw_checkpoint which = json_integer_value(point) > 0 ? KW_RECOVERY_POINT : KW_HIGH_WATERMARK;
-		int64_t end = kw_broker_checkpoint(broker, which, name);
-
-		if (end <= 0 || has_partition(broker->dir, name) || kw_node_has_elsewhere(broker, name) ||
-		    !kw_log_partition_parse(name, topic, &index) ||
-		    (broker->shutdown != KW_SHUTDOWN_CLEAN && !kw_broker_topic_id(broker, topic)))
-			continue;
-		kw_report_consequence(
-			&broker->report, KW_EFFECT_LOST, -1, -1,
-			"Kafka will recreate %s as an empty partition, unless it is in another log directory", name);
-		kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, name,
-				  "the partition directory is missing, but %s lists it with offset %" PRId64,
-				  kw_checkpoint_files[which], end);
-	}
-}
-
 int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err)
 {
 	*broker = (struct kw_broker){
@@ -142,7 +103,8 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 		return err->code;
 	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++) {
 		broker->checkpoints[which] = json_object();
-		read_checkpoint(broker, which);
+		broker->checkpoint_states[which] = kw_read_offset_checkpoint(
+			KW_PATH_IN(dir, kw_checkpoint_files[which]), broker->checkpoints[which]);
 	}
 	kw_identity_read(&broker->identity, broker->dir, broker->shutdown == KW_SHUTDOWN_UNKNOWN ? NULL : err);
 	if (broker->identity.has_metadata) {
@@ -154,14 +116,15 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 			kw_replay_metadata(broker);
 	}
 	kw_node_find_peers(broker);
+	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
+		check_checkpoint(broker, which);
 	if (broker->shutdown == KW_SHUTDOWN_UNKNOWN && !broker->peers.n)
 		return err->code;
 	kw_node_check(broker);
 	/* Kafka does not list a directory that is only its metadata.log.dir. */
 	if (!kw_node_is_only_for_metadata(broker))
 		kw_dir_each(dir, check_directory_name, broker, err);
-	if (broker->shutdown != KW_SHUTDOWN_RUNNING)
-		check_missing_partitions(broker);
+	kw_check_missing_partitions(broker);
 	return err->code;
 }
 

@@ -28,9 +28,12 @@ enum kw_image_state {
 /* The cluster metadata as Kafka will load it. */
 struct kw_image {
 	enum kw_image_state state;
-	json_t *topics;		 /* by name: {"id", "configs"}; {} if deleted */
+	/* By name: {"id", "configs", "replicas"}; {} if deleted. "replicas" has this node's, by partition index:
+	 * {"position" in the list of replicas, "dir", "inSyncAt": when it first was in the ISR or the ELR}. */
+	json_t *topics;
 	json_t *broker_defaults; /* dynamic configuration */
 	json_t *registrations;	 /* by broker id: {"epoch", "dirs"}; empty if a later one may be missing */
+	int64_t time;		 /* of the last batch, in ms since the epoch */
 	int version;		 /* the feature level of metadata.version; 0 if unknown */
 };
 
@@ -47,14 +50,15 @@ struct kw_broker {
 	int64_t shutdown_epoch;		     /* the broker epoch of a clean shutdown; -1 if unknown */
 	bool was_used;			     /* it has a recovery point checkpoint */
 	json_t *checkpoints[KW_CHECKPOINTS]; /* offsets by partition name */
-	struct kw_partition *metadata;	     /* NULL if the metadata log is not in this directory */
-	struct kw_image image;		     /* from the metadata log in this directory or in a peer */
-	char directory_id[23];		     /* of this directory according to the metadata; "" if unknown */
-	bool serves_nothing;		     /* it starts, but cannot open any partition */
-	int32_t sole_voter;		     /* the id of the only controller; -1 if unknown or not alone */
-	char sole_voter_dir[23];	     /* its directory id in a dynamic quorum; "" otherwise */
-	int64_t snapshot;		     /* the end offset of the metadata snapshot that Kafka loads */
-	struct kw_report report;	     /* of the broker's own files */
+	enum kw_file_state checkpoint_states[KW_CHECKPOINTS];
+	struct kw_partition *metadata; /* NULL if the metadata log is not in this directory */
+	struct kw_image image;	       /* from the metadata log in this directory or in a peer */
+	char directory_id[23];	       /* of this directory according to the metadata; "" if unknown */
+	bool serves_nothing;	       /* it starts, but cannot open any partition */
+	int32_t sole_voter;	       /* the id of the only controller; -1 if unknown or not alone */
+	char sole_voter_dir[23];       /* its directory id in a dynamic quorum; "" otherwise */
+	int64_t snapshot;	       /* the end offset of the metadata snapshot that Kafka loads */
+	struct kw_report report;       /* of the broker's own files */
 };
 
 /* Reads the broker's own files and its metadata log, if there are any. kw_broker_fini() must follow. */

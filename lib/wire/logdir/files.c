@@ -5,8 +5,8 @@
 
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
+#include "lib/wire/message.h"
 
-#define ZERO_TOPIC_ID "AAAAAAAAAAAAAAAAAAAAAA"
 #define METADATA_TOPIC_ID "AAAAAAAAAAAAAAAAAAAAAQ"
 
 struct listing {
@@ -130,7 +130,7 @@ static void check_epochs(struct kw_partition *partition)
 	if (kw_read_epoch_checkpoint(KW_PATH_IN(partition->dir, file), &partition->first_epoch_start) <= KW_WELL_FORMED)
 		return;
 	partition->first_epoch_start = -1;
-	kw_report_no_start(&partition->report, "it cannot parse %s", file);
+	kw_node_report_unparsable(partition->broker, &partition->report, file);
 	kw_report_finding(&partition->report, KW_REMEDY_REMOVE, file,
 			  "the file is malformed: expected version 0, the number of entries, and then one \"EPOCH "
 			  "START_OFFSET\" line per entry");
@@ -143,7 +143,7 @@ static bool is_of_deleted_topic(const struct kw_broker *broker, const char *id, 
 	const char *name;
 	json_t *topic;
 
-	if (strcmp(id, METADATA_TOPIC_ID) == 0 || strcmp(id, ZERO_TOPIC_ID) == 0)
+	if (strcmp(id, METADATA_TOPIC_ID) == 0 || strcmp(id, KW_ZERO_UUID) == 0)
 		return false;
 	json_object_foreach (broker->image.topics, name, topic)
 		if (kw_broker_topic_id(broker, name) && strcmp(kw_broker_topic_id(broker, name), id) == 0)
@@ -175,7 +175,7 @@ static void check_topic_id(struct kw_partition *partition)
 	if (state != KW_WELL_FORMED && is_empty && (state == KW_ABSENT || broker->shutdown == KW_SHUTDOWN_RUNNING))
 		return;
 	if (state == KW_MALFORMED) {
-		kw_report_no_start(report, "it cannot parse %s", file);
+		kw_node_report_unparsable(broker, report, file);
 		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
 				  "the file is malformed: expected the lines \"version: 0\" and \"topic_id: ID\"");
 	} else if (expected && strcmp(id, expected) != 0) {

@@ -2,8 +2,6 @@
  *
  * Retention and compaction also remove offsets, so a gap counts only with evidence: the topic's policy, the broker's
  * checkpoints, the leader epochs, the producer snapshots, or indexes that were left behind. */
-#include <unistd.h>
-
 #include "lib/wire/logdir/steps.h"
 
 static bool is_running(const struct kw_partition *partition)
@@ -134,8 +132,7 @@ static void check_head(struct kw_partition *partition)
 
 	if (partition->is_metadata || is_running(partition))
 		return;
-	if (first > base && broker->was_used &&
-	    access(KW_PATH_IN(broker->dir, kw_checkpoint_files[KW_LOG_START]), F_OK))
+	if (first > base && broker->was_used && broker->checkpoint_states[KW_LOG_START] == KW_ABSENT)
 		snprintf(partition->report.note, sizeof partition->report.note,
 			 "%s is missing, so Kafka will serve the deleted records at %s again",
 			 kw_checkpoint_files[KW_LOG_START], KW_OFFSETS(base, first - 1));

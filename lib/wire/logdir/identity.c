@@ -118,6 +118,12 @@ struct search {
 	int depth;
 };
 
+static int is_content(void *arg, const char *path)
+{
+	(void)arg;
+	return strcmp(basename(path), "lost+found") != 0;
+}
+
 /* A .saved directory holds the files that a repair replaced. */
 static int search_dir(void *arg, const char *path)
 {
@@ -128,6 +134,8 @@ static int search_dir(void *arg, const char *path)
 		return 0;
 	if (kw_shutdown_of(path) != KW_SHUTDOWN_UNKNOWN || kw_is_dir(KW_PATH_IN(path, KW_METADATA_PARTITION)))
 		json_object_set_new_nocheck(search->dirs, real, json_true());
+	else if (is_content(NULL, path) && kw_dir_each(path, is_content, NULL, NULL) == 0)
+		json_object_set_new_nocheck(search->dirs, real, json_false());
 	else if (search->depth > 0)
 		kw_dir_each(path, search_dir, &(struct search){search->dirs, search->depth - 1}, NULL);
 	return 0;
@@ -228,7 +236,7 @@ void kw_peers_find(struct kw_peers *peers, const char *dir, json_t *dirs, json_t
 	struct kw_identity *own = NULL;
 	char real[PATH_MAX];
 	const char *path;
-	json_t *unused;
+	json_t *is_log_dir;
 
 	*peers = (struct kw_peers){0};
 	if (size < 2 || !realpath(dir, real))
@@ -240,7 +248,11 @@ void kw_peers_find(struct kw_peers *peers, const char *dir, json_t *dirs, json_t
 		free(all.v);
 		return;
 	}
-	json_object_foreach (dirs, path, unused) {
+	json_object_foreach (dirs, path, is_log_dir) {
+		if (!json_is_true(is_log_dir)) {
+			peers->empty_dir = path;
+			continue;
+		}
 		own = strcmp(path, real) == 0 ? &all.v[all.n] : own;
 		kw_identity_read(&all.v[all.n++], path, NULL);
 	}

@@ -27,13 +27,15 @@ bool kw_identity_has_data(const struct kw_identity *identity);
 /* Whether a JSON array of directory ids has this directory's. */
 bool kw_identity_is_in(const struct kw_identity *identity, json_t *ids);
 
-/* Adds the real paths of the log directories at most `depth` levels below `path` to the keys of `dirs`. */
+/* Adds the real paths of directories at most `depth` levels below `path` to the keys of `dirs`: with true for a log
+ * directory, and with false for an empty one. */
 void kw_find_log_dirs(const char *path, int depth, json_t *dirs);
 
 /* The other log directories of a node. */
 struct kw_peers {
 	struct kw_identity *v;
 	size_t n;
+	const char *empty_dir; /* one of the candidates that has no files; NULL if none */
 	bool skips_backup; /* a directory is left out, because a copy of it or of this one is among the candidates */
 };
 

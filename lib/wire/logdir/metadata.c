@@ -1,5 +1,6 @@
-/* Replays the cluster metadata as a controller does: the latest snapshot, then the log after it. Only brokers, topics
- * and configurations are followed. A record that refers to a broker or topic that is not there stops Kafka. */
+/* Replays the cluster metadata as a controller does: the latest snapshot, then the log after it. Only brokers, topics,
+ * configurations and this node's replicas are followed. A record that refers to a broker or topic that is not there
+ * stops Kafka. */
 #include <stdlib.h>
 
 #include "kw_messages.h"
@@ -75,6 +76,65 @@ static json_t *directory_ids(const struct kw_RegisterBrokerRecord *registration)
 	return ids;
 }
 
+struct nodes {
+	const int32_t *v;
+	int32_t n;
+};
+
+/* What PartitionRecord and PartitionChangeRecord share. A list of negative length is unchanged. */
+struct assignment {
+	struct kw_uuid topic;
+	int32_t index;
+	struct nodes replicas, isr, elr;
+	const struct kw_uuid *dirs;
+	int32_t ndirs;
+};
+
+#define NODES(list)                \
+	{                          \
+		(list).v, (list).n \
+	}
+#define ASSIGNMENT_OF(record)                                                                                        \
+	((struct assignment){(record)->topicId, (record)->partitionId, NODES((record)->replicas),                    \
+			     NODES((record)->isr), NODES((record)->eligibleLeaderReplicas), (record)->directories.v, \
+			     (record)->directories.n})
+
+static int32_t position_of(int64_t node, struct nodes nodes)
+{
+	for (int32_t i = 0; i < nodes.n; i++)
+		if (nodes.v[i] == node)
+			return i;
+	return -1;
+}
+
+/* Returns the topic's name; NULL if there is no such topic. */
+static const char *apply_assignment(struct replay *replay, struct assignment it)
+{
+	struct kw_image *image = &replay->broker->image;
+	const char *name = name_of(replay, it.topic);
+	int64_t node = replay->broker->identity.node_id, position = position_of(node, it.replicas);
+	json_t *replicas = name ? member(json_object_get(image->topics, name), "replicas", strlen("replicas")) : NULL;
+	json_t *replica;
+	char index[12], dir[23];
+
+	snprintf(index, sizeof index, "%d", it.index);
+	if (position >= 0)
+		json_object_set_new(member(replicas, index, strlen(index)), "position", json_integer(position));
+	else if (it.replicas.n >= 0)
+		json_object_del(replicas, index);
+	replica = json_object_get(replicas, index);
+	if (!replica)
+		return name;
+	position = json_integer_value(json_object_get(replica, "position"));
+	if (position < it.ndirs) {
+		kw_uuid_text(it.dirs[position], dir);
+		json_object_set_new(replica, "dir", json_string(dir));
+	}
+	if ((position_of(node, it.isr) >= 0 || position_of(node, it.elr) >= 0) && !json_object_get(replica, "inSyncAt"))
+		json_object_set_new(replica, "inSyncAt", json_integer(image->time));
+	return name;
+}
+
 /* Returns what the record refers to in vain, or NULL. */
 static const char *apply(struct replay *replay, const struct kw_msg *msg, const void *record)
 {
@@ -107,9 +167,9 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 		json_object_set_new(member(replay->broker->image.topics, topic->name.s, (size_t)topic->name.n), "id",
 				    json_string(key));
 	} else if (msg == &kw_msg_PartitionRecord) {
-		name = name_of(replay, ((const struct kw_PartitionRecord *)record)->topicId);
+		name = apply_assignment(replay, ASSIGNMENT_OF((const struct kw_PartitionRecord *)record));
 	} else if (msg == &kw_msg_PartitionChangeRecord) {
-		name = name_of(replay, ((const struct kw_PartitionChangeRecord *)record)->topicId);
+		name = apply_assignment(replay, ASSIGNMENT_OF((const struct kw_PartitionChangeRecord *)record));
 	} else if ((name = name_of(replay, ((const struct kw_RemoveTopicRecord *)record)->topicId))) {
 		json_object_clear(json_object_get(replay->broker->image.topics, name));
 	}
@@ -170,7 +230,10 @@ static int replay_control(void *arg, int32_t index, const struct kw_item *item)
 
 static void replay_batch(void *arg, struct kw_reader *reader, const struct kw_stored *batch)
 {
-	((struct replay *)arg)->control_type = -1;
+	struct replay *replay = arg;
+
+	replay->control_type = -1;
+	replay->broker->image.time = batch->max_timestamp > 0 ? batch->max_timestamp : 0;
 	kw_reader_walk(reader, batch, batch->attributes & KW_A_CONTROL ? replay_control : replay_record, arg);
 }
 

@@ -74,6 +74,20 @@ bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition
 	return false;
 }
 
+/* Kafka exits if it loses its last log directory, or the one with the metadata log. */
+void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file)
+{
+	bool survives = false;
+
+	FOR_PEERS (peer, broker)
+		survives |= !broker->identity.has_metadata && kw_identity_has_data(peer);
+	if (survives)
+		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
+				      "Kafka will take the whole log directory offline: it cannot parse %s", file);
+	else
+		kw_report_no_start(report, "it cannot parse %s", file);
+}
+
 /* A combined node's directory looks the same until its first start succeeds, so other evidence is needed. */
 bool kw_node_is_only_for_metadata(const struct kw_broker *broker)
 {
@@ -274,11 +288,30 @@ static void check_loaded_topics(struct kw_broker *broker, const struct kw_identi
 	json_decref(loaded);
 }
 
-static void note_unchecked(struct kw_broker *broker, json_t *registered)
+/* Returns a registered directory id that no inspected directory has, or NULL. */
+static const char *absent_directory(const struct kw_broker *broker, json_t *registered)
 {
-	const char *absent = NULL;
-	bool has_absent =
-		count_unclaimed(broker, registered, &absent) && strcmp(absent, broker->identity.directory_id) != 0;
+	const char *id = NULL;
+
+	return count_unclaimed(broker, registered, &id) && strcmp(id, broker->identity.directory_id) != 0 ? id : NULL;
+}
+
+/* An absent directory may just not have been passed, unless an empty one stands in its place. */
+static void check_empty_dir(struct kw_broker *broker, const char *absent)
+{
+	if (!absent || !broker->peers.empty_dir || broker->peers.skips_backup || broker->report.nfindings ||
+	    broker->shutdown == KW_SHUTDOWN_RUNNING || !broker->metadata)
+		return;
+	kw_report_no_start(&broker->report, "one of its log directories is not formatted");
+	kw_report_finding(
+		&broker->report, KW_REMEDY_MOUNT, broker->peers.empty_dir,
+		"this directory is empty, and the broker's registered directory (directory.id %s) is not among "
+		"those inspected",
+		absent);
+}
+
+static void note_unchecked(struct kw_broker *broker, const char *absent)
+{
 	size_t size = sizeof broker->report.note;
 	char *note = broker->report.note;
 
@@ -296,7 +329,7 @@ static void note_unchecked(struct kw_broker *broker, json_t *registered)
 			 "node's metadata.log.dir and all its log.dirs together. If none of them has the metadata log, "
 			 "it is lost",
 			 KW_METADATA_PARTITION);
-	else if (has_absent && !broker->report.nfindings)
+	else if (absent && !broker->report.nfindings)
 		snprintf(note, size,
 			 "no inspected directory has the directory.id %s that this broker registered; pass all "
 			 "its log.dirs together. If none of them has that id, a log directory is lost",
@@ -306,13 +339,15 @@ static void note_unchecked(struct kw_broker *broker, json_t *registered)
 void kw_node_check(struct kw_broker *broker)
 {
 	json_t *registered = registered_dirs(broker);
+	const char *absent = absent_directory(broker, registered);
 
 	FOR_PEERS (peer, broker) {
 		check_peer(broker, peer);
 		check_same_shutdown(broker, peer);
 	}
 	check_properties(broker, registered);
-	note_unchecked(broker, registered);
+	check_empty_dir(broker, absent);
+	note_unchecked(broker, absent);
 	/* Any other node fetches the metadata that it lacks from the controllers. */
 	if (!broker->metadata || broker->sole_voter < 0 || broker->sole_voter != broker->identity.node_id ||
 	    broker->shutdown == KW_SHUTDOWN_RUNNING || kw_node_has_elsewhere(broker, KW_METADATA_PARTITION))

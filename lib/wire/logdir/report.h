@@ -36,6 +36,7 @@ enum kw_effect {
 /* In the order in which a finding is taken for the root cause. */
 enum kw_remedy {
 	KW_REMEDY_RESTORE,	   /* only a replica or a backup has what is missing */
+	KW_REMEDY_MOUNT,	   /* a log directory is empty */
 	KW_REMEDY_DELETED_TOPIC,   /* the partition belongs to another topic of the same name */
 	KW_REMEDY_LOG_START,	   /* the broker's log start offsets are wrong */
 	KW_REMEDY_RENAME,	   /* a segment under another one's name */
