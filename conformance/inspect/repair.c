@@ -26,14 +26,16 @@ static const char *const advice[] = {
 	[KW_REMEDY_RESTORE] = "restore this partition's directory from a backup. Or, if a majority of the controllers "
 			      "has all the data, move the directory out of the log directory so that Kafka "
 			      "replicates the partition again",
-	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If the disk is lost, format the directory with "
-			    "kafka-storage.sh format --ignore-formatted; its partitions then start empty",
+	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, pass all "
+			    "of the node's log.dirs and its metadata.log.dir to inspect",
 	[KW_REMEDY_DELETED_TOPIC] =
 		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
 		"the current topic's directory from a backup, or let Kafka set this one aside",
 	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts. "
 				"As a side effect, records deleted with DeleteRecords become readable again if "
 				"their segment still exists",
+	[KW_REMEDY_COMPARE] = "inspect both files, keep the right one under the segment's name, and move the other one "
+			      "and the segment's indexes out of the log directory",
 	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "
 			     "segments; Kafka rebuilds the indexes",
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
@@ -561,6 +563,7 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 	script.checks = json_array();
 	script.builds = json_array();
 	script.installs = json_array();
+	script.is_unsafe |= kw_report_has_remedy(report, KW_REMEDY_COMPARE);
 	if (partition)
 		repair_segments(&script);
 	for (size_t i = 0; i < report->nfindings; i++)

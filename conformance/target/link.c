@@ -81,8 +81,8 @@ int cf_link_reopen_idle(struct cf_link *link, struct kt_err *err)
 {
 	int64_t now = kc_now_ms();
 
-	if (!link->conn || !link->sent_at || link->due.n > 0 || now - link->sent_at < IDLE_MS ||
-	    kc_wait_close(link->conn, now) == KC_OPEN)
+	if (!link->conn || !link->sent_at || link->due.n > 0 || link->due.rest.n > 0 ||
+	    now - link->sent_at < IDLE_MS || kc_wait_close(link->conn, now) == KC_OPEN)
 		return 0;
 	return cf_link_open(link, err);
 }

@@ -45,7 +45,8 @@ struct cf_link {
 
 /* Connects and asks ApiVersions unless the link is open. */
 int cf_link_open(struct cf_link *link, struct kt_err *err);
-/* Connects again if the broker has closed the connection while it was idle, as after connections.max.idle.ms. */
+/* Connects again if the broker has closed the connection after at least two idle seconds, as it does after
+ * connections.max.idle.ms. */
 int cf_link_reopen_idle(struct cf_link *link, struct kt_err *err);
 /* Opens the link to the first address of a bootstrap list that responds. */
 int cf_link_bootstrap(struct cf_link *link, const char *list, struct kt_err *err);

@@ -294,6 +294,7 @@ rm "$plain/partition.metadata"
 verdict 'no topic id' 'stray'
 repaired
 printf 'version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAA' >"$plain/partition.metadata"
+verdict 'the zero topic id' 'stray'
 repaired
 printf 'version: 0\ntopic_id: ZGVsZXRlZCB0b3BpYyBpZA' >"$plain/partition.metadata"
 verdict 'the id of a deleted topic' 'stray'
@@ -309,9 +310,17 @@ expect 1 'a renamed segment beside an empty one' inspect "$logs"
 says 'repair: +rename each segment'
 repair
 check 'the only copy stays' test -s "$(file "$plain" 37 bak.log)"
+truncate -s 1M "$(file "$plain" 37 log)"
+expect 1 'or beside a preallocated one' inspect "$logs"
+says 'repair: +inspect both files'
+repair
+check 'the only copy stays' test -s "$(file "$plain" 37 bak.log)"
+crashed
+printf '0\n1\nplain 99 7\n' >"$logs/replication-offset-checkpoint"
+expect 0 'a replica that was just reassigned, and only has a high watermark' inspect "$logs"
 crashed
 rm -r "$plain"
-expect 0 'a replica that was just removed, and only has a high watermark' inspect "$logs"
+verdict 'a removed replica that only has a high watermark' 'will recreate plain-4 as an empty partition'
 printf '0\n1\nplain 4 0\n' >"$logs/recovery-point-offset-checkpoint"
 verdict 'a removed partition with recovery point 0' 'will recreate plain-4 as an empty partition'
 fresh
@@ -393,9 +402,18 @@ together 'unless it has the metadata log' '^table-1: Kafka will not start'
 split
 mv "$logs/meta.properties" "$dir/own" && cp "$second/meta.properties" "$logs" && rm -r "$second" "$logs"/*-checkpoint
 expect 0 'a registered directory that was not passed' inspect "$dir"
-mkdir -p "$second/lost+found"
+mkdir -p "$dir/backup/tmp"
+expect 0 'an empty directory elsewhere' inspect "$dir"
+rm -r "$dir/backup" && mkdir -p "$second/lost+found"
 expect 1 'an empty mount point in its place' inspect "$dir"
-says 'cause: +second: this directory is empty'
+says 'cause: +second: this directory is empty, .* registered directory.id'
+rm -r "$metadata"
+expect 1 'or in the place of the metadata log' inspect "$dir"
+says "cause: +second: this directory is empty, .* metadata log"
+split
+rm -r "$metadata"
+echo garbage | tee "$logs/cleaner-offset-checkpoint" >"$second/cleaner-offset-checkpoint"
+together 'all directories fail' 'second: Kafka will not start'
 split
 cp -r "$table" "$second"
 together 'a partition in both' 'table-1: this partition is also in'

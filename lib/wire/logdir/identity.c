@@ -121,7 +121,7 @@ struct search {
 static int is_content(void *arg, const char *path)
 {
 	(void)arg;
-	return strcmp(basename(path), "lost+found") != 0;
+	return strcmp(basename(path), "lost+found") != 0 && strcmp(basename(path), ".lock") != 0;
 }
 
 /* A .saved directory holds the files that a repair replaced. */
@@ -229,6 +229,12 @@ static void select_peers(const struct candidates *all, const struct kw_identity 
 	}
 }
 
+/* As /data/disk2 does for /data/disk1 and for /data/disk1/kafka. */
+static bool lies_beside(const char *path, const char *log_dir)
+{
+	return strncmp(path, log_dir, (size_t)(basename(path) - path)) == 0;
+}
+
 void kw_peers_find(struct kw_peers *peers, const char *dir, json_t *dirs, json_t *registered, struct kt_err *err)
 {
 	size_t size = json_object_size(dirs);
@@ -250,7 +256,7 @@ void kw_peers_find(struct kw_peers *peers, const char *dir, json_t *dirs, json_t
 	}
 	json_object_foreach (dirs, path, is_log_dir) {
 		if (!json_is_true(is_log_dir)) {
-			peers->empty_dir = path;
+			peers->empty_dir = lies_beside(path, real) ? path : peers->empty_dir;
 			continue;
 		}
 		own = strcmp(path, real) == 0 ? &all.v[all.n] : own;

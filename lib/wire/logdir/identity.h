@@ -35,7 +35,7 @@ void kw_find_log_dirs(const char *path, int depth, json_t *dirs);
 struct kw_peers {
 	struct kw_identity *v;
 	size_t n;
-	const char *empty_dir; /* one of the candidates that has no files; NULL if none */
+	const char *empty_dir; /* a candidate that may be a mount point without its disk; NULL if none */
 	bool skips_backup; /* a directory is left out, because a copy of it or of this one is among the candidates */
 };
 

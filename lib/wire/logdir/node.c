@@ -74,13 +74,25 @@ bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition
 	return false;
 }
 
+static bool has_malformed_checkpoint(const char *dir)
+{
+	json_t *entries = json_object();
+	bool found = false;
+
+	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS && !found; which++)
+		found = kw_read_offset_checkpoint(KW_PATH_IN(dir, kw_checkpoint_files[which]), entries) == KW_MALFORMED;
+	json_decref(entries);
+	return found;
+}
+
 /* Kafka exits if it loses its last log directory, or the one with the metadata log. */
 void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file)
 {
 	bool survives = false;
 
 	FOR_PEERS (peer, broker)
-		survives |= !broker->identity.has_metadata && kw_identity_has_data(peer);
+		survives |= !broker->identity.has_metadata && kw_identity_has_data(peer) &&
+			    !has_malformed_checkpoint(peer->dir);
 	if (survives)
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
 				      "Kafka will take the whole log directory offline: it cannot parse %s", file);
@@ -296,18 +308,25 @@ static const char *absent_directory(const struct kw_broker *broker, json_t *regi
 	return count_unclaimed(broker, registered, &id) && strcmp(id, broker->identity.directory_id) != 0 ? id : NULL;
 }
 
+static bool lacks_metadata(const struct kw_broker *broker)
+{
+	return broker->identity.node_id >= 0 && !broker->identity.uses_zookeeper &&
+	       broker->image.state == KW_IMAGE_ABSENT;
+}
+
 /* An absent directory may just not have been passed, unless an empty one stands in its place. */
 static void check_empty_dir(struct kw_broker *broker, const char *absent)
 {
-	if (!absent || !broker->peers.empty_dir || broker->peers.skips_backup || broker->report.nfindings ||
-	    broker->shutdown == KW_SHUTDOWN_RUNNING || !broker->metadata)
+	const char *empty = broker->peers.empty_dir;
+
+	if (!empty || broker->peers.skips_backup || broker->report.nfindings ||
+	    broker->shutdown == KW_SHUTDOWN_RUNNING || !(broker->metadata ? absent != NULL : lacks_metadata(broker)))
 		return;
-	kw_report_no_start(&broker->report, "one of its log directories is not formatted");
+	kw_report_consequence(&broker->report, KW_EFFECT_NO_START, -1, -1,
+			      "Kafka will not start if one of its log directories is at or below %s", empty);
 	kw_report_finding(
-		&broker->report, KW_REMEDY_MOUNT, broker->peers.empty_dir,
-		"this directory is empty, and the broker's registered directory (directory.id %s) is not among "
-		"those inspected",
-		absent);
+		&broker->report, KW_REMEDY_MOUNT, empty, "this directory is empty, and no inspected directory has %s%s",
+		absent ? "the broker's registered directory.id " : "the node's metadata log", absent ? absent : "");
 }
 
 static void note_unchecked(struct kw_broker *broker, const char *absent)
@@ -323,7 +342,7 @@ static void note_unchecked(struct kw_broker *broker, const char *absent)
 		snprintf(note, size,
 			 "this broker uses ZooKeeper, so topic ids and topic configurations were not checked; "
 			 "the predictions assume that the broker recovers its logs as Kafka 4.4 does");
-	else if (broker->identity.node_id >= 0 && broker->image.state == KW_IMAGE_ABSENT)
+	else if (lacks_metadata(broker))
 		snprintf(note, size,
 			 "%s was not found, so the cluster metadata and the topic ids were not checked; pass the "
 			 "node's metadata.log.dir and all its log.dirs together. If none of them has the metadata log, "

@@ -52,19 +52,22 @@ static void check_checkpoints(struct kw_broker *broker)
 	}
 }
 
+static bool was_created(const struct kw_broker *broker, const char *name, int64_t in_sync_at)
+{
+	return broker->shutdown == KW_SHUTDOWN_CLEAN || kw_broker_checkpoint(broker, KW_HIGH_WATERMARK, name) > 0 ||
+	       in_sync_at <= broker->image.time - CREATION_MS_MAX;
+}
+
 static void check_replica(struct kw_broker *broker, const char *name, json_t *replica)
 {
-	bool is_clean = broker->shutdown == KW_SHUTDOWN_CLEAN;
-	json_int_t since;
+	bool was_empty =
+		broker->shutdown == KW_SHUTDOWN_CLEAN && kw_broker_checkpoint(broker, KW_RECOVERY_POINT, name) == 0;
+	json_int_t in_sync_at;
 	const char *dir;
 
-	if (json_unpack(replica, "{s:s, s:I}", "dir", &dir, "inSyncAt", &since) ||
-	    strcmp(dir, broker->identity.directory_id) != 0 ||
-	    (!is_clean && since > broker->image.time - CREATION_MS_MAX) || !is_missing(broker, name) ||
-	    kw_report_mentions(&broker->report, name))
-		return;
-	/* It was empty. */
-	if (is_clean && kw_broker_checkpoint(broker, KW_RECOVERY_POINT, name) == 0)
+	if (was_empty || json_unpack(replica, "{s:s, s:I}", "dir", &dir, "inSyncAt", &in_sync_at) ||
+	    strcmp(dir, broker->identity.directory_id) != 0 || !was_created(broker, name, in_sync_at) ||
+	    !is_missing(broker, name) || kw_report_mentions(&broker->report, name))
 		return;
 	report_recreated(broker, name);
 	kw_report_finding(

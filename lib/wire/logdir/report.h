@@ -39,6 +39,7 @@ enum kw_remedy {
 	KW_REMEDY_MOUNT,	   /* a log directory is empty */
 	KW_REMEDY_DELETED_TOPIC,   /* the partition belongs to another topic of the same name */
 	KW_REMEDY_LOG_START,	   /* the broker's log start offsets are wrong */
+	KW_REMEDY_COMPARE,	   /* two different files claim to be one segment */
 	KW_REMEDY_RENAME,	   /* a segment under another one's name */
 	KW_REMEDY_EXCISE,	   /* remove the damaged ranges of a segment */
 	KW_REMEDY_CUT_METADATA,	   /* the metadata log cannot be replayed beyond a gap */
