@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "conformance/inspect/advice.h"
 #include "kw_messages.h"
 #include "lib/wire/control.h"
 #include "lib/wire/input/log_dir.h"
@@ -17,56 +18,11 @@ struct script {
 	json_t *saves; /* file names, as the keys of an object */
 	json_t *checks, *builds, *installs;
 	size_t markers; /* transaction markers that it writes */
+	bool cuts_log;	/* it drops everything after a gap */
 	bool is_unsafe; /* no commands are offered */
 };
 
 enum { MARKER_MAX = 128 };
-
-static const char *const advice[] = {
-	[KW_REMEDY_RESTORE] = "restore this partition's directory from a backup. Or, if a majority of the controllers "
-			      "has all the data, move the directory out of the log directory so that Kafka "
-			      "replicates the partition again",
-	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, pass all "
-			    "of the node's log.dirs and its metadata.log.dir to inspect",
-	[KW_REMEDY_DELETED_TOPIC] =
-		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
-		"the current topic's directory from a backup, or let Kafka set this one aside",
-	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts. "
-				"As a side effect, records deleted with DeleteRecords become readable again if "
-				"their segment still exists",
-	[KW_REMEDY_COMPARE] = "inspect both files, keep the right one under the segment's name, and move the other one "
-			      "and the segment's indexes out of the log directory",
-	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "
-			     "segments; Kafka rebuilds the indexes",
-	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
-	[KW_REMEDY_CUT_METADATA] = "truncate the metadata log at the gap; all later metadata changes are lost",
-	[KW_REMEDY_UNDELETE] = "remove the .deleted suffix from the segment's file name before Kafka starts; Kafka "
-			       "rebuilds the indexes",
-	[KW_REMEDY_ACCEPT_LOSS] = "restore the missing data from a backup, or accept the loss",
-	[KW_REMEDY_TOPIC_ID] = "write the topic's id into partition.metadata, unless the data is from a deleted topic "
-			       "of the same name; kafka-topics.sh --describe shows the id",
-	[KW_REMEDY_PROPERTIES] = "recreate meta.properties; the repair commands need the shell variables NODE_ID (this "
-				 "node's node.id) and CLUSTER_ID (the cluster.id, shown on another node or in the "
-				 "server log)",
-	[KW_REMEDY_IDENTITY] = "correct the wrong meta.properties: the directories of a node need the same node.id and "
-			       "cluster.id, and each needs its own directory.id",
-	[KW_REMEDY_UNKNOWN_TOPIC] = "if the directory was copied here, move it out of the log directory; if the topic "
-				    "should exist, restore the metadata log from a backup",
-	[KW_REMEDY_DUPLICATE] =
-		"move the outdated copy out of its log directory; inspect --json gives the logEndOffset of each copy",
-	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
-			     "that it needs",
-	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",
-	[KW_REMEDY_REPLAY] =
-		"remove the indexes of the segment in which the transaction begins; Kafka then rebuilds the "
-		"producer state from the log",
-	[KW_REMEDY_ABORT] = "confirm the hanging transaction with kafka-transactions.sh find-hanging, then abort it on "
-			    "the running cluster",
-	[KW_REMEDY_DISCARD] = "move the file out of the log directory; Kafka does not need it",
-	[KW_REMEDY_SKIP_RECORDS] = "reset the consumer groups' offsets past the invalid records with "
-				   "kafka-consumer-groups.sh",
-	[KW_REMEDY_NONE] = "no repair is needed",
-};
 
 /* Prints a space and one word for the shell. A name that cannot be shown as it is makes the script unsafe. */
 static void put_word(struct script *script, FILE *out, const char *word)
@@ -262,6 +218,19 @@ static bool rewrite(struct script *script, const struct kw_log_segment *segment)
 	return true;
 }
 
+static void correct_epoch(struct script *script, const struct kw_log_segment *segment)
+{
+	size_t at = segment->wrong_epoch.at + KW_B_LEADER_EPOCH;
+	uint8_t bytes[sizeof(int32_t)];
+	char name[NAME_MAX];
+
+	kw_wr32(bytes, (uint32_t)segment->wrong_epoch.right);
+	replace_segment(script, segment, name);
+	copy_bytes(script, segment, name, 0, at);
+	write_bytes(script, name, bytes, sizeof bytes);
+	copy_bytes(script, segment, name, at + sizeof bytes, segment->size);
+}
+
 static bool is_copy(const struct kw_partition *partition, const struct kw_log_segment *segment)
 {
 	for (size_t i = 0; i < partition->nsegments; i++) {
@@ -328,10 +297,13 @@ static void repair_segments(struct script *script)
 		} else if (is_misnamed || segment->scan.ndamage || overlap_is_repeated(segment) ||
 			   lacks_marker(partition, segment)) {
 			continues = rewrite(script, segment);
+		} else if (segment->wrong_epoch.exists) {
+			correct_epoch(script, segment);
 		} else if (segment->index_end > segment->scan.end || (segment->index_is_wrong && !segment->recovered)) {
 			save_indexes(script, segment);
 		}
 		if (!continues) {
+			script->cuts_log = true;
 			save_later_segments(script, segment);
 			return;
 		}
@@ -526,10 +498,12 @@ static json_t *advice_text(const struct script *script, const struct kw_finding 
 {
 	const struct kw_partition *partition = script->partition;
 	const struct kw_transaction *open = partition ? kw_transactions_oldest(&partition->served) : NULL;
-	const char *index = partition ? strrchr(partition->name, '-') : NULL, *text = advice[cause->remedy];
+	const char *index = partition ? strrchr(partition->name, '-') : NULL, *text = cf_advice[cause->remedy];
 	bool loses_data = partition && (cause->remedy == KW_REMEDY_EXCISE || cause->remedy == KW_REMEDY_CUT_METADATA ||
 					cause->remedy == KW_REMEDY_ACCEPT_LOSS);
 
+	if (cause->remedy == KW_REMEDY_EXCISE && script->cuts_log)
+		text = cf_advice[KW_REMEDY_CUT_METADATA];
 	if (cause->remedy == KW_REMEDY_ABORT && open)
 		return json_sprintf("%s: kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic %s "
 				    "--partition %s --start-offset %" PRId64,

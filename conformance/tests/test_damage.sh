@@ -89,6 +89,28 @@ repair
 equal 'an overlap with the only copy stays' "$(stat -c %s "$(file "$plain" 0 log)")" $((2906 + 2837))
 
 fresh
+head -c 511 "$(file "$plain" 68 log)" >"$dir/batch" && put "$dir/batch" 7 '\045'
+cat "$dir/batch" >>"$(file "$plain" 0 log)"
+verdict 'an overlap with other records' 'consumers will receive different records at offsets 37 to '
+repair
+equal 'is left to the operator' "$(wc -c <"$dir/repair")" 0
+
+# SEGMENT:BYTE:OCTAL, in a batch between others, in the first of a segment, and in the last of the log
+for flip in 37:523:020 37:12:200 103:2062:020; do
+	fresh
+	IFS=: read -r base at value <<<"$flip"
+	cp "$(file "$plain" "$base" log)" "$dir/whole"
+	put "$(file "$plain" "$base" log)" "$at" "\\0$value"
+	verdict "a flipped leader epoch, $flip" 'a consumer group that commits .* can stall or rewind'
+	repaired
+	check 'the segment is as it was' cmp "$dir/whole" "$(file "$plain" "$base" log)"
+done
+fresh
+sed -i '3s/^0 /1 /' "$plain/leader-epoch-checkpoint"
+expect 1 'a wrong epoch in the checkpoint' inspect "$logs"
+says 'cause: +leader-epoch-checkpoint'
+
+fresh
 head -c 1000 "$(file "$plain" 37 log)" >"$(file "$plain" 37 log.swap)"
 verdict 'a torn .swap beside its original' 'consumers will silently skip'
 repaired
@@ -332,8 +354,12 @@ expect 0 'a copy of the metadata log alone' inspect "$logs"
 fresh
 rm "$logs/log-start-offset-checkpoint"
 sed -i '3s/ 0$/ 5/' "$plain/leader-epoch-checkpoint"
-expect 0 'no log start offsets' inspect "$logs"
-says 'serve the deleted records at offsets 0 to 4 again'
+verdict 'no log start offsets' 'serve the deleted records at offsets 0 to 4 again'
+: >"$logs/log-start-offset-checkpoint"
+verdict 'an emptied file of log start offsets' 'serve the deleted records at offsets 0 to 4 again'
+printf '0\n0\n' >"$logs/log-start-offset-checkpoint"
+expect 0 'a first leader epoch that begins late' inspect "$logs"
+says 'note: if the records at offsets 0 to 4 were deleted'
 fresh
 cp "$(file "$plain" 0 log)" "$plain/500.log"
 verdict 'a name without padding' 'Kafka will not read 500.log'
@@ -341,6 +367,14 @@ fresh
 cp -r "$plain" "$plain.bak"
 verdict 'a backup in the log directory' 'Kafka will not start: .*plain-4.bak'
 repaired
+mv "$plain" "$plain.bak"
+verdict 'a renamed partition' 'Kafka will not start: .*plain-4.bak'
+says 'repair: .*rename it back'
+repair
+check 'stays in the log directory' test -d "$plain.bak"
+fresh
+cp "$(file "$plain" 0 log)" "$logs/__consumer_offsets-0"
+verdict 'damage in an internal topic' 'its consumer groups can lose committed offsets'
 fresh
 zero "$metadata/00000000000000000220-0000000002.checkpoint" 1000 512
 verdict 'a damaged metadata snapshot' 'Kafka will not start'
@@ -391,6 +425,11 @@ touch "$logs/replication-offset-checkpoint"
 expect 0 'a kill between the clean shutdowns of two directories' inspect "$logs" "$second"
 touch -d '1 hour ago' "$second/replication-offset-checkpoint"
 together 'one directory from an earlier backup' 'log directories from different times'
+split
+touch "$second/.kafka_cleanshutdown" && printf '0\n0\n' >"$second/log-start-offset-checkpoint"
+printf '0\n1\nplain 4 5\n' >"$logs/log-start-offset-checkpoint"
+sed -i '3s/ 0$/ 5/' "$second/plain-4/leader-epoch-checkpoint"
+together 'a log start offset that was left behind' '^plain-4: .* deleted records at offsets 0 to 4 again'
 split
 rm "$second/plain-4/partition.metadata"
 together 'the topic ids apply to both' '^plain-4: .* stray partition'

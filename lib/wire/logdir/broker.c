@@ -79,8 +79,10 @@ static int check_directory_name(void *arg, const char *path)
 
 	if (kw_is_dir(path) && !kw_log_partition_parse(path, topic, &index) &&
 	    strcmp(basename(path), "remote-log-index-cache") != 0) {
+		bool may_be_needed = broker->lacks_partition && kw_dir_each_segment(path, NULL, NULL, NULL) == 0;
+
 		kw_report_no_start(&broker->report, "it mistakes the directory %s for a partition", basename(path));
-		kw_report_finding(&broker->report, KW_REMEDY_REMOVE, path,
+		kw_report_finding(&broker->report, may_be_needed ? KW_REMEDY_RENAME_DIR : KW_REMEDY_REMOVE, path,
 				  "the directory name is not of the form TOPIC-PARTITION");
 	}
 	return 0;
@@ -121,10 +123,10 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 	if (broker->shutdown == KW_SHUTDOWN_UNKNOWN && !broker->peers.n)
 		return err->code;
 	kw_node_check(broker);
+	kw_check_missing_partitions(broker);
 	/* Kafka does not list a directory that is only its metadata.log.dir. */
 	if (!kw_node_is_only_for_metadata(broker))
 		kw_dir_each(dir, check_directory_name, broker, err);
-	kw_check_missing_partitions(broker);
 	return err->code;
 }
 

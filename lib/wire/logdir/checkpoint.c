@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "lib/text/array.h"
 #include "lib/text/file.h"
 #include "lib/wire/logdir/partition.h"
 #include "lib/wire/message.h"
@@ -106,16 +107,20 @@ enum kw_file_state kw_read_offset_checkpoint(const char *path, json_t *entries)
 
 static void add_epoch(void *arg, const char *epoch, const int64_t *numbers)
 {
-	int64_t *start = arg;
+	struct kw_epochs *epochs = arg;
 
 	(void)epoch;
-	*start = *start < 0 ? numbers[1] : *start;
+	if (KT_RESERVE(epochs->v, epochs->cap, epochs->n + 1))
+		epochs->v[epochs->n++] = (struct kw_epoch){numbers[0], numbers[1]};
 }
 
-enum kw_file_state kw_read_epoch_checkpoint(const char *path, int64_t *start)
+enum kw_file_state kw_read_epoch_checkpoint(const char *path, struct kw_epochs *epochs)
 {
-	*start = -1;
-	return read_entries(path, 2, add_epoch, start);
+	enum kw_file_state state = read_entries(path, 2, add_epoch, epochs);
+
+	if (state != KW_WELL_FORMED)
+		epochs->n = 0;
+	return state;
 }
 
 /* Kafka looks neither at the labels nor at anything after the second line. */

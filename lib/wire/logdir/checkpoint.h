@@ -16,8 +16,23 @@ enum kw_file_state {
 
 /* Adds "orders-0": OFFSET to `entries` for each line "orders 0 OFFSET". An empty file has no entries. */
 enum kw_file_state kw_read_offset_checkpoint(const char *path, json_t *entries);
-/* The start offset of the first epoch; -1 without entries. */
-enum kw_file_state kw_read_epoch_checkpoint(const char *path, int64_t *start);
+
+struct kw_epoch {
+	int64_t epoch, start;
+};
+
+struct kw_epochs {
+	struct kw_epoch *v;
+	size_t n, cap;
+};
+
+static inline int64_t kw_epochs_start(const struct kw_epochs *epochs)
+{
+	return epochs->n ? epochs->v->start : -1;
+}
+
+/* Leaves no entries unless the file is well formed. The caller frees epochs->v. */
+enum kw_file_state kw_read_epoch_checkpoint(const char *path, struct kw_epochs *epochs);
 /* The topic id in partition.metadata. */
 enum kw_file_state kw_read_topic_id(const char *path, char id[23]);
 

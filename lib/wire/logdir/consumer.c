@@ -163,7 +163,7 @@ void kw_step_consume(struct kw_partition *partition)
 	}
 	KW_FOR_SEGMENTS (segment, partition)
 		if (!segment->removed && !segment->recovered && segment->index_is_wrong &&
-		    !partition->report.nconsequences)
+		    (!partition->report.nconsequences || partition->report.consequences->effect == KW_EFFECT_SEEK))
 			kw_report_consequence(&partition->report, KW_EFFECT_SEEK, segment->base, segment->scan.end - 1,
 					      "consumers that begin a fetch within %s can fail or skip records",
 					      KW_OFFSETS(segment->base, segment->scan.end - 1));

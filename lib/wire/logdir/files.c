@@ -150,9 +150,8 @@ static void check_epochs(struct kw_partition *partition)
 {
 	static const char file[] = "leader-epoch-checkpoint";
 
-	if (kw_read_epoch_checkpoint(KW_PATH_IN(partition->dir, file), &partition->first_epoch_start) <= KW_WELL_FORMED)
+	if (kw_read_epoch_checkpoint(KW_PATH_IN(partition->dir, file), &partition->epochs) <= KW_WELL_FORMED)
 		return;
-	partition->first_epoch_start = -1;
 	kw_node_report_unparsable(partition->broker, &partition->report, file);
 	kw_report_finding(&partition->report, KW_REMEDY_REMOVE, file,
 			  "the file is malformed: expected version 0, the number of entries, and then one \"EPOCH "

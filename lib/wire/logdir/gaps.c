@@ -2,6 +2,8 @@
  *
  * Retention and compaction also remove offsets, so a gap counts only with evidence: the topic's policy, the broker's
  * checkpoints, the leader epochs, the producer snapshots, or indexes that were left behind. */
+#include <sys/stat.h>
+
 #include "lib/wire/logdir/steps.h"
 
 static bool is_running(const struct kw_partition *partition)
@@ -119,23 +121,52 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 	report_gap(partition, segment, tail, evidence);
 }
 
+/* A crash before the next checkpoint, or a leader-epoch-checkpoint that was once removed, looks the same. So a
+ * finding needs a sign that the log start offsets were lost. */
+static void report_forgotten_start(struct kw_partition *partition, int64_t first, int64_t end)
+{
+	const struct kw_broker *broker = partition->broker;
+	const char *file = kw_checkpoint_files[KW_LOG_START], *offsets = KW_OFFSETS(first, end - 1), *sign = NULL;
+	struct stat st;
+
+	if (broker->checkpoint_states[KW_LOG_START] == KW_ABSENT)
+		sign = "the file is missing";
+	else if (json_object_size(broker->checkpoints[KW_RECOVERY_POINT]) &&
+		 stat(KW_PATH_IN(broker->dir, file), &st) == 0 && st.st_size == 0)
+		sign = "the file is empty";
+
+	else if (broker->shutdown == KW_SHUTDOWN_CLEAN && kw_node_has_log_start_elsewhere(broker, partition->name))
+		sign = "the partition's line is in another log directory's file";
+	if (!sign) {
+		snprintf(
+			partition->report.note, sizeof partition->report.note,
+			"if the records at %s were deleted with DeleteRecords, Kafka will serve them again, because %s does not "
+			"record the deletion",
+			offsets, file);
+		return;
+	}
+	kw_report_consequence(&partition->report, KW_EFFECT_DELETED_VISIBLE, first, end - 1,
+			      "Kafka will serve the deleted records at %s again", offsets);
+	kw_report_finding(&partition->report, KW_REMEDY_DELETE_AGAIN, file,
+			  "%s; according to leader-epoch-checkpoint, the log start offset was %" PRId64, sign, end);
+}
+
 /* Retention moves the first leader epoch up to the new log start offset; removing files does not. */
 static void check_head(struct kw_partition *partition)
 {
 	const struct kw_broker *broker = partition->broker;
 	const char *tiered = kw_broker_topic_config(broker, partition->topic, "remote.storage.enable");
 	int64_t checkpoint = kw_broker_checkpoint(broker, KW_LOG_START, partition->name);
-	int64_t first = partition->first_epoch_start > checkpoint ? partition->first_epoch_start : checkpoint;
+	int64_t epoch_start = kw_epochs_start(&partition->epochs);
+	int64_t first = epoch_start > checkpoint ? epoch_start : checkpoint;
 	int64_t base = partition->segments->base;
 	bool is_local = tiered ? strcasecmp(tiered, "true") != 0
 			       : json_object_get(broker->image.topics, partition->topic) != NULL;
 
 	if (partition->is_metadata || is_running(partition))
 		return;
-	if (first > base && broker->was_used && broker->checkpoint_states[KW_LOG_START] == KW_ABSENT)
-		snprintf(partition->report.note, sizeof partition->report.note,
-			 "%s is missing, so Kafka will serve the deleted records at %s again",
-			 kw_checkpoint_files[KW_LOG_START], KW_OFFSETS(base, first - 1));
+	if (epoch_start > base && epoch_start > checkpoint && (broker->was_used || broker->peers.n))
+		report_forgotten_start(partition, checkpoint > base ? checkpoint : base, epoch_start);
 	if (first < 0 || first >= base)
 		return;
 	if (is_local || kw_partition_has_orphan(partition, 0, base - 1)) {

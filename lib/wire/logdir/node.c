@@ -74,6 +74,19 @@ bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition
 	return false;
 }
 
+bool kw_node_has_log_start_elsewhere(const struct kw_broker *broker, const char *partition)
+{
+	json_t *entries = json_object();
+	bool found = false;
+
+	FOR_PEERS (peer, broker) {
+		kw_read_offset_checkpoint(KW_PATH_IN(peer->dir, kw_checkpoint_files[KW_LOG_START]), entries);
+		found |= json_object_get(entries, partition) != NULL;
+	}
+	json_decref(entries);
+	return found;
+}
+
 static bool has_malformed_checkpoint(const char *dir)
 {
 	json_t *entries = json_object();

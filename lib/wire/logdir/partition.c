@@ -101,6 +101,24 @@ static void read_name(struct kw_partition *partition)
 	partition->is_metadata = strcmp(partition->name, KW_METADATA_PARTITION) == 0;
 }
 
+/* The consumer of an internal topic is the broker's own coordinator. */
+static void explain_internal(struct kw_partition *partition)
+{
+	struct kw_consequence *worst = partition->report.consequences;
+	const char *text = NULL;
+	size_t n;
+
+	if (strcmp(partition->topic, "__consumer_offsets") == 0)
+		text = "its consumer groups can lose committed offsets or fail to load";
+	else if (strcmp(partition->topic, "__transaction_state") == 0)
+		text = "its transactions can hang or return to an earlier state";
+	if (!text || !partition->report.nconsequences || worst->effect < KW_EFFECT_STRAY ||
+	    worst->effect > KW_EFFECT_LOST)
+		return;
+	n = strlen(worst->text);
+	snprintf(worst->text + n, sizeof worst->text - n, "; %s", text);
+}
+
 int kw_partition_open(struct kw_partition *partition, const struct kw_broker *broker, const char *dir,
 		      struct kt_err *err)
 {
@@ -135,6 +153,7 @@ int kw_partition_open(struct kw_partition *partition, const struct kw_broker *br
 		if ((is_served || !steps[i].needs_start) && (!partition->is_metadata || steps[i].for_metadata))
 			steps[i].run(partition);
 	}
+	explain_internal(partition);
 	return err->code;
 }
 
@@ -151,6 +170,7 @@ void kw_partition_fini(struct kw_partition *partition)
 {
 	free_segments(partition->segments, partition->nsegments);
 	free_segments(partition->deleted, partition->ndeleted);
+	free(partition->epochs.v);
 	free(partition->lost);
 	free(partition->snapshots);
 	free(partition->orphans);

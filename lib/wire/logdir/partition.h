@@ -12,12 +12,19 @@
 #include "lib/wire/logdir/scan.h"
 #include "lib/wire/logdir/transactions.h"
 
+struct kw_wrong_epoch {
+	bool exists;
+	size_t at; /* of the batch */
+	int32_t right;
+};
+
 struct kw_log_segment {
 	char *path;
 	int64_t base;
 	size_t file_size, size; /* size leaves out what is preallocated or still being written */
 	struct kw_scan scan;
 	int64_t true_base; /* differs from base if the file holds another segment's batches */
+	struct kw_wrong_epoch wrong_epoch;
 	bool has_index;
 	bool index_is_wrong;
 	size_t index_step;  /* the smallest distance between the positions in a correct offset index; 0 if unknown */
@@ -46,6 +53,15 @@ struct kw_lost_marker {
 	size_t at;
 };
 
+/* The state of kw_epochs_follow(). */
+struct kw_epoch_check {
+	size_t entry; /* of leader-epoch-checkpoint, for the last batch */
+	int32_t expected, last_agreed;
+	bool disagreed;
+	struct kw_stored suspect;
+	struct kw_log_segment *segment; /* of the suspect; NULL if there is none */
+};
+
 struct kw_cursor {
 	const struct kw_log_segment *segment;
 	struct kw_reader reader;
@@ -65,7 +81,8 @@ struct kw_partition {
 	int64_t *orphans;   /* the base offsets of indexes without a segment */
 	size_t nsegments, nsnapshots, norphans, segments_cap, snapshots_cap, orphans_cap;
 	int64_t snapshot; /* the one that Kafka loads; 0 if none */
-	int64_t first_epoch_start;
+	struct kw_epochs epochs;
+	struct kw_epoch_check epoch_check;
 	int64_t compacted_to;		/* gaps below this offset are normal */
 	int64_t written_end;		/* the highest log end offset that any file shows */
 	int64_t start, end;		/* log start and end offset after start-up */

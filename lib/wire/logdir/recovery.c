@@ -196,9 +196,9 @@ static void apply_start_checkpoint(struct kw_partition *partition)
 {
 	static const char file[] = "log-start-offset-checkpoint";
 	int64_t checkpoint = kw_broker_checkpoint(partition->broker, KW_LOG_START, partition->name);
-	int64_t before =
-		partition->first_epoch_start > partition->start ? partition->first_epoch_start : partition->start;
-	bool is_doubtful = partition->shutdown == KW_SHUTDOWN_CLEAN && partition->first_epoch_start >= 0;
+	int64_t before = kw_epochs_start(&partition->epochs) > partition->start ? kw_epochs_start(&partition->epochs)
+										: partition->start;
+	bool is_doubtful = partition->shutdown == KW_SHUTDOWN_CLEAN && kw_epochs_start(&partition->epochs) >= 0;
 
 	if (checkpoint <= partition->start)
 		return;

@@ -3,6 +3,7 @@
 #define KASSAY_WIRE_LOGDIR_REPORT_H
 
 #include <limits.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/text/err.h"
@@ -22,6 +23,7 @@
 	X(KW_EFFECT_ABORTED_VISIBLE, "aborted-visible")   \
 	X(KW_EFFECT_COMMITTED_HIDDEN, "committed-hidden") \
 	X(KW_EFFECT_OPEN_TRANSACTION, "open-transaction") \
+	X(KW_EFFECT_DELETED_VISIBLE, "deleted-visible")   \
 	X(KW_EFFECT_INVALID_RECORDS, "invalid-records")   \
 	X(KW_EFFECT_EARLY_DELETE, "early-delete")         \
 	X(KW_EFFECT_SEEK, "seek")                         \
@@ -37,11 +39,13 @@ enum kw_effect {
 enum kw_remedy {
 	KW_REMEDY_RESTORE,	   /* only a replica or a backup has what is missing */
 	KW_REMEDY_MOUNT,	   /* a log directory is empty */
+	KW_REMEDY_RENAME_DIR,	   /* a misnamed directory may be a missing partition */
 	KW_REMEDY_DELETED_TOPIC,   /* the partition belongs to another topic of the same name */
 	KW_REMEDY_LOG_START,	   /* the broker's log start offsets are wrong */
-	KW_REMEDY_COMPARE,	   /* two different files claim to be one segment */
+	KW_REMEDY_COMPARE,	   /* two files have different records at the same offsets */
 	KW_REMEDY_RENAME,	   /* a segment under another one's name */
 	KW_REMEDY_EXCISE,	   /* remove the damaged ranges of a segment */
+	KW_REMEDY_EPOCH,	   /* correct the leader epoch of a batch */
 	KW_REMEDY_CUT_METADATA,	   /* the metadata log cannot be replayed beyond a gap */
 	KW_REMEDY_UNDELETE,	   /* a .log.deleted file has missing offsets */
 	KW_REMEDY_ACCEPT_LOSS,	   /* data is missing, and the remaining files are usable */
@@ -54,6 +58,7 @@ enum kw_remedy {
 	KW_REMEDY_REBUILD_INDEXES, /* of the segment that the file belongs to */
 	KW_REMEDY_REPLAY,	   /* the producer state, from the oldest open transaction on */
 	KW_REMEDY_ABORT,	   /* a hanging transaction */
+	KW_REMEDY_DELETE_AGAIN,	   /* the log start offset is forgotten */
 	KW_REMEDY_DISCARD,	   /* like KW_REMEDY_REMOVE, but only if there is no other cause */
 	KW_REMEDY_SKIP_RECORDS,
 	KW_REMEDY_NONE,

@@ -68,6 +68,7 @@ static void visit_batch(void *arg, struct kw_reader *reader, const struct kw_sto
 		visit->saw_key = true;
 		kw_reader_walk(reader, batch, see_key, visit->partition);
 	}
+	kw_epochs_follow(visit->partition, visit->segment, batch);
 	kw_transactions_follow(&visit->partition->written, reader, batch);
 }
 
@@ -154,10 +155,30 @@ static void report_damage(struct kw_partition *partition, struct kw_log_segment 
 		kw_damage_text(&scan->damage[i], scan->limit, text, sizeof text);
 		kw_report_finding(&partition->report, KW_REMEDY_EXCISE, segment->path, "%s", text);
 	}
-	if (scan->overlap_at)
+}
+
+/* Which of two different versions of the same offsets is right cannot be told from the files. */
+static void report_overlap(struct kw_partition *partition, const struct kw_log_segment *segment)
+{
+	const struct kw_scan *scan = &segment->scan;
+	const char *offsets = KW_OFFSETS(scan->limit, scan->end - 1);
+	const struct kw_log_segment *next = segment + 1;
+	struct kw_stored own, other;
+
+	if (kw_reader_frame(kw_segment_reader(partition, segment), scan->overlap_at, &own) != KW_FRAMED ||
+	    kw_reader_frame(kw_segment_reader(partition, next), 0, &other) != KW_FRAMED ||
+	    next->true_base != next->base || other.first > own.first || own.crc == other.crc) {
 		kw_report_finding(&partition->report, KW_REMEDY_EXCISE, segment->path,
 				  "from byte %zu on, this segment overlaps the next segment at %s", scan->overlap_at,
-				  KW_OFFSETS(scan->limit, scan->end - 1));
+				  offsets);
+		return;
+	}
+	kw_report_finding(&partition->report, KW_REMEDY_COMPARE, next->path,
+			  "this segment overlaps %s at %s, and has different records there", KW_SEGMENT_NAME(segment),
+			  offsets);
+	kw_report_consequence(&partition->report, KW_EFFECT_DISORDER, scan->limit, scan->end - 1,
+			      "consumers will receive different records at %s, depending on where their fetch begins",
+			      offsets);
 }
 
 void kw_step_scan_segments(struct kw_partition *partition)
@@ -167,5 +188,8 @@ void kw_step_scan_segments(struct kw_partition *partition)
 	KW_FOR_SEGMENTS (segment, partition) {
 		scan_segment(partition, segment);
 		report_damage(partition, segment);
+		if (segment->scan.overlap_at)
+			report_overlap(partition, segment);
 	}
+	kw_epochs_finish(partition);
 }

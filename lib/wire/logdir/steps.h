@@ -26,9 +26,14 @@ void kw_node_check(struct kw_broker *broker);
 /* Whether the directory is a metadata.log.dir that is not one of the log.dirs. */
 bool kw_node_is_only_for_metadata(const struct kw_broker *broker);
 bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition);
+bool kw_node_has_log_start_elsewhere(const struct kw_broker *broker, const char *partition);
 /* Adds the consequence of a file that makes Kafka take the directory offline. The peers must be known. */
 void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file);
 void kw_check_missing_partitions(struct kw_broker *broker);
+
+/* For each intact batch in the log's order, and then once at the end. */
+void kw_epochs_follow(struct kw_partition *partition, struct kw_log_segment *segment, const struct kw_stored *batch);
+void kw_epochs_finish(struct kw_partition *partition);
 
 /* For kw_dir_each(): a file that only this user cannot read must not be taken for a damaged one. */
 int kw_require_readable(void *err, const char *path);

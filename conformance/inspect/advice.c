@@ -1,0 +1,53 @@
+#include "conformance/inspect/advice.h"
+
+const char *const cf_advice[KW_REMEDY_NONE + 1] = {
+	[KW_REMEDY_RESTORE] = "restore this partition's directory from a backup. Or, if a majority of the controllers "
+			      "has all the data, move the directory out of the log directory so that Kafka "
+			      "replicates the partition again",
+	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, pass all "
+			    "of the node's log.dirs and its metadata.log.dir to inspect",
+	[KW_REMEDY_DELETED_TOPIC] =
+		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
+		"the current topic's directory from a backup, or let Kafka set this one aside",
+	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts. "
+				"As a side effect, records deleted with DeleteRecords become readable again if "
+				"their segment still exists",
+	[KW_REMEDY_COMPARE] = "inspect both files, and move the wrong one and the indexes of both out of the log "
+			      "directory; the remaining file must be named after its base offset",
+	[KW_REMEDY_RENAME_DIR] = "if the directory holds a missing partition, rename it back to TOPIC-PARTITION; "
+				 "otherwise move it out of the log directory",
+	[KW_REMEDY_EPOCH] = "correct the batch's leader epoch, and reset the offsets of the groups that have committed "
+			    "the wrong one; no record is lost",
+	[KW_REMEDY_DELETE_AGAIN] = "if the records were deleted on purpose, delete them again with "
+				   "kafka-delete-records.sh after the start",
+	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "
+			     "segments; Kafka rebuilds the indexes",
+	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
+	[KW_REMEDY_CUT_METADATA] = "truncate the metadata log at the gap; all later metadata changes are lost",
+	[KW_REMEDY_UNDELETE] = "remove the .deleted suffix from the segment's file name before Kafka starts; Kafka "
+			       "rebuilds the indexes",
+	[KW_REMEDY_ACCEPT_LOSS] = "restore the missing data from a backup, or accept the loss",
+	[KW_REMEDY_TOPIC_ID] = "write the topic's id into partition.metadata, unless the data is from a deleted topic "
+			       "of the same name; kafka-topics.sh --describe shows the id",
+	[KW_REMEDY_PROPERTIES] = "recreate meta.properties; the repair commands need the shell variables NODE_ID (this "
+				 "node's node.id) and CLUSTER_ID (the cluster.id, shown on another node or in the "
+				 "server log)",
+	[KW_REMEDY_IDENTITY] = "correct the wrong meta.properties: the directories of a node need the same node.id and "
+			       "cluster.id, and each needs its own directory.id",
+	[KW_REMEDY_UNKNOWN_TOPIC] = "if the directory was copied here, move it out of the log directory; if the topic "
+				    "should exist, restore the metadata log from a backup",
+	[KW_REMEDY_DUPLICATE] =
+		"move the outdated copy out of its log directory; inspect --json gives the logEndOffset of each copy",
+	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
+			     "that it needs",
+	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",
+	[KW_REMEDY_REPLAY] =
+		"remove the indexes of the segment in which the transaction begins; Kafka then rebuilds the "
+		"producer state from the log",
+	[KW_REMEDY_ABORT] = "confirm the hanging transaction with kafka-transactions.sh find-hanging, then abort it on "
+			    "the running cluster",
+	[KW_REMEDY_DISCARD] = "move the file out of the log directory; Kafka does not need it",
+	[KW_REMEDY_SKIP_RECORDS] = "reset the consumer groups' offsets past the invalid records with "
+				   "kafka-consumer-groups.sh",
+	[KW_REMEDY_NONE] = "no repair is needed",
+};
