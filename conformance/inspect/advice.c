@@ -6,6 +6,8 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 			      "replicates the partition again",
 	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, pass all "
 			    "of the node's log.dirs and its metadata.log.dir to inspect",
+	[KW_REMEDY_RENAME_DIR] = "if the directory holds a missing partition, rename it back to TOPIC-PARTITION; "
+				 "otherwise move it out of the log directory",
 	[KW_REMEDY_DELETED_TOPIC] =
 		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
 		"the current topic's directory from a backup, or let Kafka set this one aside",
@@ -14,15 +16,11 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 				"their segment still exists",
 	[KW_REMEDY_COMPARE] = "inspect both files, and move the wrong one and the indexes of both out of the log "
 			      "directory; the remaining file must be named after its base offset",
-	[KW_REMEDY_RENAME_DIR] = "if the directory holds a missing partition, rename it back to TOPIC-PARTITION; "
-				 "otherwise move it out of the log directory",
-	[KW_REMEDY_EPOCH] = "correct the batch's leader epoch, and reset the offsets of the groups that have committed "
-			    "the wrong one; no record is lost",
-	[KW_REMEDY_DELETE_AGAIN] = "if the records were deleted on purpose, delete them again with "
-				   "kafka-delete-records.sh after the start",
 	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "
 			     "segments; Kafka rebuilds the indexes",
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
+	[KW_REMEDY_EPOCH] = "correct the batch's leader epoch, and reset the offsets of the groups that have committed "
+			    "the wrong one; no record is lost",
 	[KW_REMEDY_CUT_METADATA] = "truncate the metadata log at the gap; all later metadata changes are lost",
 	[KW_REMEDY_UNDELETE] = "remove the .deleted suffix from the segment's file name before Kafka starts; Kafka "
 			       "rebuilds the indexes",
@@ -46,6 +44,8 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 		"producer state from the log",
 	[KW_REMEDY_ABORT] = "confirm the hanging transaction with kafka-transactions.sh find-hanging, then abort it on "
 			    "the running cluster",
+	[KW_REMEDY_DELETE_AGAIN] = "if the records were deleted on purpose, delete them again with "
+				   "kafka-delete-records.sh after the start",
 	[KW_REMEDY_DISCARD] = "move the file out of the log directory; Kafka does not need it",
 	[KW_REMEDY_SKIP_RECORDS] = "reset the consumer groups' offsets past the invalid records with "
 				   "kafka-consumer-groups.sh",

@@ -150,6 +150,31 @@ static bool lacks_marker(const struct kw_partition *partition, const struct kw_l
 	return false;
 }
 
+static bool has_wrong_epoch(const struct kw_partition *partition, const struct kw_log_segment *segment)
+{
+	for (size_t i = 0; i < partition->nwrong_epochs; i++)
+		if (partition->wrong_epochs[i].segment == segment)
+			return true;
+	return false;
+}
+
+static void copy_with_epochs(struct script *script, const struct kw_log_segment *from, const char *to, size_t at,
+			     size_t end)
+{
+	for (size_t i = 0; i < script->partition->nwrong_epochs; i++) {
+		const struct kw_wrong_epoch *batch = &script->partition->wrong_epochs[i];
+		uint8_t epoch[sizeof batch->expected];
+
+		if (batch->segment != from || batch->at < at || batch->at >= end)
+			continue;
+		kw_wr32(epoch, (uint32_t)batch->expected);
+		copy_bytes(script, from, to, at, batch->at + KW_B_LEADER_EPOCH);
+		write_bytes(script, to, epoch, sizeof epoch);
+		at = batch->at + KW_B_LEADER_EPOCH + sizeof epoch;
+	}
+	copy_bytes(script, from, to, at, end);
+}
+
 /* Copies intact batches, with the lost markers that belong between or after them. */
 static void copy_batches(struct script *script, const struct kw_log_segment *from, const char *to, size_t at,
 			 size_t end)
@@ -162,11 +187,11 @@ static void copy_batches(struct script *script, const struct kw_log_segment *fro
 
 		if (!belongs_in(marker, from) || marker->at < start || marker->at > end)
 			continue;
-		copy_bytes(script, from, to, at, marker->at);
+		copy_with_epochs(script, from, to, at, marker->at);
 		write_marker(script, to, marker);
 		at = marker->at;
 	}
-	copy_bytes(script, from, to, at, end);
+	copy_with_epochs(script, from, to, at, end);
 }
 
 /* The batches after a gap cannot be replayed, so the metadata log must end there. */
@@ -216,19 +241,6 @@ static bool rewrite(struct script *script, const struct kw_log_segment *segment)
 	}
 	copy_batches(script, segment, name, at, end);
 	return true;
-}
-
-static void correct_epoch(struct script *script, const struct kw_log_segment *segment)
-{
-	size_t at = segment->wrong_epoch.at + KW_B_LEADER_EPOCH;
-	uint8_t bytes[sizeof(int32_t)];
-	char name[NAME_MAX];
-
-	kw_wr32(bytes, (uint32_t)segment->wrong_epoch.right);
-	replace_segment(script, segment, name);
-	copy_bytes(script, segment, name, 0, at);
-	write_bytes(script, name, bytes, sizeof bytes);
-	copy_bytes(script, segment, name, at + sizeof bytes, segment->size);
 }
 
 static bool is_copy(const struct kw_partition *partition, const struct kw_log_segment *segment)
@@ -295,10 +307,8 @@ static void repair_segments(struct script *script)
 		} else if (is_misnamed && !name_is_free(partition, segment)) {
 			script->is_unsafe = true;
 		} else if (is_misnamed || segment->scan.ndamage || overlap_is_repeated(segment) ||
-			   lacks_marker(partition, segment)) {
+			   lacks_marker(partition, segment) || has_wrong_epoch(partition, segment)) {
 			continues = rewrite(script, segment);
-		} else if (segment->wrong_epoch.exists) {
-			correct_epoch(script, segment);
 		} else if (segment->index_end > segment->scan.end || (segment->index_is_wrong && !segment->recovered)) {
 			save_indexes(script, segment);
 		}

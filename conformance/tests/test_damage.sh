@@ -106,6 +106,11 @@ for flip in 37:523:020 37:12:200 103:2062:020; do
 	check 'the segment is as it was' cmp "$dir/whole" "$(file "$plain" "$base" log)"
 done
 fresh
+cp "$(file "$plain" 68 log)" "$dir/whole"
+put "$(file "$plain" 68 log)" 12 '\020' && put "$(file "$plain" 68 log)" 534 '\020'
+repaired
+check 'two adjacent leader epochs are corrected' cmp "$dir/whole" "$(file "$plain" 68 log)"
+fresh
 sed -i '3s/^0 /1 /' "$plain/leader-epoch-checkpoint"
 expect 1 'a wrong epoch in the checkpoint' inspect "$logs"
 says 'cause: +leader-epoch-checkpoint'
@@ -373,6 +378,10 @@ says 'repair: .*rename it back'
 repair
 check 'stays in the log directory' test -d "$plain.bak"
 fresh
+mv "$metadata" "$metadata.bak"
+repair
+check 'and so does a renamed metadata log' test -d "$metadata.bak"
+fresh
 cp "$(file "$plain" 0 log)" "$logs/__consumer_offsets-0"
 verdict 'damage in an internal topic' 'its consumer groups can lose committed offsets'
 fresh
@@ -449,6 +458,9 @@ says 'cause: +second: this directory is empty, .* registered directory.id'
 rm -r "$metadata"
 expect 1 'or in the place of the metadata log' inspect "$dir"
 says "cause: +second: this directory is empty, .* metadata log"
+mkdir -p "$dir"/disks/{1,2/logs} && mv "$logs" "$dir/disks/1"
+expect 1 'an empty log directory on another disk' inspect "$dir/disks"
+rm -r "$dir/disks"
 split
 rm -r "$metadata"
 echo garbage | tee "$logs/cleaner-offset-checkpoint" >"$second/cleaner-offset-checkpoint"

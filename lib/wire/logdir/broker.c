@@ -1,4 +1,5 @@
 /* Source: Kafka's LogManager. A log directory that fails stops the broker, unless it has others. */
+#include <ctype.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -71,6 +72,27 @@ static void check_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 	}
 }
 
+static bool has_segments(const char *dir)
+{
+	return kw_dir_each_segment(dir, NULL, NULL, NULL) == 0;
+}
+
+/* As orders-0 is for orders-0.bak. */
+static bool has_original(const struct kw_broker *broker, const char *copy)
+{
+	const char *name;
+	json_t *topic;
+
+	json_object_foreach (broker->identity.partitions, name, topic) {
+		size_t n = strlen(name);
+
+		if (strncmp(copy, name, n) == 0 && !isdigit((unsigned char)copy[n]) &&
+		    has_segments(KW_PATH_IN(broker->dir, name)))
+			return true;
+	}
+	return false;
+}
+
 static int check_directory_name(void *arg, const char *path)
 {
 	struct kw_broker *broker = arg;
@@ -79,7 +101,7 @@ static int check_directory_name(void *arg, const char *path)
 
 	if (kw_is_dir(path) && !kw_log_partition_parse(path, topic, &index) &&
 	    strcmp(basename(path), "remote-log-index-cache") != 0) {
-		bool may_be_needed = broker->lacks_partition && kw_dir_each_segment(path, NULL, NULL, NULL) == 0;
+		bool may_be_needed = has_segments(path) && !has_original(broker, basename(path));
 
 		kw_report_no_start(&broker->report, "it mistakes the directory %s for a partition", basename(path));
 		kw_report_finding(&broker->report, may_be_needed ? KW_REMEDY_RENAME_DIR : KW_REMEDY_REMOVE, path,

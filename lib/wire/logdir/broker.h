@@ -54,7 +54,6 @@ struct kw_broker {
 	struct kw_partition *metadata; /* NULL if the metadata log is not in this directory */
 	struct kw_image image;	       /* from the metadata log in this directory or in a peer */
 	char directory_id[23];	       /* of this directory according to the metadata; "" if unknown */
-	bool lacks_partition;	       /* according to its checkpoints or the metadata */
 	bool serves_nothing;	       /* it starts, but cannot open any partition */
 	int32_t sole_voter;	       /* the id of the only controller; -1 if unknown or not alone */
 	char sole_voter_dir[23];       /* its directory id in a dynamic quorum; "" otherwise */

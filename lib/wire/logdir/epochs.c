@@ -1,52 +1,65 @@
 /* Finds batches with a damaged partitionLeaderEpoch, which no CRC covers. Such a batch is out of order between
- * neighbours that agree with leader-epoch-checkpoint; if they disagree too, the checkpoint is what is wrong. */
+ * batches that agree with leader-epoch-checkpoint. If the log is in order, the checkpoint is what is wrong. */
 #include "lib/wire/logdir/steps.h"
 
-/* The last batch may be the first of an epoch that an outdated checkpoint lacks, but not this many elections later. */
-enum { NO_EPOCH = -1, ELECTIONS_MAX = 1 << 16 };
+enum { NO_EPOCH = -1 };
+/* The last batches may be of an epoch that an outdated checkpoint lacks, but not this many elections later. */
+enum { ELECTIONS_MAX = 1 << 16 };
 
-static void report_suspect(struct kw_partition *partition)
+static void report(struct kw_partition *partition, const struct kw_wrong_epoch *it)
 {
-	const struct kw_epoch_check *check = &partition->epoch_check;
-	const struct kw_stored *batch = &check->suspect;
+	const char *offsets = KW_OFFSETS(it->offsets.first, it->offsets.last);
 
-	check->segment->wrong_epoch = (struct kw_wrong_epoch){true, batch->at, check->expected};
-	kw_report_finding(&partition->report, KW_REMEDY_EPOCH, check->segment->path,
-			  "the batch with %s has partitionLeaderEpoch %" PRId32 " instead of %" PRId32,
-			  KW_OFFSETS(batch->first, batch->last), batch->leader_epoch, check->expected);
-	kw_report_consequence(&partition->report, KW_EFFECT_SEEK, batch->first, batch->last,
+	KW_APPEND(partition->err, partition->wrong_epochs, partition->nwrong_epochs, partition->wrong_epochs_cap, *it);
+	kw_report_finding(&partition->report, KW_REMEDY_EPOCH, it->segment->path,
+			  "the batch with %s has partitionLeaderEpoch %" PRId32 " instead of %" PRId32, offsets,
+			  it->stored, it->expected);
+	kw_report_consequence(&partition->report, KW_EFFECT_SEEK, it->offsets.first, it->offsets.last,
 			      "a consumer group that commits its position after %s can stall or rewind when it resumes",
-			      KW_OFFSETS(batch->first, batch->last));
+			      offsets);
 }
 
-void kw_epochs_follow(struct kw_partition *partition, struct kw_log_segment *segment, const struct kw_stored *batch)
+static void judge_suspects(struct kw_partition *partition, int64_t highest)
+{
+	struct kw_epoch_check *check = &partition->epoch_check;
+
+	for (size_t i = 0; i < check->nsuspects && check->nsuspects <= KW_SUSPECTS_MAX; i++)
+		if (check->suspects[i].stored < check->last_agreed || check->suspects[i].stored > highest)
+			report(partition, &check->suspects[i]);
+	check->nsuspects = 0;
+}
+
+void kw_epochs_follow(struct kw_partition *partition, const struct kw_log_segment *segment,
+		      const struct kw_stored *batch)
 {
 	struct kw_epoch_check *check = &partition->epoch_check;
 	const struct kw_epochs *epochs = &partition->epochs;
-	bool agrees;
+	int32_t expected;
 
 	while (check->entry + 1 < epochs->n && epochs->v[check->entry + 1].start <= batch->first)
 		check->entry++;
 	if (partition->is_metadata || batch->magic < 2 || batch->leader_epoch == NO_EPOCH || !epochs->n ||
 	    epochs->v[check->entry].start > batch->first)
 		return;
-	agrees = batch->leader_epoch == epochs->v[check->entry].epoch;
-	if (check->segment && agrees &&
-	    (check->suspect.leader_epoch > batch->leader_epoch || check->suspect.leader_epoch < check->last_agreed))
-		report_suspect(partition);
-	check->segment = agrees || check->disagreed ? NULL : segment;
-	check->suspect = *batch;
-	check->expected = (int32_t)epochs->v[check->entry].epoch;
-	check->disagreed = !agrees;
-	if (agrees)
-		check->last_agreed = batch->leader_epoch;
+	expected = (int32_t)epochs->v[check->entry].epoch;
+	if (batch->leader_epoch == expected) {
+		judge_suspects(partition, expected);
+		check->last_agreed = expected;
+	} else if (check->nsuspects++ < KW_SUSPECTS_MAX) {
+		check->suspects[check->nsuspects - 1] = (struct kw_wrong_epoch){
+			segment, batch->at, {batch->first, batch->last}, batch->leader_epoch, expected};
+	}
 }
 
 void kw_epochs_finish(struct kw_partition *partition)
 {
 	const struct kw_epoch_check *check = &partition->epoch_check;
+	const struct kw_epochs *epochs = &partition->epochs;
+	bool has_next = check->nsuspects && check->entry + 1 < epochs->n;
 
-	if (check->segment && (check->suspect.leader_epoch < check->last_agreed ||
-			       check->suspect.leader_epoch > (int64_t)check->expected + ELECTIONS_MAX))
-		report_suspect(partition);
+	/* A later entry bounds the epoch only if it begins where the log ends; its offset may be damaged too. */
+	if (has_next && epochs->v[check->entry + 1].start == partition->segments[partition->nsegments - 1].scan.end)
+		judge_suspects(partition, epochs->v[check->entry + 1].epoch);
+	else
+		judge_suspects(partition, (int64_t)check->last_agreed + ELECTIONS_MAX);
 }

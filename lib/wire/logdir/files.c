@@ -46,24 +46,8 @@ static bool has_segment(const struct kw_partition *partition, int64_t base)
 	return access(KW_PATH_IN(partition->dir, KW_OFFSET_NAME(base, ".log")), F_OK) == 0;
 }
 
-static bool is_prefix_of(const char *path, const char *whole_path)
-{
-	FILE *part = fopen(path, "re"), *whole = fopen(whole_path, "re");
-	bool is_same = part && whole;
-	char a[BUFSIZ], b[BUFSIZ];
-
-	for (size_t n; is_same && (n = fread(a, 1, sizeof a, part)) > 0;)
-		is_same = fread(b, 1, n, whole) == n && memcmp(a, b, n) == 0;
-	is_same = is_same && !ferror(part);
-	if (part)
-		fclose(part);
-	if (whole)
-		fclose(whole);
-	return is_same;
-}
-
 /* Kafka parses the offset, and then opens or creates the file whose name has it in 20 digits. */
-static void report_misnamed(struct kw_partition *partition, const char *path)
+static void report_misnamed(struct kw_partition *partition, const char *path, off_t size)
 {
 	static const char fault[] = "the file name is not an offset of 20 digits followed by .log";
 	const char *proper = KW_PATH_IN(partition->dir, KW_OFFSET_NAME(strtoll(basename(path), NULL, 10), ".log"));
@@ -71,14 +55,14 @@ static void report_misnamed(struct kw_partition *partition, const char *path)
 	struct stat st;
 	bool exists = stat(proper, &st) == 0 && S_ISREG(st.st_mode);
 
-	if (exists && is_prefix_of(path, proper)) {
-		kw_report_finding(report, KW_REMEDY_REMOVE, path, "%s", fault);
-	} else if (exists && st.st_size > 0) {
+	if (exists && !kw_files_agree(path, 0, proper)) {
 		kw_report_finding(report, KW_REMEDY_COMPARE, path,
 				  "%s; Kafka reads %s instead, which has different content", fault, basename(proper));
+	} else if (exists && st.st_size >= size) {
+		kw_report_finding(report, KW_REMEDY_REMOVE, path, "%s", fault);
 	} else {
 		kw_report_consequence(report, KW_EFFECT_LOST, -1, -1,
-				      "Kafka will not read %s, and will use an empty segment in its place",
+				      "Kafka will not read %s, and will use an empty or shorter segment in its place",
 				      basename(path));
 		kw_report_finding(report, KW_REMEDY_RENAME, path, "%s", fault);
 	}
@@ -105,7 +89,7 @@ static int add_file(void *arg, const char *path)
 				  "the file has an extension that Kafka uses for segment files, but the rest of its "
 				  "name is not an offset");
 	} else if (name.base_offset < 0 && name.type == KW_FILE_SEGMENT) {
-		report_misnamed(partition, path);
+		report_misnamed(partition, path, st.st_size);
 	} else if (name.base_offset < 0) {
 		return 0;
 	} else if (name.type == KW_FILE_SEGMENT) {

@@ -134,21 +134,31 @@ static void report_forgotten_start(struct kw_partition *partition, int64_t first
 	else if (json_object_size(broker->checkpoints[KW_RECOVERY_POINT]) &&
 		 stat(KW_PATH_IN(broker->dir, file), &st) == 0 && st.st_size == 0)
 		sign = "the file is empty";
-
 	else if (broker->shutdown == KW_SHUTDOWN_CLEAN && kw_node_has_log_start_elsewhere(broker, partition->name))
 		sign = "the partition's line is in another log directory's file";
 	if (!sign) {
-		snprintf(
-			partition->report.note, sizeof partition->report.note,
-			"if the records at %s were deleted with DeleteRecords, Kafka will serve them again, because %s does not "
-			"record the deletion",
-			offsets, file);
+		snprintf(partition->report.note, sizeof partition->report.note,
+			 "if the records at %s were deleted with DeleteRecords, Kafka will serve them again, "
+			 "because %s does not record the deletion",
+			 offsets, file);
 		return;
 	}
 	kw_report_consequence(&partition->report, KW_EFFECT_DELETED_VISIBLE, first, end - 1,
 			      "Kafka will serve the deleted records at %s again", offsets);
 	kw_report_finding(&partition->report, KW_REMEDY_DELETE_AGAIN, file,
 			  "%s; according to leader-epoch-checkpoint, the log start offset was %" PRId64, sign, end);
+}
+
+/* A follower of a compacted topic begins its first leader epoch here, and not at the base offset. */
+static int64_t first_stored(const struct kw_partition *partition)
+{
+	KW_FOR_SEGMENTS (segment, partition) {
+		const struct kw_scan *scan = &segment->scan;
+
+		if (scan->batches)
+			return scan->ngaps && scan->gaps->first == scan->base ? scan->gaps->last + 1 : scan->base;
+	}
+	return INT64_MAX;
 }
 
 /* Retention moves the first leader epoch up to the new log start offset; removing files does not. */
@@ -165,7 +175,7 @@ static void check_head(struct kw_partition *partition)
 
 	if (partition->is_metadata || is_running(partition))
 		return;
-	if (epoch_start > base && epoch_start > checkpoint && (broker->was_used || broker->peers.n))
+	if (epoch_start > first_stored(partition) && epoch_start > checkpoint && (broker->was_used || broker->peers.n))
 		report_forgotten_start(partition, checkpoint > base ? checkpoint : base, epoch_start);
 	if (first < 0 || first >= base)
 		return;

@@ -229,10 +229,14 @@ static void select_peers(const struct candidates *all, const struct kw_identity 
 	}
 }
 
-/* As /data/disk2 does for /data/disk1 and for /data/disk1/kafka. */
+/* For /data/disk1/kafka, these are /data/disk2 and /data/disk2/kafka. */
 static bool lies_beside(const char *path, const char *log_dir)
 {
-	return strncmp(path, log_dir, (size_t)(basename(path) - path)) == 0;
+	size_t n = (size_t)(basename(path) - path);
+
+	if (n > 1 && strcmp(basename(path), basename(log_dir)) == 0)
+		n = (size_t)((const char *)memrchr(path, '/', n - 1) - path) + 1;
+	return strncmp(path, log_dir, n) == 0;
 }
 
 void kw_peers_find(struct kw_peers *peers, const char *dir, json_t *dirs, json_t *registered, struct kt_err *err)

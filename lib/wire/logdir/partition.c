@@ -10,6 +10,23 @@
 
 enum { INDEX_MAX = 1 << 30 };
 
+bool kw_files_agree(const char *path, size_t from, const char *other_path)
+{
+	FILE *file = fopen(path, "re"), *other = fopen(other_path, "re");
+	bool agree = file && other && fseeko(file, (off_t)from, SEEK_SET) == 0;
+	char a[BUFSIZ], b[BUFSIZ];
+
+	for (size_t n = sizeof a; agree && n == sizeof a;) {
+		n = fread(b, 1, fread(a, 1, sizeof a, file), other);
+		agree = memcmp(a, b, n) == 0 && !ferror(file) && !ferror(other);
+	}
+	if (file)
+		fclose(file);
+	if (other)
+		fclose(other);
+	return agree;
+}
+
 bool kw_is_regular_file(const char *path)
 {
 	struct stat st;
@@ -171,6 +188,7 @@ void kw_partition_fini(struct kw_partition *partition)
 	free_segments(partition->segments, partition->nsegments);
 	free_segments(partition->deleted, partition->ndeleted);
 	free(partition->epochs.v);
+	free(partition->wrong_epochs);
 	free(partition->lost);
 	free(partition->snapshots);
 	free(partition->orphans);

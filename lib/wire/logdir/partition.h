@@ -12,19 +12,12 @@
 #include "lib/wire/logdir/scan.h"
 #include "lib/wire/logdir/transactions.h"
 
-struct kw_wrong_epoch {
-	bool exists;
-	size_t at; /* of the batch */
-	int32_t right;
-};
-
 struct kw_log_segment {
 	char *path;
 	int64_t base;
 	size_t file_size, size; /* size leaves out what is preallocated or still being written */
 	struct kw_scan scan;
 	int64_t true_base; /* differs from base if the file holds another segment's batches */
-	struct kw_wrong_epoch wrong_epoch;
 	bool has_index;
 	bool index_is_wrong;
 	size_t index_step;  /* the smallest distance between the positions in a correct offset index; 0 if unknown */
@@ -53,13 +46,23 @@ struct kw_lost_marker {
 	size_t at;
 };
 
+/* A batch whose partitionLeaderEpoch is not the one in leader-epoch-checkpoint. */
+struct kw_wrong_epoch {
+	const struct kw_log_segment *segment;
+	size_t at;
+	struct kw_offsets offsets;
+	int32_t stored, expected;
+};
+
+/* A longer run of such batches is not damage to single fields. */
+enum { KW_SUSPECTS_MAX = 8 };
+
 /* The state of kw_epochs_follow(). */
 struct kw_epoch_check {
 	size_t entry; /* of leader-epoch-checkpoint, for the last batch */
-	int32_t expected, last_agreed;
-	bool disagreed;
-	struct kw_stored suspect;
-	struct kw_log_segment *segment; /* of the suspect; NULL if there is none */
+	int32_t last_agreed;
+	struct kw_wrong_epoch suspects[KW_SUSPECTS_MAX];
+	size_t nsuspects; /* since the last batch that agreed; may exceed the array */
 };
 
 struct kw_cursor {
@@ -83,6 +86,8 @@ struct kw_partition {
 	int64_t snapshot; /* the one that Kafka loads; 0 if none */
 	struct kw_epochs epochs;
 	struct kw_epoch_check epoch_check;
+	struct kw_wrong_epoch *wrong_epochs; /* by position */
+	size_t nwrong_epochs, wrong_epochs_cap;
 	int64_t compacted_to;		/* gaps below this offset are normal */
 	int64_t written_end;		/* the highest log end offset that any file shows */
 	int64_t start, end;		/* log start and end offset after start-up */

@@ -24,7 +24,6 @@ static bool is_missing(const struct kw_broker *broker, const char *name)
 
 static void report_recreated(struct kw_broker *broker, const char *name)
 {
-	broker->lacks_partition = true;
 	kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1,
 			      "Kafka will recreate %s as an empty partition, unless it is in another log directory",
 			      name);

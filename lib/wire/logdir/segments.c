@@ -167,7 +167,8 @@ static void report_overlap(struct kw_partition *partition, const struct kw_log_s
 
 	if (kw_reader_frame(kw_segment_reader(partition, segment), scan->overlap_at, &own) != KW_FRAMED ||
 	    kw_reader_frame(kw_segment_reader(partition, next), 0, &other) != KW_FRAMED ||
-	    next->true_base != next->base || other.first > own.first || own.crc == other.crc) {
+	    next->true_base != next->base || other.first > own.first ||
+	    kw_files_agree(segment->path, scan->overlap_at, next->path)) {
 		kw_report_finding(&partition->report, KW_REMEDY_EXCISE, segment->path,
 				  "from byte %zu on, this segment overlaps the next segment at %s", scan->overlap_at,
 				  offsets);

@@ -32,11 +32,14 @@ void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report 
 void kw_check_missing_partitions(struct kw_broker *broker);
 
 /* For each intact batch in the log's order, and then once at the end. */
-void kw_epochs_follow(struct kw_partition *partition, struct kw_log_segment *segment, const struct kw_stored *batch);
+void kw_epochs_follow(struct kw_partition *partition, const struct kw_log_segment *segment,
+		      const struct kw_stored *batch);
 void kw_epochs_finish(struct kw_partition *partition);
 
 /* For kw_dir_each(): a file that only this user cannot read must not be taken for a damaged one. */
 int kw_require_readable(void *err, const char *path);
+/* Whether a file from byte `from` on equals the beginning of another, until either of them ends. */
+bool kw_files_agree(const char *path, size_t from, const char *other_path);
 void kw_cursor_close(struct kw_cursor *cursor);
 /* The position in the last offset index entry at or below an offset; 0 without one, or if the index is rebuilt. */
 size_t kw_segment_index_position(struct kw_partition *partition, const struct kw_log_segment *segment, int64_t offset);
