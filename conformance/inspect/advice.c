@@ -24,6 +24,8 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_CUT_METADATA] = "truncate the metadata log at the gap; all later metadata changes are lost",
 	[KW_REMEDY_UNDELETE] = "remove the .deleted suffix from the segment's file name before Kafka starts; Kafka "
 			       "rebuilds the indexes",
+	[KW_REMEDY_RESTORE_NAME] = "decompress the file if necessary, rename it to end in .log with nothing before the "
+				   "offset, and run inspect again",
 	[KW_REMEDY_ACCEPT_LOSS] = "restore the missing data from a backup, or accept the loss",
 	[KW_REMEDY_TOPIC_ID] = "write the topic's id into partition.metadata, unless the data is from a deleted topic "
 			       "of the same name; kafka-topics.sh --describe shows the id",
@@ -34,8 +36,8 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 			       "cluster.id, and each needs its own directory.id",
 	[KW_REMEDY_UNKNOWN_TOPIC] = "if the directory was copied here, move it out of the log directory; if the topic "
 				    "should exist, restore the metadata log from a backup",
-	[KW_REMEDY_DUPLICATE] =
-		"move the outdated copy out of its log directory; inspect --json gives the logEndOffset of each copy",
+	[KW_REMEDY_DUPLICATE] = "keep the partition in one log directory only: move an outdated copy out, or finish a "
+				"half-done move; inspect --json gives each copy's logStartOffset and logEndOffset",
 	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
 			     "that it needs",
 	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",

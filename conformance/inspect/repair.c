@@ -284,6 +284,19 @@ static bool name_is_free(const struct kw_partition *partition, const struct kw_l
 	return true;
 }
 
+/* Kafka takes the file's time for the largest timestamp of an empty segment, and ends lookups by timestamp there. */
+static void backdate_if_empty(struct script *script, const struct kw_log_segment *segment)
+{
+	bool is_first = segment == script->partition->segments;
+	int64_t time = is_first ? segment->index_time : segment[-1].scan.max_timestamp;
+	const char *name = KW_OFFSET_NAME(segment->base, ".log");
+
+	if (!segment->scan.batches && segment->scan.limit < INT64_MAX && time > 0 &&
+	    !*kw_log_name_parse(segment->path).state &&
+	    json_object_get(script->saves, KW_OFFSET_NAME(segment->base, ".timeindex")))
+		add(script->installs, "touch -c -d @%" PRId64 " %s", time / 1000, name);
+}
+
 static void repair_segments(struct script *script)
 {
 	const struct kw_partition *partition = script->partition;
@@ -552,6 +565,8 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 		repair_segments(&script);
 	for (size_t i = 0; i < report->nfindings; i++)
 		repair_file(&script, &report->findings[i], report->findings[i].remedy == report->findings->remedy);
+	for (size_t i = 0; partition && i < partition->nsegments; i++)
+		backdate_if_empty(&script, &partition->segments[i]);
 	repair =
 		json_pack("{s:o*, s:o}", "text", advice_text(&script, report->findings), "commands", assemble(&script));
 	if (partition)

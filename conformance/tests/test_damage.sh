@@ -149,6 +149,23 @@ check 'the segment is as it was' cmp "$(file "$plain" 37 log)" \
 	<(tar -xzOf conformance/tests/data/kafka-4.4.0-logs.tar.gz "$(file logs/plain-4 37 log)")
 
 fresh
+cp "$(file "$plain" 103 log)" "$dir/whole" && put "$(file "$plain" 103 log)" 2056 '\020'
+expect 1 'a flipped base offset in the last batch' inspect "$logs"
+says 'cause: .* a batch with a wrong base offset'
+repaired
+check 'the segment is as it was' cmp "$dir/whole" "$(file "$plain" 103 log)"
+
+fresh
+gzip "$(file "$plain" 37 log)"
+verdict 'a compressed segment' 'consumers will silently skip offsets 37 to 67$'
+says 'cause: +0+37.log.gz: Kafka ignores this file'
+
+fresh
+: >"$(file "$plain" 37 log)"
+repair
+check 'an emptied segment is backdated' test "$(file "$plain" 37 log)" -ot "$(file "$plain" 103 log)"
+
+fresh
 mv "$(file "$plain" 37 log)" "$dir/other"
 mv "$(file "$plain" 68 log)" "$(file "$plain" 37 log)"
 mv "$dir/other" "$(file "$plain" 68 log)"
@@ -402,6 +419,13 @@ for name in 222-0000000002 175-0000000002 220-0000000009; do
 done
 
 fresh
+echo '{"version":0,"brokerEpoch":5}' >"$logs/.kafka_cleanshutdown"
+verdict 'a log directory that is older than the metadata' 'log directories from different times'
+echo '{"version":0,"brokerEpoch":5000}' >"$logs/.kafka_cleanshutdown"
+expect 1 'metadata that is older than the log directory' inspect "$logs"
+says 'the metadata log is outdated: it ends before offset 5000'
+
+fresh
 mv "$plain" "$dir/volume-9" && ln -s "$dir/volume-9" "$plain"
 expect 0 'a partition that is a symbolic link' inspect "$logs"
 printf '0\n1\nplain 4 50\n' >"$logs/log-start-offset-checkpoint"
@@ -445,8 +469,11 @@ together 'the topic ids apply to both' '^plain-4: .* stray partition'
 split
 echo garbage >"$second/plain-4/leader-epoch-checkpoint"
 together 'a directory that fails beside another' '^plain-4: Kafka will take the whole log directory offline'
+cp "$second/plain-4/partition.metadata" "$dir/id" && : >"$second/plain-4/partition.metadata"
+together 'unless Kafka does not expect the error' '^plain-4: Kafka will not start'
+cp "$dir/id" "$second/plain-4/partition.metadata"
 echo garbage >"$table/leader-epoch-checkpoint"
-together 'unless it has the metadata log' '^table-1: Kafka will not start'
+together 'or it has the metadata log' '^table-1: Kafka will not start'
 split
 mv "$logs/meta.properties" "$dir/own" && cp "$second/meta.properties" "$logs" && rm -r "$second" "$logs"/*-checkpoint
 expect 0 'a registered directory that was not passed' inspect "$dir"
@@ -468,6 +495,9 @@ together 'all directories fail' 'second: Kafka will not start'
 split
 cp -r "$table" "$second"
 together 'a partition in both' 'table-1: this partition is also in'
+rm "$second/table-1/partition.metadata"
+together 'one of them without a topic id' 'will set aside each copy of table-1 that has no topic id'
+equal 'which no repair writes' "$(grep -c 'partition.metadata.repaired' "$dir/log")" 0
 split
 cp "$logs/meta.properties" "$second"
 together 'a copied meta.properties' 'have the same directory.id'

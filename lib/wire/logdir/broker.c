@@ -35,22 +35,11 @@ enum kw_shutdown kw_shutdown_of(const char *dir)
 {
 	if (is_locked(dir))
 		return KW_SHUTDOWN_RUNNING;
-	if (has_file(dir, ".kafka_cleanshutdown"))
+	if (has_file(dir, KW_CLEAN_SHUTDOWN))
 		return KW_SHUTDOWN_CLEAN;
 	return has_file(dir, KW_META_PROPERTIES) || has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT])
 		       ? KW_SHUTDOWN_UNCLEAN
 		       : KW_SHUTDOWN_UNKNOWN;
-}
-
-static int64_t read_shutdown_epoch(const char *dir)
-{
-	const char *path = KW_PATH_IN(dir, ".kafka_cleanshutdown");
-	json_t *file = kw_is_regular_file(path) ? json_load_file(path, 0, NULL) : NULL;
-	json_int_t epoch = -1;
-
-	json_unpack(file, "{s:I}", "brokerEpoch", &epoch);
-	json_decref(file);
-	return epoch;
 }
 
 static void check_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
@@ -64,7 +53,7 @@ static void check_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 			  "the checkpoint file is malformed: expected version 0, the number of entries, and then one "
 			  "\"TOPIC PARTITION OFFSET\" line per entry");
 	if (state == KW_MALFORMED) {
-		kw_node_report_unparsable(broker, &broker->report, file);
+		kw_node_report_unparsable(broker, &broker->report, file, state);
 	} else if (which == KW_HIGH_WATERMARK) {
 		broker->serves_nothing = true;
 		kw_report_consequence(&broker->report, KW_EFFECT_OFFLINE, -1, -1,
@@ -118,7 +107,6 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 		.log_dirs = broker->log_dirs,
 		.was_used = has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT]),
 		.shutdown = kw_shutdown_of(dir),
-		.shutdown_epoch = read_shutdown_epoch(dir),
 		.image = {.topics = json_object(), .broker_defaults = json_object(), .registrations = json_object()},
 		.sole_voter = -1,
 		.report.err = err};

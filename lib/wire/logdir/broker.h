@@ -33,6 +33,7 @@ struct kw_image {
 	json_t *topics;
 	json_t *broker_defaults; /* dynamic configuration */
 	json_t *registrations;	 /* by broker id: {"epoch", "dirs"}; empty if a later one may be missing */
+	int64_t served_epoch;	 /* the last broker epoch in which this node was unfenced; 0 if unknown */
 	int64_t time;		 /* of the last batch, in ms since the epoch */
 	int version;		 /* the feature level of metadata.version; 0 if unknown */
 };
@@ -47,7 +48,6 @@ struct kw_broker {
 	struct kw_identity identity;
 	struct kw_peers peers;
 	enum kw_shutdown shutdown;
-	int64_t shutdown_epoch;		     /* the broker epoch of a clean shutdown; -1 if unknown */
 	bool was_used;			     /* it has a recovery point checkpoint */
 	json_t *checkpoints[KW_CHECKPOINTS]; /* offsets by partition name */
 	enum kw_file_state checkpoint_states[KW_CHECKPOINTS];

@@ -80,7 +80,7 @@ static enum kw_file_state read_entries(const char *path, int width, void (*add)(
 			state = KW_MALFORMED;
 		else if (lines >= 2 &&
 			 !(parse_number(words[n - 2], &numbers[0]) && parse_number(words[n - 1], &numbers[1])))
-			state = KW_BAD_NUMBER;
+			state = KW_BAD_VALUE;
 		else if (lines >= 2)
 			add(arg, words[0], numbers);
 	}
@@ -123,23 +123,40 @@ enum kw_file_state kw_read_epoch_checkpoint(const char *path, struct kw_epochs *
 	return state;
 }
 
-/* Kafka looks neither at the labels nor at anything after the second line. */
+/* "LABEL: VALUE". Kafka does not look at the label. */
+static enum kw_file_state next_value(struct text *text, char **value)
+{
+	char *words[WORDS_MAX];
+	int n = next_words(text, words);
+
+	if (n < 0)
+		return KW_BAD_VALUE;
+	if (n != 2 || text->ends_blank || words[0][strlen(words[0]) - 1] != ':')
+		return KW_MALFORMED;
+	*value = words[1];
+	return KW_WELL_FORMED;
+}
+
+/* Kafka ignores anything after the second line. */
 enum kw_file_state kw_read_topic_id(const char *path, char id[23])
 {
 	struct text text;
 	enum kw_file_state state = read_text(path, &text);
-	char *words[WORDS_MAX];
 	struct kw_uuid uuid;
 	int64_t version;
+	char *value = NULL;
 
 	*id = '\0';
-	if (state == KW_WELL_FORMED && next_words(&text, words) == 2 && words[0][strlen(words[0]) - 1] == ':' &&
-	    !text.ends_blank && parse_number(words[1], &version) && version >= 0 && next_words(&text, words) == 2 &&
-	    !text.ends_blank && words[0][strlen(words[0]) - 1] == ':' &&
-	    kw_uuid_parse(words[1], strlen(words[1]), &uuid) == 0)
+	if (state == KW_WELL_FORMED)
+		state = next_value(&text, &value);
+	if (state == KW_WELL_FORMED)
+		state = parse_number(value, &version) && version >= 0 ? next_value(&text, &value) : KW_MALFORMED;
+	if (state == KW_WELL_FORMED && kw_uuid_parse(value, strlen(value), &uuid))
+		state = KW_BAD_VALUE;
+	if (state == KW_WELL_FORMED)
 		kw_uuid_text(uuid, id);
 	free(text.start);
-	return state == KW_WELL_FORMED && !*id ? KW_MALFORMED : state;
+	return state;
 }
 
 int kw_read_properties(const char *path, struct kt_props *props, struct kt_err *err)

@@ -10,8 +10,8 @@
 enum kw_file_state {
 	KW_ABSENT,
 	KW_WELL_FORMED,
-	KW_BAD_NUMBER, /* in an entry; Kafka throws NumberFormatException, which some callers survive */
-	KW_MALFORMED,  /* Kafka throws IOException, which takes the log directory offline */
+	KW_BAD_VALUE, /* an invalid or missing number or id; Kafka throws a RuntimeException */
+	KW_MALFORMED, /* Kafka throws IOException, which takes the log directory offline */
 };
 
 /* Adds "orders-0": OFFSET to `entries` for each line "orders 0 OFFSET". An empty file has no entries. */

@@ -1,6 +1,8 @@
-/* Finds the .log.deleted files that hold missing offsets. Others are the normal work of retention or compaction. */
+/* Finds files that hold missing offsets under a name that Kafka does not read. Other .log.deleted files are the normal
+ * work of retention or compaction. */
 #include <stdlib.h>
 
+#include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
 
 static bool overlaps(const struct kw_log_segment *segment, int64_t first, int64_t end)
@@ -33,10 +35,28 @@ static bool is_wanted(struct kw_partition *partition, size_t kept, struct kw_log
 	return segment->scan.batches && fills_gap(partition, kept, segment->base, segment->scan.end);
 }
 
+/* Such as NAME.log.gz, NAME.log.bak and rsync's .NAME.log.Xa9bQz. */
+static int find_renamed(void *arg, const char *path)
+{
+	struct kw_partition *partition = arg;
+	const char *name = basename(path) + (*basename(path) == '.');
+	int64_t base = strtoll(name, NULL, 10);
+	const char *prefix = KW_OFFSET_NAME(base, ".log");
+
+	if (strncmp(name, prefix, strlen(prefix)) == 0 && kw_log_name_parse(path).type != KW_FILE_SEGMENT &&
+	    kw_partition_misses(partition, base, base))
+		kw_report_finding(&partition->report, KW_REMEDY_RESTORE_NAME, path,
+				  "Kafka ignores this file, which may hold the missing offsets from %" PRId64 " on",
+				  base);
+	return 0;
+}
+
 void kw_step_find_deleted(struct kw_partition *partition)
 {
 	size_t kept = 0;
 
+	if (partition->nmissing)
+		kw_dir_each(partition->dir, find_renamed, partition, NULL);
 	for (size_t i = 0; i < partition->ndeleted; i++) {
 		struct kw_log_segment *segment = &partition->deleted[i];
 

@@ -133,10 +133,11 @@ static void complete_swaps(struct kw_partition *partition)
 static void check_epochs(struct kw_partition *partition)
 {
 	static const char file[] = "leader-epoch-checkpoint";
+	enum kw_file_state state = kw_read_epoch_checkpoint(KW_PATH_IN(partition->dir, file), &partition->epochs);
 
-	if (kw_read_epoch_checkpoint(KW_PATH_IN(partition->dir, file), &partition->epochs) <= KW_WELL_FORMED)
+	if (state <= KW_WELL_FORMED)
 		return;
-	kw_node_report_unparsable(partition->broker, &partition->report, file);
+	kw_node_report_unparsable(partition->broker, &partition->report, file, state);
 	kw_report_finding(&partition->report, KW_REMEDY_REMOVE, file,
 			  "the file is malformed: expected version 0, the number of entries, and then one \"EPOCH "
 			  "START_OFFSET\" line per entry");
@@ -175,13 +176,14 @@ static void check_topic_id(struct kw_partition *partition)
 		expected = state == KW_ABSENT ? NULL : METADATA_TOPIC_ID;
 	else if (is_doubtful && expected && *id && strcmp(id, expected) != 0)
 		expected = NULL;
-	if (expected && (partition->is_metadata || !is_doubtful))
+	/* With the id, a second copy would keep Kafka from starting. */
+	if (expected && (partition->is_metadata || !is_doubtful) && !kw_node_has_elsewhere(broker, partition->name))
 		snprintf(partition->topic_id, sizeof partition->topic_id, "%s", expected);
 	/* Kafka writes the file some time after it creates the directory. */
 	if (state != KW_WELL_FORMED && is_empty && (state == KW_ABSENT || broker->shutdown == KW_SHUTDOWN_RUNNING))
 		return;
-	if (state == KW_MALFORMED) {
-		kw_node_report_unparsable(broker, report, file);
+	if (state > KW_WELL_FORMED) {
+		kw_node_report_unparsable(broker, report, file, state);
 		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
 				  "the file is malformed: expected the lines \"version: 0\" and \"topic_id: ID\"");
 	} else if (expected && strcmp(id, expected) != 0) {

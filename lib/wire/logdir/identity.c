@@ -71,6 +71,17 @@ static int add_partition(void *partitions, const char *path)
 	return 0;
 }
 
+static int64_t read_shutdown_epoch(const char *dir)
+{
+	const char *path = KW_PATH_IN(dir, KW_CLEAN_SHUTDOWN);
+	json_t *file = kw_is_regular_file(path) ? json_load_file(path, 0, NULL) : NULL;
+	json_int_t epoch = -1;
+
+	json_unpack(file, "{s:I}", "brokerEpoch", &epoch);
+	json_decref(file);
+	return epoch;
+}
+
 void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_err *err)
 {
 	struct kt_props props = {0};
@@ -79,6 +90,7 @@ void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_e
 	*identity = (struct kw_identity){.dir = dir,
 					 .has_properties = access(KW_PATH_IN(dir, KW_META_PROPERTIES), F_OK) == 0,
 					 .node_id = -1,
+					 .shutdown_epoch = read_shutdown_epoch(dir),
 					 .partitions = json_object()};
 	kw_dir_each(dir, add_partition, identity->partitions, err);
 	identity->has_metadata = kw_is_dir(KW_PATH_IN(dir, KW_METADATA_PARTITION));

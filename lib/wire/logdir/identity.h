@@ -9,6 +9,7 @@
 #include "lib/text/err.h"
 
 #define KW_METADATA_PARTITION "__cluster_metadata-0"
+#define KW_CLEAN_SHUTDOWN ".kafka_cleanshutdown"
 #define KW_META_PROPERTIES "meta.properties"
 
 struct kw_identity {
@@ -16,6 +17,7 @@ struct kw_identity {
 	bool has_properties, uses_zookeeper, has_metadata;
 	char fault[200];		       /* why Kafka rejects meta.properties; "" if it does not */
 	int64_t node_id;		       /* -1 if unknown */
+	int64_t shutdown_epoch;		       /* the broker epoch of a clean shutdown; -1 if unknown */
 	char cluster_id[64], directory_id[23]; /* "" if unknown */
 	json_t *partitions;		       /* topic names by directory name, the metadata log included */
 };

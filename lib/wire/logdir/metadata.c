@@ -11,6 +11,7 @@
 #include "lib/wire/varint.h"
 
 enum { FRAME_VERSION = 1, TOPIC_RESOURCE = 2, BROKER_RESOURCE = 4, OFFSET_DIGITS = 20, EPOCH_DIGITS = 10 };
+enum { UNFENCE = -1 };
 
 struct replay {
 	struct kw_broker *broker;
@@ -135,6 +136,12 @@ static const char *apply_assignment(struct replay *replay, struct assignment it)
 	return name;
 }
 
+static void note_unfenced(struct kw_broker *broker, int32_t id, int64_t epoch)
+{
+	if (id == broker->identity.node_id)
+		broker->image.served_epoch = epoch;
+}
+
 /* Returns what the record refers to in vain, or NULL. */
 static const char *apply(struct replay *replay, const struct kw_msg *msg, const void *record)
 {
@@ -157,10 +164,14 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 		json_object_set_new(registrations, key,
 				    json_pack("{s:I, s:o}", "epoch", (json_int_t)registration->brokerEpoch, "dirs",
 					      directory_ids(registration)));
+		if (!registration->fenced)
+			note_unfenced(replay->broker, registration->brokerId, registration->brokerEpoch);
 	} else if (msg == &kw_msg_BrokerRegistrationChangeRecord) {
 		snprintf(key, sizeof key, "%d", change->brokerId);
 		if (json_unpack(registrations, "{s:{s:I}}", key, "epoch", &epoch) || epoch != change->brokerEpoch)
 			return "a broker registration";
+		if (change->fenced == UNFENCE)
+			note_unfenced(replay->broker, change->brokerId, change->brokerEpoch);
 	} else if (msg == &kw_msg_TopicRecord) {
 		kw_uuid_text(topic->topicId, key);
 		json_object_set_new(replay->names, key, json_stringn(topic->name.s, (size_t)topic->name.n));
@@ -373,6 +384,23 @@ static void replay_log(struct replay *replay)
 	}
 }
 
+/* The controller keys its state by offset, and resigns when an offset is lower than the one before. */
+static void check_order(struct kw_partition *log)
+{
+	struct kw_stored batch;
+
+	KW_FOR_SEGMENTS (segment, log)
+		for (const struct kw_damage *damage = segment->scan.damage;
+		     damage && damage < segment->scan.damage + segment->scan.ndamage; damage++)
+			if (!segment->removed && damage->kind == KW_DAMAGE_OFFSET && damage->end < segment->kept &&
+			    damage->first >= log->broker->snapshot &&
+			    kw_reader_frame(kw_segment_reader(log, segment), damage->at, &batch) == KW_FRAMED &&
+			    batch.first > damage->first)
+				kw_report_no_start(&log->report,
+						   "the metadata log goes back from offset %" PRId64 " to %" PRId64,
+						   batch.last, damage->next);
+}
+
 static void report_failure(const struct replay *replay)
 {
 	struct kw_partition *log = replay->log;
@@ -440,6 +468,7 @@ void kw_replay_metadata(struct kw_broker *broker)
 	replay_log(&replay);
 	if (replay.failure)
 		report_failure(&replay);
+	check_order(log);
 	for (size_t i = 0; i < log->nmissing && !log->report.nconsequences; i++)
 		if (log->missing[i].last >= broker->snapshot)
 			kw_report_consequence(&log->report, KW_EFFECT_LOST, log->missing[i].first, log->missing[i].last,

@@ -1,13 +1,8 @@
 /* Checks a log directory against its node: the other log directories, and the node's entries in the cluster metadata.
  * Source: Kafka's MetaPropertiesEnsemble, LogManager and ReplicationControlManager. */
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "lib/wire/logdir/steps.h"
-
-#define FOR_PEERS(peer, broker)                                                                                        \
-	for (const struct kw_identity *peer = (broker)->peers.v; peer && peer < (broker)->peers.v + (broker)->peers.n; \
-	     peer++)
 
 /* The node that used this directory according to the metadata, or else the one that meta.properties names. */
 static int64_t true_node_id(const struct kw_broker *broker)
@@ -17,7 +12,7 @@ static int64_t true_node_id(const struct kw_broker *broker)
 	const char *id;
 
 	json_object_foreach (broker->image.registrations, id, registration) {
-		if (json_integer_value(json_object_get(registration, "epoch")) == broker->shutdown_epoch)
+		if (json_integer_value(json_object_get(registration, "epoch")) == broker->identity.shutdown_epoch)
 			return strtoll(id, NULL, 10);
 		if (kw_identity_is_in(&broker->identity, json_object_get(registration, "dirs")) ||
 		    (node < 0 && json_object_size(broker->image.registrations) == 1))
@@ -57,7 +52,7 @@ void kw_node_find_peers(struct kw_broker *broker)
 		json_array_append_new(ids, json_string(broker->sole_voter_dir));
 	kw_peers_find(&broker->peers, broker->dir, broker->log_dirs, ids, broker->report.err);
 	json_decref(ids);
-	FOR_PEERS (peer, broker) {
+	KW_FOR_PEERS (peer, broker) {
 		broker->identity.uses_zookeeper |= peer->uses_zookeeper && !broker->identity.has_properties;
 		if (broker->identity.node_id < 0)
 			broker->identity.node_id = peer->node_id;
@@ -68,7 +63,7 @@ void kw_node_find_peers(struct kw_broker *broker)
 
 bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition)
 {
-	FOR_PEERS (peer, broker)
+	KW_FOR_PEERS (peer, broker)
 		if (json_object_get(peer->partitions, partition))
 			return true;
 	return false;
@@ -79,7 +74,7 @@ bool kw_node_has_log_start_elsewhere(const struct kw_broker *broker, const char 
 	json_t *entries = json_object();
 	bool found = false;
 
-	FOR_PEERS (peer, broker) {
+	KW_FOR_PEERS (peer, broker) {
 		kw_read_offset_checkpoint(KW_PATH_IN(peer->dir, kw_checkpoint_files[KW_LOG_START]), entries);
 		found |= json_object_get(entries, partition) != NULL;
 	}
@@ -99,14 +94,15 @@ static bool has_malformed_checkpoint(const char *dir)
 }
 
 /* Kafka exits if it loses its last log directory, or the one with the metadata log. */
-void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file)
+void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file,
+			       enum kw_file_state state)
 {
 	bool survives = false;
 
-	FOR_PEERS (peer, broker)
+	KW_FOR_PEERS (peer, broker)
 		survives |= !broker->identity.has_metadata && kw_identity_has_data(peer) &&
 			    !has_malformed_checkpoint(peer->dir);
-	if (survives)
+	if (survives && state == KW_MALFORMED)
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
 				      "Kafka will take the whole log directory offline: it cannot parse %s", file);
 	else
@@ -133,36 +129,9 @@ static void report_conflict(struct kw_broker *broker, const struct kw_identity *
 			  "this directory and %s belong to one node, but have %s", peer->dir, what);
 }
 
-static bool high_watermark_time(const char *dir, time_t *time)
+static bool has_topic_id(const struct kw_identity *identity, const char *partition)
 {
-	struct stat st;
-
-	if (stat(KW_PATH_IN(dir, kw_checkpoint_files[KW_HIGH_WATERMARK]), &st))
-		return false;
-	*time = st.st_mtime;
-	return true;
-}
-
-/* A broker that is killed while it stops can leave only some directories clean, but it has just written the high
- * watermarks of all. Copying changes the times too, so both signs are needed. */
-static void check_same_shutdown(struct kw_broker *broker, const struct kw_identity *peer)
-{
-	enum { CHECKPOINT_SECONDS_MAX = 10 };
-	static const char file[] = ".kafka_cleanshutdown";
-	time_t own, other;
-
-	if (broker->shutdown != KW_SHUTDOWN_UNCLEAN || kw_shutdown_of(peer->dir) != KW_SHUTDOWN_CLEAN ||
-	    !kw_identity_has_data(&broker->identity) || !kw_identity_has_data(peer) ||
-	    !high_watermark_time(broker->dir, &own) || !high_watermark_time(peer->dir, &other) ||
-	    llabs(own - other) <= CHECKPOINT_SECONDS_MAX || kw_report_mentions(&broker->report, file))
-		return;
-	kw_report_consequence(
-		&broker->report, KW_EFFECT_LOST, -1, -1,
-		"Kafka will start with log directories from different times, and the older one can lack records");
-	kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, file,
-			  "the file is missing here but exists in %s; one of the two directories is a restored backup, "
-			  "or this one had gone offline",
-			  peer->dir);
+	return kw_is_regular_file(KW_PATH_IN(KW_PATH_IN(identity->dir, partition), "partition.metadata"));
 }
 
 static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
@@ -181,7 +150,11 @@ static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
 	json_object_foreach (self->partitions, name, topic) {
 		if (!json_object_get(peer->partitions, name))
 			continue;
-		kw_report_no_start(&broker->report, "a partition is in two of its log directories");
+		if (self->uses_zookeeper || (has_topic_id(self, name) && has_topic_id(peer, name)))
+			kw_report_no_start(&broker->report, "a partition is in two of its log directories");
+		else
+			kw_report_consequence(&broker->report, KW_EFFECT_STRAY, -1, -1,
+					      "Kafka will set aside each copy of %s that has no topic id", name);
 		kw_report_finding(&broker->report, KW_REMEDY_DUPLICATE, name, "this partition is also in %s",
 				  peer->dir);
 	}
@@ -191,7 +164,7 @@ static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
 
 static bool is_claimed(const struct kw_broker *broker, const char *directory_id)
 {
-	FOR_PEERS (peer, broker)
+	KW_FOR_PEERS (peer, broker)
 		if (strcmp(peer->directory_id, directory_id) == 0)
 			return true;
 	return false;
@@ -289,30 +262,6 @@ static void check_properties(struct kw_broker *broker, json_t *registered)
 	}
 }
 
-/* If Kafka had loaded a partition whose topic the metadata lacks, the metadata has gone back in time. */
-static void check_loaded_topics(struct kw_broker *broker, const struct kw_identity *identity)
-{
-	json_t *loaded = json_object(), *topic;
-	const char *name;
-
-	kw_read_offset_checkpoint(KW_PATH_IN(identity->dir, kw_checkpoint_files[KW_RECOVERY_POINT]), loaded);
-	json_object_foreach (identity->partitions, name, topic) {
-		if (broker->image.state >= KW_IMAGE_DAMAGED || !json_object_get(loaded, name) ||
-		    strcmp(name, KW_METADATA_PARTITION) == 0 ||
-		    json_object_get(broker->image.topics, json_string_value(topic)))
-			continue;
-		broker->image.state = KW_IMAGE_LOST;
-		kw_report_consequence(
-			&broker->metadata->report, KW_EFFECT_LOST, -1, -1,
-			"Kafka will rename partitions as stray if their topic is not in the metadata log");
-		kw_report_finding(&broker->metadata->report, KW_REMEDY_RESTORE, KW_METADATA_PARTITION,
-				  "the metadata log is outdated: this broker has served partition %s, but its topic "
-				  "is not in the cluster metadata",
-				  name);
-	}
-	json_decref(loaded);
-}
-
 /* Returns a registered directory id that no inspected directory has, or NULL. */
 static const char *absent_directory(const struct kw_broker *broker, json_t *registered)
 {
@@ -373,10 +322,9 @@ void kw_node_check(struct kw_broker *broker)
 	json_t *registered = registered_dirs(broker);
 	const char *absent = absent_directory(broker, registered);
 
-	FOR_PEERS (peer, broker) {
+	KW_FOR_PEERS (peer, broker)
 		check_peer(broker, peer);
-		check_same_shutdown(broker, peer);
-	}
+	kw_check_age(broker);
 	check_properties(broker, registered);
 	check_empty_dir(broker, absent);
 	note_unchecked(broker, absent);
@@ -384,9 +332,9 @@ void kw_node_check(struct kw_broker *broker)
 	if (!broker->metadata || broker->sole_voter < 0 || broker->sole_voter != broker->identity.node_id ||
 	    broker->shutdown == KW_SHUTDOWN_RUNNING || kw_node_has_elsewhere(broker, KW_METADATA_PARTITION))
 		return;
-	check_loaded_topics(broker, &broker->identity);
-	FOR_PEERS (peer, broker)
-		check_loaded_topics(broker, peer);
+	kw_check_metadata_age(broker, &broker->identity);
+	KW_FOR_PEERS (peer, broker)
+		kw_check_metadata_age(broker, peer);
 	if (broker->image.state == KW_IMAGE_INTACT)
 		broker->image.state = KW_IMAGE_COMPLETE;
 }

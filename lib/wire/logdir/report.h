@@ -48,6 +48,7 @@ enum kw_remedy {
 	KW_REMEDY_EPOCH,	   /* correct the leader epoch of a batch */
 	KW_REMEDY_CUT_METADATA,	   /* the metadata log cannot be replayed beyond a gap */
 	KW_REMEDY_UNDELETE,	   /* a .log.deleted file has missing offsets */
+	KW_REMEDY_RESTORE_NAME,	   /* a renamed or compressed file may have them */
 	KW_REMEDY_ACCEPT_LOSS,	   /* data is missing, and the remaining files are usable */
 	KW_REMEDY_TOPIC_ID,	   /* write partition.metadata */
 	KW_REMEDY_UNKNOWN_TOPIC,   /* the partition is foreign, or the metadata is outdated */

@@ -60,7 +60,8 @@ static bool is_misplaced(const struct kw_scan *scan, struct kw_reader *reader, c
 	if (batch->last >= scan->limit)
 		return true;
 	if (kw_reader_frame(reader, batch->at + batch->size, &next) != KW_FRAMED)
-		return false;
+		return batch->at + batch->size == reader->size && scan->expected_end > 0 &&
+		       batch->last - batch->first == scan->expected_end - 1 - scan->end;
 	return next.first <= batch->last && next.first > scan->end + (batch->last - batch->first) &&
 	       (next.first == scan->end + (batch->last - batch->first) + 1 || next.last < batch->first);
 }
@@ -90,7 +91,8 @@ static void classify_misplaced(struct kw_scan *scan, struct kw_reader *reader)
 {
 	for (size_t i = 0; i < scan->ndamage; i++) {
 		struct kw_damage *damage = &scan->damage[i];
-		int64_t next = damage->next < 0 ? scan->limit : damage->next;
+		int64_t end = scan->expected_end > 0 ? scan->expected_end : scan->limit;
+		int64_t next = damage->next < 0 ? end : damage->next;
 		struct kw_stored batch;
 
 		if (damage->kind == KW_DAMAGE_OFFSET && kw_reader_frame(reader, damage->at, &batch) == KW_FRAMED &&

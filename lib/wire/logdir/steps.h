@@ -27,9 +27,14 @@ void kw_node_check(struct kw_broker *broker);
 bool kw_node_is_only_for_metadata(const struct kw_broker *broker);
 bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition);
 bool kw_node_has_log_start_elsewhere(const struct kw_broker *broker, const char *partition);
-/* Adds the consequence of a file that makes Kafka take the directory offline. The peers must be known. */
-void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file);
+/* Adds the consequence of a file that Kafka cannot parse at start-up. The peers must be known. */
+void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file,
+			       enum kw_file_state state);
 void kw_check_missing_partitions(struct kw_broker *broker);
+/* Whether the directory is older than the node's others or its metadata. */
+void kw_check_age(struct kw_broker *broker);
+/* For the only controller: whether its metadata log is older than one of the node's directories. */
+void kw_check_metadata_age(struct kw_broker *broker, const struct kw_identity *identity);
 
 /* For each intact batch in the log's order, and then once at the end. */
 void kw_epochs_follow(struct kw_partition *partition, const struct kw_log_segment *segment,
@@ -58,6 +63,9 @@ bool kw_partition_policy_has(const struct kw_partition *partition, const char *p
 	for (struct kw_log_segment *segment = (partition)->segments,                          \
 				   *end_ = segment ? segment + (partition)->nsegments : NULL; \
 	     segment != end_; segment++)
+#define KW_FOR_PEERS(peer, broker)                                                                                     \
+	for (const struct kw_identity *peer = (broker)->peers.v; peer && peer < (broker)->peers.v + (broker)->peers.n; \
+	     peer++)
 #define KW_APPEND(err, items, n, cap, ...)                        \
 	do {                                                      \
 		if (KT_RESERVE(items, cap, (n) + 1))              \
