@@ -6,8 +6,9 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 			      "replicates the partition again",
 	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, pass all "
 			    "of the node's log.dirs and its metadata.log.dir to inspect",
-	[KW_REMEDY_RENAME_DIR] = "if the directory holds a missing partition, rename it back to TOPIC-PARTITION; "
-				 "otherwise move it out of the log directory",
+	[KW_REMEDY_RENAME_DIR] =
+		"if the directory holds data that its partition lacks, rename it back to TOPIC-PARTITION; "
+		"otherwise move it out of the log directory",
 	[KW_REMEDY_DELETED_TOPIC] =
 		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
 		"the current topic's directory from a backup, or let Kafka set this one aside",

@@ -287,10 +287,13 @@ static bool name_is_free(const struct kw_partition *partition, const struct kw_l
 /* Kafka takes the file's time for the largest timestamp of an empty segment, and ends lookups by timestamp there. */
 static void backdate_if_empty(struct script *script, const struct kw_log_segment *segment)
 {
-	bool is_first = segment == script->partition->segments;
-	int64_t time = is_first ? segment->index_time : segment[-1].scan.max_timestamp;
+	const struct kw_log_segment *before = segment;
+	int64_t time;
 	const char *name = KW_OFFSET_NAME(segment->base, ".log");
 
+	while (before > script->partition->segments && !before->scan.batches)
+		before--;
+	time = before->scan.batches ? before->scan.max_timestamp : before->index_time;
 	if (!segment->scan.batches && segment->scan.limit < INT64_MAX && time > 0 &&
 	    !*kw_log_name_parse(segment->path).state &&
 	    json_object_get(script->saves, KW_OFFSET_NAME(segment->base, ".timeindex")))

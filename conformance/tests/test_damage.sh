@@ -161,9 +161,17 @@ verdict 'a compressed segment' 'consumers will silently skip offsets 37 to 67$'
 says 'cause: +0+37.log.gz: Kafka ignores this file'
 
 fresh
-: >"$(file "$plain" 37 log)"
+: >"$(file "$plain" 37 log)" && : >"$(file "$plain" 68 log)"
 repair
-check 'an emptied segment is backdated' test "$(file "$plain" 37 log)" -ot "$(file "$plain" 103 log)"
+for base in 37 68; do
+	check 'an emptied segment is backdated' test "$(file "$plain" $base log)" -ot "$(file "$plain" 103 log)"
+done
+
+crashed
+{ head -c 1646 "$(file "$plain" 103 log)" && tail -c 157 "$(file "$plain" 103 log)"; } >"$dir/rest"
+mv "$dir/rest" "$(file "$plain" 103 log)" && printf '0\n1\nplain 4 120\n' >"$logs/replication-offset-checkpoint"
+expect 1 'a lagging high watermark does not renumber the last batch' inspect "$logs"
+says 'offsets 119 to 123 are missing'
 
 fresh
 mv "$(file "$plain" 37 log)" "$dir/other"
@@ -394,6 +402,9 @@ verdict 'a renamed partition' 'Kafka will not start: .*plain-4.bak'
 says 'repair: .*rename it back'
 repair
 check 'stays in the log directory' test -d "$plain.bak"
+mkdir "$plain" && : >"$(file "$plain" 0 log)"
+repair
+check 'also beside an empty partition' test -d "$plain.bak"
 fresh
 mv "$metadata" "$metadata.bak"
 repair

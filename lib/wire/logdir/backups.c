@@ -71,8 +71,7 @@ static void report_outdated(struct kw_broker *broker, const char *evidence)
 			  "the metadata log is outdated: %s", evidence);
 }
 
-/* A broker epoch is the offset of the broker's registration in the metadata log. */
-void kw_check_metadata_age(struct kw_broker *broker, const struct kw_identity *identity)
+static void check_loaded_topics(struct kw_broker *broker, const struct kw_identity *identity)
 {
 	json_t *loaded = json_object(), *topic;
 	char text[NAME_MAX + 100];
@@ -89,6 +88,14 @@ void kw_check_metadata_age(struct kw_broker *broker, const struct kw_identity *i
 		report_outdated(broker, text);
 	}
 	json_decref(loaded);
+}
+
+/* A broker epoch is the offset of the broker's registration in the metadata log. */
+void kw_check_metadata_age(struct kw_broker *broker, const struct kw_identity *identity)
+{
+	char text[100];
+
+	check_loaded_topics(broker, identity);
 	if (broker->image.state >= KW_IMAGE_DAMAGED || identity->shutdown_epoch < broker->metadata->end ||
 	    identity->shutdown_epoch < broker->snapshot)
 		return;

@@ -1,7 +1,7 @@
 /* Source: Kafka's LogManager. A log directory that fails stops the broker, unless it has others. */
-#include <ctype.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/wire/input/log_dir.h"
@@ -61,24 +61,25 @@ static void check_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 	}
 }
 
-static bool has_segments(const char *dir)
+static int is_absent_from(void *dir, const char *segment)
 {
-	return kw_dir_each_segment(dir, NULL, NULL, NULL) == 0;
+	const char *other = KW_PATH_IN(dir, basename(segment));
+	struct stat own, theirs;
+
+	return stat(segment, &own) || stat(other, &theirs) || own.st_size > theirs.st_size ||
+	       !kw_files_agree(segment, 0, other);
 }
 
-/* As orders-0 is for orders-0.bak. */
+/* Whether a partition such as orders-0 has all the data of a directory such as orders-0.bak. */
 static bool has_original(const struct kw_broker *broker, const char *copy)
 {
 	const char *name;
 	json_t *topic;
 
-	json_object_foreach (broker->identity.partitions, name, topic) {
-		size_t n = strlen(name);
-
-		if (strncmp(copy, name, n) == 0 && !isdigit((unsigned char)copy[n]) &&
-		    has_segments(KW_PATH_IN(broker->dir, name)))
+	json_object_foreach (broker->identity.partitions, name, topic)
+		if (strncmp(basename(copy), name, strlen(name)) == 0 &&
+		    kw_dir_each_segment(copy, is_absent_from, (void *)KW_PATH_IN(broker->dir, name), NULL) == 0)
 			return true;
-	}
 	return false;
 }
 
@@ -90,7 +91,7 @@ static int check_directory_name(void *arg, const char *path)
 
 	if (kw_is_dir(path) && !kw_log_partition_parse(path, topic, &index) &&
 	    strcmp(basename(path), "remote-log-index-cache") != 0) {
-		bool may_be_needed = has_segments(path) && !has_original(broker, basename(path));
+		bool may_be_needed = kw_dir_each_segment(path, NULL, NULL, NULL) == 0 && !has_original(broker, path);
 
 		kw_report_no_start(&broker->report, "it mistakes the directory %s for a partition", basename(path));
 		kw_report_finding(&broker->report, may_be_needed ? KW_REMEDY_RENAME_DIR : KW_REMEDY_REMOVE, path,

@@ -1,6 +1,7 @@
 /* Finds files that hold missing offsets under a name that Kafka does not read. Other .log.deleted files are the normal
  * work of retention or compaction. */
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
@@ -42,9 +43,11 @@ static int find_renamed(void *arg, const char *path)
 	const char *name = basename(path) + (*basename(path) == '.');
 	int64_t base = strtoll(name, NULL, 10);
 	const char *prefix = KW_OFFSET_NAME(base, ".log");
+	struct stat st;
 
 	if (strncmp(name, prefix, strlen(prefix)) == 0 && kw_log_name_parse(path).type != KW_FILE_SEGMENT &&
-	    kw_partition_misses(partition, base, base))
+	    kw_partition_misses(partition, base, base) &&
+	    (stat(KW_PATH_IN(partition->dir, prefix), &st) || st.st_size == 0))
 		kw_report_finding(&partition->report, KW_REMEDY_RESTORE_NAME, path,
 				  "Kafka ignores this file, which may hold the missing offsets from %" PRId64 " on",
 				  base);

@@ -167,6 +167,9 @@ static void check_topic_id(struct kw_partition *partition)
 	const char *expected = kw_broker_topic_id(broker, partition->topic);
 	bool is_doubtful = broker->image.state >= KW_IMAGE_DAMAGED;
 	struct kw_report *report = &partition->report;
+	/* With the id, a second copy would keep Kafka from starting. */
+	enum kw_remedy remedy =
+		kw_node_has_elsewhere(broker, partition->name) ? KW_REMEDY_DUPLICATE : KW_REMEDY_TOPIC_ID;
 	char id[23];
 	enum kw_file_state state = kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
 	bool is_empty = partition->nsegments == 0 || (partition->nsegments == 1 && partition->segments->size == 0);
@@ -176,15 +179,14 @@ static void check_topic_id(struct kw_partition *partition)
 		expected = state == KW_ABSENT ? NULL : METADATA_TOPIC_ID;
 	else if (is_doubtful && expected && *id && strcmp(id, expected) != 0)
 		expected = NULL;
-	/* With the id, a second copy would keep Kafka from starting. */
-	if (expected && (partition->is_metadata || !is_doubtful) && !kw_node_has_elsewhere(broker, partition->name))
+	if (expected && (partition->is_metadata || !is_doubtful))
 		snprintf(partition->topic_id, sizeof partition->topic_id, "%s", expected);
 	/* Kafka writes the file some time after it creates the directory. */
 	if (state != KW_WELL_FORMED && is_empty && (state == KW_ABSENT || broker->shutdown == KW_SHUTDOWN_RUNNING))
 		return;
 	if (state > KW_WELL_FORMED) {
 		kw_node_report_unparsable(broker, report, file, state);
-		kw_report_finding(report, KW_REMEDY_TOPIC_ID, file,
+		kw_report_finding(report, remedy, file,
 				  "the file is malformed: expected the lines \"version: 0\" and \"topic_id: ID\"");
 	} else if (expected && strcmp(id, expected) != 0) {
 		bool is_foreign = !partition->is_metadata && is_of_deleted_topic(broker, id, expected);
@@ -195,7 +197,7 @@ static void check_topic_id(struct kw_partition *partition)
 			kw_report_consequence(report, KW_EFFECT_STRAY, -1, -1,
 					      "Kafka will rename the directory as a stray partition and create an "
 					      "empty partition in its place");
-		kw_report_finding(report, is_foreign ? KW_REMEDY_DELETED_TOPIC : KW_REMEDY_TOPIC_ID, file,
+		kw_report_finding(report, is_foreign ? KW_REMEDY_DELETED_TOPIC : remedy, file,
 				  "%s%s%s the topic's id in the cluster metadata is %s",
 				  *id ? "the topic id in this file is " : "the file is missing", id,
 				  *id ? ", but" : ";", expected);

@@ -324,7 +324,8 @@ void kw_node_check(struct kw_broker *broker)
 
 	KW_FOR_PEERS (peer, broker)
 		check_peer(broker, peer);
-	kw_check_age(broker);
+	if (broker->identity.node_id == true_node_id(broker))
+		kw_check_age(broker);
 	check_properties(broker, registered);
 	check_empty_dir(broker, absent);
 	note_unchecked(broker, absent);

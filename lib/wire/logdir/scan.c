@@ -61,6 +61,7 @@ static bool is_misplaced(const struct kw_scan *scan, struct kw_reader *reader, c
 		return true;
 	if (kw_reader_frame(reader, batch->at + batch->size, &next) != KW_FRAMED)
 		return batch->at + batch->size == reader->size && scan->expected_end > 0 &&
+		       !damage_ending_at(scan, batch->at) &&
 		       batch->last - batch->first == scan->expected_end - 1 - scan->end;
 	return next.first <= batch->last && next.first > scan->end + (batch->last - batch->first) &&
 	       (next.first == scan->end + (batch->last - batch->first) + 1 || next.last < batch->first);

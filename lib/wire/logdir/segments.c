@@ -108,14 +108,6 @@ static bool points_past_end(const struct visit *visit)
 	return entry.position >= (int64_t)visit->segment->size && entry.offset >= visit->segment->scan.end;
 }
 
-static int64_t checkpointed_end(const struct kw_partition *partition)
-{
-	enum kw_checkpoint which = partition->shutdown == KW_SHUTDOWN_CLEAN ? KW_RECOVERY_POINT : KW_HIGH_WATERMARK;
-	int64_t end = kw_broker_checkpoint(partition->broker, which, partition->name);
-
-	return end > 0 && !partition->is_future ? end : 0;
-}
-
 static void scan_segment(struct kw_partition *partition, struct kw_log_segment *segment)
 {
 	struct kw_slice times = kw_segment_read_index(segment, KW_INDEX_TIME, partition->err);
@@ -127,8 +119,10 @@ static void scan_segment(struct kw_partition *partition, struct kw_log_segment *
 	read_time_index(partition, segment, times);
 	segment->scan = (struct kw_scan){
 		.base = segment->true_base, .limit = limit_of(partition, segment), .visit = visit_batch, .arg = &visit};
-	if (kw_segment_limit(partition, segment) == INT64_MAX && partition->shutdown != KW_SHUTDOWN_RUNNING)
-		segment->scan.expected_end = checkpointed_end(partition);
+	if (kw_segment_limit(partition, segment) == INT64_MAX && partition->shutdown == KW_SHUTDOWN_CLEAN &&
+	    !partition->is_future)
+		segment->scan.expected_end =
+			kw_broker_checkpoint(partition->broker, KW_RECOVERY_POINT, partition->name);
 	kw_scan_run(&segment->scan, kw_segment_reader(partition, segment));
 	segment->has_index = visit.index.p != NULL;
 	segment->index_is_wrong = visit.matched < visit.entries;
