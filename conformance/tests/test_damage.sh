@@ -478,6 +478,9 @@ split
 rm "$second/plain-4/partition.metadata"
 together 'the topic ids apply to both' '^plain-4: .* stray partition'
 split
+echo garbage >"$second/cleaner-offset-checkpoint"
+together 'the partitions of an offline directory' '^plain-4: Kafka will not serve the partition'
+split
 echo garbage >"$second/plain-4/leader-epoch-checkpoint"
 together 'a directory that fails beside another' '^plain-4: Kafka will take the whole log directory offline'
 cp "$second/plain-4/partition.metadata" "$dir/id" && : >"$second/plain-4/partition.metadata"

@@ -52,13 +52,12 @@ static void check_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 	kw_report_finding(&broker->report, KW_REMEDY_REMOVE, file,
 			  "the checkpoint file is malformed: expected version 0, the number of entries, and then one "
 			  "\"TOPIC PARTITION OFFSET\" line per entry");
-	if (state == KW_MALFORMED) {
+	if (state == KW_MALFORMED)
 		kw_node_report_unparsable(broker, &broker->report, file, state);
-	} else if (which == KW_HIGH_WATERMARK) {
-		broker->serves_nothing = true;
+	else if (which == KW_HIGH_WATERMARK)
 		kw_report_consequence(&broker->report, KW_EFFECT_OFFLINE, -1, -1,
 				      "Kafka will start, but serve no partition");
-	}
+	broker->serves_nothing |= kw_report_has(&broker->report, KW_EFFECT_OFFLINE);
 }
 
 static int is_absent_from(void *dir, const char *segment)
