@@ -418,6 +418,10 @@ verdict 'a damaged metadata snapshot' 'Kafka will not start'
 repaired
 old=$metadata/00000000000000000062-0000000001.checkpoint new=$metadata/00000000000000000220-0000000002.checkpoint
 fresh
+tail -c +84 "$new" >"$dir/rest" && cat "$dir/rest" >>"$new"
+verdict 'repeated batches in a metadata snapshot' 'Kafka will not start: .* creates a topic twice'
+repaired
+fresh
 mv "$old" "$dir/old" && mv "$new" "$old" && mv "$dir/old" "$new"
 verdict 'swapped metadata snapshots' 'Kafka will (not start|load a misnamed snapshot)'
 says '62-0000000001.checkpoint: the offset or epoch in the file name does not match'

@@ -19,7 +19,7 @@ struct replay {
 	char snapshot[PATH_MAX];
 	bool is_misnamed; /* the snapshot holds the state of another offset */
 	int64_t fallback; /* the end offset of the last rightly named snapshot before it, or 0 */
-	bool is_log_intact;
+	bool is_log_intact, repeats_topic;
 	json_t *names;	/* of the topics, by id */
 	bool is_unsure; /* a record could not be decoded, perhaps because it is from a later release */
 	int64_t failed_at;
@@ -174,6 +174,7 @@ static const char *apply(struct replay *replay, const struct kw_msg *msg, const 
 			note_unfenced(replay->broker, change->brokerId, change->brokerEpoch);
 	} else if (msg == &kw_msg_TopicRecord) {
 		kw_uuid_text(topic->topicId, key);
+		replay->repeats_topic |= json_object_get(replay->names, key) != NULL;
 		json_object_set_new(replay->names, key, json_stringn(topic->name.s, (size_t)topic->name.n));
 		json_object_set_new(member(replay->broker->image.topics, topic->name.s, (size_t)topic->name.n), "id",
 				    json_string(key));
@@ -326,6 +327,20 @@ static enum kw_remedy snapshot_remedy(const struct replay *replay)
 	return replay->fallback >= replay->log->start ? KW_REMEDY_REMOVE : KW_REMEDY_RESTORE;
 }
 
+/* Kafka ignores the offsets in a snapshot, so it applies repeated batches again. */
+static bool creates_topic_twice(struct replay *replay, struct kw_reader *reader, const struct kw_scan *scan)
+{
+	struct kw_stored batch;
+
+	for (size_t i = 0; i < scan->ndamage; i++)
+		for (size_t at = scan->damage[i].at;
+		     at < scan->damage[i].end && kw_reader_frame(reader, at, &batch) == KW_FRAMED &&
+		     kw_reader_crc_matches(reader, &batch);
+		     at += batch.size)
+			replay_batch(replay, reader, &batch);
+	return replay->repeats_topic;
+}
+
 static void replay_snapshot(struct replay *replay)
 {
 	struct kw_report *report = &replay->log->report;
@@ -348,6 +363,8 @@ static void replay_snapshot(struct replay *replay)
 		else if (!scan.ndamage ||
 			 (scan.damage->kind != KW_DAMAGE_ORDER && scan.damage->kind != KW_DAMAGE_OFFSET))
 			kw_report_no_start(report, "it cannot read the latest metadata snapshot");
+		else if (creates_topic_twice(replay, &reader, &scan))
+			kw_report_no_start(report, "the latest metadata snapshot creates a topic twice");
 	} else if (replay->is_misnamed) {
 		report_misnamed(replay, snapshot_remedy(replay));
 		kw_report_consequence(report, KW_EFFECT_LOST, -1, -1,
