@@ -22,7 +22,8 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
 	[KW_REMEDY_EPOCH] = "correct the batch's leader epoch, and reset the offsets of the groups that have committed "
 			    "the wrong one; no record is lost",
-	[KW_REMEDY_CUT_METADATA] = "truncate the metadata log at the gap; all later metadata changes are lost",
+	[KW_REMEDY_CUT_METADATA] = "restore the directory from a backup, or truncate the metadata log at the gap, "
+				   "which loses all later metadata changes",
 	[KW_REMEDY_UNDELETE] = "remove the .deleted suffix from the segment's file name before Kafka starts; Kafka "
 			       "rebuilds the indexes",
 	[KW_REMEDY_RESTORE_NAME] = "decompress the file if necessary, rename it to end in .log with nothing before the "

@@ -300,10 +300,22 @@ static void backdate_if_empty(struct script *script, const struct kw_log_segment
 		add(script->installs, "touch -c -d @%" PRId64 " %s", time / 1000, name);
 }
 
+/* An empty first segment would keep the log's start beyond the snapshot. */
+static void cut_metadata(struct script *script, const struct kw_log_segment *segment)
+{
+	char name[NAME_MAX];
+
+	if (segment == script->partition->segments && script->partition->cut_at == 0) {
+		save_segment(script, segment);
+		return;
+	}
+	replace_segment(script, segment, name);
+	copy_bytes(script, segment, name, 0, script->partition->cut_at);
+}
+
 static void repair_segments(struct script *script)
 {
 	const struct kw_partition *partition = script->partition;
-	char name[NAME_MAX];
 
 	for (size_t i = 0; i < partition->ndeleted; i++)
 		rewrite(script, &partition->deleted[i]);
@@ -315,8 +327,7 @@ static void repair_segments(struct script *script)
 			save_swap(script, segment);
 		} else if (segment == partition->cut_segment &&
 			   partition->report.findings->remedy == KW_REMEDY_CUT_METADATA) {
-			replace_segment(script, segment, name);
-			copy_bytes(script, segment, name, 0, partition->cut_at);
+			cut_metadata(script, segment);
 			continues = false;
 		} else if (is_misnamed && is_copy(partition, segment)) {
 			save_segment(script, segment);

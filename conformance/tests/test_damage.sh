@@ -422,6 +422,14 @@ tail -c +84 "$new" >"$dir/rest" && cat "$dir/rest" >>"$new"
 verdict 'repeated batches in a metadata snapshot' 'Kafka will not start: .* creates a topic twice'
 repaired
 fresh
+rm "$new" && mv "$(file "$metadata" 0 log)" "$(file "$metadata" 0 log.deleted)"
+verdict 'a metadata segment that is marked for deletion' 'the metadata before offset 171 is missing'
+repaired
+rm "$(file "$metadata" 0 '')"*
+verdict 'a lost first metadata segment' 'the metadata before offset 171 is missing'
+repair
+equal 'the log is cut back to the snapshot' "$(find "$metadata" -name '*.log' | wc -l)" 0
+fresh
 mv "$old" "$dir/old" && mv "$new" "$old" && mv "$dir/old" "$new"
 verdict 'swapped metadata snapshots' 'Kafka will (not start|load a misnamed snapshot)'
 says '62-0000000001.checkpoint: the offset or epoch in the file name does not match'

@@ -418,12 +418,37 @@ static void check_order(struct kw_partition *log)
 						   batch.last, damage->next);
 }
 
+/* Whether a .log.deleted file begins in this range. Putting it back is better than cutting the log. */
+static bool report_deleted(struct kw_partition *log, int64_t first, int64_t end)
+{
+	for (size_t i = 0; i < log->ndeleted; i++) {
+		if (log->deleted[i].base < first || log->deleted[i].base >= end)
+			continue;
+		kw_report_finding(&log->report, KW_REMEDY_UNDELETE, log->deleted[i].path,
+				  "this segment holds missing metadata, but is marked for deletion");
+		return true;
+	}
+	return false;
+}
+
+/* The log can be cut back to a snapshot, unless that only has the bootstrap records. */
+static void report_missing_head(struct kw_partition *log)
+{
+	kw_report_no_start(&log->report, "the metadata before offset %" PRId64 " is missing", log->start);
+	if (report_deleted(log, 0, log->start))
+		return;
+	kw_report_finding(&log->report, log->broker->snapshot > 0 ? KW_REMEDY_CUT_METADATA : KW_REMEDY_RESTORE,
+			  log->segments->path, "no metadata snapshot covers the offsets before this segment");
+}
+
 static void report_failure(const struct replay *replay)
 {
 	struct kw_partition *log = replay->log;
 
 	kw_report_no_start(&log->report, "the metadata record at offset %" PRId64 " refers to %s that does not exist",
 			   replay->failed_at, replay->failure);
+	if (log->nmissing && report_deleted(log, log->missing->first, log->missing->last + 1))
+		return;
 	if (log->cut_segment && log->nmissing)
 		kw_report_finding(&log->report, KW_REMEDY_CUT_METADATA, log->cut_segment->path,
 				  "%s %s missing from the metadata log, which is never compacted",
@@ -474,11 +499,8 @@ void kw_replay_metadata(struct kw_broker *broker)
 	replay.is_log_intact = !log->report.nfindings;
 	check_quorum_state(broker);
 	kw_dir_each(log->dir, find_snapshot, &replay, log->err);
-	if (log->start > broker->snapshot && broker->shutdown != KW_SHUTDOWN_UNKNOWN) {
-		kw_report_no_start(&log->report, "the metadata before offset %" PRId64 " is missing", log->start);
-		kw_report_finding(&log->report, KW_REMEDY_RESTORE, log->segments->path,
-				  "no metadata snapshot covers the offsets before this segment");
-	}
+	if (log->start > broker->snapshot && broker->shutdown != KW_SHUTDOWN_UNKNOWN)
+		report_missing_head(log);
 	replay.is_unsure = log->start > broker->snapshot;
 	if (*replay.snapshot)
 		replay_snapshot(&replay);
