@@ -307,6 +307,8 @@ static void cut_metadata(struct script *script, const struct kw_log_segment *seg
 
 	if (segment == script->partition->segments && script->partition->cut_at == 0) {
 		save_segment(script, segment);
+		for (size_t i = 0; i < script->partition->nsnapshots; i++)
+			save(script, KW_OFFSET_NAME(script->partition->snapshots[i], ".snapshot"));
 		return;
 	}
 	replace_segment(script, segment, name);

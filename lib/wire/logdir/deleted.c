@@ -76,3 +76,50 @@ void kw_step_find_deleted(struct kw_partition *partition)
 	}
 	partition->ndeleted = kept;
 }
+
+static struct kw_offsets first_needed_gap(const struct kw_partition *log)
+{
+	int64_t snapshot = log->broker->snapshot;
+
+	if (log->start > snapshot)
+		return (struct kw_offsets){snapshot, log->start - 1};
+	for (size_t i = 0; i < log->nmissing; i++)
+		if (log->missing[i].last >= snapshot)
+			return (struct kw_offsets){log->missing[i].first > snapshot ? log->missing[i].first : snapshot,
+						   log->missing[i].last};
+	return log->end < log->written_end && snapshot < log->written_end
+		       ? (struct kw_offsets){log->end > snapshot ? log->end : snapshot, log->written_end - 1}
+		       : (struct kw_offsets){0, -1};
+}
+
+void kw_find_deleted_metadata(struct kw_partition *log)
+{
+	struct kw_offsets gap = first_needed_gap(log);
+	int64_t next = gap.first;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < log->ndeleted; i++) {
+		struct kw_log_segment *segment = &log->deleted[i];
+		struct kw_scan scan = {.base = segment->base, .limit = INT64_MAX};
+
+		if (next <= gap.last && segment->base <= next && log->shutdown != KW_SHUTDOWN_RUNNING &&
+		    !kw_is_regular_file(KW_PATH_IN(log->dir, KW_OFFSET_NAME(segment->base, ".log")))) {
+			kw_scan_run(&scan, kw_segment_reader(log, segment));
+			kw_cursor_close(&log->cursor);
+		}
+		if (scan.end > next && !scan.ndamage) {
+			next = scan.end;
+			log->deleted[kept++] = *segment;
+		} else {
+			free(segment->path);
+		}
+		kw_scan_fini(&scan);
+	}
+	for (size_t i = 0; i < kept; i++)
+		if (next > gap.last)
+			kw_report_finding(&log->report, KW_REMEDY_UNDELETE, log->deleted[i].path,
+					  "this segment holds missing metadata, but is marked for deletion");
+		else
+			free(log->deleted[i].path);
+	log->ndeleted = next > gap.last ? kept : 0;
+}

@@ -1,6 +1,7 @@
 /* Replays the cluster metadata as a controller does: the latest snapshot, then the log after it. Only brokers, topics,
  * configurations and this node's replicas are followed. A record that refers to a broker or topic that is not there
  * stops Kafka. */
+#include <fnmatch.h>
 #include <stdlib.h>
 
 #include "kw_messages.h"
@@ -418,27 +419,29 @@ static void check_order(struct kw_partition *log)
 						   batch.last, damage->next);
 }
 
-/* Whether a .log.deleted file begins in this range. Putting it back is better than cutting the log. */
-static bool report_deleted(struct kw_partition *log, int64_t first, int64_t end)
+static int find_leftover(void *name, const char *path)
 {
-	for (size_t i = 0; i < log->ndeleted; i++) {
-		if (log->deleted[i].base < first || log->deleted[i].base >= end)
-			continue;
-		kw_report_finding(&log->report, KW_REMEDY_UNDELETE, log->deleted[i].path,
-				  "this segment holds missing metadata, but is marked for deletion");
-		return true;
-	}
-	return false;
+	if (fnmatch("*.log.*", basename(path), 0) && fnmatch("*.checkpoint.*", basename(path), 0))
+		return 0;
+	snprintf(name, NAME_MAX + 1, "%s", basename(path));
+	return 1;
 }
 
-/* The log can be cut back to a snapshot, unless that only has the bootstrap records. */
+/* Cutting the log back to a snapshot is the last resort, and useless if that only has the bootstrap records. */
 static void report_missing_head(struct kw_partition *log)
 {
+	static const char text[] = "no metadata snapshot covers the offsets before this segment";
+	char leftover[NAME_MAX + 1];
+
 	kw_report_no_start(&log->report, "the metadata before offset %" PRId64 " is missing", log->start);
-	if (report_deleted(log, 0, log->start))
+	if (kw_report_has_remedy(&log->report, KW_REMEDY_UNDELETE))
 		return;
-	kw_report_finding(&log->report, log->broker->snapshot > 0 ? KW_REMEDY_CUT_METADATA : KW_REMEDY_RESTORE,
-			  log->segments->path, "no metadata snapshot covers the offsets before this segment");
+	if (kw_dir_each(log->dir, find_leftover, leftover, NULL) > 0)
+		kw_report_finding(&log->report, KW_REMEDY_RESTORE, log->segments->path,
+				  "%s; check whether a renamed file such as %s holds them", text, leftover);
+	else
+		kw_report_finding(&log->report, log->broker->snapshot > 0 ? KW_REMEDY_CUT_METADATA : KW_REMEDY_RESTORE,
+				  log->segments->path, "%s", text);
 }
 
 static void report_failure(const struct replay *replay)
@@ -447,7 +450,7 @@ static void report_failure(const struct replay *replay)
 
 	kw_report_no_start(&log->report, "the metadata record at offset %" PRId64 " refers to %s that does not exist",
 			   replay->failed_at, replay->failure);
-	if (log->nmissing && report_deleted(log, log->missing->first, log->missing->last + 1))
+	if (kw_report_has_remedy(&log->report, KW_REMEDY_UNDELETE))
 		return;
 	if (log->cut_segment && log->nmissing)
 		kw_report_finding(&log->report, KW_REMEDY_CUT_METADATA, log->cut_segment->path,
@@ -499,6 +502,7 @@ void kw_replay_metadata(struct kw_broker *broker)
 	replay.is_log_intact = !log->report.nfindings;
 	check_quorum_state(broker);
 	kw_dir_each(log->dir, find_snapshot, &replay, log->err);
+	kw_find_deleted_metadata(log);
 	if (log->start > broker->snapshot && broker->shutdown != KW_SHUTDOWN_UNKNOWN)
 		report_missing_head(log);
 	replay.is_unsure = log->start > broker->snapshot;

@@ -48,6 +48,18 @@ static size_t skip_unreadable(struct kw_scan *scan, struct kw_reader *reader, en
 	return add_damage(scan, reader, kind, batch->at, end);
 }
 
+/* Whether a last batch that jumps ahead would end at the checkpoint without the jump. A lagging checkpoint can do so
+ * by chance, so then the jump must also be a single high bit. */
+static bool fits_checkpoint(const struct kw_scan *scan, const struct kw_stored *batch)
+{
+	enum { LOWEST_BIT = 256 };
+	uint64_t bits = (uint64_t)(batch->first ^ scan->end);
+
+	return scan->expected_end > 0 && !damage_ending_at(scan, batch->at) &&
+	       batch->last - batch->first == scan->expected_end - 1 - scan->end &&
+	       (!scan->may_lag || (bits >= LOWEST_BIT && (bits & (bits - 1)) == 0));
+}
+
 /* No CRC covers a base offset. One that jumps ahead is wrong if what follows it goes back. */
 static bool is_misplaced(const struct kw_scan *scan, struct kw_reader *reader, const struct kw_stored *batch)
 {
@@ -60,9 +72,7 @@ static bool is_misplaced(const struct kw_scan *scan, struct kw_reader *reader, c
 	if (batch->last >= scan->limit)
 		return true;
 	if (kw_reader_frame(reader, batch->at + batch->size, &next) != KW_FRAMED)
-		return batch->at + batch->size == reader->size && scan->expected_end > 0 &&
-		       !damage_ending_at(scan, batch->at) &&
-		       batch->last - batch->first == scan->expected_end - 1 - scan->end;
+		return batch->at + batch->size == reader->size && fits_checkpoint(scan, batch);
 	return next.first <= batch->last && next.first > scan->end + (batch->last - batch->first) &&
 	       (next.first == scan->end + (batch->last - batch->first) + 1 || next.last < batch->first);
 }

@@ -29,7 +29,8 @@ enum { KW_GAPS_KEPT = 8 };
 struct kw_scan {
 	/* Set by the caller. */
 	int64_t base, limit;  /* the base offsets of this segment and the next one, or INT64_MAX */
-	int64_t expected_end; /* of the last segment after a clean shutdown; not positive if unknown */
+	int64_t expected_end; /* of the last segment, from a checkpoint; not positive if unknown */
+	bool may_lag;	      /* that checkpoint is from before a crash */
 	void (*visit)(void *arg, struct kw_reader *reader,
 		      const struct kw_stored *batch); /* intact ones; may be NULL */
 	void *arg;

@@ -119,10 +119,12 @@ static void scan_segment(struct kw_partition *partition, struct kw_log_segment *
 	read_time_index(partition, segment, times);
 	segment->scan = (struct kw_scan){
 		.base = segment->true_base, .limit = limit_of(partition, segment), .visit = visit_batch, .arg = &visit};
-	if (kw_segment_limit(partition, segment) == INT64_MAX && partition->shutdown == KW_SHUTDOWN_CLEAN &&
+	segment->scan.may_lag = partition->shutdown != KW_SHUTDOWN_CLEAN;
+	if (kw_segment_limit(partition, segment) == INT64_MAX && partition->shutdown != KW_SHUTDOWN_RUNNING &&
 	    !partition->is_future)
-		segment->scan.expected_end =
-			kw_broker_checkpoint(partition->broker, KW_RECOVERY_POINT, partition->name);
+		segment->scan.expected_end = kw_broker_checkpoint(
+			partition->broker, segment->scan.may_lag ? KW_HIGH_WATERMARK : KW_RECOVERY_POINT,
+			partition->name);
 	kw_scan_run(&segment->scan, kw_segment_reader(partition, segment));
 	segment->has_index = visit.index.p != NULL;
 	segment->index_is_wrong = visit.matched < visit.entries;
