@@ -310,6 +310,11 @@ printf '0\n2\nplain 4 50\nother 0 7\n' >"$logs/log-start-offset-checkpoint"
 verdict 'a wrong log start offset' 'Kafka will delete offsets 0 to 49 '
 repaired
 equal 'other partitions keep theirs' "$(xargs <"$logs/log-start-offset-checkpoint")" '0 1 other 0 7'
+crashed
+printf '0\n1\nplain 4 50\n' >"$logs/log-start-offset-checkpoint"
+verdict 'a wrong log start offset after a crash' 'Kafka will delete offsets 0 to 49 '
+sed -i '3s/ 0$/ 50/' "$plain/leader-epoch-checkpoint"
+expect 0 'one that DeleteRecords set' inspect "$logs"
 fresh
 rm "$metadata/quorum-state" && mkfifo "$metadata/quorum-state"
 expect 0 'a FIFO is not read' timeout 60 "$build/conformance" inspect --quiet "$logs"

@@ -198,7 +198,7 @@ static void apply_start_checkpoint(struct kw_partition *partition)
 	int64_t checkpoint = kw_broker_checkpoint(partition->broker, KW_LOG_START, partition->name);
 	int64_t before = kw_epochs_start(&partition->epochs) > partition->start ? kw_epochs_start(&partition->epochs)
 										: partition->start;
-	bool is_doubtful = partition->shutdown == KW_SHUTDOWN_CLEAN && kw_epochs_start(&partition->epochs) >= 0;
+	bool is_doubtful = partition->shutdown != KW_SHUTDOWN_RUNNING && kw_epochs_start(&partition->epochs) >= 0;
 
 	if (checkpoint <= partition->start)
 		return;
