@@ -300,15 +300,18 @@ static void backdate_if_empty(struct script *script, const struct kw_log_segment
 		add(script->installs, "touch -c -d @%" PRId64 " %s", time / 1000, name);
 }
 
-/* An empty first segment would keep the log's start beyond the snapshot. */
+/* An empty segment would make the log end after the gap, and Kafka would wait for those offsets forever. */
 static void cut_metadata(struct script *script, const struct kw_log_segment *segment)
 {
 	char name[NAME_MAX];
 
-	if (segment == script->partition->segments && script->partition->cut_at == 0) {
+	if (script->partition->cut_at == 0) {
+		int64_t end = segment > script->partition->segments ? segment[-1].scan.end : 0;
+
 		save_segment(script, segment);
 		for (size_t i = 0; i < script->partition->nsnapshots; i++)
-			save(script, KW_OFFSET_NAME(script->partition->snapshots[i], ".snapshot"));
+			if (script->partition->snapshots[i] > end)
+				save(script, KW_OFFSET_NAME(script->partition->snapshots[i], ".snapshot"));
 		return;
 	}
 	replace_segment(script, segment, name);

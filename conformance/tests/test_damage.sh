@@ -412,6 +412,11 @@ verdict 'a lost first metadata segment' 'the metadata before offset 171 is missi
 repair
 equal 'the log is cut back to the snapshot' "$(find "$metadata" -name '*.log' | wc -l)" 0
 fresh
+rm "$new" && : >"$(file "$metadata" 0 log)"
+verdict 'an emptied metadata segment' 'Kafka will not start'
+repair
+check 'no empty segment is left after the gap' test ! -e "$(file "$metadata" 171 log)"
+fresh
 mv "$old" "$dir/old" && mv "$new" "$old" && mv "$dir/old" "$new"
 verdict 'swapped metadata snapshots' 'Kafka will (not start|load a misnamed snapshot)'
 says '62-0000000001.checkpoint: the offset or epoch in the file name does not match'
