@@ -73,11 +73,10 @@ static void report_outdated(struct kw_broker *broker, const char *evidence)
 
 static void check_loaded_topics(struct kw_broker *broker, const struct kw_identity *identity)
 {
-	json_t *loaded = json_object(), *topic;
+	json_t *loaded = identity->checkpoints[KW_RECOVERY_POINT].offsets, *topic;
 	char text[NAME_MAX + 100];
 	const char *name;
 
-	kw_read_offset_checkpoint(KW_PATH_IN(identity->dir, kw_checkpoint_files[KW_RECOVERY_POINT]), loaded);
 	json_object_foreach (identity->partitions, name, topic) {
 		if (broker->image.state >= KW_IMAGE_DAMAGED || !json_object_get(loaded, name) ||
 		    strcmp(name, KW_METADATA_PARTITION) == 0 ||
@@ -87,7 +86,6 @@ static void check_loaded_topics(struct kw_broker *broker, const struct kw_identi
 			 "this broker has served partition %s, but its topic is not in the cluster metadata", name);
 		report_outdated(broker, text);
 	}
-	json_decref(loaded);
 }
 
 /* A broker epoch is the offset of the broker's registration in the metadata log. */

@@ -7,13 +7,6 @@
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
 
-const char *const kw_checkpoint_files[KW_CHECKPOINTS] = {
-	[KW_RECOVERY_POINT] = "recovery-point-offset-checkpoint",
-	[KW_HIGH_WATERMARK] = "replication-offset-checkpoint",
-	[KW_LOG_START] = "log-start-offset-checkpoint",
-	[KW_CLEANER_OFFSET] = "cleaner-offset-checkpoint",
-};
-
 static bool has_file(const char *dir, const char *name)
 {
 	return access(KW_PATH_IN(dir, name), F_OK) == 0;
@@ -45,7 +38,7 @@ enum kw_shutdown kw_shutdown_of(const char *dir)
 static void check_checkpoint(struct kw_broker *broker, enum kw_checkpoint which)
 {
 	const char *file = kw_checkpoint_files[which];
-	enum kw_file_state state = broker->checkpoint_states[which];
+	enum kw_file_state state = broker->identity.checkpoints[which].state;
 
 	if (state <= KW_WELL_FORMED)
 		return;
@@ -113,11 +106,6 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 	snprintf(broker->dir, sizeof broker->dir, "%s", dir);
 	if (broker->shutdown != KW_SHUTDOWN_UNKNOWN && kw_dir_each(dir, kw_require_readable, err, err))
 		return err->code;
-	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++) {
-		broker->checkpoints[which] = json_object();
-		broker->checkpoint_states[which] = kw_read_offset_checkpoint(
-			KW_PATH_IN(dir, kw_checkpoint_files[which]), broker->checkpoints[which]);
-	}
 	kw_identity_read(&broker->identity, broker->dir, broker->shutdown == KW_SHUTDOWN_UNKNOWN ? NULL : err);
 	if (broker->identity.has_metadata) {
 		broker->image.state = KW_IMAGE_INTACT;
@@ -153,8 +141,6 @@ int kw_broker_open_above(struct kw_broker *broker, const char *partition_dir, st
 
 void kw_broker_fini(struct kw_broker *broker)
 {
-	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
-		json_decref(broker->checkpoints[which]);
 	if (broker->metadata)
 		kw_partition_fini(broker->metadata);
 	free(broker->metadata);
@@ -168,7 +154,7 @@ void kw_broker_fini(struct kw_broker *broker)
 
 int64_t kw_broker_checkpoint(const struct kw_broker *broker, enum kw_checkpoint which, const char *partition)
 {
-	json_t *offset = json_object_get(broker->checkpoints[which], partition);
+	json_t *offset = json_object_get(broker->identity.checkpoints[which].offsets, partition);
 
 	return offset ? json_integer_value(offset) : -1;
 }

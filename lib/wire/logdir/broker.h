@@ -3,7 +3,6 @@
 #define KASSAY_WIRE_LOGDIR_BROKER_H
 
 #include "lib/text/opt.h"
-#include "lib/wire/logdir/checkpoint.h"
 #include "lib/wire/logdir/identity.h"
 #include "lib/wire/logdir/report.h"
 
@@ -13,8 +12,6 @@ enum kw_shutdown {
 	KW_SHUTDOWN_UNCLEAN,
 	KW_SHUTDOWN_RUNNING, /* a process holds .lock */
 };
-
-enum kw_checkpoint { KW_RECOVERY_POINT, KW_HIGH_WATERMARK, KW_LOG_START, KW_CLEANER_OFFSET, KW_CHECKPOINTS };
 
 /* How far the topics of a metadata image can be trusted. */
 enum kw_image_state {
@@ -48,9 +45,7 @@ struct kw_broker {
 	struct kw_identity identity;
 	struct kw_peers peers;
 	enum kw_shutdown shutdown;
-	bool was_used;			     /* it has a recovery point checkpoint */
-	json_t *checkpoints[KW_CHECKPOINTS]; /* offsets by partition name */
-	enum kw_file_state checkpoint_states[KW_CHECKPOINTS];
+	bool was_used;		       /* it has a recovery point checkpoint */
 	struct kw_partition *metadata; /* NULL if the metadata log is not in this directory */
 	struct kw_image image;	       /* from the metadata log in this directory or in a peer */
 	char directory_id[23];	       /* of this directory according to the metadata; "" if unknown */
@@ -66,8 +61,6 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 /* The same for the directory above a partition directory. */
 int kw_broker_open_above(struct kw_broker *broker, const char *partition_dir, struct kt_err *err);
 void kw_broker_fini(struct kw_broker *broker);
-
-extern const char *const kw_checkpoint_files[KW_CHECKPOINTS];
 
 enum kw_shutdown kw_shutdown_of(const char *dir);
 /* -1 without an entry. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "lib/text/array.h"
 #include "lib/text/file.h"
@@ -11,6 +12,13 @@
 #include "lib/wire/message.h"
 
 enum { FILE_MAX = 256 << 20, WORDS_MAX = 3 };
+
+const char *const kw_checkpoint_files[KW_CHECKPOINTS] = {
+	[KW_RECOVERY_POINT] = "recovery-point-offset-checkpoint",
+	[KW_HIGH_WATERMARK] = "replication-offset-checkpoint",
+	[KW_LOG_START] = "log-start-offset-checkpoint",
+	[KW_CLEANER_OFFSET] = "cleaner-offset-checkpoint",
+};
 
 struct text {
 	char *start, *at, *end;
@@ -96,13 +104,16 @@ static void add_offset(void *entries, const char *topic, const int64_t *numbers)
 	json_object_set_new(entries, name, json_integer(numbers[1]));
 }
 
-enum kw_file_state kw_read_offset_checkpoint(const char *path, json_t *entries)
+struct kw_offset_checkpoint kw_read_offset_checkpoint(const char *path)
 {
-	enum kw_file_state state = read_entries(path, 3, add_offset, entries);
+	struct kw_offset_checkpoint file = {.offsets = json_object()};
+	struct stat st;
 
-	if (state != KW_WELL_FORMED)
-		json_object_clear(entries);
-	return state;
+	file.state = read_entries(path, 3, add_offset, file.offsets);
+	file.is_empty = stat(path, &st) == 0 && st.st_size == 0;
+	if (file.state != KW_WELL_FORMED)
+		json_object_clear(file.offsets);
+	return file;
 }
 
 static void add_epoch(void *arg, const char *epoch, const int64_t *numbers)

@@ -14,8 +14,17 @@ enum kw_file_state {
 	KW_MALFORMED, /* Kafka throws IOException, which takes the log directory offline */
 };
 
-/* Adds "orders-0": OFFSET to `entries` for each line "orders 0 OFFSET". An empty file has no entries. */
-enum kw_file_state kw_read_offset_checkpoint(const char *path, json_t *entries);
+enum kw_checkpoint { KW_RECOVERY_POINT, KW_HIGH_WATERMARK, KW_LOG_START, KW_CLEANER_OFFSET, KW_CHECKPOINTS };
+extern const char *const kw_checkpoint_files[KW_CHECKPOINTS];
+
+struct kw_offset_checkpoint {
+	enum kw_file_state state;
+	bool is_empty;	 /* it has no bytes, which Kafka accepts */
+	json_t *offsets; /* "orders-0": OFFSET for each line "orders 0 OFFSET"; none unless well formed */
+};
+
+/* The caller releases the offsets. */
+struct kw_offset_checkpoint kw_read_offset_checkpoint(const char *path);
 
 struct kw_epoch {
 	int64_t epoch, start;

@@ -2,8 +2,6 @@
  *
  * Retention and compaction also remove offsets, so a gap counts only with evidence: the topic's policy, the broker's
  * checkpoints, the leader epochs, the producer snapshots, or indexes that were left behind. */
-#include <sys/stat.h>
-
 #include "lib/wire/logdir/steps.h"
 
 static bool is_running(const struct kw_partition *partition)
@@ -127,12 +125,11 @@ static void report_forgotten_start(struct kw_partition *partition, int64_t first
 {
 	const struct kw_broker *broker = partition->broker;
 	const char *file = kw_checkpoint_files[KW_LOG_START], *offsets = KW_OFFSETS(first, end - 1), *sign = NULL;
-	struct stat st;
+	const struct kw_offset_checkpoint *checkpoints = broker->identity.checkpoints;
 
-	if (broker->checkpoint_states[KW_LOG_START] == KW_ABSENT)
+	if (checkpoints[KW_LOG_START].state == KW_ABSENT)
 		sign = "the file is missing";
-	else if (json_object_size(broker->checkpoints[KW_RECOVERY_POINT]) &&
-		 stat(KW_PATH_IN(broker->dir, file), &st) == 0 && st.st_size == 0)
+	else if (checkpoints[KW_LOG_START].is_empty && json_object_size(checkpoints[KW_RECOVERY_POINT].offsets))
 		sign = "the file is empty";
 	else if (broker->shutdown == KW_SHUTDOWN_CLEAN && kw_node_has_log_start_elsewhere(broker, partition->name))
 		sign = "the partition's line is in another log directory's file";

@@ -60,14 +60,19 @@ static const char *parse_properties(struct kw_identity *identity, const struct k
 }
 
 /* The directories with a suffix such as -delete or -future are not the partition itself. */
-static int add_partition(void *partitions, const char *path)
+static int add_partition(void *arg, const char *path)
 {
+	struct kw_identity *identity = arg;
 	const char *name = basename(path);
 	char topic[NAME_MAX + 1];
 	int32_t index;
 
-	if (!fnmatch("*[0-9]", name, 0) && kw_log_partition_parse(name, topic, &index) && kw_is_dir(path))
-		json_object_set_new(partitions, name, json_string(topic));
+	if (!kw_log_partition_parse(name, topic, &index) || !kw_is_dir(path))
+		return 0;
+	if (!fnmatch("*[0-9]", name, 0))
+		json_object_set_new(identity->partitions, name, json_string(topic));
+	else if (!fnmatch("*.*-future", name, 0))
+		json_object_setn_new(identity->futures, name, (size_t)(strrchr(name, '.') - name), json_true());
 	return 0;
 }
 
@@ -91,8 +96,11 @@ void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_e
 					 .has_properties = access(KW_PATH_IN(dir, KW_META_PROPERTIES), F_OK) == 0,
 					 .node_id = -1,
 					 .shutdown_epoch = read_shutdown_epoch(dir),
-					 .partitions = json_object()};
-	kw_dir_each(dir, add_partition, identity->partitions, err);
+					 .partitions = json_object(),
+					 .futures = json_object()};
+	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
+		identity->checkpoints[which] = kw_read_offset_checkpoint(KW_PATH_IN(dir, kw_checkpoint_files[which]));
+	kw_dir_each(dir, add_partition, identity, err);
 	identity->has_metadata = kw_is_dir(KW_PATH_IN(dir, KW_METADATA_PARTITION));
 	if (identity->has_properties)
 		snprintf(identity->fault, sizeof identity->fault, "%.199s",
@@ -105,6 +113,9 @@ void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_e
 void kw_identity_fini(struct kw_identity *identity)
 {
 	json_decref(identity->partitions);
+	json_decref(identity->futures);
+	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
+		json_decref(identity->checkpoints[which].offsets);
 }
 
 bool kw_identity_has_data(const struct kw_identity *identity)
@@ -220,6 +231,15 @@ static void adopt(const struct candidates *all, struct kw_identity *orphan)
 	}
 }
 
+static struct kw_identity share(const struct kw_identity *identity)
+{
+	json_incref(identity->partitions);
+	json_incref(identity->futures);
+	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
+		json_incref(identity->checkpoints[which].offsets);
+	return *identity;
+}
+
 /* Where a directory has a backup, it is unknown which of the two Kafka will use, so neither is a peer. */
 static void select_peers(const struct candidates *all, const struct kw_identity *own, json_t *registered,
 			 struct kw_peers *peers)
@@ -232,12 +252,10 @@ static void select_peers(const struct candidates *all, const struct kw_identity 
 
 		if (other == own || !(is_registered || (is_unique && has_same_ids(own, other))))
 			continue;
-		if (is_ambiguous || has_backup(all, other)) {
+		if (is_ambiguous || has_backup(all, other))
 			peers->skips_backup = true;
-		} else {
-			json_incref(other->partitions);
-			peers->v[peers->n++] = *other;
-		}
+		else
+			peers->v[peers->n++] = share(other);
 	}
 }
 

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "lib/text/err.h"
+#include "lib/wire/logdir/checkpoint.h"
 
 #define KW_METADATA_PARTITION "__cluster_metadata-0"
 #define KW_CLEAN_SHUTDOWN ".kafka_cleanshutdown"
@@ -20,6 +21,8 @@ struct kw_identity {
 	int64_t shutdown_epoch;		       /* the broker epoch of a clean shutdown; -1 if unknown */
 	char cluster_id[64], directory_id[23]; /* "" if unknown */
 	json_t *partitions;		       /* topic names by directory name, the metadata log included */
+	json_t *futures;		       /* the names of the partitions that are being moved here, as keys */
+	struct kw_offset_checkpoint checkpoints[KW_CHECKPOINTS];
 };
 
 /* `dir` must outlive the identity. */

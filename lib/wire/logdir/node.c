@@ -71,26 +71,18 @@ bool kw_node_has_elsewhere(const struct kw_broker *broker, const char *partition
 
 bool kw_node_has_log_start_elsewhere(const struct kw_broker *broker, const char *partition)
 {
-	json_t *entries = json_object();
-	bool found = false;
-
-	KW_FOR_PEERS (peer, broker) {
-		kw_read_offset_checkpoint(KW_PATH_IN(peer->dir, kw_checkpoint_files[KW_LOG_START]), entries);
-		found |= json_object_get(entries, partition) != NULL;
-	}
-	json_decref(entries);
-	return found;
+	KW_FOR_PEERS (peer, broker)
+		if (json_object_get(peer->checkpoints[KW_LOG_START].offsets, partition))
+			return true;
+	return false;
 }
 
-static bool has_malformed_checkpoint(const char *dir)
+static bool has_malformed_checkpoint(const struct kw_identity *identity)
 {
-	json_t *entries = json_object();
-	bool found = false;
-
-	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS && !found; which++)
-		found = kw_read_offset_checkpoint(KW_PATH_IN(dir, kw_checkpoint_files[which]), entries) == KW_MALFORMED;
-	json_decref(entries);
-	return found;
+	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
+		if (identity->checkpoints[which].state == KW_MALFORMED)
+			return true;
+	return false;
 }
 
 /* Kafka exits if it loses its last log directory, or the one with the metadata log. */
@@ -100,8 +92,8 @@ void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report 
 	bool survives = false;
 
 	KW_FOR_PEERS (peer, broker)
-		survives |= !broker->identity.has_metadata && kw_identity_has_data(peer) &&
-			    !has_malformed_checkpoint(peer->dir);
+		survives |=
+			!broker->identity.has_metadata && kw_identity_has_data(peer) && !has_malformed_checkpoint(peer);
 	if (survives && state == KW_MALFORMED)
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
 				      "Kafka will take the whole log directory offline: it cannot parse %s", file);

@@ -1,5 +1,4 @@
 /* Finds partitions that a log directory should have and does not. Kafka recreates them empty, without an error. */
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -9,17 +8,10 @@
 /* A broker creates the directory of a new replica some time after it has fetched the assignment. */
 enum { CREATION_MS_MAX = 30000 };
 
-static int is_future_of(void *name, const char *path)
-{
-	size_t n = strlen(name);
-
-	return strncmp(basename(path), name, n) == 0 && fnmatch(".*-future", basename(path) + n, 0) == 0;
-}
-
 static bool is_missing(const struct kw_broker *broker, const char *name)
 {
 	return access(KW_PATH_IN(broker->dir, name), F_OK) != 0 && !kw_node_has_elsewhere(broker, name) &&
-	       kw_dir_each(broker->dir, is_future_of, (void *)name, NULL) <= 0;
+	       !json_object_get(broker->identity.futures, name);
 }
 
 static void report_recreated(struct kw_broker *broker, const char *name)
@@ -35,7 +27,7 @@ static void check_checkpoints(struct kw_broker *broker)
 	const char *name;
 	json_t *point;
 
-	json_object_foreach (broker->checkpoints[KW_RECOVERY_POINT], name, point) {
+	json_object_foreach (broker->identity.checkpoints[KW_RECOVERY_POINT].offsets, name, point) {
 		char topic[NAME_MAX + 1];
 		int32_t index;
 		/* After a crash, the recovery point of a partition with one segment is still 0. */
