@@ -12,6 +12,9 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_DELETED_TOPIC] =
 		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
 		"the current topic's directory from a backup, or let Kafka set this one aside",
+	[KW_REMEDY_OTHER_PARTITION] = "find out which partition the records belong to, rename the directory "
+				      "accordingly, and run inspect again. If they belong to this partition, "
+				      "write its topic's id into partition.metadata",
 	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts. "
 				"As a side effect, records deleted with DeleteRecords become readable again if "
 				"their segment still exists",

@@ -579,7 +579,8 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 	script.checks = json_array();
 	script.builds = json_array();
 	script.installs = json_array();
-	script.is_unsafe |= kw_report_has_remedy(report, KW_REMEDY_COMPARE);
+	script.is_unsafe |= kw_report_has_remedy(report, KW_REMEDY_COMPARE) ||
+			    kw_report_has_remedy(report, KW_REMEDY_OTHER_PARTITION);
 	if (partition)
 		repair_segments(&script);
 	for (size_t i = 0; i < report->nfindings; i++)

@@ -146,11 +146,16 @@ expect 1 'a lagging high watermark does not renumber the last batch' inspect "$l
 says 'offsets 119 to 123 are missing'
 
 fresh
-mv "$(file "$plain" 37 log)" "$dir/other"
-mv "$(file "$plain" 68 log)" "$(file "$plain" 37 log)"
-mv "$dir/other" "$(file "$plain" 68 log)"
+swap "$(file "$plain" 37 log)" "$(file "$plain" 68 log)"
 verdict 'swapped segments' 'consumers will silently skip offsets 37 to 67$'
 repaired
+fresh
+cp "$(file "$plain" 37 log)" "$(file "$plain" 500 log)"
+expect 1 'a copy under a wrong name' inspect "$logs"
+equal 'is taken for one' "$(grep -c 'not a copy' "$dir/log")" 0
+cp "$(file "$ledger" 39 log)" "$(file "$plain" 500 log)"
+expect 1 'a segment of another partition' inspect "$logs"
+says '500.log: the segment is not a copy of 0+37.log'
 
 for lost in '0 cannot read offsets 0 to 36' '37 skip offsets 37 to 67' '103 lose offsets 103 to 124'; do
 	fresh
@@ -216,9 +221,7 @@ rm "$(file "$ledger" 39 '')"*
 expect 1 'a marker is lost with its index' inspect "$logs"
 says 'do not show whether the records at offsets 35 to 38 of producer [0-9]* were committed or aborted'
 fresh
-mv "$(file "$ledger" 0 txnindex)" "$dir/other"
-mv "$(file "$ledger" 39 txnindex)" "$(file "$ledger" 0 txnindex)"
-mv "$dir/other" "$(file "$ledger" 39 txnindex)"
+swap "$(file "$ledger" 0 txnindex)" "$(file "$ledger" 39 txnindex)"
 start --port 0 --load "t:0=$ledger"
 equal 'swapped transaction indexes hide nothing' "$(served beginning)" \
 	'0-4 6-10 12-14 16-24 26-33 35-40 42-44 50-54 65-68 70-79 92-92 94-102'
@@ -329,6 +332,20 @@ printf 'version: 0\ntopic_id: ZGVsZXRlZCB0b3BpYyBpZA' >"$plain/partition.metadat
 verdict 'the id of a deleted topic' 'stray'
 repair
 check 'is not replaced' grep -q ZGVsZXRlZCB0b3BpYyBpZA "$plain/partition.metadata"
+for shutdown in fresh crashed; do
+	$shutdown
+	swap {"$plain","$ledger"}/partition.metadata
+	repaired
+	swap "$plain" "$ledger"
+	expect 1 "swapped directories of two topics, $shutdown" inspect "$logs"
+	says 'cause: +ledger-2: the directory has the topic id and the log end offset .125. of plain-4'
+	repair
+	equal 'get no new ids' "$(wc -c <"$dir/repair")" 0
+done
+fresh
+swap "$plain" "$ledger" && rm {"$plain","$ledger"}/partition.metadata
+repair
+equal 'nor if they have lost theirs' "$(wc -c <"$dir/repair")" 0
 fresh
 cp "$(file "$plain" 37 log)" "$(file "$plain" 37 bak.log)"
 expect 1 'a copy of a segment beside it' inspect "$logs"
@@ -399,6 +416,11 @@ tail -c +84 "$new" >"$dir/rest" && cat "$dir/rest" >>"$new"
 verdict 'repeated batches in a metadata snapshot' 'Kafka will not start: .* creates a topic twice'
 repaired
 fresh
+rm "$new" && tail -c +8827 "$(file "$metadata" 0 log)" >"$dir/rest"
+cat "$dir/rest" >>"$(file "$metadata" 0 log)"
+verdict 'repeated batches in the metadata log' 'Kafka will not start: .* allocates a block of producer ids twice'
+repaired
+fresh
 rm "$new" && mv "$(file "$metadata" 0 log)" "$(file "$metadata" 0 log.deleted)"
 verdict 'a metadata segment that is marked for deletion' 'the metadata before offset 171 is missing'
 repaired
@@ -417,7 +439,7 @@ verdict 'an emptied metadata segment' 'Kafka will not start'
 repair
 check 'no empty segment is left after the gap' test ! -e "$(file "$metadata" 171 log)"
 fresh
-mv "$old" "$dir/old" && mv "$new" "$old" && mv "$dir/old" "$new"
+swap "$old" "$new"
 verdict 'swapped metadata snapshots' 'Kafka will (not start|load a misnamed snapshot)'
 says '62-0000000001.checkpoint: the offset or epoch in the file name does not match'
 repaired

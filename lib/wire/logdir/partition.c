@@ -145,6 +145,7 @@ int kw_partition_open(struct kw_partition *partition, const struct kw_broker *br
 	} steps[] = {
 		{kw_step_list_files, false, true},
 		{kw_step_scan_segments, false, true},
+		{kw_step_check_owner, false, false},
 		{kw_step_find_gaps, false, true},
 		{kw_step_find_deleted, false, false},
 		{kw_step_find_lost_markers, false, false},

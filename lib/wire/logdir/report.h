@@ -41,6 +41,7 @@ enum kw_remedy {
 	KW_REMEDY_MOUNT,	   /* a log directory is empty */
 	KW_REMEDY_RENAME_DIR,	   /* a misnamed directory may be a missing partition */
 	KW_REMEDY_DELETED_TOPIC,   /* the partition belongs to another topic of the same name */
+	KW_REMEDY_OTHER_PARTITION, /* the directory may have been swapped */
 	KW_REMEDY_LOG_START,	   /* the broker's log start offsets are wrong */
 	KW_REMEDY_COMPARE,	   /* two files have different records at the same offsets */
 	KW_REMEDY_RENAME,	   /* a segment under another one's name */

@@ -188,6 +188,29 @@ static void report_overlap(struct kw_partition *partition, const struct kw_log_s
 			      offsets);
 }
 
+/* A misnamed file that differs from the segment with its offsets is not a copy, and may be needed elsewhere. */
+static void compare_misnamed(struct kw_partition *partition, const struct kw_log_segment *misnamed)
+{
+	KW_FOR_SEGMENTS (segment, partition) {
+		enum kw_framing framing;
+		struct kw_reader *reader;
+		struct kw_stored batch;
+		size_t at = 0;
+
+		if (segment->true_base != segment->base || segment->scan.ndamage ||
+		    segment->base > misnamed->true_base || segment->scan.end <= misnamed->true_base)
+			continue;
+		reader = kw_segment_reader(partition, segment);
+		while ((framing = kw_reader_frame(reader, at, &batch)) == KW_FRAMED && batch.last < misnamed->true_base)
+			at += batch.size;
+		if (framing == KW_FRAMED && !kw_files_agree(segment->path, at, misnamed->path))
+			kw_report_finding(&partition->report, KW_REMEDY_RENAME, misnamed->path,
+					  "the segment is not a copy of %s, which also has offset %" PRId64
+					  "; it may belong to another partition, or predate a compaction",
+					  KW_SEGMENT_NAME(segment), misnamed->true_base);
+	}
+}
+
 void kw_step_scan_segments(struct kw_partition *partition)
 {
 	KW_FOR_SEGMENTS (segment, partition)
@@ -199,4 +222,7 @@ void kw_step_scan_segments(struct kw_partition *partition)
 			report_overlap(partition, segment);
 	}
 	kw_epochs_finish(partition);
+	KW_FOR_SEGMENTS (segment, partition)
+		if (segment->true_base != segment->base)
+			compare_misnamed(partition, segment);
 }

@@ -9,6 +9,7 @@
 
 void kw_step_list_files(struct kw_partition *partition);
 void kw_step_scan_segments(struct kw_partition *partition);
+void kw_step_check_owner(struct kw_partition *partition);
 void kw_step_find_gaps(struct kw_partition *partition);
 void kw_step_find_deleted(struct kw_partition *partition);
 void kw_step_find_lost_markers(struct kw_partition *partition);
@@ -32,6 +33,7 @@ bool kw_node_has_log_start_elsewhere(const struct kw_broker *broker, const char 
 /* Adds the consequence of a file that Kafka cannot parse at start-up. The peers must be known. */
 void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file,
 			       enum kw_file_state state);
+void kw_check_topic_id(struct kw_partition *partition);
 void kw_check_missing_partitions(struct kw_broker *broker);
 /* Whether the directory is older than the node's others or its metadata. */
 void kw_check_age(struct kw_broker *broker);

@@ -1,0 +1,129 @@
+/* Checks partition.metadata, by which Kafka decides whether a directory belongs to the topic of its name. */
+#include "lib/wire/logdir/steps.h"
+#include "lib/wire/message.h"
+
+#define METADATA_TOPIC_ID "AAAAAAAAAAAAAAAAAAAAAQ"
+
+static const char file[] = "partition.metadata";
+
+/* NULL if no existing topic has the id. */
+static const char *topic_with_id(const struct kw_broker *broker, const char *id)
+{
+	const char *name;
+	json_t *topic;
+
+	json_object_foreach (broker->image.topics, name, topic)
+		if (kw_broker_topic_id(broker, name) && strcmp(kw_broker_topic_id(broker, name), id) == 0)
+			return name;
+	return NULL;
+}
+
+/* A damaged id resembles the right one, and a swapped file has the id of another existing topic. */
+static bool is_of_deleted_topic(const struct kw_broker *broker, const char *id, const char *expected)
+{
+	size_t same = 0, n = strlen(id);
+
+	if (strcmp(id, METADATA_TOPIC_ID) == 0 || strcmp(id, KW_ZERO_UUID) == 0 || topic_with_id(broker, id))
+		return false;
+	for (size_t i = 0; i < n && expected[i]; i++)
+		same += id[i] == expected[i];
+	return same < n / 2;
+}
+
+void kw_check_topic_id(struct kw_partition *partition)
+{
+	const struct kw_broker *broker = partition->broker;
+	const char *expected = kw_broker_topic_id(broker, partition->topic);
+	bool is_doubtful = broker->image.state >= KW_IMAGE_DAMAGED;
+	struct kw_report *report = &partition->report;
+	/* With the id, a second copy would keep Kafka from starting. */
+	enum kw_remedy remedy =
+		kw_node_has_elsewhere(broker, partition->name) ? KW_REMEDY_DUPLICATE : KW_REMEDY_TOPIC_ID;
+	char id[23];
+	enum kw_file_state state = kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
+	bool is_empty = partition->nsegments == 0 || (partition->nsegments == 1 && partition->segments->size == 0);
+
+	/* Damaged metadata may have the id of an earlier topic of this name. A repair must not write that. */
+	if (partition->is_metadata)
+		expected = state == KW_ABSENT ? NULL : METADATA_TOPIC_ID;
+	else if (is_doubtful && expected && *id && strcmp(id, expected) != 0)
+		expected = NULL;
+	if (expected && (partition->is_metadata || !is_doubtful))
+		snprintf(partition->topic_id, sizeof partition->topic_id, "%s", expected);
+	/* Kafka writes the file some time after it creates the directory. */
+	if (state != KW_WELL_FORMED && is_empty && (state == KW_ABSENT || broker->shutdown == KW_SHUTDOWN_RUNNING))
+		return;
+	if (state > KW_WELL_FORMED) {
+		kw_node_report_unparsable(broker, report, file, state);
+		kw_report_finding(report, remedy, file,
+				  "the file is malformed: expected the lines \"version: 0\" and \"topic_id: ID\"");
+	} else if (expected && strcmp(id, expected) != 0) {
+		bool is_foreign = !partition->is_metadata && is_of_deleted_topic(broker, id, expected);
+
+		if (partition->is_metadata)
+			kw_report_no_start(report, "the metadata log has a wrong topic id");
+		else
+			kw_report_consequence(report, KW_EFFECT_STRAY, -1, -1,
+					      "Kafka will rename the directory as a stray partition and create an "
+					      "empty partition in its place");
+		kw_report_finding(report, is_foreign ? KW_REMEDY_DELETED_TOPIC : remedy, file,
+				  "%s%s%s the topic's id in the cluster metadata is %s",
+				  *id ? "the topic id in this file is " : "the file is missing", id,
+				  *id ? ", but" : ";", expected);
+	} else if (broker->serves_nothing && !partition->is_metadata) {
+		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1, "Kafka will not serve the partition");
+	} else if (broker->image.state == KW_IMAGE_COMPLETE && !is_empty &&
+		   !json_object_get(broker->image.topics, partition->topic) && *partition->topic &&
+		   !partition->is_metadata) {
+		kw_report_consequence(report, KW_EFFECT_STRAY, -1, -1,
+				      "Kafka will rename the directory as a stray partition");
+		kw_report_finding(report, KW_REMEDY_UNKNOWN_TOPIC, partition->name,
+				  "the cluster metadata has no topic of this name");
+	} else if (!expected && broker->image.state == KW_IMAGE_LOST && !partition->is_metadata) {
+		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
+				      "Kafka will not serve the partition, because the topic's metadata is lost");
+	}
+}
+
+/* A partition of the topic that partition.metadata names, with this offset in a checkpoint; NULL if none. */
+static const char *find_owner(const struct kw_partition *partition, enum kw_checkpoint which, int64_t end)
+{
+	const char *name, *owner;
+	json_t *topic;
+	char id[23];
+
+	kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
+	owner = topic_with_id(partition->broker, id);
+	json_object_foreach (owner ? partition->broker->identity.partitions : NULL, name, topic)
+		if (strcmp(json_string_value(topic), owner) == 0 &&
+		    kw_broker_checkpoint(partition->broker, which, name) == end)
+			return name;
+	return NULL;
+}
+
+/* With a new id, Kafka would serve the records of a swapped directory under the wrong topic. */
+void kw_step_check_owner(struct kw_partition *partition)
+{
+	bool is_clean = partition->shutdown == KW_SHUTDOWN_CLEAN;
+	enum kw_checkpoint which = is_clean ? KW_RECOVERY_POINT : KW_HIGH_WATERMARK;
+	int64_t expected = kw_broker_checkpoint(partition->broker, which, partition->name), end = 0;
+	const char *other;
+
+	if (!kw_report_has_remedy(&partition->report, KW_REMEDY_TOPIC_ID) || partition->is_future ||
+	    partition->shutdown == KW_SHUTDOWN_RUNNING)
+		return;
+	KW_FOR_SEGMENTS (segment, partition)
+		end = segment->scan.end > end ? segment->scan.end : end;
+	if (expected < 0 || end == expected || end == 0)
+		return;
+	other = find_owner(partition, which, end);
+	if (other)
+		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
+				  "the directory has the topic id and the log end offset (%" PRId64 ") of %s", end,
+				  other);
+	else if (is_clean || end < expected)
+		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
+				  "the directory may hold another partition's records: it lacks its topic's "
+				  "id, and its log ends at offset %" PRId64 ", but %s has %" PRId64,
+				  end, kw_checkpoint_files[which], expected);
+}
