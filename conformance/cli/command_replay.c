@@ -177,7 +177,7 @@ static void print_answer(json_t *step)
 		       strcmp(connection, "silent") == 0 ? "; the connection is open but unresponsive" :
 		       strcmp(connection, "unasked") == 0 ? "; the broker sent data that matches no request" : "");
 	else if (!json_is_integer(code))
-		printf("a response without an error code");
+		printf("a response that has no errorCode field");
 	else if (json_integer_value(code) == 0)
 		print_none(got);
 	else

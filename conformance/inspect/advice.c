@@ -4,33 +4,35 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_RESTORE] = "restore this partition's directory from a backup. Or, if a majority of the controllers "
 			      "has all the data, move the directory out of the log directory so that Kafka "
 			      "replicates the partition again",
-	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, pass all "
-			    "of the node's log.dirs and its metadata.log.dir to inspect",
+	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, run "
+			    "inspect again with exactly the node's log.dirs and metadata.log.dir",
 	[KW_REMEDY_RENAME_DIR] =
 		"if the directory holds data that its partition lacks, rename it back to TOPIC-PARTITION; "
 		"otherwise move it out of the log directory",
-	[KW_REMEDY_DELETED_TOPIC] =
-		"the data is probably from a deleted topic of the same name, or from another cluster. Restore "
-		"the current topic's directory from a backup, or let Kafka set this one aside",
+	[KW_REMEDY_DELETED_TOPIC] = "the data is probably from a deleted topic of the same name, or from another "
+				    "cluster. Restore the current topic's directory from a backup, or let Kafka "
+				    "rename this directory as stray and create an empty partition",
 	[KW_REMEDY_OTHER_PARTITION] = "find out which partition the records belong to, rename the directory "
 				      "accordingly, and run inspect again. If they belong to this partition, "
 				      "write its topic's id into partition.metadata",
 	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts. "
 				"As a side effect, records deleted with DeleteRecords become readable again if "
 				"their segment still exists",
-	[KW_REMEDY_COMPARE] = "inspect both files, and move the wrong one and the indexes of both out of the log "
-			      "directory; the remaining file must be named after its base offset",
-	[KW_REMEDY_RENAME] = "rename each segment to its first offset, padded to 20 digits, and remove duplicate "
-			     "segments; Kafka rebuilds the indexes",
+	[KW_REMEDY_COMPARE] = "compare the records of the two files and decide which file to keep. Move the "
+			      "other out of the log directory, along with both files' indexes. The file that "
+			      "you keep must be named after its base offset",
+	[KW_REMEDY_RENAME] = "rename each misnamed segment to its first offset, padded to 20 digits, or move "
+			     "it out of the log directory if a correctly named segment has its offsets; Kafka "
+			     "rebuilds the indexes",
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
-	[KW_REMEDY_EPOCH] = "correct the batch's leader epoch, and reset the offsets of the groups that have committed "
-			    "the wrong one; no record is lost",
+	[KW_REMEDY_EPOCH] = "correct the batch's leader epoch, and reset the offsets of any consumer group "
+			    "that committed the wrong epoch; no record is lost",
 	[KW_REMEDY_CUT_METADATA] = "restore the directory from a backup, or truncate the metadata log at the gap, "
 				   "which loses all later metadata changes",
 	[KW_REMEDY_UNDELETE] = "remove the .deleted suffix from the segment's file name before Kafka starts; Kafka "
 			       "rebuilds the indexes",
-	[KW_REMEDY_RESTORE_NAME] = "decompress the file if necessary, rename it to end in .log with nothing before the "
-				   "offset, and run inspect again",
+	[KW_REMEDY_RESTORE_NAME] = "decompress the file if necessary, restore its original name (for a segment, the "
+				   "20-digit base offset and .log), and run inspect again",
 	[KW_REMEDY_ACCEPT_LOSS] = "restore the missing data from a backup, or accept the loss",
 	[KW_REMEDY_TOPIC_ID] = "write the topic's id into partition.metadata, unless the data is from a deleted topic "
 			       "of the same name; kafka-topics.sh --describe shows the id",
@@ -41,8 +43,9 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 			       "cluster.id, and each needs its own directory.id",
 	[KW_REMEDY_UNKNOWN_TOPIC] = "if the directory was copied here, move it out of the log directory; if the topic "
 				    "should exist, restore the metadata log from a backup",
-	[KW_REMEDY_DUPLICATE] = "keep the partition in one log directory only: move an outdated copy out, or finish a "
-				"half-done move; inspect --json gives each copy's logStartOffset and logEndOffset",
+	[KW_REMEDY_DUPLICATE] = "keep the partition in one log directory only: move the outdated copy out of "
+				"log.dirs, or complete the partition's move if one was interrupted; inspect "
+				"--json gives each copy's logStartOffset and logEndOffset",
 	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
 			     "that it needs",
 	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",

@@ -486,8 +486,8 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 	if (script->broker->shutdown == KW_SHUTDOWN_RUNNING)
 		return ". To get the repair commands, stop the broker and run inspect again";
 	if (strcmp(cause->file, "quorum-state") == 0)
-		return ". Without this file, the controller forgets how it voted in the last KRaft election. "
-		       "If there are other controllers, do this only while their quorum has a leader";
+		return ". Without quorum-state, the controller forgets its vote in the last KRaft election. "
+		       "If there are other controllers, move the file only while their quorum has a leader";
 	if (cause->remedy == KW_REMEDY_REMOVE && strcmp(cause->file, "log-start-offset-checkpoint") == 0)
 		return ". As a side effect, records deleted with DeleteRecords become readable again in every "
 		       "partition if their segment still exists";

@@ -71,7 +71,7 @@ for flip in 37:523:020 37:12:200 103:2062:020; do
 	IFS=: read -r base at value <<<"$flip"
 	cp "$(file "$plain" "$base" log)" "$dir/whole"
 	put "$(file "$plain" "$base" log)" "$at" "\\0$value"
-	verdict "a flipped leader epoch, $flip" 'a consumer group that commits .* can stall or rewind'
+	verdict "a flipped leader epoch, $flip" 'a consumer group whose last commit .* can stall or rewind'
 	repaired
 	check 'the segment is as it was' cmp "$dir/whole" "$(file "$plain" "$base" log)"
 done
@@ -304,8 +304,8 @@ edited_properties() {
 	verdict "meta.properties after sed $1" "$2"
 	NODE_ID=1 CLUSTER_ID=a2Fzc2F5LWNoZWNrLW9uZQ repaired
 }
-edited_properties '/^directory.id/d' 'partitions will stay offline until the next restart'
-edited_properties 's/^directory.id=..../directory.id=XXXX/' 'partitions will stay offline until the next restart'
+edited_properties '/^directory.id/d' 'partitions will stay offline until a second restart'
+edited_properties 's/^directory.id=..../directory.id=XXXX/' 'partitions will stay offline until a second restart'
 edited_properties 's/^node.id=.*/node.id=7/' 'Kafka will not start'
 edited_properties 's/^directory.id=.*/directory.id=AAAAAAAAAAAAAAAAAAAAAQ/' 'Kafka will not start'
 fresh
@@ -336,9 +336,9 @@ for shutdown in fresh crashed; do
 	$shutdown
 	swap {"$plain","$ledger"}/partition.metadata
 	repaired
-	swap "$plain" "$ledger"
+	swap "$plain" "$ledger" && sed -i -E '3,$s/[0-9]+$/100/' "$logs/replication-offset-checkpoint"
 	expect 1 "swapped directories of two topics, $shutdown" inspect "$logs"
-	says 'cause: +ledger-2: the directory has the topic id and the log end offset .125. of plain-4'
+	says 'cause: +ledger-2: the directory may belong to topic plain'
 	repair
 	equal 'get no new ids' "$(wc -c <"$dir/repair")" 0
 done
@@ -346,6 +346,10 @@ fresh
 swap "$plain" "$ledger" && rm {"$plain","$ledger"}/partition.metadata
 repair
 equal 'nor if they have lost theirs' "$(wc -c <"$dir/repair")" 0
+crashed
+: >"$plain/partition.metadata" && truncate -s -1 "$(file "$plain" 103 log)"
+repair
+check 'a torn tail is no sign of a swap' test -s "$plain/partition.metadata"
 fresh
 cp "$(file "$plain" 37 log)" "$(file "$plain" 37 bak.log)"
 expect 1 'a copy of a segment beside it' inspect "$logs"
@@ -353,12 +357,12 @@ says 'cause: +0+37.bak.log: the file name is not an offset'
 repaired
 mv "$(file "$plain" 37 log)" "$(file "$plain" 37 bak.log)" && : >"$(file "$plain" 37 log)"
 expect 1 'a renamed segment beside an empty one' inspect "$logs"
-says 'repair: +rename each segment'
+says 'repair: +rename each misnamed segment'
 repair
 check 'the only copy stays' test -s "$(file "$plain" 37 bak.log)"
 truncate -s 1M "$(file "$plain" 37 log)"
 expect 1 'or beside a preallocated one' inspect "$logs"
-says 'repair: +inspect both files'
+says 'repair: +compare the records of the two files'
 repair
 check 'the only copy stays' test -s "$(file "$plain" 37 bak.log)"
 crashed
@@ -405,7 +409,7 @@ repair
 check 'and so does a renamed metadata log' test -d "$metadata.bak"
 fresh
 cp "$(file "$plain" 0 log)" "$logs/__consumer_offsets-0"
-verdict 'damage in an internal topic' 'its consumer groups can lose committed offsets'
+verdict 'damage in an internal topic' 'groups stored in this partition can lose committed offsets'
 fresh
 zero "$metadata/00000000000000000220-0000000002.checkpoint" 1000 512
 verdict 'a damaged metadata snapshot' 'Kafka will not start'
@@ -426,7 +430,7 @@ verdict 'a metadata segment that is marked for deletion' 'the metadata before of
 repaired
 gzip "$(file "$metadata" 0 log)"
 verdict 'a compressed metadata segment' 'the metadata before offset 171 is missing'
-says 'renamed file such as 0+.log.gz'
+says 'cause: +0+.log.gz: Kafka ignores this file'
 repair
 check 'does not get the log cut' test -s "$(file "$metadata" 171 log)"
 rm "$(file "$metadata" 0 '')"*
@@ -438,6 +442,32 @@ rm "$new" && : >"$(file "$metadata" 0 log)"
 verdict 'an emptied metadata segment' 'Kafka will not start'
 repair
 check 'no empty segment is left after the gap' test ! -e "$(file "$metadata" 171 log)"
+# Moves offsets 123 to 170 of the metadata log into a file of their own.
+split_metadata() {
+	fresh && rm "$old" "$new"
+	tail -c +8063 "$(file "$metadata" 0 log)" >"$1" && truncate -s 8062 "$(file "$metadata" 0 log)"
+}
+# names WHAT: the file is reported, and the log is not cut.
+names() {
+	expect 1 "$1" inspect "$logs"
+	says 'cause: .*: Kafka ignores this file, which may hold the missing offsets'
+	repair
+	check 'keeps the metadata log whole' test -s "$(file "$metadata" 171 log)"
+}
+split_metadata "$(file "$metadata" 123 log.bak)"
+names 'a renamed metadata segment'
+split_metadata "$(file "$metadata" 123 log.deleted)" && echo junk >>"$(file "$metadata" 123 log.deleted)"
+names 'a torn metadata segment that is marked for deletion'
+split_metadata "$dir/rest" && cat "$dir/rest" "$(file "$metadata" 171 log)" >"$(file "$metadata" 123 log.deleted)"
+names 'one that overlaps the next segment'
+split_metadata "$dir/rest" && : >"$(file "$metadata" 150 log)" && echo part >"$new.part"
+repair
+equal 'a cut leaves no empty segment inside the gap' "$(find "$metadata" -name '*.log' | wc -l)" 1
+fresh
+rm "$old" "$new" && put "$(file "$metadata" 0 log)" 4354 '\x1d'
+expect 1 'a lowered base offset in the metadata log' inspect "$logs"
+equal 'is not a repetition' "$(grep -c twice "$dir/log")" 0
+repaired
 fresh
 swap "$old" "$new"
 verdict 'swapped metadata snapshots' 'Kafka will (not start|load a misnamed snapshot)'
@@ -452,7 +482,7 @@ done
 
 fresh
 echo '{"version":0,"brokerEpoch":5}' >"$logs/.kafka_cleanshutdown"
-verdict 'a log directory that is older than the metadata' 'log directories from different times'
+verdict 'a log directory that is older than the metadata' 'one log directory is outdated'
 echo '{"version":0,"brokerEpoch":5000}' >"$logs/.kafka_cleanshutdown"
 expect 1 'metadata that is older than the log directory' inspect "$logs"
 says 'the metadata log is outdated: it ends before offset 5000'

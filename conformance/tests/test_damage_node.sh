@@ -20,7 +20,7 @@ cp -p "$logs"/re*-checkpoint "$second" && sed -i '2s/.*/0/; 3,$d' "$second"/re*-
 touch "$logs/replication-offset-checkpoint"
 expect 0 'a kill between the clean shutdowns of two directories' inspect "$logs" "$second"
 touch -d '1 hour ago' "$second/replication-offset-checkpoint"
-together 'one directory from an earlier backup' 'log directories from different times'
+together 'one directory from an earlier backup' 'one log directory is outdated'
 split
 touch "$second/.kafka_cleanshutdown" && printf '0\n0\n' >"$second/log-start-offset-checkpoint"
 printf '0\n1\nplain 4 5\n' >"$logs/log-start-offset-checkpoint"
@@ -62,7 +62,7 @@ split
 cp -r "$table" "$second"
 together 'a partition in both' 'table-1: this partition is also in'
 rm "$second/table-1/partition.metadata"
-together 'one of them without a topic id' 'will set aside each copy of table-1 that has no topic id'
+together 'one of them without a topic id' 'each copy of table-1 that has no topic id will be renamed'
 equal 'which no repair writes' "$(grep -c 'partition.metadata.repaired' "$dir/log")" 0
 split
 cp "$logs/meta.properties" "$second"

@@ -28,9 +28,8 @@ static bool stopped_apart(const struct kw_broker *broker, const struct kw_identi
 
 static void report_apart(struct kw_broker *broker, const char *evidence)
 {
-	kw_report_consequence(
-		&broker->report, KW_EFFECT_LOST, -1, -1,
-		"Kafka will start with log directories from different times, and the older one can lack records");
+	kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1,
+			      "Kafka will start, but one log directory is outdated and may lack records");
 	kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, KW_CLEAN_SHUTDOWN, "%s", evidence);
 }
 
@@ -47,8 +46,8 @@ void kw_check_age(struct kw_broker *broker)
 		if (!stopped_apart(broker, peer))
 			continue;
 		snprintf(text, sizeof text,
-			 "the file is missing here but exists in %s; one of the two directories is a restored backup, "
-			 "or this one had gone offline",
+			 "%s was shut down cleanly, but this directory was not; either one of them is a "
+			 "restored backup, or this directory went offline before the shutdown",
 			 peer->dir);
 		report_apart(broker, text);
 		return;

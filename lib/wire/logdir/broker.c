@@ -107,6 +107,7 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 	if (broker->shutdown != KW_SHUTDOWN_UNKNOWN && kw_dir_each(dir, kw_require_readable, err, err))
 		return err->code;
 	kw_identity_read(&broker->identity, broker->dir, broker->shutdown == KW_SHUTDOWN_UNKNOWN ? NULL : err);
+	kw_identity_read_checkpoints(&broker->identity);
 	if (broker->identity.has_metadata) {
 		broker->image.state = KW_IMAGE_INTACT;
 		broker->metadata = malloc(sizeof *broker->metadata);

@@ -100,8 +100,8 @@ static void follow_consumer(struct kw_partition *partition)
 		return;
 	}
 	if (!failure && consumer.position > partition->end)
-		failure = "OFFSET_OUT_OF_RANGE if they compute the next fetch offset from the batch headers, as the "
-			  "Java client does";
+		failure = "OFFSET_OUT_OF_RANGE if, like the Java client, they follow the batch headers, "
+			  "which point past the log end offset";
 	if (failure)
 		kw_report_consequence(&partition->report, KW_EFFECT_FAIL, consumer.position, consumer.position,
 				      "consumers will fail at offset %" PRId64 " with %s", consumer.position, failure);

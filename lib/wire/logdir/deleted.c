@@ -1,5 +1,6 @@
 /* Finds files that hold missing offsets under a name that Kafka does not read. Other .log.deleted files are the normal
  * work of retention or compaction. */
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -36,21 +37,37 @@ static bool is_wanted(struct kw_partition *partition, size_t kept, struct kw_log
 	return segment->scan.batches && fills_gap(partition, kept, segment->base, segment->scan.end);
 }
 
-/* Such as NAME.log.gz, NAME.log.bak and rsync's .NAME.log.Xa9bQz. */
+/* The offset in a name such as OFFSET.log.gz, OFFSET.log.bak or rsync's .OFFSET.log.Xa9bQz; -1 for other names. */
+static int64_t renamed_offset(const char *path, const char *pattern)
+{
+	const char *name = basename(path) + (*basename(path) == '.');
+	int64_t offset = strtoll(name, NULL, 10);
+
+	return fnmatch(KW_OFFSET_NAME(offset, pattern), name, 0) == 0 ? offset : -1;
+}
+
+static bool has_bytes(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0;
+}
+
+static void report_renamed(struct kw_partition *partition, const char *path, int64_t first)
+{
+	kw_report_finding(&partition->report, KW_REMEDY_RESTORE_NAME, path,
+			  "Kafka ignores this file, which may hold the missing offsets from %" PRId64 " on", first);
+}
+
 static int find_renamed(void *arg, const char *path)
 {
 	struct kw_partition *partition = arg;
-	const char *name = basename(path) + (*basename(path) == '.');
-	int64_t base = strtoll(name, NULL, 10);
-	const char *prefix = KW_OFFSET_NAME(base, ".log");
-	struct stat st;
+	int64_t base = renamed_offset(path, ".log*");
 
-	if (strncmp(name, prefix, strlen(prefix)) == 0 && kw_log_name_parse(path).type != KW_FILE_SEGMENT &&
+	if (base >= 0 && kw_log_name_parse(path).type != KW_FILE_SEGMENT &&
 	    kw_partition_misses(partition, base, base) &&
-	    (stat(KW_PATH_IN(partition->dir, prefix), &st) || st.st_size == 0))
-		kw_report_finding(&partition->report, KW_REMEDY_RESTORE_NAME, path,
-				  "Kafka ignores this file, which may hold the missing offsets from %" PRId64 " on",
-				  base);
+	    !has_bytes(KW_PATH_IN(partition->dir, KW_OFFSET_NAME(base, ".log"))))
+		report_renamed(partition, path, base);
 	return 0;
 }
 
@@ -77,6 +94,8 @@ void kw_step_find_deleted(struct kw_partition *partition)
 	partition->ndeleted = kept;
 }
 
+/* ---- the metadata log, which is needed only from its latest snapshot on ---- */
+
 static struct kw_offsets first_needed_gap(const struct kw_partition *log)
 {
 	int64_t snapshot = log->broker->snapshot;
@@ -92,22 +111,60 @@ static struct kw_offsets first_needed_gap(const struct kw_partition *log)
 		       : (struct kw_offsets){0, -1};
 }
 
+static struct kw_scan scan_file(const char *path, int64_t base, struct kt_err *err)
+{
+	struct kw_scan scan = {.base = base, .limit = INT64_MAX};
+	struct kw_reader reader;
+
+	if (kw_reader_open(&reader, path, err) == 0)
+		kw_scan_run(&scan, &reader);
+	kw_reader_close(&reader);
+	return scan;
+}
+
+/* A file without intact batches may be compressed. A .part file is a snapshot that was never completed. */
+static int find_renamed_metadata(void *arg, const char *path)
+{
+	struct kw_partition *log = arg;
+	struct kw_offsets gap = first_needed_gap(log);
+	int64_t base = renamed_offset(path, ".log?*");
+	bool may_help = renamed_offset(path, "-*.checkpoint?*") > gap.first && fnmatch("*.part", path, 0) != 0;
+
+	if (!has_bytes(path))
+		return 0;
+	if (base >= 0 && base <= gap.last) {
+		struct kw_scan scan = scan_file(path, base, log->err);
+
+		may_help = !scan.batches || scan.end > gap.first;
+		kw_scan_fini(&scan);
+	}
+	if (may_help)
+		report_renamed(log, path, gap.first);
+	return log->err->code;
+}
+
+static bool overlaps_log(const struct kw_partition *log, int64_t first, int64_t end)
+{
+	KW_FOR_SEGMENTS (segment, log)
+		if (overlaps(segment, first, end))
+			return true;
+	return false;
+}
+
 void kw_find_deleted_metadata(struct kw_partition *log)
 {
 	struct kw_offsets gap = first_needed_gap(log);
+	bool is_needed = gap.first <= gap.last && log->shutdown != KW_SHUTDOWN_RUNNING;
 	int64_t next = gap.first;
 	size_t kept = 0;
 
 	for (size_t i = 0; i < log->ndeleted; i++) {
 		struct kw_log_segment *segment = &log->deleted[i];
-		struct kw_scan scan = {.base = segment->base, .limit = INT64_MAX};
+		struct kw_scan scan = {0};
 
-		if (next <= gap.last && segment->base <= next && log->shutdown != KW_SHUTDOWN_RUNNING &&
-		    !kw_is_regular_file(KW_PATH_IN(log->dir, KW_OFFSET_NAME(segment->base, ".log")))) {
-			kw_scan_run(&scan, kw_segment_reader(log, segment));
-			kw_cursor_close(&log->cursor);
-		}
-		if (scan.end > next && !scan.ndamage) {
+		if (is_needed && next <= gap.last && segment->base <= next)
+			scan = scan_file(segment->path, segment->base, log->err);
+		if (scan.end > next && !scan.ndamage && !overlaps_log(log, segment->base, scan.end)) {
 			next = scan.end;
 			log->deleted[kept++] = *segment;
 		} else {
@@ -122,4 +179,6 @@ void kw_find_deleted_metadata(struct kw_partition *log)
 		else
 			free(log->deleted[i].path);
 	log->ndeleted = next > gap.last ? kept : 0;
+	if (is_needed && !log->ndeleted)
+		kw_dir_each(log->dir, find_renamed_metadata, log, NULL);
 }

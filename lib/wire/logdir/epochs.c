@@ -14,9 +14,10 @@ static void report(struct kw_partition *partition, const struct kw_wrong_epoch *
 	kw_report_finding(&partition->report, KW_REMEDY_EPOCH, it->segment->path,
 			  "the batch with %s has partitionLeaderEpoch %" PRId32 " instead of %" PRId32, offsets,
 			  it->stored, it->expected);
-	kw_report_consequence(&partition->report, KW_EFFECT_SEEK, it->offsets.first, it->offsets.last,
-			      "a consumer group that commits its position after %s can stall or rewind when it resumes",
-			      offsets);
+	kw_report_consequence(
+		&partition->report, KW_EFFECT_SEEK, it->offsets.first, it->offsets.last,
+		"a consumer group whose last commit was for a record at %s can stall or rewind when it resumes",
+		offsets);
 }
 
 static void judge_suspects(struct kw_partition *partition, int64_t highest)

@@ -114,8 +114,8 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 	else if (segment->index_end > scan->end && !is_running(partition))
 		evidence = "; the segment's indexes refer to batches after the end of the file";
 	else if (cleaner_would_keep(partition, tail.last))
-		evidence = "; compaction cannot explain the gap, because the log cleaner would have kept the last "
-			   "missing offset";
+		evidence = "; compaction is not the cause, because the log cleaner would not have removed "
+			   "the gap's last offset";
 	report_gap(partition, segment, tail, evidence);
 }
 
@@ -132,7 +132,7 @@ static void report_forgotten_start(struct kw_partition *partition, int64_t first
 	else if (checkpoints[KW_LOG_START].is_empty && json_object_size(checkpoints[KW_RECOVERY_POINT].offsets))
 		sign = "the file is empty";
 	else if (broker->shutdown == KW_SHUTDOWN_CLEAN && kw_node_has_log_start_elsewhere(broker, partition->name))
-		sign = "the partition's line is in another log directory's file";
+		sign = "the partition is listed in another log directory's checkpoint instead";
 	if (!sign) {
 		snprintf(partition->report.note, sizeof partition->report.note,
 			 "if the records at %s were deleted with DeleteRecords, Kafka will serve them again, "

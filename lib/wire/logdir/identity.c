@@ -98,8 +98,6 @@ void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_e
 					 .shutdown_epoch = read_shutdown_epoch(dir),
 					 .partitions = json_object(),
 					 .futures = json_object()};
-	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
-		identity->checkpoints[which] = kw_read_offset_checkpoint(KW_PATH_IN(dir, kw_checkpoint_files[which]));
 	kw_dir_each(dir, add_partition, identity, err);
 	identity->has_metadata = kw_is_dir(KW_PATH_IN(dir, KW_METADATA_PARTITION));
 	if (identity->has_properties)
@@ -108,6 +106,13 @@ void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_e
 				 ? why.text
 				 : parse_properties(identity, &props));
 	kt_props_fini(&props);
+}
+
+void kw_identity_read_checkpoints(struct kw_identity *identity)
+{
+	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
+		identity->checkpoints[which] =
+			kw_read_offset_checkpoint(KW_PATH_IN(identity->dir, kw_checkpoint_files[which]));
 }
 
 void kw_identity_fini(struct kw_identity *identity)
@@ -231,13 +236,12 @@ static void adopt(const struct candidates *all, struct kw_identity *orphan)
 	}
 }
 
-static struct kw_identity share(const struct kw_identity *identity)
+static void add_peer(struct kw_peers *peers, const struct kw_identity *identity)
 {
 	json_incref(identity->partitions);
 	json_incref(identity->futures);
-	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
-		json_incref(identity->checkpoints[which].offsets);
-	return *identity;
+	peers->v[peers->n] = *identity;
+	kw_identity_read_checkpoints(&peers->v[peers->n++]);
 }
 
 /* Where a directory has a backup, it is unknown which of the two Kafka will use, so neither is a peer. */
@@ -255,7 +259,7 @@ static void select_peers(const struct candidates *all, const struct kw_identity 
 		if (is_ambiguous || has_backup(all, other))
 			peers->skips_backup = true;
 		else
-			peers->v[peers->n++] = share(other);
+			add_peer(peers, other);
 	}
 }
 

@@ -27,6 +27,7 @@ struct kw_identity {
 
 /* `dir` must outlive the identity. */
 void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_err *err);
+void kw_identity_read_checkpoints(struct kw_identity *identity);
 void kw_identity_fini(struct kw_identity *identity);
 bool kw_identity_has_data(const struct kw_identity *identity);
 /* Whether a JSON array of directory ids has this directory's. */

@@ -241,8 +241,8 @@ static void check_open(struct kw_partition *partition, const struct kw_transacti
 	}
 	kw_report_consequence(report, KW_EFFECT_OPEN_TRANSACTION, open->first, open->first,
 			      "read_committed consumers will stall at offset %" PRId64
-			      ": a transaction of producer %" PRId64 " has been open since %s, for at least %" PRId64
-			      " minutes",
+			      ": a transaction of producer %" PRId64 " has been open since %s (at least %" PRId64
+			      " minutes)",
 			      open->first, open->producer_id, time_text(since, name), age / MINUTE_MS);
 	if (!has_ended)
 		kw_report_finding(report, KW_REMEDY_ABORT, partition->name,

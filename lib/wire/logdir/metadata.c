@@ -1,5 +1,4 @@
 /* Checks the cluster metadata as a controller loads it: the latest snapshot, then the log after it. */
-#include <fnmatch.h>
 #include <stdlib.h>
 
 #include "kw_messages.h"
@@ -153,6 +152,25 @@ static void replay_snapshot(struct replay *replay)
 
 /* ---- the log ---- */
 
+static void note_gap(struct kw_partition *log, const struct kw_log_segment *segment, size_t at)
+{
+	if (log->cut_segment)
+		return;
+	log->cut_segment = segment;
+	log->cut_at = at;
+}
+
+/* A batch with a damaged base offset is neither a repetition nor the end of a gap. */
+static void correct_offsets(const struct kw_scan *scan, struct kw_stored *batch)
+{
+	for (size_t i = 0; i < scan->ndamage; i++) {
+		if (scan->damage[i].kind != KW_DAMAGE_OFFSET || scan->damage[i].at != batch->at)
+			continue;
+		batch->last = scan->damage[i].first + (batch->last - batch->first);
+		batch->first = scan->damage[i].first;
+	}
+}
+
 /* Once Kafka has found the next offset in a segment, it applies every later batch, whatever its offset. */
 static void replay_log(struct replay *replay)
 {
@@ -167,13 +185,14 @@ static void replay_log(struct replay *replay)
 
 		if (segment->removed || kw_segment_limit(log, segment) <= next)
 			continue;
+		if (segment->size == 0 && segment->base > next)
+			note_gap(log, segment, 0);
 		reader = kw_segment_reader(log, segment);
 		for (size_t at = 0; !replay->records.failure && kw_reader_frame(reader, at, &batch) == KW_FRAMED;
 		     at += batch.size) {
-			if (batch.first > next && !log->cut_segment) {
-				log->cut_segment = segment;
-				log->cut_at = at;
-			}
+			correct_offsets(&segment->scan, &batch);
+			if (batch.first > next)
+				note_gap(log, segment, at);
 			if (batch.last >= next) {
 				kw_replay_batch(&replay->records, reader, &batch);
 				next = batch.last + 1;
@@ -200,33 +219,25 @@ static void check_order(struct kw_partition *log)
 			    kw_reader_frame(kw_segment_reader(log, segment), damage->at, &batch) == KW_FRAMED &&
 			    batch.first > damage->first)
 				kw_report_no_start(&log->report,
-						   "the metadata log goes back from offset %" PRId64 " to %" PRId64,
+						   "the metadata log is out of order: offset %" PRId64
+						   " is followed by offset %" PRId64,
 						   batch.last, damage->next);
 }
 
-static int find_leftover(void *name, const char *path)
+/* Cutting the log is the last resort. */
+static bool may_recover_gap(const struct kw_partition *log)
 {
-	if (fnmatch("*.log.*", basename(path), 0) && fnmatch("*.checkpoint.*", basename(path), 0))
-		return 0;
-	snprintf(name, NAME_MAX + 1, "%s", basename(path));
-	return 1;
+	return kw_report_has_remedy(&log->report, KW_REMEDY_UNDELETE) ||
+	       kw_report_has_remedy(&log->report, KW_REMEDY_RESTORE_NAME);
 }
 
-/* Cutting the log back to a snapshot is the last resort, and useless if that only has the bootstrap records. */
+/* A cut is useless if the snapshot only has the bootstrap records. */
 static void report_missing_head(struct kw_partition *log)
 {
-	static const char text[] = "no metadata snapshot covers the offsets before this segment";
-	char leftover[NAME_MAX + 1];
-
 	kw_report_no_start(&log->report, "the metadata before offset %" PRId64 " is missing", log->start);
-	if (kw_report_has_remedy(&log->report, KW_REMEDY_UNDELETE))
-		return;
-	if (kw_dir_each(log->dir, find_leftover, leftover, NULL) > 0)
-		kw_report_finding(&log->report, KW_REMEDY_RESTORE, log->segments->path,
-				  "%s; check whether a renamed file such as %s holds them", text, leftover);
-	else
+	if (!may_recover_gap(log))
 		kw_report_finding(&log->report, log->broker->snapshot > 0 ? KW_REMEDY_CUT_METADATA : KW_REMEDY_RESTORE,
-				  log->segments->path, "%s", text);
+				  log->segments->path, "no metadata snapshot covers the offsets before this segment");
 }
 
 static void report_failure(const struct replay *replay)
@@ -235,7 +246,7 @@ static void report_failure(const struct replay *replay)
 
 	kw_report_no_start(&log->report, "the metadata record at offset %" PRId64 " refers to %s that does not exist",
 			   replay->records.failed_at, replay->records.failure);
-	if (kw_report_has_remedy(&log->report, KW_REMEDY_UNDELETE))
+	if (may_recover_gap(log))
 		return;
 	if (log->cut_segment && log->nmissing)
 		kw_report_finding(&log->report, KW_REMEDY_CUT_METADATA, log->cut_segment->path,

@@ -145,8 +145,9 @@ static void check_peer(struct kw_broker *broker, const struct kw_identity *peer)
 		if (self->uses_zookeeper || (has_topic_id(self, name) && has_topic_id(peer, name)))
 			kw_report_no_start(&broker->report, "a partition is in two of its log directories");
 		else
-			kw_report_consequence(&broker->report, KW_EFFECT_STRAY, -1, -1,
-					      "Kafka will set aside each copy of %s that has no topic id", name);
+			kw_report_consequence(
+				&broker->report, KW_EFFECT_STRAY, -1, -1,
+				"each copy of %s that has no topic id will be renamed as a stray partition", name);
 		kw_report_finding(&broker->report, KW_REMEDY_DUPLICATE, name, "this partition is also in %s",
 				  peer->dir);
 	}
@@ -199,16 +200,16 @@ static void check_registration(struct kw_broker *broker, const char *unclaimed)
 		broker->serves_nothing = true;
 		kw_report_consequence(
 			&broker->report, KW_EFFECT_OFFLINE, -1, -1,
-			"Kafka will start, but this directory's partitions will stay offline until the next restart");
+			"Kafka will start, but this directory's partitions will stay offline until a second restart");
 		report_directory_id(broker, "broker");
 	} else if (!json_object_size(self->partitions)) {
 		kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1,
 				      "Kafka will start without the partitions of one of its log directories");
-		kw_report_finding(
-			&broker->report, KW_REMEDY_ACCEPT_LOSS, KW_META_PROPERTIES,
-			"this log directory is new, and the broker's registered directory (directory.id %s) is not "
-			"among those inspected; a disk may have been replaced, or may not be mounted",
-			unclaimed);
+		kw_report_finding(&broker->report, KW_REMEDY_ACCEPT_LOSS, KW_META_PROPERTIES,
+				  "this log directory is new, and no inspected directory has directory.id %s, which "
+				  "the cluster metadata lists for this broker; a disk may have been replaced, or "
+				  "may not be mounted",
+				  unclaimed);
 	}
 }
 
@@ -277,7 +278,8 @@ static void check_empty_dir(struct kw_broker *broker, const char *absent)
 	    broker->shutdown == KW_SHUTDOWN_RUNNING || !(broker->metadata ? absent != NULL : lacks_metadata(broker)))
 		return;
 	kw_report_consequence(&broker->report, KW_EFFECT_NO_START, -1, -1,
-			      "Kafka will not start if one of its log directories is at or below %s", empty);
+			      "Kafka will not start if log.dirs or metadata.log.dir points into %s, which is empty",
+			      empty);
 	kw_report_finding(
 		&broker->report, KW_REMEDY_MOUNT, empty, "this directory is empty, and no inspected directory has %s%s",
 		absent ? "the broker's registered directory.id " : "the node's metadata log", absent ? absent : "");

@@ -126,9 +126,9 @@ static void explain_internal(struct kw_partition *partition)
 	size_t n;
 
 	if (strcmp(partition->topic, "__consumer_offsets") == 0)
-		text = "its consumer groups can lose committed offsets or fail to load";
+		text = "consumer groups stored in this partition can lose committed offsets or fail to load";
 	else if (strcmp(partition->topic, "__transaction_state") == 0)
-		text = "its transactions can hang or return to an earlier state";
+		text = "transactions stored in this partition can hang or return to an earlier state";
 	if (!text || !partition->report.nconsequences || worst->effect < KW_EFFECT_STRAY ||
 	    worst->effect > KW_EFFECT_LOST)
 		return;

@@ -204,13 +204,18 @@ static void apply_start_checkpoint(struct kw_partition *partition)
 		return;
 	if (checkpoint > before && before < partition->end && (is_doubtful || checkpoint > partition->written_end)) {
 		int64_t last = (checkpoint < partition->end ? checkpoint : partition->end) - 1;
+		bool may_be_right = partition->shutdown == KW_SHUTDOWN_UNCLEAN && checkpoint <= partition->written_end;
 
 		kw_report_consequence(&partition->report, KW_EFFECT_DELETE, before, last,
 				      "Kafka will delete %s at start-up", KW_OFFSETS(before, last));
-		kw_report_finding(&partition->report, KW_REMEDY_LOG_START, file,
-				  "this checkpoint sets the log start offset to %" PRId64 ", but the partition's "
-				  "files begin at offset %" PRId64,
-				  checkpoint, before);
+		kw_report_finding(
+			&partition->report, KW_REMEDY_LOG_START, file,
+			"this checkpoint sets the log start offset to %" PRId64 ", but the partition's "
+			"files begin at offset %" PRId64 "%s",
+			checkpoint, before,
+			may_be_right
+				? "; the checkpoint is right only if Kafka crashed just after deleting these records"
+				: "");
 	}
 	partition->start = checkpoint;
 	if (partition->end >= checkpoint)

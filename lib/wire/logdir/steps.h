@@ -20,7 +20,7 @@ void kw_step_consume(struct kw_partition *partition);
 void kw_step_check_transactions(struct kw_partition *partition);
 /* For the metadata log, after recovery: checks what the controller replays, and fills in the broker's topics. */
 void kw_replay_metadata(struct kw_broker *broker);
-/* Keeps the .log.deleted files if they close the first gap after the latest snapshot. */
+/* Keeps the .log.deleted files if they close the first gap after the latest snapshot, or names files that may. */
 void kw_find_deleted_metadata(struct kw_partition *log);
 /* Finds the node's other directories, and takes the topics from the one with the metadata log. */
 void kw_node_find_peers(struct kw_broker *broker);

@@ -85,45 +85,33 @@ void kw_check_topic_id(struct kw_partition *partition)
 	}
 }
 
-/* A partition of the topic that partition.metadata names, with this offset in a checkpoint; NULL if none. */
-static const char *find_owner(const struct kw_partition *partition, enum kw_checkpoint which, int64_t end)
-{
-	const char *name, *owner;
-	json_t *topic;
-	char id[23];
-
-	kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
-	owner = topic_with_id(partition->broker, id);
-	json_object_foreach (owner ? partition->broker->identity.partitions : NULL, name, topic)
-		if (strcmp(json_string_value(topic), owner) == 0 &&
-		    kw_broker_checkpoint(partition->broker, which, name) == end)
-			return name;
-	return NULL;
-}
-
-/* With a new id, Kafka would serve the records of a swapped directory under the wrong topic. */
+/* With a new id, Kafka would serve the records of a swapped directory under the wrong topic. After a crash the
+ * checkpoint lags, so a longer log proves nothing. */
 void kw_step_check_owner(struct kw_partition *partition)
 {
-	bool is_clean = partition->shutdown == KW_SHUTDOWN_CLEAN;
+	bool is_clean = partition->shutdown == KW_SHUTDOWN_CLEAN, is_cut = false;
 	enum kw_checkpoint which = is_clean ? KW_RECOVERY_POINT : KW_HIGH_WATERMARK;
 	int64_t expected = kw_broker_checkpoint(partition->broker, which, partition->name), end = 0;
-	const char *other;
+	const char *owner;
+	char id[23];
 
 	if (!kw_report_has_remedy(&partition->report, KW_REMEDY_TOPIC_ID) || partition->is_future ||
 	    partition->shutdown == KW_SHUTDOWN_RUNNING)
 		return;
-	KW_FOR_SEGMENTS (segment, partition)
+	KW_FOR_SEGMENTS (segment, partition) {
 		end = segment->scan.end > end ? segment->scan.end : end;
-	if (expected < 0 || end == expected || end == 0)
+		is_cut = segment->scan.ndamage || segment->index_end > segment->scan.end;
+	}
+	if (end == expected || end == 0)
 		return;
-	other = find_owner(partition, which, end);
-	if (other)
+	kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
+	owner = topic_with_id(partition->broker, id);
+	if (owner)
 		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
-				  "the directory has the topic id and the log end offset (%" PRId64 ") of %s", end,
-				  other);
-	else if (is_clean || end < expected)
+				  "the directory may belong to topic %s, because it has that topic's id", owner);
+	else if (expected >= 0 && (end < expected ? !is_cut : is_clean))
 		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
-				  "the directory may hold another partition's records: it lacks its topic's "
-				  "id, and its log ends at offset %" PRId64 ", but %s has %" PRId64,
+				  "the directory may hold another partition's records: the topic id is missing or "
+				  "wrong, and the log ends at offset %" PRId64 ", but %s lists offset %" PRId64,
 				  end, kw_checkpoint_files[which], expected);
 }
