@@ -1,4 +1,5 @@
 /* inspect: what lies in a file, and the first byte that is wrong. */
+#include <errno.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -226,6 +227,12 @@ static int inspect_input(struct cf_inspector *inspector, struct cf_input *input,
 	return err->code;
 }
 
+/* Retention, compaction or the deletion of a topic can remove a path after its directory was listed. */
+static bool has_vanished(const struct cf_verdict *verdict, const char *path)
+{
+	return verdict && verdict->broker.shutdown == KW_SHUTDOWN_RUNNING && access(path, F_OK) != 0 && errno == ENOENT;
+}
+
 /* `verdict` is that of the file's directory, or NULL for a file that was named. --quiet omits an intact file only in
  * a directory. */
 static int inspect_file(const char *file, int64_t *log_end, const struct cf_verdict *verdict)
@@ -240,9 +247,13 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 	inspector.progress_arg = &progress;
 	inspector.log_end = log_end;
 	inspector.file_faults = verdict ? verdict->file_faults : NULL;
+	if (cf_input_open(&input, file, &given.reading.hint, &err) && has_vanished(verdict, file)) {
+		cf_input_fini(&input);
+		return KT_EXIT_OK;
+	}
 	if (!is_listed)
 		inspector.tree.out = cf_deferred_open(&deferred);
-	if (cf_input_open(&input, file, &given.reading.hint, &err) || check_options(&input, &err))
+	if (err.code || check_options(&input, &err))
 		show_error(file, &err);
 	else
 		inspect_input(&inspector, &input, &err);
@@ -321,7 +332,7 @@ static void inspect_files(struct totals *totals, const char *dir)
 	struct kt_err err = {0};
 
 	totals->log_end = 0;
-	if (kw_dir_each(dir, inspect_plain_file, totals, &err))
+	if (kw_dir_each(dir, inspect_plain_file, totals, &err) && !has_vanished(totals->verdict, dir))
 		count(totals, complain(dir, &err));
 }
 
@@ -343,7 +354,8 @@ static void inspect_partition(struct totals *totals, const char *dir)
 	struct kt_err err = {0};
 
 	inspect_files(totals, dir);
-	if (!given.incident && cf_verdict_add_partition(totals->verdict, dir, &err))
+	if (!given.incident && cf_verdict_add_partition(totals->verdict, dir, &err) &&
+	    !has_vanished(totals->verdict, dir))
 		worsen(totals, complain(dir, &err));
 }
 

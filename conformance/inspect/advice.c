@@ -15,9 +15,8 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_OTHER_PARTITION] = "find out which partition the records belong to, rename the directory "
 				      "accordingly, and run inspect again. If they belong to this partition, "
 				      "write its topic's id into partition.metadata",
-	[KW_REMEDY_LOG_START] = "remove the partition's line from log-start-offset-checkpoint before Kafka starts. "
-				"As a side effect, records deleted with DeleteRecords become readable again if "
-				"their segment still exists",
+	[KW_REMEDY_LOG_START] = "before Kafka starts, set the partition's offset in log-start-offset-checkpoint to the "
+				"first offset in its leader-epoch-checkpoint, or to 0 if that has none",
 	[KW_REMEDY_COMPARE] = "compare the records of the two files and decide which file to keep. Move the "
 			      "other out of the log directory, along with both files' indexes. The file that "
 			      "you keep must be named after its base offset",

@@ -122,8 +122,14 @@ static void load(struct cf_companions *companions, const char *path, struct kt_e
 	char *name = companions->names[companions->n], *text;
 	size_t n;
 
-	if (err->code || access(path, F_OK) || kt_file_read(path, FILE_MAX, &text, &n, err))
+	if (err->code || access(path, F_OK))
 		return;
+	if (kt_file_read(path, FILE_MAX, &text, &n, err)) {
+		/* A running broker may just have deleted the file. */
+		if (access(path, F_OK))
+			kt_err_init(err);
+		return;
+	}
 	companions->n++;
 	snprintf(name, sizeof *companions->names, "%s", basename(path));
 	*file = (struct cf_beside){name, {(const uint8_t *)text, n}, companions->segment.first_offset, false};
@@ -170,8 +176,11 @@ int cf_companions_load(struct cf_companions *companions, const char *file, struc
 
 void cf_inspect_companions(struct cf_inspector *inspector, const struct cf_companions *companions)
 {
+	/* A running broker creates the producer snapshot of a new segment before it fills it. */
 	for (size_t i = 0; i < companions->n; i++)
-		show(inspector, &companions->files[i], inspector->excerpt ? NULL : &companions->segment);
+		if (!companions->segment.is_growing || companions->files[i].bytes.n > 0 ||
+		    kw_log_name_parse(companions->files[i].name).type != KW_FILE_PRODUCER_SNAPSHOT)
+			show(inspector, &companions->files[i], inspector->excerpt ? NULL : &companions->segment);
 }
 
 void cf_companions_fini(struct cf_companions *companions)

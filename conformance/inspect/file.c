@@ -130,6 +130,20 @@ static bool is_in_running_broker(const char *file)
 	return kw_shutdown_of(dir) == KW_SHUTDOWN_RUNNING;
 }
 
+/* A running broker appends before it indexes, so the segment must be read after its indexes. If compaction has
+ * replaced the segment meanwhile, the indexes may be those of the new one. */
+static void follow_running_broker(struct showing *it, struct kt_err *err)
+{
+	struct cf_segment *segment = &it->companions.segment;
+
+	segment->is_growing = !segment->is_closed;
+	it->inspector->cut_is_fine |= segment->is_growing;
+	if (!kw_stream_is_at(&it->input->stream, it->input->path))
+		it->inspector->excerpt = true;
+	else if (!err->code && kw_is_regular_file(it->input->path))
+		kw_stream_reread(&it->input->stream, err);
+}
+
 static void show_segment(struct cf_inspector *inspector, struct cf_input *input, struct kt_err *err)
 {
 	int64_t base = input->name.base_offset;
@@ -150,8 +164,8 @@ static void show_segment(struct cf_inspector *inspector, struct cf_input *input,
 	if (inspector->log_end && *inspector->log_end > it.position.next_offset)
 		it.position.next_offset = *inspector->log_end;
 	cf_companions_load(&it.companions, input->path, err);
-	segment->is_growing = base >= 0 && !segment->is_closed && is_in_running_broker(input->path);
-	inspector->cut_is_fine |= segment->is_growing;
+	if (base >= 0 && is_in_running_broker(input->path))
+		follow_running_broker(&it, err);
 	do {
 		show_run(&it, err);
 		recovery_known |=

@@ -253,7 +253,9 @@ void cf_inspect_index(struct cf_inspector *inspector, enum kw_index kind, const 
 		snprintf(room, sizeof room, ", %zu unused slots", beside->bytes.n / size - n);
 	snprintf(text, sizeof text, "%s: %zu %s%s", kw_index_word(kind), n, n == 1 ? "entry" : "entries", room);
 	cf_tree_open(&inspector->tree, &place, beside->name, text);
-	check_size(&index);
+	/* A running broker may have trimmed the file while it was read. */
+	if (!segment || !segment->is_growing)
+		check_size(&index);
 	check_entries(&index, n);
 	if (segment && segment->is_closed && n < beside->bytes.n / size && (n > 0 || segment->n > 0))
 		check_trimmed(&index, n);

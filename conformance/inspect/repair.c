@@ -368,15 +368,16 @@ static void write_properties(struct script *script, const char *file)
 		    file);
 }
 
-static void remove_start_offset(struct script *script, const char *file)
+static void correct_start_offset(struct script *script, const char *file)
 {
 	const char *name = script->partition->name;
+	int64_t start = kw_epochs_start(&script->partition->epochs);
 
 	script->is_unsafe |= strpbrk(name, "'\\") != NULL;
 	add(script->builds,
-	    "awk -v name='%s' 'NR > 2 && $1 \"-\" $2 != name { n++; rest = rest $0 \"\\n\" } "
-	    "END { printf \"0\\n%%d\\n%%s\", n, rest }' \"$logs/%s\" >\"$logs/%s.repaired\"",
-	    name, file, file);
+	    "awk -v name='%s' '$1 \"-\" $2 == name { $3 = \"%" PRId64 "\" } 1' "
+	    "\"$logs/%s\" >\"$logs/%s.repaired\"",
+	    name, start > 0 ? start : 0, file, file);
 	add(script->installs, "mv --backup=numbered \"$logs/%s\" \"$saved\"", file);
 	add(script->installs, "mv \"$logs/%s.repaired\" \"$logs/%s\"", file, file);
 }
@@ -414,7 +415,7 @@ static void repair_file(struct script *script, const struct kw_finding *finding,
 	} else if (finding->remedy == KW_REMEDY_REPLAY) {
 		replay_from(script, kw_transactions_oldest(&partition->written)->first);
 	} else if (finding->remedy == KW_REMEDY_LOG_START) {
-		remove_start_offset(script, finding->file);
+		correct_start_offset(script, finding->file);
 	} else if (finding->remedy == KW_REMEDY_REBUILD_INDEXES) {
 		for (size_t i = 0; i < partition->nsegments; i++)
 			if (partition->segments[i].base == base && is_needless_swap(script, &partition->segments[i]))

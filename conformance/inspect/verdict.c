@@ -101,13 +101,24 @@ static void add_partition(struct cf_verdict *verdict, struct kw_partition *parti
 	json_array_append_new(verdict->partitions, json);
 }
 
+/* A running broker may have rolled, compacted or deleted segments during an attempt. */
+static bool needs_retry(const struct kw_partition *partition, int attempts)
+{
+	enum { ATTEMPTS_FOR_FINDING = 2, ATTEMPTS_FOR_ERROR = 5 };
+
+	if (partition->broker->shutdown != KW_SHUTDOWN_RUNNING)
+		return false;
+	if (partition->err->code)
+		return attempts < ATTEMPTS_FOR_ERROR;
+	return (partition->report.nfindings || partition->report.nconsequences) && attempts < ATTEMPTS_FOR_FINDING;
+}
+
 int cf_verdict_add_partition(struct cf_verdict *verdict, const char *dir, struct kt_err *err)
 {
 	struct kw_partition partition;
 
 	kw_partition_open(&partition, &verdict->broker, dir, err);
-	/* A running broker may have rolled, compacted or deleted segments meanwhile. */
-	if (verdict->broker.shutdown == KW_SHUTDOWN_RUNNING && (err->code || partition.report.nfindings)) {
+	for (int attempts = 1; needs_retry(&partition, attempts); attempts++) {
 		kw_partition_fini(&partition);
 		kt_err_init(err);
 		kw_partition_open(&partition, &verdict->broker, dir, err);

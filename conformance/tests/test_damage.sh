@@ -292,6 +292,9 @@ for name in "$logs/recovery-point-offset-checkpoint" "$plain/partition.metadata"
 	fresh
 	sed -i '1s/$/ /' "$name"
 	verdict "a blank after the version in ${name##*/}" 'Kafka will not start'
+	fresh
+	put "$name" 5 '\366'
+	verdict "invalid UTF-8 in ${name##*/}" 'Kafka will not start'
 done
 fresh
 : >"$logs/meta.properties"
@@ -312,7 +315,10 @@ fresh
 printf '0\n2\nplain 4 50\nother 0 7\n' >"$logs/log-start-offset-checkpoint"
 verdict 'a wrong log start offset' 'Kafka will delete offsets 0 to 49 '
 repaired
-equal 'other partitions keep theirs' "$(xargs <"$logs/log-start-offset-checkpoint")" '0 1 other 0 7'
+equal 'other partitions keep theirs' "$(xargs <"$logs/log-start-offset-checkpoint")" '0 2 plain 4 0 other 0 7'
+sed -i '3s/ 0$/ 5/' "$plain/leader-epoch-checkpoint" && sed -i '3s/ 0$/ 50/' "$logs/log-start-offset-checkpoint"
+repaired
+check 'deleted records stay deleted' grep -qx 'plain 4 5' "$logs/log-start-offset-checkpoint"
 crashed
 printf '0\n1\nplain 4 50\n' >"$logs/log-start-offset-checkpoint"
 verdict 'a wrong log start offset after a crash' 'Kafka will delete offsets 0 to 49 '
@@ -500,6 +506,28 @@ printf 'version=0\nbroker.id=1\n' >"$logs/meta.properties"
 : >"$logs/.kafka_cleanshutdown"
 expect 0 'a broker that uses ZooKeeper' inspect "$logs"
 says 'note: this broker uses ZooKeeper'
+
+# ---- a running broker ----
+
+# Holds the log directory's lock during the inspection, as Kafka does.
+inspect_live() {
+	python3 -c 'import fcntl, subprocess, sys
+lock = open(sys.argv[1], "w")
+fcntl.lockf(lock, fcntl.LOCK_EX)
+sys.exit(subprocess.call(sys.argv[2:]))' "$logs/.lock" "$build/conformance" inspect --quiet "$logs"
+}
+fresh
+: >"$(file "$plain" 103 snapshot)" && truncate -s +1001 "$(file "$plain" 103 timeindex)"
+expect 0 'files that a running broker is writing' inspect_live
+expect 1 'are damaged if it has stopped' inspect "$logs"
+: >"$(file "$plain" 68 snapshot)"
+expect 1 'or if their segment is closed' inspect_live
+fresh
+printf 'version: 0\ntopic_id: ZGVsZXRlZCB0b3BpYyBpZA' >"$plain/partition.metadata"
+touch -d '1 hour' "$plain/partition.metadata"
+expect 0 'a topic that is recreated during the inspection' inspect_live
+touch -d '1 hour ago' "$plain/partition.metadata"
+expect 1 'an older wrong topic id' inspect_live
 
 # ---- unknown topics ----
 

@@ -118,6 +118,22 @@ int kw_stream_seek(struct kw_stream *stream, size_t at, struct kt_err *err)
 	return 0;
 }
 
+int kw_stream_reread(struct kw_stream *stream, struct kt_err *err)
+{
+	struct stat st;
+
+	if (fstat(fileno(stream->file), &st) == 0)
+		stream->size = (size_t)st.st_size;
+	return kw_stream_seek(stream, 0, err) ? err->code : fill(stream, WINDOW, err);
+}
+
+bool kw_stream_is_at(const struct kw_stream *stream, const char *path)
+{
+	struct stat open, named;
+
+	return fstat(fileno(stream->file), &open) == 0 && stat(path, &named) == 0 && open.st_ino == named.st_ino;
+}
+
 bool kw_stream_is_preallocated(const struct kw_stream *stream)
 {
 	size_t at = stream->base, n;

@@ -31,6 +31,10 @@ int kw_stream_read_all(struct kw_stream *stream, struct kt_err *err);
 bool kw_stream_next_batches(struct kw_stream *stream, struct kw_slice *batches, struct kt_err *err);
 /* Makes the next run of a regular file start at another position. */
 int kw_stream_seek(struct kw_stream *stream, size_t at, struct kt_err *err);
+/* Starts again with the current content of a regular file. */
+int kw_stream_reread(struct kw_stream *stream, struct kt_err *err);
+/* False if the open file has since been removed from that path, or replaced. */
+bool kw_stream_is_at(const struct kw_stream *stream, const char *path);
 /* Whether that remainder is the unused part of a segment with log.preallocate=true. */
 bool kw_stream_is_preallocated(const struct kw_stream *stream);
 

@@ -8,6 +8,7 @@
 
 #include "lib/text/array.h"
 #include "lib/text/file.h"
+#include "lib/text/utf8.h"
 #include "lib/wire/logdir/partition.h"
 #include "lib/wire/message.h"
 
@@ -43,6 +44,15 @@ static enum kw_file_state read_text(const char *path, struct text *text)
 	return KW_WELL_FORMED;
 }
 
+/* Unlike meta.properties, the other files are decoded as UTF-8, and strictly. */
+static enum kw_file_state read_utf8(const char *path, struct text *text)
+{
+	enum kw_file_state state = read_text(path, text);
+	size_t n = (size_t)(text->end - text->start);
+
+	return state == KW_WELL_FORMED && kt_utf8_valid((const uint8_t *)text->start, n) < n ? KW_MALFORMED : state;
+}
+
 /* Splits the next line at blanks. Returns the number of words, or -1 at the end. */
 static int next_words(struct text *text, char *words[WORDS_MAX])
 {
@@ -76,7 +86,7 @@ static enum kw_file_state read_entries(const char *path, int width, void (*add)(
 				       void *arg)
 {
 	struct text text;
-	enum kw_file_state state = read_text(path, &text);
+	enum kw_file_state state = read_utf8(path, &text);
 	int64_t header[2] = {0}, numbers[2], lines = 0;
 	char *words[WORDS_MAX];
 
@@ -152,7 +162,7 @@ static enum kw_file_state next_value(struct text *text, char **value)
 enum kw_file_state kw_read_topic_id(const char *path, char id[23])
 {
 	struct text text;
-	enum kw_file_state state = read_text(path, &text);
+	enum kw_file_state state = read_utf8(path, &text);
 	struct kw_uuid uuid;
 	int64_t version;
 	char *value = NULL;

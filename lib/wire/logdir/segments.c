@@ -108,6 +108,14 @@ static bool points_past_end(const struct visit *visit)
 	return entry.position >= (int64_t)visit->segment->size && entry.offset >= visit->segment->scan.end;
 }
 
+/* A running broker may have appended and indexed more batches since the directory was listed. */
+static bool index_has_grown(const struct visit *visit)
+{
+	return visit->partition->shutdown == KW_SHUTDOWN_RUNNING && visit->segment->scan.limit == INT64_MAX &&
+	       read_entry(visit->segment, KW_INDEX_OFFSET, visit->index, visit->matched).offset >=
+		       visit->segment->scan.end;
+}
+
 static void scan_segment(struct kw_partition *partition, struct kw_log_segment *segment)
 {
 	struct kw_slice times = kw_segment_read_index(segment, KW_INDEX_TIME, partition->err);
@@ -127,7 +135,7 @@ static void scan_segment(struct kw_partition *partition, struct kw_log_segment *
 			partition->name);
 	kw_scan_run(&segment->scan, kw_segment_reader(partition, segment));
 	segment->has_index = visit.index.p != NULL;
-	segment->index_is_wrong = visit.matched < visit.entries;
+	segment->index_is_wrong = visit.matched < visit.entries && !index_has_grown(&visit);
 	/* An entry beyond the batches shows that they are lost only if its timestamp is later too. */
 	if (segment->index_time <= segment->scan.max_timestamp && !points_past_end(&visit))
 		segment->index_end = 0;

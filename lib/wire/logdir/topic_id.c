@@ -1,4 +1,6 @@
 /* Checks partition.metadata, by which Kafka decides whether a directory belongs to the topic of its name. */
+#include <sys/stat.h>
+
 #include "lib/wire/logdir/steps.h"
 #include "lib/wire/message.h"
 
@@ -30,6 +32,15 @@ static bool is_of_deleted_topic(const struct kw_broker *broker, const char *id, 
 	return same < n / 2;
 }
 
+/* A running broker may have deleted and recreated the topic since its metadata log was read. */
+static bool is_newer_than_image(const struct kw_partition *partition)
+{
+	struct stat st;
+
+	return partition->shutdown == KW_SHUTDOWN_RUNNING && stat(KW_PATH_IN(partition->dir, file), &st) == 0 &&
+	       st.st_mtime >= partition->broker->now / 1000;
+}
+
 void kw_check_topic_id(struct kw_partition *partition)
 {
 	const struct kw_broker *broker = partition->broker;
@@ -46,7 +57,7 @@ void kw_check_topic_id(struct kw_partition *partition)
 	/* Damaged metadata may have the id of an earlier topic of this name. A repair must not write that. */
 	if (partition->is_metadata)
 		expected = state == KW_ABSENT ? NULL : METADATA_TOPIC_ID;
-	else if (is_doubtful && expected && *id && strcmp(id, expected) != 0)
+	else if (expected && *id && strcmp(id, expected) != 0 && (is_doubtful || is_newer_than_image(partition)))
 		expected = NULL;
 	if (expected && (partition->is_metadata || !is_doubtful))
 		snprintf(partition->topic_id, sizeof partition->topic_id, "%s", expected);
