@@ -386,6 +386,8 @@ static int inspect_subdirectory(void *arg, const char *path)
 
 	if (!kw_is_dir(path) || totals->depth >= DEPTH_MAX || strcmp(basename(path), "lost+found") == 0)
 		return 0;
+	if (is_running(totals) && !fnmatch("*.*-delete", basename(path), 0))
+		return 0;
 	if (is_partition(path, totals->verdict))
 		inspect_partition(totals, path);
 	else

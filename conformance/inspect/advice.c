@@ -1,5 +1,7 @@
 #include "conformance/inspect/advice.h"
 
+#include <inttypes.h>
+
 const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_RESTORE] = "restore this partition's directory from a backup. Or, if a majority of the controllers "
 			      "has all the data, move the directory out of the log directory so that Kafka "
@@ -15,8 +17,10 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_OTHER_PARTITION] = "find out which partition the records belong to, rename the directory "
 				      "accordingly, and run inspect again. If they belong to this partition, "
 				      "write its topic's id into partition.metadata",
-	[KW_REMEDY_LOG_START] = "before Kafka starts, set the partition's offset in log-start-offset-checkpoint to the "
-				"first offset in its leader-epoch-checkpoint, or to 0 if that has none",
+	[KW_REMEDY_LOG_START] =
+		"before Kafka starts, lower the partition's offset in log-start-offset-checkpoint. "
+		"The commands use the first offset in leader-epoch-checkpoint, or 0 if that is doubtful; "
+		"with 0, records deleted with DeleteRecords can become readable again",
 	[KW_REMEDY_COMPARE] = "compare the records of the two files and decide which file to keep. Move the "
 			      "other out of the log directory, along with both files' indexes. The file that "
 			      "you keep must be named after its base offset",
@@ -60,3 +64,35 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 				   "kafka-consumer-groups.sh",
 	[KW_REMEDY_NONE] = "no repair is needed",
 };
+
+void cf_advice_add_undecided(const struct kw_partition *partition, json_t *repair)
+{
+	enum { NAMED_MAX = 5 };
+	const char *text = json_string_value(json_object_get(repair, "text"));
+	json_t *undecided = json_array();
+	char list[NAMED_MAX * 100] = "";
+
+	for (size_t i = 0, at = 0; i < partition->nlost; i++) {
+		const struct kw_transaction *it = &partition->lost[i].transaction;
+
+		if (partition->lost[i].outcome != KW_OUTCOME_UNKNOWN)
+			continue;
+		if (json_array_size(undecided) < NAMED_MAX)
+			at += (size_t)snprintf(list + at, sizeof list - at, "%s%s of producer %" PRId64, at ? ", " : "",
+					       KW_OFFSETS(it->first, it->last), it->producer_id);
+		json_array_append_new(undecided, json_pack("{s:I, s:I, s:I}", "producerId", (json_int_t)it->producer_id,
+							   "firstOffset", (json_int_t)it->first, "lastOffset",
+							   (json_int_t)it->last));
+	}
+	if (*list && text) {
+		const char *more = json_array_size(undecided) > NAMED_MAX ? " and others" : "";
+
+		json_object_set_new(repair, "text",
+				    json_sprintf("%s. The files do not show whether the records at %s%s "
+						 "were committed or aborted, so read_committed consumers "
+						 "may receive them, skip them or stall at them",
+						 text, list, more));
+		json_object_set(repair, "undecided", undecided);
+	}
+	json_decref(undecided);
+}

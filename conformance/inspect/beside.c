@@ -1,4 +1,5 @@
 /* Which files lie beside a segment, and who reads them. */
+#include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -126,7 +127,7 @@ static void load(struct cf_companions *companions, const char *path, struct kt_e
 		return;
 	if (kt_file_read(path, FILE_MAX, &text, &n, err)) {
 		/* A running broker may just have deleted the file. */
-		if (access(path, F_OK))
+		if (access(path, F_OK) && errno == ENOENT)
 			kt_err_init(err);
 		return;
 	}

@@ -346,6 +346,7 @@ static void repair_segments(struct script *script)
 		}
 		if (!continues) {
 			script->cuts_log = true;
+			script->is_unsafe |= kw_report_has_remedy(&partition->report, KW_REMEDY_RESTORE_NAME);
 			save_later_segments(script, segment);
 			return;
 		}
@@ -371,13 +372,13 @@ static void write_properties(struct script *script, const char *file)
 static void correct_start_offset(struct script *script, const char *file)
 {
 	const char *name = script->partition->name;
-	int64_t start = kw_epochs_start(&script->partition->epochs);
+	bool is_sure = !kw_report_mentions(&script->partition->report, "leader-epoch-checkpoint");
 
 	script->is_unsafe |= strpbrk(name, "'\\") != NULL;
 	add(script->builds,
 	    "awk -v name='%s' '$1 \"-\" $2 == name { $3 = \"%" PRId64 "\" } 1' "
 	    "\"$logs/%s\" >\"$logs/%s.repaired\"",
-	    name, start > 0 ? start : 0, file, file);
+	    name, is_sure ? script->partition->safe_start : 0, file, file);
 	add(script->installs, "mv --backup=numbered \"$logs/%s\" \"$saved\"", file);
 	add(script->installs, "mv \"$logs/%s.repaired\" \"$logs/%s\"", file, file);
 }
@@ -504,39 +505,6 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 	return "";
 }
 
-/* Names the transactions whose outcome the files do not show. */
-static void add_undecided(const struct kw_partition *partition, json_t *repair)
-{
-	enum { NAMED_MAX = 5 };
-	const char *text = json_string_value(json_object_get(repair, "text"));
-	json_t *undecided = json_array();
-	char list[NAMED_MAX * 100] = "";
-
-	for (size_t i = 0, at = 0; i < partition->nlost; i++) {
-		const struct kw_transaction *it = &partition->lost[i].transaction;
-
-		if (partition->lost[i].outcome != KW_OUTCOME_UNKNOWN)
-			continue;
-		if (json_array_size(undecided) < NAMED_MAX)
-			at += (size_t)snprintf(list + at, sizeof list - at, "%s%s of producer %" PRId64, at ? ", " : "",
-					       KW_OFFSETS(it->first, it->last), it->producer_id);
-		json_array_append_new(undecided, json_pack("{s:I, s:I, s:I}", "producerId", (json_int_t)it->producer_id,
-							   "firstOffset", (json_int_t)it->first, "lastOffset",
-							   (json_int_t)it->last));
-	}
-	if (*list && text) {
-		const char *more = json_array_size(undecided) > NAMED_MAX ? " and others" : "";
-
-		json_object_set_new(repair, "text",
-				    json_sprintf("%s. The files do not show whether the records at %s%s "
-						 "were committed or aborted, so read_committed consumers "
-						 "may receive them, skip them or stall at them",
-						 text, list, more));
-		json_object_set(repair, "undecided", undecided);
-	}
-	json_decref(undecided);
-}
-
 static json_t *advice_text(const struct script *script, const struct kw_finding *cause)
 {
 	const struct kw_partition *partition = script->partition;
@@ -545,7 +513,9 @@ static json_t *advice_text(const struct script *script, const struct kw_finding 
 	bool loses_data = partition && (cause->remedy == KW_REMEDY_EXCISE || cause->remedy == KW_REMEDY_CUT_METADATA ||
 					cause->remedy == KW_REMEDY_ACCEPT_LOSS);
 
-	if (cause->remedy == KW_REMEDY_EXCISE && script->cuts_log)
+	if (partition && script->cuts_log && kw_report_has_remedy(&partition->report, KW_REMEDY_RESTORE_NAME))
+		text = cf_advice[KW_REMEDY_RESTORE_NAME];
+	else if (cause->remedy == KW_REMEDY_EXCISE && script->cuts_log)
 		text = cf_advice[KW_REMEDY_CUT_METADATA];
 	if (cause->remedy == KW_REMEDY_ABORT && open)
 		return json_sprintf("%s: kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic %s "
@@ -591,7 +561,7 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 	repair =
 		json_pack("{s:o*, s:o}", "text", advice_text(&script, report->findings), "commands", assemble(&script));
 	if (partition)
-		add_undecided(partition, repair);
+		cf_advice_add_undecided(partition, repair);
 	json_decref(script.saves);
 	json_decref(script.checks);
 	json_decref(script.builds);

@@ -1,5 +1,7 @@
 #include "conformance/inspect/verdict.h"
 
+#include <sys/stat.h>
+
 #include "conformance/inspect/repair.h"
 #include "lib/wire/input/log_dir.h"
 
@@ -101,28 +103,39 @@ static void add_partition(struct cf_verdict *verdict, struct kw_partition *parti
 	json_array_append_new(verdict->partitions, json);
 }
 
-/* A running broker may have rolled, compacted or deleted segments during an attempt. */
-static bool needs_retry(const struct kw_partition *partition, int attempts)
+static bool has_changed(const char *dir, const struct stat *before)
 {
-	enum { ATTEMPTS_FOR_FINDING = 2, ATTEMPTS_FOR_ERROR = 5 };
+	struct stat now;
 
-	if (partition->broker->shutdown != KW_SHUTDOWN_RUNNING)
-		return false;
-	if (partition->err->code)
-		return attempts < ATTEMPTS_FOR_ERROR;
-	return (partition->report.nfindings || partition->report.nconsequences) && attempts < ATTEMPTS_FOR_FINDING;
+	return stat(dir, &now) == 0 &&
+	       (now.st_mtim.tv_sec != before->st_mtim.tv_sec || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec);
+}
+
+/* A running broker may append, and may roll, compact or delete segments, which also changes the directory. */
+static void open_partition(struct kw_partition *partition, const struct kw_broker *broker, const char *dir,
+			   struct kt_err *err)
+{
+	enum { ATTEMPTS = 2, ATTEMPTS_IF_CHANGING = 8 };
+
+	for (int attempt = 1;; attempt++) {
+		struct stat before = {0};
+
+		stat(dir, &before);
+		kw_partition_open(partition, broker, dir, err);
+		if (broker->shutdown != KW_SHUTDOWN_RUNNING ||
+		    !(err->code || partition->report.nfindings || partition->report.nconsequences) ||
+		    attempt >= (err->code || has_changed(dir, &before) ? ATTEMPTS_IF_CHANGING : ATTEMPTS))
+			return;
+		kw_partition_fini(partition);
+		kt_err_init(err);
+	}
 }
 
 int cf_verdict_add_partition(struct cf_verdict *verdict, const char *dir, struct kt_err *err)
 {
 	struct kw_partition partition;
 
-	kw_partition_open(&partition, &verdict->broker, dir, err);
-	for (int attempts = 1; needs_retry(&partition, attempts); attempts++) {
-		kw_partition_fini(&partition);
-		kt_err_init(err);
-		kw_partition_open(&partition, &verdict->broker, dir, err);
-	}
+	open_partition(&partition, &verdict->broker, dir, err);
 	if (!err->code)
 		add_partition(verdict, partition.is_metadata && verdict->broker.metadata ? verdict->broker.metadata
 											 : &partition);

@@ -165,6 +165,26 @@ done
 fresh
 rm "$(file "$table" 39 log)"
 verdict 'a compacted segment is removed' '^table-1: consumers will silently skip offsets .* to 7[0-9]$'
+rm "$(file "$table" 39 '')"*index
+expect 1 'with its indexes' inspect "$logs"
+says 'its producer snapshot remains'
+rm "$(file "$table" 39 snapshot)"
+expect 1 'with all its files' inspect "$logs"
+says "the gap includes an active producer's last batch"
+rm "$table"/*{075,109,144}.snapshot
+expect 0 'the snapshot of a restart may lie in a gap' inspect "$logs"
+touch "$(file "$table" 39 '')"{log,index,timeindex}
+cp "$(file "$metadata" 123 snapshot)" "$(file "$table" 39 snapshot)"
+expect 0 'a segment that compaction has emptied keeps its snapshot' inspect "$logs"
+crashed
+rm "$(file "$table" 75 '')"*
+expect 1 'the last compacted segment is removed' inspect "$logs"
+says "a completed compaction would not have removed the gap's last offset"
+: >"$(file "$table" 39 log.cleaned)"
+expect 0 'a crash during the next pass of the cleaner' inspect "$logs"
+crashed
+for suffix in log index timeindex; do mv "$(file "$plain" 0 $suffix)"{,.deleted}; done
+expect 0 'a crash during a retention check' inspect "$logs"
 fresh
 rm -r "$table"
 verdict 'a partition is removed' 'recreate table-1 as an empty partition'
@@ -319,6 +339,9 @@ equal 'other partitions keep theirs' "$(xargs <"$logs/log-start-offset-checkpoin
 sed -i '3s/ 0$/ 5/' "$plain/leader-epoch-checkpoint" && sed -i '3s/ 0$/ 50/' "$logs/log-start-offset-checkpoint"
 repaired
 check 'deleted records stay deleted' grep -qx 'plain 4 5' "$logs/log-start-offset-checkpoint"
+printf '0\n1\n2 57\n' >"$plain/leader-epoch-checkpoint" && sed -i '3s/ 5$/ 5000/' "$logs/log-start-offset-checkpoint"
+repair
+check 'unless that would delete a segment' grep -qx 'plain 4 0' "$logs/log-start-offset-checkpoint"
 crashed
 printf '0\n1\nplain 4 50\n' >"$logs/log-start-offset-checkpoint"
 verdict 'a wrong log start offset after a crash' 'Kafka will delete offsets 0 to 49 '
@@ -340,8 +363,6 @@ repair
 check 'is not replaced' grep -q ZGVsZXRlZCB0b3BpYyBpZA "$plain/partition.metadata"
 for shutdown in fresh crashed; do
 	$shutdown
-	swap {"$plain","$ledger"}/partition.metadata
-	repaired
 	swap "$plain" "$ledger" && sed -i -E '3,$s/[0-9]+$/100/' "$logs/replication-offset-checkpoint"
 	expect 1 "swapped directories of two topics, $shutdown" inspect "$logs"
 	says 'cause: +ledger-2: the directory may belong to topic plain'
@@ -352,6 +373,9 @@ fresh
 swap "$plain" "$ledger" && rm {"$plain","$ledger"}/partition.metadata
 repair
 equal 'nor if they have lost theirs' "$(wc -c <"$dir/repair")" 0
+truncate -s -1 "$(file "$plain" 77 log)"
+repair
+equal 'nor if one is also torn' "$(wc -c <"$dir/repair")" 0
 crashed
 : >"$plain/partition.metadata" && truncate -s -1 "$(file "$plain" 103 log)"
 repair
@@ -462,6 +486,12 @@ names() {
 }
 split_metadata "$(file "$metadata" 123 log.bak)"
 names 'a renamed metadata segment'
+split_metadata "$metadata/old-123.log.bak"
+names 'one with another name'
+fresh
+rm "$old" "$new" && cp "$(file "$metadata" 0 log)"{,.bak} && zero "$(file "$metadata" 0 log)" 8062 300
+repair
+check 'a copy of a damaged metadata segment prevents the cut' test -s "$(file "$metadata" 171 log)"
 split_metadata "$(file "$metadata" 123 log.deleted)" && echo junk >>"$(file "$metadata" 123 log.deleted)"
 names 'a torn metadata segment that is marked for deletion'
 split_metadata "$dir/rest" && cat "$dir/rest" "$(file "$metadata" 171 log)" >"$(file "$metadata" 123 log.deleted)"
@@ -524,10 +554,14 @@ expect 1 'are damaged if it has stopped' inspect "$logs"
 expect 1 'or if their segment is closed' inspect_live
 fresh
 printf 'version: 0\ntopic_id: ZGVsZXRlZCB0b3BpYyBpZA' >"$plain/partition.metadata"
-touch -d '1 hour' "$plain/partition.metadata"
+touch -d '1 hour' "$plain/partition.metadata" && printf '0\n1\nplain 4 500\n' >"$logs/log-start-offset-checkpoint"
 expect 0 'a topic that is recreated during the inspection' inspect_live
 touch -d '1 hour ago' "$plain/partition.metadata"
 expect 1 'an older wrong topic id' inspect_live
+fresh
+truncate -s 0 "$(file "$plain" 103 log)"
+expect 1 'an active segment that is shorter than its index' inspect_live
+says '^plain-4: consumers '
 
 # ---- unknown topics ----
 

@@ -131,7 +131,8 @@ bool kw_stream_is_at(const struct kw_stream *stream, const char *path)
 {
 	struct stat open, named;
 
-	return fstat(fileno(stream->file), &open) == 0 && stat(path, &named) == 0 && open.st_ino == named.st_ino;
+	return fstat(fileno(stream->file), &open) == 0 && stat(path, &named) == 0 && open.st_dev == named.st_dev &&
+	       open.st_ino == named.st_ino;
 }
 
 bool kw_stream_is_preallocated(const struct kw_stream *stream)

@@ -128,11 +128,15 @@ static int find_renamed_metadata(void *arg, const char *path)
 	struct kw_partition *log = arg;
 	struct kw_offsets gap = first_needed_gap(log);
 	int64_t base = renamed_offset(path, ".log?*");
-	bool may_help = renamed_offset(path, "-*.checkpoint?*") > gap.first && fnmatch("*.part", path, 0) != 0;
+	int64_t snapshot = renamed_offset(path, "-*.checkpoint?*");
+	bool may_help = snapshot > gap.first;
 
-	if (!has_bytes(path))
+	if (!has_bytes(path) || fnmatch("*.part", path, 0) == 0)
 		return 0;
-	if (base >= 0 && base <= gap.last) {
+	if (base < 0 && snapshot < 0) {
+		may_help =
+			fnmatch("*.log.*", basename(path), 0) == 0 || fnmatch("*.checkpoint.*", basename(path), 0) == 0;
+	} else if (base >= 0 && base <= gap.last) {
 		struct kw_scan scan = scan_file(path, base, log->err);
 
 		may_help = !scan.batches || scan.end > gap.first;

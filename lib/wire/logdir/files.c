@@ -16,6 +16,7 @@ static int find_cleaned(void *arg, const char *path)
 	struct listing *listing = arg;
 	struct kw_log_name name = kw_log_name_parse(path);
 
+	listing->partition->is_being_cleaned |= strcmp(name.state, ".cleaned") == 0 || strcmp(name.state, ".swap") == 0;
 	if (strcmp(name.state, ".cleaned") == 0 && name.base_offset >= 0 && name.base_offset < listing->first_cleaned)
 		listing->first_cleaned = name.base_offset;
 	return 0;

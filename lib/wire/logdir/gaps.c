@@ -25,37 +25,12 @@ bool kw_partition_has_orphan(const struct kw_partition *partition, int64_t first
 	return false;
 }
 
-/* The cleaner of Kafka 4 keeps the last batch below its checkpoint, if only as an empty one. */
-static bool cleaner_would_keep(const struct kw_partition *partition, int64_t offset)
+bool kw_partition_has_deleted(const struct kw_partition *partition, int64_t base)
 {
-	enum { METADATA_VERSION_4_0 = 22 };
-
-	return partition->broker->image.version >= METADATA_VERSION_4_0 && !is_running(partition) &&
-	       offset + 1 == kw_broker_checkpoint(partition->broker, KW_CLEANER_OFFSET, partition->name);
-}
-
-/* A replica copies compacted data without a checkpoint of its own, so traces in the segments count too. */
-static void find_compacted(struct kw_partition *partition)
-{
-	int64_t checkpoint = kw_broker_checkpoint(partition->broker, KW_CLEANER_OFFSET, partition->name);
-	bool is_exact = checkpoint >= 0 && !is_running(partition);
-	bool compacts = kw_partition_policy_has(partition, "compact");
-
-	size_t gaps_by_damage = compacts ? 0 : 2;
-
-	if (!compacts && (partition->has_null_key || kw_partition_policy_has(partition, "delete") ||
-			  (*partition->topic_id && checkpoint < 0)))
-		gaps_by_damage = SIZE_MAX;
-	if (checkpoint > partition->compacted_to)
-		partition->compacted_to = checkpoint;
-	KW_FOR_SEGMENTS (segment, partition) {
-		int64_t limit = segment->scan.limit < INT64_MAX && !is_exact ? segment->scan.limit : segment->scan.end;
-
-		if ((segment->scan.thinned || segment->scan.ngaps > gaps_by_damage) && limit > partition->compacted_to)
-			partition->compacted_to = limit;
-	}
-	if (partition->is_metadata)
-		partition->compacted_to = 0;
+	for (size_t i = 0; i < partition->ndeleted; i++)
+		if (partition->deleted[i].base == base)
+			return true;
+	return false;
 }
 
 static bool may_be_compacted(const struct kw_partition *partition)
@@ -113,9 +88,8 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 		evidence = "; a .log file is gone, but its index files remain";
 	else if (segment->index_end > scan->end && !is_running(partition))
 		evidence = "; the segment's indexes refer to batches after the end of the file";
-	else if (cleaner_would_keep(partition, tail.last))
-		evidence = "; compaction is not the cause, because the log cleaner would not have removed "
-			   "the gap's last offset";
+	else if (!is_running(partition))
+		evidence = kw_rule_out_compaction(partition, tail);
 	report_gap(partition, segment, tail, evidence);
 }
 
@@ -175,6 +149,10 @@ static void check_head(struct kw_partition *partition)
 	if (epoch_start > first_stored(partition) && epoch_start > checkpoint && (broker->was_used || broker->peers.n))
 		report_forgotten_start(partition, checkpoint > base ? checkpoint : base, epoch_start);
 	if (first < 0 || first >= base)
+		return;
+	/* Retention renames a segment with its indexes, and updates the checkpoints later. */
+	if (partition->shutdown == KW_SHUTDOWN_UNCLEAN && kw_partition_has_deleted(partition, first) &&
+	    !kw_partition_has_orphan(partition, 0, base - 1) && !kw_partition_policy_has(partition, "compact"))
 		return;
 	if (is_local || kw_partition_has_orphan(partition, 0, base - 1)) {
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, partition->segments->path,
@@ -237,7 +215,7 @@ static void check_tail(struct kw_partition *partition)
 
 void kw_step_find_gaps(struct kw_partition *partition)
 {
-	find_compacted(partition);
+	kw_find_compacted(partition);
 	if (partition->nsegments)
 		check_head(partition);
 	KW_FOR_SEGMENTS (segment, partition)

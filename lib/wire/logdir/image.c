@@ -107,6 +107,8 @@ static const char *apply_assignment(struct kw_replay *replay, struct assignment 
 	replica = json_object_get(replicas, index);
 	if (!replica)
 		return name;
+	if (it.replicas.n >= 0)
+		json_object_set_new(replica, "isOnly", json_boolean(it.replicas.n == 1));
 	position = json_integer_value(json_object_get(replica, "position"));
 	if (position < it.ndirs) {
 		kw_uuid_text(it.dirs[position], dir);

@@ -88,10 +88,12 @@ struct kw_partition {
 	struct kw_epoch_check epoch_check;
 	struct kw_wrong_epoch *wrong_epochs; /* by position */
 	size_t nwrong_epochs, wrong_epochs_cap;
-	int64_t compacted_to;		/* gaps below this offset are normal */
-	int64_t written_end;		/* the highest log end offset that any file shows */
-	int64_t start, end;		/* log start and end offset after start-up */
-	bool has_null_key;		/* so it is not compacted */
+	int64_t compacted_to;  /* gaps below this offset are normal */
+	int64_t written_end;   /* the highest log end offset that any file shows */
+	int64_t start, end;    /* log start and end offset after start-up */
+	int64_t safe_start;    /* for KW_REMEDY_LOG_START: a log start offset that makes Kafka delete no segment */
+	bool is_being_cleaned; /* it has .cleaned or .swap files */
+	bool has_null_key;     /* so it is not compacted */
 	struct kw_transactions written; /* according to the intact batches */
 	struct kw_transactions served;	/* according to Kafka, which trusts snapshots and indexes */
 	struct kw_offsets *missing;	/* gaps that compaction does not explain */

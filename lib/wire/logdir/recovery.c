@@ -200,12 +200,16 @@ static void apply_start_checkpoint(struct kw_partition *partition)
 										: partition->start;
 	bool is_doubtful = partition->shutdown != KW_SHUTDOWN_RUNNING && kw_epochs_start(&partition->epochs) >= 0;
 
-	if (checkpoint <= partition->start)
+	/* A running broker will overwrite the entry, which may be that of a deleted topic. */
+	if (checkpoint <= partition->start ||
+	    (partition->shutdown == KW_SHUTDOWN_RUNNING && checkpoint > partition->written_end))
 		return;
 	if (checkpoint > before && before < partition->end && (is_doubtful || checkpoint > partition->written_end)) {
 		int64_t last = (checkpoint < partition->end ? checkpoint : partition->end) - 1;
 		bool may_be_right = partition->shutdown == KW_SHUTDOWN_UNCLEAN && checkpoint <= partition->written_end;
 
+		if (before < kw_segment_limit(partition, partition->segments))
+			partition->safe_start = before;
 		kw_report_consequence(&partition->report, KW_EFFECT_DELETE, before, last,
 				      "Kafka will delete %s at start-up", KW_OFFSETS(before, last));
 		kw_report_finding(

@@ -1,5 +1,6 @@
 /* Reads every segment once, and compares it with its name, its neighbours and its indexes. */
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
@@ -111,9 +112,12 @@ static bool points_past_end(const struct visit *visit)
 /* A running broker may have appended and indexed more batches since the directory was listed. */
 static bool index_has_grown(const struct visit *visit)
 {
-	return visit->partition->shutdown == KW_SHUTDOWN_RUNNING && visit->segment->scan.limit == INT64_MAX &&
-	       read_entry(visit->segment, KW_INDEX_OFFSET, visit->index, visit->matched).offset >=
-		       visit->segment->scan.end;
+	struct kw_index_entry entry = read_entry(visit->segment, KW_INDEX_OFFSET, visit->index, visit->matched);
+	struct stat st;
+
+	return visit->partition->shutdown == KW_SHUTDOWN_RUNNING && entry.offset >= visit->segment->scan.end &&
+	       stat(visit->segment->path, &st) == 0 && entry.position < st.st_size &&
+	       visit->segment->scan.limit == INT64_MAX;
 }
 
 static void scan_segment(struct kw_partition *partition, struct kw_log_segment *segment)

@@ -111,16 +111,17 @@ void kw_step_check_owner(struct kw_partition *partition)
 		return;
 	KW_FOR_SEGMENTS (segment, partition) {
 		end = segment->scan.end > end ? segment->scan.end : end;
-		is_cut = segment->scan.ndamage || segment->index_end > segment->scan.end;
+		is_cut = segment->scan.ndamage ? segment->scan.damage[segment->scan.ndamage - 1].next < 0
+					       : segment->index_end > segment->scan.end;
 	}
-	if (end == expected || end == 0)
+	if (end == 0)
 		return;
 	kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
 	owner = topic_with_id(partition->broker, id);
 	if (owner)
 		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
 				  "the directory may belong to topic %s, because it has that topic's id", owner);
-	else if (expected >= 0 && (end < expected ? !is_cut : is_clean))
+	else if (expected >= 0 && (is_clean ? end != expected : end < expected && !is_cut))
 		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
 				  "the directory may hold another partition's records: the topic id is missing or "
 				  "wrong, and the log ends at offset %" PRId64 ", but %s lists offset %" PRId64,

@@ -101,10 +101,8 @@ void kw_transactions_read_index(struct kw_transactions *transactions, const char
 	free(content);
 }
 
-bool kw_transactions_read_snapshot(struct kw_transactions *transactions, const char *dir, int64_t offset,
-				   int64_t *latest)
+const struct kw_ProducerSnapshot *kw_read_producer_snapshot(const char *dir, int64_t offset, struct kw_arena *arena)
 {
-	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
 	const struct kw_ProducerSnapshot *snapshot = NULL;
 	struct kt_err ignored = {0};
 	char *content = NULL;
@@ -114,9 +112,19 @@ bool kw_transactions_read_snapshot(struct kw_transactions *transactions, const c
 	kt_file_read(KW_PATH_IN(dir, KW_OFFSET_NAME(offset, ".snapshot")), FILE_MAX, &content, &n, &ignored);
 	if (content && n >= PRODUCERS_AT && kw_rd16((uint8_t *)content) == SNAPSHOT_VERSION &&
 	    kw_rd32((uint8_t *)content + CRC_AT) == kw_crc32c(0, content + PRODUCERS_AT, n - PRODUCERS_AT) &&
-	    kw_decode(&kw_msg_ProducerSnapshot, SNAPSHOT_VERSION, (uint8_t *)content + CRC_AT, n - CRC_AT, &arena,
+	    kw_decode(&kw_msg_ProducerSnapshot, SNAPSHOT_VERSION, (uint8_t *)content + CRC_AT, n - CRC_AT, arena,
 		      &decoded, &used, NULL) == 0)
 		snapshot = decoded;
+	free(content);
+	return snapshot;
+}
+
+bool kw_transactions_read_snapshot(struct kw_transactions *transactions, const char *dir, int64_t offset,
+				   int64_t *latest)
+{
+	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
+	const struct kw_ProducerSnapshot *snapshot = kw_read_producer_snapshot(dir, offset, &arena);
+
 	for (int32_t i = 0; snapshot && i < snapshot->producerEntries.n; i++) {
 		const struct kw_ProducerSnapshot_ProducerEntry *entry = &snapshot->producerEntries.v[i];
 		struct kw_transaction *open =
@@ -130,7 +138,6 @@ bool kw_transactions_read_snapshot(struct kw_transactions *transactions, const c
 		}
 	}
 	kw_arena_fini(&arena);
-	free(content);
 	return snapshot != NULL;
 }
 

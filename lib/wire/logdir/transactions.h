@@ -4,6 +4,9 @@
 
 #include "lib/wire/logdir/reader.h"
 
+struct kw_arena;
+struct kw_ProducerSnapshot;
+
 struct kw_transaction {
 	int64_t producer_id;
 	int64_t first, last; /* the offsets of its first batch (-1: none is open) and of its latest, or its marker */
@@ -29,6 +32,8 @@ const struct kw_transaction *kw_transactions_oldest(const struct kw_transactions
 
 /* Appends the entries of a .txnindex to `aborted`. An absent file has none. */
 void kw_transactions_read_index(struct kw_transactions *transactions, const char *path, struct kt_err *err);
+/* NULL if Kafka discards the snapshot as corrupt. */
+const struct kw_ProducerSnapshot *kw_read_producer_snapshot(const char *dir, int64_t offset, struct kw_arena *arena);
 /* Adds the open transactions of a producer snapshot, and raises *latest, unless NULL, to the highest offset in it.
  * False if Kafka discards the snapshot as corrupt. */
 bool kw_transactions_read_snapshot(struct kw_transactions *transactions, const char *dir, int64_t offset,

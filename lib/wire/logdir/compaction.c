@@ -1,0 +1,132 @@
+/* Tells a lost segment from the gaps that compaction leaves. Source: Kafka's Cleaner and ProducerStateManager. */
+#include "kw_messages.h"
+#include "lib/wire/compress.h"
+#include "lib/wire/logdir/steps.h"
+
+/* The defaults of producer.id.expiration.ms and producer.id.expiration.check.interval.ms. */
+enum { EXPIRATION_MS = 24 * 60 * 60 * 1000, EXPIRATION_CHECK_MS = 10 * 60 * 1000 };
+
+/* A replica copies compacted data without a checkpoint of its own, and the cleaner writes its checkpoint only after a
+ * whole pass. So traces in the segments count too, as does the .log.deleted file that a segment has replaced. */
+void kw_find_compacted(struct kw_partition *partition)
+{
+	int64_t checkpoint = kw_broker_checkpoint(partition->broker, KW_CLEANER_OFFSET, partition->name);
+	bool is_exact = checkpoint >= 0 && partition->shutdown != KW_SHUTDOWN_RUNNING;
+	bool compacts = kw_partition_policy_has(partition, "compact");
+
+	size_t gaps_by_damage = compacts ? 0 : 2;
+
+	if (!compacts && (partition->has_null_key || kw_partition_policy_has(partition, "delete") ||
+			  (*partition->topic_id && checkpoint < 0)))
+		gaps_by_damage = SIZE_MAX;
+	if (checkpoint > partition->compacted_to)
+		partition->compacted_to = checkpoint;
+	KW_FOR_SEGMENTS (segment, partition) {
+		bool is_cleaned = segment->scan.thinned || segment->scan.ngaps > gaps_by_damage ||
+				  (compacts && kw_partition_has_deleted(partition, segment->base));
+		int64_t limit = segment->scan.limit < INT64_MAX && (!is_exact || segment->base >= checkpoint)
+					? segment->scan.limit
+					: segment->scan.end;
+
+		if (is_cleaned && limit > partition->compacted_to)
+			partition->compacted_to = limit;
+	}
+	if (partition->is_metadata)
+		partition->compacted_to = 0;
+}
+
+/* The cleaner of Kafka 4 keeps the last batch below its checkpoint, if only as an empty one, until its next pass. */
+static bool cleaner_would_keep(const struct kw_partition *partition, int64_t offset)
+{
+	enum { METADATA_VERSION_4_0 = 22 };
+
+	return partition->broker->image.version >= METADATA_VERSION_4_0 && !partition->is_being_cleaned &&
+	       offset + 1 == partition->compacted_to &&
+	       offset + 1 == kw_broker_checkpoint(partition->broker, KW_CLEANER_OFFSET, partition->name);
+}
+
+static bool begins_epoch(const struct kw_partition *partition, int64_t offset)
+{
+	for (size_t i = 0; i < partition->epochs.n; i++)
+		if (partition->epochs.v[i].start == offset)
+			return true;
+	return false;
+}
+
+/* Each segment has a producer snapshot at its base offset, which the cleaner deletes with it. A restart leaves one at
+ * any offset, but a partition's only replica then begins a leader epoch there. */
+static bool has_orphan_snapshot(const struct kw_partition *partition, struct kw_offsets gap)
+{
+	const char *dash = strrchr(partition->name, '-');
+	int is_only = false;
+
+	if (!dash || !partition->epochs.n ||
+	    json_unpack(partition->broker->image.topics, "{s:{s:{s:{s:b}}}}", partition->topic, "replicas", dash + 1,
+			"isOnly", &is_only) ||
+	    !is_only)
+		return false;
+	for (size_t i = 0; i < partition->nsnapshots; i++) {
+		int64_t offset = partition->snapshots[i];
+
+		if (offset >= gap.first && offset <= gap.last && offset > kw_epochs_start(&partition->epochs) &&
+		    !begins_epoch(partition, offset) && !kw_partition_has_deleted(partition, offset) &&
+		    !kw_is_regular_file(KW_PATH_IN(partition->dir, KW_OFFSET_NAME(offset, ".log"))))
+			return true;
+	}
+	return false;
+}
+
+static bool may_have_written_since(struct kw_partition *partition, int64_t producer_id, int64_t offset)
+{
+	struct kw_stored batch;
+
+	KW_FOR_SEGMENTS (segment, partition) {
+		if (segment->scan.limit <= offset)
+			continue;
+		if (segment->scan.ndamage)
+			return true;
+		for (size_t at = 0; kw_reader_frame(kw_segment_reader(partition, segment), at, &batch) == KW_FRAMED;
+		     at += batch.size)
+			if (batch.producer_id == producer_id && batch.first >= offset)
+				return true;
+	}
+	return false;
+}
+
+/* The cleaner keeps each producer's last batch until the producer expires. Only a snapshot from the shutdown is sure to
+ * omit expired producers, whatever the broker's configuration. */
+static bool has_last_batch_of_producer(struct kw_partition *partition, struct kw_offsets gap)
+{
+	int64_t offset = partition->nsnapshots ? partition->snapshots[partition->nsnapshots - 1] : 0;
+	bool is_final =
+		partition->shutdown == KW_SHUTDOWN_CLEAN && offset > partition->segments[partition->nsegments - 1].base;
+	int64_t alive_since = partition->broker->image.time - (is_final ? EXPIRATION_MS : EXPIRATION_CHECK_MS);
+	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
+	const struct kw_ProducerSnapshot *snapshot = NULL;
+	bool found = false;
+
+	if (offset > gap.last && alive_since > 0)
+		snapshot = kw_read_producer_snapshot(partition->dir, offset, &arena);
+	for (int32_t i = 0; snapshot && i < snapshot->producerEntries.n && !found; i++) {
+		const struct kw_ProducerSnapshot_ProducerEntry *entry = &snapshot->producerEntries.v[i];
+
+		found = entry->lastOffset >= gap.first && entry->lastOffset <= gap.last &&
+			entry->timestamp > alive_since && !may_have_written_since(partition, entry->producerId, offset);
+	}
+	kw_arena_fini(&arena);
+	return found;
+}
+
+const char *kw_rule_out_compaction(struct kw_partition *partition, struct kw_offsets gap)
+{
+	if (cleaner_would_keep(partition, gap.last))
+		return "; a completed compaction would not have removed the gap's last offset";
+	if (gap.last >= partition->compacted_to)
+		return NULL;
+	if (has_orphan_snapshot(partition, gap))
+		return "; a .log file is gone, but its producer snapshot remains";
+	if (has_last_batch_of_producer(partition, gap))
+		return "; compaction is not the cause, because the gap includes an active producer's last batch, "
+		       "which the log cleaner keeps";
+	return NULL;
+}
