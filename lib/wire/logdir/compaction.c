@@ -1,10 +1,19 @@
 /* Tells a lost segment from the gaps that compaction leaves. Source: Kafka's Cleaner and ProducerStateManager. */
+#include <stdlib.h>
+
 #include "kw_messages.h"
 #include "lib/wire/compress.h"
 #include "lib/wire/logdir/steps.h"
 
-/* The defaults of producer.id.expiration.ms and producer.id.expiration.check.interval.ms. */
-enum { EXPIRATION_MS = 24 * 60 * 60 * 1000, EXPIRATION_CHECK_MS = 10 * 60 * 1000 };
+enum { EXPIRATION_MS = 24 * 60 * 60 * 1000, RECENT_MS = 10 * 60 * 1000 };
+
+static bool has_deleted(const struct kw_partition *partition, int64_t first, int64_t last)
+{
+	for (size_t i = 0; i < partition->ndeleted; i++)
+		if (partition->deleted[i].base >= first && partition->deleted[i].base <= last)
+			return true;
+	return false;
+}
 
 /* A replica copies compacted data without a checkpoint of its own, and the cleaner writes its checkpoint only after a
  * whole pass. So traces in the segments count too, as does the .log.deleted file that a segment has replaced. */
@@ -23,7 +32,7 @@ void kw_find_compacted(struct kw_partition *partition)
 		partition->compacted_to = checkpoint;
 	KW_FOR_SEGMENTS (segment, partition) {
 		bool is_cleaned = segment->scan.thinned || segment->scan.ngaps > gaps_by_damage ||
-				  (compacts && kw_partition_has_deleted(partition, segment->base));
+				  (compacts && has_deleted(partition, segment->base, segment->base));
 		int64_t limit = segment->scan.limit < INT64_MAX && (!is_exact || segment->base >= checkpoint)
 					? segment->scan.limit
 					: segment->scan.end;
@@ -67,9 +76,10 @@ static bool has_orphan_snapshot(const struct kw_partition *partition, struct kw_
 		return false;
 	for (size_t i = 0; i < partition->nsnapshots; i++) {
 		int64_t offset = partition->snapshots[i];
+		bool is_from_recovery = offset == gap.first && partition->shutdown != KW_SHUTDOWN_CLEAN;
 
 		if (offset >= gap.first && offset <= gap.last && offset > kw_epochs_start(&partition->epochs) &&
-		    !begins_epoch(partition, offset) && !kw_partition_has_deleted(partition, offset) &&
+		    !begins_epoch(partition, offset) && !is_from_recovery &&
 		    !kw_is_regular_file(KW_PATH_IN(partition->dir, KW_OFFSET_NAME(offset, ".log"))))
 			return true;
 	}
@@ -93,14 +103,24 @@ static bool may_have_written_since(struct kw_partition *partition, int64_t produ
 	return false;
 }
 
-/* The cleaner keeps each producer's last batch until the producer expires. Only a snapshot from the shutdown is sure to
- * omit expired producers, whatever the broker's configuration. */
+static int64_t lifetime(const struct kw_broker *broker, int64_t at_most)
+{
+	const char *value =
+		json_string_value(json_object_get(broker->image.broker_defaults, "producer.id.expiration.ms"));
+	int64_t ms = value ? strtoll(value, NULL, 10) : at_most;
+
+	return ms > 0 && ms < at_most ? ms : at_most;
+}
+
+/* The cleaner keeps each producer's last batch until the producer expires. A snapshot from before a crash can list
+ * producers that have expired since, so only recent ones count there. */
 static bool has_last_batch_of_producer(struct kw_partition *partition, struct kw_offsets gap)
 {
 	int64_t offset = partition->nsnapshots ? partition->snapshots[partition->nsnapshots - 1] : 0;
 	bool is_final =
 		partition->shutdown == KW_SHUTDOWN_CLEAN && offset > partition->segments[partition->nsegments - 1].base;
-	int64_t alive_since = partition->broker->image.time - (is_final ? EXPIRATION_MS : EXPIRATION_CHECK_MS);
+	int64_t alive_since =
+		partition->broker->image.time - lifetime(partition->broker, is_final ? EXPIRATION_MS : RECENT_MS);
 	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
 	const struct kw_ProducerSnapshot *snapshot = NULL;
 	bool found = false;
@@ -117,8 +137,12 @@ static bool has_last_batch_of_producer(struct kw_partition *partition, struct kw
 	return found;
 }
 
-const char *kw_rule_out_compaction(struct kw_partition *partition, struct kw_offsets gap)
+const char *kw_rule_out_compaction(struct kw_partition *partition, const struct kw_log_segment *segment,
+				   struct kw_offsets gap)
 {
+	/* The cleaner has just merged the missing segments into this one. */
+	if (has_deleted(partition, gap.first, gap.last) && has_deleted(partition, segment->base, segment->base))
+		return NULL;
 	if (cleaner_would_keep(partition, gap.last))
 		return "; a completed compaction would not have removed the gap's last offset";
 	if (gap.last >= partition->compacted_to)

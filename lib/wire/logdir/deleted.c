@@ -94,6 +94,35 @@ void kw_step_find_deleted(struct kw_partition *partition)
 	partition->ndeleted = kept;
 }
 
+static struct kw_scan scan_file(const char *path, int64_t base, struct kt_err *err)
+{
+	struct kw_scan scan = {.base = base, .limit = INT64_MAX};
+	struct kw_reader reader;
+
+	if (kw_reader_open(&reader, path, err) == 0)
+		kw_scan_run(&scan, &reader);
+	kw_reader_close(&reader);
+	return scan;
+}
+
+/* Retention renames each segment with its indexes, and updates the checkpoints later. */
+bool kw_is_being_deleted(struct kw_partition *partition, int64_t first, int64_t end)
+{
+	int64_t next = first;
+
+	for (size_t i = 0; i < partition->ndeleted && partition->deleted[i].base <= next && next < end; i++) {
+		const struct kw_log_segment *segment = &partition->deleted[i];
+		struct kw_scan scan = scan_file(segment->path, segment->base, partition->err);
+
+		if (scan.end > next &&
+		    (next > first ||
+		     kw_is_regular_file(KW_PATH_IN(partition->dir, KW_OFFSET_NAME(segment->base, ".index.deleted")))))
+			next = scan.end;
+		kw_scan_fini(&scan);
+	}
+	return next >= end;
+}
+
 /* ---- the metadata log, which is needed only from its latest snapshot on ---- */
 
 static struct kw_offsets first_needed_gap(const struct kw_partition *log)
@@ -111,17 +140,6 @@ static struct kw_offsets first_needed_gap(const struct kw_partition *log)
 		       : (struct kw_offsets){0, -1};
 }
 
-static struct kw_scan scan_file(const char *path, int64_t base, struct kt_err *err)
-{
-	struct kw_scan scan = {.base = base, .limit = INT64_MAX};
-	struct kw_reader reader;
-
-	if (kw_reader_open(&reader, path, err) == 0)
-		kw_scan_run(&scan, &reader);
-	kw_reader_close(&reader);
-	return scan;
-}
-
 /* A file without intact batches may be compressed. A .part file is a snapshot that was never completed. */
 static int find_renamed_metadata(void *arg, const char *path)
 {
@@ -131,7 +149,7 @@ static int find_renamed_metadata(void *arg, const char *path)
 	int64_t snapshot = renamed_offset(path, "-*.checkpoint?*");
 	bool may_help = snapshot > gap.first;
 
-	if (!has_bytes(path) || fnmatch("*.part", path, 0) == 0)
+	if (!has_bytes(path) || fnmatch("*.checkpoint.part", path, 0) == 0)
 		return 0;
 	if (base < 0 && snapshot < 0) {
 		may_help =

@@ -25,14 +25,6 @@ bool kw_partition_has_orphan(const struct kw_partition *partition, int64_t first
 	return false;
 }
 
-bool kw_partition_has_deleted(const struct kw_partition *partition, int64_t base)
-{
-	for (size_t i = 0; i < partition->ndeleted; i++)
-		if (partition->deleted[i].base == base)
-			return true;
-	return false;
-}
-
 static bool may_be_compacted(const struct kw_partition *partition)
 {
 	const struct kw_broker *broker = partition->broker;
@@ -89,7 +81,7 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 	else if (segment->index_end > scan->end && !is_running(partition))
 		evidence = "; the segment's indexes refer to batches after the end of the file";
 	else if (!is_running(partition))
-		evidence = kw_rule_out_compaction(partition, tail);
+		evidence = kw_rule_out_compaction(partition, segment, tail);
 	report_gap(partition, segment, tail, evidence);
 }
 
@@ -150,9 +142,7 @@ static void check_head(struct kw_partition *partition)
 		report_forgotten_start(partition, checkpoint > base ? checkpoint : base, epoch_start);
 	if (first < 0 || first >= base)
 		return;
-	/* Retention renames a segment with its indexes, and updates the checkpoints later. */
-	if (partition->shutdown == KW_SHUTDOWN_UNCLEAN && kw_partition_has_deleted(partition, first) &&
-	    !kw_partition_has_orphan(partition, 0, base - 1) && !kw_partition_policy_has(partition, "compact"))
+	if (partition->shutdown == KW_SHUTDOWN_UNCLEAN && kw_is_being_deleted(partition, first, base))
 		return;
 	if (is_local || kw_partition_has_orphan(partition, 0, base - 1)) {
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, partition->segments->path,

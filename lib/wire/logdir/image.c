@@ -107,7 +107,7 @@ static const char *apply_assignment(struct kw_replay *replay, struct assignment 
 	replica = json_object_get(replicas, index);
 	if (!replica)
 		return name;
-	if (it.replicas.n >= 0)
+	if (it.replicas.n >= 0 && !json_is_false(json_object_get(replica, "isOnly")))
 		json_object_set_new(replica, "isOnly", json_boolean(it.replicas.n == 1));
 	position = json_integer_value(json_object_get(replica, "position"));
 	if (position < it.ndirs) {

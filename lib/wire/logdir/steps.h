@@ -58,12 +58,13 @@ struct kw_slice kw_segment_read_index(const struct kw_log_segment *segment, enum
 /* Whether any of these offsets is in partition->missing, or is the base offset of an index without a segment. */
 bool kw_partition_misses(const struct kw_partition *partition, int64_t first, int64_t last);
 bool kw_partition_has_orphan(const struct kw_partition *partition, int64_t first, int64_t last);
-/* Whether a .log.deleted file has this base offset. Only for the steps before kw_step_find_deleted(). */
-bool kw_partition_has_deleted(const struct kw_partition *partition, int64_t base);
+/* Whether retention was deleting the offsets from `first` to before `end`. */
+bool kw_is_being_deleted(struct kw_partition *partition, int64_t first, int64_t end);
 /* Sets partition->compacted_to. */
 void kw_find_compacted(struct kw_partition *partition);
 /* Why compaction has not left the gap after a stopped broker's segment, as a clause to append; NULL if it may have. */
-const char *kw_rule_out_compaction(struct kw_partition *partition, struct kw_offsets gap);
+const char *kw_rule_out_compaction(struct kw_partition *partition, const struct kw_log_segment *segment,
+				   struct kw_offsets gap);
 int64_t kw_partition_config(const struct kw_partition *partition, const char *name, int64_t fallback);
 /* Whether cleanup.policy is known to include "compact" or "delete". */
 bool kw_partition_policy_has(const struct kw_partition *partition, const char *policy);
