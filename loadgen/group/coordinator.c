@@ -108,6 +108,7 @@ static void disconnect(struct lg_member *member, struct lg_coordinator *coordina
 {
 	kc_free(coordinator->conn);
 	coordinator->conn = NULL;
+	coordinator->was_lost = true;
 	member->audit_at = 0; /* the next coordinator must have the offsets too */
 }
 
@@ -135,8 +136,11 @@ static void find_coordinator(struct lg_member *member, struct lg_coordinator *co
 
 static bool connect_coordinator(struct lg_member *member, struct lg_coordinator *coordinator)
 {
-	if (!coordinator->conn && !lg_member_must_end(member))
-		find_coordinator(member, coordinator);
+	if (coordinator->conn || lg_member_must_end(member))
+		return coordinator->conn;
+	find_coordinator(member, coordinator);
+	if (coordinator->conn && coordinator->was_lost && coordinator == &member->coordinator)
+		lg_history_new_coordinator(&member->group->history);
 	return coordinator->conn;
 }
 

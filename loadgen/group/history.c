@@ -7,6 +7,9 @@
 #include "loadgen/measure/ledger.h"
 #include "loadgen/workload/clock.h"
 
+/* The longest wait for a session to expire, in stall limits. */
+enum { STALL_LIMITS_MAX = 4 };
+
 int lg_history_init(struct lg_history *history, const char *topic, const struct lg_range *before, int32_t npartitions,
 		    struct kt_err *err)
 {
@@ -231,6 +234,35 @@ void lg_history_change(struct lg_history *history, enum lg_change change)
 	unlock(history);
 }
 
+void lg_history_await(struct lg_history *history, int member)
+{
+	lock(history, 0);
+	history->awaits_expiry = member != LG_NO_MEMBER;
+	for (struct lg_partition_history *at = history->partitions; at < history->partitions + history->npartitions;
+	     at++)
+		at->awaits_expiry = history->awaits_expiry && (member == LG_ALL_MEMBERS || member == at->owner.member);
+	history->sessions_began = 0;
+	unlock(history);
+}
+
+void lg_history_new_coordinator(struct lg_history *history)
+{
+	lock(history, 0);
+	if (history->awaits_expiry)
+		history->sessions_began = lg_now();
+	unlock(history);
+}
+
+bool lg_history_is_overdue(struct lg_history *history, int64_t since, int64_t max_stall)
+{
+	int64_t deadline;
+
+	lock(history, 0);
+	deadline = MIN(MAX(since, history->sessions_began) + max_stall, since + STALL_LIMITS_MAX * max_stall);
+	unlock(history);
+	return lg_now() > deadline;
+}
+
 void lg_history_set_end(struct lg_history *history, int32_t partition, int64_t end)
 {
 	lock(history, partition)->end = end;
@@ -245,7 +277,9 @@ struct lg_progress lg_history_progress(struct lg_history *history, int64_t max_s
 	lock(history, 0);
 	for (int32_t p = 0; p < history->npartitions; p++) {
 		struct lg_partition_history *at = &history->partitions[p];
-		bool done = at->end >= 0 && at->committed >= at->end, stalled = now - at->served > max_stall;
+		bool done = at->end >= 0 && at->committed >= at->end;
+		bool stalled = at->awaits_expiry ? lg_history_is_overdue(history, at->served, max_stall)
+						 : now - at->served > max_stall;
 
 		if (stalled && !at->stalled)
 			lg_history_count(

@@ -45,6 +45,8 @@ enum lg_group_count {
 /* A frozen member sends nothing until another has one of its partitions, and then goes on as if nothing happened. */
 enum lg_change { LG_JOIN, LG_LEAVE, LG_KILL, LG_FREEZE, LG_NO_CHANGE };
 enum { LG_IN_DOUBT_MAX = 8 };
+/* For lg_history_await(), besides a member's number. */
+enum { LG_NO_MEMBER = 0, LG_ALL_MEMBERS = -1 };
 
 /* How a member got a partition. */
 struct lg_claim {
@@ -63,6 +65,7 @@ struct lg_partition_history {
 	struct lg_claim owner;
 	int64_t served; /* the last progress, or the last time that there was nothing to do */
 	bool begun, reassigned, stalled;
+	bool awaits_expiry;
 };
 
 struct lg_history {
@@ -73,6 +76,8 @@ struct lg_history {
 	int64_t counts[LG_G_COUNTS];
 	char examples[LG_G_COUNTS][400]; /* the first of each violation */
 	enum lg_change change;		 /* the last one */
+	bool awaits_expiry;		 /* of a killed or frozen member's session */
+	int64_t sessions_began;		 /* when a member last reconnected to the coordinator during that wait */
 	struct lg_pauses {
 		int64_t changes, longest;
 	} pauses[LG_NO_CHANGE + 1];
@@ -114,6 +119,13 @@ void lg_history_idle(struct lg_history *history, int32_t partition, int64_t posi
 
 /* Starts the clocks of all partitions, or records a change of members. */
 void lg_history_change(struct lg_history *history, enum lg_change change);
+/* Begins the wait for a silent member's session to expire, or ends it with LG_NO_MEMBER. */
+void lg_history_await(struct lg_history *history, int member);
+/* A member has lost its coordinator and found one again. A new coordinator starts all sessions again. */
+void lg_history_new_coordinator(struct lg_history *history);
+/* True if a wait that began at `since` exceeds `max_stall`. During a wait for a session, the limit starts again with
+ * each new coordinator, up to a total that a flapping coordinator cannot extend. */
+bool lg_history_is_overdue(struct lg_history *history, int64_t since, int64_t max_stall);
 void lg_history_set_end(struct lg_history *history, int32_t partition, int64_t end);
 
 struct lg_progress {

@@ -21,6 +21,7 @@ struct lg_coordinator {
 	int8_t type; /* of FindCoordinator */
 	const char *key;
 	struct kc_conn *conn; /* NULL: find it again */
+	bool was_lost;
 };
 
 struct lg_member {
