@@ -17,7 +17,7 @@ const struct cf_arg cf_args_write[] = {
 	{"partitions", CF_ARG_ARRAY, false, "partitions to produce to (default: all)"},
 	{"batches", CF_ARG_INT, false, "number of batches per partition (default: 1)"},
 	{"records", CF_ARG_INT, false, "number of records per batch (default: 3)"},
-	{"size", CF_ARG_INT, false, "minimum size of a record value, in bytes"},
+	{"size", CF_ARG_INT, false, "minimum value size in bytes; only a batch's later values may be null or empty"},
 	{"keys", CF_ARG_INT, false, "cycle through this many keys; otherwise keys are unique or null"},
 	{"codec", CF_ARG_STR, false, "compression codec (default: none)"},
 	{"acks", CF_ARG_INT, false, "acks of the Produce requests (default: -1)"},
@@ -69,9 +69,11 @@ static json_t *cyclic_key(json_int_t n)
 	return json_sprintf("key-%*s%lld%*s", before, "", (long long)n, after, "");
 }
 
-/* Some keys and values are null or empty, and some records have headers. */
-static json_t *new_record(struct cf_call *call, json_int_t nth_in_partition)
+/* Some keys and values are null or empty, and some records have headers. Every batch has at least `size` bytes, so
+ * that none slips below a size limit. */
+static json_t *new_record(struct cf_call *call, json_int_t nth_in_partition, bool begins_batch)
 {
+	bool needs_value = begins_batch && json_object_get(call->args, "size");
 	json_int_t number = call->run->history->written++, keys = cf_integer(call->args, "keys", 0);
 	json_int_t time =
 		call->run->history->start_ms + cf_integer(call->args, "timeShiftMs", 0) + number * RECORD_GAP_MS;
@@ -83,11 +85,11 @@ static json_t *new_record(struct cf_call *call, json_int_t nth_in_partition)
 	json_object_set_new(record, "timestamp", json_integer(time));
 	if (keys <= 0 && number % 5 == 3)
 		json_object_set_new(record, "key", json_null());
-	if (number % 11 == 7)
+	if (!needs_value && number % 11 == 7)
 		json_object_set_new(record, "value", json_null());
 	if (keys <= 0 && number % 17 == 9)
 		json_object_set_new(record, "key", json_string(""));
-	if (number % 13 == 8)
+	if (!needs_value && number % 13 == 8)
 		json_object_set_new(record, "value", json_string(""));
 	if (number % 4 == 1)
 		json_object_set_new(record, "headers",
@@ -113,7 +115,7 @@ static json_t *new_batch(struct cf_call *call, json_t *partition, json_int_t nth
 	json_t *records = json_array(), *batch = json_pack("{s:s*}", "codec", codec);
 
 	for (json_int_t i = 0; i < count; i++) {
-		json_t *record = new_record(call, nth * count + i), *encoded = json_copy(record);
+		json_t *record = new_record(call, nth * count + i, i == 0), *encoded = json_copy(record);
 
 		if (i == 0)
 			base = cf_integer(record, "timestamp", 0);
