@@ -17,9 +17,10 @@ struct script {
 	const char *dir;
 	json_t *saves; /* file names, as the keys of an object */
 	json_t *checks, *builds, *installs;
-	size_t markers; /* transaction markers that it writes */
-	bool cuts_log;	/* it drops everything after a gap */
-	bool is_unsafe; /* no commands are offered */
+	size_t markers;	 /* transaction markers that it writes */
+	bool cuts_log;	 /* it drops everything after a gap */
+	bool avoids_cut; /* it would, but a renamed file may hold the gap's offsets */
+	bool is_unsafe;	 /* no commands are offered */
 };
 
 enum { MARKER_MAX = 128 };
@@ -346,7 +347,8 @@ static void repair_segments(struct script *script)
 		}
 		if (!continues) {
 			script->cuts_log = true;
-			script->is_unsafe |= kw_report_has_remedy(&partition->report, KW_REMEDY_RESTORE_NAME);
+			script->avoids_cut = kw_report_has_remedy(&partition->report, KW_REMEDY_RESTORE_NAME);
+			script->is_unsafe |= script->avoids_cut;
 			save_later_segments(script, segment);
 			return;
 		}
@@ -372,13 +374,12 @@ static void write_properties(struct script *script, const char *file)
 static void correct_start_offset(struct script *script, const char *file)
 {
 	const char *name = script->partition->name;
-	bool is_sure = !kw_report_mentions(&script->partition->report, "leader-epoch-checkpoint");
 
 	script->is_unsafe |= strpbrk(name, "'\\") != NULL;
 	add(script->builds,
-	    "awk -v name='%s' '$1 \"-\" $2 == name { $3 = \"%" PRId64 "\" } 1' "
+	    "awk -v RS='\\r\\n|\\r|\\n' -v name='%s' '$1 \"-\" $2 == name { $3 = \"%" PRId64 "\" } 1' "
 	    "\"$logs/%s\" >\"$logs/%s.repaired\"",
-	    name, is_sure ? script->partition->safe_start : 0, file, file);
+	    name, script->partition->safe_start, file, file);
 	add(script->installs, "mv --backup=numbered \"$logs/%s\" \"$saved\"", file);
 	add(script->installs, "mv \"$logs/%s.repaired\" \"$logs/%s\"", file, file);
 }
@@ -513,7 +514,7 @@ static json_t *advice_text(const struct script *script, const struct kw_finding 
 	bool loses_data = partition && (cause->remedy == KW_REMEDY_EXCISE || cause->remedy == KW_REMEDY_CUT_METADATA ||
 					cause->remedy == KW_REMEDY_ACCEPT_LOSS);
 
-	if (partition && script->cuts_log && kw_report_has_remedy(&partition->report, KW_REMEDY_RESTORE_NAME))
+	if (script->avoids_cut)
 		text = cf_advice[KW_REMEDY_RESTORE_NAME];
 	else if (cause->remedy == KW_REMEDY_EXCISE && script->cuts_log)
 		text = cf_advice[KW_REMEDY_CUT_METADATA];

@@ -353,6 +353,11 @@ check 'deleted records stay deleted' grep -qx 'plain 4 5' "$logs/log-start-offse
 printf '0\n1\n2 57\n' >"$plain/leader-epoch-checkpoint" && sed -i '3s/ 5$/ 5000/' "$logs/log-start-offset-checkpoint"
 repair
 check 'unless that would delete a segment' grep -qx 'plain 4 0' "$logs/log-start-offset-checkpoint"
+for end in '\r' '\r\n'; do
+	fresh
+	printf "%s$end" 0 2 'other 0 7' 'plain 4 50' >"$logs/log-start-offset-checkpoint"
+	repaired
+done
 crashed
 printf '0\n1\nplain 4 50\n' >"$logs/log-start-offset-checkpoint"
 verdict 'a wrong log start offset after a crash' 'Kafka will delete offsets 0 to 49 '

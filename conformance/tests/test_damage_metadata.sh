@@ -88,7 +88,12 @@ expect 1 'metadata that is older than the log directory' inspect "$logs"
 says 'the metadata log is outdated: it ends before offset 5000'
 
 fresh
-cp "$table/partition.metadata" "$plain" && cp "$new" "${new/220/222}"
+rm "$plain/partition.metadata" && cp "$new" "${new/220/222}"
 repair
-check 'no topic id is taken from damaged metadata' cmp "$table/partition.metadata" "$plain/partition.metadata"
+check 'no topic id is taken from damaged metadata' test ! -e "$plain/partition.metadata"
+fresh
+swap {"$plain","$table"}/partition.metadata
+verdict 'swapped topic ids' 'stray'
+repair
+check 'get no commands, because the directories may be swapped instead' test ! -s "$dir/repair"
 finish

@@ -31,9 +31,7 @@ static bool is_wanted(struct kw_partition *partition, size_t kept, struct kw_log
 	if (!kw_report_has_remedy(&partition->report, KW_REMEDY_ACCEPT_LOSS) ||
 	    partition->shutdown == KW_SHUTDOWN_RUNNING)
 		return false;
-	segment->scan = (struct kw_scan){.base = segment->base, .limit = INT64_MAX};
-	kw_scan_run(&segment->scan, kw_segment_reader(partition, segment));
-	kw_cursor_close(&partition->cursor);
+	segment->scan = kw_scan_file(segment->path, segment->base, partition->err);
 	return segment->scan.batches && fills_gap(partition, kept, segment->base, segment->scan.end);
 }
 
@@ -94,17 +92,6 @@ void kw_step_find_deleted(struct kw_partition *partition)
 	partition->ndeleted = kept;
 }
 
-static struct kw_scan scan_file(const char *path, int64_t base, struct kt_err *err)
-{
-	struct kw_scan scan = {.base = base, .limit = INT64_MAX};
-	struct kw_reader reader;
-
-	if (kw_reader_open(&reader, path, err) == 0)
-		kw_scan_run(&scan, &reader);
-	kw_reader_close(&reader);
-	return scan;
-}
-
 /* Retention renames each segment with its indexes, and updates the checkpoints later. */
 bool kw_is_being_deleted(struct kw_partition *partition, int64_t first, int64_t end)
 {
@@ -112,7 +99,7 @@ bool kw_is_being_deleted(struct kw_partition *partition, int64_t first, int64_t 
 
 	for (size_t i = 0; i < partition->ndeleted && partition->deleted[i].base <= next && next < end; i++) {
 		const struct kw_log_segment *segment = &partition->deleted[i];
-		struct kw_scan scan = scan_file(segment->path, segment->base, partition->err);
+		struct kw_scan scan = kw_scan_file(segment->path, segment->base, partition->err);
 
 		if (scan.end > next &&
 		    (next > first ||
@@ -155,7 +142,7 @@ static int find_renamed_metadata(void *arg, const char *path)
 		may_help =
 			fnmatch("*.log.*", basename(path), 0) == 0 || fnmatch("*.checkpoint.*", basename(path), 0) == 0;
 	} else if (base >= 0 && base <= gap.last) {
-		struct kw_scan scan = scan_file(path, base, log->err);
+		struct kw_scan scan = kw_scan_file(path, base, log->err);
 
 		may_help = !scan.batches || scan.end > gap.first;
 		kw_scan_fini(&scan);
@@ -185,7 +172,7 @@ void kw_find_deleted_metadata(struct kw_partition *log)
 		struct kw_scan scan = {0};
 
 		if (is_needed && next <= gap.last && segment->base <= next)
-			scan = scan_file(segment->path, segment->base, log->err);
+			scan = kw_scan_file(segment->path, segment->base, log->err);
 		if (scan.end > next && !scan.ndamage && !overlaps_log(log, segment->base, scan.end)) {
 			next = scan.end;
 			log->deleted[kept++] = *segment;

@@ -112,11 +112,10 @@ static void complete_swaps(struct kw_partition *partition)
 		bool is_swap = *kw_log_name_parse(segment->path).state;
 		bool has_swap =
 			segment + 1 < partition->segments + partition->nsegments && segment[1].base == segment->base;
-		struct kw_scan scan = {.base = segment->base, .limit = INT64_MAX};
 
 		if (is_swap) {
-			kw_scan_run(&scan, kw_segment_reader(partition, segment));
-			kw_cursor_close(&partition->cursor);
+			struct kw_scan scan = kw_scan_file(segment->path, segment->base, partition->err);
+
 			partition->compacted_to = replaced_to = scan.end;
 			kw_scan_fini(&scan);
 		}

@@ -72,8 +72,7 @@ static void check_segment(struct kw_partition *partition, const struct kw_log_se
 
 	for (size_t i = 0; i < scan->ngaps && i < KW_GAPS_KEPT; i++)
 		report_gap(partition, segment, scan->gaps[i], NULL);
-	if (scan->limit == INT64_MAX || tail.first > tail.last ||
-	    (scan->ndamage && scan->damage[scan->ndamage - 1].next < 0) ||
+	if (scan->limit == INT64_MAX || tail.first > tail.last || kw_scan_ends_damaged(scan) ||
 	    is_held_elsewhere(partition, tail.first, tail.last))
 		return;
 	if (kw_partition_has_orphan(partition, tail.first, tail.last))
@@ -196,7 +195,7 @@ static void check_tail(struct kw_partition *partition)
 			raise_end(partition, partition->orphans[partition->norphans - 1], "an index", &witness);
 		raise_end(partition, last ? last->index_end : 0, "the time index", &witness);
 	}
-	if (witness && !(last && last->scan.ndamage && last->scan.damage[last->scan.ndamage - 1].next < 0))
+	if (witness && !(last && kw_scan_ends_damaged(&last->scan)))
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, last ? last->path : partition->name,
 				  "the log end offset on disk is %" PRId64 ", but %s shows that the log had "
 				  "reached offset %" PRId64,

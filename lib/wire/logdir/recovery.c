@@ -208,7 +208,8 @@ static void apply_start_checkpoint(struct kw_partition *partition)
 		int64_t last = (checkpoint < partition->end ? checkpoint : partition->end) - 1;
 		bool may_be_right = partition->shutdown == KW_SHUTDOWN_UNCLEAN && checkpoint <= partition->written_end;
 
-		if (before < kw_segment_limit(partition, partition->segments))
+		if (before < kw_segment_limit(partition, partition->segments) &&
+		    !kw_report_mentions(&partition->report, "leader-epoch-checkpoint"))
 			partition->safe_start = before;
 		kw_report_consequence(&partition->report, KW_EFFECT_DELETE, before, last,
 				      "Kafka will delete %s at start-up", KW_OFFSETS(before, last));

@@ -134,6 +134,17 @@ void kw_scan_run(struct kw_scan *scan, struct kw_reader *reader)
 	classify_misplaced(scan, reader);
 }
 
+struct kw_scan kw_scan_file(const char *path, int64_t base, struct kt_err *err)
+{
+	struct kw_scan scan = {.base = base, .limit = INT64_MAX};
+	struct kw_reader reader;
+
+	if (kw_reader_open(&reader, path, err) == 0)
+		kw_scan_run(&scan, &reader);
+	kw_reader_close(&reader);
+	return scan;
+}
+
 void kw_scan_fini(struct kw_scan *scan)
 {
 	free(scan->damage);

@@ -48,7 +48,15 @@ struct kw_scan {
 
 /* Errors are in reader->err. */
 void kw_scan_run(struct kw_scan *scan, struct kw_reader *reader);
+/* Scans a file that has no next segment. Call kw_scan_fini() whatever the outcome. */
+struct kw_scan kw_scan_file(const char *path, int64_t base, struct kt_err *err);
 void kw_scan_fini(struct kw_scan *scan);
+
+/* Whether no intact batch follows the last damage. */
+static inline bool kw_scan_ends_damaged(const struct kw_scan *scan)
+{
+	return scan->ndamage && scan->damage[scan->ndamage - 1].next < 0;
+}
 
 /* "bytes 700 to 1399 are zeros; offsets 10 to 19 are damaged, and intact batches resume at offset 20, byte 1400" */
 void kw_damage_text(const struct kw_damage *damage, int64_t limit, char *out, size_t size);

@@ -111,7 +111,7 @@ void kw_step_check_owner(struct kw_partition *partition)
 		return;
 	KW_FOR_SEGMENTS (segment, partition) {
 		end = segment->scan.end > end ? segment->scan.end : end;
-		is_cut = segment->scan.ndamage ? segment->scan.damage[segment->scan.ndamage - 1].next < 0
+		is_cut = segment->scan.ndamage ? kw_scan_ends_damaged(&segment->scan)
 					       : segment->index_end > segment->scan.end;
 	}
 	if (end == 0)
