@@ -9,8 +9,8 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, run "
 			    "inspect again with exactly the node's log.dirs and metadata.log.dir",
 	[KW_REMEDY_RENAME_DIR] =
-		"if the directory holds data that its partition lacks, rename it back to TOPIC-PARTITION; "
-		"otherwise move it out of the log directory",
+		"if this is a renamed partition directory with records that exist nowhere else, rename it back "
+		"to TOPIC-PARTITION; otherwise move it out of the log directory",
 	[KW_REMEDY_DELETED_TOPIC] = "the data is probably from a deleted topic of the same name, or from another "
 				    "cluster. Restore the current topic's directory from a backup, or let Kafka "
 				    "rename this directory as stray and create an empty partition",
@@ -19,13 +19,15 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 				      "write its topic's id into partition.metadata",
 	[KW_REMEDY_LOG_START] =
 		"before Kafka starts, lower the partition's offset in log-start-offset-checkpoint. "
-		"The commands use the first offset in leader-epoch-checkpoint, or 0 if that is doubtful; "
-		"with 0, records deleted with DeleteRecords can become readable again",
+		"The commands set it to the first offset in leader-epoch-checkpoint, or to 0 if that file is "
+		"damaged or its offset would make Kafka delete a segment. "
+		"With 0, records deleted with DeleteRecords can become readable again",
 	[KW_REMEDY_COMPARE] = "compare the records of the two files and decide which file to keep. Move the "
 			      "other out of the log directory, along with both files' indexes. The file that "
 			      "you keep must be named after its base offset",
-	[KW_REMEDY_RENAME] = "rename each misnamed segment to its first offset, padded to 20 digits, or move "
-			     "it out of the log directory if a correctly named segment has its offsets; Kafka "
+	[KW_REMEDY_RENAME] = "rename each misnamed segment to its first offset, padded to 20 digits. If a correctly "
+			     "named segment already contains the same offsets, move the misnamed one out of the "
+			     "log directory instead. Kafka "
 			     "rebuilds the indexes",
 	[KW_REMEDY_EXCISE] = "keep the intact batches and drop the damaged bytes; Kafka rebuilds the indexes",
 	[KW_REMEDY_EPOCH] = "correct the batch's leader epoch, and reset the offsets of any consumer group "
@@ -58,7 +60,7 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_ABORT] = "confirm the hanging transaction with kafka-transactions.sh find-hanging, then abort it on "
 			    "the running cluster",
 	[KW_REMEDY_DELETE_AGAIN] = "if the records were deleted on purpose, delete them again with "
-				   "kafka-delete-records.sh after the start",
+				   "kafka-delete-records.sh after Kafka starts",
 	[KW_REMEDY_DISCARD] = "move the file out of the log directory; Kafka does not need it",
 	[KW_REMEDY_SKIP_RECORDS] = "reset the consumer groups' offsets past the invalid records with "
 				   "kafka-consumer-groups.sh",

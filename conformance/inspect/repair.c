@@ -131,8 +131,8 @@ static void write_marker(struct script *script, const char *to, const struct kw_
 	kw_buf_init(&buf, MARKER_MAX);
 	script->is_unsafe |= kw_control_build(&spec, is_abort ? KW_CONTROL_ABORT : KW_CONTROL_COMMIT, 0,
 					      &(struct kw_EndTxnMarker){0}, &buf, NULL) != 0;
-	add(script->builds, ": the %s marker of producer %" PRId64 " at offset %" PRId64, is_abort ? "abort" : "commit",
-	    spec.producerId, marker->offset);
+	add(script->builds, ": write the lost %s marker of producer %" PRId64 " at offset %" PRId64,
+	    is_abort ? "abort" : "commit", spec.producerId, marker->offset);
 	write_bytes(script, to, buf.p, buf.n);
 	script->markers++;
 	kw_buf_fini(&buf);
@@ -469,7 +469,7 @@ static json_t *assemble(struct script *script)
 	add_with_words(script, commands, "cd", dir);
 	if (json_array_size(script->checks))
 		add(commands, "unchanged() { [ \"$(stat -c %%s \"$1\")\" = \"$2\" ] || "
-			      "{ echo \"$1 has changed\" >&2; exit 1; }; }");
+			      "{ echo \"$1 has changed since the inspection; run inspect again\" >&2; exit 1; }; }");
 	json_array_extend(commands, script->checks);
 	if (saves)
 		add_with_words(script, commands, "ls -d >/dev/null --", NULL);
@@ -499,7 +499,7 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 	if (cause->remedy == KW_REMEDY_PROPERTIES && script->broker->image.state == KW_IMAGE_ABSENT)
 		return ". On a broker that uses ZooKeeper, removing the file is enough";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && !*script->broker->directory_id)
-		return ". If partitions have no leader after the start, restart Kafka once more";
+		return ". If partitions have no leader after Kafka starts, restart Kafka once more";
 	if (script->markers)
 		return ". The commands also write the lost transaction markers again, "
 		       "so that each transaction keeps its outcome";

@@ -155,7 +155,7 @@ expect 1 'a copy under a wrong name' inspect "$logs"
 equal 'is taken for one' "$(grep -c 'not a copy' "$dir/log")" 0
 cp "$(file "$ledger" 39 log)" "$(file "$plain" 500 log)"
 expect 1 'a segment of another partition' inspect "$logs"
-says '500.log: the segment is not a copy of 0+37.log'
+says '500.log: this segment and 0+37.log both contain offset'
 
 for lost in '0 cannot read offsets 0 to 36' '37 skip offsets 37 to 67' '103 lose offsets 103 to 124'; do
 	fresh
@@ -179,7 +179,7 @@ expect 0 'a segment that compaction has emptied keeps its snapshot' inspect "$lo
 crashed
 rm "$(file "$table" 75 '')"*
 expect 1 'the last compacted segment is removed' inspect "$logs"
-says "a completed compaction would not have removed the gap's last offset"
+says "a completed compaction does not explain the gap"
 : >"$(file "$table" 39 log.cleaned)"
 expect 0 'a crash during the next pass of the cleaner' inspect "$logs"
 crashed

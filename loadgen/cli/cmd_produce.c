@@ -155,8 +155,7 @@ static const struct kt_opt options[] = {
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for all random choices (default 1)"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and produce.hlog to this directory"),
 	LG_OPT_WORKERS(plan),
-	KT_END
-};
+	KT_END};
 
 static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 {
@@ -174,7 +173,7 @@ static const struct kt_cli cli = {
 		    "loadgen produce -b 127.0.0.1:9092 -t t -e wire --rate 2000 -d 5 --illegal crc=0.01 --out out/crc",
 	.exits = {"every response was as expected, and every record is accounted for (if verification is on)",
 		  "the verification failed, or a response was unexpected",
-		  "invalid usage or output directory", "the cluster cannot be reached",
+		  "invalid usage, or the output directory cannot be used", "the cluster cannot be reached",
 		  "interrupted, or the verification is incomplete"},
 };
 

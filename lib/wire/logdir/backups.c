@@ -46,8 +46,8 @@ void kw_check_age(struct kw_broker *broker)
 		if (!stopped_apart(broker, peer))
 			continue;
 		snprintf(text, sizeof text,
-			 "%s was shut down cleanly, but this directory was not; either one of them is a "
-			 "restored backup, or this directory went offline before the shutdown",
+			 "%s was shut down cleanly, but this directory was not; one of the two was restored "
+			 "from a backup, or this directory went offline before the shutdown",
 			 peer->dir);
 		report_apart(broker, text);
 		return;
@@ -56,7 +56,7 @@ void kw_check_age(struct kw_broker *broker)
 		return;
 	snprintf(text, sizeof text,
 		 "this directory was last used in broker epoch %" PRId64 ", but the broker has since run in epoch "
-		 "%" PRId64 "; it is a restored backup, or was offline",
+		 "%" PRId64 "; the directory was restored from a backup, or was offline during that run",
 		 own, latest);
 	report_apart(broker, text);
 }

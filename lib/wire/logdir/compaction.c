@@ -144,7 +144,8 @@ const char *kw_rule_out_compaction(struct kw_partition *partition, const struct 
 	if (has_deleted(partition, gap.first, gap.last) && has_deleted(partition, segment->base, segment->base))
 		return NULL;
 	if (cleaner_would_keep(partition, gap.last))
-		return "; a completed compaction would not have removed the gap's last offset";
+		return "; a completed compaction does not explain the gap, because the log cleaner would have kept "
+		       "the last of these offsets";
 	if (gap.last >= partition->compacted_to)
 		return NULL;
 	if (has_orphan_snapshot(partition, gap))

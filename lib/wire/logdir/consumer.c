@@ -100,8 +100,8 @@ static void follow_consumer(struct kw_partition *partition)
 		return;
 	}
 	if (!failure && consumer.position > partition->end)
-		failure = "OFFSET_OUT_OF_RANGE if, like the Java client, they follow the batch headers, "
-			  "which point past the log end offset";
+		failure = "OFFSET_OUT_OF_RANGE, because a batch header has an offset beyond the log end offset, "
+			  "and the Java client takes its next fetch offset from that header";
 	if (failure)
 		kw_report_consequence(&partition->report, KW_EFFECT_FAIL, consumer.position, consumer.position,
 				      "consumers will fail at offset %" PRId64 " with %s", consumer.position, failure);

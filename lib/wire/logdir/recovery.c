@@ -218,9 +218,9 @@ static void apply_start_checkpoint(struct kw_partition *partition)
 			"this checkpoint sets the log start offset to %" PRId64 ", but the partition's "
 			"files begin at offset %" PRId64 "%s",
 			checkpoint, before,
-			may_be_right
-				? "; the checkpoint is right only if Kafka crashed just after deleting these records"
-				: "");
+			may_be_right ? "; the checkpoint is correct only if the records below its offset were deleted "
+				       "on purpose just before Kafka crashed"
+				     : "");
 	}
 	partition->start = checkpoint;
 	if (partition->end >= checkpoint)

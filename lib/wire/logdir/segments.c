@@ -217,8 +217,9 @@ static void compare_misnamed(struct kw_partition *partition, const struct kw_log
 			at += batch.size;
 		if (framing == KW_FRAMED && !kw_files_agree(segment->path, at, misnamed->path))
 			kw_report_finding(&partition->report, KW_REMEDY_RENAME, misnamed->path,
-					  "the segment is not a copy of %s, which also has offset %" PRId64
-					  "; it may belong to another partition, or predate a compaction",
+					  "this segment and %s both contain offset %" PRId64
+					  ", but their contents differ; "
+					  "this segment may belong to another partition, or predate a compaction",
 					  KW_SEGMENT_NAME(segment), misnamed->true_base);
 	}
 }

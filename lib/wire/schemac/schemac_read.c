@@ -20,10 +20,16 @@ const struct schemac_prim schemac_prims[SCHEMAC_PRIMS] = {
 	{"records", "struct kw_records", "KW_RECORDS"},
 };
 
-static const struct { const char *word, *constant; } kinds[] = {
-	{"request", "KW_REQUEST"}, {"response", "KW_RESPONSE"}, {"header", "KW_HEADER"},
-	{"metadata", "KW_METADATA_RECORD"}, {"coordinator-key", "KW_COORDINATOR_KEY"},
-	{"coordinator-value", "KW_COORDINATOR_VALUE"}, {"data", "KW_DATA"},
+static const struct {
+	const char *word, *constant;
+} kinds[] = {
+	{"request", "KW_REQUEST"},
+	{"response", "KW_RESPONSE"},
+	{"header", "KW_HEADER"},
+	{"metadata", "KW_METADATA_RECORD"},
+	{"coordinator-key", "KW_COORDINATOR_KEY"},
+	{"coordinator-value", "KW_COORDINATOR_VALUE"},
+	{"data", "KW_DATA"},
 };
 
 static int number(const char **s)
@@ -32,7 +38,7 @@ static int number(const char **s)
 	long v = strtol(*s, &end, 10);
 
 	if (end == *s || v < 0 || v > 32767)
-		schemac_die("a number of 0 to 32767 is expected at \"%s\"", *s);
+		schemac_die("expected a number from 0 to 32767 at \"%s\"", *s);
 	*s = end;
 	return (int)v;
 }
@@ -263,7 +269,7 @@ void schemac_parse(struct msg *m)
 		int depth = depth_of(line), n;
 
 		schemac_line++;
-		header &= !(*line == '\0' && m->name);   /* the first blank line ends it */
+		header &= !(*line == '\0' && m->name); /* the first blank line ends it */
 		n = split(line, w);
 		if (n == 0)
 			continue;
