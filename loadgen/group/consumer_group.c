@@ -135,11 +135,10 @@ static void change_members(struct supervisor *supervisor)
 	for (int i = 0; i < supervisor->nslots && (change == LG_JOIN) != !supervisor->slots[slot]; i++)
 		slot = (slot + 1) % supervisor->nslots;
 	lg_history_change(&supervisor->group->history, change);
-	/* An eager rebalance stops all partitions. */
-	if ((change == LG_KILL || change == LG_FREEZE) && supervisor->slots[slot])
-		lg_history_await(&supervisor->group->history, supervisor->group->spec->protocol == LG_CLASSIC
-								      ? LG_ALL_MEMBERS
-								      : supervisor->slots[slot]->number);
+	/* The classic protocol's session is short enough to expire between two restarts. */
+	if ((change == LG_KILL || change == LG_FREEZE) && supervisor->slots[slot] &&
+	    supervisor->group->spec->protocol != LG_CLASSIC)
+		lg_history_await(&supervisor->group->history, supervisor->slots[slot]->number);
 	if (supervisor->slots[slot])
 		supervisor->slots[slot]->order = change;
 	else
@@ -155,11 +154,12 @@ static void change_members(struct supervisor *supervisor)
 static void check_rebalance(const struct supervisor *supervisor)
 {
 	struct lg_consumer_group *group = supervisor->group;
+	int64_t limit =
+		lg_history_stall_limit(&group->history, supervisor->began_at, (int64_t)(group->spec->max_stall * 1e9));
 
-	if (!supervisor->steady_at && lg_history_is_overdue(&group->history, supervisor->began_at + LG_SECOND,
-							    (int64_t)(group->spec->max_stall * 1e9)))
+	if (!supervisor->steady_at && lg_now() - supervisor->began_at > limit + LG_SECOND)
 		lg_history_count(&group->history, LG_G_UNSETTLED, 1, -1,
-				 "not all members had rejoined the group after %g s", group->spec->max_stall);
+				 "not all members had rejoined the group after %g s", (double)(limit / LG_MS) / 1e3);
 }
 
 static void *supervise(void *arg)

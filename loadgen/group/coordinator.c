@@ -108,8 +108,14 @@ static void disconnect(struct lg_member *member, struct lg_coordinator *coordina
 {
 	kc_free(coordinator->conn);
 	coordinator->conn = NULL;
-	coordinator->was_lost = true;
 	member->audit_at = 0; /* the next coordinator must have the offsets too */
+}
+
+static void note_coordinator(struct lg_member *member, int32_t node)
+{
+	if (member->coordinator_node != LG_NODE_UNKNOWN && member->coordinator_node != node)
+		lg_history_new_coordinator(&member->group->history);
+	member->coordinator_node = node;
 }
 
 static void find_coordinator(struct lg_member *member, struct lg_coordinator *coordinator)
@@ -130,17 +136,18 @@ static void find_coordinator(struct lg_member *member, struct lg_coordinator *co
 	}
 	if (err.code)
 		lg_history_error(&member->group->history, "coordinator", "cannot connect");
+	if (coordinator == &member->coordinator && err.code)
+		member->coordinator_node = LG_NODE_UNREACHABLE; /* it may be restarting */
+	else if (coordinator == &member->coordinator && response && coordinator->conn)
+		note_coordinator(member, response->nodeId);
 	if (!coordinator->conn)
 		lg_pause(100 * LG_MS);
 }
 
 static bool connect_coordinator(struct lg_member *member, struct lg_coordinator *coordinator)
 {
-	if (coordinator->conn || lg_member_must_end(member))
-		return coordinator->conn;
-	find_coordinator(member, coordinator);
-	if (coordinator->conn && coordinator->was_lost && coordinator == &member->coordinator)
-		lg_history_new_coordinator(&member->group->history);
+	if (!coordinator->conn && !lg_member_must_end(member))
+		find_coordinator(member, coordinator);
 	return coordinator->conn;
 }
 

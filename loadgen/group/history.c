@@ -240,7 +240,7 @@ void lg_history_await(struct lg_history *history, int member)
 	history->awaits_expiry = member != LG_NO_MEMBER;
 	for (struct lg_partition_history *at = history->partitions; at < history->partitions + history->npartitions;
 	     at++)
-		at->awaits_expiry = history->awaits_expiry && (member == LG_ALL_MEMBERS || member == at->owner.member);
+		at->awaits_expiry = history->awaits_expiry && member == at->owner.member;
 	history->sessions_began = 0;
 	unlock(history);
 }
@@ -253,14 +253,14 @@ void lg_history_new_coordinator(struct lg_history *history)
 	unlock(history);
 }
 
-bool lg_history_is_overdue(struct lg_history *history, int64_t since, int64_t max_stall)
+int64_t lg_history_stall_limit(struct lg_history *history, int64_t since, int64_t max_stall)
 {
-	int64_t deadline;
+	int64_t extension;
 
 	lock(history, 0);
-	deadline = MIN(MAX(since, history->sessions_began) + max_stall, since + STALL_LIMITS_MAX * max_stall);
+	extension = history->sessions_began ? MAX(history->sessions_began - since, 0) : 0;
 	unlock(history);
-	return lg_now() > deadline;
+	return MIN(max_stall + extension, STALL_LIMITS_MAX * max_stall);
 }
 
 void lg_history_set_end(struct lg_history *history, int32_t partition, int64_t end)
@@ -277,14 +277,13 @@ struct lg_progress lg_history_progress(struct lg_history *history, int64_t max_s
 	lock(history, 0);
 	for (int32_t p = 0; p < history->npartitions; p++) {
 		struct lg_partition_history *at = &history->partitions[p];
-		bool done = at->end >= 0 && at->committed >= at->end;
-		bool stalled = at->awaits_expiry ? lg_history_is_overdue(history, at->served, max_stall)
-						 : now - at->served > max_stall;
+		int64_t limit = at->awaits_expiry ? lg_history_stall_limit(history, at->served, max_stall) : max_stall;
+		bool done = at->end >= 0 && at->committed >= at->end, stalled = now - at->served > limit;
 
 		if (stalled && !at->stalled)
 			lg_history_count(
 				history, LG_G_STALLED, 1, p, "made no progress for over %g s at offset %" PRId64 "%s%s",
-				(double)max_stall / 1e9, at->committed,
+				(double)(limit / LG_MS) / 1e3, at->committed,
 				*history->last_error ? "; the group's last error was " : "", history->last_error);
 		at->stalled |= stalled;
 		progress.served = MIN(progress.served, at->begun ? at->served : 0);

@@ -45,8 +45,7 @@ enum lg_group_count {
 /* A frozen member sends nothing until another has one of its partitions, and then goes on as if nothing happened. */
 enum lg_change { LG_JOIN, LG_LEAVE, LG_KILL, LG_FREEZE, LG_NO_CHANGE };
 enum { LG_IN_DOUBT_MAX = 8 };
-/* For lg_history_await(), besides a member's number. */
-enum { LG_NO_MEMBER = 0, LG_ALL_MEMBERS = -1 };
+enum { LG_NO_MEMBER = 0 };
 
 /* How a member got a partition. */
 struct lg_claim {
@@ -77,7 +76,7 @@ struct lg_history {
 	char examples[LG_G_COUNTS][400]; /* the first of each violation */
 	enum lg_change change;		 /* the last one */
 	bool awaits_expiry;		 /* of a killed or frozen member's session */
-	int64_t sessions_began;		 /* when a member last reconnected to the coordinator during that wait */
+	int64_t sessions_began;		 /* when the coordinator last changed during that wait */
 	struct lg_pauses {
 		int64_t changes, longest;
 	} pauses[LG_NO_CHANGE + 1];
@@ -121,11 +120,11 @@ void lg_history_idle(struct lg_history *history, int32_t partition, int64_t posi
 void lg_history_change(struct lg_history *history, enum lg_change change);
 /* Begins the wait for a silent member's session to expire, or ends it with LG_NO_MEMBER. */
 void lg_history_await(struct lg_history *history, int member);
-/* A member has lost its coordinator and found one again. A new coordinator starts all sessions again. */
+/* The coordinator has moved or restarted, which starts all sessions again. */
 void lg_history_new_coordinator(struct lg_history *history);
-/* True if a wait that began at `since` exceeds `max_stall`. During a wait for a session, the limit starts again with
+/* How long a wait that began at `since` may last. During a wait for a session to expire, `max_stall` starts again with
  * each new coordinator, up to a total that a flapping coordinator cannot extend. */
-bool lg_history_is_overdue(struct lg_history *history, int64_t since, int64_t max_stall);
+int64_t lg_history_stall_limit(struct lg_history *history, int64_t since, int64_t max_stall);
 void lg_history_set_end(struct lg_history *history, int32_t partition, int64_t end);
 
 struct lg_progress {

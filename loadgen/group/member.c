@@ -107,6 +107,7 @@ struct lg_member *lg_member_new(struct lg_consumer_group *group, int number, int
 	member->random = lg_mix(load->seed, group->role, (uint64_t)number);
 	member->order = LG_NO_CHANGE;
 	member->coordinator.key = group->id;
+	member->coordinator_node = LG_NODE_UNKNOWN;
 	kw_arena_init(&member->arena, 256 << 20);
 	member->owned = calloc((size_t)load->npartitions, sizeof *member->owned);
 	member->fetcher = lg_fetcher_new(load->plan, load->phase->topic, load->npartitions, on_fetched, member);

@@ -21,8 +21,9 @@ struct lg_coordinator {
 	int8_t type; /* of FindCoordinator */
 	const char *key;
 	struct kc_conn *conn; /* NULL: find it again */
-	bool was_lost;
 };
+
+enum { LG_NODE_UNKNOWN = -1, LG_NODE_UNREACHABLE = -2 };
 
 struct lg_member {
 	struct lg_consumer_group *group;
@@ -39,6 +40,7 @@ struct lg_member {
 	struct kw_uuid topic_id;
 	int64_t heartbeat_at, audit_at;
 	struct lg_coordinator coordinator;
+	int32_t coordinator_node;
 	struct lg_owned *owned;	    /* by partition */
 	struct lg_fetcher *fetcher; /* a partition is active once it is assigned and has its position */
 	int records;		    /* processed in this round */

@@ -120,16 +120,16 @@ for protocol in classic consumer; do
 done
 healthy=$bootstrap
 
-# flapping NAME SESSION_MS MAX_STALL: the coordinator keeps changing while a killed member's session runs.
-flapping() {
-	start --port 0 "${quick[@]}" --set "group.consumer.session.timeout.ms=$2" || exit 1
-	rules "$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
-	until='.phases[0].group.changes.kill > 0' launch "$1" '' \
-		"rate: 100, duration: \$seconds, group: {protocol: \"consumer\", churn: 0.1, maxStall: $3}" \
-		'topics: [{name: "t", partitions: 4}]'
+# killed NAME SESSION_MS MAX_STALL STEPS [RULE]: a KIP-848 member is killed; it must pause a partition for MAX_STALL.
+killed() {
+	start --port 0 --nodes 3 "${quick[@]}" --set "group.consumer.session.timeout.ms=$2" || exit 1
+	rules "${@:5}"
+	until=".phases[0].group.longestPauseSeconds.kill > $3" launch "$1" '' \
+		"$load, group: {protocol: \"consumer\", churn: 0.1, maxStall: $3}" "$topics, steps: [$4]"
 }
-flapping session-restarted 7000 5
-flapping session-endless 60000 2
+killed coordinator-moves 3000 6 \
+	'range(18) | . % 3 + 1 | {after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
+killed coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
 start --port 0 "${quick[@]}" --mutant offsets.commit-error-hidden || exit 1
 until='.phases[0].group.changes.freeze > 1' launch unfenced \
 	'' 'rate: 400, batch: 1, duration: $seconds, group: {churn: 0.1, sessionTimeout: 0.3}' \
@@ -141,8 +141,10 @@ for protocol in classic consumer; do
 	holds "$dir/$protocol/result.json" \
 		'.phases[0] | [.group.total.processed, .copy.total.copied] - [.total.read] == []'
 done
-holds "$dir/session-restarted/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.kill > 5'
-holds "$dir/session-endless/result.json" '.exit == 1 and .phases[0].group.total.stalledPartitions > 0'
+cp "$dir/coordinator-moves.txt" "$dir/log"
+holds "$dir/coordinator-moves/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.kill > 6'
+cp "$dir/coordinator-stays.txt" "$dir/log"
+holds "$dir/coordinator-stays/result.json" '.phases[0].group | .changes.kill > 0 and .total.stalledPartitions > 0'
 cp "$dir/unfenced.txt" "$dir/log"
 holds "$dir/unfenced/result.json" '.phases[0].group.total.staleCommitsAccepted > 0'
 for name in "${!wanted[@]}"; do

@@ -1,0 +1,58 @@
+/* The stall limit of a consumer group while a silent member's session runs. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "loadgen/group/history.h"
+#include "loadgen/workload/clock.h"
+
+enum { SILENT = 1, ALIVE = 2, PARTITIONS = 2 };
+
+#define MAX_STALL (90 * LG_SECOND)
+
+/* Returns a bit for each stalled partition. The silent member had partition 0, and the other has partition 1. */
+static int stalled_after(int64_t pause, bool has_new_coordinator)
+{
+	struct lg_history history;
+	int bits;
+
+	assert_int_equal(lg_history_init(&history, "t", (struct lg_range[PARTITIONS]){0}, PARTITIONS, NULL), 0);
+	lg_history_assign(&history, 0, &(struct lg_claim){SILENT, 1, 2});
+	lg_history_assign(&history, 1, &(struct lg_claim){ALIVE, 1, 2});
+	history.partitions[0].served = history.partitions[1].served = lg_now() - pause;
+	lg_history_await(&history, SILENT);
+	if (has_new_coordinator)
+		lg_history_new_coordinator(&history);
+	lg_history_assign(&history, 0, &(struct lg_claim){ALIVE, 3, 4});
+	lg_history_progress(&history, MAX_STALL);
+	bits = history.partitions[0].stalled + 2 * history.partitions[1].stalled;
+	lg_history_fini(&history);
+	return bits;
+}
+
+static void a_new_coordinator_extends_only_the_silent_members_limit(void **state)
+{
+	(void)state;
+	assert_int_equal(stalled_after(2 * MAX_STALL, false), 3);
+	assert_int_equal(stalled_after(2 * MAX_STALL, true), 2);
+}
+
+static void the_extension_is_bounded(void **state)
+{
+	(void)state;
+	assert_int_equal(stalled_after(3 * MAX_STALL, true), 2);
+	assert_int_equal(stalled_after(5 * MAX_STALL, true), 3);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_new_coordinator_extends_only_the_silent_members_limit),
+		cmocka_unit_test(the_extension_is_bounded),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
