@@ -14,6 +14,8 @@ file() { printf '%s/%020d.%s' "$@"; }
 put() { printf %b "$3" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 zero() { dd if=/dev/zero of="$1" bs=1 seek="$2" count="$3" conv=notrunc status=none; }
 swap() { mv "$1" "$dir/swapped" && mv "$2" "$1" && mv "$dir/swapped" "$2"; }
+# expired DIR OFFSET: as retention leaves a segment.
+expired() { for suffix in log index timeindex; do mv "$(file "$1" "$2" $suffix)"{,.deleted}; done; }
 inspect() { "$build/conformance" inspect --quiet "$@"; }
 # verdict WHAT PATTERN: the summary opens with it.
 verdict() {

@@ -183,12 +183,23 @@ says "a completed compaction does not explain the gap"
 : >"$(file "$table" 39 log.cleaned)"
 expect 0 'a crash during the next pass of the cleaner' inspect "$logs"
 crashed
-for suffix in log index timeindex; do mv "$(file "$plain" 0 $suffix)"{,.deleted}; done
+expired "$plain" 0
 expect 0 'a crash during a retention check' inspect "$logs"
 sed -i '3s/ 0$/ 5/' "$plain/leader-epoch-checkpoint"
 expect 0 'also after DeleteRecords' inspect "$logs"
 rm "$(file "$plain" 37 '')"*
 verdict 'but not with another segment removed' 'the log will start at offset 68'
+crashed && expired "$plain" 0 && mv "$(file "$plain" 37 log)"{,.deleted}
+expect 0 'a crash between the renames of one segment' inspect "$logs"
+mv "$(file "$plain" 68 log)"{,.deleted}
+expect 1 'two segments cannot be half renamed' inspect "$logs"
+crashed && expired "$table" 0
+expect 0 'retention of a compacted segment' inspect --topic-config cleanup.policy=compact,delete "$logs"
+expect 1 'but not without the delete policy' inspect "$logs"
+fresh
+rm "$(file "$table" 75 '')"* && cp "$(file "$table" 0 log)"{,.deleted}
+for name in "$(file "$table" 39 '')"*; do mv "$name"{,.deleted}; done
+expect 1 'a merge of segments does not explain a later lost one' inspect "$logs"
 fresh
 for name in "$(file "$table" 75 '')"*; do mv "$name"{,.deleted}; done
 cp "$(file "$table" 39 log)"{,.deleted}
@@ -196,6 +207,8 @@ expect 0 'a shutdown just after the cleaner has merged segments' inspect "$logs"
 crashed
 cp "$(file "$table" 39 snapshot)" "$(file "$table" 38 snapshot)"
 expect 0 'a producer snapshot from log recovery' inspect "$logs"
+printf '0\n1\ntable 1 109\n' >"$logs/recovery-point-offset-checkpoint"
+expect 1 'but not below the recovery point' inspect "$logs"
 fresh
 rm -r "$table"
 verdict 'a partition is removed' 'recreate table-1 as an empty partition'
@@ -356,7 +369,9 @@ check 'unless that would delete a segment' grep -qx 'plain 4 0' "$logs/log-start
 for end in '\r' '\r\n'; do
 	fresh
 	printf "%s$end" 0 2 'other 0 7' 'plain 4 50' >"$logs/log-start-offset-checkpoint"
+	verdict "line ends $end" 'Kafka will delete offsets 0 to 49 '
 	repaired
+	equal 'the other lines stay' "$(xargs <"$logs/log-start-offset-checkpoint")" '0 2 other 0 7 plain 4 0'
 done
 crashed
 printf '0\n1\nplain 4 50\n' >"$logs/log-start-offset-checkpoint"

@@ -17,7 +17,7 @@ const struct cf_arg cf_args_write[] = {
 	{"partitions", CF_ARG_ARRAY, false, "partitions to produce to (default: all)"},
 	{"batches", CF_ARG_INT, false, "number of batches per partition (default: 1)"},
 	{"records", CF_ARG_INT, false, "number of records per batch (default: 3)"},
-	{"size", CF_ARG_INT, false, "minimum value size in bytes; only a batch's later values may be null or empty"},
+	{"size", CF_ARG_INT, false, "minimum value size in bytes; a batch's first value is never null or empty"},
 	{"keys", CF_ARG_INT, false, "cycle through this many keys; otherwise keys are unique or null"},
 	{"codec", CF_ARG_STR, false, "compression codec (default: none)"},
 	{"acks", CF_ARG_INT, false, "acks of the Produce requests (default: -1)"},

@@ -26,8 +26,8 @@ enum kw_image_state {
 struct kw_image {
 	enum kw_image_state state;
 	/* By name: {"id", "configs", "replicas"}; {} if deleted. "replicas" has this node's, by partition index:
-	 * {"position" in the list of replicas, "isOnly": it never had others, "dir", "inSyncAt": when it first was in
-	 * the ISR or the ELR}.
+	 * {"position" in the list of replicas, "isOnly": no record lists other replicas, "dir", "inSyncAt": when it
+	 * first was in the ISR or the ELR}.
 	 */
 	json_t *topics;
 	json_t *broker_defaults; /* dynamic configuration */

@@ -5,12 +5,13 @@
 #include "lib/wire/compress.h"
 #include "lib/wire/logdir/steps.h"
 
+/* The defaults of producer.id.expiration.ms and producer.id.expiration.check.interval.ms. */
 enum { EXPIRATION_MS = 24 * 60 * 60 * 1000, RECENT_MS = 10 * 60 * 1000 };
 
-static bool has_deleted(const struct kw_partition *partition, int64_t first, int64_t last)
+static bool has_deleted(const struct kw_partition *partition, int64_t base)
 {
 	for (size_t i = 0; i < partition->ndeleted; i++)
-		if (partition->deleted[i].base >= first && partition->deleted[i].base <= last)
+		if (partition->deleted[i].base == base)
 			return true;
 	return false;
 }
@@ -32,7 +33,7 @@ void kw_find_compacted(struct kw_partition *partition)
 		partition->compacted_to = checkpoint;
 	KW_FOR_SEGMENTS (segment, partition) {
 		bool is_cleaned = segment->scan.thinned || segment->scan.ngaps > gaps_by_damage ||
-				  (compacts && has_deleted(partition, segment->base, segment->base));
+				  (compacts && has_deleted(partition, segment->base));
 		int64_t limit = segment->scan.limit < INT64_MAX && (!is_exact || segment->base >= checkpoint)
 					? segment->scan.limit
 					: segment->scan.end;
@@ -67,6 +68,8 @@ static bool begins_epoch(const struct kw_partition *partition, int64_t offset)
 static bool has_orphan_snapshot(const struct kw_partition *partition, struct kw_offsets gap)
 {
 	const char *dash = strrchr(partition->name, '-');
+	bool may_be_recovered = partition->shutdown != KW_SHUTDOWN_CLEAN &&
+				gap.last >= kw_broker_checkpoint(partition->broker, KW_RECOVERY_POINT, partition->name);
 	int is_only = false;
 
 	if (!dash || !partition->epochs.n ||
@@ -76,7 +79,7 @@ static bool has_orphan_snapshot(const struct kw_partition *partition, struct kw_
 		return false;
 	for (size_t i = 0; i < partition->nsnapshots; i++) {
 		int64_t offset = partition->snapshots[i];
-		bool is_from_recovery = offset == gap.first && partition->shutdown != KW_SHUTDOWN_CLEAN;
+		bool is_from_recovery = offset == gap.first && may_be_recovered;
 
 		if (offset >= gap.first && offset <= gap.last && offset > kw_epochs_start(&partition->epochs) &&
 		    !begins_epoch(partition, offset) && !is_from_recovery &&
@@ -137,11 +140,30 @@ static bool has_last_batch_of_producer(struct kw_partition *partition, struct kw
 	return found;
 }
 
+/* The offset after the last .log.deleted file that begins in the gap; gap.first without one. */
+static int64_t end_of_deleted(struct kw_partition *partition, struct kw_offsets gap)
+{
+	for (size_t i = partition->ndeleted; i-- > 0;) {
+		const struct kw_log_segment *segment = &partition->deleted[i];
+		struct kw_scan scan;
+
+		if (segment->base < gap.first || segment->base > gap.last)
+			continue;
+		scan = kw_scan_file(segment->path, segment->base, partition->err);
+		gap.first = scan.end > segment->base ? scan.end : segment->base + 1;
+		kw_scan_fini(&scan);
+		break;
+	}
+	return gap.first;
+}
+
 const char *kw_rule_out_compaction(struct kw_partition *partition, const struct kw_log_segment *segment,
 				   struct kw_offsets gap)
 {
 	/* The cleaner has just merged the missing segments into this one. */
-	if (has_deleted(partition, gap.first, gap.last) && has_deleted(partition, segment->base, segment->base))
+	if (has_deleted(partition, segment->base))
+		gap.first = end_of_deleted(partition, gap);
+	if (gap.first > gap.last)
 		return NULL;
 	if (cleaner_would_keep(partition, gap.last))
 		return "; a completed compaction does not explain the gap, because the log cleaner would have kept "

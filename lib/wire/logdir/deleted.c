@@ -92,19 +92,24 @@ void kw_step_find_deleted(struct kw_partition *partition)
 	partition->ndeleted = kept;
 }
 
-/* Retention renames each segment with its indexes, and updates the checkpoints later. */
+/* Retention renames each segment and then its indexes, and updates the checkpoints later. A crash can leave the last
+ * one half renamed, but a single renamed .log file is more likely an operator's work. */
 bool kw_is_being_deleted(struct kw_partition *partition, int64_t first, int64_t end)
 {
 	int64_t next = first;
 
+	if (kw_partition_policy_has(partition, "compact") && !kw_partition_policy_has(partition, "delete"))
+		return false;
 	for (size_t i = 0; i < partition->ndeleted && partition->deleted[i].base <= next && next < end; i++) {
 		const struct kw_log_segment *segment = &partition->deleted[i];
+		int64_t limit = i + 1 < partition->ndeleted && segment[1].base < end ? segment[1].base : end;
 		struct kw_scan scan = kw_scan_file(segment->path, segment->base, partition->err);
+		int64_t covered = limit <= partition->compacted_to ? limit : scan.end;
 
-		if (scan.end > next &&
-		    (next > first ||
+		if (covered > next &&
+		    ((next > first && covered >= end) ||
 		     kw_is_regular_file(KW_PATH_IN(partition->dir, KW_OFFSET_NAME(segment->base, ".index.deleted")))))
-			next = scan.end;
+			next = covered;
 		kw_scan_fini(&scan);
 	}
 	return next >= end;
@@ -127,7 +132,7 @@ static struct kw_offsets first_needed_gap(const struct kw_partition *log)
 		       : (struct kw_offsets){0, -1};
 }
 
-/* A file without intact batches may be compressed. A .part file is a snapshot that was never completed. */
+/* A file without intact batches may be compressed. A .checkpoint.part file is a snapshot that was never completed. */
 static int find_renamed_metadata(void *arg, const char *path)
 {
 	struct kw_partition *log = arg;
