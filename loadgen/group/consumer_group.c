@@ -159,7 +159,7 @@ static void check_rebalance(const struct supervisor *supervisor)
 
 	if (!supervisor->steady_at && lg_now() - supervisor->began_at > limit + LG_SECOND)
 		lg_history_count(&group->history, LG_G_UNSETTLED, 1, -1,
-				 "not all members had rejoined the group after %g s", (double)(limit / LG_MS) / 1e3);
+				 "not all members had rejoined the group after %g s", (double)limit / 1e9);
 }
 
 static void *supervise(void *arg)

@@ -283,7 +283,7 @@ struct lg_progress lg_history_progress(struct lg_history *history, int64_t max_s
 		if (stalled && !at->stalled)
 			lg_history_count(
 				history, LG_G_STALLED, 1, p, "made no progress for over %g s at offset %" PRId64 "%s%s",
-				(double)(limit / LG_MS) / 1e3, at->committed,
+				(double)limit / 1e9, at->committed,
 				*history->last_error ? "; the group's last error was " : "", history->last_error);
 		at->stalled |= stalled;
 		progress.served = MIN(progress.served, at->begun ? at->served : 0);
