@@ -1,12 +1,17 @@
 /* Follows a consumer from the log start offset, as the Java client with check.crcs=true reads. The broker sends the
  * bytes from the located batch to the end of its segment; the consumer checks them and fetches again after the last
- * batch that it could use. */
+ * batch, even if an earlier one had higher offsets. Its position never goes back. Source: CompletedFetch and
+ * FetchCollector. */
+#include <sys/param.h>
+
 #include "lib/wire/errors.h"
 #include "lib/wire/logdir/steps.h"
 
 struct consumer {
 	struct kw_partition *partition;
 	int64_t position;
+	int64_t limit;	  /* it skips nothing from this offset on during the current response */
+	int64_t received; /* the offset after the highest in that response */
 };
 
 /* Whether a segment that is not sound covers any of these offsets. */
@@ -30,7 +35,7 @@ static bool touches_damage(const struct kw_partition *partition, int64_t first, 
 static void advance(struct consumer *consumer, int64_t first, int64_t end)
 {
 	struct kw_partition *partition = consumer->partition;
-	int64_t from = consumer->position, last = (first < partition->end ? first : partition->end) - 1;
+	int64_t from = consumer->position, last = MIN(first, consumer->limit) - 1;
 
 	if (from <= last && (kw_partition_misses(partition, from, last) || touches_damage(partition, from, last)))
 		kw_report_consequence(&partition->report, KW_EFFECT_SKIP, from, last, "consumers will silently skip %s",
@@ -51,15 +56,15 @@ static void pass_sound_segment(struct consumer *consumer, const struct kw_log_se
 	advance(consumer, segment->base, scan->end);
 }
 
-/* Returns why the consumer fails, or NULL. */
-static const char *read_response(struct consumer *consumer, const struct kw_location *location)
+/* Finds the end of the batches from *at on that the consumer accepts, and the offset after the last one. Returns why
+ * it fails there, or NULL. */
+static const char *check_response(struct kw_reader *reader, size_t *at, int64_t *next)
 {
-	struct kw_reader *reader = kw_segment_reader(consumer->partition, location->segment);
 	struct kw_stored batch;
 
-	for (size_t at = location->batch.at;; at += batch.size) {
-		enum kw_framing framing = kw_reader_frame(reader, at, &batch);
-		const uint8_t *p = at + KW_E_BODY <= reader->size ? kw_reader_bytes(reader, at, KW_E_BODY) : NULL;
+	for (;; *at += batch.size) {
+		enum kw_framing framing = kw_reader_frame(reader, *at, &batch);
+		const uint8_t *p = *at + KW_E_BODY <= reader->size ? kw_reader_bytes(reader, *at, KW_E_BODY) : NULL;
 
 		if (p && (int32_t)kw_rd32(p + KW_E_LENGTH) < KW_E_MIN_LENGTH)
 			return "an invalid batch length";
@@ -69,8 +74,43 @@ static const char *read_response(struct consumer *consumer, const struct kw_loca
 			return NULL;
 		if (!kw_reader_crc_matches(reader, &batch))
 			return "a CRC error";
-		advance(consumer, batch.first, batch.last + 1);
+		*next = batch.last + 1;
 	}
+}
+
+/* Returns why the consumer fails, or NULL. */
+static const char *read_response(struct consumer *consumer, const struct kw_location *location)
+{
+	struct kw_reader *reader = kw_segment_reader(consumer->partition, location->segment);
+	int64_t before = consumer->position, next = before;
+	size_t end = location->batch.at;
+	const char *failure = check_response(reader, &end, &next);
+	struct kw_stored batch;
+
+	if (!failure)
+		consumer->limit = MIN(consumer->limit, next);
+	for (size_t at = location->batch.at; at < end && kw_reader_frame(reader, at, &batch) == KW_FRAMED;
+	     at += batch.size)
+		advance(consumer, batch.first, batch.last + 1);
+	consumer->received = consumer->position;
+	if (!failure)
+		consumer->position = MAX(before, next);
+	return failure;
+}
+
+static void report_stall(const struct consumer *consumer)
+{
+	struct kw_report *report = &consumer->partition->report;
+	int64_t at = consumer->position;
+
+	if (consumer->received > at)
+		kw_report_consequence(report, KW_EFFECT_STALL, at, at,
+				      "Java consumers will stall at offset %" PRId64 " and receive %s again and again, "
+				      "because a later batch in the segment has lower offsets",
+				      at, KW_OFFSETS(at, consumer->received - 1));
+	else
+		kw_report_consequence(report, KW_EFFECT_STALL, at, at,
+				      "consumers will stall at offset %" PRId64 " without an error", at);
 }
 
 static void follow_consumer(struct kw_partition *partition)
@@ -82,6 +122,8 @@ static void follow_consumer(struct kw_partition *partition)
 		int64_t before = consumer.position;
 		struct kw_location location = kw_partition_locate(partition, before);
 
+		consumer.limit = partition->end;
+		consumer.received = before;
 		if (location.error)
 			failure = location.error == KW_ERR_CORRUPT_MESSAGE ? "CORRUPT_MESSAGE from the broker"
 									   : "UNKNOWN_SERVER_ERROR from the broker";
@@ -95,8 +137,7 @@ static void follow_consumer(struct kw_partition *partition)
 			continue;
 		/* Compaction can leave nothing between the last batch and an empty active segment. */
 		if (partition->report.nfindings)
-			kw_report_consequence(&partition->report, KW_EFFECT_STALL, before, before,
-					      "consumers will stall at offset %" PRId64 " without an error", before);
+			report_stall(&consumer);
 		return;
 	}
 	if (!failure && consumer.position > partition->end)
