@@ -100,6 +100,20 @@ fresh
 tail -c 269 "$(file "$plain" 37 log)" >"$dir/rest" && cat "$dir/rest" >>"$(file "$plain" 37 log)"
 verdict 'a repeated batch' 'out of order: offset 67 is followed by offset 65;'
 repaired
+# These outcomes are those of the Java consumer 4.4.0.
+fresh
+put "$(file "$plain" 37 log)" 511 '\001'
+verdict 'a raised base offset' 'consumers will silently skip offsets 42 to 67$'
+fresh
+last=$(($(stat -c %s "$(file "$plain" 37 log)") - 269))
+put "$(file "$plain" 37 log)" $((last + 6)) '\004'
+verdict 'in the last batch of a segment' 'consumers will fail at offset 1092 with OFFSET_OUT_OF_RANGE'
+put "$(file "$plain" 37 log)" $((last + 6)) '\x00\x28'
+verdict 'a lowered one there' 'stall at offset 43 and receive offsets 43 to 64 again and again'
+repaired
+fresh
+cat "$(file "$plain" 0 log)" >>"$(file "$plain" 37 log)"
+verdict 'earlier batches at the end of a segment' 'stall at offset 37 and receive offsets 37 to 67 again and again'
 
 fresh
 truncate -s 1M "$(file "$plain" 0 log)"
@@ -152,7 +166,7 @@ repaired
 fresh
 cp "$(file "$plain" 37 log)" "$(file "$plain" 500 log)"
 expect 1 'a copy under a wrong name' inspect "$logs"
-equal 'is taken for one' "$(grep -c 'not a copy' "$dir/log")" 0
+equal 'is taken for one' "$(grep -c 'both contain' "$dir/log")" 0
 cp "$(file "$ledger" 39 log)" "$(file "$plain" 500 log)"
 expect 1 'a segment of another partition' inspect "$logs"
 says '500.log: this segment and 0+37.log both contain offset'
@@ -265,6 +279,10 @@ rm "$(file "$ledger" 39 '')"*
 expect 1 'a marker is lost with its index' inspect "$logs"
 says 'do not show whether the records at offsets 35 to 38 of producer [0-9]* were committed or aborted'
 fresh
+put "$(file "$ledger" 0 txnindex)" 17 '\x14'
+verdict 'an aborted transaction that begins after its marker' 'will receive aborted records'
+says 'can miss committed records of producer [0-9]+ within offsets 20 to 38'
+fresh
 swap "$(file "$ledger" 0 txnindex)" "$(file "$ledger" 39 txnindex)"
 start --port 0 --load "t:0=$ledger"
 equal 'swapped transaction indexes hide nothing' "$(served beginning)" \
@@ -366,6 +384,14 @@ check 'deleted records stay deleted' grep -qx 'plain 4 5' "$logs/log-start-offse
 printf '0\n1\n2 57\n' >"$plain/leader-epoch-checkpoint" && sed -i '3s/ 5$/ 5000/' "$logs/log-start-offset-checkpoint"
 repair
 check 'unless that would delete a segment' grep -qx 'plain 4 0' "$logs/log-start-offset-checkpoint"
+fresh
+cp -r "$plain/." "$logs/plain-5" && sed -i '3s/ 0$/ 5/' "$logs/plain-5/leader-epoch-checkpoint"
+printf '0\n1\nplain 4 5\n' >"$logs/log-start-offset-checkpoint"
+printf '0\n2\nplain 4 125\nplain 5 125\n' >"$logs/recovery-point-offset-checkpoint"
+expect 1 'swapped partitions of one topic' inspect "$logs"
+says 'cause: +plain-4: the directory may have been swapped with plain-5'
+repair
+check 'keep their checkpoint' grep -qx 'plain 4 5' "$logs/log-start-offset-checkpoint"
 for end in '\r' '\r\n'; do
 	fresh
 	printf "%s$end" 0 2 'other 0 7' 'plain 4 50' >"$logs/log-start-offset-checkpoint"

@@ -39,6 +39,18 @@ static bool spans_lost_marker(const struct kw_partition *partition, const struct
 	return false;
 }
 
+/* An entry that no abort marker ends hides its producer's later transactions in the same Fetch response. */
+static void report_unended(struct kw_partition *partition, const struct kw_log_segment *segment,
+			   const struct kw_transaction *written, const struct kw_transaction *listed)
+{
+	int64_t last = segment->scan.end - 1;
+
+	if (listed->first <= last && kw_transactions_of(&partition->written, listed->producer_id) &&
+	    (listed->producer_id != written->producer_id || listed->first > written->last))
+		report_aborted(partition, &(struct kw_transaction){.producer_id = listed->producer_id, .after = last},
+			       listed->first);
+}
+
 static void check_aborted(struct kw_partition *partition, const struct kw_transaction *written)
 {
 	const struct kw_transaction *listed = kw_transactions_aborted_at(&partition->served, written->last);
@@ -62,6 +74,8 @@ static void check_aborted(struct kw_partition *partition, const struct kw_transa
 	    (segment->recovered && (!partition->snapshot || written->first < partition->start)))
 		return;
 	report_aborted(partition, written, is_listed ? listed->first : -1);
+	if (listed && listed->first >= 0)
+		report_unended(partition, segment, written, listed);
 	if (!segment->recovered)
 		kw_report_finding(
 			&partition->report, KW_REMEDY_REBUILD_INDEXES, kw_segment_file(segment, ".txnindex", path),

@@ -156,12 +156,16 @@ static bool passes_sanity_check(struct kw_partition *partition, const struct kw_
 
 static void report_truncation(struct kw_partition *partition, const struct kw_log_segment *segment, int64_t last)
 {
+	/* After a crash, no file shows how far the log had grown. */
+	bool is_open_ended = partition->shutdown == KW_SHUTDOWN_UNCLEAN && last == partition->written_end - 1 &&
+			     kw_scan_ends_damaged(&partition->segments[partition->nsegments - 1].scan);
 	int64_t first;
 
 	find_end(partition, segment, &first);
 	if (first <= last)
 		kw_report_consequence(&partition->report, KW_EFFECT_TRUNCATE, first, last,
-				      "Kafka will truncate %s at start-up", KW_OFFSETS(first, last));
+				      "Kafka will truncate %s at start-up%s", KW_OFFSETS(first, last),
+				      is_open_ended ? "; any later offsets are lost too" : "");
 	else
 		kw_report_consequence(&partition->report, KW_EFFECT_TRUNCATE, first, first - 1,
 				      "Kafka will truncate the last %zu bytes of %s at start-up, from offset %" PRId64,
@@ -221,6 +225,7 @@ static void apply_start_checkpoint(struct kw_partition *partition)
 			may_be_right ? "; the checkpoint is correct only if the records below its offset were deleted "
 				       "on purpose just before Kafka crashed"
 				     : "");
+		kw_check_swapped_start(partition, checkpoint);
 	}
 	partition->start = checkpoint;
 	if (partition->end >= checkpoint)

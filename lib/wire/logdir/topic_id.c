@@ -1,6 +1,8 @@
 /* Checks partition.metadata, by which Kafka decides whether a directory belongs to the topic of its name. */
+#include <stdlib.h>
 #include <sys/stat.h>
 
+#include "lib/wire/input/log_dir.h"
 #include "lib/wire/logdir/steps.h"
 #include "lib/wire/message.h"
 
@@ -126,4 +128,33 @@ void kw_step_check_owner(struct kw_partition *partition)
 				  "the directory may hold another partition's records: the topic id is missing or "
 				  "wrong, and the log ends at offset %" PRId64 ", but %s lists offset %" PRId64,
 				  end, kw_checkpoint_files[which], expected);
+}
+
+static int64_t epoch_start_of(const struct kw_broker *broker, const char *name)
+{
+	struct kw_epochs epochs = {0};
+	int64_t start;
+
+	kw_read_epoch_checkpoint(KW_PATH_IN(KW_PATH_IN(broker->dir, name), "leader-epoch-checkpoint"), &epochs);
+	start = kw_epochs_start(&epochs);
+	free(epochs.v);
+	return start;
+}
+
+/* The partitions of a topic share its id. Lowering the checkpoint would remove the only sign of their swap. */
+void kw_check_swapped_start(struct kw_partition *partition, int64_t start)
+{
+	const struct kw_broker *broker = partition->broker;
+	char topic[NAME_MAX + 1];
+	const char *name;
+	int32_t index;
+	json_t *point;
+
+	json_object_foreach (broker->identity.checkpoints[KW_RECOVERY_POINT].offsets, name, point)
+		if (kw_log_partition_parse(name, topic, &index) && strcmp(topic, partition->topic) == 0 &&
+		    kw_broker_checkpoint(broker, KW_LOG_START, name) != start && epoch_start_of(broker, name) == start)
+			kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
+					  "the directory may have been swapped with %s, whose files begin at this "
+					  "partition's log start offset, %" PRId64,
+					  name, start);
 }
