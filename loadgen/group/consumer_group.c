@@ -127,6 +127,17 @@ static bool has_recovered(struct supervisor *supervisor, int64_t served)
 	return served > supervisor->steady_at;
 }
 
+/* An eager rebalance stops all partitions. With KIP-848, only the broker knows the session timeout. */
+static void await_expiry(const struct lg_member *member)
+{
+	const struct lg_group_spec *spec = member->group->spec;
+	bool is_classic = spec->protocol == LG_CLASSIC;
+	double renewal = is_classic ? MIN(2 * spec->session, spec->max_stall) : spec->max_stall;
+
+	lg_history_await(&member->group->history, is_classic ? LG_ALL_MEMBERS : member->number,
+			 (int64_t)(renewal * 1e9));
+}
+
 static void change_members(struct supervisor *supervisor)
 {
 	int slot = (int)(lg_random(&supervisor->random) % (uint64_t)supervisor->nslots);
@@ -135,10 +146,8 @@ static void change_members(struct supervisor *supervisor)
 	for (int i = 0; i < supervisor->nslots && (change == LG_JOIN) != !supervisor->slots[slot]; i++)
 		slot = (slot + 1) % supervisor->nslots;
 	lg_history_change(&supervisor->group->history, change);
-	/* The classic protocol's session is short enough to expire between two restarts. */
-	if ((change == LG_KILL || change == LG_FREEZE) && supervisor->slots[slot] &&
-	    supervisor->group->spec->protocol != LG_CLASSIC)
-		lg_history_await(&supervisor->group->history, supervisor->slots[slot]->number);
+	if ((change == LG_KILL || change == LG_FREEZE) && supervisor->slots[slot])
+		await_expiry(supervisor->slots[slot]);
 	if (supervisor->slots[slot])
 		supervisor->slots[slot]->order = change;
 	else
@@ -181,7 +190,7 @@ static void *supervise(void *arg)
 		follow_orders(&supervisor);
 		recovered = has_recovered(&supervisor, progress.served);
 		if (recovered)
-			lg_history_await(&group->history, LG_NO_MEMBER);
+			lg_history_await(&group->history, LG_NO_MEMBER, 0);
 		if (!progress.stalled)
 			check_rebalance(&supervisor);
 		if ((progress.finished && (recovered || progress.stalled)) || progress.failed || lg_stopped())

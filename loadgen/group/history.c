@@ -234,13 +234,13 @@ void lg_history_change(struct lg_history *history, enum lg_change change)
 	unlock(history);
 }
 
-void lg_history_await(struct lg_history *history, int member)
+void lg_history_await(struct lg_history *history, int member, int64_t renewal)
 {
 	lock(history, 0);
-	history->awaits_expiry = member != LG_NO_MEMBER;
+	history->renewal = renewal;
 	for (struct lg_partition_history *at = history->partitions; at < history->partitions + history->npartitions;
 	     at++)
-		at->awaits_expiry = history->awaits_expiry && member == at->owner.member;
+		at->awaits_expiry = renewal && (member == LG_ALL_MEMBERS || member == at->owner.member);
 	history->sessions_began = 0;
 	unlock(history);
 }
@@ -248,19 +248,19 @@ void lg_history_await(struct lg_history *history, int member)
 void lg_history_new_coordinator(struct lg_history *history)
 {
 	lock(history, 0);
-	if (history->awaits_expiry)
+	if (history->renewal)
 		history->sessions_began = lg_now();
 	unlock(history);
 }
 
 int64_t lg_history_stall_limit(struct lg_history *history, int64_t since, int64_t max_stall)
 {
-	int64_t extension;
+	int64_t renewed;
 
 	lock(history, 0);
-	extension = history->sessions_began ? MAX(history->sessions_began - since, 0) : 0;
+	renewed = history->sessions_began ? history->sessions_began - since + history->renewal : 0;
 	unlock(history);
-	return MIN(max_stall + extension, STALL_LIMITS_MAX * max_stall);
+	return MIN(MAX(max_stall, renewed), STALL_LIMITS_MAX * max_stall);
 }
 
 void lg_history_set_end(struct lg_history *history, int32_t partition, int64_t end)

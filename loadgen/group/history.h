@@ -45,7 +45,7 @@ enum lg_group_count {
 /* A frozen member sends nothing until another has one of its partitions, and then goes on as if nothing happened. */
 enum lg_change { LG_JOIN, LG_LEAVE, LG_KILL, LG_FREEZE, LG_NO_CHANGE };
 enum { LG_IN_DOUBT_MAX = 8 };
-enum { LG_NO_MEMBER = 0 };
+enum { LG_NO_MEMBER = 0, LG_ALL_MEMBERS = -1 };
 
 /* How a member got a partition. */
 struct lg_claim {
@@ -75,8 +75,8 @@ struct lg_history {
 	int64_t counts[LG_G_COUNTS];
 	char examples[LG_G_COUNTS][400]; /* the first of each violation */
 	enum lg_change change;		 /* the last one */
-	bool awaits_expiry;		 /* of a killed or frozen member's session */
-	int64_t sessions_began;		 /* when the coordinator last changed during that wait */
+	int64_t renewal;	/* the time that each new coordinator gets to expire a silent member's session */
+	int64_t sessions_began; /* when the coordinator last changed during that wait */
 	struct lg_pauses {
 		int64_t changes, longest;
 	} pauses[LG_NO_CHANGE + 1];
@@ -118,12 +118,12 @@ void lg_history_idle(struct lg_history *history, int32_t partition, int64_t posi
 
 /* Starts the clocks of all partitions, or records a change of members. */
 void lg_history_change(struct lg_history *history, enum lg_change change);
-/* Begins the wait for a silent member's session to expire, or ends it with LG_NO_MEMBER. */
-void lg_history_await(struct lg_history *history, int member);
+/* Makes a member's partitions wait for a session to expire. LG_NO_MEMBER and a renewal of 0 end the wait. */
+void lg_history_await(struct lg_history *history, int member, int64_t renewal);
 /* The coordinator has moved or restarted, which starts all sessions again. */
 void lg_history_new_coordinator(struct lg_history *history);
-/* How long a wait that began at `since` may last. During a wait for a session to expire, `max_stall` starts again with
- * each new coordinator, up to a total that a flapping coordinator cannot extend. */
+/* How long a wait that began at `since` may last: `max_stall`, or longer after a new coordinator, up to a total that a
+ * flapping coordinator cannot extend. */
 int64_t lg_history_stall_limit(struct lg_history *history, int64_t since, int64_t max_stall);
 void lg_history_set_end(struct lg_history *history, int32_t partition, int64_t end);
 

@@ -128,7 +128,7 @@ killed() {
 		"$load, group: {protocol: \"consumer\", churn: 0.1, maxStall: $3}" "$topics, steps: [$4]"
 }
 killed coordinator-moves 3000 6 \
-	'range(18) | . % 3 + 1 | {after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
+	'range([3 * $seconds, 30] | min) | . % 3 + 1 | {after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
 killed coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
 start --port 0 "${quick[@]}" --mutant offsets.commit-error-hidden || exit 1
 until='.phases[0].group.changes.freeze > 1' launch unfenced \
@@ -144,7 +144,8 @@ done
 cp "$dir/coordinator-moves.txt" "$dir/log"
 holds "$dir/coordinator-moves/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.kill > 6'
 cp "$dir/coordinator-stays.txt" "$dir/log"
-holds "$dir/coordinator-stays/result.json" '.phases[0].group | .changes.kill > 0 and .total.stalledPartitions > 0'
+holds "$dir/coordinator-stays/result.json" \
+	'.exit == 1 and (.phases[0].group | .changes.kill > 0 and .total.stalledPartitions > 0)'
 cp "$dir/unfenced.txt" "$dir/log"
 holds "$dir/unfenced/result.json" '.phases[0].group.total.staleCommitsAccepted > 0'
 for name in "${!wanted[@]}"; do

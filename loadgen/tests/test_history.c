@@ -13,8 +13,9 @@ enum { SILENT = 1, ALIVE = 2, PARTITIONS = 2 };
 
 #define MAX_STALL (90 * LG_SECOND)
 
-/* Returns a bit for each stalled partition. The silent member had partition 0, and the other has partition 1. */
-static int stalled_after(int64_t pause, bool has_new_coordinator)
+/* Returns a bit for each partition that is stalled just after the coordinator has moved. The silent member had
+ * partition 0, and the other has partition 1. */
+static int stalled_after(int64_t pause, int member, int64_t renewal)
 {
 	struct lg_history history;
 	int bits;
@@ -23,9 +24,8 @@ static int stalled_after(int64_t pause, bool has_new_coordinator)
 	lg_history_assign(&history, 0, &(struct lg_claim){SILENT, 1, 2});
 	lg_history_assign(&history, 1, &(struct lg_claim){ALIVE, 1, 2});
 	history.partitions[0].served = history.partitions[1].served = lg_now() - pause;
-	lg_history_await(&history, SILENT);
-	if (has_new_coordinator)
-		lg_history_new_coordinator(&history);
+	lg_history_await(&history, member, renewal);
+	lg_history_new_coordinator(&history);
 	lg_history_assign(&history, 0, &(struct lg_claim){ALIVE, 3, 4});
 	lg_history_progress(&history, MAX_STALL);
 	bits = history.partitions[0].stalled + 2 * history.partitions[1].stalled;
@@ -33,24 +33,25 @@ static int stalled_after(int64_t pause, bool has_new_coordinator)
 	return bits;
 }
 
-static void a_new_coordinator_extends_only_the_silent_members_limit(void **state)
+static void a_new_coordinator_extends_only_the_waiting_partitions_limit(void **state)
 {
 	(void)state;
-	assert_int_equal(stalled_after(2 * MAX_STALL, false), 3);
-	assert_int_equal(stalled_after(2 * MAX_STALL, true), 2);
+	assert_int_equal(stalled_after(2 * MAX_STALL, LG_NO_MEMBER, 0), 3);
+	assert_int_equal(stalled_after(2 * MAX_STALL, SILENT, MAX_STALL), 2);
+	assert_int_equal(stalled_after(2 * MAX_STALL, LG_ALL_MEMBERS, MAX_STALL), 0);
 }
 
 static void the_extension_is_bounded(void **state)
 {
 	(void)state;
-	assert_int_equal(stalled_after(3 * MAX_STALL, true), 2);
-	assert_int_equal(stalled_after(5 * MAX_STALL, true), 3);
+	assert_int_equal(stalled_after(3 * MAX_STALL, SILENT, MAX_STALL), 2);
+	assert_int_equal(stalled_after(5 * MAX_STALL, SILENT, MAX_STALL), 3);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_new_coordinator_extends_only_the_silent_members_limit),
+		cmocka_unit_test(a_new_coordinator_extends_only_the_waiting_partitions_limit),
 		cmocka_unit_test(the_extension_is_bounded),
 	};
 
