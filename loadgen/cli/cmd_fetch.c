@@ -51,7 +51,8 @@ static const struct kt_opt options[] = {
 		"connections that loadgen opens without librdkafka"),
 	KT_GROUP("Output"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json to this directory"),
-	KT_END};
+	KT_END
+};
 
 static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 {
@@ -72,7 +73,8 @@ static const struct kt_cli cli = {
 		    "loadgen fetch -b 127.0.0.1:9092 -t t --from latest --duration 30\n"
 		    "loadgen fetch -b 127.0.0.1:9092 -t t -e wire --rate 500 --duration 10",
 	.exits = {"no record is corrupt", "a record is corrupt, or the broker returned an error",
-		  "invalid usage, or the output directory cannot be used", "the cluster cannot be reached",
+		  "invalid usage, or the output directory cannot be used",
+		  "the cluster cannot be reached",
 		  "the run was interrupted, a partition was not read to its end, or a request was not sent"},
 };
 
@@ -252,8 +254,9 @@ static void report_wire(const struct lg_fetch_stats *stats)
 	for (int i = 0; i < stats->outcomes.n; i++) {
 		const struct lg_outcome *outcome = &stats->outcomes.v[i];
 
-		printf("  %" PRId64 " requests ended with %s (%d)%s%s\n", outcome->count, lg_code_name(outcome->code),
-		       outcome->code, outcome->text[0] ? ": " : "", outcome->text);
+		printf("  %" PRId64 " requests ended with %s (%d)%s%s\n",
+		       outcome->count, lg_code_name(outcome->code), outcome->code,
+		       outcome->text[0] ? ": " : "", outcome->text);
 	}
 	if (stats->damage[0])
 		printf("  first corrupt record or batch: %s\n", stats->damage);
@@ -261,21 +264,15 @@ static void report_wire(const struct lg_fetch_stats *stats)
 		printf("  note: %" PRId64 " responses were throttled by a quota\n", stats->throttled);
 	if (stats->held > 0)
 		printf("  note: %" PRId64 " requests were delayed because their connection had "
-		       "reached the --in-flight limit\n",
-		       stats->held);
+					  "reached the --in-flight limit\n", stats->held);
 }
 
 static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err)
 {
 	struct lg_fetch_opts opts = {
-		.bootstrap = lg_plan_brokers(&plan),
-		.login = &plan.login,
-		.topic = given.topic,
-		.npartitions = n,
-		.rate = {given.rate, given.rate, given.duration, given.count, false},
-		.seed = plan.seed,
-		.in_flight = given.in_flight,
-		.max_bytes = 1 << 20,
+		.bootstrap = lg_plan_brokers(&plan), .login = &plan.login, .topic = given.topic, .npartitions = n,
+		.rate = {given.rate, given.rate, given.duration, given.count, false}, .seed = plan.seed,
+		.in_flight = given.in_flight, .max_bytes = 1 << 20,
 	};
 	int64_t *begins = calloc((size_t)n, sizeof *begins);
 	struct lg_fetch_stats stats;

@@ -155,7 +155,8 @@ static const struct kt_opt options[] = {
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for all random choices (default 1)"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and produce.hlog to this directory"),
 	LG_OPT_WORKERS(plan),
-	KT_END};
+	KT_END
+};
 
 static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 {

@@ -20,16 +20,10 @@ const struct schemac_prim schemac_prims[SCHEMAC_PRIMS] = {
 	{"records", "struct kw_records", "KW_RECORDS"},
 };
 
-static const struct {
-	const char *word, *constant;
-} kinds[] = {
-	{"request", "KW_REQUEST"},
-	{"response", "KW_RESPONSE"},
-	{"header", "KW_HEADER"},
-	{"metadata", "KW_METADATA_RECORD"},
-	{"coordinator-key", "KW_COORDINATOR_KEY"},
-	{"coordinator-value", "KW_COORDINATOR_VALUE"},
-	{"data", "KW_DATA"},
+static const struct { const char *word, *constant; } kinds[] = {
+	{"request", "KW_REQUEST"}, {"response", "KW_RESPONSE"}, {"header", "KW_HEADER"},
+	{"metadata", "KW_METADATA_RECORD"}, {"coordinator-key", "KW_COORDINATOR_KEY"},
+	{"coordinator-value", "KW_COORDINATOR_VALUE"}, {"data", "KW_DATA"},
 };
 
 static int number(const char **s)
@@ -269,7 +263,7 @@ void schemac_parse(struct msg *m)
 		int depth = depth_of(line), n;
 
 		schemac_line++;
-		header &= !(*line == '\0' && m->name); /* the first blank line ends it */
+		header &= !(*line == '\0' && m->name);   /* the first blank line ends it */
 		n = split(line, w);
 		if (n == 0)
 			continue;
