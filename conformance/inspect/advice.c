@@ -16,7 +16,7 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 				    "rename this directory as stray and create an empty partition",
 	[KW_REMEDY_OTHER_PARTITION] = "find out which partition the records belong to, rename the directory "
 				      "accordingly, and run inspect again. If they belong to this partition, "
-				      "correct its topic id in partition.metadata, or its offset in the checkpoint",
+				      "correct the wrong file: partition.metadata or log-start-offset-checkpoint",
 	[KW_REMEDY_LOG_START] =
 		"before Kafka starts, lower the partition's offset in log-start-offset-checkpoint. "
 		"The commands set it to the first offset in leader-epoch-checkpoint, or to 0 if that file is "

@@ -100,6 +100,9 @@ fresh
 tail -c 269 "$(file "$plain" 37 log)" >"$dir/rest" && cat "$dir/rest" >>"$(file "$plain" 37 log)"
 verdict 'a repeated batch' 'out of order: offset 67 is followed by offset 65;'
 repaired
+crashed
+truncate -s 1000 "$(file "$plain" 103 log)"
+verdict 'a cut active segment after a crash' 'will truncate offsets .*; any later offsets are lost too'
 # These outcomes are those of the Java consumer 4.4.0.
 fresh
 put "$(file "$plain" 37 log)" 511 '\001'
@@ -107,13 +110,13 @@ verdict 'a raised base offset' 'consumers will silently skip offsets 42 to 67$'
 fresh
 last=$(($(stat -c %s "$(file "$plain" 37 log)") - 269))
 put "$(file "$plain" 37 log)" $((last + 6)) '\004'
-verdict 'in the last batch of a segment' 'consumers will fail at offset 1092 with OFFSET_OUT_OF_RANGE'
+verdict 'a raised base offset in the last batch' 'consumers will fail at offset 1092 with OFFSET_OUT_OF_RANGE'
 put "$(file "$plain" 37 log)" $((last + 6)) '\x00\x28'
-verdict 'a lowered one there' 'stall at offset 43 and receive offsets 43 to 64 again and again'
+verdict 'a lowered base offset in the last batch of a segment' 'stall at offset 43 and receive offsets 43 to 64 repeatedly'
 repaired
 fresh
 cat "$(file "$plain" 0 log)" >>"$(file "$plain" 37 log)"
-verdict 'earlier batches at the end of a segment' 'stall at offset 37 and receive offsets 37 to 67 again and again'
+verdict 'earlier batches at the end of a segment' 'stall at offset 37 and receive offsets 37 to 67 repeatedly'
 
 fresh
 truncate -s 1M "$(file "$plain" 0 log)"
@@ -209,7 +212,12 @@ mv "$(file "$plain" 68 log)"{,.deleted}
 expect 1 'two segments cannot be half renamed' inspect "$logs"
 crashed && expired "$table" 0
 expect 0 'retention of a compacted segment' inspect --topic-config cleanup.policy=compact,delete "$logs"
-expect 1 'but not without the delete policy' inspect "$logs"
+expect 1 'retention without the delete policy' inspect "$logs"
+rm "$(file "$table" 39 '')"* "$(file "$table" 75 '')"*
+expect 1 'lost segments after an expired one' inspect --topic-config cleanup.policy=compact,delete "$logs"
+fresh && expired "$table" 75
+rm "$(file "$table" 39 '')"* && cp "$(file "$table" 0 log)"{,.deleted}
+expect 1 'a merge of segments does not explain an earlier lost one' inspect "$logs"
 fresh
 rm "$(file "$table" 75 '')"* && cp "$(file "$table" 0 log)"{,.deleted}
 for name in "$(file "$table" 39 '')"*; do mv "$name"{,.deleted}; done
@@ -222,7 +230,7 @@ crashed
 cp "$(file "$table" 39 snapshot)" "$(file "$table" 38 snapshot)"
 expect 0 'a producer snapshot from log recovery' inspect "$logs"
 printf '0\n1\ntable 1 109\n' >"$logs/recovery-point-offset-checkpoint"
-expect 1 'but not below the recovery point' inspect "$logs"
+expect 1 'a stray snapshot below the recovery point' inspect "$logs"
 fresh
 rm -r "$table"
 verdict 'a partition is removed' 'recreate table-1 as an empty partition'
@@ -282,6 +290,9 @@ fresh
 put "$(file "$ledger" 0 txnindex)" 17 '\x14'
 verdict 'an aborted transaction that begins after its marker' 'will receive aborted records'
 says 'can miss committed records of producer [0-9]+ within offsets 20 to 38'
+put "$(file "$ledger" 0 txnindex)" 9 '\x63'
+expect 1 'an aborted transaction of an unknown producer' inspect "$logs"
+equal 'hides no committed records' "$(grep -c 'can miss' "$dir/log")" 0
 fresh
 swap "$(file "$ledger" 0 txnindex)" "$(file "$ledger" 39 txnindex)"
 start --port 0 --load "t:0=$ledger"
@@ -384,14 +395,17 @@ check 'deleted records stay deleted' grep -qx 'plain 4 5' "$logs/log-start-offse
 printf '0\n1\n2 57\n' >"$plain/leader-epoch-checkpoint" && sed -i '3s/ 5$/ 5000/' "$logs/log-start-offset-checkpoint"
 repair
 check 'unless that would delete a segment' grep -qx 'plain 4 0' "$logs/log-start-offset-checkpoint"
-fresh
+crashed
 cp -r "$plain/." "$logs/plain-5" && sed -i '3s/ 0$/ 5/' "$logs/plain-5/leader-epoch-checkpoint"
 printf '0\n1\nplain 4 5\n' >"$logs/log-start-offset-checkpoint"
-printf '0\n2\nplain 4 125\nplain 5 125\n' >"$logs/recovery-point-offset-checkpoint"
 expect 1 'swapped partitions of one topic' inspect "$logs"
 says 'cause: +plain-4: the directory may have been swapped with plain-5'
 repair
-check 'keep their checkpoint' grep -qx 'plain 4 5' "$logs/log-start-offset-checkpoint"
+check 'swapped partitions keep their checkpoint' grep -qx 'plain 4 5' "$logs/log-start-offset-checkpoint"
+sed -i '3s/ 5$/ 37/' "$logs/plain-5/leader-epoch-checkpoint" "$logs/log-start-offset-checkpoint"
+rm "$(file "$logs/plain-5" 0 '')"*
+expect 1 'a partition that begins at the same offset after retention' inspect "$logs"
+equal 'is not taken for a swapped one' "$(grep -c swapped "$dir/log")" 0
 for end in '\r' '\r\n'; do
 	fresh
 	printf "%s$end" 0 2 'other 0 7' 'plain 4 50' >"$logs/log-start-offset-checkpoint"

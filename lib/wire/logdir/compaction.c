@@ -140,29 +140,8 @@ static bool has_last_batch_of_producer(struct kw_partition *partition, struct kw
 	return found;
 }
 
-/* The offset after the last .log.deleted file that begins in the gap; gap.first without one. */
-static int64_t end_of_deleted(struct kw_partition *partition, struct kw_offsets gap)
+static const char *find_evidence(struct kw_partition *partition, struct kw_offsets gap)
 {
-	for (size_t i = partition->ndeleted; i-- > 0;) {
-		const struct kw_log_segment *segment = &partition->deleted[i];
-		struct kw_scan scan;
-
-		if (segment->base < gap.first || segment->base > gap.last)
-			continue;
-		scan = kw_scan_file(segment->path, segment->base, partition->err);
-		gap.first = scan.end > segment->base ? scan.end : segment->base + 1;
-		kw_scan_fini(&scan);
-		break;
-	}
-	return gap.first;
-}
-
-const char *kw_rule_out_compaction(struct kw_partition *partition, const struct kw_log_segment *segment,
-				   struct kw_offsets gap)
-{
-	/* The cleaner has just merged the missing segments into this one. */
-	if (has_deleted(partition, segment->base))
-		gap.first = end_of_deleted(partition, gap);
 	if (gap.first > gap.last)
 		return NULL;
 	if (cleaner_would_keep(partition, gap.last))
@@ -176,4 +155,25 @@ const char *kw_rule_out_compaction(struct kw_partition *partition, const struct 
 		return "; compaction is not the cause, because the gap includes an active producer's last batch, "
 		       "which the log cleaner keeps";
 	return NULL;
+}
+
+/* If the cleaner has just merged segments into this one, their .log.deleted files account for parts of the gap. */
+const char *kw_rule_out_compaction(struct kw_partition *partition, const struct kw_log_segment *segment,
+				   struct kw_offsets gap)
+{
+	size_t n = has_deleted(partition, segment->base) ? partition->ndeleted : 0;
+	const char *evidence = NULL;
+
+	for (size_t i = 0; i < n && !evidence; i++) {
+		const struct kw_log_segment *merged = &partition->deleted[i];
+		struct kw_scan scan;
+
+		if (merged->base < gap.first || merged->base > gap.last)
+			continue;
+		evidence = find_evidence(partition, (struct kw_offsets){gap.first, merged->base - 1});
+		scan = kw_scan_file(merged->path, merged->base, partition->err);
+		gap.first = scan.end > merged->base ? scan.end : merged->base + 1;
+		kw_scan_fini(&scan);
+	}
+	return evidence ? evidence : find_evidence(partition, gap);
 }

@@ -1,16 +1,18 @@
 /* Follows a consumer from the log start offset, as the Java client with check.crcs=true reads. The broker sends the
- * bytes from the located batch to the end of its segment; the consumer checks them and fetches again after the last
- * batch, even if an earlier one had higher offsets. Its position never goes back. Source: CompletedFetch and
- * FetchCollector. */
+ * bytes from the located batch to the end of its segment or the fetch size; the consumer checks them and fetches again
+ * after the last batch, even if an earlier one had higher offsets. Its position never goes back. Source: CompletedFetch
+ * and FetchCollector. */
 #include <sys/param.h>
 
 #include "lib/wire/errors.h"
 #include "lib/wire/logdir/steps.h"
 
+enum { FETCH_BYTES = 1 << 20 }; /* the default of max.partition.fetch.bytes */
+
 struct consumer {
 	struct kw_partition *partition;
 	int64_t position;
-	int64_t limit;	  /* it skips nothing from this offset on during the current response */
+	int64_t limit;	  /* upper bound of the skipped offsets in the current response */
 	int64_t received; /* the offset after the highest in that response */
 };
 
@@ -62,7 +64,7 @@ static const char *check_response(struct kw_reader *reader, size_t *at, int64_t 
 {
 	struct kw_stored batch;
 
-	for (;; *at += batch.size) {
+	for (size_t start = *at; *at - start < FETCH_BYTES; *at += batch.size) {
 		enum kw_framing framing = kw_reader_frame(reader, *at, &batch);
 		const uint8_t *p = *at + KW_E_BODY <= reader->size ? kw_reader_bytes(reader, *at, KW_E_BODY) : NULL;
 
@@ -70,12 +72,13 @@ static const char *check_response(struct kw_reader *reader, size_t *at, int64_t 
 			return "an invalid batch length";
 		if (batch.magic < 0 || batch.magic > 2)
 			return "an invalid magic byte";
-		if (framing != KW_FRAMED)
+		if (framing != KW_FRAMED || (*at > start && *at - start + batch.size > FETCH_BYTES))
 			return NULL;
 		if (!kw_reader_crc_matches(reader, &batch))
 			return "a CRC error";
 		*next = batch.last + 1;
 	}
+	return NULL;
 }
 
 /* Returns why the consumer fails, or NULL. */
@@ -105,9 +108,9 @@ static void report_stall(const struct consumer *consumer)
 
 	if (consumer->received > at)
 		kw_report_consequence(report, KW_EFFECT_STALL, at, at,
-				      "Java consumers will stall at offset %" PRId64 " and receive %s again and again, "
+				      "Java consumers will stall at offset %" PRId64 " and receive %s repeatedly, "
 				      "because a later batch in the segment has lower offsets",
-				      at, KW_OFFSETS(at, consumer->received - 1));
+				      at, KW_OFFSETS(at, MIN(consumer->received, consumer->partition->end) - 1));
 	else
 		kw_report_consequence(report, KW_EFFECT_STALL, at, at,
 				      "consumers will stall at offset %" PRId64 " without an error", at);

@@ -104,7 +104,10 @@ bool kw_is_being_deleted(struct kw_partition *partition, int64_t first, int64_t 
 		const struct kw_log_segment *segment = &partition->deleted[i];
 		int64_t limit = i + 1 < partition->ndeleted && segment[1].base < end ? segment[1].base : end;
 		struct kw_scan scan = kw_scan_file(segment->path, segment->base, partition->err);
-		int64_t covered = limit <= partition->compacted_to ? limit : scan.end;
+		bool is_compacted =
+			limit <= partition->compacted_to &&
+			!kw_rule_out_compaction(partition, segment, (struct kw_offsets){scan.end, limit - 1});
+		int64_t covered = is_compacted ? limit : scan.end;
 
 		if (covered > next &&
 		    ((next > first && covered >= end) ||

@@ -43,9 +43,10 @@ static bool spans_lost_marker(const struct kw_partition *partition, const struct
 static void report_unended(struct kw_partition *partition, const struct kw_log_segment *segment,
 			   const struct kw_transaction *written, const struct kw_transaction *listed)
 {
+	const struct kw_transaction *producer = kw_transactions_of(&partition->written, listed->producer_id);
 	int64_t last = segment->scan.end - 1;
 
-	if (listed->first <= last && kw_transactions_of(&partition->written, listed->producer_id) &&
+	if (listed->first <= last && producer && producer->after > listed->first &&
 	    (listed->producer_id != written->producer_id || listed->first > written->last))
 		report_aborted(partition, &(struct kw_transaction){.producer_id = listed->producer_id, .after = last},
 			       listed->first);

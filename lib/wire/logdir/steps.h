@@ -34,7 +34,7 @@ bool kw_node_has_log_start_elsewhere(const struct kw_broker *broker, const char 
 void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file,
 			       enum kw_file_state state);
 void kw_check_topic_id(struct kw_partition *partition);
-/* For a log start offset that does not fit the partition's files: whether it fits those of a sibling instead. */
+/* Reports each partition of the same topic whose files fit this partition's wrong log start offset. */
 void kw_check_swapped_start(struct kw_partition *partition, int64_t start);
 void kw_check_missing_partitions(struct kw_broker *broker);
 /* Whether the directory is older than the node's others or its metadata. */

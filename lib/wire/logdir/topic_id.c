@@ -130,31 +130,37 @@ void kw_step_check_owner(struct kw_partition *partition)
 				  end, kw_checkpoint_files[which], expected);
 }
 
-static int64_t epoch_start_of(const struct kw_broker *broker, const char *name)
-{
-	struct kw_epochs epochs = {0};
+struct sibling_search {
+	struct kw_partition *partition;
 	int64_t start;
+};
 
-	kw_read_epoch_checkpoint(KW_PATH_IN(KW_PATH_IN(broker->dir, name), "leader-epoch-checkpoint"), &epochs);
-	start = kw_epochs_start(&epochs);
+/* Kafka checkpoints a log start offset only if no segment begins there. */
+static int check_sibling(void *arg, const char *dir)
+{
+	const struct sibling_search *search = arg;
+	struct kw_partition *partition = search->partition;
+	struct kw_epochs epochs = {0};
+	char topic[NAME_MAX + 1];
+	int32_t index;
+
+	if (!kw_log_partition_parse(dir, topic, &index) || strcmp(topic, partition->topic) != 0 ||
+	    strchr(basename(dir) + strlen(topic), '.') || /* deleted, future or stray */
+	    kw_broker_checkpoint(partition->broker, KW_LOG_START, basename(dir)) == search->start ||
+	    kw_is_regular_file(KW_PATH_IN(dir, KW_OFFSET_NAME(search->start, ".log"))))
+		return 0;
+	kw_read_epoch_checkpoint(KW_PATH_IN(dir, "leader-epoch-checkpoint"), &epochs);
+	if (kw_epochs_start(&epochs) == search->start)
+		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
+				  "the directory may have been swapped with %s, whose files begin at this "
+				  "partition's log start offset, %" PRId64,
+				  basename(dir), search->start);
 	free(epochs.v);
-	return start;
+	return 0;
 }
 
 /* The partitions of a topic share its id. Lowering the checkpoint would remove the only sign of their swap. */
 void kw_check_swapped_start(struct kw_partition *partition, int64_t start)
 {
-	const struct kw_broker *broker = partition->broker;
-	char topic[NAME_MAX + 1];
-	const char *name;
-	int32_t index;
-	json_t *point;
-
-	json_object_foreach (broker->identity.checkpoints[KW_RECOVERY_POINT].offsets, name, point)
-		if (kw_log_partition_parse(name, topic, &index) && strcmp(topic, partition->topic) == 0 &&
-		    kw_broker_checkpoint(broker, KW_LOG_START, name) != start && epoch_start_of(broker, name) == start)
-			kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
-					  "the directory may have been swapped with %s, whose files begin at this "
-					  "partition's log start offset, %" PRId64,
-					  name, start);
+	kw_dir_each(partition->broker->dir, check_sibling, &(struct sibling_search){partition, start}, NULL);
 }
