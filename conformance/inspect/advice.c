@@ -25,6 +25,9 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_COMPARE] = "compare the records of the two files and decide which file to keep. Move the "
 			      "other out of the log directory, along with both files' indexes. The file that "
 			      "you keep must be named after its base offset",
+	[KW_REMEDY_FIND_OFFSET] =
+		"find the right base offsets on another replica or in the segment's indexes. Write the "
+		"right value into the first 8 bytes of the wrong batch, and run inspect again",
 	[KW_REMEDY_RENAME] = "rename each misnamed segment to its first offset, padded to 20 digits. If a correctly "
 			     "named segment already contains the same offsets, move the misnamed one out of the "
 			     "log directory instead. Kafka "

@@ -552,6 +552,7 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 	script.builds = json_array();
 	script.installs = json_array();
 	script.is_unsafe |= kw_report_has_remedy(report, KW_REMEDY_COMPARE) ||
+			    kw_report_has_remedy(report, KW_REMEDY_FIND_OFFSET) ||
 			    kw_report_has_remedy(report, KW_REMEDY_OTHER_PARTITION);
 	if (partition)
 		repair_segments(&script);

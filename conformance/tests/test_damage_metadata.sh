@@ -93,7 +93,7 @@ repair
 check 'no topic id is taken from damaged metadata' test ! -e "$plain/partition.metadata"
 fresh
 swap {"$plain","$table"}/partition.metadata
-verdict 'swapped topic ids' 'stray'
+verdict 'swapped topic ids' 'will not serve the partition .InconsistentTopicIdException'
 repair
 check 'get no commands, because the directories may be swapped instead' test ! -s "$dir/repair"
 finish

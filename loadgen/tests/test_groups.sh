@@ -128,7 +128,8 @@ killed() {
 		"$load, group: {protocol: \"consumer\", churn: 0.1, maxStall: $3}" "$topics, steps: [$4]"
 }
 killed coordinator-moves 3000 6 \
-	'range([3 * $seconds, 30] | min) | . % 3 + 1 | {after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
+	'range([3 * $seconds, 30] | min) | . % 3 + 1 |
+		{after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
 killed coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
 start --port 0 "${quick[@]}" --mutant offsets.commit-error-hidden || exit 1
 until='.phases[0].group.changes.freeze > 1' launch unfenced \

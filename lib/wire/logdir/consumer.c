@@ -25,6 +25,8 @@ static bool touches_damage(const struct kw_partition *partition, int64_t first, 
 		if (segment->base > last || kw_segment_limit(partition, segment) <= first)
 			continue;
 		if (segment->true_base != segment->base ||
+		    (segment->index_is_wrong && !segment->recovered && scan->batches && first < scan->end &&
+		     last >= scan->end - 1) ||
 		    (segment->kept < segment->size && scan->ndamage && last >= scan->damage->first))
 			return true;
 		for (size_t i = 0; i < scan->ndamage; i++)

@@ -2,6 +2,8 @@
  *
  * Retention and compaction also remove offsets, so a gap counts only with evidence: the topic's policy, the broker's
  * checkpoints, the leader epochs, the producer snapshots, or indexes that were left behind. */
+#include <stdlib.h>
+
 #include "lib/wire/logdir/steps.h"
 
 static bool is_running(const struct kw_partition *partition)
@@ -167,6 +169,25 @@ static void raise_end(struct kw_partition *partition, int64_t end, const char *s
 	}
 }
 
+/* The offset after the last entry in the offset index of a lost segment, or else its base offset. */
+static int64_t orphan_end(const struct kw_partition *partition, int64_t base)
+{
+	char path[PATH_MAX];
+	struct kw_log_segment segment = {.path = path};
+	struct kw_index_entry entry = {.offset = base - 1};
+	struct kw_slice index;
+	size_t used;
+
+	kw_path_in(partition->dir, KW_OFFSET_NAME(base, ".log"), path);
+	index = kw_segment_read_index(&segment, KW_INDEX_OFFSET, partition->err);
+	used = kw_index_count(KW_INDEX_OFFSET, index.p, index.n);
+	if (used)
+		kw_index_read(KW_INDEX_OFFSET, base, index.p + (used - 1) * kw_index_entry_size(KW_INDEX_OFFSET),
+			      &entry);
+	free((void *)index.p);
+	return entry.offset >= base && entry.offset < INT64_MAX ? entry.offset + 1 : base;
+}
+
 static void check_tail(struct kw_partition *partition)
 {
 	const struct kw_log_segment *last =
@@ -192,7 +213,8 @@ static void check_tail(struct kw_partition *partition)
 			raise_end(partition, partition->snapshots[partition->nsnapshots - 1], "a producer snapshot",
 				  &witness);
 		if (partition->norphans)
-			raise_end(partition, partition->orphans[partition->norphans - 1], "an index", &witness);
+			raise_end(partition, orphan_end(partition, partition->orphans[partition->norphans - 1]),
+				  "an index", &witness);
 		raise_end(partition, last ? last->index_end : 0, "the time index", &witness);
 	}
 	if (witness && !(last && kw_scan_ends_damaged(&last->scan)))

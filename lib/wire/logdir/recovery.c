@@ -154,9 +154,11 @@ static bool passes_sanity_check(struct kw_partition *partition, const struct kw_
 	return passes;
 }
 
+/* After a crash, no file shows how far the log had grown. */
+static const char later_too[] = "; any later offsets are lost too";
+
 static void report_truncation(struct kw_partition *partition, const struct kw_log_segment *segment, int64_t last)
 {
-	/* After a crash, no file shows how far the log had grown. */
 	bool is_open_ended = partition->shutdown == KW_SHUTDOWN_UNCLEAN && last == partition->written_end - 1 &&
 			     kw_scan_ends_damaged(&partition->segments[partition->nsegments - 1].scan);
 	int64_t first;
@@ -165,7 +167,7 @@ static void report_truncation(struct kw_partition *partition, const struct kw_lo
 	if (first <= last)
 		kw_report_consequence(&partition->report, KW_EFFECT_TRUNCATE, first, last,
 				      "Kafka will truncate %s at start-up%s", KW_OFFSETS(first, last),
-				      is_open_ended ? "; any later offsets are lost too" : "");
+				      is_open_ended ? later_too : "");
 	else
 		kw_report_consequence(&partition->report, KW_EFFECT_TRUNCATE, first, first - 1,
 				      "Kafka will truncate the last %zu bytes of %s at start-up, from offset %" PRId64,
@@ -255,6 +257,7 @@ void kw_step_recover(struct kw_partition *partition)
 		partition->start = partition->end = 0;
 	else if (partition->end < partition->written_end && !kw_report_has(&partition->report, KW_EFFECT_TRUNCATE))
 		kw_report_consequence(&partition->report, KW_EFFECT_LOST, partition->end, partition->written_end - 1,
-				      "Kafka will lose %s and reuse these offsets for new records",
-				      KW_OFFSETS(partition->end, partition->written_end - 1));
+				      "Kafka will lose %s and reuse these offsets for new records%s",
+				      KW_OFFSETS(partition->end, partition->written_end - 1),
+				      partition->shutdown == KW_SHUTDOWN_UNCLEAN ? later_too : "");
 }

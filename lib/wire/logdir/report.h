@@ -44,6 +44,7 @@ enum kw_remedy {
 	KW_REMEDY_OTHER_PARTITION, /* the directory may have been swapped */
 	KW_REMEDY_LOG_START,	   /* the broker's log start offsets are wrong */
 	KW_REMEDY_COMPARE,	   /* two files have different records at the same offsets */
+	KW_REMEDY_FIND_OFFSET,	   /* one of two batches has a wrong base offset */
 	KW_REMEDY_RENAME,	   /* a segment under another one's name */
 	KW_REMEDY_EXCISE,	   /* remove the damaged ranges of a segment */
 	KW_REMEDY_EPOCH,	   /* correct the leader epoch of a batch */

@@ -25,7 +25,7 @@ static size_t add_damage(struct kw_scan *scan, struct kw_reader *reader, enum kw
 		before->end = end;
 		before->kind = before->kind == KW_DAMAGE_OFFSET ? KW_DAMAGE_ORDER : before->kind;
 	} else if (KT_RESERVE(scan->damage, scan->cap, scan->ndamage + 1)) {
-		scan->damage[scan->ndamage++] = (struct kw_damage){kind, at, end, scan->end, -1};
+		scan->damage[scan->ndamage++] = (struct kw_damage){kind, at, end, scan->end, -1, false};
 	} else {
 		kt_fail(reader->err, KT_ENOMEM, "out of memory");
 	}
@@ -112,9 +112,17 @@ static void classify_misplaced(struct kw_scan *scan, struct kw_reader *reader)
 	}
 }
 
+/* After a gap, as compaction leaves it, the previous batch would also fit at `floor`, clear of this one. */
+static bool is_ambiguous(const struct kw_stored *previous, int64_t floor, const struct kw_stored *batch)
+{
+	return previous->size && previous->at + previous->size == batch->at && previous->crc != batch->crc &&
+	       batch->first <= previous->last && batch->first > floor + (previous->last - previous->first);
+}
+
 void kw_scan_run(struct kw_scan *scan, struct kw_reader *reader)
 {
-	struct kw_stored batch;
+	struct kw_stored batch, previous = {0};
+	int64_t floor = scan->base; /* the end offset before `previous` */
 
 	scan->end = scan->base;
 	scan->max_timestamp = KW_NO_TIMESTAMP;
@@ -126,7 +134,11 @@ void kw_scan_run(struct kw_scan *scan, struct kw_reader *reader)
 			at = skip_unreadable(scan, reader, framing, &batch);
 		} else if (is_misplaced(scan, reader, &batch)) {
 			at = add_damage(scan, reader, KW_DAMAGE_OFFSET, at, at + batch.size);
+			if (scan->ndamage && is_ambiguous(&previous, floor, &batch))
+				scan->damage[scan->ndamage - 1].is_ambiguous = true;
 		} else {
+			previous = batch;
+			floor = scan->end;
 			accept_batch(scan, reader, &batch);
 			at += batch.size;
 		}

@@ -34,6 +34,17 @@ static bool is_of_deleted_topic(const struct kw_broker *broker, const char *id, 
 	return same < n / 2;
 }
 
+/* Kafka looks for strays by topic id and partition index, so it keeps a log that fits another topic's replica. */
+static bool fits_other_replica(const struct kw_partition *partition, const char *id)
+{
+	const char *owner = topic_with_id(partition->broker, id), *dash = strrchr(partition->name, '-');
+	json_t *replica;
+
+	return owner && dash &&
+	       json_unpack(partition->broker->image.topics, "{s:{s:{s:o}}}", owner, "replicas", dash + 1, &replica) ==
+		       0;
+}
+
 /* A running broker may have deleted and recreated the topic since its metadata log was read. */
 static bool is_newer_than_image(const struct kw_partition *partition)
 {
@@ -75,6 +86,10 @@ void kw_check_topic_id(struct kw_partition *partition)
 
 		if (partition->is_metadata)
 			kw_report_no_start(report, "the metadata log has a wrong topic id");
+		else if (fits_other_replica(partition, id))
+			kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
+					      "Kafka will not serve the partition (InconsistentTopicIdException), and "
+					      "other partitions on this broker can stay offline too");
 		else
 			kw_report_consequence(report, KW_EFFECT_STRAY, -1, -1,
 					      "Kafka will rename the directory as a stray partition and create an "
