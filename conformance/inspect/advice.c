@@ -26,8 +26,8 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 			      "other out of the log directory, along with both files' indexes. The file that "
 			      "you keep must be named after its base offset",
 	[KW_REMEDY_FIND_OFFSET] =
-		"find the right base offsets on another replica or in the segment's indexes. Write the "
-		"right value into the first 8 bytes of the wrong batch, and run inspect again",
+		"find the right base offsets on another replica or in the segment's indexes. Stop the broker, "
+		"copy the segment, correct the wrong batch's first 8 bytes (big-endian), and run inspect again",
 	[KW_REMEDY_RENAME] = "rename each misnamed segment to its first offset, padded to 20 digits. If a correctly "
 			     "named segment already contains the same offsets, move the misnamed one out of the "
 			     "log directory instead. Kafka "

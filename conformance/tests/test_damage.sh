@@ -102,16 +102,27 @@ verdict 'a repeated batch' 'out of order: offset 67 is followed by offset 65;'
 repaired
 crashed
 truncate -s 1000 "$(file "$plain" 103 log)"
-verdict 'a cut active segment after a crash' 'will truncate offsets .*; any later offsets are lost too'
+verdict 'a cut active segment after a crash' 'will truncate offsets .*; later offsets, if any, are lost too'
 crashed
 rm "$(file "$plain" 103 log)" "$(file "$plain" 125 snapshot)" && : >"$logs/replication-offset-checkpoint"
 verdict 'a removed active segment whose index remains' 'Kafka will lose offsets 103 to 1[12][0-9] '
 fresh
 put "$(file "$table" 39 log)" 410 '\x37'
 expect 1 'a slightly raised base offset in a compacted segment' inspect "$logs"
-says 'cause: .* the batch at byte 566 overlaps the previous one'
+says 'cause: .* the batches before and after byte 566 overlap'
 repair
 check 'neither of two overlapping batches is dropped' test ! -s "$dir/repair"
+put "$(file "$table" 39 log)" 760 '\xff\xfe'
+expect 1 'damage after two overlapping batches' inspect "$logs"
+says 'bytes 566 to 774 '
+fresh
+put "$(file "$table" 0 log)" 858 '\x1b'
+expect 1 'a lowered base offset in a compacted segment' inspect "$logs"
+says 'cause: .* the batches before and after byte 851 '
+crashed
+rm "$(file "$plain" 0 log)" && put "$(file "$plain" 0 index)" 24 '\x7f'
+expect 1 'a wrong entry in the index of a lost first segment' inspect "$logs"
+equal 'a lost first segment does not raise the log end offset' "$(grep -c 'will lose' "$dir/log")" 0
 fresh
 put "$(file "$plain" 0 index)" 6 '\x0b\x58' && printf '0\n1\nplain 4 14\n' >"$logs/log-start-offset-checkpoint"
 sed -i '3s/ 0$/ 14/' "$plain/leader-epoch-checkpoint"
@@ -305,7 +316,7 @@ verdict 'an aborted transaction that begins after its marker' 'will receive abor
 says 'can miss committed records of producer [0-9]+ within offsets 20 to 38'
 put "$(file "$ledger" 0 txnindex)" 9 '\x63'
 expect 1 'an aborted transaction of an unknown producer' inspect "$logs"
-equal 'hides no committed records' "$(grep -c 'can miss' "$dir/log")" 0
+equal 'an unknown producer has no committed records to hide' "$(grep -c 'can miss' "$dir/log")" 0
 fresh
 swap "$(file "$ledger" 0 txnindex)" "$(file "$ledger" 39 txnindex)"
 start --port 0 --load "t:0=$ledger"

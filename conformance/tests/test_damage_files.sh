@@ -105,6 +105,8 @@ says 'cause: +plain-4: the directory may have been swapped with plain-5'
 repair
 check 'swapped partitions keep their checkpoint' grep -qx 'plain 4 5' "$logs/log-start-offset-checkpoint"
 sed -i '3s/ 5$/ 37/' "$logs/plain-5/leader-epoch-checkpoint" "$logs/log-start-offset-checkpoint"
+expect 1 'swapped partitions whose log start offset begins a later segment' inspect "$logs"
+says 'swapped with plain-5'
 rm "$(file "$logs/plain-5" 0 '')"*
 expect 1 'a partition that begins at the same offset after retention' inspect "$logs"
 equal 'is not taken for a swapped one' "$(grep -c swapped "$dir/log")" 0

@@ -13,7 +13,7 @@ enum { SILENT = 1, ALIVE = 2, PARTITIONS = 2 };
 
 #define MAX_STALL (90 * LG_SECOND)
 
-/* Returns a bit for each partition that is stalled just after the coordinator has moved. The silent member had
+/* Returns a bit for each partition that is stalled 20 s after the coordinator has moved. The silent member had
  * partition 0, and the other has partition 1. */
 static int stalled_after(int64_t pause, int member, int64_t renewal)
 {
@@ -26,6 +26,8 @@ static int stalled_after(int64_t pause, int member, int64_t renewal)
 	history.partitions[0].served = history.partitions[1].served = lg_now() - pause;
 	lg_history_await(&history, member, renewal);
 	lg_history_new_coordinator(&history);
+	if (history.sessions_began)
+		history.sessions_began -= 20 * LG_SECOND;
 	lg_history_assign(&history, 0, &(struct lg_claim){ALIVE, 3, 4});
 	lg_history_progress(&history, MAX_STALL);
 	bits = history.partitions[0].stalled + 2 * history.partitions[1].stalled;
@@ -45,6 +47,7 @@ static void the_extension_is_bounded(void **state)
 {
 	(void)state;
 	assert_int_equal(stalled_after(3 * MAX_STALL, SILENT, MAX_STALL), 2);
+	assert_int_equal(stalled_after(2 * MAX_STALL, LG_ALL_MEMBERS, 12 * LG_SECOND), 3);
 	assert_int_equal(stalled_after(5 * MAX_STALL, SILENT, MAX_STALL), 3);
 }
 

@@ -169,7 +169,7 @@ static void raise_end(struct kw_partition *partition, int64_t end, const char *s
 	}
 }
 
-/* The offset after the last entry in the offset index of a lost segment, or else its base offset. */
+/* The offset after the last entry in the offset index of a lost last segment, or else its base offset. */
 static int64_t orphan_end(const struct kw_partition *partition, int64_t base)
 {
 	char path[PATH_MAX];
@@ -178,6 +178,8 @@ static int64_t orphan_end(const struct kw_partition *partition, int64_t base)
 	struct kw_slice index;
 	size_t used;
 
+	if (partition->nsegments && base < partition->segments[partition->nsegments - 1].base)
+		return base;
 	kw_path_in(partition->dir, KW_OFFSET_NAME(base, ".log"), path);
 	index = kw_segment_read_index(&segment, KW_INDEX_OFFSET, partition->err);
 	used = kw_index_count(KW_INDEX_OFFSET, index.p, index.n);

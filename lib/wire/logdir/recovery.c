@@ -155,7 +155,7 @@ static bool passes_sanity_check(struct kw_partition *partition, const struct kw_
 }
 
 /* After a crash, no file shows how far the log had grown. */
-static const char later_too[] = "; any later offsets are lost too";
+static const char later_too[] = "; later offsets, if any, are lost too";
 
 static void report_truncation(struct kw_partition *partition, const struct kw_log_segment *segment, int64_t last)
 {

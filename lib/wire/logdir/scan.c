@@ -23,9 +23,10 @@ static size_t add_damage(struct kw_scan *scan, struct kw_reader *reader, enum kw
 
 	if (before) {
 		before->end = end;
+		before->is_merged = true;
 		before->kind = before->kind == KW_DAMAGE_OFFSET ? KW_DAMAGE_ORDER : before->kind;
 	} else if (KT_RESERVE(scan->damage, scan->cap, scan->ndamage + 1)) {
-		scan->damage[scan->ndamage++] = (struct kw_damage){kind, at, end, scan->end, -1, false};
+		scan->damage[scan->ndamage++] = (struct kw_damage){kind, at, end, scan->end, -1, 0, false};
 	} else {
 		kt_fail(reader->err, KT_ENOMEM, "out of memory");
 	}
@@ -113,10 +114,27 @@ static void classify_misplaced(struct kw_scan *scan, struct kw_reader *reader)
 }
 
 /* After a gap, as compaction leaves it, the previous batch would also fit at `floor`, clear of this one. */
-static bool is_ambiguous(const struct kw_stored *previous, int64_t floor, const struct kw_stored *batch)
+static bool previous_may_be_raised(const struct kw_stored *previous, int64_t floor, const struct kw_stored *batch)
 {
 	return previous->size && previous->at + previous->size == batch->at && previous->crc != batch->crc &&
 	       batch->first <= previous->last && batch->first > floor + (previous->last - previous->first);
+}
+
+/* Likewise, the next batch may belong in a gap after this one. */
+static bool next_may_be_lowered(const struct kw_scan *scan, struct kw_reader *reader, const struct kw_stored *batch)
+{
+	struct kw_stored next, third;
+	int64_t bound = INT64_MAX;
+
+	if (batch->first <= scan->end || batch->last < batch->first ||
+	    kw_reader_frame(reader, batch->at + batch->size, &next) != KW_FRAMED || next.first > batch->last)
+		return false;
+	if (next.at + next.size == reader->size)
+		bound = scan->limit;
+	else if (kw_reader_frame(reader, next.at + next.size, &third) == KW_FRAMED)
+		bound = third.first;
+	return bound < INT64_MAX && bound > batch->last &&
+	       (uint64_t)next.last - (uint64_t)next.first + 1 < (uint64_t)bound - (uint64_t)batch->last;
 }
 
 void kw_scan_run(struct kw_scan *scan, struct kw_reader *reader)
@@ -134,8 +152,10 @@ void kw_scan_run(struct kw_scan *scan, struct kw_reader *reader)
 			at = skip_unreadable(scan, reader, framing, &batch);
 		} else if (is_misplaced(scan, reader, &batch)) {
 			at = add_damage(scan, reader, KW_DAMAGE_OFFSET, at, at + batch.size);
-			if (scan->ndamage && is_ambiguous(&previous, floor, &batch))
-				scan->damage[scan->ndamage - 1].is_ambiguous = true;
+			if (scan->ndamage && previous_may_be_raised(&previous, floor, &batch))
+				scan->damage[scan->ndamage - 1].ambiguous_at = batch.at;
+			else if (scan->ndamage && next_may_be_lowered(scan, reader, &batch))
+				scan->damage[scan->ndamage - 1].ambiguous_at = at;
 		} else {
 			previous = batch;
 			floor = scan->end;

@@ -16,9 +16,11 @@ enum kw_damage_kind {
 struct kw_damage {
 	enum kw_damage_kind kind;
 	size_t at, end;
-	int64_t first;	   /* the offset after the preceding intact batch */
-	int64_t next;	   /* the offset of the intact batch at `end`; -1 at the end of the file */
-	bool is_ambiguous; /* the batch before it may have the wrong base offset instead */
+	int64_t first;	     /* the offset after the preceding intact batch */
+	int64_t next;	     /* the offset of the intact batch at `end`; -1 at the end of the file */
+	size_t ambiguous_at; /* the batch before or after this byte has a wrong base offset; 0 if that is not in doubt
+			      */
+	bool is_merged;	     /* from several adjacent faults */
 };
 
 struct kw_offsets {

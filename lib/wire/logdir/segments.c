@@ -170,14 +170,14 @@ static void report_damage(struct kw_partition *partition, struct kw_log_segment 
 				  "the segment holds %s, but its file name gives a different base offset",
 				  KW_OFFSETS(segment->true_base, scan->end - 1));
 	for (size_t i = 0; i < scan->ndamage; i++) {
-		if (scan->damage[i].is_ambiguous) {
+		if (scan->damage[i].ambiguous_at)
 			kw_report_finding(
 				&partition->report, KW_REMEDY_FIND_OFFSET, segment->path,
-				"the batch at byte %zu overlaps the previous one, which ends at offset %" PRId64
-				"; either of them has a wrong base offset",
-				scan->damage[i].at, scan->damage[i].first - 1);
+				"the batches before and after byte %zu overlap or are out of order; one of the two "
+				"has a wrong base offset",
+				scan->damage[i].ambiguous_at);
+		if (scan->damage[i].ambiguous_at && !scan->damage[i].is_merged)
 			continue;
-		}
 		kw_damage_text(&scan->damage[i], scan->limit, text, sizeof text);
 		kw_report_finding(&partition->report, KW_REMEDY_EXCISE, segment->path, "%s", text);
 	}

@@ -150,22 +150,33 @@ struct sibling_search {
 	int64_t start;
 };
 
-/* Kafka checkpoints a log start offset only if no segment begins there. */
+static int find_lowest_base(void *arg, const char *path)
+{
+	struct kw_log_name name = kw_log_name_parse(path);
+	int64_t *lowest = arg;
+
+	if (name.type == KW_FILE_SEGMENT && !*name.state && name.base_offset >= 0 && name.base_offset < *lowest)
+		*lowest = name.base_offset;
+	return 0;
+}
+
+/* Kafka checkpoints a log start offset only if the first segment begins below it. */
 static int check_sibling(void *arg, const char *dir)
 {
 	const struct sibling_search *search = arg;
 	struct kw_partition *partition = search->partition;
 	struct kw_epochs epochs = {0};
 	char topic[NAME_MAX + 1];
+	int64_t lowest = INT64_MAX;
 	int32_t index;
 
 	if (!kw_log_partition_parse(dir, topic, &index) || strcmp(topic, partition->topic) != 0 ||
 	    strchr(basename(dir) + strlen(topic), '.') || /* deleted, future or stray */
-	    kw_broker_checkpoint(partition->broker, KW_LOG_START, basename(dir)) == search->start ||
-	    kw_is_regular_file(KW_PATH_IN(dir, KW_OFFSET_NAME(search->start, ".log"))))
+	    kw_broker_checkpoint(partition->broker, KW_LOG_START, basename(dir)) == search->start)
 		return 0;
+	kw_dir_each(dir, find_lowest_base, &lowest, NULL);
 	kw_read_epoch_checkpoint(KW_PATH_IN(dir, "leader-epoch-checkpoint"), &epochs);
-	if (kw_epochs_start(&epochs) == search->start)
+	if (lowest < search->start && kw_epochs_start(&epochs) == search->start)
 		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
 				  "the directory may have been swapped with %s, whose files begin at this "
 				  "partition's log start offset, %" PRId64,
