@@ -142,6 +142,17 @@ static bool match_one_of(json_t *operand, json_t *got, struct cf_mismatch *why)
 	return expected(why, what, got);
 }
 
+static bool match_all_of(json_t *operand, json_t *got, struct cf_mismatch *why)
+{
+	json_t *pattern;
+	size_t i;
+
+	json_array_foreach(operand, i, pattern)
+		if (!cf_match(pattern, got, why))
+			return false;
+	return true;
+}
+
 /* Of numbers: below 0 when a is less than b. Whole ones are not made reals, which have fewer digits. */
 static int compare(json_t *a, json_t *b)
 {
@@ -372,6 +383,7 @@ static const struct operator operators[] = {
 	{"$absent", check_true, match_absent},
 	{"$not", cf_pattern_check, match_not},
 	{"$oneOf", check_list, match_one_of},
+	{"$allOf", check_list, match_all_of},
 	{"$range", check_range, match_range},
 	{"$regex", check_regex, match_regex},
 	{"$length", cf_pattern_check, match_length},

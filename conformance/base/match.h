@@ -8,6 +8,7 @@
  *	{"$absent": true}           the member is not there
  *	{"$not": PATTERN}           there, and not like the pattern
  *	{"$oneOf": [PATTERN, ...]}  like one of them
+ *	{"$allOf": [PATTERN, ...]}  like all of them
  *	{"$range": [LOW, HIGH]}     a number, both ends included
  *	{"$regex": "..."}           a string in which the regular expression (lib/text/regex.h) is found
  *	{"$length": PATTERN}        an array or string whose length is like the pattern

@@ -63,6 +63,8 @@ static void operators(void **state)
 	check("{\"$not\":0}", "0", false, "", "expected anything but 0, got 0");
 	check("{\"a\":{\"$not\":0}}", "{}", false, "a", "expected anything but 0, got nothing");
 	check("{\"$oneOf\":[1,\"x\"]}", "\"x\"", true, "", "");
+	check("{\"$allOf\":[{\"$not\":2},1]}", "1", true, "", "");
+	check("{\"$allOf\":[{\"$not\":2},1]}", "3", false, "", "expected 1, got 3");
 	check("{\"$oneOf\":[1,\"x\"]}", "2", false, "", "expected one of [1,\"x\"], got 2");
 	check("{\"$range\":[1,3]}", "3", true, "", "");
 	check("{\"$range\":[1,3]}", "4", false, "", "expected a number in [1,3], got 4");
