@@ -255,5 +255,9 @@ clean:
 
 include mk/check.mk mk/bench.mk mk/lint.mk mk/package.mk
 
+# Named, so that make keeps them. With .SECONDARY instead, one missing test program makes GNU make 4.3 rebuild everything.
+$(TESTS) $(BENCHES): %: %.o
+$(LIB_A) $(PROGRAMS:%=$(BUILD)/lib%.a): %.a: %.words
+$(FUZZ_MAIN):
+
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
-.SECONDARY:
