@@ -34,5 +34,7 @@ CF_COMMANDS(CF_X)
 
 /* Loads the suite and tells on stderr, as `program`, of every file that is not right. Returns 0 or the exit code. */
 int cf_load_or_complain(struct cf_suite *suite, const char *data, const char *program);
+/* The same for the cases of an open suite, unless they are loaded already. */
+int cf_load_cases_or_complain(struct cf_suite *suite, const char *program);
 
 #endif

@@ -243,7 +243,7 @@ int cf_command_cleanup(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	status = cf_setup_load(&setup, given.data, given.profile, PROGRAM);
+	status = cf_setup_open(&setup, given.data, given.profile, PROGRAM);
 	if (status == 0)
 		status = cf_setup_options(&setup, &given.target, PROGRAM);
 	if (status == 0)

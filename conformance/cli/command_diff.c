@@ -268,7 +268,7 @@ static int compare_sequences(struct session *session)
 static int load(struct session *session, int side)
 {
 	struct cf_target_options target = given.target;
-	int status = cf_setup_load(&session->setups[side], given.data, NULL, PROGRAM);
+	int status = cf_setup_open(&session->setups[side], given.data, NULL, PROGRAM);
 
 	if (side == CF_B && given.config_b)
 		target.command_config = given.config_b;

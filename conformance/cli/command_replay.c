@@ -253,20 +253,20 @@ static void print_log(const struct cf_incident *incident, json_t *row)
 }
 
 /* Only the kit's own cases and incidents imply --cluster-wide: a file from a bug report can send anything. */
-static bool is_shipped(const struct cf_suite *suite, json_t *document)
+static bool is_shipped(struct cf_suite *suite, json_t *document)
 {
 	char file[PATH_MAX];
-	json_t *incident;
+	json_t *incident = NULL;
 	bool same;
 
-	for (size_t i = 0; i < suite->ncases; i++)
-		if (json_equal(suite->cases[i]->doc.root, document))
-			return true;
-	if (kw_incident_find(given.data, cf_text(document, "id"), file, NULL))
-		return false;
-	incident = json_load_file(file, 0, NULL);
+	if (kw_incident_find(given.data, cf_text(document, "id"), file, NULL) == 0)
+		incident = json_load_file(file, 0, NULL);
 	same = json_equal(incident, document);
 	json_decref(incident);
+	if (!same)
+		cf_load_cases_or_complain(suite, PROGRAM);
+	for (size_t i = 0; i < suite->ncases && !same; i++)
+		same = json_equal(suite->cases[i]->doc.root, document);
 	return same;
 }
 
@@ -589,7 +589,7 @@ int cf_command_replay(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	status = cf_setup_load(&setup, given.data, given.profile, PROGRAM);
+	status = cf_setup_open(&setup, given.data, given.profile, PROGRAM);
 	if (status == 0)
 		status = cf_setup_options(&setup, &given.target, PROGRAM);
 	if (status == 0)

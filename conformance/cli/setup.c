@@ -6,24 +6,35 @@
 
 #include "conformance/run/calibrate.h"
 #include "conformance/suite/globs.h"
+#include "conformance/run/run.h"
 #include "lib/client/http.h"
 
-int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program)
+int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program)
 {
 	char defaults[PATH_MAX + 32];
 	struct kt_err err = {0};
-	int status;
 
 	memset(setup, 0, sizeof *setup);
-	status = cf_load_or_complain(&setup->suite, data, program);
-	if (status)
-		return status;
-	snprintf(defaults, sizeof defaults, "%s/profiles/default.json", setup->suite.data.dir);
-	if (cf_profile_load(&setup->profile, defaults, profile, &err) == 0 &&
-	    cf_globs_check_profile(&setup->profile, &setup->suite, &err) == 0)
+	if (cf_suite_open(&setup->suite, cf_verbs, data, &err) == 0) {
+		snprintf(defaults, sizeof defaults, "%s/profiles/default.json", setup->suite.data.dir);
+		cf_profile_load(&setup->profile, defaults, profile, &err);
+	}
+	if (!err.code && (setup->profile.ndisabled || setup->profile.nfailures)) {
+		if (cf_load_cases_or_complain(&setup->suite, program))
+			return KT_EXIT_USAGE;
+		cf_globs_check_profile(&setup->profile, &setup->suite, &err);
+	}
+	if (!err.code)
 		return 0;
 	kt_complain(program, &err);
 	return KT_EXIT_USAGE;
+}
+
+int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program)
+{
+	int status = cf_setup_open(setup, data, profile, program);
+
+	return status ? status : cf_load_cases_or_complain(&setup->suite, program);
 }
 
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err)

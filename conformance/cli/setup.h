@@ -41,8 +41,10 @@ struct cf_target_options {
 /* Replaces login by the settings of a --command-config file, unless file is NULL. */
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);
 
-/* Loads suite and profile; the latter's file may be NULL. Tells what is wrong on stderr. 0 or the exit code.
- * cf_setup_fini() may be called whatever the outcome. */
+/* Opens the suite and loads the profile, whose file may be NULL. Loads the cases only if the profile names some.
+ * Tells what is wrong on stderr. 0 or the exit code. cf_setup_fini() may be called whatever the outcome. */
+int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program);
+/* The same, and always loads the cases. */
 int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program);
 /* Finds out about the target, by bootstrap or as the profile says. 0 or the exit code. */
 int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *program);

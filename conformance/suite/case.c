@@ -361,7 +361,7 @@ static int add_case(struct cf_suite *suite, const char *file, struct kt_err *err
 	return 0;
 }
 
-static int load_cases(struct cf_suite *suite, cf_complain_fn *complain, void *arg, struct kt_err *err)
+int cf_suite_load_cases(struct cf_suite *suite, cf_complain_fn *complain, void *arg, struct kt_err *err)
 {
 	char dir[PATH_MAX + 16];
 	struct cf_files files;
@@ -389,8 +389,7 @@ out:
 	return err->code;
 }
 
-int cf_suite_load(struct cf_suite *suite, const struct cf_verb *verbs, const char *data_option,
-		  cf_complain_fn *complain, void *arg, struct kt_err *err)
+int cf_suite_open(struct cf_suite *suite, const struct cf_verb *verbs, const char *data_option, struct kt_err *err)
 {
 	char dir[PATH_MAX + 16];
 
@@ -399,12 +398,7 @@ int cf_suite_load(struct cf_suite *suite, const struct cf_verb *verbs, const cha
 	if (cf_data_find(&suite->data, data_option, err))
 		return err->code;
 	snprintf(dir, sizeof dir, "%s/requirements", suite->data.dir);
-	if (cf_register_load(&suite->reg, dir, err)) {
-		if (complain)
-			complain(arg, err);
-		return err->code;
-	}
-	return load_cases(suite, complain, arg, err);
+	return cf_register_load(&suite->reg, dir, err);
 }
 
 void cf_suite_fini(struct cf_suite *suite)

@@ -73,9 +73,10 @@ int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t 
 /* Told of each case file that is not right; the others are loaded all the same. */
 typedef void cf_complain_fn(void *arg, const struct kt_err *err);
 
-/* The register and all cases. Returns the first failure. cf_suite_fini() may be called whatever the outcome. */
-int cf_suite_load(struct cf_suite *suite, const struct cf_verb *verbs, const char *data_option,
-		  cf_complain_fn *complain, void *arg, struct kt_err *err);
+/* Finds the data directory and loads the register. cf_suite_fini() may be called whatever the outcome. */
+int cf_suite_open(struct cf_suite *suite, const struct cf_verb *verbs, const char *data_option, struct kt_err *err);
+/* Loads all cases of an open suite; call it once. Returns the first failure. */
+int cf_suite_load_cases(struct cf_suite *suite, cf_complain_fn *complain, void *arg, struct kt_err *err);
 void cf_suite_fini(struct cf_suite *suite);
 
 #endif

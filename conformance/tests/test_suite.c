@@ -31,7 +31,11 @@ static int load(void **state)
 	struct kt_err err = {0};
 
 	(void)state;
-	return cf_suite_load(&suite, cf_verbs, DATA, print_fault, NULL, &err);
+	if (cf_suite_open(&suite, cf_verbs, DATA, &err)) {
+		print_fault(NULL, &err);
+		return err.code;
+	}
+	return cf_suite_load_cases(&suite, print_fault, NULL, &err);
 }
 
 static int unload(void **state)
