@@ -127,17 +127,6 @@ static bool has_recovered(struct supervisor *supervisor, int64_t served)
 	return served > supervisor->steady_at;
 }
 
-/* An eager rebalance stops all partitions. With KIP-848, only the broker knows the session timeout. */
-static void await_expiry(const struct lg_member *member)
-{
-	const struct lg_group_spec *spec = member->group->spec;
-	bool is_classic = spec->protocol == LG_CLASSIC;
-	double renewal = is_classic ? MIN(2 * spec->session, spec->max_stall) : spec->max_stall;
-
-	lg_history_await(&member->group->history, is_classic ? LG_ALL_MEMBERS : member->number,
-			 (int64_t)(renewal * 1e9));
-}
-
 static void change_members(struct supervisor *supervisor)
 {
 	int slot = (int)(lg_random(&supervisor->random) % (uint64_t)supervisor->nslots);
@@ -147,7 +136,7 @@ static void change_members(struct supervisor *supervisor)
 		slot = (slot + 1) % supervisor->nslots;
 	lg_history_change(&supervisor->group->history, change);
 	if ((change == LG_KILL || change == LG_FREEZE) && supervisor->slots[slot])
-		await_expiry(supervisor->slots[slot]);
+		lg_member_await_expiry(supervisor->slots[slot]);
 	if (supervisor->slots[slot])
 		supervisor->slots[slot]->order = change;
 	else

@@ -83,6 +83,8 @@ static inline bool lg_member_is_ahead(const struct lg_member *member, int32_t pa
 /* Joins, or sends a heartbeat if one is due. */
 void lg_member_keep_membership(struct lg_member *member);
 void lg_member_leave(struct lg_member *member);
+/* Tells the history that partitions will pause until the session of this member has expired. */
+void lg_member_await_expiry(const struct lg_member *member);
 
 /* ---- coordinator.c ---- */
 

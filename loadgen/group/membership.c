@@ -216,13 +216,41 @@ void lg_member_keep_membership(struct lg_member *member)
 		join_classic(member);
 }
 
-void lg_member_leave(struct lg_member *member)
+/* An eager rebalance stops all partitions. With KIP-848, only the broker knows the session timeout. */
+void lg_member_await_expiry(const struct lg_member *member)
+{
+	const struct lg_group_spec *spec = member->group->spec;
+	bool is_classic = spec->protocol == LG_CLASSIC;
+	double renewal = is_classic ? MIN(2 * spec->session, spec->max_stall) : spec->max_stall;
+
+	lg_history_await(&member->group->history, is_classic ? LG_ALL_MEMBERS : member->number,
+			 (int64_t)(renewal * 1e9));
+}
+
+static bool leave_classic(struct lg_member *member)
 {
 	struct kw_LeaveGroupRequest request = {.groupId = kw_str(member->group->id), .memberId = kw_str(member->id)};
+	const struct kw_LeaveGroupResponse *response =
+		lg_member_call(member, &member->coordinator, KW_API_LeaveGroup, &request);
+
+	return response && response->errorCode == KW_ERR_NONE;
+}
+
+static bool leave_consumer(struct lg_member *member)
+{
+	const struct kw_ConsumerGroupHeartbeatResponse *response = send_heartbeat(member, LEAVE_EPOCH);
+
+	return response && response->errorCode == KW_ERR_NONE;
+}
+
+/* It tries once. If that fails, the member stays in the group until its session expires. */
+void lg_member_leave(struct lg_member *member)
+{
+	bool has_left = true;
 
 	lg_member_reset(member);
-	if (*member->id && member->group->spec->protocol == LG_CLASSIC)
-		lg_member_call(member, &member->coordinator, KW_API_LeaveGroup, &request);
-	else if (*member->id)
-		send_heartbeat(member, LEAVE_EPOCH);
+	if (*member->id)
+		has_left = member->group->spec->protocol == LG_CLASSIC ? leave_classic(member) : leave_consumer(member);
+	if (!has_left && member->order == LG_LEAVE)
+		lg_member_await_expiry(member);
 }

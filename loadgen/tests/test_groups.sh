@@ -120,17 +120,20 @@ for protocol in classic consumer; do
 done
 healthy=$bootstrap
 
-# killed NAME SESSION_MS MAX_STALL STEPS [RULE]: a KIP-848 member is killed; it must pause a partition for MAX_STALL.
-killed() {
+# silent NAME SESSION_MS MAX_STALL STEPS [RULE]: a KIP-848 member falls silent by $change, a kill by default; that must
+# pause a partition for MAX_STALL.
+silent() {
 	start --port 0 --nodes 3 "${quick[@]}" --set "group.consumer.session.timeout.ms=$2" || exit 1
 	rules "${@:5}"
-	until=".phases[0].group.longestPauseSeconds.kill > $3" launch "$1" '' \
+	until=".phases[0].group.longestPauseSeconds.${change:-kill} > $3" launch "$1" '' \
 		"$load, group: {protocol: \"consumer\", churn: 0.1, maxStall: $3}" "$topics, steps: [$4]"
 }
-killed coordinator-moves 3000 6 \
-	'range([3 * $seconds, 30] | min) | . % 3 + 1 |
-		{after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
-killed coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
+moves='range([3 * $seconds, 30] | min) | . % 3 + 1 |
+	{after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
+silent coordinator-moves 3000 6 "$moves"
+change=leave silent leave-fails 3000 6 "$moves" \
+	"$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'fields: {memberEpoch: -1}')"
+silent coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
 start --port 0 "${quick[@]}" --mutant offsets.commit-error-hidden || exit 1
 until='.phases[0].group.changes.freeze > 1' launch unfenced \
 	'' 'rate: 400, batch: 1, duration: $seconds, group: {churn: 0.1, sessionTimeout: 0.3}' \
@@ -144,6 +147,8 @@ for protocol in classic consumer; do
 done
 cp "$dir/coordinator-moves.txt" "$dir/log"
 holds "$dir/coordinator-moves/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.kill > 6'
+cp "$dir/leave-fails.txt" "$dir/log"
+holds "$dir/leave-fails/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.leave > 6'
 cp "$dir/coordinator-stays.txt" "$dir/log"
 holds "$dir/coordinator-stays/result.json" \
 	'.exit == 1 and (.phases[0].group | .changes.kill > 0 and .total.stalledPartitions > 0)'
