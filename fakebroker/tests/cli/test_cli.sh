@@ -370,10 +370,11 @@ done <<'X'
 X
 
 # It says what it waits for.
+rm "$dir/err"
 "$fb" --port 0 --record "$dir/unread" >"$dir/out" 2>"$dir/err" &
 pid=$!
 pids+=("$pid")
-timeout 20 bash -c "until grep -qs reads '$dir/err'; do :; done"
+timeout 20 bash -c "until grep -qs 'for a reader' '$dir/err'; do :; done" || bad 'no warning in 20 s'
 check 'a line about the reader that is missing' grep -qF \
 	" WARN --record $dir/unread: waiting for a reader to open this pipe" "$dir/err"
 equal 'nothing is said to be ready' "$(cat "$dir/out")" ''
