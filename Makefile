@@ -211,16 +211,17 @@ $(TESTS): private TEST_LINKER = $(if $(FUZZ),,$(shell $(CC) -fuse-ld=mold -Wl,--
 .PHONY: tests
 tests: $(TESTS)
 
-# They slow the suites down several times, so that a test may take longer.
+# Sanitizers slow the tests down several times, so fewer run at once and each may take longer.
+SLOW_TESTS = TEST_TIMEOUT=900 TEST_JOBS=$${TEST_JOBS:-$$((2 * $$(nproc)))}
 .PHONY: check-san check-address check-thread
 check-san:
 	$(MAKE) check-address
 	$(MAKE) check-thread
 check-address:
-	TEST_TIMEOUT=900 $(MAKE) check SAN=address,undefined
+	$(SLOW_TESTS) $(MAKE) check SAN=address,undefined
 # ThreadSanitizer of gcc 12 cannot place its shadow where addresses are randomized by more than 28 bits.
 check-thread:
-	$$(setarch -R true 2>/dev/null && echo setarch -R) env TEST_TIMEOUT=900 $(MAKE) check SAN=thread
+	$$(setarch -R true 2>/dev/null && echo setarch -R) env $(SLOW_TESTS) $(MAKE) check SAN=thread
 
 # Counts the allocations of the library.
 $(OBJ)/lib/wire/tests/test_allocations: LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc

@@ -26,7 +26,7 @@ check-mutants: $(BUILD)/fakebroker $(BUILD)/conformance
 .PHONY: cov
 cov:
 	@fixtures/packages/install.sh --ask gcovr
-	$(MAKE) check COV=1
+	$(SLOW_TESTS) $(MAKE) check COV=1
 	@mkdir -p out/cov
 	gcovr -r . --object-directory build-cov --exclude '.*/tests/.*' --exclude 'build.*' \
 		--html-details out/cov/index.html --txt out/cov/summary.txt --print-summary
