@@ -165,6 +165,25 @@ const char *kw_broker_topic_id(const struct kw_broker *broker, const char *topic
 	return json_string_value(json_object_get(json_object_get(broker->image.topics, topic), "id"));
 }
 
+const char *kw_broker_topic_with_id(const struct kw_broker *broker, const char *id)
+{
+	const char *name;
+	json_t *topic;
+
+	json_object_foreach (broker->image.topics, name, topic)
+		if (kw_broker_topic_id(broker, name) && strcmp(kw_broker_topic_id(broker, name), id) == 0)
+			return name;
+	return NULL;
+}
+
+json_t *kw_broker_replica(const struct kw_broker *broker, const char *topic, const char *partition)
+{
+	json_t *replicas = json_object_get(json_object_get(broker->image.topics, topic), "replicas");
+	const char *dash = strrchr(partition, '-');
+
+	return dash ? json_object_get(replicas, dash + 1) : NULL;
+}
+
 const char *kw_broker_topic_config(const struct kw_broker *broker, const char *topic, const char *name)
 {
 	json_t *value = json_object_get(json_object_get(json_object_get(broker->image.topics, topic), "configs"), name);

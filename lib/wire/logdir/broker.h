@@ -69,6 +69,11 @@ enum kw_shutdown kw_shutdown_of(const char *dir);
 int64_t kw_broker_checkpoint(const struct kw_broker *broker, enum kw_checkpoint which, const char *partition);
 /* NULL if the metadata has no such topic. */
 const char *kw_broker_topic_id(const struct kw_broker *broker, const char *topic);
+/* NULL if no existing topic has the id. */
+const char *kw_broker_topic_with_id(const struct kw_broker *broker, const char *id);
+/* What the metadata says about this broker's replica of a partition; NULL if it has none. The partition is that of
+ * `topic` with the index in the directory name `partition`. */
+json_t *kw_broker_replica(const struct kw_broker *broker, const char *topic, const char *partition);
 /* The value from the overrides, the topic or the dynamic broker defaults; NULL if none has it. */
 const char *kw_broker_topic_config(const struct kw_broker *broker, const char *topic, const char *name);
 

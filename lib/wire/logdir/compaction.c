@@ -67,15 +67,11 @@ static bool begins_epoch(const struct kw_partition *partition, int64_t offset)
  * any offset, but a partition's only replica then begins a leader epoch there. */
 static bool has_orphan_snapshot(const struct kw_partition *partition, struct kw_offsets gap)
 {
-	const char *dash = strrchr(partition->name, '-');
+	json_t *replica = kw_broker_replica(partition->broker, partition->topic, partition->name);
 	bool may_be_recovered = partition->shutdown != KW_SHUTDOWN_CLEAN &&
 				gap.last >= kw_broker_checkpoint(partition->broker, KW_RECOVERY_POINT, partition->name);
-	int is_only = false;
 
-	if (!dash || !partition->epochs.n ||
-	    json_unpack(partition->broker->image.topics, "{s:{s:{s:{s:b}}}}", partition->topic, "replicas", dash + 1,
-			"isOnly", &is_only) ||
-	    !is_only)
+	if (!partition->epochs.n || !json_is_true(json_object_get(replica, "isOnly")))
 		return false;
 	for (size_t i = 0; i < partition->nsnapshots; i++) {
 		int64_t offset = partition->snapshots[i];

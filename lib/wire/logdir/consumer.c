@@ -12,8 +12,6 @@ enum { FETCH_BYTES = 1 << 20 }; /* the default of max.partition.fetch.bytes */
 struct consumer {
 	struct kw_partition *partition;
 	int64_t position;
-	int64_t limit;	  /* upper bound of the skipped offsets in the current response */
-	int64_t received; /* the offset after the highest in that response */
 };
 
 /* Whether a segment that is not sound covers any of these offsets. */
@@ -39,7 +37,7 @@ static bool touches_damage(const struct kw_partition *partition, int64_t first, 
 static void advance(struct consumer *consumer, int64_t first, int64_t end)
 {
 	struct kw_partition *partition = consumer->partition;
-	int64_t from = consumer->position, last = MIN(first, consumer->limit) - 1;
+	int64_t from = consumer->position, last = MIN(first, partition->end) - 1;
 
 	if (from <= last && (kw_partition_misses(partition, from, last) || touches_damage(partition, from, last)))
 		kw_report_consequence(&partition->report, KW_EFFECT_SKIP, from, last, "consumers will silently skip %s",
@@ -83,8 +81,8 @@ static const char *check_response(struct kw_reader *reader, size_t *at, int64_t 
 	return NULL;
 }
 
-/* Returns why the consumer fails, or NULL. */
-static const char *read_response(struct consumer *consumer, const struct kw_location *location)
+/* Returns why the consumer fails, or NULL. *received becomes the offset after the highest in the response. */
+static const char *read_response(struct consumer *consumer, const struct kw_location *location, int64_t *received)
 {
 	struct kw_reader *reader = kw_segment_reader(consumer->partition, location->segment);
 	int64_t before = consumer->position, next = before;
@@ -92,27 +90,25 @@ static const char *read_response(struct consumer *consumer, const struct kw_loca
 	const char *failure = check_response(reader, &end, &next);
 	struct kw_stored batch;
 
-	if (!failure)
-		consumer->limit = MIN(consumer->limit, next);
 	for (size_t at = location->batch.at; at < end && kw_reader_frame(reader, at, &batch) == KW_FRAMED;
 	     at += batch.size)
-		advance(consumer, batch.first, batch.last + 1);
-	consumer->received = consumer->position;
+		advance(consumer, failure ? batch.first : MIN(batch.first, next), batch.last + 1);
+	*received = consumer->position;
 	if (!failure)
 		consumer->position = MAX(before, next);
 	return failure;
 }
 
-static void report_stall(const struct consumer *consumer)
+static void report_stall(const struct consumer *consumer, int64_t received)
 {
 	struct kw_report *report = &consumer->partition->report;
 	int64_t at = consumer->position;
 
-	if (consumer->received > at)
+	if (received > at)
 		kw_report_consequence(report, KW_EFFECT_STALL, at, at,
 				      "Java consumers will stall at offset %" PRId64 " and receive %s repeatedly, "
 				      "because a later batch in the segment has lower offsets",
-				      at, KW_OFFSETS(at, MIN(consumer->received, consumer->partition->end) - 1));
+				      at, KW_OFFSETS(at, MIN(received, consumer->partition->end) - 1));
 	else
 		kw_report_consequence(report, KW_EFFECT_STALL, at, at,
 				      "consumers will stall at offset %" PRId64 " without an error", at);
@@ -124,25 +120,23 @@ static void follow_consumer(struct kw_partition *partition)
 	const char *failure = NULL;
 
 	while (consumer.position < partition->end && !partition->err->code) {
-		int64_t before = consumer.position;
+		int64_t before = consumer.position, received = before;
 		struct kw_location location = kw_partition_locate(partition, before);
 
-		consumer.limit = partition->end;
-		consumer.received = before;
 		if (location.error)
 			failure = location.error == KW_ERR_CORRUPT_MESSAGE ? "CORRUPT_MESSAGE from the broker"
 									   : "UNKNOWN_SERVER_ERROR from the broker";
 		else if (location.segment && kw_segment_is_sound(location.segment))
 			pass_sound_segment(&consumer, location.segment);
 		else if (location.segment)
-			failure = read_response(&consumer, &location);
+			failure = read_response(&consumer, &location, &received);
 		if (failure)
 			break;
 		if (consumer.position > before)
 			continue;
 		/* Compaction can leave nothing between the last batch and an empty active segment. */
 		if (partition->report.nfindings)
-			report_stall(&consumer);
+			report_stall(&consumer, received);
 		return;
 	}
 	if (!failure && consumer.position > partition->end)

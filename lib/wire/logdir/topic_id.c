@@ -1,5 +1,4 @@
 /* Checks partition.metadata, by which Kafka decides whether a directory belongs to the topic of its name. */
-#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "lib/wire/input/log_dir.h"
@@ -10,24 +9,12 @@
 
 static const char file[] = "partition.metadata";
 
-/* NULL if no existing topic has the id. */
-static const char *topic_with_id(const struct kw_broker *broker, const char *id)
-{
-	const char *name;
-	json_t *topic;
-
-	json_object_foreach (broker->image.topics, name, topic)
-		if (kw_broker_topic_id(broker, name) && strcmp(kw_broker_topic_id(broker, name), id) == 0)
-			return name;
-	return NULL;
-}
-
 /* A damaged id resembles the right one, and a swapped file has the id of another existing topic. */
 static bool is_of_deleted_topic(const struct kw_broker *broker, const char *id, const char *expected)
 {
 	size_t same = 0, n = strlen(id);
 
-	if (strcmp(id, METADATA_TOPIC_ID) == 0 || strcmp(id, KW_ZERO_UUID) == 0 || topic_with_id(broker, id))
+	if (strcmp(id, METADATA_TOPIC_ID) == 0 || strcmp(id, KW_ZERO_UUID) == 0 || kw_broker_topic_with_id(broker, id))
 		return false;
 	for (size_t i = 0; i < n && expected[i]; i++)
 		same += id[i] == expected[i];
@@ -37,12 +24,9 @@ static bool is_of_deleted_topic(const struct kw_broker *broker, const char *id, 
 /* Kafka looks for strays by topic id and partition index, so it keeps a log that fits another topic's replica. */
 static bool fits_other_replica(const struct kw_partition *partition, const char *id)
 {
-	const char *owner = topic_with_id(partition->broker, id), *dash = strrchr(partition->name, '-');
-	json_t *replica;
+	const char *owner = kw_broker_topic_with_id(partition->broker, id);
 
-	return owner && dash &&
-	       json_unpack(partition->broker->image.topics, "{s:{s:{s:o}}}", owner, "replicas", dash + 1, &replica) ==
-		       0;
+	return owner && kw_broker_replica(partition->broker, owner, partition->name);
 }
 
 /* A running broker may have deleted and recreated the topic since its metadata log was read. */
@@ -111,82 +95,4 @@ void kw_check_topic_id(struct kw_partition *partition)
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
 				      "Kafka will not serve the partition, because the topic's metadata is lost");
 	}
-}
-
-/* With a new id, Kafka would serve the records of a swapped directory under the wrong topic. After a crash the
- * checkpoint lags, so a longer log proves nothing. */
-void kw_step_check_owner(struct kw_partition *partition)
-{
-	bool is_clean = partition->shutdown == KW_SHUTDOWN_CLEAN, is_cut = false;
-	enum kw_checkpoint which = is_clean ? KW_RECOVERY_POINT : KW_HIGH_WATERMARK;
-	int64_t expected = kw_broker_checkpoint(partition->broker, which, partition->name), end = 0;
-	const char *owner;
-	char id[23];
-
-	if (!kw_report_has_remedy(&partition->report, KW_REMEDY_TOPIC_ID) || partition->is_future ||
-	    partition->shutdown == KW_SHUTDOWN_RUNNING)
-		return;
-	KW_FOR_SEGMENTS (segment, partition) {
-		end = segment->scan.end > end ? segment->scan.end : end;
-		is_cut = segment->scan.ndamage ? kw_scan_ends_damaged(&segment->scan)
-					       : segment->index_end > segment->scan.end;
-	}
-	if (end == 0)
-		return;
-	kw_read_topic_id(KW_PATH_IN(partition->dir, file), id);
-	owner = topic_with_id(partition->broker, id);
-	if (owner)
-		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
-				  "the directory may belong to topic %s, because it has that topic's id", owner);
-	else if (expected >= 0 && (is_clean ? end != expected : end < expected && !is_cut))
-		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
-				  "the directory may hold another partition's records: the topic id is missing or "
-				  "wrong, and the log ends at offset %" PRId64 ", but %s lists offset %" PRId64,
-				  end, kw_checkpoint_files[which], expected);
-}
-
-struct sibling_search {
-	struct kw_partition *partition;
-	int64_t start;
-};
-
-static int find_lowest_base(void *arg, const char *path)
-{
-	struct kw_log_name name = kw_log_name_parse(path);
-	int64_t *lowest = arg;
-
-	if (name.type == KW_FILE_SEGMENT && !*name.state && name.base_offset >= 0 && name.base_offset < *lowest)
-		*lowest = name.base_offset;
-	return 0;
-}
-
-/* Kafka checkpoints a log start offset only if the first segment begins below it. */
-static int check_sibling(void *arg, const char *dir)
-{
-	const struct sibling_search *search = arg;
-	struct kw_partition *partition = search->partition;
-	struct kw_epochs epochs = {0};
-	char topic[NAME_MAX + 1];
-	int64_t lowest = INT64_MAX;
-	int32_t index;
-
-	if (!kw_log_partition_parse(dir, topic, &index) || strcmp(topic, partition->topic) != 0 ||
-	    strchr(basename(dir) + strlen(topic), '.') || /* deleted, future or stray */
-	    kw_broker_checkpoint(partition->broker, KW_LOG_START, basename(dir)) == search->start)
-		return 0;
-	kw_dir_each(dir, find_lowest_base, &lowest, NULL);
-	kw_read_epoch_checkpoint(KW_PATH_IN(dir, "leader-epoch-checkpoint"), &epochs);
-	if (lowest < search->start && kw_epochs_start(&epochs) == search->start)
-		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
-				  "the directory may have been swapped with %s, whose files begin at this "
-				  "partition's log start offset, %" PRId64,
-				  basename(dir), search->start);
-	free(epochs.v);
-	return 0;
-}
-
-/* The partitions of a topic share its id. Lowering the checkpoint would remove the only sign of their swap. */
-void kw_check_swapped_start(struct kw_partition *partition, int64_t start)
-{
-	kw_dir_each(partition->broker->dir, check_sibling, &(struct sibling_search){partition, start}, NULL);
 }
