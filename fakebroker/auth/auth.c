@@ -132,7 +132,8 @@ static int read_protocol(struct fb_auth *auth, const struct fb_configs *configs,
 			       "supported ones are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL", auth->name, protocol.n,
 			       protocol.s);
 	}
-	return kt_fail(err, KT_ERANGE, "listener.security.protocol.map: there is no protocol for listener %s",
+	return kt_fail(err, KT_ERANGE, "listener.security.protocol.map: listener %s has no security protocol; add an "
+				       "entry for it",
 		       auth->name);
 }
 

@@ -84,7 +84,7 @@ static int begin_resource(struct reader *r, struct kw_str line, enum fb_scope sc
 	r->scope = scope;
 	r->resource = resource;
 	if (scope == FB_BROKER && resource.n && !fb_parse_long(resource, 0, INT32_MAX, &id))
-		return fail(r, "the heading has no valid broker id", line);
+		return fail(r, "the broker id in this kafka-configs.sh heading is not a non-negative integer", line);
 	return r->ops->heading(r->ops->arg, scope, resource, all, r->err);
 }
 
@@ -297,7 +297,7 @@ int fb_output_read(const char *file, const char *text, size_t n, const struct fb
 		size_t len = (size_t)((newline ? newline : end) - text);
 
 		if (len > INT32_MAX)
-			return kt_fail(err, KT_ELIMIT, "%s: a line is too long", file);
+			return kt_fail(err, KT_ELIMIT, "%s: cannot read a line that is longer than 2 GiB", file);
 		code = read_line(&r, (struct kw_str){text, (int32_t)len});
 		text = newline ? newline + 1 : end;
 	}

@@ -17,7 +17,8 @@ static int read_listeners(const struct fb_cluster *cluster, struct fb_node *node
 		if (fb_auth_init(&listener, cluster->configs, node->id, i, &why) == KT_EABSENT)
 			break;
 		if (node->nlisteners == FB_MAX_LISTENERS)
-			kt_fail(&why, KT_ELIMIT, "a broker can have at most %d listeners", FB_MAX_LISTENERS);
+			kt_fail(&why, KT_ELIMIT, "fakebroker supports at most %d listeners per broker",
+				FB_MAX_LISTENERS);
 		if (why.code) {
 			fb_log_line(KASSAY_WARN, "node %d: skipping a listener: %s", node->id,
 				    kt_err_line(&why, line, sizeof line));
@@ -77,8 +78,9 @@ int fb_read_advertised(struct fb_cluster *cluster, const struct fb_properties_fi
 	warn_of_shared_addresses(cluster);
 	if (!advertiser.applied &&
 	    fb_configs_static(cluster->configs, cluster->nodes[0].id, kw_str("advertised.listeners")).n > 0)
-		fb_log_line(KASSAY_WARN, "advertised.listeners from a file is not applied, because it could send "
-					 "clients to a real broker; to apply it, use --set advertised.listeners=...");
+		fb_log_line(KASSAY_WARN, "advertised.listeners from a properties or scenario file is ignored, because "
+					 "it could send clients to a real broker; to apply it, use --set "
+					 "advertised.listeners=...");
 	return rc;
 }
 
@@ -158,8 +160,8 @@ int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *set
 				rc = add_jaas_users(cluster, &node->listeners[i], hash);
 	if (rc == KT_ELIMIT)
 		return kt_fail(err, rc,
-			       "cannot add a SCRAM user: the user name is longer than %d bytes, or the "
-			       "limit of %d users is reached",
+			       "cannot add a SCRAM user: fakebroker supports user names of at most %d bytes, and at "
+			       "most %d users",
 			       KS_SCRAM_FIELD_MAX - 1, FB_SCRAM_USERS_MAX);
 	return rc ? kt_fail(err, rc, "cannot add a SCRAM user: %s", kt_strerror(rc)) : 0;
 }

@@ -94,8 +94,8 @@ static int append(const struct load *load, struct kw_slice records)
 		records.n = set.at;
 	else if (code)
 		fb_log_line(KASSAY_WARN,
-			    "%s: the data ends with bytes that are not a record batch; they are served unchanged and "
-			    "occupy one offset",
+			    "%s: the data ends with bytes that are not a record batch; fakebroker serves these bytes "
+			    "to consumers unchanged and assigns them one offset",
 			    load->path);
 	log->now = fb_cluster_now(load->cluster);
 	if (load->renumbers || (load->produced && records.n > KW_E_MAGIC && records.p[KW_E_MAGIC] == 2))
@@ -179,7 +179,7 @@ static void load_objects(struct load *load, struct kw_slice content)
 			    load->path, objects.approximate);
 	if (objects.skipped && objects.n > 0)
 		fb_log_line(KASSAY_WARN,
-			    "%s: %zu bytes are not served: they are not record batches, or their text encoding (such "
+			    "%s: %zu bytes were not loaded: they are not record batches, or their text encoding (such "
 			    "as hex or base64) differs from the rest of the file",
 			    load->path, objects.skipped);
 	if (load->partition->log.n == before)
@@ -293,9 +293,9 @@ static int find_partition(struct load *load)
 	struct fb_topic *topic = fb_topic_find(load->cluster, kw_str(load->topic));
 
 	load->partition = topic ? fb_topic_partition(topic, load->index) : NULL;
-	return load->partition
-		       ? 0
-		       : kt_fail(load->err, KT_ERANGE, "topic %s has no partition %d", load->topic, load->index);
+	return load->partition ? 0
+			       : kt_fail(load->err, KT_ERANGE, "cannot load the data: topic %s has no partition %d",
+					 load->topic, load->index);
 }
 
 static int finish(const struct load *load)

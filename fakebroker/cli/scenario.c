@@ -62,7 +62,8 @@ static int read_ids(struct fb_scenario *scenario, struct top *top)
 		kt_obj_need(&node, "id", NULL);
 		kt_obj_int(&node, "id", 1, scenario->nodes < FB_MAX_NODES ? scenario->nodes : FB_MAX_NODES, &id);
 		if (seen[id] && id)
-			kt_obj_fail(&node, "id", KT_ERANGE, "there are two nodes with id %d", id);
+			kt_obj_fail(&node, "id", KT_ERANGE, "there are two nodes with id %d; node ids must be unique",
+				    id);
 		seen[id] = true;
 	}
 	return top->obj.err->code;
@@ -371,7 +372,8 @@ static struct fb_topic *make_topic(struct kt_obj *obj, struct kt_obj *config, st
 	struct kt_err why = {0};
 
 	if (fb_topic_find(cluster, kw_str(topic->name)))
-		kt_obj_fail(obj, "name", KT_ERANGE, "there are two topics named %s", topic->name);
+		kt_obj_fail(obj, "name", KT_ERANGE, "there are two topics named %s; topic names must be unique",
+			    topic->name);
 	else if (fb_topic_judge_name(cluster, kw_str(topic->name), arena, &text))
 		kt_obj_fail(obj, "name", KT_ERANGE, "%s", text ? text : "out of memory");
 	else if (topic->rf > brokers)
@@ -429,7 +431,8 @@ static void read_rules(struct top *top, struct fb_cluster *cluster)
 		json_t *present = name ? fb_rules_get(cluster->rules, name) : NULL;
 
 		if (present)
-			kt_obj_fail(&rule, "name", KT_ERANGE, "there are two fault injection rules named %s", name);
+			kt_obj_fail(&rule, "name", KT_ERANGE,
+				    "there are two fault injection rules named %s; rule names must be unique", name);
 		else
 			fb_rules_put(cluster->rules, NULL, &rule);
 		json_decref(present);

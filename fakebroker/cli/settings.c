@@ -113,8 +113,8 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Lists"),
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
 		  "print a table and exit. WHAT is apis, releases, topic-configs, validators, observers, actions (of "
-		  "fault injection rules), events (scripted cluster events), incidents, mutants or faults (Apache "
-		  "Kafka bugs that fakebroker can emulate)"),
+		  "fault injection rules), events (scripted changes to the cluster, such as a broker restart), "
+		  "incidents, mutants or faults (Apache Kafka bugs that fakebroker can emulate)"),
 	KT_FLAG(0, "json", &given.json, "print the output of --list or --check as JSON"),
 	KT_END
 };
@@ -141,13 +141,13 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "--check found nothing invalid; or fakebroker was stopped by a signal, and each fault "
 			       "injection rule matched as many requests as its \"expect\" key requires",
 		[KT_EXIT_VERDICT] = "a fault injection rule matched more or fewer requests than its \"expect\" key "
-				    "requires; a scripted cluster event failed; or --check found invalid "
-				    "configurations",
+				    "requires; a scripted event (such as a leader change or broker restart) failed; "
+				    "or --check found invalid configurations",
 		[KT_EXIT_USAGE] = "an option, scenario, configuration or plugin is invalid, or a port is already in "
 				  "use",
-		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; out of memory or threads; the "
-				   "output cannot be written; or shutdown was blocked by a record validator, a "
-				   "request observer or a write to the --record pipe",
+		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; fakebroker ran out of memory or "
+				   "threads; the output cannot be written; or shutdown was blocked by a record "
+				   "validator, a request observer or a write to the --record pipe",
 	},
 };
 

@@ -148,7 +148,7 @@ static int choose_nodes(const struct fb_broker_process *process, const struct fb
 
 	*nodes = settings->upstream ? FB_MAX_NODES : settings->nodes ? settings->nodes : needed;
 	if (*nodes < needed)
-		return kt_fail(err, KT_ERANGE, "--nodes is %d, but %s defines %d nodes",
+		return kt_fail(err, KT_ERANGE, "--nodes is %d, but %s defines %d nodes; raise --nodes or omit it",
 			       *nodes, settings->scenario, needed);
 	return 0;
 }

@@ -98,7 +98,8 @@ static int parse(struct change *change, char *list, struct kt_err *err)
 		if (find(change, entry.listener))
 			return kt_fail(err, KT_ERANGE, NAME ": listener %s is listed twice", entry.listener);
 		if (change->n == ENTRIES_MAX)
-			return kt_fail(err, KT_ELIMIT, NAME ": at most %d listeners can be listed", ENTRIES_MAX);
+			return kt_fail(err, KT_ELIMIT, NAME ": fakebroker supports at most %d advertised listeners",
+				       ENTRIES_MAX);
 		change->entries[change->n++] = entry;
 	}
 	return 0;

@@ -209,7 +209,8 @@ static void read_rules(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_c
 		int16_t level = fb_level_find(name);
 
 		if (level < 0) {
-			kt_obj_fail(obj, name, KT_EUNKNOWN, "there is no metadata.version %s", name);
+			kt_obj_fail(obj, name, KT_EUNKNOWN, "there is no metadata.version %s; use a level such as 29 "
+							    "or a name such as 4.2-IV1", name);
 			return;
 		}
 		if (!kt_obj_object(obj, name, &sub))

@@ -241,7 +241,8 @@ static bool read_ask(struct evhttp_request *http, struct fb_ask *ask, struct fb_
 	ask->method = method_of(http);
 	ask->path = path ? evhttp_uridecode(path, 0, &n) : NULL;
 	if (evbuffer_get_length(evhttp_request_get_input_buffer(http)) > MAX_BODY)
-		fb_answer_error(answer, 413, "the request body is larger than %d bytes", MAX_BODY);
+		fb_answer_error(answer, 413, "the request body is larger than %d bytes, the control API's limit",
+				MAX_BODY);
 	else if (!ask->path)
 		fb_answer_error(answer, 400, "the URL path is malformed");
 	else if (strlen(ask->path) != n)

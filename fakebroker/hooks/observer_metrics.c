@@ -81,7 +81,8 @@ static void json_metric(struct kassay_sink *sink, const char *name, const char *
 	else if (json_object_get(self->metrics, name))
 		why = "is used twice";
 	if (why) {
-		snprintf(self->wrong, self->wrong_size, "metric '%s' is left out: the name %s", name, why);
+		snprintf(self->wrong, self->wrong_size,
+			 "the observer's metric '%s' is not exported, because its name %s", name, why);
 		return;
 	}
 	metric = json_pack("{s:o, s:[]}", "help", json_text(help), "samples");
@@ -106,7 +107,7 @@ static void json_sample(struct kassay_sink *sink, const struct kassay_label *lab
 			json_object_set_new(sample, labels[i].name, json_text(labels[i].value));
 		else
 			snprintf(self->wrong, self->wrong_size,
-				 "metric label '%s' is left out: label names must match [a-z_]+ and must not be "
+				 "metric label '%s' is not exported: label names must match [a-z_]+ and must not be "
 				 "'node', 'observer' or 'value'",
 				 labels[i].name);
 	}

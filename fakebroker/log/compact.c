@@ -94,7 +94,8 @@ static int read_type(const struct round *round, const struct kw_batch *batch, in
 	*type = -1;
 	code = kw_batch_walk(batch, &round->opts, take_type, type, &why, NULL);
 	if (code < 0 && code != KT_ENOMEM)
-		return kt_fail(round->err, KT_ECORRUPT, "the control batch has no readable control record");
+		return kt_fail(round->err, KT_ECORRUPT,
+			       "the control batch is corrupt: its control record cannot be read");
 	return code < 0 ? code : 0;
 }
 

@@ -99,7 +99,7 @@ static int put_record(void *arg, int32_t index, const struct kw_record *record)
 		return kt_fail(work->err, KT_ENOMEM, "out of memory");
 	kw_record_put(&work->records, &copy);
 	return work->records.failed ? kw_buf_fail(&work->records, work->err,
-						  "the batch's records are larger than 1 GiB") : 0;
+						  "the batch's records exceed fakebroker's limit of 1 GiB") : 0;
 }
 
 /* What the new batch has of the old one's. */

@@ -354,7 +354,8 @@ static int reopen(struct fb_listener *listener, struct kt_err *err)
 	if (listener->placeholder >= 0)
 		share(listener->placeholder, true);
 	if (open_listener(listener) < 0) {
-		kt_fail(err, KT_ENET, "cannot listen on port %d again: %s", port_of(listener), strerror(errno));
+		kt_fail(err, KT_ENET, "cannot reopen port %d for the restarted broker: %s",
+			port_of(listener), strerror(errno));
 		if (listener->placeholder >= 0)
 			share(listener->placeholder, false);
 		return KT_ENET;

@@ -197,7 +197,7 @@ void fb_upstream_failed(struct fb_upstream *upstream, const char *reason)
 	if (atomic_exchange(&upstream->failing, true))
 		return;
 	if (is_bootstrap(upstream))
-		fb_log_repeated(KASSAY_WARN, "the upstream bootstrap server failed: %s", reason);
+		fb_log_repeated(KASSAY_WARN, "the connection to the upstream bootstrap server failed: %s", reason);
 	else
 		fb_log_repeated(KASSAY_WARN, "upstream broker %d: %s", upstream->node->id, reason);
 }

@@ -59,7 +59,8 @@ static int connect_any(struct fb_dial *dial, struct kt_err *err)
 		if (connect_to(dial, i, err) == 0) {
 			if (last.code)
 				fb_log_repeated(KASSAY_WARN,
-						"an upstream bootstrap server failed: %s; using another broker",
+						"the connection to an upstream bootstrap server failed: %s; using "
+						"another broker",
 						last.text);
 			return 0;
 		}

@@ -161,7 +161,8 @@ static enum fb_outcome on_response(void *arg, struct fb_conn *conn, struct fb_fr
 	fb_upstream_responded(link->upstream);
 	if (!link->flights) {
 		fb_frame_unref(frame);
-		fb_upstream_failed(link->upstream, "the broker sent a response although no request was pending");
+		fb_upstream_failed(link->upstream, "protocol error: the broker sent a response although no request "
+						   "was pending");
 		fb_link_close(link);
 	} else if (!land(link, frame)) {
 		fb_link_close(link);

@@ -108,8 +108,8 @@ static void read_throttle(const struct member *m, struct fb_action *out)
 
 	kt_obj_int64(m->obj, m->name, 0, INT32_MAX, &out->ms);
 	if (msg && (!field || (m->rule->version != FB_ANY && !kw_field_exists(field, m->rule->version))))
-		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "%s has no throttleTimeMs field%s", msg->name,
-			    field ? " in the version given by match.version" : "");
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "cannot be used, because %s has no throttleTimeMs field%s",
+			    msg->name, field ? " in the version given by match.version" : "");
 }
 
 static void read_fields(const struct member *m, struct fb_action *out)

@@ -247,7 +247,7 @@ static const struct kind {
 	const char *example, *help;
 } kinds[] = {
 	{"moveLeader", move_leader, "{\"topic\": \"t\", \"partition\": 0, \"node\": 2}",
-	 "Elect a partition leader in a new epoch; set node to null to take the partition offline"},
+	 "Elect a partition leader with a new leader epoch; set node to null to take the partition offline"},
 	{"moveCoordinator", move_coordinator, "{\"group\": \"g\", \"node\": 2}",
 	 "Move the coordinator of a group or transactionalId"},
 	{"setIsr", set_isr, "{\"topic\": \"t\", \"partition\": 0, \"isr\": [2]}",
@@ -284,7 +284,8 @@ static int handle(struct fb_cluster *cluster, struct kt_obj *event, bool applies
 		return event->err->code;
 	if (given != 1)
 		return kt_obj_fail(event, NULL, KT_ERANGE,
-				   "exactly one event is expected; see fakebroker --list events");
+				   "the object must have exactly one key that names an event; see fakebroker --list "
+				   "events");
 	if (cluster->proxy)
 		return kt_obj_fail(event, kind->name, KT_EUSAGE, FB_NOT_IN_PROXY);
 	if (kt_obj_object(event, kind->name, &e.obj))

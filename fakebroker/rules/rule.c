@@ -80,7 +80,8 @@ static void add_selector(struct kt_obj *match, const char *name, enum fb_role ro
 
 	rule->selectors |= role;
 	if (rule->api != FB_ANY && !in_response && !(fb_api_roles(rule->api) & role))
-		kt_obj_fail(match, name, KT_EUSAGE, "this condition cannot be used with %s requests",
+		kt_obj_fail(match, name, KT_EUSAGE, "this condition cannot be used with %s requests, because they "
+						    "have no such field",
 			    kw_api_name(rule->api));
 }
 
@@ -163,7 +164,7 @@ static void read_expect(struct kt_obj *expect, struct fb_rule *rule)
 			    (long long)rule->expect_hits, (long long)rule->expect_at_least);
 	else if (rule->expect_hits > most || rule->expect_at_least > most)
 		kt_obj_fail(expect, rule->expect_hits > most ? "hits" : "atLeast", KT_ERANGE,
-			    "can never be met: the rule's \"match\" limits it to at most %lld hit%s",
+			    "can never be met: the rule's \"match\" settings allow at most %lld hit%s",
 			    (long long)most, most == 1 ? "" : "s");
 }
 

@@ -302,7 +302,7 @@ size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size)
 	}
 	pthread_mutex_unlock(&rules->lock);
 	if (events.failed && at < size)
-		snprintf(text + at, size - at, "%sa cluster event failed: %s", at ? "; " : "", events.last_error);
+		snprintf(text + at, size - at, "%sa scripted event failed: %s", at ? "; " : "", events.last_error);
 	kt_clean(text);
 	return n + (events.failed > 0);
 }

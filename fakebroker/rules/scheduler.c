@@ -29,7 +29,7 @@ static void note_failure(struct fb_scheduler *s, const char *text)
 {
 	s->status.failed++;
 	snprintf(s->status.last_error, sizeof s->status.last_error, "%s", text);
-	fb_log_repeated(KASSAY_WARN, "a cluster event failed: %s", text);
+	fb_log_repeated(KASSAY_WARN, "a scripted event failed: %s", text);
 }
 
 static void run_event(struct fb_scheduler *s, json_t *json)
@@ -98,7 +98,7 @@ static bool ensure_thread(struct fb_scheduler *s)
 	if (!s->started && !s->stopping) {
 		s->started = fb_thread_start(&s->thread, NULL, work, s) == 0;
 		if (!s->started)
-			note_failure(s, "cannot start the thread that runs cluster events");
+			note_failure(s, "cannot start the thread that runs scripted events");
 	}
 	return s->started;
 }

@@ -212,7 +212,8 @@ static void outputs_are_read_or_refused(void **state)
 		 "f:1: this config entry is not preceded by a heading that names its broker, topic or group: a=b "
 		 "sensitive=false synonyms={}"},
 		{"All configs for broker x are:\n",
-		 "f:1: the heading has no valid broker id: All configs for broker x are:"},
+		 "f:1: the broker id in this kafka-configs.sh heading is not a non-negative integer: "
+		 "All configs for broker x are:"},
 		{"All configs for topic t are:\n  a=b\n",
 		 "f:2: the line is neither a heading nor a config entry of kafka-configs.sh output: a=b"},
 		{"All configs for topic t are:\n  a=b synonyms={}\n",

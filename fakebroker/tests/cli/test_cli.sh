@@ -126,7 +126,8 @@ refused 'cannot advertise the wildcard address 0.0.0.0; set --advertise to an ad
 refused '--metadata-version: Kafka release 4.4 does not support metadata.version 99; '\
 'the supported levels are 7 (3.3-IV3) to 33 (4.4-IV2)' \
 	--metadata-version 99
-refused "--nodes is 2, but fixtures/scenarios/demo.json defines 3 nodes" fixtures/scenarios/demo.json --nodes 2
+refused "--nodes is 2, but fixtures/scenarios/demo.json defines 3 nodes; raise --nodes or omit it" \
+	fixtures/scenarios/demo.json --nodes 2
 refused '--port 65535 is too high: the port of broker 2 would exceed 65535' --port 65535 --nodes 2
 refused '--set num.partitions: NAME=VALUE is expected' --set num.partitions
 refused '--set =1: NAME=VALUE is expected' --set =1

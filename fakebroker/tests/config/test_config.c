@@ -327,7 +327,8 @@ static const struct {
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"STRING\", \"validator\": {\"oneOf\": []}}",
 	 "$.configs[0].validator.oneOf", "a non-empty array of strings is expected"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {\"99\": {}}}",
-	 "$.configs[0].mvValidators[\"99\"]", "there is no metadata.version 99"},
+	 "$.configs[0].mvValidators[\"99\"]",
+	 "there is no metadata.version 99; use a level such as 29 or a name such as 4.2-IV1"},
 	{"{\"name\": \"a\", \"scope\": \"topic\", \"type\": \"INT\", \"mvValidators\": {\"28\": {}, \"4.2-IV0\": {}}}",
 	 "$.configs[0].mvValidators", "two keys refer to the same metadata.version, 4.2-IV0 (level 28); remove one "
 				      "of them"},

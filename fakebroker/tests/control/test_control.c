@@ -172,7 +172,8 @@ static void large_input_is_refused_or_read(void **state)
 	json_decref(http_json(&run, 408, "POST", "/v1/wait", text));
 	text[MEBI + sizeof body - 1] = ' ';
 	text[18 * MEBI - 1] = '\0';
-	http_error(&run, 413, "POST", "/v1/wait", text, "the request body is larger than 16777216 bytes");
+	http_error(&run, 413, "POST", "/v1/wait", text,
+		   "the request body is larger than 16777216 bytes, the control API's limit");
 	memset(text, 'x', 100000);
 	memcpy(text, "/v1/", 4);
 	text[3000] = '\0';

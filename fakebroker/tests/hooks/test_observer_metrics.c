@@ -45,12 +45,16 @@ static void names(void **state)
 	check((struct said){"queue_bytes", "bytes", "topic", "a\"b"},
 	      "{\"queue_bytes\":{\"help\":\"bytes\",\"samples\":[{\"topic\":\"a\\\"b\",\"value\":7}]}}", "");
 	check((struct said){"observer_exchanges_total", "x", NULL, NULL}, "{}",
-	      "metric 'observer_exchanges_total' is left out: the name is reserved for the broker");
+	      "the observer's metric 'observer_exchanges_total' is not exported, "
+	      "because its name is reserved for the broker");
 	check((struct said){"connections", "x", NULL, NULL}, "{}",
-	      "metric 'connections' is left out: the name is reserved for the broker");
-	check((struct said){"Bytes", "x", NULL, NULL}, "{}", "metric 'Bytes' is left out: the name must match [a-z_]+");
-	check((struct said){"", "x", NULL, NULL}, "{}", "metric '' is left out: the name must match [a-z_]+");
-	check((struct said){"b\xff", "x", NULL, NULL}, "{}", "metric 'b?' is left out: the name must match [a-z_]+");
+	      "the observer's metric 'connections' is not exported, because its name is reserved for the broker");
+	check((struct said){"Bytes", "x", NULL, NULL}, "{}",
+	      "the observer's metric 'Bytes' is not exported, because its name must match [a-z_]+");
+	check((struct said){"", "x", NULL, NULL}, "{}",
+	      "the observer's metric '' is not exported, because its name must match [a-z_]+");
+	check((struct said){"b\xff", "x", NULL, NULL}, "{}",
+	      "the observer's metric 'b?' is not exported, because its name must match [a-z_]+");
 }
 
 static void labels(void **state)
@@ -61,7 +65,7 @@ static void labels(void **state)
 	(void)state;
 	for (size_t i = 0; taken[i]; i++) {
 		snprintf(wrong, sizeof wrong,
-			 "metric label '%s' is left out: label names must match [a-z_]+ and must not be "
+			 "metric label '%s' is not exported: label names must match [a-z_]+ and must not be "
 			 "'node', 'observer' or 'value'", taken[i]);
 		check((struct said){"a", "x", taken[i], "b"}, "{\"a\":{\"help\":\"x\",\"samples\":[{\"value\":7}]}}",
 		      wrong);
@@ -85,7 +89,7 @@ static void a_metric_comes_once(void **state)
 	fb_metrics_collect(&class, twice, metrics, wrong, sizeof wrong);
 	samples = json_object_get(json_object_get(metrics, "a"), "samples");
 	assert_int_equal(json_array_size(samples), 1);
-	assert_string_equal(wrong, "metric 'a' is left out: the name is used twice");
+	assert_string_equal(wrong, "the observer's metric 'a' is not exported, because its name is used twice");
 	json_decref(metrics);
 }
 

@@ -60,7 +60,7 @@ check 'a warning about one address for two brokers' grep -q 'both advertised at'
 echo "advertised.listeners=PLAINTEXT://localhost:$port" >"$dir/server.properties"
 start --port 0 --properties "$dir/server.properties" --set group.initial.rebalance.delay.ms=0 || exit 1
 equal "a file's value is not applied" "$(brokers "$bootstrap")" "$bootstrap"
-check 'and a warning says so' grep -q 'from a file is not applied' "$err"
+check 'and a warning says so' grep -q 'from a properties or scenario file is ignored' "$err"
 
 # through_mapping NAME PORT_OF_BROKER_1: a group consumer uses the mapped port, which is known only after the start.
 through_mapping() {

@@ -231,7 +231,7 @@ static void configuration(void **state)
 	} rows[] = {
 		{{"listeners=CLIENT://:1"},
 		 1,
-		 "listener.security.protocol.map: there is no protocol for listener CLIENT"},
+		 "listener.security.protocol.map: listener CLIENT has no security protocol; add an entry for it"},
 		{{"listeners=SSL://:1"},
 		 1,
 		 "listener SSL: TLS needs ssl.keystore.location or ssl.keystore.certificate.chain"},
