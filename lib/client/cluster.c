@@ -196,7 +196,8 @@ static int ask_metadata(struct kc_cluster *cluster, const char *topic, int64_t d
 		return rc;
 	version = kc_version(conn, METADATA, -1);
 	if (version < 0)
-		return kt_fail(err, KT_EVERSION, "the broker and this client have no Metadata version in common");
+		return kt_fail(err, KT_EVERSION, "the broker supports no version of the Metadata API that this "
+			       "client can use");
 	request->topics.v = &one;
 	request->topics.n = topic ? 1 : 0;
 	request->allowAutoTopicCreation = version < 4;   /* cannot be forbidden before */

@@ -114,7 +114,8 @@ static int run_plain(struct exchange *x)
 
 	if (rc == 0 && x->version < 0 && x->reply.n > 0)
 		return kt_fail(x->err, KT_EPEER,
-			       "%s returned %d bytes of SASL data, but a successful PLAIN authentication returns none",
+			       "%s returned %d unexpected bytes of SASL data; the response to a successful PLAIN "
+			       "authentication must have none",
 			       x->conn->peer, x->reply.n);
 	return rc;
 }

@@ -61,7 +61,7 @@ static const uint8_t *check_integer(struct walk *walk, bool is_int, const struct
 	if (!next)
 		return NULL;
 	if (is_int && (v < INT32_MIN || v > INT32_MAX || next - p > KW_VARINT_MAX))
-		return FAIL(walk, path, p, "an int has more than 32 bits");
+		return FAIL(walk, path, p, "the value does not fit into a 32-bit Avro int");
 	EMIT(walk, path, .kind = KP_VARINT, .p = p, .n = (size_t)(next - p), .integer = v);
 	return next;
 }

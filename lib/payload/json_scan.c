@@ -46,7 +46,7 @@ INLINE bool add(struct scanner *scanner, struct kp_tape *tape, const uint8_t *p,
 	if (!tape)
 		return true;
 	if (tape->n == tape->capacity && !grow(tape))
-		return fail(scanner, p, "the JSON text has too many values");
+		return fail(scanner, p, "the JSON text has more values than this parser can hold");
 	tape->v[tape->n++] = (struct kp_token){p, (uint32_t)(end - p), type & KP_TYPE_MASK, plain, 1};
 	return true;
 }

@@ -225,7 +225,7 @@ static const uint8_t *check_unknown(struct walk *walk, const struct kp_proto_mes
 	cursor.path = (struct kp_path){cursor.path.up, known ? known->name : name, -1};
 	cursor.field = NULL;
 	if (cursor.number == 0)
-		return FAIL(walk, cursor.path.up, tag, "a tag has the field number 0");
+		return FAIL(walk, cursor.path.up, tag, "a tag has the invalid field number 0");
 	if (wire > KP_WIRE_I32)
 		return FAIL(walk, &cursor.path, tag, "a tag has the invalid wire type %d", wire);
 	if (wire == KP_WIRE_END_GROUP)

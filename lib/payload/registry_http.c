@@ -84,7 +84,7 @@ static int set_property(struct kp_http *http, const char *name, const char *valu
 		add_header(http, "Confluent-Identity-Pool-Id: ", value);
 	else if (strcmp(key, "basic.auth.credentials.source") == 0 && strcasecmp(value, "USER_INFO") != 0 &&
 		 strcasecmp(value, "URL") != 0)
-		return kt_fail(err, KT_EUSAGE, "%s must be USER_INFO or URL", name);
+		return kt_fail(err, KT_EUSAGE, "%s must be USER_INFO or URL; other sources are not supported", name);
 	else if (strcmp(key, "bearer.auth.credentials.source") == 0 && strcasecmp(value, "STATIC_TOKEN") != 0)
 		return kt_fail(err, KT_EUSAGE, "%s must be STATIC_TOKEN, with the token in bearer.auth.token", name);
 	if (!prefixed || strncmp(key, "ssl.", strlen("ssl.")) != 0)

@@ -269,7 +269,7 @@ static void read_flags(struct translator *t)
 		else
 			reject(t, is_one_of(t->at[*t->at == '<'], "=!>")
 					  ? "lookaround and atomic groups are not supported"
-					  : "only the flags i and s are supported");
+					  : "only the flags i and s are supported in (?...)");
 	}
 }
 

@@ -98,7 +98,8 @@ static const struct kt_opt options[] = {
 		"requests per second (default 2000). If several rates are listed, the verdict is based on the first, "
 		"and the report adds a table of the latency at each rate"),
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
-	       "number of connections over which the requests are spread (default 4, or as --workload defines)"),
+	       "number of connections over which the requests are spread (default: 4, or the number that --workload "
+	       "sets)"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX,
 	       "number of measurement rounds, each with three time windows: baseline (A), change (B) and baseline "
 	       "again (default 16)"),
@@ -123,9 +124,9 @@ static const struct kt_opt options[] = {
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
 		  "the kind of plugin that the scenario file names: observer (request observers) or validator (record "
 		  "validators)"),
-	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "run N comparisons instead of sending at a fixed rate. Each "
-							   "is four short bursts of pipelined requests: two with the "
-							   "baseline (A), two with the change (B)"),
+	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "instead of sending at a fixed rate, compare the baseline "
+	       "(A) with the change (B) N times. One comparison sends four short bursts of pipelined requests, two "
+	       "with A and two with B"),
 	KT_GROUP("Access"),
 	LG_OPT_COMMAND_CONFIG(&given.command_config),
 	KT_STR(0, "control", "URL", &given.control,

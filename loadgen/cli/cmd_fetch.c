@@ -62,11 +62,11 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 static const struct kt_cli cli = {
 	.program = "loadgen fetch",
 	.about = "Reads a topic and checks that every record written by loadgen has the right checksum and contents, "
-		 "and is in the topic and partition that it was sent to.\n\nThe rdkafka engine reads without a "
-		 "consumer group, as fast as possible or up to --rate. Its latency counts from the scheduled send time "
-		 "stored in each record, so it is valid only on the machine that produced the records. The wire engine "
-		 "sends Fetch requests at a set rate and measures latency from each request's scheduled send time; "
-		 "empty responses are reported separately.",
+		"and is in the topic and partition that it was sent to.\n\nThe rdkafka engine reads without a "
+		"consumer group, as fast as possible or up to --rate. It measures latency from the scheduled send "
+		"time stored in each record, so the latency is valid only on the machine that produced the records. "
+		"The wire engine sends Fetch requests at a set rate and measures latency from each request's "
+		"scheduled send time; empty responses are reported separately.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen fetch -b 127.0.0.1:9092 -t t\n"

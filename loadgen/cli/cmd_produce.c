@@ -96,7 +96,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "replication-factor", "N", &topic.replication_factor, 1, 100,
 	       "replication factor of the topic that --partitions creates (default 1)"),
 	KT_LIST(0, "config", "NAME=VALUE", &given.configs,
-		"config of the topic that --partitions creates; may be repeated"),
+		"set a config on the topic that --partitions creates; may be repeated"),
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
 		"records per second; R:R2 ramps linearly from R to R2; if 0 or omitted, send as fast as possible"),
@@ -141,8 +141,8 @@ static const struct kt_opt options[] = {
 	KT_CHOICE(0, "group-protocol", "NAME", &group.protocol, lg_group_protocol_names,
 		  "consumer group protocol: classic (default) or consumer (KIP-848)"),
 	KT_REAL(0, "churn", "S", &group.churn, 0, 1e6,
-		"trigger a new rebalance S seconds after each one ends, by adding, removing, killing or pausing a "
-		"group member (default 5; 0 disables this)"),
+		"trigger a rebalance S seconds after the previous rebalance ends, by adding, removing, killing or "
+		"pausing a group member (default 5; 0 disables this)"),
 	KT_REAL(0, "max-stall", "S", &group.max_stall, 0.1, 1e6,
 		"fail if a consumer group makes no progress for longer than this many seconds (default 90)"),
 	KT_GROUP("Verification and output"),
@@ -165,8 +165,8 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 
 static const struct kt_cli cli = {
 	.program = "loadgen produce",
-	.about = "Sends records at a set rate, reads them back and verifies them. Latency counts from each "
-		 "record's scheduled send time.",
+	.about = "Sends records at a set rate, reads them back and verifies them. Latency is measured from each "
+		"record's scheduled send time.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen produce -b 127.0.0.1:9092 -t t --rate 1000 --duration 10 --codec lz4\n"

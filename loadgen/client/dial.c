@@ -110,7 +110,8 @@ int lg_metadata(struct kc_conn *conn, const char *topic, int64_t deadline, struc
 	if (!request || !wanted)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (version < 1)
-		return kt_fail(err, KT_EVERSION, "the broker does not support Metadata version 1 or later");
+		return kt_fail(err, KT_EVERSION, "the broker does not support Metadata version 1 or later, which "
+			       "loadgen needs");
 	wanted->name = kw_str(topic);
 	request->topics.v = wanted;
 	request->topics.n = topic ? 1 : 0;

@@ -86,7 +86,8 @@ static int open_lane(const struct lg_routes *routes, struct lg_lane *lane, struc
 	if (lane->version < routes->version_min) {
 		kc_free(lane->conn);
 		lane->conn = NULL;
-		return kt_fail(err, KT_EVERSION, "broker %d does not support %s version %d or later", (int)lane->node,
+		return kt_fail(err, KT_EVERSION, "broker %d does not support %s version %d or later, which loadgen "
+			       "needs", (int)lane->node,
 			       kw_api_name(routes->api_key), routes->version_min);
 	}
 	return 0;

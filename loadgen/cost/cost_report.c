@@ -202,8 +202,8 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	if (!target->b || cost->verdict != LG_COST_PASS || share->high >= 0)
 		return cost->why;
 	snprintf(text, size,
-		 "broker B cost %.2f %% less per request than A, which may be random variation between processes: "
-		 "restart both brokers and measure again",
+		 "the cost per request was %.2f %% lower on broker B than on A, which may be random variation "
+		 "between processes: restart both brokers and measure again",
 		 -share->at * 100);
 	return text;
 }

@@ -272,7 +272,8 @@ int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *varia
 	const char *has = describe(blocks, topic_of(blocks), VALIDATORS, err);
 
 	if (!same_list(has ? has : "", variant->classes))
-		kt_fail(err, KT_EPEER, "topic \"%s\" reports the validators \"%s\", although loadgen configured \"%s\"",
+		kt_fail(err, KT_EPEER, "the validator configuration is not in effect: topic \"%s\" reports the "
+			"validators \"%s\", although loadgen configured \"%s\"",
 			blocks->topic,
 			has ? has : "", variant->classes);
 	return err->code;

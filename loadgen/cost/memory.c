@@ -290,8 +290,8 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 	if (ruler->short_of_memory)
 		json_array_append_new(cost->notes,
 				      json_string("because the broker was running low on memory, the maximum "
-						  "throughput was measured with very few requests, and the rate sweep "
-						  "was skipped"));
+						  "throughput was measured with very few requests, and the latency "
+						  "at the other rates in --rate was not measured"));
 	if (!lg_memory_is_growing(&cost->memory) && !ruler->target->b && ruler->sides[LG_B].threads.n > 0)
 		check_timers(&stage, cost);
 	return err->code;

@@ -66,8 +66,9 @@ static int name_group(struct lg_traffic *traffic, struct lg_group *group, int *s
 		group->members[i].group = group->id;
 	return group->id ? 0
 			 : kt_fail(err, KT_EPEER,
-				   "cannot set up the workload's consumer groups: their coordinator must be the "
-				   "topic's leader, broker %d, but every group id tried has another coordinator",
+				   "cannot set up the workload's consumer groups: loadgen measures only broker %d "
+				   "(the topic's leader), and found no group id for which that broker is the "
+				   "coordinator",
 				   blocks->leader.id);
 }
 

@@ -46,8 +46,8 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	cost->verdict = by_time = lg_quads_verdict(&one->wall, &one->wall_same, spec->margin, &cost->why);
 	if (!cost->has_cpu && by_time == LG_COST_PASS) { /* the network or loadgen may have been the limit */
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "the increase in time per request is within --margin, but a pass also needs the "
-			    "broker's CPU time: give --pid, or --pid-a and --pid-b";
+		cost->why = "the increase in time per request is within --margin, but the verdict cannot be a pass, "
+			    "because the broker's CPU time was not measured: give --pid, or --pid-a and --pid-b";
 	}
 	if (!cost->has_cpu)
 		return;
@@ -77,7 +77,7 @@ static void judge_api(const struct lg_api_latency *api, const char *name, double
 
 		object(cost, verdict, "the median latency of %s is %.0f %% higher with the change (B)%s", name,
 		       api->p50.share.at * 100,
-		       verdict == LG_COST_FAIL ? "" : ", but that is within the noise: raise --rounds");
+		       verdict == LG_COST_FAIL ? "" : ", but the result is too noisy for a verdict: raise --rounds");
 	}
 	if (api->p99.ns.low > tail_min && api->p99.share.low > margin + noise_of(&api->p99_same))
 		object(cost, LG_COST_FAIL,
@@ -124,8 +124,9 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 		       lg_gauges[gauge].name, 1000 * rate->at, requests);
 	else if (gauge == LG_RESIDENT && cost->memory.preallocated)
 		object(cost, LG_COST_INCONCLUSIVE,
-		       "with the change (B), resident memory was still growing by %.0f bytes per request after "
-		       "%lld requests; this may only be previously reserved memory filling up: raise --rounds",
+		       "with the change (B), resident memory was still growing by %.0f bytes per request after %lld "
+		       "requests; the cause is either a leak or the first use of memory reserved earlier: raise "
+		       "--rounds",
 		       rate->at, requests);
 	else
 		object(cost, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,

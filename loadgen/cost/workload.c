@@ -53,7 +53,10 @@ static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
 	workload->clients += class->groups * class->members;
 	workload->groups += class->groups;
 	if (workload->groups > LG_GROUPS_MAX)
-		kt_obj_fail(obj, "groups", KT_ELIMIT, "the workload has more than %d groups", LG_GROUPS_MAX);
+		kt_obj_fail(obj, "groups", KT_ELIMIT,
+			    "the workload has more than %d consumer groups, which is "
+			    "loadgen's limit",
+			    LG_GROUPS_MAX);
 }
 
 static void read_classes(struct kt_obj *root, const char *member, void (*read)(struct kt_obj *, struct lg_workload *),

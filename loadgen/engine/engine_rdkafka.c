@@ -64,8 +64,8 @@ static int set_transactional_id(const struct lg_load *load, rd_kafka_conf_t *con
 	char id[300];
 
 	if (load->phase->transaction == 0)
-		return given ? kt_fail(err, KT_EUSAGE, "the property transactional.id needs --transaction, or "
-				       "\"transactions\" in the scenario") : 0;
+		return given ? kt_fail(err, KT_EUSAGE, "the property transactional.id can be used only with "
+				       "--transaction, or with \"transactions\" in the scenario") : 0;
 	if (given && load->plan->worker.count == 0)
 		return 0;
 	if (given)

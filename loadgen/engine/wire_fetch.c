@@ -269,7 +269,8 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		return rc;
 	response = decoded;
 	if (!flight)
-		return kt_fail(err, KT_ECORRUPT, "a Fetch response arrived, but no request is waiting for one");
+		return kt_fail(err, KT_ECORRUPT, "the broker sent an unexpected Fetch response: no request was in "
+			       "flight");
 	if (correlation != flight->correlation)
 		return kt_fail(err, KT_ECORRUPT, "a Fetch response has correlation id %d instead of %d",
 			       (int)correlation, (int)flight->correlation);

@@ -106,7 +106,8 @@ static int read_copies(struct check *check, struct kt_err *err)
 
 		if (scan_partition(check, &scan, err) == 0 && scan.log_start > scan.from)
 			kt_fail(err, KT_EABSENT,
-				"%s-%d now starts at offset %" PRId64 ", so retention may have deleted copied records",
+				"the log start offset of %s-%d has advanced to %" PRId64 ", so retention may have "
+				"deleted copied records before they were verified",
 				scan.topic, (int)scan.partition, scan.log_start);
 	}
 	return err->code;

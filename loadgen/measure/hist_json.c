@@ -58,7 +58,8 @@ int lg_hist_add_json(struct kh_hist *sum, const json_t *json, struct kt_err *err
 		rc = kh_add_encoded(&part, encoded, err);
 	if (rc == 0 && (count != part.total || clamped < 0 || clamped > count || !kh_refine(&part, min, max)))
 		rc = kt_fail(err, KT_ECORRUPT,
-			     "a latency histogram in the result does not match the summary figures stored with it");
+			     "the result file is corrupt: a latency histogram does not match the summary figures "
+			     "stored with it");
 	part.clamped = clamped;
 	if (rc == 0)
 		rc = kh_add(sum, &part, err);

@@ -155,7 +155,7 @@ void lg_groups_put(const struct lg_run_phase *phase, json_t *result)
 static void print_pauses(const json_t *group, FILE *out)
 {
 	const json_t *pause = json_object_get(group, "pauseNs"), *changes = json_object_get(group, "changes");
-	const char *separator = "    longest pause by type of member change: ";
+	const char *separator = "    longest pause by type of membership change: ";
 
 	if (lg_integer(pause, "count") == 0) {
 		fprintf(out, "    no partition was reassigned, so rebalances were not tested\n");

@@ -102,7 +102,8 @@ static int read_line(struct lines *lines, const char *file, const char *text, si
 		*err = why;
 		err->line = number;
 		if (another)
-			snprintf(err->text, sizeof err->text, "the line is not an AuditObserver row: %.450s", why.text);
+			snprintf(err->text, sizeof err->text, "the line is not in AuditObserver's output format: "
+				 "%.450s", why.text);
 		kt_clean(err->text);
 	}
 	return why.code;
@@ -156,12 +157,13 @@ static int check(const struct lines *lines, const char *const files[2], struct k
 		int64_t length = first->end - first->start;
 
 		if (i > 0 && by_bucket(line - 1, line) == 0)
-			return kt_fail(err, KT_ECORRUPT, "%s:%d: this row repeats the topic and time bucket of line %d",
+			return kt_fail(err, KT_ECORRUPT, "%s:%d: duplicate entry: this line has the same topic and "
+				       "time bucket as line %d",
 				       files[line->second], line->number, line[-1].number);
 		if (line->end - line->start != length || line->start % length != first->start % length)
 			return kt_fail(err, KT_ECORRUPT,
-				       "%s:%d: this row's time bucket differs in length or alignment from the bucket "
-				       "in %s:%d",
+				       "%s:%d: cannot compare the counts: this line's time bucket differs in length "
+				       "or alignment from the bucket in %s:%d",
 				       files[line->second], line->number, files[first->second], first->number);
 	}
 	return 0;
@@ -326,7 +328,7 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 	for (size_t i = 0; i < reconciliation->nbuckets; i++)
 		unequal += reconciliation->buckets[i].match != LG_EQUAL;
 	if (reconciliation->ntopics == 0) {
-		fprintf(out, "nothing to compare: neither file has a row\n");
+		fprintf(out, "nothing to compare: neither file contains record counts\n");
 		return;
 	}
 	print_rows(reconciliation->topics, reconciliation->ntopics, true, out);

@@ -51,24 +51,25 @@ static void one_quad_and_several(void **state)
 /* Whoever reads the verdict alone learns that B may have drawn the better process. */
 static void two_brokers_of_which_one_is_cheaper(void **state)
 {
-	static const char line[] = "\npass: service time per request changed by -20.00 % (margin 5.00 %); broker B "
-				   "cost 20.00 % less per request than A, which may be random variation between "
-				   "processes: restart both brokers and measure again\n";
+	static const char line[] = "\npass: service time per request changed by -20.00 % (margin 5.00 %); the cost "
+				   "per request was 20.00 % lower on broker B than on A, which may be random "
+				   "variation between processes: restart both brokers and measure again\n";
 	json_t *json;
 
 	(void)state;
 	cost.v[0].wall.share = (struct lg_interval){.at = -0.2, .low = -0.31, .high = -0.12};
 	says(line, true);
 	json = lg_cost_json(&spec, &target, &cost);
-	assert_non_null(strstr(json_string_value(json_object_get(json, "why")), "B cost 20.00 % less"));
+	assert_non_null(strstr(json_string_value(json_object_get(json, "why")), "20.00 % lower on broker B"));
 	json_decref(json);
 	cost.v[0].wall.share.high = 0.01;
 	says("\npass: service time per request changed by -20.00 % (margin 5.00 %)\n", true);
 	cost.has_cpu = true;   /* the verdict's measure */
 	cost.v[0].wall.share.high = -0.12;
-	says("less per request", false);
+	says("lower on broker B", false);
 	cost.v[0].cpu.share = cost.v[0].wall.share;
-	says("\npass: CPU per request changed by -20.00 % (margin 5.00 %); broker B cost 20.00 % less", true);
+	says("\npass: CPU per request changed by -20.00 % (margin 5.00 %); the cost per request was 20.00 % lower",
+	     true);
 	/* within one process it is B's doing */
 	target = (struct lg_cost_target){0};
 	spec.a.classes = "TrafficObserver";

@@ -100,10 +100,10 @@ says '^t .* 5 +6 +1 +surplus$'
 holds "$dir/rec.json" '.same == false and (.topics | length) == 1 and .topics[0].match == "surplus"'
 row "$dir/b.jsonl" 1 3000 1
 expect 2 'a bucket twice' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/b.jsonl"
-says 'b.jsonl:3: this row repeats the topic and time bucket of line 2'
+says 'b.jsonl:3: duplicate entry: this line has the same topic and time bucket as line 2'
 true >"$dir/empty.jsonl"
 expect 4 'audits without a row' "$loadgen" report --reconcile "$dir/empty.jsonl" "$dir/empty.jsonl"
-says '^nothing to compare: neither file has a row$'
+says '^nothing to compare: neither file contains record counts$'
 expect 4 'the same as JSON' "$loadgen" report --reconcile --json "$dir/empty.jsonl" "$dir/empty.jsonl"
 holds "$dir/log" '. == {"same": false, "folded": false, "topics": [], "buckets": []}'
 expect 2 'no file' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/none.jsonl"

@@ -168,11 +168,12 @@ static void broken_files(void **state)
 	refuse("{\n", KT_ESYNTAX, ":1:");
 	refuse("{\"v\":2}\n", KT_ERANGE, "$.v");
 	refuse(ROW(1000, 2000) "{\"v\":1}\n", KT_EUNKNOWN,
-	       ":2: $: the line is not an AuditObserver row: missing member \"node\"");
-	refuse("start,end,topic\n", KT_ESYNTAX, ":1: the line is not an AuditObserver row: '[' or '{' expected");
+	       ":2: $: the line is not in AuditObserver's output format: missing member \"node\"");
+	refuse("start,end,topic\n", KT_ESYNTAX,
+	       ":1: the line is not in AuditObserver's output format: '[' or '{' expected");
 	refuse(ROW(1000, 1000), KT_ERANGE, "$.end");
 	refuse(ROW(1000, 2000) ROW(1000, 2000), KT_ECORRUPT,
-	       ":2: this row repeats the topic and time bucket of line 1");
+	       ":2: duplicate entry: this line has the same topic and time bucket as line 1");
 	refuse(ROW(1000, 3000), KT_ECORRUPT, "time bucket differs in length or alignment");
 	refuse(ROW(1500, 2500), KT_ECORRUPT, "time bucket differs in length or alignment");
 	refuse(ROW(9223372036854775807, 9223372036854775807), KT_ERANGE, "$.start");

@@ -217,7 +217,7 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "underscores, and must not start with a dot"},
 		{"{'phases': [{'name': 'a', 'topic': 't', 'records': 5},\n{'name': 'a', 'topic': 't', "
 		 "'records': 5}]}",
-		 "s.json:2: $.phases[1].name: an earlier phase has the same name"},
+		 "s.json:2: $.phases[1].name: must be unique, but an earlier phase has the same name"},
 		{STEP("'at': 1"),
 		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
 		 "\"stopNode\", \"startNode\" and \"exec\""},
@@ -271,7 +271,9 @@ static void test_properties_are_cut_at_the_first_equals(void **state)
 	assert_string_equal(properties.v[1].value, "");
 	assert_int_equal(lg_properties_cut(&plan.arena, &(const char *){"=x"}, 1, &(struct lg_properties){0}, &err),
 			 KT_ESYNTAX);
-	assert_string_equal(err.text, "each -X or --config value must be NAME=VALUE, but value number 1 is not");
+	assert_string_equal(err.text,
+			    "each -X or --config argument must have the form NAME=VALUE, "
+			    "but argument number 1 does not");
 }
 
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

@@ -45,7 +45,7 @@ says '^  payloads +2 values of 0 to 2 bytes$'
 expect 0 'a line break in a name' run '{name: "a\nok\nb", phases: [{name: "p", topic: "pretty", records: 1}]}'
 says '^a\?ok\?b: run '
 expect 2 'a property without "="' produce -t pretty -X acks=1 -X sasl.password:planted=
-says 'value number 2 is not$'
+says 'argument number 2 does not$'
 equal 'it is not echoed' "$(grep -c planted "$dir/log")" 0
 expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-payload-file "$dir/bad" -i invalid-payload=1
 json=(-t json-wire -n 1000 --payload-file "$dir/good" --invalid-payload-file "$dir/bad")

@@ -115,7 +115,7 @@ static void a_reserved_buffer_is_no_leak(void **state)
 	spec.has_max_growth = true;
 	cost.memory.gauges[LG_RESIDENT] = (struct lg_growth){.retained.ns = {700, 650, 750}, .growing = true};
 	cost.memory.preallocated = true;
-	expect(LG_COST_INCONCLUSIVE, "previously reserved");
+	expect(LG_COST_INCONCLUSIVE, "memory reserved earlier");
 }
 
 int main(void)

@@ -141,7 +141,7 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 			return kt_fail(err, KT_EUSAGE, "a consumer group cannot be verified when the producer uses "
 				       "acks=0; use acks=1 or acks=all");
 		if (group->members > 0 && strlen(group->id) > 200)
-			return kt_fail(err, KT_EUSAGE, "the prefix of a group id must have at most 200 bytes");
+			return kt_fail(err, KT_EUSAGE, "loadgen supports a group id prefix of at most 200 bytes");
 		if (group->members > 0 && group->churn > 0 && group->protocol == LG_CLASSIC &&
 		    group->max_stall <= group->session)
 			return kt_fail(err, KT_EUSAGE, "the stall limit (--max-stall) must exceed the session timeout "
@@ -181,8 +181,8 @@ int lg_properties_cut(struct kw_arena *arena, const char *const *texts, size_t n
 
 		/* The text is not quoted, because it may hold a password. */
 		if (length == 0 || texts[i][length] != '=')
-			return kt_fail(err, KT_ESYNTAX, "each -X or --config value must be NAME=VALUE, but value "
-				       "number %zu is not", i + 1);
+			return kt_fail(err, KT_ESYNTAX, "each -X or --config argument must have the form NAME=VALUE, "
+				       "but argument number %zu does not", i + 1);
 		rc = lg_property_cut(arena, texts[i], &properties->v[properties->n++], err);
 	}
 	return rc;

@@ -160,7 +160,7 @@ static void check_name(const struct lg_plan *plan, struct kt_obj *obj, const str
 			    "underscores, and must not start with a dot");
 	for (int i = 0; i < plan->nphases; i++)
 		if (strcmp(plan->phases[i].name, phase->name) == 0)
-			kt_obj_fail(obj, "name", KT_EUSAGE, "an earlier phase has the same name");
+			kt_obj_fail(obj, "name", KT_EUSAGE, "must be unique, but an earlier phase has the same name");
 }
 
 static void read_load(struct kt_obj *obj, struct lg_phase *phase)

@@ -23,7 +23,8 @@ int lg_shape_load(struct lg_shape *shape, const struct lg_shape_files *files, st
 int lg_shape_add_header(struct lg_shape *shape, const char *name, const char *value, struct kt_err *err)
 {
 	if (shape->nheaders == LG_HEADERS_MAX)
-		return kt_fail(err, KT_ELIMIT, "a record can have at most %d configured headers", LG_HEADERS_MAX);
+		return kt_fail(err, KT_ELIMIT, "loadgen supports at most %d configured headers per record",
+			       LG_HEADERS_MAX);
 	if (strcmp(name, LG_STAMP_HEADER) == 0)
 		return kt_fail(err, KT_EUSAGE, "the header name \"%s\" is reserved for loadgen", name);
 	shape->headers[shape->nheaders++] = (struct lg_header_spec){name, value};

@@ -297,7 +297,8 @@ static void bad_bodies_say_where(void **state)
 	assert_true(err.has_offset);
 	assert_in_range(err.offset, 10, 12);
 	assert_int_equal(call_coordinator(&response), KT_ECORRUPT);
-	assert_string_equal(err.text, "2 bytes follow the body of FindCoordinatorResponse");
+	assert_string_equal(err.text,
+			    "malformed response: 2 unexpected bytes follow the body of FindCoordinatorResponse");
 	end();
 	peer_fini(&peer);
 }

@@ -20,7 +20,7 @@ static const struct row rows[] = {
 	{"'boolean'", "02", "a boolean is 0x02, but must be 0 or 1 (at byte 0)"},
 	{"'boolean'", "", "the data ends after 0 of 1 bytes (at byte 0)"},
 	{"'int'", "feffffff0f", ""},
-	{"'int'", "8080808010", "an int has more than 32 bits (at byte 0)"},
+	{"'int'", "8080808010", "the value does not fit into a 32-bit Avro int (at byte 0)"},
 	{"'int'", "80", "the data ends inside a varint (at byte 0)"},
 	{"'long'", "ffffffffffffffffff01", ""},
 	{"'long'", "ffffffffffffffffffff01", "a varint is longer than 10 bytes (at byte 0)"},

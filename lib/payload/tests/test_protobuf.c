@@ -44,7 +44,7 @@ static void test_proto3(void **state)
 		{"2203010000", "codes[0]: the data ends after 3 of 4 bytes (at byte 2)"},
 		{"2a020880", "at.seconds: the data ends inside a varint (at byte 3)"},
 		{"c03e ffffffffffffffffffff01", "state: a varint is longer than 10 bytes (at byte 2)"},
-		{"0000", "a tag has the field number 0 (at byte 0)"},
+		{"0000", "a tag has the invalid field number 0 (at byte 0)"},
 		{"0e", "id: a tag has the invalid wire type 6 (at byte 0)"},
 		{"5c", "#11: an end-group tag has no matching start-group tag (at byte 0)"},
 		{"5b0801", "#11: the data ends inside a group (at byte 3)"},

@@ -56,9 +56,9 @@ static void refuses(void **state)
 		{"M required a=;", "JAAS option 1 is not of the form NAME=\"VALUE\"; a quote inside a value must be "
 		 "escaped with a backslash"},
 		{"M required a=secret", "the JAAS entry is not terminated by a semicolon"},
-		{"M required; N required;", "there is more than one JAAS entry"},
-		{"M required; \"N required;", "there is more than one JAAS entry"},
-		{"M required;'", "there is more than one JAAS entry"},
+		{"M required; N required;", "only one JAAS entry is allowed, but more text follows its semicolon"},
+		{"M required; \"N required;", "only one JAAS entry is allowed, but more text follows its semicolon"},
+		{"M required;'", "only one JAAS entry is allowed, but more text follows its semicolon"},
 	};
 
 	(void)state;

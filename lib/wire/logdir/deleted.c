@@ -54,7 +54,8 @@ static bool has_bytes(const char *path)
 static void report_renamed(struct kw_partition *partition, const char *path, int64_t first)
 {
 	kw_report_finding(&partition->report, KW_REMEDY_RESTORE_NAME, path,
-			  "Kafka ignores this file, which may hold the missing offsets from %" PRId64 " on", first);
+			  "Kafka ignores this file, which may hold the missing offsets, starting at offset %" PRId64,
+			  first);
 }
 
 static int find_renamed(void *arg, const char *path)
@@ -192,7 +193,8 @@ void kw_find_deleted_metadata(struct kw_partition *log)
 	for (size_t i = 0; i < kept; i++)
 		if (next > gap.last)
 			kw_report_finding(&log->report, KW_REMEDY_UNDELETE, log->deleted[i].path,
-					  "this segment holds missing metadata, but is marked for deletion");
+					  "this segment holds records that are missing from the metadata log, but it "
+					  "is marked for deletion");
 		else
 			free(log->deleted[i].path);
 	log->ndeleted = next > gap.last ? kept : 0;

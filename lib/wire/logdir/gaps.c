@@ -221,8 +221,8 @@ static void check_tail(struct kw_partition *partition)
 	}
 	if (witness && !(last && kw_scan_ends_damaged(&last->scan)))
 		kw_report_finding(&partition->report, KW_REMEDY_ACCEPT_LOSS, last ? last->path : partition->name,
-				  "the log end offset on disk is %" PRId64 ", but %s shows that the log had "
-				  "reached offset %" PRId64,
+				  "the end of the log is missing: the log end offset on disk is %" PRId64 ", but %s "
+				  "shows that the log had reached offset %" PRId64,
 				  end, witness, partition->written_end);
 }
 

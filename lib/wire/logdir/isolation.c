@@ -249,8 +249,8 @@ static void check_open(struct kw_partition *partition, const struct kw_transacti
 	if (!has_ended && age <= MAX_TIMEOUT_MS) {
 		if (partition->shutdown != KW_SHUTDOWN_RUNNING && !*report->note)
 			snprintf(report->note, sizeof report->note,
-				 "read_committed consumers wait at offset %" PRId64
-				 " for a transaction of producer %" PRId64 ", open since %s",
+				 "read_committed consumers wait at offset %" PRId64 " until a transaction of "
+				 "producer %" PRId64 " ends; it has been open since %s",
 				 open->first, open->producer_id, time_text(since, name));
 		return;
 	}

@@ -301,8 +301,8 @@ static void note_unchecked(struct kw_broker *broker, const char *absent)
 	else if (lacks_metadata(broker))
 		snprintf(note, size,
 			 "%s was not found, so the cluster metadata and the topic ids were not checked; pass the "
-			 "node's metadata.log.dir and all its log.dirs together. If none of them has the metadata log, "
-			 "it is lost",
+			 "node's metadata.log.dir and all its log.dirs together. If it is in none of them, the "
+			 "metadata log is lost",
 			 KW_METADATA_PARTITION);
 	else if (absent && !broker->report.nfindings)
 		snprintf(note, size,

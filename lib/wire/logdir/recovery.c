@@ -117,8 +117,8 @@ static bool recover(struct kw_partition *partition, struct kw_log_segment *segme
 	if (outcome == OVERFLOW &&
 	    !(find_end(partition, segment, &end) && end > segment->base && overflows(segment, end - 1)))
 		kw_report_no_start(&partition->report,
-				   "log recovery finds offset %" PRId64 " in %s, which is outside the segment's "
-				   "offset range",
+				   "log recovery finds that offset %" PRId64 " is outside the offset range of its "
+				   "segment, %s",
 				   batch.last, KW_SEGMENT_NAME(segment));
 	else if (outcome == INVALID_OFFSET && !is_unflushed)
 		kw_report_no_start(

@@ -196,13 +196,14 @@ static void report_overlap(struct kw_partition *partition, const struct kw_log_s
 	    next->true_base != next->base || other.first > own.first ||
 	    kw_files_agree(segment->path, scan->overlap_at, next->path)) {
 		kw_report_finding(&partition->report, KW_REMEDY_EXCISE, segment->path,
-				  "from byte %zu on, this segment overlaps the next segment at %s", scan->overlap_at,
-				  offsets);
+				  "the batches from byte %zu to the end of this file overlap the next segment; the "
+				  "overlap covers %s",
+				  scan->overlap_at, offsets);
 		return;
 	}
 	kw_report_finding(&partition->report, KW_REMEDY_COMPARE, next->path,
-			  "this segment overlaps %s at %s, and has different records there", KW_SEGMENT_NAME(segment),
-			  offsets);
+			  "this segment and %s both cover %s, but hold different records there",
+			  KW_SEGMENT_NAME(segment), offsets);
 	kw_report_consequence(&partition->report, KW_EFFECT_DISORDER, scan->limit, scan->end - 1,
 			      "consumers will receive different records at %s, depending on where their fetch begins",
 			      offsets);

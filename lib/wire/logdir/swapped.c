@@ -69,8 +69,8 @@ static int check_sibling(void *arg, const char *dir)
 	kw_read_epoch_checkpoint(KW_PATH_IN(dir, "leader-epoch-checkpoint"), &epochs);
 	if (lowest < search->start && kw_epochs_start(&epochs) == search->start)
 		kw_report_finding(&partition->report, KW_REMEDY_OTHER_PARTITION, partition->name,
-				  "the directory may have been swapped with %s, whose files begin at this "
-				  "partition's log start offset, %" PRId64,
+				  "the directory may have been swapped with %s, because the log in that directory "
+				  "begins at this partition's log start offset, %" PRId64,
 				  basename(dir), search->start);
 	free(epochs.v);
 	return 0;

@@ -146,7 +146,7 @@ static struct field *add_field(struct strct *st, char **w, int n)
 	struct field *f;
 
 	if (n < 3)
-		schemac_die("a field is: Name type versions [attributes]");
+		schemac_die("a field must have the form: Name type versions [attributes]");
 	if (st->n == MAX_FIELDS)
 		schemac_die("more than %d fields in struct %s", MAX_FIELDS, st->name);
 	f = &st->f[st->n++];
@@ -243,7 +243,7 @@ static void parse_body(struct msg *m, struct strct **at, int depth, char **w, in
 		return;
 	}
 	if (depth >= MAX_DEPTH - 1 || !at[depth])
-		schemac_die("this indentation has no struct above it");
+		schemac_die("the field is indented too deeply, or is not inside a struct");
 	f = add_field(at[depth], w, n);
 	at[depth + 1] = NULL;
 	/* A common struct comes later in the file; an inline one has its fields right below. */
