@@ -15,7 +15,7 @@ static void read_fields(struct cf_registration_layout *layout, struct kt_obj *ob
 			field++;
 		if (field == CF_LAYOUT_FIELDS || seen[field]) {
 			kt_arr_fail(list, KT_ERANGE,
-				    "must be \"name\", \"value\" or \"isSensitive\", and must not be repeated");
+				    "must be \"name\", \"value\" or \"isSensitive\", and each may appear only once");
 			return;
 		}
 		seen[field] = true;

@@ -26,8 +26,8 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "topic", "NAME", &given.topic, "topic to read (required)"),
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "partition to read (default: 0)"),
 	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX,
-		 "start at the batch that contains this offset. Required unless --to-end is given, which starts at "
-		 "the log start offset by default"),
+		 "start at the batch that contains this offset. Required, except with --to-end, where the default "
+		 "is the log start offset"),
 	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches to capture (default: 1)"),
 	KT_FLAG(0, "to-end", &given.to_end, "instead of --batches, read up to the partition's current end"),
 	KT_STR(0, "out", "FILE", &given.out, "file to write, - for standard output (required)"),

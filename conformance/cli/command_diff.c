@@ -165,8 +165,8 @@ static size_t show_findings(struct session *session, json_t *by_cause, bool can_
 static int conclude(const struct session *session, size_t shown, int found)
 {
 	if (found >= given.max_findings)
-		printf("stopped early at the limit of --max-findings %d; fewer differences may be listed, because "
-		       "those with the same cause are merged\n",
+		printf("the search stopped early because it reached --max-findings %d; the list may be shorter than "
+		       "that, because differences with the same cause are merged\n",
 		       given.max_findings);
 	if (cf_interrupted)
 		printf("interrupted\n");
@@ -221,7 +221,7 @@ static void print_gaps(const struct cf_search *search)
 	if (json_array_size(search->absent) > 0)
 		putchar('\n');
 	print_counts("request sequences that ended early", search->unfinished, NULL);
-	print_counts("failed deletions of test resources, to be retried with `conformance cleanup`",
+	print_counts("test resources that could not be deleted (run `conformance cleanup` to retry)",
 		     search->left_behind, NULL);
 	print_counts("differences that disappeared when retried with longer timeouts", search->unconfirmed,
 		     search->findings);

@@ -26,7 +26,8 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "result.json... --out DIR", .min_args = 1, .max_args = -1, .options = options,
 	.clear_output = clear_output,
-	.about = "Writes an HTML page that compares results side by side, with a row for each case.",
+	.about = "Writes an HTML page that compares the result.json files of several runs side by side, with one "
+		 "table row for each case.",
 	.examples = "  conformance report out/kafka/result.json out/mine/result.json --out out/matrix",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, an input that is not a result.json, or a report that cannot be "
 				    "written"},

@@ -184,8 +184,8 @@ static void describe(struct cf_produce_diff *diff, json_t *finding, json_t *muta
 			  json_sprintf("diff-%llu-%d", (unsigned long long)diff->limits.seed, diff->sent), "origin",
 			  json_sprintf("request %d%s", diff->sent,
 				       alone ? ""
-					     : " (not reproducible as a single "
-					       "request to an empty topic)"),
+					     : " (the difference disappears when this request is sent alone to an "
+					       "empty topic)"),
 			  "lines", line("request", alone ? small : mutation), line("reference", alone ? a : first_a),
 			  line("target", alone ? b : first_b), "shape", alone ? small : mutation, "case",
 			  alone ? as_case(small, a) : NULL));

@@ -7,7 +7,7 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 			      "has all the data, move the directory out of the log directory so that Kafka "
 			      "replicates the partition again",
 	[KW_REMEDY_MOUNT] = "mount or restore the directory's disk. If Kafka does not use this directory, run "
-			    "inspect again with exactly the node's log.dirs and metadata.log.dir",
+			    "inspect again on only the directories in the node's log.dirs and metadata.log.dir",
 	[KW_REMEDY_RENAME_DIR] =
 		"if this is a renamed partition directory with records that exist nowhere else, rename it back "
 		"to TOPIC-PARTITION; otherwise move it out of the log directory",
@@ -16,7 +16,7 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 				    "rename this directory as stray and create an empty partition",
 	[KW_REMEDY_OTHER_PARTITION] = "find out which partition the records belong to, rename the directory "
 				      "accordingly, and run inspect again. If they belong to this partition, "
-				      "correct the wrong file: partition.metadata or log-start-offset-checkpoint",
+				      "correct partition.metadata or log-start-offset-checkpoint, whichever is wrong",
 	[KW_REMEDY_LOG_START] =
 		"before Kafka starts, lower the partition's offset in log-start-offset-checkpoint. "
 		"The commands set it to the first offset in leader-epoch-checkpoint, or to 0 if that file is "

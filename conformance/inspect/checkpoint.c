@@ -109,8 +109,8 @@ static void check_batches(struct epochs *epochs, const struct cf_segment *segmen
 		    epochs->v[e].epoch == batch->leaderEpoch)
 			continue;
 		snprintf(text, sizeof text,
-			 "lists epoch %" PRId64 " for offset %" PRId64
-			 ", but the batch at that offset (byte %zu of the segment) has partitionLeaderEpoch %d",
+			 "the checkpoint lists epoch %" PRId64 " for offset %" PRId64 ", but the batch at that "
+			 "offset (byte %zu of the segment) has partitionLeaderEpoch %d",
 			 epochs->v[e].epoch, batch->first, batch->at, batch->leaderEpoch);
 		cf_beside_fault(epochs->inspector, epochs->beside, epochs->v[e].at, epochs->v[e].size, text);
 		faults++;

@@ -375,13 +375,14 @@ static void connection_text(const struct cf_talked *talked, char *out, size_t si
 	n += (size_t)snprintf(out + n, size - n,
 			      talked->talk == CF_TALK_KAFKA
 				      ? "%" PRIu64 " request bytes, %" PRIu64 " response bytes, %s%s"
-				      : "%" PRIu64 " and %" PRIu64 " bytes sent, %s%s",
+				      : "%" PRIu64 " and %" PRIu64 " bytes sent in the two directions, %s%s",
 			      conn->bytes[side], conn->bytes[!side], ends[conn->end],
 			      conn->opened ? "" : ", the start of the connection was not captured");
 	if (missing)
 		n += (size_t)snprintf(out + n, size - n, ", %" PRIu64 " bytes missing", missing);
 	if (skipped)
-		snprintf(out + n, size - n, ", %" PRIu64 " bytes skipped (no frame found in them)", skipped);
+		snprintf(out + n, size - n, ", %" PRIu64 " bytes skipped (they contain no recognizable request or "
+					    "response)", skipped);
 }
 
 /* Of chosen exchanges, only their own holes count. */
@@ -429,7 +430,8 @@ static void show_totals(struct show *show, const struct cf_pcap_totals *totals)
 		 totals->packets, totals->segments, totals->connections, totals->kafka);
 	cf_tree_leaf(tree, &nowhere, "in all", json_string(text), label, false);
 	if (totals->unread) {
-		snprintf(text, sizeof text, "%" PRIu64 "; the first is %s", totals->unread, totals->unread_text);
+		snprintf(text, sizeof text, "%" PRIu64 "; the first error is in %s", totals->unread,
+			 totals->unread_text);
 		cf_tree_leaf(tree, &nowhere, "packets not read", json_string(text), text, false);
 	}
 	if (totals->truncated)

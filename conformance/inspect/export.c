@@ -24,8 +24,8 @@ struct writer {
 static void refuse_masking(struct writer *writer)
 {
 	kt_fail(writer->err, KT_EUSAGE,
-		"cannot write the incident file: masking the data would remove the defect; use --no-mask to write "
-		"the original bytes");
+		"cannot write the incident file: after masking, the data would no longer reproduce the defect; use "
+		"--no-mask to write the original bytes");
 }
 
 /* ---- batches ---- */

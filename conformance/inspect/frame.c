@@ -373,7 +373,7 @@ static void show_rest(struct frame *frame, size_t end)
 			     json_integer((json_int_t)place.size), text, false);
 	else
 		cf_inspect_fault(frame->inspector, &place, shown_bytes(frame), "",
-				 "unexpected bytes after the response body", 0);
+				 "the response is malformed: extra bytes follow its body", 0);
 }
 
 /* The bytes that an error is about: a length that was read and cannot be, else the byte at which the reading broke. */

@@ -77,7 +77,8 @@ static void check_last_offset(struct index *index, const struct cf_batch_place *
 							 cf_segment_holding(index->segment, entry->offset);
 
 	if (!batch || batch->last != entry->offset)
-		wrong(index, 0, 4, "offset is %" PRId64 ", but no batch ends at that offset", entry->offset);
+		wrong(index, 0, 4, "the entry's offset is %" PRId64 ", but no batch ends at that offset",
+		      entry->offset);
 	else if (batch->at < (size_t)entry->position)
 		wrong(index, 0, 4, "the batch that ends with offset "
 				   "%" PRId64 " begins at byte %zu, "
@@ -132,15 +133,15 @@ static void check_time(struct index *index)
 		return;
 	batch = cf_segment_holding(index->segment, entry->offset);
 	if (!batch)
-		wrong(index, 8, 4, "no batch has offset %" PRId64, entry->offset);
+		wrong(index, 8, 4, "the entry is invalid: no batch has offset %" PRId64, entry->offset);
 	else if (entry->timestamp != batch->maxTimestamp)
 		wrong(index, 0, 8,
 		      "timestamp is %" PRId64 ", but the batch with offset %" PRId64 " has maxTimestamp %" PRId64,
 		      entry->timestamp, entry->offset, batch->maxTimestamp);
 	else if (batch->maxSoFar > entry->timestamp)
 		wrong(index, 0, 8,
-		      "timestamp is %" PRId64 ", but a batch before offset %" PRId64 " has the larger timestamp "
-		      "%" PRId64,
+		      "the entry's timestamp is %" PRId64 ", but a batch before offset %" PRId64 " has the larger "
+		      "timestamp %" PRId64,
 		      entry->timestamp, entry->offset, batch->maxSoFar);
 }
 
@@ -164,7 +165,8 @@ static void check_txn(struct index *index)
 	if (!marker && !index->segment->holes)
 		wrong(index, 18, 8, "no batch in the segment contains the entry's lastOffset %" PRId64, entry->offset);
 	else if (marker && (!marker->abort || marker->producerId != entry->producerId))
-		wrong(index, 18, 8, "at lastOffset %" PRId64 " there is no abort marker of producer %" PRId64,
+		wrong(index, 18, 8, "the entry's lastOffset %" PRId64 " does not point to an abort marker of "
+				    "producer %" PRId64,
 		      entry->offset, entry->producerId);
 }
 
@@ -234,8 +236,8 @@ static void check_missing(struct index *index, size_t n)
 		    index->faults++ >= FAULTS_MAX)
 			continue;
 		snprintf(text, sizeof text,
-			 "no entry for the abort marker of producer %" PRId64 " at offset %" PRId64 " (byte %zu of the "
-			 "segment)",
+			 "the index has no entry for the abort marker of producer %" PRId64 " at offset %" PRId64
+			 " (byte %zu of the segment)",
 			 batch->producerId, batch->last, batch->at);
 		cf_inspect_fault(index->inspector, &place, NULL, index->beside->name, text, 0);
 	}

@@ -15,7 +15,8 @@ static void show_range(struct cf_ranges *ranges, const struct cf_range *range)
 
 	snprintf(sentence, sizeof sentence, "%s: %s", cf_range_offsets(range, offsets, sizeof offsets), range->reason);
 	if (range->first.unchecked)
-		snprintf(inspector->note, sizeof inspector->note, "payloads could not be checked at %.280s", sentence);
+		snprintf(inspector->note, sizeof inspector->note, "record contents could not be checked at %.280s",
+			 sentence);
 	else if (!inspector->first[0])
 		snprintf(inspector->first, sizeof inspector->first, "%.399s", sentence);
 	kt_clean(inspector->note);

@@ -31,7 +31,7 @@ static bool recover(struct cf_recovery *recovery, const uint8_t *p, size_t n)
 		return false;
 	}
 	if (entry.offset < recovery->first_offset) {
-		recovery->effect = "prevents broker startup because it fails at";
+		recovery->effect = "prevents the broker from starting; it fails at";
 		snprintf(recovery->why, sizeof recovery->why,
 			 "offset %" PRId64 " is below the segment's base offset %" PRId64, entry.offset,
 			 recovery->first_offset);

@@ -382,7 +382,8 @@ static void check_order(struct entry *entry, const struct cf_set_position *posit
 		return;
 	if (offset < position->next_offset)
 		snprintf(fault.text, sizeof fault.text, "%s is %" PRId64 ", but %s %" PRId64, name, offset,
-			 is_first ? "the segment's file name gives base offset" : "the preceding batches reach offset",
+			 is_first ? "the segment's file name gives base offset"
+				  : "the preceding batches already reach offset",
 			 is_first ? position->base_offset : position->next_offset - 1);
 	else if (overflows(entry, position))
 		snprintf(fault.text, sizeof fault.text,

@@ -338,7 +338,7 @@ static void on_response(struct cf_dialog *dialog, const struct cf_frame *respons
 	while (dialog->first != request && has_holes(dialog, !dialog->client))
 		give_up_on_oldest(dialog);
 	if (dialog->first != request && !fault)
-		fault = "the response arrived before the response to an earlier request";
+		fault = "out of order: the response arrived before the response to an earlier request";
 	if (request->api == SASL_HANDSHAKE && request->version == 0 && response->bytes.n >= SIZE_FIELD + 6)
 		dialog->tokens = kw_rd16(response->bytes.p + SIZE_FIELD + 4) == 0;
 	settle(request, fault, frame_remark(dialog, response));

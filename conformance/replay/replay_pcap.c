@@ -195,7 +195,8 @@ static bool errors_differ(const struct kw_map *a, const struct kw_map *b, char *
 		return false;
 	if (x && y && strcmp(x->path, y->path) == 0)
 		snprintf(text, size,
-			 "%.150s was %s (%d), now %s (%d)", x->path, kw_error_name(was), was, kw_error_name(is), is);
+			 "%.150s was %s (%d) when recorded, but is now %s (%d)", x->path, kw_error_name(was), was,
+			 kw_error_name(is), is);
 	else if (x && (!y || !has_error_at(b, x->path)))
 		snprintf(text, size,
 			 "%.150s was %s (%d) when recorded, but now has no error", x->path, kw_error_name(was), was);
@@ -364,7 +365,8 @@ static enum fate send_request(struct replay *replay, const struct cf_exchange *x
 		return NOT_SENT;
 	}
 	if (!live->conn) {
-		snprintf(text, size, "the connection had already ended earlier in the replay");
+		snprintf(text, size, "the request was not sent, because its connection had ended earlier in the "
+				     "replay");
 		return x->response ? DIFFERENT : NOT_SENT;
 	}
 	if (kc_write(live->conn, frame.p, frame.n, deadline(replay), &why)) {

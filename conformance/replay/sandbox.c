@@ -168,7 +168,8 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 
 	if (sandbox->isolated && partitions > SHARED_PARTITIONS_MAX) {
 		kt_fail(err, KT_EUSAGE,
-			"the topic would have to be created with %lld partitions, which requires --cluster-wide",
+			"the replay needs a topic with %lld partitions; kassay creates that many only with "
+			"--cluster-wide",
 			partitions);
 	} else if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
 		printf("created topic %s (partitions: %lld)%s\n", name, partitions,

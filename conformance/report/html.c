@@ -115,7 +115,7 @@ static void put_filters(FILE *out, const struct matrix *m)
 	}
 	fputs("</fieldset>", out);
 	if (m->n > 1)
-		fputs("<label><input type=\"checkbox\" id=\"differ\"> only rows that differ</label>", out);
+		fputs("<label><input type=\"checkbox\" id=\"differ\"> only cases whose results differ</label>", out);
 	fputs("<output id=\"shown\" aria-live=\"polite\"></output></form>", out);
 }
 

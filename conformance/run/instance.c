@@ -50,7 +50,8 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
 		return judgement(CF_UNSUPPORTED, seen->limit);
 	if (j.verdict == CF_FAIL && seen->throttled)
-		return judgement(CF_INCONCLUSIVE, "a quota throttled the request, so the failure is not counted");
+		return judgement(CF_INCONCLUSIVE, "a broker quota throttled the request and may have caused the "
+						  "failure, so the case is inconclusive");
 	return j;
 }
 

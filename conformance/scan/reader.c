@@ -51,7 +51,9 @@ static bool deliver(struct cf_reader *reader, const struct kw_FetchResponse_Part
 		/* No CRC covers the base offset. */
 		if (data->highWatermark >= 0 && entry.offset > data->highWatermark) {
 			rc = kt_fail(&why, KT_ECORRUPT,
-				     "a batch begins at offset %" PRId64 ", beyond the high watermark", entry.offset);
+				     "a batch begins at offset %" PRId64 ", which is invalid because it is beyond "
+				     "the high watermark",
+				     entry.offset);
 			break;
 		}
 		/* A compressed message of the old formats has the offset of its last record. */

@@ -358,8 +358,8 @@ void cf_scan_run(struct cf_scan *scan)
 	if (totals->aborted_invalid)
 		cf_scan_report_note(scan->report,
 				    "aborted transactions contain invalid records (%" PRId64 " in total, the first "
-				    "at %s). Java consumers read aborted records by default; to list them, "
-				    "scan with --isolation-level read_uncommitted",
+				    "at %s). Java consumers read aborted records by default; to list the invalid "
+				    "ones, scan with --isolation-level read_uncommitted",
 				    totals->aborted_invalid, scan->first_aborted);
 	/* Whether such a record stops the group depends on its isolation level, which the broker does not know. */
 	totals->incomplete |= scan->group && totals->aborted_invalid;

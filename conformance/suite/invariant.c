@@ -197,7 +197,7 @@ static void check_brokers(const struct cf_sent_request *request, json_t *respons
 	(void)request;
 	require_unique(response, "brokers.nodeId", why);
 	REQUIRE(controller == -1 || cf_contains(ids, json_object_get(response, "controllerId")),
-		"controllerId %lld is not among the brokers", controller);
+		"controllerId %lld is not among the brokers in the response", controller);
 	json_decref(ids);
 }
 

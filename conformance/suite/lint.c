@@ -311,7 +311,7 @@ static void check_steps(struct lint *lint)
 
 	check_drawn_actors(lint);
 	if (!has_question(&cas->steps))
-		find(lint, cas->file, "no step has an expectation");
+		find(lint, cas->file, "the case checks nothing, because no step has an expectation");
 	for (size_t i = 0; i < cas->steps.n; i++) {
 		const struct cf_step *step = &cas->steps.v[i];
 		char path[80];

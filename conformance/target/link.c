@@ -288,7 +288,8 @@ static int read_frame(struct cf_link *link, json_t *evidence, struct kw_slice *f
 	note_bytes(evidence, "responseHex", frame->p, frame->n);
 	if (frame->n < sizeof *got) {
 		link->unasked = true;
-		return kt_fail(err, KT_ECORRUPT, "%zu bytes are too few for a correlation id", frame->n);
+		return kt_fail(err, KT_ECORRUPT, "%zu bytes are too few for a correlation id, which needs 4 bytes",
+			       frame->n);
 	}
 	*got = (int32_t)kw_rd32(frame->p);
 	return 0;

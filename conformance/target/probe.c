@@ -399,8 +399,8 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 		found(target, capability, listed, "DescribeConfigs of a topic %s %s",
 		      listed ? "lists" : "does not list", name);
 	else
-		found(target, capability, false, "found no topic whose configs can be read; `conformance run` detects "
-		      "this capability without an existing topic");
+		found(target, capability, false, "detection needs a topic whose configs can be read, and none was "
+		      "found; `conformance run` detects this capability without an existing topic");
 	target->can[capability].uncertain = name && !described;
 }
 

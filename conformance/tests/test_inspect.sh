@@ -121,7 +121,7 @@ says 'first at byte 8 of 0+\.index, entry 1: the batch that ends with offset 5 b
 fresh
 put $old.index 91 '\062'
 expect 1 'an offset that the segment has not' inspect --brief "$orders/$old.log"
-says 'first at byte 88 of 0+\.index, entry 11: offset is 50, but no batch ends at that offset$'
+says 'first at byte 88 of 0+\.index, entry 11: the entry.s offset is 50, but no batch ends at that offset$'
 fresh
 put $old.index 88 '\00\00\00\044\00\00\017\0377'
 expect 1 'a position behind the end' inspect --brief "$orders/$old.log"
@@ -141,11 +141,11 @@ says 'timeindex, entry 0: timestamp is 1796001017653, but the batch with offset 
 fresh
 put $old.timeindex 23 '\0144'
 expect 1 'an offset that the segment does not have' inspect --brief "$orders/$old.log"
-says 'timeindex, entry 1: no batch has offset 100$'
+says 'timeindex, entry 1: the entry is invalid: no batch has offset 100$'
 fresh
 put $old.txnindex 59 '\030'
 expect 1 'an aborted transaction without its marker' inspect --brief "$orders/$old.log"
-says 'txnindex, entry 1: at lastOffset 24 there is no abort marker of producer 0$'
+says 'txnindex, entry 1: the entry.s lastOffset 24 does not point to an abort marker of producer 0$'
 says 'no entry for the abort marker of producer 0 at offset 25 \(byte 2253 of the segment\)$'
 fresh
 truncate -s 34 "$orders/$old.txnindex"
@@ -163,7 +163,7 @@ fresh
 printf '0\n1\n3 0\n' >"$orders/leader-epoch-checkpoint"
 expect 1 'another leader epoch' inspect --brief "$orders/$active.log"
 there='but the batch at that offset \(byte 0 of the segment\) has partitionLeaderEpoch 0'
-says "leader-epoch-checkpoint: lists epoch 3 for offset 37, $there\$"
+says "leader-epoch-checkpoint: the checkpoint lists epoch 3 for offset 37, $there\$"
 printf '0\n2\n3 0\n' >"$orders/leader-epoch-checkpoint"
 expect 1 'a checkpoint that is cut' inspect "$orders/leader-epoch-checkpoint"
 says 'expected version 0, the number of entries'
@@ -185,7 +185,7 @@ says 'log recovery +truncates the segment at byte 465 \(batch 5\): Record size 0
 fresh
 put $active.log 100 '\05'
 expect 1 'an offset in front of the segment' inspect --brief "$orders/$active.log"
-says 'log recovery +prevents broker startup because it fails at byte 93 \(batch 1\): offset 5 is below'
+says 'log recovery +prevents the broker from starting; it fails at byte 93 \(batch 1\): offset 5 is below'
 fresh
 put $active.log 109 '\07'
 expect 1 'a magic that Kafka does not have' inspect --brief "$orders/$active.log"

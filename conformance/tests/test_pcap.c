@@ -46,7 +46,8 @@ static void answers_that_do_not_fit(void **state)
 	broker(METADATA_ANSWER("00000002") METADATA_ANSWER("00000063") METADATA_ANSWER("00000001"));
 	is_read("1 ? -1 c99 -/20@20 WRONG: unexpected response: no pending request has its correlation id\n"
 		"1 Metadata 1 c1 20@0/20@40\n"
-		"1 Metadata 1 c2 20@20/20@0 WRONG: the response arrived before the response to an earlier request\n");
+		"1 Metadata 1 c2 20@20/20@0 WRONG: out of order: the response arrived before the response to an "
+		"earlier request\n");
 }
 
 static void requests_without_a_response_keep_their_place(void **state)

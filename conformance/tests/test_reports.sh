@@ -124,7 +124,7 @@ mkdir "$dir/overlap-0"
 unhex <<<"$batch" >"$dir/overlap-0/$zero.log"
 printf '%016x%s' 3 "${batch:16}" | unhex >"$dir/overlap-0/${zero%0}3.log"
 expect 1 'segments that overlap' inspect "$dir/overlap-0"
-says 'baseOffset is 3, but the preceding batches reach offset 4'
+says 'baseOffset is 3, but the preceding batches already reach offset 4'
 mv "$dir/overlap-0/${zero%0}3.log"{,.deleted}
 expect 0 'unless one is deleted' inspect "$dir/overlap-0"
 for ((i = 0; i < 4200; i++)); do printf '%016x%s' $((5 * i)) "${batch:16}"; done | unhex >"$dir/long"

@@ -86,7 +86,10 @@ static void handle_success(struct cf_group *group, struct cf_actor *actor, json_
 	bool quiet = !advanced && !member->must_subscribe && !member->must_report;
 
 	if (epoch < member->generation)
-		cf_call_violation(group->call, "ConsumerGroupHeartbeat lowered the epoch of member %s", actor->name);
+		cf_call_violation(group->call,
+				  "ConsumerGroupHeartbeat lowered the epoch of member %s, but a member "
+				  "epoch must not decrease",
+				  actor->name);
 	if (cf_integer(response, "heartbeatIntervalMs", 0) <= 0)
 		cf_call_violation(group->call, "ConsumerGroupHeartbeat returned no heartbeat interval "
 					       "(heartbeatIntervalMs must be greater than 0)");

@@ -73,7 +73,8 @@ int cf_verb_move(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	partition = describe(&call, &brokers);
 	replicas = choose_replicas(partition, brokers);
 	if (cf_call_ok(&call) && json_array_size(replicas) == 0)
-		kt_fail(err, KT_EABSENT, "the cluster has no other broker to reassign the partition to");
+		kt_fail(err, KT_EABSENT,
+			"the case reassigns a partition, but the cluster has no other broker to move it to");
 	cf_call_ask(&call, (struct cf_destination){0}, KW_API_AlterPartitionReassignments, CF_ANY_VERSION,
 		    json_pack("{s:i, s:[{s:s, s:[{s:I, s:O}]}]}", "timeoutMs", run->target->profile->timeout, "topics",
 			      "name", cf_text(args, "topic"), "partitions", "partitionIndex",

@@ -160,7 +160,7 @@ static void check_turns(struct reader *r, json_t *partition, json_int_t before)
 	if (turns > TURNS_PER_PARTITION * (json_int_t)json_array_size(r->partitions))
 		cf_call_violation(r->call,
 				  "a fetch session keeps returning records of other partitions and never of "
-				  "partition %s",
+				  "partition %s, so the consumer cannot read that partition",
 				  cf_text(partition, "label"));
 }
 

@@ -8,7 +8,7 @@
 enum { LATEST_OFFSET = -1, DELETION_MS = 25000 };
 
 const struct cf_arg cf_args_createTopic[] = {
-	{"topic", CF_ARG_STR, true, "name of the topic; the broker chooses its leaders"},
+	{"topic", CF_ARG_STR, true, "name of the topic to create; the broker chooses the partition leaders"},
 	{"count", CF_ARG_INT, true, "number of partitions"},
 	CF_VERSION_ARG,
 	{0},

@@ -214,7 +214,7 @@ static void end_transaction(struct cf_call *call, bool commit)
 	json_object_set_new(body, "committed", json_boolean(commit));
 	if (!is_new && versions.min >= NEW_END_TXN)
 		kt_fail(call->err, KT_EABSENT,
-			"EndTxn v%d is tested only if the broker supports it and transaction.version is at least 2",
+			"the case needs a broker that supports EndTxn v%d and has transaction.version 2 or higher",
 			versions.min);
 	for (int i = 0; i <= (int)cf_flag(call->args, "twice"); i++)
 		response = cf_call_ask(call, coordinator(producer), KW_API_EndTxn, versions, json_incref(body));

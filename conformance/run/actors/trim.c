@@ -5,7 +5,8 @@
 const struct cf_arg cf_args_trim[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
 	{"partitions", CF_ARG_ARRAY, false, "partitions to delete records from (default: all)"},
-	{"percent", CF_ARG_INT, true, "percentage to delete of the records before the first open transaction"},
+	{"percent", CF_ARG_INT, true,
+	 "percentage of the records to delete; only records before the first open transaction are counted"},
 	CF_VERSION_ARG,
 	{0},
 };

@@ -399,7 +399,9 @@ static void check_duplicates(struct cf_call *call, json_t *originals, json_t *re
 			cf_call_reject(call, cf_error_code(result));
 		if (!cf_error_code(result) && offset >= 0 && offset != cf_integer(original, "offset", -1))
 			cf_call_violation(call,
-					  "a retried batch for partition %s got offset %lld, but the original got %lld",
+					  "a retried batch for partition %s got offset %lld, but the original got "
+					  "%lld; the broker must deduplicate the retry and return the original "
+					  "offset",
 					  cf_text(partition, "label"), (long long)offset,
 					  (long long)cf_integer(original, "offset", -1));
 	}

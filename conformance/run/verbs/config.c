@@ -9,11 +9,12 @@ enum { INCREMENTAL_ALTER_CONFIGS = 44, DESCRIBE_CONFIGS = 32 };
 
 const struct cf_arg cf_args_alter[] = {
 	{"resource", CF_ARG_STR, true,
-	 "\"topic:NAME\", \"broker:ID\", \"broker:\" (all), \"group:ID\", \"client-metrics:NAME\""},
+	 "the config resource: \"topic:NAME\", \"broker:ID\", \"broker:\" (all brokers), \"group:ID\" or "
+	 "\"client-metrics:NAME\""},
 	{"set", CF_ARG_OBJECT, false, "map of config names to values or null"},
 	{"delete", CF_ARG_ARRAY, false, "names of the configs to delete"},
-	{"append", CF_ARG_OBJECT, false, "map of list-type config names to list elements"},
-	{"subtract", CF_ARG_OBJECT, false, "map of list-type config names to list elements"},
+	{"append", CF_ARG_OBJECT, false, "map of list-type config names to the elements to append"},
+	{"subtract", CF_ARG_OBJECT, false, "map of list-type config names to the elements to remove"},
 	{"validateOnly", CF_ARG_BOOL, false, "true: validate the change without applying it (default: false)"},
 	{"to", CF_ARG_STR, false, "\"broker\" (default) or \"controller\""},
 	CF_VERSION_ARG,

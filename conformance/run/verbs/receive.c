@@ -6,7 +6,8 @@
 
 const struct cf_arg cf_args_receive[] = {
 	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
-	{"waitMs", CF_ARG_INT, false, "time to wait for the response, in ms; after it the request stays pending"},
+	{"waitMs", CF_ARG_INT, false,
+	 "time to wait for the response, in ms; if none arrives, the request stays pending"},
 	CF_DECODE_ARG,
 	{0},
 };

@@ -6,17 +6,19 @@ const struct cf_arg cf_args_send[] = {
 	{"api", CF_ARG_STR, true, "name of the Kafka API, such as \"CreateTopics\""},
 	CF_VERSION_ARG,
 	{"body", CF_ARG_OBJECT, true, "the request as JSON"},
-	{"to", CF_ARG_STR, false, "\"broker\" (default), \"controller\", \"leader\" of \"topic\", \"coordinator\" of "
-	 "\"transactionalId\""},
+	{"to", CF_ARG_STR, false, "destination: \"broker\" (default), \"controller\", \"leader\" (of \"topic\") or "
+				  "\"coordinator\" (of \"groupId\" or \"transactionalId\")"},
 	{"topic", CF_ARG_STR, false, "the topic whose leader gets the request"},
 	{"partition", CF_ARG_INT, false, "the partition whose leader gets the request (default: 0)"},
 	{"transactionalId", CF_ARG_STR, false, "the transactional id whose coordinator gets the request"},
 	{"groupId", CF_ARG_STR, false, "the group whose coordinator gets the request"},
 	{"other", CF_ARG_BOOL, false, "true: send the request to a broker other than the leader or coordinator"},
-	{"await", CF_ARG_BOOL, false, "false: leave the response to a later `receive`"},
-	{"waitMs", CF_ARG_INT, false, "time to wait for the response, in ms; after it the request stays pending"},
+	{"await", CF_ARG_BOOL, false, "false: do not wait for the response; a later `receive` step reads it"},
+	{"waitMs", CF_ARG_INT, false, "time to wait for the response, in ms; if none arrives, the request stays "
+				      "pending"},
 	CF_DECODE_ARG,
-	{"adapt", CF_ARG_BOOL, false, "true: drop the fields of body that the version lacks"},
+	{"adapt", CF_ARG_BOOL, false, "true: omit the fields of \"body\" that do not exist in the API version that "
+				      "is sent"},
 	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
 	{"tags", CF_ARG_ARRAY, false, "[{\"tag\": N, \"hex\": \"..\"}]: unknown tagged fields after the body"},
 	{"edits", CF_ARG_EDITS, false, "edits of the encoded frame, see docs/edits.md"},
