@@ -243,14 +243,18 @@ static bool leave_consumer(struct lg_member *member)
 	return response && response->errorCode == KW_ERR_NONE;
 }
 
-/* It tries once. If that fails, the member stays in the group until its session expires. */
+/* Sends one leave request. Unless it succeeds, the member stays in the group until its session expires. The wait for
+ * that begins first, so that it includes a coordinator move during the request. */
 void lg_member_leave(struct lg_member *member)
 {
-	bool has_left = true;
+	bool is_ordered = member->order == LG_LEAVE, has_left;
 
 	lg_member_reset(member);
-	if (*member->id)
-		has_left = member->group->spec->protocol == LG_CLASSIC ? leave_classic(member) : leave_consumer(member);
-	if (!has_left && member->order == LG_LEAVE)
+	if (!*member->id)
+		return;
+	if (is_ordered)
 		lg_member_await_expiry(member);
+	has_left = member->group->spec->protocol == LG_CLASSIC ? leave_classic(member) : leave_consumer(member);
+	if (is_ordered && has_left)
+		lg_history_await(&member->group->history, LG_NO_MEMBER, 0);
 }

@@ -120,8 +120,11 @@ for protocol in classic consumer; do
 done
 healthy=$bootstrap
 
-# silent NAME SESSION_MS MAX_STALL STEPS [RULE]: a KIP-848 member falls silent by $change, a kill by default; that must
-# pause a partition for MAX_STALL.
+# From here on, a broker can be down when the load ends.
+load+=', maxUnavailable: 60'
+
+# silent NAME SESSION_MS MAX_STALL STEPS [RULE...]: a KIP-848 member falls silent by $change, a kill by default; that
+# must pause a partition for MAX_STALL.
 silent() {
 	start --port 0 --nodes 3 "${quick[@]}" --set "group.consumer.session.timeout.ms=$2" || exit 1
 	rules "${@:5}"
@@ -133,7 +136,12 @@ moves='range([3 * $seconds, 30] | min) | . % 3 + 1 |
 silent coordinator-moves 3000 6 "$moves"
 change=leave silent leave-fails 3000 6 "$moves" \
 	"$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'fields: {memberEpoch: -1}')"
-silent coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
+start --port 0 --nodes 3 "${quick[@]}" || exit 1
+rules "$(rule LeaveGroup null 'error: "NOT_COORDINATOR"')"
+until='.phases[0].group.longestPauseSeconds.leave > 6' launch classic-leave-fails '' \
+	"$load, group: {churn: 0.1, sessionTimeout: 3, maxStall: 6}" "$topics, steps: [$moves]"
+silent coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'delay: 1' 'fields: {memberEpoch: -1}')" \
+	"$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
 start --port 0 "${quick[@]}" --mutant offsets.commit-error-hidden || exit 1
 until='.phases[0].group.changes.freeze > 1' launch unfenced \
 	'' 'rate: 400, batch: 1, duration: $seconds, group: {churn: 0.1, sessionTimeout: 0.3}' \
@@ -147,8 +155,10 @@ for protocol in classic consumer; do
 done
 cp "$dir/coordinator-moves.txt" "$dir/log"
 holds "$dir/coordinator-moves/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.kill > 6'
-cp "$dir/leave-fails.txt" "$dir/log"
-holds "$dir/leave-fails/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.leave > 6'
+for name in leave-fails classic-leave-fails; do
+	cp "$dir/$name.txt" "$dir/log"
+	holds "$dir/$name/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.leave > 6'
+done
 cp "$dir/coordinator-stays.txt" "$dir/log"
 holds "$dir/coordinator-stays/result.json" \
 	'.exit == 1 and (.phases[0].group | .changes.kill > 0 and .total.stalledPartitions > 0)'
