@@ -253,20 +253,20 @@ static void print_log(const struct cf_incident *incident, json_t *row)
 }
 
 /* Only the kit's own cases and incidents imply --cluster-wide: a file from a bug report can send anything. */
-static bool is_shipped(struct cf_suite *suite, json_t *document)
+static bool is_shipped(const struct cf_suite *suite, json_t *document)
 {
 	char file[PATH_MAX];
-	json_t *incident = NULL;
+	json_t *incident;
 	bool same;
 
-	if (kw_incident_find(given.data, cf_text(document, "id"), file, NULL) == 0)
-		incident = json_load_file(file, 0, NULL);
+	for (size_t i = 0; i < suite->ncases; i++)
+		if (json_equal(suite->cases[i]->doc.root, document))
+			return true;
+	if (kw_incident_find(given.data, cf_text(document, "id"), file, NULL))
+		return false;
+	incident = json_load_file(file, 0, NULL);
 	same = json_equal(incident, document);
 	json_decref(incident);
-	if (!same)
-		cf_load_cases_or_complain(suite, PROGRAM);
-	for (size_t i = 0; i < suite->ncases && !same; i++)
-		same = json_equal(suite->cases[i]->doc.root, document);
 	return same;
 }
 
@@ -528,7 +528,7 @@ static int replay_file(struct cf_setup *setup, const char *file)
 	if (err.code)
 		status = complain(file, &err, KT_EXIT_USAGE);
 	else if (json_object_get(input.document.root, "requirements"))
-		status = replay_case(setup, file);
+		status = cf_load_cases_or_complain(&setup->suite, PROGRAM) ? KT_EXIT_USAGE : replay_case(setup, file);
 	else if (input.kind == CF_IN_DOCUMENT && !json_object_get(input.document.root, "batches") &&
 		 !json_object_get(input.document.root, "records"))
 		status = replay_incident(setup, file);
@@ -570,7 +570,7 @@ static int replay_named(struct cf_setup *setup, const char *name)
 	if (!name || cf_reading_resolve(&given.reading, &err))
 		return complain("", &err, KT_EXIT_USAGE);
 	if (cf_is_failure_folder(name))
-		return replay_failure(setup, name);
+		return cf_load_cases_or_complain(&setup->suite, PROGRAM) ? KT_EXIT_USAGE : replay_failure(setup, name);
 	if (kw_is_dir(name) && kw_dir_each_segment(name, NULL, NULL, &err))
 		return complain(name, &err, KT_EXIT_USAGE);
 	if (kw_is_dir(name))

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "conformance/run/calibrate.h"
-#include "conformance/suite/globs.h"
 #include "conformance/run/run.h"
+#include "conformance/suite/globs.h"
 #include "lib/client/http.h"
 
 int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program)

@@ -42,7 +42,7 @@ struct cf_target_options {
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);
 
 /* Opens the suite and loads the profile, whose file may be NULL. Loads the cases only if the profile names some.
- * Tells what is wrong on stderr. 0 or the exit code. cf_setup_fini() may be called whatever the outcome. */
+ * Reports errors on stderr. 0 or the exit code. cf_setup_fini() may be called whatever the outcome. */
 int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program);
 /* The same, and always loads the cases. */
 int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program);

@@ -209,6 +209,12 @@ says '^1 of the 1 failures is listed in .*; .* as expected, run with --profile .
 expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json
 equal 'no hint' "$(grep -c 'with --profile' "$dir/log")" 0
 
+echo '{' >"$dir/data/cases/broken.json"
+expect 0 'an incident needs no case' "$build/conformance" replay S03 -b "$at" --data "$dir/data"
+expect 2 'a case is compared with the bundled cases' "$build/conformance" replay "$red" -b "$at" --data "$dir/data"
+says 'broken.json:[0-9]+: '
+rm "$dir/data/cases/broken.json"
+
 # Of what cannot be read there is no end to go on from.
 cat >"$dir/data/cases/fetch/unreadable.json" <<-'X'
 	{"id": "fetch.unreadable", "title": "A batch that cannot be read is told once",
