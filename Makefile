@@ -259,6 +259,6 @@ include mk/check.mk mk/bench.mk mk/lint.mk mk/package.mk
 # Named, so that make keeps them. With .SECONDARY instead, one missing test program makes GNU make 4.3 rebuild everything.
 $(TESTS) $(BENCHES): %: %.o
 $(LIB_A) $(PROGRAMS:%=$(BUILD)/lib%.a): %.a: %.words
-$(FUZZ_MAIN):
+$(FUZZ_MAIN) $(patsubst %.c,$(OBJ)/%.o,$(wildcard lib/*/bench/*.c)):
 
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
