@@ -131,9 +131,7 @@ static _Noreturn void fail_unexpected(const struct cf_app_log *log, int expected
 		if (log->aborted[number])
 			cf_app_fail(0, "the aborted record %d was delivered", number);
 		if (number < expected)
-			cf_app_fail(0,
-				    "the consumer received record %d, which is a duplicate or precedes the "
-				    "consumer's start offset",
+			cf_app_fail(0, "record %d was delivered again, or lies before the consumer's start offset",
 				    number);
 		cf_app_fail(0, "the consumer expected record %d, but received record %d", expected, number);
 	}

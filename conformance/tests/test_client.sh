@@ -19,8 +19,8 @@ rules "$(rule Fetch '{"set": {"responses.partitions.abortedTransactions": []}}')
 expect 1 'a broker with a bug in each workflow' run --jobs 8 --skip client.produce --skip client.idempotence \
 	--skip client.consume
 says '^fail +client.transactions .*read_committed: the aborted record [0-9]+ was delivered'
-says '^fail +client.group .*which is a duplicate'
-says '^fail +client.exactly-once .*resume after the last committed transaction: .*record 0, which is a duplicate'
+says '^fail +client.group .*was delivered again'
+says '^fail +client.exactly-once .*resume after the last committed transaction: record 0 was delivered again'
 says '^fail +client.offsets .*the committed offset: expected 7, got -1'
 says '^fail +client.seek .*the latest offset: expected 50, got 0'
 says '^fail +client.topic-admin .*add a partition: expected NO_ERROR, got INVALID_REQUEST'

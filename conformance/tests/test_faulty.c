@@ -186,7 +186,7 @@ static void a_cut_or_long_answer(void **state)
 	(void)state;
 	expect_failure(METADATA, FAULTY_LONG, "{'send': {" ASK "}, 'expect': {'body': {'brokers': []}}}",
 		       "step 1 send: the response to Metadata 4 cannot be read: 2 bytes follow the body of "
-		       "MetadataResponse");
+		       "MetadataResponse, where the response must end");
 	assert_int_equal(json_array_size(step("responseHex")), 1);
 	finish();
 	expect_failure(METADATA, FAULTY_CUT, "{'send': {" ASK "}, 'expect': {}}",
@@ -204,7 +204,7 @@ static void a_question_on_the_way(void **state)
 	(void)state;
 	expect_failure(UPDATE_FEATURES, FAULTY_LONG, "{'level': {'to': 7}}",
 		       "step 1 level: the response to UpdateFeatures 2 cannot be read: 2 bytes follow the body of "
-		       "UpdateFeaturesResponse");
+		       "UpdateFeaturesResponse, where the response must end");
 	assert_string_equal(json_string_value(step("api")), "UpdateFeatures");
 	assert_int_equal(json_array_size(step("requestHex")), 1);
 	assert_int_equal(json_array_size(step("responseHex")), 1);

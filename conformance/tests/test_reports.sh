@@ -205,7 +205,7 @@ for option in --load=t=x --load=t:0=/no/file --load=t:0=Makefile --incident=flip
 done
 { base64 "$dir/request"; echo "then: $batch"; } >"$dir/text"
 expect 0 'a paste in two notations' "$build/fakebroker" --check --load "t:0=$dir/text"
-says 'bytes are not served'
+says 'bytes were not loaded'
 expect 0 'a partition loaded twice' "$build/fakebroker" --check --load "t:0=$orders" --load "t:0=$orders"
 says 'the offsets of t-0 go backwards: the loaded data begins at 41, but the log end offset is already 42'
 expect 3 'an incident on a full disk' inspect "$dir/long" --to-incident /dev/full

@@ -71,7 +71,7 @@ static void other_ends(void **state)
 	(void)state;
 	ask(FAULTY_LONG, -1, PATIENCE);
 	expect("kept", json_string("unreadable: the response to Produce 9 cannot be read: 2 bytes follow the body of "
-				   "ProduceResponse"));
+				   "ProduceResponse, where the response must end"));
 	ask(FAULTY_CLOSE, -1, PATIENCE);
 	expect("closed", json_false());
 	ask(FAULTY_LATE, -1, 200);

@@ -61,7 +61,7 @@ int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_ar
 		return rc;
 	}
 	if (head + body < n)
-		return kt_fail(err, KT_ECORRUPT, "malformed response: %zu unexpected bytes follow the body of %s",
+		return kt_fail(err, KT_ECORRUPT, "%zu bytes follow the body of %s, where the response must end",
 			       n - head - body, msg->name);
 	return 0;
 }

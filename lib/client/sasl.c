@@ -114,8 +114,7 @@ static int run_plain(struct exchange *x)
 
 	if (rc == 0 && x->version < 0 && x->reply.n > 0)
 		return kt_fail(x->err, KT_EPEER,
-			       "%s returned %d unexpected bytes of SASL data; the response to a successful PLAIN "
-			       "authentication must have none",
+			       "%s returned %d bytes of SASL data, but a successful PLAIN authentication returns none",
 			       x->conn->peer, x->reply.n);
 	return rc;
 }

@@ -298,7 +298,7 @@ static void bad_bodies_say_where(void **state)
 	assert_in_range(err.offset, 10, 12);
 	assert_int_equal(call_coordinator(&response), KT_ECORRUPT);
 	assert_string_equal(err.text,
-			    "malformed response: 2 unexpected bytes follow the body of FindCoordinatorResponse");
+			    "2 bytes follow the body of FindCoordinatorResponse, where the response must end");
 	end();
 	peer_fini(&peer);
 }

@@ -137,7 +137,7 @@ static void refusals_are_told(void **state)
 	assert_int_equal(log_in(token, &err), KT_ECLOSED);
 	peer_fini(&peer);
 	assert_int_equal(log_in(talkative, &err), KT_EPEER);
-	assert_non_null(strstr(err.text, "returned 3 unexpected bytes of SASL data"));
+	assert_non_null(strstr(err.text, "returned 3 bytes of SASL data"));
 	peer_fini(&peer);
 }
 
