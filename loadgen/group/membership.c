@@ -233,14 +233,15 @@ static bool leave_classic(struct lg_member *member)
 	const struct kw_LeaveGroupResponse *response =
 		lg_member_call(member, &member->coordinator, KW_API_LeaveGroup, &request);
 
-	return response && response->errorCode == KW_ERR_NONE;
+	return response && !lg_member_handle(member, &member->coordinator, KW_API_LeaveGroup, response->errorCode);
 }
 
 static bool leave_consumer(struct lg_member *member)
 {
 	const struct kw_ConsumerGroupHeartbeatResponse *response = send_heartbeat(member, LEAVE_EPOCH);
 
-	return response && response->errorCode == KW_ERR_NONE;
+	return response &&
+	       !lg_member_handle(member, &member->coordinator, KW_API_ConsumerGroupHeartbeat, response->errorCode);
 }
 
 /* Sends one leave request. Unless it succeeds, the member stays in the group until its session expires. The wait for

@@ -158,6 +158,7 @@ holds "$dir/coordinator-moves/result.json" '.exit == 0 and .phases[0].group.long
 for name in leave-fails classic-leave-fails; do
 	cp "$dir/$name.txt" "$dir/log"
 	holds "$dir/$name/result.json" '.exit == 0 and .phases[0].group.longestPauseSeconds.leave > 6'
+	holds "$dir/$name/result.json" '.phases[0].group.errors | keys | any(test("(Leave|Group).*NOT_COORD"))'
 done
 cp "$dir/coordinator-stays.txt" "$dir/log"
 holds "$dir/coordinator-stays/result.json" \
