@@ -55,6 +55,63 @@ bool kt_is_secret_field(const char *name)
 	return false;
 }
 
+/* The length of "SCHEME://" at the start of the text, or 0. */
+static size_t scheme_length(const char *text)
+{
+	size_t n = 0;
+
+	while (isalnum((unsigned char)text[n]) || text[n] == '+')
+		n++;
+	return n > 0 && strncmp(text + n, "://", strlen("://")) == 0 ? n + strlen("://") : 0;
+}
+
+/* Users paste passwords into URLs without encoding them, so a password may contain any delimiter. A comma therefore
+ * ends a URL only if a scheme follows it, and everything up to the URL's last '@' counts as credentials. This hides too
+ * much of a URL with '@' in its path, and too little of a password that itself contains ",SCHEME://". */
+static const char *url_end(const char *url)
+{
+	const char *end = strchrnul(url, ',');
+
+	while (*end && !scheme_length(end + 1 + strspn(end + 1, " ")))
+		end = strchrnul(end + 1, ',');
+	return end;
+}
+
+static size_t mask_one_url(const char *url, const char *end, char *shown, size_t size)
+{
+	const char *start = url + scheme_length(url), *at = memrchr(start, '@', (size_t)(end - start));
+	const char *host = at ? at + 1 : start, *query = memchr(start, '?', (size_t)(end - start));
+	int scheme = (int)(start - url);
+
+	/* Either the password contains '?' or the query contains '@', so neither side can be shown. */
+	if (query && query < host)
+		return (size_t)snprintf(shown, size, "%.*s" KT_HIDDEN, scheme, url);
+	return (size_t)snprintf(shown, size, "%.*s%s%.*s%s", scheme, url, at ? KT_HIDDEN "@" : "",
+				(int)((query ? query : end) - host), host, query ? "?" KT_HIDDEN : "");
+}
+
+const char *kt_mask_url(const char *url, char *shown, size_t size)
+{
+	*shown = '\0';
+	for (size_t n = 0; *url && n < size;) {
+		const char *end = url_end(url);
+		size_t separator = strspn(end, ", ");
+
+		n += mask_one_url(url, end, shown + n, size - n);
+		if (n < size)
+			n += (size_t)snprintf(shown + n, size - n, "%.*s", (int)separator, end);
+		url = end + separator;
+	}
+	return shown;
+}
+
+const char *kt_mask_config(const char *name, const char *value, char shown[KT_SHOWN_MAX])
+{
+	if (kt_is_secret_name(name, strlen(name)))
+		return KT_HIDDEN;
+	return value && strstr(value, "://") ? kt_mask_url(value, shown, KT_SHOWN_MAX) : value;
+}
+
 static bool holds_secret(json_t *object, const char *key, kt_secret_fn *is_secret, const void *arg)
 {
 	const char *dot = strrchr(key, '.'), *last = dot ? dot + 1 : key, *config;

@@ -15,6 +15,19 @@ bool kt_is_secret_name(const char *name, size_t n);
 /* True for a field of a Kafka message that always holds credentials, such as authBytes. */
 bool kt_is_secret_field(const char *name);
 
+enum { KT_SHOWN_MAX = 1024 };
+
+/* Copies a URL, or a comma-separated list of URLs, with KT_HIDDEN in place of credentials and queries. The URL may be
+ * malformed or lack its scheme. Truncates the copy to `size` bytes, which must not be 0, and returns `shown`. */
+const char *kt_mask_url(const char *url, char *shown, size_t size);
+/* The same, into a buffer that lasts until the end of the enclosing block. */
+#define KT_MASKED_URL(url) kt_mask_url(url, (char[KT_SHOWN_MAX]){0}, KT_SHOWN_MAX)
+
+/* The text to print for a config's value: KT_HIDDEN if the name suggests a secret, a masked copy in `shown` if the
+ * value contains a URL, or else the value itself, which may be NULL. */
+const char *kt_mask_config(const char *name, const char *value, char shown[KT_SHOWN_MAX]);
+#define KT_MASKED_CONFIG(name, value) kt_mask_config(name, value, (char[KT_SHOWN_MAX]){0})
+
 /* Replaces secrets at any depth of a document by KT_HIDDEN and returns their number. Secrets are credential fields, and
  * the values of secret configs, given as {NAME: VALUE} or {"name", "value"}. is_secret NULL means kt_is_secret_name().
  */
