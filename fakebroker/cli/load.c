@@ -24,6 +24,7 @@ struct load {
 	struct fb_cluster *cluster;
 	struct fb_partition *partition;
 	size_t pinned_before; /* during a reset, the old cluster still holds its logs */
+	bool is_raw;	      /* a directory is served without recovery */
 	bool produced;	      /* the batches have no offsets yet */
 	bool renumbers;	      /* likewise, and in any format, as the control API's append does */
 	int fields, matching; /* records fields of a frame; those of this partition */
@@ -220,8 +221,7 @@ static void warn_of_damage(const struct load *load, const struct kw_report *repo
 	if (report->nfindings && report->findings->remedy != KW_REMEDY_ABORT)
 		fb_log_line(KASSAY_WARN, "%s: %s: %s. %s", load->path, report->findings->file, report->findings->text,
 			    is_emulated ? "fakebroker serves the records that Kafka would serve after loading this "
-					  "directory; to serve a segment's bytes unchanged, pass the segment file to "
-					  "--load"
+					  "directory; to serve the segments unchanged, use --load-raw"
 					: "fakebroker does not emulate how Kafka handles this problem, and serves "
 					  "the segment files unchanged");
 }
@@ -312,7 +312,7 @@ static int finish(const struct load *load)
 	return load->err->code;
 }
 
-/* ---- --load ---- */
+/* ---- --load and --load-raw ---- */
 
 static bool parse_spec(const char *spec, struct load *load)
 {
@@ -329,24 +329,35 @@ static bool parse_spec(const char *spec, struct load *load)
 	return index < FB_MAX_PARTITIONS && *end == '=' && end[1];
 }
 
-static int load_spec(struct load *load, const char *spec, const struct kt_list *all)
+/* The number of partitions that the topic needs for these specs. */
+static int count_partitions(const char *topic, const struct kt_list *specs, int at_least)
 {
-	int partitions = 1;
 	struct load other;
+
+	for (size_t i = 0; i < specs->n; i++)
+		if (parse_spec(specs->v[i], &other) && strcmp(other.topic, topic) == 0 && other.index >= at_least)
+			at_least = other.index + 1;
+	return at_least;
+}
+
+static int load_spec(struct load *load, const char *spec, const struct fb_settings *settings)
+{
+	int partitions;
 
 	if (!parse_spec(spec, load))
 		return kt_fail(load->err, KT_EUSAGE,
-			       "--load %s: expected TOPIC:PARTITION=PATH, with a partition number below %d", spec,
-			       FB_MAX_PARTITIONS);
-	for (size_t i = 0; i < all->n; i++)
-		if (parse_spec(all->v[i], &other) && strcmp(other.topic, load->topic) == 0 && other.index >= partitions)
-			partitions = other.index + 1;
+			       "%s %s: expected TOPIC:PARTITION=PATH, with a partition number below %d",
+			       load->is_raw ? "--load-raw" : "--load", spec, FB_MAX_PARTITIONS);
+	partitions = count_partitions(load->topic, &settings->loads, 1);
+	partitions = count_partitions(load->topic, &settings->raw_loads, partitions);
 	if (create_topic(load, partitions, json_object(), NULL) || find_partition(load))
 		return finish(load);
-	if (kw_is_dir(load->path))
-		load_directory(load);
-	else
+	if (!kw_is_dir(load->path))
 		load_file(load, load->path);
+	else if (load->is_raw)
+		kw_dir_each_segment(load->path, load_file, load, load->err);
+	else
+		load_directory(load);
 	return finish(load);
 }
 
@@ -407,6 +418,9 @@ int fb_load(struct fb_cluster *cluster, const struct fb_settings *settings, stru
 			.path = settings->incidents.v[i], .cluster = cluster, .pinned_before = pinned, .err = err});
 	for (size_t i = 0; i < settings->loads.n && !err->code; i++)
 		load_spec(&(struct load){.cluster = cluster, .pinned_before = pinned, .err = err}, settings->loads.v[i],
-			  &settings->loads);
+			  settings);
+	for (size_t i = 0; i < settings->raw_loads.n && !err->code; i++)
+		load_spec(&(struct load){.cluster = cluster, .pinned_before = pinned, .is_raw = true, .err = err},
+			  settings->raw_loads.v[i], settings);
 	return err->code;
 }

@@ -39,6 +39,9 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "load", "TOPIC:PARTITION=PATH", &given.loads,
 		"load a log segment, partition directory or dump of record batches into a partition; may be "
 		"repeated. A file is served unchanged. A directory is loaded as Kafka would load it at startup"),
+	KT_LIST(0, "load-raw", "TOPIC:PARTITION=PATH", &given.raw_loads,
+		"like --load, but serve a directory's segments byte for byte, corruption included, without Kafka's "
+		"recovery; may be repeated"),
 	KT_LIST(0, "incident", "FILE", &given.incidents,
 		"reproduce an incident (a recorded failure) by loading its records and fault injection rules; FILE "
 		"is a path, or a name from --list incidents"),

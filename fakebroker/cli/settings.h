@@ -22,7 +22,7 @@ struct fb_settings {
 	const char *control_host;      /* NULL = host */
 	const char *control_token;     /* or NULL */
 	struct kt_list allowed_paths;
-	struct kt_list loads, incidents;
+	struct kt_list loads, raw_loads, incidents;
 	struct kt_list scram;          /* --add-scram */
 	struct kt_list described;      /* files, for check */
 	const char *record;            /* file, or NULL */

@@ -23,6 +23,7 @@ int fb_upstream_check_options(const struct fb_settings *settings, struct kt_err 
 		{"mutant", settings->mutants.n > 0, false},
 		{"lax", settings->lax, false},
 		{"load", settings->loads.n > 0, false},
+		{"load-raw", settings->raw_loads.n > 0, false},
 		{"incident", settings->incidents.n > 0, false},
 		{"check", settings->check, false},
 	};
