@@ -3,9 +3,10 @@
 #include <stdlib.h>
 
 #include "conformance/inspect/indexes.h"
+#include "lib/text/array.h"
 #include "lib/text/json.h"
 #include "lib/text/props.h"
-#include "lib/wire/message.h"
+#include "lib/wire/logdir/checkpoint.h"
 
 enum { FAULTS_MAX = 8 };
 
@@ -20,65 +21,15 @@ struct epochs {
 	struct cf_inspector *inspector;
 	const struct cf_beside *beside;
 	struct epoch *v;
-	size_t n;
+	size_t n, cap;
 };
 
-/* The next line of the text, at *at. False at the end. */
-static bool next_line(const struct kw_slice *bytes, size_t *at, size_t *size)
+static void add_epoch(void *arg, const struct kw_checkpoint_entry *entry)
 {
-	const uint8_t *end;
+	struct epochs *epochs = arg;
 
-	if (*at >= bytes->n)
-		return false;
-	end = memchr(bytes->p + *at, '\n', bytes->n - *at);
-	*size = end ? (size_t)(end - bytes->p) - *at : bytes->n - *at;
-	return true;
-}
-
-/* "EPOCH START", or one number if start is NULL. */
-static bool read_numbers(const struct kw_slice *bytes, size_t at, size_t size, int64_t *first, int64_t *second)
-{
-	char line[60], *end;
-
-	if (size == 0 || size >= sizeof line)
-		return false;
-	memcpy(line, bytes->p + at, size);
-	line[size] = '\0';
-	*first = strtoll(line, &end, 10);
-	if (end == line)
-		return false;
-	if (second) {
-		if (*end != ' ')
-			return false;
-		*second = strtoll(end + 1, &end, 10);
-	}
-	return end[*end == '\r'] == '\0';
-}
-
-/* Version, number of entries, entries. Returns the place of what is wrong, SIZE_MAX = nothing. */
-static size_t read_epochs(struct epochs *epochs)
-{
-	const struct kw_slice *bytes = &epochs->beside->bytes;
-	size_t at = 0, size = 0;
-	int64_t version, count;
-
-	if (!next_line(bytes, &at, &size) || !read_numbers(bytes, at, size, &version, NULL) || version != 0)
-		return at;
-	at += size + 1;
-	if (!next_line(bytes, &at, &size) || !read_numbers(bytes, at, size, &count, NULL) || count < 0 ||
-	    (uint64_t)count > bytes->n)
-		return at;
-	epochs->v = calloc((size_t)count + 1, sizeof *epochs->v);
-	for (at += size + 1; epochs->v && next_line(bytes, &at, &size); at += size + 1) {
-		struct epoch *epoch = &epochs->v[epochs->n];
-
-		if (epochs->n == (size_t)count || !read_numbers(bytes, at, size, &epoch->epoch, &epoch->start))
-			return at;
-		epoch->at = at;
-		epoch->size = size;
-		epochs->n++;
-	}
-	return epochs->n == (size_t)count ? SIZE_MAX : at;
+	if (KT_RESERVE(epochs->v, epochs->cap, epochs->n + 1))
+		epochs->v[epochs->n++] = (struct epoch){entry->key, entry->offset, entry->at, entry->size};
 }
 
 static void check_epochs(struct epochs *epochs)
@@ -121,7 +72,7 @@ void cf_inspect_epochs(struct cf_inspector *inspector, const struct cf_beside *b
 {
 	struct epochs epochs = {.inspector = inspector, .beside = beside};
 	struct cf_place place = {0, beside->bytes.n, false, beside->bytes.n == 0}, nowhere = {.none = true};
-	size_t wrong = beside->bytes.n ? read_epochs(&epochs) : SIZE_MAX;   /* Kafka creates it empty */
+	struct kw_parsed_file parsed = kw_parse_epoch_checkpoint(beside->bytes, add_epoch, &epochs);
 	char name[40], text[80];
 
 	snprintf(text, sizeof text, "leader epochs: %zu", epochs.n);
@@ -131,8 +82,8 @@ void cf_inspect_epochs(struct cf_inspector *inspector, const struct cf_beside *b
 		snprintf(text, sizeof text, "from offset %" PRId64 " on", epochs.v[i].start);
 		cf_tree_leaf(&inspector->tree, &nowhere, name, json_integer(epochs.v[i].start), text, false);
 	}
-	if (wrong != SIZE_MAX)
-		cf_beside_fault(inspector, beside, wrong, wrong < beside->bytes.n,
+	if (parsed.state != KW_WELL_FORMED)
+		cf_beside_fault(inspector, beside, parsed.at, parsed.size,
 		      "the file is malformed: expected version 0, the number of entries, and then one \"EPOCH "
 		      "START_OFFSET\" line per entry");
 	check_epochs(&epochs);
@@ -144,71 +95,42 @@ void cf_inspect_epochs(struct cf_inspector *inspector, const struct cf_beside *b
 
 /* ---- partition.metadata ---- */
 
-/* A broker on Windows ends its lines with CRLF. */
-static size_t without_return(const struct kw_slice *bytes, size_t at, size_t size)
-{
-	return size - (size > 0 && bytes->p[at + size - 1] == '\r');
-}
-
 void cf_inspect_partition(struct cf_inspector *inspector, const struct cf_beside *beside)
 {
-	static const char version[] = "version: 0", topic_id[] = "topic_id: ";
-	const struct kw_slice *bytes = &beside->bytes;
-	struct cf_place place = {0, bytes->n, false, bytes->n == 0};
-	size_t at = 0, size = 0, n = sizeof topic_id - 1;
-	struct kw_uuid id;
-	char text[23];
+	struct cf_place place = {0, beside->bytes.n, false, beside->bytes.n == 0};
+	char id[23];
+	struct kw_parsed_file parsed = kw_parse_topic_id(beside->bytes, id);
 
 	cf_tree_open(&inspector->tree, &place, beside->name, "the id of the partition's topic");
-	if (!next_line(bytes, &at, &size) || without_return(bytes, 0, size) != sizeof version - 1 ||
-	    memcmp(bytes->p, version, sizeof version - 1) != 0) {
-		cf_beside_fault(inspector, beside, 0, size, "the first line is not \"version: 0\"");
-	} else {
-		at += size + 1;
-		if (!next_line(bytes, &at, &size) || size < n || memcmp(bytes->p + at, topic_id, n) != 0 ||
-		    kw_uuid_parse((const char *)bytes->p + at + n, without_return(bytes, at, size) - n, &id)) {
-			cf_beside_fault(inspector, beside, at < bytes->n ? at : bytes->n, at < bytes->n ? size : 0,
-			      "the second line is not of the form \"topic_id: ID\"");
-		} else {
-			kw_uuid_text(id, text);
-			cf_tree_leaf(&inspector->tree, &(struct cf_place){at + n, size - n, false, false}, "topic id",
-				     json_string(text), text, false);
-		}
-	}
+	if (parsed.state == KW_WELL_FORMED)
+		cf_tree_leaf(&inspector->tree, &(struct cf_place){.at = parsed.at, .size = parsed.size}, "topic id",
+			     json_string(id), id, false);
+	else
+		cf_beside_fault(inspector, beside, parsed.at, parsed.size,
+				"the file is malformed: expected the lines \"version: 0\" and \"topic_id: ID\"");
 	cf_tree_close(&inspector->tree);
 }
 
 /* ---- files of the broker ---- */
 
-/* "TOPIC PARTITION OFFSET" */
-static bool show_offset(struct cf_inspector *inspector, const struct cf_beside *beside, size_t at, size_t size)
+/* `tree` is NULL if entries are not shown. */
+static void show_offset(void *tree, const struct kw_checkpoint_entry *entry)
 {
-	const uint8_t *line = beside->bytes.p + at, *space = memchr(line, ' ', size);
-	size_t n = space ? (size_t)(space - line) : 0;
-	int64_t partition, offset;
 	char name[300];
 
-	if (n == 0 || !read_numbers(&beside->bytes, at + n + 1, size - n - 1, &partition, &offset))
-		return false;
-	snprintf(name, sizeof name, "%.*s-%" PRId64, (int)n, (const char *)line, partition);
-	if (beside->entries)
-		cf_tree_leaf(&inspector->tree, &(struct cf_place){.at = at, .size = size}, name, json_integer(offset),
-			     NULL, false);
-	return true;
+	snprintf(name, sizeof name, "%.255s-%" PRId64, entry->topic, entry->key);
+	if (tree)
+		cf_tree_leaf(tree, &(struct cf_place){.at = entry->at, .size = entry->size}, name,
+			     json_integer(entry->offset), NULL, false);
 }
 
 void cf_inspect_offsets(struct cf_inspector *inspector, const struct cf_beside *beside)
 {
-	const struct kw_slice *bytes = &beside->bytes;
-	int64_t version = 0, count = 0, line = 0;
-	size_t at = 0, size = 0;
+	struct kw_parsed_file parsed =
+		kw_parse_offset_checkpoint(beside->bytes, show_offset, beside->entries ? &inspector->tree : NULL);
 
-	for (; next_line(bytes, &at, &size); at += size + 1, line++)
-		if (line < 2 ? !read_numbers(bytes, at, size, line ? &count : &version, NULL) || version != 0
-			     : !show_offset(inspector, beside, at, size))
-			break;
-	if (at < bytes->n || (bytes->n > 0 && line - 2 != count))
-		cf_beside_fault(inspector, beside, at < bytes->n ? at : bytes->n, at < bytes->n ? size : 0,
+	if (parsed.state != KW_WELL_FORMED)
+		cf_beside_fault(inspector, beside, parsed.at, parsed.size,
 				"the file is malformed: expected version 0, the number of entries, and then one "
 				"\"TOPIC PARTITION OFFSET\" line per entry");
 }

@@ -12,7 +12,7 @@
 #include "lib/wire/logdir/partition.h"
 #include "lib/wire/message.h"
 
-enum { FILE_MAX = 256 << 20, WORDS_MAX = 3 };
+enum { FILE_MAX = 256 << 20, EPOCH_WORDS = 2, OFFSET_WORDS = 3, WORDS_MAX = 3 };
 
 const char *const kw_checkpoint_files[KW_CHECKPOINTS] = {
 	[KW_RECOVERY_POINT] = "recovery-point-offset-checkpoint",
@@ -23,34 +23,42 @@ const char *const kw_checkpoint_files[KW_CHECKPOINTS] = {
 
 struct text {
 	char *start, *at, *end;
-	bool begins_blank, ends_blank; /* the latest line; Kafka trims none */
+	size_t line_at, line_size;     /* the latest line */
+	bool begins_blank, ends_blank; /* likewise; Kafka trims none */
 };
 
-static enum kw_file_state read_text(const char *path, struct text *text)
+/* Java reads a NUL as one more character that is neither a digit nor a blank. */
+static void replace_nuls(char *text, size_t n)
 {
-	struct kt_err err = {0};
-	size_t n = 0;
-
-	*text = (struct text){0};
-	if (!kw_is_regular_file(path))
-		return KW_ABSENT;
-	if (kt_file_read(path, FILE_MAX, &text->start, &n, &err))
-		return KW_MALFORMED;
-	text->at = text->start;
-	text->end = text->start + n;
-	/* Java reads a NUL as one more character that is neither a digit nor a blank. */
-	for (char *p = text->start; (p = memchr(p, 0, (size_t)(text->end - p)));)
+	for (char *p = text; (p = memchr(p, 0, n - (size_t)(p - text)));)
 		*p = '?';
-	return KW_WELL_FORMED;
 }
 
-/* Unlike meta.properties, the other files are decoded as UTF-8, and strictly. */
-static enum kw_file_state read_utf8(const char *path, struct text *text)
+/* The caller frees *content. */
+static enum kw_file_state read_file(const char *path, char **content, size_t *n)
 {
-	enum kw_file_state state = read_text(path, text);
-	size_t n = (size_t)(text->end - text->start);
+	struct kt_err err = {0};
 
-	return state == KW_WELL_FORMED && kt_utf8_valid((const uint8_t *)text->start, n) < n ? KW_MALFORMED : state;
+	*content = NULL;
+	if (!kw_is_regular_file(path))
+		return KW_ABSENT;
+	return kt_file_read(path, FILE_MAX, content, n, &err) ? KW_MALFORMED : KW_WELL_FORMED;
+}
+
+/* Unlike meta.properties, the other files are decoded as UTF-8, and strictly. The caller frees text->start. */
+static enum kw_file_state open_utf8(struct kw_slice content, struct text *text)
+{
+	size_t valid = kt_utf8_valid(content.p, content.n);
+
+	*text = (struct text){.line_at = valid, .line_size = valid < content.n};
+	if (valid < content.n || !(text->start = calloc(content.n + 1, 1)))
+		return KW_MALFORMED;
+	if (content.n)
+		memcpy(text->start, content.p, content.n);
+	replace_nuls(text->start, content.n);
+	text->at = text->start;
+	text->end = text->start + content.n;
+	return KW_WELL_FORMED;
 }
 
 /* Splits the next line at blanks. Returns the number of words, or -1 at the end. */
@@ -60,6 +68,8 @@ static int next_words(struct text *text, char *words[WORDS_MAX])
 	size_t size = line < text->end ? strcspn(line, "\r\n") : 0;
 	int n = 0;
 
+	text->line_at = (size_t)((line < text->end ? line : text->end) - text->start);
+	text->line_size = size;
 	if (line >= text->end)
 		return -1;
 	text->at += size + 1 + (line[size] == '\r' && line[size + 1] == '\n');
@@ -82,11 +92,10 @@ static bool parse_number(const char *word, int64_t *value)
 }
 
 /* The version, the number of entries, and entries of `width` words that end with two numbers. */
-static enum kw_file_state read_entries(const char *path, int width, void (*add)(void *, const char *, const int64_t *),
-				       void *arg)
+static struct kw_parsed_file parse_entries(struct kw_slice content, int width, kw_checkpoint_fn *add, void *arg)
 {
 	struct text text;
-	enum kw_file_state state = read_utf8(path, &text);
+	enum kw_file_state state = open_utf8(content, &text);
 	int64_t header[2] = {0}, numbers[2], lines = 0;
 	char *words[WORDS_MAX];
 
@@ -100,18 +109,43 @@ static enum kw_file_state read_entries(const char *path, int width, void (*add)(
 			 !(parse_number(words[n - 2], &numbers[0]) && parse_number(words[n - 1], &numbers[1])))
 			state = KW_BAD_VALUE;
 		else if (lines >= 2)
-			add(arg, words[0], numbers);
+			add(arg, &(struct kw_checkpoint_entry){width == OFFSET_WORDS ? words[0] : NULL, numbers[0],
+							       numbers[1], text.line_at, text.line_size});
 	}
 	free(text.start);
-	return state == KW_WELL_FORMED && lines >= 2 && lines - 2 != header[1] ? KW_MALFORMED : state;
+	if (state == KW_WELL_FORMED && lines >= 2 && lines - 2 != header[1])
+		state = KW_MALFORMED;
+	return (struct kw_parsed_file){state, text.line_at, text.line_size};
 }
 
-static void add_offset(void *entries, const char *topic, const int64_t *numbers)
+struct kw_parsed_file kw_parse_offset_checkpoint(struct kw_slice content, kw_checkpoint_fn *add, void *arg)
+{
+	return parse_entries(content, OFFSET_WORDS, add, arg);
+}
+
+struct kw_parsed_file kw_parse_epoch_checkpoint(struct kw_slice content, kw_checkpoint_fn *add, void *arg)
+{
+	return parse_entries(content, EPOCH_WORDS, add, arg);
+}
+
+static enum kw_file_state read_entries(const char *path, int width, kw_checkpoint_fn *add, void *arg)
+{
+	char *content;
+	size_t n = 0;
+	enum kw_file_state state = read_file(path, &content, &n);
+
+	if (state == KW_WELL_FORMED)
+		state = parse_entries((struct kw_slice){(const uint8_t *)content, n}, width, add, arg).state;
+	free(content);
+	return state;
+}
+
+static void add_offset(void *entries, const struct kw_checkpoint_entry *entry)
 {
 	char name[300];
 
-	snprintf(name, sizeof name, "%.255s-%" PRId64, topic, numbers[0]);
-	json_object_set_new(entries, name, json_integer(numbers[1]));
+	snprintf(name, sizeof name, "%.255s-%" PRId64, entry->topic, entry->key);
+	json_object_set_new(entries, name, json_integer(entry->offset));
 }
 
 struct kw_offset_checkpoint kw_read_offset_checkpoint(const char *path)
@@ -119,25 +153,24 @@ struct kw_offset_checkpoint kw_read_offset_checkpoint(const char *path)
 	struct kw_offset_checkpoint file = {.offsets = json_object()};
 	struct stat st;
 
-	file.state = read_entries(path, 3, add_offset, file.offsets);
+	file.state = read_entries(path, OFFSET_WORDS, add_offset, file.offsets);
 	file.is_empty = stat(path, &st) == 0 && st.st_size == 0;
 	if (file.state != KW_WELL_FORMED)
 		json_object_clear(file.offsets);
 	return file;
 }
 
-static void add_epoch(void *arg, const char *epoch, const int64_t *numbers)
+static void add_epoch(void *arg, const struct kw_checkpoint_entry *entry)
 {
 	struct kw_epochs *epochs = arg;
 
-	(void)epoch;
 	if (KT_RESERVE(epochs->v, epochs->cap, epochs->n + 1))
-		epochs->v[epochs->n++] = (struct kw_epoch){numbers[0], numbers[1]};
+		epochs->v[epochs->n++] = (struct kw_epoch){entry->key, entry->offset};
 }
 
 enum kw_file_state kw_read_epoch_checkpoint(const char *path, struct kw_epochs *epochs)
 {
-	enum kw_file_state state = read_entries(path, 2, add_epoch, epochs);
+	enum kw_file_state state = read_entries(path, EPOCH_WORDS, add_epoch, epochs);
 
 	if (state != KW_WELL_FORMED)
 		epochs->n = 0;
@@ -159,10 +192,10 @@ static enum kw_file_state next_value(struct text *text, char **value)
 }
 
 /* Kafka ignores anything after the second line. */
-enum kw_file_state kw_read_topic_id(const char *path, char id[23])
+struct kw_parsed_file kw_parse_topic_id(struct kw_slice content, char id[23])
 {
 	struct text text;
-	enum kw_file_state state = read_utf8(path, &text);
+	enum kw_file_state state = open_utf8(content, &text);
 	struct kw_uuid uuid;
 	int64_t version;
 	char *value = NULL;
@@ -174,21 +207,40 @@ enum kw_file_state kw_read_topic_id(const char *path, char id[23])
 		state = parse_number(value, &version) && version >= 0 ? next_value(&text, &value) : KW_MALFORMED;
 	if (state == KW_WELL_FORMED && kw_uuid_parse(value, strlen(value), &uuid))
 		state = KW_BAD_VALUE;
-	if (state == KW_WELL_FORMED)
+	if (state == KW_WELL_FORMED) {
 		kw_uuid_text(uuid, id);
+		text.line_at = (size_t)(value - text.start);
+		text.line_size = strlen(value);
+	}
 	free(text.start);
+	return (struct kw_parsed_file){state, text.line_at, text.line_size};
+}
+
+enum kw_file_state kw_read_topic_id(const char *path, char id[23])
+{
+	char *content;
+	size_t n = 0;
+	enum kw_file_state state = read_file(path, &content, &n);
+
+	*id = '\0';
+	if (state == KW_WELL_FORMED)
+		state = kw_parse_topic_id((struct kw_slice){(const uint8_t *)content, n}, id).state;
+	free(content);
 	return state;
 }
 
 int kw_read_properties(const char *path, struct kt_props *props, struct kt_err *err)
 {
-	struct text text;
+	char *content;
+	size_t n = 0;
 
 	*props = (struct kt_props){0};
-	if (read_text(path, &text) == KW_WELL_FORMED)
-		kt_props_parse(props, path, text.start, (size_t)(text.end - text.start), err);
-	else
+	if (read_file(path, &content, &n) == KW_WELL_FORMED) {
+		replace_nuls(content, n);
+		kt_props_parse(props, path, content, n, err);
+	} else {
 		kt_fail(err, KT_EFILE, "the file cannot be read");
-	free(text.start);
+	}
+	free(content);
 	return err->code;
 }

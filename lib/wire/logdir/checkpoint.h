@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "lib/text/props.h"
+#include "lib/wire/buf.h"
 #include "lib/wire/types.h"
 
 enum kw_file_state {
@@ -13,6 +14,25 @@ enum kw_file_state {
 	KW_BAD_VALUE, /* an invalid or missing number or id; Kafka throws a RuntimeException */
 	KW_MALFORMED, /* Kafka throws IOException, which takes the log directory offline */
 };
+
+/* A line of a checkpoint: "TOPIC PARTITION OFFSET" or "EPOCH START_OFFSET". */
+struct kw_checkpoint_entry {
+	const char *topic; /* NULL for a leader epoch; valid during the callback only */
+	int64_t key, offset;
+	size_t at, size; /* the line's position in the file */
+};
+
+struct kw_parsed_file {
+	enum kw_file_state state;
+	size_t at, size; /* the invalid line, or else the topic id; size is 0 if a line is missing */
+};
+
+typedef void kw_checkpoint_fn(void *arg, const struct kw_checkpoint_entry *entry);
+
+/* These parse a file's content, and call `add` for each entry before the first invalid line. */
+struct kw_parsed_file kw_parse_offset_checkpoint(struct kw_slice content, kw_checkpoint_fn *add, void *arg);
+struct kw_parsed_file kw_parse_epoch_checkpoint(struct kw_slice content, kw_checkpoint_fn *add, void *arg);
+struct kw_parsed_file kw_parse_topic_id(struct kw_slice content, char id[23]);
 
 enum kw_checkpoint { KW_RECOVERY_POINT, KW_HIGH_WATERMARK, KW_LOG_START, KW_CLEANER_OFFSET, KW_CHECKPOINTS };
 extern const char *const kw_checkpoint_files[KW_CHECKPOINTS];
