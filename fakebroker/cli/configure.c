@@ -158,7 +158,7 @@ static int option(const char *name, const char *given, const char *text, int32_t
 		return kt_fail(err, KT_EUSAGE, "%s %.*s: NAME=VALUE is expected", name,
 			       (int)((size_t)(text - given) + strcspn(text, ": ")), given);
 	snprintf(shown, sizeof shown, "%s %.*s=%s", name, (int)(equals - given), given,
-		 kt_is_secret_name(text, (size_t)(equals - text)) ? KT_HIDDEN : equals + 1);
+		 kt_is_secret_name(text, (size_t)(equals - text)) ? KT_HIDDEN : KT_MASKED_CONFIG("", equals + 1));
 	code = take(arg, &(struct fb_given){node, {text, (int32_t)(equals - text)}, equals + 1, NULL, 0, shown}, &why);
 	return code ? kt_fail(err, code, "%s: %s", shown, why.text) : 0;
 }

@@ -8,6 +8,7 @@
 
 #include "lib/client/curl.h"
 #include "lib/client/client.h"
+#include "lib/text/secret.h"
 
 #define SCHEME "http://"
 
@@ -18,6 +19,7 @@ int kc_http_server(const char *given, char *url, size_t size, struct kt_err *err
 	const char *scheme = strncmp(given, "https:", strlen("https:")) == 0 ? "https://" : SCHEME;
 	bool has_scheme = strncmp(given, scheme, strlen(scheme)) == 0;
 	const char *address = has_scheme ? given + strlen(scheme) : given;
+	const char *shown = KT_MASKED_URL(given);
 	size_t n = strlen(address);
 	char host[256], text[300];
 	int port;
@@ -25,8 +27,8 @@ int kc_http_server(const char *given, char *url, size_t size, struct kt_err *err
 	if (n > 0 && address[n - 1] == '/')
 		n--;
 	snprintf(text, sizeof text, "%.*s", (int)n, address);
-	if (n >= sizeof text || strpbrk(text, "/, ") || kc_parse_address(text, host, sizeof host, &port, NULL) < 0)
-		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not a URL of the form " SCHEME "host:port", given);
+	if (n >= sizeof text || strpbrk(text, "/, @?") || kc_parse_address(text, host, sizeof host, &port, NULL) < 0)
+		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not a URL of the form " SCHEME "host:port", shown);
 	if (!has_scheme)
 		return kt_fail(err, KT_EUSAGE, "\"%.200s\" is not a URL of the form "
 			       SCHEME "host:port; did you mean \""
@@ -51,7 +53,8 @@ static size_t on_data(char *p, size_t size, size_t n, void *stream)
 
 static int fail_transfer(CURL *curl, CURLcode code, const char *url, struct kt_err *err)
 {
-	const char *scheme_end = strstr(url, "://"), *host = scheme_end ? scheme_end + 3 : url;
+	const char *shown = KT_MASKED_URL(url), *scheme_end = strstr(shown, "://");
+	const char *host = scheme_end ? scheme_end + 3 : shown;
 	int n = (int)strcspn(host, "/");
 	long system_error = 0;
 
@@ -65,7 +68,7 @@ static int fail_transfer(CURL *curl, CURLcode code, const char *url, struct kt_e
 		return kt_fail(err, KT_ELIMIT, "the HTTP response from %.*s exceeds the limit of %d bytes",
 			       n, host, ANSWER_MAX);
 	case CURLE_URL_MALFORMAT:
-		return kt_fail(err, KT_EUSAGE, "\"%s\" is not a URL of the form http://host:port/path", url);
+		return kt_fail(err, KT_EUSAGE, "\"%s\" is not a URL of the form http://host:port/path", shown);
 	default:
 		return kt_fail(err, KT_ENET, "HTTP request to %.*s failed: %s", n, host, kc_curl.easy_strerror(code));
 	}

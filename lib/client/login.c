@@ -31,6 +31,17 @@ static int keep(char **at, const char *value, struct kt_err *err)
 	return 1;
 }
 
+/* The part of an invalid value that a message may quote. The rest may be a second property, such as a password. */
+static int first_word_length(const char *value)
+{
+	return (int)strcspn(value, " \t=,;");
+}
+
+static const char *ellipsis(const char *value)
+{
+	return value[first_word_length(value)] ? " ..." : "";
+}
+
 static int set_protocol(struct kc_login *login, const char *value, struct kt_err *err)
 {
 	bool sasl = strncasecmp(value, "SASL_", strlen("SASL_")) == 0;
@@ -38,8 +49,8 @@ static int set_protocol(struct kc_login *login, const char *value, struct kt_err
 
 	if (strcasecmp(value, protocols[sasl][tls]) != 0)
 		return kt_fail(err, KT_ERANGE,
-			       "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"%s\"",
-			       value);
+			       "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"%.*s%s\"",
+			       first_word_length(value), value, ellipsis(value));
 	login->sasl = sasl;
 	login->tls = tls;
 	return 1;
@@ -54,7 +65,8 @@ static int set_mechanism(struct kc_login *login, const char *value, struct kt_er
 		}
 	}
 	return kt_fail(err, KT_ERANGE,
-		       "sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"%s\"", value);
+		       "sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, not \"%.*s%s\"",
+		       first_word_length(value), value, ellipsis(value));
 }
 
 static int set_oauth(struct kc_login *login, const char *name, const char *value, struct kt_err *err)

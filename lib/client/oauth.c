@@ -97,9 +97,9 @@ static int add_extension(struct kc_oauth *oauth, const char *name, const char *v
 {
 	if (!*name || name[strspn(name, LETTERS)] || strcmp(name, "auth") == 0 || !value || strchr(value, '\1'))
 		return kt_fail(err, KT_EUSAGE,
-			       "the SASL extension \"%s\" is invalid: it must have a value, and its name must "
+			       "SASL extension number %zu is invalid: it must have a value, and its name must "
 			       "contain only letters and must not be \"auth\"",
-			       name);
+			       oauth->nextensions / 2 + 1);
 	if (oauth->nextensions == sizeof oauth->extensions / sizeof *oauth->extensions)
 		return kt_fail(err, KT_EUSAGE, "at most %d SASL extensions are supported", EXTENSIONS_MAX);
 	oauth->extensions[oauth->nextensions++] = name;

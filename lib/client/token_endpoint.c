@@ -7,6 +7,7 @@
 
 #include "lib/client/curl.h"
 #include "lib/text/base64.h"
+#include "lib/text/secret.h"
 #include "lib/wire/buf.h"
 
 enum { RESPONSE_MAX = 1 << 20, TIMEOUT_MS = 10000, ATTEMPTS = 4, BACKOFF_MS = 100, LIFETIME_MAX_S = 86400 };
@@ -107,20 +108,19 @@ static const char *text_of(const json_t *json, const char *name)
 
 static int fail(const char *url, const struct response *response, const json_t *json, struct kt_err *err)
 {
-	const char *at = memrchr(url, '@', strcspn(url, "?")), *shown = at ? at + 1 : url;
-	int n = (int)strcspn(shown, "?");
+	const char *shown = KT_MASKED_URL(url);
 
 	if (response->code != CURLE_OK)
-		return kt_fail(err, KT_ENET, "cannot get an OAuth token from %.*s: %s%s", n, shown,
+		return kt_fail(err, KT_ENET, "cannot get an OAuth token from %s: %s%s", shown,
 			       kc_curl.easy_strerror(response->code),
 			       response->code == CURLE_PEER_FAILED_VERIFICATION
 				       ? "; set the token endpoint's truststore with the option "
 					 "ssl.truststore.location in sasl.jaas.config"
 				       : "");
 	if (response->status == OK || response->status == CREATED)
-		return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %.*s: the response has no access_token",
-			       n, shown);
-	return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %.*s: HTTP %ld%s%.50s%s%.200s", n, shown,
+		return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %s: the response has no access_token",
+			       shown);
+	return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %s: HTTP %ld%s%.50s%s%.200s", shown,
 		       response->status, *text_of(json, "error") ? ", " : "", text_of(json, "error"),
 		       *text_of(json, "error_description") ? ": " : "", text_of(json, "error_description"));
 }

@@ -121,8 +121,8 @@ static json_t *options_json(const struct lg_variant *variant)
 	const char *name;
 
 	json_object_foreach(copy, name, value)
-		if (kt_is_secret_name(name, strlen(name)))
-			json_string_set(value, KT_HIDDEN);
+		if (json_is_string(value))
+			json_string_set(value, KT_MASKED_CONFIG(name, json_string_value(value)));
 	return copy;
 }
 

@@ -333,7 +333,7 @@ static void describe_saved(const struct lg_switcher *switcher, char *text, size_
 			     resource.name);
 	for (int i = 0; i < switcher->saved.n && n < size; i++) {
 		const struct lg_property *config = &switcher->saved.v[i];
-		const char *value = kt_is_secret_name(config->name, strlen(config->name)) ? KT_HIDDEN : config->value;
+		const char *value = KT_MASKED_CONFIG(config->name, config->value);
 
 		n += (size_t)snprintf(text + n, size - n, ", %s%s%s", config->name, config->value ? "=" : " unset",
 				      config->value ? value : "");

@@ -39,7 +39,7 @@ static size_t put_changes(const struct lg_step *step, char *buf, size_t n, size_
 		buf[n] = '\0';
 	for (int i = 0; i < step->changes.n && n < size; i++) {
 		const struct lg_property *change = &step->changes.v[i];
-		const char *value = kt_is_secret_name(change->name, strlen(change->name)) ? KT_HIDDEN : change->value;
+		const char *value = KT_MASKED_CONFIG(change->name, change->value);
 
 		n += (size_t)snprintf(buf + n, size - n, "%s%s %s%s%s", i > 0 ? ", " : "",
 				      change->value ? "set" : "delete", change->name, change->value ? "=" : "",
