@@ -289,6 +289,8 @@ static int badness(int status)
 
 static void worsen(struct totals *totals, int status)
 {
+	if (totals->verdict && status != KT_EXIT_OK && status != KT_EXIT_VERDICT && status != KT_EXIT_INCOMPLETE)
+		totals->verdict->is_incomplete = true;
 	if (badness(status) > badness(totals->worst))
 		totals->worst = status;
 }

@@ -5,63 +5,32 @@
 #include <unistd.h>
 
 #include "conformance/inspect/advice.h"
+#include "conformance/inspect/script.h"
 #include "kw_messages.h"
 #include "lib/wire/control.h"
 #include "lib/wire/input/log_dir.h"
 
-/* A script checks that the files are as they were inspected, builds each replacement beside them, and only then moves
- * the originals away and the replacements into place. A failure or a second run therefore changes nothing. */
-struct script {
-	const struct kw_broker *broker;
-	const struct kw_partition *partition;
-	const char *dir;
-	json_t *saves; /* file names, as the keys of an object */
-	json_t *checks, *builds, *installs;
-	size_t markers;	 /* transaction markers that it writes */
-	bool cuts_log;	 /* it drops everything after a gap */
-	bool avoids_cut; /* it would, but a renamed file may hold the gap's offsets */
-	bool is_unsafe;	 /* no commands are offered */
-};
-
 enum { MARKER_MAX = 128 };
 
-/* Prints a space and one word for the shell. A name that cannot be shown as it is makes the script unsafe. */
-static void put_word(struct script *script, FILE *out, const char *word)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./+";
-	const char *quote = word[strspn(word, plain)] ? "'" : "";
-	char shown[PATH_MAX];
-
-	snprintf(shown, sizeof shown, "%s", word);
-	kt_clean(shown);
-	script->is_unsafe |= strcmp(shown, word) != 0;
-	fprintf(out, " %s", quote);
-	for (const char *p = shown; *p; p++)
-		fputs(*p == '\'' ? "'\\''" : (char[]){*p, 0}, out);
-	fputs(quote, out);
-}
-
-__attribute__((format(printf, 2, 3))) static void add(json_t *commands, const char *format, ...)
-{
-	va_list ap;
-
-	va_start(ap, format);
-	json_array_append_new(commands, json_vsprintf(format, ap));
-	va_end(ap);
-}
-
-static bool exists(const struct script *script, const char *name)
+static bool exists(const struct cf_script *script, const char *name)
 {
 	return access(KW_PATH_IN(script->dir, name), F_OK) == 0;
 }
 
-static void save(struct script *script, const char *path)
+static void require_unchanged(struct cf_script *script, const char *path)
 {
-	if (exists(script, basename(path)))
-		json_object_set_new_nocheck(script->saves, basename(path), json_true());
+	json_object_set_new_nocheck(script->touches, basename(path), json_true());
 }
 
-static void save_indexes(struct script *script, const struct kw_log_segment *segment)
+static void save(struct cf_script *script, const char *path)
+{
+	if (!exists(script, basename(path)))
+		return;
+	require_unchanged(script, path);
+	json_object_set_new_nocheck(script->saves, basename(path), json_true());
+}
+
+static void save_indexes(struct cf_script *script, const struct kw_log_segment *segment)
 {
 	char path[PATH_MAX];
 
@@ -69,47 +38,49 @@ static void save_indexes(struct script *script, const struct kw_log_segment *seg
 		save(script, kw_segment_file(segment, kw_index_suffix(index), path));
 }
 
-static void save_segment(struct script *script, const struct kw_log_segment *segment)
+static void save_segment(struct cf_script *script, const struct kw_log_segment *segment)
 {
-	add(script->checks, "unchanged %s %zu", basename(segment->path), segment->file_size);
 	save(script, segment->path);
 	save_indexes(script, segment);
 }
 
 /* Begins NAME.repaired, which later takes the place of NAME. */
-static void replace(struct script *script, const char *name)
+static void replace(struct cf_script *script, const char *name)
 {
+	require_unchanged(script, name);
 	save(script, name);
-	add(script->builds, ": >%s.repaired", name);
-	add(script->installs, "mv %s.repaired %s", name, name);
+	cf_script_add(script->builds, ": >%s.repaired", name);
+	cf_script_add(script->installs, "mv %s.repaired %s", name, name);
 }
 
 /* ---- segments ---- */
 
-static void replace_segment(struct script *script, const struct kw_log_segment *segment, char name[NAME_MAX])
+static void replace_segment(struct cf_script *script, const struct kw_log_segment *segment, char name[NAME_MAX])
 {
 	save_segment(script, segment);
 	replace(script, kw_offset_name(segment->true_base, ".log", name));
 }
 
-static void copy_bytes(struct script *script, const struct kw_log_segment *from, const char *to, size_t at, size_t end)
+static void copy_bytes(struct cf_script *script, const struct kw_log_segment *from, const char *to, size_t at,
+		       size_t end)
 {
 	if (at < end)
-		add(script->builds,
-		    "dd if=%s iflag=skip_bytes,count_bytes skip=%zu count=%zu bs=1M status=none >>%s.repaired",
-		    basename(from->path), at, end - at, to);
+		cf_script_add(
+			script->builds,
+			"dd if=%s iflag=skip_bytes,count_bytes skip=%zu count=%zu bs=1M status=none >>%s.repaired",
+			basename(from->path), at, end - at, to);
 }
 
-static void write_bytes(struct script *script, const char *to, const uint8_t *p, size_t n)
+static void write_bytes(struct cf_script *script, const char *to, const uint8_t *p, size_t n)
 {
 	char octal[4 * MARKER_MAX + 1] = "";
 
 	for (size_t i = 0, at = 0; i < n && i < MARKER_MAX; i++)
 		at += (size_t)snprintf(octal + at, sizeof octal - at, "\\%o", p[i]);
-	add(script->builds, "printf '%s' >>%s.repaired", octal, to);
+	cf_script_add(script->builds, "printf '%s' >>%s.repaired", octal, to);
 }
 
-static void write_offset(struct script *script, const char *to, int64_t offset)
+static void write_offset(struct cf_script *script, const char *to, int64_t offset)
 {
 	uint8_t bytes[sizeof offset];
 
@@ -117,7 +88,7 @@ static void write_offset(struct script *script, const char *to, int64_t offset)
 	write_bytes(script, to, bytes, sizeof bytes);
 }
 
-static void write_marker(struct script *script, const char *to, const struct kw_lost_marker *marker)
+static void write_marker(struct cf_script *script, const char *to, const struct kw_lost_marker *marker)
 {
 	bool is_abort = marker->outcome == KW_OUTCOME_ABORTED;
 	struct kw_batch_spec spec = kw_batch_spec_default;
@@ -129,10 +100,12 @@ static void write_marker(struct script *script, const char *to, const struct kw_
 	spec.producerId = marker->transaction.producer_id;
 	spec.producerEpoch = marker->transaction.epoch;
 	kw_buf_init(&buf, MARKER_MAX);
-	script->is_unsafe |= kw_control_build(&spec, is_abort ? KW_CONTROL_ABORT : KW_CONTROL_COMMIT, 0,
-					      &(struct kw_EndTxnMarker){0}, &buf, NULL) != 0;
-	add(script->builds, ": write the lost %s marker of producer %" PRId64 " at offset %" PRId64,
-	    is_abort ? "abort" : "commit", spec.producerId, marker->offset);
+	cf_script_withhold_if(script,
+			      kw_control_build(&spec, is_abort ? KW_CONTROL_ABORT : KW_CONTROL_COMMIT, 0,
+					       &(struct kw_EndTxnMarker){0}, &buf, NULL) != 0,
+			      "a lost transaction marker cannot be rebuilt");
+	cf_script_add(script->builds, ": write the lost %s marker of producer %" PRId64 " at offset %" PRId64,
+		      is_abort ? "abort" : "commit", spec.producerId, marker->offset);
 	write_bytes(script, to, buf.p, buf.n);
 	script->markers++;
 	kw_buf_fini(&buf);
@@ -159,7 +132,7 @@ static bool has_wrong_epoch(const struct kw_partition *partition, const struct k
 	return false;
 }
 
-static void copy_with_epochs(struct script *script, const struct kw_log_segment *from, const char *to, size_t at,
+static void copy_with_epochs(struct cf_script *script, const struct kw_log_segment *from, const char *to, size_t at,
 			     size_t end)
 {
 	for (size_t i = 0; i < script->partition->nwrong_epochs; i++) {
@@ -177,7 +150,7 @@ static void copy_with_epochs(struct script *script, const struct kw_log_segment 
 }
 
 /* Copies intact batches, with the lost markers that belong between or after them. */
-static void copy_batches(struct script *script, const struct kw_log_segment *from, const char *to, size_t at,
+static void copy_batches(struct cf_script *script, const struct kw_log_segment *from, const char *to, size_t at,
 			 size_t end)
 {
 	const struct kw_partition *partition = script->partition;
@@ -196,7 +169,7 @@ static void copy_batches(struct script *script, const struct kw_log_segment *fro
 }
 
 /* The batches after a gap cannot be replayed, so the metadata log must end there. */
-static bool ends_metadata(const struct script *script, const struct kw_scan *scan, const struct kw_damage *damage)
+static bool ends_metadata(const struct cf_script *script, const struct kw_scan *scan, const struct kw_damage *damage)
 {
 	int64_t next = damage->next < 0 ? scan->limit : damage->next;
 
@@ -204,7 +177,7 @@ static bool ends_metadata(const struct script *script, const struct kw_scan *sca
 	       next > script->broker->snapshot;
 }
 
-static void save_later_segments(struct script *script, const struct kw_log_segment *segment)
+static void save_later_segments(struct cf_script *script, const struct kw_log_segment *segment)
 {
 	while (++segment < script->partition->segments + script->partition->nsegments)
 		save_segment(script, segment);
@@ -223,7 +196,7 @@ static bool overlap_is_repeated(const struct kw_log_segment *segment)
 }
 
 /* Keeps the intact batches of a segment, under its right name. False if the log ends with it. */
-static bool rewrite(struct script *script, const struct kw_log_segment *segment)
+static bool rewrite(struct cf_script *script, const struct kw_log_segment *segment)
 {
 	const struct kw_scan *scan = &segment->scan;
 	size_t at = 0, end = overlap_is_repeated(segment) ? scan->overlap_at : segment->size;
@@ -259,13 +232,13 @@ static bool is_copy(const struct kw_partition *partition, const struct kw_log_se
 }
 
 /* The segments that a compaction was to replace are deleted from the first one on. */
-static bool is_needless_swap(const struct script *script, const struct kw_log_segment *segment)
+static bool is_needless_swap(const struct cf_script *script, const struct kw_log_segment *segment)
 {
 	return *kw_log_name_parse(segment->path).state && exists(script, KW_OFFSET_NAME(segment->base, ".log")) &&
 	       kw_report_mentions(&script->partition->report, segment->path);
 }
 
-static void save_swap(struct script *script, const struct kw_log_segment *segment)
+static void save_swap(struct cf_script *script, const struct kw_log_segment *segment)
 {
 	char path[PATH_MAX];
 
@@ -286,7 +259,7 @@ static bool name_is_free(const struct kw_partition *partition, const struct kw_l
 }
 
 /* Kafka takes the file's time for the largest timestamp of an empty segment, and ends lookups by timestamp there. */
-static void backdate_if_empty(struct script *script, const struct kw_log_segment *segment)
+static void backdate_if_empty(struct cf_script *script, const struct kw_log_segment *segment)
 {
 	const struct kw_log_segment *before = segment;
 	int64_t time;
@@ -297,12 +270,14 @@ static void backdate_if_empty(struct script *script, const struct kw_log_segment
 	time = before->scan.batches ? before->scan.max_timestamp : before->index_time;
 	if (!segment->scan.batches && segment->scan.limit < INT64_MAX && time > 0 &&
 	    !*kw_log_name_parse(segment->path).state &&
-	    json_object_get(script->saves, KW_OFFSET_NAME(segment->base, ".timeindex")))
-		add(script->installs, "touch -c -d @%" PRId64 " %s", time / 1000, name);
+	    json_object_get(script->saves, KW_OFFSET_NAME(segment->base, ".timeindex"))) {
+		require_unchanged(script, name);
+		cf_script_add(script->installs, "touch -c -d @%" PRId64 " %s", time / 1000, name);
+	}
 }
 
 /* An empty segment would make the log end after the gap, and Kafka would wait for those offsets forever. */
-static void cut_metadata(struct script *script, const struct kw_log_segment *segment)
+static void cut_metadata(struct cf_script *script, const struct kw_log_segment *segment)
 {
 	char name[NAME_MAX];
 
@@ -319,7 +294,7 @@ static void cut_metadata(struct script *script, const struct kw_log_segment *seg
 	copy_bytes(script, segment, name, 0, script->partition->cut_at);
 }
 
-static void repair_segments(struct script *script)
+static void repair_segments(struct cf_script *script)
 {
 	const struct kw_partition *partition = script->partition;
 
@@ -338,7 +313,7 @@ static void repair_segments(struct script *script)
 		} else if (is_misnamed && is_copy(partition, segment)) {
 			save_segment(script, segment);
 		} else if (is_misnamed && !name_is_free(partition, segment)) {
-			script->is_unsafe = true;
+			cf_script_withhold_if(script, true, "two segments would get the same name");
 		} else if (is_misnamed || segment->scan.ndamage || overlap_is_repeated(segment) ||
 			   lacks_marker(partition, segment) || has_wrong_epoch(partition, segment)) {
 			continues = rewrite(script, segment);
@@ -348,7 +323,8 @@ static void repair_segments(struct script *script)
 		if (!continues) {
 			script->cuts_log = true;
 			script->avoids_cut = kw_report_has_remedy(&partition->report, KW_REMEDY_RESTORE_NAME);
-			script->is_unsafe |= script->avoids_cut;
+			cf_script_withhold_if(script, script->avoids_cut,
+					      "a renamed file may hold the missing offsets");
 			save_later_segments(script, segment);
 			return;
 		}
@@ -357,35 +333,45 @@ static void repair_segments(struct script *script)
 
 /* ---- other files ---- */
 
-static void write_properties(struct script *script, const char *file)
+static void write_properties(struct cf_script *script, const char *file)
 {
-	script->is_unsafe |= script->broker->identity.uses_zookeeper; /* it needs version 0 */
-	add(script->checks, ": \"${NODE_ID:?}\" \"${CLUSTER_ID:?}\"");
+	cf_script_withhold_if(script, script->broker->identity.uses_zookeeper,
+			      "a broker that uses ZooKeeper needs version 0 of meta.properties");
+	cf_script_add(script->checks, ": \"${NODE_ID:?}\" \"${CLUSTER_ID:?}\"");
 	replace(script, file);
-	add(script->builds,
-	    "printf 'version=1\\nnode.id=%%s\\ncluster.id=%%s\\n' \"$NODE_ID\" \"$CLUSTER_ID\" >>%s.repaired", file);
+	cf_script_add(script->builds,
+		      "printf 'version=1\\nnode.id=%%s\\ncluster.id=%%s\\n' \"$NODE_ID\" \"$CLUSTER_ID\" >>%s.repaired",
+		      file);
 	if (*script->broker->directory_id)
-		add(script->builds, "echo directory.id=%s >>%s.repaired", script->broker->directory_id, file);
+		cf_script_add(script->builds, "echo directory.id=%s >>%s.repaired", script->broker->directory_id, file);
 	else
-		add(script->builds, "grep -saxE -m1 'directory.id=[A-Za-z0-9_-]{22}' %s >>%s.repaired || true", file,
-		    file);
+		cf_script_add(script->builds,
+			      "grep -saxE -m1 'directory.id=[A-Za-z0-9_-]{22}' %s >>%s.repaired || true", file, file);
 }
 
-static void correct_start_offset(struct script *script, const char *file)
+/* The repairs of other partitions may edit the same file, so only this partition's line must be unchanged. */
+static void correct_start_offset(struct cf_script *script, const char *file)
 {
 	const char *name = script->partition->name;
+	const json_t *offsets = script->broker->identity.checkpoints[KW_LOG_START].offsets;
 
-	script->is_unsafe |= strpbrk(name, "'\\") != NULL;
-	add(script->builds,
-	    "awk -v RS='\\r\\n|\\r|\\n' -v name='%s' '$1 \"-\" $2 == name { $3 = \"%" PRId64 "\" } 1' "
-	    "\"$logs/%s\" >\"$logs/%s.repaired\"",
-	    name, script->partition->safe_start, file, file);
-	add(script->installs, "mv --backup=numbered \"$logs/%s\" \"$saved\"", file);
-	add(script->installs, "mv \"$logs/%s.repaired\" \"$logs/%s\"", file, file);
+	cf_script_withhold_if(script, strpbrk(name, "'\\") != NULL,
+			      "the partition's name contains a quote or backslash");
+	cf_script_add(script->checks,
+		      "awk -v RS='\\r\\n|\\r|\\n' -v name='%s' '$1 \"-\" $2 == name { offset = $3 } "
+		      "END { exit offset != %" PRId64
+		      " }' \"$logs/%s\" || fail '%s has changed since the inspection; run inspect again'",
+		      name, (int64_t)json_integer_value(json_object_get(offsets, name)), file, file);
+	cf_script_add(script->builds,
+		      "awk -v RS='\\r\\n|\\r|\\n' -v name='%s' '$1 \"-\" $2 == name { $3 = \"%" PRId64 "\" } 1' "
+		      "\"$logs/%s\" >\"$logs/%s.repaired\"",
+		      name, script->partition->safe_start, file, file);
+	cf_script_add(script->installs, "keep \"$logs/%s\"", file);
+	cf_script_add(script->installs, "mv \"$logs/%s.repaired\" \"$logs/%s\"", file, file);
 }
 
 /* Kafka rebuilds the producer state when it recovers a segment, which a missing index makes it do. */
-static void replay_from(struct script *script, int64_t offset)
+static void replay_from(struct cf_script *script, int64_t offset)
 {
 	const struct kw_partition *partition = script->partition;
 	size_t n = partition->nsegments;
@@ -396,7 +382,7 @@ static void replay_from(struct script *script, int64_t offset)
 		save_indexes(script, &partition->segments[n - 1]);
 }
 
-static void repair_file(struct script *script, const struct kw_finding *finding, bool is_cause)
+static void repair_file(struct cf_script *script, const struct kw_finding *finding, bool is_cause)
 {
 	const struct kw_partition *partition = script->partition;
 	int64_t base = kw_log_name_parse(finding->file).base_offset;
@@ -412,8 +398,8 @@ static void repair_file(struct script *script, const struct kw_finding *finding,
 		return;
 	} else if (finding->remedy == KW_REMEDY_TOPIC_ID && *partition->topic_id) {
 		replace(script, finding->file);
-		add(script->builds, "printf 'version: 0\\ntopic_id: %s' >>%s.repaired", partition->topic_id,
-		    finding->file);
+		cf_script_add(script->builds, "printf 'version: 0\\ntopic_id: %s' >>%s.repaired", partition->topic_id,
+			      finding->file);
 	} else if (finding->remedy == KW_REMEDY_REPLAY) {
 		replay_from(script, kw_transactions_oldest(&partition->written)->first);
 	} else if (finding->remedy == KW_REMEDY_LOG_START) {
@@ -428,63 +414,9 @@ static void repair_file(struct script *script, const struct kw_finding *finding,
 	}
 }
 
-/* ---- the script ---- */
+/* ---- advice ---- */
 
-/* Adds a command whose last arguments are `word`, or else the files to save. */
-static void add_with_words(struct script *script, json_t *commands, const char *command, const char *word)
-{
-	char *text = NULL;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
-	const char *name;
-	json_t *value;
-
-	script->is_unsafe |= !out;
-	if (!out)
-		return;
-	if (word)
-		put_word(script, out, word);
-	json_object_foreach (word ? NULL : script->saves, name, value)
-		put_word(script, out, name);
-	fclose(out);
-	add(commands, "%s%s", command, text + (command[strlen(command) - 1] == '='));
-	free(text);
-}
-
-static json_t *assemble(struct script *script)
-{
-	bool has_broker = script->broker->shutdown != KW_SHUTDOWN_UNKNOWN, saves = json_object_size(script->saves) > 0;
-	char root[PATH_MAX], dir[PATH_MAX], saved[2 * PATH_MAX];
-	json_t *commands = json_array();
-
-	if ((!saves && !json_array_size(script->installs)) || !kw_log_partition_path(script->dir, dir) ||
-	    !realpath(script->broker->dir, root))
-		return commands;
-	snprintf(saved, sizeof saved, "%s.saved/%s", has_broker ? root : dir,
-		 script->partition && has_broker ? basename(dir) : "");
-	add(commands, "( set -e");
-	add_with_words(script, commands, "saved=", saved);
-	if (script->partition && kw_report_has_remedy(&script->partition->report, KW_REMEDY_LOG_START))
-		add_with_words(script, commands, "logs=", root);
-	add_with_words(script, commands, "cd", dir);
-	if (json_array_size(script->checks))
-		add(commands, "unchanged() { [ \"$(stat -c %%s \"$1\")\" = \"$2\" ] || "
-			      "{ echo \"$1 has changed since the inspection; run inspect again\" >&2; exit 1; }; }");
-	json_array_extend(commands, script->checks);
-	if (saves)
-		add_with_words(script, commands, "ls -d >/dev/null --", NULL);
-	add(commands, "mkdir -p \"$saved\"");
-	json_array_extend(commands, script->builds);
-	if (saves)
-		add_with_words(script, commands, "mv --backup=numbered -t \"$saved\" --", NULL);
-	json_array_extend(commands, script->installs);
-	add(commands, ")");
-	if (script->is_unsafe)
-		json_array_clear(commands);
-	return commands;
-}
-
-static const char *caveat(const struct script *script, const struct kw_finding *cause)
+static const char *caveat(const struct cf_script *script, const struct kw_finding *cause)
 {
 	if (script->broker->shutdown == KW_SHUTDOWN_RUNNING)
 		return ". To get the repair commands, stop the broker and run inspect again";
@@ -506,7 +438,7 @@ static const char *caveat(const struct script *script, const struct kw_finding *
 	return "";
 }
 
-static json_t *advice_text(const struct script *script, const struct kw_finding *cause)
+static json_t *advice_text(const struct cf_script *script, const struct kw_finding *cause)
 {
 	const struct kw_partition *partition = script->partition;
 	const struct kw_transaction *open = partition ? kw_transactions_oldest(&partition->served) : NULL;
@@ -539,11 +471,9 @@ static json_t *advice_text(const struct script *script, const struct kw_finding 
 json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition *partition)
 {
 	const struct kw_report *report = partition ? &partition->report : &broker->report;
-	struct script script = {.broker = broker,
-				.partition = partition,
-				.dir = partition ? partition->dir : broker->dir,
-				.is_unsafe = broker->shutdown == KW_SHUTDOWN_RUNNING};
-	json_t *repair;
+	struct cf_script script = {
+		.broker = broker, .partition = partition, .dir = partition ? partition->dir : broker->dir};
+	json_t *repair, *commands;
 
 	if (!report->nfindings)
 		return NULL;
@@ -551,20 +481,29 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 	script.checks = json_array();
 	script.builds = json_array();
 	script.installs = json_array();
-	script.is_unsafe |= kw_report_has_remedy(report, KW_REMEDY_COMPARE) ||
-			    kw_report_has_remedy(report, KW_REMEDY_FIND_OFFSET) ||
-			    kw_report_has_remedy(report, KW_REMEDY_OTHER_PARTITION);
+	script.touches = json_object();
+	cf_script_withhold_if(&script, broker->shutdown == KW_SHUTDOWN_RUNNING, "the broker is running");
+	cf_script_withhold_if(&script, kw_lock_state_of(broker->dir) == KW_LOCK_UNKNOWN,
+			      "the .lock file cannot be checked, so the broker may be running, and data "
+			      "that it is writing may look damaged; run inspect as the broker's OS user");
+	cf_script_withhold_if(&script,
+			      kw_report_has_remedy(report, KW_REMEDY_COMPARE) ||
+				      kw_report_has_remedy(report, KW_REMEDY_FIND_OFFSET) ||
+				      kw_report_has_remedy(report, KW_REMEDY_OTHER_PARTITION),
+			      "the files alone do not show which data is correct");
 	if (partition)
 		repair_segments(&script);
 	for (size_t i = 0; i < report->nfindings; i++)
 		repair_file(&script, &report->findings[i], report->findings[i].remedy == report->findings->remedy);
 	for (size_t i = 0; partition && i < partition->nsegments; i++)
 		backdate_if_empty(&script, &partition->segments[i]);
-	repair =
-		json_pack("{s:o*, s:o}", "text", advice_text(&script, report->findings), "commands", assemble(&script));
+	commands = cf_script_assemble(&script);
+	repair = json_pack("{s:o*, s:o, s:s*}", "text", advice_text(&script, report->findings), "commands", commands,
+			   "withheld", script.withheld);
 	if (partition)
 		cf_advice_add_undecided(partition, repair);
 	json_decref(script.saves);
+	json_decref(script.touches);
 	json_decref(script.checks);
 	json_decref(script.builds);
 	json_decref(script.installs);

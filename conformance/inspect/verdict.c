@@ -206,8 +206,10 @@ json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole)
 	starts = rank_of(own) != KW_EFFECT_NO_START;
 	json_array_foreach (verdict->partitions, i, partition)
 		starts &= rank_of(partition) != KW_EFFECT_NO_START;
-	return json_pack("{s:b, s:s, s:o, s:o}", "starts", starts, "shutdown", shutdowns[broker->shutdown], "broker",
-			 own, "partitions", verdict->partitions ? json_incref(verdict->partitions) : json_array());
+	return json_pack("{s:b, s:b, s:s, s:o, s:o}", "starts", starts, "complete",
+			 !verdict->is_incomplete && kw_lock_state_of(broker->dir) != KW_LOCK_UNKNOWN, "shutdown",
+			 shutdowns[broker->shutdown], "broker", own, "partitions",
+			 verdict->partitions ? json_incref(verdict->partitions) : json_array());
 }
 
 size_t cf_verdict_count_damaged(json_t *json)
@@ -253,6 +255,8 @@ static void print_report(FILE *out, json_t *report, const char *shutdown)
 	fprintf(out, "  repair:  %s\n", text_of(repair, "text"));
 	if (json_array_size(commands))
 		fprintf(out, "           With the broker stopped, run these commands as the broker's OS user:\n");
+	else if (*text_of(repair, "withheld"))
+		fprintf(out, "           No commands are printed, because %s.\n", text_of(repair, "withheld"));
 	json_array_foreach (commands, i, command)
 		fprintf(out, "             %s\n", json_string_value(command));
 	if (json_object_get(report, "assumedShutdown"))
@@ -279,6 +283,9 @@ void cf_verdict_print(FILE *out, json_t *json)
 	}
 	if (cf_verdict_count_damaged(json))
 		fputc('\n', out);
+	if (json_is_false(json_object_get(json, "complete")))
+		fprintf(out, "%s: the verdict is incomplete, because some files could not be read\n",
+			text_of(own, "name"));
 	if (*text_of(own, "note"))
 		fprintf(out, "%s: note: %s\n", text_of(own, "name"), text_of(own, "note"));
 	json_array_foreach (partitions, i, partition)

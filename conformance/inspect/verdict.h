@@ -10,12 +10,14 @@ struct cf_verdict {
 	json_t *partitions;
 	json_t *file_faults; /* by file name: the first fault of each file that was inspected since the last partition
 			      */
+	bool is_incomplete;  /* a file or directory could not be read */
 	struct kt_err err;
 };
 
 /* Adds a partition directory, and folds file_faults into its findings. */
 int cf_verdict_add_partition(struct cf_verdict *verdict, const char *dir, struct kt_err *err);
-/* {"starts", "shutdown", "broker", "partitions"}. Without `whole`, the broker's own files count only if they stop it.
+/* {"starts", "complete", "shutdown", "broker", "partitions"}. Without `whole`, the broker's own files count only if
+ * they stop it.
  */
 json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole);
 /* The number of partitions that have findings, plus 1 if the broker's own files have any. */

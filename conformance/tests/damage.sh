@@ -22,10 +22,17 @@ verdict() {
 	expect 1 "$1" inspect "$logs"
 	equal "$1: the consequence" "$(grep -m1 -A1 '^$' "$dir/log" | grep -cE "$2")" 1
 }
+# Writes the repair commands to $dir/repair. Fails unless inspect ends with a verdict.
+write_repair() {
+	inspect --json "$logs" >"$dir/verdict"
+	[ $? -le 1 ] && tail -1 "$dir/verdict" | jq -rn 'input.verdict // error("inspect printed no verdict") |
+		.broker, .partitions[] | .repair.commands[]?' >"$dir/repair"
+}
+# Kafka's official image has BusyBox instead of the GNU tools.
+mkdir "$dir/busybox" && busybox --install -s "$dir/busybox" || exit 2
+run_repair() { PATH=$dir/busybox "$dir/busybox/sh" "$dir/repair"; }
 repair() {
-	inspect --json "$logs" | tail -1 |
-		jq -r '.verdict | .broker, .partitions[] | .repair.commands[]?' >"$dir/repair"
-	expect 0 'the repair runs' sh "$dir/repair"
+	if write_repair; then expect 0 'the repair runs' run_repair; else bad 'inspect failed before the repair'; fi
 }
 repaired() { repair && expect 0 'and leaves nothing to report' inspect "$logs"; }
 # served FROM: the offsets that kcat reads, as ranges.

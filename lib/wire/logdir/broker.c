@@ -1,4 +1,5 @@
 /* Source: Kafka's LogManager. A log directory that fails stops the broker, unless it has others. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,20 +14,24 @@ static bool has_file(const char *dir, const char *name)
 }
 
 /* Only asks for the lock, so a broker that is starting is not disturbed. */
-static bool is_locked(const char *dir)
+enum kw_lock_state kw_lock_state_of(const char *dir)
 {
 	int fd = open(KW_PATH_IN(dir, ".lock"), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-	bool locked = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+	bool is_known;
 
-	if (fd >= 0)
-		close(fd);
-	return locked;
+	if (fd < 0)
+		return errno == ENOENT ? KW_LOCK_FREE : KW_LOCK_UNKNOWN;
+	is_known = fcntl(fd, F_GETLK, &lock) == 0;
+	close(fd);
+	if (!is_known)
+		return KW_LOCK_UNKNOWN;
+	return lock.l_type == F_UNLCK ? KW_LOCK_FREE : KW_LOCK_HELD;
 }
 
 enum kw_shutdown kw_shutdown_of(const char *dir)
 {
-	if (is_locked(dir))
+	if (kw_lock_state_of(dir) == KW_LOCK_HELD)
 		return KW_SHUTDOWN_RUNNING;
 	if (has_file(dir, KW_CLEAN_SHUTDOWN))
 		return KW_SHUTDOWN_CLEAN;

@@ -6,6 +6,11 @@
 #include "lib/wire/logdir/identity.h"
 #include "lib/wire/logdir/report.h"
 
+enum kw_lock_state { KW_LOCK_FREE, KW_LOCK_HELD, KW_LOCK_UNKNOWN };
+
+/* Tests the .lock file of a log directory, which a running broker holds. */
+enum kw_lock_state kw_lock_state_of(const char *dir);
+
 enum kw_shutdown {
 	KW_SHUTDOWN_UNKNOWN, /* the directory has none of a broker's own files */
 	KW_SHUTDOWN_CLEAN,

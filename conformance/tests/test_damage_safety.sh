@@ -1,0 +1,70 @@
+#!/bin/bash
+# The guards of repair scripts, single checkpoint files, and --load-raw.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+. conformance/tests/damage.sh
+
+refuses() {
+	local before
+	before=$(find "$logs" -type f -exec cksum {} +)
+	expect 1 "$1" run_repair
+	says "$2"
+	equal 'and changes nothing' "$(find "$logs" -type f -exec cksum {} +)" "$before"
+}
+
+fresh
+checkpoint=$logs/log-start-offset-checkpoint
+echo bad >"$checkpoint"
+check 'inspect writes a repair' write_repair
+printf '0\n0\n' >"$checkpoint"
+refuses 'a repair keeps a file that changed but has the same size' 'has changed since the inspection'
+echo bad >"$checkpoint"
+KASSAY_SAVE_DIR=$logs/saved refuses 'originals are not saved in the log directory' KASSAY_SAVE_DIR
+KASSAY_SAVE_DIR=saved refuses 'or under a relative path' KASSAY_SAVE_DIR
+
+coproc holder {
+	exec python3 -c 'import fcntl, sys
+lock = open(sys.argv[1], "w"); fcntl.lockf(lock, fcntl.LOCK_EX); print(flush=True); input()' "$logs/.lock"
+}
+holder_pid=$!
+read -r -t 60 -u "${holder[0]}"
+refuses 'a repair stops if the broker was started after the inspection' 'the broker is running'
+echo >&"${holder[1]}"
+wait "$holder_pid"
+
+for content in first second; do
+	echo "$content" >"$checkpoint"
+	KASSAY_SAVE_DIR="$dir/other volume" repair
+done
+equal 'KASSAY_SAVE_DIR keeps every original' "$(cat "$dir/other volume"/* | xargs)" 'second first'
+
+# A link to itself is unreadable even for root.
+echo bad >"$checkpoint"
+ln -sf .lock "$logs/.lock"
+expect 2 'an unreadable .lock' inspect "$logs"
+says 'No commands are printed, because the .lock file cannot be checked'
+says 'the verdict is incomplete'
+rm "$logs/.lock"
+mv "$logs" "$dir/tab"$'\t'
+expect 1 'a path with a tab' inspect "$dir/tab"$'\t'
+says 'No commands are printed, because a path contains a control character'
+
+fresh
+# alone CODE FILE CONTENT
+alone() { printf %b "$3" >"$dir/$2" && expect "$1" "$2 with $3" inspect "$dir/$2"; }
+alone 1 leader-epoch-checkpoint '0\n1\n0 \n'
+alone 1 leader-epoch-checkpoint '0\n1\n 0 0\n'
+alone 1 recovery-point-offset-checkpoint '0\n1\nplain 4 \n'
+alone 0 recovery-point-offset-checkpoint '0\r1\rplain 4 0\r'
+alone 0 partition.metadata 'version:  0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg'
+
+crashed
+segments=("$plain"/*.log)
+put "${segments[0]}" 17 '\0\0\0\0' # the first batch's CRC
+start --port 0 --load "recovered:0=$plain" --load-raw "t:0=$plain" || exit 1
+check 'the warning about recovery names --load-raw' grep -q -e --load-raw "$err"
+equal 'recovery removes the corrupt batch' "$(timeout 60 kcat -b "$bootstrap" -Ceq -t recovered | wc -c)" 0
+equal '--load-raw serves it' "$(served beginning | cut -d- -f1)" "$((10#$(basename "${segments[0]}" .log)))"
+expect 1 'with its wrong CRC' timeout 60 kcat -b "$bootstrap" -Ce -c 1 -t t -X check.crcs=true
+says 'failed CRC32C check'
+finish
