@@ -9,6 +9,7 @@
 #include "conformance/diff/save.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
+#include "lib/text/shell.h"
 
 #define PROGRAM "conformance diff"
 
@@ -126,13 +127,27 @@ static int complain(const struct kt_err *err)
 
 /* ---- findings ---- */
 
+static void print_saved(const char *file)
+{
+	fputs("  case       ", stdout);
+	kt_put_clean(stdout, file);
+	if (!kt_shell_is_printable(file) || !kt_shell_is_printable(given.b)) {
+		puts("; no replay command is shown, because the path has a control character or is not UTF-8");
+		return;
+	}
+	printf("; reproduce with `conformance replay %s", *file == '-' ? "./" : "");
+	kt_shell_put_word(stdout, file);
+	fputs(" -b ", stdout);
+	kt_shell_put_word(stdout, given.b);
+	puts("`");
+}
+
 static void save(struct session *session, json_t *finding, const char *name)
 {
 	if (given.out && json_object_get(finding, "case") && !session->err.code &&
 	    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records",
 			    *cf_text(finding, "name") ? cf_text(finding, "name") : name, &session->err) == 0)
-		printf("  case       %s; reproduce with `conformance replay %s -b %s`\n", cf_text(finding, "file"),
-		       cf_text(finding, "file"), given.b);
+		print_saved(cf_text(finding, "file"));
 }
 
 /* Prints and saves them. Returns their number. */

@@ -1,4 +1,5 @@
 /* A summary in GitHub's Markdown, for a job summary or a comment on a pull request. */
+#include <ctype.h>
 #include <string.h>
 
 #include "conformance/report/causes.h"
@@ -8,19 +9,53 @@
 
 enum { MAX_ITEMS = 20, MAX_UNTESTED = 5 };
 
-/* Brokers choose parts of the text, so nothing in it may become markup, a link or a mention. */
-static void put(FILE *out, const char *before, const char *text, const char *after)
+/* Words and sentence punctuation. A hyphen before a digit could refer to an issue, as GH-1 does. */
+static bool is_plain(const char *text)
 {
-	fputs(before, out);
+	size_t digits = strspn(text, "0123456789");
+
+	if (digits ? text[digits] != ' ' : !isalpha((unsigned char)*text))
+		return false; /* could begin a list or a block */
+	for (; *text; text++) {
+		bool ends_word = (*text == '.' || *text == ':') && (text[1] == ' ' || !text[1]);
+		bool joins_words = *text == '-' && isalpha((unsigned char)text[1]);
+
+		if (!isalnum((unsigned char)*text) && !strchr(" ,;()'\"", *text) && !ends_word && !joins_words)
+			return false;
+	}
+	return text[-1] != ' ';
+}
+
+/* Brokers choose parts of the text. GitHub finds links, mentions and emoji after it has resolved escapes and entities,
+ * so only a code span is safe. Its fence is longer than any run of backticks in the text. */
+static void put_code(FILE *out, const char *text, bool in_table)
+{
+	size_t fence = 1;
+
+	for (const char *at = text; *at; at++)
+		if (strspn(at, "`") >= fence)
+			fence = strspn(at, "`") + 1;
+	for (size_t i = 0; i < fence; i++)
+		fputc('`', out);
+	fputs(fence > 1 ? " " : "", out);
 	while (*text) {
-		if (strchr("<>&@", *text) || strncmp(text, "://", 3) == 0) {
-			fprintf(out, "&#%d;", *text++);
-			continue;
-		}
-		if (strchr("\\`*_[]|~#$", *text))
+		if (*text == '|' && in_table)
 			fputc('\\', out);
 		text += kt_put_clean_char(out, text);
 	}
+	fputs(fence > 1 ? " " : "", out);
+	for (size_t i = 0; i < fence; i++)
+		fputc('`', out);
+}
+
+/* `before` begins a table cell if it has a bar. Two texts need something between them, or their fences would merge. */
+static void put(FILE *out, const char *before, const char *text, const char *after)
+{
+	fputs(before, out);
+	if (!*text || is_plain(text))
+		fputs(text, out);
+	else
+		put_code(out, text, strchr(before, '|') != NULL);
 	fputs(after, out);
 }
 
@@ -104,7 +139,7 @@ static void put_section(FILE *out, json_t *result, enum cf_section section)
 		fprintf(out, "- **%zu** ", json_array_size(cases));
 		put(out, "", cf_text(cause, "summary"), "");
 		put(out, " (example: ", json_string_value(json_array_get(cases, 0)), "");
-		put(out, "", cf_cause_workflows(cause, workflows, sizeof workflows), ")\n");
+		fprintf(out, "%s)\n", cf_cause_workflows(cause, workflows, sizeof workflows));
 	}
 	put_rest(out, json_array_size(causes), MAX_ITEMS);
 	json_decref(causes);

@@ -14,6 +14,7 @@
 #include "conformance/run/runner.h"
 #include "lib/text/base64.h"
 #include "lib/text/file.h"
+#include "lib/text/shell.h"
 #include "lib/text/outdir.h"
 #include "lib/text/process.h"
 
@@ -116,24 +117,6 @@ static int write_json(const char *dir, const char *name, json_t *json, struct kt
 	return err->code;
 }
 
-/* As a word for a shell: in single quotes unless there is nothing in it that means something. */
-static void put_quoted(FILE *f, const char *text)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_/.:@%+=,-";
-
-	if (*text && !text[strspn(text, plain)]) {
-		fputs(text, f);
-		return;
-	}
-	fputc('\'', f);
-	for (; *text; text++)
-		if (*text == '\'')
-			fputs("'\\''", f);
-		else
-			fputc(*text, f);
-	fputc('\'', f);
-}
-
 static const char *own_path(void)
 {
 	static char path[PATH_MAX];
@@ -149,21 +132,25 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 {
 	const char *end = strstr(id, CF_AT_END);
 	FILE *f = create(dir, "repeat.sh", "", err);
+	char only[NAME_MAX];
 
 	if (!f)
 		return err->code;
 	fputs("#!/bin/sh\n# ", f);
 	kt_put_clean(f, cas->title);
 	fputs("\n[ $# -gt 0 ] || set -- ", f);
-	put_quoted(f, bootstrap);
+	kt_shell_put_word(f, bootstrap);
 	fputs("\nexec ", f);
-	put_quoted(f, own_path());
+	kt_shell_put_word(f, own_path());
 	fputs(" run", f);
 	for (size_t i = 0; i < repeat->n; i++) {
 		fputc(' ', f);
-		put_quoted(f, repeat->v[i]);
+		kt_shell_put_word(f, repeat->v[i]);
 	}
-	fprintf(f, " --bootstrap-server \"$1\" --only '%.*s'\n", end ? (int)(end - id) : (int)strlen(id), id);
+	snprintf(only, sizeof only, "%.*s", end ? (int)(end - id) : (int)strlen(id), id);
+	fputs(" --bootstrap-server \"$1\" --only ", f);
+	kt_shell_put_word(f, only);
+	fputc('\n', f);
 	fchmod(fileno(f), 0755);
 	return finish(f, dir, err);
 }

@@ -5,6 +5,7 @@
 
 #include "conformance/run/result.h"
 #include "conformance/run/runner.h"
+#include "lib/text/shell.h"
 
 /* Fewer may well be the broker's fault. */
 enum { CLOCK_FAILURES = 5 };
@@ -47,7 +48,10 @@ static void tell_profile(FILE *out, size_t known, size_t failures, const char *p
 		"%zu of the %zu failures %s listed in a bundled profile; to treat listed failures as expected, "
 		"run with --profile ",
 		known, failures, known == 1 ? "is" : "are");
-	kt_put_clean(out, profile);
+	if (kt_shell_is_printable(profile))
+		kt_shell_put_word(out, profile);
+	else
+		fprintf(out, "and the file in the data directory's profiles/ folder");
 	fputs("\n", out);
 }
 

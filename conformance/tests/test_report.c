@@ -300,6 +300,17 @@ static size_t count_of(const char *text, const char *what)
 	return n;
 }
 
+/* Each occurrence follows an odd number of backticks in its line. */
+static void check_only_in_code(const char *text, const char *what)
+{
+	bool in_code = false;
+
+	for (; *text; text++) {
+		in_code = *text != '\n' && in_code != (*text == '`');
+		assert_true(in_code || strncmp(text, what, strlen(what)) != 0);
+	}
+}
+
 static void strangers_are_not_trusted(void **state)
 {
 	json_t *result = make_evil(), *again;
@@ -324,7 +335,9 @@ static void strangers_are_not_trusted(void **state)
 			*script = '\0';   /* JSON for the page's own, which makes text of it */
 		}
 		check_clean(text);
-		if (strcmp(format->name, "json") != 0)
+		if (strcmp(format->name, "markdown") == 0)
+			check_only_in_code(text, "<i>");
+		else if (strcmp(format->name, "json") != 0)
 			assert_null(strstr(text, strcmp(format->name, "tap") == 0 ? "\n\033" : "<i>"));
 		free(text);
 	}
