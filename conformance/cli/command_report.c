@@ -1,18 +1,25 @@
-/* report: the matrix of several results. */
+/* report: the matrix of several results, or one result in another format. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "conformance/cli/command.h"
 #include "conformance/report/output.h"
+#include "conformance/run/baseline.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
 
 #define PROGRAM "conformance report"
 
+static const char *const format_names[] = {"baseline", NULL};
+
 static const char *out_dir;
+static int format = -1;
 
 static const struct kt_opt options[] = {
 	KT_STR(0, "out", "DIR", &out_dir, "directory for report.html"),
+	KT_CHOICE(0, "format", "NAME", &format, format_names,
+		  "instead of writing a page, print one result in this format: baseline, the few members that "
+		  "`conformance run --baseline` needs"),
 	KT_END
 };
 
@@ -20,15 +27,17 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 {
 	static const struct kt_output pages[] = {KT_OUTPUT_PAGES, {0}};
 
-	return out_dir ? kt_outdir_clear(out_dir, pages, inputs, err) : 0;
+	return out_dir && format < 0 ? kt_outdir_clear(out_dir, pages, inputs, err) : 0;
 }
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .args = "result.json... --out DIR", .min_args = 1, .max_args = -1, .options = options,
+	.program = PROGRAM, .args = "result.json... --out DIR | result.json --format baseline",
+	.min_args = 1, .max_args = -1, .options = options,
 	.clear_output = clear_output,
 	.about = "Writes an HTML page that compares the result.json files of several runs side by side, with one "
-		 "table row for each case.",
-	.examples = "  conformance report out/kafka/result.json out/mine/result.json --out out/matrix",
+		 "table row for each case. With --format baseline, prints a short form of one result instead.",
+	.examples = "  conformance report out/kafka/result.json out/mine/result.json --out out/matrix\n"
+		    "  conformance report out/mine/result.json --format baseline >baseline.json",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, an input that is not a result.json, or a report that cannot be "
 				    "written"},
 };
@@ -42,6 +51,23 @@ static void write_page(json_t *results, struct kt_err *err)
 	puts("/report.html");
 }
 
+static int print_baseline(int count, const char *file)
+{
+	struct kt_err err = {0};
+	json_t *result = NULL;
+
+	if (count != 1 || out_dir)
+		kt_fail(&err, KT_EUSAGE, "--format prints one result: give exactly one result.json, and no --out");
+	else
+		result = cf_result_load(file, &err);
+	if (result && (!cf_write_baseline(stdout, result) || fflush(stdout)))
+		kt_fail(&err, KT_EFILE, "cannot write the baseline to standard output");
+	json_decref(result);
+	if (err.code)
+		kt_complain(PROGRAM, &err);
+	return err.code ? KT_EXIT_USAGE : KT_EXIT_OK;
+}
+
 int cf_command_report(int argc, char **argv)
 {
 	struct kt_err err = {0};
@@ -50,6 +76,8 @@ int cf_command_report(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
+	if (format >= 0)
+		return print_baseline(argc - 1, argv[1]);
 	results = json_array();
 	if (!out_dir)
 		kt_fail(&err, KT_EUSAGE, "no output directory: give --out DIR");

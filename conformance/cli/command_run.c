@@ -74,8 +74,9 @@ static const struct kt_opt options[] = {
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Exit code"),
 	KT_STR(0, "baseline", "result.json", &given.baseline,
-	       "compare with this earlier result.json and list the fixed cases. The run fails only for new failures, "
-	       "and for previously tested cases that are now skipped, unsupported or inconclusive"),
+	       "compare with this earlier result.json, or its short form from `conformance report --format baseline`, "
+	       "and list the fixed cases. The run fails only for new failures, and for previously tested cases that "
+	       "are now skipped, unsupported, inconclusive or missing"),
 	KT_CALL(0, "require", "WORKFLOW,...", cf_workflows_parse, &given.required,
 		"fail the run unless these application workflows are shown to work, such as "
 		"produce,consume,consumer-group"),
@@ -128,6 +129,7 @@ static const struct kt_cli cli = {
 
 struct session {
 	struct cf_setup setup;
+	struct cf_selection selection;
 	struct cf_items items;
 	json_t *result, *rerun, *baseline;
 	json_t *setup_crash;             /* the row for a target that was lost before the first case, or NULL */
@@ -311,14 +313,12 @@ static bool describe_run(struct session *session)
 	return session->result != NULL;
 }
 
-static void add_violations(const struct session *session, json_t *rows)
+static void add_rows_take(const struct session *session, json_t *rows, json_t *more)
 {
-	json_t *failures = cf_invariant_rows(rows, &session->setup.profile, &given.skip);
-
-	for (size_t i = 0; i < json_array_size(failures); i++)
-		show_row(session, json_array_get(failures, i));
-	json_array_extend(rows, failures);
-	json_decref(failures);
+	for (size_t i = 0; i < json_array_size(more); i++)
+		show_row(session, json_array_get(more, i));
+	json_array_extend(rows, more);
+	json_decref(more);
 }
 
 static json_t *run_note(const struct session *session, const struct cf_runner *runner, json_t *rows)
@@ -382,7 +382,9 @@ static void complete_result(struct session *session, json_t *rows)
 	json_t *result = session->result;
 
 	json_array_insert(rows, 0, session->setup_crash);
-	add_violations(session, rows);
+	add_rows_take(session, rows, cf_invariant_rows(rows, &session->setup.profile, &given.skip));
+	add_rows_take(session, rows,
+		      cf_baseline_missing(session->baseline, &session->setup.suite, &session->selection));
 	add_claims(session, rows);
 	json_object_set(result, "cases", rows);
 	json_object_set_new(result, "workflows", cf_workflows_judge(result, &session->setup.suite, given.required));
@@ -520,6 +522,7 @@ static int prepare(struct session *session)
 
 	if (given.rerun)
 		selection.rerun = session->rerun = cf_result_load(given.rerun, &err);
+	session->selection = selection;
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
 	if (given.baseline && err.code == KT_OK)
 		session->baseline = cf_baseline_load(given.baseline, &warning, &err);

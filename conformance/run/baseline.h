@@ -10,10 +10,16 @@
 #define KASSAY_CONFORMANCE_BASELINE_H
 
 #include "conformance/run/result.h"
+#include "conformance/run/runner.h"
 
-/* Loads a result and returns a new object: case id -> {"verdict", "crashed", "steps"}. NULL with err. `warning` is
- * filled if that run was incomplete. */
+/* Writes the members of a result that a comparison needs. */
+bool cf_write_baseline(FILE *out, json_t *result);
+/* Loads a result, or a file from cf_write_baseline(). Returns a new object: case id -> {"verdict", "steps", "origin",
+ * "crashed"}, or NULL with err. `warning` is filled if that run was incomplete. */
 json_t *cf_baseline_load(const char *file, struct kt_err *warning, struct kt_err *err);
+/* Returns a new array with a disabled row for each judged case of the baseline that the selection matches and the
+ * suite lacks. */
+json_t *cf_baseline_missing(json_t *baseline, const struct cf_suite *suite, const struct cf_selection *selection);
 void cf_baseline_mark(json_t *baseline, json_t *row);
 /* Returns the result's "baseline": a new object with "file" and the ids of the marked rows under each of the four
  * words. */

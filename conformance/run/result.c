@@ -226,7 +226,7 @@ static int check_row(struct kt_obj *row)
 	return row->err->code;
 }
 
-static int check(struct kt_json *doc, struct kt_err *err)
+int cf_result_check(struct kt_json *doc, struct kt_err *err)
 {
 	struct kt_obj obj, row;
 	struct kt_arr rows;
@@ -247,7 +247,7 @@ static json_t *checked(struct kt_json *doc, struct kt_err *err)
 {
 	json_t *result = NULL;
 
-	if (err->code == KT_OK && check(doc, err) == 0)
+	if (err->code == KT_OK && cf_result_check(doc, err) == 0)
 		result = json_incref(doc->root);
 	kt_json_fini(doc);
 	return result;

@@ -55,7 +55,9 @@ void cf_result_count(json_t *result, int counts[CF_NVERDICTS]);
 
 /* Reads a result.json and checks what the reports rely on. A new value, NULL with err. */
 json_t *cf_result_load(const char *file, struct kt_err *err);
-/* The same of its text. */
+/* Only the check. */
+int cf_result_check(struct kt_json *doc, struct kt_err *err);
+/* As cf_result_load(), of its text. */
 json_t *cf_result_parse(const char *text, size_t n, struct kt_err *err);
 
 #endif
