@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/ids.h"
 #include "lib/wire/compress.h"
 
 /* ---- right ones ---- */
@@ -67,7 +68,7 @@ static json_t *right_batch(struct cf_maker *make)
 /* Four producers, whose next sequence nobody keeps: some of it goes on, repeats or jumps. */
 static void make_idempotent(struct cf_maker *make, json_t *batch)
 {
-	json_object_set_new(batch, "producerId", json_integer(1000 + cf_roll(make->dice, 4)));
+	json_object_set_new(batch, "producerId", json_integer(CF_UNUSED_PRODUCER_MIN + 1000 + cf_roll(make->dice, 4)));
 	json_object_set_new(batch, "producerEpoch",
 			    json_integer(cf_rarely(make->dice, 4) ? cf_roll(make->dice, 3) : 0));
 	json_object_set_new(batch, "baseSequence", json_integer(cf_roll(make->dice, 6)));
@@ -145,7 +146,8 @@ static void wrong_field(struct cf_maker *make, json_t *batch)
 		{"lastOffsetDelta", {-1, 0, 1, 4, INT32_MAX, INT32_MIN}},
 		{"baseTimestamp", {-1, 0, -2, INT64_MAX, INT64_MIN, 1}},
 		{"maxTimestamp", {-1, 0, -2, INT64_MAX, INT64_MIN, 1}},
-		{"producerId", {-2, 0, 5, INT64_MAX, INT64_MIN, 1000}},
+		{"producerId", {-2, CF_UNUSED_PRODUCER_MIN, CF_UNUSED_PRODUCER_MIN + 5, INT64_MAX, INT64_MIN,
+				CF_UNUSED_PRODUCER_MIN + 1000}},
 		{"producerEpoch", {-2, 0, 5, INT16_MAX, INT16_MIN, -1}},
 		{"baseSequence", {-2, 0, 5, INT32_MAX, INT32_MIN, -1}},
 		{"count", {-1, 0, 1, 2, INT32_MAX, INT32_MIN}},

@@ -224,7 +224,7 @@ static void send_one(struct cf_produce_diff *diff, struct cf_dice *dice, int64_t
 			note_difference(diff, mutation, a, b);
 		json_decref(a);
 		json_decref(b);
-	} else if (diff->err.code == KT_EUSAGE) { /* an edit found nothing to edit */
+	} else if (diff->err.code == KT_EUSAGE) { /* an edit found nothing to edit, or made a foreign producer id */
 		diff->err = (struct kt_err){0};
 	}
 	json_decref(mutation);
@@ -233,13 +233,12 @@ static void send_one(struct cf_produce_diff *diff, struct cf_dice *dice, int64_t
 static int open_sides(struct cf_produce_diff *diff, const char *const addresses[CF_SIDES],
 		      const struct cf_profile *const profiles[CF_SIDES])
 {
-	char prefix[sizeof diff->a.prefix], name[CF_RUN_NAME_SIZE];
+	char name[CF_RUN_NAME_SIZE];
 	int a, b;
 
 	cf_run_name_new(name);
-	snprintf(prefix, sizeof prefix, "%s%s-diff", profiles[CF_B]->topicPrefix, name);
-	if (cf_side_open(&diff->a, "reference", addresses[CF_A], &profiles[CF_A]->login, prefix, &diff->err) ||
-	    cf_side_open(&diff->b, "target", addresses[CF_B], &profiles[CF_B]->login, prefix, &diff->err))
+	if (cf_side_open(&diff->a, "reference", addresses[CF_A], profiles[CF_A], name, &diff->err) ||
+	    cf_side_open(&diff->b, "target", addresses[CF_B], profiles[CF_B], name, &diff->err))
 		return diff->err.code;
 	diff->old = cf_side_serves_old(&diff->a) && cf_side_serves_old(&diff->b);
 	if ((a = cf_side_newest(&diff->a, &diff->err)) < 0 || (b = cf_side_newest(&diff->b, &diff->err)) < 0)

@@ -7,6 +7,7 @@
 
 #include "conformance/run/judge.h"
 #include "conformance/run/result.h"
+#include "conformance/run/watch.h"
 #include "conformance/base/vars.h"
 #include "lib/client/cluster.h"
 #include "lib/text/base64.h"
@@ -160,7 +161,7 @@ int cf_side_renew(struct cf_side *side, json_t *kinds, struct kt_err *err)
 		if (!is_wanted(kinds, kind->kind))
 			continue;
 		delete(side, json_object_get(side->topics, kind->kind));
-		snprintf(name, sizeof name, "%s-%s-%d", side->prefix, kind->kind, side->generation);
+		snprintf(name, sizeof name, "%s-%s-%d", side->run.ids.prefix, kind->kind, side->generation);
 		topic = json_pack("{s:s, s:[iii]}", "name", name, "ends", 0, 0, 0);
 		json_object_set_new(side->topics, kind->kind, topic);
 		if (create(side, name, kind->kind, err) == 0 && await(side, topic, err) == 0)
@@ -171,13 +172,17 @@ int cf_side_renew(struct cf_side *side, json_t *kinds, struct kt_err *err)
 
 /* ---- life ---- */
 
-int cf_side_open(struct cf_side *side, const char *label, const char *address, const struct kc_login *login,
-		 const char *prefix, struct kt_err *err)
+int cf_side_open(struct cf_side *side, const char *label, const char *address, const struct cf_profile *profile,
+		 const char *run_name, struct kt_err *err)
 {
 	json_t *answer = NULL;
 
-	*side = (struct cf_side){.label = label, .link = {.timeout = PATIENCE_MS, .login = login}};
-	snprintf(side->prefix, sizeof side->prefix, "%s", prefix);
+	*side = (struct cf_side){.label = label, .link = {.timeout = PATIENCE_MS, .login = &profile->login}};
+	side->target.profile = profile;
+	cf_run_init(&side->run, &side->target, run_name, 0);
+	side->guard = cf_watch(&side->run);
+	side->guard.on_response = NULL;
+	side->link.watcher = &side->guard;
 	side->topics = json_object();
 	if (cf_link_bootstrap(&side->link, address, err) ||
 	    cf_link_ask(&side->link, "Metadata", CF_LATEST, json_pack("{s:[]}", "topics"), &answer, err))
@@ -219,6 +224,7 @@ void cf_side_close(struct cf_side *side)
 		delete(side, topic);
 	json_decref(side->topics);
 	cf_link_close(&side->link);
+	cf_run_fini(&side->run);
 }
 
 /* ---- sending ---- */
@@ -297,7 +303,12 @@ static int produce(struct cf_side *side, json_t *topic, json_t *mutation, struct
 	if (cf_link_open(&side->link, err) ||
 	    cf_link_encode(&side->link, PRODUCE, version, body, NULL, &frame, err))
 		goto out;
-	cf_link_send(&side->link, frame.p, frame.n, NULL, &why);
+	if (cf_link_send(&side->link, frame.p, frame.n, NULL, &why) == KT_EUSAGE) {
+		side->run.obstacles.blocked[0] = '\0';
+		cf_link_close(&side->link);
+		*err = why;
+		goto out;
+	}
 	take_answer(side, version, wait, told, &why, err);
 out:
 	kw_buf_fini(&frame);

@@ -3,20 +3,22 @@
 #define KASSAY_CONFORMANCE_DIFF_SIDE_H
 
 #include "conformance/diff/mutation.h"
-#include "conformance/target/link.h"
+#include "conformance/run/run.h"
 
 struct cf_side {
 	const char *label;         /* "reference", "target" */
 	struct cf_link link;
+	struct cf_target target;   /* not probed; only the guard uses it */
+	struct cf_run run;         /* its prefix is the same on both sides, so that messages can be compared */
+	struct cf_watcher guard;
 	int broker_id;
-	char prefix[96];           /* of topics' names: the same on both sides, so that messages can be compared */
 	int generation;            /* of the topics; a new one has empty logs */
 	json_t *topics;            /* kind -> {"name", "id", "ends": [offset of each partition]} */
 };
 
 /* Finds the broker behind "host:port". 0, or an error with what could not be had. */
-int cf_side_open(struct cf_side *side, const char *label, const char *address, const struct kc_login *login,
-		 const char *prefix, struct kt_err *err);
+int cf_side_open(struct cf_side *side, const char *label, const char *address, const struct cf_profile *profile,
+		 const char *run_name, struct kt_err *err);
 /* Does it answer Produce 0, as Kafka up to 3.9 does? Later ones list it, and close the connection. */
 bool cf_side_serves_old(struct cf_side *side);
 /* The newest version of Produce that it lists and the kit knows; KT_EABSENT. */
@@ -33,8 +35,8 @@ int cf_side_renew(struct cf_side *side, json_t *kinds, struct kt_err *err);
  *     "errorMessage", "recordErrors", "baseOffset", "logAppendTime": "none" or "set", "logStartOffset", "endOffset",
  *     "appended": [batch]}]}
  * where a batch is its header's fields and its records' bytes, inflated; what no two brokers share (times of their
- * clocks, compressed bytes, CRCs) is left out or masked. KT_EUSAGE: the mutation cannot be encoded. Any other error:
- * the broker cannot be reached any more. */
+ * clocks, compressed bytes, CRCs) is left out or masked. KT_EUSAGE: the mutation cannot be encoded, or the guard
+ * blocks it. Any other error: the broker cannot be reached any more. */
 int cf_side_ask(struct cf_side *side, json_t *mutation, json_t **outcome, struct kt_err *err);
 
 #endif

@@ -325,6 +325,8 @@ static enum fate receive(struct replay *replay, struct live *live, const struct 
 	kw_put(&frame, p, n);
 	is = (struct kw_slice){frame.p, frame.n};
 	fate = frame.failed ? NOT_COMPARED : compare(x, &x->response->bytes, &is, text, size);
+	if (replay->sandbox && !frame.failed && !x->token)
+		cf_sandbox_pair(replay->sandbox, x->api, x->version, &x->response->bytes, &is);
 	if (x->api == METADATA && fate != NOT_COMPARED)
 		cf_node_pairs_learn(&replay->nodes, x->version, &x->response->bytes, &is);
 	kw_buf_fini(&frame);

@@ -5,12 +5,13 @@
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/inspect/nested.h"
+#include "conformance/pcap/answer.h"
 #include "conformance/run/watch.h"
 #include "lib/wire/batch.h"
 
 enum { TOPIC_NAME_MAX = 249, NAME_SIZE = 512, PARTITIONS_MAX = 2000, SHARED_PARTITIONS_MAX = 200, HASH_SIZE = 9 };
 
-enum role { OTHER, TOPIC, TOPIC_ID, PARTITION, LEADER_EPOCH, GROUP, TRANSACTION, COORDINATOR_KEY };
+enum role { OTHER, TOPIC, TOPIC_ID, PARTITION, LEADER_EPOCH, GROUP, TRANSACTION, COORDINATOR_KEY, MEMBER };
 
 /* A walk over the fields of one frame that have a role. */
 struct fields {
@@ -65,6 +66,8 @@ static enum role role_of(const struct kw_map *map, const struct kw_span *span)
 	default:
 		break;
 	}
+	if (cf_id_kind_of(span) == CF_MEMBER_ID)
+		return MEMBER;
 	if (span->type == KW_INT32 && fnmatch("*.currentLeaderEpoch", span->path, 0) == 0)
 		return LEADER_EPOCH;
 	if (span->type == KW_STRING && fnmatch("resources*.resourceName", span->path, 0) == 0)
@@ -131,6 +134,20 @@ void cf_sandbox_learn(struct cf_sandbox *sandbox, const struct kw_object *frame)
 	kw_arena_fini(&fields.arena);
 }
 
+void cf_sandbox_pair(struct cf_sandbox *sandbox, int api, int version, const struct kw_slice *recorded,
+		     const struct kw_slice *now)
+{
+	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
+	struct kw_map was = {.arena = &arena}, is = {.arena = &arena};
+
+	if (sandbox->isolated && cf_answer_known(api, version)) {
+		cf_answer_map(&was, api, version, recorded);
+		cf_answer_map(&is, api, version, now);
+		cf_ids_pair(&sandbox->run.ids, sandbox->ids, &was, &is);
+	}
+	kw_arena_fini(&arena);
+}
+
 /* ---- the target's topics ---- */
 
 /* Kafka's internal topics are neither renamed nor created. */
@@ -157,6 +174,7 @@ static json_t *describe_topic(struct cf_sandbox *sandbox, const char *name, stru
 		cf_link_call(link, KW_API_Metadata, CF_LATEST,
 			     json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0),
 			     &response, err);
+	cf_ids_learn(&sandbox->run.ids, KW_API_Metadata, response);
 	topic = json_incref(cf_at(response, "topics[0]"));
 	json_decref(response);
 	return topic;
@@ -245,13 +263,16 @@ static void put_field(const struct cf_sandbox *sandbox, const struct fields *fie
 	struct kw_uuid uuid;
 
 	if (span->type == KW_STRING && sandbox->isolated && !is_internal(fields->text)) {
-		size_t n = strlen(name_on_target(sandbox, fields->text, name));
+		const char *member =
+			fields->role == MEMBER ? cf_ids_translation(sandbox->ids, CF_MEMBER_ID, fields->text) : NULL;
+		const char *text = member ? member : name_on_target(sandbox, fields->text, name);
+		size_t n = strlen(text);
 
 		if (span->coding == KW_COMPACT)
 			kw_put_uvarint(out, (uint32_t)n + 1);
 		else
 			kw_put_u16(out, (uint16_t)n);
-		kw_put(out, name, n);
+		kw_put(out, text, n);
 	} else if (fields->role == TOPIC_ID && kw_uuid_parse(id, strlen(id), &uuid) == 0) {
 		kw_put(out, uuid.b, sizeof uuid.b);
 	} else if (fields->role == LEADER_EPOCH && fields->number > 0 && cf_flag(topic, "created")) {
@@ -291,7 +312,7 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 	return err->code;
 }
 
-static int guard(struct cf_sandbox *sandbox, const struct kw_buf *frame, struct kt_err *err)
+static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, struct kt_err *err)
 {
 	struct cf_link *broker = cf_run_link(&sandbox->run, "broker", NULL, err), link;
 	struct cf_watcher watcher = cf_watch(&sandbox->run);
@@ -303,7 +324,9 @@ static int guard(struct cf_sandbox *sandbox, const struct kw_buf *frame, struct 
 		return kt_fail(err, KT_EUSAGE,
 			       "the frame is longer than its size field declares, so the broker could read the "
 			       "extra bytes as another request; use --cluster-wide to send it anyway");
+	cf_ids_replace(&sandbox->run.ids, sandbox->ids, frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	link = *broker;
+	link.frame = (struct kw_slice){frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD};
 	link.request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	/* The target has not shown that it honours this flag. */
 	json_object_del(link.request.body, "validateOnly");
@@ -337,7 +360,8 @@ void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
 				       .interrupted = interrupted,
 				       .names = json_object(),
 				       .partitions = json_object(),
-				       .topics = json_object()};
+				       .topics = json_object(),
+				       .ids = json_object()};
 	cf_run_name_new(name);
 	cf_run_init(&sandbox->run, target, name, 0);
 }
@@ -355,5 +379,6 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 	json_decref(sandbox->names);
 	json_decref(sandbox->partitions);
 	json_decref(sandbox->topics);
+	json_decref(sandbox->ids);
 	return !*failure;
 }

@@ -23,13 +23,15 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 		.static_configs = json_object(), .observed_from = -1, .level = -1,
 	};
 	run->prefix = json_sprintf("%s%s-%zu", target->profile->topicPrefix, run_name, index);
+	run->ids = (struct cf_ids){.given = json_object(), .prefix = json_string_value(run->prefix)};
 	cf_run_set(run, "run", json_incref(run->prefix));
 }
 
 void cf_run_fini(struct cf_run *run)
 {
 	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
-			   run->transactions, run->groups, run->violations, run->static_configs, run->prefix};
+			   run->transactions, run->groups, run->violations, run->static_configs, run->prefix,
+			   run->ids.given};
 
 	cf_history_free(run->history);
 	cf_link_close(&run->lookup);
@@ -84,7 +86,8 @@ int cf_run_exchange_edited(struct cf_link *link, int api, int version, json_t *b
 		goto out;
 	if (cf_link_send_edited(link, &frame, edits, out->evidence, &bad_edits, &why) == 0 && !silent)
 		cf_run_take_answer(link, api, version, out, err);
-	if (bad_edits) {
+	/* No response can come to a request that the guard has blocked. */
+	if (bad_edits || why.code == KT_EUSAGE) {
 		why.code = why.code == KT_ENOMEM ? KT_ENOMEM : KT_EUSAGE;
 		*err = why;
 	}

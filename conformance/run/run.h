@@ -2,6 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_RUN_H
 #define KASSAY_CONFORMANCE_RUN_H
 
+#include "conformance/base/ids.h"
 #include "conformance/suite/case.h"
 #include "conformance/run/judge.h"
 #include "conformance/run/request.h"
@@ -58,6 +59,7 @@ struct cf_run {
 	uint64_t random;
 	json_t *topics;                  /* names of topics that were created */
 	json_t *topic_ids;               /* name -> id as text */
+	struct cf_ids ids;               /* that the broker gave to the run */
 	json_t *brokers;                 /* ids that were registered */
 	json_t *configs;                 /* broker resource name -> config -> dynamic value before the case, or null */
 	json_t *static_configs;          /* config that a restart overrides -> its original DescribeConfigs entry */

@@ -191,10 +191,12 @@ void cf_topic_learn_id(struct cf_run *run, const char *name)
 
 void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id)
 {
-	if (json_is_string(id) && strcmp(json_string_value(id), KW_ZERO_UUID) != 0)
+	if (json_is_string(id) && strcmp(json_string_value(id), KW_ZERO_UUID) != 0) {
 		json_object_set(run->topic_ids, name, id);
-	else
+		cf_ids_add(&run->ids, CF_TOPIC_UUID, json_string_value(id), name);
+	} else {
 		json_object_del(run->topic_ids, name);
+	}
 }
 
 static int await(struct cf_run *run, const char *name, int partitions, struct kt_err *err)

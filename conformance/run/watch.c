@@ -1,6 +1,6 @@
 #include "conformance/run/watch.h"
 
-#include <ctype.h>
+#include <fnmatch.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
@@ -13,9 +13,7 @@
 
 static bool is_own(const struct cf_run *run, const char *name)
 {
-	const char *prefix = json_string_value(run->prefix);
-
-	return strncmp(name, prefix, strlen(prefix)) == 0 && !isdigit((unsigned char)name[strlen(prefix)]);
+	return cf_ids_is_own_name(&run->ids, name);
 }
 
 static bool is_topic_name(const char *name)
@@ -25,28 +23,12 @@ static bool is_topic_name(const char *name)
 	return *name && !name[strspn(name, valid)];
 }
 
-/* An id that the case's topics do not have is looked up. It is foreign unless the broker shows otherwise. */
+/* cf_ids_check() has already blocked an id that no response has named, unless it is an unused one. */
 static bool is_foreign_id(const struct cf_run *run, const char *id)
 {
-	struct cf_link link = cf_target_broker(run->target);
-	json_t *response, *topic;
-	struct kt_err err = {0};
-	const char *name;
-	bool foreign;
+	const char *name = cf_ids_topic(&run->ids, id);
 
-	if (strcmp(id, KW_ZERO_UUID) == 0)
-		return false;
-	json_object_foreach (run->topic_ids, name, topic)
-		if (strcmp(json_string_value(topic), id) == 0)
-			return !is_own(run, name);
-	cf_link_call(&link, KW_API_Metadata, CF_LATEST,
-		     json_pack("{s:[{s:s, s:n}], s:b}", "topics", "topicId", id, "name", "allowAutoTopicCreation", 0),
-		     &response, &err);
-	topic = cf_at(response, "topics[0]");
-	foreign = cf_error_code(topic) != KW_ERR_UNKNOWN_TOPIC_ID && !is_own(run, cf_text(topic, "name"));
-	json_decref(response);
-	cf_link_close(&link);
-	return foreign;
+	return name && strcmp(id, KW_ZERO_UUID) != 0 && !is_own(run, name);
 }
 
 /* Invalid names belong to nobody. The empty group id is valid, but only for storing offsets. */
@@ -93,8 +75,11 @@ static bool may_send_malformed(const struct cf_link *link)
 static void guard(struct cf_run *run, const struct cf_link *link)
 {
 	bool other_layout = link->layout && link->request.api == KW_API_BrokerRegistration && run->target->cluster_wide;
+	struct kt_err why = {0};
 
-	if (link->request.body)
+	if (cf_ids_check(&run->ids, link->frame.p, link->frame.n, &why))
+		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked, "%.399s", why.text);
+	else if (link->request.body)
 		cf_request_access(link->request.api, link->request.body, guard_access, run);
 	else if (!may_send_malformed(link) && !other_layout)
 		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
@@ -119,13 +104,32 @@ static void record_access(void *arg, const struct cf_access *access)
 		cf_append_unique(run->groups, json_string(access->name));
 }
 
+static bool is_guarded(const struct cf_run *run)
+{
+	return !run->target->cluster_wide || run->target->own_names_only;
+}
+
+/* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. The findings
+ * that `diff` saved in earlier releases hold ids that it made up. */
+static void adapt(void *arg, uint8_t *frame, size_t size)
+{
+	struct cf_run *run = arg;
+	const struct cf_case *cas = run->instance ? run->instance->cas : NULL;
+
+	if (!cas || !is_guarded(run))
+		return;
+	run->ids.made_up_members = strcmp(cas->family, "diff") == 0;
+	if (cas->recorded || fnmatch("records.diff-*", cas->id, 0) == 0)
+		cf_ids_replace(&run->ids, NULL, frame, size);
+}
+
 static int before_send(void *arg, const struct cf_link *link, struct kt_err *err)
 {
 	struct cf_run *run = arg;
 
 	if (run->target->ignores_validate_only)
 		json_object_del(link->request.body, "validateOnly");
-	if (!run->target->cluster_wide || run->target->own_names_only)
+	if (is_guarded(run))
 		guard(run, link);
 	if (!*run->obstacles.blocked)
 		cf_broker_configs_save(run, &link->request);
@@ -265,7 +269,12 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 		check_invariants(run, &link->request, response);
 }
 
+static void on_any_response(void *arg, int api, json_t *response)
+{
+	cf_ids_learn(&((struct cf_run *)arg)->ids, api, response);
+}
+
 struct cf_watcher cf_watch(struct cf_run *run)
 {
-	return (struct cf_watcher){before_send, on_response, run};
+	return (struct cf_watcher){before_send, on_response, on_any_response, adapt, run};
 }

@@ -1,7 +1,8 @@
 /* Watches every request and response of a case.
  *
  * The send guard decodes each frame after all edits and blocks writes to anything outside the case's own names,
- * unless the target allows cluster-wide changes. Permitted writes are recorded for undo before they are sent.
+ * and ids that may belong to another client (base/ids.h), unless the target allows cluster-wide changes. Permitted
+ * writes are recorded for undo before they are sent.
  * Responses are checked for denials, retriable errors and broken invariants. */
 #ifndef KASSAY_CONFORMANCE_WATCH_H
 #define KASSAY_CONFORMANCE_WATCH_H

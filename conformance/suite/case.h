@@ -33,6 +33,7 @@ struct cf_case {
 	bool quiet;              /* runs alone, because the requests of other cases could hide the bug */
 	bool destructive;        /* leaves the target changed, or can harm it: runs alone, last, and only with
 				    --destructive */
+	bool recorded;           /* made from an incident, so its ids are those of another cluster */
 	struct cf_steps steps, cleanup;
 };
 

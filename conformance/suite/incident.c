@@ -241,6 +241,8 @@ static int make_case(const struct cf_incident *incident, json_t *json, struct cf
 		cf_case_parse(incident->verbs, incident->doc.name, text, out, err);
 	else
 		kt_fail(err, KT_ETYPE, "the incident's \"answer\" must have the members \"api\" and \"version\"");
+	if (err->code == KT_OK)
+		(*out)->recorded = true;
 	free(text);
 	json_decref(json);
 	return err->code;

@@ -151,6 +151,7 @@ static int inspect_frame(void *arg, const uint8_t *frame, size_t size, struct kt
 
 	json_decref(link->request.body);
 	link->request = cf_request_decode(frame, size);
+	link->frame = (struct kw_slice){frame, size};
 	if (link->watcher->before_send(link->watcher->arg, link, err))
 		link->unasked = true; /* Part of the frame may be out already, so the connection is unusable. */
 	return err->code;
@@ -203,6 +204,8 @@ int cf_link_send_edited(struct cf_link *link, struct kw_buf *frame, json_t *edit
 	*bad_edits = edits && kw_edit_frame(edits, frame, &how, err) != 0;
 	if (*bad_edits)
 		return err->code;
+	if (link->watcher && link->watcher->adapt && frame->n > sizeof(int32_t))
+		link->watcher->adapt(link->watcher->arg, frame->p + sizeof(int32_t), frame->n - sizeof(int32_t));
 	note_bytes(evidence, "requestHex", frame->p, frame->n);
 	cf_trail_note_request(frame->p, frame->n);
 	return send_pieces(link, frame, &how, err);
@@ -326,7 +329,10 @@ static void note_response(struct cf_link *link, int api, int version, json_t *re
 	json_int_t throttle = cf_integer(response, "throttleTimeMs", 0);
 
 	link->throttled_until = kc_now_ms() + (throttle < THROTTLE_MAX_MS ? throttle : THROTTLE_MAX_MS);
-	if (link->watcher && link->due.n == 0 && link->request.api == api && link->request.version == version)
+	if (link->watcher && link->watcher->on_any_response)
+		link->watcher->on_any_response(link->watcher->arg, api, response);
+	if (link->watcher && link->watcher->on_response && link->due.n == 0 && link->request.api == api &&
+	    link->request.version == version)
 		link->watcher->on_response(link->watcher->arg, link, response);
 }
 

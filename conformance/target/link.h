@@ -16,7 +16,12 @@ struct cf_link;
 struct cf_watcher {
 	/* An error keeps the request from being sent. */
 	int (*before_send)(void *arg, const struct cf_link *link, struct kt_err *err);
+	/* Gets the response to link->request. May be NULL, like the following. */
 	void (*on_response)(void *arg, const struct cf_link *link, json_t *response);
+	/* Gets every decoded response first, also one to an earlier request of a pipeline. */
+	void (*on_any_response)(void *arg, int api, json_t *response);
+	/* May change an edited frame, without its size field, before it is sent. */
+	void (*adapt)(void *arg, uint8_t *frame, size_t size);
 	void *arg;
 };
 
@@ -35,6 +40,7 @@ struct cf_link {
 	bool unasked;            /* a frame came on it that answers nothing that was sent */
 	const struct cf_watcher *watcher;   /* or NULL */
 	struct cf_sent_request request;          /* the last one, if there is a watcher */
+	struct kw_slice frame;                   /* its bytes without the size field; only during before_send() */
 	int64_t throttled_until;            /* kc_now_ms() before which the broker wants no request (KIP-219) */
 	int64_t sent_at;                    /* kc_now_ms() of the last write */
 };

@@ -58,8 +58,8 @@ static uint32_t crc_of(uint64_t seed, bool old)
 static void a_seed_is_the_same_everywhere(void **state)
 {
 	(void)state;
-	assert_int_equal(crc_of(1, false), 0x5878f963);
-	assert_int_equal(crc_of(1, true), 0x4de383b0);
+	assert_int_equal(crc_of(1, false), 0x74c6c111);
+	assert_int_equal(crc_of(1, true), 0xaeb1d5e0);
 }
 
 static bool can_be_encoded(json_t *mutation)

@@ -35,8 +35,8 @@ json_t *cf_member_identity(struct cf_sequence *seq, const struct cf_drawn_member
 	/* With KIP-848, a broker decides how often the epoch rises, and accepts some earlier ones. */
 	if (group->is_consumer && !zombie && *member->generation)
 		number = member->generation;
-	body = cf_json("{'groupId': '" CF_GROUP_ID "', 'memberId': %s, '%s': %s}", stranger || !*id ? "'stranger'" : id,
-		       generation,
+	body = cf_json("{'groupId': '" CF_GROUP_ID "', 'memberId': %s, '%s': %s}",
+		       stranger || !*id ? "'${run}-stranger'" : id, generation,
 		       ahead	 ? "100000"
 		       : *number ? number
 				 : "1");

@@ -110,7 +110,7 @@ static void join(struct cf_sequence *seq, struct cf_drawn_member *member)
 	body = cf_json("{'groupId': '" CF_GROUP_ID "', 'sessionTimeoutMs': %d, 'rebalanceTimeoutMs': 120000, "
 		       "'memberId': %s, 'protocolType': '%s'}",
 		       session_ms,
-		       stranger	     ? "'stranger'"
+		       stranger	     ? "'${run}-stranger'"
 		       : *member->id ? member->id
 				     : "''",
 		       cf_invalid(seq, 30) && !*member->id && member->name[0] != 'a' ? "other" : "consumer");

@@ -45,7 +45,7 @@ static void join(struct cf_sequence *seq)
 	if (keeps_id)
 		cf_add(body, "", cf_json("{'memberId': %s}", member->id));
 	else if (version >= FIRST_WITH_OWN_ID)
-		cf_add(body, "", cf_json("{'memberId': 'member-%s%d'}", member->name, ++member->joins));
+		cf_add(body, "", cf_json("{'memberId': '${run}-member-%s%d'}", member->name, ++member->joins));
 	if (member->is_static)
 		cf_add(body, "", cf_json("{'groupInstanceId': '%s'}", member->name));
 	if (!cf_invalid(seq, 30))

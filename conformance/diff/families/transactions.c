@@ -269,7 +269,7 @@ static void commit_in_transaction(struct cf_sequence *seq)
 			cf_ask(seq, to_coordinator(p, KW_API_AddOffsetsToTxn, add_version), json_deep_copy(body)));
 	json_object_set_new(body, "topics", cf_draw_commits(seq));
 	if (stranger)
-		cf_add(body, "", cf_json("{'memberId': 'stranger', 'generationIdOrMemberEpoch': 1}"));
+		cf_add(body, "", cf_json("{'memberId': '${run}-stranger', 'generationIdOrMemberEpoch': 1}"));
 	p->added_group |= s->new_protocol;
 	if (p->added_group || unannounced)
 		succeeded(seq, p,

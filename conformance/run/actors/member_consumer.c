@@ -16,13 +16,14 @@ static json_t *identity(const struct cf_member *member, int epoch)
 }
 
 /* A client that has left keeps its member id for the next join (KIP-1082). */
-static void start(struct cf_member *member)
+static void start(struct cf_run *run, struct cf_member *member)
 {
 	struct kw_uuid id;
 
 	kw_uuid_random(&id);
 	if (!*member->id)
 		kw_uuid_text(id, member->id);
+	cf_ids_add(&run->ids, CF_MEMBER_ID, member->id, NULL);
 	member->generation = JOIN_EPOCH;
 	member->has_pattern = false;
 }
@@ -114,7 +115,7 @@ static void advance(struct cf_group *group, struct cf_actor *actor)
 
 	if (member->phase == CF_MUST_JOIN) {
 		if (member->generation <= JOIN_EPOCH)
-			start(member);
+			start(group->call->run, member);
 		member->phase = CF_JOINING;
 		member->must_subscribe = true;
 		cf_group_log(group, actor, "subscribes");
