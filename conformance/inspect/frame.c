@@ -95,6 +95,9 @@ static bool is_secret(const struct frame *frame, const struct kw_span *span, con
 		return false;
 	if (strcmp(name, "value") != 0)
 		return kt_is_secret_field(name);
+	if (span->type == KW_STRING && span->end > span->len_end &&
+	    kt_has_secret_url((const char *)frame->bytes->p + span->len_end, span->end - span->len_end))
+		return true;
 	while (key > frame->map.v && (--key)->type != KW_STRING)
 		;
 	return key->end > key->len_end &&

@@ -7,10 +7,14 @@
 #include "conformance/inspect/advice.h"
 #include "conformance/inspect/script.h"
 #include "kw_messages.h"
+#include "lib/text/shell.h"
 #include "lib/wire/control.h"
 #include "lib/wire/input/log_dir.h"
 
-enum { MARKER_MAX = 128 };
+enum { MARKER_MAX = 128, QUOTED_MAX = 4 * NAME_MAX + 3 };
+
+/* A file or topic name as a shell word, which lasts until the end of the enclosing block. */
+#define QUOTED(name) kt_shell_word(name, (char[QUOTED_MAX]){0}, QUOTED_MAX)
 
 static bool exists(const struct cf_script *script, const char *name)
 {
@@ -68,7 +72,7 @@ static void copy_bytes(struct cf_script *script, const struct kw_log_segment *fr
 		cf_script_add(
 			script->builds,
 			"dd if=%s iflag=skip_bytes,count_bytes skip=%zu count=%zu bs=1M status=none >>%s.repaired",
-			basename(from->path), at, end - at, to);
+			QUOTED(basename(from->path)), at, end - at, to);
 }
 
 static void write_bytes(struct cf_script *script, const char *to, const uint8_t *p, size_t n)
@@ -453,7 +457,8 @@ static json_t *advice_text(const struct cf_script *script, const struct kw_findi
 	if (cause->remedy == KW_REMEDY_ABORT && open)
 		return json_sprintf("%s: kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic %s "
 				    "--partition %s --start-offset %" PRId64,
-				    text, index ? partition->topic : "TOPIC", index ? index + 1 : "N", open->first);
+				    text, index ? QUOTED(partition->topic) : "TOPIC", index ? QUOTED(index + 1) : "N",
+				    open->first);
 	for (size_t i = 0; partition && i < partition->nsegments; i++)
 		if (strcmp(basename(partition->segments[i].path), cause->file) == 0 &&
 		    is_needless_swap(script, &partition->segments[i]))

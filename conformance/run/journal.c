@@ -1,5 +1,6 @@
 #include "conformance/run/journal.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -26,12 +27,23 @@ static bool journal_path(const struct cf_run *run, char path[PATH_MAX])
 	       cf_path(path, PATH_MAX, "%s/%s.json", dir, cf_text(run->vars, "run"));
 }
 
+/* The journal holds the values to restore, which may be URLs with passwords. */
+static FILE *create_private(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
+
+	if (!file && fd >= 0)
+		close(fd);
+	return file;
+}
+
 static bool append(struct cf_run *run, json_t *entry)
 {
 	char path[PATH_MAX];
 
 	if (!run->journal && journal_path(run, path))
-		run->journal = fopen(path, "we");
+		run->journal = create_private(path);
 	return run->journal && flock(fileno(run->journal), LOCK_EX) == 0 &&
 	       json_dumpf(entry, run->journal, JSON_COMPACT) == 0 && fputc('\n', run->journal) != EOF &&
 	       fflush(run->journal) == 0;

@@ -29,18 +29,24 @@ static void add_secret(json_t *masks, json_t *value)
 	json_decref(hex);
 }
 
+static bool has_secret_url(const json_t *value)
+{
+	return kt_has_secret_url(json_string_value(value), json_string_length(value));
+}
+
 static void find_secrets(json_t *json, json_t *masks)
 {
 	const char *name;
 	json_t *child;
 	size_t i;
 
-	if (cf_flag(json, "isSensitive") || is_secret_name(cf_text(json, "name")))
+	if (cf_flag(json, "isSensitive") || is_secret_name(cf_text(json, "name")) ||
+	    has_secret_url(json_object_get(json, "value")))
 		add_secret(masks, json_object_get(json, "value"));
 	json_array_foreach (json, i, child)
 		find_secrets(child, masks);
 	json_object_foreach (json, name, child) {
-		if (is_secret_name(name))
+		if (is_secret_name(name) || (strchr(name, '.') && has_secret_url(child)))
 			add_secret(masks, child);
 		find_secrets(child, masks);
 	}

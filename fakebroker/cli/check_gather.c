@@ -26,8 +26,15 @@ int fb_check_add(struct gather *g, const struct fb_offender *offender)
 		return kt_fail(g->err, KT_ENOMEM, "out of memory");
 	check->offenders = offenders;
 	offenders[check->noffenders] = *offender;
-	if (offender->violation.value.n >= 0 && fb_hides_config(g->cluster, offender->violation.name))
+	if (offender->violation.value.n >= 0 &&
+	    fb_hides_config(g->cluster, offender->violation.name, offender->violation.value)) {
+		char message[KT_SHOWN_MAX];
+
+		snprintf(message, sizeof message, "%s", offender->violation.message);
+		kt_mask_message(message, sizeof message);
+		offenders[check->noffenders].violation.message = kw_sprintf(g->arena, "%s", message);
 		offenders[check->noffenders].violation.value = kw_str(KT_HIDDEN);
+	}
 	check->noffenders++;
 	return 0;
 }

@@ -8,6 +8,7 @@
 
 #include "fakebroker/hooks/env.h"
 #include "lib/text/err.h"
+#include "lib/text/secret.h"
 
 static atomic_int threshold = KASSAY_WARN;
 
@@ -32,6 +33,7 @@ void fb_log_line(enum kassay_level level, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
+	kt_mask_message(text, sizeof text);
 	kt_clean(text);   /* names and texts come from clients */
 	fprintf(stderr, "%s.%03dZ %s %s\n", when, (int)(ts.tv_nsec / 1000000), names[level], text);
 }

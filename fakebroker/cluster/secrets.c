@@ -6,7 +6,7 @@
 /* A metadata record starts with three varints, each of one byte here: frame version, type and version. */
 enum { RECORD_TYPE = 1, RECORD_VERSION = 2, RECORD_BODY = 3 };
 
-bool fb_hides_config(const struct fb_cluster *cluster, struct kw_str name)
+bool fb_hides_config(const struct fb_cluster *cluster, struct kw_str name, struct kw_str value)
 {
 	static const enum fb_scope scopes[] = {FB_BROKER, FB_TOPIC, FB_GROUP, FB_CLIENT_METRICS};
 
@@ -18,12 +18,13 @@ bool fb_hides_config(const struct fb_cluster *cluster, struct kw_str name)
 		if (def && def->sensitive)
 			return true;
 	}
-	return kt_is_secret_name(name.s, (size_t)name.n);
+	return kt_is_secret_name(name.s, (size_t)name.n) ||
+	       (value.n > 0 && kt_has_secret_url(value.s, (size_t)value.n));
 }
 
 static bool hides(const void *cluster, const char *name)
 {
-	return fb_hides_config(cluster, kw_str(name));
+	return fb_hides_config(cluster, kw_str(name), kw_str(""));
 }
 
 size_t fb_mask_json(const struct fb_cluster *cluster, json_t *json)
@@ -45,7 +46,7 @@ static int mask_record(void *cluster, int32_t index, const struct kw_record *rec
 		      (size_t)bytes.n - RECORD_BODY, &arena, &decoded, NULL, NULL) == 0) {
 		const struct kw_ConfigRecord *config = decoded;
 
-		if (config->value.n > 0 && fb_hides_config(cluster, config->name))
+		if (config->value.n > 0 && fb_hides_config(cluster, config->name, config->value))
 			memset((char *)config->value.s, '*', (size_t)config->value.n);
 	}
 	kw_arena_fini(&arena);

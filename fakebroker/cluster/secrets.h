@@ -4,8 +4,9 @@
 
 #include "fakebroker/cluster/cluster.h"
 
-/* True if the config's value must be masked: its definition is sensitive, or its name suggests a secret. */
-bool fb_hides_config(const struct fb_cluster *cluster, struct kw_str name);
+/* True if the config's value must be masked: its definition is sensitive, its name suggests a secret, or the value
+ * has a URL with credentials or a query. */
+bool fb_hides_config(const struct fb_cluster *cluster, struct kw_str name, struct kw_str value);
 /* kt_mask_json() with the cluster's definitions. Returns the number of masked values. */
 size_t fb_mask_json(const struct fb_cluster *cluster, json_t *json);
 /* Overwrites the secret values in a copy of the metadata log with asterisks, and corrects the CRCs. */

@@ -12,6 +12,7 @@
 #include "fakebroker/control/validators.h"
 #include "lib/text/near.h"
 #include "lib/text/number.h"
+#include "lib/text/secret.h"
 
 enum { DEFAULT_LIMIT = 100, MAX_WAIT_MS = 30000, MAX_RECORDS = 100000 };
 /* The year 5138: sums of two stay far from overflowing. */
@@ -25,6 +26,7 @@ void fb_answer_error(struct fb_answer *answer, int status, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
+	kt_mask_message(text, sizeof text);
 	json_decref(answer->json);
 	answer->status = status;
 	answer->json = json_pack("{s:s}", "error", text);

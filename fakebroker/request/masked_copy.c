@@ -14,12 +14,13 @@ static const void *find_field(const struct kw_struct *st, const char *data, cons
 	return NULL;
 }
 
-static bool is_secret_config(const struct fb_cluster *cluster, const struct kw_struct *st, const char *data)
+static bool is_secret_config(const struct fb_cluster *cluster, const struct kw_struct *st, const char *data,
+			     struct kw_str value)
 {
 	const struct kw_str *name = find_field(st, data, "name", KW_STRING);
 	const bool *sensitive = find_field(st, data, "isSensitive", KW_BOOL);
 
-	return (sensitive && *sensitive) || (name && name->n > 0 && fb_hides_config(cluster, *name));
+	return (sensitive && *sensitive) || (name && name->n > 0 && fb_hides_config(cluster, *name, value));
 }
 
 /* An Envelope's data is another message, which may hold secrets. */
@@ -48,7 +49,7 @@ static bool mask_struct(const struct fb_cluster *cluster, const struct kw_struct
 			masked = true;
 		} else if (field->type == KW_STRING && text->n > 0 &&
 			   ((quotes && strcmp(field->name, "errorMessage") == 0) ||
-			    (strcmp(field->name, "value") == 0 && is_secret_config(cluster, st, data)))) {
+			    (strcmp(field->name, "value") == 0 && is_secret_config(cluster, st, data, *text)))) {
 			*text = kw_str(KT_HIDDEN);
 			masked = true;
 		}

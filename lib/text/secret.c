@@ -68,18 +68,17 @@ static size_t scheme_length(const char *text)
 /* Users paste passwords into URLs without encoding them, so a password may contain any delimiter. A comma therefore
  * ends a URL only if a scheme follows it, and everything up to the URL's last '@' counts as credentials. This hides too
  * much of a URL with '@' in its path, and too little of a password that itself contains ",SCHEME://". */
-static const char *url_end(const char *url)
+static const char *url_end(const char *url, const char *limit)
 {
-	const char *end = strchrnul(url, ',');
-
-	while (*end && !scheme_length(end + 1 + strspn(end + 1, " ")))
-		end = strchrnul(end + 1, ',');
-	return end;
+	while (url < limit && !(*url == ',' && scheme_length(url + 1 + strspn(url + 1, " "))))
+		url++;
+	return url;
 }
 
 static size_t mask_one_url(const char *url, const char *end, char *shown, size_t size)
 {
-	const char *start = url + scheme_length(url), *at = memrchr(start, '@', (size_t)(end - start));
+	const char *start = url + scheme_length(url) < end ? url + scheme_length(url) : end;
+	const char *at = memrchr(start, '@', (size_t)(end - start));
 	const char *host = at ? at + 1 : start, *query = memchr(start, '?', (size_t)(end - start));
 	int scheme = (int)(start - url);
 
@@ -90,18 +89,23 @@ static size_t mask_one_url(const char *url, const char *end, char *shown, size_t
 				(int)((query ? query : end) - host), host, query ? "?" KT_HIDDEN : "");
 }
 
-const char *kt_mask_url(const char *url, char *shown, size_t size)
+static void mask_urls(const char *url, const char *limit, char *shown, size_t size)
 {
 	*shown = '\0';
-	for (size_t n = 0; *url && n < size;) {
-		const char *end = url_end(url);
-		size_t separator = strspn(end, ", ");
+	for (size_t n = 0; url < limit && n < size;) {
+		const char *end = url_end(url, limit);
+		size_t separator = end < limit ? strspn(end, ", ") : 0;
 
 		n += mask_one_url(url, end, shown + n, size - n);
 		if (n < size)
 			n += (size_t)snprintf(shown + n, size - n, "%.*s", (int)separator, end);
 		url = end + separator;
 	}
+}
+
+const char *kt_mask_url(const char *url, char *shown, size_t size)
+{
+	mask_urls(url, url + strlen(url), shown, size);
 	return shown;
 }
 
@@ -112,41 +116,66 @@ const char *kt_mask_config(const char *name, const char *value, char shown[KT_SH
 	return value && strstr(value, "://") ? kt_mask_url(value, shown, KT_SHOWN_MAX) : value;
 }
 
-static bool holds_secret(json_t *object, const char *key, kt_secret_fn *is_secret, const void *arg)
+bool kt_has_secret_url(const char *value, size_t n)
 {
-	const char *dot = strrchr(key, '.'), *last = dot ? dot + 1 : key, *config;
-	char sibling[256];
+	const char *url = value ? memmem(value, n, "://", strlen("://")) : NULL;
+	size_t left = url ? n - (size_t)(url - value) : 0;
 
-	/* The key may be a path, as in a rule: "configs.value" goes with "configs.name". */
-	snprintf(sibling, sizeof sibling, "%.*sname", (int)(last - key), key);
-	config = json_string_value(json_object_get(object, sibling));
-	if (!config || strcmp(last, "value") != 0)
-		config = key;
-	else if (json_is_true(json_object_get(object, "isSensitive")))
-		return true;
-	return kt_is_secret_field(last) ||
-	       (is_secret ? is_secret(arg, config) : kt_is_secret_name(config, strlen(config)));
+	return url && (memchr(url, '@', left) || memchr(url, '?', left));
 }
 
-size_t kt_mask_json(json_t *json, kt_secret_fn *is_secret, const void *arg)
+/* The length of the part of a word that may be shown: up to the '=' after a secret config's name, or else all of it. */
+static size_t public_length(const char *word, size_t n)
 {
-	const char *key;
-	json_t *value;
-	size_t n = 0;
-
-	for (size_t i = 0; i < json_array_size(json); i++)
-		n += kt_mask_json(json_array_get(json, i), is_secret, arg);
-	json_object_foreach (json, key, value) {
-		bool is_text = json_string_length(value) > 0 || json_object_get(value, "hex") ||
-			       json_object_get(value, "text");
-
-		if (is_text && holds_secret(json, key, is_secret, arg)) {
-			if (json_object_set_new(json, key, json_string(KT_HIDDEN)) != 0)
-				json_object_set_new(json, key, json_null());
-			n++;
-		} else {
-			n += kt_mask_json(value, is_secret, arg);
-		}
+	for (size_t i = 0, name = 0; i + 1 < n; i++) {
+		if (word[i] != '=')
+			continue;
+		if (memchr(word + name, '.', i - name) && kt_is_secret_name(word + name, i - name))
+			return i + 1;
+		name = i + 1;
 	}
 	return n;
+}
+
+/* Writes the masked form of an n-byte word to `shown`. Returns false if the word needs no masking. */
+static bool mask_word(const char *word, size_t n, char shown[KT_SHOWN_MAX])
+{
+	size_t kept = public_length(word, n);
+	const char *url = memmem(word, n, "://", strlen("://"));
+
+	/* A syntax such as http[s]://[USER@]HOST is no URL. */
+	if (url && url > word && isalnum((unsigned char)url[-1]) && kt_has_secret_url(word, kept)) {
+		while (url > word && isalnum((unsigned char)url[-1]))
+			url--;
+		kept = (size_t)snprintf(shown, KT_SHOWN_MAX, "%.*s", (int)(url - word), word);
+		if (kept < KT_SHOWN_MAX)
+			mask_urls(url, word + n, shown + kept, KT_SHOWN_MAX - kept);
+		return true;
+	}
+	snprintf(shown, KT_SHOWN_MAX, "%.*s" KT_HIDDEN, (int)kept, word);
+	return kept < n;
+}
+
+void kt_mask_message(char *text, size_t size)
+{
+	static const char blanks[] = " \t\n";
+	char shown[KT_SHOWN_MAX];
+
+	if (!strchr(text, '=') && !strstr(text, "://"))
+		return;
+	for (char *word = text; *word; word += strspn(word, blanks)) {
+		size_t n = strcspn(word, blanks), room = size - 1 - (size_t)(word - text);
+
+		/* The message's own punctuation stays. */
+		while (n > 0 && strchr("\"'):;,.", word[n - 1]))
+			n--;
+		if (mask_word(word, n, shown)) {
+			size_t length = strnlen(shown, room), rest = strnlen(word + n, room - length);
+
+			memmove(word + length, word + n, rest);
+			memcpy(word, shown, length);
+			word[length + rest] = '\0';
+		}
+		word += strcspn(word, blanks);
+	}
 }

@@ -28,9 +28,16 @@ const char *kt_mask_url(const char *url, char *shown, size_t size);
 const char *kt_mask_config(const char *name, const char *value, char shown[KT_SHOWN_MAX]);
 #define KT_MASKED_CONFIG(name, value) kt_mask_config(name, value, (char[KT_SHOWN_MAX]){0})
 
+/* True if the n-byte value, which may be NULL, contains a URL with credentials or a query. */
+bool kt_has_secret_url(const char *value, size_t n);
+
+/* Masks, in place, each URL in a message and each word NAME=VALUE whose name is that of a secret config. kt_fail() does
+ * this for every error, because a message may quote any input. A secret is taken to end at the first blank. */
+void kt_mask_message(char *text, size_t size);
+
 /* Replaces secrets at any depth of a document by KT_HIDDEN and returns their number. Secrets are credential fields, and
- * the values of secret configs, given as {NAME: VALUE} or {"name", "value"}. is_secret NULL means kt_is_secret_name().
- */
+ * the values of secret configs, given as {NAME: VALUE} or {"name", "value"}. URLs in other configs are masked as by
+ * kt_mask_url(). is_secret NULL means kt_is_secret_name(). */
 typedef bool kt_secret_fn(const void *arg, const char *config);
 size_t kt_mask_json(json_t *json, kt_secret_fn *is_secret, const void *arg);
 

@@ -33,3 +33,17 @@ bool kt_shell_put_word(FILE *out, const char *word)
 	fputc('\'', out);
 	return kt_shell_is_printable(word);
 }
+
+const char *kt_shell_word(const char *word, char *out, size_t size)
+{
+	FILE *stream = fmemopen(out, size, "w");
+	long length = -1;
+
+	if (stream) {
+		kt_shell_put_word(stream, word);
+		length = fflush(stream) == 0 ? ftell(stream) : -1;
+		fclose(stream);
+	}
+	out[length >= 0 && (size_t)length < size ? length : 0] = '\0';
+	return out;
+}

@@ -12,5 +12,7 @@ bool kt_shell_is_printable(const char *word);
 /* Writes the word so that any POSIX shell reads it back as one argument, and returns kt_shell_is_printable(word). The
  * bytes are written unchanged in either case, which suits a script file. */
 bool kt_shell_put_word(FILE *out, const char *word);
+/* The same into a buffer. Returns `out`, which is empty if the word does not fit. */
+const char *kt_shell_word(const char *word, char *out, size_t size);
 
 #endif

@@ -130,6 +130,7 @@ static char *find_piece(char *text, const char *secret)
 
 void lg_hide_secrets(char *text, size_t size, const struct lg_properties *configs)
 {
+	kt_mask_message(text, size);
 	for (int i = 0; i < configs->n; i++) {
 		const struct lg_property *config = &configs->v[i];
 		char *found;

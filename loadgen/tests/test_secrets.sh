@@ -23,4 +23,26 @@ expect 2 'a control URL with credentials is rejected' "$build/loadgen" cost -b "
 	--observer SlowObserver --control "http://al:S3CRET@${control#http://}/x"
 says 'is not a URL'
 hides 'the message' "$dir/log"
+rejected 'a path that is followed by a second property' 'ssl.key.password=\[hidden\]' security.protocol=SSL \
+	"ssl.truststore.location=$dir/ca.jks ssl.key.password=S3CRET"
+
+url=http://al:S3CRET@${control#http://}
+for arguments in "conformance inspect --schemas $url $dir/properties" "conformance inspect $url" "loadgen run $url"; do
+	# shellcheck disable=SC2086 # the words of a command
+	expect 2 "${arguments/$url/URL} is rejected" "$build"/$arguments
+	says 'http://\[hidden\]@'
+	hides 'the message' "$dir/log"
+done
+expect 1 'a URL as a number fails the check' "$build/fakebroker" --check --set "num.partitions=$url"
+hides 'the finding' "$dir/log"
+
+jq -n --arg url "$url" '{topics: [{name: "t"}], verify: false, phases: [{name: "p", topic: "t", engine: "wire",
+	records: 1}], steps: [{at: 0, alterConfigs: {resource: {type: "broker", name: "1"}, validateOnly: true,
+	set: {"log.retention.ms": $url}}, expect: {error: "INVALID_REQUEST"}}]}' >"$dir/scenario.json"
+expect 0 'a step sets a config to a URL' "$build/loadgen" run -b "$bootstrap" -o "$dir/out" "$dir/scenario.json"
+says 'http://\[hidden\]@'
+hides 'the result' "$dir/log" "$dir/out"
+curl -fsS "$control/v1/requests?api=IncrementalAlterConfigs&bytes=1" >"$dir/log"
+says 'bytesHidden'
+hides "the broker's request history" "$dir/log" "$err"
 finish

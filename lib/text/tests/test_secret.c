@@ -58,10 +58,39 @@ static void configs_are_masked_by_name_and_value(void **state)
 	assert_null(KT_MASKED_CONFIG("registry", NULL));
 }
 
+static void messages_lose_secrets_and_keep_the_rest(void **state)
+{
+	static const char *const cases[][2] = {
+		{"http://al:S3CRET@h/x: cannot be opened", "http://[hidden]@h/x: cannot be opened"},
+		{"not \"a=http://h?k=S3CRET\", or b://a:S3@c.", "not \"a=http://h?[hidden]\", or b://[hidden]@c."},
+		{"/ca.jks ssl.key.password=S3CRET: no such file", "/ca.jks ssl.key.password=[hidden]: no such file"},
+		{"--set=sasl.password=http://S3CRET@h", "--set=sasl.password=[hidden]"},
+		{"use [name=al,password=secret] at http://h/p, as 1@h",
+		 "use [name=al,password=secret] at http://h/p, as 1@h"},
+		{"http[s]://[USER@]HOST :// = .=", "http[s]://[USER@]HOST :// = .="},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		char text[KT_SHOWN_MAX];
+
+		for (size_t size = strlen(cases[i][0]) + 1; size < strlen(cases[i][0]) + 2 * sizeof KT_HIDDEN; size++) {
+			snprintf(text, sizeof text, "%s", cases[i][0]);
+			kt_mask_message(text, size);
+			assert_true(strlen(text) < size);
+			assert_null(strstr(text, "S3"));
+		}
+		assert_string_equal(text, cases[i][1]);
+		kt_mask_message(text, sizeof text);
+		assert_string_equal(text, cases[i][1]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(the_last_words_decide),
 					   cmocka_unit_test(urls_lose_credentials_and_queries),
+					   cmocka_unit_test(messages_lose_secrets_and_keep_the_rest),
 					   cmocka_unit_test(configs_are_masked_by_name_and_value)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
