@@ -338,13 +338,13 @@ static void inspect_files(struct totals *totals, const char *dir)
 		count(totals, complain(dir, &err));
 }
 
-/* Kafka only deletes or ignores the directories that end with -delete or -stray. */
+/* The directories that end with -delete or -stray count as the broker's own files. */
 static bool is_partition(const char *dir, const struct cf_verdict *above)
 {
 	char topic[NAME_MAX + 1];
 	int32_t index;
 
-	if (!fnmatch("*.*-delete", basename(dir), 0) || !fnmatch("*.*-stray", basename(dir), 0))
+	if (kw_is_discarded(dir))
 		return false;
 	if (above && above->broker.shutdown != KW_SHUTDOWN_UNKNOWN)
 		return kw_log_partition_parse(dir, topic, &index);
@@ -397,30 +397,52 @@ static int inspect_subdirectory(void *arg, const char *path)
 	return 0;
 }
 
+static struct cf_verdict new_verdict(void)
+{
+	return (struct cf_verdict){.broker = {.now = given.asked.now, .overrides = &given.configs,
+					      .log_dirs = given.log_dirs, .checks_access = true},
+				   .file_faults = json_object()};
+}
+
 static void inspect_tree(struct totals *totals, const char *dir)
 {
-	struct cf_verdict verdict = {
-		.broker = {.now = given.asked.now, .overrides = &given.configs, .log_dirs = given.log_dirs},
-		.file_faults = json_object()};
-	struct cf_verdict *outer = totals->verdict;
-	bool is_lone = !outer && is_partition(dir, NULL);
+	struct cf_verdict verdict = new_verdict(), *outer = totals->verdict;
 
 	totals->verdict = &verdict;
 	totals->depth++;
-	if ((is_lone ? kw_broker_open_above : kw_broker_open)(&verdict.broker, dir, &verdict.err) &&
-	    !is_running(totals))
+	if (kw_broker_open(&verdict.broker, dir, &verdict.err) && !is_running(totals))
 		worsen(totals, complain(dir, &verdict.err));
-	if (is_lone) {
-		inspect_partition(totals, dir);
-	} else {
-		kw_dir_each(dir, inspect_subdirectory, totals, NULL);
-		inspect_files(totals, dir);
-	}
+	kw_dir_each(dir, inspect_subdirectory, totals, NULL);
+	inspect_files(totals, dir);
 	if (!given.incident && (verdict.partitions || verdict.broker.shutdown != KW_SHUTDOWN_UNKNOWN))
-		show_verdict(totals, dir, !is_lone);
+		show_verdict(totals, dir, true);
 	totals->depth--;
 	totals->verdict = outer;
 	cf_verdict_fini(&verdict);
+}
+
+/* The log directory of the last partition that was named. Its files are read once for DIR/topic-*. */
+static struct cf_verdict enclosing;
+
+static void inspect_named_partition(struct totals *totals, const char *dir)
+{
+	char root[PATH_MAX];
+
+	kw_broker_dir_of(dir, root);
+	if (strcmp(root, enclosing.broker.dir) != 0) {
+		cf_verdict_fini(&enclosing);
+		enclosing = new_verdict();
+		kw_broker_open(&enclosing.broker, root, &enclosing.err);
+	}
+	json_array_clear(enclosing.partitions);
+	enclosing.is_incomplete = false;
+	totals->verdict = &enclosing;
+	if (enclosing.err.code && !is_running(totals))
+		worsen(totals, complain(dir, &enclosing.err));
+	inspect_partition(totals, dir);
+	if (!given.incident &&
+	    (json_array_size(enclosing.partitions) || enclosing.broker.shutdown != KW_SHUTDOWN_UNKNOWN))
+		show_verdict(totals, dir, false);
 }
 
 static int inspect_directory(const char *path)
@@ -428,7 +450,10 @@ static int inspect_directory(const char *path)
 	struct totals totals = {0};
 	struct kt_err err = {0};
 
-	inspect_tree(&totals, path);
+	if (is_partition(path, NULL))
+		inspect_named_partition(&totals, path);
+	else
+		inspect_tree(&totals, path);
 	if (totals.files == 0) {
 		kt_fail(&err, KT_ETYPE,
 			"is a directory that contains neither Kafka log files nor the result.json of a failed case");
@@ -522,6 +547,7 @@ int cf_command_inspect(int argc, char **argv)
 	status = given.incident && totals.worst != KT_EXIT_USAGE ? write_incident(totals.worst) : totals.worst;
 	cf_excerpt_fini(&given.excerpt);
 	cf_payloads_fini(&payloads);
+	cf_verdict_fini(&enclosing);
 	json_decref(given.log_dirs);
 	return status;
 }

@@ -3,6 +3,12 @@
 #include <inttypes.h>
 
 const char *const cf_advice[KW_REMEDY_NONE + 1] = {
+	[KW_REMEDY_CHOWN] = "give the files to the broker's OS user, make them writable for that user, "
+			    "and run inspect again. If the broker runs as a different user, give it the whole "
+			    "log directory instead",
+	[KW_REMEDY_REPLICATE] = "if another in-sync replica has no such finding, move this partition's directory out "
+				"of the log directory so that Kafka replicates the partition again. Otherwise, "
+				"save the skipped records with conformance inspect SEGMENT and produce them again",
 	[KW_REMEDY_RESTORE] = "restore this partition's directory from a backup. Or, if a majority of the controllers "
 			      "has all the data, move the directory out of the log directory so that Kafka "
 			      "replicates the partition again",

@@ -20,7 +20,7 @@ static int set_config(struct cf_asked *asked, const char *setting, struct kt_err
 		return end > equals + 1 && !*end ? 0
 						 : kt_fail(err, KT_EUSAGE, "--topic-config %s: must be a number", name);
 	}
-	if (strcmp(name, "remote.storage.enable") == 0)
+	if (strcmp(name, "remote.storage.enable") == 0 || strcmp(name, "confluent.tier.enable") == 0)
 		return !strcasecmp(equals + 1, "true") || !strcasecmp(equals + 1, "false")
 			       ? 0
 			       : kt_fail(err, KT_EUSAGE, "--topic-config %s: must be true or false", name);

@@ -1,6 +1,7 @@
 #include "conformance/inspect/file.h"
 
 #include "conformance/inspect/indexes.h"
+#include "conformance/inspect/recovery.h"
 #include "lib/wire/logdir/partition.h"
 
 /* ---- segments ---- */
@@ -152,7 +153,7 @@ static void show_segment(struct cf_inspector *inspector, struct cf_input *input,
 			     .position = {.next_offset = base,
 					  .in_segment = input->name.type == KW_FILE_SEGMENT && base >= 0,
 					  .base_offset = base},
-			     .recovery = {.first_offset = base}};
+			     .recovery = {.rebuild = kw_rebuild_begin(base, KW_DEFAULT_INDEX_INTERVAL)}};
 	struct cf_segment *segment = &it.companions.segment;
 	struct kw_stream *stream = &input->stream;
 	bool recovery_known = false;

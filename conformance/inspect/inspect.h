@@ -108,17 +108,6 @@ static inline bool cf_overflows_segment(const struct kw_entry *entry, int64_t ba
 			    kw_entry_check(entry, NULL) == 0);
 }
 
-/* Where a broker that recovers its log would cut the segment off. */
-struct cf_recovery {
-	int64_t first_offset;    /* as the segment's name says, -1 = unknown */
-	size_t at, number;       /* of the batch */
-	char why[240];           /* "" = it is kept */
-	const char *effect;      /* if the segment is not simply cut */
-};
-/* Takes the next bytes of the segment. */
-void cf_recovery_add(struct cf_recovery *recovery, const struct kw_slice *bytes);
-void cf_inspect_recovery(struct cf_inspector *inspector, const struct cf_recovery *recovery, size_t size);
-
 /* Shows a request frame or the response frame of an API and version (request: api -1). bytes may begin with the size
  * field or with the header. */
 void cf_inspect_frame(struct cf_inspector *inspector, const struct kw_slice *bytes, int api, int version);

@@ -473,6 +473,30 @@ static json_t *advice_text(const struct cf_script *script, const struct kw_findi
 		caveat(script, cause));
 }
 
+/* This repair needs root, and the others must not run as root, so it comes alone. It changes no content. */
+static json_t *access_repair(const struct kw_broker *broker, const struct kw_partition *partition)
+{
+	const struct kw_report *report = &broker->report;
+	json_t *commands = json_array();
+	char dir[PATH_MAX], word[4 * PATH_MAX];
+	bool is_printable = realpath(partition ? partition->dir : broker->dir, dir) && kt_shell_is_printable(dir);
+
+	if (is_printable && partition) {
+		kt_shell_word(dir, word, sizeof word);
+		cf_script_add(commands, "chown -hR %u %s && chmod -R u+rwX %s", broker->user, word, word);
+	}
+	for (size_t i = 0; is_printable && !partition && i < report->nfindings; i++) {
+		const char *path = KW_PATH_IN(dir, report->findings[i].file);
+
+		if (report->findings[i].remedy != KW_REMEDY_CHOWN || access(path, F_OK) || !kt_shell_is_printable(path))
+			continue;
+		kt_shell_word(path, word, sizeof word);
+		cf_script_add(commands, "chown -h %u %s && chmod u+rw %s", broker->user, word, word);
+	}
+	return json_pack("{s:s, s:o, s:b, s:s*}", "text", cf_advice[KW_REMEDY_CHOWN], "commands", commands, "needsRoot",
+			 true, "withheld", is_printable ? NULL : CF_UNPRINTABLE_PATH);
+}
+
 json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition *partition)
 {
 	const struct kw_report *report = partition ? &partition->report : &broker->report;
@@ -482,6 +506,8 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 
 	if (!report->nfindings)
 		return NULL;
+	if (report->findings->remedy == KW_REMEDY_CHOWN)
+		return access_repair(broker, partition);
 	script.saves = json_object();
 	script.checks = json_array();
 	script.builds = json_array();

@@ -43,8 +43,7 @@ void cf_script_withhold_if(struct cf_script *script, bool condition, const char 
 static void put_word(struct cf_script *script, FILE *out, const char *before, const char *word)
 {
 	fputs(before, out);
-	cf_script_withhold_if(script, !kt_shell_put_word(out, word),
-			      "a path contains a control character or invalid UTF-8");
+	cf_script_withhold_if(script, !kt_shell_put_word(out, word), CF_UNPRINTABLE_PATH);
 }
 
 static void put_lines(FILE *out, const json_t *lines)

@@ -6,6 +6,8 @@
 
 #include "lib/wire/logdir/partition.h"
 
+#define CF_UNPRINTABLE_PATH "a path contains a control character or invalid UTF-8"
+
 struct cf_script {
 	const struct kw_broker *broker;
 	const struct kw_partition *partition; /* NULL for the broker's own files */

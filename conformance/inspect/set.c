@@ -5,6 +5,7 @@
 #include "conformance/inspect/record_cursor.h"
 #include "conformance/inspect/records.h"
 #include "lib/wire/errors.h"
+#include "lib/wire/logdir/scan.h"
 #include "lib/wire/record_time.h"
 #include "lib/wire/varint.h"
 
@@ -370,6 +371,22 @@ static bool overflows(const struct entry *entry, const struct cf_set_position *p
 	return position->in_segment && cf_overflows_segment(&entry->entry, position->base_offset);
 }
 
+/* A segment's first message may begin below the file's base offset. */
+static void check_inner_order(struct entry *entry, int64_t next_offset, struct kw_fault *fault)
+{
+	struct kw_repeats repeats = {.next = next_offset};
+	enum kw_walk why;
+
+	if (entry->entry.size <= KW_L_ATTRIBUTES || !(entry->entry.p[KW_L_ATTRIBUTES] & KW_A_CODEC) ||
+	    kw_entry_check(&entry->entry, NULL))
+		return;
+	kw_entry_walk(&entry->entry, NULL, kw_repeats_add, &repeats, &why, NULL);
+	if (repeats.count)
+		snprintf(fault->text, sizeof fault->text,
+			 "the compressed messages go back to %s, which earlier records have passed",
+			 KW_OFFSETS(repeats.offsets.first, repeats.offsets.last));
+}
+
 /* Offsets rise from batch to batch. Messages outside a segment may be a producer's, whose offsets mean nothing. */
 static void check_order(struct entry *entry, const struct cf_set_position *position)
 {
@@ -391,6 +408,8 @@ static void check_order(struct entry *entry, const struct cf_set_position *posit
 					  "%" PRId64 " can span at most 2^31 "
 				 "offsets", name,
 			 offset, position->base_offset);
+	else if (entry->entry.magic < 2)
+		check_inner_order(entry, is_first ? 0 : position->next_offset, &fault);
 	if (fault.text[0])
 		keep_fault(entry, &fault);
 }

@@ -85,10 +85,18 @@ static json_t *report_json(const char *name, const struct kw_report *report, jso
 			 "findings", findings, "repair", repair, "note", *report->note ? report->note : NULL);
 }
 
+static void append_partition(struct cf_verdict *verdict, json_t *json)
+{
+	if (!verdict->partitions)
+		verdict->partitions = json_array();
+	json_array_append_new(verdict->partitions, json);
+}
+
 static void add_partition(struct cf_verdict *verdict, struct kw_partition *partition)
 {
 	json_t *json;
 
+	kw_access_check(&verdict->broker, partition->dir, &partition->report);
 	fold_file_faults(&partition->report, verdict->file_faults);
 	json = report_json(partition->is_future ? basename(partition->dir) : partition->name, &partition->report,
 			   cf_repair_json(&verdict->broker, partition));
@@ -98,9 +106,18 @@ static void add_partition(struct cf_verdict *verdict, struct kw_partition *parti
 		json_object_set_new(
 			json, "assumedShutdown",
 			json_string(shutdowns[partition->shutdown ? partition->shutdown : KW_SHUTDOWN_CLEAN]));
-	if (!verdict->partitions)
-		verdict->partitions = json_array();
-	json_array_append_new(verdict->partitions, json);
+	append_partition(verdict, json);
+}
+
+/* If inspect cannot read a partition, the broker may be unable to as well. */
+static void add_unreadable_partition(struct cf_verdict *verdict, struct kw_partition *partition)
+{
+	kw_report_fini(&partition->report);
+	partition->report = (struct kw_report){.err = partition->err};
+	kw_access_check(&verdict->broker, partition->dir, &partition->report);
+	if (partition->report.nfindings)
+		append_partition(verdict, report_json(partition->name, &partition->report,
+						      cf_repair_json(&verdict->broker, partition)));
 }
 
 static bool has_changed(const char *dir, const struct stat *before)
@@ -139,6 +156,8 @@ int cf_verdict_add_partition(struct cf_verdict *verdict, const char *dir, struct
 	if (!err->code)
 		add_partition(verdict, partition.is_metadata && verdict->broker.metadata ? verdict->broker.metadata
 											 : &partition);
+	else
+		add_unreadable_partition(verdict, &partition);
 	kw_partition_fini(&partition);
 	return err->code;
 }
@@ -254,7 +273,8 @@ static void print_report(FILE *out, json_t *report, const char *shutdown)
 	print_rest(out, "related:", findings);
 	fprintf(out, "  repair:  %s\n", text_of(repair, "text"));
 	if (json_array_size(commands))
-		fprintf(out, "           With the broker stopped, run these commands as the broker's OS user:\n");
+		fprintf(out, "           With the broker stopped, run these commands as %s:\n",
+			json_is_true(json_object_get(repair, "needsRoot")) ? "root" : "the broker's OS user");
 	else if (*text_of(repair, "withheld"))
 		fprintf(out, "           No commands are printed, because %s.\n", text_of(repair, "withheld"));
 	json_array_foreach (commands, i, command)

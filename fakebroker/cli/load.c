@@ -253,7 +253,7 @@ static void load_directory(struct load *load)
 	struct kw_partition source = {0};
 	struct kt_err ignored = {0};
 
-	kw_broker_open_above(&broker, load->path, &ignored);
+	kw_broker_open(&broker, kw_broker_dir_of(load->path, (char[PATH_MAX]){0}), &ignored);
 	if (kw_partition_open(&source, &broker, load->path, load->err) == 0) {
 		bool is_emulated = load->partition->log.n == 0 && (source.nsegments || source.report.nfindings) &&
 				   source.end < INT64_MAX / 2 && !kw_report_has(&source.report, KW_EFFECT_NO_START) &&

@@ -1,6 +1,7 @@
 /* Source: Kafka's LogManager. A log directory that fails stops the broker, unless it has others. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -80,7 +81,27 @@ static bool has_original(const struct kw_broker *broker, const char *copy)
 	return false;
 }
 
-static int check_directory_name(void *arg, const char *path)
+/* Kafka loads a -stray or -delete directory like a partition before it looks at the suffix. Only a failure to load it
+ * matters, and its data is not needed. */
+static void check_discarded(struct kw_broker *broker, const char *path)
+{
+	struct kt_err err = {0};
+	struct kw_partition partition;
+	const struct kw_report *report = &partition.report;
+
+	kw_partition_open(&partition, broker, path, &err);
+	kw_access_check(broker, path, &partition.report);
+	if (report->nfindings && report->nconsequences && report->consequences->effect <= KW_EFFECT_OFFLINE) {
+		kw_report_consequence(&broker->report, report->consequences->effect, -1, -1, "%s in %s",
+				      report->consequences->text, basename(path));
+		kw_report_finding(&broker->report, KW_REMEDY_REMOVE, path,
+				  "Kafka loads this directory although it does not use the data; %s: %s",
+				  report->findings->file, report->findings->text);
+	}
+	kw_partition_fini(&partition);
+}
+
+static int check_directory(void *arg, const char *path)
 {
 	struct kw_broker *broker = arg;
 	char topic[NAME_MAX + 1];
@@ -93,6 +114,9 @@ static int check_directory_name(void *arg, const char *path)
 		kw_report_no_start(&broker->report, "it mistakes the directory %s for a partition", basename(path));
 		kw_report_finding(&broker->report, may_be_needed ? KW_REMEDY_RENAME_DIR : KW_REMEDY_REMOVE, path,
 				  "the directory name is not of the form TOPIC-PARTITION");
+	} else if (kw_is_discarded(path) && kw_is_dir(path) &&
+		   (broker->shutdown != KW_SHUTDOWN_RUNNING || fnmatch("*-stray", path, 0) == 0)) {
+		check_discarded(broker, path);
 	}
 	return 0;
 }
@@ -103,14 +127,18 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 		.now = broker->now,
 		.overrides = broker->overrides,
 		.log_dirs = broker->log_dirs,
+		.checks_access = broker->checks_access,
 		.was_used = has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT]),
 		.shutdown = kw_shutdown_of(dir),
 		.image = {.topics = json_object(), .broker_defaults = json_object(), .registrations = json_object()},
 		.sole_voter = -1,
 		.report.err = err};
 	snprintf(broker->dir, sizeof broker->dir, "%s", dir);
-	if (broker->shutdown != KW_SHUTDOWN_UNKNOWN && kw_dir_each(dir, kw_require_readable, err, err))
+	kw_access_find_user(broker);
+	if (broker->shutdown != KW_SHUTDOWN_UNKNOWN && kw_dir_each(dir, kw_require_readable, err, err)) {
+		kw_access_check(broker, dir, &broker->report);
 		return err->code;
+	}
 	kw_identity_read(&broker->identity, broker->dir, broker->shutdown == KW_SHUTDOWN_UNKNOWN ? NULL : err);
 	kw_identity_read_checkpoints(&broker->identity);
 	if (broker->identity.has_metadata) {
@@ -122,6 +150,7 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 			kw_replay_metadata(broker);
 	}
 	kw_node_find_peers(broker);
+	kw_access_check(broker, dir, &broker->report);
 	for (enum kw_checkpoint which = 0; which < KW_CHECKPOINTS; which++)
 		check_checkpoint(broker, which);
 	if (broker->shutdown == KW_SHUTDOWN_UNKNOWN && !broker->peers.n)
@@ -130,19 +159,17 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 	kw_check_missing_partitions(broker);
 	/* Kafka does not list a directory that is only its metadata.log.dir. */
 	if (!kw_node_is_only_for_metadata(broker))
-		kw_dir_each(dir, check_directory_name, broker, err);
+		kw_dir_each(dir, check_directory, broker, err);
 	return err->code;
 }
 
-int kw_broker_open_above(struct kw_broker *broker, const char *partition_dir, struct kt_err *err)
+const char *kw_broker_dir_of(const char *partition_dir, char dir[PATH_MAX])
 {
-	char dir[PATH_MAX];
-
 	if (kw_log_partition_path(partition_dir, dir))
 		strrchr(dir, '/')[strrchr(dir, '/') == dir] = '\0';
 	else
-		snprintf(dir, sizeof dir, "%s", KW_PATH_IN(partition_dir, ".."));
-	return kw_broker_open(broker, dir, err);
+		kw_path_in(partition_dir, "..", dir);
+	return dir;
 }
 
 void kw_broker_fini(struct kw_broker *broker)

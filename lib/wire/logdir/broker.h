@@ -2,6 +2,8 @@
 #ifndef KASSAY_WIRE_LOGDIR_BROKER_H
 #define KASSAY_WIRE_LOGDIR_BROKER_H
 
+#include <sys/types.h>
+
 #include "lib/text/opt.h"
 #include "lib/wire/logdir/identity.h"
 #include "lib/wire/logdir/report.h"
@@ -30,7 +32,8 @@ enum kw_image_state {
 /* The cluster metadata as Kafka will load it. */
 struct kw_image {
 	enum kw_image_state state;
-	/* By name: {"id", "configs", "replicas"}; {} if deleted. "replicas" has this node's, by partition index:
+	/* By name: {"id", "configs", "wasCompacted", "replicas"}; {} if deleted. "replicas" has this node's, by
+	 * partition index:
 	 * {"position" in the list of replicas, "isOnly": no record lists other replicas, "dir", "inSyncAt": when it
 	 * first was in the ISR or the ELR}.
 	 */
@@ -46,9 +49,13 @@ struct kw_broker {
 	/* Set by the caller. */
 	int64_t now;			 /* ms since the epoch */
 	const struct kt_list *overrides; /* NAME=VALUE for every topic; may be NULL */
-	json_t *log_dirs; /* from kw_find_log_dirs(): where to look for the node's other directories; may be NULL */
+	json_t *log_dirs;   /* from kw_find_log_dirs(): where to look for the node's other directories; may be NULL */
+	bool checks_access; /* the files' owners and modes count */
 
 	char dir[PATH_MAX];
+	uid_t user; /* who runs the broker; 0 if that is root or unknown */
+	gid_t group;
+	bool is_read_only;
 	struct kw_identity identity;
 	struct kw_peers peers;
 	enum kw_shutdown shutdown;
@@ -65,10 +72,13 @@ struct kw_broker {
 
 /* Reads the broker's own files and its metadata log, if there are any. kw_broker_fini() must follow. */
 int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err);
-/* The same for the directory above a partition directory. */
-int kw_broker_open_above(struct kw_broker *broker, const char *partition_dir, struct kt_err *err);
 void kw_broker_fini(struct kw_broker *broker);
 
+/* Reports the log directory or one of its partition directories, and the files in it, if broker->user lacks access. */
+void kw_access_check(const struct kw_broker *broker, const char *dir, struct kw_report *report);
+
+/* The directory above a partition directory. Returns `dir`. */
+const char *kw_broker_dir_of(const char *partition_dir, char dir[PATH_MAX]);
 enum kw_shutdown kw_shutdown_of(const char *dir);
 /* -1 without an entry. */
 int64_t kw_broker_checkpoint(const struct kw_broker *broker, enum kw_checkpoint which, const char *partition);

@@ -7,6 +7,8 @@
 
 /* The defaults of producer.id.expiration.ms and producer.id.expiration.check.interval.ms. */
 enum { EXPIRATION_MS = 24 * 60 * 60 * 1000, RECENT_MS = 10 * 60 * 1000 };
+/* More gaps than this in one segment are taken for compaction. */
+enum { GAPS_BY_DAMAGE_MAX = 2 };
 
 static bool has_deleted(const struct kw_partition *partition, int64_t base)
 {
@@ -16,6 +18,25 @@ static bool has_deleted(const struct kw_partition *partition, int64_t base)
 	return false;
 }
 
+/* A replica that was added after cleanup.policy changed to delete has gaps but no cleaner checkpoint. The metadata log
+ * shows the earlier policy until a snapshot replaces that part. Later, the evidence is an intact segment with more gaps
+ * than damage would leave. */
+static void find_earlier_compaction(struct kw_partition *partition)
+{
+	json_t *topic = json_object_get(partition->broker->image.topics, partition->topic);
+	struct kw_report *report = &partition->report;
+
+	partition->was_compacted = json_is_true(json_object_get(topic, "wasCompacted"));
+	KW_FOR_SEGMENTS (segment, partition) {
+		if (partition->was_compacted || segment->scan.ndamage || segment->scan.ngaps <= GAPS_BY_DAMAGE_MAX)
+			continue;
+		partition->was_compacted = true;
+		snprintf(report->note, sizeof report->note,
+			 "%s is intact but has %zu gaps, which are data loss unless the topic was compacted earlier",
+			 KW_SEGMENT_NAME(segment), segment->scan.ngaps);
+	}
+}
+
 /* A replica copies compacted data without a checkpoint of its own, and the cleaner writes its checkpoint only after a
  * whole pass. So traces in the segments count too, as does the .log.deleted file that a segment has replaced. */
 void kw_find_compacted(struct kw_partition *partition)
@@ -23,12 +44,15 @@ void kw_find_compacted(struct kw_partition *partition)
 	int64_t checkpoint = kw_broker_checkpoint(partition->broker, KW_CLEANER_OFFSET, partition->name);
 	bool is_exact = checkpoint >= 0 && partition->shutdown != KW_SHUTDOWN_RUNNING;
 	bool compacts = kw_partition_policy_has(partition, "compact");
-
-	size_t gaps_by_damage = compacts ? 0 : 2;
+	size_t gaps_by_damage = compacts ? 0 : GAPS_BY_DAMAGE_MAX;
 
 	if (!compacts && (partition->has_null_key || kw_partition_policy_has(partition, "delete") ||
 			  (*partition->topic_id && checkpoint < 0)))
 		gaps_by_damage = SIZE_MAX;
+	if (gaps_by_damage == SIZE_MAX && checkpoint < 0 && !partition->is_metadata)
+		find_earlier_compaction(partition);
+	if (partition->was_compacted)
+		gaps_by_damage = 0;
 	if (checkpoint > partition->compacted_to)
 		partition->compacted_to = checkpoint;
 	KW_FOR_SEGMENTS (segment, partition) {

@@ -32,6 +32,8 @@ static bool may_be_compacted(const struct kw_partition *partition)
 	const struct kw_broker *broker = partition->broker;
 	bool has_checkpoint = kw_broker_checkpoint(broker, KW_CLEANER_OFFSET, partition->name) >= 0;
 
+	if (partition->was_compacted)
+		return true;
 	if (kw_partition_policy_has(partition, "compact"))
 		return is_running(partition) || broker->shutdown == KW_SHUTDOWN_UNKNOWN;
 	return !partition->is_metadata && !kw_partition_policy_has(partition, "delete") && !partition->has_null_key &&
@@ -50,6 +52,10 @@ static void report_gap(struct kw_partition *partition, const struct kw_log_segme
 				  KW_OFFSETS(gap.first, gap.last), gap.first == gap.last ? "is" : "are",
 				  gap.first < segment->scan.end ? "from" : "after", evidence ? evidence : "");
 		KW_APPEND(partition->err, partition->missing, partition->nmissing, partition->missing_cap, gap);
+	} else if (!*report->note && partition->was_compacted) {
+		snprintf(report->note, sizeof report->note,
+			 "there is a gap at %s, which is data loss unless the topic's earlier compaction left it",
+			 KW_OFFSETS(gap.first, gap.last));
 	} else if (!*report->note && !kw_partition_policy_has(partition, "compact")) {
 		snprintf(report->note, sizeof report->note,
 			 "there is a gap at %s, which is data loss unless the topic is compacted; give the topic's "
@@ -125,11 +131,24 @@ static int64_t first_stored(const struct kw_partition *partition)
 	return INT64_MAX;
 }
 
+/* The value that enables or disables tiered storage; NULL if unknown. Confluent Platform has a property of its own. */
+static const char *tiering_of(const struct kw_partition *partition)
+{
+	const struct kw_broker *broker = partition->broker;
+	const char *confluent = kw_broker_topic_config(broker, partition->topic, "confluent.tier.enable");
+
+	if (!confluent)
+		confluent = json_string_value(json_object_get(broker->image.broker_defaults, "confluent.tier.enable"));
+	if (confluent && strcasecmp(confluent, "true") == 0)
+		return confluent;
+	return kw_broker_topic_config(broker, partition->topic, "remote.storage.enable");
+}
+
 /* Retention moves the first leader epoch up to the new log start offset; removing files does not. */
 static void check_head(struct kw_partition *partition)
 {
 	const struct kw_broker *broker = partition->broker;
-	const char *tiered = kw_broker_topic_config(broker, partition->topic, "remote.storage.enable");
+	const char *tiered = tiering_of(partition);
 	int64_t checkpoint = kw_broker_checkpoint(broker, KW_LOG_START, partition->name);
 	int64_t epoch_start = kw_epochs_start(&partition->epochs);
 	int64_t first = epoch_start > checkpoint ? epoch_start : checkpoint;

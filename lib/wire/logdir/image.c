@@ -26,11 +26,16 @@ static void apply_config(struct kw_broker *broker, const struct kw_ConfigRecord 
 {
 	json_t *configs = NULL;
 
-	if (record->resourceType == TOPIC_RESOURCE)
-		configs = member(member(broker->image.topics, record->resourceName.s, (size_t)record->resourceName.n),
-				 "configs", strlen("configs"));
-	else if (record->resourceType == BROKER_RESOURCE && record->resourceName.n == 0)
+	if (record->resourceType == TOPIC_RESOURCE) {
+		json_t *topic = member(broker->image.topics, record->resourceName.s, (size_t)record->resourceName.n);
+
+		configs = member(topic, "configs", strlen("configs"));
+		if (kw_str_is(record->name, "cleanup.policy") && record->value.n > 0 &&
+		    memmem(record->value.s, (size_t)record->value.n, "compact", strlen("compact")))
+			json_object_set_new(topic, "wasCompacted", json_true());
+	} else if (record->resourceType == BROKER_RESOURCE && record->resourceName.n == 0) {
 		configs = broker->image.broker_defaults;
+	}
 	if (configs && record->value.n < 0)
 		json_object_deln(configs, record->name.s, (size_t)record->name.n);
 	else if (configs)

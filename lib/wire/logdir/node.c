@@ -86,19 +86,27 @@ static bool has_malformed_checkpoint(const struct kw_identity *identity)
 }
 
 /* Kafka exits if it loses its last log directory, or the one with the metadata log. */
-void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file,
-			       enum kw_file_state state)
+void kw_node_report_failure(const struct kw_broker *broker, struct kw_report *report, bool is_io_error, const char *why)
 {
 	bool survives = false;
 
 	KW_FOR_PEERS (peer, broker)
 		survives |=
 			!broker->identity.has_metadata && kw_identity_has_data(peer) && !has_malformed_checkpoint(peer);
-	if (survives && state == KW_MALFORMED)
+	if (survives && is_io_error)
 		kw_report_consequence(report, KW_EFFECT_OFFLINE, -1, -1,
-				      "Kafka will take the whole log directory offline: it cannot parse %s", file);
+				      "Kafka will take the whole log directory offline: %s", why);
 	else
-		kw_report_no_start(report, "it cannot parse %s", file);
+		kw_report_no_start(report, "%s", why);
+}
+
+void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file,
+			       enum kw_file_state state)
+{
+	char why[PATH_MAX];
+
+	snprintf(why, sizeof why, "it cannot parse %s", file);
+	kw_node_report_failure(broker, report, state == KW_MALFORMED, why);
 }
 
 /* A combined node's directory looks the same until its first start succeeds, so other evidence is needed. */

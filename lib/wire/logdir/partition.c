@@ -34,6 +34,11 @@ bool kw_is_regular_file(const char *path)
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode);
 }
 
+bool kw_is_discarded(const char *dir)
+{
+	return fnmatch("*.*-delete", basename(dir), 0) == 0 || fnmatch("*.*-stray", basename(dir), 0) == 0;
+}
+
 int kw_require_readable(void *err, const char *path)
 {
 	if (kw_log_name_parse(path).type && access(path, R_OK) && errno != ENOENT)
@@ -115,6 +120,7 @@ static void read_name(struct kw_partition *partition)
 	    snprintf(partition->name, sizeof partition->name, "%s-%d", partition->topic, index) > NAME_MAX)
 		*partition->topic = '\0';
 	partition->is_future = fnmatch("*.*-future", basename(path), 0) == 0;
+	partition->is_discarded = kw_is_discarded(path);
 	partition->is_metadata = strcmp(partition->name, KW_METADATA_PARTITION) == 0;
 }
 
@@ -141,7 +147,8 @@ int kw_partition_open(struct kw_partition *partition, const struct kw_broker *br
 {
 	static const struct {
 		void (*run)(struct kw_partition *);
-		bool needs_start, for_metadata;
+		bool needs_start;
+		bool loads_log; /* so it applies to the metadata log and to discarded directories too */
 	} steps[] = {
 		{kw_step_list_files, false, true},
 		{kw_step_scan_segments, false, true},
@@ -168,7 +175,8 @@ int kw_partition_open(struct kw_partition *partition, const struct kw_broker *br
 				 !kw_report_has(&partition->report, KW_EFFECT_OFFLINE) &&
 				 !kw_report_has(&partition->report, KW_EFFECT_STRAY);
 
-		if ((is_served || !steps[i].needs_start) && (!partition->is_metadata || steps[i].for_metadata))
+		if ((is_served || !steps[i].needs_start) &&
+		    (steps[i].loads_log || !(partition->is_metadata || partition->is_discarded)))
 			steps[i].run(partition);
 	}
 	explain_internal(partition);

@@ -78,6 +78,7 @@ struct kw_partition {
 	char dir[PATH_MAX], name[NAME_MAX + 1], topic[NAME_MAX + 1];
 	char topic_id[23]; /* according to the metadata; "" if unknown */
 	bool is_metadata, is_future;
+	bool is_discarded;	   /* Kafka loads the directory, but does not serve it */
 	enum kw_shutdown shutdown; /* guessed from the indexes if the broker's is unknown */
 	struct kw_log_segment *segments;
 	int64_t *snapshots; /* the offsets of the producer snapshots */
@@ -93,6 +94,7 @@ struct kw_partition {
 	int64_t start, end;    /* log start and end offset after start-up */
 	int64_t safe_start;    /* for KW_REMEDY_LOG_START: a log start offset that makes Kafka delete no segment */
 	bool is_being_cleaned; /* it has .cleaned or .swap files */
+	bool was_compacted;    /* under an earlier cleanup.policy, and perhaps on another replica */
 	bool has_null_key;     /* so it is not compacted */
 	struct kw_transactions written; /* according to the intact batches */
 	struct kw_transactions served;	/* according to Kafka, which trusts snapshots and indexes */
@@ -135,6 +137,8 @@ const char *kw_segment_file(const struct kw_log_segment *segment, const char *su
 /* The name of the file with an offset and a suffix. Returns out. */
 const char *kw_offset_name(int64_t offset, const char *suffix, char out[NAME_MAX]);
 #define KW_OFFSET_NAME(offset, suffix) kw_offset_name(offset, suffix, (char[NAME_MAX]){0})
+/* Whether a directory's name ends with -delete or -stray. */
+bool kw_is_discarded(const char *dir);
 bool kw_is_regular_file(const char *path);
 /* The path of a file in a directory. Returns out. */
 const char *kw_path_in(const char *dir, const char *name, char out[PATH_MAX]);

@@ -74,6 +74,23 @@ static void read_header(const uint8_t *p, struct kw_stored *batch)
 	batch->count = (int32_t)kw_rd32(p + KW_B_COUNT);
 }
 
+struct kw_stored kw_stored_parse(const uint8_t *p, size_t size, size_t at)
+{
+	struct kw_stored batch = {.at = at, .size = size};
+	uint8_t header[KW_B_RECORDS] = {0};
+
+	memcpy(header, p, size < sizeof header ? size : sizeof header);
+	read_header(header, &batch);
+	return batch;
+}
+
+bool kw_stored_crc_matches(const struct kw_stored *batch, const uint8_t *p)
+{
+	if (batch->magic < 2)
+		return batch->crc == kw_legacy_crc(p, batch->size);
+	return batch->size >= KW_B_RECORDS && batch->crc == kw_batch_crc(p, batch->size);
+}
+
 enum kw_framing kw_reader_frame(struct kw_reader *reader, size_t at, struct kw_stored *batch)
 {
 	const uint8_t *p = at + KW_E_MAGIC + 1 < reader->size ? kw_reader_bytes(reader, at, KW_B_RECORDS) : NULL;

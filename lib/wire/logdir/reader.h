@@ -15,6 +15,10 @@ struct kw_stored {
 	uint32_t crc;
 };
 
+/* For a framed batch in memory, which is at byte `at` of its segment. As in Kafka, any magic above 1 counts as 2. */
+struct kw_stored kw_stored_parse(const uint8_t *p, size_t size, size_t at);
+bool kw_stored_crc_matches(const struct kw_stored *batch, const uint8_t *p);
+
 enum kw_framing {
 	KW_FRAMED,
 	KW_FRAME_END,	  /* the file ends here or inside this batch; Kafka stops without an error */

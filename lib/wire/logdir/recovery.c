@@ -5,27 +5,13 @@
  * are trusted. */
 #include <stdlib.h>
 
+#include "lib/wire/logdir/rebuild.h"
 #include "lib/wire/logdir/steps.h"
-
-enum { DEFAULT_INDEX_INTERVAL = 4096 };
-
-enum outcome {
-	RECOVERED,
-	OVERFLOW,      /* an offset is below the base offset, or more than 2^31 above it */
-	INVALID_OFFSET /* an index would not ascend */
-};
-
-/* The indexes that recovery builds, reduced to what can make it fail. */
-struct rebuild {
-	size_t interval, indexed_at;
-	int64_t indexed_offset;
-	struct kw_index_entry latest, indexed_time;
-};
 
 /* The broker's default is not on disk, but it is below the distance between any two index entries. */
 static size_t index_interval(struct kw_partition *partition)
 {
-	int64_t interval = DEFAULT_INDEX_INTERVAL;
+	int64_t interval = KW_DEFAULT_INDEX_INTERVAL;
 
 	KW_FOR_SEGMENTS (segment, partition)
 		if (segment->index_step && (int64_t)segment->index_step <= interval)
@@ -33,50 +19,23 @@ static size_t index_interval(struct kw_partition *partition)
 	return (size_t)kw_partition_config(partition, "index.interval.bytes", interval);
 }
 
-static bool index_time(struct rebuild *rebuild)
-{
-	if (rebuild->latest.offset < rebuild->indexed_time.offset)
-		return false;
-	if (rebuild->latest.timestamp > rebuild->indexed_time.timestamp)
-		rebuild->indexed_time = rebuild->latest;
-	return true;
-}
-
-static bool index_batch(struct rebuild *rebuild, const struct kw_stored *batch)
-{
-	if (batch->max_timestamp > rebuild->latest.timestamp)
-		rebuild->latest = (struct kw_index_entry){.offset = batch->last, .timestamp = batch->max_timestamp};
-	if (batch->at - rebuild->indexed_at <= rebuild->interval)
-		return true;
-	if (batch->last <= rebuild->indexed_offset)
-		return false;
-	rebuild->indexed_at = batch->at;
-	rebuild->indexed_offset = batch->last;
-	return index_time(rebuild);
-}
-
-static bool overflows(const struct kw_log_segment *segment, int64_t offset)
-{
-	return offset < segment->base || offset - segment->base > INT32_MAX;
-}
-
 /* Sets segment->kept. *batch is the one at which recovery stopped. */
-static enum outcome check_batches(struct kw_partition *partition, struct kw_log_segment *segment,
-				  struct kw_stored *batch)
+static enum kw_rebuild_outcome check_batches(struct kw_partition *partition, struct kw_log_segment *segment,
+					     struct kw_stored *batch)
 {
 	struct kw_reader *reader = kw_segment_reader(partition, segment);
-	struct rebuild rebuild = {index_interval(partition), 0, -1, {.timestamp = -1}, {.timestamp = -1}};
+	struct kw_rebuild rebuild = kw_rebuild_begin(segment->base, index_interval(partition));
 	size_t at = 0;
 
 	for (; kw_reader_frame(reader, at, batch) == KW_FRAMED && kw_reader_crc_matches(reader, batch);
 	     at += batch->size) {
-		if (overflows(segment, batch->last))
-			return OVERFLOW;
-		if (!index_batch(&rebuild, batch))
-			return INVALID_OFFSET;
+		enum kw_rebuild_outcome outcome = kw_rebuild_add(&rebuild, batch);
+
+		if (outcome != KW_REBUILT)
+			return outcome;
 	}
 	segment->kept = at;
-	return index_time(&rebuild) ? RECOVERED : INVALID_OFFSET;
+	return kw_rebuild_end(&rebuild);
 }
 
 /* LogSegment.readNextOffset. False if it throws. */
@@ -106,26 +65,25 @@ static bool find_end(struct kw_partition *partition, const struct kw_log_segment
 static bool recover(struct kw_partition *partition, struct kw_log_segment *segment, bool is_unflushed)
 {
 	size_t before = segment->kept;
-	enum outcome outcome = RECOVERED;
+	enum kw_rebuild_outcome outcome = KW_REBUILT;
 	struct kw_stored batch;
 	int64_t end;
 
 	segment->recovered = true;
 	if (segment->scan.ndamage || segment->true_base != segment->base)
 		outcome = check_batches(partition, segment, &batch);
-	/* Kafka splits a segment whose last batch overflows, and rejects any other overflow. */
-	if (outcome == OVERFLOW &&
-	    !(find_end(partition, segment, &end) && end > segment->base && overflows(segment, end - 1)))
+	if (outcome == KW_REBUILD_OVERFLOW &&
+	    !(find_end(partition, segment, &end) && end > segment->base && kw_rebuild_splits(segment->base, end - 1)))
 		kw_report_no_start(&partition->report,
 				   "log recovery finds that offset %" PRId64 " is outside the offset range of its "
 				   "segment, %s",
 				   batch.last, KW_SEGMENT_NAME(segment));
-	else if (outcome == INVALID_OFFSET && !is_unflushed)
+	else if (outcome == KW_REBUILD_INVALID_OFFSET && !is_unflushed)
 		kw_report_no_start(
 			&partition->report,
 			"it cannot rebuild the indexes of %s, because the segment's offsets are out of order",
 			KW_SEGMENT_NAME(segment));
-	else if (outcome == INVALID_OFFSET)
+	else if (outcome == KW_REBUILD_INVALID_OFFSET)
 		segment->kept = 0;
 	kw_cursor_close(&partition->cursor);
 	return segment->kept < before;

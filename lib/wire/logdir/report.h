@@ -37,6 +37,7 @@ enum kw_effect {
 
 /* In the order in which a finding is taken for the root cause. */
 enum kw_remedy {
+	KW_REMEDY_CHOWN,	   /* the broker's user cannot open a file */
 	KW_REMEDY_RESTORE,	   /* only a replica or a backup has what is missing */
 	KW_REMEDY_MOUNT,	   /* a log directory is empty */
 	KW_REMEDY_RENAME_DIR,	   /* a misnamed directory may be a missing partition */
@@ -52,6 +53,7 @@ enum kw_remedy {
 	KW_REMEDY_UNDELETE,	   /* a .log.deleted file has missing offsets */
 	KW_REMEDY_RESTORE_NAME,	   /* a renamed or compressed file may have them */
 	KW_REMEDY_ACCEPT_LOSS,	   /* data is missing, and the remaining files are usable */
+	KW_REMEDY_REPLICATE,	   /* the records are intact, but their offsets cannot be corrected */
 	KW_REMEDY_TOPIC_ID,	   /* write partition.metadata */
 	KW_REMEDY_UNKNOWN_TOPIC,   /* the partition is foreign, or the metadata is outdated */
 	KW_REMEDY_PROPERTIES,	   /* write meta.properties */

@@ -183,6 +183,23 @@ void kw_scan_fini(struct kw_scan *scan)
 	*scan = (struct kw_scan){0};
 }
 
+int kw_repeats_add(void *arg, int32_t index, const struct kw_item *item)
+{
+	struct kw_repeats *repeats = arg;
+
+	(void)index;
+	if (item->offset >= repeats->next) {
+		repeats->next = item->offset + (item->offset < INT64_MAX);
+		return 0;
+	}
+	if (!repeats->count || item->offset < repeats->offsets.first)
+		repeats->offsets.first = item->offset;
+	if (!repeats->count || item->offset > repeats->offsets.last)
+		repeats->offsets.last = item->offset;
+	repeats->count++;
+	return 0;
+}
+
 const char *kw_offsets_text(int64_t first, int64_t last, char out[64])
 {
 	if (first == last)

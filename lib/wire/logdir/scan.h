@@ -27,6 +27,16 @@ struct kw_offsets {
 	int64_t first, last;
 };
 
+/* Finds offsets that go back inside a compressed message of magic 0 or 1, whose header has only the last offset. */
+struct kw_repeats {
+	int64_t next; /* set by the caller: the offset after the preceding batches */
+	size_t count;
+	struct kw_offsets offsets;
+};
+
+/* A kw_item_fn for the message's records; `arg` is a struct kw_repeats. */
+int kw_repeats_add(void *arg, int32_t index, const struct kw_item *item);
+
 enum { KW_GAPS_KEPT = 8 };
 
 struct kw_scan {

@@ -10,6 +10,7 @@ struct visit {
 	struct kw_log_segment *segment;
 	struct kw_slice index;
 	size_t entries, matched, position; /* of the offset index, and of the last entry that matched */
+	int64_t next_offset;		   /* after the last intact batch */
 	bool at_entry, saw_key;
 };
 
@@ -46,6 +47,27 @@ static struct kw_index_entry read_entry(const struct kw_log_segment *segment, en
 	return entry;
 }
 
+/* Kafka's recovery does not look inside a message, and consumers drop the records below their position. */
+static void check_inner_offsets(struct visit *visit, struct kw_reader *reader, const struct kw_stored *batch)
+{
+	struct kw_report *report = &visit->partition->report;
+	struct kw_repeats repeats = {.next = visit->next_offset};
+	const char *offsets;
+	char text[64];
+
+	kw_reader_walk(reader, batch, kw_repeats_add, &repeats);
+	if (!repeats.count)
+		return;
+	offsets = kw_offsets_text(repeats.offsets.first, repeats.offsets.last, text);
+	kw_report_consequence(
+		report, KW_EFFECT_DISORDER, repeats.offsets.first, repeats.offsets.last,
+		"Kafka will serve records out of order at %s, and consumers will silently skip %zu of them", offsets,
+		repeats.count);
+	kw_report_finding(report, KW_REMEDY_REPLICATE, visit->segment->path,
+			  "the compressed message at byte %zu goes back to %s, which earlier records have passed",
+			  batch->at, offsets);
+}
+
 static void visit_batch(void *arg, struct kw_reader *reader, const struct kw_stored *batch)
 {
 	struct visit *visit = arg;
@@ -69,6 +91,9 @@ static void visit_batch(void *arg, struct kw_reader *reader, const struct kw_sto
 		visit->saw_key = true;
 		kw_reader_walk(reader, batch, see_key, visit->partition);
 	}
+	if (batch->magic < 2 && batch->attributes)
+		check_inner_offsets(visit, reader, batch);
+	visit->next_offset = batch->last + 1;
 	kw_epochs_follow(visit->partition, visit->segment, batch);
 	kw_transactions_follow(&visit->partition->written, reader, batch);
 }
@@ -127,6 +152,9 @@ static void scan_segment(struct kw_partition *partition, struct kw_log_segment *
 			      .segment = segment,
 			      .index = kw_segment_read_index(segment, KW_INDEX_OFFSET, partition->err)};
 
+	/* An overlap of whole batches is reported as such. */
+	if (segment > partition->segments && segment[-1].scan.end <= segment->true_base)
+		visit.next_offset = segment[-1].scan.end;
 	visit.entries = kw_index_count(KW_INDEX_OFFSET, visit.index.p, visit.index.n);
 	read_time_index(partition, segment, times);
 	segment->scan = (struct kw_scan){

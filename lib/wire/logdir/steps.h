@@ -33,6 +33,11 @@ bool kw_node_has_log_start_elsewhere(const struct kw_broker *broker, const char 
 /* Adds the consequence of a file that Kafka cannot parse at start-up. The peers must be known. */
 void kw_node_report_unparsable(const struct kw_broker *broker, struct kw_report *report, const char *file,
 			       enum kw_file_state state);
+/* The same for any failure. Kafka can survive an I/O error if it has another log directory. */
+void kw_node_report_failure(const struct kw_broker *broker, struct kw_report *report, bool is_io_error,
+			    const char *why);
+/* Sets broker->user and broker->group. */
+void kw_access_find_user(struct kw_broker *broker);
 void kw_check_topic_id(struct kw_partition *partition);
 /* Reports each partition of the same topic whose files fit this partition's wrong log start offset. */
 void kw_check_swapped_start(struct kw_partition *partition, int64_t start);

@@ -61,6 +61,8 @@ void kw_check_topic_id(struct kw_partition *partition)
 	/* Kafka writes the file some time after it creates the directory. */
 	if (state != KW_WELL_FORMED && is_empty && (state == KW_ABSENT || broker->shutdown == KW_SHUTDOWN_RUNNING))
 		return;
+	if (state <= KW_WELL_FORMED && partition->is_discarded)
+		return;
 	if (state > KW_WELL_FORMED) {
 		kw_node_report_unparsable(broker, report, file, state);
 		kw_report_finding(report, remedy, file,
