@@ -167,7 +167,7 @@ void kt_mask_message(char *text, size_t size)
 		size_t n = strcspn(word, blanks), room = size - 1 - (size_t)(word - text);
 
 		/* The message's own punctuation stays. */
-		while (n > 0 && strchr("\"'):;,.", word[n - 1]))
+		while (n > 0 && strchr("\"'):;,.?", word[n - 1]))
 			n--;
 		if (mask_word(word, n, shown)) {
 			size_t length = strnlen(shown, room), rest = strnlen(word + n, room - length);
