@@ -1,6 +1,7 @@
 #include "conformance/base/match.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,6 +52,8 @@ static bool differ(struct cf_mismatch *why, const char *fmt, ...)
 	if (!why)
 		return false;
 	why->path[0] = '\0';
+	why->field = NULL;
+	why->is_error = false;
 	va_start(ap, fmt);
 	vsnprintf(why->text, sizeof why->text, fmt, ap);
 	va_end(ap);
@@ -416,6 +419,24 @@ static const struct operator *find_operator(json_t *pattern, json_t **operand)
 
 /* ---- patterns ---- */
 
+bool cf_match_member(json_t *pattern, json_t *object, const char *name, struct cf_mismatch *why)
+{
+	json_t *got = json_object_get(object, name);
+
+	if (cf_match(pattern, got, why))
+		return true;
+	if (why && !why->field) {
+		json_t *success = json_integer(0);
+
+		why->field = name;
+		why->is_error = fnmatch("*[eE]rrorCode", name, 0) == 0;
+		why->wants_success = cf_match(pattern, success, NULL);
+		why->error = (int)json_integer_value(got);
+		json_decref(success);
+	}
+	return below(why, name);
+}
+
 static bool match_object(json_t *pattern, json_t *got, struct cf_mismatch *why)
 {
 	const char *name;
@@ -424,8 +445,8 @@ static bool match_object(json_t *pattern, json_t *got, struct cf_mismatch *why)
 	if (!json_is_object(got))
 		return expected(why, "an object", got);
 	json_object_foreach(pattern, name, sub)
-		if (!cf_match(sub, json_object_get(got, name), why))
-			return below(why, name);
+		if (!cf_match_member(sub, got, name, why))
+			return false;
 	return true;
 }
 

@@ -29,10 +29,17 @@
 struct cf_mismatch {
 	char path[200];       /* "recordErrors[1].batchIndex"; "" for the whole */
 	char text[600];       /* "expected 1, got 2" */
+	const char *field;    /* name of the innermost member that differs, borrowed from the pattern; NULL if none */
+	bool is_error;        /* that member is an error code */
+	bool wants_success;   /* and 0 would have matched */
+	int error;            /* and this is its value; 0 if it is missing */
 };
 
 /* got == NULL: not there. Fills why when it returns false; why may be NULL. */
 bool cf_match(json_t *pattern, json_t *got, struct cf_mismatch *why);
+
+/* The same for one member of an object. The path begins with its name. */
+bool cf_match_member(json_t *pattern, json_t *object, const char *name, struct cf_mismatch *why);
 
 /* Are the operators known, and their operands of the right kind and such that something fits and something does not? A
  * string that is a variable ("$topic") passes for any operand unless expanded is set. The error's path is relative to

@@ -206,6 +206,7 @@ static int compare_requests(struct session *session)
 	if (diff.err.code) {
 		status = complain(&diff.err);
 	} else {
+		cf_produce_diff_print_gaps(&diff, stdout);
 		printf("%d requests sent (seed %lld), differences found: %zu", diff.sent, (long long)given.seed, shown);
 		cf_known_print(&diff.known, stdout);
 		printf(diff.old ? "; the requests included Produce v0 to v2\n" : "\n");
@@ -231,7 +232,8 @@ static void print_counts(const char *label, json_t *tallies, json_t *except)
 static void print_gaps(const struct cf_search *search)
 {
 	for (size_t i = 0; i < json_array_size(search->absent); i++)
-		printf("%s%s", i ? ", " : "APIs not compared, because one of the brokers does not support them: ",
+		printf("%s%s",
+		       i ? ", " : "APIs and configs not compared, because one of the brokers does not support them: ",
 		       json_string_value(json_array_get(search->absent, i)));
 	if (json_array_size(search->absent) > 0)
 		putchar('\n');

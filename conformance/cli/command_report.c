@@ -10,7 +10,8 @@
 
 #define PROGRAM "conformance report"
 
-static const char *const format_names[] = {"baseline", NULL};
+static const char *const format_names[] = {"baseline", "text", "markdown", "junit", "tap", NULL};
+enum { BASELINE, TEXT };
 
 static const char *out_dir;
 static int format = -1;
@@ -18,8 +19,8 @@ static int format = -1;
 static const struct kt_opt options[] = {
 	KT_STR(0, "out", "DIR", &out_dir, "directory for report.html"),
 	KT_CHOICE(0, "format", "NAME", &format, format_names,
-		  "instead of writing a page, print one result in this format: baseline, the few members that "
-		  "`conformance run --baseline` needs"),
+		  "instead of writing a page, print one result in this format. baseline has the few members that "
+		  "`conformance run --baseline` needs, and text has all causes"),
 	KT_END
 };
 
@@ -31,11 +32,11 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 }
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .args = "result.json... --out DIR | result.json --format baseline",
+	.program = PROGRAM, .args = "result.json... --out DIR | result.json --format NAME",
 	.min_args = 1, .max_args = -1, .options = options,
 	.clear_output = clear_output,
 	.about = "Writes an HTML page that compares the result.json files of several runs side by side, with one "
-		 "table row for each case. With --format baseline, prints a short form of one result instead.",
+		 "table row for each case. With --format, prints one result in another format instead.",
 	.examples = "  conformance report out/kafka/result.json out/mine/result.json --out out/matrix\n"
 		    "  conformance report out/mine/result.json --format baseline >baseline.json",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, an input that is not a result.json, or a report that cannot be "
@@ -51,7 +52,18 @@ static void write_page(json_t *results, struct kt_err *err)
 	puts("/report.html");
 }
 
-static int print_baseline(int count, const char *file)
+static bool write_format(json_t *result)
+{
+	if (format == BASELINE)
+		return cf_write_baseline(stdout, result);
+	if (format != TEXT)
+		return cf_format_find(format_names[format])->write(stdout, result);
+	cf_text_summary(stdout, result, true, false);
+	cf_text_verdict(stdout, result, false);
+	return ferror(stdout) == 0;
+}
+
+static int print_result(int count, const char *file)
 {
 	struct kt_err err = {0};
 	json_t *result = NULL;
@@ -60,8 +72,8 @@ static int print_baseline(int count, const char *file)
 		kt_fail(&err, KT_EUSAGE, "--format prints one result: give exactly one result.json, and no --out");
 	else
 		result = cf_result_load(file, &err);
-	if (result && (!cf_write_baseline(stdout, result) || fflush(stdout)))
-		kt_fail(&err, KT_EFILE, "cannot write the baseline to standard output");
+	if (result && (!write_format(result) || fflush(stdout)))
+		kt_fail(&err, KT_EFILE, "cannot write the report to standard output");
 	json_decref(result);
 	if (err.code)
 		kt_complain(PROGRAM, &err);
@@ -77,7 +89,7 @@ int cf_command_report(int argc, char **argv)
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	if (format >= 0)
-		return print_baseline(argc - 1, argv[1]);
+		return print_result(argc - 1, argv[1]);
 	results = json_array();
 	if (!out_dir)
 		kt_fail(&err, KT_EUSAGE, "no output directory: give --out DIR");

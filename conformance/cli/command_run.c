@@ -7,9 +7,12 @@
 
 #include "conformance/cli/command.h"
 #include "conformance/report/causes.h"
+#include "conformance/report/grades.h"
 #include "conformance/report/output.h"
+#include "conformance/report/progress.h"
 #include "conformance/report/plan.h"
 #include "conformance/run/baseline.h"
+#include "conformance/run/calibrate.h"
 #include "conformance/run/crash.h"
 #include "conformance/run/evidence.h"
 #include "conformance/run/hints.h"
@@ -140,6 +143,7 @@ struct session {
 	char profile[PATH_MAX], data[PATH_MAX], command_config[PATH_MAX], factor[12];   /* words of it */
 	char unprivileged[PATH_MAX];
 	bool lines, color, progress;     /* on standard output; on a terminal's standard error */
+	bool brief;                      /* the counter replaces the lines of cases that went as expected */
 	bool nothing;                    /* to run again */
 	bool lost;                       /* no memory for a row or the result */
 	struct kt_err err;               /* first failure of writing evidence */
@@ -161,7 +165,7 @@ static bool worth_a_folder(enum cf_verdict verdict)
 static void show_row(const struct session *session, json_t *row)
 {
 	cf_baseline_mark(session->baseline, row);
-	if (session->lines)
+	if (session->lines && (!session->brief || cf_row_red(row)))
 		cf_text_row(stdout, row, session->color);
 	fflush(stdout);
 }
@@ -178,7 +182,7 @@ static void on_row(void *arg, json_t *row, size_t done, size_t of)
 				  cf_text(json_object_get(session->result, "target"), "bootstrap"), &session->err);
 	cf_row_trim(row, KEPT_BYTES);
 	if (session->progress && done < of)
-		fprintf(stderr, "%zu of %zu", done, of);
+		cf_progress_print(stderr, &session->items, done, kc_now_ms() - session->start);
 }
 
 static json_t *claim_row(const struct session *session, enum cf_capability capability, bool claimed)
@@ -203,6 +207,7 @@ static void add_claims(const struct session *session, json_t *rows)
 		if (claim == CF_CLAIMS_NOTHING)
 			continue;
 		row = claim_row(session, (enum cf_capability)i, claim == CF_CLAIMS_PRESENT);
+		cf_row_set_kind(row, cf_row_verdict(row) == CF_FAIL ? CF_KIND_WRONG_CLAIM : CF_KIND_NONE);
 		show_row(session, row);
 		json_array_append_new(rows, row);
 	}
@@ -225,34 +230,6 @@ static json_t *not_run_json(const struct session *session, size_t done)
 	for (size_t i = done; i < session->items.n; i++)
 		json_array_append_new(out, json_string(session->items.v[i].instance.id));
 	return out;
-}
-
-static bool is_unwell(json_t *row)
-{
-	enum cf_verdict verdict = cf_row_verdict(row);
-
-	return strcmp(cf_text(row, "family"), "sanity") == 0 && verdict > CF_PASS_LENIENT && verdict != CF_DISABLED;
-}
-
-/* What the sanity case, which ran first and last, says of the whole run. */
-static const char *sanity_note(json_t *rows)
-{
-	bool first = true, last = true;
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(rows, i, row) {
-		if (!is_unwell(row))
-			continue;
-		if (strstr(cf_text(row, "id"), CF_AT_END))
-			last = false;
-		else
-			first = false;
-	}
-	if (!first)
-		return "The basic check (create a topic, produce, fetch) failed, so the other results are unreliable.";
-	return last ? "" : "Creating, writing and reading a topic worked before the run but failed afterwards: the "
-			   "run damaged the target.";
 }
 
 /* Wherever it is run: with whole paths. */
@@ -315,8 +292,10 @@ static bool describe_run(struct session *session)
 
 static void add_rows_take(const struct session *session, json_t *rows, json_t *more)
 {
-	for (size_t i = 0; i < json_array_size(more); i++)
+	for (size_t i = 0; i < json_array_size(more); i++) {
+		cf_row_settle_kind(json_array_get(more, i));
 		show_row(session, json_array_get(more, i));
+	}
 	json_array_extend(rows, more);
 	json_decref(more);
 }
@@ -339,7 +318,8 @@ static json_t *run_note(const struct session *session, const struct cf_runner *r
 				    runner->items.n);
 	if (session->setup_crash)
 		return json_sprintf("%s The broker came back, and the run continued.", session->setup_note);
-	return json_string(crashed ? "The target crashed and came back, and the run continued." : sanity_note(rows));
+	return json_string(crashed ? "The target crashed and came back, and the run continued."
+				   : cf_sanity_note(rows));
 }
 
 static void warn_of_leftovers(const struct cf_target *target)
@@ -382,16 +362,19 @@ static void complete_result(struct session *session, json_t *rows)
 	json_t *result = session->result;
 
 	json_array_insert(rows, 0, session->setup_crash);
+	add_rows_take(session, rows, cf_calibration_rows(&session->setup.target));
 	add_rows_take(session, rows, cf_invariant_rows(rows, &session->setup.profile, &given.skip));
 	add_rows_take(session, rows,
 		      cf_baseline_missing(session->baseline, &session->setup.suite, &session->selection));
 	add_claims(session, rows);
 	json_object_set(result, "cases", rows);
 	json_object_set_new(result, "workflows", cf_workflows_judge(result, &session->setup.suite, given.required));
+	cf_workflows_grade(result);
 	json_object_set_new(result, "causes", cf_causes(result));
 	if (given.baseline)
 		json_object_set_new(result, "baseline", cf_baseline_summary(rows, given.baseline));
 	cf_result_finish(result, &session->setup.suite.reg);
+	json_object_set_new(result, "headline", cf_headline(result));
 }
 
 static void run_cases(struct session *session)
@@ -462,7 +445,7 @@ static int tell(struct session *session)
 	if (!session->result)
 		return complain_of_loss();
 	if (session->lines)
-		cf_text_summary(stdout, session->result, session->color);
+		cf_text_summary(stdout, session->result, false, session->color);
 	else
 		cf_format_find(given.formats.v[0])->write(stdout, session->result);
 	if (session->lines)
@@ -475,6 +458,8 @@ static int tell(struct session *session)
 		kt_put_clean(stdout, given.out);
 		printf("/report.html\n");
 	}
+	if (session->lines)
+		cf_text_verdict(stdout, session->result, session->color);
 	return session->lost || !json_is_integer(status) ? complain_of_loss() : (int)json_integer_value(status);
 }
 
@@ -571,6 +556,7 @@ int cf_command_run(int argc, char **argv)
 	session.lines = given.out || given.formats.n == 0;
 	session.color = isatty(STDOUT_FILENO) && !getenv("NO_COLOR");
 	session.progress = isatty(STDERR_FILENO) != 0;
+	session.brief = session.progress && isatty(STDOUT_FILENO);
 	status = prepare(&session);
 	if (status == 0 && !session.nothing && given.dry_run) {
 		/* The plan is an upper bound. */

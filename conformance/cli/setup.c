@@ -163,6 +163,9 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 		fprintf(stderr, "%s: warning: cannot read the broker's default topic configs (%s); cases may fail if "
 				"they differ from Kafka's defaults\n",
 			program, err.text);
+	if (*setup->target.create_failure)
+		fprintf(stderr, "%s: warning: %s; topics are auto-created instead\n", program,
+			setup->target.create_failure);
 	if (setup->target.keeps_topics)
 		fprintf(stderr, "%s: warning: topics cannot be deleted, so the topics that this run creates (%s*) will "
 				"remain on the broker\n",

@@ -89,9 +89,11 @@ void cf_app_topic_admin(struct cf_app *app)
 	rd_kafka_CreateTopics(admin, &topic, 1, NULL, results);
 	expect_topic_result(rd_kafka_CreateTopics_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);
 	await_partitions(app->topic, 2);
+	cf_app_when("when the topic exists");
 	cf_app_stage("create a topic that already exists");
 	rd_kafka_CreateTopics(admin, &topic, 1, NULL, results);
 	expect_topic_result(rd_kafka_CreateTopics_result_topics, RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS);
+	cf_app_when(NULL);
 	cf_app_stage("add a partition");
 	rd_kafka_CreatePartitions(admin, &growth, 1, NULL, results);
 	expect_topic_result(rd_kafka_CreatePartitions_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);

@@ -84,6 +84,16 @@ void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
 	end_take(json_pack("{s:s, s:i}", "failure", text, "code", code));
 }
 
+void cf_app_when(const char *condition)
+{
+	print_take(json_pack("{s:s?}", "when", condition));
+}
+
+void cf_app_diagnose(enum cf_kind kind)
+{
+	print_take(json_pack("{s:s}", "kind", cf_kinds[kind].code));
+}
+
 void cf_app_skip(const char *obstacle)
 {
 	end_take(json_pack("{s:o}", "obstacle", json_sprintf("librdkafka %s %s", rd_kafka_version_str(), obstacle)));

@@ -7,6 +7,7 @@
 #ifndef KASSAY_CONFORMANCE_APP_H
 #define KASSAY_CONFORMANCE_APP_H
 
+#include "conformance/base/kind.h"
 #include "lib/client/rdkafka.h"
 
 enum { CF_APP_MAX_RECORDS = 2000, CF_APP_MAX_PARTITIONS = 8, CF_APP_POLL_MS = 10 };
@@ -56,11 +57,15 @@ CF_APPS(CF_X)
 
 /* Begins a stage. Its name completes "failed to ...". */
 __attribute__((format(printf, 1, 2))) void cf_app_stage(const char *format, ...);
+/* Names the event or option that the following stages depend on; NULL for ordinary use. */
+void cf_app_when(const char *condition);
 /* The time left for the stage, at least 1 ms. */
 int cf_app_left_ms(void);
 bool cf_app_expired(void);
 /* code is the error that librdkafka returned, or 0. */
 __attribute__((format(printf, 2, 3))) _Noreturn void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...);
+/* Sets the kind of the failure that follows, if it is more than an error of the client. */
+void cf_app_diagnose(enum cf_kind kind);
 _Noreturn void cf_app_skip(const char *obstacle);
 /* Fail unless the call succeeded. */
 void cf_app_check(rd_kafka_resp_err_t code);

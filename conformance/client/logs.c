@@ -20,6 +20,8 @@ void cf_app_produce(struct cf_app *app)
 		const char *codec = settings[i][0], *acks = settings[i][1];
 		int first = written.count;
 
+		if (i > 0)
+			cf_app_when("with compression or acks=0");
 		cf_app_stage("produce with compression.type=%s and acks=%s", codec, acks);
 		/* Without idempotence, a retry may reorder requests that are in flight together. */
 		cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "compression.type", codec, "acks", acks, "max.in.flight",
@@ -63,8 +65,10 @@ void cf_app_consume(struct cf_app *app)
 	enum { INSIDE_A_BATCH = 107 };
 
 	fill(app, 600);
+	cf_app_when("when a batch is larger than the fetch size limit");
 	cf_app_stage("consume batches that are larger than the fetch size limit");
 	cf_app_read(app, reader("max.partition.fetch.bytes", "4096"), cf_app_cursor(&written, 0), 0);
+	cf_app_when("when it starts in the middle of a batch");
 	cf_app_stage("consume from the middle of a batch");
 	cf_app_read(app, reader("auto.offset.reset", "error"),
 		    cf_app_cursor(&written, INSIDE_A_BATCH * app->partitions), INSIDE_A_BATCH);
@@ -100,6 +104,7 @@ void cf_app_seek(struct cf_app *app)
 	cf_app_stage("consume the last records");
 	cf_app_read(app, consumer, cf_app_cursor(&written, (LENGTH - TAIL) * app->partitions),
 		    RD_KAFKA_OFFSET_TAIL(TAIL));
+	cf_app_when("when its position is out of range");
 	cf_app_stage("reset an out-of-range position to the earliest offset");
 	cf_app_read(app, reader("auto.offset.reset", "earliest"), cf_app_cursor(&written, 0), 1000000);
 }

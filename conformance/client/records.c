@@ -128,6 +128,9 @@ static _Noreturn void fail_unexpected(const struct cf_app_log *log, int expected
 
 		if (!equals(message->key, message->key_len, key, size))
 			continue;
+		cf_app_diagnose(log->aborted[number] ? CF_KIND_UNCOMMITTED
+				: number < expected  ? CF_KIND_NONE
+						     : CF_KIND_LOST);
 		if (log->aborted[number])
 			cf_app_fail(0, "the aborted record %d was delivered", number);
 		if (number < expected)

@@ -63,14 +63,17 @@ void cf_app_transactions(struct cf_app *app)
 	begin_and_write(producer);
 	end(producer, false);
 
+	cf_app_when("after a producer is replaced");
 	cf_app_stage("replace a producer whose transaction is open");
 	begin_and_write(producer);
 	mark_aborted();
 	rd_kafka_t *successor = transactional_producer(app);
 
 	cf_app_stage("fence the replaced producer");
-	if (!rd_kafka_commit_transaction(producer, cf_app_left_ms()))
+	if (!rd_kafka_commit_transaction(producer, cf_app_left_ms())) {
+		cf_app_diagnose(CF_KIND_ZOMBIE_WRITE);
 		cf_app_fail(0, "the old producer's commit succeeded, but should have been rejected");
+	}
 	cf_app_stage("commit a transaction of the new producer");
 	begin_and_write(successor);
 	end(successor, true);
@@ -108,6 +111,7 @@ void cf_app_exactly_once(struct cf_app *app)
 
 	cf_app_stage("commit a transaction with consumed offsets and output records");
 	copy_batch(app, consumer, producer, 0, true);
+	cf_app_when("after a transaction is aborted");
 	cf_app_stage("abort a transaction with consumed offsets and output records");
 	copy_batch(app, consumer, producer, BATCH, false);
 	cf_app_check(rd_kafka_consumer_close(consumer));

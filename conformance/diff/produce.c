@@ -212,13 +212,29 @@ static void note_difference(struct cf_produce_diff *diff, json_t *mutation, json
 		renew(diff, is_new ? NULL : mutation);
 }
 
+static bool is_left_out(const struct cf_produce_diff *diff, const char *kind)
+{
+	return json_object_get(diff->a.rejected, kind) || json_object_get(diff->b.rejected, kind);
+}
+
+void cf_produce_diff_print_gaps(const struct cf_produce_diff *diff, FILE *out)
+{
+	for (const struct cf_diff_topic *topic = cf_diff_topics; topic->kind; topic++) {
+		const char *on_target = cf_text(diff->b.rejected, topic->kind);
+
+		if (is_left_out(diff, topic->kind))
+			fprintf(out, "topics with the configs %s were not compared: %s\n", topic->configs,
+				*on_target ? on_target : cf_text(diff->a.rejected, topic->kind));
+	}
+}
+
 static void send_one(struct cf_produce_diff *diff, struct cf_dice *dice, int64_t now_ms)
 {
 	json_t *mutation = cf_mutation(dice, now_ms, diff->old), *a, *b;
 
 	if (is_too_new(diff, mutation))
 		json_object_set_new(mutation, "version", json_integer(diff->newest));
-	if (ask(diff, mutation, &a, &b)) {
+	if (!is_left_out(diff, cf_text(mutation, "topic")) && ask(diff, mutation, &a, &b)) {
 		diff->sent++;
 		if (!json_equal(a, b))
 			note_difference(diff, mutation, a, b);

@@ -23,6 +23,8 @@ struct cf_produce_diff {
  * cf_produce_diff_fini() may be called whatever the outcome. */
 int cf_produce_diff_run(struct cf_produce_diff *diff, const char *const addresses[CF_SIDES],
 			const struct cf_profile *const profiles[CF_SIDES], const char *data_dir);
+/* Prints a line for each kind of topic that one of the brokers rejected. */
+void cf_produce_diff_print_gaps(const struct cf_produce_diff *diff, FILE *out);
 void cf_produce_diff_fini(struct cf_produce_diff *diff);
 
 #endif

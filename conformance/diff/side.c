@@ -37,6 +37,12 @@ static json_t *config_rows(const char *kind)
 	return rows;
 }
 
+static bool is_about_configs(int error, const char *kind)
+{
+	return (error == KW_ERR_INVALID_CONFIG || error == KW_ERR_POLICY_VIOLATION) &&
+	       strcmp(kind, cf_diff_topics[0].kind) != 0;
+}
+
 static int create(struct cf_side *side, const char *name, const char *kind, struct kt_err *err)
 {
 	json_t *assignments = json_array(), *answer = NULL, *row;
@@ -57,6 +63,9 @@ static int create(struct cf_side *side, const char *name, const char *kind, stru
 			"--a and --b must be different clusters, but the %s cluster already has the topic %s, "
 			"just created on the other cluster",
 			side->label, name);
+	else if (is_about_configs(cf_error_code(row), kind))
+		kt_fail(err, KT_EABSENT, "the %s cluster returned %s", side->label,
+			cf_error_text(row, why, sizeof why));
 	else if (cf_error_code(row))
 		kt_fail(err, KT_EPEER, "cannot create topic %s on the %s cluster: %s", name, side->label,
 			cf_error_text(row, why, sizeof why));
@@ -155,16 +164,22 @@ int cf_side_renew(struct cf_side *side, json_t *kinds, struct kt_err *err)
 {
 	side->generation++;
 	for (const struct cf_diff_topic *kind = cf_diff_topics; kind->kind && err->code == KT_OK; kind++) {
+		struct kt_err why = {0};
 		json_t *topic;
 		char name[160];
 
-		if (!is_wanted(kinds, kind->kind))
+		if (!is_wanted(kinds, kind->kind) || json_object_get(side->rejected, kind->kind))
 			continue;
 		delete(side, json_object_get(side->topics, kind->kind));
 		snprintf(name, sizeof name, "%s-%s-%d", side->run.ids.prefix, kind->kind, side->generation);
 		topic = json_pack("{s:s, s:[iii]}", "name", name, "ends", 0, 0, 0);
 		json_object_set_new(side->topics, kind->kind, topic);
-		if (create(side, name, kind->kind, err) == 0 && await(side, topic, err) == 0)
+		if (create(side, name, kind->kind, &why) == KT_EABSENT && side->generation == 1 &&
+		    kind > cf_diff_topics)
+			json_object_set_new(side->rejected, kind->kind, cf_clean_json(why.text));
+		else if (why.code)
+			*err = why;
+		else if (await(side, topic, err) == 0)
 			learn_id(side, topic, err);
 	}
 	return err->code;
@@ -184,6 +199,7 @@ int cf_side_open(struct cf_side *side, const char *label, const char *address, c
 	side->guard.on_response = NULL;
 	side->link.watcher = &side->guard;
 	side->topics = json_object();
+	side->rejected = json_object();
 	if (cf_link_bootstrap(&side->link, address, err) ||
 	    cf_link_ask(&side->link, "Metadata", CF_LATEST, json_pack("{s:[]}", "topics"), &answer, err))
 		return err->code;
@@ -223,6 +239,7 @@ void cf_side_close(struct cf_side *side)
 	json_object_foreach(side->topics, kind, topic)
 		delete(side, topic);
 	json_decref(side->topics);
+	json_decref(side->rejected);
 	cf_link_close(&side->link);
 	cf_run_fini(&side->run);
 }

@@ -14,6 +14,7 @@ struct cf_side {
 	int broker_id;
 	int generation;            /* of the topics; a new one has empty logs */
 	json_t *topics;            /* kind -> {"name", "id", "ends": [offset of each partition]} */
+	json_t *rejected;          /* kind -> why the broker did not accept the configs of its first topic */
 };
 
 /* Finds the broker behind "host:port". 0, or an error with what could not be had. */

@@ -4,10 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/report/blame.h"
+#include "conformance/report/impact.h"
 #include "conformance/report/overview.h"
-#include "conformance/run/workflows.h"
 
-enum { KEY_SIZE = 400, MAX_DIFFERENCE = 180 };
+enum { KEY_SIZE = CF_CAUSE_KEY_SIZE, MAX_DIFFERENCE = 180 };
 
 static const struct {
 	const char *word, *title;
@@ -25,11 +26,11 @@ const char *cf_section_title(enum cf_section section)
 
 /* ---- the cause of one row ---- */
 
-static enum cf_section section_of(json_t *row, enum cf_harm harm)
+static enum cf_section section_of(const struct cf_failure *example, enum cf_harm harm)
 {
 	if (harm == CF_HARM_NONE)
 		return CF_UNJUDGED;
-	if (harm == CF_CRASHED || cf_row_breaks_workflow(row))
+	if (example->blamed)
 		return CF_APPLICATIONS;
 	return harm == CF_DIFFERENT ? CF_DIFFERENCES : CF_VALIDATION;
 }
@@ -38,8 +39,7 @@ static enum cf_section section_of(json_t *row, enum cf_harm harm)
 static json_t *summarize(json_t *row)
 {
 	json_t *step = cf_row_decisive_step(row);
-	const char *api = *cf_text(step, "api") ? cf_text(step, "api") : cf_text(step, "verb");
-	const char *difference = cf_text(step, "reason");
+	const char *api = cf_row_api(row), *difference = cf_text(step, "reason");
 	char text[KEY_SIZE];
 
 	if (cf_row_verdict(row) != CF_FAIL && (cf_row_verdict(row) == CF_XPASS || !*difference))
@@ -95,8 +95,10 @@ void cf_cause_generalize(const char *text, char *key, size_t size)
 /* ---- groups ---- */
 
 struct cause {
-	json_t *json;
-	enum cf_section section; /* the worst of its rows */
+	struct cf_failure example; /* of a row that did not fail, only `row` is set */
+	json_t *cases, *workflows;
+	json_t *clients; /* of the failures that are as bad as the example */
+	enum cf_section section;
 	enum cf_harm harm;
 	size_t order;
 };
@@ -107,80 +109,123 @@ struct causes {
 	json_t *by_key; /* key -> index in v */
 };
 
-static struct cause *find_or_add(struct causes *causes, json_t *summary, enum cf_harm harm)
+/* Rows that were not judged, and the failures in results of earlier releases, have only their text to go by. */
+static struct cause *find_or_add(struct causes *causes, const struct cf_failure *failure)
 {
-	char key[KEY_SIZE] = {(char)('0' + harm)};
+	char key[KEY_SIZE] = {(char)('0' + cf_row_harm(failure->row))};
 
-	cf_cause_generalize(summary ? json_string_value(summary) : "", key, sizeof key);
+	if (failure->impact && cf_row_kind(failure->row) && !json_object_get(failure->row, "harm")) {
+		memcpy(key, failure->key, sizeof key);
+	} else {
+		json_t *summary = summarize(failure->row);
+
+		cf_cause_generalize(summary ? json_string_value(summary) : "", key, sizeof key);
+		json_decref(summary);
+	}
 	size_t index = (size_t)cf_integer(causes->by_key, key, (json_int_t)causes->n);
 
 	if (index == causes->n) {
-		json_object_set_new(causes->by_key, key, json_integer((json_int_t)index));
-		causes->v[causes->n++] = (struct cause){
-			.json = json_pack("{s:s, s:[], s:s, s:[]}", "summary", "", "cases", "harm", cf_harm_title(harm),
-					  "workflows"),
-			.section = CF_NSECTIONS,
-			.harm = harm,
-			.order = index,
-		};
+		json_object_set_new_nocheck(causes->by_key, key, json_integer((json_int_t)index));
+		causes->v[causes->n++] =
+			(struct cause){.cases = json_array(), .workflows = json_array(), .order = index};
 	}
 	return &causes->v[index];
 }
 
-static void add_row(struct causes *causes, json_t *row)
+/* An empty list stands for all clients. */
+static void add_clients(struct cause *cause, const struct cf_failure *failure)
 {
-	enum cf_harm harm = cf_row_harm(row);
-	enum cf_section section = section_of(row, harm);
-	json_t *summary = summarize(row);
-	struct cause *cause = find_or_add(causes, summary, harm);
-	json_t *cases = json_object_get(cause->json, "cases");
-	bool is_example = section < cause->section;
+	json_t *names = json_object_get(failure->impact, "clients"), *name;
+	size_t i;
 
-	json_array_insert_new(cases, is_example ? 0 : json_array_size(cases), json_string(cf_text(row, "id")));
-	if (is_example) {
-		cause->section = section;
-		json_object_update_new(cause->json,
-				       json_pack("{s:O, s:s, s:s}", "summary", summary, "title", cf_text(row, "title"),
-						 "section", sections[section].word));
+	if (!cause->clients || failure->rating < cause->example.rating || (failure->blamed && !cause->example.blamed)) {
+		json_decref(cause->clients);
+		cause->clients = json_deep_copy(names);
+	} else if (failure->rating == cause->example.rating && !failure->blamed == !cause->example.blamed) {
+		if (json_array_size(names) == 0)
+			json_array_clear(cause->clients);
+		json_array_foreach (json_array_size(cause->clients) ? names : NULL, i, name)
+			cf_append_unique(cause->clients, json_incref(name));
 	}
-	if (cf_row_breaks_workflow(row))
-		cf_append_unique(json_object_get(cause->json, "workflows"), json_string(cf_text(row, "workflow")));
-	json_decref(summary);
+}
+
+static void add_failure(struct causes *causes, const struct cf_failure *failure)
+{
+	struct cause *cause = find_or_add(causes, failure);
+	bool is_example = !cause->example.row || cf_failure_precedes(failure, &cause->example);
+
+	add_clients(cause, failure);
+	json_array_insert(cause->cases, is_example ? 0 : json_array_size(cause->cases),
+			  json_object_get(failure->row, "id"));
+	if (is_example) {
+		cause->example = *failure;
+		cause->harm = cf_row_harm(failure->row);
+		cause->section = section_of(failure, cause->harm);
+	}
+	if (failure->blamed)
+		cf_append_unique(cause->workflows, json_string(failure->blamed->name));
 }
 
 static int worst_first(const void *left, const void *right)
 {
 	const struct cause *a = left, *b = right;
-	size_t count_a = json_array_size(json_object_get(a->json, "cases"));
-	size_t count_b = json_array_size(json_object_get(b->json, "cases"));
+	size_t count_a = json_array_size(a->cases), count_b = json_array_size(b->cases);
 
 	if (a->section != b->section)
 		return a->section < b->section ? -1 : 1;
+	if (a->section == CF_APPLICATIONS && a->example.rating != b->example.rating)
+		return a->example.rating < b->example.rating ? -1 : 1;
+	if (cf_flag(a->example.impact, "unusedVersion") != cf_flag(b->example.impact, "unusedVersion"))
+		return cf_flag(a->example.impact, "unusedVersion") ? 1 : -1;
 	if (a->harm != b->harm)
-		return cf_harm_rank(a->harm) - cf_harm_rank(b->harm);
+		return a->section == CF_VALIDATION ? (int)a->harm - (int)b->harm
+						   : cf_harm_rank(a->harm) - cf_harm_rank(b->harm);
 	if (count_a != count_b)
 		return count_a > count_b ? -1 : 1;
 	return (a->order > b->order) - (a->order < b->order);
+}
+
+static json_t *cause_json(const struct cause *cause)
+{
+	json_t *row = cause->example.row;
+	json_t *json = json_pack("{s:o, s:O, s:s, s:O, s:s, s:s}", "summary", summarize(row), "cases", cause->cases,
+				 "harm", cf_harm_title(cause->harm), "workflows", cause->workflows, "title",
+				 cf_text(row, "title"), "section", sections[cause->section].word);
+
+	if (cause->example.impact && cf_row_kind(row)) {
+		json_object_set(json, "kind", json_object_get(row, "kind"));
+		json_object_update(json, cause->example.impact);
+		json_object_set(json, "clients", cause->clients);
+	}
+	return json;
 }
 
 static json_t *causes_between(json_t *result, enum cf_section first, enum cf_section last)
 {
 	json_t *rows = json_object_get(result, "cases"), *list = json_array(), *row;
 	struct causes causes = {.v = calloc(json_array_size(rows) + 1, sizeof *causes.v)};
+	struct cf_failures failures;
 	size_t i;
 
 	if (!causes.v)
 		return list;
 	causes.by_key = json_object();
+	failures = cf_failures_blame(result);
+	for (i = 0; i < failures.n; i++)
+		if (cf_row_red(failures.v[i].row))
+			add_failure(&causes, &failures.v[i]);
 	json_array_foreach (rows, i, row)
-		if (cf_row_red(row))
-			add_row(&causes, row);
+		if (cf_row_red(row) && cf_row_verdict(row) != CF_FAIL)
+			add_failure(&causes, &(struct cf_failure){.row = row});
 	qsort(causes.v, causes.n, sizeof *causes.v, worst_first);
 	for (i = 0; i < causes.n; i++) {
 		if (causes.v[i].section >= first && causes.v[i].section <= last)
-			json_array_append(list, causes.v[i].json);
-		json_decref(causes.v[i].json);
+			json_array_append_new(list, cause_json(&causes.v[i]));
+		json_decref(causes.v[i].cases);
+		json_decref(causes.v[i].workflows);
+		json_decref(causes.v[i].clients);
 	}
+	cf_failures_fini(&failures);
 	json_decref(causes.by_key);
 	free(causes.v);
 	return list;
@@ -196,17 +241,21 @@ json_t *cf_causes(json_t *result)
 	return causes_between(result, CF_APPLICATIONS, CF_DIFFERENCES);
 }
 
-const char *cf_cause_workflows(json_t *cause, char *buf, size_t size)
+json_t *cf_cause_verdict(json_t *cause)
 {
-	json_t *name;
+	json_t *phrase = cf_impact_phrase(cause), *name, *verdict = NULL;
+	char names[KEY_SIZE] = "";
 	size_t i;
 
-	*buf = '\0';
 	json_array_foreach (json_object_get(cause, "workflows"), i, name) {
-		size_t used = strlen(buf);
+		size_t used = strlen(names);
 
-		snprintf(buf + used, size - used, "%s%s", i ? ", " : "; breaks ", json_string_value(name));
+		snprintf(names + used, sizeof names - used, "%s%s", i ? ", " : "", json_string_value(name));
 	}
-	kt_clean(buf);
-	return buf;
+	if (*names && *cf_text(cause, "grade"))
+		verdict = json_sprintf("%s (%s): %s", cf_text(cause, "grade"), names, json_string_value(phrase));
+	else if (*names)
+		verdict = json_sprintf("breaks %s", names);
+	json_decref(phrase);
+	return verdict;
 }

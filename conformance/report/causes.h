@@ -1,4 +1,4 @@
-/* Groups cases by the cause of their verdict: the same API with the same difference, whatever the values are. */
+/* Groups cases by the cause of their verdict (see blame.h), and ranks the causes. */
 #ifndef KASSAY_CONFORMANCE_CAUSES_H
 #define KASSAY_CONFORMANCE_CAUSES_H
 
@@ -10,13 +10,14 @@ enum cf_section { CF_APPLICATIONS, CF_VALIDATION, CF_DIFFERENCES, CF_UNJUDGED, C
 const char *cf_section_title(enum cf_section section);
 
 /* Returns a new array with the causes of one section, worst first. Each has "summary", "section", "harm", "cases"
- * (ids; the first is the example), "title" (the example's) and "workflows" (the names of those that it breaks). */
+ * (ids; the first is the example), "title" (the example's) and "workflows" (the names of those that it breaks). A
+ * failure's cause also has the example's "kind", and the members of its impact (impact.h). */
 json_t *cf_causes_in(json_t *result, enum cf_section section);
 /* The causes of all failures, for result.json. */
 json_t *cf_causes(json_t *result);
 /* Appends text to key, and masks what varies within one cause: words with digits, quoted texts, and brackets. */
 void cf_cause_generalize(const char *text, char *key, size_t size);
-/* Writes "; breaks a, b", or "" if the cause breaks no workflow. Returns buf. */
-const char *cf_cause_workflows(json_t *cause, char *buf, size_t size);
+/* Returns a new line with the workflows, the grade and the consequence; NULL if the cause breaks no workflow. */
+json_t *cf_cause_verdict(json_t *cause);
 
 #endif

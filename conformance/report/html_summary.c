@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/report/causes.h"
+#include "conformance/report/grades.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/xml.h"
 
@@ -23,93 +24,118 @@ static void put_note(FILE *out, const char *text)
 		cf_xml_wrap(out, "<p class=\"note\">", text, "</p>");
 }
 
-/* A button that opens the evidence of a case. */
-static void put_case_link(FILE *out, const struct column *column, json_t *id)
+/* A button that opens the evidence of a case. False if the result has no such case. */
+static bool put_link(FILE *out, const struct column *column, json_t *id, const char *text)
 {
 	json_int_t index = json_is_string(id) ? cf_integer(column->index, json_string_value(id), -1) : -1;
 
 	if (index < 0)
-		return;
+		return false;
 	fprintf(out, "<button type=\"button\" aria-haspopup=\"dialog\" class=\"link\" data-r=\"%zu\" data-c=\"%lld\">",
 		column->number, index);
-	cf_xml_wrap(out, "", json_string_value(id), "</button> ");
+	cf_xml_wrap(out, "", text, "</button> ");
+	return true;
 }
 
-/* ---- workflows ---- */
-
-static json_t *find_workflow(json_t *result, const char *name)
+static void put_case_link(FILE *out, const struct column *column, json_t *id)
 {
-	json_t *workflow;
+	put_link(out, column, id, json_string_value(id));
+}
+
+/* ---- the first screen ---- */
+
+static json_t *find_entry(json_t *entries, const char *name)
+{
+	json_t *entry;
 	size_t i;
 
-	json_array_foreach (json_object_get(result, "workflows"), i, workflow)
-		if (strcmp(cf_text(workflow, "name"), name) == 0)
-			return workflow;
+	json_array_foreach (entries, i, entry)
+		if (strcmp(cf_text(entry, "name"), name) == 0)
+			return entry;
 	return NULL;
 }
 
-static void put_status(FILE *out, const struct column *column, json_t *workflow)
+static void put_cell(FILE *out, const struct column *column, json_t *entry)
 {
-	json_t *failed = json_object_get(workflow, "failed");
+	json_t *example = json_object_get(entry, "example");
+	struct cf_line line = cf_line_of(entry);
 
-	if (!workflow) {
+	if (!json_object_get(entry, "grade") && !example)
+		example = json_array_get(json_object_get(entry, "failed"), 0);
+	if (!entry) {
 		fputs("<td class=\"none\">not in this result</td>", out);
 		return;
 	}
-	cf_xml_wrap(out, "<td><span class=\"v\" data-status=\"", cf_text(workflow, "status"), "\">");
-	cf_xml_wrap(out, "", cf_text(workflow, "status"),
-		    cf_flag(workflow, "required") ? ", required</span> " : "</span> ");
-	fputs("<small>", out);
-	if (json_array_size(failed) > 1)
-		fprintf(out, "%zu cases failed, including ", json_array_size(failed));
-	if (json_array_size(failed))
-		put_case_link(out, column, json_array_get(failed, 0));
-	else
-		cf_xml_put(out, cf_text(workflow, "reason"));
-	fputs("</small></td>", out);
+	cf_xml_wrap(out, "<td><div><span class=\"v\" data-status=\"", line.word, "\">");
+	cf_xml_wrap(out, "", line.word, cf_flag(entry, "required") ? ", required</span> " : "</span> ");
+	cf_xml_wrap(out, "<span class=\"count\">", line.passed, "");
+	if (line.inconclusive)
+		fprintf(out, " <i title=\"inconclusive\">+%lld?</i>", line.inconclusive);
+	cf_xml_wrap(out, "</span> <small title=\"", line.remark, "\">");
+	if (*line.remark && !put_link(out, column, example, line.remark))
+		cf_xml_put(out, line.remark);
+	fputs("</small></div></td>", out);
 }
 
-static void put_workflows(FILE *out, json_t *results, json_t *indexes)
+/* `tables` has an array of entries for each result. */
+static void put_grades_take(FILE *out, const char *title, json_t *tables, json_t *results, json_t *indexes)
 {
-	json_t *all = json_object(), *result, *workflow;
+	json_t *all = json_object(), *result, *entry;
 	const char *name;
 	size_t r, i;
 
-	json_array_foreach (results, r, result)
-		json_array_foreach (json_object_get(result, "workflows"), i, workflow)
-			json_object_set(all, cf_text(workflow, "name"), workflow);
+	for (r = 0; r < json_array_size(tables); r++)
+		json_array_foreach (json_array_get(tables, r), i, entry)
+			json_object_set(all, cf_text(entry, "name"), entry);
 	if (json_object_size(all)) {
-		fputs("<section class=\"workflows\"><h2>Will applications work?</h2><table><thead><tr>"
-		      "<th scope=\"col\">An application can</th>",
-		      out);
+		fprintf(out, "<section class=\"workflows\"><table><thead><tr><th scope=\"col\"><h2>%s</h2></th>",
+			title);
 		json_array_foreach (results, r, result)
 			cf_xml_wrap(out, "<th scope=\"col\">", name_of(result), "</th>");
 		fputs("</tr></thead>\n", out);
-		json_object_foreach (all, name, workflow) {
-			cf_xml_wrap(out, "<tr><th scope=\"row\"><b>", name, "</b> ");
-			cf_xml_wrap(out, "<small>", cf_text(workflow, "ability"), "</small></th>");
+		json_object_foreach (all, name, entry) {
+			cf_xml_wrap(out,
+				    *cf_text(entry, "ability") ? "<tr><th scope=\"row\" title=\"An application can "
+							       : "<tr><th scope=\"row\" title=\"",
+				    cf_text(entry, "ability"), "\">");
+			cf_xml_wrap(out, "", name, "</th>");
 			json_array_foreach (results, r, result)
-				put_status(out, &(struct column){result, json_array_get(indexes, r), r},
-					   find_workflow(result, name));
+				put_cell(out, &(struct column){result, json_array_get(indexes, r), r},
+					 find_entry(json_array_get(tables, r), name));
 			fputs("</tr>\n", out);
 		}
 		fputs("</table></section>\n", out);
 	}
 	json_decref(all);
+	json_decref(tables);
+}
+
+static void put_headline(FILE *out, json_t *result, bool named)
+{
+	json_t *headline = cf_headline(result);
+
+	fprintf(out, "<p class=\"headline\" data-exit=\"%lld\">", cf_integer(result, "exit", 0));
+	if (named)
+		cf_xml_wrap(out, "<span>", name_of(result), "</span> ");
+	cf_xml_wrap(out, "", headline ? json_string_value(headline) : "", "</p>");
+	json_decref(headline);
 }
 
 /* ---- failures ---- */
 
 static void put_cause(FILE *out, const struct column *column, json_t *cause)
 {
-	json_t *cases = json_object_get(cause, "cases");
-	char workflows[300];
+	json_t *cases = json_object_get(cause, "cases"), *verdict = cf_cause_verdict(cause);
 
 	fprintf(out, "<li><b>%zu</b><div>", json_array_size(cases));
+	if (verdict) {
+		cf_xml_wrap(out, "<strong data-grade=\"", cf_text(cause, "grade"), "\">");
+		cf_xml_wrap(out, "", json_string_value(verdict), "</strong>");
+	}
+	json_decref(verdict);
 	cf_xml_wrap(out, "", cf_text(cause, "summary"), "<span class=\"why\">");
 	put_case_link(out, column, json_array_get(cases, 0));
-	cf_xml_wrap(out, "", cf_text(cause, "title"), "");
-	cf_xml_wrap(out, "", cf_cause_workflows(cause, workflows, sizeof workflows), "</span>");
+	cf_xml_wrap(out, "", cf_text(cause, "title"), "</span>");
 	if (json_array_size(cases) > 1) {
 		fprintf(out, "<details><summary>%zu more</summary>", json_array_size(cases) - 1);
 		for (size_t i = 1; i < json_array_size(cases); i++)
@@ -324,9 +350,16 @@ static void put_warning(FILE *out, json_t *result, const char *text)
 
 void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 {
-	json_t *result;
+	json_t *validation = json_array(), *workflows = json_array(), *result;
 	size_t r;
 
+	json_array_foreach (results, r, result) {
+		json_t *entries = json_object_get(result, "workflows");
+
+		put_headline(out, result, json_array_size(results) > 1);
+		json_array_append_new(validation, entries ? cf_validation_rows(result) : json_array());
+		json_array_append_new(workflows, entries ? json_incref(entries) : json_array());
+	}
 	json_array_foreach (results, r, result) {
 		const char *incomplete = cf_result_incomplete(result);
 		json_t *coverage = cf_coverage_warning(result);
@@ -335,8 +368,12 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 		put_warning(out, result, json_string_value(coverage));
 		json_decref(coverage);
 	}
-	put_workflows(out, results, indexes);
-	fputs("<div class=\"targets\">", out);
+	put_grades_take(out, CF_VALIDATION_TITLE, validation, results, indexes);
+	put_grades_take(out, CF_WORKFLOWS_TITLE, workflows, results, indexes);
+	fputs("<p class=\"grades\"><b>fails</b>: ordinary use fails at once. <b>unsafe</b>: data is lost, "
+	      "duplicated or exposed after the named event. <b>limited</b>: an error or a stall with the named "
+	      "client, option or event. Counts: passed/judged, +inconclusive?</p><div class=\"targets\">",
+	      out);
 	json_array_foreach (results, r, result)
 		put_target(out, &(struct column){result, json_array_get(indexes, r), r});
 	fputs("</div>\n", out);

@@ -1,24 +1,30 @@
 /* A summary in GitHub's Markdown, for a job summary or a comment on a pull request. */
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
 #include "conformance/report/causes.h"
+#include "conformance/report/grades.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/report.h"
 #include "conformance/run/workflows.h"
 
 enum { MAX_ITEMS = 20, MAX_UNTESTED = 5 };
 
-/* Words and sentence punctuation. A hyphen before a digit could refer to an issue, as GH-1 does. */
+/* Words and sentence punctuation. An underscore within a word is no emphasis, and GH-1 would refer to an issue. */
 static bool is_plain(const char *text)
 {
+	const char *start = text;
 	size_t digits = strspn(text, "0123456789");
 
 	if (digits ? text[digits] != ' ' : !isalpha((unsigned char)*text))
 		return false; /* could begin a list or a block */
 	for (; *text; text++) {
 		bool ends_word = (*text == '.' || *text == ':') && (text[1] == ' ' || !text[1]);
-		bool joins_words = *text == '-' && isalpha((unsigned char)text[1]);
+		bool joins_words =
+			(*text == '-' && (text - start < 2 || strncasecmp(text - 2, "GH", 2) != 0) &&
+			 isalnum((unsigned char)text[1])) ||
+			(*text == '_' && isalnum((unsigned char)text[-1]) && isalnum((unsigned char)text[1]));
 
 		if (!isalnum((unsigned char)*text) && !strchr(" ,;()'\"", *text) && !ends_word && !joins_words)
 			return false;
@@ -72,21 +78,21 @@ static void put_quote_take(FILE *out, json_t *text)
 	json_decref(text);
 }
 
-static void put_workflows(FILE *out, json_t *result)
+static void put_table(FILE *out, const char *title, const char *columns, json_t *entries)
 {
-	json_t *workflow;
+	json_t *entry;
 	size_t i;
 
-	json_array_foreach (json_object_get(result, "workflows"), i, workflow) {
-		bool bad = strcmp(cf_text(workflow, "status"), CF_BROKEN) == 0 || cf_workflow_unmet(workflow);
+	json_array_foreach (entries, i, entry) {
+		struct cf_line line = cf_line_of(entry);
 
 		if (i == 0)
-			fputs("\n| Workflow | Status | Reason |\n|---|---|---|\n", out);
-		put(out, "| ", cf_text(workflow, "name"), cf_flag(workflow, "required") ? " (required)" : "");
-		put(out, bad ? " | **" : " | ", cf_text(workflow, "status"), bad ? "**" : "");
-		put(out, " | ", cf_text(workflow, "reason"), " |\n");
+			fprintf(out, "\n### %s\n\n| %s | Passed | Worst cause |\n|---|---|---|---|\n", title, columns);
+		put(out, "| ", cf_text(entry, "name"), cf_flag(entry, "required") ? " (required)" : "");
+		put(out, line.is_bad ? " | **" : " | ", line.word, line.is_bad ? "**" : "");
+		fprintf(out, " | %s", line.counts);
+		put(out, " | ", line.remark, " |\n");
 	}
-	put_quote_take(out, cf_coverage_warning(result));
 }
 
 static void put_changes(FILE *out, json_t *result, const struct cf_change *change)
@@ -127,7 +133,6 @@ static void put_harms(FILE *out, json_t *result)
 static void put_section(FILE *out, json_t *result, enum cf_section section)
 {
 	json_t *causes = cf_causes_in(result, section);
-	char workflows[300];
 
 	if (json_array_size(causes) || section == CF_VALIDATION)
 		fprintf(out, "\n### %s\n\n", cf_section_title(section));
@@ -135,11 +140,14 @@ static void put_section(FILE *out, json_t *result, enum cf_section section)
 		put_harms(out, result);
 	for (size_t i = 0; i < json_array_size(causes) && i < MAX_ITEMS; i++) {
 		json_t *cause = json_array_get(causes, i), *cases = json_object_get(cause, "cases");
+		json_t *verdict = cf_cause_verdict(cause);
 
 		fprintf(out, "- **%zu** ", json_array_size(cases));
+		if (verdict)
+			put(out, "", json_string_value(verdict), "<br>");
 		put(out, "", cf_text(cause, "summary"), "");
-		put(out, " (example: ", json_string_value(json_array_get(cases, 0)), "");
-		fprintf(out, "%s)\n", cf_cause_workflows(cause, workflows, sizeof workflows));
+		put(out, " (example: ", json_string_value(json_array_get(cases, 0)), ")\n");
+		json_decref(verdict);
 	}
 	put_rest(out, json_array_size(causes), MAX_ITEMS);
 	json_decref(causes);
@@ -162,17 +170,20 @@ static void put_untested(FILE *out, json_t *result)
 bool cf_write_markdown(FILE *out, json_t *result)
 {
 	const char *incomplete = cf_result_incomplete(result);
-	json_t *remarks = cf_remarks(result);
+	json_t *remarks = cf_remarks(result), *headline = cf_headline(result), *validation = cf_validation_rows(result);
 	char counts[CF_COUNTS_SIZE];
 
 	put(out, "## Kafka conformance of ", cf_text(json_object_get(result, "target"), "name"), "\n\n");
+	put(out, "**", headline ? json_string_value(headline) : "", "**\n\n");
 	fprintf(out, "%s (exit code %lld): %s.\n",
 		incomplete			? "**Incomplete**"
 		: cf_integer(result, "exit", 0) ? "**Failed**"
 						: "Passed",
 		cf_integer(result, "exit", 0), cf_counts_text(result, counts));
 	put_quote_take(out, json_string(incomplete ? incomplete : cf_text(result, "note")));
-	put_workflows(out, result);
+	put_table(out, CF_VALIDATION_TITLE, "Subject | Result", validation);
+	put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", json_object_get(result, "workflows"));
+	put_quote_take(out, cf_coverage_warning(result));
 	put_baseline(out, result);
 	for (enum cf_section section = 0; section < CF_NSECTIONS; section++)
 		put_section(out, result, section);
@@ -180,5 +191,7 @@ bool cf_write_markdown(FILE *out, json_t *result)
 	for (size_t i = 0; i < json_array_size(remarks); i++)
 		put(out, "\n", json_string_value(json_array_get(remarks, i)), "\n");
 	json_decref(remarks);
+	json_decref(headline);
+	json_decref(validation);
 	return ferror(out) == 0;
 }

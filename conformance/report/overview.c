@@ -34,38 +34,6 @@ static bool is(json_t *object, const char *name, const char *value)
 	return strcmp(cf_text(object, name), value) == 0;
 }
 
-static bool differs_at(json_t *step, const char *field)
-{
-	return strncmp(cf_text(step, "reason"), field, strlen(field)) == 0;
-}
-
-/* Whether the request submits records or configs. */
-static bool submits_data(json_t *step)
-{
-	return is(step, "verb", "frame") || is(step, "api", "Produce") || is(step, "api", "CreateTopics") ||
-	       strstr(cf_text(step, "api"), "AlterConfigs");
-}
-
-static enum cf_harm step_harm(json_t *step)
-{
-	json_t *expected = json_array_get(json_object_get(step, "expected"), 0), *got = json_object_get(step, "got");
-	const char *reason = cf_text(step, "reason");
-	bool wrong_code = strstr(reason, "rrorCode: expected");
-	bool succeeded = strstr(reason, "got NONE") || strstr(reason, ", got 0");
-
-	if (wrong_code && succeeded)
-		return submits_data(step) ? CF_ACCEPTED_INVALID : CF_DIFFERENT;
-	if (wrong_code ? strstr(reason, "expected NONE") || strstr(reason, "expected 0,")
-		       : !got && is(expected, "error", "NONE"))
-		return CF_REJECTED_VALID;
-	if (is(step, "verb", "endOffset") && differs_at(step, "offset")) {
-		json_int_t wanted = cf_integer(json_object_get(expected, "body"), "offset", 0);
-
-		return cf_integer(got, "offset", 0) > wanted ? CF_ACCEPTED_INVALID : CF_LOST_DATA;
-	}
-	return is(step, "verb", "fetch") && differs_at(step, "records") ? CF_LOST_DATA : CF_DIFFERENT;
-}
-
 enum cf_harm cf_row_harm(json_t *row)
 {
 	if (cf_row_verdict(row) != CF_FAIL)
@@ -75,9 +43,7 @@ enum cf_harm cf_row_harm(json_t *row)
 	for (enum cf_harm harm = CF_CRASHED; harm < CF_HARM_NONE; harm++) /* `diff` knows the harm */
 		if (is(row, "harm", cf_harm_title(harm)))
 			return harm;
-	if (is(row, "id", "invariants.batches"))
-		return CF_LOST_DATA;
-	return step_harm(cf_row_decisive_step(row));
+	return cf_kinds[cf_row_kind(row)].harm;
 }
 
 size_t cf_harm_count(json_t *result, enum cf_harm harm)
@@ -240,17 +206,20 @@ static void insert_by_count(json_t *list, json_t *entry)
 	json_array_insert(list, at, entry);
 }
 
-/* "lists Fetch 0 to 11, not 12" and "..., not 13" are one reason. */
-static void count_reason(json_t *reasons, const char *verdict, const char *reason)
+/* The missing versions of one API are one reason. */
+static void count_reason(json_t *reasons, const char *verdict, json_t *row)
 {
-	const char *version = strstr(reason, " lists ") ? strstr(reason, ", not ") : NULL;
-	size_t length = version ? (size_t)(version - reason) : strlen(reason);
+	json_t *text = cf_row_kind(row) == CF_KIND_MISSING_VERSION
+			       ? json_sprintf("the broker does not list every version of %s", cf_text(row, "lacks"))
+			       : json_string(row ? cf_text(row, "reason") : "the run stopped early");
+	const char *reason = text ? json_string_value(text) : "";
 
-	if (!json_object_getn(reasons, reason, length))
-		json_object_setn_new(reasons, reason, length,
-				     json_pack("{s:s, s:s%+}", "verdict", verdict, "reason", reason, length,
-					       version ? " only" : ""));
-	increment(json_object_getn(reasons, reason, length), "count");
+	if (!json_object_get(reasons, reason))
+		json_object_set_new(reasons, reason,
+				    json_pack("{s:s, s:s, s:s}", "verdict", verdict, "reason", reason, "kind",
+					      cf_text(row, "kind")));
+	increment(json_object_get(reasons, reason), "count");
+	json_decref(text);
 }
 
 json_t *cf_untested(json_t *result)
@@ -261,9 +230,9 @@ json_t *cf_untested(json_t *result)
 
 	json_array_foreach (json_object_get(result, "cases"), i, row)
 		if (cf_row_verdict(row) == CF_UNSUPPORTED || cf_row_verdict(row) == CF_DISABLED)
-			count_reason(reasons, cf_text(row, "verdict"), cf_text(row, "reason"));
+			count_reason(reasons, cf_text(row, "verdict"), row);
 	for (i = 0; i < json_array_size(json_object_get(result, "notRun")); i++)
-		count_reason(reasons, "not run", "the run stopped early");
+		count_reason(reasons, "not run", NULL);
 	json_object_foreach (reasons, reason, row)
 		insert_by_count(list, row);
 	json_decref(reasons);

@@ -1,17 +1,14 @@
-/* The first screen of a report: failures by harm, counts by family, and the reasons for untested cases. */
+/* Parts of a report: failures by harm, counts by family, and the reasons for untested cases. */
 #ifndef KASSAY_CONFORMANCE_OVERVIEW_H
 #define KASSAY_CONFORMANCE_OVERVIEW_H
 
 #include "conformance/run/result.h"
 
-/* Worst first. CF_HARM_NONE is for rows that did not fail. */
-enum cf_harm { CF_CRASHED, CF_ACCEPTED_INVALID, CF_LOST_DATA, CF_REJECTED_VALID, CF_DIFFERENT, CF_HARM_NONE };
-
 const char *cf_harm_title(enum cf_harm harm);
 const char *cf_harm_label(enum cf_harm harm); /* for display; the title is the value in JSON */
-/* Classifies a row by the first difference of its decisive step. */
 /* The order of causes: valid requests that go wrong come before invalid ones that are accepted. */
 int cf_harm_rank(enum cf_harm harm);
+/* That of the row's kind. */
 enum cf_harm cf_row_harm(json_t *row);
 size_t cf_harm_count(json_t *result, enum cf_harm harm);
 
@@ -37,7 +34,7 @@ json_t *cf_count_by_family(json_t *result);
 /* The same for requirements, each with the worst verdict of its cases. The keys are "FAMILY: proposal" and "FAMILY:
  * kit", for the families of proposals in which a case ran. */
 json_t *cf_count_by_origin(json_t *result);
-/* Returns a new array of {"verdict", "reason", "count"}, the most frequent first. */
+/* Returns a new array of {"verdict", "kind", "reason", "count"}, the most frequent first. */
 json_t *cf_untested(json_t *result);
 /* Returns a new array of sentences about retries, leftovers and automatically expected failures. */
 json_t *cf_remarks(json_t *result);

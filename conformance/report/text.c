@@ -3,11 +3,13 @@
 #include <string.h>
 
 #include "conformance/report/causes.h"
+#include "conformance/report/grades.h"
 #include "conformance/report/overview.h"
 #include "lib/text/table.h"
 
 /* How many lines of each list the summary shows. */
 enum { MAX_CHANGES = 50, MAX_UNTESTED = 5 };
+enum { VALIDATION_WIDTH = 27, WORKFLOW_WIDTH = 18 };
 static const size_t max_causes[CF_NSECTIONS] = {20, 6, 4, 4};
 
 static const char *const colors[CF_NVERDICTS] = {
@@ -45,36 +47,56 @@ static void print_line_take(FILE *out, const char *before, json_t *text)
 	json_decref(text);
 }
 
-static void print_workflow(FILE *out, json_t *workflow, bool color)
+static void print_line(FILE *out, json_t *entry, int width, bool color)
 {
-	const char *status = cf_text(workflow, "status"), *reason = cf_text(workflow, "reason");
-	enum cf_verdict like = strcmp(status, CF_WORKS) == 0 ? CF_PASS : CF_INCONCLUSIVE;
-	char line[100];
+	struct cf_line line = cf_line_of(entry);
+	bool is_good = strcmp(line.word, CF_WORKS) == 0 || strcmp(line.word, "pass") == 0;
+	bool has_remark = *line.remark || line.inconclusive;
+	char text[200];
 
-	if (strcmp(status, CF_BROKEN) == 0 || cf_workflow_unmet(workflow))
-		like = CF_FAIL;
 	if (color)
-		fprintf(out, "\033[%sm", colors[like]);
-	snprintf(line, sizeof line, "  %-18s  %-*s", cf_text(workflow, "name"), *reason ? 11 : 0, status);
-	put(out, "", line, color ? "\033[m" : "");
-	put(out, cf_workflow_unmet(workflow) ? "  REQUIRED: " : *reason ? "  " : "", reason, "\n");
+		fprintf(out, "\033[%sm", colors[line.is_bad ? CF_FAIL : is_good ? CF_PASS : CF_PASS_LENIENT]);
+	snprintf(text, sizeof text, "  %-*s  %-11s", width, cf_text(entry, "name"), line.word);
+	put(out, "", text, color ? "\033[m" : "");
+	if (*line.passed || has_remark)
+		fprintf(out, " %7s%s", line.passed, has_remark ? "  " : "");
+	put(out, cf_workflow_unmet(entry) ? "REQUIRED: " : "", line.remark, "");
+	if (line.inconclusive)
+		fprintf(out, "%s%lld inconclusive", *line.remark ? "; " : "", line.inconclusive);
+	fputc('\n', out);
 }
 
-/* After --only, most workflows have no case in the run; the warning covers them. */
-static void print_workflows(FILE *out, json_t *result, bool color)
+/* After --only, most rows have no case in the run; the warning covers them. */
+static void print_lines(FILE *out, const char *title, json_t *entries, int width, bool color)
 {
-	const char *heading = "\nWorkflows:\n";
-	json_t *workflow;
+	json_t *entry;
 	size_t i;
 
-	json_array_foreach(json_object_get(result, "workflows"), i, workflow) {
-		if (json_array_size(json_object_get(workflow, "cases")) == 0 && !cf_flag(workflow, "required"))
+	json_array_foreach(entries, i, entry) {
+		if (json_array_size(json_object_get(entry, "cases")) == 0 && !cf_flag(entry, "selected") &&
+		    !cf_flag(entry, "required") && !*cf_text(entry, "grade"))
 			continue;
-		fputs(heading, out);
-		heading = "";
-		print_workflow(out, workflow, color);
+		if (title)
+			fprintf(out, "\n%s\n", title);
+		title = NULL;
+		print_line(out, entry, width, color);
 	}
+}
+
+void cf_text_verdict(FILE *out, json_t *result, bool color)
+{
+	json_t *headline = cf_headline(result), *validation = cf_validation_rows(result);
+	json_int_t code = cf_integer(result, "exit", 0);
+
+	fputc('\n', out);
+	if (color)
+		fprintf(out, "\033[1;%sm", colors[code == KT_EXIT_OK ? CF_PASS : CF_FAIL]);
+	put(out, "", headline ? json_string_value(headline) : "", color ? "\033[m\n" : "\n");
+	print_lines(out, CF_VALIDATION_TITLE, validation, VALIDATION_WIDTH, color);
+	print_lines(out, CF_WORKFLOWS_TITLE, json_object_get(result, "workflows"), WORKFLOW_WIDTH, color);
 	print_line_take(out, "", cf_coverage_warning(result));
+	json_decref(validation);
+	json_decref(headline);
 }
 
 static void print_harm(FILE *out, json_t *result, enum cf_harm harm, bool color)
@@ -108,27 +130,27 @@ static void print_table_take(FILE *out, const char *title, json_t *families)
 static void print_cause(FILE *out, json_t *cause)
 {
 	json_t *cases = json_object_get(cause, "cases");
-	char workflows[300];
 
 	fprintf(out, "%5zu  ", json_array_size(cases));
 	put(out, "", cf_text(cause, "summary"), "\n");
+	print_line_take(out, "       ", cf_cause_verdict(cause));
 	fputs(json_array_size(cases) > 1 ? "       such as " : "       in ", out);
 	kt_put_clean(out, json_string_value(json_array_get(cases, 0)));
-	put(out, " (", cf_text(cause, "title"), ")");
-	put(out, "", cf_cause_workflows(cause, workflows, sizeof workflows), "\n");
+	put(out, " (", cf_text(cause, "title"), ")\n");
 }
 
-static void print_section(FILE *out, json_t *result, enum cf_section section, bool color)
+static void print_section(FILE *out, json_t *result, enum cf_section section, bool all, bool color)
 {
 	json_t *causes = cf_causes_in(result, section);
-	size_t count = json_array_size(causes);
+	size_t count = json_array_size(causes), most = all ? count : max_causes[section];
 
 	if (count)
 		fprintf(out, "\n%s:\n", cf_section_title(section));
-	for (size_t i = 0; i < count && i < max_causes[section]; i++)
+	for (size_t i = 0; i < count && i < most; i++)
 		print_cause(out, json_array_get(causes, i));
-	if (count > max_causes[section])
-		fprintf(out, "       further causes: %zu\n", count - max_causes[section]);
+	if (count > most)
+		fprintf(out, "       further causes: %zu (see `conformance report RESULT --format text`)\n",
+			count - most);
 	json_decref(causes);
 	if (section != CF_VALIDATION)
 		return;
@@ -165,7 +187,7 @@ static void print_untested(FILE *out, json_t *result)
 	json_array_foreach(reasons, i, entry) {
 		json_int_t count = cf_integer(entry, "count", 0);
 
-		if (i >= MAX_UNTESTED && !strstr(cf_text(entry, "reason"), "missing ACL") &&
+		if (i >= MAX_UNTESTED && cf_row_kind(entry) != CF_KIND_MISSING_ACL &&
 		    strcmp(cf_text(entry, "verdict"), "not run") != 0) {
 			rest += count;
 			continue;
@@ -188,7 +210,7 @@ static void print_remarks(FILE *out, json_t *result)
 	json_decref(remarks);
 }
 
-void cf_text_summary(FILE *out, json_t *result, bool color)
+void cf_text_summary(FILE *out, json_t *result, bool all, bool color)
 {
 	json_t *rows = json_object_get(result, "cases"), *target = json_object_get(result, "target");
 	const char *note = cf_text(result, "note");
@@ -207,9 +229,8 @@ void cf_text_summary(FILE *out, json_t *result, bool color)
 		put(out, "", cf_text(target, "note"), "\n");
 	if (*note)
 		put(out, "", note, "\n");
-	print_workflows(out, result, color);
 	for (enum cf_section section = 0; section < CF_NSECTIONS; section++)
-		print_section(out, result, section, color);
+		print_section(out, result, section, all, color);
 	print_baseline(out, result, color);
 	print_untested(out, result);
 	print_remarks(out, result);

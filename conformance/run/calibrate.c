@@ -4,8 +4,11 @@
 
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/crash.h"
 #include "conformance/run/leftovers.h"
+#include "conformance/run/result.h"
 #include "conformance/run/run.h"
+#include "conformance/run/runner.h"
 
 #define LONG_MAX_TEXT "9223372036854775807"
 
@@ -51,7 +54,7 @@ static bool accepts(struct cf_link *link, const char *topic, const char *name, c
 static void choose_pins(struct cf_target *target, struct cf_link *link, const char *topic, bool hidden)
 {
 	target->pins = json_object();
-	for (size_t i = 0; i < sizeof assumed / sizeof *assumed; i++) {
+	for (size_t i = 0; !*target->create_failure && i < sizeof assumed / sizeof *assumed; i++) {
 		const char *name = assumed[i].name, *value = assumed[i].value;
 		const char *actual = json_string_value(json_object_get(target->settings, name));
 
@@ -106,16 +109,15 @@ static void read_defaults(struct cf_target *target, const char *topic, struct kt
 	cf_link_close(&link);
 }
 
-static bool cannot_delete(const struct cf_target *target, const char *failure)
+static bool cannot_delete(const struct cf_target *target, int error)
 {
 	int min, max;
 
 	return !cf_target_lists(target->apis, KW_API_DeleteTopics, &min, &max) ||
-	       strstr(failure, kw_error_name(KW_ERR_TOPIC_DELETION_DISABLED)) ||
-	       strstr(failure, kw_error_name(KW_ERR_TOPIC_AUTHORIZATION_FAILED));
+	       error == KW_ERR_TOPIC_DELETION_DISABLED || error == KW_ERR_TOPIC_AUTHORIZATION_FAILED;
 }
 
-static int calibrate_once(struct cf_target *target, struct kt_err *err)
+static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_err *err)
 {
 	char name[CF_RUN_NAME_SIZE], failure[500] = "";
 	struct kt_err unswept = {0};
@@ -125,13 +127,15 @@ static int calibrate_once(struct cf_target *target, struct kt_err *err)
 	cf_run_name_new(name);
 	cf_run_init(&run, target, name, 0);
 	topic = cf_text(run.vars, "run");
-	cf_target_try_topic_configs(target, topic);
+	if (!*target->create_failure)
+		cf_target_try_topic_configs(target, topic);
 	if (cf_topic_create(&run, topic, NULL, NULL, err) == 0)
 		read_defaults(target, topic, err);
 	else if (err->code == KT_ETIMEOUT)
 		cf_append_unique(run.topics, json_string(topic));
+	*failed_api = run.setup_api;
 	cf_run_undo(&run, failure, sizeof failure);
-	target->keeps_topics = *failure && cannot_delete(target, failure);
+	target->keeps_topics = *failure && cannot_delete(target, run.undo_error);
 	cf_leftovers_sweep(target, name, &unswept);
 	if (!*failure && !err->code)
 		json_object_set_new(target->settings, "delete.topic.enable", json_string("true"));
@@ -139,10 +143,37 @@ static int calibrate_once(struct cf_target *target, struct kt_err *err)
 	return err->code;
 }
 
+/* If the same request fails twice while the broker is up, the run does without that API, as some clients do. */
 int cf_calibrate(struct cf_target *target, struct kt_err *err)
 {
-	if (calibrate_once(target, err) != KT_ETIMEOUT && err->code != KT_ECLOSED)
+	int first, second;
+
+	if (calibrate_once(target, &first, err) != KT_ETIMEOUT && err->code != KT_ECLOSED)
 		return err->code;
 	kt_err_init(err);
-	return calibrate_once(target, err);
+	if (calibrate_once(target, &second, err) == 0 || !first || first != second || !cf_target_is_alive(target))
+		return err->code;
+	if (first == KW_API_CreateTopics)
+		snprintf(target->create_failure, sizeof target->create_failure, "%.299s", err->text);
+	else
+		target->lookup_fails = true;
+	kt_err_init(err);
+	return calibrate_once(target, &first, err);
+}
+
+json_t *cf_calibration_rows(const struct cf_target *target)
+{
+	json_t *row;
+
+	if (!*target->create_failure)
+		return json_array();
+	row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:i, s:[{s:s, s:s, s:s, s:o}]}", "id",
+			CF_SETUP ".create-topics", "family", CF_SETUP, "title",
+			"The broker responds to CreateTopics, which it lists in ApiVersions", "level", "must",
+			"workflow", "topic-admin", "verdict", "fail", "reason", cf_clean_json(target->create_failure),
+			"alternative", "", "ms", 0, "steps", "verb", "topics", "api", "CreateTopics", "verdict", "fail",
+			"reason", cf_clean_json(target->create_failure));
+	cf_row_set_kind(row, CF_KIND_NO_RESPONSE);
+	cf_policy(row, target->profile, false);
+	return json_pack("[o]", row);
 }

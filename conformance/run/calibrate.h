@@ -9,5 +9,7 @@
 
 /* Sets pins, keeps_topics and ignores_validate_only, and adds the topic defaults to target->settings. */
 int cf_calibrate(struct cf_target *target, struct kt_err *err);
+/* Returns a new array with a failed row if the broker did not respond to CreateTopics; otherwise an empty one. */
+json_t *cf_calibration_rows(const struct cf_target *target);
 
 #endif

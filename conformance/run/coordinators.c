@@ -47,8 +47,10 @@ int cf_transaction_abort(struct cf_run *run, const char *id, struct kt_err *err)
 			break;
 		poll(NULL, 0, RETRY_MS);
 	}
-	if (code && code != KW_ERR_CONCURRENT_TRANSACTIONS)
+	if (code && code != KW_ERR_CONCURRENT_TRANSACTIONS) {
+		run->undo_error = run->undo_error ? run->undo_error : code;
 		kt_fail(err, KT_EPEER, "transaction %s cannot be aborted: %s", id, kw_error_name(code));
+	}
 	json_decref(response);
 	return err->code;
 }
@@ -82,10 +84,12 @@ int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
 	remove_members(link, id);
 	cf_link_call(link, KW_API_DeleteGroups, CF_LATEST, json_pack("{s:[s]}", "groupsNames", id), &response, err);
 	code = cf_error_code(cf_at(response, "results[0]"));
-	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND)
+	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
+		run->undo_error = run->undo_error ? run->undo_error : code;
 		kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s%s", id, kw_error_name(code),
 			code == KW_ERR_NON_EMPTY_GROUP ? "; run `conformance cleanup` after its members have timed out"
 						       : "");
+	}
 	json_decref(response);
 	return err->code;
 }

@@ -39,6 +39,7 @@ void cf_acquit(json_t *row)
 {
 	set_verdict(row, CF_INCONCLUSIVE,
 		    "the broker crashed or stopped responding while this case and others were running");
+	cf_row_set_kind(row, CF_KIND_NOT_REACHED);
 	json_object_del(row, "crashed");
 }
 
@@ -56,6 +57,7 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 		snprintf(after, size, ", after receiving bytes that are not a recognized request");
 	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s", when, after);
 	set_verdict(row, CF_FAIL, reason);
+	cf_row_set_kind(row, CF_KIND_CRASHED);
 	json_object_set_new(row, "crashed", json_true());
 	set_verdict(step, CF_FAIL, "the broker stopped responding after this request");
 	json_object_set_new(step, "verb", json_string("crash"));

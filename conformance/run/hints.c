@@ -17,14 +17,14 @@ static bool expects(const struct cf_profile *profile, json_t *row)
 	return failure && cf_policy_is_failure(row, failure);
 }
 
-static size_t count_failures(json_t *rows, const struct cf_profile *profile, const char *with)
+static size_t count_failures(json_t *rows, const struct cf_profile *profile, int error)
 {
 	json_t *row;
 	size_t i, n = 0;
 
 	json_array_foreach(rows, i, row)
 		if (cf_row_verdict(row) == CF_FAIL && (!profile || expects(profile, row)) &&
-		    (!with || strstr(cf_text(row, "reason"), with)))
+		    (!error || cf_integer(row, "errorCode", 0) == error))
 			n++;
 	return n;
 }
@@ -37,7 +37,7 @@ static size_t known_to(const char *defaults, const char *file, json_t *rows)
 	size_t n = 0;
 
 	if (cf_profile_load(&profile, defaults, strcmp(defaults, file) ? file : NULL, &err) == 0)
-		n = count_failures(rows, &profile, NULL);
+		n = count_failures(rows, &profile, 0);
 	cf_profile_fini(&profile);
 	return n;
 }
@@ -73,12 +73,12 @@ static void hint_profile(FILE *out, json_t *rows, const char *data, size_t failu
 				best = files.v[i];
 			most = n > most ? n : most;
 		}
-	if (best)
+	/* Any broker shares a few failures with some Kafka release. */
+	if (best && 2 * most >= failures)
 		tell_profile(out, most, failures, realpath(best, real) ? real : best);
 	cf_files_fini(&files);
 }
 
-/* The reason of a case that is unsupported for want of a capability begins with its name. */
 static void hint_capabilities(FILE *out, json_t *rows, const struct cf_target *target)
 {
 	bool missed[CF_NCAPABILITIES] = {false};
@@ -87,11 +87,8 @@ static void hint_capabilities(FILE *out, json_t *rows, const struct cf_target *t
 	size_t i;
 
 	json_array_foreach(rows, i, row) {
-		char name[64];
-		enum cf_capability capability;
+		enum cf_capability capability = cf_capability_find(cf_text(row, "lacks"));
 
-		snprintf(name, sizeof name, "%.*s", (int)strcspn(cf_text(row, "reason"), ":"), cf_text(row, "reason"));
-		capability = cf_capability_find(name);
 		if (cf_row_verdict(row) == CF_UNSUPPORTED && capability < CF_NCAPABILITIES)
 			missed[capability] = true;
 	}
@@ -100,10 +97,37 @@ static void hint_capabilities(FILE *out, json_t *rows, const struct cf_target *t
 		fprintf(out, "%s\n", hint);
 }
 
+static bool is_unwell(json_t *row)
+{
+	enum cf_verdict verdict = cf_row_verdict(row);
+
+	return strcmp(cf_text(row, "family"), "sanity") == 0 && verdict > CF_PASS_LENIENT && verdict != CF_DISABLED;
+}
+
+const char *cf_sanity_note(json_t *rows)
+{
+	bool first = true, last = true;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row) {
+		if (!is_unwell(row))
+			continue;
+		if (strstr(cf_text(row, "id"), CF_AT_END))
+			last = false;
+		else
+			first = false;
+	}
+	if (!first)
+		return "The basic check (create a topic, produce, fetch) failed, so the other results are unreliable.";
+	return last ? "" : "Creating, writing and reading a topic worked before the run but failed afterwards: the "
+			   "run damaged the target.";
+}
+
 void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data)
 {
-	size_t failures = count_failures(rows, NULL, NULL);
-	size_t timestamps = count_failures(rows, NULL, "got INVALID_TIMESTAMP (32)");
+	size_t failures = count_failures(rows, NULL, 0);
+	size_t timestamps = count_failures(rows, NULL, KW_ERR_INVALID_TIMESTAMP);
 
 	if (timestamps >= CLOCK_FAILURES)
 		fprintf(out, "%zu cases failed with INVALID_TIMESTAMP: check that the clocks of this machine and the "

@@ -11,5 +11,7 @@
 /* Prints a line each, from the rows of a result: which profile of the kit expects failures that the run's own profile
  * did not, and that the clocks may not agree. data is the directory with profiles/. */
 void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data);
+/* What the sanity case, which ran first and last, says of the whole run; "" if it passed. */
+const char *cf_sanity_note(json_t *rows);
 
 #endif

@@ -9,14 +9,15 @@
 #include "conformance/run/result.h"
 #include "conformance/run/run.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/verbs/verbs.h"
 #include "conformance/run/watch.h"
 #include "conformance/suite/access.h"
 
 enum { POLL = 25, REPLICATION_MS = 5000, ATTEMPTS = 3, RETRY_PAUSE_MS = 300, SKIPPED_WAIT_MS = 1000 };
 
-static struct cf_judgement judgement(enum cf_verdict verdict, const char *reason)
+static struct cf_judgement judgement(enum cf_verdict verdict, enum cf_kind kind, const char *reason)
 {
-	struct cf_judgement j = {.verdict = verdict};
+	struct cf_judgement j = {.verdict = verdict, .kind = kind};
 
 	snprintf(j.reason, sizeof j.reason, "%s", reason);
 	return j;
@@ -42,16 +43,17 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 	const struct cf_obstacles *seen = &run->obstacles;
 
 	if (*seen->blocked)
-		return judgement(CF_DISABLED, seen->blocked);
+		return judgement(CF_DISABLED, CF_KIND_SKIPPED, seen->blocked);
 	if (j.verdict == CF_PASS || j.verdict == CF_ERROR)
 		return j;
 	if (*seen->denied)
-		return judgement(CF_UNSUPPORTED, seen->denied);
+		return judgement(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, seen->denied);
 	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
-		return judgement(CF_UNSUPPORTED, seen->limit);
+		return judgement(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, seen->limit);
 	if (j.verdict == CF_FAIL && seen->throttled)
-		return judgement(CF_INCONCLUSIVE, "a broker quota throttled the request and may have caused the "
-						  "failure, so the case is inconclusive");
+		return judgement(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
+				 "a broker quota throttled the request and may have caused the "
+				 "failure, so the case is inconclusive");
 	return j;
 }
 
@@ -123,6 +125,8 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 				 err.code ? err.text : "the path must be a string");
 		} else if (j->verdict <= CF_PASS_LENIENT) {
 			j->verdict = CF_FAIL;
+			j->kind = CF_KIND_WRONG_VALUE;
+			snprintf(j->field, sizeof j->field, "%s", json_string_value(path));
 			snprintf(j->reason, sizeof j->reason,
 				 "%s: expected a value, got nothing", json_string_value(path));
 		}
@@ -133,8 +137,10 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 /* For a step without an expectation whose verb leaves no connection to judge. */
 static struct cf_judgement judge_success(const struct cf_outcome *out)
 {
-	return cf_error_code(out->subject) ? judgement(CF_FAIL, cf_text(out->subject, "errorMessage"))
-					   : judgement(CF_PASS, "");
+	struct cf_judgement j = judgement(CF_FAIL, CF_KIND_REJECTED, cf_text(out->subject, "errorMessage"));
+
+	j.error = cf_error_code(out->subject);
+	return j.error ? j : judgement(CF_PASS, CF_KIND_NONE, "");
 }
 
 /* An answer that is there and cannot be read is no right answer to anything, also where the kit asks on the way. */
@@ -143,14 +149,21 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct kt_err err = {0};
 	struct cf_judgement j;
 
+	if (run->skips_lookups && step->verb->run == cf_verb_seek)
+		return judgement(CF_PASS, CF_KIND_NONE, "step skipped: an earlier lookup has failed");
 	if (cf_step_ask(run, step, out, &err) == 0 && run->skipped)
-		return judgement(CF_PASS, "step skipped: it does not apply to the state left by the earlier steps");
+		return judgement(CF_PASS, CF_KIND_NONE,
+				 "step skipped: it does not apply to the state left by the earlier steps");
 	if (err.code == KT_OK)
 		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
 									    : judge_success(out);
 	j = not_put(&err);
-	if (err.code == KT_ECORRUPT)
+	if (err.code == KT_ECORRUPT) {
 		j.verdict = CF_FAIL;
+		j.kind = out->kind ? out->kind : CF_KIND_UNREADABLE;
+		snprintf(j.field, sizeof j.field, "%s", out->field);
+		snprintf(j.when, sizeof j.when, "%s", out->when ? out->when : "");
+	}
 	return j;
 }
 
@@ -258,11 +271,20 @@ static int find_missing(void *arg, const char *name)
 }
 
 /* A capability whose probe failed may well be present. */
-static enum cf_verdict verdict_without(const struct cf_target *target, const char *need)
+static struct cf_judgement without(const struct cf_target *target, const char *need, const char *why)
 {
 	enum cf_capability capability = cf_capability_find(need);
+	struct cf_judgement j = judgement(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why);
+	int api, version, min, max;
 
-	return capability < CF_NCAPABILITIES && target->can[capability].uncertain ? CF_INCONCLUSIVE : CF_UNSUPPORTED;
+	if (capability < CF_NCAPABILITIES && target->can[capability].uncertain)
+		return judgement(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, why);
+	if (cf_need_api(need, &api, &version) && cf_target_lists(target->apis, api, &min, &max)) {
+		j.kind = CF_KIND_MISSING_VERSION;
+		need = kw_api_name(api);
+	}
+	snprintf(j.field, sizeof j.field, "%s", need);
+	return j;
 }
 
 bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_target *target, struct cf_judgement *j)
@@ -273,27 +295,27 @@ bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_tar
 
 	for (size_t i = 0; i < cas->nneeds; i++)
 		if (!cf_target_has(target, cas->needs[i], why, sizeof why))
-			return *j = judgement(verdict_without(target, cas->needs[i]), why), false;
+			return *j = without(target, cas->needs[i], why), false;
 	if (instance->version >= 0) {
 		snprintf(need, sizeof need, "api:%s@%d", kw_api_name(cas->api), instance->version);
 		if (!cf_target_has(target, need, why, sizeof why))
-			return *j = judgement(CF_UNSUPPORTED, why), false;
+			return *j = without(target, need, why), false;
 	}
 	if (cas->min_level >= 0 && (target->level < cas->min_level || target->level > cas->max_level)) {
 		snprintf(why, sizeof why,
 			 "metadata.version is at level %d, but the case needs a level from %d to %d",
 			 target->level, cas->min_level,
 			 cas->max_level);
-		return *j = judgement(CF_UNSUPPORTED, why), false;
+		return *j = judgement(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why), false;
 	}
 	if (cf_each_variable(cas->doc.root, find_missing, &missing)) {
 		snprintf(why, sizeof why,
 			 "the case needs the name of a plugin or config: set \"%s\" under \"names\" in the "
 			 "--profile file", missing.name);
-		return *j = judgement(CF_UNSUPPORTED, why), false;
+		return *j = judgement(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why), false;
 	}
 	if (!target->cluster_wide && cf_case_changes_cluster(cas))
-		return *j = judgement(CF_DISABLED, CF_NOT_CLUSTER_WIDE), false;
+		return *j = judgement(CF_DISABLED, CF_KIND_SKIPPED, CF_NOT_CLUSTER_WIDE), false;
 	return true;
 }
 
@@ -334,32 +356,52 @@ static void set_variables(struct cf_run *run)
 	json_decref(names);
 }
 
+/* Many cases look up offsets on the side. A wrong lookup changes nothing, so the case can go on to its own subject. */
+static bool is_side_failure(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j)
+{
+	const struct cf_workflow *workflow = run->instance->cas->workflow;
+
+	return step->verb->run == cf_verb_seek &&
+	       (j->kind == CF_KIND_TIME_LOOKUP || j->kind == CF_KIND_OFFSET_LOOKUP) &&
+	       j->verdict == CF_FAIL && workflow && workflow != cf_workflow_find(cf_kinds[j->kind].workflow);
+}
+
 /* *transient: the step that decided the verdict met a retriable error or a quota. */
 static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *transient)
 {
 	const struct cf_steps *steps = &run->instance->cas->steps;
+	const char *when = run->instance->cas->when;
 	struct cf_judgement whole = {.verdict = CF_PASS};
 
 	for (size_t i = 0; i < steps->n; i++) {
 		struct cf_judgement j = run_step(run, &steps->v[i], rows);
 
+		when = steps->v[i].when ? steps->v[i].when : when;
+		if (when && !*j.when)
+			snprintf(j.when, sizeof j.when, "%s", when);
 		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
-			return j;
+			return whole.verdict == CF_FAIL ? whole : j;
 		if (j.verdict > whole.verdict)
 			*transient = run->obstacles.retriable || run->obstacles.throttled || run->obstacles.too_slow;
 		if (j.verdict > CF_PASS_LENIENT) {
-			snprintf(whole.reason, sizeof whole.reason, "step %zu %s: %.900s", i + 1,
+			struct cf_judgement failed = j;
+
+			snprintf(failed.reason, sizeof failed.reason, "step %zu %s: %.900s", i + 1,
 				 steps->v[i].verb->name, j.reason);
-			whole.verdict = j.verdict;
-			return whole;
-		}
-		if (j.verdict > whole.verdict)
+			memcpy(failed.alternative, whole.alternative, sizeof failed.alternative);
+			if (!is_side_failure(run, &steps->v[i], &j))
+				return failed;
+			run->skips_lookups = true;
+			whole = failed;
+		} else if (j.verdict > whole.verdict) {
 			whole = j;
-		else if (whole.alternative[0] == '\0')
+		} else if (whole.alternative[0] == '\0') {
 			memcpy(whole.alternative, j.alternative, sizeof whole.alternative);
+		}
 	}
 	if (whole.verdict == CF_PASS_LENIENT && !whole.reason[0])
 		snprintf(whole.reason, sizeof whole.reason, "%s", whole.alternative);
+	whole.completed = true;
 	return whole;
 }
 
@@ -377,7 +419,8 @@ static void run_cleanup(struct cf_run *run, json_t *result)
 	json_decref(rows);
 	cf_run_undo(run, note, sizeof note);
 	/* A case that was denied access has not created what it is now denied to delete. */
-	if (run->unrestored || (note[0] && !(denied && strstr(note, "_AUTHORIZATION_FAILED"))))
+	if (run->unrestored || (note[0] && !(denied && cf_is_denial(run->undo_error) &&
+					     run->undo_error != KW_ERR_TOPIC_DELETION_DISABLED)))
 		json_object_set_new(result, "leftBehind", cf_clean_json(note));
 	if (run->unrestored)
 		json_object_set_new(result, "unrestored", json_true());
@@ -422,7 +465,7 @@ static struct cf_judgement allow_for_hidden_settings(const struct cf_run *run, s
 			 "missing ACL: DescribeConfigs on Cluster; the case's failure is not counted, because the "
 			 "case depends on the broker config %s, which cannot be read",
 			 need.name);
-		return judgement(CF_UNSUPPORTED, why);
+		return judgement(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, why);
 	}
 	return j;
 }
@@ -445,6 +488,31 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	if (json_object_size(run->violations))
 		json_object_set(result, "violations", run->violations);
 	return allow_for_hidden_settings(run, j);
+}
+
+/* A case knows better than a pattern what a wrong value, or a request that got through, means for an application. */
+static void add_failure(json_t *result, const struct cf_case *cas, const struct cf_judgement *j)
+{
+	bool is_vague = j->kind == CF_KIND_WRONG_VALUE || j->kind == CF_KIND_ACCEPTED ||
+			j->kind == CF_KIND_INVALID_RECORDS || j->kind == CF_KIND_INVALID_CONFIG ||
+			j->kind == CF_KIND_CHANGED;
+
+	if (j->verdict == CF_PASS)
+		return;
+	if (j->verdict == CF_FAIL)
+		cf_row_set_kind(result, is_vague && cas->consequence ? cas->consequence : j->kind);
+	else if (j->verdict > CF_FAIL && cf_kinds[j->kind].harm == CF_HARM_NONE)
+		cf_row_set_kind(result, j->kind);
+	if (*j->field)
+		json_object_set_new(result, j->verdict == CF_UNSUPPORTED ? "lacks" : "field", cf_clean_json(j->field));
+	if (j->error)
+		json_object_set_new(result, "errorCode", json_integer(j->error));
+	if (j->completed && j->verdict == CF_FAIL)
+		json_object_set_new(result, "completed", json_true());
+	if (*j->when)
+		json_object_set_new(result, "when", cf_clean_json(j->when));
+	if ((is_vague || !cas->consequence) && cas->clients)
+		json_object_set_new(result, "clients", json_deep_copy(cas->clients));
 }
 
 json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_target *target, const char *run_name,
@@ -478,6 +546,7 @@ json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_targ
 	json_object_set_new(result, "reason", cf_clean_json(j.reason));
 	json_object_set_new(result, "alternative", cf_clean_json(j.alternative));
 	json_object_set_new(result, "ms", json_integer(kc_now_ms() - start));
+	add_failure(result, instance->cas, &j);
 	json_object_set_new(result, "steps", rows);
 	return cf_redact_take(result);
 }

@@ -7,6 +7,7 @@
 #include "conformance/base/protocol.h"
 #include "conformance/base/spelling.h"
 #include "conformance/base/vars.h"
+#include "conformance/target/link.h"
 
 const char *const cf_fate_words[] = {"kept", "closed", "silent", "unasked", ""};
 
@@ -46,20 +47,11 @@ static bool answer_fits(const struct cf_alternative *alt, const struct cf_outcom
 	return true;
 }
 
-/* Errors and messages are simple: their paths lead to the member alone. */
-static bool member_fits(json_t *pattern, json_t *subject, const char *name, struct cf_mismatch *why)
-{
-	if (cf_match(pattern, json_object_get(subject, name), why))
-		return true;
-	snprintf(why->path, sizeof why->path, "%s", name);
-	return false;
-}
-
 static bool error_fits(json_t *error, json_t *subject, struct cf_mismatch *why)
 {
 	struct kt_err err = {0};
 	json_t *pattern = cf_error_pattern(error, &err);
-	bool ok = member_fits(pattern, subject, "errorCode", why);
+	bool ok = cf_match_member(pattern, subject, "errorCode", why);
 
 	json_decref(pattern);
 	return ok;
@@ -68,7 +60,7 @@ static bool error_fits(json_t *error, json_t *subject, struct cf_mismatch *why)
 static bool elapsed_fits(json_t *pattern, const struct cf_outcome *out, struct cf_mismatch *why)
 {
 	json_t *timing = json_pack("{s:I}", "elapsedMs", (json_int_t)out->elapsed_ms);
-	bool fits = !pattern || member_fits(pattern, timing, "elapsedMs", why);
+	bool fits = !pattern || cf_match_member(pattern, timing, "elapsedMs", why);
 
 	json_decref(timing);
 	return fits;
@@ -109,7 +101,7 @@ static bool frame_fits(const struct cf_alternative *alt, json_t *expanded, const
 	if (alt->error && !error_fits(alt->error, out->subject, why))
 		return false;
 	if (json_object_get(expanded, "message") &&
-	    !member_fits(json_object_get(expanded, "message"), out->subject, "errorMessage", why))
+	    !cf_match_member(json_object_get(expanded, "message"), out->subject, "errorMessage", why))
 		return false;
 	if (alt->body && !cf_match(json_object_get(expanded, "body"), out->subject, why))
 		return false;
@@ -164,11 +156,90 @@ static json_t *expand(const struct cf_step *step, const struct cf_outcome *out, 
 
 static void set_reason(struct cf_judgement *j, const char *path, const char *text)
 {
-	const char *dot = strrchr(path, '.');
-
-	snprintf(j->field, sizeof j->field, "%.63s", dot ? dot + 1 : path);
 	snprintf(j->reason, sizeof j->reason, "%s%s%s", path, path[0] ? ": " : "", text);
 	kt_clean(j->reason);
+}
+
+static enum cf_kind kind_of_acceptance(const struct cf_step *step, const struct cf_outcome *out)
+{
+	int api = kw_api_key(cf_text(out->evidence, "api"));
+
+	if (api == KW_API_CreateTopics || api == KW_API_AlterConfigs || api == KW_API_IncrementalAlterConfigs)
+		return CF_KIND_INVALID_CONFIG;
+	if (api == KW_API_Produce || (api < 0 && strcmp(step->verb->name, "frame") == 0))
+		return CF_KIND_INVALID_RECORDS;
+	return CF_KIND_ACCEPTED;
+}
+
+/* The subjects of some verbs show what became of the data. */
+static enum cf_kind kind_of_value(const struct cf_step *step, json_t *expanded, const struct cf_outcome *out,
+				  const struct cf_mismatch *why)
+{
+	const char *verb = step->verb->name, *field = why->field ? why->field : "";
+	bool is_offset = strcmp(field, "offset") == 0;
+
+	if (strcmp(field, "elapsedMs") == 0)
+		return CF_KIND_WRONG_TIMING;
+	if (strcmp(verb, "endOffset") == 0 && is_offset)
+		return cf_integer(out->subject, "offset", 0) > json_integer_value(cf_at(expanded, "body.offset"))
+			       ? CF_KIND_INVALID_RECORDS
+			       : CF_KIND_LOST;
+	if (strcmp(verb, "fetch") == 0 && strncmp(why->path, "records", strlen("records")) == 0)
+		return CF_KIND_CHANGED;
+	if (strcmp(verb, "committed") == 0 && (is_offset || strcmp(field, "offsets") == 0))
+		return CF_KIND_COMMITTED_OFFSET;
+	return CF_KIND_WRONG_VALUE;
+}
+
+/* An error of the whole response explains why the part that the step looks at is missing. */
+static void blame_outer_error(struct cf_judgement *j, const struct cf_outcome *out, const struct cf_mismatch *why)
+{
+	size_t used = strlen(j->reason);
+
+	j->kind = why->is_error && !why->wants_success ? CF_KIND_WRONG_ERROR : CF_KIND_REJECTED;
+	j->error = cf_error_code(out->body);
+	snprintf(j->reason + used, sizeof j->reason - used, "; the whole request failed with %s (%d)",
+		 kw_error_name(j->error), j->error);
+}
+
+/* If the subject differs as a whole, its field is the last one in its path. */
+static void name_field(struct cf_judgement *j, const struct cf_outcome *out, const struct cf_mismatch *why)
+{
+	const char *at = out->at ? json_string_value(out->at) : "", *last = at;
+
+	for (int depth = 0; *at; at++) {
+		depth += (*at == '[') - (*at == ']');
+		last = *at == '.' && depth == 0 ? at + 1 : last;
+	}
+	last = why->field ? why->field : last;
+	snprintf(j->field, sizeof j->field, "%.*s", (int)strcspn(last, "["), last);
+}
+
+/* Records how the outcome misses an alternative whose frame does not fit. */
+static void classify(struct cf_judgement *j, const struct cf_step *step, const struct cf_alternative *alt,
+		     json_t *expanded, const struct cf_outcome *out, const struct cf_mismatch *why)
+{
+	bool wants_success = !alt->error || strcmp(cf_text(alt->json, "error"), "NONE") == 0;
+
+	if (!out->answered && alt->answer == CF_ANSWER_SOME) {
+		j->kind = wants_success ? CF_KIND_NO_RESPONSE : CF_KIND_WRONG_CONNECTION;
+	} else if (!out->answered || alt->answer == CF_ANSWER_NONE) {
+		j->kind = CF_KIND_WRONG_CONNECTION;
+	} else if (json_object_get(out->evidence, "unreadable")) {
+		j->kind = CF_KIND_UNREADABLE;
+	} else if (json_string_length(out->at) > 0 && json_array_size(out->subject) == 0 &&
+		   !json_is_object(out->subject) && cf_error_code(out->body)) {
+		blame_outer_error(j, out, why);
+	} else if (why->is_error && why->error) {
+		j->kind = why->wants_success ? CF_KIND_REJECTED : CF_KIND_WRONG_ERROR;
+		j->error = why->error;
+	} else if (!out->subject) {
+		j->kind = CF_KIND_UNREADABLE;
+	} else if (why->is_error && !why->wants_success) {
+		j->kind = kind_of_acceptance(step, out);
+	} else {
+		j->kind = kind_of_value(step, expanded, out, why);
+	}
 }
 
 /* A lenient alternative for "any other code" also fits the right code with a wrong field. Its name would mislead, so
@@ -212,13 +283,21 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 			j.grade = step->nalternatives ? cf_grade_words[alt->grade] : NULL;
 			if (!hides_difference(alt, alternatives, out))
 				j.reason[0] = j.field[0] = '\0';
+			j.kind = CF_KIND_NONE;
+			j.error = 0;
 			break;
 		}
 		if (frame && !connection)
 			snprintf(why.text, sizeof why.text, "connection: expected %s, got %s",
 				 cf_connection_words[alt->connection], cf_fate_words[out->fate]);
-		if (i == 0 || (frame && !connection))
-			set_reason(&j, why.path, why.text);
+		if (i > 0 && !frame)
+			continue;
+		j = (struct cf_judgement){.verdict = CF_FAIL, .kind = CF_KIND_WRONG_CONNECTION};
+		set_reason(&j, why.path, why.text);
+		if (!frame) {
+			name_field(&j, out, &why);
+			classify(&j, step, alt, json_array_get(expected, i), out, &why);
+		}
 	}
 	json_decref(expected);
 	return j;

@@ -10,7 +10,11 @@ extern const char *const cf_fate_words[];   /* by enum cf_fate */
 struct cf_judgement {
 	enum cf_verdict verdict;
 	char reason[1000];        /* why it is not a pass, else "" */
-	char field[64];           /* name of the response field that differs, without its path, or "" */
+	enum cf_kind kind;
+	char field[100];          /* name of the response field that differs, without its path, or "" */
+	int error;                /* the unexpected error code, or 0 */
+	bool completed;           /* of a case: it ran to its end */
+	char when[160];           /* the event or option that it took to get this far, or "" */
 	char alternative[160];    /* name of the alternative that fits, or "" */
 	const char *grade;        /* of that alternative, or NULL */
 };

@@ -136,7 +136,7 @@ static bool begins_with(const char *reason, const struct cf_expected_failure *fa
 
 bool cf_policy_is_failure(json_t *row, const struct cf_expected_failure *failure)
 {
-	return begins_with(cf_text(row, "reason"), failure);
+	return (!failure->kind || failure->kind == cf_row_kind(row)) && begins_with(cf_text(row, "reason"), failure);
 }
 
 static void __attribute__((format(printf, 3, 4))) say(json_t *row, enum cf_verdict verdict, const char *fmt, ...)
@@ -156,6 +156,8 @@ static bool expects_lenient(json_t *row, const struct cf_expected_failure *failu
 {
 	char reason[1200];
 
+	if (failure->kind && failure->kind != CF_KIND_TOLERATED)
+		return false;
 	if (!can_be_red(row) || !begins_with(only_allowed(row, reason, sizeof reason), failure))
 		return false;
 	if (strict)
@@ -173,7 +175,10 @@ static bool expect_failure(json_t *row, const struct cf_expected_failure *failur
 		say(row, CF_XFAIL, "%s (%s)", cf_text(row, "reason"), failure->why);
 		return true;
 	}
-	if (verdict == CF_FAIL)
+	if (verdict == CF_FAIL && failure->kind && failure->kind != cf_row_kind(row))
+		say(row, CF_FAIL, "%s; the profile expects a failure of the kind \"%s\", not \"%s\"",
+		    cf_text(row, "reason"), cf_kinds[failure->kind].code, cf_text(row, "kind"));
+	else if (verdict == CF_FAIL)
 		say(row, CF_FAIL, "%s; the profile expects \"%s\" as the failure reason", cf_text(row, "reason"),
 		    failure->message);
 	if (verdict == CF_PASS_LENIENT && expects_lenient(row, failure, strict))
@@ -191,4 +196,5 @@ void cf_policy(json_t *row, const struct cf_profile *profile, bool strict)
 		failure = NULL;
 	if (!failure || !expect_failure(row, failure, strict))
 		weigh(row, strict);
+	cf_row_settle_kind(row);
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/protocol.h"
+
 enum { FORMAT = 1 };
 
 json_t *cf_clean_json(const char *s)
@@ -22,6 +24,32 @@ json_t *cf_clean_json(const char *s)
 enum cf_verdict cf_row_verdict(json_t *row)
 {
 	return cf_verdict_find(cf_text(row, "verdict"));
+}
+
+enum cf_kind cf_row_kind(json_t *row)
+{
+	return cf_kind_find(cf_text(row, "kind"));
+}
+
+void cf_row_set_kind(json_t *row, enum cf_kind kind)
+{
+	if (kind)
+		json_object_set_new(row, "kind", json_string(cf_kinds[kind].code));
+	else
+		json_object_del(row, "kind");
+}
+
+void cf_row_settle_kind(json_t *row)
+{
+	static const enum cf_kind implied[CF_NVERDICTS + 1] = {
+		[CF_PASS_LENIENT] = CF_KIND_TOLERATED, [CF_FAIL] = CF_KIND_TOLERATED, /* by --strict */
+		[CF_XFAIL] = CF_KIND_TOLERATED, [CF_XPASS] = CF_KIND_UNEXPECTED_PASS,
+		[CF_UNSUPPORTED] = CF_KIND_MISSING_CAPABILITY, [CF_DISABLED] = CF_KIND_SKIPPED,
+		[CF_INCONCLUSIVE] = CF_KIND_NOT_REACHED, [CF_ERROR] = CF_KIND_KIT_ERROR,
+	};
+
+	if (!cf_row_kind(row) || cf_row_verdict(row) == CF_PASS)
+		cf_row_set_kind(row, implied[cf_row_verdict(row)]);
 }
 
 bool cf_row_red(json_t *row)
@@ -95,6 +123,10 @@ void cf_row_describe(json_t *row, const struct cf_instance *instance)
 		json_object_set_new(row, "workflow", json_string(cas->workflow->name));
 	if (cas->core)
 		json_object_set_new(row, "core", json_true());
+	if (instance->version >= 0) {
+		json_object_set_new(row, "api", json_string(kw_api_name(cas->api)));
+		json_object_set_new(row, "version", json_integer(instance->version));
+	}
 	if (cas->note)
 		json_object_set_new(row, "note", json_string(cas->note));
 }
@@ -243,12 +275,28 @@ int cf_result_check(struct kt_json *doc, struct kt_err *err)
 }
 
 /* Takes doc. */
+/* Earlier releases recorded no kinds, but the harm of each cause. */
+static void adopt_harms(json_t *result)
+{
+	json_t *harms = json_object(), *cause, *item;
+	size_t i, k;
+
+	json_array_foreach(json_object_get(result, "causes"), i, cause)
+		json_array_foreach(json_object_get(cause, "cases"), k, item)
+			json_object_set(harms, json_string_value(item), json_object_get(cause, "harm"));
+	json_array_foreach(json_object_get(result, "cases"), i, item)
+		if (!cf_row_kind(item))
+			json_object_set(item, "harm", json_object_get(harms, cf_text(item, "id")));
+	json_decref(harms);
+}
+
 static json_t *checked(struct kt_json *doc, struct kt_err *err)
 {
 	json_t *result = NULL;
 
 	if (err->code == KT_OK && cf_result_check(doc, err) == 0)
 		result = json_incref(doc->root);
+	adopt_harms(result);
 	kt_json_fini(doc);
 	return result;
 }

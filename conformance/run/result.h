@@ -7,6 +7,7 @@
  *	 "workflows": [..] (workflows.h), "causes": [..] (report/causes.h), "baseline": {..} (baseline.h),
  *	 "requirements": {"records.crc": {"level", "origin", "source", "text"}},
  *	 "cases": [{"id", "case", "family", "title", "file", "requirements": [..], "level", "verdict", "reason",
+ *	            "kind", "field", "errorCode", "lacks", "when", "clients", "api", "version" (where they apply),
  *	            "alternative", "ms", "steps": [{"verb", "path", "verdict", "reason", "alternative", "grade",
  *	            "connection", "ms", "expected", "got", "api", "version", "request", "response", "requestHex",
  *	            "responseHex", "unreadable"}]}]}
@@ -34,6 +35,12 @@ void cf_row_trim(json_t *row, size_t max);
 json_t *cf_clean_json(const char *s);
 /* Of a row of "cases". */
 enum cf_verdict cf_row_verdict(json_t *row);
+/* CF_KIND_NONE for a pass, and for a row of a release that recorded no kinds. */
+enum cf_kind cf_row_kind(json_t *row);
+/* CF_KIND_NONE removes it. */
+void cf_row_set_kind(json_t *row, enum cf_kind kind);
+/* Gives a row without a kind the one that its verdict implies, and removes the kind of a pass. */
+void cf_row_settle_kind(json_t *row);
 /* How a row counts for the exit code, JUnit and TAP: its verdict, unless a baseline changes that (baseline.h). */
 enum cf_verdict cf_row_outcome(json_t *row);
 /* The step that gave the row its verdict; NULL if it has no steps. Borrowed. */

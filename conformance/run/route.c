@@ -106,6 +106,8 @@ static int find_coordinator(struct cf_run *run, struct cf_destination to, struct
 		     json_pack("{s:s, s:i}", "key", to.name, "keyType",
 			       to.role == CF_TO_GROUP ? KEY_GROUP : KEY_TRANSACTION),
 		     &response, err);
+	if (cf_error_code(response) && !run->watcher && !run->undo_error) /* undo runs without a watcher */
+		run->undo_error = cf_error_code(response);
 	if (cf_error_code(response))
 		kt_fail(err, may_pass(cf_error_code(response)) ? KT_ENET : KT_ECORRUPT,
 			"FindCoordinator for \"%s\" returned %s", to.name, cf_error_text(response, why, sizeof why));

@@ -65,10 +65,14 @@ struct cf_run {
 	json_t *static_configs;          /* config that a restart overrides -> its original DescribeConfigs entry */
 	bool must_restart;               /* the broker is not running with its original configuration */
 	json_t *transactions, *groups;   /* ids that were used */
+	json_t *permissions;             /* the accesses that the broker has permitted, as keys */
 	json_t *violations;              /* invariant id -> the first exchange that broke it */
 	const struct cf_watcher *watcher;   /* of all links, or NULL */
 	struct cf_obstacles obstacles;
 	bool unrestored;                 /* undo could not revert a cluster-wide change */
+	int undo_error;                  /* the first error code that undo got, or 0 */
+	int setup_api;                   /* CreateTopics or ListOffsets, if a topic's set-up failed at it; else 0 */
+	bool skips_lookups;              /* a `seek` step has failed in a case about something else */
 	FILE *journal;                   /* see journal.h; NULL until the case changes the cluster */
 	int64_t observed_from;           /* where in the observation channel the case begins, -1 = it does not look */
 	int level;                       /* of metadata.version before the case, -1 = it did not move it */

@@ -257,7 +257,7 @@ static void supervise(struct cf_runner *runner, struct work *work)
 
 	if (work->lost) {
 		handle_loss(runner, work);
-	} else if (sanity && strstr(cf_text(first, "reason"), "missing ACL")) {
+	} else if (sanity && cf_row_kind(first) == CF_KIND_MISSING_ACL) {
 		snprintf(runner->stopped, sizeof runner->stopped,
 			 "Nothing can be tested: %s. Set --topic-prefix to a prefix that your ACLs allow, or grant "
 			 "the ACLs that --dry-run lists.",

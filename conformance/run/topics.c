@@ -7,7 +7,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/suite/access.h"
 
-enum { READY_WAIT = 15000, POLL = 20 };
+enum { READY_WAIT = 15000, CREATION_WAIT = 1000, POLL = 20 };
 
 static void pause_ms(int ms)
 {
@@ -91,11 +91,21 @@ static int create_once(struct cf_run *run, const char *name, json_t *configs, in
 {
 	struct cf_link *link = cf_run_link(run, "broker", NULL, err);
 	json_t *answer = NULL, *row;
+	struct kt_err failure = {0};
 	char why[400];
 
-	if (!link || cf_link_call(link, KW_API_CreateTopics, CF_LATEST,
-				  request(run, name, configs, partitions, assign), &answer, err))
+	if (!link)
 		return err->code;
+	if (*run->target->create_failure)
+		return kt_fail(err, KT_EABSENT, "%s", run->target->create_failure);
+	if (cf_link_call(link, KW_API_CreateTopics, CF_LATEST, request(run, name, configs, partitions, assign), &answer,
+			 &failure)) {
+		if (failure.code != KT_ETIMEOUT && failure.code != KT_ECLOSED)
+			return kt_fail(err, failure.code, "%s", failure.text);
+		run->setup_api = KW_API_CreateTopics;
+		return kt_fail(err, failure.code, "expected a response to CreateTopics, but the broker %s",
+			       failure.code == KT_ECLOSED ? "closed the connection" : "did not respond in time");
+	}
 	row = cf_at(answer, "topics[0]");
 	/* The name is unique, so an existing topic comes from an attempt that timed out. */
 	if (cf_error_code(row) == 0 || cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
@@ -109,18 +119,34 @@ static int create_once(struct cf_run *run, const char *name, json_t *configs, in
 	return err->code;
 }
 
+/* Kafka reports a topic as unknown until it has created it. Returns a new response, or NULL with err. */
+static json_t *request_creation(struct cf_run *run, const char *name, struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + cf_profile_wait(run->target->profile, CREATION_WAIT);
+	struct cf_link *link = cf_run_link(run, "broker", NULL, err);
+	json_t *response = NULL;
+
+	while (link &&
+	       cf_link_call(link, KW_API_Metadata, CF_LATEST, json_pack("{s:[{s:s}]}", "topics", "name", name),
+			    &response, err) == 0 &&
+	       cf_error_code(cf_at(response, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION &&
+	       kc_now_ms() < deadline) {
+		json_decref(response);
+		pause_ms(POLL);
+	}
+	return response;
+}
+
 /* For a target without CreateTopics. */
 static int auto_create(struct cf_run *run, const char *name, json_t *configs, int partitions, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(run, "broker", NULL, err);
-	json_t *response = NULL;
+	json_t *response;
 
 	if (json_array_size(configs) > 0)
 		return kt_fail(err, KT_EABSENT,
 			       "the case needs a topic with configs, but the broker does not support CreateTopics");
-	if (link && cf_link_call(link, KW_API_Metadata, CF_LATEST, json_pack("{s:[{s:s}]}", "topics", "name", name),
-				 &response, err) == 0 &&
-	    (int)json_array_size(cf_at(response, "topics[0].partitions")) < partitions)
+	response = request_creation(run, name, err);
+	if (response && (int)json_array_size(cf_at(response, "topics[0].partitions")) < partitions)
 		kt_fail(err, KT_EABSENT, "the broker does not support CreateTopics, and its auto-created topics have "
 					 "too few partitions for this case");
 	cf_append_unique(run->topics, json_string(name));
@@ -138,7 +164,7 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 
 	*led = partitions;
 	if (configs && create_once(run, name, configs, partitions, true, &first)) {
-		if (first.code == KT_EABSENT && !unknown_config(run->target, configs))
+		if (first.code == KT_EABSENT && (*run->target->create_failure || !unknown_config(run->target, configs)))
 			auto_create(run, name, configs, cf_flag(spec, "orFewer") ? 1 : partitions, err);
 		else
 			create_once(run, name, configs, partitions, false, err);
@@ -153,7 +179,7 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 static bool serves(struct cf_run *run, const char *name, int partitions, struct kt_err *err)
 {
 	struct cf_link *link = cf_run_link(run, "leader", name, err);
-	int version = link ? kc_version(link->conn, KW_API_ListOffsets, CF_LATEST) : -1;
+	int version = link && !run->target->lookup_fails ? kc_version(link->conn, KW_API_ListOffsets, CF_LATEST) : -1;
 	json_t *asked = json_array(), *answer = NULL, *row;
 	size_t i;
 
@@ -171,6 +197,7 @@ static bool serves(struct cf_run *run, const char *name, int partitions, struct 
 		if (cf_error_code(row))
 			kt_fail(err, KT_EPEER, "%s returned %s", version >= 0 ? "ListOffsets" : "Metadata",
 				kw_error_name(cf_error_code(row)));
+	run->setup_api = version >= 0 && err->code ? KW_API_ListOffsets : 0;
 	json_decref(answer);
 	json_decref(asked);
 	return err->code == KT_OK;

@@ -164,8 +164,11 @@ static void delete_topic(struct cf_run *run, const char *name, char *note, size_
 	if (link)
 		cf_link_call(link, KW_API_DeleteTopics, CF_LATEST,
 			     json_pack("{s:[s], s:i}", "topicNames", name, "timeoutMs", 10000), &answer, &err);
-	if (cf_error_code(cf_at(answer, "responses[0]")) != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)
+	if (cf_error_code(cf_at(answer, "responses[0]")) != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION) {
+		if (!note[0] && !run->undo_error)
+			run->undo_error = cf_error_code(cf_at(answer, "responses[0]"));
 		check_undone(cf_at(answer, "responses[0]"), &err, what, note, size);
+	}
 	json_decref(answer);
 }
 

@@ -1,5 +1,6 @@
 /* Turns the invariant violations of a run's cases into rows of the result. */
 #include <fnmatch.h>
+#include <string.h>
 
 #include "conformance/run/runner.h"
 #include "conformance/suite/invariant.h"
@@ -44,6 +45,13 @@ json_t *cf_invariant_rows(json_t *rows, const struct cf_profile *profile, const 
 		    matches_any(invariant->id, profile->disabled, profile->ndisabled))
 			continue;
 		row = failure_row(invariant, first, count);
+		cf_row_set_kind(row, invariant->kind ? invariant->kind : CF_KIND_WRONG_VALUE);
+		json_object_update_new(
+			row, json_pack("{s:s, s:s*}", "field",
+				       invariant->field ? invariant->field : invariant->id + strlen(CF_INVARIANTS "."),
+				       "workflow", invariant->workflow));
+		if (invariant->client)
+			json_object_set_new(row, "clients", json_pack("[s]", invariant->client));
 		cf_policy(row, profile, false);
 		json_array_append_new(failures, row);
 	}

@@ -9,6 +9,8 @@
 #include "conformance/suite/invariant.h"
 #include "lib/client/retry.h"
 
+enum { PERMISSION_SIZE = 400 };
+
 /* ---- requests ---- */
 
 static bool is_own(const struct cf_run *run, const char *name)
@@ -146,16 +148,47 @@ struct denial {
 	enum cf_resource resource;
 	const char *operation;
 	bool outside_prefix;
+	int accesses, proven; /* to resources of that type; those that an earlier response has permitted */
 };
+
+static const char *permission_key(const struct cf_access *access, char *key, size_t size)
+{
+	snprintf(key, size, "%s %s %s", cf_resource_name(access->resource), access->operation, access->name);
+	return key;
+}
+
+static void note_permission(void *arg, const struct cf_access *access)
+{
+	char key[PERMISSION_SIZE];
+
+	json_object_set_new_nocheck(((struct cf_run *)arg)->permissions, permission_key(access, key, sizeof key),
+				    json_true());
+}
+
+static bool is_error(int code)
+{
+	return code != KW_ERR_NONE;
+}
+
+/* Only these APIs are sure to have checked their ACLs when they succeed; others leave out what they may not show. */
+static bool proves_permission(int api, json_t *response)
+{
+	return (api == KW_API_InitProducerId || api == KW_API_JoinGroup || api == KW_API_OffsetCommit ||
+		api == KW_API_Produce) &&
+	       !cf_find_error(response, is_error);
+}
 
 static void find_operation(void *arg, const struct cf_access *access)
 {
 	struct denial *denied = arg;
 	bool by_id = access->resource == CF_TOPIC_ID;
+	char key[PERMISSION_SIZE];
 
 	if (denied->resource != (by_id ? CF_TOPIC : access->resource))
 		return;
 	denied->operation = access->operation;
+	denied->accesses++;
+	denied->proven += json_object_get(denied->run->permissions, permission_key(access, key, sizeof key)) != NULL;
 	denied->outside_prefix |= !by_id && !is_own(denied->run, access->name);
 }
 
@@ -177,6 +210,9 @@ static void describe_denial(struct cf_run *run, const struct cf_sent_request *re
 	else if (code == KW_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
 		denied.resource = CF_TRANSACTIONAL_ID;
 	cf_request_access(request->api, request->body, find_operation, &denied);
+	/* The principal has this ACL, so the error code is the broker's fault. */
+	if (denied.accesses > 0 && denied.proven == denied.accesses)
+		return;
 	if (denied.resource != CF_CLUSTER)
 		snprintf(pattern, sizeof pattern, " %s*",
 			 denied.outside_prefix ? "" : run->target->profile->topicPrefix);
@@ -263,6 +299,8 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 	check_limits(run, link->request.body, response);
 	if (link->request.api == KW_API_CreateTopics)
 		note_created_topics(run, link->request.body, response);
+	if (proves_permission(link->request.api, response))
+		cf_request_access(link->request.api, link->request.body, note_permission, run);
 	if (denial)
 		describe_denial(run, &link->request, denial);
 	else if (link->request.body)

@@ -192,12 +192,21 @@ static int read_levels(struct cf_case *cas, struct kt_obj *obj)
 
 static int read_workflow(struct cf_case *cas, struct kt_obj *obj)
 {
+	struct kt_arr clients;
 	const char *name;
 
 	if (kt_obj_str(obj, "workflow", &name) && !(cas->workflow = cf_workflow_find(name)))
 		return kt_obj_fail(obj, "workflow", KT_EUNKNOWN, "unknown workflow \"%s\"", name);
 	if (kt_obj_bool(obj, "core", &cas->core) && !cas->workflow)
 		return kt_obj_fail(obj, "core", KT_EUSAGE, "needs \"workflow\"");
+	kt_obj_str(obj, "when", &cas->when);
+	if (kt_obj_str(obj, "consequence", &name) &&
+	    (!(cas->consequence = cf_kind_find(name)) || cf_kinds[cas->consequence].harm == CF_HARM_NONE))
+		return kt_obj_fail(obj, "consequence", KT_EUNKNOWN, "\"%s\" is not the kind of a failure", name);
+	if (kt_obj_array(obj, "clients", &clients))
+		cas->clients = json_object_get(obj->json, "clients");
+	while (cas->clients && kt_arr_str(&clients, &name))
+		continue;
 	return obj->err->code;
 }
 

@@ -21,6 +21,9 @@ struct cf_case {
 	bool unregistered;       /* it names others, too, or none */
 	const struct cf_workflow *workflow;   /* NULL unless applications depend on what it checks */
 	bool core;               /* the workflow is untested unless this case ran */
+	const char *when;        /* the event or option that the case needs; NULL for ordinary use */
+	json_t *clients;         /* names of the clients that are affected; NULL for all */
+	enum cf_kind consequence;   /* of a wrong value or an accepted request; may be CF_KIND_NONE */
 	const char **needs;      /* capabilities */
 	size_t nneeds;
 	int api;                 /* that `versions` instantiates, -1 = none */

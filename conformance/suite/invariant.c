@@ -235,25 +235,42 @@ static void check_configs(const struct cf_sent_request *request, json_t *result,
 			"the value of the sensitive config %s is disclosed", cf_text(config, "name"));
 }
 
+/* The Java client maps an unknown source or type to UNKNOWN, but throws an exception for a negative one. */
+static void check_config_source(const struct cf_sent_request *request, json_t *config, struct kt_err *why)
+{
+	(void)request;
+	REQUIRE(cf_integer(config, "configSource", 0) >= 0, "the config %s has the negative configSource %lld",
+		cf_text(config, "name"), cf_integer(config, "configSource", 0));
+	REQUIRE(cf_integer(config, "configType", 0) >= 0, "the config %s has the negative configType %lld",
+		cf_text(config, "name"), cf_integer(config, "configType", 0));
+}
+
 const struct cf_invariant cf_invariants[] = {
-	{"invariants.complete", "A response has results for exactly the requested items", ANY_API, "", check_complete},
-	{"invariants.throttle", "Throttle time is not negative", ANY_API, "", check_throttle},
+	{"invariants.complete", "A response has results for exactly the requested items", ANY_API, "",
+	 .check = check_complete},
+	{"invariants.throttle", "Throttle time is not negative", ANY_API, "", .check = check_throttle},
 	{"invariants.produce", "A successful write has an offset and no record errors", KW_API_Produce,
-	 "responses.partitionResponses", check_produce},
+	 "responses.partitionResponses", .check = check_produce},
 	{"invariants.watermarks", "The log start offset and last stable offset lie between 0 and the high watermark",
-	 KW_API_Fetch, "responses.partitions", check_watermarks},
+	 KW_API_Fetch, "responses.partitions", .check = check_watermarks},
 	{"invariants.batches", "Fetched batches have valid CRCs and increasing offsets", KW_API_Fetch,
-	 "responses.partitions", check_batches},
+	 "responses.partitions", .check = check_batches, .kind = CF_KIND_CORRUPT_BATCH},
 	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
-	 "topics.partitions", check_offset},
+	 "topics.partitions", .check = check_offset, .field = "offset"},
 	{"invariants.brokers", "Broker ids in Metadata are unique and include the controller id", KW_API_Metadata, "",
-	 check_brokers},
+	 .check = check_brokers},
 	{"invariants.partitions",
 	 "Partitions are numbered from 0, and the leader and ISR members "
 	 "are among the replicas",
-	 KW_API_Metadata, "topics", check_partitions},
+	 KW_API_Metadata, "topics", .check = check_partitions},
 	{"invariants.configs", "Config names are unique and sensitive values are withheld", KW_API_DescribeConfigs,
-	 "results", check_configs},
+	 "results", .check = check_configs},
+	{"invariants.created-configs", "The configs in a CreateTopics response have a valid source",
+	 KW_API_CreateTopics, "topics.configs", check_config_source, CF_KIND_FATAL_VALUE, "configSource", "topic-admin",
+	 "Java"},
+	{"invariants.described-configs", "The configs in a DescribeConfigs response have a valid source and type",
+	 KW_API_DescribeConfigs, "results.configs", check_config_source, CF_KIND_FATAL_VALUE, "configSource",
+	 "config-admin", "Java"},
 	{0},
 };
 

@@ -5,6 +5,7 @@
 #ifndef KASSAY_CONFORMANCE_INVARIANT_H
 #define KASSAY_CONFORMANCE_INVARIANT_H
 
+#include "conformance/base/kind.h"
 #include "conformance/base/protocol.h"
 
 #define CF_INVARIANTS "invariants"
@@ -14,6 +15,9 @@ struct cf_invariant {
 	int api;	  /* or -1 for all */
 	const char *path; /* the parts of the response to check, as for cf_collect() */
 	void (*check)(const struct cf_sent_request *request, json_t *part, struct kt_err *why);
+	enum cf_kind kind;	       /* of a violation; CF_KIND_NONE for a wrong value */
+	const char *field;	       /* that is wrong, if it is always the same; or NULL */
+	const char *workflow, *client; /* that a violation breaks, or NULL */
 };
 
 /* Ends with a NULL id. */

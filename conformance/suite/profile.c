@@ -70,8 +70,14 @@ static int read_failures(struct cf_profile *profile, struct kt_obj *obj)
 		return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");
 	while (kt_arr_object(&arr, &row)) {
 		struct cf_expected_failure *failure = &profile->failures[profile->nfailures++];
+		const char *kind;
 
-		kt_obj_need(&row, "case", "message", "why", NULL);
+		failure->message = "";
+		if (!kt_obj_str(&row, "kind", &kind))
+			kt_obj_need(&row, "message", NULL);
+		else if (!(failure->kind = cf_kind_find(kind)))
+			return kt_obj_fail(&row, "kind", KT_EUNKNOWN, "unknown kind of failure \"%s\"", kind);
+		kt_obj_need(&row, "case", "why", NULL);
 		kt_obj_str(&row, "case", &failure->glob);
 		kt_obj_str(&row, "message", &failure->message);
 		kt_obj_str(&row, "why", &failure->why);

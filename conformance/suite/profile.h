@@ -12,6 +12,7 @@
 #ifndef KASSAY_CONFORMANCE_PROFILE_H
 #define KASSAY_CONFORMANCE_PROFILE_H
 
+#include "conformance/base/kind.h"
 #include "conformance/base/capability.h"
 #include "conformance/base/registration_layout.h"
 #include "lib/client/login.h"
@@ -23,6 +24,7 @@ enum cf_claim { CF_CLAIMS_NOTHING, CF_CLAIMS_PRESENT, CF_CLAIMS_ABSENT };
 struct cf_expected_failure {
 	const char *glob;        /* of the instance's id, or of the case's */
 	const char *message;     /* the reason begins with it */
+	enum cf_kind kind;       /* CF_KIND_NONE for any */
 	const char *why;
 };
 

@@ -283,6 +283,7 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 	kt_obj_int(obj, "within", 1, 60000, &step->within);
 	kt_obj_bool(obj, "retriable", &step->retriable);
 	kt_obj_bool(obj, "minor", &step->minor);
+	kt_obj_str(obj, "when", &step->when);
 	kt_obj_bool(obj, "misroute", &step->misroute);
 	if (kt_obj_str(obj, "as", &step->actor) && *step->actor == '$')
 		step->actor = json_string_value(json_object_get(step->vars, step->actor + 1));

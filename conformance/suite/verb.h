@@ -2,6 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_VERB_H
 #define KASSAY_CONFORMANCE_VERB_H
 
+#include "conformance/base/kind.h"
 #include "lib/text/json.h"
 
 struct cf_run;
@@ -37,6 +38,9 @@ struct cf_outcome {
 	json_t *subject;      /* what the expectation is matched against; part of body or of its own */
 	json_t *at;           /* string: the path of subject in body, if it was selected by one */
 	json_t *evidence;     /* object: request, response, what was found out on the way */
+	enum cf_kind kind;    /* of the failure that the verb reports with KT_ECORRUPT, if it knows more than that */
+	char field[100];      /* that is wrong in that case, or "" */
+	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
 };
 
 /* Frees what it has, and leaves it empty. */

@@ -26,7 +26,7 @@ says '^fail +client.seek .*the latest offset: expected 50, got 0'
 says '^fail +client.topic-admin .*add a partition: expected NO_ERROR, got INVALID_REQUEST'
 says '^fail +client.config-admin '
 says '^fail +client.group-admin .*omits a group that has a member'
-says '^  transactions +broken '
+says '^  transactions +unsafe '
 
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
 expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume

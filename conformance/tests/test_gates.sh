@@ -39,7 +39,7 @@ rm "$KASSAY_DATA/cases/configs/versions.json"
 expect 0 'a good broker' run --require group-admin,routing
 status 'all core cases passed' group-admin works
 status 'a workflow without cases' compaction untested
-says '^  group-admin +works$'
+says '^  group-admin +works +3/3$'
 says 'of 16 workflows were not tested or are not supported'
 holds "$out/result.json" '.causes == []'
 cp "$out/result.json" "$dir/good.json"
@@ -71,9 +71,9 @@ rules "$(rejects ListGroups)" "$(rejects ListPartitionReassignments)"
 expect 1 'a bad broker' run
 status 'has a broken workflow' group-admin broken
 status 'beside a working one' routing works
-holds "$out/result.json" '[.causes[].cases] == [["configs.list@v0", "configs.list@v4"], ["configs.quirk"]]'
+holds "$out/result.json" '[.causes[].cases] == [["configs.list@v4", "configs.list@v0"], ["configs.quirk"]]'
 says '^ +2  ListGroups: errorCode: expected NONE \(0\), got INVALID_REQUEST \(42\)$'
-check 'Markdown has the table' grep -q '^| group-admin | \*\*broken\*\* | `2 cases failed' "$out/summary.md"
+check 'Markdown has the table' grep -q '^| group-admin | \*\*fails\*\* | 1/3 | ListGroups fails with INVALID_REQUEST' "$out/summary.md"
 cp "$out/result.json" "$dir/bad.json"
 expect 0 'known failures pass with a baseline' run --baseline "$dir/bad.json"
 status 'but stay visible' group-admin broken

@@ -8,7 +8,6 @@
 
 #include "conformance/base/portable.h"
 #include "conformance/base/run_name.h"
-#include "conformance/report/overview.h"
 #include "conformance/run/redact.h"
 #include "conformance/suite/invariant.h"
 
@@ -98,6 +97,12 @@ static const struct {
 	 "{'results': [{'configs': [%s]}]}",
 	 "{'isSensitive': true, 'value': null}",
 	 {"{'isSensitive': true, 'value': 'x'}", "{}, {}"}},
+	{"created-configs", KW_API_CreateTopics, "{'topics': [{'configs': [{'configSource': %s}]}]}", "0", {"-1"}},
+	{"described-configs",
+	 KW_API_DescribeConfigs,
+	 "{'results': [{'configs': [{%s}]}]}",
+	 "'configSource': 5",
+	 {"'configSource': -1", "'configSource': 5, 'configType': -1"}},
 };
 
 static void every_invariant_can_pass_and_fail(void **state)
@@ -189,30 +194,6 @@ static void secrets_are_masked_everywhere(void **state)
 			 "[{'sasl.jaas.config': '*****************************'}, '***************************...']");
 }
 
-static void failures_are_classified_by_harm(void **state)
-{
-	static const struct {
-		enum cf_harm harm;
-		const char *step;
-	} steps[] = {
-		{CF_ACCEPTED_INVALID, "'api': 'Produce', 'reason': 'errorCode: expected X (2), got NONE (0)'"},
-		{CF_ACCEPTED_INVALID, "'verb': 'endOffset', 'reason': 'offset: ', 'got': {'offset': 2}"},
-		{CF_LOST_DATA, "'verb': 'endOffset', 'reason': 'offset: ', 'got': {'offset': 0}"},
-		{CF_LOST_DATA, "'verb': 'fetch', 'reason': 'records[0].value: ', 'got': {}"},
-		{CF_REJECTED_VALID, "'api': 'Produce', 'reason': 'errorCode: expected NONE (0), got X (2)'"},
-		{CF_DIFFERENT, "'api': 'Produce', 'reason': 'errorCode: expected X (2), got Y (87)'"},
-	};
-
-	(void)state;
-	for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-		json_t *row = parse("{'verdict': 'fail', 'steps': [{'expected': [{'body': {'offset': 1}}], %s}]}",
-				    steps[i].step);
-
-		assert_int_equal(cf_row_harm(row), steps[i].harm);
-		json_decref(row);
-	}
-}
-
 static void only_generated_names_belong_to_runs(void **state)
 {
 	char run[CF_RUN_NAME_SIZE], name[64];
@@ -236,7 +217,6 @@ int main(void)
 		cmocka_unit_test(requests_keep_their_meaning),
 		cmocka_unit_test(responses_gain_the_portable_members),
 		cmocka_unit_test(secrets_are_masked_everywhere),
-		cmocka_unit_test(failures_are_classified_by_harm),
 		cmocka_unit_test(only_generated_names_belong_to_runs),
 	};
 

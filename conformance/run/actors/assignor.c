@@ -71,6 +71,17 @@ json_t *cf_subscription_encode(const struct cf_actor *actor, const char *assigno
 				"ownedPartitions", cf_partitions_to_list(actor->member.owned, "topic")));
 }
 
+bool cf_subscriptions_have_same_topics(json_t *left, json_t *right)
+{
+	json_t *a = decode(&kw_msg_ConsumerProtocolSubscription, left),
+	       *b = decode(&kw_msg_ConsumerProtocolSubscription, right);
+	bool same = json_equal(json_object_get(a, "topics"), json_object_get(b, "topics"));
+
+	json_decref(a);
+	json_decref(b);
+	return same;
+}
+
 json_t *cf_assignment_decode(const struct cf_run *run, json_t *base64)
 {
 	json_t *assignment = decode(&kw_msg_ConsumerProtocolAssignment, base64), *partitions = NULL;

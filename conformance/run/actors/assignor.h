@@ -6,6 +6,8 @@
 
 /* A member's metadata for JoinGroup, in base64. */
 json_t *cf_subscription_encode(const struct cf_actor *actor, const char *assignor);
+/* Both are base64. */
+bool cf_subscriptions_have_same_topics(json_t *left, json_t *right);
 /* The leader's `assignments` for SyncGroup, from the `members` of its JoinGroup response. */
 json_t *cf_assign(const struct cf_group *group, const struct cf_member *leader, json_t *members);
 /* The partitions in an assignment, by key. NULL if the bytes are not empty and cannot be decoded. */

@@ -33,6 +33,8 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 	json_object_set_new(subject, "errorCode", json_integer(call->error));
 	json_decref(out->subject);
 	out->subject = subject;
+	out->kind = call->kind;
+	snprintf(out->field, sizeof out->field, "%s", call->field ? call->field : "");
 	out->answered = true;
 	out->elapsed_ms = kc_now_ms() - call->started_at;
 	out->fate = CF_NO_CONNECTION;
@@ -57,16 +59,35 @@ void cf_call_reject(struct cf_call *call, int error)
 		 (int)cf_integer(evidence, "version", -1), kw_error_name(error), error);
 }
 
-void cf_call_violation(struct cf_call *call, const char *format, ...)
+static __attribute__((format(printf, 4, 0))) void fail(struct cf_call *call, enum cf_kind kind, const char *field,
+						       const char *format, va_list ap)
 {
 	char text[sizeof call->err->text];
+
+	if (!cf_call_ok(call))
+		return;
+	vsnprintf(text, sizeof text, format, ap);
+	kt_fail(call->err, KT_ECORRUPT, "%s", text);
+	call->kind = kind;
+	call->field = field;
+}
+
+void cf_call_violation(struct cf_call *call, enum cf_kind kind, const char *format, ...)
+{
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(text, sizeof text, format, ap);
+	fail(call, kind, cf_kinds[kind].field, format, ap);
 	va_end(ap);
-	if (cf_call_ok(call))
-		kt_fail(call->err, KT_ECORRUPT, "%s", text);
+}
+
+void cf_call_wrong_value(struct cf_call *call, const char *field, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	fail(call, CF_KIND_WRONG_VALUE, field, format, ap);
+	va_end(ap);
 }
 
 int64_t cf_call_deadline(const struct cf_call *call)
@@ -122,9 +143,9 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	if (!cf_call_ok(call) || cf_request_receive(request, out, call->err))
 		return NULL;
 	if (*cf_text(out->evidence, "unreadable"))
-		cf_call_violation(call, "%s", cf_text(out->evidence, "unreadable"));
+		cf_call_violation(call, CF_KIND_UNREADABLE, "%s", cf_text(out->evidence, "unreadable"));
 	else if (!out->answered)
-		cf_call_violation(call, "expected a response to %s v%d, but the broker %s",
+		cf_call_violation(call, CF_KIND_NO_RESPONSE, "expected a response to %s v%d, but the broker %s",
 				  kw_api_name(request->port.api), request->port.version,
 				  link->conn && kc_fate(link->conn) == KC_OPEN ? "did not respond in time"
 									       : "closed the connection");
@@ -166,7 +187,8 @@ static void add_partitions(struct cf_call *call, json_t *brokers, json_t *topic,
 		snprintf(path, sizeof path, "partitions[partitionIndex=%lld]", (long long)index);
 		described = cf_at(topic, path);
 		if (!cf_contains(brokers, json_object_get(described, "leaderId")))
-			cf_call_violation(call, "the Metadata response has no leader for partition %s",
+			cf_call_violation(call, CF_KIND_UNREADABLE,
+					  "the Metadata response has no leader for partition %s",
 					  cf_text(partition, "label"));
 		json_object_set(partition, "leader", json_object_get(described, "leaderId"));
 		json_object_set_new(partition, "leaderEpoch", json_integer(cf_integer(described, "leaderEpoch", -1)));
@@ -197,8 +219,8 @@ json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only)
 		snprintf(path, sizeof path, "topics[name=%s]", text ? text : "");
 		topic = cf_at(response, path);
 		if (!cf_at(topic, "partitions[0]"))
-			cf_call_violation(call, "the Metadata response has no partitions for topic %s",
-					  text ? text : "");
+			cf_call_violation(call, CF_KIND_UNREADABLE,
+					  "the Metadata response has no partitions for topic %s", text ? text : "");
 		else if (!json_object_get(call->run->topic_ids, text))
 			cf_topic_note_id(call->run, text, json_object_get(topic, "topicId"));
 		add_partitions(call, brokers, topic, only, partitions);

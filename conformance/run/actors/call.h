@@ -16,6 +16,8 @@ struct cf_call {
 	int64_t started_at;
 	int error; /* the Kafka error that ended the step, or 0 */
 	char message[200];
+	enum cf_kind kind; /* of the violation that ended the step */
+	const char *field;
 };
 
 bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err);
@@ -32,7 +34,11 @@ bool cf_call_skips(struct cf_call *call, bool impossible);
 /* Ends the step with an error code of the last response. */
 void cf_call_reject(struct cf_call *call, int error);
 /* Fails the step. */
-__attribute__((format(printf, 2, 3))) void cf_call_violation(struct cf_call *call, const char *format, ...);
+__attribute__((format(printf, 3, 4))) void cf_call_violation(struct cf_call *call, enum cf_kind kind,
+							     const char *format, ...);
+/* The same for a wrong value of a response's field that does not stop a client. */
+__attribute__((format(printf, 3, 4))) void cf_call_wrong_value(struct cf_call *call, const char *field,
+							       const char *format, ...);
 
 /* The time until which an actor retries, or waits for progress. */
 int64_t cf_call_deadline(const struct cf_call *call);

@@ -59,8 +59,8 @@ static const char *difference(json_t *commit, json_t *entry)
 }
 
 /* Where commits and transactions overlap, Kafka keeps the last one written. The last to take effect is right too. */
-bool cf_commits_match(const struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
-		      char *why, size_t size)
+const char *cf_commits_compare(const struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
+			       char *why, size_t size)
 {
 	json_t *entry = entry_for(offsets, partition), *written = NULL, *effective = NULL, *commit;
 	const char *field;
@@ -75,7 +75,7 @@ bool cf_commits_match(const struct cf_history *history, const char *group, json_
 	}
 	field = difference(written, entry);
 	if (!field || !difference(effective, entry))
-		return true;
+		return NULL;
 	if (strcmp(field, "offset") == 0)
 		snprintf(why, size,
 			 "OffsetFetch returned offset %lld for partition %s, but the group's last commit is %lld%s",
@@ -86,5 +86,5 @@ bool cf_commits_match(const struct cf_history *history, const char *group, json_
 		snprintf(why, size,
 			 "OffsetFetch returned a %s value for partition %s that differs from the group's last commit",
 			 field, cf_text(partition, "label"));
-	return false;
+	return field;
 }

@@ -9,8 +9,9 @@ void cf_commits_add(struct cf_history *history, const char *group, json_t *parti
 		    json_t *transaction);
 /* Whether an open transaction has an offset for the partition. */
 bool cf_commits_pending(const struct cf_history *history, const char *group, json_t *partition);
-/* Whether `offsets`, the subject of `committed`, has the right entry for the partition. If not, why says so. */
-bool cf_commits_match(const struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
-		      char *why, size_t size);
+/* Returns NULL if `offsets`, the subject of `committed`, has the right entry for the partition. Otherwise returns the
+ * member that differs, and fills why. */
+const char *cf_commits_compare(const struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
+			       char *why, size_t size);
 
 #endif

@@ -63,7 +63,8 @@ static void skip_to(struct delivery *d, json_int_t offset)
 		if ((d->committed_only && is_aborted(entry)) ||
 		    (cf_flag(d->call->args, "compacted") && is_obsolete(d->log, i)))
 			continue;
-		cf_call_violation(d->call, "the consumer never received the record at offset %lld of partition %s%s",
+		cf_call_violation(d->call, CF_KIND_LOST,
+				  "the consumer never received the record at offset %lld of partition %s%s",
 				  (long long)cf_entry_offset(entry), d->label,
 				  is_aborted(entry)
 					  ? "; read_uncommitted must also return the records of aborted transactions"
@@ -73,6 +74,19 @@ static void skip_to(struct delivery *d, json_int_t offset)
 	}
 	if (offset > d->position)
 		d->position = offset;
+}
+
+static void report_change(struct delivery *d, json_int_t offset, const struct cf_mismatch *why)
+{
+	char text[sizeof why->path + sizeof why->text + 400];
+
+	snprintf(text, sizeof text,
+		 "the record at offset %lld of partition %.300s differs from the produced record: %s: %s",
+		 (long long)offset, d->label, why->path, why->text);
+	if (strcmp(why->path, "timestamp") == 0)
+		cf_call_wrong_value(d->call, "timestamp", "%s", text);
+	else
+		cf_call_violation(d->call, CF_KIND_CHANGED, "%s", text);
 }
 
 static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
@@ -88,12 +102,12 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 	d->position = offset + 1;
 	d->delivered++;
 	if (cf_entry_offset(entry) != offset)
-		cf_call_violation(d->call,
+		cf_call_violation(d->call, CF_KIND_DUPLICATED,
 				  "the consumer received a record at offset %lld of partition %s, but no Produce was "
 				  "acknowledged at that offset",
 				  (long long)offset, d->label);
 	else if (d->committed_only && (index >= d->readable || is_aborted(entry)))
-		cf_call_violation(d->call,
+		cf_call_violation(d->call, CF_KIND_UNCOMMITTED,
 				  "a read_committed consumer received offset %lld of partition %s, which is %s",
 				  (long long)offset, d->label,
 				  is_aborted(entry) ? "in an aborted transaction" : "in or after an open transaction");
@@ -101,9 +115,7 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 	if (broker_time)
 		json_object_del(expected, "timestamp");
 	if (expected && !cf_match(expected, record, &why))
-		cf_call_violation(d->call,
-				  "the record at offset %lld of partition %s differs from the produced record: %s: %s",
-				  (long long)offset, d->label, why.path, why.text);
+		report_change(d, offset, &why);
 	json_decref(expected);
 }
 
@@ -116,7 +128,8 @@ static void deliver_batch(struct delivery *d, json_t *batch, json_t *records, si
 		       cf_abort_filter_skips(&d->filter, batch, count > 0 ? json_array_get(records, first) : NULL);
 
 	if (!cf_flag(batch, "crcIsRight"))
-		cf_call_violation(d->call, "the batch at offset %lld of partition %s has a wrong CRC",
+		cf_call_violation(d->call, CF_KIND_CORRUPT_BATCH,
+				  "the batch at offset %lld of partition %s has a wrong CRC",
 				  (long long)cf_integer(batch, "baseOffset", 0), d->label);
 	for (size_t i = 0; !skipped && !(attributes & KW_A_CONTROL) && (json_int_t)i < count; i++)
 		deliver_record(d, json_array_get(records, first + i), attributes & KW_A_LOG_APPEND_TIME);
@@ -140,11 +153,12 @@ json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, 
 	cf_records_decode(fetched, decoded);
 	last = json_array_get(records, json_array_size(records) - 1);
 	if (json_object_get(last, "unreadable"))
-		cf_call_violation(call, "a batch of partition %s cannot be decoded: %s", d.label,
+		cf_call_violation(call, CF_KIND_CORRUPT_BATCH, "a batch of partition %s cannot be decoded: %s", d.label,
 				  cf_text(last, "unreadable"));
 	json_array_foreach (json_object_get(decoded, "batches"), i, batch) {
 		if (cf_integer(batch, "baseOffset", 0) < 0 || cf_integer(batch, "baseOffset", 0) > INT64_MAX / 2)
-			cf_call_violation(call, "a batch of partition %s has an invalid base offset", d.label);
+			cf_call_violation(call, CF_KIND_CORRUPT_BATCH,
+					  "a batch of partition %s has an invalid base offset", d.label);
 		if (cf_call_ok(call))
 			deliver_batch(&d, batch, records, first);
 		json_object_set(cursor, "batchEpoch", json_object_get(batch, "partitionLeaderEpoch"));
@@ -178,9 +192,9 @@ void cf_delivery_validate(struct cf_call *call, json_t *partition, json_t *curso
 	end = cf_integer(cf_partition_result(response, "topics", "topic", "partitions", "partition", partition),
 			 "endOffset", -1);
 	if (end < cf_integer(cursor, "position", 0))
-		cf_call_violation(call,
-				  "OffsetForLeaderEpoch returned end offset %lld for partition %s, so a consumer at "
-				  "offset %lld wrongly concludes that the log was truncated",
-				  (long long)end, cf_text(partition, "label"),
-				  (long long)cf_integer(cursor, "position", 0));
+		cf_call_wrong_value(call, "endOffset",
+				    "OffsetForLeaderEpoch returned end offset %lld for partition %s, so a consumer at "
+				    "offset %lld wrongly concludes that the log was truncated",
+				    (long long)end, cf_text(partition, "label"),
+				    (long long)cf_integer(cursor, "position", 0));
 }

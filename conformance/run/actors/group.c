@@ -345,7 +345,8 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 		deadline += tick(group);
 		if (!is_settled(group, why, sizeof why)) {
 			if (kc_now_ms() > deadline)
-				cf_call_violation(group->call, "the consumer group did not become stable: %s", why);
+				cf_call_violation(group->call, CF_KIND_GROUP_STALLS,
+						  "the consumer group did not become stable: %s", why);
 		} else if (kc_now_ms() >= until) {
 			return;
 		}

@@ -96,7 +96,7 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 			actor->name);
 		group->call->run->obstacles.too_slow = true;
 	} else if (expelled) {
-		cf_call_violation(group->call,
+		cf_call_violation(group->call, CF_KIND_EXPELLED,
 				  "the coordinator removed member %s from the group before its session "
 				  "timeout: %s returned %s",
 				  actor->name, kw_api_name(member->last_api), kw_error_name(error));
@@ -121,7 +121,7 @@ void cf_group_claim(struct cf_group *group, struct cf_actor *actor, json_t *part
 			if (group->members[i] != actor && json_object_get(group->members[i]->member.owned, key) &&
 			    !cf_member_is_overdue(&group->members[i]->member))
 				cf_call_violation(
-					group->call,
+					group->call, CF_KIND_TWO_OWNERS,
 					"partition %s has two owners: it was assigned to member %s before member %s "
 					"had revoked it",
 					cf_text(partition, "label"), actor->name, group->members[i]->name);

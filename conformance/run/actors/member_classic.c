@@ -51,14 +51,22 @@ static void send_join(struct cf_group *group, struct cf_actor *actor)
 		member->phase = CF_JOINING;
 }
 
+/* The default assignors read only the topics, so a broker that rewrites the rest stops only the cases that need it. */
+static bool needs_exact_metadata(const struct cf_member *member)
+{
+	return member->protocol != CF_EAGER || json_object_get(member->spec, "userData") ||
+	       json_object_get(member->spec, "assignors");
+}
+
 static bool holds_a_subscription(const struct cf_group *group, const char *assignor, json_t *listed)
 {
 	for (size_t i = 0; i < group->n; i++) {
 		const struct cf_member *member = &group->members[i]->member;
+		json_t *sent = json_object_get(member->metadata, assignor), *got = json_object_get(listed, "metadata");
 
 		if (strcmp(member->id, cf_text(listed, "memberId")) == 0 && member->phase != CF_MUST_JOIN)
-			return json_equal(json_object_get(member->metadata, assignor),
-					  json_object_get(listed, "metadata"));
+			return json_equal(sent, got) ||
+			       (!needs_exact_metadata(member) && cf_subscriptions_have_same_topics(sent, got));
 	}
 	return true;
 }
@@ -70,12 +78,12 @@ static json_t *lead(struct cf_group *group, struct cf_actor *actor, json_t *resp
 	size_t i;
 
 	if (json_array_size(members) == 0)
-		cf_call_violation(group->call, "JoinGroup made member %s the leader, but listed no members",
-				  actor->name);
+		cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT,
+				  "JoinGroup made member %s the leader, but listed no members", actor->name);
 	json_array_foreach (members, i, each)
 		if (!holds_a_subscription(group, cf_text(response, "protocolName"), each))
 			cf_call_violation(
-				group->call,
+				group->call, CF_KIND_BAD_ASSIGNMENT,
 				"JoinGroup gave the group leader wrong metadata for a member: it differs from the "
 				"metadata that the member sent for the chosen assignor");
 	assignments = cf_assign(group, &actor->member, members);
@@ -91,16 +99,20 @@ static void check_join(struct cf_group *group, struct cf_actor *actor, json_t *r
 	const char *id = cf_text(response, "memberId");
 
 	if (!*id)
-		cf_call_violation(group->call, "JoinGroup returned no member id to member %s", actor->name);
+		cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT, "JoinGroup returned no member id to member %s",
+				  actor->name);
 	if (!json_object_get(actor->member.metadata, cf_text(response, "protocolName")))
-		cf_call_violation(group->call, "JoinGroup chose the assignor \"%s\", which member %s does not support",
+		cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT,
+				  "JoinGroup chose the assignor \"%s\", which member %s does not support",
 				  cf_text(response, "protocolName"), actor->name);
 	if (json_is_string(json_object_get(response, "protocolType")) &&
 	    strcmp(cf_text(response, "protocolType"), "consumer") != 0)
-		cf_call_violation(group->call, "JoinGroup returned a protocol type other than \"consumer\"");
+		cf_call_wrong_value(group->call, "protocolType",
+				    "JoinGroup returned a protocol type other than \"consumer\"");
 	for (size_t i = 0; i < group->n; i++)
 		if (group->members[i] != actor && strcmp(group->members[i]->member.id, id) == 0)
-			cf_call_violation(group->call, "JoinGroup gave the members %s and %s the same member id",
+			cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT,
+					  "JoinGroup gave the members %s and %s the same member id",
 					  group->members[i]->name, actor->name);
 }
 
@@ -137,13 +149,14 @@ static void check_sync(struct cf_group *group, struct cf_actor *actor, json_t *r
 	snprintf(generation, sizeof generation, "%d", member->generation);
 	assigned = json_object_get(json_object_get(group->assignments, generation), member->id);
 	if (assigned && !json_equal(assigned, json_object_get(response, "assignment")))
-		cf_call_violation(group->call, "SyncGroup gave member %s %s", actor->name,
+		cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT, "SyncGroup gave member %s %s", actor->name,
 				  *cf_text(response, "assignment") ? "an assignment that differs from the assignment "
 								     "sent by the group leader"
 								   : "an empty assignment instead of the assignment "
 								     "sent by the group leader");
 	if (json_is_string(name) && !json_equal(name, json_object_get(member->sync, "protocolName")))
-		cf_call_violation(group->call, "SyncGroup and JoinGroup returned different assignors (protocol names)");
+		cf_call_wrong_value(group->call, "protocolName",
+				    "SyncGroup and JoinGroup returned different assignors (protocol names)");
 }
 
 /* A cooperative member that loses partitions rejoins, so that they can go to their new owner. */
@@ -156,8 +169,8 @@ static void synced(struct cf_group *group, struct cf_actor *actor, json_t *respo
 	json_decref(member->assignment);
 	member->assignment = json_incref(json_object_get(response, "assignment"));
 	if (!partitions)
-		cf_call_violation(group->call, "SyncGroup gave member %s an assignment that cannot be decoded",
-				  actor->name);
+		cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT,
+				  "SyncGroup gave member %s an assignment that cannot be decoded", actor->name);
 	cf_group_claim(group, actor, partitions);
 	member->must_rejoin |= json_object_size(member->owned) > json_object_size(partitions);
 	member->phase = member->must_rejoin ? CF_MUST_JOIN : CF_STABLE;

@@ -87,13 +87,14 @@ static void handle_success(struct cf_group *group, struct cf_actor *actor, json_
 	bool quiet = !advanced && !member->must_subscribe && !member->must_report;
 
 	if (epoch < member->generation)
-		cf_call_violation(group->call,
-				  "ConsumerGroupHeartbeat lowered the epoch of member %s, but a member "
-				  "epoch must not decrease",
-				  actor->name);
+		cf_call_wrong_value(group->call, "memberEpoch",
+				    "ConsumerGroupHeartbeat lowered the epoch of member %s, but a member "
+				    "epoch must not decrease",
+				    actor->name);
 	if (cf_integer(response, "heartbeatIntervalMs", 0) <= 0)
-		cf_call_violation(group->call, "ConsumerGroupHeartbeat returned no heartbeat interval "
-					       "(heartbeatIntervalMs must be greater than 0)");
+		cf_call_wrong_value(group->call, "heartbeatIntervalMs",
+				    "ConsumerGroupHeartbeat returned no heartbeat interval "
+				    "(heartbeatIntervalMs must be greater than 0)");
 	if (*cf_text(response, "memberId"))
 		snprintf(member->id, sizeof member->id, "%s", cf_text(response, "memberId"));
 	member->generation = epoch;

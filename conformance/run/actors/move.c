@@ -84,8 +84,9 @@ int cf_verb_move(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && !has_moved(describe(&call, NULL), replicas))
 		if (!cf_call_pause(deadline))
-			cf_call_violation(&call, "Metadata does not show the new replicas of a reassigned partition, "
-						 "or shows a leader that is not one of them");
+			cf_call_wrong_value(&call, "replicaNodes",
+					    "Metadata does not show the new replicas of a reassigned partition, "
+					    "or shows a leader that is not one of them");
 	json_decref(brokers);
 	json_decref(replicas);
 	return cf_call_end(&call, json_object());

@@ -92,8 +92,8 @@ static void commit(struct cf_call *call, const struct cf_member *member)
 	}
 	results = cf_collect(cf_call_ask(call, coordinator(call), api, versions, body), "topics.partitions");
 	if (json_array_size(results) != json_array_size(json_object_get(call->args, "offsets")))
-		cf_call_violation(call, "the %s response does not have one result for each partition",
-				  kw_api_name(api));
+		cf_call_violation(call, CF_KIND_UNREADABLE,
+				  "the %s response does not have one result for each partition", kw_api_name(api));
 	json_decref(results);
 	if (cf_call_ok(call))
 		remember(call, api == KW_API_TxnOffsetCommit);
@@ -165,7 +165,8 @@ static json_t *read_back(const struct reading *reading, int version, bool all_to
 			cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition);
 
 		if (!result && !all_topics)
-			cf_call_violation(call, "the response to OffsetFetch v%d omits partition %s", version,
+			cf_call_violation(call, CF_KIND_UNREADABLE,
+					  "the response to OffsetFetch v%d omits partition %s", version,
 					  cf_text(partition, "label"));
 		if (cf_integer(result, "committedOffset", -1) != -1)
 			json_array_append_new(offsets, json_pack("{s:O, s:O, s:O, s:s, s:O*}", "topic",
@@ -176,9 +177,9 @@ static json_t *read_back(const struct reading *reading, int version, bool all_to
 								 json_object_get(result, "committedLeaderEpoch")));
 	}
 	if (count_offsets(response) > json_array_size(offsets))
-		cf_call_violation(call,
-				  "OffsetFetch v%d returned an offset for a topic to which the group never committed",
-				  version);
+		cf_call_wrong_value(call, "topics",
+				    "OffsetFetch v%d returned an offset for a topic to which the group never committed",
+				    version);
 	return offsets;
 }
 
@@ -189,8 +190,8 @@ static void compare(const struct reading *reading, json_t *newest, int version, 
 	struct cf_mismatch why = {0};
 
 	if (!cf_match(offsets, newest, &why))
-		cf_call_violation(
-			reading->call,
+		cf_call_wrong_value(
+			reading->call, "committedOffset",
 			"OffsetFetch v%d for %s returned offsets that the newest OffsetFetch version does not "
 			"confirm: %s%s%s",
 			version, all_topics ? "all topics" : "explicitly listed partitions", why.path,
@@ -228,24 +229,28 @@ static void check_unstable(struct cf_call *call, int version, json_t *partition)
 	cf_call_send(call, &request, (struct cf_versions){version, version, version},
 		     fetch_body(call, version, partitions, true));
 	response = cf_call_receive(call, &request);
-	if (response && !cf_is_transient(cf_first_error(response)))
-		cf_call_violation(call,
+	if (cf_first_error(response) && !cf_is_transient(cf_first_error(response)))
+		cf_call_reject(call, cf_first_error(response));
+	else if (response && !cf_first_error(response))
+		cf_call_violation(call, CF_KIND_UNSTABLE_OFFSET,
 				  "OffsetFetch with requireStable ignored the pending transactional offset commit of "
 				  "partition %s (it should return UNSTABLE_OFFSET_COMMIT)",
 				  cf_text(partition, "label"));
 	json_decref(partitions);
 }
 
-static bool fits_history(const struct reading *reading, json_t *offsets, char *why, size_t size)
+/* Returns the first field that differs, or NULL. */
+static const char *differs_from_history(const struct reading *reading, json_t *offsets, char *why, size_t size)
 {
+	const char *field = NULL;
 	json_t *partition;
 	size_t i;
 
 	json_array_foreach (reading->partitions, i, partition)
-		if (!cf_commits_match(reading->call->run->history, coordinator(reading->call).name, partition, offsets,
-				      why, size))
-			return false;
-	return true;
+		if (!field)
+			field = cf_commits_compare(reading->call->run->history, coordinator(reading->call).name,
+						   partition, offsets, why, size);
+	return field;
 }
 
 /* Reads until the offsets are those of the history. Without requireStable, a transaction shows with a delay. */
@@ -267,10 +272,15 @@ static json_t *read_history(struct reading *reading, int version)
 	for (;;) {
 		json_decref(offsets);
 		offsets = read_back(reading, version, false);
-		if (!cf_call_ok(call) || fits_history(reading, offsets, why, sizeof why))
+		const char *field = cf_call_ok(call) ? differs_from_history(reading, offsets, why, sizeof why) : NULL;
+
+		if (!field)
 			return offsets;
 		if ((reading->stable && version >= WITH_REQUIRE_STABLE) || !cf_call_pause(deadline)) {
-			cf_call_violation(call, "%s", why);
+			if (strcmp(field, "offset") == 0)
+				cf_call_violation(call, CF_KIND_COMMITTED_OFFSET, "%s", why);
+			else
+				cf_call_wrong_value(call, field, "%s", why);
 			return offsets;
 		}
 	}

@@ -139,10 +139,10 @@ static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
 		return false;
 	}
 	if (replica != -1 && replica != cf_integer(partition, "leader", -1))
-		cf_call_violation(r->call,
-				  "Fetch named replica %lld as the preferred read replica of partition %s, although "
-				  "the consumer sent no rack id",
-				  (long long)replica, cf_text(partition, "label"));
+		cf_call_wrong_value(r->call, "preferredReadReplica",
+				    "Fetch named replica %lld as the preferred read replica of partition %s, although "
+				    "the consumer sent no rack id",
+				    (long long)replica, cf_text(partition, "label"));
 	r->records += cf_deliver(r->call, partition, fetched, cursor);
 	json_object_set(cursor, "end", json_object_get(fetched, committed ? "lastStableOffset" : "highWatermark"));
 	return cf_integer(cursor, "position", 0) > before && before < cf_delivery_goal(r->call, partition);
@@ -158,7 +158,7 @@ static void check_turns(struct reader *r, json_t *partition, json_int_t before)
 
 	json_object_set_new(cursor, "turnsMissed", json_integer(turns));
 	if (turns > TURNS_PER_PARTITION * (json_int_t)json_array_size(r->partitions))
-		cf_call_violation(r->call,
+		cf_call_violation(r->call, CF_KIND_CONSUMER_STALLS,
 				  "a fetch session keeps returning records of other partitions and never of "
 				  "partition %s, so the consumer cannot read that partition",
 				  cf_text(partition, "label"));
@@ -181,13 +181,13 @@ static bool take_response(struct reader *r, json_t *response)
 		if (fetched)
 			moved |= take_partition(r, partition, fetched);
 		else if (complete)
-			cf_call_violation(r->call,
+			cf_call_violation(r->call, CF_KIND_FETCH_PARTITIONS,
 					  "the Fetch response omits partition %s, so a Java consumer discards the "
 					  "whole response",
 					  cf_text(partition, "label"));
 	}
 	if (found < json_array_size(all))
-		cf_call_violation(r->call,
+		cf_call_violation(r->call, CF_KIND_FETCH_PARTITIONS,
 				  "the Fetch response contains a partition that was not requested, or a duplicate "
 				  "partition");
 	for (i = 0; moved && i < json_array_size(r->partitions); i++)
@@ -219,7 +219,7 @@ static void report_stall(struct reader *r, json_t *partition)
 
 	cf_call_reject(r->call, r->error);
 	cf_call_violation(
-		r->call,
+		r->call, CF_KIND_CONSUMER_STALLS,
 		"the consumer did not reach the end of partition %s: it is stuck at offset %lld, the produced records "
 		"end at %lld, and Fetch reports %s %lld",
 		cf_text(partition, "label"), (long long)cf_integer(cursor, "position", 0),

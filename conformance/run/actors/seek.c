@@ -47,7 +47,8 @@ static void check_latest(struct cf_call *call, json_t *partition, json_t *log, j
 		open ? cf_entry_offset(open) : cf_entry_offset(json_array_get(log, json_array_size(log) - 1)) + 1;
 
 	if (got < end || (got > end && (open || !has_transactions(log))))
-		cf_call_violation(call, "ListOffsets returned %lld as the latest offset of partition %s, but %s %lld%s",
+		cf_call_violation(call, CF_KIND_OFFSET_LOOKUP,
+				  "ListOffsets returned %lld as the latest offset of partition %s, but %s %lld%s",
 				  (long long)got, cf_text(partition, "label"),
 				  open ? "an open transaction begins at" : "the produced records end at",
 				  (long long)end,
@@ -63,12 +64,13 @@ static void check_time(struct cf_call *call, json_t *partition, json_t *log, jso
 		i++;
 	entry = json_array_get(log, i);
 	if (cf_integer(result, "offset", -1) != cf_entry_offset(entry))
-		cf_call_violation(call, "ListOffsets by timestamp returned offset %lld of partition %s, expected %lld",
+		cf_call_violation(call, CF_KIND_TIME_LOOKUP,
+				  "ListOffsets by timestamp returned offset %lld of partition %s, expected %lld",
 				  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),
 				  (long long)cf_entry_offset(entry));
 	else if (entry && cf_integer(result, "timestamp", -1) != time_of(entry))
-		cf_call_violation(
-			call,
+		cf_call_wrong_value(
+			call, "timestamp",
 			"ListOffsets by timestamp did not return the timestamp of offset %lld of partition %s: "
 			"it returned %lld, but the record's timestamp is %lld",
 			(long long)cf_entry_offset(entry), cf_text(partition, "label"),
@@ -97,14 +99,14 @@ static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
 		result = cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition);
 		log = cf_log_of(call->run->history, partition);
 		if (!result)
-			cf_call_violation(call, "the ListOffsets response omits partition %s",
+			cf_call_violation(call, CF_KIND_UNREADABLE, "the ListOffsets response omits partition %s",
 					  cf_text(partition, "label"));
 		else if (time == LATEST)
 			check_latest(call, partition, log, cf_integer(result, "offset", -1));
 		else if (time != EARLIEST && !has_transactions(log))
 			check_time(call, partition, log, time, result);
 		else if (time == EARLIEST && cf_integer(result, "offset", -1) != start_of(call, partition))
-			cf_call_violation(call,
+			cf_call_violation(call, CF_KIND_OFFSET_LOOKUP,
 					  "ListOffsets returned %lld as the earliest offset of partition %s, "
 					  "expected %lld",
 					  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),

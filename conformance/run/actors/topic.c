@@ -61,8 +61,8 @@ static int await_partitions(struct cf_call *call)
 		partitions = cf_call_partitions(call, json_object_get(call->args, "topic"), NULL);
 	} while (cf_call_ok(call) && json_array_size(partitions) != count && cf_call_pause(deadline));
 	if (json_array_size(partitions) != count)
-		cf_call_violation(call, "Metadata lists %zu partitions of the topic, expected %zu",
-				  json_array_size(partitions), count);
+		cf_call_wrong_value(call, "partitions", "Metadata lists %zu partitions of the topic, expected %zu",
+				    json_array_size(partitions), count);
 	if (cf_call_ok(call))
 		cf_topic_learn_id(call->run, cf_text(call->args, "topic"));
 	await_leaders(call, partitions);
@@ -170,7 +170,8 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && is_listed(&call, topic))
 		if (!cf_call_pause(deadline))
-			cf_call_violation(&call, "Metadata still lists the topic after DeleteTopics succeeded");
+			cf_call_wrong_value(&call, "topics",
+					    "Metadata still lists the topic after DeleteTopics succeeded");
 	if (cf_call_ok(&call))
 		forget(&call, partitions, topic);
 	json_decref(partitions);

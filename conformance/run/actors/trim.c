@@ -35,11 +35,11 @@ static void trim_on_leader(struct cf_call *call, json_t *partitions)
 			"lowWatermark", -1);
 
 		if (got != cf_log_start(history, partition))
-			cf_call_violation(call,
-					  "DeleteRecords returned %lld as the log start offset of partition %s, "
-					  "expected %lld",
-					  (long long)got, cf_text(partition, "label"),
-					  (long long)cf_log_start(history, partition));
+			cf_call_wrong_value(call, "lowWatermark",
+					    "DeleteRecords returned %lld as the log start offset of partition %s, "
+					    "expected %lld",
+					    (long long)got, cf_text(partition, "label"),
+					    (long long)cf_log_start(history, partition));
 	}
 }
 

@@ -163,7 +163,7 @@ static json_t *result_of(struct cf_call *call, json_t *response, json_t *partiti
 	json_t *result = cf_partition_result(response, "responses", "name", "partitionResponses", "index", partition);
 
 	if (!result)
-		cf_call_violation(call, "the Produce response has no result for partition %s",
+		cf_call_violation(call, CF_KIND_UNREADABLE, "the Produce response has no result for partition %s",
 				  cf_text(partition, "label"));
 	return result;
 }
@@ -178,10 +178,10 @@ static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 	next = json_array_get(log, at);
 	if (offset < 0 || (next && (!cf_flag(call->args, "parallel") ||
 				    cf_entry_offset(next) < offset + (json_int_t)json_array_size(records))))
-		cf_call_violation(call, "Produce to partition %s returned base offset %lld, which %s",
-				  cf_text(partition, "label"), (long long)offset,
-				  offset < 0 ? "is not a valid offset"
-					     : "is not higher than the offsets of previously acknowledged records");
+		cf_call_wrong_value(call, "baseOffset", "Produce to partition %s returned base offset %lld, which %s",
+				    cf_text(partition, "label"), (long long)offset,
+				    offset < 0 ? "is not a valid offset"
+					       : "is not higher than the offsets of previously acknowledged records");
 	json_object_set_new(batch, "offset", json_integer(offset));
 	json_array_foreach (records, i, record) {
 		json_object_set_new(record, "offset", json_integer(offset + (json_int_t)i));
@@ -199,9 +199,10 @@ static void take_append_time(struct cf_call *call, json_t *batch, json_int_t tim
 	size_t i;
 
 	if (expected != (time > 0))
-		cf_call_violation(call, "Produce returned %s append time for partition %s, whose topic uses %s",
-				  expected ? "no" : "an", cf_text(partition, "label"),
-				  expected ? "LogAppendTime" : "CreateTime");
+		cf_call_wrong_value(call, "logAppendTimeMs",
+				    "Produce returned %s append time for partition %s, whose topic uses %s",
+				    expected ? "no" : "an", cf_text(partition, "label"),
+				    expected ? "LogAppendTime" : "CreateTime");
 	json_array_foreach (expected ? json_object_get(batch, "records") : NULL, i, record)
 		json_object_set_new(record, "timestamp", json_integer(time));
 }
@@ -219,7 +220,8 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 	if (fate == CF_CLOSED && call->run->step->misroute)
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	if (fate != CF_KEPT)
-		cf_call_violation(call, "the connection is not usable after a Produce with acks=0");
+		cf_call_violation(call, CF_KIND_NO_RESPONSE,
+				  "the connection is not usable after a Produce with acks=0");
 	json_array_foreach (flight->batches, i, batch) {
 		json_t *log = cf_log_of(call->run->history, json_object_get(batch, "partition"));
 
@@ -398,7 +400,7 @@ static void check_duplicates(struct cf_call *call, json_t *originals, json_t *re
 		if (cf_error_code(result) != KW_ERR_DUPLICATE_SEQUENCE_NUMBER)
 			cf_call_reject(call, cf_error_code(result));
 		if (!cf_error_code(result) && offset >= 0 && offset != cf_integer(original, "offset", -1))
-			cf_call_violation(call,
+			cf_call_violation(call, CF_KIND_DUPLICATED,
 					  "a retried batch for partition %s got offset %lld, but the original got "
 					  "%lld; the broker must deduplicate the retry and return the original "
 					  "offset",

@@ -97,6 +97,17 @@ static int judge(struct cf_run *run, json_t *report, const char *mismatch, struc
 	return 0;
 }
 
+static void describe_failure(struct cf_outcome *out)
+{
+	json_t *stages = json_object_get(out->subject, "stages");
+
+	out->kind = cf_kind_find(cf_text(out->subject, "kind"));
+	out->kind = out->kind ? out->kind : CF_KIND_CLIENT_FAILED;
+	out->when = cf_text(out->subject, "when");
+	snprintf(out->field, sizeof out->field, "%s",
+		 cf_text(json_array_get(stages, json_array_size(stages) - 1), "stage"));
+}
+
 int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	char mismatch[200] = "";
@@ -111,6 +122,7 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	if (!json_object_get(out->subject, "obstacle"))
 		plan_undo(run, args, id);
 	out->evidence = json_pack("{s:O}", "request", args);
+	describe_failure(out);
 	out->answered = true;
 	out->fate = CF_NO_CONNECTION;
 	json_decref(job);

@@ -1,4 +1,6 @@
 /* send: any request. */
+#include <string.h>
+
 #include "conformance/run/consumed.h"
 #include "conformance/run/verbs/verbs.h"
 
@@ -54,7 +56,7 @@ static int leave_pending(struct cf_run *run, struct cf_request *request, struct 
 		       "the case has too many requests waiting for a response; the limit is %d", CF_PENDING);
 }
 
-int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int exchange(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_request request = {0};
 
@@ -65,5 +67,33 @@ int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	if (cf_flag(args, "decode"))
 		cf_outcome_consume(out);
 	cf_outcome_select(out, "%s", cf_text(args, "at"));
+	return err->code;
+}
+
+/* Many cases make a member static only so that it joins in one step. A broker that asks it to join again with a member
+ * id is no obstacle to clients, so it is none here, unless the step expects that error. */
+static bool must_rejoin(const struct cf_run *run, json_t *args, const struct cf_outcome *out)
+{
+	json_t *body = json_object_get(args, "body");
+
+	if (kw_api_key(cf_text(args, "api")) != KW_API_JoinGroup || !*cf_text(body, "groupInstanceId") ||
+	    *cf_text(body, "memberId") || cf_error_code(out->body) != KW_ERR_MEMBER_ID_REQUIRED)
+		return false;
+	for (size_t i = 0; run->step && i < run->step->nalternatives; i++)
+		if (strcmp(cf_text(run->step->alternatives[i].json, "error"), "MEMBER_ID_REQUIRED") == 0)
+			return false;
+	return run->step && run->instance;
+}
+
+int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	json_t *again;
+
+	if (exchange(run, args, out, err) || !must_rejoin(run, args, out))
+		return err->code;
+	again = json_deep_copy(args);
+	json_object_set(json_object_get(again, "body"), "memberId", json_object_get(out->body, "memberId"));
+	exchange(run, again, out, err);
+	json_decref(again);
 	return err->code;
 }

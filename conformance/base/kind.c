@@ -1,0 +1,112 @@
+#include "conformance/base/kind.h"
+
+#include <string.h>
+
+const struct cf_kind_info cf_kinds[CF_NKINDS] = {
+	[CF_KIND_NONE] = {"", CF_DIFFERENT, CF_EFFECT_MISLEADS, ""},
+	[CF_KIND_CRASHED] = {"crashed", CF_CRASHED, CF_EFFECT_STOPS, "the broker crashes or stops responding"},
+	[CF_KIND_NO_RESPONSE] = {"no-response", CF_REJECTED_VALID, CF_EFFECT_STOPS, "{api} gets no response"},
+	[CF_KIND_UNREADABLE] = {"unreadable-response", CF_DIFFERENT, CF_EFFECT_STOPS,
+				"clients cannot use the response to {api}"},
+	[CF_KIND_REJECTED] = {"rejected", CF_REJECTED_VALID, CF_EFFECT_STOPS, "{api} fails with {error}"},
+	[CF_KIND_ACCEPTED] = {"accepted", CF_DIFFERENT, CF_EFFECT_MISLEADS,
+			      "{api} accepts a request that it must reject"},
+	[CF_KIND_WRONG_ERROR] = {"wrong-error", CF_DIFFERENT, CF_EFFECT_MISLEADS,
+				 "{api} returns {error} instead of the right error"},
+	[CF_KIND_WRONG_VALUE] = {"wrong-value", CF_DIFFERENT, CF_EFFECT_MISLEADS,
+				 "{api} returns a wrong value for {field}"},
+	[CF_KIND_FATAL_VALUE] = {"fatal-value", CF_DIFFERENT, CF_EFFECT_STOPS,
+				 "the client fails on {field} in the {api} response"},
+	[CF_KIND_WRONG_CONNECTION] = {"wrong-connection", CF_DIFFERENT, CF_EFFECT_MISLEADS,
+				      "the broker responds or disconnects unexpectedly after {api}"},
+	[CF_KIND_WRONG_TIMING] = {"wrong-timing", CF_DIFFERENT, CF_EFFECT_MISLEADS,
+				  "the response to {api} comes too early or too late"},
+	[CF_KIND_INVALID_RECORDS] = {"invalid-records-accepted", CF_ACCEPTED_INVALID, CF_EFFECT_CORRUPTS,
+				     "invalid records are stored", .when = "when a producer sends them",
+				     .workflow = ""},
+	[CF_KIND_INVALID_CONFIG] = {"invalid-config-accepted", CF_ACCEPTED_INVALID, CF_EFFECT_STOPS,
+				    "{api} accepts an illegal value", .when = "when an administrator sets it",
+				    .workflow = ""},
+	[CF_KIND_UNAUTHORIZED] = {"unauthorized-access", CF_DIFFERENT, CF_EFFECT_CORRUPTS,
+				  "the broker serves a request that it must deny",
+				  .when = "when the client has no permission"},
+	[CF_KIND_LOST] = {"records-lost", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+			  "acknowledged records never reach the consumer"},
+	[CF_KIND_CHANGED] = {"records-changed", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+			     "consumers receive records that differ from those produced"},
+	[CF_KIND_DUPLICATED] = {"records-duplicated", CF_LOST_DATA, CF_EFFECT_CORRUPTS, "records are stored twice",
+				.when = "when a producer retries"},
+	[CF_KIND_REORDERED] = {"records-reordered", CF_LOST_DATA, CF_EFFECT_CORRUPTS, "records are stored out of order",
+			       .when = "when a producer retries"},
+	[CF_KIND_CORRUPT_BATCH] = {"corrupt-batch", CF_LOST_DATA, CF_EFFECT_STOPS,
+				   "consumers receive batches that they cannot read", .workflow = "consume"},
+	[CF_KIND_CONSUMER_STALLS] = {"consumer-stalls", CF_DIFFERENT, CF_EFFECT_STOPS,
+				     "consumers stall before the end of a partition"},
+	[CF_KIND_FETCH_PARTITIONS] = {"wrong-fetch-partitions", CF_DIFFERENT, CF_EFFECT_STOPS,
+				      "consumers discard Fetch responses that list the wrong partitions",
+				      .clients = "Java", .workflow = "consume"},
+	[CF_KIND_OFFSET_LOOKUP] = {"wrong-offset-lookup", CF_DIFFERENT, CF_EFFECT_STOPS,
+				   "looking up the earliest or latest offset gives a wrong offset", .workflow = "seek",
+				   .field = "offset"},
+	[CF_KIND_TIME_LOOKUP] = {"wrong-time-lookup", CF_DIFFERENT, CF_EFFECT_STOPS,
+				 "looking up an offset by timestamp gives a wrong result", .workflow = "seek",
+				 .field = "offset"},
+	[CF_KIND_UNCOMMITTED] = {"uncommitted-records", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+				 "read_committed consumers receive aborted or uncommitted records",
+				 .when = "when a transaction is aborted or still open", .workflow = "transactions",
+				 .field = "abortedTransactions"},
+	[CF_KIND_ZOMBIE_WRITE] = {"zombie-write", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+				  "a fenced producer can still write or commit", .when = "after a producer is replaced",
+				  .workflow = "transactions"},
+	[CF_KIND_BAD_MARKER] = {"bad-marker", CF_DIFFERENT, CF_EFFECT_STOPS,
+				"consumers cannot decode transaction markers", .clients = "Sarama",
+				.workflow = "transactions"},
+	[CF_KIND_UNSTABLE_OFFSET] = {"unstable-offset", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+				     "records are processed twice, because OffsetFetch ignores requireStable",
+				     .when = "when a consumer is replaced during a transaction",
+				     .workflow = "exactly-once"},
+	[CF_KIND_COMMITTED_OFFSET] = {"wrong-committed-offset", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+				      "consumers resume at a wrong offset, and skip or repeat records"},
+	[CF_KIND_ZOMBIE_COMMIT] = {"zombie-commit", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+				   "a client that does not own a partition can overwrite its offset",
+				   .when = "after a rebalance"},
+	[CF_KIND_TWO_OWNERS] = {"two-owners", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+				"two members consume the same partition", .when = "during a rebalance"},
+	[CF_KIND_GROUP_STALLS] = {"group-stalls", CF_DIFFERENT, CF_EFFECT_STOPS,
+				  "a rebalance does not end with the right assignment"},
+	[CF_KIND_EXPELLED] = {"member-expelled", CF_DIFFERENT, CF_EFFECT_MISLEADS,
+			      "live members are expelled and must rejoin"},
+	[CF_KIND_BAD_ASSIGNMENT] = {"bad-assignment", CF_DIFFERENT, CF_EFFECT_STOPS,
+				    "members get a wrong id, subscription or assignment"},
+	[CF_KIND_CLIENT_FAILED] = {"client-failed", CF_DIFFERENT, CF_EFFECT_STOPS, "the client fails to {field}",
+				   .clients = "librdkafka"},
+	[CF_KIND_TOLERATED] = {"tolerated", CF_DIFFERENT, CF_EFFECT_NONE, "clients tolerate the difference"},
+	[CF_KIND_WRONG_CLAIM] = {"wrong-claim", CF_DIFFERENT, CF_EFFECT_NONE,
+				 "the profile does not describe this broker"},
+	[CF_KIND_UNEXPECTED_PASS] = {"unexpected-pass", CF_HARM_NONE, CF_EFFECT_NONE, ""},
+	[CF_KIND_MISSING_ACL] = {"missing-acl", CF_HARM_NONE, CF_EFFECT_NONE, ""},
+	[CF_KIND_MISSING_VERSION] = {"missing-version", CF_HARM_NONE, CF_EFFECT_NONE, ""},
+	[CF_KIND_MISSING_CAPABILITY] = {"missing-capability", CF_HARM_NONE, CF_EFFECT_NONE, ""},
+	[CF_KIND_SKIPPED] = {"skipped", CF_HARM_NONE, CF_EFFECT_NONE, ""},
+	[CF_KIND_NOT_REACHED] = {"not-reached", CF_HARM_NONE, CF_EFFECT_NONE, ""},
+	[CF_KIND_KIT_ERROR] = {"kit-error", CF_HARM_NONE, CF_EFFECT_NONE, ""},
+};
+
+enum cf_kind cf_kind_find(const char *code)
+{
+	for (enum cf_kind kind = CF_KIND_NONE; kind < CF_NKINDS; kind++)
+		if (strcmp(cf_kinds[kind].code, code) == 0)
+			return kind;
+	return CF_KIND_NONE;
+}
+
+const char *const cf_rating_words[] = {"fails", "unsafe", "limited", "works", NULL};
+
+enum cf_rating cf_rating_find(const char *word)
+{
+	enum cf_rating rating = CF_FAILS;
+
+	while (rating < CF_UNRATED && strcmp(cf_rating_words[rating], word) != 0)
+		rating++;
+	return rating;
+}

@@ -1,0 +1,196 @@
+#include "conformance/report/blame.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/report/impact.h"
+#include "conformance/run/workflows.h"
+
+static bool is_client_case(const struct cf_failure *failure)
+{
+	return strcmp(cf_text(cf_row_decisive_step(failure->row), "verb"), "client") == 0;
+}
+
+static bool is_ordinary(const struct cf_failure *failure)
+{
+	return !*cf_text(failure->row, "when");
+}
+
+/* A kind that describes what an application sees, such as lost records, says little about the request behind it. */
+static bool is_vague(enum cf_kind kind)
+{
+	return kind >= CF_KIND_LOST && !cf_kinds[kind].workflow;
+}
+
+static void describe_symptom(struct cf_failure *failure)
+{
+	json_t *row = failure->row, *requirement = json_array_get(json_object_get(row, "requirements"), 0);
+	enum cf_kind kind = cf_row_kind(row);
+	const char *code = cf_kinds[kind].code, *api = cf_row_api(row), *detail = "";
+
+	if (kind == CF_KIND_WRONG_VALUE || kind == CF_KIND_FATAL_VALUE || cf_kinds[kind].field) {
+		code = "value";
+		detail = cf_kinds[kind].field ? cf_kinds[kind].field : cf_text(row, "field");
+	} else if (kind == CF_KIND_WRONG_ERROR) {
+		code = cf_kinds[CF_KIND_REJECTED].code;
+	} else if (kind >= CF_KIND_UNAUTHORIZED && kind < CF_KIND_CLIENT_FAILED) {
+		api = "";
+	} else if (kind == CF_KIND_TOLERATED) {
+		detail = cf_text(row, "alternative");
+	} else if (kind == CF_KIND_CLIENT_FAILED || kind == CF_KIND_WRONG_CLAIM) {
+		detail = cf_text(row, "id");
+	} else if (cf_kinds[kind].harm == CF_ACCEPTED_INVALID || kind == CF_KIND_ACCEPTED) {
+		/* Each requirement stands for one check that the broker may lack. */
+		detail = json_is_string(requirement) ? json_string_value(requirement) : "";
+		api = kind == CF_KIND_ACCEPTED ? api : "";
+	}
+	snprintf(failure->key, sizeof failure->key, "%s %.60s %.200s %lld", code, api, detail,
+		 kind == CF_KIND_REJECTED || kind == CF_KIND_WRONG_ERROR ? cf_integer(row, "errorCode", 0) : 0);
+}
+
+static struct cf_failure describe(json_t *row, json_t *apis)
+{
+	struct cf_failure failure = {.row = row, .impact = cf_row_impact(row, apis)};
+	const char *always = cf_kinds[cf_row_kind(row)].workflow;
+
+	failure.rating = cf_rating_find(cf_text(failure.impact, "grade"));
+	failure.own = cf_row_breaks_workflow(row) ? cf_workflow_find(cf_text(row, "workflow")) : NULL;
+	failure.blamed = failure.own && always ? cf_workflow_find(always) : failure.own;
+	describe_symptom(&failure);
+	return failure;
+}
+
+/* ---- one symptom in several workflows ---- */
+
+static bool has_name(const char *const *names, const char *name)
+{
+	while (*names && strcmp(*names, name) != 0)
+		names++;
+	return *names != NULL;
+}
+
+static bool owns_api(const struct cf_failure *failure)
+{
+	const char *verb = cf_text(cf_row_decisive_step(failure->row), "verb");
+
+	return failure->blamed &&
+	       (has_name(failure->blamed->owns, cf_row_api(failure->row)) || has_name(failure->blamed->owns, verb));
+}
+
+/* Workflows are listed from the most basic one on. */
+static bool has_better_claim(const struct cf_failure *a, const struct cf_failure *b)
+{
+	return !b || (owns_api(a) != owns_api(b) ? owns_api(a) : a->blamed < b->blamed);
+}
+
+/* Whether a failure shows a problem of its own workflow, even though `other` has the same symptom. */
+static bool stays(const struct cf_failure *failure, const struct cf_workflow *other)
+{
+	enum cf_kind kind = cf_row_kind(failure->row);
+
+	if (cf_kinds[kind].workflow)
+		return true;
+	/* Nothing tells whether writing or reading has lost a record. */
+	if (failure->own == cf_workflow_find("produce") && cf_kinds[kind].effect == CF_EFFECT_CORRUPTS)
+		return true;
+	/* The two group protocols share no code. */
+	if (failure->own == cf_workflow_find("consumer-group-848") && other == cf_workflow_find("consumer-group"))
+		return is_vague(kind);
+	/* The workflow cannot do without this API. */
+	return failure->rating == CF_FAILS && cf_flag(failure->row, "core") && !is_vague(kind) &&
+	       has_name(failure->own->apis, cf_row_api(failure->row));
+}
+
+static const struct cf_workflow *find_origin(const struct cf_failures *all, const struct cf_failure *failure)
+{
+	const struct cf_failure *best = NULL;
+
+	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++) {
+		bool is_telling = is_ordinary(other) || !is_vague(cf_row_kind(other->row));
+
+		/* A workflow's worse failure is not explained by a milder one elsewhere. */
+		if (other->blamed && other->blamed == other->own && is_telling && other->rating <= failure->rating &&
+		    !is_client_case(other) && strcmp(other->key, failure->key) == 0 && has_better_claim(other, best))
+			best = other;
+	}
+	return best && !stays(failure, best->blamed) ? best->blamed : failure->blamed;
+}
+
+/* ---- real clients ---- */
+
+/* A client case tells that its application failed, but not why. It joins the worst cause that stopped a case of its
+ * workflow, unless it shows something worse. */
+static void explain_client(const struct cf_failures *all, struct cf_failure *failure)
+{
+	const struct cf_failure *best = NULL;
+
+	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
+		if (other->own == failure->own && other->blamed && !is_client_case(other) &&
+		    other->rating <= failure->rating && cf_failure_precedes(other, best))
+			best = other;
+	if (best) {
+		failure->blamed = best->blamed;
+		memcpy(failure->key, best->key, sizeof failure->key);
+	}
+}
+
+struct cf_failures cf_failures_blame(json_t *result)
+{
+	json_t *rows = json_object_get(result, "cases"), *row;
+	struct cf_failures all = {.v = calloc(json_array_size(rows) + 1, sizeof *all.v)};
+	size_t i;
+
+	json_array_foreach (all.v ? rows : NULL, i, row)
+		if (cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL)
+			all.v[all.n++] = describe(row, json_object_get(json_object_get(result, "target"), "apis"));
+	for (i = 0; i < all.n; i++)
+		if (all.v[i].blamed && cf_row_kind(all.v[i].row))
+			all.v[i].blamed = find_origin(&all, &all.v[i]);
+	for (i = 0; i < all.n; i++) {
+		struct cf_failure *failure = &all.v[i];
+		size_t used = strlen(failure->key);
+
+		if (is_vague(cf_row_kind(failure->row)))
+			snprintf(failure->key + used, sizeof failure->key - used, " %s",
+				 failure->blamed ? failure->blamed->name : cf_text(failure->row, "family"));
+	}
+	for (i = 0; i < all.n; i++)
+		if (all.v[i].own && is_client_case(&all.v[i]))
+			explain_client(&all, &all.v[i]);
+	return all;
+}
+
+void cf_failures_fini(struct cf_failures *failures)
+{
+	for (size_t i = 0; i < failures->n; i++)
+		json_decref(failures->v[i].impact);
+	free(failures->v);
+	*failures = (struct cf_failures){0};
+}
+
+bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b)
+{
+	if (!b)
+		return true;
+	const long long differences[] = {
+		!a->blamed - !b->blamed,
+		(int)a->rating - (int)b->rating,
+		cf_flag(a->impact, "unusedVersion") - cf_flag(b->impact, "unusedVersion"),
+		is_client_case(a) - is_client_case(b),
+		(a->blamed != a->own) - (b->blamed != b->own),
+		(int)cf_kinds[cf_row_kind(b->row)].effect - (int)cf_kinds[cf_row_kind(a->row)].effect,
+		is_ordinary(b) - is_ordinary(a),
+		owns_api(b) - owns_api(a),
+		cf_flag(b->row, "core") - cf_flag(a->row, "core"),
+		(long long)json_array_size(json_object_get(a->row, "steps")) -
+			(long long)json_array_size(json_object_get(b->row, "steps")),
+		json_equal(json_object_get(a->row, "case"), json_object_get(b->row, "case"))
+			? cf_integer(b->row, "version", 0) - cf_integer(a->row, "version", 0)
+			: 0,
+	};
+
+	for (size_t i = 0; i < sizeof differences / sizeof *differences; i++)
+		if (differences[i])
+			return differences[i] < 0;
+	return false;
+}

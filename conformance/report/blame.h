@@ -1,0 +1,36 @@
+/* Decides which failures have one cause, and which workflow is to blame for each.
+ *
+ * Most cases use several workflows to get to their subject, so one bug fails cases of many. Failures with the same
+ * kind, API, field and error code have the same symptom. If a symptom occurs in ordinary use of a workflow, or is an
+ * error code, it is blamed on one workflow: the one that owns the API, or else the most basic one. The other cases did
+ * not reach their subject.
+ *
+ * Two bugs with the same symptom become one cause, and a bug with several symptoms becomes several. */
+#ifndef KASSAY_CONFORMANCE_BLAME_H
+#define KASSAY_CONFORMANCE_BLAME_H
+
+#include "conformance/run/result.h"
+
+enum { CF_CAUSE_KEY_SIZE = 400 };
+
+struct cf_failure {
+	json_t *row;
+	json_t *impact; /* see impact.h */
+	enum cf_rating rating;
+	const struct cf_workflow *own;	  /* that of its case; NULL if the failure breaks none */
+	const struct cf_workflow *blamed; /* NULL for none */
+	char key[CF_CAUSE_KEY_SIZE];	  /* equal for the failures of one cause */
+};
+
+struct cf_failures {
+	struct cf_failure *v;
+	size_t n;
+};
+
+/* The rows of a result that failed, whether that was expected or not. Empty without memory. */
+struct cf_failures cf_failures_blame(json_t *result);
+void cf_failures_fini(struct cf_failures *failures);
+/* Whether `a` is the better example: it is worse for applications, or else simpler. `b` may be NULL. */
+bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b);
+
+#endif

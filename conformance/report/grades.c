@@ -1,0 +1,325 @@
+#include "conformance/report/grades.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "conformance/report/blame.h"
+#include "conformance/report/impact.h"
+#include "conformance/run/workflows.h"
+
+struct tally {
+	int passed, judged, inconclusive;
+	const struct cf_failure *worst;
+};
+
+static void count_row(struct tally *tally, json_t *row, bool failed)
+{
+	enum cf_verdict verdict = cf_row_verdict(row);
+
+	tally->judged += cf_verdict_judged(verdict);
+	tally->passed += cf_verdict_judged(verdict) && !failed;
+	tally->inconclusive += verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
+}
+
+static void store(json_t *entry, const struct tally *tally)
+{
+	json_object_update_new(entry, json_pack("{s:i, s:i, s:i}", "passed", tally->passed, "judged", tally->judged,
+						"inconclusive", tally->inconclusive));
+	if (!tally->worst)
+		return;
+	json_object_set_new(entry, "problem", cf_impact_phrase(tally->worst->impact));
+	json_object_set(entry, "example", json_object_get(tally->worst->row, "id"));
+}
+
+/* ---- workflows ---- */
+
+/* A case that another workflow's bug has stopped counts as inconclusive, and as passed if it ran to its end anyway. */
+static void count_failures(struct tally *tally, const struct cf_workflow *workflow, const struct cf_failures *all,
+			   const struct cf_failure **obstacle)
+{
+	int own = 0, foreign = 0;
+
+	for (const struct cf_failure *failure = all->v; failure < all->v + all->n; failure++) {
+		if (failure->blamed == workflow) {
+			*(failure->own == workflow ? &own : &foreign) += 1;
+			if (cf_failure_precedes(failure, tally->worst))
+				tally->worst = failure;
+		} else if (failure->own == workflow && cf_flag(failure->row, "completed")) {
+			count_row(tally, failure->row, false);
+		} else if (failure->own == workflow) {
+			tally->inconclusive++;
+			if (cf_failure_precedes(failure, *obstacle))
+				*obstacle = failure;
+		}
+	}
+	tally->judged += own ? own : foreign;
+}
+
+static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
+{
+	const struct cf_workflow *workflow = cf_workflow_find(cf_text(entry, "name"));
+	const struct cf_failure *obstacle = NULL;
+	struct tally tally = {0};
+	enum cf_rating rating;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		if (strcmp(cf_text(row, "workflow"), workflow->name) == 0 && !cf_row_breaks_workflow(row))
+			count_row(&tally, row, false);
+	count_failures(&tally, workflow, all, &obstacle);
+	rating = tally.worst ? tally.worst->rating : CF_TOLERABLE;
+	/* A few passes among cases that mostly did not get through do not show that the workflow works. */
+	if (strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) == 0 ||
+	    (!tally.worst && (tally.judged == 0 || tally.inconclusive > tally.passed)))
+		rating = CF_UNRATED;
+	json_object_set_new(entry, "grade", rating == CF_UNRATED ? json_null() : json_string(cf_rating_words[rating]));
+	store(entry, &tally);
+	if (rating == CF_UNRATED && obstacle && !tally.worst) {
+		json_t *phrase = cf_impact_phrase(obstacle->impact);
+
+		json_object_set_new(
+			entry, "problem",
+			json_sprintf("its cases are stopped by another bug: %s", json_string_value(phrase)));
+		json_object_set(entry, "example", json_object_get(obstacle->row, "id"));
+		json_decref(phrase);
+	}
+}
+
+void cf_workflows_grade(json_t *result)
+{
+	struct cf_failures all = cf_failures_blame(result);
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		grade(entry, result, &all);
+	cf_failures_fini(&all);
+}
+
+/* Results of earlier releases have only a status. */
+struct cf_line cf_line_of(json_t *entry)
+{
+	const char *status = cf_text(entry, "status"), *problem = cf_text(entry, "problem");
+	struct cf_line line = {.word = cf_text(entry, "grade"), .remark = cf_text(entry, "reason")};
+	bool is_broken = strcmp(status, CF_BROKEN) == 0;
+	json_int_t inconclusive = cf_integer(entry, "inconclusive", 0);
+
+	if (!*line.word)
+		line.word = is_broken && json_object_get(entry, "grade") ? CF_UNTESTED : status;
+	if (*problem && strcmp(status, CF_NOT_OFFERED) != 0)
+		line.remark = problem;
+	else if (is_broken && json_object_get(entry, "grade") && !cf_workflow_unmet(entry))
+		line.remark = "";
+	if (strcmp(status, CF_NOT_OFFERED) == 0)
+		return (struct cf_line){
+			.word = CF_NOT_OFFERED, .remark = line.remark, .is_bad = cf_workflow_unmet(entry)};
+	line.inconclusive = inconclusive;
+	if (cf_integer(entry, "judged", 0) > 0 || inconclusive > 0)
+		snprintf(line.passed, sizeof line.passed, "%lld/%lld", cf_integer(entry, "passed", 0),
+			 cf_integer(entry, "judged", 0));
+	snprintf(line.counts, sizeof line.counts, inconclusive ? "%s, %lld inconclusive" : "%s", line.passed,
+		 inconclusive);
+	line.is_bad = cf_rating_find(line.word) <= CF_UNSAFE || strcmp(line.word, CF_BROKEN) == 0 ||
+		      strcmp(line.word, "fail") == 0 || cf_workflow_unmet(entry);
+	return line;
+}
+
+/* ---- validation ---- */
+
+static const struct subject {
+	const char *name, *families[2];
+	enum cf_kind kind; /* counts here in a case of any family */
+} subjects[] = {
+	{"invalid records", {"records", ""}, CF_KIND_INVALID_RECORDS},
+	{"illegal configs", {"configs", ""}, CF_KIND_INVALID_CONFIG},
+	{"validators (KIP-729)", {"validators", ""}, CF_NKINDS},
+	{"observers (KIP-388)", {"observer", ""}, CF_NKINDS},
+	{"configs by level (KIP-1294)", {"mvconfig", "config"}, CF_NKINDS},
+};
+
+static const struct subject *subject_of(json_t *row)
+{
+	const struct subject *end = subjects + sizeof subjects / sizeof *subjects, *subject;
+	const char *family = cf_text(row, "family");
+
+	for (subject = subjects; subject < end && *family && !*cf_text(row, "workflow"); subject++)
+		if (strcmp(family, subject->families[0]) == 0 || strcmp(family, subject->families[1]) == 0)
+			return subject;
+	for (subject = subjects; subject < end && *cf_text(row, "workflow"); subject++)
+		if (subject->kind == cf_row_kind(row))
+			return subject;
+	return NULL;
+}
+
+static json_t *validation_row(const struct subject *subject, json_t *result, const struct cf_failures *all)
+{
+	json_t *entry = json_pack("{s:s}", "name", subject->name), *row, *untested = NULL;
+	const struct cf_failure *worst = NULL;
+	struct tally tally = {0};
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		if (subject_of(row) != subject)
+			continue;
+		count_row(&tally, row, cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL);
+		untested = untested ? untested : row;
+	}
+	for (const struct cf_failure *failure = all->v; failure < all->v + all->n; failure++)
+		if (subject_of(failure->row) == subject &&
+		    (!worst || cf_kinds[cf_row_kind(failure->row)].harm < cf_kinds[cf_row_kind(worst->row)].harm))
+			worst = failure;
+	store(entry, &tally);
+	if (worst)
+		json_object_update_new(entry, json_pack("{s:O, s:O}", "problem",
+							*cf_text(worst->impact, "consequence")
+								? json_object_get(worst->impact, "consequence")
+								: json_object_get(worst->row, "reason"),
+							"example", json_object_get(worst->row, "id")));
+	else if (tally.judged == 0)
+		json_object_set_new(entry, "reason",
+				    json_string(untested ? cf_text(untested, "reason") : "no case was selected"));
+	json_object_set_new(entry, "status",
+			    json_string(worst				    ? "fail"
+					: tally.judged > tally.inconclusive ? "pass"
+									    : CF_UNTESTED));
+	json_object_set_new(entry, "selected", json_boolean(untested != NULL));
+	return entry;
+}
+
+json_t *cf_validation_rows(json_t *result)
+{
+	struct cf_failures all = cf_failures_blame(result);
+	json_t *entries = json_array();
+
+	for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++)
+		json_array_append_new(entries, validation_row(&subjects[i], result, &all));
+	cf_failures_fini(&all);
+	return entries;
+}
+
+/* ---- the headline ---- */
+
+struct headline {
+	char text[800];
+	int clauses;
+};
+
+static __attribute__((format(printf, 2, 3))) void add(struct headline *headline, const char *format, ...)
+{
+	size_t used = strlen(headline->text);
+	va_list ap;
+
+	snprintf(headline->text + used, sizeof headline->text - used, "%s", headline->clauses++ ? "; " : ": ");
+	used = strlen(headline->text);
+	va_start(ap, format);
+	vsnprintf(headline->text + used, sizeof headline->text - used, format, ap);
+	va_end(ap);
+}
+
+static void add_count(struct headline *headline, size_t count, const char *one, const char *several)
+{
+	if (count > 0)
+		add(headline, "%zu %s", count, count == 1 ? one : several);
+}
+
+static void add_kind(struct headline *headline, json_t *result, enum cf_kind kind, const char *text)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == kind;
+	if (count > 0)
+		add(headline, "%s (%zu %s)", text, count, count == 1 ? "case" : "cases");
+}
+
+static size_t count_workflows(json_t *result, const char *word)
+{
+	size_t count = 0, i;
+	json_t *entry;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		count += strcmp(cf_line_of(entry).word, word) == 0;
+	return count;
+}
+
+static void add_gates(struct headline *headline, json_t *result)
+{
+	json_t *baseline = json_object_get(result, "baseline"), *entry;
+	size_t i;
+
+	add_count(headline, json_array_size(json_object_get(baseline, "new")), "new failure", "new failures");
+	add_count(headline, json_array_size(json_object_get(baseline, "untested")), "case is no longer tested",
+		  "cases are no longer tested");
+	if (baseline && cf_integer(result, "exit", 0) == KT_EXIT_OK)
+		add(headline, "no new failures");
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		if (cf_workflow_unmet(entry))
+			add(headline, "the required workflow %.40s is %.20s", cf_text(entry, "name"),
+			    cf_text(entry, "status"));
+}
+
+static void add_verdicts(struct headline *headline, json_t *result)
+{
+	int counts[CF_NVERDICTS], before = headline->clauses;
+
+	cf_result_count(result, counts);
+	add_kind(headline, result, CF_KIND_CRASHED, "the broker crashes");
+	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
+	add_kind(headline, result, CF_KIND_INVALID_CONFIG, "accepts illegal configs");
+	add_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "workflow fails", "workflows fail");
+	add_count(headline, count_workflows(result, cf_rating_words[CF_UNSAFE]), "workflow is unsafe",
+		  "workflows are unsafe");
+	if (headline->clauses == before)
+		add_count(headline, (size_t)counts[CF_FAIL], "case fails", "cases fail");
+	if (counts[CF_FAIL] == 0) {
+		add_count(headline, (size_t)counts[CF_XPASS], "case passes unexpectedly", "cases pass unexpectedly");
+		add_count(headline, (size_t)counts[CF_INCONCLUSIVE], "case is inconclusive", "cases are inconclusive");
+	}
+	add_count(headline, (size_t)counts[CF_ERROR], "case could not be run", "cases could not be run");
+	if (cf_integer(result, "exit", 0) == KT_EXIT_OK && !json_object_get(result, "baseline"))
+		add_count(headline, (size_t)counts[CF_PASS] + (size_t)counts[CF_PASS_LENIENT], "case passes",
+			  "cases pass");
+	add_count(headline, (size_t)counts[CF_XFAIL], "expected failure", "expected failures");
+}
+
+static void add_workflows(struct headline *headline, json_t *result)
+{
+	size_t working = count_workflows(result, CF_WORKS), graded = count_workflows(result, CF_BROKEN), partly = 0, i;
+	json_t *entry;
+
+	for (enum cf_rating rating = CF_FAILS; rating < CF_UNRATED; rating++)
+		graded += count_workflows(result, cf_rating_words[rating]);
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		partly += strcmp(cf_text(entry, "grade"), CF_WORKS) == 0 &&
+			  strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0;
+	if (graded == 0)
+		add(headline, "no workflow was tested");
+	else
+		add(headline, "%zu of %zu workflows work", working, graded);
+	add_count(headline, partly, "of them is only partly tested", "of them are only partly tested");
+	add_count(headline, count_workflows(result, cf_rating_words[CF_LIMITED]), "is limited", "are limited");
+	add_count(headline, count_workflows(result, CF_NOT_OFFERED), "is not offered", "are not offered");
+}
+
+json_t *cf_headline(json_t *result)
+{
+	json_int_t code = cf_integer(result, "exit", 0);
+	struct headline headline = {0};
+
+	snprintf(headline.text, sizeof headline.text, "%s",
+		 code == KT_EXIT_OK	      ? "PASS"
+		 : code == KT_EXIT_VERDICT    ? "FAIL"
+		 : code == KT_EXIT_INCOMPLETE ? "INCOMPLETE"
+					      : "ERROR");
+	if (cf_flag(result, "interrupted"))
+		add(&headline, "the run stopped early");
+	else if (cf_result_incomplete(result))
+		add(&headline, "%.*s", (int)strlen(cf_result_incomplete(result)) - 1, cf_result_incomplete(result));
+	add_gates(&headline, result);
+	add_verdicts(&headline, result);
+	if (json_object_get(result, "workflows"))
+		add_workflows(&headline, result);
+	return cf_clean_json(headline.text);
+}

@@ -1,0 +1,173 @@
+#include "conformance/report/impact.h"
+
+#include <string.h>
+
+#include "conformance/base/protocol.h"
+
+enum { NEWEST = INT16_MAX, TEXT_SIZE = 400, NCLIENTS = 4 };
+
+static const char *const clients[NCLIENTS] = {"Java", "franz-go", "librdkafka", "Sarama"};
+
+/* The newest version that each of `clients` sends with its defaults: Java 4.4, franz-go 1.22, librdkafka 2.16 and
+ * Sarama 1.62. A client chooses the lower of this and the broker's newest. Other APIs count as used in every version.
+ */
+static const struct {
+	int api, newest[NCLIENTS];
+} preferences[] = {
+	{KW_API_Produce, {NEWEST, NEWEST, 10, 9}},	  {KW_API_Fetch, {NEWEST, NEWEST, 16, 12}},
+	{KW_API_ListOffsets, {NEWEST, NEWEST, 7, 6}},	  {KW_API_Metadata, {NEWEST, NEWEST, 13, 11}},
+	{KW_API_OffsetCommit, {NEWEST, NEWEST, 9, 8}},	  {KW_API_OffsetFetch, {NEWEST, NEWEST, 9, 7}},
+	{KW_API_FindCoordinator, {NEWEST, NEWEST, 2, 3}}, {KW_API_JoinGroup, {NEWEST, NEWEST, 5, 7}},
+	{KW_API_Heartbeat, {NEWEST, NEWEST, 3, 4}},	  {KW_API_LeaveGroup, {NEWEST, NEWEST, 1, 4}},
+	{KW_API_SyncGroup, {NEWEST, NEWEST, 3, 5}},	  {KW_API_DescribeGroups, {NEWEST, NEWEST, 4, 5}},
+	{KW_API_ListGroups, {NEWEST, NEWEST, 5, 4}},	  {KW_API_CreateTopics, {NEWEST, NEWEST, 4, 7}},
+	{KW_API_DeleteTopics, {NEWEST, NEWEST, 1, 6}},	  {KW_API_InitProducerId, {NEWEST, NEWEST, 4, 4}},
+	{KW_API_AddPartitionsToTxn, {3, 3, 0, 3}},	  {KW_API_AddOffsetsToTxn, {NEWEST, NEWEST, 0, 3}},
+	{KW_API_EndTxn, {NEWEST, NEWEST, 1, 3}},	  {KW_API_TxnOffsetCommit, {NEWEST, NEWEST, 3, 3}},
+	{KW_API_DescribeConfigs, {NEWEST, NEWEST, 1, 4}},
+};
+
+/* How the clients stand to the version in a row or a step. */
+struct usage {
+	unsigned choosers; /* a bit for each client that chooses it */
+	bool is_newest;
+	bool is_outdated; /* every client chooses a newer one */
+};
+
+static struct usage usage_of(json_t *exchange, json_t *apis)
+{
+	const char *api = cf_text(exchange, "api");
+	json_int_t version = cf_integer(exchange, "version", -1);
+	json_int_t offered = json_integer_value(json_array_get(json_object_get(apis, api), 1));
+	struct usage usage = {.is_newest = true};
+
+	for (size_t i = 0; version >= 0 && i < sizeof preferences / sizeof *preferences; i++) {
+		if (preferences[i].api != kw_api_key(api))
+			continue;
+		if (offered > kw_request(preferences[i].api)->versions.max)
+			offered = kw_request(preferences[i].api)->versions.max;
+		usage.is_newest = version >= offered || version >= preferences[i].newest[0];
+		usage.is_outdated = !usage.is_newest;
+		for (unsigned k = 0; k < NCLIENTS; k++) {
+			usage.choosers |= version == preferences[i].newest[k] ? 1U << k : 0;
+			usage.is_outdated &= version < preferences[i].newest[k];
+		}
+	}
+	return usage;
+}
+
+/* Returns the row or step whose version no client would choose, or NULL. A step may have fixed an older version for
+ * the sake of a field, so it counts only if it is older than every client's choice. */
+static json_t *find_unused_version(json_t *row, json_t *apis)
+{
+	struct usage usage = usage_of(row, apis);
+	json_t *step = cf_row_decisive_step(row);
+
+	if (!usage.is_newest && !usage.choosers)
+		return row;
+	return usage.is_newest && usage_of(step, apis).is_outdated ? step : NULL;
+}
+
+static json_t *clients_of(json_t *row, json_t *apis)
+{
+	const char *by_kind = cf_kinds[cf_row_kind(row)].clients;
+	struct usage usage = usage_of(row, apis);
+	json_t *names;
+
+	if (json_is_array(json_object_get(row, "clients")))
+		return json_deep_copy(json_object_get(row, "clients"));
+	if (by_kind)
+		return json_pack("[s]", by_kind);
+	names = json_array();
+	for (unsigned k = 0; !usage.is_newest && k < NCLIENTS; k++)
+		if (usage.choosers & 1U << k)
+			json_array_append_new(names, json_string(clients[k]));
+	return names;
+}
+
+const char *cf_row_api(json_t *row)
+{
+	json_t *step = cf_row_decisive_step(row);
+
+	return *cf_text(step, "api") ? cf_text(step, "api") : cf_text(step, "verb");
+}
+
+static json_t *consequence_of(json_t *row)
+{
+	const char *const placeholders[][2] = {
+		{"{api}", kw_api_key(cf_row_api(row)) >= 0 ? cf_row_api(row) : "the request"},
+		{"{error}", kw_error_name((int)cf_integer(row, "errorCode", 0))},
+		{"{field}", *cf_text(row, "field") ? cf_text(row, "field") : "its result"},
+	};
+	char text[TEXT_SIZE] = "";
+
+	for (const char *at = cf_kinds[cf_row_kind(row)].consequence; *at;) {
+		size_t length = strcspn(at + 1, "{") + 1, used = strlen(text);
+		const char *value = NULL;
+
+		for (size_t i = 0; i < sizeof placeholders / sizeof *placeholders; i++)
+			if (strncmp(at, placeholders[i][0], strlen(placeholders[i][0])) == 0) {
+				value = placeholders[i][1];
+				length = strlen(placeholders[i][0]);
+			}
+		snprintf(text + used, sizeof text - used, "%.*s", (int)(value ? strlen(value) : length),
+			 value ? value : at);
+		at += length;
+	}
+	return cf_clean_json(text);
+}
+
+/* Outside the workflows, cases send what no application sends, so only harm to the data or to the request counts. */
+static enum cf_rating rate(json_t *row, bool is_ordinary)
+{
+	enum cf_effect effect = cf_kinds[cf_row_kind(row)].effect;
+
+	if (effect == CF_EFFECT_NONE || (effect == CF_EFFECT_MISLEADS && !*cf_text(row, "workflow")))
+		return CF_TOLERABLE;
+	if (effect == CF_EFFECT_MISLEADS)
+		return CF_LIMITED;
+	if (is_ordinary)
+		return CF_FAILS;
+	return effect == CF_EFFECT_CORRUPTS ? CF_UNSAFE : CF_LIMITED;
+}
+
+json_t *cf_row_impact(json_t *row, json_t *apis)
+{
+	const char *by_kind = cf_kinds[cf_row_kind(row)].when, *when = cf_text(row, "when");
+	json_t *unused = *cf_text(row, "workflow") ? find_unused_version(row, apis) : NULL;
+	char text[TEXT_SIZE];
+	enum cf_rating rating;
+
+	if (!*when && by_kind)
+		when = by_kind;
+	else if (!*when && !*cf_text(row, "workflow"))
+		when = "with the requests of this case";
+	rating = rate(row, !*when);
+	if (unused) {
+		snprintf(text, sizeof text, "%s%swith %s v%lld, which no current client chooses", when,
+			 *when ? " and " : "", cf_text(unused, "api"), cf_integer(unused, "version", 0));
+		when = text;
+		rating = rating < CF_LIMITED ? CF_LIMITED : rating;
+	}
+	return json_pack("{s:s, s:o, s:o, s:o, s:o*}", "grade", cf_rating_words[rating], "consequence",
+			 consequence_of(row), "when", cf_clean_json(when), "clients",
+			 unused ? json_array() : clients_of(row, apis), "unusedVersion", unused ? json_true() : NULL);
+}
+
+json_t *cf_impact_phrase(json_t *impact)
+{
+	json_t *names = json_object_get(impact, "clients"), *name;
+	char text[2 * TEXT_SIZE];
+	size_t i;
+
+	snprintf(text, sizeof text, "%s%s%s", cf_text(impact, "consequence"), *cf_text(impact, "when") ? ", " : "",
+		 cf_text(impact, "when"));
+	json_array_foreach (names, i, name) {
+		size_t used = strlen(text);
+
+		snprintf(text + used, sizeof text - used, "%s%s%s", i ? ", " : " (",
+			 json_is_string(name) ? json_string_value(name) : "",
+			 i + 1 == json_array_size(names) ? ")" : "");
+	}
+	return cf_clean_json(text);
+}

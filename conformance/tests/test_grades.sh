@@ -1,0 +1,97 @@
+#!/bin/bash
+# The headline, the grades and the causes: how bad a bug is, for whom, and which workflow is to blame.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+c=$build/conformance result=$dir/out/result.json
+
+only_cases sanity records/crc.flipped-byte.json produce/{topics,timestamp-types,codec.lz4}.json fetch/seek.versions.json \
+	fetch/consume.tail.json topics/create.json offsets/store.none.json groups/{delete.not-empty,join.static-at-once}.json \
+	transactions/{recovery.restart,end.marker-commit,offsets.same-partition}.json
+start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
+
+run() { "$c" run -b "$bootstrap" --out "$dir/out" "$@"; }
+# rule API MATCH_MEMBERS ACTION
+rule() { rules "{\"match\": {\"api\": \"$1\"${2:+, $2}}, \"action\": $3}"; }
+# lowered GRADES: the workflows whose grade is worse than works, as "name grade,...".
+lowered() {
+	equal "lowers: $1" "$(jq -r '[.workflows[] | select(.grade and .grade != "works") | "\(.name) \(.grade)"] | join(",")' \
+		"$result")" "$1"
+}
+
+expect 0 'a good broker' run
+holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 7 of 7 workflows work")'
+holds "$result" '.workflows[] | select(.name == "compaction") | .grade == null and .judged == 0'
+holds "$result" '.cases[] | has("kind") == (.verdict != "pass")'
+
+rule ListOffsets '"fields": {"topics.partitions.timestamp": {"min": 0}}' '{"set": {"topics.partitions.offset": -1}}'
+expect 1 'a wrong lookup by timestamp' run --format markdown --only 'produce.*' --only 'fetch.*'
+lowered 'seek fails'
+holds "$result" '.causes | length == 1 and (.[0] | .workflows == ["seek"] and .when == "" and .clients == [] and
+	(.cases[0] | startswith("fetch.seek.versions")) and any(.cases[]; . == "produce.timestamp-types"))'
+holds "$result" '.workflows[] | select(.name == "produce") | .status == "broken" and .grade == "works" and .passed == 3'
+says '^FAIL: 1 workflow fails; 2 of 3 workflows work'
+says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
+check 'Markdown has the headline' grep -q '^\*\*FAIL: 1 workflow fails' "$dir/out/summary.md"
+check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: 1 workflow fails' "$dir/out/report.html"
+
+for version in '2 limited' '6 fails'; do
+	rule ListOffsets "\"version\": ${version% *}" '{"set": {"topics.partitions.offset": 99}}'
+	expect 1 "a bug in version ${version% *} only" run --only "fetch.seek.versions@v${version% *}"
+	lowered "seek ${version#* }"
+done
+holds "$result" '.causes[0].clients == ["Sarama"]'
+
+rule Fetch '"fields": {"isolationLevel": 1}' '{"set": {"responses.partitions.abortedTransactions": []}}'
+expect 1 'aborted records are delivered' run --only transactions.recovery.restart@v5
+lowered 'transactions unsafe'
+holds "$result" '.causes[0] | .harm == "lost or changed data" and .when == "after a producer restarts"'
+
+rule OffsetFetch '' '{"error": "GROUP_ID_NOT_FOUND"}'
+expect 1 'an error that stops cases of two workflows' run --only 'offsets.*' --only 'transactions.offsets.*'
+lowered 'committed-offsets fails'
+holds "$result" '.workflows[] | select(.name == "exactly-once") | .grade == null and .inconclusive > 0'
+holds "$result" '.cases[] | select(.verdict == "fail") | .kind == "rejected" and .errorCode == 69'
+echo '{"expectedFailures": [{"case": "offsets.*", "kind": "rejected", "why": "known"}]}' >"$dir/kind.json"
+expect 0 'a profile expects a kind' run --only 'offsets.*' --profile "$dir/kind.json"
+lowered 'committed-offsets fails'
+sed -i s/rejected/records-lost/ "$dir/kind.json"
+expect 1 'and no other' run --only 'offsets.*' --profile "$dir/kind.json"
+
+rule CreateTopics '' '{"set": {"topics.configs.configSource": -1}}'
+expect 1 'a value on which Java throws' run --only 'topics.*'
+lowered 'topic-admin fails'
+holds "$result" '.causes[0].clients == ["Java"]'
+
+rule EndTxn '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
+expect 1 'a denial of an id that was just accepted' run --only 'transactions.end.*'
+lowered 'transactions fails'
+rule InitProducerId '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
+expect 0 'a real denial' run --only 'transactions.end.*'
+holds "$result" '.cases[] | select(.family == "transactions") | .kind == "missing-acl"'
+
+rule JoinGroup '"times": 1' '{"error": "MEMBER_ID_REQUIRED"}'
+expect 0 'set-up joins again, as clients do' run --only groups.delete.not-empty
+rule JoinGroup '"times": 1' '{"error": "MEMBER_ID_REQUIRED"}'
+expect 0 'and one case reports it' run --only groups.join.static-at-once
+says '^pass-lenient +groups.join.static-at-once'
+
+rule CreateTopics '' '{"close": true}'
+expect 1 'a broker that does not respond to CreateTopics' run --only 'fetch.consume.*'
+says '^fail +setup.create-topics +expected a response to CreateTopics'
+says '^pass +sanity.target$'
+lowered 'topic-admin fails'
+
+target=$bootstrap
+rule CreateTopics '"fields": {"topics.configs.name": "min.cleanable.dirty.ratio"}' '{"error": "INVALID_CONFIG"}'
+start --port 0 --mutant records.crc-unchecked || exit 1
+expect 1 'diff goes on without a rejected config' "$c" diff --a "$bootstrap" --b "$target" --seed 1 --count 40
+says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: the target cluster returned INVALID_CONFIG'
+
+expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'produce.*'
+holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'
+equal 'the terminal ends with the first screen' "$(tail -n 8 "$dir/log" | cut -c1-18 | tr -s '\n' /)" \
+	'FAIL: accepts inva/Does it reject wha/  invalid records /Will applications /  produce         /15 of 16 workflows/'
+jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
+expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text
+says '^ +1  accepted invalid data$'
+finish
