@@ -1,8 +1,7 @@
-#include <poll.h>
-
 #include "lib/client/conn.h"
 #include "lib/client/login.h"
 #include "lib/client/retry.h"
+#include "lib/client/wait.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 #include "kw_messages.h"
@@ -103,7 +102,7 @@ static int64_t wait_out_throttle(const struct kc_conn *conn, int64_t deadline)
 		return deadline;
 	if (ms > THROTTLE_MAX_MS)
 		ms = THROTTLE_MAX_MS;
-	poll(NULL, 0, (int)ms);
+	kc_wait(-1, 0, kc_now_ms() + ms);
 	return deadline > INT64_MAX - ms ? deadline : deadline + ms;
 }
 

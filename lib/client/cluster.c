@@ -1,24 +1,24 @@
 #include "lib/client/cluster.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "lib/client/login.h"
+#include "lib/client/route.h"
+#include "lib/client/silence.h"
+#include "lib/client/wait.h"
+#include "lib/text/address.h"
 #include "lib/wire/arena.h"
-#include "kw_messages.h"
-#include "lib/wire/errors.h"
 
-enum {
-	METADATA = 3, DESCRIBE_QUORUM = 55,
-	RETRY_MS = 20,
-};
+enum { BROKERS_MAX = 4096 };
 
 /* A connection, found by its address: a broker is the same whether it was reached by bootstrap or by its id. */
 struct link {
 	char host[256];
 	int port;
-	bool controller;         /* answers no broker's requests */
+	bool is_listed;          /* as a bootstrap address or a current broker */
+	bool is_candidate;       /* within kc_cluster_any() */
 	struct kc_conn *conn;    /* or NULL */
 };
 
@@ -30,6 +30,7 @@ struct kc_cluster {
 	size_t nnodes;
 	struct link *links;      /* the bootstrap addresses first */
 	size_t nlinks, nbootstrap;
+	int64_t skips_since;     /* a broker that timed out since then is not contacted again */
 };
 
 static int fail_memory(struct kt_err *err)
@@ -38,6 +39,22 @@ static int fail_memory(struct kt_err *err)
 }
 
 /* ---- connections ---- */
+
+int kc_dial(const char *host, int port, const char *client_id, const struct kc_login *login, int64_t deadline,
+	    struct kc_conn **out, struct kt_err *err)
+{
+	int rc = kc_connect(host, port, client_id, deadline, out, err);
+
+	if (rc)
+		return rc;
+	kc_use_login(*out, login);
+	rc = kc_negotiate(*out, deadline, err);
+	if (rc) {
+		kc_free(*out);
+		*out = NULL;
+	}
+	return rc;
+}
 
 /* The link to an address, a new one if need be; NULL when memory runs out. */
 static struct link *link_to(struct kc_cluster *cluster, const char *host, int port)
@@ -68,21 +85,23 @@ static bool is_open(const struct link *link)
 static int connect_link(const struct kc_cluster *cluster, struct link *link, int64_t deadline, struct kc_conn **conn,
 			struct kt_err *err)
 {
-	int rc = 0;
+	int64_t began = kc_now_ms();
+	char address[KT_ADDRESS_MAX];
+	int rc;
 
-	if (!is_open(link)) {
-		kc_free(link->conn);
-		rc = kc_connect(link->host, link->port, cluster->client_id, deadline, &link->conn, err);
-		if (rc == 0) {
-			kc_use_login(link->conn,
-				     link->controller ? kc_login_for_controller(cluster->login) : cluster->login);
-			rc = kc_negotiate(link->conn, deadline, err);
-		}
-		if (rc < 0) {
-			kc_free(link->conn);
-			link->conn = NULL;
-		}
+	*conn = is_open(link) ? link->conn : NULL;
+	if (*conn)
+		return 0;
+	if (kc_liveness_of(link->host, link->port).silent_at >= MIN(cluster->skips_since, kc_hurried_at())) {
+		kt_address(address, sizeof address, link->host, link->port);
+		return kt_fail(err, KT_ETIMEOUT, "%s did not respond to an earlier request", address);
 	}
+	kc_free(link->conn);
+	rc = kc_dial(link->host, link->port, cluster->client_id, cluster->login, deadline, &link->conn, err);
+	if (rc == 0)
+		kc_note_connected(link->host, link->port, kc_now_ms() - began);
+	else if (rc == KT_ETIMEOUT)
+		kc_note_silent(link->host, link->port);
 	*conn = link->conn;
 	return rc;
 }
@@ -95,44 +114,106 @@ static int connect_node(struct kc_cluster *cluster, const struct kc_node *node, 
 	return link ? connect_link(cluster, link, deadline, conn, err) : fail_memory(err);
 }
 
+static struct link *link_of(const struct kc_cluster *cluster, const struct kc_conn *conn)
+{
+	for (size_t i = 0; conn && i < cluster->nlinks; i++) {
+		if (cluster->links[i].conn == conn)
+			return &cluster->links[i];
+	}
+	return NULL;
+}
+
+struct kc_conn *kc_cluster_take(struct kc_cluster *cluster, struct kc_conn *conn)
+{
+	struct link *link = link_of(cluster, conn);
+
+	if (link)
+		link->conn = NULL;
+	return conn;
+}
+
 void kc_cluster_drop(struct kc_cluster *cluster, struct kc_conn *conn)
 {
-	for (size_t i = 0; i < cluster->nlinks; i++) {
-		if (cluster->links[i].conn == conn)
-			cluster->links[i].conn = NULL;
-	}
-	kc_free(conn);
+	kc_free(kc_cluster_take(cluster, conn));
 }
 
-/* Time for one of n tries that are left. */
-static int64_t share(int64_t deadline, size_t n)
+void kc_cluster_fail(struct kc_cluster *cluster, struct kc_conn *conn)
 {
-	int64_t now = kc_now_ms();
+	const struct link *link = link_of(cluster, conn);
 
-	return deadline == INT64_MAX ? deadline : now + (deadline - now) / (int64_t)n;
+	if (link && kc_fate(conn) == KC_OPEN)
+		kc_note_silent(link->host, link->port);
+	kc_cluster_drop(cluster, conn);
 }
 
-int kc_cluster_any(struct kc_cluster *cluster, int64_t deadline, struct kc_conn **conn, struct kt_err *err)
+int64_t kc_cluster_patience_ms(const struct kc_cluster *cluster, const struct kc_conn *conn)
 {
-	size_t left = cluster->nnodes + cluster->nbootstrap;
-	struct kt_err last = {0};
+	const struct link *link = link_of(cluster, conn);
 
-	for (size_t i = 0; i < cluster->nlinks; i++) {
-		if (!cluster->links[i].controller && is_open(&cluster->links[i])) {
-			*conn = cluster->links[i].conn;
-			return 0;
+	return link ? kc_patience_ms(link->host, link->port) : KC_SILENCE_MS;
+}
+
+bool kc_cluster_has_several(const struct kc_cluster *cluster)
+{
+	return cluster->nnodes ? cluster->nnodes > 1 : cluster->nbootstrap > 1;
+}
+
+void kc_cluster_skip_silent(struct kc_cluster *cluster)
+{
+	cluster->skips_since = MIN(cluster->skips_since, kc_now_ms());
+}
+
+/* The candidate whose last timeout is longest ago, and among equals one with an open connection. NULL if none. */
+static struct link *best_candidate(struct kc_cluster *cluster, size_t *candidates)
+{
+	int64_t best_rank = INT64_MAX;
+	struct link *best = NULL;
+
+	*candidates = 0;
+	for (struct link *link = cluster->links; link < cluster->links + cluster->nlinks; link++) {
+		int64_t rank;
+
+		if (!link->is_candidate)
+			continue;
+		++*candidates;
+		rank = 2 * kc_liveness_of(link->host, link->port).silent_at + !link->conn;
+		if (rank < best_rank) {
+			best_rank = rank;
+			best = link;
 		}
 	}
-	for (size_t i = 0; i < cluster->nnodes; i++) {
-		if (connect_node(cluster, &cluster->nodes[i], share(deadline, left--), conn, NULL) == 0)
+	return best;
+}
+
+/* The candidates take turns. One that fails is out; one that times out gets twice the time in the next round. */
+int kc_cluster_any(struct kc_cluster *cluster, int64_t deadline, struct kc_conn **conn, struct kt_err *err)
+{
+	enum { DOUBLINGS_MAX = 10 };
+	int64_t since = kc_now_ms();
+	struct kt_err failure = {0};
+	size_t candidates, timeouts = 0;
+	struct link *link;
+
+	for (size_t i = 0; i < cluster->nlinks; i++)
+		cluster->links[i].is_candidate = cluster->links[i].is_listed;
+	while ((link = best_candidate(cluster, &candidates))) {
+		int64_t now = kc_now_ms(), end = deadline;
+		size_t round = MIN(timeouts / candidates, DOUBLINGS_MAX);
+		struct kt_err why = {0};
+
+		if (candidates > 1)
+			end = now + MIN((deadline - now) / 2, kc_patience_ms(link->host, link->port) << round);
+		if (connect_link(cluster, link, end, conn, &why) == 0)
 			return 0;
+		link->is_candidate = why.code == KT_ETIMEOUT && kc_now_ms() >= end;
+		timeouts += link->is_candidate;
+		/* The user knows the bootstrap addresses, so their errors say most. */
+		if (!failure.code || link < cluster->links + cluster->nbootstrap)
+			failure = why;
+		if (kc_now_ms() >= deadline || kc_wait_is_cancelled(since))
+			break;
 	}
-	for (size_t i = 0; i < cluster->nbootstrap; i++) {
-		last = (struct kt_err){0};
-		if (connect_link(cluster, &cluster->links[i], share(deadline, left--), conn, &last) == 0)
-			return 0;
-	}
-	return kt_fail(err, last.code, "%s", last.text);
+	return kt_fail(err, failure.code, "%s", failure.text);
 }
 
 /* ---- brokers ---- */
@@ -146,89 +227,7 @@ static int take_host(struct kc_node *node, struct kw_str host, struct kt_err *er
 	return 0;
 }
 
-/* Keeps the brokers of an answer in place of those known before. */
-static int take_brokers(struct kc_cluster *cluster, const struct kw_MetadataResponse *response, struct kt_err *err)
-{
-	size_t n = response->brokers.n > 0 ? (size_t)response->brokers.n : 0;
-	struct kc_node *nodes = calloc(n + 1, sizeof *nodes);
-	int rc = 0;
-
-	if (!nodes)
-		return fail_memory(err);
-	for (size_t i = 0; i < n && rc == 0; i++) {
-		const struct kw_MetadataResponse_MetadataResponseBroker *broker = &response->brokers.v[i];
-
-		nodes[i].id = broker->nodeId;
-		nodes[i].port = broker->port;
-		rc = take_host(&nodes[i], broker->host, err);
-	}
-	if (rc < 0) {
-		free(nodes);
-		return rc;
-	}
-	free(cluster->nodes);
-	cluster->nodes = nodes;
-	cluster->nnodes = n;
-	if (response->clusterId.n > 0)
-		snprintf(cluster->id, sizeof cluster->id, "%.*s", (int)response->clusterId.n, response->clusterId.s);
-	return 0;
-}
-
-const char *kc_cluster_id(const struct kc_cluster *cluster)
-{
-	return cluster->id;
-}
-
-/* Asks any broker for Metadata, of one topic or (NULL) of none, and keeps the brokers. */
-static int ask_metadata(struct kc_cluster *cluster, const char *topic, int64_t deadline, struct kw_arena *arena,
-			const struct kw_MetadataResponse **response, struct kt_err *err)
-{
-	struct kw_MetadataRequest_MetadataRequestTopic one = {.name = kw_str(topic)};
-	struct kw_MetadataRequest *request = kw_new(&kw_msg_MetadataRequest, arena);
-	struct kc_conn *conn;
-	void *decoded;
-	int version, rc;
-
-	if (!request)
-		return fail_memory(err);
-	rc = kc_cluster_any(cluster, deadline, &conn, err);
-	if (rc < 0)
-		return rc;
-	version = kc_version(conn, METADATA, -1);
-	if (version < 0)
-		return kt_fail(err, KT_EVERSION, "the broker supports no version of the Metadata API that this "
-			       "client can use");
-	request->topics.v = &one;
-	request->topics.n = topic ? 1 : 0;
-	request->allowAutoTopicCreation = version < 4;   /* cannot be forbidden before */
-	rc = kc_call(conn, METADATA, version, request, deadline, arena, &decoded, err);
-	if (rc < 0) {
-		kc_cluster_drop(cluster, conn);
-		return rc;
-	}
-	*response = decoded;
-	return take_brokers(cluster, decoded, err);
-}
-
-int kc_cluster_refresh(struct kc_cluster *cluster, int64_t deadline, struct kt_err *err)
-{
-	const struct kw_MetadataResponse *response;
-	struct kw_arena arena;
-	int rc;
-
-	kw_arena_init(&arena, 0);
-	rc = ask_metadata(cluster, NULL, deadline, &arena, &response, err);
-	kw_arena_fini(&arena);
-	return rc;
-}
-
-size_t kc_cluster_nodes(const struct kc_cluster *cluster, const struct kc_node **nodes)
-{
-	*nodes = cluster->nodes;
-	return cluster->nnodes;
-}
-
-static const struct kc_node *find_node(const struct kc_cluster *cluster, int32_t id)
+const struct kc_node *kc_cluster_find(const struct kc_cluster *cluster, int32_t id)
 {
 	for (size_t i = 0; i < cluster->nnodes; i++) {
 		if (cluster->nodes[i].id == id)
@@ -237,154 +236,83 @@ static const struct kc_node *find_node(const struct kc_cluster *cluster, int32_t
 	return NULL;
 }
 
+int kc_cluster_set_broker(struct kc_cluster *cluster, int32_t id, struct kw_str host, int port, struct kt_err *err)
+{
+	const struct kc_node *known = kc_cluster_find(cluster, id);
+	size_t at = known ? (size_t)(known - cluster->nodes) : cluster->nnodes;
+	struct kc_node node = {.id = id, .port = port}, *nodes;
+	struct link *link;
+	int rc = take_host(&node, host, err);
+
+	if (rc < 0)
+		return rc;
+	link = link_to(cluster, node.host, port);
+	nodes = link ? realloc(cluster->nodes, (cluster->nnodes + 1) * sizeof *nodes) : NULL;
+	if (!nodes)
+		return fail_memory(err);
+	link->is_listed = true;
+	cluster->nodes = nodes;
+	cluster->nnodes += at == cluster->nnodes;
+	nodes[at] = node;
+	return 0;
+}
+
+int kc_cluster_set_brokers(struct kc_cluster *cluster, const struct kw_MetadataResponse *response, struct kt_err *err)
+{
+	int rc = 0;
+
+	if (response->brokers.n > BROKERS_MAX)
+		return kt_fail(err, KT_ELIMIT, "the cluster has more than %d brokers, which is the limit", BROKERS_MAX);
+	cluster->nnodes = 0;
+	for (size_t i = cluster->nbootstrap; i < cluster->nlinks; i++)
+		cluster->links[i].is_listed = false;
+	for (int32_t i = 0; i < response->brokers.n && rc == 0; i++) {
+		const struct kw_MetadataResponse_MetadataResponseBroker *broker = &response->brokers.v[i];
+
+		rc = kc_cluster_set_broker(cluster, broker->nodeId, broker->host, broker->port, err);
+	}
+	if (response->clusterId.n > 0)
+		snprintf(cluster->id, sizeof cluster->id, "%.*s", (int)response->clusterId.n, response->clusterId.s);
+	return rc;
+}
+
+const char *kc_cluster_id(const struct kc_cluster *cluster)
+{
+	return cluster->id;
+}
+
+int kc_cluster_refresh(struct kc_cluster *cluster, int64_t deadline, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	struct kw_arena arena;
+
+	kw_arena_init(&arena, 0);
+	kc_cluster_metadata(cluster, NULL, deadline, &arena, &why);
+	kw_arena_fini(&arena);
+	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
+}
+
+size_t kc_cluster_nodes(const struct kc_cluster *cluster, const struct kc_node **nodes)
+{
+	*nodes = cluster->nodes;
+	return cluster->nnodes;
+}
+
 int kc_cluster_node(struct kc_cluster *cluster, int32_t id, int64_t deadline, struct kc_conn **conn,
 		    struct kt_err *err)
 {
-	const struct kc_node *node = find_node(cluster, id);
+	const struct kc_node *node = kc_cluster_find(cluster, id);
 	int rc;
 
 	if (!node) {
 		rc = kc_cluster_refresh(cluster, deadline, err);
 		if (rc < 0)
 			return rc;
-		node = find_node(cluster, id);
+		node = kc_cluster_find(cluster, id);
 	}
 	if (!node)
 		return kt_fail(err, KT_EUNKNOWN, "the cluster's metadata lists no broker with id %d", (int)id);
 	return connect_node(cluster, node, deadline, conn, err);
-}
-
-/* ---- leaders ---- */
-
-/* The leader of a partition by an answer about its topic, or else -1 and the error code that it carries. */
-static int32_t leader_of(const struct kw_MetadataResponse *response, int32_t partition, int *code)
-{
-	const struct kw_MetadataResponse_MetadataResponseTopic *topic = response->topics.v;
-	const struct kw_MetadataResponse_MetadataResponsePartition *found = NULL;
-
-	*code = KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
-	if (response->topics.n < 1)
-		return -1;
-	for (int32_t i = 0; i < topic->partitions.n; i++) {
-		if (topic->partitions.v[i].partitionIndex == partition)
-			found = &topic->partitions.v[i];
-	}
-	if (topic->errorCode)
-		*code = topic->errorCode;
-	else if (found)
-		*code = found->leaderId < 0 ? KW_ERR_LEADER_NOT_AVAILABLE : 0;
-	return *code == 0 ? found->leaderId : -1;
-}
-
-int kc_cluster_leader(struct kc_cluster *cluster, const char *topic, int32_t partition, int64_t appears,
-		      int64_t deadline, struct kc_conn **conn, struct kt_err *err)
-{
-	const struct kw_MetadataResponse *response;
-	struct kw_arena arena;
-	int32_t leader;
-	int code = 0, rc;
-
-	for (;;) {
-		kw_arena_init(&arena, 0);
-		rc = ask_metadata(cluster, topic, deadline, &arena, &response, err);
-		leader = rc == 0 ? leader_of(response, partition, &code) : -1;
-		kw_arena_fini(&arena);
-		if (rc < 0)
-			return rc;
-		if (code == 0)
-			return kc_cluster_node(cluster, leader, deadline, conn, err);
-		if ((code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && code != KW_ERR_LEADER_NOT_AVAILABLE) ||
-		    kc_now_ms() + RETRY_MS >= appears)
-			return kt_fail(err, KT_EPEER, "cannot find the leader of partition %s-%d: %s (%d)",
-				       topic, (int)partition,
-				       kw_error_name(code), code);
-		poll(NULL, 0, RETRY_MS);
-	}
-}
-
-/* ---- the controller ---- */
-
-/* The id of the active controller, from an answer about the metadata partition. */
-static int controller_id(const struct kw_DescribeQuorumResponse *response, int32_t *id, struct kt_err *err)
-{
-	struct kw_str message = response->errorMessage;
-	int code = response->errorCode;
-	char why[400];
-
-	if (code == 0 && (response->topics.n < 1 || response->topics.v[0].partitions.n < 1))
-		return kt_fail(err, KT_EPEER, "the DescribeQuorum response does not list the metadata partition");
-	if (code == 0) {
-		code = response->topics.v[0].partitions.v[0].errorCode;
-		message = response->topics.v[0].partitions.v[0].errorMessage;
-	}
-	if (code != 0)
-		return kt_fail(err, KT_EPEER, "DescribeQuorum failed with %s",
-			       kw_error_text(code, message, why, sizeof why));
-	*id = response->topics.v[0].partitions.v[0].leaderId;
-	return 0;
-}
-
-/* Where the active controller listens, by such an answer. */
-static int controller_node(const struct kw_DescribeQuorumResponse *response, struct kc_node *node, struct kt_err *err)
-{
-	int rc = controller_id(response, &node->id, err);
-
-	for (int32_t i = 0; rc == 0 && i < response->nodes.n; i++) {
-		const struct kw_DescribeQuorumResponse_Node *voter = &response->nodes.v[i];
-
-		if (voter->nodeId != node->id || voter->listeners.n < 1)
-			continue;
-		node->port = voter->listeners.v[0].port;
-		return take_host(node, voter->listeners.v[0].host, err);
-	}
-	if (rc < 0)
-		return rc;
-	return kt_fail(err, KT_EPEER,
-		       "the DescribeQuorum response lists no listener for the active controller, node %d",
-		       (int)node->id);
-}
-
-/* Asks a broker for the voters of the metadata partition. */
-static int ask_quorum(struct kc_conn *conn, int64_t deadline, struct kw_arena *arena, struct kc_node *node,
-		      struct kt_err *err)
-{
-	struct kw_DescribeQuorumRequest_PartitionData partition = {.partitionIndex = 0};
-	struct kw_DescribeQuorumRequest_TopicData topic = {.topicName = kw_str("__cluster_metadata"),
-							   .partitions = {&partition, 1}};
-	struct kw_DescribeQuorumRequest request = {.topics = {&topic, 1}};
-	int version = kc_version(conn, DESCRIBE_QUORUM, -1), rc;
-	void *decoded;
-
-	if (version < 2)
-		return kt_fail(err, KT_EVERSION, "cannot find the controller's address: the broker does not support "
-			       "DescribeQuorum v2 or later");
-	rc = kc_call(conn, DESCRIBE_QUORUM, version, &request, deadline, arena, &decoded, err);
-	return rc < 0 ? rc : controller_node(decoded, node, err);
-}
-
-int kc_cluster_controller(struct kc_cluster *cluster, int64_t deadline, struct kc_conn **conn, struct kt_err *err)
-{
-	struct kc_node node = {.id = -1};
-	struct kw_arena arena;
-	struct kc_conn *broker;
-	struct link *link;
-	int rc;
-
-	rc = kc_cluster_any(cluster, deadline, &broker, err);
-	if (rc < 0)
-		return rc;
-	kw_arena_init(&arena, 0);
-	rc = ask_quorum(broker, deadline, &arena, &node, err);
-	kw_arena_fini(&arena);
-	if (rc < 0) {
-		kc_cluster_drop(cluster, broker);
-		return rc;
-	}
-	link = link_to(cluster, node.host, node.port);
-	if (!link)
-		return fail_memory(err);
-	link->controller = true;
-	return connect_link(cluster, link, deadline, conn, err);
 }
 
 /* ---- life ---- */
@@ -395,6 +323,8 @@ static int take_bootstrap(struct kc_cluster *cluster, const char *list, struct k
 	char host[256];
 	int port, rc;
 
+	if (!list)
+		return kt_fail(err, KT_EUSAGE, "no bootstrap address was given");
 	for (; list; list = kc_next_address(list)) {
 		rc = kc_parse_address(list, host, sizeof host, &port, err);
 		if (rc < 0)
@@ -403,11 +333,13 @@ static int take_bootstrap(struct kc_cluster *cluster, const char *list, struct k
 			return fail_memory(err);
 	}
 	cluster->nbootstrap = cluster->nlinks;
+	for (size_t i = 0; i < cluster->nlinks; i++)
+		cluster->links[i].is_listed = true;
 	return 0;
 }
 
-int kc_cluster_open(const char *bootstrap, const char *client_id, const struct kc_login *login, int64_t deadline,
-		    struct kc_cluster **out, struct kt_err *err)
+int kc_cluster_new(const char *bootstrap, const char *client_id, const struct kc_login *login, struct kc_cluster **out,
+		   struct kt_err *err)
 {
 	struct kc_cluster *cluster = calloc(1, sizeof *cluster);
 	int rc;
@@ -416,16 +348,27 @@ int kc_cluster_open(const char *bootstrap, const char *client_id, const struct k
 	if (!cluster)
 		return fail_memory(err);
 	cluster->login = login;
+	cluster->skips_since = INT64_MAX;
 	if (client_id && !(cluster->client_id = strdup(client_id)))
 		rc = fail_memory(err);
 	else
 		rc = take_bootstrap(cluster, bootstrap, err);
-	if (rc == 0)
-		rc = kc_cluster_refresh(cluster, deadline, err);
 	if (rc < 0)
 		kc_cluster_free(cluster);
 	else
 		*out = cluster;
+	return rc;
+}
+
+int kc_cluster_open(const char *bootstrap, const char *client_id, const struct kc_login *login, int64_t deadline,
+		    struct kc_cluster **out, struct kt_err *err)
+{
+	int rc = kc_cluster_new(bootstrap, client_id, login, out, err);
+
+	if (rc == 0 && (rc = kc_cluster_refresh(*out, deadline, err))) {
+		kc_cluster_free(*out);
+		*out = NULL;
+	}
 	return rc;
 }
 

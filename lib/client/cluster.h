@@ -18,21 +18,31 @@ struct kc_node {
 };
 
 struct kc_login;
+struct kw_MetadataResponse;
+
+/* Connects to one address, negotiates versions and logs in. *out is NULL on failure. */
+int kc_dial(const char *host, int port, const char *client_id, const struct kc_login *login, int64_t deadline,
+	    struct kc_conn **out, struct kt_err *err);
 
 /* Connects to the first of the comma-separated addresses that answers and asks it for the brokers. login (login.h) is
  * of all connections and may be NULL; it outlives the cluster. *out is NULL on failure. */
 int kc_cluster_open(const char *bootstrap, const char *client_id, const struct kc_login *login, int64_t deadline,
 		    struct kc_cluster **out, struct kt_err *err);
+/* The same without connecting yet. */
+int kc_cluster_new(const char *bootstrap, const char *client_id, const struct kc_login *login, struct kc_cluster **out,
+		   struct kt_err *err);
 void kc_cluster_free(struct kc_cluster *cluster);
 
 /* Asks for the brokers again. */
 int kc_cluster_refresh(struct kc_cluster *cluster, int64_t deadline, struct kt_err *err);
 /* The brokers as last heard of, valid until the next call on cluster. */
 size_t kc_cluster_nodes(const struct kc_cluster *cluster, const struct kc_node **nodes);
+/* NULL if no such broker is known. */
+const struct kc_node *kc_cluster_find(const struct kc_cluster *cluster, int32_t id);
 /* Its id as last heard of; "" if it has none. */
 const char *kc_cluster_id(const struct kc_cluster *cluster);
 
-/* Any broker; one with an open connection if there is one. */
+/* Any broker that responds; one with an open connection if there is one. Brokers that were silent come last. */
 int kc_cluster_any(struct kc_cluster *cluster, int64_t deadline, struct kc_conn **conn, struct kt_err *err);
 /* A broker by its id. KT_EUNKNOWN if the cluster has none, even after asking again. */
 int kc_cluster_node(struct kc_cluster *cluster, int32_t id, int64_t deadline, struct kc_conn **conn,
@@ -41,11 +51,21 @@ int kc_cluster_node(struct kc_cluster *cluster, int32_t id, int64_t deadline, st
  * answer may take until the deadline. */
 int kc_cluster_leader(struct kc_cluster *cluster, const char *topic, int32_t partition, int64_t appears,
 		      int64_t deadline, struct kc_conn **conn, struct kt_err *err);
-/* The active controller, at the first of the listeners that DescribeQuorum names for it (version 2, KIP-853).
- * KT_EVERSION if the brokers do not serve that. */
-int kc_cluster_controller(struct kc_cluster *cluster, int64_t deadline, struct kc_conn **conn, struct kt_err *err);
 
 /* Closes a connection that is of no more use, for example after KT_ETIMEOUT. */
 void kc_cluster_drop(struct kc_cluster *cluster, struct kc_conn *conn);
+/* Hands a connection over to the caller, who frees it. Returns it. */
+struct kc_conn *kc_cluster_take(struct kc_cluster *cluster, struct kc_conn *conn);
+/* From now on, a broker that has timed out once is not contacted again. kc_hurry() implies this. */
+void kc_cluster_skip_silent(struct kc_cluster *cluster);
+
+/* For route.c. */
+int kc_cluster_set_brokers(struct kc_cluster *cluster, const struct kw_MetadataResponse *response, struct kt_err *err);
+int kc_cluster_set_broker(struct kc_cluster *cluster, int32_t id, struct kw_str host, int port, struct kt_err *err);
+/* Drops a connection on which a call failed. Unless the broker closed it, the broker counts as silent. */
+void kc_cluster_fail(struct kc_cluster *cluster, struct kc_conn *conn);
+int64_t kc_cluster_patience_ms(const struct kc_cluster *cluster, const struct kc_conn *conn);
+/* Whether another broker could take the place of a silent one. */
+bool kc_cluster_has_several(const struct kc_cluster *cluster);
 
 #endif

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/client/login.h"
+#include "lib/client/wait.h"
 #include "lib/text/number.h"
 
 enum {
@@ -84,33 +84,6 @@ int kc_parse_address(const char *list, char *host, size_t size, int *port, struc
 	return 0;
 }
 
-/* ---- waiting ---- */
-
-/* Milliseconds until a deadline, as poll() takes them. */
-static int poll_time(int64_t deadline)
-{
-	int64_t left = deadline - kc_now_ms();
-
-	if (left < 0)
-		return 0;
-	return left > INT_MAX ? INT_MAX : (int)left;
-}
-
-/* What of events (poll's) became possible, 0 when the deadline has passed. */
-static int wait_for(int fd, int events, int64_t deadline)
-{
-	struct pollfd pfd = {.fd = fd, .events = (short)events};
-
-	for (;;) {
-		int n = poll(&pfd, 1, poll_time(deadline));
-
-		if (n > 0)
-			return pfd.revents;
-		if (n == 0 && kc_now_ms() >= deadline)
-			return 0;
-	}
-}
-
 /* ---- connecting ---- */
 
 /* One address. Returns the socket, or a negative errno. */
@@ -126,7 +99,7 @@ static int connect_to(const struct addrinfo *address, int64_t deadline)
 		return fd;
 	fault = errno;
 	if (fault == EINPROGRESS || fault == EINTR) {
-		if (wait_for(fd, POLLOUT, deadline) == 0)
+		if (kc_wait(fd, POLLOUT, deadline) == 0)
 			fault = ETIMEDOUT;
 		else if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &fault, &size) < 0)
 			fault = errno;
@@ -327,7 +300,7 @@ static int await(struct kc_conn *conn, int64_t deadline)
 	int rc;
 
 	while ((rc = receive(conn)) == 0) {
-		if (wait_for(conn->transport.fd, POLLIN, deadline) == 0)
+		if (kc_wait(conn->transport.fd, POLLIN, deadline) == 0)
 			return KT_ETIMEOUT;
 	}
 	return rc < 0 ? rc : 0;
@@ -395,7 +368,7 @@ static int start_tls(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 	if (ks_tls_connect(transport, conn->login->context, conn->host, ks_verifies_host(&conn->login->ssl)))
 		return kt_fail(err, KT_ENOMEM, "cannot set up TLS for %s", conn->peer);
 	while ((rc = transport->ops->handshake(transport, &why)) > 0)
-		if (wait_for(transport->fd, rc, deadline) == 0)
+		if (kc_wait(transport->fd, rc, deadline) == 0)
 			return kt_fail(err, KT_ETIMEOUT, "TLS handshake with %s timed out", conn->peer);
 	if (rc == 0)
 		return 0;
@@ -427,7 +400,7 @@ int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, st
 			end(conn, errno == EPIPE ? KC_CLOSED : KC_RESET, errno);
 			return fail_ended(conn, " before the whole request was sent", err);
 		}
-		ready = wait_for(conn->transport.fd, listening ? POLLIN | POLLOUT : POLLOUT, deadline);
+		ready = kc_wait(conn->transport.fd, listening ? POLLIN | POLLOUT : POLLOUT, deadline);
 		if (ready == 0)
 			return kt_fail(err, KT_ETIMEOUT,
 				       "timed out sending a request to %s, which is not reading from the connection",

@@ -5,9 +5,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* True for a Kafka error code that reports a passing state of the cluster. Unlike in Java clients, CORRUPT_MESSAGE and
- * unknown topics are not retriable: only the caller knows whether a topic is about to appear. */
+enum kc_action {
+	KC_ACTION_NONE,	   /* there is no error */
+	KC_ACTION_RETRY,   /* on the same broker, after a pause */
+	KC_ACTION_REFRESH, /* look up the leader or coordinator, and then retry */
+	KC_ACTION_GIVE_UP,
+};
+
+/* Unlike Java clients, this gives up on CORRUPT_MESSAGE and on unknown topics: only the caller knows whether a topic is
+ * about to appear. */
+enum kc_action kc_error_action(int error_code);
+/* True if the action is to retry or to refresh. */
 bool kc_is_retriable(int error_code);
+/* The first errorCode other than NONE at any depth of a decoded response, or NONE. */
+int kc_first_error(int api_key, const void *response);
 
 /* The throttleTimeMs of a decoded response (KIP-219); 0 if it has none. */
 int32_t kc_throttle_ms(int api_key, const void *response);

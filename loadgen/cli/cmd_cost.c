@@ -13,6 +13,7 @@
 #include "loadgen/client/control.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/run/report.h"
+#include "loadgen/workload/clock.h"
 
 enum { DEFAULT_RATE = 2000 };
 
@@ -398,6 +399,7 @@ int lg_cmd_cost(int argc, char **argv)
 	struct kt_err err = {0};
 	int status;
 
+	lg_keep_waiting_after_signals();
 	lg_cost_spec_init(&spec);
 	if (kt_cli_begin(&cli, &argc, argv, &status))
 		status = run(&spec, &login, &err);

@@ -291,7 +291,7 @@ static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err
 			status = KT_EXIT_USAGE;
 		else if (stats.corrupt + stats.outcomes.unexpected > 0)
 			status = KT_EXIT_VERDICT;
-		else if (lg_stopped() || stats.not_sent > 0)
+		else if (lg_stopped() || stats.not_sent > 0 || stats.unanswered > 0)
 			status = KT_EXIT_INCOMPLETE;
 	}
 	lg_fetch_stats_fini(&stats);

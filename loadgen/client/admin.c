@@ -143,7 +143,8 @@ void lg_hide_secrets(char *text, size_t size, const struct lg_properties *config
 	}
 }
 
-static int take_offset(const struct kw_ListOffsetsResponse *response, int64_t *offset, int *code, struct kt_err *err)
+int lg_offset_query_result(const struct kw_ListOffsetsResponse *response, int64_t *offset, int *code,
+			   struct kt_err *err)
 {
 	if (response->topics.n != 1 || response->topics.v->partitions.n != 1)
 		return kt_fail(err, KT_ECORRUPT, "ListOffsets did not return the requested partition");
@@ -152,24 +153,28 @@ static int take_offset(const struct kw_ListOffsetsResponse *response, int64_t *o
 	return *code ? lg_rejected("ListOffsets", *code, KW_NULL_STR, err) : 0;
 }
 
+void lg_offset_query_init(struct lg_offset_query *query, const char *topic, int32_t partition, int64_t which)
+{
+	*query = (struct lg_offset_query){.request = {.replicaId = -1, .topics = {&query->topic, 1}},
+					  .topic = {.name = kw_str(topic), .partitions = {&query->partition, 1}}};
+	kw_set_defaults(&kw_ListOffsetsRequest_ListOffsetsPartition_struct, &query->partition);
+	query->partition.partitionIndex = partition;
+	query->partition.timestamp = which;
+}
+
 int lg_list_offset(struct kc_conn *conn, const char *topic, int32_t partition, int64_t which, int64_t *offset,
 		   int *code, struct kt_err *err)
 {
-	enum { VERSION = 3 }; /* later versions add nothing that is needed here */
-	struct kw_ListOffsetsRequest_ListOffsetsPartition wanted;
-	struct kw_ListOffsetsRequest_ListOffsetsTopic named = {.name = kw_str(topic), .partitions = {&wanted, 1}};
-	struct kw_ListOffsetsRequest request = {.replicaId = -1, .topics = {&named, 1}};
 	const struct kw_ListOffsetsResponse *response;
+	struct lg_offset_query query;
 	struct kw_arena arena;
 	int rc;
 
-	kw_set_defaults(&kw_ListOffsetsRequest_ListOffsetsPartition_struct, &wanted);
-	wanted.partitionIndex = partition;
-	wanted.timestamp = which;
+	lg_offset_query_init(&query, topic, partition, which);
 	*code = KW_ERR_NONE;
 	kw_arena_init(&arena, 1 << 20);
-	response = lg_call(conn, KW_API_ListOffsets, VERSION, &request, &arena, err);
-	rc = response ? take_offset(response, offset, code, err) : err->code;
+	response = lg_call(conn, KW_API_ListOffsets, LG_OFFSET_QUERY_VERSION, &query.request, &arena, err);
+	rc = response ? lg_offset_query_result(response, offset, code, err) : err->code;
 	kw_arena_fini(&arena);
 	return rc;
 }

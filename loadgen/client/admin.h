@@ -46,6 +46,18 @@ int lg_configs_alter(struct kc_conn *conn, struct lg_alteration *alteration, str
 /* Cuts text off where it starts to quote the value of a secret config. */
 void lg_hide_secrets(char *text, size_t size, const struct lg_properties *configs);
 
+/* A ListOffsets request for one partition. It points into itself, so it must not be copied. */
+struct lg_offset_query {
+	struct kw_ListOffsetsRequest request;
+	struct kw_ListOffsetsRequest_ListOffsetsTopic topic;
+	struct kw_ListOffsetsRequest_ListOffsetsPartition partition;
+};
+
+enum { LG_OFFSET_QUERY_VERSION = 3 }; /* later versions add nothing that is needed here */
+
+void lg_offset_query_init(struct lg_offset_query *query, const char *topic, int32_t partition, int64_t which);
+int lg_offset_query_result(const struct kw_ListOffsetsResponse *response, int64_t *offset, int *code,
+			   struct kt_err *err);
 /* The log start offset (LG_EARLIEST) or high watermark (LG_LATEST). *code gets the Kafka error. */
 int lg_list_offset(struct kc_conn *conn, const char *topic, int32_t partition, int64_t which, int64_t *offset,
 		   int *code, struct kt_err *err);

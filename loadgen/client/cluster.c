@@ -8,10 +8,10 @@
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/client/rdclient.h"
-#include "loadgen/client/routes.h"
 #include "loadgen/client/admin.h"
 
 #define CALL_MS 10000
+#define RETRY_MS 100
 #define NEW_TOPIC_MS 60000
 #define LIST_MAX 3 /* version of ListOffsets; later ones add nothing that is needed here */
 
@@ -58,67 +58,60 @@ int lg_cluster_open(struct lg_plan *plan, struct kt_err *err)
 
 /* ---- topics ---- */
 
-static int count_partitions(const struct lg_plan *plan, const char *topic, int32_t *n, struct kt_err *err)
+/* NULL unless the topic exists and has partitions. */
+static const struct kw_MetadataResponse_MetadataResponseTopic *describe(struct kc_cluster *cluster, const char *topic,
+									struct kw_arena *arena, struct kt_err *err)
 {
-	struct kw_MetadataResponse *metadata;
-	struct kw_arena arena;
-	struct kc_conn *conn;
+	const struct kw_MetadataResponse *metadata = kc_cluster_metadata(cluster, topic, soon(), arena, err);
+	int code;
 
-	*n = 0;
-	kw_arena_init(&arena, 64 << 20);
-	if (lg_dial(lg_plan_brokers(plan), &plan->login, soon(), &conn, err) == 0 &&
-	    lg_metadata(conn, topic, soon(), &arena, &metadata, err) == 0) {
-		int code = metadata->topics.n == 1 ? metadata->topics.v->errorCode : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
-
-		if (code == KW_ERR_NONE && metadata->topics.v->partitions.n > 0)
-			*n = metadata->topics.v->partitions.n;
-		else
-			kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s (%s)", topic,
-				code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ? "the topic does not exist" :
-					code ? "the broker returned an error" : "the broker returned no partitions",
-				kw_error_name(code));
-	}
-	kc_free(conn);
-	kw_arena_fini(&arena);
-	return err->code;
+	if (!metadata)
+		return NULL;
+	code = metadata->topics.n == 1 ? metadata->topics.v->errorCode : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+	if (code == KW_ERR_NONE && metadata->topics.v->partitions.n > 0)
+		return metadata->topics.v;
+	kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s (%s)", topic,
+		code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ? "the topic does not exist" :
+			code ? "the broker returned an error" : "the broker returned no partitions",
+		kw_error_name(code));
+	return NULL;
 }
 
 /* A broker answers CreateTopics before every broker's metadata shows the topic. */
-static int await_topic(const struct lg_plan *plan, const char *topic, struct kt_err *err)
+static int await_topic(const struct lg_plan *plan, struct kc_cluster *cluster, const char *topic,
+		       struct kw_arena *arena, struct kt_err *err)
 {
 	int64_t deadline = lg_now() + NEW_TOPIC_MS * LG_MS;
 
 	lg_await_topic(lg_plan_brokers(plan), &plan->login, topic, soon());
 	for (;; lg_pause(20 * LG_MS)) {
 		struct kt_err why = {0};
-		int32_t n;
 
-		if (count_partitions(plan, topic, &n, &why) == 0)
+		kw_arena_reset(arena);
+		if (describe(cluster, topic, arena, &why))
 			return 0;
 		if (lg_now() >= deadline || lg_stopped())
 			return kt_fail(err, why.code, "%s", why.text);
 	}
 }
 
-/* With ZooKeeper only the controller creates topics. If it cannot be reached, any broker is asked. */
-static int dial_controller(const struct lg_plan *plan, struct kw_arena *arena, struct kc_conn **conn,
-			   struct kt_err *err)
+/* With ZooKeeper only the controller creates topics. Otherwise Metadata names any broker as the controller, even one
+ * that is down, so the controller is asked only if another broker refuses. */
+static const struct kw_CreateTopicsResponse *send_creation(struct kc_cluster *cluster,
+							   const struct kw_CreateTopicsRequest *body,
+							   struct kw_arena *arena, struct kt_err *err)
 {
-	struct kw_MetadataResponse *metadata;
-	struct kc_conn *controller;
+	int64_t deadline = kc_now_ms() + LG_ADMIN_MS;
+	int code;
+	struct kc_request request = {.api = KW_API_CreateTopics, .max_version = -1, .body = body, .code = &code};
+	const void *response = kc_cluster_call(cluster, &request, deadline, arena, err);
 
-	if (lg_dial(lg_plan_brokers(plan), &plan->login, soon(), conn, err) ||
-	    lg_metadata(*conn, NULL, soon(), arena, &metadata, err))
-		return err->code;
-	if (lg_dial_node(lg_plan_brokers(plan), metadata->controllerId, &plan->login, soon(), &controller,
-			 &(struct kt_err){0}) == 0) {
-		kc_free(*conn);
-		*conn = controller;
-	}
-	return 0;
+	request.route.role = KC_CONTROLLER;
+	return code == KW_ERR_NOT_CONTROLLER ? kc_cluster_call(cluster, &request, deadline, arena, err) : response;
 }
 
-static int create_topic(struct kc_conn *conn, const struct lg_topic *topic, struct kw_arena *arena, struct kt_err *err)
+static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic, struct kw_arena *arena,
+			struct kt_err *err)
 {
 	struct kw_CreateTopicsRequest_CreatableTopicConfig *configs =
 		kw_new_array(&kw_CreateTopicsRequest_CreatableTopicConfig_struct, topic->configs.n, arena);
@@ -137,7 +130,7 @@ static int create_topic(struct kc_conn *conn, const struct lg_topic *topic, stru
 		configs[i].name = kw_str(topic->configs.v[i].name);
 		configs[i].value = kw_str(topic->configs.v[i].value);
 	}
-	response = lg_call(conn, KW_API_CreateTopics, -1, &request, arena, err);
+	response = send_creation(cluster, &request, arena, err);
 	if (!response)
 		return err->code;
 	if (response->topics.n != 1)
@@ -154,13 +147,14 @@ static int create_topic(struct kc_conn *conn, const struct lg_topic *topic, stru
 
 int lg_cluster_create(const struct lg_plan *plan, const struct lg_topic *topic, struct kt_err *err)
 {
-	struct kc_conn *conn = NULL;
+	struct kc_cluster *cluster;
 	struct kw_arena arena;
 
-	kw_arena_init(&arena, 16 << 20);
-	if (dial_controller(plan, &arena, &conn, err) == 0 && create_topic(conn, topic, &arena, err) == 0)
-		await_topic(plan, topic->name, err);
-	kc_free(conn);
+	kw_arena_init(&arena, 64 << 20);
+	if (kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &cluster, err) == 0 &&
+	    create_topic(cluster, topic, &arena, err) == 0)
+		await_topic(plan, cluster, topic->name, &arena, err);
+	kc_cluster_free(cluster);
 	kw_arena_fini(&arena);
 	return err->code;
 }
@@ -168,98 +162,130 @@ int lg_cluster_create(const struct lg_plan *plan, const struct lg_topic *topic, 
 /* ---- offsets ---- */
 
 struct listing {
-	struct lg_routes routes;
+	struct kc_cluster *cluster;
+	const char *name;
+	const struct kw_MetadataResponse_MetadataResponseTopic *topic;
+	struct kw_arena arena;
+	int64_t deadline;
 	struct lg_range *ranges; /* -1: not listed yet */
+	int32_t n;
 	int code;		 /* the last Kafka error */
 };
 
-/* Asks one leader where its partitions begin or end. */
-static int list_offsets(struct listing *listing, int lane, int64_t which, struct kt_err *err)
+static void ask_for_stable_offsets(void *body, int version)
 {
-	struct lg_routes *routes = &listing->routes;
-	struct kw_ListOffsetsRequest_ListOffsetsTopic topic = {.name = kw_str(routes->topic)};
-	struct kw_ListOffsetsRequest request = {.replicaId = -1, .topics = {&topic, 1}};
+	((struct kw_ListOffsetsRequest *)body)->isolationLevel = (int8_t)(version >= 2);
+}
+
+/* Asks the leader of a partition where all its partitions begin or end. */
+static int list_offsets(struct listing *listing, const struct kw_MetadataResponse_MetadataResponsePartition *first,
+			int64_t which, struct kt_err *err)
+{
+	int32_t n = listing->topic->partitions.n;
+	struct kw_ListOffsetsRequest_ListOffsetsTopic topic = {.name = kw_str(listing->name)};
+	struct kw_ListOffsetsRequest body = {.replicaId = -1, .topics = {&topic, 1}};
+	struct kc_request request = {.route = {KC_LEADER, listing->name, first->partitionIndex},
+				     .api = KW_API_ListOffsets, .min_version = 1, .max_version = LIST_MAX,
+				     .body = &body, .adapt = ask_for_stable_offsets, .code = &listing->code};
 	const struct kw_ListOffsetsResponse *response;
 
-	kw_arena_reset(&routes->arena);
-	request.isolationLevel = (int8_t)(routes->lanes[lane].version >= 2);
-	topic.partitions.v =
-		kw_new_array(&kw_ListOffsetsRequest_ListOffsetsPartition_struct, routes->npartitions, &routes->arena);
+	topic.partitions.v = kw_new_array(&kw_ListOffsetsRequest_ListOffsetsPartition_struct, n, &listing->arena);
 	if (!topic.partitions.v)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	for (int32_t p = 0; p < routes->npartitions; p++) {
-		if (routes->leaders[p] != lane)
+	for (int32_t i = 0; i < n; i++) {
+		if (listing->topic->partitions.v[i].leaderId != first->leaderId)
 			continue;
-		topic.partitions.v[topic.partitions.n].partitionIndex = p;
+		topic.partitions.v[topic.partitions.n].partitionIndex = listing->topic->partitions.v[i].partitionIndex;
 		topic.partitions.v[topic.partitions.n++].timestamp = which;
 	}
-	response = lg_call(routes->lanes[lane].conn, KW_API_ListOffsets, LIST_MAX, &request, &routes->arena, err);
+	response = kc_cluster_call(listing->cluster, &request, listing->deadline, &listing->arena, err);
 	for (int32_t i = 0; response && response->topics.n == 1 && i < response->topics.v->partitions.n; i++) {
 		const struct kw_ListOffsetsResponse_ListOffsetsPartitionResponse *one =
 			&response->topics.v->partitions.v[i];
 		int32_t p = one->partitionIndex;
 
-		if (one->errorCode)
-			listing->code = one->errorCode;
-		else if (p >= 0 && p < routes->npartitions)
+		if (!one->errorCode && p >= 0 && p < listing->n)
 			*(which == LG_EARLIEST ? &listing->ranges[p].begin : &listing->ranges[p].end) = one->offset;
 	}
 	return err->code;
 }
 
-/* Names the leader's address, since a wrong advertised listener is the usual cause. */
-static int fail_partition(const struct listing *listing, int32_t p, struct kt_err *err)
+static bool is_listed(const struct listing *listing, int32_t p)
 {
-	const struct lg_routes *routes = &listing->routes;
-	const struct lg_lane *lane = routes->leaders[p] < 0 ? NULL : &routes->lanes[routes->leaders[p]];
-
-	if (!lane)
-		return kt_fail(err, KT_EPEER, "partition %d: %s", (int)p, kw_error_name(listing->code));
-	return kt_fail(err, KT_EPEER, "the leader of partition %d (broker %d, advertised at %s:%d) %s%s", (int)p,
-		       (int)lane->node, lane->host, lane->port, lane->conn ? "returned " : "cannot be reached",
-		       lane->conn ? kw_error_name(listing->code) : "");
+	return p < 0 || p >= listing->n || (listing->ranges[p].begin >= 0 && listing->ranges[p].end >= 0);
 }
 
-static int list_ranges(struct listing *listing, const struct lg_plan *plan, const char *topic, int32_t n,
-		       struct kt_err *err)
+/* Names the leader's address, since a wrong advertised listener is the usual cause. */
+static int list_partition(struct listing *listing, const struct kw_MetadataResponse_MetadataResponsePartition *one,
+			  struct kt_err *err)
 {
-	struct lg_routes *routes = &listing->routes;
+	const struct kc_node *leader;
+	struct kt_err why = {0};
+	int p = one->partitionIndex;
 
-	listing->code = KW_ERR_LEADER_NOT_AVAILABLE;
-	for (int32_t p = 0; p < n; p++)
-		listing->ranges[p] = (struct lg_range){-1, -1};
-	lg_routes_open(routes, lg_plan_brokers(plan), &plan->login, topic, n, KW_API_ListOffsets, 1, LIST_MAX, err);
-	for (int lane = 0; lane < routes->nlanes && !err->code; lane++)
-		if (routes->lanes[lane].conn && list_offsets(listing, lane, LG_EARLIEST, err) == 0)
-			list_offsets(listing, lane, LG_LATEST, err);
-	for (int32_t p = 0; p < n && !err->code; p++)
-		if (listing->ranges[p].begin < 0 || listing->ranges[p].end < 0)
-			fail_partition(listing, p, err);
-	lg_routes_fini(routes);
+	if (list_offsets(listing, one, LG_EARLIEST, &why) == 0 && !listing->code)
+		list_offsets(listing, one, LG_LATEST, &why);
+	if (is_listed(listing, p))
+		return 0;
+	leader = kc_cluster_find(listing->cluster, one->leaderId);
+	if (listing->code && !leader)
+		return kt_fail(err, KT_EPEER, "partition %d: %s", p, kw_error_name(listing->code));
+	if (!leader || (why.code && !listing->code && why.code != KT_ENET && why.code != KT_ECLOSED))
+		return kt_fail(err, why.code ? why.code : KT_EPEER, "partition %d: %s", p, why.text);
+	return kt_fail(err, KT_EPEER, "the leader of partition %d (broker %d, advertised at %s:%d) %s%s", p,
+		       (int)leader->id, leader->host, leader->port,
+		       why.code && !listing->code ? "cannot be reached" : "returned ",
+		       why.code && !listing->code ? "" : kw_error_name(listing->code));
+}
+
+static int list_ranges(struct listing *listing, struct kt_err *err)
+{
+	listing->code = KW_ERR_NONE;
+	kw_arena_reset(&listing->arena);
+	listing->topic = describe(listing->cluster, listing->name, &listing->arena, err);
+	for (int32_t i = 0; !err->code && i < listing->topic->partitions.n; i++)
+		if (!is_listed(listing, listing->topic->partitions.v[i].partitionIndex))
+			list_partition(listing, &listing->topic->partitions.v[i], err);
+	for (int32_t p = 0; !err->code && p < listing->n; p++)
+		if (!is_listed(listing, p))
+			kt_fail(err, KT_EPEER, "the Metadata response does not list partition %d", (int)p);
 	return err->code;
+}
+
+/* The leader of a new partition may not know yet that it is one. */
+static int list_with_retries(struct listing *listing, struct kt_err *err)
+{
+	struct kt_err why = {0};
+
+	for (int32_t p = 0; p < listing->n; p++)
+		listing->ranges[p] = (struct lg_range){-1, -1};
+	while (list_ranges(listing, &why) && why.code != KT_EVERSION && kc_now_ms() + RETRY_MS < listing->deadline &&
+	       !lg_stopped() &&
+	       (!listing->code || lg_allowed_has(&(struct lg_allowed){.retriable = true}, listing->code))) {
+		kt_err_init(&why);
+		lg_pause(RETRY_MS / 2 * LG_MS);
+	}
+	return why.code ? kt_fail(err, KT_EPEER, "cannot get the offsets of topic %s: %s", listing->name, why.text) : 0;
 }
 
 int lg_cluster_ranges(const struct lg_plan *plan, const char *topic, struct lg_range **ranges, int32_t *n,
 		      struct kt_err *err)
 {
-	int64_t deadline = soon();
-	struct listing *listing;
-	struct kt_err why = {0};
+	struct listing listing = {.name = topic, .deadline = soon()};
 
-	*ranges = NULL;
-	if (count_partitions(plan, topic, n, err))
-		return err->code;
-	*ranges = calloc((size_t)*n, sizeof **ranges);
-	listing = *ranges ? calloc(1, sizeof *listing) : NULL;
-	if (!listing)
-		return kt_fail(err, KT_ENOMEM, "out of memory for %d partitions", (int)*n);
-	listing->ranges = *ranges;
-	/* the leader of a new partition may not know yet that it is one */
-	while (list_ranges(listing, plan, topic, *n, &why) && why.code != KT_EVERSION && kc_now_ms() < deadline &&
-	       !lg_stopped() && lg_allowed_has(&(struct lg_allowed){.retriable = true}, listing->code)) {
-		kt_err_init(&why);
-		lg_pause(50 * LG_MS);
+	kw_arena_init(&listing.arena, 512 << 20);
+	if (kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &listing.cluster, err) == 0 &&
+	    (listing.topic = describe(listing.cluster, topic, &listing.arena, err))) {
+		listing.n = listing.topic->partitions.n;
+		listing.ranges = calloc((size_t)listing.n, sizeof *listing.ranges);
+		if (listing.ranges)
+			list_with_retries(&listing, err);
+		else
+			kt_fail(err, KT_ENOMEM, "out of memory for %d partitions", (int)listing.n);
 	}
-	free(listing);
-	return why.code ? kt_fail(err, KT_EPEER, "cannot get the offsets of topic %s: %s", topic, why.text) : 0;
+	*ranges = listing.ranges;
+	*n = listing.n;
+	kc_cluster_free(listing.cluster);
+	kw_arena_fini(&listing.arena);
+	return err->code;
 }

@@ -1,52 +1,60 @@
 #include "loadgen/client/dial.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "lib/text/address.h"
-#include "lib/client/cluster.h"
+#include "lib/client/silence.h"
 #include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
 
-enum { API_METADATA = 3, FALLBACK_BROKERS = 16 };
+enum { API_METADATA = 3, FALLBACK_BROKERS = 16, AWAIT_SHARE_MS = 2000 };
 
 int lg_dial_host(const char *host, int port, const struct kc_login *login, int64_t deadline, struct kc_conn **out,
 		 struct kt_err *err)
 {
-	int rc = kc_connect(host, port, "kassay-loadgen", deadline, out, err);
+	return kc_dial(host, port, LG_CLIENT_ID, login, deadline, out, err);
+}
 
-	if (rc)
-		return rc;
-	kc_use_login(*out, login);
-	rc = kc_negotiate(*out, deadline, err);
-	if (rc) {
-		kc_free(*out);
-		*out = NULL;
-	}
+int lg_dial_route(const char *bootstrap, const struct kc_login *login, struct kc_route route, int64_t deadline,
+		  struct lg_dialed_route *out, struct kt_err *err)
+{
+	struct kc_cluster *cluster;
+	struct kc_conn *conn = NULL;
+	int rc = kc_cluster_new(bootstrap, LG_CLIENT_ID, login, &cluster, err);
+
+	*out = (struct lg_dialed_route){.node = -1};
+	if (rc == 0)
+		rc = kc_cluster_locate(cluster, route, deadline, &out->node, &out->code, err);
+	if (rc == 0)
+		rc = out->node < 0 ? kc_cluster_any(cluster, deadline, &conn, err)
+				   : kc_cluster_node(cluster, out->node, deadline, &conn, err);
+	if (rc == 0)
+		out->conn = kc_cluster_take(cluster, conn);
+	kc_cluster_free(cluster);
 	return rc;
 }
 
-/* One address after the other, until one answers. */
 int lg_dial(const char *bootstrap, const struct kc_login *login, int64_t deadline, struct kc_conn **out,
 	    struct kt_err *err)
 {
-	struct kt_err last = {0};
-	int rc = KT_EUSAGE;
+	struct lg_dialed_route any;
+	int rc = lg_dial_route(bootstrap, login, (struct kc_route){.role = KC_ANY_BROKER}, deadline, &any, err);
 
-	*out = NULL;
-	for (const char *at = bootstrap; at; at = kc_next_address(at)) {
-		char host[256];
-		int port;
-
-		last = (struct kt_err){0};
-		rc = kc_parse_address(at, host, sizeof host, &port, &last);
-		if (rc == 0)
-			rc = lg_dial_host(host, port, login, deadline, out, &last);
-		if (rc == 0)
-			return 0;
-	}
-	if (err && err->code == 0)
-		*err = last;
+	*out = any.conn;
 	return rc;
+}
+
+const struct kw_MetadataResponse *lg_look_up(const char *bootstrap, const struct kc_login *login, const char *topic,
+					     int64_t deadline, struct kw_arena *arena, struct kt_err *err)
+{
+	const struct kw_MetadataResponse *metadata = NULL;
+	struct kc_cluster *cluster;
+
+	if (kc_cluster_new(bootstrap, LG_CLIENT_ID, login, &cluster, err) == 0)
+		metadata = kc_cluster_metadata(cluster, topic, deadline, arena, err);
+	kc_cluster_free(cluster);
+	return metadata;
 }
 
 static const char *with_address(const char *list, const char *host, int port, struct kw_arena *arena)
@@ -57,7 +65,8 @@ static const char *with_address(const char *list, const char *host, int port, st
 	return list ? kw_sprintf(arena, "%s%s%s", list, *list ? "," : "", address) : NULL;
 }
 
-/* In the plain form that librdkafka reads too. NULL when out of memory. */
+/* In the plain form that librdkafka reads too, without the bootstrap addresses that were silent. NULL when out of
+ * memory. */
 static const char *list_brokers(const char *bootstrap, const struct kw_MetadataResponse *metadata,
 				struct kw_arena *arena)
 {
@@ -66,7 +75,8 @@ static const char *list_brokers(const char *bootstrap, const struct kw_MetadataR
 	int port;
 
 	for (const char *at = bootstrap; at; at = kc_next_address(at))
-		if (kc_parse_address(at, host, sizeof host, &port, NULL) == 0)
+		if (kc_parse_address(at, host, sizeof host, &port, NULL) == 0 &&
+		    !kc_liveness_of(host, port).silent_at)
 			list = with_address(list, host, port, arena);
 	for (int32_t i = 0; i < metadata->brokers.n && i < FALLBACK_BROKERS; i++) {
 		snprintf(host, sizeof host, "%.*s", metadata->brokers.v[i].host.n, metadata->brokers.v[i].host.s);
@@ -78,23 +88,18 @@ static const char *list_brokers(const char *bootstrap, const struct kw_MetadataR
 int lg_reach(const char *bootstrap, const struct kc_login *login, int64_t deadline, struct kw_arena *keep,
 	     const char **brokers, struct kt_err *err)
 {
-	struct kw_MetadataResponse *metadata;
+	const struct kw_MetadataResponse *metadata;
+	struct kt_err why = {0};
 	struct kw_arena arena;
-	struct kc_conn *conn;
-	int rc = lg_dial(bootstrap, login, deadline, &conn, err);
 
 	kw_arena_init(&arena, 16 << 20);
-	if (rc == 0)
-		rc = lg_metadata(conn, NULL, deadline, &arena, &metadata, err);
-	if (rc == 0)
+	metadata = lg_look_up(bootstrap, login, NULL, deadline, &arena, &why);
+	if (metadata)
 		*brokers = list_brokers(bootstrap, metadata, keep);
 	kw_arena_fini(&arena);
-	kc_free(conn);
-	if (rc != KT_EVERSION && rc != KT_ECORRUPT && rc != KT_ETRUNC)
-		return rc;
-	if (err)
-		*err = (struct kt_err){0};
-	return 0;
+	if (metadata || why.code == KT_EVERSION || why.code == KT_ECORRUPT || why.code == KT_ETRUNC)
+		return 0;
+	return kt_fail(err, why.code, "%s", why.text);
 }
 
 int lg_metadata(struct kc_conn *conn, const char *topic, int64_t deadline, struct kw_arena *arena,
@@ -128,10 +133,16 @@ static void await_on(const struct kc_node *node, const struct kc_login *login, c
 	struct kw_arena arena;
 	struct kc_conn *conn;
 
-	if (lg_dial_host(node->host, node->port, login, deadline, &conn, &ignored))
+	if (kc_liveness_of(node->host, node->port).silent_at)
 		return;
+	if (lg_dial_host(node->host, node->port, login, MIN(deadline, kc_now_ms() + AWAIT_SHARE_MS), &conn, &ignored)) {
+		if (ignored.code == KT_ETIMEOUT)
+			kc_note_silent(node->host, node->port);
+		return;
+	}
 	kw_arena_init(&arena, 16 << 20);
-	while (kc_now_ms() < deadline && lg_metadata(conn, topic, deadline, &arena, &metadata, &ignored) == 0 &&
+	while (kc_now_ms() < deadline && !lg_stopped() &&
+	       lg_metadata(conn, topic, kc_now_ms() + AWAIT_SHARE_MS, &arena, &metadata, &ignored) == 0 &&
 	       metadata->topics.n == 1 && metadata->topics.v->errorCode == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION) {
 		kw_arena_reset(&arena);
 		lg_pause(20 * LG_MS);
@@ -145,39 +156,9 @@ void lg_await_topic(const char *bootstrap, const struct kc_login *login, const c
 	const struct kc_node *nodes;
 	struct kc_cluster *cluster;
 
-	if (kc_cluster_open(bootstrap, "kassay-loadgen", login, deadline, &cluster, &(struct kt_err){0}))
+	if (kc_cluster_open(bootstrap, LG_CLIENT_ID, login, deadline, &cluster, &(struct kt_err){0}))
 		return;
 	for (size_t i = kc_cluster_nodes(cluster, &nodes); i-- > 0 && !lg_stopped();)
 		await_on(&nodes[i], login, topic, deadline);
 	kc_cluster_free(cluster);
-}
-
-int lg_dial_node(const char *bootstrap, int32_t node, const struct kc_login *login, int64_t deadline,
-		 struct kc_conn **out, struct kt_err *err)
-{
-	struct kw_MetadataResponse *metadata;
-	struct kc_conn *conn;
-	struct kw_arena arena;
-	int rc = lg_dial(bootstrap, login, deadline, &conn, err);
-
-	*out = NULL;
-	if (rc)
-		return rc;
-	kw_arena_init(&arena, 16 << 20);
-	rc = lg_metadata(conn, NULL, deadline, &arena, &metadata, err);
-	kc_free(conn);
-	for (int32_t i = 0; rc == 0 && i < metadata->brokers.n; i++) {
-		struct kw_MetadataResponse_MetadataResponseBroker *broker = &metadata->brokers.v[i];
-		char host[256];
-
-		if (broker->nodeId != node)
-			continue;
-		snprintf(host, sizeof host, "%.*s", broker->host.n, broker->host.s);
-		rc = lg_dial_host(host, broker->port, login, deadline, out, err);
-		break;
-	}
-	if (rc == 0 && !*out)
-		rc = kt_fail(err, KT_ENET, "the cluster's metadata lists no broker with id %d", (int)node);
-	kw_arena_fini(&arena);
-	return rc;
 }

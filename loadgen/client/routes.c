@@ -3,14 +3,29 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
+#include "lib/client/retry.h"
+#include "lib/client/silence.h"
 #include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/dial.h"
+#include "loadgen/client/dialer.h"
+#include "loadgen/client/task.h"
 
 #define DIAL_MS 10000
 #define BACKOFF (100 * LG_MS)
+#define SILENCE (KC_SILENCE_MS * LG_MS)
+#define FIRST_DIAL_WAIT (2 * LG_SECOND)
+
+struct lg_lookup {
+	struct lg_task task;
+	const struct lg_routes *routes;
+	struct kw_arena arena;
+	const struct kw_MetadataResponse *metadata;
+	struct kt_err err;
+};
 
 static struct lg_lane *lane_of(struct lg_routes *routes,
 			       const struct kw_MetadataResponse_MetadataResponseBroker *broker)
@@ -25,6 +40,10 @@ static struct lg_lane *lane_of(struct lg_routes *routes,
 			return NULL;
 		lane = &routes->lanes[routes->nlanes++];
 		lane->node = broker->nodeId;
+	}
+	if (lane->dialer && (lane->port != broker->port || !kw_str_is(broker->host, lane->host))) {
+		lg_dialer_free(lane->dialer);
+		lane->dialer = NULL;
 	}
 	snprintf(lane->host, sizeof lane->host, "%.*s", broker->host.n, broker->host.s);
 	lane->port = broker->port;
@@ -49,21 +68,31 @@ static void take_leaders(struct lg_routes *routes, const struct kw_MetadataRespo
 	}
 }
 
-static int refresh(struct lg_routes *routes, struct kt_err *err)
+static void look_up(void *arg)
 {
-	int64_t deadline = kc_now_ms() + DIAL_MS;
-	struct kw_MetadataResponse *metadata;
-	struct kc_conn *conn;
-	int rc = lg_dial(routes->bootstrap, routes->login, deadline, &conn, err);
+	struct lg_lookup *lookup = arg;
+	const struct lg_routes *routes = lookup->routes;
 
-	routes->stale = true;
-	if (rc)
-		return rc;
-	kw_arena_reset(&routes->arena);
-	rc = lg_metadata(conn, routes->topic, deadline, &routes->arena, &metadata, err);
-	kc_free(conn);
-	if (rc)
-		return rc;
+	lookup->metadata = lg_look_up(routes->bootstrap, routes->login, routes->topic, kc_now_ms() + DIAL_MS,
+				      &lookup->arena, &lookup->err);
+}
+
+static void end_lookup(struct lg_routes *routes)
+{
+	if (!routes->lookup)
+		return;
+	lg_task_cancel(&routes->lookup->task);
+	kw_arena_fini(&routes->lookup->arena);
+	free(routes->lookup);
+	routes->lookup = NULL;
+}
+
+static int take_lookup(struct lg_routes *routes, struct kt_err *err)
+{
+	const struct kw_MetadataResponse *metadata = routes->lookup->metadata;
+
+	if (!metadata)
+		return kt_fail(err, routes->lookup->err.code, "%s", routes->lookup->err.text);
 	if (metadata->topics.n != 1 || metadata->topics.v[0].errorCode)
 		return kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s", routes->topic,
 			       metadata->topics.n == 1 ? kw_error_name(metadata->topics.v[0].errorCode) :
@@ -72,16 +101,67 @@ static int refresh(struct lg_routes *routes, struct kt_err *err)
 		return kt_fail(err, KT_ELIMIT, "the cluster has more than %d brokers, which is loadgen's limit",
 			       LG_LANES_MAX);
 	take_leaders(routes, metadata);
-	routes->stale = false;
 	return 0;
 }
 
-static int open_lane(const struct lg_routes *routes, struct lg_lane *lane, struct kt_err *err)
+/* Starts a lookup if one is due, and waits for it at most `wait` ns. Takes the result of one that has ended. */
+static int refresh(struct lg_routes *routes, int64_t wait, struct kt_err *err)
 {
-	int rc = lg_dial_host(lane->host, lane->port, routes->login, kc_now_ms() + DIAL_MS, &lane->conn, err);
+	int rc;
 
-	if (rc)
-		return rc;
+	if (routes->lookup) {
+		wait = 0;
+	} else if (routes->stale && lg_now() >= routes->refresh_at) {
+		routes->lookup = calloc(1, sizeof *routes->lookup);
+		if (!routes->lookup)
+			return kt_fail(err, KT_ENOMEM, "out of memory");
+		routes->stale = false;
+		routes->refresh_at = lg_now() + BACKOFF;
+		routes->lookup->routes = routes;
+		kw_arena_init(&routes->lookup->arena, 64 << 20);
+		lg_task_start(&routes->lookup->task, look_up, routes->lookup);
+	}
+	if (!routes->lookup || !lg_task_is_done(&routes->lookup->task, wait))
+		return 0;
+	rc = take_lookup(routes, err);
+	routes->stale |= rc != 0;
+	end_lookup(routes);
+	return rc;
+}
+
+static void end_dialing(struct lg_lane *lane)
+{
+	lg_dialer_free(lane->dialer);
+	lane->dialer = NULL;
+}
+
+/* Starts to connect unless that is under way, and waits for a new attempt at most `wait` ns. */
+static enum lg_dialed dial(const struct lg_routes *routes, struct lg_lane *lane, int64_t wait, struct kc_conn **conn,
+			   struct kt_err *err)
+{
+	enum lg_dialed dialed;
+
+	*conn = NULL;
+	if (lane->dialer) {
+		wait = 0;
+	} else if (!(lane->dialer = lg_dialer_new(lane->host, lane->port, routes->login))) {
+		kt_fail(err, KT_ENOMEM, "out of memory");
+		return LG_DIAL_FAILED;
+	}
+	dialed = lg_dialer_poll(lane->dialer, wait, conn, err);
+	if (dialed != LG_DIAL_PENDING)
+		end_dialing(lane);
+	return dialed;
+}
+
+/* While the broker is silent, the lane stays closed without an error, and its partitions may move. */
+static int open_lane(struct lg_routes *routes, struct lg_lane *lane, int64_t wait, struct kt_err *err)
+{
+	enum lg_dialed dialed = dial(routes, lane, wait, &lane->conn, err);
+
+	routes->stale |= dialed == LG_DIAL_PENDING;
+	if (!lane->conn)
+		return dialed == LG_DIAL_FAILED ? err->code : 0;
 	lane->version = kc_version(lane->conn, routes->api_key, routes->version_max);
 	if (lane->version < routes->version_min) {
 		kc_free(lane->conn);
@@ -100,7 +180,6 @@ int lg_routes_init(struct lg_routes *routes, const char *bootstrap, const struct
 		.bootstrap = bootstrap, .login = login, .topic = topic, .api_key = api_key, .version_min = version_min,
 		.version_max = version_max, .npartitions = npartitions, .stale = true,
 	};
-	kw_arena_init(&routes->arena, 64 << 20);
 	routes->leaders = calloc((size_t)npartitions, sizeof *routes->leaders);
 	if (!routes->leaders)
 		return kt_fail(err, KT_ENOMEM, "out of memory for %d partitions", (int)npartitions);
@@ -115,12 +194,12 @@ int lg_routes_open(struct lg_routes *routes, const char *bootstrap, const struct
 	int rc = lg_routes_init(routes, bootstrap, login, topic, npartitions, api_key, version_min, version_max, err);
 
 	if (rc == 0)
-		rc = refresh(routes, err);
+		rc = refresh(routes, 2 * DIAL_MS * LG_MS, err);
 	for (int32_t p = 0; p < npartitions && rc == 0; p++) {
 		struct lg_lane *lane = routes->leaders[p] < 0 ? NULL : &routes->lanes[routes->leaders[p]];
 		struct kt_err why = {0};
 
-		if (!lane || lane->conn || lane->retry_at || open_lane(routes, lane, &why) == 0)
+		if (!lane || lane->conn || lane->retry_at || open_lane(routes, lane, FIRST_DIAL_WAIT, &why) == 0)
 			continue;
 		if (why.code == KT_ENET || why.code == KT_ECLOSED)   /* it may be restarting */
 			lg_lane_close(routes, lane);
@@ -132,29 +211,58 @@ int lg_routes_open(struct lg_routes *routes, const char *bootstrap, const struct
 
 void lg_routes_fini(struct lg_routes *routes)
 {
-	for (int i = 0; i < routes->nlanes; i++)
+	end_lookup(routes);
+	for (int i = 0; i < routes->nlanes; i++) {
+		end_dialing(&routes->lanes[i]);
 		kc_free(routes->lanes[i].conn);
+	}
 	free(routes->leaders);
-	kw_arena_fini(&routes->arena);
 }
 
 struct lg_lane *lg_routes_lane(struct lg_routes *routes, int32_t partition, struct kt_err *err)
 {
 	struct lg_lane *lane;
 
-	if (routes->stale && lg_now() >= routes->refresh_at) {
-		routes->refresh_at = lg_now() + BACKOFF;
-		if (refresh(routes, err))
+	if ((routes->stale || routes->lookup) && refresh(routes, SILENCE, err)) {
+		lane = routes->leaders[partition] < 0 ? NULL : &routes->lanes[routes->leaders[partition]];
+		if (!lane || !lane->conn || err->code == KT_ENOMEM)
 			return NULL;
+		kt_err_init(err);
 	}
 	if (routes->leaders[partition] < 0) {
 		routes->stale = true;
 		return NULL;
 	}
 	lane = &routes->lanes[routes->leaders[partition]];
-	if (!lane->conn && lg_now() >= lane->retry_at && open_lane(routes, lane, err))
+	if (!lane->conn && lg_now() >= lane->retry_at && open_lane(routes, lane, SILENCE, err))
 		lg_lane_close(routes, lane);
 	return lane->conn ? lane : NULL;
+}
+
+/* A slow broker looks like a hung one, so the connection stays open, and only the metadata or a probe ends the wait. */
+enum lg_lane_state lg_lane_watch(struct lg_routes *routes, struct lg_lane *lane, int64_t due)
+{
+	int64_t now = lg_now();
+	struct kt_err ignored;
+	enum lg_dialed dialed;
+	struct kc_conn *probe;
+
+	if (!due || now - MAX(due, lane->heard_at) < SILENCE) {
+		if (lane->dialer)
+			end_dialing(lane);
+		return LG_LANE_RESPONSIVE;
+	}
+	kt_err_init(&ignored);
+	kc_note_silent(lane->host, lane->port);
+	routes->stale |= !routes->lookup && now >= routes->refresh_at + BACKOFF;
+	refresh(routes, 0, &ignored);
+	if (now < lane->retry_at)
+		return LG_LANE_SILENT;
+	dialed = dial(routes, lane, 0, &probe, &ignored);
+	kc_free(probe);
+	if (dialed != LG_DIAL_PENDING)
+		lane->retry_at = now + SILENCE;
+	return dialed == LG_DIAL_OVERTAKEN ? LG_LANE_DEAD : LG_LANE_SILENT;
 }
 
 void lg_routes_poll(struct lg_routes *routes, int64_t until, lg_lane_fn *readable, void *arg)
@@ -196,6 +304,7 @@ int lg_lane_read(struct lg_lane *lane, lg_answer_fn *take, void *arg, struct kt_
 		rc = kc_read_frame(lane->conn, now, &p, &n, err);
 		if (rc == KT_ETIMEOUT)
 			return 0;
+		lane->heard_at = now * LG_MS;
 		if (rc == 0)
 			rc = take(arg, lane, p, n, err);
 	} while (rc == 0 && kc_has_frame(lane->conn));
@@ -213,6 +322,7 @@ bool lg_lane_ready(struct lg_routes *routes, struct lg_lane *lane, int in_flight
 
 void lg_lane_close(struct lg_routes *routes, struct lg_lane *lane)
 {
+	end_dialing(lane);
 	kc_free(lane->conn);
 	lane->conn = NULL;
 	lane->retry_at = lg_now() + BACKOFF;
@@ -221,7 +331,6 @@ void lg_lane_close(struct lg_routes *routes, struct lg_lane *lane)
 
 void lg_routes_heed(struct lg_routes *routes, int error_code)
 {
-	if (error_code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error_code == KW_ERR_LEADER_NOT_AVAILABLE ||
-	    error_code == KW_ERR_NOT_LEADER_OR_FOLLOWER)
+	if (error_code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || kc_error_action(error_code) == KC_ACTION_REFRESH)
 		routes->stale = true;
 }

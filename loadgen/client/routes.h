@@ -14,7 +14,9 @@ struct lg_lane {
 	int port;
 	struct kc_conn *conn;    /* NULL: closed */
 	int version;             /* of the API, while open */
-	int64_t retry_at;        /* ns of lg_now(): not opened again before */
+	int64_t retry_at;        /* ns of lg_now(): not opened or probed again before */
+	int64_t heard_at;        /* of the last response */
+	struct lg_dialer *dialer;   /* opens the connection, or probes a silent broker; may be NULL */
 };
 
 struct lg_routes {
@@ -27,7 +29,7 @@ struct lg_routes {
 	int nlanes;              /* lanes never move or vanish */
 	bool stale;              /* the leaders must be asked for again */
 	int64_t refresh_at;      /* ns of lg_now(): not asked again before */
-	struct kw_arena arena;
+	struct lg_lookup *lookup;   /* in progress; may be NULL */
 };
 
 /* Asks for the leaders and opens a connection to each. lg_routes_fini() may be called whatever the outcome. Errors:
@@ -40,8 +42,17 @@ int lg_routes_init(struct lg_routes *routes, const char *bootstrap, const struct
 void lg_routes_fini(struct lg_routes *routes);
 
 /* The open lane of the partition's leader. NULL if there is none now: try again later. Asks for the leaders and opens
- * connections as needed, at most every 100 ms; err tells what failed, code 0 if nothing was tried. */
+ * connections as needed, at most every 100 ms, in the background if a broker is slow;
+ * err tells what failed, code 0 if nothing was tried. */
 struct lg_lane *lg_routes_lane(struct lg_routes *routes, int32_t partition, struct kt_err *err);
+
+enum lg_lane_state {
+	LG_LANE_RESPONSIVE,
+	LG_LANE_SILENT, /* its partitions' leaders are looked up until it responds */
+	LG_LANE_DEAD,   /* the broker is back, but ignores this connection; the caller closes it */
+};
+/* Call this often for an open lane. `due` is when the response to its oldest request was due, or 0 without one. */
+enum lg_lane_state lg_lane_watch(struct lg_routes *routes, struct lg_lane *lane, int64_t due);
 /* Waits until an open lane can be read, or until the time (ns of lg_now()), and calls readable for each such lane,
  * which may close it. */
 typedef void lg_lane_fn(void *arg, struct lg_lane *lane);

@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "lib/client/wait.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/engine/ack.h"
 #include "loadgen/engine/parcel.h"
@@ -19,7 +20,7 @@ enum { AHEAD = 64, RECORD_ERRORS_VERSION = 8, FLEXIBLE_VERSION = 9, CORRELATION_
 #define AHEAD_NS (100 * LG_MS)     /* nothing is encoded earlier than this before it is due */
 #define ENCODE_NS (LG_MS / 10)     /* longest stretch of encoding without a look at the connections */
 #define ANSWER_MS 30000
-#define STOP_WAIT (5 * LG_SECOND)
+#define STOP_WAIT (KC_HURRY_GRACE_MS * LG_MS)
 
 /* The requests on one connection that wait for an answer, oldest first. */
 struct flights {
@@ -42,6 +43,7 @@ struct wire {
 	struct lg_parcel ahead[AHEAD]; /* encoded parcels that are not sent yet */
 	struct lg_routes routes;
 	struct flights flights[LG_LANES_MAX];   /* by lane */
+	struct lg_lane *writing;       /* NULL unless a write is in progress */
 	int64_t blocked;               /* when a due request last found no leader or no room */
 	int64_t read_at;               /* arrival of the responses that are being handled */
 	struct lg_span acked;          /* of those, the last ones that can be settled as one */
@@ -101,6 +103,40 @@ static void drop_lane(struct wire *wire, struct lg_lane *lane, bool expected, co
 	lg_lane_close(&wire->routes, lane);
 }
 
+static bool must_end(struct wire *wire)
+{
+	return lg_stopped() || lg_load_gives_up(wire->load);
+}
+
+/* Requests stay pending on a silent broker whose partition has moved, because it may still respond. They are part of
+ * an outage that the new leader's first response ends. */
+static enum lg_lane_state watch(struct wire *wire, struct lg_lane *lane, bool *has_moved)
+{
+	const struct flights *flights = flights_of(wire, lane);
+	enum lg_lane_state state = lg_lane_watch(&wire->routes, lane, oldest(flights) ? oldest(flights)->sent : 0);
+
+	*has_moved = false;
+	for (int i = 0; state != LG_LANE_RESPONSIVE && i < flights->ring.n; i++) {
+		const struct lg_parcel *parcel = &flights->parcels[lg_ring_at(&flights->ring, i)];
+
+		if (wire->routes.leaders[parcel->partition] == lane - wire->routes.lanes)
+			continue;
+		lg_outages_fail(&wire->load->outages, parcel->partition, parcel->sent);
+		*has_moved = true;
+	}
+	return state;
+}
+
+/* A broker that does not read blocks the write, and with it the whole engine. */
+static bool write_is_futile(const void *arg)
+{
+	struct wire *wire = (struct wire *)arg;
+	bool has_moved;
+
+	return wire->writing && (lg_load_gives_up(wire->load) ||
+				 watch(wire, wire->writing, &has_moved) == LG_LANE_DEAD || has_moved);
+}
+
 /* After a failure on a connection; lack of memory is none of its own, and ends the run. */
 static void give_up(struct wire *wire, struct lg_lane *lane, const struct kt_err *err)
 {
@@ -110,7 +146,7 @@ static void give_up(struct wire *wire, struct lg_lane *lane, const struct kt_err
 	if (err->code == KT_ENOMEM)
 		wire->fatal = *err;
 	else
-		drop_lane(wire, lane, false, kt_err_line(err, text, sizeof text));
+		drop_lane(wire, lane, err->code == KT_ETIMEOUT && must_end(wire), kt_err_line(err, text, sizeof text));
 }
 
 /* ---- encoding ahead ---- */
@@ -240,7 +276,10 @@ static void write_lane(struct wire *wire, struct lg_lane *lane)
 
 	kt_err_init(&err);
 	count_sent(wire, flights);
-	if (kc_write(lane->conn, flights->unwritten.p, flights->unwritten.n, kc_now_ms() + ANSWER_MS, &err))
+	wire->writing = lane;
+	kc_write(lane->conn, flights->unwritten.p, flights->unwritten.n, kc_now_ms() + ANSWER_MS, &err);
+	wire->writing = NULL;
+	if (err.code)
 		give_up(wire, lane, &err);
 	kw_buf_clear(&flights->unwritten);
 	/* With acks=0 there is no answer: written is all that can be known. */
@@ -317,7 +356,7 @@ static void send_due(struct wire *wire)
 {
 	int64_t now = lg_now();
 
-	while (!wire->fatal.code && queue_due(wire, now))
+	while (!wire->fatal.code && !lg_stopped() && queue_due(wire, now))
 		continue;
 	for (int i = 0; i < wire->routes.nlanes && !wire->fatal.code; i++)
 		if (wire->flights[i].unwritten.n > 0)
@@ -428,9 +467,15 @@ static void read_lane(void *arg, struct lg_lane *lane)
 static void wait_and_read(struct wire *wire, int64_t until)
 {
 	lg_routes_poll(&wire->routes, until, read_lane, wire);
-	for (int i = 0; i < wire->routes.nlanes; i++)
-		if (overdue(&wire->flights[i]))
-			drop_lane(wire, &wire->routes.lanes[i], false, "the request timed out without a response");
+	for (int i = 0; i < wire->routes.nlanes; i++) {
+		struct lg_lane *lane = &wire->routes.lanes[i];
+		bool has_moved;
+
+		if (lane->conn && watch(wire, lane, &has_moved) == LG_LANE_DEAD)
+			drop_lane(wire, lane, false, "the broker is back, but did not respond on this connection");
+		else if (overdue(&wire->flights[i]))
+			drop_lane(wire, lane, false, "the request timed out without a response");
+	}
 }
 
 /* ---- the loop ---- */
@@ -464,24 +509,25 @@ static bool has_work(const struct wire *wire)
 static void run_load(struct wire *wire)
 {
 	look_ahead(wire, lg_now());
-	while (!lg_stopped() && !wire->fatal.code && has_work(wire)) {
+	while (!wire->fatal.code && has_work(wire) && !must_end(wire)) {
 		send_due(wire);
 		plan_some(wire);
 		if (!wire->fatal.code && has_work(wire))
 			wait_and_read(wire, next_wake(wire));
 	}
-	wire->load->complete = !lg_stopped() && !wire->fatal.code;
+	wire->load->complete = !lg_stopped() && !wire->load->abandoned && !wire->fatal.code;
 }
 
 /* After the user stopped the run: a short while for what is in flight. */
 static void wind_down(struct wire *wire)
 {
-	int64_t end = lg_now() + STOP_WAIT;
+	int64_t end = wire->load->abandoned ? 0 : lg_now() + STOP_WAIT;
 
 	while (in_flight(wire) > 0 && lg_now() < end && !wire->fatal.code)
 		wait_and_read(wire, lg_now() + 10 * LG_MS);
 	for (int i = 0; i < wire->routes.nlanes; i++)
-		drop_lane(wire, &wire->routes.lanes[i], true, "the run was stopped");
+		drop_lane(wire, &wire->routes.lanes[i], true,
+			  wire->load->abandoned ? "the phase ended without a response" : "the run was stopped");
 	for (; wire->ahead_ring.n > 0; lg_ring_drop(&wire->ahead_ring)) {
 		struct lg_span span = lg_parcel_span(&wire->ahead[wire->ahead_ring.first]);
 
@@ -541,8 +587,10 @@ int lg_wire_run(struct lg_load *load, struct kt_err *err)
 	if (rc == 0) {
 		lg_precise_timers();
 		load->started = lg_now();
+		kc_cancel_waits_if(write_is_futile, wire);
 		run_load(wire);
 		wind_down(wire);
+		kc_cancel_waits_if(NULL, NULL);
 		rc = wire->fatal.code;
 		if (rc && err->code == 0)
 			*err = wire->fatal;

@@ -182,16 +182,31 @@ static int read_response(void *arg, struct lg_lane *lane, const uint8_t *p, size
 	return 0;
 }
 
+/* Unlike a Produce request, a Fetch can safely be repeated on the new leader. */
+static bool should_abandon(struct lg_fetcher *fetcher, int index)
+{
+	struct lg_routes *routes = &fetcher->routes;
+	int64_t sent = fetcher->slots[index].sent;
+	enum lg_lane_state state = lg_lane_watch(routes, &routes->lanes[index], sent ? sent + WAIT_MS * LG_MS : 0);
+
+	if (state == LG_LANE_RESPONSIVE)
+		return false;
+	for (int32_t p = 0; p < routes->npartitions; p++)
+		if (fetcher->partitions[p].lane == index && routes->leaders[p] != index)
+			return true;
+	return state == LG_LANE_DEAD || lg_now() - sent >= RESPONSE_TIMEOUT;
+}
+
 static void read_responses(struct lg_fetcher *fetcher)
 {
 	for (int i = 0; i < fetcher->routes.nlanes; i++) {
-		const struct lg_lane *lane = &fetcher->routes.lanes[i];
+		struct lg_lane *lane = &fetcher->routes.lanes[i];
 		struct kt_err err = {0};
 
 		if (!fetcher->slots[i].sent)
 			continue;
-		if (lg_lane_read(&fetcher->routes.lanes[i], read_response, fetcher, &err) == 0) {
-			if (!fetcher->slots[i].sent || lg_now() - fetcher->slots[i].sent < RESPONSE_TIMEOUT)
+		if (lg_lane_read(lane, read_response, fetcher, &err) == 0) {
+			if (!should_abandon(fetcher, i))
 				continue;
 			kt_err_init(&err);
 			kt_fail(&err, KT_ETIMEOUT, "broker %d did not respond to Fetch in time", (int)lane->node);

@@ -4,21 +4,24 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "lib/client/wait.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/measure/ledger.h"
 #include "loadgen/workload/clock.h"
 
-enum { FETCH_VERSION = 11, FETCH_BYTES = 1 << 20, CONNECT_MS = 10000 };
+enum { FETCH_VERSION = 11, FETCH_BYTES = 1 << 20, CONNECT_MS = 10000, FIRST_SHARE_MS = 2000 };
 
-/* The timeout of a run that the user has stopped. A longer wait is announced. */
-#define STOPPED_PATIENCE (2 * LG_SECOND)
+/* The timeout of a run that the user has stopped. */
+#define STOPPED_PATIENCE (KC_HURRIED_WAIT_MS * LG_MS)
+#define ANNOUNCE_AFTER (2 * LG_SECOND)
 
 struct scanner {
 	struct lg_scan *scan;
 	struct kc_cluster **cluster;
-	struct kc_conn *leader; /* NULL: look it up */
+	int32_t leader; /* -1: look it up */
+	int64_t share_ms;
 	struct kw_arena arena;
 	bool located;	       /* position and log_end are set */
 	int64_t grace_end;     /* 0: not begun */
@@ -30,37 +33,56 @@ struct scanner {
 static int find_leader(struct scanner *scanner, struct kt_err *err)
 {
 	const struct lg_scan *scan = scanner->scan;
-	int64_t deadline = kc_now_ms() + CONNECT_MS, since = scanner->missing_since;
-	const struct kw_MetadataResponse_MetadataResponseTopic *topic;
-	struct kw_MetadataResponse *metadata;
-	struct kc_conn *any;
+	struct kc_route route = {KC_LEADER, scan->topic, scan->partition};
+	int64_t since = scanner->missing_since;
+	int code = KW_ERR_NONE;
 
+	if (!*scanner->cluster &&
+	    kc_cluster_new(lg_plan_brokers(scan->plan), LG_CLIENT_ID, &scan->plan->login, scanner->cluster, err))
+		return err->code;
+	if (scan->patience == 0)
+		kc_cluster_skip_silent(*scanner->cluster);
+	kc_cluster_locate(*scanner->cluster, route, kc_now_ms() + CONNECT_MS, &scanner->leader, &code, err);
 	scanner->missing_since = 0;
-	if (!*scanner->cluster && kc_cluster_open(lg_plan_brokers(scan->plan), "kassay-loadgen", &scan->plan->login,
-						  deadline, scanner->cluster, err))
-		return err->code;
-	if (kc_cluster_leader(*scanner->cluster, scan->topic, scan->partition, 0, deadline, &scanner->leader, err) == 0)
-		return 0;
-	if (kc_cluster_any(*scanner->cluster, deadline, &any, err) ||
-	    lg_metadata(any, scan->topic, deadline, &scanner->arena, &metadata, err) || metadata->topics.n != 1)
-		return err->code;
-	topic = metadata->topics.v;
-	if (topic->errorCode == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ||
-	    (topic->errorCode == KW_ERR_NONE && topic->partitions.n <= scan->partition))
+	if (code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)
 		scanner->missing_since = since ? since : lg_now();
 	return err->code;
+}
+
+/* A silent leader gets a share of the time before the partition is looked up again. A slow one gets more next time. */
+static const void *ask_leader(struct scanner *scanner, int api, int max_version, const void *body, struct kt_err *err)
+{
+	struct kc_request request = {.route = {.role = KC_BROKER, .index = scanner->leader},
+				     .api = api,
+				     .max_version = max_version,
+				     .body = body};
+	const void *response =
+		kc_cluster_call(*scanner->cluster, &request, kc_now_ms() + scanner->share_ms, &scanner->arena, err);
+
+	if (err->code == KT_ETIMEOUT)
+		scanner->share_ms = MIN(2 * scanner->share_ms, LG_ADMIN_MS);
+	return response;
+}
+
+static int list_offset(struct scanner *scanner, int64_t which, int64_t *offset, struct kt_err *err)
+{
+	struct lg_offset_query query;
+	const void *response;
+	int code;
+
+	lg_offset_query_init(&query, scanner->scan->topic, scanner->scan->partition, which);
+	response = ask_leader(scanner, KW_API_ListOffsets, LG_OFFSET_QUERY_VERSION, &query.request, err);
+	return response ? lg_offset_query_result(response, offset, &code, err) : err->code;
 }
 
 /* Finds the leader and the bounds of the log. Leaves `located` false while the high watermark may still catch up. */
 static int locate(struct scanner *scanner, struct kt_err *err)
 {
 	struct lg_scan *scan = scanner->scan;
-	int64_t end;
-	int code;
+	int64_t end = 0;
 
-	if (find_leader(scanner, err) ||
-	    lg_list_offset(scanner->leader, scan->topic, scan->partition, LG_EARLIEST, &scan->log_start, &code, err) ||
-	    lg_list_offset(scanner->leader, scan->topic, scan->partition, LG_LATEST, &end, &code, err))
+	if (find_leader(scanner, err) || list_offset(scanner, LG_EARLIEST, &scan->log_start, err) ||
+	    list_offset(scanner, LG_LATEST, &end, err))
 		return err->code;
 	if (scan->log_start < 0 || scan->log_start > end || end > LG_OFFSET_MAX)
 		return kt_fail(err, KT_ECORRUPT, "ListOffsets returned the invalid offset range %lld to %lld",
@@ -96,7 +118,7 @@ static int fetch(struct scanner *scanner, struct kt_err *err)
 	request->isolationLevel = scan->committed ? 1 : 0;
 	request->topics.v = &topic;
 	request->topics.n = 1;
-	response = lg_call(scanner->leader, KW_API_Fetch, FETCH_VERSION, request, &scanner->arena, err);
+	response = ask_leader(scanner, KW_API_Fetch, FETCH_VERSION, request, err);
 	if (!response)
 		return err->code;
 	if (response->errorCode)
@@ -117,13 +139,11 @@ static int fetch(struct scanner *scanner, struct kt_err *err)
 static bool advance(struct scanner *scanner, struct kt_err *why)
 {
 	int64_t before = scanner->scan->cursor.position;
-	bool fetching = scanner->located && scanner->leader, was_located = scanner->located;
+	bool fetching = scanner->located && scanner->leader >= 0, was_located = scanner->located;
 
 	kw_arena_reset(&scanner->arena);
 	if (fetching ? fetch(scanner, why) : locate(scanner, why)) {
-		kc_cluster_free(*scanner->cluster);
-		*scanner->cluster = NULL;
-		scanner->leader = NULL;
+		scanner->leader = -1;
 		return false;
 	}
 	if (fetching && scanner->scan->cursor.position == before)
@@ -156,7 +176,7 @@ static int scan_to_end(struct scanner *scanner, struct kt_err *err)
 		}
 		if (why.code == KT_ENOMEM || (why.code && lg_now() - moved > patience))
 			return kt_fail(err, why.code, "%s", why.text);
-		if (why.code && !announced && lg_now() - moved > STOPPED_PATIENCE) {
+		if (why.code && !announced && lg_now() - moved > ANNOUNCE_AFTER) {
 			fprintf(stderr, "loadgen: cannot read %s-%d (%s); retrying for up to %.0f s\n", scan->topic,
 				(int)scan->partition, why.text, (double)patience / 1e9);
 			announced = true;
@@ -170,7 +190,7 @@ static int scan_to_end(struct scanner *scanner, struct kt_err *err)
 
 int lg_scan(struct lg_scan *scan, struct kc_cluster **cluster, struct kt_err *err)
 {
-	struct scanner scanner = {.scan = scan, .cluster = cluster};
+	struct scanner scanner = {.scan = scan, .cluster = cluster, .leader = -1, .share_ms = FIRST_SHARE_MS};
 	int rc;
 
 	scan->cursor.position = scan->from;

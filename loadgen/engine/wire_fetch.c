@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "kw_messages.h"
+#include "lib/client/wait.h"
 #include "lib/wire/record_time.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/workload/record.h"
@@ -13,7 +14,7 @@
 enum { API_FETCH = 1, VERSION_MIN = 4, VERSION_MAX = 12 };   /* from version 13 on topics are named by id */
 
 #define ANSWER_MS 30000
-#define STOP_WAIT (5 * LG_SECOND)
+#define STOP_WAIT (KC_HURRY_GRACE_MS * LG_MS)
 
 struct flight {
 	int32_t correlation, partition;
@@ -303,10 +304,26 @@ static void read_until(struct fetcher *fetcher, int64_t until)
 	lg_routes_poll(&fetcher->routes, until, read_lane, fetcher);
 	for (int i = 0; i < fetcher->routes.nlanes; i++) {
 		const struct flight *flight = oldest(&fetcher->flights[i]);
+		struct lg_lane *lane = &fetcher->routes.lanes[i];
+		enum lg_lane_state state = LG_LANE_RESPONSIVE;
 
-		if (flight && lg_now() - flight->sent > ANSWER_MS * LG_MS)
-			drop_lane(fetcher, &fetcher->routes.lanes[i], "the request timed out without a response");
+		if (lane->conn)
+			state = lg_lane_watch(&fetcher->routes, lane, flight ? flight->sent : 0);
+		if (!flight || state == LG_LANE_RESPONSIVE)
+			continue;
+		if (state == LG_LANE_DEAD || fetcher->routes.leaders[flight->partition] != i ||
+		    lg_now() - flight->sent > ANSWER_MS * LG_MS)
+			drop_lane(fetcher, lane, "the request timed out without a response");
 	}
+}
+
+/* The user has stopped the run, or its time has been up for a while without a response. */
+static bool must_end(const struct fetcher *fetcher)
+{
+	const struct lg_fetch_stats *stats = fetcher->stats;
+	int64_t since = lg_now() - LG_END_WAIT, duration = (int64_t)(fetcher->opts->rate.seconds * 1e9);
+
+	return lg_stopped() || (duration > 0 && stats->started + duration < since && stats->last < since);
 }
 
 /* Waits for the time and for room, reading meanwhile, until the user stops, memory runs out, or nobody has taken the
@@ -316,7 +333,7 @@ static void send_at(struct fetcher *fetcher, int32_t partition, int64_t intended
 	int64_t too_late = intended + ANSWER_MS * LG_MS;
 	bool held = false;
 
-	while (!lg_stopped() && !fetcher->fatal.code) {
+	while (!must_end(fetcher) && !fetcher->fatal.code) {
 		int64_t now = lg_now();
 
 		if (now >= intended && send_request(fetcher, partition, intended))
@@ -341,12 +358,12 @@ static void run(struct fetcher *fetcher)
 		if (!paced && fetcher->opts->rate.seconds > 0 && lg_now() >= end)
 			break;
 		send_at(fetcher, (int32_t)(i % fetcher->opts->npartitions), paced ? start + at : lg_now());
-		if (lg_stopped() || fetcher->fatal.code)
+		if (must_end(fetcher) || fetcher->fatal.code)
 			break;
 		read_until(fetcher, 0);
 	}
 	stop = lg_now() + STOP_WAIT;
-	while (in_flight(fetcher) > 0 && !fetcher->fatal.code && (!lg_stopped() || lg_now() < stop))
+	while (in_flight(fetcher) > 0 && !fetcher->fatal.code && (lg_stopped() ? lg_now() < stop : !must_end(fetcher)))
 		read_until(fetcher, lg_now() + 10 * LG_MS);
 	fetcher->stats->unanswered += in_flight(fetcher);
 }

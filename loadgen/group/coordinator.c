@@ -1,11 +1,12 @@
 /* A member's requests, its reaction to error codes, and its committed offsets. */
 #include <inttypes.h>
 
+#include "lib/client/retry.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/group/member.h"
 #include "loadgen/workload/clock.h"
 
-enum { CALL_MS = 10000, JOIN_MS = 70000, SLICE_MS = 50 };
+enum { CALL_MS = 10000, JOIN_MS = 70000 };
 enum { CLASSIC = 1, CONSUMER = 2, COPY = 4, ALWAYS = CLASSIC | CONSUMER };
 
 #define QUIT_GRACE (3 * LG_SECOND)
@@ -73,29 +74,16 @@ void *lg_member_alloc(struct lg_member *member, size_t n, size_t size)
 	return p ? memset(p, 0, n * size) : NULL;
 }
 
-/* Unlike kc_call(), this stops waiting when the group quits. */
 const void *lg_member_exchange(struct lg_member *member, struct kc_conn *conn, int api, const void *request)
 {
 	bool waits = api == KW_API_JoinGroup || api == KW_API_SyncGroup;
-	int64_t deadline = kc_now_ms() + (waits ? JOIN_MS : CALL_MS);
-	int version = version_of(conn, api), rc;
-	int32_t sent = 0, received = 0;
-	const uint8_t *p = NULL;
+	int version = version_of(conn, api), rc = KT_EVERSION;
 	void *response = NULL;
-	size_t n = 0;
 
-	kw_buf_clear(&member->out);
-	rc = version < 0 ? KT_EVERSION : kc_log_in(conn, deadline, &(struct kt_err){0});
+	if (version >= 0)
+		rc = kc_call(conn, api, version, request, kc_now_ms() + (waits ? JOIN_MS : CALL_MS), &member->arena,
+			     &response, &(struct kt_err){0});
 	if (rc == 0)
-		rc = kc_encode(conn, api, version, request, &member->out, &sent, NULL);
-	if (rc == 0)
-		rc = kc_write(conn, member->out.p, member->out.n, deadline, NULL);
-	while (rc == 0 && (rc = kc_read_frame(conn, kc_now_ms() + SLICE_MS, &p, &n, NULL)) == KT_ETIMEOUT &&
-	       kc_now_ms() < deadline && !lg_member_must_end(member))
-		rc = 0;
-	if (rc == 0)
-		rc = kc_decode(api, version, p, n, &member->arena, &received, &response, NULL);
-	if (rc == 0 && sent == received)
 		return response;
 	lg_history_error(&member->group->history, kw_api_name(api),
 			 rc == KT_ETIMEOUT		     ? "no response in time"
@@ -121,25 +109,21 @@ static void note_coordinator(struct lg_member *member, int32_t node)
 static void find_coordinator(struct lg_member *member, struct lg_coordinator *coordinator)
 {
 	const struct lg_plan *plan = member->group->load->plan;
-	struct kw_FindCoordinatorRequest request = {.key = kw_str(coordinator->key), .keyType = coordinator->type};
-	const struct kw_FindCoordinatorResponse *response = NULL;
-	struct kt_err err = {0};
-	struct kc_conn *any;
-	char host[256];
+	struct kc_route route = {.role = coordinator->type ? KC_TRANSACTION_COORDINATOR : KC_GROUP_COORDINATOR,
+				 .name = coordinator->key};
+	struct lg_dialed_route dialed;
 
-	if (lg_dial(lg_plan_brokers(plan), &plan->login, kc_now_ms() + CALL_MS, &any, &err) == 0)
-		response = lg_member_exchange(member, any, KW_API_FindCoordinator, &request);
-	kc_free(any);
-	if (response && !lg_member_handle(member, NULL, KW_API_FindCoordinator, response->errorCode)) {
-		snprintf(host, sizeof host, "%.*s", response->host.n, response->host.s);
-		lg_dial_host(host, response->port, &plan->login, kc_now_ms() + CALL_MS, &coordinator->conn, &err);
-	}
-	if (err.code)
+	lg_dial_route(lg_plan_brokers(plan), &plan->login, route, kc_now_ms() + CALL_MS, &dialed, &(struct kt_err){0});
+	coordinator->conn = dialed.conn;
+	if (dialed.code) {
+		lg_member_handle(member, NULL, KW_API_FindCoordinator, dialed.code);
+	} else if (!dialed.conn) {
 		lg_history_error(&member->group->history, "coordinator", "cannot connect");
-	if (coordinator == &member->coordinator && err.code)
-		member->coordinator_node = LG_NODE_UNREACHABLE; /* it may be restarting */
-	else if (coordinator == &member->coordinator && response && coordinator->conn)
-		note_coordinator(member, response->nodeId);
+		if (coordinator == &member->coordinator)
+			member->coordinator_node = LG_NODE_UNREACHABLE; /* it may be restarting */
+	} else if (coordinator == &member->coordinator) {
+		note_coordinator(member, dialed.node);
+	}
 	if (!coordinator->conn)
 		lg_pause(100 * LG_MS);
 }
@@ -170,12 +154,9 @@ int lg_member_handle(struct lg_member *member, struct lg_coordinator *coordinato
 	if (code == KW_ERR_NONE)
 		return code;
 	lg_history_error(&member->group->history, kw_api_name(api), kw_error_name(code));
+	if (coordinator && kc_error_action(code) == KC_ACTION_REFRESH)
+		disconnect(member, coordinator);
 	switch (code) {
-	case KW_ERR_NOT_COORDINATOR:
-	case KW_ERR_COORDINATOR_NOT_AVAILABLE:
-		if (coordinator)
-			disconnect(member, coordinator);
-		break;
 	case KW_ERR_UNKNOWN_MEMBER_ID:
 		*member->id = '\0';
 		lg_member_reset(member);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "lib/client/wait.h"
 #include "loadgen/group/copier.h"
 #include "loadgen/workload/clock.h"
 
@@ -132,7 +133,6 @@ void lg_member_free(struct lg_member *member)
 	lg_fetcher_free(member->fetcher);
 	kc_free(member->coordinator.conn);
 	kw_arena_fini(&member->arena);
-	kw_buf_fini(&member->out);
 	free(member->owned);
 	free(member);
 }
@@ -231,10 +231,16 @@ static void run_round(struct lg_member *member)
 		lg_member_commit(member);
 }
 
+static bool must_end(const void *member)
+{
+	return lg_member_must_end(member);
+}
+
 void *lg_member_run(void *arg)
 {
 	struct lg_member *member = arg;
 
+	kc_cancel_waits_if(must_end, member);
 	while (!member->killed && member->order != LG_LEAVE && !member->group->quit_at)
 		run_round(member);
 	if (!member->killed) {

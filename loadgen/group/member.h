@@ -47,7 +47,6 @@ struct lg_member {
 	bool full;		    /* the round can take no more */
 	struct lg_copier *copier;   /* LG_COPY */
 	struct kw_arena arena;	    /* of one round */
-	struct kw_buf out;
 };
 
 /* The code of a request without a response. */

@@ -37,7 +37,7 @@ void lg_outages_fail(struct lg_outages *outages, int32_t partition, int64_t sinc
 {
 	struct lg_partition_health *health = &outages->partitions[partition];
 
-	if (!health->failing_since)
+	if (!health->failing_since && since >= health->acked_since)
 		health->failing_since = MAX(since, health->last_ack);
 }
 
@@ -50,7 +50,7 @@ void lg_outages_ack(struct lg_outages *outages, int32_t partition, int64_t since
 		add_outage(outages, MIN(from, health->failing_since), now);
 	else if (now - from > LG_SECOND)
 		add_outage(outages, from, now);
-	*health = (struct lg_partition_health){.last_ack = now};
+	*health = (struct lg_partition_health){.last_ack = now, .acked_since = MAX(since, health->acked_since)};
 }
 
 bool lg_outages_close(struct lg_outages *outages, int64_t now)

@@ -1,7 +1,8 @@
 /* Periods in which at least one partition accepted no writes.
  *
  * A partition is unavailable from a failed write until its next acknowledgement, and while a write waits for more than
- * a second in which the partition acknowledges nothing. Times are ns of lg_now(). Not thread-safe. */
+ * a second in which the partition acknowledges nothing. A failure does not count once a later write has been
+ * acknowledged, as when a request to a former leader times out. Times are ns of lg_now(). Not thread-safe. */
 #ifndef KASSAY_LOADGEN_OUTAGES_H
 #define KASSAY_LOADGEN_OUTAGES_H
 
@@ -14,6 +15,7 @@ struct lg_outages {
 	int32_t npartitions;
 	struct lg_partition_health {
 		int64_t last_ack, failing_since; /* 0: none */
+		int64_t acked_since;		 /* when the newest acknowledged write began to wait */
 	} * partitions;
 	int64_t total;
 	int n; /* the latest outages, disjoint and in order */

@@ -94,7 +94,7 @@ static void report_counts(const struct lg_load *load, FILE *out)
 static void put_ms(const struct kh_hist *hist, int64_t ns, FILE *out)
 {
 	if (hist->total > 0)
-		fprintf(out, "%10.3f", (double)ns / 1e6);
+		fprintf(out, " %9.3f", (double)ns / 1e6);
 	else
 		fprintf(out, "%10s", "-");
 }

@@ -188,12 +188,16 @@ static void alter_configs(const struct lg_step *step, struct kc_conn *conn, stru
 static int connect_for(const struct lg_plan *plan, const struct lg_step *step, int64_t deadline,
 		       struct kc_conn **conn, struct kt_err *err)
 {
+	struct kc_route route = {.role = KC_ANY_BROKER};
+	struct lg_dialed_route dialed;
 	int64_t node;
 
 	if (step->action == LG_STEP_CONFIG && step->resource_type == LG_RESOURCE_BROKER &&
 	    kt_parse_int(step->resource, 0, INT32_MAX, &node, NULL) == 0)
-		return lg_dial_node(lg_plan_brokers(plan), (int32_t)node, &plan->login, deadline, conn, err);
-	return lg_dial(lg_plan_brokers(plan), &plan->login, deadline, conn, err);
+		route = (struct kc_route){.role = KC_BROKER, .index = (int32_t)node};
+	lg_dial_route(lg_plan_brokers(plan), &plan->login, route, deadline, &dialed, err);
+	*conn = dialed.conn;
+	return err->code;
 }
 
 static void execute(const struct lg_steps *steps, const struct lg_step *step, struct lg_step_result *result)

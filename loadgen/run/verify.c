@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "loadgen/engine/scan.h"
+#include "lib/client/wait.h"
 #include "loadgen/run/key_offsets.h"
 #include "loadgen/run/run.h"
 #include "loadgen/workload/clock.h"
@@ -289,7 +290,8 @@ static void finish_live_reader(struct lg_run *run)
 			lg_reader_set_target(run->reader, verifier.topic->name, p, end);
 		}
 	}
-	if (!lg_reader_wait(run->reader, BRIEF_IDLE_MS, !run->stopped) && !lg_stopped() && more_ms > 0) {
+	if (!lg_reader_wait(run->reader, run->stopped ? KC_HURRIED_WAIT_MS : BRIEF_IDLE_MS, !run->stopped) &&
+	    !lg_stopped() && more_ms > 0) {
 		fprintf(stderr,
 			"loadgen: the consumer that verifies records during the load is stuck; waiting up to "
 			"%.0f s for it\n",

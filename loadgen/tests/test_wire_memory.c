@@ -200,7 +200,7 @@ static void exhaust_fetching(int codec)
 		lg_fetch_stats_fini(&stats);
 	}
 	end();
-	assert_true(calls > 15);
+	assert_true(calls > 5);   /* without those of connecting, which has its own thread */
 }
 
 /* ---- producing ---- */

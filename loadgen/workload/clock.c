@@ -6,7 +6,9 @@
 #include <sys/prctl.h>
 #include <time.h>
 
-static atomic_bool stopped;
+#include "lib/client/wait.h"
+
+static atomic_bool stopped, is_patient;
 
 static int64_t clock_ns(clockid_t id)
 {
@@ -54,6 +56,13 @@ static void on_signal(int sig)
 {
 	(void)sig;
 	atomic_store(&stopped, true);
+	if (!is_patient)
+		kc_hurry();
+}
+
+void lg_keep_waiting_after_signals(void)
+{
+	is_patient = true;
 }
 
 void lg_stop_on_signals(void)

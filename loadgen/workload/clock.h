@@ -7,6 +7,8 @@
 
 #define LG_MS INT64_C(1000000)
 #define LG_SECOND INT64_C(1000000000)
+/* Once a phase's time is up, it ends when the broker has not responded for this long. */
+#define LG_END_WAIT (4 * LG_SECOND)
 
 /* Nanoseconds of CLOCK_MONOTONIC. */
 int64_t lg_now(void);
@@ -23,6 +25,8 @@ void lg_pause(int64_t ns);
 
 /* SIGINT and SIGTERM end a run cleanly: the first one is remembered here, a second one kills the program. */
 void lg_stop_on_signals(void);
+/* A signal also shortens all waits for brokers (kc_hurry()), except in a command that must restore their configs. */
+void lg_keep_waiting_after_signals(void);
 bool lg_stopped(void);
 /* What the signals do. */
 void lg_stop(void);

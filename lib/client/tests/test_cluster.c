@@ -16,9 +16,8 @@
 
 enum { PATIENCE = 20000 };
 
-/* ApiVersions 5: no error; Metadata 0-1, DescribeQuorum 0-2. And without DescribeQuorum. */
+/* ApiVersions 5: no error; Metadata 0-1, DescribeQuorum 0-2. */
 #define VERSIONS "\0\0" "\3" "\0\3\0\0\0\1\0" "\0\x37\0\0\0\2\0" "\0\0\0\0" "\0"
-#define VERSIONS_OLD "\0\0" "\2" "\0\3\0\0\0\1\0" "\0\0\0\0" "\0"
 /* The first steps of every connection. */
 #define NEGOTIATE {PEER_READ, 0, 0}, {PEER_ANSWER, PEER_BYTES(VERSIONS)}
 /* An answer that is filled in once the ports are known. */
@@ -69,25 +68,6 @@ static void say_metadata(struct answer *answer, int topic_error, int leader)
 
 	topic.topicAuthorizedOperations = response.clusterAuthorizedOperations = INT32_MIN;
 	encode(answer, &kw_msg_MetadataResponse, 1, &response);
-}
-
-/* DescribeQuorum 2: the active controller is node `leader`; node 9 listens at the second peer. Errors have these
- * words. */
-static void say_quorum(struct answer *answer, int error, const char *words, int leader)
-{
-	struct kw_DescribeQuorumResponse_Listener listener = {
-		.name = kw_str("CONTROLLER"), .host = kw_str("127.0.0.1"), .port = (uint16_t)peers[1].port,
-	};
-	struct kw_DescribeQuorumResponse_Node node = {.nodeId = 9, .listeners = {&listener, 1}};
-	struct kw_DescribeQuorumResponse_PartitionData partition = {
-		.errorCode = (int16_t)error, .errorMessage = kw_str(words), .leaderId = leader,
-	};
-	struct kw_DescribeQuorumResponse_TopicData topic = {.topicName = kw_str("__cluster_metadata"),
-							    .partitions = {&partition, 1}};
-	struct kw_DescribeQuorumResponse response = {.errorMessage = KW_NULL_STR, .topics = {&topic, 1},
-						     .nodes = {&node, 1}};
-
-	encode(answer, &kw_msg_DescribeQuorumResponse, 2, &response);
 }
 
 /* ---- frame of the tests ---- */
@@ -273,68 +253,6 @@ static void closed_connections_are_replaced(void **state)
 	finish();
 }
 
-static void the_controller_is_found_by_its_quorum(void **state)
-{
-	static struct peer_step one[] = {
-		NEGOTIATE, ANSWER, ANSWER, ANSWER,
-		{PEER_READ_END, 0, 0}, {0},
-	};
-	static const struct peer_step two[] = {NEGOTIATE, {PEER_READ_END, 0, 0}, {0}};
-	static const struct peer_step *const first[] = {one, NULL}, *const second[] = {two, NULL};
-	struct kc_conn *broker;
-
-	(void)state;
-	listen_both();
-	say_metadata(&answers[0], 0, 1);
-	say_quorum(&answers[1], 0, NULL, 9);
-	say_quorum(&answers[2], 0, NULL, 8);
-	fill_in(one);
-	open_cluster(first, second);
-	assert_int_equal(kc_cluster_controller(cluster, kc_now_ms() + PATIENCE, &conn, &err), 0);
-	assert_int_equal(kc_cluster_any(cluster, kc_now_ms() + PATIENCE, &broker, &err), 0);
-	assert_ptr_not_equal(conn, broker);
-	assert_int_equal(kc_cluster_controller(cluster, kc_now_ms() + PATIENCE, &conn, &err), KT_EPEER);
-	assert_string_equal(err.text,
-			    "the DescribeQuorum response lists no listener for the active controller, node 8");
-	finish();
-}
-
-static void a_quorum_may_be_refused(void **state)
-{
-	static struct peer_step one[] = {
-		NEGOTIATE, ANSWER, ANSWER, {PEER_READ_END, 0, 0}, {0},
-	};
-	static const struct peer_step *const first[] = {one, NULL};
-
-	(void)state;
-	listen_both();
-	say_metadata(&answers[0], 0, 1);
-	say_quorum(&answers[1], KW_ERR_CLUSTER_AUTHORIZATION_FAILED, "Not for you.", -1);
-	fill_in(one);
-	open_cluster(first, nobody);
-	assert_int_equal(kc_cluster_controller(cluster, kc_now_ms() + PATIENCE, &conn, &err), KT_EPEER);
-	assert_string_equal(err.text,
-			    "DescribeQuorum failed with CLUSTER_AUTHORIZATION_FAILED (31): Not for you.");
-	finish();
-}
-
-static void a_quorum_may_be_out_of_sight(void **state)
-{
-	static struct peer_step one[] = {
-		{PEER_READ, 0, 0}, {PEER_ANSWER, PEER_BYTES(VERSIONS_OLD)}, ANSWER,
-		{PEER_READ_END, 0, 0}, {0},
-	};
-	static const struct peer_step *const first[] = {one, NULL};
-
-	(void)state;
-	listen_both();
-	say_metadata(&answers[0], 0, 1);
-	fill_in(one);
-	open_cluster(first, nobody);
-	assert_int_equal(kc_cluster_controller(cluster, kc_now_ms() + PATIENCE, &conn, &err), KT_EVERSION);
-	finish();
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -344,9 +262,6 @@ int main(void)
 		cmocka_unit_test(no_leader_is_an_error),
 		cmocka_unit_test(dead_bootstrap_addresses_are_passed_over),
 		cmocka_unit_test(closed_connections_are_replaced),
-		cmocka_unit_test(the_controller_is_found_by_its_quorum),
-		cmocka_unit_test(a_quorum_may_be_refused),
-		cmocka_unit_test(a_quorum_may_be_out_of_sight),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

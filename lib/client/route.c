@@ -1,0 +1,227 @@
+/* A hung broker accepts connections and never responds, and it must not use up a deadline while the cluster has moved
+ * on. An attempt therefore gets a share of the time, and then the route is looked up again. The share doubles with each
+ * timeout, so a broker that is only slow is served in the end. */
+#include "lib/client/route.h"
+
+#include <sys/param.h>
+
+#include "lib/client/retry.h"
+#include "lib/client/silence.h"
+#include "lib/client/wait.h"
+#include "lib/wire/errors.h"
+
+/* Any broker can stand in for a silent one at once, but a role takes seconds to move. */
+enum { ROLE_SHARE_MS = 2000, DOUBLINGS_MAX = 10, BACKOFF_MS = 50 };
+enum { METADATA_MIN = 1, METADATA_FORBIDS_CREATION = 4, FIND_MAX = 3, KEY_GROUP = 0, KEY_TRANSACTION = 1 };
+
+static void adapt_metadata(void *body, int version)
+{
+	((struct kw_MetadataRequest *)body)->allowAutoTopicCreation = version < METADATA_FORBIDS_CREATION;
+}
+
+const struct kw_MetadataResponse *kc_cluster_metadata(struct kc_cluster *cluster, const char *topic, int64_t deadline,
+						      struct kw_arena *arena, struct kt_err *err)
+{
+	struct kw_MetadataRequest_MetadataRequestTopic wanted = {.name = kw_str(topic)};
+	struct kw_MetadataRequest body = {.topics = {&wanted, topic ? 1 : 0}};
+	struct kc_request request = {.api = KW_API_Metadata,
+				     .min_version = METADATA_MIN,
+				     .max_version = -1,
+				     .body = &body,
+				     .adapt = adapt_metadata};
+	const struct kw_MetadataResponse *response = kc_cluster_call(cluster, &request, deadline, arena, err);
+
+	return response && kc_cluster_set_brokers(cluster, response, err) == 0 ? response : NULL;
+}
+
+/* ---- lookups ---- */
+
+/* Returns a Kafka error code. */
+static int leader_of(const struct kw_MetadataResponse *response, int32_t partition, int32_t *id)
+{
+	const struct kw_MetadataResponse_MetadataResponseTopic *topic = response->topics.v;
+
+	if (response->topics.n < 1)
+		return KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+	if (topic->errorCode)
+		return topic->errorCode;
+	for (int32_t i = 0; i < topic->partitions.n; i++) {
+		if (topic->partitions.v[i].partitionIndex != partition)
+			continue;
+		*id = topic->partitions.v[i].leaderId;
+		return *id < 0 ? KW_ERR_LEADER_NOT_AVAILABLE : KW_ERR_NONE;
+	}
+	return KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+}
+
+static void locate_by_metadata(struct kc_cluster *cluster, struct kc_route route, int64_t deadline,
+			       struct kw_arena *arena, int32_t *id, int *code, struct kt_err *err)
+{
+	const struct kw_MetadataResponse *response =
+		kc_cluster_metadata(cluster, route.role == KC_LEADER ? route.name : NULL, deadline, arena, err);
+
+	if (!response)
+		return;
+	if (route.role == KC_CONTROLLER) {
+		*id = kc_cluster_find(cluster, response->controllerId) ? response->controllerId : -1;
+		return;
+	}
+	*code = leader_of(response, route.index, id);
+	if (*code)
+		kt_fail(err, KT_EPEER, "cannot find the leader of partition %s-%d: %s (%d)", route.name,
+			(int)route.index, kw_error_name(*code), *code);
+}
+
+static void locate_coordinator(struct kc_cluster *cluster, struct kc_route route, int64_t deadline,
+			       struct kw_arena *arena, int32_t *id, int *code, struct kt_err *err)
+{
+	bool is_group = route.role == KC_GROUP_COORDINATOR;
+	struct kw_FindCoordinatorRequest body = {.key = kw_str(route.name),
+						 .keyType = is_group ? KEY_GROUP : KEY_TRANSACTION};
+	struct kc_request request = {
+		.api = KW_API_FindCoordinator, .min_version = is_group ? 0 : 1, .max_version = FIND_MAX, .body = &body};
+	const struct kw_FindCoordinatorResponse *response = kc_cluster_call(cluster, &request, deadline, arena, err);
+
+	if (!response)
+		return;
+	*code = response->errorCode;
+	*id = response->nodeId;
+	if (*code)
+		kt_fail(err, KT_EPEER, "cannot find the coordinator of %s %s: %s (%d)",
+			is_group ? "group" : "transactional id", route.name, kw_error_name(*code), *code);
+	else
+		kc_cluster_set_broker(cluster, response->nodeId, response->host, response->port, err);
+}
+
+int kc_cluster_locate(struct kc_cluster *cluster, struct kc_route route, int64_t deadline, int32_t *id, int *code,
+		      struct kt_err *err)
+{
+	struct kt_err why = {0};
+	struct kw_arena arena;
+
+	*id = route.role == KC_BROKER ? route.index : -1;
+	*code = KW_ERR_NONE;
+	kw_arena_init(&arena, 0);
+	if (route.role == KC_CONTROLLER || route.role == KC_LEADER)
+		locate_by_metadata(cluster, route, deadline, &arena, id, code, &why);
+	else if (route.role == KC_GROUP_COORDINATOR || route.role == KC_TRANSACTION_COORDINATOR)
+		locate_coordinator(cluster, route, deadline, &arena, id, code, &why);
+	kw_arena_fini(&arena);
+	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
+}
+
+int kc_cluster_leader(struct kc_cluster *cluster, const char *topic, int32_t partition, int64_t appears,
+		      int64_t deadline, struct kc_conn **conn, struct kt_err *err)
+{
+	for (int64_t since = kc_now_ms();; kc_wait(-1, 0, kc_now_ms() + BACKOFF_MS)) {
+		struct kc_route route = {KC_LEADER, topic, partition};
+		struct kt_err why = {0};
+		int32_t id;
+		int code;
+
+		if (kc_cluster_locate(cluster, route, deadline, &id, &code, &why) == 0)
+			return kc_cluster_node(cluster, id, deadline, conn, err);
+		if ((code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && code != KW_ERR_LEADER_NOT_AVAILABLE) ||
+		    kc_now_ms() + BACKOFF_MS >= appears || kc_wait_is_cancelled(since))
+			return kt_fail(err, why.code, "%s", why.text);
+	}
+}
+
+/* ---- calls ---- */
+
+struct call {
+	struct kc_cluster *cluster;
+	const struct kc_request *request;
+	int64_t deadline;
+	struct kw_arena *arena;
+	int timeouts;
+	/* Of the last attempt. */
+	void *response;
+	int code;
+	bool used_share; /* it timed out before the deadline */
+	struct kt_err err;
+};
+
+static int64_t share_deadline(const struct call *call, int64_t share_ms)
+{
+	int64_t end = kc_now_ms() + (share_ms << MIN(call->timeouts, DOUBLINGS_MAX));
+
+	return kc_cluster_has_several(call->cluster) ? MIN(end, call->deadline) : call->deadline;
+}
+
+static int exchange(struct call *call, struct kc_conn *conn, int64_t deadline)
+{
+	const struct kc_request *request = call->request;
+	int version = kc_version(conn, request->api, request->max_version), rc;
+
+	if (version < 0)
+		return kt_fail(&call->err, KT_EVERSION, "the broker does not support %s", kw_api_name(request->api));
+	if (version < request->min_version)
+		return kt_fail(&call->err, KT_EVERSION, "the broker does not support %s version %d or later",
+			       kw_api_name(request->api), request->min_version);
+	if (request->adapt)
+		request->adapt((void *)request->body, version);
+	rc = kc_call(conn, request->api, version, request->body, deadline, call->arena, &call->response, &call->err);
+	if (rc == 0)
+		call->code = kc_first_error(request->api, call->response);
+	else
+		kc_cluster_fail(call->cluster, conn);
+	return rc;
+}
+
+static void attempt(struct call *call)
+{
+	struct kc_conn *conn = NULL;
+	int64_t deadline;
+	int32_t id;
+
+	call->response = NULL;
+	call->used_share = false;
+	kt_err_init(&call->err);
+	if (kc_cluster_locate(call->cluster, call->request->route, call->deadline, &id, &call->code, &call->err))
+		return;
+	if (id < 0) {
+		if (kc_cluster_any(call->cluster, call->deadline, &conn, &call->err))
+			return;
+		deadline = share_deadline(call, call->request->route.role == KC_ANY_BROKER
+							? kc_cluster_patience_ms(call->cluster, conn)
+							: ROLE_SHARE_MS);
+	} else {
+		deadline = share_deadline(call, ROLE_SHARE_MS);
+		kc_cluster_node(call->cluster, id, deadline, &conn, &call->err);
+	}
+	if (conn && exchange(call, conn, deadline))
+		call->response = NULL;
+	call->used_share = call->err.code == KT_ETIMEOUT && kc_now_ms() >= deadline;
+	call->timeouts += call->used_share;
+}
+
+static bool may_pass(const struct call *call)
+{
+	if (call->code)
+		return kc_is_retriable(call->code) || call->code == call->request->also_retries;
+	return call->err.code == KT_ENET || call->err.code == KT_ECLOSED;
+}
+
+const void *kc_cluster_call(struct kc_cluster *cluster, const struct kc_request *request, int64_t deadline,
+			    struct kw_arena *arena, struct kt_err *err)
+{
+	struct call call = {.cluster = cluster, .request = request, .deadline = deadline, .arena = arena};
+	int64_t since = kc_now_ms(), retry_until = MIN(request->retry_until, deadline);
+
+	for (;;) {
+		attempt(&call);
+		if (kc_now_ms() >= deadline || kc_wait_is_cancelled(since))
+			break;
+		if (call.used_share)
+			continue;
+		if (!may_pass(&call) || kc_now_ms() + BACKOFF_MS >= retry_until)
+			break;
+		kc_wait(-1, 0, kc_now_ms() + BACKOFF_MS);
+	}
+	if (request->code)
+		*request->code = call.code;
+	if (!call.response && err && !err->code)
+		*err = call.err;
+	return call.response;
+}

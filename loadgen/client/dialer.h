@@ -1,0 +1,22 @@
+/* Connects to one broker in the background, and notices within a second when a silent broker is back. */
+#ifndef KASSAY_LOADGEN_CLIENT_DIALER_H
+#define KASSAY_LOADGEN_CLIENT_DIALER_H
+
+#include "lib/client/cluster.h"
+
+struct lg_dialer;
+
+enum lg_dialed {
+	LG_DIAL_PENDING,
+	LG_DIAL_FAILED,
+	LG_DIAL_CONNECTED,
+	LG_DIAL_OVERTAKEN, /* connected, but the broker ignores an earlier connection */
+};
+
+/* NULL without memory. `login` must outlive the dialer. */
+struct lg_dialer *lg_dialer_new(const char *host, int port, const struct kc_login *login);
+void lg_dialer_free(struct lg_dialer *dialer);
+/* Waits at most `wait` ns. Call it often while it is pending, and not afterwards. The caller frees *conn. */
+enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, int64_t wait, struct kc_conn **conn, struct kt_err *err);
+
+#endif
