@@ -173,7 +173,7 @@ check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
 check-doses-kafka: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh kafka
 
-check-upgrade: $(BUILD)/loadgen
+check-upgrade: $(BUILD)/loadgen $(BUILD)/conformance
 	@BUILD=$(BUILD) fixtures/scripts/check/check-upgrade.sh
 
 MPIRUN ?= mpirun --allow-run-as-root --oversubscribe --mca oob_tcp_if_include lo

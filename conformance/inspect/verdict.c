@@ -70,7 +70,8 @@ static json_t *report_json(const char *name, const struct kw_report *report, jso
 
 	for (size_t i = 0; i < report->nconsequences; i++) {
 		const struct kw_consequence *it = &report->consequences[i];
-		json_t *json = json_pack("{s:s, s:s}", "kind", effects[it->effect], "text", it->text);
+		json_t *json = json_pack("{s:s, s:s, s:s*}", "kind", effects[it->effect], "text", it->text, "knownBug",
+					 it->known_bug);
 
 		if (it->first != -1) {
 			json_object_set_new(json, "firstOffset", json_integer(it->first));

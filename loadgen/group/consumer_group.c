@@ -59,6 +59,7 @@ void lg_consumer_group_free(struct lg_consumer_group *group)
 		return;
 	lg_history_fini(&group->history);
 	free(group->target);
+	json_decref(group->duplicated);
 	free(group);
 }
 

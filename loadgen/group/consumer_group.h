@@ -22,6 +22,7 @@ struct lg_consumer_group {
 	struct lg_history history;
 	struct lg_range *target; /* LG_COPY: the partitions of the copy before the run */
 	int32_t ntarget;
+	json_t *duplicated;	 /* after the check: the ranges of the copies that a later one repeats; may be NULL */
 	_Atomic int64_t quit_at; /* when the members were told to leave; 0: not yet */
 	atomic_bool draining;
 	bool started, checked;

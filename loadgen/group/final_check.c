@@ -4,6 +4,7 @@
 
 #include "loadgen/engine/scan.h"
 #include "loadgen/group/copier.h"
+#include "loadgen/measure/ranges.h"
 #include "loadgen/workload/clock.h"
 
 /* The copies of one partition of the source. */
@@ -12,7 +13,17 @@ struct copies {
 	int64_t highest;
 };
 
+/* Where a source record was last copied to. A duplicate follows its first copy closely, so the recent ones suffice. */
+struct recent_copy {
+	bool is_set;
+	int32_t partition;
+	int64_t source, offset;
+};
+
+enum { RECENT_COPIES = 1 << 16, PARTITION_STRIDE = 7919 };
+
 struct check {
+	struct recent_copy *recent;
 	struct lg_consumer_group *group;
 	struct lg_history *history;
 	struct kc_cluster *cluster;
@@ -49,7 +60,12 @@ static void on_damaged_copy(void *arg, int64_t offset, const char *why)
 static void count_copy(struct check *check, int32_t partition, int64_t source, int64_t offset)
 {
 	struct copies *copies = &check->copies[partition];
+	struct recent_copy *recent =
+		&check->recent[((uint64_t)source + (uint64_t)partition * PARTITION_STRIDE) % RECENT_COPIES];
 
+	if (recent->is_set && recent->partition == partition && recent->source == source)
+		lg_ranges_add(check->group->duplicated, check->partition, recent->offset);
+	*recent = (struct recent_copy){true, partition, source, offset};
 	if (lg_offset_set_add(&copies->offsets, source)) {
 		lg_history_count(check->history, LG_G_COPY_DUPLICATED, 1, partition,
 				 "at offset %" PRId64 "; the duplicate is in %s-%d at offset %" PRId64, source,
@@ -95,7 +111,9 @@ static int read_copies(struct check *check, struct kt_err *err)
 	const struct lg_consumer_group *group = check->group;
 
 	check->copies = calloc((size_t)check->history->npartitions, sizeof *check->copies);
-	if (!check->copies)
+	check->recent = calloc(RECENT_COPIES, sizeof *check->recent);
+	check->group->duplicated = json_array();
+	if (!check->copies || !check->recent)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int32_t p = 0; p < check->history->npartitions; p++)
 		check->copies[p].offsets.begin = check->history->partitions[p].processed.begin;
@@ -200,6 +218,7 @@ int lg_consumer_group_check(struct lg_consumer_group *group, bool compacted, str
 	for (int32_t p = 0; check.copies && p < group->history.npartitions; p++)
 		free(check.copies[p].offsets.words);
 	free(check.copies);
+	free(check.recent);
 	kc_cluster_free(check.cluster);
 	lg_member_free(reader);
 	return err->code;

@@ -358,6 +358,24 @@ void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_f
 	pthread_mutex_unlock(&page->lock);
 }
 
+void lg_ledger_each_aborted_visible(struct lg_ledger *ledger,
+				    void (*visit)(void *arg, int32_t partition, int64_t offset), void *arg)
+{
+	for (int32_t partition = 0; partition < ledger->npartitions; partition++) {
+		struct page *page = lock_page(ledger, partition);
+
+		for (int64_t i = 0; i < page->n; i++) {
+			const struct lg_extent *extent;
+
+			if ((page->entries[i] & FATE) == LG_ABORTED &&
+			    (page->entries[i] & (SEEN(LG_LIVE) | SEEN(LG_FINAL))) &&
+			    (extent = lg_extents_find(&page->extents, i)))
+				visit(arg, partition, extent->offset + (i - extent->sequence));
+		}
+		pthread_mutex_unlock(&page->lock);
+	}
+}
+
 /* Adds n entries of the same value. */
 static void tally_entries(struct lg_tally *tally, unsigned entry, int64_t n, bool with_readings)
 {

@@ -120,6 +120,10 @@ typedef enum lg_absence lg_absence_fn(void *arg, int64_t sequence, const struct 
 /* After the final read: asks, in sequence order, why each record that should be in the log is missing. */
 void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_fn *explain, void *arg);
 
+/* Visits the acknowledged offset of each aborted record that a consumer received. */
+void lg_ledger_each_aborted_visible(struct lg_ledger *ledger,
+				    void (*visit)(void *arg, int32_t partition, int64_t offset), void *arg);
+
 /* The comparison so far. Without a complete final read (with_readings false) nothing counts as lost. */
 void lg_ledger_tally(struct lg_ledger *ledger, int32_t partition, bool with_readings, struct lg_tally *tally);
 

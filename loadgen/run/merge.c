@@ -184,6 +184,7 @@ static void add_group(json_t *sum, const json_t *part, struct kt_err *err)
 		return;
 	json_object_del(sum, "id");
 	json_object_del(sum, "errors");
+	append_all(sum, part, "duplicatedRanges");
 	for (size_t i = 0; i < sizeof added / sizeof *added; i++)
 		add_member(sum, part, added[i]);
 	json_object_foreach (longest, name, value)
@@ -210,6 +211,7 @@ static void add_phase(json_t *sum, const json_t *part, struct kt_err *err)
 	keep_greatest(sum, part, "unavailableSeconds");
 	append_all(sum, part, "outages");
 	append_all(sum, part, "lostRanges");
+	append_all(sum, part, "abortedRanges");
 	for (i = 0; i < LG_GROUP_ROLES; i++)
 		add_group(json_object_get(sum, lg_group_role_names[i]), json_object_get(part, lg_group_role_names[i]),
 			  err);

@@ -3,6 +3,7 @@
 
 #include "lib/text/json.h"
 #include "lib/wire/message.h"
+#include "loadgen/measure/ranges.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/run/report.h"
 #include "loadgen/measure/hist_json.h"
@@ -202,6 +203,20 @@ static json_t *lost_json(const struct lg_run *run, int phase)
 	return array;
 }
 
+static void add_aborted(void *ranges, int32_t partition, int64_t offset)
+{
+	lg_ranges_add(ranges, partition, offset);
+}
+
+static json_t *aborted_json(const struct lg_load *load, const struct lg_tally *tally)
+{
+	json_t *ranges = json_array();
+
+	if (tally->aborted_present > 0)
+		lg_ledger_each_aborted_visible(load->ledger, add_aborted, ranges);
+	return ranges;
+}
+
 static json_t *phase_json(const struct lg_run *run, int i)
 {
 	const struct lg_run_phase *phase = &run->phases[i];
@@ -229,6 +244,7 @@ static json_t *phase_json(const struct lg_run *run, int i)
 			    tally_json(&tally, run->verified || lg_tally_violations(&tally, &load->guarantee) > 0));
 	json_object_set_new(object, "partitions", partitions_json(run, i));
 	json_object_set_new(object, "lostRanges", lost_json(run, i));
+	json_object_set_new(object, "abortedRanges", aborted_json(load, &tally));
 	put_real(object, "unavailableSeconds", (double)load->outages.total / 1e9);
 	json_object_set_new(object, "outages", outages_json(load));
 	lg_groups_put(phase, object);

@@ -114,6 +114,12 @@ static void report_hidden(struct kw_partition *partition, const struct kw_transa
 			      "read_committed consumers can receive aborted records of producer %" PRId64
 			      " within %s, depending on their fetch size",
 			      later->producer_id, KW_OFFSETS(later->first, last));
+	for (size_t i = 0; i < partition->report.nconsequences && earlier->stable > earlier->last + 1; i++) {
+		struct kw_consequence *it = &partition->report.consequences[i];
+
+		if (it->effect == KW_EFFECT_ABORTED_VISIBLE && it->first == later->first && it->last == last)
+			it->known_bug = "follower-transaction-index";
+	}
 	if (segment)
 		kw_report_finding(&partition->report, KW_REMEDY_REBUILD_INDEXES,
 				  kw_segment_file(segment, ".txnindex", path),

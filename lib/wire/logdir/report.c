@@ -26,7 +26,7 @@ void kw_report_consequence(struct kw_report *report, enum kw_effect effect, int6
 	}
 	for (report->nconsequences++; at > 0 && report->consequences[at - 1].effect > effect; at--)
 		report->consequences[at] = report->consequences[at - 1];
-	report->consequences[at] = (struct kw_consequence){effect, first, last, ""};
+	report->consequences[at] = (struct kw_consequence){.effect = effect, .first = first, .last = last};
 	va_start(ap, format);
 	vsnprintf(report->consequences[at].text, sizeof report->consequences->text, format, ap);
 	va_end(ap);

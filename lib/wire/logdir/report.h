@@ -73,6 +73,7 @@ struct kw_consequence {
 	enum kw_effect effect;
 	int64_t first, last; /* offsets; -1 if none applies */
 	char text[300];
+	const char *known_bug; /* the stable name of the bug in Kafka that causes it, or NULL */
 };
 
 struct kw_finding {
