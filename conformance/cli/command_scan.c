@@ -64,7 +64,7 @@ static const struct kt_cli cli = {
 				"invalid usage, an unknown topic, an invalid schema, or an unwritable incident file",
 			[KT_EXIT_ENGINE] = "the cluster cannot be reached, or denies access",
 			[KT_EXIT_INCOMPLETE] =
-				"no record is known to be invalid, but some could not be read or checked",
+				"no record is known to be invalid, but some were not checked, or none follows --from",
 		},
 };
 
@@ -89,7 +89,7 @@ static bool parse_time(const char *text, int64_t *ms)
 					      "%Y-%m-%d %H:%M", "%Y-%m-%d"};
 	struct tm tm = {0}, zone = {0};
 	const char *rest = NULL;
-	int fraction = 0;
+	int fraction = 0, day;
 
 	for (size_t i = 0; !rest && i < sizeof formats / sizeof *formats; i++)
 		rest = strptime(text, formats[i], memset(&tm, 0, sizeof tm));
@@ -98,8 +98,10 @@ static bool parse_time(const char *text, int64_t *ms)
 			fraction += (*rest - '0') * scale;
 	if (rest && *rest)
 		rest = strptime(rest, "%z", &zone);
+	day = tm.tm_mday;
 	*ms = (timegm(&tm) - zone.tm_gmtoff) * MS + fraction;
-	return rest && !*rest;
+	/* timegm() turns February 30 into a day of March. */
+	return rest && !*rest && tm.tm_mday == day;
 }
 
 static int read_options(struct cf_scan *scan, struct kt_err *err)

@@ -35,11 +35,12 @@ static const char *host_option(const struct kassay_host *host, const char *optio
 	const char *const shortcuts[][2] = {{"registry", options->registry},
 					    {"schemas", options->schemas},
 					    {"schema.file", options->schema},
-					    {"registry.config.file", options->command_config},
-					    {"part", check->for_tagged_keys ? "key" : NULL}};
+					    {"registry.config.file", options->command_config}};
 	char name[NAME_SIZE];
 	const char *value;
 
+	if (check->part && strcmp(option, "part") == 0)
+		return check->part;
 	snprintf(name, sizeof name, PREFIX "%s.%s", check->class->name, option);
 	value = setting(options, name);
 	for (size_t i = 0; !value && i < sizeof shortcuts / sizeof *shortcuts; i++)
@@ -90,7 +91,8 @@ static int check_option(const struct kassay_validator_class *class, const char *
 /* ---- the list ---- */
 
 static int create(struct cf_checks *checks, const struct cf_schema_options *options,
-		  const struct kassay_validator_class *class, bool for_tagged_keys, struct kt_err *err)
+		  const struct kassay_validator_class *class, const char *part, bool for_tagged_keys,
+		  struct kt_err *err)
 {
 	struct cf_check *check = &checks->v[checks->n];
 	char text[1024] = "";
@@ -98,6 +100,7 @@ static int create(struct cf_checks *checks, const struct cf_schema_options *opti
 	*check = (struct cf_check){.host = {{sizeof check->host.host, host_log, host_option, host_config}, NULL, true},
 				   .options = options,
 				   .class = class,
+				   .part = part,
 				   .for_tagged_keys = for_tagged_keys};
 	check->topics = host_option(&check->host.host, "topics");
 	if (class->create(&check->host.host, &check->instance, &(struct kassay_text){text, sizeof text}))
@@ -111,17 +114,25 @@ static const struct kassay_validator_class *add(struct cf_checks *checks, const 
 {
 	const struct kassay_validator_class *class = find_class(name, err);
 	const struct kp_catalog *catalog;
+	char option[2 * NAME_SIZE];
+	const char *part;
+	bool both;
 
 	for (size_t i = 0; i < checks->n; i++)
 		if (checks->v[i].class == class)
 			return class;
-	if (!class || create(checks, options, class, false, err))
+	snprintf(option, sizeof option, PREFIX "%s.part", name);
+	part = setting(options, option);
+	/* A validator stops at a rejected key, which may be readable and would then hide the value. */
+	both = part && strcmp(part, "both") == 0;
+	if (!class || (both && create(checks, options, class, "key", false, err)) ||
+	    create(checks, options, class, both ? "value" : NULL, false, err))
 		return NULL;
 	catalog = kv_catalog_of(class, checks->v[checks->n - 1].instance);
 	if (catalog)
 		checks->catalog = catalog;
-	if (catalog && !catalog->untagged.schema && !setting(options, PREFIX PAYLOAD_SCHEMA ".part"))
-		create(checks, options, class, true, err);
+	if (catalog && !catalog->untagged.schema && !part)
+		create(checks, options, class, "key", true, err);
 	return class;
 }
 

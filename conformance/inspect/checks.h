@@ -33,10 +33,11 @@ struct cf_check {
 	const struct kassay_validator_class *class;
 	const char *topics; /* globs; NULL for all */
 	void *instance;
+	const char *part;     /* replaces the option of that name; or NULL */
 	bool for_tagged_keys; /* a second PayloadSchema, which applies if the topic's keys have schemas */
 };
 
-enum { CF_CHECKS_MAX = 32 };
+enum { CF_CHECKS_MAX = 40 };
 
 /* Zeroed at first; must not be moved once it is open. */
 struct cf_checks {

@@ -61,6 +61,10 @@ static void mask_entry(struct writer *writer, const struct kw_buf *original, str
 	struct kw_slice bytes = {original->p, original->n};
 
 	cf_mask_entry(bytes, payloads, masked);
+	if (payloads && payloads->has_compressed)
+		kt_fail(writer->err, KT_EUSAGE,
+			"cannot mask records that AWS Glue's serializer has "
+			"compressed; give --no-mask to write the original bytes");
 	if (payloads && payloads->lacks_schema)
 		kt_fail(writer->err, KT_EUSAGE,
 			"cannot mask the records without their schemas, because valid records would become invalid; "
@@ -270,10 +274,13 @@ static json_t *text_member(const struct writer *writer)
 	return json_sprintf(
 		"Strings, numbers and bytes are masked. The topic name, schemas, field names, header names, booleans "
 		"and enums are not masked. %zu of the values had to stay partly unmasked, to satisfy a schema "
-		"or preserve the defect.%s",
+		"or preserve the defect.%s%s",
 		writer->kept,
 		writer->payloads.masker.kept_names
 			? " In JSON without a schema, member names are not masked and may contain sensitive data."
+			: "",
+		writer->payloads.masker.kept_envelopes
+			? " The schemas in Kafka Connect's envelopes, with their default values, are not masked."
 			: "");
 }
 

@@ -13,11 +13,19 @@
 
 enum { CF_KEYS_SAMPLED = 1000 };
 
+/* The search for a schema id that the catalog knows. */
+struct cf_id_search {
+	bool found;
+	int misses;
+	struct kp_id last, lowest; /* that were missed */
+};
+
 struct cf_key_format {
 	int sampled, tagged;
 	int misses;    /* doubtful keys that the catalog did not know */
 	int unchecked; /* doubtful keys that it could not look up */
 	bool first_valid;
+	struct cf_id_search ids[2]; /* of values, and of keys */
 	UT_hash_handle hh;
 	char topic[];
 };

@@ -91,6 +91,7 @@ static void add_part(struct cf_payload_mask *mask, const struct original *origin
 	const uint8_t *payload = part.data.n > 0 ? part.data.p + result.payload_at : NULL;
 	size_t n = payload ? (size_t)part.data.n - result.payload_at : 0;
 
+	mask->has_compressed |= result.compressed;
 	mask->lacks_schema |= !is_key && result.tagged && !result.type.schema && !original->findings && n > 0 &&
 			      !kp_json_check(payload, n, NULL);
 	kp_mask_add(&mask->masker, &result.type, (uint8_t *)payload, n);
@@ -150,7 +151,7 @@ static void add_schema(json_t *schemas, const struct kp_result *result)
 	json_array_append_new(schemas, entry);
 }
 
-/* A schema of another subject is left out, so that its id stays invalid. */
+/* A schema that breaks the chosen subject strategy is left out, so that its id stays invalid. */
 static int collect_record(void *arg, int32_t index, const struct kw_item *item)
 {
 	struct collector *collector = arg;
@@ -161,9 +162,11 @@ static int collect_record(void *arg, int32_t index, const struct kw_item *item)
 	cf_record_init(&record, item, collector->mask->origin);
 	for (int which = CF_KEYS; which >= CF_VALUES; which--) {
 		cf_payloads_resolve(collector->mask->payloads, &record, which == CF_KEYS, &result);
-		if (result.type.schema && !result.foreign && result.type.schema != collector->last[which])
+		if (result.foreign && result.cause == KP_POLICY)
+			result.type.schema = NULL;
+		if (result.type.schema && result.type.schema != collector->last[which])
 			add_schema(collector->schemas, &result);
-		collector->last[which] = result.foreign ? NULL : result.type.schema;
+		collector->last[which] = result.type.schema;
 	}
 	collector->structured |= result.tagged || (item->value.n > 0 && *item->value.p == '{' &&
 						   kp_json_check(item->value.p, (size_t)item->value.n, NULL));

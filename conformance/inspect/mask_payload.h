@@ -11,7 +11,8 @@ struct cf_payload_mask {
 	struct cf_payloads *payloads;
 	const struct cf_partition_name *origin;
 	struct kp_masker masker;
-	bool lacks_schema; /* a value with a schema id had no findings, but masking has made it undecodable */
+	bool lacks_schema;   /* a value with a schema id had no findings, but masking has made it undecodable */
+	bool has_compressed; /* a payload, which cannot be masked in place */
 	bool failed;
 };
 

@@ -4,6 +4,14 @@
 #include "lib/payload/json_schema.h"
 #include "lib/wire/errors.h"
 
+enum { ODD_SUBJECT, ODD_DATA };
+enum { IDS_SAMPLED = 20 };
+
+static void append(char *text, size_t size, const char *more)
+{
+	snprintf(text + strlen(text), size - strlen(text), "%s", more);
+}
+
 void cf_payloads_fini(struct cf_payloads *payloads)
 {
 	cf_checks_fini(&payloads->checks);
@@ -80,49 +88,111 @@ struct kp_part cf_payloads_resolve(const struct cf_payloads *payloads, const str
 		kp_catalog_check(catalog, topic_of(record->origin), &part, result);
 	} else if (kp_tag_guess(&part, &tag)) {
 		result->tagged = true;
+		result->compressed = tag.compressed;
 		result->id = tag.id;
 		result->payload_at = tag.in_header ? 0 : (size_t)part.data.n - tag.rest.n;
 	}
 	return part;
 }
 
-static void report(const struct cf_record *record, const char *part, char *reason, bool unchecked,
+static void report(const struct cf_record *record, const char *part, char *reason, bool unchecked, enum kp_cause cause,
 		   struct cf_reporter *reporter)
 {
 	kt_clean(reason);
-	reporter->found(reporter,
-			&(struct cf_finding){record, record->origin->partition, record->item->offset,
-					     record->item->timestamp, record->producer_id, part, reason, unchecked});
+	reporter->found(reporter, &(struct cf_finding){record, record->origin->partition, record->item->offset,
+						       record->item->timestamp, record->producer_id, part, reason,
+						       unchecked, cause});
+}
+
+static int worse(int result, bool unchecked)
+{
+	return unchecked && result != KASSAY_REFUSE ? KV_UNCHECKED : KASSAY_REFUSE;
+}
+
+/* A record may declare a format of its own, as CloudEvents in binary mode do. Such an event need not have data. */
+static bool declares_other_format(const struct kw_item *item, enum kp_shape usual)
+{
+	const char *word = usual == KP_SHAPE_PROTOBUF ? "proto" : usual == KP_SHAPE_TEXT ? "text" : "json";
+
+	for (int32_t i = 0; usual != KP_SHAPES && item->headers && i < item->nheaders; i++) {
+		const struct kw_header *header = &item->headers[i];
+
+		if (kw_str_is(header->key, "ce_type") && item->value.n == 0)
+			return true;
+		if ((kw_str_is(header->key, "content-type") || kw_str_is(header->key, "contentType")) &&
+		    header->value.n > 0 &&
+		    (usual == KP_SHAPE_BINARY || !memmem(header->value.p, (size_t)header->value.n, word, strlen(word))))
+			return true;
+	}
+	return false;
 }
 
 static int compare_with_baseline(const struct cf_payloads *payloads, const struct cf_record *record,
 				 struct cf_reporter *reporter)
 {
+	struct kp_difference difference;
 	int result = KASSAY_OK;
-	char reason[1024];
 
 	for (int which = CF_KEYS; which >= CF_VALUES; which--) {
 		struct kp_part part = kv_record_part(&record->view, which == CF_KEYS);
+		bool unchecked;
 
-		if (kp_census_differs(&payloads->baseline[which], &part, reason, sizeof reason)) {
-			report(record, kp_part_name(&part), reason, false, reporter);
-			result = KASSAY_REFUSE;
-		}
+		if (!kp_census_differs(&payloads->baseline[which], &part, &difference) ||
+		    (which == CF_VALUES && declares_other_format(record->item, difference.usual)))
+			continue;
+		unchecked = difference.cause == KP_UNDECIDED;
+		if (unchecked)
+			append(difference.reason, sizeof difference.reason,
+			       "; only its schema can tell whether it is valid");
+		report(record, kp_part_name(&part), difference.reason, unchecked, difference.cause, reporter);
+		result = worse(result, unchecked);
 	}
 	return result;
 }
 
-/* Unlike a broker it goes on after a rejection, but reports each part once. */
-int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter)
+/* Returns whether it is the data that is odd, and not its subject. */
+static bool note_oddity(struct cf_payloads *payloads, const struct cf_record *record, const struct kv_verdict *verdict,
+			bool counts)
+{
+	struct cf_oddities *oddities;
+	struct kp_result result;
+
+	cf_payloads_resolve(payloads, record, strcmp(verdict->part, "key") == 0, &result);
+	oddities = &payloads->oddities[result.odd_subject ? ODD_SUBJECT : ODD_DATA];
+	if (counts && oddities->count++ == 0) {
+		snprintf(oddities->first, sizeof oddities->first, "partition %d, offset %lld: %s",
+			 (int)record->origin->partition, (long long)record->item->offset, verdict->verdict.why.text);
+		kt_clean(oddities->first);
+	}
+	return !result.odd_subject;
+}
+
+/* An unknown id shows a bad record only if the catalog is the right one, and so knows another id of the topic. */
+static bool doubts_catalog(const struct cf_payloads *payloads, const struct cf_record *record,
+			   const struct kv_verdict *verdict)
+{
+	const struct cf_key_format *format = key_format_of(payloads, record->origin->topic);
+
+	return (verdict->cause == KP_UNKNOWN_ID || verdict->cause == KP_FOREIGN_FRAMING) &&
+	       !(format && format->ids[strcmp(verdict->part, "key") == 0].found);
+}
+
+/* Unlike a broker it goes on after a rejection, but reports each part once. It takes the consumer's view: what a
+ * deserializer reads is valid, and what the validator could not decide is unchecked. */
+static int check_record(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter,
+			struct cf_pass *pass)
 {
 	int result = payloads->baseline ? compare_with_baseline(payloads, record, reporter) : KASSAY_OK;
 	const char *blamed[CF_CHECKS_MAX];
+	bool odd = false;
 	size_t nblamed = 0;
 	char text[1024];
 
 	for (const struct cf_check *check = payloads->checks.v; check < payloads->checks.v + payloads->checks.n;
 	     check++) {
-		struct kv_verdict verdict = {{sizeof verdict, {text, sizeof text}, KW_ERR_INVALID_RECORD}, "record"};
+		struct kv_verdict verdict = {
+			{sizeof verdict, {text, sizeof text}, KW_ERR_INVALID_RECORD}, "record", KP_POLICY};
+		bool unchecked;
 		size_t i = 0;
 		int rc;
 
@@ -135,16 +205,32 @@ int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *reco
 			i++;
 		if (rc == KASSAY_OK || i < nblamed)
 			continue;
-		if (rc == KASSAY_REFUSE)
-			blamed[nblamed++] = verdict.part;
+		if (verdict.cause == KP_ODD) {
+			odd |= note_oddity(payloads, record, &verdict, pass->census == payloads->census);
+			continue;
+		}
 		if (!*text)
 			snprintf(text, sizeof text, "rejected by %s", check->class->name);
-		report(record, verdict.part, text, rc != KASSAY_REFUSE, reporter);
-		result = rc == KASSAY_REFUSE || result == KASSAY_REFUSE ? KASSAY_REFUSE : KV_UNCHECKED;
+		unchecked = doubts_catalog(payloads, record, &verdict);
+		if (unchecked && verdict.cause == KP_UNKNOWN_ID)
+			append(text, sizeof text,
+			       "; no schema id in a sample of the topic was found, so check the "
+			       "registry's URL and the user's permissions, or the schema folder");
+		unchecked |= rc != KASSAY_REFUSE || verdict.cause == KP_UNDECIDED;
+		if (!unchecked)
+			blamed[nblamed++] = verdict.part;
+		report(record, verdict.part, text, unchecked, verdict.cause, reporter);
+		result = worse(result, unchecked);
 	}
 	if (result == KASSAY_OK && reporter->passed)
 		reporter->passed(reporter);
+	pass->fitting += result == KASSAY_OK && !odd && record->item->value.n >= 0;
 	return result;
+}
+
+int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter)
+{
+	return check_record(payloads, record, reporter, &(struct cf_pass){0});
 }
 
 /* ---- batches ---- */
@@ -156,6 +242,12 @@ struct walk {
 	int codec;
 };
 
+static void note_found(struct cf_key_format *format, bool is_key, const struct kp_result *result)
+{
+	if (format && result->type.schema)
+		format->ids[is_key].found = true;
+}
+
 static void count(struct cf_payloads *payloads, struct kp_census *census, const struct cf_record *record, bool is_key)
 {
 	struct kp_part part = kv_record_part(&record->view, is_key);
@@ -165,10 +257,9 @@ static void count(struct cf_payloads *payloads, struct kp_census *census, const 
 	if (!group || !payloads->checks.catalog)
 		return;
 	cf_payloads_resolve(payloads, record, is_key, &result);
-	if (result.type.schema && result.type.schema->json) {
-		payloads->has_format |= kp_json_schema_has_format(result.type.schema->json);
-		payloads->has_fractional_multiple |= kp_json_schema_has_fractional_multiple(result.type.schema->json);
-	}
+	note_found(cf_key_format_of(&payloads->key_formats, record->origin->topic, false), is_key, &result);
+	if (result.type.schema && result.type.schema->json)
+		payloads->json_caveats |= kp_json_schema_caveats(result.type.schema->json);
 	if (!group->tagged)
 		return;
 	if (result.unchecked)
@@ -214,7 +305,7 @@ static int visit_record(void *arg, int32_t index, const struct kw_item *item)
 	if (pass->census == walk->payloads->census && !*walk->payloads->hazard)
 		find_hazard(walk->payloads, &record);
 	if (pass->reporter)
-		result = cf_payloads_check(walk->payloads, &record, pass->reporter);
+		result = check_record(walk->payloads, &record, pass->reporter, pass);
 	pass->records++;
 	pass->invalid += result == KASSAY_REFUSE;
 	pass->unchecked += result == KV_UNCHECKED;
@@ -251,19 +342,48 @@ void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry
 	++*(err.code == KT_ECORRUPT ? &pass->invalid : &pass->unchecked);
 	snprintf(reason, sizeof reason, "the batch cannot be read: %s", err.text);
 	if (pass->reporter)
-		pass->reporter->found(pass->reporter, &(struct cf_finding){NULL, pass->origin->partition, entry->offset,
-									   KW_NO_TIMESTAMP, walk.producer_id, "batch",
-									   reason, err.code != KT_ECORRUPT});
+		pass->reporter->found(pass->reporter,
+				      &(struct cf_finding){NULL, pass->origin->partition, entry->offset,
+							   KW_NO_TIMESTAMP, walk.producer_id, "batch", reason,
+							   err.code != KT_ECORRUPT, KP_UNREADABLE});
 }
 
-/* ---- keys ---- */
+/* ---- samples ---- */
 
 struct sample {
 	struct walk walk;
 	struct cf_key_format *format;
 };
 
-static int sample_key(void *arg, int32_t index, const struct kw_item *item)
+/* Ids that are not found use up the registry's lookups. After the first few, only an id below all of them is tried,
+ * because registries count from a low number and garbage does not. */
+static void sample_id(const struct sample *sample, const struct cf_record *record, bool is_key)
+{
+	struct cf_id_search *search = &sample->format->ids[is_key];
+	struct kp_part part = kv_record_part(&record->view, is_key);
+	struct kp_result result;
+	struct kp_tag tag;
+	bool is_lowest;
+
+	if (search->found || part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
+		return;
+	is_lowest = search->misses == 0 || kp_id_compare(&tag.id, &search->lowest) < 0;
+	if (!is_lowest && (search->misses >= IDS_SAMPLED || kp_id_compare(&tag.id, &search->last) == 0))
+		return;
+	cf_payloads_resolve(sample->walk.payloads, record, is_key, &result);
+	search->found = result.type.schema;
+	search->misses++;
+	search->last = tag.id;
+	if (is_lowest)
+		search->lowest = tag.id;
+}
+
+static bool wants_more(const struct cf_key_format *format)
+{
+	return format->sampled < CF_KEYS_SAMPLED;
+}
+
+static int sample_record(void *arg, int32_t index, const struct kw_item *item)
 {
 	const struct sample *sample = arg;
 	const struct cf_pass *pass = sample->walk.pass;
@@ -271,11 +391,15 @@ static int sample_key(void *arg, int32_t index, const struct kw_item *item)
 	struct kp_part key;
 
 	(void)index;
+	if (item->offset < pass->from)
+		return 0;
 	cf_record_init(&record, item, pass->origin);
 	key = kv_record_part(&record.view, true);
-	if (key.data.n >= 0 && item->offset >= pass->from)
+	if (key.data.n >= 0)
 		cf_key_format_sample(sample->format, sample->walk.payloads->checks.catalog, &key);
-	return sample->format->sampled >= CF_KEYS_SAMPLED;
+	sample_id(sample, &record, false);
+	sample_id(sample, &record, true);
+	return !wants_more(sample->format);
 }
 
 void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *entry,
@@ -287,8 +411,8 @@ void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *ent
 
 	if (catalog && !catalog->untagged.schema)
 		sample.format = cf_key_format_of(&payloads->key_formats, origin->topic, true);
-	if (sample.format && sample.format->sampled < CF_KEYS_SAMPLED)
-		walk_entry(&sample.walk, entry, sample_key, NULL);
+	if (sample.format && wants_more(sample.format))
+		walk_entry(&sample.walk, entry, sample_record, NULL);
 }
 
 /* ---- what was left out ---- */
@@ -299,6 +423,13 @@ static bool skips_keys(const struct cf_payloads *payloads, const char *topic)
 		if (payloads->checks.v[i].for_tagged_keys)
 			return !cf_payloads_checks_keys(payloads, topic);
 	return false;
+}
+
+static bool describe_oddities(const struct cf_oddities *oddities, const char *what, char *text, size_t size)
+{
+	snprintf(text, size, "%s, which deserializers accept (%lld in total); the first is at %s", what,
+		 (long long)oddities->count, oddities->first);
+	return oddities->count > 0;
 }
 
 bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, enum cf_caveat caveat, char *text,
@@ -314,6 +445,22 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 			 "record keys were not checked: they may contain schema ids, but those schemas could not be "
 			 "loaded from the schema registry");
 		return format && format->unchecked && skips_keys(payloads, topic);
+	case CF_ODD_DATA:
+		return describe_oddities(&payloads->oddities[ODD_DATA], "keys or values deviate from Avro's encoding",
+					 text, size);
+	case CF_ODD_SUBJECT:
+		return describe_oddities(&payloads->oddities[ODD_SUBJECT],
+					 "keys or values have a schema that was not found under the topic's subjects",
+					 text, size);
+	case CF_ANY_JSON:
+		snprintf(text, size,
+			 "a JSON Schema that was used accepts any JSON, so only the syntax of its records was checked");
+		return payloads->json_caveats & KP_JSON_ASSERTS_NOTHING;
+	case CF_KEYWORDS_SKIPPED:
+		snprintf(text, size,
+			 "a registered JSON Schema has an unknown $schema, which was read as "
+			 "draft 07, or keywords of another draft, which were ignored");
+		return payloads->json_caveats & KP_JSON_IGNORED_PARTS;
 	case CF_JSON_HAZARD:
 		snprintf(text, size, "%s", payloads->hazard);
 		return *payloads->hazard;
@@ -322,7 +469,7 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 			text, size,
 			"the JSON Schema keyword 'multipleOf' was checked with exact arithmetic; deserializers that "
 			"use floating point, such as Python's, reject some valid numbers (19.99 with multipleOf 0.01)");
-		return payloads->has_fractional_multiple;
+		return payloads->json_caveats & KP_JSON_FRACTIONAL_MULTIPLE;
 	case CF_KEYS_SKIPPED:
 		snprintf(text, size,
 			 "record keys were not checked, although some have a schema id; to check them too, use --set "
@@ -338,6 +485,6 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 	default:
 		snprintf(text, size,
 			 "the JSON Schema keyword 'format' was not checked; some Java deserializers check it");
-		return payloads->has_format;
+		return payloads->json_caveats & KP_JSON_FORMAT;
 	}
 }

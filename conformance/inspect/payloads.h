@@ -28,7 +28,8 @@ struct cf_finding {
 	int64_t offset, timestamp, producer_id;
 	const char *part; /* "key", "value", "header", "record" or "batch" */
 	const char *reason;
-	bool unchecked; /* neither valid nor invalid */
+	bool unchecked;	     /* neither valid nor invalid */
+	enum kp_cause cause; /* of an invalid one */
 };
 
 struct cf_reporter {
@@ -38,15 +39,21 @@ struct cf_reporter {
 
 enum { CF_VALUES, CF_KEYS };
 
+/* Keys and values that a validator rejects, but a deserializer reads. */
+struct cf_oddities {
+	int64_t count;
+	char first[500];
+};
+
 /* Zeroed at first. */
 struct cf_payloads {
 	struct cf_checks checks;
 	struct kp_census census[2];	  /* CF_VALUES and CF_KEYS */
 	const struct kp_census *baseline; /* two more, from which records must not differ; or NULL */
 	struct cf_key_format *key_formats;
-	bool has_format;	      /* a JSON Schema that was used has the keyword `format` */
-	bool has_fractional_multiple; /* likewise */
-	char hazard[160];	      /* about the first value with a kp_json_hazard(), or empty */
+	unsigned json_caveats;		/* enum kp_json_caveat, of the JSON Schemas that were used */
+	struct cf_oddities oddities[2]; /* of the subject, and of the data */
+	char hazard[160];		/* about the first value with a kp_json_hazard(), or empty */
 	struct kw_buf inflated;
 };
 
@@ -65,20 +72,26 @@ struct cf_pass {
 	struct cf_reporter *reporter; /* NULL: nothing is checked */
 	/* Results, which add up. */
 	int64_t records, invalid, unchecked;
+	int64_t fitting; /* valid, neither a tombstone nor odd in its encoding */
 };
 
 /* Visits the data records of a batch or message. An unreadable one, such as with a wrong CRC, is one finding. */
 void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry, struct cf_pass *pass);
-/* Samples a topic's keys from offset `from`, which decide whether its keys are checked against schemas. */
+/* Samples a topic's keys from offset `from`, which decide whether its keys are checked against schemas, and
+ * finds out whether the catalog knows any of its schema ids. */
 void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *entry,
 			const struct cf_partition_name *origin, int64_t from);
 bool cf_payloads_checks_keys(const struct cf_payloads *payloads, const char *topic);
 
 enum cf_caveat {
 	CF_KEYS_UNDECIDED,
+	CF_ODD_DATA,
+	CF_ODD_SUBJECT,
+	CF_ANY_JSON,
 	CF_JSON_HAZARD,
 	CF_KEYS_SKIPPED,
 	CF_SUBJECTS_SKIPPED,
+	CF_KEYWORDS_SKIPPED,
 	CF_FORMAT_SKIPPED,
 	CF_EXACT_MULTIPLES,
 	CF_CAVEATS

@@ -87,6 +87,7 @@ static void note_caveats(struct cf_inspector *inspector)
 			memcpy(stpcpy(inspector->note + n, n ? "; " : ""), text, strlen(text) + 1);
 	}
 	inspector->payloads->hazard[0] = '\0';
+	memset(inspector->payloads->oddities, 0, sizeof inspector->payloads->oddities);
 }
 
 void cf_poison_note_outliers(struct cf_inspector *inspector)

@@ -53,6 +53,8 @@ static json_t *decode_part(const struct cf_payloads *payloads, const struct cf_r
 
 	if (part.data.n <= 0)
 		return part.data.n < 0 ? NULL : json_string("");
+	if (result.compressed)
+		return json_string("(compressed)");
 	return kp_decode(&result.type, part.data.p + at, (size_t)part.data.n - at);
 }
 
@@ -182,15 +184,15 @@ json_t *cf_formats_json(const struct kp_census *census)
 
 		for (const struct kp_group *group = census[which].groups;
 		     group < census[which].groups + census[which].n; group++)
-			json_array_append_new(list,
-					      json_pack("{s:s, s:s, s:o*, s:o*, s:I, s:i, s:I}", "part", part, "format",
-							format_of(&census[which], group), "schemaId",
-							!group->tagged	    ? NULL
-							: group->id.is_guid ? json_string(kp_id_text(&group->id, id))
-									    : json_integer(group->id.number),
-							"inHeader", group->in_header ? json_true() : NULL, "count",
-							(json_int_t)group->count, "partition", group->partition,
-							"offset", (json_int_t)group->offset));
+			json_array_append_new(
+				list, json_pack("{s:s, s:s, s:o*, s:o*, s:s*, s:I, s:i, s:I}", "part", part, "format",
+						format_of(&census[which], group), "schemaId",
+						!group->tagged	    ? NULL
+						: group->id.is_guid ? json_string(kp_id_text(&group->id, id))
+								    : json_integer(group->id.number),
+						"inHeader", group->in_header ? json_true() : NULL, "framing",
+						group->is_glue ? "glue" : NULL, "count", (json_int_t)group->count,
+						"partition", group->partition, "offset", (json_int_t)group->offset));
 		if (census[which].ungrouped)
 			json_array_append_new(list,
 					      json_pack("{s:s, s:s, s:I}", "part", part, "format", "other schema ids",
@@ -205,7 +207,8 @@ static void print_group(FILE *out, const struct kp_census *census, const struct 
 
 	fprintf(out, "  %12" PRId64 "  ", group->count);
 	if (group->tagged)
-		fprintf(out, "schema id %s%s: ", kp_id_text(&group->id, id), group->in_header ? " in a header" : "");
+		fprintf(out, "%s %s%s: ", group->is_glue ? "AWS Glue schema version" : "schema id",
+			kp_id_text(&group->id, id), group->in_header ? " in a header" : "");
 	fprintf(out, "%s (first at ", format_of(census, group));
 	if (group->partition >= 0)
 		fprintf(out, "partition %d, ", (int)group->partition);

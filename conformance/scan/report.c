@@ -17,67 +17,6 @@ static const char *plural(int64_t n)
 	return n == 1 ? "" : "s";
 }
 
-/* ---- the command that skips a record ---- */
-
-static void put_word(FILE *out, const char *option, const char *word)
-{
-	bool plain =
-		*word && !word[strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:,/=@")];
-
-	fprintf(out, " %s %s", option, plain ? word : "'");
-	for (; !plain && *word; word++)
-		if (*word == '\'')
-			fputs("'\\''", out);
-		else
-			fputc(*word, out);
-	fputs(plain ? "" : "'", out);
-}
-
-static void add_skip(struct cf_scan_report *report, const struct cf_range *range)
-{
-	char *command = NULL;
-	size_t n;
-	FILE *out = open_memstream(&command, &n);
-
-	if (!out)
-		return;
-	fputs("kafka-consumer-groups.sh", out);
-	put_word(out, "--bootstrap-server", report->group.bootstrap);
-	if (report->group.command_config)
-		put_word(out, "--command-config", report->group.command_config);
-	put_word(out, "--group", report->group.name);
-	fprintf(out, " --topic %s:%d --reset-offsets --to-offset %" PRId64 " --execute", report->topic,
-		(int)range->first.partition, range->last_offset + 1);
-	if (fclose(out) == 0)
-		json_array_append_new(report->skips,
-				      json_pack("{s:i, s:I, s:I, s:I, s:s}", "partition", range->first.partition,
-						"toOffset", (json_int_t)range->last_offset + 1, "invalidRecords",
-						(json_int_t)range->count, "otherRecords",
-						(json_int_t)report->valid_before, "command", command));
-	free(command);
-}
-
-static void print_skips(const struct cf_scan_report *report)
-{
-	json_t *skip;
-	size_t i;
-
-	if (json_array_size(report->skips) > 0)
-		puts("To skip the first range of invalid records in each partition, "
-		     "stop the group's consumers and run:");
-	json_array_foreach (report->skips, i, skip) {
-		json_int_t others = json_integer_value(json_object_get(skip, "otherRecords"));
-
-		fputs("  ", stdout);
-		kt_put_clean(stdout, json_string_value(json_object_get(skip, "command")));
-		if (others)
-			printf("\n    This also skips the %lld record%s between the committed offset and the invalid "
-			       "records.",
-			       others, plural(others));
-		putchar('\n');
-	}
-}
-
 /* ---- findings ---- */
 
 static void print_decoded(const char *label, const json_t *json)
@@ -113,12 +52,6 @@ static void range_ended(struct cf_ranges *ranges, const struct cf_range *range)
 	struct cf_scan_report *report = (struct cf_scan_report *)ranges;
 	json_t *list = range->first.unchecked ? report->unchecked_list : report->range_list;
 
-	/* The end of an unreadable batch is not known. */
-	if (report->group.name && !report->has_skip && !range->first.unchecked &&
-	    strcmp(range->first.part, "batch") != 0)
-		add_skip(report, range);
-	report->has_skip |= !range->first.unchecked;
-	report->valid_before += range->count;
 	if (report->json && json_array_size(list) < RANGES_LISTED)
 		json_array_append_new(list, cf_range_json(range));
 	else if (!report->json && report->shown++ < RANGES_PRINTED)
@@ -137,6 +70,7 @@ static void found(struct cf_reporter *reporter, const struct cf_finding *finding
 		json_dumpf(json, stdout, 0);
 		json_decref(json);
 	}
+	cf_skips_found(&report->skips, finding);
 	report->ranges.reporter.found(&report->ranges.reporter, finding);
 }
 
@@ -145,7 +79,7 @@ static void passed(struct cf_reporter *reporter)
 	struct cf_scan_report *report = report_of(reporter);
 
 	cf_ranges_flush(&report->ranges);
-	report->valid_before++;
+	cf_skips_passed(&report->skips);
 }
 
 void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payloads *payloads, const char *topic,
@@ -153,11 +87,10 @@ void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payload
 {
 	*report = (struct cf_scan_report){.reporter = {found, passed},
 					  .topic = topic,
-					  .group = group,
+					  .skips = {.group = group, .topic = topic, .payloads = payloads},
 					  .json = json,
 					  .range_list = json_array(),
 					  .unchecked_list = json_array(),
-					  .skips = json_array(),
 					  .notes = json_array()};
 	cf_ranges_init(&report->ranges, payloads, range_ended);
 	if (json)
@@ -167,8 +100,7 @@ void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payload
 void cf_scan_report_end_partition(struct cf_scan_report *report)
 {
 	cf_ranges_flush(&report->ranges);
-	report->valid_before = 0;
-	report->has_skip = false;
+	cf_skips_end_partition(&report->skips);
 }
 
 void cf_scan_report_note(struct cf_scan_report *report, const char *format, ...)
@@ -186,15 +118,21 @@ void cf_scan_report_note(struct cf_scan_report *report, const char *format, ...)
 
 /* ---- the end ---- */
 
+static json_t *list_or_empty(json_t *list)
+{
+	return list ? json_incref(list) : json_array();
+}
+
 static void end_json(const struct cf_scan_report *report, const struct cf_scan_totals *totals, const char *incident)
 {
 	json_t *rest = json_pack(
-		"{s:s, s:I, s:I, s:I, s:I, s:b, s:O, s:O, s:o, s:O, s:O, s:o*}", "topic", report->topic, "records",
+		"{s:s, s:I, s:I, s:I, s:I, s:b, s:O, s:O, s:o, s:o, s:o, s:O, s:o*}", "topic", report->topic, "records",
 		(json_int_t)totals->records, "invalidRecords", (json_int_t)totals->invalid, "uncheckedRecords",
 		(json_int_t)totals->unchecked, "abortedRecords", (json_int_t)totals->aborted, "complete",
 		!totals->incomplete && !totals->unchecked, "ranges", report->range_list, "unchecked",
 		report->unchecked_list, "formats", cf_formats_json(report->ranges.payloads->census), "skip",
-		report->skips, "notes", report->notes, "incident", incident ? json_string(incident) : NULL);
+		list_or_empty(report->skips.commands), "skipWithheld", list_or_empty(report->skips.withheld), "notes",
+		report->notes, "incident", incident ? json_string(incident) : NULL);
 
 	fputs(report->listed ? "\n], " : "], ", stdout);
 	json_dumpf(rest, stdout, JSON_EMBED | JSON_REAL_PRECISION(15));
@@ -215,7 +153,7 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 	cf_formats_print(stdout, report->ranges.payloads->census);
 	json_array_foreach (report->notes, i, note)
 		printf("Note: %s\n", json_string_value(note));
-	print_skips(report);
+	cf_skips_print(&report->skips);
 	if (incident)
 		printf("Wrote the first invalid record to %s.\n", incident);
 	printf("%s: %" PRId64 " record%s, %" PRId64 " invalid", report->topic, totals->records, plural(totals->records),
@@ -230,6 +168,6 @@ void cf_scan_report_end(struct cf_scan_report *report, const struct cf_scan_tota
 	(report->json ? end_json : end_text)(report, totals, incident);
 	json_decref(report->range_list);
 	json_decref(report->unchecked_list);
-	json_decref(report->skips);
+	cf_skips_fini(&report->skips);
 	json_decref(report->notes);
 }

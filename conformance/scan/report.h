@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_SCAN_REPORT_H
 
 #include "conformance/inspect/ranges.h"
+#include "conformance/scan/skip.h"
 
 struct cf_scan_totals {
 	int64_t records, invalid, unchecked;
@@ -10,22 +11,14 @@ struct cf_scan_totals {
 	bool incomplete;
 };
 
-/* The consumer group that is stuck. */
-struct cf_scan_group {
-	const char *name; /* NULL if there is none */
-	const char *bootstrap, *command_config;
-};
-
 struct cf_scan_report {
 	struct cf_ranges ranges;
 	struct cf_reporter reporter; /* takes the findings */
 	const char *topic;
-	struct cf_scan_group group;
+	struct cf_skips skips;
 	bool json;
-	int64_t valid_before; /* valid records of this partition so far */
-	bool has_skip;	      /* this partition has its command */
 	int64_t listed, shown, hidden;
-	json_t *range_list, *unchecked_list, *skips, *notes;
+	json_t *range_list, *unchecked_list, *notes;
 };
 
 void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payloads *payloads, const char *topic,

@@ -8,14 +8,16 @@
 
 enum {
 	LOOKBACK = 1000,
+	SKIPPED_BEFORE = 3,	  /* invalid records that a group may have got past, */
+	FITTING_PER_SKIPPED = 10, /* or more, if there are this many good ones for each */
 	SAMPLED_PARTITIONS = 8,
 	SAMPLED_BYTES = 1 << 20,
 	TERMINAL_PROGRESS_MS = 200,
 	LOG_PROGRESS_MS = 5000
 };
 
-/* SAMPLE and LEARN read a little, and report nothing. */
-enum purpose { SAMPLE, LEARN, COUNT, CHECK, COUNT_AND_CHECK };
+/* The first three read a little, and report nothing. */
+enum purpose { SAMPLE, LEARN, TRY_CHECKS, COUNT, CHECK, COUNT_AND_CHECK };
 
 struct pass {
 	struct cf_reader reader;
@@ -112,6 +114,10 @@ static int find_span(struct cf_scan *scan, int32_t partition, struct kt_err *err
 				    "partition %d ends at offset %" PRId64 ", before the start given "
 				    "with --from, so none of its records are read",
 				    (int)partition, high_watermark);
+	else if (scan->offset > 0 && scan->offset < span->first)
+		cf_scan_report_note(scan->report,
+				    "partition %d begins at offset %" PRId64 ", after the start given with --from",
+				    (int)partition, span->first);
 	if (span->start < span->first || (scan->group && !span->committed))
 		span->start = span->first;
 	return 0;
@@ -174,7 +180,7 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 		cf_payloads_sample(scan->payloads, entry, &pass->source.origin, pass->live.from);
 	else
 		cf_payloads_pass(scan->payloads, entry, aborted ? &pass->aborted : &pass->live);
-	if (pass->live.reporter && scan->excerpt && !aborted)
+	if (pass->purpose >= CHECK && scan->excerpt && !aborted)
 		cf_excerpt_visitor(scan->excerpt)
 			.entry(scan->excerpt, &pass->source, (struct kw_slice){entry->p, entry->size},
 			       pass->live.invalid > invalid);
@@ -197,12 +203,13 @@ static void add_totals(const struct pass *pass, const struct kt_err *err)
 		totals->aborted += pass->aborted.records;
 	}
 	totals->invalid += pass->live.invalid + reader->corrupt;
+	totals->incomplete |= reader->deleted > 0;
 	totals->unchecked += pass->live.unchecked;
 	totals->aborted_invalid += pass->aborted.invalid;
 	if (reader->corrupt && pass->live.reporter)
 		pass->live.reporter->found(pass->live.reporter,
 					   &(struct cf_finding){NULL, reader->partition, reader->position, -1, -1,
-								"batch", err->text, false});
+								"batch", err->text, false, KP_UNREADABLE});
 	if (err->code && (pass->purpose != CHECK || !reader->corrupt))
 		fail_partition(scan, reader->partition, reader->position, err);
 	if (reader->deleted)
@@ -210,6 +217,12 @@ static void add_totals(const struct pass *pass, const struct kt_err *err)
 				    "%" PRId64 " offsets of partition %d were deleted from the log "
 				    "during the scan and could not be checked",
 				    reader->deleted, (int)reader->partition);
+}
+
+static void ignore_finding(struct cf_reporter *reporter, const struct cf_finding *finding)
+{
+	(void)reporter;
+	(void)finding;
 }
 
 static void read_partition(struct cf_scan *scan, int32_t partition, enum purpose purpose, int64_t from, int64_t to)
@@ -222,11 +235,17 @@ static void read_partition(struct cf_scan *scan, int32_t partition, enum purpose
 		.source = {.role = KW_STORED, .partition = (uint32_t)partition, .origin.partition = partition},
 	};
 	struct aborted_reporter aborted = {{.found = note_aborted}, scan};
+	struct cf_scan_tally *tally = purpose == TRY_CHECKS ? &scan->consumed : &scan->scanned;
+	struct cf_reporter silent = {.found = ignore_finding};
 	struct kt_err err = {0};
 
 	snprintf(pass.source.origin.topic, sizeof pass.source.origin.topic, "%s", scan->topic.name);
 	pass.live = pass.aborted = (struct cf_pass){.origin = &pass.source.origin, .from = from, .to = to};
-	pass.live.census = purpose == LEARN ? scan->baseline : purpose == CHECK ? NULL : scan->payloads->census;
+	pass.live.census = purpose == LEARN			       ? scan->baseline
+			   : purpose == CHECK || purpose == TRY_CHECKS ? NULL
+								       : scan->payloads->census;
+	if (purpose == TRY_CHECKS)
+		pass.live.reporter = &silent;
 	if (purpose >= CHECK) {
 		pass.live.reporter = &scan->report->reporter;
 		pass.aborted.reporter = &aborted.reporter;
@@ -234,6 +253,10 @@ static void read_partition(struct cf_scan *scan, int32_t partition, enum purpose
 	if (from >= to || *scan->interrupted)
 		return;
 	cf_reader_run(&pass.reader, &err);
+	if (pass.live.reporter) {
+		tally->fitting += pass.live.fitting;
+		tally->invalid += pass.live.invalid;
+	}
 	if (purpose < COUNT)
 		return;
 	add_totals(&pass, &err);
@@ -296,6 +319,8 @@ static void compare_formats(struct cf_scan *scan)
 	look_around(scan, LEARN, true);
 	if (kp_census_total(&scan->baseline[CF_VALUES]) > 0) {
 		payloads->baseline = scan->baseline;
+		for (int which = CF_VALUES; which <= CF_KEYS; which++)
+			scan->report->skips.trusts_format[which] = kp_census_is_structured(&scan->baseline[which]);
 		read_all(scan, COUNT_AND_CHECK);
 	} else {
 		read_all(scan, COUNT);
@@ -313,9 +338,50 @@ static void compare_formats(struct cf_scan *scan)
 			    "topic; to validate them, use --schema-registry, --schemas or --schema");
 }
 
+/* The wrong schema, registry or framing makes good records look like poison, and then usually many of them. The records
+ * that the group has just consumed show that best, although a few of them may be poison that it was moved past. Without
+ * any, the scanned ones have to do. */
+static void verify_skips(struct cf_scan *scan)
+{
+	struct cf_skips *skips = &scan->report->skips;
+	const struct cf_scan_tally *consumed = &scan->consumed, *scanned = &scan->scanned;
+
+	if (json_array_size(skips->commands) == 0)
+		return;
+	look_around(scan, TRY_CHECKS, true);
+	if (consumed->invalid > consumed->fitting ||
+	    (consumed->invalid > SKIPPED_BEFORE && consumed->invalid * FITTING_PER_SKIPPED > consumed->fitting))
+		cf_skips_withhold(skips, "many records that the group has just consumed fail the same checks, so "
+					 "the consumer probably uses another schema, registry or framing");
+	else if (consumed->fitting == 0 && scanned->invalid > scanned->fitting)
+		cf_skips_withhold(skips, "most records fail the checks, so the schema, the registry's "
+					 "URL or the framing is probably not the consumer's");
+}
+
+/* A scan that has checked nothing must not pass for a clean topic. */
+static void note_nothing_checked(struct cf_scan *scan)
+{
+	const struct cf_checks *checks = &scan->payloads->checks;
+	bool has_start = scan->offset > 0 || scan->time_ms >= 0, applies = checks->n == 0;
+
+	for (size_t i = 0; i < checks->n; i++)
+		applies |= cf_check_concerns(&checks->v[i], scan->topic.name);
+	if (!applies)
+		cf_scan_report_note(
+			scan->report,
+			"no record was checked, because the validators' option 'topics' excludes this topic");
+	else if (scan->offsets == 0 && !scan->totals.incomplete && !*scan->interrupted)
+		cf_scan_report_note(scan->report, "no record was checked, because %s",
+				    has_start		? "none is at or after the start given with --from (a number "
+							  "is an offset, and a time without a zone is UTC)"
+				    : scan->group_known ? "the group has none left to consume"
+							: "there are none");
+	scan->totals.incomplete |= !applies || (scan->offsets == 0 && has_start);
+}
+
 static void note_caveats(struct cf_scan *scan)
 {
-	char text[200];
+	char text[700];
 
 	for (enum cf_caveat caveat = 0; caveat < CF_CAVEATS; caveat++) {
 		if (cf_payloads_caveat(scan->payloads, scan->topic.name, caveat, text, sizeof text)) {
@@ -339,7 +405,7 @@ void cf_scan_run(struct cf_scan *scan)
 				    "group '%s' has no committed offsets for this topic, so no command to skip "
 				    "invalid records is shown; check the group name",
 				    scan->group);
-		scan->report->group.name = NULL;
+		scan->report->skips.group.name = NULL;
 	}
 	if (catalog && !catalog->untagged.schema)
 		sample_keys(scan);
@@ -349,6 +415,8 @@ void cf_scan_run(struct cf_scan *scan)
 		read_all(scan, COUNT_AND_CHECK);
 	else
 		compare_formats(scan);
+	verify_skips(scan);
+	note_nothing_checked(scan);
 	if (isatty(STDERR_FILENO))
 		fputs("\r\033[K", stderr);
 	if (totals->aborted)

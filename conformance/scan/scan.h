@@ -19,6 +19,11 @@ struct cf_scan_span {
 	bool committed;	    /* the group has consumed the records before start */
 };
 
+/* How well the checks fit some records. */
+struct cf_scan_tally {
+	int64_t fitting, invalid;
+};
+
 struct cf_scan {
 	struct cf_topic topic;
 	int32_t partition;	 /* -1 for all */
@@ -34,7 +39,8 @@ struct cf_scan {
 	bool group_known; /* it has committed an offset of this topic */
 	struct kp_census baseline[2];
 	struct cf_scan_totals totals;
-	char first_aborted[64]; /* where the first invalid record of an aborted transaction is */
+	struct cf_scan_tally consumed, scanned; /* the group's last records, and those after them */
+	char first_aborted[64];			/* where the first invalid record of an aborted transaction is */
 	int64_t offsets, offsets_done, progress_ms;
 };
 

@@ -57,8 +57,13 @@ struct kp_avro {
  * define is looked up in the other sources. NULL on error. */
 const struct kp_avro *kp_avro_compile(struct kp_sources *sources, struct kt_err *err);
 
-/* With `logical`, logical types are checked too. Allocates nothing. p is not NULL; visitor may be. */
-bool kp_avro_check(const struct kp_avro *type, bool logical, const uint8_t *p, size_t n, struct kp_visitor *visitor,
+enum {
+	KP_AVRO_LOGICAL = 1,  /* check logical types too */
+	KP_AVRO_TOLERANT = 2, /* accept the faults that are KP_ODD, which Java's and Python's decoders read */
+};
+
+/* Allocates nothing. p is not NULL; visitor may be. */
+bool kp_avro_check(const struct kp_avro *type, unsigned flags, const uint8_t *p, size_t n, struct kp_visitor *visitor,
 		   struct kp_fault *fault);
 
 #endif

@@ -15,10 +15,12 @@ struct walk {
 	int depth;
 	struct kp_visitor *visitor;
 	struct kp_fault *fault;
-	bool logical;
+	bool logical, tolerant;
 };
 
 #define FAIL(walk, path, p, ...) (kp_fail((walk)->fault, path, (size_t)((p) - (walk)->start), __VA_ARGS__), NULL)
+#define FAIL_AS(cause, walk, path, p, ...) \
+	((void)KP_FAIL_AS(cause, (walk)->fault, path, (size_t)((p) - (walk)->start), __VA_ARGS__), NULL)
 #define EMIT(walk, path, ...)                                                                            \
 	do {                                                                                             \
 		if ((walk)->visitor)                                                                     \
@@ -60,8 +62,10 @@ static const uint8_t *check_integer(struct walk *walk, bool is_int, const struct
 
 	if (!next)
 		return NULL;
-	if (is_int && (v < INT32_MIN || v > INT32_MAX || next - p > KW_VARINT_MAX))
-		return FAIL(walk, path, p, "the value does not fit into a 32-bit Avro int");
+	/* Java reads five bytes, and drops the bits that do not fit. */
+	if (is_int && (next - p > KW_VARINT_MAX || (!walk->tolerant && (v < INT32_MIN || v > INT32_MAX))))
+		return FAIL_AS(next - p > KW_VARINT_MAX ? KP_UNREADABLE : KP_ODD, walk, path, p,
+			       "the value does not fit into a 32-bit Avro int");
 	EMIT(walk, path, .kind = KP_VARINT, .p = p, .n = (size_t)(next - p), .integer = v);
 	return next;
 }
@@ -82,8 +86,8 @@ static const uint8_t *check_fixed(struct walk *walk, enum kp_avro_kind kind, int
 {
 	if (n > walk->end - p)
 		return FAIL(walk, path, p, "the data ends after %td of %" PRId64 " bytes", walk->end - p, n);
-	if (kind == KP_AVRO_BOOLEAN && *p > 1)
-		return FAIL(walk, path, p, "a boolean is 0x%02x, but must be 0 or 1", *p);
+	if (kind == KP_AVRO_BOOLEAN && *p > 1 && !walk->tolerant)
+		return FAIL_AS(KP_ODD, walk, path, p, "a boolean is 0x%02x, but must be 0 or 1", *p);
 	if (walk->visitor)
 		emit_fixed(walk, kind, path, p, (size_t)n);
 	return p + n;
@@ -145,10 +149,10 @@ static const uint8_t *check_record(struct walk *walk, const struct kp_avro *type
 
 	walk->records -= type->n;
 	if (walk->records < 0)
-		return FAIL(walk, path, p,
-			    "validation stopped: the decoded value has too many fields "
-			    "(the limit is %d, plus %d per byte of data)",
-			    KP_AVRO_ITEMS, RECORDS_PER_BYTE);
+		return FAIL_AS(KP_UNDECIDED, walk, path, p,
+			       "validation stopped: the decoded value has too many fields "
+			       "(the limit is %d, plus %d per byte of data)",
+			       KP_AVRO_ITEMS, RECORDS_PER_BYTE);
 	EMIT(walk, path, .kind = KP_BEGIN_OBJECT);
 	for (int64_t i = 0; i < type->n; i++) {
 		field.field = type->members[i].name;
@@ -168,8 +172,10 @@ static const uint8_t *read_block(struct walk *walk, const struct kp_path *path, 
 	*size = -1;
 	if (!next || *count >= 0)
 		return next;
-	if (*count == INT64_MIN || !(next = read_long(walk, path, next, size)) || *size < 0 || *size > walk->end - next)
+	if (*count == INT64_MIN || !(next = read_long(walk, path, next, size)))
 		return FAIL(walk, path, p, "a block of array or map items has an invalid size");
+	if (!walk->tolerant && (*size < 0 || *size > walk->end - next))
+		return FAIL_AS(KP_ODD, walk, path, p, "a block of array or map items has an invalid size");
 	*count = -*count;
 	return next;
 }
@@ -187,17 +193,18 @@ static const uint8_t *check_blocks(struct walk *walk, const struct kp_avro *type
 
 		for (; count > 0; count--, item.index++) {
 			if (walk->items-- == 0)
-				return FAIL(walk, &item, p,
-					    "the array or map declares too many items for the size of the data");
+				return FAIL_AS(KP_UNDECIDED, walk, &item, p,
+					       "the array or map declares too many items for the size of the data");
 			if (type->kind == KP_AVRO_MAP && !(p = check_bytes(walk, KP_MAP_KEY, &item, p)))
 				return NULL;
 			if (!(p = check_value(walk, type->items, &item, p)))
 				return NULL;
 		}
-		if (size >= 0 && p - start != size)
-			return FAIL(walk, path, p,
-				    "a block of array or map items declares %" PRId64 " bytes, but its items take %td",
-				    size, p - start);
+		if (size >= 0 && p - start != size && !walk->tolerant)
+			return FAIL_AS(KP_ODD, walk, path, p,
+				       "a block of array or map items declares %" PRId64
+				       " bytes, but its items take %td",
+				       size, p - start);
 	}
 	if (p)
 		EMIT(walk, path, .kind = KP_END);
@@ -210,7 +217,8 @@ static const uint8_t *check_nested(struct walk *walk, const struct kp_avro *type
 	int64_t branch;
 
 	if (++walk->depth > KP_AVRO_DEPTH)
-		return FAIL(walk, path, p, "the value is nested more than %d levels deep", KP_AVRO_DEPTH);
+		return FAIL_AS(KP_UNDECIDED, walk, path, p, "the value is nested more than %d levels deep",
+			       KP_AVRO_DEPTH);
 	if (type->kind == KP_AVRO_RECORD)
 		p = check_record(walk, type, path, p);
 	else if (type->kind != KP_AVRO_UNION)
@@ -256,15 +264,23 @@ static const uint8_t *check_value(struct walk *walk, const struct kp_avro *type,
 	}
 }
 
-bool kp_avro_check(const struct kp_avro *type, bool logical, const uint8_t *p, size_t n, struct kp_visitor *visitor,
+bool kp_avro_check(const struct kp_avro *type, unsigned flags, const uint8_t *p, size_t n, struct kp_visitor *visitor,
 		   struct kp_fault *fault)
 {
 	int64_t items = (int64_t)n + KP_AVRO_ITEMS;
-	struct walk walk = {p, p + n, items, KP_AVRO_ITEMS + (int64_t)n * RECORDS_PER_BYTE, 0, visitor, fault, logical};
+	struct walk walk = {p,
+			    p + n,
+			    items,
+			    KP_AVRO_ITEMS + (int64_t)n * RECORDS_PER_BYTE,
+			    0,
+			    visitor,
+			    fault,
+			    flags & KP_AVRO_LOGICAL,
+			    flags & KP_AVRO_TOLERANT};
 	const uint8_t *end = check_value(&walk, type, &(struct kp_path){.index = -1}, p);
 
-	if (!end || end == walk.end)
+	if (!end || end == walk.end || walk.tolerant)
 		return end != NULL;
-	return kp_fail(fault, NULL, (size_t)(end - p), "%td byte%s left over after the end of the value",
-		       walk.end - end, walk.end - end == 1 ? " is" : "s are");
+	return KP_FAIL_AS(KP_ODD, fault, NULL, (size_t)(end - p), "%td byte%s left over after the end of the value",
+			  walk.end - end, walk.end - end == 1 ? " is" : "s are");
 }

@@ -84,6 +84,9 @@ static enum kp_verdict check_subject(const struct kp_catalog *catalog, const cha
 	}
 	if (verdict == KP_VALID)
 		return verdict;
+	/* Deserializers do not look at the subject. */
+	result->cause = catalog->strategy == KP_ANY_STRATEGY ? KP_ODD : KP_POLICY;
+	result->odd_subject = true;
 	result->foreign = verdict == KP_INVALID;
 	describe_schema(result, schema, sizeof schema);
 	if (verdict == KP_INVALID)
@@ -94,36 +97,59 @@ static enum kp_verdict check_subject(const struct kp_catalog *catalog, const cha
 			kp_part_name(part), schema, why);
 }
 
+static enum kp_verdict reject_id(const struct kp_part *part, const struct kp_tag *tag, struct kp_result *result)
+{
+	char id[KP_ID_TEXT_SIZE];
+
+	result->cause = tag->is_glue ? KP_FOREIGN_FRAMING : KP_UNKNOWN_ID;
+	kp_id_text(&tag->id, id);
+	if (tag->is_glue)
+		return conclude(
+			result, KP_INVALID,
+			"the %s has AWS Glue's framing and the unknown schema version %s; name a schema file after it",
+			kp_part_name(part), id);
+	return conclude(result, KP_INVALID, "the %s has the unknown schema id %s (%s)", kp_part_name(part), id,
+			tag->in_header ? "in the record header" : "at byte 1");
+}
+
 static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part,
 				   struct found *found, struct kp_result *result)
 {
 	const struct kp_schema *schema;
 	enum kp_verdict verdict = KP_INVALID;
 	char why[400], id[KP_ID_TEXT_SIZE];
+	const char *apicurio = kp_apicurio_framing(part);
 	struct kw_slice rest;
 	bool local;
 
+	if (apicurio) {
+		result->cause = KP_FOREIGN_FRAMING;
+		return conclude(result, KP_INVALID,
+				"the %s has Apicurio's schema id %s, a framing that is not supported",
+				kp_part_name(part), apicurio);
+	}
 	if (!(result->tagged = kp_tag_read(part, &found->tag, result->reason, sizeof result->reason)))
 		return KP_INVALID;
 	result->id = found->tag.id;
+	result->compressed = found->tag.compressed;
 	rest = found->tag.rest;
 	result->payload_at = found->tag.in_header ? 0 : (size_t)part->data.n - rest.n;
 	local = (schema = kp_folder_find(&catalog->folder, &result->id));
-	if (!local && catalog->registry)
-		verdict = kp_registry_schema(catalog->registry, &result->id, &schema, why, sizeof why);
+	if (!local && catalog->registry && !found->tag.is_glue)
+		verdict = kp_registry_schema(catalog->registry, &result->id, topic, part->is_key, &schema, why,
+					     sizeof why);
 	if (!schema && verdict != KP_INVALID)
 		return conclude(result, verdict, "cannot use schema id %s to validate the %s: %s",
 				kp_id_text(&result->id, id), kp_part_name(part), why);
 	if (!schema)
-		return conclude(result, verdict, "the %s has the unknown schema id %s (%s)", kp_part_name(part),
-				kp_id_text(&result->id, id),
-				found->tag.in_header ? "in the record header" : "at byte 1");
+		return reject_id(part, &found->tag, result);
 	result->type = kp_type_of(schema);
 	result->type.strict = catalog->strict;
 	result->type.logical = catalog->logical;
 	result->type.portable = catalog->portable;
-	result->type.framed = true;
-	found->nmessages = schema->proto ? kp_indexes_read(schema->proto, &rest, found->messages) : 0;
+	result->type.framed = !found->tag.is_glue;
+	found->nmessages =
+		schema->proto && !found->tag.is_glue ? kp_indexes_read(schema->proto, &rest, found->messages) : 0;
 	if (found->nmessages) {
 		result->type.message = found->messages[0];
 		result->payload_at = found->tag.in_header ? 0 : (size_t)part->data.n - rest.n;
@@ -138,8 +164,8 @@ static bool matches(const struct kp_part *part, const struct kp_result *result, 
 {
 	const uint8_t *p = part->data.n > 0 ? part->data.p : (const uint8_t *)"";
 
-	return kp_type_check(&result->type, p + result->payload_at, (size_t)part->data.n - result->payload_at, NULL,
-			     fault);
+	return kp_type_diagnose(&result->type, p + result->payload_at, (size_t)part->data.n - result->payload_at,
+				fault);
 }
 
 /* Producers that build the prefix by hand often forget the message indexes. */
@@ -164,6 +190,7 @@ static enum kp_verdict reject_indexes(const struct kp_part *part, const struct f
 	char schema[200];
 
 	describe_schema(result, schema, sizeof schema);
+	result->cause = KP_UNREADABLE;
 	if (found->tag.in_header)
 		return conclude(result, KP_INVALID,
 				"the header __%s_schema_id has no valid Protobuf message index for %s",
@@ -183,10 +210,18 @@ static bool ends_with_window(const struct kp_part *part, const struct kp_fault *
 static enum kp_verdict reject_payload(const struct kp_part *part, const struct kp_fault *fault,
 				      struct kp_result *result)
 {
+	bool misframed = result->payload_at == 0 && has_prefix(part);
 	const char *hint = "";
 	char schema[200], line[520];
 
-	if (result->payload_at == 0 && has_prefix(part))
+	result->odd_subject = false;
+	/* Without its prefix removed, data that a decoder accepts is read as garbage. */
+	result->cause = misframed && fault->cause == KP_ODD ? KP_UNDECIDED : fault->cause;
+	if (result->compressed)
+		hint = "; bytes count from the start of the inflated data";
+	else if (fault->cause == KP_UNDECIDED && result->type.schema->transforms_fields)
+		hint = "; a rule of the schema, such as field encryption, may be the cause";
+	else if (misframed)
 		hint = result->tagged ? "; the data appears to begin with a schema id, but the schema id in the "
 					"record header takes precedence"
 				      : "; the data appears to begin with a schema id, but the validator is configured "
@@ -198,12 +233,31 @@ static enum kp_verdict reject_payload(const struct kp_part *part, const struct k
 		       "validate only the value";
 	return conclude(result, KP_INVALID, "the %s does not match %s: %s%s", kp_part_name(part),
 			describe_schema(result, schema, sizeof schema),
-			kp_fault_line(fault, result->payload_at, line, sizeof line), hint);
+			kp_fault_line(fault, result->compressed ? 0 : result->payload_at, line, sizeof line), hint);
+}
+
+static enum kp_verdict reject_framing(const struct kp_part *part, const char *owner, struct kp_result *result)
+{
+	result->cause = KP_UNDECIDED;
+	return conclude(result, KP_INVALID, "the %s has %s framing of Protobuf, which is not supported",
+			kp_part_name(part), owner);
+}
+
+static enum kp_verdict check_compressed(const struct kp_part *part, const struct kp_tag *tag, struct kp_result *result)
+{
+	struct kp_fault fault;
+	struct kw_buf data;
+	bool ok = kp_tag_inflate(tag, &data, &fault) &&
+		  kp_type_diagnose(&result->type, data.n ? data.p : (const uint8_t *)"", data.n, &fault);
+
+	kw_buf_fini(&data);
+	return ok ? KP_VALID : reject_payload(part, &fault, result);
 }
 
 static void begin(struct kp_result *result)
 {
-	result->tagged = result->foreign = result->unchecked = false;
+	result->cause = KP_UNREADABLE;
+	result->compressed = result->tagged = result->foreign = result->odd_subject = result->unchecked = false;
 	result->type = (struct kp_type){0};
 	result->payload_at = 0;
 }
@@ -222,11 +276,17 @@ enum kp_verdict kp_catalog_check(const struct kp_catalog *catalog, const char *t
 	}
 	verdict = find_schema(catalog, topic, part, &found, result);
 	/* Data that does not match its schema is invalid whatever the subject is. */
-	if (verdict == KP_INVALID || !result->type.schema)
+	if (!result->type.schema)
 		return verdict;
+	if (result->type.schema->proto &&
+	    (found.tag.is_glue || (!found.nmessages && kp_has_apicurio_name(found.tag.rest))))
+		return reject_framing(part, found.tag.is_glue ? "AWS Glue's" : "Apicurio's", result);
+	if (result->compressed)
+		return check_compressed(part, &found.tag, result);
 	if (result->type.schema->proto && found.nmessages == 0)
 		return reject_indexes(part, &found, lacks_indexes(part, &found, result), result);
-	if (matches(part, result, &fault))
+	if (matches(part, result, &fault) ||
+	    (fault.cause == KP_ODD && verdict != KP_VALID && result->cause == KP_POLICY))
 		return verdict;
 	if (found.nmessages > 1) {
 		result->type.message = found.messages[1];
@@ -234,8 +294,9 @@ enum kp_verdict kp_catalog_check(const struct kp_catalog *catalog, const char *t
 			return verdict;
 		result->type.message = found.messages[0];
 	}
-	return lacks_indexes(part, &found, result) ? reject_indexes(part, &found, true, result)
-						   : reject_payload(part, &fault, result);
+	return fault.cause == KP_UNREADABLE && lacks_indexes(part, &found, result)
+		       ? reject_indexes(part, &found, true, result)
+		       : reject_payload(part, &fault, result);
 }
 
 bool kp_catalog_prefetch(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part)

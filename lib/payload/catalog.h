@@ -1,5 +1,5 @@
 /* Checks a record's key or value against the schema that it names. The validators of fakebroker and the commands of
- * conformance all come here, so they give the same verdict and the same reason. */
+ * conformance all come here, so they give the same reason. */
 #ifndef KASSAY_PAYLOAD_CATALOG_H
 #define KASSAY_PAYLOAD_CATALOG_H
 
@@ -24,7 +24,10 @@ struct kp_result {
 	bool tagged; /* then `id` is set */
 	struct kp_id id;
 	struct kp_type type; /* its schema is NULL if none was found */
+	enum kp_cause cause; /* unless the verdict is KP_VALID */
+	bool compressed;     /* the payload */
 	bool foreign;	     /* the schema belongs to another subject */
+	bool odd_subject;    /* the reason is about the subject, which is foreign or could not be looked up */
 	bool unchecked;	     /* a lookup has failed or is pending */
 	size_t payload_at;   /* in the data, after the prefix */
 	char reason[640];    /* unless the verdict is KP_VALID: "the value does not match ..." */

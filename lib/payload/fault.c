@@ -22,6 +22,7 @@ bool kp_fail(struct kp_fault *fault, const struct kp_path *path, size_t at, cons
 {
 	va_list ap;
 
+	fault->cause = KP_UNREADABLE;
 	fault->at = at;
 	fault->path[0] = '\0';
 	if (path)

@@ -8,8 +8,20 @@
 
 #include "lib/text/utf8.h"
 
+/* What a rejection means for a consumer. A validator rejects all of these; scan and inspect tell them apart. */
+enum kp_cause {
+	KP_UNREADABLE,	    /* a common deserializer fails */
+	KP_UNDECIDED,	    /* the check reached one of its limits, or the result depends on the consumer */
+	KP_ODD,		    /* deserializers read it */
+	KP_UNKNOWN_ID,	    /* the schema was not found, for which the source of the schemas may be to blame */
+	KP_FOREIGN_FRAMING, /* the same, for an id of AWS Glue or Apicurio */
+	KP_POLICY,	    /* it breaks a rule that the user has asked for */
+	KP_OUTLIER,	    /* it lacks the format of most other records */
+};
+
 /* The first fault of a payload. A check that passes does not write to it. */
 struct kp_fault {
+	enum kp_cause cause;
 	size_t at;	/* byte offset in the payload */
 	char path[200]; /* "items[3].sku"; empty for the payload as a whole */
 	char text[280]; /* never quotes a string of the payload */
@@ -22,9 +34,11 @@ struct kp_path {
 	int64_t index;		  /* -1 if there is none */
 };
 
-/* Fills the fault and returns false. path may be NULL. */
+/* Fills the fault, as KP_UNREADABLE, and returns false. path may be NULL. */
 bool kp_fail(struct kp_fault *fault, const struct kp_path *path, size_t at, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5), cold));
+/* The same with another cause. */
+#define KP_FAIL_AS(cause_, fault, ...) (kp_fail(fault, __VA_ARGS__), (fault)->cause = (cause_), false)
 /* Writes "path: text (at byte N)", where N counts from `base`. Returns out. */
 const char *kp_fault_line(const struct kp_fault *fault, size_t base, char *out, size_t size);
 

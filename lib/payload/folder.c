@@ -6,16 +6,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/payload/json_schema.h"
 #include "lib/text/array.h"
 #include "lib/text/file.h"
 #include "lib/text/json.h"
+#include "lib/text/secret.h"
 #include "lib/text/textfile.h"
 #include "lib/wire/buf.h"
+
+#define NO_BREAK_SPACE "\xc2\xa0"
 
 enum { LIST_MAX = 64 << 20 };
 
 struct reader {
 	const struct kp_files *files;
+	bool by_id;	       /* the schemas are a registry's, so one may only hold definitions for others */
 	enum kp_format format; /* of the schema that is being read */
 	char dirs[2]
 		 [PATH_MAX]; /* searched for references: that of the schema and that of the list; "" or with a slash */
@@ -34,8 +39,21 @@ static const struct {
 
 /* ---- files ---- */
 
+/* A registry's URL is easily given in place of a file, and its password must not be echoed as a file name. */
+static int reject_url(const char *file, struct kt_err *err)
+{
+	if (!strstr(file, "://"))
+		return 0;
+	return kt_fail(
+		err, KT_EUSAGE,
+		"%s is a URL, not a file; give a registry with --schema-registry or the validator option 'registry'",
+		KT_MASKED_URL(file));
+}
+
 static int allow(const struct kp_files *files, const char *file, struct kt_err *err)
 {
+	if (reject_url(file, err))
+		return KT_EUSAGE;
 	return files ? files->allow(file, err) : 0;
 }
 
@@ -105,6 +123,8 @@ static int read_sources(struct reader *reader, const char *file, struct kp_sourc
 			binary = extensions[i].binary;
 		}
 	}
+	if (reject_url(file, err))
+		return KT_EUSAGE;
 	if (reader->format == KP_FORMATS)
 		return kt_fail(err, KT_EUSAGE, "%s: the file name must end with .avsc, .json, .proto or .desc", file);
 	if (allow(reader->files, file, err) ||
@@ -130,6 +150,10 @@ static struct kp_schema *read_schema(struct reader *reader, const char *file, en
 	if (read_sources(reader, file, &sources, err))
 		return NULL;
 	schema = kp_schema_new(reader->format, &sources, &reader->problem);
+	if (schema && schema->json && kp_json_schema_check_intent(schema->json, reader->by_id, &reader->problem)) {
+		kp_schema_free(schema);
+		schema = NULL;
+	}
 	if (!schema)
 		kt_fail(err, reader->problem.code, "%s: cannot load the %s: %s", file,
 			reader->format == KP_AVRO   ? "Avro schema"
@@ -183,6 +207,16 @@ static bool looks_like_schema(const char *name)
 		if (strcasecmp(dot, known[i]) == 0)
 			return true;
 	return !name[strspn(name, "0123456789")];
+}
+
+/* Some editors save 1.json as 1.json.txt. */
+static bool has_extra_extension(const char *name)
+{
+	const char *dot = strrchr(name, '.');
+	char stem[NAME_MAX + 1];
+
+	snprintf(stem, sizeof stem, "%.*s", dot ? (int)(dot - name) : 0, name);
+	return dot && strcasecmp(dot, ".txt") == 0 && looks_like_schema(stem);
 }
 
 /* Skips hidden files and editors' backups. */
@@ -243,7 +277,7 @@ static int read_entry(struct kp_folder *folder, struct reader *reader, const cha
 				       path);
 	} else if (kp_id_parse(stem, &id)) {
 		return second ? 0 : add_entry(folder, &id, read_schema(reader, path, KP_FORMATS, err), err);
-	} else if (second && looks_like_schema(name) && !is_used(reader, path)) {
+	} else if (second && (looks_like_schema(name) || has_extra_extension(name)) && !is_used(reader, path)) {
 		return kt_fail(err, KT_EUSAGE,
 			       "%s is not named after a schema id (ID.avsc, ID.json or ID.proto), "
 			       "and no other schema refers to it",
@@ -274,6 +308,11 @@ static int read_line(struct kp_folder *folder, struct reader *reader, const char
 			       "%s: the line that begins with '%s' must be 'ID = FILE', where ID is a number or a GUID",
 			       list, line);
 	file = kt_trim(file);
+	if (!*file || *file == '"' || *file == '\'' || strncmp(file, NO_BREAK_SPACE, strlen(NO_BREAK_SPACE)) == 0)
+		return kt_fail(err, KT_ESYNTAX, "%s: the line for schema id %s %s", list, kt_trim(line),
+			       !*file			  ? "has no file name"
+			       : *file == *NO_BREAK_SPACE ? "has a no-break space before the file name"
+							  : "has quotes around the file name; remove them");
 	if (snprintf(path, sizeof path, "%s%s", *file == '/' ? "" : reader->dirs[1], file) >= (int)sizeof path)
 		return kt_fail(err, KT_ELIMIT, "%s: a schema path listed in this file is too long", list);
 	return add_entry(folder, &id, read_schema(reader, path, KP_FORMATS, err), err);
@@ -293,7 +332,7 @@ static void read_source(struct kt_obj *obj, const char *name, struct kp_sources 
 static void read_carried(struct kp_folder *folder, struct kt_obj *obj)
 {
 	const char *text = NULL, *message = NULL, *name;
-	struct kp_sources sources = {0};
+	struct kp_sources sources = {.registered = true};
 	struct kp_schema *schema;
 	struct kt_obj reference;
 	struct kt_arr references;
@@ -389,7 +428,7 @@ static void read_file(struct kp_folder *folder, struct reader *reader, const cha
 
 int kp_folder_read(struct kp_folder *folder, const char *path, const struct kp_files *files, struct kt_err *err)
 {
-	struct reader reader = {.files = files};
+	struct reader reader = {.files = files, .by_id = true};
 	DIR *dir = opendir(path);
 	char text[KP_ID_TEXT_SIZE];
 

@@ -3,14 +3,18 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#define ZLIB_CONST
+#include <zlib.h>
 
 #include "lib/payload/json.h"
 #include "lib/text/base64.h"
 #include "lib/text/number.h"
-#include "lib/wire/buf.h"
 #include "lib/wire/varint.h"
 
 enum { MAGIC_ID = 0, MAGIC_GUID = 1, ID_TAG_SIZE = 5, GUID_TAG_SIZE = 1 + KP_GUID_SIZE };
+enum { MAGIC_GLUE = 3, GLUE_PLAIN = 0, GLUE_ZLIB = 5, GLUE_TAG_SIZE = 2 + KP_GUID_SIZE };
+enum { INFLATED_MAX = 16 << 20, INFLATE_STEP = 16 << 10 };
+enum { APICURIO_TAG_SIZE = 1 + sizeof(int64_t), APICURIO_NAME_TAG = 0x0a };
 
 bool kp_id_parse(const char *text, struct kp_id *id)
 {
@@ -41,7 +45,11 @@ const char *kp_id_text(const struct kp_id *id, char out[KP_ID_TEXT_SIZE])
 
 int kp_id_compare(const void *a, const void *b)
 {
-	return memcmp(a, b, sizeof(struct kp_id));
+	const struct kp_id *x = a, *y = b;
+
+	if (x->is_guid != y->is_guid)
+		return x->is_guid ? 1 : -1;
+	return x->is_guid ? memcmp(x->guid, y->guid, KP_GUID_SIZE) : (x->number > y->number) - (x->number < y->number);
 }
 
 /* ---- tags ---- */
@@ -74,12 +82,26 @@ static void explain(const struct kp_part *part, struct kw_bytes bytes, char *rea
 		snprintf(reason, size, "the %s is too short for a schema id (at byte %d)", subject, (int)bytes.n);
 }
 
+static bool read_glue(struct kw_bytes data, struct kp_tag *tag)
+{
+	if (data.n < GLUE_TAG_SIZE || data.p[0] != MAGIC_GLUE || (data.p[1] != GLUE_PLAIN && data.p[1] != GLUE_ZLIB))
+		return false;
+	*tag = (struct kp_tag){.id.is_guid = true,
+			       .is_glue = true,
+			       .compressed = data.p[1] == GLUE_ZLIB,
+			       .rest = {data.p + GLUE_TAG_SIZE, (size_t)(data.n - GLUE_TAG_SIZE)}};
+	memcpy(tag->id.guid, data.p + 2, KP_GUID_SIZE);
+	return true;
+}
+
 bool kp_tag_read(const struct kp_part *part, struct kp_tag *tag, char *reason, size_t size)
 {
 	struct kw_bytes bytes = part->header.n >= 0 ? part->header : part->data;
 	int32_t n = bytes.n > 0 && *bytes.p == MAGIC_GUID ? GUID_TAG_SIZE : ID_TAG_SIZE;
 
 	if (bytes.n < n || *bytes.p > MAGIC_GUID) {
+		if (part->header.n < 0 && read_glue(bytes, tag))
+			return true;
 		if (reason)
 			explain(part, bytes, reason, size);
 		return false;
@@ -91,6 +113,49 @@ bool kp_tag_read(const struct kp_part *part, struct kp_tag *tag, char *reason, s
 	else
 		tag->id.number = kw_rd32(bytes.p + 1);
 	return true;
+}
+
+bool kp_tag_inflate(const struct kp_tag *tag, struct kw_buf *out, struct kp_fault *fault)
+{
+	z_stream stream = {.next_in = tag->rest.p, .avail_in = (uInt)tag->rest.n};
+	uint8_t chunk[INFLATE_STEP];
+	int rc = inflateInit(&stream);
+
+	*out = (struct kw_buf){.max = INFLATED_MAX};
+	while (rc == Z_OK && !out->failed) {
+		stream.next_out = chunk;
+		stream.avail_out = sizeof chunk;
+		rc = inflate(&stream, Z_NO_FLUSH);
+		kw_put(out, chunk, sizeof chunk - stream.avail_out);
+	}
+	inflateEnd(&stream);
+	if (out->failed || rc == Z_MEM_ERROR)
+		return KP_FAIL_AS(KP_UNDECIDED, fault, NULL, 0,
+				  "validation stopped: the data inflates to more than %d MiB", INFLATED_MAX >> 20);
+	return rc == Z_STREAM_END || kp_fail(fault, NULL, 0, "the zlib stream is corrupt or truncated");
+}
+
+/* ---- Apicurio ---- */
+
+/* No registry assigns the id 0, which the upper half of an 8-byte id looks like. */
+const char *kp_apicurio_framing(const struct kp_part *part)
+{
+	const uint8_t *p = part->data.p;
+
+	if (part->header.n >= 0)
+		return NULL;
+	if (part->has_apicurio_header)
+		return "in a record header";
+	if (part->data.n >= APICURIO_TAG_SIZE && *p == MAGIC_ID && kw_rd32(p + 1) == 0 && kw_rd32(p + ID_TAG_SIZE) > 0)
+		return "of 8 bytes";
+	return NULL;
+}
+
+/* The name is field 1 of a message that has its size in front. Names that need two bytes for it are not recognized. */
+bool kp_has_apicurio_name(struct kw_slice rest)
+{
+	return rest.n > 3 && rest.n > rest.p[0] && rest.p[1] == APICURIO_NAME_TAG && rest.p[2] + 2 == rest.p[0] &&
+	       isalpha(rest.p[3]);
 }
 
 /* ---- message indexes ---- */

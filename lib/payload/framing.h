@@ -3,11 +3,15 @@
  * The tag is the byte 0 and a 4-byte id, or the byte 1 and a 16-byte GUID. For Protobuf, message indexes follow. The
  * tag is a prefix of the data, or the value of the header __key_schema_id or __value_schema_id. As in Confluent's
  * deserializers, a header decides whenever it is present, and the data then has no prefix.
+ *
+ * AWS Glue's prefix is the byte 3, a compression byte and the UUID of a schema version, which is treated as a GUID.
+ * Apicurio's own framings are only recognized, because its ids need not be those of its Confluent-compatible API.
  */
 #ifndef KASSAY_PAYLOAD_FRAMING_H
 #define KASSAY_PAYLOAD_FRAMING_H
 
 #include "lib/payload/protobuf.h"
+#include "lib/wire/buf.h"
 #include "lib/wire/types.h"
 
 #define KP_KEY_HEADER "__key_schema_id"
@@ -25,14 +29,15 @@ struct kp_id {
 /* A decimal number, or 32 hexadecimal digits with or without hyphens. */
 bool kp_id_parse(const char *text, struct kp_id *id);
 const char *kp_id_text(const struct kp_id *id, char out[KP_ID_TEXT_SIZE]);
-/* For qsort() and bsearch(), of structures that begin with an id. */
+/* For qsort() and bsearch(), of structures that begin with an id. Numbers come before GUIDs. */
 int kp_id_compare(const void *a, const void *b);
 
 /* A record's key or value. */
 struct kp_part {
 	bool is_key;
 	struct kw_bytes data;
-	struct kw_bytes header; /* the value of its schema id header; null if there is none */
+	struct kw_bytes header;	  /* the value of its schema id header; null if there is none */
+	bool has_apicurio_header; /* with its schema id */
 };
 
 static inline const char *kp_part_name(const struct kp_part *part)
@@ -43,11 +48,20 @@ static inline const char *kp_part_name(const struct kp_part *part)
 struct kp_tag {
 	struct kp_id id;
 	bool in_header;
-	struct kw_slice rest; /* of the header or the data, after the id */
+	bool is_glue, compressed; /* only Glue compresses, with zlib */
+	struct kw_slice rest;	  /* of the header or the data, after the id */
 };
 
 /* False, with a reason such as "the value begins with ...", if the part has no tag. reason may be NULL. */
 bool kp_tag_read(const struct kp_part *part, struct kp_tag *tag, char *reason, size_t size);
+
+/* If the part's schema id is in one of Apicurio's own forms, says where: "in a record header". Otherwise NULL. */
+const char *kp_apicurio_framing(const struct kp_part *part);
+/* Whether the bytes after a Protobuf schema's id begin with a message's name, which Apicurio writes instead of indexes.
+ */
+bool kp_has_apicurio_name(struct kw_slice rest);
+/* Inflates the payload of a compressed tag. Returns false with a fault. out needs kw_buf_fini() whatever the result. */
+bool kp_tag_inflate(const struct kp_tag *tag, struct kw_buf *out, struct kp_fault *fault);
 
 /* Reads message indexes from the start of *rest and moves it on. libprotobuf counts the hidden entry type of a map
  * among the nested messages, and Confluent's Java serializer does not, so the indexes can mean two messages. Returns

@@ -70,6 +70,10 @@ bool kp_json_check_portable(const uint8_t *p, size_t n, struct kp_fault *fault);
 /* The value of the last member with that name. NULL if there is none, or if `object` is NULL or no object. */
 const struct kp_token *kp_json_member(const struct kp_token *object, const char *name);
 
+/* If the text is an object of exactly "schema" and "payload", as Kafka Connect's JsonConverter demands, returns true
+ * and sets the bytes of the schema, unless `schema` is NULL. */
+bool kp_json_is_envelope(const uint8_t *p, size_t n, const uint8_t **schema, size_t *size);
+
 /* Equality as JSON Schema defines it: 1.0 equals 1, and the order of members does not count. Subtracts the work from
  * *steps, and gives up with false once that is negative. */
 bool kp_json_equal(const struct kp_token *a, const struct kp_token *b, int64_t *steps);

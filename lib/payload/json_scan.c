@@ -15,6 +15,7 @@ enum { DOUBLE_DIGITS = 308, NO_PARENT = 0 };
 struct scanner {
 	const uint8_t *at; /* of the fault */
 	const char *why;
+	enum kp_cause cause;
 	uint32_t open; /* 1 + the index of the innermost open container, whose span holds the same for its parent */
 };
 
@@ -22,7 +23,31 @@ __attribute__((cold)) static const uint8_t *fail(struct scanner *scanner, const 
 {
 	scanner->at = at;
 	scanner->why = why;
+	scanner->cause = KP_UNREADABLE;
 	return NULL;
+}
+
+/* Fails on a text that other parsers may read. */
+__attribute__((cold)) static const uint8_t *give_up(struct scanner *scanner, const uint8_t *at, const char *why)
+{
+	fail(scanner, at, why);
+	scanner->cause = KP_UNDECIDED;
+	return NULL;
+}
+
+static bool begins_with(const uint8_t *p, const uint8_t *end, const char *word)
+{
+	return (size_t)(end - p) >= strlen(word) && memcmp(p, word, strlen(word)) == 0;
+}
+
+__attribute__((cold)) static const uint8_t *fail_value(struct scanner *scanner, const uint8_t *p, const uint8_t *end,
+						       const char *why)
+{
+	if (begins_with(p, end, "NaN") || begins_with(p, end, "Infinity"))
+		return give_up(scanner, p,
+			       "NaN and Infinity are not JSON, although Confluent's "
+			       "Java and Python deserializers may read them");
+	return fail(scanner, p, why);
 }
 
 static bool grow(struct kp_tape *tape)
@@ -46,7 +71,7 @@ INLINE bool add(struct scanner *scanner, struct kp_tape *tape, const uint8_t *p,
 	if (!tape)
 		return true;
 	if (tape->n == tape->capacity && !grow(tape))
-		return fail(scanner, p, "the JSON text has more values than this parser can hold");
+		return give_up(scanner, p, "the JSON text has more values than this parser can hold");
 	tape->v[tape->n++] = (struct kp_token){p, (uint32_t)(end - p), type & KP_TYPE_MASK, plain, 1};
 	return true;
 }
@@ -129,7 +154,7 @@ INLINE const uint8_t *scan_digits(struct scanner *scanner, const uint8_t *p, con
 
 	while (p < end && (uint8_t)(*p - '0') <= 9)
 		p++;
-	return p > start ? p : fail(scanner, p, "expected a digit");
+	return p > start ? p : fail_value(scanner, p, end, "expected a digit");
 }
 
 static bool fits_double(const uint8_t *p, const uint8_t *end)
@@ -165,7 +190,7 @@ INLINE const uint8_t *scan_number(struct scanner *scanner, struct kp_tape *tape,
 			return NULL;
 	}
 	if (may_overflow && !fits_double(start, p))
-		return fail(scanner, start, "a number is out of the range of a double");
+		return give_up(scanner, start, "a number is out of the range of a double");
 	return add(scanner, tape, start, p, KP_JSON_NUMBER, p == integer_end) ? p : NULL;
 }
 
@@ -182,10 +207,9 @@ INLINE const uint8_t *scan_scalar(struct scanner *scanner, struct kp_tape *tape,
 	else if (end - p >= 5 && memcmp(p, "false", 5) == 0)
 		n = 5;
 	else
-		return fail(scanner, p,
-			    end - p >= 3 && memcmp(p, "\xef\xbb\xbf", 3) == 0
-				    ? "expected a value, found a byte order mark"
-				    : "expected a value");
+		return fail_value(scanner, p, end,
+				  begins_with(p, end, "\xef\xbb\xbf") ? "expected a value, found a byte order mark"
+								      : "expected a value");
 	return add(scanner, tape, p, p + n, *p == 'n' ? KP_JSON_NULL : KP_JSON_BOOLEAN, true) ? p + n : NULL;
 }
 
@@ -236,7 +260,7 @@ INLINE bool scan(struct scanner *scanner, struct kp_tape *tape, const uint8_t *p
 			return fail(scanner, p, "expected a value");
 		if ((*p | 0x20) == '{') { /* or '[' */
 			if (depth == KP_JSON_DEPTH)
-				return fail(scanner, p, "the text is nested more than 2048 levels deep");
+				return give_up(scanner, p, "the text is nested more than 2048 levels deep");
 			if (!open_container(scanner, tape, p))
 				return false;
 			outer[depth++] = closer;
@@ -275,6 +299,7 @@ static bool report(struct scanner *scanner, struct kp_tape *tape, const uint8_t 
 	size_t children = 0;
 
 	kp_fail(fault, NULL, (size_t)(scanner->at - p), "%s%s", scanner->why, cut ? ", but the text ends" : "");
+	fault->cause = scanner->cause;
 	if (!inner)
 		return false;
 	while (scanner->open != NO_PARENT)

@@ -2,7 +2,7 @@
  * unless it has keywords of a later draft.
  *
  * `format` and the content keywords are annotations. An unknown keyword is ignored, as the specification demands, but a
- * keyword that only another draft asserts is an error. No URL is ever fetched.
+ * keyword that only another draft asserts is an error, unless the sources are `registered`. No URL is ever fetched.
  */
 #ifndef KASSAY_PAYLOAD_JSON_SCHEMA_H
 #define KASSAY_PAYLOAD_JSON_SCHEMA_H
@@ -22,10 +22,18 @@ struct kp_json_schema *kp_json_schema_compile(struct kp_sources *sources, struct
 void kp_json_schema_free(struct kp_json_schema *schema);
 /* NULL if it has none. */
 const char *kp_json_schema_title(const struct kp_json_schema *schema);
-/* Whether it has the keyword `format`. */
-bool kp_json_schema_has_format(const struct kp_json_schema *schema);
-/* Whether it has a multipleOf that is not an integer. */
-bool kp_json_schema_has_fractional_multiple(const struct kp_json_schema *schema);
+
+/* Why a consumer's verdict may differ from the check's. */
+enum kp_json_caveat {
+	KP_JSON_FORMAT = 1,		 /* the keyword `format` */
+	KP_JSON_FRACTIONAL_MULTIPLE = 2, /* a multipleOf that is not an integer */
+	KP_JSON_IGNORED_PARTS = 4,	 /* an unknown $schema, or a keyword of another draft */
+	KP_JSON_ASSERTS_NOTHING = 8,	 /* it accepts any JSON */
+};
+unsigned kp_json_schema_caveats(const struct kp_json_schema *schema);
+/* Fails if the text asserts nothing and is probably no schema, such as a sample record. With `shared`, it may be a
+ * collection of definitions for other schemas. */
+int kp_json_schema_check_intent(const struct kp_json_schema *schema, bool shared, struct kt_err *err);
 
 /* Checks the syntax too. */
 bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p, size_t n, struct kp_fault *fault);

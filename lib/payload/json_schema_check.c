@@ -329,9 +329,11 @@ __attribute__((noinline)) static bool apply_number(struct run *run, const struct
 	return order == 0 ? !rule->exclusive : (order > 0) == (rule->kind == KP_RULE_MINIMUM);
 }
 
-static bool is_listed(struct run *run, const struct kp_token *values, const struct kp_token *token)
+static bool is_listed(struct run *run, const struct kp_rule *rule, const struct kp_token *token)
 {
-	KP_EACH_ITEM(value, values)
+	if (rule->members && token->type == KP_JSON_STRING && token->plain)
+		return kp_property_slot(rule->members, token->p, token->n)->name;
+	KP_EACH_ITEM(value, rule->value)
 	if (kp_json_equal(value, token, &run->steps))
 		return true;
 	return false;
@@ -366,7 +368,7 @@ static inline bool apply_rule(struct run *run, const struct kp_rule *rule, const
 	case KP_RULE_CONST:
 		return kp_json_equal(rule->value, token, &run->steps) || fail(run, rule, token, 0);
 	case KP_RULE_ENUM:
-		return is_listed(run, rule->value, token) || fail(run, rule, token, 0);
+		return is_listed(run, rule, token) || fail(run, rule, token, 0);
 	case KP_RULE_ALL_OF:
 		for (size_t i = 0; i < rule->n; i++)
 			if (!apply(run, rule->nodes[i], token, seen))
@@ -529,6 +531,7 @@ static void report(const struct run *run, const struct kp_token *root, const uin
 		(failure->rule ? describe_rule : describe_type)(failure, text, sizeof text);
 	kp_fail(fault, NULL, (size_t)(token->p - p) - (token->type == KP_JSON_STRING), "%s%s", text,
 		repeats ? "; the JSON text has a duplicate property name, which may be the cause" : "");
+	fault->cause = run->limit || repeats ? KP_UNDECIDED : KP_UNREADABLE;
 	kp_json_path(root, token, fault->path, sizeof fault->path);
 	n = strlen(fault->path);
 	if (failure->name && !run->limit)

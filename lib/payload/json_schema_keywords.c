@@ -3,6 +3,8 @@
 
 #include "lib/text/array.h"
 
+enum { SHORT_ENUM = 16 };
+
 /* The keyword that is being compiled. */
 struct context {
 	struct kp_compiler *compiler;
@@ -102,6 +104,34 @@ static const struct kp_pattern *pattern_of(struct context *context, const struct
 	return NULL;
 }
 
+/* A hash table for up to n names. */
+static struct kp_members *new_members(struct context *context, size_t n)
+{
+	struct kp_members *members = allocate(context, sizeof *members);
+	size_t size = 4;
+
+	while (size <= 3 * n)
+		size *= 2;
+	if (!members || !(members->slots = allocate(context, size * sizeof *members->slots)))
+		return NULL;
+	members->mask = size - 1;
+	return members;
+}
+
+static struct kp_property *property_of(struct context *context, const struct kp_members *members,
+				       const struct kp_token *name)
+{
+	size_t n;
+	const uint8_t *text = decode(context, name, &n);
+	struct kp_property *property = text ? kp_property_slot(members, text, n) : NULL;
+
+	if (property) {
+		property->name = text;
+		property->n = n;
+	}
+	return property;
+}
+
 /* ---- any type ---- */
 
 static bool add_type(struct context *context, const struct kp_token *name)
@@ -128,9 +158,23 @@ static bool compile_type(struct context *context, struct kp_rule *rule)
 	return true;
 }
 
-static bool compile_values(struct context *context, struct kp_rule *rule)
+static bool compile_const(struct context *context, struct kp_rule *rule)
 {
-	return (rule->kind == KP_RULE_CONST || expect(context, rule->value, KP_JSON_ARRAY)) && keep(context, rule);
+	return keep(context, rule);
+}
+
+static bool compile_enum(struct context *context, struct kp_rule *rule)
+{
+	if (!expect(context, rule->value, KP_JSON_ARRAY))
+		return false;
+	if (kp_json_size(rule->value) <= SHORT_ENUM)
+		return keep(context, rule);
+	if (!(rule->members = new_members(context, kp_json_size(rule->value))))
+		return false;
+	KP_EACH_ITEM(value, rule->value)
+	if (value->type == KP_JSON_STRING && !property_of(context, rule->members, value))
+		return false;
+	return keep(context, rule);
 }
 
 static bool compile_reference(struct context *context, struct kp_rule *rule)
@@ -202,7 +246,8 @@ static bool compile_multiple(struct context *context, struct kp_rule *rule)
 {
 	if (!compile_number(context, rule))
 		return false;
-	context->compiler->schema->has_fractional_multiple |= !kp_number_is_integer(&rule->number);
+	if (!kp_number_is_integer(&rule->number))
+		context->compiler->schema->caveats |= KP_JSON_FRACTIONAL_MULTIPLE;
 	return (!rule->number.negative && rule->number.digits > 0 && rule->number.digits <= KP_DIVISOR_DIGITS) ||
 	       FAIL(context, rule->value, "must be positive, with at most %d significant digits", KP_DIVISOR_DIGITS);
 }
@@ -244,6 +289,8 @@ static bool compile_contains(struct context *context, struct kp_rule *rule)
 	rule->min = 1;
 	rule->max = UINT64_MAX;
 	rule->annotates = draft_of(context) == KP_DRAFT_2020;
+	if (draft_of(context) < KP_DRAFT_2019)
+		return compile_one(context, rule);
 	return read_count(context, sibling(context, "minContains"), &rule->min) &&
 	       read_count(context, sibling(context, "maxContains"), &rule->max) && compile_one(context, rule);
 }
@@ -258,34 +305,15 @@ static bool compile_unique(struct context *context, struct kp_rule *rule)
 static struct kp_members *members_of(struct context *context, struct kp_rule *rule)
 {
 	const struct kp_token *lists[] = {sibling(context, "properties"), sibling(context, "required")};
-	size_t size = 4, needed = 0;
+	size_t needed = 0;
 
 	if (context->members)
 		return context->members->members;
 	for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
-		needed += lists[i] ? 3 * kp_json_size(lists[i]) : 0;
-	while (size <= needed)
-		size *= 2;
-	if (!(rule->members = allocate(context, sizeof *rule->members)) ||
-	    !(rule->members->slots = allocate(context, size * sizeof *rule->members->slots)) ||
-	    !(context->members = keep(context, rule)))
+		needed += lists[i] ? kp_json_size(lists[i]) : 0;
+	if (!(rule->members = new_members(context, needed)) || !(context->members = keep(context, rule)))
 		return NULL;
-	rule->members->mask = size - 1;
 	return rule->members;
-}
-
-static struct kp_property *property_of(struct context *context, const struct kp_members *members,
-				       const struct kp_token *name)
-{
-	size_t n;
-	const uint8_t *text = decode(context, name, &n);
-	struct kp_property *property = text ? kp_property_slot(members, text, n) : NULL;
-
-	if (property) {
-		property->name = text;
-		property->n = n;
-	}
-	return property;
 }
 
 static bool compile_properties(struct context *context, struct kp_rule *rule)
@@ -371,8 +399,8 @@ static const struct keyword keywords[] = {
 	{"$recursiveRef", KP_DRAFT_2019, KP_DRAFT_2019, compile_reference, KP_RULE_DYNAMIC_REF, KP_ANY_TYPE},
 	{"$dynamicRef", SINCE(2020), compile_reference, KP_RULE_DYNAMIC_REF, KP_ANY_TYPE},
 	{"type", ALWAYS, compile_type, 0, 0},
-	{"const", SINCE(06), compile_values, KP_RULE_CONST, KP_ANY_TYPE},
-	{"enum", ALWAYS, compile_values, KP_RULE_ENUM, KP_ANY_TYPE},
+	{"const", SINCE(06), compile_const, KP_RULE_CONST, KP_ANY_TYPE},
+	{"enum", ALWAYS, compile_enum, KP_RULE_ENUM, KP_ANY_TYPE},
 	{"minimum", ALWAYS, compile_bound, KP_RULE_MINIMUM, KP_NUMBERS},
 	{"maximum", ALWAYS, compile_bound, KP_RULE_MAXIMUM, KP_NUMBERS},
 	{"exclusiveMinimum", ALWAYS, compile_exclusive, KP_RULE_MINIMUM, KP_NUMBERS},
@@ -417,14 +445,20 @@ bool kp_compile_keywords(struct kp_compiler *compiler, struct kp_node *node)
 	enum kp_draft draft = draft_of(&context);
 	bool only_ref = draft <= KP_DRAFT_07 && sibling(&context, "$ref");
 
-	compiler->schema->has_format |= kp_json_is(sibling(&context, "format"), KP_JSON_STRING);
+	if (kp_json_is(sibling(&context, "format"), KP_JSON_STRING))
+		compiler->schema->caveats |= KP_JSON_FORMAT;
 	for (size_t i = 0; i < (only_ref ? SEEN_BESIDE_OLD_REF : sizeof keywords / sizeof *keywords); i++) {
 		const struct keyword *keyword = &keywords[i];
+		bool is_foreign = draft < keyword->first || draft > keyword->last;
 
 		if (!(context.value = sibling(&context, keyword->name)))
 			continue;
 		compiler->too_early |= draft < keyword->first;
-		if (draft < keyword->first || draft > keyword->last)
+		if (is_foreign && compiler->lenient) {
+			compiler->schema->caveats |= KP_JSON_IGNORED_PARTS;
+			continue;
+		}
+		if (is_foreign)
 			return FAIL(&context, context.value,
 				    "this keyword is not part of %s; to use it, $schema must specify %s",
 				    kp_draft_names[draft],

@@ -81,10 +81,15 @@ static bool read_draft(struct kp_compiler *compiler, struct kp_resource *resourc
 	for (enum kp_draft draft = KP_DRAFT_04; draft <= KP_DRAFT_2020; draft++) {
 		size_t n = strlen(kp_draft_names[draft]);
 
-		resource->draft = draft;
 		if (strncmp(path, kp_draft_names[draft], n) == 0 &&
-		    (strcmp(path + n, "/schema") == 0 || strcmp(path + n, "/schema#") == 0))
+		    (strcmp(path + n, "/schema") == 0 || strcmp(path + n, "/schema#") == 0)) {
+			resource->draft = draft;
 			return true;
+		}
+	}
+	if (compiler->lenient) {
+		compiler->schema->caveats |= KP_JSON_IGNORED_PARTS;
+		return true;
 	}
 	return kp_compile_fail(compiler, resource, value,
 			       "'%.100s' is not a supported JSON Schema draft; use 04, 06, 07, 2019-09 or 2020-12",
@@ -316,14 +321,38 @@ static bool resolve_all(struct kp_compiler *compiler)
 	return true;
 }
 
-static struct kp_json_schema *compile_as(struct kp_sources *sources, enum kp_draft draft, bool *too_early,
+/* ---- the whole schema ---- */
+
+/* A sample record often has a member "items" or "properties", so these count only if a subschema asserts something. */
+static bool asserts(const struct kp_node *node)
+{
+	bool found = node && node->types != KP_ANY_TYPE;
+
+	for (const struct kp_rule *rule = node ? node->rules : NULL; rule && !found; rule = rule->next) {
+		const struct kp_members *members = rule->members;
+
+		found = (rule->kind != KP_RULE_ITEMS && rule->kind != KP_RULE_MEMBERS) || asserts(rule->node) ||
+			(members && (members->required || members->npatterns));
+		for (size_t i = 0; !found && i < rule->n; i++)
+			found = asserts(rule->nodes[i]);
+		for (size_t i = 0; !found && members && i <= members->mask; i++)
+			found = asserts(members->slots[i].node);
+	}
+	return found;
+}
+
+static struct kp_json_schema *compile_as(struct kp_sources *sources, enum kp_draft draft, bool lenient, bool *too_early,
 					 struct kt_err *err)
 {
 	struct kp_json_schema *schema = kw_alloc(&sources->arena, sizeof *schema);
-	struct kp_compiler compiler = {.schema = schema, .sources = sources, .arena = &sources->arena, .err = err};
+	struct kp_compiler compiler = {
+		.schema = schema, .sources = sources, .arena = &sources->arena, .lenient = lenient, .err = err};
 
-	if (schema && (schema->root = compile_document(&compiler, sources->first, "", draft)) && resolve_all(&compiler))
+	if (schema && (schema->root = compile_document(&compiler, sources->first, "", draft)) &&
+	    resolve_all(&compiler)) {
 		schema->title = kp_json_text(kp_json_member(schema->root->json, "title"), compiler.arena);
+		schema->caveats |= asserts(schema->root) ? 0U : KP_JSON_ASSERTS_NOTHING;
+	}
 	HASH_CLEAR(hh, compiler.nodes);
 	HASH_CLEAR(hh, compiler.aliases);
 	if (sources->arena.failed)
@@ -338,11 +367,15 @@ static struct kp_json_schema *compile_as(struct kp_sources *sources, enum kp_dra
 struct kp_json_schema *kp_json_schema_compile(struct kp_sources *sources, struct kt_err *err)
 {
 	bool too_early, ignored;
-	struct kp_json_schema *schema = compile_as(sources, KP_DRAFT_07, &too_early, err);
+	struct kp_json_schema *schema = compile_as(sources, KP_DRAFT_07, false, &too_early, err);
 
 	for (enum kp_draft draft = KP_DRAFT_2020; !schema && too_early && draft > KP_DRAFT_07; draft--)
-		if ((schema = compile_as(sources, draft, &ignored, &(struct kt_err){0})))
+		if ((schema = compile_as(sources, draft, false, &ignored, &(struct kt_err){0})))
 			kt_err_init(err);
+	if (!schema && sources->registered) {
+		kt_err_init(err);
+		schema = compile_as(sources, KP_DRAFT_07, true, &ignored, err);
+	}
 	return schema;
 }
 
@@ -360,12 +393,24 @@ const char *kp_json_schema_title(const struct kp_json_schema *schema)
 	return schema->title;
 }
 
-bool kp_json_schema_has_format(const struct kp_json_schema *schema)
+unsigned kp_json_schema_caveats(const struct kp_json_schema *schema)
 {
-	return schema->has_format;
+	return schema->caveats;
 }
 
-bool kp_json_schema_has_fractional_multiple(const struct kp_json_schema *schema)
+int kp_json_schema_check_intent(const struct kp_json_schema *schema, bool shared, struct kt_err *err)
 {
-	return schema->has_fractional_multiple;
+	const struct kp_token *json = schema->root->json;
+
+	if (!(schema->caveats & KP_JSON_ASSERTS_NOTHING) || json->type != KP_JSON_OBJECT || kp_json_size(json) == 0)
+		return 0;
+	if (kp_json_is(kp_json_member(json, "schema"), KP_JSON_STRING))
+		return kt_fail(err, KT_ESYNTAX,
+			       "the file is a schema registry's response; extract the schema with: jq -r .schema");
+	if (shared &&
+	    (kp_json_member(json, "$schema") || kp_json_member(json, "definitions") || kp_json_member(json, "$defs")))
+		return 0;
+	return kt_fail(err, KT_ESYNTAX,
+		       "the file has no keyword that restricts a value, so it "
+		       "would accept any JSON; if that is intended, use {}");
 }

@@ -24,7 +24,7 @@ enum kp_rule_kind {
 	KP_RULE_REF,	     /* node */
 	KP_RULE_DYNAMIC_REF, /* anchor; node if the dynamic scope has none */
 	KP_RULE_CONST,
-	KP_RULE_ENUM,
+	KP_RULE_ENUM,	/* members has the strings of a long list, or is NULL */
 	KP_RULE_ALL_OF, /* nodes */
 	KP_RULE_ANY_OF,
 	KP_RULE_ONE_OF,
@@ -112,8 +112,8 @@ struct kp_node {
 struct kp_json_schema {
 	const struct kp_node *root;
 	const char *title;
-	size_t size; /* of its documents, in bytes */
-	bool has_format, has_fractional_multiple;
+	size_t size;	  /* of its documents, in bytes */
+	unsigned caveats; /* enum kp_json_caveat */
 	struct kp_pattern **patterns;
 	size_t npatterns, capacity;
 };
@@ -143,6 +143,7 @@ struct kp_compiler {
 	struct kp_reference *references; /* that are not resolved yet */
 	int depth, documents;
 	int64_t steps;	/* spent on searching for the targets of references */
+	bool lenient;	/* ignore an unknown $schema and the keywords of other drafts */
 	bool too_early; /* a keyword belongs to a later draft */
 	struct kt_err *err;
 };

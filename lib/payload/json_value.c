@@ -367,10 +367,11 @@ bool kp_json_has_unique_names(const struct kp_token *root, const uint8_t *p, str
 		if (token->type != KP_JSON_OBJECT)
 			continue;
 		if (!kp_json_find_duplicate(token, &second, &steps))
-			return kp_fail(fault, NULL, (size_t)(token->p - p),
-				       "the object is too large to check for duplicate keys");
+			return KP_FAIL_AS(KP_UNDECIDED, fault, NULL, (size_t)(token->p - p),
+					  "the object is too large to check for duplicate keys");
 		if (second) {
 			kp_fail(fault, NULL, (size_t)(second->p - 1 - p), "the object has a duplicate key");
+			fault->cause = KP_POLICY;
 			kp_json_path(root, second, fault->path, sizeof fault->path);
 			return false;
 		}
@@ -383,6 +384,26 @@ bool kp_json_check_unique_names(const uint8_t *p, size_t n, struct kp_fault *fau
 	struct kp_tape tape;
 	bool ok = kp_json_parse(p, n, &tape, fault) && kp_json_has_unique_names(tape.v, p, fault);
 
+	kp_tape_fini(&tape);
+	return ok;
+}
+
+bool kp_json_is_envelope(const uint8_t *p, size_t n, const uint8_t **schema, size_t *size)
+{
+	const struct kp_token *found = NULL;
+	struct kp_tape tape;
+	bool ok;
+
+	if (!memmem(p, n, "\"payload\"", strlen("\"payload\"")))
+		return false;
+	if (kp_json_parse(p, n, &tape, &(struct kp_fault){0}) && kp_json_member(tape.v, "payload") &&
+	    kp_json_size(tape.v) == 2)
+		found = kp_json_member(tape.v, "schema");
+	ok = kp_json_is(found, KP_JSON_NULL) || kp_json_member(found, "type");
+	if (ok && schema) {
+		*schema = found->p;
+		*size = found->n;
+	}
 	kp_tape_fini(&tape);
 	return ok;
 }

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "lib/payload/json.h"
 #include "lib/text/array.h"
 
 /* A fault is decided by its first bytes. */
@@ -105,6 +106,17 @@ static void add_json(struct kp_masker *masker, const struct kp_schema *schema, c
 	}
 }
 
+/* The schema in Kafka Connect's envelope stays, since JsonConverter could not read the record without it. */
+static void add_plain_json(struct kp_masker *masker, const struct kp_schema *schema, const uint8_t *p, size_t n)
+{
+	const uint8_t *kept = p + n;
+	size_t size = 0;
+
+	masker->kept_envelopes |= kp_json_is_envelope(p, n, &kept, &size);
+	add_json(masker, size ? NULL : schema, p, kept);
+	add_json(masker, size ? NULL : schema, kept + size, p + n);
+}
+
 void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *p, size_t n)
 {
 	const struct kp_schema *schema = type ? type->schema : NULL;
@@ -114,7 +126,7 @@ void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *
 	if (schema && !schema->json)
 		add_binary(masker, type, p, n);
 	else if (schema || *p == '{' || *p == '[')
-		add_json(masker, schema, p, p + n);
+		add_plain_json(masker, schema, p, n);
 	else if (kt_utf8_valid(p, n) == n)
 		add(masker, TEXT, p, n);
 	else
@@ -259,6 +271,7 @@ bool kp_mask_apply(struct kp_masker *masker, size_t size)
 	*masker = (struct kp_masker){.unchanged = masker->unchanged,
 				     .arg = masker->arg,
 				     .kept = masker->kept,
-				     .kept_names = masker->kept_names};
+				     .kept_names = masker->kept_names,
+				     .kept_envelopes = masker->kept_envelopes};
 	return ok && attempt.checks > 0;
 }

@@ -12,8 +12,9 @@
 struct kp_masker {
 	bool (*unchanged)(void *arg); /* whether the verdict is still the original one */
 	void *arg;
-	size_t kept;	 /* values of which a part had to stay; adds up over records */
-	bool kept_names; /* JSON without a schema had member names, which may be data */
+	size_t kept;	     /* values of which a part had to stay; adds up over records */
+	bool kept_names;     /* JSON without a schema had member names, which may be data */
+	bool kept_envelopes; /* the schemas in Kafka Connect's envelopes, with their default values */
 	/* Zeroed at first. */
 	struct kp_masked *values;
 	size_t n, capacity;

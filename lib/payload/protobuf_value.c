@@ -31,6 +31,8 @@ struct cursor {
 };
 
 #define FAIL(walk, path, p, ...) (kp_fail((walk)->fault, path, (size_t)((p) - (walk)->start), __VA_ARGS__), NULL)
+#define FAIL_AS(cause, walk, path, p, ...) \
+	((void)KP_FAIL_AS(cause, (walk)->fault, path, (size_t)((p) - (walk)->start), __VA_ARGS__), NULL)
 
 static const struct kp_proto_message unknown_message = {.name = "an unknown group"};
 static const char *const wire_names[] = {"varint", "64-bit", "length-delimited", "group", "end of group", "32-bit"};
@@ -162,7 +164,8 @@ static const uint8_t *check_nested(struct walk *walk, const struct cursor *curso
 				   const uint8_t *end)
 {
 	if (++walk->depth > KP_PROTO_DEPTH)
-		return FAIL(walk, &cursor->path, p, "messages are nested more than %d levels deep", KP_PROTO_DEPTH);
+		return FAIL_AS(KP_UNDECIDED, walk, &cursor->path, p, "messages are nested more than %d levels deep",
+			       KP_PROTO_DEPTH);
 	if (walk->visitor)
 		emit(walk, cursor, (struct kp_event){.kind = KP_BEGIN_OBJECT});
 	p = check_message(walk, cursor->field ? cursor->field->message : &unknown_message, &cursor->path, group, p,
@@ -231,10 +234,10 @@ static const uint8_t *check_unknown(struct walk *walk, const struct kp_proto_mes
 	if (wire == KP_WIRE_END_GROUP)
 		return FAIL(walk, &cursor.path, tag, "an end-group tag has no matching start-group tag");
 	if (walk->strict && known)
-		return FAIL(walk, &cursor.path, tag, "the wire type is %s, but the schema requires %s",
-			    wire_names[wire], wire_names[known->wire]);
+		return FAIL_AS(KP_POLICY, walk, &cursor.path, tag, "the wire type is %s, but the schema requires %s",
+			       wire_names[wire], wire_names[known->wire]);
 	if (walk->strict)
-		return FAIL(walk, &cursor.path, tag, "%s has no field with this number", message->name);
+		return FAIL_AS(KP_POLICY, walk, &cursor.path, tag, "%s has no field with this number", message->name);
 	return check_value(walk, &cursor, wire, p);
 }
 
@@ -316,7 +319,7 @@ static const uint8_t *merge_field(struct walk *walk, const struct kp_proto_messa
 	if (!field->message || !field->message->has_required)
 		return p;
 	if (!KT_RESERVE(merged->v, merged->capacity, merged->n + 1))
-		return FAIL(walk, NULL, p, "out of memory");
+		return FAIL_AS(KP_UNDECIDED, walk, NULL, p, "out of memory");
 	merged->v[merged->n++] = (struct kw_slice){data, (size_t)((wire == KP_WIRE_LEN ? p : walk->group_end) - data)};
 	return p;
 }
@@ -326,14 +329,15 @@ static bool find_missing(struct walk *walk, const struct kp_proto_message *messa
 {
 	struct merged *merged = calloc(message->nfields + 1, sizeof *merged);
 	const uint8_t *end = parts[nparts - 1].p + parts[nparts - 1].n;
-	bool ok = merged || FAIL(walk, path, end, "out of memory");
+	bool ok = merged || FAIL_AS(KP_UNDECIDED, walk, path, end, "out of memory");
 
 	walk->steps -= (int64_t)message->nfields;
 	for (size_t i = 0; ok && i < nparts; i++)
 		for (const uint8_t *p = parts[i].p; ok && walk->steps >= 0 && p < parts[i].p + parts[i].n;)
 			ok = (p = merge_field(walk, message, merged, p, parts[i].p + parts[i].n));
 	if (ok && walk->steps < 0)
-		ok = FAIL(walk, path, end, "validation stopped: checking required fields takes too many steps");
+		ok = FAIL_AS(KP_UNDECIDED, walk, path, end,
+			     "validation stopped: checking required fields takes too many steps");
 	for (size_t i = 0; ok && i < message->nfields; i++) {
 		const struct kp_proto_field *field = &message->fields[i];
 		struct kp_path step = {path, field->name, -1};

@@ -1,7 +1,6 @@
 #include "lib/payload/registry.h"
 
 #include <openssl/crypto.h>
-#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stddef.h>
@@ -14,7 +13,7 @@
 
 enum { TOPIC_SIZE = 256, SUBJECT_SIZE = 1024, CONFIG_MAX = 1 << 20, MISSES_KEPT = 10000, MS = 1000 };
 /* A reader of stored records waits out each failure, so it tries less often. */
-enum { WAITING_OUTAGE_MS = 30000, WAITING_TRIES = 3, RETRY_PAUSE_MS = 100 };
+enum { WAITING_OUTAGE_MS = 30000 };
 /* Lookups that are queued within this time probably serve one request. */
 enum { TOGETHER_MS = 1000 };
 /* Misses are limited by kind of lookup, so that garbage does not keep real ids from being looked up. The first four
@@ -23,7 +22,7 @@ enum { GUID_LOOKUPS = 4, SUBJECT_LOOKUPS, LOOKUP_KINDS };
 
 const char *const kp_strategy_names[] = {"any", "topic", "record", "topic-record", "none", NULL};
 
-/* Hashed up to the end of the topic. A schema's own key has only the id. */
+/* Hashed up to the end of the topic. A schema's own key has no record and no strategy. */
 struct key {
 	struct kp_id id;
 	const char *record; /* lives as long as the schema */
@@ -54,7 +53,6 @@ struct kp_registry {
 	int refs;
 	char *identity;
 	struct kp_http *http; /* the worker's */
-	int timeout_ms;
 	bool waits;
 	pthread_mutex_t lock;
 	pthread_cond_t settled;
@@ -110,14 +108,13 @@ static struct kp_registry *create(const struct kp_registry_options *options, con
 	if (!registry || !(registry->identity = strdup(identity)))
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	else if (!config || kt_props_parse(&props, options->config_file, config, n, err) == 0)
-		registry->http = kp_http_new(options->urls, &props, err);
+		registry->http = kp_http_new(options->urls, &props, options->timeout_ms, options->waits, err);
 	kt_props_fini(&props);
 	if (!registry || !registry->http) {
 		free(registry ? registry->identity : NULL);
 		free(registry);
 		return NULL;
 	}
-	registry->timeout_ms = options->timeout_ms;
 	registry->waits = options->waits;
 	registry->sweep_at = MISSES_KEPT;
 	pthread_mutex_init(&registry->lock, NULL);
@@ -153,7 +150,7 @@ struct kp_registry *kp_registry_open(const struct kp_registry_options *options, 
 /* ---- the worker ---- */
 
 static int fetch_membership(struct kp_registry *registry, const struct entry *entry, const struct kp_id *id,
-			    int64_t deadline, struct kt_err *err)
+			    const char *topic_subject, struct kt_err *err)
 {
 	char names[KP_NO_SUBJECT][SUBJECT_SIZE];
 	const char *subjects[KP_NO_SUBJECT];
@@ -161,14 +158,14 @@ static int fetch_membership(struct kp_registry *registry, const struct entry *en
 	struct kt_err why = {0};
 	size_t n = 0;
 
-	snprintf(names[KP_TOPIC_NAME], SUBJECT_SIZE, "%s-%s", key->topic, key->is_key ? "key" : "value");
+	snprintf(names[KP_TOPIC_NAME], SUBJECT_SIZE, "%s", topic_subject ? topic_subject : "");
 	snprintf(names[KP_RECORD_NAME], SUBJECT_SIZE, "%s", key->record);
 	snprintf(names[KP_TOPIC_RECORD_NAME], SUBJECT_SIZE, "%s-%s", key->topic, key->record);
 	for (int strategy = KP_TOPIC_NAME; strategy < KP_NO_SUBJECT; strategy++)
 		if (key->strategy == strategy || key->strategy == KP_ANY_STRATEGY)
 			if (*names[strategy])
 				subjects[n++] = names[strategy];
-	if (kp_fetch_membership(registry->http, id, entry->member, subjects, n, deadline, &why) != KT_EABSENT)
+	if (kp_fetch_membership(registry->http, id, entry->member, subjects, n, topic_subject, &why) != KT_EABSENT)
 		return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 	return kt_fail(err, KT_EABSENT, "is not registered for the subject '%.150s'%s%.150s%s", n ? subjects[0] : "",
 		       *why.text ? " (it is registered for '" : "", why.text, *why.text ? "')" : "");
@@ -177,20 +174,15 @@ static int fetch_membership(struct kp_registry *registry, const struct entry *en
 /* Without the lock. Nobody else touches a pending entry. */
 static int fetch(struct kp_registry *registry, struct entry *entry, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + registry->timeout_ms;
+	char name[SUBJECT_SIZE];
+	const char *subject = *entry->key.topic ? name : NULL;
 	struct kp_id id = entry->key.id;
-	int tries = registry->waits ? WAITING_TRIES : 1;
 
-	do {
-		if (err->code)
-			poll(NULL, 0, RETRY_PAUSE_MS);
-		kt_err_init(err);
-		if (entry->is_subject)
-			fetch_membership(registry, entry, &id, deadline, err);
-		else
-			kp_fetch_schema(registry->http, &id, deadline, &entry->schema, err);
-	} while ((err->code == KT_ENET || err->code == KT_EPEER) && --tries > 0 && kc_now_ms() < deadline);
-	return err->code;
+	snprintf(name, sizeof name, "%s-%s", entry->key.topic, entry->key.is_key ? "key" : "value");
+	kp_http_begin(registry->http);
+	if (entry->is_subject)
+		return fetch_membership(registry, entry, &id, subject, err);
+	return kp_fetch_schema(registry->http, &id, subject, &entry->schema, err);
 }
 
 static struct budget *budget_of(struct kp_registry *registry, const struct key *key, bool is_subject)
@@ -329,13 +321,13 @@ static enum kp_verdict look_up(struct kp_registry *registry, const struct key *k
 		if (HASH_COUNT(registry->entries) >= registry->sweep_at)
 			sweep(registry, kc_now_ms());
 		now = kc_now_ms();
-		if ((refusal = admit(registry, budget_of(registry, key, size > sizeof key->id), now)) ||
+		if ((refusal = admit(registry, budget_of(registry, key, key->record != NULL), now)) ||
 		    !(entry = calloc(1, sizeof *entry))) {
 			snprintf(why, why_size, "%s", refusal ? refusal : "out of memory");
 			return KP_UNCHECKED;
 		}
 		memcpy(&entry->key, key, size);
-		entry->is_subject = size > sizeof key->id;
+		entry->is_subject = key->record != NULL;
 		entry->member = *schema;
 		entry->verdict = KP_PENDING;
 		entry->queued = now;
@@ -382,32 +374,43 @@ bool kp_registry_is_busy(struct kp_registry *registry, int64_t queued_by)
 	return busy;
 }
 
-enum kp_verdict kp_registry_schema(struct kp_registry *registry, const struct kp_id *id,
+/* Returns the size of the key. topic may be NULL. */
+static size_t init_key(struct key *key, const struct kp_id *id, const char *topic, bool is_key)
+{
+	size_t n = topic ? strnlen(topic, TOPIC_SIZE - 1) : 0;
+
+	key->id = *id;
+	key->record = NULL;
+	key->strategy = 0;
+	key->is_key = is_key;
+	memcpy(key->topic, n ? topic : "", n);
+	return offsetof(struct key, topic) + n;
+}
+
+enum kp_verdict kp_registry_schema(struct kp_registry *registry, const struct kp_id *id, const char *topic, bool is_key,
 				   const struct kp_schema **schema, char *why, size_t size)
 {
 	struct key key;
+	size_t key_size = init_key(&key, id, id->is_guid ? NULL : topic, is_key);
 
 	*schema = NULL;
-	key.id = *id;
 	/* Registries have positive 32-bit ids, and no uniform response to others. */
 	if (!id->is_guid && id->number > INT32_MAX)
 		return KP_INVALID;
-	return ask(registry, &key, sizeof key.id, schema, why, size);
+	return ask(registry, &key, key_size, schema, why, size);
 }
 
 enum kp_verdict kp_registry_subject(struct kp_registry *registry, const struct kp_id *id,
 				    const struct kp_schema *schema, const struct kp_subject *subject, char *why,
 				    size_t size)
 {
-	size_t n = subject->topic ? strnlen(subject->topic, TOPIC_SIZE - 1) : 0;
 	struct key key;
+	size_t key_size = init_key(&key, id, subject->topic, subject->is_key);
 
-	if (subject->strategy == KP_NO_SUBJECT || (n == 0 && subject->strategy != KP_RECORD_NAME))
+	if (subject->strategy == KP_NO_SUBJECT ||
+	    ((!subject->topic || !*subject->topic) && subject->strategy != KP_RECORD_NAME))
 		return KP_VALID;
-	key.id = *id;
 	key.record = subject->record;
 	key.strategy = (uint8_t)subject->strategy;
-	key.is_key = subject->is_key;
-	memcpy(key.topic, n ? subject->topic : "", n);
-	return ask(registry, &key, offsetof(struct key, topic) + n, &schema, why, size);
+	return ask(registry, &key, key_size, &schema, why, size);
 }

@@ -21,10 +21,11 @@ enum kp_strategy { KP_ANY_STRATEGY, KP_TOPIC_NAME, KP_RECORD_NAME, KP_TOPIC_RECO
 extern const char *const kp_strategy_names[];
 
 enum {
-	KP_REGISTRY_TIMEOUT_MS = 5000, /* the default, for one lookup with its references */
-	KP_MISS_MS = 2000,	       /* how long a client that does not wait remembers a miss or an outage */
-	KP_MISS_BURST = 100,	       /* lookups that may miss at once, */
-	KP_MISSES_PER_SECOND = 10,     /* and from then on */
+	KP_REGISTRY_TIMEOUT_MS =
+		5000,	     /* the default, for one lookup with its references; for each request if the client waits */
+	KP_MISS_MS = 2000,   /* how long a client that does not wait remembers a miss or an outage */
+	KP_MISS_BURST = 100, /* lookups that may miss at once, */
+	KP_MISSES_PER_SECOND = 10, /* and from then on */
 };
 
 struct kp_registry_options {
@@ -45,8 +46,9 @@ void kp_registry_close(struct kp_registry *registry);
 /* Whether a lookup that was started by that time of kc_now_ms() is still pending. */
 bool kp_registry_is_busy(struct kp_registry *registry, int64_t queued_by);
 
-/* KP_INVALID means that the registry has no such schema. why is written for KP_UNCHECKED. */
-enum kp_verdict kp_registry_schema(struct kp_registry *registry, const struct kp_id *id,
+/* KP_INVALID means that the registry has no such schema. why is written for KP_UNCHECKED. An id can mean another
+ * schema for another topic, because ids are numbered per context. topic may be NULL. */
+enum kp_verdict kp_registry_schema(struct kp_registry *registry, const struct kp_id *id, const char *topic, bool is_key,
 				   const struct kp_schema **schema, char *why, size_t size);
 
 struct kp_subject {

@@ -2,11 +2,14 @@
 
 #include "lib/text/near.h"
 
+#define OWNERS_PATH "/schemas/ids/%s/versions?deleted=true"
 #define VERSION_PATH "/subjects/%s/versions/%s?deleted=true"
+
+enum { SUBJECT_SIZE = 1024 };
 
 struct fetch {
 	struct kp_http *http;
-	int64_t deadline;
+	const char *subject; /* selects the context; may be NULL */
 	struct kt_err *err;
 };
 
@@ -16,16 +19,25 @@ static int get_version(const struct fetch *fetch, const char *subject, json_int_
 	char number[24];
 
 	snprintf(number, sizeof number, "%lld", version);
-	return kp_http_get(fetch->http, VERSION_PATH, subject, version < 0 ? "latest" : number, fetch->deadline, json,
-			   err);
+	return kp_http_get(fetch->http, VERSION_PATH, subject, version < 0 ? "latest" : number, json, err);
+}
+
+/* A subject in a context is written ":.context:name". Returns the length of the part before the name. */
+static int context_length(const char *subject)
+{
+	const char *colon = subject && strncmp(subject, ":.", 2) == 0 ? strchr(subject + 1, ':') : NULL;
+
+	return colon ? (int)(colon + 1 - subject) : 0;
 }
 
 /* ---- schemas ---- */
 
-/* Adds a schema's text, and then its references. */
-static int add_source(const struct fetch *fetch, struct kp_sources *sources, const char *name, json_t *json)
+/* Adds a schema's text, and then its references, which are relative to the context of its subject `owner`. */
+static int add_source(const struct fetch *fetch, struct kp_sources *sources, const char *name, const char *owner,
+		      json_t *json)
 {
 	json_t *text = json_object_get(json, "schema"), *reference, *referred;
+	char qualified[SUBJECT_SIZE];
 	const char *subject;
 	json_int_t version;
 	size_t i;
@@ -42,10 +54,12 @@ static int add_source(const struct fetch *fetch, struct kp_sources *sources, con
 				       "the registry's response has a malformed schema reference");
 		if (kp_sources_find(sources, name))
 			continue;
-		if (get_version(fetch, subject, version, &referred, &why))
+		snprintf(qualified, sizeof qualified, "%.*s%s", context_length(subject) ? 0 : context_length(owner),
+			 owner ? owner : "", subject);
+		if (get_version(fetch, qualified, version, &referred, &why))
 			return kt_fail(fetch->err, why.code == KT_ENET ? KT_ENET : KT_EPEER,
 				       "cannot fetch the referenced schema '%.100s': %s", name, why.text);
-		add_source(fetch, sources, name, referred);
+		add_source(fetch, sources, name, qualified, referred);
 		json_decref(referred);
 		if (fetch->err->code)
 			return fetch->err->code;
@@ -58,9 +72,17 @@ static int get_schema(const struct fetch *fetch, const struct kp_id *id, json_t 
 {
 	char text[KP_ID_TEXT_SIZE];
 	struct kt_err why = {0};
-	int rc = kp_http_get(fetch->http, id->is_guid ? "/schemas/guids/%s" : "/schemas/ids/%s", kp_id_text(id, text),
-			     NULL, fetch->deadline, json, &why);
+	int rc = KT_EABSENT;
 
+	kp_id_text(id, text);
+	if (fetch->subject && !id->is_guid)
+		rc = kp_http_get(fetch->http, "/schemas/ids/%s?subject=%s", text, fetch->subject, json, &why);
+	/* A registry may take the subject for a filter. */
+	if (rc == KT_EABSENT) {
+		kt_err_init(&why);
+		rc = kp_http_get(fetch->http, id->is_guid ? "/schemas/guids/%s" : "/schemas/ids/%s", text, NULL, json,
+				 &why);
+	}
 	if (rc != KT_EUNKNOWN || !id->is_guid)
 		return rc ? kt_fail(fetch->err, rc, "%s", why.text) : 0;
 	rc = get_schema(fetch, &(struct kp_id){.number = INT32_MAX}, json);
@@ -69,13 +91,29 @@ static int get_schema(const struct fetch *fetch, const struct kp_id *id, json_t 
 	return rc ? rc : kt_fail(fetch->err, KT_EABSENT, "the schema registry does not support schema GUIDs");
 }
 
-int kp_fetch_schema(struct kp_http *http, const struct kp_id *id, int64_t deadline, struct kp_schema **schema,
+/* Whether a list of the schema's rule set has an enabled rule that changes the data. */
+static bool transforms(json_t *schema, const char *list)
+{
+	json_t *rule;
+	size_t i;
+
+	json_array_foreach (json_object_get(json_object_get(schema, "ruleSet"), list), i, rule) {
+		const char *kind = json_string_value(json_object_get(rule, "kind"));
+
+		if (!json_is_true(json_object_get(rule, "disabled")) && (!kind || strcmp(kind, "CONDITION") != 0))
+			return true;
+	}
+	return false;
+}
+
+int kp_fetch_schema(struct kp_http *http, const struct kp_id *id, const char *subject, struct kp_schema **schema,
 		    struct kt_err *err)
 {
-	const struct fetch fetch = {http, deadline, err};
-	struct kp_sources sources = {0};
+	const struct fetch fetch = {http, subject, err};
+	struct kp_sources sources = {.registered = true};
 	struct kt_err why = {0};
 	int format = KP_AVRO;
+	bool transforms_fields;
 	const char *type;
 	json_t *json;
 
@@ -85,25 +123,28 @@ int kp_fetch_schema(struct kp_http *http, const struct kp_id *id, int64_t deadli
 	type = json_string_value(json_object_get(json, "schemaType"));
 	if (type && *type && kt_choose(type, kp_schema_types, &format, NULL))
 		kt_fail(err, KT_ESYNTAX, "the schema type '%.40s' is not supported", type);
+	else if (transforms(json, "encodingRules"))
+		kt_fail(err, KT_ESYNTAX,
+			"the schema has an encoding rule, such as payload encryption, so the data cannot be read");
 	else
-		add_source(&fetch, &sources, "", json);
+		add_source(&fetch, &sources, "", json_string_value(json_object_get(json, "subject")), json);
+	transforms_fields = transforms(json, "domainRules");
 	json_decref(json);
 	if (err->code)
 		kw_arena_fini(&sources.arena);
 	else if (!(*schema = kp_schema_new((enum kp_format)format, &sources, &why)))
 		kt_fail(err, KT_ESYNTAX, "cannot load the schema as %s: %s", kp_format_names[format], why.text);
+	else
+		(*schema)->transforms_fields = transforms_fields;
 	return err->code;
 }
 
 /* ---- subjects ---- */
 
-/* A subject in a context is written ":.context:name". */
 static bool is_listed(const char *subject, const char *const *subjects, size_t n)
 {
-	const char *colon = strncmp(subject, ":.", 2) == 0 ? strchr(subject + 1, ':') : NULL;
-
 	for (size_t i = 0; i < n; i++)
-		if (strcmp(subject, subjects[i]) == 0 || (colon && strcmp(colon + 1, subjects[i]) == 0))
+		if (strcmp(subject, subjects[i]) == 0 || strcmp(subject + context_length(subject), subjects[i]) == 0)
 			return true;
 	return false;
 }
@@ -148,7 +189,7 @@ static bool search_subject(const struct fetch *fetch, const char *subject, const
 	json_t *versions, *version;
 	bool found = false;
 
-	kp_http_get(fetch->http, "/subjects/%s/versions?deleted=true", subject, NULL, fetch->deadline, &versions, &why);
+	kp_http_get(fetch->http, "/subjects/%s/versions?deleted=true", subject, NULL, &versions, &why);
 	if (versions && !json_is_array(versions))
 		kt_fail(&why, KT_EPEER, "the registry's list of the subject's versions is not a JSON array");
 	for (size_t i = json_array_size(versions); i-- > 0 && !found && (!why.code || why.code == KT_EABSENT);) {
@@ -167,15 +208,15 @@ static bool search_subject(const struct fetch *fetch, const char *subject, const
 
 /* One request answers for an id. A GUID has no such route, and some registries have none at all. */
 int kp_fetch_membership(struct kp_http *http, const struct kp_id *id, const struct kp_schema *schema,
-			const char *const *subjects, size_t n, int64_t deadline, struct kt_err *err)
+			const char *const *subjects, size_t n, const char *topic_subject, struct kt_err *err)
 {
-	const struct fetch fetch = {http, deadline, err};
+	const struct fetch fetch = {http, topic_subject, err};
+	const char *path = topic_subject ? OWNERS_PATH "&subject=%s" : OWNERS_PATH;
 	char text[KP_ID_TEXT_SIZE];
 	struct kt_err why = {0};
 	json_t *owners;
-	int rc = id->is_guid ? KT_EUNKNOWN
-			     : kp_http_get(http, "/schemas/ids/%s/versions?deleted=true", kp_id_text(id, text), NULL,
-					   deadline, &owners, &why);
+	int rc =
+		id->is_guid ? KT_EUNKNOWN : kp_http_get(http, path, kp_id_text(id, text), topic_subject, &owners, &why);
 
 	if (rc == 0) {
 		rc = search_owners(&fetch, owners, subjects, n);

@@ -1,10 +1,13 @@
 #include "lib/payload/registry_http.h"
 
+#include <poll.h>
 #include <stdlib.h>
 
+#include "lib/client/client.h"
 #include "lib/client/curl.h"
 #include "lib/client/login.h"
 #include "lib/client/providers.h"
+#include "lib/text/secret.h"
 #include "lib/text/textfile.h"
 #include "lib/wire/arena.h"
 #include "lib/wire/buf.h"
@@ -14,6 +17,7 @@
 enum { URLS_MAX = 8, RESPONSE_MAX = 16 << 20 };
 enum { OK = 200, UNAUTHORIZED = 401, FORBIDDEN = 403, NOT_FOUND = 404, TOO_MANY = 429, SERVER_ERROR = 500 };
 enum { NO_SUBJECT = 40401 };
+enum { TRIES = 3, FIRST_PAUSE_MS = 100, MS = 1000 };
 
 struct server {
 	const char *url;   /* without a final slash */
@@ -28,32 +32,43 @@ struct kp_http {
 	struct curl_slist *headers;
 	struct kc_login tls;
 	bool has_tls_settings, skips_host_check;
-	CURL *curl; /* made by the first request */
+	int timeout_ms;
+	bool patient;
+	int64_t deadline;
+	bool overloaded;	/* the last response asks the client to come back, */
+	int64_t retry_after_ms; /* after this time if it is not 0 */
+	CURL *curl;		/* made by the first request */
 };
 
 /* ---- settings ---- */
 
-static int add_server(struct kp_http *http, char *url, struct kt_err *err)
+static size_t scheme_length(const char *url)
 {
-	size_t scheme = strncmp(url, "https://", strlen("https://")) == 0 ? strlen("https://")
-			: strncmp(url, "http://", strlen("http://")) == 0 ? strlen("http://")
-									  : 0;
+	return strncmp(url, "https://", strlen("https://")) == 0 ? strlen("https://")
+	       : strncmp(url, "http://", strlen("http://")) == 0 ? strlen("http://")
+								 : 0;
+}
+
+/* An error quotes the whole list, because a comma in a password splits it in the wrong place. */
+static int add_server(struct kp_http *http, char *url, const char *list, struct kt_err *err)
+{
+	size_t scheme = scheme_length(url), n = strlen(url);
 	const char *at = strrchr(url, '@'), *host = at ? at + 1 : url + scheme;
-	size_t n = strlen(url);
 
 	while (n > scheme && url[n - 1] == '/')
 		url[--n] = '\0';
 	if (!scheme || !*host || strpbrk(url, " ?#"))
 		return kt_fail(err, KT_EUSAGE,
-			       "the registry's URL must be http[s]://HOST[:PORT][/PATH], not '%.*s%.100s'", (int)scheme,
-			       url, host);
+			       "the registry's URL must be http[s]://[USER:PASSWORD@]HOST[:PORT][/PATH] with special "
+			       "characters percent-encoded, not '%.100s'",
+			       KT_MASKED_URL(list));
 	if (at && memchr(url + scheme, '/', (size_t)(at - url) - scheme))
 		return kt_fail(err, KT_EUSAGE,
 			       "the credentials in the registry's URL contain '/'; encode it as %%2F, "
 			       "or use basic.auth.user.info");
 	if (http->n == URLS_MAX)
 		return kt_fail(err, KT_ELIMIT, "at most %d schema registry URLs can be given", URLS_MAX);
-	http->servers[http->n++] = (struct server){url, kw_sprintf(&http->arena, "%.*s%s", (int)scheme, url, host)};
+	http->servers[http->n++] = (struct server){url, kw_sprintf(&http->arena, "%s", KT_MASKED_URL(url))};
 	return 0;
 }
 
@@ -74,6 +89,9 @@ static int set_property(struct kp_http *http, const char *name, const char *valu
 	bool prefixed = strncmp(name, PREFIX, strlen(PREFIX)) == 0;
 	const char *key = prefixed ? name + strlen(PREFIX) : name;
 
+	/* As in Confluent's clients, an empty credential is not set. */
+	if (!*value && strstr(key, ".auth."))
+		return 0;
 	if (strcmp(key, "basic.auth.user.info") == 0)
 		http->user_info = value;
 	else if (strcmp(key, "bearer.auth.token") == 0)
@@ -107,16 +125,19 @@ static void apply(struct kp_http *http, const struct kt_props *props, const stru
 	free(resolved);
 }
 
-struct kp_http *kp_http_new(const char *urls, const struct kt_props *props, struct kt_err *err)
+struct kp_http *kp_http_new(const char *urls, const struct kt_props *props, int timeout_ms, bool patient,
+			    struct kt_err *err)
 {
 	struct kp_http *http = calloc(1, sizeof *http);
 	char *list = http ? kw_strndup(&http->arena, urls, strlen(urls)) : NULL;
 
 	while (list && !err->code)
-		add_server(http, kt_trim(strsep(&list, ",")), err);
+		add_server(http, kt_trim(strsep(&list, ",")), urls, err);
 	for (size_t i = 0; http && props && i < props->n && !err->code; i++)
 		apply(http, props, &props->v[i], err);
 	if (http && !err->code) {
+		http->timeout_ms = timeout_ms;
+		http->patient = patient;
 		add_header(http, "Accept: ", "application/vnd.schemaregistry.v1+json, application/json");
 		http->tls.tls = http->has_tls_settings;
 		kc_login_check(&http->tls, err);
@@ -196,6 +217,7 @@ static int get_from(struct kp_http *http, const struct server *server, const cha
 {
 	struct kw_buf body = {.max = RESPONSE_MAX};
 	CURLcode code = CURLE_OUT_OF_MEMORY;
+	curl_off_t retry_after = 0;
 	long status = 0;
 	char *url;
 	int rc;
@@ -206,13 +228,23 @@ static int get_from(struct kp_http *http, const struct server *server, const cha
 		kc_curl.easy_setopt(http->curl, CURLOPT_WRITEDATA, &body);
 		code = kc_curl.easy_perform(http->curl);
 		kc_curl.easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &status);
+		kc_curl.easy_getinfo(http->curl, CURLINFO_RETRY_AFTER, &retry_after);
 		free(url);
 	}
+	http->overloaded = status == TOO_MANY || status > SERVER_ERROR;
+	http->retry_after_ms = (retry_after < INT32_MAX ? retry_after : INT32_MAX) * MS;
 	*json = body.n ? json_loadb((const char *)body.p, body.n, JSON_ALLOW_NUL, NULL) : NULL;
 	kw_buf_fini(&body);
-	rc = code == CURLE_OK ? interpret(server, path, status, *json, err)
-			      : kt_fail(err, KT_ENET, "the request to %s failed: %s", server->shown,
-					kc_curl.easy_strerror(code));
+	if (code == CURLE_OK)
+		rc = interpret(server, path, status, *json, err);
+	else if (code == CURLE_WRITE_ERROR)
+		rc = kt_fail(err, KT_EPEER, "the response from %s exceeds the limit of %d MiB", server->shown,
+			     RESPONSE_MAX >> 20);
+	else
+		rc = kt_fail(err, KT_ENET, "the request to %s failed: %s%s", server->shown, kc_curl.easy_strerror(code),
+			     code == CURLE_OPERATION_TIMEDOUT
+				     ? "; the validator option registry.timeout.ms sets the limit"
+				     : "");
 	if (rc) {
 		json_decref(*json);
 		*json = NULL;
@@ -232,8 +264,45 @@ static void put_path(struct kw_buf *out, const char *format, const char *const *
 	kw_put_u8(out, '\0');
 }
 
-int kp_http_get(struct kp_http *http, const char *format, const char *first, const char *second, int64_t deadline,
-		json_t **json, struct kt_err *err)
+static bool may_pass(int rc)
+{
+	return rc == KT_ENET || rc == KT_EPEER;
+}
+
+static int get_from_any(struct kp_http *http, const char *path, json_t **json, struct kt_err *err)
+{
+	int rc = KT_ENET;
+
+	for (size_t left = http->n; may_pass(rc) && left > 0; left--) {
+		kt_err_init(err);
+		rc = get_from(http, &http->servers[http->current], path, (http->deadline - kc_now_ms()) / (int64_t)left,
+			      json, err);
+		http->current = (http->current + may_pass(rc)) % http->n;
+	}
+	return rc;
+}
+
+/* An overloaded registry is asked until the deadline, with growing pauses. Other failures rarely pass that soon. */
+static int get_patiently(struct kp_http *http, const char *path, json_t **json, struct kt_err *err)
+{
+	kp_http_begin(http);
+	for (int64_t tries = 1, backoff = FIRST_PAUSE_MS;; tries++, backoff *= 2) {
+		int rc = get_from_any(http, path, json, err);
+		int64_t pause = http->retry_after_ms > backoff ? http->retry_after_ms : backoff;
+
+		if (!may_pass(rc) || (tries >= TRIES && !http->overloaded) || kc_now_ms() + pause >= http->deadline)
+			return rc;
+		poll(NULL, 0, (int)pause);
+	}
+}
+
+void kp_http_begin(struct kp_http *http)
+{
+	http->deadline = kc_now_ms() + http->timeout_ms;
+}
+
+int kp_http_get(struct kp_http *http, const char *format, const char *first, const char *second, json_t **json,
+		struct kt_err *err)
 {
 	struct kw_buf path = {0};
 	struct kt_err why = {0};
@@ -243,13 +312,8 @@ int kp_http_get(struct kp_http *http, const char *format, const char *first, con
 	if (rc)
 		return rc;
 	put_path(&path, format, (const char *[]){first, second});
-	rc = path.failed ? kt_fail(&why, KT_ENOMEM, "out of memory") : KT_ENET;
-	for (size_t left = http->n; (rc == KT_ENET || rc == KT_EPEER) && left > 0; left--) {
-		kt_err_init(&why);
-		rc = get_from(http, &http->servers[http->current], (char *)path.p,
-			      (deadline - kc_now_ms()) / (int64_t)left, json, &why);
-		http->current = (http->current + (rc == KT_ENET || rc == KT_EPEER)) % http->n;
-	}
+	rc = path.failed ? kt_fail(&why, KT_ENOMEM, "out of memory")
+			 : (http->patient ? get_patiently : get_from_any)(http, (char *)path.p, json, &why);
 	kw_buf_fini(&path);
 	return rc ? kt_fail(err, rc, "%s", why.text) : 0;
 }

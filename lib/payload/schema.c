@@ -83,8 +83,33 @@ bool kp_type_check(const struct kp_type *type, const uint8_t *p, size_t n, struc
 	if (schema->proto)
 		return kp_proto_check(type->message, type->strict, p, n, visitor, fault);
 	if (!type->framed || schema->avro->kind != KP_AVRO_BYTES)
-		return kp_avro_check(schema->avro, type->logical, p, n, visitor, fault);
+		return kp_avro_check(schema->avro,
+				     (type->logical ? KP_AVRO_LOGICAL : 0U) | (type->tolerant ? KP_AVRO_TOLERANT : 0U),
+				     p, n, visitor, fault);
 	if (visitor)
 		visitor->visit(visitor, &(struct kp_event){.kind = KP_BYTES, .p = p, .n = n});
 	return true;
+}
+
+/* Whether the payload is well formed if the contents of its fields do not count. */
+static bool has_structure(struct kp_type type, const uint8_t *p, size_t n)
+{
+	type.logical = false;
+	return type.schema->json ? kp_json_check(p, n, NULL) : kp_type_check(&type, p, n, NULL, &(struct kp_fault){0});
+}
+
+bool kp_type_diagnose(const struct kp_type *type, const uint8_t *p, size_t n, struct kp_fault *fault)
+{
+	struct kp_type lenient;
+
+	if (kp_type_check(type, p, n, NULL, fault))
+		return true;
+	lenient = *type;
+	lenient.tolerant = true;
+	lenient.strict = false;
+	if (fault->cause == KP_ODD || fault->cause == KP_POLICY)
+		kp_type_check(&lenient, p, n, NULL, fault);
+	if (fault->cause == KP_UNREADABLE && type->schema->transforms_fields && has_structure(lenient, p, n))
+		fault->cause = KP_UNDECIDED;
+	return false;
 }

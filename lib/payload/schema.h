@@ -13,6 +13,7 @@ extern const char *const kp_format_names[], *const kp_schema_types[];
 struct kp_schema {
 	enum kp_format format;
 	struct kp_sources sources;
+	bool transforms_fields; /* a registry's rule, such as encryption, changes fields before they are written */
 	/* One of these. */
 	const struct kp_avro *avro;
 	const struct kp_proto_message *proto; /* the file */
@@ -32,6 +33,7 @@ struct kp_type {
 	bool strict;				/* Protobuf: reject unknown fields and wrong wire types */
 	bool logical;				/* Avro: reject what a logical type's conversion fails on */
 	bool portable;				/* JSON: reject valid text that common parsers do not read */
+	bool tolerant;				/* Avro: accept what is KP_ODD */
 	bool framed;				/* registry serializers write the Avro type "bytes" without a length */
 };
 
@@ -42,5 +44,8 @@ const char *kp_type_name(const struct kp_type *type);
 /* p is not NULL. visitor may be NULL, and is not called for JSON. */
 bool kp_type_check(const struct kp_type *type, const uint8_t *p, size_t n, struct kp_visitor *visitor,
 		   struct kp_fault *fault);
+/* kp_type_check(), which also settles what a fault means for a consumer: it reads on after a fault that a deserializer
+ * would accept, and reports a later one that it would not. */
+bool kp_type_diagnose(const struct kp_type *type, const uint8_t *p, size_t n, struct kp_fault *fault);
 
 #endif

@@ -5,9 +5,10 @@
 #include "lib/payload/json.h"
 #include "lib/wire/varint.h"
 
-enum { PLAUSIBLE_ID = 1 << 24, PLAUSIBLE_INDEXES = 4, SURE_PERCENT = 75 };
+enum { PLAUSIBLE_ID = 1 << 24, PLAUSIBLE_INDEXES = 4, SURE_PERCENT = 75, RARE_PER_MILLE = 1 };
+enum { LOW_ID = 1 << 17, SECOND_BRANCH = 2, ODD_FIRST_PERCENT = 10 };
 
-const char *const kp_shape_names[] = {"null", "empty", "JSON", "text", "Protobuf", "binary"};
+const char *const kp_shape_names[] = {"null", "empty", "JSON", "Connect JSON envelope", "text", "Protobuf", "binary"};
 
 static const struct kp_proto_message any_message = {.name = ""};
 
@@ -22,10 +23,16 @@ bool kp_is_text(const uint8_t *p, size_t n)
 	return kt_utf8_valid(p, n) == n;
 }
 
+/* By its version and variant bits. */
+static bool is_random_uuid(const uint8_t *uuid)
+{
+	return uuid[6] >> 4 == 4 && uuid[8] >> 6 == 2;
+}
+
 bool kp_tag_guess(const struct kp_part *part, struct kp_tag *tag)
 {
-	return kp_tag_read(part, tag, NULL, 0) &&
-	       (tag->in_header || (tag->id.number > 0 && tag->id.number < PLAUSIBLE_ID));
+	return kp_tag_read(part, tag, NULL, 0) && (tag->in_header || (tag->is_glue && is_random_uuid(tag->id.guid)) ||
+						   (tag->id.number > 0 && tag->id.number < PLAUSIBLE_ID));
 }
 
 static bool is_json(struct kw_slice data)
@@ -61,28 +68,40 @@ static struct kw_slice payload_of(const struct kp_part *part, const struct kp_ta
 				: (struct kw_slice){(const uint8_t *)"", 0};
 }
 
+static enum kp_shape untagged_shape(struct kw_slice data)
+{
+	if (data.n == 0)
+		return KP_SHAPE_EMPTY;
+	if (is_json(data))
+		return kp_json_is_envelope(data.p, data.n, NULL, NULL) ? KP_SHAPE_ENVELOPE : KP_SHAPE_JSON;
+	if (kp_is_text(data.p, data.n))
+		return KP_SHAPE_TEXT;
+	return check_protobuf(data, false, &(struct kp_fault){0}) ? KP_SHAPE_PROTOBUF : KP_SHAPE_BINARY;
+}
+
+static enum kp_shape tagged_shape(const struct kp_tag *tag, struct kw_slice payload)
+{
+	if (!tag->compressed && is_json(payload))
+		return KP_SHAPE_JSON;
+	return !tag->is_glue && check_protobuf(payload, !tag->in_header, &(struct kp_fault){0}) ? KP_SHAPE_PROTOBUF
+												: KP_SHAPE_BINARY;
+}
+
 static struct kp_group classify(const struct kp_census *census, const struct kp_part *part, struct kw_slice *payload)
 {
 	struct kp_group group;
-	struct kp_fault ignored;
 	struct kp_tag tag;
 
 	group.tagged = part->data.n >= 0 &&
 		       (census->has_schemas ? kp_tag_read(part, &tag, NULL, 0) : kp_tag_guess(part, &tag));
 	group.in_header = group.tagged && tag.in_header;
+	group.is_glue = group.tagged && tag.is_glue;
 	group.id = group.tagged ? tag.id : (struct kp_id){0};
 	*payload = payload_of(part, group.tagged ? &tag : NULL);
-	if (group.tagged && census->has_schemas)
-		group.shape = KP_SHAPE_BINARY;
-	else if (!group.tagged && part->data.n <= 0)
-		group.shape = part->data.n < 0 ? KP_SHAPE_NULL : KP_SHAPE_EMPTY;
-	else if (is_json(*payload))
-		group.shape = KP_SHAPE_JSON;
-	else if (!group.tagged && kp_is_text(payload->p, payload->n))
-		group.shape = KP_SHAPE_TEXT;
+	if (group.tagged)
+		group.shape = census->has_schemas ? KP_SHAPE_BINARY : tagged_shape(&tag, *payload);
 	else
-		group.shape = check_protobuf(*payload, group.tagged && !group.in_header, &ignored) ? KP_SHAPE_PROTOBUF
-												   : KP_SHAPE_BINARY;
+		group.shape = part->data.n < 0 ? KP_SHAPE_NULL : untagged_shape(*payload);
 	return group;
 }
 
@@ -90,7 +109,8 @@ static struct kp_group classify(const struct kp_census *census, const struct kp_
 
 static bool has_same_tag(const struct kp_group *a, const struct kp_group *b)
 {
-	return a->tagged == b->tagged && a->in_header == b->in_header && kp_id_compare(&a->id, &b->id) == 0;
+	return a->tagged == b->tagged && a->in_header == b->in_header && a->is_glue == b->is_glue &&
+	       kp_id_compare(&a->id, &b->id) == 0;
 }
 
 struct kp_group *kp_census_add(struct kp_census *census, const struct kp_part *part, int32_t partition, int64_t offset)
@@ -101,6 +121,8 @@ struct kp_group *kp_census_add(struct kp_census *census, const struct kp_part *p
 	if (part->data.n >= 0 && census->size != part->data.n)
 		census->size = kp_census_total(census) == 0 ? part->data.n : -1;
 	++*(found.tagged ? &census->tagged : &census->untagged[found.shape]);
+	census->glue += found.is_glue;
+	census->odd_first += found.shape == KP_SHAPE_TEXT && *payload.p & 1;
 	for (size_t i = 0, at = census->last; i < census->n; i++, at = at + 1 < census->n ? at + 1 : 0) {
 		if (census->groups[at].shape == found.shape && has_same_tag(&census->groups[at], &found)) {
 			census->groups[census->last = at].count++;
@@ -111,8 +133,8 @@ struct kp_group *kp_census_add(struct kp_census *census, const struct kp_part *p
 		census->ungrouped++;
 		return NULL;
 	}
-	census->groups[census->n] =
-		(struct kp_group){found.id, found.tagged, found.in_header, found.shape, 1, partition, offset, ""};
+	census->groups[census->n] = (struct kp_group){
+		found.id, found.tagged, found.in_header, found.is_glue, found.shape, 1, partition, offset, ""};
 	return &census->groups[census->n++];
 }
 
@@ -127,6 +149,11 @@ int64_t kp_census_total(const struct kp_census *census)
 
 /* ---- outliers ---- */
 
+static bool is_json_shape(enum kp_shape shape)
+{
+	return shape == KP_SHAPE_JSON || shape == KP_SHAPE_ENVELOPE;
+}
+
 /* Serialized integers and UUIDs can look like anything. */
 static bool are_numbers(const struct kp_census *census)
 {
@@ -137,6 +164,12 @@ bool kp_census_is_tagged(const struct kp_census *census)
 {
 	return census->tagged > 0 && 2 * (census->tagged - census->ungrouped) >= kp_census_total(census) &&
 	       !(are_numbers(census) && census->untagged[KP_SHAPE_BINARY] > 0);
+}
+
+bool kp_census_is_structured(const struct kp_census *census)
+{
+	return kp_census_is_tagged(census) ||
+	       2 * (census->untagged[KP_SHAPE_JSON] + census->untagged[KP_SHAPE_ENVELOPE]) > kp_census_total(census);
 }
 
 /* The shape that nearly all payloads of a group's schema id have; else binary. Short Avro can pass for Protobuf. */
@@ -162,23 +195,30 @@ static enum kp_shape usual_payload(const struct kp_census *census, const struct 
 static enum kp_shape expected(const struct kp_census *census, const struct kp_group *group)
 {
 	const int64_t total = kp_census_total(census), *counts = census->untagged;
+	const int64_t json = counts[KP_SHAPE_JSON] + counts[KP_SHAPE_ENVELOPE];
 	enum kp_shape shape = group->shape, usual;
 
 	if (shape == KP_SHAPE_NULL || total == 0)
 		return shape;
-	if (kp_census_is_tagged(census) && !group->tagged)
+	if (kp_census_is_tagged(census) && (!group->tagged || group->is_glue != (2 * census->glue > census->tagged)))
 		return KP_SHAPES;
+	/* Glue compresses record by record. */
+	if (kp_census_is_tagged(census) && group->is_glue)
+		return shape;
 	if (kp_census_is_tagged(census))
 		return (usual = usual_payload(census, group)) == KP_SHAPE_BINARY && shape != KP_SHAPE_JSON ? shape
 													   : usual;
-	if (2 * counts[KP_SHAPE_JSON] >= total)
-		return KP_SHAPE_JSON;
-	if (2 * (counts[KP_SHAPE_JSON] + counts[KP_SHAPE_TEXT] + counts[KP_SHAPE_EMPTY]) > total &&
+	if (2 * counts[KP_SHAPE_ENVELOPE] > total)
+		return KP_SHAPE_ENVELOPE;
+	if (2 * json >= total)
+		return shape == KP_SHAPE_ENVELOPE ? shape : KP_SHAPE_JSON;
+	if (100 * (json + counts[KP_SHAPE_TEXT] + counts[KP_SHAPE_EMPTY]) >= SURE_PERCENT * total &&
 	    counts[KP_SHAPE_TEXT] > 0 && !(are_numbers(census) && 10 * counts[KP_SHAPE_TEXT] < 9 * total))
 		return shape <= KP_SHAPE_TEXT && !group->tagged ? shape : KP_SHAPE_TEXT;
 	if (100 * counts[KP_SHAPE_PROTOBUF] >= SURE_PERCENT * total && !are_numbers(census))
 		return shape == KP_SHAPE_EMPTY ? shape : KP_SHAPE_PROTOBUF;
-	return shape == KP_SHAPE_JSON && !are_numbers(census) ? KP_SHAPE_BINARY : shape;
+	return is_json_shape(shape) && !are_numbers(census) && 2 * counts[KP_SHAPE_BINARY] > total ? KP_SHAPE_BINARY
+												   : shape;
 }
 
 static bool is_outlier(const struct kp_census *census, const struct kp_group *group)
@@ -210,7 +250,7 @@ const struct kp_group *kp_census_change(const struct kp_census *census, const st
 		*first = *first ? *first : group;
 		largest = largest && largest->count >= group->count ? largest : group;
 	}
-	if (!largest || largest->tagged || largest == *first || (!(*first)->tagged && (*first)->shape != KP_SHAPE_JSON))
+	if (!largest || largest->tagged || largest == *first || (!(*first)->tagged && !is_json_shape((*first)->shape)))
 		return NULL;
 	return largest;
 }
@@ -220,15 +260,54 @@ static bool find_fault(const struct kp_group *group, enum kp_shape wanted, struc
 {
 	size_t good = kt_utf8_valid(data.p, data.n);
 
-	if (wanted == KP_SHAPE_JSON)
+	if (is_json_shape(wanted))
 		return !kp_json_check(data.p, data.n, fault);
 	if (wanted == KP_SHAPE_PROTOBUF)
 		return !check_protobuf(data, group->tagged && !group->in_header, fault);
 	return wanted == KP_SHAPE_TEXT && good < data.n && !kp_fail(fault, NULL, good, "the data is not UTF-8");
 }
 
-bool kp_census_differs(const struct kp_census *census, const struct kp_part *part, char *reason, size_t size)
+/* Avro with two leading nulls passes for a schema id. That id is then rarely low, which takes a third null, and the
+ * topic's other values begin with a union's first or second branch. */
+static bool may_be_avro_with_nulls(const struct kp_census *census, const struct kp_group *odd, struct kw_slice data)
 {
+	int64_t low = 0;
+
+	if (odd->tagged || odd->shape == KP_SHAPE_EMPTY || census->glue > 0)
+		return false;
+	for (const struct kp_group *group = census->groups; group < census->groups + census->n; group++)
+		if (group->tagged && (group->in_header || group->id.number < LOW_ID))
+			low += group->count;
+	return *data.p <= SECOND_BRANCH || 2 * low < census->tagged;
+}
+
+/* Avro has no signature. Its short values pass for text, Protobuf or a schema id, often in most records of a topic but
+ * not in all, and the other records are then just as valid. So unless something rules Avro out, such a format counts
+ * only if deviations are rare, or there is just one. This leaves real damage undecided if it is frequent. */
+static bool is_weak_guess(const struct kp_census *census, const struct kp_group *odd, struct kw_slice data,
+			  enum kp_shape wanted)
+{
+	bool is_tagged = kp_census_is_tagged(census);
+	int64_t outliers = 0;
+
+	if (is_json_shape(wanted) || is_json_shape(odd->shape))
+		return false;
+	if (wanted == KP_SHAPES && !may_be_avro_with_nulls(census, odd, data))
+		return false;
+	/* In Avro, an odd first byte is a negative number. */
+	if (wanted == KP_SHAPE_TEXT && 100 * census->odd_first >= ODD_FIRST_PERCENT * census->untagged[KP_SHAPE_TEXT])
+		return false;
+	for (const struct kp_group *group = census->groups; group < census->groups + census->n; group++)
+		if (!is_json_shape(group->shape) && (!is_tagged || has_same_tag(group, odd)) &&
+		    is_outlier(census, group))
+			outliers += group->count;
+	return outliers > 1 && 1000 * outliers > RARE_PER_MILLE * kp_census_total(census);
+}
+
+bool kp_census_differs(const struct kp_census *census, const struct kp_part *part, struct kp_difference *difference)
+{
+	const size_t size = sizeof difference->reason;
+	char *reason = difference->reason;
 	struct kw_slice payload;
 	const struct kp_group group = classify(census, part, &payload);
 	const char *name = kp_part_name(part);
@@ -249,7 +328,19 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	/* Text can be a well-formed message. */
 	if (wanted == KP_SHAPE_PROTOBUF && group.shape == KP_SHAPE_TEXT && !explained)
 		return false;
-	if (wanted == KP_SHAPE_JSON && !explained && group.shape != KP_SHAPE_JSON)
+	difference->usual = kp_census_is_tagged(census) ? KP_SHAPES : wanted;
+	difference->cause = (explained && fault.cause == KP_UNDECIDED) || is_weak_guess(census, &group, payload, wanted)
+				    ? KP_UNDECIDED
+				    : KP_OUTLIER;
+	if (wanted == KP_SHAPE_ENVELOPE && !explained)
+		snprintf(reason, size,
+			 "the %s is not an object of 'schema' and 'payload', unlike most %ss of the "
+			 "topic; Kafka Connect's JsonConverter fails on it with schemas.enable=true",
+			 name, name);
+	else if (wanted == KP_SHAPES && group.tagged)
+		snprintf(reason, size, "the %s has %s framing, unlike most %ss of the topic", name,
+			 group.is_glue ? "AWS Glue's" : "Confluent's", name);
+	else if (wanted == KP_SHAPE_JSON && !explained && group.shape != KP_SHAPE_JSON)
 		snprintf(reason, size, "the %s is a JSON scalar, but most %ss are objects or arrays", name, name);
 	else if (wanted == KP_SHAPES)
 		snprintf(reason, size, "the %s has no schema id, unlike most %ss of the topic: %s", name, name, line);
@@ -257,7 +348,8 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 		snprintf(reason, size, "the %s has the schema id %s, but most %ss of the topic are plain %s", name,
 			 kp_id_text(&group.id, id), name, kp_shape_names[wanted]);
 	else
-		snprintf(reason, size, "the %s is not %s, unlike most %ss %s%s: %s", name, kp_shape_names[wanted], name,
+		snprintf(reason, size, "the %s is not %s, unlike most %ss %s%s: %s", name,
+			 kp_shape_names[is_json_shape(wanted) ? KP_SHAPE_JSON : wanted], name,
 			 group.tagged ? "with schema id " : "of the topic",
 			 group.tagged ? kp_id_text(&group.id, id) : "", line);
 	return true;

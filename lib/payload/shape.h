@@ -7,7 +7,8 @@
 enum kp_shape {
 	KP_SHAPE_NULL,
 	KP_SHAPE_EMPTY,
-	KP_SHAPE_JSON, /* an object or an array */
+	KP_SHAPE_JSON,	   /* an object or an array */
+	KP_SHAPE_ENVELOPE, /* the object of "schema" and "payload" that Kafka Connect's JsonConverter writes */
 	KP_SHAPE_TEXT,
 	KP_SHAPE_PROTOBUF, /* a well-formed message */
 	KP_SHAPE_BINARY,
@@ -25,7 +26,7 @@ bool kp_tag_guess(const struct kp_part *part, struct kp_tag *tag);
 /* Keys or values of one schema id, or without one. */
 struct kp_group {
 	struct kp_id id;
-	bool tagged, in_header;
+	bool tagged, in_header, is_glue;
 	enum kp_shape shape; /* of the payload */
 	int64_t count;
 	int32_t partition; /* of the first one */
@@ -41,6 +42,8 @@ struct kp_census {
 	struct kp_group groups[KP_GROUPS];
 	size_t n, last;
 	int64_t tagged, untagged[KP_SHAPES];
+	int64_t glue;	   /* tagged ones with AWS Glue's framing */
+	int64_t odd_first; /* text whose first byte is odd */
 	int64_t ungrouped; /* tagged ones that found no room */
 	int32_t size;	   /* that all have which are not null; -1 if they differ */
 };
@@ -51,12 +54,21 @@ struct kp_group *kp_census_add(struct kp_census *census, const struct kp_part *p
 int64_t kp_census_total(const struct kp_census *census);
 /* Whether most have a schema id. */
 bool kp_census_is_tagged(const struct kp_census *census);
+/* Whether most have a schema id or are JSON, which other formats rarely resemble. */
+bool kp_census_is_structured(const struct kp_census *census);
 /* Whether kp_census_differs() holds for any that were counted. */
 bool kp_census_has_outliers(const struct kp_census *census);
 /* If the first records are JSON or have a schema id, but the largest group is of a plainer format, returns that group
  * and sets *first. The majority may then be the faulty part. Otherwise NULL. */
 const struct kp_group *kp_census_change(const struct kp_census *census, const struct kp_group **first);
-/* True, with a reason, if the part lacks the format that most of the counted ones have. */
-bool kp_census_differs(const struct kp_census *census, const struct kp_part *part, char *reason, size_t size);
+
+struct kp_difference {
+	enum kp_shape usual; /* KP_SHAPES if most have a schema id */
+	enum kp_cause cause; /* KP_OUTLIER, or KP_UNDECIDED if the guess is too weak */
+	char reason[1024];
+};
+
+/* True if the part lacks the format that most of the counted ones have. */
+bool kp_census_differs(const struct kp_census *census, const struct kp_part *part, struct kp_difference *difference);
 
 #endif

@@ -19,6 +19,7 @@ struct kp_sources {
 	struct kw_arena arena;
 	struct kp_source *first; /* the schema's own text */
 	size_t n;
+	bool registered; /* a registry has accepted the schema, and the user cannot edit it */
 	/* Optional: reads a reference that is not in the list into *text, for free(). Returns 0, KT_EABSENT without
 	 * setting err, or another error. */
 	int (*load)(void *arg, const char *name, char **text, size_t *n, struct kt_err *err);

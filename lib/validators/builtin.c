@@ -37,6 +37,13 @@ struct kassay_verdict *kv_blame(struct kassay_verdict *verdict, const char *part
 	return verdict;
 }
 
+struct kassay_verdict *kv_classify(struct kassay_verdict *verdict, enum kp_cause cause)
+{
+	if (verdict->struct_size == sizeof(struct kv_verdict))
+		((struct kv_verdict *)verdict)->cause = cause;
+	return verdict;
+}
+
 int kv_create_failed(const struct kt_err *err, struct kassay_text *why)
 {
 	kt_err_line(err, why->text, why->size);
@@ -57,7 +64,15 @@ static struct kp_part bare_part(const struct kassay_record *record, bool is_key)
 {
 	struct kassay_bytes data = is_key ? record->key : record->value;
 
-	return (struct kp_part){is_key, {data.data, data.size}, {NULL, -1}};
+	return (struct kp_part){is_key, {data.data, data.size}, {NULL, -1}, false};
+}
+
+static bool has_apicurio_header(const struct kassay_record *record, bool is_key)
+{
+	struct kassay_header header;
+
+	return kv_find_header(record, is_key ? "apicurio.key.globalId" : "apicurio.value.globalId", &header) ||
+	       kv_find_header(record, is_key ? "apicurio.key.contentId" : "apicurio.value.contentId", &header);
 }
 
 struct kp_part kv_record_part(const struct kassay_record *record, bool is_key)
@@ -67,6 +82,7 @@ struct kp_part kv_record_part(const struct kassay_record *record, bool is_key)
 
 	if (kv_find_header(record, is_key ? KP_KEY_HEADER : KP_VALUE_HEADER, &header))
 		part.header = (struct kw_bytes){header.value.data, header.value.size};
+	part.has_apicurio_header = record->header_count > 0 && has_apicurio_header(record, is_key);
 	return part;
 }
 
@@ -103,15 +119,19 @@ int kv_check_parts(const struct kv_parts *parts, const char *name, const struct 
 	for (unsigned which = KV_PART_KEY; which; which >>= 1) {
 		struct kp_part part;
 		int rc = KASSAY_OK;
+		bool has_id;
 
 		if (!(parts->part & which))
 			continue;
 		part = (parts->tagged ? kv_record_part : bare_part)(record, which == KV_PART_KEY);
-		if (part.data.n > 0 || (part.data.n == 0 && part.header.n >= 0 && !parts->empty))
+		has_id = part.header.n >= 0 || part.has_apicurio_header;
+		if (part.data.n > 0 || (part.data.n == 0 && has_id && !parts->empty))
 			rc = check(self, &part, verdict);
-		else if (!(part.data.n < 0 ? parts->nulls : parts->empty))
-			rc = kv_validator_refuse(verdict, "%s: the %s is %s", name, kp_part_name(&part),
-						 part.data.n < 0 ? "null" : "empty");
+		else if (part.data.n < 0 && !parts->nulls)
+			rc = kv_validator_refuse(verdict, "%s: the %s is null", name, kp_part_name(&part));
+		else if (part.data.n == 0 && !parts->empty)
+			rc = kv_validator_refuse(kv_classify(verdict, parts->decodes ? KP_UNREADABLE : KP_POLICY),
+						 "%s: the %s is empty", name, kp_part_name(&part));
 		if (rc != KASSAY_OK) {
 			kv_blame(verdict, kp_part_name(&part));
 			return rc;

@@ -24,6 +24,8 @@ typedef void kv_validator_close_fn(void *instance);
 int kv_validator_refuse(struct kassay_verdict *verdict, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Notes which part a rejection concerns, and returns the verdict. */
 struct kassay_verdict *kv_blame(struct kassay_verdict *verdict, const char *part);
+/* Notes what a rejection means for a consumer, and returns the verdict. */
+struct kassay_verdict *kv_classify(struct kassay_verdict *verdict, enum kp_cause cause);
 /* Copies the error into *why and returns -1. */
 int kv_create_failed(const struct kt_err *err, struct kassay_text *why);
 /* The last header of a name, which is the one that counts for Kafka's clients (Headers.lastHeader). */
@@ -40,6 +42,7 @@ struct kv_parts {
 	enum kv_part part;
 	bool nulls, empty;        /* good, unseen; refused otherwise */
 	bool tagged;              /* the validator reads schema id headers, with which empty data is checked too */
+	bool decodes;             /* as a deserializer does, which fails on empty data */
 	bool has_headers;         /* set before kv_option_parts(): `part` may be "headers" */
 };
 #define KV_PART_OPTIONS(empty_)                                                 \

@@ -35,7 +35,7 @@ const struct kassay_option kv_avro_schema_options[] = {
 
 int kv_avro_schema_create(const struct kassay_host *host, void **instance, struct kassay_text *why)
 {
-	struct kv_parts parts = {0};
+	struct kv_parts parts = {.decodes = true};
 	struct kt_err err = {0};
 	struct avro *self;
 	const char *list;
@@ -63,15 +63,20 @@ int kv_avro_schema_create(const struct kassay_host *host, void **instance, struc
 static int check_avro(const void *self, const struct kp_part *part, struct kassay_verdict *verdict)
 {
 	const struct avro *avro = self;
+	enum kp_cause cause = KP_UNREADABLE;
 	struct kp_type type = {0};
 	struct kp_fault fault;
 	char line[520];
 
 	for (size_t i = 0; i < avro->n; i++) {
 		type.schema = avro->schemas[i];
-		if (kp_type_check(&type, part->data.p, (size_t)part->data.n, NULL, &fault))
+		if (kp_type_diagnose(&type, part->data.p, (size_t)part->data.n, &fault))
 			return KASSAY_OK;
+		/* Of several schemas, one that reads the data with bytes to spare need not be the consumer's. */
+		if (fault.cause != KP_UNREADABLE)
+			cause = avro->n > 1 ? KP_UNDECIDED : fault.cause;
 	}
+	kv_classify(verdict, cause);
 	kp_fault_line(&fault, 0, line, sizeof line);
 	if (avro->n > 1)
 		return kv_validator_refuse(
@@ -269,7 +274,7 @@ static int open_catalog(struct kp_catalog *catalog, const struct kassay_host *ho
 int kv_payload_schema_create(const struct kassay_host *host, void **instance, struct kassay_text *why)
 {
 	struct payload_schema *self;
-	struct kv_parts parts = {0};
+	struct kv_parts parts = {.decodes = true};
 	struct kt_err err = {0};
 	int64_t timeout_ms;
 	int strategy;
@@ -294,9 +299,9 @@ int kv_payload_schema_create(const struct kassay_host *host, void **instance, st
 	}
 	self->parts = parts;
 	self->parts.tagged = !self->catalog.untagged.schema;
-	/* A Protobuf message of default values has no bytes. */
+	/* A Protobuf message of default values has no bytes, nor has an Avro record without fields. */
 	self->parts.empty |=
-		self->catalog.untagged.message && !host->option(host, "empty") &&
+		self->catalog.untagged.schema && !host->option(host, "empty") &&
 		kp_type_check(&self->catalog.untagged, (const uint8_t *)"", 0, NULL, &(struct kp_fault){0});
 	*instance = self;
 	return 0;
@@ -310,7 +315,7 @@ static int check_payload(const void *self, const struct kp_part *part, struct ka
 
 	if (found == KP_VALID)
 		return KASSAY_OK;
-	kv_validator_refuse(verdict, "PayloadSchema: %s", result.reason);
+	kv_validator_refuse(kv_classify(verdict, result.cause), "PayloadSchema: %s", result.reason);
 	return found == KP_INVALID ? KASSAY_REFUSE : KV_UNCHECKED;
 }
 

@@ -111,7 +111,8 @@ static int check_utf8(const void *self, const struct kp_part *part, struct kassa
 	(void)self;
 	if (good == n)
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "Utf8: the %s is not UTF-8 (at byte %zu)", kp_part_name(part), good);
+	return kv_validator_refuse(kv_classify(verdict, KP_UNREADABLE), "Utf8: the %s is not UTF-8 (at byte %zu)",
+				   kp_part_name(part), good);
 }
 
 int kv_utf8(void *instance, const struct kassay_record *record, struct kassay_verdict *verdict)
@@ -148,7 +149,7 @@ struct json_syntax {
 int kv_json_syntax_create(const struct kassay_host *host, void **instance, struct kassay_text *why)
 {
 	struct json_syntax *self;
-	struct kv_parts parts = {0};
+	struct kv_parts parts = {.decodes = true};
 	bool unique;
 
 	if (kv_option_parts(host, false, &parts, why) < 0 ||
@@ -172,7 +173,7 @@ static int check_json(const void *self, const struct kp_part *part, struct kassa
 	if ((json_syntax->unique ? kp_json_check_unique_names : kp_json_check)(part->data.p, (size_t)part->data.n,
 									       &fault))
 		return KASSAY_OK;
-	return kv_validator_refuse(verdict, "JsonSyntax: the %s %s: %s", kp_part_name(part),
+	return kv_validator_refuse(kv_classify(verdict, fault.cause), "JsonSyntax: the %s %s: %s", kp_part_name(part),
 				   json_syntax->unique ? "failed the JSON check" : "is not JSON",
 				   kp_fault_line(&fault, 0, line, sizeof line));
 }

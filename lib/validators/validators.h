@@ -24,7 +24,8 @@ enum { KV_UNCHECKED = 2 };
 /* A host that passes this, with its size as struct_size, learns what was rejected. */
 struct kv_verdict {
 	struct kassay_verdict verdict;
-	const char *part; /* "key", "value" or "header"; unchanged for the record as a whole */
+	const char *part;    /* "key", "value" or "header"; unchanged for the record as a whole */
+	enum kp_cause cause; /* unchanged unless the validator decodes the data as a consumer would */
 };
 
 /* A record's key or value, with its schema id header. */

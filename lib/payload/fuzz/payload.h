@@ -40,7 +40,7 @@ static inline void fuzz_value(struct kp_schema *schema, const uint8_t *p, size_t
 	FUZZ_CHECK(json && (value.valid || (fault.at <= n && *fault.text)));
 	FUZZ_CHECK(kp_catalog_check(&catalog, "t", &part, &result) == KP_VALID || kt_is_utf8(result.reason));
 	kp_census_add(&census, &part, 0, 0);
-	kp_census_differs(&census, &part, result.reason, sizeof result.reason);
+	kp_census_differs(&census, &part, &(struct kp_difference){0});
 	if (n <= FUZZ_MASKED_MAX) {
 		kp_mask_add(&masker, &value.type, value.p, n);
 		FUZZ_CHECK(kp_mask_apply(&masker, n) && fuzz_is_unchanged(&value));

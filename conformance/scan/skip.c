@@ -1,0 +1,199 @@
+#include "conformance/scan/skip.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "lib/text/shell.h"
+
+enum { WITHHELD_PRINTED = 10 };
+
+/* ---- the command ---- */
+
+static void put_word(FILE *out, const char *option, const char *word)
+{
+	fprintf(out, " %s ", option);
+	kt_shell_put_word(out, word);
+}
+
+static bool is_printable(const struct cf_scan_group *group)
+{
+	return kt_shell_is_printable(group->name) && kt_shell_is_printable(group->bootstrap) &&
+	       (!group->command_config || kt_shell_is_printable(group->command_config));
+}
+
+static json_t *command_for(const struct cf_skips *skips, const struct cf_skip_run *run)
+{
+	char *text = NULL, partition[sizeof(struct cf_partition_name) + sizeof ":2147483647"];
+	json_t *command;
+	size_t n;
+	FILE *out = open_memstream(&text, &n);
+
+	if (!out)
+		return NULL;
+	snprintf(partition, sizeof partition, "%s:%d", skips->topic, (int)run->partition);
+	fputs("kafka-consumer-groups.sh", out);
+	put_word(out, "--bootstrap-server", skips->group.bootstrap);
+	if (skips->group.command_config)
+		put_word(out, "--command-config", skips->group.command_config);
+	put_word(out, "--group", skips->group.name);
+	put_word(out, "--topic", partition);
+	fprintf(out, " --reset-offsets --to-offset %" PRId64 " --execute", run->last + 1);
+	command = fclose(out) == 0 ? json_string(text) : NULL;
+	free(text);
+	return command;
+}
+
+/* ---- the run of a partition ---- */
+
+/* Why a finding is no reason to skip its record, or NULL. */
+static const char *doubt_of(const struct cf_skips *skips, const struct cf_finding *finding)
+{
+	if (!finding->record)
+		return "a batch cannot be read, so it is unknown how many records a command would skip";
+	if (finding->cause == KP_POLICY)
+		return "the first invalid record breaks a validator's rule, but a deserializer may read it";
+	if (finding->cause == KP_OUTLIER && !skips->trusts_format[strcmp(finding->part, "key") == 0])
+		return "the topic's format is only a guess; confirm it with --schema-registry, --schemas or --schema";
+	if (finding->cause == KP_UNKNOWN_ID && !skips->payloads->checks.catalog->registry)
+		return "the schema of the first invalid record may only be missing "
+		       "from --schemas; confirm it with --schema-registry";
+	if (finding->cause == KP_FOREIGN_FRAMING)
+		return "the first invalid record has another registry's framing, which the consumer may support";
+	return NULL;
+}
+
+static void end_record(struct cf_skips *skips)
+{
+	struct cf_skip_run *run = &skips->run;
+
+	if (!skips->record.open || run->ended)
+		return;
+	skips->record.open = false;
+	run->partition = skips->record.partition;
+	if (skips->record.unreadable) {
+		run->first = run->invalid++ ? run->first : skips->record.offset;
+		run->last = skips->record.offset;
+	} else if (run->invalid > 0 || skips->record.doubt) {
+		run->doubt = run->invalid > 0 ? NULL : skips->record.doubt;
+		run->ended = true;
+	} else {
+		run->unchecked++;
+	}
+}
+
+void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
+{
+	const char *doubt = doubt_of(skips, finding);
+
+	if (finding->offset != skips->record.offset)
+		end_record(skips);
+	if (!skips->record.open)
+		memset(&skips->record, 0, sizeof skips->record);
+	skips->record.open = true;
+	skips->record.partition = finding->partition;
+	skips->record.offset = finding->offset;
+	if (finding->unchecked && finding->record)
+		return;
+	skips->record.unreadable |= !doubt;
+	skips->record.doubt = doubt;
+}
+
+void cf_skips_passed(struct cf_skips *skips)
+{
+	end_record(skips);
+	skips->run.ended |= skips->run.invalid > 0;
+	skips->run.valid += !skips->run.ended;
+}
+
+static void add(json_t **list, json_t *entry)
+{
+	*list = *list ? *list : json_array();
+	json_array_append_new(*list, entry);
+}
+
+static void withhold(struct cf_skips *skips, json_int_t partition, const char *reason)
+{
+	add(&skips->withheld, json_pack("{s:I, s:s}", "partition", partition, "reason", reason));
+}
+
+void cf_skips_end_partition(struct cf_skips *skips)
+{
+	const struct cf_scan_group *group = &skips->group;
+	struct cf_skip_run *run = &skips->run;
+
+	end_record(skips);
+	if (group->name && run->invalid > 0 && !is_printable(group))
+		run->doubt = "the group's name or another argument has a control character or is "
+			     "not UTF-8, so a printed command would name something else";
+	if (group->name && run->doubt)
+		withhold(skips, run->partition, run->doubt);
+	else if (group->name && run->invalid > 0)
+		add(&skips->commands,
+		    json_pack("{s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "partition", run->partition,
+			      "firstInvalidOffset", (json_int_t)run->first, "toOffset", (json_int_t)run->last + 1,
+			      "invalidRecords", (json_int_t)run->invalid, "otherRecords",
+			      (json_int_t)run->valid + run->unchecked, "validRecords", (json_int_t)run->valid,
+			      "uncheckedRecords", (json_int_t)run->unchecked, "command", command_for(skips, run)));
+	*run = (struct cf_skip_run){0};
+	skips->record.open = false;
+}
+
+/* ---- all partitions ---- */
+
+static json_int_t number(const json_t *entry, const char *name)
+{
+	return json_integer_value(json_object_get(entry, name));
+}
+
+void cf_skips_withhold(struct cf_skips *skips, const char *reason)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (skips->commands, i, entry)
+		withhold(skips, number(entry, "partition"), reason);
+	json_array_clear(skips->commands);
+}
+
+/* The explanation is a shell comment, so that it can be pasted along with the command. */
+static void print_command(const json_t *entry)
+{
+	json_int_t invalid = number(entry, "invalidRecords"), others = number(entry, "otherRecords");
+
+	printf("  # Partition %lld: skips %lld record%s", number(entry, "partition"), invalid + others,
+	       invalid + others == 1 ? "" : "s");
+	if (others)
+		printf(": %lld invalid, %lld VALID and %lld unchecked.\n"
+		       "  # To lose only the invalid ones, first let the group "
+		       "process and commit everything before offset %lld.\n",
+		       invalid, number(entry, "validRecords"), number(entry, "uncheckedRecords"),
+		       number(entry, "firstInvalidOffset"));
+	else
+		puts(invalid == 1 ? ", which is invalid." : ", all invalid.");
+	printf("  %s\n", json_string_value(json_object_get(entry, "command")));
+}
+
+void cf_skips_print(const struct cf_skips *skips)
+{
+	size_t i, withheld = json_array_size(skips->withheld);
+	json_t *entry;
+
+	json_array_foreach (skips->withheld, i, entry)
+		if (i < WITHHELD_PRINTED)
+			printf("No skip command for partition %lld: %s.\n", number(entry, "partition"),
+			       json_string_value(json_object_get(entry, "reason")));
+	if (withheld > WITHHELD_PRINTED)
+		printf("No skip command for %zu more partitions; --json lists the reasons.\n",
+		       withheld - WITHHELD_PRINTED);
+	if (json_array_size(skips->commands) > 0)
+		puts("To skip the first range of invalid records in each "
+		     "partition, stop the group's consumers and run:");
+	json_array_foreach (skips->commands, i, entry)
+		print_command(entry);
+}
+
+void cf_skips_fini(struct cf_skips *skips)
+{
+	json_decref(skips->commands);
+	json_decref(skips->withheld);
+}
