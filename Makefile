@@ -25,7 +25,8 @@ CFLAGS  ?= $(if $(COV),-O0,$(if $(SAN),-O1,-O2)) -g
 # Optimizing these sources would take longer than running them: tests and, under sanitizers, the programs.
 unoptimized = $(findstring /tests/,$(1))$(if $(SAN),$(filter-out lib/%,$(1)))
 # lib/wire/message/shuffle.h; every x86-64 made since 2011 has it. SIMD= builds for older ones.
-SIMD    ?= $(if $(filter x86_64%,$(shell $(CC) -dumpmachine)),-mssse3)
+# On a new machine, there is no compiler to ask until `deps` has run.
+SIMD    ?= $(if $(filter x86_64%,$(shell $(CC) -dumpmachine 2>/dev/null || uname -m)),-mssse3)
 # What every file needs, whatever CFLAGS a user gives.
 KCFLAGS := $(CPPFLAGS) $(SIMD) -std=c11 -D_GNU_SOURCE -DKASSAY_VERSION='"$(VERSION)"' $(WARN) -I. -I$(BUILD)/gen -pthread \
            $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(if $(COV),--coverage)
@@ -75,12 +76,13 @@ PLUGINS  := $(patsubst fixtures/plugins/%.c,$(BUILD)/plugins/%.so,$(wildcard fix
 
 LIB_TESTS  := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/tests/test_*.c))
 PROG_TESTS := $(foreach p,$(PROGRAMS),$(patsubst %.c,$(OBJ)/%,$(wildcard $(p)/tests/test_*.c $(p)/tests/*/test_*.c)))
-# The longest ones start first.
 SH_TESTS   := $(wildcard $(addsuffix /test_*.sh,conformance/tests fixtures/tests loadgen/tests fakebroker/tests lib/*/tests \
 	$(PROGRAMS:%=%/tests/*)))
 FUZZERS    := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/fuzz/fuzz_*.c $(PROGRAMS:%=%/fuzz/fuzz_*.c)))
 BENCHES    := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/bench/bench_*.c))
 TESTS      := $(LIB_TESTS) $(PROG_TESTS) $(FUZZERS)
+# Programs that test scripts start.
+TEST_TOOLS := $(OBJ)/loadgen/tests/faulty_relay
 # What runs a fuzz target: libFuzzer, or in `make check` a main that replays the inputs of corpus and regressions.
 FUZZ_MAIN  := $(if $(FUZZ),,$(OBJ)/lib/text/fuzz/replay.o)
 FUZZ_LINK  := $(if $(FUZZ),-fsanitize=fuzzer)
@@ -199,20 +201,32 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 
 # ---- tests -----------------------------------------------------------------------------------------------------------
 
-.PHONY: check
-check: all tests
+ALL_TESTS := $(SH_TESTS) $(TESTS)
+run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
+	fixtures/scripts/run_tests.py --history $(BUILD)/test-history.json \
+	$(if $(TEST_JOBS),--jobs $(TEST_JOBS)) $(if $(TEST_STALL),--stall $(TEST_STALL))
+
+.PHONY: check check-failed
+check check-failed: all tests
 	$(if $(SKIP_TESTS),@echo 'skipping $(SKIP_TESTS)')
-	@BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
-		fixtures/scripts/run-tests.sh $(filter-out $(SKIP_TESTS),$(SH_TESTS) $(TESTS))
+	@$(run_tests) $(ALL_TESTS) $(if $(filter check-failed,$@),--failed) --skip $(filter $(SKIP_TESTS),$(ALL_TESTS)) \
+		--objects $(OBJ) --all-of lib fixtures $(PROGRAMS)
+
+# TEST is the end of a test's path, such as test_gates.sh or wire/tests/test_batch.
+REPEAT ?= 100
+repeated = $(filter $(TEST) %/$(TEST),$(ALL_TESTS))
+.PHONY: check-repeat
+check-repeat: all $(if $(filter %.sh,$(repeated)),$(TEST_TOOLS),$(repeated))
+	@$(run_tests) --repeat $(REPEAT) $(or $(repeated),$(error TEST='$(TEST)' names no test; try TEST=test_gates.sh))
 
 # mold is optional. It links the 200 test programs several times as fast as ld.
 $(TESTS): private TEST_LINKER = $(if $(FUZZ),,$(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold))
 
 .PHONY: tests
-tests: $(TESTS)
+tests: $(TESTS) $(TEST_TOOLS)
 
 # Sanitizers slow the tests down several times, so fewer run at once and each may take longer.
-SLOW_TESTS = TEST_TIMEOUT=900 TEST_JOBS=$${TEST_JOBS:-$$((2 * $$(nproc)))}
+SLOW_TESTS = TEST_STALL=600 TEST_JOBS=$${TEST_JOBS:-$$((2 * $$(nproc)))}
 .PHONY: check-san check-address check-thread
 check-san:
 	$(MAKE) check-address
@@ -237,9 +251,7 @@ $(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 # libavro is a second opinion in tests.
 $(OBJ)/lib/payload/tests/test_avro $(OBJ)/lib/payload/fuzz/fuzz_avro: private LIB_LIBS += -lavro
 
-FAULTY_RELAY := $(OBJ)/loadgen/tests/faulty_relay
-tests: $(FAULTY_RELAY)
-$(FAULTY_RELAY): $(FAULTY_RELAY).o $(LIB_A)
+$(TEST_TOOLS): %: %.o $(LIB_A)
 	$(call link)
 
 # Embedded files, which the compiler does not list as dependencies.
