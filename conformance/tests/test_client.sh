@@ -4,8 +4,10 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 c=$build/conformance
 only_cases sanity client
-# A stage may take six timeouts.
-echo '{"timeoutMs": 500}' >"$dir/quick.json"
+# limit_stages CASE MS: shortens the wait for a client that cannot finish. Requests keep their usual timeout.
+limit_stages() {
+	jq ".steps[0].client.stageMs = $2" "conformance/cases/client/$1.json" >"$KASSAY_DATA/cases/client/$1.json"
+}
 run() { "$c" run -b "$bootstrap" --skip 'sanity.*' "$@"; }
 # rule API ACTION: a rule for the requests of librdkafka alone.
 rule() { printf '{"match": {"api": "%s", "clientId": "kassay-client"}, "action": %s}' "$1" "$2"; }
@@ -42,25 +44,28 @@ lists() {
 			if .apiKey == $key then .minVersion = $version | .maxVersion = $version else . end]}}}')"
 }
 lists 10 3
-expect 1 'a version that no librdkafka has' run --only client.offsets --profile "$dir/quick.json"
+limit_stages offsets 2000
+expect 1 'a version that no librdkafka has' run --only client.offsets
 says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
 lists 1 12
+limit_stages offsets 60000
 expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets
 says '^pass +client|^unsupported +client.offsets  librdkafka .* too old .* requires Fetch v12 or later'
 
-# signalled SIGNAL OPTION...: a run whose client gets the signal while the broker holds its Produce.
+# signalled SIGNAL: a run whose client gets the signal while the broker holds its Produce.
 signalled() {
-	local runner child deadline=$((SECONDS + 60))
+	local runner child
 	rules "$(rule Produce '{"hold": true}')"
-	"$c" run -b "$bootstrap" --skip 'sanity.*' --only client.produce "${@:2}" &
+	"$c" run -b "$bootstrap" --skip 'sanity.*' --only client.produce &
 	runner=$!
-	until curl -fsS "$control/v1/rules/1" | jq -e '.hits > 0' >/dev/null || [ $SECONDS -ge $deadline ]; do :; done
+	await 'the Produce is held' has_hits 1 1
 	read -r child _ < <(cat /proc/"$runner"/task/*/children)
 	kill "-$1" "$child"
 	wait "$runner"
 }
 expect 1 'a client that dies' signalled KILL
 says '^fail +client.produce .*client process crashed \(Killed\)'
-expect 1 'a client that hangs' signalled STOP --profile "$dir/quick.json"
+limit_stages produce 8000
+expect 1 'a client that hangs' signalled STOP
 says '^fail +client.produce .*client process hung'
 finish

@@ -110,9 +110,17 @@ crashes() {
 jq -n --arg url "$control/v1/nodes/1/start" '{restart: ["curl", "-fsS", "-X", "POST", $url]}' >"$dir/restart.json"
 revive() { curl -fsS -X POST "$control/v1/nodes/1/start" >/dev/null; }
 
-# The delay keeps an innocent case in flight.
-rules "$(crashes ListTransactions)" '{"match": {"api": "DescribeCluster"}, "action": {"delay": 300}}'
-expect 1 'a crash with a restart command' run --profile "$dir/restart.json"
+# crash_in_flight: the broker goes down while it holds the requests of the guilty case and of an innocent one.
+crash_in_flight() {
+	run --profile "$dir/restart.json" &
+	await 'the guilty case is in flight' has_hits 3 1
+	await 'the innocent case is in flight' has_hits 2 1
+	curl -fsS -o /dev/null -X POST "$control/v1/nodes/1/stop"
+	wait $!
+}
+holds_once() { printf '{"match": {"api": "%s", "times": 1}, "action": {"hold": true}}' "$1"; }
+rules "$(holds_once ListTransactions)" "$(holds_once DescribeCluster)" "$(crashes ListTransactions)"
+expect 1 'a crash with a restart command' crash_in_flight
 holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.verdict != "pass").id] == ["configs.extra"]'
 says '^fail +configs.extra  the target crashed .* during this case, after ListTransactions [0-9]+ \(API .*\)$'
 check 'its bytes are saved' test -s "$out/failures/configs.extra/2-crash.request"

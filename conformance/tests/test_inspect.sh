@@ -311,7 +311,7 @@ expect 2 'and no file' inspect "$name.no"
 says '/a\?\[31m\?b\?'
 says ': cannot be opened: No such file'
 "$build/conformance" inspect --json "$name" "$name.no" >"$dir/json" 2>/dev/null
-if [ "$(jq -s -a -c 'map([(.name | split("/")[-1][-6:]), .fields[-1].name])' "$dir/json")" = \
+if [ "$(command jq -s -a -c 'map([(.name | split("/")[-1][-6:]), .fields[-1].name])' "$dir/json")" = \
 	'[["1m\nb\u009b\ufffd","frame"],["b\u009b\ufffd.no","error"]]' ]; then
 	ok 'a document for each'
 else
@@ -339,7 +339,8 @@ printf '\x7f\xff\xff\xff' | dd of="$dir/batch" bs=1 seek=57 conv=notrunc status=
 expect 1 'a count of many' inspect --brief "$dir/batch"
 says '1 batch, 5 records, '
 # Hex of more than a buffer may have had before: zeros, which are no request.
-yes '00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00' | head -n 1450000 >"$dir/large.hex"
+if thorough; then lines=1450000; else lines=14500; fi
+yes '00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00' | head -n $lines >"$dir/large.hex"
 expect 1 'large hex' inspect --stored --brief "$dir/large.hex"
 says 'record batches, as hex$'
 rm "$dir/large.hex"

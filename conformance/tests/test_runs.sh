@@ -4,6 +4,7 @@
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 c=$build/conformance
+only_cases sanity 'records/c*' configs/alter.null-operand.json
 
 start --port 0 || exit 1
 at=$bootstrap
@@ -74,7 +75,7 @@ stop "$pid"
 # repeats: a failure that needs every option, on the broker of `at`; then its repeat.sh from elsewhere.
 repeats() {
 	local out="$dir/it's out.$1" again
-	cp -r conformance "$dir/data.$1"
+	cp -r "$KASSAY_DATA" "$dir/data.$1"
 	echo '{"names": {"validator.none": "x"}, "topicPrefix": "again-"}' | jq 'del(.names)' >"$dir/named.json"
 	expect 1 "a failure on $at" run --destructive --strict --skip 'sanity.*' --only configs.alter.null-operand \
 		--profile "$(realpath --relative-to=. "$dir/named.json")" --out "$out" \

@@ -7,20 +7,23 @@ c=$build/conformance
 
 echo '{"topics": [{"name": "kassay-orders"}]}' >"$dir/scenario.json"
 echo '{"clusterWide": false}' >"$dir/shared.json"
-mkdir -p "$dir/data/cases/configs"
-cp -r conformance/{requirements,profiles} "$dir/data"
-cp -r conformance/cases/sanity "$dir/data/cases"
+only_cases sanity transactions/produce.unverified.json 'records/timestamp.*' 'records/size.*' 'fetch/bytes.*' \
+	'configs/alter.*' registration/heartbeat.session.json records/crc.mismatch.json validators/order.json \
+	configs/broker.validate-only.json
+mkdir -p "$dir/own/cases/configs"
+cp -r conformance/{requirements,profiles} "$dir/own"
+cp -r conformance/cases/sanity "$dir/own/cases"
 start "$dir/scenario.json" --port 0 --nodes 3 --set compression.type=zstd \
 	--set log.message.timestamp.type=LogAppendTime \
 	--set log.retention.hours=1 --set log.cleanup.policy=compact --set message.max.bytes=10485760 || exit 1
 
 run() { "$c" run -b "$bootstrap" "$@"; }
-own=(run -b "$bootstrap" --data "$dir/data")
-cleanup() { "$c" cleanup -b "$bootstrap" --data "$dir/data" "$@"; }
-# write_case STEPS: the only case of "$dir/data" besides the sanity case.
+own=(run -b "$bootstrap" --data "$dir/own")
+cleanup() { "$c" cleanup -b "$bootstrap" --data "$dir/own" "$@"; }
+# write_case STEPS: the only case of "$dir/own" besides the sanity case.
 write_case() {
 	printf '{"id": "configs.own", "title": "t\\u001b[2J", "requirements": ["configs.describe"],
-		"topics": {"topic": {}}, "steps": [%s]}' "$1" >"$dir/data/cases/configs/own.json"
+		"topics": {"topic": {}}, "steps": [%s]}' "$1" >"$dir/own/cases/configs/own.json"
 }
 # send API VERSION BODY [MEMBERS]: a step that accepts any response.
 send() { printf '{"send": {"api": "%s", "version": %s, "body": %s%s}, "expect": {}}' "$1" "$2" "$3" "${4:+, $4}"; }
@@ -48,12 +51,12 @@ blocked 'DeleteGroups on Group g' "$(raw '002a 0000 00000001 ffff 00000001 0001 
 blocked 'UnregisterBroker on Cluster' "$(raw '0040 0000 00000001 ffff 00 00000002 00')"
 blocked 'an undecodable request' "$(raw '0014 0001 00000001 ffff 00000001')"
 write_case "$(send DeleteTopics 5 '{"topicNames": ["kassay-orders"]}')"
-jq '.exclusive = true' "$dir/data/cases/configs/own.json" >"$dir/exclusive.json"
+jq '.exclusive = true' "$dir/own/cases/configs/own.json" >"$dir/exclusive.json"
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
 expect 4 'a foreign file does not imply --cluster-wide' "$c" replay -b "$bootstrap" "$dir/exclusive.json"
 check 'and gets no such warning' awk '/as if --cluster-wide were given/ { exit 1 }' "$dir/log"
-cp "$dir/exclusive.json" "$dir/data/cases/configs/own.json"
-expect 4 'an implied --cluster-wide still guards topics' "$c" replay -b "$bootstrap" --data "$dir/data" \
+cp "$dir/exclusive.json" "$dir/own/cases/configs/own.json"
+expect 4 'an implied --cluster-wide still guards topics' "$c" replay -b "$bootstrap" --data "$dir/own" \
 	"$dir/exclusive.json"
 says 'as if --cluster-wide were given'
 rules
@@ -72,7 +75,7 @@ expect 0 'unusual defaults raise no alarm' run --strict --replication-factor 3 -
 	--only 'records.size.*' --only 'fetch.bytes.*' --only 'configs.alter.*'
 says '^unsupported +configs.alter.append  setting: cleanup.policy is compact'
 expect 2 'too many replicas' run --replication-factor 4
-expect 0 'a dead first address' "$c" probe --data "$dir/data" -b "127.0.0.1:1, PLAINTEXT://$bootstrap"
+expect 0 'a dead first address' "$c" probe --data "$dir/own" -b "127.0.0.1:1, PLAINTEXT://$bootstrap"
 
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
 expect 0 'an unknown target' run --only registration.heartbeat.session --only 'records.crc.mismatch@v9'
@@ -95,7 +98,7 @@ write_case '{"alter": {"resource": "topic:${topic}", "set": {"ssl.key.password":
 	"expect": {"error": "NONE"}}'
 expect 1 'a failure that involves a password' "$c" "${own[@]}" --out "$dir/secret"
 expect 1 'leaves it in no file' grep -rlE 'hunter22|68756e7465723232' "$dir/secret"
-equal 'show prints no escape' "$("$c" show configs.own --data "$dir/data" | grep -c $'\e')" 0
+equal 'show prints no escape' "$("$c" show configs.own --data "$dir/own" | grep -c $'\e')" 0
 
 # ---- undo, signals and cleanup ----
 
@@ -110,13 +113,12 @@ config_is() {
 }
 # hold STEPS: starts a run that takes these steps, opens a transaction, and then waits until the rules are cleared.
 hold() {
-	local deadline=$((SECONDS + 60))
 	write_case "$1,$(jq -c '.steps[:2][]' conformance/cases/transactions/produce.ended.json | paste -sd,),"'
 		{"send": {"api": "DescribeCluster", "body": {}}, "expect": {"error": "NONE"}, "within": 60000}'
 	rules '{"match": {"api": "DescribeCluster"}, "action": {"error": "INVALID_REQUEST"}}'
 	"$c" "${own[@]}" >"$dir/held" 2>&1 &
 	held=$!
-	until [[ $(cleanup --dry-run) = transaction* ]] || [ $SECONDS -ge $deadline ]; do :; done
+	await 'the run is in its last step' has_hits 1 1
 }
 # end_held SIGNAL: signals that run, releases it, and returns its exit code.
 end_held() { kill "-$1" "$held"; rules; wait "$held"; } 2>/dev/null

@@ -2,6 +2,8 @@
 # What a verdict is: the same from run and from replay, by level, profile and options; the case's own faults apart.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
+only_cases sanity frames/software-name.empty.json records/trailing.twelve.json configs/alter.null-operand.json \
+	validators/transaction.json
 conf() { "$build/conformance" "$1" --bootstrap-server "$bootstrap" "${@:2}"; }
 
 # broker OPTION...: a fakebroker in place of one that runs.

@@ -14,7 +14,7 @@ for api in produce fetch; do
 		{"topic": "$api", "api": "$api", "records": 10, "partitions": 2, "block": 20, "codec": "lz4",
 		 "margin": 0.5, "b": {"classes": "TrafficObserver", "mode": "queued"}}
 	X
-	expect '0 1 4' "an observer, $api" cost --scenario "$dir/$api.json" "${one[@]}" --switch observer --json
+	measures "an observer, $api" cost --scenario "$dir/$api.json" "${one[@]}" --switch observer --json
 	holds "$dir/log" ".requests.api == \"$api\" and .quads == 20 and .margin == 0.5 and
 		.requests.block == 20 and .warm == 20 and .warmUp == 5 and
 		(.verdict | IN(\"pass\", \"fail\", \"inconclusive\"))"
@@ -24,18 +24,18 @@ for api in produce fetch; do
 done
 curl -s "$control/metrics" >"$dir/log"
 says '^kassay_observer_exchanges_total\{.*TrafficObserver|^kassay_observer_exchanges_total\{.*NoOpObserver'
-expect '0 1 4' 'the text' cost --scenario "$dir/produce.json" "${one[@]}" --control "$control/" \
+measures 'the text' cost --scenario "$dir/produce.json" "${one[@]}" --control "$control/" \
 	--switch observer --margin 50%
 says '^Produce, 2 partitions, 10 records of 100 bytes, compression lz4, bursts of 20 .*, 20 comparisons .*, seed 1$'
 says '^  CPU noise \(A against A\) +[0-9.]+ +[0-9.]+ '
 says '^(pass|fail|inconclusive): CPU per request changed by .* \(margin 50\.00 %\)'
 
 echo '{"topic": "checked", "block": 20, "b": {"classes": "NonEmptyValue"}}' >"$dir/validator.json"
-expect '0 1 4' 'a validator' cost --scenario "$dir/validator.json" "${one[@]}" --switch validator --margin 50% --json
+measures 'a validator' cost --scenario "$dir/validator.json" "${one[@]}" --switch validator --margin 50% --json
 holds "$dir/log" '.a.classes == "" and .b.classes == "NonEmptyValue"'
 
 echo '{"topic": "slow", "api": "fetch", "block": 10, "warm": 1, "doses": [0, 200]}' >"$dir/dose.json"
-expect '0 1' 'doses' cost --scenario "$dir/dose.json" "${one[@]}" --switch observer
+measures 'doses' cost --scenario "$dir/dose.json" "${one[@]}" --switch observer
 says '^  SlowObserver, inline$'
 says '^  200 +[0-9.]+ '
 says '^(pass|fail): measured overhead must be within 10 %'
@@ -43,7 +43,7 @@ says '^(pass|fail): measured overhead must be within 10 %'
 echo '{"topic": "two", "block": 20}' >"$dir/two.json"
 one_pid=$pid one_control=$control
 start --port 0 --controller-port 0 || exit 1
-expect '0 1 4' 'two brokers' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" \
+measures 'two brokers' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" \
 	--pid-b "$pid" --quads 20 --margin 50%
 says '^  CPU noise \(same broker\) '
 expect 2 'swapped pids' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$pid" --pid-b "$one_pid" \
@@ -57,7 +57,7 @@ start --port 0 --control-token unknown || exit 1
 expect 2 'an idle process' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" --pid-b $$ \
 	--quads 20 --margin 50%
 says "process $$ used no CPU time"
-expect '0 1 4' 'two brokers, elsewhere' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --quads 20 \
+measures 'two brokers, elsewhere' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --quads 20 \
 	--margin 50%
 says '^(pass|fail|inconclusive): service time per request'
 pid=$one_pid control=$one_control
@@ -73,13 +73,14 @@ in_force() {
 }
 put() { curl -sf -X PUT "$control/v1/$1" -d "$2" >/dev/null || bad "PUT /v1/$1 $2"; }
 traffic='[.[0] | .classes, .observers[0].mode] == ["TrafficObserver", "queued"]'
+is_slow='.[0].classes == "SlowObserver"'
 slow='{"classes": "SlowObserver", "options": {"SlowObserver.us": "1", "SlowObserver.busy": "true"}}'
 
 put observer '{"classes": "TrafficObserver", "mode": "queued"}'
 echo "{\"topic\": \"back\", \"block\": 20, \"b\": $slow}" >"$dir/slow.json"
-expect '0 1 4' 'observers, put back' cost --scenario "$dir/slow.json" "${one[@]}" --switch observer --margin 50%
+measures 'observers, put back' cost --scenario "$dir/slow.json" "${one[@]}" --switch observer --margin 50%
 in_force observer "$traffic"
-expect '0 1 4' 'doses, put back' cost --scenario "$dir/dose.json" "${one[@]}" --switch observer
+measures 'doses, put back' cost --scenario "$dir/dose.json" "${one[@]}" --switch observer
 in_force observer "$traffic"
 echo '{"topic": "back", "b": {"classes": "SlowObserver", "options": {"SlowObserver.us": "x"}}}' >"$dir/option.json"
 expect 3 'an error' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
@@ -87,7 +88,7 @@ in_force observer "$traffic"
 "$build/loadgen" cost --scenario "$dir/slow.json" "${one[@]}" --quads 100000 --switch observer --margin 2% >"$dir/log" \
 	2>&1 &
 running=$!
-timeout 20 bash -c "until curl -s $control/v1/observer | grep -q SlowObserver; do :; done" || bad 'it does not switch'
+await 'it switches' control_holds observer "$is_slow"
 mv "$dir/log" "$dir/first"
 expect 3 'one measurement at a time' cost --scenario "$dir/slow.json" "${one[@]}" --switch observer --margin 50%
 says "^loadgen cost: another \`loadgen cost\` is already measuring the broker at $control\$"
@@ -102,8 +103,7 @@ somebody_switches() {
 	"$build/loadgen" cost --scenario "$1" "${one[@]}" --quads 100000 --switch observer --margin 2% >"$dir/log" \
 		2>&1 &
 	running=$!
-	timeout 20 bash -c "until curl -s $control/v1/observer | grep -q SlowObserver; do :; done" ||
-		bad 'it does not switch'
+	await 'it switches' control_holds observer "$is_slow"
 	for ((i = 0; i < 400; i++)); do
 		kill -0 "$running" 2>/dev/null || break
 		put observer "$2"
@@ -123,7 +123,7 @@ put observer '{"classes": "NoOpObserver"}'
 
 in_force validators '.checked == null'
 put validators '{"topic": "checked", "configs": {"record.validator.classes": "AllowAll"}}'
-expect '0 1 4' 'validators, put back' cost --scenario "$dir/validator.json" "${one[@]}" --switch validator --margin 50%
+measures 'validators, put back' cost --scenario "$dir/validator.json" "${one[@]}" --switch validator --margin 50%
 in_force validators '.checked.classes == "AllowAll"'
 echo '{"topic": "checked", "block": 20, "b": {"classes": "RequiredHeader"}}' >"$dir/header.json"
 put validators '{"topic": "checked", "configs": {"record.validator.RequiredHeader.name": "h"}}'

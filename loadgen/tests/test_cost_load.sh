@@ -55,7 +55,7 @@ endless() {
 	env --default-signal=HUP "$build/loadgen" cost -b "$bootstrap" "${short[@]}" --rounds 300 "$@" \
 		>"$dir/log" 2>&1 &
 	running=$!
-	timeout 20 bash -c "until curl -s $end | jq -en 'input.logEndOffset > $before + 100'; do :; done" >/dev/null
+	await 'B is under load' control_holds partitions/cost/0 ".logEndOffset > $before + 100"
 }
 endless --observer TrafficObserver
 kill -HUP $running

@@ -12,7 +12,7 @@ one=(--control "$control" -b "$bootstrap" --switch observer)
 
 traffic='{"classes": "TrafficObserver"}'
 echo "{\"topic\": \"same\", \"block\": 10, \"warm\": 0, \"a\": $traffic, \"b\": $traffic}" >"$dir/same.json"
-expect '0 1 4' 'A against A' cost --scenario "$dir/same.json" "${one[@]}" --quads 20 --margin 10% --json
+measures 'A against A' cost --scenario "$dir/same.json" "${one[@]}" --quads 20 --margin 10% --json
 holds "$dir/log" '.comparisons[0].cpu.share | .low < .at and .at < .high'
 
 # ---- what was added is what is measured -----------------------------------------------------------------------------
@@ -22,7 +22,7 @@ for mode in inline queued; do
 	export mode
 	jq -n --arg mode "$mode" \
 		'{topic: "dose", api: "fetch", block: 10, warmUp: 0, doses: [200], doseMode: $mode}' >"$dir/dose.json"
-	expect '0 1 4' "a dose, $mode" cost --scenario "$dir/dose.json" "${one[@]}" --quads 20 --json
+	measures "a dose, $mode" cost --scenario "$dir/dose.json" "${one[@]}" --quads 20 --json
 	holds "$dir/log" '.line.slope > 0 and .comparisons[0].doseUs == 200 and .doseMode == $ENV.mode'
 done
 jq -n --argjson slow "$slow" '{topic: "pass", block: 10, a: $slow, b: {classes: "TrafficObserver"}}' >"$dir/slow.json"
@@ -33,7 +33,7 @@ cat >"$dir/sleeps.json" <<'X'
 {"topic": "sleeps", "block": 1, "warmUp": 0, "a": {"classes": "NoOpObserver"},
  "b": {"classes": "SlowObserver", "mode": "queued", "options": {"SlowObserver.us": "6000"}}}
 X
-expect '0 1 4' 'an observer that sleeps' cost --scenario "$dir/sleeps.json" "${one[@]}" --quads 20 --margin 50% --json
+measures 'an observer that sleeps' cost --scenario "$dir/sleeps.json" "${one[@]}" --quads 20 --margin 50% --json
 holds "$dir/log" '.comparisons[0].cpu.differenceNs.low > 0'
 
 # ---- what cannot be measured ----------------------------------------------------------------------------------------
@@ -55,14 +55,14 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	build=$dir/elsewhere start --port 0 --controller-port 0 --control-port 0 || exit 1
 	curl -s "$control/v1/status" >"$dir/status"
 	holds "$dir/status" '.pid == 1'
-	expect '0 1 4' 'a broker elsewhere' cost --scenario "$dir/same.json" --control "$control" -b "$bootstrap" \
+	measures 'a broker elsewhere' cost --scenario "$dir/same.json" --control "$control" -b "$bootstrap" \
 		--switch observer --quads 20 --margin 50%
 	says '^  CPU time was not measured: the broker does not run on this machine, or is in another pid namespace$'
 	says '^(pass|fail|inconclusive): service time per request changed by .* \(margin 50\.00 %\)'
 	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer --quads 20 --margin 50%)
 	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"
 	says "is not the broker's process; give"
-	expect '0 1 4' 'its pid on this machine' "${elsewhere[@]}" \
+	measures 'its pid on this machine' "${elsewhere[@]}" \
 		--pid "$(grep -ls "^PPid:.$pid\$" /proc/[0-9]*/status | cut -d / -f 3)"
 	says '^  CPU noise \(A against A\) '
 else

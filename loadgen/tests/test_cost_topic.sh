@@ -20,14 +20,14 @@ partition() {
 empty='.logEndOffset > 0 and .logStartOffset == .logEndOffset'
 
 for api in produce fetch; do
-	expect '0 1 4' "it makes a topic, $api" cost --scenario "$(scenario "new-$api" $api 2)" "${one[@]}"
+	measures "it makes a topic, $api" cost --scenario "$(scenario "new-$api" $api 2)" "${one[@]}"
 	partition "new-$api" 0 "$empty"
 	partition "new-$api" 1 "$empty"
-	expect '0 1 4' 'and may have it again' cost --scenario "$(scenario "new-$api" $api 2)" "${one[@]}"
+	measures 'and may have it again' cost --scenario "$(scenario "new-$api" $api 2)" "${one[@]}"
 	partition "new-$api" 1 "$empty"
 done
-expect '0 1 4' 'partitions that are not equally long' cost --scenario "$(scenario new-produce produce 1)" "${one[@]}"
-expect '0 1 4' 'are fetched each from its own offset' cost --scenario "$(scenario new-produce fetch 2)" "${one[@]}"
+measures 'partitions that are not equally long' cost --scenario "$(scenario new-produce produce 1)" "${one[@]}"
+measures 'are fetched each from its own offset' cost --scenario "$(scenario new-produce fetch 2)" "${one[@]}"
 partition new-produce 0 "$empty"
 
 expect 0 'records of the user' "$build/loadgen" produce -b "$bootstrap" -t precious --partitions 1 -n 5
@@ -40,9 +40,7 @@ partition precious 0 '.logStartOffset == 0 and .logEndOffset == 5'
 # Those that are written meanwhile stay as well: where the next batch was due is the first one of them.
 "$build/loadgen" cost --scenario "$(scenario shared produce 1)" "${one[@]}" --quads 100000 >"$dir/log" 2>&1 &
 running=$!
-shared=$control/v1/partitions/shared/0
-timeout 20 bash -c "until curl -s $shared | jq -en 'input.logEndOffset > 100' >/dev/null; do :; done" ||
-	bad 'it writes nothing'
+await 'it writes' control_holds partitions/shared/0 '.logEndOffset > 100'
 "$build/loadgen" produce -b "$bootstrap" -t shared -n 1 >/dev/null 2>&1 || bad 'nothing is written meanwhile'
 wait "$running"
 equal 'somebody else writes' $? 3

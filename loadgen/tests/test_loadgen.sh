@@ -199,10 +199,7 @@ cat >"$dir/stray.json" <<-'X'
 X
 "$loadgen" run "$dir/stray.json" -b "$at" >"$dir/log" 2>&1 &
 run=$!
-limit=$((SECONDS + 20))
-until curl -sf "$control/v1/partitions/there/0" | jq -en 'input.logEndOffset > 0' >/dev/null; do
-	((SECONDS < limit)) || break
-done
+await 'the second phase writes' control_holds partitions/there/0 '.logEndOffset > 0'
 "$build/conformance" capture -b "$at" --topic here --offset 0 --out "$dir/stray" >/dev/null
 printf '{"records": "%s"}' "$(base64 -w 0 "$dir/stray")" |
 	curl -sf "$control/v1/partitions/there/0/append" -d @- >/dev/null || bad 'the stray batch'

@@ -23,7 +23,7 @@ fault() {
 	local first=$((5 + RANDOM % 15)) n=$((2 + RANDOM % 6)) engine topic
 	for engine in ${engines:-wire rdkafka}; do
 		topic=$1.$first.$n.$engine.${#wanted[@]}
-		wanted[$topic]=$(jq -ncS --argjson first $first --argjson n $n "{$2}")
+		wanted[$topic]=$(jq -nc --argjson first $first --argjson n $n "{$2}")
 		"$build/loadgen" produce -b "127.0.0.1:$port" -t "$topic" --partitions 2 -e "$engine" -n 40 -k 1 \
 			-H h=v --batch 1 -X batch.num.messages=1 -X retries=0 --out "$dir/$topic" "${@:3}" \
 			>"$dir/$topic.txt" 2>&1 &
@@ -69,7 +69,7 @@ wait "${running[@]}"
 
 for topic in "${!wanted[@]}"; do
 	cp "$dir/$topic.txt" "$dir/log"
-	equal "$topic" "$(jq -cS "$findings" "$dir/$topic/result.json")" "${wanted[$topic]}"
+	equal "$topic" "$(jq -c "$findings" "$dir/$topic/result.json")" "${wanted[$topic]}"
 	IFS=. read -r name first n _ <<<"$topic"
 	case $name in
 	late-drop) says "$topic-0: lost offsets $first to $((first + n - 1)), first acknowledged at 2" ;;

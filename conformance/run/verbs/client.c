@@ -12,12 +12,13 @@
 
 /* A stage may take this many timeouts of the profile. Brokers of metadata.version 3.8-IV0 and later check the SCRAM
  * nonce strictly. */
-enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20 };
+enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20, MAX_STAGE_MS = 3600000 };
 
 const struct cf_arg cf_args_client[] = {
 	{"application", CF_ARG_STR, true, "name of the librdkafka test application, such as \"transactions\""},
 	{"topic", CF_ARG_STR, true, "topic name, which must begin with ${run}-"},
 	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (default: 1)"},
+	{"stageMs", CF_ARG_INT, false, "time limit of each stage (default: six times the profile's timeout)"},
 	{0},
 };
 
@@ -41,7 +42,7 @@ static const struct application *find_application(json_t *args)
 static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err)
 {
 	const char *prefix = cf_text(run->vars, "run"), *topic = cf_text(args, "topic");
-	json_int_t partitions = cf_integer(args, "partitions", 1);
+	json_int_t partitions = cf_integer(args, "partitions", 1), stage_ms = cf_integer(args, "stageMs", 1);
 
 	if (!find_application(args))
 		return kt_fail(err, KT_EUSAGE, "application: there is no librdkafka test application named \"%s\"",
@@ -50,6 +51,8 @@ static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err
 		return kt_fail(err, KT_EUSAGE, "topic: must begin with \"${run}-\"");
 	if (partitions < 1 || partitions > CF_APP_MAX_PARTITIONS)
 		return kt_fail(err, KT_EUSAGE, "partitions: must be between 1 and %d", CF_APP_MAX_PARTITIONS);
+	if (stage_ms < 1 || stage_ms > MAX_STAGE_MS)
+		return kt_fail(err, KT_EUSAGE, "stageMs: must be between 1 and %d", MAX_STAGE_MS);
 	return 0;
 }
 

@@ -4,6 +4,7 @@
 #include "fakebroker/hooks/refused.h"
 #include "fakebroker/tests/support/http.h"
 #include "fakebroker/tests/support/talk.h"
+#include "lib/text/tests/thorough.h"
 #include "lib/wire/errors.h"
 
 /* ---- the store ---- */
@@ -120,6 +121,8 @@ static void answers_are_bounded(void **state)
 	size_t n;
 
 	(void)state;
+	if (!thorough())
+		skip();
 	memset(control, 1, sizeof control);
 	for (int i = 0; i < 240; i++)
 		add(refused, control, sizeof control);

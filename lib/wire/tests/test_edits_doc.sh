@@ -12,14 +12,14 @@ while read -r name; do
 	check $? "docs/edits.md has no example of $name"
 done < <(sed -n 's/^KW_EDIT([a-z_]*, *"\([a-z-]*\)".*/\1/p' lib/wire/edit/edits.def)
 while read -r example; do
-	name=$(jq -r .edit <<<"$example")
+	name=$(gojq -r .edit <<<"$example")
 	known=" edit $(members "$name" | tr -d '[]') "
-	for member in $(jq -r 'keys[]' <<<"$example"); do
+	for member in $(gojq -r 'keys[]' <<<"$example"); do
 		[[ $known == *" $member "* ]]
 		check $? "docs/edits.md: $name has no member $member"
 	done
 	for need in $(members "$name" | sed 's/\[[a-z]*\]//g'); do
-		jq -en "input | has(\"$need\")" <<<"$example" >/dev/null
+		gojq -en "input | has(\"$need\")" <<<"$example" >/dev/null
 		check $? "docs/edits.md: the example of $name lacks $need"
 	done
 done < <(grep -o '`{"edit": [^`]*`' docs/edits.md | tr -d '`')

@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 
 #include "lib/wire/index_file.h"
+#include "lib/text/tests/thorough.h"
 #include "lib/wire/rules.h"
 
 /* A batch of one record, changed by the test; its CRC is redone. */
@@ -42,6 +43,8 @@ static void without_a_config_no_size_is_too_large(void **state)
 	struct kw_batch largest = {.p = zeros, .size = size, .crc = 1, .producerId = -1};
 
 	(void)state;
+	if (!thorough())
+		skip();
 	assert_ptr_not_equal(zeros, MAP_FAILED);
 	assert_int_equal(kw_rule_broken(KW_PRODUCED, &largest, NULL, 0), KW_R_CRC);
 	munmap(zeros, size);

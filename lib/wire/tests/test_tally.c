@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/text/base64.h"
+#include "lib/text/tests/thorough.h"
 #include "lib/wire/tally.h"
 #include "lib/wire/tests/check_tally.h"
 #include "lib/wire/tests/random_message.h"
@@ -358,11 +359,11 @@ static void damage(struct kw_buf *area, const size_t *at, int32_t n)
 /* As long as nothing is damaged there is always a tally. */
 static void what_a_tally_tells_is_so(void **state)
 {
-	int good = 0, told = 0, damaged = 0;
+	int batches = thorough() ? BATCHES : BATCHES / 10, good = 0, told = 0, damaged = 0;
 
 	(void)state;
 	source = (struct random_source){.state = 88172645463325252u};
-	for (int i = 0; i < BATCHES; i++) {
+	for (int i = 0; i < batches; i++) {
 		int32_t n = 1 + below(one_in(4) ? RECORDS : 20);
 		struct kw_batch_spec spec = random_spec();
 		struct kw_walk_opts opts = {.skip_bodies = one_in(2)};
@@ -386,7 +387,7 @@ static void what_a_tally_tells_is_so(void **state)
 		kw_buf_fini(&area);
 	}
 	assert_int_equal(told, good);
-	assert_true(damaged > BATCHES && damaged < BATCHES * DAMAGES * 3 / 4);
+	assert_true(damaged > batches && damaged < batches * DAMAGES * 3 / 4);
 }
 
 static int put_fence(void **state)
