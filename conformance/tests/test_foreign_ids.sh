@@ -5,8 +5,9 @@ cd "$(dirname "$0")/../.." || exit 2
 c=$build/conformance
 
 echo '{"clusterWide": false}' >"$dir/shared.json"
-only_cases sanity transactions/{end,add}.{unknown,empty}-id.json transactions/{produce.unknown-id,init.no-epoch}.json \
-	transactions/markers.append.json fetch/session.unknown-begins.json groups/{join.unknown-member,consumer.epoch}.json \
+only_cases sanity transactions/{end,add}.{unknown,empty}-id.json \
+	transactions/{produce.unknown-id,init.no-epoch}.json transactions/markers.append.json \
+	fetch/session.unknown-begins.json groups/{join.unknown-member,consumer.epoch}.json \
 	records/partition.unknown-topic-id.json
 start --port 0 || exit 1
 shared=(-b "$bootstrap" --profile "$dir/shared.json")
@@ -44,9 +45,9 @@ own given "$init, $(produce '"producerId": "$pid", "producerEpoch": 0, "baseSequ
 echo '{"clusterWide": false, "timeoutMs": 600000}' >"$dir/patient.json"
 expect 0 'blocked requests are not waited for' "$c" run -b "$bootstrap" --profile "$dir/patient.json" --only 'configs.*'
 says '^disabled +configs.end .*blocked EndTxn, because producer id 500 may belong to another client: capture one from'
-for blocked in 'filter .*producer id 501' 'batch .*producer id 502' 'edited .*producer id 503' 'magic .*producer id 504' \
-	'broken .*producer id 505' 'session .*fetch session id 506' 'member .*member id consumer-507' \
-	'topic .*topic id AAAAAAAAAAAAAAAAAAAABg'; do
+for blocked in 'filter .*producer id 501' 'batch .*producer id 502' 'edited .*producer id 503' \
+	'magic .*producer id 504' 'broken .*producer id 505' 'session .*fetch session id 506' \
+	'member .*member id consumer-507' 'topic .*topic id AAAAAAAAAAAAAAAAAAAABg'; do
 	says "^disabled +configs.$blocked may belong"
 done
 says '^pass +configs.given'

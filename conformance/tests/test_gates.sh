@@ -73,7 +73,8 @@ status 'has a broken workflow' group-admin broken
 status 'beside a working one' routing works
 holds "$out/result.json" '[.causes[].cases] == [["configs.list@v4", "configs.list@v0"], ["configs.quirk"]]'
 says '^ +2  ListGroups: errorCode: expected NONE \(0\), got INVALID_REQUEST \(42\)$'
-check 'Markdown has the table' grep -q '^| group-admin | \*\*fails\*\* | 1/3 | ListGroups fails with INVALID_REQUEST' "$out/summary.md"
+check 'Markdown has the table' grep -q '^| group-admin | \*\*fails\*\* | 1/3 | ListGroups fails with INVALID_REQUEST' \
+	"$out/summary.md"
 cp "$out/result.json" "$dir/bad.json"
 expect 0 'known failures pass with a baseline' run --baseline "$dir/bad.json"
 status 'but stay visible' group-admin broken

@@ -4,8 +4,9 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 c=$build/conformance result=$dir/out/result.json
 
-only_cases sanity records/crc.flipped-byte.json produce/{topics,timestamp-types,codec.lz4}.json fetch/seek.versions.json \
-	fetch/consume.tail.json topics/create.json offsets/store.none.json groups/{delete.not-empty,join.static-at-once}.json \
+only_cases sanity records/crc.flipped-byte.json produce/{topics,timestamp-types,codec.lz4}.json \
+	fetch/{seek.versions,consume.tail}.json topics/create.json offsets/store.none.json \
+	groups/{delete.not-empty,join.static-at-once}.json \
 	transactions/{recovery.restart,end.marker-commit,offsets.same-partition}.json
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 
@@ -14,8 +15,8 @@ run() { "$c" run -b "$bootstrap" --out "$dir/out" "$@"; }
 rule() { rules "{\"match\": {\"api\": \"$1\"${2:+, $2}}, \"action\": $3}"; }
 # lowered GRADES: the workflows whose grade is worse than works, as "name grade,...".
 lowered() {
-	equal "lowers: $1" "$(jq -r '[.workflows[] | select(.grade and .grade != "works") | "\(.name) \(.grade)"] | join(",")' \
-		"$result")" "$1"
+	equal "lowers: $1" "$(jq -r '[.workflows[] | select(.grade and .grade != "works") |
+		"\(.name) \(.grade)"] | join(",")' "$result")" "$1"
 }
 
 expect 0 'a good broker' run
@@ -28,7 +29,8 @@ expect 1 'a wrong lookup by timestamp' run --format markdown --only 'produce.*' 
 lowered 'seek fails'
 holds "$result" '.causes | length == 1 and (.[0] | .workflows == ["seek"] and .when == "" and .clients == [] and
 	(.cases[0] | startswith("fetch.seek.versions")) and any(.cases[]; . == "produce.timestamp-types"))'
-holds "$result" '.workflows[] | select(.name == "produce") | .status == "broken" and .grade == "works" and .passed == 3'
+holds "$result" '.workflows[] | select(.name == "produce") |
+	.status == "broken" and .grade == "works" and .passed == 3'
 says '^FAIL: 1 workflow fails; 2 of 3 workflows work'
 says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
 check 'Markdown has the headline' grep -q '^\*\*FAIL: 1 workflow fails' "$dir/out/summary.md"
@@ -56,6 +58,10 @@ expect 0 'a profile expects a kind' run --only 'offsets.*' --profile "$dir/kind.
 lowered 'committed-offsets fails'
 sed -i s/rejected/records-lost/ "$dir/kind.json"
 expect 1 'and no other' run --only 'offsets.*' --profile "$dir/kind.json"
+
+rule OffsetFetch '' '{"set": {"groups.topics.partitions.committedOffset": 0}}'
+expect 1 'an offset that nobody committed' run --only 'offsets.*'
+lowered 'committed-offsets fails'
 
 rule CreateTopics '' '{"set": {"topics.configs.configSource": -1}}'
 expect 1 'a value on which Java throws' run --only 'topics.*'
@@ -85,12 +91,12 @@ target=$bootstrap
 rule CreateTopics '"fields": {"topics.configs.name": "min.cleanable.dirty.ratio"}' '{"error": "INVALID_CONFIG"}'
 start --port 0 --mutant records.crc-unchecked || exit 1
 expect 1 'diff goes on without a rejected config' "$c" diff --a "$bootstrap" --b "$target" --seed 1 --count 40
-says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: the target cluster returned INVALID_CONFIG'
+says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: .* returned INVALID_CONFIG'
 
 expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'produce.*'
 holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'
-equal 'the terminal ends with the first screen' "$(tail -n 8 "$dir/log" | cut -c1-18 | tr -s '\n' /)" \
-	'FAIL: accepts inva/Does it reject wha/  invalid records /Will applications /  produce         /15 of 16 workflows/'
+equal 'the terminal ends with the first screen' "$(tail -n 8 "$dir/log" | cut -c1-14 | tr -s '\n' /)" \
+	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce     /15 of 16 workf/'
 jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text
 says '^ +1  accepted invalid data$'

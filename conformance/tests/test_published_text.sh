@@ -11,7 +11,8 @@ run() { "$c" run -b "$bootstrap" "$@"; }
 
 expect 0 'a first run' run --only 'records.crc.*' --out "$dir/first"
 "$c" report "$dir/first/result.json" --format baseline >"$dir/short.json"
-holds "$dir/short.json" '.cases["records.crc.mismatch@v9"].verdict == "pass" and (tojson | length) < 100 * (.cases | length)'
+holds "$dir/short.json" '.cases["records.crc.mismatch@v9"].verdict == "pass" and
+	(tojson | length) < 100 * (.cases | length)'
 expect 0 'the short baseline' run --only 'records.crc.*' --baseline "$dir/short.json"
 rm "$KASSAY_DATA/cases/records/crc.flipped-byte.json"
 for baseline in first/result.json short.json; do

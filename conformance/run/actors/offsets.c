@@ -188,14 +188,19 @@ static void compare(const struct reading *reading, json_t *newest, int version, 
 {
 	json_t *offsets = read_back(reading, version, all_topics);
 	struct cf_mismatch why = {0};
+	char text[sizeof why.path + sizeof why.text + 200];
 
-	if (!cf_match(offsets, newest, &why))
-		cf_call_wrong_value(
-			reading->call, "committedOffset",
-			"OffsetFetch v%d for %s returned offsets that the newest OffsetFetch version does not "
-			"confirm: %s%s%s",
-			version, all_topics ? "all topics" : "explicitly listed partitions", why.path,
-			*why.path ? ": " : "", why.text);
+	if (!cf_match(offsets, newest, &why)) {
+		snprintf(text, sizeof text,
+			 "OffsetFetch v%d for %s returned offsets that the newest OffsetFetch version does not "
+			 "confirm: %s%s%s",
+			 version, all_topics ? "all topics" : "explicitly listed partitions", why.path,
+			 *why.path ? ": " : "", why.text);
+		if (why.field && strcmp(why.field, "offset") != 0)
+			cf_call_wrong_value(reading->call, why.field, "%s", text);
+		else
+			cf_call_violation(reading->call, CF_KIND_COMMITTED_OFFSET, "%s", text);
+	}
 	json_decref(offsets);
 }
 
