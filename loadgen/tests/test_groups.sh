@@ -31,7 +31,8 @@ fault() {
 	[ "$2" = group ] || extra='to: "u", abortShare: 0,'
 	start --port 0 "${quick[@]}" ${mutant:+--mutant "$mutant"} || exit 1
 	rules "${@:4}"
-	launch "$1" "$3" "records: 40, batch: 40, $2: {members: 1, records: 10, churn: 0, sessionTimeout: 45, $extra ${more:-}}"
+	launch "$1" "$3" "records: 40, batch: 40,
+		$2: {members: 1, records: 10, churn: 0, sessionTimeout: 45, $extra ${more:-}}"
 }
 
 # rule API NTH ACTION [CONDITION]
@@ -108,8 +109,8 @@ hits() {
 	jq -nc --arg url "$control/v1/wait" --arg body "{\"rule\": \"$1\", \"hits\": $2, \"timeoutMs\": 30000}" \
 		'{after: 0, exec: {argv: ["curl", "-fsS", "--retry", "2", $url, "-d", $body]}}'
 }
-# joined PROTOCOL ROLE N: prints a step that waits until members have joined N times. Two join at the start, the third is
-# the additional member, the fourth replaces the killed one, and the fifth follows the freeze.
+# joined PROTOCOL ROLE N: prints a step that waits until members have joined N times. Two join at the start, the third
+# is the additional member, the fourth replaces the killed one, and the fifth follows the freeze.
 joined() {
 	local -A first=([classic]='api: "JoinGroup", fields: {memberId: ""}'
 		[consumer]='api: "ConsumerGroupHeartbeat", fields: {memberEpoch: 0}')
