@@ -5,6 +5,7 @@
 
 #include "conformance/fuzz/whole_tree.h"
 #include "conformance/inspect/indexes.h"
+#include "conformance/inspect/recovery.h"
 
 FUZZ_TARGET
 
@@ -66,7 +67,7 @@ static void show(const struct kw_slice *bytes, const struct kw_slice *file, cons
 {
 	struct cf_beside beside = {.name = name, .bytes = *file, .first_offset = first, .entries = true};
 	struct cf_segment segment;
-	struct cf_recovery recovery = {.first_offset = first};
+	struct cf_recovery recovery = {.rebuild = kw_rebuild_begin(first, KW_DEFAULT_INDEX_INTERVAL)};
 
 	cf_recovery_add(&recovery, bytes);
 	cf_inspect_recovery(inspector, &recovery, bytes->n);
