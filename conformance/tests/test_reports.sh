@@ -16,7 +16,7 @@ batch=$(tr -d ' \n' <$data/kafka-4.4.0-none.hex)
 body="ffff 0001 000005dc 00000001 0007 70617263656c73 00000001 00000002 00000209 $batch"
 unhex <<<"00000237 0000 0007 00000005 0003 617070 $body" >"$dir/request"
 xxd_bits() { basenc --base2msbf -w48 | sed 's/......../& /g' | awk '{ printf "%08x: %s ......\n", 6 * (NR - 1), $0 }'; }
-uint8array_json() { od -An -v -tu1 | jq -cs 'with_entries(.key |= tostring)'; }
+uint8array_json() { od -An -v -tu1 | command jq -cs 'with_entries(.key |= tostring)'; }
 for dump in od 'od -x' 'od -b' 'od -c' 'od -td1' 'od -d' 'od -s' 'od -Ax -d' 'od -Ax' xxd_bits uint8array_json \
 	'od -tx1' 'od -Ax -tx1z' 'od -Ad -tu1' 'od -An -v -tx1' base64; do
 	$dump <"$dir/request" | sed 's/^/May 01 10:00:00 host app[12]: /' >"$dir/app.log"

@@ -111,6 +111,7 @@ config_is() {
 		"expect": {"body": {"configs": [{"value": "'"$2"'"}]}}}'
 	expect 0 "$1" "$c" "${own[@]}"
 }
+has_open_transaction() { [[ $(cleanup --dry-run) = transaction* ]]; }
 # hold STEPS: starts a run that takes these steps, opens a transaction, and then waits until the rules are cleared.
 hold() {
 	write_case "$1,$(jq -c '.steps[:2][]' conformance/cases/transactions/produce.ended.json | paste -sd,),"'
@@ -118,7 +119,7 @@ hold() {
 	rules '{"match": {"api": "DescribeCluster"}, "action": {"error": "INVALID_REQUEST"}}'
 	"$c" "${own[@]}" >"$dir/held" 2>&1 &
 	held=$!
-	await 'the run is in its last step' has_hits 1 1
+	await 'the transaction is open' has_open_transaction
 }
 # end_held SIGNAL: signals that run, releases it, and returns its exit code.
 end_held() { kill "-$1" "$held"; rules; wait "$held"; } 2>/dev/null
