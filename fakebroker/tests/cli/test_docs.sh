@@ -3,6 +3,7 @@
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 export PATH=$build:$PATH
+unset -f jq # the page shows the key order of jq itself
 
 # The block with "$ cat 101.properties"; lines with "$ " are commands, the others what they print.
 sed -n '/^\$ cat 101\.properties/,/^```$/{/^```$/d;p}' docs/configuration.md >"$dir/block"
