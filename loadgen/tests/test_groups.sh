@@ -12,15 +12,17 @@ quick=(--set group.min.session.timeout.ms=100 --set group.consumer.min.session.t
 findings='(.phases[0] | (.group // .copy).total | del(.processed, .copied, .commits, .aborts, .reprocessed)) + {exit} |
 	with_entries(select(.value != 0))'
 
-# launch NAME FINDINGS PHASE [SCENARIO]: runs a phase from t to u on the last broker; the last two are jq objects.
+# launch NAME FINDINGS PHASE [SCENARIO]: runs a phase from t to u on the last broker; the last two are jq objects. With
+# $until, a jq condition, the phase is repeated with a longer $seconds until its result meets it.
 launch() {
 	wanted[$1]=$(jq -nc "{$2}")
-	jq -n "{topics: [{name: \"t\"}, {name: \"u\"}],
-		phases: [{name: \"p\", topic: \"t\", engine: \"wire\"} + {$3}]} + {${4:-}}" >"$dir/$1.json"
-	{
-		"$build/loadgen" run "$dir/$1.json" -b "$bootstrap" --allow-exec --out "$dir/$1" >"$dir/$1.txt" 2>&1
+	for seconds in 6 20 60; do
+		jq -n --argjson seconds $seconds "{topics: [{name: \"t\"}, {name: \"u\"}],
+			phases: [{name: \"p\", topic: \"t\", engine: \"wire\", $3}]} + {${4:-}}" >"$dir/$1.json"
+		"$build/loadgen" run "$dir/$1.json" -b "$bootstrap" --out "$dir/$1" >"$dir/$1.txt" 2>&1
 		echo $? >"$dir/$1.exit"
-	} &
+		! is_true "$dir/$1/result.json" ".exit != 0 or (${until:-true})" || break
+	done &
 	running+=($!)
 }
 
@@ -31,8 +33,7 @@ fault() {
 	[ "$2" = group ] || extra='to: "u", abortShare: 0,'
 	start --port 0 "${quick[@]}" ${mutant:+--mutant "$mutant"} || exit 1
 	rules "${@:4}"
-	launch "$1" "$3" "records: 40, batch: 40,
-		$2: {members: 1, records: 10, churn: 0, sessionTimeout: 45, $extra ${more:-}}"
+	launch "$1" "$3" "records: 40, batch: 40, $2: {members: 1, records: 10, churn: 0, $extra ${more:-}}"
 }
 
 # rule API NTH ACTION [CONDITION]
@@ -73,7 +74,7 @@ start --port 0 || exit 1
 mkfifo "$dir/port"
 "$build/obj/loadgen/tests/faulty_relay" "${bootstrap##*:}" >"$dir/port" &
 pids+=($!)
-read -r -t 100 port <"$dir/port" || exit 1
+read -r -t 20 port <"$dir/port" || exit 1
 relayed() {
 	bootstrap=127.0.0.1:$port launch "$1" "$2" "topic: \"$1.5.3\", records: 40, batch: 1, group: {members: 1}" \
 		"topics: [{name: \"$1.5.3\"}]"
@@ -103,60 +104,48 @@ holds "$dir/commit-rejected/result.json" '.phases[0].group.total | .processed ==
 cp "$dir/offsets-dropped.txt" "$dir/log"
 says 'p, copy: 1 committed offset went back \(t-0 from 20 to 10\)'
 
-# The loads below last until their steps are done, and a step waits until the change of members under test has happened.
-# hits RULE N: prints a step that waits for N hits of a rule.
-hits() {
-	jq -nc --arg url "$control/v1/wait" --arg body "{\"rule\": \"$1\", \"hits\": $2, \"timeoutMs\": 30000}" \
-		'{after: 0, exec: {argv: ["curl", "-fsS", "--retry", "2", $url, "-d", $body]}}'
-}
-# joined PROTOCOL ROLE N: prints a step that waits until members have joined N times. Two join at the start, the third
-# is the additional member, the fourth replaces the killed one, and the fifth follows the freeze.
-joined() {
-	local -A first=([classic]='api: "JoinGroup", fields: {memberId: ""}'
-		[consumer]='api: "ConsumerGroupHeartbeat", fields: {memberEpoch: 0}')
-	jq -n "{match: {${first[$1]}, group: \"*-$2\"}, action: {delay: 1}}" |
-		curl -fsS -o /dev/null -X PUT "$control/v1/rules/$2" -d @- && hits "$2" "$3"
-}
+# Every kind of change, while each of three brokers restarts.
 topics='topics: [("t", "u") | {name: ., partitions: 4, replicationFactor: 3}]'
-load='rate: 200, duration: 600, untilStepsDone: true, allowErrors: ["retriable"]'
-
-# Every kind of change, and more of them while each of three brokers restarts.
-restarts='(range(1; 4) | {after: 0.5, stopNode: {node: .}}, {after: 0.3, startNode: {node: .}})'
+restarts='steps: [range(1; 4) | {after: 0.7, stopNode: {node: .}}, {after: 0.3, startNode: {node: .}}]'
+load='rate: 400, duration: $seconds, allowErrors: ["retriable"]'
+load+=', transactions: {records: 20, abortShare: 0.2}, engine: "rdkafka"'
 all_changes='[.phases[0] | .group, .copy | .changes[]] | min > 0'
-producer='transactions: {records: 20, abortShare: 0.2}, engine: "rdkafka",'
 for protocol in classic consumer; do
 	members="protocol: \"$protocol\", churn: 0.1"
-	[ $protocol = consumer ] || members+=', sessionTimeout: 1'
+	[ $protocol = consumer ] || members+=', sessionTimeout: 0.6'
 	start --port 0 --nodes 3 "${quick[@]}" || exit 1
-	launch $protocol '' "$load, $producer group: {$members}, copy: {$members, to: \"u\"}" \
-		"$topics, steps: [$(joined $protocol group 5), $(joined $protocol copy 5), $restarts]"
-	producer=
+	until=$all_changes launch $protocol '' "$load, group: {$members}, copy: {$members, to: \"u\"}" \
+		"$topics, $restarts"
+	load='rate: 400, duration: $seconds, allowErrors: ["retriable"]'
 done
 healthy=$bootstrap
 
 # From here on, a broker can be down when the load ends.
 load+=', maxUnavailable: 60'
 
-# cluster SESSION_MS [RULE...]: three brokers with this KIP-848 session timeout.
-cluster() {
-	start --port 0 --nodes 3 "${quick[@]}" --set "group.consumer.session.timeout.ms=$1" || exit 1
-	rules "${@:2}"
+# silent NAME SESSION_MS MAX_STALL STEPS [RULE...]: a KIP-848 member falls silent by $change, a kill by default; that
+# must pause a partition for MAX_STALL.
+silent() {
+	start --port 0 --nodes 3 "${quick[@]}" --set "group.consumer.session.timeout.ms=$2" || exit 1
+	rules "${@:5}"
+	until=".phases[0].group.longestPauseSeconds.${change:-kill} > $3" launch "$1" '' \
+		"$load, group: {protocol: \"consumer\", churn: 0.1, maxStall: $3}" "$topics, steps: [$4]"
 }
-# silent NAME GROUP STEPS: a member falls silent, which pauses a partition for longer than maxStall.
-silent() { launch "$1" '' "$load, group: {churn: 0.1, $2}" "$topics, steps: [$3]"; }
-moves='(range(18) % 3 + 1 | {after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}})'
-cluster 3000
-silent coordinator-moves 'protocol: "consumer", maxStall: 6' "$(joined consumer group 4), $moves"
-cluster 3000 "$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'fields: {memberEpoch: -1}')"
-silent leave-fails 'protocol: "consumer", maxStall: 6' "$(hits 1 1), $moves"
-cluster 3000 "$(rule LeaveGroup null 'error: "NOT_COORDINATOR"')"
-silent classic-leave-fails 'sessionTimeout: 3, maxStall: 6' "$(hits 1 1), $moves"
-cluster 6000 "$(rule ConsumerGroupHeartbeat null 'delay: 1' 'fields: {memberEpoch: -1}')" \
+moves='range([3 * $seconds, 30] | min) | . % 3 + 1 |
+	{after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
+silent coordinator-moves 3000 6 "$moves"
+change=leave silent leave-fails 3000 6 "$moves" \
+	"$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'fields: {memberEpoch: -1}')"
+start --port 0 --nodes 3 "${quick[@]}" || exit 1
+rules "$(rule LeaveGroup null 'error: "NOT_COORDINATOR"')"
+until='.phases[0].group.longestPauseSeconds.leave > 6' launch classic-leave-fails '' \
+	"$load, group: {churn: 0.1, sessionTimeout: 3, maxStall: 6}" "$topics, steps: [$moves]"
+silent coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'delay: 1' 'fields: {memberEpoch: -1}')" \
 	"$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
-silent coordinator-stays 'protocol: "consumer", maxStall: 4' "$(joined consumer group 4)"
 start --port 0 "${quick[@]}" --mutant offsets.commit-error-hidden || exit 1
-launch unfenced '' "$load, batch: 1, group: {churn: 0.1, sessionTimeout: 1}" \
-	"topics: [{name: \"t\", partitions: 2}], steps: [$(joined classic group 8)]"
+until='.phases[0].group.changes.freeze > 1' launch unfenced \
+	'' 'rate: 400, batch: 1, duration: $seconds, group: {churn: 0.1, sessionTimeout: 0.3}' \
+	'topics: [{name: "t", partitions: 2}]'
 wait "${running[@]}"
 for protocol in classic consumer; do
 	cp "$dir/$protocol.txt" "$dir/log"
@@ -182,18 +171,12 @@ for name in "${!wanted[@]}"; do
 done
 
 # A signal comes while a killed member is still in the group, and the first DeleteGroups fails.
-interrupted() {
-	joined "$1" group 3 >/dev/null
-	"$build/loadgen" produce -b "$bootstrap" -t t --partitions 2 -e wire -r 100 -d 600 --group 1 --churn 0.01 \
-		--group-protocol "$1" &
-	await 'a killed member is replaced' has_hits group 3
-	kill $!
-	wait $!
-}
 start --port 0 "${quick[@]}" --set group.consumer.session.timeout.ms=45000 || exit 1
 for protocol in classic consumer; do
 	rules "$(rule DeleteGroups 1 'error: "COORDINATOR_LOAD_IN_PROGRESS"')"
-	expect 4 "a signal, $protocol" interrupted $protocol
+	expect 4 "a signal, $protocol" timeout --foreground --preserve-status 4 "$build/loadgen" produce \
+		-b "$bootstrap" -t t --partitions 2 -e wire -r 100 -d 60 --group 1 --churn 0.01 \
+		--group-protocol $protocol
 	equal 'no group stays' "$(count_groups kassay-loadgen)" 0
 done
 rules "$(rule DeleteGroups null 'error: "GROUP_AUTHORIZATION_FAILED"')"
