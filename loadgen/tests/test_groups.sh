@@ -18,7 +18,7 @@ launch() {
 	wanted[$1]=$(jq -nc "{$2}")
 	for seconds in 6 20 60; do
 		jq -n --argjson seconds $seconds "{topics: [{name: \"t\"}, {name: \"u\"}],
-			phases: [{name: \"p\", topic: \"t\", engine: \"wire\", $3}]} + {${4:-}}" >"$dir/$1.json"
+			phases: [{name: \"p\", topic: \"t\", engine: \"wire\"} + {$3}]} + {${4:-}}" >"$dir/$1.json"
 		"$build/loadgen" run "$dir/$1.json" -b "$bootstrap" --out "$dir/$1" >"$dir/$1.txt" 2>&1
 		echo $? >"$dir/$1.exit"
 		! is_true "$dir/$1/result.json" ".exit != 0 or (${until:-true})" || break
