@@ -115,14 +115,15 @@ static size_t span(struct fb_refused *refused, struct fb_refused_filter filter, 
 /* A control character is six of JSON. */
 static void answers_are_bounded(void **state)
 {
-	struct fb_refused *refused = fb_refused_new(FB_KEEP_FULL);
 	static uint8_t control[FB_REFUSED_PART];
+	struct fb_refused *refused;
 	json_int_t first, last;
 	size_t n;
 
 	(void)state;
 	if (!thorough())
 		skip();
+	refused = fb_refused_new(FB_KEEP_FULL);
 	memset(control, 1, sizeof control);
 	for (int i = 0; i < 240; i++)
 		add(refused, control, sizeof control);
