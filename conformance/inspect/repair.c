@@ -26,6 +26,19 @@ static void require_unchanged(struct cf_script *script, const char *path)
 	json_object_set_new_nocheck(script->touches, basename(path), json_true());
 }
 
+/* A broker that has run since the inspection has written to the last segment, or has begun a new one. */
+static void require_same_end(struct cf_script *script)
+{
+	const struct kw_partition *partition = script->partition;
+	char next[NAME_MAX + 1];
+
+	if (!partition || !partition->nsegments)
+		return;
+	snprintf(next, sizeof next, "%020" PRId64 ".log", partition->written_end);
+	require_unchanged(script, next);
+	require_unchanged(script, partition->segments[partition->nsegments - 1].path);
+}
+
 static void save(struct cf_script *script, const char *path)
 {
 	if (!exists(script, basename(path)))
@@ -528,6 +541,7 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 		repair_file(&script, &report->findings[i], report->findings[i].remedy == report->findings->remedy);
 	for (size_t i = 0; partition && i < partition->nsegments; i++)
 		backdate_if_empty(&script, &partition->segments[i]);
+	require_same_end(&script);
 	commands = cf_script_assemble(&script);
 	repair = json_pack("{s:o*, s:o, s:s*}", "text", advice_text(&script, report->findings), "commands", commands,
 			   "withheld", script.withheld);

@@ -15,14 +15,25 @@ static const char *const functions[] = {
 	"[ ! -e \"$to\" ] || mv \"$to\" \"$to.~$n~\"; mv -- \"$1\" \"$to\"; }",
 };
 
-/* Kafka locks .lock with fcntl(), which flock(1) does not see, so the script looks for the inode in /proc/locks. */
+/* Linux gives the host's PID namespace this fixed inode number. */
+#define HOST_PID_NAMESPACE "pid:[4026531836]"
+
+/* Kafka locks .lock with fcntl(), which flock(1) does not see, so the script looks for the inode in /proc/locks. In a
+ * container, that list omits the locks of other containers. Kafka removes the file when it shuts down cleanly. */
 static const char *const guards[] = {
-	"case $saved/ in \"$logs\"/* | [!/]*) "
-	"fail 'KASSAY_SAVE_DIR must be an absolute path outside the log directory' ;; esac",
-	"[ ! -e \"$logs/.lock\" ] || { inode=$(stat -Lc %i \"$logs/.lock\") && locks=$(cat /proc/locks); } || "
+	"above=$saved/; while [ -n \"$above\" ] && [ ! -d \"$above\" ]; do above=${above%\"${above##*/}\"}; "
+	"above=${above%/}; done",
+	"case $saved/ in [!/]* | */../*) false ;; *) case $(readlink -f \"$above/\")/ in \"$logs\"/*) false ;; esac ;; "
+	"esac || fail 'KASSAY_SAVE_DIR must be an absolute path outside the log directory'",
+	"if [ -e \"$logs/.lock\" ]; then",
+	"  inode=$(stat -Lc %i \"$logs/.lock\") && locks=$(cat /proc/locks) || "
 	"fail 'cannot check whether the broker is running'",
-	"[ ! -e \"$logs/.lock\" ] || case $locks in *\":$inode \"*) "
-	"fail 'the broker is running; stop it and run inspect again' ;; esac",
+	"  case $locks in *\":$inode \"*) fail 'the broker is running; stop it and run inspect again' ;; esac",
+	"  [ \"$(readlink /proc/self/ns/pid)\" = '" HOST_PID_NAMESPACE
+	"' ] || [ \"${KASSAY_BROKER_STOPPED-}\" = 1 ] || "
+	"fail 'cannot see a broker in another container; make sure that it is stopped, and export "
+	"KASSAY_BROKER_STOPPED=1'",
+	"fi",
 };
 
 void cf_script_add(json_t *commands, const char *format, ...)

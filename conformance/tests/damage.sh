@@ -30,7 +30,7 @@ write_repair() {
 }
 # Kafka's official image has BusyBox instead of the GNU tools.
 mkdir "$dir/busybox" && busybox --install -s "$dir/busybox" || exit 2
-run_repair() { PATH=$dir/busybox "$dir/busybox/sh" "$dir/repair"; }
+run_repair() { KASSAY_BROKER_STOPPED=${stopped-1} PATH=$dir/busybox "$dir/busybox/sh" "$dir/repair"; }
 repair() {
 	if write_repair; then expect 0 'the repair runs' run_repair; else bad 'inspect failed before the repair'; fi
 }

@@ -21,6 +21,10 @@ refuses 'a repair keeps a file that changed but has the same size' 'has changed 
 echo bad >"$checkpoint"
 KASSAY_SAVE_DIR=$logs/saved refuses 'originals are not saved in the log directory' KASSAY_SAVE_DIR
 KASSAY_SAVE_DIR=saved refuses 'or under a relative path' KASSAY_SAVE_DIR
+ln -s "$logs" "$dir/link"
+for path in "$dir/link/a/b" "/$logs/saved" "$dir/./logs/saved/" "$dir/new/../logs/saved"; do
+	KASSAY_SAVE_DIR=$path refuses "or in ${path#"$dir"}, which is inside it" KASSAY_SAVE_DIR
+done
 
 coproc holder {
 	exec python3 -c 'import fcntl, sys
@@ -31,6 +35,16 @@ read -r -t 60 -u "${holder[0]}"
 refuses 'a repair stops if the broker was started after the inspection' 'the broker is running'
 echo >&"${holder[1]}"
 wait "$holder_pid"
+
+# This readlink reports the PID namespace of a container.
+rm "$dir/busybox/readlink"
+printf '#!/bin/sh\n[ "$1" = -f ] && exec %s "$@"\necho "pid:[4026532000]"\n' "$(command -v readlink)" \
+	>"$dir/busybox/readlink"
+chmod +x "$dir/busybox/readlink"
+stopped='' refuses 'in a container, a leftover .lock needs a confirmation' 'export KASSAY_BROKER_STOPPED=1'
+mv "$logs/.lock" "$dir/lock"
+stopped='' expect 0 'after a clean shutdown it needs none' run_repair
+mv "$dir/lock" "$logs/.lock"
 
 for content in first second; do
 	echo "$content" >"$checkpoint"
@@ -61,6 +75,11 @@ alone 0 partition.metadata 'version:  0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg'
 crashed
 segments=("$plain"/*.log)
 put "${segments[0]}" 17 '\0\0\0\0' # the first batch's CRC
+check 'inspect writes a repair of the first segment' write_repair
+cp "${segments[-1]}" "$dir/last"
+echo more >>"${segments[-1]}"
+refuses 'a repair stops if the log has grown since the inspection' "${segments[-1]##*/} has changed"
+cp "$dir/last" "${segments[-1]}"
 start --port 0 --load "recovered:0=$plain" --load-raw "t:0=$plain" || exit 1
 check 'the warning about recovery names --load-raw' grep -q -e --load-raw "$err"
 equal 'recovery removes the corrupt batch' "$(timeout 60 kcat -b "$bootstrap" -Ceq -t recovered | wc -c)" 0
