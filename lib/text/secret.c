@@ -156,6 +156,13 @@ static bool mask_word(const char *word, size_t n, char shown[KT_SHOWN_MAX])
 	return kept < n;
 }
 
+/* A JAAS configuration has several words, so the rest of its line is secret. */
+static bool has_blanks_in_value(const char *word, size_t kept, size_t n)
+{
+	return kept < n && ends_with(word, kept - 1, ".config") &&
+	       strncmp(word + kept, KT_HIDDEN, strlen(KT_HIDDEN)) != 0;
+}
+
 void kt_mask_message(char *text, size_t size)
 {
 	static const char blanks[] = " \t\n";
@@ -166,6 +173,8 @@ void kt_mask_message(char *text, size_t size)
 	for (char *word = text; *word; word += strspn(word, blanks)) {
 		size_t n = strcspn(word, blanks), room = size - 1 - (size_t)(word - text);
 
+		if (has_blanks_in_value(word, public_length(word, n), n))
+			n = strcspn(word, "\n");
 		/* The message's own punctuation stays. */
 		while (n > 0 && strchr("\"'):;,.?", word[n - 1]))
 			n--;

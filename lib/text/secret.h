@@ -32,7 +32,8 @@ const char *kt_mask_config(const char *name, const char *value, char shown[KT_SH
 bool kt_has_secret_url(const char *value, size_t n);
 
 /* Masks, in place, each URL in a message and each word NAME=VALUE whose name is that of a secret config. kt_fail() does
- * this for every error, because a message may quote any input. A secret is taken to end at the first blank. */
+ * this for every error, because a message may quote any input. A secret ends at the first blank, and a JAAS
+ * configuration at the end of the line. */
 void kt_mask_message(char *text, size_t size);
 
 /* Replaces secrets at any depth of a document by KT_HIDDEN and returns their number. Secrets are credential fields, and

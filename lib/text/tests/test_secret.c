@@ -65,6 +65,7 @@ static void messages_lose_secrets_and_keep_the_rest(void **state)
 		{"not \"a=http://h?k=S3CRET\", or b://a:S3@c.", "not \"a=http://h?[hidden]\", or b://[hidden]@c."},
 		{"/ca.jks ssl.key.password=S3CRET: no such file", "/ca.jks ssl.key.password=[hidden]: no such file"},
 		{"--set=sasl.password=http://S3CRET@h", "--set=sasl.password=[hidden]"},
+		{"not sasl.jaas.config=Plain required password=\"S3\" x\nnext", "not sasl.jaas.config=[hidden]\nnext"},
 		{"use [name=al,password=secret] at http://h/p, as 1@h",
 		 "use [name=al,password=secret] at http://h/p, as 1@h"},
 		{"http[s]://[USER@]HOST :// = .=", "http[s]://[USER@]HOST :// = .="},
