@@ -94,6 +94,7 @@ const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 	[CF_KIND_MISSING_VERSION] = {"missing-version", CF_HARM_NONE, CF_EFFECT_NONE, .consequence = ""},
 	[CF_KIND_MISSING_CAPABILITY] = {"missing-capability", CF_HARM_NONE, CF_EFFECT_NONE, .consequence = ""},
 	[CF_KIND_SKIPPED] = {"skipped", CF_HARM_NONE, CF_EFFECT_NONE, .consequence = ""},
+	[CF_KIND_FOREIGN_ID] = {"foreign-id", CF_HARM_NONE, CF_EFFECT_NONE, .consequence = ""},
 	[CF_KIND_NOT_REACHED] = {"not-reached", CF_HARM_NONE, CF_EFFECT_NONE, .consequence = ""},
 	[CF_KIND_KIT_ERROR] = {"kit-error", CF_HARM_NONE, CF_EFFECT_NONE, .consequence = ""},
 };

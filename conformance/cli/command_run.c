@@ -24,6 +24,7 @@
 #include "conformance/base/seed.h"
 #include "conformance/cli/setup.h"
 #include "lib/text/file.h"
+#include "lib/text/shell.h"
 
 #define PROGRAM "conformance run"
 
@@ -303,14 +304,15 @@ static void add_rows_take(const struct session *session, json_t *rows, json_t *m
 static json_t *run_note(const struct session *session, const struct cf_runner *runner, json_t *rows)
 {
 	json_t *row, *crashed = NULL;
+	char word[PATH_MAX];
 	size_t i;
 
 	json_array_foreach(rows, i, row)
 		if (cf_flag(row, "crashed"))
 			crashed = row;
 	if (runner->stopped[0] && crashed)
-		return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --skip '%s'.",
-				    runner->stopped, cf_text(crashed, "case"));
+		return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --skip %s.",
+				    runner->stopped, kt_shell_word(cf_text(crashed, "case"), word, sizeof word));
 	if (runner->stopped[0])
 		return json_string(runner->stopped);
 	if (cf_interrupted)

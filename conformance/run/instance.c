@@ -43,7 +43,7 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 	const struct cf_obstacles *seen = &run->obstacles;
 
 	if (*seen->blocked)
-		return judgement(CF_DISABLED, CF_KIND_SKIPPED, seen->blocked);
+		return judgement(CF_DISABLED, seen->foreign_id ? CF_KIND_FOREIGN_ID : CF_KIND_SKIPPED, seen->blocked);
 	if (j.verdict == CF_PASS || j.verdict == CF_ERROR)
 		return j;
 	if (*seen->denied)

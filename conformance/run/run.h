@@ -31,6 +31,7 @@ struct cf_pending {
 /* Circumstances of the current step that can override its verdict; set by watch.c. */
 struct cf_obstacles {
 	char blocked[400];               /* why the send guard stopped a request, or "" */
+	bool foreign_id;                 /* it was stopped for an id that may be another client's */
 	char denied[300];                /* the ACL or policy that denied a request, or "" */
 	char limit[300];                 /* a broker limit that the request ran into */
 	const char *limited_field;       /* the response field that shows it; NULL if there was no limit */

@@ -79,7 +79,8 @@ static void guard(struct cf_run *run, const struct cf_link *link)
 	bool other_layout = link->layout && link->request.api == KW_API_BrokerRegistration && run->target->cluster_wide;
 	struct kt_err why = {0};
 
-	if (cf_ids_check(&run->ids, link->frame.p, link->frame.n, &why))
+	run->obstacles.foreign_id = cf_ids_check(&run->ids, link->frame.p, link->frame.n, &why) != 0;
+	if (run->obstacles.foreign_id)
 		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked, "%.399s", why.text);
 	else if (link->request.body)
 		cf_request_access(link->request.api, link->request.body, guard_access, run);

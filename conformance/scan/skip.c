@@ -3,13 +3,14 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "conformance/base/member.h"
 #include "lib/text/shell.h"
 
 enum { WITHHELD_PRINTED = 10 };
 
 /* ---- the command ---- */
 
-static void put_word(FILE *out, const char *option, const char *word)
+static void put_option(FILE *out, const char *option, const char *word)
 {
 	fprintf(out, " %s ", option);
 	kt_shell_put_word(out, word);
@@ -32,11 +33,11 @@ static json_t *command_for(const struct cf_skips *skips, const struct cf_skip_ru
 		return NULL;
 	snprintf(partition, sizeof partition, "%s:%d", skips->topic, (int)run->partition);
 	fputs("kafka-consumer-groups.sh", out);
-	put_word(out, "--bootstrap-server", skips->group.bootstrap);
+	put_option(out, "--bootstrap-server", skips->group.bootstrap);
 	if (skips->group.command_config)
-		put_word(out, "--command-config", skips->group.command_config);
-	put_word(out, "--group", skips->group.name);
-	put_word(out, "--topic", partition);
+		put_option(out, "--command-config", skips->group.command_config);
+	put_option(out, "--group", skips->group.name);
+	put_option(out, "--topic", partition);
 	fprintf(out, " --reset-offsets --to-offset %" PRId64 " --execute", run->last + 1);
 	command = fclose(out) == 0 ? json_string(text) : NULL;
 	free(text);
@@ -140,37 +141,32 @@ void cf_skips_end_partition(struct cf_skips *skips)
 
 /* ---- all partitions ---- */
 
-static json_int_t number(const json_t *entry, const char *name)
-{
-	return json_integer_value(json_object_get(entry, name));
-}
-
 void cf_skips_withhold(struct cf_skips *skips, const char *reason)
 {
 	json_t *entry;
 	size_t i;
 
 	json_array_foreach (skips->commands, i, entry)
-		withhold(skips, number(entry, "partition"), reason);
+		withhold(skips, cf_integer(entry, "partition", 0), reason);
 	json_array_clear(skips->commands);
 }
 
 /* The explanation is a shell comment, so that it can be pasted along with the command. */
-static void print_command(const json_t *entry)
+static void print_command(json_t *entry)
 {
-	json_int_t invalid = number(entry, "invalidRecords"), others = number(entry, "otherRecords");
+	json_int_t invalid = cf_integer(entry, "invalidRecords", 0), others = cf_integer(entry, "otherRecords", 0);
 
-	printf("  # Partition %lld: skips %lld record%s", number(entry, "partition"), invalid + others,
+	printf("  # Partition %lld: skips %lld record%s", cf_integer(entry, "partition", 0), invalid + others,
 	       invalid + others == 1 ? "" : "s");
 	if (others)
 		printf(": %lld invalid, %lld VALID and %lld unchecked.\n"
 		       "  # To lose only the invalid ones, first let the group "
 		       "process and commit everything before offset %lld.\n",
-		       invalid, number(entry, "validRecords"), number(entry, "uncheckedRecords"),
-		       number(entry, "firstInvalidOffset"));
+		       invalid, cf_integer(entry, "validRecords", 0), cf_integer(entry, "uncheckedRecords", 0),
+		       cf_integer(entry, "firstInvalidOffset", 0));
 	else
 		puts(invalid == 1 ? ", which is invalid." : ", all invalid.");
-	printf("  %s\n", json_string_value(json_object_get(entry, "command")));
+	printf("  %s\n", cf_text(entry, "command"));
 }
 
 void cf_skips_print(const struct cf_skips *skips)
@@ -180,8 +176,8 @@ void cf_skips_print(const struct cf_skips *skips)
 
 	json_array_foreach (skips->withheld, i, entry)
 		if (i < WITHHELD_PRINTED)
-			printf("No skip command for partition %lld: %s.\n", number(entry, "partition"),
-			       json_string_value(json_object_get(entry, "reason")));
+			printf("No skip command for partition %lld: %s.\n", cf_integer(entry, "partition", 0),
+			       cf_text(entry, "reason"));
 	if (withheld > WITHHELD_PRINTED)
 		printf("No skip command for %zu more partitions; --json lists the reasons.\n",
 		       withheld - WITHHELD_PRINTED);

@@ -51,6 +51,7 @@ for blocked in 'filter .*producer id 501' 'batch .*producer id 502' 'edited .*pr
 	says "^disabled +configs.$blocked may belong"
 done
 says '^pass +configs.given'
+equal 'the run ends with a warning for each' "$(grep -c '^warning: configs\..* was not tested' "$dir/log")" 9
 
 reference=$bootstrap
 start --port 0 --record "$dir/traffic.pcap" || exit 1
