@@ -178,11 +178,21 @@ static void set_fates(uint8_t *entries, int64_t n, enum lg_fate fate)
 		entries[i] = (uint8_t)((entries[i] & ~FATE) | fate);
 }
 
+/* A delivery report may arrive after its transaction has been aborted, or has ended with an unknown outcome. It then
+ * says nothing about whether the record is visible. */
+static void report_fates(struct page *page, int64_t sequence, int64_t n, enum lg_fate fate)
+{
+	for (; n > 0 && sequence < page->transaction; sequence++, n--)
+		if ((page->entries[sequence] & FATE) == LG_IN_FLIGHT)
+			set_fates(page->entries + sequence, 1, fate);
+	set_fates(page->entries + sequence, n, fate);
+}
+
 void lg_ledger_settle(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int32_t n, enum lg_fate fate)
 {
 	struct page *page = lock_page(ledger, partition);
 
-	set_fates(page->entries + sequence, n, fate);
+	report_fates(page, sequence, n, fate);
 	pthread_mutex_unlock(&page->lock);
 }
 
@@ -191,7 +201,7 @@ bool lg_ledger_ack(struct lg_ledger *ledger, int32_t partition, const struct lg_
 	struct page *page = lock_page(ledger, partition);
 	bool stored = lg_extents_add(&page->extents, extent);
 
-	set_fates(page->entries + extent->sequence, extent->count, LG_ACKED);
+	report_fates(page, extent->sequence, extent->count, LG_ACKED);
 	pthread_mutex_unlock(&page->lock);
 	return stored;
 }

@@ -60,6 +60,23 @@ static void test_what_is_read_once_in_order_is_fine(void **state)
 	assert_int_equal(lg_tally_violations(&tally, &(struct lg_guarantee){true, true, true, false, 0}), 0);
 }
 
+static void test_a_late_report_does_not_commit_a_transaction(void **state)
+{
+	(void)state;
+	lg_ledger_open(ledger, 0, 5);
+	lg_ledger_end_transaction(ledger, LG_UNKNOWN);
+	lg_ledger_open(ledger, 0, 3);
+	lg_ledger_end_transaction(ledger, LG_ABORTED);
+	assert_true(lg_ledger_ack(ledger, 0, &(struct lg_extent){.count = 8}));
+	lg_ledger_resolve_transactions(ledger);
+	assert_int_equal(tally_of(0).lost, 0);
+	assert_int_equal(tally_of(0).fates[LG_ABORTED], 3);
+	/* One visible record shows that the first transaction was committed. */
+	lg_ledger_see(ledger, LG_FINAL, 0, 0, 0);
+	lg_ledger_resolve_transactions(ledger);
+	assert_int_equal(tally_of(0).lost, 4);
+}
+
 static void test_lost(void **state)
 {
 	struct lg_tally tally;
@@ -241,6 +258,7 @@ int main(void)
 		cmocka_unit_test(duplicates_beyond_those_resent),
 		cmocka_unit_test_setup_teardown(test_sequences_count_per_partition, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_what_is_read_once_in_order_is_fine, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_a_late_report_does_not_commit_a_transaction, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_lost, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_nothing_is_lost_while_nothing_was_read, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_duplicated_is_not_reordered, setup, teardown),
