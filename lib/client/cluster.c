@@ -81,6 +81,24 @@ static bool is_open(const struct link *link)
 	return link->conn && kc_wait_close(link->conn, kc_now_ms()) == KC_OPEN;
 }
 
+/* One short timeout is no reason to give a broker up, because it may only be slow. */
+static bool is_given_up(const struct kc_cluster *cluster, const struct link *link)
+{
+	struct kc_liveness liveness = kc_liveness_of(link->host, link->port);
+
+	return liveness.silent_at >= MIN(cluster->skips_since, kc_hurried_at()) &&
+	       liveness.silent_at - liveness.silent_since >= KC_HURRIED_WAIT_MS;
+}
+
+/* rc is the result of a wait that began at `since`. */
+static void note_wait(const struct link *link, int rc, int64_t since)
+{
+	if (rc != KT_ETIMEOUT)
+		kc_note_responded(link->host, link->port);
+	else if (!kc_thread_is_cancelled())
+		kc_note_silent(link->host, link->port, since);
+}
+
 /* A negotiated connection, the kept one if it is still open. */
 static int connect_link(const struct kc_cluster *cluster, struct link *link, int64_t deadline, struct kc_conn **conn,
 			struct kt_err *err)
@@ -92,7 +110,7 @@ static int connect_link(const struct kc_cluster *cluster, struct link *link, int
 	*conn = is_open(link) ? link->conn : NULL;
 	if (*conn)
 		return 0;
-	if (kc_liveness_of(link->host, link->port).silent_at >= MIN(cluster->skips_since, kc_hurried_at())) {
+	if (is_given_up(cluster, link)) {
 		kt_address(address, sizeof address, link->host, link->port);
 		return kt_fail(err, KT_ETIMEOUT, "%s did not respond to an earlier request", address);
 	}
@@ -100,8 +118,8 @@ static int connect_link(const struct kc_cluster *cluster, struct link *link, int
 	rc = kc_dial(link->host, link->port, cluster->client_id, cluster->login, deadline, &link->conn, err);
 	if (rc == 0)
 		kc_note_connected(link->host, link->port, kc_now_ms() - began);
-	else if (rc == KT_ETIMEOUT)
-		kc_note_silent(link->host, link->port);
+	else
+		note_wait(link, rc, began);
 	*conn = link->conn;
 	return rc;
 }
@@ -137,13 +155,14 @@ void kc_cluster_drop(struct kc_cluster *cluster, struct kc_conn *conn)
 	kc_free(kc_cluster_take(cluster, conn));
 }
 
-void kc_cluster_fail(struct kc_cluster *cluster, struct kc_conn *conn)
+void kc_cluster_note_call(struct kc_cluster *cluster, struct kc_conn *conn, int rc, int64_t since)
 {
 	const struct link *link = link_of(cluster, conn);
 
-	if (link && kc_fate(conn) == KC_OPEN)
-		kc_note_silent(link->host, link->port);
-	kc_cluster_drop(cluster, conn);
+	if (link)
+		note_wait(link, rc, since);
+	if (rc)
+		kc_cluster_drop(cluster, conn);
 }
 
 int64_t kc_cluster_patience_ms(const struct kc_cluster *cluster, const struct kc_conn *conn)

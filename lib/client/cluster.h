@@ -56,14 +56,14 @@ int kc_cluster_leader(struct kc_cluster *cluster, const char *topic, int32_t par
 void kc_cluster_drop(struct kc_cluster *cluster, struct kc_conn *conn);
 /* Hands a connection over to the caller, who frees it. Returns it. */
 struct kc_conn *kc_cluster_take(struct kc_cluster *cluster, struct kc_conn *conn);
-/* From now on, a broker that has timed out once is not contacted again. kc_hurry() implies this. */
+/* From now on, a broker that stays silent for KC_HURRIED_WAIT_MS is not contacted again. kc_hurry() implies this. */
 void kc_cluster_skip_silent(struct kc_cluster *cluster);
 
 /* For route.c. */
 int kc_cluster_set_brokers(struct kc_cluster *cluster, const struct kw_MetadataResponse *response, struct kt_err *err);
 int kc_cluster_set_broker(struct kc_cluster *cluster, int32_t id, struct kw_str host, int port, struct kt_err *err);
-/* Drops a connection on which a call failed. Unless the broker closed it, the broker counts as silent. */
-void kc_cluster_fail(struct kc_cluster *cluster, struct kc_conn *conn);
+/* Records the result of a call that began at `since`, and drops the connection if the call failed. */
+void kc_cluster_note_call(struct kc_cluster *cluster, struct kc_conn *conn, int rc, int64_t since);
 int64_t kc_cluster_patience_ms(const struct kc_cluster *cluster, const struct kc_conn *conn);
 /* Whether another broker could take the place of a silent one. */
 bool kc_cluster_has_several(const struct kc_cluster *cluster);

@@ -153,6 +153,7 @@ static int exchange(struct call *call, struct kc_conn *conn, int64_t deadline)
 {
 	const struct kc_request *request = call->request;
 	int version = kc_version(conn, request->api, request->max_version), rc;
+	int64_t since = kc_now_ms();
 
 	if (version < 0)
 		return kt_fail(&call->err, KT_EVERSION, "the broker does not support %s", kw_api_name(request->api));
@@ -164,8 +165,7 @@ static int exchange(struct call *call, struct kc_conn *conn, int64_t deadline)
 	rc = kc_call(conn, request->api, version, request->body, deadline, call->arena, &call->response, &call->err);
 	if (rc == 0)
 		call->code = kc_first_error(request->api, call->response);
-	else
-		kc_cluster_fail(call->cluster, conn);
+	kc_cluster_note_call(call->cluster, conn, rc, since);
 	return rc;
 }
 
@@ -190,6 +190,8 @@ static void attempt(struct call *call)
 		deadline = share_deadline(call, ROLE_SHARE_MS);
 		kc_cluster_node(call->cluster, id, deadline, &conn, &call->err);
 	}
+	if (conn && call->request->is_patient)
+		deadline = call->deadline;
 	if (conn && exchange(call, conn, deadline))
 		call->response = NULL;
 	call->used_share = call->err.code == KT_ETIMEOUT && kc_now_ms() >= deadline;

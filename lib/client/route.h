@@ -20,7 +20,7 @@ struct kc_route {
 	int32_t index;
 };
 
-/* The request must be safe to repeat, because a broker that is only slow may have applied it. */
+/* Unless it is patient, the request must be safe to repeat, because a broker that is only slow may have applied it. */
 struct kc_request {
 	struct kc_route route;
 	int api, min_version, max_version;
@@ -29,6 +29,7 @@ struct kc_request {
 	/* Until then, a lost connection or a retriable error is followed by another attempt. With 0, only a silent
 	 * broker is. */
 	int64_t retry_until;
+	bool is_patient;  /* once sent, it waits until the deadline and is not repeated for a slow broker */
 	int also_retries; /* another error code to retry, or 0 */
 	int *code;	  /* if not NULL, gets the Kafka error of the response or of the lookup */
 };

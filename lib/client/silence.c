@@ -41,10 +41,21 @@ struct kc_liveness kc_liveness_of(const char *host, int port)
 	return liveness;
 }
 
-void kc_note_silent(const char *host, int port)
+void kc_note_silent(const char *host, int port, int64_t since)
+{
+	struct kc_liveness *liveness;
+
+	pthread_mutex_lock(&lock);
+	liveness = find(host, port);
+	liveness->silent_since = liveness->silent_at ? MIN(liveness->silent_since, since) : since;
+	liveness->silent_at = kc_now_ms();
+	pthread_mutex_unlock(&lock);
+}
+
+void kc_note_responded(const char *host, int port)
 {
 	pthread_mutex_lock(&lock);
-	find(host, port)->silent_at = kc_now_ms();
+	find(host, port)->silent_at = 0;
 	pthread_mutex_unlock(&lock);
 }
 

@@ -30,13 +30,18 @@ void kc_cancel_waits_if(kc_cancel_fn *cancelled, const void *arg)
 	cancel_arg = arg;
 }
 
+bool kc_thread_is_cancelled(void)
+{
+	return is_cancelled && is_cancelled(cancel_arg);
+}
+
 bool kc_wait_is_cancelled(int64_t since)
 {
 	int64_t now = kc_now_ms();
 
 	if (now - KC_HURRY_GRACE_MS >= hurried_at && now - since >= KC_HURRIED_WAIT_MS)
 		return true;
-	return is_cancelled && is_cancelled(cancel_arg);
+	return kc_thread_is_cancelled();
 }
 
 int kc_wait(int fd, int events, int64_t deadline)

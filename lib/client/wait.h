@@ -7,7 +7,7 @@
 
 /* After kc_hurry(), a wait ends once the grace period is over and the wait itself has lasted KC_HURRIED_WAIT_MS. So a
  * program can still clean up on brokers that respond. */
-enum { KC_HURRY_GRACE_MS = 2000, KC_HURRIED_WAIT_MS = 500 };
+enum { KC_HURRY_GRACE_MS = 2000, KC_HURRIED_WAIT_MS = 1500 };
 
 /* Applies to all threads, and is safe in a signal handler. */
 void kc_hurry(void);
@@ -17,6 +17,8 @@ int64_t kc_hurried_at(void);
 /* The calling thread's waits end when `cancelled` returns true. NULL removes the function. */
 typedef bool kc_cancel_fn(const void *arg);
 void kc_cancel_waits_if(kc_cancel_fn *cancelled, const void *arg);
+/* Whether that function returns true now. */
+bool kc_thread_is_cancelled(void);
 
 /* Whether a wait that began at `since`, in ms of kc_now_ms(), must end now. */
 bool kc_wait_is_cancelled(int64_t since);

@@ -103,7 +103,8 @@ static const struct kw_CreateTopicsResponse *send_creation(struct kc_cluster *cl
 {
 	int64_t deadline = kc_now_ms() + LG_ADMIN_MS;
 	int code;
-	struct kc_request request = {.api = KW_API_CreateTopics, .max_version = -1, .body = body, .code = &code};
+	struct kc_request request = {.api = KW_API_CreateTopics, .max_version = -1, .body = body, .is_patient = true,
+				     .code = &code};
 	const void *response = kc_cluster_call(cluster, &request, deadline, arena, err);
 
 	request.route.role = KC_CONTROLLER;

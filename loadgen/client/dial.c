@@ -131,13 +131,14 @@ static void await_on(const struct kc_node *node, const struct kc_login *login, c
 	struct kw_MetadataResponse *metadata;
 	struct kt_err ignored = {0};
 	struct kw_arena arena;
+	int64_t began = kc_now_ms();
 	struct kc_conn *conn;
 
 	if (kc_liveness_of(node->host, node->port).silent_at)
 		return;
-	if (lg_dial_host(node->host, node->port, login, MIN(deadline, kc_now_ms() + AWAIT_SHARE_MS), &conn, &ignored)) {
+	if (lg_dial_host(node->host, node->port, login, MIN(deadline, began + AWAIT_SHARE_MS), &conn, &ignored)) {
 		if (ignored.code == KT_ETIMEOUT)
-			kc_note_silent(node->host, node->port);
+			kc_note_silent(node->host, node->port, began);
 		return;
 	}
 	kw_arena_init(&arena, 16 << 20);

@@ -30,6 +30,7 @@ struct lg_dialer {
 	int64_t patience_ms;
 	struct attempt first, later;
 	int64_t later_connected_at; /* 0: not yet */
+	struct lg_dialer *next;	    /* in a list of retired dialers */
 };
 
 static void dial(void *arg)
@@ -37,14 +38,15 @@ static void dial(void *arg)
 	struct attempt *attempt = arg;
 	const struct lg_dialer *dialer = attempt->dialer;
 
-	lg_dial_host(dialer->node.host, dialer->node.port, dialer->login, kc_now_ms() + attempt->timeout_ms,
-		     &attempt->conn, &attempt->err);
+	if (lg_dial_host(dialer->node.host, dialer->node.port, dialer->login, kc_now_ms() + attempt->timeout_ms,
+			 &attempt->conn, &attempt->err) == 0)
+		kc_note_responded(dialer->node.host, dialer->node.port);
 }
 
 static void start(struct lg_dialer *dialer, struct attempt *attempt, int64_t timeout_ms)
 {
 	*attempt = (struct attempt){.dialer = dialer, .timeout_ms = timeout_ms};
-	lg_task_start(&attempt->task, dial, attempt);
+	lg_task_start(&attempt->task, dial, attempt, &attempt->err);
 }
 
 struct lg_dialer *lg_dialer_new(const char *host, int port, const struct kc_login *login)
@@ -63,14 +65,33 @@ struct lg_dialer *lg_dialer_new(const char *host, int port, const struct kc_logi
 
 void lg_dialer_free(struct lg_dialer *dialer)
 {
+	for (struct lg_dialer *next; dialer; dialer = next) {
+		next = dialer->next;
+		lg_task_end(&dialer->first.task);
+		lg_task_end(&dialer->later.task);
+		kc_free(dialer->first.conn);
+		kc_free(dialer->later.conn);
+		free(dialer);
+	}
+}
+
+void lg_dialer_retire(struct lg_dialer *dialer, struct lg_dialer **retired)
+{
 	if (!dialer)
 		return;
-	dialer->later.task.cancelled = true;
 	lg_task_cancel(&dialer->first.task);
 	lg_task_cancel(&dialer->later.task);
-	kc_free(dialer->first.conn);
-	kc_free(dialer->later.conn);
-	free(dialer);
+	dialer->next = *retired;
+	*retired = dialer;
+	while ((dialer = *retired)) {
+		if (!dialer->first.task.done || (dialer->later.dialer && !dialer->later.task.done)) {
+			retired = &dialer->next;
+			continue;
+		}
+		*retired = dialer->next;
+		dialer->next = NULL;
+		lg_dialer_free(dialer);
+	}
 }
 
 static void hand_over(struct attempt *attempt, struct kc_conn **conn)
@@ -100,7 +121,7 @@ enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, int64_t wait, struct kc_
 		return LG_DIAL_OVERTAKEN;
 	}
 	if (!later->conn && lg_now() - latest->began >= dialer->patience_ms * LG_MS) {
-		kc_note_silent(dialer->node.host, dialer->node.port);
+		kc_note_silent(dialer->node.host, dialer->node.port, first->task.began / LG_MS);
 		start(dialer, later, dialer->patience_ms);
 	}
 	return LG_DIAL_PENDING;

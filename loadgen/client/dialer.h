@@ -15,6 +15,9 @@ enum lg_dialed {
 
 /* NULL without memory. `login` must outlive the dialer. */
 struct lg_dialer *lg_dialer_new(const char *host, int port, const struct kc_login *login);
+/* Cancels a dialer without waiting for its threads. It stays in the list `retired` until they have ended. */
+void lg_dialer_retire(struct lg_dialer *dialer, struct lg_dialer **retired);
+/* Frees a list of retired dialers, and waits for their threads. */
 void lg_dialer_free(struct lg_dialer *dialer);
 /* Waits at most `wait` ns. Call it often while it is pending, and not afterwards. The caller frees *conn. */
 enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, int64_t wait, struct kc_conn **conn, struct kt_err *err);

@@ -27,6 +27,12 @@ struct lg_lookup {
 	struct kt_err err;
 };
 
+static void end_dialing(struct lg_routes *routes, struct lg_lane *lane)
+{
+	lg_dialer_retire(lane->dialer, &routes->retired);
+	lane->dialer = NULL;
+}
+
 static struct lg_lane *lane_of(struct lg_routes *routes,
 			       const struct kw_MetadataResponse_MetadataResponseBroker *broker)
 {
@@ -41,10 +47,8 @@ static struct lg_lane *lane_of(struct lg_routes *routes,
 		lane = &routes->lanes[routes->nlanes++];
 		lane->node = broker->nodeId;
 	}
-	if (lane->dialer && (lane->port != broker->port || !kw_str_is(broker->host, lane->host))) {
-		lg_dialer_free(lane->dialer);
-		lane->dialer = NULL;
-	}
+	if (lane->dialer && (lane->port != broker->port || !kw_str_is(broker->host, lane->host)))
+		end_dialing(routes, lane);
 	snprintf(lane->host, sizeof lane->host, "%.*s", broker->host.n, broker->host.s);
 	lane->port = broker->port;
 	return lane;
@@ -81,7 +85,7 @@ static void end_lookup(struct lg_routes *routes)
 {
 	if (!routes->lookup)
 		return;
-	lg_task_cancel(&routes->lookup->task);
+	lg_task_end(&routes->lookup->task);
 	kw_arena_fini(&routes->lookup->arena);
 	free(routes->lookup);
 	routes->lookup = NULL;
@@ -119,7 +123,7 @@ static int refresh(struct lg_routes *routes, int64_t wait, struct kt_err *err)
 		routes->refresh_at = lg_now() + BACKOFF;
 		routes->lookup->routes = routes;
 		kw_arena_init(&routes->lookup->arena, 64 << 20);
-		lg_task_start(&routes->lookup->task, look_up, routes->lookup);
+		lg_task_start(&routes->lookup->task, look_up, routes->lookup, &routes->lookup->err);
 	}
 	if (!routes->lookup || !lg_task_is_done(&routes->lookup->task, wait))
 		return 0;
@@ -129,14 +133,8 @@ static int refresh(struct lg_routes *routes, int64_t wait, struct kt_err *err)
 	return rc;
 }
 
-static void end_dialing(struct lg_lane *lane)
-{
-	lg_dialer_free(lane->dialer);
-	lane->dialer = NULL;
-}
-
 /* Starts to connect unless that is under way, and waits for a new attempt at most `wait` ns. */
-static enum lg_dialed dial(const struct lg_routes *routes, struct lg_lane *lane, int64_t wait, struct kc_conn **conn,
+static enum lg_dialed dial(struct lg_routes *routes, struct lg_lane *lane, int64_t wait, struct kc_conn **conn,
 			   struct kt_err *err)
 {
 	enum lg_dialed dialed;
@@ -150,7 +148,7 @@ static enum lg_dialed dial(const struct lg_routes *routes, struct lg_lane *lane,
 	}
 	dialed = lg_dialer_poll(lane->dialer, wait, conn, err);
 	if (dialed != LG_DIAL_PENDING)
-		end_dialing(lane);
+		end_dialing(routes, lane);
 	return dialed;
 }
 
@@ -213,9 +211,10 @@ void lg_routes_fini(struct lg_routes *routes)
 {
 	end_lookup(routes);
 	for (int i = 0; i < routes->nlanes; i++) {
-		end_dialing(&routes->lanes[i]);
+		end_dialing(routes, &routes->lanes[i]);
 		kc_free(routes->lanes[i].conn);
 	}
+	lg_dialer_free(routes->retired);
 	free(routes->leaders);
 }
 
@@ -249,11 +248,10 @@ enum lg_lane_state lg_lane_watch(struct lg_routes *routes, struct lg_lane *lane,
 
 	if (!due || now - MAX(due, lane->heard_at) < SILENCE) {
 		if (lane->dialer)
-			end_dialing(lane);
+			end_dialing(routes, lane);
 		return LG_LANE_RESPONSIVE;
 	}
 	kt_err_init(&ignored);
-	kc_note_silent(lane->host, lane->port);
 	routes->stale |= !routes->lookup && now >= routes->refresh_at + BACKOFF;
 	refresh(routes, 0, &ignored);
 	if (now < lane->retry_at)
@@ -322,7 +320,7 @@ bool lg_lane_ready(struct lg_routes *routes, struct lg_lane *lane, int in_flight
 
 void lg_lane_close(struct lg_routes *routes, struct lg_lane *lane)
 {
-	end_dialing(lane);
+	end_dialing(routes, lane);
 	kc_free(lane->conn);
 	lane->conn = NULL;
 	lane->retry_at = lg_now() + BACKOFF;

@@ -30,6 +30,7 @@ struct lg_routes {
 	bool stale;              /* the leaders must be asked for again */
 	int64_t refresh_at;      /* ns of lg_now(): not asked again before */
 	struct lg_lookup *lookup;   /* in progress; may be NULL */
+	struct lg_dialer *retired;  /* see lg_dialer_retire() */
 };
 
 /* Asks for the leaders and opens a connection to each. lg_routes_fini() may be called whatever the outcome. Errors:

@@ -20,13 +20,13 @@ static void *run_thread(void *arg)
 	return NULL;
 }
 
-void lg_task_start(struct lg_task *task, void (*run)(void *arg), void *arg)
+void lg_task_start(struct lg_task *task, void (*run)(void *arg), void *arg, struct kt_err *err)
 {
 	*task = (struct lg_task){.run = run, .arg = arg, .began = lg_now()};
 	task->has_thread = pthread_create(&task->thread, NULL, run_thread, task) == 0;
 	if (task->has_thread)
 		return;
-	run(arg);
+	kt_fail(err, KT_ESYS, "cannot start a thread for a connection to a broker");
 	task->done = true;
 }
 
@@ -49,5 +49,10 @@ bool lg_task_is_done(struct lg_task *task, int64_t wait)
 void lg_task_cancel(struct lg_task *task)
 {
 	task->cancelled = true;
+}
+
+void lg_task_end(struct lg_task *task)
+{
+	lg_task_cancel(task);
 	join(task);
 }

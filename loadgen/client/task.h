@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/text/err.h"
+
 struct lg_task {
 	void (*run)(void *arg);
 	void *arg;
@@ -16,11 +18,13 @@ struct lg_task {
 	atomic_bool done, cancelled;
 };
 
-/* If no thread can be started, the function runs at once. */
-void lg_task_start(struct lg_task *task, void (*run)(void *arg), void *arg);
+/* If no thread can be started, the task is done without having run, and err says so. */
+void lg_task_start(struct lg_task *task, void (*run)(void *arg), void *arg, struct kt_err *err);
 /* Waits at most `wait` ns. Once it returns true, the task's results may be read. */
 bool lg_task_is_done(struct lg_task *task, int64_t wait);
-/* Ends the task's waits, and returns when it is done. */
+/* Ends the task's waits soon. Returns at once. */
 void lg_task_cancel(struct lg_task *task);
+/* Cancels the task, and returns when it is done. */
+void lg_task_end(struct lg_task *task);
 
 #endif

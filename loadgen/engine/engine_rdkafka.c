@@ -15,8 +15,8 @@
 #include "loadgen/engine/deliveries.h"
 #include "loadgen/engine/transaction.h"
 
-#define REACH_MS 10000
-#define FIRST_SHARE_MS 500
+#define REACH_MS 30000
+#define REACH_SLICE_MS 100
 #define SPAN_BYTES 16384
 #define FEW_PARTITIONS 16
 /* How long what is in flight may take after the user asked to stop. */
@@ -115,12 +115,21 @@ int lg_rdkafka_check(struct lg_load *load, struct kt_err *err)
 	return 0;
 }
 
+/* librdkafka requests the topic's metadata by itself. rd_kafka_metadata() cannot be interrupted, and each repetition of
+ * it would queue another request on a slow broker. */
+static bool await_metadata(rd_kafka_t *rk)
+{
+	for (int64_t now = kc_now_ms(), end = now + REACH_MS; now < end && !lg_stopped(); now = kc_now_ms())
+		/* It also returns early if the metadata names no controller. */
+		if (rd_kafka_controllerid(rk, REACH_SLICE_MS) >= 0 || kc_now_ms() - now < REACH_SLICE_MS / 2)
+			return true;
+	return false;
+}
+
 static int open_producer(struct producer *producer, struct kt_err *err)
 {
 	const struct lg_phase *phase = producer->load->phase;
-	const struct rd_kafka_metadata *metadata;
 	rd_kafka_conf_t *conf = make_conf(producer->load, err);
-	rd_kafka_resp_err_t code;
 
 	if (!conf || !(producer->rk = kc_rd_new(RD_KAFKA_PRODUCER, conf, err)))
 		return err->code;
@@ -128,17 +137,10 @@ static int open_producer(struct producer *producer, struct kt_err *err)
 	if (!producer->rkt)
 		return kt_fail(err, KT_EUSAGE, "librdkafka rejects the topic name \"%s\"", phase->topic);
 	/* the first record must not wait for what every later one finds ready */
-	for (int64_t share = FIRST_SHARE_MS, end = kc_now_ms() + REACH_MS;; share *= 2) {
-		code = rd_kafka_metadata(producer->rk, 0, producer->rkt, &metadata, (int)MIN(share, end - kc_now_ms()));
-		if ((code != RD_KAFKA_RESP_ERR__TIMED_OUT && code != RD_KAFKA_RESP_ERR__TRANSPORT) || lg_stopped() ||
-		    kc_now_ms() + FIRST_SHARE_MS >= end)
-			break;
-	}
-	if (code)
-		return kt_fail(err, KT_ENET, "cannot get the metadata of topic %s: "
-			       "%s", phase->topic, rd_kafka_err2str(code));
-	rd_kafka_metadata_destroy(metadata);
-	return phase->transaction > 0 ? lg_transactions_init(producer->rk, producer->load, err) : 0;
+	if (!await_metadata(producer->rk))
+		return kt_fail(err, KT_ENET, "cannot get the metadata of topic %s: librdkafka got no response from any "
+			       "broker", phase->topic);
+	return phase->transaction > 0 ? lg_transactions_init(producer->rk, err) : 0;
 }
 
 /* ---- sending ---- */
@@ -160,7 +162,7 @@ static rd_kafka_resp_err_t hand_over(struct producer *producer, const struct lg_
 		rd_kafka_resp_err_t code = lg_rd_produce(producer->rk, producer->rkt, draft, &delivery->index[i]);
 
 		if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || lg_stopped() || empty ||
-		    lg_load_gives_up(producer->load) || producer->blocked - span->intended > ROOM_WAIT)
+		    producer->blocked - span->intended > ROOM_WAIT)
 			return code;
 		lg_pause(LG_MS);
 		empty = rd_kafka_outq_len(producer->rk) == 0;
@@ -207,8 +209,7 @@ static int drop_rest(struct producer *producer, struct lg_delivery *delivery, in
 	rest.first += sent;
 	rest.n -= sent;
 	for (int32_t i = 0; i < rest.n && !consequence; i++)
-		lg_load_outcome(producer->load, delivery->illegal, code,
-				full && (lg_stopped() || producer->load->abandoned), rd_kafka_err2str(code));
+		lg_load_outcome(producer->load, delivery->illegal, code, full && lg_stopped(), rd_kafka_err2str(code));
 	lg_load_settle(producer->load, &rest, LG_NOT_SENT);
 	lg_delivery_release(delivery, rest.n);
 	return err->code;
@@ -260,8 +261,7 @@ static void flush(struct producer *producer)
 	while (rd_kafka_flush(producer->rk, 50)) {
 		if (lg_stopped() && give_up == INT64_MAX)
 			give_up = lg_now() + STOP_FLUSH;
-		if (lg_now() >= give_up || lg_load_gives_up(producer->load) ||
-		    rd_kafka_fatal_error(producer->rk, NULL, 0)) {
+		if (lg_now() >= give_up || rd_kafka_fatal_error(producer->rk, NULL, 0)) {
 			rd_kafka_purge(producer->rk, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
 			rd_kafka_flush(producer->rk, 1000);
 			return;
@@ -346,8 +346,7 @@ static int send_all(struct producer *producer, struct kt_err *err)
 		span.sent = lg_now();
 		span.intended = paced ? load->started + at : span.sent;
 		span.held = span.intended <= producer->blocked;
-		if (lg_stopped() || load->abandoned || lg_load_over(load, span.intended) ||
-		    send_next(producer, span, err))
+		if (lg_stopped() || lg_load_over(load, span.intended) || send_next(producer, span, err))
 			break;
 		producer->index += span.n;
 		span.partition = (span.partition + 1) % spread;
@@ -406,7 +405,7 @@ int lg_rdkafka_run(struct lg_load *load, struct kt_err *err)
 	lg_deliveries_stop(&deliveries, err);
 	check_fatal(&producer, err);
 	rc = err->code;
-	load->complete = rc == 0 && !lg_stopped() && !load->abandoned;
+	load->complete = rc == 0 && !lg_stopped();
 out:
 	close_producer(&producer);
 	return rc;

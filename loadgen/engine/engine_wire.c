@@ -20,6 +20,7 @@ enum { AHEAD = 64, RECORD_ERRORS_VERSION = 8, FLEXIBLE_VERSION = 9, CORRELATION_
 #define AHEAD_NS (100 * LG_MS)     /* nothing is encoded earlier than this before it is due */
 #define ENCODE_NS (LG_MS / 10)     /* longest stretch of encoding without a look at the connections */
 #define ANSWER_MS 30000
+#define DEPOSED_MS 4000            /* replaces ANSWER_MS for a silent former leader at the end of a phase */
 #define STOP_WAIT (KC_HURRY_GRACE_MS * LG_MS)
 
 /* The requests on one connection that wait for an answer, oldest first. */
@@ -103,9 +104,11 @@ static void drop_lane(struct wire *wire, struct lg_lane *lane, bool expected, co
 	lg_lane_close(&wire->routes, lane);
 }
 
-static bool must_end(struct wire *wire)
+/* A slow broker looks like a hung one. So requests are given up before their timeout only where an unknown outcome is
+ * no violation. */
+static bool may_give_up(const struct wire *wire)
 {
-	return lg_stopped() || lg_load_gives_up(wire->load);
+	return wire->load->phase->allowed.retriable;
 }
 
 /* Requests stay pending on a silent broker whose partition has moved, because it may still respond. They are part of
@@ -133,8 +136,8 @@ static bool write_is_futile(const void *arg)
 	struct wire *wire = (struct wire *)arg;
 	bool has_moved;
 
-	return wire->writing && (lg_load_gives_up(wire->load) ||
-				 watch(wire, wire->writing, &has_moved) == LG_LANE_DEAD || has_moved);
+	return wire->writing && (watch(wire, wire->writing, &has_moved) == LG_LANE_DEAD || has_moved) &&
+	       may_give_up(wire);
 }
 
 /* After a failure on a connection; lack of memory is none of its own, and ends the run. */
@@ -146,7 +149,7 @@ static void give_up(struct wire *wire, struct lg_lane *lane, const struct kt_err
 	if (err->code == KT_ENOMEM)
 		wire->fatal = *err;
 	else
-		drop_lane(wire, lane, err->code == KT_ETIMEOUT && must_end(wire), kt_err_line(err, text, sizeof text));
+		drop_lane(wire, lane, err->code == KT_ETIMEOUT && lg_stopped(), kt_err_line(err, text, sizeof text));
 }
 
 /* ---- encoding ahead ---- */
@@ -442,11 +445,11 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	return rc ? kt_fail(err, rc, "out of memory for tracking records") : 0;
 }
 
-static bool overdue(const struct flights *flights)
+static bool overdue(const struct flights *flights, int64_t ms)
 {
 	const struct lg_parcel *parcel = oldest(flights);
 
-	return parcel && lg_now() - parcel->sent > ANSWER_MS * LG_MS;
+	return parcel && lg_now() - parcel->sent > ms * LG_MS;
 }
 
 /* Takes all answers that have arrived. */
@@ -469,11 +472,12 @@ static void wait_and_read(struct wire *wire, int64_t until)
 	lg_routes_poll(&wire->routes, until, read_lane, wire);
 	for (int i = 0; i < wire->routes.nlanes; i++) {
 		struct lg_lane *lane = &wire->routes.lanes[i];
-		bool has_moved;
+		bool has_moved = false;
 
-		if (lane->conn && watch(wire, lane, &has_moved) == LG_LANE_DEAD)
+		if (lane->conn && watch(wire, lane, &has_moved) == LG_LANE_DEAD && may_give_up(wire))
 			drop_lane(wire, lane, false, "the broker is back, but did not respond on this connection");
-		else if (overdue(&wire->flights[i]))
+		else if (overdue(&wire->flights[i],
+				 has_moved && wire->planned_all && may_give_up(wire) ? DEPOSED_MS : ANSWER_MS))
 			drop_lane(wire, lane, false, "the request timed out without a response");
 	}
 }
@@ -509,25 +513,24 @@ static bool has_work(const struct wire *wire)
 static void run_load(struct wire *wire)
 {
 	look_ahead(wire, lg_now());
-	while (!wire->fatal.code && has_work(wire) && !must_end(wire)) {
+	while (!wire->fatal.code && has_work(wire) && !lg_stopped()) {
 		send_due(wire);
 		plan_some(wire);
 		if (!wire->fatal.code && has_work(wire))
 			wait_and_read(wire, next_wake(wire));
 	}
-	wire->load->complete = !lg_stopped() && !wire->load->abandoned && !wire->fatal.code;
+	wire->load->complete = !lg_stopped() && !wire->fatal.code;
 }
 
 /* After the user stopped the run: a short while for what is in flight. */
 static void wind_down(struct wire *wire)
 {
-	int64_t end = wire->load->abandoned ? 0 : lg_now() + STOP_WAIT;
+	int64_t end = lg_now() + STOP_WAIT;
 
 	while (in_flight(wire) > 0 && lg_now() < end && !wire->fatal.code)
 		wait_and_read(wire, lg_now() + 10 * LG_MS);
 	for (int i = 0; i < wire->routes.nlanes; i++)
-		drop_lane(wire, &wire->routes.lanes[i], true,
-			  wire->load->abandoned ? "the phase ended without a response" : "the run was stopped");
+		drop_lane(wire, &wire->routes.lanes[i], true, "the run was stopped");
 	for (; wire->ahead_ring.n > 0; lg_ring_drop(&wire->ahead_ring)) {
 		struct lg_span span = lg_parcel_span(&wire->ahead[wire->ahead_ring.first]);
 

@@ -7,14 +7,13 @@ enum { ATTEMPT_MS = 500 };
 
 #define PATIENCE (60 * LG_SECOND)
 
-static rd_kafka_error_t *with_retries(rd_kafka_error_t *(*call)(rd_kafka_t *, int), rd_kafka_t *rk,
-				      struct lg_load *load)
+static rd_kafka_error_t *with_retries(rd_kafka_error_t *(*call)(rd_kafka_t *, int), rd_kafka_t *rk)
 {
 	int64_t deadline = lg_now() + PATIENCE, since = kc_now_ms();
 	rd_kafka_error_t *error;
 
 	while ((error = call(rk, ATTEMPT_MS)) && rd_kafka_error_is_retriable(error) && lg_now() < deadline &&
-	       !kc_wait_is_cancelled(since) && !lg_load_gives_up(load)) {
+	       !kc_wait_is_cancelled(since)) {
 		rd_kafka_error_destroy(error);
 		lg_pause(10 * LG_MS);
 	}
@@ -30,9 +29,9 @@ static int take_error(const char *operation, rd_kafka_error_t *error, struct kt_
 	return KT_EPEER;
 }
 
-int lg_transactions_init(rd_kafka_t *rk, struct lg_load *load, struct kt_err *err)
+int lg_transactions_init(rd_kafka_t *rk, struct kt_err *err)
 {
-	return take_error("initialize transactions", with_retries(rd_kafka_init_transactions, rk, load), err);
+	return take_error("initialize transactions", with_retries(rd_kafka_init_transactions, rk), err);
 }
 
 int lg_transaction_begin(rd_kafka_t *rk, struct kt_err *err)
@@ -43,20 +42,19 @@ int lg_transaction_begin(rd_kafka_t *rk, struct kt_err *err)
 int lg_transaction_end(rd_kafka_t *rk, struct lg_load *load, bool commit, struct kt_err *err)
 {
 	if (commit) {
-		rd_kafka_error_t *error = with_retries(rd_kafka_commit_transaction, rk, load);
+		rd_kafka_error_t *error = with_retries(rd_kafka_commit_transaction, rk);
 
 		/* A commit that failed may have been applied by an earlier attempt. */
 		lg_ledger_end_transaction(load->ledger, error ? LG_UNKNOWN : LG_ACKED);
 		load->counters.committed += !error;
 		if (!error || !rd_kafka_error_txn_requires_abort(error))
 			return take_error("commit a transaction", error, err);
-		lg_load_outcome(load, NULL, rd_kafka_error_code(error), lg_stopped() || load->abandoned,
-				rd_kafka_error_string(error));
+		lg_load_outcome(load, NULL, rd_kafka_error_code(error), lg_stopped(), rd_kafka_error_string(error));
 		rd_kafka_error_destroy(error);
 	} else {
 		/* No commit was requested, so the records must stay invisible even if the abort fails. */
 		lg_ledger_end_transaction(load->ledger, LG_ABORTED);
 		load->counters.aborted++;
 	}
-	return take_error("abort a transaction", with_retries(rd_kafka_abort_transaction, rk, load), err);
+	return take_error("abort a transaction", with_retries(rd_kafka_abort_transaction, rk), err);
 }

@@ -6,7 +6,7 @@
 
 #include "loadgen/measure/load.h"
 
-int lg_transactions_init(rd_kafka_t *rk, struct lg_load *load, struct kt_err *err);
+int lg_transactions_init(rd_kafka_t *rk, struct kt_err *err);
 int lg_transaction_begin(rd_kafka_t *rk, struct kt_err *err);
 /* Commits or aborts, and applies the outcome to the ledger. All records must have had their delivery reports. After a
  * failure the producer is unusable. */

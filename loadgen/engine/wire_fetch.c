@@ -317,15 +317,6 @@ static void read_until(struct fetcher *fetcher, int64_t until)
 	}
 }
 
-/* The user has stopped the run, or its time has been up for a while without a response. */
-static bool must_end(const struct fetcher *fetcher)
-{
-	const struct lg_fetch_stats *stats = fetcher->stats;
-	int64_t since = lg_now() - LG_END_WAIT, duration = (int64_t)(fetcher->opts->rate.seconds * 1e9);
-
-	return lg_stopped() || (duration > 0 && stats->started + duration < since && stats->last < since);
-}
-
 /* Waits for the time and for room, reading meanwhile, until the user stops, memory runs out, or nobody has taken the
  * request for so long that its answer would come too late. */
 static void send_at(struct fetcher *fetcher, int32_t partition, int64_t intended)
@@ -333,7 +324,7 @@ static void send_at(struct fetcher *fetcher, int32_t partition, int64_t intended
 	int64_t too_late = intended + ANSWER_MS * LG_MS;
 	bool held = false;
 
-	while (!must_end(fetcher) && !fetcher->fatal.code) {
+	while (!lg_stopped() && !fetcher->fatal.code) {
 		int64_t now = lg_now();
 
 		if (now >= intended && send_request(fetcher, partition, intended))
@@ -358,12 +349,12 @@ static void run(struct fetcher *fetcher)
 		if (!paced && fetcher->opts->rate.seconds > 0 && lg_now() >= end)
 			break;
 		send_at(fetcher, (int32_t)(i % fetcher->opts->npartitions), paced ? start + at : lg_now());
-		if (must_end(fetcher) || fetcher->fatal.code)
+		if (lg_stopped() || fetcher->fatal.code)
 			break;
 		read_until(fetcher, 0);
 	}
 	stop = lg_now() + STOP_WAIT;
-	while (in_flight(fetcher) > 0 && !fetcher->fatal.code && (lg_stopped() ? lg_now() < stop : !must_end(fetcher)))
+	while (in_flight(fetcher) > 0 && !fetcher->fatal.code && (lg_stopped() ? lg_now() < stop : !lg_stopped()))
 		read_until(fetcher, lg_now() + 10 * LG_MS);
 	fetcher->stats->unanswered += in_flight(fetcher);
 }

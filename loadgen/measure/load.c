@@ -83,12 +83,6 @@ static int64_t waiting_since(const struct lg_span *span)
 	return span->held || span->sent <= 0 ? span->intended : span->sent;
 }
 
-static void note_alive(struct lg_load *load, int64_t until)
-{
-	if (until > atomic_load_explicit(&load->alive_at, memory_order_relaxed))
-		atomic_store_explicit(&load->alive_at, until, memory_order_relaxed);
-}
-
 void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fate fate)
 {
 	_Atomic int64_t *counters[LG_NFATES] = {
@@ -101,8 +95,6 @@ void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fa
 
 	lg_ledger_settle(load->ledger, span->partition, span->first, span->n, fate);
 	*counters[fate] += span->n;
-	if (fate == LG_REFUSED || fate == LG_REFUSED_WITH_BATCH)
-		note_alive(load, lg_now());
 	if (fate == LG_REFUSED || fate == LG_REFUSED_WITH_BATCH || lg_stopped())
 		return;
 	pthread_mutex_lock(&load->lock);
@@ -119,7 +111,6 @@ int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset
 
 	lg_meter_acked(&load->meter, span->intended, span->sent, now, span->requests > 0 ? span->requests : span->n);
 	load->last_acked = now;
-	note_alive(load, now);
 	load->counters.acked += span->n;
 	pthread_mutex_lock(&load->lock);
 	lg_outages_ack(&load->outages, span->partition, waiting_since(span), now);
@@ -141,7 +132,6 @@ void lg_load_throttled(struct lg_load *load, int32_t ms)
 		return;
 	load->counters.throttled++;
 	load->counters.throttle_ms += ms;
-	note_alive(load, lg_now() + ms * LG_MS);
 }
 
 bool lg_load_over(const struct lg_load *load, int64_t intended)
@@ -150,15 +140,6 @@ bool lg_load_over(const struct lg_load *load, int64_t intended)
 
 	return (seconds > 0 && intended > load->started + (int64_t)(seconds * 1e9)) ||
 	       (load->end && intended >= *load->end);
-}
-
-bool lg_load_gives_up(struct lg_load *load)
-{
-	int64_t since = lg_now() - LG_END_WAIT;
-
-	if (load->started && load->alive_at < since && lg_load_over(load, since))
-		load->abandoned = true;
-	return load->abandoned;
 }
 
 double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until)

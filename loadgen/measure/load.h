@@ -56,8 +56,6 @@ struct lg_load {
 	struct lg_guarantee guarantee;
 	bool idempotent;             /* a retry may then be acknowledged without an offset */
 	int64_t started, last_sent, last_acked;   /* ns of lg_now(); 0: never */
-	_Atomic int64_t alive_at;    /* the last response, or the end of the throttle time that it asked for */
-	_Atomic bool abandoned;      /* see lg_load_gives_up() */
 	double records_per_request;  /* 0: unknown */
 	bool complete;               /* the whole schedule was sent and every operation settled */
 	pthread_mutex_t lock;        /* of event and outages */
@@ -95,9 +93,6 @@ void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int
 void lg_load_throttled(struct lg_load *load, int32_t ms);
 /* Has the phase ended by this time, although its schedule goes on? */
 bool lg_load_over(const struct lg_load *load, int64_t intended);
-/* For an engine that is waiting: true, from then on, once the phase's time has been up for LG_END_WAIT without a
- * response. Never for a phase that only has a count of records. */
-bool lg_load_gives_up(struct lg_load *load);
 /* n per second, from the start of the phase to `until` or to the end of the last arrival's slot in the schedule. */
 double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until);
 bool lg_load_too_unavailable(const struct lg_load *load);

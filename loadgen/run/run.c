@@ -217,9 +217,6 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	else if (down && i + 1 == run->plan->nphases && phase->load.outcomes.unexpected == 0 &&
 		 phase->load.phase->max_unavailable < 0)
 		lg_run_doubt(run, "writes were still failing when the load ended");
-	else if (phase->load.abandoned && !phase->load.phase->allowed.retriable)
-		lg_run_doubt(run, "records of phase %s had no response %d s after the phase ended",
-			     phase->load.phase->name, (int)(LG_END_WAIT / LG_SECOND));
 	else if (untried && !lg_stopped())
 		lg_run_doubt(run, "phase \"%s\" did not test %sthe invalid record kind \"%s\"; send more records, or "
 			     "raise that kind's fraction in --illegal",

@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "loadgen/engine/scan.h"
-#include "lib/client/wait.h"
 #include "loadgen/run/key_offsets.h"
 #include "loadgen/run/run.h"
 #include "loadgen/workload/clock.h"
@@ -15,7 +14,7 @@
 #define GRACE_ACKS_1 (45 * LG_SECOND)
 
 /* Longer than librdkafka's longest pause between attempts to reconnect. */
-enum { LIVE_IDLE_MS = 15000, BRIEF_IDLE_MS = 2000 };
+enum { LIVE_IDLE_MS = 15000, BRIEF_IDLE_MS = 2000, STOPPED_IDLE_MS = 500 };
 
 /* The state of verifying one partition. */
 struct verifier {
@@ -290,7 +289,7 @@ static void finish_live_reader(struct lg_run *run)
 			lg_reader_set_target(run->reader, verifier.topic->name, p, end);
 		}
 	}
-	if (!lg_reader_wait(run->reader, run->stopped ? KC_HURRIED_WAIT_MS : BRIEF_IDLE_MS, !run->stopped) &&
+	if (!lg_reader_wait(run->reader, run->stopped ? STOPPED_IDLE_MS : BRIEF_IDLE_MS, !run->stopped) &&
 	    !lg_stopped() && more_ms > 0) {
 		fprintf(stderr,
 			"loadgen: the consumer that verifies records during the load is stuck; waiting up to "

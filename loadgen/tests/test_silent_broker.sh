@@ -21,39 +21,47 @@ ends() {
 	holds "$dir/$1/result.json" '.seconds < 29'
 }
 hang() { jq -nc --arg topic "$1" '{match: {api: "Produce", topic: $topic}, action: {blackHole: true}}'; }
+slow() { jq -nc --arg topic "$1" '{match: {api: "Produce", topic: $topic, nth: 1}, action: {delay: 5000}}'; }
 move() { curl -fsS "$control/v1/events" -d "{\"moveLeader\": {\"topic\": \"$1\", \"node\": $2}}" >/dev/null; }
-# await_rule N: until the rule has matched.
-await_rule() {
-	for ((i = 0; i < 3000; i++)); do
-		curl -fsS "$control/v1/rules/$1" | jq -e '.hits > 0' >/dev/null && return
-		read -rt 0.02 <><(:)
-	done
-	bad "rule $1 never matched"
-}
 
 produce moved -e wire --records 1 --no-verify
 wait "${runs[moved]}"
 move moved 1
-rules "$(hang stopped)" "$(hang wire)" "$(hang rdkafka)" '{"match": {"api": "Produce", "topic": "moved", "nth": 2},
+rules "$(hang stopped)" "$(hang rdkafka)" "$(slow slow-wire)" "$(slow slow-rdkafka)" \
+	'{"match": {"api": "Produce", "topic": "moved", "nth": 2},
 	"action": {"blackHoleResponse": true, "eventsAfter": [{"moveLeader": {"topic": "moved", "node": 2}}]}}'
 produce moved -e wire --rate 100 -d 1 --in-flight 2 --allow-errors retriable
-produce wire -e wire --rate 100 -d 0.1 --no-verify
-produce rdkafka -e rdkafka --rate 100 -d 0.1 --no-verify
+produce slow-wire -e wire --rate 10 -d 0.05 --batch 1
+produce slow-rdkafka -e rdkafka --rate 10 -d 0.05
+produce rdkafka -e rdkafka --rate 100 -d 0.1 --no-verify -X message.timeout.ms=500
 produce stopped -e wire --rate 100 -d 600
-await_rule 1
+await 'a request hangs' has_hits 1 1
 kill "${runs[stopped]}"
 ends stopped 4 'a signal ends the wait for a response'
 ends moved 0 'the load follows a partition that leaves a silent leader'
 holds "$dir/moved/result.json" '.phases[0] | .records.acked > 10 and .records.unknown > 0'
+ends rdkafka 1 'message.timeout.ms ends the wait of the rdkafka engine'
+says _TIMED_OUT
 for engine in wire rdkafka; do
-	ends $engine 4 "the end of a phase ends the wait of the $engine engine"
-	says 'inconclusive'
+	ends slow-$engine 0 "the $engine engine waits for a response that comes 5 s after the end of the phase"
 done
 
-move wire 2
+move stopped 2
 rules '{"match": {"node": 1}, "action": {"blackHole": true}}'
 for engine in wire rdkafka; do
 	expect 0 "the $engine engine passes over a silent bootstrap server" \
-		"$build/loadgen" produce -b "$bootstrap" -t wire -e $engine --records 10
+		"$build/loadgen" produce -b "$bootstrap" -t stopped -e $engine --records 10
 done
+
+# Slow is not silent: CreateTopics is sent once, and the clean-up after a signal succeeds.
+rules '{"match": {"api": "CreateTopics"}, "action": {"delay": 600}}' \
+	'{"match": {"api": "Produce"}, "action": {"delay": 600}}' \
+	'{"match": {"api": "DeleteGroups"}, "action": {"delay": 600}}'
+produce slow -e wire --rate 10 -d 600 --batch 1 --in-flight 2 --group 1 --churn 0
+await 'a record was sent' has_hits 2 1
+kill "${runs[slow]}"
+ends slow 4 'a signal beside a slow broker'
+holds "$dir/slow/result.json" '.phases[0].total.read > 0'
+equal 'the group is deleted' "$(count_groups kassay-loadgen)" 0
+check 'CreateTopics was sent once' control_holds rules/1 '.hits == 1'
 finish

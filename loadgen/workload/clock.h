@@ -7,8 +7,6 @@
 
 #define LG_MS INT64_C(1000000)
 #define LG_SECOND INT64_C(1000000000)
-/* Once a phase's time is up, it ends when the broker has not responded for this long. */
-#define LG_END_WAIT (4 * LG_SECOND)
 
 /* Nanoseconds of CLOCK_MONOTONIC. */
 int64_t lg_now(void);
