@@ -17,6 +17,7 @@
 #define DIAL_MS 10000
 #define BACKOFF (100 * LG_MS)
 #define SILENCE (KC_SILENCE_MS * LG_MS)
+#define PROBE_PAUSE_MAX (5 * LG_SECOND)
 #define FIRST_DIAL_WAIT (2 * LG_SECOND)
 
 struct lg_lookup {
@@ -157,7 +158,7 @@ static int open_lane(struct lg_routes *routes, struct lg_lane *lane, int64_t wai
 {
 	enum lg_dialed dialed = dial(routes, lane, wait, &lane->conn, err);
 
-	routes->stale |= dialed == LG_DIAL_PENDING;
+	routes->stale |= dialed == LG_DIAL_PENDING && routes->nlanes > 1;
 	if (!lane->conn)
 		return dialed == LG_DIAL_FAILED ? err->code : 0;
 	lane->version = kc_version(lane->conn, routes->api_key, routes->version_max);
@@ -241,25 +242,26 @@ struct lg_lane *lg_routes_lane(struct lg_routes *routes, int32_t partition, stru
 /* A slow broker looks like a hung one, so the connection stays open, and only the metadata or a probe ends the wait. */
 enum lg_lane_state lg_lane_watch(struct lg_routes *routes, struct lg_lane *lane, int64_t due)
 {
-	int64_t now = lg_now();
+	int64_t now = lg_now(), silence = now - MAX(due, lane->heard_at);
 	struct kt_err ignored;
 	enum lg_dialed dialed;
 	struct kc_conn *probe;
 
-	if (!due || now - MAX(due, lane->heard_at) < SILENCE) {
+	if (!due || silence < SILENCE) {
 		if (lane->dialer)
 			end_dialing(routes, lane);
 		return LG_LANE_RESPONSIVE;
 	}
 	kt_err_init(&ignored);
-	routes->stale |= !routes->lookup && now >= routes->refresh_at + BACKOFF;
+	routes->stale |= routes->nlanes > 1 && !routes->lookup && now >= routes->refresh_at + BACKOFF;
 	refresh(routes, 0, &ignored);
 	if (now < lane->retry_at)
 		return LG_LANE_SILENT;
 	dialed = dial(routes, lane, 0, &probe, &ignored);
 	kc_free(probe);
+	/* A broker that serves the probe is only slow, and frequent probes would add to its load. */
 	if (dialed != LG_DIAL_PENDING)
-		lane->retry_at = now + SILENCE;
+		lane->retry_at = now + (dialed == LG_DIAL_CONNECTED ? MIN(silence, PROBE_PAUSE_MAX) : SILENCE);
 	return dialed == LG_DIAL_OVERTAKEN ? LG_LANE_DEAD : LG_LANE_SILENT;
 }
 

@@ -28,6 +28,11 @@ fault() {
 			-H h=v --batch 1 -X batch.num.messages=1 -X retries=0 --out "$dir/$topic" "${@:3}" \
 			>"$dir/$topic.txt" 2>&1 &
 		running+=($!)
+		# More runs at once would starve the broker on a busy machine, and their requests would time out.
+		if [ ${#running[@]} -ge 8 ]; then
+			wait "${running[0]}"
+			running=("${running[@]:1}")
+		fi
 	done
 }
 
@@ -36,8 +41,6 @@ for name in value late-value stamp cut-value key null-key header no-header extra
 	fault $name 'exit: 1, corrupt: $n'
 done
 fault value 'exit: 1, corrupt: $n' --payload-file "$dir/values"
-wait "${running[@]}"
-running=()
 fault early-value 'exit: 1, corrupt: $n'
 for name in drop late-drop null-value; do
 	fault $name 'exit: 1, lost: $n'
