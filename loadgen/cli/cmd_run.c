@@ -17,7 +17,8 @@ static const struct kt_opt options[] = {
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and histogram logs to this directory"),
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	LG_OPT_CONTROL_TOKEN,
-	KT_FLAG(0, "allow-exec", &given.allow_exec, "let the scenario's \"exec\" steps run their commands"),
+	KT_FLAG(0, "allow-exec", &given.allow_exec,
+		"let the scenario run the commands of its \"exec\" steps and \"faultCommands\""),
 	KT_GROUP("Options for all phases, in addition to the scenario's settings"),
 	LG_OPT_ALLOW_ERRORS(&given.allow),
 	LG_OPT_RECORDS(given.records),
@@ -36,8 +37,8 @@ static const struct kt_cli cli = {
 	.min_args = 1,
 	.max_args = 1,
 	.about = "Creates the scenario's missing topics and runs its load phases one after the other. The scenario's "
-		"steps (upgrades, config changes, restarts) run during the load. Afterwards, all records are read back "
-		"and verified.",
+		"steps (upgrades, config changes, restarts, faults) run during the load. Afterwards, all records are "
+		"read back and verified.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples = "loadgen run upgrade.json --bootstrap-server 127.0.0.1:9092 --out out/upgrade",
@@ -63,6 +64,10 @@ static int make_plan(const char *file, struct kt_err *err)
 			return kt_fail(err, KT_EUSAGE, "the scenario was not started: step %d would run the command "
 				       "\"%s\"; give --allow-exec to permit this", i + 1,
 				       plan.steps[i].argv[0]);
+	for (int kind = 0; kind < LG_FAULT_KINDS; kind++)
+		if (plan.fault_commands[kind].start && !given.allow_exec)
+			return kt_fail(err, KT_EUSAGE, "the scenario was not started: its \"faultCommands\" would run "
+				       "\"%s\"; give --allow-exec to permit this", plan.fault_commands[kind].start[0]);
 	for (struct lg_phase *phase = plan.phases; phase < plan.phases + plan.nphases; phase++)
 		if (lg_record_options_apply(&given.records, &phase->shape, &plan.arena, err) ||
 		    lg_phase_mix_invalid(phase, err) || lg_allow_errors(&phase->allowed, given.allow, err) ||

@@ -3,7 +3,6 @@
  * The calling thread hands records over at their intended times; a second thread serves the delivery reports, so that a
  * sleeping pacer never delays the end of a latency.
  */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -59,21 +58,17 @@ static void read_guarantee(struct lg_load *load, const rd_kafka_conf_t *conf)
 	load->guarantee.ordered = idempotent || no_retry || conf_is(conf, "max.in.flight", "1");
 }
 
-/* Workers get different ids, or they would fence each other. */
 static int set_transactional_id(const struct lg_load *load, rd_kafka_conf_t *conf, struct kt_err *err)
 {
 	const char *given = lg_phase_property(load->plan, load->phase, "transactional.id");
-	char id[300];
+	char id[LG_TRANSACTIONAL_ID_SIZE];
 
 	if (load->phase->transaction == 0)
 		return given ? kt_fail(err, KT_EUSAGE, "the property transactional.id can be used only with "
 				       "--transaction, or with \"transactions\" in the scenario") : 0;
 	if (given && load->plan->worker.count == 0)
 		return 0;
-	if (given)
-		snprintf(id, sizeof id, "%.250s-%d", given, load->plan->worker.index);
-	else
-		snprintf(id, sizeof id, "kassay-loadgen-%016" PRIx64, load->run);
+	lg_load_transactional_id(load, id);
 	return kc_rd_set(conf, "transactional.id", id, err);
 }
 

@@ -445,13 +445,6 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	return rc ? kt_fail(err, rc, "out of memory for tracking records") : 0;
 }
 
-static bool overdue(const struct flights *flights, int64_t ms)
-{
-	const struct lg_parcel *parcel = oldest(flights);
-
-	return parcel && lg_now() - parcel->sent > ms * LG_MS;
-}
-
 /* Takes all answers that have arrived. */
 static void read_lane(void *arg, struct lg_lane *lane)
 {
@@ -472,12 +465,13 @@ static void wait_and_read(struct wire *wire, int64_t until)
 	lg_routes_poll(&wire->routes, until, read_lane, wire);
 	for (int i = 0; i < wire->routes.nlanes; i++) {
 		struct lg_lane *lane = &wire->routes.lanes[i];
+		const struct lg_parcel *parcel = oldest(&wire->flights[i]);
 		bool has_moved = false;
 
 		if (lane->conn && watch(wire, lane, &has_moved) == LG_LANE_DEAD && may_give_up(wire))
 			drop_lane(wire, lane, false, "the broker is back, but did not respond on this connection");
-		else if (overdue(&wire->flights[i],
-				 has_moved && wire->planned_all && may_give_up(wire) ? DEPOSED_MS : ANSWER_MS))
+		else if (parcel && lg_now() - parcel->sent >
+			 (has_moved && wire->planned_all && may_give_up(wire) ? DEPOSED_MS : ANSWER_MS) * LG_MS)
 			drop_lane(wire, lane, false, "the request timed out without a response");
 	}
 }

@@ -142,6 +142,7 @@ static void change_members(struct supervisor *supervisor)
 		supervisor->slots[slot]->order = change;
 	else
 		start_member(supervisor, slot);
+	supervisor->group->changes++;
 	supervisor->next = (change + 1) % LG_NO_CHANGE;
 	if (supervisor->next == LG_FREEZE && supervisor->group->spec->members == 1) /* nobody would take over */
 		supervisor->next = LG_JOIN;

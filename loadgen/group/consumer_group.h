@@ -24,6 +24,7 @@ struct lg_consumer_group {
 	int32_t ntarget;
 	json_t *duplicated;	 /* after the check: the ranges of the copies that a later one repeats; may be NULL */
 	_Atomic int64_t quit_at; /* when the members were told to leave; 0: not yet */
+	atomic_int changes;	 /* of members, begun so far */
 	atomic_bool draining;
 	bool started, checked;
 	pthread_t supervisor;

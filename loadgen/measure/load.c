@@ -1,5 +1,6 @@
 #include "loadgen/measure/load.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -132,6 +133,29 @@ void lg_load_throttled(struct lg_load *load, int32_t ms)
 		return;
 	load->counters.throttled++;
 	load->counters.throttle_ms += ms;
+}
+
+bool lg_load_close(struct lg_load *load)
+{
+	bool down;
+
+	pthread_mutex_lock(&load->lock);
+	load->ended = true;
+	down = lg_outages_close(&load->outages, lg_now());
+	pthread_mutex_unlock(&load->lock);
+	return down;
+}
+
+void lg_load_transactional_id(const struct lg_load *load, char id[LG_TRANSACTIONAL_ID_SIZE])
+{
+	const char *given = lg_phase_property(load->plan, load->phase, "transactional.id");
+
+	if (!given)
+		snprintf(id, LG_TRANSACTIONAL_ID_SIZE, "kassay-loadgen-%016" PRIx64, load->run);
+	else if (load->plan->worker.count > 0)
+		snprintf(id, LG_TRANSACTIONAL_ID_SIZE, "%.250s-%d", given, load->plan->worker.index);
+	else
+		snprintf(id, LG_TRANSACTIONAL_ID_SIZE, "%s", given);
 }
 
 bool lg_load_over(const struct lg_load *load, int64_t intended)

@@ -56,6 +56,7 @@ struct lg_load {
 	struct lg_guarantee guarantee;
 	bool idempotent;             /* a retry may then be acknowledged without an offset */
 	int64_t started, last_sent, last_acked;   /* ns of lg_now(); 0: never */
+	_Atomic bool ended;          /* the engine has returned; set with the lock held */
 	double records_per_request;  /* 0: unknown */
 	bool complete;               /* the whole schedule was sent and every operation settled */
 	pthread_mutex_t lock;        /* of event and outages */
@@ -91,6 +92,11 @@ int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset
 /* Counts a response. An error that the phase allows counts as expected. */
 void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int code, bool expected, const char *text);
 void lg_load_throttled(struct lg_load *load, int32_t ms);
+/* Marks the load as ended. Returns true if a partition was still unavailable. */
+bool lg_load_close(struct lg_load *load);
+enum { LG_TRANSACTIONAL_ID_SIZE = 300 };
+/* Of the phase's producer. Workers get different ids, or they would fence each other. */
+void lg_load_transactional_id(const struct lg_load *load, char id[LG_TRANSACTIONAL_ID_SIZE]);
 /* Has the phase ended by this time, although its schedule goes on? */
 bool lg_load_over(const struct lg_load *load, int64_t intended);
 /* n per second, from the start of the phase to `until` or to the end of the last arrival's slot in the schedule. */

@@ -74,6 +74,35 @@ static void add_row(struct kt_table *table, size_t number, const json_t *step)
 		kt_table_add(table, "%lld", lg_integer(json_object_get(load, period_names[i]), "errors"));
 }
 
+static void print_faults(const json_t *result, FILE *out)
+{
+	struct kt_table table;
+	json_t *step;
+	size_t i;
+
+	kt_table_init(&table, "step", "time, s", "fault", "target", "node", "writes resumed after, s", NULL);
+	json_array_foreach (json_object_get(result, "steps"), i, step) {
+		const json_t *fault = json_object_get(step, "fault");
+
+		if (!json_object_get(fault, "node"))
+			continue;
+		kt_table_add(&table, "%zu", i + 1);
+		kt_table_add(&table, "%.1f", lg_number(step, "at"));
+		kt_table_add(&table, "%s", lg_string(fault, "kind"));
+		kt_table_add(&table, "%s", lg_string(fault, "target"));
+		kt_table_add(&table, "%lld", lg_integer(fault, "node"));
+		if (json_object_get(fault, "recoverySeconds"))
+			kt_table_add(&table, "%.1f", lg_number(fault, "recoverySeconds"));
+		else
+			kt_table_add(&table, "-");
+	}
+	if (table.n > table.ncolumns) {
+		fputc('\n', out);
+		kt_table_print(&table, out, 0);
+	}
+	kt_table_fini(&table);
+}
+
 void lg_around_print(const json_t *result, FILE *out)
 {
 	struct kt_table table;
@@ -88,4 +117,5 @@ void lg_around_print(const json_t *result, FILE *out)
 	if (table.n > table.ncolumns)
 		kt_table_print(&table, out, 0);
 	kt_table_fini(&table);
+	print_faults(result, out);
 }

@@ -133,13 +133,21 @@ function heading(title, subtitle, kind, verdict, details) {
 		html('strong', {}, verdict), ...details.filter(Boolean).map(text => html('div', {}, text))));
 }
 
+function describeStep({step, fault}) {
+	if (fault?.node === undefined)
+		return step;
+	const recovery = fault.recoverySeconds === undefined ? 'no recovery was seen' :
+		fault.recoverySeconds ? `writes resumed after ${number(fault.recoverySeconds)} s` : 'writes were not interrupted';
+	return `${step} (node ${fault.node}; ${recovery})`;
+}
+
 function renderTimeline({phases, steps}) {
 	// The last fraction of a second of a phase is too short for a rate.
 	const seconds = phases.flatMap(p => p.timeline);
 	const whole = phases.flatMap(p => p.timeline.filter((s, i) => i === 0 || s.seconds > 0.5));
 	const over = (entries, name, value) => ({name, points: entries.map(s => [s.at + s.seconds / 2, value(s)])});
-	const bands = steps.map((s, i) => ({...s, color: GREY, label: String(i + 1), title: s.step})).filter(s => s.load)
-		.concat(phases.flatMap(p => p.outages).map(o => ({...o, color: '#d52b00', title: 'unavailable'})));
+	const bands = steps.map((s, i) => ({...s, color: GREY, label: String(i + 1), title: describeStep(s)}))
+		.filter(s => s.load).concat(phases.flatMap(p => p.outages).map(o => ({...o, color: '#d52b00', title: 'unavailable'})));
 	const axes = {bands, xFormat: s => count(s) + ' s'};
 	section('Throughput, records per second', note(bands.length ? 'Grey: scenario steps. Red: writes unavailable.' : ''),
 		chart([over(whole, 'acknowledged', s => s.acked / s.seconds), over(whole, 'errors', s => s.errors / s.seconds)],
@@ -151,8 +159,8 @@ function renderTimeline({phases, steps}) {
 function renderSteps(steps) {
 	const periods = (step, format) => step.load ? Object.values(step.load).map(format).join(' / ') : '-';
 	section('Steps', table(['step', 'start', 'duration', 'outcome', 'p99 before / during / after', 'errors'],
-		steps.map((s, i) => [`${i + 1}. ${s.step}`, number(s.at) + ' s', duration(s.seconds * 1e9), s.ok ? 'ok' : s.why,
-			periods(s, p => p.acked ? duration(p.p99Ns) : '-'), periods(s, p => count(p.errors))])));
+		steps.map((s, i) => [`${i + 1}. ${describeStep(s)}`, number(s.at) + ' s', duration(s.seconds * 1e9),
+			s.ok ? 'ok' : s.why, periods(s, p => p.acked ? duration(p.p99Ns) : '-'), periods(s, p => count(p.errors))])));
 }
 
 function renderGroups(phases) {

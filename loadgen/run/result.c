@@ -254,6 +254,18 @@ static json_t *phase_json(const struct lg_run *run, int i)
 
 /* ---- steps and reader ---- */
 
+static json_t *fault_json(const struct lg_fault *fault, const struct lg_step_result *result)
+{
+	json_t *object = json_pack("{s:s, s:s, s:f}", "kind", lg_fault_kind_names[fault->kind], "target",
+				   lg_fault_target_names[fault->target], "seconds", fault->seconds);
+
+	if (result->has_node)
+		put_int(object, "node", result->node);
+	if (result->recovered)
+		put_real(object, "recoverySeconds", result->recovery);
+	return object;
+}
+
 static json_t *step_json(const struct lg_step *step, const struct lg_step_result *result)
 {
 	json_t *object = json_object();
@@ -270,6 +282,8 @@ static json_t *step_json(const struct lg_step *step, const struct lg_step_result
 	put_real(object, "seconds", result->took);
 	if (step->action == LG_STEP_EXEC && result->done)
 		put_int(object, "exitCode", result->exit_code);
+	if (step->action == LG_STEP_FAULT)
+		json_object_set_new(object, "fault", fault_json(&step->fault, result));
 	return object;
 }
 
@@ -277,7 +291,7 @@ static json_t *steps_json(const struct lg_run *run)
 {
 	json_t *array = json_array();
 
-	for (int i = 0; run->steps && i < run->plan->nsteps; i++)
+	for (int i = 0; run->steps && i < run->plan->nsteps && !lg_steps_result(run->steps, i)->omitted; i++)
 		json_array_append_new(array, step_json(&run->plan->steps[i], lg_steps_result(run->steps, i)));
 	return array;
 }

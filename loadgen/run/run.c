@@ -192,6 +192,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	phase->load.end = phase->load.phase->until_steps ? &run->steps_end : NULL;
 	if (lg_ticker_start(&phase->load, opts->out, opts->progress, &ticker, &phase->err)) {
 		lg_run_doubt(run, "phase %s did not start: %s", phase->load.phase->name, phase->err.text);
+		lg_load_close(&phase->load);
 		return;
 	}
 	lg_groups_start(phase);
@@ -199,7 +200,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		lg_wire_run(&phase->load, &phase->err);
 	else
 		lg_rdkafka_run(&phase->load, &phase->err);
-	down = lg_outages_close(&phase->load.outages, lg_now());
+	down = lg_load_close(&phase->load);
 	lg_ticker_stop(ticker, &phase->err);
 	untried = phase->load.outcomes.unexpected == 0 ? lg_load_untried(&phase->load) : NULL;
 	if (!opts->progress && opts->tell_phases)
@@ -245,7 +246,7 @@ static int run_phases(struct lg_run *run, const struct lg_run_opts *opts, struct
 
 	await_start(run);
 	run->steps_end = INT64_MAX;
-	rc = run->steps ? lg_steps_start(run->steps, run->start, &run->steps_end, err) : 0;
+	rc = run->steps ? lg_steps_start(run->steps, run, run->start, &run->steps_end, err) : 0;
 	if (rc)
 		return rc;
 	if (!opts->progress && opts->tell_phases)
@@ -257,6 +258,10 @@ static int run_phases(struct lg_run *run, const struct lg_run_opts *opts, struct
 	run->stopped = lg_stopped();
 	if (run->stopped)
 		lg_run_doubt(run, "the run was stopped");
+	for (int i = 0; run->steps && i < run->plan->nsteps; i++)
+		if (lg_steps_result(run->steps, i)->outlasted_load)
+			lg_run_doubt(run, "the load ended before it could show a recovery from the fault of step %d; "
+				     "give the last phase a longer \"duration\"", i + 1);
 	return 0;
 }
 

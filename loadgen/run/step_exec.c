@@ -55,13 +55,14 @@ static void supervise(const struct lg_step *step, pid_t pid, struct lg_step_resu
 {
 	int status = -1;
 
-	if (!await_exit(pid, (int64_t)(step->timeout * 1e9), true, &status)) {
+	if (!await_exit(pid, (int64_t)(step->timeout * 1e9), !step->outlasts_signals, &status)) {
 		kill(-pid, SIGTERM);
 		if (!await_exit(pid, KILL_AFTER, false, &status)) {
 			kill(-pid, SIGKILL);
 			waitpid(pid, &status, 0);
 		}
-		snprintf(result->why, sizeof result->why, "the command %s", lg_stopped() ? "was stopped" : "timed out");
+		snprintf(result->why, sizeof result->why, "the command %s",
+			 lg_stopped() && !step->outlasts_signals ? "was stopped" : "timed out");
 		return;
 	}
 	result->done = true;

@@ -5,7 +5,7 @@
 #include "loadgen/run/steps.h"
 
 /* Runs step->argv without a shell and fills done, ok, exit_code and why. The command's output is shown only if the step
- * fails. On a timeout or an interrupt its process group is terminated. */
+ * fails. On a timeout, or an interrupt that it does not outlast, its process group is terminated. */
 void lg_step_exec(const struct lg_step *step, struct lg_step_result *result);
 
 #endif

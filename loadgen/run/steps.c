@@ -11,6 +11,8 @@
 #include "loadgen/client/dial.h"
 #include "loadgen/run/step_node.h"
 #include "loadgen/run/step_exec.h"
+#include "loadgen/run/step_fault.h"
+#include "loadgen/run/step_load.h"
 #include "loadgen/run/print.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
@@ -21,6 +23,7 @@ enum { API_UPDATE_FEATURES = 57 };
 
 struct lg_steps {
 	const struct lg_plan *plan;
+	const struct lg_run *run;
 	int64_t start;
 	FILE *out;
 	_Atomic int64_t *end;
@@ -54,6 +57,16 @@ const char *lg_step_text(const struct lg_step *step, char *buf, size_t size)
 
 	if (step->action == LG_STEP_EXEC) {   /* arguments may be secrets */
 		snprintf(buf, size, "run %s", step->argv[0]);
+		return buf;
+	}
+	if (step->action == LG_STEP_FAULT) {
+		snprintf(buf, size, "%s %s %s for %g s", lg_fault_kind_names[step->fault.kind],
+			 step->fault.target == LG_TARGET_FOLLOWER ? "a" : "the",
+			 lg_fault_target_names[step->fault.target], step->fault.seconds);
+		return buf;
+	}
+	if (step->action == LG_STEP_AWAIT) {
+		snprintf(buf, size, "wait for change %d of the group members", step->member_changes);
 		return buf;
 	}
 	if (step->action == LG_STEP_FEATURE) {
@@ -101,6 +114,17 @@ void lg_step_judge(const struct lg_step *step, struct lg_step_result *result)
 	}
 }
 
+static void tell_recovery(const struct lg_step_result *result, FILE *out)
+{
+	if (!result->recovered)
+		lg_printf(out, "node %d; the load ended before a recovery was seen\n", result->node);
+	else if (result->recovery > 0)
+		lg_printf(out, "node %d; writes resumed %.1f s after the fault began\n", result->node,
+			  result->recovery);
+	else
+		lg_printf(out, "node %d; writes were not interrupted\n", result->node);
+}
+
 static void tell(const struct lg_steps *steps, int i)
 {
 	const struct lg_step *step = &steps->plan->steps[i];
@@ -111,8 +135,12 @@ static void tell(const struct lg_steps *steps, int i)
 		fprintf(stderr, "\r\033[K");      /* where the progress line stands */
 	lg_printf(steps->out, "step %d at %.2f s  %s: ", i + 1, result->at,
 		step->name ? step->name : lg_step_text(step, text, sizeof text));
-	if (!result->done) {
+	if (result->outlasted_load && !result->done) {
+		lg_printf(steps->out, "not run, because the load has ended\n");
+	} else if (!result->done) {
 		lg_printf(steps->out, "failed: %s\n", result->why);
+	} else if (step->action == LG_STEP_FAULT) {
+		tell_recovery(result, steps->out);
 	} else {
 		lg_printf(steps->out, "%s in %.1f ms, %s", lg_step_outcome(step, result, text, sizeof text),
 			result->took * 1e3, result->ok ? "as expected" : "NOT as expected: ");
@@ -218,6 +246,10 @@ static void execute(const struct lg_steps *steps, const struct lg_step *step, st
 		alter_configs(step, conn, &arena, result, &err);
 	else if (step->action == LG_STEP_EXEC)
 		lg_step_exec(step, result);
+	else if (step->action == LG_STEP_FAULT)
+		lg_step_fault(steps->run, &step->fault, steps->control, result, &err);
+	else if (step->action == LG_STEP_AWAIT)
+		lg_step_await_changes(steps->run, step, result, &err);
 	else if (!err.code)
 		lg_step_node(step, steps->control, STEP_MS, result, &err);
 	result->took = (double)(lg_now() - begin) / 1e9;
@@ -249,6 +281,11 @@ static void *follow(void *arg)
 			lg_sleep_until(lg_now() + (int64_t)(step->after * 1e9));
 			lg_sleep_until(steps->start + (int64_t)(step->at * 1e9));
 		}
+		if (step->fault.latest > 0 && (cancelled || lg_stopped() || !lg_running_phase(steps->run) ||
+					       (double)(lg_now() - steps->start) / 1e9 > step->fault.latest)) {
+			result->ok = result->omitted = cancelled = true;
+			continue;
+		}
 		if (cancelled || lg_stopped()) {
 			snprintf(result->why, sizeof result->why,
 				 lg_stopped() ? "the run ended before this step"
@@ -264,7 +301,7 @@ static void *follow(void *arg)
 	return NULL;
 }
 
-static int find_control(struct lg_steps *steps, struct kt_err *err)
+static int find_control(struct lg_steps *steps, const struct lg_step *step, struct kt_err *err)
 {
 	struct kt_err why = {0};
 	struct kw_arena arena;
@@ -274,6 +311,9 @@ static int find_control(struct lg_steps *steps, struct kt_err *err)
 	if (lg_control_find(lg_plan_brokers(steps->plan), &steps->plan->login, &arena, &url, &why) == 0)
 		snprintf(steps->control, sizeof steps->control, "%s", url);
 	kw_arena_fini(&arena);
+	if (why.code == KT_EVERSION && step->action == LG_STEP_FAULT)
+		return kt_fail(err, KT_EUSAGE, "the cluster is not a fakebroker, so the scenario needs "
+			       "\"faultCommands\" for the fault \"%s\"", lg_fault_kind_names[step->fault.kind]);
 	if (why.code == KT_EVERSION)
 		return kt_fail(err, KT_EUSAGE, "the steps stopNode and startNode work only on a fakebroker; for other "
 			       "brokers, use an \"exec\" step");
@@ -291,14 +331,24 @@ int lg_steps_new(const struct lg_plan *plan, FILE *out, struct lg_steps **steps,
 		return no_memory(err);
 	made->plan = plan;
 	made->out = out;
-	for (int i = 0; i < plan->nsteps; i++)
-		if (plan->steps[i].action == LG_STEP_STOP || plan->steps[i].action == LG_STEP_START)
-			return find_control(made, err);
+	for (const struct lg_step *step = plan->steps; step < plan->steps + plan->nsteps; step++) {
+		bool fakes_fault = step->action == LG_STEP_FAULT && !plan->fault_commands[step->fault.kind].start;
+
+		if ((fakes_fault || step->action == LG_STEP_STOP || step->action == LG_STEP_START) &&
+		    !made->control[0] && find_control(made, step, err))
+			return err->code;
+		if (fakes_fault && step->fault.kind == LG_FAULT_KILL && step->fault.target == LG_TARGET_CONTROLLER)
+			return kt_fail(err, KT_EUSAGE,
+				       "step %d would kill the controller, which a fakebroker cannot do",
+				       (int)(step - plan->steps) + 1);
+	}
 	return 0;
 }
 
-int lg_steps_start(struct lg_steps *steps, int64_t start, _Atomic int64_t *end, struct kt_err *err)
+int lg_steps_start(struct lg_steps *steps, const struct lg_run *run, int64_t start, _Atomic int64_t *end,
+		   struct kt_err *err)
 {
+	steps->run = run;
 	steps->start = start;
 	steps->end = end;
 	if (steps->plan->nsteps > 0 && pthread_create(&steps->thread, NULL, follow, steps))

@@ -15,11 +15,18 @@ struct lg_step_result {
 	int exit_code;             /* of a command */
 	char message[2048];        /* the broker's, "" if null */
 	char why[320];             /* "" if ok, else what is not as expected, or why there was no answer */
+	/* of a fault */
+	bool has_node, recovered;
+	int node;                  /* that it was aimed at */
+	double recovery;           /* seconds from its start until writes resumed; 0 if they never stopped */
+	bool outlasted_load;       /* so the recovery is unknown */
+	bool omitted;              /* it was drawn, and the load had no time left for it */
 };
 
 /* Seconds of load that are reported before and after each step. */
 enum { LG_STEP_MARGIN = 3 };
 
+struct lg_run;
 struct lg_steps;
 
 /* Fails, before any load, if the cluster cannot run a step. Each outcome will be told in one line to out, unless out is
@@ -27,7 +34,8 @@ struct lg_steps;
 int lg_steps_new(const struct lg_plan *plan, FILE *out, struct lg_steps **steps, struct kt_err *err);
 /* Executes the steps in a thread of its own. start is a time of lg_now(); *end gets the time at which the load around
  * the last step has been observed. */
-int lg_steps_start(struct lg_steps *steps, int64_t start, _Atomic int64_t *end, struct kt_err *err);
+int lg_steps_start(struct lg_steps *steps, const struct lg_run *run, int64_t start, _Atomic int64_t *end,
+		   struct kt_err *err);
 /* Waits for the last step, or until the user stops the program. */
 void lg_steps_join(struct lg_steps *steps);
 void lg_steps_free(struct lg_steps *steps);

@@ -8,21 +8,19 @@ declare -A wanted=()
 running=()
 quick=(--set group.min.session.timeout.ms=100 --set group.consumer.min.session.timeout.ms=100
 	--set group.consumer.min.heartbeat.interval.ms=10 --set group.consumer.heartbeat.interval.ms=50
-	--set group.consumer.session.timeout.ms=1000)
+	--set group.consumer.session.timeout.ms=2000)
 findings='(.phases[0] | (.group // .copy).total | del(.processed, .copied, .commits, .aborts, .reprocessed)) + {exit} |
 	with_entries(select(.value != 0))'
 
-# launch NAME FINDINGS PHASE [SCENARIO]: runs a phase from t to u on the last broker; the last two are jq objects. With
-# $until, a jq condition, the phase is repeated with a longer $seconds until its result meets it.
+# launch NAME FINDINGS PHASE [SCENARIO]: runs a phase from t to u on the last broker; the last two are jq objects.
 launch() {
 	wanted[$1]=$(jq -nc "{$2}")
-	for seconds in 6 20 60; do
-		jq -n --argjson seconds $seconds "{topics: [{name: \"t\"}, {name: \"u\"}],
-			phases: [{name: \"p\", topic: \"t\", engine: \"wire\"} + {$3}]} + {${4:-}}" >"$dir/$1.json"
+	jq -n "{topics: [{name: \"t\"}, {name: \"u\"}],
+		phases: [{name: \"p\", topic: \"t\", engine: \"wire\"} + {$3}]} + {${4:-}}" >"$dir/$1.json"
+	{
 		"$build/loadgen" run "$dir/$1.json" -b "$bootstrap" --out "$dir/$1" >"$dir/$1.txt" 2>&1
 		echo $? >"$dir/$1.exit"
-		! is_true "$dir/$1/result.json" ".exit != 0 or (${until:-true})" || break
-	done &
+	} &
 	running+=($!)
 }
 
@@ -104,48 +102,48 @@ holds "$dir/commit-rejected/result.json" '.phases[0].group.total | .processed ==
 cp "$dir/offsets-dropped.txt" "$dir/log"
 says 'p, copy: 1 committed offset went back \(t-0 from 20 to 10\)'
 
+# until_change N: a step. The changes of members are a join, a leave, a kill and a freeze, in this order.
+until_change() { echo "{after: 0, awaitMemberChanges: {count: $1}}"; }
+
 # Every kind of change, while each of three brokers restarts.
 topics='topics: [("t", "u") | {name: ., partitions: 4, replicationFactor: 3}]'
-restarts='steps: [range(1; 4) | {after: 0.7, stopNode: {node: .}}, {after: 0.3, startNode: {node: .}}]'
-load='rate: 400, duration: $seconds, allowErrors: ["retriable"]'
-load+=', transactions: {records: 20, abortShare: 0.2}, engine: "rdkafka"'
+restarts='range(1; 4) | {after: 0, awaitMemberChanges: {count: .}}, {after: 0, stopNode: {node: .}},
+	{after: 0.3, startNode: {node: .}}'
+load='rate: 200, duration: 3600, untilStepsDone: true, allowErrors: ["retriable"]'
+producer=', transactions: {records: 20, abortShare: 0.2}, engine: "rdkafka"'
 all_changes='[.phases[0] | .group, .copy | .changes[]] | min > 0'
 for protocol in classic consumer; do
 	members="protocol: \"$protocol\", churn: 0.1"
-	[ $protocol = consumer ] || members+=', sessionTimeout: 0.6'
+	[ $protocol = consumer ] || members+=', sessionTimeout: 2'
 	start --port 0 --nodes 3 "${quick[@]}" || exit 1
-	until=$all_changes launch $protocol '' "$load, group: {$members}, copy: {$members, to: \"u\"}" \
-		"$topics, $restarts"
-	load='rate: 400, duration: $seconds, allowErrors: ["retriable"]'
+	launch $protocol '' "$load$producer, group: {$members}, copy: {$members, to: \"u\"}" \
+		"$topics, steps: [($restarts), $(until_change 4)]"
+	producer=
 done
 healthy=$bootstrap
 
-# From here on, a broker can be down when the load ends.
-load+=', maxUnavailable: 60'
-
-# silent NAME SESSION_MS MAX_STALL STEPS [RULE...]: a KIP-848 member falls silent by $change, a kill by default; that
-# must pause a partition for MAX_STALL.
+# silent NAME SESSION_MS MAX_STALL STEPS [RULE...]: a KIP-848 member falls silent, which must pause a partition for
+# MAX_STALL.
 silent() {
 	start --port 0 --nodes 3 "${quick[@]}" --set "group.consumer.session.timeout.ms=$2" || exit 1
 	rules "${@:5}"
-	until=".phases[0].group.longestPauseSeconds.${change:-kill} > $3" launch "$1" '' \
-		"$load, group: {protocol: \"consumer\", churn: 0.1, maxStall: $3}" "$topics, steps: [$4]"
+	launch "$1" '' "$load, group: {protocol: \"consumer\", churn: 0.1, maxStall: $3}" "$topics, steps: [$4]"
 }
-moves='range([3 * $seconds, 30] | min) | . % 3 + 1 |
-	{after: 0.3, stopNode: {node: .}}, {after: 0.1, startNode: {node: .}}'
-silent coordinator-moves 3000 6 "$moves"
-change=leave silent leave-fails 3000 6 "$moves" \
+# Each new coordinator starts the sessions again, and the moves take at least 6 s.
+moves='(range(15) | {after: 0.3, fault: {kind: "kill", target: "group-coordinator", seconds: 0.1}})'
+silent coordinator-moves 3000 6 "$(until_change 3), $moves"
+silent leave-fails 3000 6 "$(until_change 2), $moves" \
 	"$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'fields: {memberEpoch: -1}')"
 start --port 0 --nodes 3 "${quick[@]}" || exit 1
 rules "$(rule LeaveGroup null 'error: "NOT_COORDINATOR"')"
-until='.phases[0].group.longestPauseSeconds.leave > 6' launch classic-leave-fails '' \
-	"$load, group: {churn: 0.1, sessionTimeout: 3, maxStall: 6}" "$topics, steps: [$moves]"
-silent coordinator-stays 6000 4 '' "$(rule ConsumerGroupHeartbeat null 'delay: 1' 'fields: {memberEpoch: -1}')" \
+launch classic-leave-fails '' "$load, group: {churn: 0.1, sessionTimeout: 3, maxStall: 6}" \
+	"$topics, steps: [$(until_change 2), $moves]"
+silent coordinator-stays 6000 4 "$(until_change 3)" \
+	"$(rule ConsumerGroupHeartbeat null 'delay: 1' 'fields: {memberEpoch: -1}')" \
 	"$(rule ConsumerGroupHeartbeat null 'error: "NOT_COORDINATOR"' 'every: 10')"
 start --port 0 "${quick[@]}" --mutant offsets.commit-error-hidden || exit 1
-until='.phases[0].group.changes.freeze > 1' launch unfenced \
-	'' 'rate: 400, batch: 1, duration: $seconds, group: {churn: 0.1, sessionTimeout: 0.3}' \
-	'topics: [{name: "t", partitions: 2}]'
+launch unfenced '' "$load, batch: 1, group: {churn: 0.1, sessionTimeout: 1}" \
+	"topics: [{name: \"t\", partitions: 2}], steps: [$(until_change 8)]"
 wait "${running[@]}"
 for protocol in classic consumer; do
 	cp "$dir/$protocol.txt" "$dir/log"
@@ -174,9 +172,17 @@ done
 start --port 0 "${quick[@]}" --set group.consumer.session.timeout.ms=45000 || exit 1
 for protocol in classic consumer; do
 	rules "$(rule DeleteGroups 1 'error: "COORDINATOR_LOAD_IN_PROGRESS"')"
-	expect 4 "a signal, $protocol" timeout --foreground --preserve-status 4 "$build/loadgen" produce \
-		-b "$bootstrap" -t t --partitions 2 -e wire -r 100 -d 60 --group 1 --churn 0.01 \
-		--group-protocol $protocol
+	: >"$dir/log"
+	"$build/loadgen" run /dev/stdin -b "$bootstrap" >"$dir/log" 2>&1 < <(jq -n "{
+		topics: [{name: \"t\", partitions: 2}],
+		phases: [{name: \"p\", topic: \"t\", engine: \"wire\", rate: 100, duration: 3600,
+			group: {members: 1, churn: 0.01, sessionTimeout: 45, protocol: \"$protocol\"} |
+				del(select(.protocol == \"consumer\").sessionTimeout)}],
+		steps: [$(until_change 3), {after: 0.5, awaitMemberChanges: {count: 3}}]}") &
+	pids+=($!)
+	await 'a member was killed' grep -q '^step 2 ' "$dir/log"
+	stop $!
+	equal "a signal, $protocol" $? 4
 	equal 'no group stays' "$(count_groups kassay-loadgen)" 0
 done
 rules "$(rule DeleteGroups null 'error: "GROUP_AUTHORIZATION_FAILED"')"

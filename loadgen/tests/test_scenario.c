@@ -220,10 +220,10 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "s.json:2: $.phases[1].name: must be unique, but an earlier phase has the same name"},
 		{STEP("'at': 1"),
 		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-		 "\"stopNode\", \"startNode\" and \"exec\""},
+		 "\"stopNode\", \"startNode\", \"exec\", \"fault\" and \"awaitMemberChanges\""},
 		{STEP("'at': 1, 'upgrade': {'level': 1}, 'downgrade': {'level': 1}"),
 		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-		 "\"stopNode\", \"startNode\" and \"exec\""},
+		 "\"stopNode\", \"startNode\", \"exec\", \"fault\" and \"awaitMemberChanges\""},
 		{STEP("'at': 1, 'upgrade': {}"), "s.json:3: $.steps[0].upgrade: missing member \"level\""},
 		{STEP("'at': 1, 'upgrade': {'level': 40000}"),
 		 "s.json:3: $.steps[0].upgrade.level: must be -32768 to 32767, not 40000"},
@@ -276,6 +276,33 @@ static void test_properties_are_cut_at_the_first_equals(void **state)
 			    "but argument number 1 does not");
 }
 
+static void test_faults_are_drawn_from_the_seed(void **state)
+{
+	static const char scenario[] =
+		"{'seed': %d, 'phases': [{'name': 'p', 'topic': 't', 'duration': 215}],"
+		" 'steps': [{'at': 5, 'stopNode': {'node': 1}}],"
+		" 'randomFaults': {'every': 10, 'kinds': ['kill', 'isolate'], 'targets': ['follower']}}";
+	unsigned kills[3] = {0};
+	char text[300];
+
+	for (int run = 0; run < 3; run++) {
+		snprintf(text, sizeof text, scenario, run / 2);
+		assert_int_equal(parse(text, &(struct kt_err){0}), 0);
+		assert_int_equal(plan.nsteps, 21);
+		for (int i = 1; i < plan.nsteps; i++) {
+			const struct lg_fault *fault = &plan.steps[i].fault;
+
+			assert_true(plan.steps[i].at == 5 + 10 * i && fault->seconds == 5);
+			assert_true(fault->target == LG_TARGET_FOLLOWER && fault->kind != LG_FAULT_PAUSE);
+			kills[run] = kills[run] << 1 | (fault->kind == LG_FAULT_KILL);
+		}
+		teardown(state);
+		setup(state);
+	}
+	assert_int_equal(kills[0], kills[1]);
+	assert_int_not_equal(kills[0], kills[2]);
+}
+
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -285,6 +312,7 @@ int main(void)
 		CASE(test_every_member_of_steps),
 		CASE(test_the_least_scenario),
 		CASE(test_errors_name_file_line_member_and_the_nearest),
+		CASE(test_faults_are_drawn_from_the_seed),
 		CASE(test_a_missing_file),
 		CASE(test_properties_are_cut_at_the_first_equals),
 	};

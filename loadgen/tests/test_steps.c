@@ -83,7 +83,7 @@ static void test_a_step_that_gets_no_answer(void **state)
 
 	(void)state;
 	assert_int_equal(lg_steps_new(&plan, out, &steps, NULL), 0);
-	assert_int_equal(lg_steps_start(steps, 0, &end, NULL), 0);
+	assert_int_equal(lg_steps_start(steps, NULL, 0, &end, NULL), 0);
 	lg_steps_join(steps);
 	for (int i = 0; i < 2; i++) {
 		assert_false(lg_steps_result(steps, i)->done);

@@ -5,6 +5,7 @@
 #include "lib/client/login.h"
 #include "lib/text/json.h"
 #include "lib/wire/arena.h"
+#include "loadgen/workload/fault_spec.h"
 #include "loadgen/workload/group_spec.h"
 #include "loadgen/workload/illegal.h"
 #include "loadgen/workload/record.h"
@@ -66,7 +67,10 @@ struct lg_step {
 	double at;                   /* seconds after the first phase began */
 	double after;                /* and at least so many seconds after the previous step ended */
 	const char *name;            /* NULL: made from the action */
-	enum { LG_STEP_FEATURE, LG_STEP_CONFIG, LG_STEP_STOP, LG_STEP_START, LG_STEP_EXEC } action;
+	enum {
+		LG_STEP_FEATURE, LG_STEP_CONFIG, LG_STEP_STOP, LG_STEP_START, LG_STEP_EXEC,
+		LG_STEP_FAULT, LG_STEP_AWAIT,
+	} action;
 	/* feature */
 	const char *feature;
 	int level;
@@ -82,6 +86,11 @@ struct lg_step {
 	const char **argv;           /* ends with NULL */
 	double timeout;              /* seconds */
 	int exit_code;               /* expected */
+	bool outlasts_signals;
+	/* fault */
+	struct lg_fault fault;
+	/* await, with the timeout of exec */
+	int member_changes;
 	/* expectation */
 	int error;                   /* 0: it must succeed */
 	int nmessages;
@@ -103,6 +112,7 @@ struct lg_plan {
 	struct lg_topic *topics;
 	struct lg_phase *phases;
 	struct lg_step *steps;       /* in the order of `at` */
+	struct lg_fault_commands fault_commands[LG_FAULT_KINDS];
 	struct lg_properties properties;
 	struct kc_login login;       /* of the kit's own connections; set by lg_cluster_open() */
 	/* ownership */

@@ -273,23 +273,26 @@ static void read_level(struct kt_obj *obj, struct lg_step *step)
 static void read_exec(struct lg_plan *plan, struct kt_obj *parent, struct lg_step *step)
 {
 	struct kt_obj obj;
-	struct kt_arr arr;
 
 	step->action = LG_STEP_EXEC;
 	step->timeout = 300;
 	kt_obj_object(parent, "exec", &obj);
 	kt_obj_need(&obj, "argv", NULL);
 	kt_obj_real(&obj, "timeout", 0.001, 1e6, &step->timeout);
-	if (kt_obj_array(&obj, "argv", &arr) && arr.n == 0)
-		kt_obj_fail(&obj, "argv", KT_EUSAGE, "must specify a program to run");
-	step->argv = kw_alloc(&plan->arena, (arr.n + 1) * sizeof *step->argv);
-	if (!step->argv) {
-		no_memory(&obj);
-		return;
-	}
-	for (size_t i = 0; i < arr.n; i++)
-		kt_arr_str(&arr, &step->argv[i]);
-	step->argv[arr.n] = NULL;
+	step->argv = lg_argv_read(plan, &obj, "argv");
+	kt_obj_done(&obj);
+}
+
+static void read_await(struct kt_obj *parent, struct lg_step *step)
+{
+	struct kt_obj obj;
+
+	step->action = LG_STEP_AWAIT;
+	step->timeout = 300;
+	kt_obj_object(parent, "awaitMemberChanges", &obj);
+	kt_obj_need(&obj, "count", NULL);
+	kt_obj_int(&obj, "count", 1, INT32_MAX, &step->member_changes);
+	kt_obj_real(&obj, "timeout", 0.001, 1e6, &step->timeout);
 	kt_obj_done(&obj);
 }
 
@@ -424,7 +427,8 @@ static void read_expectation(struct kt_obj *parent, struct lg_step *step)
 
 static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *step)
 {
-	static const char *const actions[] = {"upgrade", "downgrade", "alterConfigs", "stopNode", "startNode", "exec"};
+	static const char *const actions[] = {"upgrade", "downgrade", "alterConfigs", "stopNode", "startNode", "exec",
+					      "fault", "awaitMemberChanges"};
 	int n = 0;
 
 	memset(step, 0, sizeof *step);
@@ -439,9 +443,14 @@ static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *s
 	if (obj->err->code == 0 && n != 1)
 		return kt_obj_fail(obj, NULL, KT_EUSAGE,
 				   "a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-				   "\"stopNode\", \"startNode\" and \"exec\"");
+				   "\"stopNode\", \"startNode\", \"exec\", \"fault\" and \"awaitMemberChanges\"");
 	if (kt_obj_any(obj, "exec")) {
 		read_exec(plan, obj, step);
+	} else if (kt_obj_any(obj, "fault")) {
+		step->action = LG_STEP_FAULT;
+		lg_fault_read(plan, obj, &step->fault);
+	} else if (kt_obj_any(obj, "awaitMemberChanges")) {
+		read_await(obj, step);
 	} else if (kt_obj_any(obj, "alterConfigs")) {
 		read_config_change(plan, obj, step);
 	} else if (kt_obj_any(obj, "stopNode") || kt_obj_any(obj, "startNode")) {
@@ -452,7 +461,8 @@ static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *s
 		step->type = up ? LG_UPGRADE : LG_SAFE_DOWNGRADE;
 		read_feature(obj, up ? "upgrade" : "downgrade", step);
 	}
-	read_expectation(obj, step);
+	if (step->action != LG_STEP_FAULT && step->action != LG_STEP_AWAIT)
+		read_expectation(obj, step);
 	return kt_obj_done(obj);
 }
 
@@ -492,6 +502,7 @@ static int read_plan(struct lg_plan *plan, struct kt_err *err)
 	read_topics(plan, &root);
 	read_phases(plan, &root);
 	read_steps(plan, &root);
+	lg_faults_read(plan, &root);
 	return kt_obj_done(&root);
 }
 

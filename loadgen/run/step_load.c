@@ -1,0 +1,74 @@
+#include "loadgen/run/step_load.h"
+
+#include <sys/param.h>
+
+#include "loadgen/workload/clock.h"
+
+#define POLL_INTERVAL (10 * LG_MS)
+
+struct lg_run_phase *lg_running_phase(const struct lg_run *run)
+{
+	for (int i = 0; i < run->plan->nphases; i++)
+		if (!run->phases[i].load.ended)
+			return &run->phases[i];
+	return NULL;
+}
+
+bool lg_writes_flow(const struct lg_run *run, int64_t since)
+{
+	struct lg_run_phase *phase = lg_running_phase(run);
+	struct lg_load *load;
+	bool flow;
+
+	if (!phase)
+		return false;
+	load = &phase->load;
+	pthread_mutex_lock(&load->lock);
+	flow = !load->ended;
+	for (int32_t p = lg_spread(&load->phase->shape, load->npartitions); flow && p-- > 0;)
+		flow = load->outages.partitions[p].acked_since >= since;
+	pthread_mutex_unlock(&load->lock);
+	return flow;
+}
+
+int64_t lg_last_outage_end(const struct lg_run *run)
+{
+	int64_t end = 0;
+
+	for (int i = 0; i < run->plan->nphases; i++) {
+		struct lg_load *load = &run->phases[i].load;
+
+		pthread_mutex_lock(&load->lock);
+		if (load->outages.n > 0)
+			end = MAX(end, load->outages.v[load->outages.n - 1].to);
+		pthread_mutex_unlock(&load->lock);
+	}
+	return end;
+}
+
+/* The fewest changes of members among the phase's groups; 0 without a group. */
+static int fewest_changes(const struct lg_run_phase *phase)
+{
+	int fewest = -1;
+
+	for (int role = 0; role < LG_GROUP_ROLES; role++)
+		if (phase->groups[role] && (fewest < 0 || phase->groups[role]->changes < fewest))
+			fewest = phase->groups[role]->changes;
+	return MAX(fewest, 0);
+}
+
+void lg_step_await_changes(const struct lg_run *run, const struct lg_step *step, struct lg_step_result *result,
+			   struct kt_err *err)
+{
+	int64_t deadline = lg_now() + (int64_t)(step->timeout * 1e9);
+	const struct lg_run_phase *phase;
+	int changes = 0;
+
+	while ((phase = lg_running_phase(run)) && (changes = fewest_changes(phase)) < step->member_changes &&
+	       lg_now() < deadline && !lg_stopped())
+		lg_pause(POLL_INTERVAL);
+	result->done = changes >= step->member_changes;
+	if (!result->done)
+		kt_fail(err, KT_ETIMEOUT, "only %d of %d changes of members began before %s", changes,
+			step->member_changes, lg_now() < deadline ? "the load ended" : "the timeout");
+}

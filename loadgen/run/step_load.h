@@ -1,0 +1,17 @@
+/* What steps can see of the running load. */
+#ifndef KASSAY_LOADGEN_STEP_LOAD_H
+#define KASSAY_LOADGEN_STEP_LOAD_H
+
+#include "loadgen/run/run.h"
+
+/* The first phase whose load has not ended, or NULL. */
+struct lg_run_phase *lg_running_phase(const struct lg_run *run);
+/* Whether every partition of the running phase has acknowledged a write that began after `since`. */
+bool lg_writes_flow(const struct lg_run *run, int64_t since);
+/* The end of the last period of unavailability so far, or 0. */
+int64_t lg_last_outage_end(const struct lg_run *run);
+/* The step "awaitMemberChanges". */
+void lg_step_await_changes(const struct lg_run *run, const struct lg_step *step, struct lg_step_result *result,
+			   struct kt_err *err);
+
+#endif

@@ -1,0 +1,77 @@
+#!/bin/bash
+# Faults aimed at a role: on the fakebroker, by commands, drawn from a seed, and after a signal.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+
+declare -A runs
+# scenario NAME PHASE SCENARIO: writes one; the last two are jq objects.
+scenario() {
+	jq -n --arg log "$dir/$1.calls" "def fault(k; t): {after: 0, fault: {kind: k, target: t, seconds: 0.05}};
+		def note(what): [\"sh\", \"-c\", \"echo \(what) >>\(\$log)\"];
+		{topics: [{name: \"t\", partitions: 2, replicationFactor: 3}], phases: [{name: \"p\", topic: \"t\",
+		engine: \"wire\", rate: 100, batch: 1, duration: 3600, untilStepsDone: true,
+		allowErrors: [\"retriable\"]} + {$2}]} + {$3}" >"$dir/$1.json"
+}
+# launch NAME PHASE SCENARIO [RULE]: runs it in the background, on a broker of its own.
+launch() {
+	scenario "$@"
+	start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
+	rules "${@:4}"
+	"$build/loadgen" run "$dir/$1.json" -b "$bootstrap" --allow-exec -o "$dir/$1" >"$dir/$1.txt" 2>&1 &
+	runs[$1]=$!
+	pids+=($!)
+}
+# ends NAME CODE
+ends() {
+	wait "${runs[$1]}"
+	local code=$?
+	cp "$dir/$1.txt" "$dir/log"
+	equal "exit code of $1" $code "$2"
+}
+commands='faultCommands: {kill: {start: note("start {node}@{host} {x}"), end: note("end {node}")}}'
+
+launch roles 'group: {members: 1, churn: 0}, copy: {members: 1, churn: 0, to: "u"}' \
+	'topics: [("t", "u") | {name: ., partitions: 2, replicationFactor: 3}], steps: [
+	fault("pause"; "leader", "follower", "controller"), (fault("pause"; "leader") | .fault.seconds = 1.5),
+	fault("kill", "isolate"; "leader"), fault("kill"; "group-coordinator", "transaction-coordinator")]'
+launch random 'duration: 1000' "$commands"', randomFaults: {every: 0.2, kinds: ["kill"], targets: ["leader"]}'
+launch stuck '' 'steps: [fault("pause"; "leader") | .fault.recoveryTimeout = 0.2]' \
+	'{"match": {"api": "Produce", "partition": 1}, "action": {"error": "NOT_ENOUGH_REPLICAS"}}'
+launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 1]"
+launch failing '' 'faultCommands: {kill: {start: ["false"], end: note("end")}}, steps: [fault("kill"; "leader")]'
+launch signal '' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
+
+await 'a second fault was drawn' grep -q '^step 2 ' "$dir/random.txt"
+kill "${runs[random]}"
+ends random 4
+holds "$dir/random/result.json" '.steps | length < 1000 and all(.[:2][]; .ok and .fault.seconds == 0.1)'
+equal 'every fault was ended' "$(grep -c ^end "$dir/random.calls")" "$(grep -c ^start "$dir/random.calls")"
+await 'the fault has begun' test -s "$dir/signal.calls"
+kill "${runs[signal]}"
+ends signal 4
+node=$(jq '.steps[0].fault.node' "$dir/signal/result.json")
+equal 'a signal ends the fault' "$(<"$dir/signal.calls")" "start $node@127.0.0.1 {x}"$'\n'"end $node"
+ends failing 1
+says 'cannot start the fault "kill" on node [1-3]: false exited with code 1'
+equal 'a fault whose start failed is ended' "$(<"$dir/failing.calls")" end
+ends late 4
+says 'the load ended before it could show a recovery'
+ends stuck 1
+says 'writes to topic t had not resumed on all partitions 0.2 s after'
+ends roles 0
+holds "$dir/roles/result.json" '[.steps[].fault.node] | .[0] != .[1] and .[2] > 3 and .[0] == .[4] and .[4] != .[5]'
+holds "$dir/roles/result.json" '.steps[3].fault.recoverySeconds >= 1.5 and all(.steps[].fault; .recoverySeconds)'
+says '^ *5 .* kill +leader +[1-3] '
+
+# rejects SCENARIO MESSAGE
+rejects() {
+	scenario bad '' "$1"
+	expect 2 "$1" "$build/loadgen" run "$dir/bad.json" -b "$bootstrap"
+	says "$2"
+}
+rejects "$commands" 'give --allow-exec'
+rejects 'steps: [fault("kill"; "group-coordinator")]' 'needs a phase with "group"'
+rejects 'steps: [fault("kill"; "controller")]' 'a fakebroker cannot'
+rejects 'randomFaults: {every: 9, kinds: ["kil"], targets: ["leader"]}' 'one of kill, pause, isolate, not "kil"'
+rejects 'randomFaults: {every: 2000, kinds: ["kill"], targets: ["leader"]}' 'must fit 2 to'
+finish
