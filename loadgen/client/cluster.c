@@ -95,18 +95,18 @@ static int await_topic(const struct lg_plan *plan, struct kc_cluster *cluster, c
 	}
 }
 
-/* With ZooKeeper only the controller creates topics. Otherwise Metadata names any broker as the controller, even one
- * that is down, so the controller is asked only if another broker refuses. */
-static const struct kw_CreateTopicsResponse *send_creation(struct kc_cluster *cluster,
-							   const struct kw_CreateTopicsRequest *body,
-							   struct kw_arena *arena, struct kt_err *err)
+/* With ZooKeeper only the controller serves these requests. Otherwise Metadata names any broker as the controller, even
+ * one that is down, so the controller is asked only if another broker refuses. */
+const void *lg_call_controller(struct kc_cluster *cluster, struct kc_request request, struct kw_arena *arena,
+			       struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + LG_ADMIN_MS;
+	const void *response;
 	int code;
-	struct kc_request request = {.api = KW_API_CreateTopics, .max_version = -1, .body = body, .is_patient = true,
-				     .code = &code};
-	const void *response = kc_cluster_call(cluster, &request, deadline, arena, err);
 
+	request.is_patient = true;
+	request.code = &code;
+	response = kc_cluster_call(cluster, &request, deadline, arena, err);
 	request.route.role = KC_CONTROLLER;
 	return code == KW_ERR_NOT_CONTROLLER ? kc_cluster_call(cluster, &request, deadline, arena, err) : response;
 }
@@ -131,7 +131,9 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 		configs[i].name = kw_str(topic->configs.v[i].name);
 		configs[i].value = kw_str(topic->configs.v[i].value);
 	}
-	response = send_creation(cluster, &request, arena, err);
+	response = lg_call_controller(
+		cluster, (struct kc_request){.api = KW_API_CreateTopics, .max_version = -1, .body = &request}, arena,
+		err);
 	if (!response)
 		return err->code;
 	if (response->topics.n != 1)

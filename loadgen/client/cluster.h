@@ -2,6 +2,7 @@
 #ifndef KASSAY_LOADGEN_CLUSTER_H
 #define KASSAY_LOADGEN_CLUSTER_H
 
+#include "lib/client/route.h"
 #include "loadgen/workload/plan.h"
 
 struct lg_range {
@@ -16,5 +17,8 @@ int lg_cluster_create(const struct lg_plan *plan, const struct lg_topic *topic, 
  * KT_EUNKNOWN when there is no such topic. */
 int lg_cluster_ranges(const struct lg_plan *plan, const char *topic, struct lg_range **ranges, int32_t *n,
 		      struct kt_err *err);
+/* Sends a request that changes the cluster's metadata, and does not repeat it for a slow broker. NULL on failure. */
+const void *lg_call_controller(struct kc_cluster *cluster, struct kc_request request, struct kw_arena *arena,
+			       struct kt_err *err);
 
 #endif

@@ -13,6 +13,7 @@
 #include "loadgen/run/step_exec.h"
 #include "loadgen/run/step_fault.h"
 #include "loadgen/run/step_load.h"
+#include "loadgen/run/step_partition.h"
 #include "loadgen/run/print.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
@@ -63,6 +64,17 @@ const char *lg_step_text(const struct lg_step *step, char *buf, size_t size)
 		snprintf(buf, size, "%s %s %s for %g s", lg_fault_kind_names[step->fault.kind],
 			 step->fault.target == LG_TARGET_FOLLOWER ? "a" : "the",
 			 lg_fault_target_names[step->fault.target], step->fault.seconds);
+		return buf;
+	}
+	if (step->action == LG_STEP_MOVE) {
+		n = (size_t)snprintf(buf, size, "move %s-%d to brokers", step->resource, step->partition);
+		for (int i = 0; i < step->nreplicas && n < size; i++)
+			n += (size_t)snprintf(buf + n, size - n, "%s %d", i > 0 ? "," : "", (int)step->replicas[i]);
+		return buf;
+	}
+	if (step->action == LG_STEP_ELECT) {
+		snprintf(buf, size, "elect %s leader of %s-%d", step->unclean ? "an unclean" : "the preferred",
+			 step->resource, step->partition);
 		return buf;
 	}
 	if (step->action == LG_STEP_AWAIT) {
@@ -153,7 +165,7 @@ static void tell(const struct lg_steps *steps, int i)
 
 /* ---- requests ---- */
 
-static void take_answer(struct lg_step_result *result, int16_t error, struct kw_str message)
+void lg_step_take_response(struct lg_step_result *result, int16_t error, struct kw_str message)
 {
 	result->done = true;
 	result->error = error;
@@ -195,10 +207,10 @@ static int update_features(const struct lg_step *step, struct kc_conn *conn, int
 	if (rc)
 		return rc;
 	response = answer;
-	take_answer(result, response->errorCode, response->errorMessage);
+	lg_step_take_response(result, response->errorCode, response->errorMessage);
 	/* versions 0 and 1 tell per feature */
 	for (int32_t i = 0; i < response->results.n && result->error == 0; i++)
-		take_answer(result, response->results.v[i].errorCode, response->results.v[i].errorMessage);
+		lg_step_take_response(result, response->results.v[i].errorCode, response->results.v[i].errorMessage);
 	return 0;
 }
 
@@ -209,7 +221,7 @@ static void alter_configs(const struct lg_step *step, struct kc_conn *conn, stru
 					   .validate_only = step->validate_only};
 
 	if (lg_configs_alter(conn, &alteration, arena, err) == 0)
-		take_answer(result, alteration.code, alteration.message);
+		lg_step_take_response(result, alteration.code, alteration.message);
 }
 
 /* Kafka wants the configuration of one broker to be sent to that broker (ConfigAdminManager). */
@@ -250,6 +262,8 @@ static void execute(const struct lg_steps *steps, const struct lg_step *step, st
 		lg_step_fault(steps->run, &step->fault, steps->control, result, &err);
 	else if (step->action == LG_STEP_AWAIT)
 		lg_step_await_changes(steps->run, step, result, &err);
+	else if (step->action == LG_STEP_MOVE || step->action == LG_STEP_ELECT)
+		lg_step_partition(steps->plan, step, result, &err);
 	else if (!err.code)
 		lg_step_node(step, steps->control, STEP_MS, result, &err);
 	result->took = (double)(lg_now() - begin) / 1e9;

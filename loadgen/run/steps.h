@@ -46,6 +46,8 @@ const struct lg_step_result *lg_steps_result(const struct lg_steps *steps, int i
 const char *lg_step_text(const struct lg_step *step, char *buf, size_t size);
 /* Of a step that is done: "INVALID_CONFIG (40)", "exit code 1". */
 const char *lg_step_outcome(const struct lg_step *step, const struct lg_step_result *result, char *buf, size_t size);
+/* Marks a step as done, with the broker's error code and message. */
+void lg_step_take_response(struct lg_step_result *result, int16_t error, struct kw_str message);
 /* Compares an answer with the expectation; fills ok and why of result, whose error and message are set. */
 void lg_step_judge(const struct lg_step *step, struct lg_step_result *result);
 

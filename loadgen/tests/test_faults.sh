@@ -1,5 +1,6 @@
 #!/bin/bash
-# Faults aimed at a role: on the fakebroker, by commands, drawn from a seed, and after a signal.
+# Faults aimed at a role: on the fakebroker, by commands, drawn from a seed, and after a signal. Also the steps
+# that move replicas and elect leaders.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 
@@ -35,6 +36,11 @@ launch roles 'group: {members: 1, churn: 0}, copy: {members: 1, churn: 0, to: "u
 	fault("pause"; "leader", "follower", "controller"), (fault("pause"; "leader") | .fault.seconds = 1.5),
 	fault("kill", "isolate"; "leader"), fault("kill"; "group-coordinator", "transaction-coordinator")]'
 launch random 'duration: 1000' "$commands"', randomFaults: {every: 0.2, kinds: ["kill"], targets: ["leader"]}'
+launch moves '' 'steps: [({moveReplicas: {replicas: [3, 1]}}, {electLeader: {}}, {electLeader: {}},
+	{moveReplicas: {replicas: [2, 3]}}, {electLeader: {}} | .[].topic = "t"),
+	{electLeader: {topic: "t"}, expect: {error: "ELECTION_NOT_NEEDED"}},
+	{moveReplicas: {topic: "t", replicas: [9]}, expect: {error: "INVALID_REPLICA_ASSIGNMENT"}},
+	fault("pause"; "leader", "follower") | .after = 0]'
 launch stuck '' 'steps: [fault("pause"; "leader") | .fault.recoveryTimeout = 0.2]' \
 	'{"match": {"api": "Produce", "partition": 1}, "action": {"error": "NOT_ENOUGH_REPLICAS"}}'
 launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 1]"
@@ -58,6 +64,8 @@ ends late 4
 says 'the load ended before it could show a recovery'
 ends stuck 1
 says 'writes to topic t had not resumed on all partitions 0.2 s after'
+ends moves 0
+holds "$dir/moves/result.json" '[.steps[-2:][].fault.node] == [2, 3]'
 ends roles 0
 holds "$dir/roles/result.json" '[.steps[].fault.node] | .[0] != .[1] and .[2] > 3 and .[0] == .[4] and .[4] != .[5]'
 holds "$dir/roles/result.json" '.steps[3].fault.recoverySeconds >= 1.5 and all(.steps[].fault; .recoverySeconds)'

@@ -220,10 +220,12 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "s.json:2: $.phases[1].name: must be unique, but an earlier phase has the same name"},
 		{STEP("'at': 1"),
 		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-		 "\"stopNode\", \"startNode\", \"exec\", \"fault\" and \"awaitMemberChanges\""},
+		 "\"stopNode\", \"startNode\", \"exec\", \"fault\", \"awaitMemberChanges\", \"moveReplicas\" "
+		 "and \"electLeader\""},
 		{STEP("'at': 1, 'upgrade': {'level': 1}, 'downgrade': {'level': 1}"),
 		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-		 "\"stopNode\", \"startNode\", \"exec\", \"fault\" and \"awaitMemberChanges\""},
+		 "\"stopNode\", \"startNode\", \"exec\", \"fault\", \"awaitMemberChanges\", \"moveReplicas\" "
+		 "and \"electLeader\""},
 		{STEP("'at': 1, 'upgrade': {}"), "s.json:3: $.steps[0].upgrade: missing member \"level\""},
 		{STEP("'at': 1, 'upgrade': {'level': 40000}"),
 		 "s.json:3: $.steps[0].upgrade.level: must be -32768 to 32767, not 40000"},

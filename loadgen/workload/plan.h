@@ -61,7 +61,7 @@ enum lg_upgrade_type { LG_UPGRADE = 1, LG_SAFE_DOWNGRADE = 2, LG_UNSAFE_DOWNGRAD
 /* ConfigResource.Type */
 enum { LG_RESOURCE_TOPIC = 2, LG_RESOURCE_BROKER = 4 };
 
-enum { LG_STEP_MESSAGES = 8 };
+enum { LG_STEP_MESSAGES = 8, LG_STEP_REPLICAS = 16 };
 
 struct lg_step {
 	double at;                   /* seconds after the first phase began */
@@ -69,7 +69,7 @@ struct lg_step {
 	const char *name;            /* NULL: made from the action */
 	enum {
 		LG_STEP_FEATURE, LG_STEP_CONFIG, LG_STEP_STOP, LG_STEP_START, LG_STEP_EXEC,
-		LG_STEP_FAULT, LG_STEP_AWAIT,
+		LG_STEP_FAULT, LG_STEP_AWAIT, LG_STEP_MOVE, LG_STEP_ELECT,
 	} action;
 	/* feature */
 	const char *feature;
@@ -91,6 +91,10 @@ struct lg_step {
 	struct lg_fault fault;
 	/* await, with the timeout of exec */
 	int member_changes;
+	/* move, with the timeout of exec, and elect; the topic is `resource` */
+	int partition, nreplicas;
+	int32_t replicas[LG_STEP_REPLICAS];
+	bool unclean;
 	/* expectation */
 	int error;                   /* 0: it must succeed */
 	int nmessages;

@@ -296,6 +296,30 @@ static void read_await(struct kt_obj *parent, struct lg_step *step)
 	kt_obj_done(&obj);
 }
 
+static void read_partition_change(struct kt_obj *parent, bool move, struct lg_step *step)
+{
+	struct kt_obj obj;
+	struct kt_arr arr;
+
+	step->action = move ? LG_STEP_MOVE : LG_STEP_ELECT;
+	step->timeout = 300;
+	kt_obj_object(parent, move ? "moveReplicas" : "electLeader", &obj);
+	kt_obj_need(&obj, "topic", move ? "replicas" : NULL, NULL);
+	kt_obj_str(&obj, "topic", &step->resource);
+	kt_obj_int(&obj, "partition", 0, INT32_MAX, &step->partition);
+	if (move) {
+		kt_obj_real(&obj, "timeout", 0.001, 1e6, &step->timeout);
+		if (kt_obj_array(&obj, "replicas", &arr) && (arr.n == 0 || arr.n > LG_STEP_REPLICAS))
+			kt_obj_fail(&obj, "replicas", KT_ERANGE, "must list 1 to %d broker ids", LG_STEP_REPLICAS);
+		while (step->nreplicas < LG_STEP_REPLICAS &&
+		       kt_arr_int(&arr, 0, INT32_MAX, &step->replicas[step->nreplicas]))
+			step->nreplicas++;
+	} else {
+		kt_obj_bool(&obj, "unclean", &step->unclean);
+	}
+	kt_obj_done(&obj);
+}
+
 static void read_feature(struct kt_obj *parent, const char *member, struct lg_step *step)
 {
 	struct kt_obj obj;
@@ -428,7 +452,7 @@ static void read_expectation(struct kt_obj *parent, struct lg_step *step)
 static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *step)
 {
 	static const char *const actions[] = {"upgrade", "downgrade", "alterConfigs", "stopNode", "startNode", "exec",
-					      "fault", "awaitMemberChanges"};
+					      "fault", "awaitMemberChanges", "moveReplicas", "electLeader"};
 	int n = 0;
 
 	memset(step, 0, sizeof *step);
@@ -443,7 +467,8 @@ static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *s
 	if (obj->err->code == 0 && n != 1)
 		return kt_obj_fail(obj, NULL, KT_EUSAGE,
 				   "a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-				   "\"stopNode\", \"startNode\", \"exec\", \"fault\" and \"awaitMemberChanges\"");
+				   "\"stopNode\", \"startNode\", \"exec\", \"fault\", \"awaitMemberChanges\", "
+				   "\"moveReplicas\" and \"electLeader\"");
 	if (kt_obj_any(obj, "exec")) {
 		read_exec(plan, obj, step);
 	} else if (kt_obj_any(obj, "fault")) {
@@ -451,6 +476,8 @@ static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *s
 		lg_fault_read(plan, obj, &step->fault);
 	} else if (kt_obj_any(obj, "awaitMemberChanges")) {
 		read_await(obj, step);
+	} else if (kt_obj_any(obj, "moveReplicas") || kt_obj_any(obj, "electLeader")) {
+		read_partition_change(obj, kt_obj_any(obj, "moveReplicas"), step);
 	} else if (kt_obj_any(obj, "alterConfigs")) {
 		read_config_change(plan, obj, step);
 	} else if (kt_obj_any(obj, "stopNode") || kt_obj_any(obj, "startNode")) {
