@@ -112,6 +112,15 @@ static bool is_guarded(const struct cf_run *run)
 	return !run->target->cluster_wide || run->target->own_names_only;
 }
 
+int cf_guard_control(struct cf_run *run, const char *topic, struct kt_err *err)
+{
+	if (!is_guarded(run) || (is_topic_name(topic) && is_own(run, topic)))
+		return 0;
+	snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
+		 CF_NOT_CLUSTER_WIDE " (blocked a control request on topic %.200s)", topic);
+	return kt_fail(err, KT_EUSAGE, "%s", run->obstacles.blocked);
+}
+
 /* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. The findings
  * that `diff` saved in earlier releases hold ids that it made up. */
 static void adapt(void *arg, uint8_t *frame, size_t size)

@@ -53,6 +53,13 @@ done
 says '^pass +configs.given'
 equal 'the run ends with a warning for each' "$(grep -c '^warning: configs\..* was not tested' "$dir/log")" 9
 
+kcat -b "$bootstrap" -P -t victim <<<record
+own compact '{"compact": {"topic": "victim", "gone": 0}, "expect": {}}'
+own control '{"control": {"method": "POST", "path": "/v1/partitions/${topic}/../victim/0/compact"}, "expect": {}}'
+expect 0 'steps that use the control API are guarded too' "$c" run "${shared[@]}" --only 'configs.co*'
+says '^disabled +configs.compact .*blocked a control request on topic victim'
+says '^disabled +configs.control .*blocked a control request'
+
 reference=$bootstrap
 start --port 0 --record "$dir/traffic.pcap" || exit 1
 expect 0 'an incident with a recorded producer id' "$c" replay fixtures/incidents/S09.json -b "$bootstrap" \
