@@ -542,6 +542,9 @@ static int prepare(struct session *session)
 		kt_complain(PROGRAM, &err);
 		return KT_EXIT_USAGE;
 	}
+	if (session->baseline && !cf_baseline_covers(session->baseline, &session->items))
+		fputs(PROGRAM ": warning: the baseline has none of the selected cases, so nothing is compared\n",
+		      stderr);
 	return reach_target(session);
 }
 

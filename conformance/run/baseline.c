@@ -184,6 +184,20 @@ json_t *cf_baseline_missing(json_t *baseline, const struct cf_suite *suite, cons
 
 /* ---- comparing ---- */
 
+bool cf_baseline_covers(json_t *baseline, const struct cf_items *items)
+{
+	bool has_own = false;
+
+	for (const struct cf_item *item = items->v; item < items->v + items->n; item++) {
+		if (strcmp(item->instance.cas->family, "sanity") == 0)
+			continue;
+		if (json_object_get(baseline, item->instance.id))
+			return true;
+		has_own = true;
+	}
+	return !has_own;
+}
+
 static const char *change(json_t *before, json_t *row)
 {
 	enum cf_verdict was = cf_row_verdict(before), is = cf_row_verdict(row);

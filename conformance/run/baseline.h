@@ -20,6 +20,8 @@ json_t *cf_baseline_load(const char *file, struct kt_err *warning, struct kt_err
 /* Returns a new array with a disabled row for each judged case of the baseline that the selection matches and the
  * suite lacks. */
 json_t *cf_baseline_missing(json_t *baseline, const struct cf_suite *suite, const struct cf_selection *selection);
+/* Whether the baseline has any of the selected cases, apart from the basic checks that every run has. */
+bool cf_baseline_covers(json_t *baseline, const struct cf_items *items);
 void cf_baseline_mark(json_t *baseline, json_t *row);
 /* Returns the result's "baseline": a new object with "file" and the ids of the marked rows under each of the four
  * words. */

@@ -93,6 +93,9 @@ jq '.interrupted = true | .notRun = ["configs.quirk"] | .cases |= map(select(.id
 	>"$dir/cut.json"
 expect 1 'an interrupted baseline' run --baseline "$dir/cut.json" --only configs.quirk
 says 'warning: the baseline .*cut.json is incomplete: 1 of its cases did not run'
+jq '.cases[].id |= "old." + .' "$dir/good.json" >"$dir/other.json"
+expect 1 'a baseline of other cases' run --baseline "$dir/other.json" --only configs.quirk
+says 'warning: the baseline has none of the selected cases'
 expect 2 'a baseline that is no result' run --baseline "$KASSAY_DATA/profiles/default.json"
 
 echo '{"expectedFailures": [{"case": "configs.extra", "why": "stored by an earlier release",
