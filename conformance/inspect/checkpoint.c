@@ -7,6 +7,7 @@
 #include "lib/text/json.h"
 #include "lib/text/props.h"
 #include "lib/wire/logdir/checkpoint.h"
+#include "lib/wire/logdir/identity.h"
 
 enum { FAULTS_MAX = 8 };
 
@@ -144,6 +145,8 @@ void cf_inspect_properties(struct cf_inspector *inspector, const struct cf_besid
 		cf_beside_fault(inspector, beside, 0, 0, err.text);
 	else if (props.n == 0)
 		cf_beside_fault(inspector, beside, 0, 0, "the file has no properties");
+	else if (*kw_properties_fault(&props))
+		cf_beside_fault(inspector, beside, 0, 0, kw_properties_fault(&props));
 	for (size_t i = 0; !err.code && beside->entries && i < props.n; i++)
 		cf_tree_note(&inspector->tree, props.v[i].name, "%s", props.v[i].value);
 	kt_props_fini(&props);

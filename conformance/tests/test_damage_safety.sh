@@ -71,6 +71,9 @@ alone 1 leader-epoch-checkpoint '0\n1\n 0 0\n'
 alone 1 recovery-point-offset-checkpoint '0\n1\nplain 4 \n'
 alone 0 recovery-point-offset-checkpoint '0\r1\rplain 4 0\r'
 alone 0 partition.metadata 'version:  0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg'
+alone 1 meta.properties 'junk'
+alone 1 meta.properties 'version=1\nnode.id=x\ncluster.id=c'
+alone 0 meta.properties 'version=0\nbroker.id=1'
 
 crashed
 segments=("$plain"/*.log)

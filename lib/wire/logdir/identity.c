@@ -59,6 +59,11 @@ static const char *parse_properties(struct kw_identity *identity, const struct k
 	return cluster ? "" : "cluster.id is missing";
 }
 
+const char *kw_properties_fault(const struct kt_props *props)
+{
+	return parse_properties(&(struct kw_identity){0}, props);
+}
+
 /* The directories with a suffix such as -delete or -future are not the partition itself. */
 static int add_partition(void *arg, const char *path)
 {

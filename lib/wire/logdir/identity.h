@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "lib/text/err.h"
+#include "lib/text/props.h"
 #include "lib/wire/logdir/checkpoint.h"
 
 #define KW_METADATA_PARTITION "__cluster_metadata-0"
@@ -24,6 +25,9 @@ struct kw_identity {
 	json_t *futures;		       /* the names of the partitions that are being moved here, as keys */
 	struct kw_offset_checkpoint checkpoints[KW_CHECKPOINTS];
 };
+
+/* Why Kafka rejects the content of meta.properties, or "". */
+const char *kw_properties_fault(const struct kt_props *props);
 
 /* `dir` must outlive the identity. */
 void kw_identity_read(struct kw_identity *identity, const char *dir, struct kt_err *err);
