@@ -456,6 +456,11 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 		snprintf(text, size,
 			 "a JSON Schema that was used accepts any JSON, so only the syntax of its records was checked");
 		return payloads->json_caveats & KP_JSON_ASSERTS_NOTHING;
+	case CF_UNKNOWN_KEYWORD:
+		snprintf(text, size,
+			 "a JSON Schema file has top-level members that are not keywords and check nothing; make sure "
+			 "that it has no typo and is not a sample record");
+		return payloads->json_caveats & KP_JSON_UNKNOWN_KEYWORD;
 	case CF_KEYWORDS_SKIPPED:
 		snprintf(text, size,
 			 "a registered JSON Schema has an unknown $schema, which was read as "

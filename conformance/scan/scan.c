@@ -99,6 +99,7 @@ static int find_span(struct cf_scan *scan, int32_t partition, struct kt_err *err
 	span->end = high_watermark;
 	if (err->code || (read_committed && note_unstable(scan, partition, high_watermark, err)))
 		return err->code;
+	scan->group_ahead |= scan->group && span->start > high_watermark;
 	span->committed = scan->group && span->start >= span->first && span->start <= high_watermark;
 	if (scan->group && !span->committed && span->first < span->end)
 		cf_scan_report_note(scan->report,
@@ -349,13 +350,37 @@ static void verify_skips(struct cf_scan *scan)
 	if (json_array_size(skips->commands) == 0)
 		return;
 	look_around(scan, TRY_CHECKS, true);
-	if (consumed->invalid > consumed->fitting ||
-	    (consumed->invalid > SKIPPED_BEFORE && consumed->invalid * FITTING_PER_SKIPPED > consumed->fitting))
+	if (scan->group_ahead)
+		cf_skips_withhold(skips, "the group has committed an offset beyond the end of the log, so a command "
+					 "would move it back; check the cluster and the group's name");
+	else if (consumed->invalid > consumed->fitting ||
+		 (consumed->invalid > SKIPPED_BEFORE && consumed->invalid * FITTING_PER_SKIPPED > consumed->fitting))
 		cf_skips_withhold(skips, "many records that the group has just consumed fail the same checks, so "
 					 "the consumer probably uses another schema, registry or framing");
 	else if (consumed->fitting == 0 && scanned->invalid > scanned->fitting)
 		cf_skips_withhold(skips, "most records fail the checks, so the schema, the registry's "
 					 "URL or the framing is probably not the consumer's");
+	else if (consumed->invalid > 0)
+		cf_scan_report_note(scan->report,
+				    "the group is already past %" PRId64 " of the records that fail the checks. Unless "
+				    "someone skipped those, its consumer can read such records, so do not skip more",
+				    consumed->invalid);
+}
+
+/* Records are fetched by the topic's name, so they may have come from its successor. */
+static void check_topic_id(struct cf_scan *scan)
+{
+	struct kw_uuid id = scan->topic.id;
+	struct kt_err err = {0};
+
+	if (scan->totals.incomplete || *scan->interrupted)
+		return;
+	if (cf_topic_partitions(&scan->topic, &(int32_t){0}, &err) == 0 && memcmp(&id, &scan->topic.id, sizeof id) == 0)
+		return;
+	scan->totals.incomplete = true;
+	cf_scan_report_note(scan->report, "the topic may have been replaced during the scan: %s",
+			    err.code ? err.text : "it has another topic id now");
+	cf_skips_withhold(&scan->report->skips, "the topic may have been replaced during the scan");
 }
 
 /* A scan that has checked nothing must not pass for a clean topic. */
@@ -416,6 +441,7 @@ void cf_scan_run(struct cf_scan *scan)
 	else
 		compare_formats(scan);
 	verify_skips(scan);
+	check_topic_id(scan);
 	note_nothing_checked(scan);
 	if (isatty(STDERR_FILENO))
 		fputs("\r\033[K", stderr);

@@ -37,6 +37,7 @@ struct cf_scan {
 	struct cf_scan_span *spans;
 	int32_t npartitions;
 	bool group_known; /* it has committed an offset of this topic */
+	bool group_ahead; /* one of them is beyond its partition's end */
 	struct kp_census baseline[2];
 	struct cf_scan_totals totals;
 	struct cf_scan_tally consumed, scanned; /* the group's last records, and those after them */

@@ -19,7 +19,8 @@ struct cf_skip_run {
 	int64_t valid, unchecked; /* before the run */
 	int64_t invalid, first, last;
 	bool ended;
-	const char *doubt; /* why there is no command, or NULL */
+	bool has_unknown_id, is_followed; /* by a valid record */
+	const char *doubt;		  /* why there is no command, or NULL */
 };
 
 /* Zeroed except for the first three members; cf_skips_fini() frees the rest. */

@@ -138,8 +138,12 @@ int cf_topic_partitions(struct cf_topic *topic, int32_t *n, struct kt_err *err)
 			    .arena = &arena};
 	struct kt_err why = {0};
 
-	if (send_call(topic, &call, &why) == 0)
-		*n = ((const struct kw_MetadataResponse *)call.response)->topics.v->partitions.n;
+	if (send_call(topic, &call, &why) == 0) {
+		const struct kw_MetadataResponse *metadata = call.response;
+
+		*n = metadata->topics.v->partitions.n;
+		topic->id = metadata->topics.v->topicId;
+	}
 	kw_arena_fini(&arena);
 	if (call.code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || call.code == KW_ERR_INVALID_TOPIC_EXCEPTION)
 		return kt_fail(err, KT_EABSENT, "the cluster has no topic '%s'", topic->name);

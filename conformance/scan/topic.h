@@ -17,6 +17,7 @@ struct cf_topic {
 	bool read_committed;
 	int retry_ms; /* for each call */
 	/* Zeroed at first. */
+	struct kw_uuid id; /* set by cf_topic_partitions(); stays zero on a broker without topic ids */
 	struct kc_conn *leader;
 	int32_t leader_of;
 };

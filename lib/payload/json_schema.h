@@ -29,6 +29,7 @@ enum kp_json_caveat {
 	KP_JSON_FRACTIONAL_MULTIPLE = 2, /* a multipleOf that is not an integer */
 	KP_JSON_IGNORED_PARTS = 4,	 /* an unknown $schema, or a keyword of another draft */
 	KP_JSON_ASSERTS_NOTHING = 8,	 /* it accepts any JSON */
+	KP_JSON_UNKNOWN_KEYWORD = 16,	 /* at the top of a file, which may be a sample record or have a typo */
 };
 unsigned kp_json_schema_caveats(const struct kp_json_schema *schema);
 /* Fails if the text asserts nothing and is probably no schema, such as a sample record. With `shared`, it may be a

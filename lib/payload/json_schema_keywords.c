@@ -439,6 +439,22 @@ static const struct keyword keywords[] = {
 	{"unevaluatedProperties", SINCE(2019), compile_one, KP_RULE_UNEVALUATED, KP_OBJECTS},
 };
 
+bool kp_has_unknown_keyword(const struct kp_token *object)
+{
+	static const char *const annotations[] = {
+		"$schema",	"$id",	      "id",	  "$anchor",	 "$dynamicAnchor",  "$recursiveAnchor",
+		"$vocabulary",	"$comment",   "title",	  "description", "default",	    "examples",
+		"format",	"deprecated", "readOnly", "writeOnly",	 "contentEncoding", "contentMediaType",
+		"contentSchema"};
+	size_t known = 0;
+
+	for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++)
+		known += kp_json_member(object, keywords[i].name) != NULL;
+	for (size_t i = 0; i < sizeof annotations / sizeof *annotations; i++)
+		known += kp_json_member(object, annotations[i]) != NULL;
+	return kp_json_is(object, KP_JSON_OBJECT) && known < kp_json_size(object);
+}
+
 bool kp_compile_keywords(struct kp_compiler *compiler, struct kp_node *node)
 {
 	struct context context = {.compiler = compiler, .node = node, .end = &node->rules};

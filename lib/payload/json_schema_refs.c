@@ -352,6 +352,8 @@ static struct kp_json_schema *compile_as(struct kp_sources *sources, enum kp_dra
 	    resolve_all(&compiler)) {
 		schema->title = kp_json_text(kp_json_member(schema->root->json, "title"), compiler.arena);
 		schema->caveats |= asserts(schema->root) ? 0U : KP_JSON_ASSERTS_NOTHING;
+		if (!sources->registered && kp_has_unknown_keyword(schema->root->json))
+			schema->caveats |= KP_JSON_UNKNOWN_KEYWORD;
 	}
 	HASH_CLEAR(hh, compiler.nodes);
 	HASH_CLEAR(hh, compiler.aliases);

@@ -159,6 +159,8 @@ bool kp_compile_fail(struct kp_compiler *compiler, const struct kp_resource *res
 
 /* json_schema_keywords.c: fills the node of a schema object. */
 bool kp_compile_keywords(struct kp_compiler *compiler, struct kp_node *node);
+/* Whether an object has a member that is neither a keyword nor a standard annotation. */
+bool kp_has_unknown_keyword(const struct kp_token *object);
 extern const char *const kp_draft_names[];
 
 #endif

@@ -140,6 +140,7 @@ bool kp_json_check_portable(const uint8_t *p, size_t n, struct kp_fault *fault)
 			token++;
 		kp_fail(fault, NULL, at, "the JSON text has %s, which some parsers reject", hazard);
 		kp_json_path(tape.v, token, fault->path, sizeof fault->path);
+		fault->cause = KP_POLICY;
 	}
 	kp_tape_fini(&tape);
 	return false;

@@ -28,7 +28,7 @@ struct kp_http {
 	struct kw_arena arena;
 	struct server servers[URLS_MAX];
 	size_t n, current;
-	const char *user_info;
+	const char *user_info, *token;
 	struct curl_slist *headers;
 	struct kc_login tls;
 	bool has_tls_settings, skips_host_check;
@@ -95,7 +95,7 @@ static int set_property(struct kp_http *http, const char *name, const char *valu
 	if (strcmp(key, "basic.auth.user.info") == 0)
 		http->user_info = value;
 	else if (strcmp(key, "bearer.auth.token") == 0)
-		add_header(http, "Authorization: Bearer ", value);
+		add_header(http, "Authorization: Bearer ", http->token = value);
 	else if (strcmp(key, "bearer.auth.logical.cluster") == 0)
 		add_header(http, "target-sr-cluster: ", value);
 	else if (strcmp(key, "bearer.auth.identity.pool.id") == 0)
@@ -186,11 +186,23 @@ static int prepare(struct kp_http *http, struct kt_err *err)
 	return 0;
 }
 
+/* The server's own explanation, unless it quotes the request's credentials. May be NULL. */
+static const char *message_of(const struct kp_http *http, const json_t *json)
+{
+	const char *message = json_string_value(json_object_get(json, "message"));
+
+	return message && ((http->token && strstr(message, http->token)) || strstr(message, "Basic ") ||
+			   (http->user_info && strstr(message, http->user_info)))
+		       ? KT_HIDDEN
+		       : message;
+}
+
 /* Returns the code, with a text that names the server. */
-static int interpret(const struct server *server, const char *path, long status, const json_t *json, struct kt_err *err)
+static int interpret(const struct kp_http *http, const struct server *server, const char *path, long status,
+		     const json_t *json, struct kt_err *err)
 {
 	json_int_t code = json_integer_value(json_object_get(json, "error_code"));
-	const char *message = json_string_value(json_object_get(json, "message"));
+	const char *message = message_of(http, json);
 
 	if (status == OK)
 		return json ? 0 : kt_fail(err, KT_EPEER, "the response from %s is not JSON", server->shown);
@@ -236,7 +248,7 @@ static int get_from(struct kp_http *http, const struct server *server, const cha
 	*json = body.n ? json_loadb((const char *)body.p, body.n, JSON_ALLOW_NUL, NULL) : NULL;
 	kw_buf_fini(&body);
 	if (code == CURLE_OK)
-		rc = interpret(server, path, status, *json, err);
+		rc = interpret(http, server, path, status, *json, err);
 	else if (code == CURLE_WRITE_ERROR)
 		rc = kt_fail(err, KT_EPEER, "the response from %s exceeds the limit of %d MiB", server->shown,
 			     RESPONSE_MAX >> 20);

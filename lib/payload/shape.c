@@ -314,7 +314,7 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	enum kp_shape wanted = expected(census, &group);
 	char line[520], id[KP_ID_TEXT_SIZE];
 	struct kp_fault fault;
-	bool explained;
+	bool explained, is_scalar;
 
 	if (!is_outlier(census, &group))
 		return false;
@@ -329,7 +329,10 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	if (wanted == KP_SHAPE_PROTOBUF && group.shape == KP_SHAPE_TEXT && !explained)
 		return false;
 	difference->usual = kp_census_is_tagged(census) ? KP_SHAPES : wanted;
-	difference->cause = (explained && fault.cause == KP_UNDECIDED) || is_weak_guess(census, &group, payload, wanted)
+	/* Any JSON parser reads a scalar; only a consumer that maps it to a class fails. */
+	is_scalar = wanted == KP_SHAPE_JSON && !explained && !is_json_shape(group.shape) && !group.tagged;
+	difference->cause = is_scalar || (explained && fault.cause == KP_UNDECIDED) ||
+					    is_weak_guess(census, &group, payload, wanted)
 				    ? KP_UNDECIDED
 				    : KP_OUTLIER;
 	if (wanted == KP_SHAPE_ENVELOPE && !explained)
