@@ -1,0 +1,22 @@
+#!/bin/bash
+# On a terminal, a counter replaces the lines of passing cases.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+
+only_cases sanity records/crc.flipped-byte.json produce/{topics,codec.lz4}.json
+start --port 0 --mutant records.crc-unchecked || exit 1
+run=("$build/conformance" run -b "$bootstrap")
+lacks() { ! grep -aqE "$1" "$dir/log"; }
+
+expect 1 'a run on a terminal' script -qec "$(printf '%q ' "${run[@]}")" /dev/null </dev/null
+total=$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | head -n 1)
+equal 'the counter counts up to the last case but one' \
+	"$(grep -aoP "\d+(?= of $total cases)" "$dir/log" | paste -sd ' ')" "$(seq -s ' ' $((total - 1)))"
+check 'each counter is erased' test "$(grep -acP 'of \d+ cases(, about \d+ s left)?+(?!\r\x1b\[K)' "$dir/log")" = 0
+says 'fail.* +records\.crc\.flipped-byte'
+check 'passing cases have no line' lacks 'pass.* +produce\.topics'
+
+expect 1 'a run in a pipe' "${run[@]}"
+says '^pass +produce\.topics'
+check 'a pipe gets no counter' lacks '[0-9]+ of [0-9]+ cases'
+finish
