@@ -373,7 +373,7 @@ static void check_topic_id(struct cf_scan *scan)
 	struct kw_uuid id = scan->topic.id;
 	struct kt_err err = {0};
 
-	if (scan->totals.incomplete || *scan->interrupted)
+	if (*scan->interrupted || (scan->totals.incomplete && json_array_size(scan->report->skips.commands) == 0))
 		return;
 	if (cf_topic_partitions(&scan->topic, &(int32_t){0}, &err) == 0 && memcmp(&id, &scan->topic.id, sizeof id) == 0)
 		return;

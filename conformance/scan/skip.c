@@ -96,6 +96,7 @@ void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 	if (finding->unchecked && finding->record)
 		return;
 	skips->run.has_unknown_id |= !skips->run.ended && finding->cause == KP_UNKNOWN_ID;
+	skips->run.later_findings += skips->run.ended;
 	skips->record.unreadable |= !doubt;
 	skips->record.doubt = doubt;
 }
@@ -103,7 +104,7 @@ void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 void cf_skips_passed(struct cf_skips *skips)
 {
 	end_record(skips);
-	skips->run.is_followed |= skips->run.invalid > 0;
+	skips->run.later_valid += skips->run.invalid > 0;
 	skips->run.ended |= skips->run.invalid > 0;
 	skips->run.valid += !skips->run.ended;
 }
@@ -119,15 +120,15 @@ static void withhold(struct cf_skips *skips, json_int_t partition, const char *r
 	add(&skips->withheld, json_pack("{s:I, s:s}", "partition", partition, "reason", reason));
 }
 
-/* Poison is rare, and the producer goes on as before. A long run that never ends, or whose schemas are unknown, is more
- * likely good data in a new format, which the consumer or its registry has yet to learn. */
+/* Poison is rare, and the producer goes on as before. A long run after which failures go on, or whose schemas are
+ * unknown, is more likely good data in a new format, which the consumer or its registry has yet to learn. */
 static const char *doubt_of_run(const struct cf_skip_run *run)
 {
 	if (run->invalid > SHORT_RUN && run->has_unknown_id)
 		return "many records in a row have an unknown schema id, so they probably come from another cluster's "
 		       "registry, or this registry lags; import their schemas instead";
-	if (run->invalid > SHORT_RUN && !run->is_followed)
-		return "many records in a row fail and no later one passes, so the producer has probably changed its "
+	if (run->invalid > SHORT_RUN && run->later_valid <= run->later_findings)
+		return "many records in a row fail and few later ones pass, so the producer has probably changed its "
 		       "schema, registry or format; update the consumer instead";
 	return run->doubt;
 }

@@ -19,8 +19,9 @@ struct cf_skip_run {
 	int64_t valid, unchecked; /* before the run */
 	int64_t invalid, first, last;
 	bool ended;
-	bool has_unknown_id, is_followed; /* by a valid record */
-	const char *doubt;		  /* why there is no command, or NULL */
+	bool has_unknown_id;
+	int64_t later_valid, later_findings; /* after the run */
+	const char *doubt;		     /* why there is no command, or NULL */
 };
 
 /* Zeroed except for the first three members; cf_skips_fini() frees the rest. */
