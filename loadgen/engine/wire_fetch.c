@@ -354,7 +354,7 @@ static void run(struct fetcher *fetcher)
 		read_until(fetcher, 0);
 	}
 	stop = lg_now() + STOP_WAIT;
-	while (in_flight(fetcher) > 0 && !fetcher->fatal.code && (lg_stopped() ? lg_now() < stop : !lg_stopped()))
+	while (in_flight(fetcher) > 0 && !fetcher->fatal.code && (!lg_stopped() || lg_now() < stop))
 		read_until(fetcher, lg_now() + 10 * LG_MS);
 	fetcher->stats->unanswered += in_flight(fetcher);
 }

@@ -258,10 +258,17 @@ static int run_phases(struct lg_run *run, const struct lg_run_opts *opts, struct
 	run->stopped = lg_stopped();
 	if (run->stopped)
 		lg_run_doubt(run, "the run was stopped");
-	for (int i = 0; run->steps && i < run->plan->nsteps; i++)
-		if (lg_steps_result(run->steps, i)->outlasted_load)
+	for (int i = 0; run->steps && i < run->plan->nsteps; i++) {
+		const struct lg_step_result *result = lg_steps_result(run->steps, i);
+
+		if (result->outlasted_load)
 			lg_run_doubt(run, "the load ended before it could show a recovery from the fault of step %d; "
 				     "give the last phase a longer \"duration\"", i + 1);
+		else if (result->inapplicable)
+			lg_run_doubt(run, "step %d did not run: %s", i + 1, result->why);
+		else if (result->omitted && (i == 0 || run->plan->steps[i - 1].fault.latest == 0))
+			lg_run_doubt(run, "no random fault was injected before the load ended");
+	}
 	return 0;
 }
 
@@ -355,7 +362,7 @@ int64_t lg_run_violations(const struct lg_run *run)
 	for (int i = 0; run->steps && i < run->plan->nsteps; i++) {
 		const struct lg_step_result *result = lg_steps_result(run->steps, i);
 
-		n += !result->ok && (result->done || !run->stopped);
+		n += !result->ok && !result->inapplicable && (result->done || !run->stopped);
 	}
 	return n;
 }

@@ -128,7 +128,7 @@ static void switch_fault(const struct injection *injection, bool start, struct k
 		run_command(start ? injection->commands.start : injection->commands.end, &why);
 	else
 		call_control(injection, start, &why);
-	if (why.code && !start && !err->code)
+	if (why.code && !start)
 		lg_printf(stderr, "loadgen: warning: the fault \"%s\" may still be in effect on node %d\n", kind,
 			  (int)injection->node.id);
 	if (why.code)
@@ -183,6 +183,8 @@ void lg_step_fault(const struct lg_run *run, const struct lg_fault *fault, const
 	int64_t began;
 
 	result->outlasted_load = !phase;
+	if (!phase)
+		kt_fail(err, KT_EUSAGE, "the load ended before the fault could begin");
 	if (!phase || lg_fault_target(phase, fault, &injection.node, err))
 		return;
 	kw_arena_init(&arena, 16 << 20);
@@ -192,13 +194,19 @@ void lg_step_fault(const struct lg_run *run, const struct lg_fault *fault, const
 		began = lg_now();
 		result->has_node = true;
 		result->node = injection.node.id;
+		lg_let_second_signal_kill(false);
 		switch_fault(&injection, true, err);
 		if (!err->code)
 			lg_sleep_until(lg_now() + (int64_t)(fault->seconds * 1e9));
+		if (lg_stopped())
+			lg_printf(stderr, "loadgen: ending the fault on node %d before it stops\n", result->node);
 		switch_fault(&injection, false, err);
+		lg_let_second_signal_kill(true);
 		if (!err->code)
 			await_recovery(&injection, began, result, err);
 		result->done = !err->code;
+	} else {
+		kt_fail(err, KT_EUSAGE, "the run was stopped before the fault began");
 	}
 	kw_arena_fini(&arena);
 }

@@ -99,13 +99,27 @@ static int move_replicas(struct kc_cluster *cluster, const struct lg_step *step,
 	return 0;
 }
 
+static bool is_in_plan(const struct lg_plan *plan, const char *topic)
+{
+	bool found = false;
+
+	for (int i = 0; i < plan->ntopics; i++)
+		found |= strcmp(plan->topics[i].name, topic) == 0;
+	for (int i = 0; i < plan->nphases; i++)
+		found |= strcmp(plan->phases[i].topic, topic) == 0;
+	return found;
+}
+
 void lg_step_partition(const struct lg_plan *plan, const struct lg_step *step, struct lg_step_result *result,
 		       struct kt_err *err)
 {
 	struct kc_cluster *cluster;
 	struct kw_arena arena;
 
-	if (kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &cluster, err))
+	/* A shorter list of replicas or an unclean election destroys data. */
+	if (!is_in_plan(plan, step->resource))
+		kt_fail(err, KT_EUSAGE, "topic %s is not one of the scenario's topics", step->resource);
+	if (err->code || kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &cluster, err))
 		return;
 	kw_arena_init(&arena, 64 << 20);
 	if (step->action == LG_STEP_MOVE ? move_replicas(cluster, step, &arena, result, err)

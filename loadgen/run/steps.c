@@ -267,6 +267,8 @@ static void execute(const struct lg_steps *steps, const struct lg_step *step, st
 	else if (!err.code)
 		lg_step_node(step, steps->control, STEP_MS, result, &err);
 	result->took = (double)(lg_now() - begin) / 1e9;
+	result->inapplicable = err.code == KT_EUSAGE && (step->action == LG_STEP_FAULT ||
+							 step->action == LG_STEP_MOVE || step->action == LG_STEP_ELECT);
 	if (err.code)
 		kt_err_line(&err, result->why, sizeof result->why);
 	else if (step->action != LG_STEP_EXEC)
@@ -301,6 +303,7 @@ static void *follow(void *arg)
 			continue;
 		}
 		if (cancelled || lg_stopped()) {
+			result->inapplicable = i > 0 && result[-1].inapplicable;
 			snprintf(result->why, sizeof result->why,
 				 lg_stopped() ? "the run ended before this step"
 					      : "skipped, because an earlier step failed");

@@ -19,6 +19,7 @@ struct lg_step_result {
 	bool has_node, recovered;
 	int node;                  /* that it was aimed at */
 	double recovery;           /* seconds from its start until writes resumed; 0 if they never stopped */
+	bool inapplicable;         /* the scenario asks for what the run does not have, so the broker is not to blame */
 	bool outlasted_load;       /* so the recovery is unknown */
 	bool omitted;              /* it was drawn, and the load had no time left for it */
 };

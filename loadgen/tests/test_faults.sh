@@ -33,7 +33,7 @@ commands='faultCommands: {kill: {start: note("start {node}@{host} {x}"), end: no
 
 launch roles 'group: {members: 1, churn: 0}, copy: {members: 1, churn: 0, to: "u"}' \
 	'topics: [("t", "u") | {name: ., partitions: 2, replicationFactor: 3}], steps: [
-	fault("pause"; "leader", "follower", "controller"), (fault("pause"; "leader") | .fault.seconds = 1.5),
+	fault("pause"; "leader", "follower", "controller"), (fault("pause"; "leader") | .fault.seconds = 3),
 	fault("kill", "isolate"; "leader"), fault("kill"; "group-coordinator", "transaction-coordinator")]'
 launch random 'duration: 1000' "$commands"', randomFaults: {every: 0.2, kinds: ["kill"], targets: ["leader"]}'
 launch moves '' 'steps: [({moveReplicas: {replicas: [3, 1]}}, {electLeader: {}}, {electLeader: {}},
@@ -46,6 +46,11 @@ launch stuck '' 'steps: [fault("pause"; "leader") | .fault.recoveryTimeout = 0.2
 launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 1]"
 launch failing '' 'faultCommands: {kill: {start: ["false"], end: note("end")}}, steps: [fault("kill"; "leader")]'
 launch signal '' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
+mkfifo "$dir/release"
+launch twice '' "faultCommands: {kill: {start: note(\"start\"), end: [\"cat\", \"$dir/release\"]}},
+	steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
+launch absent '' 'steps: [(fault("pause"; "leader") | .fault.partition = 9), fault("pause"; "leader")]'
+launch foreign '' 'steps: [{after: 0, moveReplicas: {topic: "orders", replicas: [1]}}]'
 
 await 'a second fault was drawn' grep -q '^step 2 ' "$dir/random.txt"
 kill "${runs[random]}"
@@ -57,6 +62,16 @@ kill "${runs[signal]}"
 ends signal 4
 node=$(jq '.steps[0].fault.node' "$dir/signal/result.json")
 equal 'a signal ends the fault' "$(<"$dir/signal.calls")" "start $node@127.0.0.1 {x}"$'\n'"end $node"
+await 'the fault has begun' test -s "$dir/twice.calls"
+kill "${runs[twice]}"
+await 'the fault is being ended' grep -q 'ending the fault' "$dir/twice.txt"
+kill "${runs[twice]}"
+echo >"$dir/release"
+ends twice 4
+ends absent 4
+says 'step 1 did not run: .*has no partition 9'
+ends foreign 4
+says "topic orders is not one of the scenario's topics"
 ends failing 1
 says 'cannot start the fault "kill" on node [1-3]: false exited with code 1'
 equal 'a fault whose start failed is ended' "$(<"$dir/failing.calls")" end
@@ -68,8 +83,13 @@ ends moves 0
 holds "$dir/moves/result.json" '[.steps[-2:][].fault.node] == [2, 3]'
 ends roles 0
 holds "$dir/roles/result.json" '[.steps[].fault.node] | .[0] != .[1] and .[2] > 3 and .[0] == .[4] and .[4] != .[5]'
-holds "$dir/roles/result.json" '.steps[3].fault.recoverySeconds >= 1.5 and all(.steps[].fault; .recoverySeconds)'
+holds "$dir/roles/result.json" '.steps[3].fault.recoverySeconds >= 3 and all(.steps[].fault; .recoverySeconds)'
 says '^ *5 .* kill +leader +[1-3] '
+
+launch none 'records: 1, untilStepsDone: false, duration: 9' \
+	'randomFaults: {every: 3, kinds: ["pause"], targets: ["leader"]}'
+ends none 4
+says 'no random fault was injected'
 
 # rejects SCENARIO MESSAGE
 rejects() {

@@ -58,7 +58,7 @@ rules '{"match": {"api": "CreateTopics"}, "action": {"delay": 600}}' \
 	'{"match": {"api": "Produce"}, "action": {"delay": 600}}' \
 	'{"match": {"api": "DeleteGroups"}, "action": {"delay": 600}}'
 produce slow -e wire --rate 10 -d 600 --batch 1 --in-flight 2 --group 1 --churn 0
-await 'a record was sent' has_hits 2 1
+await 'records were acknowledged' has_hits 2 5
 kill "${runs[slow]}"
 ends slow 4 'a signal beside a slow broker'
 holds "$dir/slow/result.json" '.phases[0].total.read > 0'

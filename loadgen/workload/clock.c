@@ -65,15 +65,22 @@ void lg_keep_waiting_after_signals(void)
 	is_patient = true;
 }
 
-void lg_stop_on_signals(void)
+void lg_let_second_signal_kill(bool kills)
 {
-	struct sigaction action = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND}, hangup;
+	struct sigaction action = {.sa_handler = on_signal, .sa_flags = kills ? (int)SA_RESETHAND : 0};
 
 	sigemptyset(&action.sa_mask);
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGTERM, &action, NULL);
+}
+
+void lg_stop_on_signals(void)
+{
+	struct sigaction action = {.sa_handler = on_signal}, hangup;
+
+	lg_let_second_signal_kill(true);
 	/* A closed terminal may send SIGHUP twice. nohup ignores it. */
-	action.sa_flags = 0;
+	sigemptyset(&action.sa_mask);
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
 		sigaction(SIGHUP, &action, NULL);
 	signal(SIGPIPE, SIG_IGN);

@@ -23,6 +23,8 @@ void lg_pause(int64_t ns);
 
 /* SIGINT and SIGTERM end a run cleanly: the first one is remembered here, a second one kills the program. */
 void lg_stop_on_signals(void);
+/* False while a fault is in effect, which a second SIGINT or SIGTERM would leave behind. */
+void lg_let_second_signal_kill(bool kills);
 /* A signal also shortens all waits for brokers (kc_hurry()), except in a command that must restore their configs. */
 void lg_keep_waiting_after_signals(void);
 bool lg_stopped(void);
