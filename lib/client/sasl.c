@@ -5,6 +5,7 @@
 #include "lib/client/conn.h"
 #include "lib/client/login.h"
 #include "lib/security/scram.h"
+#include "lib/text/secret.h"
 #include "lib/wire/errors.h"
 
 struct exchange {
@@ -97,10 +98,15 @@ static int send_token(struct exchange *x, struct kw_str token)
 	if (rc)
 		return rc;
 	response = decoded;
-	if (response->errorCode != KW_ERR_NONE)
+	if (response->errorCode != KW_ERR_NONE) {
+		struct kw_str text = response->errorMessage;
+		const char *message = text.n > 0 ? kw_strndup(&x->arena, text.s, (size_t)text.n) : NULL;
+
 		return kt_fail(x->err, KT_EPEER, "%s responded to SaslAuthenticate with %s%s", x->conn->peer,
-			       kw_error_text(response->errorCode, response->errorMessage, why, sizeof why),
+			       kw_error_text(response->errorCode, kw_str(kt_mask_echo(message, x->login->password)),
+					     why, sizeof why),
 			       credentials_hint(x->login));
+	}
 	x->lifetime_ms = response->sessionLifetimeMs;
 	return keep_reply(x, response->authBytes.p, (size_t)response->authBytes.n);
 }

@@ -106,9 +106,11 @@ static const char *text_of(const json_t *json, const char *name)
 	return text ? text : "";
 }
 
-static int fail(const char *url, const struct response *response, const json_t *json, struct kt_err *err)
+static int fail(const struct kc_token_endpoint *endpoint, const struct response *response, const json_t *json,
+		struct kt_err *err)
 {
-	const char *shown = KT_MASKED_URL(url);
+	const char *shown = KT_MASKED_URL(endpoint->url);
+	const char *description = kt_mask_echo(text_of(json, "error_description"), endpoint->client_secret);
 
 	if (response->code != CURLE_OK)
 		return kt_fail(err, KT_ENET, "cannot get an OAuth token from %s: %s%s", shown,
@@ -122,7 +124,7 @@ static int fail(const char *url, const struct response *response, const json_t *
 			       shown);
 	return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %s: HTTP %ld%s%.50s%s%.200s", shown,
 		       response->status, *text_of(json, "error") ? ", " : "", text_of(json, "error"),
-		       *text_of(json, "error_description") ? ": " : "", text_of(json, "error_description"));
+		       *description ? ": " : "", description);
 }
 
 int kc_token_request(const struct kc_token_endpoint *endpoint, char **token, int64_t *lifetime_ms, struct kt_err *err)
@@ -141,7 +143,7 @@ int kc_token_request(const struct kc_token_endpoint *endpoint, char **token, int
 	const char *text = text_of(json, *text_of(json, "access_token") ? "access_token" : "id_token");
 
 	if (response.code != CURLE_OK || (response.status != OK && response.status != CREATED) || !*text)
-		rc = fail(endpoint->url, &response, json, err);
+		rc = fail(endpoint, &response, json, err);
 	else if (!(*token = strdup(text)))
 		rc = kt_fail(err, KT_ENOMEM, "out of memory");
 	*lifetime_ms = lifetime_of(json, text);

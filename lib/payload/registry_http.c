@@ -186,23 +186,13 @@ static int prepare(struct kp_http *http, struct kt_err *err)
 	return 0;
 }
 
-/* The server's own explanation, unless it quotes the request's credentials. May be NULL. */
-static const char *message_of(const struct kp_http *http, const json_t *json)
-{
-	const char *message = json_string_value(json_object_get(json, "message"));
-
-	return message && ((http->token && strstr(message, http->token)) || strstr(message, "Basic ") ||
-			   (http->user_info && strstr(message, http->user_info)))
-		       ? KT_HIDDEN
-		       : message;
-}
-
 /* Returns the code, with a text that names the server. */
 static int interpret(const struct kp_http *http, const struct server *server, const char *path, long status,
 		     const json_t *json, struct kt_err *err)
 {
 	json_int_t code = json_integer_value(json_object_get(json, "error_code"));
-	const char *message = message_of(http, json);
+	const char *message = kt_mask_echo(json_string_value(json_object_get(json, "message")),
+					   http->token ? http->token : http->user_info);
 
 	if (status == OK)
 		return json ? 0 : kt_fail(err, KT_EPEER, "the response from %s is not JSON", server->shown);

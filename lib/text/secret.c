@@ -156,6 +156,15 @@ static bool mask_word(const char *word, size_t n, char shown[KT_SHOWN_MAX])
 	return kept < n;
 }
 
+const char *kt_mask_echo(const char *message, const char *secret)
+{
+	enum { SHORTEST = 6 };
+
+	if (message && (strstr(message, "Basic ") || (secret && strlen(secret) >= SHORTEST && strstr(message, secret))))
+		return KT_HIDDEN;
+	return message;
+}
+
 /* A JAAS configuration has several words, so the rest of its line is secret. */
 static bool has_blanks_in_value(const char *word, size_t kept, size_t n)
 {

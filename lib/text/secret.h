@@ -36,6 +36,10 @@ bool kt_has_secret_url(const char *value, size_t n);
  * configuration at the end of the line. */
 void kt_mask_message(char *text, size_t size);
 
+/* Returns a server's message, or KT_HIDDEN if it quotes the secret that was sent or an HTTP Authorization header.
+ * Either may be NULL. A secret of a few characters is ignored, because it occurs in ordinary text. */
+const char *kt_mask_echo(const char *message, const char *secret);
+
 /* Replaces secrets at any depth of a document by KT_HIDDEN and returns their number. Secrets are credential fields, and
  * the values of secret configs, given as {NAME: VALUE} or {"name", "value"}. URLs in other configs are masked as by
  * kt_mask_url(). is_secret NULL means kt_is_secret_name(). */

@@ -87,11 +87,22 @@ static void messages_lose_secrets_and_keep_the_rest(void **state)
 	}
 }
 
+static void echoed_credentials_are_hidden(void **state)
+{
+	(void)state;
+	assert_string_equal(kt_mask_echo("bad password S3CRET for al", "S3CRET"), KT_HIDDEN);
+	assert_string_equal(kt_mask_echo("bad header Basic YWw6UzNDUkVU", NULL), KT_HIDDEN);
+	assert_string_equal(kt_mask_echo("bad password for al", "S3CRET"), "bad password for al");
+	assert_string_equal(kt_mask_echo("bad password for al", "a"), "bad password for al");
+	assert_null(kt_mask_echo(NULL, "S3CRET"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(the_last_words_decide),
 					   cmocka_unit_test(urls_lose_credentials_and_queries),
 					   cmocka_unit_test(messages_lose_secrets_and_keep_the_rest),
+					   cmocka_unit_test(echoed_credentials_are_hidden),
 					   cmocka_unit_test(configs_are_masked_by_name_and_value)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
