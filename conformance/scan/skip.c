@@ -6,7 +6,7 @@
 #include "conformance/base/member.h"
 #include "lib/text/shell.h"
 
-enum { WITHHELD_PRINTED = 10, SHORT_RUN = 10 };
+enum { WITHHELD_PRINTED = 10, FEW_FAILURES = 10, VALID_PER_FAILURE = 2 };
 
 /* ---- the command ---- */
 
@@ -63,6 +63,17 @@ static const char *doubt_of(const struct cf_skips *skips, const struct cf_findin
 	return NULL;
 }
 
+static bool has_new_id(const struct cf_finding *finding)
+{
+	struct kp_part part;
+	struct kp_tag tag;
+
+	if (finding->cause != KP_OUTLIER || !finding->record)
+		return finding->cause == KP_UNKNOWN_ID;
+	part = kv_record_part(&finding->record->view, strcmp(finding->part, "key") == 0);
+	return kp_tag_guess(&part, &tag);
+}
+
 static void end_record(struct cf_skips *skips)
 {
 	struct cf_skip_run *run = &skips->run;
@@ -95,7 +106,7 @@ void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 	skips->record.offset = finding->offset;
 	if (finding->unchecked && finding->record)
 		return;
-	skips->run.has_unknown_id |= !skips->run.ended && finding->cause == KP_UNKNOWN_ID;
+	skips->run.has_new_id |= !skips->run.ended && has_new_id(finding);
 	skips->run.later_findings += skips->run.ended;
 	skips->record.unreadable |= !doubt;
 	skips->record.doubt = doubt;
@@ -120,17 +131,23 @@ static void withhold(struct cf_skips *skips, json_int_t partition, const char *r
 	add(&skips->withheld, json_pack("{s:I, s:s}", "partition", partition, "reason", reason));
 }
 
-/* Poison is rare, and the producer goes on as before. A long run after which failures go on, or whose schemas are
- * unknown, is more likely good data in a new format, which the consumer or its registry has yet to learn. */
+/* Poison is rare, and the producer goes on as before. Failures that are frequent, or that last to the end, are more
+ * likely good data in a new format, which the consumer or its registry has yet to learn. During a rolling upgrade, the
+ * old and the new format alternate. A record with a well-formed new schema id needs less evidence than a broken one. */
 static const char *doubt_of_run(const struct cf_skip_run *run)
 {
-	if (run->invalid > SHORT_RUN && run->has_unknown_id)
-		return "many records in a row have an unknown schema id, so they probably come from another cluster's "
-		       "registry, or this registry lags; import their schemas instead";
-	if (run->invalid > SHORT_RUN && run->later_valid <= run->later_findings)
-		return "many records in a row fail and few later ones pass, so the producer has probably changed its "
+	int64_t failures = run->invalid + run->later_findings;
+	bool goes_on = run->later_valid <= VALID_PER_FAILURE * run->later_findings;
+
+	if (run->invalid == 0)
+		return run->doubt;
+	if (run->has_new_id && (run->invalid > FEW_FAILURES || (failures > 1 && run->later_valid == 0)))
+		return "several records in a row have an unknown schema id, so they probably come from a new "
+		       "producer or another cluster's registry; make their schemas available to the consumer instead";
+	if (failures > FEW_FAILURES && goes_on)
+		return "many records fail and few later ones pass, so the producer has probably changed its "
 		       "schema, registry or format; update the consumer instead";
-	return run->doubt;
+	return NULL;
 }
 
 void cf_skips_end_partition(struct cf_skips *skips)
