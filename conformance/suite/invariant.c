@@ -138,8 +138,9 @@ static void check_watermarks(const struct cf_sent_request *request, json_t *part
 	json_int_t stable = cf_integer(partition, "lastStableOffset", high);
 
 	(void)request;
-	/* Kafka's stable offset can lag behind a log start that DeleteRecords has just moved. */
-	REQUIRE(!succeeded(partition) || (start >= 0 && start <= high && stable >= 0 && stable <= high),
+	/* Kafka's stable offset can lag behind a log start that DeleteRecords has just moved. It can also be ahead of
+	 * the high watermark, which Kafka reads first. */
+	REQUIRE(!succeeded(partition) || (start >= 0 && start <= high && stable >= 0),
 		"logStartOffset %lld, lastStableOffset %lld and highWatermark %lld are "
 		"not in ascending order, or one is negative",
 		start, stable, high);
@@ -251,7 +252,7 @@ const struct cf_invariant cf_invariants[] = {
 	{"invariants.throttle", "Throttle time is not negative", ANY_API, "", .check = check_throttle},
 	{"invariants.produce", "A successful write has an offset and no record errors", KW_API_Produce,
 	 "responses.partitionResponses", .check = check_produce},
-	{"invariants.watermarks", "The log start offset and last stable offset lie between 0 and the high watermark",
+	{"invariants.watermarks", "Fetch returns no negative offset, and no log start beyond the high watermark",
 	 KW_API_Fetch, "responses.partitions", .check = check_watermarks},
 	{"invariants.batches", "Fetched batches have valid CRCs and increasing offsets", KW_API_Fetch,
 	 "responses.partitions", .check = check_batches, .kind = CF_KIND_CORRUPT_BATCH},
