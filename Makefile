@@ -37,10 +37,11 @@ PACKAGES := $(shell sed 's/\#.*//' fixtures/packages/debian.txt)
 LIB_LIBS := -ljansson -lz -llz4 -lzstd -lsnappy -lisal -lpcre2-8 -lm -lssl -lcrypto -ldl
 # For lib/payload, which has no installed header. --as-needed drops them from programs that do not use it.
 PAYLOAD_LIBS := -lprotobuf -lstdc++
-# Loading the shared libprotobuf would add a fifth to fakebroker's startup, so it has the static one, hidden from plugins.
+# Loading the shared libprotobuf would add a fifth to a program's startup, so they have the static one, hidden from plugins.
 # STATIC_PROTOBUF= links the shared one.
 STATIC_PROTOBUF ?= $(wildcard $(shell $(CXX) -print-file-name=libprotobuf.a))
-$(BUILD)/fakebroker: private PAYLOAD_LIBS = -Wl,--exclude-libs,libprotobuf.a $(or $(STATIC_PROTOBUF),-lprotobuf) -lstdc++
+$(BUILD)/fakebroker $(BUILD)/conformance: private PAYLOAD_LIBS = \
+	-Wl,--exclude-libs,libprotobuf.a $(or $(STATIC_PROTOBUF),-lprotobuf) -lstdc++
 fakebroker_LIBS  := -levent_core -levent_extra -levent_pthreads -ldl
 loadgen_LIBS     := -lrdkafka
 conformance_LIBS := -lpcap -lrdkafka

@@ -14,8 +14,12 @@ demo() {
 demo
 run() { "$build/conformance" run --bootstrap-server "$at" --seed 1 "$@"; }
 
-expect 0 'every case passes' run --strict --out "$dir/all" --format tap --format junit
-holds "$dir/all/result.json" 'all(.cases[]; .verdict == "pass" or .verdict == "disabled" or (.family | test("^auth")))'
+for command in list requirements lint; do expect 0 "$command" "$build/conformance" $command; done
+ln -s "$PWD/fixtures" "$dir/fixtures"
+only_cases sanity records/{crc,codec}'*' 'validators/first-record*' registration mvconfig/{alter,register}'*' \
+	config 'features/walk*' 'configs/*unknown-operation*' compaction
+
+expect 0 'a run with every format' run --only 'records.*' --strict --out "$dir/all" --format tap --format junit
 for file in result.json report.html result.tap junit.xml; do there "$dir/all/$file"; done
 expect 0 'one at a time, too' run --jobs 1 --only 'records.crc.*'
 expect 0 'TAP on standard output' run --only 'records.crc.mismatch@v9' --format tap
@@ -88,7 +92,6 @@ expect 0 'a probed profile runs' "$build/conformance" run --profile "$dir/probed
 expect 0 'the matrix' "$build/conformance" report "$dir/all/result.json" "$dir/red/result.json" --out "$dir/matrix"
 there "$dir/matrix/report.html"
 expect 2 'a file that is no result' "$build/conformance" report "$dir/bad.json" --out "$dir/matrix"
-for command in list requirements lint; do expect 0 "$command" "$build/conformance" $command; done
 expect 0 'list --edits' "$build/conformance" list --edits
 says '^set-length +at value'
 expect 0 'show' "$build/conformance" show records.crc.mismatch
@@ -103,22 +106,21 @@ expect 2 'capture into a directory' "$build/conformance" capture -b "$at" --topi
 says '^conformance capture: .*: is a directory, not a file$'
 
 # A few cases are enough to see what the command does; with all of them it takes minutes under ThreadSanitizer.
-cp -r conformance "$dir/data"
-ln -s "$PWD/fixtures" "$dir/fixtures"
-find "$dir/data/cases" -name '*.json' ! -path '*/sanity/*' ! -name 'crc.*' ! -name 'size.*' ! -name 'order.*' \
-	! -name 'default.json' -delete
-mutants() { "$build/conformance" mutants --data "$dir/data" "$@"; }
+mkdir -p "$dir/few/cases/fetch"
+(cd conformance && cp -r --parents requirements profiles mutants cases/sanity cases/*/{crc,size,order,default}.* \
+	"$dir/few")
+mutants() { "$build/conformance" mutants --data "$dir/few" "$@"; }
 expect 0 'three mutants' mutants --only records.crc-before-size --only validators.reversed --only frames.limit-inclusive
 says '^ok +validators.reversed  detected by 1 case\(s\)$'
 says '^3 of 3 mutants, [0-9]+ cases: exactly the expected cases fail under each mutant$'
-sed -i 's/"validators.order"/"validators.default"/' "$dir/data/mutants/validators.json"
+sed -i 's/"validators.order"/"validators.default"/' "$dir/few/mutants/validators.json"
 expect 1 'a mutant that is not as listed' mutants --only validators.reversed
 says '^ +expected to fail, but passed  validators.default$'
 says '^ +failed unexpectedly  validators.order$'
-sed -i 's/"validators.default"/"validators.ordr"/' "$dir/data/mutants/validators.json"
-expect 1 'lint of a list with an unknown case' "$build/conformance" lint --data "$dir/data"
+sed -i 's/"validators.default"/"validators.ordr"/' "$dir/few/mutants/validators.json"
+expect 1 'lint of a list with an unknown case' "$build/conformance" lint --data "$dir/few"
 says 'unknown case "validators.ordr"; did you mean "validators.order"'
-expect 2 'no mutant is an error' "$build/conformance" mutants --only 'records.crc-*' --only 'records.crc-befor-size'
+expect 2 'no mutant is an error' mutants --only 'records.crc-*' --only 'records.crc-befor-size'
 says 'matches no mutant; did you mean "records.crc-before-size"'
 cat >"$dir/dies" <<-X
 	#!/bin/sh
@@ -206,17 +208,18 @@ says '^the broker was detected as an older Kafka release, .* listed in kafka-3.9
 echo '{"expectedFailures": []}' >"$dir/exact.json"
 expect 1 'unless a profile expects otherwise' run --only registration.heartbeat.session --profile "$dir/exact.json"
 says '^1 of the 1 failures is listed in .*; .* as expected, run with --profile .*/profiles/kafka-3.9.json$'
-expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json
+expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json \
+	--data conformance
 equal 'no hint' "$(grep -c 'with --profile' "$dir/log")" 0
 
-echo '{' >"$dir/data/cases/broken.json"
-expect 0 'an incident needs no case' "$build/conformance" replay S03 -b "$at" --data "$dir/data"
-expect 2 'a case is compared with the bundled cases' "$build/conformance" replay "$red" -b "$at" --data "$dir/data"
+echo '{' >"$dir/few/cases/broken.json"
+expect 0 'an incident needs no case' "$build/conformance" replay S03 -b "$at" --data "$dir/few"
+expect 2 'a case is compared with the bundled cases' "$build/conformance" replay "$red" -b "$at" --data "$dir/few"
 says 'broken.json:[0-9]+: '
-rm "$dir/data/cases/broken.json"
+rm "$dir/few/cases/broken.json"
 
 # Of what cannot be read there is no end to go on from.
-cat >"$dir/data/cases/fetch/unreadable.json" <<-'X'
+cat >"$dir/few/cases/fetch/unreadable.json" <<-'X'
 	{"id": "fetch.unreadable", "title": "A batch that cannot be read is told once",
 	 "requirements": ["fetch.offset"], "topics": {"topic": {}},
 	 "steps": [
@@ -230,7 +233,7 @@ X
 stop "$pid"
 start --port 0 --lax || exit 1
 at=$bootstrap
-expect 0 'a batch that cannot be read is told once' run --data "$dir/data" --only fetch.unreadable
+expect 0 'a batch that cannot be read is told once' run --data "$dir/few" --only fetch.unreadable
 says '^pass +fetch.unreadable$'
 
 # refuse API ERROR: a rule in place of the one before.
@@ -240,7 +243,7 @@ refuse() {
 }
 
 # A fetch that is refused does not say that a record is gone.
-cat >"$dir/data/cases/fetch/refused.json" <<-'X'
+cat >"$dir/few/cases/fetch/refused.json" <<-'X'
 	{"id": "fetch.refused", "title": "A refusal is no proof", "requirements": ["fetch.offset"],
 	 "topics": {"topic": {"configs": {"cleanup.policy": "compact"}}},
 	 "steps": [{"produce": {"topic": "$topic", "batches": [{"records": [{"key": "a", "value": "1"}]}]},
@@ -248,14 +251,14 @@ cat >"$dir/data/cases/fetch/refused.json" <<-'X'
 	           {"compact": {"topic": "$topic", "gone": 0},
 	            "expect": {"error": "NOT_LEADER_OR_FOLLOWER", "body": {"gone": false}}}]}
 X
-jq '.id = "fetch.beyond" | del(.steps[0])' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/beyond.json"
-expect 3 'a record beyond the end proves nothing' run --data "$dir/data" --only fetch.beyond
+jq '.id = "fetch.beyond" | del(.steps[0])' "$dir/few/cases/fetch/refused.json" >"$dir/few/cases/fetch/beyond.json"
+expect 3 'a record beyond the end proves nothing' run --data "$dir/few" --only fetch.beyond
 says '^error +fetch.beyond  step 1 compact: "gone": there is no record at offset 0; the log ends at 0$'
-jq '.id = "fetch.kept" | .topics.topic = {}' "$dir/data/cases/fetch/refused.json" >"$dir/data/cases/fetch/kept.json"
-expect 3 'a topic that is not compacted' run --data "$dir/data" --only fetch.kept
+jq '.id = "fetch.kept" | .topics.topic = {}' "$dir/few/cases/fetch/refused.json" >"$dir/few/cases/fetch/kept.json"
+expect 3 'a topic that is not compacted' run --data "$dir/few" --only fetch.kept
 says '^error +fetch.kept  step 2 compact: the fakebroker.s control API returned HTTP status 4[0-9]+: [^{}?]+$'
 refuse Fetch NOT_LEADER_OR_FOLLOWER
-expect 0 'a refusal is no proof' run --data "$dir/data" --only fetch.refused --skip 'sanity.*'
+expect 0 'a refusal is no proof' run --data "$dir/few" --only fetch.refused --skip 'sanity.*'
 says '^pass +fetch.refused$'
 refuse DescribeConfigs CLUSTER_AUTHORIZATION_FAILED
 expect 0 'a probe that may not see configurations' "$build/conformance" probe --bootstrap-server "$at"

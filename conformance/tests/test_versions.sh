@@ -37,6 +37,7 @@ for ((seed = ${SEED:-1}; seed < ${SEED:-1} + ${ROUNDS:-1}; seed++)); do
 	# librdkafka cannot use every version.
 	# The suite finds the control API, which compacts a fakebroker's logs, through DescribeConfigs.
 	skip=(--skip 'frames.*' --skip 'client.*')
+	thorough || skip+=(--skip '*.random*')
 	is_true "$dir/scenario.json" 'any(.rules[0].action.set.apiKeys[]; .apiKey == 32)' ||
 		skip+=(--skip 'compaction.*')
 	expect 0 "draw $seed: no case fails" "$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" \

@@ -1,0 +1,20 @@
+#!/bin/bash
+# Every case passes on the fakebroker.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+
+# A silent broker is fenced after 2 s instead of 9.
+start fixtures/scenarios/demo.json --set "observer.JournalObserver.file=$dir/observed.jsonl" --port 0 \
+	--set broker.session.timeout.ms=2000 || exit 1
+
+# Random histories repeat the steps of the other cases hundreds of times. The shorter ones stand in for all.
+skip=()
+thorough || skip=(--skip={transactions,groups,fetch}'.*.random*' --skip topics.random)
+"$build/conformance" run -b "${bootstrap%%,*}" --seed 1 --strict --out "$dir/all" "${skip[@]}" |
+	tee "$dir/output" | sed -n '0~200p' --unbuffered # shows the runner that there is progress
+code=$?
+grep -vE '^(pass|disabled) ' "$dir/output" >"$dir/log"
+equal 'every case passes' $code 0
+holds "$dir/all/result.json" '.counts.pass > 1000 and
+	all(.cases[]; .verdict == "pass" or .verdict == "disabled" or (.family | test("^auth")))'
+finish
