@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_ADVICE_H
 #define KASSAY_CONFORMANCE_ADVICE_H
 
-#include "lib/wire/logdir/partition.h"
+#include "lib/logdir/partition.h"
 
 extern const char *const cf_advice[KW_REMEDY_NONE + 1];
 

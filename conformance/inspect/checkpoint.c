@@ -6,8 +6,8 @@
 #include "lib/text/array.h"
 #include "lib/text/json.h"
 #include "lib/text/props.h"
-#include "lib/wire/logdir/checkpoint.h"
-#include "lib/wire/logdir/identity.h"
+#include "lib/logdir/checkpoint.h"
+#include "lib/logdir/identity.h"
 
 enum { FAULTS_MAX = 8 };
 

@@ -2,7 +2,7 @@
 
 #include "conformance/inspect/indexes.h"
 #include "conformance/inspect/recovery.h"
-#include "lib/wire/logdir/partition.h"
+#include "lib/logdir/partition.h"
 
 /* ---- segments ---- */
 

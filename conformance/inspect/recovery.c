@@ -1,4 +1,4 @@
-/* Shows what log recovery does with one segment, which may come from a pipe. The rules are in lib/wire/logdir. */
+/* Shows what log recovery does with one segment, which may come from a pipe. The rules are in lib/logdir. */
 #include "conformance/inspect/recovery.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #define KASSAY_CONFORMANCE_INSPECT_RECOVERY_H
 
 #include "conformance/inspect/inspect.h"
-#include "lib/wire/logdir/rebuild.h"
+#include "lib/logdir/rebuild.h"
 
 struct cf_recovery {
 	struct kw_rebuild rebuild; /* set by the caller; with a negative base offset, offsets are not checked */

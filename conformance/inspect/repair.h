@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_REPAIR_H
 #define KASSAY_CONFORMANCE_INSPECT_REPAIR_H
 
-#include "lib/wire/logdir/partition.h"
+#include "lib/logdir/partition.h"
 
 /* {"text", "commands": []}, or NULL without findings. partition is NULL for the broker's own files. The commands
  * delete nothing: each file that they replace is first moved to a directory beside the broker's. */

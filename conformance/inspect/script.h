@@ -4,7 +4,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_SCRIPT_H
 #define KASSAY_CONFORMANCE_INSPECT_SCRIPT_H
 
-#include "lib/wire/logdir/partition.h"
+#include "lib/logdir/partition.h"
 
 #define CF_UNPRINTABLE_PATH "a path contains a control character or invalid UTF-8"
 

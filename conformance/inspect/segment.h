@@ -3,7 +3,7 @@
 #define KASSAY_CONFORMANCE_INSPECT_SEGMENT_H
 
 #include "lib/text/err.h"
-#include "lib/wire/logdir/scan.h"
+#include "lib/logdir/scan.h"
 
 struct cf_batch_place {
 	size_t at;

@@ -5,7 +5,7 @@
 #include "conformance/inspect/record_cursor.h"
 #include "conformance/inspect/records.h"
 #include "lib/wire/errors.h"
-#include "lib/wire/logdir/scan.h"
+#include "lib/logdir/scan.h"
 #include "lib/wire/record_time.h"
 #include "lib/wire/varint.h"
 

@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_VERDICT_H
 #define KASSAY_CONFORMANCE_INSPECT_VERDICT_H
 
-#include "lib/wire/logdir/partition.h"
+#include "lib/logdir/partition.h"
 
 /* The caller sets broker.now and broker.overrides, and opens the broker. */
 struct cf_verdict {

@@ -3,7 +3,7 @@
 #define KASSAY_FAKEBROKER_CLI_LOAD_DIRECTORY_H
 
 #include "fakebroker/cluster/cluster.h"
-#include "lib/wire/logdir/partition.h"
+#include "lib/logdir/partition.h"
 
 /* Appends the bytes that Kafka keeps of a segment, so that each offset is found where Kafka finds it. */
 int fb_load_segment(struct fb_log *log, struct kw_partition *source, const struct kw_log_segment *segment);
