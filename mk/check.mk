@@ -182,7 +182,7 @@ check-mpi: $(BUILD)/loadgen $(BUILD)/fakebroker
 
 # ---- payloads, against other implementations -------------------------------------------------------------------------
 
-PAYLOAD_TOOLS := $(addprefix $(OBJ)/lib/payload/tests/,json_suite verdicts)
+PAYLOAD_TOOLS := $(addprefix $(OBJ)/lib/payload/tests/,json_suite resolutions verdicts)
 $(PAYLOAD_TOOLS): %: %.o $(LIB_A)
 	$(call link)
 
@@ -208,9 +208,9 @@ $(PEERS)/srfake: $(wildcard fixtures/clients/srfake/*)
 	cd fixtures/clients/srfake && $(GO) build -o $(abspath $@) .
 
 .PHONY: check-payloads check-apicurio check-poison
-check-payloads: $(OBJ)/lib/payload/tests/verdicts $(PEERS)/jars/fetched $(PEERS)/srfake $(PEER_CLIENTS)
+check-payloads: $(PAYLOAD_TOOLS) $(PEERS)/jars/fetched $(PEERS)/srfake $(PEER_CLIENTS)
 	@fixtures/packages/install.sh --ask protobuf-compiler
-	@$(check_payloads) java srfake
+	@$(check_payloads) java resolution srfake
 check-apicurio: $(PEERS)/apicurio/fetched $(PEER_CLIENTS)
 	@$(check_payloads) apicurio
 check-poison: $(PEERS)/srfake $(PEER_CLIENTS)

@@ -35,6 +35,7 @@ static const char *host_option(const struct kassay_host *host, const char *optio
 	const char *const shortcuts[][2] = {{"registry", options->registry},
 					    {"schemas", options->schemas},
 					    {"schema.file", options->schema},
+					    {"reader.schema.file", options->reader_schema},
 					    {"registry.config.file", options->command_config}};
 	char name[NAME_SIZE];
 	const char *value;
@@ -174,6 +175,10 @@ int cf_checks_open(struct cf_checks *checks, const struct cf_schema_options *opt
 	for (size_t i = 0; !err->code && i < options->settings.n; i++)
 		if (split(options->settings.v[i], name, err))
 			add(checks, options, name, err);
+	if (options->reader_schema && !checks->catalog)
+		kt_fail(err, KT_EUSAGE,
+			"--reader-schema also needs the schemas that the records were written with: give "
+			"--schema-registry, --schemas or --schema");
 	return err->code;
 }
 

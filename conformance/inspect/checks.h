@@ -6,25 +6,30 @@
 #include "lib/validators/validators.h"
 
 struct cf_schema_options {
-	const char *registry, *schemas, *schema, *command_config;
+	const char *registry, *schemas, *schema, *reader_schema, *command_config;
 	struct kt_list settings;
 };
 
-#define CF_SCHEMA_OPTIONS(to)                                                                                      \
-	KT_STR(0, "schema-registry", "URL", &(to)->registry,                                                       \
-	       "check values against the schemas of this registry, and keys if they have schema ids"),             \
-		KT_STR(0, "schemas", "DIR", &(to)->schemas,                                                        \
-		       "like --schema-registry, but read the schemas from a "                                      \
-		       "folder of ID.avsc, ID.proto and ID.json files"),                                           \
-		KT_STR(0, "schema", "FILE", &(to)->schema,                                                         \
-		       "check all values against this schema file; for values without a schema id"),               \
-		KT_LIST(0, "set", "NAME=VALUE", &(to)->settings,                                                   \
-			"set record.validator.NAME.OPTION or record.validator.classes, as for fakebroker; may be " \
+#define CF_SCHEMA_OPTIONS(to)                                                                              \
+	KT_STR(0, "schema-registry", "URL", &(to)->registry,                                               \
+	       "check values against the schemas of this registry, and keys if they have schema ids"),     \
+		KT_STR(0, "schemas", "DIR", &(to)->schemas,                                                \
+		       "like --schema-registry, but read the schemas from a "                              \
+		       "folder of ID.avsc, ID.proto and ID.json files"),                                   \
+		KT_STR(0, "schema", "FILE", &(to)->schema,                                                 \
+		       "check all values against this schema file; for values without a schema id"),       \
+		KT_STR(0, "reader-schema", "FILE", &(to)->reader_schema,                                   \
+		       "the Avro schema that the consumer was built with; also report the values that it " \
+		       "cannot read"),                                                                     \
+		KT_LIST(0, "set", "NAME=VALUE", &(to)->settings,                                           \
+			"set record.validator.NAME.OPTION or record.validator.classes, as for "            \
+			"fakebroker; may be "                                                              \
 			"repeated")
 
 static inline bool cf_schema_options_given(const struct cf_schema_options *options)
 {
-	return options->registry || options->schemas || options->schema || options->settings.n > 0;
+	return options->registry || options->schemas || options->schema || options->reader_schema ||
+	       options->settings.n > 0;
 }
 
 struct cf_check {

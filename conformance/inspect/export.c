@@ -259,8 +259,10 @@ static json_t *schemas_member(struct writer *writer)
 			"cannot write the incident file: masking without schemas would erase any defect in the keys or "
 			"values; give --schema-registry, --schemas or --schema, or use --no-mask to write the "
 			"original bytes");
-	if (json_array_size(schemas) > 0)
+	if (json_array_size(schemas) > 0) {
+		json_array_append_new(schemas, cf_reader_schema_json(excerpt->payloads));
 		return schemas;
+	}
 	json_decref(schemas);
 	return NULL;
 }

@@ -151,6 +151,18 @@ static void add_schema(json_t *schemas, const struct kp_result *result)
 	json_array_append_new(schemas, entry);
 }
 
+json_t *cf_reader_schema_json(const struct cf_payloads *payloads)
+{
+	const struct kp_catalog *catalog = payloads->checks.catalog;
+	json_t *entry;
+
+	if (!catalog || !catalog->reader)
+		return NULL;
+	entry = kp_folder_entry_json(NULL, &(struct kp_type){.schema = catalog->folder.reader});
+	json_object_set_new(entry, "reader", json_true());
+	return entry;
+}
+
 /* A schema that breaks the chosen subject strategy is left out, so that its id stays invalid. */
 static int collect_record(void *arg, int32_t index, const struct kw_item *item)
 {

@@ -23,5 +23,7 @@ uint32_t cf_findings_hash(struct cf_payload_mask *mask, struct kw_slice entry);
 /* Adds the schemas of an entry's records to an incident's "schemas", unless they are there. Returns whether any value
  * is JSON or has a schema id. */
 bool cf_collect_schemas(struct cf_payload_mask *mask, struct kw_slice entry, json_t *schemas);
+/* The element of "schemas" for --reader-schema, or NULL. */
+json_t *cf_reader_schema_json(const struct cf_payloads *payloads);
 
 #endif

@@ -260,6 +260,10 @@ static void count(struct cf_payloads *payloads, struct kp_census *census, const 
 	note_found(cf_key_format_of(&payloads->key_formats, record->origin->topic, false), is_key, &result);
 	if (result.type.schema && result.type.schema->json)
 		payloads->json_caveats |= kp_json_schema_caveats(result.type.schema->json);
+	if (!is_key && result.type.schema && result.type.schema->avro) {
+		payloads->first_avro = payloads->first_avro ? payloads->first_avro : result.type.schema;
+		payloads->has_several_avro |= payloads->first_avro != result.type.schema;
+	}
 	if (!group->tagged)
 		return;
 	if (result.unchecked)
@@ -481,6 +485,11 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 			 "record.validator.PayloadSchema.part=both");
 		return format && skips_keys(payloads, topic) &&
 		       (format->tagged || (keys->tagged && keys->size != sizeof(int64_t)));
+	case CF_READER_UNKNOWN:
+		snprintf(text, size,
+			 "the values have several Avro schemas, and each was checked only against its own; give "
+			 "the consumer's schema with --reader-schema");
+		return payloads->has_several_avro && catalog && !catalog->reader;
 	case CF_SUBJECTS_SKIPPED:
 		snprintf(text, size,
 			 "schema registry subjects were not checked, because the topic name is unknown; "

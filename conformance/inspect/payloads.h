@@ -51,9 +51,11 @@ struct cf_payloads {
 	struct kp_census census[2];	  /* CF_VALUES and CF_KEYS */
 	const struct kp_census *baseline; /* two more, from which records must not differ; or NULL */
 	struct cf_key_format *key_formats;
-	unsigned json_caveats;		/* enum kp_json_caveat, of the JSON Schemas that were used */
-	struct cf_oddities oddities[2]; /* of the subject, and of the data */
-	char hazard[160];		/* about the first value with a kp_json_hazard(), or empty */
+	unsigned json_caveats;		    /* enum kp_json_caveat, of the JSON Schemas that were used */
+	struct cf_oddities oddities[2];	    /* of the subject, and of the data */
+	const struct kp_schema *first_avro; /* of the values */
+	bool has_several_avro;
+	char hazard[160]; /* about the first value with a kp_json_hazard(), or empty */
 	struct kw_buf inflated;
 };
 
@@ -91,6 +93,7 @@ enum cf_caveat {
 	CF_UNKNOWN_KEYWORD,
 	CF_JSON_HAZARD,
 	CF_KEYS_SKIPPED,
+	CF_READER_UNKNOWN,
 	CF_SUBJECTS_SKIPPED,
 	CF_KEYWORDS_SKIPPED,
 	CF_FORMAT_SKIPPED,

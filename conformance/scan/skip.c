@@ -51,6 +51,9 @@ static const char *doubt_of(const struct cf_skips *skips, const struct cf_findin
 {
 	if (!finding->record)
 		return "a batch cannot be read, so it is unknown how many records a command would skip";
+	if (finding->cause == KP_INCOMPATIBLE)
+		return "the first invalid record is intact, and only the reader's schema cannot read it; update "
+		       "the consumer's schema instead";
 	if (finding->cause == KP_POLICY)
 		return "the first invalid record breaks a validator's rule, but a deserializer may read it";
 	if (finding->cause == KP_OUTLIER && !skips->trusts_format[strcmp(finding->part, "key") == 0])

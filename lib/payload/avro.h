@@ -29,12 +29,15 @@ enum kp_avro_kind {
 	KP_AVRO_ARRAY,
 	KP_AVRO_MAP,
 	KP_AVRO_UNION,
+	KP_AVRO_MISMATCH, /* only from kp_avro_resolve(): no value is readable, and `name` says why */
 };
 
-/* A field, a branch of a union (no name) or a symbol (no type). */
+/* A field, a branch of a union (no name) or a symbol (no type, unless it is a mismatch). */
 struct kp_avro_member {
 	const char *name;
 	const struct kp_avro *type;
+	const char **aliases; /* ends with NULL; may be NULL */
+	bool has_default;
 };
 
 /* A logical type whose conversion fails on some values of the underlying type. */
@@ -51,11 +54,18 @@ struct kp_avro {
 	struct kp_avro_member *members;
 	const struct kp_avro *items;	/* of an array or a map */
 	struct kp_avro_logical logical; /* its name is NULL if there is nothing to check */
+	const char **aliases;		/* full names; ends with NULL; may be NULL */
+	bool has_default;		/* of an enum */
 };
 
-/* Compiles the first source. Comments are allowed; defaults and aliases are ignored. A name that it does not
+/* Compiles the first source. Comments are allowed; default values are not checked. A name that it does not
  * define is looked up in the other sources. NULL on error. */
 const struct kp_avro *kp_avro_compile(struct kp_sources *sources, struct kt_err *err);
+
+/* The writer's type as a consumer with the reader's type sees it: kp_avro_check() fails on the values that the consumer
+ * cannot read. The result refers to both types. NULL if the arena is full or the types are nested too deeply. */
+const struct kp_avro *kp_avro_resolve(const struct kp_avro *writer, const struct kp_avro *reader,
+				      struct kw_arena *arena);
 
 enum {
 	KP_AVRO_LOGICAL = 1,  /* check logical types too */

@@ -194,6 +194,35 @@ static const char *read_name(struct compiler *compiler, const struct kp_token *j
 	return name;
 }
 
+static const char *namespace_of(struct compiler *compiler, const char *name)
+{
+	const char *dot = strrchr(name, '.');
+
+	return kw_strndup(compiler->arena, name, dot ? (size_t)(dot - name) : 0);
+}
+
+/* Aliases do not matter in a writer's schema, so malformed ones are ignored. */
+static const char **read_aliases(struct compiler *compiler, const struct kp_token *json, const char *space)
+{
+	const struct kp_token *list = kp_json_member(json, "aliases");
+	const char **aliases;
+	size_t n = 0;
+
+	if (!kp_json_is(list, KP_JSON_ARRAY))
+		return NULL;
+	aliases = kw_alloc(compiler->arena, (kp_json_size(list) + 1) * sizeof *aliases);
+	if (!aliases || !space)
+		return fail(compiler, "out of memory");
+	KP_EACH_ITEM(item, list)
+	{
+		const char *alias = kp_json_text(item, compiler->arena);
+
+		if (alias)
+			aliases[n++] = *alias == '.' ? alias + 1 : qualify(compiler, alias, space);
+	}
+	return aliases;
+}
+
 /* A schema may repeat a type of one of its references. */
 static struct kp_avro *define(struct compiler *compiler, const struct kp_token *json, enum kp_avro_kind kind,
 			      struct scope scope)
@@ -212,6 +241,7 @@ static struct kp_avro *define(struct compiler *compiler, const struct kp_token *
 	if (earlier)
 		HASH_DEL(compiler->names, earlier);
 	*named = (struct named){.type = {.kind = kind, .name = name}, .source = compiler->current};
+	named->type.aliases = read_aliases(compiler, json, namespace_of(compiler, name));
 	HASH_ADD_KEYPTR(hh, compiler->names, name, strlen(name), named);
 	return &named->type;
 }
@@ -233,9 +263,7 @@ static const struct kp_avro *compile_record(struct compiler *compiler, struct kp
 {
 	const struct kp_token *fields = kp_json_member(json, "fields");
 	struct kp_avro_member *member = make_members(compiler, type, fields, "fields");
-	const char *dot = strrchr(type->name, '.');
-	struct scope scope = {kw_strndup(compiler->arena, type->name, dot ? (size_t)(dot - type->name) : 0),
-			      type->name};
+	struct scope scope = {namespace_of(compiler, type->name), type->name};
 
 	if (!member || !scope.space)
 		return fail(compiler, "out of memory");
@@ -247,6 +275,8 @@ static const struct kp_avro *compile_record(struct compiler *compiler, struct kp
 			return NULL;
 		if (!field_type)
 			return fail(compiler, "the field '%.80s' in %.80s has no type", member->name, type->name);
+		member->aliases = read_aliases(compiler, field, "");
+		member->has_default = kp_json_member(field, "default");
 		if (!(member++->type = compile_type(compiler, field_type, scope)))
 			return NULL;
 	}
@@ -260,6 +290,7 @@ static const struct kp_avro *compile_enum(struct compiler *compiler, struct kp_a
 
 	if (!member)
 		return NULL;
+	type->has_default = kp_json_is(kp_json_member(json, "default"), KP_JSON_STRING);
 	KP_EACH_ITEM(symbol, symbols)
 	if (!(member++->name = kp_json_text(symbol, compiler->arena)))
 		return fail(compiler, "a symbol of the enum '%.80s' is not a string", type->name);

@@ -114,6 +114,20 @@ static const uint8_t *check_bytes(struct walk *walk, enum kp_event_kind kind, co
 	return data + n;
 }
 
+static const uint8_t *check_enum(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
+				 const uint8_t *p)
+{
+	int64_t symbol;
+	const uint8_t *next = read_index(walk, type, path, p, &symbol);
+
+	if (!next)
+		return NULL;
+	if (type->members[symbol].type)
+		return check_value(walk, type->members[symbol].type, path, p);
+	EMIT(walk, path, .kind = KP_SYMBOL, .symbol = type->members[symbol].name);
+	return next;
+}
+
 static bool is_uuid(const uint8_t *p, int64_t n)
 {
 	static const char form[] = "hhhhhhhh-hhhh-hhhh-hhhh-hhhhhhhhhhhh";
@@ -232,8 +246,6 @@ static const uint8_t *check_nested(struct walk *walk, const struct kp_avro *type
 static const uint8_t *check_value(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
 				  const uint8_t *p)
 {
-	int64_t symbol;
-
 	if (type->logical.name && walk->logical)
 		return check_logical(walk, type, path, p);
 	switch (type->kind) {
@@ -256,9 +268,9 @@ static const uint8_t *check_value(struct walk *walk, const struct kp_avro *type,
 	case KP_AVRO_STRING:
 		return check_bytes(walk, KP_STRING, path, p);
 	case KP_AVRO_ENUM:
-		if ((p = read_index(walk, type, path, p, &symbol)))
-			EMIT(walk, path, .kind = KP_SYMBOL, .symbol = type->members[symbol].name);
-		return p;
+		return check_enum(walk, type, path, p);
+	case KP_AVRO_MISMATCH:
+		return FAIL(walk, path, p, "%s", type->name);
 	default:
 		return check_nested(walk, type, path, p);
 	}

@@ -28,6 +28,7 @@ int kp_catalog_use_untagged(struct kp_catalog *catalog, const char *message, str
 
 void kp_catalog_fini(struct kp_catalog *catalog)
 {
+	kp_reader_free(catalog->reader);
 	kp_folder_fini(&catalog->folder);
 	kp_registry_close(catalog->registry);
 	*catalog = (struct kp_catalog){0};
@@ -160,12 +161,15 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 	return check_subject(catalog, topic, part, found, result);
 }
 
-static bool matches(const struct kp_part *part, const struct kp_result *result, struct kp_fault *fault)
+static bool matches(const struct kp_catalog *catalog, const struct kp_part *part, const struct kp_result *result,
+		    struct kp_fault *fault)
 {
-	const uint8_t *p = part->data.n > 0 ? part->data.p : (const uint8_t *)"";
+	const uint8_t *p = (part->data.n > 0 ? part->data.p : (const uint8_t *)"") + result->payload_at;
+	size_t n = (size_t)part->data.n - result->payload_at;
 
-	return kp_type_diagnose(&result->type, p + result->payload_at, (size_t)part->data.n - result->payload_at,
-				fault);
+	if (catalog->reader && !part->is_key)
+		return kp_reader_diagnose(catalog->reader, &result->type, p, n, fault);
+	return kp_type_diagnose(&result->type, p, n, fault);
 }
 
 /* Producers that build the prefix by hand often forget the message indexes. */
@@ -231,8 +235,10 @@ static enum kp_verdict reject_payload(const struct kp_part *part, const struct k
 	else if (ends_with_window(part, fault, result))
 		hint = "; if Kafka Streams has appended a window to the key, set the validator option part=value to "
 		       "validate only the value";
-	return conclude(result, KP_INVALID, "the %s does not match %s: %s%s", kp_part_name(part),
-			describe_schema(result, schema, sizeof schema),
+	return conclude(result, KP_INVALID,
+			fault->cause == KP_INCOMPATIBLE ? "the reader's schema cannot read this %s of %s: %s%s"
+							: "the %s does not match %s: %s%s",
+			kp_part_name(part), describe_schema(result, schema, sizeof schema),
 			kp_fault_line(fault, result->compressed ? 0 : result->payload_at, line, sizeof line), hint);
 }
 
@@ -243,13 +249,15 @@ static enum kp_verdict reject_framing(const struct kp_part *part, const char *ow
 			kp_part_name(part), owner);
 }
 
-static enum kp_verdict check_compressed(const struct kp_part *part, const struct kp_tag *tag, struct kp_result *result)
+static enum kp_verdict check_compressed(const struct kp_catalog *catalog, const struct kp_part *part,
+					const struct kp_tag *tag, struct kp_result *result)
 {
 	struct kp_fault fault;
 	struct kw_buf data;
-	bool ok = kp_tag_inflate(tag, &data, &fault) &&
-		  kp_type_diagnose(&result->type, data.n ? data.p : (const uint8_t *)"", data.n, &fault);
+	bool ok = kp_tag_inflate(tag, &data, &fault);
+	struct kp_part inflated = {.is_key = part->is_key, .data = {data.p, (int32_t)data.n}};
 
+	ok = ok && matches(catalog, &inflated, &(struct kp_result){.type = result->type}, &fault);
 	kw_buf_fini(&data);
 	return ok ? KP_VALID : reject_payload(part, &fault, result);
 }
@@ -272,7 +280,7 @@ enum kp_verdict kp_catalog_check(const struct kp_catalog *catalog, const char *t
 	begin(result);
 	if (catalog->untagged.schema) {
 		result->type = catalog->untagged;
-		return matches(part, result, &fault) ? KP_VALID : reject_payload(part, &fault, result);
+		return matches(catalog, part, result, &fault) ? KP_VALID : reject_payload(part, &fault, result);
 	}
 	verdict = find_schema(catalog, topic, part, &found, result);
 	/* Data that does not match its schema is invalid whatever the subject is. */
@@ -282,15 +290,15 @@ enum kp_verdict kp_catalog_check(const struct kp_catalog *catalog, const char *t
 	    (found.tag.is_glue || (!found.nmessages && kp_has_apicurio_name(found.tag.rest))))
 		return reject_framing(part, found.tag.is_glue ? "AWS Glue's" : "Apicurio's", result);
 	if (result->compressed)
-		return check_compressed(part, &found.tag, result);
+		return check_compressed(catalog, part, &found.tag, result);
 	if (result->type.schema->proto && found.nmessages == 0)
 		return reject_indexes(part, &found, lacks_indexes(part, &found, result), result);
-	if (matches(part, result, &fault) ||
+	if (matches(catalog, part, result, &fault) ||
 	    (fault.cause == KP_ODD && verdict != KP_VALID && result->cause == KP_POLICY))
 		return verdict;
 	if (found.nmessages > 1) {
 		result->type.message = found.messages[1];
-		if (matches(part, result, &ignored))
+		if (matches(catalog, part, result, &ignored))
 			return verdict;
 		result->type.message = found.messages[0];
 	}

@@ -3,12 +3,14 @@
 #ifndef KASSAY_PAYLOAD_CATALOG_H
 #define KASSAY_PAYLOAD_CATALOG_H
 
+#include "lib/payload/reader.h"
 #include "lib/payload/registry.h"
 
 /* Where schemas come from. Zeroed at first. */
 struct kp_catalog {
 	struct kp_folder folder;      /* is asked first; if it has an untagged schema, that applies to all data */
 	struct kp_registry *registry; /* may be NULL */
+	struct kp_reader *reader;     /* of folder.reader, for values; may be NULL */
 	enum kp_strategy strategy;
 	bool strict;		 /* Protobuf: reject unknown fields and wrong wire types */
 	bool logical;		 /* Avro: check logical types */

@@ -17,6 +17,7 @@ enum kp_cause {
 	KP_FOREIGN_FRAMING, /* the same, for an id of AWS Glue or Apicurio */
 	KP_POLICY,	    /* it breaks a rule that the user has asked for */
 	KP_OUTLIER,	    /* it lacks the format of most other records */
+	KP_INCOMPATIBLE,    /* it is intact, but the consumer's own schema cannot read it */
 };
 
 /* The first fault of a payload. A check that passes does not write to it. */

@@ -337,6 +337,7 @@ static void read_carried(struct kp_folder *folder, struct kt_obj *obj)
 	struct kt_obj reference;
 	struct kt_arr references;
 	int format = KP_AVRO;
+	bool is_reader = false;
 	struct kp_id id;
 
 	if (kt_obj_config(obj, "id", &text) && !kp_id_parse(text, &id))
@@ -344,6 +345,7 @@ static void read_carried(struct kp_folder *folder, struct kt_obj *obj)
 	kt_obj_enum(obj, "schemaType", kp_schema_types, &format);
 	kt_obj_str(obj, "message", &message);
 	kt_obj_bool(obj, "strict", &folder->strict);
+	kt_obj_bool(obj, "reader", &is_reader);
 	read_source(obj, "", &sources);
 	kt_obj_array(obj, "references", &references);
 	while (kt_arr_object(&references, &reference)) {
@@ -352,13 +354,18 @@ static void read_carried(struct kp_folder *folder, struct kt_obj *obj)
 			read_source(&reference, name, &sources);
 		kt_obj_done(&reference);
 	}
-	if (!text && folder->untagged)
+	if (is_reader && (text || folder->reader || format != KP_AVRO))
+		kt_obj_fail(obj, "reader", KT_EUSAGE,
+			    "may be set for only one schema, which must be Avro and have no id");
+	if (!text && !is_reader && folder->untagged)
 		kt_obj_fail(obj, NULL, KT_EUSAGE,
 			    "'id' is missing here and in an earlier schema, but only one schema may omit it");
 	kt_obj_done(obj);
 	schema = kp_schema_new((enum kp_format)format, &sources, obj->err);
 	if (schema && text) {
 		add_entry(folder, &id, schema, obj->err);
+	} else if (schema && is_reader) {
+		folder->reader = schema;
 	} else if (schema) {
 		folder->untagged = schema;
 		folder->message = message ? kw_strndup(&schema->sources.arena, message, strlen(message)) : NULL;
@@ -455,6 +462,7 @@ void kp_folder_fini(struct kp_folder *folder)
 	while (folder->n > 0)
 		kp_schema_free(folder->v[--folder->n].schema);
 	kp_schema_free(folder->untagged);
+	kp_schema_free(folder->reader);
 	free(folder->v);
 	*folder = (struct kp_folder){0};
 }

@@ -40,6 +40,7 @@ struct kp_folder {
 	size_t n, capacity;
 	struct kp_schema *untagged; /* of an incident: the schema of values without an id, or NULL */
 	char *message;		    /* its Protobuf message, or NULL */
+	struct kp_schema *reader;   /* of an incident: the consumer's Avro schema, or NULL */
 	bool strict;		    /* the incident needs strict Protobuf checks */
 };
 

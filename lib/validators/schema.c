@@ -236,6 +236,8 @@ const struct kassay_option kv_payload_schema_options[] = {
 	 "'topic-record', 'any' (any of the three) or 'none' (no check)"},
 	{"schema.file", "",
 	 "a schema file for data that carries no schema id; use it instead of the options 'schemas' and 'registry'"},
+	{"reader.schema.file", "",
+	 "the Avro schema that the consumer was built with; it must be able to read each value"},
 	{"protobuf.message", "", "the Protobuf message type in schema.file to validate against (default: the first)"},
 	{"protobuf.strict", "false", "true: reject unknown Protobuf fields and wrong wire types"},
 	{"avro.logical.types", "true",
@@ -245,6 +247,19 @@ const struct kassay_option kv_payload_schema_options[] = {
 	KV_PART_OPTIONS("false"),
 	{0},
 };
+
+/* The option takes precedence over the reader of an incident. */
+static void open_reader(struct kp_catalog *catalog, const struct kassay_host *host, struct kt_err *err)
+{
+	const char *file = optional(host, "reader.schema.file");
+
+	if (file) {
+		kp_schema_free(catalog->folder.reader);
+		catalog->folder.reader = kp_schema_read(file, KP_AVRO, files_of(host), err);
+	}
+	if (catalog->folder.reader && !(catalog->reader = kp_reader_new(catalog->folder.reader)))
+		kt_fail(err, KT_ENOMEM, "out of memory");
+}
 
 static int open_catalog(struct kp_catalog *catalog, const struct kassay_host *host, int timeout_ms, struct kt_err *err)
 {
@@ -264,6 +279,8 @@ static int open_catalog(struct kp_catalog *catalog, const struct kassay_host *ho
 		kp_folder_read(&catalog->folder, schemas, registry.files, err);
 	if (registry.urls && !err->code)
 		catalog->registry = kp_registry_open(&registry, err);
+	if (!err->code)
+		open_reader(catalog, host, err);
 	catalog->strict |= catalog->folder.strict;
 	if (catalog->folder.untagged && !err->code)
 		return kp_catalog_use_untagged(catalog, message ? message : catalog->folder.message, err);

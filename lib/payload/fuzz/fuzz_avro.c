@@ -3,6 +3,7 @@
 #include <avro.h>
 
 #include "lib/payload/fuzz/payload.h"
+#include "lib/payload/reader.h"
 
 FUZZ_TARGET
 
@@ -61,6 +62,30 @@ static bool check(const struct kp_schema *schema, const uint8_t *p, size_t n)
 	return ok;
 }
 
+/* The input as a writer's schema, a NUL, a reader's schema, a NUL and a value. */
+static void resolve(const uint8_t *p, size_t n)
+{
+	struct kp_schema *schemas[2] = {NULL, NULL};
+	struct kt_err err = {0};
+	const uint8_t *nul;
+
+	for (int i = 0; i < 2 && !err.code && (nul = memchr(p, 0, n)); i++) {
+		schemas[i] = kp_schema_parse(KP_AVRO, (const char *)p, (size_t)(nul - p), &err);
+		n -= (size_t)(nul + 1 - p);
+		p = nul + 1;
+	}
+	if (schemas[1]) {
+		struct kp_reader *reader = kp_reader_new(schemas[1]);
+		struct kp_type writer = kp_type_of(schemas[0]);
+		struct kp_fault fault;
+
+		FUZZ_CHECK(kp_reader_diagnose(reader, &writer, p, n, &fault) || (fault.at <= n && *fault.text));
+		kp_reader_free(reader);
+	}
+	kp_schema_free(schemas[0]);
+	kp_schema_free(schemas[1]);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	static struct kp_schema *schemas[SCHEMAS];
@@ -80,5 +105,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	if (check(schemas[p[0] % SCHEMAS], p + 1, n - 1))
 		ask_libavro(ifaces[p[0] % SCHEMAS], p + 1, n - 1);
 	fuzz_payload(KP_AVRO, p, n);
+	resolve(p, n);
 	return 0;
 }
