@@ -450,6 +450,8 @@ static const struct endpoint {
 	{"GET",    "/v1/validators",  get_validators, {NULL}, false, NULL},
 	{"PUT",    "/v1/validators",  put_validators, {NULL}, true, NULL},
 	{"GET",    "/v1/validators/refused", get_refused, {"topic", "after", "limit"}, false, NULL},
+	{"PUT",    "/v1/profile",     fb_put_profile, {NULL}, true, NULL},
+	{"DELETE", "/v1/profile",     fb_delete_profile, {NULL}, true, NULL},
 	{"GET",    "/v1/metadata-log", get_metadata_log, {"from", "limit", "format"}, false, NULL},
 	{"GET",    "/metrics",        get_metrics,    {NULL}, false, NULL},
 };

@@ -14,6 +14,7 @@
 #include "fakebroker/hooks/observer_queue.h"
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/plugin.h"
+#include "fakebroker/hooks/profile/profile.h"
 #include "fakebroker/hooks/utf8.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/base/thread.h"
@@ -273,11 +274,15 @@ static void call(struct watcher *watcher, const struct fb_exchange *exchange, bo
 	char text[512];
 	struct kassay_text why = {text, sizeof text};
 	int64_t start = *now ? *now : fb_hook_now();
+	int rc;
 
 	text[0] = '\0';   /* all of it would take longer than what many observers do */
 	fb_hook_call_begin(watcher->host.label);
-	if ((produce ? watcher->produce : watcher->record)(watcher->instance, &exchange->view, &why) != 0 &&
-	    !fb_mutant(FB_M_FAILURES_UNCOUNTED))
+	if (fb_is_profiled(FB_HOOK_OBSERVER))
+		rc = fb_profile_observer(class_of(watcher), watcher->instance, &exchange->view, produce, &why);
+	else
+		rc = (produce ? watcher->produce : watcher->record)(watcher->instance, &exchange->view, &why);
+	if (rc != 0 && !fb_mutant(FB_M_FAILURES_UNCOUNTED))
 		fb_hook_failed(&watcher->failures, &watcher->host.env, watcher->host.name, text);
 	fb_hook_call_end();
 	*now = fb_hook_now();

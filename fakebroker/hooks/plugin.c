@@ -208,6 +208,18 @@ int fb_plugin_check(const char *file, struct kt_err *err)
 	return rc;
 }
 
+bool fb_plugin_is_loaded(const char *file)
+{
+	void *handle = dlopen(file, RTLD_LAZY | RTLD_NOLOAD);
+	bool is_plugin;
+
+	if (!handle)
+		return false;
+	is_plugin = dlsym(handle, kinds[FB_HOOK_VALIDATOR].symbol) || dlsym(handle, kinds[FB_HOOK_OBSERVER].symbol);
+	dlclose(handle);
+	return is_plugin;
+}
+
 void fb_class_each(enum fb_hook_kind kind, const char *file, void (*each)(void *arg, const union fb_class *class),
 		   void *arg)
 {

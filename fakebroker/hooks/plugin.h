@@ -39,5 +39,7 @@ void fb_class_release(struct fb_class_ref *ref);
 
 /* Can this plugin file be used, for either kind? 0, or KT_EPLUGIN with the reason. */
 int fb_plugin_check(const char *file, struct kt_err *err);
+/* Is this file loaded, and a plugin of either kind? */
+bool fb_plugin_is_loaded(const char *file);
 
 #endif

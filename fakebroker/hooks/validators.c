@@ -9,6 +9,7 @@
 #include "fakebroker/hooks/callers.h"
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/plugin.h"
+#include "fakebroker/hooks/profile/profile.h"
 #include "fakebroker/hooks/utf8.h"
 #include "fakebroker/hooks/workers.h"
 #include "fakebroker/base/mutants.h"
@@ -320,7 +321,7 @@ static int run(struct link *link, const struct kassay_record *view, struct fb_re
 	fb_caller_here();
 	fb_hook_call_begin(link->host.label);
 	if (atomic_load_explicit(&link->retired, memory_order_relaxed) < FB_MOST_RETIRED)
-		rc = class_of(link)->validate(link->instance, view, &verdict);
+		rc = fb_call_validator(class_of(link), link->instance, view, &verdict);
 	fb_hook_call_end();
 	if (rc == KASSAY_OK && !fb_mutant(FB_M_VERDICT_INVERTED))
 		return KASSAY_OK;

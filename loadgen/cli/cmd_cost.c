@@ -8,6 +8,7 @@
 #include "lib/text/opt.h"
 #include "loadgen/cli/commands.h"
 #include "loadgen/cost/cost.h"
+#include "loadgen/cost/profile_report.h"
 #include "loadgen/cli/options.h"
 #include "loadgen/cli/output.h"
 #include "loadgen/client/control.h"
@@ -25,7 +26,7 @@ static struct {
 	int nrates;
 	double rates[LG_RATES_MAX], max_growth;
 	double margin, window, slice, warm_up;
-	bool json;
+	bool json, profile;
 	struct kt_list options;
 	struct lg_record_options records;
 } given = {.what = -1, .mode = -1, .seed = -1, .margin = -1, .warm_up = -1, .max_growth = -1};
@@ -91,6 +92,9 @@ static const struct kt_opt options[] = {
 		"pass or fail verdict"),
 	KT_REAL(0, "max-growth", "BYTES", &given.max_growth, 0, 1e9,
 		"fail if the observer or validator leaks more than this many bytes per request"),
+	KT_FLAG(0, "profile", &given.profile,
+		"after the measurement, find the plugin's hottest functions and its time for each API; with --out, "
+		"also write a flame graph and " LG_FOLDED_FILE " (docs/profiling.md)"),
 	KT_GROUP("Load"),
 	KT_STR(0, "workload", "mixed|FILE", &given.workload,
 	       "emulate a cluster's traffic, with many producers, topics and consumer groups. Give \"mixed\" (built "
@@ -204,7 +208,7 @@ static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
 static void take_load(struct lg_cost_spec *spec)
 {
 	bool windows = given.connections || given.rounds || given.window > 0 || given.slice > 0 || given.warm_up >= 0 ||
-		       given.workload || given.max_growth >= 0;
+		       given.workload || given.max_growth >= 0 || given.profile;
 
 	spec->nrates = given.nrates;
 	memcpy(spec->rates, given.rates, sizeof spec->rates);
@@ -224,6 +228,7 @@ static void take_load(struct lg_cost_spec *spec)
 	spec->requests.topic = given.topic ? given.topic : spec->requests.topic;
 	spec->requests.records = given.batch ? given.batch : spec->requests.records;
 	spec->requests.size = given.size ? given.size : spec->requests.size;
+	spec->profile = given.profile;
 	spec->progress = !given.json;
 }
 
@@ -250,9 +255,10 @@ static int check_two(const struct lg_cost_spec *spec, struct kt_err *err)
 	if (!given.a || !given.b)
 		return kt_fail(err, KT_EUSAGE, "--a and --b must be given together");
 	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0 || given.pid ||
-	    spec->b.mode || spec->b.options)
+	    spec->b.mode || spec->b.options || given.profile)
 		return kt_fail(err, KT_EUSAGE, "%s cannot be used with --a and --b; it is only for measuring a plugin "
 			       "on a single broker",
+			       given.profile ? "--profile" :
 			       given.observer ? "--observer" : given.validator ? "--validator" :
 			       given.what >= 0 ? "--switch" : given.bootstrap ? "--bootstrap-server" :
 			       given.pid ? "--pid" : given.mode >= 0 ? "--mode" : given.options.n > 0 ? "--option" :
@@ -312,7 +318,7 @@ static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 			       given.connections ? "--connections" : given.rounds ? "--rounds" :
 			       given.window > 0 ? "--window" : given.slice > 0 ? "--slice" :
 			       given.warm_up >= 0 ? "--warm-up" : given.max_growth >= 0 ? "--max-growth" :
-			       "the scenario file's \"rate\" key");
+			       given.profile ? "--profile" : "the scenario file's \"rate\" key");
 	if (given.workload && (given.size || given.batch || spec->requests.api == LG_BLOCK_FETCH))
 		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with %s",
 			       given.size ? "--size" : given.batch ? "--batch" :
@@ -371,6 +377,8 @@ static void report(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	}
 	if (given.out && lg_result_write(json, given.out, err) == 0)
 		lg_html_write(json, given.out, err);
+	if (given.out && cost->profile && !err->code)
+		lg_profile_write_folded(cost->profile, given.out, err);
 	json_decref(json);
 }
 

@@ -8,10 +8,11 @@
 
 #include "lib/text/number.h"
 #include "lib/text/outdir.h"
+#include "loadgen/cost/profile_report.h"
 
 static const struct kt_output outputs[] = {KT_OUTPUT_RESULTS, KT_OUTPUT_PAGES, {0}};
 
-/* The earlier result names its logs. Any other log is a copy that the user has kept. */
+/* The earlier result names its logs and its profile. Any other such file is a copy that the user has kept. */
 static void clear_logs(const char *dir, const struct kt_list *inputs, struct kt_err *err)
 {
 	char path[PATH_MAX];
@@ -26,6 +27,8 @@ static void clear_logs(const char *dir, const struct kt_list *inputs, struct kt_
 		snprintf(path, sizeof path, "%s.hlog", name ? name : "");
 		kt_outdir_clear(dir, (const struct kt_output[]){{path, "\nTag=lag,"}, {0}}, inputs, err);
 	}
+	if (json_object_get(result, "profile"))
+		kt_outdir_clear(dir, (const struct kt_output[]){{LG_FOLDED_FILE, NULL}, {0}}, inputs, err);
 	json_decref(result);
 }
 

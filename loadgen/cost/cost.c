@@ -5,7 +5,7 @@
 #include "lib/text/opt.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/run/run.h"
-#include "loadgen/cost/ruler.h"
+#include "loadgen/cost/profile.h"
 
 enum {
 	TRIM_EVERY = 32,               /* quads between two deletions of what was produced */
@@ -269,6 +269,8 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 		lg_cost_judge(spec, cost);
 	}
 	add_notes(ruler, cost);
+	if (spec->profile && !err->code)
+		lg_profile_run(ruler, cost);
 }
 
 void lg_cost_doubt(struct lg_cost *cost, const char *why)
@@ -281,6 +283,7 @@ void lg_cost_fini(struct lg_cost *cost)
 {
 	json_decref(cost->notes);
 	json_decref(cost->details);
+	json_decref(cost->profile);
 	json_decref(cost->memory.readings);
 }
 

@@ -47,7 +47,7 @@ struct lg_cost_spec {
 	int connections, rounds;
 	double window, warm_up_seconds;   /* the latter negative: as fits the broker */
 	double slice;                /* seconds for which one window of a round runs before the next has its turn */
-	bool progress;
+	bool progress, profile;
 	json_t *own_options;         /* those of b, if the scenario has none */
 	struct kw_arena arena;
 	struct kt_json json;
@@ -121,6 +121,7 @@ struct lg_cost {
 	const char *doubt;           /* the last reason why there can be no pass, or NULL */
 	json_t *notes;               /* array of strings */
 	json_t *details;             /* under load: further members of the result */
+	json_t *profile;             /* the result's member of that name, or NULL */
 };
 
 /* Adds a note, a string constant, that rules out a pass. */
@@ -182,7 +183,8 @@ int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant
 int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
 /* The Java agent's status, as a new reference; NULL and KT_EABSENT without the agent. */
 json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err);
-/* Runs a garbage collection and returns the heap's figures, as a new reference; NULL without the agent. */
-json_t *lg_agent_memory(struct lg_blocks *blocks, struct kt_err *err);
+/* Runs one of the agent's commands (Measurement.java) on the topic's leader. Returns its result as a new reference;
+ * NULL without the agent. */
+json_t *lg_agent_call(struct lg_blocks *blocks, const char *command, struct kt_err *err);
 
 #endif

@@ -1,15 +1,9 @@
 #include "loadgen/cost/cost_details.h"
 
-#include "lib/text/table.h"
+#include "loadgen/cost/format.h"
 #include "loadgen/cost/memory.h"
+#include "loadgen/cost/profile_report.h"
 #include "loadgen/run/members.h"
-
-static void print_table(struct kt_table *table, FILE *out)
-{
-	fputc('\n', out);
-	kt_table_print(table, out, 0);
-	kt_table_fini(table);
-}
 
 static void add_effect(struct kt_table *table, const struct lg_effect *effect, double unit, int places)
 {
@@ -33,7 +27,7 @@ static void print_apis(const struct lg_cost *cost, FILE *out)
 		add_effect(&table, &cost->apis[api].p50, 1e3, 0);
 		add_effect(&table, &cost->apis[api].p99, 1e3, 0);
 	}
-	print_table(&table, out);
+	lg_print_table(&table, out);
 }
 
 static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory *memory, FILE *out)
@@ -54,7 +48,7 @@ static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory
 		kt_table_add(&table, "  heap allocation at this request rate, MB/s");
 		add_effect(&table, &memory->allocated, 1e6 / spec->rate, 1);
 	}
-	print_table(&table, out);
+	lg_print_table(&table, out);
 	fprintf(out,
 		"  with the change (B), the heap %s during the last %lld of %lld requests; its size %s is %.1f MB\n",
 		heap->growing && !heap->stopped ? "was still growing" : "was stable",
@@ -87,7 +81,7 @@ static void print_sweep(const json_t *sweep, FILE *out)
 			kt_table_add(&table, "%.0f", lg_number(point, "p99") / 1e3);
 		}
 	}
-	print_table(&table, out);
+	lg_print_table(&table, out);
 	for (int side = LG_A; side <= LG_B; side++) {
 		double rate = lg_number(json_object_get(sweep, "saturatesAt"), sides[side]);
 
@@ -111,7 +105,9 @@ void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost
 		print_memory(spec, &cost->memory, out);
 	if (sweep)
 		print_sweep(sweep, out);
-	if (spec->rate > 0)
+	if (cost->profile)
+		lg_profile_print(cost->profile, out);
+	else if (spec->rate > 0)
 		fputc('\n', out);
 }
 
@@ -195,4 +191,6 @@ void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *
 					      (json_int_t)cost->stalls[LG_B].longest[0]));
 	if (cost->memory.readings)
 		json_object_set_new(json, "memory", memory_json(spec, &cost->memory));
+	if (cost->profile)
+		json_object_set(json, "profile", cost->profile);
 }

@@ -13,7 +13,6 @@
 #define OBSERVERS "observer.class.name"
 #define KEEP "observer.keep"
 #define AGENT_STATUS "kit.agent.status"
-#define AGENT_MEMORY "kit.agent.memory"
 
 /* ---- observers ---- */
 
@@ -160,13 +159,23 @@ json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err)
 	return status;
 }
 
-json_t *lg_agent_memory(struct lg_blocks *blocks, struct kt_err *err)
+json_t *lg_agent_call(struct lg_blocks *blocks, const char *command, struct kt_err *err)
 {
+	struct lg_properties parts;
+	struct kw_buf text = {0};
 	char broker[16];
+	json_t *result;
 
 	snprintf(broker, sizeof broker, "%d", (int)blocks->leader.id);
-	return json_loads(describe(blocks, (struct lg_resource){LG_RESOURCE_BROKER, broker}, AGENT_MEMORY, err), 0,
-			  NULL);
+	kw_arena_reset(&blocks->arena);
+	lg_configs_describe(blocks->conn, (struct lg_resource){LG_RESOURCE_BROKER, broker}, command,
+			    LG_CONFIG_EFFECTIVE, &blocks->arena, &parts, err);
+	for (int i = 0; i < parts.n; i++)
+		if (strcmp(parts.v[i].name, command) == 0)
+			kw_put(&text, parts.v[i].value, strlen(parts.v[i].value));
+	result = json_loadb((const char *)text.p, text.n, 0, NULL);
+	kw_buf_fini(&text);
+	return result;
 }
 
 /* Is this member of the agent's status the list that gets the requests? Its observer.keep is their client id. */

@@ -59,7 +59,7 @@ static int take_reading(struct lg_ruler *ruler, int which, struct reading *readi
 	if (side->control && lg_ruler_trim(ruler, err))
 		return err->code;
 	json = side->control ? lg_control_call(side->control, "GET", "/v1/memory", NULL, &why)
-			     : lg_agent_memory(side->blocks, &why);
+			     : lg_agent_call(side->blocks, "kit.agent.memory", &why);
 	*reading = (struct reading){.limit = lg_number(json, "heapLimitBytes")};
 	own = lg_number(json, "logBytes") + lg_number(json, "recordedBytes");
 	reading->v[LG_HEAP] = lg_number(json, "heapBytes") - own;

@@ -23,6 +23,7 @@ const number = value => value.toLocaleString('en', {maximumSignificantDigits: 3}
 const signed = (value, format) => (value < 0 ? '-' : '+') + format(Math.abs(value));
 const percent = share => number(share * 100) + ' %';
 const duration = ns => ns < 1e6 ? number(ns / 1e3) + ' µs' : ns < 1e9 ? number(ns / 1e6) + ' ms' : number(ns / 1e9) + ' s';
+const bytes = n => Math.abs(n) < 1e4 ? number(n) + ' B' : Math.abs(n) < 1e6 ? number(n / 1e3) + ' kB' : number(n / 1e6) + ' MB';
 const range = (v, format) => `${signed(v.at, format)} [${signed(v.low, format)}, ${signed(v.high, format)}]`;
 const bounds = values => [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
 
@@ -125,6 +126,38 @@ function intervalPlot({name, effect, same, margin}) {
 	return plot;
 }
 
+// Merges collapsed stacks into a tree of {name, weight, children}.
+function callTree(stacks) {
+	const newNode = (name, parent) => ({name, parent, weight: 0, children: new Map()}), root = newNode('all');
+	for (const stack of Object.keys(stacks).sort()) {
+		let node = root;
+		root.weight += stacks[stack];
+		for (const name of stack.split(';')) {
+			if (!node.children.has(name))
+				node.children.set(name, newNode(name, node));
+			node = node.children.get(name);
+			node.weight += stacks[stack];
+		}
+	}
+	return root;
+}
+
+// Callers are above their callees. A click zooms in on a frame, or out of the top one.
+function flameGraph(stacks, highlighted) {
+	const MIN_SHARE = 0.004, MAX_DEPTH = 24, root = callTree(stacks), graph = html('div', {class: 'flame'});
+	const zoom = top => graph.replaceChildren(draw(top, top, 0));
+	function draw(node, top, depth) {
+		const bar = html('button', {class: highlighted.has(node.name) ? 'own' : '',
+			title: `${node.name}: ${percent(node.weight / root.weight)}`}, node.name.replace(/^([a-z]\w*\.)+(?=[A-Z])/, ''));
+		const callees = [...node.children.values()].filter(child => depth < MAX_DEPTH && child.weight >= MIN_SHARE * top.weight);
+		bar.onclick = () => zoom(node === top ? root : node);
+		return html('div', {style: `width:${node === top ? 100 : 100 * node.weight / node.parent.weight}%`}, bar,
+			html('div', {class: 'callees'}, ...callees.map(child => draw(child, top, depth + 1))));
+	}
+	zoom(root);
+	return graph;
+}
+
 // ---- pages ----
 
 function heading(title, subtitle, kind, verdict, details) {
@@ -218,7 +251,6 @@ const GAUGES = {resident: 'resident memory', threads: 'threads', fileDescriptors
 	timers: 'POSIX timers'};
 
 function renderMemory({retained, allocated, readings, growing, heapBytes, process = {}}) {
-	const bytes = n => Math.abs(n) < 1e4 ? number(n) + ' B' : Math.abs(n) < 1e6 ? number(n / 1e3) + ' kB' : number(n / 1e6) + ' MB';
 	const row = (name, effect) => [name, bytes(effect.aBytes), bytes(effect.bBytes), range(effect.differenceBytes, bytes)];
 	section('Memory', table(['per request', 'A', 'B', 'B - A'],
 		[row('retained', retained), ...allocated ? [row('allocated', allocated)] : []]),
@@ -241,6 +273,24 @@ function renderSweep({rates, saturatesAt}) {
 		chart(series, {xFormat: rate => count(rate) + '/s', yScale: logScale, yFormat: duration}));
 }
 
+function renderProfile({frames, apis, blocked, allocations, samples, fullSpeed, notes, stacks}) {
+	const TOP_SITES = 10, place = site => site.line ? [site.file, site.line].filter(Boolean).join(':') : '-';
+	const sites = (list, heads, more = () => []) => table(['function', 'line', ...heads],
+		list.slice(0, TOP_SITES).map(site => [site.name, place(site), percent(site.share), ...more(site)]));
+	section('Hottest functions of the plugin', sites(frames, ['share of time']),
+		note(`${count(samples)} samples, taken at ${fullSpeed ? 'full speed' : 'the measured rate'}.`), ...notes.map(note));
+	if (frames.length)
+		section('Flame graph', note('Width is time, and callers are above their callees. Orange: functions of the plugin ' +
+			'that samples count for. Click a frame to zoom in, and the top frame to zoom out.'),
+			flameGraph(stacks, new Set(frames.map(frame => frame.name))));
+	if (blocked.length)
+		section('Blocked time', sites(blocked, ['share of time', 'on'], site => [site.on]));
+	if (allocations.length)
+		section('Allocation sites', sites(allocations, ['share of bytes', 'per call'], site => [bytes(site.bytesPerCall)]));
+	section('Time inside the hook', table(['API', 'calls', 'per call', 'share of time'],
+		apis.map(api => [api.api, count(api.calls), duration(api.nsPerCall), percent(api.share)])));
+}
+
 function renderCost(result) {
 	const name = variant => typeof variant === 'string' ? variant : variant.classes || 'none';
 	heading(result.name || 'loadgen cost', (result.line ? '' : `A: ${name(result.a)}. B: ${name(result.b)}. `) +
@@ -251,7 +301,8 @@ function renderCost(result) {
 	result.comparisons.forEach(comparison => renderComparison(comparison, result.margin));
 	if (!result.windows)
 		return;
-	for (const [part, render] of [[result.apis, renderApis], [result.memory, renderMemory], [result.sweep, renderSweep]])
+	for (const [part, render] of [[result.profile, renderProfile], [result.apis, renderApis], [result.memory, renderMemory],
+		[result.sweep, renderSweep]])
 		if (part)
 			render(part);
 	section('Latency by percentile', spectrum([['A', result.latencyNs.a], ['B', result.latencyNs.b]]));

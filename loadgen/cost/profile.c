@@ -1,0 +1,110 @@
+/* The calls are timed first and sampled afterwards, because sampling slows them. */
+#include "loadgen/cost/profile.h"
+
+#include <math.h>
+
+#include "loadgen/client/control.h"
+#include "loadgen/cost/memory.h"
+#include "loadgen/cost/profile_summary.h"
+#include "loadgen/run/members.h"
+#include "loadgen/workload/clock.h"
+
+enum { TIMED_WINDOWS = 4, SAMPLED_WINDOWS = 12, WINDOWS = TIMED_WINDOWS + SAMPLED_WINDOWS };
+/* The broker's profiler stops after two minutes, and a window may take twice its length. */
+enum { SECONDS_MAX = 60 };
+/* So much time inside the plugin gives about 1,000 samples. */
+#define ENOUGH_TIME LG_SECOND
+
+double lg_profile_seconds(const struct lg_cost_spec *spec)
+{
+	return fmin(spec->rounds * spec->window, SECONDS_MAX);
+}
+
+static json_t *call_agent(struct lg_ruler *ruler, const char *command, struct kt_err *err)
+{
+	json_t *response = lg_agent_call(ruler->switcher.blocks, command, err);
+
+	if (!response)
+		kt_fail(err, KT_EABSENT, "the broker is neither a fakebroker nor Kafka with this release's Java agent");
+	else if (*lg_string(response, "error"))
+		kt_fail(err, KT_EPEER, "%s", lg_string(response, "error"));
+	return response;
+}
+
+static int start_profiler(struct lg_ruler *ruler, bool with_stacks, struct kt_err *err)
+{
+	const char *hook = ruler->target->what == LG_SWITCH_OBSERVER ? "observer" : "validator";
+
+	if (ruler->target->control) {
+		json_t *body = json_pack("{s:s, s:b}", "hook", hook, "stacks", with_stacks);
+
+		json_decref(lg_control_call(ruler->target->control, "PUT", "/v1/profile", body, err));
+		json_decref(body);
+	} else {
+		char command[64];
+
+		snprintf(command, sizeof command, "kit.agent.profile.%s.%s", hook, with_stacks ? "stacks" : "calls");
+		json_decref(call_agent(ruler, command, err));
+	}
+	return err->code;
+}
+
+/* Also runs after an error, which it keeps. */
+static json_t *finish_profiler(struct lg_ruler *ruler, struct kt_err *err)
+{
+	const char *control = ruler->target->control;
+	struct kt_err why = {0};
+	json_t *recording = control ? lg_control_call(control, "DELETE", "/v1/profile", NULL, &why)
+				    : call_agent(ruler, "kit.agent.profile.finish", &why);
+
+	if (why.code)
+		kt_fail(err, why.code, "%s", why.text);
+	return recording;
+}
+
+/* Returns the broker's recording, as a new reference. */
+static json_t *record(struct lg_ruler *ruler, bool with_stacks, double rate, struct kt_err *err)
+{
+	size_t first = with_stacks ? TIMED_WINDOWS : 0, end = with_stacks ? WINDOWS : TIMED_WINDOWS;
+
+	if (err->code || start_profiler(ruler, with_stacks, err))
+		return NULL;
+	for (size_t i = first; i < end && !err->code; i++) {
+		struct lg_window window = {
+			.rate = rate, .seconds = lg_profile_seconds(ruler->spec) / WINDOWS, .may_drop = true};
+
+		lg_ruler_progress(ruler, "profile", i, WINDOWS);
+		if (lg_stopped())
+			kt_fail(err, KT_ETIMEOUT, "the run was interrupted");
+		else if (lg_ruler_measure(ruler, LG_B, &window, err) == 0 && with_stacks)
+			lg_ruler_trim(ruler, err);
+	}
+	return finish_profiler(ruler, err);
+}
+
+/* The measured rate is preferred, because lock contention and periodic work depend on it. A cheap plugin would get too
+ * few samples at that rate, so it runs at full speed, unless that could build a backlog or speed up a leak. */
+static bool needs_full_speed(const struct lg_ruler *ruler, const struct lg_cost *cost, const json_t *timed)
+{
+	return lg_recording_total(timed, "nanoseconds") / TIMED_WINDOWS * SAMPLED_WINDOWS < ENOUGH_TIME &&
+	       !ruler->queued && ruler->sides[LG_B].threads.n == 0 && !lg_memory_is_growing(&cost->memory);
+}
+
+void lg_profile_run(struct lg_ruler *ruler, struct lg_cost *cost)
+{
+	struct kt_err err = {0};
+	json_t *timed, *sampled;
+	bool full_speed;
+
+	if (ruler->short_of_memory)
+		kt_fail(&err, KT_ELIMIT, "the broker is running low on memory");
+	timed = record(ruler, false, ruler->spec->rate, &err);
+	full_speed = needs_full_speed(ruler, cost, timed);
+	sampled = record(ruler, true, full_speed ? 0 : ruler->spec->rate, &err);
+	if (err.code)
+		json_array_append_new(cost->notes, json_sprintf("cannot profile the plugin: %s", err.text));
+	else
+		cost->profile = lg_profile_summarize(timed, sampled, full_speed);
+	json_decref(timed);
+	json_decref(sampled);
+}
