@@ -44,8 +44,11 @@ bool kc_is_retriable(int error_code)
 static int first_error(const struct kw_struct *st, const char *data)
 {
 	const struct kw_field *own = kw_field_find(st, "errorCode");
-	int code = own && own->type == KW_INT16 ? *(const int16_t *)kw_field_at(own, data) : KW_ERR_NONE;
+	int code;
 
+	if (!own)
+		own = kw_field_find(st, "partitionErrorCode"); /* of AddPartitionsToTxn */
+	code = own && own->type == KW_INT16 ? *(const int16_t *)kw_field_at(own, data) : KW_ERR_NONE;
 	for (const struct kw_field *field = st->fields; !code && field < st->fields + st->nfields; field++) {
 		const struct kw_arr *array = kw_field_at(field, data);
 

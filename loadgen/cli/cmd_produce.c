@@ -112,7 +112,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000,
 	       "maximum requests in flight per connection (wire engine only; default 32)"),
 	KT_INT(0, "transaction", "N", &phase.transaction, 1, INT32_MAX,
-	       "send the records in transactions of N records each (rdkafka engine only)"),
+	       "send the records in transactions of N records each (the wire engine rounds up to whole batches)"),
 	KT_REAL(0, "abort-share", "SHARE", &phase.abort_share, 0, 1,
 		"fraction of the transactions to abort, from 0 to 1 (default 0)"),
 	KT_GROUP("Records"),

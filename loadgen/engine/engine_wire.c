@@ -536,14 +536,9 @@ static void wind_down(struct wire *wire)
 static int start(struct wire *wire, struct kt_err *err)
 {
 	struct lg_load *load = wire->load;
-	struct lg_plan_rate rate = load->phase->rate;
-	int rc;
+	int rc = lg_load_batch_schedule(load, &wire->schedule, err);
 
-	wire->records_left = rate.count > 0 ? rate.count : INT64_MAX;
-	rate.from /= load->phase->batch;
-	rate.to /= load->phase->batch;
-	rate.count = (rate.count + load->phase->batch - 1) / load->phase->batch;
-	rc = lg_schedule_init(&wire->schedule, &rate, load->seed, err);
+	wire->records_left = load->phase->rate.count > 0 ? load->phase->rate.count : INT64_MAX;
 	if (rc == 0)
 		rc = lg_packer_init(&wire->packer, load, err);
 	if (rc == 0)

@@ -88,7 +88,7 @@ static int send_request(struct lg_fetcher *fetcher, int index, struct kt_err *er
 		partition->lane = index;
 		wanted->partition = p;
 		wanted->fetchOffset = partition->asked = partition->cursor.position;
-		wanted->partitionMaxBytes = PARTITION_BYTES;
+		wanted->partitionMaxBytes = partition->max_bytes ? partition->max_bytes : PARTITION_BYTES;
 		topic.partitions.n++;
 	}
 	request->maxWaitMs = WAIT_MS;

@@ -7,12 +7,13 @@
 #include "loadgen/engine/cursor.h"
 #include "loadgen/workload/plan.h"
 
-/* The caller may change `active` and the cursor between polls. */
+/* The caller may change `active`, `max_bytes` and the cursor between polls. */
 struct lg_fetched {
 	struct lg_cursor cursor;
 	bool active;
-	int32_t lane;  /* private: of the request in flight, or -1 */
-	int64_t asked; /* private: its offset */
+	int32_t max_bytes; /* of a request; 0: the default */
+	int32_t lane;	   /* private: of the request in flight, or -1 */
+	int64_t asked;	   /* private: its offset */
 };
 
 /* Called after a response's records were read, and for a partition's error code. */

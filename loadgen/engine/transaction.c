@@ -42,10 +42,12 @@ int lg_transaction_begin(rd_kafka_t *rk, struct kt_err *err)
 int lg_transaction_end(rd_kafka_t *rk, struct lg_load *load, bool commit, struct kt_err *err)
 {
 	if (commit) {
-		rd_kafka_error_t *error = with_retries(rd_kafka_commit_transaction, rk);
+		rd_kafka_error_t *error;
 
+		lg_ledger_begin_commit(load->ledger, NULL);
+		error = with_retries(rd_kafka_commit_transaction, rk);
 		/* A commit that failed may have been applied by an earlier attempt. */
-		lg_ledger_end_transaction(load->ledger, error ? LG_UNKNOWN : LG_ACKED);
+		lg_ledger_end_transaction(load->ledger, NULL, error ? LG_UNKNOWN : LG_ACKED);
 		load->counters.committed += !error;
 		if (!error || !rd_kafka_error_txn_requires_abort(error))
 			return take_error("commit a transaction", error, err);
@@ -53,7 +55,7 @@ int lg_transaction_end(rd_kafka_t *rk, struct lg_load *load, bool commit, struct
 		rd_kafka_error_destroy(error);
 	} else {
 		/* No commit was requested, so the records must stay invisible even if the abort fails. */
-		lg_ledger_end_transaction(load->ledger, LG_ABORTED);
+		lg_ledger_end_transaction(load->ledger, NULL, LG_ABORTED);
 		load->counters.aborted++;
 	}
 	return take_error("abort a transaction", with_retries(rd_kafka_abort_transaction, rk), err);

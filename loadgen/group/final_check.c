@@ -100,7 +100,7 @@ static int on_copy(void *arg, int64_t offset, const struct kw_batch *batch, cons
 		on_damaged_copy(check, offset, "no group member wrote this record to this partition");
 		return 0;
 	}
-	if (lg_group_record_state(check->group, &received) != LG_PAYLOAD_INTACT)
+	if (lg_load_check_record(check->group->load, &received, &(struct lg_stamp){0}) != LG_PAYLOAD_INTACT)
 		on_damaged_copy(check, offset, "the copy differs from the source record");
 	count_copy(check, received.partition, source, offset);
 	return 0;
@@ -151,7 +151,7 @@ static int on_source(void *arg, int64_t offset, const struct kw_batch *batch, co
 	bool processed = lg_offset_set_has(&at->processed, offset);
 
 	check->found += processed;
-	if (lg_group_record_state(check->group, &received) != LG_PAYLOAD_INTACT)
+	if (lg_load_check_record(check->group->load, &received, &(struct lg_stamp){0}) != LG_PAYLOAD_INTACT)
 		return 0;
 	if (!processed)
 		lg_history_count(check->history, offset < at->position ? LG_G_SKIPPED : LG_G_UNREAD, 1, p,

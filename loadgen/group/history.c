@@ -70,6 +70,7 @@ void lg_history_count(struct lg_history *history, enum lg_group_count count, int
 					 : snprintf(example, sizeof *history->examples, "%.250s-%d ", history->topic,
 						    (int)partition);
 
+		history->found_at[count] = lg_now();
 		va_start(arguments, format);
 		vsnprintf(example + used, sizeof *history->examples - (size_t)used, format, arguments);
 		va_end(arguments);

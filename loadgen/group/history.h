@@ -74,6 +74,7 @@ struct lg_history {
 	struct lg_partition_history *partitions;
 	int64_t counts[LG_G_COUNTS];
 	char examples[LG_G_COUNTS][400]; /* the first of each violation */
+	int64_t found_at[LG_G_COUNTS];	 /* of that example, ns of lg_now() */
 	enum lg_change change;		 /* the last one */
 	int64_t renewal;	/* the time that each new coordinator gets to expire a silent member's session */
 	int64_t sessions_began; /* when the coordinator last changed during that wait */

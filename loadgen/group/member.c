@@ -15,16 +15,6 @@
 
 /* ---- records ---- */
 
-enum lg_payload_state lg_group_record_state(const struct lg_consumer_group *group, const struct lg_received *received)
-{
-	char damage[LG_DAMAGE_TEXT];
-	struct lg_stamp stamp, own;
-	enum lg_payload_state state = lg_record_check(received, group->load->run, &stamp, damage);
-
-	lg_load_stamp(group->load, 0, 0, 0, &own);
-	return state == LG_PAYLOAD_INTACT && stamp.producer != own.producer ? LG_PAYLOAD_FOREIGN : state;
-}
-
 static void on_damaged(void *arg, int64_t offset, const char *why)
 {
 	const struct lg_owned *owned = arg;
@@ -39,7 +29,7 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	struct lg_owned *owned = arg;
 	struct lg_member *member = owned->member;
 	struct lg_received received = lg_received_in(member->group->load->topic, owned->partition, batch, record);
-	enum lg_payload_state state = lg_group_record_state(member->group, &received);
+	enum lg_payload_state state = lg_load_check_record(member->group->load, &received, &(struct lg_stamp){0});
 
 	if (state == LG_PAYLOAD_CORRUPT)
 		on_damaged(owned, offset, "the consumed record differs from the produced record");

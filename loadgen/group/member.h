@@ -66,8 +66,6 @@ bool lg_member_assign(struct lg_member *member, const bool *assigned, int64_t as
 void lg_member_reset(struct lg_member *member);
 /* Carries out an order to die or to freeze. Returns false if the member is dead. */
 bool lg_member_survives(struct lg_member *member);
-/* The state of a record that the group reads: all but its phase's are foreign. */
-enum lg_payload_state lg_group_record_state(const struct lg_consumer_group *group, const struct lg_received *received);
 
 /* True if the member has a position in the partition that it has not committed. */
 static inline bool lg_member_is_ahead(const struct lg_member *member, int32_t partition)

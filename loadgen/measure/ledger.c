@@ -1,39 +1,9 @@
-#include "loadgen/measure/ledger.h"
+#include "loadgen/measure/ledger_page.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-
-/* The bits of an entry. */
-#define FATE 7u
-#define SEEN(pass) (8u << (pass))
-#define IN_PLACE 32u            /* the final read found it at its acknowledged offset, or it has none */
-#define ACCOUNTED 64u           /* missing, but counted as corrupt, expired or compacted */
-
-struct pass {
-	int64_t highest;            /* greatest sequence read */
-	int64_t duplicated, reordered, unsent_present, corrupt;
-};
-
-struct page {
-	pthread_mutex_t lock;
-	uint8_t *entries;
-	int64_t n, cap;
-	int64_t transaction;        /* first entry of the open transaction */
-	struct lg_extents extents;
-	struct lg_extents live;     /* where the live reader first saw each record */
-	int64_t live_from, live_to, inconsistent;
-	struct lg_extents in_doubt; /* transactions of unknown outcome; `second` numbers them */
-	struct pass passes[LG_NPASSES];
-	int64_t expired, compacted;
-};
-
-struct lg_ledger {
-	int32_t npartitions;
-	struct page *pages;
-	uint32_t in_doubt;
-};
 
 const char *lg_fate_name(enum lg_fate fate)
 {
@@ -43,16 +13,6 @@ const char *lg_fate_name(enum lg_fate fate)
 #undef LG_X
 	};
 	return names[fate];
-}
-
-static bool may_be_present(enum lg_fate fate)
-{
-	static const bool may_be[] = {
-#define LG_X(symbol, name, may, must) may,
-		LG_FATES(LG_X)
-#undef LG_X
-	};
-	return may_be[fate];
 }
 
 static bool must_be_present(enum lg_fate fate)
@@ -127,6 +87,7 @@ void lg_ledger_free(struct lg_ledger *ledger)
 	for (int32_t i = 0; i < ledger->npartitions; i++) {
 		pthread_mutex_destroy(&ledger->pages[i].lock);
 		free(ledger->pages[i].entries);
+		free(ledger->pages[i].marks);
 		free(ledger->pages[i].extents.v);
 		free(ledger->pages[i].live.v);
 		free(ledger->pages[i].in_doubt.v);
@@ -140,7 +101,13 @@ int32_t lg_ledger_partitions(const struct lg_ledger *ledger)
 	return ledger->npartitions;
 }
 
-static bool page_grow(struct page *page, int32_t n)
+void lg_ledger_expect(struct lg_ledger *ledger, bool transactions, bool probes)
+{
+	ledger->is_transactional = transactions;
+	ledger->has_marks = transactions || probes;
+}
+
+static bool page_grow(struct page *page, int32_t n, bool has_marks)
 {
 	int64_t cap = 2 * page->cap + MAX(n, 4096);
 	uint8_t *entries = realloc(page->entries, (size_t)cap);
@@ -148,14 +115,15 @@ static bool page_grow(struct page *page, int32_t n)
 	if (!entries)
 		return false;
 	page->entries = entries;
+	if (has_marks) {
+		uint8_t *marks = realloc(page->marks, (size_t)cap);
+
+		if (!marks)
+			return false;
+		page->marks = marks;
+	}
 	page->cap = cap;
 	return true;
-}
-
-static struct page *lock_page(struct lg_ledger *ledger, int32_t partition)
-{
-	pthread_mutex_lock(&ledger->pages[partition].lock);
-	return &ledger->pages[partition];
 }
 
 int64_t lg_ledger_open(struct lg_ledger *ledger, int32_t partition, int32_t n)
@@ -163,19 +131,15 @@ int64_t lg_ledger_open(struct lg_ledger *ledger, int32_t partition, int32_t n)
 	struct page *page = lock_page(ledger, partition);
 	int64_t sequence = -1;
 
-	if (page->n + n <= page->cap || page_grow(page, n)) {
+	if (page->n + n <= page->cap || page_grow(page, n, ledger->has_marks)) {
 		sequence = page->n;
 		memset(page->entries + sequence, LG_IN_FLIGHT, (size_t)n);
+		if (page->marks)
+			memset(page->marks + sequence, ledger->is_transactional ? UNCOMMITTED : 0, (size_t)n);
 		page->n += n;
 	}
 	pthread_mutex_unlock(&page->lock);
 	return sequence;
-}
-
-static void set_fates(uint8_t *entries, int64_t n, enum lg_fate fate)
-{
-	for (int64_t i = 0; i < n; i++)
-		entries[i] = (uint8_t)((entries[i] & ~FATE) | fate);
 }
 
 /* A delivery report may arrive after its transaction has been aborted, or has ended with an unknown outcome. It then
@@ -206,63 +170,10 @@ bool lg_ledger_ack(struct lg_ledger *ledger, int32_t partition, const struct lg_
 	return stored;
 }
 
-void lg_ledger_end_transaction(struct lg_ledger *ledger, enum lg_fate outcome)
-{
-	for (int32_t p = 0; p < ledger->npartitions; p++) {
-		struct page *page = lock_page(ledger, p);
-
-		for (int64_t i = page->transaction; i < page->n && outcome != LG_ACKED; i++)
-			if (may_be_present(page->entries[i] & FATE))
-				set_fates(page->entries + i, 1, outcome);
-		if (outcome == LG_UNKNOWN && page->n > page->transaction)
-			lg_extents_add(&page->in_doubt, &(struct lg_extent){
-				page->transaction, 0, (uint32_t)(page->n - page->transaction), ledger->in_doubt});
-		page->transaction = page->n;
-		pthread_mutex_unlock(&page->lock);
-	}
-	ledger->in_doubt += outcome == LG_UNKNOWN;
-}
-
-/* Was a record of this transaction in doubt read? With `commit`, its acknowledged records become due. */
-static bool visit_in_doubt(struct page *page, uint32_t number, bool commit)
-{
-	bool seen = false;
-
-	for (size_t k = 0; k < page->in_doubt.n; k++) {
-		const struct lg_extent *range = &page->in_doubt.v[k];
-
-		for (int64_t i = range->sequence; range->second == number && i < range->sequence + range->count; i++) {
-			seen |= (page->entries[i] & SEEN(LG_FINAL)) != 0;
-			if (commit && lg_extents_find(&page->extents, i))
-				set_fates(page->entries + i, 1, LG_ACKED);
-		}
-	}
-	return seen;
-}
-
-void lg_ledger_resolve_transactions(struct lg_ledger *ledger)
-{
-	for (uint32_t number = 0; number < ledger->in_doubt; number++) {
-		bool seen = false;
-
-		for (int32_t p = 0; p < ledger->npartitions; p++)
-			seen |= visit_in_doubt(&ledger->pages[p], number, false);
-		for (int32_t p = 0; p < ledger->npartitions && seen; p++)
-			visit_in_doubt(&ledger->pages[p], number, true);
-	}
-}
-
 void lg_ledger_set_live_range(struct lg_ledger *ledger, int32_t partition, int64_t from, int64_t to)
 {
 	ledger->pages[partition].live_from = from;
 	ledger->pages[partition].live_to = to;
-}
-
-static bool is_in_place(const struct lg_extents *extents, int64_t sequence, int64_t offset)
-{
-	const struct lg_extent *extent = lg_extents_find(extents, sequence);
-
-	return !extent || extent->offset + (sequence - extent->sequence) == offset;
 }
 
 /* Both reads must find a record's first copy at the same offset, unless cleanup can have left a later copy. */
@@ -279,24 +190,37 @@ static void compare_passes(struct page *page, enum lg_pass which, int64_t sequen
 static void page_see(struct page *page, enum lg_pass which, int64_t sequence, int64_t offset)
 {
 	struct pass *pass = &page->passes[which];
+	struct lg_sighting sighting = {.pass = which, .sequence = sequence, .offset = offset};
+	int64_t inconsistent = page->inconsistent;
 	uint8_t *entry;
 
 	if (sequence < 0 || sequence >= page->n) {
 		pass->unsent_present++;
+		lg_page_note(page, LG_FINDING(unsent_present), sighting);
 		return;
 	}
 	entry = &page->entries[sequence];
+	if (page->marks || !may_be_present(*entry & FATE))
+		lg_page_check_visible(page, sighting);
 	if (*entry & SEEN(which)) {
 		pass->duplicated++;
+		lg_page_note(page, LG_FINDING(duplicated), sighting);
 	} else {
 		/* a write that was given up may arrive at any later time */
-		pass->reordered += sequence < pass->highest && (*entry & FATE) != LG_UNKNOWN;
+		if (sequence < pass->highest && (*entry & FATE) != LG_UNKNOWN) {
+			pass->reordered++;
+			lg_page_note(page, LG_FINDING(reordered), sighting);
+		}
 		compare_passes(page, which, sequence, offset);
+		if (page->inconsistent > inconsistent)
+			lg_page_note(page, LG_FINDING(inconsistent), sighting);
 	}
 	pass->highest = MAX(pass->highest, sequence);
 	*entry |= (uint8_t)SEEN(which);
 	if (which == LG_FINAL && is_in_place(&page->extents, sequence, offset))
 		*entry |= IN_PLACE;
+	else if (which == LG_FINAL)
+		lg_page_note(page, LG_FINDING(misplaced), sighting);
 }
 
 void lg_ledger_see(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence, int64_t offset)
@@ -318,8 +242,11 @@ void lg_ledger_see_corrupt(struct lg_ledger *ledger, enum lg_pass pass, int32_t 
 		return;
 	page = lock_page(ledger, partition);
 	page->passes[pass].corrupt++;
-	if (sequence >= 0 && sequence < page->n)
+	if (sequence >= 0 && sequence < page->n) {
 		page->entries[sequence] |= ACCOUNTED;
+		lg_page_note(page, LG_FINDING(corrupt),
+			     (struct lg_sighting){.pass = pass, .sequence = sequence, .offset = -1});
+	}
 	pthread_mutex_unlock(&page->lock);
 }
 
@@ -364,6 +291,9 @@ void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_f
 		page->compacted += absence == LG_COMPACTED;
 		if (absence != LG_LOST)
 			page->entries[i] |= ACCOUNTED;
+		else
+			lg_page_note(page, LG_FINDING(lost),
+				     (struct lg_sighting){.pass = LG_FINAL, .sequence = i, .is_absence = true});
 	}
 	pthread_mutex_unlock(&page->lock);
 }
@@ -378,7 +308,8 @@ void lg_ledger_each_aborted_visible(struct lg_ledger *ledger,
 			const struct lg_extent *extent;
 
 			if ((page->entries[i] & FATE) == LG_ABORTED &&
-			    (page->entries[i] & (SEEN(LG_LIVE) | SEEN(LG_FINAL))) &&
+			    ((page->entries[i] & (SEEN(LG_LIVE) | SEEN(LG_FINAL))) ||
+			     (page->marks && (page->marks[i] & PROBED))) &&
 			    (extent = lg_extents_find(&page->extents, i)))
 				visit(arg, partition, extent->offset + (i - extent->sequence));
 		}
@@ -438,5 +369,6 @@ void lg_ledger_tally(struct lg_ledger *ledger, int32_t partition, bool with_read
 		n = run_length(page, i);
 		tally_entries(tally, page->entries[i], n, with_readings);
 	}
+	lg_page_tally_marks(page, tally);
 	pthread_mutex_unlock(&page->lock);
 }

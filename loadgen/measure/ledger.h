@@ -57,10 +57,20 @@ const char *lg_guarantee_text(const struct lg_guarantee *guarantee);
 	X(inconsistent, "inconsistent", "skipped or moved for the live consumer", guarantee->kept) \
 	X(refused_present, "refusedButPresent", "refused but present", true)                \
 	X(aborted_present, "abortedButVisible", "aborted but visible", true)                \
+	X(premature, "readBeforeCommit", "read before the commit was sent", true)           \
+	X(misread, "misread", "skipped or moved for a random reader", guarantee->once)      \
 	X(unsent_present, "neverSentButPresent", "never sent but present", true)            \
 	X(unacked_present, "unacknowledgedButPresent", "unacknowledged but present", false) \
 	X(expired, "expired", "expired", false)                                             \
 	X(compacted, "compacted", "compacted", false)
+
+#define LG_FINDING(member) LG_FINDING_##member
+enum lg_finding {
+#define LG_X(member, name, text, violation) LG_FINDING(member),
+	LG_FINDINGS(LG_X)
+#undef LG_X
+	LG_NFINDINGS,
+};
 
 /* The comparison, per partition or summed up. All in records. */
 struct lg_tally {
@@ -79,6 +89,8 @@ struct lg_ledger;
 
 int lg_ledger_new(int32_t npartitions, struct lg_ledger **out, struct kt_err *err);
 void lg_ledger_free(struct lg_ledger *ledger);
+/* Before the first record: will there be transactions, or lg_ledger_probe()? Either takes a second byte per record. */
+void lg_ledger_expect(struct lg_ledger *ledger, bool transactions, bool probes);
 int32_t lg_ledger_partitions(const struct lg_ledger *ledger);
 
 /* Offsets beyond this are not plausible, and would overflow sums. */
@@ -90,9 +102,21 @@ int64_t lg_ledger_open(struct lg_ledger *ledger, int32_t partition, int32_t n);
 void lg_ledger_settle(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int32_t n, enum lg_fate fate);
 /* Settles entries as acknowledged at known offsets. False when memory for the offsets is exhausted. */
 bool lg_ledger_ack(struct lg_ledger *ledger, int32_t partition, const struct lg_extent *extent);
-/* Applies the outcome of a transaction (LG_ACKED, LG_ABORTED or LG_UNKNOWN) to all entries opened since the last
- * one. They must be settled. */
-void lg_ledger_end_transaction(struct lg_ledger *ledger, enum lg_fate outcome);
+
+/* Where only one transaction is open at a time, NULL stands for all entries that were opened since the last one. */
+struct lg_transaction_records {
+	struct lg_records {
+		int32_t partition;
+		int64_t first, n;
+	} *v;
+	size_t n, capacity;
+};
+
+/* Before a commit is sent: from now on, readers may receive the records. */
+void lg_ledger_begin_commit(struct lg_ledger *ledger, const struct lg_transaction_records *transaction);
+/* Applies the outcome of a transaction (LG_ACKED, LG_ABORTED or LG_UNKNOWN). Its entries must be settled. */
+void lg_ledger_end_transaction(struct lg_ledger *ledger, const struct lg_transaction_records *transaction,
+			       enum lg_fate outcome);
 
 /* Records are read twice: while the load runs, and after the last step. Only the final read shows that a record was
  * kept; anomalies count in both. */
@@ -102,6 +126,23 @@ enum lg_pass { LG_LIVE, LG_FINAL, LG_NPASSES };
 void lg_ledger_see(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence, int64_t offset);
 /* sequence is -1 if the damaged record cannot be identified. An identified one does not count as lost too. */
 void lg_ledger_see_corrupt(struct lg_ledger *ledger, enum lg_pass pass, int32_t partition, int64_t sequence);
+
+/* A reader received a record, or missed it. */
+struct lg_sighting {
+	int64_t at;                 /* ns of lg_now(), set by the ledger; 0: there was none */
+	int64_t sequence, offset;   /* -1: unknown */
+	bool is_absence;
+	enum lg_pass pass;
+	int64_t fetch_offset;       /* of a random reader's request */
+	int32_t fetch_bytes;        /* its size limit; 0 for the other readers */
+};
+
+/* A random reader received a record, or with the sequence -1 a corrupt one. */
+void lg_ledger_probe(struct lg_ledger *ledger, int32_t partition, struct lg_sighting sighting);
+/* A random reader received no record from from.offset up to `end`. */
+void lg_ledger_probe_gap(struct lg_ledger *ledger, int32_t partition, struct lg_sighting from, int64_t end);
+/* Once all readers have ended. */
+struct lg_sighting lg_ledger_first_sighting(const struct lg_ledger *ledger, int32_t partition, enum lg_finding finding);
 
 /* Before the final read: the offsets that the live reader went through. */
 void lg_ledger_set_live_range(struct lg_ledger *ledger, int32_t partition, int64_t from, int64_t to);

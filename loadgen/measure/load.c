@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -27,12 +28,17 @@ int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t numb
 	rc = lg_meter_init(&load->meter, err);
 	if (rc == 0 && !lg_outages_init(&load->outages, npartitions))
 		rc = kt_fail(err, KT_ENOMEM, "out of memory");
-	return rc ? rc : lg_ledger_new(npartitions, &load->ledger, err);
+	if (rc == 0)
+		rc = lg_ledger_new(npartitions, &load->ledger, err);
+	if (rc == 0)
+		lg_ledger_expect(load->ledger, load->phase->transaction > 0, load->phase->random_readers > 0);
+	return rc;
 }
 
 void lg_load_fini(struct lg_load *load)
 {
 	lg_ledger_free(load->ledger);
+	free(load->journal.v);
 	lg_outages_fini(&load->outages);
 	json_decref(load->timeline);
 	lg_meter_fini(&load->meter);
@@ -49,6 +55,17 @@ void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequen
 		.intended = intended + load->wall_offset,
 		.seed = lg_payload_seed(load->seed, partition, sequence),
 	};
+}
+
+enum lg_payload_state lg_load_check_record(const struct lg_load *load, const struct lg_received *received,
+					   struct lg_stamp *stamp)
+{
+	char damage[LG_DAMAGE_TEXT];
+	enum lg_payload_state state = lg_record_check(received, load->run, stamp, damage);
+	struct lg_stamp own;
+
+	lg_load_stamp(load, 0, 0, 0, &own);
+	return state == LG_PAYLOAD_INTACT && stamp->producer != own.producer ? LG_PAYLOAD_FOREIGN : state;
 }
 
 static bool is_payload(const struct lg_illegal *illegal)
@@ -156,6 +173,16 @@ void lg_load_transactional_id(const struct lg_load *load, char id[LG_TRANSACTION
 		snprintf(id, LG_TRANSACTIONAL_ID_SIZE, "%.250s-%d", given, load->plan->worker.index);
 	else
 		snprintf(id, LG_TRANSACTIONAL_ID_SIZE, "%s", given);
+}
+
+int lg_load_batch_schedule(const struct lg_load *load, struct lg_schedule *schedule, struct kt_err *err)
+{
+	struct lg_plan_rate rate = load->phase->rate;
+
+	rate.from /= load->phase->batch;
+	rate.to /= load->phase->batch;
+	rate.count = (rate.count + load->phase->batch - 1) / load->phase->batch;
+	return lg_schedule_init(schedule, &rate, load->seed, err);
 }
 
 bool lg_load_over(const struct lg_load *load, int64_t intended)

@@ -4,6 +4,7 @@
 
 #include <stdatomic.h>
 
+#include "loadgen/measure/journal.h"
 #include "loadgen/measure/ledger.h"
 #include "loadgen/measure/meter.h"
 #include "loadgen/measure/outcome.h"
@@ -24,6 +25,7 @@
 	X(held, "heldBack")                                              \
 	X(committed, "transactionsCommitted")                            \
 	X(aborted, "transactionsAborted")                                \
+	X(random_reads, "randomReads")                                   \
 	X(throttled, "throttledResponses")                               \
 	X(throttle_ms, "throttleMs")                                     \
 	X(events, "clientEvents")
@@ -49,6 +51,7 @@ struct lg_load {
 	int64_t wall_offset;         /* lg_wall() - lg_now() */
 	int32_t npartitions;
 	struct lg_ledger *ledger;
+	struct lg_journal journal;
 	struct lg_meter meter;
 	struct lg_outcomes outcomes;
 	struct lg_counters counters;
@@ -81,6 +84,9 @@ struct lg_span {
 /* The stamp of the record with this sequence number. */
 void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequence, int64_t intended,
 		   struct lg_stamp *stamp);
+/* Like lg_record_check(), but the records of other phases and workers are foreign too. */
+enum lg_payload_state lg_load_check_record(const struct lg_load *load, const struct lg_received *received,
+					   struct lg_stamp *stamp);
 /* Makes a legal record illegal. From the sending thread. */
 void lg_load_spoil(struct lg_load *load, const struct lg_illegal *illegal, struct lg_draft *draft);
 /* A kind of illegal record of the phase that has not been tried in full, or NULL. From the sending thread. */
@@ -97,6 +103,8 @@ bool lg_load_close(struct lg_load *load);
 enum { LG_TRANSACTIONAL_ID_SIZE = 300 };
 /* Of the phase's producer. Workers get different ids, or they would fence each other. */
 void lg_load_transactional_id(const struct lg_load *load, char id[LG_TRANSACTIONAL_ID_SIZE]);
+/* The wire engine's schedule, in which each arrival is a batch. */
+int lg_load_batch_schedule(const struct lg_load *load, struct lg_schedule *schedule, struct kt_err *err);
 /* Has the phase ended by this time, although its schedule goes on? */
 bool lg_load_over(const struct lg_load *load, int64_t intended);
 /* n per second, from the start of the phase to `until` or to the end of the last arrival's slot in the schedule. */
@@ -112,5 +120,6 @@ int lg_rdkafka_run(struct lg_load *load, struct kt_err *err);
 /* KT_EUSAGE if librdkafka, or the verification, cannot work with the properties of the phase. */
 int lg_rdkafka_check(struct lg_load *load, struct kt_err *err);
 int lg_wire_run(struct lg_load *load, struct kt_err *err);
+int lg_wire_transactions_run(struct lg_load *load, struct kt_err *err);
 
 #endif

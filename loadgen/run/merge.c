@@ -253,6 +253,8 @@ static void add_verdict(json_t *merged, const json_t *result, size_t worker)
 		if (json_is_string(finding))
 			json_array_append_new(json_object_get(merged, "findings"),
 					      json_sprintf("worker %zu: %s", worker, json_string_value(finding)));
+	if (worker > 0)
+		json_array_extend(json_object_get(merged, "histories"), json_object_get(result, "histories"));
 	if (!*doubt && read_too_early(merged, result))
 		doubt = "the final verification began before the scenario's last step ended; delay the verification "
 			"with \"verifyAt\" in the scenario file";

@@ -217,6 +217,9 @@ function renderRun(result) {
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
 			duration(p.latencyNs.response.p99)])),
 		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)));
+	for (const history of result.histories ?? [])
+		section('History of ' + history.title,
+			html('pre', {}, history.events.map(e => `${e.at.toFixed(3).padStart(9)} s  ${e.text}`).join('\n')));
 	renderGroups(phases);
 	renderTimeline(result);
 	if (result.steps.length)

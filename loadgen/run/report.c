@@ -5,6 +5,7 @@
 #include "loadgen/workload/clock.h"
 #include "loadgen/run/around.h"
 #include "loadgen/run/groups.h"
+#include "loadgen/run/histories.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
 
@@ -178,6 +179,9 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 	if (load->phase->transaction > 0)
 		fprintf(out, "               records aborted: %" PRId64 ", aborted but visible: %" PRId64 "\n",
 			tally.fates[LG_ABORTED], tally.aborted_present);
+	if (load->phase->random_readers > 0)
+		fprintf(out, "               fetches at random offsets: %" PRId64 "\n",
+			(int64_t)load->counters.random_reads);
 	if (tally.expired + tally.compacted > 0)
 		fprintf(out, "               removed by retention: %" PRId64 ", by compaction: %" PRId64 "\n",
 			tally.expired,
@@ -255,6 +259,7 @@ void lg_report_verdict(const json_t *result, FILE *out)
 	const char *doubt = lg_string(result, "doubt");
 
 	report_steps(result, out);
+	lg_histories_print(result, out);
 	if (violations > 0)
 		fprintf(out, "\nFAILED: %lld violation%s\n", violations, violations == 1 ? "" : "s");
 	else if (!doubt[0])

@@ -9,6 +9,7 @@
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/run/around.h"
 #include "loadgen/run/groups.h"
+#include "loadgen/run/histories.h"
 
 /* ---- members; one that finds no memory is left out ---- */
 
@@ -380,6 +381,7 @@ json_t *lg_result_json(const struct lg_run *run)
 	put_int(object, "violations", lg_run_violations(run));
 	put_text(object, "doubt", run->doubt);
 	json_object_set_new(object, "findings", lg_violations_json(run));
+	json_object_set_new(object, "histories", lg_histories_json(run));
 	for (int i = 0; i < run->plan->nphases; i++)
 		json_array_append_new(phases, phase_json(run, i));
 	json_object_set_new(object, "phases", phases);

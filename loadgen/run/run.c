@@ -9,6 +9,7 @@
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/cluster.h"
 #include "loadgen/client/fallback.h"
+#include "loadgen/engine/random_readers.h"
 #include "loadgen/measure/ticker.h"
 #include "loadgen/run/groups.h"
 #include "loadgen/run/print.h"
@@ -83,6 +84,9 @@ static int prepare_phases(struct lg_run *run, struct kt_err *err)
 	for (int i = 0; i < run->plan->nphases && rc == 0; i++) {
 		const struct lg_run_topic *topic = topic_of(run, run->plan->phases[i].topic);
 
+		if (run->plan->phases[i].random_readers > 0 && !run->plan->verify)
+			return kt_fail(err, KT_EUSAGE, "the random readers of phase %s need verification, which is "
+				       "turned off", run->plan->phases[i].name);
 		run->phases[i].made = true;
 		rc = lg_load_init(&run->phases[i].load, run->plan, (uint32_t)i, run->id, topic->npartitions, err);
 		if (rc == 0 && run->plan->phases[i].engine == LG_RDKAFKA)
@@ -181,6 +185,21 @@ static void tell_end(const struct lg_run *run, int i)
 		(long long)counters->failed);
 }
 
+static void run_engine(const struct lg_run *run, struct lg_load *load, struct kt_err *err)
+{
+	struct lg_random_readers *readers;
+
+	if (lg_random_readers_start(load, topic_of(run, load->phase->topic)->before, &readers, err) == 0) {
+		if (load->phase->engine == LG_RDKAFKA)
+			lg_rdkafka_run(load, err);
+		else if (load->phase->transaction > 0)
+			lg_wire_transactions_run(load, err);
+		else
+			lg_wire_run(load, err);
+	}
+	lg_random_readers_end(readers);
+}
+
 static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 {
 	struct lg_run_phase *phase = &run->phases[i];
@@ -196,10 +215,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		return;
 	}
 	lg_groups_start(phase);
-	if (phase->load.phase->engine == LG_WIRE)
-		lg_wire_run(&phase->load, &phase->err);
-	else
-		lg_rdkafka_run(&phase->load, &phase->err);
+	run_engine(run, &phase->load, &phase->err);
 	down = lg_load_close(&phase->load);
 	lg_ticker_stop(ticker, &phase->err);
 	untried = phase->load.outcomes.unexpected == 0 ? lg_load_untried(&phase->load) : NULL;

@@ -64,9 +64,9 @@ static void test_a_late_report_does_not_commit_a_transaction(void **state)
 {
 	(void)state;
 	lg_ledger_open(ledger, 0, 5);
-	lg_ledger_end_transaction(ledger, LG_UNKNOWN);
+	lg_ledger_end_transaction(ledger, NULL, LG_UNKNOWN);
 	lg_ledger_open(ledger, 0, 3);
-	lg_ledger_end_transaction(ledger, LG_ABORTED);
+	lg_ledger_end_transaction(ledger, NULL, LG_ABORTED);
 	assert_true(lg_ledger_ack(ledger, 0, &(struct lg_extent){.count = 8}));
 	lg_ledger_resolve_transactions(ledger);
 	assert_int_equal(tally_of(0).lost, 0);
@@ -75,6 +75,32 @@ static void test_a_late_report_does_not_commit_a_transaction(void **state)
 	lg_ledger_see(ledger, LG_FINAL, 0, 0, 0);
 	lg_ledger_resolve_transactions(ledger);
 	assert_int_equal(tally_of(0).lost, 4);
+}
+
+/* Transactions of one record each, at offsets 0, 1 and 2: aborted, open and committed. */
+static void test_random_readers_among_overlapping_transactions(void **state)
+{
+	struct lg_records records[] = {{0, 0, 1}, {0, 1, 1}, {0, 2, 1}};
+
+	(void)state;
+	lg_ledger_expect(ledger, true, true);
+	lg_ledger_open(ledger, 0, 3);
+	assert_true(lg_ledger_ack(ledger, 0, &(struct lg_extent){.count = 3}));
+	lg_ledger_end_transaction(ledger, &(struct lg_transaction_records){.v = &records[0], .n = 1}, LG_ABORTED);
+	lg_ledger_begin_commit(ledger, &(struct lg_transaction_records){.v = &records[2], .n = 1});
+	assert_int_equal(lg_ledger_acked_end(ledger, 0, true), 1);
+	for (int i = 0; i < 6; i++)
+		lg_ledger_probe(ledger, 0, (struct lg_sighting){.sequence = i % 3, .offset = i % 3});
+	assert_int_equal(tally_of(0).aborted_present, 1);
+	assert_int_equal(tally_of(0).premature, 1);
+	assert_int_equal(lg_ledger_first_sighting(ledger, 0, LG_FINDING(premature)).offset, 1);
+
+	lg_ledger_probe_gap(ledger, 0, (struct lg_sighting){0}, 3);
+	assert_int_equal(tally_of(0).misread, 0);
+	lg_ledger_see(ledger, LG_FINAL, 0, 2, 2);
+	assert_int_equal(tally_of(0).misread, 1);
+	lg_ledger_probe(ledger, 0, (struct lg_sighting){.sequence = -1});
+	assert_int_equal(tally_of(0).corrupt, 1);
 }
 
 static void test_lost(void **state)
@@ -259,6 +285,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_sequences_count_per_partition, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_what_is_read_once_in_order_is_fine, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_late_report_does_not_commit_a_transaction, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_random_readers_among_overlapping_transactions, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_lost, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_nothing_is_lost_while_nothing_was_read, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_duplicated_is_not_reordered, setup, teardown),

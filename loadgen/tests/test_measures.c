@@ -80,7 +80,7 @@ static void transactions_are_atomic_and_reads_agree(void **state)
 		int64_t first = lg_ledger_open(ledger, 0, 5);
 
 		assert_true(lg_ledger_ack(ledger, 0, &(struct lg_extent){first, first, 5, 0}));
-		lg_ledger_end_transaction(ledger, LG_UNKNOWN);
+		lg_ledger_end_transaction(ledger, NULL, LG_UNKNOWN);
 	}
 	lg_ledger_see(ledger, LG_LIVE, 0, 6, 9);
 	lg_ledger_set_live_range(ledger, 0, 0, 10);

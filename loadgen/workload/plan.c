@@ -27,6 +27,7 @@ void lg_phase_init(struct lg_phase *phase)
 {
 	memset(phase, 0, sizeof *phase);
 	phase->acks = -1;
+	phase->producers = 1;
 	phase->max_unavailable = -1;
 	phase->batch = LG_PHASE_BATCH;
 	phase->in_flight = LG_PHASE_IN_FLIGHT;
@@ -129,10 +130,16 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 		return kt_fail(err, KT_EUSAGE, "librdkafka properties do not apply to the wire engine (loadgen's "
 					       "built-in client); remove them, or use --engine rdkafka");
 	*member = "transactions";
-	if (phase->transaction > 0 && (phase->engine != LG_RDKAFKA || phase->acks != -1 || phase->illegal.n > 0))
+	if (phase->transaction > 0 && (phase->acks != -1 || phase->illegal.n > 0))
 		return kt_fail(err, KT_EUSAGE, "transactions %s",
-			       phase->engine != LG_RDKAFKA ? "need the rdkafka engine" :
 			       phase->acks != -1 ? "need acks=all" : "cannot be combined with invalid records");
+	if (phase->engine != LG_WIRE &&
+	    (phase->producers > 1 || phase->crash_share > 0 || phase->transaction_protocol != LG_BOTH_PROTOCOLS))
+		return kt_fail(err, KT_EUSAGE,
+			       "\"producers\", \"protocol\" and \"crashShare\" need \"engine\": \"wire\"");
+	*member = "randomReaders";
+	if (phase->random_readers > 0 && phase->acks == 0)
+		return kt_fail(err, KT_EUSAGE, "random readers need acknowledged offsets; use acks=1 or acks=all");
 	for (int role = 0; role < LG_GROUP_ROLES; role++) {
 		const struct lg_group_spec *group = &phase->groups[role];
 

@@ -31,6 +31,9 @@ struct lg_topic {
 
 enum lg_engine { LG_RDKAFKA, LG_WIRE };
 
+enum lg_transaction_protocol { LG_BOTH_PROTOCOLS, LG_TRANSACTIONS_V1, LG_TRANSACTIONS_V2 };
+enum { LG_PRODUCERS_MAX = 64, LG_RANDOM_READERS_MAX = 64 };
+
 struct lg_phase {
 	const char *name;            /* [A-Za-z0-9._-]+, unique: it names files */
 	const char *topic;
@@ -46,8 +49,12 @@ struct lg_phase {
 	bool show_rdkafka_view;
 	struct lg_allowed allowed;
 	double max_unavailable;      /* seconds; negative: no limit */
-	int transaction;             /* rdkafka: records per transaction; 0: no transactions */
+	int transaction;             /* records per transaction; 0: no transactions */
 	double abort_share;          /* of the transactions */
+	int producers;               /* wire: transactional producers */
+	int transaction_protocol;    /* wire: enum lg_transaction_protocol */
+	double crash_share;          /* wire: of the transactions, which their producer abandons */
+	int random_readers;
 	struct lg_group_spec groups[LG_GROUP_ROLES];
 	bool until_steps;            /* the phase ends early, once all steps are done */
 	struct lg_properties properties;   /* rdkafka: of librdkafka, after those of the plan */

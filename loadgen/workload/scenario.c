@@ -198,6 +198,7 @@ static void read_tolerance(struct kt_obj *obj, struct lg_phase *phase)
 
 static void read_transactions(struct kt_obj *parent, struct lg_phase *phase)
 {
+	static const char *const protocols[] = {"both", "v1", "v2", NULL};
 	struct kt_obj obj;
 
 	if (!kt_obj_object(parent, "transactions", &obj))
@@ -205,6 +206,9 @@ static void read_transactions(struct kt_obj *parent, struct lg_phase *phase)
 	kt_obj_need(&obj, "records", NULL);
 	kt_obj_int(&obj, "records", 1, INT32_MAX, &phase->transaction);
 	kt_obj_real(&obj, "abortShare", 0, 1, &phase->abort_share);
+	kt_obj_int(&obj, "producers", 1, LG_PRODUCERS_MAX, &phase->producers);
+	kt_obj_enum(&obj, "protocol", protocols, &phase->transaction_protocol);
+	kt_obj_real(&obj, "crashShare", 0, 1, &phase->crash_share);
 	kt_obj_done(&obj);
 }
 
@@ -223,6 +227,7 @@ static int read_phase(struct lg_plan *plan, struct kt_obj *obj, struct lg_phase 
 	lg_shape_read(&phase->shape, obj, &plan->arena);
 	read_tolerance(obj, phase);
 	read_transactions(obj, phase);
+	kt_obj_int(obj, "randomReaders", 0, LG_RANDOM_READERS_MAX, &phase->random_readers);
 	for (int role = 0; role < LG_GROUP_ROLES; role++)
 		lg_group_spec_read(&phase->groups[role], obj, (enum lg_group_role)role);
 	kt_obj_bool(obj, "untilStepsDone", &phase->until_steps);

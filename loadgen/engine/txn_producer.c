@@ -1,0 +1,209 @@
+#include "loadgen/engine/txn_producer.h"
+
+#include <librdkafka/rdkafka.h>
+#include <stdlib.h>
+
+#include "lib/client/retry.h"
+#include "lib/client/route.h"
+#include "lib/wire/errors.h"
+#include "loadgen/client/admin.h"
+#include "loadgen/client/dial.h"
+
+enum { FIRST_ATTEMPT_MS = 2000, RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
+enum { INIT_MAX = 4, ADD_PARTITIONS_MAX = 3, PRODUCE_MIN = 3 };
+enum { KIP890_LEVEL = 2, KIP890_PRODUCE = 12, KIP890_END = 5 };
+
+bool lg_txn_has_kip890(const struct kc_conn *conn)
+{
+	const struct kw_ApiVersionsResponse *versions = kc_api_versions(conn);
+
+	if (kc_version(conn, KW_API_Produce, KIP890_PRODUCE) < KIP890_PRODUCE ||
+	    kc_version(conn, KW_API_EndTxn, KIP890_END) < KIP890_END)
+		return false;
+	for (int32_t i = 0; i < versions->finalizedFeatures.n; i++)
+		if (kw_str_is(versions->finalizedFeatures.v[i].name, "transaction.version"))
+			return versions->finalizedFeatures.v[i].maxVersionLevel >= KIP890_LEVEL;
+	return false;
+}
+
+int lg_txn_open(struct lg_txn_producer *producer, const struct lg_load *load, struct kt_err *err)
+{
+	*producer = (struct lg_txn_producer){.load = load};
+	kw_arena_init(&producer->arena, ARENA_BYTES);
+	producer->partitions = calloc((size_t)load->npartitions, sizeof *producer->partitions);
+	if (!producer->partitions)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (int32_t p = 0; p < load->npartitions; p++)
+		producer->partitions[p].leader = -1;
+	return kc_cluster_new(lg_plan_brokers(load->plan), LG_CLIENT_ID, &load->plan->login, &producer->cluster, err);
+}
+
+void lg_txn_close(struct lg_txn_producer *producer)
+{
+	kc_cluster_free(producer->cluster);
+	kw_arena_fini(&producer->arena);
+	free(producer->partitions);
+}
+
+/* As with a real client, the first attempt goes to the node that had the role last time. */
+static const void *ask_known_node(struct lg_txn_producer *producer, struct kc_request request, int32_t *node)
+{
+	int64_t deadline = kc_now_ms() + FIRST_ATTEMPT_MS;
+	struct kt_err ignored = {0};
+
+	if (*node < 0 && kc_cluster_locate(producer->cluster, request.route, deadline, node, request.code, &ignored))
+		return NULL;
+	request.route = (struct kc_route){.role = KC_BROKER, .index = *node};
+	request.is_patient = true;
+	return kc_cluster_call(producer->cluster, &request, deadline, &producer->arena, &ignored);
+}
+
+/* Returns a successful response, or NULL and the error in *request.code. */
+static const void *call(struct lg_txn_producer *producer, struct kc_request request, int32_t *node)
+{
+	int *code = request.code;
+	const void *response;
+
+	kw_arena_reset(&producer->arena);
+	kt_err_init(&producer->err);
+	request.also_retries = KW_ERR_UNKNOWN_TOPIC_OR_PARTITION; /* from a broker that has just started */
+	response = ask_known_node(producer, request, node);
+	producer->was_repeated = !response || kc_is_retriable(*code) || *code == request.also_retries;
+	if (producer->was_repeated) {
+		*node = -1;
+		request.retry_until = kc_now_ms() + RETRIES_MS;
+		response = kc_cluster_call(producer->cluster, &request, request.retry_until, &producer->arena,
+					   &producer->err);
+	}
+	if (response && *code == KW_ERR_NONE)
+		return response;
+	if (*code)
+		lg_rejected(kw_api_name(request.api), *code, KW_NULL_STR, &producer->err);
+	else
+		*code = RD_KAFKA_RESP_ERR__TRANSPORT;
+	producer->is_ready = false;
+	return NULL;
+}
+
+static const void *call_coordinator(struct lg_txn_producer *producer, struct kc_request request)
+{
+	request.route = (struct kc_route){.role = KC_TRANSACTION_COORDINATOR, .name = producer->id};
+	return call(producer, request, &producer->coordinator);
+}
+
+static void begin_epoch(struct lg_txn_producer *producer, int64_t producer_id, int16_t epoch)
+{
+	producer->producer_id = producer_id;
+	producer->epoch = epoch;
+	for (int32_t p = 0; p < producer->load->npartitions; p++) {
+		producer->partitions[p].sequence = 0;
+		producer->partitions[p].is_added = false;
+	}
+}
+
+int lg_txn_init(struct lg_txn_producer *producer)
+{
+	struct kw_InitProducerIdRequest body = {.transactionalId = kw_str(producer->id),
+						.transactionTimeoutMs = LG_TRANSACTION_TIMEOUT_MS,
+						.producerId = -1,
+						.producerEpoch = -1};
+	int code = KW_ERR_NONE;
+	struct kc_request request = {
+		.api = KW_API_InitProducerId, .max_version = INIT_MAX, .body = &body, .code = &code};
+	const struct kw_InitProducerIdResponse *response;
+
+	producer->coordinator = -1; /* the id may have changed */
+	response = call_coordinator(producer, request);
+	if (response) {
+		begin_epoch(producer, response->producerId, response->producerEpoch);
+		producer->is_ready = true;
+	}
+	return code;
+}
+
+static int add_partition(struct lg_txn_producer *producer, int32_t partition)
+{
+	struct kw_AddPartitionsToTxnRequest_AddPartitionsToTxnTopic topic = {
+		.name = kw_str(producer->load->phase->topic), .partitions = {&partition, 1}};
+	struct kw_AddPartitionsToTxnRequest body = {.v3AndBelowTransactionalId = kw_str(producer->id),
+						    .v3AndBelowProducerId = producer->producer_id,
+						    .v3AndBelowProducerEpoch = producer->epoch,
+						    .v3AndBelowTopics = {&topic, 1}};
+	int code = KW_ERR_NONE;
+	struct kc_request request = {
+		.api = KW_API_AddPartitionsToTxn, .max_version = ADD_PARTITIONS_MAX, .body = &body, .code = &code};
+
+	if (!producer->uses_kip890 && !producer->partitions[partition].is_added)
+		producer->partitions[partition].is_added = call_coordinator(producer, request) != NULL;
+	return code;
+}
+
+static void make_transactional(struct lg_txn_producer *producer, struct lg_parcel *parcel)
+{
+	int32_t *sequence = &producer->partitions[parcel->partition].sequence;
+	uint8_t *batch = parcel->batch.p;
+
+	kw_wr16(batch + KW_B_ATTRIBUTES, (uint16_t)(kw_rd16(batch + KW_B_ATTRIBUTES) | KW_A_TRANSACTIONAL));
+	kw_wr64(batch + KW_B_PRODUCER_ID, (uint64_t)producer->producer_id);
+	kw_wr16(batch + KW_B_PRODUCER_EPOCH, (uint16_t)producer->epoch);
+	kw_wr32(batch + KW_B_BASE_SEQUENCE, (uint32_t)*sequence);
+	kw_wr32(batch + KW_B_CRC, kw_batch_crc(batch, parcel->batch.n));
+	*sequence = (int32_t)(((int64_t)*sequence + parcel->n) & INT32_MAX);
+}
+
+int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int64_t *offset)
+{
+	const char *name = producer->load->phase->topic;
+	struct kw_ProduceRequest_PartitionProduceData data = {
+		.index = parcel->partition, .records = {.p = parcel->batch.p, .n = (int32_t)parcel->batch.n}};
+	struct kw_ProduceRequest_TopicProduceData topic = {.name = kw_str(name), .partitionData = {&data, 1}};
+	struct kw_ProduceRequest body = {
+		.transactionalId = kw_str(producer->id), .acks = -1, .timeoutMs = RETRIES_MS, .topicData = {&topic, 1}};
+	int code = add_partition(producer, parcel->partition);
+	struct kc_request request = {.route = {KC_LEADER, name, parcel->partition},
+				     .api = KW_API_Produce,
+				     .min_version = producer->uses_kip890 ? KIP890_PRODUCE : PRODUCE_MIN,
+				     .max_version = producer->uses_kip890 ? KIP890_PRODUCE : KIP890_PRODUCE - 1,
+				     .body = &body,
+				     .code = &code};
+	const struct kw_ProduceResponse *response;
+
+	if (code)
+		return code;
+	make_transactional(producer, parcel);
+	response = call(producer, request, &producer->partitions[parcel->partition].leader);
+	if (!response)
+		return code;
+	if (response->responses.n != 1 || response->responses.v->partitionResponses.n != 1) {
+		kt_fail(&producer->err, KT_ECORRUPT, "the Produce response does not list exactly one partition");
+		producer->is_ready = false;
+		return RD_KAFKA_RESP_ERR__BAD_MSG;
+	}
+	*offset = response->responses.v->partitionResponses.v->baseOffset;
+	if (*offset == -1 && producer->was_repeated)
+		*offset = LG_NO_OFFSET;
+	return KW_ERR_NONE;
+}
+
+int lg_txn_end(struct lg_txn_producer *producer, bool commit)
+{
+	struct kw_EndTxnRequest body = {.transactionalId = kw_str(producer->id),
+					.producerId = producer->producer_id,
+					.producerEpoch = producer->epoch,
+					.committed = commit};
+	int code = KW_ERR_NONE;
+	struct kc_request request = {.api = KW_API_EndTxn,
+				     .min_version = producer->uses_kip890 ? KIP890_END : 0,
+				     .max_version = producer->uses_kip890 ? KIP890_END : KIP890_END - 1,
+				     .body = &body,
+				     .code = &code};
+	const struct kw_EndTxnResponse *response = call_coordinator(producer, request);
+
+	for (int32_t p = 0; p < producer->load->npartitions; p++)
+		producer->partitions[p].is_added = false;
+	if (response && producer->uses_kip890 && response->producerId >= 0)
+		begin_epoch(producer, response->producerId, response->producerEpoch);
+	else if (producer->was_repeated)
+		producer->is_ready = false;
+	return code;
+}

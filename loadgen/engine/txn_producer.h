@@ -1,0 +1,47 @@
+/* The requests of one transactional producer, in either protocol. Each call blocks, and retries as clients do.
+ *
+ * With KIP-890 (transaction.version 2), Produce adds its partition to the transaction, and EndTxn bumps the epoch.
+ * Without it, a late copy of a repeated request could reach the next transaction. That is a known flaw of the protocol
+ * and no bug of a broker, so the producer then takes a new epoch first. */
+#ifndef KASSAY_LOADGEN_TXN_PRODUCER_H
+#define KASSAY_LOADGEN_TXN_PRODUCER_H
+
+#include "lib/client/cluster.h"
+#include "loadgen/engine/parcel.h"
+
+enum { LG_TRANSACTION_TIMEOUT_MS = 60000, LG_ID_SUFFIX_SIZE = 24 };
+
+struct lg_txn_producer {
+	char id[LG_TRANSACTIONAL_ID_SIZE + LG_ID_SUFFIX_SIZE];
+	bool uses_kip890;
+	bool is_ready; /* false: lg_txn_init() is due, which aborts an open transaction */
+	int64_t producer_id;
+	int16_t epoch;
+	/* Of the last request */
+	bool was_repeated;
+	struct kt_err err;
+
+	/* private */
+	const struct lg_load *load;
+	struct kc_cluster *cluster;
+	struct kw_arena arena;
+	int32_t coordinator; /* -1: unknown, as for a leader */
+	struct lg_txn_partition {
+		int32_t leader, sequence;
+		bool is_added;
+	} * partitions;
+};
+
+/* Does the cluster that the connection leads to offer KIP-890? */
+bool lg_txn_has_kip890(const struct kc_conn *conn);
+
+/* The caller then sets `id` and `uses_kip890`. A producer that is all zero may be closed too. */
+int lg_txn_open(struct lg_txn_producer *producer, const struct lg_load *load, struct kt_err *err);
+void lg_txn_close(struct lg_txn_producer *producer);
+
+/* These return a code of lg_code_name(). After an error, `err` describes it and the producer is not ready. */
+int lg_txn_init(struct lg_txn_producer *producer);
+int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int64_t *offset);
+int lg_txn_end(struct lg_txn_producer *producer, bool commit);
+
+#endif
