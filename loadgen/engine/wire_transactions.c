@@ -167,6 +167,8 @@ static void write_parcel(struct engine *engine, struct session *session)
 
 	parcel->sent = entry.sent;
 	span = lg_parcel_span(parcel);
+	/* A wait for the coordinator is unavailability too, but a backlog that is being sent is not. */
+	span.held &= entry.sent - engine->load->last_acked > LG_SECOND;
 	count_sent(engine->load, parcel);
 	if (session->open.n == 0)
 		session->began = entry.sent;
