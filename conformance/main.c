@@ -5,9 +5,23 @@
 #include "conformance/client/child.h"
 
 static const struct kt_command commands[] = {
-#define CF_X(name, fn, help) {#name, help, fn},
-	CF_COMMANDS(CF_X)
-#undef CF_X
+	{.name = "Commands that test a broker"},
+	{"run", "run the suite against a broker", cf_command_run},
+	{"probe", "detect a broker's capabilities", cf_command_probe},
+	{"diff", "compare two brokers' responses to random requests", cf_command_diff},
+	{"report", "compare the results of several runs on one HTML page", cf_command_report},
+	{"cleanup", "remove the topics, groups and changes that a killed run left behind", cf_command_cleanup},
+	{.name = "Commands that diagnose data"},
+	{"scan", "find the records of a live topic that consumers cannot deserialize", cf_command_scan},
+	{"inspect", "decode segments, batches or frames and locate invalid bytes", cf_command_inspect},
+	{"capture", "save a live broker's batches to a file, unchanged", cf_command_capture},
+	{"replay", "replay an incident, a test case or a network capture against a broker", cf_command_replay},
+	{.name = "Commands that browse and develop the suite"},
+	{"list", "list the cases", cf_command_list},
+	{"show", "print a case with its requirements", cf_command_show},
+	{"requirements", "list the requirements and their cases", cf_command_requirements},
+	{"lint", "validate the case and requirement files", cf_command_lint},
+	{"mutants", "check that the suite detects deliberate bugs in the fakebroker", cf_command_mutants},
 	{0},
 };
 
@@ -15,9 +29,10 @@ static const struct kt_cli cli = {
 	.program = "conformance",
 	.args = "COMMAND ...",
 	.about = "Sends valid and invalid requests to a Kafka broker and checks the responses. The test cases "
-		 "cover record batches, configuration, feature versions, broker registration and malformed frames. "
-		 "They also cover three proposals: record validators (KIP-729), config validation that depends on "
-		 "metadata.version (KIP-1294) and request observer plugins (KIP-388).",
+		 "cover producing, fetching, consumer groups, offsets, transactions, topics, configuration and "
+		 "malformed data. They also cover three proposals: record validators (KIP-729), config validation "
+		 "that depends on metadata.version (KIP-1294) and request observer plugins (KIP-388). "
+		 "`conformance help COMMAND` describes a command.",
 	.commands = commands,
 	.examples =
 		"  conformance run --bootstrap-server localhost:9092\n"

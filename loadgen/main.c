@@ -11,7 +11,8 @@ int main(int argc, char **argv)
 		{"cost", "measure the overhead of a request observer, a record validator or a broker setting",
 		 lg_cmd_cost},
 		{"merge", "combine the results of several loadgen processes (--worker)", lg_cmd_merge},
-		{"report", "compare the record counts in two clusters' AuditObserver files", lg_cmd_report},
+		{"reconcile", "compare the record counts in two clusters' AuditObserver files", lg_cmd_report},
+		{"report", "with --reconcile, the same as reconcile", lg_cmd_report},
 		{0},
 	};
 	static const struct kt_cli cli = {

@@ -3,6 +3,7 @@
 .PHONY: install
 # Man pages come from running the programs; MANPAGES= skips them when cross-compiling.
 MANPAGES ?= $(BINS:=.1)
+ZSH_FUNCTIONS ?= site-functions
 install: $(BINS) $(LIB_A) $(MANPAGES)
 	install -d $(DESTDIR)$(PREFIX)/bin $(DESTDIR)$(PREFIX)/include/kassay $(DESTDIR)$(PREFIX)/lib/pkgconfig \
 		$(DESTDIR)$(PREFIX)/share/kassay $(addprefix $(DESTDIR)$(PREFIX)/include/kassay/,$(sort $(dir $(LIB_HEADERS))))
@@ -21,6 +22,9 @@ install: $(BINS) $(LIB_A) $(MANPAGES)
 	install -D -m 644 conformance/diff/produce.json $(DESTDIR)$(PREFIX)/share/kassay/diff/produce.json
 	ln -sf ../share/kassay/launchers/kafka.sh $(DESTDIR)$(PREFIX)/bin/kassay-kafka
 	$(if $(MANPAGES),install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man1 $(MANPAGES))
+	for program in $(PROGRAMS); do install -D -m 644 fixtures/packages/completion/bash.sh \
+		$(DESTDIR)$(PREFIX)/share/bash-completion/completions/$$program || exit; done
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/zsh/$(ZSH_FUNCTIONS) fixtures/packages/completion/_kassay
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay README.md CHANGELOG.md CONTRIBUTING.md
 	cp -r docs $(DESTDIR)$(PREFIX)/share/doc/kassay/
 	ln -sfn ../../kassay $(DESTDIR)$(PREFIX)/share/doc/kassay/fixtures
@@ -33,7 +37,7 @@ dist:
 deb:
 	@mkdir -p out
 	rm -rf $(BUILD)/deb
-	$(MAKE) install PREFIX=/usr DESTDIR=$(BUILD)/deb/debian/kassay
+	$(MAKE) install PREFIX=/usr ZSH_FUNCTIONS=vendor-completions DESTDIR=$(BUILD)/deb/debian/kassay
 	fixtures/packages/deb.sh $(BUILD)/deb $(VERSION) out
 
 $(BUILD)/%.1: $(BUILD)/% fixtures/packages/man-page.sh

@@ -45,7 +45,7 @@ static const struct kt_opt *by_name(const struct kt_opt *table, const char *name
 {
 	for (; table->type != KT_OPT_END; table++) {
 		if (table->type != KT_OPT_GROUP && strlen(table->name) == n && memcmp(table->name, name, n) == 0)
-			return table;
+			return kt_opt_resolve(table);
 	}
 	return NULL;
 }
@@ -54,7 +54,7 @@ static const struct kt_opt *by_letter(const struct kt_opt *table, char letter)
 {
 	for (; table->type != KT_OPT_END; table++) {
 		if (table->letter && table->letter == letter)
-			return table;
+			return kt_opt_resolve(table);
 	}
 	return NULL;
 }
@@ -130,6 +130,7 @@ static int store(const struct kt_opt *opt, const char *value, struct kt_err *err
 		return opt->call(opt->to.any, value, err);
 	case KT_OPT_END:
 	case KT_OPT_GROUP:
+	case KT_OPT_ALIAS:
 		break;   /* never found by name or letter */
 	}
 	return 0;
@@ -208,6 +209,19 @@ static int show(struct walk *walk, const struct kt_opt *own)
 	return 0;
 }
 
+static int complete(struct walk *walk, const char *previous)
+{
+	const struct kt_opt *opt = NULL;
+
+	if (strncmp(previous, "--", 2) == 0)
+		opt = by_name(walk->options, previous + 2, strlen(previous + 2));
+	else if (previous[0] == '-' && strlen(previous) == 2)
+		opt = by_letter(walk->options, previous[1]);
+	kt_opt_print_completions(walk->cli, opt, walk->out);
+	walk->shown = true;
+	return 0;
+}
+
 static int long_option(struct walk *walk, const char *word)
 {
 	size_t n = strcspn(word + 2, "=");
@@ -216,6 +230,8 @@ static int long_option(struct walk *walk, const char *word)
 	char name[128];
 
 	snprintf(name, sizeof name, "%.*s", (int)(n + 2 < sizeof name ? n + 2 : sizeof name - 1), word);
+	if (joined && strcmp(name, "--complete-after") == 0)
+		return complete(walk, joined);
 	if (own && joined)
 		return kt_fail(walk->err, KT_EUSAGE, "%s takes no value", name);
 	if (own)
@@ -345,6 +361,8 @@ static const struct kt_command *find_command(const struct kt_command *table, con
 
 	kt_near_init(&near, name);
 	for (; table->name; table++) {
+		if (!table->run)
+			continue;
 		if (strcmp(table->name, name) == 0)
 			return table;
 		kt_near_offer(&near, table->name);
@@ -364,13 +382,21 @@ int kt_cli_run(const struct kt_cli *cli, int argc, char **argv)
 
 	if (!kt_cli_begin(cli, &argc, argv, &status))
 		return status;
-	if (argc > 1) {
-		command = find_command(cli->commands, argv[1], &err);
-		if (command)
-			return kt_finish_stdout(cli->program, command->run(argc - 1, argv + 1));
-	} else {
-		kt_fail(&err, KT_EUSAGE, "a command is missing; --help lists the commands");
+	if (argc == 1) {
+		fprintf(stderr, "%s: a command is missing\n", cli->program);
+		kt_opt_print_commands(cli, stderr);
+		return KT_EXIT_USAGE;
 	}
+	if (strcmp(argv[1], "help") == 0) {
+		char help[] = "--help", *words[] = {argv[0], help, help, NULL};
+
+		if (argc > 2)
+			words[1] = argv[2];
+		return kt_cli_run(cli, 3, words);
+	}
+	command = find_command(cli->commands, argv[1], &err);
+	if (command)
+		return kt_finish_stdout(cli->program, command->run(argc - 1, argv + 1));
 	kt_complain(cli->program, &err);
 	return KT_EXIT_USAGE;
 }

@@ -22,7 +22,8 @@
  *
  * Taken are --name value, --name=value, -p value, -pvalue and joined flags (-jv). `--` ends the options; options and
  * arguments mix. A value that itself begins with -- must be joined by =, so that a forgotten value is noticed. Of an
- * option given twice the last one counts. Every table also has -h, --help and --version.
+ * option given twice the last one counts. Every table also has -h, --help and --version, and for the shells'
+ * completion scripts --complete-after=WORD.
  */
 #ifndef KASSAY_TEXT_OPT_H
 #define KASSAY_TEXT_OPT_H
@@ -45,7 +46,7 @@ enum kt_exit {
 
 enum kt_opt_type {
 	KT_OPT_END, KT_OPT_GROUP, KT_OPT_FLAG, KT_OPT_STR, KT_OPT_INT, KT_OPT_INT64, KT_OPT_REAL, KT_OPT_CHOICE,
-	KT_OPT_LIST, KT_OPT_CALL,
+	KT_OPT_LIST, KT_OPT_CALL, KT_OPT_ALIAS,
 };
 
 /* Strings that point into argv. */
@@ -97,12 +98,14 @@ struct kt_opt {
 	{KT_OPT_ROW(KT_OPT_LIST, letter_, name_, arg_, help_), .to.list = (to_)}
 #define KT_CALL(letter_, name_, arg_, call_, to_, help_) \
 	{KT_OPT_ROW(KT_OPT_CALL, letter_, name_, arg_, help_), .call = (call_), .to.any = (to_)}
+/* Another name for the option in the row above. */
+#define KT_ALIAS(letter_, name_) {KT_OPT_ROW(KT_OPT_ALIAS, letter_, name_, NULL, NULL)}
 #define KT_END {.type = KT_OPT_END}
 
 struct kt_command {
 	const char *name;         /* NULL ends the table */
 	const char *help;
-	/* Gets the command's name and what follows it; returns the exit code. */
+	/* Gets the command's name and what follows it; returns the exit code. NULL makes the row a heading. */
 	int (*run)(int argc, char **argv);
 };
 

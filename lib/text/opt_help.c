@@ -51,9 +51,10 @@ static void print_row(FILE *out, const char *left, int column, const char *help)
 static int left_of(const struct kt_opt *opt, char *buf, size_t size)
 {
 	char letter[] = {'-', opt->letter, ',', ' ', '\0'};
+	const char *arg = kt_opt_resolve(opt)->arg;
 
-	return snprintf(buf, size, "%s--%s%s%s", opt->letter ? letter : "    ", opt->name, opt->arg ? " " : "",
-			opt->arg ? opt->arg : "");
+	return snprintf(buf, size, "%s--%s%s%s", opt->letter ? letter : "    ", opt->name, arg ? " " : "",
+			arg ? arg : "");
 }
 
 static int column_of(const struct kt_opt *opt)
@@ -71,30 +72,36 @@ static int column_of(const struct kt_opt *opt)
 
 static void print_options(FILE *out, const struct kt_opt *opt, int column)
 {
-	char left[256];
+	char left[256], same[100];
 
 	for (; opt->type != KT_OPT_END; opt++) {
 		if (opt->type == KT_OPT_GROUP) {
 			fprintf(out, "\n%s:\n", opt->name);
 		} else {
 			left_of(opt, left, sizeof left);
-			print_row(out, left, column, opt->help);
+			snprintf(same, sizeof same, "same as --%s", kt_opt_resolve(opt)->name);
+			print_row(out, left, column, opt->type == KT_OPT_ALIAS ? same : opt->help);
 		}
 	}
 }
 
-static void print_commands(FILE *out, const struct kt_cli *cli)
+void kt_opt_print_commands(const struct kt_cli *cli, FILE *out)
 {
 	const struct kt_command *command;
 	int widest = 0;
 
 	for (command = cli->commands; command->name; command++) {
-		if ((int)strlen(command->name) > widest)
+		if (command->run && (int)strlen(command->name) > widest)
 			widest = (int)strlen(command->name);
 	}
-	fprintf(out, "\nCommands (see %s COMMAND --help):\n", cli->program);
-	for (command = cli->commands; command->name; command++)
-		print_row(out, command->name, widest + 4, command->help);
+	if (cli->commands->run)
+		fprintf(out, "\nCommands (see %s COMMAND --help):\n", cli->program);
+	for (command = cli->commands; command->name; command++) {
+		if (command->run)
+			print_row(out, command->name, widest + 4, command->help);
+		else
+			fprintf(out, "\n%s:\n", command->name);
+	}
 }
 
 static void print_lines(FILE *out, const char *title, const char *lines)
@@ -134,7 +141,7 @@ void kt_opt_print_help(const struct kt_cli *cli, FILE *out)
 	fprintf(out, "Usage: %s [OPTION]...%s%s\n\n", cli->program, cli->args ? " " : "", cli->args ? cli->args : "");
 	print_wrapped(out, cli->about, 0, 0);
 	if (cli->commands)
-		print_commands(out, cli);
+		kt_opt_print_commands(cli, out);
 	if (cli->options)
 		print_options(out, cli->options, column > own ? column : own);
 	fputs("\nHelp:\n", out);

@@ -1,6 +1,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include <string.h>
+
 #include "lib/text/opt.h"
 #include "loadgen/cli/commands.h"
 #include "loadgen/run/reconcile.h"
@@ -68,6 +70,7 @@ int lg_cmd_report(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
+	given.reconcile |= strcmp(argv[0], "reconcile") == 0;
 	status = report(argv[1], argv[2], &err);
 	if (err.code)
 		kt_complain(cli.program, &err);

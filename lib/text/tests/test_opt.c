@@ -296,7 +296,8 @@ static void unknown_commands_are_guessed(void **state)
 	assert_string_equal(complaint((char[]){"rnu"}), "prog: unknown command rnu; did you mean run?\n");
 	assert_string_equal(complaint((char[]){"frobnicate"}),
 			    "prog: unknown command frobnicate; --help lists the commands\n");
-	assert_string_equal(complaint(NULL), "prog: a command is missing; --help lists the commands\n");
+	assert_string_equal(complaint(NULL), "prog: a command is missing\n\nCommands (see prog COMMAND --help):\n"
+			    "  run     run a scenario\n  report  make a report of results\n");
 	assert_string_equal(complaint((char[]){"--hlep"}), "prog: unknown option --hlep; did you mean --help?\n");
 }
 
