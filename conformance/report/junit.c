@@ -69,6 +69,8 @@ static void put_case(FILE *out, json_t *row)
 	if (strcmp(element, "skipped") == 0)
 		return;
 	cf_xml_put(out, cf_text(row, "title"));
+	fputc('\n', out);
+	cf_xml_put(out, cf_text(row, "reason"));   /* GitLab ignores the attribute */
 	fprintf(out, "</%s>\n    </testcase>\n", element);
 }
 
