@@ -132,6 +132,7 @@ check-helpers soak: export FAKEBROKER = $(abspath $(BUILD)/fakebroker)
 check-helpers: $(BUILD)/fakebroker
 	cd fixtures/helpers/go && test -z "$$(gofmt -l .)" && $(GO) vet && $(GO) test -count=1
 	mvn -q -B -f fixtures/helpers/java test
+	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-test-an-application.md
 
 soak: $(BUILD)/fakebroker
 	@fixtures/packages/install.sh python3-kafka

@@ -7,7 +7,7 @@
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/rules/scheduler.h"
 
-enum { HTTP_STATE_CONFLICT = 409 };
+enum { HTTP_STATE_CONFLICT = 409, UNMET_SIZE = 4096 };
 
 void fb_get_rules(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
@@ -44,9 +44,12 @@ void fb_delete_rule(const struct fb_ask *ask, const char *rest, struct fb_answer
 
 void fb_delete_rules(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
+	char unmet[UNMET_SIZE];
+
 	(void)rest;
+	fb_rules_unmet_hits(ask->cluster->rules, unmet, sizeof unmet);
 	fb_rules_clear(ask->cluster->rules);
-	answer->json = json_object();
+	answer->json = json_pack("{s:s*}", "unmet", *unmet ? unmet : NULL);
 }
 
 void fb_post_release(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
@@ -93,7 +96,7 @@ void fb_post_events(const struct fb_ask *ask, const char *rest, struct fb_answer
 void fb_post_reset(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
 	struct kt_err err = {0};
-	char unmet[4096];
+	char unmet[UNMET_SIZE];
 
 	(void)rest;
 	fb_rules_unmet(ask->cluster->rules, unmet, sizeof unmet);

@@ -70,7 +70,7 @@ static void read_error(const struct member *m, struct fb_action *out)
 
 	if (!kt_obj_str(m->obj, m->name, &name))
 		return;
-	if (kw_error_code(name, &code) == 0) {
+	if (kw_error_code(name, &code) == 0 || kw_error_of_exception(name, &code)) {
 		if (code == KW_ERR_NONE)
 			kt_obj_fail(m->obj, m->name, KT_ERANGE, "NONE is not an error, so a rule cannot inject it");
 		out->error = (int16_t)code;

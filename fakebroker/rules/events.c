@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "fakebroker/cluster/create_topics.h"
 #include "fakebroker/cluster/failover.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/group/groups.h"
@@ -106,6 +107,52 @@ static void rebalance(struct event *e)
 
 	if (is_ready(e))
 		fb_groups_rebalance(e->cluster, group, &e->err);
+}
+
+/* ---- topics ---- */
+
+static void delete_topic(struct event *e)
+{
+	struct kw_str name = read_text(e, "topic");
+	struct fb_topic *topic;
+
+	if (!is_ready(e))
+		return;
+	pthread_rwlock_wrlock(&e->cluster->lock);
+	topic = fb_topic_find(e->cluster, name);
+	if (topic) {
+		fb_write_topic_removal(e->cluster, topic);
+		fb_topic_delete(e->cluster, topic);
+	} else {
+		kt_fail(&e->err, KT_EUNKNOWN, "topic %s does not exist", name.s);
+	}
+	fb_wrote(e->cluster);
+	pthread_rwlock_unlock(&e->cluster->lock);
+	fb_server_poke(e->cluster->server);
+}
+
+static void create_topic(struct event *e)
+{
+	struct kw_CreateTopicsRequest_CreatableTopic topic = {.name = read_text(e, "topic"), .numPartitions = -1};
+	struct kw_CreateTopicsResponse response = {0};
+	struct kw_arena arena;
+	struct fb_creation creation = {.cluster = e->cluster, .node = fb_cluster_node(e->cluster, 1), .arena = &arena};
+	int replicas = -1;
+
+	kt_obj_int(&e->obj, "partitions", 1, INT32_MAX, &topic.numPartitions);
+	kt_obj_int(&e->obj, "replicationFactor", 1, broker_count(e), &replicas);
+	if (!is_ready(e))
+		return;
+	topic.replicationFactor = (int16_t)replicas;
+	kw_arena_init(&arena, 0);
+	pthread_rwlock_wrlock(&e->cluster->lock);
+	if (!fb_topics_create(&creation, &(struct kw_CreateTopicsRequest){.topics = {&topic, 1}}, &response))
+		kt_fail(&e->err, KT_ENOMEM, "out of memory");
+	else if (response.topics.v->errorCode)
+		kt_fail(&e->err, KT_ERANGE, "cannot create topic %s: %s", topic.name.s,
+			kw_error_name(response.topics.v->errorCode));
+	pthread_rwlock_unlock(&e->cluster->lock);
+	kw_arena_fini(&arena);
 }
 
 /* ---- configs ---- */
@@ -255,6 +302,10 @@ static const struct kind {
 	{"uncleanElection", elect_unclean, "{\"topic\": \"t\", \"partition\": 0, \"node\": 1, \"truncateTo\": 0}",
 	 "Force an unclean leader election that discards the batch at offset truncateTo and all later batches"},
 	{"rebalance", rebalance, "{\"group\": \"g\"}", "Force a non-empty group to rebalance"},
+	{"deleteTopic", delete_topic, "{\"topic\": \"t\"}",
+	 "Delete a topic with its records, configs and committed offsets"},
+	{"createTopic", create_topic, "{\"topic\": \"u\", \"partitions\": 3, \"replicationFactor\": 1}",
+	 "Create an empty topic with a new topic id"},
 	{"capApiVersions", cap_api_versions, "{\"api\": \"Produce\", \"max\": 7}",
 	 "Limit an API's highest advertised version on one node or all nodes; set max to null to remove the limit"},
 	{"seedConfigs", seed_configs, "{\"topic\": \"t\", \"config\": {\"segment.bytes\": 1024}}",

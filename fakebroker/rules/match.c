@@ -4,6 +4,7 @@
 #include "fakebroker/rules/rule.h"
 
 enum { KEY_TYPE_GROUP, KEY_TYPE_TRANSACTION };
+enum { NS_PER_MS = 1000000 };
 
 /* ---- records ---- */
 
@@ -90,12 +91,20 @@ bool fb_rule_selects(struct fb_request *req, const struct fb_target *target, con
 
 /* ---- requests ---- */
 
+static bool session_age_matches(const struct fb_rule *rule, const struct fb_request *req)
+{
+	int64_t age_ms = (req->started_ns - req->session->logged_in_ns) / NS_PER_MS;
+
+	return req->session->logged_in_ns && age_ms >= rule->session_age_ms.min && age_ms <= rule->session_age_ms.max;
+}
+
 bool fb_rule_matches_client(const struct fb_rule *rule, const struct fb_request *req)
 {
 	return (rule->api == FB_ANY || rule->api == req->api->key) &&
 	       (rule->version == FB_ANY || rule->version == req->version) &&
 	       (rule->node == FB_ANY || rule->node == req->node->id) &&
 	       (!rule->connection || (uint64_t)rule->connection == fb_conn_id(req->conn)) &&
+	       (!rule->session_age_ms.given || session_age_matches(rule, req)) &&
 	       fb_glob_matches(rule->client_id, req->header->clientId) &&
 	       fb_glob_matches(rule->principal, kw_str(req->session->principal.data));
 }

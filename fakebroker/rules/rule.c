@@ -118,6 +118,19 @@ static void read_fields(struct kt_obj *match, struct fb_rule *rule)
 		rule->fields = fb_fields_read(&fields, kw_request(rule->api), rule->version, &rule->arena);
 }
 
+static void read_session_age(struct kt_obj *match, struct fb_rule *rule)
+{
+	struct kt_obj range;
+
+	if (!kt_obj_object(match, "sessionAgeMs", &range))
+		return;
+	rule->session_age_ms.given = true;
+	rule->session_age_ms.max = INT64_MAX;
+	kt_obj_int64(&range, "min", 0, INT64_MAX, &rule->session_age_ms.min);
+	kt_obj_int64(&range, "max", rule->session_age_ms.min, INT64_MAX, &rule->session_age_ms.max);
+	kt_obj_done(&range);
+}
+
 static void read_match(struct kt_obj *match, struct fb_rule *rule, const struct fb_cluster *cluster)
 {
 	rule->api = fb_api_read(match, cluster);
@@ -129,6 +142,7 @@ static void read_match(struct kt_obj *match, struct fb_rule *rule, const struct 
 	kt_obj_str(match, "principal", &rule->principal);
 	kt_obj_str(match, "topic", &rule->topic);
 	kt_obj_int64(match, "connection", 1, INT64_MAX, &rule->connection);
+	read_session_age(match, rule);
 	read_selectors(match, rule);
 	read_fields(match, rule);
 	kt_obj_int64(match, "nth", 1, INT64_MAX, &rule->nth);

@@ -25,6 +25,10 @@ struct fb_rule {
 	int api, version, node;    /* FB_ANY */
 	const char *client_id, *principal, *topic;   /* globs and a name, NULL = any */
 	int64_t connection;        /* 0 = any */
+	struct {
+		bool given;
+		int64_t min, max;
+	} session_age_ms;
 	struct fb_field *fields;
 	/* These select single targets of a request. */
 	unsigned selectors;        /* enum fb_role: which of them are given */

@@ -281,9 +281,8 @@ void fb_rules_match(struct fb_rules *rules, struct fb_request *req, struct fb_hi
 	pthread_mutex_unlock(&rules->lock);
 }
 
-size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size)
+size_t fb_rules_unmet_hits(struct fb_rules *rules, char *text, size_t size)
 {
-	const struct fb_scheduler_status events = fb_scheduler_status(rules->cluster->scheduler);
 	size_t n = 0, at = 0;
 
 	text[0] = '\0';
@@ -301,7 +300,16 @@ size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size)
 					       (long long)(exact ? rule->expect_hits : rule->expect_at_least));
 	}
 	pthread_mutex_unlock(&rules->lock);
-	if (events.failed && at < size)
+	kt_clean(text);
+	return n;
+}
+
+size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size)
+{
+	const struct fb_scheduler_status events = fb_scheduler_status(rules->cluster->scheduler);
+	size_t n = fb_rules_unmet_hits(rules, text, size), at = strlen(text);
+
+	if (events.failed)
 		snprintf(text + at, size - at, "%sa scripted event failed: %s", at ? "; " : "", events.last_error);
 	kt_clean(text);
 	return n + (events.failed > 0);

@@ -1,15 +1,19 @@
 #include "lib/wire/error_names.h"
 
+#include <ctype.h>
+#include <string.h>
 #include <strings.h>
 
 #include "lib/text/near.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 
-static const struct {
+struct named_code {
 	const char *name;
 	int code;
-} other_names[] = {
+};
+
+static const struct named_code other_names[] = {
 	{"UNKNOWN", KW_ERR_UNKNOWN_SERVER_ERROR},
 	{"INVALID_MESSAGE", KW_ERR_CORRUPT_MESSAGE},
 	{"INVALID_MSG", KW_ERR_CORRUPT_MESSAGE},
@@ -19,6 +23,63 @@ static const struct {
 	{"GROUP_COORDINATOR_NOT_AVAILABLE", KW_ERR_COORDINATOR_NOT_AVAILABLE},
 	{"NOT_COORDINATOR_FOR_GROUP", KW_ERR_NOT_COORDINATOR},
 };
+
+/* The exceptions of Kafka 4.4's Java client whose names do not follow from their errors'. */
+static const struct named_code irregular_exceptions[] = {
+	{"UnknownServerException", KW_ERR_UNKNOWN_SERVER_ERROR},
+	{"CorruptRecordException", KW_ERR_CORRUPT_MESSAGE},
+	{"TimeoutException", KW_ERR_REQUEST_TIMED_OUT},
+	{"RecordTooLargeException", KW_ERR_MESSAGE_TOO_LARGE},
+	{"ControllerMovedException", KW_ERR_STALE_CONTROLLER_EPOCH},
+	{"RecordBatchTooLargeException", KW_ERR_RECORD_LIST_TOO_LARGE},
+	{"TopicAuthorizationException", KW_ERR_TOPIC_AUTHORIZATION_FAILED},
+	{"GroupAuthorizationException", KW_ERR_GROUP_AUTHORIZATION_FAILED},
+	{"ClusterAuthorizationException", KW_ERR_CLUSTER_AUTHORIZATION_FAILED},
+	{"TopicExistsException", KW_ERR_TOPIC_ALREADY_EXISTS},
+	{"InvalidConfigurationException", KW_ERR_INVALID_CONFIG},
+	{"OutOfOrderSequenceException", KW_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER},
+	{"DuplicateSequenceException", KW_ERR_DUPLICATE_SEQUENCE_NUMBER},
+	{"InvalidPidMappingException", KW_ERR_INVALID_PRODUCER_ID_MAPPING},
+	{"InvalidTxnTimeoutException", KW_ERR_INVALID_TRANSACTION_TIMEOUT},
+	{"TransactionalIdAuthorizationException", KW_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED},
+	{"KafkaStorageException", KW_ERR_KAFKA_STORAGE_ERROR},
+	{"SaslAuthenticationException", KW_ERR_SASL_AUTHENTICATION_FAILED},
+	{"DelegationTokenDisabledException", KW_ERR_DELEGATION_TOKEN_AUTH_DISABLED},
+	{"UnsupportedByAuthenticationException", KW_ERR_DELEGATION_TOKEN_REQUEST_NOT_ALLOWED},
+	{"DelegationTokenAuthorizationException", KW_ERR_DELEGATION_TOKEN_AUTHORIZATION_FAILED},
+	{"GroupNotEmptyException", KW_ERR_NON_EMPTY_GROUP},
+	{"PrincipalDeserializationException", KW_ERR_PRINCIPAL_DESERIALIZATION_FAILURE},
+	{"FetchSessionTopicIdException", KW_ERR_FETCH_SESSION_TOPIC_ID_ERROR},
+};
+
+bool kw_error_of_exception(const char *name, int *code)
+{
+	const char *simple = strrchr(name, '.') ? strrchr(name, '.') + 1 : name;
+	char constant[KW_ERROR_HINT_SIZE], *last_word;
+	size_t n = 0;
+
+	for (size_t i = 0; i < sizeof irregular_exceptions / sizeof *irregular_exceptions; i++) {
+		if (strcmp(simple, irregular_exceptions[i].name) == 0) {
+			*code = irregular_exceptions[i].code;
+			return true;
+		}
+	}
+	if (strchr(simple, '_') || !isupper((unsigned char)*simple))
+		return false;
+	for (const char *c = simple; *c && n + 2 < sizeof constant; c++) {
+		if (c > simple && isupper((unsigned char)*c))
+			constant[n++] = '_';
+		constant[n++] = (char)toupper((unsigned char)*c);
+	}
+	constant[n] = '\0';
+	if (kw_error_code(constant, code) == 0)
+		return true;
+	last_word = strrchr(constant, '_');
+	if (!last_word || strcmp(last_word, "_EXCEPTION") != 0)
+		return false;
+	*last_word = '\0';
+	return kw_error_code(constant, code) == 0;
+}
 
 const char *kw_error_name_hint(const char *name, char hint[KW_ERROR_HINT_SIZE])
 {
