@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/report/bug_report.h"
 #include "conformance/report/causes.h"
 #include "conformance/report/grades.h"
 #include "conformance/report/output.h"
@@ -377,6 +378,8 @@ static void complete_result(struct session *session, json_t *rows)
 		json_object_set_new(result, "baseline", cf_baseline_summary(rows, given.baseline));
 	cf_result_finish(result, &session->setup.suite.reg);
 	json_object_set_new(result, "headline", cf_headline(result));
+	if (given.out)
+		cf_bug_reports_write(given.out, result, &session->setup.suite, &session->err);
 }
 
 static void run_cases(struct session *session)

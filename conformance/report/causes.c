@@ -185,7 +185,19 @@ static int worst_first(const void *left, const void *right)
 	return (a->order > b->order) - (a->order < b->order);
 }
 
-static json_t *cause_json(const struct cause *cause)
+/* Only the run knows which bug reports it has written. */
+static json_t *stored_report(json_t *result, const struct cause *cause)
+{
+	json_t *stored;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "causes"), i, stored)
+		if (json_equal(json_object_get(stored, "cases"), cause->cases))
+			return json_object_get(stored, "report");
+	return NULL;
+}
+
+static json_t *cause_json(json_t *result, const struct cause *cause)
 {
 	json_t *row = cause->example.row;
 	json_t *json = json_pack("{s:o, s:O, s:s, s:O, s:s, s:s}", "summary", summarize(row), "cases", cause->cases,
@@ -196,6 +208,7 @@ static json_t *cause_json(const struct cause *cause)
 		json_object_set(json, "kind", json_object_get(row, "kind"));
 		json_object_update(json, cause->example.impact);
 		json_object_set(json, "clients", cause->clients);
+		json_object_set(json, "report", stored_report(result, cause));
 	}
 	return json;
 }
@@ -220,7 +233,7 @@ static json_t *causes_between(json_t *result, enum cf_section first, enum cf_sec
 	qsort(causes.v, causes.n, sizeof *causes.v, worst_first);
 	for (i = 0; i < causes.n; i++) {
 		if (causes.v[i].section >= first && causes.v[i].section <= last)
-			json_array_append_new(list, cause_json(&causes.v[i]));
+			json_array_append_new(list, cause_json(result, &causes.v[i]));
 		json_decref(causes.v[i].cases);
 		json_decref(causes.v[i].workflows);
 		json_decref(causes.v[i].clients);

@@ -3,14 +3,10 @@
 #include <string.h>
 
 #include "conformance/report/report.h"
+#include "conformance/report/embed.h"
 #include "conformance/report/html_summary.h"
 #include "conformance/report/xml.h"
 #include "lib/wire/message.h"
-
-/* The page's style and script are files of their own, put into the program by the assembler. */
-#define EMBED(symbol, file)                                                                                   \
-	__asm__(".section .rodata\n.global " #symbol "\n" #symbol ":\n.incbin \"" file "\"\n.byte 0\n.previous\n"); \
-	extern const char symbol[]
 
 EMBED(cf_page_css, "conformance/report/page.css");
 EMBED(cf_page_js, "conformance/report/page.js");

@@ -136,6 +136,8 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 	cf_xml_wrap(out, "", cf_text(cause, "summary"), "<span class=\"why\">");
 	put_case_link(out, column, json_array_get(cases, 0));
 	cf_xml_wrap(out, "", cf_text(cause, "title"), "</span>");
+	if (*cf_text(cause, "report"))
+		cf_xml_wrap(out, "<span class=\"why\">Bug report: <code>", cf_text(cause, "report"), "</code></span>");
 	if (json_array_size(cases) > 1) {
 		fprintf(out, "<details><summary>%zu more</summary>", json_array_size(cases) - 1);
 		for (size_t i = 1; i < json_array_size(cases); i++)

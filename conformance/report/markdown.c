@@ -5,6 +5,7 @@
 
 #include "conformance/report/causes.h"
 #include "conformance/report/grades.h"
+#include "conformance/report/markdown.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/report.h"
 #include "conformance/run/workflows.h"
@@ -54,8 +55,7 @@ static void put_code(FILE *out, const char *text, bool in_table)
 		fputc('`', out);
 }
 
-/* `before` begins a table cell if it has a bar. Two texts need something between them, or their fences would merge. */
-static void put(FILE *out, const char *before, const char *text, const char *after)
+void cf_markdown_put(FILE *out, const char *before, const char *text, const char *after)
 {
 	fputs(before, out);
 	if (!*text || is_plain(text))
@@ -74,7 +74,7 @@ static void put_rest(FILE *out, size_t count, size_t shown)
 static void put_quote_take(FILE *out, json_t *text)
 {
 	if (json_string_length(text))
-		put(out, "\n> **", json_string_value(text), "**\n");
+		cf_markdown_put(out, "\n> **", json_string_value(text), "**\n");
 	json_decref(text);
 }
 
@@ -88,10 +88,10 @@ static void put_table(FILE *out, const char *title, const char *columns, json_t 
 
 		if (i == 0)
 			fprintf(out, "\n### %s\n\n| %s | Passed | Worst cause |\n|---|---|---|---|\n", title, columns);
-		put(out, "| ", cf_text(entry, "name"), cf_flag(entry, "required") ? " (required)" : "");
-		put(out, line.is_bad ? " | **" : " | ", line.word, line.is_bad ? "**" : "");
+		cf_markdown_put(out, "| ", cf_text(entry, "name"), cf_flag(entry, "required") ? " (required)" : "");
+		cf_markdown_put(out, line.is_bad ? " | **" : " | ", line.word, line.is_bad ? "**" : "");
 		fprintf(out, " | %s", line.counts);
-		put(out, " | ", line.remark, " |\n");
+		cf_markdown_put(out, " | ", line.remark, " |\n");
 	}
 }
 
@@ -104,8 +104,8 @@ static void put_changes(FILE *out, json_t *result, const struct cf_change *chang
 	for (size_t i = 0; i < json_array_size(rows) && i < MAX_ITEMS; i++) {
 		json_t *row = json_array_get(rows, i);
 
-		put(out, "- ", cf_text(row, "id"), *cf_text(row, "reason") ? ": " : "");
-		put(out, "", cf_text(row, "reason"), "\n");
+		cf_markdown_put(out, "- ", cf_text(row, "id"), *cf_text(row, "reason") ? ": " : "");
+		cf_markdown_put(out, "", cf_text(row, "reason"), "\n");
 	}
 	put_rest(out, json_array_size(rows), MAX_ITEMS);
 	json_decref(rows);
@@ -117,7 +117,7 @@ static void put_baseline(FILE *out, json_t *result)
 
 	if (!line)
 		return;
-	put(out, "\n### Changes since the baseline\n\n", json_string_value(line), "\n");
+	cf_markdown_put(out, "\n### Changes since the baseline\n\n", json_string_value(line), "\n");
 	for (const struct cf_change *change = cf_changes; change->word; change++)
 		put_changes(out, result, change);
 	json_decref(line);
@@ -144,9 +144,9 @@ static void put_section(FILE *out, json_t *result, enum cf_section section)
 
 		fprintf(out, "- **%zu** ", json_array_size(cases));
 		if (verdict)
-			put(out, "", json_string_value(verdict), "<br>");
-		put(out, "", cf_text(cause, "summary"), "");
-		put(out, " (example: ", json_string_value(json_array_get(cases, 0)), ")\n");
+			cf_markdown_put(out, "", json_string_value(verdict), "<br>");
+		cf_markdown_put(out, "", cf_text(cause, "summary"), "");
+		cf_markdown_put(out, " (example: ", json_string_value(json_array_get(cases, 0)), ")\n");
 		json_decref(verdict);
 	}
 	put_rest(out, json_array_size(causes), MAX_ITEMS);
@@ -161,7 +161,7 @@ static void put_untested(FILE *out, json_t *result)
 		fputs("\n### Not tested\n\n", out);
 	for (size_t i = 0; i < json_array_size(reasons) && i < MAX_UNTESTED; i++) {
 		fprintf(out, "- **%lld** ", cf_integer(json_array_get(reasons, i), "count", 0));
-		put(out, "", cf_text(json_array_get(reasons, i), "reason"), "\n");
+		cf_markdown_put(out, "", cf_text(json_array_get(reasons, i), "reason"), "\n");
 	}
 	put_rest(out, json_array_size(reasons), MAX_UNTESTED);
 	json_decref(reasons);
@@ -173,8 +173,8 @@ bool cf_write_markdown(FILE *out, json_t *result)
 	json_t *remarks = cf_remarks(result), *headline = cf_headline(result), *validation = cf_validation_rows(result);
 	char counts[CF_COUNTS_SIZE];
 
-	put(out, "## Kafka conformance of ", cf_text(json_object_get(result, "target"), "name"), "\n\n");
-	put(out, "**", headline ? json_string_value(headline) : "", "**\n\n");
+	cf_markdown_put(out, "## Kafka conformance of ", cf_text(json_object_get(result, "target"), "name"), "\n\n");
+	cf_markdown_put(out, "**", headline ? json_string_value(headline) : "", "**\n\n");
 	fprintf(out, "%s (exit code %lld): %s.\n",
 		incomplete			? "**Incomplete**"
 		: cf_integer(result, "exit", 0) ? "**Failed**"
@@ -189,7 +189,7 @@ bool cf_write_markdown(FILE *out, json_t *result)
 		put_section(out, result, section);
 	put_untested(out, result);
 	for (size_t i = 0; i < json_array_size(remarks); i++)
-		put(out, "\n", json_string_value(json_array_get(remarks, i)), "\n");
+		cf_markdown_put(out, "\n", json_string_value(json_array_get(remarks, i)), "\n");
 	json_decref(remarks);
 	json_decref(headline);
 	json_decref(validation);

@@ -137,6 +137,8 @@ static void print_cause(FILE *out, json_t *cause)
 	fputs(json_array_size(cases) > 1 ? "       such as " : "       in ", out);
 	kt_put_clean(out, json_string_value(json_array_get(cases, 0)));
 	put(out, " (", cf_text(cause, "title"), ")\n");
+	if (*cf_text(cause, "report"))
+		put(out, "       bug report: ", cf_text(cause, "report"), "\n");
 }
 
 static void print_section(FILE *out, json_t *result, enum cf_section section, bool all, bool color)

@@ -182,6 +182,7 @@ int cf_evidence_clear(const char *out, const struct kt_list *inputs, struct kt_e
 	static const struct kt_output evidence[] = {
 		{"case.json", "\"steps\""},
 		{"result.json", "\"verdict\""},
+		{CF_BUG_REPORT_FILE, CF_BUG_REPORT_TITLE},
 		{"repeat.sh", " --bootstrap-server \"$1\" --only "},
 		{"[0-9]*-*.request", NULL},
 		{"[0-9]*-*.request*.hex", NULL},

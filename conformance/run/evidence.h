@@ -5,12 +5,16 @@
  *	DIR/1-produce.request    the bytes that were sent, and
  *	DIR/1-produce.response   those that came back; .hex beside each is the same for people
  *	DIR/repeat.sh            the command that runs it again
+ *	DIR/report.md            for one case of each serious cause; see report/bug_report.h
  */
 #ifndef KASSAY_CONFORMANCE_EVIDENCE_H
 #define KASSAY_CONFORMANCE_EVIDENCE_H
 
 #include "conformance/suite/case.h"
 #include "lib/text/opt.h"
+
+#define CF_BUG_REPORT_FILE "report.md"
+#define CF_BUG_REPORT_TITLE "# Kafka protocol bug: "
 
 /* Makes DIR = out/failures/ID. `repeat` has the options of the run, but for the address and the cases. */
 int cf_evidence_write(const char *out, json_t *row, const struct cf_case *cas, const struct kt_list *repeat,

@@ -236,6 +236,8 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 		j.verdict = j.verdict == CF_FAIL ? CF_PASS_LENIENT : CF_PASS;
 	if (step->drawn)
 		json_object_set_new(row, "drawn", drawn_values(step));
+	if (run->skipped)
+		json_object_set_new(row, "skipped", json_true());
 	json_object_set_new(row, "verdict", json_string(cf_verdict_word(j.verdict)));
 	json_object_set_new(row, "reason", cf_clean_json(j.reason));
 	json_object_set_new(row, "alternative", cf_clean_json(j.alternative));
@@ -376,6 +378,7 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 	for (size_t i = 0; i < steps->n; i++) {
 		struct cf_judgement j = run_step(run, &steps->v[i], rows);
 
+		j.consequence = steps->v[i].consequence ? steps->v[i].consequence : run->instance->cas->consequence;
 		when = steps->v[i].when ? steps->v[i].when : when;
 		if (when && !*j.when)
 			snprintf(j.when, sizeof j.when, "%s", when);
@@ -500,7 +503,7 @@ static void add_failure(json_t *result, const struct cf_case *cas, const struct 
 	if (j->verdict == CF_PASS)
 		return;
 	if (j->verdict == CF_FAIL)
-		cf_row_set_kind(result, is_vague && cas->consequence ? cas->consequence : j->kind);
+		cf_row_set_kind(result, is_vague && j->consequence ? j->consequence : j->kind);
 	else if (j->verdict > CF_FAIL && cf_kinds[j->kind].harm == CF_HARM_NONE)
 		cf_row_set_kind(result, j->kind);
 	if (*j->field)

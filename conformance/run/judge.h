@@ -11,6 +11,7 @@ struct cf_judgement {
 	enum cf_verdict verdict;
 	char reason[1000];        /* why it is not a pass, else "" */
 	enum cf_kind kind;
+	enum cf_kind consequence; /* that the step or its case names for a wrong value or an accepted request */
 	char field[100];          /* name of the response field that differs, without its path, or "" */
 	int error;                /* the unexpected error code, or 0 */
 	bool completed;           /* of a case: it ran to its end */

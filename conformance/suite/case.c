@@ -200,9 +200,8 @@ static int read_workflow(struct cf_case *cas, struct kt_obj *obj)
 	if (kt_obj_bool(obj, "core", &cas->core) && !cas->workflow)
 		return kt_obj_fail(obj, "core", KT_EUSAGE, "needs \"workflow\"");
 	kt_obj_str(obj, "when", &cas->when);
-	if (kt_obj_str(obj, "consequence", &name) &&
-	    (!(cas->consequence = cf_kind_find(name)) || cf_kinds[cas->consequence].harm == CF_HARM_NONE))
-		return kt_obj_fail(obj, "consequence", KT_EUNKNOWN, "\"%s\" is not the kind of a failure", name);
+	if (cf_consequence_read(obj, &cas->consequence))
+		return obj->err->code;
 	if (kt_obj_array(obj, "clients", &clients))
 		cas->clients = json_object_get(obj->json, "clients");
 	while (cas->clients && kt_arr_str(&clients, &name))

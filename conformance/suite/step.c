@@ -284,6 +284,7 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 	kt_obj_bool(obj, "retriable", &step->retriable);
 	kt_obj_bool(obj, "minor", &step->minor);
 	kt_obj_str(obj, "when", &step->when);
+	cf_consequence_read(obj, &step->consequence);
 	kt_obj_bool(obj, "misroute", &step->misroute);
 	if (kt_obj_str(obj, "as", &step->actor) && *step->actor == '$')
 		step->actor = json_string_value(json_object_get(step->vars, step->actor + 1));
@@ -326,4 +327,16 @@ void cf_steps_fini(struct cf_steps *steps)
 	}
 	free(steps->v);
 	memset(steps, 0, sizeof *steps);
+}
+
+int cf_consequence_read(struct kt_obj *obj, enum cf_kind *kind)
+{
+	const char *name;
+
+	if (!kt_obj_str(obj, "consequence", &name))
+		return obj->err->code;
+	*kind = cf_kind_find(name);
+	if (!*kind || cf_kinds[*kind].harm == CF_HARM_NONE)
+		return kt_obj_fail(obj, "consequence", KT_EUNKNOWN, "\"%s\" is not the kind of a failure", name);
+	return 0;
 }

@@ -38,6 +38,7 @@ struct cf_step {
 	bool misroute;           /* the first request for a leader or coordinator goes to another broker */
 	bool drawn;              /* from `oneOf`: it is skipped if the state of the history does not allow it */
 	const char *when;        /* from this step on, the case is no ordinary use; or NULL */
+	enum cf_kind consequence;   /* replaces that of the case; may be CF_KIND_NONE */
 	json_t *vars;            /* owned: $i and the drawn variables of its blocks, or NULL */
 	char path[40];           /* "$.steps[2]" */
 };
@@ -52,6 +53,8 @@ int cf_steps_add(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_
 /* Reads all elements of arr. Blocks are unrolled (block.c). */
 int cf_steps_read(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_arr *arr);
 void cf_steps_fini(struct cf_steps *steps);
+/* Reads the optional member "consequence" of a case or a step. */
+int cf_consequence_read(struct kt_obj *obj, enum cf_kind *kind);
 
 /* The pattern of errorCode for the short form of `error`; a new value. KT_EUNKNOWN, KT_ETYPE. */
 json_t *cf_error_pattern(json_t *error, struct kt_err *err);

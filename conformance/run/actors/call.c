@@ -257,6 +257,13 @@ struct cf_destination cf_leader_of(json_t *partition)
 				       .partition = (int)cf_integer(partition, "partition", 0)};
 }
 
+json_t *cf_lookup_body(json_t *partition, json_int_t timestamp)
+{
+	return json_pack("{s:i, s:[{s:O, s:[{s:O, s:I}]}]}", "replicaId", -1, "topics", "name",
+			 json_object_get(partition, "topic"), "partitions", "partitionIndex",
+			 json_object_get(partition, "partition"), "timestamp", timestamp);
+}
+
 json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,
 			    json_t *partition)
 {

@@ -7,6 +7,9 @@
 
 #include "conformance/run/actors/history.h"
 
+/* Timestamps with a special meaning in ListOffsets. */
+enum { CF_LATEST_OFFSET = -1, CF_EARLIEST_OFFSET = -2 };
+
 struct cf_call {
 	struct cf_run *run;
 	struct cf_actor *actor;
@@ -67,6 +70,8 @@ json_t *cf_call_leaders(struct cf_call *call);
 int cf_call_each_leader(struct cf_run *run, json_t *args, void (*visit)(struct cf_call *call, json_t *partitions),
 			struct cf_outcome *out, struct kt_err *err);
 struct cf_destination cf_leader_of(json_t *partition);
+/* A new ListOffsets request for one partition. */
+json_t *cf_lookup_body(json_t *partition, json_int_t timestamp);
 /* The element for a partition in a response: response.topics[name=...].list[index=...]. */
 json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,
 			    json_t *partition);

@@ -213,19 +213,25 @@ static json_t *unfinished(const struct reader *r)
 	return NULL;
 }
 
+/* A consumer that has every record does not depend on the end that Fetch reports. One that has reached the high
+ * watermark will never get the rest, whereas a last stable offset may only be stuck. */
 static void report_stall(struct reader *r, json_t *partition)
 {
-	json_t *cursor = cursor_of(r, partition);
+	bool committed = cf_integer(r->call->args, "isolationLevel", 0) == 1;
+	const char *bound = committed ? "last stable offset" : "high watermark";
+	long long position = cf_integer(cursor_of(r, partition), "position", 0);
+	long long end = cf_integer(cursor_of(r, partition), "end", -1), goal = cf_delivery_goal(r->call, partition);
 
 	cf_call_reject(r->call, r->error);
+	if (position >= goal)
+		cf_call_wrong_value(r->call, committed ? "lastStableOffset" : "highWatermark",
+				    "Fetch reports %s %lld for partition %s, but its batches end at offset %lld", bound,
+				    end, cf_text(partition, "label"), position);
 	cf_call_violation(
-		r->call, CF_KIND_CONSUMER_STALLS,
+		r->call, !committed && position == end ? CF_KIND_LOST : CF_KIND_CONSUMER_STALLS,
 		"the consumer did not reach the end of partition %s: it is stuck at offset %lld, the produced records "
 		"end at %lld, and Fetch reports %s %lld",
-		cf_text(partition, "label"), (long long)cf_integer(cursor, "position", 0),
-		(long long)cf_delivery_goal(r->call, partition),
-		cf_integer(r->call->args, "isolationLevel", 0) == 1 ? "last stable offset" : "high watermark",
-		(long long)cf_integer(cursor, "end", -1));
+		cf_text(partition, "label"), position, goal, bound, end);
 }
 
 static void read_from_leader(struct reader *r)

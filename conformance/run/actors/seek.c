@@ -4,7 +4,7 @@
 #include "conformance/run/actors/call.h"
 #include "conformance/run/verbs/verbs.h"
 
-enum { LATEST = -1, EARLIEST = -2, SAMPLES = 24 };
+enum { SAMPLES = 24 };
 
 const struct cf_arg cf_args_seek[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
@@ -101,11 +101,11 @@ static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
 		if (!result)
 			cf_call_violation(call, CF_KIND_UNREADABLE, "the ListOffsets response omits partition %s",
 					  cf_text(partition, "label"));
-		else if (time == LATEST)
+		else if (time == CF_LATEST_OFFSET)
 			check_latest(call, partition, log, cf_integer(result, "offset", -1));
-		else if (time != EARLIEST && !has_transactions(log))
+		else if (time != CF_EARLIEST_OFFSET && !has_transactions(log))
 			check_time(call, partition, log, time, result);
-		else if (time == EARLIEST && cf_integer(result, "offset", -1) != start_of(call, partition))
+		else if (time == CF_EARLIEST_OFFSET && cf_integer(result, "offset", -1) != start_of(call, partition))
 			cf_call_violation(call, CF_KIND_OFFSET_LOOKUP,
 					  "ListOffsets returned %lld as the earliest offset of partition %s, "
 					  "expected %lld",
@@ -120,8 +120,8 @@ static void seek_on_leader(struct cf_call *call, json_t *partitions)
 	json_t *log = cf_log_of(call->run->history, json_array_get(partitions, 0));
 	size_t n = has_transactions(log) ? 0 : json_array_size(log);
 
-	look_up(call, partitions, EARLIEST);
-	look_up(call, partitions, LATEST);
+	look_up(call, partitions, CF_EARLIEST_OFFSET);
+	look_up(call, partitions, CF_LATEST_OFFSET);
 	if (n > 0)
 		look_up(call, partitions, 0);
 	for (size_t i = 0; i < n && i < SAMPLES && cf_call_ok(call); i++) {

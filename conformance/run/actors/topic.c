@@ -5,7 +5,7 @@
 #include "conformance/run/actors/call.h"
 #include "conformance/run/verbs/verbs.h"
 
-enum { LATEST_OFFSET = -1, DELETION_MS = 25000 };
+enum { DELETION_MS = 25000 };
 
 const struct cf_arg cf_args_createTopic[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic to create; the broker chooses the partition leaders"},
@@ -45,9 +45,7 @@ static void await_leaders(struct cf_call *call, json_t *partitions)
 		return;
 	json_array_foreach (partitions, i, partition)
 		cf_call_ask(call, cf_leader_of(partition), KW_API_ListOffsets, CF_ANY_VERSION,
-			    json_pack("{s:i, s:[{s:O, s:[{s:O, s:i}]}]}", "replicaId", -1, "topics", "name",
-				      json_object_get(partition, "topic"), "partitions", "partitionIndex",
-				      json_object_get(partition, "partition"), "timestamp", LATEST_OFFSET));
+			    cf_lookup_body(partition, CF_LATEST_OFFSET));
 }
 
 static int await_partitions(struct cf_call *call)

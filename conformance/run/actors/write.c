@@ -168,6 +168,27 @@ static json_t *result_of(struct cf_call *call, json_t *response, json_t *partiti
 	return result;
 }
 
+/* A wrong offset misleads only the producer if the batch was stored all the same. The log's end tells. */
+static void check_stored(struct cf_call *call, json_t *partition, json_int_t expected_end)
+{
+	struct kt_err ignored = {0};
+	struct cf_link *link = cf_run_route(call->run, "#reader", cf_leader_of(partition), &ignored);
+	json_t *response = NULL;
+	json_int_t end;
+
+	if (link)
+		cf_link_call(link, KW_API_ListOffsets, CF_LATEST, cf_lookup_body(partition, CF_LATEST_OFFSET),
+			     &response, &ignored);
+	end = cf_integer(cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition),
+			 "offset", -1);
+	if (end >= 0 && end < expected_end && !cf_first_error(response))
+		cf_call_violation(
+			call, CF_KIND_LOST,
+			"Produce acknowledged a batch without storing it: partition %s ends at offset %lld instead of %lld",
+			cf_text(partition, "label"), (long long)end, (long long)expected_end);
+	json_decref(response);
+}
+
 /* Only requests on different connections may overtake each other. */
 static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 {
@@ -177,11 +198,15 @@ static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 
 	next = json_array_get(log, at);
 	if (offset < 0 || (next && (!cf_flag(call->args, "parallel") ||
-				    cf_entry_offset(next) < offset + (json_int_t)json_array_size(records))))
+				    cf_entry_offset(next) < offset + (json_int_t)json_array_size(records)))) {
+		if (cf_call_ok(call))
+			check_stored(call, partition,
+				     (json_int_t)json_array_size(log) + (json_int_t)json_array_size(records));
 		cf_call_wrong_value(call, "baseOffset", "Produce to partition %s returned base offset %lld, which %s",
 				    cf_text(partition, "label"), (long long)offset,
 				    offset < 0 ? "is not a valid offset"
 					       : "is not higher than the offsets of previously acknowledged records");
+	}
 	json_object_set_new(batch, "offset", json_integer(offset));
 	json_array_foreach (records, i, record) {
 		json_object_set_new(record, "offset", json_integer(offset + (json_int_t)i));

@@ -1,0 +1,193 @@
+#include "conformance/report/bug_report.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/base/match.h"
+#include "conformance/base/vars.h"
+#include "conformance/report/impact.h"
+#include "conformance/report/markdown.h"
+#include "conformance/report/program.h"
+#include "conformance/run/evidence.h"
+#include "lib/text/file.h"
+
+enum { MAX_TABLE_ROWS = 40, CELL_SIZE = 700 };
+
+struct report {
+	json_t *result, *cause;
+	json_t *row;		   /* of the case that it describes */
+	const struct cf_case *cas; /* NULL for a failure of the set-up or of an invariant */
+	char *program;		   /* or NULL */
+};
+
+static json_t *find_row(json_t *result, json_t *id)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		if (json_equal(json_object_get(row, "id"), id))
+			return row;
+	return NULL;
+}
+
+static const struct cf_case *find_case(const struct cf_suite *suite, json_t *row)
+{
+	for (size_t i = 0; i < suite->ncases; i++)
+		if (strcmp(suite->cases[i]->id, cf_text(row, "case")) == 0)
+			return suite->cases[i];
+	return NULL;
+}
+
+static bool affects_java(json_t *result, json_t *row)
+{
+	json_t *impact = cf_row_impact(row, cf_at(result, "target.apis")), *java = json_string("Java");
+	json_t *clients = json_object_get(impact, "clients");
+	bool affects =
+		!cf_flag(impact, "unusedVersion") && (json_array_size(clients) == 0 || cf_contains(clients, java));
+
+	json_decref(impact);
+	json_decref(java);
+	return affects;
+}
+
+/* Describes the first case of the cause that has a program, or else the example. */
+static void choose_case(struct report *report, const struct cf_suite *suite)
+{
+	json_t *id;
+	size_t i;
+
+	json_array_foreach (json_object_get(report->cause, "cases"), i, id) {
+		json_t *row = find_row(report->result, id);
+		const struct cf_case *cas = find_case(suite, row);
+
+		if (cas && cf_row_kind(row) == cf_row_kind(report->cause) && affects_java(report->result, row))
+			report->program = cf_program_new(cas, row);
+		if (i == 0 || report->program) {
+			report->row = row;
+			report->cas = cas;
+		}
+		if (report->program)
+			return;
+	}
+}
+
+static void put_description(FILE *out, const struct report *report)
+{
+	json_t *phrase = cf_impact_phrase(report->cause), *step = cf_row_decisive_step(report->row), *id;
+	size_t i;
+
+	cf_markdown_put(out, CF_BUG_REPORT_TITLE, cf_text(report->cause, "consequence"), "\n\n");
+	cf_markdown_put(out, "On ", cf_text(json_object_get(report->result, "target"), "name"), ", ");
+	cf_markdown_put(out, "", phrase ? json_string_value(phrase) : "", ". ");
+	if (cf_rating_find(cf_text(report->cause, "grade")) == CF_FAILS)
+		fputs("This happens in ordinary use, with default settings. ", out);
+	cf_markdown_put(out, "The conformance case ", cf_text(report->row, "id"), " failed");
+	if (json_is_integer(json_object_get(step, "version"))) {
+		cf_markdown_put(out, " at ", cf_text(step, "api"), "");
+		fprintf(out, " v%lld", cf_integer(step, "version", 0));
+	}
+	cf_markdown_put(out, ": ", cf_text(*cf_text(step, "reason") ? step : report->row, "reason"), ".\n\n");
+	/* Titles and requirements are the suite's own text. */
+	fprintf(out, "## What Apache Kafka does\n\n%s.\n\n", cf_text(report->row, "title"));
+	json_array_foreach (json_object_get(report->row, "requirements"), i, id) {
+		json_t *requirement =
+			json_object_get(json_object_get(report->result, "requirements"), json_string_value(id));
+
+		if (requirement)
+			fprintf(out, "%s (Source: %s)\n\n", cf_text(requirement, "text"),
+				cf_text(requirement, "source"));
+	}
+	json_decref(phrase);
+}
+
+static void put_program(FILE *out, const char *program)
+{
+	fprintf(out,
+		"Save this program as `Repro.java`, and run it with Java 17 or later and the `libs` directory of Apache\n"
+		"Kafka 4.1 or later. It prints `ok` on a correct broker, and leaves topics and groups named `repro-*`.\n"
+		"It was generated from the case's steps, so run it once before you file this report.\n\n"
+		"```sh\njava -cp 'kafka/libs/*' Repro.java HOST:PORT\n```\n\n```java\n%s```\n",
+		program);
+}
+
+/* A verb of a history sends many requests, so its arguments describe it better than its last request does. */
+static void put_step(FILE *out, const struct cf_step *step, json_t *taken)
+{
+	json_t *expected = cf_at(taken, "expected[0]"), *request = json_object_get(taken, "request");
+	bool is_request = !step || (step->verb->need_expect && request);
+	char text[CELL_SIZE];
+
+	cf_markdown_put(out, " | ", cf_text(taken, "as"), "");
+	cf_markdown_put(out, " | ", is_request ? cf_text(taken, "api") : step->verb->help, "");
+	if (is_request)
+		fprintf(out, " v%lld", cf_integer(taken, "version", 0));
+	cf_markdown_put(out, " | ", cf_brief(is_request ? request : step->args, text, sizeof text), "");
+	cf_markdown_put(
+		out, " | ",
+		json_object_size(cf_at(taken, "drawn")) ? cf_brief(cf_at(taken, "drawn"), text, sizeof text) : "", "");
+	cf_markdown_put(out, " | ", expected ? cf_brief(expected, text, sizeof text) : "succeeds", "");
+	cf_markdown_put(out, " | ", *cf_text(taken, "reason") ? cf_text(taken, "reason") : "as expected", " |\n");
+}
+
+static void put_table(FILE *out, const struct report *report)
+{
+	json_t *steps = json_object_get(report->row, "steps");
+	size_t count = json_array_size(steps), first = count > MAX_TABLE_ROWS ? count - MAX_TABLE_ROWS : 0;
+	const struct cf_case *cas = report->cas;
+	char text[CELL_SIZE];
+
+	fputs("No program for the Java client could be generated from these steps.\n\n", out);
+	if (cas && cas->topics)
+		cf_markdown_put(out, "Create these topics first: ", cf_brief(cas->topics, text, sizeof text), "\n\n");
+	if (first > 0)
+		fprintf(out, "The first %zu steps are left out; `result.json` in this folder has them all.\n\n", first);
+	fputs("| Step | Client | Action | Arguments | Variables | Expected | Result |\n|---|---|---|---|---|---|---|\n",
+	      out);
+	for (size_t i = first; i < count; i++) {
+		fprintf(out, "| %zu", i + 1);
+		put_step(out, cas && i < cas->steps.n ? &cas->steps.v[i] : NULL, json_array_get(steps, i));
+	}
+}
+
+static void write_report(const char *dir, const struct report *report, struct kt_err *err)
+{
+	char path[PATH_MAX];
+	FILE *out;
+
+	cf_path(path, sizeof path, "%s/%s", dir, CF_BUG_REPORT_FILE);
+	out = fopen(path, "w");
+	if (out) {
+		put_description(out, report);
+		fputs("## How to reproduce it\n\n", out);
+		if (report->program)
+			put_program(out, report->program);
+		else
+			put_table(out, report);
+	}
+	if (!out || fclose(out))
+		kt_fail(err, KT_EFILE, "%s cannot be written: %s", path, strerror(errno));
+}
+
+int cf_bug_reports_write(const char *out, json_t *result, const struct cf_suite *suite, struct kt_err *err)
+{
+	json_t *cause;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "causes"), i, cause) {
+		struct report report = {.result = result, .cause = cause};
+		char dir[PATH_MAX];
+
+		if (err->code || cf_rating_find(cf_text(cause, "grade")) > CF_UNSAFE)
+			continue;
+		choose_case(&report, suite);
+		cf_path(dir, sizeof dir, "%s/failures/%s", out, cf_text(report.row, "id"));
+		if (kt_file_make_dir(dir, err) == 0)
+			write_report(dir, &report, err);
+		json_object_set_new(cause, "report",
+				    json_sprintf("failures/%s/" CF_BUG_REPORT_FILE, cf_text(report.row, "id")));
+		free(report.program);
+	}
+	return err->code;
+}
