@@ -62,7 +62,8 @@ static void choose_case(struct report *report, const struct cf_suite *suite)
 		json_t *row = find_row(report->result, id);
 		const struct cf_case *cas = find_case(suite, row);
 
-		if (cas && cf_row_kind(row) == cf_row_kind(report->cause) && affects_java(report->result, row))
+		if (cas && !cf_flag(row, "crashed") && cf_row_kind(row) == cf_row_kind(report->cause) &&
+		    affects_java(report->result, row))
 			report->program = cf_program_new(cas, row);
 		if (i == 0 || report->program) {
 			report->row = row;
@@ -105,8 +106,8 @@ static void put_description(FILE *out, const struct report *report)
 static void put_program(FILE *out, const char *program)
 {
 	fprintf(out,
-		"Save this program as `Repro.java`, and run it with Java 17 or later and the `libs` directory of Apache\n"
-		"Kafka 4.1 or later. It prints `ok` on a correct broker, and leaves topics and groups named `repro-*`.\n"
+		"Save this program as `Repro.java`, and run it with Java 17 or later and the `libs` directory\n"
+		"of Apache Kafka 4.4. It prints `ok` on a correct broker, and leaves topics named `repro-*`.\n"
 		"It was generated from the case's steps, so run it once before you file this report.\n\n"
 		"```sh\njava -cp 'kafka/libs/*' Repro.java HOST:PORT\n```\n\n```java\n%s```\n",
 		program);
@@ -134,6 +135,7 @@ static void put_step(FILE *out, const struct cf_step *step, json_t *taken)
 static void put_table(FILE *out, const struct report *report)
 {
 	json_t *steps = json_object_get(report->row, "steps");
+	json_t *bytes = cf_at(cf_row_decisive_step(report->row), "requestHex[0]");
 	size_t count = json_array_size(steps), first = count > MAX_TABLE_ROWS ? count - MAX_TABLE_ROWS : 0;
 	const struct cf_case *cas = report->cas;
 	char text[CELL_SIZE];
@@ -149,6 +151,8 @@ static void put_table(FILE *out, const struct report *report)
 		fprintf(out, "| %zu", i + 1);
 		put_step(out, cas && i < cas->steps.n ? &cas->steps.v[i] : NULL, json_array_get(steps, i));
 	}
+	if (json_is_string(bytes))
+		cf_markdown_put(out, "\nThe request that failed, in hex: ", json_string_value(bytes), "\n");
 }
 
 static void write_report(const char *dir, const struct report *report, struct kt_err *err)

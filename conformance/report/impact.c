@@ -76,11 +76,9 @@ static json_t *clients_of(json_t *row, json_t *apis)
 
 	if (json_is_array(json_object_get(row, "clients")))
 		return json_deep_copy(json_object_get(row, "clients"));
-	if (by_kind)
-		return json_pack("[s]", by_kind);
 	names = json_array();
-	for (unsigned k = 0; !usage.is_newest && k < NCLIENTS; k++)
-		if (usage.choosers & 1U << k)
+	for (unsigned k = 0; k < NCLIENTS; k++)
+		if (by_kind ? strstr(by_kind, clients[k]) != NULL : !usage.is_newest && (usage.choosers & 1U << k))
 			json_array_append_new(names, json_string(clients[k]));
 	return names;
 }

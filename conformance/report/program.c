@@ -71,6 +71,7 @@ static bool put_steps(struct cf_program *program, const struct cf_case *cas, jso
 
 	for (size_t i = 0; done && !program->is_last && i < cas->steps.n && i < json_array_size(taken); i++) {
 		program->is_last = json_array_get(taken, i) == cf_row_decisive_step(row);
+		program->version = (int)cf_integer(json_array_get(taken, i), "version", -1);
 		if (!cf_flag(json_array_get(taken, i), "skipped"))
 			done = put_step(program, &cas->steps.v[i], vars);
 	}

@@ -2,16 +2,21 @@
 
 #include <stdarg.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/base/match.h"
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
 #include "conformance/suite/access.h"
+#include "lib/text/base64.h"
+#include "lib/wire/batch.h"
 
 #define INDENT "        "
 #define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-enum { DEFAULT_RECORDS = 3 };
+enum { DEFAULT_RECORDS = 3, MAX_BATCH_BYTES = 1024 };
+/* The versions of Produce that produceBytes() can encode, and the first in which a client sends zstd. */
+enum { FIRST_PRODUCE = 3, LAST_PLAIN_PRODUCE = 8, FIRST_ZSTD_PRODUCE = 7 };
 
 /* ---- expressions ---- */
 
@@ -131,7 +136,7 @@ static bool put_offsets(struct cf_program *p, json_t *offsets)
 /* Whether the failure is an exception in the client, so that a call shows it without a look at its result. */
 static bool client_throws(const struct cf_program *p)
 {
-	return cf_kinds[p->kind].effect == CF_EFFECT_STOPS;
+	return cf_kinds[p->kind].effect == CF_EFFECT_STOPS && p->kind != CF_KIND_WRONG_STATE;
 }
 
 /* ---- producers ---- */
@@ -148,7 +153,8 @@ static bool put_init(struct cf_program *p)
 	emit(p, "var writer%I = new Writer(%o)", writer_of(p),
 	     json_pack("{s:O*, s:O*}", "transactional.id", arg(p, "transactionalId"), "transaction.timeout.ms",
 		       arg(p, "timeoutMs")));
-	return p->step->nalternatives == 0;
+	/* An application sees neither the producer id nor the epoch. */
+	return p->step->nalternatives == 0 && (!p->is_last || client_throws(p));
 }
 
 static bool put_write(struct cf_program *p)
@@ -179,16 +185,20 @@ static bool put_end(struct cf_program *p)
 	return writer_of(p) && strcmp(cf_text(p->args, "outcome"), "timeout") != 0;
 }
 
-static bool put_bytes(struct cf_program *p, json_t *bytes)
+static bool is_text(json_t *bytes)
+{
+	return !json_is_object(bytes) || json_object_get(bytes, "size");
+}
+
+static void put_text(struct cf_program *p, json_t *bytes)
 {
 	json_t *size = json_object_get(bytes, "size");
 
 	emit(p, size ? ", \"x\".repeat(%O)" : ", %O", size ? size : bytes);
-	return size || !json_is_object(bytes);
 }
 
 /* A batch's timestamp is a number, or "now" with an optional "+N" or "-N". */
-static bool put_timestamp(struct cf_program *p, json_t *base, json_int_t delta)
+static void put_timestamp(struct cf_program *p, json_t *base, json_int_t delta)
 {
 	const char *shift = json_string_length(base) >= strlen("now") ? json_string_value(base) + strlen("now") : "";
 
@@ -198,27 +208,58 @@ static bool put_timestamp(struct cf_program *p, json_t *base, json_int_t delta)
 		fprintf(p->out, ", System.currentTimeMillis()%s%s", shift, *shift ? "L" : "");
 	if (delta)
 		emit(p, " + %IL", delta);
-	return json_integer_value(base) >= 0 && !shift[strspn(shift, "+-0123456789")];
+}
+
+/* Whether a producer would build this batch. */
+static bool is_plain(json_t *batch)
+{
+	json_t *codec = json_object_get(batch, "codec"), *record;
+	size_t i;
+
+	json_array_foreach (json_object_get(batch, "records"), i, record)
+		if (!has_only(record, NAMES("key", "value", "timestampDelta")) ||
+		    !is_text(json_object_get(record, "key")) || !is_text(json_object_get(record, "value")))
+			return false;
+	return i > 0 && has_only(batch, NAMES("records", "codec", "baseTimestamp")) &&
+	       (!codec || json_is_string(codec)) && cf_integer(batch, "baseTimestamp", 0) >= 0;
+}
+
+/* No client sends a malformed batch, so the program writes that one request to a socket itself. */
+static bool put_produce_bytes(struct cf_program *p)
+{
+	json_int_t acks = cf_integer(p->args, "acks", -1);
+	struct kw_buf bytes;
+	bool done;
+
+	kw_buf_init(&bytes, MAX_BATCH_BYTES);
+	done = p->is_last && p->kind == CF_KIND_INVALID_RECORDS && acks != 0 && p->version >= FIRST_PRODUCE &&
+	       kw_batches_from_json(arg(p, "batches"), &bytes, &(struct kt_err){0}) == 0;
+	if (done)
+		emit(p, "produceBytes(%O, %I, %I,\n" INDENT "    %o)", arg(p, "topic"),
+		     (json_int_t)MIN(p->version, LAST_PLAIN_PRODUCE), acks, kt_hex_json(bytes.p, bytes.n));
+	kw_buf_fini(&bytes);
+	return done;
 }
 
 static bool put_produce(struct cf_program *p)
 {
-	json_t *batch = arg(p, "batches[0]"), *codec = json_object_get(batch, "codec"), *record;
-	bool plain = !arg(p, "batches[1]") && has_only(batch, NAMES("records", "codec", "baseTimestamp")) &&
-		     cf_at(batch, "records[0]") && (!codec || json_is_string(codec));
+	json_t *batch = arg(p, "batches[0]"), *record;
+	const char *codec = *cf_text(batch, "codec") ? cf_text(batch, "codec") : "none";
 	size_t i;
 
-	emit(p, "produce(%s", codec ? cf_text(batch, "codec") : "none");
+	if (!is_plain(batch) || arg(p, "batches[1]") || arg(p, "acks") ||
+	    (p->version < FIRST_ZSTD_PRODUCE && strcmp(codec, "zstd") == 0))
+		return put_produce_bytes(p);
+	emit(p, "produce(%s", codec);
 	json_array_foreach (json_object_get(batch, "records"), i, record) {
 		emit(p, ",\n" INDENT "    new ProducerRecord<String, String>(%O, 0", arg(p, "topic"));
-		plain = plain && has_only(record, NAMES("key", "value", "timestampDelta")) &&
-			put_timestamp(p, json_object_get(batch, "baseTimestamp"),
-				      cf_integer(record, "timestampDelta", 0)) &&
-			put_bytes(p, json_object_get(record, "key")) && put_bytes(p, json_object_get(record, "value"));
+		put_timestamp(p, json_object_get(batch, "baseTimestamp"), cf_integer(record, "timestampDelta", 0));
+		put_text(p, json_object_get(record, "key"));
+		put_text(p, json_object_get(record, "value"));
 		emit(p, ")");
 	}
 	emit(p, ")");
-	return plain;
+	return true;
 }
 
 /* ---- consumers ---- */
@@ -310,6 +351,8 @@ static bool put_group(struct cf_program *p)
 				       : NULL),
 		     json_object_get(member, "topics"));
 		json_object_set_new(p->members, name, json_true());
+		if (p->is_last && p->kind == CF_KIND_TWO_OWNERS)
+			emit(p, "pollAlone(%s);\n" INDENT, name);
 	}
 	emit(p, "awaitBalance()");
 	return true;
@@ -437,7 +480,7 @@ static const struct translation {
 	{"write", put_write, false,
 	 NAMES("topic", "partitions", "batches", "records", "size", "keys", "codec", "acks", "inFlight", "appendTime")},
 	{"end", put_end, false, NAMES("outcome")},
-	{"produce", put_produce, false, NAMES("topic", "batches")},
+	{"produce", put_produce, false, NAMES("topic", "batches", "acks")},
 	{"read", put_read, true,
 	 NAMES("topic", "partitions", "from", "isolationLevel", "maxBytes", "partitionMaxBytes", "session", "waitMs")},
 	{"seek", put_seek, true, NAMES("topic", "partitions")},

@@ -18,6 +18,7 @@ struct cf_program {
 	json_t *members; /* actor -> true while it is in the group, false after it has left */
 
 	const struct cf_step *step;
+	int version;		 /* of the request that the step sent, or -1 */
 	bool is_last;		 /* this is the step that failed */
 	json_t *args, *expected; /* expanded; NULL if they use a captured variable */
 };

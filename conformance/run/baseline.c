@@ -189,7 +189,7 @@ bool cf_baseline_covers(json_t *baseline, const struct cf_items *items)
 	bool has_own = false;
 
 	for (const struct cf_item *item = items->v; item < items->v + items->n; item++) {
-		if (strcmp(item->instance.cas->family, "sanity") == 0)
+		if (cf_is_sanity(&item->instance))
 			continue;
 		if (json_object_get(baseline, item->instance.id))
 			return true;

@@ -2,60 +2,16 @@
 #include <stdio.h>
 #include <poll.h>
 #include <string.h>
-#include <time.h>
 
-#include "conformance/run/judge.h"
+#include "conformance/run/decide.h"
 #include "conformance/run/redact.h"
 #include "conformance/run/result.h"
-#include "conformance/run/run.h"
+#include "conformance/run/retry.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/run/watch.h"
-#include "conformance/suite/access.h"
 
-enum { POLL = 25, REPLICATION_MS = 5000, ATTEMPTS = 3, RETRY_PAUSE_MS = 300, SKIPPED_WAIT_MS = 1000 };
-
-static struct cf_judgement judgement(enum cf_verdict verdict, enum cf_kind kind, const char *reason)
-{
-	struct cf_judgement j = {.verdict = verdict, .kind = kind};
-
-	snprintf(j.reason, sizeof j.reason, "%s", reason);
-	return j;
-}
-
-/* A question that could not be put says nothing about what was to be asked. */
-static struct cf_judgement not_put(const struct kt_err *err)
-{
-	struct cf_judgement j = {.verdict = CF_ERROR};
-
-	if (err->code == KT_ENET || err->code == KT_ECLOSED || err->code == KT_ETIMEOUT || err->code == KT_EPEER ||
-	    err->code == KT_ECORRUPT)
-		j.verdict = CF_INCONCLUSIVE;
-	else if (err->code == KT_EABSENT)
-		j.verdict = CF_UNSUPPORTED;
-	snprintf(j.reason, sizeof j.reason, "%s%s%s", err->path, err->path[0] ? ": " : "", err->text);
-	return j;
-}
-
-/* A blocked, denied or throttled request says nothing about the broker's conformance. */
-static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct cf_judgement j)
-{
-	const struct cf_obstacles *seen = &run->obstacles;
-
-	if (*seen->blocked)
-		return judgement(CF_DISABLED, seen->foreign_id ? CF_KIND_FOREIGN_ID : CF_KIND_SKIPPED, seen->blocked);
-	if (j.verdict == CF_PASS || j.verdict == CF_ERROR)
-		return j;
-	if (*seen->denied)
-		return judgement(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, seen->denied);
-	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
-		return judgement(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, seen->limit);
-	if (j.verdict == CF_FAIL && seen->throttled)
-		return judgement(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
-				 "a broker quota throttled the request and may have caused the "
-				 "failure, so the case is inconclusive");
-	return j;
-}
+enum { SKIPPED_WAIT_MS = 1000 };
 
 static int bind_variables(struct cf_run *run, const struct cf_step *step, struct kt_err *err)
 {
@@ -79,11 +35,12 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->skipped = false;
 	run->actor = step->actor;
 	run->misroute = step->misroute;
-	if (cf_args_check(step->verb, &obj, true) == 0)
+	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0)
 		step->verb->run(run, args, out, err);
 	run->step = NULL;
 	run->actor = "";
 	run->misroute = false;
+	run->wrong_link = NULL;
 	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION)
 		out->fate = cf_link_fate(run->used, out->evidence);
 	json_decref(args);
@@ -134,57 +91,14 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 	json_decref(paths);
 }
 
-/* For a step without an expectation whose verb leaves no connection to judge. */
-static struct cf_judgement judge_success(const struct cf_outcome *out)
-{
-	struct cf_judgement j = judgement(CF_FAIL, CF_KIND_REJECTED, cf_text(out->subject, "errorMessage"));
-
-	j.error = cf_error_code(out->subject);
-	return j.error ? j : judgement(CF_PASS, CF_KIND_NONE, "");
-}
-
-/* An answer that is there and cannot be read is no right answer to anything, also where the kit asks on the way. */
 static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out)
 {
 	struct kt_err err = {0};
-	struct cf_judgement j;
 
 	if (run->skips_lookups && step->verb->run == cf_verb_seek)
-		return judgement(CF_PASS, CF_KIND_NONE, "step skipped: an earlier lookup has failed");
-	if (cf_step_ask(run, step, out, &err) == 0 && run->skipped)
-		return judgement(CF_PASS, CF_KIND_NONE,
-				 "step skipped: it does not apply to the state left by the earlier steps");
-	if (err.code == KT_OK)
-		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
-									    : judge_success(out);
-	j = not_put(&err);
-	if (err.code == KT_ECORRUPT) {
-		j.verdict = CF_FAIL;
-		j.kind = out->kind ? out->kind : CF_KIND_UNREADABLE;
-		snprintf(j.field, sizeof j.field, "%s", out->field);
-		snprintf(j.when, sizeof j.when, "%s", out->when ? out->when : "");
-	}
-	return j;
-}
-
-/* Would the same question find something else a moment later? A node that cannot be reached may come back; what the
- * target lacks, and what is wrong with the case, stays so. */
-static bool may_change(enum cf_verdict verdict)
-{
-	return verdict == CF_FAIL || verdict == CF_INCONCLUSIVE;
-}
-
-/* Followers delay the high watermark, so reads of a replicated topic may have to be repeated. */
-static int patience_ms(const struct cf_run *run, const struct cf_step *step)
-{
-	bool reads = strcmp(step->verb->name, "fetch") == 0 || strcmp(step->verb->name, "endOffset") == 0;
-
-	return reads && !step->within && run->target->profile->replication_factor > 1 ? REPLICATION_MS : step->within;
-}
-
-static bool is_retried(const struct cf_run *run, const struct cf_step *step, int64_t start)
-{
-	return step->retriable && run->obstacles.retriable && kc_now_ms() < start + run->target->profile->timeout;
+		return cf_judgement_of(CF_PASS, CF_KIND_NONE, "step skipped: an earlier lookup has failed");
+	cf_step_ask(run, step, out, &err);
+	return cf_decide_step(run, step, out, &err);
 }
 
 struct drawn {
@@ -211,22 +125,17 @@ static json_t *drawn_values(const struct cf_step *step)
 /* Runs a step until it is as expected, cannot become so, or its time is up, and adds its row. */
 static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *step, json_t *rows)
 {
-	int64_t start = kc_now_ms(), deadline = start + cf_profile_wait(run->target->profile, patience_ms(run, step));
+	int64_t start = kc_now_ms();
 	json_t *row = json_pack("{s:s, s:s}", "verb", step->verb->name, "path", step->path);
 	struct cf_outcome out = {0};
 	struct cf_judgement j;
 
 	if (*step->actor)
 		json_object_set_new(row, "as", json_string(step->actor));
-	for (;;) {
-		struct timespec ts = {.tv_nsec = POLL * 1000000L};
-
+	do {
 		cf_outcome_fini(&out);
-		j = allow_for_obstacles(run, ask_and_judge(run, step, &out));
-		if (!may_change(j.verdict) || (kc_now_ms() >= deadline && !is_retried(run, step, start)))
-			break;
-		nanosleep(&ts, NULL);
-	}
+		j = ask_and_judge(run, step, &out);
+	} while (cf_retry_step(run, step, j.verdict, start));
 	if (j.verdict <= CF_PASS_LENIENT && !run->skipped)
 		capture(run, step, &out, &j);
 	/* A skipped step that was to wait for something, such as transaction markers, leaves time for it. */
@@ -256,70 +165,6 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 }
 
 /* ---- one case ---- */
-
-struct missing_name {
-	json_t *names;
-	char name[100];
-};
-
-static int find_missing(void *arg, const char *name)
-{
-	struct missing_name *missing = arg;
-
-	if (!json_is_null(json_object_get(missing->names, name)))
-		return 0;
-	snprintf(missing->name, sizeof missing->name, "%s", name);
-	return 1;
-}
-
-/* A capability whose probe failed may well be present. */
-static struct cf_judgement without(const struct cf_target *target, const char *need, const char *why)
-{
-	enum cf_capability capability = cf_capability_find(need);
-	struct cf_judgement j = judgement(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why);
-	int api, version, min, max;
-
-	if (capability < CF_NCAPABILITIES && target->can[capability].uncertain)
-		return judgement(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, why);
-	if (cf_need_api(need, &api, &version) && cf_target_lists(target->apis, api, &min, &max)) {
-		j.kind = CF_KIND_MISSING_VERSION;
-		need = kw_api_name(api);
-	}
-	snprintf(j.field, sizeof j.field, "%s", need);
-	return j;
-}
-
-bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_target *target, struct cf_judgement *j)
-{
-	const struct cf_case *cas = instance->cas;
-	struct missing_name missing = {.names = target->profile->names};
-	char why[500], need[80];
-
-	for (size_t i = 0; i < cas->nneeds; i++)
-		if (!cf_target_has(target, cas->needs[i], why, sizeof why))
-			return *j = without(target, cas->needs[i], why), false;
-	if (instance->version >= 0) {
-		snprintf(need, sizeof need, "api:%s@%d", kw_api_name(cas->api), instance->version);
-		if (!cf_target_has(target, need, why, sizeof why))
-			return *j = without(target, need, why), false;
-	}
-	if (cas->min_level >= 0 && (target->level < cas->min_level || target->level > cas->max_level)) {
-		snprintf(why, sizeof why,
-			 "metadata.version is at level %d, but the case needs a level from %d to %d",
-			 target->level, cas->min_level,
-			 cas->max_level);
-		return *j = judgement(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why), false;
-	}
-	if (cf_each_variable(cas->doc.root, find_missing, &missing)) {
-		snprintf(why, sizeof why,
-			 "the case needs the name of a plugin or config: set \"%s\" under \"names\" in the "
-			 "--profile file", missing.name);
-		return *j = judgement(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why), false;
-	}
-	if (!target->cluster_wide && cf_case_changes_cluster(cas))
-		return *j = judgement(CF_DISABLED, CF_KIND_SKIPPED, CF_NOT_CLUSTER_WIDE), false;
-	return true;
-}
 
 /* A steered validator goes by its role: $validator.json is "json". */
 static void name_roles(json_t *names)
@@ -385,7 +230,7 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
 			return whole.verdict == CF_FAIL ? whole : j;
 		if (j.verdict > whole.verdict)
-			*transient = run->obstacles.retriable || run->obstacles.throttled || run->obstacles.too_slow;
+			*transient = cf_obstacles_may_pass(&run->obstacles);
 		if (j.verdict > CF_PASS_LENIENT) {
 			struct cf_judgement failed = j;
 
@@ -441,7 +286,7 @@ static uint64_t hash(const char *s)
 /* What came of making the topics is told when an answer to that cannot be read. */
 static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *err, json_t *rows)
 {
-	struct cf_judgement j = allow_for_obstacles(run, not_put(err));
+	struct cf_judgement j = cf_decide_set_up(run, err);
 	json_t *row;
 
 	if (json_object_size(run->asked) == 0)
@@ -451,25 +296,6 @@ static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *e
 			"connection", "", "ms", 0, "expected");
 	json_object_update(row, run->asked);
 	json_array_append_new(rows, row);
-	return j;
-}
-
-/* A failure is not established if the case depends on a setting that an ACL hides. */
-static struct cf_judgement allow_for_hidden_settings(const struct cf_run *run, struct cf_judgement j)
-{
-	const struct cf_case *cas = run->instance->cas;
-	struct cf_setting_need need;
-	char why[300];
-
-	for (size_t i = 0; j.verdict == CF_FAIL && run->target->settings_denied && i < cas->nneeds; i++) {
-		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
-			continue;
-		snprintf(why, sizeof why,
-			 "missing ACL: DescribeConfigs on Cluster; the case's failure is not counted, because the "
-			 "case depends on the broker config %s, which cannot be read",
-			 need.name);
-		return judgement(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, why);
-	}
 	return j;
 }
 
@@ -490,32 +316,7 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	run->watcher = NULL;
 	if (json_object_size(run->violations))
 		json_object_set(result, "violations", run->violations);
-	return allow_for_hidden_settings(run, j);
-}
-
-/* A case knows better than a pattern what a wrong value, or a request that got through, means for an application. */
-static void add_failure(json_t *result, const struct cf_case *cas, const struct cf_judgement *j)
-{
-	bool is_vague = j->kind == CF_KIND_WRONG_VALUE || j->kind == CF_KIND_ACCEPTED ||
-			j->kind == CF_KIND_INVALID_RECORDS || j->kind == CF_KIND_INVALID_CONFIG ||
-			j->kind == CF_KIND_CHANGED;
-
-	if (j->verdict == CF_PASS)
-		return;
-	if (j->verdict == CF_FAIL)
-		cf_row_set_kind(result, is_vague && j->consequence ? j->consequence : j->kind);
-	else if (j->verdict > CF_FAIL && cf_kinds[j->kind].harm == CF_HARM_NONE)
-		cf_row_set_kind(result, j->kind);
-	if (*j->field)
-		json_object_set_new(result, j->verdict == CF_UNSUPPORTED ? "lacks" : "field", cf_clean_json(j->field));
-	if (j->error)
-		json_object_set_new(result, "errorCode", json_integer(j->error));
-	if (j->completed && j->verdict == CF_FAIL)
-		json_object_set_new(result, "completed", json_true());
-	if (*j->when)
-		json_object_set_new(result, "when", cf_clean_json(j->when));
-	if ((is_vague || !cas->consequence) && cas->clients)
-		json_object_set_new(result, "clients", json_deep_copy(cas->clients));
+	return cf_decide_case(run, j);
 }
 
 json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_target *target, const char *run_name,
@@ -523,7 +324,6 @@ json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_targ
 {
 	json_t *result = json_pack("{s:s}", "id", instance->id), *rows = json_array();
 	int64_t start = kc_now_ms();
-	int attempts = target->profile->patience || instance->cas->destructive ? 1 : ATTEMPTS;
 	struct cf_judgement j;
 	char name[64];
 
@@ -538,18 +338,17 @@ json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_targ
 		run.random = seed ^ hash(instance->id);
 		j = run_all(&run, result, rows, &transient);
 		cf_run_fini(&run);
-		if (!transient || attempt == attempts)
+		if (!transient || !cf_retry_case(instance->cas, target, attempt))
 			break;
 		json_object_set_new(result, "retriedAfter", cf_clean_json(j.reason));
 		json_array_clear(rows);
 		snprintf(name, sizeof name, "%s-retry%d", run_name, attempt);
-		poll(NULL, 0, RETRY_PAUSE_MS * attempt);
 	}
 	json_object_set_new(result, "verdict", json_string(cf_verdict_word(j.verdict)));
 	json_object_set_new(result, "reason", cf_clean_json(j.reason));
 	json_object_set_new(result, "alternative", cf_clean_json(j.alternative));
 	json_object_set_new(result, "ms", json_integer(kc_now_ms() - start));
-	add_failure(result, instance->cas, &j);
+	cf_row_add_failure(result, instance->cas, &j);
 	json_object_set_new(result, "steps", rows);
 	return cf_redact_take(result);
 }

@@ -184,7 +184,8 @@ static enum cf_kind kind_of_value(const struct cf_step *step, json_t *expanded, 
 		return cf_integer(out->subject, "offset", 0) > json_integer_value(cf_at(expanded, "body.offset"))
 			       ? CF_KIND_INVALID_RECORDS
 			       : CF_KIND_LOST;
-	if (strcmp(verb, "fetch") == 0 && strncmp(why->path, "records", strlen("records")) == 0)
+	if (strcmp(verb, "fetch") == 0 && strncmp(why->path, "records", strlen("records")) == 0 &&
+	    strcmp(field, "timestamp") != 0)
 		return CF_KIND_CHANGED;
 	if (strcmp(verb, "committed") == 0 && (is_offset || strcmp(field, "offsets") == 0))
 		return CF_KIND_COMMITTED_OFFSET;

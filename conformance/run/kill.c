@@ -71,7 +71,7 @@ static void keep_selected(const struct cf_suite *suite, const bool *selected, st
 
 		while (k < suite->ninstances && strcmp(suite->instances[k].id, items->v[i].instance.id) != 0)
 			k++;
-		if (k == suite->ninstances || selected[k] || strcmp(suite->instances[k].cas->family, "sanity") == 0)
+		if (k == suite->ninstances || selected[k] || cf_is_sanity(&suite->instances[k]))
 			items->v[kept++] = items->v[i];
 	}
 	items->n = kept;

@@ -45,11 +45,30 @@ static json_t *negotiate(struct cf_run *run, struct cf_request *request, struct 
 	return cf_negotiate(request->link->conn, &request->port, versions, body, err);
 }
 
+static void transmit(struct cf_request *request, json_t *body, json_t *extras, struct kt_err *err)
+{
+	int api = request->port.api, version = request->port.version;
+	struct kt_err why = {0};
+	bool bad_edits = false;
+	struct kw_buf frame;
+
+	request->evidence = json_pack("{s:s, s:i, s:O}", "api", kw_api_name(api), "version", version, "request", body);
+	kw_buf_init(&frame, 0);
+	if (cf_link_encode(request->link, api, version, body, json_object_get(extras, "tags"), &frame, err) == 0)
+		cf_link_send_edited(request->link, &frame, json_object_get(extras, "edits"), request->evidence,
+				    &bad_edits, &why);
+	/* No response can come to a request that the guard has blocked. */
+	if (bad_edits || why.code == KT_EUSAGE) {
+		why.code = why.code == KT_ENOMEM ? KT_ENOMEM : KT_EUSAGE;
+		*err = why;
+	}
+	kw_buf_fini(&frame);
+}
+
 int cf_request_send(struct cf_run *run, struct cf_request *request, struct cf_versions versions, json_t *body,
 		    json_t *extras, struct kt_err *err)
 {
 	struct cf_port *port = &request->port;
-	struct cf_outcome sent = {0};
 	json_t *ported;
 
 	port->topic_ids = run->topic_ids;
@@ -60,10 +79,10 @@ int cf_request_send(struct cf_run *run, struct cf_request *request, struct cf_ve
 		ported = negotiate(run, request, versions, body, err);
 	}
 	json_decref(body);
+	request->evidence = NULL;
 	if (ported)
-		cf_run_exchange_edited(request->link, port->api, port->version, ported, json_object_get(extras, "tags"),
-				       json_object_get(extras, "edits"), true, &sent, err);
-	request->evidence = sent.evidence;
+		transmit(request, ported, extras, err);
+	json_decref(ported);
 	return err->code;
 }
 
@@ -91,6 +110,34 @@ void cf_request_skip(const struct cf_request *request, struct cf_outcome *out)
 {
 	cf_outcome_fini(out);
 	out->evidence = json_deep_copy(request->evidence);
+}
+
+int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_outcome *out, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	int32_t correlation;
+	int code = api < 0 ? cf_link_receive_any(link, out->evidence, &correlation, &why)
+			   : cf_link_receive(link, api, version, out->evidence, &out->body, &why);
+
+	switch (code) {
+	case KT_OK:
+		break;
+	case KT_ECLOSED:
+	case KT_ENET:
+	case KT_ETIMEOUT:
+		return 0;
+	case KT_ENOMEM:
+		*err = why;
+		return why.code;
+	default:
+		json_object_set_new(out->evidence, "unreadable", json_string(why.text));
+	}
+	out->answered = true;
+	out->elapsed_ms = kc_now_ms() - link->sent_at;
+	if (out->body)
+		json_object_set(out->evidence, "response", out->body);
+	out->subject = json_incref(out->body);
+	return 0;
 }
 
 int cf_request_receive(struct cf_request *request, struct cf_outcome *out, struct kt_err *err)

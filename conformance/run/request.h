@@ -33,6 +33,11 @@ int cf_request_receive(struct cf_request *request, struct cf_outcome *out, struc
 void cf_request_skip(const struct cf_request *request, struct cf_outcome *out);
 void cf_request_fini(struct cf_request *request);
 
+/* Reads the answer to what was sent, and puts it into out, which has evidence. With api -1 it is not read but for its
+ * correlation id. What the target does is an outcome; evidence says under "unreadable" what is wrong with the answer.
+ * KT_ENOMEM. */
+int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_outcome *out, struct kt_err *err);
+
 /* Sends and receives, in the version that args allow. */
 int cf_run_ask(struct cf_run *run, struct cf_link *link, int api, json_t *args, json_t *body, struct cf_outcome *out,
 	       struct kt_err *err);

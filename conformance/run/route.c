@@ -132,6 +132,8 @@ struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_de
 {
 	const struct cf_target *target = run->target;
 	struct cf_link link = to.role == CF_TO_CONTROLLER ? cf_target_controller(target) : cf_target_broker(target);
+	bool misroutes = run->misroute && to.role >= CF_TO_LEADER;
+	struct cf_link *kept;
 
 	if (to.role == CF_TO_CONTROLLER && !target->can[CF_CAN_CONTROLLER].present)
 		kt_fail(err, KT_EABSENT, "controller: %s", target->can[CF_CAN_CONTROLLER].evidence);
@@ -139,13 +141,16 @@ struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_de
 		find_leader(run, to, &link, err);
 	else if (to.role == CF_TO_GROUP || to.role == CF_TO_TRANSACTION)
 		find_coordinator(run, to, &link, err);
-	if (run->misroute && to.role >= CF_TO_LEADER) {
-		to.other = true;
-		run->misroute = false;
-	}
+	to.other |= misroutes;
 	if (err->code || (to.other && find_other(target, &link, err)) || cf_target_act_as(target, actor, &link, err))
 		return NULL;
-	return keep_link(run, actor, &link, err);
+	kept = keep_link(run, actor, &link, err);
+	if (misroutes) {
+		run->misroute = false;
+		run->wrong_link = kept;
+		run->wrong_role = to.role;
+	}
+	return kept;
 }
 
 static struct cf_link *route_by_word(struct cf_run *run, const char *word, struct cf_destination to, struct kt_err *err)

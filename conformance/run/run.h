@@ -2,12 +2,16 @@
 #ifndef KASSAY_CONFORMANCE_RUN_H
 #define KASSAY_CONFORMANCE_RUN_H
 
+#include <stdarg.h>
+#include <stdio.h>
+
 #include "conformance/base/ids.h"
 #include "conformance/suite/case.h"
 #include "conformance/run/judge.h"
 #include "conformance/run/request.h"
 #include "conformance/run/route.h"
 #include "conformance/target/target.h"
+#include "lib/text/random.h"
 
 /* The verbs for the step parser. Ends with a NULL name. */
 extern const struct cf_verb cf_verbs[];
@@ -31,7 +35,7 @@ struct cf_pending {
 /* Circumstances of the current step that can override its verdict; set by watch.c. */
 struct cf_obstacles {
 	char blocked[400];               /* why the send guard stopped a request, or "" */
-	bool foreign_id;                 /* it was stopped for an id that may be another client's */
+	enum cf_kind blocked_as;         /* the kind of the case's result in that event */
 	char denied[300];                /* the ACL or policy that denied a request, or "" */
 	char limit[300];                 /* a broker limit that the request ran into */
 	const char *limited_field;       /* the response field that shows it; NULL if there was no limit */
@@ -39,6 +43,18 @@ struct cf_obstacles {
 	bool throttled;                  /* a quota rejected the last request or emptied its response */
 	bool too_slow;                   /* the kit missed a deadline of the protocol */
 };
+
+/* Keeps the current request from being sent. */
+__attribute__((format(printf, 3, 4))) static inline void cf_block(struct cf_obstacles *seen, enum cf_kind kind,
+								  const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(seen->blocked, sizeof seen->blocked, format, ap);
+	va_end(ap);
+	seen->blocked_as = kind;
+}
 
 struct cf_run {
 	const struct cf_target *target;
@@ -49,6 +65,8 @@ struct cf_run {
 	const struct cf_step *step;      /* that runs, or NULL */
 	bool skipped;                    /* that step was drawn, and the state of the history does not allow it */
 	bool misroute;                   /* of the step that runs, until that has happened */
+	const struct cf_link *wrong_link;   /* where that request went, until its response has been read */
+	enum cf_role wrong_role;         /* that the broker there does not have */
 	struct cf_actor_link links[CF_LINKS];
 	size_t nlinks;
 	struct cf_pending pending[CF_PENDING];   /* oldest first */
@@ -84,26 +102,19 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 void cf_run_fini(struct cf_run *run);
 
 /* A number in 0..2^64-1; the sequence depends on the seed of the run and the instance alone. */
-uint64_t cf_random(struct cf_run *run);
-
-/* Reads the answer to what was sent, and puts it into out, which has evidence. With api -1 it is not read but for its
- * correlation id. What the target does is an outcome; evidence says under "unreadable" what is wrong with the answer.
- * KT_ENOMEM. */
-int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_outcome *out, struct kt_err *err);
-
-/* Sends a request with a JSON body, which is taken, and reads the answer unless silent. What the target does, closing
- * or not answering included, is an outcome; an error is what the kit could not do. tags may be NULL. */
-int cf_run_exchange(struct cf_link *link, int api, int version, json_t *body, json_t *tags, bool silent,
-		    struct cf_outcome *out, struct kt_err *err);
-/* The same, with edits of the frame (lib/wire/edit.h; NULL = none). */
-int cf_run_exchange_edited(struct cf_link *link, int api, int version, json_t *body, json_t *tags, json_t *edits,
-			   bool silent, struct cf_outcome *out, struct kt_err *err);
+static inline uint64_t cf_random(struct cf_run *run)
+{
+	return kt_random(&run->random);
+}
 
 /* Runs the verb of a step once, without judging the outcome. Errors are those of cf_verb_fn. */
 int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct kt_err *err);
 
 /* Sets a variable; value is taken. */
-void cf_run_set(struct cf_run *run, const char *name, json_t *value);
+static inline void cf_run_set(struct cf_run *run, const char *name, json_t *value)
+{
+	json_object_set_new(run->vars, name, value);
+}
 
 /* Creates the topics of the case and waits until their leaders serve them. */
 int cf_topics_create(struct cf_run *run, struct kt_err *err);

@@ -8,13 +8,6 @@
 #include "conformance/run/crash.h"
 #include "conformance/run/runner.h"
 
-#define SANITY "sanity"
-
-static bool is_sanity(const struct cf_instance *instance)
-{
-	return strcmp(instance->cas->family, SANITY) == 0;
-}
-
 /* Is a row's id the instance's, at the start or at the end of the run? */
 static bool is_of(const char *id, const struct cf_instance *instance)
 {
@@ -37,7 +30,7 @@ static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
 	json_array_foreach(json_object_get(result, "cases"), i, row)
 		if (cf_row_red(row) && (is_of(cf_text(row, "id"), instance) ||
 					is_of(cf_text(row, "foundIn"), instance) ||
-					(is_sanity(instance) && is_of_every_run(row))))
+					(cf_is_sanity(instance) && is_of_every_run(row))))
 			return true;
 	json_array_foreach(json_object_get(result, "notRun"), i, row)
 		if (json_is_string(row) && is_of(json_string_value(row), instance))
@@ -98,7 +91,7 @@ static void add(struct cf_items *items, const struct cf_instance *instance, cons
 	item->instance = *instance;
 	item->disabled_by = why_not;
 	item->disabled = why_not != NULL;
-	item->alone = instance->cas->destructive || turn_of(instance->cas) == ALONE || is_sanity(instance);
+	item->alone = instance->cas->destructive || turn_of(instance->cas) == ALONE || cf_is_sanity(instance);
 	item->staggered = turn_of(instance->cas) == FRAMES;
 }
 
@@ -109,7 +102,7 @@ static void add_sanity(const struct cf_suite *suite, const struct cf_profile *pr
 		struct cf_instance instance = suite->instances[i];
 		size_t n = strlen(instance.id);
 
-		if (!is_sanity(&instance))
+		if (!cf_is_sanity(&instance))
 			continue;
 		snprintf(instance.id + n, sizeof instance.id - n, "%s", suffix);
 		add(items, &instance, cf_left_out_by(selection, profile, &suite->instances[i]));
@@ -128,7 +121,7 @@ static size_t add_cases(const struct cf_suite *suite, const struct cf_profile *p
 		if (turn_of(instance->cas) != turn || !selected(selection, instance))
 			continue;
 		chosen++;
-		if (!is_sanity(instance))
+		if (!cf_is_sanity(instance))
 			add(items, instance, cf_left_out_by(selection, profile, instance));
 	}
 	return chosen;
@@ -168,7 +161,7 @@ bool cf_selects_only_cluster_wide(const struct cf_items *items)
 	for (size_t i = 0; i < items->n; i++) {
 		const struct cf_case *cas = items->v[i].instance.cas;
 
-		if (strcmp(cas->family, "sanity") != 0 && !cf_case_declares_cluster_wide(cas))
+		if (!cf_is_sanity(&items->v[i].instance) && !cf_case_declares_cluster_wide(cas))
 			return false;
 	}
 	for (size_t i = 0; i < items->n; i++)

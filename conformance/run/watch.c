@@ -33,12 +33,13 @@ static bool is_foreign_id(const struct cf_run *run, const char *id)
 	return name && strcmp(id, KW_ZERO_UUID) != 0 && !is_own(run, name);
 }
 
-/* Invalid names belong to nobody. The empty group id is valid, but only for storing offsets. */
+/* Invalid names belong to nobody, but in a URL they could lead anywhere. The empty group id is valid, but only for
+ * storing offsets. */
 static bool is_foreign(const struct cf_run *run, const struct cf_access *access)
 {
 	switch (access->resource) {
 	case CF_TOPIC:
-		return is_topic_name(access->name) && !is_own(run, access->name);
+		return is_topic_name(access->name) ? !is_own(run, access->name) : access->api == CF_CONTROL;
 	case CF_TOPIC_ID:
 		return is_foreign_id(run, access->name);
 	case CF_GROUP:
@@ -58,9 +59,9 @@ static void guard_access(void *arg, const struct cf_access *access)
 	struct cf_obstacles *seen = &run->obstacles;
 
 	if (access->writes && is_foreign(run, access))
-		snprintf(seen->blocked, sizeof seen->blocked, CF_NOT_CLUSTER_WIDE " (blocked %s on %s%s%.200s)",
-			 kw_api_name(access->api), cf_resource_name(access->resource), *access->name ? " " : "",
-			 access->name);
+		cf_block(seen, CF_KIND_SKIPPED, CF_NOT_CLUSTER_WIDE " (blocked %s on %s%s%.200s)",
+			 access->api == CF_CONTROL ? "a control request" : kw_api_name(access->api),
+			 cf_resource_name(access->resource), *access->name ? " " : "", access->name);
 }
 
 /* The effect of a frame that cannot be decoded is unknown. It may be sent if the listener does not serve it, if it is
@@ -79,13 +80,12 @@ static void guard(struct cf_run *run, const struct cf_link *link)
 	bool other_layout = link->layout && link->request.api == KW_API_BrokerRegistration && run->target->cluster_wide;
 	struct kt_err why = {0};
 
-	run->obstacles.foreign_id = cf_ids_check(&run->ids, link->frame.p, link->frame.n, &why) != 0;
-	if (run->obstacles.foreign_id)
-		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked, "%.399s", why.text);
+	if (cf_ids_check(&run->ids, link->frame.p, link->frame.n, &why))
+		cf_block(&run->obstacles, CF_KIND_FOREIGN_ID, "%s", why.text);
 	else if (link->request.body)
 		cf_request_access(link->request.api, link->request.body, guard_access, run);
 	else if (!may_send_malformed(link) && !other_layout)
-		snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
+		cf_block(&run->obstacles, CF_KIND_SKIPPED,
 			 CF_NOT_CLUSTER_WIDE " (blocked an undecodable request with API key %d, because it might "
 					     "change the cluster)",
 			 link->request.api);
@@ -112,13 +112,11 @@ static bool is_guarded(const struct cf_run *run)
 	return !run->target->cluster_wide || run->target->own_names_only;
 }
 
-int cf_guard_control(struct cf_run *run, const char *topic, struct kt_err *err)
+int cf_guard_step(struct cf_run *run, json_t *args, struct kt_err *err)
 {
-	if (!is_guarded(run) || (is_topic_name(topic) && is_own(run, topic)))
-		return 0;
-	snprintf(run->obstacles.blocked, sizeof run->obstacles.blocked,
-		 CF_NOT_CLUSTER_WIDE " (blocked a control request on topic %.200s)", topic);
-	return kt_fail(err, KT_EUSAGE, "%s", run->obstacles.blocked);
+	if (is_guarded(run))
+		cf_control_access(run->step->verb->name, args, guard_access, run);
+	return *run->obstacles.blocked ? kt_fail(err, KT_EUSAGE, "%s", run->obstacles.blocked) : 0;
 }
 
 /* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. The findings

@@ -10,7 +10,7 @@
 #include "conformance/run/run.h"
 
 struct cf_watcher cf_watch(struct cf_run *run);
-/* The same guard for a change to a topic through the fakebroker's control API. */
-int cf_guard_control(struct cf_run *run, const char *topic, struct kt_err *err);
+/* The same guard for what the current step may change through the fakebroker's control API. `args` are expanded. */
+int cf_guard_step(struct cf_run *run, json_t *args, struct kt_err *err);
 
 #endif

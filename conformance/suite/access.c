@@ -1,8 +1,11 @@
 #include "conformance/suite/access.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/wire/fields.h"
+
+#define PARTITIONS_ROUTE "/v1/partitions/"
 
 /* The schema says which fields name a topic, a group or a transactional id. For the cluster, `name` is the path of a
  * field whose presence makes the rule apply. */
@@ -195,6 +198,7 @@ static const struct {
 	{"init", {KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true}},
 	{"write", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
 	{"read", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
+	{"watch", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
 	{"trim", {KW_API_DeleteRecords, CF_TOPIC, "topic", "Delete", true}},
 	{"move", {KW_API_AlterPartitionReassignments, CF_TOPIC, "topic", "Describe", true}},
 	{"move", {KW_API_AlterPartitionReassignments, CF_CLUSTER, "", "Alter", false}},
@@ -233,11 +237,28 @@ static void send_access(json_t *args, cf_access_fn *visit, void *arg)
 		cf_request_access(api, json_object_get(args, "body"), visit, arg);
 }
 
+static bool control_writes(json_t *args)
+{
+	return json_object_get(args, "method") && strcmp(cf_text(args, "method"), "GET") != 0;
+}
+
+void cf_control_access(const char *verb, json_t *args, cf_access_fn *visit, void *arg)
+{
+	struct cf_access access = {CF_CONTROL, CF_TOPIC, cf_text(args, "topic"), "Alter", true};
+	const char *path = cf_text(args, "path");
+	char topic[256];
+
+	if (strcmp(verb, "control") == 0 && control_writes(args) &&
+	    sscanf(path, PARTITIONS_ROUTE "%255[^/]", topic) == 1)
+		access.name = strstr(path, "/../") ? path : topic;
+	else if (strcmp(verb, "compact") != 0)
+		return;
+	visit(arg, &access);
+}
+
 static bool control_changes_cluster(json_t *args)
 {
-	const char *method = cf_text(args, "method");
-
-	return *method && strcmp(method, "GET") != 0 && !starts_with(cf_text(args, "path"), "/v1/partitions/${");
+	return control_writes(args) && !starts_with(cf_text(args, "path"), PARTITIONS_ROUTE "${");
 }
 
 static void step_access(const struct cf_step *step, cf_access_fn *visit, void *arg)
@@ -261,7 +282,7 @@ static void step_access(const struct cf_step *step, cf_access_fn *visit, void *a
 		      &(struct cf_access){*verb == 'g' ? KW_API_JoinGroup : KW_API_OffsetCommit, CF_GROUP,
 					  *cf_text(args, "group") ? cf_text(args, "group") : "$run", "Read", true});
 	else if (strcmp(verb, "control") == 0 && control_changes_cluster(args))
-		visit(arg, &(struct cf_access){-1, CF_CLUSTER, "", "Alter", true});
+		visit(arg, &(struct cf_access){CF_CONTROL, CF_CLUSTER, "", "Alter", true});
 	json_array_foreach (json_object_get(args, "requests"), i, request)
 		send_access(request, visit, arg);
 	json_decref(args);

@@ -8,13 +8,13 @@
 #include "conformance/base/protocol.h"
 #include "conformance/suite/case.h"
 
-/* In place of an API key: a restart of the broker. */
-enum { CF_RESTART = -2 };
+/* In place of an API key: the fakebroker's control API, and a restart of the broker. */
+enum { CF_CONTROL = -1, CF_RESTART = -2 };
 
 enum cf_resource { CF_TOPIC, CF_TOPIC_ID, CF_GROUP, CF_TRANSACTIONAL_ID, CF_CLUSTER };
 
 struct cf_access {
-	int api; /* -1 for the control API */
+	int api;
 	enum cf_resource resource;
 	const char *name;      /* "" for the cluster */
 	const char *operation; /* Kafka's name of the ACL operation */
@@ -24,6 +24,9 @@ struct cf_access {
 typedef void cf_access_fn(void *arg, const struct cf_access *access);
 
 void cf_request_access(int api, json_t *body, cf_access_fn *visit, void *arg);
+/* The topic that a step with these expanded arguments may change through the control API. A case that changes anything
+ * else that way changes the cluster. */
+void cf_control_access(const char *verb, json_t *args, cf_access_fn *visit, void *arg);
 /* Predicts the accesses of a case. Names are not expanded, and bytes given as hex are not decoded. */
 void cf_case_access(const struct cf_case *cas, cf_access_fn *visit, void *arg);
 

@@ -418,3 +418,8 @@ void cf_suite_fini(struct cf_suite *suite)
 	cf_register_fini(&suite->reg);
 	memset(suite, 0, sizeof *suite);
 }
+
+bool cf_is_sanity(const struct cf_instance *instance)
+{
+	return strcmp(instance->cas->family, "sanity") == 0;
+}

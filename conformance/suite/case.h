@@ -71,6 +71,9 @@ const struct cf_requirement *cf_case_heaviest(const struct cf_case *cas);
  * that it is less. */
 int cf_case_level(const struct cf_case *cas);
 
+/* Whether it is the case that begins and ends every run, whatever is selected. */
+bool cf_is_sanity(const struct cf_instance *instance);
+
 /* Appends the instances of a case to a growing array. */
 int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t *n);
 

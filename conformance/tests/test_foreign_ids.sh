@@ -57,7 +57,7 @@ kcat -b "$bootstrap" -P -t victim <<<record
 own compact '{"compact": {"topic": "victim", "gone": 0}, "expect": {}}'
 own control '{"control": {"method": "POST", "path": "/v1/partitions/${topic}/../victim/0/compact"}, "expect": {}}'
 expect 0 'steps that use the control API are guarded too' "$c" run "${shared[@]}" --only 'configs.co*'
-says '^disabled +configs.compact .*blocked a control request on topic victim'
+says '^disabled +configs.compact .*blocked a control request on Topic victim'
 says '^disabled +configs.control .*blocked a control request'
 
 reference=$bootstrap

@@ -18,6 +18,9 @@ lowered() {
 	equal "lowers: $1" "$(jq -r '[.workflows[] | select(.grade and .grade != "works") |
 		"\(.name) \(.grade)"] | join(",")' "$result")" "$1"
 }
+report() { echo "$dir/out/$(jq -r '.causes[0].report' "$result")"; }
+# The first word of each statement in the first cause's program.
+calls() { sed -n '/void steps()/,/^    }/s/^        \([a-zA-Z]\+\).*/\1/p' "$(report)" | xargs; }
 
 expect 0 'a good broker' run
 holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 7 of 7 workflows work")'
@@ -42,11 +45,25 @@ for version in '2 limited' '6 fails'; do
 	lowered "seek ${version#* }"
 done
 holds "$result" '.causes[0].clients == ["Sarama"]'
+check 'a bug that Java does not meet gets a table' grep -q '^| 1 | c | checks ListOffsets .* returned 99 ' "$(report)"
 
 rule Fetch '"fields": {"isolationLevel": 1}' '{"set": {"responses.partitions.abortedTransactions": []}}'
 expect 1 'aborted records are delivered' run --only transactions.recovery.restart@v5
 lowered 'transactions unsafe'
 holds "$result" '.causes[0] | .harm == "lost or changed data" and .when == "after a producer restarts"'
+says '^ +bug report: failures/transactions.recovery.restart@v5/report.md$'
+equal 'the program has the changes and the failing read' "$(calls)" \
+	'setUp var write endTransaction write var write endTransaction read'
+equal 'and only the helpers that it uses' "$(grep -c 'void read(\|void joinGroup(' "$(report)")" 1
+
+rule Produce '' '{"ackWithoutApply": true}'
+expect 1 'a broker that drops every record' run --only produce.topics
+lowered 'produce fails'
+check 'the bug report of the run before is gone' test ! -e "$dir/out/failures/transactions.recovery.restart@v5"
+rule Produce '' '{"set": {"responses.partitionResponses.baseOffset": 0}}'
+expect 1 'one that returns the same offsets, but stores the records' run --only produce.topics
+lowered 'produce limited'
+holds "$result" '.causes[] | has("report") | not'
 
 rule OffsetFetch '' '{"error": "GROUP_ID_NOT_FOUND"}'
 expect 1 'an error that stops cases of two workflows' run --only 'offsets.*' --only 'transactions.offsets.*'
@@ -97,6 +114,7 @@ expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'p
 holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'
 equal 'the terminal ends with the first screen' "$(tail -n 8 "$dir/log" | cut -c1-14 | tr -s '\n' /)" \
 	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce     /15 of 16 workf/'
+equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text
 says '^ +1  accepted invalid data$'

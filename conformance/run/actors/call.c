@@ -1,6 +1,5 @@
 #include "conformance/run/actors/call.h"
 
-#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +7,7 @@
 #include "conformance/base/vars.h"
 #include "lib/client/retry.h"
 
-enum { PATIENCE_TIMEOUTS = 3, PAUSE_MS = 20 };
+enum { PATIENCE_TIMEOUTS = 3 };
 
 bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
@@ -21,6 +20,12 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 {
 	struct cf_outcome *out = call->out;
 
+	if (call->run->history->racer)
+		call->run->history->racer->end_step(call);
+	if (call->run->history->out_of_memory) {
+		*call->err = (struct kt_err){0};
+		kt_fail(call->err, KT_ENOMEM, "out of memory");
+	}
 	/* Of a step that went well, the last of its many exchanges shows nothing. */
 	if (cf_call_ok(call))
 		cf_outcome_fini(out);
@@ -55,8 +60,9 @@ void cf_call_reject(struct cf_call *call, int error)
 		return;
 	call->error = error;
 	call->run->obstacles.retriable = kc_is_retriable(error) ? error : 0;
-	snprintf(call->message, sizeof call->message, "%s v%d returned %s (%d)", cf_text(evidence, "api"),
-		 (int)cf_integer(evidence, "version", -1), kw_error_name(error), error);
+	snprintf(call->message, sizeof call->message, "%s v%d returned %s (%d)%s", cf_text(evidence, "api"),
+		 (int)cf_integer(evidence, "version", -1), kw_error_name(error), error,
+		 call->is_misled ? " from the wrong broker, which does not make a client look for the right one" : "");
 }
 
 static __attribute__((format(printf, 4, 0))) void fail(struct cf_call *call, enum cf_kind kind, const char *field,
@@ -95,21 +101,6 @@ int64_t cf_call_deadline(const struct cf_call *call)
 	return kc_now_ms() + (int64_t)PATIENCE_TIMEOUTS * call->run->target->profile->timeout;
 }
 
-bool cf_call_pause(int64_t deadline)
-{
-	return kc_now_ms() < deadline && poll(NULL, 0, PAUSE_MS) >= 0;
-}
-
-/* A broker learns of a new topic some time after the controller. After the first three errors the same request is not
- * sent again, because it may have taken effect or has a stale epoch; the whole case is repeated instead. */
-bool cf_is_transient(int error)
-{
-	if (error == KW_ERR_REQUEST_TIMED_OUT || error == KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
-	    error == KW_ERR_FENCED_LEADER_EPOCH)
-		return false;
-	return kc_is_retriable(error) || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
-}
-
 static bool is_any(int error)
 {
 	return error != KW_ERR_NONE;
@@ -135,13 +126,33 @@ bool cf_call_send(struct cf_call *call, struct cf_request *request, struct cf_ve
 	return cf_call_ok(call);
 }
 
+/* A client stays with the wrong broker until it is served or redirected. */
+static void follow_redirect(struct cf_call *call, int error)
+{
+	struct cf_run *run = call->run;
+
+	call->is_misled = error && !cf_is_redirect(error, run->wrong_role);
+	run->misroute = call->is_misled && cf_is_transient(error);
+	run->wrong_link = NULL;
+}
+
 json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 {
 	struct cf_link *link = request->link;
 	struct cf_outcome *out = call->out;
 
+	if (cf_call_ok(call) && call->run->history->racer) {
+		call->run->history->racer->read_during(call, request);
+		if (!cf_call_ok(call)) {
+			cf_link_close(link);
+			cf_request_fini(request);
+		}
+	}
 	if (!cf_call_ok(call) || cf_request_receive(request, out, call->err))
 		return NULL;
+	call->is_misled = false;
+	if (link == call->run->wrong_link)
+		follow_redirect(call, cf_first_error(out->body));
 	if (*cf_text(out->evidence, "unreadable"))
 		cf_call_violation(call, CF_KIND_UNREADABLE, "%s", cf_text(out->evidence, "unreadable"));
 	else if (!out->answered)
@@ -166,7 +177,7 @@ json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, str
 
 		cf_call_send(call, &request, versions, json_incref(body));
 		response = cf_call_receive(call, &request);
-		if (!cf_find_error(response, cf_is_transient) || !cf_call_pause(deadline))
+		if (!cf_retry_request(cf_find_error(response, cf_is_transient), deadline))
 			break;
 	}
 	json_decref(body);

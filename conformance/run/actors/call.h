@@ -6,6 +6,7 @@
 #define KASSAY_CONFORMANCE_CALL_H
 
 #include "conformance/run/actors/history.h"
+#include "conformance/run/retry.h"
 
 /* Timestamps with a special meaning in ListOffsets. */
 enum { CF_LATEST_OFFSET = -1, CF_EARLIEST_OFFSET = -2 };
@@ -19,6 +20,7 @@ struct cf_call {
 	int64_t started_at;
 	int error; /* the Kafka error that ended the step, or 0 */
 	char message[200];
+	bool is_misled;	   /* the last response came from the wrong broker, with an error that is no redirect */
 	enum cf_kind kind; /* of the violation that ended the step */
 	const char *field;
 };
@@ -45,10 +47,6 @@ __attribute__((format(printf, 3, 4))) void cf_call_wrong_value(struct cf_call *c
 
 /* The time until which an actor retries, or waits for progress. */
 int64_t cf_call_deadline(const struct cf_call *call);
-/* Pauses before a retry. False if the deadline has passed. */
-bool cf_call_pause(int64_t deadline);
-/* Whether a client retries after this error. */
-bool cf_is_transient(int error);
 /* The first error code at any depth of a response, or 0. */
 int cf_first_error(json_t *response);
 

@@ -3,33 +3,42 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/text/array.h"
+
 void cf_commits_add(struct cf_history *history, const char *group, json_t *partition, json_t *value,
-		    json_t *transaction)
+		    const struct cf_transaction *transaction)
 {
-	json_array_append_new(cf_array_member(history->commits, cf_text(partition, "key")),
-			      json_pack("{s:s, s:o, s:O*, s:I}", "group", group, "value", value, "transaction",
-					transaction, "at", ++history->clock));
+	struct cf_log *log = cf_log_of(history, partition);
+	struct cf_commit commit = {.value = value, .transaction = transaction, .at = ++history->clock};
+
+	snprintf(commit.group, sizeof commit.group, "%s", group);
+	if (KT_RESERVE(log->commits, log->commits_capacity, log->ncommits + 1)) {
+		log->commits[log->ncommits++] = commit;
+	} else {
+		history->out_of_memory = true;
+		json_decref(value);
+	}
 }
 
-static bool is_in_state(json_t *commit, const char *group, const char *state)
+static bool is_in_state(const struct cf_commit *commit, const char *group, enum cf_txn_state state)
 {
-	return strcmp(cf_text(commit, "group"), group) == 0 && strcmp(cf_entry_state(commit), state) == 0;
+	return strncmp(commit->group, group, sizeof commit->group - 1) == 0 &&
+	       cf_state_of(commit->transaction) == state;
 }
 
-bool cf_commits_pending(const struct cf_history *history, const char *group, json_t *partition)
+bool cf_commits_pending(struct cf_history *history, const char *group, json_t *partition)
 {
-	json_t *commit;
-	size_t i;
+	const struct cf_log *log = cf_log_of(history, partition);
 
-	json_array_foreach (json_object_get(history->commits, cf_text(partition, "key")), i, commit)
-		if (is_in_state(commit, group, "open"))
+	for (size_t i = 0; i < log->ncommits; i++)
+		if (is_in_state(&log->commits[i], group, CF_TXN_OPEN))
 			return true;
 	return false;
 }
 
-static json_int_t effective_at(json_t *commit)
+static json_int_t effective_at(const struct cf_commit *commit)
 {
-	return cf_integer(json_object_get(commit, "transaction"), "endedAt", cf_integer(commit, "at", 0));
+	return commit->transaction ? commit->transaction->ended_at : commit->at;
 }
 
 static json_t *entry_for(json_t *offsets, json_t *partition)
@@ -45,32 +54,35 @@ static json_t *entry_for(json_t *offsets, json_t *partition)
 }
 
 /* The name of the first field of a commit that the entry does not show, or NULL. */
-static const char *difference(json_t *commit, json_t *entry)
+static const char *difference(const struct cf_commit *commit, json_t *entry)
 {
 	const char *name;
 	json_t *value;
 
 	if (!commit || !entry)
-		return commit == entry ? NULL : "offset";
-	json_object_foreach (json_object_get(commit, "value"), name, value)
+		return !commit && !entry ? NULL : "offset";
+	json_object_foreach (commit->value, name, value)
 		if (json_object_get(entry, name) && !json_equal(value, json_object_get(entry, name)))
 			return name;
 	return NULL;
 }
 
 /* Where commits and transactions overlap, Kafka keeps the last one written. The last to take effect is right too. */
-const char *cf_commits_compare(const struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
+const char *cf_commits_compare(struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
 			       char *why, size_t size)
 {
-	json_t *entry = entry_for(offsets, partition), *written = NULL, *effective = NULL, *commit;
+	const struct cf_log *log = cf_log_of(history, partition);
+	const struct cf_commit *written = NULL, *effective = NULL;
+	json_t *entry = entry_for(offsets, partition);
 	const char *field;
-	size_t i;
 
-	json_array_foreach (json_object_get(history->commits, cf_text(partition, "key")), i, commit) {
-		if (!is_in_state(commit, group, "committed"))
+	for (size_t i = 0; i < log->ncommits; i++) {
+		const struct cf_commit *commit = &log->commits[i];
+
+		if (!is_in_state(commit, group, CF_TXN_COMMITTED))
 			continue;
 		written = commit;
-		if (effective_at(commit) >= effective_at(effective))
+		if (!effective || effective_at(commit) >= effective_at(effective))
 			effective = commit;
 	}
 	field = difference(written, entry);
@@ -80,7 +92,7 @@ const char *cf_commits_compare(const struct cf_history *history, const char *gro
 		snprintf(why, size,
 			 "OffsetFetch returned offset %lld for partition %s, but the group's last commit is %lld%s",
 			 (long long)cf_integer(entry, "offset", -1), cf_text(partition, "label"),
-			 (long long)cf_integer(json_object_get(written, "value"), "offset", -1),
+			 (long long)cf_integer(written ? written->value : NULL, "offset", -1),
 			 entry && written ? "" : " (-1 means no committed offset)");
 	else
 		snprintf(why, size,

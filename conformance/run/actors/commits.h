@@ -6,12 +6,12 @@
 
 /* value is {"offset", "metadata"} and maybe "leaderEpoch", and is taken. transaction may be NULL. */
 void cf_commits_add(struct cf_history *history, const char *group, json_t *partition, json_t *value,
-		    json_t *transaction);
+		    const struct cf_transaction *transaction);
 /* Whether an open transaction has an offset for the partition. */
-bool cf_commits_pending(const struct cf_history *history, const char *group, json_t *partition);
+bool cf_commits_pending(struct cf_history *history, const char *group, json_t *partition);
 /* Returns NULL if `offsets`, the subject of `committed`, has the right entry for the partition. Otherwise returns the
  * member that differs, and fills why. */
-const char *cf_commits_compare(const struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
+const char *cf_commits_compare(struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
 			       char *why, size_t size);
 
 #endif

@@ -13,64 +13,59 @@ enum { VALIDATES_SINCE = 3 };
 struct delivery {
 	struct cf_call *call;
 	const char *label;
-	json_t *log;
+	const struct cf_log *log;
 	size_t readable; /* entries of the log that the consumer may reach */
 	bool committed_only;
 	struct cf_abort_filter filter;
 	json_int_t position, delivered;
 };
 
-static bool reads_committed(const struct cf_call *call)
+static size_t readable(const struct cf_log *log, bool committed_only)
 {
-	return cf_integer(call->args, "isolationLevel", 0) == 1;
-}
-
-static size_t readable(const struct cf_call *call, json_t *log)
-{
-	return reads_committed(call) ? cf_log_stable(log) : json_array_size(log);
+	return committed_only ? cf_log_stable(log) : log->n;
 }
 
 json_int_t cf_delivery_goal(struct cf_call *call, json_t *partition)
 {
-	json_t *log = cf_log_of(call->run->history, partition);
+	const struct cf_log *log = cf_log_of(call->run->history, partition);
 
-	return cf_entry_offset(json_array_get(log, readable(call, log) - 1)) + 1;
+	return cf_log_end(log, readable(log, cf_integer(call->args, "isolationLevel", 0) == 1));
 }
 
-static bool is_aborted(json_t *entry)
+static bool is_aborted(const struct cf_entry *entry)
 {
-	return strcmp(cf_entry_state(entry), "aborted") == 0;
+	return cf_state_of(entry->transaction) == CF_TXN_ABORTED;
 }
 
 /* Whether compaction may have removed an entry. */
-static bool is_obsolete(json_t *log, size_t index)
+static bool is_obsolete(const struct cf_log *log, size_t index)
 {
-	json_t *key = json_object_get(json_object_get(json_array_get(log, index), "record"), "key");
+	json_t *key = json_object_get(log->entries[index].record, "key");
 
-	for (size_t i = index + 1; i < json_array_size(log); i++)
-		if (strcmp(cf_entry_state(json_array_get(log, i)), "committed") == 0 &&
-		    json_equal(key, json_object_get(json_object_get(json_array_get(log, i), "record"), "key")))
+	for (size_t i = index + 1; i < log->n; i++)
+		if (cf_state_of(log->entries[i].transaction) == CF_TXN_COMMITTED &&
+		    json_equal(key, json_object_get(log->entries[i].record, "key")))
 			return true;
-	return is_aborted(json_array_get(log, index));
+	return is_aborted(&log->entries[index]);
 }
 
 /* Moves the position forward over offsets that were not delivered. */
 static void skip_to(struct delivery *d, json_int_t offset)
 {
 	for (size_t i = cf_log_search(d->log, d->position); i < cf_log_search(d->log, offset); i++) {
-		json_t *entry = json_array_get(d->log, i);
+		const struct cf_entry *entry = &d->log->entries[i];
 
 		if ((d->committed_only && is_aborted(entry)) ||
 		    (cf_flag(d->call->args, "compacted") && is_obsolete(d->log, i)))
 			continue;
 		cf_call_violation(d->call, CF_KIND_LOST,
 				  "the consumer never received the record at offset %lld of partition %s%s",
-				  (long long)cf_entry_offset(entry), d->label,
+				  (long long)entry->offset, d->label,
 				  is_aborted(entry)
 					  ? "; read_uncommitted must also return the records of aborted transactions"
-				  : strcmp(cf_entry_state(entry), "open") == 0 ? ", whose transaction is still open"
-				  : json_object_get(entry, "transaction")      ? ", whose transaction was committed"
-									       : ", which the broker had acknowledged");
+				  : cf_state_of(entry->transaction) == CF_TXN_OPEN ? ", whose transaction is still open"
+				  : entry->transaction				   ? ", whose transaction was committed"
+						       : ", which the broker had acknowledged");
 	}
 	if (offset > d->position)
 		d->position = offset;
@@ -93,7 +88,8 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 {
 	json_int_t offset = cf_integer(record, "offset", -1);
 	size_t index = cf_log_search(d->log, offset);
-	json_t *entry = json_array_get(d->log, index), *expected;
+	const struct cf_entry *entry = index < d->log->n ? &d->log->entries[index] : NULL;
+	json_t *expected;
 	struct cf_mismatch why = {0};
 
 	if (offset < d->position)
@@ -101,7 +97,7 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 	skip_to(d, offset);
 	d->position = offset + 1;
 	d->delivered++;
-	if (cf_entry_offset(entry) != offset)
+	if (!entry || entry->offset != offset)
 		cf_call_violation(d->call, CF_KIND_DUPLICATED,
 				  "the consumer received a record at offset %lld of partition %s, but no Produce was "
 				  "acknowledged at that offset",
@@ -111,7 +107,7 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 				  "a read_committed consumer received offset %lld of partition %s, which is %s",
 				  (long long)offset, d->label,
 				  is_aborted(entry) ? "in an aborted transaction" : "in or after an open transaction");
-	expected = json_copy(json_object_get(entry, "record"));
+	expected = entry ? json_copy(entry->record) : NULL;
 	if (broker_time)
 		json_object_del(expected, "timestamp");
 	if (expected && !cf_match(expected, record, &why))
@@ -128,7 +124,7 @@ static void deliver_batch(struct delivery *d, json_t *batch, json_t *records, si
 		       cf_abort_filter_skips(&d->filter, batch, count > 0 ? json_array_get(records, first) : NULL);
 
 	if (!cf_flag(batch, "crcIsRight"))
-		cf_call_violation(d->call, CF_KIND_CORRUPT_BATCH,
+		cf_call_violation(d->call, CF_KIND_WRONG_CRC,
 				  "the batch at offset %lld of partition %s has a wrong CRC",
 				  (long long)cf_integer(batch, "baseOffset", 0), d->label);
 	for (size_t i = 0; !skipped && !(attributes & KW_A_CONTROL) && (json_int_t)i < count; i++)
@@ -136,20 +132,23 @@ static void deliver_batch(struct delivery *d, json_t *batch, json_t *records, si
 	skip_to(d, last + 1);
 }
 
-json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, json_t *cursor)
+json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, struct cf_cursor *cursor,
+		      bool committed_only)
 {
 	struct delivery d = {.call = call,
 			     .label = cf_text(partition, "label"),
 			     .log = cf_log_of(call->run->history, partition),
-			     .committed_only = reads_committed(call),
+			     .committed_only = committed_only,
 			     .filter = cf_abort_filter_new(fetched),
-			     .position = cf_integer(cursor, "position", 0)};
+			     .position = cursor->position};
 	json_t *decoded = json_pack("{s:[], s:[]}", "records", "batches"),
 	       *records = json_object_get(decoded, "records");
 	json_t *batch, *last;
 	size_t i, first = 0;
 
-	d.readable = readable(call, d.log);
+	d.readable = readable(d.log, committed_only);
+	if (!cursor->has_fetched)
+		cursor->batch_epoch = -1;
 	cf_records_decode(fetched, decoded);
 	last = json_array_get(records, json_array_size(records) - 1);
 	if (json_object_get(last, "unreadable"))
@@ -161,40 +160,41 @@ json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, 
 					  "a batch of partition %s has an invalid base offset", d.label);
 		if (cf_call_ok(call))
 			deliver_batch(&d, batch, records, first);
-		json_object_set(cursor, "batchEpoch", json_object_get(batch, "partitionLeaderEpoch"));
+		cursor->batch_epoch = cf_integer(batch, "partitionLeaderEpoch", -1);
 		first += (size_t)cf_integer(batch, "count", 0);
 	}
 	json_decref(decoded);
 	cf_abort_filter_fini(&d.filter);
-	json_object_set_new(cursor, "position", json_integer(d.position));
-	json_object_set(cursor, "leaderEpoch", json_object_get(partition, "leaderEpoch"));
+	cursor->position = d.position;
+	cursor->has_fetched = true;
+	cursor->end = cf_integer(fetched, committed_only ? "lastStableOffset" : "highWatermark", -1);
+	cursor->leader_epoch = cf_integer(partition, "leaderEpoch", -1);
 	return d.delivered;
 }
 
-void cf_delivery_validate(struct cf_call *call, json_t *partition, json_t *cursor)
+void cf_delivery_validate(struct cf_call *call, json_t *partition, const struct cf_cursor *cursor)
 {
 	struct cf_versions versions = CF_ANY_VERSION;
 	json_t *topics, *response;
 	json_int_t end;
 	int min, max;
 
-	if (cf_integer(cursor, "batchEpoch", -1) < 0 || cf_integer(partition, "leaderEpoch", -1) < 0 ||
+	if (!cursor->has_fetched || cursor->batch_epoch < 0 || cf_integer(partition, "leaderEpoch", -1) < 0 ||
 	    !cf_target_lists(call->run->target->apis, KW_API_OffsetForLeaderEpoch, &min, &max) || max < VALIDATES_SINCE)
 		return;
 	versions.min = VALIDATES_SINCE;
 	topics = json_array();
 	cf_partition_add(topics, "topic", "partitions", partition,
-			 json_pack("{s:O, s:O, s:O}", "partition", json_object_get(partition, "partition"),
+			 json_pack("{s:O, s:O, s:I}", "partition", json_object_get(partition, "partition"),
 				   "currentLeaderEpoch", json_object_get(partition, "leaderEpoch"), "leaderEpoch",
-				   json_object_get(cursor, "batchEpoch")));
+				   cursor->batch_epoch));
 	response = cf_call_ask(call, cf_leader_of(partition), KW_API_OffsetForLeaderEpoch, versions,
 			       json_pack("{s:i, s:o}", "replicaId", -1, "topics", topics));
 	end = cf_integer(cf_partition_result(response, "topics", "topic", "partitions", "partition", partition),
 			 "endOffset", -1);
-	if (end < cf_integer(cursor, "position", 0))
+	if (end < cursor->position)
 		cf_call_wrong_value(call, "endOffset",
 				    "OffsetForLeaderEpoch returned end offset %lld for partition %s, so a consumer at "
 				    "offset %lld wrongly concludes that the log was truncated",
-				    (long long)end, cf_text(partition, "label"),
-				    (long long)cf_integer(cursor, "position", 0));
+				    (long long)end, cf_text(partition, "label"), (long long)cursor->position);
 }

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/text/array.h"
+
 /* Timestamps lie in the past, and within any broker's limits. */
 enum { START_AGO_S = 120, WHOLE = 100 };
 
@@ -19,9 +21,6 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 			kt_fail(err, KT_ENOMEM, "out of memory");
 			return NULL;
 		}
-		history->logs = json_object();
-		history->starts = json_object();
-		history->commits = json_object();
 		history->start_ms = (int64_t)(time(NULL) - START_AGO_S) * 1000;
 	}
 	for (size_t i = 0; i < history->nactors; i++)
@@ -36,9 +35,8 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 	}
 	actor = &history->actors[history->nactors++];
 	*actor = (struct cf_actor){
-		.producer = {.id = -1, .epoch = -1, .sequences = json_object(), .recent = json_array()},
-		.cursors = json_object(),
-		.sessions = json_object(),
+		.producer = {.id = -1, .epoch = -1, .recent = json_array()},
+		.index = history->nactors - 1,
 		.member = {.generation = -1, .owned = json_object()},
 	};
 	snprintf(actor->name, sizeof actor->name, "%s", name);
@@ -47,21 +45,27 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 
 static void actor_fini(struct cf_actor *actor)
 {
-	json_t *owned[] = {actor->producer.transaction,
-			   actor->producer.sequences,
-			   actor->producer.recent,
-			   actor->cursors,
-			   actor->sessions,
-			   actor->member.spec,
-			   actor->member.owned,
-			   actor->member.assigned,
-			   actor->member.metadata,
-			   actor->member.assignment,
+	json_t *owned[] = {actor->producer.recent, actor->member.spec,	   actor->member.owned,
+			   actor->member.assigned, actor->member.metadata, actor->member.assignment,
 			   actor->member.sync};
 
 	for (size_t i = 0; i < sizeof owned / sizeof(json_t *); i++)
 		json_decref(owned[i]);
+	for (size_t i = 0; i < actor->nsessions; i++)
+		json_decref(actor->sessions[i].partitions);
+	free(actor->sessions);
 	cf_request_fini(&actor->member.request);
+}
+
+static void log_clear(struct cf_log *log)
+{
+	for (size_t i = 0; i < log->n; i++)
+		json_decref(log->entries[i].record);
+	for (size_t i = 0; i < log->ncommits; i++)
+		json_decref(log->commits[i].value);
+	free(log->entries);
+	free(log->commits);
+	*log = (struct cf_log){.key = log->key, .next = log->next};
 }
 
 void cf_history_free(struct cf_history *history)
@@ -70,28 +74,37 @@ void cf_history_free(struct cf_history *history)
 		return;
 	for (size_t i = 0; i < history->nactors; i++)
 		actor_fini(&history->actors[i]);
-	json_decref(history->logs);
-	json_decref(history->starts);
-	json_decref(history->commits);
+	for (struct cf_log *log = history->logs, *next; log; log = next) {
+		next = log->next;
+		log_clear(log);
+		json_decref(log->key);
+		free(log);
+	}
+	for (struct cf_transaction *transaction = history->transactions, *next; transaction; transaction = next) {
+		next = transaction->next;
+		json_decref(transaction->added);
+		free(transaction);
+	}
+	if (history->racer)
+		history->racer->free(history->racer);
+	log_clear(&history->spare);
 	free(history);
 }
 
 /* Without topic ids, a new topic of the same name has the same partition keys. */
 void cf_history_forget(struct cf_history *history, json_t *partition)
 {
-	const char *key = cf_text(partition, "key");
-
-	json_object_del(history->logs, key);
-	json_object_del(history->starts, key);
-	json_object_del(history->commits, key);
+	log_clear(cf_log_of(history, partition));
 	for (size_t i = 0; i < history->nactors; i++) {
-		struct cf_actor *actor = &history->actors[i];
-
-		json_object_del(actor->cursors, key);
-		json_object_clear(actor->sessions);
-		json_object_del(actor->producer.sequences, key);
-		json_array_clear(actor->producer.recent);
+		cf_sessions_reset(&history->actors[i]);
+		json_array_clear(history->actors[i].producer.recent);
 	}
+}
+
+void cf_sessions_reset(struct cf_actor *actor)
+{
+	for (size_t i = 0; i < actor->nsessions; i++)
+		actor->sessions[i].id = actor->sessions[i].epoch = 0;
 }
 
 static const char *topic_with_id(const struct cf_run *run, const char *id)
@@ -136,49 +149,70 @@ void cf_partition_add(json_t *topics, const char *name, const char *list, json_t
 	json_array_append_new(topics, json_pack("{s:O, s:[o]}", name, topic, list, element));
 }
 
-json_t *cf_log_of(struct cf_history *history, json_t *partition)
+enum cf_txn_state cf_state_of(const struct cf_transaction *transaction)
 {
-	return cf_array_member(history->logs, cf_text(partition, "key"));
+	return transaction ? transaction->state : CF_TXN_COMMITTED;
 }
 
-json_int_t cf_entry_offset(json_t *entry)
+struct cf_log *cf_log_of(struct cf_history *history, json_t *partition)
 {
-	return cf_integer(json_object_get(entry, "record"), "offset", -1);
+	json_t *key = json_object_get(partition, "key");
+	struct cf_log *log;
+
+	for (log = history->logs; log; log = log->next)
+		if (log->key == key || json_equal(log->key, key))
+			return log;
+	log = calloc(1, sizeof *log);
+	if (!log) {
+		history->out_of_memory = true;
+		return &history->spare;
+	}
+	log->key = json_incref(key);
+	log->next = history->logs;
+	history->logs = log;
+	return log;
 }
 
-const char *cf_entry_state(json_t *entry)
+void cf_log_insert(struct cf_history *history, struct cf_log *log, size_t index, struct cf_entry entry)
 {
-	json_t *transaction = json_object_get(entry, "transaction");
-
-	return transaction ? cf_text(transaction, "state") : "committed";
+	if (history->out_of_memory || !KT_RESERVE(log->entries, log->capacity, log->n + 1)) {
+		history->out_of_memory = true;
+		return;
+	}
+	memmove(log->entries + index + 1, log->entries + index, (log->n++ - index) * sizeof entry);
+	log->entries[index] = entry;
+	json_incref(entry.record);
 }
 
-json_int_t cf_log_start(const struct cf_history *history, json_t *partition)
+json_int_t cf_log_offset(const struct cf_log *log, size_t index)
 {
-	return cf_integer(history->starts, cf_text(partition, "key"), 0);
+	return index < log->n ? log->entries[index].offset : -1;
 }
 
-json_int_t cf_log_percentile(struct cf_history *history, json_t *partition, json_int_t percent)
+json_int_t cf_log_end(const struct cf_log *log, size_t count)
 {
-	json_int_t start = cf_log_start(history, partition);
-	json_t *log = cf_log_of(history, partition);
-	size_t first = cf_log_search(log, start), end = cf_log_stable(log);
+	return count > 0 ? cf_log_offset(log, count - 1) + 1 : 0;
+}
+
+json_int_t cf_log_percentile(const struct cf_log *log, json_int_t percent)
+{
+	size_t first = cf_log_search(log, log->start), end = cf_log_stable(log);
 
 	if (first >= end || percent <= 0)
-		return start;
+		return log->start;
 	if (percent >= WHOLE)
-		return cf_entry_offset(json_array_get(log, end - 1)) + 1;
-	return cf_entry_offset(json_array_get(log, first + (end - first) * (size_t)percent / WHOLE));
+		return cf_log_end(log, end);
+	return cf_log_offset(log, first + (end - first) * (size_t)percent / WHOLE);
 }
 
-size_t cf_log_search(json_t *log, json_int_t offset)
+size_t cf_log_search(const struct cf_log *log, json_int_t offset)
 {
-	size_t low = 0, high = json_array_size(log);
+	size_t low = 0, high = log->n;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (cf_entry_offset(json_array_get(log, middle)) < offset)
+		if (log->entries[middle].offset < offset)
 			low = middle + 1;
 		else
 			high = middle;
@@ -186,11 +220,11 @@ size_t cf_log_search(json_t *log, json_int_t offset)
 	return low;
 }
 
-size_t cf_log_stable(json_t *log)
+size_t cf_log_stable(const struct cf_log *log)
 {
 	size_t n = 0;
 
-	while (n < json_array_size(log) && strcmp(cf_entry_state(json_array_get(log, n)), "open") != 0)
+	while (n < log->n && cf_state_of(log->entries[n].transaction) != CF_TXN_OPEN)
 		n++;
 	return n;
 }

@@ -9,13 +9,66 @@
 
 enum { CF_ACTORS = 32, CF_ID_SIZE = 256 };
 
+enum cf_txn_state { CF_TXN_OPEN, CF_TXN_COMMITTED, CF_TXN_ABORTED };
+
+struct cf_transaction {
+	enum cf_txn_state state;
+	json_int_t ended_at; /* on the history's clock */
+	json_t *added;	     /* has the keys of its partitions */
+	struct cf_transaction *next;
+};
+
+/* An acknowledged record. */
+struct cf_entry {
+	json_int_t offset;
+	json_t *record;				  /* the pattern for what a consumer must receive */
+	const struct cf_transaction *transaction; /* or NULL */
+};
+
+/* An acknowledged offset commit. */
+struct cf_commit {
+	char group[CF_ID_SIZE];
+	json_t *value;				  /* the fields that OffsetFetch must return */
+	const struct cf_transaction *transaction; /* or NULL */
+	json_int_t at;				  /* on the history's clock */
+};
+
+/* One consumer's place in one partition. */
+struct cf_cursor {
+	json_int_t position;
+	json_int_t session_offset; /* the position that its fetch session knows */
+	int turns_missed;	   /* responses of that session in a row without this partition */
+	bool has_fetched;	   /* the following are known */
+	json_int_t end;		   /* the high watermark or last stable offset */
+	json_int_t leader_epoch;
+	json_int_t batch_epoch; /* of the last batch before the position, or -1 */
+};
+
+/* All that is known of one partition. */
+struct cf_log {
+	json_t *key;
+	json_int_t start;	  /* the log start offset */
+	struct cf_entry *entries; /* by offset */
+	size_t n, capacity;
+	struct cf_commit *commits; /* oldest first */
+	size_t ncommits, commits_capacity;
+	struct cf_cursor cursors[CF_ACTORS]; /* by the actor's index */
+	json_int_t sequences[CF_ACTORS];     /* the next one of each producer */
+	struct cf_log *next;
+};
+
+/* A fetch session with one broker. */
+struct cf_session {
+	json_int_t leader, id, epoch; /* id 0: there is none */
+	json_t *partitions;	      /* key -> partition */
+};
+
 struct cf_producer {
 	json_int_t id; /* -1 until `init` */
 	int epoch;
-	char transactional_id[CF_ID_SIZE]; /* or "" */
-	json_t *transaction;		   /* the open one, or NULL: {"state", "added", "endedAt"} */
-	json_t *sequences;		   /* partition key -> next sequence */
-	json_t *recent;			   /* the last Produce requests, for `retry` */
+	char transactional_id[CF_ID_SIZE];  /* or "" */
+	struct cf_transaction *transaction; /* the open one, or NULL */
+	json_t *recent;			    /* the last Produce requests, for `retry` */
 };
 
 enum cf_protocol { CF_EAGER, CF_COOPERATIVE, CF_CONSUMER };
@@ -51,18 +104,30 @@ struct cf_member {
 
 struct cf_actor {
 	char name[CF_ACTOR_SIZE];
+	size_t index;
 	struct cf_producer producer;
-	json_t *cursors;  /* partition key -> {"position", "end"} */
-	json_t *sessions; /* leader -> {"id", "epoch", "partitions"} */
+	struct cf_session *sessions;
+	size_t nsessions, sessions_capacity;
 	struct cf_member member;
+};
+
+struct cf_call;
+
+/* A client that reads while the requests of other actors are in flight; see racer.c. */
+struct cf_racer {
+	void (*read_during)(struct cf_call *call, const struct cf_request *request);
+	void (*end_step)(struct cf_call *call);
+	void (*free)(struct cf_racer *racer);
 };
 
 struct cf_history {
 	struct cf_actor actors[CF_ACTORS];
 	size_t nactors;
-	json_t *logs;	    /* partition key -> array of {"record", "transaction"}, by offset */
-	json_t *starts;	    /* partition key -> log start offset, after `trim` */
-	json_t *commits;    /* partition key -> array of {"group", "value", "transaction", "at"}, oldest first */
+	struct cf_log *logs;
+	struct cf_transaction *transactions;
+	struct cf_racer *racer; /* or NULL */
+	bool out_of_memory;	/* the history is incomplete, and `spare` stands in for new logs */
+	struct cf_log spare;
 	json_int_t clock;   /* orders commits and the ends of transactions */
 	json_int_t written; /* the number of records so far; makes each one unique */
 	int64_t start_ms;   /* the timestamp of the first record */
@@ -82,17 +147,24 @@ json_t *cf_partition_new(const struct cf_run *run, const char *topic, const char
  */
 void cf_partition_add(json_t *topics, const char *name, const char *list, json_t *partition, json_t *element);
 
-/* The acknowledged records of a partition. Borrowed. */
-json_t *cf_log_of(struct cf_history *history, json_t *partition);
-json_int_t cf_entry_offset(json_t *entry);
-/* "committed", "aborted" or "open"; a record outside transactions is committed. */
-const char *cf_entry_state(json_t *entry);
-json_int_t cf_log_start(const struct cf_history *history, json_t *partition);
+/* Makes an actor's next fetches begin new sessions. */
+void cf_sessions_reset(struct cf_actor *actor);
+/* What is outside transactions counts as committed. */
+enum cf_txn_state cf_state_of(const struct cf_transaction *transaction);
+
+/* Creates the log on first use; never NULL. */
+struct cf_log *cf_log_of(struct cf_history *history, json_t *partition);
+/* Inserts an entry before entries[index], and keeps a reference to its record. */
+void cf_log_insert(struct cf_history *history, struct cf_log *log, size_t index, struct cf_entry entry);
+/* The offset of entries[index]; -1 if there is no such entry. */
+json_int_t cf_log_offset(const struct cf_log *log, size_t index);
+/* The offset after the first `count` entries. */
+json_int_t cf_log_end(const struct cf_log *log, size_t count);
 /* The offset at a percentage of the records between the log start and the first open transaction. */
-json_int_t cf_log_percentile(struct cf_history *history, json_t *partition, json_int_t percent);
+json_int_t cf_log_percentile(const struct cf_log *log, json_int_t percent);
 /* The index of the first entry at or after an offset. */
-size_t cf_log_search(json_t *log, json_int_t offset);
+size_t cf_log_search(const struct cf_log *log, json_int_t offset);
 /* The number of entries before the first open transaction. */
-size_t cf_log_stable(json_t *log);
+size_t cf_log_stable(const struct cf_log *log);
 
 #endif

@@ -199,7 +199,8 @@ static void compare(const struct reading *reading, json_t *newest, int version, 
 		if (why.field && strcmp(why.field, "offset") != 0)
 			cf_call_wrong_value(reading->call, why.field, "%s", text);
 		else
-			cf_call_violation(reading->call, CF_KIND_COMMITTED_OFFSET, "%s", text);
+			cf_call_violation(reading->call, all_topics ? CF_KIND_WRONG_STATE : CF_KIND_COMMITTED_OFFSET,
+					  "%s", text);
 	}
 	json_decref(offsets);
 }
@@ -281,7 +282,7 @@ static json_t *read_history(struct reading *reading, int version)
 
 		if (!field)
 			return offsets;
-		if ((reading->stable && version >= WITH_REQUIRE_STABLE) || !cf_call_pause(deadline)) {
+		if ((reading->stable && version >= WITH_REQUIRE_STABLE) || !cf_retry_until(deadline)) {
 			if (strcmp(field, "offset") == 0)
 				cf_call_violation(call, CF_KIND_COMMITTED_OFFSET, "%s", why);
 			else

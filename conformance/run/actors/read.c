@@ -4,6 +4,7 @@
 
 #include "conformance/run/actors/delivery.h"
 #include "conformance/run/verbs/verbs.h"
+#include "lib/text/array.h"
 
 enum { TURNS_PER_PARTITION = 3, MAX_WAIT_MS = 50, MAX_BYTES = 50 << 20, PARTITION_MAX_BYTES = 1 << 20 };
 
@@ -32,19 +33,36 @@ const struct cf_arg cf_args_read[] = {
 struct reader {
 	struct cf_call *call;
 	json_t *partitions;
-	json_t *session; /* "partitions" maps keys to {"partition", "offset"} as the broker knows them */
+	struct cf_session *session;
 	json_int_t records, fetches;
 	int error; /* transient, of the last response */
 };
 
-static json_t *cursor_of(const struct reader *r, json_t *partition)
+static struct cf_cursor *cursor_of(const struct reader *r, json_t *partition)
 {
-	return cf_object_member(r->call->actor->cursors, cf_text(partition, "key"));
+	return &cf_log_of(r->call->run->history, partition)->cursors[r->call->actor->index];
+}
+
+static json_int_t known_end(const struct cf_cursor *cursor)
+{
+	return cursor->has_fetched ? cursor->end : -1;
+}
+
+/* NULL without memory. */
+static struct cf_session *session_with(struct cf_actor *actor, json_int_t leader)
+{
+	for (size_t i = 0; i < actor->nsessions; i++)
+		if (actor->sessions[i].leader == leader)
+			return &actor->sessions[i];
+	if (!KT_RESERVE(actor->sessions, actor->sessions_capacity, actor->nsessions + 1))
+		return NULL;
+	actor->sessions[actor->nsessions] = (struct cf_session){.leader = leader, .partitions = json_object()};
+	return &actor->sessions[actor->nsessions++];
 }
 
 static bool is_incremental(const struct reader *r)
 {
-	return cf_integer(r->session, "id", 0) != 0;
+	return r->session->id != 0;
 }
 
 static json_t *find_partition(const struct reader *r, const char *key)
@@ -60,13 +78,11 @@ static json_t *find_partition(const struct reader *r, const char *key)
 
 static json_t *forget_others(const struct reader *r, json_t *known)
 {
-	json_t *forgotten = json_array(), *entry;
+	json_t *forgotten = json_array(), *partition;
 	const char *key;
 	void *next;
 
-	json_object_foreach_safe (known, next, key, entry) {
-		json_t *partition = json_object_get(entry, "partition");
-
+	json_object_foreach_safe (known, next, key, partition) {
 		if (find_partition(r, key))
 			continue;
 		cf_partition_add(forgotten, "topic", "partitions", partition,
@@ -79,19 +95,20 @@ static json_t *forget_others(const struct reader *r, json_t *known)
 /* An incremental request names only the partitions whose position has changed. */
 static json_t *fetch_body(struct reader *r)
 {
-	json_t *args = r->call->args, *known = cf_object_member(r->session, "partitions"), *topics = json_array();
+	json_t *args = r->call->args, *known = r->session->partitions, *topics = json_array();
 	json_t *partition;
 	size_t i;
 
 	if (!is_incremental(r))
 		json_object_clear(known);
 	json_array_foreach (r->partitions, i, partition) {
-		json_int_t position = cf_integer(cursor_of(r, partition), "position", 0);
+		json_int_t position = cursor_of(r, partition)->position;
 		const char *key = cf_text(partition, "key");
 
-		if (cf_integer(json_object_get(known, key), "offset", -1) == position)
+		if (json_object_get(known, key) && cursor_of(r, partition)->session_offset == position)
 			continue;
-		json_object_set_new(known, key, json_pack("{s:O, s:I}", "partition", partition, "offset", position));
+		json_object_set(known, key, partition);
+		cursor_of(r, partition)->session_offset = position;
 		cf_partition_add(topics, "topic", "partitions", partition,
 				 json_pack("{s:O, s:O, s:I, s:I}", "partition", json_object_get(partition, "partition"),
 					   "currentLeaderEpoch", json_object_get(partition, "leaderEpoch"),
@@ -100,21 +117,17 @@ static json_t *fetch_body(struct reader *r)
 	}
 	return json_pack("{s:i, s:i, s:I, s:I, s:I, s:I, s:o, s:o}", "maxWaitMs", MAX_WAIT_MS, "minBytes", 1,
 			 "maxBytes", cf_integer(args, "maxBytes", MAX_BYTES), "isolationLevel",
-			 cf_integer(args, "isolationLevel", 0), "sessionId", cf_integer(r->session, "id", 0),
-			 "sessionEpoch", cf_integer(r->session, "epoch", cf_flag(args, "session") ? 0 : -1), "topics",
-			 topics, "forgottenTopicsData", forget_others(r, known));
+			 cf_integer(args, "isolationLevel", 0), "sessionId", r->session->id, "sessionEpoch",
+			 cf_flag(args, "session") ? r->session->epoch : -1, "topics", topics, "forgottenTopicsData",
+			 forget_others(r, known));
 }
 
 static void advance_session(struct reader *r, json_t *response)
 {
 	json_int_t id = cf_integer(response, "sessionId", 0);
 
-	if (!id || cf_error_code(response) || !cf_flag(r->call->args, "session")) {
-		json_object_clear(r->session);
-		return;
-	}
-	json_object_set_new(r->session, "id", json_integer(id));
-	json_object_set_new(r->session, "epoch", json_integer(cf_integer(r->session, "epoch", 0) + 1));
+	r->session->id = cf_error_code(response) || !cf_flag(r->call->args, "session") ? 0 : id;
+	r->session->epoch = r->session->id ? r->session->epoch + 1 : 0;
 }
 
 static void note_error(struct reader *r, int error)
@@ -129,8 +142,8 @@ static void note_error(struct reader *r, int error)
 /* Returns whether the position moved towards the end of the history. */
 static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
 {
-	json_t *cursor = cursor_of(r, partition);
-	json_int_t before = cf_integer(cursor, "position", 0);
+	struct cf_cursor *cursor = cursor_of(r, partition);
+	json_int_t before = cursor->position;
 	json_int_t replica = cf_integer(fetched, "preferredReadReplica", -1);
 	bool committed = cf_integer(r->call->args, "isolationLevel", 0) == 1;
 
@@ -143,21 +156,19 @@ static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
 				    "Fetch named replica %lld as the preferred read replica of partition %s, although "
 				    "the consumer sent no rack id",
 				    (long long)replica, cf_text(partition, "label"));
-	r->records += cf_deliver(r->call, partition, fetched, cursor);
-	json_object_set(cursor, "end", json_object_get(fetched, committed ? "lastStableOffset" : "highWatermark"));
-	return cf_integer(cursor, "position", 0) > before && before < cf_delivery_goal(r->call, partition);
+	r->records += cf_deliver(r->call, partition, fetched, cursor, committed);
+	return cursor->position > before && before < cf_delivery_goal(r->call, partition);
 }
 
 /* A client cannot reorder the partitions of a session, so the broker must take turns among them (KIP-227). */
 static void check_turns(struct reader *r, json_t *partition, json_int_t before)
 {
-	json_t *cursor = cursor_of(r, partition);
-	bool waits = is_incremental(r) && cf_integer(cursor, "position", 0) == before &&
-		     before < cf_delivery_goal(r->call, partition) && before < cf_integer(cursor, "end", 0);
-	json_int_t turns = waits ? cf_integer(cursor, "turnsMissed", 0) + 1 : 0;
+	struct cf_cursor *cursor = cursor_of(r, partition);
+	bool waits = is_incremental(r) && cursor->position == before && before < cf_delivery_goal(r->call, partition) &&
+		     before < known_end(cursor);
 
-	json_object_set_new(cursor, "turnsMissed", json_integer(turns));
-	if (turns > TURNS_PER_PARTITION * (json_int_t)json_array_size(r->partitions))
+	cursor->turns_missed = waits ? cursor->turns_missed + 1 : 0;
+	if (cursor->turns_missed > TURNS_PER_PARTITION * (int)json_array_size(r->partitions))
 		cf_call_violation(r->call, CF_KIND_CONSUMER_STALLS,
 				  "a fetch session keeps returning records of other partitions and never of "
 				  "partition %s, so the consumer cannot read that partition",
@@ -177,7 +188,7 @@ static bool take_response(struct reader *r, json_t *response)
 			cf_partition_result(response, "responses", "topic", "partitions", "partitionIndex", partition);
 
 		found += fetched != NULL;
-		json_array_append_new(before, json_integer(cf_integer(cursor_of(r, partition), "position", 0)));
+		json_array_append_new(before, json_integer(cursor_of(r, partition)->position));
 		if (fetched)
 			moved |= take_partition(r, partition, fetched);
 		else if (complete)
@@ -204,10 +215,10 @@ static json_t *unfinished(const struct reader *r)
 	size_t i;
 
 	json_array_foreach (r->partitions, i, partition) {
-		json_t *cursor = cursor_of(r, partition);
-		json_int_t end = cf_integer(cursor, "end", -1);
+		struct cf_cursor *cursor = cursor_of(r, partition);
+		json_int_t end = known_end(cursor);
 
-		if (end < cf_delivery_goal(r->call, partition) || cf_integer(cursor, "position", 0) < end)
+		if (end < cf_delivery_goal(r->call, partition) || cursor->position < end)
 			return partition;
 	}
 	return NULL;
@@ -219,8 +230,8 @@ static void report_stall(struct reader *r, json_t *partition)
 {
 	bool committed = cf_integer(r->call->args, "isolationLevel", 0) == 1;
 	const char *bound = committed ? "last stable offset" : "high watermark";
-	long long position = cf_integer(cursor_of(r, partition), "position", 0);
-	long long end = cf_integer(cursor_of(r, partition), "end", -1), goal = cf_delivery_goal(r->call, partition);
+	long long position = cursor_of(r, partition)->position;
+	long long end = known_end(cursor_of(r, partition)), goal = cf_delivery_goal(r->call, partition);
 
 	cf_call_reject(r->call, r->error);
 	if (position >= goal)
@@ -265,7 +276,7 @@ static void read_from_leader(struct reader *r)
 			return;
 		if (moved)
 			deadline = cf_call_deadline(call) + extra;
-		else if (!cf_call_pause(deadline))
+		else if (!cf_retry_until(deadline))
 			report_stall(r, unfinished(r));
 	}
 }
@@ -273,26 +284,26 @@ static void read_from_leader(struct reader *r)
 /* A consumer whose position was deleted goes on at the log start. */
 static json_int_t first_offset(const struct reader *r, json_t *partition)
 {
-	struct cf_history *history = r->call->run->history;
+	const struct cf_log *log = cf_log_of(r->call->run->history, partition);
 	json_t *percent = json_object_get(r->call->args, "fromPercent");
-	json_int_t position = cf_integer(cursor_of(r, partition), "position", 0);
+	json_int_t position = cursor_of(r, partition)->position;
 
 	if (percent)
-		return cf_log_percentile(history, partition, json_integer_value(percent));
-	return cf_integer(r->call->args, "from", MAX(position, cf_log_start(history, partition)));
+		return cf_log_percentile(log, json_integer_value(percent));
+	return cf_integer(r->call->args, "from", MAX(position, log->start));
 }
 
 static void place_cursor(const struct reader *r, json_t *partition)
 {
 	json_int_t first = first_offset(r, partition);
-	json_t *cursor = cursor_of(r, partition), *epoch = json_object_get(cursor, "leaderEpoch");
-	bool moved = epoch && !json_equal(epoch, json_object_get(partition, "leaderEpoch"));
+	struct cf_cursor *cursor = cursor_of(r, partition);
+	bool moved = cursor->has_fetched && cursor->leader_epoch != cf_integer(partition, "leaderEpoch", -1);
 
-	if (first != cf_integer(cursor, "position", 0))
-		json_object_del(cursor, "batchEpoch");
-	json_object_set_new(cursor, "position", json_integer(first));
+	if (first != cursor->position)
+		cursor->batch_epoch = -1;
+	cursor->position = first;
 	if (moved)
-		json_object_clear(r->call->actor->sessions);
+		cf_sessions_reset(r->call->actor);
 	if (moved || cf_flag(r->call->args, "resume"))
 		cf_delivery_validate(r->call, partition, cursor);
 }
@@ -308,13 +319,16 @@ int cf_verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	if (!cf_call_begin(&call, run, args, out, err))
 		return err->code;
 	if (!cf_flag(args, "session"))
-		json_object_clear(call.actor->sessions);
+		cf_sessions_reset(call.actor);
 	leaders = cf_call_leaders(&call);
 	json_object_foreach (leaders, leader, r.partitions) {
 		json_array_foreach (r.partitions, i, partition)
 			place_cursor(&r, partition);
-		r.session = cf_object_member(call.actor->sessions, leader);
-		read_from_leader(&r);
+		r.session = session_with(call.actor, cf_integer(json_array_get(r.partitions, 0), "leader", -1));
+		if (r.session)
+			read_from_leader(&r);
+		else
+			run->history->out_of_memory = true;
 	}
 	json_decref(leaders);
 	return cf_call_end(&call, json_pack("{s:I, s:I}", "records", r.records, "fetches", r.fetches));

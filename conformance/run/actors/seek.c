@@ -17,34 +17,29 @@ const struct cf_arg cf_args_seek[] = {
 	{0},
 };
 
-static json_int_t time_of(json_t *entry)
+static json_int_t time_of(const struct cf_log *log, size_t index)
 {
-	return cf_integer(json_object_get(entry, "record"), "timestamp", -1);
+	return cf_integer(log->entries[index].record, "timestamp", -1);
 }
 
 static json_int_t start_of(const struct cf_call *call, json_t *partition)
 {
-	return cf_integer(call->args, "start", cf_log_start(call->run->history, partition));
+	return cf_integer(call->args, "start", cf_log_of(call->run->history, partition)->start);
 }
 
-static bool has_transactions(json_t *log)
+static bool has_transactions(const struct cf_log *log)
 {
-	json_t *entry;
-	size_t i;
-
-	json_array_foreach (log, i, entry)
-		if (json_object_get(entry, "transaction"))
+	for (size_t i = 0; i < log->n; i++)
+		if (log->entries[i].transaction)
 			return true;
 	return false;
 }
 
 /* The history has no markers, so in a log with transactions it gives only a lower bound for the end. */
-static void check_latest(struct cf_call *call, json_t *partition, json_t *log, json_int_t got)
+static void check_latest(struct cf_call *call, json_t *partition, const struct cf_log *log, json_int_t got)
 {
-	json_t *open =
-		cf_integer(call->args, "isolationLevel", 0) == 1 ? json_array_get(log, cf_log_stable(log)) : NULL;
-	json_int_t end =
-		open ? cf_entry_offset(open) : cf_entry_offset(json_array_get(log, json_array_size(log) - 1)) + 1;
+	bool open = cf_integer(call->args, "isolationLevel", 0) == 1 && cf_log_stable(log) < log->n;
+	json_int_t end = open ? cf_log_offset(log, cf_log_stable(log)) : cf_log_end(log, log->n);
 
 	if (got < end || (got > end && (open || !has_transactions(log))))
 		cf_call_violation(call, CF_KIND_OFFSET_LOOKUP,
@@ -55,26 +50,25 @@ static void check_latest(struct cf_call *call, json_t *partition, json_t *log, j
 				  open ? " (with read_committed, ListOffsets must return the last stable offset)" : "");
 }
 
-static void check_time(struct cf_call *call, json_t *partition, json_t *log, json_int_t time, json_t *result)
+static void check_time(struct cf_call *call, json_t *partition, const struct cf_log *log, json_int_t time,
+		       json_t *result)
 {
 	size_t i = cf_log_search(log, start_of(call, partition));
-	json_t *entry;
 
-	while (i < json_array_size(log) && time_of(json_array_get(log, i)) < time)
+	while (i < log->n && time_of(log, i) < time)
 		i++;
-	entry = json_array_get(log, i);
-	if (cf_integer(result, "offset", -1) != cf_entry_offset(entry))
+	if (cf_integer(result, "offset", -1) != cf_log_offset(log, i))
 		cf_call_violation(call, CF_KIND_TIME_LOOKUP,
 				  "ListOffsets by timestamp returned offset %lld of partition %s, expected %lld",
 				  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),
-				  (long long)cf_entry_offset(entry));
-	else if (entry && cf_integer(result, "timestamp", -1) != time_of(entry))
+				  (long long)cf_log_offset(log, i));
+	else if (i < log->n && cf_integer(result, "timestamp", -1) != time_of(log, i))
 		cf_call_wrong_value(
 			call, "timestamp",
 			"ListOffsets by timestamp did not return the timestamp of offset %lld of partition %s: "
 			"it returned %lld, but the record's timestamp is %lld",
-			(long long)cf_entry_offset(entry), cf_text(partition, "label"),
-			(long long)cf_integer(result, "timestamp", -1), (long long)time_of(entry));
+			(long long)cf_log_offset(log, i), cf_text(partition, "label"),
+			(long long)cf_integer(result, "timestamp", -1), (long long)time_of(log, i));
 }
 
 static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
@@ -93,7 +87,8 @@ static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
 					 cf_integer(call->args, "isolationLevel", 0), "timeoutMs",
 					 call->run->target->profile->timeout, "topics", topics));
 	for (i = 0; response && i < json_array_size(partitions); i++) {
-		json_t *result, *log;
+		const struct cf_log *log;
+		json_t *result;
 
 		partition = json_array_get(partitions, i);
 		result = cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition);
@@ -117,15 +112,15 @@ static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
 /* Asks for the times of some records, and for the millisecond after each. */
 static void seek_on_leader(struct cf_call *call, json_t *partitions)
 {
-	json_t *log = cf_log_of(call->run->history, json_array_get(partitions, 0));
-	size_t n = has_transactions(log) ? 0 : json_array_size(log);
+	const struct cf_log *log = cf_log_of(call->run->history, json_array_get(partitions, 0));
+	size_t n = has_transactions(log) ? 0 : log->n;
 
 	look_up(call, partitions, CF_EARLIEST_OFFSET);
 	look_up(call, partitions, CF_LATEST_OFFSET);
 	if (n > 0)
 		look_up(call, partitions, 0);
 	for (size_t i = 0; i < n && i < SAMPLES && cf_call_ok(call); i++) {
-		json_int_t time = time_of(json_array_get(log, n <= SAMPLES ? i : i * (n - 1) / (SAMPLES - 1)));
+		json_int_t time = time_of(log, n <= SAMPLES ? i : i * (n - 1) / (SAMPLES - 1));
 
 		look_up(call, partitions, time);
 		look_up(call, partitions, time + 1);

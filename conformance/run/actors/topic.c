@@ -57,10 +57,10 @@ static int await_partitions(struct cf_call *call)
 	do {
 		json_decref(partitions);
 		partitions = cf_call_partitions(call, json_object_get(call->args, "topic"), NULL);
-	} while (cf_call_ok(call) && json_array_size(partitions) != count && cf_call_pause(deadline));
+	} while (cf_call_ok(call) && json_array_size(partitions) != count && cf_retry_until(deadline));
 	if (json_array_size(partitions) != count)
-		cf_call_wrong_value(call, "partitions", "Metadata lists %zu partitions of the topic, expected %zu",
-				    json_array_size(partitions), count);
+		cf_call_violation(call, CF_KIND_WRONG_STATE, "Metadata lists %zu partitions of the topic, expected %zu",
+				  json_array_size(partitions), count);
 	if (cf_call_ok(call))
 		cf_topic_learn_id(call->run, cf_text(call->args, "topic"));
 	await_leaders(call, partitions);
@@ -90,7 +90,7 @@ int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 			   json_pack("{s:s, s:I, s:i, s:O}", "name", cf_text(args, "topic"), "numPartitions",
 				     cf_integer(args, "count", 1), "replicationFactor", replicas > 0 ? replicas : 1,
 				     "configs", configs));
-	} while (call.error == KW_ERR_TOPIC_ALREADY_EXISTS && cf_call_pause(deadline));
+	} while (call.error == KW_ERR_TOPIC_ALREADY_EXISTS && cf_retry_until(deadline));
 	json_decref(configs);
 	return await_partitions(&call);
 }
@@ -167,9 +167,9 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 			"the case deletes a topic by id, but the broker's Metadata response has no topic ids");
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && is_listed(&call, topic))
-		if (!cf_call_pause(deadline))
-			cf_call_wrong_value(&call, "topics",
-					    "Metadata still lists the topic after DeleteTopics succeeded");
+		if (!cf_retry_until(deadline))
+			cf_call_violation(&call, CF_KIND_WRONG_STATE,
+					  "Metadata still lists the topic after DeleteTopics succeeded");
 	if (cf_call_ok(&call))
 		forget(&call, partitions, topic);
 	json_decref(partitions);

@@ -2,6 +2,7 @@
 #include "conformance/run/actors/transaction.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -71,19 +72,28 @@ static json_t *begin(struct cf_call *call)
 	if (!*producer->transactional_id)
 		kt_fail(call->err, KT_EUSAGE,
 			"a transactional step needs an earlier `init` step with a transactionalId");
-	if (!producer->transaction)
-		producer->transaction = json_pack("{s:s, s:{}}", "state", "open", "added");
-	return json_object_get(producer->transaction, "added");
+	if (producer->transaction)
+		return producer->transaction->added;
+	producer->transaction = malloc(sizeof *producer->transaction);
+	if (!producer->transaction) {
+		kt_fail(call->err, KT_ENOMEM, "out of memory");
+		return NULL;
+	}
+	*producer->transaction = (struct cf_transaction){
+		.state = CF_TXN_OPEN, .added = json_object(), .next = call->run->history->transactions};
+	call->run->history->transactions = producer->transaction;
+	return producer->transaction->added;
 }
 
-static void finish(struct cf_call *call, const char *state)
+static void finish(struct cf_call *call, enum cf_txn_state state)
 {
 	struct cf_producer *producer = &call->actor->producer;
 
 	json_array_clear(producer->recent);
-	json_object_set_new(producer->transaction, "endedAt", json_integer(++call->run->history->clock));
-	json_object_set_new(producer->transaction, "state", json_string(state));
-	json_decref(producer->transaction);
+	if (producer->transaction) {
+		producer->transaction->ended_at = ++call->run->history->clock;
+		producer->transaction->state = state;
+	}
 	producer->transaction = NULL;
 }
 
@@ -135,11 +145,14 @@ struct cf_versions cf_transaction_add_group(struct cf_call *call, const char *gr
 	return commit;
 }
 
-static void adopt(struct cf_producer *producer, json_int_t id, json_int_t epoch)
+static void adopt(struct cf_call *call, json_int_t id, json_int_t epoch)
 {
+	struct cf_producer *producer = &call->actor->producer;
+
 	producer->id = id;
 	producer->epoch = (int)epoch;
-	json_object_clear(producer->sequences);
+	for (struct cf_log *log = call->run->history->logs; log; log = log->next)
+		log->sequences[call->actor->index] = 0;
 	json_array_clear(producer->recent);
 }
 
@@ -164,10 +177,10 @@ static void succeed(struct cf_call *call, json_int_t id, json_int_t epoch)
 					  "InitProducerId did not bump the producer epoch, so the old "
 					  "producer is not fenced");
 		if (same && other->transaction)
-			json_object_set_new(other->transaction, "state", json_string("aborted"));
+			other->transaction->state = CF_TXN_ABORTED;
 	}
-	finish(call, "aborted");
-	adopt(producer, id, epoch);
+	finish(call, CF_TXN_ABORTED);
+	adopt(call, id, epoch);
 }
 
 static int end_step(struct cf_call *call)
@@ -192,7 +205,7 @@ int cf_verb_init(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	if (!bump)
 		snprintf(producer->transactional_id, CF_ID_SIZE, "%s", cf_text(args, "transactionalId"));
 	if (bump && !*producer->transactional_id) {
-		adopt(producer, producer->id, producer->epoch + 1);
+		adopt(&call, producer->id, producer->epoch + 1);
 		return end_step(&call);
 	}
 	response = cf_call_ask(
@@ -223,9 +236,9 @@ static void end_transaction(struct cf_call *call, bool commit)
 	json_decref(body);
 	if (!response)
 		return;
-	finish(call, commit ? "committed" : "aborted");
+	finish(call, commit ? CF_TXN_COMMITTED : CF_TXN_ABORTED);
 	if (cf_integer(response, "producerId", -1) >= 0)
-		adopt(producer, cf_integer(response, "producerId", -1), cf_integer(response, "producerEpoch", -1));
+		adopt(call, cf_integer(response, "producerId", -1), cf_integer(response, "producerEpoch", -1));
 }
 
 int cf_verb_end(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -237,9 +250,10 @@ int cf_verb_end(struct cf_run *run, json_t *args, struct cf_outcome *out, struct
 		return err->code;
 	if (cf_call_skips(&call, !call.actor->producer.transaction))
 		return end_step(&call);
-	begin(&call);
+	if (!begin(&call))
+		return end_step(&call);
 	if (strcmp(outcome, "timeout") == 0)
-		json_object_set_new(call.actor->producer.transaction, "state", json_string("aborted"));
+		call.actor->producer.transaction->state = CF_TXN_ABORTED;
 	else if (strcmp(outcome, "commit") == 0 || strcmp(outcome, "abort") == 0)
 		end_transaction(&call, strcmp(outcome, "commit") == 0);
 	else

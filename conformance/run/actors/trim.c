@@ -18,12 +18,12 @@ static void trim_on_leader(struct cf_call *call, json_t *partitions)
 	size_t i;
 
 	json_array_foreach (partitions, i, partition) {
-		json_int_t start = cf_log_percentile(history, partition, cf_integer(call->args, "percent", 0));
+		struct cf_log *log = cf_log_of(history, partition);
 
-		json_object_set_new(history->starts, cf_text(partition, "key"), json_integer(start));
+		log->start = cf_log_percentile(log, cf_integer(call->args, "percent", 0));
 		cf_partition_add(topics, "name", "partitions", partition,
 				 json_pack("{s:O, s:I}", "partitionIndex", json_object_get(partition, "partition"),
-					   "offset", start));
+					   "offset", log->start));
 	}
 	response = cf_call_ask(
 		call, cf_leader_of(json_array_get(partitions, 0)), KW_API_DeleteRecords,
@@ -34,12 +34,12 @@ static void trim_on_leader(struct cf_call *call, json_t *partitions)
 			cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition),
 			"lowWatermark", -1);
 
-		if (got != cf_log_start(history, partition))
+		if (got != cf_log_of(history, partition)->start)
 			cf_call_wrong_value(call, "lowWatermark",
 					    "DeleteRecords returned %lld as the log start offset of partition %s, "
 					    "expected %lld",
 					    (long long)got, cf_text(partition, "label"),
-					    (long long)cf_log_start(history, partition));
+					    (long long)cf_log_of(history, partition)->start);
 	}
 }
 

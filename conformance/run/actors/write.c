@@ -98,13 +98,14 @@ static json_t *new_record(struct cf_call *call, json_int_t nth_in_partition, boo
 	return record;
 }
 
-static void stamp(struct cf_producer *producer, json_t *partition, json_t *batch, json_int_t count)
+static void stamp(struct cf_call *call, json_t *partition, json_t *batch, json_int_t count)
 {
-	json_int_t sequence = cf_integer(producer->sequences, cf_text(partition, "key"), 0);
+	json_int_t *sequence = &cf_log_of(call->run->history, partition)->sequences[call->actor->index];
+	const struct cf_producer *producer = &call->actor->producer;
 
 	json_object_update_new(batch, json_pack("{s:I, s:i, s:I}", "producerId", producer->id, "producerEpoch",
-						producer->epoch, "baseSequence", sequence));
-	json_object_set_new(producer->sequences, cf_text(partition, "key"), json_integer(sequence + count));
+						producer->epoch, "baseSequence", *sequence));
+	*sequence += count;
 }
 
 static json_t *new_batch(struct cf_call *call, json_t *partition, json_int_t nth)
@@ -126,7 +127,7 @@ static json_t *new_batch(struct cf_call *call, json_t *partition, json_int_t nth
 	}
 	json_object_set_new(batch, "baseTimestamp", json_integer(base));
 	if (producer->id >= 0)
-		stamp(producer, partition, batch, count);
+		stamp(call, partition, batch, count);
 	if (*producer->transactional_id)
 		json_object_set_new(batch, "attributes",
 				    json_integer(KW_A_TRANSACTIONAL | (codec ? kw_codec_find(codec) & KW_A_CODEC : 0)));
@@ -182,10 +183,10 @@ static void check_stored(struct cf_call *call, json_t *partition, json_int_t exp
 	end = cf_integer(cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition),
 			 "offset", -1);
 	if (end >= 0 && end < expected_end && !cf_first_error(response))
-		cf_call_violation(
-			call, CF_KIND_LOST,
-			"Produce acknowledged a batch without storing it: partition %s ends at offset %lld instead of %lld",
-			cf_text(partition, "label"), (long long)end, (long long)expected_end);
+		cf_call_violation(call, CF_KIND_LOST,
+				  "Produce acknowledged a batch without storing it: "
+				  "partition %s ends at offset %lld instead of %lld",
+				  cf_text(partition, "label"), (long long)end, (long long)expected_end);
 	json_decref(response);
 }
 
@@ -193,15 +194,13 @@ static void check_stored(struct cf_call *call, json_t *partition, json_int_t exp
 static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 {
 	json_t *partition = json_object_get(batch, "partition"), *records = json_object_get(batch, "records"), *record;
-	json_t *log = cf_log_of(call->run->history, partition), *next;
+	struct cf_log *log = cf_log_of(call->run->history, partition);
 	size_t at = cf_log_search(log, offset), i;
 
-	next = json_array_get(log, at);
-	if (offset < 0 || (next && (!cf_flag(call->args, "parallel") ||
-				    cf_entry_offset(next) < offset + (json_int_t)json_array_size(records)))) {
+	if (offset < 0 || (at < log->n && (!cf_flag(call->args, "parallel") ||
+					   cf_log_offset(log, at) < offset + (json_int_t)json_array_size(records)))) {
 		if (cf_call_ok(call))
-			check_stored(call, partition,
-				     (json_int_t)json_array_size(log) + (json_int_t)json_array_size(records));
+			check_stored(call, partition, (json_int_t)log->n + (json_int_t)json_array_size(records));
 		cf_call_wrong_value(call, "baseOffset", "Produce to partition %s returned base offset %lld, which %s",
 				    cf_text(partition, "label"), (long long)offset,
 				    offset < 0 ? "is not a valid offset"
@@ -210,9 +209,8 @@ static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 	json_object_set_new(batch, "offset", json_integer(offset));
 	json_array_foreach (records, i, record) {
 		json_object_set_new(record, "offset", json_integer(offset + (json_int_t)i));
-		json_array_insert_new(
-			log, at + i,
-			json_pack("{s:O, s:O*}", "record", record, "transaction", call->actor->producer.transaction));
+		cf_log_insert(call->run->history, log, at + i,
+			      (struct cf_entry){offset + (json_int_t)i, record, call->actor->producer.transaction});
 	}
 }
 
@@ -248,9 +246,9 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 		cf_call_violation(call, CF_KIND_NO_RESPONSE,
 				  "the connection is not usable after a Produce with acks=0");
 	json_array_foreach (flight->batches, i, batch) {
-		json_t *log = cf_log_of(call->run->history, json_object_get(batch, "partition"));
+		struct cf_log *log = cf_log_of(call->run->history, json_object_get(batch, "partition"));
 
-		acknowledge(call, batch, cf_entry_offset(json_array_get(log, json_array_size(log) - 1)) + 1);
+		acknowledge(call, batch, cf_log_end(log, log->n));
 	}
 	return 0;
 }
@@ -331,7 +329,7 @@ static struct cf_link *write_first(struct cf_call *call, json_t *partitions, str
 		link = cf_run_route(call->run, call->actor->name, cf_leader_of(first_unstored(&flight)), call->err);
 		send_batches(call, &flight, link, versions);
 		error = receive_offsets(call, &flight);
-	} while (cf_is_transient(error) && cf_call_pause(deadline));
+	} while (cf_retry_request(error, deadline));
 	cf_call_reject(call, error);
 	flight_fini(&flight);
 	return link;
@@ -452,7 +450,7 @@ static void send_again(struct cf_call *call, json_t *originals)
 					  call->err),
 			     versions);
 		response = cf_call_receive(call, &flight.request);
-	} while (cf_is_transient(cf_first_error(response)) && cf_call_pause(deadline));
+	} while (cf_retry_request(cf_first_error(response), deadline));
 	if (response)
 		check_duplicates(call, originals, response);
 	flight_fini(&flight);

@@ -10,7 +10,6 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
-#include "conformance/run/watch.h"
 #include "lib/client/http.h"
 #include "lib/wire/errors.h"
 
@@ -40,8 +39,6 @@ static int ask_control(struct cf_run *run, const char *topic, json_int_t partiti
 	char url[600], *answer = NULL;
 	int status = 0;
 
-	if (cf_guard_control(run, topic, err))
-		return err->code;
 	snprintf(url, sizeof url,
 		 "%s/v1/partitions/%s/%lld/compact", run->target->control_url, topic, (long long)partition);
 	if (kc_http("POST", url, NULL, run->target->profile->timeout, &status, &answer, err) == 0 && status != OK)

@@ -6,7 +6,6 @@
 #include "lib/client/http.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
-#include "conformance/run/watch.h"
 
 const struct cf_arg cf_args_control[] = {
 	{"path", CF_ARG_STR, true, "\"/v1/observer\""},
@@ -15,16 +14,6 @@ const struct cf_arg cf_args_control[] = {
 	{"at", CF_ARG_PATH, false, "path within {\"status\", \"body\"} that the expectation checks"},
 	{0},
 };
-
-/* A case that changes anything but a partition needs --cluster-wide from the start. */
-static int guard(struct cf_run *run, const char *method, const char *path, struct kt_err *err)
-{
-	char topic[256];
-
-	if (!method || strcmp(method, "GET") == 0 || sscanf(path, "/v1/partitions/%255[^/]", topic) != 1)
-		return 0;
-	return cf_guard_control(run, strstr(path, "/../") ? path : topic, err);
-}
 
 int cf_verb_control(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
@@ -37,8 +26,7 @@ int cf_verb_control(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 
 	out->fate = CF_NO_CONNECTION;
 	snprintf(url, sizeof url, "%s%s", run->target->control_url, json_string_value(json_object_get(args, "path")));
-	if (guard(run, method, cf_text(args, "path"), err) == 0 &&
-	    kc_http(method ? method : "GET", url, text, run->target->profile->timeout, &status, &answer, err) == 0) {
+	if (kc_http(method ? method : "GET", url, text, run->target->profile->timeout, &status, &answer, err) == 0) {
 		out->answered = true;
 		out->body = json_loads(answer, JSON_DECODE_ANY, &why);
 		whole = json_pack("{s:i, s:O}", "status", status, "body", out->body ? out->body : json_null());

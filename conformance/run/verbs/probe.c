@@ -18,7 +18,8 @@ int cf_verb_probe(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	struct cf_link *link = cf_run_link(run, to, NULL, err);
 	bool controller = to && strcmp(to, "controller") == 0;
 	const char *name = controller ? "ApiVersions" : "Metadata";
-	int api = kw_api_key(name), version;
+	struct cf_request request = {.port.api = kw_api_key(name), .verbatim = true};
+	int version;
 
 	if (link && on && strcmp(on, "new") == 0) {
 		cf_link_close(link);
@@ -26,9 +27,11 @@ int cf_verb_probe(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	}
 	if (!link)
 		return err->code;
-	version = controller ? 0 : cf_link_version(link, api, CF_LATEST, -1, err);
-	if (err->code || cf_run_exchange(link, api, version, controller ? json_object() : json_pack("{s:[]}", "topics"),
-					 NULL, false, out, err))
+	version = controller ? 0 : CF_LATEST;
+	request.link = link;
+	cf_request_send(run, &request, (struct cf_versions){version, version, version},
+			controller ? json_object() : json_pack("{s:[]}", "topics"), NULL, err);
+	if (cf_request_receive(&request, out, err))
 		return err->code;
 	return out->answered ? 0 : kt_fail(err, KT_ECLOSED,
 					   "the broker no longer responds to a valid follow-up request");

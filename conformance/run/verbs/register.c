@@ -129,6 +129,7 @@ int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 {
 	struct cf_link *link = cf_run_link(run, "controller", NULL, err);
 	int max = json_object_get(args, "staticConfigs") ? STATIC_CONFIGS : KAFKAS_LATEST, version;
+	struct cf_request sent = {.link = link, .port.api = BROKER_REGISTRATION, .verbatim = true};
 	json_t *body;
 
 	if (!link)
@@ -139,8 +140,8 @@ int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 		return err->code;
 	body = request(run, args, version);
 	cf_journal_save(run, json_object_get(run->vars, "newBroker"));
-	if (cf_run_exchange(link, BROKER_REGISTRATION, version, json_incref(body), json_object_get(args, "tags"), false,
-			    out, err) == 0)
+	cf_request_send(run, &sent, (struct cf_versions){version, version, version}, json_incref(body), args, err);
+	if (cf_request_receive(&sent, out, err) == 0)
 		remember(run, json_object_get(body, "brokerId"), out->body);
 	json_decref(body);
 	return err->code;

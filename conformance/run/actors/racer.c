@@ -1,0 +1,196 @@
+/* watch: a client reads partition 0 with every read API while other actors' writes, commits and deletions are in
+ * flight.
+ *
+ * A read that races with a change may see the state before it or after it. Every offset that is read here only grows,
+ * and each is read again when the step ends, so any other value shows as a step back. The records that were fetched on
+ * the way are checked at that point too, when the history knows them. The case's own reads check the final state.
+ *
+ * The reads take turns, because a fast broker responds during the first one. A short window may still be missed. */
+#include <poll.h>
+#include <stdlib.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/actors/delivery.h"
+#include "conformance/run/verbs/verbs.h"
+#include "conformance/suite/access.h"
+
+#define ACTOR "#watcher"
+
+enum { EARLIEST, LATEST, STABLE, BY_TIME, FETCHED, FETCHED_STABLE, COMMITTED, NREADS };
+enum { ROUNDS_PER_REQUEST = 8, ROUND_PAUSE_MS = 2, MAX_FETCHES = 64, FETCH_BYTES = 1 << 20 };
+
+const struct cf_arg cf_args_watch[] = {
+	{"topic", CF_ARG_STR, true, "the topic whose partition 0 is read"},
+	{"group", CF_ARG_STR, false, "also read this group's committed offset, which must only grow"},
+	{0},
+};
+
+static const struct read {
+	const char *name, *path; /* of the offset, in messages and in the response */
+	int api;
+	enum cf_kind kind; /* of a step back */
+	int timestamp;
+	bool committed_only;
+} reads[NREADS] = {
+	[EARLIEST] = {"earliest offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_LOST,
+		      CF_EARLIEST_OFFSET, false},
+	[LATEST] = {"latest offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_OFFSET_LOOKUP,
+		    CF_LATEST_OFFSET, false},
+	[STABLE] = {"last stable offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_OFFSET_LOOKUP,
+		    CF_LATEST_OFFSET, true},
+	[BY_TIME] = {"offset for timestamp 0", "topics[0].partitions[0].offset", KW_API_ListOffsets,
+		     CF_KIND_TIME_LOOKUP, 0, false},
+	[FETCHED] = {"high watermark", "responses[0].partitions[0].highWatermark", KW_API_Fetch, CF_KIND_WRONG_VALUE, 0,
+		     false},
+	[FETCHED_STABLE] = {"last stable offset", "responses[0].partitions[0].lastStableOffset", KW_API_Fetch,
+			    CF_KIND_WRONG_VALUE, 0, true},
+	[COMMITTED] = {"committed offset", "topics[0].partitions[0].committedOffset", KW_API_OffsetFetch,
+		       CF_KIND_COMMITTED_OFFSET, 0, false},
+};
+
+struct racer {
+	struct cf_racer hooks;
+	json_t *partition, *group;	      /* group may be NULL */
+	struct cf_link *leader, *coordinator; /* NULL if it must be looked up */
+	json_int_t highest[NREADS];
+	json_int_t fetch_offset; /* the end of the stable records when the step began, which `trim` does not pass */
+	int turn;
+	struct fetch {
+		json_t *partition; /* of the response */
+		bool committed_only;
+	} fetches[MAX_FETCHES];
+	size_t nfetches;
+};
+
+static struct racer *racer_of(const struct cf_call *call)
+{
+	return (struct racer *)call->run->history->racer;
+}
+
+static json_t *request_body(const struct racer *racer, const struct read *read)
+{
+	json_t *topic = json_object_get(racer->partition, "topic"), *body;
+
+	if (read->api == KW_API_OffsetFetch)
+		return json_pack("{s:O, s:[{s:O, s:[i]}]}", "groupId", racer->group, "topics", "name", topic,
+				 "partitionIndexes", 0);
+	if (read->api == KW_API_ListOffsets)
+		body = cf_lookup_body(racer->partition, read->timestamp);
+	else
+		body = json_pack("{s:i, s:i, s:[{s:O, s:[{s:i, s:I, s:i}]}]}", "maxWaitMs", 0, "maxBytes", FETCH_BYTES,
+				 "topics", "topic", topic, "partitions", "partition", 0, "fetchOffset",
+				 racer->fetch_offset, "partitionMaxBytes", FETCH_BYTES);
+	json_object_set_new(body, "isolationLevel", json_integer(read->committed_only));
+	return body;
+}
+
+/* Returns the response; NULL after any error. One that clients retry only costs this turn. */
+static json_t *ask(struct cf_call *call, struct racer *racer, const struct read *read)
+{
+	bool to_group = read->api == KW_API_OffsetFetch;
+	struct cf_destination group = {.role = CF_TO_GROUP, .name = json_string_value(racer->group)};
+	struct cf_link **link = to_group ? &racer->coordinator : &racer->leader;
+	struct cf_request request = {.port.api = read->api};
+	json_t *response;
+	int error;
+
+	if (!*link || !(*link)->conn)
+		*link = cf_run_route(call->run, ACTOR, to_group ? group : cf_leader_of(racer->partition), call->err);
+	request.link = *link;
+	cf_call_send(call, &request, CF_ANY_VERSION, request_body(racer, read));
+	response = cf_call_receive(call, &request);
+	error = cf_first_error(response);
+	if (cf_is_transient(error))
+		*link = NULL;
+	else
+		cf_call_reject(call, error);
+	return error ? NULL : response;
+}
+
+static void take_turn(struct cf_call *call, struct racer *racer, int turn)
+{
+	const struct read *read = &reads[turn];
+	json_t *response = turn != COMMITTED || racer->group ? ask(call, racer, read) : NULL;
+	json_t *value = cf_at(response, read->path);
+
+	if (!value)
+		return;
+	if (json_integer_value(value) < racer->highest[turn])
+		cf_call_violation(call, read->kind,
+				  "the %s of partition %s went back from %lld to %lld, so one of these was "
+				  "wrong when %s raced with a change",
+				  read->name, cf_text(racer->partition, "label"), (long long)racer->highest[turn],
+				  (long long)json_integer_value(value), kw_api_name(read->api));
+	racer->highest[turn] = json_integer_value(value);
+	if (read->api == KW_API_Fetch && racer->nfetches < MAX_FETCHES)
+		racer->fetches[racer->nfetches++] = (struct fetch){
+			json_incref(cf_at(response, "responses[0].partitions[0]")), read->committed_only};
+}
+
+static void read_during(struct cf_call *call, const struct cf_request *request)
+{
+	struct racer *racer = racer_of(call);
+
+	if (cf_api_is_read_only(request->port.api))
+		return;
+	for (int i = 1; i <= ROUNDS_PER_REQUEST * NREADS && cf_call_ok(call); i++) {
+		take_turn(call, racer, racer->turn++ % NREADS);
+		if (cf_request_is_ready(request))
+			return;
+		if (i % NREADS == 0)
+			poll(NULL, 0, ROUND_PAUSE_MS * i / NREADS);
+	}
+}
+
+static void forget_fetches(struct racer *racer)
+{
+	while (racer->nfetches > 0)
+		json_decref(racer->fetches[--racer->nfetches].partition);
+}
+
+static void end_step(struct cf_call *call)
+{
+	struct racer *racer = racer_of(call);
+	const struct cf_log *log = cf_log_of(call->run->history, racer->partition);
+
+	for (int turn = 0; turn < NREADS && cf_call_ok(call); turn++)
+		take_turn(call, racer, turn);
+	for (size_t i = 0; i < racer->nfetches && cf_call_ok(call); i++)
+		cf_deliver(call, racer->partition, racer->fetches[i].partition,
+			   &(struct cf_cursor){.position = racer->fetch_offset}, racer->fetches[i].committed_only);
+	forget_fetches(racer);
+	racer->fetch_offset = cf_log_end(log, cf_log_stable(log));
+}
+
+static void racer_free(struct cf_racer *hooks)
+{
+	struct racer *racer = (struct racer *)hooks;
+
+	forget_fetches(racer);
+	json_decref(racer->partition);
+	json_decref(racer->group);
+	free(racer);
+}
+
+int cf_verb_watch(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct cf_call call;
+	struct racer *racer;
+
+	if (!cf_call_begin(&call, run, args, out, err))
+		return err->code;
+	if (run->history->racer)
+		return kt_fail(err, KT_EUSAGE, "a case can have only one `watch` step");
+	racer = calloc(1, sizeof *racer);
+	if (!racer)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	racer->hooks = (struct cf_racer){read_during, end_step, racer_free};
+	json_decref(cf_call_partitions(&call, json_object_get(args, "topic"), NULL)); /* learns the topic id */
+	racer->partition = cf_partition_new(run, cf_text(args, "topic"), NULL, 0);
+	racer->group = json_incref(json_object_get(args, "group"));
+	racer->fetch_offset = cf_log_of(run->history, racer->partition)->start;
+	for (int turn = 0; turn < NREADS; turn++)
+		racer->highest[turn] = -1;
+	run->history->racer = &racer->hooks;
+	return cf_call_end(&call, json_object());
+}

@@ -1,0 +1,211 @@
+#include "conformance/run/decide.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/result.h"
+#include "conformance/suite/access.h"
+
+struct cf_judgement cf_judgement_of(enum cf_verdict verdict, enum cf_kind kind, const char *reason)
+{
+	struct cf_judgement j = {.verdict = verdict, .kind = kind};
+
+	snprintf(j.reason, sizeof j.reason, "%s", reason);
+	return j;
+}
+
+/* ---- before a case ---- */
+
+struct missing_name {
+	json_t *names;
+	char name[100];
+};
+
+static int find_missing(void *arg, const char *name)
+{
+	struct missing_name *missing = arg;
+
+	if (!json_is_null(json_object_get(missing->names, name)))
+		return 0;
+	snprintf(missing->name, sizeof missing->name, "%s", name);
+	return 1;
+}
+
+/* A capability whose probe failed may well be present. */
+static struct cf_judgement without(const struct cf_target *target, const char *need, const char *why)
+{
+	enum cf_capability capability = cf_capability_find(need);
+	struct cf_judgement j = cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why);
+	int api, version, min, max;
+
+	if (capability < CF_NCAPABILITIES && target->can[capability].uncertain)
+		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, why);
+	if (cf_need_api(need, &api, &version) && cf_target_lists(target->apis, api, &min, &max)) {
+		j.kind = CF_KIND_MISSING_VERSION;
+		need = kw_api_name(api);
+	}
+	snprintf(j.field, sizeof j.field, "%s", need);
+	return j;
+}
+
+static struct cf_judgement check_needs(const struct cf_instance *instance, const struct cf_target *target)
+{
+	const struct cf_case *cas = instance->cas;
+	struct missing_name missing = {.names = target->profile->names};
+	char why[500], need[80];
+
+	for (size_t i = 0; i < cas->nneeds; i++)
+		if (!cf_target_has(target, cas->needs[i], why, sizeof why))
+			return without(target, cas->needs[i], why);
+	if (instance->version >= 0) {
+		snprintf(need, sizeof need, "api:%s@%d", kw_api_name(cas->api), instance->version);
+		if (!cf_target_has(target, need, why, sizeof why))
+			return without(target, need, why);
+	}
+	if (cas->min_level >= 0 && (target->level < cas->min_level || target->level > cas->max_level)) {
+		snprintf(why, sizeof why, "metadata.version is at level %d, but the case needs a level from %d to %d",
+			 target->level, cas->min_level, cas->max_level);
+		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why);
+	}
+	if (cf_each_variable(cas->doc.root, find_missing, &missing)) {
+		snprintf(why, sizeof why,
+			 "the case needs the name of a plugin or config: set \"%s\" under \"names\" in the "
+			 "--profile file",
+			 missing.name);
+		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why);
+	}
+	if (!target->cluster_wide && cf_case_changes_cluster(cas))
+		return cf_judgement_of(CF_DISABLED, CF_KIND_SKIPPED, CF_NOT_CLUSTER_WIDE);
+	return cf_judgement_of(CF_PASS, CF_KIND_NONE, "");
+}
+
+bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_target *target, struct cf_judgement *j)
+{
+	*j = check_needs(instance, target);
+	return j->verdict == CF_PASS;
+}
+
+/* ---- a step ---- */
+
+/* A request that could not be sent says nothing about how the broker handles it. */
+static struct cf_judgement not_sent(const struct kt_err *err)
+{
+	struct cf_judgement j = {.verdict = CF_ERROR};
+
+	if (err->code == KT_ENET || err->code == KT_ECLOSED || err->code == KT_ETIMEOUT || err->code == KT_EPEER ||
+	    err->code == KT_ECORRUPT)
+		j.verdict = CF_INCONCLUSIVE;
+	else if (err->code == KT_EABSENT)
+		j.verdict = CF_UNSUPPORTED;
+	snprintf(j.reason, sizeof j.reason, "%s%s%s", err->path, err->path[0] ? ": " : "", err->text);
+	return j;
+}
+
+/* A blocked, denied or throttled request says nothing about the broker's conformance. */
+static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct cf_judgement j)
+{
+	const struct cf_obstacles *seen = &run->obstacles;
+
+	if (*seen->blocked)
+		return cf_judgement_of(CF_DISABLED, seen->blocked_as, seen->blocked);
+	if (j.verdict == CF_PASS || j.verdict == CF_ERROR)
+		return j;
+	if (*seen->denied)
+		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, seen->denied);
+	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
+		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, seen->limit);
+	if (j.verdict == CF_FAIL && seen->throttled)
+		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
+				       "a broker quota throttled the request and may have caused the "
+				       "failure, so the case is inconclusive");
+	return j;
+}
+
+/* For a step without an expectation whose verb leaves no connection to judge. */
+static struct cf_judgement judge_success(const struct cf_outcome *out)
+{
+	struct cf_judgement j = cf_judgement_of(CF_FAIL, CF_KIND_REJECTED, cf_text(out->subject, "errorMessage"));
+
+	j.error = cf_error_code(out->subject);
+	return j.error ? j : cf_judgement_of(CF_PASS, CF_KIND_NONE, "");
+}
+
+/* An unreadable response fails the step, even if the kit asked only on the way to the step's own request. */
+static struct cf_judgement judge_outcome(const struct cf_run *run, const struct cf_step *step,
+					 const struct cf_outcome *out, const struct kt_err *err)
+{
+	struct cf_judgement j;
+
+	if (err->code == KT_OK && run->skipped)
+		return cf_judgement_of(CF_PASS, CF_KIND_NONE,
+				       "step skipped: it does not apply to the state left by the earlier steps");
+	if (err->code == KT_OK)
+		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
+									    : judge_success(out);
+	j = not_sent(err);
+	if (err->code == KT_ECORRUPT) {
+		j.verdict = CF_FAIL;
+		j.kind = out->kind ? out->kind : CF_KIND_UNREADABLE;
+		snprintf(j.field, sizeof j.field, "%s", out->field);
+		snprintf(j.when, sizeof j.when, "%s", out->when ? out->when : "");
+	}
+	return j;
+}
+
+struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
+				   const struct kt_err *err)
+{
+	return allow_for_obstacles(run, judge_outcome(run, step, out, err));
+}
+
+struct cf_judgement cf_decide_set_up(const struct cf_run *run, const struct kt_err *err)
+{
+	return allow_for_obstacles(run, not_sent(err));
+}
+
+/* ---- a case ---- */
+
+/* A failure is not established if the case depends on a setting that an ACL hides. */
+struct cf_judgement cf_decide_case(const struct cf_run *run, struct cf_judgement j)
+{
+	const struct cf_case *cas = run->instance->cas;
+	struct cf_setting_need need;
+	char why[300];
+
+	for (size_t i = 0; j.verdict == CF_FAIL && run->target->settings_denied && i < cas->nneeds; i++) {
+		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
+			continue;
+		snprintf(why, sizeof why,
+			 "missing ACL: DescribeConfigs on Cluster; the case's failure is not counted, because the "
+			 "case depends on the broker config %s, which cannot be read",
+			 need.name);
+		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, why);
+	}
+	return j;
+}
+
+/* A case knows better than a pattern what a wrong value, or a request that got through, means for an application. */
+void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct cf_judgement *j)
+{
+	bool is_vague = j->kind == CF_KIND_WRONG_VALUE || j->kind == CF_KIND_ACCEPTED ||
+			j->kind == CF_KIND_INVALID_RECORDS || j->kind == CF_KIND_INVALID_CONFIG ||
+			j->kind == CF_KIND_CHANGED || j->consequence == CF_KIND_CANNOT_CONNECT;
+
+	if (j->verdict == CF_PASS)
+		return;
+	if (j->verdict == CF_FAIL)
+		cf_row_set_kind(result, is_vague && j->consequence ? j->consequence : j->kind);
+	else if (j->verdict > CF_FAIL && cf_kinds[j->kind].harm == CF_HARM_NONE)
+		cf_row_set_kind(result, j->kind);
+	if (*j->field)
+		json_object_set_new(result, j->verdict == CF_UNSUPPORTED ? "lacks" : "field", cf_clean_json(j->field));
+	if (j->error)
+		json_object_set_new(result, "errorCode", json_integer(j->error));
+	if (j->completed && j->verdict == CF_FAIL)
+		json_object_set_new(result, "completed", json_true());
+	if (*j->when)
+		json_object_set_new(result, "when", cf_clean_json(j->when));
+	if ((is_vague || !cas->consequence) && cas->clients)
+		json_object_set_new(result, "clients", json_deep_copy(cas->clients));
+}

@@ -1,0 +1,76 @@
+#include "conformance/run/retry.h"
+
+#include <poll.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "lib/client/retry.h"
+
+enum { PAUSE_MS = 20, REPLICATION_MS = 5000, CASE_ATTEMPTS = 3, CASE_PAUSE_MS = 300 };
+
+/* A broker learns of a new topic some time after the controller. After the first three errors the same request is not
+ * sent again, because it may have taken effect or has a stale epoch; the whole case is repeated instead. */
+bool cf_is_transient(int error)
+{
+	if (error == KW_ERR_REQUEST_TIMED_OUT || error == KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
+	    error == KW_ERR_FENCED_LEADER_EPOCH)
+		return false;
+	return kc_is_retriable(error) || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
+}
+
+bool cf_is_redirect(int error, enum cf_role role)
+{
+	bool names_coordinator = error == KW_ERR_NOT_COORDINATOR || error == KW_ERR_COORDINATOR_NOT_AVAILABLE;
+
+	if (role != CF_TO_LEADER)
+		return names_coordinator;
+	if (error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID)
+		return true;
+	return kc_error_action(error) == KC_ACTION_REFRESH && !names_coordinator && error != KW_ERR_NOT_CONTROLLER;
+}
+
+bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
+{
+	return seen->retriable || seen->throttled || seen->too_slow;
+}
+
+bool cf_retry_until(int64_t deadline)
+{
+	if (kc_now_ms() >= deadline)
+		return false;
+	poll(NULL, 0, PAUSE_MS);
+	return true;
+}
+
+bool cf_retry_request(int error, int64_t deadline)
+{
+	return cf_is_transient(error) && cf_retry_until(deadline);
+}
+
+/* Followers delay the high watermark, so reads of a replicated topic may have to be repeated. */
+static int patience_ms(const struct cf_profile *profile, const struct cf_step *step)
+{
+	bool reads = strcmp(step->verb->name, "fetch") == 0 || strcmp(step->verb->name, "endOffset") == 0;
+
+	return cf_profile_wait(profile, reads && !step->within && profile->replication_factor > 1 ? REPLICATION_MS
+												  : step->within);
+}
+
+/* A node that cannot be reached may come back. What the target lacks, and what is wrong with the case, stays so. */
+bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, enum cf_verdict verdict, int64_t started_at)
+{
+	const struct cf_profile *profile = run->target->profile;
+	int limit_ms = patience_ms(profile, step);
+
+	if (step->retriable && run->obstacles.retriable)
+		limit_ms = MAX(limit_ms, profile->timeout);
+	return (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE) && cf_retry_until(started_at + limit_ms);
+}
+
+bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt)
+{
+	if (target->profile->patience || cas->destructive || attempt == CASE_ATTEMPTS)
+		return false;
+	poll(NULL, 0, CASE_PAUSE_MS * attempt);
+	return true;
+}
