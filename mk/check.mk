@@ -4,7 +4,7 @@ GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
-	soak cov
+	check-grades soak cov
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
@@ -118,6 +118,10 @@ check-patterns: $(OBJ)/lib/text/tests/test_java_pattern
 .PHONY: check-clients
 check-clients: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-clients.sh
+
+.PHONY: check-grades
+check-grades: all
+	@BUILD=$(BUILD) fixtures/scripts/check/check-grades.sh $(CLAIMS)
 
 .PHONY: check-clients-kafka
 check-clients-kafka:
