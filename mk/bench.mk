@@ -56,7 +56,7 @@ $(APPS_BENCH)/bench_apps: $(addprefix $(APPS_BENCH)/,bench_apps.o client.o progr
 bench-growth: $(BUILD)/fakebroker $(BUILD)/conformance
 	@python3 -B fixtures/scripts/bench/bench_growth.py $(BUILD)
 
-.PHONY: bench-inspect bench-loadgen bench-payloads bench-proxy bench-scan
+.PHONY: bench-inspect bench-loadgen bench-partitions bench-payloads bench-proxy bench-scan
 bench-inspect: $(BUILD)/conformance
 	@python3 -B fixtures/scripts/bench/bench-inspect.py $(BUILD)
 
@@ -77,6 +77,9 @@ bench-loadgen: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/rdkafka_performance
 bench-scan: $(PEERS)/srfake $(PEER_CLIENTS)
 	@fixtures/packages/install.sh --ask time
 	@$(check_payloads) bench
+
+bench-partitions: $(BUILD)/conformance $(BUILD)/fakebroker
+	@BUILD=$(BUILD) python3 -B fixtures/scripts/bench/bench-partitions.py
 
 COMPARE_PAYLOADS := $(OBJ)/lib/payload/bench/compare
 bench-payloads: $(COMPARE_PAYLOADS)

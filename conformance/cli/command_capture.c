@@ -1,6 +1,7 @@
 /* capture: batches of a live broker into a file, as they are. */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -8,10 +9,11 @@
 #include "conformance/cli/setup.h"
 #include "conformance/scan/reader.h"
 #include "lib/client/login.h"
+#include "lib/wire/errors.h"
 
 #define PROGRAM "conformance capture"
 
-enum { TIMEOUT_MS = 10000, TOPIC_MAX = 249 };
+enum { TIMEOUT_MS = 10000, APPEARS_MS = 3000, FETCH_BYTES = 1 << 20, TOPIC_MAX = 249 };
 
 static struct {
 	const char *bootstrap, *topic, *out, *command_config;
@@ -81,15 +83,36 @@ static int write_set(const struct kw_records *records, FILE *f, int *left, int64
 	return n;
 }
 
-static int fetch(struct cf_topic *topic, int64_t offset, struct kw_arena *arena,
-		 const struct kw_FetchResponse_PartitionData **data, struct kt_err *err)
+static int find_leader(struct kc_cluster *cluster, struct kc_route *route, struct kt_err *err)
 {
+	int64_t now = kc_now_ms();
+	struct kc_conn *conn;
+	int code;
+
+	if (kc_cluster_leader(cluster, given.topic, given.partition, now + APPEARS_MS, now + TIMEOUT_MS, &conn, err))
+		return err->code;
+	*route = (struct kc_route){.role = KC_BROKER};
+	return kc_cluster_locate(cluster, (struct kc_route){KC_LEADER, given.topic, given.partition}, now + TIMEOUT_MS,
+				 &route->index, &code, err);
+}
+
+static int ask(struct kc_cluster *cluster, struct kc_route leader, const struct cf_query_api *api,
+	       struct cf_query *query, struct kt_err *err)
+{
+	struct cf_share share = {given.topic, false, &query, 1, FETCH_BYTES};
+	int64_t deadline = kc_now_ms() + CF_RETRY_MS;
 	struct kt_err why = {0};
 
-	if (cf_topic_fetch(topic, given.partition, offset, arena, data, &why) == 0)
-		return 0;
-	return kt_fail(err, KT_EPEER, "%s-%d at offset %lld: %s", given.topic, given.partition, (long long)offset,
-		       why.text);
+	/* The connection waits out the throttle time. */
+	do
+		cf_share_send(&share, api, cluster, leader, &why);
+	while (query->code == KW_ERR_THROTTLING_QUOTA_EXCEEDED && kc_now_ms() < deadline);
+	if (query->code)
+		kt_fail(&why, KT_EPEER, "%s failed with %s", kw_api_name(api->key), kw_error_name(query->code));
+	if (why.code && query->at >= 0)
+		return kt_fail(err, KT_EPEER, "%s-%d at offset %lld: %s", given.topic, given.partition,
+			       (long long)query->at, why.text);
+	return why.code ? kt_fail(err, KT_EPEER, "%s", why.text) : 0;
 }
 
 static int report_shortfall(int left, int64_t offset, int64_t end)
@@ -110,24 +133,25 @@ static int report_shortfall(int left, int64_t offset, int64_t end)
 
 static int capture(struct kc_cluster *cluster, FILE **f, struct kt_err *err)
 {
-	struct cf_topic topic = {.cluster = cluster, .name = given.topic};
+	struct cf_query start = {.partition = given.partition, .at = CF_LOG_START};
+	struct kc_route leader = {0};
 	int left = given.to_end ? INT32_MAX : given.batches, got = 1;
 	int64_t offset = given.offset, end = INT64_MAX;
 
-	if (offset < 0 && cf_topic_offset(&topic, given.partition, CF_LOG_START, &offset, err))
+	if (find_leader(cluster, &leader, err) ||
+	    (offset < 0 && ask(cluster, leader, &cf_list_offsets_query, &start, err)))
 		return KT_EXIT_ENGINE;
+	offset = offset < 0 ? start.offset : offset;
 	while (left > 0 && got > 0 && offset < end) {
-		const struct kw_FetchResponse_PartitionData *partition = NULL;
+		struct cf_query fetch = {.partition = given.partition, .at = offset};
 		int64_t from = offset;
-		struct kw_arena arena;
 
-		kw_arena_init(&arena, 0);
 		got = 0;
-		if (fetch(&topic, offset, &arena, &partition, err) == 0 && open_out(f, err) == 0) {
-			end = given.to_end && end == INT64_MAX ? partition->highWatermark : end;
-			got = write_set(&partition->records, *f, &left, &offset, end);
+		if (ask(cluster, leader, &cf_fetch_query, &fetch, err) == 0 && fetch.data && open_out(f, err) == 0) {
+			end = given.to_end && end == INT64_MAX ? fetch.data->highWatermark : end;
+			got = write_set(&fetch.data->records, *f, &left, &offset, end);
 		}
-		kw_arena_fini(&arena);
+		free(fetch.data);
 		if (err->code)
 			return err->code == KT_EFILE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
 		/* A broken last offset must not send us round in circles. */

@@ -4,20 +4,21 @@
 #include <time.h>
 
 #include "conformance/cli/setup.h"
-#include "conformance/scan/scan.h"
+#include "conformance/scan/follow.h"
 #include "lib/client/login.h"
+#include "lib/client/wait.h"
 #include "lib/text/number.h"
 
 #define PROGRAM "conformance scan"
 
-enum { CONNECT_MS = 10000, RETRY_MS = 20000, TOPIC_MAX = 249, MS = 1000, READ_COMMITTED = 1 };
+enum { CONNECT_MS = 10000, MS = 1000, READ_COMMITTED = 1 };
 
 static const char *const isolation_levels[] = {"read_uncommitted", "read_committed", NULL};
 
 static struct {
 	const char *bootstrap, *topic, *from, *group, *incident;
 	int partition, isolation;
-	bool json, no_mask;
+	bool json, no_mask, follow_origin;
 	struct cf_schema_options schemas;
 } given = {.partition = -1, .isolation = READ_COMMITTED};
 
@@ -34,6 +35,9 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "group", "NAME", &given.group,
 	       "start at this group's committed offsets, and print a kafka-consumer-groups.sh command that moves "
 	       "the group past the first invalid records"),
+	KT_FLAG(0, "follow-origin", &given.follow_origin,
+		"the topic has dead letters of Kafka Connect, Kafka Streams or Spring; check the original records "
+		"that their headers point to"),
 	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
 		  "read_uncommitted also reads aborted and open transactions (default: read_committed)"),
 	KT_GROUP("Checks (by default, each record must have the topic's most common serialization format)"),
@@ -108,13 +112,18 @@ static int read_options(struct cf_scan *scan, struct kt_err *err)
 {
 	if (!given.bootstrap || !given.topic)
 		return kt_fail(err, KT_EUSAGE, "needs --bootstrap-server and --topic");
-	if (strlen(given.topic) > TOPIC_MAX)
+	if (strlen(given.topic) > CF_TOPIC_NAME_MAX)
 		return kt_fail(err, KT_EUSAGE,
 			       "--topic: the topic name is longer than the "
 			       "limit of %d bytes",
-			       TOPIC_MAX);
+			       CF_TOPIC_NAME_MAX);
 	if (given.from && given.group)
 		return kt_fail(err, KT_EUSAGE, "--from and --group both set the start position; give only one");
+	if (given.follow_origin && given.group)
+		return kt_fail(
+			err, KT_EUSAGE,
+			"--follow-origin cannot be combined with --group, because a consumer is already past its "
+			"dead letters; choose them with --from");
 	if (given.no_mask && !given.incident)
 		return kt_fail(err, KT_EUSAGE, "--no-mask needs --to-incident");
 	if (given.incident && strcmp(given.incident, "-") == 0)
@@ -150,6 +159,12 @@ static int write_incident(const struct cf_scan *scan, struct kt_err *err)
 	return err->code;
 }
 
+static bool is_interrupted(const void *unused)
+{
+	(void)unused;
+	return cf_interrupted;
+}
+
 static int run(struct cf_scan *scan, struct kt_err *err)
 {
 	const struct cf_scan_totals *totals = &scan->totals;
@@ -157,11 +172,15 @@ static int run(struct cf_scan *scan, struct kt_err *err)
 	bool written = false;
 
 	cf_catch_signals();
+	kc_cancel_waits_if(is_interrupted, NULL);
 	cf_scan_report_begin(&report, scan->payloads, given.topic,
 			     (struct cf_scan_group){given.group, given.bootstrap, given.schemas.command_config},
 			     given.json);
 	scan->report = &report;
-	cf_scan_run(scan);
+	if (given.follow_origin)
+		cf_scan_follow_origins(scan);
+	else
+		cf_scan_run(scan);
 	if (scan->excerpt && scan->excerpt->found)
 		written = write_incident(scan, err) == 0;
 	else if (scan->excerpt)
@@ -180,23 +199,27 @@ int cf_command_scan(int argc, char **argv)
 {
 	static struct cf_payloads payloads;
 	static struct cf_excerpt excerpt = {.offset = -1, .payloads = &payloads};
-	static struct cf_scan scan = {
-		.offset = -1, .time_ms = -1, .payloads = &payloads, .interrupted = &cf_interrupted};
-	struct kc_login login = {0};
+	static struct kc_login login;
+	static struct cf_leaders leaders = {.login = &login, .interrupted = &cf_interrupted};
+	static struct cf_scan scan = {.leaders = &leaders,
+				      .offset = -1,
+				      .time_ms = -1,
+				      .payloads = &payloads,
+				      .interrupted = &cf_interrupted};
 	struct kt_err err = {0};
 	int status;
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	scan.topic = (struct cf_topic){
-		.name = given.topic, .retry_ms = RETRY_MS, .read_committed = given.isolation == READ_COMMITTED};
+	scan.topic.name = given.topic;
+	scan.read_committed = given.isolation == READ_COMMITTED;
 	scan.partition = given.partition;
 	scan.group = given.group;
 	scan.excerpt = given.incident ? &excerpt : NULL;
 	if (read_options(&scan, &err) || cf_login_load(&login, given.schemas.command_config, &err) ||
 	    cf_checks_open(&payloads.checks, &given.schemas, &err))
 		status = KT_EXIT_USAGE;
-	else if (kc_cluster_open(given.bootstrap, "kassay-conformance", &login, kc_now_ms() + CONNECT_MS,
+	else if (kc_cluster_open(given.bootstrap, CF_SCAN_CLIENT_ID, &login, kc_now_ms() + CONNECT_MS,
 				 &scan.topic.cluster, &err) ||
 		 cf_scan_open(&scan, &err))
 		status = err.code == KT_EABSENT || err.code == KT_ESYNTAX ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
@@ -205,6 +228,7 @@ int cf_command_scan(int argc, char **argv)
 	if (err.code)
 		kt_complain(PROGRAM, &err);
 	cf_scan_fini(&scan);
+	cf_leaders_fini(&leaders);
 	cf_excerpt_fini(&excerpt);
 	cf_payloads_fini(&payloads);
 	kc_cluster_free(scan.topic.cluster);

@@ -19,6 +19,14 @@ void cf_payloads_fini(struct cf_payloads *payloads)
 	kw_buf_fini(&payloads->inflated);
 }
 
+void cf_payloads_begin_topic(struct cf_payloads *payloads)
+{
+	memset(payloads->oddities, 0, sizeof payloads->oddities);
+	payloads->hazard[0] = '\0';
+	payloads->first_avro = NULL;
+	payloads->has_several_avro = false;
+}
+
 /* ---- single records ---- */
 
 static struct kassay_header header_at(const struct kassay_record *view, int32_t i)
@@ -296,7 +304,8 @@ static int visit_record(void *arg, int32_t index, const struct kw_item *item)
 	struct cf_record record;
 	int result = KASSAY_OK;
 
-	if (item->offset < pass->from || item->offset >= pass->to)
+	if (item->offset < pass->from || item->offset >= pass->to ||
+	    (pass->selects && !pass->selects(pass->arg, item->offset)))
 		return 0;
 	cf_record_init(&record, item, pass->origin);
 	record.producer_id = walk->producer_id;

@@ -60,6 +60,8 @@ struct cf_payloads {
 };
 
 void cf_payloads_fini(struct cf_payloads *payloads);
+/* Forgets the caveats of the previous topic. */
+void cf_payloads_begin_topic(struct cf_payloads *payloads);
 /* Whether anything can be found. */
 static inline bool cf_payloads_active(const struct cf_payloads *payloads)
 {
@@ -70,8 +72,10 @@ static inline bool cf_payloads_active(const struct cf_payloads *payloads)
 struct cf_pass {
 	const struct cf_partition_name *origin;
 	int64_t from, to;
-	struct kp_census *census;     /* two that count the records, or NULL */
-	struct cf_reporter *reporter; /* NULL: nothing is checked */
+	struct kp_census *census;		    /* two that count the records, or NULL */
+	struct cf_reporter *reporter;		    /* NULL: nothing is checked */
+	bool (*selects)(void *arg, int64_t offset); /* if not NULL, other records are left out */
+	void *arg;
 	/* Results, which add up. */
 	int64_t records, invalid, unchecked;
 	int64_t fitting; /* valid, neither a tombstone nor odd in its encoding */

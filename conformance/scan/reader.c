@@ -1,10 +1,14 @@
 #include "conformance/scan/reader.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
 
+#include "lib/client/aborted.h"
+#include "lib/wire/errors.h"
 #include "lib/wire/record_time.h"
 
-enum { EMPTY_FETCHES = 6 };
+enum { EMPTY_FETCHES = 6, FETCH_BYTES = 4 << 20, AHEAD_PARTITIONS = 1000 };
 
 int64_t cf_offset_after(const struct kw_entry *entry)
 {
@@ -15,31 +19,22 @@ int64_t cf_offset_after(const struct kw_entry *entry)
 	return kw_wrap_add(entry->offset, 1);
 }
 
-/* The response lists the aborted transactions that overlap it. One ends at its producer's next marker, which removes it
- * from the list. */
 static bool is_aborted(const struct kw_FetchResponse_PartitionData *data, const struct kw_entry *entry)
 {
 	struct kw_batch batch;
 
 	if (data->abortedTransactions.n <= 0 || entry->magic != 2 ||
-	    kw_batch_parse(entry->p, entry->size, &batch, NULL) || !(batch.attributes & KW_A_TRANSACTIONAL))
+	    kw_batch_parse(entry->p, entry->size, &batch, NULL))
 		return false;
-	for (int32_t i = 0; i < data->abortedTransactions.n; i++) {
-		struct kw_FetchResponse_AbortedTransaction *aborted = &data->abortedTransactions.v[i];
-
-		if (aborted->producerId != batch.producerId || aborted->firstOffset >= kw_next_offset(&batch))
-			continue;
-		if (!(batch.attributes & KW_A_CONTROL))
-			return true;
-		aborted->firstOffset = INT64_MAX;
-	}
-	return false;
+	if (batch.attributes & KW_A_CONTROL)
+		kc_end_aborted(data, &batch);
+	return kc_is_aborted(data, &batch);
 }
 
 /* Returns false to stop. */
 static bool deliver(struct cf_reader *reader, const struct kw_FetchResponse_PartitionData *data, struct kt_err *err)
 {
-	struct kw_set set = {.p = data->records.p, .n = data->records.n > 0 ? (size_t)data->records.n : 0};
+	struct kw_set set = {.p = data->records.p, .n = (size_t)data->records.n};
 	struct kt_err why = {0};
 	struct kw_entry entry;
 	int rc = 0;
@@ -74,43 +69,90 @@ static bool deliver(struct cf_reader *reader, const struct kw_FetchResponse_Part
 			continue;
 		if (!reader->batch(reader, &entry, aborted))
 			return false;
-		reader->position = next;
+		reader->position = MAX(reader->position, next);
 	}
 	reader->corrupt = rc == KT_ECORRUPT;
 	return !reader->corrupt || !kt_fail(err, KT_ECORRUPT, "the log is corrupt: %s", why.text);
 }
 
+static void ask(const struct cf_read_plan *plan, const struct cf_query_api *api, struct cf_query **queries, int32_t n)
+{
+	cf_leaders_ask(plan->leaders, plan->topic, api,
+		       &(struct cf_share){plan->topic->name, plan->read_committed, queries, n, FETCH_BYTES});
+}
+
 /* Retention has overtaken the reader. */
 static bool skip_deleted(struct cf_reader *reader, struct kt_err *err)
 {
-	int64_t start;
+	struct cf_query start = {.partition = reader->partition, .at = CF_LOG_START};
 
-	if (cf_topic_offset(reader->topic, reader->partition, CF_LOG_START, &start, err))
-		return false;
-	if (start <= reader->position)
+	ask(reader->plan, &cf_list_offsets_query, (struct cf_query *[]){&start}, 1);
+	if (start.failure)
+		return !kt_fail(err, KT_EPEER, "%s", start.failure);
+	if (start.offset <= reader->position)
 		return !kt_fail(err, KT_ERANGE, "the log was truncated while it was being read");
-	reader->deleted += start - reader->position;
-	reader->position = start;
+	reader->deleted += MIN(start.offset, reader->end) - reader->position;
+	reader->position = start.offset;
 	return true;
 }
 
-int cf_reader_run(struct cf_reader *reader, struct kt_err *err)
+/* A partition that found no room in a response is asked for again. */
+static bool has_result(const struct cf_query *query)
 {
-	bool going = true;
+	return (query->data && query->data->records.n > 0) || query->failure;
+}
 
-	for (int empty = 0; going && reader->position < reader->end;) {
-		const struct kw_FetchResponse_PartitionData *data;
-		int64_t before = reader->position;
-		struct kw_arena arena = {0};
-		struct kt_err why = {0};
+static void release(struct cf_read_plan *plan, struct cf_query *query)
+{
+	plan->held -= query->data ? query->data->records.n : 0;
+	free(query->data);
+	*query = (struct cf_query){.partition = query->partition, .at = query->at};
+}
 
-		if (cf_topic_fetch(reader->topic, reader->partition, reader->position, &arena, &data, &why) == 0)
-			going = deliver(reader, data, err);
-		else
-			going = why.code == KT_ERANGE ? skip_deleted(reader, err)
-						      : !kt_fail(err, why.code, "%s", why.text);
-		kw_arena_fini(&arena);
-		empty = reader->position > before ? 0 : empty + 1;
+static void fetch(struct cf_read_plan *plan, struct cf_planned_read *read, bool reads_ahead)
+{
+	int64_t count =
+		reads_ahead && plan->held < FETCH_BYTES ? MIN(plan->reads + plan->n - read, AHEAD_PARTITIONS) : 1;
+	struct cf_query *queries[AHEAD_PARTITIONS];
+	int32_t n = 0;
+
+	for (int64_t i = 0; i < count; i++) {
+		if (!has_result(&read[i].fetch)) {
+			release(plan, &read[i].fetch);
+			queries[n++] = &read[i].fetch;
+		}
+	}
+	ask(plan, &cf_fetch_query, queries, n);
+	for (int32_t i = 0; i < n; i++)
+		plan->held += queries[i]->data ? queries[i]->data->records.n : 0;
+}
+
+void cf_read_plan_clear(struct cf_read_plan *plan)
+{
+	while (plan->n > 0)
+		release(plan, &plan->reads[--plan->n].fetch);
+}
+
+int cf_reader_run(struct cf_reader *reader, struct cf_planned_read *read, struct kt_err *err)
+{
+	struct cf_query *query = &read->fetch;
+	bool going = true, is_first = true;
+
+	reader->partition = query->partition;
+	reader->position = query->at;
+	reader->end = read->end;
+	for (int empty = 0; going && reader->position < reader->end; is_first = false) {
+		query->at = reader->position;
+		if (!has_result(query))
+			fetch(reader->plan, read, is_first);
+		if (query->code == KW_ERR_OFFSET_OUT_OF_RANGE)
+			going = skip_deleted(reader, err);
+		else if (query->failure)
+			going = !kt_fail(err, KT_EPEER, "%s", query->failure);
+		else if (query->data)
+			going = deliver(reader, query->data, err);
+		empty = reader->position > query->at ? 0 : empty + 1;
+		release(reader->plan, query);
 		if (going && empty == EMPTY_FETCHES)
 			return kt_fail(err, KT_EPEER,
 				       "repeated fetches returned no batch, although the log continues up to offset "

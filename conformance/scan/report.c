@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 enum { RANGES_PRINTED = CF_RANGES_DECODED, RANGES_LISTED = 1000, NOTES_MAX = 1000, DECODED_PRINTED = 600 };
+enum { UNREAD_NAMED = 20, PARTITION_TEXT_SIZE = sizeof ", -2147483648" };
 
 static struct cf_scan_report *report_of(struct cf_reporter *reporter)
 {
@@ -39,12 +40,20 @@ static void print_range(const struct cf_scan_report *report, const struct cf_ran
 
 	if (isatty(STDERR_FILENO))
 		fputs("\r\033[K", stderr);
-	printf("%s-%d %s: %s %s, %s\n  %s\n", report->topic, (int)range->first.partition,
-	       cf_range_offsets(range, offsets, sizeof offsets), range->first.unchecked ? "unchecked" : "invalid",
-	       range->first.part, cf_range_source(range, source, sizeof source), range->reason);
+	printf("%s-%d %s: %s %s, %s\n  %s\n", report->origin_topic ? report->origin_topic : report->topic,
+	       (int)range->first.partition, cf_range_offsets(range, offsets, sizeof offsets),
+	       range->first.unchecked ? "unchecked" : "invalid", range->first.part,
+	       cf_range_source(range, source, sizeof source), range->reason);
 	print_decoded("key:", range->key);
 	print_decoded("value:", range->decoded);
 	fflush(stdout);
+}
+
+static json_t *with_topic(const struct cf_scan_report *report, json_t *json)
+{
+	if (report->origin_topic)
+		json_object_set_new(json, "topic", json_string(report->origin_topic));
+	return json;
 }
 
 static void range_ended(struct cf_ranges *ranges, const struct cf_range *range)
@@ -53,7 +62,7 @@ static void range_ended(struct cf_ranges *ranges, const struct cf_range *range)
 	json_t *list = range->first.unchecked ? report->unchecked_list : report->range_list;
 
 	if (report->json && json_array_size(list) < RANGES_LISTED)
-		json_array_append_new(list, cf_range_json(range));
+		json_array_append_new(list, with_topic(report, cf_range_json(range)));
 	else if (!report->json && report->shown++ < RANGES_PRINTED)
 		print_range(report, range);
 	else
@@ -63,7 +72,7 @@ static void range_ended(struct cf_ranges *ranges, const struct cf_range *range)
 static void found(struct cf_reporter *reporter, const struct cf_finding *finding)
 {
 	struct cf_scan_report *report = report_of(reporter);
-	json_t *json = report->json && !finding->unchecked ? cf_finding_json(finding) : NULL;
+	json_t *json = report->json && !finding->unchecked ? with_topic(report, cf_finding_json(finding)) : NULL;
 
 	if (json) {
 		fputs(report->listed++ ? ",\n" : "\n", stdout);
@@ -91,6 +100,7 @@ void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payload
 					  .json = json,
 					  .range_list = json_array(),
 					  .unchecked_list = json_array(),
+					  .unread = json_object(),
 					  .notes = json_array()};
 	cf_ranges_init(&report->ranges, payloads, range_ended);
 	if (json)
@@ -113,7 +123,47 @@ void cf_scan_report_note(struct cf_scan_report *report, const char *format, ...)
 	va_end(ap);
 	kt_clean(text);
 	if (json_array_size(report->notes) < NOTES_MAX)
-		json_array_append_new(report->notes, json_string(text));
+		json_array_append_new(report->notes, report->origin_topic
+							     ? json_sprintf("%s: %s", report->origin_topic, text)
+							     : json_string(text));
+}
+
+void cf_scan_report_unread(struct cf_scan_report *report, int32_t partition, int64_t offset, const char *cause)
+{
+	char name[PARTITION_TEXT_SIZE];
+
+	snprintf(name, sizeof name, "%d", (int)partition);
+	if (!json_object_get(report->unread, cause))
+		json_object_set_new_nocheck(report->unread, cause, json_object());
+	json_object_set_new(json_object_get(report->unread, cause), name, json_integer(offset > 0 ? offset : 0));
+}
+
+static void note_unread(struct cf_scan_report *report, const char *cause, json_t *offsets)
+{
+	char list[UNREAD_NAMED * PARTITION_TEXT_SIZE] = "";
+	size_t count = 0, at = 0;
+	const char *partition;
+	json_t *offset;
+
+	json_object_foreach (offsets, partition, offset)
+		if (count++ < UNREAD_NAMED)
+			at += (size_t)snprintf(list + at, sizeof list - at, "%s%s", at ? ", " : "", partition);
+	if (count == 1)
+		cf_scan_report_note(report, "cannot read partition %s from offset %lld: %s", list,
+				    json_integer_value(json_object_get(offsets, list)), cause);
+	else
+		cf_scan_report_note(report, "cannot read %zu partitions (%s%s): %s", count, list,
+				    count > UNREAD_NAMED ? ", ..." : "", cause);
+}
+
+void cf_scan_report_end_topic(struct cf_scan_report *report)
+{
+	const char *cause;
+	json_t *offsets;
+
+	json_object_foreach (report->unread, cause, offsets)
+		note_unread(report, cause, offsets);
+	json_object_clear(report->unread);
 }
 
 /* ---- the end ---- */
@@ -156,8 +206,8 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 	cf_skips_print(&report->skips);
 	if (incident)
 		printf("Wrote the first invalid record to %s.\n", incident);
-	printf("%s: %" PRId64 " record%s, %" PRId64 " invalid", report->topic, totals->records, plural(totals->records),
-	       totals->invalid);
+	printf("%s: %" PRId64 " %srecord%s, %" PRId64 " invalid", report->topic, totals->records,
+	       report->follows_origins ? "original " : "", plural(totals->records), totals->invalid);
 	if (totals->unchecked)
 		printf(", %" PRId64 " unchecked", totals->unchecked);
 	puts(totals->incomplete || totals->unchecked ? "; the scan is incomplete" : "");
@@ -170,4 +220,5 @@ void cf_scan_report_end(struct cf_scan_report *report, const struct cf_scan_tota
 	json_decref(report->unchecked_list);
 	cf_skips_fini(&report->skips);
 	json_decref(report->notes);
+	json_decref(report->unread);
 }

@@ -15,15 +15,21 @@ struct cf_scan_report {
 	struct cf_ranges ranges;
 	struct cf_reporter reporter; /* takes the findings */
 	const char *topic;
+	bool follows_origins;
+	const char *origin_topic; /* that is being read, or NULL */
 	struct cf_skips skips;
 	bool json;
 	int64_t listed, shown, hidden;
 	json_t *range_list, *unchecked_list, *notes;
+	json_t *unread; /* {CAUSE: {PARTITION: OFFSET}} */
 };
 
 void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payloads *payloads, const char *topic,
 			  struct cf_scan_group group, bool json);
 void cf_scan_report_end_partition(struct cf_scan_report *report);
+/* A partition could not be read from that offset. cf_scan_report_end_topic() makes one note for each cause. */
+void cf_scan_report_unread(struct cf_scan_report *report, int32_t partition, int64_t offset, const char *cause);
+void cf_scan_report_end_topic(struct cf_scan_report *report);
 void cf_scan_report_note(struct cf_scan_report *report, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Writes the rest and frees the report. incident names the file that was written, or is NULL. */
 void cf_scan_report_end(struct cf_scan_report *report, const struct cf_scan_totals *totals, const char *incident);

@@ -2,9 +2,8 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
-
-#include "conformance/scan/reader.h"
 
 enum {
 	LOOKBACK = 1000,
@@ -17,7 +16,7 @@ enum {
 };
 
 /* The first three read a little, and report nothing. */
-enum purpose { SAMPLE, LEARN, TRY_CHECKS, COUNT, CHECK, COUNT_AND_CHECK };
+enum purpose { SAMPLE, LEARN, TRY_CHECKS, COLLECT, COUNT, CHECK, COUNT_AND_CHECK };
 
 struct pass {
 	struct cf_reader reader;
@@ -25,7 +24,8 @@ struct pass {
 	enum purpose purpose;
 	struct cf_inspector source; /* what an excerpt needs to know of its batches */
 	struct cf_pass live, aborted;
-	int64_t sampled; /* bytes */
+	int64_t sampled;			  /* bytes */
+	struct cf_original *origin, *origins_end; /* the records that are still wanted; NULL if all are */
 };
 
 struct aborted_reporter {
@@ -33,116 +33,42 @@ struct aborted_reporter {
 	struct cf_scan *scan;
 };
 
-static bool is_selected(const struct cf_scan *scan, int32_t partition)
-{
-	return scan->partition < 0 || scan->partition == partition;
-}
-
-/* ---- where to read ---- */
-
 int cf_scan_open(struct cf_scan *scan, struct kt_err *err)
 {
 	int64_t *committed;
+	int32_t n;
 
-	if (cf_topic_partitions(&scan->topic, &scan->npartitions, err))
+	if (cf_topic_describe(&scan->topic, kc_now_ms() + CF_RETRY_MS, err))
 		return err->code;
-	if (scan->partition >= scan->npartitions)
+	n = scan->topic.npartitions;
+	if (scan->partition >= n)
 		return kt_fail(err, KT_EABSENT, "topic '%s' has no partition %d; its partitions are 0 to %d",
-			       scan->topic.name, (int)scan->partition, (int)scan->npartitions - 1);
-	scan->spans = calloc((size_t)scan->npartitions + 1, sizeof *scan->spans);
-	committed = calloc((size_t)scan->npartitions + 1, sizeof *committed);
-	if (!scan->spans || !committed)
+			       scan->topic.name, (int)scan->partition, (int)n - 1);
+	scan->plan = (struct cf_read_plan){.leaders = scan->leaders,
+					   .topic = &scan->topic,
+					   .read_committed = scan->read_committed,
+					   .reads = calloc((size_t)n + 1, sizeof *scan->plan.reads)};
+	scan->spans = calloc((size_t)n + 1, sizeof *scan->spans);
+	committed = calloc((size_t)n + 1, sizeof *committed);
+	if (!scan->spans || !scan->plan.reads || !committed)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	else if (scan->group)
-		cf_topic_committed(&scan->topic, scan->group, scan->npartitions, committed, err);
-	for (int32_t i = 0; !err->code && i < scan->npartitions; i++)
+		cf_topic_committed(&scan->topic, scan->group, committed, err);
+	for (int32_t i = 0; !err->code && i < n; i++) {
 		scan->spans[i].start = scan->group ? committed[i] : scan->offset;
-	for (int32_t i = 0; !err->code && scan->group && i < scan->npartitions; i++)
-		scan->group_known |= committed[i] >= 0;
+		scan->group_known |= scan->group && committed[i] >= 0;
+	}
 	free(committed);
+	scan->progress_ms = kc_now_ms();
 	return err->code;
 }
 
 void cf_scan_fini(struct cf_scan *scan)
 {
+	cf_dead_letters_fini(&scan->letters);
+	cf_topic_fini(&scan->topic);
+	free(scan->plan.reads);
 	free(scan->spans);
-}
-
-/* An open transaction hides what follows it from read_committed consumers. */
-static int note_unstable(struct cf_scan *scan, int32_t partition, int64_t high_watermark, struct kt_err *err)
-{
-	struct cf_scan_span *span = &scan->spans[partition];
-	int rc = cf_topic_offset(&scan->topic, partition, CF_LOG_END, &span->end, err);
-
-	scan->totals.incomplete |= rc == 0 && span->end < high_watermark;
-	if (rc == 0 && span->end < high_watermark)
-		cf_scan_report_note(scan->report,
-				    "partition %d has an open transaction, so offsets %" PRId64 " to %" PRId64
-				    " were not read; --isolation-level read_uncommitted reads them",
-				    (int)partition, span->end, high_watermark - 1);
-	return rc;
-}
-
-static int find_span(struct cf_scan *scan, int32_t partition, struct kt_err *err)
-{
-	struct cf_scan_span *span = &scan->spans[partition];
-	struct cf_topic *topic = &scan->topic;
-	bool read_committed = topic->read_committed;
-	int64_t high_watermark = 0;
-
-	topic->read_committed = false;
-	if (cf_topic_offset(topic, partition, CF_LOG_START, &span->first, err) == 0 &&
-	    cf_topic_offset(topic, partition, CF_LOG_END, &high_watermark, err) == 0 && scan->time_ms >= 0 &&
-	    cf_topic_offset(topic, partition, scan->time_ms, &span->start, err) == 0 && span->start < 0)
-		span->start = high_watermark;
-	topic->read_committed = read_committed;
-	span->end = high_watermark;
-	if (err->code || (read_committed && note_unstable(scan, partition, high_watermark, err)))
-		return err->code;
-	scan->group_ahead |= scan->group && span->start > high_watermark;
-	span->committed = scan->group && span->start >= span->first && span->start <= high_watermark;
-	if (scan->group && !span->committed && span->first < span->end)
-		cf_scan_report_note(scan->report,
-				    "group '%s' has %s partition %d, so the partition is read from its start",
-				    scan->group,
-				    span->start < 0 ? "no committed offset "
-						      "for"
-						    : "an out-of-range "
-						      "committed offset for",
-				    (int)partition);
-	else if (span->start > high_watermark && !scan->group)
-		cf_scan_report_note(scan->report,
-				    "partition %d ends at offset %" PRId64 ", before the start given "
-				    "with --from, so none of its records are read",
-				    (int)partition, high_watermark);
-	else if (scan->offset > 0 && scan->offset < span->first)
-		cf_scan_report_note(scan->report,
-				    "partition %d begins at offset %" PRId64 ", after the start given with --from",
-				    (int)partition, span->first);
-	if (span->start < span->first || (scan->group && !span->committed))
-		span->start = span->first;
-	return 0;
-}
-
-static void fail_partition(struct cf_scan *scan, int32_t partition, int64_t offset, const struct kt_err *err)
-{
-	scan->totals.incomplete = true;
-	cf_scan_report_note(scan->report, "cannot read partition %d from offset %" PRId64 ": %s", (int)partition,
-			    offset > 0 ? offset : 0, err->text);
-}
-
-static void find_spans(struct cf_scan *scan)
-{
-	for (int32_t i = 0; i < scan->npartitions; i++) {
-		struct cf_scan_span *span = &scan->spans[i];
-		struct kt_err err = {0};
-
-		if (is_selected(scan, i) && !*scan->interrupted && find_span(scan, i, &err))
-			fail_partition(scan, i, span->start, &err);
-		if (!is_selected(scan, i) || err.code || *scan->interrupted)
-			*span = (struct cf_scan_span){0};
-		scan->offsets += span->end > span->start ? span->end - span->start : 0;
-	}
 }
 
 /* ---- passes ---- */
@@ -171,21 +97,56 @@ static void note_aborted(struct cf_reporter *reporter, const struct cf_finding *
 			 (int)finding->partition, finding->offset);
 }
 
+static void drop_origins_before(struct pass *pass, int64_t offset)
+{
+	while (pass->origin < pass->origins_end && pass->origin->offset < offset)
+		pass->origin++;
+}
+
+static bool is_origin(void *arg, int64_t offset)
+{
+	struct pass *pass = arg;
+
+	drop_origins_before(pass, offset);
+	if (pass->origin < pass->origins_end && pass->origin->offset == offset) {
+		pass->origin->was_read = true;
+		return true;
+	}
+	/* Records that are not adjacent do not form a range. */
+	cf_ranges_flush(&pass->scan->report->ranges);
+	return false;
+}
+
+static void skip_to_next_origin(struct pass *pass, const struct kw_entry *entry)
+{
+	int64_t next = cf_offset_after(entry);
+
+	drop_origins_before(pass, next);
+	pass->reader.position = pass->origin < pass->origins_end ? pass->origin->offset : pass->reader.end;
+	if (pass->reader.position > next)
+		cf_ranges_flush(&pass->scan->report->ranges);
+}
+
 static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, bool aborted)
 {
 	struct pass *pass = (struct pass *)reader;
 	struct cf_scan *scan = pass->scan;
 	int64_t invalid = pass->live.invalid;
 
+	/* In other passes, the first records show whether this is a dead letter topic. */
+	if (!aborted && (pass->purpose == COLLECT || scan->letters.records == 0))
+		cf_dead_letters_add(&scan->letters, entry, pass->live.from, pass->live.to);
 	if (pass->purpose == SAMPLE)
 		cf_payloads_sample(scan->payloads, entry, &pass->source.origin, pass->live.from);
-	else
+	else if (pass->purpose != COLLECT)
 		cf_payloads_pass(scan->payloads, entry, aborted ? &pass->aborted : &pass->live);
 	if (pass->purpose >= CHECK && scan->excerpt && !aborted)
 		cf_excerpt_visitor(scan->excerpt)
 			.entry(scan->excerpt, &pass->source, (struct kw_slice){entry->p, entry->size},
 			       pass->live.invalid > invalid);
-	if (pass->purpose >= COUNT)
+	if (pass->origin)
+		skip_to_next_origin(pass, entry);
+	if (pass->purpose >= COLLECT)
 		show_progress(pass);
 	/* Compaction leaves gaps, so a sample ends after a number of bytes and not of offsets. */
 	if (pass->purpose == SAMPLE && (pass->sampled += (int64_t)entry->size) > SAMPLED_BYTES)
@@ -211,8 +172,9 @@ static void add_totals(const struct pass *pass, const struct kt_err *err)
 		pass->live.reporter->found(pass->live.reporter,
 					   &(struct cf_finding){NULL, reader->partition, reader->position, -1, -1,
 								"batch", err->text, false, KP_UNREADABLE});
-	if (err->code && (pass->purpose != CHECK || !reader->corrupt))
-		fail_partition(scan, reader->partition, reader->position, err);
+	totals->incomplete |= err->code != 0;
+	if (err->code)
+		cf_scan_report_unread(scan->report, reader->partition, reader->position, err->text);
 	if (reader->deleted)
 		cf_scan_report_note(scan->report,
 				    "%" PRId64 " offsets of partition %d were deleted from the log "
@@ -226,11 +188,12 @@ static void ignore_finding(struct cf_reporter *reporter, const struct cf_finding
 	(void)finding;
 }
 
-static void read_partition(struct cf_scan *scan, int32_t partition, enum purpose purpose, int64_t from, int64_t to)
+static void read_partition(struct cf_scan *scan, struct cf_planned_read *read, enum purpose purpose)
 {
+	int32_t partition = read->fetch.partition;
+	int64_t from = read->fetch.at, to = read->end;
 	struct pass pass = {
-		.reader =
-			{.topic = &scan->topic, .partition = partition, .position = from, .end = to, .batch = on_batch},
+		.reader = {.plan = &scan->plan, .batch = on_batch},
 		.scan = scan,
 		.purpose = purpose,
 		.source = {.role = KW_STORED, .partition = (uint32_t)partition, .origin.partition = partition},
@@ -251,41 +214,62 @@ static void read_partition(struct cf_scan *scan, int32_t partition, enum purpose
 		pass.live.reporter = &scan->report->reporter;
 		pass.aborted.reporter = &aborted.reporter;
 	}
-	if (from >= to || *scan->interrupted)
-		return;
-	cf_reader_run(&pass.reader, &err);
+	if (purpose >= COUNT && scan->origins) {
+		pass.origin = scan->spans[partition].origins;
+		pass.origins_end = scan->spans[partition].origins_end;
+		pass.live.selects = is_origin;
+		pass.live.arg = &pass;
+	}
+	cf_reader_run(&pass.reader, read, &err);
 	if (pass.live.reporter) {
 		tally->fitting += pass.live.fitting;
 		tally->invalid += pass.live.invalid;
 	}
-	if (purpose < COUNT)
+	if (purpose < COLLECT)
 		return;
 	add_totals(&pass, &err);
 	scan->offsets_done += to - from;
 	cf_scan_report_end_partition(scan->report);
 }
 
+static void plan_read(struct cf_scan *scan, int32_t partition, int64_t from, int64_t to)
+{
+	if (from < to)
+		scan->plan.reads[scan->plan.n++] = (struct cf_planned_read){{.partition = partition, .at = from}, to};
+}
+
+static void read_planned(struct cf_scan *scan, enum purpose purpose)
+{
+	for (int32_t i = 0; i < scan->plan.n && !*scan->interrupted; i++)
+		read_partition(scan, &scan->plan.reads[i], purpose);
+	cf_read_plan_clear(&scan->plan);
+}
+
 static void read_all(struct cf_scan *scan, enum purpose purpose)
 {
 	scan->offsets_done = 0;
-	for (int32_t i = 0; i < scan->npartitions; i++)
-		read_partition(scan, i, purpose, scan->spans[i].start, scan->spans[i].end);
+	for (int32_t i = 0; i < scan->topic.npartitions; i++)
+		plan_read(scan, i, scan->spans[i].start, scan->spans[i].end);
+	read_planned(scan, purpose);
 }
 
 /* Reads the records just before the start, or else the first ones after it, of a few partitions. */
 static void look_around(struct cf_scan *scan, enum purpose purpose, bool back)
 {
-	for (int32_t i = 0, n = 0; i < scan->npartitions && n < SAMPLED_PARTITIONS; i++) {
+	for (int32_t i = 0; i < scan->topic.npartitions && scan->plan.n < SAMPLED_PARTITIONS; i++) {
 		const struct cf_scan_span *span = &scan->spans[i];
-		int64_t start = span->start < span->end ? span->start : span->end;
-		int64_t from = !back ? start : start - span->first > LOOKBACK ? start - LOOKBACK : span->first;
-		int64_t to = back ? start : span->end;
+		int64_t start = MIN(span->start, span->end);
 
-		if (from < to && (span->committed || purpose == SAMPLE)) {
-			read_partition(scan, i, purpose, from, to);
-			n++;
-		}
+		if (!span->committed && !span->origins && purpose != SAMPLE)
+			continue;
+		if (back)
+			plan_read(scan, i, start - MIN(start - span->first, LOOKBACK), start);
+		else if (span->origins)
+			plan_read(scan, i, start, start + MIN(span->high_watermark - start, LOOKBACK));
+		else
+			plan_read(scan, i, start, span->end);
 	}
+	read_planned(scan, purpose);
 }
 
 /* A producer may have changed its serializer at the start, in either direction. */
@@ -318,7 +302,9 @@ static void compare_formats(struct cf_scan *scan)
 	struct cf_payloads *payloads = scan->payloads;
 
 	look_around(scan, LEARN, true);
-	if (kp_census_total(&scan->baseline[CF_VALUES]) > 0) {
+	if (scan->origins && kp_census_total(&scan->baseline[CF_VALUES]) == 0)
+		look_around(scan, LEARN, false);
+	if (scan->origins || kp_census_total(&scan->baseline[CF_VALUES]) > 0) {
 		payloads->baseline = scan->baseline;
 		for (int which = CF_VALUES; which <= CF_KEYS; which++)
 			scan->report->skips.trusts_format[which] = kp_census_is_structured(&scan->baseline[which]);
@@ -370,12 +356,11 @@ static void verify_skips(struct cf_scan *scan)
 /* Records are fetched by the topic's name, so they may have come from its successor. */
 static void check_topic_id(struct cf_scan *scan)
 {
-	struct kw_uuid id = scan->topic.id;
 	struct kt_err err = {0};
 
 	if (*scan->interrupted || (scan->totals.incomplete && json_array_size(scan->report->skips.commands) == 0))
 		return;
-	if (cf_topic_partitions(&scan->topic, &(int32_t){0}, &err) == 0 && memcmp(&id, &scan->topic.id, sizeof id) == 0)
+	if (cf_topic_describe(&scan->topic, kc_now_ms() + CF_RETRY_MS, &err) == 0 && !scan->topic.was_replaced)
 		return;
 	scan->totals.incomplete = true;
 	cf_scan_report_note(scan->report, "the topic may have been replaced during the scan: %s",
@@ -395,7 +380,7 @@ static void note_nothing_checked(struct cf_scan *scan)
 		cf_scan_report_note(
 			scan->report,
 			"no record was checked, because the validators' option 'topics' excludes this topic");
-	else if (scan->offsets == 0 && !scan->totals.incomplete && !*scan->interrupted)
+	else if (scan->offsets == 0 && !scan->origins && !scan->totals.incomplete && !*scan->interrupted)
 		cf_scan_report_note(scan->report, "no record was checked, because %s",
 				    has_start		? "none is at or after the start given with --from (a number "
 							  "is an offset, and a time without a zone is UTC)"
@@ -416,15 +401,33 @@ static void note_caveats(struct cf_scan *scan)
 	}
 }
 
+static void finish(struct cf_scan *scan)
+{
+	if (isatty(STDERR_FILENO))
+		fputs("\r\033[K", stderr);
+	cf_scan_report_end_topic(scan->report);
+	if (*scan->interrupted)
+		cf_scan_report_note(scan->report, "the scan was interrupted");
+	scan->totals.incomplete |= *scan->interrupted != 0;
+}
+
+void cf_scan_collect_origins(struct cf_scan *scan)
+{
+	cf_scan_find_spans(scan);
+	read_all(scan, COLLECT);
+	if (scan->offsets == 0)
+		note_nothing_checked(scan);
+	finish(scan);
+}
+
 void cf_scan_run(struct cf_scan *scan)
 {
 	struct cf_payloads *payloads = scan->payloads;
 	struct cf_scan_totals *totals = &scan->totals;
 	const struct kp_catalog *catalog = payloads->checks.catalog;
 
-	scan->progress_ms = kc_now_ms();
 	payloads->census[CF_VALUES].has_schemas = catalog && !catalog->untagged.schema;
-	find_spans(scan);
+	cf_scan_find_spans(scan);
 	if (scan->group && !scan->group_known) {
 		cf_scan_report_note(scan->report,
 				    "group '%s' has no committed offsets for this topic, so no command to skip "
@@ -443,8 +446,6 @@ void cf_scan_run(struct cf_scan *scan)
 	verify_skips(scan);
 	check_topic_id(scan);
 	note_nothing_checked(scan);
-	if (isatty(STDERR_FILENO))
-		fputs("\r\033[K", stderr);
 	if (totals->aborted)
 		cf_scan_report_note(scan->report, "%" PRId64 " record%s of aborted transactions %s skipped",
 				    totals->aborted, totals->aborted == 1 ? "" : "s",
@@ -458,7 +459,8 @@ void cf_scan_run(struct cf_scan *scan)
 	/* Whether such a record stops the group depends on its isolation level, which the broker does not know. */
 	totals->incomplete |= scan->group && totals->aborted_invalid;
 	note_caveats(scan);
-	if (*scan->interrupted)
-		cf_scan_report_note(scan->report, "the scan was interrupted");
-	totals->incomplete |= *scan->interrupted != 0;
+	if (scan->letters.n > 0 && !scan->origins)
+		cf_scan_report_note(scan->report,
+				    "this looks like a dead letter topic; --follow-origin checks the original records");
+	finish(scan);
 }

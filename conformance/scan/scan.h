@@ -10,13 +10,16 @@
 #include <signal.h>
 
 #include "conformance/inspect/excerpt.h"
+#include "conformance/scan/dead_letters.h"
+#include "conformance/scan/reader.h"
 #include "conformance/scan/report.h"
-#include "conformance/scan/topic.h"
 
 struct cf_scan_span {
 	int64_t first;	    /* of the log */
 	int64_t start, end; /* what is scanned */
-	bool committed;	    /* the group has consumed the records before start */
+	int64_t high_watermark;
+	struct cf_original *origins, *origins_end; /* if not NULL, only these offsets are checked */
+	bool committed;				   /* the group has consumed the records before start */
 };
 
 /* How well the checks fit some records. */
@@ -26,6 +29,8 @@ struct cf_scan_tally {
 
 struct cf_scan {
 	struct cf_topic topic;
+	struct cf_leaders *leaders;
+	bool read_committed;
 	int32_t partition;	 /* -1 for all */
 	int64_t offset, time_ms; /* where to start; -1 if not given */
 	const char *group;	 /* or NULL */
@@ -33,9 +38,12 @@ struct cf_scan {
 	struct cf_scan_report *report;
 	struct cf_excerpt *excerpt; /* collects an incident; may be NULL */
 	volatile sig_atomic_t *interrupted;
+	struct cf_original *origins; /* if not NULL, only these records of the topic are checked; sorted */
+	size_t norigins;
 	/* Zeroed at first. */
 	struct cf_scan_span *spans;
-	int32_t npartitions;
+	struct cf_read_plan plan;
+	struct cf_dead_letters letters;
 	bool group_known; /* it has committed an offset of this topic */
 	bool group_ahead; /* one of them is beyond its partition's end */
 	struct kp_census baseline[2];
@@ -49,6 +57,11 @@ struct cf_scan {
 int cf_scan_open(struct cf_scan *scan, struct kt_err *err);
 /* Reads up to where each partition ends when the scan begins. Failures become notes and make it incomplete. */
 void cf_scan_run(struct cf_scan *scan);
+/* The same, but only collects the origins of dead letters in scan->letters. */
+void cf_scan_collect_origins(struct cf_scan *scan);
 void cf_scan_fini(struct cf_scan *scan);
+
+/* spans.c: sets the offsets to read of each partition. */
+void cf_scan_find_spans(struct cf_scan *scan);
 
 #endif

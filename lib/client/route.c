@@ -164,7 +164,8 @@ static int exchange(struct call *call, struct kc_conn *conn, int64_t deadline)
 		request->adapt((void *)request->body, version);
 	rc = kc_call(conn, request->api, version, request->body, deadline, call->arena, &call->response, &call->err);
 	if (rc == 0)
-		call->code = kc_first_error(request->api, call->response);
+		call->code = request->error_of ? request->error_of(call->response)
+					       : kc_first_error(request->api, call->response);
 	kc_cluster_note_call(call->cluster, conn, rc, since);
 	return rc;
 }

@@ -26,6 +26,8 @@ struct kc_request {
 	int api, min_version, max_version;
 	const void *body;
 	void (*adapt)(void *body, int version); /* sets the fields that depend on the version; may be NULL */
+	int (*error_of)(
+		const void *response); /* the code that decides about a retry; NULL for the first at any depth */
 	/* Until then, a lost connection or a retriable error is followed by another attempt. With 0, only a silent
 	 * broker is. */
 	int64_t retry_until;
@@ -34,8 +36,8 @@ struct kc_request {
 	int *code;	  /* if not NULL, gets the Kafka error of the response or of the lookup */
 };
 
-/* Returns the last response, in the arena, whatever its error codes; or NULL. The first error code at any depth decides
- * about a retry. KT_EPEER if the lookup of the route failed with a Kafka error. */
+/* Returns the last response, in the arena, whatever its error codes; or NULL. KT_EPEER if the lookup of the route
+ * failed with a Kafka error. */
 const void *kc_cluster_call(struct kc_cluster *cluster, const struct kc_request *request, int64_t deadline,
 			    struct kw_arena *arena, struct kt_err *err);
 

@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "lib/client/aborted.h"
 #include "lib/wire/control.h"
 #include "loadgen/measure/ledger.h"
 
@@ -22,19 +23,6 @@ static int visit_record(void *arg, int32_t index, const struct kw_record *record
 	return rc;
 }
 
-/* The aborted transaction that the batch belongs to, or NULL. */
-static struct kw_FetchResponse_AbortedTransaction *find_aborted(const struct kw_FetchResponse_PartitionData *data,
-								const struct kw_batch *batch)
-{
-	for (int32_t i = 0; (batch->attributes & KW_A_TRANSACTIONAL) && i < data->abortedTransactions.n; i++) {
-		struct kw_FetchResponse_AbortedTransaction *aborted = &data->abortedTransactions.v[i];
-
-		if (aborted->producerId == batch->producerId && aborted->firstOffset <= batch->baseOffset)
-			return aborted;
-	}
-	return NULL;
-}
-
 /* The header is not to be trusted either: where its two counts differ, the cursor advances by one offset. */
 static void skip_damaged(struct lg_cursor *cursor, const struct kw_batch *batch, const char *why)
 {
@@ -49,7 +37,7 @@ static void skip_damaged(struct lg_cursor *cursor, const struct kw_batch *batch,
 static int read_batch(struct lg_cursor *cursor, const struct kw_FetchResponse_PartitionData *data,
 		      const struct kw_batch *batch, struct kt_err *err)
 {
-	struct kw_FetchResponse_AbortedTransaction *aborted = find_aborted(data, batch);
+	bool aborted = kc_is_aborted(data, batch);
 	enum kw_walk walk;
 	int rc = 0;
 
@@ -68,8 +56,8 @@ static int read_batch(struct lg_cursor *cursor, const struct kw_FetchResponse_Pa
 			       "cannot read a record batch: the batch is too large, or loadgen is out of memory");
 	if (rc)
 		skip_damaged(cursor, batch, "the records of the batch cannot be decoded");
-	for (; aborted && cursor->control_type == KW_CONTROL_ABORT; aborted = find_aborted(data, batch))
-		aborted->firstOffset = INT64_MAX;
+	if (cursor->control_type == KW_CONTROL_ABORT)
+		kc_end_aborted(data, batch);
 	cursor->position = MAX(cursor->position, batch->baseOffset + batch->lastOffsetDelta + 1);
 	return 0;
 }
