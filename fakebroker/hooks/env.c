@@ -86,8 +86,14 @@ void fb_hook_failed(struct fb_failures *failures, const struct fb_hook_env *env,
 	uint_fast64_t count = atomic_fetch_add(&failures->count, 1) + 1;
 	int_fast64_t now = fb_hook_now(), next = atomic_load(&failures->next_log);
 
+	why = *why ? why : "no reason given";
+	if (count == 1) {
+		snprintf(failures->first_text, sizeof failures->first_text, "%s", why);
+		fb_utf8_mend(failures->first_text);
+		atomic_store(&failures->first, failures->first_text);
+	}
 	/* Of several threads that fail at once only one gets the turn. */
 	if (now >= next && atomic_compare_exchange_strong(&failures->next_log, &next, now + 1000000000))
 		fb_hook_log(env, KASSAY_ERROR, "%s failed (failure count: %llu): %s", name, (unsigned long long)count,
-			    *why ? why : "no reason given");
+			    why);
 }

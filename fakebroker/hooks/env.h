@@ -44,6 +44,8 @@ void fb_hook_log(const struct fb_hook_env *env, enum kassay_level level, const c
 struct fb_failures {
 	atomic_uint_fast64_t count;
 	atomic_int_fast64_t next_log;     /* ns, fb_hook_now() */
+	_Atomic(const char *) first;      /* the reason for the first one, once it is in first_text; else NULL */
+	char first_text[256];
 };
 
 /* Counts a failure of `name` and logs it as an error, with the number so far: "NAME failed (failure count: 7): why". */

@@ -115,7 +115,7 @@ int fb_observer_close(struct fb_observer *observer, int64_t timeout_ms, struct k
 /* ---- numbers ---- */
 
 /* {"classes", "observers": [{"name", "fallback": reason or null, "seen", "produce_seen", "failed", "nanoseconds",
- *   "mode", "queued", "dropped",
+ *   "mode", "queued", "dropped", "firstFailure" (if there was one),
  *   "metrics": {METRIC: {"help", "samples": [{LABEL: value.., "value": n}]}}}]}; new reference. */
 json_t *fb_observer_json(struct fb_observer *observer);
 

@@ -576,6 +576,7 @@ void fb_chain_stats(const struct fb_chain *chain, size_t i, struct fb_validator_
 	out->seen = atomic_load_explicit(&link->seen, memory_order_relaxed);
 	out->nanoseconds = atomic_load_explicit(&link->nanoseconds, memory_order_relaxed);
 	out->retired = atomic_load_explicit(&link->retired, memory_order_relaxed);
+	out->first_failure = atomic_load(&link->failures.first);
 	out->name = class_of(link)->name;
 }
 

@@ -89,6 +89,7 @@ struct fb_validator_stats {
 	const char *name;                /* lives as long as the chain */
 	uint64_t seen, refused, failed;  /* records; refused and failed are apart */
 	uint64_t nanoseconds;            /* spent in validate(), or waiting for it */
+	const char *first_failure;       /* its reason, or NULL; lives as long as the chain */
 	int retired;                     /* workers that were not back in time */
 };
 
@@ -96,7 +97,8 @@ size_t fb_chain_size(const struct fb_chain *chain);
 /* Counters of validator i. They are read one by one, so they may be some records apart, but seen is never less than
  * refused + failed. */
 void fb_chain_stats(const struct fb_chain *chain, size_t i, struct fb_validator_stats *out);
-/* [{"name", "seen", "refused", "failed", "nanoseconds", "retiredWorkers"}], new reference; [] for NULL. */
+/* [{"name", "seen", "refused", "failed", "nanoseconds", "retiredWorkers", "firstFailure" (if there was one)}],
+ * new reference; [] for NULL. */
 json_t *fb_chain_json(const struct fb_chain *chain);
 
 /* Is `config`, a whole name that starts with FB_VALIDATOR_PREFIX, misspelt? KT_EUNKNOWN with the nearest name in err if

@@ -100,7 +100,8 @@ static const struct kt_opt options[] = {
 	       "emulate a cluster's traffic, with many producers, topics and consumer groups. Give \"mixed\" (built "
 	       "in) or a JSON workload file (default: one producer)"),
 	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
-		"requests per second (default 2000). If several rates are listed, the verdict is based on the first, "
+		"requests per second (default 2000, or less if the baseline cannot sustain that). "
+		"If several rates are listed, the verdict is based on the first, "
 		"and the report adds a table of the latency at each rate"),
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
 	       "number of connections over which the requests are spread (default: 4, or the number that --workload "
@@ -205,6 +206,12 @@ static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
 	return 0;
 }
 
+static void use_default_rate(struct lg_cost_spec *spec)
+{
+	spec->rate = DEFAULT_RATE;
+	spec->rate_is_default = true;
+}
+
 static void take_load(struct lg_cost_spec *spec)
 {
 	bool windows = given.connections || given.rounds || given.window > 0 || given.slice > 0 || given.warm_up >= 0 ||
@@ -219,7 +226,7 @@ static void take_load(struct lg_cost_spec *spec)
 	if (given.nrates > 0)
 		spec->rate = given.rates[0];
 	else if (spec->rate == 0 && (windows || (!given.scenario && !given.quads)))
-		spec->rate = DEFAULT_RATE;
+		use_default_rate(spec);
 	spec->connections = given.connections ? given.connections : spec->connections;
 	spec->rounds = given.rounds ? given.rounds : spec->rounds;
 	spec->window = given.window > 0 ? given.window : spec->window;
@@ -360,7 +367,7 @@ static int find_target(struct lg_cost_spec *spec, struct lg_cost_target *target,
 			       spec->a.options || spec->b.options ?
 			       "; on Kafka, set the observer's options in the broker's properties" : "");
 	if (spec->rate == 0)   /* a switch on Kafka takes too long for short blocks */
-		spec->rate = DEFAULT_RATE;
+		use_default_rate(spec);
 	return 0;
 }
 

@@ -153,6 +153,7 @@ static int judge_batch(struct lg_blocks *blocks, const struct kw_ProduceResponse
 	if (partition->index < 0 || partition->index >= blocks->requests->partitions)
 		return kt_fail(err, KT_ECORRUPT, "the Produce response lists partition %d, which was not expected",
 			       (int)partition->index);
+	blocks->got_invalid_record |= partition->errorCode == KW_ERR_INVALID_RECORD;
 	if (partition->errorCode)
 		return lg_rejected("Produce", partition->errorCode, partition->errorMessage, err);
 	written = &blocks->partitions[partition->index];

@@ -49,6 +49,7 @@ struct lg_blocks {
 	} *partitions;
 	bool written;                /* something that is to be deleted is there */
 	struct lg_traffic *traffic;  /* if not NULL: windows send this instead of the frames */
+	bool got_invalid_record;     /* the broker rejected a record that should be valid */
 	bool throttled;              /* a quota applied to a response */
 };
 

@@ -5,7 +5,10 @@
 #include "lib/text/opt.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/run/run.h"
+#include "loadgen/cost/plugin_error.h"
 #include "loadgen/cost/profile.h"
+#include "loadgen/cost/verdict.h"
+#include "loadgen/cost/windows.h"
 
 enum {
 	TRIM_EVERY = 32,               /* quads between two deletions of what was produced */
@@ -153,6 +156,8 @@ static int compare_blocks(struct pair *pair, struct lg_comparison *comparison, s
 
 static int compare(struct pair *pair, struct lg_comparison *comparison, struct kt_err *err)
 {
+	if (pair->ruler->spec->rate > 0)
+		lg_progress_say(&pair->ruler->progress, "setting up the clients and both variants");
 	if (lg_ruler_meet(pair->ruler, pair->variants, err))
 		return lg_stopped() ? give_up(pair->cost, err) : err->code;
 	if (pair->ruler->spec->rate > 0)
@@ -199,19 +204,6 @@ static int compare_doses(struct pair *pair, struct kt_err *err)
 	return err->code;
 }
 
-/* A ruler that is off by more than a tenth is none. */
-static void judge_line(struct lg_cost *cost)
-{
-	const double tenth = 0.1;
-
-	cost->verdict = LG_COST_PASS;
-	cost->why = "";
-	if (cost->line.slope > 1 - tenth && cost->line.slope < 1 + tenth && cost->line.worst < tenth)
-		return;
-	cost->verdict = LG_COST_FAIL;
-	cost->why = "the measured overhead differs from the known delay that the test plugin SlowObserver added";
-}
-
 /* ---- the whole ---- */
 
 static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
@@ -240,16 +232,9 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 					      json_sprintf("broker %c kept using CPU between its measurement windows; "
 							   "this adds %.1f us to its CPU time per request",
 							   "AB"[i], ruler->sides[i].deferred / 1e3));
-	if (cost->verdict == LG_COST_FAIL && !*cost->why)
-		cost->why = "the overhead exceeds the margin";
-	if (cost->verdict == LG_COST_PASS && cost->doubt) {
-		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = cost->doubt;
-	}
-	if (!ruler->blocks[0].throttled && !ruler->blocks[1].throttled)
-		return;
-	cost->verdict = LG_COST_INCONCLUSIVE;
-	cost->why = "a broker quota throttled the requests, which distorts the measurement";
+	if (ruler->spec->requests.shape.invalid.n > 0)
+		json_array_append_new(cost->notes, json_sprintf("B rejected every invalid payload (%zu tried)",
+								ruler->spec->requests.shape.invalid.n));
 }
 
 static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
@@ -258,18 +243,18 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 			    .random = (uint64_t)spec->seed};
 
 	cost->has_cpu = ruler->has_cpu;
-	if (spec->ndoses > 0 && compare_doses(&pair, err) == 0) {
-		judge_line(cost);
-	} else if (spec->ndoses == 0 && compare(&pair, &cost->v[0], err) == 0) {
-		cost->n = 1;
-		if (lg_ruler_has_late_threads(ruler))
-			lg_cost_doubt(cost,
-				      "the broker started threads after the first measurement window, and their CPU "
-				      "time may be missing from the result: raise --window");
-		lg_cost_judge(spec, cost);
+	cost->n = 1;
+	if (spec->ndoses > 0 ? compare_doses(&pair, err) : compare(&pair, &cost->v[0], err)) {
+		lg_explain_plugin_error(ruler, err);
+		return;
 	}
+	if (spec->ndoses == 0 && lg_ruler_has_late_threads(ruler))
+		lg_cost_doubt(cost, "the broker started threads after the first measurement window, and their CPU "
+				    "time may be missing from the result: raise --window");
+	cost->throttled = ruler->blocks[0].throttled || ruler->blocks[1].throttled;
 	add_notes(ruler, cost);
-	if (spec->profile && !err->code)
+	lg_cost_judge(spec, cost);
+	if (spec->profile)
 		lg_profile_run(ruler, cost);
 }
 
@@ -313,6 +298,7 @@ int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *ta
 	if (ruler.unverified_pid)
 		check_unverified_pid(&ruler, cost, err);
 	lg_ruler_close(&ruler, err);
+	lg_progress_clear();
 	cost->cannot_tell = cost->cannot_tell && err->code == KT_ETIMEOUT;   /* and what was in force is put back */
 	cost->seconds = (double)(lg_now() - from) / 1e9;
 	return err->code;

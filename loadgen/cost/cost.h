@@ -1,5 +1,5 @@
-/* What a change costs a broker: the same requests in short blocks, now with it and now without. Never all of the one
- * and then all of the other: what the machine does meanwhile would be taken for the difference. */
+/* Measures what a change costs a broker. The baseline (A) and the change (B) get the same requests in turns, so that a
+ * drift of the machine is not taken for a difference. docs/architecture.md has the terms and the order of the files. */
 #ifndef KASSAY_LOADGEN_COST_H
 #define KASSAY_LOADGEN_COST_H
 
@@ -14,6 +14,19 @@
 enum lg_switch { LG_SWITCH_NONE, LG_SWITCH_OBSERVER, LG_SWITCH_VALIDATOR };
 
 enum { LG_DOSES_MAX = 16, LG_RATES_MAX = 16, LG_ROUNDS_MIN = 4, LG_ROUNDS_MAX = 300, LG_PERCENTILES = 3 };
+
+/* X(symbol, name, exit code) */
+#define LG_COST_VERDICTS(X)                                \
+	X(LG_COST_PASS, "pass", KT_EXIT_OK)                \
+	X(LG_COST_FAIL, "fail", KT_EXIT_VERDICT)           \
+	X(LG_COST_MEASURED, "measured", KT_EXIT_OK)        \
+	X(LG_COST_INCONCLUSIVE, "inconclusive", KT_EXIT_INCOMPLETE)
+
+enum lg_cost_verdict {
+#define LG_X(symbol, name, exit) symbol,
+	LG_COST_VERDICTS(LG_X)
+#undef LG_X
+};
 
 /* One of the two that are compared. */
 struct lg_variant {
@@ -39,6 +52,7 @@ struct lg_cost_spec {
 	const char *dose_mode;       /* "inline" or "queued" */
 	/* under load: windows of time instead of blocks */
 	double rate;                 /* requests per second; 0: blocks */
+	bool rate_is_default;        /* the user named none, so it may be lowered */
 	int nrates;                  /* more than 1: a sweep */
 	double rates[LG_RATES_MAX];  /* ascending; the first is `rate` */
 	struct lg_workload workload;
@@ -77,6 +91,7 @@ extern const char *const lg_percentile_names[LG_PERCENTILES];   /* "p50", ... */
 struct lg_api_latency {
 	double share;                /* of the requests; 0: too few were sent */
 	struct lg_effect p50, p50_same, p99, p99_same;
+	bool has_objection;          /* its latency rules out a pass */
 };
 
 /* Of one gauge. */
@@ -111,6 +126,9 @@ struct lg_cost {
 	struct lg_api_latency apis[LG_APIS];   /* with a workload */
 	struct lg_memory memory;
 	struct lg_stalls stalls[2];  /* under load */
+	double rate, achieved[2];    /* under load: the requests per second that were due, and that A and B handled */
+	char warning[200];           /* that the rate was not reached, or "" */
+	bool throttled;              /* a quota applied */
 	double seconds;
 	int repeated;                /* quads in which the CPU clock could not be read, and which were measured again */
 	enum lg_cost_verdict verdict;
@@ -132,8 +150,6 @@ void lg_cost_fini(struct lg_cost *cost);
  * KT_EPLUGIN (the observer or validator does not work), KT_ENOMEM. */
 int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *target, struct lg_cost *cost,
 		struct kt_err *err);
-/* Sets verdict and why from the first comparison (verdict.c). */
-void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost);
 /* The exit code of the program after that. */
 int lg_cost_exit(const struct lg_cost *cost, const struct kt_err *err);
 void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target *target, const struct lg_cost *cost,

@@ -1,65 +1,118 @@
 #include "loadgen/cost/cost_details.h"
 
+#include <math.h>
+
 #include "loadgen/cost/format.h"
 #include "loadgen/cost/memory.h"
 #include "loadgen/cost/profile_report.h"
 #include "loadgen/run/members.h"
 
-static void add_effect(struct kt_table *table, const struct lg_effect *effect, double unit, int places)
+/* An API with a smaller share of the requests gets a row only if it stands out. */
+#define MINOR_SHARE 0.01
+
+/* The two intervals are widened separately, so with few rounds one can cross zero while the other does not. The verdict
+ * rests on the ratio, so such a bound of the difference follows from the ratio's. */
+struct lg_interval lg_difference(const struct lg_effect *effect)
 {
-	kt_table_add(table, "%.*f", places, effect->a / unit);
-	kt_table_add(table, "%.*f", places, effect->b / unit);
-	kt_table_add(table, "%+.*f [%+.*f, %+.*f]", places, effect->ns.at / unit, places, effect->ns.low / unit, places,
-		     effect->ns.high / unit);
+	struct lg_interval difference = effect->ns;
+
+	if ((difference.low > 0) != (effect->share.low > 0))
+		difference.low = effect->share.low * effect->a;
+	if ((difference.high < 0) != (effect->share.high < 0))
+		difference.high = effect->share.high * effect->a;
+	return difference;
+}
+
+static void add_latency(struct kt_table *table, const struct lg_effect *effect)
+{
+	struct lg_interval difference = lg_difference(effect);
+
+	kt_table_add(table, "%s", lg_figure(effect->a, LG_NANOSECONDS).text);
+	kt_table_add(table, "%s", lg_interval_figure(&difference, LG_NANOSECONDS).text);
+}
+
+static bool is_minor(const struct lg_cost *cost, const struct lg_api_latency *api)
+{
+	return api->share < MINOR_SHARE && !api->has_objection &&
+	       api->p50.ns.low <= fmax(cost->v[0].latency[0].ns.high, 0);
 }
 
 static void print_apis(const struct lg_cost *cost, FILE *out)
 {
 	struct kt_table table;
+	int minor = 0;
 
-	kt_table_init(&table, "  latency by API (us)", "% of requests", "p50 A", "p50 B", "B - A [95 % CI]", "p99 A",
-		      "p99 B", "B - A [95 % CI]", NULL);
+	kt_table_init(&table, "  latency by API", "share", "p50 A", "B - A [95 % CI]", "p99 A", "B - A [95 % CI]",
+		      NULL);
 	for (int api = 0; api < LG_APIS; api++) {
 		if (cost->apis[api].share == 0)
 			continue;
+		if (is_minor(cost, &cost->apis[api])) {
+			minor++;
+			continue;
+		}
 		kt_table_add(&table, "  %s", kw_api_name(lg_api_keys[api]));
-		kt_table_add(&table, "%.1f", cost->apis[api].share * 100);
-		add_effect(&table, &cost->apis[api].p50, 1e3, 0);
-		add_effect(&table, &cost->apis[api].p99, 1e3, 0);
+		kt_table_add(&table, "%6s", lg_figure(cost->apis[api].share, LG_SHARE).text);
+		add_latency(&table, &cost->apis[api].p50);
+		add_latency(&table, &cost->apis[api].p99);
 	}
 	lg_print_table(&table, out);
+	if (minor > 0)
+		fprintf(out, "  and %d more below %g %% of the requests, with no latency that stands out\n", minor,
+			100 * MINOR_SHARE);
 }
 
-static void print_memory(const struct lg_cost_spec *spec, const struct lg_memory *memory, FILE *out)
+static void add_bytes(struct kt_table *table, const char *name, double a, double b,
+		      const struct lg_interval *difference)
 {
-	const struct lg_growth *heap = &memory->gauges[LG_HEAP];
+	kt_table_add(table, "  %s", name);
+	kt_table_add(table, "%s", lg_figure(a, LG_BYTES).text);
+	kt_table_add(table, "%s", lg_figure(b, LG_BYTES).text);
+	kt_table_add(table, "%s", difference ? lg_interval_figure(difference, LG_BYTES).text : "");
+}
+
+static void print_gauges(const struct lg_memory *memory, FILE *out)
+{
+	char text[LG_GAUGES * 64] = "";
+
+	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES; gauge++) {
+		const struct lg_growth *growth = &memory->gauges[gauge];
+		bool is_bytes = gauge == LG_RESIDENT;
+		size_t n = strlen(text);
+
+		snprintf(text + n, sizeof text - n, "%s%s %.0f%s%s", n > 0 ? ", " : "", lg_gauges[gauge].name,
+			 growth->level / (is_bytes ? 1e6 : 1), is_bytes ? " MB" : "",
+			 growth->growing ? " (growing)" : "");
+	}
+	lg_print_paragraph(out, "  %s", text);
+}
+
+static void print_memory(const struct lg_cost *cost, FILE *out)
+{
+	const struct lg_memory *memory = &cost->memory;
+	const struct lg_growth *heap = &memory->gauges[LG_HEAP], *resident = &memory->gauges[LG_RESIDENT];
+	const struct lg_effect *allocated = &memory->allocated;
 	struct kt_table table;
 
 	kt_table_init(&table, "  memory", "A", "B", "B - A [95 % CI]", NULL);
-	kt_table_add(&table, "  heap growth, bytes per request");
-	add_effect(&table, &heap->retained, 1, 1);
-	if (memory->gauges[LG_RESIDENT].level > 0) {
-		kt_table_add(&table, "  RSS growth, bytes per request");
-		add_effect(&table, &memory->gauges[LG_RESIDENT].retained, 1, 1);
-	}
+	add_bytes(&table, "heap growth per request", heap->retained.a, heap->retained.b, &heap->retained.ns);
+	if (resident->level > 0)
+		add_bytes(&table, "RSS growth per request", resident->retained.a, resident->retained.b,
+			  &resident->retained.ns);
 	if (memory->is_jvm) {
-		kt_table_add(&table, "  heap allocation, bytes per request");
-		add_effect(&table, &memory->allocated, 1, 0);
-		kt_table_add(&table, "  heap allocation at this request rate, MB/s");
-		add_effect(&table, &memory->allocated, 1e6 / spec->rate, 1);
+		add_bytes(&table, "allocation per request", allocated->a, allocated->b, &allocated->ns);
+		add_bytes(&table, "allocation per second", allocated->a * cost->achieved[LG_A],
+			  allocated->b * cost->achieved[LG_B], NULL);
 	}
 	lg_print_table(&table, out);
-	fprintf(out,
-		"  with the change (B), the heap %s during the last %lld of %lld requests; its size %s is %.1f MB\n",
-		heap->growing && !heap->stopped ? "was still growing" : "was stable",
-		(long long)(heap->stopped ? memory->total_requests - heap->grew_until : memory->requests),
-		(long long)memory->total_requests,
-		memory->is_jvm ? "after garbage collection" : "excluding the partition logs", heap->level / 1e6);
-	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES && memory->gauges[LG_RESIDENT].level > 0; gauge++)
-		fprintf(out, "%s%s %.0f%s (%s)%s", gauge == LG_RESIDENT ? "  " : ", ", lg_gauges[gauge].name,
-			memory->gauges[gauge].level / (gauge == LG_RESIDENT ? 1e6 : 1),
-			gauge == LG_RESIDENT ? " MB" : "", memory->gauges[gauge].growing ? "growing" : "stable",
-			gauge + 1 == LG_GAUGES ? "\n" : "");
+	lg_print_paragraph(out, "  the heap %s with B than with A in the last %lld of %lld requests; its size %s is %s",
+			   heap->growing && !heap->stopped ? "still grew faster" : "did not grow measurably faster",
+			   (long long)(heap->stopped ? memory->total_requests - heap->grew_until : memory->requests),
+			   (long long)memory->total_requests,
+			   memory->is_jvm ? "after garbage collection" : "excluding the partition logs",
+			   lg_figure(heap->level, LG_BYTES).text);
+	if (resident->level > 0)
+		print_gauges(memory, out);
 }
 
 static void print_sweep(const json_t *sweep, FILE *out)
@@ -69,16 +122,15 @@ static void print_sweep(const json_t *sweep, FILE *out)
 	json_t *entry;
 	size_t i;
 
-	kt_table_init(&table, "  rate sweep", "A: requests/s", "p50 (us)", "p99 (us)", "B: requests/s", "p50 (us)",
-		      "p99 (us)", NULL);
+	kt_table_init(&table, "  rate sweep", "A: requests/s", "p50", "p99", "B: requests/s", "p50", "p99", NULL);
 	json_array_foreach (json_object_get(sweep, "rates"), i, entry) {
 		kt_table_add(&table, "%.10g", lg_number(entry, "rate"));
 		for (int side = LG_A; side <= LG_B; side++) {
 			const json_t *point = json_object_get(entry, sides[side]);
 
 			kt_table_add(&table, "%.0f", lg_number(point, "throughput"));
-			kt_table_add(&table, "%.0f", lg_number(point, "p50") / 1e3);
-			kt_table_add(&table, "%.0f", lg_number(point, "p99") / 1e3);
+			kt_table_add(&table, "%s", lg_figure(lg_number(point, "p50"), LG_NANOSECONDS).text);
+			kt_table_add(&table, "%s", lg_figure(lg_number(point, "p99"), LG_NANOSECONDS).text);
 		}
 	}
 	lg_print_table(&table, out);
@@ -97,12 +149,15 @@ void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost
 	const json_t *sweep = json_object_get(cost->details, "sweep");
 
 	if (spec->rate > 0)
-		fprintf(out, "  longest response time after the warm-up: A %.1f ms, B %.1f ms\n",
-			(double)cost->stalls[LG_A].longest[0] / 1e6, (double)cost->stalls[LG_B].longest[0] / 1e6);
+		fprintf(out,
+			"  noise: how far two measurements of A may differ; latency counts from when a request was due\n"
+			"  longest response, counted from when its request was sent: A %s, B %s\n",
+			lg_figure((double)cost->stalls[LG_A].longest[0], LG_NANOSECONDS).text,
+			lg_figure((double)cost->stalls[LG_B].longest[0], LG_NANOSECONDS).text);
 	if (spec->workload.name)
 		print_apis(cost, out);
 	if (cost->memory.readings)
-		print_memory(spec, &cost->memory, out);
+		print_memory(cost, out);
 	if (sweep)
 		print_sweep(sweep, out);
 	if (cost->profile)
@@ -120,8 +175,10 @@ json_t *lg_interval_json(const struct lg_interval *interval)
 
 json_t *lg_effect_json(const struct lg_effect *effect)
 {
+	struct lg_interval difference = lg_difference(effect);
+
 	return json_pack("{s:I, s:f, s:f, s:o, s:o}", "quads", (json_int_t)effect->n, "aNs", effect->a, "bNs",
-			 effect->b, "differenceNs", lg_interval_json(&effect->ns), "share",
+			 effect->b, "differenceNs", lg_interval_json(&difference), "share",
 			 lg_interval_json(&effect->share));
 }
 
@@ -189,6 +246,9 @@ void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *
 		json_object_set_new(json, "longestResponseNs",
 				    json_pack("{s:I, s:I}", "a", (json_int_t)cost->stalls[LG_A].longest[0], "b",
 					      (json_int_t)cost->stalls[LG_B].longest[0]));
+	if (spec->rate > 0)
+		json_object_set_new(json, "achievedRate",
+				    json_pack("{s:f, s:f}", "a", cost->achieved[LG_A], "b", cost->achieved[LG_B]));
 	if (cost->memory.readings)
 		json_object_set_new(json, "memory", memory_json(spec, &cost->memory));
 	if (cost->profile)

@@ -10,7 +10,10 @@
 #include "lib/text/table.h"
 #include "lib/wire/compress.h"
 #include "loadgen/cost/cost_details.h"
-#include "loadgen/run/print.h"
+#include "loadgen/cost/format.h"
+#include "loadgen/cost/verdict.h"
+
+enum { HEADLINE_SIZE = 400 };
 
 static const char *const verdicts[] = {
 #define LG_X(symbol, name, exit) [symbol] = name,
@@ -80,21 +83,17 @@ static void print_comparison(FILE *out, bool has_cpu, bool two, const struct lg_
 		     &comparison->wall_same);
 }
 
-static void add_row(struct kt_table *table, const char *name, double unit, const struct lg_effect *effect,
+static void add_row(struct kt_table *table, const char *name, enum lg_unit unit, const struct lg_effect *effect,
 		    const struct lg_effect *same)
 {
-	int places = effect->a / unit < 100 ? 2 : 0;
+	struct lg_interval difference = lg_difference(effect);
 
 	kt_table_add(table, "  %s", name);
-	kt_table_add(table, "%.*f", places, effect->a / unit);
-	kt_table_add(table, "%.*f", places, effect->b / unit);
-	kt_table_add(table, "%+.*f [%+.*f, %+.*f]", places, effect->ns.at / unit, places, effect->ns.low / unit, places,
-		     effect->ns.high / unit);
-	for (int i = 0; i < 2; i++) {
-		const struct lg_interval *share = i == 0 ? &effect->share : &same->share;
-
-		kt_table_add(table, "%+.1f [%+.1f, %+.1f]", share->at * 100, share->low * 100, share->high * 100);
-	}
+	kt_table_add(table, "%s", lg_figure(effect->a, unit).text);
+	kt_table_add(table, "%s", lg_figure(effect->b, unit).text);
+	kt_table_add(table, "%s", lg_interval_figure(&difference, unit).text);
+	kt_table_add(table, "%s", lg_interval_figure(&effect->share, LG_SHARE).text);
+	kt_table_add(table, "%s", lg_figure(lg_noise(same), LG_SHARE).text);
 }
 
 static void print_under_load(FILE *out, bool has_cpu, const struct lg_comparison *one)
@@ -102,16 +101,15 @@ static void print_under_load(FILE *out, bool has_cpu, const struct lg_comparison
 	struct kt_table table;
 	char name[32];
 
-	kt_table_init(&table, "", "A", "B", "B - A [95 % CI]", "change in %", "noise in % (A against A)", NULL);
+	kt_table_init(&table, "", "A", "B", "B - A [95 % CI]", "change [95 % CI]", "noise", NULL);
 	if (has_cpu)
-		add_row(&table, "CPU per request (us)", 1e3, &one->cpu, &one->cpu_same);
+		add_row(&table, "CPU per request", LG_NANOSECONDS, &one->cpu, &one->cpu_same);
 	for (int i = 0; i < LG_PERCENTILES; i++) {
-		snprintf(name, sizeof name, "%s (us)", lg_percentile_names[i]);
-		add_row(&table, name, 1e3, &one->latency[i], &one->latency_same[i]);
+		snprintf(name, sizeof name, "%s latency", lg_percentile_names[i]);
+		add_row(&table, name, LG_NANOSECONDS, &one->latency[i], &one->latency_same[i]);
 	}
-	add_row(&table, "maximum requests/s", 1, &one->throughput, &one->throughput_same);
-	kt_table_print(&table, out, 0);
-	kt_table_fini(&table);
+	add_row(&table, "max requests/s", LG_COUNT, &one->throughput, &one->throughput_same);
+	lg_print_table(&table, out);
 }
 
 /* A copy without secrets, or NULL. */
@@ -126,54 +124,53 @@ static json_t *options_json(const struct lg_variant *variant)
 	return copy;
 }
 
-static void print_one_request(const struct lg_cost_spec *spec, FILE *out)
-{
-	const struct lg_requests *requests = &spec->requests;
-	char text[80];
-
-	lg_printf(out, "%s, %d partition%s, %d record%s ",
-		  requests->api == LG_BLOCK_PRODUCE ? "Produce" : "Fetch", requests->partitions,
-		  requests->partitions > 1 ? "s" : "", requests->records, requests->records > 1 ? "s" : "");
-	if (requests->shape.values.n > 0)
-		fprintf(out, "from the payload file (%s), compression %s, ",
-			lg_samples_text(&requests->shape.values, text, sizeof text), kw_codec_name(requests->codec));
-	else
-		fprintf(out, "of %d bytes, compression %s, ", requests->size, kw_codec_name(requests->codec));
-}
-
-static void print_requests(const struct lg_cost_spec *spec, FILE *out)
+static void describe_requests(const struct lg_cost_spec *spec, char *text, size_t size)
 {
 	const struct lg_workload *workload = &spec->workload;
+	const struct lg_requests *requests = &spec->requests;
+	char samples[80], values[128];
 
-	if (spec->name)
-		lg_printf(out, "%s: ", spec->name);
-	if (workload->name)
-		lg_printf(out, "workload %s: %d clients, %d topics, %d groups, ", workload->name, workload->clients,
-			  workload->topics, workload->groups);
+	if (workload->name) {
+		snprintf(text, size, "workload %.200s: %d clients, %d topics, %d groups", workload->name,
+			 workload->clients, workload->topics, workload->groups);
+		return;
+	}
+	if (requests->shape.values.n > 0)
+		snprintf(values, sizeof values, "from the payload file (%s)",
+			 lg_samples_text(&requests->shape.values, samples, sizeof samples));
 	else
-		print_one_request(spec, out);
+		snprintf(values, sizeof values, "of %d bytes", requests->size);
+	snprintf(text, size, "%s, %d partition%s, %d record%s %s, compression %s",
+		 requests->api == LG_BLOCK_PRODUCE ? "Produce" : "Fetch", requests->partitions,
+		 requests->partitions > 1 ? "s" : "", requests->records, requests->records > 1 ? "s" : "", values,
+		 kw_codec_name(requests->codec));
+}
+
+static void print_requests(const struct lg_cost_spec *spec, double rate, FILE *out)
+{
+	char text[320];
+
+	describe_requests(spec, text, sizeof text);
+	lg_print_paragraph(out, "%s%s%s", spec->name ? spec->name : "", spec->name ? ": " : "", text);
 	if (spec->rate > 0)
-		fprintf(out, "%g requests/s, %d connection%s, %d rounds", spec->rate, spec->connections,
+		fprintf(out, "  %.10g requests/s, %d connection%s, %d rounds", rate, spec->connections,
 			spec->connections > 1 ? "s" : "", spec->rounds);
 	else
-		fprintf(out, "bursts of %d requests each, %d comparisons of A with B (--quads)",
+		fprintf(out, "  bursts of %d requests each, %d comparisons of A with B (--quads)",
 			spec->requests.block, spec->quads);
 	fprintf(out, ", seed %lld\n", (long long)spec->seed);
 }
 
 static void print_variant(FILE *out, char name, const struct lg_variant *variant)
 {
-	lg_printf(out, "  %c: %s%s%s", name, *variant->classes ? variant->classes : "(none)", variant->mode ? ", " : "",
-		variant->mode ? variant->mode : "");
-	if (variant->options) {
-		json_t *options = options_json(variant);
-		char *text = json_dumps(options, JSON_ENSURE_ASCII);
+	json_t *options = options_json(variant);
+	char *text = json_dumps(options, JSON_ENSURE_ASCII);
 
-		fprintf(out, " %s", text ? text : "");
-		free(text);
-		json_decref(options);
-	}
-	fputc('\n', out);
+	lg_print_paragraph(out, "  %c: %s%s%s%s%s", name, *variant->classes ? variant->classes : "(none)",
+			   variant->mode ? ", " : "", variant->mode ? variant->mode : "", text ? " " : "",
+			   text ? text : "");
+	free(text);
+	json_decref(options);
 }
 
 static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *cost, FILE *out)
@@ -188,8 +185,9 @@ static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *c
 		fprintf(out, "  %-10d %12.3f  [%.3f, %.3f]      %+.3f [%+.3f, %+.3f]\n", spec->doses[i], v->at / 1e3,
 			v->low / 1e3, v->high / 1e3, same->at / 1e3, same->low / 1e3, same->high / 1e3);
 	}
-	fprintf(out, "  linear fit of measured overhead to injected delay: slope %.3f (ideally 1); the largest "
-		     "deviation from the fitted line is %.1f %% of the largest measured overhead\n",
+	lg_print_paragraph(out,
+		     "  linear fit of measured overhead to injected delay: slope %.3f (ideally 1); the largest "
+		     "deviation from the fitted line is %.1f %% of the largest measured overhead",
 		cost->line.slope, cost->line.worst * 100);
 }
 
@@ -208,15 +206,39 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	return text;
 }
 
+/* The verdict with its measure, figure and limit. A reason in why_text has these already. */
+static const char *headline(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
+			    const struct lg_cost *cost, char text[HEADLINE_SIZE])
+{
+	const char *verdict = verdicts[cost->verdict], *measure = cost->has_cpu ? "CPU" : "service time";
+	double change = (cost->has_cpu ? cost->v[0].cpu : cost->v[0].wall).share.at * 100;
+	char buffer[160];
+	const char *why = reason(target, cost, buffer, sizeof buffer);
+
+	if (spec->ndoses > 0)
+		snprintf(text, HEADLINE_SIZE, "%s: measured overhead must be within 10 %% of the added delay%s%s",
+			 verdict, *why ? ": " : "", why);
+	else if (why == cost->why_text)
+		snprintf(text, HEADLINE_SIZE, "%s: %s", verdict, why);
+	else if (spec->margin < 0)
+		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%; %s", verdict, measure, change,
+			 *why ? why : "give --margin for a verdict");
+	else
+		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %% (margin %.2f %%)%s%s", verdict,
+			 measure, change, spec->margin * 100, *why ? "; " : "", why);
+	return text;
+}
+
 void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target *target, const struct lg_cost *cost,
 		   FILE *out)
 {
 	struct machine machine;
-	char text[160];
-	const char *why = reason(target, cost, text, sizeof text);
+	char text[HEADLINE_SIZE];
 
 	look_at(&machine);
-	print_requests(spec, out);
+	if (*cost->warning)
+		lg_print_paragraph(out, "warning: %s", cost->warning);
+	print_requests(spec, cost->rate, out);
 	if (target->b) {
 		fprintf(out, "  A: %s\n  B: %s\n", target->a, target->b);
 	} else if (spec->ndoses == 0) {
@@ -233,25 +255,16 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	}
 	lg_cost_print_details(spec, cost, out);
 	for (size_t i = 0; i < json_array_size(cost->notes); i++)
-		fprintf(out, "  note: %s\n", json_string_value(json_array_get(cost->notes, i)));
+		lg_print_paragraph(out, "  note: %s", json_string_value(json_array_get(cost->notes, i)));
 	if (!cost->has_cpu && !target->b)
-		fprintf(out, "  CPU time was not measured: the broker does not run on this machine, or is in another "
+		fprintf(out, "  CPU time was not measured: the broker is on another machine, or in another "
 			"pid namespace\n");
-	fprintf(out, "  %.1f s, %s, %s, %ld x %s, load %.1f\n", cost->seconds, machine.date, machine.system,
+	lg_print_paragraph(out, "  %.1f s, %s, %s, %ld x %s, load %.1f", cost->seconds, machine.date, machine.system,
 		machine.processors, machine.processor, machine.load);
 	if (cost->repeated)
 		fprintf(out, "  %d measurement%s repeated, because the broker's CPU time could not be read\n",
 			cost->repeated, cost->repeated > 1 ? "s were" : " was");
-	if (spec->ndoses > 0)
-		fprintf(out, "%s: measured overhead must be within 10 %% of the added delay%s%s\n",
-			verdicts[cost->verdict], *why ? ": " : "", why);
-	else if (spec->margin < 0 || why == cost->why_text)
-		fprintf(out, "%s: %s\n", verdicts[cost->verdict], *why ? why : "give --margin for a verdict");
-	else
-		fprintf(out, "%s: %s per request changed by %+.2f %% (margin %.2f %%)%s%s\n", verdicts[cost->verdict],
-			cost->has_cpu ? "CPU" : "service time",
-			(cost->has_cpu ? cost->v[0].cpu : cost->v[0].wall).share.at * 100, spec->margin * 100,
-			*why ? "; " : "", why);
+	lg_print_paragraph(out, "%s", headline(spec, target, cost, text));
 }
 
 /* ---- JSON ---- */
@@ -269,8 +282,10 @@ static json_t *comparison_json(const struct lg_cost *cost, int i)
 
 static json_t *throughput_json(const struct lg_effect *effect)
 {
+	struct lg_interval difference = lg_difference(effect);
+
 	return json_pack("{s:f, s:f, s:o, s:o}", "aPerSecond", effect->a, "bPerSecond", effect->b,
-			 "differencePerSecond", lg_interval_json(&effect->ns), "share",
+			 "differencePerSecond", lg_interval_json(&difference), "share",
 			 lg_interval_json(&effect->share));
 }
 
@@ -322,12 +337,15 @@ static json_t *comparisons_json(const struct lg_cost_spec *spec, const struct lg
 json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_target *target, const struct lg_cost *cost)
 {
 	const struct lg_requests *requests = &spec->requests;
-	char text[160];
+	char text[HEADLINE_SIZE];
 	json_t *json = json_pack("{s:s, s:s?, s:s, s:s, s:f, s:f}", "program", "loadgen " KASSAY_VERSION, "name",
 				 spec->name, "verdict", verdicts[cost->verdict], "why",
 				 reason(target, cost, text, sizeof text), "margin", spec->margin, "seconds",
 				 cost->seconds);
 
+	json_object_set_new(json, "headline", json_string(headline(spec, target, cost, text)));
+	if (*cost->warning)
+		json_object_set_new(json, "warning", json_string(cost->warning));
 	json_object_set_new(json, "requests",
 			    json_pack("{s:s, s:s, s:i, s:i, s:i, s:s, s:i, s:i}", "api",
 				      requests->api == LG_BLOCK_PRODUCE ? "produce" : "fetch", "topic", requests->topic,

@@ -16,6 +16,31 @@ enum { JVM_B_TO_A = 4 };
 enum { STEADY_WINDOWS = 3 };
 /* The measurement ends after so much growth, to spare the broker. */
 enum { GROWTH_MAX = 256 << 20 };
+/* It also ends when a JVM's heap is so full, unless B has retained only a negligible part of it. */
+#define HEAP_FULL (2.0 / 3)
+#define HEAP_NEGLIGIBLE 0.01
+
+/* Resident memory also follows the allocator, the garbage collector and the heap. Its growth under B is a leak of its
+ * own only at this multiple of its growth under A, and of the heap's growth. A smaller native leak is missed. */
+#define RESIDENT_FACTOR 2
+/* A leak outside the heap needs new mappings. If they account for less than this part of the resident growth, the
+ * plugin may only be touching a buffer that it reserved earlier. */
+#define NEWLY_MAPPED_MIN 0.5
+
+/* A bounded buffer looks like a leak until it is full, so the end of growth matters. A window counts as level if it
+ * grows by at most LEVEL_GROWTH of its pass's average. Gauges other than the heap move in steps, so they must also stay
+ * level for the last LEVEL_TAIL of the pass. An array that grows by ARRAY_GROWTH at a time is level in between, so a
+ * heap is trusted only after that multiple of the requests at which it last grew. A larger factor is missed. */
+#define LEVEL_GROWTH 0.25
+#define LEVEL_TAIL 0.25
+#define ARRAY_GROWTH 2
+
+/* No further pass begins after this multiple of --rounds times --window: about half a minute by default. */
+#define TIME_BUDGET 1.75
+/* A window at full speed should end at its number of requests, not at its time limit. The limit is therefore longer in
+ * the first pass, which is usually the only one, and in the later passes of a JVM, which is slower. */
+#define FIRST_PASS_STRETCH 2
+#define JVM_PASS_STRETCH 1.5
 
 /* The bytes that a JVM has allocated are counted like a further gauge. */
 enum { ALLOCATED = LG_GAUGES, COUNTERS };
@@ -140,13 +165,12 @@ static bool is_steady(const struct stage *stage, int gauge, int side)
 	return gauge == LG_HEAP || windows >= STEADY_WINDOWS;
 }
 
-/* The total must have grown too. Otherwise what is only released during A's windows would count. Resident memory also
- * follows the allocator and the garbage collector, so B must stand out from A. */
+/* The total must have grown too. Otherwise what is only released during A's windows would count. */
 static bool has_grown(const struct stage *stage, int gauge)
 {
 	const struct lg_effect *retained = &stage->result->gauges[gauge].retained;
 
-	if (gauge == LG_RESIDENT && retained->b < 2 * retained->a)
+	if (gauge == LG_RESIDENT && retained->b < RESIDENT_FACTOR * retained->a)
 		return false;
 	return is_steady(stage, gauge, LG_B) &&
 	       is_growth(stage->result, gauge, fmin(retained->ns.at, retained->a / stage->b_to_a + retained->b));
@@ -160,7 +184,7 @@ static bool has_room(const struct stage *stage)
 	if (stage->result->gauges[LG_RESIDENT].growing && stage->total.added[LG_RESIDENT][LG_B] >= GROWTH_MAX)
 		return false;
 	return heap < GROWTH_MAX &&
-	       (last->limit == 0 || last->v[LG_HEAP] < last->limit / 3 * 2 || heap < last->limit / 100);
+	       (last->limit == 0 || last->v[LG_HEAP] < last->limit * HEAP_FULL || heap < last->limit * HEAP_NEGLIGIBLE);
 }
 
 /* Finds where growth ended in a pass that grew. A buffer grows from the first window until it is full, whereas an array
@@ -168,7 +192,8 @@ static bool has_room(const struct stage *stage)
 static void find_end_of_growth(const struct stage *stage, int gauge, int64_t before)
 {
 	struct lg_growth *growth = &stage->result->gauges[gauge];
-	const double level = growth->retained.b / 4;
+	const double level = growth->retained.b * LEVEL_GROWTH;
+	const double tail = gauge == LG_HEAP ? 0 : (double)stage->result->requests * LEVEL_TAIL;
 	bool first_grew = false;
 
 	for (size_t i = 0; i < stage->n; i++) {
@@ -180,8 +205,7 @@ static void find_end_of_growth(const struct stage *stage, int gauge, int64_t bef
 		first_grew |= i == 0;
 		growth->grew_until = before;
 	}
-	growth->stopped =
-		first_grew && growth->grew_until < before - (gauge == LG_HEAP ? 0 : stage->result->requests / 4);
+	growth->stopped = first_grew && growth->grew_until < before - (int64_t)tail;
 }
 
 /* `before` is the number of B's requests before the pass. */
@@ -202,16 +226,16 @@ static int evaluate_pass(const struct stage *stage, int64_t before, struct kt_er
 		growth->growing = has_grown(stage, gauge);
 		if (growth->growing)
 			find_end_of_growth(stage, gauge, before);
-		else if (gauge == LG_HEAP && memory->total_requests < 2 * growth->grew_until)
+		else if (gauge == LG_HEAP && memory->total_requests < ARRAY_GROWTH * growth->grew_until)
 			growth->growing = growth->stopped = true;
 		growth->stopped &= growth->growing;
 	}
 	/* Growth of the heap is resident too. */
 	if (memory->gauges[LG_HEAP].growing &&
-	    memory->gauges[LG_RESIDENT].retained.ns.low < 2 * memory->gauges[LG_HEAP].retained.ns.high)
+	    memory->gauges[LG_RESIDENT].retained.ns.low < RESIDENT_FACTOR * memory->gauges[LG_HEAP].retained.ns.high)
 		memory->gauges[LG_RESIDENT].growing = false;
-	memory->preallocated =
-		last_of_b(stage)->mapped - stage->first.mapped < stage->total.added[LG_RESIDENT][LG_B] / 2;
+	memory->preallocated = last_of_b(stage)->mapped - stage->first.mapped <
+			       stage->total.added[LG_RESIDENT][LG_B] * NEWLY_MAPPED_MIN;
 	return 0;
 }
 
@@ -246,14 +270,13 @@ static int run_pass(struct stage *stage, double seconds, struct kt_err *err)
 {
 	struct lg_ruler *ruler = stage->ruler;
 	int64_t before = ruler->sides[LG_B].requests;
-	struct lg_window window = {.rate = stage->paced ? ruler->spec->rate : 0,
-				   .seconds = seconds,
-				   .limit = before / (int64_t)stage->n + 1};
+	struct lg_window window = {
+		.rate = stage->paced ? ruler->rate : 0, .seconds = seconds, .limit = before / (int64_t)stage->n + 1};
 
 	for (size_t i = 0; i < stage->n; i++) {
 		int first = (int)(lg_random(&stage->random) >> 63);
 
-		lg_ruler_progress(ruler, "memory", i, stage->n);
+		lg_progress_round(&ruler->progress, LG_STAGE_MEMORY, i, stage->n);
 		if (run_window(stage, first, window, &stage->rounds[i], err) ||
 		    run_window(stage, !first, window, &stage->rounds[i], err))
 			return err->code;
@@ -271,8 +294,8 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 			      .paced = paced,
 			      .n = MIN((size_t)spec->rounds, (size_t)PASS_ROUNDS),
 			      .random = (uint64_t)spec->seed};
-	int64_t deadline = lg_now() + llround(1.75 * spec->rounds * spec->window * 1e9);
-	/* Longer runs get longer passes. */
+	int64_t deadline = lg_now() + llround(TIME_BUDGET * spec->rounds * spec->window * 1e9);
+	/* A paced pass, with its two windows a round, lasts --rounds times --window. */
 	double seconds = spec->window * spec->rounds / (double)stage.n / 2;
 	struct kt_err why = {0};
 
@@ -283,9 +306,9 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 	cost->memory.is_jvm = stage.last[LG_A].v[ALLOCATED] > 0;
 	stage.first = *last_of_b(&stage);
 	stage.b_to_a = cost->memory.is_jvm ? JVM_B_TO_A : 1;
-	run_pass(&stage, paced ? seconds : 2 * seconds, err);
+	run_pass(&stage, paced ? seconds : FIRST_PASS_STRETCH * seconds, err);
 	while (!err->code && lg_memory_is_growing(&cost->memory) && lg_now() < deadline && has_room(&stage))
-		run_pass(&stage, paced || !cost->memory.is_jvm ? seconds : 1.5 * seconds, err);
+		run_pass(&stage, paced || !cost->memory.is_jvm ? seconds : JVM_PASS_STRETCH * seconds, err);
 	ruler->short_of_memory = lg_memory_is_growing(&cost->memory) && !has_room(&stage);
 	if (ruler->short_of_memory)
 		json_array_append_new(cost->notes,

@@ -73,7 +73,7 @@ static json_t *record(struct lg_ruler *ruler, bool with_stacks, double rate, str
 		struct lg_window window = {
 			.rate = rate, .seconds = lg_profile_seconds(ruler->spec) / WINDOWS, .may_drop = true};
 
-		lg_ruler_progress(ruler, "profile", i, WINDOWS);
+		lg_progress_round(&ruler->progress, LG_STAGE_PROFILE, i, WINDOWS);
 		if (lg_stopped())
 			kt_fail(err, KT_ETIMEOUT, "the run was interrupted");
 		else if (lg_ruler_measure(ruler, LG_B, &window, err) == 0 && with_stacks)
@@ -98,9 +98,9 @@ void lg_profile_run(struct lg_ruler *ruler, struct lg_cost *cost)
 
 	if (ruler->short_of_memory)
 		kt_fail(&err, KT_ELIMIT, "the broker is running low on memory");
-	timed = record(ruler, false, ruler->spec->rate, &err);
+	timed = record(ruler, false, ruler->rate, &err);
 	full_speed = needs_full_speed(ruler, cost, timed);
-	sampled = record(ruler, true, full_speed ? 0 : ruler->spec->rate, &err);
+	sampled = record(ruler, true, full_speed ? 0 : ruler->rate, &err);
 	if (err.code)
 		json_array_append_new(cost->notes, json_sprintf("cannot profile the plugin: %s", err.text));
 	else

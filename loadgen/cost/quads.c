@@ -77,31 +77,6 @@ int lg_quads_judge(const struct lg_quad *quads, size_t n, uint64_t seed, struct 
 	return lg_bootstrap(mean_blocks, quads, n, seed, effect);
 }
 
-enum lg_cost_verdict lg_quads_verdict(const struct lg_effect *effect, const struct lg_effect *calibration,
-				      double margin, const char **why)
-{
-	const struct lg_interval *none = &calibration->share;
-	double third = margin / 3, off = fmax(fabs(none->low), fabs(none->high));
-
-	*why = "";
-	if (effect->share.low > margin + off)
-		return LG_COST_FAIL;
-	if (none->low > third || none->high < -third)
-		*why = "the two measurements of the baseline (A) differ by more than a third of the margin: the "
-			"machine is too noisy";
-	else if (none->high - none->low > 2 * margin)
-		*why = "the noise between two measurements of the baseline (A) exceeds the margin: measure longer, or "
-			"on a quieter machine";
-	else if (effect->share.low > margin)
-		return LG_COST_FAIL;
-	else if (effect->share.high <= margin)
-		return LG_COST_PASS;
-	else
-		*why = "the overhead may be above or below the margin, because the 95 % confidence interval includes "
-		       "the margin: measure longer, or on a quieter machine";
-	return LG_COST_INCONCLUSIVE;
-}
-
 struct lg_line lg_line_fit(const double *x, const double *y, size_t n)
 {
 	struct lg_line line = {0};

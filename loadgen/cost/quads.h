@@ -38,27 +38,6 @@ int lg_bootstrap(lg_estimate_fn *estimate, const void *data, size_t n, uint64_t 
 /* n at least 2, and all ns above 0. KT_ENOMEM. */
 int lg_quads_judge(const struct lg_quad *quads, size_t n, uint64_t seed, struct lg_effect *effect);
 
-/* X(symbol, name, exit code) */
-#define LG_COST_VERDICTS(X)                                \
-	X(LG_COST_PASS, "pass", KT_EXIT_OK)                \
-	X(LG_COST_FAIL, "fail", KT_EXIT_VERDICT)           \
-	X(LG_COST_MEASURED, "measured", KT_EXIT_OK)        \
-	X(LG_COST_INCONCLUSIVE, "inconclusive", KT_EXIT_INCOMPLETE)
-
-enum lg_cost_verdict {
-#define LG_X(symbol, name, exit) symbol,
-	LG_COST_VERDICTS(LG_X)
-#undef LG_X
-};
-
-/* Holds the effect against a margin that was given beforehand (0.02: 2 %). Fail when all of the effect's interval lies
- * above the margin by more than the calibration, A against A, is off zero at its farther end. Else inconclusive, as
- * *why says, when the calibration is not sound: the nearer end of its interval lies off zero by more than a third of
- * the margin, or the interval is wider than twice the margin. Else fail when all of the effect's interval lies above
- * the margin, pass when none does, and inconclusive in between. */
-enum lg_cost_verdict lg_quads_verdict(const struct lg_effect *effect, const struct lg_effect *calibration,
-				      double margin, const char **why);
-
 /* The line through the origin that fits y best, and how far the worst point is from it, as a share of the greatest
  * y. */
 struct lg_line {

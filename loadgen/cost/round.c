@@ -14,7 +14,7 @@ int lg_round_slices(const struct lg_ruler *ruler)
 {
 	const struct lg_cost_spec *spec = ruler->spec;
 
-	return ruler->queued ? 1 : (int)fmax(1, spec->window / fmax(spec->slice, SLICE_REQUESTS_MIN / spec->rate));
+	return ruler->queued ? 1 : (int)fmax(1, spec->window / fmax(spec->slice, SLICE_REQUESTS_MIN / ruler->rate));
 }
 
 /* Continues a window until at least this share of it is done. */
@@ -65,7 +65,7 @@ int lg_round_run_paced(struct lg_round *round, struct lg_ruler *ruler, int slice
 	for (int role = 0; role < LG_ROLES; role++) {
 		kh_init_latency(&round->latency[role], err);
 		round->paced[role] = (struct lg_window){
-			.rate = ruler->spec->rate, .seconds = ruler->spec->window, .latency = &round->latency[role]};
+			.rate = ruler->rate, .seconds = ruler->spec->window, .latency = &round->latency[role]};
 		for (int api = 0; api < LG_APIS && ruler->spec->workload.name; api++) {
 			kh_init(&round->by_api[role][api], KH_LATENCY_LOWEST, KH_LATENCY_HIGHEST, API_DIGITS, err);
 			round->paced[role].by_api = round->by_api[role];
@@ -81,7 +81,7 @@ int lg_round_run_paced(struct lg_round *round, struct lg_ruler *ruler, int slice
 int lg_round_run_saturated(struct lg_round *round, struct lg_ruler *ruler, uint64_t *random, struct kt_err *err)
 {
 	for (int role = 0; role < LG_ROLES; role++)
-		round->saturated[role] = (struct lg_window){.seconds = ruler->spec->window / 3,
+		round->saturated[role] = (struct lg_window){.seconds = ruler->spec->window / LG_ROLES,
 							    .limit = ruler->short_of_memory ? SLICE_REQUESTS_MIN : 0};
 	return run_windows(ruler, round->saturated, 1, random, err);
 }

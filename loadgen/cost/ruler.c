@@ -8,6 +8,7 @@
 #include "loadgen/client/control.h"
 #include "loadgen/cost/process.h"
 #include "loadgen/cost/traffic.h"
+#include "loadgen/run/members.h"
 #include "loadgen/workload/clock.h"
 
 /* Its thread looks at a queue that was empty after 2 ms (docs/observers.md): a broker that has done nothing for QUIET
@@ -445,6 +446,7 @@ static int open_one(struct lg_ruler *ruler, struct kt_err *err)
 		json_t *status = lg_agent_status(&ruler->switcher, &(struct kt_err){0});
 
 		lg_cost_take_process(status, &process);
+		ruler->earlier_plugin_errors = lg_integer(json_object_get(status, "pluginErrors"), "count");
 		json_decref(status);
 		lg_cost_claim(spec->bootstrap, &process, &ruler->claim, err);
 	}
@@ -459,7 +461,8 @@ static int open_one(struct lg_ruler *ruler, struct kt_err *err)
 int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const struct lg_cost_target *target,
 		  struct kt_err *err)
 {
-	*ruler = (struct lg_ruler){.spec = spec, .target = target, .claim = -1, .opened_at = lg_now()};
+	*ruler = (struct lg_ruler){.spec = spec, .target = target, .claim = -1, .rate = spec->rate,
+				   .progress.quiet = !spec->progress};
 	kw_arena_init(&ruler->arena, 0);
 	ruler->sides[LG_A].control = ruler->sides[LG_B].control = target->control;
 	ruler->sides[LG_A].blocks = ruler->sides[LG_B].blocks = ruler->blocks;
@@ -469,16 +472,6 @@ int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const
 	for (int i = 0; i < (target->b ? 2 : 1) && !err->code; i++)
 		lg_sender_new(&ruler->blocks[i], spec->connections, &ruler->senders[i], err);
 	return err->code;
-}
-
-/* Redraws one line on a terminal; elsewhere, prints four lines per stage. */
-void lg_ruler_progress(const struct lg_ruler *ruler, const char *stage, size_t i, size_t n)
-{
-	bool terminal = isatty(STDERR_FILENO);
-
-	if (terminal || (ruler->spec->progress && i % ((n + 3) / 4) == 0))
-		fprintf(stderr, "%sloadgen cost: %s, round %zu of %zu, %.0f s%s", terminal ? "\r\033[K" : "", stage,
-			i + 1, n, (double)(lg_now() - ruler->opened_at) / 1e9, terminal ? "" : "\n");
 }
 
 /* B's observer must not see these requests outside of a window. */

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "loadgen/cost/cost.h"
+#include "loadgen/cost/progress.h"
 #include "loadgen/cost/threads.h"
 
 /* A or B. */
@@ -43,7 +44,10 @@ struct lg_ruler {
 	bool queued;                   /* one of those that are compared is: observers are waited for */
 	int64_t dropped;               /* exchanges that found a queue full at maximum throughput */
 	bool short_of_memory;          /* B leaks so fast that further requests must be few */
-	int64_t opened_at, reset_at;
+	double rate;                   /* of paced windows: the spec's, unless it was lowered */
+	struct lg_cost_progress progress;
+	int64_t earlier_plugin_errors; /* the Java agent's count before the run */
+	int64_t reset_at;
 	struct lg_threads known;       /* all threads, once both variants exist */
 	struct lg_threads older;       /* those from before either existed; their baseline is a window of A */
 	double baseline;               /* A's CPU per request before B existed */
@@ -65,15 +69,10 @@ int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err);
 void lg_ruler_find_deferred(struct lg_ruler *ruler);
 /* Once, in the end: did threads that belong to neither side start later, and use more than 1 % of the CPU? */
 bool lg_ruler_has_late_threads(struct lg_ruler *ruler);
-/* Reports on standard error that round i of n begins. */
-void lg_ruler_progress(const struct lg_ruler *ruler, const char *stage, size_t i, size_t n);
 /* Deletes what was written so far. */
 int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err);
 /* Puts back what was in force, and deletes what was written. err may have an error already; what cannot be put back is
  * told all the same, as KT_EPEER. */
 void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err);
-
-/* The comparison under load (windows.c), after lg_ruler_meet(). */
-int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err);
 
 #endif

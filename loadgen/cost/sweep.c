@@ -3,9 +3,6 @@
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/workload/clock.h"
 
-/* Whole windows in the order A B B A, so that a backlog has the time to build up. */
-enum { WINDOWS = 8 };
-
 /* The sums of one variant's windows at one rate. */
 struct point {
 	struct kh_hist latency;
@@ -37,7 +34,7 @@ static int run_window(struct lg_ruler *ruler, int side, double rate, struct poin
 /* One stall of the machine is no saturation: most windows must miss the rate. */
 static bool is_saturated(const struct point *point)
 {
-	return point->missed > WINDOWS / 4 || point->dropped > 0;
+	return point->missed > LG_SWEEP_WINDOWS / 4 || point->dropped > 0;
 }
 
 static json_t *point_json(const struct lg_ruler *ruler, const struct point *point)
@@ -59,7 +56,7 @@ static void run_rate(struct lg_ruler *ruler, double rate, json_t *sweep, struct 
 
 	kh_init_latency(&points[LG_A].latency, err);
 	kh_init_latency(&points[LG_B].latency, err);
-	for (int i = 0; i < WINDOWS && !err->code; i++) {
+	for (int i = 0; i < LG_SWEEP_WINDOWS && !err->code; i++) {
 		int side = (i + 1) / 2 % 2;
 
 		run_window(ruler, side, rate, &points[side], err);
@@ -80,7 +77,7 @@ int lg_sweep_rates(struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *
 	json_t *sweep = json_pack("{s:[], s:{s:n, s:n}}", "rates", "saturatesAt", "a", "b");
 
 	for (int i = 0; i < spec->nrates && !err->code; i++) {
-		lg_ruler_progress(ruler, "rate sweep", (size_t)i, (size_t)spec->nrates);
+		lg_progress_round(&ruler->progress, LG_STAGE_SWEEP, (size_t)i, (size_t)spec->nrates);
 		run_rate(ruler, spec->rates[i], sweep, err);
 	}
 	json_object_set_new(cost->details, "sweep", sweep);

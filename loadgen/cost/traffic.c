@@ -229,6 +229,7 @@ static int check_produce(struct lg_traffic *traffic, int records, const struct k
 			const struct kw_ProduceResponse_PartitionProduceResponse *one = &topic->partitionResponses.v[i];
 			int64_t *end;
 
+			traffic->blocks->got_invalid_record |= one->errorCode == KW_ERR_INVALID_RECORD;
 			if (one->errorCode)
 				return lg_rejected("Produce", one->errorCode, one->errorMessage, err);
 			if (index < 0 || one->index < 0 || one->index >= traffic->workload->partitions)

@@ -3,7 +3,7 @@
 #include <stdarg.h>
 
 #include "kw_messages.h"
-#include "loadgen/cost/cost.h"
+#include "loadgen/cost/verdict.h"
 #include "loadgen/workload/clock.h"
 
 #define RARE_SHARE 0.03
@@ -12,6 +12,10 @@
 /* Repeated stalls count from the first length, and a single one from the second. */
 #define STALL_MIN (100 * LG_MS)
 #define SINGLE_STALL_MIN (250 * LG_MS)
+/* They must also be so many times as long as A's longest response plus the margin. */
+enum { STALL_FACTOR = 2, SINGLE_STALL_FACTOR = 3 };
+/* The relative error up to which known delays count as measured correctly. */
+#define DOSE_TOLERANCE 0.1
 
 /* The first reason for the worst verdict stays. */
 __attribute__((format(printf, 3, 4))) static void object(struct lg_cost *cost, enum lg_cost_verdict verdict,
@@ -28,10 +32,34 @@ __attribute__((format(printf, 3, 4))) static void object(struct lg_cost *cost, e
 	cost->why = cost->why_text;
 }
 
-/* The largest relative difference that A against A is consistent with. */
-static double noise_of(const struct lg_effect *same)
+double lg_noise(const struct lg_effect *same)
 {
 	return fmax(fabs(same->share.low), fabs(same->share.high));
+}
+
+enum lg_cost_verdict lg_judge_effect(const struct lg_effect *effect, const struct lg_effect *same, double margin,
+				     const char **why)
+{
+	const struct lg_interval *none = &same->share;
+	double third = margin / 3, off = lg_noise(same);
+
+	*why = "";
+	if (effect->share.low > margin + off)
+		return LG_COST_FAIL;
+	if (none->low > third || none->high < -third)
+		*why = "the two measurements of the baseline (A) differ by more than a third of the margin: the "
+		       "machine is too noisy";
+	else if (none->high - none->low > 2 * margin)
+		*why = "the noise between two measurements of the baseline (A) exceeds the margin: measure longer, or "
+		       "on a quieter machine";
+	else if (effect->share.low > margin)
+		return LG_COST_FAIL;
+	else if (effect->share.high <= margin)
+		return LG_COST_PASS;
+	else
+		*why = "the overhead may be above or below the margin, because the 95 % confidence interval includes "
+		       "the margin: measure longer, or on a quieter machine";
+	return LG_COST_INCONCLUSIVE;
 }
 
 /* A hook that sleeps or blocks takes throughput without using CPU, so the time per request can veto a pass. */
@@ -43,7 +71,7 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	cost->verdict = LG_COST_MEASURED;
 	if (spec->margin < 0)
 		return;
-	cost->verdict = by_time = lg_quads_verdict(&one->wall, &one->wall_same, spec->margin, &cost->why);
+	cost->verdict = by_time = lg_judge_effect(&one->wall, &one->wall_same, spec->margin, &cost->why);
 	if (!cost->has_cpu && by_time == LG_COST_PASS) { /* the network or loadgen may have been the limit */
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = "the increase in time per request is within --margin, but the verdict cannot be a pass, "
@@ -51,11 +79,10 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	}
 	if (!cost->has_cpu)
 		return;
-	cost->verdict = lg_quads_verdict(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
+	cost->verdict = lg_judge_effect(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
 	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
-		cost->verdict = LG_COST_FAIL;
-		cost->why =
-			"at maximum throughput, the change (B) increases the time per request by more than --margin";
+		object(cost, LG_COST_FAIL, "time per request at full speed changed by %+.2f %% (margin %.2f %%)",
+		       one->wall.share.at * 100, spec->margin * 100);
 	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = "the CPU overhead is within --margin, but the increase in time per request at maximum "
@@ -65,24 +92,30 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 
 /* A hook that is slow on one API hides in the average over all requests. The figures of a rare API are from few
  * requests, so they must stand out from the noise: otherwise one of the many APIs would raise doubt in most runs. */
-static void judge_api(const struct lg_api_latency *api, const char *name, double margin, struct lg_cost *cost)
+static void judge_api(struct lg_api_latency *api, const char *name, double margin, struct lg_cost *cost)
 {
 	bool rare = api->share < RARE_SHARE;
 	double tail_min = fmax(TAIL_MIN, rare ? cost->v[0].latency[LG_PERCENTILES - 1].a : 0);
 	const char *ignored;
 
-	if (rare ? api->p50.share.low > 0 && api->p50.share.at > margin + noise_of(&api->p50_same)
+	if (rare ? api->p50.share.low > 0 && api->p50.share.at > margin + lg_noise(&api->p50_same)
 		 : api->p50.share.at > margin) {
-		enum lg_cost_verdict verdict = lg_quads_verdict(&api->p50, &api->p50_same, margin, &ignored);
+		enum lg_cost_verdict verdict = lg_judge_effect(&api->p50, &api->p50_same, margin, &ignored);
 
-		object(cost, verdict, "the median latency of %s is %.0f %% higher with the change (B)%s", name,
-		       api->p50.share.at * 100,
+		api->has_objection = true;
+		object(cost, verdict,
+		       "the median latency of %s is %.0f %% higher with the change (B) "
+		       "(margin %.2f %%)%s",
+		       name, api->p50.share.at * 100, margin * 100,
 		       verdict == LG_COST_FAIL ? "" : ", but the result is too noisy for a verdict: raise --rounds");
 	}
-	if (api->p99.ns.low > tail_min && api->p99.share.low > margin + noise_of(&api->p99_same))
+	if (api->p99.ns.low > tail_min && api->p99.share.low > margin + lg_noise(&api->p99_same)) {
+		api->has_objection = true;
 		object(cost, LG_COST_FAIL,
-		       "the p99 latency of %s is %.1f ms with the baseline (A), but %.1f ms with the change (B)", name,
-		       api->p99.a / LG_MS, api->p99.b / LG_MS);
+		       "the p99 latency of %s is %.1f ms with the baseline (A), but %.1f ms with the change (B) "
+		       "(margin %.2f %%)",
+		       name, api->p99.a / LG_MS, api->p99.b / LG_MS, margin * 100);
+	}
 }
 
 /* A stall that is rarer than one in a thousand requests shows in no percentile, and leaves the averages noisy. */
@@ -91,12 +124,12 @@ static void judge_stalls(double margin, struct lg_cost *cost)
 	const int64_t *b = cost->stalls[LG_B].longest;
 	double a = (double)cost->stalls[LG_A].longest[0], allowed = (1 + margin) * a;
 
-	if ((double)b[LG_STALLS - 1] > fmax(STALL_MIN, 2 * allowed))
+	if ((double)b[LG_STALLS - 1] > fmax(STALL_MIN, STALL_FACTOR * allowed))
 		object(cost, LG_COST_FAIL,
 		       "the change (B) stalls the broker: at least %d responses took %.0f ms or more, while the "
 		       "longest response of the baseline (A) took %.0f ms",
 		       LG_STALLS, (double)b[LG_STALLS - 1] / LG_MS, a / LG_MS);
-	else if ((double)b[0] > fmax(SINGLE_STALL_MIN, 3 * allowed))
+	else if ((double)b[0] > fmax(SINGLE_STALL_MIN, SINGLE_STALL_FACTOR * allowed))
 		object(cost, LG_COST_INCONCLUSIVE,
 		       "a response took %.0f ms with the change (B), while the longest response of the baseline (A) "
 		       "took %.0f ms: raise --rounds to see whether that recurs",
@@ -110,7 +143,10 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 	const struct lg_interval *rate = &growth->retained.ns;
 	long long requests = cost->memory.total_requests;
 	bool beyond = spec->has_max_growth && rate->low > spec->max_growth;
+	char limit[64] = "";
 
+	if (beyond)
+		snprintf(limit, sizeof limit, " (--max-growth is %.10g)", spec->max_growth);
 	if (growth->stopped)
 		object(cost, LG_COST_INCONCLUSIVE,
 		       "with the change (B), the use of %s stopped growing after %lld of %lld requests, too late to "
@@ -132,8 +168,7 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 		object(cost, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
 		       "the change (B) retains %.0f bytes per request%s%s, and memory usage was still growing "
 		       "after %lld requests; if a large bounded buffer is the cause, raise --rounds to let it fill",
-		       rate->at, gauge == LG_RESIDENT ? " outside the heap" : "",
-		       beyond ? " (more than --max-growth)" : "", requests);
+		       rate->at, gauge == LG_RESIDENT ? " outside the heap" : "", limit, requests);
 }
 
 static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
@@ -147,7 +182,7 @@ static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
 			judge_growth(spec, (enum lg_gauge)gauge, cost);
 }
 
-void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
+static void judge_comparison(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
 	judge_average(spec, cost);
 	if (spec->margin >= 0 || spec->has_max_growth)
@@ -158,4 +193,33 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	for (int api = 0; api < LG_APIS; api++)
 		if (cost->apis[api].share > 0)
 			judge_api(&cost->apis[api], kw_api_name(lg_api_keys[api]), spec->margin, cost);
+}
+
+static void judge_doses(struct lg_cost *cost)
+{
+	cost->verdict = LG_COST_PASS;
+	if (fabs(cost->line.slope - 1) < DOSE_TOLERANCE && cost->line.worst < DOSE_TOLERANCE)
+		return;
+	cost->verdict = LG_COST_FAIL;
+	cost->why = "the measured overhead differs from the known delay that the test plugin SlowObserver added";
+}
+
+void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
+{
+	cost->why = "";
+	if (cost->throttled) {
+		cost->verdict = LG_COST_INCONCLUSIVE;
+		cost->why = "a broker quota throttled the requests, which distorts the measurement";
+		return;
+	}
+	if (spec->ndoses > 0)
+		judge_doses(cost);
+	else
+		judge_comparison(spec, cost);
+	if (cost->verdict == LG_COST_FAIL && !*cost->why)
+		cost->why = "the overhead exceeds the margin";
+	if (cost->verdict == LG_COST_PASS && cost->doubt) {
+		cost->verdict = LG_COST_INCONCLUSIVE;
+		cost->why = cost->doubt;
+	}
 }

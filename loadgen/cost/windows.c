@@ -1,11 +1,14 @@
 /* The comparison under load. Rounds at the given rate yield CPU and latency; shorter ones without a rate then yield the
  * maximum throughput. Memory is measured between the two, and a rate sweep comes last. */
+#include "loadgen/cost/windows.h"
+
 #include <math.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "loadgen/cost/memory.h"
+#include "loadgen/cost/profile.h"
+#include "loadgen/cost/rate.h"
 #include "loadgen/cost/round.h"
 #include "loadgen/cost/sweep.h"
 #include "loadgen/cost/traffic.h"
@@ -14,6 +17,8 @@
 
 /* Default seconds of warm-up. A JVM has to compile its request path first. */
 enum { WARM_UP_NATIVE = 2, WARM_UP_JVM = 24 };
+/* Two readings of the baseline's CPU time per request that differ by this factor cast doubt on the result. */
+#define BASELINE_DRIFT 1.5
 
 const char *const lg_percentile_names[LG_PERCENTILES] = {"p50", "p99", "p99.9"};
 
@@ -25,9 +30,36 @@ struct experiment {
 	int slices; /* of a paced window */
 	uint64_t random;
 	int64_t began;
+	double trial_cpu; /* if the rate was lowered: A's CPU per request at the rate of ruler->baseline */
 };
 
 /* ---- measuring ---- */
+
+static double warm_up_seconds(const struct lg_ruler *ruler)
+{
+	if (ruler->spec->warm_up_seconds >= 0)
+		return ruler->spec->warm_up_seconds;
+	return ruler->target->control ? WARM_UP_NATIVE : WARM_UP_JVM;
+}
+
+/* The first third of the rounds also runs in whole windows, to check the slices. */
+static size_t pilot_rounds(const struct experiment *experiment)
+{
+	return experiment->slices > 1 ? MAX(experiment->n / 3, (size_t)LG_ROUNDS_MIN) : 0;
+}
+
+static void plan_stages(const struct experiment *experiment)
+{
+	const struct lg_cost_spec *spec = experiment->ruler->spec;
+	double *planned = experiment->ruler->progress.planned;
+
+	planned[LG_STAGE_WARM_UP] = warm_up_seconds(experiment->ruler);
+	planned[LG_STAGE_PACED] = (double)(experiment->n + pilot_rounds(experiment)) * LG_ROLES * spec->window;
+	planned[LG_STAGE_MEMORY] = spec->rounds * spec->window; /* one pass at the rate */
+	planned[LG_STAGE_SATURATED] = spec->rounds * spec->window;
+	planned[LG_STAGE_SWEEP] = spec->nrates > 1 ? spec->nrates * LG_SWEEP_WINDOWS * spec->window : 0;
+	planned[LG_STAGE_PROFILE] = spec->profile ? lg_profile_seconds(spec) : 0;
+}
 
 /* Which threads of a second broker belong to a hook is unknown. Only a JVM is worth the risk. */
 static bool may_keep_backlog(const struct lg_ruler *ruler, int side)
@@ -41,23 +73,23 @@ static bool may_keep_backlog(const struct lg_ruler *ruler, int side)
 static int warm_up(struct experiment *experiment, struct kt_err *err)
 {
 	struct lg_ruler *ruler = experiment->ruler;
-	const struct lg_cost_spec *spec = ruler->spec;
-	double seconds = spec->warm_up_seconds;
-	size_t n;
+	double seconds = warm_up_seconds(ruler);
+	size_t n = (size_t)ceil(seconds / 2);
 
-	if (seconds < 0)
-		seconds = ruler->target->control ? WARM_UP_NATIVE : WARM_UP_JVM;
-	n = (size_t)ceil(seconds / 2);
 	for (size_t i = 0; i < n && !lg_stopped(); i++) {
-		lg_ruler_progress(experiment->ruler, "warm-up", i, n);
+		lg_progress_round(&experiment->ruler->progress, LG_STAGE_WARM_UP, i, n);
 		for (int side = LG_B; side >= LG_A; side--) {
 			bool paced = i + 1 == n || may_keep_backlog(ruler, side);
-			struct lg_window window = {.rate = paced ? spec->rate : 0, .seconds = seconds / 2 / (double)n};
+			struct lg_window window = {.rate = paced ? ruler->rate : 0, .seconds = seconds / 2 / (double)n};
 
 			if (lg_ruler_measure(ruler, side, &window, err) || lg_ruler_trim(ruler, err))
 				return err->code;
 		}
 	}
+	if (lg_choose_rate(ruler, experiment->cost, &experiment->trial_cpu, err))
+		return err->code;
+	experiment->cost->rate = ruler->rate;
+	experiment->slices = lg_round_slices(ruler);
 	return lg_ruler_reset(ruler, err);
 }
 
@@ -91,14 +123,14 @@ static void use_whole_windows(struct experiment *experiment)
 					  "windows (--window) instead"));
 }
 
-/* The first third of the rounds also runs in whole windows, to check the slices. */
 static int run_paced(struct experiment *experiment, struct kt_err *err)
 {
-	size_t pilot = experiment->slices > 1 ? MAX(experiment->n / 3, (size_t)LG_ROUNDS_MIN) : 0;
+	size_t pilot = pilot_rounds(experiment);
 	struct lg_ruler *ruler = experiment->ruler;
 
 	for (size_t i = 0; i < experiment->n; i++) {
-		lg_ruler_progress(experiment->ruler, "CPU and latency", i, experiment->n);
+		lg_progress_round(&experiment->ruler->progress, LG_STAGE_PACED, i + MIN(i, pilot),
+				  experiment->n + pilot);
 		if (i < pilot && lg_round_run_paced(&experiment->spare[i], ruler, 1, &experiment->random, err))
 			return err->code;
 		if (lg_round_run_paced(&experiment->rounds[i], ruler, experiment->slices, &experiment->random, err))
@@ -139,7 +171,7 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 	experiment->ruler->dropped = 0;
 	lg_threads_cpu(&experiment->ruler->older);
 	for (size_t i = 0; i < experiment->n; i++) {
-		lg_ruler_progress(experiment->ruler, "maximum throughput", i, experiment->n);
+		lg_progress_round(&experiment->ruler->progress, LG_STAGE_SATURATED, i, experiment->n);
 		if (lg_round_run_saturated(&experiment->rounds[i], experiment->ruler, &experiment->random, err))
 			return err->code;
 	}
@@ -248,7 +280,7 @@ static bool is_warming(const struct experiment *experiment)
 		first[i] = i;
 		last[i] = experiment->n - 1 - i;
 	}
-	return cpu_per_request(&measure, LG_A, first, n) > 1.5 * cpu_per_request(&measure, LG_A, last, n);
+	return cpu_per_request(&measure, LG_A, first, n) > BASELINE_DRIFT * cpu_per_request(&measure, LG_A, last, n);
 }
 
 static void compare_all(const struct experiment *experiment, struct lg_comparison *out, struct kt_err *err)
@@ -344,10 +376,10 @@ static json_t *window_json(const struct experiment *experiment, int role, const 
 	return json;
 }
 
-/* The latencies of all windows of a role. Notes if they are those of an overloaded broker. */
+/* The latencies of all windows of a role. Also sets its achieved rate. */
 static json_t *latency_json(const struct experiment *experiment, int role, struct kt_err *err)
 {
-	double seconds = 0, rate;
+	double seconds = 0;
 	struct kh_hist sum;
 	json_t *json;
 
@@ -357,14 +389,7 @@ static json_t *latency_json(const struct experiment *experiment, int role, struc
 		kh_add(&sum, &experiment->rounds[i].latency[role], err);
 		seconds += (double)experiment->rounds[i].paced[role].wall / 1e9;
 	}
-	rate = (double)sum.total / seconds;
-	if (rate < 0.9 * experiment->ruler->spec->rate)
-		json_array_append_new(experiment->cost->notes,
-				      json_sprintf("%s handled only %.0f requests/s, less than --rate; requests "
-						   "queued up, so the measured latency grows with --window",
-						   role ? "the change (B)" : "the baseline (A)", rate));
-	if (rate < 0.9 * experiment->ruler->spec->rate)
-		experiment->cost->doubt = "the broker could not keep up with the configured request rate: lower --rate";
+	experiment->cost->achieved[role] = fmin((double)sum.total / seconds, experiment->ruler->rate);
 	json = lg_hist_json(&sum);
 	kh_fini(&sum);
 	return json;
@@ -383,7 +408,7 @@ static json_t *details_json(const struct experiment *experiment, struct kt_err *
 					      window_json(experiment, role, &experiment->rounds[i].saturated[role]));
 		}
 	}
-	return json_pack("{s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", spec->rate, "connections",
+	return json_pack("{s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", experiment->ruler->rate, "connections",
 			 spec->connections, "rounds", spec->rounds, "window", spec->window, "windows", windows,
 			 "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
 			 latency_json(experiment, LG_B, err));
@@ -403,17 +428,20 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	experiment.rounds = all;
 	experiment.spare = all + experiment.n;
+	plan_stages(&experiment);
 	if (warm_up(&experiment, err) == 0 && run_paced(&experiment, err) == 0 &&
 	    lg_measure_memory(ruler, ruler->queued || ruler->sides[LG_B].threads.n > 0, cost, err) == 0 &&
 	    run_saturated(&experiment, err) == 0) {
 		cost->details = details_json(&experiment, err);
+		lg_check_achieved_rates(cost);
 		compare_all(&experiment, &cost->v[0], err);
 		compare_apis(&experiment, err);
 		for (int side = LG_A; side <= LG_B; side++)
 			cost->stalls[side] = ruler->sides[side].stalls;
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
-		if (cost->v[0].cpu.a > 1.5 * ruler->baseline)
+		if ((cost->rate < ruler->spec->rate ? experiment.trial_cpu : cost->v[0].cpu.a) >
+		    BASELINE_DRIFT * ruler->baseline)
 			lg_cost_doubt(
 				cost,
 				"the overhead may be understated: the baseline (A) used more CPU after the change "
@@ -422,8 +450,6 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 			lg_sweep_rates(ruler, cost, err);
 	}
 	cost->cannot_tell = lg_stopped();
-	if (isatty(STDERR_FILENO))
-		fputs("\r\033[K", stderr);
 	for (size_t i = 0; i < 2 * experiment.n; i++)
 		lg_round_fini(&all[i]);
 	free(all);

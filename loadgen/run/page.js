@@ -245,8 +245,8 @@ function renderComparison(comparison, margin) {
 }
 
 function renderApis(apis) {
-	const cells = effect => [duration(effect.aNs), duration(effect.bNs), range(effect.differenceNs, duration)];
-	section('Latency by API', table(['', 'share of requests', 'p50 A', 'p50 B', 'B - A', 'p99 A', 'p99 B', 'B - A'],
+	const cells = effect => [duration(effect.aNs), range(effect.differenceNs, duration)];
+	section('Latency by API', table(['', 'share', 'p50 A', 'B - A', 'p99 A', 'B - A'],
 		Object.entries(apis).map(([name, api]) => [name, percent(api.share), ...cells(api.p50), ...cells(api.p99)])));
 }
 
@@ -261,7 +261,7 @@ function renderMemory({retained, allocated, readings, growing, heapBytes, proces
 			const format = key === 'resident' ? bytes : number;
 			return [GAUGES[key], format(gauge.level), range(gauge.perRequest, n => format(n * 1e6)), gauge.growing ? 'growing' : 'stable'];
 		})),
-		note(`B's memory ${growing ? 'had not levelled off' : 'was stable'} at the end, with a heap of ${bytes(heapBytes)}. ` +
+		note(`B's memory ${growing ? 'had not levelled off' : "was not growing measurably faster than A's"} at the end, with a heap of ${bytes(heapBytes)}. ` +
 			'The plot shows the growth during the requests of each variant.'),
 		chart(['A', 'B'].map(name => ({name, points: [[0, 0],
 			...readings.filter(r => r.variant === name).map(r => [r.requests, r.retainedBytes])]})),
@@ -295,12 +295,14 @@ function renderProfile({frames, apis, blocked, allocations, samples, fullSpeed, 
 }
 
 function renderCost(result) {
+	document.body.className = 'cost';
 	const name = variant => typeof variant === 'string' ? variant : variant.classes || 'none';
 	heading(result.name || 'loadgen cost', (result.line ? '' : `A: ${name(result.a)}. B: ${name(result.b)}. `) +
 		(result.workload ? `Workload: ${result.workload.name}. ` : '') +
 		(result.rate ? `${count(result.rate)} requests/s on ${result.connections} connections. ` : '') +
 		`${result.machine.processors} × ${result.machine.processor}, load average ${number(result.machine.load)}.`,
-		result.verdict, result.verdict, [result.why, ...result.notes]);
+		result.verdict, result.headline ?? result.verdict, [result.headline ? result.warning : result.why]);
+	document.body.append(...result.notes.map(text => note('Note: ' + text)));
 	result.comparisons.forEach(comparison => renderComparison(comparison, result.margin));
 	if (!result.windows)
 		return;

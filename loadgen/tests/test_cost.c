@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "lib/text/opt.h"
-#include "loadgen/cost/cost.h"
+#include "loadgen/cost/verdict.h"
 #include "loadgen/cost/process.h"
 
 static void exit_codes(void **state)

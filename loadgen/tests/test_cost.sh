@@ -26,9 +26,10 @@ curl -s "$control/metrics" >"$dir/log"
 says '^kassay_observer_exchanges_total\{.*TrafficObserver|^kassay_observer_exchanges_total\{.*NoOpObserver'
 measures 'the text' cost --scenario "$dir/produce.json" "${one[@]}" --control "$control/" \
 	--switch observer --margin 50%
-says '^Produce, 2 partitions, 10 records of 100 bytes, compression lz4, bursts of 20 .*, 20 comparisons .*, seed 1$'
+says '^Produce, 2 partitions, 10 records of 100 bytes, compression lz4$'
+says '^  bursts of 20 .*, 20 comparisons .*, seed 1$'
 says '^  CPU noise \(A against A\) +[0-9.]+ +[0-9.]+ '
-says '^(pass|fail|inconclusive): CPU per request changed by .* \(margin 50\.00 %\)'
+says '^(pass|fail|inconclusive): (CPU|time) per request .*changed by .* \(margin 50\.00 %\)'
 
 echo '{"topic": "checked", "block": 20, "b": {"classes": "NonEmptyValue"}}' >"$dir/validator.json"
 measures 'a validator' cost --scenario "$dir/validator.json" "${one[@]}" --switch validator --margin 50% --json
@@ -129,7 +130,7 @@ echo '{"topic": "checked", "block": 20, "b": {"classes": "RequiredHeader"}}' >"$
 put validators '{"topic": "checked", "configs": {"record.validator.RequiredHeader.name": "h"}}'
 expect 3 'records that B refuses' cost --scenario "$dir/header.json" "${one[@]}" --switch validator \
 	--margin 50%
-says 'Produce: INVALID_RECORD'
+says 'Produce: INVALID_RECORD.*; give records that the validator accepts, with --payload-file'
 in_force validators '.checked.classes == "AllowAll"'
 
 # ---- what it refuses ------------------------------------------------------------------------------------------------

@@ -20,7 +20,8 @@ for hook in observer validator; do
 done
 expect 0 'a background thread, without a margin' cost --observer Dose --option Dose.shape=background \
 	--option Dose.us=1000 "${short[@]}"
-says '^  maximum requests/s '
+says '^  max requests/s '
+says '^loadgen cost: stage 2 of 3 \(memory\), about [0-9]+ (s|min) left$'
 holds "$result" "$found"' and .verdict == "measured" and (.windows | length) == 24'
 holds "$result" '.comparisons[0] | [.p50, .p99, .["p99.9"], .throughput, .p99Same] |
 	all(.share | .low <= .at and .at <= .high and .low < .high)'
@@ -38,15 +39,24 @@ expect '1 4' 'a thread that starts late' cost --observer Dose --option Dose.shap
 says 'started threads after the first measurement window'
 
 expect 4 'an observer that fails' cost --observer FailingObserver "${short[@]}" --margin 1000%
-says 'no verdict: [0-9]+ calls of observer "FailingObserver" failed'
+says 'no verdict: observer "FailingObserver" failed: .'
 equal 'and leaves no earlier result' "$(ls "$dir/out")" ''
 
 printf '{"a": 1}\n[2]\n' >"$dir/good"
 echo '{' >"$dir/bad"
 expect 0 'payloads, keys, headers and options' cost --validator JsonSyntax,RequiredHeader -H h=v -k 5 "${short[@]}" \
 	--option RequiredHeader.name=h --payload-file "$dir/good" --invalid-payload-file "$dir/bad"
+says 'B rejected every invalid payload'
 expect 4 'a validator that accepts an invalid payload' cost --validator AllowAll "${short[@]}" \
 	--invalid-payload-file "$dir/bad"
+
+# One connection to this baseline carries at most 200 requests a second.
+echo '{"a": {"classes": "Dose", "options": {"Dose.shape": "sleep", "Dose.us": "5000"}}}' >"$dir/slow.json"
+slow=(--scenario "$dir/slow.json" --observer NoOpObserver --connections 1 --rounds 4 --window 0.01 --warm-up 0)
+expect 0 'a default rate that the baseline cannot reach' cost "${slow[@]}"
+holds "$result" '.rate <= 100 and any(.notes[]; test("rate was lowered"))'
+expect 0 'a named rate that the baseline cannot reach' cost "${slow[@]}" --rate 500
+holds "$result" '.rate == 500 and .achievedRate.a <= 200 and (.warning | test("^the baseline .* try --rate"))'
 
 # endless OPTION...: starts a measurement, and returns once B is under load.
 endless() {

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "loadgen/cost/cost.h"
+#include "loadgen/cost/rate.h"
 
 static struct lg_cost_spec spec;
 static struct lg_cost_target target;
@@ -52,8 +52,9 @@ static void one_quad_and_several(void **state)
 static void two_brokers_of_which_one_is_cheaper(void **state)
 {
 	static const char line[] = "\npass: service time per request changed by -20.00 % (margin 5.00 %); the cost "
-				   "per request was 20.00 % lower on broker B than on A, which may be random "
-				   "variation between processes: restart both brokers and measure again\n";
+				   "per request was 20.00 %\n    lower on broker B than on A, which may be "
+				   "random variation between processes: restart both\n"
+				   "    brokers and measure again\n";
 	json_t *json;
 
 	(void)state;
@@ -77,10 +78,43 @@ static void two_brokers_of_which_one_is_cheaper(void **state)
 	says("\npass: CPU per request changed by -20.00 % (margin 5.00 %)\n", true);
 }
 
+/* An overloaded broker, with intervals from few rounds. */
+static void large_figures(void **state)
+{
+	const struct lg_effect slow = {.a = 3e7, .b = 1.548747e9, .ns = {1.518747e9, -1.5e8, 2.4e9},
+				       .share = {50.6, 6.4, 168.7}};
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	(void)state;
+	spec.rate = cost.rate = 2000;
+	spec.workload.name = "mixed";
+	cost.achieved[LG_A] = 1115;
+	cost.achieved[LG_B] = 851;
+	cost.has_cpu = true;
+	cost.v[0].cpu = cost.v[0].cpu_same = cost.v[0].latency[0] = slow;
+	for (int api = 0; api < LG_APIS; api++)
+		cost.apis[api] = (struct lg_api_latency){.share = 0.002, .p50 = slow, .p99 = slow};
+	cost.apis[LG_FIND_COORDINATOR].has_objection = true;
+	lg_check_achieved_rates(&cost);
+	says("30.0 ms  1.55 s  +1.52 [+0.19, +2.40] s  +5060 [+640, +16870] %", true);
+	says("--rate 400", true);
+	says("FindCoordinator", true);
+	says("SyncGroup", false);
+	lg_cost_print(&spec, &target, &cost, out);
+	fclose(out);
+	assert_ptr_equal(strstr(text, "warning: the baseline (A) handled only 1115 of 2000 requests/s"), text);
+	for (const char *line = text; *line; line = strchr(line, '\n') + 1)
+		assert_in_range(strcspn(line, "\n"), 0, 100);
+	free(text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(one_quad_and_several, make),
+		cmocka_unit_test_setup(large_figures, make),
 		cmocka_unit_test_setup(two_brokers_of_which_one_is_cheaper, make),
 	};
 

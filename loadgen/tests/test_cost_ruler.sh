@@ -57,7 +57,7 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	holds "$dir/status" '.pid == 1'
 	measures 'a broker elsewhere' cost --scenario "$dir/same.json" --control "$control" -b "$bootstrap" \
 		--switch observer --quads 20 --margin 50%
-	says '^  CPU time was not measured: the broker does not run on this machine, or is in another pid namespace$'
+	says '^  CPU time was not measured: the broker is on another machine, or in another pid namespace$'
 	says '^(pass|fail|inconclusive): service time per request changed by .* \(margin 50\.00 %\)'
 	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer --quads 20 --margin 50%)
 	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"

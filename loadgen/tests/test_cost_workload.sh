@@ -3,7 +3,9 @@
 # bounds hold on a busy machine too. `make check-doses` checks the accuracy.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
-cost() { "$build/loadgen" cost -b "$bootstrap" --out "$dir/out" --rounds 4 --window 0.02 --warm-up 0 "$@"; }
+cost() {
+	"$build/loadgen" cost -b "$bootstrap" --out "$dir/out" --rounds 4 --window 0.02 --warm-up 0 --rate 2000 "$@"
+}
 dose() { cost --workload mixed --observer Dose "${@/#/--option=Dose.}" "${more[@]}"; }
 result=$dir/out/result.json
 start_cluster() {

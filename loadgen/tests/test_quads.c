@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "lib/text/opt.h"
-#include "loadgen/cost/quads.h"
+#include "loadgen/cost/verdict.h"
 #include "loadgen/workload/schedule.h"
 
 static void assert_near(double is, double due, double tolerance)
@@ -174,7 +174,7 @@ static void test_verdicts(void **state)
 		struct lg_effect same = {.share = {.low = rows[i].same_low, .high = rows[i].same_high}};
 		const char *why;
 
-		if (lg_quads_verdict(&effect, &same, 0.02, &why) != rows[i].verdict ||
+		if (lg_judge_effect(&effect, &same, 0.02, &why) != rows[i].verdict ||
 		    strncmp(why, rows[i].why, strlen(rows[i].why)) != 0 || (!*rows[i].why && *why))
 			fail_msg("row %zu: %s", i, why);
 	}

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "loadgen/cost/cost.h"
+#include "loadgen/cost/verdict.h"
 #include "loadgen/workload/clock.h"
 
 static struct lg_cost_spec spec;
@@ -31,7 +31,8 @@ static int free_observer(void **state)
 	cost = (struct lg_cost){.n = 1, .has_cpu = true, .memory.readings = json_true()};
 	cost.v[0] = (struct lg_comparison){.cpu = same, .cpu_same = same, .wall = same, .wall_same = same};
 	for (int api = 0; api < LG_APIS; api++)
-		cost.apis[api] = (struct lg_api_latency){api < LG_METADATA ? 0.2 : 0.002, same, same, same, same};
+		cost.apis[api] =
+			(struct lg_api_latency){api < LG_METADATA ? 0.2 : 0.002, same, same, same, same, false};
 	for (int side = LG_A; side <= LG_B; side++)
 		cost.stalls[side] = (struct lg_stalls){{20 * LG_MS, 15 * LG_MS, 10 * LG_MS}};
 	return 0;
@@ -118,6 +119,17 @@ static void a_reserved_buffer_is_no_leak(void **state)
 	expect(LG_COST_INCONCLUSIVE, "memory reserved earlier");
 }
 
+static void doubts_and_quotas(void **state)
+{
+	(void)state;
+	cost.doubt = "still warming up";
+	expect(LG_COST_INCONCLUSIVE, "still warming up");
+	cost.v[0].wall = effect(2e5, 3, 0.1);
+	expect(LG_COST_FAIL, "time per request at full speed changed by +300.00 % (margin 40.00 %)");
+	cost.throttled = true;
+	expect(LG_COST_INCONCLUSIVE, "quota");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -125,6 +137,7 @@ int main(void)
 		cmocka_unit_test_setup(median_of_a_rare_api, free_observer),
 		cmocka_unit_test_setup(tail_of_an_api, free_observer),
 		cmocka_unit_test_setup(stalls, free_observer),
+		cmocka_unit_test_setup(doubts_and_quotas, free_observer),
 		cmocka_unit_test(growth),
 		cmocka_unit_test_setup(a_reserved_buffer_is_no_leak, free_observer),
 	};

@@ -1,0 +1,73 @@
+#include "loadgen/cost/plugin_error.h"
+
+#include "loadgen/client/control.h"
+#include "loadgen/run/members.h"
+
+static const char *kind_of(const struct lg_ruler *ruler)
+{
+	return ruler->target->what == LG_SWITCH_OBSERVER ? "observer" : "validator";
+}
+
+static void ask_agent(struct lg_ruler *ruler, int code, struct kt_err *cause)
+{
+	json_t *status = lg_agent_status(&ruler->switcher, &(struct kt_err){0});
+	const json_t *errors = json_object_get(status, "pluginErrors");
+	const char *log = lg_string(errors, "log");
+	bool is_new = lg_integer(errors, "count") > ruler->earlier_plugin_errors;
+
+	if (is_new && json_is_true(json_object_get(errors, "loaded")))
+		kt_fail(cause, code, "no verdict: the %s failed: %s; the stack trace is in %s", kind_of(ruler),
+			lg_string(errors, "last"), *log ? log : "the broker's log");
+	else if (is_new)
+		kt_fail(cause, code, "cannot install the %s: %s", kind_of(ruler), lg_string(errors, "last"));
+	json_decref(status);
+}
+
+static void find_failure(const struct lg_ruler *ruler, const json_t *plugins, int code, struct kt_err *cause)
+{
+	json_t *plugin;
+	size_t i;
+
+	json_array_foreach (plugins, i, plugin)
+		if (*lg_string(plugin, "firstFailure"))
+			kt_fail(cause, code, "no verdict: %s \"%s\" failed: %s", kind_of(ruler),
+				lg_string(plugin, "name"), lg_string(plugin, "firstFailure"));
+}
+
+static void ask_fakebroker(const struct lg_ruler *ruler, int code, struct kt_err *cause)
+{
+	const char *path = ruler->target->what == LG_SWITCH_OBSERVER ? "/v1/observer" : "/v1/validators";
+	const char *prefix = ruler->spec->requests.topic, *topic;
+	json_t *response = lg_control_call(ruler->target->control, "GET", path, NULL, &(struct kt_err){0}), *entry;
+	size_t i;
+
+	/* Observers are listed by broker, in an array; validators by topic, in an object. */
+	json_array_foreach (response, i, entry)
+		find_failure(ruler, json_object_get(entry, "observers"), code, cause);
+	json_object_foreach (response, topic, entry)
+		if (strncmp(topic, prefix, strlen(prefix)) == 0)
+			find_failure(ruler, json_object_get(entry, "validators"), code, cause);
+	json_decref(response);
+}
+
+void lg_explain_plugin_error(struct lg_ruler *ruler, struct kt_err *err)
+{
+	bool rejected = ruler->sides[LG_B].blocks->got_invalid_record;
+	/* A validator may also fail on an invalid payload, which does not explain a later error. */
+	bool call_failed = rejected || (err->code == KT_EPLUGIN && ruler->target->what == LG_SWITCH_OBSERVER);
+	struct kt_err cause = {0};
+
+	if (ruler->target->what == LG_SWITCH_NONE)
+		return;
+	if (ruler->target->control && call_failed)
+		ask_fakebroker(ruler, err->code, &cause);
+	if (!ruler->target->control && (call_failed || ruler->sides[LG_B].requests == 0))
+		ask_agent(ruler, err->code, &cause);
+	if (rejected)
+		kt_fail(&cause, err->code,
+			"%s; give records that the validator accepts, "
+			"with --payload-file, --key or --header",
+			err->text);
+	if (cause.code)
+		*err = cause;
+}

@@ -1,0 +1,10 @@
+/* Leads from a failed run to its cause in the plugin, which the broker knows better than its responses show. */
+#ifndef KASSAY_LOADGEN_COST_PLUGIN_ERROR_H
+#define KASSAY_LOADGEN_COST_PLUGIN_ERROR_H
+
+#include "loadgen/cost/ruler.h"
+
+/* Rewrites the text of err if the plugin caused it. The plugin must still be installed. */
+void lg_explain_plugin_error(struct lg_ruler *ruler, struct kt_err *err);
+
+#endif

@@ -1,0 +1,32 @@
+/* Reports the stage of a measurement under load, and the time left, on standard error. */
+#ifndef KASSAY_LOADGEN_COST_PROGRESS_H
+#define KASSAY_LOADGEN_COST_PROGRESS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum lg_stage {
+	LG_STAGE_WARM_UP,
+	LG_STAGE_PACED,
+	LG_STAGE_MEMORY,
+	LG_STAGE_SATURATED,
+	LG_STAGE_SWEEP,
+	LG_STAGE_PROFILE,
+	LG_STAGES
+};
+
+struct lg_cost_progress {
+	bool quiet;		   /* print only to a terminal */
+	double planned[LG_STAGES]; /* seconds; 0 for a stage that does not run */
+	int64_t began;		   /* the time of the first round */
+};
+
+/* These two redraw one line on a terminal. Elsewhere, a stage prints four lines. */
+void lg_progress_say(const struct lg_cost_progress *progress, const char *text);
+/* Round i of n begins. */
+void lg_progress_round(struct lg_cost_progress *progress, enum lg_stage stage, size_t i, size_t n);
+/* Erases the line on a terminal. */
+void lg_progress_clear(void);
+
+#endif
