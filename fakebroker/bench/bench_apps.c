@@ -11,6 +11,9 @@
 
 enum { PAIRS = 21, GROUPS = 1000, FETCHES = 10000, PRODUCES = 3000, LONG_MS = 500000 };
 
+/* librdkafka's mock keeps the last 5 MiB of a partition. */
+#define MOCK_RETENTION "kit.log.max.bytes=5242880"
+
 static char *fakebroker, *performance, *kfake;
 static struct pairs_tally tally;
 static struct kw_arena arena;
@@ -20,11 +23,15 @@ struct broker {
 	char address[64];
 };
 
+static void launch(struct broker *broker, char **argv)
+{
+	program_start(&broker->program, argv);
+	program_bootstrap(&broker->program, broker->address, sizeof broker->address);
+}
+
 static void start(struct broker *broker, bool use_kfake)
 {
-	program_start(&broker->program,
-		      use_kfake ? (char *[]){kfake, "1", NULL} : (char *[]){fakebroker, "--port", "0", NULL});
-	program_bootstrap(&broker->program, broker->address, sizeof broker->address);
+	launch(broker, use_kfake ? (char *[]){kfake, "1", NULL} : (char *[]){fakebroker, "--port", "0", NULL});
 }
 
 static void compare(const char *name, double (*measure)(bool baseline, void *arg), void *arg, double limit)
@@ -94,8 +101,9 @@ static void create_topic(const struct broker *broker, const char *name)
 
 /* ---- produce rate ---- */
 
-/* Nanoseconds per record, from the tool's last report. arg: record size and count. The tool's own linger.ms of 1000
- * would add a second to both sides and hide their difference, so librdkafka's default is restored. */
+/* Nanoseconds per record, from the tool's last report. arg: record size, count, and a setting of the broker or NULL.
+ * The tool's own linger.ms of 1000 would add a second to both sides and hide their difference, so librdkafka's default
+ * is restored. */
 static double produce_time(bool baseline, void *arg)
 {
 	char **load = arg;
@@ -103,7 +111,7 @@ static double produce_time(bool baseline, void *arg)
 	struct broker broker;
 	double rate = 0;
 
-	start(&broker, false);
+	launch(&broker, (char *[]){fakebroker, "--port", "0", load[2] ? "--set" : NULL, load[2], NULL});
 	create_topic(&broker, "bench");
 	program_start(&tool, (char *[]){performance, "-P", "-t", "bench", "-p", "0", "-s", load[0], "-c", load[1], "-X",
 					"log_level=3", "-X", "linger.ms=5", baseline ? "-X" : "-b",
@@ -225,8 +233,10 @@ int main(int argc, char **argv)
 	performance = argv[2];
 	kfake = argv[3];
 	pairs_head("rdkafka_performance, per record", "fakebroker", "mock", "ns");
-	compare("100 B", produce_time, (char *[]){"100", "2000000"}, 1.0);
-	compare("1 KiB", produce_time, (char *[]){"1024", "500000"}, 1 / 0.7);
+	compare("100 B", produce_time, (char *[]){"100", "2000000", NULL}, 1.0);
+	compare("1 KiB", produce_time, (char *[]){"1024", "500000", NULL}, 1 / 0.7);
+	compare("100 B, equal retention", produce_time, (char *[]){"100", "2000000", MOCK_RETENTION}, 1.0);
+	compare("1 KiB, equal retention", produce_time, (char *[]){"1024", "500000", MOCK_RETENTION}, 1.0);
 	pairs_head("Group start", "fakebroker", "kfake", "ms");
 	compare("to the first record", first_record_time, NULL, 1.0);
 	pairs_head("Broker CPU per Produce", "crowded", "empty", "ns");

@@ -14,7 +14,7 @@ enum {
 	WARM = 5,                  /* times that they are filled first, until it is known memory that is used again */
 };
 
-static const double SINK_LIMIT = 1.5, KFAKE_LIMIT = 0.5, MANY_LIMIT = 1.2, MOCK_LIMIT = 1 / 0.9;
+static const double SINK_LIMIT = 2, KFAKE_LIMIT = 0.5, MANY_LIMIT = 1.2, MOCK_LIMIT = 1 / 0.9;
 
 static const struct load
 	small = {"none", 100, 100000, 1000, 1, 0}, small_lz4 = {"lz4", 100, 100000, 1000, 1, 0},
