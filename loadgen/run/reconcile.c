@@ -28,11 +28,6 @@ static const char *const names[] = {
 #undef LG_X
 };
 
-const char *lg_match_name(enum lg_match match)
-{
-	return names[match];
-}
-
 /* ---- reading ---- */
 
 static void lines_fini(struct lines *lines)

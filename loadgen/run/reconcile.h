@@ -23,7 +23,6 @@ enum lg_match {
 #undef LG_X
 };
 
-const char *lg_match_name(enum lg_match match);
 
 /* A topic in a bucket, or all of a topic: then start and end span its buckets. Records that were accepted from
  * producers, duplicates aside. */

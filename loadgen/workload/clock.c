@@ -90,8 +90,3 @@ bool lg_stopped(void)
 {
 	return atomic_load(&stopped);
 }
-
-void lg_stop(void)
-{
-	atomic_store(&stopped, true);
-}

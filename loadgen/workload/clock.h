@@ -28,7 +28,5 @@ void lg_let_second_signal_kill(bool kills);
 /* A signal also shortens all waits for brokers (kc_hurry()), except in a command that must restore their configs. */
 void lg_keep_waiting_after_signals(void);
 bool lg_stopped(void);
-/* What the signals do. */
-void lg_stop(void);
 
 #endif

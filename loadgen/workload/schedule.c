@@ -65,10 +65,3 @@ int64_t lg_schedule_next(struct lg_schedule *schedule)
 	schedule->reached = schedule->poisson ? x : (double)schedule->next;
 	return (int64_t)llround(time_of(schedule, x) * 1e9);
 }
-
-int64_t lg_schedule_expected(const struct lg_schedule *schedule)
-{
-	double left = fmin(schedule->expected, (double)schedule->count) - (double)schedule->next;
-
-	return left < 0 ? 0 : left > 1e15 ? INT64_MAX : (int64_t)ceil(left);
-}

@@ -37,8 +37,6 @@ bool lg_schedule_paced(const struct lg_schedule *schedule);
 /* Nanoseconds from the start to the next arrival, which is thereby taken; -1 when all are. An unpaced schedule answers
  * 0, and its caller must also end it at `seconds`. */
 int64_t lg_schedule_next(struct lg_schedule *schedule);
-/* How many arrivals are left at most, for sizing. */
-int64_t lg_schedule_expected(const struct lg_schedule *schedule);
 
 /* A step of splitmix64 (Steele, Lea, Flood 2014): the generator behind every random choice of a run. */
 static inline uint64_t lg_random(uint64_t *state)
