@@ -265,6 +265,7 @@ json_t *cf_remarks(json_t *result)
 							    "its known differences from Kafka 4.4, listed in %s, are "
 							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
+	add_remark(remarks, result, "knownBug", "knownBug", "KNOWN BUG, not counted as a failure, in case");
 	add_remark(remarks, result, "retriedAfter", "retriedAfter", "because of a retriable error, kassay reran case");
 	add_remark(remarks, result, "leftBehind", "leftBehind", "could not delete the test resources of case");
 	add_remark(remarks, result, "unrestored", "leftBehind", "CLUSTER CHANGE NOT REVERTED after case");

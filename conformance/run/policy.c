@@ -173,6 +173,8 @@ static bool expect_failure(json_t *row, const struct cf_expected_failure *failur
 
 	if (verdict == CF_FAIL && cf_policy_is_failure(row, failure)) {
 		say(row, CF_XFAIL, "%s (%s)", cf_text(row, "reason"), failure->why);
+		if (failure->known_bug)
+			json_object_set_new(row, "knownBug", json_string(failure->why));
 		return true;
 	}
 	if (verdict == CF_FAIL && failure->kind && failure->kind != cf_row_kind(row))

@@ -81,6 +81,7 @@ static int read_failures(struct cf_profile *profile, struct kt_obj *obj)
 		kt_obj_str(&row, "case", &failure->glob);
 		kt_obj_str(&row, "message", &failure->message);
 		kt_obj_str(&row, "why", &failure->why);
+		kt_obj_bool(&row, "knownBug", &failure->known_bug);
 		if (kt_obj_done(&row))
 			break;
 	}
@@ -222,6 +223,14 @@ void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int n
 	profile->automatic = read_failures(profile, &obj) == 0;
 	if (!profile->automatic)
 		profile->nfailures = 0;
+}
+
+const char *cf_profile_older_release(const struct cf_profile *profile)
+{
+	for (size_t i = 0; profile->automatic && i < profile->nfailures; i++)
+		if (!profile->failures[i].known_bug)
+			return basename(profile->release.name);
+	return NULL;
 }
 
 void cf_profile_fini(struct cf_profile *profile)

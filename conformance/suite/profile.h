@@ -26,6 +26,7 @@ struct cf_expected_failure {
 	const char *message;     /* the reason begins with it */
 	enum cf_kind kind;       /* CF_KIND_NONE for any */
 	const char *why;
+	bool known_bug;          /* it harms applications, so reports name it */
 };
 
 struct cf_profile {
@@ -59,6 +60,8 @@ struct cf_profile {
 /* defaults is a profile file whose names hold unless `file`, which may be NULL, gives others. cf_profile_fini() may be
  * called whatever the outcome. */
 int cf_profile_load(struct cf_profile *profile, const char *defaults, const char *file, struct kt_err *err);
+/* The file with the differences of an older release that was adopted, or NULL. */
+const char *cf_profile_older_release(const struct cf_profile *profile);
 void cf_profile_fini(struct cf_profile *profile);
 
 /* Whether topic names may begin with this text. */

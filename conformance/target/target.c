@@ -327,7 +327,7 @@ json_t *cf_target_json(const struct cf_target *target)
 			 "capabilities", abilities_json(target), "features", features_json(target->apis),
 			 "apis", versions_json(target->apis), "controllerApis", versions_json(target->controller_apis),
 			 "clusterWide", target->cluster_wide, "keepsTopics", target->keeps_topics, "pins", target->pins,
-			 "releaseProfile", target->profile->automatic ? basename(target->profile->release.name) : NULL);
+			 "releaseProfile", cf_profile_older_release(target->profile));
 }
 
 void cf_target_fini(struct cf_target *target)

@@ -1,0 +1,17 @@
+#!/bin/bash
+# Kafka's known bug is a warning, but other ways of delivering aborted records remain failures.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+only_cases sanity routing/move.aborted.json
+run() { "$build/conformance" run -b "$bootstrap" --only routing.move.aborted --out "$dir/out"; }
+hide='"action": {"set": {"responses.partitions.abortedTransactions.producerId": 999}}'
+
+start --port 0 --nodes 2 || exit 1
+expect 0 'a broker without the bug' run
+holds "$dir/out/result.json" '.target.releaseProfile == null and all(.cases[]; .verdict == "pass")'
+rules '{"match": {"api": "Fetch", "fields": {"topics.partitions.currentLeaderEpoch": {"min": 1}}}, '"$hide}"
+expect 0 'only the new leader omits aborted transactions' run
+says '^KNOWN BUG, not counted as a failure, in case routing.move.aborted: read_committed consumers'
+rules '{"match": {"api": "Fetch"}, '"$hide}"
+expect 1 'every leader omits them' run
+finish
