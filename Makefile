@@ -258,7 +258,7 @@ $(TEST_TOOLS): %: %.o $(LIB_A)
 # Embedded files, which the compiler does not list as dependencies.
 $(OBJ)/conformance/report/program.o: conformance/report/program.java.in
 $(OBJ)/loadgen/run/html.o: loadgen/run/page.css loadgen/run/page.js
-$(OBJ)/loadgen/cost/workload.o: fixtures/scenarios/workload-mixed.json
+$(OBJ)/loadgen/cost/workload.o: fixtures/scenarios/workload-mixed.json fixtures/scenarios/workload-churn.json
 
 .PHONY: demo
 demo: all

@@ -96,9 +96,10 @@ static const struct kt_opt options[] = {
 		"after the measurement, find the plugin's hottest functions and its time for each API; with --out, "
 		"also write a flame graph and " LG_FOLDED_FILE " (docs/profiling.md)"),
 	KT_GROUP("Load"),
-	KT_STR(0, "workload", "mixed|FILE", &given.workload,
-	       "emulate a cluster's traffic, with many producers, topics and consumer groups. Give \"mixed\" (built "
-	       "in) or a JSON workload file (default: one producer)"),
+	KT_STR(0, "workload", "NAME|FILE", &given.workload,
+	       "emulate a cluster's traffic, with many producers, topics and consumer groups. Give \"mixed\", "
+	       "\"churn\" (which adds transactions, rebalances and new connections) or a JSON workload file "
+	       "(default: one producer)"),
 	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
 		"requests per second (default 2000, or less if the baseline cannot sustain that). "
 		"If several rates are listed, the verdict is based on the first, "

@@ -208,17 +208,18 @@ static int compare_doses(struct pair *pair, struct kt_err *err)
 
 static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 {
+	const struct lg_workload *workload = &ruler->spec->workload;
 	const double noticeable = 0.01;
 
-	if (!ruler->spec->workload.name)
+	if (!workload->name)
 		json_array_append_new(cost->notes,
 				      json_sprintf("only one kind of request was measured; use --workload mixed to "
 						   "also cover other APIs, many clients and topics, %s",
 						   ruler->spec->rate > 0 ? "and consumer groups"
 									 : "consumer groups, and memory usage"));
-	else
-		json_array_append_new(cost->notes, json_string("this measurement does not cover new connections, new "
-			"client ids, or APIs that the workload does not use, such as the transaction APIs"));
+	else if (!workload->transactions.clients && !workload->rebalances.clients && !workload->reconnect_every)
+		json_array_append_new(cost->notes, json_string("this workload has no transactions, rebalances, new "
+			"connections or new client ids; --workload churn has them"));
 	if (ruler->spec->rate > 0 && !cost->memory.readings)
 		json_array_append_new(cost->notes, json_string(
 			"memory was not measured: the broker does not report its heap size"));

@@ -15,7 +15,8 @@ struct connection {
 	struct kc_conn *conn;
 	uint32_t sent, received; /* also the correlation ids */
 	int64_t intended[IN_FLIGHT], sent_at[IN_FLIGHT];
-	const struct lg_source *sources[IN_FLIGHT]; /* of a workload's requests */
+	struct lg_sent requests[IN_FLIGHT]; /* only of a workload */
+	bool is_ending;			    /* it is replaced once its responses have arrived */
 };
 
 struct lg_sender {
@@ -72,11 +73,25 @@ static bool has_enough(const struct lg_window *window)
 	return window->enough > 0 && window->requests >= window->enough;
 }
 
+static int reconnect(struct lg_sender *sender, struct connection *connection, struct kt_err *err)
+{
+	struct kc_conn *conn;
+
+	if (lg_traffic_dial(sender->blocks->traffic, &conn, err))
+		return err->code;
+	kc_free(connection->conn);
+	*connection = (struct connection){.conn = conn};
+	sender->fds[connection - sender->connections].fd = kc_fd(conn);
+	return 0;
+}
+
 static int fill(struct lg_sender *sender, struct connection *connection, int64_t now, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + LG_BLOCK_MS, due;
 	struct kw_buf *out = &sender->blocks->out;
 
+	if (connection->is_ending && (connection->sent != connection->received || reconnect(sender, connection, err)))
+		return err->code;
 	if (kc_reauth_due(connection->conn) &&
 	    (connection->sent != connection->received || kc_log_in(connection->conn, deadline, err)))
 		return err->code;
@@ -90,8 +105,9 @@ static int fill(struct lg_sender *sender, struct connection *connection, int64_t
 		if (!sender->blocks->traffic)
 			lg_blocks_put(sender->blocks, correlation);
 		else if (lg_traffic_put(sender->blocks->traffic, sender->window->role, correlation,
-					&connection->sources[slot], err))
+					&connection->requests[slot], err))
 			return err->code;
+		connection->is_ending |= connection->requests[slot].ends_connection;
 		sender->window->requests++;
 		sender->in_flight++;
 		sender->last_progress = now;
@@ -104,7 +120,7 @@ static int fill(struct lg_sender *sender, struct connection *connection, int64_t
 static int take(struct lg_sender *sender, const struct connection *connection, const uint8_t *p, size_t n,
 		struct kt_err *err)
 {
-	const struct lg_source *source = connection->sources[connection->received % IN_FLIGHT];
+	const struct lg_sent *sent = &connection->requests[connection->received % IN_FLIGHT];
 	int64_t latency = sender->last_progress - connection->intended[connection->received % IN_FLIGHT];
 	int32_t correlation = (int32_t)connection->received;
 
@@ -112,11 +128,11 @@ static int take(struct lg_sender *sender, const struct connection *connection, c
 				      sender->last_progress - connection->sent_at[connection->received % IN_FLIGHT]);
 	if (sender->window->latency)
 		kh_record(sender->window->latency, latency);
-	if (!source)
+	if (!sent->source)
 		return lg_blocks_take(sender->blocks, p, n, correlation, err);
 	if (sender->window->by_api)
-		kh_record(&sender->window->by_api[source->api], latency);
-	return lg_traffic_take(sender->blocks->traffic, source, p, n, correlation, err);
+		kh_record(&sender->window->by_api[sent->api], latency);
+	return lg_traffic_take(sender->blocks->traffic, sent, p, n, correlation, err);
 }
 
 /* After a rejection the other responses are still read, because only acknowledged records can be deleted. */

@@ -23,7 +23,7 @@ static struct kw_records next_batch(struct lg_source *source)
 	return (struct kw_records){.p = batch, .n = (int32_t)size};
 }
 
-static void *build_produce(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client)
+void *lg_traffic_build_produce(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client)
 {
 	const struct lg_producer_class *class = source->class;
 	struct kw_ProduceRequest *request = NEW(ProduceRequest, 1);
@@ -189,21 +189,53 @@ static struct lg_client *next_client(struct lg_traffic *traffic, const struct lg
 	return &source->clients[i];
 }
 
-int lg_traffic_put(struct lg_traffic *traffic, int role, int32_t correlation, const struct lg_source **sent,
-		   struct kt_err *err)
+/* A cycle whose clients all wait gives its turn to another source. Every workload has a source without a cycle. */
+static void choose_request(struct lg_traffic *traffic, int role, struct lg_sent *sent)
 {
-	static void *(*const builders[])(struct lg_traffic *, struct lg_source *, struct lg_client *) = {
-		build_produce, build_fetch, build_commit, build_heartbeat, build_metadata, lg_traffic_build_rare};
 	struct lg_source *source = next_source(traffic, &traffic->phases[role]);
-	struct lg_client *client = next_client(traffic, source);
+
+	while (source->cycle && !lg_cycle_idle_client(source))
+		source = &traffic->sources[(source - traffic->sources + 1) % traffic->nsources];
+	sent->source = source;
+	sent->client = source->cycle ? lg_cycle_idle_client(source) : next_client(traffic, source);
+}
+
+int lg_traffic_put(struct lg_traffic *traffic, int role, int32_t correlation, struct lg_sent *sent, struct kt_err *err)
+{
+	static lg_builder *const builders[] = {lg_traffic_build_produce, build_fetch,	 build_commit,
+					       build_heartbeat,		 build_metadata, lg_traffic_build_rare};
+	int reconnect_every = traffic->workload->reconnect_every;
+	struct lg_cycle_step step;
 	const void *request;
 
+	choose_request(traffic, role, sent);
+	if (sent->source->cycle) {
+		step = sent->source->cycle[sent->client->step];
+		sent->client->is_waiting = true;
+	} else {
+		step = (struct lg_cycle_step){sent->source->api, builders[MIN(sent->source->api, LG_FIRST_RARE)]};
+	}
+	traffic->requests[role]++;
+	sent->api = step.api;
+	sent->ends_connection = reconnect_every > 0 && traffic->requests[role] % reconnect_every == 0;
 	kw_arena_reset(&traffic->scratch);
-	*sent = source;
-	request = builders[MIN(source->api, LG_FIRST_RARE)](traffic, source, client);
+	request = step.build(traffic, sent->source, sent->client);
 	if (!request)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	return put_frame(traffic, source->api, client, correlation, request, err);
+	return put_frame(traffic, sent->api, sent->client, correlation, request, err);
+}
+
+int lg_traffic_dial(struct lg_traffic *traffic, struct kc_conn **conn, struct kt_err *err)
+{
+	const struct lg_blocks *blocks = traffic->blocks;
+	struct lg_client *client = &traffic->clients[traffic->reconnects % traffic->workload->clients];
+	char id[sizeof blocks->client_id + sizeof client->suffix];
+
+	traffic->reconnects++;
+	snprintf(client->suffix, sizeof client->suffix, "-restarted-%lld", (long long)traffic->reconnects);
+	snprintf(id, sizeof id, "%s%s", blocks->client_id, client->suffix);
+	return kc_dial(blocks->leader.host, blocks->leader.port, id, blocks->requests->login, kc_now_ms() + LG_BLOCK_MS,
+		       conn, err);
 }
 
 /* ---- responses ---- */
@@ -271,18 +303,22 @@ static int metadata_error(const struct kw_MetadataResponse *response)
 	return code;
 }
 
-int lg_traffic_take(struct lg_traffic *traffic, const struct lg_source *source, const uint8_t *p, size_t n,
+int lg_traffic_take(struct lg_traffic *traffic, const struct lg_sent *sent, const uint8_t *p, size_t n,
 		    int32_t expected, struct kt_err *err)
 {
-	int key = lg_api_keys[source->api], code;
+	int key = lg_api_keys[sent->api], code = KW_ERR_NONE;
 	void *response;
 
-	if (lg_blocks_decode(traffic->blocks, key, traffic->versions[source->api], (struct kw_slice){p, n}, expected,
+	if (lg_blocks_decode(traffic->blocks, key, traffic->versions[sent->api], (struct kw_slice){p, n}, expected,
 			     &response, err))
 		return err->code;
-	switch (source->api) {
+	if (sent->source->cycle)
+		code = lg_cycle_advance(sent, response);
+	if (code == KW_ERR_CONCURRENT_TRANSACTIONS) /* the previous one is still ending, so the step is repeated */
+		return 0;
+	switch (sent->api) {
 	case LG_PRODUCE:
-		return check_produce(traffic, source->class->records, response, err);
+		return check_produce(traffic, sent->source->class->records, response, err);
 	case LG_FETCH:
 		code = fetch_error(response);
 		break;
@@ -296,7 +332,7 @@ int lg_traffic_take(struct lg_traffic *traffic, const struct lg_source *source, 
 		code = metadata_error(response);
 		break;
 	default: /* a hook sees a rare request even if the broker rejects it, as an ACL may */
-		code = KW_ERR_NONE;
+		break;
 	}
 	return code ? lg_rejected(kw_api_name(key), code, KW_NULL_STR, err) : 0;
 }

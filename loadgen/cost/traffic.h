@@ -17,7 +17,7 @@ struct lg_assigned {
 };
 
 struct lg_client {
-	char suffix[24]; /* of its client id */
+	char suffix[32]; /* of its client id */
 	int32_t first_topic, ntopics;
 	/* consumers only */
 	const char *group;
@@ -25,6 +25,13 @@ struct lg_client {
 	bool is_follower; /* it is not the leader of its group */
 	int32_t generation, nassigned;
 	struct lg_assigned *assigned; /* ordered by topic */
+	/* clients with a cycle only */
+	int step;
+	bool is_waiting; /* for the response to that step */
+	const char *transactional_id;
+	int64_t producer_id;
+	int16_t producer_epoch;
+	uint32_t sequence;
 };
 
 struct lg_group {
@@ -33,7 +40,17 @@ struct lg_group {
 	int nmembers;
 };
 
-/* Requests of one API from one class of clients. */
+struct lg_source;
+
+/* Returns a request in traffic->scratch, or NULL when out of memory. */
+typedef void *lg_builder(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client);
+
+struct lg_cycle_step {
+	enum lg_api api;
+	lg_builder *build; /* NULL ends the cycle */
+};
+
+/* Requests of one API, or of one cycle, from one class of clients. */
 struct lg_source {
 	enum lg_api api;
 	double until; /* the sum of the shares up to this source's, from 0 to 1 */
@@ -42,6 +59,16 @@ struct lg_source {
 	const struct lg_producer_class *class;
 	struct kw_buf batches; /* sent in turn */
 	size_t cursor;
+	const struct lg_cycle_step *cycle; /* or NULL */
+	int turn;			   /* the client whose cycle continues first */
+};
+
+/* A request in flight. */
+struct lg_sent {
+	struct lg_source *source;
+	struct lg_client *client;
+	enum lg_api api;
+	bool ends_connection; /* the connection is to be replaced after it */
 };
 
 struct lg_traffic {
@@ -57,6 +84,7 @@ struct lg_traffic {
 	int versions[LG_APIS];
 	uint64_t phases[LG_ROLES], random; /* each role goes through the same sequence of APIs */
 	int64_t stored;			   /* bytes produced since the last trim */
+	int64_t requests[LG_ROLES], reconnects;
 	bool has_topics;
 	struct kw_arena arena, scratch;
 };
@@ -71,22 +99,46 @@ void lg_traffic_free(struct lg_traffic *traffic);
 
 bool lg_traffic_sends(const struct lg_traffic *traffic, enum lg_api api);
 
-/* Appends the next request to blocks->out, and sets *source. */
-int lg_traffic_put(struct lg_traffic *traffic, int role, int32_t correlation, const struct lg_source **source,
-		   struct kt_err *err);
+/* Appends the next request to blocks->out, and fills *sent. */
+int lg_traffic_put(struct lg_traffic *traffic, int role, int32_t correlation, struct lg_sent *sent, struct kt_err *err);
 /* Checks a response. KT_EPEER if it has an error code. */
-int lg_traffic_take(struct lg_traffic *traffic, const struct lg_source *source, const uint8_t *p, size_t n,
+int lg_traffic_take(struct lg_traffic *traffic, const struct lg_sent *sent, const uint8_t *p, size_t n,
 		    int32_t expected, struct kt_err *err);
 
-/* These three return a request in traffic->scratch, or NULL when out of memory. In a stable group, a follower's
+/* Gives one of the clients a new client id, and opens a connection with it. */
+int lg_traffic_dial(struct lg_traffic *traffic, struct kc_conn **conn, struct kt_err *err);
+
+/* These return a request in traffic->scratch, or NULL when out of memory. In a stable group, a follower's
  * JoinGroup and any member's SyncGroup get their response at once. */
-void *lg_traffic_build_rare(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client);
+lg_builder lg_traffic_build_produce, lg_traffic_build_rare;
 struct kw_JoinGroupRequest *lg_traffic_join_request(struct lg_traffic *traffic, const struct lg_client *client);
 struct kw_SyncGroupRequest *lg_traffic_sync_request(struct lg_traffic *traffic, const struct lg_client *client);
+
+/* The client's partitions in the consumer protocol, in traffic->scratch. */
+struct kw_bytes lg_traffic_assignment(struct lg_traffic *traffic, const struct lg_client *client, struct kt_err *err);
+
+/* Waits a moment and returns true if a request with this error code should be sent again. */
+bool lg_traffic_should_retry(int code, int64_t deadline);
+
+/* FindCoordinator's key types. */
+enum lg_id_type { LG_GROUP_ID, LG_TRANSACTIONAL_ID };
+/* Tries ids, numbered from *serial on, until the measured broker is the coordinator of one. */
+int lg_traffic_find_id(struct lg_traffic *traffic, enum lg_id_type type, int *serial, const char **found,
+		       struct kt_err *err);
 
 /* Makes all groups stable, with every consumer as a member. */
 int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err);
 int lg_traffic_delete_groups(struct lg_traffic *traffic, struct kt_err *err);
+
+/* traffic_cycles.c */
+extern const struct lg_cycle_step lg_transaction_cycle[], lg_rebalance_cycle[];
+/* NULL if all of the source's clients wait for a response. */
+struct lg_client *lg_cycle_idle_client(const struct lg_source *source);
+/* Returns the response's error code. Without an error, the client moves to its next step. */
+int lg_cycle_advance(const struct lg_sent *sent, const void *response);
+int lg_traffic_init_transactions(struct lg_traffic *traffic, struct kt_err *err);
+/* A transaction that cannot be aborted is left to its timeout. */
+void lg_traffic_abort_transactions(struct lg_traffic *traffic);
 
 /* The index of a client's nth topic. */
 static inline int32_t lg_client_topic(const struct lg_traffic *traffic, const struct lg_client *client, int32_t nth)

@@ -30,8 +30,7 @@ static int64_t soon(void)
 	return kc_now_ms() + LG_ADMIN_MS;
 }
 
-/* Waits a moment and returns true if the request should be sent again. */
-static bool should_retry(int code, int64_t deadline)
+bool lg_traffic_should_retry(int code, int64_t deadline)
 {
 	if (!kc_is_retriable(code) || kc_now_ms() >= deadline || lg_stopped())
 		return false;
@@ -39,37 +38,45 @@ static bool should_retry(int code, int64_t deadline)
 	return true;
 }
 
-/* Tries ids until the measured broker is the coordinator. */
-static int name_group(struct lg_traffic *traffic, struct lg_group *group, int *serial, struct kt_err *err)
+int lg_traffic_find_id(struct lg_traffic *traffic, enum lg_id_type type, int *serial, const char **found,
+		       struct kt_err *err)
 {
+	const char *kind = type == LG_GROUP_ID ? "group" : "transactional";
 	struct lg_blocks *blocks = traffic->blocks;
 	int64_t deadline = soon();
 	char id[sizeof traffic->prefix + 32];
 
-	for (int last = *serial + NAMES_TO_TRY; *serial < last && !group->id;) {
+	for (int last = *serial + NAMES_TO_TRY; *serial < last && !*found;) {
 		const struct kw_FindCoordinatorResponse *response;
 
-		snprintf(id, sizeof id, "%s-group-%d", traffic->prefix, *serial);
+		snprintf(id, sizeof id, "%s-%s-%d", traffic->prefix, kind, *serial);
 		response = lg_call(blocks->conn, KW_API_FindCoordinator, FIND_MAX,
-				   &(struct kw_FindCoordinatorRequest){.key = kw_str(id)}, &traffic->scratch, err);
+				   &(struct kw_FindCoordinatorRequest){.key = kw_str(id), .keyType = (int8_t)type},
+				   &traffic->scratch, err);
 		if (!response)
 			return err->code;
-		if (should_retry(response->errorCode, deadline))
+		if (lg_traffic_should_retry(response->errorCode, deadline))
 			continue;
 		if (response->errorCode)
 			return lg_rejected("FindCoordinator", response->errorCode, response->errorMessage, err);
 		++*serial;
 		if (response->nodeId == blocks->leader.id)
-			group->id = kw_strndup(&traffic->arena, id, strlen(id));
+			*found = kw_strndup(&traffic->arena, id, strlen(id));
 	}
+	if (!*found)
+		return kt_fail(err, KT_EPEER,
+			       "cannot set up the workload: loadgen measures only broker %d (the topic's leader), "
+			       "and found no %s id for which that broker is the coordinator",
+			       blocks->leader.id, kind);
+	return 0;
+}
+
+static int name_group(struct lg_traffic *traffic, struct lg_group *group, int *serial, struct kt_err *err)
+{
+	lg_traffic_find_id(traffic, LG_GROUP_ID, serial, &group->id, err);
 	for (int i = 0; i < group->nmembers; i++)
 		group->members[i].group = group->id;
-	return group->id ? 0
-			 : kt_fail(err, KT_EPEER,
-				   "cannot set up the workload's consumer groups: loadgen measures only broker %d "
-				   "(the topic's leader), and found no group id for which that broker is the "
-				   "coordinator",
-				   blocks->leader.id);
+	return err->code;
 }
 
 struct kw_JoinGroupRequest *lg_traffic_join_request(struct lg_traffic *traffic, const struct lg_client *client)
@@ -158,7 +165,7 @@ static int get_member_id(struct joiner *joiner, int slot, struct lg_client *clie
 
 	do
 		code = send_join(joiner, slot, client, err) ? 0 : read_join(joiner, slot, client, err);
-	while (should_retry(code, deadline));
+	while (lg_traffic_should_retry(code, deadline));
 	if (err->code || code == KW_ERR_MEMBER_ID_REQUIRED)
 		return err->code;
 	return lg_rejected("the JoinGroup response has no member id", code, KW_NULL_STR, err);
@@ -171,9 +178,9 @@ static int finish_join(struct joiner *joiner, int slot, struct lg_client *client
 	return code ? lg_rejected("JoinGroup", code, KW_NULL_STR, err) : err->code;
 }
 
-static struct kw_bytes assignment_of(struct joiner *joiner, const struct lg_client *client, struct kt_err *err)
+struct kw_bytes lg_traffic_assignment(struct lg_traffic *traffic, const struct lg_client *client, struct kt_err *err)
 {
-	struct kw_arena *arena = &joiner->traffic->scratch;
+	struct kw_arena *arena = &traffic->scratch;
 	struct kw_ConsumerProtocolAssignment_TopicPartition *topics =
 		kw_new_array(&kw_ConsumerProtocolAssignment_TopicPartition_struct, client->ntopics, arena);
 	struct kw_ConsumerProtocolAssignment assignment = {.assignedPartitions = {topics, 0}};
@@ -182,7 +189,7 @@ static struct kw_bytes assignment_of(struct joiner *joiner, const struct lg_clie
 
 	for (int32_t i = 0; i < client->nassigned && topics && partitions; i++) {
 		if (lg_starts_topic(client, i)) {
-			topics[*n].topic = joiner->traffic->topics[client->assigned[i].topic];
+			topics[*n].topic = traffic->topics[client->assigned[i].topic];
 			topics[(*n)++].partitions.v = &partitions[i];
 		}
 		topics[*n - 1].partitions.n++;
@@ -199,7 +206,7 @@ static int sync_members(struct joiner *joiner, const struct lg_group *group, int
 
 	for (int i = 0; i < n; i++) {
 		assignments[i].memberId = group->members[i].member;
-		assignments[i].assignment = assignment_of(joiner, &group->members[i], err);
+		assignments[i].assignment = lg_traffic_assignment(traffic, &group->members[i], err);
 	}
 	for (int i = 0; i < n && !err->code; i++) {
 		struct kw_SyncGroupRequest *request = lg_traffic_sync_request(traffic, &group->members[i]);

@@ -15,7 +15,14 @@ static const struct kw_range usable_versions[LG_APIS] = {
 	[LG_LIST_OFFSETS] = {1, 7},	[LG_INIT_PRODUCER_ID] = {0, 4}, [LG_DESCRIBE_CONFIGS] = {1, 4},
 	[LG_FIND_COORDINATOR] = {0, 3}, [LG_JOIN_GROUP] = {4, 9},	[LG_SYNC_GROUP] = {0, 5},
 	[LG_LEAVE_GROUP] = {0, 2},	[LG_OFFSET_FETCH] = {1, 7},	[LG_DESCRIBE_GROUPS] = {0, 5},
+	[LG_ADD_PARTITIONS] = {0, 3},	[LG_ADD_OFFSETS] = {0, 3},	[LG_TXN_COMMIT] = {3, 3},
+	[LG_END_TXN] = {0, 3},
 };
+/* From the next version on, a Produce request implies the newer transaction protocol. */
+enum { TRANSACTIONAL_PRODUCE_MAX = 11 };
+
+static const struct lg_producer_class transactional_class = {
+	.topics = 1, .partitions = 1, .records = 4, .size = 200, .acks = -1};
 
 /* ---- clients ---- */
 
@@ -31,6 +38,18 @@ static struct lg_source *add_source(struct lg_traffic *traffic, enum lg_api api,
 	return source;
 }
 
+static void make_batches(struct lg_traffic *traffic, struct lg_source *source, const struct lg_producer_class *class,
+			 struct kt_err *err)
+{
+	struct lg_requests requests = *traffic->blocks->requests;
+
+	requests.records = class->records;
+	requests.size = class->size;
+	requests.codec = class->codec;
+	source->class = class;
+	lg_requests_batches(&requests, &source->batches, err);
+}
+
 /* Returns the number of clients. */
 static int add_producers(struct lg_traffic *traffic, struct kt_err *err)
 {
@@ -40,20 +59,14 @@ static int add_producers(struct lg_traffic *traffic, struct kt_err *err)
 	for (int c = 0; c < workload->nproducers; c++) {
 		const struct lg_producer_class *class = &workload->producers[c];
 		struct lg_source *source = add_source(traffic, LG_PRODUCE, class->share, n, class->clients);
-		struct lg_requests requests = *traffic->blocks->requests;
 
 		for (int i = 0; i < class->clients; i++, n++) {
 			traffic->clients[n] = (struct lg_client){.first_topic = topic, .ntopics = class->topics};
 			snprintf(traffic->clients[n].suffix, sizeof traffic->clients[n].suffix, "-producer-%d", n);
 			topic = (topic + class->topics) % workload->topics;
 		}
-		if (!source)
-			continue;
-		requests.records = class->records;
-		requests.size = class->size;
-		requests.codec = class->codec;
-		source->class = class;
-		lg_requests_batches(&requests, &source->batches, err);
+		if (source)
+			make_batches(traffic, source, class, err);
 	}
 	return n;
 }
@@ -95,19 +108,53 @@ static void add_consumers(struct lg_traffic *traffic, int n)
 	}
 }
 
+/* These clients and their groups come last, followed by `later` others. */
+static struct lg_source *add_cycle(struct lg_traffic *traffic, const struct lg_cycle_class *class,
+				   const struct lg_cycle_step *cycle, int later)
+{
+	const struct lg_workload *workload = traffic->workload;
+	int first = workload->clients - later - class->clients, first_group = workload->groups - later - class->clients;
+	struct lg_source *source = add_source(traffic, cycle->api, class->share, first, class->clients);
+
+	for (int i = 0; i < class->clients; i++) {
+		struct lg_client *client = &traffic->clients[first + i];
+
+		*client = (struct lg_client){.first_topic = i % workload->topics, .ntopics = 1};
+		snprintf(client->suffix, sizeof client->suffix, "-processor-%d", first + i);
+		assign(traffic, client, 0, 1);
+		traffic->groups[first_group + i] = (struct lg_group){.members = client, .nmembers = 1};
+	}
+	if (source)
+		source->cycle = cycle;
+	return source;
+}
+
+static void add_cycles(struct lg_traffic *traffic, struct kt_err *err)
+{
+	const struct lg_workload *workload = traffic->workload;
+	struct lg_source *transactions =
+		add_cycle(traffic, &workload->transactions, lg_transaction_cycle, workload->rebalances.clients);
+
+	add_cycle(traffic, &workload->rebalances, lg_rebalance_cycle, 0);
+	if (!transactions)
+		return;
+	make_batches(traffic, transactions, &transactional_class, err);
+	traffic->versions[LG_PRODUCE] = kc_version(traffic->blocks->conn, KW_API_Produce, TRANSACTIONAL_PRODUCE_MAX);
+}
+
 /* Leaves out the APIs that the broker lacks or that no client can send. */
 static void add_rare_sources(struct lg_traffic *traffic, int producers)
 {
 	const struct lg_workload *workload = traffic->workload;
 	int consumers = workload->clients - producers;
 
-	for (int api = LG_FIRST_RARE; api < LG_APIS; api++) {
+	for (int api = LG_FIRST_RARE; api < LG_END_OF_RARE; api++) {
 		int first = api >= LG_FIND_COORDINATOR ? producers : 0;
 
 		if (first < workload->clients && traffic->versions[api] >= usable_versions[api].min &&
 		    (api != LG_JOIN_GROUP || consumers > workload->groups))
-			add_source(traffic, (enum lg_api)api, workload->other_share / (LG_APIS - LG_FIRST_RARE), first,
-				   workload->clients - first);
+			add_source(traffic, (enum lg_api)api, workload->other_share / (LG_END_OF_RARE - LG_FIRST_RARE),
+				   first, workload->clients - first);
 	}
 }
 
@@ -127,6 +174,7 @@ static int add_clients(struct lg_traffic *traffic, struct kt_err *err)
 		traffic->topics[t] = kw_str(kw_sprintf(arena, "%s-%d", traffic->prefix, t));
 	producers = add_producers(traffic, err);
 	add_consumers(traffic, producers);
+	add_cycles(traffic, err);
 	add_source(traffic, LG_METADATA, workload->metadata_share, 0, workload->clients);
 	add_rare_sources(traffic, producers);
 	for (int i = 0; i < traffic->nsources; i++)
@@ -136,9 +184,13 @@ static int add_clients(struct lg_traffic *traffic, struct kt_err *err)
 
 bool lg_traffic_sends(const struct lg_traffic *traffic, enum lg_api api)
 {
-	for (int i = 0; i < traffic->nsources; i++)
+	for (int i = 0; i < traffic->nsources; i++) {
 		if (traffic->sources[i].api == api)
 			return true;
+		for (const struct lg_cycle_step *step = traffic->sources[i].cycle; step && step->build; step++)
+			if (step->api == api)
+				return true;
+	}
 	return false;
 }
 
@@ -198,7 +250,8 @@ int lg_traffic_open(struct lg_blocks *blocks, const struct lg_workload *workload
 	kw_arena_init(&traffic->scratch, 0);
 	for (int api = 0; api < LG_APIS; api++)
 		traffic->versions[api] = kc_version(blocks->conn, lg_api_keys[api], usable_versions[api].max);
-	if (add_clients(traffic, err) || check_versions(traffic, err) || create_topics(traffic, err))
+	if (add_clients(traffic, err) || check_versions(traffic, err) || create_topics(traffic, err) ||
+	    lg_traffic_init_transactions(traffic, err))
 		return err->code;
 	return lg_traffic_join(traffic, err);
 }
@@ -224,6 +277,7 @@ int lg_traffic_clear(struct lg_traffic *traffic, int64_t deadline, struct kt_err
 
 	if (!traffic->has_topics || lg_blocks_redial(blocks, blocks->leader.id, deadline, err))
 		return err->code;
+	lg_traffic_abort_transactions(traffic);
 	if (lg_blocks_delete_topics(blocks, traffic->topics, traffic->workload->topics, err))
 		lg_traffic_trim(traffic, 0, &(struct kt_err){0});
 	return lg_traffic_delete_groups(traffic, err);

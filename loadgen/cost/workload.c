@@ -7,14 +7,17 @@
 #include "loadgen/run/embed.h"
 
 LG_EMBED(lg_mixed_workload, "fixtures/scenarios/workload-mixed.json");
+LG_EMBED(lg_churn_workload, "fixtures/scenarios/workload-churn.json");
 
 enum { TOPICS_MAX = 5000, PARTITIONS_MAX = 20000, CLIENTS_MAX = 100000, SHARE_MAX = 1000000 };
 enum { REQUEST_BYTES_MAX = 32 << 20 };
 
 const int lg_api_keys[LG_APIS] = {
-	KW_API_Produce,	    KW_API_Fetch,	KW_API_OffsetCommit,   KW_API_Heartbeat,       KW_API_Metadata,
-	KW_API_ApiVersions, KW_API_ListOffsets, KW_API_InitProducerId, KW_API_DescribeConfigs, KW_API_FindCoordinator,
-	KW_API_JoinGroup,   KW_API_SyncGroup,	KW_API_LeaveGroup,     KW_API_OffsetFetch,     KW_API_DescribeGroups};
+	KW_API_Produce,		KW_API_Fetch,		KW_API_OffsetCommit,   KW_API_Heartbeat,
+	KW_API_Metadata,	KW_API_ApiVersions,	KW_API_ListOffsets,    KW_API_InitProducerId,
+	KW_API_DescribeConfigs, KW_API_FindCoordinator, KW_API_JoinGroup,      KW_API_SyncGroup,
+	KW_API_LeaveGroup,	KW_API_OffsetFetch,	KW_API_DescribeGroups, KW_API_AddPartitionsToTxn,
+	KW_API_AddOffsetsToTxn, KW_API_TxnOffsetCommit, KW_API_EndTxn};
 
 static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
 {
@@ -34,6 +37,17 @@ static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
 	workload->clients += class->clients;
 }
 
+static void count_groups(struct kt_obj *obj, const char *member, int groups, int members, struct lg_workload *workload)
+{
+	workload->clients += groups * members;
+	workload->groups += groups;
+	if (workload->groups > LG_GROUPS_MAX)
+		kt_obj_fail(obj, member, KT_ELIMIT,
+			    "the workload has more than %d consumer groups, which is "
+			    "loadgen's limit",
+			    LG_GROUPS_MAX);
+}
+
 static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
 {
 	struct lg_consumer_class *class = &workload->consumers[workload->nconsumers++];
@@ -50,13 +64,21 @@ static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
 		kt_obj_fail(obj, "members", KT_ERANGE,
 			    "must not exceed %d, the number of partitions that the group consumes",
 			    class->topics * workload->partitions);
-	workload->clients += class->groups * class->members;
-	workload->groups += class->groups;
-	if (workload->groups > LG_GROUPS_MAX)
-		kt_obj_fail(obj, "groups", KT_ELIMIT,
-			    "the workload has more than %d consumer groups, which is "
-			    "loadgen's limit",
-			    LG_GROUPS_MAX);
+	count_groups(obj, "groups", class->groups, class->members, workload);
+}
+
+static void read_cycle(struct kt_obj *root, const char *member, struct lg_cycle_class *class,
+		       struct lg_workload *workload)
+{
+	struct kt_obj obj;
+
+	if (!kt_obj_object(root, member, &obj))
+		return;
+	kt_obj_need(&obj, "clients", "share", NULL);
+	kt_obj_int(&obj, "clients", 1, LG_GROUPS_MAX, &class->clients);
+	kt_obj_real(&obj, "share", 0, SHARE_MAX, &class->share);
+	count_groups(&obj, "clients", class->clients, 1, workload);
+	kt_obj_done(&obj);
 }
 
 static void read_classes(struct kt_obj *root, const char *member, void (*read)(struct kt_obj *, struct lg_workload *),
@@ -102,6 +124,9 @@ static int read_workload(struct lg_workload *workload, const char *source, struc
 	kt_obj_real(&root, "other", 0, SHARE_MAX, &workload->other_share);
 	read_classes(&root, "producers", read_producers, workload);
 	read_classes(&root, "consumers", read_consumers, workload);
+	read_cycle(&root, "transactions", &workload->transactions, workload);
+	read_cycle(&root, "rebalances", &workload->rebalances, workload);
+	kt_obj_int(&root, "reconnectEvery", 1, INT32_MAX, &workload->reconnect_every);
 	if (kt_obj_done(&root) == 0 && (workload->clients == 0 || total_share(workload) == 0))
 		kt_obj_fail(&root, NULL, KT_EUSAGE,
 			    "the workload has no producer or consumer requests; add \"producers\" with a \"share\" "
@@ -119,6 +144,8 @@ int lg_workload_load(struct lg_workload *workload, const char *source, struct kt
 {
 	if (strcmp(source, "mixed") == 0)
 		return lg_workload_parse(workload, source, lg_mixed_workload, strlen(lg_mixed_workload), err);
+	if (strcmp(source, "churn") == 0)
+		return lg_workload_parse(workload, source, lg_churn_workload, strlen(lg_churn_workload), err);
 	*workload = (struct lg_workload){0};
 	return kt_json_load(&workload->json, source, err) ? err->code : read_workload(workload, source, err);
 }

@@ -24,6 +24,11 @@ enum lg_api {
 	LG_LEAVE_GROUP,
 	LG_OFFSET_FETCH,
 	LG_DESCRIBE_GROUPS,
+	LG_END_OF_RARE,
+	LG_ADD_PARTITIONS = LG_END_OF_RARE,
+	LG_ADD_OFFSETS,
+	LG_TXN_COMMIT,
+	LG_END_TXN,
 	LG_APIS
 };
 enum { LG_CLASSES_MAX = 16, LG_GROUPS_MAX = 400, LG_MEMBERS_MAX = 100 };
@@ -44,18 +49,27 @@ struct lg_consumer_class {
 	double shares[LG_APIS];
 };
 
+/* Clients that repeat a cycle of requests. Each has a group of its own. */
+struct lg_cycle_class {
+	int clients;
+	double share;
+};
+
 struct lg_workload {
 	const char *name; /* NULL: there is no workload */
 	int topics, partitions, connections;
 	int nproducers, nconsumers;
 	struct lg_producer_class producers[LG_CLASSES_MAX];
 	struct lg_consumer_class consumers[LG_CLASSES_MAX];
+	struct lg_cycle_class transactions, rebalances;
+	int reconnect_every; /* requests; 0: never */
 	double metadata_share, other_share;
 	int clients, groups; /* totals */
 	struct kt_json json;
 };
 
-/* source is "mixed" or a file name. Errors name file, line and member. Call lg_workload_fini() after a failure too. */
+/* source is "mixed", "churn" or a file name. Errors name file, line and member. Call lg_workload_fini() after a failure
+ * too. */
 int lg_workload_load(struct lg_workload *workload, const char *source, struct kt_err *err);
 int lg_workload_parse(struct lg_workload *workload, const char *name, const char *text, size_t n, struct kt_err *err);
 void lg_workload_fini(struct lg_workload *workload);

@@ -6,7 +6,7 @@ FUZZ_TARGET
 
 static void check_bounds(const struct lg_workload *workload)
 {
-	int clients = 0, groups = 0;
+	int clients = workload->transactions.clients + workload->rebalances.clients, groups = clients;
 
 	FUZZ_CHECK(workload->nproducers <= LG_CLASSES_MAX && workload->nconsumers <= LG_CLASSES_MAX);
 	for (int i = 0; i < workload->nproducers; i++) {

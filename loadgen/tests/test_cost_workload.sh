@@ -47,6 +47,15 @@ expect 0 'every rare API is sent' cost --workload "$dir/other.json" --observer D
 	--option=Dose.{shape=api,every=11,us=1000}
 holds "$result" '.apis | length == 12 and .JoinGroup.p50.bNs > 1000000'
 
+# One client with a large share completes several cycles, also on a slow machine.
+jq '.connections = 1 | .reconnectEvery = 20 | .topics = 4 | (.transactions, .rebalances) = {clients: 1, share: 400}' \
+	fixtures/scenarios/workload-churn.json >"$dir/churn.json"
+expect 0 'transactions, rebalances and new connections' cost --workload "$dir/churn.json" --observer NoOpObserver
+saw() { check "$1 with $2" control_holds "requests?api=$1" "any(.response.body.errorCode == 0 and (.request | $2))"; }
+saw EndTxn .body.committed
+saw SyncGroup '.body.generationId > 3'
+saw ApiVersions '.header.clientId | test("-restarted-")'
+
 echo '{"a": 1}' >"$dir/good"
 expect 0 'a validator with its payloads' cost --workload mixed --validator JsonSyntax --payload-file "$dir/good"
 expect 3 'the topics of B have the validator' cost --workload mixed --validator JsonSyntax
@@ -82,6 +91,7 @@ done <<'EOF'
 {"producers": [{"share": 0}]}|has no producer or consumer requests
 {"producers": [{"share": 1, "partitions": 2}]}|partitions
 {"consumers": [{"fetch": 1, "heartbeat": 1, "members": 2}]}|must not exceed
+{"transactions": {"clients": 1, "share": 1}}|has no producer or consumer requests
 {"producer": []}|did you mean
 EOF
 expect 2 'rates out of order' cost --observer Dose --rate 2,1
