@@ -4,7 +4,7 @@ GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
-	check-grades soak cov
+	check-grades check-java-plugins soak cov
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
@@ -171,12 +171,15 @@ check-inspect: $(BUILD)/conformance $(BUILD)/fakebroker
 
 # ---- loadgen ---------------------------------------------------------------------------------------------------------
 
-.PHONY: check-doses check-doses-kafka check-upgrade check-mpi
+.PHONY: check-doses check-doses-kafka check-java-plugins check-upgrade check-mpi
 check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh
 
 check-doses-kafka: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh kafka
+
+check-java-plugins: $(BUILD)/loadgen
+	@BUILD=$(BUILD) fixtures/scripts/check/check-java-plugins.sh
 
 check-upgrade: $(BUILD)/loadgen $(BUILD)/conformance
 	@BUILD=$(BUILD) fixtures/scripts/check/check-upgrade.sh

@@ -12,6 +12,7 @@
 #include "fakebroker/control/tasks.h"
 #include "fakebroker/base/thread.h"
 #include "fakebroker/hooks/callers.h"
+#include "fakebroker/hooks/profile/profile.h"
 #include "fakebroker/net/bind.h"
 #include "lib/text/address.h"
 
@@ -305,6 +306,7 @@ static void on_sample(evutil_socket_t fd, short what, void *arg)
 	(void)fd;
 	(void)what;
 	fb_hook_calls_sample(fb_now_ns(), NULL, arg);
+	fb_profile_expire();
 }
 
 static void *run(void *arg)

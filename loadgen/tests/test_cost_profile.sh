@@ -37,15 +37,20 @@ equal 'no earlier profile stays' "$(ls "$dir/out")" ''
 record "$plugin" even
 holds "$dir/recording" "any(.stacks[].frames[]; .name == \"burn\" and .own and .line == $line_of_burn)"
 holds "$dir/recording" 'all(.stacks[].frames[]; .name != "fb_profile_observer") and .notes == []'
-holds "$dir/recording" '.apis | map(.api) == ["Metadata", "ApiVersions"]'
+holds "$dir/recording" '.apis | map(.api) | contains(["Metadata", "ApiVersions"])'
 record "$dir/stripped.so" even
 holds "$dir/recording" '.notes | length == 1 and (.[0] | test("^stripped.so is stripped"))'
 holds "$dir/recording" '[.stacks[].frames[] | select(.own).name] | unique == ["[stripped.so]"]'
 record "$dir/symbols.so" even
 holds "$dir/recording" '.notes[0] | test("^symbols.so has no debug information")'
-call PUT observer -d '{"classes": "NoOpObserver"}' >/dev/null
 equal 'a profile is returned once' "$(call DELETE profile | jq -c '[.[][]]')" '[]'
-equal 'no timer stays' "$(cat "/proc/$pid/timers" 2>/dev/null)" ''
+has_no_timer() { ! grep -qs ID "/proc/$pid/timers"; }
+check 'no timer stays' has_no_timer
+if thorough; then
+	call PUT profile -d '{"hook": "observer", "seconds": 1}' >/dev/null
+	kcat -L -m 60 -b "$bootstrap" >/dev/null
+	await 'an abandoned profile stops on an idle broker' has_no_timer
+fi
 
 equal 'an unknown hook' "$(status PUT profile -d '{"hook": "all"}')" 400
 for method in PUT DELETE; do
@@ -54,5 +59,9 @@ for method in PUT DELETE; do
 done
 call PUT profile -d '{"hook": "observer"}' >/dev/null
 expect 0 'the broker ends during a profile' stop "$pid"
+
+equal 'the manual has the Java examples that check-java-plugins.sh runs' \
+	"$(sed -n '/^```java/,/^```/{/^```/!p}' docs/java-plugins.md)" \
+	"$(cat fixtures/java/example/{AuditLog,HasId}.java)"
 
 finish

@@ -14,12 +14,12 @@ static struct {
 	atomic_llong calls, ns;
 } apis[API_KEYS];
 
-static atomic_llong deadline;
 static atomic_uint generation; /* counts the profiles, so that a thread joins each once */
 static _Thread_local unsigned joined_generation;
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards the sampler, the symbols and the following */
 static bool sampling;
+static int64_t deadline;
 static struct kt_err sampler_error;
 
 /* Under the lock. */
@@ -53,22 +53,28 @@ int fb_profile_start(enum fb_hook_kind kind, bool with_stacks, int seconds, stru
 	return rc;
 }
 
+void fb_profile_expire(void)
+{
+	if (!fb_is_profiled(FB_HOOK_OBSERVER) && !fb_is_profiled(FB_HOOK_VALIDATOR))
+		return;
+	pthread_mutex_lock(&lock);
+	if (fb_hook_now() >= deadline)
+		stop();
+	pthread_mutex_unlock(&lock);
+}
+
 /* ---- calls ---- */
 
 /* Returns the time at which the call begins. */
 static int64_t begin_call(void)
 {
-	int64_t now = fb_hook_now();
-
-	if (joined_generation == generation && now < deadline)
-		return now;
-	pthread_mutex_lock(&lock);
-	if (now >= deadline)
-		stop();
-	if (sampling && joined_generation != generation)
-		fb_sampler_add_thread(&sampler_error);
-	joined_generation = generation;
-	pthread_mutex_unlock(&lock);
+	if (joined_generation != generation) {
+		pthread_mutex_lock(&lock);
+		if (sampling)
+			fb_sampler_add_thread(&sampler_error);
+		joined_generation = generation;
+		pthread_mutex_unlock(&lock);
+	}
 	return fb_hook_now();
 }
 
@@ -153,7 +159,7 @@ static json_t *stacks_json(const struct fb_sample *samples, size_t n, json_t *no
 	json_t *stacks, *index;
 
 	if (!symbols)
-		return NULL;
+		return json_array();
 	stacks = json_array();
 	index = json_object();
 	for (size_t i = 0; i < n; i++) {
@@ -177,9 +183,11 @@ json_t *fb_profile_finish(struct kt_err *err)
 	pthread_mutex_lock(&lock);
 	stop();
 	samples = fb_sampler_take(&n);
+	stacks = samples ? stacks_json(samples, n, notes, &sampler_error) : json_array();
+	if (n == FB_SAMPLES_MAX)
+		json_array_append_new(notes, json_sprintf("only the first %d samples were kept", FB_SAMPLES_MAX));
 	if (samples && sampler_error.code)
 		json_array_append_new(notes, json_string(sampler_error.text));
-	stacks = samples ? stacks_json(samples, n, notes, err) : json_array();
 	result = json_pack("{s:o, s:o, s:o}", "apis", take_apis(), "stacks", stacks, "notes", notes);
 	pthread_mutex_unlock(&lock);
 	free(samples);

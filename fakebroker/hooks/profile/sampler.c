@@ -24,7 +24,6 @@ enum {
 	NS_PER_US = 1000,
 	ELAPSED_PERIOD_US = 997, /* a prime, so that samples do not fall in step with a fixed request rate */
 	CPU_PERIOD_US = 10000,	 /* the longest kernel tick, which limits a CPU timer's resolution */
-	SAMPLES_MAX = 1 << 15,
 	THREADS_MAX = 1024,
 	UNWOUND_MAX = 512, /* frames; unwinding must take less than a period, or the thread would make no progress */
 };
@@ -77,8 +76,8 @@ static void take_sample(uintptr_t hook, uintptr_t end, int64_t us)
 
 	running_handlers++;
 	buffer = samples;
-	slot = buffer ? nsamples++ : SAMPLES_MAX;
-	if (slot < SAMPLES_MAX) {
+	slot = buffer ? nsamples++ : FB_SAMPLES_MAX;
+	if (slot < FB_SAMPLES_MAX) {
 		buffer[slot].ns = us * NS_PER_US;
 		buffer[slot].stack.hook = hook;
 		_Unwind_Backtrace(add_frame, &(struct unwinding){.stack = &buffer[slot].stack, .end = end});
@@ -107,7 +106,7 @@ int fb_sampler_start(struct kt_err *err)
 	/* The unwinder initializes itself on first use, which is not safe in a signal handler. */
 	_Unwind_Backtrace(add_frame, &(struct unwinding){.stack = &(struct fb_stack){0}});
 	nsamples = 0;
-	samples = calloc(SAMPLES_MAX, sizeof(struct fb_sample));
+	samples = calloc(FB_SAMPLES_MAX, sizeof(struct fb_sample));
 	if (!samples)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	sigemptyset(&action.sa_mask);
@@ -148,6 +147,6 @@ struct fb_sample *fb_sampler_take(size_t *n)
 	buffer = atomic_exchange(&samples, NULL);
 	while (running_handlers > 0)
 		sched_yield();
-	*n = buffer ? MIN(atomic_load(&nsamples), (size_t)SAMPLES_MAX) : 0;
+	*n = buffer ? MIN(atomic_load(&nsamples), (size_t)FB_SAMPLES_MAX) : 0;
 	return buffer;
 }

@@ -10,7 +10,7 @@
 
 #include "lib/text/err.h"
 
-enum { FB_STACK_DEPTH = 64 };
+enum { FB_STACK_DEPTH = 64, FB_SAMPLES_MAX = 1 << 15 };
 
 struct fb_stack {
 	uintptr_t hook; /* the function that the broker called; 0 on a background thread */

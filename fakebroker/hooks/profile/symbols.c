@@ -209,14 +209,11 @@ static void add_source_frames(Dwfl_Module *module, uintptr_t address, json_t *fr
 
 /* ---- stacks ---- */
 
-static void add_note(struct fb_symbols *symbols, Dwfl_Module *module, const char *problem)
+static void add_note(struct fb_symbols *symbols, const char *text)
 {
-	char text[NAME_SIZE];
 	json_t *note;
 	size_t i;
 
-	snprintf(text, sizeof text, "%s %s: build it with -g, and do not strip it", basename(path_of(module)), problem);
-	fb_utf8_mend(text);
 	json_array_foreach (symbols->notes, i, note)
 		if (strcmp(json_string_value(note), text) == 0)
 			return;
@@ -271,14 +268,17 @@ static bool has_own_frame(const json_t *frames)
 
 static void check_symbols(struct fb_symbols *symbols, Dwfl_Module *plugin, uintptr_t entry)
 {
+	char text[NAME_SIZE];
 	Dwarf_Addr bias;
 
 	if (dw.dwfl_module_nextcu(plugin, NULL, &bias))
 		return;
-	if (dw.dwfl_module_addrname(plugin, entry))
-		add_note(symbols, plugin, "has no debug information, so lines and inlined functions are missing");
-	else
-		add_note(symbols, plugin, "is stripped, so its functions have no names");
+	snprintf(text, sizeof text, "%s %s: build it with -g, and do not strip it", basename(path_of(plugin)),
+		 dw.dwfl_module_addrname(plugin, entry) ? "has no debug information, "
+							  "so lines and inlined functions are missing"
+							: "is stripped, so its functions have no names");
+	fb_utf8_mend(text);
+	add_note(symbols, text);
 }
 
 json_t *fb_symbols_resolve(struct fb_symbols *symbols, const struct fb_stack *stack)
@@ -296,6 +296,8 @@ json_t *fb_symbols_resolve(struct fb_symbols *symbols, const struct fb_stack *st
 			depth--;
 	}
 	plugin = module_at(symbols, entry);
+	if (stack->hook && !plugin)
+		add_note(symbols, "a plugin was unloaded during the profile, so its samples are missing");
 	if (!plugin || depth == 0)
 		return frames;
 	check_symbols(symbols, plugin, entry);
