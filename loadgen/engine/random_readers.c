@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "lib/wire/errors.h"
 #include "loadgen/client/task.h"
 #include "loadgen/engine/fetcher.h"
 #include "loadgen/workload/clock.h"
@@ -69,11 +70,22 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	return 0;
 }
 
+/* A former leader that lags behind returns OFFSET_OUT_OF_RANGE, because the request has no leader epoch. */
+static bool is_fatal(int code)
+{
+	return code && code != KW_ERR_OFFSET_OUT_OF_RANGE &&
+	       !lg_allowed_has(&(struct lg_allowed){.retriable = true}, code);
+}
+
 static void on_fetched(void *probes, int32_t partition, const struct kw_FetchResponse_PartitionData *data)
 {
 	struct probe *probe = (struct probe *)probes + partition;
 
-	advance_to(probe, probe->fetched->cursor.position);
+	probe->next.fetch_error = data->errorCode;
+	if (is_fatal(data->errorCode) && !lg_allowed_has(&probe->load->phase->allowed, data->errorCode))
+		advance_to(probe, probe->next.offset + 1);
+	else
+		advance_to(probe, probe->fetched->cursor.position);
 	probe->load->counters.random_reads += !data->errorCode;
 	probe->fetched->active = false;
 }

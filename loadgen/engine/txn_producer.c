@@ -3,13 +3,16 @@
 #include <librdkafka/rdkafka.h>
 #include <stdlib.h>
 
-#include "lib/client/retry.h"
 #include "lib/client/route.h"
+#include "lib/client/wait.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
+#include "loadgen/workload/clock.h"
 
-enum { FIRST_ATTEMPT_MS = 2000, RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
+#define BACKOFF (20 * LG_MS)
+
+enum { LOOKUP_EVERY_MS = 500, LOOKUP_MS = 1000, RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
 enum { INIT_MAX = 4, ADD_PARTITIONS_MAX = 3, PRODUCE_MIN = 3 };
 enum { KIP890_LEVEL = 2, KIP890_PRODUCE = 12, KIP890_END = 5 };
 
@@ -26,7 +29,7 @@ bool lg_txn_has_kip890(const struct kc_conn *conn)
 	return false;
 }
 
-int lg_txn_open(struct lg_txn_producer *producer, const struct lg_load *load, struct kt_err *err)
+int lg_txn_open(struct lg_txn_producer *producer, struct lg_load *load, struct kt_err *err)
 {
 	*producer = (struct lg_txn_producer){.load = load};
 	kw_arena_init(&producer->arena, ARENA_BYTES);
@@ -35,52 +38,92 @@ int lg_txn_open(struct lg_txn_producer *producer, const struct lg_load *load, st
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int32_t p = 0; p < load->npartitions; p++)
 		producer->partitions[p].leader = -1;
+	if (kc_cluster_new(lg_plan_brokers(load->plan), LG_CLIENT_ID, &load->plan->login, &producer->lookups, err))
+		return err->code;
 	return kc_cluster_new(lg_plan_brokers(load->plan), LG_CLIENT_ID, &load->plan->login, &producer->cluster, err);
 }
 
 void lg_txn_close(struct lg_txn_producer *producer)
 {
 	kc_cluster_free(producer->cluster);
+	kc_cluster_free(producer->lookups);
 	kw_arena_fini(&producer->arena);
 	free(producer->partitions);
 }
 
-/* As with a real client, the first attempt goes to the node that had the role last time. */
-static const void *ask_known_node(struct lg_txn_producer *producer, struct kc_request request, int32_t *node)
-{
-	int64_t deadline = kc_now_ms() + FIRST_ATTEMPT_MS;
-	struct kt_err ignored = {0};
+/* A request that waits for its response. */
+struct pending {
+	struct lg_txn_producer *producer;
+	struct kc_route route;
+	int32_t node;
+	int64_t look_up_at;
+	bool has_moved;
+};
 
-	if (*node < 0 && kc_cluster_locate(producer->cluster, request.route, deadline, node, request.code, &ignored))
+/* A timeout would either repeat the request for a slow node, or notice a failover late, and both overstate the outage.
+ * So the wait ends as soon as another node has the role. */
+static bool role_has_moved(const void *arg)
+{
+	struct pending *pending = (struct pending *)arg;
+	int32_t node;
+	int code;
+
+	if (pending->has_moved || kc_now_ms() < pending->look_up_at)
+		return pending->has_moved;
+	pending->look_up_at = INT64_MAX; /* the lookup's own waits call this function too */
+	pending->has_moved = kc_cluster_locate(pending->producer->lookups, pending->route, kc_now_ms() + LOOKUP_MS,
+					       &node, &code, NULL) == 0 &&
+			     node != pending->node;
+	pending->look_up_at = kc_now_ms() + LOOKUP_EVERY_MS;
+	return pending->has_moved;
+}
+
+/* As with a real client, the request goes to the node that had the role last time. */
+static const void *attempt(struct lg_txn_producer *producer, struct kc_request request, int32_t *node, int64_t deadline)
+{
+	struct pending pending = {.producer = producer, .route = request.route};
+	const void *response;
+
+	kw_arena_reset(&producer->arena);
+	kt_err_init(&producer->err);
+	if (*node < 0 &&
+	    kc_cluster_locate(producer->cluster, request.route, deadline, node, request.code, &producer->err))
 		return NULL;
+	pending.node = *node;
+	pending.look_up_at = kc_now_ms() + LOOKUP_EVERY_MS;
 	request.route = (struct kc_route){.role = KC_BROKER, .index = *node};
 	request.is_patient = true;
-	return kc_cluster_call(producer->cluster, &request, deadline, &producer->arena, &ignored);
+	kc_cancel_waits_if(role_has_moved, &pending);
+	response = kc_cluster_call(producer->cluster, &request, deadline, &producer->arena, &producer->err);
+	kc_cancel_waits_if(NULL, NULL);
+	return response;
 }
 
 /* Returns a successful response, or NULL and the error in *request.code. */
 static const void *call(struct lg_txn_producer *producer, struct kc_request request, int32_t *node)
 {
+	int64_t since = kc_now_ms(), deadline = since + RETRIES_MS;
 	int *code = request.code;
-	const void *response;
 
-	kw_arena_reset(&producer->arena);
-	kt_err_init(&producer->err);
-	request.also_retries = KW_ERR_UNKNOWN_TOPIC_OR_PARTITION; /* from a broker that has just started */
-	response = ask_known_node(producer, request, node);
-	producer->was_repeated = !response || kc_is_retriable(*code) || *code == request.also_retries;
-	if (producer->was_repeated) {
+	for (;; lg_pause(BACKOFF)) {
+		const void *response = attempt(producer, request, node, deadline);
+
+		if (response && *code == KW_ERR_NONE)
+			return response;
+		if (*code)
+			lg_rejected(kw_api_name(request.api), *code, KW_NULL_STR, &producer->err);
+		else
+			*code = producer->err.code == KT_EVERSION ? KW_ERR_UNSUPPORTED_VERSION
+								  : RD_KAFKA_RESP_ERR__TRANSPORT;
+		if (!lg_allowed_has(&(struct lg_allowed){.retriable = true}, *code) || kc_now_ms() >= deadline ||
+		    kc_wait_is_cancelled(since))
+			break;
+		if (*code == KW_ERR_CONCURRENT_TRANSACTIONS) /* the previous transaction's markers are being written */
+			continue;
 		*node = -1;
-		request.retry_until = kc_now_ms() + RETRIES_MS;
-		response = kc_cluster_call(producer->cluster, &request, request.retry_until, &producer->arena,
-					   &producer->err);
+		producer->was_repeated = true;
+		lg_load_event(producer->load, producer->err.text);
 	}
-	if (response && *code == KW_ERR_NONE)
-		return response;
-	if (*code)
-		lg_rejected(kw_api_name(request.api), *code, KW_NULL_STR, &producer->err);
-	else
-		*code = RD_KAFKA_RESP_ERR__TRANSPORT;
 	producer->is_ready = false;
 	return NULL;
 }
@@ -112,6 +155,7 @@ int lg_txn_init(struct lg_txn_producer *producer)
 		.api = KW_API_InitProducerId, .max_version = INIT_MAX, .body = &body, .code = &code};
 	const struct kw_InitProducerIdResponse *response;
 
+	producer->was_repeated = false;
 	producer->coordinator = -1; /* the id may have changed */
 	response = call_coordinator(producer, request);
 	if (response) {
@@ -151,7 +195,7 @@ static void make_transactional(struct lg_txn_producer *producer, struct lg_parce
 	*sequence = (int32_t)(((int64_t)*sequence + parcel->n) & INT32_MAX);
 }
 
-int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int64_t *offset)
+static int produce(struct lg_txn_producer *producer, const struct lg_parcel *parcel, int64_t *offset)
 {
 	const char *name = producer->load->phase->topic;
 	struct kw_ProduceRequest_PartitionProduceData data = {
@@ -159,7 +203,7 @@ int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int
 	struct kw_ProduceRequest_TopicProduceData topic = {.name = kw_str(name), .partitionData = {&data, 1}};
 	struct kw_ProduceRequest body = {
 		.transactionalId = kw_str(producer->id), .acks = -1, .timeoutMs = RETRIES_MS, .topicData = {&topic, 1}};
-	int code = add_partition(producer, parcel->partition);
+	int code = KW_ERR_NONE;
 	struct kc_request request = {.route = {KC_LEADER, name, parcel->partition},
 				     .api = KW_API_Produce,
 				     .min_version = producer->uses_kip890 ? KIP890_PRODUCE : PRODUCE_MIN,
@@ -168,9 +212,6 @@ int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int
 				     .code = &code};
 	const struct kw_ProduceResponse *response;
 
-	if (code)
-		return code;
-	make_transactional(producer, parcel);
 	response = call(producer, request, &producer->partitions[parcel->partition].leader);
 	if (!response)
 		return code;
@@ -185,6 +226,28 @@ int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int
 	return KW_ERR_NONE;
 }
 
+int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int64_t *offset)
+{
+	int code;
+
+	producer->was_repeated = false;
+	code = add_partition(producer, parcel->partition);
+	if (code)
+		return code;
+	make_transactional(producer, parcel);
+	return produce(producer, parcel, offset);
+}
+
+int lg_txn_resend(struct lg_txn_producer *producer, const struct lg_parcel *parcel)
+{
+	int code;
+
+	producer->was_repeated = false;
+	code = produce(producer, parcel, &(int64_t){0});
+	producer->is_ready = code == KW_ERR_NONE || code == KW_ERR_DUPLICATE_SEQUENCE_NUMBER;
+	return producer->is_ready ? KW_ERR_NONE : code;
+}
+
 int lg_txn_end(struct lg_txn_producer *producer, bool commit)
 {
 	struct kw_EndTxnRequest body = {.transactionalId = kw_str(producer->id),
@@ -197,8 +260,10 @@ int lg_txn_end(struct lg_txn_producer *producer, bool commit)
 				     .max_version = producer->uses_kip890 ? KIP890_END : KIP890_END - 1,
 				     .body = &body,
 				     .code = &code};
-	const struct kw_EndTxnResponse *response = call_coordinator(producer, request);
+	const struct kw_EndTxnResponse *response;
 
+	producer->was_repeated = false;
+	response = call_coordinator(producer, request);
 	for (int32_t p = 0; p < producer->load->npartitions; p++)
 		producer->partitions[p].is_added = false;
 	if (response && producer->uses_kip890 && response->producerId >= 0)

@@ -1,7 +1,7 @@
 /* The requests of one transactional producer, in either protocol. Each call blocks, and retries as clients do.
  *
  * With KIP-890 (transaction.version 2), Produce adds its partition to the transaction, and EndTxn bumps the epoch.
- * Without it, a late copy of a repeated request could reach the next transaction. That is a known flaw of the protocol
+ * Without it, a late copy of a repeated EndTxn could reach the next transaction. That is a known flaw of the protocol
  * and no bug of a broker, so the producer then takes a new epoch first. */
 #ifndef KASSAY_LOADGEN_TXN_PRODUCER_H
 #define KASSAY_LOADGEN_TXN_PRODUCER_H
@@ -17,13 +17,13 @@ struct lg_txn_producer {
 	bool is_ready; /* false: lg_txn_init() is due, which aborts an open transaction */
 	int64_t producer_id;
 	int16_t epoch;
-	/* Of the last request */
-	bool was_repeated;
+	/* Of the last call */
+	bool was_repeated; /* because a node was unavailable */
 	struct kt_err err;
 
 	/* private */
-	const struct lg_load *load;
-	struct kc_cluster *cluster;
+	struct lg_load *load;
+	struct kc_cluster *cluster, *lookups;
 	struct kw_arena arena;
 	int32_t coordinator; /* -1: unknown, as for a leader */
 	struct lg_txn_partition {
@@ -36,12 +36,14 @@ struct lg_txn_producer {
 bool lg_txn_has_kip890(const struct kc_conn *conn);
 
 /* The caller then sets `id` and `uses_kip890`. A producer that is all zero may be closed too. */
-int lg_txn_open(struct lg_txn_producer *producer, const struct lg_load *load, struct kt_err *err);
+int lg_txn_open(struct lg_txn_producer *producer, struct lg_load *load, struct kt_err *err);
 void lg_txn_close(struct lg_txn_producer *producer);
 
 /* These return a code of lg_code_name(). After an error, `err` describes it and the producer is not ready. */
 int lg_txn_init(struct lg_txn_producer *producer);
 int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int64_t *offset);
+/* Sends the last batch again, as if its response had been lost. */
+int lg_txn_resend(struct lg_txn_producer *producer, const struct lg_parcel *parcel);
 int lg_txn_end(struct lg_txn_producer *producer, bool commit);
 
 #endif

@@ -18,15 +18,17 @@
 struct session {
 	struct lg_txn_producer producer;
 	struct lg_transaction_records open;
-	int64_t records, began; /* of the open transaction */
-	bool may_be_fenced;	/* by a late copy of its own InitProducerId */
+	struct lg_parcel parcel; /* its last batch */
+	int64_t records, began;	 /* of the open transaction */
+	bool may_be_fenced;	 /* by a late copy of its own InitProducerId */
 };
 
 struct engine {
 	struct lg_load *load;
 	struct lg_schedule schedule;
 	struct lg_packer packer;
-	struct lg_parcel parcel;
+	bool was_disturbed; /* a node was unavailable since the last batch */
+	int commit_error;   /* of the last commit */
 	uint64_t random;
 	int ids; /* transactional ids so far */
 	struct kt_err *err;
@@ -58,6 +60,16 @@ static void count_error(struct engine *engine, const struct session *session, in
 				session->producer.err.text);
 }
 
+/* No producer can write while one waits, for a leader or for its coordinator. */
+static void count_wait(struct engine *engine, const struct session *session, int64_t since)
+{
+	int64_t now = lg_now();
+
+	engine->was_disturbed |= session->producer.was_repeated;
+	if (engine->load->started && !lg_stopped() && (session->producer.was_repeated || now - since > LG_SECOND))
+		lg_load_blocked(engine->load, since, now);
+}
+
 static struct lg_journal_entry begin_entry(const struct session *session, enum lg_operation operation)
 {
 	return (struct lg_journal_entry){.operation = operation,
@@ -71,6 +83,8 @@ static void end_entry(struct engine *engine, const struct session *session, stru
 {
 	struct lg_journal *journal = &engine->load->journal;
 
+	if (entry->operation != LG_OP_ABANDON)
+		count_wait(engine, session, entry->sent);
 	entry->ended = lg_now();
 	entry->was_repeated = session->producer.was_repeated;
 	count_error(engine, session, entry->code);
@@ -94,11 +108,13 @@ static void take_new_id(struct engine *engine, struct lg_txn_producer *producer)
 
 static bool make_ready(struct engine *engine, struct session *session)
 {
+	int64_t since = lg_now();
 	int code;
 
 	if (session->producer.is_ready)
 		return true;
 	code = lg_txn_init(&session->producer);
+	count_wait(engine, session, since);
 	session->may_be_fenced = session->producer.was_repeated;
 	if (code && (engine->load->counters.sent == 0 || !lg_code_retriable(code)))
 		kt_fail(engine->err, KT_EPEER, "cannot initialize transactions: %s", session->producer.err.text);
@@ -116,6 +132,7 @@ static void end_transaction(struct engine *engine, struct session *session, enum
 		lg_ledger_begin_commit(load->ledger, &session->open);
 		entry.code = lg_txn_end(&session->producer, true);
 		lg_ledger_end_transaction(load->ledger, &session->open, entry.code ? LG_UNKNOWN : LG_ACKED);
+		engine->commit_error = entry.code;
 		load->counters.committed += !entry.code;
 	} else {
 		lg_ledger_end_transaction(load->ledger, &session->open, LG_ABORTED);
@@ -161,14 +178,13 @@ static void count_sent(struct lg_load *load, const struct lg_parcel *parcel)
 static void write_parcel(struct engine *engine, struct session *session)
 {
 	struct lg_journal_entry entry = begin_entry(session, LG_OP_WRITE);
-	struct lg_parcel *parcel = &engine->parcel;
+	struct lg_parcel *parcel = &session->parcel;
 	int64_t offset = LG_NO_OFFSET;
 	struct lg_span span;
 
 	parcel->sent = entry.sent;
 	span = lg_parcel_span(parcel);
-	/* A wait for the coordinator is unavailability too, but a backlog that is being sent is not. */
-	span.held &= entry.sent - engine->load->last_acked > LG_SECOND;
+	span.held = false; /* a backlog that is being sent is no unavailability */
 	count_sent(engine->load, parcel);
 	if (session->open.n == 0)
 		session->began = entry.sent;
@@ -184,20 +200,43 @@ static void write_parcel(struct engine *engine, struct session *session)
 		kt_fail(engine->err, KT_ENOMEM, "out of memory for tracking offsets");
 }
 
-static void send_batch(struct engine *engine, int32_t records, int64_t intended)
+/* A fault rarely strikes between an append and its response, so a new leader would seldom have to recognize a batch
+ * that it has already. After each fault, the producers therefore act as if their last responses had been lost. */
+static void resend_last_batches(struct engine *engine)
+{
+	for (int i = 0; i < engine->load->phase->producers && !lg_stopped(); i++) {
+		struct session *session = &engine->sessions[i];
+		struct lg_journal_entry entry = begin_entry(session, LG_OP_RESEND);
+
+		if (session->open.n == 0)
+			continue;
+		entry.records = session->open.v[session->open.n - 1];
+		entry.code = lg_txn_resend(&session->producer, &session->parcel);
+		end_entry(engine, session, &entry);
+		if (entry.code) {
+			end_transaction(engine, session, LG_OP_ABANDON);
+			make_ready(engine, session);
+			break;
+		}
+	}
+	engine->was_disturbed = false;
+}
+
+static void send_batch(struct engine *engine, int32_t records, int64_t intended, bool held)
 {
 	const struct lg_phase *phase = engine->load->phase;
 	struct session *session = &engine->sessions[lg_random(&engine->random) % (uint64_t)phase->producers];
 	uint64_t partition = lg_random(&engine->random) % (uint64_t)lg_spread(&phase->shape, engine->load->npartitions);
 
-	kw_buf_clear(&engine->parcel.batch);
+	session->parcel.held = held;
+	kw_buf_clear(&session->parcel.batch);
 	if (!KT_RESERVE(session->open.v, session->open.capacity, session->open.n + 1)) {
 		kt_fail(engine->err, KT_ENOMEM, "out of memory for tracking transactions");
 		return;
 	}
-	if (lg_pack(&engine->packer, (int32_t)partition, records, NULL, intended, &engine->parcel, engine->err) ||
+	if (lg_pack(&engine->packer, (int32_t)partition, records, NULL, intended, &session->parcel, engine->err) ||
 	    !make_ready(engine, session)) {
-		struct lg_span span = lg_parcel_span(&engine->parcel);
+		struct lg_span span = lg_parcel_span(&session->parcel);
 		struct lg_records unsent = {span.partition, span.first, span.n};
 
 		lg_load_settle(engine->load, &span, LG_NOT_SENT);
@@ -210,6 +249,9 @@ static void send_batch(struct engine *engine, int32_t records, int64_t intended)
 		end_transaction(engine, session, LG_OP_ABANDON);
 	else if (session->records >= phase->transaction)
 		end_randomly(engine, session);
+	/* At once, because consumers wait until an abandoned transaction is aborted. */
+	if (make_ready(engine, session) && engine->was_disturbed)
+		resend_last_batches(engine);
 }
 
 /* ---- the phase ---- */
@@ -222,12 +264,12 @@ static void run_schedule(struct engine *engine)
 	load->started = lg_now();
 	for (; !engine->err->code && (arrival = lg_schedule_next(&engine->schedule)) >= 0; left -= load->phase->batch) {
 		int64_t intended = lg_schedule_paced(&engine->schedule) ? load->started + arrival : lg_now();
+		bool held = arrival > 0 && lg_now() > intended; /* by the previous request */
 
-		engine->parcel.held = arrival > 0 && lg_now() > intended; /* by the previous request */
 		lg_sleep_until(intended);
 		if (lg_stopped() || lg_load_over(load, lg_now()))
 			break;
-		send_batch(engine, (int32_t)MIN(left, load->phase->batch), intended);
+		send_batch(engine, (int32_t)MIN(left, load->phase->batch), intended, held);
 	}
 	load->complete = !lg_stopped() && !engine->err->code;
 }
@@ -246,11 +288,13 @@ static void end_all_transactions(struct engine *engine)
 			end_transaction(engine, session, LG_OP_ABANDON);
 		responds = responds && make_ready(engine, session);
 	}
+	if (engine->commit_error && !lg_stopped())
+		kt_fail(engine->err, KT_EPEER, "the last commit failed with %s", lg_code_name(engine->commit_error));
 }
 
 static int open_producers(struct engine *engine)
 {
-	const struct lg_load *load = engine->load;
+	struct lg_load *load = engine->load;
 	int protocol = load->phase->transaction_protocol;
 	struct kc_conn *conn;
 	bool has_kip890;
@@ -293,10 +337,10 @@ int lg_wire_transactions_run(struct lg_load *load, struct kt_err *err)
 	}
 	for (int i = 0; i < load->phase->producers; i++) {
 		lg_txn_close(&engine->sessions[i].producer);
+		kw_buf_fini(&engine->sessions[i].parcel.batch);
 		free(engine->sessions[i].open.v);
 	}
 	lg_packer_fini(&engine->packer);
-	kw_buf_fini(&engine->parcel.batch);
 	free(engine);
 	return err->code;
 }

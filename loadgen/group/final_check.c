@@ -149,9 +149,12 @@ static int on_source(void *arg, int64_t offset, const struct kw_batch *batch, co
 	const struct lg_partition_history *at = &check->history->partitions[p];
 	struct lg_received received = lg_received_in(check->group->load->topic, p, batch, record);
 	bool processed = lg_offset_set_has(&at->processed, offset);
+	struct lg_stamp stamp;
 
 	check->found += processed;
-	if (lg_load_check_record(check->group->load, &received, &(struct lg_stamp){0}) != LG_PAYLOAD_INTACT)
+	/* A group is right to skip an aborted record that the broker has exposed since. */
+	if (lg_load_check_record(check->group->load, &received, &stamp) != LG_PAYLOAD_INTACT ||
+	    lg_ledger_is_aborted(check->group->load->ledger, p, stamp.sequence))
 		return 0;
 	if (!processed)
 		lg_history_count(check->history, offset < at->position ? LG_G_SKIPPED : LG_G_UNREAD, 1, p,

@@ -4,7 +4,7 @@
 
 #include "loadgen/measure/ledger.h"
 
-enum lg_operation { LG_OP_WRITE, LG_OP_COMMIT, LG_OP_ABORT, LG_OP_ABANDON };
+enum lg_operation { LG_OP_WRITE, LG_OP_RESEND, LG_OP_COMMIT, LG_OP_ABORT, LG_OP_ABANDON };
 
 struct lg_journal_entry {
 	enum lg_operation operation;
@@ -13,7 +13,7 @@ struct lg_journal_entry {
 	int64_t producer_id;
 	int16_t epoch;
 	bool uses_kip890, was_repeated;
-	struct lg_records records; /* of a write */
+	struct lg_records records; /* of a write or resend */
 };
 
 struct lg_journal {

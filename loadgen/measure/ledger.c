@@ -182,7 +182,8 @@ static void compare_passes(struct page *page, enum lg_pass which, int64_t sequen
 	if (which == LG_LIVE)
 		lg_extents_add(&page->live, &(struct lg_extent){sequence, MIN(offset, LG_OFFSET_MAX), 1, 0});
 	else if (!(page->entries[sequence] & SEEN(LG_LIVE)))
-		page->inconsistent += offset >= page->live_from && offset < page->live_to;
+		page->inconsistent += offset >= page->live_from && offset < page->live_to &&
+				      (page->entries[sequence] & FATE) != LG_ABORTED;
 	else if (page->passes[LG_LIVE].duplicated == 0 && offset < page->live_to)
 		page->inconsistent += !is_in_place(&page->live, sequence, offset);
 }

@@ -58,7 +58,7 @@ const char *lg_guarantee_text(const struct lg_guarantee *guarantee);
 	X(refused_present, "refusedButPresent", "refused but present", true)                \
 	X(aborted_present, "abortedButVisible", "aborted but visible", true)                \
 	X(premature, "readBeforeCommit", "read before the commit was sent", true)           \
-	X(misread, "misread", "skipped or moved for a random reader", guarantee->once)      \
+	X(misread, "misread", "missed or moved for a random reader", guarantee->once)       \
 	X(unsent_present, "neverSentButPresent", "never sent but present", true)            \
 	X(unacked_present, "unacknowledgedButPresent", "unacknowledged but present", false) \
 	X(expired, "expired", "expired", false)                                             \
@@ -117,6 +117,7 @@ void lg_ledger_begin_commit(struct lg_ledger *ledger, const struct lg_transactio
 /* Applies the outcome of a transaction (LG_ACKED, LG_ABORTED or LG_UNKNOWN). Its entries must be settled. */
 void lg_ledger_end_transaction(struct lg_ledger *ledger, const struct lg_transaction_records *transaction,
 			       enum lg_fate outcome);
+bool lg_ledger_is_aborted(struct lg_ledger *ledger, int32_t partition, int64_t sequence);
 
 /* Records are read twice: while the load runs, and after the last step. Only the final read shows that a record was
  * kept; anomalies count in both. */
@@ -135,6 +136,7 @@ struct lg_sighting {
 	enum lg_pass pass;
 	int64_t fetch_offset;       /* of a random reader's request */
 	int32_t fetch_bytes;        /* its size limit; 0 for the other readers */
+	int fetch_error;
 };
 
 /* A random reader received a record, or with the sequence -1 a corrupt one. */

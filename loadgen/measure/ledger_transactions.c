@@ -54,6 +54,15 @@ void lg_ledger_end_transaction(struct lg_ledger *ledger, const struct lg_transac
 	ledger->in_doubt += outcome == LG_UNKNOWN;
 }
 
+bool lg_ledger_is_aborted(struct lg_ledger *ledger, int32_t partition, int64_t sequence)
+{
+	struct page *page = lock_page(ledger, partition);
+	bool aborted = sequence >= 0 && sequence < page->n && (page->entries[sequence] & FATE) == LG_ABORTED;
+
+	pthread_mutex_unlock(&page->lock);
+	return aborted;
+}
+
 /* Was a record of this transaction in doubt read? With `commit`, its acknowledged records become due. */
 static bool visit_in_doubt(struct page *page, uint32_t number, bool commit)
 {

@@ -144,6 +144,13 @@ void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int
 	lg_outcomes_add(&load->outcomes, illegal, code, expected || lg_allowed_has(&load->phase->allowed, code), text);
 }
 
+void lg_load_blocked(struct lg_load *load, int64_t from, int64_t to)
+{
+	pthread_mutex_lock(&load->lock);
+	lg_outages_add(&load->outages, from, to);
+	pthread_mutex_unlock(&load->lock);
+}
+
 void lg_load_throttled(struct lg_load *load, int32_t ms)
 {
 	if (ms <= 0)

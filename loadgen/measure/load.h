@@ -97,6 +97,8 @@ void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fa
 int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset, int64_t now);
 /* Counts a response. An error that the phase allows counts as expected. */
 void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int code, bool expected, const char *text);
+/* No partition could be written in a period that has just ended. */
+void lg_load_blocked(struct lg_load *load, int64_t from, int64_t to);
 void lg_load_throttled(struct lg_load *load, int32_t ms);
 /* Marks the load as ended. Returns true if a partition was still unavailable. */
 bool lg_load_close(struct lg_load *load);

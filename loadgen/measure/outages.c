@@ -19,7 +19,7 @@ void lg_outages_fini(struct lg_outages *outages)
 }
 
 /* Outages arrive in the order of their ends, so only the last ones can overlap a new one. */
-static void add_outage(struct lg_outages *outages, int64_t from, int64_t to)
+void lg_outages_add(struct lg_outages *outages, int64_t from, int64_t to)
 {
 	while (outages->n > 0 && outages->v[outages->n - 1].to >= from) {
 		const struct lg_outage *last = &outages->v[--outages->n];
@@ -47,9 +47,9 @@ void lg_outages_ack(struct lg_outages *outages, int32_t partition, int64_t since
 	int64_t from = MAX(since, health->last_ack);
 
 	if (health->failing_since)
-		add_outage(outages, MIN(from, health->failing_since), now);
+		lg_outages_add(outages, MIN(from, health->failing_since), now);
 	else if (now - from > LG_SECOND)
-		add_outage(outages, from, now);
+		lg_outages_add(outages, from, now);
 	*health = (struct lg_partition_health){.last_ack = now, .acked_since = MAX(since, health->acked_since)};
 }
 

@@ -29,6 +29,8 @@ void lg_outages_fini(struct lg_outages *outages);
 /* A write that had been waiting since `since` failed, or was acknowledged. */
 void lg_outages_fail(struct lg_outages *outages, int32_t partition, int64_t since);
 void lg_outages_ack(struct lg_outages *outages, int32_t partition, int64_t since, int64_t now);
+/* A period that has just ended. */
+void lg_outages_add(struct lg_outages *outages, int64_t from, int64_t to);
 /* Ends the outages that last until the end of the phase, and returns true if there was one. */
 bool lg_outages_close(struct lg_outages *outages, int64_t now);
 

@@ -65,7 +65,8 @@ static void add_steps(const struct history *history, int64_t from, int64_t to)
 
 		lg_step_text(&run->plan->steps[i], text, sizeof text);
 		if (i == first + STEPS_AT_EACH_END && i + 1 < end - STEPS_AT_EACH_END) {
-			add_event(history, step_time(run, i), "steps %d to %d", i + 1, end - STEPS_AT_EACH_END);
+			add_event(history, step_time(run, i), "(steps %d to %d are not shown)", i + 1,
+				  end - STEPS_AT_EACH_END);
 			i = end - STEPS_AT_EACH_END - 1;
 		} else if (result->has_node) {
 			add_event(history, step_time(run, i), "step %d: %s (node %d)", i + 1, text, result->node);
@@ -107,12 +108,13 @@ static int64_t add_transaction(const struct history *history, const struct lg_jo
 
 		if (records->partition == partition && sequence >= records->first &&
 		    sequence < records->first + records->n) {
-			write = entry;
+			write = write ? write : entry;
 			add_event(history, entry->sent,
-				  "producer %" PRId64 " (epoch %d, transaction protocol v%d) sent the record",
-				  entry->producer_id, entry->epoch, entry->uses_kip890 ? 2 : 1);
+				  "producer %" PRId64 " (epoch %d, transaction protocol v%d) sent the record%s",
+				  entry->producer_id, entry->epoch, entry->uses_kip890 ? 2 : 1,
+				  entry->operation == LG_OP_RESEND ? " again" : "");
 			add_response(history, entry, "write");
-		} else if (write && entry->operation != LG_OP_WRITE && entry->producer_id == write->producer_id) {
+		} else if (write && records->n == 0 && entry->producer_id == write->producer_id) {
 			add_ending(history, entry);
 			break;
 		}
@@ -124,7 +126,7 @@ static int64_t add_transaction(const struct history *history, const struct lg_jo
 
 static void add_sighting(const struct history *history, const struct lg_sighting *sighting)
 {
-	char reader[100], outcome[60];
+	char reader[100], outcome[100];
 
 	if (sighting->fetch_bytes > 0)
 		snprintf(reader, sizeof reader, "a Fetch of up to %d bytes from offset %" PRId64,
@@ -132,7 +134,9 @@ static void add_sighting(const struct history *history, const struct lg_sighting
 	else
 		snprintf(reader, sizeof reader, "%s",
 			 sighting->pass == LG_LIVE ? "the live consumer" : "the final read");
-	if (sighting->is_absence || sighting->offset < 0)
+	if (sighting->fetch_error)
+		snprintf(outcome, sizeof outcome, "failed with %s", lg_code_name(sighting->fetch_error));
+	else if (sighting->is_absence || sighting->offset < 0)
 		snprintf(outcome, sizeof outcome, "%s the record",
 			 sighting->is_absence ? "did not receive" : "received");
 	else
@@ -246,4 +250,7 @@ void lg_histories_print(const json_t *result, FILE *out)
 		json_array_foreach (json_object_get(history, "events"), k, event)
 			lg_printf(out, "  %9.3f s  %s\n", lg_number(event, "at"), lg_string(event, "text"));
 	}
+	if (json_array_size(histories) > HISTORIES_SHOWN)
+		fprintf(out, "\nwith --out, report.html and result.json have all %zu histories\n",
+			json_array_size(histories));
 }

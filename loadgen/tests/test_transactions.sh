@@ -32,12 +32,18 @@ equal 'librdkafka reads the committed records' "$(kcat -b "$bootstrap" -C -t bot
 
 rules '{"match": {"api": "'{Produce,EndTxn,InitProducerId}'", "every": 7}, "action": {"loseResponse": true}}'
 expect 0 'lost responses are retried' run lost ''
-holds "$result" '.phases[0].records.acked == 200'
+holds "$result" '.phases[0] | .records.acked == 200 and .records.clientEvents > 0 and .unavailableSeconds > 0'
 rules '{"match": {"api": "AddPartitionsToTxn", "nth": 2}, "action": {"error": "CONCURRENT_TRANSACTIONS"}}'
 expect 0 "a partition's error is retried" run busy 'protocol: "v1"'
 rules '{"match": {"api": "EndTxn", "nth": 3}, "action": {"error": "INVALID_TXN_STATE"}}'
-expect 1 'a rejected commit' run rejected 'abortShare: 0'
+expect 1 'a rejected commit' run rejected 'abortShare: 0, producers: 1'
 holds "$result" '.violations == 1 and .phases[0].total.fates.unknown == 6'
+rules '{"match": {"api": "EndTxn"}, "action": {"error": "TRANSACTION_ABORTABLE"}}'
+expect 4 'no commit succeeds' run never 'abortShare: 0' 'records: 12, allowErrors: ["retriable"]'
+says 'the last commit failed with TRANSACTION_ABORTABLE'
+rules '{"match": {"api": "Produce", "nth": 1}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}' "$(counts Produce)"
+expect 0 'a batch is sent again after a fault' run again 'abortShare: 0' 'records: 2'
+check 'so it was stored, and then recognized' control_holds rules/1 '.hits == 2'
 rules '{"match": {"api": "InitProducerId"}, "action": {"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}}'
 expect 4 'a missing permission' run denied ''
 says 'cannot initialize transactions: .*TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
@@ -53,6 +59,10 @@ replicas=3 expect 0 'faults on a correct broker' run faults 'crashShare: 0.1' "$
 
 # Only random readers fetch with this limit, or from the middle of a batch.
 small='fields: {"topics.partitions.partitionMaxBytes": 512}'
+rules "$(counts Fetch "$small" | jq '.action = {error: "UNKNOWN_SERVER_ERROR"}')"
+expect 1 'small fetches fail' run failing 'records: 1, abortShare: 0' "$until_steps, batch: 20, rate: 200" \
+	"$(until_hits 1 3)"
+holds "$result" '.phases[0].total.misread == .violations'
 start --port 0 --mutant fetch.from-next-batch || exit 1
 rules "$(counts Fetch "$small")"
 expect 1 'a Fetch skips the rest of a batch' run middle 'records: 1, abortShare: 0' \
@@ -63,8 +73,9 @@ says '  a Fetch of up to [0-9]+ bytes from offset [0-9]+ did not receive the rec
 
 # The transaction stays open until the consumer has fetched beyond its first records.
 start --port 0 --mutant transactions.always-stable || exit 1
-rules "$(counts Fetch 'fields: {"topics.partitions.fetchOffset": 2}')"
-expect 1 'an open transaction is visible' run open 'records: 100000, abortShare: 0' "$until_steps" "$(until_hits 1 1)"
+rules "$(counts Fetch 'fields: {"topics.partitions.fetchOffset": {"min": 2}}')"
+expect 1 'an open transaction is visible' run open 'records: 100000, abortShare: 0' "${until_steps/Readers: 2/Readers: 0}" \
+	"$(until_hits 1 1)"
 holds "$result" '.phases[0].total.readBeforeCommit == .violations'
 
 start --port 0 --release 3.9 || exit 1
