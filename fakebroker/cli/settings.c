@@ -76,11 +76,13 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "upstream", "HOST:PORT", &given.upstream,
 	       "run as a proxy for the Kafka cluster at these bootstrap servers, applying fault injection rules, "
 	       "record validators and request observers to the traffic; clients connect to --port"),
+	KT_ALIAS('b', "bootstrap-server"),
 	KT_STR(0, "command-config", "FILE", &given.command_config,
 	       "client properties file with the TLS and SASL settings for the upstream cluster"),
 	KT_INT(0, "upstream-timeout", "MS", &given.upstream_timeout, 10, 3600000,
 	       "timeout for connecting to an upstream broker; a broker that does not respond for this long is logged "
 	       "as slow (default: 10000)"),
+	KT_ALIAS(0, "upstream-timeout-ms"),
 	KT_FLAG(0, "audit", &given.audit, "with --upstream: forward records even if a record validator rejects them; "
 					  "the rejected records are still counted, and listed by GET "
 					  "/v1/validators/refused"),
