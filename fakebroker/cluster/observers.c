@@ -12,7 +12,7 @@ struct lookup {
 	const char *mode;            /* in place of observer.mode, or NULL */
 	const json_t *options;       /* texts by the rest of their names behind "observer.": before the
 					configuration's; or NULL */
-	bool trial;
+	bool strict, trial;
 	struct kw_arena arena;
 };
 
@@ -24,6 +24,8 @@ static const char *config(void *arg, const char *name)
 
 	if (strcmp(name, FB_OBSERVER_TRIAL) == 0)
 		return lookup->trial ? "true" : NULL;
+	if (strcmp(name, FB_OBSERVER_STRICT) == 0)
+		return lookup->strict ? "true" : NULL;
 	if (lookup->mode && strcmp(name, "observer.mode") == 0)
 		return lookup->mode;
 	if (strncmp(name, FB_OBSERVER_PREFIX, strlen(FB_OBSERVER_PREFIX)) == 0) {
@@ -66,7 +68,7 @@ static int make(struct fb_cluster *cluster, int32_t node, const struct wanted *w
 	const char *classes = wanted->classes;
 	struct kt_err why = {0};
 	struct lookup lookup = {.cluster = cluster, .node = node, .mode = wanted->mode, .options = wanted->options,
-				.trial = wanted->trial};
+				.strict = wanted->strict, .trial = wanted->trial};
 	struct fb_hook_env env = {config, fb_hook_line, &lookup, cluster->plugins};
 	int code = 0;
 
@@ -76,8 +78,8 @@ static int make(struct fb_cluster *cluster, int32_t node, const struct wanted *w
 		classes = config(&lookup, "observer.class.name");
 	if (!classes)
 		classes = "";
-	if (wanted->strict)
-		env.log = NULL;   /* the caller tells it */
+	if (wanted->trial)
+		env.log = NULL;
 	if (!is_what_they_ask_for(present, classes, &lookup))
 		code = fb_observer_new(classes, &env, out, &why);
 	kw_arena_fini(&lookup.arena);

@@ -113,8 +113,10 @@ static int create(struct watcher *watcher, const char *entry, const struct fb_ho
 	if (rc < 0) {
 		entry = entry ? entry : "";
 		fb_utf8_mend(why.text);
-		fb_hook_log(env, KASSAY_ERROR, "cannot create observer '%s', so NoOpObserver is used instead: "
-			    "%s", entry, why.text);
+		if (!env->config || !env->config(env->arg, FB_OBSERVER_STRICT))
+			fb_hook_log(env, KASSAY_ERROR,
+				    "cannot create observer '%s', so NoOpObserver is used instead: %s", entry,
+				    why.text);
 		if (rc == KT_EUNKNOWN)   /* which names the entry itself */
 			kt_fail(err, rc, "%s", why.text);
 		else

@@ -19,6 +19,8 @@
 #define FB_OBSERVER_PREFIX "observer."
 /* A config that is set only for an observer that is created to check its options, as by --check. */
 #define FB_OBSERVER_TRIAL "kit.observer.trial"
+/* A config that is set if the caller reports an observer that cannot be created, so that it is not logged too. */
+#define FB_OBSERVER_STRICT "kit.observer.strict"
 
 /* observer.queue.entries: its default, and the most that it may be. */
 enum { FB_QUEUE_ENTRIES = 10000, FB_QUEUE_ENTRIES_MAX = 1000000 };

@@ -165,6 +165,42 @@ static int find_in_plugins(enum fb_hook_kind kind, const char *name, const struc
 	return rc;
 }
 
+struct suggestion {
+	struct kt_near near;
+	char name[128];           /* a copy of the nearest name, which outlives its plugin */
+};
+
+static void offer_class(void *arg, const union fb_class *class)
+{
+	struct suggestion *suggestion = arg;
+
+	kt_near_offer(&suggestion->near, class->head.name);
+	if (suggestion->near.best != class->head.name)
+		return;
+	snprintf(suggestion->name, sizeof suggestion->name, "%s", class->head.name);
+	suggestion->near.best = suggestion->name;
+}
+
+static void suggest(enum fb_hook_kind kind, const char *name, const struct fb_hook_env *env, struct suggestion *out)
+{
+	kt_near_init(&out->near, name);
+	fb_class_each(kind, NULL, offer_class, out);
+	for (size_t i = 0; env->plugins && env->plugins[i]; i++)
+		fb_class_each(kind, env->plugins[i], offer_class, out);
+}
+
+static int unknown_class(enum fb_hook_kind kind, const char *name, const struct fb_hook_env *env, struct kt_err *err)
+{
+	struct suggestion suggestion;
+
+	suggest(kind == FB_HOOK_OBSERVER ? FB_HOOK_VALIDATOR : FB_HOOK_OBSERVER, name, env, &suggestion);
+	if (suggestion.near.best && strcmp(suggestion.near.best, name) == 0)
+		return kt_fail(err, KT_EUNKNOWN, "no %s '%s': that class is %s", kinds[kind].what, name,
+			       kind == FB_HOOK_OBSERVER ? "a validator" : "an observer");
+	suggest(kind, name, env, &suggestion);
+	return unknown_name(kind, name, "", &suggestion.near, err);
+}
+
 int fb_class_find(enum fb_hook_kind kind, const char *entry, const struct fb_hook_env *env, struct fb_class_ref *out,
 		  struct kt_err *err)
 {
@@ -183,7 +219,7 @@ int fb_class_find(enum fb_hook_kind kind, const char *entry, const struct fb_hoo
 	if (out->class)
 		return 0;
 	rc = find_in_plugins(kind, entry, env, out, err);
-	return rc == KT_EUNKNOWN ? unknown_name(kind, entry, "", &near, err) : rc;
+	return rc == KT_EUNKNOWN ? unknown_class(kind, entry, env, err) : rc;
 }
 
 int fb_plugin_check(const char *file, struct kt_err *err)

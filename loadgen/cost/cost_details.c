@@ -105,8 +105,10 @@ static void print_memory(const struct lg_cost *cost, FILE *out)
 			  allocated->b * cost->achieved[LG_B], NULL);
 	}
 	lg_print_table(&table, out);
-	lg_print_paragraph(out, "  the heap %s with B than with A in the last %lld of %lld requests; its size %s is %s",
-			   heap->growing && !heap->stopped ? "still grew faster" : "did not grow measurably faster",
+	lg_print_paragraph(out,
+			   "  B's heap growth over A's was %s the leak threshold in the last %lld of %lld requests; "
+			   "the heap's size %s is %s",
+			   heap->growing && !heap->stopped ? "above" : "below",
 			   (long long)(heap->stopped ? memory->total_requests - heap->grew_until : memory->requests),
 			   (long long)memory->total_requests,
 			   memory->is_jvm ? "after garbage collection" : "excluding the partition logs",
@@ -150,7 +152,8 @@ void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost
 
 	if (spec->rate > 0)
 		fprintf(out,
-			"  noise: how far two measurements of A may differ; latency counts from when a request was due\n"
+			"  noise: how far two measurements of A may differ; latency counts "
+			"from when a request was due\n"
 			"  longest response, counted from when its request was sent: A %s, B %s\n",
 			lg_figure((double)cost->stalls[LG_A].longest[0], LG_NANOSECONDS).text,
 			lg_figure((double)cost->stalls[LG_B].longest[0], LG_NANOSECONDS).text);

@@ -16,25 +16,25 @@ static void ask_agent(struct lg_ruler *ruler, int code, struct kt_err *cause)
 	bool is_new = lg_integer(errors, "count") > ruler->earlier_plugin_errors;
 
 	if (is_new && json_is_true(json_object_get(errors, "loaded")))
-		kt_fail(cause, code, "no verdict: the %s failed: %s; the stack trace is in %s", kind_of(ruler),
+		kt_fail(cause, KT_EPLUGIN, "no verdict: the %s failed: %s; the stack trace is in %s", kind_of(ruler),
 			lg_string(errors, "last"), *log ? log : "the broker's log");
 	else if (is_new)
 		kt_fail(cause, code, "cannot install the %s: %s", kind_of(ruler), lg_string(errors, "last"));
 	json_decref(status);
 }
 
-static void find_failure(const struct lg_ruler *ruler, const json_t *plugins, int code, struct kt_err *cause)
+static void find_failure(const struct lg_ruler *ruler, const json_t *plugins, struct kt_err *cause)
 {
 	json_t *plugin;
 	size_t i;
 
 	json_array_foreach (plugins, i, plugin)
 		if (*lg_string(plugin, "firstFailure"))
-			kt_fail(cause, code, "no verdict: %s \"%s\" failed: %s", kind_of(ruler),
+			kt_fail(cause, KT_EPLUGIN, "no verdict: %s \"%s\" failed: %s", kind_of(ruler),
 				lg_string(plugin, "name"), lg_string(plugin, "firstFailure"));
 }
 
-static void ask_fakebroker(const struct lg_ruler *ruler, int code, struct kt_err *cause)
+static void ask_fakebroker(const struct lg_ruler *ruler, struct kt_err *cause)
 {
 	const char *path = ruler->target->what == LG_SWITCH_OBSERVER ? "/v1/observer" : "/v1/validators";
 	const char *prefix = ruler->spec->requests.topic, *topic;
@@ -43,10 +43,10 @@ static void ask_fakebroker(const struct lg_ruler *ruler, int code, struct kt_err
 
 	/* Observers are listed by broker, in an array; validators by topic, in an object. */
 	json_array_foreach (response, i, entry)
-		find_failure(ruler, json_object_get(entry, "observers"), code, cause);
+		find_failure(ruler, json_object_get(entry, "observers"), cause);
 	json_object_foreach (response, topic, entry)
 		if (strncmp(topic, prefix, strlen(prefix)) == 0)
-			find_failure(ruler, json_object_get(entry, "validators"), code, cause);
+			find_failure(ruler, json_object_get(entry, "validators"), cause);
 	json_decref(response);
 }
 
@@ -60,7 +60,7 @@ void lg_explain_plugin_error(struct lg_ruler *ruler, struct kt_err *err)
 	if (ruler->target->what == LG_SWITCH_NONE)
 		return;
 	if (ruler->target->control && call_failed)
-		ask_fakebroker(ruler, err->code, &cause);
+		ask_fakebroker(ruler, &cause);
 	if (!ruler->target->control && (call_failed || ruler->sides[LG_B].requests == 0))
 		ask_agent(ruler, err->code, &cause);
 	if (rejected)

@@ -2,6 +2,8 @@
 #include "loadgen/cost/profile.h"
 
 #include <math.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #include "loadgen/client/control.h"
 #include "loadgen/cost/memory.h"
@@ -12,6 +14,8 @@
 enum { TIMED_WINDOWS = 4, SAMPLED_WINDOWS = 12, WINDOWS = TIMED_WINDOWS + SAMPLED_WINDOWS };
 /* The broker's profiler stops after two minutes, and a window may take twice its length. */
 enum { SECONDS_MAX = 60 };
+/* The load average per processor from which the shares get a warning. */
+enum { OVERLOAD = 3 };
 /* So much time inside the plugin gives about 1,000 samples. */
 #define ENOUGH_TIME LG_SECOND
 
@@ -90,6 +94,16 @@ static bool needs_full_speed(const struct lg_ruler *ruler, const struct lg_cost 
 	       !ruler->queued && ruler->sides[LG_B].threads.n == 0 && !lg_memory_is_growing(&cost->memory);
 }
 
+static void check_load(json_t *profile)
+{
+	double load;
+
+	if (getloadavg(&load, 1) == 1 && load > OVERLOAD * (double)sysconf(_SC_NPROCESSORS_ONLN))
+		json_array_append_new(json_object_get(profile, "notes"),
+				      json_string("the machine was overloaded, so times and shares "
+						  "include waiting for a processor"));
+}
+
 void lg_profile_run(struct lg_ruler *ruler, struct lg_cost *cost)
 {
 	struct kt_err err = {0};
@@ -105,6 +119,8 @@ void lg_profile_run(struct lg_ruler *ruler, struct lg_cost *cost)
 		json_array_append_new(cost->notes, json_sprintf("cannot profile the plugin: %s", err.text));
 	else
 		cost->profile = lg_profile_summarize(timed, sampled, full_speed);
+	if (cost->profile && ruler->has_cpu)
+		check_load(cost->profile);
 	json_decref(timed);
 	json_decref(sampled);
 }

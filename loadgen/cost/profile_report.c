@@ -22,6 +22,7 @@ static struct lg_figure shorten(const char *name, size_t width)
 	return figure;
 }
 
+/* `detail` is a member of the sites that gets a further column, or NULL. */
 static void print_sites(const json_t *sites, const char *title, const char *share, const char *detail, FILE *out)
 {
 	struct kt_table table;
@@ -31,7 +32,7 @@ static void print_sites(const json_t *sites, const char *title, const char *shar
 	kt_table_init(&table, title, "line", share, detail, NULL);
 	for (size_t i = 0; i < json_array_size(sites) && i < TOP_SITES; i++) {
 		const json_t *site = json_array_get(sites, i);
-		const char *file = lg_string(site, "file"), *on = lg_string(site, "on");
+		const char *file = lg_string(site, "file");
 
 		kt_table_add(&table, "  %s", shorten(lg_string(site, "name"), NAME_WIDTH).text);
 		if (lg_integer(site, "line") > 0)
@@ -40,10 +41,8 @@ static void print_sites(const json_t *sites, const char *title, const char *shar
 		else
 			kt_table_add(&table, "-");
 		kt_table_add(&table, "%.1f", 100 * lg_number(site, "share"));
-		if (*on)
-			kt_table_add(&table, "%s", on);
-		else if (detail)
-			kt_table_add(&table, "%s", lg_figure(lg_number(site, "bytesPerCall"), LG_BYTES).text);
+		if (detail)
+			kt_table_add(&table, "%s", lg_string(site, detail));
 	}
 	lg_print_table(&table, out);
 }
@@ -74,7 +73,7 @@ void lg_profile_print(const json_t *profile, FILE *out)
 	print_apis(json_object_get(profile, "apis"), out);
 	print_sites(json_object_get(profile, "frames"), "  hottest functions", "% of time", NULL, out);
 	print_sites(json_object_get(profile, "blocked"), "  blocked in", "% of time", "on", out);
-	print_sites(json_object_get(profile, "allocations"), "  allocation sites", "% of bytes", "per call", out);
+	print_sites(json_object_get(profile, "allocations"), "  allocation sites", "% of bytes", NULL, out);
 	fprintf(out, "\n  profile: %lld samples, taken at %s\n", (long long)lg_integer(profile, "samples"),
 		json_is_true(json_object_get(profile, "fullSpeed")) ? "full speed" : "the measured rate");
 	json_array_foreach (json_object_get(profile, "notes"), i, note)

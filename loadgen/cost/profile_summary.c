@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/text/err.h"
+#include "loadgen/cost/format.h"
 #include "loadgen/run/members.h"
 
 /* With fewer samples, the 95 % interval of a share can be wider than ten points either way. */
@@ -168,16 +169,17 @@ static json_t *apis_json(const json_t *timed)
 	return list;
 }
 
-static json_t *notes_json(const json_t *sampled, double samples, double sampled_ns)
+static json_t *notes_json(const json_t *timed, const json_t *sampled, double samples, double sampled_ns)
 {
+	double per_call = lg_recording_total(timed, "nanoseconds") / fmax(lg_recording_total(timed, "calls"), 1);
 	double hook_ns = lg_recording_total(sampled, "nanoseconds");
 	json_t *notes = json_array();
 
 	json_array_extend(notes, json_object_get(sampled, "notes"));
 	if (samples < SAMPLES_MIN)
-		json_array_append_new(
-			notes,
-			json_string("too few samples fell inside the plugin for reliable shares: raise --rounds"));
+		json_array_append_new(notes, json_sprintf("too few samples for reliable shares; "
+							  "raise --rounds if the plugin's %s per call matter",
+							  lg_figure(per_call, LG_NANOSECONDS).text));
 	if (samples > 0 && sampled_ns < COVERAGE_MIN * hook_ns)
 		json_array_append_new(notes,
 				      json_sprintf("the samples cover only %.0f %% of the time inside the hook, "
@@ -189,8 +191,8 @@ static json_t *notes_json(const json_t *sampled, double samples, double sampled_
 json_t *lg_profile_summarize(const json_t *timed, const json_t *sampled, bool full_speed)
 {
 	struct ranking time = {json_object(), 0}, blocked = {json_object(), 0}, allocated = {json_object(), 0};
-	double calls = fmax(lg_recording_total(sampled, "calls"), 1), samples = 0;
-	json_t *folded = json_object(), *allocations, *stack, *site;
+	double samples = 0;
+	json_t *folded = json_object(), *stack;
 	size_t i;
 
 	json_array_foreach (json_object_get(sampled, "stacks"), i, stack) {
@@ -210,12 +212,8 @@ json_t *lg_profile_summarize(const json_t *timed, const json_t *sampled, bool fu
 		if (blocked_on(kind))
 			add_site(&blocked, frame, kind, weight);
 	}
-	allocations = take_sites(&allocated, allocated.total);
-	json_array_foreach (allocations, i, site)
-		json_object_set_new(site, "bytesPerCall",
-				    json_real(lg_number(site, "share") * allocated.total / calls));
 	return json_pack("{s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o}", "frames", take_functions(&time), "apis",
-			 apis_json(timed), "blocked", take_sites(&blocked, time.total), "allocations", allocations,
-			 "samples", (json_int_t)llround(samples), "fullSpeed", full_speed, "notes",
-			 notes_json(sampled, samples, time.total), "stacks", folded);
+			 apis_json(timed), "blocked", take_sites(&blocked, time.total), "allocations",
+			 take_sites(&allocated, allocated.total), "samples", (json_int_t)llround(samples), "fullSpeed",
+			 full_speed, "notes", notes_json(timed, sampled, samples, time.total), "stacks", folded);
 }

@@ -133,6 +133,8 @@ function callTree(stacks) {
 		let node = root;
 		root.weight += stacks[stack];
 		for (const name of stack.split(';')) {
+			if (name === node.name && name.startsWith('[')) // consecutive unnamed functions of one library
+				continue;
 			if (!node.children.has(name))
 				node.children.set(name, newNode(name, node));
 			node = node.children.get(name);
@@ -261,7 +263,7 @@ function renderMemory({retained, allocated, readings, growing, heapBytes, proces
 			const format = key === 'resident' ? bytes : number;
 			return [GAUGES[key], format(gauge.level), range(gauge.perRequest, n => format(n * 1e6)), gauge.growing ? 'growing' : 'stable'];
 		})),
-		note(`B's memory ${growing ? 'had not levelled off' : "was not growing measurably faster than A's"} at the end, with a heap of ${bytes(heapBytes)}. ` +
+		note(`B's ${growing ? 'memory had not levelled off' : "growth over A's was below the leak threshold"} at the end, with a heap of ${bytes(heapBytes)}. ` +
 			'The plot shows the growth during the requests of each variant.'),
 		chart(['A', 'B'].map(name => ({name, points: [[0, 0],
 			...readings.filter(r => r.variant === name).map(r => [r.requests, r.retainedBytes])]})),
@@ -283,25 +285,27 @@ function renderProfile({frames, apis, blocked, allocations, samples, fullSpeed, 
 	section('Hottest functions of the plugin', sites(frames, ['share of time']),
 		note(`${count(samples)} samples, taken at ${fullSpeed ? 'full speed' : 'the measured rate'}.`), ...notes.map(note));
 	if (frames.length)
-		section('Flame graph', note('Width is time, and callers are above their callees. Orange: functions of the plugin ' +
-			'that samples count for. Click a frame to zoom in, and the top frame to zoom out.'),
+		section('Flame graph', note('Width is time, and callers are above their callees. The hot functions of the plugin ' +
+			'are orange. Click a frame to zoom in, and the top frame to zoom out.'),
 			flameGraph(stacks, new Set(frames.map(frame => frame.name))));
 	if (blocked.length)
 		section('Blocked time', sites(blocked, ['share of time', 'on'], site => [site.on]));
 	if (allocations.length)
-		section('Allocation sites', sites(allocations, ['share of bytes', 'per call'], site => [bytes(site.bytesPerCall)]));
+		section('Allocation sites', sites(allocations, ['share of bytes']));
 	section('Time inside the hook', table(['API', 'calls', 'per call', 'share of time'],
 		apis.map(api => [api.api, count(api.calls), duration(api.nsPerCall), percent(api.share)])));
 }
 
 function renderCost(result) {
 	document.body.className = 'cost';
+	const hottest = result.profile?.frames[0];
 	const name = variant => typeof variant === 'string' ? variant : variant.classes || 'none';
 	heading(result.name || 'loadgen cost', (result.line ? '' : `A: ${name(result.a)}. B: ${name(result.b)}. `) +
 		(result.workload ? `Workload: ${result.workload.name}. ` : '') +
 		(result.rate ? `${count(result.rate)} requests/s on ${result.connections} connections. ` : '') +
 		`${result.machine.processors} × ${result.machine.processor}, load average ${number(result.machine.load)}.`,
-		result.verdict, result.headline ?? result.verdict, [result.headline ? result.warning : result.why]);
+		result.verdict, result.headline ?? result.verdict, [result.headline ? result.warning : result.why,
+			hottest && `Hottest function: ${hottest.name}, with ${percent(hottest.share)} of the plugin's time.`]);
 	document.body.append(...result.notes.map(text => note('Note: ' + text)));
 	result.comparisons.forEach(comparison => renderComparison(comparison, result.margin));
 	if (!result.windows)

@@ -171,6 +171,7 @@ echo '{"b": {"classes": "TrafficObserver"}}' >"$dir/observer.json"
 expect 3 'an observer among the validators' cost --scenario "$dir/observer.json" "${one[@]}" --switch validator \
 	--margin 2%
 says "record.validator.classes=TrafficObserver: INVALID_CONFIG \\(40\\): no validator 'TrafficObserver'"
+says 'that class is an observer'
 expect 3 'nobody there' cost --scenario "$dir/two.json" --a 127.0.0.1:1 --b 127.0.0.1:1 --margin 2%
 
 # ---- the table of all observers -------------------------------------------------------------------------------------

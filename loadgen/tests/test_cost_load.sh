@@ -40,6 +40,7 @@ says 'started threads after the first measurement window'
 
 expect 4 'an observer that fails' cost --observer FailingObserver "${short[@]}" --margin 1000%
 says 'no verdict: observer "FailingObserver" failed: .'
+await 'the broker logs the failure' grep 'FailingObserver failed' "$err"
 equal 'and leaves no earlier result' "$(ls "$dir/out")" ''
 
 printf '{"a": 1}\n[2]\n' >"$dir/good"

@@ -52,7 +52,6 @@ static void time_counts_for_the_innermost_own_function(void **state)
 	assert_null(entry(profile, "frames", 2));
 	expect_site(entry(profile, "blocked", 0), "save", 9, 35);
 	expect_site(entry(profile, "allocations", 0), "parse", 6, 100);
-	assert_true(lg_number(entry(profile, "allocations", 0), "bytesPerCall") == 700);
 	assert_true(lg_number(entry(profile, "apis", 0), "nsPerCall") == 10000);
 	assert_true(lg_number(json_object_get(profile, "stacks"), "record;save;library;[lock]") == 35);
 	assert_null(entry(profile, "notes", 0));

@@ -102,7 +102,7 @@ static void test_plain_names_of_listed_plugins(void **state)
 	assert_int_equal(fb_chain_size(chain), 2);
 	fb_chain_unref(chain);
 	assert_int_equal(fb_chain_new("WireFormats", &env, &chain, &err), KT_EUNKNOWN);
-	assert_string_equal(err.text, "no validator 'WireFormats'");
+	assert_string_equal(err.text, "no validator 'WireFormats', did you mean 'WireFormat'");
 }
 
 /* ---- bad ones ---- */
