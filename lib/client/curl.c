@@ -3,8 +3,12 @@
 #include <dlfcn.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
+#include <sys/param.h>
 
+#include "lib/client/wait.h"
 #include "lib/security/keystore.h"
+
+enum { MS_PER_S = 1000 };
 
 struct kc_curl kc_curl;
 
@@ -69,4 +73,42 @@ bool kc_curl_use_stores(CURL *curl, SSL_CTX *context)
 	kc_curl.easy_setopt(curl, CURLOPT_CAPATH, NULL);
 	return kc_curl.easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, share_stores) == CURLE_OK &&
 	       kc_curl.easy_setopt(curl, CURLOPT_SSL_CTX_DATA, context) == CURLE_OK;
+}
+
+static size_t on_data(char *p, size_t size, size_t n, void *body)
+{
+	kw_put(body, p, size * n);
+	return ((struct kw_buf *)body)->failed ? 0 : size * n;
+}
+
+static int on_progress(void *arg, curl_off_t to_receive, curl_off_t received, curl_off_t to_send, curl_off_t sent)
+{
+	(void)arg;
+	(void)to_receive;
+	(void)received;
+	(void)to_send;
+	(void)sent;
+	return kc_thread_is_cancelled();
+}
+
+void kc_curl_request(CURL *curl, const char *url, int64_t timeout_ms, struct kc_http_response *response)
+{
+	curl_off_t retry_after = 0;
+
+	kw_buf_clear(&response->body);
+	kc_curl.easy_setopt(curl, CURLOPT_URL, url);
+	kc_curl.easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)MAX(timeout_ms, 1));
+	kc_curl.easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
+	kc_curl.easy_setopt(curl, CURLOPT_WRITEDATA, &response->body);
+	response->code = kc_curl.easy_perform(curl);
+	kc_curl.easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response->status);
+	kc_curl.easy_getinfo(curl, CURLINFO_REDIRECT_URL, &response->redirect);
+	kc_curl.easy_getinfo(curl, CURLINFO_RETRY_AFTER, &retry_after);
+	response->retry_after_ms = MIN(retry_after, INT32_MAX) * MS_PER_S;
+}
+
+void kc_curl_allow_cancelling(CURL *curl)
+{
+	kc_curl.easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+	kc_curl.easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
 }

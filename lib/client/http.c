@@ -45,12 +45,6 @@ void kc_http_set_token(const char *token)
 	given_token = token;
 }
 
-/* Appends to the response's stream; a short count aborts the transfer. */
-static size_t on_data(char *p, size_t size, size_t n, void *stream)
-{
-	return (size_t)ftell(stream) + size * n > ANSWER_MAX ? 0 : fwrite(p, size, n, stream);
-}
-
 static int fail_transfer(CURL *curl, CURLcode code, const char *url, struct kt_err *err)
 {
 	const char *shown = KT_MASKED_URL(url), *scheme_end = strstr(shown, "://");
@@ -74,23 +68,18 @@ static int fail_transfer(CURL *curl, CURLcode code, const char *url, struct kt_e
 	}
 }
 
-static int transfer(CURL *curl, const char *url, int *status, struct kt_err *err)
+static int transfer(CURL *curl, const char *url, int timeout, struct kc_http_response *response, struct kt_err *err)
 {
 	const char *token = given_token ? given_token : getenv(KC_TOKEN_VARIABLE);
-	long response_code = 0;
-	CURLcode code;
 
-	kc_curl.easy_setopt(curl, CURLOPT_URL, url);
 	if (token && *token) {
 		kc_curl.easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
 		kc_curl.easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token);
 	}
-	code = kc_curl.easy_perform(curl);
-	if (code != CURLE_OK)
-		return fail_transfer(curl, code, url, err);
-	kc_curl.easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response_code);
-	*status = (int)response_code;
-	if (*status == UNAUTHORIZED)
+	kc_curl_request(curl, url, timeout, response);
+	if (response->code != CURLE_OK)
+		return fail_transfer(curl, response->code, url, err);
+	if (response->status == UNAUTHORIZED)
 		return kt_fail(err, KT_EUSAGE, "the token for the control API is %s: set --control-token or "
 			       KC_TOKEN_VARIABLE,
 			       token && *token ? "wrong" : "missing");
@@ -101,34 +90,26 @@ int kc_http(const char *method, const char *url, const char *body, int timeout, 
 	    struct kt_err *err)
 {
 	struct curl_slist no_expect = {"Expect:", NULL}, headers = {"Content-Type: application/json", &no_expect};
-	FILE *stream;
+	struct kc_http_response response = {.body.max = ANSWER_MAX};
 	CURL *curl;
-	size_t n;
 	int rc;
 
 	*answer = NULL;
 	curl = kc_curl_open(err);
 	if (!curl)
 		return KT_ESYS;
-	stream = open_memstream(answer, &n);
-	if (!stream) {
-		kc_curl.easy_cleanup(curl);
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	}
 	kc_curl.easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
 	kc_curl.easy_setopt(curl, CURLOPT_POSTFIELDS, body ? body : "");
 	kc_curl.easy_setopt(curl, CURLOPT_HTTPHEADER, &headers);
-	kc_curl.easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)(timeout > 0 ? timeout : 1));
-	kc_curl.easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
-	kc_curl.easy_setopt(curl, CURLOPT_WRITEDATA, stream);
-	rc = transfer(curl, url, status, err);
+	rc = transfer(curl, url, timeout, &response, err);
 	kc_curl.easy_cleanup(curl);
-	if (fclose(stream) != 0 && rc == 0)
+	if (response.code == CURLE_OK)
+		*status = (int)response.status;
+	if (rc == 0 && !(*answer = calloc(1, response.body.n + 1)))
 		rc = kt_fail(err, KT_ENOMEM, "out of memory");
-	if (rc) {
-		free(*answer);
-		*answer = NULL;
-	}
+	if (*answer && response.body.n > 0)
+		memcpy(*answer, response.body.p, response.body.n);
+	kw_buf_fini(&response.body);
 	return rc;
 }
 

@@ -18,9 +18,9 @@ static bool starts_with(const char *s, const char *prefix)
 static bool is_tuning(const char *name)
 {
 	static const char *const prefixes[] = {
-		"sasl.kerberos.",    "sasl.login.refresh.", "sasl.login.retry.",     "sasl.login.connect.",
-		"sasl.login.read.",  "ssl.protocol",	    "ssl.provider",	     "ssl.keymanager.",
-		"ssl.trustmanager.", "ssl.secure.random.",  "sasl.client.callback.",
+		"sasl.kerberos.",     "sasl.login.refresh.",   "sasl.login.connect.", "sasl.login.read.",
+		"ssl.protocol",	      "ssl.provider",	       "ssl.keymanager.",     "ssl.trustmanager.",
+		"ssl.secure.random.", "sasl.client.callback.",
 	};
 
 	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)

@@ -9,6 +9,7 @@
 #include "lib/client/client.h"
 #include "lib/client/token_endpoint.h"
 #include "lib/text/base64.h"
+#include "lib/text/number.h"
 #include "lib/text/textfile.h"
 #include "lib/wire/arena.h"
 
@@ -16,12 +17,13 @@
 #define URL PREFIX "token.endpoint.url"
 #define HANDLER "sasl.login.callback.handler.class"
 #define RETRIEVER PREFIX "jwt.retriever.class"
+#define BACKOFF "sasl.login.retry.backoff.ms"
 #define UNSECURED "unsecuredLogin"
 #define UNSECURED_HEADER "eyJhbGciOiJub25lIn0" /* {"alg":"none"} */
 #define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
 enum { TOKEN_MAX = 1 << 20, EXTENSIONS_MAX = 32, UNSECURED_LIFETIME_S = 3600, UNKNOWN_LIFETIME_MS = 60000 };
-enum { RETRY_MS = 1000 };
+enum { RETRY_MS = 1000, DEFAULT_BACKOFF_MS = 100, DEFAULT_RETRY_LIMIT_MS = 10000 };
 
 struct kc_oauth {
 	json_t *settings, *options;
@@ -74,7 +76,8 @@ bool kc_oauth_is_property(const char *name)
 	for (size_t i = 0; rest && i < sizeof names / sizeof *names; i++)
 		if (strcmp(rest, names[i]) == 0)
 			return true;
-	return strcmp(name, HANDLER) == 0 || strcmp(name, "https.ca.location") == 0;
+	return strcmp(name, HANDLER) == 0 || strcmp(name, BACKOFF) == 0 || strcmp(name, KC_OAUTH_RETRY_LIMIT) == 0 ||
+	       strcmp(name, "https.ca.location") == 0;
 }
 
 static const char *text_of(const json_t *object, const char *name)
@@ -143,6 +146,15 @@ static int read_stores(struct kc_oauth *oauth, struct kt_err *err)
 	return found == 0 || oauth->endpoint.stores ? 0 : KT_EUSAGE;
 }
 
+static int read_ms(const struct kc_oauth *oauth, const char *name, int64_t *ms, struct kt_err *err)
+{
+	const char *text = text_of(oauth->settings, name);
+
+	if (text && kt_parse_int(text, 0, INT32_MAX, ms, NULL))
+		return kt_fail(err, KT_EUSAGE, "%s must be a number from 0 to %d", name, INT32_MAX);
+	return 0;
+}
+
 static int read_endpoint(struct kc_oauth *oauth, const char *url, struct kt_err *err)
 {
 	const char *urlencode = text_of(oauth->settings, PREFIX "header.urlencode");
@@ -157,7 +169,12 @@ static int read_endpoint(struct kc_oauth *oauth, const char *url, struct kt_err 
 					  "clientSecret"),
 		.scope = first_of(oauth, PREFIX "scope", PREFIX "scope", "scope"),
 		.urlencode = urlencode && strcasecmp(urlencode, "true") == 0,
+		.backoff_ms = DEFAULT_BACKOFF_MS,
+		.retry_ms = DEFAULT_RETRY_LIMIT_MS,
 	};
+	if (read_ms(oauth, BACKOFF, &endpoint->backoff_ms, err) ||
+	    read_ms(oauth, KC_OAUTH_RETRY_LIMIT, &endpoint->retry_ms, err))
+		return KT_EUSAGE;
 	if (strncasecmp(url, "https://", strlen("https://")) != 0 &&
 	    strncasecmp(url, "http://", strlen("http://")) != 0)
 		return kt_fail(err, KT_EUSAGE, URL " must be an https:, http: or file: URL");

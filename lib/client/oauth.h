@@ -9,6 +9,8 @@
 /* The member of the settings that holds the options of OAuthBearerLoginModule, as an object. */
 #define KC_OAUTH_OPTIONS "options"
 
+#define KC_OAUTH_RETRY_LIMIT "sasl.login.retry.backoff.max.ms"
+
 struct kc_oauth;
 
 /* True for a property of Java or librdkafka that belongs into the settings. */

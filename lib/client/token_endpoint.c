@@ -1,29 +1,19 @@
 #include "lib/client/token_endpoint.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
+#include "lib/client/client.h"
 #include "lib/client/curl.h"
+#include "lib/client/wait.h"
 #include "lib/text/base64.h"
 #include "lib/text/secret.h"
 #include "lib/wire/buf.h"
 
-enum { RESPONSE_MAX = 1 << 20, TIMEOUT_MS = 10000, ATTEMPTS = 4, BACKOFF_MS = 100, LIFETIME_MAX_S = 86400 };
+enum { RESPONSE_MAX = 1 << 20, TIMEOUT_MS = 10000, LIFETIME_MAX_S = 86400 };
 enum { OK = 200, CREATED = 201, TOO_MANY = 429, SERVER_ERROR = 500 };
-
-struct response {
-	CURLcode code;
-	long status;
-	struct kw_buf body;
-};
-
-static size_t on_data(char *p, size_t size, size_t n, void *body)
-{
-	kw_put(body, p, size * n);
-	return ((struct kw_buf *)body)->failed ? 0 : size * n;
-}
 
 static bool set_text(CURL *curl, CURLoption option, const char *prefix, const char *text, bool urlencode)
 {
@@ -49,30 +39,31 @@ static int prepare(CURL *curl, const struct kc_token_endpoint *endpoint, struct 
 			       "not built with OpenSSL");
 	kc_curl.easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, endpoint->verify_host ? 2L : 0L);
 	kc_curl.easy_setopt(curl, CURLOPT_HTTPHEADER, &headers);
-	kc_curl.easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)TIMEOUT_MS);
-	kc_curl.easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
-	if (set_text(curl, CURLOPT_URL, "", endpoint->url, false) &&
-	    set_text(curl, CURLOPT_USERNAME, "", endpoint->client_id, endpoint->urlencode) &&
+	if (set_text(curl, CURLOPT_USERNAME, "", endpoint->client_id, endpoint->urlencode) &&
 	    set_text(curl, CURLOPT_PASSWORD, "", endpoint->client_secret, endpoint->urlencode) &&
-	    set_text(curl, CURLOPT_COPYPOSTFIELDS, form, endpoint->scope ? endpoint->scope : "", true))
+	    set_text(curl, CURLOPT_COPYPOSTFIELDS, form, endpoint->scope ? endpoint->scope : "", endpoint->urlencode))
 		return 0;
 	return kt_fail(err, KT_ENOMEM, "out of memory");
 }
 
-static bool is_transient(const struct response *response)
+static bool is_transient(const struct kc_http_response *response)
 {
 	return response->code == CURLE_COULDNT_CONNECT || response->code == CURLE_GOT_NOTHING ||
 	       response->code == CURLE_RECV_ERROR || response->status == TOO_MANY || response->status >= SERVER_ERROR;
 }
 
-static void perform(CURL *curl, struct response *response)
+static void perform(CURL *curl, const struct kc_token_endpoint *endpoint, struct kc_http_response *response)
 {
-	kc_curl.easy_setopt(curl, CURLOPT_WRITEDATA, &response->body);
-	for (int attempt = 0; attempt == 0 || (attempt < ATTEMPTS && is_transient(response)); attempt++) {
-		poll(NULL, 0, attempt * BACKOFF_MS);
-		kw_buf_clear(&response->body);
-		response->code = kc_curl.easy_perform(curl);
-		kc_curl.easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response->status);
+	int64_t since = kc_now_ms(), until = since + endpoint->retry_ms;
+
+	for (int64_t backoff = MAX(endpoint->backoff_ms, 1);; backoff *= 2) {
+		int64_t now;
+
+		kc_curl_request(curl, endpoint->url, TIMEOUT_MS, response);
+		now = kc_now_ms();
+		if (!is_transient(response) || now + response->retry_after_ms >= until || kc_wait_is_cancelled(since))
+			return;
+		kc_wait(-1, 0, MIN(now + MAX(backoff, response->retry_after_ms), until));
 	}
 }
 
@@ -106,18 +97,23 @@ static const char *text_of(const json_t *json, const char *name)
 	return text ? text : "";
 }
 
-static int fail(const struct kc_token_endpoint *endpoint, const struct response *response, const json_t *json,
+static int fail(const struct kc_token_endpoint *endpoint, const struct kc_http_response *response, const json_t *json,
 		struct kt_err *err)
 {
 	const char *shown = KT_MASKED_URL(endpoint->url);
 	const char *description = kt_mask_echo(text_of(json, "error_description"), endpoint->client_secret);
 
+	if (response->code == CURLE_WRITE_ERROR)
+		return kt_fail(err, KT_EPEER,
+			       "cannot get an OAuth token from %s: the response exceeds the limit of %d MiB", shown,
+			       RESPONSE_MAX >> 20);
 	if (response->code != CURLE_OK)
 		return kt_fail(err, KT_ENET, "cannot get an OAuth token from %s: %s%s", shown,
 			       kc_curl.easy_strerror(response->code),
 			       response->code == CURLE_PEER_FAILED_VERIFICATION
 				       ? "; set the token endpoint's truststore with the option "
-					 "ssl.truststore.location in sasl.jaas.config"
+					 "ssl.truststore.location in sasl.jaas.config, or for a "
+					 "schema registry with schema.registry.ssl.truststore.location"
 				       : "");
 	if (response->status == OK || response->status == CREATED)
 		return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %s: the response has no access_token",
@@ -129,16 +125,23 @@ static int fail(const struct kc_token_endpoint *endpoint, const struct response 
 
 int kc_token_request(const struct kc_token_endpoint *endpoint, char **token, int64_t *lifetime_ms, struct kt_err *err)
 {
-	struct response response = {.body.max = RESPONSE_MAX};
+	struct kc_http_response response = {.body.max = RESPONSE_MAX};
 	CURL *curl = kc_curl_open(err);
 	int rc = curl ? prepare(curl, endpoint, err) : KT_ESYS;
 
 	if (rc == 0)
-		perform(curl, &response);
+		perform(curl, endpoint, &response);
+	if (rc == 0 && response.redirect)
+		rc = kt_fail(err, KT_EPEER,
+			     "cannot get an OAuth token from %s: HTTP %ld redirects to %.200s; if you trust that URL, "
+			     "configure it instead",
+			     KT_MASKED_URL(endpoint->url), response.status, KT_MASKED_URL(response.redirect));
 	if (curl)
 		kc_curl.easy_cleanup(curl);
-	if (rc)
+	if (rc) {
+		kw_buf_fini(&response.body);
 		return rc;
+	}
 	json_t *json = response.body.n ? json_loadb((const char *)response.body.p, response.body.n, 0, NULL) : NULL;
 	const char *text = text_of(json, *text_of(json, "access_token") ? "access_token" : "id_token");
 

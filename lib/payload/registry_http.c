@@ -1,23 +1,23 @@
 #include "lib/payload/registry_http.h"
 
-#include <poll.h>
 #include <stdlib.h>
 
 #include "lib/client/client.h"
 #include "lib/client/curl.h"
 #include "lib/client/login.h"
-#include "lib/client/providers.h"
+#include "lib/client/wait.h"
+#include "lib/payload/registry_auth.h"
 #include "lib/text/secret.h"
 #include "lib/text/textfile.h"
 #include "lib/wire/arena.h"
 #include "lib/wire/buf.h"
 
-#define PREFIX "schema.registry."
+#define BEARER "Authorization: Bearer "
 
 enum { URLS_MAX = 8, RESPONSE_MAX = 16 << 20 };
 enum { OK = 200, UNAUTHORIZED = 401, FORBIDDEN = 403, NOT_FOUND = 404, TOO_MANY = 429, SERVER_ERROR = 500 };
 enum { NO_SUBJECT = 40401 };
-enum { TRIES = 3, FIRST_PAUSE_MS = 100, MS = 1000 };
+enum { TRIES = 3, FIRST_PAUSE_MS = 100 };
 
 struct server {
 	const char *url;   /* without a final slash */
@@ -28,7 +28,8 @@ struct kp_http {
 	struct kw_arena arena;
 	struct server servers[URLS_MAX];
 	size_t n, current;
-	const char *user_info, *token;
+	struct kp_credentials credentials;
+	struct curl_slist bearer; /* the header with the current token, which leads the others; its data may be NULL */
 	struct curl_slist *headers;
 	struct kc_login tls;
 	bool has_tls_settings, skips_host_check;
@@ -83,46 +84,30 @@ static void add_header(struct kp_http *http, const char *start, const char *valu
 	}
 }
 
-/* TLS properties need the prefix, since those without it are the brokers'. */
-static int set_property(struct kp_http *http, const char *name, const char *value, struct kt_err *err)
+static void apply_tls(struct kp_http *http, const struct kt_props *props, const struct kt_prop *prop,
+		      struct kt_err *err)
 {
-	bool prefixed = strncmp(name, PREFIX, strlen(PREFIX)) == 0;
-	const char *key = prefixed ? name + strlen(PREFIX) : name;
+	const char *key = prop->name + strlen(KP_REGISTRY_PREFIX),
+		   *value = kp_property_value(props, prop, &http->arena, err);
 
-	/* As in Confluent's clients, an empty credential is not set. */
-	if (!*value && strstr(key, ".auth."))
-		return 0;
-	if (strcmp(key, "basic.auth.user.info") == 0)
-		http->user_info = value;
-	else if (strcmp(key, "bearer.auth.token") == 0)
-		add_header(http, "Authorization: Bearer ", http->token = value);
-	else if (strcmp(key, "bearer.auth.logical.cluster") == 0)
-		add_header(http, "target-sr-cluster: ", value);
-	else if (strcmp(key, "bearer.auth.identity.pool.id") == 0)
-		add_header(http, "Confluent-Identity-Pool-Id: ", value);
-	else if (strcmp(key, "basic.auth.credentials.source") == 0 && strcasecmp(value, "USER_INFO") != 0 &&
-		 strcasecmp(value, "URL") != 0)
-		return kt_fail(err, KT_EUSAGE, "%s must be USER_INFO or URL; other sources are not supported", name);
-	else if (strcmp(key, "bearer.auth.credentials.source") == 0 && strcasecmp(value, "STATIC_TOKEN") != 0)
-		return kt_fail(err, KT_EUSAGE, "%s must be STATIC_TOKEN, with the token in bearer.auth.token", name);
-	if (!prefixed || strncmp(key, "ssl.", strlen("ssl.")) != 0)
-		return 0;
+	if (!value)
+		return;
 	http->has_tls_settings = true;
 	if (strcmp(key, "ssl.endpoint.identification.algorithm") == 0)
 		http->skips_host_check = !*value || strcasecmp(value, "none") == 0;
-	return kc_login_set(&http->tls, key, value, err) < 0 ? err->code : 0;
+	kc_login_set(&http->tls, key, value, err);
 }
 
-static void apply(struct kp_http *http, const struct kt_props *props, const struct kt_prop *prop, struct kt_err *err)
+static void apply(struct kp_http *http, const struct kt_props *props, int retry_ms, struct kt_err *err)
 {
-	char *resolved = NULL, *value;
-
-	if (strncmp(prop->name, PREFIX, strlen(PREFIX)) != 0 && !strstr(prop->name, ".auth."))
-		return;
-	if (kc_property_resolve(props, prop->name, prop->value, &resolved, err) == 0 &&
-	    (value = kw_strndup(&http->arena, resolved, strlen(resolved))))
-		set_property(http, prop->name, kt_trim(value), err);
-	free(resolved);
+	for (size_t i = 0; i < props->n; i++)
+		if (strncmp(props->v[i].name, KP_REGISTRY_PREFIX "ssl.", strlen(KP_REGISTRY_PREFIX "ssl.")) == 0)
+			apply_tls(http, props, &props->v[i], err);
+	kp_credentials_read(&http->credentials, props, retry_ms, &http->arena, err);
+	if (http->credentials.logical_cluster)
+		add_header(http, "target-sr-cluster: ", http->credentials.logical_cluster);
+	if (http->credentials.identity_pool)
+		add_header(http, "Confluent-Identity-Pool-Id: ", http->credentials.identity_pool);
 }
 
 struct kp_http *kp_http_new(const char *urls, const struct kt_props *props, int timeout_ms, bool patient,
@@ -133,8 +118,8 @@ struct kp_http *kp_http_new(const char *urls, const struct kt_props *props, int 
 
 	while (list && !err->code)
 		add_server(http, kt_trim(strsep(&list, ",")), urls, err);
-	for (size_t i = 0; http && props && i < props->n && !err->code; i++)
-		apply(http, props, &props->v[i], err);
+	if (http && props && !err->code)
+		apply(http, props, patient ? timeout_ms : 0, err);
 	if (http && !err->code) {
 		http->timeout_ms = timeout_ms;
 		http->patient = patient;
@@ -156,16 +141,35 @@ void kp_http_free(struct kp_http *http)
 	if (http->curl)
 		kc_curl.easy_cleanup(http->curl);
 	kc_login_fini(&http->tls);
+	kc_oauth_free(http->credentials.oauth);
+	free(http->bearer.data);
 	kw_arena_fini(&http->arena);
 	free(http);
 }
 
 /* ---- requests ---- */
 
-static size_t on_data(char *p, size_t size, size_t n, void *body)
+/* A failure to get a token counts as an outage. */
+static int authorize(struct kp_http *http, struct kt_err *err)
 {
-	kw_put(body, p, size * n);
-	return ((struct kw_buf *)body)->failed ? 0 : size * n;
+	const char *token = http->credentials.token;
+	struct kt_err why = {0};
+	char *fetched = NULL, *line;
+	int size;
+
+	if (http->credentials.oauth && kc_oauth_token(http->credentials.oauth, &fetched, &why))
+		return kt_fail(err, KT_ENET, "%s", why.text);
+	token = fetched ? fetched : token;
+	if (!token)
+		return 0;
+	size = asprintf(&line, BEARER "%.*s", (int)strcspn(token, "\r\n"), token);
+	free(fetched);
+	if (size < 0)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	free(http->bearer.data);
+	http->bearer = (struct curl_slist){line, http->headers};
+	kc_curl.easy_setopt(http->curl, CURLOPT_HTTPHEADER, &http->bearer);
+	return 0;
 }
 
 static int prepare(struct kp_http *http, struct kt_err *err)
@@ -176,12 +180,13 @@ static int prepare(struct kp_http *http, struct kt_err *err)
 		return KT_ESYS;
 	if (http->tls.context && !kc_curl_use_stores(curl, http->tls.context)) {
 		kc_curl.easy_cleanup(curl);
-		return kt_fail(err, KT_ENET, "the " PREFIX "ssl.* settings need a libcurl that is built with OpenSSL");
+		return kt_fail(err, KT_ENET,
+			       "the schema.registry.ssl.* settings need a libcurl that is built with OpenSSL");
 	}
 	kc_curl.easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, http->skips_host_check ? 0L : 2L);
 	kc_curl.easy_setopt(curl, CURLOPT_HTTPHEADER, http->headers);
-	kc_curl.easy_setopt(curl, CURLOPT_USERPWD, http->user_info);
-	kc_curl.easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
+	kc_curl.easy_setopt(curl, CURLOPT_USERPWD, http->credentials.user_info);
+	kc_curl_allow_cancelling(curl);
 	http->curl = curl;
 	return 0;
 }
@@ -191,15 +196,17 @@ static int interpret(const struct kp_http *http, const struct server *server, co
 		     const json_t *json, struct kt_err *err)
 {
 	json_int_t code = json_integer_value(json_object_get(json, "error_code"));
-	const char *message = kt_mask_echo(json_string_value(json_object_get(json, "message")),
-					   http->token ? http->token : http->user_info);
+	const char *message =
+		kt_mask_echo(json_string_value(json_object_get(json, "message")),
+			     http->bearer.data ? http->bearer.data + strlen(BEARER) : http->credentials.user_info);
 
 	if (status == OK)
 		return json ? 0 : kt_fail(err, KT_EPEER, "the response from %s is not JSON", server->shown);
 	if (status == UNAUTHORIZED || status == FORBIDDEN)
 		return kt_fail(err, status == UNAUTHORIZED ? KT_ENET : KT_EPEER,
-			       "%s denies access (HTTP %ld); check basic.auth.user.info or bearer.auth.token",
-			       server->shown, status);
+			       "%s denies access (HTTP %ld); check %s", server->shown, status,
+			       http->credentials.oauth ? "the OAuth client's scope and permissions"
+						       : "basic.auth.user.info or bearer.auth.token");
 	/* A lookup by id that ends up at a subject's route says nothing about the id. */
 	if (status == NOT_FOUND &&
 	    (code / 100 != NOT_FOUND || (code == NO_SUBJECT && strncmp(path, "/schemas/", strlen("/schemas/")) == 0)))
@@ -217,28 +224,23 @@ static int interpret(const struct kp_http *http, const struct server *server, co
 static int get_from(struct kp_http *http, const struct server *server, const char *path, int64_t timeout, json_t **json,
 		    struct kt_err *err)
 {
-	struct kw_buf body = {.max = RESPONSE_MAX};
-	CURLcode code = CURLE_OUT_OF_MEMORY;
-	curl_off_t retry_after = 0;
-	long status = 0;
+	struct kc_http_response response = {.code = CURLE_OUT_OF_MEMORY, .body.max = RESPONSE_MAX};
+	CURLcode code;
 	char *url;
 	int rc;
 
 	if (asprintf(&url, "%s%s", server->url, path) >= 0) {
-		kc_curl.easy_setopt(http->curl, CURLOPT_URL, url);
-		kc_curl.easy_setopt(http->curl, CURLOPT_TIMEOUT_MS, (long)(timeout > 0 ? timeout : 1));
-		kc_curl.easy_setopt(http->curl, CURLOPT_WRITEDATA, &body);
-		code = kc_curl.easy_perform(http->curl);
-		kc_curl.easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &status);
-		kc_curl.easy_getinfo(http->curl, CURLINFO_RETRY_AFTER, &retry_after);
+		kc_curl_request(http->curl, url, timeout, &response);
 		free(url);
 	}
-	http->overloaded = status == TOO_MANY || status > SERVER_ERROR;
-	http->retry_after_ms = (retry_after < INT32_MAX ? retry_after : INT32_MAX) * MS;
-	*json = body.n ? json_loadb((const char *)body.p, body.n, JSON_ALLOW_NUL, NULL) : NULL;
-	kw_buf_fini(&body);
+	code = response.code;
+	http->overloaded = response.status == TOO_MANY || response.status > SERVER_ERROR;
+	http->retry_after_ms = response.retry_after_ms;
+	*json = response.body.n ? json_loadb((const char *)response.body.p, response.body.n, JSON_ALLOW_NUL, NULL)
+				: NULL;
+	kw_buf_fini(&response.body);
 	if (code == CURLE_OK)
-		rc = interpret(http, server, path, status, *json, err);
+		rc = interpret(http, server, path, response.status, *json, err);
 	else if (code == CURLE_WRITE_ERROR)
 		rc = kt_fail(err, KT_EPEER, "the response from %s exceeds the limit of %d MiB", server->shown,
 			     RESPONSE_MAX >> 20);
@@ -292,9 +294,10 @@ static int get_patiently(struct kp_http *http, const char *path, json_t **json, 
 		int rc = get_from_any(http, path, json, err);
 		int64_t pause = http->retry_after_ms > backoff ? http->retry_after_ms : backoff;
 
-		if (!may_pass(rc) || (tries >= TRIES && !http->overloaded) || kc_now_ms() + pause >= http->deadline)
+		if (!may_pass(rc) || (tries >= TRIES && !http->overloaded) || kc_now_ms() + pause >= http->deadline ||
+		    kc_thread_is_cancelled())
 			return rc;
-		poll(NULL, 0, (int)pause);
+		kc_wait(-1, 0, kc_now_ms() + pause);
 	}
 }
 
@@ -311,7 +314,7 @@ int kp_http_get(struct kp_http *http, const char *format, const char *first, con
 	int rc = http->curl ? 0 : prepare(http, err);
 
 	*json = NULL;
-	if (rc)
+	if (rc || (rc = authorize(http, err)))
 		return rc;
 	put_path(&path, format, (const char *[]){first, second});
 	rc = path.failed ? kt_fail(&why, KT_ENOMEM, "out of memory")

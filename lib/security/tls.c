@@ -60,6 +60,12 @@ static int fail_handshake(SSL *ssl, int error, struct kt_err *err)
 		return kt_fail(err, KT_EPEER,
 			       "the peer's certificate is not valid for this host name (an empty "
 			       "ssl.endpoint.identification.algorithm turns the check off)");
+	if (verdict == X509_V_ERR_CA_MD_TOO_WEAK || verdict == X509_V_ERR_CA_KEY_TOO_SMALL ||
+	    verdict == X509_V_ERR_EE_KEY_TOO_SMALL)
+		return kt_fail(err, KT_EPEER,
+			       "the peer's certificate is not trusted: %s (unlike Java, OpenSSL rejects SHA-1 "
+			       "signatures and RSA keys below 2048 bits; reissue the certificate)",
+			       X509_verify_cert_error_string(verdict));
 	if (verdict != X509_V_OK)
 		return kt_fail(err, KT_EPEER, "the peer's certificate is not trusted: %s (see ssl.truststore.location)",
 			       X509_verify_cert_error_string(verdict));
