@@ -140,13 +140,12 @@ void cf_inspect_properties(struct cf_inspector *inspector, const struct cf_besid
 {
 	struct kt_err err = {0};
 	struct kt_props props;
+	const char *fault = err.text;
 
-	if (kt_props_parse(&props, beside->name, (const char *)beside->bytes.p, beside->bytes.n, &err))
-		cf_beside_fault(inspector, beside, 0, 0, err.text);
-	else if (props.n == 0)
-		cf_beside_fault(inspector, beside, 0, 0, "the file has no properties");
-	else if (*kw_properties_fault(&props))
-		cf_beside_fault(inspector, beside, 0, 0, kw_properties_fault(&props));
+	if (kt_props_parse(&props, beside->name, (const char *)beside->bytes.p, beside->bytes.n, &err) == 0)
+		fault = props.n == 0 ? "the file has no properties" : kw_properties_fault(&props);
+	if (*fault)
+		cf_beside_fault(inspector, beside, 0, 0, fault);
 	for (size_t i = 0; !err.code && beside->entries && i < props.n; i++)
 		cf_tree_note(&inspector->tree, props.v[i].name, "%s", props.v[i].value);
 	kt_props_fini(&props);

@@ -3,6 +3,7 @@
 #include "conformance/inspect/indexes.h"
 #include "conformance/inspect/recovery.h"
 #include "lib/logdir/partition.h"
+#include "lib/logdir/snapshot.h"
 
 /* ---- segments ---- */
 
@@ -47,6 +48,7 @@ struct showing {
 	struct cf_companions companions;
 	size_t reported; /* damaged ranges */
 	bool is_scanned;
+	bool has_footer; /* of a metadata snapshot */
 };
 
 /* Shows batches until the stream cannot frame another. */
@@ -60,6 +62,8 @@ static void show_run(struct showing *it, struct kt_err *err)
 		inspector->tree.base = it->companions.segment.end = stream->base;
 		cf_inspect_batches(inspector, &batches, 0, batches.n, &it->position);
 		cf_recovery_add(&it->recovery, &batches);
+		it->has_footer =
+			it->input->name.type == KW_FILE_METADATA_SNAPSHOT && kw_ends_with_snapshot_footer(batches);
 		if (it->companions.n > 0)
 			cf_segment_add(&it->companions.segment, &batches, err);
 		if (inspector->progress)
@@ -145,6 +149,20 @@ static void follow_running_broker(struct showing *it, struct kt_err *err)
 		kw_stream_reread(&it->input->stream, err);
 }
 
+/* In a directory, the verdict reports this. Early releases wrote bootstrap.checkpoint without a footer. */
+static void check_footer(const struct showing *it)
+{
+	const struct cf_input *input = it->input;
+	struct cf_inspector *inspector = it->inspector;
+
+	if (input->name.type != KW_FILE_METADATA_SNAPSHOT || it->has_footer || inspector->excerpt ||
+	    inspector->faults || inspector->file_faults ||
+	    (inspector->batches && strcmp(basename(input->path), "bootstrap.checkpoint") == 0))
+		return;
+	cf_inspect_fault(inspector, &(struct cf_place){.at = input->stream.base}, &(struct kw_slice){0}, "",
+			 KW_NO_SNAPSHOT_FOOTER, 0);
+}
+
 static void show_segment(struct cf_inspector *inspector, struct cf_input *input, struct kt_err *err)
 {
 	int64_t base = input->name.base_offset;
@@ -179,8 +197,10 @@ static void show_segment(struct cf_inspector *inspector, struct cf_input *input,
 	if (recovery_known && (inspector->faults > 0 || (inspector->asked && inspector->asked->detailed)))
 		cf_inspect_recovery(inspector, &it.recovery,
 				    stream->at_end || !stream->size ? stream->base + stream->window.n : stream->size);
-	if (!err->code)
+	if (!err->code) {
+		check_footer(&it);
 		cf_inspect_companions(inspector, &it.companions);
+	}
 	cf_companions_fini(&it.companions);
 }
 

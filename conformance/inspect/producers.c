@@ -2,10 +2,7 @@
 #include <inttypes.h>
 
 #include "conformance/inspect/indexes.h"
-#include "kw_messages.h"
-
-/* Source: ProducerStateManager.readSnapshot (Kafka 4.4.0): version, CRC-32C of what follows it, producers. */
-enum { SNAPSHOT_VERSION = 1, CRC_AT = 2, PRODUCERS_AT = 6 };
+#include "lib/logdir/snapshot.h"
 
 static void show_producer(struct cf_inspector *inspector, const struct kw_ProducerSnapshot_ProducerEntry *entry)
 {
@@ -24,51 +21,24 @@ static void show_producer(struct cf_inspector *inspector, const struct kw_Produc
 		     text, false);
 }
 
-static void check_snapshot(struct cf_inspector *inspector, const struct cf_beside *beside,
-			   const struct kw_ProducerSnapshot *snapshot, size_t used)
-{
-	const struct kw_slice *bytes = &beside->bytes;
-	uint32_t computed = kw_crc32c(0, bytes->p + PRODUCERS_AT, bytes->n - PRODUCERS_AT);
-	char text[120];
-
-	if (snapshot->crc != computed) {
-		snprintf(text, sizeof text, "stored CRC is %08x, computed CRC is %08x", snapshot->crc, computed);
-		cf_beside_fault(inspector, beside, CRC_AT, 4, text);
-	}
-	if (CRC_AT + used < bytes->n)
-		cf_beside_fault(inspector, beside, CRC_AT + used, bytes->n - CRC_AT - used,
-				"unexpected bytes after the last producer entry");
-}
-
 static void show_snapshot(struct cf_inspector *inspector, const struct cf_beside *beside, struct kw_arena *arena)
 {
 	const struct kw_slice *bytes = &beside->bytes;
 	struct cf_place place = {0, bytes->n, false, bytes->n == 0};
-	struct kw_ProducerSnapshot *snapshot = NULL;
-	int version = bytes->n >= CRC_AT ? (int16_t)kw_rd16(bytes->p) : -1;
-	struct kt_err err = {0};
-	size_t used = 0;
-	void *decoded;
+	struct kw_producer_file file = kw_producer_file_parse(*bytes, arena);
+	const struct kw_ProducerSnapshot *snapshot = file.snapshot;
 	char text[120];
 
-	if (bytes->n < CRC_AT)
-		kt_fail(&err, KT_EVERSION, "the producer snapshot is %s", bytes->n ? "truncated" : "empty");
-	else if (version != SNAPSHOT_VERSION)
-		kt_fail(&err, KT_EVERSION,
-			"the producer snapshot has version %d, but Kafka supports only version 1", version);
-	else if (kw_decode(&kw_msg_ProducerSnapshot, version, bytes->p + CRC_AT, bytes->n - CRC_AT, arena, &decoded,
-			   &used, &err) == 0)
-		snapshot = decoded;
 	snprintf(text, sizeof text, "producer state up to offset %" PRId64 " (exclusive); producers: %d",
 		 beside->first_offset, snapshot ? snapshot->producerEntries.n : 0);
 	cf_tree_open(&inspector->tree, &place, beside->name, text);
 	for (int32_t i = 0; snapshot && i < snapshot->producerEntries.n && beside->entries; i++)
 		show_producer(inspector, &snapshot->producerEntries.v[i]);
-	if (snapshot)
-		check_snapshot(inspector, beside, snapshot, used);
-	else
-		cf_beside_fault(inspector, beside, err.code == KT_EVERSION ? 0 : CRC_AT + err.offset,
-		      err.code == KT_EVERSION ? 2 : 1, err.text);
+	if (file.fault.code)
+		cf_beside_fault(inspector, beside, file.fault_at, file.fault_size, file.fault.text);
+	if (snapshot && file.end < bytes->n)
+		cf_beside_fault(inspector, beside, file.end, bytes->n - file.end,
+				"unexpected bytes after the last producer entry");
 	cf_tree_close(&inspector->tree);
 }
 

@@ -5,7 +5,6 @@
 
 #include "lib/text/array.h"
 #include "lib/wire/control.h"
-#include "lib/wire/record_time.h"
 
 enum { ALWAYS_KEPT = 1 << 16 };
 
@@ -21,28 +20,17 @@ static int see_marker(void *arg, int32_t index, const struct kw_item *item)
 
 static void read_batch(const struct kw_entry *entry, struct cf_batch_place *place)
 {
-	struct kw_batch batch;
-	struct kw_legacy message;
+	struct kw_stored batch = kw_stored_parse(entry->p, entry->size, entry->at);
+	bool is_v2 = entry->magic >= 2 && entry->size >= KW_B_RECORDS;
 	enum kw_walk why;
 
 	*place = (struct cf_batch_place){.at = entry->at,
 					 .first = entry->offset,
-					 .last = entry->offset,
-					 .producerId = -1,
-					 .leaderEpoch = -1,
-					 .maxTimestamp = KW_NO_TIMESTAMP};
-	if (entry->magic < 2) {
-		if (kw_legacy_parse(entry->p, entry->size, &message, NULL) == 0)
-			place->maxTimestamp = message.timestamp;
-		return;
-	}
-	if (kw_batch_parse(entry->p, entry->size, &batch, NULL))
-		return;
-	place->last = kw_record_offset(&batch, batch.lastOffsetDelta);
-	place->maxTimestamp = batch.maxTimestamp;
-	place->producerId = batch.producerId;
-	place->leaderEpoch = batch.partitionLeaderEpoch;
-	if (batch.attributes & KW_A_CONTROL)
+					 .last = is_v2 ? batch.last : entry->offset,
+					 .producerId = is_v2 ? batch.producer_id : -1,
+					 .leaderEpoch = is_v2 ? batch.leader_epoch : -1,
+					 .maxTimestamp = batch.max_timestamp};
+	if (is_v2 && batch.attributes & KW_A_CONTROL)
 		kw_entry_walk(entry, NULL, see_marker, &place->abort, &why, NULL);
 }
 

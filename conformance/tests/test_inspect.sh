@@ -41,6 +41,10 @@ unhex <"$data/kafka-4.4.0-snapshot.hex" >"$snapshot"
 expect 0 'a snapshot' inspect "$snapshot"
 says 'SNAPSHOT_HEADER'
 says '3 batches, 8 records, nothing wrong$'
+: >"$dir/empty.checkpoint"
+expect 1 'an empty snapshot' inspect "$dir/empty.checkpoint"
+says 'ends without its footer record$'
+rm "$dir/empty.checkpoint"
 cat >"$dir/xxd.txt" <<-'X'
 	00000000: 0000 0019 0003 0001 0000 0007 0002 6d65  ..............me
 	00000010: 0000 0002 0003 6162 6300 0264 65         ......abc..de

@@ -6,6 +6,7 @@
 #include "lib/wire/control.h"
 #include "lib/wire/input/log_dir.h"
 #include "lib/logdir/image.h"
+#include "lib/logdir/snapshot.h"
 #include "lib/logdir/steps.h"
 
 enum { OFFSET_DIGITS = 20, EPOCH_DIGITS = 10 };
@@ -122,7 +123,7 @@ static void replay_snapshot(struct replay *replay)
 	struct kw_report *report = &replay->log->report;
 	struct kw_scan scan = {.limit = INT64_MAX, .visit = kw_replay_batch, .arg = &replay->records};
 	struct kw_reader reader;
-	char text[300] = "the metadata snapshot ends without its footer record";
+	char text[300] = KW_NO_SNAPSHOT_FOOTER;
 	bool is_cut = true;
 
 	if (kw_reader_open(&reader, replay->snapshot, replay->log->err) == 0)

@@ -6,9 +6,10 @@
 #include "lib/text/file.h"
 #include "lib/wire/compress.h"
 #include "lib/wire/control.h"
+#include "lib/logdir/snapshot.h"
 #include "lib/logdir/steps.h"
 
-enum { SNAPSHOT_VERSION = 1, CRC_AT = 2, PRODUCERS_AT = 6, FILE_MAX = 256 << 20 };
+enum { FILE_MAX = 256 << 20 };
 
 struct kw_transaction *kw_transactions_of(struct kw_transactions *transactions, int64_t producer_id)
 {
@@ -103,20 +104,15 @@ void kw_transactions_read_index(struct kw_transactions *transactions, const char
 
 const struct kw_ProducerSnapshot *kw_read_producer_snapshot(const char *dir, int64_t offset, struct kw_arena *arena)
 {
-	const struct kw_ProducerSnapshot *snapshot = NULL;
+	struct kw_producer_file file;
 	struct kt_err ignored = {0};
 	char *content = NULL;
-	void *decoded;
-	size_t n = 0, used;
+	size_t n = 0;
 
 	kt_file_read(KW_PATH_IN(dir, KW_OFFSET_NAME(offset, ".snapshot")), FILE_MAX, &content, &n, &ignored);
-	if (content && n >= PRODUCERS_AT && kw_rd16((uint8_t *)content) == SNAPSHOT_VERSION &&
-	    kw_rd32((uint8_t *)content + CRC_AT) == kw_crc32c(0, content + PRODUCERS_AT, n - PRODUCERS_AT) &&
-	    kw_decode(&kw_msg_ProducerSnapshot, SNAPSHOT_VERSION, (uint8_t *)content + CRC_AT, n - CRC_AT, arena,
-		      &decoded, &used, NULL) == 0)
-		snapshot = decoded;
+	file = kw_producer_file_parse((struct kw_slice){(uint8_t *)content, content ? n : 0}, arena);
 	free(content);
-	return snapshot;
+	return file.fault.code ? NULL : file.snapshot;
 }
 
 bool kw_transactions_read_snapshot(struct kw_transactions *transactions, const char *dir, int64_t offset,
