@@ -35,6 +35,7 @@ static const char *host_option(const struct kassay_host *host, const char *optio
 	const char *const shortcuts[][2] = {{"registry", options->registry},
 					    {"schemas", options->schemas},
 					    {"schema.file", options->schema},
+					    {"apicurio.framing", "true"},
 					    {"reader.schema.file", options->reader_schema},
 					    {"registry.config.file", options->command_config}};
 	char name[NAME_SIZE];

@@ -36,7 +36,7 @@ void cf_key_format_sample(struct cf_key_format *format, const struct kp_catalog 
 	struct kp_tag tag;
 	bool plausible = kp_tag_guess(key, &tag), first = format->sampled++ == 0, known;
 	bool doubtful = plausible ? !tag.in_header && key->data.n == sizeof(int64_t)
-				  : kp_tag_read(key, &tag, NULL, 0) && tag.id.is_guid;
+				  : kp_tag_read(key, &tag, NULL, 0) && (tag.id.is_guid || tag.framing == KP_APICURIO);
 	struct kp_result result;
 	enum kp_verdict verdict;
 

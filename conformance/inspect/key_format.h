@@ -18,6 +18,7 @@ struct cf_id_search {
 	bool found;
 	int misses;
 	struct kp_id last, lowest; /* that were missed */
+	int64_t tagged, apicurio;  /* sampled parts with an id, and those of them with Apicurio's framing */
 };
 
 struct cf_key_format {

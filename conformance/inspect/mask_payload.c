@@ -97,6 +97,13 @@ static void add_part(struct cf_payload_mask *mask, const struct original *origin
 	kp_mask_add(&mask->masker, &result.type, (uint8_t *)payload, n);
 }
 
+static bool names_schema(struct kw_str header)
+{
+	return kw_str_is(header, KP_KEY_HEADER) || kw_str_is(header, KP_VALUE_HEADER) ||
+	       (header.n > (int32_t)strlen(KP_APICURIO_HEADERS) &&
+		memcmp(header.s, KP_APICURIO_HEADERS, strlen(KP_APICURIO_HEADERS)) == 0);
+}
+
 void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_fields *fields, size_t size)
 {
 	struct kw_header *headers = calloc(fields->nheaders > 0 ? (size_t)fields->nheaders : 1, sizeof *headers);
@@ -112,7 +119,7 @@ void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_field
 		struct kw_header *header = &headers[item.nheaders];
 
 		*header = (struct kw_header){{(const char *)name.p, name.n}, cf_cursor_field(&cursor).bytes};
-		if (kw_str_is(header->key, KP_KEY_HEADER) || kw_str_is(header->key, KP_VALUE_HEADER))
+		if (names_schema(header->key))
 			continue;
 		if (header->value.n > 0)
 			kp_mask_add(&mask->masker, NULL, (uint8_t *)header->value.p, (size_t)header->value.n);

@@ -185,6 +185,37 @@ static bool doubts_catalog(const struct cf_payloads *payloads, const struct cf_r
 	       !(format && format->ids[strcmp(verdict->part, "key") == 0].found);
 }
 
+static bool looks_like_apicurio(const struct kp_tag *tag)
+{
+	return tag->framing == KP_APICURIO || kp_has_apicurio_name(tag->rest);
+}
+
+/* The catalog reads Confluent's and Apicurio's framings, but a consumer is set up for the one that most records have.
+ */
+static bool report_odd_framing(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
+			       struct cf_reporter *reporter)
+{
+	const struct cf_key_format *format = key_format_of(payloads, record->origin->topic);
+	struct kp_part part = kv_record_part(&record->view, is_key);
+	struct kp_result result;
+	struct kp_tag tag;
+	char reason[100];
+	bool is_usual;
+
+	if (!format || format->ids[is_key].tagged == 0 || part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
+		return false;
+	is_usual = 2 * format->ids[is_key].apicurio > format->ids[is_key].tagged;
+	if (looks_like_apicurio(&tag) == is_usual || (is_key && !cf_key_format_has_schemas(format)))
+		return false;
+	cf_payloads_resolve(payloads, record, is_key, &result);
+	if (!result.type.schema || (result.framing == KP_APICURIO) == is_usual)
+		return false;
+	snprintf(reason, sizeof reason, "the %s has %s's framing, unlike most %ss of the topic", kp_part_name(&part),
+		 kp_framing_names[result.framing], kp_part_name(&part));
+	report(record, kp_part_name(&part), reason, false, KP_FOREIGN_FRAMING, reporter);
+	return true;
+}
+
 /* Unlike a broker it goes on after a rejection, but reports each part once. It takes the consumer's view: what a
  * deserializer reads is valid, and what the validator could not decide is unchecked. */
 static int check_record(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter,
@@ -230,6 +261,9 @@ static int check_record(struct cf_payloads *payloads, const struct cf_record *re
 		report(record, verdict.part, text, unchecked, verdict.cause, reporter);
 		result = worse(result, unchecked);
 	}
+	for (int which = CF_KEYS; which >= CF_VALUES && result == KASSAY_OK && payloads->checks.catalog; which--)
+		if (report_odd_framing(payloads, record, which == CF_KEYS, reporter))
+			result = KASSAY_REFUSE;
 	if (result == KASSAY_OK && reporter->passed)
 		reporter->passed(reporter);
 	pass->fitting += result == KASSAY_OK && !odd && record->item->value.n >= 0;
@@ -378,7 +412,11 @@ static void sample_id(const struct sample *sample, const struct cf_record *recor
 	struct kp_tag tag;
 	bool is_lowest;
 
-	if (search->found || part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
+	if (part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
+		return;
+	search->tagged++;
+	search->apicurio += looks_like_apicurio(&tag);
+	if (search->found)
 		return;
 	is_lowest = search->misses == 0 || kp_id_compare(&tag.id, &search->lowest) < 0;
 	if (!is_lowest && (search->misses >= IDS_SAMPLED || kp_id_compare(&tag.id, &search->last) == 0))

@@ -162,6 +162,9 @@ json_t *cf_range_json(const struct cf_range *range)
 
 /* ---- formats ---- */
 
+static const char *const framing_keys[KP_FRAMINGS] = {NULL, "glue", "apicurio"};
+static const char *const id_names[KP_FRAMINGS] = {"schema id", "AWS Glue schema version", "Apicurio schema id"};
+
 static const char *format_of(const struct kp_census *census, const struct kp_group *group)
 {
 	if (*group->schema)
@@ -191,7 +194,7 @@ json_t *cf_formats_json(const struct kp_census *census)
 						: group->id.is_guid ? json_string(kp_id_text(&group->id, id))
 								    : json_integer(group->id.number),
 						"inHeader", group->in_header ? json_true() : NULL, "framing",
-						group->is_glue ? "glue" : NULL, "count", (json_int_t)group->count,
+						framing_keys[group->framing], "count", (json_int_t)group->count,
 						"partition", group->partition, "offset", (json_int_t)group->offset));
 		if (census[which].ungrouped)
 			json_array_append_new(list,
@@ -207,8 +210,8 @@ static void print_group(FILE *out, const struct kp_census *census, const struct 
 
 	fprintf(out, "  %12" PRId64 "  ", group->count);
 	if (group->tagged)
-		fprintf(out, "%s %s%s: ", group->is_glue ? "AWS Glue schema version" : "schema id",
-			kp_id_text(&group->id, id), group->in_header ? " in a header" : "");
+		fprintf(out, "%s %s%s: ", id_names[group->framing], kp_id_text(&group->id, id),
+			group->in_header ? " in a header" : "");
 	fprintf(out, "%s (first at ", format_of(census, group));
 	if (group->partition >= 0)
 		fprintf(out, "partition %d, ", (int)group->partition);

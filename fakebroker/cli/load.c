@@ -11,6 +11,7 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/control/endpoints.h"
 #include "fakebroker/log/import.h"
+#include "lib/payload/registry_pages.h"
 #include "lib/wire/input/incidents.h"
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/input/objects.h"
@@ -363,6 +364,23 @@ static int load_spec(struct load *load, const char *spec, const struct fb_settin
 
 /* ---- --incident ---- */
 
+/* The records are of use without their schemas, so a failure is only a warning. */
+static void serve_schemas(const struct load *load, const struct kt_json *doc)
+{
+	struct fb_cluster *cluster = load->cluster;
+	struct kp_folder folder = {0};
+	struct kt_err why = {0};
+
+	kp_folder_read_carried(&folder, doc, &why);
+	if (!cluster->registry)
+		cluster->registry = json_object();
+	if (kp_pages_add(cluster->registry, &folder, load->topic, &why))
+		fb_log_line(KASSAY_WARN, "cannot serve all schemas of incident %s: %s", load->path, why.text);
+	else if (folder.n > 0)
+		fb_log_line(KASSAY_WARN, "serving its schemas: set schema.registry.url to the control URL + /registry");
+	kp_folder_fini(&folder);
+}
+
 static void serve_incident(struct load *load, const struct kt_json *doc)
 {
 	struct kt_obj root, topic, configs, log;
@@ -405,6 +423,8 @@ static int load_incident(struct load *load)
 		return load->err->code;
 	if (kt_json_load(&doc, is_file ? load->path : shipped, load->err) == 0)
 		serve_incident(load, &doc);
+	if (!load->err->code)
+		serve_schemas(load, &doc);
 	kt_json_fini(&doc);
 	return finish(load);
 }

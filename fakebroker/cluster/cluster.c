@@ -86,6 +86,7 @@ void fb_cluster_free(struct fb_cluster *cluster)
 	free(cluster->topics);
 	free(cluster->topics_by_id);
 	free(cluster->topics_alike);
+	json_decref(cluster->registry);
 	while (cluster->nbrokers)
 		fb_broker_free(cluster->brokers[--cluster->nbrokers]);
 	free(cluster->brokers);

@@ -174,6 +174,7 @@ struct fb_cluster {
 	struct fb_server *server;    /* poked when something changed */
 	struct fb_rules *rules;      /* or NULL */
 	struct fb_scheduler *scheduler; /* rules/scheduler.h; or NULL */
+	json_t *registry;            /* the incidents' schemas, for kp_pages_get(); fixed once loaded; or NULL */
 	struct fb_recorder *recorder; /* or NULL */
 	struct fb_refused *refused;  /* records that validators refused; or NULL */
 	const char *const *plugins;  /* --plugin files, NULL-terminated, or NULL */

@@ -420,7 +420,7 @@ static bool is_partition(const char *rest)
 static const struct endpoint {
 	const char *method, *path;
 	void (*run)(const struct fb_ask *ask, const char *rest, struct fb_answer *answer);
-	const char *params[6];     /* what the query may have */
+	const char *params[6];     /* what the query may have; "*" is anything */
 	bool slow;                 /* it creates or closes what is a plugin's, or waits for other threads */
 	bool (*known)(const char *rest);   /* of a prefix, for other methods: is there such a path? NULL: any is */
 } endpoints[] = {
@@ -453,6 +453,7 @@ static const struct endpoint {
 	{"PUT",    "/v1/profile",     fb_put_profile, {NULL}, true, NULL},
 	{"DELETE", "/v1/profile",     fb_delete_profile, {NULL}, true, NULL},
 	{"GET",    "/v1/metadata-log", get_metadata_log, {"from", "limit", "format"}, false, NULL},
+	{"GET",    "/registry/",      fb_get_registry, {"*"}, false, NULL},
 	{"GET",    "/metrics",        get_metrics,    {NULL}, false, NULL},
 };
 
@@ -482,7 +483,7 @@ static bool know_params(const struct endpoint *e, const struct fb_ask *ask, stru
 		known = false;
 		kt_near_init(&near, param->key);
 		for (int i = 0; i < NPARAMS && e->params[i]; i++) {
-			known |= strcmp(param->key, e->params[i]) == 0;
+			known |= strcmp(param->key, e->params[i]) == 0 || strcmp(e->params[i], "*") == 0;
 			kt_near_offer(&near, e->params[i]);
 		}
 		if (known)

@@ -79,6 +79,8 @@ fb_endpoint_fn fb_get_rules, fb_put_rule, fb_delete_rule, fb_delete_rules, fb_po
 fb_endpoint_fn fb_get_advertised, fb_put_advertised;
 /* profiling.c */
 fb_endpoint_fn fb_put_profile, fb_delete_profile;
+/* registry.c */
+fb_endpoint_fn fb_get_registry;
 /* status.c */
 json_t *fb_status_json(struct fb_cluster *cluster);
 /* The heap in use, and the part of it that the logs hold. */

@@ -102,15 +102,38 @@ static enum kp_verdict reject_id(const struct kp_part *part, const struct kp_tag
 {
 	char id[KP_ID_TEXT_SIZE];
 
-	result->cause = tag->is_glue ? KP_FOREIGN_FRAMING : KP_UNKNOWN_ID;
+	result->cause = tag->framing == KP_CONFLUENT ? KP_UNKNOWN_ID : KP_FOREIGN_FRAMING;
 	kp_id_text(&tag->id, id);
-	if (tag->is_glue)
-		return conclude(
-			result, KP_INVALID,
-			"the %s has AWS Glue's framing and the unknown schema version %s; name a schema file after it",
-			kp_part_name(part), id);
+	if (tag->framing != KP_CONFLUENT)
+		return conclude(result, KP_INVALID,
+				"the %s has %s's framing and the unknown schema %s %s; name a schema file after it",
+				kp_part_name(part), kp_framing_names[tag->framing],
+				tag->framing == KP_GLUE ? "version" : "id", id);
 	return conclude(result, KP_INVALID, "the %s has the unknown schema id %s (%s)", kp_part_name(part), id,
 			tag->in_header ? "in the record header" : "at byte 1");
+}
+
+/* Sets the Protobuf messages that the part may be, and moves *rest past the bytes that select them. */
+static void find_messages(const struct kp_proto_message *file, struct found *found, struct kw_slice *rest,
+			  struct kp_result *result)
+{
+	const struct kp_tag *tag = &found->tag;
+
+	/* Apicurio also writes a name after an id of 4 bytes. */
+	if (tag->framing == KP_CONFLUENT) {
+		found->nmessages = kp_indexes_read(file, rest, found->messages);
+		if (found->nmessages || tag->in_header || !kp_has_apicurio_name(tag->rest))
+			return;
+		result->framing = KP_APICURIO;
+		*rest = tag->rest;
+	}
+	if (tag->framing == KP_GLUE)
+		found->messages[0] = tag->compressed ? NULL : kp_glue_message_read(file, rest);
+	else if (tag->in_header)
+		found->messages[0] = file->nnested == 1 ? file->nested[0] : NULL;
+	else
+		found->messages[0] = kp_apicurio_message_read(file, rest);
+	found->nmessages = found->messages[0] != NULL;
 }
 
 static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part,
@@ -119,24 +142,18 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 	const struct kp_schema *schema;
 	enum kp_verdict verdict = KP_INVALID;
 	char why[400], id[KP_ID_TEXT_SIZE];
-	const char *apicurio = kp_apicurio_framing(part);
 	struct kw_slice rest;
 	bool local;
 
-	if (apicurio) {
-		result->cause = KP_FOREIGN_FRAMING;
-		return conclude(result, KP_INVALID,
-				"the %s has Apicurio's schema id %s, a framing that is not supported",
-				kp_part_name(part), apicurio);
-	}
 	if (!(result->tagged = kp_tag_read(part, &found->tag, result->reason, sizeof result->reason)))
 		return KP_INVALID;
 	result->id = found->tag.id;
+	result->framing = found->tag.framing;
 	result->compressed = found->tag.compressed;
 	rest = found->tag.rest;
 	result->payload_at = found->tag.in_header ? 0 : (size_t)part->data.n - rest.n;
 	local = (schema = kp_folder_find(&catalog->folder, &result->id));
-	if (!local && catalog->registry && !found->tag.is_glue)
+	if (!local && catalog->registry && result->framing == KP_CONFLUENT)
 		verdict = kp_registry_schema(catalog->registry, &result->id, topic, part->is_key, &schema, why,
 					     sizeof why);
 	if (!schema && verdict != KP_INVALID)
@@ -148,9 +165,10 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 	result->type.strict = catalog->strict;
 	result->type.logical = catalog->logical;
 	result->type.portable = catalog->portable;
-	result->type.framed = !found->tag.is_glue;
-	found->nmessages =
-		schema->proto && !found->tag.is_glue ? kp_indexes_read(schema->proto, &rest, found->messages) : 0;
+	result->type.framed = result->framing == KP_CONFLUENT;
+	found->nmessages = 0;
+	if (schema->proto)
+		find_messages(schema->proto, found, &rest, result);
 	if (found->nmessages) {
 		result->type.message = found->messages[0];
 		result->payload_at = found->tag.in_header ? 0 : (size_t)part->data.n - rest.n;
@@ -178,7 +196,9 @@ static bool lacks_indexes(const struct kp_part *part, const struct found *found,
 	const struct kp_proto_message *file = result->type.schema->proto;
 	struct kp_fault ignored;
 
-	for (size_t i = 0; file && !found->tag.in_header && i < file->nnested && i < MESSAGES_TRIED; i++) {
+	for (size_t i = 0; file && result->framing == KP_CONFLUENT && !found->tag.in_header && i < file->nnested &&
+			   i < MESSAGES_TRIED;
+	     i++) {
 		if (kp_proto_check(file->nested[i], true, found->tag.rest.p, found->tag.rest.n, NULL, &ignored)) {
 			result->type.message = file->nested[i];
 			result->payload_at = (size_t)part->data.n - found->tag.rest.n;
@@ -242,11 +262,11 @@ static enum kp_verdict reject_payload(const struct kp_part *part, const struct k
 			kp_fault_line(fault, result->compressed ? 0 : result->payload_at, line, sizeof line), hint);
 }
 
-static enum kp_verdict reject_framing(const struct kp_part *part, const char *owner, struct kp_result *result)
+static enum kp_verdict reject_apicurio(const struct kp_part *part, enum kp_cause cause, const char *detail,
+				       struct kp_result *result)
 {
-	result->cause = KP_UNDECIDED;
-	return conclude(result, KP_INVALID, "the %s has %s framing of Protobuf, which is not supported",
-			kp_part_name(part), owner);
+	result->cause = cause;
+	return conclude(result, KP_INVALID, "the %s has Apicurio's framing, %s", kp_part_name(part), detail);
 }
 
 static enum kp_verdict check_compressed(const struct kp_catalog *catalog, const struct kp_part *part,
@@ -255,9 +275,17 @@ static enum kp_verdict check_compressed(const struct kp_catalog *catalog, const 
 	struct kp_fault fault;
 	struct kw_buf data;
 	bool ok = kp_tag_inflate(tag, &data, &fault);
-	struct kp_part inflated = {.is_key = part->is_key, .data = {data.p, (int32_t)data.n}};
+	struct kw_slice rest = {data.p, data.n};
+	struct kp_result inflated = {.type = result->type};
 
-	ok = ok && matches(catalog, &inflated, &(struct kp_result){.type = result->type}, &fault);
+	if (ok && result->type.schema->proto) {
+		inflated.type.message = kp_glue_message_read(result->type.schema->proto, &rest);
+		inflated.payload_at = data.n - rest.n;
+		ok = inflated.type.message || kp_fail(&fault, NULL, 0, "the Protobuf message index is invalid");
+		result->type = ok ? inflated.type : result->type;
+	}
+	ok = ok && matches(catalog, &(struct kp_part){.is_key = part->is_key, .data = {data.p, (int32_t)data.n}},
+			   &inflated, &fault);
 	kw_buf_fini(&data);
 	return ok ? KP_VALID : reject_payload(part, &fault, result);
 }
@@ -268,6 +296,7 @@ static void begin(struct kp_result *result)
 	result->compressed = result->tagged = result->foreign = result->odd_subject = result->unchecked = false;
 	result->type = (struct kp_type){0};
 	result->payload_at = 0;
+	result->framing = KP_CONFLUENT;
 }
 
 enum kp_verdict kp_catalog_check(const struct kp_catalog *catalog, const char *topic, const struct kp_part *part,
@@ -283,12 +312,17 @@ enum kp_verdict kp_catalog_check(const struct kp_catalog *catalog, const char *t
 		return matches(catalog, part, result, &fault) ? KP_VALID : reject_payload(part, &fault, result);
 	}
 	verdict = find_schema(catalog, topic, part, &found, result);
+	if (result->framing == KP_APICURIO && !catalog->apicurio)
+		return reject_apicurio(part, KP_FOREIGN_FRAMING,
+				       "which needs the validator option apicurio.framing=true", result);
 	/* Data that does not match its schema is invalid whatever the subject is. */
 	if (!result->type.schema)
 		return verdict;
-	if (result->type.schema->proto &&
-	    (found.tag.is_glue || (!found.nmessages && kp_has_apicurio_name(found.tag.rest))))
-		return reject_framing(part, found.tag.is_glue ? "AWS Glue's" : "Apicurio's", result);
+	if (result->framing == KP_APICURIO && part->is_avro_json)
+		return reject_apicurio(part, KP_UNDECIDED, "with Avro's JSON encoding, which is not supported", result);
+	if (result->framing == KP_APICURIO && result->type.schema->proto && !found.nmessages)
+		return reject_apicurio(part, KP_UNDECIDED, "and its data does not name a message of the schema",
+				       result);
 	if (result->compressed)
 		return check_compressed(catalog, part, &found.tag, result);
 	if (result->type.schema->proto && found.nmessages == 0)

@@ -12,6 +12,7 @@ struct kp_catalog {
 	struct kp_registry *registry; /* may be NULL */
 	struct kp_reader *reader;     /* of folder.reader, for values; may be NULL */
 	enum kp_strategy strategy;
+	bool apicurio;		 /* accept Apicurio's own framings */
 	bool strict;		 /* Protobuf: reject unknown fields and wrong wire types */
 	bool logical;		 /* Avro: check logical types */
 	bool portable;		 /* JSON: reject valid text that common parsers do not read */
@@ -25,6 +26,7 @@ void kp_catalog_fini(struct kp_catalog *catalog);
 struct kp_result {
 	bool tagged; /* then `id` is set */
 	struct kp_id id;
+	enum kp_framing framing;
 	struct kp_type type; /* its schema is NULL if none was found */
 	enum kp_cause cause; /* unless the verdict is KP_VALID */
 	bool compressed;     /* the payload */

@@ -372,22 +372,28 @@ static void read_carried(struct kp_folder *folder, struct kt_obj *obj)
 	}
 }
 
-static void read_incident(struct kp_folder *folder, const char *file, const char *text, size_t n, struct kt_err *err)
+bool kp_folder_read_carried(struct kp_folder *folder, const struct kt_json *incident, struct kt_err *err)
 {
 	struct kt_obj root, schema;
 	struct kt_arr schemas;
+
+	kt_obj_root(&root, incident, err);
+	if (!kt_obj_array(&root, "schemas", &schemas))
+		return false;
+	while (kt_arr_object(&schemas, &schema))
+		read_carried(folder, &schema);
+	return true;
+}
+
+static void read_incident(struct kp_folder *folder, const char *file, const char *text, size_t n, struct kt_err *err)
+{
 	struct kt_json doc;
 
-	if (kt_json_parse(&doc, file, text, n, err) == 0) {
-		kt_obj_root(&root, &doc, err);
-		if (!kt_obj_array(&root, "schemas", &schemas))
-			kt_fail(err, KT_EUSAGE,
-				"%s is not a folder of schemas, a file of 'ID = FILE' lines, or an "
-				"incident file with schemas",
-				file);
-		while (kt_arr_object(&schemas, &schema))
-			read_carried(folder, &schema);
-	}
+	if (kt_json_parse(&doc, file, text, n, err) == 0 && !kp_folder_read_carried(folder, &doc, err))
+		kt_fail(err, KT_EUSAGE,
+			"%s is not a folder of schemas, a file of 'ID = FILE' lines, or an "
+			"incident file with schemas",
+			file);
 	kt_json_fini(&doc);
 }
 

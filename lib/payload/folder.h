@@ -10,6 +10,7 @@
 
 #include "lib/payload/framing.h"
 #include "lib/payload/schema.h"
+#include "lib/text/json.h"
 
 /* A program's policy for files. NULL means that any file may be read. */
 struct kp_files {
@@ -48,6 +49,8 @@ struct kp_folder {
  * ID.EXTENSION, a file with lines "ID = FILE", or an incident with "schemas". An ID is a number or a GUID. A file that
  * looks like a schema, but has no ID and is not a reference, is an error. */
 int kp_folder_read(struct kp_folder *folder, const char *path, const struct kp_files *files, struct kt_err *err);
+/* Adds the schemas of a parsed incident, unsorted. False if it has no "schemas". */
+bool kp_folder_read_carried(struct kp_folder *folder, const struct kt_json *incident, struct kt_err *err);
 void kp_folder_fini(struct kp_folder *folder);
 const struct kp_schema *kp_folder_find(const struct kp_folder *folder, const struct kp_id *id);
 

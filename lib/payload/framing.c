@@ -14,7 +14,9 @@
 enum { MAGIC_ID = 0, MAGIC_GUID = 1, ID_TAG_SIZE = 5, GUID_TAG_SIZE = 1 + KP_GUID_SIZE };
 enum { MAGIC_GLUE = 3, GLUE_PLAIN = 0, GLUE_ZLIB = 5, GLUE_TAG_SIZE = 2 + KP_GUID_SIZE };
 enum { INFLATED_MAX = 16 << 20, INFLATE_STEP = 16 << 10 };
-enum { APICURIO_TAG_SIZE = 1 + sizeof(int64_t), APICURIO_NAME_TAG = 0x0a };
+enum { APICURIO_TAG_SIZE = 1 + sizeof(int64_t), APICURIO_NAME_TAG = 0x0a, APICURIO_NAME_AT = 3 };
+
+const char *const kp_framing_names[] = {"Confluent", "AWS Glue", "Apicurio"};
 
 bool kp_id_parse(const char *text, struct kp_id *id)
 {
@@ -87,10 +89,28 @@ static bool read_glue(struct kw_bytes data, struct kp_tag *tag)
 	if (data.n < GLUE_TAG_SIZE || data.p[0] != MAGIC_GLUE || (data.p[1] != GLUE_PLAIN && data.p[1] != GLUE_ZLIB))
 		return false;
 	*tag = (struct kp_tag){.id.is_guid = true,
-			       .is_glue = true,
+			       .framing = KP_GLUE,
 			       .compressed = data.p[1] == GLUE_ZLIB,
 			       .rest = {data.p + GLUE_TAG_SIZE, (size_t)(data.n - GLUE_TAG_SIZE)}};
 	memcpy(tag->id.guid, data.p + 2, KP_GUID_SIZE);
+	return true;
+}
+
+/* No registry assigns the id 0, which the upper half of an 8-byte id looks like. */
+static bool read_apicurio(const struct kp_part *part, struct kp_tag *tag)
+{
+	const struct kw_bytes data = part->data;
+	bool in_header = part->apicurio_id.n == sizeof(int64_t);
+	uint64_t id;
+
+	if (!in_header && (data.n < APICURIO_TAG_SIZE || *data.p != MAGIC_ID))
+		return false;
+	id = kw_rd64(in_header ? part->apicurio_id.p : data.p + 1);
+	if (id == 0 || id > UINT32_MAX)
+		return false;
+	*tag = (struct kp_tag){.id.number = (uint32_t)id, .in_header = in_header, .framing = KP_APICURIO};
+	if (!in_header)
+		tag->rest = (struct kw_slice){data.p + APICURIO_TAG_SIZE, (size_t)(data.n - APICURIO_TAG_SIZE)};
 	return true;
 }
 
@@ -99,6 +119,8 @@ bool kp_tag_read(const struct kp_part *part, struct kp_tag *tag, char *reason, s
 	struct kw_bytes bytes = part->header.n >= 0 ? part->header : part->data;
 	int32_t n = bytes.n > 0 && *bytes.p == MAGIC_GUID ? GUID_TAG_SIZE : ID_TAG_SIZE;
 
+	if (part->header.n < 0 && read_apicurio(part, tag))
+		return true;
 	if (bytes.n < n || *bytes.p > MAGIC_GUID) {
 		if (part->header.n < 0 && read_glue(bytes, tag))
 			return true;
@@ -135,21 +157,7 @@ bool kp_tag_inflate(const struct kp_tag *tag, struct kw_buf *out, struct kp_faul
 	return rc == Z_STREAM_END || kp_fail(fault, NULL, 0, "the zlib stream is corrupt or truncated");
 }
 
-/* ---- Apicurio ---- */
-
-/* No registry assigns the id 0, which the upper half of an 8-byte id looks like. */
-const char *kp_apicurio_framing(const struct kp_part *part)
-{
-	const uint8_t *p = part->data.p;
-
-	if (part->header.n >= 0)
-		return NULL;
-	if (part->has_apicurio_header)
-		return "in a record header";
-	if (part->data.n >= APICURIO_TAG_SIZE && *p == MAGIC_ID && kw_rd32(p + 1) == 0 && kw_rd32(p + ID_TAG_SIZE) > 0)
-		return "of 8 bytes";
-	return NULL;
-}
+/* ---- Protobuf messages ---- */
 
 /* The name is field 1 of a message that has its size in front. Names that need two bytes for it are not recognized. */
 bool kp_has_apicurio_name(struct kw_slice rest)
@@ -158,7 +166,32 @@ bool kp_has_apicurio_name(struct kw_slice rest)
 	       isalpha(rest.p[3]);
 }
 
-/* ---- message indexes ---- */
+const struct kp_proto_message *kp_apicurio_message_read(const struct kp_proto_message *file, struct kw_slice *rest)
+{
+	const struct kp_proto_message *message;
+	char name[UINT8_MAX + 1];
+	size_t size;
+
+	if (!kp_has_apicurio_name(*rest))
+		return NULL;
+	size = 1 + (size_t)rest->p[0];
+	snprintf(name, sizeof name, "%.*s", (int)(size - APICURIO_NAME_AT), (const char *)rest->p + APICURIO_NAME_AT);
+	message = kp_proto_find(file, name);
+	if (message)
+		*rest = (struct kw_slice){rest->p + size, rest->n - size};
+	return message;
+}
+
+const struct kp_proto_message *kp_glue_message_read(const struct kp_proto_message *file, struct kw_slice *rest)
+{
+	uint32_t index = 0;
+	int used = rest->n > 0 ? kw_get_uvarint(rest->p, rest->p + rest->n, &index) : 0;
+
+	if (used <= 0 || index >= file->nmessages)
+		return NULL;
+	*rest = (struct kw_slice){rest->p + used, rest->n - (size_t)used};
+	return file->by_name[index];
+}
 
 static const struct kp_proto_message *nested_at(const struct kp_proto_message *outer, int32_t index, bool count_maps)
 {

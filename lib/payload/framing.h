@@ -5,7 +5,8 @@
  * deserializers, a header decides whenever it is present, and the data then has no prefix.
  *
  * AWS Glue's prefix is the byte 3, a compression byte and the UUID of a schema version, which is treated as a GUID.
- * Apicurio's own framings are only recognized, because its ids need not be those of its Confluent-compatible API.
+ * Apicurio's own id has 8 bytes, after the byte 0 or in a header. It need not be the id of its Confluent-compatible
+ * API, so only a folder can supply the schema.
  */
 #ifndef KASSAY_PAYLOAD_FRAMING_H
 #define KASSAY_PAYLOAD_FRAMING_H
@@ -14,6 +15,7 @@
 #include "lib/wire/buf.h"
 #include "lib/wire/types.h"
 
+#define KP_APICURIO_HEADERS "apicurio."
 #define KP_KEY_HEADER "__key_schema_id"
 #define KP_VALUE_HEADER "__value_schema_id"
 
@@ -36,8 +38,9 @@ int kp_id_compare(const void *a, const void *b);
 struct kp_part {
 	bool is_key;
 	struct kw_bytes data;
-	struct kw_bytes header;	  /* the value of its schema id header; null if there is none */
-	bool has_apicurio_header; /* with its schema id */
+	struct kw_bytes header;	     /* the value of its schema id header; null if there is none */
+	struct kw_bytes apicurio_id; /* the same of Apicurio; its p is NULL if there is none */
+	bool is_avro_json;	     /* an Apicurio header declares Avro's JSON encoding */
 };
 
 static inline const char *kp_part_name(const struct kp_part *part)
@@ -45,18 +48,21 @@ static inline const char *kp_part_name(const struct kp_part *part)
 	return part->is_key ? "key" : "value";
 }
 
+enum kp_framing { KP_CONFLUENT, KP_GLUE, KP_APICURIO, KP_FRAMINGS };
+/* "Confluent", ... */
+extern const char *const kp_framing_names[];
+
 struct kp_tag {
 	struct kp_id id;
 	bool in_header;
-	bool is_glue, compressed; /* only Glue compresses, with zlib */
-	struct kw_slice rest;	  /* of the header or the data, after the id */
+	enum kp_framing framing;
+	bool compressed;      /* only Glue compresses, with zlib */
+	struct kw_slice rest; /* of the header or the data, after the id */
 };
 
 /* False, with a reason such as "the value begins with ...", if the part has no tag. reason may be NULL. */
 bool kp_tag_read(const struct kp_part *part, struct kp_tag *tag, char *reason, size_t size);
 
-/* If the part's schema id is in one of Apicurio's own forms, says where: "in a record header". Otherwise NULL. */
-const char *kp_apicurio_framing(const struct kp_part *part);
 /* Whether the bytes after a Protobuf schema's id begin with a message's name, which Apicurio writes instead of indexes.
  */
 bool kp_has_apicurio_name(struct kw_slice rest);
@@ -68,5 +74,8 @@ bool kp_tag_inflate(const struct kp_tag *tag, struct kw_buf *out, struct kp_faul
  * how many, 0 if the indexes are invalid. */
 size_t kp_indexes_read(const struct kp_proto_message *file, struct kw_slice *rest,
 		       const struct kp_proto_message *messages[2]);
+/* The same for AWS Glue's single index, and for Apicurio's message name. NULL if there is no such message. */
+const struct kp_proto_message *kp_glue_message_read(const struct kp_proto_message *file, struct kw_slice *rest);
+const struct kp_proto_message *kp_apicurio_message_read(const struct kp_proto_message *file, struct kw_slice *rest);
 
 #endif

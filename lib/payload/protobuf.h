@@ -7,8 +7,8 @@
 #define KASSAY_PAYLOAD_PROTOBUF_H
 
 #include "lib/payload/fault.h"
+#include "lib/payload/sources.h"
 
-struct kp_sources;
 struct kt_err;
 
 enum { KP_PROTO_DEPTH = 100, KP_PROTO_DENSE = 64 };
@@ -69,6 +69,8 @@ struct kp_proto_message {
 	uint64_t required_bits;			/* all 64 if there are as many required fields or more */
 	const struct kp_proto_message **nested; /* in the order of the descriptor, with map entries */
 	size_t nnested;
+	const struct kp_proto_message **by_name; /* of a file: its messages at any depth, sorted by their full names */
+	size_t nmessages;
 	bool is_map_entry;
 	bool has_required; /* at any depth */
 };
@@ -78,6 +80,9 @@ struct kp_proto_message {
 const struct kp_proto_message *kp_proto_compile(struct kp_sources *sources, struct kt_err *err);
 /* Adds the files of a binary FileDescriptorSet or FileDescriptorProto to empty sources, the last file first. */
 int kp_proto_add_descriptors(struct kp_sources *sources, const char *p, size_t n, struct kt_err *err);
+
+/* A source as a binary FileDescriptorProto without custom options, in the arena. Empty on error. */
+struct kw_slice kp_proto_descriptor(const struct kp_source *source, struct kw_arena *arena);
 
 /* With `strict`, unknown fields and wrong wire types are faults. p is not NULL; visitor may be. */
 bool kp_proto_check(const struct kp_proto_message *message, bool strict, const uint8_t *p, size_t n,

@@ -17,6 +17,8 @@ static const char *const files[][2] = {
 				 "repeated string tags = 3; }"},
 	{"confluent/type/decimal.proto", DECIMAL},
 	{"confluent/types/decimal.proto", DECIMAL},
+	{"confluent/type/variant.proto", "syntax = 'proto3'; package confluent.type;"
+					 "message Variant { bytes metadata = 1; bytes value = 2; }"},
 	GOOGLE("calendar_period", "enum CalendarPeriod { CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2;"
 				  "FORTNIGHT = 3; MONTH = 4; QUARTER = 5; HALF = 6; YEAR = 7; }"),
 	GOOGLE("color", "import 'google/protobuf/wrappers.proto'; message Color { float red = 1; float green = 2;"

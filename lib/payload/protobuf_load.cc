@@ -192,6 +192,32 @@ const pb::FileDescriptor *well_known(const string &name)
 	return nullptr;
 }
 
+/* This libprotobuf rejects proto3 fields such as ID and id in one message, for the sake of JSON. Later ones accept
+ * them. A suffix keeps them apart, and name_of() removes it. */
+constexpr char CLASH_SUFFIX[] = "_kassay_clash_";
+
+void separate_json_names(pb::DescriptorProto *message)
+{
+	std::set<string> names, folded_names;
+
+	for (pb::FieldDescriptorProto &field : *message->mutable_field()) {
+		string folded;
+
+		for (unsigned char c : field.name())
+			if (c != '_')
+				folded += static_cast<char>(tolower(c));
+		if (names.insert(field.name()).second && !folded_names.insert(folded).second)
+			field.set_name(field.name() + CLASH_SUFFIX + std::to_string(names.size()));
+	}
+	for (pb::DescriptorProto &nested : *message->mutable_nested_type())
+		separate_json_names(&nested);
+}
+
+string name_of(const pb::FieldDescriptor *field)
+{
+	return field->name().substr(0, field->name().find(CLASH_SUFFIX));
+}
+
 struct Linker {
 	kp_sources *sources;
 	kt_err *err;
@@ -205,6 +231,9 @@ struct Linker {
 		for (const string &dependency : file.dependency())
 			if (started.insert(dependency).second)
 				build(dependency, find(name, dependency));
+		if (file.syntax() == "proto3")
+			for (pb::DescriptorProto &message : *file.mutable_message_type())
+				separate_json_names(&message);
 		file.set_name(name.empty() ? "<schema>" : name);
 		const pb::FileDescriptor *built = pool.BuildFileCollectingErrors(file, &errors);
 
@@ -307,7 +336,7 @@ struct Tables {
 	{
 		kp_proto_field field = {};
 
-		field.name = copy(from->name());
+		field.name = copy(name_of(from));
 		field.number = static_cast<uint32_t>(from->number());
 		field.type = static_cast<uint8_t>(from->type());
 		field.wire = static_cast<uint8_t>(wire_type(from->type()));
@@ -361,6 +390,18 @@ struct Tables {
 					work.push_back(user->second);
 	}
 
+	void sort_messages(kp_proto_message *file)
+	{
+		std::vector<const kp_proto_message *> all(file->nested, file->nested + file->nnested);
+
+		for (size_t i = 0; i < all.size(); i++)
+			all.insert(all.end(), all[i]->nested, all[i]->nested + all[i]->nnested);
+		std::sort(all.begin(), all.end(), [](auto *a, auto *b) { return strcmp(a->name, b->name) < 0; });
+		file->nmessages = all.size();
+		file->by_name = allocate<const kp_proto_message *>(all.size());
+		std::copy(all.begin(), all.end(), file->by_name);
+	}
+
 	const kp_proto_message *file_of(const pb::FileDescriptor *from)
 	{
 		auto *file = allocate<kp_proto_message>(1);
@@ -373,6 +414,7 @@ struct Tables {
 		for (size_t i = 0; i < unfilled.size(); i++)
 			fill(unfilled[i], messages[unfilled[i]]);
 		mark_required();
+		sort_messages(file);
 		return file;
 	}
 };
@@ -423,5 +465,17 @@ int kp_proto_add_descriptors(kp_sources *sources, const char *p, size_t n, kt_er
 		return err->code;
 	} catch (const std::exception &exception) {
 		return report(exception, err);
+	}
+}
+
+kw_slice kp_proto_descriptor(const kp_source *source, kw_arena *arena)
+{
+	try {
+		const string binary = parse(source->name, string(source->text, source->n)).SerializeAsString();
+		const char *copy = kw_strndup(arena, binary.data(), binary.size());
+
+		return {reinterpret_cast<const uint8_t *>(copy), copy ? binary.size() : 0};
+	} catch (const std::exception &) {
+		return {};
 	}
 }

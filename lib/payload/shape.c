@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "lib/payload/envelope.h"
 #include "lib/payload/json.h"
 #include "lib/wire/varint.h"
 
@@ -31,8 +32,16 @@ static bool is_random_uuid(const uint8_t *uuid)
 
 bool kp_tag_guess(const struct kp_part *part, struct kp_tag *tag)
 {
-	return kp_tag_read(part, tag, NULL, 0) && (tag->in_header || (tag->is_glue && is_random_uuid(tag->id.guid)) ||
-						   (tag->id.number > 0 && tag->id.number < PLAUSIBLE_ID));
+	if (!kp_tag_read(part, tag, NULL, 0))
+		return false;
+	if (tag->in_header)
+		return true;
+	if (tag->framing == KP_GLUE)
+		return is_random_uuid(tag->id.guid);
+	/* A key that begins with a long, such as a windowed one, looks like an 8-byte id. */
+	if (tag->framing == KP_APICURIO)
+		return !part->is_key && tag->id.number < LOW_ID;
+	return tag->id.number > 0 && tag->id.number < PLAUSIBLE_ID;
 }
 
 static bool is_json(struct kw_slice data)
@@ -83,8 +92,9 @@ static enum kp_shape tagged_shape(const struct kp_tag *tag, struct kw_slice payl
 {
 	if (!tag->compressed && is_json(payload))
 		return KP_SHAPE_JSON;
-	return !tag->is_glue && check_protobuf(payload, !tag->in_header, &(struct kp_fault){0}) ? KP_SHAPE_PROTOBUF
-												: KP_SHAPE_BINARY;
+	return tag->framing == KP_CONFLUENT && check_protobuf(payload, !tag->in_header, &(struct kp_fault){0})
+		       ? KP_SHAPE_PROTOBUF
+		       : KP_SHAPE_BINARY;
 }
 
 static struct kp_group classify(const struct kp_census *census, const struct kp_part *part, struct kw_slice *payload)
@@ -95,7 +105,7 @@ static struct kp_group classify(const struct kp_census *census, const struct kp_
 	group.tagged = part->data.n >= 0 &&
 		       (census->has_schemas ? kp_tag_read(part, &tag, NULL, 0) : kp_tag_guess(part, &tag));
 	group.in_header = group.tagged && tag.in_header;
-	group.is_glue = group.tagged && tag.is_glue;
+	group.framing = group.tagged ? tag.framing : KP_CONFLUENT;
 	group.id = group.tagged ? tag.id : (struct kp_id){0};
 	*payload = payload_of(part, group.tagged ? &tag : NULL);
 	if (group.tagged)
@@ -109,7 +119,7 @@ static struct kp_group classify(const struct kp_census *census, const struct kp_
 
 static bool has_same_tag(const struct kp_group *a, const struct kp_group *b)
 {
-	return a->tagged == b->tagged && a->in_header == b->in_header && a->is_glue == b->is_glue &&
+	return a->tagged == b->tagged && a->in_header == b->in_header && a->framing == b->framing &&
 	       kp_id_compare(&a->id, &b->id) == 0;
 }
 
@@ -121,7 +131,9 @@ struct kp_group *kp_census_add(struct kp_census *census, const struct kp_part *p
 	if (part->data.n >= 0 && census->size != part->data.n)
 		census->size = kp_census_total(census) == 0 ? part->data.n : -1;
 	++*(found.tagged ? &census->tagged : &census->untagged[found.shape]);
-	census->glue += found.is_glue;
+	census->framings[found.framing] += found.tagged;
+	census->bad_envelopes +=
+		found.shape == KP_SHAPE_ENVELOPE && !kp_envelope_check(payload.p, payload.n, &(struct kp_fault){0});
 	census->odd_first += found.shape == KP_SHAPE_TEXT && *payload.p & 1;
 	for (size_t i = 0, at = census->last; i < census->n; i++, at = at + 1 < census->n ? at + 1 : 0) {
 		if (census->groups[at].shape == found.shape && has_same_tag(&census->groups[at], &found)) {
@@ -134,7 +146,7 @@ struct kp_group *kp_census_add(struct kp_census *census, const struct kp_part *p
 		return NULL;
 	}
 	census->groups[census->n] = (struct kp_group){
-		found.id, found.tagged, found.in_header, found.is_glue, found.shape, 1, partition, offset, ""};
+		found.id, found.tagged, found.in_header, found.framing, found.shape, 1, partition, offset, ""};
 	return &census->groups[census->n++];
 }
 
@@ -152,6 +164,11 @@ int64_t kp_census_total(const struct kp_census *census)
 static bool is_json_shape(enum kp_shape shape)
 {
 	return shape == KP_SHAPE_JSON || shape == KP_SHAPE_ENVELOPE;
+}
+
+static bool are_envelopes(const struct kp_census *census)
+{
+	return 2 * census->untagged[KP_SHAPE_ENVELOPE] > kp_census_total(census);
 }
 
 /* Serialized integers and UUIDs can look like anything. */
@@ -200,15 +217,15 @@ static enum kp_shape expected(const struct kp_census *census, const struct kp_gr
 
 	if (shape == KP_SHAPE_NULL || total == 0)
 		return shape;
-	if (kp_census_is_tagged(census) && (!group->tagged || group->is_glue != (2 * census->glue > census->tagged)))
+	if (kp_census_is_tagged(census) && (!group->tagged || 2 * census->framings[group->framing] < census->tagged))
 		return KP_SHAPES;
 	/* Glue compresses record by record. */
-	if (kp_census_is_tagged(census) && group->is_glue)
+	if (kp_census_is_tagged(census) && group->framing == KP_GLUE)
 		return shape;
 	if (kp_census_is_tagged(census))
 		return (usual = usual_payload(census, group)) == KP_SHAPE_BINARY && shape != KP_SHAPE_JSON ? shape
 													   : usual;
-	if (2 * counts[KP_SHAPE_ENVELOPE] > total)
+	if (are_envelopes(census))
 		return KP_SHAPE_ENVELOPE;
 	if (2 * json >= total)
 		return shape == KP_SHAPE_ENVELOPE ? shape : KP_SHAPE_JSON;
@@ -236,7 +253,7 @@ bool kp_census_has_outliers(const struct kp_census *census)
 	for (size_t i = 0; i < census->n; i++)
 		if (is_outlier(census, &census->groups[i]))
 			return true;
-	return false;
+	return census->bad_envelopes > 0 && are_envelopes(census);
 }
 
 const struct kp_group *kp_census_change(const struct kp_census *census, const struct kp_group **first)
@@ -273,8 +290,11 @@ static bool may_be_avro_with_nulls(const struct kp_census *census, const struct 
 {
 	int64_t low = 0;
 
-	if (odd->tagged || odd->shape == KP_SHAPE_EMPTY || census->glue > 0)
+	if (odd->in_header || odd->framing == KP_GLUE || odd->shape == KP_SHAPE_EMPTY || census->framings[KP_GLUE] > 0)
 		return false;
+	/* More nulls pass for an id of 8 bytes. */
+	if (odd->tagged)
+		return true;
 	for (const struct kp_group *group = census->groups; group < census->groups + census->n; group++)
 		if (group->tagged && (group->in_header || group->id.number < LOW_ID))
 			low += group->count;
@@ -298,10 +318,28 @@ static bool is_weak_guess(const struct kp_census *census, const struct kp_group 
 	if (wanted == KP_SHAPE_TEXT && 100 * census->odd_first >= ODD_FIRST_PERCENT * census->untagged[KP_SHAPE_TEXT])
 		return false;
 	for (const struct kp_group *group = census->groups; group < census->groups + census->n; group++)
-		if (!is_json_shape(group->shape) && (!is_tagged || has_same_tag(group, odd)) &&
+		if (!is_json_shape(group->shape) && (!is_tagged || wanted == KP_SHAPES || has_same_tag(group, odd)) &&
 		    is_outlier(census, group))
 			outliers += group->count;
 	return outliers > 1 && 1000 * outliers > RARE_PER_MILLE * kp_census_total(census);
+}
+
+/* If most envelopes fail, they may be another format with the same two members. */
+static bool envelope_differs(const struct kp_census *census, const struct kp_part *part,
+			     struct kp_difference *difference)
+{
+	bool is_common = 2 * census->bad_envelopes > census->untagged[KP_SHAPE_ENVELOPE];
+	struct kp_fault fault;
+	char line[520];
+
+	if (kp_envelope_check(part->data.p, (size_t)part->data.n, &fault))
+		return false;
+	difference->usual = KP_SHAPE_ENVELOPE;
+	difference->cause = is_common || fault.cause == KP_UNDECIDED ? KP_UNDECIDED : KP_OUTLIER;
+	snprintf(difference->reason, sizeof difference->reason,
+		 "the %s is not a valid envelope for Kafka Connect's JsonConverter: %s", kp_part_name(part),
+		 kp_fault_line(&fault, 0, line, sizeof line));
+	return true;
 }
 
 bool kp_census_differs(const struct kp_census *census, const struct kp_part *part, struct kp_difference *difference)
@@ -314,8 +352,10 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	enum kp_shape wanted = expected(census, &group);
 	char line[520], id[KP_ID_TEXT_SIZE];
 	struct kp_fault fault;
-	bool explained, is_scalar;
+	bool explained, is_scalar, may_be_string;
 
+	if (group.shape == KP_SHAPE_ENVELOPE && are_envelopes(census))
+		return envelope_differs(census, part, difference);
 	if (!is_outlier(census, &group))
 		return false;
 	explained = wanted != KP_SHAPES && find_fault(&group, wanted, payload, &fault);
@@ -331,7 +371,9 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	difference->usual = kp_census_is_tagged(census) ? KP_SHAPES : wanted;
 	/* Any JSON parser reads a scalar; only a consumer that maps it to a class fails. */
 	is_scalar = wanted == KP_SHAPE_JSON && !explained && !is_json_shape(group.shape) && !group.tagged;
-	difference->cause = is_scalar || (explained && fault.cause == KP_UNDECIDED) ||
+	/* Every string deserializer reads UTF-8. Java's reads any bytes, and other clients rarely decode keys. */
+	may_be_string = wanted == KP_SHAPE_TEXT && (part->is_key || !explained);
+	difference->cause = is_scalar || may_be_string || (explained && fault.cause == KP_UNDECIDED) ||
 					    is_weak_guess(census, &group, payload, wanted)
 				    ? KP_UNDECIDED
 				    : KP_OUTLIER;
@@ -341,8 +383,8 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 			 "topic; Kafka Connect's JsonConverter fails on it with schemas.enable=true",
 			 name, name);
 	else if (wanted == KP_SHAPES && group.tagged)
-		snprintf(reason, size, "the %s has %s framing, unlike most %ss of the topic", name,
-			 group.is_glue ? "AWS Glue's" : "Confluent's", name);
+		snprintf(reason, size, "the %s has %s's framing, unlike most %ss of the topic", name,
+			 kp_framing_names[group.framing], name);
 	else if (wanted == KP_SHAPE_JSON && !explained && group.shape != KP_SHAPE_JSON)
 		snprintf(reason, size, "the %s is a JSON scalar, but most %ss are objects or arrays", name, name);
 	else if (wanted == KP_SHAPES)

@@ -26,7 +26,8 @@ bool kp_tag_guess(const struct kp_part *part, struct kp_tag *tag);
 /* Keys or values of one schema id, or without one. */
 struct kp_group {
 	struct kp_id id;
-	bool tagged, in_header, is_glue;
+	bool tagged, in_header;
+	enum kp_framing framing;
 	enum kp_shape shape; /* of the payload */
 	int64_t count;
 	int32_t partition; /* of the first one */
@@ -42,10 +43,11 @@ struct kp_census {
 	struct kp_group groups[KP_GROUPS];
 	size_t n, last;
 	int64_t tagged, untagged[KP_SHAPES];
-	int64_t glue;	   /* tagged ones with AWS Glue's framing */
-	int64_t odd_first; /* text whose first byte is odd */
-	int64_t ungrouped; /* tagged ones that found no room */
-	int32_t size;	   /* that all have which are not null; -1 if they differ */
+	int64_t framings[KP_FRAMINGS]; /* of the tagged ones */
+	int64_t bad_envelopes;	       /* that kp_envelope_check() rejects */
+	int64_t odd_first;	       /* text whose first byte is odd */
+	int64_t ungrouped;	       /* tagged ones that found no room */
+	int32_t size;		       /* that all have which are not null; -1 if they differ */
 };
 
 /* Returns the group if it is new, or else NULL. */

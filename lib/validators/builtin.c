@@ -64,15 +64,20 @@ static struct kp_part bare_part(const struct kassay_record *record, bool is_key)
 {
 	struct kassay_bytes data = is_key ? record->key : record->value;
 
-	return (struct kp_part){is_key, {data.data, data.size}, {NULL, -1}, false};
+	return (struct kp_part){.is_key = is_key, .data = {data.data, data.size}, .header.n = -1};
 }
 
-static bool has_apicurio_header(const struct kassay_record *record, bool is_key)
+static void read_apicurio_headers(const struct kassay_record *record, struct kp_part *part)
 {
 	struct kassay_header header;
 
-	return kv_find_header(record, is_key ? "apicurio.key.globalId" : "apicurio.value.globalId", &header) ||
-	       kv_find_header(record, is_key ? "apicurio.key.contentId" : "apicurio.value.contentId", &header);
+	if (!kv_find_header(record, part->is_key ? "apicurio.key.globalId" : "apicurio.value.globalId", &header) &&
+	    !kv_find_header(record, part->is_key ? "apicurio.key.contentId" : "apicurio.value.contentId", &header))
+		return;
+	part->apicurio_id = (struct kw_bytes){header.value.data, header.value.size};
+	part->is_avro_json =
+		kv_find_header(record, part->is_key ? "apicurio.key.encoding" : "apicurio.value.encoding", &header) &&
+		kw_str_is((struct kw_str){(const char *)header.value.data, header.value.size}, "JSON");
 }
 
 struct kp_part kv_record_part(const struct kassay_record *record, bool is_key)
@@ -82,7 +87,8 @@ struct kp_part kv_record_part(const struct kassay_record *record, bool is_key)
 
 	if (kv_find_header(record, is_key ? KP_KEY_HEADER : KP_VALUE_HEADER, &header))
 		part.header = (struct kw_bytes){header.value.data, header.value.size};
-	part.has_apicurio_header = record->header_count > 0 && has_apicurio_header(record, is_key);
+	if (record->header_count > 0)
+		read_apicurio_headers(record, &part);
 	return part;
 }
 
@@ -124,7 +130,7 @@ int kv_check_parts(const struct kv_parts *parts, const char *name, const struct 
 		if (!(parts->part & which))
 			continue;
 		part = (parts->tagged ? kv_record_part : bare_part)(record, which == KV_PART_KEY);
-		has_id = part.header.n >= 0 || part.has_apicurio_header;
+		has_id = part.header.n >= 0 || part.apicurio_id.p;
 		if (part.data.n > 0 || (part.data.n == 0 && has_id && !parts->empty))
 			rc = check(self, &part, verdict);
 		else if (part.data.n < 0 && !parts->nulls)

@@ -182,11 +182,17 @@ int kv_schema_id_create(const struct kassay_host *host, void **instance, struct 
 static int check_id(const void *self, const struct kp_part *part, struct kassay_verdict *verdict)
 {
 	const struct schema_id *allowed = self;
+	struct kp_part confluent = *part;
 	struct kp_tag tag;
 	char text[200];
 
-	if (!kp_tag_read(part, &tag, text, sizeof text))
+	/* Confluent's deserializers ignore Apicurio's header. */
+	confluent.apicurio_id = (struct kw_bytes){0};
+	if (!kp_tag_read(&confluent, &tag, text, sizeof text))
 		return kv_validator_refuse(verdict, "SchemaId: %s", text);
+	/* They also read only the upper half of its 8-byte id. */
+	if (tag.framing == KP_APICURIO)
+		tag.id.number = 0;
 	if (allowed->n && bsearch(&tag.id, allowed->ids, allowed->n, sizeof *allowed->ids, kp_id_compare))
 		return KASSAY_OK;
 	return kv_validator_refuse(verdict, "SchemaId: the %s has schema id %s, which is not allowed%s",
@@ -242,6 +248,8 @@ const struct kassay_option kv_payload_schema_options[] = {
 	{"protobuf.strict", "false", "true: reject unknown Protobuf fields and wrong wire types"},
 	{"avro.logical.types", "true",
 	 "false: ignore Avro logical types (such as uuid or date), and check only their underlying types"},
+	{"apicurio.framing", "false",
+	 "true: also accept Apicurio's own framings, which Confluent's clients cannot read"},
 	{"json.portable", "false",
 	 "true: reject JSON that some parsers cannot read: unpaired surrogates, or over 1,000 levels of nesting"},
 	KV_PART_OPTIONS("false"),
@@ -295,12 +303,13 @@ int kv_payload_schema_create(const struct kassay_host *host, void **instance, st
 	struct kt_err err = {0};
 	int64_t timeout_ms;
 	int strategy;
-	bool strict, logical, portable;
+	bool strict, logical, portable, apicurio;
 
 	if (kv_option_parts(host, false, &parts, why) < 0 ||
 	    kv_option_bool(host, "protobuf.strict", false, &strict, why) < 0 ||
 	    kv_option_bool(host, "avro.logical.types", true, &logical, why) < 0 ||
 	    kv_option_bool(host, "json.portable", false, &portable, why) < 0 ||
+	    kv_option_bool(host, "apicurio.framing", false, &apicurio, why) < 0 ||
 	    kv_option_word(host, "subject.strategy", kp_strategy_names, KP_ANY_STRATEGY, &strategy, why) < 0 ||
 	    kv_option_number(host, "registry.timeout.ms", 1, TIMEOUT_MAX_MS, KP_REGISTRY_TIMEOUT_MS, &timeout_ms, why) <
 		    0 ||
@@ -308,6 +317,7 @@ int kv_payload_schema_create(const struct kassay_host *host, void **instance, st
 		return -1;
 	self->catalog.strategy = (enum kp_strategy)strategy;
 	self->catalog.strict = strict;
+	self->catalog.apicurio = apicurio;
 	self->catalog.logical = logical;
 	self->catalog.portable = portable;
 	if (open_catalog(&self->catalog, host, (int)timeout_ms, &err)) {

@@ -29,7 +29,8 @@ static inline void fuzz_value(struct kp_schema *schema, const uint8_t *p, size_t
 {
 	struct fuzz_value value = {kp_type_of(schema), (uint8_t *)fuzz_text(p, n), n, false};
 	struct kp_masker masker = {.unchanged = fuzz_is_unchanged, .arg = &value};
-	struct kp_catalog catalog = {.folder = {.v = &(struct kp_folder_entry){{.number = 1}, schema}, .n = 1}};
+	struct kp_catalog catalog = {.folder = {.v = &(struct kp_folder_entry){{.number = 1}, schema}, .n = 1},
+				     .apicurio = true};
 	struct kp_part part = {.data = {p, (int32_t)n}, .header.n = -1};
 	json_t *json = kp_decode(&value.type, p, n);
 	static struct kp_census census;
