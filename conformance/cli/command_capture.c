@@ -25,14 +25,14 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "address of a broker in the cluster"),
 	CF_COMMAND_CONFIG_OPTION(&given.command_config),
-	KT_STR(0, "topic", "NAME", &given.topic, "topic to read (required)"),
+	KT_STR('t', "topic", "NAME", &given.topic, "topic to read (required)"),
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "partition to read (default: 0)"),
 	KT_INT64(0, "offset", "N", &given.offset, 0, INT64_MAX,
 		 "start at the batch that contains this offset. Required, except with --to-end, where the default "
 		 "is the log start offset"),
 	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches to capture (default: 1)"),
 	KT_FLAG(0, "to-end", &given.to_end, "instead of --batches, read up to the partition's current end"),
-	KT_STR(0, "out", "FILE", &given.out, "file to write, - for standard output (required)"),
+	KT_STR('o', "out", "FILE", &given.out, "file to write, - for standard output (required)"),
 	KT_END
 };
 
@@ -100,15 +100,16 @@ static int ask(struct kc_cluster *cluster, struct kc_route leader, const struct 
 	       struct cf_query *query, struct kt_err *err)
 {
 	struct cf_share share = {given.topic, false, &query, 1, FETCH_BYTES};
-	int64_t deadline = kc_now_ms() + CF_RETRY_MS;
 	struct kt_err why = {0};
 
-	/* The connection waits out the throttle time. */
-	do
+	cf_share_send(&share, api, cluster, leader, &why);
+	/* The connection first waits out the throttle time. */
+	if (query->code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		cf_share_send(&share, api, cluster, leader, &why);
-	while (query->code == KW_ERR_THROTTLING_QUOTA_EXCEEDED && kc_now_ms() < deadline);
 	if (query->code)
 		kt_fail(&why, KT_EPEER, "%s failed with %s", kw_api_name(api->key), kw_error_name(query->code));
+	if (api == &cf_fetch_query && !query->data)
+		kt_fail(&why, KT_EPEER, "the Fetch response lacks the partition, or memory ran out");
 	if (why.code && query->at >= 0)
 		return kt_fail(err, KT_EPEER, "%s-%d at offset %lld: %s", given.topic, given.partition,
 			       (long long)query->at, why.text);

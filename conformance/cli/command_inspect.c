@@ -37,7 +37,7 @@ static struct cf_payloads payloads;
 static const struct kt_opt options[] = {
 	KT_GROUP("Input type (by default, detected from the file's name and content)"),
 	CF_READING_OPTIONS(&given.reading),
-	KT_STR(0, "topic", "NAME", &given.topic, "topic that the data comes from. Records of __cluster_metadata, "
+	KT_STR('t', "topic", "NAME", &given.topic, "topic that the data comes from. Records of __cluster_metadata, "
 						 "__consumer_offsets, __transaction_state and __share_group_state are "
 						 "decoded. When schemas are checked, the topic determines the schema "
 						 "registry subjects"),

@@ -321,10 +321,15 @@ static void find_hazard(struct cf_payloads *payloads, const struct cf_record *re
 	struct kp_part value = kv_record_part(&record->view, false);
 	struct kw_slice json = {value.data.p, value.data.n > 0 ? (size_t)value.data.n : 0};
 	const char *hazard;
-	struct kp_tag tag;
+	struct kp_tag tag = {0};
 
 	if (kp_tag_read(&value, &tag, NULL, 0) && !tag.in_header)
 		json = tag.rest;
+	if (json.n == 0 && value.data.n > 0 && tag.framing == KP_CONFLUENT && payloads->census->has_schemas)
+		snprintf(payloads->hazard, sizeof payloads->hazard,
+			 "the value at partition %d, offset %lld has no bytes after its schema id, which "
+			 "Confluent's Python deserializers reject",
+			 (int)record->origin->partition, (long long)record->item->offset);
 	if (json.n > 0 && (hazard = kp_json_hazard(json.p, json.n, &(size_t){0})))
 		snprintf(payloads->hazard, sizeof payloads->hazard,
 			 "the JSON in the record at partition %d, offset %lld has %s, which some deserializers reject",

@@ -55,7 +55,7 @@ struct cf_payloads {
 	struct cf_oddities oddities[2];	    /* of the subject, and of the data */
 	const struct kp_schema *first_avro; /* of the values */
 	bool has_several_avro;
-	char hazard[160]; /* about the first value with a kp_json_hazard(), or empty */
+	char hazard[160]; /* about the first value that only some deserializers read, or empty */
 	struct kw_buf inflated;
 };
 

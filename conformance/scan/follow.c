@@ -17,7 +17,7 @@ static void note_missing(struct cf_scan *scan)
 	scan->totals.unchecked += missing;
 	if (first && !*scan->interrupted)
 		cf_scan_report_note(scan->report,
-				    "cannot find %" PRId64
+				    "cannot read %" PRId64
 				    " of the original records (the first at partition %d, offset %" PRId64 "). "
 				    "If they were deleted or are in another cluster, check the dead "
 				    "letters' copies by scanning without --follow-origin",
@@ -70,12 +70,18 @@ static void note_letters(struct cf_scan *scan)
 	struct cf_scan_totals *totals = &scan->totals;
 	int64_t valid = totals->records - totals->invalid - totals->unchecked;
 
-	if (valid > 0)
+	/* A consumer has failed on them, so it means little that they resemble their neighbours. */
+	if (valid > 0 && scan->payloads->checks.n == 0) {
+		totals->unchecked += valid;
+		cf_scan_report_note(scan->report,
+				    "%" PRId64 " of the original records cannot be judged without schemas", valid);
+	} else if (valid > 0) {
 		cf_scan_report_note(scan->report,
 				    "%" PRId64
 				    " of the original records passed the checks. Their consumer may have failed "
 				    "after deserializing them, or may use another schema (see --reader-schema)",
 				    valid);
+	}
 	if (letters->without_origin)
 		cf_scan_report_note(scan->report,
 				    "%" PRId64 " of %" PRId64
@@ -94,15 +100,18 @@ static void note_letters(struct cf_scan *scan)
 void cf_scan_follow_origins(struct cf_scan *scan)
 {
 	struct cf_dead_letters *letters = &scan->letters;
+	size_t end = 0;
 
 	scan->report->follows_origins = true;
 	cf_scan_collect_origins(scan);
 	cf_dead_letters_sort(letters);
-	for (size_t first = 0, end = 0; first < letters->n && !*scan->interrupted; first = end) {
+	for (size_t first = 0; first < letters->n && !*scan->interrupted; first = end) {
 		while (end < letters->n && strcmp(letters->origins[end].topic, letters->origins[first].topic) == 0)
 			end++;
 		scan_origin_topic(scan, &letters->origins[first], end - first);
 	}
+	scan->totals.records += (int64_t)(letters->n - end);
+	scan->totals.unchecked += (int64_t)(letters->n - end);
 	scan->totals.incomplete |= *scan->interrupted != 0;
 	note_letters(scan);
 }

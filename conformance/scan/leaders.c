@@ -29,7 +29,7 @@ struct operation {
 	const struct cf_share *all;
 	int64_t began;
 	int rounds, absent_rounds;
-	bool announced;
+	bool announced, refresh_failed;
 	int last_code; /* with its text, which many queries share */
 	const char *last_failure;
 };
@@ -81,7 +81,7 @@ int cf_share_send(const struct cf_share *share, const struct cf_query_api *api, 
 	struct kw_arena arena = {0};
 	struct kc_request request = {.route = route,
 				     .api = api->key,
-				     .min_version = api->min_version,
+				     .min_version = share->read_committed ? api->isolation_version : api->min_version,
 				     .max_version = api->max_version,
 				     .body = api->build(share, &arena),
 				     .is_patient = true};
@@ -216,7 +216,7 @@ static void collect(struct operation *operation, struct cf_leader *leader)
 
 		if (rc) {
 			query->failure = leader->failure;
-			query->is_settled = rc != KT_ENET && rc != KT_ECLOSED && rc != KT_ETIMEOUT;
+			query->is_settled = !kc_is_connection_error(rc) && rc != KT_ETIMEOUT;
 		} else if (query->code) {
 			query->failure = describe_code(operation, query->code);
 			query->is_settled =
@@ -266,7 +266,8 @@ static void run_round(struct operation *operation)
 	for (leader = operation->leaders->first; leader && asked > 0; leader = leader->next) {
 		leader->share.topic = all->topic;
 		leader->share.read_committed = all->read_committed;
-		leader->share.max_bytes = MAX(operation->rounds ? 0 : all->max_bytes / asked, SHARE_BYTES_MIN);
+		leader->share.max_bytes =
+			MAX(operation->rounds ? 0 : all->max_bytes / asked, MIN(all->max_bytes, SHARE_BYTES_MIN));
 		if (leader->share.n > 0)
 			start(operation, leader);
 	}
@@ -284,26 +285,34 @@ static void run_round(struct operation *operation)
 static void refresh(struct operation *operation)
 {
 	struct cf_topic *topic = operation->topic;
+	int rc = cf_topic_describe(topic, 0, NULL);
 
-	operation->absent_rounds += cf_topic_describe(topic, 0, NULL) == KT_EABSENT;
+	operation->refresh_failed = rc != 0;
+	operation->absent_rounds = rc == KT_EABSENT ? operation->absent_rounds + 1 : 0;
 	for (int32_t i = 0; operation->absent_rounds >= ABSENT_ROUNDS && i < topic->npartitions; i++)
 		topic->partitions[i].failure = "the topic was deleted during the scan";
 }
 
+/* A successor that was elected during the last round still gets a request. */
 static void give_up(struct operation *operation)
 {
+	const struct cf_share *all = operation->all;
 	struct cf_topic *topic = operation->topic;
 
+	for (struct cf_leader *leader = operation->leaders->first; leader; leader = leader->next)
+		for (int32_t i = 0; i < all->n; i++)
+			leader->is_given_up |=
+				!all->queries[i]->is_settled && all->queries[i]->failure == leader->failure;
+	if (!*operation->leaders->interrupted && !operation->refresh_failed) {
+		refresh(operation);
+		run_round(operation);
+	}
 	for (int32_t i = 0; i < topic->npartitions; i++)
 		if (topic->partitions[i].leader < 0)
 			topic->partitions[i].failure = NO_LEADER;
-	for (int32_t i = 0; i < operation->all->n; i++) {
-		struct cf_query *query = operation->all->queries[i];
-
-		for (struct cf_leader *leader = operation->leaders->first; leader; leader = leader->next)
-			leader->is_given_up |= !query->is_settled && query->failure == leader->failure;
-		query->is_settled = true;
-	}
+	for (int32_t i = 0; i < all->n; i++)
+		all->queries[i]->is_settled = true;
+	topic->refresh_at = kc_now_ms() + CF_ATTEMPT_MS;
 }
 
 static const struct cf_query *first_unsettled(const struct cf_share *all)
@@ -325,6 +334,10 @@ void cf_leaders_ask(struct cf_leaders *leaders, struct cf_topic *topic, const st
 	struct operation operation = {.leaders = leaders, .topic = topic, .api = api, .all = all, .began = kc_now_ms()};
 	const struct cf_query *waiting;
 
+	if (topic->refresh_at && operation.began >= topic->refresh_at) {
+		refresh(&operation);
+		topic->refresh_at = kc_now_ms() + CF_ATTEMPT_MS;
+	}
 	run_round(&operation);
 	while ((waiting = first_unsettled(all)) && !is_over(&operation)) {
 		announce(&operation, waiting, waiting->failure);

@@ -40,6 +40,7 @@ struct cf_share {
 
 struct cf_query_api {
 	int key, min_version, max_version;
+	int isolation_version; /* the first with read_committed */
 	/* Returns the request's body, or NULL without memory. */
 	const void *(*build)(const struct cf_share *share, struct kw_arena *arena);
 	/* Sets the code and the result of the queries that the response names. Returns the code of any others. */

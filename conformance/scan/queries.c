@@ -6,7 +6,7 @@
 #include "lib/wire/errors.h"
 
 /* ListOffsets has an isolation level since version 2. Later versions need a timeout or a topic id. */
-enum { LIST_OFFSETS_MIN = 2, LIST_OFFSETS_MAX = 7, FETCH_MIN = 0, FETCH_MAX = 12 };
+enum { LIST_OFFSETS_MIN = 2, LIST_OFFSETS_MAX = 7, FETCH_MIN = 0, FETCH_ISOLATION = 4, FETCH_MAX = 12 };
 enum { WAIT_MS = 500, SHARED_PARTITION_BYTES = 1 << 20 };
 enum { MALFORMED = KW_ERR_UNKNOWN_SERVER_ERROR };
 
@@ -116,6 +116,7 @@ static int read_fetch(const struct cf_share *share, const void *body)
 	return response->throttleTimeMs > 0 ? KW_ERR_THROTTLING_QUOTA_EXCEEDED : KW_ERR_NONE;
 }
 
-const struct cf_query_api cf_list_offsets_query = {KW_API_ListOffsets, LIST_OFFSETS_MIN, LIST_OFFSETS_MAX,
-						   build_list_offsets, read_list_offsets};
-const struct cf_query_api cf_fetch_query = {KW_API_Fetch, FETCH_MIN, FETCH_MAX, build_fetch, read_fetch};
+const struct cf_query_api cf_list_offsets_query = {KW_API_ListOffsets, LIST_OFFSETS_MIN,   LIST_OFFSETS_MAX,
+						   LIST_OFFSETS_MIN,   build_list_offsets, read_list_offsets};
+const struct cf_query_api cf_fetch_query = {KW_API_Fetch,    FETCH_MIN,	  FETCH_MAX,
+					    FETCH_ISOLATION, build_fetch, read_fetch};

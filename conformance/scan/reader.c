@@ -8,7 +8,7 @@
 #include "lib/wire/errors.h"
 #include "lib/wire/record_time.h"
 
-enum { EMPTY_FETCHES = 6, FETCH_BYTES = 4 << 20, AHEAD_PARTITIONS = 1000 };
+enum { EMPTY_FETCHES = 6, FETCH_BYTES = 4 << 20, SPARSE_FETCH_BYTES = 64 << 10, AHEAD_PARTITIONS = 1000 };
 
 int64_t cf_offset_after(const struct kw_entry *entry)
 {
@@ -78,7 +78,8 @@ static bool deliver(struct cf_reader *reader, const struct kw_FetchResponse_Part
 static void ask(const struct cf_read_plan *plan, const struct cf_query_api *api, struct cf_query **queries, int32_t n)
 {
 	cf_leaders_ask(plan->leaders, plan->topic, api,
-		       &(struct cf_share){plan->topic->name, plan->read_committed, queries, n, FETCH_BYTES});
+		       &(struct cf_share){plan->topic->name, plan->read_committed, queries, n,
+					  plan->is_sparse && n == 1 ? SPARSE_FETCH_BYTES : FETCH_BYTES});
 }
 
 /* Retention has overtaken the reader. */
@@ -141,6 +142,11 @@ int cf_reader_run(struct cf_reader *reader, struct cf_planned_read *read, struct
 	reader->partition = query->partition;
 	reader->position = query->at;
 	reader->end = read->end;
+	/* A partition whose leader was down during the read-ahead may have another by now. */
+	if (query->failure && !query->code) {
+		release(reader->plan, query);
+		is_first = false;
+	}
 	for (int empty = 0; going && reader->position < reader->end; is_first = false) {
 		query->at = reader->position;
 		if (!has_result(query))

@@ -19,6 +19,7 @@ struct cf_read_plan {
 	struct cf_leaders *leaders;
 	struct cf_topic *topic;
 	bool read_committed;
+	bool is_sparse; /* readers skip most of their ranges */
 	struct cf_planned_read *reads;
 	int32_t n;
 	int64_t held; /* bytes that have been fetched and not yet read */

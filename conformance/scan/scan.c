@@ -117,9 +117,25 @@ static bool is_origin(void *arg, int64_t offset)
 	return false;
 }
 
+/* The originals are suspect, so they must not define the topic's format. */
+static bool is_not_origin(void *arg, int64_t offset)
+{
+	struct pass *pass = arg;
+
+	drop_origins_before(pass, offset);
+	return pass->origin == pass->origins_end || pass->origin->offset != offset;
+}
+
 static void skip_to_next_origin(struct pass *pass, const struct kw_entry *entry)
 {
 	int64_t next = cf_offset_after(entry);
+
+	/* A damaged batch stands for the original that led to it, and its last offset cannot be trusted. */
+	if (kw_entry_check(entry, NULL)) {
+		is_origin(pass, pass->reader.position);
+		pass->live.records++;
+		return;
+	}
 
 	drop_origins_before(pass, next);
 	pass->reader.position = pass->origin < pass->origins_end ? pass->origin->offset : pass->reader.end;
@@ -144,7 +160,7 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 		cf_excerpt_visitor(scan->excerpt)
 			.entry(scan->excerpt, &pass->source, (struct kw_slice){entry->p, entry->size},
 			       pass->live.invalid > invalid);
-	if (pass->origin)
+	if (pass->origin && pass->purpose != LEARN)
 		skip_to_next_origin(pass, entry);
 	if (pass->purpose >= COLLECT)
 		show_progress(pass);
@@ -214,10 +230,10 @@ static void read_partition(struct cf_scan *scan, struct cf_planned_read *read, e
 		pass.live.reporter = &scan->report->reporter;
 		pass.aborted.reporter = &aborted.reporter;
 	}
-	if (purpose >= COUNT && scan->origins) {
+	if ((purpose >= COUNT || purpose == LEARN) && scan->origins) {
 		pass.origin = scan->spans[partition].origins;
 		pass.origins_end = scan->spans[partition].origins_end;
-		pass.live.selects = is_origin;
+		pass.live.selects = purpose == LEARN ? is_not_origin : is_origin;
 		pass.live.arg = &pass;
 	}
 	cf_reader_run(&pass.reader, read, &err);
@@ -240,6 +256,7 @@ static void plan_read(struct cf_scan *scan, int32_t partition, int64_t from, int
 
 static void read_planned(struct cf_scan *scan, enum purpose purpose)
 {
+	scan->plan.is_sparse = scan->origins && purpose >= COUNT;
 	for (int32_t i = 0; i < scan->plan.n && !*scan->interrupted; i++)
 		read_partition(scan, &scan->plan.reads[i], purpose);
 	cf_read_plan_clear(&scan->plan);

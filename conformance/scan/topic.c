@@ -34,7 +34,7 @@ static void set_leaders(struct cf_topic *topic, const struct kw_MetadataResponse
 		int32_t index = described->partitions.v[i].partitionIndex, leader = described->partitions.v[i].leaderId;
 
 		if (index >= 0 && index < topic->npartitions && kc_cluster_find(topic->cluster, leader))
-			topic->partitions[index].leader = leader;
+			topic->partitions[index] = (struct cf_topic_partition){.leader = leader};
 	}
 }
 

@@ -16,8 +16,9 @@ struct cf_topic {
 	struct kc_cluster *cluster;
 	const char *name;
 	/* Zeroed at first, and set by cf_topic_describe(). */
-	struct kw_uuid id; /* stays zero on a broker without topic ids */
-	bool was_replaced; /* a later description had another id */
+	struct kw_uuid id;  /* stays zero on a broker without topic ids */
+	int64_t refresh_at; /* when to look for the successors of leaders that were given up; 0 if there are none */
+	bool was_replaced;  /* a later description had another id */
 	struct cf_topic_partition *partitions;
 	int32_t npartitions; /* in the first description */
 };

@@ -1,5 +1,6 @@
 #include "lib/client/retry.h"
 
+#include "lib/text/err.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/fields.h"
 
@@ -39,6 +40,11 @@ bool kc_is_retriable(int error_code)
 	enum kc_action action = kc_error_action(error_code);
 
 	return action == KC_ACTION_RETRY || action == KC_ACTION_REFRESH;
+}
+
+bool kc_is_connection_error(int code)
+{
+	return code == KT_ENET || code == KT_ECLOSED;
 }
 
 static int first_error(const struct kw_struct *st, const char *data)

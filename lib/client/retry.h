@@ -17,6 +17,8 @@ enum kc_action {
 enum kc_action kc_error_action(int error_code);
 /* True if the action is to retry or to refresh. */
 bool kc_is_retriable(int error_code);
+/* Whether a KT_E* code means that a connection could not be opened or was lost. */
+bool kc_is_connection_error(int code);
 /* The first errorCode other than NONE at any depth of a decoded response, or NONE. */
 int kc_first_error(int api_key, const void *response);
 

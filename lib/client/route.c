@@ -203,7 +203,7 @@ static bool may_pass(const struct call *call)
 {
 	if (call->code)
 		return kc_is_retriable(call->code) || call->code == call->request->also_retries;
-	return call->err.code == KT_ENET || call->err.code == KT_ECLOSED;
+	return kc_is_connection_error(call->err.code);
 }
 
 const void *kc_cluster_call(struct kc_cluster *cluster, const struct kc_request *request, int64_t deadline,

@@ -63,7 +63,8 @@ struct kp_avro {
 const struct kp_avro *kp_avro_compile(struct kp_sources *sources, struct kt_err *err);
 
 /* The writer's type as a consumer with the reader's type sees it: kp_avro_check() fails on the values that the consumer
- * cannot read. The result refers to both types. NULL if the arena is full or the types are nested too deeply. */
+ * cannot read. With a NULL reader, only the structure counts. The result refers to both types. NULL if the arena is
+ * full or the types are nested too deeply. */
 const struct kp_avro *kp_avro_resolve(const struct kp_avro *writer, const struct kp_avro *reader,
 				      struct kw_arena *arena);
 

@@ -317,7 +317,11 @@ static void resolve_plain(struct resolver *resolver, struct kp_avro *type, const
 {
 	bool same = type->kind == reader->kind && (type->kind == KP_AVRO_RECORD || have_same_short_name(type, reader));
 
-	type->logical = same ? reader->logical : (struct kp_avro_logical){0};
+	type->logical = reader->logical;
+	/* The check of a logical type depends on the reader's kind, and these two have the same encoding. */
+	if (reader->logical.name && (type->kind == KP_AVRO_BYTES || type->kind == KP_AVRO_STRING) &&
+	    is_promotable(type->kind, reader->kind))
+		type->kind = reader->kind;
 	if (!same && !is_promotable(type->kind, reader->kind))
 		*type = MISMATCH(resolver, "the writer's type is %.80s, but the reader expects %.80s", type->name,
 				 reader->name);
@@ -378,8 +382,9 @@ const struct kp_avro *kp_avro_resolve(const struct kp_avro *writer, const struct
 
 	if (!type)
 		return NULL;
-	collect_aliases(&resolver, reader);
-	for (int round = 0; resolver.aliases && round < ALIAS_ROUNDS; round++)
+	if (reader)
+		collect_aliases(&resolver, reader);
+	for (int round = 0; reader && resolver.aliases && round < ALIAS_ROUNDS; round++)
 		if (!are_alike(&resolver, COMPARE_EXACTLY, writer, reader))
 			writer = apply_aliases(&resolver, writer);
 	if (resolver.collision)

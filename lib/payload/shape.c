@@ -352,7 +352,7 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	enum kp_shape wanted = expected(census, &group);
 	char line[520], id[KP_ID_TEXT_SIZE];
 	struct kp_fault fault;
-	bool explained, is_scalar, may_be_string;
+	bool explained, is_scalar, may_be_string, has_trailer;
 
 	if (group.shape == KP_SHAPE_ENVELOPE && are_envelopes(census))
 		return envelope_differs(census, part, difference);
@@ -373,7 +373,9 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	is_scalar = wanted == KP_SHAPE_JSON && !explained && !is_json_shape(group.shape) && !group.tagged;
 	/* Every string deserializer reads UTF-8. Java's reads any bytes, and other clients rarely decode keys. */
 	may_be_string = wanted == KP_SHAPE_TEXT && (part->is_key || !explained);
-	difference->cause = is_scalar || may_be_string || (explained && fault.cause == KP_UNDECIDED) ||
+	/* JsonConverter ignores what follows an envelope, and other parsers do not. */
+	has_trailer = wanted == KP_SHAPE_ENVELOPE && explained && kp_json_is_envelope(payload.p, fault.at, NULL, NULL);
+	difference->cause = is_scalar || has_trailer || may_be_string || (explained && fault.cause == KP_UNDECIDED) ||
 					    is_weak_guess(census, &group, payload, wanted)
 				    ? KP_UNDECIDED
 				    : KP_OUTLIER;
