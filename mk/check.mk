@@ -4,7 +4,7 @@ GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
-	check-grades check-java-plugins soak cov
+	check-grades check-java-plugins check-deserializers soak cov
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
@@ -212,15 +212,21 @@ $(PEERS)/jars/fetched:
 $(PEERS)/apicurio/fetched:
 	$(call maven_copy,io.apicurio:apicurio-registry-app:2.3.1.Final:tar.gz:all)
 	@touch $@
+$(PEERS)/serdes/fetched: fixtures/oracle/deserializers/pom.xml
+	rm -rf $(@D)
+	mvn -q -B -f $< org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies -DoutputDirectory=$(abspath $(@D))
+	@touch $@
 $(PEERS)/srfake: $(wildcard fixtures/clients/srfake/*)
 	cd fixtures/clients/srfake && $(GO) build -o $(abspath $@) .
 
-.PHONY: check-payloads check-apicurio check-poison
+.PHONY: check-payloads check-apicurio check-poison check-deserializers
 check-payloads: $(PAYLOAD_TOOLS) $(PEERS)/jars/fetched $(PEERS)/srfake $(PEER_CLIENTS)
 	@fixtures/packages/install.sh --ask protobuf-compiler
 	@$(check_payloads) java resolution srfake
 check-apicurio: $(PEERS)/apicurio/fetched $(PEER_CLIENTS)
 	@$(check_payloads) apicurio
+check-deserializers: $(PEERS)/serdes/fetched $(PEERS)/srfake $(PEER_CLIENTS)
+	@$(check_payloads) deserializers
 check-poison: $(PEERS)/srfake $(PEER_CLIENTS)
 	@$(check_payloads) kafka
 
