@@ -121,7 +121,7 @@ static const void *call(struct lg_txn_producer *producer, struct kc_request requ
 		if (*code == KW_ERR_CONCURRENT_TRANSACTIONS) /* the previous transaction's markers are being written */
 			continue;
 		*node = -1;
-		producer->was_repeated = true;
+		producer->retries++;
 		lg_load_event(producer->load, producer->err.text);
 	}
 	producer->is_ready = false;
@@ -155,7 +155,7 @@ int lg_txn_init(struct lg_txn_producer *producer)
 		.api = KW_API_InitProducerId, .max_version = INIT_MAX, .body = &body, .code = &code};
 	const struct kw_InitProducerIdResponse *response;
 
-	producer->was_repeated = false;
+	producer->retries = 0;
 	producer->coordinator = -1; /* the id may have changed */
 	response = call_coordinator(producer, request);
 	if (response) {
@@ -221,7 +221,7 @@ static int produce(struct lg_txn_producer *producer, const struct lg_parcel *par
 		return RD_KAFKA_RESP_ERR__BAD_MSG;
 	}
 	*offset = response->responses.v->partitionResponses.v->baseOffset;
-	if (*offset == -1 && producer->was_repeated)
+	if (*offset == -1 && producer->retries > 0)
 		*offset = LG_NO_OFFSET;
 	return KW_ERR_NONE;
 }
@@ -230,7 +230,7 @@ int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int
 {
 	int code;
 
-	producer->was_repeated = false;
+	producer->retries = 0;
 	code = add_partition(producer, parcel->partition);
 	if (code)
 		return code;
@@ -242,7 +242,7 @@ int lg_txn_resend(struct lg_txn_producer *producer, const struct lg_parcel *parc
 {
 	int code;
 
-	producer->was_repeated = false;
+	producer->retries = 0;
 	code = produce(producer, parcel, &(int64_t){0});
 	producer->is_ready = code == KW_ERR_NONE || code == KW_ERR_DUPLICATE_SEQUENCE_NUMBER;
 	return producer->is_ready ? KW_ERR_NONE : code;
@@ -262,13 +262,13 @@ int lg_txn_end(struct lg_txn_producer *producer, bool commit)
 				     .code = &code};
 	const struct kw_EndTxnResponse *response;
 
-	producer->was_repeated = false;
+	producer->retries = 0;
 	response = call_coordinator(producer, request);
 	for (int32_t p = 0; p < producer->load->npartitions; p++)
 		producer->partitions[p].is_added = false;
 	if (response && producer->uses_kip890 && response->producerId >= 0)
 		begin_epoch(producer, response->producerId, response->producerEpoch);
-	else if (producer->was_repeated)
+	else if (producer->retries > 0)
 		producer->is_ready = false;
 	return code;
 }

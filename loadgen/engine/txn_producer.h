@@ -18,7 +18,7 @@ struct lg_txn_producer {
 	int64_t producer_id;
 	int16_t epoch;
 	/* Of the last call */
-	bool was_repeated; /* because a node was unavailable */
+	int retries; /* because a node was unavailable */
 	struct kt_err err;
 
 	/* private */

@@ -60,13 +60,14 @@ static void count_error(struct engine *engine, const struct session *session, in
 				session->producer.err.text);
 }
 
-/* No producer can write while one waits, for a leader or for its coordinator. */
+/* No producer can write while one waits, for a leader or for its coordinator. A single retry is no outage: a producer
+ * may learn of a failover long after it. */
 static void count_wait(struct engine *engine, const struct session *session, int64_t since)
 {
 	int64_t now = lg_now();
 
-	engine->was_disturbed |= session->producer.was_repeated;
-	if (engine->load->started && !lg_stopped() && (session->producer.was_repeated || now - since > LG_SECOND))
+	engine->was_disturbed |= session->producer.retries > 0;
+	if (engine->load->started && !lg_stopped() && (session->producer.retries > 1 || now - since > LG_SECOND))
 		lg_load_blocked(engine->load, since, now);
 }
 
@@ -86,7 +87,7 @@ static void end_entry(struct engine *engine, const struct session *session, stru
 	if (entry->operation != LG_OP_ABANDON)
 		count_wait(engine, session, entry->sent);
 	entry->ended = lg_now();
-	entry->was_repeated = session->producer.was_repeated;
+	entry->was_repeated = session->producer.retries > 0;
 	count_error(engine, session, entry->code);
 	if (KT_RESERVE(journal->v, journal->capacity, journal->n + 1))
 		journal->v[journal->n++] = *entry;
@@ -115,7 +116,7 @@ static bool make_ready(struct engine *engine, struct session *session)
 		return true;
 	code = lg_txn_init(&session->producer);
 	count_wait(engine, session, since);
-	session->may_be_fenced = session->producer.was_repeated;
+	session->may_be_fenced = session->producer.retries > 0;
 	if (code && (engine->load->counters.sent == 0 || !lg_code_retriable(code)))
 		kt_fail(engine->err, KT_EPEER, "cannot initialize transactions: %s", session->producer.err.text);
 	else

@@ -32,7 +32,7 @@ equal 'librdkafka reads the committed records' "$(kcat -b "$bootstrap" -C -t bot
 
 rules '{"match": {"api": "'{Produce,EndTxn,InitProducerId}'", "every": 7}, "action": {"loseResponse": true}}'
 expect 0 'lost responses are retried' run lost ''
-holds "$result" '.phases[0] | .records.acked == 200 and .records.clientEvents > 0 and .unavailableSeconds > 0'
+holds "$result" '.phases[0] | .records.acked == 200 and .records.clientEvents > 0'
 rules '{"match": {"api": "AddPartitionsToTxn", "nth": 2}, "action": {"error": "CONCURRENT_TRANSACTIONS"}}'
 expect 0 "a partition's error is retried" run busy 'protocol: "v1"'
 rules '{"match": {"api": "EndTxn", "nth": 3}, "action": {"error": "INVALID_TXN_STATE"}}'
@@ -41,9 +41,10 @@ holds "$result" '.violations == 1 and .phases[0].total.fates.unknown == 6'
 rules '{"match": {"api": "EndTxn"}, "action": {"error": "TRANSACTION_ABORTABLE"}}'
 expect 4 'no commit succeeds' run never 'abortShare: 0' 'records: 12, allowErrors: ["retriable"]'
 says 'the last commit failed with TRANSACTION_ABORTABLE'
-rules '{"match": {"api": "Produce", "nth": 1}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}' "$(counts Produce)"
+rules '{"match": {"api": "Produce", "times": 2}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}' "$(counts Produce)"
 expect 0 'a batch is sent again after a fault' run again 'abortShare: 0' 'records: 2'
 check 'so it was stored, and then recognized' control_holds rules/1 '.hits == 2'
+holds "$result" '.phases[0].unavailableSeconds > 0'
 rules '{"match": {"api": "InitProducerId"}, "action": {"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}}'
 expect 4 'a missing permission' run denied ''
 says 'cannot initialize transactions: .*TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
