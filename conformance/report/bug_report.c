@@ -103,8 +103,16 @@ static void put_description(FILE *out, const struct report *report)
 	json_decref(phrase);
 }
 
-static void put_program(FILE *out, const char *program)
+static void put_program(FILE *out, json_t *result, const char *program)
 {
+	json_t *cause;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "causes"), i, cause)
+		if (cf_row_kind(cause) == CF_KIND_CANNOT_CONNECT)
+			fputs("Another bug keeps the newest Java client from connecting to this broker. Until that is\n"
+			      "fixed, use an older client, or the program fails for that reason.\n\n",
+			      out);
 	fprintf(out,
 		"Save this program as `Repro.java`, and run it with Java 17 or later and the `libs` directory\n"
 		"of Apache Kafka 4.4. It prints `ok` on a correct broker, and leaves topics named `repro-*`.\n"
@@ -166,7 +174,7 @@ static void write_report(const char *dir, const struct report *report, struct kt
 		put_description(out, report);
 		fputs("## How to reproduce it\n\n", out);
 		if (report->program)
-			put_program(out, report->program);
+			put_program(out, report->result, report->program);
 		else
 			put_table(out, report);
 	}

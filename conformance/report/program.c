@@ -36,12 +36,13 @@ static bool put_topics(struct cf_program *program, const struct cf_case *cas, js
 	json_object_foreach (cas->topics, name, spec) {
 		struct kt_err err = {0};
 		json_t *expanded = cf_expand(spec, vars, &err);
+		bool done;
 
-		if (!expanded)
-			return false;
 		json_object_set_new(vars, name, json_sprintf(CF_PROGRAM_RUN "-%s", name));
-		cf_statement_set_up(program, cf_text(vars, name), expanded);
+		done = expanded && cf_statement_set_up(program, cf_text(vars, name), expanded);
 		json_decref(expanded);
+		if (!done)
+			return false;
 	}
 	return true;
 }

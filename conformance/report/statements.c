@@ -14,7 +14,7 @@
 #define INDENT "        "
 #define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-enum { DEFAULT_RECORDS = 3, MAX_BATCH_BYTES = 1024 };
+enum { DEFAULT_RECORDS = 3, MAX_BATCH_BYTES = 1024, MAX_MAP_ENTRIES = 10 /* of Map.of() */ };
 /* The versions of Produce that produceBytes() can encode, and the first in which a client sends zstd. */
 enum { FIRST_PRODUCE = 3, LAST_PLAIN_PRODUCE = 8, FIRST_ZSTD_PRODUCE = 7 };
 
@@ -224,7 +224,8 @@ static bool is_plain(json_t *batch)
 	       (!codec || json_is_string(codec)) && cf_integer(batch, "baseTimestamp", 0) >= 0;
 }
 
-/* No client sends a malformed batch, so the program writes that one request to a socket itself. */
+/* No client sends a malformed batch, so the program writes that one request to a socket itself. Its bytes are fixed, so
+ * they cannot have a time that is relative to now. */
 static bool put_produce_bytes(struct cf_program *p)
 {
 	json_int_t acks = cf_integer(p->args, "acks", -1);
@@ -233,6 +234,7 @@ static bool put_produce_bytes(struct cf_program *p)
 
 	kw_buf_init(&bytes, MAX_BATCH_BYTES);
 	done = p->is_last && p->kind == CF_KIND_INVALID_RECORDS && acks != 0 && p->version >= FIRST_PRODUCE &&
+	       !json_is_string(arg(p, "batches[0].baseTimestamp")) &&
 	       kw_batches_from_json(arg(p, "batches"), &bytes, &(struct kt_err){0}) == 0;
 	if (done)
 		emit(p, "produceBytes(%O, %I, %I,\n" INDENT "    %o)", arg(p, "topic"),
@@ -360,13 +362,16 @@ static bool put_group(struct cf_program *p)
 
 /* ---- administration ---- */
 
-void cf_statement_set_up(struct cf_program *program, const char *topic, json_t *spec)
+bool cf_statement_set_up(struct cf_program *program, const char *topic, json_t *spec)
 {
 	json_t *configs = json_object();
+	bool fits;
 
 	json_object_update(configs, json_object_get(spec, "configs"));
 	json_object_update(configs, json_object_get(spec, "optionalConfigs"));
+	fits = json_object_size(configs) <= MAX_MAP_ENTRIES;
 	emit(program, INDENT "setUp(%s, %I, %o);\n", topic, cf_integer(spec, "partitions", 1), configs);
+	return fits;
 }
 
 static bool put_create_topic(struct cf_program *p)
@@ -532,6 +537,9 @@ bool cf_statement_put(struct cf_program *program)
 	/* A step that may also fail has no one outcome for the program to go on from. */
 	if (!t->verb || step->misroute || !has_only(program->args, t->args) ||
 	    (!must_fail && allows(step, KW_ERR_UNKNOWN_SERVER_ERROR)))
+		return false;
+	/* A client waits for an unknown topic, or has the broker create it. */
+	if (allows(step, KW_ERR_UNKNOWN_TOPIC_OR_PARTITION) && !allows(step, KW_ERR_UNKNOWN_SERVER_ERROR))
 		return false;
 	program->statements++;
 	must_fail = must_fail && !only_reads;

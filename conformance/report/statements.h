@@ -23,8 +23,8 @@ struct cf_program {
 	json_t *args, *expected; /* expanded; NULL if they use a captured variable */
 };
 
-/* `spec` is an entry of a case's "topics". */
-void cf_statement_set_up(struct cf_program *program, const char *topic, json_t *spec);
+/* `spec` is an entry of a case's "topics". Returns false if it has too many configs. */
+bool cf_statement_set_up(struct cf_program *program, const char *topic, json_t *spec);
 /* Writes the statements for program->step, if it needs any. Returns false if the client cannot take the step. */
 bool cf_statement_put(struct cf_program *program);
 
