@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/report/blame.h"
 #include "conformance/report/impact.h"
 #include "conformance/run/workflows.h"
@@ -86,6 +87,21 @@ static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
 	}
 }
 
+/* No case fails for an API that the broker does not list. But Java's producer is idempotent by default, and unlike the
+ * other clients it does not go on without a producer id. */
+static void require_producer_ids(json_t *entry, json_t *result)
+{
+	json_t *newest = cf_at(result, "target.apis.InitProducerId[1]");
+	enum cf_rating rating = cf_rating_find(cf_text(entry, "grade"));
+
+	if (rating == CF_FAILS || rating == CF_UNRATED || (newest && json_integer_value(newest) >= 0))
+		return;
+	json_object_del(entry, "example");
+	json_object_update_new(entry,
+			       json_pack("{s:s, s:s}", "grade", cf_rating_words[CF_FAILS], "problem",
+					 "without InitProducerId, a producer needs enable.idempotence=false (Java)"));
+}
+
 void cf_workflows_grade(json_t *result)
 {
 	struct cf_failures all = cf_failures_blame(result);
@@ -94,6 +110,7 @@ void cf_workflows_grade(json_t *result)
 
 	json_array_foreach (json_object_get(result, "workflows"), i, entry)
 		grade(entry, result, &all);
+	require_producer_ids(cf_at(result, "workflows[name=produce]"), result);
 	cf_failures_fini(&all);
 }
 

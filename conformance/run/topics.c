@@ -203,8 +203,10 @@ static bool serves(struct cf_run *run, const char *name, int partitions, struct 
 	return err->code == KT_OK;
 }
 
-void cf_topic_learn_id(struct cf_run *run, const char *name)
+/* Returns false if Metadata reports the topic as unknown. */
+static bool learn_id(struct cf_run *run, const char *name)
 {
+	bool is_unknown;
 	struct kt_err err = {0};
 	json_t *answer = NULL, *topic;
 	size_t i;
@@ -213,7 +215,14 @@ void cf_topic_learn_id(struct cf_run *run, const char *name)
 	json_array_foreach(json_object_get(answer, "topics"), i, topic)
 		if (strcmp(cf_text(topic, "name"), name) == 0 && json_object_get(topic, "topicId"))
 			cf_topic_note_id(run, name, json_object_get(topic, "topicId"));
+	is_unknown = cf_error_code(cf_at(answer, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	json_decref(answer);
+	return !is_unknown;
+}
+
+void cf_topic_learn_id(struct cf_run *run, const char *name)
+{
+	learn_id(run, name);
 }
 
 void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id)
@@ -242,7 +251,10 @@ static int await(struct cf_run *run, const char *name, int partitions, struct kt
 		kt_err_init(&why);
 		pause_ms(POLL);
 	}
-	cf_topic_learn_id(run, name);
+	/* With ZooKeeper, the leader may serve a topic that the other APIs do not know yet. */
+	deadline = kc_now_ms() + run->target->profile->timeout;
+	while (!learn_id(run, name) && kc_now_ms() < deadline)
+		pause_ms(POLL);
 	return 0;
 }
 

@@ -118,4 +118,8 @@ equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text
 says '^ +1  accepted invalid data$'
+
+curl -fsS "$control/v1/events" -d '{"capApiVersions": {"api": "InitProducerId", "max": -1}}' >/dev/null
+expect 0 'a broker without producer ids' run --only produce.topics
+lowered 'produce fails'
 finish

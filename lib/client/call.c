@@ -171,7 +171,8 @@ static int ask_versions(struct kc_conn *conn, int version, int64_t deadline,
 	rc = exchange(conn, API_VERSIONS, version, request, deadline, &p, &n, err);
 	if (rc < 0)
 		return rc;
-	if (n >= 6 && kw_rd16(p + 4) == KW_ERR_UNSUPPORTED_VERSION) {
+	/* Some brokers respond to a version that they cannot parse with another error code, and nothing after it. */
+	if (n >= 6 && (kw_rd16(p + 4) == KW_ERR_UNSUPPORTED_VERSION || (n == 6 && kw_rd16(p + 4) != KW_ERR_NONE))) {
 		static const struct kw_ApiVersionsResponse no_offer = {.errorCode = KW_ERR_UNSUPPORTED_VERSION};
 		bool malformed = kc_decode(API_VERSIONS, 0, p, n, &conn->arena, NULL, &decoded, NULL) < 0;
 

@@ -171,6 +171,19 @@ static void endless_refusal_is_an_error(void **state)
 	peer_fini(&peer);
 }
 
+static void a_bare_error_code_falls_back_to_version_0(void **state)
+{
+	static const struct peer_step script[] = {
+		{PEER_READ, 0, 0}, {PEER_ANSWER, PEER_BYTES("\0\x2a")},
+		{PEER_READ, 0, 0}, {PEER_ANSWER, PEER_BYTES("\0\0\0\0\0\0")}, {0},
+	};
+
+	(void)state;
+	begin(script);
+	assert_int_equal(negotiate(), 0);
+	end();
+}
+
 static void other_errors_are_named(void **state)
 {
 	static const struct peer_step script[] = {
@@ -310,6 +323,7 @@ int main(void)
 		cmocka_unit_test(a_refusal_says_which_version_to_ask),
 		cmocka_unit_test(a_refusal_without_a_list_leads_to_version_0),
 		cmocka_unit_test(endless_refusal_is_an_error),
+		cmocka_unit_test(a_bare_error_code_falls_back_to_version_0),
 		cmocka_unit_test(other_errors_are_named),
 		cmocka_unit_test(encodes_whole_frames),
 		cmocka_unit_test(calls_and_decodes),
