@@ -30,9 +30,11 @@ static struct {
 static const struct kt_opt options[] = {
 	KT_GROUP("Brokers"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "the broker under test (required)"),
+	KT_ALIAS('b', "bootstrap-server"),
 	KT_STR(0, "a", "HOST:PORT", &given.a,
 	       "the reference broker (default: start a fakebroker that emulates the Kafka release and settings of the "
 	       "broker under test)"),
+	KT_ALIAS(0, "reference"),
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	KT_STR(0, "command-config-b", "FILE", &given.config_b,
 	       "client properties for --b, if they differ from --command-config"),
@@ -49,12 +51,13 @@ static const struct kt_opt options[] = {
 	       "given)"),
 	KT_INT(0, "time-limit", "SECONDS", &given.seconds, 1, 1000000,
 	       "stop searching after this time; minimizing the differences found may take another 20 s"),
+	KT_ALIAS(0, "time-limit-seconds"),
 	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000,
 	       "stop after finding this many distinct differences (default: 20)"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, 256, "number of request sequences to run concurrently (default: 16)"),
 	CF_DATA_OPTION(&given.data),
 	KT_GROUP("Output"),
-	KT_STR(0, "out", "DIR", &given.out,
+	KT_STR('o', "out", "DIR", &given.out,
 	       "save each difference in this directory as a test case that expects the reference broker's responses"),
 	KT_END,
 };

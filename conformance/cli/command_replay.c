@@ -46,9 +46,10 @@ static const struct kt_opt options[] = {
 		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),
 	CF_DATA_OPTION(&given.data),
 	KT_FLAG(0, "list", &given.list, "list the bundled incidents (requests and batches from bug reports)"),
+	KT_ALIAS(0, "list-incidents"),
 	KT_GROUP("Options for DATA"),
 	CF_READING_OPTIONS(&given.reading),
-	KT_STR(0, "topic", "NAME", &given.topic,
+	KT_STR('t', "topic", "NAME", &given.topic,
 	       "topic to produce the batches to (default: the topic in the partition directory's name, or \"replay\")"),
 	KT_END
 };

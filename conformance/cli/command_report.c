@@ -17,7 +17,7 @@ static const char *out_dir;
 static int format = -1;
 
 static const struct kt_opt options[] = {
-	KT_STR(0, "out", "DIR", &out_dir, "directory for report.html"),
+	KT_STR('o', "out", "DIR", &out_dir, "directory for report.html"),
 	KT_CHOICE(0, "format", "NAME", &format, format_names,
 		  "instead of writing a page, print one result in this format. baseline has the few members that "
 		  "`conformance run --baseline` needs, and text has all causes"),

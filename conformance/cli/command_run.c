@@ -89,7 +89,7 @@ static const struct kt_opt options[] = {
 	KT_CALL(0, "format", "NAME", add_format, &given.formats,
 		"print the report as tap, junit, json, markdown or html instead of text. With --out, the report is "
 		"written to a file in DIR, and --format may be repeated"),
-	KT_STR(0, "out", "DIR", &given.out, "write result.json, report.html and a folder for each failure to this "
+	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and a folder for each failure to this "
 	       "directory"),
 	KT_END
 };
@@ -149,6 +149,7 @@ struct session {
 	bool nothing;                    /* to run again */
 	bool lost;                       /* no memory for a row or the result */
 	struct kt_err err;               /* first failure of writing evidence */
+	struct kt_err report_err;        /* of writing bug reports; the result is written all the same */
 };
 
 static const struct cf_case *case_of(const struct session *session, json_t *row)
@@ -379,7 +380,7 @@ static void complete_result(struct session *session, json_t *rows)
 	cf_result_finish(result, &session->setup.suite.reg);
 	json_object_set_new(result, "headline", cf_headline(result));
 	if (given.out)
-		cf_bug_reports_write(given.out, result, &session->setup.suite, &session->err);
+		cf_bug_reports_write(given.out, result, &session->setup.suite, &session->report_err);
 }
 
 static void run_cases(struct session *session)
@@ -427,9 +428,9 @@ static int write_out(struct session *session)
 		write_file(session, cf_format_find("html"), &err);
 	for (size_t i = 0; i < given.formats.n && err.code == KT_OK; i++)
 		write_file(session, cf_format_find(given.formats.v[i]), &err);
-	if (err.code == KT_OK)
+	if (err.code == KT_OK && session->report_err.code == KT_OK)
 		return 0;
-	kt_complain(PROGRAM, &err);
+	kt_complain(PROGRAM, err.code ? &err : &session->report_err);
 	return KT_EXIT_ENGINE;
 }
 

@@ -10,6 +10,7 @@
 #include "conformance/report/markdown.h"
 #include "conformance/report/program.h"
 #include "conformance/run/evidence.h"
+#include "conformance/run/redact.h"
 #include "lib/text/file.h"
 
 enum { MAX_TABLE_ROWS = 40, CELL_SIZE = 700 };
@@ -32,11 +33,21 @@ static json_t *find_row(json_t *result, json_t *id)
 	return NULL;
 }
 
+/* A case with a secret counts as unknown, so that its report is made from the redacted row alone. */
+static const struct cf_case *unless_secret(const struct cf_case *cas)
+{
+	json_t *redacted = cf_redact_take(json_incref(cas->doc.root));
+	bool is_clean = json_equal(redacted, cas->doc.root);
+
+	json_decref(redacted);
+	return is_clean ? cas : NULL;
+}
+
 static const struct cf_case *find_case(const struct cf_suite *suite, json_t *row)
 {
 	for (size_t i = 0; i < suite->ncases; i++)
 		if (strcmp(suite->cases[i]->id, cf_text(row, "case")) == 0)
-			return suite->cases[i];
+			return unless_secret(suite->cases[i]);
 	return NULL;
 }
 
@@ -115,9 +126,11 @@ static void put_program(FILE *out, json_t *result, const char *program)
 			      out);
 	fprintf(out,
 		"Save this program as `Repro.java`, and run it with Java 17 or later and the `libs` directory\n"
-		"of Apache Kafka 4.4. It prints `ok` on a correct broker, and leaves topics named `repro-*`.\n"
+		"of Apache Kafka 4.4. It prints `ok` on a correct broker. Use a disposable one, because it\n"
+		"leaves topics named `repro-*`, which may hold invalid batches.\n"
 		"It was generated from the case's steps, so run it once before you file this report.\n\n"
-		"```sh\njava -cp 'kafka/libs/*' Repro.java HOST:PORT\n```\n\n```java\n%s```\n",
+		"```sh\njava -cp 'kafka/libs/*' Repro.java HOST:PORT [client.properties]\n"
+		"```\n\n```java\n%s```\n",
 		program);
 }
 
@@ -125,14 +138,19 @@ static void put_program(FILE *out, json_t *result, const char *program)
 static void put_step(FILE *out, const struct cf_step *step, json_t *taken)
 {
 	json_t *expected = cf_at(taken, "expected[0]"), *request = json_object_get(taken, "request");
-	bool is_request = !step || (step->verb->need_expect && request);
+	bool is_request = request && (!step || step->verb->need_expect);
+	json_t *args = is_request || !step ? request : step->args;
 	char text[CELL_SIZE];
 
 	cf_markdown_put(out, " | ", cf_text(taken, "as"), "");
-	cf_markdown_put(out, " | ", is_request ? cf_text(taken, "api") : step->verb->help, "");
+	cf_markdown_put(out, " | ",
+			is_request ? cf_text(taken, "api")
+			: step	   ? step->verb->help
+				   : cf_text(taken, "verb"),
+			"");
 	if (is_request)
 		fprintf(out, " v%lld", cf_integer(taken, "version", 0));
-	cf_markdown_put(out, " | ", cf_brief(is_request ? request : step->args, text, sizeof text), "");
+	cf_markdown_put(out, " | ", args ? cf_brief(args, text, sizeof text) : "", "");
 	cf_markdown_put(
 		out, " | ",
 		json_object_size(cf_at(taken, "drawn")) ? cf_brief(cf_at(taken, "drawn"), text, sizeof text) : "", "");
@@ -143,7 +161,6 @@ static void put_step(FILE *out, const struct cf_step *step, json_t *taken)
 static void put_table(FILE *out, const struct report *report)
 {
 	json_t *steps = json_object_get(report->row, "steps");
-	json_t *bytes = cf_at(cf_row_decisive_step(report->row), "requestHex[0]");
 	size_t count = json_array_size(steps), first = count > MAX_TABLE_ROWS ? count - MAX_TABLE_ROWS : 0;
 	const struct cf_case *cas = report->cas;
 	char text[CELL_SIZE];
@@ -159,8 +176,8 @@ static void put_table(FILE *out, const struct report *report)
 		fprintf(out, "| %zu", i + 1);
 		put_step(out, cas && i < cas->steps.n ? &cas->steps.v[i] : NULL, json_array_get(steps, i));
 	}
-	if (json_is_string(bytes))
-		cf_markdown_put(out, "\nThe request that failed, in hex: ", json_string_value(bytes), "\n");
+	if (cf_at(cf_row_decisive_step(report->row), "requestHex[0]"))
+		fputs("\nThe `.request` and `.response` files in this folder have the exact bytes.\n", out);
 }
 
 static void write_report(const char *dir, const struct report *report, struct kt_err *err)

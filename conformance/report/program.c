@@ -24,6 +24,7 @@ static const char prologue[] = "import java.time.Duration;\n"
 			       "import org.apache.kafka.clients.producer.*;\n"
 			       "import org.apache.kafka.common.TopicPartition;\n"
 			       "import org.apache.kafka.common.config.ConfigResource;\n"
+			       "import org.apache.kafka.common.errors.*;\n"
 			       "import org.apache.kafka.common.serialization.*;\n\n"
 			       "public class Repro {\n"
 			       "    static void steps() throws Exception {\n";

@@ -26,9 +26,14 @@ static void put_literal(FILE *out, json_t *value)
 	json_dumpf(value ? value : json_null(), out, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
 }
 
+static bool is_own(const char *name)
+{
+	return strncmp(name, CF_PROGRAM_RUN, strlen(CF_PROGRAM_RUN)) == 0;
+}
+
 static void put_string(FILE *out, const char *text)
 {
-	size_t prefix = strncmp(text, CF_PROGRAM_RUN, strlen(CF_PROGRAM_RUN)) == 0 ? strlen(CF_PROGRAM_RUN) : 0;
+	size_t prefix = is_own(text) ? strlen(CF_PROGRAM_RUN) : 0;
 	json_t *rest = json_string(text + prefix);
 
 	if (prefix)
@@ -522,6 +527,24 @@ static bool allows(const struct cf_step *step, int error)
 	return fits;
 }
 
+/* A case may touch other names with --cluster-wide, but a program runs on a stranger's broker. */
+static bool has_only_own_names(const struct cf_program *p)
+{
+	bool own = !arg(p, "resource") || is_own(configured_topic(p));
+
+	for (const char *const *path = NAMES("topic", "group", "groupId", "transactionalId", "offsets.topic",
+					     "body.topics.name", "body.groupsNames");
+	     *path; path++) {
+		json_t *names = cf_collect(p->args, *path), *name;
+		size_t i;
+
+		json_array_foreach (names, i, name)
+			own = own && json_is_string(name) && is_own(json_string_value(name));
+		json_decref(names);
+	}
+	return own;
+}
+
 bool cf_statement_put(struct cf_program *program)
 {
 	const struct cf_step *step = program->step;
@@ -532,10 +555,11 @@ bool cf_statement_put(struct cf_program *program)
 	while (t->verb && strcmp(t->verb, step->verb->name) != 0)
 		t++;
 	only_reads = t->only_reads || (api >= 0 && cf_api_is_read_only(api));
-	if (!program->is_last && (only_reads || must_fail))
+	/* A rejected request changes nothing, unless the bug is that its records were stored. */
+	if (!program->is_last && (only_reads || (must_fail && program->kind != CF_KIND_INVALID_RECORDS)))
 		return true;
 	/* A step that may also fail has no one outcome for the program to go on from. */
-	if (!t->verb || step->misroute || !has_only(program->args, t->args) ||
+	if (!t->verb || step->misroute || !has_only_own_names(program) || !has_only(program->args, t->args) ||
 	    (!must_fail && allows(step, KW_ERR_UNKNOWN_SERVER_ERROR)))
 		return false;
 	/* A client waits for an unknown topic, or has the broker create it. */

@@ -190,12 +190,14 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 {
 	bool is_vague = j->kind == CF_KIND_WRONG_VALUE || j->kind == CF_KIND_ACCEPTED ||
 			j->kind == CF_KIND_INVALID_RECORDS || j->kind == CF_KIND_INVALID_CONFIG ||
-			j->kind == CF_KIND_CHANGED || j->consequence == CF_KIND_CANNOT_CONNECT;
+			j->kind == CF_KIND_CHANGED;
+	/* However the first request of a connection fails, the client cannot connect. */
+	bool is_replaceable = is_vague || j->consequence == CF_KIND_CANNOT_CONNECT;
 
 	if (j->verdict == CF_PASS)
 		return;
 	if (j->verdict == CF_FAIL)
-		cf_row_set_kind(result, is_vague && j->consequence ? j->consequence : j->kind);
+		cf_row_set_kind(result, is_replaceable && j->consequence ? j->consequence : j->kind);
 	else if (j->verdict > CF_FAIL && cf_kinds[j->kind].harm == CF_HARM_NONE)
 		cf_row_set_kind(result, j->kind);
 	if (*j->field)
@@ -206,6 +208,6 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "completed", json_true());
 	if (*j->when)
 		json_object_set_new(result, "when", cf_clean_json(j->when));
-	if ((is_vague || !cas->consequence) && cas->clients)
+	if ((is_replaceable || !cas->consequence) && cas->clients)
 		json_object_set_new(result, "clients", json_deep_copy(cas->clients));
 }

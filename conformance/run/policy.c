@@ -194,7 +194,7 @@ void cf_policy(json_t *row, const struct cf_profile *profile, bool strict)
 {
 	const struct cf_expected_failure *failure = cf_policy_failure(row, profile);
 
-	if (profile->automatic && cf_row_verdict(row) != CF_FAIL)
+	if (failure && (profile->automatic || failure->known_bug) && cf_row_verdict(row) != CF_FAIL)
 		failure = NULL;
 	if (!failure || !expect_failure(row, failure, strict))
 		weigh(row, strict);

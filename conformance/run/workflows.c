@@ -123,7 +123,7 @@ static json_t *judge(const struct cf_workflow *workflow, json_t *result, const s
 			continue;
 		json_object_set(rows, cf_text(row, "id"), row);
 		json_array_append(json_object_get(entry, "cases"), json_object_get(row, "id"));
-		if (cf_row_breaks_workflow(row))
+		if (cf_row_breaks_workflow(row) && !json_object_get(row, "knownBug"))
 			json_array_append(json_object_get(entry, "failed"), json_object_get(row, "id"));
 	}
 	if (!settle(entry, CF_NOT_OFFERED, why_not_offered(workflow, apis)) &&

@@ -198,7 +198,7 @@ static const struct {
 	{"init", {KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true}},
 	{"write", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
 	{"read", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
-	{"watch", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
+	{"readAlong", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
 	{"trim", {KW_API_DeleteRecords, CF_TOPIC, "topic", "Delete", true}},
 	{"move", {KW_API_AlterPartitionReassignments, CF_TOPIC, "topic", "Describe", true}},
 	{"move", {KW_API_AlterPartitionReassignments, CF_CLUSTER, "", "Alter", false}},

@@ -62,17 +62,19 @@ static int read_failures(struct cf_profile *profile, struct kt_obj *obj)
 {
 	struct kt_obj row;
 	struct kt_arr arr;
+	struct cf_expected_failure *grown;
 
 	if (!kt_obj_array(obj, "expectedFailures", &arr))
 		return obj->err->code;
-	profile->failures = calloc(arr.n + 1, sizeof *profile->failures);
-	if (!profile->failures)
+	grown = realloc(profile->failures, (profile->nfailures + arr.n + 1) * sizeof *grown);
+	if (!grown)
 		return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");
+	profile->failures = grown;
 	while (kt_arr_object(&arr, &row)) {
 		struct cf_expected_failure *failure = &profile->failures[profile->nfailures++];
 		const char *kind;
 
-		failure->message = "";
+		*failure = (struct cf_expected_failure){.message = ""};
 		if (!kt_obj_str(&row, "kind", &kind))
 			kt_obj_need(&row, "message", NULL);
 		else if (!(failure->kind = cf_kind_find(kind)))
@@ -202,6 +204,7 @@ static void merge_release(struct kt_json *merged, struct kt_json *doc)
 void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int newest_level)
 {
 	struct kt_err err = {0};
+	size_t kept = profile->nfailures;
 	struct cf_files files;
 	struct kt_obj obj;
 
@@ -220,9 +223,11 @@ void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int n
 	if (!profile->release.root)
 		return;
 	kt_obj_root(&obj, &profile->release, &err);
-	profile->automatic = read_failures(profile, &obj) == 0;
-	if (!profile->automatic)
-		profile->nfailures = 0;
+	profile->automatic = read_failures(profile, &obj) == 0 && !profile->doc.root;
+	for (size_t i = kept; i < profile->nfailures && !err.code; i++)
+		if (profile->automatic || profile->failures[i].known_bug)
+			profile->failures[kept++] = profile->failures[i];
+	profile->nfailures = kept;
 }
 
 const char *cf_profile_older_release(const struct cf_profile *profile)

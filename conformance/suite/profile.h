@@ -66,8 +66,8 @@ void cf_profile_fini(struct cf_profile *profile);
 
 /* Whether topic names may begin with this text. */
 bool cf_prefix_is_valid(const char *prefix);
-/* Unless the profile expects failures of its own, takes those of the profile in `dir` whose "newestLevel" is the
- * highest metadata.version that the target supports. profile->release.name is then that file. */
+/* Adds the expected failures of the profiles in `dir` whose "newestLevel" is at least the target's. If the user has
+ * given a profile, it adds only the known bugs. profile->release.name is then the file of the nearest release. */
 void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int newest_level);
 
 /* How long to wait for what a case, or the kit itself, gives ms. */

@@ -26,7 +26,7 @@ says '^pass +records.diff-1-[0-9]+$'
 expect 1 'and the other does not' "$build/conformance" replay "$case" -b "$b"
 says '^fail +records.diff-1-[0-9]+ '
 jq '.requirements = ["records.crc"]' "$case" >"$dir/out/diff-0-1.json"
-expect 0 'a later run' diff_brokers --a "$a" --b "$b" --seed 1 --count 1 --out "$dir/out"
+expect 0 'a later run' diff_brokers --reference "$a" -b "$b" --seed 1 --count 1 -o "$dir/out"
 equal 'keeps only the case that its user has completed' "$(ls "$dir/out")" diff-0-1.json
 expect 4 'a case that changes the cluster' "$build/conformance" replay conformance/cases/config/walk.json -b "$a"
 says '^disabled +config.walk  destructive: runs only with --destructive$'

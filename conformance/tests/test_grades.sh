@@ -119,7 +119,23 @@ jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text
 says '^ +1  accepted invalid data$'
 
-curl -fsS "$control/v1/events" -d '{"capApiVersions": {"api": "InitProducerId", "max": -1}}' >/dev/null
+rule ApiVersions '' '{"set": {"apiKeys": [{"apiKey": 0, "minVersion": 3, "maxVersion": 9},
+	{"apiKey": 1, "minVersion": 4, "maxVersion": 12}, {"apiKey": 3, "maxVersion": 9},
+	{"apiKey": 18, "maxVersion": 3}, {"apiKey": 19, "minVersion": 2, "maxVersion": 5},
+	{"apiKey": 20, "minVersion": 1, "maxVersion": 5}]}}'
 expect 0 'a broker without producer ids' run --only produce.topics
 lowered 'produce fails'
+
+# own_case NAME STEP: a case of ordinary use whose one step fails.
+own_case() {
+	echo '{"id": "topics.'"$1"'", "title": "T", "requirements": ["topics.lifecycle"], "workflow": "topic-admin",
+		"topics": {"topic": {}}, "steps": ['"$2"']}' >"$KASSAY_DATA/cases/topics/$1.json"
+	expect 1 "a user's case with a $1" run --cluster-wide --only "topics.$1"
+	check 'gets no program' grep -q '^No program' "$(report)"
+}
+rule CreateTopics '"topic": "orders"' '{"error": "INVALID_REQUEST"}'
+own_case foreign-name '{"createTopic": {"topic": "orders", "count": 1}}'
+own_case secret '{"alter": {"resource": "topic:${topic}", "set": {"ssl.key.password": "swordfish1"}},
+	"expect": {"error": "NONE"}}'
+equal 'and no file has the secret' "$(grep -rl swordfish1 "$dir/out")" ''
 finish

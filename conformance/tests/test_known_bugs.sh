@@ -3,15 +3,19 @@
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity routing/move.aborted.json
-run() { "$build/conformance" run -b "$bootstrap" --only routing.move.aborted --out "$dir/out"; }
+run() { "$build/conformance" run -b "$bootstrap" --only routing.move.aborted --out "$dir/out" "$@"; }
+echo '{"name": "own"}' >"$dir/profile.json"
 hide='"action": {"set": {"responses.partitions.abortedTransactions.producerId": 999}}'
 
 start --port 0 --nodes 2 || exit 1
 expect 0 'a broker without the bug' run
+expect 0 'is no unexpected pass with a profile' run --profile "$dir/profile.json"
 holds "$dir/out/result.json" '.target.releaseProfile == null and all(.cases[]; .verdict == "pass")'
 rules '{"match": {"api": "Fetch", "fields": {"topics.partitions.currentLeaderEpoch": {"min": 1}}}, '"$hide}"
 expect 0 'only the new leader omits aborted transactions' run
 says '^KNOWN BUG, not counted as a failure, in case routing.move.aborted: read_committed consumers'
+expect 0 'also with a profile' run --profile "$dir/profile.json"
+holds "$dir/out/result.json" '.workflows[] | select(.name == "transactions") | .grade == "unsafe" and .failed == []'
 rules '{"match": {"api": "Fetch"}, '"$hide}"
 expect 1 'every leader omits them' run
 finish

@@ -6,7 +6,7 @@ only_cases sanity fetch/seek.racing-writes.json offsets/store.racing-commits.jso
 start --port 0 --nodes 2 || exit 1
 run() { "$build/conformance" run -b "$bootstrap" --skip 'sanity.*' "$@"; }
 
-# The first lookup is that of `watch`, and the second is sent while the first write is in flight.
+# The first lookup is that of `readAlong`, and the second is sent while the first write is in flight.
 rules '{"match": {"api": "ListOffsets", "fields": {"topics.partitions.timestamp": -2}, "nth": 2},
 	"action": {"set": {"topics.partitions.offset": 1}}}'
 expect 1 'an earliest offset that is too high during the first write' run --only 'fetch.*'

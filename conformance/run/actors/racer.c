@@ -1,11 +1,12 @@
-/* watch: a client reads partition 0 with every read API while other actors' writes, commits and deletions are in
+/* readAlong: a client reads partition 0 with every read API while other actors' writes, commits and deletions are in
  * flight.
  *
  * A read that races with a change may see the state before it or after it. Every offset that is read here only grows,
  * and each is read again when the step ends, so any other value shows as a step back. The records that were fetched on
  * the way are checked at that point too, when the history knows them. The case's own reads check the final state.
  *
- * The reads take turns, because a fast broker responds during the first one. A short window may still be missed. */
+ * The reads take turns, because a fast broker responds during the first one. With a group, its offset gets every other
+ * turn. A short window may still be missed. */
 #include <poll.h>
 #include <stdlib.h>
 
@@ -19,7 +20,7 @@
 enum { EARLIEST, LATEST, STABLE, BY_TIME, FETCHED, FETCHED_STABLE, COMMITTED, NREADS };
 enum { ROUNDS_PER_REQUEST = 8, ROUND_PAUSE_MS = 2, MAX_FETCHES = 64, FETCH_BYTES = 1 << 20 };
 
-const struct cf_arg cf_args_watch[] = {
+const struct cf_arg cf_args_readAlong[] = {
 	{"topic", CF_ARG_STR, true, "the topic whose partition 0 is read"},
 	{"group", CF_ARG_STR, false, "also read this group's committed offset, which must only grow"},
 	{0},
@@ -84,8 +85,8 @@ static json_t *request_body(const struct racer *racer, const struct read *read)
 	return body;
 }
 
-/* Returns the response; NULL after any error. One that clients retry only costs this turn. */
-static json_t *ask(struct cf_call *call, struct racer *racer, const struct read *read)
+/* Returns the response; NULL after any error. One that clients retry costs only this attempt, until the deadline. */
+static json_t *ask(struct cf_call *call, struct racer *racer, const struct read *read, int64_t deadline)
 {
 	bool to_group = read->api == KW_API_OffsetFetch;
 	struct cf_destination group = {.role = CF_TO_GROUP, .name = json_string_value(racer->group)};
@@ -100,19 +101,28 @@ static json_t *ask(struct cf_call *call, struct racer *racer, const struct read 
 	cf_call_send(call, &request, CF_ANY_VERSION, request_body(racer, read));
 	response = cf_call_receive(call, &request);
 	error = cf_first_error(response);
-	if (cf_is_transient(error))
+	if (cf_retry_request(error, deadline)) {
+		/* A new leader may report a lower high watermark at first. */
+		racer->highest[FETCHED] = racer->highest[FETCHED_STABLE] = -1;
 		*link = NULL;
-	else
+	} else {
 		cf_call_reject(call, error);
+	}
 	return error ? NULL : response;
 }
 
-static void take_turn(struct cf_call *call, struct racer *racer, int turn)
+static void take_turn(struct cf_call *call, struct racer *racer, int turn, bool is_racing)
 {
 	const struct read *read = &reads[turn];
-	json_t *response = turn != COMMITTED || racer->group ? ask(call, racer, read) : NULL;
-	json_t *value = cf_at(response, read->path);
+	int64_t deadline = cf_call_deadline(call);
+	json_t *response, *value;
 
+	if (turn == COMMITTED && !racer->group)
+		return;
+	do
+		response = ask(call, racer, read, deadline);
+	while (!response && !is_racing && cf_call_ok(call));
+	value = cf_at(response, read->path);
 	if (!value)
 		return;
 	if (json_integer_value(value) < racer->highest[turn])
@@ -121,7 +131,9 @@ static void take_turn(struct cf_call *call, struct racer *racer, int turn)
 				  "wrong when %s raced with a change",
 				  read->name, cf_text(racer->partition, "label"), (long long)racer->highest[turn],
 				  (long long)json_integer_value(value), kw_api_name(read->api));
-	racer->highest[turn] = json_integer_value(value);
+	/* Kafka can report too high a last stable offset during a transaction's first write. */
+	if (!is_racing || !read->committed_only)
+		racer->highest[turn] = json_integer_value(value);
 	if (read->api == KW_API_Fetch && racer->nfetches < MAX_FETCHES)
 		racer->fetches[racer->nfetches++] = (struct fetch){
 			json_incref(cf_at(response, "responses[0].partitions[0]")), read->committed_only};
@@ -134,7 +146,7 @@ static void read_during(struct cf_call *call, const struct cf_request *request)
 	if (cf_api_is_read_only(request->port.api))
 		return;
 	for (int i = 1; i <= ROUNDS_PER_REQUEST * NREADS && cf_call_ok(call); i++) {
-		take_turn(call, racer, racer->turn++ % NREADS);
+		take_turn(call, racer, racer->group && i % 2 ? COMMITTED : racer->turn++ % COMMITTED, true);
 		if (cf_request_is_ready(request))
 			return;
 		if (i % NREADS == 0)
@@ -154,7 +166,7 @@ static void end_step(struct cf_call *call)
 	const struct cf_log *log = cf_log_of(call->run->history, racer->partition);
 
 	for (int turn = 0; turn < NREADS && cf_call_ok(call); turn++)
-		take_turn(call, racer, turn);
+		take_turn(call, racer, turn, false);
 	for (size_t i = 0; i < racer->nfetches && cf_call_ok(call); i++)
 		cf_deliver(call, racer->partition, racer->fetches[i].partition,
 			   &(struct cf_cursor){.position = racer->fetch_offset}, racer->fetches[i].committed_only);
@@ -172,7 +184,7 @@ static void racer_free(struct cf_racer *hooks)
 	free(racer);
 }
 
-int cf_verb_watch(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_read_along(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
 	struct racer *racer;
@@ -180,7 +192,7 @@ int cf_verb_watch(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (!cf_call_begin(&call, run, args, out, err))
 		return err->code;
 	if (run->history->racer)
-		return kt_fail(err, KT_EUSAGE, "a case can have only one `watch` step");
+		return kt_fail(err, KT_EUSAGE, "a case can have only one `readAlong` step");
 	racer = calloc(1, sizeof *racer);
 	if (!racer)
 		return kt_fail(err, KT_ENOMEM, "out of memory");

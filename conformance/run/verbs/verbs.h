@@ -24,7 +24,7 @@
 	X(end, cf_verb_end, false, "commits or aborts a producer's transaction")                                 \
 	X(read, cf_verb_read, false, "consumes to the log end and compares with the produced records")           \
 	X(seek, cf_verb_seek, false, "checks ListOffsets against the produced records")                            \
-	X(watch, cf_verb_watch, false, "reads a partition while the requests of later steps are in flight")        \
+	X(readAlong, cf_verb_read_along, false, "reads a partition while later steps' requests are in flight") \
 	X(trim, cf_verb_trim, false, "deletes the oldest produced records with DeleteRecords")                   \
 	X(commit, cf_verb_commit, false, "commits a consumer group's offsets")                                   \
 	X(committed, cf_verb_committed, false, "reads a group's offsets with every supported form of OffsetFetch") \
