@@ -17,8 +17,8 @@ enum { CF_KEYS_SAMPLED = 1000 };
 struct cf_id_search {
 	bool found;
 	int misses;
-	struct kp_id last, lowest; /* that were missed */
-	int64_t tagged, apicurio;  /* sampled parts with an id, and those of them with Apicurio's framing */
+	struct kp_id last, lowest;     /* that were missed */
+	int64_t framings[KP_FRAMINGS]; /* of the sampled parts */
 };
 
 struct cf_key_format {

@@ -25,6 +25,7 @@ void cf_payloads_begin_topic(struct cf_payloads *payloads)
 	payloads->hazard[0] = '\0';
 	payloads->first_avro = NULL;
 	payloads->has_several_avro = false;
+	memset(payloads->has_format, 0, sizeof payloads->has_format);
 }
 
 /* ---- single records ---- */
@@ -185,12 +186,20 @@ static bool doubts_catalog(const struct cf_payloads *payloads, const struct cf_r
 	       !(format && format->ids[strcmp(verdict->part, "key") == 0].found);
 }
 
-static bool looks_like_apicurio(const struct kp_tag *tag)
+static enum kp_framing apparent_framing(const struct kp_tag *tag)
 {
-	return tag->framing == KP_APICURIO || kp_has_apicurio_name(tag->rest);
+	return tag->framing == KP_CONFLUENT && kp_has_apicurio_name(tag->rest) ? KP_APICURIO : tag->framing;
 }
 
-/* The catalog reads Confluent's and Apicurio's framings, but a consumer is set up for the one that most records have.
+static bool is_outnumbered(const struct cf_id_search *sample, enum kp_framing framing)
+{
+	for (int other = 0; other < KP_FRAMINGS; other++)
+		if (sample->framings[other] > sample->framings[framing])
+			return true;
+	return false;
+}
+
+/* The catalog reads all framings, but a consumer is set up for the one that most records have.
  */
 static bool report_odd_framing(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
 			       struct cf_reporter *reporter)
@@ -200,15 +209,14 @@ static bool report_odd_framing(const struct cf_payloads *payloads, const struct 
 	struct kp_result result;
 	struct kp_tag tag;
 	char reason[100];
-	bool is_usual;
 
-	if (!format || format->ids[is_key].tagged == 0 || part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
+	if (!format || part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
 		return false;
-	is_usual = 2 * format->ids[is_key].apicurio > format->ids[is_key].tagged;
-	if (looks_like_apicurio(&tag) == is_usual || (is_key && !cf_key_format_has_schemas(format)))
+	if (!is_outnumbered(&format->ids[is_key], apparent_framing(&tag)) ||
+	    (is_key && !cf_key_format_has_schemas(format)))
 		return false;
 	cf_payloads_resolve(payloads, record, is_key, &result);
-	if (!result.type.schema || (result.framing == KP_APICURIO) == is_usual)
+	if (!result.type.schema || !is_outnumbered(&format->ids[is_key], result.framing))
 		return false;
 	snprintf(reason, sizeof reason, "the %s has %s's framing, unlike most %ss of the topic", kp_part_name(&part),
 		 kp_framing_names[result.framing], kp_part_name(&part));
@@ -302,6 +310,8 @@ static void count(struct cf_payloads *payloads, struct kp_census *census, const 
 	note_found(cf_key_format_of(&payloads->key_formats, record->origin->topic, false), is_key, &result);
 	if (result.type.schema && result.type.schema->json)
 		payloads->json_caveats |= kp_json_schema_caveats(result.type.schema->json);
+	if (!is_key && result.type.schema)
+		payloads->has_format[result.type.schema->format] = true;
 	if (!is_key && result.type.schema && result.type.schema->avro) {
 		payloads->first_avro = payloads->first_avro ? payloads->first_avro : result.type.schema;
 		payloads->has_several_avro |= payloads->first_avro != result.type.schema;
@@ -419,8 +429,7 @@ static void sample_id(const struct sample *sample, const struct cf_record *recor
 
 	if (part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
 		return;
-	search->tagged++;
-	search->apicurio += looks_like_apicurio(&tag);
+	search->framings[apparent_framing(&tag)]++;
 	if (search->found)
 		return;
 	is_lowest = search->misses == 0 || kp_id_compare(&tag.id, &search->lowest) < 0;
@@ -537,6 +546,13 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 			 "record.validator.PayloadSchema.part=both");
 		return format && skips_keys(payloads, topic) &&
 		       (format->tagged || (keys->tagged && keys->size != sizeof(int64_t)));
+	case CF_MIXED_FORMATS:
+		snprintf(text, size,
+			 "the values' schemas are of several formats, and a deserializer for one format fails on "
+			 "the others; the counts show where each first appears");
+		return payloads->has_format[KP_AVRO] + payloads->has_format[KP_PROTOBUF] +
+			       payloads->has_format[KP_JSON] >
+		       1;
 	case CF_READER_UNKNOWN:
 		snprintf(text, size,
 			 "the values have several Avro schemas, and each was checked only against its own; give "

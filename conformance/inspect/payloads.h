@@ -55,6 +55,7 @@ struct cf_payloads {
 	struct cf_oddities oddities[2];	    /* of the subject, and of the data */
 	const struct kp_schema *first_avro; /* of the values */
 	bool has_several_avro;
+	bool has_format[KP_FORMATS];
 	char hazard[160]; /* about the first value that only some deserializers read, or empty */
 	struct kw_buf inflated;
 };
@@ -102,6 +103,7 @@ enum cf_caveat {
 	CF_KEYWORDS_SKIPPED,
 	CF_FORMAT_SKIPPED,
 	CF_EXACT_MULTIPLES,
+	CF_MIXED_FORMATS,
 	CF_CAVEATS
 };
 

@@ -323,8 +323,9 @@ static void compare_formats(struct cf_scan *scan)
 		look_around(scan, LEARN, false);
 	if (scan->origins || kp_census_total(&scan->baseline[CF_VALUES]) > 0) {
 		payloads->baseline = scan->baseline;
-		for (int which = CF_VALUES; which <= CF_KEYS; which++)
-			scan->report->skips.trusts_format[which] = kp_census_is_structured(&scan->baseline[which]);
+		scan->report->skips.trusts_format[CF_VALUES] = kp_census_is_structured(&scan->baseline[CF_VALUES]);
+		/* Consumers often read JSON keys as strings. */
+		scan->report->skips.trusts_format[CF_KEYS] = kp_census_is_tagged(&scan->baseline[CF_KEYS]);
 		read_all(scan, COUNT_AND_CHECK);
 	} else {
 		read_all(scan, COUNT);

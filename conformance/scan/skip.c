@@ -46,6 +46,20 @@ static json_t *command_for(const struct cf_skips *skips, const struct cf_skip_ru
 
 /* ---- the run of a partition ---- */
 
+static bool fails_only_conversion(const struct cf_skips *skips, const struct cf_finding *finding)
+{
+	struct kp_result result;
+	struct kp_part part =
+		cf_payloads_resolve(skips->payloads, finding->record, strcmp(finding->part, "key") == 0, &result);
+
+	if (part.data.n <= 0 || !result.type.schema || !result.type.schema->avro || result.compressed)
+		return false;
+	result.type.logical = false;
+	result.type.tolerant = true;
+	return kp_type_check(&result.type, part.data.p + result.payload_at, (size_t)part.data.n - result.payload_at,
+			     NULL, &(struct kp_fault){0});
+}
+
 /* Why a finding is no reason to skip its record, or NULL. */
 static const char *doubt_of(const struct cf_skips *skips, const struct cf_finding *finding)
 {
@@ -63,6 +77,9 @@ static const char *doubt_of(const struct cf_skips *skips, const struct cf_findin
 		       "from --schemas; confirm it with --schema-registry";
 	if (finding->cause == KP_FOREIGN_FRAMING)
 		return "the first invalid record has another registry's framing, which the consumer may support";
+	if (skips->group.name && finding->cause == KP_UNREADABLE && !finding->unchecked &&
+	    fails_only_conversion(skips, finding))
+		return "the first invalid record only breaks a logical type, which many consumers do not convert";
 	return NULL;
 }
 
@@ -198,12 +215,13 @@ static void print_command(json_t *entry)
 	if (others)
 		printf(": %lld invalid, %lld VALID and %lld unchecked.\n"
 		       "  # To lose only the invalid ones, first let the group "
-		       "process and commit everything before offset %lld.\n",
+		       "process and commit everything before offset %lld,\n"
+		       "  # and scan again. Remove the # below only if all of them may be lost.\n",
 		       invalid, cf_integer(entry, "validRecords", 0), cf_integer(entry, "uncheckedRecords", 0),
 		       cf_integer(entry, "firstInvalidOffset", 0));
 	else
 		puts(invalid == 1 ? ", which is invalid." : ", all invalid.");
-	printf("  %s\n", cf_text(entry, "command"));
+	printf("  %s%s\n", others ? "# " : "", cf_text(entry, "command"));
 }
 
 void cf_skips_print(const struct cf_skips *skips)
@@ -223,6 +241,8 @@ void cf_skips_print(const struct cf_skips *skips)
 		     "partition, stop the group's consumers and run:");
 	json_array_foreach (skips->commands, i, entry)
 		print_command(entry);
+	if (json_array_size(skips->commands) > 0)
+		puts("  # Skipped records may hold data that can be recovered; conformance capture saves a copy.");
 }
 
 void cf_skips_fini(struct cf_skips *skips)

@@ -271,10 +271,10 @@ static void resolve_record(struct resolver *resolver, struct kp_avro *type, cons
 		const struct kp_avro_member *field = &reader->members[i];
 
 		if (!field->has_default && !find_member(type, field->name)) {
-			*type = MISMATCH(
-				resolver,
-				"the reader's field '%.80s' has no default, and the writer's record %.80s lacks it",
-				field->name, type->name);
+			*type = MISMATCH(resolver,
+					 "the reader's field '%.80s' has no valid default, and the writer's record "
+					 "%.80s lacks it",
+					 field->name, type->name);
 			return;
 		}
 	}
@@ -313,11 +313,19 @@ static void resolve_skipped(struct resolver *resolver, struct kp_avro *type)
 		type->members[i].type = resolve(resolver, type->members[i].type, NULL);
 }
 
+/* Only dates and timestamps may be negative. */
+static bool limits_year(const struct kp_avro *type)
+{
+	return type->logical.min < 0;
+}
+
 static void resolve_plain(struct resolver *resolver, struct kp_avro *type, const struct kp_avro *reader)
 {
 	bool same = type->kind == reader->kind && (type->kind == KP_AVRO_RECORD || have_same_short_name(type, reader));
 
-	type->logical = reader->logical;
+	/* Java converts to the reader's logical type. Only Python limits the year, and it converts to the writer's. */
+	if (!limits_year(type))
+		type->logical = limits_year(reader) ? (struct kp_avro_logical){0} : reader->logical;
 	/* The check of a logical type depends on the reader's kind, and these two have the same encoding. */
 	if (reader->logical.name && (type->kind == KP_AVRO_BYTES || type->kind == KP_AVRO_STRING) &&
 	    is_promotable(type->kind, reader->kind))

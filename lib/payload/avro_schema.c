@@ -258,6 +258,12 @@ static struct kp_avro_member *make_members(struct compiler *compiler, struct kp_
 	return type->members ? type->members : fail(compiler, "out of memory");
 }
 
+/* Finds only the common mistake of null for a type that is not nullable. */
+static bool is_usable_default(const struct kp_avro *type, const struct kp_token *value)
+{
+	return value && (value->type != KP_JSON_NULL || type->kind == KP_AVRO_NULL || type->kind == KP_AVRO_UNION);
+}
+
 static const struct kp_avro *compile_record(struct compiler *compiler, struct kp_avro *type,
 					    const struct kp_token *json)
 {
@@ -276,9 +282,10 @@ static const struct kp_avro *compile_record(struct compiler *compiler, struct kp
 		if (!field_type)
 			return fail(compiler, "the field '%.80s' in %.80s has no type", member->name, type->name);
 		member->aliases = read_aliases(compiler, field, "");
-		member->has_default = kp_json_member(field, "default");
-		if (!(member++->type = compile_type(compiler, field_type, scope)))
+		if (!(member->type = compile_type(compiler, field_type, scope)))
 			return NULL;
+		member->has_default = is_usable_default(member->type, kp_json_member(field, "default"));
+		member++;
 	}
 	return type;
 }

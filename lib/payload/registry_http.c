@@ -294,6 +294,10 @@ static int get_patiently(struct kp_http *http, const char *path, json_t **json, 
 		int rc = get_from_any(http, path, json, err);
 		int64_t pause = http->retry_after_ms > backoff ? http->retry_after_ms : backoff;
 
+		if (may_pass(rc) && http->retry_after_ms && kc_now_ms() + pause >= http->deadline)
+			snprintf(err->text + strlen(err->text), sizeof err->text - strlen(err->text),
+				 "; its Retry-After of %lld ms exceeds what is left of registry.timeout.ms",
+				 (long long)http->retry_after_ms);
 		if (!may_pass(rc) || (tries >= TRIES && !http->overloaded) || kc_now_ms() + pause >= http->deadline ||
 		    kc_thread_is_cancelled())
 			return rc;

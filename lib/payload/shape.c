@@ -381,7 +381,7 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 				    : KP_OUTLIER;
 	if (wanted == KP_SHAPE_ENVELOPE && !explained)
 		snprintf(reason, size,
-			 "the %s is not an object of 'schema' and 'payload', unlike most %ss of the "
+			 "the %s is not an object of exactly 'schema' and 'payload', unlike most %ss of the "
 			 "topic; Kafka Connect's JsonConverter fails on it with schemas.enable=true",
 			 name, name);
 	else if (wanted == KP_SHAPES && group.tagged)
