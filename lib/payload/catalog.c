@@ -129,7 +129,7 @@ static void find_messages(const struct kp_proto_message *file, struct found *fou
 	}
 	if (tag->framing == KP_GLUE)
 		found->messages[0] = tag->compressed ? NULL : kp_glue_message_read(file, rest);
-	else if (tag->in_header)
+	else if (tag->in_header || !kp_has_apicurio_name(*rest))
 		found->messages[0] = file->nnested == 1 ? file->nested[0] : NULL;
 	else
 		found->messages[0] = kp_apicurio_message_read(file, rest);
