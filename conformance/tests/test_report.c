@@ -91,7 +91,7 @@ static void junit(void **state)
 		"    <testcase classname=\"records\" name=\"records.a\" time=\"0.012\"/>\n"
 		"    <testcase classname=\"records\" name=\"records.b\" time=\"0.012\">\n"
 		"      <failure message=\"errorCode: got #2\">"
-		"A &lt;b&gt;bold&lt;/b&gt; &amp; &quot;quoted&quot; title</failure>\n"
+		"A &lt;b&gt;bold&lt;/b&gt; &amp; &quot;quoted&quot; title\nerrorCode: got #2</failure>\n"
 		"    </testcase>\n"
 		"    <testcase classname=\"records\" name=\"records.c\" time=\"0.012\">\n"
 		"      <skipped message=\"no such thing\"/>\n"

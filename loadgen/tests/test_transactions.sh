@@ -8,7 +8,8 @@ result=$dir/out/result.json
 run() {
 	jq -n "{topics: [{name: \"$1\", partitions: 2, replicationFactor: ${replicas:-1}}], steps: [${4:-}],
 		phases: [{name: \"p\", topic: \"$1\", engine: \"wire\", batch: 2, records: 200,
-			transactions: ({records: 6, producers: 4, abortShare: 0.3} + {$2})} + {${3:-}}]}" >"$dir/run.json"
+			transactions: ({records: 6, producers: 4, abortShare: 0.3} + {$2})} + {${3:-}}]}" \
+		>"$dir/run.json"
 	"$build/loadgen" run "$dir/run.json" -b "$bootstrap" --allow-exec --out "$dir/out"
 }
 until_steps='rate: 40, records: 100000, untilStepsDone: true, randomReaders: 2, allowErrors: ["retriable"]'
@@ -75,8 +76,8 @@ says '  a Fetch of up to [0-9]+ bytes from offset [0-9]+ did not receive the rec
 # The transaction stays open until the consumer has fetched beyond its first records.
 start --port 0 --mutant transactions.always-stable || exit 1
 rules "$(counts Fetch 'fields: {"topics.partitions.fetchOffset": {"min": 2}}')"
-expect 1 'an open transaction is visible' run open 'records: 100000, abortShare: 0' "${until_steps/Readers: 2/Readers: 0}" \
-	"$(until_hits 1 1)"
+expect 1 'an open transaction is visible' run open 'records: 100000, abortShare: 0' \
+	"${until_steps/Readers: 2/Readers: 0}" "$(until_hits 1 1)"
 holds "$result" '.phases[0].total.readBeforeCommit == .violations'
 
 start --port 0 --release 3.9 || exit 1
