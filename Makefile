@@ -14,7 +14,7 @@ HOST_CC ?= cc
 JOBS    ?= $(shell nproc)
 MAKEFLAGS += $(if $(filter 0,$(MAKELEVEL)),$(if $(filter clean,$(MAKECMDGOALS)),,-j$(JOBS)))
 
-VERSION := 0.2.0
+VERSION := 0.3.0
 
 # make V=1 prints the commands.
 Q       := $(if $(V),,@)

@@ -1,8 +1,8 @@
 /* The error object that every library function of the kit fills.
  *
  * A function that can fail returns 0 or one of the negative codes below and, when the caller passed an error object,
- * says in it what broke and where. An error object may be NULL wherever one is taken. The first failure wins: kt_fail()
- * never overwrites a code that is already set, so a caller may run several steps and look once.
+ * says in it what broke and where. Many also read it, so to ignore it pass &(struct kt_err){0}, not NULL. The first
+ * failure wins: kt_fail() never overwrites a code that is set, so a caller may run several steps and look once.
  */
 #ifndef KASSAY_TEXT_ERR_H
 #define KASSAY_TEXT_ERR_H
