@@ -63,7 +63,8 @@ static bool is_runtime_thread(const char *name)
 					       "Service Thread",  "kafka-scheduler", "executor-",
 					       "kafka-log-clean", "metrics-meter-t", "quorum-controll",
 					       "SensorExpiryThr", "raft-scheduler",  "data-plane-kafk",
-					       "group-coordinat"};
+					       "group-coordinat", "TxnMarkerSender", "AddPartitionsTo",
+					       "transaction-log"};
 
 	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
 		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
