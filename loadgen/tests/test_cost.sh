@@ -58,8 +58,8 @@ start --port 0 --control-token unknown || exit 1
 expect 2 'an idle process' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" --pid-b $$ \
 	--quads 20 --margin 50%
 says "process $$ used no CPU time"
-measures 'two brokers, elsewhere' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --quads 20 \
-	--margin 50%
+measures 'two brokers, elsewhere' cost --scenario "$dir/two.json" --baseline-server "$at" \
+	--changed-server "$bootstrap" --quads 20 --margin 50%
 says '^(pass|fail|inconclusive): service time per request'
 pid=$one_pid control=$one_control
 expect 2 'one broker that is both' cost --scenario "$dir/two.json" --a "$at" --b "$at" --quads 20 --margin 50%
