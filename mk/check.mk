@@ -31,7 +31,7 @@ cov:
 	gcovr -r . --object-directory build-cov --exclude '.*/tests/.*' --exclude 'build.*' \
 		--html-details out/cov/index.html --txt out/cov/summary.txt --print-summary
 
-# Every fuzz target for FUZZ_SECONDS, FUZZ_JOBS of them (as many as there are processors) at a time, by libFuzzer; see docs/fuzzing.md.
+# Every fuzz target for FUZZ_SECONDS, FUZZ_JOBS of them (as many as there are processors) at a time, by libFuzzer; see docs/development.md.
 CLANG        ?= clang
 FUZZ_SECONDS ?= 10
 FUZZ_OPT     ?= -O1

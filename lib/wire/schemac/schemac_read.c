@@ -1,4 +1,4 @@
-/* schemac: reads .msg files (docs/messages.md). */
+/* schemac: reads .msg files (docs/development.md). */
 #include "lib/wire/schemac/schemac.h"
 
 #include <ctype.h>
