@@ -74,7 +74,8 @@ void lg_profile_print(const json_t *profile, FILE *out)
 	print_sites(json_object_get(profile, "frames"), "  hottest functions", "% of time", NULL, out);
 	print_sites(json_object_get(profile, "blocked"), "  blocked in", "% of time", "on", out);
 	print_sites(json_object_get(profile, "allocations"), "  allocation sites", "% of bytes", NULL, out);
-	fprintf(out, "\n  profile: %lld samples, taken at %s\n", (long long)lg_integer(profile, "samples"),
+	fprintf(out, "\n  profile: %lld sample%s, taken at %s\n", (long long)lg_integer(profile, "samples"),
+		lg_integer(profile, "samples") == 1 ? "" : "s",
 		json_is_true(json_object_get(profile, "fullSpeed")) ? "full speed" : "the measured rate");
 	json_array_foreach (json_object_get(profile, "notes"), i, note)
 		if (json_is_string(note))
