@@ -182,6 +182,8 @@ static void a_bare_error_code_falls_back_to_version_0(void **state)
 	begin(script);
 	assert_int_equal(negotiate(), 0);
 	end();
+	assert_int_equal(asked_version(1), 0);
+	peer_fini(&peer);
 }
 
 static void other_errors_are_named(void **state)
