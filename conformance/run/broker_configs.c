@@ -1,11 +1,10 @@
 #include "conformance/run/broker_configs.h"
 
-#include <poll.h>
-
 #include "conformance/base/vars.h"
 #include "conformance/run/journal.h"
+#include "conformance/target/resend.h"
 
-enum { SETTLE_MS = 10000, POLL_MS = 20 };
+enum { SETTLE_MS = 10000 };
 
 /* Returns name -> value for the configs that are set on this resource itself. Sensitive values are null. */
 static json_t *read_dynamic(struct cf_link *link, const char *resource, struct kt_err *err)
@@ -111,10 +110,8 @@ static int restore_value(struct cf_link *link, const char *resource, const char 
 	while (!err->code && !has_value(link, resource, name, value)) {
 		if (cf_error_code(result))
 			kt_fail(err, KT_EPEER, "%s", cf_error_text(result, why, sizeof why));
-		else if (kc_now_ms() > deadline)
+		else if (!cf_retry_until(deadline))
 			kt_fail(err, KT_ETIMEOUT, "timed out waiting for DescribeConfigs to return the original value");
-		else
-			poll(NULL, 0, POLL_MS);
 	}
 	json_decref(response);
 	return err->code;

@@ -1,11 +1,11 @@
 #include "conformance/run/coordinators.h"
 
-#include <poll.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/target/resend.h"
 
-enum { TRANSACTION_TIMEOUT_MS = 1000, RETRY_MS = 20, LEAVE_EPOCH = -1 };
+enum { TRANSACTION_TIMEOUT_MS = 1000, LEAVE_EPOCH = -1 };
 
 /* Sends a request whose failure is not an error in itself. Returns the response or NULL. */
 static json_t *try_call(struct cf_link *link, int api, json_t *body)
@@ -43,9 +43,8 @@ int cf_transaction_abort(struct cf_run *run, const char *id, struct kt_err *err)
 			json_pack("{s:s, s:i}", "transactionalId", id, "transactionTimeoutMs", TRANSACTION_TIMEOUT_MS),
 			&response, err);
 		code = cf_error_code(response);
-		if (code != KW_ERR_CONCURRENT_TRANSACTIONS || kc_now_ms() >= deadline)
+		if (code != KW_ERR_CONCURRENT_TRANSACTIONS || !cf_retry_until(deadline))
 			break;
-		poll(NULL, 0, RETRY_MS);
 	}
 	if (code && code != KW_ERR_CONCURRENT_TRANSACTIONS) {
 		run->undo_error = run->undo_error ? run->undo_error : code;

@@ -6,17 +6,7 @@
 
 #include "lib/client/retry.h"
 
-enum { PAUSE_MS = 20, REPLICATION_MS = 5000, CASE_ATTEMPTS = 3, CASE_PAUSE_MS = 300 };
-
-/* A broker learns of a new topic some time after the controller. After the first three errors the same request is not
- * sent again, because it may have taken effect or has a stale epoch; the whole case is repeated instead. */
-bool cf_is_transient(int error)
-{
-	if (error == KW_ERR_REQUEST_TIMED_OUT || error == KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
-	    error == KW_ERR_FENCED_LEADER_EPOCH)
-		return false;
-	return kc_is_retriable(error) || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
-}
+enum { REPLICATION_MS = 5000, CASE_ATTEMPTS = 3, CASE_PAUSE_MS = 300 };
 
 bool cf_is_redirect(int error, enum cf_role role)
 {
@@ -32,19 +22,6 @@ bool cf_is_redirect(int error, enum cf_role role)
 bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
 {
 	return seen->retriable || seen->throttled || seen->too_slow;
-}
-
-bool cf_retry_until(int64_t deadline)
-{
-	if (kc_now_ms() >= deadline)
-		return false;
-	poll(NULL, 0, PAUSE_MS);
-	return true;
-}
-
-bool cf_retry_request(int error, int64_t deadline)
-{
-	return cf_is_transient(error) && cf_retry_until(deadline);
 }
 
 /* Followers delay the high watermark, so reads of a replicated topic may have to be repeated. */

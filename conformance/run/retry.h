@@ -1,6 +1,6 @@
 /* Decides what a case repeats, and when. There are three levels:
  *
- *	a request	if an actor gets an error after which a client sends the same request again
+ *	a request	if an actor gets an error after which a client sends the same request again (resend.h)
  *	a step		if it has `within` or `retriable`, and its result may still change
  *	the case	under new names, if a passing condition of the broker has spoilt a step that cannot be repeated
  *
@@ -9,17 +9,14 @@
 #define KASSAY_CONFORMANCE_RETRY_H
 
 #include "conformance/run/run.h"
+#include "conformance/target/resend.h"
 
-/* Whether a client retries after this error. */
-bool cf_is_transient(int error);
 /* Whether this error makes a client look up the leader or coordinator again, rather than ask the same broker. */
 bool cf_is_redirect(int error, enum cf_role role);
 /* Whether a step met a retriable error or a quota, or the kit itself was too slow. */
 bool cf_obstacles_may_pass(const struct cf_obstacles *seen);
 
-/* For an actor that waits for a change. `deadline` and `started_at` are times of kc_now_ms(). */
-bool cf_retry_until(int64_t deadline);
-bool cf_retry_request(int error, int64_t deadline);
+/* `started_at` is a time of kc_now_ms(). */
 bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, enum cf_verdict verdict, int64_t started_at);
 /* `attempt` counts from 1. */
 bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt);

@@ -1,20 +1,13 @@
 /* Topics of a case: made before its steps, taken away afterwards. */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "conformance/run/run.h"
 #include "conformance/base/vars.h"
 #include "conformance/suite/access.h"
+#include "conformance/target/resend.h"
 
-enum { READY_WAIT = 15000, CREATION_WAIT = 1000, POLL = 20 };
-
-static void pause_ms(int ms)
-{
-	struct timespec ts = {.tv_nsec = ms * 1000000L};
-
-	nanosleep(&ts, NULL);
-}
+enum { READY_WAIT = 15000, CREATION_WAIT = 1000 };
 
 static json_t *metadata_request(const char *name)
 {
@@ -130,10 +123,8 @@ static json_t *request_creation(struct cf_run *run, const char *name, struct kt_
 	       cf_link_call(link, KW_API_Metadata, CF_LATEST, json_pack("{s:[{s:s}]}", "topics", "name", name),
 			    &response, err) == 0 &&
 	       cf_error_code(cf_at(response, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION &&
-	       kc_now_ms() < deadline) {
+	       cf_retry_until(deadline))
 		json_decref(response);
-		pause_ms(POLL);
-	}
 	return response;
 }
 
@@ -244,17 +235,16 @@ static int await(struct cf_run *run, const char *name, int partitions, struct kt
 	while (!serves(run, name, partitions, &why)) {
 		if (why.code == KT_EABSENT || run->obstacles.denied[0])
 			return kt_fail(err, KT_EABSENT, "%s", why.text);
-		if (kc_now_ms() > deadline || why.code == KT_ECORRUPT ||
+		if (!cf_retry_until(deadline) || why.code == KT_ECORRUPT ||
 		    (why.code == KT_ENET && !cf_target_is_alive(run->target)))
 			return kt_fail(err, KT_ETIMEOUT, "cannot confirm that topic %s has an available leader: %s",
 				       name, why.text);
 		kt_err_init(&why);
-		pause_ms(POLL);
 	}
 	/* With ZooKeeper, the leader may serve a topic that the other APIs do not know yet. */
 	deadline = kc_now_ms() + run->target->profile->timeout;
-	while (!learn_id(run, name) && kc_now_ms() < deadline)
-		pause_ms(POLL);
+	while (!learn_id(run, name) && cf_retry_until(deadline))
+		continue;
 	return 0;
 }
 

@@ -2,7 +2,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "conformance/run/run.h"
 #include "conformance/base/vars.h"
@@ -10,10 +9,11 @@
 #include "conformance/run/coordinators.h"
 #include "conformance/run/journal.h"
 #include "conformance/run/restart.h"
+#include "conformance/target/resend.h"
 #include "lib/text/address.h"
 #include "lib/wire/errors.h"
 
-enum { SETTLE_WAIT = 10000, POLL = 20, UPGRADE = 1, SAFE_DOWNGRADE = 2 };
+enum { SETTLE_WAIT = 10000, UPGRADE = 1, SAFE_DOWNGRADE = 2 };
 
 __attribute__((format(printf, 3, 4)))
 static void note_first(char *note, size_t size, const char *fmt, ...)
@@ -50,13 +50,11 @@ static int await_level(const struct cf_run *run, struct cf_link *link, int level
 	int64_t deadline = kc_now_ms() + cf_profile_wait(run->target->profile, SETTLE_WAIT);
 
 	while (cf_level_at(link) != level) {
-		struct timespec ts = {.tv_nsec = POLL * 1000000L};
 		char address[KT_ADDRESS_MAX];
 
-		if (kc_now_ms() > deadline)
+		if (!cf_retry_until(deadline))
 			return kt_fail(err, KT_ETIMEOUT, "timed out waiting for %s to report metadata.version level %d",
 				       kt_address(address, sizeof address, link->host, link->port), level);
-		nanosleep(&ts, NULL);
 	}
 	return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "conformance/target/negotiate.h"
 #include "conformance/target/trail.h"
+#include "conformance/target/resend.h"
 #include "lib/client/login.h"
 #include "lib/client/retry.h"
 #include "lib/text/base64.h"
@@ -14,7 +15,7 @@
 #define CLIENT_ID "kassay-conformance"
 
 enum { API_VERSIONS = 18, PIECE_GAP_MS = 5, CORRELATION_AT = 8 /* in a frame with its size */ };
-enum { THROTTLE_MAX_MS = 30000, RETRY_TIMEOUTS = 3, RETRY_PAUSE_MS = 50, CLOSE_WAIT_MS = 200, IDLE_MS = 2000 };
+enum { THROTTLE_MAX_MS = 30000, CLOSE_WAIT_MS = 200, IDLE_MS = 2000 };
 
 /* ---- whose fault ---- */
 
@@ -395,7 +396,7 @@ out:
 
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + (int64_t)RETRY_TIMEOUTS * link->timeout;
+	int64_t deadline = cf_resend_deadline(link->timeout);
 	struct cf_versions versions = {0, INT16_MAX, max == CF_LATEST ? INT16_MAX : max};
 	struct cf_port port = {.api = api, .lossy = true};
 	bool is_open = !cf_link_reopen_idle(link, err) && !cf_link_open(link, err);
@@ -403,10 +404,8 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 
 	*response = NULL;
 	while (ported && cf_link_ask(link, kw_api_name(api), port.version, json_incref(ported), response, err) == 0 &&
-	       cf_find_error(*response, kc_is_retriable) && kc_now_ms() < deadline) {
+	       cf_find_error(*response, kc_is_retriable) && cf_retry_until(deadline))
 		json_decref(*response);
-		poll(NULL, 0, RETRY_PAUSE_MS);
-	}
 	if (*response)
 		cf_port_response(&port, *response);
 	json_decref(ported);

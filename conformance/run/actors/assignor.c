@@ -64,10 +64,12 @@ static json_t *decode(const struct kw_msg *message, json_t *base64)
 /* The user data makes the bytes unique to the member and the assignor. */
 json_t *cf_subscription_encode(const struct cf_actor *actor, const char *assignor)
 {
+	const char *user_data = actor->member.settings.user_data;
+
 	return encode(&kw_msg_ConsumerProtocolSubscription,
-		      json_pack("{s:o, s:{s:o}, s:o}", "topics", cf_collect(actor->member.spec, "topics"), "userData",
-				"text",
-				json_sprintf("%s %s%s", actor->name, assignor, cf_text(actor->member.spec, "userData")),
+		      json_pack("{s:o, s:{s:o}, s:o}", "topics", cf_collect(actor->member.settings.topics, ""),
+				"userData", "text",
+				json_sprintf("%s %s%s", actor->name, assignor, user_data ? user_data : ""),
 				"ownedPartitions", cf_partitions_to_list(actor->member.owned, "topic")));
 }
 
@@ -82,80 +84,83 @@ bool cf_subscriptions_have_same_topics(json_t *left, json_t *right)
 	return same;
 }
 
-json_t *cf_assignment_decode(const struct cf_run *run, json_t *base64)
+bool cf_assignment_decode(const struct cf_run *run, json_t *base64, struct cf_partitions *partitions)
 {
-	json_t *assignment = decode(&kw_msg_ConsumerProtocolAssignment, base64), *partitions = NULL;
+	json_t *assignment = decode(&kw_msg_ConsumerProtocolAssignment, base64);
+	bool is_valid = assignment || json_string_length(base64) == 0;
 
-	if (assignment || json_string_length(base64) == 0)
-		partitions = cf_partitions_from_list(run, json_object_get(assignment, "assignedPartitions"));
+	*partitions = cf_partitions_from_list(run, json_object_get(assignment, "assignedPartitions"));
 	json_decref(assignment);
-	return partitions;
+	return is_valid;
 }
 
-/* The members in the order of their ids, each as {"id", "topics", "owned", "assigned"}. */
-static json_t *read_candidates(const struct cf_group *group, json_t *members)
+/* A member as the leader sees it. */
+struct candidate {
+	const char *id;
+	json_t *topics;
+	struct cf_partitions owned, assigned;
+};
+
+static int compare_ids(const void *left, const void *right)
 {
-	json_t *candidates = json_array(), *member;
-	size_t i;
+	return strcmp(((const struct candidate *)left)->id, ((const struct candidate *)right)->id);
+}
 
-	json_array_foreach (members, i, member) {
-		json_t *subscription =
-			decode(&kw_msg_ConsumerProtocolSubscription, json_object_get(member, "metadata"));
-		const char *id = cf_text(member, "memberId");
-		size_t at = 0;
+static struct candidate read_candidate(const struct cf_run *run, json_t *member)
+{
+	json_t *subscription = decode(&kw_msg_ConsumerProtocolSubscription, json_object_get(member, "metadata"));
+	struct candidate candidate = {
+		.id = cf_text(member, "memberId"),
+		.topics = cf_collect(subscription, "topics"),
+		.owned = cf_partitions_from_list(run, json_object_get(subscription, "ownedPartitions"))};
 
-		while (at < i && strcmp(cf_text(json_array_get(candidates, at), "id"), id) < 0)
-			at++;
-		json_array_insert_new(
-			candidates, at,
-			json_pack("{s:s, s:o, s:o, s:{}}", "id", id, "topics", cf_collect(subscription, "topics"),
-				  "owned",
-				  cf_partitions_from_list(group->call->run,
-							  json_object_get(subscription, "ownedPartitions")),
-				  "assigned"));
-		json_decref(subscription);
-	}
-	return candidates;
+	json_decref(subscription);
+	return candidate;
 }
 
 /* Gives a partition to the next subscriber from *turn on. One that another member still owns stays unassigned until
  * that member has revoked it and rejoined, as KIP-429 has it. */
-static void assign_partition(json_t *candidates, json_t *partition, size_t *turn)
+static void assign_partition(const struct cf_run *run, struct candidate *candidates, size_t n,
+			     const struct cf_partition *partition, size_t *turn)
 {
-	const char *key = cf_text(partition, "key");
-	size_t n = json_array_size(candidates), i;
-	json_t *chosen = NULL, *other;
+	struct candidate *chosen = NULL;
 
-	for (i = 0; i < n && !chosen; i++) {
-		other = json_array_get(candidates, (*turn)++ % n);
-		if (cf_contains(json_object_get(other, "topics"), json_object_get(partition, "topic")))
-			chosen = other;
-	}
-	json_array_foreach (candidates, i, other)
-		if (other != chosen && json_object_get(json_object_get(other, "owned"), key))
+	for (size_t i = 0; i < n && !chosen; i++, (*turn)++)
+		if (cf_partition_is_in_topics(partition, candidates[*turn % n].topics))
+			chosen = &candidates[*turn % n];
+	for (size_t i = 0; i < n; i++)
+		if (&candidates[i] != chosen && cf_partitions_have(candidates[i].owned, partition))
 			return;
-	json_object_set(json_object_get(chosen, "assigned"), key, partition);
+	if (chosen)
+		cf_partitions_insert(run, &chosen->assigned, partition);
 }
 
 /* Eager assignments rotate with each generation, so that a stale one shows. */
 json_t *cf_assign(const struct cf_group *group, const struct cf_member *leader, json_t *members)
 {
-	json_t *candidates = read_candidates(group, members), *assignments = json_array(), *each;
-	size_t turn = leader->protocol == CF_EAGER ? (size_t)leader->generation : 0, i;
+	size_t turn = leader->protocol == CF_EAGER ? (size_t)leader->generation : 0, n = json_array_size(members);
+	struct candidate *candidates = calloc(n + 1, sizeof *candidates);
+	const struct cf_run *run = group->call->run;
+	json_t *assignments = json_array(), *list;
 
-	json_array_foreach (group->partitions, i, each)
-		assign_partition(candidates, each, &turn);
-	json_array_foreach (candidates, i, each) {
-		json_t *assigned = json_object_get(each, "assigned"), *list;
-
-		if (json_object_size(assigned) == 0 && cf_flag(leader->spec, "omitIdle"))
-			continue;
-		list = cf_partitions_to_list(assigned, "topic");
-		json_array_append_new(assignments,
-				      json_pack("{s:s, s:o}", "memberId", cf_text(each, "id"), "assignment",
-						encode(&kw_msg_ConsumerProtocolAssignment,
-						       json_pack("{s:o}", "assignedPartitions", list))));
+	if (!candidates) {
+		run->history->out_of_memory = true;
+		return assignments;
 	}
-	json_decref(candidates);
+	for (size_t i = 0; i < n; i++)
+		candidates[i] = read_candidate(run, json_array_get(members, i));
+	qsort(candidates, n, sizeof *candidates, compare_ids);
+	for (size_t i = 0; i < group->partitions.n; i++)
+		assign_partition(run, candidates, n, group->partitions.v[i], &turn);
+	for (size_t i = 0; i < n; i++) {
+		json_decref(candidates[i].topics);
+		if (candidates[i].assigned.n == 0 && leader->settings.omit_idle)
+			continue;
+		list = cf_partitions_to_list(candidates[i].assigned, "topic");
+		json_array_append_new(assignments, json_pack("{s:s, s:o}", "memberId", candidates[i].id, "assignment",
+							     encode(&kw_msg_ConsumerProtocolAssignment,
+								    json_pack("{s:o}", "assignedPartitions", list))));
+	}
+	free(candidates);
 	return assignments;
 }

@@ -10,7 +10,7 @@ json_t *cf_subscription_encode(const struct cf_actor *actor, const char *assigno
 bool cf_subscriptions_have_same_topics(json_t *left, json_t *right);
 /* The leader's `assignments` for SyncGroup, from the `members` of its JoinGroup response. */
 json_t *cf_assign(const struct cf_group *group, const struct cf_member *leader, json_t *members);
-/* The partitions in an assignment, by key. NULL if the bytes are not empty and cannot be decoded. */
-json_t *cf_assignment_decode(const struct cf_run *run, json_t *base64);
+/* False if the bytes are not empty and cannot be decoded. */
+bool cf_assignment_decode(const struct cf_run *run, json_t *base64, struct cf_partitions *partitions);
 
 #endif

@@ -7,8 +7,6 @@
 #include "conformance/base/vars.h"
 #include "lib/client/retry.h"
 
-enum { PATIENCE_TIMEOUTS = 3 };
-
 bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	*call = (struct cf_call){.run = run, .args = args, .out = out, .err = err, .started_at = kc_now_ms()};
@@ -98,7 +96,7 @@ void cf_call_wrong_value(struct cf_call *call, const char *field, const char *fo
 
 int64_t cf_call_deadline(const struct cf_call *call)
 {
-	return kc_now_ms() + (int64_t)PATIENCE_TIMEOUTS * call->run->target->profile->timeout;
+	return cf_resend_deadline(call->run->target->profile->timeout);
 }
 
 static bool is_any(int error)
@@ -189,29 +187,30 @@ json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, str
 	return cf_call_ok(call) ? response : NULL;
 }
 
-static void add_partitions(struct cf_call *call, json_t *brokers, json_t *topic, json_t *only, json_t *partitions)
+static void add_partitions(struct cf_call *call, json_t *brokers, json_t *topic, json_t *only,
+			   struct cf_partitions *partitions)
 {
 	for (json_int_t index = 0; index < (json_int_t)json_array_size(json_object_get(topic, "partitions")); index++) {
-		json_t *partition = cf_partition_new(call->run, cf_text(topic, "name"), NULL, index), *described;
+		struct cf_partition *partition = cf_partition_of(call->run, cf_text(topic, "name"), NULL, index);
+		json_t *described;
 		char path[64];
 
 		snprintf(path, sizeof path, "partitions[partitionIndex=%lld]", (long long)index);
 		described = cf_at(topic, path);
 		if (!cf_contains(brokers, json_object_get(described, "leaderId")))
 			cf_call_violation(call, CF_KIND_UNREADABLE,
-					  "the Metadata response has no leader for partition %s",
-					  cf_text(partition, "label"));
-		json_object_set(partition, "leader", json_object_get(described, "leaderId"));
-		json_object_set_new(partition, "leaderEpoch", json_integer(cf_integer(described, "leaderEpoch", -1)));
-		if (!only || cf_contains(only, json_object_get(partition, "partition")))
-			json_array_append(partitions, partition);
-		json_decref(partition);
+					  "the Metadata response has no leader for partition %s", partition->label);
+		partition->leader = (int)cf_integer(described, "leaderId", -1);
+		partition->leader_epoch = (int)cf_integer(described, "leaderEpoch", -1);
+		if (!only || cf_contains(only, json_object_get(described, "partitionIndex")))
+			cf_partitions_insert(call->run, partitions, partition);
 	}
 }
 
-json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only)
+struct cf_partitions cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only)
 {
-	json_t *names = cf_collect(topics, ""), *asked = json_array(), *partitions = json_array(), *response = NULL;
+	json_t *names = cf_collect(topics, ""), *asked = json_array(), *response = NULL;
+	struct cf_partitions partitions = {0};
 	json_t *name, *brokers;
 	size_t i;
 
@@ -234,7 +233,7 @@ json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only)
 					  "the Metadata response has no partitions for topic %s", text ? text : "");
 		else if (!json_object_get(call->run->topic_ids, text))
 			cf_topic_note_id(call->run, text, json_object_get(topic, "topicId"));
-		add_partitions(call, brokers, topic, only, partitions);
+		add_partitions(call, brokers, topic, only, &partitions);
 	}
 	json_decref(names);
 	json_decref(brokers);
@@ -242,67 +241,54 @@ json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only)
 	return partitions;
 }
 
-json_t *cf_call_leaders(struct cf_call *call)
+struct cf_partitions cf_call_step_partitions(struct cf_call *call)
 {
-	json_t *partitions = cf_call_partitions(call, json_object_get(call->args, "topic"),
-						json_object_get(call->args, "partitions"));
-	json_t *leaders = json_object(), *partition;
-	size_t i;
+	struct cf_partitions partitions = cf_call_partitions(call, json_object_get(call->args, "topic"),
+							     json_object_get(call->args, "partitions"));
 
-	if (cf_call_ok(call) && json_array_size(partitions) == 0)
+	if (cf_call_ok(call) && partitions.n == 0)
 		kt_fail(call->err, KT_EPEER, "the Metadata response has none of the partitions that this step uses");
-	json_array_foreach (partitions, i, partition) {
-		char id[24];
-
-		snprintf(id, sizeof id, "%lld", (long long)cf_integer(partition, "leader", -1));
-		json_array_append(cf_array_member(leaders, id), partition);
-	}
-	json_decref(partitions);
-	return leaders;
+	return partitions;
 }
 
-struct cf_destination cf_leader_of(json_t *partition)
+struct cf_destination cf_leader_of(const struct cf_partition *partition)
 {
-	return (struct cf_destination){.role = CF_TO_LEADER,
-				       .name = cf_text(partition, "topic"),
-				       .partition = (int)cf_integer(partition, "partition", 0)};
+	return (struct cf_destination){.role = CF_TO_LEADER, .name = partition->topic, .partition = partition->index};
 }
 
-json_t *cf_lookup_body(json_t *partition, json_int_t timestamp)
+json_t *cf_lookup_body(const struct cf_partition *partition, json_int_t timestamp)
 {
-	return json_pack("{s:i, s:[{s:O, s:[{s:O, s:I}]}]}", "replicaId", -1, "topics", "name",
-			 json_object_get(partition, "topic"), "partitions", "partitionIndex",
-			 json_object_get(partition, "partition"), "timestamp", timestamp);
+	return json_pack("{s:i, s:[{s:s, s:[{s:i, s:I}]}]}", "replicaId", -1, "topics", "name", partition->topic,
+			 "partitions", "partitionIndex", partition->index, "timestamp", timestamp);
 }
 
 json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,
-			    json_t *partition)
+			    const struct cf_partition *partition)
 {
 	json_t *topic, *result;
 	size_t i, k;
 
 	json_array_foreach (json_object_get(response, topics), i, topic) {
-		if (!json_equal(json_object_get(topic, name), json_object_get(partition, "topic")))
+		if (strcmp(cf_text(topic, name), partition->topic) != 0)
 			continue;
 		json_array_foreach (json_object_get(topic, list), k, result)
-			if (json_equal(json_object_get(result, index), json_object_get(partition, "partition")))
+			if (cf_integer(result, index, -1) == partition->index)
 				return result;
 	}
 	return NULL;
 }
 
-int cf_call_each_leader(struct cf_run *run, json_t *args, void (*visit)(struct cf_call *call, json_t *partitions),
-			struct cf_outcome *out, struct kt_err *err)
+int cf_call_each_leader(struct cf_run *run, json_t *args,
+			void (*visit)(struct cf_call *call, struct cf_partitions partitions), struct cf_outcome *out,
+			struct kt_err *err)
 {
-	json_t *leaders, *partitions;
+	struct cf_partitions rest, led;
 	struct cf_call call;
-	const char *leader;
 
 	if (!cf_call_begin(&call, run, args, out, err))
 		return err->code;
-	leaders = cf_call_leaders(&call);
-	json_object_foreach (leaders, leader, partitions)
-		visit(&call, partitions);
-	json_decref(leaders);
+	rest = cf_call_step_partitions(&call);
+	while ((led = cf_partitions_take_leader(run, &rest)).n > 0)
+		visit(&call, led);
 	return cf_call_end(&call, json_object());
 }

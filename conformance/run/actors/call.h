@@ -59,19 +59,20 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request);
 /* Both, on the actor's connection to `to`, with retries. Any other error code ends the step. */
 json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, struct cf_versions versions, json_t *body);
 
-/* A new array of the partitions of a topic, or of an array of topics, with their leaders. `only` is NULL or an array of
+/* The partitions of a topic, or of an array of topics, with their leaders. `only` is NULL or an array of
  * partition numbers. */
-json_t *cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only);
-/* The same for the step's `topic` and `partitions`, as an object of leader -> array of partitions. */
-json_t *cf_call_leaders(struct cf_call *call);
-/* A whole verb, which visits each of those arrays. */
-int cf_call_each_leader(struct cf_run *run, json_t *args, void (*visit)(struct cf_call *call, json_t *partitions),
-			struct cf_outcome *out, struct kt_err *err);
-struct cf_destination cf_leader_of(json_t *partition);
+struct cf_partitions cf_call_partitions(struct cf_call *call, json_t *topics, json_t *only);
+/* The same for the step's `topic` and `partitions`. The step ends if there are none. */
+struct cf_partitions cf_call_step_partitions(struct cf_call *call);
+/* A whole verb, which visits those partitions leader by leader. */
+int cf_call_each_leader(struct cf_run *run, json_t *args,
+			void (*visit)(struct cf_call *call, struct cf_partitions partitions), struct cf_outcome *out,
+			struct kt_err *err);
+struct cf_destination cf_leader_of(const struct cf_partition *partition);
 /* A new ListOffsets request for one partition. */
-json_t *cf_lookup_body(json_t *partition, json_int_t timestamp);
+json_t *cf_lookup_body(const struct cf_partition *partition, json_int_t timestamp);
 /* The element for a partition in a response: response.topics[name=...].list[index=...]. */
 json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,
-			    json_t *partition);
+			    const struct cf_partition *partition);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "lib/text/array.h"
 
-void cf_commits_add(struct cf_history *history, const char *group, json_t *partition, json_t *value,
+void cf_commits_add(struct cf_history *history, const char *group, const struct cf_partition *partition, json_t *value,
 		    const struct cf_transaction *transaction)
 {
 	struct cf_log *log = cf_log_of(history, partition);
@@ -26,7 +26,7 @@ static bool is_in_state(const struct cf_commit *commit, const char *group, enum 
 	       cf_state_of(commit->transaction) == state;
 }
 
-bool cf_commits_pending(struct cf_history *history, const char *group, json_t *partition)
+bool cf_commits_pending(struct cf_history *history, const char *group, const struct cf_partition *partition)
 {
 	const struct cf_log *log = cf_log_of(history, partition);
 
@@ -41,14 +41,14 @@ static json_int_t effective_at(const struct cf_commit *commit)
 	return commit->transaction ? commit->transaction->ended_at : commit->at;
 }
 
-static json_t *entry_for(json_t *offsets, json_t *partition)
+static json_t *entry_for(json_t *offsets, const struct cf_partition *partition)
 {
 	json_t *entry;
 	size_t i;
 
 	json_array_foreach (offsets, i, entry)
-		if (json_equal(json_object_get(entry, "topic"), json_object_get(partition, "topic")) &&
-		    json_equal(json_object_get(entry, "partition"), json_object_get(partition, "partition")))
+		if (strcmp(cf_text(entry, "topic"), partition->topic) == 0 &&
+		    cf_integer(entry, "partition", -1) == partition->index)
 			return entry;
 	return NULL;
 }
@@ -68,8 +68,8 @@ static const char *difference(const struct cf_commit *commit, json_t *entry)
 }
 
 /* Where commits and transactions overlap, Kafka keeps the last one written. The last to take effect is right too. */
-const char *cf_commits_compare(struct cf_history *history, const char *group, json_t *partition, json_t *offsets,
-			       char *why, size_t size)
+const char *cf_commits_compare(struct cf_history *history, const char *group, const struct cf_partition *partition,
+			       json_t *offsets, char *why, size_t size)
 {
 	const struct cf_log *log = cf_log_of(history, partition);
 	const struct cf_commit *written = NULL, *effective = NULL;
@@ -91,12 +91,12 @@ const char *cf_commits_compare(struct cf_history *history, const char *group, js
 	if (strcmp(field, "offset") == 0)
 		snprintf(why, size,
 			 "OffsetFetch returned offset %lld for partition %s, but the group's last commit is %lld%s",
-			 (long long)cf_integer(entry, "offset", -1), cf_text(partition, "label"),
+			 (long long)cf_integer(entry, "offset", -1), partition->label,
 			 (long long)cf_integer(written ? written->value : NULL, "offset", -1),
 			 entry && written ? "" : " (-1 means no committed offset)");
 	else
 		snprintf(why, size,
 			 "OffsetFetch returned a %s value for partition %s that differs from the group's last commit",
-			 field, cf_text(partition, "label"));
+			 field, partition->label);
 	return field;
 }

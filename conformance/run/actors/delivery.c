@@ -25,7 +25,7 @@ static size_t readable(const struct cf_log *log, bool committed_only)
 	return committed_only ? cf_log_stable(log) : log->n;
 }
 
-json_int_t cf_delivery_goal(struct cf_call *call, json_t *partition)
+json_int_t cf_delivery_goal(struct cf_call *call, const struct cf_partition *partition)
 {
 	const struct cf_log *log = cf_log_of(call->run->history, partition);
 
@@ -132,11 +132,11 @@ static void deliver_batch(struct delivery *d, json_t *batch, json_t *records, si
 	skip_to(d, last + 1);
 }
 
-json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, struct cf_cursor *cursor,
-		      bool committed_only)
+json_int_t cf_deliver(struct cf_call *call, const struct cf_partition *partition, json_t *fetched,
+		      struct cf_cursor *cursor, bool committed_only)
 {
 	struct delivery d = {.call = call,
-			     .label = cf_text(partition, "label"),
+			     .label = partition->label,
 			     .log = cf_log_of(call->run->history, partition),
 			     .committed_only = committed_only,
 			     .filter = cf_abort_filter_new(fetched),
@@ -168,26 +168,25 @@ json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, 
 	cursor->position = d.position;
 	cursor->has_fetched = true;
 	cursor->end = cf_integer(fetched, committed_only ? "lastStableOffset" : "highWatermark", -1);
-	cursor->leader_epoch = cf_integer(partition, "leaderEpoch", -1);
+	cursor->leader_epoch = partition->leader_epoch;
 	return d.delivered;
 }
 
-void cf_delivery_validate(struct cf_call *call, json_t *partition, const struct cf_cursor *cursor)
+void cf_delivery_validate(struct cf_call *call, const struct cf_partition *partition, const struct cf_cursor *cursor)
 {
 	struct cf_versions versions = CF_ANY_VERSION;
 	json_t *topics, *response;
 	json_int_t end;
 	int min, max;
 
-	if (!cursor->has_fetched || cursor->batch_epoch < 0 || cf_integer(partition, "leaderEpoch", -1) < 0 ||
+	if (!cursor->has_fetched || cursor->batch_epoch < 0 || partition->leader_epoch < 0 ||
 	    !cf_target_lists(call->run->target->apis, KW_API_OffsetForLeaderEpoch, &min, &max) || max < VALIDATES_SINCE)
 		return;
 	versions.min = VALIDATES_SINCE;
 	topics = json_array();
 	cf_partition_add(topics, "topic", "partitions", partition,
-			 json_pack("{s:O, s:O, s:I}", "partition", json_object_get(partition, "partition"),
-				   "currentLeaderEpoch", json_object_get(partition, "leaderEpoch"), "leaderEpoch",
-				   cursor->batch_epoch));
+			 json_pack("{s:i, s:i, s:I}", "partition", partition->index, "currentLeaderEpoch",
+				   partition->leader_epoch, "leaderEpoch", cursor->batch_epoch));
 	response = cf_call_ask(call, cf_leader_of(partition), KW_API_OffsetForLeaderEpoch, versions,
 			       json_pack("{s:i, s:o}", "replicaId", -1, "topics", topics));
 	end = cf_integer(cf_partition_result(response, "topics", "topic", "partitions", "partition", partition),
@@ -196,5 +195,5 @@ void cf_delivery_validate(struct cf_call *call, json_t *partition, const struct 
 		cf_call_wrong_value(call, "endOffset",
 				    "OffsetForLeaderEpoch returned end offset %lld for partition %s, so a consumer at "
 				    "offset %lld wrongly concludes that the log was truncated",
-				    (long long)end, cf_text(partition, "label"), (long long)cursor->position);
+				    (long long)end, partition->label, (long long)cursor->position);
 }

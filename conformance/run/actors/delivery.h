@@ -7,12 +7,12 @@
 /* Delivers the records of `fetched` from the cursor's position on, as Kafka's Java consumer does, and moves the cursor
  * past them. Fails the step unless they are exactly the records that its isolation level promises. Returns their
  * number. */
-json_int_t cf_deliver(struct cf_call *call, json_t *partition, json_t *fetched, struct cf_cursor *cursor,
-		      bool committed_only);
+json_int_t cf_deliver(struct cf_call *call, const struct cf_partition *partition, json_t *fetched,
+		      struct cf_cursor *cursor, bool committed_only);
 /* Asks the leader whether the log still has what the cursor has passed, as a consumer does after a restart or a leader
  * change (KIP-320). */
-void cf_delivery_validate(struct cf_call *call, json_t *partition, const struct cf_cursor *cursor);
+void cf_delivery_validate(struct cf_call *call, const struct cf_partition *partition, const struct cf_cursor *cursor);
 /* The position that a consumer must reach on a partition. */
-json_int_t cf_delivery_goal(struct cf_call *call, json_t *partition);
+json_int_t cf_delivery_goal(struct cf_call *call, const struct cf_partition *partition);
 
 #endif

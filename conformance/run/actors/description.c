@@ -27,26 +27,25 @@ static json_t *find_member(json_t *members, const char *id)
 static void check_member(struct cf_group *group, const struct cf_actor *actor, json_t *described, bool classic)
 {
 	const struct cf_run *run = group->call->run;
-	json_t *instance = json_object_get(described, classic ? "groupInstanceId" : "instanceId");
-	json_t *owned = classic ? cf_assignment_decode(run, json_object_get(described, "memberAssignment"))
-				: cf_partitions_from_list(run, json_object_get(json_object_get(described, "assignment"),
-									       "topicPartitions"));
+	const char *field = classic ? "groupInstanceId" : "instanceId", *instance = actor->member.settings.instance_id;
+	struct cf_partitions owned = cf_partitions_from_list(
+		run, json_object_get(json_object_get(described, "assignment"), "topicPartitions"));
+	bool is_readable =
+		!classic || cf_assignment_decode(run, json_object_get(described, "memberAssignment"), &owned);
 
 	if (!described)
 		cf_call_wrong_value(group->call, "members", "the broker's group description omits member %s",
 				    actor->name);
-	else if (!json_equal(owned, actor->member.owned))
+	else if (!is_readable || !cf_partitions_equal(owned, actor->member.owned))
 		cf_call_wrong_value(group->call, "assignment",
 				    "the assignment of member %s in the broker's group description differs from the "
 				    "partitions that the member owns",
 				    actor->name);
-	else if (instance && json_object_get(actor->member.spec, "instanceId") &&
-		 !json_equal(instance, json_object_get(actor->member.spec, "instanceId")))
+	else if (instance && json_object_get(described, field) && strcmp(cf_text(described, field), instance) != 0)
 		cf_call_wrong_value(group->call, "groupInstanceId",
 				    "the broker's group description lacks the group.instance.id of member %s "
 				    "(it is null or differs from the id that the member sent)",
 				    actor->name);
-	json_decref(owned);
 }
 
 void cf_group_check_description(struct cf_group *group)

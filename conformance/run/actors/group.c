@@ -16,10 +16,8 @@ enum { SHORT_SESSION_MS = 2000, TICK_MS = 5 };
 
 enum { LOSSY_RESPONSES = 3 };
 
-enum ending { LEAVE, KILL, CLOSE, RESTART };
-
 static const char *const endings[] = {
-	[LEAVE] = "leave", [KILL] = "kill", [CLOSE] = "close", [RESTART] = "restart", NULL};
+	[CF_LEAVES] = "leave", [CF_DIES] = "kill", [CF_SHUTS_DOWN] = "close", [CF_RESTARTS] = "restart", NULL};
 
 const struct cf_arg cf_args_group[] = {
 	{"group", CF_ARG_STR, false, "group id (default: $run)"},
@@ -57,39 +55,51 @@ static const struct cf_member_protocol *protocol_of(const struct cf_actor *actor
 static int session_ms(const struct cf_group *group, const struct cf_member *member)
 {
 	int shortest = setting(group, "group.min.session.timeout.ms", MIN_SESSION_MS);
-	int wanted = cf_flag(member->spec, "shortSession") ? SHORT_SESSION_MS : SESSION_MS;
+	int wanted = member->settings.short_session ? SHORT_SESSION_MS : SESSION_MS;
 
 	if (member->protocol == CF_CONSUMER)
 		return setting(group, "group.consumer.session.timeout.ms", SESSION_MS);
 	return MIN(MAX(wanted, shortest), setting(group, "group.max.session.timeout.ms", SESSION_MS));
 }
 
-static int read_spec(json_t *spec, int *protocol, struct kt_err *err)
+/* Replaces the member's settings, protocol and rebalance timeout. */
+static int read_settings(struct cf_member *member, json_t *spec, struct kt_err *err)
 {
 	static const char *const protocols[] = {"eager", "cooperative", "consumer", NULL};
+	struct cf_member_settings settings = {.topics = json_object_get(spec, "topics"),
+					      .assignors = json_object_get(spec, "assignors"),
+					      .slow_ms = -1,
+					      .sync_ms = -1};
+	int protocol = CF_EAGER, before_sync = CF_STAYS, rebalance_ms = REBALANCE_MS;
 	const char *text;
 	struct kt_obj obj;
 	struct kt_arr arr;
-	bool flag;
-	int ms, ending;
 
 	kt_obj_open(&obj, NULL, spec, "join", err);
 	kt_obj_need(&obj, "topics", NULL);
-	kt_obj_enum(&obj, "protocol", protocols, protocol);
-	kt_obj_str(&obj, "pattern", &text);
-	kt_obj_str(&obj, "instanceId", &text);
-	kt_obj_bool(&obj, "shortSession", &flag);
-	kt_obj_bool(&obj, "lossy", &flag);
-	kt_obj_bool(&obj, "omitIdle", &flag);
-	kt_obj_str(&obj, "userData", &text);
-	kt_obj_int(&obj, "slowMs", 0, INT32_MAX, &ms);
-	kt_obj_int(&obj, "syncMs", 0, INT32_MAX, &ms);
-	kt_obj_enum(&obj, "beforeSync", endings, &ending);
-	kt_obj_int(&obj, "rebalanceTimeoutMs", 1, INT32_MAX, &ms);
+	kt_obj_enum(&obj, "protocol", protocols, &protocol);
+	kt_obj_str(&obj, "pattern", &settings.pattern);
+	kt_obj_str(&obj, "instanceId", &settings.instance_id);
+	kt_obj_bool(&obj, "shortSession", &settings.short_session);
+	kt_obj_bool(&obj, "lossy", &settings.lossy);
+	kt_obj_bool(&obj, "omitIdle", &settings.omit_idle);
+	kt_obj_str(&obj, "userData", &settings.user_data);
+	kt_obj_int(&obj, "slowMs", 0, INT32_MAX, &settings.slow_ms);
+	kt_obj_int(&obj, "syncMs", 0, INT32_MAX, &settings.sync_ms);
+	kt_obj_enum(&obj, "beforeSync", endings, &before_sync);
+	kt_obj_int(&obj, "rebalanceTimeoutMs", 1, INT32_MAX, &rebalance_ms);
 	for (int i = 0; i < 2; i++)
 		for (kt_obj_array(&obj, i ? "assignors" : "topics", &arr); kt_arr_str(&arr, &text);)
 			continue;
-	return kt_obj_done(&obj) ? (err->code = KT_EUSAGE) : 0;
+	if (kt_obj_done(&obj))
+		return err->code = KT_EUSAGE;
+	settings.source = json_incref(spec);
+	settings.before_sync = (enum cf_departure)before_sync;
+	json_decref(member->settings.source);
+	member->settings = settings;
+	member->protocol = (enum cf_protocol)protocol;
+	member->rebalance_ms = rebalance_ms;
+	return 0;
 }
 
 /* A classic member first finishes the rebalance that it is in. */
@@ -105,8 +115,7 @@ static void start(struct cf_member *member, bool keep_id)
 {
 	if (!keep_id)
 		member->id[0] = '\0';
-	json_decref(member->assigned);
-	member->assigned = NULL;
+	member->is_reconciling = false;
 	member->told_at = 0;
 	member->leads = false;
 	member->generation = -1;
@@ -117,29 +126,24 @@ static void start(struct cf_member *member, bool keep_id)
 static void join(struct cf_group *group, const char *name, json_t *spec)
 {
 	struct cf_actor *actor = cf_actor_find(group->call->run, name, group->call->err);
-	int protocol = CF_EAGER;
-	struct cf_member *member;
+	struct cf_member *member = actor ? &actor->member : NULL;
+	bool was_consumer = member && member->protocol == CF_CONSUMER;
 
-	if (!actor || read_spec(spec, &protocol, group->call->err))
+	if (!member || read_settings(member, spec, group->call->err))
 		return;
-	member = &actor->member;
 	if (member->phase == CF_GONE)
-		start(member, protocol == CF_CONSUMER && member->protocol == CF_CONSUMER);
-	json_decref(member->spec);
-	member->spec = json_incref(spec);
-	member->protocol = (enum cf_protocol)protocol;
+		start(member, was_consumer && member->protocol == CF_CONSUMER);
 	member->session_ms = session_ms(group, member);
-	member->rebalance_ms = (int)cf_integer(spec, "rebalanceTimeoutMs", REBALANCE_MS);
 	rejoin(member);
 	snprintf(member->group, sizeof member->group, "%s", group->id);
 }
 
 /* A member keeps its id and generation, so that later steps can act as a zombie. Returns the time that the broker may
  * take to notice. */
-static int stop(struct cf_group *group, const char *name, enum ending ending)
+static int stop(struct cf_group *group, const char *name, enum cf_departure ending)
 {
 	static const char *const events[] = {
-		[LEAVE] = "leaves", [KILL] = "dies", [CLOSE] = "shuts down", [RESTART] = "restarts"};
+		[CF_LEAVES] = "leaves", [CF_DIES] = "dies", [CF_SHUTS_DOWN] = "shuts down", [CF_RESTARTS] = "restarts"};
 	struct cf_actor *actor = cf_actor_find(group->call->run, name ? name : "", group->call->err);
 	struct cf_member *member = actor ? &actor->member : NULL;
 
@@ -152,14 +156,14 @@ static int stop(struct cf_group *group, const char *name, enum ending ending)
 	if (member->request.evidence)
 		cf_run_disconnect(group->call->run, actor->name);
 	cf_request_fini(&member->request);
-	if (ending != KILL)
-		protocol_of(actor)->leave(group, actor, ending != LEAVE);
+	if (ending != CF_DIES)
+		protocol_of(actor)->leave(group, actor, ending != CF_LEAVES);
 	cf_run_disconnect(group->call->run, actor->name);
-	json_object_clear(member->owned);
+	member->owned = CF_NO_PARTITIONS;
 	member->phase = CF_GONE;
-	if (ending == RESTART)
+	if (ending == CF_RESTARTS)
 		start(member, false);
-	return ending == KILL || ending == CLOSE ? member->session_ms : 0;
+	return ending == CF_DIES || ending == CF_SHUTS_DOWN ? member->session_ms : 0;
 }
 
 /* Whether the step ends an actor that has not completed a join. */
@@ -168,7 +172,7 @@ static bool ends_a_stranger(const struct cf_group *group)
 	json_t *name;
 	size_t i;
 
-	for (enum ending ending = LEAVE; ending <= RESTART; ending++)
+	for (enum cf_departure ending = CF_LEAVES; ending <= CF_RESTARTS; ending++)
 		json_array_foreach (json_object_get(group->call->args, endings[ending]), i, name) {
 			const struct cf_actor *actor =
 				cf_actor_find(group->call->run, json_is_string(name) ? json_string_value(name) : "",
@@ -188,7 +192,7 @@ static int apply_changes(struct cf_group *group)
 	int extra = 0;
 	size_t i;
 
-	for (enum ending ending = LEAVE; ending <= RESTART; ending++)
+	for (enum cf_departure ending = CF_LEAVES; ending <= CF_RESTARTS; ending++)
 		json_array_foreach (json_object_get(args, endings[ending]), i, value) {
 			int notice = stop(group, json_string_value(value), ending);
 
@@ -214,18 +218,18 @@ static void gather_members(struct cf_group *group)
 		group->members[group->n++] = &run->history->actors[i];
 		member->confirmed = false;
 		member->new_epochs = 0;
-		member->losses = cf_flag(member->spec, "lossy") ? LOSSY_RESPONSES : 0;
-		member->due_at = kc_now_ms() + (member->phase == CF_STABLE && !member->assigned ? CF_LAG_MS : 0);
+		member->losses = member->settings.lossy ? LOSSY_RESPONSES : 0;
+		member->due_at = kc_now_ms() + (member->phase == CF_STABLE && !member->is_reconciling ? CF_LAG_MS : 0);
 		if (member->leads && cf_flag(group->call->args, "refresh"))
 			rejoin(member);
-		json_array_foreach (json_object_get(member->spec, "topics"), k, topic)
+		json_array_foreach (member->settings.topics, k, topic)
 			if (cf_contains(run->topics, topic))
 				cf_append_unique(topics, json_incref(topic));
 	}
 	group->partitions = cf_call_partitions(group->call, topics, NULL);
 	json_decref(topics);
-	json_array_foreach (group->partitions, k, topic)
-		if (group->members[0]->member.protocol == CF_CONSUMER && !json_object_get(topic, "topicId"))
+	for (k = 0; group->n > 0 && k < group->partitions.n; k++)
+		if (group->members[0]->member.protocol == CF_CONSUMER && !*group->partitions.v[k]->topic_id)
 			kt_fail(group->call->err, KT_EABSENT,
 				"the KIP-848 consumer protocol needs topic ids, but the broker's "
 				"Metadata response has none");
@@ -233,37 +237,38 @@ static void gather_members(struct cf_group *group)
 
 /* ---- settling ---- */
 
-static bool subscribes(const struct cf_member *member, json_t *partition)
+static bool subscribes(const struct cf_member *member, const struct cf_partition *partition)
 {
-	return cf_contains(json_object_get(member->spec, "topics"), json_object_get(partition, "topic"));
+	return cf_partition_is_in_topics(partition, member->settings.topics);
 }
 
-static size_t count_owned(const struct cf_group *group, const struct cf_member *member, json_t *topic)
+static size_t count_owned(const struct cf_group *group, const struct cf_member *member, const char *topic)
 {
-	json_t *partition;
+	const struct cf_partition *partition;
 	size_t i, n = 0;
 
-	json_array_foreach (group->partitions, i, partition)
-		n += subscribes(member, partition) && json_object_get(member->owned, cf_text(partition, "key")) &&
-		     (!topic || json_equal(topic, json_object_get(partition, "topic")));
+	cf_partitions_foreach (group->partitions, i, partition)
+		n += subscribes(member, partition) && cf_partitions_have(member->owned, partition) &&
+		     (!topic || strcmp(topic, partition->topic) == 0);
 	return n;
 }
 
-static bool partition_is_settled(const struct cf_group *group, json_t *partition, char *why, size_t size)
+static bool partition_is_settled(const struct cf_group *group, const struct cf_partition *partition, char *why,
+				 size_t size)
 {
 	const struct cf_actor *owner = NULL, *idle = NULL;
 
 	for (size_t i = 0; i < group->n; i++) {
 		const struct cf_member *member = &group->members[i]->member;
 
-		if (json_object_get(member->owned, cf_text(partition, "key")))
+		if (cf_partitions_have(member->owned, partition))
 			owner = group->members[i];
-		else if (subscribes(member, partition) && json_object_size(member->owned) == 0)
+		else if (subscribes(member, partition) && member->owned.n == 0)
 			idle = group->members[i];
 	}
 	if (!owner)
-		snprintf(why, size, "partition %s is not assigned to any group member", cf_text(partition, "label"));
-	else if (idle && count_owned(group, &owner->member, json_object_get(partition, "topic")) > 1)
+		snprintf(why, size, "partition %s is not assigned to any group member", partition->label);
+	else if (idle && count_owned(group, &owner->member, partition->topic) > 1)
 		snprintf(why, size,
 			 "the assignment is unbalanced: member %s has no partition, while member %s has several",
 			 idle->name, owner->name);
@@ -289,7 +294,7 @@ static bool member_is_settled(const struct cf_group *group, const struct cf_acto
 			 actor->name);
 	else if (member->phase != CF_STABLE || !member->confirmed)
 		snprintf(why, size, "member %s keeps rebalancing", actor->name);
-	else if (count_owned(group, member, NULL) < json_object_size(member->owned))
+	else if (count_owned(group, member, NULL) < member->owned.n)
 		snprintf(why, size, "member %s is assigned a partition of a topic that it does not subscribe to",
 			 actor->name);
 	else
@@ -302,8 +307,8 @@ static bool is_settled(const struct cf_group *group, char *why, size_t size)
 	for (size_t i = 0; i < group->n; i++)
 		if (!member_is_settled(group, group->members[i], why, size))
 			return false;
-	for (size_t i = 0; i < json_array_size(group->partitions); i++)
-		if (!partition_is_settled(group, json_array_get(group->partitions, i), why, size))
+	for (size_t i = 0; i < group->partitions.n; i++)
+		if (!partition_is_settled(group, group->partitions.v[i], why, size))
 			return false;
 	return true;
 }
@@ -317,10 +322,10 @@ static int tick(struct cf_group *group)
 		protocol_of(group->members[i])->advance(group, group->members[i]);
 	for (size_t i = group->n; i-- > 0;) {
 		struct cf_actor *actor = group->members[i];
-		const char *ending = cf_text(actor->member.spec, "beforeSync");
+		enum cf_departure ending = actor->member.settings.before_sync;
 
-		if (*ending && actor->member.phase == CF_MUST_SYNC)
-			extra += stop(group, actor->name, strcmp(ending, endings[LEAVE]) == 0 ? LEAVE : KILL);
+		if (ending != CF_STAYS && actor->member.phase == CF_MUST_SYNC)
+			extra += stop(group, actor->name, ending == CF_LEAVES ? CF_LEAVES : CF_DIES);
 		if (actor->member.phase == CF_GONE)
 			group->members[i] = group->members[--group->n];
 	}
@@ -365,7 +370,8 @@ static void idle(struct cf_group *group)
 
 static json_t *describe(const struct cf_group *group)
 {
-	json_t *members = json_object(), *partition;
+	json_t *members = json_object();
+	const struct cf_partition *partition;
 	const char *leader = NULL;
 	size_t k;
 
@@ -373,9 +379,9 @@ static json_t *describe(const struct cf_group *group)
 		const struct cf_actor *actor = group->members[i];
 		json_t *owns = json_array();
 
-		json_array_foreach (group->partitions, k, partition)
-			if (json_object_get(actor->member.owned, cf_text(partition, "key")))
-				json_array_append(owns, json_object_get(partition, "label"));
+		cf_partitions_foreach (group->partitions, k, partition)
+			if (cf_partitions_have(actor->member.owned, partition))
+				json_array_append_new(owns, json_string(partition->label));
 		json_object_set_new(
 			members, actor->name,
 			json_pack("{s:s, s:i, s:o, s:O*, s:O*}", "memberId", actor->member.id, "generation",
@@ -418,7 +424,6 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (cf_flag(args, "describe") && group.n > 0)
 		cf_group_check_description(&group);
 	subject = describe(&group);
-	json_decref(group.partitions);
 	json_decref(group.assignments);
 	json_decref(group.log);
 	return cf_call_end(&call, subject);

@@ -16,10 +16,10 @@ struct cf_group {
 	const char *id;
 	struct cf_actor *members[CF_ACTORS]; /* those that are running */
 	size_t n;
-	json_t *partitions;  /* of all topics that a member subscribes to */
-	json_t *assignments; /* generation -> member id -> the bytes that the leader assigned */
-	json_t *log;	     /* what happened, for reports */
-	bool rebalanced;     /* a member that was stable has rejoined or changed its partitions */
+	struct cf_partitions partitions; /* of all topics that a member subscribes to */
+	json_t *assignments;		 /* generation -> member id -> the bytes that the leader assigned */
+	json_t *log;			 /* what happened, for reports */
+	bool rebalanced;		 /* a member that was stable has rejoined or changed its partitions */
 };
 
 struct cf_member_protocol {
@@ -45,15 +45,11 @@ bool cf_member_is_busy(struct cf_member *member, int default_ms);
 bool cf_member_is_overdue(const struct cf_member *member);
 /* Checks that the coordinator describes the members and their partitions as the members know them. */
 void cf_group_check_description(struct cf_group *group);
-/* Adds partitions, an object of key -> partition, to those that a member owns. */
-void cf_group_claim(struct cf_group *group, struct cf_actor *actor, json_t *partitions);
+/* Adds partitions to those that a member owns. */
+void cf_group_claim(struct cf_group *group, struct cf_actor *actor, struct cf_partitions partitions);
 /* Makes every member confirm its state with another heartbeat. */
 void cf_group_changed(struct cf_group *group);
 __attribute__((format(printf, 3, 4))) void cf_group_log(struct cf_group *group, const struct cf_actor *actor,
 							const char *format, ...);
-
-/* A new object of key -> partition for a list of {"topic" or "topicId", "partitions"}, and back. */
-json_t *cf_partitions_from_list(const struct cf_run *run, json_t *list);
-json_t *cf_partitions_to_list(json_t *partitions, const char *name);
 
 #endif

@@ -21,6 +21,7 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 			kt_fail(err, KT_ENOMEM, "out of memory");
 			return NULL;
 		}
+		kw_arena_init(&history->arena, 0);
 		history->start_ms = (int64_t)(time(NULL) - START_AGO_S) * 1000;
 	}
 	for (size_t i = 0; i < history->nactors; i++)
@@ -35,24 +36,36 @@ struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_e
 	}
 	actor = &history->actors[history->nactors++];
 	*actor = (struct cf_actor){
-		.producer = {.id = -1, .epoch = -1, .recent = json_array()},
+		.producer = {.id = -1, .epoch = -1},
 		.index = history->nactors - 1,
-		.member = {.generation = -1, .owned = json_object()},
+		.member = {.generation = -1},
 	};
 	snprintf(actor->name, sizeof actor->name, "%s", name);
 	return actor;
 }
 
+void cf_producer_forget(struct cf_producer *producer, size_t keep)
+{
+	struct cf_batches *oldest = producer->recent;
+
+	while (producer->nrecent > keep) {
+		for (size_t i = 0; i < oldest->n; i++) {
+			json_decref(oldest->v[i].encoded);
+			json_decref(oldest->v[i].records);
+		}
+		free(oldest->v);
+		producer->nrecent--;
+		memmove(oldest, oldest + 1, producer->nrecent * sizeof *oldest);
+	}
+}
+
 static void actor_fini(struct cf_actor *actor)
 {
-	json_t *owned[] = {actor->producer.recent, actor->member.spec,	   actor->member.owned,
-			   actor->member.assigned, actor->member.metadata, actor->member.assignment,
-			   actor->member.sync};
-
-	for (size_t i = 0; i < sizeof owned / sizeof(json_t *); i++)
-		json_decref(owned[i]);
-	for (size_t i = 0; i < actor->nsessions; i++)
-		json_decref(actor->sessions[i].partitions);
+	cf_producer_forget(&actor->producer, 0);
+	json_decref(actor->member.settings.source);
+	json_decref(actor->member.metadata);
+	json_decref(actor->member.assignment);
+	json_decref(actor->member.sync);
 	free(actor->sessions);
 	cf_request_fini(&actor->member.request);
 }
@@ -65,7 +78,7 @@ static void log_clear(struct cf_log *log)
 		json_decref(log->commits[i].value);
 	free(log->entries);
 	free(log->commits);
-	*log = (struct cf_log){.key = log->key, .next = log->next};
+	*log = (struct cf_log){.partition = log->partition, .next = log->next};
 }
 
 void cf_history_free(struct cf_history *history)
@@ -77,27 +90,26 @@ void cf_history_free(struct cf_history *history)
 	for (struct cf_log *log = history->logs, *next; log; log = next) {
 		next = log->next;
 		log_clear(log);
-		json_decref(log->key);
 		free(log);
 	}
 	for (struct cf_transaction *transaction = history->transactions, *next; transaction; transaction = next) {
 		next = transaction->next;
-		json_decref(transaction->added);
 		free(transaction);
 	}
 	if (history->racer)
 		history->racer->free(history->racer);
 	log_clear(&history->spare);
+	kw_arena_fini(&history->arena);
 	free(history);
 }
 
-/* Without topic ids, a new topic of the same name has the same partition keys. */
-void cf_history_forget(struct cf_history *history, json_t *partition)
+/* Without topic ids, a new topic of the same name has the same partitions. */
+void cf_history_forget(struct cf_history *history, const struct cf_partition *partition)
 {
 	log_clear(cf_log_of(history, partition));
 	for (size_t i = 0; i < history->nactors; i++) {
 		cf_sessions_reset(&history->actors[i]);
-		json_array_clear(history->actors[i].producer.recent);
+		cf_producer_forget(&history->actors[i].producer, 0);
 	}
 }
 
@@ -107,67 +119,24 @@ void cf_sessions_reset(struct cf_actor *actor)
 		actor->sessions[i].id = actor->sessions[i].epoch = 0;
 }
 
-static const char *topic_with_id(const struct cf_run *run, const char *id)
-{
-	const char *name;
-	json_t *known;
-
-	json_object_foreach (run->topic_ids, name, known)
-		if (strcmp(json_string_value(known), id) == 0)
-			return name;
-	return NULL;
-}
-
-json_t *cf_partition_new(const struct cf_run *run, const char *topic, const char *id, json_int_t index)
-{
-	const char *prefix = cf_text(run->vars, "run"), *label;
-	size_t n = strlen(prefix);
-
-	if (!id)
-		id = json_string_value(json_object_get(run->topic_ids, topic));
-	else if (!topic)
-		topic = topic_with_id(run, id);
-	label = topic ? topic : id;
-	if (strncmp(label, prefix, n) == 0 && label[n] == '-')
-		label += n + 1;
-	return json_pack("{s:o, s:o, s:s*, s:s*, s:I}", "key",
-			 json_sprintf("%s/%lld", id ? id : topic, (long long)index), "label",
-			 json_sprintf("%s-%lld", label, (long long)index), "topic", topic, "topicId", id, "partition",
-			 index);
-}
-
-void cf_partition_add(json_t *topics, const char *name, const char *list, json_t *partition, json_t *element)
-{
-	json_t *topic = json_object_get(partition, strcmp(name, "topicId") == 0 ? "topicId" : "topic"), *entry;
-	size_t i;
-
-	json_array_foreach (topics, i, entry)
-		if (json_equal(json_object_get(entry, name), topic)) {
-			json_array_append_new(json_object_get(entry, list), element);
-			return;
-		}
-	json_array_append_new(topics, json_pack("{s:O, s:[o]}", name, topic, list, element));
-}
-
 enum cf_txn_state cf_state_of(const struct cf_transaction *transaction)
 {
 	return transaction ? transaction->state : CF_TXN_COMMITTED;
 }
 
-struct cf_log *cf_log_of(struct cf_history *history, json_t *partition)
+struct cf_log *cf_log_of(struct cf_history *history, const struct cf_partition *partition)
 {
-	json_t *key = json_object_get(partition, "key");
 	struct cf_log *log;
 
 	for (log = history->logs; log; log = log->next)
-		if (log->key == key || json_equal(log->key, key))
+		if (log->partition == partition)
 			return log;
 	log = calloc(1, sizeof *log);
 	if (!log) {
 		history->out_of_memory = true;
 		return &history->spare;
 	}
-	log->key = json_incref(key);
+	log->partition = partition;
 	log->next = history->logs;
 	history->logs = log;
 	return log;

@@ -5,7 +5,7 @@
 #ifndef KASSAY_CONFORMANCE_HISTORY_H
 #define KASSAY_CONFORMANCE_HISTORY_H
 
-#include "conformance/run/run.h"
+#include "conformance/run/actors/partition.h"
 
 enum { CF_ACTORS = 32, CF_ID_SIZE = 256 };
 
@@ -14,7 +14,7 @@ enum cf_txn_state { CF_TXN_OPEN, CF_TXN_COMMITTED, CF_TXN_ABORTED };
 struct cf_transaction {
 	enum cf_txn_state state;
 	json_int_t ended_at; /* on the history's clock */
-	json_t *added;	     /* has the keys of its partitions */
+	struct cf_partitions added;
 	struct cf_transaction *next;
 };
 
@@ -37,6 +37,7 @@ struct cf_commit {
 struct cf_cursor {
 	json_int_t position;
 	json_int_t session_offset; /* the position that its fetch session knows */
+	json_int_t fetched_from;   /* the position before the last response */
 	int turns_missed;	   /* responses of that session in a row without this partition */
 	bool has_fetched;	   /* the following are known */
 	json_int_t end;		   /* the high watermark or last stable offset */
@@ -46,7 +47,7 @@ struct cf_cursor {
 
 /* All that is known of one partition. */
 struct cf_log {
-	json_t *key;
+	const struct cf_partition *partition;
 	json_int_t start;	  /* the log start offset */
 	struct cf_entry *entries; /* by offset */
 	size_t n, capacity;
@@ -60,22 +61,50 @@ struct cf_log {
 /* A fetch session with one broker. */
 struct cf_session {
 	json_int_t leader, id, epoch; /* id 0: there is none */
-	json_t *partitions;	      /* key -> partition */
+	struct cf_partitions partitions;
+};
+
+/* A broker remembers the last five batches of a producer, and clients have as many requests in flight. */
+enum { CF_PRODUCER_WINDOW = 5 };
+
+/* The batches of one Produce request. */
+struct cf_batches {
+	struct cf_batch {
+		const struct cf_partition *partition;
+		json_t *encoded; /* in the form of lib/wire/batch.h */
+		json_t *records; /* as a consumer must receive them */
+		bool is_acknowledged;
+		json_int_t offset; /* -1 until then */
+	} * v;
+	size_t n;
 };
 
 struct cf_producer {
 	json_int_t id; /* -1 until `init` */
 	int epoch;
-	char transactional_id[CF_ID_SIZE];  /* or "" */
-	struct cf_transaction *transaction; /* the open one, or NULL */
-	json_t *recent;			    /* the last Produce requests, for `retry` */
+	char transactional_id[CF_ID_SIZE];	      /* or "" */
+	struct cf_transaction *transaction;	      /* the open one, or NULL */
+	struct cf_batches recent[CF_PRODUCER_WINDOW]; /* the last Produce requests, oldest first */
+	size_t nrecent;
 };
 
 enum cf_protocol { CF_EAGER, CF_COOPERATIVE, CF_CONSUMER };
 enum cf_phase { CF_GONE, CF_MUST_JOIN, CF_JOINING, CF_MUST_SYNC, CF_SYNCING, CF_STABLE };
 
+enum cf_departure { CF_STAYS = -1, CF_LEAVES, CF_DIES, CF_SHUTS_DOWN, CF_RESTARTS };
+
+/* A member's entry in `join`, as docs/conformance-cases.md describes it. What it omits is NULL, false or -1. */
+struct cf_member_settings {
+	json_t *source;		    /* the entry, which owns the following */
+	json_t *topics, *assignors; /* arrays of names */
+	const char *pattern, *instance_id, *user_data;
+	bool short_session, lossy, omit_idle;
+	int slow_ms, sync_ms;
+	enum cf_departure before_sync;
+};
+
 struct cf_member {
-	json_t *spec; /* its entry in `join`; NULL if the actor never joined */
+	struct cf_member_settings settings; /* zero if the actor never joined */
 	enum cf_protocol protocol;
 	enum cf_phase phase;
 	char group[CF_ID_SIZE], id[CF_ID_SIZE];
@@ -90,11 +119,11 @@ struct cf_member {
 	bool must_send_all;  /* KIP-848: the next heartbeat is a full one */
 	bool must_subscribe; /* KIP-848: the next heartbeat carries the subscription */
 	bool must_report;    /* KIP-848: the next heartbeat carries the owned partitions */
-	json_t *owned;	     /* partition key -> partition */
-	json_t *assigned;    /* KIP-848: what it will own after revoking; NULL if it is not revoking */
-	json_t *metadata;    /* assignor -> the subscription in its last JoinGroup */
-	json_t *assignment;  /* the bytes of its last SyncGroup response */
-	json_t *sync;	     /* the body of its next SyncGroup */
+	bool is_reconciling; /* KIP-848: it has yet to acknowledge `assigned` */
+	struct cf_partitions owned, assigned;
+	json_t *metadata;   /* assignor -> the subscription in its last JoinGroup */
+	json_t *assignment; /* the bytes of its last SyncGroup response */
+	json_t *sync;	    /* the body of its next SyncGroup */
 	struct cf_request request;
 	struct cf_link *link; /* to the coordinator; NULL if that must be looked up */
 	int64_t due_at, contact_at;
@@ -123,10 +152,13 @@ struct cf_racer {
 struct cf_history {
 	struct cf_actor actors[CF_ACTORS];
 	size_t nactors;
+	struct kw_arena arena; /* for partitions and their sets */
+	struct cf_partition *partitions;
 	struct cf_log *logs;
 	struct cf_transaction *transactions;
 	struct cf_racer *racer; /* or NULL */
-	bool out_of_memory;	/* the history is incomplete, and `spare` stands in for new logs */
+	bool out_of_memory;	/* the history is incomplete, and the spares stand in for new objects */
+	struct cf_partition spare_partition;
 	struct cf_log spare;
 	json_int_t clock;   /* orders commits and the ends of transactions */
 	json_int_t written; /* the number of records so far; makes each one unique */
@@ -137,23 +169,17 @@ struct cf_history {
 struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_err *err);
 void cf_history_free(struct cf_history *history);
 /* Forgets a deleted partition. */
-void cf_history_forget(struct cf_history *history, json_t *partition);
+void cf_history_forget(struct cf_history *history, const struct cf_partition *partition);
 
-/* A partition is {"key", "label", "topic", "topicId", "partition"}; from Metadata also "leader" and "leaderEpoch". The
- * key changes when the topic is recreated, and the label names the partition in messages. Either the topic's name or
- * its id may be NULL. Returns a new value. */
-json_t *cf_partition_new(const struct cf_run *run, const char *topic, const char *id, json_int_t index);
-/* Adds an element for a partition to a list of topics in a request: topics[].name and topics[].list[]. Takes element.
- */
-void cf_partition_add(json_t *topics, const char *name, const char *list, json_t *partition, json_t *element);
-
+/* Forgets all but the last `keep` of a producer's recent requests. */
+void cf_producer_forget(struct cf_producer *producer, size_t keep);
 /* Makes an actor's next fetches begin new sessions. */
 void cf_sessions_reset(struct cf_actor *actor);
 /* What is outside transactions counts as committed. */
 enum cf_txn_state cf_state_of(const struct cf_transaction *transaction);
 
 /* Creates the log on first use; never NULL. */
-struct cf_log *cf_log_of(struct cf_history *history, json_t *partition);
+struct cf_log *cf_log_of(struct cf_history *history, const struct cf_partition *partition);
 /* Inserts an entry before entries[index], and keeps a reference to its record. */
 void cf_log_insert(struct cf_history *history, struct cf_log *log, size_t index, struct cf_entry entry);
 /* The offset of entries[index]; -1 if there is no such entry. */

@@ -54,7 +54,11 @@ json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor)
 bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor)
 {
 	/* Every other response arrives, so that the member gets on. */
-	if (actor->member.losses == 0 || actor->member.losses-- % 2 == 0)
+	bool is_lost = actor->member.losses % 2 == 1;
+
+	if (actor->member.losses > 0)
+		actor->member.losses--;
+	if (!is_lost)
 		return false;
 	cf_group_log(group, actor, "discards the %s response, to simulate its loss",
 		     kw_api_name(actor->member.last_api));
@@ -66,13 +70,13 @@ bool cf_member_is_busy(struct cf_member *member, int default_ms)
 {
 	if (!member->told_at)
 		member->told_at = kc_now_ms();
-	return kc_now_ms() - member->told_at < cf_integer(member->spec, "slowMs", default_ms);
+	return kc_now_ms() - member->told_at < (member->settings.slow_ms >= 0 ? member->settings.slow_ms : default_ms);
 }
 
 /* The coordinator's timer started before the member learnt of the change. */
 bool cf_member_is_overdue(const struct cf_member *member)
 {
-	return member->told_at && cf_integer(member->spec, "slowMs", 0) > member->rebalance_ms &&
+	return member->told_at && member->settings.slow_ms > member->rebalance_ms &&
 	       kc_now_ms() - member->told_at > member->rebalance_ms / 2;
 }
 
@@ -86,7 +90,7 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 		member->link = NULL;
 		member->due_at = kc_now_ms() + RETRY_MS;
 	} else if (expelled && cf_member_is_overdue(member)) {
-		json_object_clear(member->owned);
+		member->owned = CF_NO_PARTITIONS;
 		member->phase = CF_GONE;
 	} else if (expelled && member->contact_at &&
 		   member->link->sent_at - member->contact_at > member->session_ms / 2) {
@@ -111,49 +115,24 @@ void cf_group_changed(struct cf_group *group)
 		group->members[i]->member.confirmed = false;
 }
 
-void cf_group_claim(struct cf_group *group, struct cf_actor *actor, json_t *partitions)
+void cf_group_claim(struct cf_group *group, struct cf_actor *actor, struct cf_partitions partitions)
 {
-	json_t *partition;
-	const char *key;
+	const struct cf_partition *partition;
+	size_t k;
 
-	json_object_foreach (partitions, key, partition)
+	cf_partitions_foreach (partitions, k, partition)
 		for (size_t i = 0; i < group->n; i++)
-			if (group->members[i] != actor && json_object_get(group->members[i]->member.owned, key) &&
+			if (group->members[i] != actor &&
+			    cf_partitions_have(group->members[i]->member.owned, partition) &&
 			    !cf_member_is_overdue(&group->members[i]->member))
 				cf_call_violation(
 					group->call, CF_KIND_TWO_OWNERS,
 					"partition %s has two owners: it was assigned to member %s before member %s "
 					"had revoked it",
-					cf_text(partition, "label"), actor->name, group->members[i]->name);
-	json_object_update(actor->member.owned, partitions);
-	cf_group_log(group, actor, "is assigned %zu partitions in generation %d", json_object_size(partitions),
+					partition->label, actor->name, group->members[i]->name);
+	cf_partitions_foreach (partitions, k, partition)
+		cf_partitions_insert(group->call->run, &actor->member.owned, partition);
+	cf_group_log(group, actor, "is assigned %zu partitions in generation %d", partitions.n,
 		     actor->member.generation);
 	cf_group_changed(group);
-}
-
-json_t *cf_partitions_from_list(const struct cf_run *run, json_t *list)
-{
-	json_t *partitions = json_object(), *topic, *index;
-	size_t i, k;
-
-	json_array_foreach (list, i, topic)
-		json_array_foreach (json_object_get(topic, "partitions"), k, index) {
-			const char *id = json_string_value(json_object_get(topic, "topicId"));
-			json_t *partition = cf_partition_new(run, id ? NULL : cf_text(topic, "topic"), id,
-							     json_integer_value(index));
-
-			json_object_set_new(partitions, cf_text(partition, "key"), partition);
-		}
-	return partitions;
-}
-
-json_t *cf_partitions_to_list(json_t *partitions, const char *name)
-{
-	json_t *list = json_array(), *partition;
-	const char *key;
-
-	json_object_foreach (partitions, key, partition)
-		cf_partition_add(list, name, "partitions", partition,
-				 json_incref(json_object_get(partition, "partition")));
-	return list;
 }

@@ -9,7 +9,7 @@ enum { SYNC_DELAY_MS = 40 };
 /* A new array of the assignors that a member supports, the preferred one first. */
 static json_t *assignors_of(const struct cf_member *member)
 {
-	json_t *names = cf_collect(member->spec, "assignors");
+	json_t *names = cf_collect(member->settings.assignors, "");
 
 	if (json_array_size(names) == 0)
 		json_array_append_new(names,
@@ -19,8 +19,7 @@ static json_t *assignors_of(const struct cf_member *member)
 
 static json_t *identity(const struct cf_member *member)
 {
-	return json_pack("{s:s, s:O?}", "memberId", member->id, "groupInstanceId",
-			 json_object_get(member->spec, "instanceId"));
+	return json_pack("{s:s, s:s?}", "memberId", member->id, "groupInstanceId", member->settings.instance_id);
 }
 
 /* Each assignor has its own metadata in a real client too, so the leader must get that of the chosen one. */
@@ -31,7 +30,7 @@ static void send_join(struct cf_group *group, struct cf_actor *actor)
 	size_t i;
 
 	if (member->protocol == CF_EAGER)
-		json_object_clear(member->owned);
+		member->owned = CF_NO_PARTITIONS;
 	member->must_rejoin = false;
 	member->told_at = 0;
 	json_decref(member->metadata);
@@ -54,8 +53,7 @@ static void send_join(struct cf_group *group, struct cf_actor *actor)
 /* The default assignors read only the topics, so a broker that rewrites the rest stops only the cases that need it. */
 static bool needs_exact_metadata(const struct cf_member *member)
 {
-	return member->protocol != CF_EAGER || json_object_get(member->spec, "userData") ||
-	       json_object_get(member->spec, "assignors");
+	return member->protocol != CF_EAGER || member->settings.user_data || member->settings.assignors;
 }
 
 static bool holds_a_subscription(const struct cf_group *group, const char *assignor, json_t *listed)
@@ -135,9 +133,11 @@ static void joined(struct cf_group *group, struct cf_actor *actor, json_t *respo
 	if (member->leads && !cf_flag(response, "skipAssignment"))
 		json_object_set_new(member->sync, "assignments", lead(group, actor, response));
 	member->phase = CF_MUST_SYNC;
-	member->due_at =
-		kc_now_ms() + cf_integer(member->spec, "syncMs",
-					 member->leads == (generation % 2 == 1) && group->n > 1 ? SYNC_DELAY_MS : 0);
+	member->due_at = kc_now_ms();
+	if (member->settings.sync_ms >= 0)
+		member->due_at += member->settings.sync_ms;
+	else if (member->leads == (generation % 2 == 1) && group->n > 1)
+		member->due_at += SYNC_DELAY_MS;
 }
 
 static void check_sync(struct cf_group *group, struct cf_actor *actor, json_t *response)
@@ -162,22 +162,20 @@ static void check_sync(struct cf_group *group, struct cf_actor *actor, json_t *r
 /* A cooperative member that loses partitions rejoins, so that they can go to their new owner. */
 static void synced(struct cf_group *group, struct cf_actor *actor, json_t *response)
 {
-	json_t *partitions = cf_assignment_decode(group->call->run, json_object_get(response, "assignment"));
+	struct cf_partitions partitions;
 	struct cf_member *member = &actor->member;
 
 	check_sync(group, actor, response);
 	json_decref(member->assignment);
 	member->assignment = json_incref(json_object_get(response, "assignment"));
-	if (!partitions)
+	if (!cf_assignment_decode(group->call->run, member->assignment, &partitions))
 		cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT,
 				  "SyncGroup gave member %s an assignment that cannot be decoded", actor->name);
 	cf_group_claim(group, actor, partitions);
-	member->must_rejoin |= json_object_size(member->owned) > json_object_size(partitions);
+	member->must_rejoin |= member->owned.n > partitions.n;
 	member->phase = member->must_rejoin ? CF_MUST_JOIN : CF_STABLE;
 	member->due_at = kc_now_ms() + (member->phase == CF_MUST_JOIN ? CF_LAG_MS : 0);
-	json_object_clear(member->owned);
-	json_object_update(member->owned, partitions);
-	json_decref(partitions);
+	member->owned = partitions;
 }
 
 /* Before 4.0, Kafka can drop a new group together with the member id that it has just handed out. */
@@ -258,12 +256,12 @@ static void advance(struct cf_group *group, struct cf_actor *actor)
 /* A static member sends nothing when it stops, so it leaves as if an administrator removed it. */
 static void leave(struct cf_group *group, struct cf_actor *actor, bool restarting)
 {
-	json_t *instance = json_object_get(actor->member.spec, "instanceId");
+	const char *instance = actor->member.settings.instance_id;
 
 	if (restarting)
 		return;
 	cf_member_send(group, actor, KW_API_LeaveGroup,
-		       instance ? json_pack("{s:[{s:s, s:O}]}", "members", "memberId", "", "groupInstanceId", instance)
+		       instance ? json_pack("{s:[{s:s, s:s}]}", "members", "memberId", "", "groupInstanceId", instance)
 				: json_pack("{s:s}", "memberId", actor->member.id));
 	cf_call_reject(group->call, cf_first_error(cf_member_receive(group, actor)));
 }

@@ -11,8 +11,8 @@ enum { NOTABLE_EPOCHS = 8 };
 
 static json_t *identity(const struct cf_member *member, int epoch)
 {
-	return json_pack("{s:s, s:i, s:O?}", "memberId", member->id, "memberEpoch", epoch, "instanceId",
-			 json_object_get(member->spec, "instanceId"));
+	return json_pack("{s:s, s:i, s:s?}", "memberId", member->id, "memberEpoch", epoch, "instanceId",
+			 member->settings.instance_id);
 }
 
 /* A client that has left keeps its member id for the next join (KIP-1082). */
@@ -31,15 +31,15 @@ static void start(struct cf_run *run, struct cf_member *member)
 /* A full heartbeat has every field. An empty regular expression ends a subscription by pattern. */
 static json_t *heartbeat_body(const struct cf_member *member)
 {
-	json_t *body = identity(member, member->generation), *assignors = json_object_get(member->spec, "assignors");
-	const char *pattern = json_string_value(json_object_get(member->spec, "pattern"));
+	json_t *body = identity(member, member->generation), *assignors = member->settings.assignors;
+	const char *pattern = member->settings.pattern;
 
 	if (member->must_send_all)
 		json_object_update_new(body, json_pack("{s:i, s:O?}", "rebalanceTimeoutMs", member->rebalance_ms,
 						       "serverAssignor", json_array_get(assignors, 0)));
 	if (member->must_send_all || member->must_subscribe)
 		json_object_update_new(body, json_pack("{s:o, s:s?}", "subscribedTopicNames",
-						       pattern ? json_array() : cf_collect(member->spec, "topics"),
+						       pattern ? json_array() : cf_collect(member->settings.topics, ""),
 						       "subscribedTopicRegex",
 						       !pattern && member->has_pattern ? "" : pattern));
 	if (member->must_send_all || member->must_report)
@@ -49,31 +49,28 @@ static json_t *heartbeat_body(const struct cf_member *member)
 
 static bool must_revoke(const struct cf_member *member)
 {
-	return json_object_size(member->owned) > json_object_size(member->assigned);
+	return member->owned.n > member->assigned.n;
 }
 
 /* New partitions are owned at once. Revoking the others takes a while, and is acknowledged afterwards. */
 static void reconcile(struct cf_group *group, struct cf_actor *actor, json_t *assignment)
 {
-	json_t *assigned = cf_partitions_from_list(group->call->run, json_object_get(assignment, "topicPartitions"));
+	struct cf_partitions assigned =
+		cf_partitions_from_list(group->call->run, json_object_get(assignment, "topicPartitions"));
 	struct cf_member *member = &actor->member;
-	bool revoking = member->assigned != NULL;
 
-	if (json_equal(assigned, revoking ? member->assigned : member->owned)) {
-		json_decref(assigned);
+	if (cf_partitions_equal(assigned, member->is_reconciling ? member->assigned : member->owned))
 		return;
-	}
 	cf_group_claim(group, actor, assigned);
-	json_decref(member->assigned);
+	member->is_reconciling = true;
 	member->assigned = assigned;
 	group->rebalanced |= must_revoke(member);
 }
 
 static void acknowledge(struct cf_member *member)
 {
-	json_decref(member->owned);
 	member->owned = member->assigned;
-	member->assigned = NULL;
+	member->is_reconciling = false;
 	member->told_at = 0;
 	member->must_report = true;
 	member->due_at = kc_now_ms();
@@ -99,12 +96,12 @@ static void handle_success(struct cf_group *group, struct cf_actor *actor, json_
 		snprintf(member->id, sizeof member->id, "%s", cf_text(response, "memberId"));
 	member->generation = epoch;
 	member->must_send_all = member->must_subscribe = member->must_report = false;
-	member->has_pattern = json_object_get(member->spec, "pattern") != NULL;
+	member->has_pattern = member->settings.pattern != NULL;
 	member->phase = epoch > JOIN_EPOCH ? CF_STABLE : CF_JOINING;
 	member->due_at = kc_now_ms() + CF_HEARTBEAT_MS;
 	if (!quiet)
 		cf_group_changed(group);
-	member->confirmed = quiet && !member->assigned;
+	member->confirmed = quiet && !member->is_reconciling;
 	if (json_is_object(json_object_get(response, "assignment")))
 		reconcile(group, actor, json_object_get(response, "assignment"));
 }
@@ -121,7 +118,7 @@ static void advance(struct cf_group *group, struct cf_actor *actor)
 		member->must_subscribe = true;
 		cf_group_log(group, actor, "subscribes");
 	}
-	if (member->assigned && !(must_revoke(member) && cf_member_is_busy(member, CF_LAG_MS)))
+	if (member->is_reconciling && !(must_revoke(member) && cf_member_is_busy(member, CF_LAG_MS)))
 		acknowledge(member);
 	if (kc_now_ms() < member->due_at)
 		return;

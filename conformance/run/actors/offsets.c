@@ -39,20 +39,25 @@ static struct cf_destination coordinator(const struct cf_call *call)
 	return (struct cf_destination){.role = CF_TO_GROUP, .name = *group ? group : cf_text(call->run->vars, "run")};
 }
 
+static const struct cf_partition *partition_of(const struct cf_call *call, json_t *offset)
+{
+	return cf_partition_of(call->run, cf_text(offset, "topic"), NULL, cf_integer(offset, "partition", 0));
+}
+
 static json_t *commit_body(const struct cf_call *call, const struct cf_member *member)
 {
 	json_t *topics = json_array(), *offset;
 	size_t i;
 
 	json_array_foreach (json_object_get(call->args, "offsets"), i, offset)
-		cf_partition_add(topics, "name", "partitions", offset,
+		cf_partition_add(topics, "name", "partitions", partition_of(call, offset),
 				 json_pack("{s:I, s:I, s:I, s:s}", "partitionIndex", cf_integer(offset, "partition", 0),
 					   "committedOffset", cf_integer(offset, "offset", 0), "committedLeaderEpoch",
 					   cf_integer(offset, "leaderEpoch", -1), "committedMetadata",
 					   cf_text(offset, "metadata")));
-	return json_pack("{s:s, s:i, s:s, s:O?, s:o}", "groupId", coordinator(call).name, "generationIdOrMemberEpoch",
-			 member->generation, "memberId", member->id, "groupInstanceId",
-			 json_object_get(member->spec, "instanceId"), "topics", topics);
+	return json_pack("{s:s, s:i, s:s, s:s?, s:o}", "groupId", coordinator(call).name, "generationIdOrMemberEpoch",
+			 member->generation, "memberId", member->id, "groupInstanceId", member->settings.instance_id,
+			 "topics", topics);
 }
 
 static void remember(struct cf_call *call, bool transactional)
@@ -62,17 +67,12 @@ static void remember(struct cf_call *call, bool transactional)
 	json_t *offset;
 	size_t i;
 
-	json_array_foreach (json_object_get(call->args, "offsets"), i, offset) {
-		json_t *partition =
-			cf_partition_new(call->run, cf_text(offset, "topic"), NULL, cf_integer(offset, "partition", 0));
-
-		cf_commits_add(call->run->history, coordinator(call).name, partition,
+	json_array_foreach (json_object_get(call->args, "offsets"), i, offset)
+		cf_commits_add(call->run->history, coordinator(call).name, partition_of(call, offset),
 			       json_pack("{s:I, s:s, s:O*}", "offset", cf_integer(offset, "offset", 0), "metadata",
 					 cf_text(offset, "metadata"), "leaderEpoch",
 					 has_epoch ? json_object_get(offset, "leaderEpoch") : NULL),
 			       transactional ? call->actor->producer.transaction : NULL);
-		json_decref(partition);
-	}
 }
 
 static void commit(struct cf_call *call, const struct cf_member *member)
@@ -117,20 +117,20 @@ int cf_verb_commit(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 /* The reads of one `committed` step. */
 struct reading {
 	struct cf_call *call;
-	json_t *partitions;
+	struct cf_partitions partitions;
 	bool stable; /* wait for open transactions */
 };
 
-/* partitions NULL asks for all topics. */
-static json_t *fetch_body(const struct cf_call *call, int version, json_t *partitions, bool stable)
+/* Without partitions it asks for all topics. */
+static json_t *fetch_body(const struct cf_call *call, int version, struct cf_partitions partitions, bool stable)
 {
 	const struct cf_member *member = &call->actor->member;
-	json_t *topics = partitions ? json_array() : json_null(), *partition, *body;
+	json_t *topics = partitions.n > 0 ? json_array() : json_null(), *body;
+	const struct cf_partition *partition;
 	size_t i;
 
-	json_array_foreach (partitions, i, partition)
-		cf_partition_add(topics, "name", "partitionIndexes", partition,
-				 json_incref(json_object_get(partition, "partition")));
+	cf_partitions_foreach (partitions, i, partition)
+		cf_partition_add(topics, "name", "partitionIndexes", partition, json_integer(partition->index));
 	body = json_pack("{s:s, s:o, s:b}", "groupId", coordinator(call).name, "topics", topics, "requireStable",
 			 version >= WITH_REQUIRE_STABLE && stable);
 	if (member->protocol == CF_CONSUMER && member->phase != CF_GONE && version >= WITH_MEMBER_EPOCH)
@@ -154,26 +154,26 @@ static size_t count_offsets(json_t *response)
 static json_t *read_back(const struct reading *reading, int version, bool all_topics)
 {
 	struct cf_call *call = reading->call;
-	json_t *partitions = reading->partitions, *offsets = json_array();
-	json_t *response = cf_call_ask(call, coordinator(call), KW_API_OffsetFetch,
-				       (struct cf_versions){version, version, version},
-				       fetch_body(call, version, all_topics ? NULL : partitions, reading->stable));
+	struct cf_partitions partitions = reading->partitions;
+	json_t *offsets = json_array();
+	json_t *response = cf_call_ask(
+		call, coordinator(call), KW_API_OffsetFetch, (struct cf_versions){version, version, version},
+		fetch_body(call, version, all_topics ? CF_NO_PARTITIONS : partitions, reading->stable));
 
-	for (size_t i = 0; response && i < json_array_size(partitions); i++) {
-		json_t *partition = json_array_get(partitions, i);
+	for (size_t i = 0; response && i < partitions.n; i++) {
+		const struct cf_partition *partition = partitions.v[i];
 		json_t *result =
 			cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition);
 
 		if (!result && !all_topics)
 			cf_call_violation(call, CF_KIND_UNREADABLE,
 					  "the response to OffsetFetch v%d omits partition %s", version,
-					  cf_text(partition, "label"));
+					  partition->label);
 		if (cf_integer(result, "committedOffset", -1) != -1)
-			json_array_append_new(offsets, json_pack("{s:O, s:O, s:O, s:s, s:O*}", "topic",
-								 json_object_get(partition, "topic"), "partition",
-								 json_object_get(partition, "partition"), "offset",
-								 json_object_get(result, "committedOffset"), "metadata",
-								 cf_text(result, "metadata"), "leaderEpoch",
+			json_array_append_new(offsets, json_pack("{s:s, s:i, s:O, s:s, s:O*}", "topic",
+								 partition->topic, "partition", partition->index,
+								 "offset", json_object_get(result, "committedOffset"),
+								 "metadata", cf_text(result, "metadata"), "leaderEpoch",
 								 json_object_get(result, "committedLeaderEpoch")));
 	}
 	if (count_offsets(response) > json_array_size(offsets))
@@ -206,13 +206,13 @@ static void compare(const struct reading *reading, json_t *newest, int version, 
 }
 
 /* The newest version that can name the partitions; *oldest gets the other end of the range. */
-static int version_range(struct cf_call *call, json_t *partitions, int *oldest)
+static int version_range(struct cf_call *call, struct cf_partitions partitions, int *oldest)
 {
 	struct cf_versions versions = cf_call_versions(call, KW_API_OffsetFetch);
 	struct cf_link *link = cf_run_link(call->run, "broker", NULL, call->err);
 	struct cf_port port = {.api = KW_API_OffsetFetch, .topic_ids = call->run->topic_ids};
 	json_t *body = json_pack("{s:s, s:[{s:s}]}", "groupId", "", "topics", "name",
-				 cf_text(json_array_get(partitions, 0), "topic"));
+				 partitions.n > 0 ? partitions.v[0]->topic : "");
 
 	versions.preferred = 0;
 	if (link)
@@ -226,11 +226,12 @@ static int version_range(struct cf_call *call, json_t *partitions, int *oldest)
 }
 
 /* A consumer that got the older offset would process the transaction's input again. */
-static void check_unstable(struct cf_call *call, int version, json_t *partition)
+static void check_unstable(struct cf_call *call, int version, const struct cf_partition *partition)
 {
 	struct cf_request request = {.link = cf_run_route(call->run, call->actor->name, coordinator(call), call->err),
 				     .port.api = KW_API_OffsetFetch};
-	json_t *partitions = json_pack("[O]", partition), *response;
+	struct cf_partitions partitions = {&partition, 1, 1};
+	json_t *response;
 
 	cf_call_send(call, &request, (struct cf_versions){version, version, version},
 		     fetch_body(call, version, partitions, true));
@@ -241,18 +242,17 @@ static void check_unstable(struct cf_call *call, int version, json_t *partition)
 		cf_call_violation(call, CF_KIND_UNSTABLE_OFFSET,
 				  "OffsetFetch with requireStable ignored the pending transactional offset commit of "
 				  "partition %s (it should return UNSTABLE_OFFSET_COMMIT)",
-				  cf_text(partition, "label"));
-	json_decref(partitions);
+				  partition->label);
 }
 
 /* Returns the first field that differs, or NULL. */
 static const char *differs_from_history(const struct reading *reading, json_t *offsets, char *why, size_t size)
 {
 	const char *field = NULL;
-	json_t *partition;
+	const struct cf_partition *partition;
 	size_t i;
 
-	json_array_foreach (reading->partitions, i, partition)
+	cf_partitions_foreach (reading->partitions, i, partition)
 		if (!field)
 			field = cf_commits_compare(reading->call->run->history, coordinator(reading->call).name,
 						   partition, offsets, why, size);
@@ -264,11 +264,12 @@ static json_t *read_history(struct reading *reading, int version)
 {
 	struct cf_call *call = reading->call;
 	int64_t deadline = cf_call_deadline(call);
-	json_t *offsets = NULL, *partition;
+	json_t *offsets = NULL;
+	const struct cf_partition *partition;
 	char why[300];
 	size_t i;
 
-	json_array_foreach (reading->partitions, i, partition) {
+	cf_partitions_foreach (reading->partitions, i, partition) {
 		if (!cf_commits_pending(call->run->history, coordinator(call).name, partition))
 			continue;
 		reading->stable = false;
@@ -310,6 +311,5 @@ int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, 
 		if (version >= WITH_ALL_TOPICS)
 			compare(&reading, offsets, version, true);
 	}
-	json_decref(reading.partitions);
 	return cf_call_end(&call, json_pack("{s:o}", "offsets", offsets));
 }

@@ -51,7 +51,8 @@ static const struct read {
 
 struct racer {
 	struct cf_racer hooks;
-	json_t *partition, *group;	      /* group may be NULL */
+	const struct cf_partition *partition;
+	json_t *group;			      /* or NULL */
 	struct cf_link *leader, *coordinator; /* NULL if it must be looked up */
 	json_int_t highest[NREADS];
 	json_int_t fetch_offset; /* the end of the stable records when the step began, which `trim` does not pass */
@@ -70,15 +71,16 @@ static struct racer *racer_of(const struct cf_call *call)
 
 static json_t *request_body(const struct racer *racer, const struct read *read)
 {
-	json_t *topic = json_object_get(racer->partition, "topic"), *body;
+	const char *topic = racer->partition->topic;
+	json_t *body;
 
 	if (read->api == KW_API_OffsetFetch)
-		return json_pack("{s:O, s:[{s:O, s:[i]}]}", "groupId", racer->group, "topics", "name", topic,
+		return json_pack("{s:O, s:[{s:s, s:[i]}]}", "groupId", racer->group, "topics", "name", topic,
 				 "partitionIndexes", 0);
 	if (read->api == KW_API_ListOffsets)
 		body = cf_lookup_body(racer->partition, read->timestamp);
 	else
-		body = json_pack("{s:i, s:i, s:[{s:O, s:[{s:i, s:I, s:i}]}]}", "maxWaitMs", 0, "maxBytes", FETCH_BYTES,
+		body = json_pack("{s:i, s:i, s:[{s:s, s:[{s:i, s:I, s:i}]}]}", "maxWaitMs", 0, "maxBytes", FETCH_BYTES,
 				 "topics", "topic", topic, "partitions", "partition", 0, "fetchOffset",
 				 racer->fetch_offset, "partitionMaxBytes", FETCH_BYTES);
 	json_object_set_new(body, "isolationLevel", json_integer(read->committed_only));
@@ -129,7 +131,7 @@ static void take_turn(struct cf_call *call, struct racer *racer, int turn, bool 
 		cf_call_violation(call, read->kind,
 				  "the %s of partition %s went back from %lld to %lld, so one of these was "
 				  "wrong when %s raced with a change",
-				  read->name, cf_text(racer->partition, "label"), (long long)racer->highest[turn],
+				  read->name, racer->partition->label, (long long)racer->highest[turn],
 				  (long long)json_integer_value(value), kw_api_name(read->api));
 	/* Kafka can report too high a last stable offset during a transaction's first write. */
 	if (!is_racing || !read->committed_only)
@@ -179,7 +181,6 @@ static void racer_free(struct cf_racer *hooks)
 	struct racer *racer = (struct racer *)hooks;
 
 	forget_fetches(racer);
-	json_decref(racer->partition);
 	json_decref(racer->group);
 	free(racer);
 }
@@ -197,8 +198,8 @@ int cf_verb_read_along(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	if (!racer)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	racer->hooks = (struct cf_racer){read_during, end_step, racer_free};
-	json_decref(cf_call_partitions(&call, json_object_get(args, "topic"), NULL)); /* learns the topic id */
-	racer->partition = cf_partition_new(run, cf_text(args, "topic"), NULL, 0);
+	cf_call_partitions(&call, json_object_get(args, "topic"), NULL); /* learns the topic id */
+	racer->partition = cf_partition_of(run, cf_text(args, "topic"), NULL, 0);
 	racer->group = json_incref(json_object_get(args, "group"));
 	racer->fetch_offset = cf_log_of(run->history, racer->partition)->start;
 	for (int turn = 0; turn < NREADS; turn++)

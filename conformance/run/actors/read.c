@@ -32,13 +32,13 @@ const struct cf_arg cf_args_read[] = {
 /* The fetches from one leader. */
 struct reader {
 	struct cf_call *call;
-	json_t *partitions;
+	struct cf_partitions partitions;
 	struct cf_session *session;
 	json_int_t records, fetches;
 	int error; /* transient, of the last response */
 };
 
-static struct cf_cursor *cursor_of(const struct reader *r, json_t *partition)
+static struct cf_cursor *cursor_of(const struct reader *r, const struct cf_partition *partition)
 {
 	return &cf_log_of(r->call->run->history, partition)->cursors[r->call->actor->index];
 }
@@ -56,7 +56,7 @@ static struct cf_session *session_with(struct cf_actor *actor, json_int_t leader
 			return &actor->sessions[i];
 	if (!KT_RESERVE(actor->sessions, actor->sessions_capacity, actor->nsessions + 1))
 		return NULL;
-	actor->sessions[actor->nsessions] = (struct cf_session){.leader = leader, .partitions = json_object()};
+	actor->sessions[actor->nsessions] = (struct cf_session){.leader = leader};
 	return &actor->sessions[actor->nsessions++];
 }
 
@@ -65,54 +65,34 @@ static bool is_incremental(const struct reader *r)
 	return r->session->id != 0;
 }
 
-static json_t *find_partition(const struct reader *r, const char *key)
+static json_t *forget_others(const struct reader *r, struct cf_partitions known)
 {
-	json_t *partition;
-	size_t i;
+	struct cf_partitions forgotten = {0};
 
-	json_array_foreach (r->partitions, i, partition)
-		if (strcmp(cf_text(partition, "key"), key) == 0)
-			return partition;
-	return NULL;
-}
-
-static json_t *forget_others(const struct reader *r, json_t *known)
-{
-	json_t *forgotten = json_array(), *partition;
-	const char *key;
-	void *next;
-
-	json_object_foreach_safe (known, next, key, partition) {
-		if (find_partition(r, key))
-			continue;
-		cf_partition_add(forgotten, "topic", "partitions", partition,
-				 json_incref(json_object_get(partition, "partition")));
-		json_object_del(known, key);
-	}
-	return forgotten;
+	for (size_t i = 0; i < known.n; i++)
+		if (!cf_partitions_have(r->partitions, known.v[i]))
+			cf_partitions_insert(r->call->run, &forgotten, known.v[i]);
+	return cf_partitions_to_list(forgotten, "topic");
 }
 
 /* An incremental request names only the partitions whose position has changed. */
 static json_t *fetch_body(struct reader *r)
 {
-	json_t *args = r->call->args, *known = r->session->partitions, *topics = json_array();
-	json_t *partition;
+	struct cf_partitions known = is_incremental(r) ? r->session->partitions : CF_NO_PARTITIONS;
+	json_t *args = r->call->args, *topics = json_array();
+	const struct cf_partition *partition;
 	size_t i;
 
-	if (!is_incremental(r))
-		json_object_clear(known);
-	json_array_foreach (r->partitions, i, partition) {
+	r->session->partitions = r->partitions;
+	cf_partitions_foreach (r->partitions, i, partition) {
 		json_int_t position = cursor_of(r, partition)->position;
-		const char *key = cf_text(partition, "key");
 
-		if (json_object_get(known, key) && cursor_of(r, partition)->session_offset == position)
+		if (cf_partitions_have(known, partition) && cursor_of(r, partition)->session_offset == position)
 			continue;
-		json_object_set(known, key, partition);
 		cursor_of(r, partition)->session_offset = position;
 		cf_partition_add(topics, "topic", "partitions", partition,
-				 json_pack("{s:O, s:O, s:I, s:I}", "partition", json_object_get(partition, "partition"),
-					   "currentLeaderEpoch", json_object_get(partition, "leaderEpoch"),
-					   "fetchOffset", position, "partitionMaxBytes",
+				 json_pack("{s:i, s:i, s:I, s:I}", "partition", partition->index, "currentLeaderEpoch",
+					   partition->leader_epoch, "fetchOffset", position, "partitionMaxBytes",
 					   cf_integer(args, "partitionMaxBytes", PARTITION_MAX_BYTES)));
 	}
 	return json_pack("{s:i, s:i, s:I, s:I, s:I, s:I, s:o, s:o}", "maxWaitMs", MAX_WAIT_MS, "minBytes", 1,
@@ -140,7 +120,7 @@ static void note_error(struct reader *r, int error)
 }
 
 /* Returns whether the position moved towards the end of the history. */
-static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
+static bool take_partition(struct reader *r, const struct cf_partition *partition, json_t *fetched)
 {
 	struct cf_cursor *cursor = cursor_of(r, partition);
 	json_int_t before = cursor->position;
@@ -151,70 +131,70 @@ static bool take_partition(struct reader *r, json_t *partition, json_t *fetched)
 		note_error(r, cf_error_code(fetched));
 		return false;
 	}
-	if (replica != -1 && replica != cf_integer(partition, "leader", -1))
+	if (replica != -1 && replica != partition->leader)
 		cf_call_wrong_value(r->call, "preferredReadReplica",
 				    "Fetch named replica %lld as the preferred read replica of partition %s, although "
 				    "the consumer sent no rack id",
-				    (long long)replica, cf_text(partition, "label"));
+				    (long long)replica, partition->label);
 	r->records += cf_deliver(r->call, partition, fetched, cursor, committed);
 	return cursor->position > before && before < cf_delivery_goal(r->call, partition);
 }
 
 /* A client cannot reorder the partitions of a session, so the broker must take turns among them (KIP-227). */
-static void check_turns(struct reader *r, json_t *partition, json_int_t before)
+static void check_turns(struct reader *r, const struct cf_partition *partition)
 {
 	struct cf_cursor *cursor = cursor_of(r, partition);
+	json_int_t before = cursor->fetched_from;
 	bool waits = is_incremental(r) && cursor->position == before && before < cf_delivery_goal(r->call, partition) &&
 		     before < known_end(cursor);
 
 	cursor->turns_missed = waits ? cursor->turns_missed + 1 : 0;
-	if (cursor->turns_missed > TURNS_PER_PARTITION * (int)json_array_size(r->partitions))
+	if (cursor->turns_missed > TURNS_PER_PARTITION * (int)r->partitions.n)
 		cf_call_violation(r->call, CF_KIND_CONSUMER_STALLS,
 				  "a fetch session keeps returning records of other partitions and never of "
 				  "partition %s, so the consumer cannot read that partition",
-				  cf_text(partition, "label"));
+				  partition->label);
 }
 
 /* Java's consumer discards a response that has other partitions than its session. */
 static bool take_response(struct reader *r, json_t *response)
 {
-	json_t *all = cf_collect(response, "responses.partitions"), *partition;
+	json_t *all = cf_collect(response, "responses.partitions");
+	const struct cf_partition *partition;
 	bool moved = false, complete = !is_incremental(r) && cf_integer(response, "throttleTimeMs", 0) == 0;
-	json_t *before = json_array();
 	size_t i, found = 0;
 
-	json_array_foreach (r->partitions, i, partition) {
+	cf_partitions_foreach (r->partitions, i, partition) {
 		json_t *fetched =
 			cf_partition_result(response, "responses", "topic", "partitions", "partitionIndex", partition);
 
 		found += fetched != NULL;
-		json_array_append_new(before, json_integer(cursor_of(r, partition)->position));
+		cursor_of(r, partition)->fetched_from = cursor_of(r, partition)->position;
 		if (fetched)
 			moved |= take_partition(r, partition, fetched);
 		else if (complete)
 			cf_call_violation(r->call, CF_KIND_FETCH_PARTITIONS,
 					  "the Fetch response omits partition %s, so a Java consumer discards the "
 					  "whole response",
-					  cf_text(partition, "label"));
+					  partition->label);
 	}
 	if (found < json_array_size(all))
 		cf_call_violation(r->call, CF_KIND_FETCH_PARTITIONS,
 				  "the Fetch response contains a partition that was not requested, or a duplicate "
 				  "partition");
-	for (i = 0; moved && i < json_array_size(r->partitions); i++)
-		check_turns(r, json_array_get(r->partitions, i), json_integer_value(json_array_get(before, i)));
-	json_decref(before);
+	for (i = 0; moved && i < r->partitions.n; i++)
+		check_turns(r, r->partitions.v[i]);
 	json_decref(all);
 	return moved;
 }
 
 /* The first partition on which the consumer has not reached the end, or the broker reports too early an end. */
-static json_t *unfinished(const struct reader *r)
+static const struct cf_partition *unfinished(const struct reader *r)
 {
-	json_t *partition;
+	const struct cf_partition *partition;
 	size_t i;
 
-	json_array_foreach (r->partitions, i, partition) {
+	cf_partitions_foreach (r->partitions, i, partition) {
 		struct cf_cursor *cursor = cursor_of(r, partition);
 		json_int_t end = known_end(cursor);
 
@@ -226,23 +206,22 @@ static json_t *unfinished(const struct reader *r)
 
 /* A consumer that has every record does not depend on the end that Fetch reports. One that has reached the high
  * watermark will never get the rest, whereas a last stable offset may only be stuck. */
-static void report_stall(struct reader *r, json_t *partition)
+static void report_stall(struct reader *r, const struct cf_partition *partition)
 {
 	bool committed = cf_integer(r->call->args, "isolationLevel", 0) == 1;
 	const char *bound = committed ? "last stable offset" : "high watermark";
 	long long position = cursor_of(r, partition)->position;
 	long long end = known_end(cursor_of(r, partition)), goal = cf_delivery_goal(r->call, partition);
 
-	cf_call_reject(r->call, r->error);
 	if (position >= goal)
 		cf_call_wrong_value(r->call, committed ? "lastStableOffset" : "highWatermark",
 				    "Fetch reports %s %lld for partition %s, but its batches end at offset %lld", bound,
-				    end, cf_text(partition, "label"), position);
+				    end, partition->label, position);
 	cf_call_violation(
 		r->call, !committed && position == end ? CF_KIND_LOST : CF_KIND_CONSUMER_STALLS,
 		"the consumer did not reach the end of partition %s: it is stuck at offset %lld, the produced records "
 		"end at %lld, and Fetch reports %s %lld",
-		cf_text(partition, "label"), position, goal, bound, end);
+		partition->label, position, goal, bound, end);
 }
 
 static void read_from_leader(struct reader *r)
@@ -254,12 +233,12 @@ static void read_from_leader(struct reader *r)
 
 	while (cf_call_ok(call)) {
 		struct cf_request request = {.port.api = KW_API_Fetch};
+		const struct cf_partition *behind;
 		json_t *response;
 		bool moved = false;
 
 		if (!link || r->error)
-			link = cf_run_route(call->run, call->actor->name,
-					    cf_leader_of(json_array_get(r->partitions, 0)), call->err);
+			link = cf_run_route(call->run, call->actor->name, cf_leader_of(r->partitions.v[0]), call->err);
 		request.link = link;
 		cf_call_send(call, &request, cf_call_versions(call, KW_API_Fetch), fetch_body(r));
 		response = cf_call_receive(call, &request);
@@ -272,17 +251,22 @@ static void read_from_leader(struct reader *r)
 		else
 			moved = take_response(r, response);
 		advance_session(r, response);
-		if (!r->error && !unfinished(r))
+		behind = unfinished(r);
+		if (!r->error && !behind)
 			return;
 		if (moved)
 			deadline = cf_call_deadline(call) + extra;
-		else if (!cf_retry_until(deadline))
-			report_stall(r, unfinished(r));
+		else if (cf_retry_until(deadline))
+			continue;
+		else if (r->error)
+			cf_call_reject(call, r->error);
+		else
+			report_stall(r, behind);
 	}
 }
 
 /* A consumer whose position was deleted goes on at the log start. */
-static json_int_t first_offset(const struct reader *r, json_t *partition)
+static json_int_t first_offset(const struct reader *r, const struct cf_partition *partition)
 {
 	const struct cf_log *log = cf_log_of(r->call->run->history, partition);
 	json_t *percent = json_object_get(r->call->args, "fromPercent");
@@ -293,11 +277,11 @@ static json_int_t first_offset(const struct reader *r, json_t *partition)
 	return cf_integer(r->call->args, "from", MAX(position, log->start));
 }
 
-static void place_cursor(const struct reader *r, json_t *partition)
+static void place_cursor(const struct reader *r, const struct cf_partition *partition)
 {
 	json_int_t first = first_offset(r, partition);
 	struct cf_cursor *cursor = cursor_of(r, partition);
-	bool moved = cursor->has_fetched && cursor->leader_epoch != cf_integer(partition, "leaderEpoch", -1);
+	bool moved = cursor->has_fetched && cursor->leader_epoch != partition->leader_epoch;
 
 	if (first != cursor->position)
 		cursor->batch_epoch = -1;
@@ -312,24 +296,23 @@ int cf_verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 {
 	struct cf_call call;
 	struct reader r = {.call = &call};
-	json_t *leaders, *partition;
-	const char *leader;
+	const struct cf_partition *partition;
+	struct cf_partitions rest;
 	size_t i;
 
 	if (!cf_call_begin(&call, run, args, out, err))
 		return err->code;
 	if (!cf_flag(args, "session"))
 		cf_sessions_reset(call.actor);
-	leaders = cf_call_leaders(&call);
-	json_object_foreach (leaders, leader, r.partitions) {
-		json_array_foreach (r.partitions, i, partition)
+	rest = cf_call_step_partitions(&call);
+	while ((r.partitions = cf_partitions_take_leader(run, &rest)).n > 0) {
+		cf_partitions_foreach (r.partitions, i, partition)
 			place_cursor(&r, partition);
-		r.session = session_with(call.actor, cf_integer(json_array_get(r.partitions, 0), "leader", -1));
+		r.session = session_with(call.actor, r.partitions.v[0]->leader);
 		if (r.session)
 			read_from_leader(&r);
 		else
 			run->history->out_of_memory = true;
 	}
-	json_decref(leaders);
 	return cf_call_end(&call, json_pack("{s:I, s:I}", "records", r.records, "fetches", r.fetches));
 }

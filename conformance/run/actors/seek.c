@@ -22,7 +22,7 @@ static json_int_t time_of(const struct cf_log *log, size_t index)
 	return cf_integer(log->entries[index].record, "timestamp", -1);
 }
 
-static json_int_t start_of(const struct cf_call *call, json_t *partition)
+static json_int_t start_of(const struct cf_call *call, const struct cf_partition *partition)
 {
 	return cf_integer(call->args, "start", cf_log_of(call->run->history, partition)->start);
 }
@@ -36,7 +36,8 @@ static bool has_transactions(const struct cf_log *log)
 }
 
 /* The history has no markers, so in a log with transactions it gives only a lower bound for the end. */
-static void check_latest(struct cf_call *call, json_t *partition, const struct cf_log *log, json_int_t got)
+static void check_latest(struct cf_call *call, const struct cf_partition *partition, const struct cf_log *log,
+			 json_int_t got)
 {
 	bool open = cf_integer(call->args, "isolationLevel", 0) == 1 && cf_log_stable(log) < log->n;
 	json_int_t end = open ? cf_log_offset(log, cf_log_stable(log)) : cf_log_end(log, log->n);
@@ -44,14 +45,14 @@ static void check_latest(struct cf_call *call, json_t *partition, const struct c
 	if (got < end || (got > end && (open || !has_transactions(log))))
 		cf_call_violation(call, CF_KIND_OFFSET_LOOKUP,
 				  "ListOffsets returned %lld as the latest offset of partition %s, but %s %lld%s",
-				  (long long)got, cf_text(partition, "label"),
+				  (long long)got, partition->label,
 				  open ? "an open transaction begins at" : "the produced records end at",
 				  (long long)end,
 				  open ? " (with read_committed, ListOffsets must return the last stable offset)" : "");
 }
 
-static void check_time(struct cf_call *call, json_t *partition, const struct cf_log *log, json_int_t time,
-		       json_t *result)
+static void check_time(struct cf_call *call, const struct cf_partition *partition, const struct cf_log *log,
+		       json_int_t time, json_t *result)
 {
 	size_t i = cf_log_search(log, start_of(call, partition));
 
@@ -60,42 +61,42 @@ static void check_time(struct cf_call *call, json_t *partition, const struct cf_
 	if (cf_integer(result, "offset", -1) != cf_log_offset(log, i))
 		cf_call_violation(call, CF_KIND_TIME_LOOKUP,
 				  "ListOffsets by timestamp returned offset %lld of partition %s, expected %lld",
-				  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),
+				  (long long)cf_integer(result, "offset", -1), partition->label,
 				  (long long)cf_log_offset(log, i));
 	else if (i < log->n && cf_integer(result, "timestamp", -1) != time_of(log, i))
 		cf_call_wrong_value(
 			call, "timestamp",
 			"ListOffsets by timestamp did not return the timestamp of offset %lld of partition %s: "
 			"it returned %lld, but the record's timestamp is %lld",
-			(long long)cf_log_offset(log, i), cf_text(partition, "label"),
+			(long long)cf_log_offset(log, i), partition->label,
 			(long long)cf_integer(result, "timestamp", -1), (long long)time_of(log, i));
 }
 
-static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
+static void look_up(struct cf_call *call, struct cf_partitions partitions, json_int_t time)
 {
-	json_t *topics = json_array(), *partition, *response;
+	json_t *topics = json_array(), *response;
+	const struct cf_partition *partition;
 	size_t i;
 
-	json_array_foreach (partitions, i, partition)
+	cf_partitions_foreach (partitions, i, partition)
 		cf_partition_add(topics, "name", "partitions", partition,
-				 json_pack("{s:O, s:O, s:I}", "partitionIndex", json_object_get(partition, "partition"),
-					   "currentLeaderEpoch", json_object_get(partition, "leaderEpoch"), "timestamp",
-					   time));
-	response = cf_call_ask(call, cf_leader_of(json_array_get(partitions, 0)), KW_API_ListOffsets,
+				 json_pack("{s:i, s:i, s:I}", "partitionIndex", partition->index, "currentLeaderEpoch",
+					   partition->leader_epoch, "timestamp", time));
+	response = cf_call_ask(call, cf_leader_of(partitions.v[0]), KW_API_ListOffsets,
 			       cf_call_versions(call, KW_API_ListOffsets),
 			       json_pack("{s:i, s:I, s:i, s:o}", "replicaId", -1, "isolationLevel",
 					 cf_integer(call->args, "isolationLevel", 0), "timeoutMs",
 					 call->run->target->profile->timeout, "topics", topics));
-	for (i = 0; response && i < json_array_size(partitions); i++) {
+	for (i = 0; response && i < partitions.n; i++) {
 		const struct cf_log *log;
 		json_t *result;
 
-		partition = json_array_get(partitions, i);
+		partition = partitions.v[i];
 		result = cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition);
 		log = cf_log_of(call->run->history, partition);
 		if (!result)
 			cf_call_violation(call, CF_KIND_UNREADABLE, "the ListOffsets response omits partition %s",
-					  cf_text(partition, "label"));
+					  partition->label);
 		else if (time == CF_LATEST_OFFSET)
 			check_latest(call, partition, log, cf_integer(result, "offset", -1));
 		else if (time != CF_EARLIEST_OFFSET && !has_transactions(log))
@@ -104,15 +105,15 @@ static void look_up(struct cf_call *call, json_t *partitions, json_int_t time)
 			cf_call_violation(call, CF_KIND_OFFSET_LOOKUP,
 					  "ListOffsets returned %lld as the earliest offset of partition %s, "
 					  "expected %lld",
-					  (long long)cf_integer(result, "offset", -1), cf_text(partition, "label"),
+					  (long long)cf_integer(result, "offset", -1), partition->label,
 					  (long long)start_of(call, partition));
 	}
 }
 
 /* Asks for the times of some records, and for the millisecond after each. */
-static void seek_on_leader(struct cf_call *call, json_t *partitions)
+static void seek_on_leader(struct cf_call *call, struct cf_partitions partitions)
 {
-	const struct cf_log *log = cf_log_of(call->run->history, json_array_get(partitions, 0));
+	const struct cf_log *log = cf_log_of(call->run->history, partitions.v[0]);
 	size_t n = has_transactions(log) ? 0 : log->n;
 
 	look_up(call, partitions, CF_EARLIEST_OFFSET);

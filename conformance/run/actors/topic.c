@@ -35,15 +35,15 @@ static void administer(struct cf_call *call, int api, const char *member, json_t
 }
 
 /* A leader serves a partition a moment after Metadata names it. */
-static void await_leaders(struct cf_call *call, json_t *partitions)
+static void await_leaders(struct cf_call *call, struct cf_partitions partitions)
 {
-	json_t *partition;
+	const struct cf_partition *partition;
 	int min, max;
 	size_t i;
 
 	if (!cf_target_lists(call->run->target->apis, KW_API_ListOffsets, &min, &max))
 		return;
-	json_array_foreach (partitions, i, partition)
+	cf_partitions_foreach (partitions, i, partition)
 		cf_call_ask(call, cf_leader_of(partition), KW_API_ListOffsets, CF_ANY_VERSION,
 			    cf_lookup_body(partition, CF_LATEST_OFFSET));
 }
@@ -52,19 +52,17 @@ static int await_partitions(struct cf_call *call)
 {
 	size_t count = (size_t)cf_integer(call->args, "count", 0);
 	int64_t deadline = cf_call_deadline(call);
-	json_t *partitions = NULL;
+	struct cf_partitions partitions;
 
 	do {
-		json_decref(partitions);
 		partitions = cf_call_partitions(call, json_object_get(call->args, "topic"), NULL);
-	} while (cf_call_ok(call) && json_array_size(partitions) != count && cf_retry_until(deadline));
-	if (json_array_size(partitions) != count)
+	} while (cf_call_ok(call) && partitions.n != count && cf_retry_until(deadline));
+	if (partitions.n != count)
 		cf_call_violation(call, CF_KIND_WRONG_STATE, "Metadata lists %zu partitions of the topic, expected %zu",
-				  json_array_size(partitions), count);
+				  partitions.n, count);
 	if (cf_call_ok(call))
 		cf_topic_learn_id(call->run, cf_text(call->args, "topic"));
 	await_leaders(call, partitions);
-	json_decref(partitions);
 	return cf_call_end(call, json_pack("{s:O*}", "topicId",
 					   json_object_get(call->run->topic_ids, cf_text(call->args, "topic"))));
 }
@@ -98,13 +96,12 @@ int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 int cf_verb_grow_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
-	json_t *partitions;
+	struct cf_partitions partitions;
 
 	if (!cf_call_begin(&call, run, args, out, err))
 		return err->code;
 	partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
-	cf_call_skips(&call, (json_int_t)json_array_size(partitions) >= cf_integer(args, "count", 1));
-	json_decref(partitions);
+	cf_call_skips(&call, (json_int_t)partitions.n >= cf_integer(args, "count", 1));
 	if (run->skipped)
 		return cf_call_end(&call, json_object());
 	administer(&call, KW_API_CreatePartitions, "topics",
@@ -134,12 +131,12 @@ static bool is_listed(struct cf_call *call, const char *topic)
 	return false;
 }
 
-static void forget(struct cf_call *call, json_t *partitions, const char *topic)
+static void forget(struct cf_call *call, struct cf_partitions partitions, const char *topic)
 {
-	json_t *partition;
+	const struct cf_partition *partition;
 	size_t i;
 
-	json_array_foreach (partitions, i, partition)
+	cf_partitions_foreach (partitions, i, partition)
 		cf_history_forget(call->run->history, partition);
 	cf_topic_note_id(call->run, topic, NULL);
 	for (i = json_array_size(call->run->topics); i-- > 0;)
@@ -151,7 +148,7 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 {
 	const char *topic = cf_text(args, "topic");
 	struct cf_call call;
-	json_t *partitions;
+	struct cf_partitions partitions;
 	int64_t deadline;
 
 	if (!cf_call_begin(&call, run, args, out, err))
@@ -172,6 +169,5 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 					  "Metadata still lists the topic after DeleteTopics succeeded");
 	if (cf_call_ok(&call))
 		forget(&call, partitions, topic);
-	json_decref(partitions);
 	return cf_call_end(&call, json_object());
 }

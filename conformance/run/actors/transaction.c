@@ -64,8 +64,8 @@ static bool choose_protocol(const struct cf_call *call, int api, int first_new, 
 	return is_new;
 }
 
-/* The partitions and groups of the open transaction. */
-static json_t *begin(struct cf_call *call)
+/* Returns the open transaction; NULL without memory. */
+static struct cf_transaction *begin(struct cf_call *call)
 {
 	struct cf_producer *producer = &call->actor->producer;
 
@@ -73,23 +73,23 @@ static json_t *begin(struct cf_call *call)
 		kt_fail(call->err, KT_EUSAGE,
 			"a transactional step needs an earlier `init` step with a transactionalId");
 	if (producer->transaction)
-		return producer->transaction->added;
+		return producer->transaction;
 	producer->transaction = malloc(sizeof *producer->transaction);
 	if (!producer->transaction) {
 		kt_fail(call->err, KT_ENOMEM, "out of memory");
 		return NULL;
 	}
-	*producer->transaction = (struct cf_transaction){
-		.state = CF_TXN_OPEN, .added = json_object(), .next = call->run->history->transactions};
+	*producer->transaction =
+		(struct cf_transaction){.state = CF_TXN_OPEN, .next = call->run->history->transactions};
 	call->run->history->transactions = producer->transaction;
-	return producer->transaction->added;
+	return producer->transaction;
 }
 
 static void finish(struct cf_call *call, enum cf_txn_state state)
 {
 	struct cf_producer *producer = &call->actor->producer;
 
-	json_array_clear(producer->recent);
+	cf_producer_forget(producer, 0);
 	if (producer->transaction) {
 		producer->transaction->ended_at = ++call->run->history->clock;
 		producer->transaction->state = state;
@@ -103,22 +103,20 @@ static json_t *identity(const struct cf_producer *producer)
 			 "producerEpoch", producer->epoch);
 }
 
-struct cf_versions cf_transaction_add_partitions(struct cf_call *call, json_t *partitions)
+struct cf_versions cf_transaction_add_partitions(struct cf_call *call, struct cf_partitions partitions)
 {
 	struct cf_versions produce, add = cf_step_versions(call->run, KW_API_AddPartitionsToTxn, NULL);
 	const struct cf_producer *producer = &call->actor->producer;
-	json_t *added = begin(call), *topics, *partition;
-	size_t i;
+	struct cf_transaction *transaction = begin(call);
+	json_t *topics;
 
 	if (choose_protocol(call, KW_API_Produce, NEW_PRODUCE, &produce))
 		return produce;
 	topics = json_array();
-	json_array_foreach (partitions, i, partition) {
-		if (!json_object_get(added, cf_text(partition, "key")))
-			cf_partition_add(topics, "name", "partitions", partition,
-					 json_incref(json_object_get(partition, "partition")));
-		json_object_set(added, cf_text(partition, "key"), partition);
-	}
+	for (size_t i = 0; transaction && i < partitions.n; i++)
+		if (cf_partitions_insert(call->run, &transaction->added, partitions.v[i]))
+			cf_partition_add(topics, "name", "partitions", partitions.v[i],
+					 json_integer(partitions.v[i]->index));
 	add.preferred = MIN(add.preferred, BROKERS_ADD_PARTITIONS - 1);
 	if (json_array_size(topics) > 0)
 		cf_call_ask(call, coordinator(producer), KW_API_AddPartitionsToTxn, add,
@@ -153,7 +151,7 @@ static void adopt(struct cf_call *call, json_int_t id, json_int_t epoch)
 	producer->epoch = (int)epoch;
 	for (struct cf_log *log = call->run->history->logs; log; log = log->next)
 		log->sequences[call->actor->index] = 0;
-	json_array_clear(producer->recent);
+	cf_producer_forget(producer, 0);
 }
 
 /* A new producer must differ from every other, and aborts what its predecessors left open. */

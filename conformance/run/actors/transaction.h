@@ -6,7 +6,7 @@
 #include "conformance/run/actors/call.h"
 
 /* Both begin a transaction unless one is open. They return the versions for Produce, or for TxnOffsetCommit. */
-struct cf_versions cf_transaction_add_partitions(struct cf_call *call, json_t *partitions);
+struct cf_versions cf_transaction_add_partitions(struct cf_call *call, struct cf_partitions partitions);
 struct cf_versions cf_transaction_add_group(struct cf_call *call, const char *group);
 
 #endif

@@ -11,25 +11,24 @@ const struct cf_arg cf_args_trim[] = {
 	{0},
 };
 
-static void trim_on_leader(struct cf_call *call, json_t *partitions)
+static void trim_on_leader(struct cf_call *call, struct cf_partitions partitions)
 {
 	struct cf_history *history = call->run->history;
-	json_t *topics = json_array(), *partition, *response;
+	json_t *topics = json_array(), *response;
+	const struct cf_partition *partition;
 	size_t i;
 
-	json_array_foreach (partitions, i, partition) {
+	cf_partitions_foreach (partitions, i, partition) {
 		struct cf_log *log = cf_log_of(history, partition);
 
 		log->start = cf_log_percentile(log, cf_integer(call->args, "percent", 0));
 		cf_partition_add(topics, "name", "partitions", partition,
-				 json_pack("{s:O, s:I}", "partitionIndex", json_object_get(partition, "partition"),
-					   "offset", log->start));
+				 json_pack("{s:i, s:I}", "partitionIndex", partition->index, "offset", log->start));
 	}
 	response = cf_call_ask(
-		call, cf_leader_of(json_array_get(partitions, 0)), KW_API_DeleteRecords,
-		cf_call_versions(call, KW_API_DeleteRecords),
+		call, cf_leader_of(partitions.v[0]), KW_API_DeleteRecords, cf_call_versions(call, KW_API_DeleteRecords),
 		json_pack("{s:o, s:i}", "topics", topics, "timeoutMs", call->run->target->profile->timeout));
-	json_array_foreach (partitions, i, partition) {
+	cf_partitions_foreach (partitions, i, partition) {
 		json_int_t got = cf_integer(
 			cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition),
 			"lowWatermark", -1);
@@ -38,7 +37,7 @@ static void trim_on_leader(struct cf_call *call, json_t *partitions)
 			cf_call_wrong_value(call, "lowWatermark",
 					    "DeleteRecords returned %lld as the log start offset of partition %s, "
 					    "expected %lld",
-					    (long long)got, cf_text(partition, "label"),
+					    (long long)got, partition->label,
 					    (long long)cf_log_of(history, partition)->start);
 	}
 }

@@ -8,8 +8,7 @@
 #include "lib/client/login.h"
 #include "lib/wire/batch.h"
 
-/* A broker remembers the last five batches of a producer, and clients have as many requests in flight. */
-enum { WINDOW = 5, IN_FLIGHT_MAX = 16, COUNT_MAX = 10000, SIZE_MAX_BYTES = 8 << 20, RECORD_GAP_MS = 3 };
+enum { IN_FLIGHT_MAX = 16, COUNT_MAX = 10000, SIZE_MAX_BYTES = 8 << 20, RECORD_GAP_MS = 3 };
 enum { KEY_PADDING = 300 };
 
 const struct cf_arg cf_args_write[] = {
@@ -37,10 +36,11 @@ const struct cf_arg cf_args_retry[] = {
 	{0},
 };
 
-/* A Produce request. Each of its batches is {"partition", "batch", "records"}, and gains "offset" when acknowledged. */
+/* A Produce request. */
 struct flight {
 	struct cf_request request;
-	json_t *batches;
+	struct cf_batches batches;
+	bool is_duplicate; /* it carries the acknowledged batches too */
 };
 
 /* ---- generating records ---- */
@@ -98,7 +98,7 @@ static json_t *new_record(struct cf_call *call, json_int_t nth_in_partition, boo
 	return record;
 }
 
-static void stamp(struct cf_call *call, json_t *partition, json_t *batch, json_int_t count)
+static void stamp(struct cf_call *call, const struct cf_partition *partition, json_t *batch, json_int_t count)
 {
 	json_int_t *sequence = &cf_log_of(call->run->history, partition)->sequences[call->actor->index];
 	const struct cf_producer *producer = &call->actor->producer;
@@ -108,7 +108,7 @@ static void stamp(struct cf_call *call, json_t *partition, json_t *batch, json_i
 	*sequence += count;
 }
 
-static json_t *new_batch(struct cf_call *call, json_t *partition, json_int_t nth)
+static struct cf_batch new_batch(struct cf_call *call, const struct cf_partition *partition, json_int_t nth)
 {
 	const char *codec = json_string_value(json_object_get(call->args, "codec"));
 	struct cf_producer *producer = &call->actor->producer;
@@ -131,7 +131,7 @@ static json_t *new_batch(struct cf_call *call, json_t *partition, json_int_t nth
 	if (*producer->transactional_id)
 		json_object_set_new(batch, "attributes",
 				    json_integer(KW_A_TRANSACTIONAL | (codec ? kw_codec_find(codec) & KW_A_CODEC : 0)));
-	return json_pack("{s:O, s:o, s:o}", "partition", partition, "batch", batch, "records", records);
+	return (struct cf_batch){.partition = partition, .encoded = batch, .records = records, .offset = -1};
 }
 
 /* ---- requests ---- */
@@ -139,16 +139,16 @@ static json_t *new_batch(struct cf_call *call, json_t *partition, json_int_t nth
 static bool send_batches(struct cf_call *call, struct flight *flight, struct cf_link *link, struct cf_versions versions)
 {
 	const char *transactional_id = call->actor->producer.transactional_id;
-	json_t *topics = json_array(), *batch;
-	size_t i;
+	json_t *topics = json_array();
 
-	json_array_foreach (flight->batches, i, batch) {
-		json_t *partition = json_object_get(batch, "partition");
+	for (size_t i = 0; i < flight->batches.n; i++) {
+		struct cf_batch *batch = &flight->batches.v[i];
+		const struct cf_partition *partition = batch->partition;
 
-		if (!json_object_get(batch, "offset"))
+		if (!batch->is_acknowledged || flight->is_duplicate)
 			cf_partition_add(topics, "name", "partitionData", partition,
-					 json_pack("{s:O, s:{s:[O]}}", "index", json_object_get(partition, "partition"),
-						   "records", "batches", json_object_get(batch, "batch")));
+					 json_pack("{s:i, s:{s:[O]}}", "index", partition->index, "records", "batches",
+						   batch->encoded));
 	}
 	cf_request_fini(&flight->request);
 	flight->request = (struct cf_request){.link = link, .port.api = KW_API_Produce};
@@ -159,18 +159,18 @@ static bool send_batches(struct cf_call *call, struct flight *flight, struct cf_
 				      call->run->target->profile->timeout, "topicData", topics));
 }
 
-static json_t *result_of(struct cf_call *call, json_t *response, json_t *partition)
+static json_t *result_of(struct cf_call *call, json_t *response, const struct cf_partition *partition)
 {
 	json_t *result = cf_partition_result(response, "responses", "name", "partitionResponses", "index", partition);
 
 	if (!result)
 		cf_call_violation(call, CF_KIND_UNREADABLE, "the Produce response has no result for partition %s",
-				  cf_text(partition, "label"));
+				  partition->label);
 	return result;
 }
 
 /* A wrong offset misleads only the producer if the batch was stored all the same. The log's end tells. */
-static void check_stored(struct cf_call *call, json_t *partition, json_int_t expected_end)
+static void check_stored(struct cf_call *call, const struct cf_partition *partition, json_int_t expected_end)
 {
 	struct kt_err ignored = {0};
 	struct cf_link *link = cf_run_route(call->run, "#reader", cf_leader_of(partition), &ignored);
@@ -186,14 +186,15 @@ static void check_stored(struct cf_call *call, json_t *partition, json_int_t exp
 		cf_call_violation(call, CF_KIND_LOST,
 				  "Produce acknowledged a batch without storing it: "
 				  "partition %s ends at offset %lld instead of %lld",
-				  cf_text(partition, "label"), (long long)end, (long long)expected_end);
+				  partition->label, (long long)end, (long long)expected_end);
 	json_decref(response);
 }
 
 /* Only requests on different connections may overtake each other. */
-static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
+static void acknowledge(struct cf_call *call, struct cf_batch *batch, json_int_t offset)
 {
-	json_t *partition = json_object_get(batch, "partition"), *records = json_object_get(batch, "records"), *record;
+	const struct cf_partition *partition = batch->partition;
+	json_t *records = batch->records, *record;
 	struct cf_log *log = cf_log_of(call->run->history, partition);
 	size_t at = cf_log_search(log, offset), i;
 
@@ -202,11 +203,12 @@ static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 		if (cf_call_ok(call))
 			check_stored(call, partition, (json_int_t)log->n + (json_int_t)json_array_size(records));
 		cf_call_wrong_value(call, "baseOffset", "Produce to partition %s returned base offset %lld, which %s",
-				    cf_text(partition, "label"), (long long)offset,
+				    partition->label, (long long)offset,
 				    offset < 0 ? "is not a valid offset"
 					       : "is not higher than the offsets of previously acknowledged records");
 	}
-	json_object_set_new(batch, "offset", json_integer(offset));
+	batch->is_acknowledged = true;
+	batch->offset = offset;
 	json_array_foreach (records, i, record) {
 		json_object_set_new(record, "offset", json_integer(offset + (json_int_t)i));
 		cf_log_insert(call->run->history, log, at + i,
@@ -214,19 +216,20 @@ static void acknowledge(struct cf_call *call, json_t *batch, json_int_t offset)
 	}
 }
 
-static void take_append_time(struct cf_call *call, json_t *batch, json_int_t time)
+static void take_append_time(struct cf_call *call, struct cf_batch *batch, json_int_t time)
 {
-	json_t *partition = json_object_get(batch, "partition"), *which = json_object_get(call->args, "appendTime");
-	bool expected = json_is_true(which) || json_equal(which, json_object_get(partition, "topic"));
+	const struct cf_partition *partition = batch->partition;
+	bool expected = json_is_true(json_object_get(call->args, "appendTime")) ||
+			strcmp(cf_text(call->args, "appendTime"), partition->topic) == 0;
 	json_t *record;
 	size_t i;
 
 	if (expected != (time > 0))
 		cf_call_wrong_value(call, "logAppendTimeMs",
 				    "Produce returned %s append time for partition %s, whose topic uses %s",
-				    expected ? "no" : "an", cf_text(partition, "label"),
+				    expected ? "no" : "an", partition->label,
 				    expected ? "LogAppendTime" : "CreateTime");
-	json_array_foreach (expected ? json_object_get(batch, "records") : NULL, i, record)
+	json_array_foreach (expected ? batch->records : NULL, i, record)
 		json_object_set_new(record, "timestamp", json_integer(time));
 }
 
@@ -235,8 +238,6 @@ static void take_append_time(struct cf_call *call, json_t *batch, json_int_t tim
 static int assume_appended(struct cf_call *call, struct flight *flight)
 {
 	enum cf_fate fate;
-	json_t *batch;
-	size_t i;
 
 	cf_request_skip(&flight->request, call->out);
 	fate = cf_link_fate(flight->request.link, call->out->evidence);
@@ -245,8 +246,9 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 	if (fate != CF_KEPT)
 		cf_call_violation(call, CF_KIND_NO_RESPONSE,
 				  "the connection is not usable after a Produce with acks=0");
-	json_array_foreach (flight->batches, i, batch) {
-		struct cf_log *log = cf_log_of(call->run->history, json_object_get(batch, "partition"));
+	for (size_t i = 0; i < flight->batches.n; i++) {
+		struct cf_batch *batch = &flight->batches.v[i];
+		struct cf_log *log = cf_log_of(call->run->history, batch->partition);
 
 		acknowledge(call, batch, cf_log_end(log, log->n));
 	}
@@ -256,17 +258,16 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 /* Returns the first error of a batch, or 0. */
 static int receive_offsets(struct cf_call *call, struct flight *flight)
 {
-	json_t *response, *batch;
+	json_t *response;
 	int error = 0;
-	size_t i;
 
 	if (cf_call_ok(call) && cf_integer(call->args, "acks", -1) == 0)
 		return assume_appended(call, flight);
 	response = cf_call_receive(call, &flight->request);
-	json_array_foreach (flight->batches, i, batch) {
-		json_t *result = !response || json_object_get(batch, "offset")
-					 ? NULL
-					 : result_of(call, response, json_object_get(batch, "partition"));
+	for (size_t i = 0; i < flight->batches.n; i++) {
+		struct cf_batch *batch = &flight->batches.v[i];
+		json_t *result =
+			!response || batch->is_acknowledged ? NULL : result_of(call, response, batch->partition);
 
 		if (result && !cf_error_code(result)) {
 			acknowledge(call, batch, cf_integer(result, "baseOffset", -1));
@@ -279,71 +280,76 @@ static int receive_offsets(struct cf_call *call, struct flight *flight)
 	return error;
 }
 
-static void take_off(struct cf_call *call, struct flight *flight, json_t *partitions, json_int_t nth)
+static bool take_off(struct cf_call *call, struct flight *flight, struct cf_partitions partitions, json_int_t nth)
 {
-	json_t *recent = call->actor->producer.recent, *partition;
-	size_t i;
-
-	flight->batches = json_array();
-	json_array_foreach (partitions, i, partition)
-		json_array_append_new(flight->batches, new_batch(call, partition, nth));
-	json_array_append(recent, flight->batches);
-	if (json_array_size(recent) > WINDOW)
-		json_array_remove(recent, 0);
+	flight->batches.v = calloc(partitions.n, sizeof *flight->batches.v);
+	if (!flight->batches.v) {
+		kt_fail(call->err, KT_ENOMEM, "out of memory");
+		return false;
+	}
+	for (size_t i = 0; i < partitions.n; i++)
+		flight->batches.v[i] = new_batch(call, partitions.v[i], nth);
+	flight->batches.n = partitions.n;
+	return true;
 }
 
-static void flight_fini(struct flight *flight)
+/* The producer keeps the batches, for `retry`. */
+static void flight_fini(struct cf_producer *producer, struct flight *flight)
 {
 	cf_request_fini(&flight->request);
-	json_decref(flight->batches);
-	flight->batches = NULL;
+	if (!flight->batches.v)
+		return;
+	cf_producer_forget(producer, CF_PRODUCER_WINDOW - 1);
+	producer->recent[producer->nrecent++] = flight->batches;
+	flight->batches = (struct cf_batches){0};
 }
 
 static void land(struct cf_call *call, struct flight *flight)
 {
-	if (!flight->batches || !cf_call_ok(call))
+	if (!flight->batches.v || !cf_call_ok(call))
 		return;
 	cf_call_reject(call, receive_offsets(call, flight));
-	flight_fini(flight);
+	flight_fini(&call->actor->producer, flight);
 }
 
-static json_t *first_unstored(const struct flight *flight)
+static const struct cf_partition *first_unstored(const struct flight *flight)
 {
 	size_t i = 0;
 
-	while (json_object_get(json_array_get(flight->batches, i), "offset"))
+	while (i + 1 < flight->batches.n && flight->batches.v[i].is_acknowledged)
 		i++;
-	return json_object_get(json_array_get(flight->batches, i), "partition");
+	return flight->batches.v[i].partition;
 }
 
 /* The first request goes alone, and is retried until the leader and the transaction are ready. */
-static struct cf_link *write_first(struct cf_call *call, json_t *partitions, struct cf_versions versions)
+static struct cf_link *write_first(struct cf_call *call, struct cf_partitions partitions, struct cf_versions versions)
 {
 	int64_t deadline = cf_call_deadline(call);
 	struct flight flight = {0};
 	struct cf_link *link;
 	int error;
 
-	take_off(call, &flight, partitions, 0);
+	if (!take_off(call, &flight, partitions, 0))
+		return NULL;
 	do {
 		link = cf_run_route(call->run, call->actor->name, cf_leader_of(first_unstored(&flight)), call->err);
 		send_batches(call, &flight, link, versions);
 		error = receive_offsets(call, &flight);
 	} while (cf_retry_request(error, deadline));
 	cf_call_reject(call, error);
-	flight_fini(&flight);
+	flight_fini(&call->actor->producer, &flight);
 	return link;
 }
 
-static struct cf_link *parallel_link(struct cf_call *call, json_t *partitions, json_int_t slot)
+static struct cf_link *parallel_link(struct cf_call *call, struct cf_partitions partitions, json_int_t slot)
 {
 	char name[CF_ACTOR_SIZE];
 
 	snprintf(name, sizeof name, "#writer%d", (int)slot);
-	return cf_run_route(call->run, name, cf_leader_of(json_array_get(partitions, 0)), call->err);
+	return cf_run_route(call->run, name, cf_leader_of(partitions.v[0]), call->err);
 }
 
-static void write_to_leader(struct cf_call *call, json_t *partitions)
+static void write_to_leader(struct cf_call *call, struct cf_partitions partitions)
 {
 	json_int_t count = cf_integer(call->args, "batches", 1), window = cf_integer(call->args, "inFlight", 1);
 	struct cf_versions versions = *call->actor->producer.transactional_id
@@ -352,7 +358,7 @@ static void write_to_leader(struct cf_call *call, json_t *partitions)
 	struct cf_link *link = cf_call_ok(call) ? write_first(call, partitions, versions) : NULL;
 	struct flight flights[IN_FLIGHT_MAX] = {0};
 
-	for (json_int_t nth = 1; nth <= count && cf_call_ok(call); nth++) {
+	for (json_int_t nth = 1; link && nth <= count && cf_call_ok(call); nth++) {
 		struct flight *flight = &flights[nth % window];
 		/* A SASL session can be renewed only while no request is in flight. */
 		bool drain = nth == count || (link->conn && kc_reauth_due(link->conn));
@@ -369,7 +375,7 @@ static void write_to_leader(struct cf_call *call, json_t *partitions)
 	for (json_int_t i = 0; i < window; i++) {
 		if (flights[i].request.evidence)
 			cf_link_close(flights[i].request.link);
-		flight_fini(&flights[i]);
+		flight_fini(&call->actor->producer, &flights[i]);
 	}
 }
 
@@ -390,71 +396,64 @@ static int check_bounds(json_t *args, struct kt_err *err)
 
 int cf_verb_write(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	json_t *leaders, *partitions;
+	struct cf_partitions rest, led;
 	struct cf_call call;
-	const char *leader;
 	json_int_t before;
 
 	if (check_bounds(args, err) || !cf_call_begin(&call, run, args, out, err))
 		return err->code;
 	before = run->history->written;
-	leaders = cf_flag(args, "together")
-			  ? json_pack("{s:o}", "any", cf_call_partitions(&call, json_object_get(args, "topic"), NULL))
-			  : cf_call_leaders(&call);
-	json_object_foreach (leaders, leader, partitions)
-		if (cf_call_ok(&call))
-			write_to_leader(&call, partitions);
-	json_decref(leaders);
+	rest = cf_call_step_partitions(&call);
+	if (cf_flag(args, "together") && cf_call_ok(&call) && rest.n > 0)
+		write_to_leader(&call, rest);
+	else
+		while (cf_call_ok(&call) && (led = cf_partitions_take_leader(run, &rest)).n > 0)
+			write_to_leader(&call, led);
 	return cf_call_end(&call, json_pack("{s:I}", "records", run->history->written - before));
 }
 
 /* ---- retry ---- */
 
-static void check_duplicates(struct cf_call *call, json_t *originals, json_t *response)
+static void check_duplicates(struct cf_call *call, struct cf_batches originals, json_t *response)
 {
-	json_t *original;
-	size_t i;
-
-	json_array_foreach (originals, i, original) {
-		json_t *partition = json_object_get(original, "partition"),
-		       *result = result_of(call, response, partition);
+	for (size_t i = 0; i < originals.n; i++) {
+		const struct cf_partition *partition = originals.v[i].partition;
+		json_t *result = result_of(call, response, partition);
 		json_int_t offset = cf_integer(result, "baseOffset", -1);
 
 		if (cf_error_code(result) != KW_ERR_DUPLICATE_SEQUENCE_NUMBER)
 			cf_call_reject(call, cf_error_code(result));
-		if (!cf_error_code(result) && offset >= 0 && offset != cf_integer(original, "offset", -1))
+		if (!cf_error_code(result) && offset >= 0 && offset != originals.v[i].offset)
 			cf_call_violation(call, CF_KIND_DUPLICATED,
 					  "a retried batch for partition %s got offset %lld, but the original got "
 					  "%lld; the broker must deduplicate the retry and return the original "
 					  "offset",
-					  cf_text(partition, "label"), (long long)offset,
-					  (long long)cf_integer(original, "offset", -1));
+					  partition->label, (long long)offset, (long long)originals.v[i].offset);
 	}
 }
 
-static void send_again(struct cf_call *call, json_t *originals)
+static void send_again(struct cf_call *call, struct cf_batches originals)
 {
 	int64_t deadline = cf_call_deadline(call);
-	struct flight flight = {.batches = json_deep_copy(originals)};
-	json_t *partitions = cf_collect(originals, "partition"), *batch, *response;
-	struct cf_versions versions = *call->actor->producer.transactional_id
-					      ? cf_transaction_add_partitions(call, partitions)
-					      : cf_call_versions(call, KW_API_Produce);
-	size_t i;
+	struct flight flight = {.batches = originals, .is_duplicate = true};
+	struct cf_partitions partitions = {0};
+	struct cf_versions versions;
+	json_t *response;
 
-	json_array_foreach (flight.batches, i, batch)
-		json_object_del(batch, "offset");
+	for (size_t i = 0; i < originals.n; i++)
+		cf_partitions_insert(call->run, &partitions, originals.v[i].partition);
+	versions = *call->actor->producer.transactional_id ? cf_transaction_add_partitions(call, partitions)
+							   : cf_call_versions(call, KW_API_Produce);
 	do {
-		send_batches(call, &flight,
-			     cf_run_route(call->run, call->actor->name, cf_leader_of(json_array_get(partitions, 0)),
-					  call->err),
-			     versions);
+		send_batches(
+			call, &flight,
+			cf_run_route(call->run, call->actor->name, cf_leader_of(originals.v[0].partition), call->err),
+			versions);
 		response = cf_call_receive(call, &flight.request);
 	} while (cf_retry_request(cf_first_error(response), deadline));
 	if (response)
 		check_duplicates(call, originals, response);
-	flight_fini(&flight);
-	json_decref(partitions);
+	cf_request_fini(&flight.request);
 }
 
 int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -464,7 +463,7 @@ int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 
 	if (!cf_call_begin(&call, run, args, out, err))
 		return err->code;
-	n = json_array_size(call.actor->producer.recent);
+	n = call.actor->producer.nrecent;
 	if (cf_call_skips(&call, last > n))
 		return cf_call_end(&call, json_object());
 	if (last < 1 || last > n)
@@ -472,6 +471,6 @@ int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 			       "\"last\" must be between 1 and the number of requests that can be resent (%zu)", n);
 	cf_run_disconnect(run, call.actor->name);
 	for (size_t i = n - last; i < n && cf_call_ok(&call); i++)
-		send_again(&call, json_array_get(call.actor->producer.recent, i));
+		send_again(&call, call.actor->producer.recent[i]);
 	return cf_call_end(&call, json_object());
 }

@@ -1,0 +1,20 @@
+/* Decides whether a request is sent again, for actors, set-up and undo alike. run/retry.h repeats steps and cases.
+ *
+ * Deadlines are times of kc_now_ms(). Each cf_retry function pauses before it returns true. */
+#ifndef KASSAY_CONFORMANCE_RESEND_H
+#define KASSAY_CONFORMANCE_RESEND_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Whether a client retries after this error. */
+bool cf_is_transient(int error);
+/* The time until which a request with this timeout is repeated. */
+int64_t cf_resend_deadline(int timeout_ms);
+
+/* For a request that is repeated until its response changes. */
+bool cf_retry_until(int64_t deadline);
+/* For a request that must not take effect twice. */
+bool cf_retry_request(int error, int64_t deadline);
+
+#endif
