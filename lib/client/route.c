@@ -12,6 +12,9 @@
 
 /* Any broker can stand in for a silent one at once, but a role takes seconds to move. */
 enum { ROLE_SHARE_MS = 2000, DOUBLINGS_MAX = 10, BACKOFF_MS = 50 };
+/* CONCURRENT_TRANSACTIONS lasts only until the previous transaction's markers are written. */
+enum { MARKERS_BACKOFF_MS = 20 };
+enum { WATCH_EVERY_MS = 500, WATCH_LOOKUP_MS = 1000 };
 enum { METADATA_MIN = 1, METADATA_FORBIDS_CREATION = 4, FIND_MAX = 3, KEY_GROUP = 0, KEY_TRANSACTION = 1 };
 
 static void adapt_metadata(void *body, int version)
@@ -176,9 +179,6 @@ static void attempt(struct call *call)
 	int64_t deadline;
 	int32_t id;
 
-	call->response = NULL;
-	call->used_share = false;
-	kt_err_init(&call->err);
 	if (kc_cluster_locate(call->cluster, call->request->route, call->deadline, &id, &call->code, &call->err))
 		return;
 	if (id < 0) {
@@ -199,11 +199,60 @@ static void attempt(struct call *call)
 	call->timeouts += call->used_share;
 }
 
+struct role_watch {
+	const struct kc_request *request;
+	struct kc_canceller outer;
+	int64_t look_up_at;
+	bool has_moved;
+};
+
+/* A timeout would either repeat the request for a slow broker, or notice a failover late, and both overstate an outage.
+ * So the wait ends as soon as another broker has the role. */
+static bool wait_is_futile(const void *arg)
+{
+	struct role_watch *watch = (struct role_watch *)arg;
+	const struct kc_sticky *sticky = watch->request->sticky;
+	int32_t id;
+	int code;
+
+	if (watch->has_moved || (watch->outer.cancelled && watch->outer.cancelled(watch->outer.arg)))
+		return true;
+	if (kc_now_ms() < watch->look_up_at)
+		return false;
+	watch->look_up_at = INT64_MAX; /* the lookup's own waits call this function too */
+	if (kc_cluster_locate(sticky->watcher, watch->request->route, kc_now_ms() + WATCH_LOOKUP_MS, &id, &code,
+			      NULL) == 0)
+		watch->has_moved = id != *sticky->node;
+	watch->look_up_at = kc_now_ms() + WATCH_EVERY_MS;
+	return watch->has_moved;
+}
+
+static void attempt_sticky(struct call *call)
+{
+	struct role_watch watch = {.request = call->request, .look_up_at = kc_now_ms() + WATCH_EVERY_MS};
+	int32_t *node = call->request->sticky->node;
+	struct kc_conn *conn = NULL;
+
+	if (*node >= 0 || kc_cluster_locate(call->cluster, call->request->route, call->deadline, node, &call->code,
+					    &call->err) == 0) {
+		watch.outer = kc_cancel_waits_if(wait_is_futile, &watch);
+		if (kc_cluster_node(call->cluster, *node, share_deadline(call, ROLE_SHARE_MS), &conn, &call->err))
+			call->timeouts += call->err.code == KT_ETIMEOUT;
+		else if (exchange(call, conn, call->deadline))
+			call->response = NULL;
+		kc_cancel_waits_if(watch.outer.cancelled, watch.outer.arg);
+	}
+	if (!call->response || (call->code && call->code != KW_ERR_CONCURRENT_TRANSACTIONS))
+		*node = -1;
+}
+
 static bool may_pass(const struct call *call)
 {
 	if (call->code)
 		return kc_is_retriable(call->code) || call->code == call->request->also_retries;
-	return kc_is_connection_error(call->err.code);
+	if (call->response)
+		return false;
+	return call->request->sticky ? call->err.code != KT_EVERSION : kc_is_connection_error(call->err.code);
 }
 
 const void *kc_cluster_call(struct kc_cluster *cluster, const struct kc_request *request, int64_t deadline,
@@ -213,14 +262,24 @@ const void *kc_cluster_call(struct kc_cluster *cluster, const struct kc_request 
 	int64_t since = kc_now_ms(), retry_until = MIN(request->retry_until, deadline);
 
 	for (;;) {
-		attempt(&call);
+		call.response = NULL;
+		call.code = KW_ERR_NONE;
+		call.used_share = false;
+		kt_err_init(&call.err);
+		if (request->sticky)
+			attempt_sticky(&call);
+		else
+			attempt(&call);
 		if (kc_now_ms() >= deadline || kc_wait_is_cancelled(since))
 			break;
 		if (call.used_share)
 			continue;
 		if (!may_pass(&call) || kc_now_ms() + BACKOFF_MS >= retry_until)
 			break;
-		kc_wait(-1, 0, kc_now_ms() + BACKOFF_MS);
+		if (request->sticky)
+			request->sticky->on_retry(request->sticky->arg, request->api, call.code, &call.err);
+		kc_wait(-1, 0,
+			kc_now_ms() + (call.code == KW_ERR_CONCURRENT_TRANSACTIONS ? MARKERS_BACKOFF_MS : BACKOFF_MS));
 	}
 	if (request->code)
 		*request->code = call.code;

@@ -20,6 +20,16 @@ struct kc_route {
 	int32_t index;
 };
 
+/* Makes a request behave as a producer's does. It goes to the broker that had the role last time, waits there until the
+ * role moves, and is repeated after any failure of a connection. */
+struct kc_sticky {
+	int32_t *node;		    /* that broker, or -1; the call updates it */
+	struct kc_cluster *watcher; /* a second client, which looks up the role while the request waits */
+	/* Called before each repetition, with the Kafka error or else the failure of the last attempt. */
+	void (*on_retry)(void *arg, int api, int code, const struct kt_err *err);
+	void *arg;
+};
+
 /* Unless it is patient, the request must be safe to repeat, because a broker that is only slow may have applied it. */
 struct kc_request {
 	struct kc_route route;
@@ -34,6 +44,7 @@ struct kc_request {
 	bool is_patient;  /* once sent, it waits until the deadline and is not repeated for a slow broker */
 	int also_retries; /* another error code to retry, or 0 */
 	int *code;	  /* if not NULL, gets the Kafka error of the response or of the lookup */
+	const struct kc_sticky *sticky; /* may be NULL */
 };
 
 /* Returns the last response, in the arena, whatever its error codes; or NULL. KT_EPEER if the lookup of the route

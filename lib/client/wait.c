@@ -9,8 +9,7 @@
 enum { SLICE_MS = 50 };
 
 static _Atomic int64_t hurried_at = INT64_MAX;
-static _Thread_local kc_cancel_fn *is_cancelled;
-static _Thread_local const void *cancel_arg;
+static _Thread_local struct kc_canceller canceller;
 
 void kc_hurry(void)
 {
@@ -24,15 +23,17 @@ int64_t kc_hurried_at(void)
 	return hurried_at;
 }
 
-void kc_cancel_waits_if(kc_cancel_fn *cancelled, const void *arg)
+struct kc_canceller kc_cancel_waits_if(kc_cancel_fn *cancelled, const void *arg)
 {
-	is_cancelled = cancelled;
-	cancel_arg = arg;
+	struct kc_canceller previous = canceller;
+
+	canceller = (struct kc_canceller){cancelled, arg};
+	return previous;
 }
 
 bool kc_thread_is_cancelled(void)
 {
-	return is_cancelled && is_cancelled(cancel_arg);
+	return canceller.cancelled && canceller.cancelled(canceller.arg);
 }
 
 bool kc_wait_is_cancelled(int64_t since)

@@ -14,9 +14,13 @@ void kc_hurry(void);
 /* The time of the first kc_hurry(), or INT64_MAX. */
 int64_t kc_hurried_at(void);
 
-/* The calling thread's waits end when `cancelled` returns true. NULL removes the function. */
+/* The calling thread's waits end when `cancelled` returns true. NULL removes the function. Returns the previous one. */
 typedef bool kc_cancel_fn(const void *arg);
-void kc_cancel_waits_if(kc_cancel_fn *cancelled, const void *arg);
+struct kc_canceller {
+	kc_cancel_fn *cancelled;
+	const void *arg;
+};
+struct kc_canceller kc_cancel_waits_if(kc_cancel_fn *cancelled, const void *arg);
 /* Whether that function returns true now. */
 bool kc_thread_is_cancelled(void);
 

@@ -4,15 +4,11 @@
 #include <stdlib.h>
 
 #include "lib/client/route.h"
-#include "lib/client/wait.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
-#include "loadgen/workload/clock.h"
 
-#define BACKOFF (20 * LG_MS)
-
-enum { LOOKUP_EVERY_MS = 500, LOOKUP_MS = 1000, RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
+enum { RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
 enum { INIT_MAX = 4, ADD_PARTITIONS_MAX = 3, PRODUCE_MIN = 3 };
 enum { KIP890_LEVEL = 2, KIP890_PRODUCE = 12, KIP890_END = 5 };
 
@@ -51,79 +47,39 @@ void lg_txn_close(struct lg_txn_producer *producer)
 	free(producer->partitions);
 }
 
-/* A request that waits for its response. */
-struct pending {
-	struct lg_txn_producer *producer;
-	struct kc_route route;
-	int32_t node;
-	int64_t look_up_at;
-	bool has_moved;
-};
-
-/* A timeout would either repeat the request for a slow node, or notice a failover late, and both overstate the outage.
- * So the wait ends as soon as another node has the role. */
-static bool role_has_moved(const void *arg)
+static void count_retry(void *arg, int api, int code, const struct kt_err *err)
 {
-	struct pending *pending = (struct pending *)arg;
-	int32_t node;
-	int code;
+	struct lg_txn_producer *producer = arg;
+	struct kt_err cause = *err;
 
-	if (pending->has_moved || kc_now_ms() < pending->look_up_at)
-		return pending->has_moved;
-	pending->look_up_at = INT64_MAX; /* the lookup's own waits call this function too */
-	pending->has_moved = kc_cluster_locate(pending->producer->lookups, pending->route, kc_now_ms() + LOOKUP_MS,
-					       &node, &code, NULL) == 0 &&
-			     node != pending->node;
-	pending->look_up_at = kc_now_ms() + LOOKUP_EVERY_MS;
-	return pending->has_moved;
-}
-
-/* As with a real client, the request goes to the node that had the role last time. */
-static const void *attempt(struct lg_txn_producer *producer, struct kc_request request, int32_t *node, int64_t deadline)
-{
-	struct pending pending = {.producer = producer, .route = request.route};
-	const void *response;
-
-	kw_arena_reset(&producer->arena);
-	kt_err_init(&producer->err);
-	if (*node < 0 &&
-	    kc_cluster_locate(producer->cluster, request.route, deadline, node, request.code, &producer->err))
-		return NULL;
-	pending.node = *node;
-	pending.look_up_at = kc_now_ms() + LOOKUP_EVERY_MS;
-	request.route = (struct kc_route){.role = KC_BROKER, .index = *node};
-	request.is_patient = true;
-	kc_cancel_waits_if(role_has_moved, &pending);
-	response = kc_cluster_call(producer->cluster, &request, deadline, &producer->arena, &producer->err);
-	kc_cancel_waits_if(NULL, NULL);
-	return response;
+	if (code == KW_ERR_CONCURRENT_TRANSACTIONS)
+		return;
+	if (code)
+		lg_rejected(kw_api_name(api), code, KW_NULL_STR, &cause);
+	producer->retries++;
+	lg_load_event(producer->load, cause.text);
 }
 
 /* Returns a successful response, or NULL and the error in *request.code. */
 static const void *call(struct lg_txn_producer *producer, struct kc_request request, int32_t *node)
 {
-	int64_t since = kc_now_ms(), deadline = since + RETRIES_MS;
+	struct kc_sticky sticky = {.watcher = producer->lookups, .on_retry = count_retry, .arg = producer};
+	const void *response;
 	int *code = request.code;
 
-	for (;; lg_pause(BACKOFF)) {
-		const void *response = attempt(producer, request, node, deadline);
-
-		if (response && *code == KW_ERR_NONE)
-			return response;
-		if (*code)
-			lg_rejected(kw_api_name(request.api), *code, KW_NULL_STR, &producer->err);
-		else
-			*code = producer->err.code == KT_EVERSION ? KW_ERR_UNSUPPORTED_VERSION
-								  : RD_KAFKA_RESP_ERR__TRANSPORT;
-		if (!lg_allowed_has(&(struct lg_allowed){.retriable = true}, *code) || kc_now_ms() >= deadline ||
-		    kc_wait_is_cancelled(since))
-			break;
-		if (*code == KW_ERR_CONCURRENT_TRANSACTIONS) /* the previous transaction's markers are being written */
-			continue;
-		*node = -1;
-		producer->retries++;
-		lg_load_event(producer->load, producer->err.text);
-	}
+	sticky.node = node;
+	request.sticky = &sticky;
+	request.retry_until = kc_now_ms() + RETRIES_MS;
+	request.also_retries = KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+	kw_arena_reset(&producer->arena);
+	kt_err_init(&producer->err);
+	response = kc_cluster_call(producer->cluster, &request, request.retry_until, &producer->arena, &producer->err);
+	if (response && *code == KW_ERR_NONE)
+		return response;
+	if (*code)
+		lg_rejected(kw_api_name(request.api), *code, KW_NULL_STR, &producer->err);
+	else
+		*code = producer->err.code == KT_EVERSION ? KW_ERR_UNSUPPORTED_VERSION : RD_KAFKA_RESP_ERR__TRANSPORT;
 	producer->is_ready = false;
 	return NULL;
 }
