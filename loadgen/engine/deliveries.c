@@ -75,7 +75,7 @@ static enum lg_fate fate_of(const struct lg_load *load, const struct lg_delivery
 		return delivery->illegal ? LG_REFUSED : LG_REFUSED_WITH_BATCH;
 	}
 	/* Stopping a run and aborting a transaction both purge the queue. */
-	*expected = is_purge(code) && (lg_stopped() || load->phase->transaction > 0);
+	*expected = is_purge(code) && (lg_load_is_abandoned(load) || load->phase->transaction > 0);
 	return lg_fate_of_error(message);
 }
 

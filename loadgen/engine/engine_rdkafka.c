@@ -157,7 +157,7 @@ static rd_kafka_resp_err_t hand_over(struct producer *producer, const struct lg_
 		rd_kafka_resp_err_t code = lg_rd_produce(producer->rk, producer->rkt, draft, &delivery->index[i]);
 
 		if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || lg_stopped() || empty ||
-		    producer->blocked - span->intended > ROOM_WAIT)
+		    producer->blocked - span->intended > ROOM_WAIT || lg_load_gives_up(producer->load))
 			return code;
 		lg_pause(LG_MS);
 		empty = rd_kafka_outq_len(producer->rk) == 0;
@@ -204,7 +204,8 @@ static int drop_rest(struct producer *producer, struct lg_delivery *delivery, in
 	rest.first += sent;
 	rest.n -= sent;
 	for (int32_t i = 0; i < rest.n && !consequence; i++)
-		lg_load_outcome(producer->load, delivery->illegal, code, full && lg_stopped(), rd_kafka_err2str(code));
+		lg_load_outcome(producer->load, delivery->illegal, code, full && lg_load_is_abandoned(producer->load),
+				rd_kafka_err2str(code));
 	lg_load_settle(producer->load, &rest, LG_NOT_SENT);
 	lg_delivery_release(delivery, rest.n);
 	return err->code;
@@ -256,7 +257,8 @@ static void flush(struct producer *producer)
 	while (rd_kafka_flush(producer->rk, 50)) {
 		if (lg_stopped() && give_up == INT64_MAX)
 			give_up = lg_now() + STOP_FLUSH;
-		if (lg_now() >= give_up || rd_kafka_fatal_error(producer->rk, NULL, 0)) {
+		if (lg_now() >= give_up || lg_load_gives_up(producer->load) ||
+		    rd_kafka_fatal_error(producer->rk, NULL, 0)) {
 			rd_kafka_purge(producer->rk, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
 			rd_kafka_flush(producer->rk, 1000);
 			return;
@@ -341,7 +343,7 @@ static int send_all(struct producer *producer, struct kt_err *err)
 		span.sent = lg_now();
 		span.intended = paced ? load->started + at : span.sent;
 		span.held = span.intended <= producer->blocked;
-		if (lg_stopped() || lg_load_over(load, span.intended) || send_next(producer, span, err))
+		if (lg_load_is_abandoned(load) || lg_load_over(load, span.intended) || send_next(producer, span, err))
 			break;
 		producer->index += span.n;
 		span.partition = (span.partition + 1) % spread;
@@ -394,13 +396,15 @@ int lg_rdkafka_run(struct lg_load *load, struct kt_err *err)
 	if ((rc = lg_deliveries_start(&deliveries, load, producer.rk, err)))
 		goto out;
 	load->started = lg_now();
+	kc_cancel_waits_if(lg_load_cancels_waits, load);
 	send_all(&producer, err);
+	kc_cancel_waits_if(NULL, NULL);
 	flush(&producer);
 	revise_guarantee(load, &deliveries);
 	lg_deliveries_stop(&deliveries, err);
 	check_fatal(&producer, err);
 	rc = err->code;
-	load->complete = rc == 0 && !lg_stopped();
+	load->complete = rc == 0 && !lg_load_is_abandoned(load);
 out:
 	close_producer(&producer);
 	return rc;

@@ -136,6 +136,8 @@ static bool write_is_futile(const void *arg)
 	struct wire *wire = (struct wire *)arg;
 	bool has_moved;
 
+	if (wire->writing && lg_load_gives_up(wire->load))
+		return true;
 	return wire->writing && (watch(wire, wire->writing, &has_moved) == LG_LANE_DEAD || has_moved) &&
 	       may_give_up(wire);
 }
@@ -149,7 +151,8 @@ static void give_up(struct wire *wire, struct lg_lane *lane, const struct kt_err
 	if (err->code == KT_ENOMEM)
 		wire->fatal = *err;
 	else
-		drop_lane(wire, lane, err->code == KT_ETIMEOUT && lg_stopped(), kt_err_line(err, text, sizeof text));
+		drop_lane(wire, lane, err->code == KT_ETIMEOUT && lg_load_is_abandoned(wire->load),
+			  kt_err_line(err, text, sizeof text));
 }
 
 /* ---- encoding ahead ---- */
@@ -507,13 +510,13 @@ static bool has_work(const struct wire *wire)
 static void run_load(struct wire *wire)
 {
 	look_ahead(wire, lg_now());
-	while (!wire->fatal.code && has_work(wire) && !lg_stopped()) {
+	while (!wire->fatal.code && has_work(wire) && !lg_stopped() && !lg_load_gives_up(wire->load)) {
 		send_due(wire);
 		plan_some(wire);
 		if (!wire->fatal.code && has_work(wire))
 			wait_and_read(wire, next_wake(wire));
 	}
-	wire->load->complete = !lg_stopped() && !wire->fatal.code;
+	wire->load->complete = !lg_load_is_abandoned(wire->load) && !wire->fatal.code;
 }
 
 /* After the user stopped the run: a short while for what is in flight. */
@@ -521,10 +524,11 @@ static void wind_down(struct wire *wire)
 {
 	int64_t end = lg_now() + STOP_WAIT;
 
-	while (in_flight(wire) > 0 && lg_now() < end && !wire->fatal.code)
+	while (in_flight(wire) > 0 && lg_now() < end && !wire->fatal.code && !wire->load->gave_up)
 		wait_and_read(wire, lg_now() + 10 * LG_MS);
 	for (int i = 0; i < wire->routes.nlanes; i++)
-		drop_lane(wire, &wire->routes.lanes[i], true, "the run was stopped");
+		drop_lane(wire, &wire->routes.lanes[i], true,
+			  wire->load->gave_up ? "no response by the end of the phase" : "the run was stopped");
 	for (; wire->ahead_ring.n > 0; lg_ring_drop(&wire->ahead_ring)) {
 		struct lg_span span = lg_parcel_span(&wire->ahead[wire->ahead_ring.first]);
 

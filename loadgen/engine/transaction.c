@@ -51,7 +51,8 @@ int lg_transaction_end(rd_kafka_t *rk, struct lg_load *load, bool commit, struct
 		load->counters.committed += !error;
 		if (!error || !rd_kafka_error_txn_requires_abort(error))
 			return take_error("commit a transaction", error, err);
-		lg_load_outcome(load, NULL, rd_kafka_error_code(error), lg_stopped(), rd_kafka_error_string(error));
+		lg_load_outcome(load, NULL, rd_kafka_error_code(error), lg_load_is_abandoned(load),
+				rd_kafka_error_string(error));
 		rd_kafka_error_destroy(error);
 	} else {
 		/* No commit was requested, so the records must stay invisible even if the abort fails. */

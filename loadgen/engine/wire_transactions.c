@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "lib/client/wait.h"
 #include "lib/text/array.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
@@ -49,7 +50,7 @@ static bool is_excused(const struct engine *engine, const struct session *sessio
 	case KW_ERR_TRANSACTION_ABORTABLE: /* clients abort and go on */
 		return timed_out || engine->load->phase->allowed.retriable;
 	default:
-		return lg_stopped() && lg_code_retriable(code);
+		return lg_load_is_abandoned(engine->load) && lg_code_retriable(code);
 	}
 }
 
@@ -89,6 +90,8 @@ static void end_entry(struct engine *engine, const struct session *session, stru
 	entry->ended = lg_now();
 	entry->was_repeated = session->producer.retries > 0;
 	count_error(engine, session, entry->code);
+	if (!engine->load->plan->verify)
+		return;
 	if (KT_RESERVE(journal->v, journal->capacity, journal->n + 1))
 		journal->v[journal->n++] = *entry;
 	else
@@ -114,6 +117,8 @@ static bool make_ready(struct engine *engine, struct session *session)
 
 	if (session->producer.is_ready)
 		return true;
+	if (engine->load->gave_up)
+		return false;
 	code = lg_txn_init(&session->producer);
 	count_wait(engine, session, since);
 	session->may_be_fenced = session->producer.retries > 0;
@@ -205,7 +210,7 @@ static void write_parcel(struct engine *engine, struct session *session)
  * that it has already. After each fault, the producers therefore act as if their last responses had been lost. */
 static void resend_last_batches(struct engine *engine)
 {
-	for (int i = 0; i < engine->load->phase->producers && !lg_stopped(); i++) {
+	for (int i = 0; i < engine->load->phase->producers && !lg_load_is_abandoned(engine->load); i++) {
 		struct session *session = &engine->sessions[i];
 		struct lg_journal_entry entry = begin_entry(session, LG_OP_RESEND);
 
@@ -260,7 +265,7 @@ static void send_batch(struct engine *engine, int32_t records, int64_t intended,
 static void run_schedule(struct engine *engine)
 {
 	struct lg_load *load = engine->load;
-	int64_t left = load->phase->rate.count > 0 ? load->phase->rate.count : INT64_MAX, arrival;
+	int64_t left = load->phase->rate.count > 0 ? load->phase->rate.count : INT64_MAX, arrival = -1;
 
 	load->started = lg_now();
 	for (; !engine->err->code && (arrival = lg_schedule_next(&engine->schedule)) >= 0; left -= load->phase->batch) {
@@ -272,13 +277,16 @@ static void run_schedule(struct engine *engine)
 			break;
 		send_batch(engine, (int32_t)MIN(left, load->phase->batch), intended, held);
 	}
-	load->complete = !lg_stopped() && !engine->err->code;
+	/* An arrival that is dropped only because it was a little late does not count. */
+	load->complete = !lg_stopped() && !engine->err->code &&
+			 (arrival < 0 || !lg_schedule_paced(&engine->schedule) ||
+			  lg_load_over(load, load->started + arrival + LG_SECOND));
 }
 
 /* An open transaction would block the final read. Once a coordinator has failed, the rest are left to time out. */
 static void end_all_transactions(struct engine *engine)
 {
-	bool responds = true;
+	bool responds = !engine->load->gave_up;
 
 	for (int i = 0; i < engine->load->phase->producers; i++) {
 		struct session *session = &engine->sessions[i];
@@ -289,7 +297,7 @@ static void end_all_transactions(struct engine *engine)
 			end_transaction(engine, session, LG_OP_ABANDON);
 		responds = responds && make_ready(engine, session);
 	}
-	if (engine->commit_error && !lg_stopped())
+	if (engine->commit_error && !lg_load_is_abandoned(engine->load))
 		kt_fail(engine->err, KT_EPEER, "the last commit failed with %s", lg_code_name(engine->commit_error));
 }
 
@@ -333,8 +341,11 @@ int lg_wire_transactions_run(struct lg_load *load, struct kt_err *err)
 	load->records_per_request = load->phase->batch;
 	if (lg_load_batch_schedule(load, &engine->schedule, err) == 0 &&
 	    lg_packer_init(&engine->packer, load, err) == 0 && open_producers(engine) == 0) {
+		kc_cancel_waits_if(lg_load_cancels_waits, load);
 		run_schedule(engine);
 		end_all_transactions(engine);
+		kc_cancel_waits_if(NULL, NULL);
+		load->complete &= !load->gave_up;
 	}
 	for (int i = 0; i < load->phase->producers; i++) {
 		lg_txn_close(&engine->sessions[i].producer);

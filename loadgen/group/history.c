@@ -91,6 +91,7 @@ void lg_history_error(struct lg_history *history, const char *operation, const c
 
 	lock(history, 0);
 	snprintf(key, sizeof history->last_error, "%s: %s", operation, error);
+	history->last_error_at = lg_now();
 	json_object_set_new(history->errors, key,
 			    json_integer(json_integer_value(json_object_get(history->errors, key)) + 1));
 	unlock(history);
@@ -280,12 +281,13 @@ struct lg_progress lg_history_progress(struct lg_history *history, int64_t max_s
 		struct lg_partition_history *at = &history->partitions[p];
 		int64_t limit = at->awaits_expiry ? lg_history_stall_limit(history, at->served, max_stall) : max_stall;
 		bool done = at->end >= 0 && at->committed >= at->end, stalled = now - at->served > limit;
+		const char *error = history->last_error_at >= at->served ? history->last_error : "";
 
 		if (stalled && !at->stalled)
-			lg_history_count(
-				history, LG_G_STALLED, 1, p, "made no progress for over %g s at offset %" PRId64 "%s%s",
-				(double)limit / 1e9, at->committed,
-				*history->last_error ? "; the group's last error was " : "", history->last_error);
+			lg_history_count(history, LG_G_STALLED, 1, p,
+					 "made no progress for over %g s at offset %" PRId64 "%s%s",
+					 (double)limit / 1e9, at->committed,
+					 *error ? "; the group's last error was " : "", error);
 		at->stalled |= stalled;
 		progress.served = MIN(progress.served, at->begun ? at->served : 0);
 		progress.finished &= at->end >= 0 && (done || stalled);

@@ -84,6 +84,7 @@ struct lg_history {
 	struct kh_hist pause; /* from the last progress before a partition's reassignment to the first after it */
 	json_t *errors;	      /* {"API: ERROR": count} */
 	char last_error[200];
+	int64_t last_error_at;
 	struct kt_err failure; /* why the group cannot be run at all */
 };
 

@@ -1,22 +1,22 @@
 /* The outcomes of transactions in the ledger. */
 #include "loadgen/measure/ledger_page.h"
 
-typedef void records_fn(struct lg_ledger *ledger, const struct lg_records *records, enum lg_fate outcome);
-
-static void release(struct lg_ledger *ledger, const struct lg_records *records, enum lg_fate outcome)
+static void release(struct lg_ledger *ledger, const struct lg_records *records)
 {
 	struct page *page = &ledger->pages[records->partition];
 
-	(void)outcome;
 	for (int64_t i = records->first; page->marks && i < records->first + records->n; i++)
 		page->marks[i] &= (uint8_t)~UNCOMMITTED;
 }
 
+/* LG_IN_FLIGHT means that the commit is about to be sent. */
 static void apply_outcome(struct lg_ledger *ledger, const struct lg_records *records, enum lg_fate outcome)
 {
 	struct page *page = &ledger->pages[records->partition];
 
-	release(ledger, records, outcome);
+	release(ledger, records);
+	if (outcome == LG_IN_FLIGHT)
+		return;
 	for (int64_t i = records->first; outcome != LG_ACKED && i < records->first + records->n; i++)
 		if (may_be_present(page->entries[i] & FATE))
 			set_fates(page->entries + i, 1, outcome);
@@ -27,8 +27,8 @@ static void apply_outcome(struct lg_ledger *ledger, const struct lg_records *rec
 		page->transaction++;
 }
 
-static void each_part(struct lg_ledger *ledger, const struct lg_transaction_records *transaction, records_fn *visit,
-		      enum lg_fate outcome)
+static void apply_to_all(struct lg_ledger *ledger, const struct lg_transaction_records *transaction,
+			 enum lg_fate outcome)
 {
 	size_t n = transaction ? transaction->n : (size_t)ledger->npartitions;
 
@@ -37,20 +37,20 @@ static void each_part(struct lg_ledger *ledger, const struct lg_transaction_reco
 		struct page *page = lock_page(ledger, partition);
 		struct lg_records open = {partition, page->transaction, page->n - page->transaction};
 
-		visit(ledger, transaction ? &transaction->v[i] : &open, outcome);
+		apply_outcome(ledger, transaction ? &transaction->v[i] : &open, outcome);
 		pthread_mutex_unlock(&page->lock);
 	}
 }
 
 void lg_ledger_begin_commit(struct lg_ledger *ledger, const struct lg_transaction_records *transaction)
 {
-	each_part(ledger, transaction, release, LG_ACKED);
+	apply_to_all(ledger, transaction, LG_IN_FLIGHT);
 }
 
 void lg_ledger_end_transaction(struct lg_ledger *ledger, const struct lg_transaction_records *transaction,
 			       enum lg_fate outcome)
 {
-	each_part(ledger, transaction, apply_outcome, outcome);
+	apply_to_all(ledger, transaction, outcome);
 	ledger->in_doubt += outcome == LG_UNKNOWN;
 }
 

@@ -8,6 +8,8 @@
 
 #include "loadgen/workload/clock.h"
 
+#define DRAIN_SECONDS 4.0
+
 int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t number, uint64_t run,
 		 int32_t npartitions, struct kt_err *err)
 {
@@ -198,6 +200,40 @@ bool lg_load_over(const struct lg_load *load, int64_t intended)
 
 	return (seconds > 0 && intended > load->started + (int64_t)(seconds * 1e9)) ||
 	       (load->end && intended >= *load->end);
+}
+
+/* A slow broker looks like a hung one, and giving up hides the longest latencies. So there is a default only in a phase
+ * that expects faults, and only in the last one, because a fault may span two phases. */
+bool lg_load_gives_up(struct lg_load *load)
+{
+	const struct lg_counters *counters = &load->counters;
+	double timeout = load->phase->drain_timeout;
+	int64_t now, drained;
+
+	if (timeout == 0 && load->phase->allowed.retriable && (int)load->number + 1 == load->plan->nphases)
+		timeout = DRAIN_SECONDS;
+	if (timeout == 0 || !load->started || load->gave_up)
+		return load->gave_up;
+	now = lg_now();
+	if (!lg_load_over(load, now))
+		return false;
+	drained = counters->acked + counters->refused + counters->committed + counters->aborted;
+	if (!load->drained_at || drained != load->drained) {
+		load->drained = drained;
+		load->drained_at = now;
+	}
+	load->gave_up = now - load->drained_at > (int64_t)(timeout * 1e9);
+	return load->gave_up;
+}
+
+bool lg_load_cancels_waits(const void *load)
+{
+	return lg_load_gives_up((struct lg_load *)load);
+}
+
+bool lg_load_is_abandoned(const struct lg_load *load)
+{
+	return lg_stopped() || load->gave_up;
 }
 
 double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until)

@@ -60,6 +60,8 @@ struct lg_load {
 	bool idempotent;             /* a retry may then be acknowledged without an offset */
 	int64_t started, last_sent, last_acked;   /* ns of lg_now(); 0: never */
 	_Atomic bool ended;          /* the engine has returned; set with the lock held */
+	_Atomic bool gave_up;        /* see lg_load_gives_up() */
+	int64_t drained, drained_at; /* its count of settled work, and when that last grew */
 	double records_per_request;  /* 0: unknown */
 	bool complete;               /* the whole schedule was sent and every operation settled */
 	pthread_mutex_t lock;        /* of event and outages */
@@ -109,6 +111,12 @@ void lg_load_transactional_id(const struct lg_load *load, char id[LG_TRANSACTION
 int lg_load_batch_schedule(const struct lg_load *load, struct lg_schedule *schedule, struct kt_err *err);
 /* Has the phase ended by this time, although its schedule goes on? */
 bool lg_load_over(const struct lg_load *load, int64_t intended);
+/* Whether the phase is over and has then made no progress for its drain timeout. From the sending thread, often. */
+bool lg_load_gives_up(struct lg_load *load);
+/* The same for kc_cancel_waits_if(). */
+bool lg_load_cancels_waits(const void *load);
+/* Whether pending records are abandoned on purpose: after a signal, or after the drain timeout. */
+bool lg_load_is_abandoned(const struct lg_load *load);
 /* n per second, from the start of the phase to `until` or to the end of the last arrival's slot in the schedule. */
 double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until);
 bool lg_load_too_unavailable(const struct lg_load *load);

@@ -9,6 +9,8 @@
 #include "loadgen/client/dial.h"
 #include "loadgen/run/members.h"
 
+enum { DIAL_MIN_MS = 5000 };
+
 static void add_configs(struct lg_cleanup *cleanup, const struct lg_properties *configs)
 {
 	const char *policy = lg_config_value(configs, "cleanup.policy");
@@ -36,6 +38,7 @@ static void add_configs(struct lg_cleanup *cleanup, const struct lg_properties *
 
 void lg_cleanup_update(struct lg_cleanup *cleanup, const struct lg_plan *plan, const char *topic)
 {
+	int64_t dial_ms = MIN(MAX((int64_t)(plan->verify_timeout * 1e3), DIAL_MIN_MS), LG_ADMIN_MS);
 	struct lg_resource resource = {LG_RESOURCE_TOPIC, topic};
 	struct lg_properties configs;
 	struct kt_err ignored = {0};
@@ -43,7 +46,7 @@ void lg_cleanup_update(struct lg_cleanup *cleanup, const struct lg_plan *plan, c
 	struct kc_conn *conn;
 
 	kw_arena_init(&arena, 16 << 20);
-	if (lg_dial(lg_plan_brokers(plan), &plan->login, kc_now_ms() + LG_ADMIN_MS, &conn, &ignored) == 0 &&
+	if (lg_dial(lg_plan_brokers(plan), &plan->login, kc_now_ms() + dial_ms, &conn, &ignored) == 0 &&
 	    lg_configs_describe(conn, resource, NULL, LG_CONFIG_EFFECTIVE, &arena, &configs, &ignored) == 0) {
 		cleanup->described = true;
 		cleanup->append_time |= !lg_config_value(&configs, "message.timestamp.type");

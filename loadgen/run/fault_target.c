@@ -70,7 +70,7 @@ static int find_coordinator(struct lookup *lookup, struct kt_err *err)
 	if (of_group ? !group : !copy && phase->load.phase->transaction == 0)
 		return kt_fail(err, KT_EUSAGE, "phase %s has no %s", phase->load.phase->name,
 			       of_group ? "consumer group" : "transactions");
-	if (copy && lookup->fault->partition % 2 == 1) /* random, if the fault was drawn */
+	if (copy && lookup->fault->prefers_copy)
 		group = copy;
 	if (of_group)
 		return locate(lookup, (struct kc_route){.role = KC_GROUP_COORDINATOR, .name = group->id}, err);

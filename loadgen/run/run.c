@@ -231,6 +231,10 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	else if (phase->load.counters.acked == 0 && phase->load.outcomes.unexpected == 0 &&
 		 phase->load.outcomes.n > 0 && (phase->load.phase->illegal.n == 0 || phase->load.outages.n > 0))
 		lg_run_doubt(run, "no record of phase %s was acknowledged", phase->load.phase->name);
+	else if (phase->load.gave_up)
+		lg_run_doubt(run, "writes were still failing when the load ended, and phase %s gave up its pending "
+			     "records; to wait longer, set --drain-timeout or the phase's \"drainTimeout\"",
+			     phase->load.phase->name);
 	else if (down && i + 1 == run->plan->nphases && phase->load.outcomes.unexpected == 0 &&
 		 phase->load.phase->max_unavailable < 0)
 		lg_run_doubt(run, "writes were still failing when the load ended");

@@ -28,12 +28,17 @@ produce moved -e wire --records 1 --no-verify
 wait "${runs[moved]}"
 move moved 1
 rules "$(hang stopped)" "$(hang rdkafka)" "$(slow slow-wire)" "$(slow slow-rdkafka)" \
+	"$(hang drain-wire)" "$(hang drain-rdkafka)" "$(hang drain-txn-wire)" "$(hang drain-txn-rdkafka)" \
 	'{"match": {"api": "Produce", "topic": "moved", "nth": 2},
 	"action": {"blackHoleResponse": true, "eventsAfter": [{"moveLeader": {"topic": "moved", "node": 2}}]}}'
 produce moved -e wire --rate 100 -d 1 --in-flight 2 --allow-errors retriable
 produce slow-wire -e wire --rate 10 -d 0.05 --batch 1
 produce slow-rdkafka -e rdkafka --rate 10 -d 0.05
 produce rdkafka -e rdkafka --rate 100 -d 0.1 --no-verify -X message.timeout.ms=500
+for engine in wire rdkafka; do
+	produce drain-$engine -e $engine --rate 100 -d 0.1 --no-verify --allow-errors retriable
+	produce drain-txn-$engine -e $engine --rate 100 -d 2 --no-verify --transaction 5 --drain-timeout 0.2
+done
 produce stopped -e wire --rate 100 -d 600
 await 'a request hangs' has_hits 1 1
 kill "${runs[stopped]}"
@@ -44,6 +49,9 @@ ends rdkafka 1 'message.timeout.ms ends the wait of the rdkafka engine'
 says _TIMED_OUT
 for engine in wire rdkafka; do
 	ends slow-$engine 0 "the $engine engine waits for a response that comes 5 s after the end of the phase"
+	ends drain-$engine 4 "the $engine engine gives up on a hung broker if it expects faults"
+	holds "$dir/drain-$engine/result.json" '.phases[0] | .unavailableSeconds > 3 and (.complete | not)'
+	ends drain-txn-$engine 4 "the drain timeout ends a transaction of the $engine engine"
 done
 
 move stopped 2

@@ -145,6 +145,7 @@ static void draw_steps(struct lg_plan *plan, struct kt_obj *obj, double every, s
 		fault.kind = kinds->v[lg_random(&random) % (uint64_t)kinds->n];
 		fault.target = targets->v[lg_random(&random) % (uint64_t)targets->n];
 		fault.partition = (int)(lg_random(&random) % INT32_MAX);
+		fault.prefers_copy = lg_mix(plan->seed, (uint64_t)i, 0) % 2 == 1;
 		steps[plan->nsteps++] =
 			(struct lg_step){.at = from + i * every, .action = LG_STEP_FAULT, .fault = fault};
 	}

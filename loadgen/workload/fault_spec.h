@@ -20,7 +20,8 @@ extern const char *const lg_fault_kind_names[], *const lg_fault_target_names[];
 
 struct lg_fault {
 	int kind, target;
-	int partition; /* of a leader or follower; if drawn, modulo the number of partitions */
+	int partition;	   /* of a leader or follower; if drawn, modulo the number of partitions */
+	bool prefers_copy; /* the coordinator of the copying group, if the phase has both groups */
 	double seconds, recovery_timeout;
 	double latest; /* if drawn: it is omitted unless it can begin by this second of the run; otherwise 0 */
 };

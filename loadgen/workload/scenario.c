@@ -189,6 +189,7 @@ static void read_tolerance(struct kt_obj *obj, struct lg_phase *phase)
 	struct kt_arr arr;
 	const char *name;
 
+	kt_obj_real(obj, "drainTimeout", 0.1, 1e6, &phase->drain_timeout);
 	kt_obj_real(obj, "maxUnavailable", 0, 1e6, &phase->max_unavailable);
 	kt_obj_array(obj, "allowErrors", &arr);
 	while (kt_arr_str(&arr, &name))
