@@ -17,8 +17,10 @@ enum { CF_KEYS_SAMPLED = 1000 };
 struct cf_id_search {
 	bool found;
 	int misses;
-	struct kp_id last, lowest;     /* that were missed */
-	int64_t framings[KP_FRAMINGS]; /* of the sampled parts */
+	struct kp_id last, lowest;	   /* that were missed */
+	int64_t framings[KP_FRAMINGS];	   /* of the sampled parts */
+	int resolved, formats[KP_FORMATS]; /* the first parts whose schema was found, and their formats */
+	bool has_rare_format;		   /* a record with another format than theirs has been counted */
 };
 
 struct cf_key_format {

@@ -1,11 +1,13 @@
 #include "conformance/inspect/payloads.h"
 
+#include <sys/param.h>
+
 #include "lib/payload/json.h"
 #include "lib/payload/json_schema.h"
 #include "lib/wire/errors.h"
 
 enum { ODD_SUBJECT, ODD_DATA };
-enum { IDS_SAMPLED = 20 };
+enum { IDS_SAMPLED = 20, FORMATS_SAMPLED = 20, FORMAT_MAJORITY = 4 };
 
 static void append(char *text, size_t size, const char *more)
 {
@@ -199,8 +201,7 @@ static bool is_outnumbered(const struct cf_id_search *sample, enum kp_framing fr
 	return false;
 }
 
-/* The catalog reads all framings, but a consumer is set up for the one that most records have.
- */
+/* The catalog reads all framings, but a consumer is set up for the one that most records have. */
 static bool report_odd_framing(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
 			       struct cf_reporter *reporter)
 {
@@ -220,6 +221,42 @@ static bool report_odd_framing(const struct cf_payloads *payloads, const struct 
 		return false;
 	snprintf(reason, sizeof reason, "the %s has %s's framing, unlike most %ss of the topic", kp_part_name(&part),
 		 kp_framing_names[result.framing], kp_part_name(&part));
+	report(record, kp_part_name(&part), reason, false, KP_FOREIGN_FRAMING, reporter);
+	return true;
+}
+
+/* A consumer has the deserializer for Avro, Protobuf or JSON Schema, and the first records show which. If those are
+ * mixed themselves, it must choose by the schema, so every format is a usual one. */
+static enum kp_format usual_format(const struct cf_id_search *sample, enum kp_format own)
+{
+	for (enum kp_format other = 0; other < KP_FORMATS; other++)
+		if (sample->formats[other] >= FORMAT_MAJORITY * MAX(sample->resolved - sample->formats[other], 1))
+			return other;
+	return own;
+}
+
+static bool report_odd_format(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
+			      struct cf_reporter *reporter)
+{
+	const struct cf_key_format *format = key_format_of(payloads, record->origin->topic);
+	struct kp_result result;
+	enum kp_format usual;
+	struct kp_part part;
+	char reason[200];
+
+	if (!format || !format->ids[is_key].has_rare_format || (is_key && !cf_key_format_has_schemas(format)))
+		return false;
+	part = cf_payloads_resolve(payloads, record, is_key, &result);
+	/* Glue has one deserializer for all formats. */
+	if (!result.type.schema || result.framing == KP_GLUE)
+		return false;
+	usual = usual_format(&format->ids[is_key], result.type.schema->format);
+	if (usual == result.type.schema->format)
+		return false;
+	snprintf(reason, sizeof reason,
+		 "the %s needs a deserializer for %s, but the first %ss of the topic need one for %s",
+		 kp_part_name(&part), kp_format_names[result.type.schema->format], kp_part_name(&part),
+		 kp_format_names[usual]);
 	report(record, kp_part_name(&part), reason, false, KP_FOREIGN_FRAMING, reporter);
 	return true;
 }
@@ -270,7 +307,8 @@ static int check_record(struct cf_payloads *payloads, const struct cf_record *re
 		result = worse(result, unchecked);
 	}
 	for (int which = CF_KEYS; which >= CF_VALUES && result == KASSAY_OK && payloads->checks.catalog; which--)
-		if (report_odd_framing(payloads, record, which == CF_KEYS, reporter))
+		if (report_odd_framing(payloads, record, which == CF_KEYS, reporter) ||
+		    report_odd_format(payloads, record, which == CF_KEYS, reporter))
 			result = KASSAY_REFUSE;
 	if (result == KASSAY_OK && reporter->passed)
 		reporter->passed(reporter);
@@ -294,8 +332,12 @@ struct walk {
 
 static void note_found(struct cf_key_format *format, bool is_key, const struct kp_result *result)
 {
-	if (format && result->type.schema)
-		format->ids[is_key].found = true;
+	const struct kp_schema *schema = result->type.schema;
+
+	if (!format || !schema)
+		return;
+	format->ids[is_key].found = true;
+	format->ids[is_key].has_rare_format |= usual_format(&format->ids[is_key], schema->format) != schema->format;
 }
 
 static void count(struct cf_payloads *payloads, struct kp_census *census, const struct cf_record *record, bool is_key)
@@ -430,13 +472,18 @@ static void sample_id(const struct sample *sample, const struct cf_record *recor
 	if (part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
 		return;
 	search->framings[apparent_framing(&tag)]++;
-	if (search->found)
+	if (search->resolved >= FORMATS_SAMPLED)
 		return;
 	is_lowest = search->misses == 0 || kp_id_compare(&tag.id, &search->lowest) < 0;
 	if (!is_lowest && (search->misses >= IDS_SAMPLED || kp_id_compare(&tag.id, &search->last) == 0))
 		return;
 	cf_payloads_resolve(sample->walk.payloads, record, is_key, &result);
-	search->found = result.type.schema;
+	if (result.type.schema) {
+		search->found = true;
+		search->resolved++;
+		search->formats[result.type.schema->format]++;
+		return;
+	}
 	search->misses++;
 	search->last = tag.id;
 	if (is_lowest)

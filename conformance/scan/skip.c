@@ -76,7 +76,7 @@ static const char *doubt_of(const struct cf_skips *skips, const struct cf_findin
 		return "the schema of the first invalid record may only be missing "
 		       "from --schemas; confirm it with --schema-registry";
 	if (finding->cause == KP_FOREIGN_FRAMING)
-		return "the first invalid record has another registry's framing, which the consumer may support";
+		return "the first invalid record has another registry's framing or another schema format, which the consumer may support";
 	if (skips->group.name && finding->cause == KP_UNREADABLE && !finding->unchecked &&
 	    fails_only_conversion(skips, finding))
 		return "the first invalid record only breaks a logical type, which many consumers do not convert";
