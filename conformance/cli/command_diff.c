@@ -4,9 +4,9 @@
 
 #include "conformance/base/seed.h"
 #include "conformance/cli/setup.h"
-#include "conformance/diff/produce.h"
 #include "conformance/diff/reference.h"
 #include "conformance/diff/save.h"
+#include "conformance/diff/search.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
 #include "lib/text/shell.h"
@@ -148,8 +148,7 @@ static void print_saved(const char *file)
 static void save(struct session *session, json_t *finding, const char *name)
 {
 	if (given.out && json_object_get(finding, "case") && !session->err.code &&
-	    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records",
-			    *cf_text(finding, "name") ? cf_text(finding, "name") : name, &session->err) == 0)
+	    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records", name, &session->err) == 0)
 		print_saved(cf_text(finding, "file"));
 }
 
@@ -161,7 +160,7 @@ static size_t show_findings(struct session *session, json_t *by_cause, bool can_
 	char start[NAME_SIZE], name[2 * NAME_SIZE];
 
 	json_array_foreach (findings, i, finding) {
-		cf_finding_print(stdout, finding, i + 1, sends_sequences() ? "sequence" : "request");
+		cf_finding_print(stdout, finding, i + 1);
 		snprintf(name, sizeof name, "%s-%zu", stem(start), i + 1);
 		save(session, finding, name);
 		json_array_foreach (json_object_get(finding, "also"), k, merged) {
@@ -197,30 +196,6 @@ static int conclude(const struct session *session, size_t shown, int found)
 
 /* ---- the families ---- */
 
-static int compare_requests(struct session *session)
-{
-	const struct cf_profile *profiles[] = {&session->setups[CF_A].profile, &session->setups[CF_B].profile};
-	struct cf_produce_diff diff = {.limits = session->limits, .compares_messages = given.a != NULL};
-	size_t shown;
-	int status;
-
-	cf_produce_diff_run(&diff, session->addresses, profiles, session->setups[CF_B].suite.data.dir);
-	shown = show_findings(session, diff.findings, false);
-	if (diff.err.code) {
-		status = complain(&diff.err);
-	} else {
-		cf_produce_diff_print_gaps(&diff, stdout);
-		printf("%d requests sent (seed %lld), differences found: %zu", diff.sent, (long long)given.seed, shown);
-		cf_known_print(&diff.known, stdout);
-		printf(diff.old ? "; the requests included Produce v0 to v2\n" : "\n");
-		if (diff.sent == 0 && !cf_interrupted)
-			kt_fail(&session->err, KT_EABSENT, "no request was compared");
-		status = conclude(session, shown, (int)json_object_size(diff.findings));
-	}
-	cf_produce_diff_fini(&diff);
-	return status;
-}
-
 static void print_counts(const char *label, json_t *tallies, json_t *except)
 {
 	const char *key;
@@ -232,8 +207,25 @@ static void print_counts(const char *label, json_t *tallies, json_t *except)
 			       cf_text(entry, "text"));
 }
 
+static void print_total(const struct cf_search *search, size_t shown)
+{
+	if (sends_sequences())
+		printf("%d request sequences run (seed %lld, %zu steps)", search->done, (long long)given.seed,
+		       search->steps);
+	else
+		printf("%d requests sent (seed %lld)", search->compared, (long long)given.seed);
+	printf(", differences found: %zu", shown);
+	cf_known_print(search->known, stdout);
+	puts(search->generator.old_produce ? "; the requests included Produce v0 to v2" : "");
+}
+
 static void print_gaps(const struct cf_search *search)
 {
+	const char *configs;
+	json_t *why;
+
+	json_object_foreach (search->generator.rejected_topics, configs, why)
+		printf("topics with the configs %s were not compared: %s\n", configs, json_string_value(why));
 	for (size_t i = 0; i < json_array_size(search->absent); i++)
 		printf("%s%s",
 		       i ? ", " : "APIs and configs not compared, because one of the brokers does not support them: ",
@@ -249,17 +241,22 @@ static void print_gaps(const struct cf_search *search)
 
 static int compare_sequences(struct session *session)
 {
+	const struct cf_diff_family *family = sends_sequences() ? families[given.family] : &cf_family_malformed;
+	struct cf_known known;
 	struct cf_search search = {.targets = {&session->setups[CF_A].target, &session->setups[CF_B].target},
-				   .generator = {families[given.family], given.valid_only, NULL},
+				   .generator = {.family = family, .valid_only = given.valid_only},
+				   .compares_messages = given.a != NULL,
+				   .known = &known,
 				   .limits = session->limits,
 				   .jobs = given.jobs};
 	struct kt_err err = {0};
 	size_t shown;
 	int status;
 
-	if (families[given.family] == &cf_family_configs)
+	cf_known_load(&known, session->setups[CF_B].suite.data.dir, &err);
+	if (family == &cf_family_configs)
 		search.generator.topic_configs = cf_fake_list(session->program, "topic-configs", &err);
-	if (search.targets[CF_B]->keeps_topics && !given.count)
+	if (search.targets[CF_B]->keeps_topics && !given.count && (sends_sequences() || given.seconds))
 		kt_fail(&err, KT_EUSAGE,
 			"the comparison was not started: each request sequence creates a topic, and the broker under "
 			"test cannot delete topics; limit the number of sequences with --count");
@@ -268,9 +265,7 @@ static int compare_sequences(struct session *session)
 	} else {
 		shown = show_findings(session, search.findings, !search.lost[CF_B] && !cf_interrupted);
 		print_gaps(&search);
-		printf("%d request sequences run (seed %lld, %zu "
-		       "steps), differences found: %zu\n",
-		       search.done, (long long)given.seed, search.steps, shown);
+		print_total(&search, shown);
 		if (search.lost[CF_A] || (search.lost[CF_B] && shown == 0))
 			kt_fail(&session->err, KT_ENET, "the %s stopped responding",
 				search.lost[CF_A] ? "reference broker" : "broker under test");
@@ -280,6 +275,7 @@ static int compare_sequences(struct session *session)
 	}
 	json_decref(search.generator.topic_configs);
 	cf_search_fini(&search);
+	cf_known_free(&known);
 	return status;
 }
 
@@ -302,7 +298,7 @@ static int reach(struct session *session, int side)
 {
 	int status = cf_setup_target(&session->setups[side], session->addresses[side], PROGRAM);
 
-	if (status == 0 && sends_sequences())
+	if (status == 0)
 		cf_setup_begin(&session->setups[side], PROGRAM);
 	return status;
 }
@@ -317,12 +313,12 @@ static int prepare(struct session *session)
 	session->addresses[CF_B] = given.b;
 	session->addresses[CF_A] = given.a ? given.a : session->fake.bootstrap;
 	cf_fake_find(session->program, given.fakebroker);
-	if (status == 0 && (sends_sequences() || !given.a))
+	if (status == 0)
 		status = reach(session, CF_B);
 	if (status == 0 && !given.a &&
 	    cf_reference_start(&session->fake, session->program, &session->setups[CF_B].target, stderr, &session->err))
 		return complain(&session->err);
-	return status == 0 && sends_sequences() ? reach(session, CF_A) : status;
+	return status == 0 ? reach(session, CF_A) : status;
 }
 
 int cf_command_diff(int argc, char **argv)
@@ -349,7 +345,7 @@ int cf_command_diff(int argc, char **argv)
 					.deadline = given.seconds ? kc_now_ms() + 1000LL * given.seconds : INT64_MAX,
 					.stop = &cf_interrupted};
 	if (status == 0)
-		status = sends_sequences() ? compare_sequences(&session) : compare_requests(&session);
+		status = compare_sequences(&session);
 	if (session.fake.pid)
 		cf_fake_stop(&session.fake, NULL);
 	for (int side = 0; side < CF_SIDES; side++)

@@ -37,27 +37,47 @@ static bool note(struct comparison *c, const char *cause, const char *text, enum
 	return c->focus && strcmp(c->focus, key) == 0;
 }
 
+/* The last difference may mean only that one broker's log is behind. */
+static void note_lag(struct comparison *c)
+{
+	json_object_set_new(json_array_get(c->differences, json_array_size(c->differences) - 1), "lags", json_true());
+}
+
+static bool is_lag_error(int error)
+{
+	return error == KW_ERR_UNSTABLE_OFFSET_COMMIT || error == KW_ERR_OFFSET_OUT_OF_RANGE ||
+	       error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
+}
+
 static bool note_error(struct comparison *c, int a, int b)
 {
 	char text[TEXT_SIZE];
+	bool in_focus;
 
 	snprintf(text, sizeof text, "expected %s, got %s", kw_error_name(a), kw_error_name(b));
-	return note(c, text, text,
-		    !a	 ? CF_REJECTED_VALID
-		    : !b ? CF_ACCEPTED_INVALID
-			 : CF_DIFFERENT,
-		    !a || !b || a == KW_ERR_MEMBER_ID_REQUIRED || b == KW_ERR_MEMBER_ID_REQUIRED);
+	in_focus = note(c, text, text,
+			!a   ? CF_REJECTED_VALID
+			: !b ? CF_ACCEPTED_INVALID
+			     : CF_DIFFERENT,
+			!a || !b || a == KW_ERR_MEMBER_ID_REQUIRED || b == KW_ERR_MEMBER_ID_REQUIRED);
+	if (is_lag_error(a) || is_lag_error(b))
+		note_lag(c);
+	return in_focus;
 }
 
 static bool note_value(struct comparison *c, const char *field, json_t *a, json_t *b, bool in_record)
 {
 	char text[TEXT_SIZE], a_text[VALUE_SIZE], b_text[VALUE_SIZE];
+	bool in_focus;
 
 	snprintf(text, sizeof text, "%s: expected %s, got %s", field,
 		 a ? cf_brief(a, a_text, sizeof a_text) : "nothing",
 		 b ? cf_brief(b, b_text, sizeof b_text) : "nothing");
-	return note(c, field, text, in_record || cf_is_listed(data_fields, field) ? CF_LOST_DATA : CF_DIFFERENT,
-		    cf_is_listed(state_fields, field));
+	in_focus = note(c, field, text, in_record || cf_is_listed(data_fields, field) ? CF_LOST_DATA : CF_DIFFERENT,
+			cf_is_listed(state_fields, field));
+	if (cf_is_listed(" highWatermark lastStableOffset ", field))
+		note_lag(c);
+	return in_focus;
 }
 
 /* ---- patterns ---- */
@@ -73,6 +93,7 @@ static bool is_nameless(const struct comparison *c, json_t *value)
 	const char *text = json_is_string(value) ? json_string_value(value) : "";
 
 	return is(value, CF_UNKNOWN_ID) || is(value, CF_LOWER) ||
+	       (strstr(text, CF_BROKER_TIME) && !is(value, CF_BROKER_TIME)) ||
 	       (text[0] == '$' && json_object_get(c->new_ids, text + 1));
 }
 
@@ -225,9 +246,9 @@ static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_r
 	b = cf_integer(b, "batchCount", 0) == 1 ? up_to_end_of(b, a) : json_incref(b);
 	json_object_foreach (a, name, value)
 		if (same_error && !is_auxiliary(name, a, b))
-			json_object_set_new(pattern, name,
-					    walk(c, name, value, json_object_get(b, name),
-						 in_record || strcmp(name, "records") == 0));
+			json_object_set_new(
+				pattern, name,
+				walk(c, name, value, json_object_get(b, name), in_record || cf_view_is_ordered(name)));
 	json_object_foreach (b, name, value)
 		if (same_error && !json_object_get(a, name))
 			json_object_set_new(pattern, name, walk(c, name, NULL, value, in_record));
@@ -285,6 +306,8 @@ static const char *describe_exchange(json_t *view)
 {
 	bool kept = strcmp(cf_text(view, "connection"), "kept") == 0;
 
+	if (strcmp(cf_text(view, "connection"), cf_fate_words[CF_UNASKED]) == 0)
+		return "a response that was not due";
 	if (json_is_true(json_object_get(view, "answered")))
 		return kept ? "a response" : "a response followed by a broken connection";
 	return kept						    ? "no response yet"

@@ -17,7 +17,7 @@ static json_t *case_step(json_t *entry, const char *cause)
 	json_t *captured = json_object_get(a, "new");
 	bool waits = cf_flag(entry, cause ? "waits" : "barrier");
 
-	if (args && strcmp(cf_text(entry, "api"), "Fetch") == 0)
+	if (args && strcmp(cf_text(entry, "api"), "Fetch") == 0 && !cf_flag(args, "stored"))
 		json_object_set_new(args, "decode", json_true());
 	if (args && !cf_flag(a, "answered") && strcmp(cf_text(a, "connection"), "kept") == 0)
 		json_object_set_new(args, "waitMs", json_integer(BLOCKED_MS));
@@ -99,7 +99,8 @@ void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t las
 
 		json_array_append_new(steps, case_step(entry, i == last_step ? cf_text(finding, "cause") : NULL));
 		json_array_append_new(lines, step_line(entry, i + 1));
-		json_array_append(shape, json_object_get(entry, "api"));
+		json_array_append(shape,
+				  json_object_get(entry, json_object_get(entry, "mutation") ? "mutation" : "api"));
 	}
 	json_object_set_new(finding, "companions", causes_at(pair, last_step));
 	json_object_update_new(finding,
@@ -177,13 +178,13 @@ static void print_lines(FILE *out, json_t *lines)
 	}
 }
 
-void cf_finding_print(FILE *out, json_t *finding, size_t rank, const char *unit)
+void cf_finding_print(FILE *out, json_t *finding, size_t rank)
 {
 	json_int_t count = cf_integer(finding, "count", 1);
 
 	fprintf(out, "\nFinding %zu, %s: %s\n", rank, cf_harm_label(harm_of(finding)), cf_text(finding, "summary"));
 
-	fprintf(out, "  seen in %lld %s%s, first in %s\n", (long long)count, unit, count == 1 ? "" : "s",
+	fprintf(out, "  seen in %lld sequence%s, first in %s\n", (long long)count, count == 1 ? "" : "s",
 		cf_text(finding, "origin"));
 	print_lines(out, json_object_get(finding, "lines"));
 }

@@ -10,11 +10,11 @@
 #define CF_UNNAMED_REQUIREMENT "records.to-be-named"
 
 /* A finding is a difference of cf_compare() with these further members:
- *   "count"    how many requests or sequences had it
+ *   "count"    how many sequences had it
  *   "origin"   the first of them, in words
  *   "lines"    the shrunk example, as text
  *   "case"     a case without an id, which the reference passes and the target fails; may be missing
- *   "shape"    the example's APIs
+ *   "shape"    the example's APIs, or its malformed requests
  *   "companions"  the causes of all differences in the example's last response
  *   "also"     the findings that were merged into it */
 
@@ -22,7 +22,6 @@
 void cf_finding_describe(json_t *finding, const struct cf_pair *pair, size_t last_step);
 /* Returns a new array of the findings among the values of `by_cause` that have an example, merged and ranked. */
 json_t *cf_findings_rank(json_t *by_cause);
-/* unit is "request" or "sequence". */
-void cf_finding_print(FILE *out, json_t *finding, size_t rank, const char *unit);
+void cf_finding_print(FILE *out, json_t *finding, size_t rank);
 
 #endif

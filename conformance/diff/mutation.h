@@ -1,7 +1,7 @@
 /* Produce requests that are mostly wrong, made by chance: what `conformance diff` sends to two brokers.
  *
  * A mutation is JSON, so that it can be shrunk, printed and written as a case:
- *   {"topic": kind, "version": n, "acks": n,
+ *   {"version": n, "acks": n,
  *    "partitions": [{"index": n, "batches": [...] in the form of lib/wire/batch.h; null for null records}]}
  */
 #ifndef KASSAY_CONFORMANCE_DIFF_MUTATION_H
@@ -32,6 +32,7 @@ struct cf_diff_topic {
 
 /* Ends with a NULL kind. */
 extern const struct cf_diff_topic cf_diff_topics[];
+extern const int cf_diff_ntopics;
 
 /* The configuration of a kind as an object; a new reference. */
 json_t *cf_diff_configs(const char *kind);

@@ -21,7 +21,7 @@ struct exchange {
 	json_t *step;
 	const char *actor, *api; /* api is the verb if that is no `send` */
 	struct cf_step_traits traits;
-	bool reads, skipped, lagged;
+	bool reads, skipped, lagged, unsendable;
 	struct cf_outcome out[CF_SIDES];
 	json_t *views[CF_SIDES], *differences;
 };
@@ -115,16 +115,25 @@ static const char *verb_of(json_t *step)
 	return verb->name;
 }
 
+/* Kafka rejects DeleteRecords on a compacted topic, and a transactional batch without a transactional id, as it does
+ * requests without permission. */
+static bool only_looks_denied(const struct exchange *x, int side)
+{
+	int error = cf_first_error(x->out[side].subject);
+
+	if (x->traits.exact)
+		return error == KW_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+	return error == KW_ERR_POLICY_VIOLATION && strcmp(x->api, "DeleteRecords") == 0;
+}
+
 static void check(struct exchange *x, int side, const struct kt_err *err)
 {
 	const struct cf_run *run = &x->pair->runs[side];
-	/* This is also how Kafka rejects DeleteRecords on a compacted topic. */
-	bool is_policy = strcmp(x->api, "DeleteRecords") == 0 && strstr(run->obstacles.denied, "POLICY_VIOLATION");
 
 	if (*run->obstacles.denied && x->traits.needs_cluster) {
 		*x->pair->setup.cluster_denied = true;
 		end(x->pair, CF_DENIED, side, run->obstacles.denied);
-	} else if (*run->obstacles.denied && !is_policy) {
+	} else if (*run->obstacles.denied && !only_looks_denied(x, side)) {
 		end(x->pair, CF_BROKE_OFF, side, run->obstacles.denied);
 	} else if (err->code) {
 		end(x->pair, CF_BROKE_OFF, side, err->text);
@@ -140,7 +149,9 @@ static struct cf_viewer viewer_of(const struct exchange *x, int side)
 				  pair->ids,
 				  x->traits.scope ? x->traits.scope : "",
 				  json_array_size(pair->log) + 1,
-				  pair->setup.leader_epochs};
+				  pair->setup.leader_epochs,
+				  x->traits.exact,
+				  x->traits.exact && pair->setup.messages};
 }
 
 static void set_view(struct exchange *x, int side, json_t *view)
@@ -160,13 +171,18 @@ static bool is_violation(struct exchange *x, int side, const struct kt_err *err)
 
 static void send_request(struct exchange *x, int side)
 {
+	struct cf_viewer viewer = viewer_of(x, side);
 	struct kt_err err = {0};
 
 	set_view(x, side, NULL);
 	ask(&x->pair->runs[side], x->actor, "send", json_object_get(x->step, "send"),
 	    json_pack("{s:b}", "await", false), &x->out[side], &err);
-	if (!is_violation(x, side, &err))
-		check(x, side, &err);
+	x->unsendable = side == CF_A && x->traits.may_be_unsendable && err.code == KT_EUSAGE;
+	if (x->unsendable || is_violation(x, side, &err))
+		return;
+	check(x, side, &err);
+	if (cf_flag(json_object_get(x->step, "send"), "oneWay"))
+		set_view(x, side, cf_view(&viewer, &x->out[side]));
 }
 
 /* Whether the actor's request has a response, or none can come. */
@@ -191,7 +207,7 @@ static int wait_ms(const struct exchange *x, int side)
 static void receive_response(struct exchange *x, int side)
 {
 	struct cf_viewer viewer = viewer_of(x, side);
-	json_t *args = json_pack("{s:b}", "decode", true);
+	json_t *args = json_pack("{s:b}", cf_at(x->step, "send.stored") ? "stored" : "decode", true);
 	struct kt_err err = {0};
 
 	if (x->traits.may_block)
@@ -247,13 +263,9 @@ static bool may_lag(const struct exchange *x)
 {
 	if (!x->reads || x->traits.barrier || (strcmp(x->api, "Fetch") != 0 && strcmp(x->api, "OffsetFetch") != 0))
 		return x->reads;
-	for (size_t i = 0; i < json_array_size(x->differences); i++) {
-		const char *cause = cf_text(json_array_get(x->differences, i), "cause");
-
-		if (strstr(cause, "highWatermark") || strstr(cause, "lastStableOffset") || strstr(cause, "UNSTABLE") ||
-		    strstr(cause, "OFFSET_OUT_OF_RANGE") || strstr(cause, "UNKNOWN_TOPIC"))
+	for (size_t i = 0; i < json_array_size(x->differences); i++)
+		if (cf_flag(json_array_get(x->differences, i), "lags"))
 			return true;
-	}
 	return false;
 }
 
@@ -325,7 +337,7 @@ static json_t *record(struct exchange *x, json_t *step)
 	allow_for_limits(x);
 	if (pair->ending == CF_RUNNING && chose_differently(x))
 		pair->ending = CF_CHOSE;
-	if (pair->ending == CF_RUNNING) {
+	if (pair->ending == CF_RUNNING && !x->unsendable) {
 		json_array_foreach (x->differences, i, difference) {
 			json_object_set_new(difference, "step", json_integer((json_int_t)json_array_size(pair->log)));
 			json_array_append(pair->differences, difference);
@@ -378,6 +390,10 @@ static void run_request(struct exchange *x)
 	x->api = cf_text(json_object_get(x->step, "send"), "api");
 	x->reads = cf_api_is_read_only(kw_api_key(x->api)) && !x->traits.changes && !x->traits.may_block;
 	send_request(x, CF_A);
+	if (x->unsendable) {
+		cf_run_disconnect(&pair->runs[CF_A], x->actor);
+		return;
+	}
 	send_request(x, CF_B);
 	if (x->traits.may_block && !either_responds(pair, x->actor, kc_now_ms() + pair->setup.pace.settle_ms)) {
 		json_object_set_new(pair->blocked, x->actor,

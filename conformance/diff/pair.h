@@ -18,6 +18,7 @@ struct cf_pace {
 struct cf_pair_setup {
 	const struct cf_target *targets[CF_SIDES];
 	bool leader_epochs;	     /* both brokers number leader epochs from 0 */
+	bool messages;		     /* exact steps compare error messages */
 	bool one_leader;	     /* all partitions of a topic have one leader, so a request may name several */
 	atomic_bool *cluster_denied; /* an ACL has denied a step that needs rights on the cluster */
 	struct cf_pace pace;
@@ -51,11 +52,13 @@ struct cf_pair {
 };
 
 struct cf_step_traits {
-	const char *scope;  /* of struct cf_viewer */
-	bool may_block;	    /* until another actor does something */
-	bool changes;	    /* the broker's state, although its API only reads */
-	bool needs_cluster; /* rights on the cluster; without them, later sequences leave such steps out */
-	bool barrier;	    /* a read that waits for the effect of the step before */
+	const char *scope;	/* of struct cf_viewer */
+	bool may_block;		/* until another actor does something */
+	bool changes;		/* the broker's state, although its API only reads */
+	bool needs_cluster;	/* rights on the cluster; without them, later sequences leave such steps out */
+	bool barrier;		/* a read that waits for the effect of the step before */
+	bool exact;		/* of struct cf_viewer */
+	bool may_be_unsendable; /* it is left out if it cannot be encoded, or the guard blocks it */
 };
 
 void cf_pair_init(struct cf_pair *pair, const struct cf_pair_setup *setup, const char *run_name, size_t index);

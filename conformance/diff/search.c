@@ -2,10 +2,12 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/diff/findings.h"
+#include "conformance/diff/minimize.h"
 #include "conformance/report/causes.h"
 #include "conformance/report/overview.h"
 #include "conformance/run/actors/call.h"
@@ -23,18 +25,25 @@ enum {
 
 static const struct cf_pace searching = {20, 1500}, shrinking = {20, 150}, confirming = {250, 3000};
 
-bool cf_diff_goes_on(const struct cf_diff_limits *limits, int begun, int findings)
+static bool counts_requests(const struct cf_search *search)
+{
+	return search->generator.family == &cf_family_malformed;
+}
+
+static bool goes_on(const struct cf_diff_limits *limits, int begun, int findings)
 {
 	return begun < limits->count && findings < limits->max_findings && !*limits->stop &&
 	       kc_now_ms() < limits->deadline;
 }
 
-bool cf_diff_time_is_up(const struct cf_diff_limits *limits)
+/* Shrinking goes on for a while after the time limit. */
+static bool time_is_up(const struct cf_diff_limits *limits)
 {
 	return *limits->stop || kc_now_ms() - OVERTIME_MS > limits->deadline;
 }
 
-void cf_diff_progress(const struct cf_diff_limits *limits, int done, int findings, int64_t *shown_at)
+/* On a terminal, rewrites a status line; otherwise prints one every ten seconds. */
+static void show_progress(const struct cf_diff_limits *limits, int done, int findings, int64_t *shown_at)
 {
 	bool terminal = isatty(STDERR_FILENO);
 	int64_t now = kc_now_ms();
@@ -53,7 +62,7 @@ void cf_diff_progress(const struct cf_diff_limits *limits, int done, int finding
 	fputs(terminal ? "" : "\n", stderr);
 }
 
-void cf_diff_progress_end(void)
+static void end_progress(void)
 {
 	if (isatty(STDERR_FILENO))
 		fputs("\r\033[K", stderr);
@@ -85,6 +94,7 @@ static struct play *play_new(struct cf_search *search, struct cf_pace pace, cons
 	struct play *play = malloc(sizeof *play);
 	struct cf_pair_setup setup = {.targets = {search->targets[CF_A], search->targets[CF_B]},
 				      .leader_epochs = search->leader_epochs,
+				      .messages = search->compares_messages,
 				      .one_leader = search->one_leader,
 				      .cluster_denied = &search->cluster_denied,
 				      .pace = pace,
@@ -142,98 +152,30 @@ static struct play *reproduce(struct cf_search *search, struct cf_actions *actio
 
 /* ---- shrinking ---- */
 
-struct shrinker {
+struct suspect {
 	struct cf_search *search;
 	const char *cause;
 	struct cf_pace pace;
-	struct cf_actions best;
 	int plays;
 	int64_t deadline;
 };
 
-static size_t length(const struct cf_actions *actions)
+static bool recurs(void *arg, struct cf_actions *actions, json_t **mutation)
 {
-	return actions->v[actions->n - 1].steps;
-}
-
-static bool try_candidate(struct shrinker *s, struct cf_actions candidate)
-{
+	struct suspect *s = arg;
 	struct play *play;
+	size_t step;
 
-	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || cf_diff_time_is_up(&s->search->limits))
+	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || time_is_up(&s->search->limits))
 		return false;
-	play = reproduce(s->search, &candidate, s->pace, s->cause);
+	play = reproduce(s->search, actions, s->pace, s->cause);
+	if (!play)
+		return false;
+	step = (size_t)cf_integer(find_difference(play, s->cause), "step", 0);
+	if (mutation)
+		*mutation = json_incref(json_object_get(json_array_get(play->seq.pair.log, step), "mutation"));
 	play_free(play);
-	if (!play || length(&candidate) > length(&s->best))
-		return false;
-	s->best = candidate;
 	return true;
-}
-
-static bool remove_actions(struct shrinker *s, size_t chunk)
-{
-	bool smaller = false;
-
-	for (size_t at = 1; at + chunk < s->best.n;) {
-		struct cf_actions candidate = s->best;
-
-		candidate.n -= chunk;
-		memmove(&candidate.v[at], &candidate.v[at + chunk], (candidate.n - at) * sizeof *candidate.v);
-		if (try_candidate(s, candidate))
-			smaller = true;
-		else
-			at += chunk > 2 ? chunk : 1;
-	}
-	return smaller;
-}
-
-/* Most reads are beside the point, so they go all at once. */
-static void remove_reads(struct shrinker *s)
-{
-	struct cf_actions candidate = {.n = 0};
-
-	for (size_t i = 0; i < s->best.n; i++)
-		if (i == 0 || i == s->best.n - 1 || s->best.v[i].writes)
-			candidate.v[candidate.n++] = s->best.v[i];
-	if (candidate.n < s->best.n)
-		try_candidate(s, candidate);
-}
-
-/* Mutes an action's unusual choices: all at once, or else one by one. */
-static bool simplify_action(struct shrinker *s, size_t i)
-{
-	struct cf_actions candidate = s->best;
-	uint64_t unusual = candidate.v[i].unusual;
-	bool simpler = false;
-
-	candidate.v[i].muted = UINT64_MAX;
-	if (unusual && try_candidate(s, candidate))
-		return true;
-	for (uint64_t bit = 1; bit && (unusual & (unusual - 1)) && i < s->best.n; bit <<= 1) {
-		candidate = s->best;
-		candidate.v[i].muted |= bit;
-		if (s->best.v[i].unusual & bit)
-			simpler |= try_candidate(s, candidate);
-	}
-	return simpler;
-}
-
-static struct cf_actions shrink(struct cf_search *search, struct cf_actions actions, struct cf_pace pace,
-				const char *cause)
-{
-	struct shrinker s = {search, cause, pace, actions, 0, kc_now_ms() + SHRINK_MS};
-	bool smaller = true;
-
-	remove_reads(&s);
-	for (size_t chunk = s.best.n / 2; chunk > 2; chunk /= 2)
-		remove_actions(&s, chunk);
-	while (smaller) {
-		smaller = remove_actions(&s, 1);
-		for (size_t i = 0; i < s.best.n; i++)
-			smaller |= simplify_action(&s, i);
-		smaller = smaller || remove_actions(&s, 2);
-	}
-	return s.best;
 }
 
 /* ---- findings ---- */
@@ -265,7 +207,7 @@ static bool claim(struct cf_search *search, json_t *difference, int number)
 	pthread_mutex_lock(&search->lock);
 	finding = json_object_get(search->findings, cf_text(difference, "cause"));
 	claimed = !finding && search->found < search->limits.max_findings &&
-		  (search->found == 0 || !cf_diff_time_is_up(&search->limits));
+		  (search->found == 0 || !time_is_up(&search->limits));
 	if (claimed) {
 		finding = json_deep_copy(difference);
 		json_object_set_new(finding, "origin", json_sprintf("sequence %d", number));
@@ -285,7 +227,7 @@ static void describe(struct cf_search *search, const struct play *play, const ch
 	finding = json_object_get(search->findings, cause);
 	if (!cf_flag(finding, "confirmed")) {
 		search->found++;
-		cf_diff_progress_end();
+		end_progress();
 		fprintf(stderr, "found %s\n", cf_text(difference, "summary"));
 	}
 	json_object_update_new(finding, json_deep_copy(difference));
@@ -310,11 +252,15 @@ static void investigate(struct cf_search *search, struct cf_actions actions, con
 	}
 	describe(search, play, cause);
 	/* With short waits, shrinking can end at a sequence that only a slow broker fails. */
-	for (int attempt = 0; attempt < 2 && !cf_diff_time_is_up(&search->limits); attempt++) {
-		struct cf_actions small = shrink(search, actions, attempt == 0 ? shrinking : confirming, cause);
+	for (int attempt = 0; attempt < 2 && !time_is_up(&search->limits); attempt++) {
+		struct suspect suspect = {search, cause, attempt == 0 ? shrinking : confirming, 0,
+					  kc_now_ms() + SHRINK_MS};
+		struct cf_actions small = cf_actions_minimize(actions, recurs, &suspect);
+		json_t *mutation = small.v[small.n - 1].mutation;
 
 		play_free(play);
 		play = reproduce(search, &small, confirming, cause);
+		json_decref(mutation);
 		if (play) {
 			describe(search, play, cause);
 			break;
@@ -355,7 +301,20 @@ static void note_successes(struct cf_search *search, const struct cf_pair *pair)
 			json_object_set_new(search->succeeded, cf_text(entry, "api"), json_true());
 }
 
-static void account(struct cf_search *search, struct play *play, int number)
+static void drop_known(struct cf_known *known, const struct cf_pair *pair)
+{
+	for (size_t i = json_array_size(pair->differences); i-- > 0;) {
+		json_t *entry =
+			json_array_get(pair->log, (size_t)cf_integer(json_array_get(pair->differences, i), "step", 0));
+		json_t *mutation = json_object_get(entry, "mutation");
+
+		if (mutation &&
+		    cf_known_find(known, mutation, json_object_get(entry, "a"), json_object_get(entry, "b")))
+			json_array_remove(pair->differences, i);
+	}
+}
+
+static void account(struct cf_search *search, struct play *play, int number, const struct cf_actions *actions)
 {
 	const struct cf_pair *pair = &play->seq.pair;
 	bool troubled = pair->ending == CF_BROKE_OFF || pair->ending == CF_DIVERGED, lost[CF_SIDES];
@@ -376,23 +335,33 @@ static void account(struct cf_search *search, struct play *play, int number)
 	note_successes(search, pair);
 	if (*pair->left_behind && !lost[CF_B])
 		tally(search->left_behind, pair->left_behind);
+	drop_known(search->known, pair);
 	search->done++;
+	search->compared += counts_requests(search) ? play->seq.requests : 1;
+	/* Later sequences make up for the requests that were not sent, unless those might fail in the same way. */
+	if (counts_requests(search) && pair->ending != CF_BROKE_OFF)
+		search->planned -= (int)actions->n - 1 - play->seq.requests;
 	search->steps += json_array_size(pair->log);
-	cf_diff_progress(&search->limits, search->done, search->found, &search->shown_at);
+	show_progress(&search->limits, search->compared, search->found, &search->shown_at);
 	pthread_mutex_unlock(&search->lock);
 	if (lost[CF_A] || lost[CF_B])
 		json_array_clear(pair->differences);
 }
 
-/* The number of the next sequence, or 0. */
-static int take_sequence(struct cf_search *search)
+/* Draws the next sequence. Returns its number, or 0. */
+static int take_sequence(struct cf_search *search, struct cf_actions *actions)
 {
 	int number = 0;
 
 	pthread_mutex_lock(&search->lock);
-	if (cf_diff_goes_on(&search->limits, search->begun, search->found) && !search->lost[CF_A] &&
-	    !search->lost[CF_B] && (search->broken_off < GIVE_UP_AFTER || search->broken_off < search->done))
+	if (goes_on(&search->limits, search->planned, search->found) && !search->lost[CF_A] && !search->lost[CF_B] &&
+	    (search->broken_off < GIVE_UP_AFTER || search->broken_off < search->done)) {
 		number = ++search->begun;
+		*actions = cf_actions_draw(search->limits.seed, (uint64_t)number);
+		if (counts_requests(search))
+			actions->n = MIN(actions->n, (size_t)(search->limits.count - search->planned) + 1);
+		search->planned += counts_requests(search) ? (int)actions->n - 1 : 1;
+	}
 	pthread_mutex_unlock(&search->lock);
 	return number;
 }
@@ -400,16 +369,16 @@ static int take_sequence(struct cf_search *search)
 static void *work(void *arg)
 {
 	struct cf_search *search = arg;
+	struct cf_actions actions;
 	int number;
 
-	while ((number = take_sequence(search))) {
-		struct cf_actions actions = cf_actions_draw(search->limits.seed, (uint64_t)number);
+	while ((number = take_sequence(search, &actions))) {
 		struct play *play = play_new(search, searching, NULL);
 		json_t *difference;
 		size_t i;
 
 		cf_sequence_play(&play->seq, &actions);
-		account(search, play, number);
+		account(search, play, number, &actions);
 		json_array_foreach (play->seq.pair.differences, i, difference)
 			if (find_difference(play, cf_text(difference, "cause")) == difference &&
 			    claim(search, difference, number))
@@ -476,6 +445,8 @@ static int inspect_brokers(struct cf_search *search, struct kt_err *err)
 				"nothing can be compared: the two brokers have no version "
 				"of %s in common",
 				kw_api_name(apis[i]));
+	if (counts_requests(search) && !err->code)
+		cf_malformed_probe(&search->generator, &play->seq.pair);
 	json_decref(seen);
 	json_decref(spec);
 	cf_pair_undo(&play->seq.pair);
@@ -492,6 +463,7 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	cf_run_name_new(search->name);
 	search->findings = json_object();
 	search->absent = json_array();
+	search->generator.rejected_topics = json_object();
 	search->unfinished = json_object();
 	search->unconfirmed = json_object();
 	search->left_behind = json_object();
@@ -505,7 +477,7 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	while (started > 0)
 		pthread_join(threads[--started], NULL);
 	free(threads);
-	cf_diff_progress_end();
+	end_progress();
 	for (int side = 0; side < CF_SIDES; side++) {
 		struct kt_err unswept = {0};
 
@@ -538,6 +510,7 @@ void cf_search_fini(struct cf_search *search)
 	json_decref(search->succeeded);
 	json_decref(search->findings);
 	json_decref(search->absent);
+	json_decref(search->generator.rejected_topics);
 	json_decref(search->unfinished);
 	json_decref(search->unconfirmed);
 }

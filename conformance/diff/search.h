@@ -8,6 +8,7 @@
 #include <signal.h>
 
 #include "conformance/base/run_name.h"
+#include "conformance/diff/known.h"
 #include "conformance/diff/sequence.h"
 
 /* What ends a run of any family. */
@@ -19,19 +20,13 @@ struct cf_diff_limits {
 	const volatile sig_atomic_t *stop;
 };
 
-/* Whether a run that has done so much may go on. */
-bool cf_diff_goes_on(const struct cf_diff_limits *limits, int begun, int findings);
-/* Whether shrinking must end too. It goes on for a while after the time limit. */
-bool cf_diff_time_is_up(const struct cf_diff_limits *limits);
-/* On a terminal, rewrites a status line; otherwise prints one every ten seconds. `shown_at` is 0 at first. */
-void cf_diff_progress(const struct cf_diff_limits *limits, int done, int findings, int64_t *shown_at);
-void cf_diff_progress_end(void);
-
 struct cf_search {
 	const struct cf_target *targets[CF_SIDES];
 	struct cf_generator generator;
 	struct cf_diff_limits limits;
 	int jobs;
+	bool compares_messages;
+	struct cf_known *known;
 
 	/* The results; `lock` guards them while the search runs. */
 	pthread_mutex_t lock;
@@ -45,6 +40,7 @@ struct cf_search {
 	json_t *left_behind; /* and for what could not be deleted */
 	json_t *succeeded;   /* has the APIs that have succeeded on the target */
 	int begun, done, found, broken_off;
+	int planned, compared; /* in the unit of limits.count */
 	size_t steps, plays;
 	int64_t shown_at;
 	bool lost[CF_SIDES]; /* the broker stopped responding */

@@ -61,7 +61,8 @@ void cf_sequence_play(struct cf_sequence *seq, struct cf_actions *actions)
 		for (size_t k = i ? actions->v[i - 1].steps : 0; k < seq->action->steps; k++)
 			seq->action->writes |= !cf_flag(json_array_get(seq->pair.log, k), "reads");
 	}
-	family->end(seq);
+	if (family->end)
+		family->end(seq);
 	cf_pair_undo(&seq->pair);
 	free(seq->state);
 }

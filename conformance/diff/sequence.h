@@ -16,6 +16,7 @@ struct cf_action {
 	uint64_t muted;	  /* the calls that must return false */
 	bool writes;	  /* out: it had a step that is no read */
 	size_t steps;	  /* out: the length of the log after the action */
+	json_t *mutation; /* borrowed: a shrunk request that cf_family_malformed sends instead of the seed's, or NULL */
 };
 
 /* The first action prepares the sequence. */
@@ -38,7 +39,7 @@ struct cf_diff_family {
 	size_t state_size;
 	/* Returns the operations of this sequence, which end with a NULL function. */
 	const struct cf_operation *(*begin)(struct cf_sequence *seq);
-	void (*end)(struct cf_sequence *seq);
+	void (*end)(struct cf_sequence *seq); /* or NULL */
 };
 
 extern const struct cf_diff_family cf_family_writes, cf_family_configs, cf_family_fetch, cf_family_groups,
@@ -47,8 +48,15 @@ extern const struct cf_diff_family cf_family_writes, cf_family_configs, cf_famil
 struct cf_generator {
 	const struct cf_diff_family *family;
 	bool valid_only;
-	json_t *topic_configs; /* from `fakebroker --list topic-configs` */
+	json_t *topic_configs;	 /* from `fakebroker --list topic-configs` */
+	bool old_produce;	 /* both brokers serve Produce v0 to v2 */
+	json_t *rejected_topics; /* configs of mutation.h -> why a broker did not create such a topic */
 };
+
+/* This family is counted in requests. Its entries in a pair's log have the "mutation" (mutation.h) that led to them. */
+extern const struct cf_diff_family cf_family_malformed;
+/* Sets old_produce, and fills rejected_topics. */
+void cf_malformed_probe(struct cf_generator *generator, struct cf_pair *pair);
 
 struct cf_sequence {
 	struct cf_pair pair;
@@ -56,6 +64,7 @@ struct cf_sequence {
 	void *state; /* of the family, zeroed at first */
 	struct cf_action *action;
 	struct cf_dice dice;
+	int requests;	/* that cf_family_malformed has sent */
 	int draws;	/* calls of cf_unusual() in this action */
 	json_t *absent; /* names of the APIs and configs that were left out, because one broker lacks them */
 };

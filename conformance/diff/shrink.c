@@ -127,7 +127,6 @@ static void pass(struct shrinker *s)
 	struct path root = {.n = 0}, partitions = below(&root, "partitions", 0);
 
 	thin_out(s, &partitions, 1);
-	plainer(s, "topic", json_string("plain"));
 	plainer(s, "acks", json_integer(-1));
 	plainer(s, "version", json_integer(is_old(s) ? LAST_OLD : 12));
 	for (size_t p = 0; p < json_array_size(walk(s->best, &partitions)); p++) {

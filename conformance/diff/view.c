@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANY_API = -1, TOPIC_SOURCE = 1, NAME_SIZE = 320 };
+enum { ANY_API = -1, TOPIC_SOURCE = 1, NAME_SIZE = 320, TIME_DIGITS = 12 };
 
 enum treatment {
 	KEEP,
@@ -31,6 +31,7 @@ static const struct rule {
 	{"producerEpoch", EPOCH, "epoch", ANY_API},
 	{"memberEpoch", OPAQUE, "memberEpoch", ANY_API},
 	{"leaderEpoch", LEADER_EPOCH, NULL, ANY_API},
+	{"partitionLeaderEpoch", LEADER_EPOCH, NULL, ANY_API},
 	{"configSource", SOURCE, NULL, ANY_API},
 	{"timestamp", TIME, NULL, ANY_API},
 	{"logAppendTimeMs", SIGN, NULL, ANY_API},
@@ -65,7 +66,7 @@ bool cf_is_error_field(const char *field)
 
 bool cf_view_is_ordered(const char *field)
 {
-	return strcmp(field, "records") == 0 || strcmp(field, "headers") == 0;
+	return strcmp(field, "records") == 0 || strcmp(field, "headers") == 0 || strcmp(field, "appended") == 0;
 }
 
 json_t *cf_view_key(json_t *element)
@@ -181,25 +182,30 @@ static json_t *view_id(const struct walk *walk, struct rule rule, json_t *value,
 /* ---- values ---- */
 
 /* The text as a case writes it. */
-static json_t *view_text(const struct walk *walk, const char *text)
+static json_t *view_text(const struct walk *walk, const char *text, bool is_message)
 {
 	const char *prefix = json_string_value(walk->viewer->run->prefix);
-	size_t n = strlen(prefix), used = 0;
-	char *copy = malloc(2 * strlen(text) + sizeof "${run}");
+	char *copy = malloc(2 * strlen(text) + 1), *end = copy; /* no replacement more than doubles its text */
 	json_t *view;
 
 	if (!copy)
 		return NULL;
-	if (strncmp(text, prefix, n) == 0) {
-		used = (size_t)snprintf(copy, sizeof "${run}", "${run}");
-		text += n;
+	while (*text) {
+		size_t digits = is_message ? strspn(text, "0123456789") : 0;
+
+		if (strncmp(text, prefix, strlen(prefix)) == 0) {
+			end = stpcpy(end, "${run}");
+			text += strlen(prefix);
+		} else if (digits >= TIME_DIGITS) {
+			end = stpcpy(end, CF_BROKER_TIME);
+			text += digits;
+		} else {
+			if (*text == '$')
+				*end++ = '$';
+			*end++ = *text++;
+		}
 	}
-	for (; *text; text++) {
-		copy[used++] = *text;
-		if (*text == '$')
-			copy[used++] = '$';
-	}
-	view = json_stringn(copy, used);
+	view = json_stringn(copy, (size_t)(end - copy));
 	free(copy);
 	return view;
 }
@@ -309,7 +315,8 @@ static json_t *view_object(const struct walk *walk, json_t *object, bool top)
 				      : cf_is_listed(keys, name) && strcmp(name, "offset") != 0 &&
 						  strcmp(name, "producerId") != 0;
 
-		if ((!error || identifies || cf_is_error_field(name)) && !is_incidental(object, name))
+		if ((!error || walk->viewer->exact || identifies || cf_is_error_field(name)) &&
+		    !is_incidental(object, name))
 			json_object_set_new(view, name, view_value(walk, name, value, top));
 	}
 	drop_unsettled(view);
@@ -320,7 +327,13 @@ static json_t *view_object(const struct walk *walk, json_t *object, bool top)
 static json_t *view_value(const struct walk *walk, const char *field, json_t *value, bool top)
 {
 	struct rule rule = rule_for(walk->api, field);
+	bool is_message = cf_is_listed(" errorMessage batchIndexErrorMessage ", field);
 	json_int_t number = json_integer_value(value);
+
+	if (is_message)
+		rule.treatment = walk->viewer->messages ? KEEP : DROP;
+	else if (walk->viewer->exact && (rule.kind || strcmp(field, "recordErrors") == 0))
+		rule = (struct rule){.treatment = KEEP};
 
 	if (rule.treatment == DROP || (rule.treatment == LEADER_EPOCH && !walk->viewer->leader_epochs))
 		return NULL;
@@ -336,7 +349,7 @@ static json_t *view_value(const struct walk *walk, const char *field, json_t *va
 		return view_object(walk, value, false);
 	if (json_is_array(value))
 		return view_list(walk, field, value);
-	return json_is_string(value) ? view_text(walk, json_string_value(value)) : json_incref(value);
+	return json_is_string(value) ? view_text(walk, json_string_value(value), is_message) : json_incref(value);
 }
 
 json_t *cf_view(const struct cf_viewer *viewer, const struct cf_outcome *out)

@@ -24,6 +24,8 @@ struct cf_viewer {
 	const char *scope;	       /* the group or transactional id within which epochs count */
 	size_t step;		       /* its number, from 1 */
 	bool leader_epochs;	       /* both brokers number leader epochs from 0 */
+	bool exact;		       /* keep producer ids, record errors and all fields of a rejected element */
+	bool messages;		       /* keep error messages, without the times in them */
 };
 
 /* Returns {"connection", "answered", "body", "new"}. "new" maps a variable to the field that introduces it; such

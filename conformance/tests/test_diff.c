@@ -58,8 +58,8 @@ static uint32_t crc_of(uint64_t seed, bool old)
 static void a_seed_is_the_same_everywhere(void **state)
 {
 	(void)state;
-	assert_int_equal(crc_of(1, false), 0x74c6c111);
-	assert_int_equal(crc_of(1, true), 0xaeb1d5e0);
+	assert_int_equal(crc_of(1, false), 0x3a09761d);
+	assert_int_equal(crc_of(1, true), 0xf4ccfb0d);
 }
 
 static bool can_be_encoded(json_t *mutation)
@@ -78,25 +78,20 @@ static bool can_be_encoded(json_t *mutation)
 	return ok;
 }
 
-/* Nearly all can be sent, most of them are wrong in some way, and every kind of topic has its turn. */
+/* Nearly all can be sent. */
 static void mutations_are_of_use(void **state)
 {
 	struct cf_dice dice = {1};
-	int sendable = 0, kinds[16] = {0};
+	int sendable = 0;
 
 	(void)state;
 	for (int i = 0; i < 1000; i++) {
 		json_t *mutation = cf_mutation(&dice, NOW_MS, false);
 
 		sendable += can_be_encoded(mutation);
-		for (int k = 0; cf_diff_topics[k].kind; k++)
-			kinds[k] += strcmp(json_string_value(json_object_get(mutation, "topic")),
-					   cf_diff_topics[k].kind) == 0;
 		json_decref(mutation);
 	}
 	assert_in_range(sendable, 800, 1000);
-	for (int k = 0; cf_diff_topics[k].kind; k++)
-		assert_true(kinds[k] > 20);
 }
 
 static bool has_magic(json_t *mutation, int64_t magic)
@@ -189,11 +184,11 @@ static bool differs(void *arg, json_t *mutation)
 
 static void what_makes_no_difference_is_left_out(void **state)
 {
-	json_t *large = quoted("{'topic': 'gzip', 'version': 9, 'acks': 1, 'partitions': [{'index': 0, 'batches': "
+	json_t *large = quoted("{'version': 9, 'acks': 1, 'partitions': [{'index': 0, 'batches': "
 			       "[{'records': [{'key': 'k'}], 'codec': 'zstd'}]}, {'index': 1, 'batches': [{'records': "
 			       "[{}, {'key': 'k', 'value': 'v', 'headers': [{'key': 'h', 'value': 'x'}]}, {}], "
 			       "'count': 9, 'edits': [{'edit': 'flip-bit', 'at': 3, 'bit': 1}]}]}]}");
-	json_t *least = quoted("{'topic': 'plain', 'version': 12, 'acks': -1, 'partitions': [{'index': 1, 'batches': "
+	json_t *least = quoted("{'version': 12, 'acks': -1, 'partitions': [{'index': 1, 'batches': "
 			       "[{'records': [{'headers': [{'key': 'h', 'value': 'x'}]}]}]}]}"), *small;
 	int asked = 0;
 
@@ -218,10 +213,10 @@ static void what_makes_no_difference_is_left_out(void **state)
 /* A message stays one, and what has a time keeps it: both sides must get the same. */
 static void an_old_request_stays_old(void **state)
 {
-	json_t *large = quoted("{'topic': 'gzip', 'version': 1, 'acks': 1, 'partitions': [{'index': 0, 'batches': "
+	json_t *large = quoted("{'version': 1, 'acks': 1, 'partitions': [{'index': 0, 'batches': "
 			       "[{'magic': 1, 'records': [{'key': 'k', 'timestamp': 5, 'offset': 3, 'headers': [{}]}], "
 			       "'codec': 'lz4'}]}]}");
-	json_t *least = quoted("{'topic': 'plain', 'version': 2, 'acks': -1, 'partitions': [{'index': 0, 'batches': "
+	json_t *least = quoted("{'version': 2, 'acks': -1, 'partitions': [{'index': 0, 'batches': "
 			       "[{'magic': 1, 'records': [{'timestamp': 5, 'headers': [{}]}]}]}]}"), *small;
 	int asked = 0;
 

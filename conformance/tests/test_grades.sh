@@ -108,7 +108,7 @@ target=$bootstrap
 rule CreateTopics '"fields": {"topics.configs.name": "min.cleanable.dirty.ratio"}' '{"error": "INVALID_CONFIG"}'
 start --port 0 --mutant records.crc-unchecked || exit 1
 expect 1 'diff goes on without a rejected config' "$c" diff --a "$bootstrap" --b "$target" --seed 1 --count 40
-says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: .* returned INVALID_CONFIG'
+says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: target: .* INVALID_CONFIG'
 
 expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'produce.*'
 holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "conformance/run/consumed.h"
+#include "conformance/run/stored.h"
 #include "conformance/run/verbs/verbs.h"
 
 const struct cf_arg cf_args_receive[] = {
@@ -9,6 +10,7 @@ const struct cf_arg cf_args_receive[] = {
 	{"waitMs", CF_ARG_INT, false,
 	 "time to wait for the response, in ms; if none arrives, the request stays pending"},
 	CF_DECODE_ARG,
+	CF_STORED_ARG,
 	{0},
 };
 
@@ -30,7 +32,9 @@ int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	}
 	link = oldest->request.link;
 	cf_request_receive(&oldest->request, out, err);
-	if (cf_flag(args, "decode"))
+	if (cf_flag(args, "stored"))
+		cf_outcome_list_batches(out);
+	else if (cf_flag(args, "decode"))
 		cf_outcome_consume(out);
 	cf_outcome_select(out, "%s", cf_text(args, "at"));
 	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof *oldest);

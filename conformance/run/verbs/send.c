@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "conformance/run/consumed.h"
+#include "conformance/run/stored.h"
 #include "conformance/run/verbs/verbs.h"
 
 const struct cf_arg cf_args_send[] = {
@@ -16,9 +17,11 @@ const struct cf_arg cf_args_send[] = {
 	{"groupId", CF_ARG_STR, false, "the group whose coordinator gets the request"},
 	{"other", CF_ARG_BOOL, false, "true: send the request to a broker other than the leader or coordinator"},
 	{"await", CF_ARG_BOOL, false, "false: do not wait for the response; a later `receive` step reads it"},
+	{"oneWay", CF_ARG_BOOL, false, "true: no response is due, as for Produce with acks=0"},
 	{"waitMs", CF_ARG_INT, false, "time to wait for the response, in ms; if none arrives, the request stays "
 				      "pending"},
 	CF_DECODE_ARG,
+	CF_STORED_ARG,
 	{"adapt", CF_ARG_BOOL, false, "true: omit the fields of \"body\" that do not exist in the API version that "
 				      "is sent"},
 	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
@@ -60,11 +63,17 @@ static int exchange(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 {
 	struct cf_request request = {0};
 
-	if (cf_send(run, args, &request, err) == 0 &&
-	    (json_is_false(json_object_get(args, "await")) || cf_request_is_held(&request, args)))
+	if (cf_send(run, args, &request, err) == 0 && cf_flag(args, "oneWay")) {
+		cf_request_skip(&request, out);
+		cf_request_fini(&request);
+		return 0;
+	}
+	if (!err->code && (json_is_false(json_object_get(args, "await")) || cf_request_is_held(&request, args)))
 		return leave_pending(run, &request, out, err);
 	cf_request_receive(&request, out, err);
-	if (cf_flag(args, "decode"))
+	if (cf_flag(args, "stored"))
+		cf_outcome_list_batches(out);
+	else if (cf_flag(args, "decode"))
 		cf_outcome_consume(out);
 	cf_outcome_select(out, "%s", cf_text(args, "at"));
 	return err->code;

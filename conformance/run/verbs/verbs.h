@@ -7,6 +7,7 @@
 #define CF_VERSION_ARG {"version", CF_ARG_VERSION, false, "API version: a number, \"latest\" or {\"min\", \"max\"}"}
 #define CF_DECODE_ARG {"decode", CF_ARG_BOOL, false, \
 		       "true: decode a Fetch response into the records that a consumer receives"}
+#define CF_STORED_ARG {"stored", CF_ARG_BOOL, false, "true: decode a Fetch response into the batches as stored"}
 
 /* X(name, function, expectation needed, help) */
 #define CF_VERBS(X)                                                                                              \
