@@ -1,6 +1,7 @@
 /* The request path: decode, match a rule, call the backend, respond. rules/inject.c takes a matched request through the
  * last two stages, with the actions of its rule in between. */
 #include "fakebroker/api/handlers.h"
+#include "fakebroker/api/share.h"
 #include "fakebroker/request/parse.h"
 #include "fakebroker/request/respond.h"
 #include "fakebroker/request/sasl.h"
@@ -20,6 +21,8 @@ enum fb_outcome fb_dispatch(void *arg, struct fb_conn *conn, struct fb_frame *fr
 	}
 	req->watched = fb_node_watched(req->node);
 	outcome = fb_request_parse(req);
+	if (outcome == FB_REPLY && req->api->key == KW_API_ShareFetch && !fb_share_fetch_expand(req))
+		outcome = FB_CLOSE;
 	if (outcome != FB_REPLY) {
 		fb_request_free(req);
 		return outcome;

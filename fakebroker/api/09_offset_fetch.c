@@ -75,7 +75,7 @@ static int16_t check_member(const struct fb_group *group, const group_query *que
 {
 	const struct fb_member *member;
 
-	if (!group || group->type == FB_GROUP_CLASSIC || (query->memberId.n < 0 && query->memberEpoch < 0))
+	if (!group || group->type != FB_GROUP_CONSUMER || (query->memberId.n < 0 && query->memberEpoch < 0))
 		return 0;
 	member = fb_member_find(group, query->memberId);
 	if (!member)

@@ -1,4 +1,5 @@
-/* FindCoordinator (10): that of a group or a transactional id is one of our brokers; share groups have none here. */
+/* FindCoordinator (10): that of a group or a transactional id is one of our brokers. There is no share coordinator,
+ * which only brokers ask for. */
 #include "fakebroker/cluster/on_demand.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/request/request.h"
@@ -24,7 +25,7 @@ static const char *message_of(const struct fb_request *req, int8_t type, int16_t
 	case 0:
 		return req->version < FIRST_BATCHED ? "NONE" : "";
 	case KW_ERR_COORDINATOR_NOT_AVAILABLE:
-		return type == SHARE ? "This broker does not support share groups."
+		return type == SHARE ? "This broker has no share coordinator."
 				     : "The coordinator is not available.";
 	default:
 		return "This most likely occurs because of a request being malformed by the client library or the "

@@ -17,6 +17,8 @@ static int16_t join(struct fb_request *req, struct fb_group_call *call, struct f
 		return KW_ERR_UNKNOWN_MEMBER_ID;
 	if (!*group && !(*group = fb_group_new(call->groups, body->groupId)))
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
+	if ((*group)->type == FB_GROUP_SHARE)
+		return KW_ERR_INCONSISTENT_GROUP_PROTOCOL;
 	if ((*group)->type == FB_GROUP_CONSUMER) {
 		if ((*group)->members)
 			return fb_migration_join(call, *group, body, req->response);

@@ -10,6 +10,8 @@ static int16_t leave(struct fb_group *group, struct kw_str id, struct kw_str ins
 	struct fb_member *member = NULL;
 	int16_t error = 0;
 
+	if (group && group->type == FB_GROUP_SHARE)
+		return KW_ERR_UNKNOWN_MEMBER_ID;
 	if (group)
 		member = id.n == 0 ? fb_member_find_static(group, instance_id) : fb_member_find_reserved(group, id);
 	if (!member)

@@ -21,13 +21,14 @@ static bool keys(struct fb_request *req, struct kw_ApiVersionsResponse *response
 		struct kw_ApiVersionsResponse_ApiVersion *out = &response->apiKeys.v[n];
 		struct fb_api_versions versions = fb_api_versions_advertised(req, api);
 
-		if (!(api->listeners & side(req)))
+		if (!(api->listeners & side(req)) || versions.max < 0)
 			continue;
 		n++;
 		out->apiKey = api->key;
 		out->minVersion = versions.advertised_min;
 		out->maxVersion = versions.max;
 	}
+	response->apiKeys.n = n;
 	return true;
 }
 

@@ -35,7 +35,7 @@ static void delete_topic(struct fb_request *req, struct fb_group *group,
 
 static int16_t check_group(const struct fb_group *group)
 {
-	if (!group)
+	if (!group || group->type == FB_GROUP_SHARE)
 		return KW_ERR_GROUP_ID_NOT_FOUND;
 	return !fb_group_is_empty(group) && !kw_str_is(group->protocol_type, FB_CONSUMER_PROTOCOL)
 		       ? KW_ERR_NON_EMPTY_GROUP

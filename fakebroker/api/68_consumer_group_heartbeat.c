@@ -6,11 +6,6 @@
 
 enum { FIRST_WITH_CLIENT_MEMBER_ID = 1 };
 
-static bool is_blank(struct kw_str s)
-{
-	return s.n >= 0 && fb_trim(s).n == 0;
-}
-
 static const char *check_join_fields(const struct kw_ConsumerGroupHeartbeatRequest *body)
 {
 	if (body->rebalanceTimeoutMs == -1)
@@ -25,13 +20,14 @@ static const char *check_join_fields(const struct kw_ConsumerGroupHeartbeatReque
 /* NULL, or the message of INVALID_REQUEST. */
 static const char *check_fields(const struct kw_ConsumerGroupHeartbeatRequest *body, int version)
 {
-	if (is_blank(body->memberId) && (version >= FIRST_WITH_CLIENT_MEMBER_ID || body->memberEpoch != FB_EPOCH_JOIN))
+	if (fb_is_blank(body->memberId) &&
+	    (version >= FIRST_WITH_CLIENT_MEMBER_ID || body->memberEpoch != FB_EPOCH_JOIN))
 		return "MemberId can't be empty.";
-	if (is_blank(body->groupId))
+	if (fb_is_blank(body->groupId))
 		return "GroupId can't be empty.";
-	if (is_blank(body->instanceId))
+	if (fb_is_blank(body->instanceId))
 		return "InstanceId can't be empty.";
-	if (is_blank(body->rackId))
+	if (fb_is_blank(body->rackId))
 		return "RackId can't be empty.";
 	if (body->memberEpoch == FB_EPOCH_STATIC_LEAVE && body->instanceId.n < 0)
 		return "InstanceId can't be null.";

@@ -1,5 +1,12 @@
 #include "fakebroker/api/group.h"
 
+#include "fakebroker/config/parse.h"
+
+bool fb_is_blank(struct kw_str s)
+{
+	return s.n >= 0 && fb_trim(s).n == 0;
+}
+
 struct fb_group_call fb_group_call_of(struct fb_request *req)
 {
 	return (struct fb_group_call){

@@ -5,6 +5,9 @@
 #include "fakebroker/group/state.h"
 #include "fakebroker/request/request.h"
 
+/* Is a field empty or all white space? A null one is not. */
+bool fb_is_blank(struct kw_str s);
+
 /* The call for a request. Takes no lock. */
 struct fb_group_call fb_group_call_of(struct fb_request *req);
 /* The same after locking the cluster for reading, and the groups. */

@@ -27,6 +27,8 @@ static json_t *apis(const struct source *from)
 		struct fb_api_versions range = fb_api_versions_in(from->release, api);
 		char versions[32], listeners[32];
 
+		if (range.max < 0)
+			continue;
 		snprintf(versions, sizeof versions, "%d-%d", range.min, range.max);
 		snprintf(listeners, sizeof listeners, "%s%s%s", api->listeners & FB_ON_BROKER ? "broker" : "",
 			 api->listeners == (FB_ON_BROKER | FB_ON_CONTROLLER) ? " " : "",

@@ -43,6 +43,8 @@ struct kw_str fb_trim(struct kw_str text);
 bool fb_parse_long(struct kw_str text, int64_t min, int64_t max, int64_t *l);
 /* Java's Double.parseDouble, without hexadecimal numbers. */
 bool fb_parse_double(struct kw_str text, double *d);
+/* The age in "by_duration:PT1H", a value of share.auto.offset.reset. False for any other text. */
+bool fb_parse_by_duration(struct kw_str text, int64_t *ms);
 /* Java's Double.toString. Returns out. */
 char *fb_double_text(double d, char out[FB_DOUBLE_TEXT]);
 /* Splits at commas, dropping white space on either side of each; "" has no parts. NULL when memory is exhausted. */

@@ -364,7 +364,10 @@ static bool duration_part(struct kw_str text, int32_t *i, char unit, double seco
 		digits(text, &at);
 		if (at - fraction > 9)
 			return false;
-		v += at > fraction ? 0.5 : 0;      /* how much does not matter, only its sign does */
+		for (int32_t k = fraction, scale = 1; k < at; k++) {
+			scale *= 10;
+			v += (double)(text.s[k] - '0') / scale;
+		}
 	}
 	if (at >= text.n || toupper((uint8_t)text.s[at]) != unit)
 		return false;
@@ -374,7 +377,7 @@ static bool duration_part(struct kw_str text, int32_t *i, char unit, double seco
 }
 
 /* java.time.Duration.parse: is text a duration that is not negative? */
-static bool duration(struct kw_str text)
+static bool duration(struct kw_str text, double *seconds)
 {
 	bool minus = text.n > 0 && text.s[0] == '-', any = false, time = false;
 	int32_t i = minus || (text.n > 0 && text.s[0] == '+');
@@ -391,19 +394,30 @@ static bool duration(struct kw_str text)
 		if (!time)
 			return false;
 	}
-	return (any || time) && i == text.n && (minus ? -sum : sum) >= 0;
+	*seconds = minus ? -sum : sum;
+	return (any || time) && i == text.n && *seconds >= 0;
+}
+
+bool fb_parse_by_duration(struct kw_str text, int64_t *ms)
+{
+	static const char by[] = "by_duration:";
+	int32_t n = (int32_t)strlen(by);
+	double seconds;
+
+	if (text.n <= n || memcmp(text.s, by, (size_t)n) != 0 ||
+	    !duration((struct kw_str){text.s + n, text.n - n}, &seconds))
+		return false;
+	*ms = seconds * 1000 < (double)INT64_MAX ? (int64_t)(seconds * 1000) : INT64_MAX;
+	return true;
 }
 
 /* Source: ShareGroupAutoOffsetResetStrategy.Validator. */
 static bool check_offset_reset(const struct call *call)
 {
-	static const char by[] = "by_duration:";
 	struct kw_str s = call->value->null ? KW_NULL_STR : call->value->s;
-	int32_t n = (int32_t)strlen(by);
+	int64_t ms;
 
-	if (kw_str_is(s, "latest") || kw_str_is(s, "earliest"))
-		return true;
-	if (s.n > n && memcmp(s.s, by, (size_t)n) == 0 && duration((struct kw_str){s.s + n, s.n - n}))
+	if (kw_str_is(s, "latest") || kw_str_is(s, "earliest") || fb_parse_by_duration(s, &ms))
 		return true;
 	return refuse(call, s, "Invalid value `%.*s` for configuration %s. The value must be either 'earliest', "
 		"'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.", FB_STR(s), call->def->name);

@@ -74,6 +74,8 @@ static int16_t check_consumer(const struct fb_group *group, const struct fb_comm
 
 static int16_t check_committer(const struct fb_group *group, const struct fb_commit *commit)
 {
+	if (group && group->type == FB_GROUP_SHARE)
+		return KW_ERR_GROUP_ID_NOT_FOUND;
 	if (commit->epoch < 0 && (!group || fb_group_is_empty(group)))
 		return 0;
 	if (!group)

@@ -257,20 +257,6 @@ static bool compute_target(const struct fb_group_call *call, struct fb_member *m
 	return true;
 }
 
-static bool resolve_subscriptions(struct fb_group *group, bool *changed)
-{
-	uint64_t version = group->groups->cluster->topics_version;
-
-	if (group->topics_version == version)
-		return true;
-	group->owners = NULL;
-	FB_HASH_EACH (member, group->members)
-		if (!fb_member_resolve(member, changed))
-			return false;
-	group->topics_version = version;
-	return true;
-}
-
 /* ---- reconciliation ---- */
 
 static bool is_released(const struct fb_group *group, const struct fb_partition_id *id)
@@ -335,7 +321,7 @@ bool fb_consumer_advance(const struct fb_group_call *call, struct fb_member *mem
 	bool changed = resubscribed;
 
 	*reassigned = false;
-	if ((resubscribed && !fb_member_resolve(member, &changed)) || !resolve_subscriptions(group, &changed))
+	if ((resubscribed && !fb_member_resolve(member, &changed)) || !fb_group_resolve_all(group, &changed))
 		return false;
 	if (changed || group->epoch == 0)
 		group->epoch++;

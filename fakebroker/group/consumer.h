@@ -29,7 +29,7 @@ bool fb_consumer_advance(const struct fb_group_call *call, struct fb_member *mem
 			 const struct fb_partition_set *owned, bool *reassigned);
 /* Would fb_consumer_advance() change the member's epoch or partitions? */
 bool fb_consumer_can_advance(const struct fb_member *member);
-/* Restarts the member's session timer. */
+/* Restarts the member's session timer. This and fb_consumer_remove() serve share groups too. */
 void fb_consumer_touch(struct fb_member *member);
 /* Removes the member unless it advances within its rebalance timeout. A running deadline is kept. */
 void fb_consumer_set_deadline(struct fb_member *member);

@@ -13,15 +13,6 @@ struct heartbeat {
 	const struct fb_partition_set *owned; /* NULL: not reported */
 };
 
-/* A broker config "group.NAME", unless the group has its own config NAME. */
-static int32_t group_setting(const struct heartbeat *beat, const char *name)
-{
-	const struct fb_group_call *call = beat->call;
-
-	return (int32_t)fb_configs_long(call->groups->cluster->configs, FB_GROUP, beat->group->id, call->node,
-					name + strlen("group."), fb_group_config(call, name, 0));
-}
-
 static int16_t open_group(struct heartbeat *beat)
 {
 	struct kw_str id = beat->request->groupId;
@@ -30,7 +21,7 @@ static int16_t open_group(struct heartbeat *beat)
 
 	if (error || (beat->group && beat->group->type == FB_GROUP_CONSUMER))
 		return error;
-	if (epoch != FB_EPOCH_JOIN && beat->group)
+	if (beat->group && (epoch != FB_EPOCH_JOIN || beat->group->type == FB_GROUP_SHARE))
 		return fb_group_reject(beat->call, KW_ERR_GROUP_ID_NOT_FOUND, "Group %.*s is not a consumer group.",
 				       FB_STR(id));
 	if (epoch != FB_EPOCH_JOIN)
@@ -141,7 +132,7 @@ static bool update_member(const struct heartbeat *beat, bool *changed)
 	struct fb_member *member = beat->member;
 
 	member->nprotocols = 0;
-	member->session_ms = group_setting(beat, "group.consumer.session.timeout.ms");
+	member->session_ms = fb_group_setting(beat->call, beat->group->id, "group.consumer.session.timeout.ms");
 	if (request->rebalanceTimeoutMs != -1)
 		member->rebalance_ms = request->rebalanceTimeoutMs;
 	*changed = (request->subscribedTopicRegex.n >= 0 && !kw_str_eq(request->subscribedTopicRegex, member->regex)) ||
@@ -192,7 +183,8 @@ static int16_t advance(struct heartbeat *beat)
 	}
 	beat->response->memberId = kw_str_dup(beat->call->arena, beat->member->id);
 	beat->response->memberEpoch = beat->member->epoch;
-	beat->response->heartbeatIntervalMs = group_setting(beat, "group.consumer.heartbeat.interval.ms");
+	beat->response->heartbeatIntervalMs =
+		fb_group_setting(beat->call, beat->group->id, "group.consumer.heartbeat.interval.ms");
 	if (reassigned || is_full_request(beat->request))
 		beat->response->assignment = export_assignment(beat);
 	return 0;

@@ -4,10 +4,12 @@
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/group/classic.h"
 #include "fakebroker/group/offsets.h"
+#include "fakebroker/group/share_partition.h"
+#include "fakebroker/group/share_sessions.h"
 
 enum { MS_PER_MINUTE = 60000 };
 
-/* Expires offsets, then deletes the groups that have nothing left. */
+/* Expires offsets, then deletes the groups that have nothing left. Share groups never expire. */
 static void clean_up(void *arg)
 {
 	struct fb_groups *groups = arg;
@@ -15,7 +17,7 @@ static void clean_up(void *arg)
 
 	FB_HASH_EACH (group, groups->table) {
 		fb_offsets_expire(group, retention_ms);
-		if (!group->offsets && !group->members && !group->reserved)
+		if (group->type != FB_GROUP_SHARE && !group->offsets && !group->members && !group->reserved)
 			fb_group_delete(group);
 	}
 	fb_groups_after(groups, &groups->cleanup,
@@ -27,6 +29,7 @@ static void delete_all(struct fb_groups *groups)
 {
 	FB_HASH_EACH (group, groups->table)
 		fb_group_delete(group);
+	fb_share_sessions_clear(groups);
 }
 
 /* ---- events of the cluster ---- */
@@ -47,12 +50,17 @@ static void on_marker(struct fb_cluster *cluster, const struct fb_partition *par
 
 static void on_leader_changed(const struct fb_cluster *cluster, const struct fb_partition *partition)
 {
-	if (strcmp(partition->topic->name, FB_OFFSETS_TOPIC) != 0)
-		return;
+	bool coordinates = strcmp(partition->topic->name, FB_OFFSETS_TOPIC) == 0;
+
 	fb_groups_lock(cluster->groups);
-	FB_HASH_EACH (group, cluster->groups->table)
-		if (fb_group_partition(cluster, group->id) == partition)
+	FB_HASH_EACH (group, cluster->groups->table) {
+		struct fb_share_partition *share = fb_share_find(group, partition);
+
+		if (share && share->loaded_by != partition->leader)
+			fb_share_unload(share);
+		if (coordinates && fb_group_partition(cluster, group->id) == partition)
 			fb_group_reload(group);
+	}
 	fb_groups_unlock(cluster->groups);
 }
 
@@ -61,10 +69,12 @@ static void on_topic_deleting(struct fb_cluster *cluster, const struct fb_topic 
 	fb_groups_lock(cluster->groups);
 	if (strcmp(topic->name, FB_OFFSETS_TOPIC) == 0)
 		delete_all(cluster->groups);
-	FB_HASH_EACH (group, cluster->groups->table)
+	FB_HASH_EACH (group, cluster->groups->table) {
+		fb_share_remove(group, topic);
 		FB_HASH_EACH (offset, group->offsets)
 			if (offset->partition->topic == topic)
 				fb_offset_remove(offset);
+	}
 	fb_groups_unlock(cluster->groups);
 }
 
@@ -153,6 +163,12 @@ int fb_groups_rebalance(struct fb_cluster *cluster, struct kw_str id, struct kt_
 	}
 	leave(cluster);
 	return code;
+}
+
+void fb_groups_disconnect(struct fb_cluster *cluster, int32_t node, uint64_t connection, struct kw_str share_group)
+{
+	fb_share_sessions_disconnect(enter(cluster), node, connection, share_group);
+	leave(cluster);
 }
 
 void fb_groups_clear(struct fb_cluster *cluster)

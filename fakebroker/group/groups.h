@@ -25,6 +25,8 @@ int64_t fb_groups_committed(struct fb_cluster *cluster, struct kw_str id, struct
 /* Classic members must rejoin; KIP-848 members must revoke their partitions and get them back in a new epoch.
  * 0, or KT_EUNKNOWN if the group does not exist or has no members. */
 int fb_groups_rebalance(struct fb_cluster *cluster, struct kw_str id, struct kt_err *err);
+/* Ends the share sessions of a closed connection. share_group is the group of the last one that it opened. */
+void fb_groups_disconnect(struct fb_cluster *cluster, int32_t node, uint64_t connection, struct kw_str share_group);
 /* Drops all groups with their members and offsets. */
 void fb_groups_clear(struct fb_cluster *cluster);
 

@@ -1,5 +1,6 @@
 #include "fakebroker/group/offsets.h"
 
+#include "fakebroker/group/share_partition.h"
 #include "fakebroker/group/subscription.h"
 
 struct fb_pending_offset {
@@ -164,5 +165,6 @@ void fb_group_delete(struct fb_group *group)
 {
 	FB_HASH_EACH (offset, group->offsets)
 		fb_offset_remove(offset);
+	fb_share_remove(group, NULL);
 	fb_group_free(group);
 }

@@ -42,6 +42,12 @@ int64_t fb_group_config(const struct fb_group_call *call, const char *name, int6
 	return fb_configs_long(call->groups->cluster->configs, FB_BROKER, KW_NULL_STR, call->node, name, fallback);
 }
 
+int32_t fb_group_setting(const struct fb_group_call *call, struct kw_str group_id, const char *name)
+{
+	return (int32_t)fb_configs_long(call->groups->cluster->configs, FB_GROUP, group_id, call->node,
+					name + strlen("group."), fb_group_config(call, name, 0));
+}
+
 int16_t fb_group_reject(struct fb_group_call *call, int16_t error, const char *format, ...)
 {
 	va_list args;
@@ -159,7 +165,9 @@ bool fb_group_is_empty(const struct fb_group *group)
 
 const char *fb_group_type_name(const struct fb_group *group)
 {
-	return group->type == FB_GROUP_CLASSIC ? "classic" : "consumer";
+	static const char *const names[] = {"classic", "consumer", "share"};
+
+	return names[group->type];
 }
 
 const char *fb_group_state_name(const struct fb_group *group)
@@ -170,6 +178,8 @@ const char *fb_group_state_name(const struct fb_group *group)
 		return classic[group->state];
 	if (!group->members)
 		return "Empty";
+	if (group->type == FB_GROUP_SHARE)
+		return "Stable";
 	if (group->epoch > group->assignment_epoch)
 		return "Assigning";
 	FB_HASH_EACH (member, group->members)

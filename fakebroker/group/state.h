@@ -1,4 +1,4 @@
-/* Groups and members: the state that both rebalance protocols share.
+/* Groups and members: the state that all types of group have in common.
  *
  * Everything in group/ except groups.h runs under the cluster's lock and between fb_groups_lock() and
  * fb_groups_unlock(). Lock order: cluster, transactions, partition, groups. Functions that return int16_t return 0 or a
@@ -17,7 +17,7 @@
 
 #define FB_CONSUMER_PROTOCOL "consumer"
 
-enum fb_group_type { FB_GROUP_CLASSIC, FB_GROUP_CONSUMER };
+enum fb_group_type { FB_GROUP_CLASSIC, FB_GROUP_CONSUMER, FB_GROUP_SHARE };
 enum fb_classic_state { FB_EMPTY, FB_PREPARING_REBALANCE, FB_COMPLETING_REBALANCE, FB_STABLE };
 enum { FB_EPOCH_JOIN = 0, FB_EPOCH_LEAVE = -1, FB_EPOCH_STATIC_LEAVE = -2 };
 
@@ -41,7 +41,7 @@ struct fb_member {
 	bool joining, syncing; /* its JoinGroup or SyncGroup is blocked */
 	bool synced;	       /* it sent SyncGroup in this generation */
 
-	/* In a consumer group. */
+	/* In a consumer group. A share group uses the epochs, `resolved` and `assigned`. */
 	int32_t epoch, previous_epoch;
 	struct kw_str regex, assignor;
 	struct fb_partition_set resolved; /* the last partition of each subscribed topic that exists */
@@ -62,7 +62,8 @@ struct fb_group {
 	struct fb_member *members, *reserved; /* by id, oldest first */
 	struct fb_member *statics;	      /* by instance id */
 	struct fb_offset *offsets;
-	char common_protocol[32]; /* one that all classic members are known to support, or "" */
+	struct fb_share_partition *shares; /* in place of offsets, in a share group */
+	char common_protocol[32];	   /* one that all classic members are known to support, or "" */
 
 	/* Classic groups. */
 	enum fb_classic_state state;
@@ -92,6 +93,7 @@ struct fb_groups {
 	pthread_mutex_t lock;
 	struct fb_group_memory memory;
 	struct fb_group *table;
+	struct fb_share_session *share_sessions;
 	struct fb_pending_offset *pending; /* offsets of open transactions */
 	uint64_t commits;		   /* numbers the commits */
 	struct fb_timers timers;
@@ -119,6 +121,8 @@ void fb_groups_unlock(struct fb_groups *groups);
 void fb_groups_after(struct fb_groups *groups, struct fb_timer *timer, int64_t ms, void (*fire)(void *), void *arg);
 /* A broker config of the node that handles the call. */
 int64_t fb_group_config(const struct fb_group_call *call, const char *name, int64_t fallback);
+/* A broker config "group.NAME", unless the group has its own config NAME. */
+int32_t fb_group_setting(const struct fb_group_call *call, struct kw_str group_id, const char *name);
 /* Sets call->message and returns error. */
 int16_t fb_group_reject(struct fb_group_call *call, int16_t error, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

@@ -148,6 +148,20 @@ bool fb_member_resolve(struct fb_member *member, bool *changed)
 	return ok;
 }
 
+bool fb_group_resolve_all(struct fb_group *group, bool *changed)
+{
+	uint64_t version = group->groups->cluster->topics_version;
+
+	if (group->topics_version == version)
+		return true;
+	group->owners = NULL;
+	FB_HASH_EACH (member, group->members)
+		if (!fb_member_resolve(member, changed))
+			return false;
+	group->topics_version = version;
+	return true;
+}
+
 const struct fb_join_protocol *fb_member_protocol(const struct fb_member *member, struct kw_str name)
 {
 	for (int32_t i = 0; i < member->nprotocols; i++)

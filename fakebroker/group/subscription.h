@@ -16,6 +16,8 @@ bool fb_member_set_protocols(struct fb_member *member, const struct fb_group_cal
 			     const struct kw_JoinGroupRequest *request, bool *changed);
 /* Matches names and regular expression against the cluster's topics and updates member->resolved. */
 bool fb_member_resolve(struct fb_member *member, bool *changed);
+/* The same for all members, if topics have changed since the last call. */
+bool fb_group_resolve_all(struct fb_group *group, bool *changed);
 
 /* NULL if the member does not support the protocol. */
 const struct fb_join_protocol *fb_member_protocol(const struct fb_member *member, struct kw_str name);

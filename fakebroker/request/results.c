@@ -36,6 +36,9 @@ void fb_result_fail(const struct kw_struct *st, void *result, int version, int16
 			*(struct kw_str *)at = kw_str(message);
 		else if (field->type == KW_RECORDS)
 			*(struct kw_records *)at = (struct kw_records){0};
+		else if (strcmp(field->name, "currentLeader") == 0 &&
+			 (error == KW_ERR_NOT_LEADER_OR_FOLLOWER || error == KW_ERR_FENCED_LEADER_EPOCH))
+			fb_result_fail(field->sub, at, version, error, NULL); /* the share APIs default to broker 0 */
 		else if (is_among(field->name, unknown) ||
 			 (st == &kw_InitProducerIdResponse_struct && strcmp(field->name, "producerEpoch") == 0))
 			memset(at, 0xff, kw_field_size(field)); /* -1 */
@@ -95,6 +98,14 @@ static bool descends(const struct builder *b, const struct kw_struct *request, c
 	return !b->outermost && ((const struct kw_arr *)kw_field_at(list->request, entry))->n > 0;
 }
 
+/* ShareFetch has a second error code, without which the client would take its acknowledgements as applied. */
+static void fail_acknowledgements(const struct kw_ShareFetchRequest_FetchPartition *entry,
+				  struct kw_ShareFetchResponse_PartitionData *result)
+{
+	if (entry->acknowledgementBatches.n > 0)
+		result->acknowledgeErrorCode = result->errorCode;
+}
+
 static void add_list(const struct builder *b, const struct fb_target_list *list, const void *request, void *response)
 {
 	const struct kw_struct *st = list->response->sub;
@@ -121,6 +132,8 @@ static void add_list(const struct builder *b, const struct fb_target_list *list,
 			add_list(b, &inner, entry, result);
 		else
 			fb_result_fail(st, memmove(result, fresh, st->size), b->req->version, b->error, b->message);
+		if (st == &kw_ShareFetchResponse_PartitionData_struct)
+			fail_acknowledgements(entry, result);
 	}
 }
 

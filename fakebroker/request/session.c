@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/group/groups.h"
 #include "fakebroker/request/request.h"
 
 static struct kassay_str str_of(const char *s)
@@ -69,14 +70,28 @@ bool fb_session_secured(struct fb_conn *conn, const struct ks_transport *transpo
 void fb_session_ended(void *arg, struct fb_conn *conn)
 {
 	struct fb_session *session = fb_conn_session(conn);
+	const struct fb_node *node = fb_conn_tag(conn);
 
-	(void)arg;
 	if (!session)
 		return;
+	if (session->share_group)
+		fb_groups_disconnect(arg, node->id, fb_conn_id(conn), kw_str(session->share_group));
+	free(session->share_group);
 	free(session->scram);
 	free(session->user);
 	free(session);
 	fb_conn_set_session(conn, NULL);
+}
+
+bool fb_session_set_share_group(struct fb_session *session, struct kw_str id)
+{
+	char *copy = strndup(id.s, (size_t)id.n);
+
+	if (!copy)
+		return false;
+	free(session->share_group);
+	session->share_group = copy;
+	return true;
 }
 
 int fb_session_log_in(struct fb_session *session, const char *user)

@@ -98,10 +98,31 @@ static void list_consumed(struct fb_request *req, const struct kw_FetchResponse 
 	}
 }
 
+/* Batches are sent whole, so this also counts their records that the member did not acquire. */
+static void list_shared(struct fb_request *req, const struct kw_ShareFetchResponse *response)
+{
+	int32_t n = 0;
+
+	for (int32_t t = 0; t < response->responses.n; t++)
+		n += response->responses.v[t].partitions.n;
+	if (!fb_request_partitions(req, n))
+		return;
+	for (int32_t t = 0; t < response->responses.n; t++) {
+		const struct kw_ShareFetchResponse_ShareFetchableTopicResponse *topic = &response->responses.v[t];
+		const struct kw_ShareFetchResponse_PartitionData *data = topic->partitions.v;
+		struct kw_str name = name_of(req, &kw_ShareFetchResponse_ShareFetchableTopicResponse_struct, topic);
+
+		for (int32_t p = 0; p < topic->partitions.n; p++)
+			add(req, name, data[p].partitionIndex, &data[p].records, data[p].errorCode);
+	}
+}
+
 void fb_request_list_traffic(struct fb_request *req)
 {
 	if (req->watched && req->api->key == KW_API_Produce)
 		list_produced(req, req->body);
 	else if (req->watched && req->api->key == KW_API_Fetch)
 		list_consumed(req, req->response);
+	else if (req->watched && req->api->key == KW_API_ShareFetch)
+		list_shared(req, req->response);
 }

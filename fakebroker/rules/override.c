@@ -1,9 +1,11 @@
 /* Two APIs need the backend even when all targets fail: Metadata must still list the brokers, and an incremental Fetch
- * does not name its partitions. Neither changes any data, so their results are overwritten afterwards. */
+ * does not name its partitions. Neither changes any data, so their results are overwritten afterwards. The
+ * requests of a share session need it too, because the client counts them in its session epoch. */
 #include "fakebroker/rules/override.h"
 
 #include "fakebroker/request/results.h"
 #include "lib/wire/errors.h"
+#include "lib/wire/fields.h"
 
 enum { RECORD_ERRORS_MAX = 1000 };
 
@@ -26,10 +28,63 @@ static const void *metadata_remainder(struct fb_request *req, const struct fb_ru
 	return copy;
 }
 
+static void *duplicate(struct fb_request *req, const void *p, size_t size)
+{
+	void *copy = kw_alloc(&req->arena, size);
+
+	return copy && size > 0 ? memcpy(copy, p, size) : copy;
+}
+
+/* An upstream broker must still add the failed partitions to the session. They lose their acknowledgements instead,
+ * and nothing is fetched. */
+static const void *proxied_share_fetch_remainder(struct fb_request *req, const struct fb_rule *rule)
+{
+	struct kw_ShareFetchRequest *copy = duplicate(req, req->body, sizeof *copy);
+
+	if (!copy)
+		return NULL;
+	copy->maxRecords = 0;
+	copy->topics.v = duplicate(req, copy->topics.v, (size_t)copy->topics.n * sizeof *copy->topics.v);
+	for (int32_t t = 0; copy->topics.v && t < copy->topics.n; t++) {
+		struct kw_ShareFetchRequest_FetchTopic *topic = &copy->topics.v[t];
+		struct fb_target target = {FB_ROLE_GROUP | FB_ROLE_TOPIC_ID | FB_ROLE_PARTITION, .group = copy->groupId,
+					   .topic_id = topic->topicId};
+
+		topic->partitions.v =
+			duplicate(req, topic->partitions.v, (size_t)topic->partitions.n * sizeof *topic->partitions.v);
+		for (int32_t p = 0; topic->partitions.v && p < topic->partitions.n; p++) {
+			target.partition = topic->partitions.v[p].partitionIndex;
+			if (fb_rule_selects(req, &target, rule))
+				topic->partitions.v[p].acknowledgementBatches.n = 0;
+		}
+	}
+	return req->arena.failed ? NULL : copy;
+}
+
+static const void *share_remainder(struct fb_request *req, const struct fb_rule *rule)
+{
+	const struct kw_struct *st = kw_request(req->api->key)->root;
+	const void *others;
+	void *empty;
+
+	if (req->cluster->proxy && req->api->key == KW_API_ShareFetch)
+		return proxied_share_fetch_remainder(req, rule);
+	others = fb_targets_filter(req, fb_rule_selects, rule, false);
+	if (others)
+		return others;
+	empty = duplicate(req, req->body, st->size);
+	if (empty)
+		*(struct kw_arr *)kw_field_at(kw_field_find(st, "topics"), empty) = (struct kw_arr){0};
+	return empty;
+}
+
 const void *fb_override_remainder(struct fb_request *req, const struct fb_rule *rule)
 {
 	if (req->api->key == KW_API_Metadata)
 		return metadata_remainder(req, rule);
+	if ((req->api->key == KW_API_ShareFetch || req->api->key == KW_API_ShareAcknowledge) &&
+	    (rule->selectors & (FB_ROLE_TOPIC | FB_ROLE_PARTITION)))
+		return share_remainder(req, rule);
 	req->immediate = req->api->key == KW_API_Fetch;
 	if (rule->selectors)
 		return fb_targets_filter(req, fb_rule_selects, rule, false);
