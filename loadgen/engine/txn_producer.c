@@ -8,7 +8,7 @@
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
 
-enum { RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
+enum { LOOKUP_MS = 2000, RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
 enum { INIT_MAX = 4, ADD_PARTITIONS_MAX = 3, PRODUCE_MIN = 3 };
 enum { KIP890_LEVEL = 2, KIP890_PRODUCE = 12, KIP890_END = 5 };
 
@@ -60,12 +60,22 @@ static void count_retry(void *arg, int api, int code, const struct kt_err *err)
 	lg_load_event(producer->load, cause.text);
 }
 
+static bool has_lost_role(struct lg_txn_producer *producer, struct kc_route route, int32_t node)
+{
+	int32_t current;
+	int code;
+
+	return kc_cluster_locate(producer->lookups, route, kc_now_ms() + LOOKUP_MS, &current, &code, NULL) == 0 &&
+	       current != node;
+}
+
 /* Returns a successful response, or NULL and the error in *request.code. */
 static const void *call(struct lg_txn_producer *producer, struct kc_request request, int32_t *node)
 {
 	struct kc_sticky sticky = {.watcher = producer->lookups, .on_retry = count_retry, .arg = producer};
 	const void *response;
-	int *code = request.code;
+	int *code = request.code, retries = producer->retries;
+	int32_t cached = *node;
 
 	sticky.node = node;
 	request.sticky = &sticky;
@@ -76,6 +86,8 @@ static const void *call(struct lg_txn_producer *producer, struct kc_request requ
 	response = kc_cluster_call(producer->cluster, &request, request.retry_until, &producer->arena, &producer->err);
 	if (response && *code == KW_ERR_NONE)
 		return response;
+	producer->was_misrouted = response && cached >= 0 && producer->retries == retries &&
+				  has_lost_role(producer, request.route, cached);
 	if (*code)
 		lg_rejected(kw_api_name(request.api), *code, KW_NULL_STR, &producer->err);
 	else

@@ -18,7 +18,8 @@ struct lg_txn_producer {
 	int64_t producer_id;
 	int16_t epoch;
 	/* Of the last call */
-	int retries; /* because a node was unavailable */
+	int retries;	    /* because a node was unavailable */
+	bool was_misrouted; /* its error came from a node that has lost its role */
 	struct kt_err err;
 
 	/* private */

@@ -46,7 +46,9 @@ static bool is_excused(const struct engine *engine, const struct session *sessio
 	case KW_ERR_PRODUCER_FENCED:
 	case KW_ERR_INVALID_PRODUCER_EPOCH:
 	case KW_ERR_INVALID_TXN_STATE:
-		return timed_out || session->may_be_fenced;
+		/* A broker that wakes from a pause checks requests against outdated transactions for a moment. */
+		return timed_out || session->may_be_fenced ||
+		       (session->producer.was_misrouted && engine->load->phase->allowed.retriable);
 	case KW_ERR_TRANSACTION_ABORTABLE: /* clients abort and go on */
 		return timed_out || engine->load->phase->allowed.retriable;
 	default:

@@ -6,7 +6,8 @@ result=$dir/out/result.json
 
 # run TOPIC TRANSACTIONS [PHASE [STEPS]]: the last three are jq.
 run() {
-	jq -n "{topics: [{name: \"$1\", partitions: 2, replicationFactor: ${replicas:-1}}], steps: [${4:-}],
+	jq -n "{verifyTimeout: ${patience:-30},
+		topics: [{name: \"$1\", partitions: 2, replicationFactor: ${replicas:-1}}], steps: [${4:-}],
 		phases: [{name: \"p\", topic: \"$1\", engine: \"wire\", batch: 2, records: 200,
 			transactions: ({records: 6, producers: 4, abortShare: 0.3} + {$2})} + {${3:-}}]}" \
 		>"$dir/run.json"
@@ -46,12 +47,22 @@ rules '{"match": {"api": "Produce", "times": 2}, "action": {"error": "NOT_LEADER
 expect 0 'a batch is sent again after a fault' run again 'abortShare: 0' 'records: 2'
 check 'so it was stored, and then recognized' control_holds rules/1 '.hits == 2'
 holds "$result" '.phases[0].unavailableSeconds > 0'
+# fence_and_move TOPIC NODE: broker 1 leads from the first write on, rejects the 20th, and hands over to NODE.
+fence_and_move() {
+	local move="def move(node): [{moveLeader: {topic: \"$1\", partition: (0, 1), node: node}}];"
+	rules "$(jq -nc "$move"' {match: {api: "InitProducerId", nth: 1}, action: {events: move(1)}}')" \
+		"$(jq -nc "$move"' {match: {api: "Produce", nth: 20},
+			action: {error: "INVALID_PRODUCER_EPOCH", events: move('"$2"')}}')"
+	run "$1" 'producers: 1' 'records: 60, allowErrors: ["retriable"]'
+}
+expect 0 'a former leader fences a producer' fence_and_move former 2
+expect 1 'the current leader fences a producer' fence_and_move current 1
 rules '{"match": {"api": "InitProducerId"}, "action": {"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}}'
 expect 4 'a missing permission' run denied ''
 says 'cannot initialize transactions: .*TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
 
 rules '{"match": {"api": "Produce"}, "action": {"ackWithoutApply": true}}'
-expect 1 'a lost batch' run dropped 'abortShare: 0, protocol: "v1"' 'records: 2'
+patience=2 expect 1 'a lost batch' run dropped 'abortShare: 0, protocol: "v1"' 'records: 2'
 holds "$result" '.histories[0] | .finding == "lost" and [.events[1:][].text | rtrimstr(", after retries")] == [
 	"the write was acknowledged", "the producer sent the commit", "the commit was acknowledged",
 	"the final read did not receive the record"]'
