@@ -155,11 +155,12 @@ void cf_inspect_state(struct cf_inspector *inspector, const struct cf_beside *be
 {
 	json_error_t why;
 	json_t *state = json_loadb((const char *)beside->bytes.p, beside->bytes.n, 0, &why);
+	const char *fault = !state && beside->bytes.n > 0 ? why.text : NULL;
 
+	if (strcmp(beside->name, KW_QUORUM_STATE) == 0)
+		fault = kw_parse_quorum_state(beside->bytes, &(int){0});
 	if (state)
 		cf_tree_leaf(&inspector->tree, &(struct cf_place){.none = true}, "state", state, NULL, false);
-	else if (beside->bytes.n > 0)
-		cf_beside_fault(inspector, beside, 0, 0, why.text);
-	else if (strcmp(beside->name, "quorum-state") == 0)
-		cf_beside_fault(inspector, beside, 0, 0, "the file is empty");
+	if (fault)
+		cf_beside_fault(inspector, beside, 0, 0, fault);
 }

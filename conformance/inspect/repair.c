@@ -439,10 +439,12 @@ static const char *caveat(const struct cf_script *script, const struct kw_findin
 		return ". To get the repair commands, stop the broker and run inspect again";
 	if (strcmp(cause->file, "quorum-state") == 0)
 		return ". Without quorum-state, the controller forgets its vote in the last KRaft election. "
-		       "If there are other controllers, move the file only while their quorum has a leader";
+		       "If there are other controllers, move the file only while their quorum has a leader. If the "
+		       "file was edited, correct it instead";
 	if (cause->remedy == KW_REMEDY_REMOVE && strcmp(cause->file, "log-start-offset-checkpoint") == 0)
 		return ". As a side effect, records deleted with DeleteRecords become readable again in every "
-		       "partition if their segment still exists";
+		       "partition if their segment still exists. So if the file is still legible, correct the marked "
+		       "line instead; Kafka accepts no extra blanks or lines";
 	if (strcmp(cause->file, "lost+found") == 0)
 		return ". If the log directory is the root of a file system, point log.dirs at a subdirectory instead";
 	if (cause->remedy == KW_REMEDY_PROPERTIES && script->broker->image.state == KW_IMAGE_ABSENT)

@@ -8,6 +8,13 @@ fresh
 stray=$logs/gone-0.0123456789abcdef0123456789abcdef-stray
 cp -r "$plain" "$stray"
 expect 0 'an intact stray directory' inspect "$logs"
+says 'does not serve the records in -stray directories'
+mv "$plain" "$plain.${stray##*.}"
+verdict 'a partition that exists only as a stray' 'will recreate plain-4'
+says 'cause: +plain-4.*-stray: this directory may hold the records'
+mv "$plain.${stray##*.}" "$plain"
+mkdir "$dir/pretty" && jq . "$metadata/quorum-state" >"$dir/pretty/quorum-state"
+expect 1 'quorum-state on several lines' inspect "$dir/pretty/quorum-state"
 head -c 8 /dev/zero >"$stray/leader-epoch-checkpoint"
 verdict 'a stray directory with a malformed file' 'will not start: it cannot parse leader-epoch-checkpoint in gone-0'
 expect 1 'partitions that are named one by one' inspect "$plain" "$ledger"
@@ -19,6 +26,8 @@ touch "$logs/.lock"
 [ "$(id -u)" != 0 ] || chown -R 1000:1000 "$logs"
 chmod a-w "$plain"/*.snapshot "$logs"/*-checkpoint "$logs/meta.properties"
 expect 0 'read-only files that Kafka only reads' inspect "$logs"
+cp -p "$logs"/replication-offset-checkpoint{,.tmp}
+verdict 'a leftover that Kafka must overwrite' 'when it first needs replication-offset-checkpoint.tmp'
 chmod a-w "$logs/.lock" "$ledger"/*.log
 verdict 'read-only segments' 'will not start: its OS user has no access'
 says 'ledger-2: Kafka will not start'

@@ -29,9 +29,15 @@ void kw_access_find_user(struct kw_broker *broker)
 	broker->user = dir.st_uid;
 	broker->group = dir.st_gid;
 	broker->is_read_only = !(dir.st_mode & S_IWUSR);
-	if (dir.st_uid == 0 && (dir.st_mode & (S_IWGRP | S_IWOTH)) &&
-	    stat(KW_PATH_IN(broker->dir, kw_checkpoint_files[KW_RECOVERY_POINT]), &checkpoint) == 0)
+	if (dir.st_uid != 0 || stat(KW_PATH_IN(broker->dir, kw_checkpoint_files[KW_RECOVERY_POINT]), &checkpoint))
+		return;
+	if (dir.st_mode & (S_IWGRP | S_IWOTH))
 		broker->user = checkpoint.st_uid;
+	else if (checkpoint.st_uid != 0)
+		snprintf(broker->report.note, sizeof broker->report.note,
+			 "only root can write this directory, but user %u wrote its checkpoints; unless this is a "
+			 "copy, Kafka cannot start as that user",
+			 checkpoint.st_uid);
 }
 
 /* `wanted` has R_OK, W_OK and X_OK, whose values are those of a mode's bits. An ACL may allow more than the mode. */
@@ -85,13 +91,16 @@ static int find_active(void *arg, const char *path)
 }
 
 /* Kafka opens segments and indexes for writing, a closed segment's offset and time indexes only on demand. It replaces
- * its other files by renaming new ones, and makes metadata snapshots read-only itself. */
+ * its other files by writing NAME.tmp and renaming that, and makes metadata snapshots read-only itself. */
 static int check_file(void *arg, const char *path)
 {
 	const struct check *check = arg;
 	struct kw_log_name name = kw_log_name_parse(path);
 	bool is_lazy = name.type == KW_FILE_OFFSET_INDEX || name.type == KW_FILE_TIME_INDEX;
 
+	if (strcmp(name.state, ".tmp") == 0 &&
+	    (name.type == KW_FILE_OFFSET_CHECKPOINT || name.type == KW_FILE_LEADER_EPOCHS))
+		require(check, path, W_OK, false);
 	if (*name.state || !kw_is_regular_file(path))
 		return 0;
 	if (is_lazy || name.type == KW_FILE_SEGMENT || name.type == KW_FILE_TXN_INDEX ||

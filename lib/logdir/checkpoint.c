@@ -229,6 +229,42 @@ enum kw_file_state kw_read_topic_id(const char *path, char id[23])
 	return state;
 }
 
+/* Kafka reads the first JSON value of the first line, and needs every field of its version. */
+const char *kw_parse_quorum_state(struct kw_slice content, int *sole_voter)
+{
+	const char *fault = NULL;
+	json_t *state, *voters = NULL;
+	int version = -1, number;
+	size_t line = 0;
+
+	if (content.n == 0)
+		return "the file is empty";
+	while (line < content.n && content.p[line] != '\n' && content.p[line] != '\r')
+		line++;
+	state = json_loadb((const char *)content.p, line, JSON_DISABLE_EOF_CHECK, NULL);
+	if (json_unpack(state, "{s:i, s:i, s:i, s:i, s?o}", "data_version", &version, "leaderId", &number,
+			"leaderEpoch", &number, "votedId", &number, "currentVoters", &voters) ||
+	    (version == 0 && json_unpack(state, "{s:o, s:i, s:o}", "clusterId", &voters, "appliedOffset", &number,
+					 "currentVoters", &voters)))
+		fault = "the file is malformed: expected the quorum's election state as JSON, on one line";
+	else if (json_array_size(voters) == 1)
+		json_unpack(voters, "[{s:i}]", "voterId", sole_voter);
+	json_decref(state);
+	return fault;
+}
+
+const char *kw_read_quorum_state(const char *path, int *sole_voter)
+{
+	const char *fault = NULL;
+	char *content;
+	size_t n = 0;
+
+	if (read_file(path, &content, &n) == KW_WELL_FORMED)
+		fault = kw_parse_quorum_state((struct kw_slice){(const uint8_t *)content, n}, sole_voter);
+	free(content);
+	return fault;
+}
+
 int kw_read_properties(const char *path, struct kt_props *props, struct kt_err *err)
 {
 	char *content;

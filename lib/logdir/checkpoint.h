@@ -65,6 +65,11 @@ enum kw_file_state kw_read_epoch_checkpoint(const char *path, struct kw_epochs *
 /* The topic id in partition.metadata. */
 enum kw_file_state kw_read_topic_id(const char *path, char id[23]);
 
+#define KW_QUORUM_STATE "quorum-state"
+/* These return why Kafka rejects the file, or NULL. They set *sole_voter if it lists exactly one. */
+const char *kw_parse_quorum_state(struct kw_slice content, int *sole_voter);
+const char *kw_read_quorum_state(const char *path, int *sole_voter);
+
 /* kt_props_load() for a file that may have NULs. */
 int kw_read_properties(const char *path, struct kt_props *props, struct kt_err *err);
 

@@ -55,7 +55,7 @@ static const char *parse_properties(struct kw_identity *identity, const struct k
 	if (!version || strcmp(version, "1") != 0)
 		return "the line \"version=1\" is missing";
 	if (identity->node_id < 0)
-		return "node.id is missing or not a number";
+		return "node.id is missing or not a number, or has a blank after it";
 	return cluster ? "" : "cluster.id is missing";
 }
 

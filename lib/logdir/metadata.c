@@ -264,31 +264,15 @@ static void report_failure(const struct replay *replay)
 				  "the metadata records contradict each other");
 }
 
-/* Kafka reads the first JSON value, and needs every field of its version. */
 static void check_quorum_state(struct kw_broker *broker)
 {
-	static const char file[] = "quorum-state";
 	struct kw_partition *log = broker->metadata;
-	FILE *stream = kw_is_regular_file(KW_PATH_IN(log->dir, file)) ? fopen(KW_PATH_IN(log->dir, file), "re") : NULL;
-	json_t *state = stream ? json_loadf(stream, JSON_DISABLE_EOF_CHECK, NULL) : NULL, *voters = NULL;
-	bool is_empty = stream && ftell(stream) == 0;
-	int version = -1, number;
+	const char *fault = kw_read_quorum_state(KW_PATH_IN(log->dir, KW_QUORUM_STATE), &broker->sole_voter);
 
-	if (!stream)
+	if (!fault)
 		return;
-	fclose(stream);
-	if (json_unpack(state, "{s:i, s:i, s:i, s:i, s?o}", "data_version", &version, "leaderId", &number,
-			"leaderEpoch", &number, "votedId", &number, "currentVoters", &voters) ||
-	    (version == 0 && json_unpack(state, "{s:o, s:i, s:o}", "clusterId", &voters, "appliedOffset", &number,
-					 "currentVoters", &voters))) {
-		kw_report_no_start(&log->report, "it cannot parse %s", file);
-		kw_report_finding(&log->report, KW_REMEDY_REMOVE, file,
-				  is_empty ? "the file is empty"
-					   : "the file is malformed: expected the quorum's election state as JSON");
-	} else if (json_array_size(voters) == 1) {
-		json_unpack(voters, "[{s:i}]", "voterId", &broker->sole_voter);
-	}
-	json_decref(state);
+	kw_report_no_start(&log->report, "it cannot parse %s", KW_QUORUM_STATE);
+	kw_report_finding(&log->report, KW_REMEDY_REMOVE, KW_QUORUM_STATE, "%s", fault);
 }
 
 void kw_replay_metadata(struct kw_broker *broker)

@@ -14,8 +14,26 @@ static bool is_missing(const struct kw_broker *broker, const char *name)
 	       !json_object_get(broker->identity.futures, name);
 }
 
+struct stray_search {
+	struct kw_broker *broker;
+	const char *partition;
+};
+
+static int report_stray(void *arg, const char *path)
+{
+	const struct stray_search *search = arg;
+	size_t n = strlen(search->partition);
+
+	if (strncmp(basename(path), search->partition, n) == 0 && strrchr(path, '.') == basename(path) + n &&
+	    kw_is_discarded(path))
+		kw_report_finding(&search->broker->report, KW_REMEDY_RENAME_DIR, path,
+				  "this directory may hold the records of the missing partition %s", search->partition);
+	return 0;
+}
+
 static void report_recreated(struct kw_broker *broker, const char *name)
 {
+	kw_dir_each(broker->dir, report_stray, &(struct stray_search){broker, name}, NULL);
 	kw_report_consequence(&broker->report, KW_EFFECT_LOST, -1, -1,
 			      "Kafka will recreate %s as an empty partition, unless it is in another log directory",
 			      name);
