@@ -12,13 +12,17 @@
 #include "lib/payload/catalog.h"
 
 enum { CF_KEYS_SAMPLED = 1000 };
+/* So many records, and so many times the others, make a format the usual one. */
+enum { CF_FORMAT_MAJORITY = 4 };
 
 /* The search for a schema id that the catalog knows. */
 struct cf_id_search {
 	bool found;
 	int misses;
-	struct kp_id last, lowest;	   /* that were missed */
-	int64_t framings[KP_FRAMINGS];	   /* of the sampled parts */
+	struct kp_id last, lowest;     /* that were missed */
+	int64_t framings[KP_FRAMINGS]; /* of the sampled parts */
+	int64_t tagged, untagged;
+	bool is_format_settled;
 	int resolved, formats[KP_FORMATS]; /* the first parts whose schema was found, and their formats */
 	bool has_rare_format;		   /* a record with another format than theirs has been counted */
 };

@@ -7,7 +7,7 @@
 #include "lib/wire/errors.h"
 
 enum { ODD_SUBJECT, ODD_DATA };
-enum { IDS_SAMPLED = 20, FORMATS_SAMPLED = 20, FORMAT_MAJORITY = 4 };
+enum { IDS_SAMPLED = 20, FORMATS_SAMPLED = 20 };
 
 static void append(char *text, size_t size, const char *more)
 {
@@ -230,7 +230,7 @@ static bool report_odd_framing(const struct cf_payloads *payloads, const struct 
 static enum kp_format usual_format(const struct cf_id_search *sample, enum kp_format own)
 {
 	for (enum kp_format other = 0; other < KP_FORMATS; other++)
-		if (sample->formats[other] >= FORMAT_MAJORITY * MAX(sample->resolved - sample->formats[other], 1))
+		if (sample->formats[other] >= CF_FORMAT_MAJORITY * MAX(sample->resolved - sample->formats[other], 1))
 			return other;
 	return own;
 }
@@ -254,7 +254,7 @@ static bool report_odd_format(const struct cf_payloads *payloads, const struct c
 	if (usual == result.type.schema->format)
 		return false;
 	snprintf(reason, sizeof reason,
-		 "the %s needs a deserializer for %s, but the first %ss of the topic need one for %s",
+		 "the %s needs a deserializer for %s, but earlier %ss of the topic need one for %s",
 		 kp_part_name(&part), kp_format_names[result.type.schema->format], kp_part_name(&part),
 		 kp_format_names[usual]);
 	report(record, kp_part_name(&part), reason, false, KP_FOREIGN_FRAMING, reporter);
@@ -469,10 +469,13 @@ static void sample_id(const struct sample *sample, const struct cf_record *recor
 	struct kp_tag tag;
 	bool is_lowest;
 
-	if (part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
+	if (part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0)) {
+		search->untagged += part.data.n >= 0;
 		return;
+	}
+	search->tagged++;
 	search->framings[apparent_framing(&tag)]++;
-	if (search->resolved >= FORMATS_SAMPLED)
+	if (search->is_format_settled || search->resolved >= FORMATS_SAMPLED)
 		return;
 	is_lowest = search->misses == 0 || kp_id_compare(&tag.id, &search->lowest) < 0;
 	if (!is_lowest && (search->misses >= IDS_SAMPLED || kp_id_compare(&tag.id, &search->last) == 0))
@@ -503,7 +506,7 @@ static int sample_record(void *arg, int32_t index, const struct kw_item *item)
 	struct kp_part key;
 
 	(void)index;
-	if (item->offset < pass->from)
+	if (item->offset < pass->from || item->offset >= pass->to)
 		return 0;
 	cf_record_init(&record, item, pass->origin);
 	key = kv_record_part(&record.view, true);
@@ -515,11 +518,11 @@ static int sample_record(void *arg, int32_t index, const struct kw_item *item)
 }
 
 void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *entry,
-			const struct cf_partition_name *origin, int64_t from)
+			const struct cf_partition_name *origin, int64_t from, int64_t to)
 {
 	const struct kp_catalog *catalog = payloads->checks.catalog;
-	struct sample sample = {{.payloads = payloads, .pass = &(struct cf_pass){.origin = origin, .from = from}},
-				NULL};
+	struct sample sample = {
+		{.payloads = payloads, .pass = &(struct cf_pass){.origin = origin, .from = from, .to = to}}, NULL};
 
 	if (catalog && !catalog->untagged.schema)
 		sample.format = cf_key_format_of(&payloads->key_formats, origin->topic, true);

@@ -84,10 +84,10 @@ struct cf_pass {
 
 /* Visits the data records of a batch or message. An unreadable one, such as with a wrong CRC, is one finding. */
 void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry, struct cf_pass *pass);
-/* Samples a topic's keys from offset `from`, which decide whether its keys are checked against schemas, and
+/* Samples a topic's keys from offset `from` up to `to`, which decide whether its keys are checked against schemas, and
  * finds out whether the catalog knows any of its schema ids. */
 void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *entry,
-			const struct cf_partition_name *origin, int64_t from);
+			const struct cf_partition_name *origin, int64_t from, int64_t to);
 bool cf_payloads_checks_keys(const struct cf_payloads *payloads, const char *topic);
 
 enum cf_caveat {

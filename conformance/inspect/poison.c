@@ -43,7 +43,7 @@ void cf_poison_begin(struct cf_poison *poison, struct cf_inspector *inspector, s
 	poison->inspector = inspector;
 	cf_ranges_init(&poison->ranges, inspector->payloads, show_range);
 	while (cf_payloads_active(inspector->payloads) && !inspector->format && kw_set_next(&set, &entry, NULL) > 0)
-		cf_payloads_sample(inspector->payloads, &entry, &inspector->origin, INT64_MIN);
+		cf_payloads_sample(inspector->payloads, &entry, &inspector->origin, INT64_MIN, INT64_MAX);
 }
 
 void cf_poison_check(struct cf_poison *poison, const struct kw_entry *entry)

@@ -1,6 +1,7 @@
 #include "conformance/scan/dead_letters.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/text/array.h"
@@ -16,6 +17,18 @@ static const struct convention {
 	{"kafka_dlt-original-topic", "kafka_dlt-original-partition", "kafka_dlt-original-offset", true},
 	{"kafka_original-topic", "kafka_original-partition", "kafka_original-offset", true},
 	{"x-original-topic", "x-original-partition", "x-original-offset", true},
+};
+
+/* They say which part of the consumer failed. Messages and stack traces are left out, because they can quote data. */
+static const char *const failure_headers[] = {
+	"__connect.errors.stage",
+	"__connect.errors.class.name",
+	"__connect.errors.exception.class.name",
+	"__streams.errors.exception",
+	"kafka_dlt-exception-fqcn",
+	"kafka_dlt-exception-cause-fqcn",
+	"kafka_dlt-key-exception-fqcn",
+	"x-exception-fqcn",
 };
 
 struct walk {
@@ -67,6 +80,20 @@ static bool add_origin(struct cf_dead_letters *letters, struct kw_str topic, int
 	return true;
 }
 
+static void keep_failure(struct cf_dead_letters *letters, const struct kw_item *item)
+{
+	for (size_t i = 0; i < sizeof failure_headers / sizeof *failure_headers; i++) {
+		struct kw_str value = first_header(item, failure_headers[i]);
+		const char *colon = value.n > 0 ? memchr(value.s, ':', (size_t)value.n) : NULL;
+		size_t at = strlen(letters->failure);
+
+		if (value.n > 0)
+			snprintf(letters->failure + at, sizeof letters->failure - at, "%s%.*s", at ? ", " : "",
+				 colon ? (int)(colon - value.s) : value.n, value.s);
+	}
+	kt_clean(letters->failure);
+}
+
 static int visit_record(void *arg, int32_t index, const struct kw_item *item)
 {
 	const struct walk *walk = arg;
@@ -74,7 +101,8 @@ static int visit_record(void *arg, int32_t index, const struct kw_item *item)
 	(void)index;
 	if (item->offset < walk->from || item->offset >= walk->to)
 		return 0;
-	walk->letters->records++;
+	if (walk->letters->records++ == 0)
+		keep_failure(walk->letters, item);
 	for (size_t i = 0; i < sizeof conventions / sizeof *conventions; i++) {
 		const struct convention *names = &conventions[i];
 		struct kw_str topic = first_header(item, names->topic);

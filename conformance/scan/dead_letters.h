@@ -21,6 +21,7 @@ struct cf_dead_letters {
 	int64_t records;	/* an unreadable batch counts as one */
 	int64_t without_origin; /* their headers are missing, malformed or unreadable */
 	int64_t over_limit;
+	char failure[400]; /* the stage and the classes that the first one names */
 	struct kw_arena names;
 };
 

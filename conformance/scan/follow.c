@@ -20,7 +20,8 @@ static void note_missing(struct cf_scan *scan)
 				    "cannot read %" PRId64
 				    " of the original records (the first at partition %d, offset %" PRId64 "). "
 				    "If they were deleted or are in another cluster, check the dead "
-				    "letters' copies by scanning without --follow-origin",
+				    "letters' copies by scanning without --follow-origin, and with their schemas or a "
+				    "validator such as JsonSyntax",
 				    missing, (int)first->partition, first->offset);
 }
 
@@ -70,6 +71,8 @@ static void note_letters(struct cf_scan *scan)
 	struct cf_scan_totals *totals = &scan->totals;
 	int64_t valid = totals->records - totals->invalid - totals->unchecked;
 
+	if (*letters->failure)
+		cf_scan_report_note(scan->report, "the first dead letter names this failure: %s", letters->failure);
 	/* A consumer has failed on them, so it means little that they resemble their neighbours. */
 	if (valid > 0 && scan->payloads->checks.n == 0) {
 		totals->unchecked += valid;

@@ -7,6 +7,7 @@
 
 enum {
 	LOOKBACK = 1000,
+	RECENT = 20,		  /* offsets before the start, which show the format that the consumer reads now */
 	SKIPPED_BEFORE = 3,	  /* invalid records that a group may have got past, */
 	FITTING_PER_SKIPPED = 10, /* or more, if there are this many good ones for each */
 	SAMPLED_PARTITIONS = 8,
@@ -153,7 +154,7 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 	if (!aborted && (pass->purpose == COLLECT || scan->letters.records == 0))
 		cf_dead_letters_add(&scan->letters, entry, pass->live.from, pass->live.to);
 	if (pass->purpose == SAMPLE)
-		cf_payloads_sample(scan->payloads, entry, &pass->source.origin, pass->live.from);
+		cf_payloads_sample(scan->payloads, entry, &pass->source.origin, pass->live.from, pass->live.to);
 	else if (pass->purpose != COLLECT)
 		cf_payloads_pass(scan->payloads, entry, aborted ? &pass->aborted : &pass->live);
 	if (pass->purpose >= CHECK && scan->excerpt && !aborted)
@@ -270,8 +271,8 @@ static void read_all(struct cf_scan *scan, enum purpose purpose)
 	read_planned(scan, purpose);
 }
 
-/* Reads the records just before the start, or else the first ones after it, of a few partitions. */
-static void look_around(struct cf_scan *scan, enum purpose purpose, bool back)
+/* Reads `back` offsets before the start, or with 0 the first records after it, of a few partitions. */
+static void look_around(struct cf_scan *scan, enum purpose purpose, int64_t back)
 {
 	for (int32_t i = 0; i < scan->topic.npartitions && scan->plan.n < SAMPLED_PARTITIONS; i++) {
 		const struct cf_scan_span *span = &scan->spans[i];
@@ -280,7 +281,7 @@ static void look_around(struct cf_scan *scan, enum purpose purpose, bool back)
 		if (!span->committed && !span->origins && purpose != SAMPLE)
 			continue;
 		if (back)
-			plan_read(scan, i, start - MIN(start - span->first, LOOKBACK), start);
+			plan_read(scan, i, start - MIN(start - span->first, back), start);
 		else if (span->origins)
 			plan_read(scan, i, start, start + MIN(span->high_watermark - start, LOOKBACK));
 		else
@@ -289,16 +290,30 @@ static void look_around(struct cf_scan *scan, enum purpose purpose, bool back)
 	read_planned(scan, purpose);
 }
 
+/* The records before the start outrank the others, because a consumer has read them. */
+static void sample_recent(struct cf_scan *scan, struct cf_key_format *format)
+{
+	look_around(scan, SAMPLE, RECENT);
+	for (int which = CF_VALUES; which <= CF_KEYS; which++)
+		format->ids[which].is_format_settled = format->ids[which].resolved >= CF_FORMAT_MAJORITY;
+	scan->consumed_plain = scan->group_known && format->ids[CF_VALUES].tagged == 0 &&
+			       format->ids[CF_VALUES].untagged >= CF_FORMAT_MAJORITY;
+	cf_key_format_restart(format);
+}
+
 /* A producer may have changed its serializer at the start, in either direction. */
 static void sample_keys(struct cf_scan *scan)
 {
 	struct cf_key_format *format = cf_key_format_of(&scan->payloads->key_formats, scan->topic.name, true);
 
-	look_around(scan, SAMPLE, true);
-	if (!format || cf_key_format_has_schemas(format))
+	if (!format)
+		return;
+	sample_recent(scan, format);
+	look_around(scan, SAMPLE, LOOKBACK);
+	if (cf_key_format_has_schemas(format))
 		return;
 	cf_key_format_restart(format);
-	look_around(scan, SAMPLE, false);
+	look_around(scan, SAMPLE, 0);
 }
 
 static void note_format_change(struct cf_scan *scan)
@@ -307,10 +322,11 @@ static void note_format_change(struct cf_scan *scan)
 
 	if (later)
 		cf_scan_report_note(scan->report,
-				    "the earliest values %s, but most values are %s (first seen at partition %d, "
+				    "the earliest values %s%s, but most values are %s (first seen at partition %d, "
 				    "offset %" PRId64 "). The scan assumes that the most common format is correct; "
 				    "if the earlier format is correct, the later records are invalid instead",
-				    first->tagged ? "have a schema id" : "are JSON", kp_shape_names[later->shape],
+				    first->tagged ? "have a schema id" : "are ",
+				    first->tagged ? "" : kp_shape_names[first->shape], kp_shape_names[later->shape],
 				    (int)later->partition, later->offset);
 }
 
@@ -318,9 +334,9 @@ static void compare_formats(struct cf_scan *scan)
 {
 	struct cf_payloads *payloads = scan->payloads;
 
-	look_around(scan, LEARN, true);
+	look_around(scan, LEARN, LOOKBACK);
 	if (scan->origins && kp_census_total(&scan->baseline[CF_VALUES]) == 0)
-		look_around(scan, LEARN, false);
+		look_around(scan, LEARN, 0);
 	if (scan->origins || kp_census_total(&scan->baseline[CF_VALUES]) > 0) {
 		payloads->baseline = scan->baseline;
 		scan->report->skips.trusts_format[CF_VALUES] = kp_census_is_structured(&scan->baseline[CF_VALUES]);
@@ -356,7 +372,7 @@ static void verify_skips(struct cf_scan *scan)
 
 	if (json_array_size(skips->commands) == 0)
 		return;
-	look_around(scan, TRY_CHECKS, true);
+	look_around(scan, TRY_CHECKS, LOOKBACK);
 	if (scan->group_ahead)
 		cf_skips_withhold(skips, "the group has committed an offset beyond the end of the log, so a command "
 					 "would move it back; check the cluster and the group's name");
@@ -414,6 +430,12 @@ static void note_caveats(struct cf_scan *scan)
 {
 	char text[700];
 
+	if (scan->consumed_plain && scan->payloads->census[CF_VALUES].tagged > 0) {
+		cf_scan_report_note(scan->report,
+				    "the values that the group consumed last have no schema id, but later ones do; "
+				    "unless its deserializer has changed too, it cannot read them");
+		scan->totals.incomplete = true;
+	}
 	for (enum cf_caveat caveat = 0; caveat < CF_CAVEATS; caveat++) {
 		if (cf_payloads_caveat(scan->payloads, scan->topic.name, caveat, text, sizeof text)) {
 			cf_scan_report_note(scan->report, "%s", text);

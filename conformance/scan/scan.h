@@ -44,8 +44,9 @@ struct cf_scan {
 	struct cf_scan_span *spans;
 	struct cf_read_plan plan;
 	struct cf_dead_letters letters;
-	bool group_known; /* it has committed an offset of this topic */
-	bool group_ahead; /* one of them is beyond its partition's end */
+	bool group_known;    /* it has committed an offset of this topic */
+	bool group_ahead;    /* one of them is beyond its partition's end */
+	bool consumed_plain; /* its last values have no schema id */
 	struct kp_census baseline[2];
 	struct cf_scan_totals totals;
 	struct cf_scan_tally consumed, scanned; /* the group's last records, and those after them */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "conformance/base/member.h"
+#include "lib/payload/json.h"
 #include "lib/text/shell.h"
 
 enum { WITHHELD_PRINTED = 10, FEW_FAILURES = 10, VALID_PER_FAILURE = 2 };
@@ -76,7 +77,8 @@ static const char *doubt_of(const struct cf_skips *skips, const struct cf_findin
 		return "the schema of the first invalid record may only be missing "
 		       "from --schemas; confirm it with --schema-registry";
 	if (finding->cause == KP_FOREIGN_FRAMING)
-		return "the first invalid record has another registry's framing or another schema format, which the consumer may support";
+		return "the first invalid record has another registry's framing or another schema format, which "
+		       "the consumer may support";
 	if (skips->group.name && finding->cause == KP_UNREADABLE && !finding->unchecked &&
 	    fails_only_conversion(skips, finding))
 		return "the first invalid record only breaks a logical type, which many consumers do not convert";
@@ -92,6 +94,13 @@ static bool has_new_id(const struct cf_finding *finding)
 		return finding->cause == KP_UNKNOWN_ID;
 	part = kv_record_part(&finding->record->view, strcmp(finding->part, "key") == 0);
 	return kp_tag_guess(&part, &tag);
+}
+
+static bool is_intact_json(const struct cf_finding *finding)
+{
+	struct kw_bytes value = finding->record ? finding->record->item->value : (struct kw_bytes){0};
+
+	return strcmp(finding->part, "value") == 0 && value.n > 0 && kp_json_check(value.p, (size_t)value.n, NULL);
 }
 
 static void end_record(struct cf_skips *skips)
@@ -127,6 +136,7 @@ void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 	if (finding->unchecked && finding->record)
 		return;
 	skips->run.has_new_id |= !skips->run.ended && has_new_id(finding);
+	skips->run.intact_json += !skips->run.ended && is_intact_json(finding);
 	skips->run.later_findings += skips->run.ended;
 	skips->record.unreadable |= !doubt;
 	skips->record.doubt = doubt;
@@ -162,8 +172,11 @@ static const char *doubt_of_run(const struct cf_skip_run *run)
 	if (run->invalid == 0)
 		return run->doubt;
 	if (run->has_new_id && (run->invalid > FEW_FAILURES || (failures > 1 && run->later_valid == 0)))
-		return "several records in a row have an unknown schema id, so they probably come from a new "
+		return "several records in a row have a new schema id, so they probably come from a new "
 		       "producer or another cluster's registry; make their schemas available to the consumer instead";
+	if (run->intact_json > 1 && run->later_valid == 0)
+		return "the newest records are all intact JSON, so the producer has probably changed its format, and "
+		       "the group would stop again; correct the producer or the consumer first";
 	if (failures > FEW_FAILURES && goes_on)
 		return "many records fail and few later ones pass, so the producer has probably changed its "
 		       "schema, registry or format; update the consumer instead";

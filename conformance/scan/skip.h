@@ -20,6 +20,7 @@ struct cf_skip_run {
 	int64_t invalid, first, last;
 	bool ended;
 	bool has_new_id;		     /* a schema id that the registry lacks, or in a topic without any */
+	int64_t intact_json;		     /* of its values */
 	int64_t later_valid, later_findings; /* after the run */
 	const char *doubt;		     /* why there is no command, or NULL */
 };

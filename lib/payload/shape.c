@@ -342,6 +342,17 @@ static bool envelope_differs(const struct kp_census *census, const struct kp_par
 	return true;
 }
 
+/* JsonConverter ignores a byte order mark and what follows an envelope, and other parsers do not. */
+static bool is_padded_envelope(struct kw_slice data, size_t fault_at)
+{
+	static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
+
+	if (data.n > sizeof mark && memcmp(data.p, mark, sizeof mark) == 0)
+		return untagged_shape((struct kw_slice){data.p + sizeof mark, data.n - sizeof mark}) ==
+		       KP_SHAPE_ENVELOPE;
+	return kp_json_is_envelope(data.p, fault_at, NULL, NULL);
+}
+
 bool kp_census_differs(const struct kp_census *census, const struct kp_part *part, struct kp_difference *difference)
 {
 	const size_t size = sizeof difference->reason;
@@ -352,7 +363,7 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	enum kp_shape wanted = expected(census, &group);
 	char line[520], id[KP_ID_TEXT_SIZE];
 	struct kp_fault fault;
-	bool explained, is_scalar, may_be_string, has_trailer;
+	bool explained, is_scalar, may_be_string, is_padded;
 
 	if (group.shape == KP_SHAPE_ENVELOPE && are_envelopes(census))
 		return envelope_differs(census, part, difference);
@@ -373,9 +384,8 @@ bool kp_census_differs(const struct kp_census *census, const struct kp_part *par
 	is_scalar = wanted == KP_SHAPE_JSON && !explained && !is_json_shape(group.shape) && !group.tagged;
 	/* Every string deserializer reads UTF-8. Java's reads any bytes, and other clients rarely decode keys. */
 	may_be_string = wanted == KP_SHAPE_TEXT && (part->is_key || !explained);
-	/* JsonConverter ignores what follows an envelope, and other parsers do not. */
-	has_trailer = wanted == KP_SHAPE_ENVELOPE && explained && kp_json_is_envelope(payload.p, fault.at, NULL, NULL);
-	difference->cause = is_scalar || has_trailer || may_be_string || (explained && fault.cause == KP_UNDECIDED) ||
+	is_padded = wanted == KP_SHAPE_ENVELOPE && explained && is_padded_envelope(payload, fault.at);
+	difference->cause = is_scalar || is_padded || may_be_string || (explained && fault.cause == KP_UNDECIDED) ||
 					    is_weak_guess(census, &group, payload, wanted)
 				    ? KP_UNDECIDED
 				    : KP_OUTLIER;
