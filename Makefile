@@ -83,7 +83,7 @@ FUZZERS    := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/fuzz/fuzz_*.c $(PROGRAMS:
 BENCHES    := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/bench/bench_*.c))
 TESTS      := $(LIB_TESTS) $(PROG_TESTS) $(FUZZERS)
 # Programs that test scripts start.
-TEST_TOOLS := $(OBJ)/loadgen/tests/faulty_relay
+TEST_TOOLS := $(OBJ)/loadgen/tests/faulty_relay $(OBJ)/fakebroker/tests/access/acl_draws
 # What runs a fuzz target: libFuzzer, or in `make check` a main that replays the inputs of corpus and regressions.
 FUZZ_MAIN  := $(if $(FUZZ),,$(OBJ)/lib/text/fuzz/replay.o)
 FUZZ_LINK  := $(if $(FUZZ),-fsanitize=fuzzer)

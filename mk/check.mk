@@ -4,7 +4,7 @@ GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
-	check-grades check-java-plugins check-deserializers soak cov
+	check-grades check-java-plugins check-deserializers check-acls soak cov
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
@@ -64,6 +64,10 @@ $(COMPARE_CONFIGS): $(COMPARE_CONFIGS).o $(LIB_A)
 MEASURE_OLD := $(OBJ)/fakebroker/tests/measure_old
 $(MEASURE_OLD): $(MEASURE_OLD).o $(LIB_A)
 	$(call link)
+
+.PHONY: check-acls
+check-acls: $(BUILD)/fakebroker $(BUILD)/conformance $(OBJ)/fakebroker/tests/access/acl_draws
+	@BUILD=$(BUILD) fixtures/scripts/check/check-acls.sh
 
 .PHONY: check-diff check-diff-mutants
 check-diff check-diff-mutants: $(BUILD)/fakebroker $(BUILD)/conformance

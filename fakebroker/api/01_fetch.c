@@ -1,4 +1,5 @@
 /* Fetch (1): batches by offset; waits for minBytes as long as maxWaitMs. */
+#include "fakebroker/access/access.h"
 #include "fakebroker/api/fetch_old.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/log/mutant_reads.h"
@@ -56,6 +57,10 @@ static struct fb_partition *find(const struct fetch *f, const struct fb_fetch_wa
 	*error = f->refused ? KW_ERR_UNKNOWN_SERVER_ERROR : KW_ERR_NONE;
 	if (*error)
 		return partition;
+	if (f->req->access && fb_topic_denied(f->req, t ? kw_str(t->name) : want->topic)) {
+		*error = KW_ERR_TOPIC_AUTHORIZATION_FAILED;
+		return NULL;
+	}
 	if (!partition)
 		*error = by_id(f) && !t ? KW_ERR_UNKNOWN_TOPIC_ID : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	else if (!may_read(f, partition) || replica_id(f) >= 0)   /* no replica of ours fetches */

@@ -1,4 +1,5 @@
 /* Metadata (3): brokers with real addresses, topics by name or id, topics created on demand. */
+#include "fakebroker/access/access.h"
 #include "fakebroker/cluster/on_demand.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/config/twins.h"
@@ -69,7 +70,7 @@ static bool fill_partition(struct fb_request *req, const struct fb_topic *topic,
 static void tell_operations(const struct fb_request *req, struct kw_MetadataResponse_MetadataResponseTopic *out)
 {
 	if (((const struct kw_MetadataRequest *)req->body)->includeTopicAuthorizedOperations)
-		out->topicAuthorizedOperations = FB_TOPIC_OPERATIONS;
+		out->topicAuthorizedOperations = fb_authorized_operations(req, KW_ACL_TOPIC, out->name);
 }
 
 static bool fill_topic(struct fb_request *req, const struct fb_topic *topic,
@@ -95,8 +96,10 @@ static bool all_topics(struct fb_request *req, struct kw_MetadataResponse *respo
 	if (!FB_RESPONSE_ARRAY(req, response->topics, kw_MetadataResponse_MetadataResponseTopic_struct,
 			       (int32_t)cluster->ntopics))
 		return false;
+	response->topics.n = 0;
 	for (size_t i = 0; i < cluster->ntopics; i++)
-		if (!fill_topic(req, cluster->topics[i], &response->topics.v[i]))
+		if (!fb_topic_hidden(req, kw_str(cluster->topics[i]->name)) &&
+		    !fill_topic(req, cluster->topics[i], &response->topics.v[response->topics.n++]))
 			return false;
 	return true;
 }
@@ -139,16 +142,29 @@ static struct fb_twins *find_twins(struct fb_request *req, const struct kw_Metad
 	return names ? fb_find_twins(names, (size_t)body->topics.n, &req->arena) : NULL;
 }
 
+/* When both client and broker allow it. */
+static bool may_create(const struct fb_request *req, const struct kw_MetadataRequest *body)
+{
+	return body->allowAutoTopicCreation &&
+	       fb_configs_bool(req->cluster->configs, FB_BROKER, KW_NULL_STR, req->node->id,
+			       "auto.create.topics.enable", true);
+}
+
 static bool answer_topic(struct fb_request *req, const wanted *want, bool by_id,
 			 struct kw_MetadataResponse_MetadataResponseTopic *out)
 {
 	const struct fb_topic *topic = by_id ? fb_topic_find_id(req->cluster, want->topicId)
 					     : fb_topic_find(req->cluster, want->name);
 
-	if (topic)
-		return fill_topic(req, topic, out);
 	out->name = by_id ? KW_NULL_STR : want->name;
 	out->topicId = want->topicId;
+	if (fb_topic_denied(req, topic ? kw_str(topic->name) : out->name) ||
+	    (!topic && !by_id && may_create(req, req->body) && fb_creation_denied(req, want->name))) {
+		out->errorCode = KW_ERR_TOPIC_AUTHORIZATION_FAILED;
+		return true;
+	}
+	if (topic)
+		return fill_topic(req, topic, out);
 	out->isInternal = !by_id && fb_topic_is_internal(want->name);
 	if (!by_id)
 		tell_operations(req, out);
@@ -209,19 +225,12 @@ static void create_missing(struct fb_request *req, const struct kw_MetadataReque
 		struct kw_str name = body->topics.v[i].name;
 
 		if (twins[i].first == (size_t)i && !fb_topic_find(req->cluster, name) &&
-		    !fb_topic_name_fault(name, &req->arena))
+		    !fb_topic_name_fault(name, &req->arena) && !fb_topic_denied(req, name) &&
+		    !fb_creation_denied(req, name))
 			names[n++] = name;
 	}
 	if (n > 0)
 		fb_topics_on_demand(req->cluster, req->node, names, n);
-}
-
-/* When both client and broker allow it. */
-static bool may_create(const struct fb_request *req, const struct kw_MetadataRequest *body)
-{
-	return body->allowAutoTopicCreation && !any_id(body) &&
-	       fb_configs_bool(req->cluster->configs, FB_BROKER, KW_NULL_STR, req->node->id,
-			       "auto.create.topics.enable", true);
 }
 
 static bool any_missing(const struct kw_MetadataResponse *response)
@@ -246,12 +255,12 @@ enum fb_outcome fb_metadata(struct fb_request *req)
 		return refuse(req, body, error, response) ? FB_REPLY : FB_CLOSE;
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	ok = brokers(req, response) && (all ? all_topics(req, response) : named_topics(req, body, response));
-	create = ok && any_missing(response) && may_create(req, body);
+	create = ok && any_missing(response) && !any_id(body) && may_create(req, body);
 	response->controllerId = fb_cluster_any(req->cluster);
+	if (body->includeClusterAuthorizedOperations)
+		response->clusterAuthorizedOperations = fb_cluster_operations(req);
 	pthread_rwlock_unlock(&req->cluster->lock);
 	response->clusterId = kw_str(req->cluster->id);
-	if (body->includeClusterAuthorizedOperations)
-		response->clusterAuthorizedOperations = FB_CLUSTER_OPERATIONS;
 	if (create) {   /* as in Kafka it is there for the next request: this one's answer says that it is not */
 		pthread_rwlock_wrlock(&req->cluster->lock);
 		create_missing(req, body);

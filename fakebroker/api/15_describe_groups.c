@@ -1,4 +1,5 @@
 /* DescribeGroups (15): classic groups only; see ConsumerGroupDescribe for the others. */
+#include "fakebroker/access/access.h"
 #include "fakebroker/api/group.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/group/subscription.h"
@@ -70,7 +71,7 @@ enum fb_outcome fb_describe_groups(struct fb_request *req)
 		out->errorCode = describe(req, &call, out);
 		out->errorMessage = kw_str(call.message);
 		if (!out->errorCode && body->includeAuthorizedOperations)
-			out->authorizedOperations = fb_group_operations(req);
+			out->authorizedOperations = fb_authorized_operations(req, KW_ACL_GROUP, out->groupId);
 	}
 	return fb_group_end(req);
 }

@@ -1,6 +1,7 @@
 /* AddPartitionsToTxn (24): up to version 3 for one producer; from 4 on a batch of them, as brokers send it. */
 #include <stdlib.h>
 
+#include "fakebroker/access/access.h"
 #include "fakebroker/api/txn.h"
 #include "fakebroker/config/twins.h"
 #include "fakebroker/base/mutants.h"
@@ -37,6 +38,8 @@ static struct fb_txn_partition find(const struct ask *ask, int32_t topic, int32_
 {
 	struct fb_topic *found = fb_topic_find(ask->req->cluster, ask->topics[topic].name);
 
+	if (fb_topic_denied(ask->req, ask->topics[topic].name))
+		found = NULL;
 	return (struct fb_txn_partition){found && fb_topic_partition(found, index) ? found : NULL, index};
 }
 
@@ -147,15 +150,20 @@ static bool answer_each(struct ask *ask, const struct entry *entries, size_t n)
 	return true;
 }
 
-/* One partition that is not there, and none is added. */
+/* One partition that is not there or is denied, and none is added. */
 static bool answer_unknown(struct ask *ask, const struct fb_txn_partition *partitions)
 {
 	size_t n;
 	struct entry *entries = list_entries(ask, partitions, &n);
 
-	for (size_t i = 0; entries && i < n; i++)
-		entries[i].error = entries[i].at.topic ? KW_ERR_OPERATION_NOT_ATTEMPTED
-						       : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+	for (size_t i = 0; entries && i < n; i++) {
+		if (entries[i].at.topic)
+			entries[i].error = KW_ERR_OPERATION_NOT_ATTEMPTED;
+		else if (fb_topic_denied(ask->req, ask->topics[entries[i].topic].name))
+			entries[i].error = KW_ERR_TOPIC_AUTHORIZATION_FAILED;
+		else
+			entries[i].error = KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+	}
 	return entries && answer_each(ask, entries, n);
 }
 

@@ -1,4 +1,5 @@
 /* DescribeCluster (60): the brokers on a broker's listener, the controller on its own. */
+#include "fakebroker/access/access.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
@@ -74,7 +75,7 @@ enum fb_outcome fb_describe_cluster(struct fb_request *req)
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	response->clusterId = kw_str(req->cluster->id);
 	if (body->includeClusterAuthorizedOperations)
-		response->clusterAuthorizedOperations = FB_CLUSTER_OPERATIONS;
+		response->clusterAuthorizedOperations = fb_cluster_operations(req);
 	ok = own == CONTROLLERS ? list_controllers(req, response) : list_brokers(req, response);
 	pthread_rwlock_unlock(&req->cluster->lock);
 	return ok ? FB_REPLY : FB_CLOSE;

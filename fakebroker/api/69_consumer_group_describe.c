@@ -1,4 +1,5 @@
 /* ConsumerGroupDescribe (69). */
+#include "fakebroker/access/access.h"
 #include "fakebroker/api/group.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/group/consumer.h"
@@ -89,7 +90,7 @@ enum fb_outcome fb_consumer_group_describe(struct fb_request *req)
 		out->errorCode = enabled ? describe(req, &call, out) : KW_ERR_UNSUPPORTED_VERSION;
 		out->errorMessage = kw_str(call.message);
 		if (!out->errorCode && body->includeAuthorizedOperations)
-			out->authorizedOperations = fb_group_operations(req);
+			out->authorizedOperations = fb_authorized_operations(req, KW_ACL_GROUP, out->groupId);
 	}
 	return fb_group_end(req);
 }

@@ -1,6 +1,7 @@
 /* DescribeTopicPartitions (75): partitions in name order, one page at a time (KIP-966). */
 #include <stdlib.h>
 
+#include "fakebroker/access/access.h"
 #include "fakebroker/api/admin.h"
 #include "fakebroker/config/topicname.h"
 
@@ -52,7 +53,7 @@ static int32_t describe_topic(struct fb_request *req, struct kw_str name, int32_
 	int32_t n = topic && first < topic->npartitions ? topic->npartitions - first : 0;
 
 	out->name = name;
-	out->topicAuthorizedOperations = FB_TOPIC_OPERATIONS;
+	out->topicAuthorizedOperations = fb_authorized_operations(req, KW_ACL_TOPIC, name);
 	if (!topic) {
 		out->errorCode = fb_topic_name_fault(name, &req->arena) ? KW_ERR_INVALID_TOPIC_EXCEPTION
 									: KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
@@ -81,18 +82,28 @@ static int32_t page_size(const struct fb_request *req)
 	return wanted < limit ? wanted : (int32_t)limit;
 }
 
+static void add_error(struct kw_DescribeTopicPartitionsResponse *response, struct kw_str name, int16_t error)
+{
+	response->topics.v[response->topics.n++] =
+		(topic_result){.errorCode = error, .name = name, .topicAuthorizedOperations = INT32_MIN};
+}
+
 static void describe_page(struct fb_request *req, const struct kw_str *names, size_t n)
 {
 	const struct kw_DescribeTopicPartitionsRequest *body = req->body;
 	struct kw_DescribeTopicPartitionsResponse *response = req->response;
 	int32_t room = page_size(req);
 
-	for (size_t i = 0; i < n && !response->nextCursor; i++) {
+	for (size_t i = 0; i < n; i++) {
 		int order = body->cursor ? kw_str_cmp(names[i], body->cursor->topicName) : 1;
 
 		if (order < 0 || (i > 0 && kw_str_eq(names[i - 1], names[i])))
 			continue;
-		if (room == 0)
+		if (body->topics.n > 0 && fb_topic_denied(req, names[i]))
+			add_error(response, names[i], KW_ERR_TOPIC_AUTHORIZATION_FAILED);
+		else if (response->nextCursor || fb_topic_hidden(req, names[i]))
+			continue;
+		else if (room == 0)
 			set_cursor(req, names[i], 0);
 		else
 			room -= describe_topic(req, names[i], order == 0 ? body->cursor->partitionIndex : 0, room,
@@ -136,9 +147,6 @@ enum fb_outcome fb_describe_topic_partitions(struct fb_request *req)
 		describe_page(req, names, n);
 	else
 		for (int32_t i = 0; i < body->topics.n; i++)
-			response->topics.v[response->topics.n++] =
-				(topic_result){.errorCode = KW_ERR_INVALID_REQUEST,
-					       .name = names[i],
-					       .topicAuthorizedOperations = INT32_MIN};
+			add_error(response, names[i], KW_ERR_INVALID_REQUEST);
 	return fb_admin_end(req);
 }

@@ -1,4 +1,5 @@
 /* ShareGroupDescribe (77). */
+#include "fakebroker/access/access.h"
 #include "fakebroker/api/group.h"
 #include "fakebroker/group/share.h"
 
@@ -52,7 +53,7 @@ static void describe(struct fb_request *req, struct fb_group_call call, struct k
 	out->assignmentEpoch = group->assignment_epoch;
 	out->assignorName = kw_str("simple");
 	if (body->includeAuthorizedOperations)
-		out->authorizedOperations = fb_group_operations(req);
+		out->authorizedOperations = fb_authorized_operations(req, KW_ACL_GROUP, group->id);
 	if (FB_RESPONSE_ARRAY(req, out->members, kw_ShareGroupDescribeResponse_Member_struct, fb_group_size(group)))
 		FB_HASH_EACH (member, group->members)
 			describe_member(req, member, &out->members.v[n++]);

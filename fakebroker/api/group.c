@@ -15,6 +15,7 @@ struct fb_group_call fb_group_call_of(struct fb_request *req)
 		.node = req->node->id,
 		.version = req->version,
 		.client_id = req->header->clientId.n > 0 ? req->header->clientId : kw_str(""),
+		.principal = kw_str(req->session->user ? req->session->user : FB_ANONYMOUS),
 		.address = fb_conn_address(req->conn),
 	};
 }
@@ -77,12 +78,4 @@ int16_t fb_group_resolve(const struct fb_request *req, const struct kw_uuid *id,
 	if (*partition)
 		return 0;
 	return id && !topic ? KW_ERR_UNKNOWN_TOPIC_ID : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
-}
-
-int32_t fb_group_operations(const struct fb_request *req)
-{
-	enum { READ = 1 << 3, DELETE = 1 << 6, DESCRIBE = 1 << 8, DESCRIBE_CONFIGS = 1 << 10, ALTER_CONFIGS = 1 << 11 };
-
-	return READ | DELETE | DESCRIBE |
-	       (fb_release_before(req->cluster->release, "4.1") ? 0 : DESCRIBE_CONFIGS | ALTER_CONFIGS);
 }

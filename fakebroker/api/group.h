@@ -25,7 +25,5 @@ int16_t fb_group_open_member(const struct fb_group_call *call, struct kw_str gro
 /* Finds a partition by topic id or, if id is NULL, by name. 0, UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION. */
 int16_t fb_group_resolve(const struct fb_request *req, const struct kw_uuid *id, struct kw_str name, int32_t index,
 			 const struct fb_partition **partition);
-/* All operations on a group (KIP-430), since there is no authorizer. */
-int32_t fb_group_operations(const struct fb_request *req);
 
 #endif

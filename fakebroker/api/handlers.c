@@ -1,5 +1,6 @@
 #include "fakebroker/api/handlers.h"
 
+#include "fakebroker/access/access.h"
 #include "fakebroker/api/mutant_handlers.h"
 #include "fakebroker/base/mutants.h"
 
@@ -9,11 +10,16 @@ static fb_handler *const handlers[] = {
 #undef X
 };
 
-enum fb_outcome fb_call_handler(struct fb_request *req)
+static enum fb_outcome call(struct fb_request *req)
 {
 	fb_handler *handler = handlers[req->api->key];
 
 	if (req->muted)
 		return FB_CLOSE;
 	return fb_mutated() ? fb_mutant_handle(req, handler) : fb_request_lead(req, handler);
+}
+
+enum fb_outcome fb_call_handler(struct fb_request *req)
+{
+	return req->cluster->authorizer ? fb_access_call(req, call) : call(req);
 }

@@ -7,6 +7,7 @@
 #include "fakebroker/cli/check_providers.h"
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/load.h"
+#include "fakebroker/cluster/acls.h"
 #include "fakebroker/config/effective.h"
 #include "fakebroker/config/inherited.h"
 #include "fakebroker/config/startup_rules.h"
@@ -510,6 +511,8 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 		return err->code;
 	/* A running cluster has classes and listeners that are not here. */
 	if (!g.by_files && fb_check_classes(&check->process, err) < 0)
+		return err->code;
+	if (json_object_get(check->process.scenario.doc.root, "acls") && fb_authorizer_attach(g.cluster, err) < 0)
 		return err->code;
 	if (settings->scenario && fb_scenario_populate(&check->process.scenario, g.cluster, FB_NO_LEVEL, err) < 0)
 		return err->code;

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "fakebroker/cluster/acls.h"
 #include "fakebroker/cluster/create_topics.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/transactions.h"
@@ -12,7 +13,7 @@
 /* Every member is asked for in each of the passes, so that each of them finds the unknown ones. */
 struct top {
 	struct kt_obj obj;
-	struct kt_arr nodes, configs, topics, transactions, rules, timeline;
+	struct kt_arr nodes, configs, topics, transactions, acls, rules, timeline;
 	struct kt_obj config;
 };
 
@@ -25,6 +26,7 @@ static void open_top(struct top *top, const struct kt_json *doc, struct kt_err *
 	kt_obj_array(&top->obj, "configs", &top->configs);
 	kt_obj_array(&top->obj, "topics", &top->topics);
 	kt_obj_array(&top->obj, "transactions", &top->transactions);
+	kt_obj_array(&top->obj, "acls", &top->acls);
 	kt_obj_array(&top->obj, "rules", &top->rules);
 	kt_obj_array(&top->obj, "timeline", &top->timeline);
 	kt_obj_object(&top->obj, "config", &top->config);
@@ -422,6 +424,39 @@ static void read_topics(struct top *top, struct fb_cluster *cluster, int16_t lev
 	kw_arena_fini(&arena);
 }
 
+static void add_acls(struct kt_obj *obj, const struct kw_acl_spec *spec, struct fb_cluster *cluster)
+{
+	struct fb_acl acl = {
+		.resource = (int8_t)spec->resource, .pattern = (int8_t)spec->pattern, .name = kw_str(spec->name),
+		.permission = (int8_t)spec->permission, .principal = kw_str(spec->principal),
+		.host = kw_str(spec->host),
+	};
+	struct kw_arena arena;
+	const char *message;
+
+	kw_arena_init(&arena, 0);
+	for (acl.operation = KW_ACL_ALL; kw_acl_operations[acl.operation]; acl.operation++)
+		if ((spec->operations & 1U << acl.operation) && fb_acls_add(cluster, &acl, &arena, &message))
+			kt_obj_fail(obj, NULL, KT_ERANGE, "%s", message ? message : "out of memory");
+	fb_wrote(cluster);
+	kw_arena_fini(&arena);
+}
+
+static void read_acls(struct top *top, struct fb_cluster *cluster)
+{
+	struct kw_acl_spec spec;
+	struct kt_obj obj;
+
+	if (top->acls.n > 0 && !cluster->authorizer)
+		kt_obj_fail(&top->obj, "acls", KT_ERANGE, "ACLs need an authorizer; set \"" FB_AUTHORIZER_CLASS
+			    "\" to \"" FB_STANDARD_AUTHORIZER "\" in \"config\"");
+	while (kt_arr_object(&top->acls, &obj)) {
+		kt_obj_need(&obj, "principal", NULL);
+		if (kw_acl_spec_read(&obj, &spec) == 0)
+			add_acls(&obj, &spec, cluster);
+	}
+}
+
 static void read_rules(struct top *top, struct fb_cluster *cluster)
 {
 	struct kt_obj rule;
@@ -446,6 +481,7 @@ int fb_scenario_populate(struct fb_scenario *scenario, struct fb_cluster *cluste
 	open_top(&top, &scenario->doc, err);
 	read_topics(&top, cluster, level);
 	read_transactions(&top, cluster);
+	read_acls(&top, cluster);
 	read_rules(&top, cluster);
 	fb_scheduler_read_timeline(cluster->scheduler, &top.timeline);
 	return err->code;

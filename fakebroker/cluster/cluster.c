@@ -1,5 +1,6 @@
 /* Construction and destruction of the cluster. */
 #include "fakebroker/auth/credentials.h"
+#include "fakebroker/cluster/acls.h"
 #include "fakebroker/cluster/fetch_sessions.h"
 #include "fakebroker/cluster/quotas.h"
 #include "fakebroker/cluster/transactions.h"
@@ -101,6 +102,7 @@ void fb_cluster_free(struct fb_cluster *cluster)
 	}
 	fb_scram_clear(&cluster->scram_users);
 	free(cluster->nodes);
+	fb_authorizer_free(cluster->authorizer);
 	fb_quotas_free(cluster->quotas);
 	fb_metadata_fini(&cluster->metadata);
 	fb_configs_free(cluster->configs);

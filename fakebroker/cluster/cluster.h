@@ -153,11 +153,12 @@ struct fb_cluster {
 	struct fb_topic **topics_by_id;
 	struct fb_topic **topics_alike; /* by name, as if '.' were '_' */
 	size_t ntopics;
-	uint64_t topics_version;     /* changes when a topic is created, deleted or gets more partitions */
+	uint64_t topics_version;     /* changes when a topic is created, deleted or grown, and with the ACLs */
 	struct fb_configdefs *defs;
 	struct fb_configs *configs;
 	struct fb_quota *quotas;
 	struct fb_scram_user *scram_users; /* auth/credentials.h */
+	struct fb_authorizer *authorizer; /* acls.h; or NULL. The pointer is set before anything is served */
 	struct fb_levels levels;
 	int registrationVersion;     /* the newest BrokerRegistration that the controller knows:
 					kit.registration.version */

@@ -196,6 +196,29 @@ void fb_write_quota(struct fb_cluster *cluster, const struct fb_quota_entity *en
 	ADD(cluster, ClientQuotaRecord, 0);
 }
 
+void fb_write_acl(struct fb_cluster *cluster, const struct fb_acl *acl)
+{
+	RECORD(AccessControlEntryRecord);
+
+	record.id = acl->id;
+	record.resourceType = acl->resource;
+	record.resourceName = acl->name;
+	record.patternType = acl->pattern;
+	record.principal = acl->principal;
+	record.host = acl->host;
+	record.operation = acl->operation;
+	record.permissionType = acl->permission;
+	ADD(cluster, AccessControlEntryRecord, 0);
+}
+
+void fb_write_acl_removal(struct fb_cluster *cluster, const struct fb_acl *acl)
+{
+	RECORD(RemoveAccessControlEntryRecord);
+
+	record.id = acl->id;
+	ADD(cluster, RemoveAccessControlEntryRecord, 0);
+}
+
 /* ---- topics ---- */
 
 /* The directory that a replica is put in: the broker's, if it has only one. */

@@ -8,6 +8,7 @@
 #ifndef KASSAY_FAKEBROKER_CLUSTER_METADATA_RECORDS_H
 #define KASSAY_FAKEBROKER_CLUSTER_METADATA_RECORDS_H
 
+#include "fakebroker/auth/acl.h"
 #include "fakebroker/cluster/cluster.h"
 #include "fakebroker/cluster/quotas.h"
 
@@ -32,6 +33,8 @@ void fb_write_feature(struct fb_cluster *cluster, enum fb_feature feature, int16
 void fb_write_configs(struct fb_cluster *cluster, const struct fb_change *changes, size_t n);
 /* A value of 0 is a removal. */
 void fb_write_quota(struct fb_cluster *cluster, const struct fb_quota_entity *entity, int key, double value);
+void fb_write_acl(struct fb_cluster *cluster, const struct fb_acl *acl);
+void fb_write_acl_removal(struct fb_cluster *cluster, const struct fb_acl *acl);
 /* configs: the topic's own. */
 void fb_write_topic(struct fb_cluster *cluster, const struct fb_topic *topic, const struct fb_change *configs,
 		    size_t n);

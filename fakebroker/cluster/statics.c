@@ -1,7 +1,7 @@
 /* The static configuration of our own brokers: setting it, and finding what is illegal in it. */
 #include <stdlib.h>
 
-#include "fakebroker/cluster/cluster.h"
+#include "fakebroker/cluster/acls.h"
 #include "fakebroker/cluster/log_line.h"
 #include "lib/text/secret.h"
 
@@ -58,7 +58,8 @@ int fb_cluster_set_static(struct fb_cluster *cluster, int32_t node, struct kw_st
 		code = fb_configs_set_static(cluster->configs, node, name, value, err);
 	if (!code)
 		code = set_other_id(cluster, node, name, value, err);
-	if (code || fb_configdef_find(cluster->defs, FB_BROKER, name))
+	if (code || fb_configdef_find(cluster->defs, FB_BROKER, name) || kw_str_is(name, FB_SUPER_USERS) ||
+	    kw_str_is(name, FB_ALLOW_WITHOUT_ACL))
 		return code;
 	near = fb_configdef_near(cluster->defs, FB_BROKER, name);
 	/* A line without its "=" has the value in its name. */
@@ -71,6 +72,9 @@ int fb_cluster_set_static(struct fb_cluster *cluster, int32_t node, struct kw_st
 
 /* X(name, or what it begins with): connections and the server's threads have them from when the process started. */
 #define ONLY_AT_START(X)                                                 \
+	X(FB_AUTHORIZER_CLASS)                                           \
+	X(FB_SUPER_USERS)                                                \
+	X(FB_ALLOW_WITHOUT_ACL)                                          \
 	X("listeners")                                                   \
 	X("controller.listener.names")                                   \
 	X("listener.security.protocol.map")                              \

@@ -140,6 +140,8 @@ static bool update_member(const struct heartbeat *beat, bool *changed)
 	if (request->subscribedTopicNames.n >= 0 &&
 	    !fb_member_set_topics(member, request->subscribedTopicNames.v, request->subscribedTopicNames.n, changed))
 		return false;
+	if (beat->call->groups->cluster->authorizer && !update_field(beat, &member->principal, beat->call->principal))
+		return false;
 	return update_field(beat, &member->regex, request->subscribedTopicRegex) &&
 	       update_field(beat, &member->assignor, request->serverAssignor) &&
 	       update_field(beat, &member->rack, request->rackId) && fb_member_set_client(member, beat->call);

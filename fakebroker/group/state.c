@@ -319,9 +319,10 @@ struct fb_member *fb_member_replace(struct fb_member *old, struct kw_str id)
 void fb_member_free(struct fb_member *member)
 {
 	const void *owned[] = {
-		member->instance_id.s, member->client_id.s,  member->host.s,	 member->rack.s,     member->topics,
-		member->protocols,     member->assignment.s, member->regex.s,	 member->assignor.s, member->resolved.v,
-		member->target.v,      member->assigned.v,   member->revoking.v,
+		member->instance_id.s, member->client_id.s, member->host.s,	  member->rack.s,
+		member->topics,	       member->protocols,   member->assignment.s, member->regex.s,
+		member->assignor.s,    member->resolved.v,  member->target.v,	  member->assigned.v,
+		member->revoking.v,    member->principal.s,
 	};
 
 	for (size_t i = 0; i < sizeof owned / sizeof *owned; i++)

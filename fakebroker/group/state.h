@@ -44,6 +44,7 @@ struct fb_member {
 	/* In a consumer group. A share group uses the epochs, `resolved` and `assigned`. */
 	int32_t epoch, previous_epoch;
 	struct kw_str regex, assignor;
+	struct kw_str principal;	  /* with an authorizer: the regex matches only topics that it may describe */
 	struct fb_partition_set resolved; /* the last partition of each subscribed topic that exists */
 	struct fb_partition_set target, assigned, revoking;
 	bool must_revoke_all; /* fb_groups_rebalance() */
@@ -110,7 +111,7 @@ struct fb_group_call {
 	struct kw_arena *arena;
 	int32_t node;
 	int version;
-	struct kw_str client_id;
+	struct kw_str client_id, principal;
 	const char *address;
 	const char *message; /* of the last fb_group_reject() */
 };

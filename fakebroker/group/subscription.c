@@ -1,3 +1,4 @@
+#include "fakebroker/auth/authorizer.h"
 #include "fakebroker/group/subscription.h"
 
 #include "lib/text/regex.h"
@@ -115,6 +116,18 @@ static struct fb_partition_id last_partition(const struct fb_topic *topic)
 	return (struct fb_partition_id){.topic = topic->id, .index = topic->npartitions - 1};
 }
 
+static bool may_describe(const struct fb_member *member, struct kw_str topic)
+{
+	const struct fb_authorizer *authorizer = member->group->groups->cluster->authorizer;
+	struct fb_client client;
+
+	if (!authorizer || member->host.n <= 0)
+		return !authorizer;
+	/* The host is a slash and the address. */
+	client = fb_client_of(member->principal, (struct kw_str){member->host.s + 1, member->host.n - 1});
+	return fb_authorize(authorizer, &client, KW_ACL_DESCRIBE, KW_ACL_TOPIC, topic);
+}
+
 static bool match_topics(const struct fb_member *member, struct fb_partition_set *matches)
 {
 	const struct fb_cluster *cluster = member->group->groups->cluster;
@@ -127,7 +140,8 @@ static bool match_topics(const struct fb_member *member, struct fb_partition_set
 		const struct fb_topic *topic = cluster->topics_by_id[i];
 		struct kw_str name = kw_str(topic->name);
 
-		if (names_topic(member, name) || (regex && kt_regex_matches(regex, name.s, (size_t)name.n) > 0))
+		if (names_topic(member, name) ||
+		    (regex && kt_regex_matches(regex, name.s, (size_t)name.n) > 0 && may_describe(member, name)))
 			matches->v[matches->n++] = last_partition(topic);
 	}
 	kt_regex_free(regex);

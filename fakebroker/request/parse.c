@@ -2,6 +2,7 @@
 
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/request/acl_fields.h"
 #include "fakebroker/request/mutant_fields.h"
 #include "fakebroker/request/mutant_frames.h"
 #include "fakebroker/request/recorder.h"
@@ -112,6 +113,8 @@ static enum fb_outcome parse_body(struct fb_request *req, size_t at)
 							       kt_err_line(&err, line, sizeof line)));
 	if (!fb_mutant(FB_M_NAMES_AS_SENT) && kw_recode_strings(kw_request(api->key), body, &req->arena))
 		return unparsed(req, "out of memory");
+	if (req->cluster->authorizer && fb_acl_request_is_malformed(api->key, body))
+		return unparsed(req, "%s has a type, operation or permission of 0 (unknown)", kw_api_name(api->key));
 	req->body = fb_mutated() ? fb_mutate_fields(req, kw_request(api->key), req->version, body) : body;
 	return fb_mutant_refuses_request_body(req, at)
 		       ? unparsed(req, "the request body is rejected by a deliberate bug "

@@ -66,6 +66,7 @@ struct fb_request {
 	bool expired;                /* the time of fb_conn_wait() is over */
 	bool immediate;              /* Fetch: do not wait, and report every partition of the session */
 	struct fb_injection *injection; /* while a rule acts on it (rules/inject.h), else NULL */
+	struct fb_access *access;    /* what the authorizer has decided (access/); NULL without one */
 	int64_t received_ns, started_ns;
 	int64_t lookups_ms;          /* Produce: when the last round of schema lookups began (produce_schemas.c) */
 	int lookup_rounds;
@@ -151,9 +152,6 @@ void fb_request_copy_message(const void *request, bool is_response, struct fb_me
 /* Shows the request with its response, or without one if it is not replied to. */
 FB_OBSERVING void fb_request_observe(struct fb_request *req, bool replied, size_t response_bytes);
 
-/* What a client may do that asks which operations are allowed (KIP-430): all that there are for a topic and for the
- * cluster, as bits by AclOperation's numbers, since there is no authorizer. */
-enum { FB_TOPIC_OPERATIONS = 0xdf8, FB_CLUSTER_OPERATIONS = 0x1fa0 };
 /* n elements of an array in the response, at their defaults. */
 #define FB_RESPONSE_ARRAY(req, array, st, count) \
 	((array).v = kw_new_array(&(st), (count), &(req)->arena), (array).n = (array).v ? (count) : 0, \

@@ -150,6 +150,14 @@ static void add_all(const struct builder *b, const void *body)
 			dirs->results.v->errorCode = b->error;
 		return;
 	}
+	if (req->api->key == KW_API_AlterReplicaLogDirs) { /* asks by directory, but responds by topic */
+		const struct kw_AlterReplicaLogDirsRequest *moves = body;
+
+		list = fb_target_list(&kw_AlterReplicaLogDirsRequest_AlterReplicaLogDir_struct, response, req->version);
+		for (int32_t i = 0; i < moves->dirs.n; i++)
+			add_list(b, &list, &moves->dirs.v[i], req->response);
+		return;
+	}
 	if (!descends(b, request, response, body, &list)) {
 		kw_set_defaults(response, req->response);
 		fb_result_fail(response, req->response, req->version, b->error, b->message);
@@ -165,6 +173,11 @@ static void add_all(const struct builder *b, const void *body)
 void fb_results_add(struct fb_request *req, const void *body, int16_t error, const char *message)
 {
 	add_all(&(struct builder){req, error, message, false}, body);
+}
+
+void fb_results_add_outermost(struct fb_request *req, const void *body, int16_t error, const char *message)
+{
+	add_all(&(struct builder){req, error, message, true}, body);
 }
 
 enum fb_outcome fb_results_outcome(struct fb_request *req, int16_t error)

@@ -7,6 +7,8 @@
 /* Gives each target of `body`, a request of req's API, a result in req->response, in place of any that it has. The
  * error may be NONE and the message NULL. Out of memory, req->arena.failed is set. */
 void fb_results_add(struct fb_request *req, const void *body, int16_t error, const char *message);
+/* The same, but at the outermost level that has an error code, such as a group instead of its partitions. */
+void fb_results_add_outermost(struct fb_request *req, const void *body, int16_t error, const char *message);
 /* Turns one result into an error: sets the code and the message, and clears offsets and records. */
 void fb_result_fail(const struct kw_struct *st, void *result, int version, int16_t error, const char *message);
 /* How a request ends that got this error, or NONE: Produce with acks=0 has no response. */

@@ -102,8 +102,19 @@ static struct fb_target enter_value(struct fb_target target, unsigned roles, con
 	return target;
 }
 
+static bool is_config_resource(const struct kw_struct *st)
+{
+	return st == &kw_DescribeConfigsRequest_DescribeConfigsResource_struct ||
+	       st == &kw_AlterConfigsRequest_AlterConfigsResource_struct ||
+	       st == &kw_IncrementalAlterConfigsRequest_AlterConfigsResource_struct;
+}
+
 struct fb_target fb_target_enter(struct fb_target target, const struct kw_struct *st, const void *value)
 {
+	if (is_config_resource(st)) {
+		target.config_type = *(const int8_t *)kw_field_at(kw_field_find(st, "resourceType"), value);
+		target.config_name = *(const struct kw_str *)kw_field_at(kw_field_find(st, "resourceName"), value);
+	}
 	for (const struct kw_field *field = st->fields; field < st->fields + st->nfields; field++)
 		if (!kw_field_is_array(field))
 			target = enter_value(target, fb_field_roles(field), kw_field_at(field, value));
@@ -182,4 +193,17 @@ const void *fb_targets_filter(struct fb_request *req, fb_target_test *test, cons
 		return NULL;
 	memcpy(copy, req->body, request->size);
 	return filter_struct(&f, request, response, copy, (struct fb_target){0}) && !req->arena.failed ? copy : NULL;
+}
+
+const void *fb_targets_none(struct fb_request *req)
+{
+	const struct kw_struct *request = kw_request(req->api->key)->root;
+	struct fb_target_list list = fb_target_list(request, kw_response(req->api->key)->root, req->version);
+	void *copy = list.request ? kw_alloc(&req->arena, request->size) : NULL;
+
+	if (copy) {
+		memcpy(copy, req->body, request->size);
+		*(struct kw_arr *)kw_field_at(list.request, copy) = (struct kw_arr){0};
+	}
+	return copy;
 }

@@ -25,6 +25,8 @@ struct fb_target {
 	struct kw_uuid topic_id;
 	int32_t partition;
 	const struct kw_records *records;
+	int8_t config_type; /* of a config resource, which has no role; else 0 */
+	struct kw_str config_name;
 };
 
 /* A list of the request, and the list of the response that mirrors it. Both are NULL below the last level. */
@@ -51,5 +53,7 @@ bool fb_target_equal(const struct fb_target *a, const struct fb_target *b);
  * or if req->arena.failed. */
 typedef bool fb_target_test(struct fb_request *req, const struct fb_target *target, const void *arg);
 const void *fb_targets_filter(struct fb_request *req, fb_target_test *test, const void *arg, bool wanted);
+/* A copy of req->body whose list of targets is empty. NULL if it has no such list, or if req->arena.failed. */
+const void *fb_targets_none(struct fb_request *req);
 
 #endif

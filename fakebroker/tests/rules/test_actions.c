@@ -227,6 +227,9 @@ static void assert_fails(int key, int version)
 
 	if (key == KW_API_Produce)
 		((struct kw_ProduceRequest *)body)->acks = 1;
+	if (key == KW_API_AlterReplicaLogDirs) /* its topics are one level deeper than in the response */
+		((struct kw_AlterReplicaLogDirsRequest *)body)->dirs.v = one_target(
+			&kw_AlterReplicaLogDirsRequest_AlterReplicaLogDir_struct, kw_response(key)->root, version);
 	text = json_dumps(keep(kw_to_json(kw_response(key), version, call(&run, conn, key, version, body), NULL)), 0);
 	if (!strstr(text, kw_sprintf(&run.arena, "rrorCode\": %d", KW_ERR_KAFKA_STORAGE_ERROR)))
 		fail_msg("%s v%d: %s", kw_api_name(key), version, text);
