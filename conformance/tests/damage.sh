@@ -4,8 +4,9 @@ logs=$dir/logs
 plain=$logs/plain-4 ledger=$logs/ledger-2 table=$logs/table-1 metadata=$logs/__cluster_metadata-0
 
 # The archive has the files of only three of the 40 partitions in its metadata.
+gzip -dc conformance/tests/data/kafka-4.4.0-logs.tar.gz >"$dir/logs.tar" || exit 2
 fresh() {
-	rm -rf "$logs" "$logs.saved" && tar -xzf conformance/tests/data/kafka-4.4.0-logs.tar.gz -C "$dir" &&
+	rm -rf "$logs" "$logs.saved" && tar -xf "$dir/logs.tar" -C "$dir" &&
 		mkdir -p "$logs"/{plain-{0..19},ledger-{0..11},table-{0..5},__consumer_offsets-0,__transaction_state-0}
 }
 crashed() { fresh && rm "$logs/.kafka_cleanshutdown" && printf '0\n0\n' >"$logs/recovery-point-offset-checkpoint"; }

@@ -12,6 +12,7 @@
 
 #include "fakebroker/hooks/callers.h"
 #include "fakebroker/tests/support/show_exchange.h"
+#include "lib/text/tests/thorough.h"
 
 static bool refused;     /* membarrier() is, in this process */
 
@@ -231,7 +232,9 @@ static void test_hangs_in_one(void **state)
 
 /* ---- going on ---- */
 
-enum { STEPS = 5000, PATIENCE_S = 10 };
+enum { PATIENCE_S = 10 };
+/* 1,600 steps try each pair of the two threads' delays once. */
+static int nsteps;
 
 /* Rounds that the one who calls, the one who waits, and what that waits for have come to. */
 struct steps {
@@ -245,7 +248,7 @@ static void *go_on(void *arg)
 	struct steps *steps = arg;
 	struct fb_caller *caller = fb_caller_here();
 
-	for (int i = 1; i <= STEPS && !atomic_load(&steps->lost); i++) {
+	for (int i = 1; i <= nsteps && !atomic_load(&steps->lost); i++) {
 		int64_t end;
 
 		fb_caller_enter(caller, steps, 0);
@@ -270,8 +273,9 @@ static void test_goes_on(void **state)
 	pthread_t thread;
 
 	(void)state;
+	nsteps = thorough() ? 5000 : 1600;
 	assert_int_equal(pthread_create(&thread, NULL, go_on, &steps), 0);
-	for (int i = 1; i <= STEPS && !atomic_load(&steps.lost); i++) {
+	for (int i = 1; i <= nsteps && !atomic_load(&steps.lost); i++) {
 		while (atomic_load(&steps.inside) < i)
 			;
 		atomic_store(&steps.awaited, i);
