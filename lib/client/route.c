@@ -242,8 +242,6 @@ static void attempt_sticky(struct call *call)
 			call->response = NULL;
 		kc_cancel_waits_if(watch.outer.cancelled, watch.outer.arg);
 	}
-	if (!call->response || (call->code && call->code != KW_ERR_CONCURRENT_TRANSACTIONS))
-		*node = -1;
 }
 
 static bool may_pass(const struct call *call)
@@ -276,6 +274,8 @@ const void *kc_cluster_call(struct kc_cluster *cluster, const struct kc_request 
 			continue;
 		if (!may_pass(&call) || kc_now_ms() + BACKOFF_MS >= retry_until)
 			break;
+		if (request->sticky && call.code != KW_ERR_CONCURRENT_TRANSACTIONS)
+			*request->sticky->node = -1;
 		if (request->sticky)
 			request->sticky->on_retry(request->sticky->arg, request->api, call.code, &call.err);
 		kc_wait(-1, 0,

@@ -23,7 +23,7 @@ struct kc_route {
 /* Makes a request behave as a producer's does. It goes to the broker that had the role last time, waits there until the
  * role moves, and is repeated after any failure of a connection. */
 struct kc_sticky {
-	int32_t *node;		    /* that broker, or -1; the call updates it */
+	int32_t *node;		    /* that broker, or -1; afterwards, that of the last attempt */
 	struct kc_cluster *watcher; /* a second client, which looks up the role while the request waits */
 	/* Called before each repetition, with the Kafka error or else the failure of the last attempt. */
 	void (*on_retry)(void *arg, int api, int code, const struct kt_err *err);

@@ -152,7 +152,8 @@ static const struct kt_opt options[] = {
 		"fail if writes are unavailable for more than this many seconds in total"),
 	KT_REAL(0, "drain-timeout", "S", &phase.drain_timeout, 0.1, 1e6,
 		"after --duration, give up the pending records once none has been acknowledged for this many seconds "
-		"(default: 4 with --allow-errors retriable, or else until their requests time out)"),
+		"(default: 4 with --allow-errors retriable and without --max-unavailable, or else until their "
+		"requests time out)"),
 	KT_REAL(0, "verify-timeout", "S", &plan.verify_timeout, 0.1, 1e6,
 		"maximum seconds that the final verification waits for an unavailable partition (default 30)"),
 	KT_ALIAS(0, "verify-timeout-seconds"),

@@ -3,12 +3,12 @@
 #include <librdkafka/rdkafka.h>
 #include <stdlib.h>
 
-#include "lib/client/route.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
+#include "loadgen/workload/clock.h"
 
-enum { LOOKUP_MS = 2000, RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
+enum { LOOKUPS_MS = 1000, LOOKUP_PAUSE_MS = 100, RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
 enum { INIT_MAX = 4, ADD_PARTITIONS_MAX = 3, PRODUCE_MIN = 3 };
 enum { KIP890_LEVEL = 2, KIP890_PRODUCE = 12, KIP890_END = 5 };
 
@@ -60,13 +60,19 @@ static void count_retry(void *arg, int api, int code, const struct kt_err *err)
 	lg_load_event(producer->load, cause.text);
 }
 
-static bool has_lost_role(struct lg_txn_producer *producer, struct kc_route route, int32_t node)
+/* The lookup is repeated, because that node itself may respond to it. */
+bool lg_txn_was_misrouted(const struct lg_txn_producer *producer)
 {
-	int32_t current;
+	int64_t deadline = kc_now_ms() + LOOKUPS_MS;
+	int32_t node;
 	int code;
 
-	return kc_cluster_locate(producer->lookups, route, kc_now_ms() + LOOKUP_MS, &current, &code, NULL) == 0 &&
-	       current != node;
+	for (; producer->failed_node >= 0 && kc_now_ms() < deadline && !lg_stopped(); lg_pause(LOOKUP_PAUSE_MS * LG_MS))
+		if (kc_cluster_locate(producer->lookups, producer->failed_route, kc_now_ms() + LG_ADMIN_MS, &node,
+				      &code, NULL) == 0 &&
+		    node != producer->failed_node)
+			return true;
+	return false;
 }
 
 /* Returns a successful response, or NULL and the error in *request.code. */
@@ -74,8 +80,7 @@ static const void *call(struct lg_txn_producer *producer, struct kc_request requ
 {
 	struct kc_sticky sticky = {.watcher = producer->lookups, .on_retry = count_retry, .arg = producer};
 	const void *response;
-	int *code = request.code, retries = producer->retries;
-	int32_t cached = *node;
+	int *code = request.code;
 
 	sticky.node = node;
 	request.sticky = &sticky;
@@ -86,8 +91,9 @@ static const void *call(struct lg_txn_producer *producer, struct kc_request requ
 	response = kc_cluster_call(producer->cluster, &request, request.retry_until, &producer->arena, &producer->err);
 	if (response && *code == KW_ERR_NONE)
 		return response;
-	producer->was_misrouted = response && cached >= 0 && producer->retries == retries &&
-				  has_lost_role(producer, request.route, cached);
+	producer->failed_route = request.route;
+	producer->failed_node = *node;
+	*node = -1;
 	if (*code)
 		lg_rejected(kw_api_name(request.api), *code, KW_NULL_STR, &producer->err);
 	else

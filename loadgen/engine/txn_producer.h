@@ -6,7 +6,7 @@
 #ifndef KASSAY_LOADGEN_TXN_PRODUCER_H
 #define KASSAY_LOADGEN_TXN_PRODUCER_H
 
-#include "lib/client/cluster.h"
+#include "lib/client/route.h"
 #include "loadgen/engine/parcel.h"
 
 enum { LG_TRANSACTION_TIMEOUT_MS = 60000, LG_ID_SUFFIX_SIZE = 24 };
@@ -18,14 +18,15 @@ struct lg_txn_producer {
 	int64_t producer_id;
 	int16_t epoch;
 	/* Of the last call */
-	int retries;	    /* because a node was unavailable */
-	bool was_misrouted; /* its error came from a node that has lost its role */
+	int retries; /* because a node was unavailable */
 	struct kt_err err;
 
 	/* private */
 	struct lg_load *load;
 	struct kc_cluster *cluster, *lookups;
 	struct kw_arena arena;
+	struct kc_route failed_route; /* of the last request that failed */
+	int32_t failed_node;
 	int32_t coordinator; /* -1: unknown, as for a leader */
 	struct lg_txn_partition {
 		int32_t leader, sequence;
@@ -46,5 +47,7 @@ int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int
 /* Sends the last batch again, as if its response had been lost. */
 int lg_txn_resend(struct lg_txn_producer *producer, const struct lg_parcel *parcel);
 int lg_txn_end(struct lg_txn_producer *producer, bool commit);
+/* Whether the last error came from a node that has lost its role. Asks for about a second. */
+bool lg_txn_was_misrouted(const struct lg_txn_producer *producer);
 
 #endif

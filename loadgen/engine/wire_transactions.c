@@ -16,6 +16,8 @@
 /* Of the crashes, those after which the producer takes a new transactional id, and so a new producer id. */
 #define NEW_ID_SHARE 0.5
 
+enum { LAST_ABORTS_MS = 800 };
+
 struct session {
 	struct lg_txn_producer producer;
 	struct lg_transaction_records open;
@@ -48,7 +50,7 @@ static bool is_excused(const struct engine *engine, const struct session *sessio
 	case KW_ERR_INVALID_TXN_STATE:
 		/* A broker that wakes from a pause checks requests against outdated transactions for a moment. */
 		return timed_out || session->may_be_fenced ||
-		       (session->producer.was_misrouted && engine->load->phase->allowed.retriable);
+		       (engine->load->phase->allowed.retriable && lg_txn_was_misrouted(&session->producer));
 	case KW_ERR_TRANSACTION_ABORTABLE: /* clients abort and go on */
 		return timed_out || engine->load->phase->allowed.retriable;
 	default:
@@ -303,6 +305,24 @@ static void end_all_transactions(struct engine *engine)
 		kt_fail(engine->err, KT_EPEER, "the last commit failed with %s", lg_code_name(engine->commit_error));
 }
 
+static bool has_passed(const void *deadline)
+{
+	return kc_now_ms() >= *(const int64_t *)deadline;
+}
+
+/* The coordinators may well respond although a leader hangs. */
+static void abort_after_giving_up(struct engine *engine)
+{
+	int64_t deadline = kc_now_ms() + LAST_ABORTS_MS;
+
+	kc_cancel_waits_if(has_passed, &deadline);
+	for (int i = 0; i < engine->load->phase->producers && !has_passed(&deadline); i++)
+		if (!engine->sessions[i].producer.is_ready)
+			lg_txn_init(&engine->sessions[i].producer);
+	kc_cancel_waits_if(NULL, NULL);
+	engine->load->complete = false;
+}
+
 static int open_producers(struct engine *engine)
 {
 	struct lg_load *load = engine->load;
@@ -347,7 +367,8 @@ int lg_wire_transactions_run(struct lg_load *load, struct kt_err *err)
 		run_schedule(engine);
 		end_all_transactions(engine);
 		kc_cancel_waits_if(NULL, NULL);
-		load->complete &= !load->gave_up;
+		if (load->gave_up)
+			abort_after_giving_up(engine);
 	}
 	for (int i = 0; i < load->phase->producers; i++) {
 		lg_txn_close(&engine->sessions[i].producer);

@@ -203,14 +203,16 @@ bool lg_load_over(const struct lg_load *load, int64_t intended)
 }
 
 /* A slow broker looks like a hung one, and giving up hides the longest latencies. So there is a default only in a phase
- * that expects faults, and only in the last one, because a fault may span two phases. */
+ * that expects faults, and only in the last one, because a fault may span two phases. A limit on the
+ * unavailability needs the whole outage. */
 bool lg_load_gives_up(struct lg_load *load)
 {
 	const struct lg_counters *counters = &load->counters;
 	double timeout = load->phase->drain_timeout;
 	int64_t now, drained;
 
-	if (timeout == 0 && load->phase->allowed.retriable && (int)load->number + 1 == load->plan->nphases)
+	if (timeout == 0 && load->phase->allowed.retriable && load->phase->max_unavailable < 0 &&
+	    (int)load->number + 1 == load->plan->nphases)
 		timeout = DRAIN_SECONDS;
 	if (timeout == 0 || !load->started || load->gave_up)
 		return load->gave_up;

@@ -66,9 +66,15 @@ void lg_groups_start(struct lg_run_phase *phase)
 
 void lg_groups_finish(struct lg_run_phase *phase)
 {
-	for (int role = 0; role < LG_GROUP_ROLES; role++)
+	struct kt_err blocked = {.code = KT_ETIMEOUT,
+				 .text = "the producer gave up, and may have left a transaction open"};
+
+	for (int role = 0; role < LG_GROUP_ROLES; role++) {
+		if (phase->groups[role] && phase->load.gave_up && phase->load.phase->transaction > 0)
+			lg_history_fail(&phase->groups[role]->history, &blocked);
 		if (phase->groups[role])
 			lg_consumer_group_drain(phase->groups[role]);
+	}
 	for (int role = 0; role < LG_GROUP_ROLES; role++)
 		if (phase->groups[role])
 			lg_consumer_group_join(phase->groups[role]);

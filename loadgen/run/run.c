@@ -233,7 +233,8 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		lg_run_doubt(run, "no record of phase %s was acknowledged", phase->load.phase->name);
 	else if (phase->load.gave_up)
 		lg_run_doubt(run, "writes were still failing when the load ended, and phase %s gave up its pending "
-			     "records; to wait longer, set --drain-timeout or the phase's \"drainTimeout\"",
+			     "records, so the outage may be longer than reported; to wait longer, set "
+			     "--drain-timeout or the phase's \"drainTimeout\"",
 			     phase->load.phase->name);
 	else if (down && i + 1 == run->plan->nphases && phase->load.outcomes.unexpected == 0 &&
 		 phase->load.phase->max_unavailable < 0)

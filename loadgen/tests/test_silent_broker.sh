@@ -27,7 +27,8 @@ move() { curl -fsS "$control/v1/events" -d "{\"moveLeader\": {\"topic\": \"$1\",
 produce moved -e wire --records 1 --no-verify
 wait "${runs[moved]}"
 move moved 1
-rules "$(hang stopped)" "$(hang rdkafka)" "$(slow slow-wire)" "$(slow slow-rdkafka)" \
+rules "$(hang stopped)" "$(hang rdkafka)" "$(slow slow-wire)" "$(slow slow-rdkafka)" "$(slow limited)" \
+	"$(hang open | jq -c '.match.nth = 2')" \
 	"$(hang drain-wire)" "$(hang drain-rdkafka)" "$(hang drain-txn-wire)" "$(hang drain-txn-rdkafka)" \
 	'{"match": {"api": "Produce", "topic": "moved", "nth": 2},
 	"action": {"blackHoleResponse": true, "eventsAfter": [{"moveLeader": {"topic": "moved", "node": 2}}]}}'
@@ -36,9 +37,11 @@ produce slow-wire -e wire --rate 10 -d 0.05 --batch 1
 produce slow-rdkafka -e rdkafka --rate 10 -d 0.05
 produce rdkafka -e rdkafka --rate 100 -d 0.1 --no-verify -X message.timeout.ms=500
 for engine in wire rdkafka; do
-	produce drain-$engine -e $engine --rate 100 -d 0.1 --no-verify --allow-errors retriable
+	produce drain-$engine -e $engine --rate 100 -d 1 --no-verify --allow-errors retriable
 	produce drain-txn-$engine -e $engine --rate 100 -d 2 --no-verify --transaction 5 --drain-timeout 0.2
 done
+produce open -e wire --rate 100 -d 2 --batch 1 --transaction 3 --drain-timeout 0.2 --group 1 --verify-timeout 1
+produce limited -e wire --rate 10 -d 0.05 --batch 1 --allow-errors retriable --max-unavailable 100
 produce stopped -e wire --rate 100 -d 600
 await 'a request hangs' has_hits 1 1
 kill "${runs[stopped]}"
@@ -52,7 +55,11 @@ for engine in wire rdkafka; do
 	ends drain-$engine 4 "the $engine engine gives up on a hung broker if it expects faults"
 	holds "$dir/drain-$engine/result.json" '.phases[0] | .unavailableSeconds > 3 and (.complete | not)'
 	ends drain-txn-$engine 4 "the drain timeout ends a transaction of the $engine engine"
+	holds "$dir/drain-txn-$engine/result.json" '.phases[0].records | .sent > 0 and .acked == 0'
 done
+ends open 4 'a group behind a transaction that was given up has not stalled'
+says 'gave up its pending records'
+ends limited 0 'a limit on the unavailability is waited for'
 
 move stopped 2
 rules '{"match": {"node": 1}, "action": {"blackHole": true}}'
