@@ -22,7 +22,7 @@ struct cf_id_search {
 	struct kp_id last, lowest;     /* that were missed */
 	int64_t framings[KP_FRAMINGS]; /* of the sampled parts */
 	int64_t tagged, untagged;
-	bool is_format_settled;
+	bool is_format_settled;		   /* the sample has only the records just before the start of a scan */
 	int resolved, formats[KP_FORMATS]; /* the first parts whose schema was found, and their formats */
 	bool has_rare_format;		   /* a record with another format than theirs has been counted */
 };

@@ -7,7 +7,7 @@
 #include "lib/wire/errors.h"
 
 enum { ODD_SUBJECT, ODD_DATA };
-enum { IDS_SAMPLED = 20, FORMATS_SAMPLED = 20 };
+enum { IDS_SAMPLED = 20, FORMATS_SAMPLED = 1000 };
 
 static void append(char *text, size_t size, const char *more)
 {
@@ -225,13 +225,16 @@ static bool report_odd_framing(const struct cf_payloads *payloads, const struct 
 	return true;
 }
 
-/* A consumer has the deserializer for Avro, Protobuf or JSON Schema, and the first records show which. If those are
- * mixed themselves, it must choose by the schema, so every format is a usual one. */
+/* A consumer has the deserializer for Avro, Protobuf or JSON Schema. The records that it has just read show which, or
+ * else a clear majority does. If the formats are mixed, it must choose by the schema, so each is a usual one. */
 static enum kp_format usual_format(const struct cf_id_search *sample, enum kp_format own)
 {
-	for (enum kp_format other = 0; other < KP_FORMATS; other++)
-		if (sample->formats[other] >= CF_FORMAT_MAJORITY * MAX(sample->resolved - sample->formats[other], 1))
+	for (enum kp_format other = 0; other < KP_FORMATS; other++) {
+		int count = sample->formats[other], rest = sample->resolved - count;
+
+		if (sample->is_format_settled ? rest == 0 : count >= CF_FORMAT_MAJORITY * MAX(rest, 1))
 			return other;
+	}
 	return own;
 }
 
@@ -253,9 +256,9 @@ static bool report_odd_format(const struct cf_payloads *payloads, const struct c
 	usual = usual_format(&format->ids[is_key], result.type.schema->format);
 	if (usual == result.type.schema->format)
 		return false;
-	snprintf(reason, sizeof reason,
-		 "the %s needs a deserializer for %s, but earlier %ss of the topic need one for %s",
-		 kp_part_name(&part), kp_format_names[result.type.schema->format], kp_part_name(&part),
+	snprintf(reason, sizeof reason, "the %s needs a deserializer for %s, but %s %ss need one for %s",
+		 kp_part_name(&part), kp_format_names[result.type.schema->format],
+		 format->ids[is_key].is_format_settled ? "the preceding" : "most", kp_part_name(&part),
 		 kp_format_names[usual]);
 	report(record, kp_part_name(&part), reason, false, KP_FOREIGN_FRAMING, reporter);
 	return true;

@@ -295,9 +295,10 @@ static void sample_recent(struct cf_scan *scan, struct cf_key_format *format)
 {
 	look_around(scan, SAMPLE, RECENT);
 	for (int which = CF_VALUES; which <= CF_KEYS; which++)
-		format->ids[which].is_format_settled = format->ids[which].resolved >= CF_FORMAT_MAJORITY;
-	scan->consumed_plain = scan->group_known && format->ids[CF_VALUES].tagged == 0 &&
-			       format->ids[CF_VALUES].untagged >= CF_FORMAT_MAJORITY;
+		format->ids[which].is_format_settled =
+			format->ids[which].resolved >= (scan->group_known ? 1 : CF_FORMAT_MAJORITY);
+	scan->consumed_plain =
+		scan->group_known && format->ids[CF_VALUES].tagged == 0 && format->ids[CF_VALUES].untagged > 0;
 	cf_key_format_restart(format);
 }
 

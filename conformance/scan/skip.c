@@ -100,7 +100,8 @@ static bool is_intact_json(const struct cf_finding *finding)
 {
 	struct kw_bytes value = finding->record ? finding->record->item->value : (struct kw_bytes){0};
 
-	return strcmp(finding->part, "value") == 0 && value.n > 0 && kp_json_check(value.p, (size_t)value.n, NULL);
+	return strcmp(finding->part, "value") == 0 && value.n > 0 && *value.p == '{' &&
+	       kp_json_check(value.p, (size_t)value.n, NULL);
 }
 
 static void end_record(struct cf_skips *skips)

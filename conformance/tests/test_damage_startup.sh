@@ -34,6 +34,10 @@ says 'ledger-2: Kafka will not start'
 says '\.lock: user [0-9]+, who is assumed to run the broker, cannot write this file'
 repaired
 if [ "$(id -u)" = 0 ]; then
+	chown 0 "$logs" && chmod go-w "$logs"
+	expect 0 'a directory that root may have made for a copy' inspect "$logs"
+	says 'only root can write this directory, but user 1000'
+	chown 1000 "$logs"
 	chown -R 0:0 "$plain"
 	verdict 'a partition that belongs to root' 'plain-4: Kafka will not start'
 	chown 0 "$logs" && chmod g+w "$logs"

@@ -34,10 +34,11 @@ void kw_access_find_user(struct kw_broker *broker)
 	if (dir.st_mode & (S_IWGRP | S_IWOTH))
 		broker->user = checkpoint.st_uid;
 	else if (checkpoint.st_uid != 0)
-		snprintf(broker->report.note, sizeof broker->report.note,
-			 "only root can write this directory, but user %u wrote its checkpoints; unless this is a "
-			 "copy, Kafka cannot start as that user",
-			 checkpoint.st_uid);
+		kw_report_note(
+			&broker->report,
+			"only root can write this directory, but user %u wrote its checkpoints; unless this is a "
+			"copy, Kafka cannot start as that user",
+			checkpoint.st_uid);
 }
 
 /* `wanted` has R_OK, W_OK and X_OK, whose values are those of a mode's bits. An ACL may allow more than the mode. */

@@ -97,9 +97,11 @@ static void check_discarded(struct kw_broker *broker, const char *path)
 		kw_report_finding(&broker->report, KW_REMEDY_REMOVE, path,
 				  "Kafka loads this directory although it does not use the data; %s: %s",
 				  report->findings->file, report->findings->text);
-	} else if (partition.written_end > 0 && fnmatch("*-stray", path, 0) == 0 && !*broker->report.note) {
-		snprintf(broker->report.note, sizeof broker->report.note,
-			 "Kafka does not serve the records in -stray directories, such as %.200s", basename(path));
+	} else if (partition.written_end > 0 && fnmatch("*-stray", path, 0) == 0 && !broker->has_strays) {
+		broker->has_strays = true;
+		kw_report_note(&broker->report,
+			       "Kafka does not serve the records in -stray directories, such as %.200s",
+			       basename(path));
 	}
 	kw_partition_fini(&partition);
 }

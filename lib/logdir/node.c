@@ -295,28 +295,25 @@ static void check_empty_dir(struct kw_broker *broker, const char *absent)
 
 static void note_unchecked(struct kw_broker *broker, const char *absent)
 {
-	size_t size = sizeof broker->report.note;
-	char *note = broker->report.note;
-
 	if (broker->peers.skips_backup)
-		snprintf(note, size,
-			 "this node's log directories were not all cross-checked, because two of the inspected "
-			 "directories are copies of each other; pass only the directories that Kafka will use");
+		kw_report_note(&broker->report,
+			       "this node's log directories were not all cross-checked, because two of the inspected "
+			       "directories are copies of each other; pass only the directories that Kafka will use");
 	else if (broker->identity.uses_zookeeper && broker->image.state == KW_IMAGE_ABSENT)
-		snprintf(note, size,
-			 "this broker uses ZooKeeper, so topic ids and topic configurations were not checked; "
-			 "the predictions assume that the broker recovers its logs as Kafka 4.4 does");
+		kw_report_note(&broker->report,
+			       "this broker uses ZooKeeper, so topic ids and topic configurations were not checked; "
+			       "the predictions assume that the broker recovers its logs as Kafka 4.4 does");
 	else if (lacks_metadata(broker))
-		snprintf(note, size,
-			 "%s was not found, so the cluster metadata and the topic ids were not checked; pass the "
-			 "node's metadata.log.dir and all its log.dirs together. If it is in none of them, the "
-			 "metadata log is lost",
-			 KW_METADATA_PARTITION);
+		kw_report_note(&broker->report,
+			       "%s was not found, so the cluster metadata and the topic ids were not checked; pass the "
+			       "node's metadata.log.dir and all its log.dirs together. If it is in none of them, the "
+			       "metadata log is lost",
+			       KW_METADATA_PARTITION);
 	else if (absent && !broker->report.nfindings)
-		snprintf(note, size,
-			 "no inspected directory has the directory.id %s that this broker registered; pass all "
-			 "its log.dirs together. If none of them has that id, a log directory is lost",
-			 absent);
+		kw_report_note(&broker->report,
+			       "no inspected directory has the directory.id %s that this broker registered; pass all "
+			       "its log.dirs together. If none of them has that id, a log directory is lost",
+			       absent);
 }
 
 void kw_node_check(struct kw_broker *broker)

@@ -19,13 +19,27 @@ struct stray_search {
 	const char *partition;
 };
 
+/* A directory of an earlier topic with the same name is of no use. */
+static bool may_have_records(const struct kw_broker *broker, const char *path)
+{
+	char topic[NAME_MAX + 1], id[23];
+	const char *wanted;
+	int32_t index;
+
+	if (!kw_log_partition_parse(path, topic, &index) || kw_dir_each_segment(path, NULL, NULL, NULL))
+		return false;
+	wanted = kw_broker_topic_id(broker, topic);
+	kw_read_topic_id(KW_PATH_IN(path, "partition.metadata"), id);
+	return !wanted || !*id || strcmp(id, wanted) == 0;
+}
+
 static int report_stray(void *arg, const char *path)
 {
 	const struct stray_search *search = arg;
 	size_t n = strlen(search->partition);
 
 	if (strncmp(basename(path), search->partition, n) == 0 && strrchr(path, '.') == basename(path) + n &&
-	    kw_is_discarded(path))
+	    kw_is_discarded(path) && may_have_records(search->broker, path))
 		kw_report_finding(&search->broker->report, KW_REMEDY_RENAME_DIR, path,
 				  "this directory may hold the records of the missing partition %s", search->partition);
 	return 0;

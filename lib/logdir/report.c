@@ -66,6 +66,19 @@ void kw_report_no_start(struct kw_report *report, const char *format, ...)
 		kw_report_consequence(report, KW_EFFECT_NO_START, -1, -1, "Kafka will not start: %s", why);
 }
 
+void kw_report_note(struct kw_report *report, const char *format, ...)
+{
+	size_t at = strlen(report->note);
+	va_list ap;
+
+	if (at > 0)
+		snprintf(report->note + at, sizeof report->note - at, ". Also, ");
+	at = strlen(report->note);
+	va_start(ap, format);
+	vsnprintf(report->note + at, sizeof report->note - at, format, ap);
+	va_end(ap);
+}
+
 bool kw_report_has(const struct kw_report *report, enum kw_effect effect)
 {
 	for (size_t i = 0; i < report->nconsequences; i++)

@@ -87,7 +87,7 @@ struct kw_report {
 	struct kw_consequence *consequences;
 	struct kw_finding *findings;
 	size_t nconsequences, nfindings, consequences_cap, findings_cap;
-	char note[300]; /* something to know that is not a fault; "" if nothing */
+	char note[900]; /* something to know that is not a fault; "" if nothing */
 	struct kt_err *err;
 };
 
@@ -98,6 +98,8 @@ void kw_report_finding(struct kw_report *report, enum kw_remedy remedy, const ch
 	__attribute__((format(printf, 4, 5)));
 /* Adds the consequence "Kafka will not start: ...", unless it is there. */
 void kw_report_no_start(struct kw_report *report, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Adds to the note. */
+void kw_report_note(struct kw_report *report, const char *format, ...) __attribute__((format(printf, 2, 3)));
 bool kw_report_has(const struct kw_report *report, enum kw_effect effect);
 bool kw_report_has_remedy(const struct kw_report *report, enum kw_remedy remedy);
 bool kw_report_mentions(const struct kw_report *report, const char *file);
