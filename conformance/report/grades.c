@@ -70,13 +70,14 @@ static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
 			count_row(&tally, row, false);
 	count_failures(&tally, workflow, all, &obstacle);
 	rating = tally.worst ? tally.worst->rating : CF_TOLERABLE;
-	/* A few passes among cases that mostly did not get through do not show that the workflow works. */
+	/* One failure proves `fails` or `unsafe`. A milder grade also claims that nothing worse happens, which a few
+	 * cases among many inconclusive ones do not show. */
 	if (strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) == 0 ||
-	    (!tally.worst && (tally.judged == 0 || tally.inconclusive > tally.passed)))
+	    (rating >= CF_LIMITED && (tally.judged == 0 || tally.inconclusive > tally.judged)))
 		rating = CF_UNRATED;
 	json_object_set_new(entry, "grade", rating == CF_UNRATED ? json_null() : json_string(cf_rating_words[rating]));
 	store(entry, &tally);
-	if (rating == CF_UNRATED && obstacle && !tally.worst) {
+	if (rating == CF_UNRATED && obstacle) {
 		json_t *phrase = cf_impact_phrase(obstacle->impact);
 
 		json_object_set_new(
@@ -87,19 +88,38 @@ static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
 	}
 }
 
-/* No case fails for an API that the broker does not list. But Java's producer is idempotent by default, and unlike the
- * other clients it does not go on without a producer id. */
-static void require_producer_ids(json_t *entry, json_t *result)
+/* No case fails for an API version that the broker does not list, but some clients do not go on without it. */
+static const struct prerequisite {
+	const char *workflow, *api;
+	enum cf_rating rating;
+	int newest; /* 0 if the API must be listed; otherwise the newest version that the client can send */
+	const char *problem;
+} prerequisites[] = {
+	{"produce", "InitProducerId", CF_FAILS, 0,
+	 "without InitProducerId, a producer needs enable.idempotence=false (Java)"},
+	{"consume", "FindCoordinator", CF_FAILS, 2,
+	 "without FindCoordinator v2 or older, a consumer with a group.id gets an error (librdkafka)"},
+	{"topic-admin", "CreatePartitions", CF_LIMITED, 0, "without CreatePartitions, partitions cannot be added"},
+	{"topic-admin", "DeleteRecords", CF_LIMITED, 0, "without DeleteRecords, records cannot be deleted"},
+	{"config-admin", "DescribeClientQuotas", CF_LIMITED, 0,
+	 "without DescribeClientQuotas, quotas cannot be listed"},
+	{"group-admin", "DeleteGroups", CF_LIMITED, 0, "without DeleteGroups, groups cannot be deleted"},
+	{"group-admin", "OffsetDelete", CF_LIMITED, 0, "without OffsetDelete, committed offsets cannot be deleted"},
+};
+
+static void check_prerequisite(const struct prerequisite *need, json_t *entry, json_t *result)
 {
-	json_t *newest = cf_at(result, "target.apis.InitProducerId[1]");
+	json_t *range = json_object_get(cf_at(result, "target.apis"), need->api);
+	bool is_listed = range && json_integer_value(json_array_get(range, 1)) >= 0;
+	bool is_met = need->newest ? json_integer_value(json_array_get(range, 0)) <= need->newest : is_listed;
 	enum cf_rating rating = cf_rating_find(cf_text(entry, "grade"));
 
-	if (rating == CF_FAILS || rating == CF_UNRATED || (newest && json_integer_value(newest) >= 0))
+	if (is_met || rating <= need->rating || rating == CF_UNRATED ||
+	    strcmp(cf_text(entry, "name"), need->workflow) != 0)
 		return;
 	json_object_del(entry, "example");
-	json_object_update_new(entry,
-			       json_pack("{s:s, s:s}", "grade", cf_rating_words[CF_FAILS], "problem",
-					 "without InitProducerId, a producer needs enable.idempotence=false (Java)"));
+	json_object_update_new(
+		entry, json_pack("{s:s, s:s}", "grade", cf_rating_words[need->rating], "problem", need->problem));
 }
 
 void cf_workflows_grade(json_t *result)
@@ -108,9 +128,11 @@ void cf_workflows_grade(json_t *result)
 	json_t *entry;
 	size_t i;
 
-	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
 		grade(entry, result, &all);
-	require_producer_ids(cf_at(result, "workflows[name=produce]"), result);
+		for (size_t k = 0; k < sizeof prerequisites / sizeof *prerequisites; k++)
+			check_prerequisite(&prerequisites[k], entry, result);
+	}
 	cf_failures_fini(&all);
 }
 

@@ -10,6 +10,9 @@
 #include "conformance/run/run.h"
 #include "conformance/run/runner.h"
 
+/* Not a usual value of num.partitions. */
+enum { SCRATCH_PARTITIONS = 2 };
+
 #define LONG_MAX_TEXT "9223372036854775807"
 
 /* Kafka's defaults, except that retention is off: many cases write records with old timestamps. */
@@ -50,6 +53,12 @@ static bool accepts(struct cf_link *link, const char *topic, const char *name, c
 	return accepted;
 }
 
+/* For retention, the largest value is as good as -1. A needless pin would expose every case to a bug in that config. */
+static bool is_equivalent(const char *actual, const char *wanted)
+{
+	return strcmp(actual, wanted) == 0 || (strcmp(wanted, "-1") == 0 && strcmp(actual, LONG_MAX_TEXT) == 0);
+}
+
 /* If the defaults cannot be read, every value that the broker accepts is pinned. */
 static void choose_pins(struct cf_target *target, struct cf_link *link, const char *topic, bool hidden)
 {
@@ -58,7 +67,7 @@ static void choose_pins(struct cf_target *target, struct cf_link *link, const ch
 		const char *name = assumed[i].name, *value = assumed[i].value;
 		const char *actual = json_string_value(json_object_get(target->settings, name));
 
-		if ((hidden || (actual && strcmp(actual, value) != 0)) && accepts(link, topic, name, value))
+		if ((hidden || (actual && !is_equivalent(actual, value))) && accepts(link, topic, name, value))
 			json_object_set_new(target->pins, name, json_string(value));
 	}
 }
@@ -117,8 +126,26 @@ static bool cannot_delete(const struct cf_target *target, int error)
 	       error == KW_ERR_TOPIC_DELETION_DISABLED || error == KW_ERR_TOPIC_AUTHORIZATION_FAILED;
 }
 
+/* Cases create their topics with a manual assignment, which applications rarely use. A broker that ignores it must
+ * fail only the cases about assignments. */
+static bool has_other_partitions(struct cf_run *run, const char *name)
+{
+	json_t *response, *topic;
+	bool differs;
+
+	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
+		     json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", false), &response,
+		     &(struct kt_err){0});
+	topic = cf_at(response, "topics[0]");
+	differs = topic && !cf_error_code(topic) &&
+		  json_array_size(json_object_get(topic, "partitions")) != SCRATCH_PARTITIONS;
+	json_decref(response);
+	return differs;
+}
+
 static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_err *err)
 {
+	json_t *spec = json_pack("{s:i, s:b}", "partitions", SCRATCH_PARTITIONS, "orFewer", true);
 	char name[CF_RUN_NAME_SIZE], failure[500] = "";
 	struct kt_err unswept = {0};
 	const char *topic;
@@ -129,10 +156,13 @@ static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_e
 	topic = cf_text(run.vars, "run");
 	if (!*target->create_failure)
 		cf_target_try_topic_configs(target, topic);
-	if (cf_topic_create(&run, topic, NULL, NULL, err) == 0)
+	if (cf_topic_create(&run, topic, spec, NULL, err) == 0)
 		read_defaults(target, topic, err);
 	else if (err->code == KT_ETIMEOUT)
 		cf_append_unique(run.topics, json_string(topic));
+	if (json_array_size(run.topics) > 0 && has_other_partitions(&run, topic))
+		target->ignores_assignments = true;
+	json_decref(spec);
 	*failed_api = run.setup_api;
 	cf_run_undo(&run, failure, sizeof failure);
 	target->keeps_topics = *failure && cannot_delete(target, run.undo_error);

@@ -148,7 +148,6 @@ static struct cf_judgement judge_outcome(const struct cf_run *run, const struct 
 		j.verdict = CF_FAIL;
 		j.kind = out->kind ? out->kind : CF_KIND_UNREADABLE;
 		snprintf(j.field, sizeof j.field, "%s", out->field);
-		snprintf(j.when, sizeof j.when, "%s", out->when ? out->when : "");
 	}
 	return j;
 }
@@ -156,7 +155,11 @@ static struct cf_judgement judge_outcome(const struct cf_run *run, const struct 
 struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
 				   const struct kt_err *err)
 {
-	return allow_for_obstacles(run, judge_outcome(run, step, out, err));
+	struct cf_judgement j = judge_outcome(run, step, out, err);
+
+	if (j.verdict == CF_FAIL && out->when)
+		snprintf(j.when, sizeof j.when, "%s", out->when);
+	return allow_for_obstacles(run, j);
 }
 
 struct cf_judgement cf_decide_set_up(const struct cf_run *run, const struct kt_err *err)

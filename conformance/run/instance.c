@@ -213,6 +213,27 @@ static bool is_side_failure(const struct cf_run *run, const struct cf_step *step
 	       j->verdict == CF_FAIL && workflow && workflow != cf_workflow_find(cf_kinds[j->kind].workflow);
 }
 
+/* A failed cross-check must not hide a failure of the step itself, so the step, which only reads, runs again without.
+ * Returns true if it passes; otherwise its result replaces the first. */
+static bool passes_without_cross_check(struct cf_run *run, const struct cf_step *step, json_t *rows,
+				       struct cf_judgement *j)
+{
+	size_t first = json_array_size(rows) - 1;
+	struct cf_obstacles seen = run->obstacles;
+	struct cf_judgement again;
+
+	run->skips_cross_checks = true;
+	again = run_step(run, step, rows);
+	if (again.verdict > CF_PASS_LENIENT) {
+		json_array_remove(rows, first);
+		*j = again;
+		return false;
+	}
+	json_array_remove(rows, first + 1);
+	run->obstacles = seen;
+	return true;
+}
+
 /* *transient: the step that decided the verdict met a retriable error or a quota. */
 static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *transient)
 {
@@ -222,6 +243,8 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 
 	for (size_t i = 0; i < steps->n; i++) {
 		struct cf_judgement j = run_step(run, &steps->v[i], rows);
+		bool is_aside = j.verdict == CF_FAIL && run->obstacles.cross_check_failed &&
+				passes_without_cross_check(run, &steps->v[i], rows, &j);
 
 		j.consequence = steps->v[i].consequence ? steps->v[i].consequence : run->instance->cas->consequence;
 		when = steps->v[i].when ? steps->v[i].when : when;
@@ -237,9 +260,10 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 			snprintf(failed.reason, sizeof failed.reason, "step %zu %s: %.900s", i + 1,
 				 steps->v[i].verb->name, j.reason);
 			memcpy(failed.alternative, whole.alternative, sizeof failed.alternative);
-			if (!is_side_failure(run, &steps->v[i], &j))
+			if (is_side_failure(run, &steps->v[i], &j))
+				run->skips_lookups = true;
+			else if (!is_aside)
 				return failed;
-			run->skips_lookups = true;
 			whole = failed;
 		} else if (j.verdict > whole.verdict) {
 			whole = j;

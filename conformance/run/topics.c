@@ -151,10 +151,11 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 	json_t *configs = config_rows(spec, pins, run, err);
 	json_t *given = json_object_get(spec, "partitions");
 	int partitions = given ? (int)json_integer_value(given) : 1;
+	bool assign = !run->target->ignores_assignments;
 	struct kt_err first = {0};
 
-	*led = partitions;
-	if (configs && create_once(run, name, configs, partitions, true, &first)) {
+	*led = assign ? partitions : 1;
+	if (configs && create_once(run, name, configs, partitions, assign, &first)) {
 		if (first.code == KT_EABSENT && (*run->target->create_failure || !unknown_config(run->target, configs)))
 			auto_create(run, name, configs, cf_flag(spec, "orFewer") ? 1 : partitions, err);
 		else

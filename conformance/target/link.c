@@ -337,6 +337,14 @@ static void note_response(struct cf_link *link, int api, int version, json_t *re
 		link->watcher->on_response(link->watcher->arg, link, response);
 }
 
+/* A broker rejects a version of ApiVersions in the layout of v0 (KIP-511). */
+static int response_version(int api, int version, struct kw_slice frame)
+{
+	bool has_code = api == KW_API_ApiVersions && frame.n >= sizeof(int32_t) + sizeof(int16_t);
+
+	return has_code && kw_rd16(frame.p + sizeof(int32_t)) == KW_ERR_UNSUPPORTED_VERSION ? 0 : version;
+}
+
 int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence, json_t **body, struct kt_err *err)
 {
 	struct kw_arena arena;
@@ -346,9 +354,11 @@ int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence
 
 	*body = NULL;
 	kw_arena_init(&arena, 0);
-	if (read_frame(link, evidence, &frame, &got, err) == 0 && check_correlation(link, got, err) == 0 &&
-	    kc_decode(api, version, frame.p, frame.n, &arena, NULL, &response, err) == 0)
-		*body = kw_to_json(kw_response(api), version, response, err);
+	if (read_frame(link, evidence, &frame, &got, err) == 0 && check_correlation(link, got, err) == 0) {
+		version = response_version(api, version, frame);
+		if (kc_decode(api, version, frame.p, frame.n, &arena, NULL, &response, err) == 0)
+			*body = kw_to_json(kw_response(api), version, response, err);
+	}
 	kw_arena_fini(&arena);
 	if (*body)
 		note_response(link, api, version, *body);

@@ -40,6 +40,7 @@ struct cf_target {
 	bool owns_restart;               /* the profile has a restart command and names no other broker */
 	char create_failure[300];        /* why CreateTopics is of no use, so that topics are auto-created; or "" */
 	bool lookup_fails;               /* ListOffsets fails on a new topic, so Metadata must show that it is ready */
+	bool ignores_assignments;        /* CreateTopics accepts a manual assignment, but creates other partitions */
 	bool keeps_topics;               /* topics cannot be deleted */
 	bool settings_denied;            /* an ACL hides the broker's configs */
 	json_t *settings;                /* name -> text: broker configs, topic defaults, feature levels; owned */

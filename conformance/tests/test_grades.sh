@@ -5,7 +5,7 @@ cd "$(dirname "$0")/../.." || exit 2
 c=$build/conformance result=$dir/out/result.json
 
 only_cases sanity records/crc.flipped-byte.json produce/{topics,timestamp-types,codec.lz4}.json \
-	fetch/{seek.versions,consume.tail}.json topics/create.json offsets/store.none.json \
+	fetch/{seek.versions,consume.tail}.json topics/create.json routing/newer-client.json offsets/store.none.json \
 	groups/{delete.not-empty,join.static-at-once}.json \
 	transactions/{recovery.restart,end.marker-commit,offsets.same-partition}.json
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
@@ -23,7 +23,7 @@ report() { echo "$dir/out/$(jq -r '.causes[0].report' "$result")"; }
 calls() { sed -n '/void steps()/,/^    }/s/^        \([a-zA-Z]\+\).*/\1/p' "$(report)" | xargs; }
 
 expect 0 'a good broker' run
-holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 7 of 7 workflows work")'
+holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 8 of 8 workflows work")'
 holds "$result" '.workflows[] | select(.name == "compaction") | .grade == null and .judged == 0'
 holds "$result" '.cases[] | has("kind") == (.verdict != "pass")'
 
@@ -76,6 +76,19 @@ lowered 'committed-offsets fails'
 sed -i s/rejected/records-lost/ "$dir/kind.json"
 expect 1 'and no other' run --only 'offsets.*' --profile "$dir/kind.json"
 
+rules '{"match": {"api": "Produce"}, "action": {"set": {"responses.partitionResponses.baseOffset": 0}}}' \
+	'{"match": {"api": "CreateTopics", "fields": {"topics.name": "*-one"}},
+	"action": {"error": "INVALID_REQUEST"}}'
+expect 1 'a mild failure among inconclusive cases' run --only 'produce.*'
+holds "$result" '.workflows[] | select(.name == "produce") |
+	[.grade, .passed, .judged, .inconclusive] == [null, 0, 1, 2]'
+
+rules '{"match": {"api": "OffsetFetch", "topicPattern": "*"}, "action": {"throttle": 0}}' \
+	'{"match": {"api": "OffsetFetch"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 1 'only the listing of all offsets fails' run --only 'offsets.*' --only 'transactions.offsets.*'
+lowered 'committed-offsets limited'
+holds "$result" '.workflows[] | select(.name == "exactly-once") | .grade == "works"'
+
 rule OffsetFetch '' '{"set": {"groups.topics.partitions.committedOffset": 0}}'
 expect 1 'an offset that nobody committed' run --only 'offsets.*'
 lowered 'committed-offsets fails'
@@ -97,6 +110,16 @@ expect 0 'set-up joins again, as clients do' run --only groups.delete.not-empty
 rule JoinGroup '"times": 1' '{"error": "MEMBER_ID_REQUIRED"}'
 expect 0 'and one case reports it' run --only groups.join.static-at-once
 says '^pass-lenient +groups.join.static-at-once'
+
+rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'
+expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client
+lowered 'routing fails'
+
+rules '{"match": {"api": "Metadata", "fields": {"topics.name": "*-0"}},
+	"action": {"set": {"topics.partitions": []}}}' \
+	'{"match": {"api": "CreateTopics", "fields": {"topics.name": "*-topic", "topics.numPartitions": -1}},
+	"action": {"ackWithoutApply": true}}'
+expect 0 'set-up does without manual assignments if the broker ignores them' run --only fetch.consume.tail
 
 rule CreateTopics '' '{"close": true}'
 expect 1 'a broker that does not respond to CreateTopics' run --only 'fetch.consume.*'
@@ -122,9 +145,10 @@ says '^ +1  accepted invalid data$'
 rule ApiVersions '' '{"set": {"apiKeys": [{"apiKey": 0, "minVersion": 3, "maxVersion": 9},
 	{"apiKey": 1, "minVersion": 4, "maxVersion": 12}, {"apiKey": 3, "maxVersion": 9},
 	{"apiKey": 18, "maxVersion": 3}, {"apiKey": 19, "minVersion": 2, "maxVersion": 5},
-	{"apiKey": 20, "minVersion": 1, "maxVersion": 5}]}}'
-expect 0 'a broker without producer ids' run --only produce.topics
-lowered 'produce fails'
+	{"apiKey": 20, "minVersion": 1, "maxVersion": 5}, {"apiKey": 10, "minVersion": 3, "maxVersion": 3}]}}'
+expect 0 'a broker without the versions that clients need' run --only produce.topics --only fetch.consume.tail \
+	--only 'topics.*'
+lowered 'produce fails,consume fails,topic-admin limited'
 
 # own_case NAME STEP: a case of ordinary use whose one step fails.
 own_case() {

@@ -12,7 +12,10 @@ expect 0 'a broker without the bug' run
 expect 0 'is no unexpected pass with a profile' run --profile "$dir/profile.json"
 holds "$dir/out/result.json" '.target.releaseProfile == null and all(.cases[]; .verdict == "pass")'
 rules '{"match": {"api": "Fetch", "fields": {"topics.partitions.currentLeaderEpoch": {"min": 1}}}, '"$hide}"
-expect 0 'only the new leader omits aborted transactions' run
+expect 1 'the new leader omits aborted transactions from every fetch' run
+rules '{"match": {"api": "Fetch", "fields": {"topics.partitions.currentLeaderEpoch": {"min": 1},
+	"topics.partitions.partitionMaxBytes": 35000}}, '"$hide}"
+expect 0 'only from small fetches, as Kafka does' run
 says '^KNOWN BUG, not counted as a failure, in case routing.move.aborted: read_committed consumers'
 expect 0 'also with a profile' run --profile "$dir/profile.json"
 holds "$dir/out/result.json" '.workflows[] | select(.name == "transactions") | .grade == "unsafe" and .failed == []'

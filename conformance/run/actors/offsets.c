@@ -293,6 +293,23 @@ static json_t *read_history(struct reading *reading, int version)
 	}
 }
 
+/* Reads the same offsets in every version, and for all topics. */
+static void cross_check(const struct reading *reading, json_t *offsets, int oldest, int newest)
+{
+	struct cf_call *call = reading->call;
+
+	for (int version = newest; version >= oldest && cf_call_ok(call); version--) {
+		if (version < newest)
+			compare(reading, offsets, version, false);
+		if (version < WITH_ALL_TOPICS || !cf_call_ok(call))
+			continue;
+		compare(reading, offsets, version, true);
+		if (!cf_call_ok(call))
+			call->out->when = "when all offsets of a group are listed";
+	}
+	call->run->obstacles.cross_check_failed = !cf_call_ok(call);
+}
+
 int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
@@ -305,11 +322,7 @@ int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, 
 	reading.partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
 	newest = cf_call_ok(&call) ? version_range(&call, reading.partitions, &oldest) : 0;
 	offsets = run->step->nalternatives ? read_back(&reading, newest, false) : read_history(&reading, newest);
-	for (int version = newest; version >= oldest && cf_call_ok(&call); version--) {
-		if (version < newest)
-			compare(&reading, offsets, version, false);
-		if (version >= WITH_ALL_TOPICS)
-			compare(&reading, offsets, version, true);
-	}
+	if (cf_call_ok(&call) && !run->skips_cross_checks)
+		cross_check(&reading, offsets, oldest, newest);
 	return cf_call_end(&call, json_pack("{s:o}", "offsets", offsets));
 }
