@@ -95,11 +95,15 @@ static bool may_defer(struct lg_ruler *ruler, int which)
 }
 
 /* The share of a processor that each side uses without requests, in the quietest of three periods: a last flush may
- * fall into one of them. */
+ * fall into one of them. While B is clearly busier than A, more periods follow, because on a busy machine its thread
+ * may still be working off a backlog. */
 static void measure_idle(struct lg_ruler *ruler, double shares[2])
 {
+	enum { PERIODS_MIN = 3, PERIODS_MAX = 12 };
+	const double busier = 0.005;
+
 	shares[LG_A] = shares[LG_B] = HUGE_VAL;
-	for (int i = 0; i < 3; i++) {
+	for (int i = 0; i < PERIODS_MIN || (i < PERIODS_MAX && shares[LG_B] > 2 * shares[LG_A] + busier); i++) {
 		int64_t began = lg_now(), cpu[2] = {own_cpu(ruler, LG_A), own_cpu(ruler, LG_B)};
 
 		lg_sleep_until(began + 700 * LG_MS);
