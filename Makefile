@@ -224,7 +224,7 @@ check-repeat: all $(if $(filter %.sh,$(repeated)),$(TEST_TOOLS),$(repeated))
 $(TESTS): private TEST_LINKER = $(if $(FUZZ),,$(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold))
 
 .PHONY: tests
-tests: $(TESTS) $(TEST_TOOLS)
+tests: $(filter-out $(SKIP_TESTS),$(TESTS)) $(TEST_TOOLS)
 
 # Sanitizers slow the tests down several times, so fewer run at once and each may take longer.
 SLOW_TESTS = TEST_STALL=600 TEST_JOBS=$${TEST_JOBS:-$$((2 * $$(nproc)))}
