@@ -4,7 +4,7 @@ GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
-	check-grades check-java-plugins check-deserializers check-acls soak cov
+	check-grades check-java-plugins check-deserializers check-acls check-faults soak cov
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
@@ -98,8 +98,8 @@ $(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
 check-schema: $(COMPARE)
 	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
 
-.PHONY: check-cluster check-settings check-proxy broker-matrix
-check-cluster check-settings check-proxy broker-matrix: all
+.PHONY: check-faults check-cluster check-settings check-proxy broker-matrix
+check-faults check-cluster check-settings check-proxy broker-matrix: all
 	@BUILD=$(BUILD) fixtures/scripts/check/$@.sh
 
 # The three proposals on Apache Kafka with the Java agent.
