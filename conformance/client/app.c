@@ -18,6 +18,8 @@ enum { SCRAM_FIXED = 0x020601ff, TEXT_SIZE = 600 };
 
 static json_t *job;
 static char stage[200];
+static int nstages;
+static rd_kafka_t *newest_client;
 static int64_t deadline;
 
 /* Guards the output and `hint`, because librdkafka logs from its own threads. */
@@ -49,6 +51,7 @@ void cf_app_stage(const char *format, ...)
 	va_start(ap, format);
 	vsnprintf(stage, sizeof stage, format, ap);
 	va_end(ap);
+	nstages++;
 	deadline = kc_now_ms() + cf_integer(job, "stageMs", 0);
 	pthread_mutex_lock(&lock);
 	print_take(json_pack("{s:s}", "stage", stage));
@@ -67,6 +70,19 @@ bool cf_app_expired(void)
 	return kc_now_ms() >= deadline;
 }
 
+/* A client that never gets metadata fails the first stage of every application, which says nothing about their
+ * workflows. The cause may lie in this release of the library, so the condition names it. */
+static void diagnose_connection(void)
+{
+	char condition[TEXT_SIZE];
+
+	if (!newest_client || rd_kafka_controllerid(newest_client, 0) >= 0 || rd_kafka_clusterid(newest_client, 0))
+		return;
+	snprintf(condition, sizeof condition, "with version %s", rd_kafka_version_str());
+	cf_app_when(condition);
+	cf_app_diagnose(CF_KIND_CANNOT_CONNECT);
+}
+
 void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
 {
 	char detail[TEXT_SIZE], text[3 * TEXT_SIZE];
@@ -81,17 +97,23 @@ void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
 	snprintf(text, sizeof text, "%s: %s%s%s", stage, detail, hinted ? "; " : "", hinted ? hint : "");
 	pthread_mutex_unlock(&lock);
 	kt_clean(text);
+	if (hinted && nstages == 1)
+		diagnose_connection();
 	end_take(json_pack("{s:s, s:i}", "failure", text, "code", code));
 }
 
 void cf_app_when(const char *condition)
 {
+	pthread_mutex_lock(&lock);
 	print_take(json_pack("{s:s?}", "when", condition));
+	pthread_mutex_unlock(&lock);
 }
 
 void cf_app_diagnose(enum cf_kind kind)
 {
+	pthread_mutex_lock(&lock);
 	print_take(json_pack("{s:s}", "kind", cf_kinds[kind].code));
+	pthread_mutex_unlock(&lock);
 }
 
 void cf_app_skip(const char *obstacle)
@@ -193,6 +215,7 @@ rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...)
 		kt_clean(err.text);
 		end_take(json_pack("{s:s}", "obstacle", err.text));
 	}
+	newest_client = client;
 	return client;
 }
 

@@ -179,10 +179,13 @@ void cf_app_offsets(struct cf_app *app)
 	cf_app_check(rd_kafka_commit(consumer, offsets, 0));
 	cf_app_stage("fetch the committed offsets in another consumer");
 	consumer = standalone(app);
-	expect_committed(app, consumer, POSITION, metadata);
+	expect_committed(app, consumer, POSITION, NULL);
 	cf_app_stage("resume at the committed offsets");
 	struct cf_app_cursor cursor = cf_app_cursor(&written, POSITION * app->partitions);
 
 	cf_app_check(rd_kafka_assign(consumer, all_partitions(app, RD_KAFKA_OFFSET_STORED)));
 	cf_app_poll(app, consumer, &cursor, cf_app_remaining(&cursor));
+	cf_app_when("when a commit carries metadata");
+	cf_app_stage("fetch the metadata of the committed offsets");
+	expect_committed(app, consumer, POSITION, metadata);
 }

@@ -155,7 +155,7 @@ struct cf_failures cf_failures_blame(json_t *result)
 				 failure->blamed ? failure->blamed->name : cf_text(failure->row, "family"));
 	}
 	for (i = 0; i < all.n; i++)
-		if (all.v[i].own && is_client_case(&all.v[i]))
+		if (all.v[i].own && is_client_case(&all.v[i]) && cf_row_kind(all.v[i].row) != CF_KIND_CANNOT_CONNECT)
 			explain_client(&all, &all.v[i]);
 	return all;
 }

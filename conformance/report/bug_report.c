@@ -120,7 +120,7 @@ static void put_program(FILE *out, json_t *result, const char *program)
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "causes"), i, cause)
-		if (cf_row_kind(cause) == CF_KIND_CANNOT_CONNECT)
+		if (cf_row_kind(cause) == CF_KIND_CANNOT_CONNECT && cf_rating_find(cf_text(cause, "grade")) == CF_FAILS)
 			fputs("Another bug keeps the newest Java client from connecting to this broker. Until that is\n"
 			      "fixed, use an older client, or the program fails for that reason.\n\n",
 			      out);

@@ -65,7 +65,7 @@ static json_t *find_unused_version(json_t *row, json_t *apis)
 
 	if (!usage.is_newest && !usage.choosers)
 		return row;
-	return usage.is_newest && usage_of(step, apis).is_outdated ? step : NULL;
+	return usage_of(step, apis).is_outdated ? step : NULL;
 }
 
 static json_t *clients_of(json_t *row, json_t *apis)
@@ -76,6 +76,8 @@ static json_t *clients_of(json_t *row, json_t *apis)
 
 	if (json_is_array(json_object_get(row, "clients")))
 		return json_deep_copy(json_object_get(row, "clients"));
+	if (cf_row_kind(row) == CF_KIND_CANNOT_CONNECT && strcmp(cf_row_api(row), "client") == 0)
+		return json_pack("[s]", "librdkafka");
 	names = json_array();
 	for (unsigned k = 0; k < NCLIENTS; k++)
 		if (by_kind ? strstr(by_kind, clients[k]) != NULL : !usage.is_newest && (usage.choosers & 1U << k))

@@ -47,6 +47,10 @@ lists 10 3
 limit_stages offsets 2000
 expect 1 'a version that no librdkafka has' run --only client.offsets
 says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
+rules "$(rule Metadata '{"close": true}')"
+expect 1 'a client that cannot connect lowers only routing' run --only client.offsets
+says '^  routing +limited .*cannot connect.*with version .*\(librdkafka\)'
+says '^  committed-offsets +untested '
 lists 1 12
 limit_stages offsets 60000
 expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets

@@ -7,7 +7,7 @@ c=$build/conformance result=$dir/out/result.json
 only_cases sanity records/crc.flipped-byte.json produce/{topics,timestamp-types,codec.lz4}.json \
 	fetch/{seek.versions,consume.tail}.json topics/create.json routing/newer-client.json offsets/store.none.json \
 	groups/{delete.not-empty,join.static-at-once}.json \
-	transactions/{recovery.restart,end.marker-commit,offsets.same-partition}.json
+	transactions/{atomic.versions,recovery.restart,end.marker-commit,offsets.same-partition}.json
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 
 run() { "$c" run -b "$bootstrap" --out "$dir/out" "$@"; }
@@ -46,6 +46,10 @@ for version in '2 limited' '6 fails'; do
 done
 holds "$result" '.causes[0].clients == ["Sarama"]'
 check 'a bug that Java does not meet gets a table' grep -q '^| 1 | c | checks ListOffsets .* returned 99 ' "$(report)"
+
+rule InitProducerId '"version": 1' '{"error": "UNKNOWN_SERVER_ERROR"}'
+expect 1 "a client chooses the case's version, but not the failing step's" run --only transactions.atomic.versions@v1
+lowered 'transactions limited'
 
 rule Fetch '"fields": {"isolationLevel": 1}' '{"set": {"responses.partitions.abortedTransactions": []}}'
 expect 1 'aborted records are delivered' run --only transactions.recovery.restart@v5

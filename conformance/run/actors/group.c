@@ -14,7 +14,7 @@ enum { SESSION_MS = 45000, MIN_SESSION_MS = 6000, INITIAL_DELAY_MS = 3000, REBAL
 /* A shorter session could expire on a busy machine. */
 enum { SHORT_SESSION_MS = 2000, TICK_MS = 5 };
 
-enum { LOSSY_RESPONSES = 3 };
+enum { LOSSY_RESPONSES = 3, JOINS_PER_STEP = 3 };
 
 static const char *const endings[] = {
 	[CF_LEAVES] = "leave", [CF_DIES] = "kill", [CF_SHUTS_DOWN] = "close", [CF_RESTARTS] = "restart", NULL};
@@ -340,23 +340,44 @@ static void run_until(struct cf_group *group, int64_t until)
 	} while (cf_call_ok(group->call) && kc_now_ms() < until);
 }
 
+/* Clients wait minutes for a JoinGroup response, and some brokers hold every join for long. The first rebalance of a
+ * case therefore gets more time, and shows how much the later ones need. Those get no more, or a coordinator that waits
+ * for a departed member would pass. */
+static bool awaits_first_join(const struct cf_group *group)
+{
+	for (size_t i = 0; !group->call->run->history->has_settled && i < group->n; i++)
+		if (group->members[i]->member.protocol != CF_CONSUMER &&
+		    group->members[i]->member.phase == CF_JOINING && group->members[i]->member.generation < 0)
+			return true;
+	return false;
+}
+
 /* Runs the members at least until `until`, and then until the group has settled. */
 static void settle(struct cf_group *group, int64_t until, int64_t extra)
 {
-	int64_t deadline = cf_call_deadline(group->call) + MAX(until - kc_now_ms(), 0) + extra;
+	struct cf_history *history = group->call->run->history;
+	int64_t deadline = cf_call_deadline(group->call) + MAX(until - kc_now_ms(), 0) + extra +
+			   JOINS_PER_STEP * history->slow_join_ms;
+	bool is_extended = false;
 	char why[300];
 
 	while (cf_call_ok(group->call)) {
 		deadline += tick(group);
-		if (!is_settled(group, why, sizeof why)) {
-			if (kc_now_ms() > deadline)
-				cf_call_violation(group->call, CF_KIND_GROUP_STALLS,
-						  "the consumer group did not become stable: %s", why);
-		} else if (kc_now_ms() >= until) {
-			return;
+		if (is_settled(group, why, sizeof why)) {
+			if (kc_now_ms() >= until)
+				break;
+		} else if (kc_now_ms() > deadline && !is_extended && awaits_first_join(group)) {
+			deadline = cf_call_deadline(group->call);
+			is_extended = true;
+		} else if (kc_now_ms() > deadline) {
+			cf_call_violation(group->call, CF_KIND_GROUP_STALLS,
+					  "the consumer group did not become stable: %s", why);
 		}
 		poll(NULL, 0, TICK_MS);
 	}
+	if (is_extended)
+		history->slow_join_ms = kc_now_ms() - group->call->started_at;
+	history->has_settled = true;
 }
 
 static void idle(struct cf_group *group)

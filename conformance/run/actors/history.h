@@ -160,9 +160,11 @@ struct cf_history {
 	bool out_of_memory;	/* the history is incomplete, and the spares stand in for new objects */
 	struct cf_partition spare_partition;
 	struct cf_log spare;
-	json_int_t clock;   /* orders commits and the ends of transactions */
-	json_int_t written; /* the number of records so far; makes each one unique */
-	int64_t start_ms;   /* the timestamp of the first record */
+	json_int_t clock;     /* orders commits and the ends of transactions */
+	json_int_t written;   /* the number of records so far; makes each one unique */
+	bool has_settled;     /* some group has settled */
+	int64_t slow_join_ms; /* how long that took, if it needed more than the usual time */
+	int64_t start_ms;     /* the timestamp of the first record */
 };
 
 /* Creates the actor, and the history, on first use. NULL with KT_ELIMIT or KT_ENOMEM. */
