@@ -30,6 +30,7 @@
 	X(RESTART, "restart", "the broker can be restarted with other static configs", NULL)                        \
 	X(SASL, "sasl", "the run logs in with SASL, so connections without a login can be tested", NULL)            \
 	X(UNPRIVILEGED, "unprivileged", "--unprivileged-config names a principal without ACLs", NULL)                 \
+	X(GRANT_ACLS, "grant-acls", "--grant-acls lets cases create ACLs for that principal", NULL)                 \
 	X(CONTROL, "control", "a fakebroker control API, which reports the observers' data", NULL)                  \
 	X(OBSERVATIONS, "observations", "a file in which the target's observer records its calls",      \
 	  "--set observer.JournalObserver.file=FILE")

@@ -42,7 +42,8 @@ const struct cf_workflow cf_workflows[] = {
 	 APIS("Metadata"), APIS(NULL)},
 	{"authentication", "rely on the broker to reject any client that has no valid credentials",
 	 APIS("SaslHandshake", "SaslAuthenticate"), APIS("SaslHandshake", "SaslAuthenticate")},
-	{"authorization", "rely on the broker to deny any principal that has no ACL", APIS("Metadata"), APIS(NULL)},
+	{"authorization", "rely on the broker to allow a principal only what its ACLs allow", APIS("Metadata"),
+	 APIS(NULL)},
 	{0},
 };
 

@@ -6,6 +6,7 @@
 #include "conformance/cli/setup.h"
 #include "conformance/run/journal.h"
 #include "conformance/run/leftovers.h"
+#include "conformance/run/acls.h"
 
 #define PROGRAM "conformance cleanup"
 
@@ -23,7 +24,7 @@ static const struct kt_opt options[] = {
 	CF_COMMAND_CONFIG_OPTION(&given.target.command_config),
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run,
-		"list the leftover topics, groups and transactions without removing them"),
+		"list the leftover ACLs, topics, groups and transactions without removing them"),
 	KT_FLAG(0, "force", &given.force,
 		"clean up even if a run seems active, and revert cluster changes recorded more than an hour ago"),
 	CF_DATA_OPTION(&given.data),
@@ -33,7 +34,7 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
-	.about = "Aborts the transactions and deletes the groups and topics left behind by conformance runs with the "
+	.about = "Aborts the transactions and deletes the ACLs, groups and topics left behind by runs with the "
 		 "same --topic-prefix. They are recognized by their generated names, so your own topics and groups "
 		 "are kept even if they have that prefix. Also reverts the cluster-wide changes of runs that were "
 		 "killed on this machine.",
@@ -139,6 +140,27 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 	}
 }
 
+static void remove_acls(struct cleanup *cleanup)
+{
+	struct kt_err err = {0};
+	json_t *acls = cf_acls_find(cleanup->target, &err), *acl;
+	struct cf_run run;
+	char text[400];
+	size_t i;
+
+	json_array_foreach (acls, i, acl) {
+		print_line("ACL", cf_acl_text(acl, text, sizeof text));
+		cf_run_init(&run, cleanup->target, "", 0);
+		json_array_append(run.acls, acl);
+		undo(cleanup, &run);
+	}
+	json_decref(acls);
+	if (err.code) {
+		kt_complain(PROGRAM, &err);
+		cleanup->failed++;
+	}
+}
+
 static void print_changes(const struct cf_run *run)
 {
 	const char *resource, *name;
@@ -224,6 +246,7 @@ static int clean(const struct cf_target *target)
 			return KT_EXIT_INCOMPLETE;
 		}
 	}
+	remove_acls(&cleanup);
 	for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
 		remove_all(&cleanup, kind);
 	revert_journals(&cleanup);

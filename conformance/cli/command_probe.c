@@ -79,6 +79,7 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 	json_object_del(claims, cf_capability_name(CF_CAN_RESTART));
 	json_object_del(claims, cf_capability_name(CF_CAN_SASL));
 	json_object_del(claims, cf_capability_name(CF_CAN_UNPRIVILEGED));
+	json_object_del(claims, cf_capability_name(CF_CAN_GRANT_ACLS));
 	json_object_set_new(profile, "capabilities", claims);
 	if (kt_json_write(given.write, profile, JSON_INDENT(1), &err)) {
 		kt_complain(PROGRAM, &err);

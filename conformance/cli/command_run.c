@@ -259,6 +259,11 @@ static int make_repeat(struct session *session)
 	if (given.target.unprivileged_config)
 		failed |= add_path(words, "--unprivileged-config", given.target.unprivileged_config,
 				   session->unprivileged);
+	if (given.target.grant_acls)
+		failed |= kt_list_add(words, "--grant-acls");
+	if (given.target.unprivileged_principal)
+		failed |= kt_list_add(words, "--unprivileged-principal") ||
+			  kt_list_add(words, given.target.unprivileged_principal);
 	if (given.target.topic_prefix)
 		failed |= kt_list_add(words, "--topic-prefix") || kt_list_add(words, given.target.topic_prefix);
 	snprintf(session->factor, sizeof session->factor, "%d", given.target.replication_factor);

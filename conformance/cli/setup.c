@@ -8,6 +8,7 @@
 #include "conformance/run/run.h"
 #include "conformance/suite/globs.h"
 #include "lib/client/http.h"
+#include "lib/wire/acl.h"
 
 int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program)
 {
@@ -70,6 +71,26 @@ static int load_unprivileged(struct cf_profile *profile, const char *file, struc
 	return 0;
 }
 
+/* Only the broker knows which principal a certificate or a token stands for. */
+static int choose_grantee(struct cf_profile *profile, const struct cf_target_options *options, struct kt_err *err)
+{
+	const struct kc_login *login = profile->unprivileged;
+	const char *name = options->unprivileged_principal;
+
+	if (!options->grant_acls)
+		return name ? kt_fail(err, KT_EUSAGE, "--unprivileged-principal needs --grant-acls") : 0;
+	if (!login)
+		return kt_fail(err, KT_EUSAGE, "--grant-acls needs --unprivileged-config");
+	if (!name && (!login->sasl || !login->user || login->delegation_token || login->mechanism == KC_OAUTHBEARER))
+		return kt_fail(err, KT_EUSAGE, "--grant-acls needs --unprivileged-principal, because "
+			       "--unprivileged-config has no PLAIN or SCRAM user name");
+	if (!cf_path(profile->grantee, sizeof profile->grantee, "%s%s", name ? "" : "User:",
+		     name ? name : login->user) ||
+	    !strchr(profile->grantee, ':') || strcmp(profile->grantee, KW_ACL_ANY_USER) == 0)
+		return kt_fail(err, KT_EUSAGE, "--unprivileged-principal: must name one principal, such as User:bob");
+	return 0;
+}
+
 int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program)
 {
 	struct cf_profile *profile = &setup->profile;
@@ -85,7 +106,8 @@ int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *opt
 		kt_fail(&err, KT_EUSAGE, "--topic-prefix: must have at most 60 characters, and may contain only "
 					 "ASCII letters, digits, '.', '_' and '-'");
 	else if (cf_login_load(&profile->login, options->command_config, &err) == 0 &&
-		 load_unprivileged(profile, options->unprivileged_config, &err) == 0)
+		 load_unprivileged(profile, options->unprivileged_config, &err) == 0 &&
+		 choose_grantee(profile, options, &err) == 0)
 		return 0;
 	kt_complain(program, &err);
 	return KT_EXIT_USAGE;

@@ -15,9 +15,9 @@ struct cf_setup {
 
 /* Options that override the profile. */
 struct cf_target_options {
-	const char *command_config, *unprivileged_config, *control_token, *topic_prefix;
+	const char *command_config, *unprivileged_config, *unprivileged_principal, *control_token, *topic_prefix;
 	int replication_factor;
-	bool cluster_wide, destructive;
+	bool cluster_wide, destructive, grant_acls;
 };
 
 #define CF_PREFIX_OPTION(to) \
@@ -29,6 +29,10 @@ struct cf_target_options {
 	CF_COMMAND_CONFIG_OPTION(&(to)->command_config), CF_PREFIX_OPTION(to),                                  \
 	KT_STR(0, "unprivileged-config", "FILE", &(to)->unprivileged_config,                                    \
 	       "client properties of a principal without ACLs, for the authorization cases"),                   \
+	KT_FLAG(0, "grant-acls", &(to)->grant_acls,                                                             \
+	       "let cases create and delete ACLs for that principal, on the run's own names"),                  \
+	KT_STR(0, "unprivileged-principal", "User:NAME", &(to)->unprivileged_principal,                         \
+	       "that principal's name in ACLs (default: from its PLAIN or SCRAM user name)"),                   \
 	KT_STR(0, "control-token", "TOKEN", &(to)->control_token,                                               \
 	       "token of a fakebroker's control API (default: $KASSAY_CONTROL_TOKEN)"),                         \
 	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \

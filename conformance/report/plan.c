@@ -8,6 +8,7 @@ struct plan {
 	json_t *operations[CF_CLUSTER + 1]; /* by resource: ACL operation -> ids of the cases that need it */
 	json_t *cluster_changes;	    /* case id -> APIs */
 	size_t running, withheld, topics;
+	bool grants;
 };
 
 static void add_to_set(json_t *sets, const char *key, const char *element)
@@ -23,6 +24,7 @@ static void add_access(void *arg, const struct cf_access *access)
 	json_t *operations = plan->operations[access->resource == CF_TOPIC_ID ? CF_TOPIC : access->resource];
 
 	add_to_set(operations, access->operation, plan->id);
+	plan->grants |= access->api == KW_API_CreateAcls && !access->writes;
 	if (!access->writes)
 		return;
 	if (access->api == CF_RESTART)
@@ -84,7 +86,7 @@ static void print_acls(FILE *out, const struct plan *plan, const char *prefix)
 	}
 	kt_table_print(&table, out, 0);
 	kt_table_fini(&table);
-	if (json_object_size(plan->operations[CF_CLUSTER]) && !json_object_size(plan->cluster_changes))
+	if (json_object_size(plan->operations[CF_CLUSTER]) && !json_object_size(plan->cluster_changes) && !plan->grants)
 		fputs("The run uses the Cluster ACLs only for read-only requests, validateOnly requests, and "
 		      "transactions on its own topics.\n",
 		      out);
@@ -102,6 +104,9 @@ void cf_plan_print(FILE *out, const struct cf_items *items, const struct cf_targ
 	fprintf(out, "Dry run: up to %zu of %zu cases would run. Nothing was changed.\n", plan.running, items->n);
 	fprintf(out, "About %zu topics would be created and deleted, a few at a time.\n", plan.topics);
 	fprintf(out, "Names of topics, groups and transactional ids begin with \"%s\".\n", prefix);
+	if (plan.grants)
+		fprintf(out, "ACLs for %s would be created and deleted, only on the names that the run generates.\n",
+			target->profile->grantee);
 	print_cluster_changes(out, &plan);
 	print_acls(out, &plan, prefix);
 	for (int i = 0; i <= CF_CLUSTER; i++)

@@ -29,11 +29,38 @@ static void died(struct cf_mishap *mishap, const struct kt_err *end, json_t *row
 	}
 }
 
+static bool needs_authorizer(const struct cf_instance *instance)
+{
+	return strcmp(instance->cas->family, "authorization") == 0;
+}
+
+/* If an item needs an authorizer, gives the profile two logins and returns the broker's options; else NULL. */
+static json_t *secure(struct cf_items items, struct cf_profile *profile)
+{
+	static char admin[] = "admin", guest[] = "guest", password[] = "secret";
+	static struct kc_login unprivileged = {.sasl = true, .user = guest, .password = password};
+	bool needed = false;
+
+	for (size_t i = 0; i < items.n; i++)
+		needed |= needs_authorizer(&items.v[i].instance);
+	if (!needed)
+		return NULL;
+	profile->login = (struct kc_login){.sasl = true, .user = admin, .password = password};
+	profile->unprivileged = &unprivileged;
+	snprintf(profile->grantee, sizeof profile->grantee, "User:%s", guest);
+	return json_pack("[sssss]", "--set=listeners=SASL_PLAINTEXT://:0", "--set=sasl.enabled.mechanisms=PLAIN",
+			 "--set=listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security."
+			 "plain.PlainLoginModule required user_admin=secret user_guest=secret;",
+			 "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+			 "--set=super.users=User:admin");
+}
+
 /* Runs items against a fresh broker. The rows of result.json, NULL with a mishap. */
 static json_t *run(const struct cf_killer *killer, const char *mutant, int level, struct cf_items items,
 		   struct cf_mishap *mishap)
 {
-	const struct cf_fake_setup setup = {killer->program, killer->scenario, mutant, level, NULL};
+	struct cf_profile profile = *killer->profile;
+	const struct cf_fake_setup setup = {killer->program, killer->scenario, mutant, level, secure(items, &profile)};
 	struct cf_target target = {0};
 	struct cf_runner runner = {
 		.suite = killer->suite, .target = &target, .items = items, .jobs = killer->jobs, .seed = killer->seed,
@@ -45,7 +72,7 @@ static json_t *run(const struct cf_killer *killer, const char *mutant, int level
 
 	if (cf_fake_start(&fake, &setup, &mishap->err))
 		goto out;
-	if (cf_target_probe(&target, fake.bootstrap, killer->profile, &mishap->err) == 0) {
+	if (cf_target_probe(&target, fake.bootstrap, &profile, &mishap->err) == 0) {
 		cf_target_try_topic_configs(&target, "kassay-probe");
 		rows = cf_runner_run(&runner);
 	}
@@ -53,6 +80,7 @@ static json_t *run(const struct cf_killer *killer, const char *mutant, int level
 	if (cf_fake_stop(&fake, &end))
 		died(mishap, &end, rows);
 out:
+	json_decref(setup.options);
 	if (mishap->err.code) {
 		memcpy(mishap->said, fake.said, sizeof fake.said);
 		json_decref(rows);
@@ -77,7 +105,7 @@ static void keep_selected(const struct cf_suite *suite, const bool *selected, st
 	items->n = kept;
 }
 
-static json_t *run_all(const struct cf_killer *killer, const char *mutant, const bool *selected,
+static json_t *run_selected(const struct cf_killer *killer, const char *mutant, const bool *selected,
 		       struct cf_mishap *mishap)
 {
 	static const struct kt_list all;
@@ -90,6 +118,32 @@ static json_t *run_all(const struct cf_killer *killer, const char *mutant, const
 		rows = run(killer, mutant, 0, items, mishap);
 	}
 	free(items.v);
+	return rows;
+}
+
+/* The authorization cases get a broker of their own, because the others must run without a login. */
+static json_t *run_all(const struct cf_killer *killer, const char *mutant, const bool *selected,
+		       struct cf_mishap *mishap)
+{
+	size_t n = killer->suite->ninstances;
+	bool *open = calloc(2 * n + 1, sizeof *open), *secured, any_secured = false;
+	json_t *rows, *more;
+
+	if (!open) {
+		kt_fail(&mishap->err, KT_ENOMEM, "out of memory");
+		return NULL;
+	}
+	secured = open + n;
+	for (size_t i = 0; i < n; i++) {
+		secured[i] = selected[i] && needs_authorizer(&killer->suite->instances[i]);
+		open[i] = selected[i] && !secured[i];
+		any_secured |= secured[i];
+	}
+	rows = run_selected(killer, mutant, open, mishap);
+	more = rows && any_secured ? run_selected(killer, mutant, secured, mishap) : NULL;
+	json_array_extend(rows, more);
+	json_decref(more);
+	free(open);
 	return rows;
 }
 

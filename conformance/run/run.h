@@ -85,6 +85,7 @@ struct cf_run {
 	json_t *static_configs;          /* config that a restart overrides -> its original DescribeConfigs entry */
 	bool must_restart;               /* the broker is not running with its original configuration */
 	json_t *transactions, *groups;   /* ids that were used */
+	json_t *acls;                    /* that the case may have created (acls.h) */
 	json_t *permissions;             /* the accesses that the broker has permitted, as keys */
 	json_t *violations;              /* invariant id -> the first exchange that broke it */
 	const struct cf_watcher *watcher;   /* of all links, or NULL */
@@ -128,8 +129,8 @@ void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id);
 int cf_topics_await(struct cf_run *run, struct kt_err *err);
 /* Creates one topic. spec is {"partitions", "configs"}; pins, which may be NULL, are further configs. */
 int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err);
-/* Ends the run's transactions, deletes its groups and topics, and restores registrations, configs and the level. note
- * gets the first failure. */
+/* Ends the run's transactions, deletes its ACLs, groups and topics, and restores registrations, configs and the level.
+ * note gets the first failure. */
 void cf_run_undo(struct cf_run *run, char *note, size_t size);
 /* Moves metadata.version to level, and waits until broker and controller say so. */
 int cf_level_move(struct cf_run *run, int level, struct kt_err *err);

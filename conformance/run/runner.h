@@ -21,7 +21,7 @@ struct cf_selection {
 	const struct kt_list *only, *skip;   /* globs of ids; an empty `only` means all */
 	const char *origin;                  /* of a case's strongest requirement; NULL: any */
 	bool destructive;                    /* run the destructive cases, too */
-	bool for_mutants;                    /* leave out the families that need librdkafka or a login */
+	bool for_mutants;                    /* leave out the families `client` and `authentication` */
 	json_t *rerun;                       /* a result: what was not as expected in it, or not run; or NULL */
 };
 

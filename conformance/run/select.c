@@ -38,11 +38,10 @@ static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
 	return false;
 }
 
-/* Mutants run without SASL, and with deadlines that are too short for a real client. */
+/* Mutants run with deadlines that are too short for a real client, and none of them concerns logins. */
 static bool suits_mutants(const struct cf_case *cas)
 {
-	return strcmp(cas->family, "client") != 0 && strcmp(cas->family, "authentication") != 0 &&
-	       strcmp(cas->family, "authorization") != 0;
+	return strcmp(cas->family, "client") != 0 && strcmp(cas->family, "authentication") != 0;
 }
 
 static bool selected(const struct cf_selection *selection, const struct cf_instance *instance)

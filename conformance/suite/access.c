@@ -209,6 +209,7 @@ static const struct {
 	{"deleteTopic", {KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}},
 	{"register", {KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true}},
 	{"register", {KW_API_UnregisterBroker, CF_CLUSTER, "", "Alter", true}},
+	{"grant", {KW_API_CreateAcls, CF_CLUSTER, "", "Alter", false}},
 	{"level", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
 	{"walk", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
 	{"restart", {CF_RESTART, CF_CLUSTER, "", "DescribeConfigs", true}},

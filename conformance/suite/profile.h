@@ -37,6 +37,7 @@ struct cf_profile {
 	int controller_port;
 	struct kc_login login;
 	struct kc_login *unprivileged;           /* of a principal without rights, or NULL; owned */
+	char grantee[512];                       /* that principal's name, if cases may create ACLs for it; or "" */
 	const char *observations;                /* file of the observation channel, or NULL */
 	json_t *restart;                         /* words of the command that restarts the broker, or NULL */
 	bool steered_validators;                 /* the broker's static chain is SteeredFirst, SteeredSecond */

@@ -522,9 +522,9 @@ static int probe_logins(struct cf_target *target, struct kt_err *err)
 		      kc_mechanism_name(profile->login.mechanism));
 	else
 		found(target, CF_CAN_SASL, false, "no SASL login is configured; give one with --command-config");
-	found(target, CF_CAN_UNPRIVILEGED, profile->unprivileged != NULL, "--unprivileged-config is %s",
-	      profile->unprivileged ? "given" : "not given");
 	link.login = profile->unprivileged;
+	found(target, CF_CAN_UNPRIVILEGED, link.login, "--unprivileged-config is %sgiven", link.login ? "" : "not ");
+	found(target, CF_CAN_GRANT_ACLS, *profile->grantee, "--grant-acls is %sgiven", *profile->grantee ? "" : "not ");
 	if (profile->unprivileged && cf_link_open(&link, &why))
 		kt_fail(err, why.code, "--unprivileged-config: cannot log in: %s", why.text);
 	cf_link_close(&link);

@@ -4,6 +4,7 @@
 #include "fakebroker/access/response.h"
 #include "fakebroker/request/results.h"
 #include "lib/wire/fields.h"
+#include "fakebroker/base/mutants.h"
 
 static bool is_denied(struct fb_request *req, const struct fb_target *target, const void *need)
 {
@@ -72,9 +73,11 @@ static bool decide(struct fb_request *req)
 			continue;
 		access->needs[access->nneeds] = need;
 		access->denied[access->nneeds++] = split(req, need);
+		if (fb_mutant(FB_M_ACL_FIRST_CHECK_ONLY))
+			break;
 	}
 	pthread_rwlock_unlock(&req->cluster->lock);
-	access->allowed = req->body;
+	access->allowed = fb_mutant(FB_M_ACL_DENIAL_APPLIED) ? whole : req->body;
 	req->body = whole;
 	return !req->arena.failed;
 }

@@ -3,6 +3,7 @@
 #include "fakebroker/access/access.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/config/parse.h"
+#include "fakebroker/base/mutants.h"
 
 #define BIT(operation) (1 << KW_ACL_##operation)
 
@@ -14,11 +15,24 @@ enum {
 			     CONFIG_OPERATIONS,
 };
 
+static bool mutant_skips(enum kw_acl_resource resource)
+{
+	static const enum fb_mutant mutants[] = {
+		[KW_ACL_TOPIC] = FB_M_ACL_TOPICS_UNCHECKED,
+		[KW_ACL_GROUP] = FB_M_ACL_GROUPS_UNCHECKED,
+		[KW_ACL_CLUSTER] = FB_M_ACL_CLUSTER_UNCHECKED,
+		[KW_ACL_TRANSACTIONAL_ID] = FB_M_ACL_TRANSACTIONS_UNCHECKED,
+	};
+
+	return fb_mutant(mutants[resource]);
+}
+
 bool fb_client_may(const struct fb_request *req, enum kw_acl_operation operation, enum kw_acl_resource resource,
 		   struct kw_str name)
 {
-	return !req->access || fb_authorize(req->cluster->authorizer, &req->access->client, operation, resource,
-					    resource == KW_ACL_CLUSTER ? kw_str(KW_ACL_CLUSTER_NAME) : name);
+	return !req->access || mutant_skips(resource) ||
+	       fb_authorize(req->cluster->authorizer, &req->access->client, operation, resource,
+			    resource == KW_ACL_CLUSTER ? kw_str(KW_ACL_CLUSTER_NAME) : name);
 }
 
 static struct kw_str name_of(const struct fb_request *req, enum kw_acl_resource resource,

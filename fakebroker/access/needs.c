@@ -178,6 +178,7 @@ static const struct fb_need needs[FB_API_KEYS][FB_MAX_NEEDS + 1] = {
 	[KW_API_ShareGroupDescribe] = {{NEED(NAMED, DESCRIBE, GROUP)}, {NEED(ASSIGNED, DESCRIBE, TOPIC)}},
 	[KW_API_ShareFetch] = {{NEED(NAMED, READ, GROUP)}, {NEED(NAMED, READ, TOPIC)}},
 	[KW_API_ShareAcknowledge] = {{NEED(NAMED, READ, GROUP)}, {NEED(NAMED, READ, TOPIC)}},
+	[KW_API_StreamsGroupHeartbeat] = {{.kind = FB_NEED_NOTHING}}, /* it always fails */
 	[KW_API_DescribeShareGroupOffsets] = {{NEED(NAMED, DESCRIBE, GROUP)},
 					      {NEED(NAMED, DESCRIBE, TOPIC)},
 					      {NEED(LISTED, DESCRIBE, TOPIC)}},

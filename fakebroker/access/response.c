@@ -4,6 +4,7 @@
 #include "fakebroker/request/results.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/fields.h"
+#include "fakebroker/base/mutants.h"
 
 static const struct resource {
 	unsigned roles;
@@ -157,7 +158,7 @@ int16_t fb_access_complete(struct fb_request *req)
 	for (size_t i = 0; i < access->nneeds; i++) {
 		const struct fb_need *need = access->needs[i];
 
-		if (need->kind == FB_NEED_LISTED)
+		if (need->kind == FB_NEED_LISTED && !fb_mutant(FB_M_ACL_LISTS_UNFILTERED))
 			prune(req, need, kw_response(req->api->key)->root, req->response);
 		else if (need->kind == FB_NEED_ASSIGNED)
 			hide_groups(req, need);

@@ -6,6 +6,7 @@
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/quotas.h"
 #include "fakebroker/config/twins.h"
+#include "fakebroker/cluster/log_line.h"
 
 typedef struct kw_AlterClientQuotasRequest_EntryData alteration;
 typedef struct kw_AlterClientQuotasRequest_OpData operation;
@@ -78,6 +79,16 @@ static int16_t check_value(struct fb_request *req, const operation *op, bool for
 	return 0;
 }
 
+static void warn_once(void)
+{
+	static atomic_flag warned = ATOMIC_FLAG_INIT;
+
+	if (!atomic_flag_test_and_set(&warned))
+		fb_log_line(KASSAY_WARN,
+			    "fakebroker stores quotas but does not enforce them; to slow a client down, add a rule "
+			    "with the actions \"throttle\" and \"delay\" (docs/cookbook.md, recipe 11)");
+}
+
 static int16_t alter(struct fb_request *req, const alteration *entry, struct kw_str *message)
 {
 	const struct kw_AlterClientQuotasRequest *body = req->body;
@@ -105,6 +116,8 @@ static int16_t alter(struct fb_request *req, const alteration *entry, struct kw_
 			return fb_admin_reject(req, message, KW_ERR_POLICY_VIOLATION,
 					       "At most %d quota entities can be stored.", FB_MAX_QUOTAS);
 		fb_write_quota(req->cluster, &entity, key, value);
+		if (!ops[key]->remove)
+			warn_once();
 	}
 	return error;
 }

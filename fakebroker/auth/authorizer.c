@@ -1,6 +1,7 @@
 #include "fakebroker/auth/authorizer.h"
 
 #include "fakebroker/config/parse.h"
+#include "fakebroker/base/mutants.h"
 
 /* Kafka decides for a resource of this name before it searches the ACLs for an allowed one. */
 #define PROBED_NAME "hardcode"
@@ -19,6 +20,8 @@ static bool is_super_user(const struct fb_authorizer *authorizer, struct kw_str 
 
 static bool implies(int8_t allowed, enum kw_acl_operation wanted)
 {
+	if (fb_mutant(FB_M_ACL_ANY_OPERATION) || fb_mutant(FB_M_ACL_NOTHING_IMPLIED))
+		return fb_mutant(FB_M_ACL_ANY_OPERATION);
 	if (wanted == KW_ACL_DESCRIBE)
 		return allowed == KW_ACL_READ || allowed == KW_ACL_WRITE || allowed == KW_ACL_DELETE ||
 		       allowed == KW_ACL_ALTER;
@@ -27,8 +30,12 @@ static bool implies(int8_t allowed, enum kw_acl_operation wanted)
 
 static bool applies(const struct fb_acl *acl, const struct fb_client *client, enum kw_acl_operation operation)
 {
-	return fb_acl_is_for(acl, client) && (acl->operation == KW_ACL_ALL || acl->operation == (int8_t)operation ||
-					      (acl->permission == KW_ACL_ALLOW && implies(acl->operation, operation)));
+	if (!fb_acl_is_for(acl, client))
+		return false;
+	if (acl->operation == (int8_t)operation || (acl->operation == KW_ACL_ALL && !fb_mutant(FB_M_ACL_ALL_IGNORED)))
+		return true;
+	return (acl->permission == KW_ACL_ALLOW || fb_mutant(FB_M_ACL_DENY_IMPLIES)) &&
+	       implies(acl->operation, operation);
 }
 
 bool fb_authorize(const struct fb_authorizer *authorizer, const struct fb_client *client,
@@ -46,9 +53,10 @@ bool fb_authorize(const struct fb_authorizer *authorizer, const struct fb_client
 		has_acl = true;
 		if (!applies(acl, client, operation))
 			continue;
-		if (acl->permission == KW_ACL_DENY)
+		if (acl->permission == KW_ACL_ALLOW)
+			allowed = true;
+		else if (!fb_mutant(FB_M_ACL_DENY_IGNORED))
 			return false;
-		allowed = true;
 	}
 	return has_acl ? allowed : authorizer->allows_without_acl;
 }

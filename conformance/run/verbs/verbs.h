@@ -39,6 +39,7 @@
 	X(alter, cf_verb_alter, true, "sends IncrementalAlterConfigs for one resource")                          \
 	X(describe, cf_verb_describe, true, "sends DescribeConfigs for one resource")                            \
 	X(register, cf_verb_register, true, "registers a broker, which is unregistered after the case")             \
+	X(grant, cf_verb_grant, false, "replaces the ACLs of the case; deleted after the case")                  \
 	X(level, cf_verb_level, false, "changes metadata.version; restored after the case")                      \
 	X(restart, cf_verb_restart, true, "restarts the broker with other static configs; restored after the case") \
 	X(walk, cf_verb_walk, true, "tries every metadata.version change from each level")                     \

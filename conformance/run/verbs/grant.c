@@ -1,0 +1,118 @@
+/* grant: replaces the ACLs of the case. It is its own guard, also under --cluster-wide. */
+#include <string.h>
+
+#include "conformance/run/acls.h"
+#include "conformance/run/verbs/verbs.h"
+#include "lib/wire/acl.h"
+#include "lib/wire/errors.h"
+
+const struct cf_arg cf_args_grant[] = {
+	{"acls", CF_ARG_ARRAY, true,
+	 "ACLs as in a fakebroker's scenario; the default principal is the unprivileged one"},
+	{0},
+};
+
+/* As a prefix, the bare name of case 1 would also cover the names of case 12. */
+static bool is_on_own_names(const struct cf_run *run, const struct kw_acl_spec *spec)
+{
+	return (spec->resource == KW_ACL_TOPIC || spec->resource == KW_ACL_GROUP ||
+		spec->resource == KW_ACL_TRANSACTIONAL_ID) &&
+	       cf_ids_is_own_name(&run->ids, spec->name) &&
+	       (spec->pattern == KW_ACL_LITERAL || strcmp(spec->name, run->ids.prefix) != 0);
+}
+
+/* Other real users get at most the right to see the case's names. */
+static bool has_harmless_principal(const struct cf_run *run, const struct kw_acl_spec *spec)
+{
+	static const char type[] = "User:";
+
+	if (!spec->principal)
+		return true;
+	if (strcmp(spec->principal, KW_ACL_ANY_USER) == 0)
+		return spec->permission == KW_ACL_ALLOW && spec->operations == 1U << KW_ACL_DESCRIBE;
+	return strncmp(spec->principal, type, strlen(type)) == 0 &&
+	       cf_ids_is_own_name(&run->ids, spec->principal + strlen(type));
+}
+
+static void add_acls(const struct cf_run *run, struct kt_obj *obj, json_t *acls)
+{
+	struct kw_acl_spec spec;
+
+	if (kw_acl_spec_read(obj, &spec))
+		return;
+	if (!is_on_own_names(run, &spec))
+		kt_obj_fail(obj, "resourceName", KT_EUSAGE,
+			    "must be a topic, group or transactional id that begins with ${run}, or a prefix that "
+			    "begins with ${run}-");
+	if (!has_harmless_principal(run, &spec))
+		kt_obj_fail(obj, "principal", KT_EUSAGE,
+			    "must begin with User:${run}, or be User:* in an ACL that allows only Describe");
+	for (int operation = KW_ACL_ALL; kw_acl_operations[operation]; operation++)
+		if (spec.operations & 1U << operation)
+			cf_append_unique(
+				acls,
+				json_pack("{s:i, s:s, s:i, s:s, s:s, s:i, s:i}", "resourceType", spec.resource,
+					  "resourceName", spec.name, "resourcePatternType", spec.pattern, "principal",
+					  spec.principal ? spec.principal : run->target->profile->grantee, "host",
+					  spec.host, "operation", operation, "permissionType", spec.permission));
+}
+
+static int read_acls(const struct cf_run *run, json_t *args, json_t *acls, struct kt_err *err)
+{
+	struct kt_obj step, obj;
+	struct kt_arr list;
+
+	kt_obj_open(&step, NULL, args, "grant", err);
+	kt_obj_array(&step, "acls", &list);
+	while (kt_arr_object(&list, &obj))
+		add_acls(run, &obj, acls);
+	return err->code;
+}
+
+static void report(struct cf_run *run, int rejection, struct cf_outcome *out, struct kt_err *err)
+{
+	char text[100];
+
+	if (rejection == KW_ERR_SECURITY_DISABLED)
+		kt_fail(err, KT_EABSENT, "cannot create ACLs, because the broker has no authorizer");
+	if (cf_is_denial(rejection) && strcmp(run->actor, CF_UNPRIVILEGED) != 0)
+		snprintf(run->obstacles.denied, sizeof run->obstacles.denied, "missing ACL: Alter on Cluster");
+	out->answered = true;
+	out->subject = json_pack("{s:i}", "errorCode", rejection);
+	if (rejection)
+		json_object_set_new(out->subject, "errorMessage",
+				    json_sprintf("cannot change the ACLs: %s",
+						 kw_error_text(rejection, KW_NULL_STR, text, sizeof text)));
+}
+
+/* Nothing is created that could not be deleted. Version 0 has no pattern types. */
+static int check_target(const struct cf_target *target, struct kt_err *err)
+{
+	char why[500];
+	int min, max;
+
+	if (!cf_target_has(target, cf_capability_name(CF_CAN_GRANT_ACLS), why, sizeof why))
+		return kt_fail(err, KT_EABSENT, "%s", why);
+	for (int api = KW_API_DescribeAcls; api <= KW_API_DeleteAcls; api++)
+		if (!cf_target_lists(target->apis, api, &min, &max) || max < 1)
+			return kt_fail(err, KT_EABSENT, "the broker does not list %s version 1 or later",
+				       kw_api_name(api));
+	return 0;
+}
+
+int cf_verb_grant(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	json_t *acls;
+	int rejection;
+
+	out->fate = CF_NO_CONNECTION;
+	if (check_target(run->target, err))
+		return err->code;
+	acls = json_array();
+	if (read_acls(run, args, acls, err) == 0 && cf_acls_replace(run, acls, &rejection, err) == 0)
+		report(run, rejection, out, err);
+	if (err->code == KT_ECORRUPT)
+		out->kind = CF_KIND_WRONG_VALUE;
+	json_decref(acls);
+	return err->code;
+}

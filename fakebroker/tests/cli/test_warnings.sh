@@ -1,0 +1,18 @@
+#!/bin/bash
+# What is not emulated logs one warning.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+only_cases sanity configs/lifecycle.describe.json
+jq '{id, title, requirements, steps: [{repeat: 2, steps: [
+	{send: {api: "StreamsGroupHeartbeat", body: {groupId: "$run"}}, expect: {error: "UNSUPPORTED_VERSION"}},
+	{send: {api: "AlterClientQuotas", at: "entries[0]", body: {entries: [{
+		entity: [{entityType: "user", entityName: "a"}], ops: [{key: "producer_byte_rate", value: 1}]}]}},
+	 expect: {error: "NONE"}}]}]}' conformance/cases/configs/lifecycle.describe.json \
+	>"$KASSAY_DATA/cases/configs/lifecycle.describe.json"
+
+start --port 0 --set authorizer.class.name=com.example.Authorizer || exit 1
+expect 0 'each request is sent twice' "$build/conformance" run -b "$bootstrap"
+equal 'quotas' "$(grep -c 'WARN .*quotas.*"throttle"' "$err")" 1
+equal 'streams groups' "$(grep -c 'WARN .*group.protocol=classic' "$err")" 1
+equal 'another authorizer' "$(grep -c 'WARN .*com.example.Authorizer is ignored' "$err")" 1
+finish
