@@ -343,6 +343,14 @@ static void note_found(struct cf_key_format *format, bool is_key, const struct k
 	format->ids[is_key].has_rare_format |= usual_format(&format->ids[is_key], schema->format) != schema->format;
 }
 
+static void note_avro(struct cf_payloads *payloads, const struct kp_schema *schema)
+{
+	if (!schema || !schema->avro)
+		return;
+	payloads->first_avro = payloads->first_avro ? payloads->first_avro : schema;
+	payloads->has_several_avro |= payloads->first_avro != schema;
+}
+
 static void count(struct cf_payloads *payloads, struct kp_census *census, const struct cf_record *record, bool is_key)
 {
 	struct kp_part part = kv_record_part(&record->view, is_key);
@@ -357,10 +365,8 @@ static void count(struct cf_payloads *payloads, struct kp_census *census, const 
 		payloads->json_caveats |= kp_json_schema_caveats(result.type.schema->json);
 	if (!is_key && result.type.schema)
 		payloads->has_format[result.type.schema->format] = true;
-	if (!is_key && result.type.schema && result.type.schema->avro) {
-		payloads->first_avro = payloads->first_avro ? payloads->first_avro : result.type.schema;
-		payloads->has_several_avro |= payloads->first_avro != result.type.schema;
-	}
+	if (!is_key)
+		note_avro(payloads, result.type.schema);
 	if (!group->tagged)
 		return;
 	if (result.unchecked)
@@ -484,6 +490,9 @@ static void sample_id(const struct sample *sample, const struct cf_record *recor
 	if (!is_lowest && (search->misses >= IDS_SAMPLED || kp_id_compare(&tag.id, &search->last) == 0))
 		return;
 	cf_payloads_resolve(sample->walk.payloads, record, is_key, &result);
+	/* A group is often stuck on the first record of a new schema, so only the sample has the old one. */
+	if (!is_key)
+		note_avro(sample->walk.payloads, result.type.schema);
 	if (result.type.schema) {
 		search->found = true;
 		search->resolved++;

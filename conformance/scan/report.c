@@ -205,7 +205,7 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 		printf("Note: %s\n", json_string_value(note));
 	cf_skips_print(&report->skips);
 	if (incident)
-		printf("Wrote the first invalid record to %s.\n", incident);
+		printf("Wrote the first invalid record, with its batch, to %s.\n", incident);
 	printf("%s: %" PRId64 " %srecord%s, %" PRId64 " invalid", report->topic, totals->records,
 	       report->follows_origins ? "original " : "", plural(totals->records), totals->invalid);
 	if (totals->unchecked)

@@ -363,6 +363,17 @@ static void compare_formats(struct cf_scan *scan)
 						  "record.validator.classes=JsonSyntax shows why they are not");
 }
 
+/* After a migration, older records fail although the checks are those of the present consumer. */
+static bool recent_records_pass(struct cf_scan *scan)
+{
+	struct cf_scan_tally recent;
+
+	look_around(scan, TRY_CHECKS, RECENT);
+	recent = scan->consumed;
+	scan->consumed = (struct cf_scan_tally){0};
+	return recent.invalid == 0 && recent.fitting >= RECENT;
+}
+
 /* The wrong schema, registry or framing makes good records look like poison, and then usually many of them. The records
  * that the group has just consumed show that best, although a few of them may be poison that it was moved past. Without
  * any, the scanned ones have to do. */
@@ -370,24 +381,29 @@ static void verify_skips(struct cf_scan *scan)
 {
 	struct cf_skips *skips = &scan->report->skips;
 	const struct cf_scan_tally *consumed = &scan->consumed, *scanned = &scan->scanned;
+	bool fits_now, many_fail;
 
-	if (json_array_size(skips->commands) == 0)
+	if (json_array_size(skips->commands) + json_array_size(skips->withheld) == 0)
 		return;
+	fits_now = recent_records_pass(scan);
 	look_around(scan, TRY_CHECKS, LOOKBACK);
+	many_fail = consumed->invalid > consumed->fitting ||
+		    (consumed->invalid > SKIPPED_BEFORE && consumed->invalid * FITTING_PER_SKIPPED > consumed->fitting);
+	skips->is_doubtful = consumed->invalid > 0;
 	if (scan->group_ahead)
 		cf_skips_withhold(skips, "the group has committed an offset beyond the end of the log, so a command "
 					 "would move it back; check the cluster and the group's name");
-	else if (consumed->invalid > consumed->fitting ||
-		 (consumed->invalid > SKIPPED_BEFORE && consumed->invalid * FITTING_PER_SKIPPED > consumed->fitting))
+	else if (many_fail && !fits_now)
 		cf_skips_withhold(skips, "many records that the group has just consumed fail the same checks, so "
 					 "the consumer probably uses another schema, registry or framing");
 	else if (consumed->fitting == 0 && scanned->invalid > scanned->fitting)
 		cf_skips_withhold(skips, "most records fail the checks, so the schema, the registry's "
 					 "URL or the framing is probably not the consumer's");
-	else if (consumed->invalid > 0)
+	if (skips->is_doubtful)
 		cf_scan_report_note(scan->report,
 				    "the group is already past %" PRId64 " of the records that fail the checks. Unless "
-				    "someone skipped those, its consumer can read such records, so do not skip more",
+				    "someone skipped those or changed the consumer since, it can read such records, so "
+				    "do not skip more",
 				    consumed->invalid);
 }
 

@@ -198,11 +198,12 @@ void cf_skips_end_partition(struct cf_skips *skips)
 		withhold(skips, run->partition, run->doubt);
 	else if (group->name && run->invalid > 0)
 		add(&skips->commands,
-		    json_pack("{s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "partition", run->partition,
+		    json_pack("{s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "partition", run->partition,
 			      "firstInvalidOffset", (json_int_t)run->first, "toOffset", (json_int_t)run->last + 1,
 			      "invalidRecords", (json_int_t)run->invalid, "otherRecords",
 			      (json_int_t)run->valid + run->unchecked, "validRecords", (json_int_t)run->valid,
-			      "uncheckedRecords", (json_int_t)run->unchecked, "command", command_for(skips, run)));
+			      "uncheckedRecords", (json_int_t)run->unchecked, "laterFindings",
+			      (json_int_t)run->later_findings, "command", command_for(skips, run)));
 	*run = (struct cf_skip_run){0};
 	skips->record.open = false;
 }
@@ -220,7 +221,7 @@ void cf_skips_withhold(struct cf_skips *skips, const char *reason)
 }
 
 /* The explanation is a shell comment, so that it can be pasted along with the command. */
-static void print_command(json_t *entry)
+static void print_command(json_t *entry, bool is_doubtful)
 {
 	json_int_t invalid = cf_integer(entry, "invalidRecords", 0), others = cf_integer(entry, "otherRecords", 0);
 
@@ -235,7 +236,11 @@ static void print_command(json_t *entry)
 		       cf_integer(entry, "firstInvalidOffset", 0));
 	else
 		puts(invalid == 1 ? ", which is invalid." : ", all invalid.");
-	printf("  %s%s\n", others ? "# " : "", cf_text(entry, "command"));
+	if (cf_integer(entry, "laterFindings", 0) > 0)
+		puts("  # The group will then stop again at a later invalid record, so find its producer first.");
+	if (is_doubtful)
+		puts("  # The group has got past such records before. Remove the # below only if it is really stuck.");
+	printf("  %s%s\n", others || is_doubtful ? "# " : "", cf_text(entry, "command"));
 }
 
 void cf_skips_print(const struct cf_skips *skips)
@@ -252,11 +257,10 @@ void cf_skips_print(const struct cf_skips *skips)
 		       withheld - WITHHELD_PRINTED);
 	if (json_array_size(skips->commands) > 0)
 		puts("To skip the first range of invalid records in each "
-		     "partition, stop the group's consumers and run:");
+		     "partition, stop the group's consumers and run:\n"
+		     "  # Skipped records may hold data that can be recovered; first save them with conformance capture.");
 	json_array_foreach (skips->commands, i, entry)
-		print_command(entry);
-	if (json_array_size(skips->commands) > 0)
-		puts("  # Skipped records may hold data that can be recovered; conformance capture saves a copy.");
+		print_command(entry, skips->is_doubtful);
 }
 
 void cf_skips_fini(struct cf_skips *skips)

@@ -37,7 +37,8 @@ struct cf_skips {
 		int64_t offset;
 		bool open, unreadable;
 		const char *doubt;
-	} record; /* whose findings are coming in */
+	} record;	  /* whose findings are coming in */
+	bool is_doubtful; /* the group has got past such records before, so commands are commented out */
 	json_t *commands, *withheld;
 };
 
