@@ -6,7 +6,6 @@
 #include "lib/payload/json_schema.h"
 #include "lib/wire/errors.h"
 
-enum { ODD_SUBJECT, ODD_DATA };
 enum { IDS_SAMPLED = 20, FORMATS_SAMPLED = 1000 };
 
 static void append(char *text, size_t size, const char *more)
@@ -64,7 +63,7 @@ static const char *topic_of(const struct cf_partition_name *origin)
 	return *origin->topic ? origin->topic : NULL;
 }
 
-static const struct cf_key_format *key_format_of(const struct cf_payloads *payloads, const char *topic)
+const struct cf_key_format *cf_payloads_sample_of(const struct cf_payloads *payloads, const char *topic)
 {
 	struct cf_key_format *formats = payloads->key_formats;
 
@@ -73,7 +72,7 @@ static const struct cf_key_format *key_format_of(const struct cf_payloads *paylo
 
 bool cf_payloads_checks_keys(const struct cf_payloads *payloads, const char *topic)
 {
-	return cf_key_format_has_schemas(key_format_of(payloads, topic));
+	return cf_key_format_has_schemas(cf_payloads_sample_of(payloads, topic));
 }
 
 static bool has_schema_id(const struct cf_payloads *payloads, const struct cf_record *record, const struct kp_part *key)
@@ -169,7 +168,7 @@ static bool note_oddity(struct cf_payloads *payloads, const struct cf_record *re
 	struct kp_result result;
 
 	cf_payloads_resolve(payloads, record, strcmp(verdict->part, "key") == 0, &result);
-	oddities = &payloads->oddities[result.odd_subject ? ODD_SUBJECT : ODD_DATA];
+	oddities = &payloads->oddities[result.odd_subject ? CF_SUBJECT_ODDITIES : CF_DATA_ODDITIES];
 	if (counts && oddities->count++ == 0) {
 		snprintf(oddities->first, sizeof oddities->first, "partition %d, offset %lld: %s",
 			 (int)record->origin->partition, (long long)record->item->offset, verdict->verdict.why.text);
@@ -182,7 +181,7 @@ static bool note_oddity(struct cf_payloads *payloads, const struct cf_record *re
 static bool doubts_catalog(const struct cf_payloads *payloads, const struct cf_record *record,
 			   const struct kv_verdict *verdict)
 {
-	const struct cf_key_format *format = key_format_of(payloads, record->origin->topic);
+	const struct cf_key_format *format = cf_payloads_sample_of(payloads, record->origin->topic);
 
 	return (verdict->cause == KP_UNKNOWN_ID || verdict->cause == KP_FOREIGN_FRAMING) &&
 	       !(format && format->ids[strcmp(verdict->part, "key") == 0].found);
@@ -205,7 +204,7 @@ static bool is_outnumbered(const struct cf_id_search *sample, enum kp_framing fr
 static bool report_odd_framing(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
 			       struct cf_reporter *reporter)
 {
-	const struct cf_key_format *format = key_format_of(payloads, record->origin->topic);
+	const struct cf_key_format *format = cf_payloads_sample_of(payloads, record->origin->topic);
 	struct kp_part part = kv_record_part(&record->view, is_key);
 	struct kp_result result;
 	struct kp_tag tag;
@@ -241,7 +240,7 @@ static enum kp_format usual_format(const struct cf_id_search *sample, enum kp_fo
 static bool report_odd_format(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
 			      struct cf_reporter *reporter)
 {
-	const struct cf_key_format *format = key_format_of(payloads, record->origin->topic);
+	const struct cf_key_format *format = cf_payloads_sample_of(payloads, record->origin->topic);
 	struct kp_result result;
 	enum kp_format usual;
 	struct kp_part part;
@@ -540,95 +539,4 @@ void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *ent
 		sample.format = cf_key_format_of(&payloads->key_formats, origin->topic, true);
 	if (sample.format && wants_more(sample.format))
 		walk_entry(&sample.walk, entry, sample_record, NULL);
-}
-
-/* ---- what was left out ---- */
-
-static bool skips_keys(const struct cf_payloads *payloads, const char *topic)
-{
-	for (size_t i = 0; i < payloads->checks.n; i++)
-		if (payloads->checks.v[i].for_tagged_keys)
-			return !cf_payloads_checks_keys(payloads, topic);
-	return false;
-}
-
-static bool describe_oddities(const struct cf_oddities *oddities, const char *what, char *text, size_t size)
-{
-	snprintf(text, size, "%s, which deserializers accept (%lld in total); the first is at %s", what,
-		 (long long)oddities->count, oddities->first);
-	return oddities->count > 0;
-}
-
-bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, enum cf_caveat caveat, char *text,
-			size_t size)
-{
-	const struct cf_key_format *format = key_format_of(payloads, topic);
-	const struct kp_catalog *catalog = payloads->checks.catalog;
-	const struct kp_census *keys = &payloads->census[CF_KEYS];
-
-	switch (caveat) {
-	case CF_KEYS_UNDECIDED:
-		snprintf(text, size,
-			 "record keys were not checked: they may contain schema ids, but those schemas could not be "
-			 "loaded from the schema registry");
-		return format && format->unchecked && skips_keys(payloads, topic);
-	case CF_ODD_DATA:
-		return describe_oddities(&payloads->oddities[ODD_DATA], "keys or values deviate from Avro's encoding",
-					 text, size);
-	case CF_ODD_SUBJECT:
-		return describe_oddities(&payloads->oddities[ODD_SUBJECT],
-					 "keys or values have a schema that was not found under the topic's subjects",
-					 text, size);
-	case CF_ANY_JSON:
-		snprintf(text, size,
-			 "a JSON Schema that was used accepts any JSON, so only the syntax of its records was checked");
-		return payloads->json_caveats & KP_JSON_ASSERTS_NOTHING;
-	case CF_UNKNOWN_KEYWORD:
-		snprintf(text, size,
-			 "a JSON Schema file has top-level members that are not keywords and check nothing; make sure "
-			 "that it has no typo and is not a sample record");
-		return payloads->json_caveats & KP_JSON_UNKNOWN_KEYWORD;
-	case CF_KEYWORDS_SKIPPED:
-		snprintf(text, size,
-			 "a registered JSON Schema has an unknown $schema, which was read as "
-			 "draft 07, or keywords of another draft, which were ignored");
-		return payloads->json_caveats & KP_JSON_IGNORED_PARTS;
-	case CF_JSON_HAZARD:
-		snprintf(text, size, "%s", payloads->hazard);
-		return *payloads->hazard;
-	case CF_EXACT_MULTIPLES:
-		snprintf(
-			text, size,
-			"the JSON Schema keyword 'multipleOf' was checked with exact arithmetic; deserializers that "
-			"use floating point, such as Python's, reject some valid numbers (19.99 with multipleOf 0.01)");
-		return payloads->json_caveats & KP_JSON_FRACTIONAL_MULTIPLE;
-	case CF_KEYS_SKIPPED:
-		snprintf(text, size,
-			 "record keys were not checked, although some have a schema id; to check them too, use --set "
-			 "record.validator.PayloadSchema.part=both");
-		return format && skips_keys(payloads, topic) &&
-		       (format->tagged || (keys->tagged && keys->size != sizeof(int64_t)));
-	case CF_MIXED_FORMATS:
-		snprintf(text, size,
-			 "the values' schemas are of several formats, and a deserializer for one format fails on "
-			 "the others; the counts show where each first appears");
-		return payloads->has_format[KP_AVRO] + payloads->has_format[KP_PROTOBUF] +
-			       payloads->has_format[KP_JSON] >
-		       1;
-	case CF_READER_UNKNOWN:
-		snprintf(text, size,
-			 "the values have several Avro schemas, and each was checked only against its own; give "
-			 "the consumer's schema with --reader-schema");
-		return payloads->has_several_avro && catalog && !catalog->reader;
-	case CF_SUBJECTS_SKIPPED:
-		snprintf(text, size,
-			 "schema registry subjects were not checked, because the topic name is unknown; "
-			 "give it with --topic");
-		return catalog && catalog->registry && !*topic && payloads->census[CF_VALUES].tagged &&
-		       catalog->strategy != KP_RECORD_NAME && catalog->strategy != KP_NO_SUBJECT;
-	default:
-		snprintf(text, size,
-			 "the JSON Schema keyword 'format' was not checked; some Java deserializers check it");
-		return payloads->json_caveats & KP_JSON_FORMAT;
-	}
 }

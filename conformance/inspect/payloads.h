@@ -45,6 +45,8 @@ struct cf_oddities {
 	char first[500];
 };
 
+enum { CF_SUBJECT_ODDITIES, CF_DATA_ODDITIES };
+
 /* Zeroed at first. */
 struct cf_payloads {
 	struct cf_checks checks;
@@ -88,6 +90,8 @@ void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry
  * finds out whether the catalog knows any of its schema ids. */
 void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *entry,
 			const struct cf_partition_name *origin, int64_t from, int64_t to);
+/* What that has found; NULL if the topic was not sampled. */
+const struct cf_key_format *cf_payloads_sample_of(const struct cf_payloads *payloads, const char *topic);
 bool cf_payloads_checks_keys(const struct cf_payloads *payloads, const char *topic);
 
 enum cf_caveat {
