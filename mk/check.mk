@@ -4,7 +4,7 @@ GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
-	check-grades check-java-plugins check-deserializers check-acls check-faults soak cov
+	check-grades check-java-plugins check-deserializers check-acls check-faults check-share soak cov
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
@@ -126,6 +126,10 @@ check-clients: all
 .PHONY: check-grades
 check-grades: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-grades.sh $(CLAIMS)
+
+.PHONY: check-share
+check-share: $(BUILD)/fakebroker
+	@BUILD=$(BUILD) fixtures/scripts/check/check-share.sh
 
 .PHONY: check-clients-kafka
 check-clients-kafka:

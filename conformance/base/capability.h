@@ -17,6 +17,7 @@
 	  NULL)                                                                                                     \
 	X(FEATURES, "features", "metadata.version is a finalized feature and UpdateFeatures is served", NULL)       \
 	X(ELR, "elr", "eligible.leader.replicas.version is finalized at 1 or above (KIP-966)", NULL)                \
+	X(SHARE_GROUPS, "share-groups", "share groups are enabled and can store their state (KIP-932)", NULL)       \
 	X(VALIDATORS, "validators", "record validators can be selected by topic config or by topic name (KIP-729)", \
 	  NULL)                                                                                                     \
 	X(TOPIC_VALIDATORS, "topic-validators", "record.validator.classes is a topic config", NULL)                 \

@@ -48,6 +48,16 @@ void cf_ids_add(struct cf_ids *ids, enum cf_id_kind kind, const char *id, const 
 	json_object_set_new_nocheck(ids->given, key_of(kind, id, key), json_string(topic ? topic : ""));
 }
 
+const char *cf_ids_new_member(struct cf_ids *ids, char text[CF_UUID_SIZE])
+{
+	struct kw_uuid id;
+
+	kw_uuid_random(&id);
+	kw_uuid_text(id, text);
+	cf_ids_add(ids, CF_MEMBER_ID, text, NULL);
+	return text;
+}
+
 const char *cf_ids_topic(const struct cf_ids *ids, const char *id)
 {
 	char key[KEY_SIZE];

@@ -57,4 +57,9 @@ void cf_ids_pair(struct cf_ids *ids, json_t *translations, const struct kw_map *
 /* The new id for a recorded one, or NULL. */
 const char *cf_ids_translation(json_t *translations, enum cf_id_kind kind, const char *recorded);
 
+enum { CF_UUID_SIZE = 23 };
+/* Makes up a member id that the run may send, and returns text. A share group's member ids have at most 36 characters,
+ * so they cannot begin with the run's prefix; they are random UUIDs, like those of clients. */
+const char *cf_ids_new_member(struct cf_ids *ids, char text[CF_UUID_SIZE]);
+
 #endif

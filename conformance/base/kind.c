@@ -92,6 +92,18 @@ const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 			      .consequence = "live members are expelled and must rejoin"},
 	[CF_KIND_BAD_ASSIGNMENT] = {"bad-assignment", CF_DIFFERENT, CF_EFFECT_STOPS,
 				    .consequence = "members get a wrong id, subscription or assignment"},
+	[CF_KIND_SHARE_REDELIVERED] = {"share-redelivered", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+				       .consequence = "share consumers receive acknowledged records again",
+				       .workflow = "share-group"},
+	[CF_KIND_SHARE_LOCK_IGNORED] = {"share-lock-ignored", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+					.consequence =
+						"a record is delivered again while a share consumer holds its lock",
+					.workflow = "share-group"},
+	[CF_KIND_SHARE_UNCOMMITTED] = {"share-uncommitted", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
+				       .consequence =
+					       "read_committed share groups receive aborted or uncommitted records",
+				       .when = "when a transaction is aborted or still open",
+				       .workflow = "share-group"},
 	[CF_KIND_CLIENT_FAILED] = {"client-failed", CF_DIFFERENT, CF_EFFECT_STOPS,
 				   .consequence = "the client fails to {field}", .clients = "librdkafka"},
 	[CF_KIND_TOLERATED] = {"tolerated", CF_DIFFERENT, CF_EFFECT_NONE,

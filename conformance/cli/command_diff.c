@@ -15,9 +15,9 @@
 
 enum { DEFAULT_COUNT = 1000, NAME_SIZE = 80 };
 
-static const char *const family_names[] = {"produce", "configs", "fetch", "groups", "transactions", NULL};
-static const struct cf_diff_family *const families[] = {&cf_family_writes, &cf_family_configs, &cf_family_fetch,
-							&cf_family_groups, &cf_family_transactions};
+static const char *const family_names[] = {"produce", "configs", "fetch", "groups", "transactions", "share", NULL};
+static const struct cf_diff_family *const families[] = {&cf_family_writes, &cf_family_configs,	    &cf_family_fetch,
+							&cf_family_groups, &cf_family_transactions, &cf_family_share};
 
 static struct {
 	const char *a, *b, *out, *data, *config_b, *fakebroker;
@@ -43,7 +43,7 @@ static const struct kt_opt options[] = {
 	       "path of the fakebroker program (default: next to the conformance program)"),
 	KT_GROUP("Requests"),
 	KT_CHOICE(0, "family", "NAME", &given.family, family_names,
-		  "requests to generate: produce, configs, fetch, groups or transactions (default: produce)"),
+		  "requests to generate: produce, configs, fetch, groups, transactions or share (default: produce)"),
 	KT_FLAG(0, "valid-only", &given.valid_only, "send only requests that a correct client could send"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of the request generator (default: random)"),
 	KT_INT(0, "count", "N", &given.count, 1, 10000000,

@@ -23,7 +23,9 @@ struct comparison {
 static const char data_fields[] = " appended assignment baseOffset committedOffset endOffset headers highWatermark key "
 				  "lastStableOffset lowWatermark memberAssignment nextOffset offset records timestamp "
 				  "unreadable ";
-static const char state_fields[] = " baseOffset generationId lowWatermark memberId producerEpoch producerId sessionId ";
+static const char state_fields[] =
+	" acquiredRecords baseOffset deliveryCount generationId lastOffset lowWatermark memberId "
+	"producerEpoch producerId sessionId ";
 
 /* Returns whether the difference is the one in focus. */
 static bool note(struct comparison *c, const char *cause, const char *text, enum cf_harm harm, bool diverges)
@@ -74,7 +76,8 @@ static bool note_value(struct comparison *c, const char *field, json_t *a, json_
 		 a ? cf_brief(a, a_text, sizeof a_text) : "nothing",
 		 b ? cf_brief(b, b_text, sizeof b_text) : "nothing");
 	in_focus = note(c, field, text, in_record || cf_is_listed(data_fields, field) ? CF_LOST_DATA : CF_DIFFERENT,
-			cf_is_listed(state_fields, field));
+			cf_is_listed(state_fields, field) ||
+				(strcmp(c->api, "ShareFetch") == 0 && strcmp(field, "responses") == 0));
 	if (cf_is_listed(" highWatermark lastStableOffset ", field))
 		note_lag(c);
 	return in_focus;

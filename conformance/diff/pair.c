@@ -86,6 +86,7 @@ void cf_pair_create_topic(struct cf_pair *pair, json_t *spec, bool gets_records)
 		if (cf_topic_create(run, cf_text(run->vars, "topic"), spec, gets_records ? run->target->pins : NULL,
 				    &err))
 			end(pair, CF_BROKE_OFF, side, err.text);
+		cf_run_set(run, "topic.id", json_string(cf_text(run->topic_ids, cf_text(run->vars, "topic"))));
 	}
 }
 
@@ -271,7 +272,7 @@ static bool may_lag(const struct exchange *x)
 
 static void retry(struct exchange *x)
 {
-	int64_t deadline = kc_now_ms() + x->pair->setup.pace.patience_ms;
+	int64_t deadline = kc_now_ms() + (int64_t)x->pair->setup.pace.patience_ms * (x->traits.slow ? CF_SLOW : 1);
 
 	while (x->pair->ending == CF_RUNNING && kc_now_ms() < deadline) {
 		bool is_new = has_new_difference(x), again[CF_SIDES];

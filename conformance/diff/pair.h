@@ -10,6 +10,8 @@
 
 enum { CF_A, CF_B, CF_SIDES }; /* the reference and the target */
 
+enum { CF_SLOW = 6 };
+
 struct cf_pace {
 	int settle_ms;	 /* a request that neither broker answers in this time counts as blocked */
 	int patience_ms; /* how long one broker may lag behind the other */
@@ -56,6 +58,7 @@ struct cf_step_traits {
 	bool may_block;		/* until another actor does something */
 	bool changes;		/* the broker's state, although its API only reads */
 	bool needs_cluster;	/* rights on the cluster; without them, later sequences leave such steps out */
+	bool slow;		/* it waits for work in the background, and gets CF_SLOW times the patience */
 	bool barrier;		/* a read that waits for the effect of the step before */
 	bool exact;		/* of struct cf_viewer */
 	bool may_be_unsendable; /* it is left out if it cannot be encoded, or the guard blocks it */

@@ -43,7 +43,7 @@ struct cf_diff_family {
 };
 
 extern const struct cf_diff_family cf_family_writes, cf_family_configs, cf_family_fetch, cf_family_groups,
-	cf_family_transactions;
+	cf_family_transactions, cf_family_share;
 
 struct cf_generator {
 	const struct cf_diff_family *family;

@@ -37,19 +37,24 @@ static const struct rule {
 	{"logAppendTimeMs", SIGN, NULL, ANY_API},
 	{"transactionStartTimeMs", SIGN, NULL, ANY_API},
 	{"heartbeatIntervalMs", SIGN, NULL, ANY_API},
-	/* KIP-848 leaves the assignment and its timing to the broker. */
+	{"acquisitionLockTimeoutMs", SIGN, NULL, ANY_API},
+	/* KIP-848 and KIP-932 leave the assignment and its timing to the broker. */
 	{"assignment", DROP, NULL, KW_API_ConsumerGroupHeartbeat},
 	{"assignment", DROP, NULL, KW_API_ConsumerGroupDescribe},
+	{"assignment", DROP, NULL, KW_API_ShareGroupHeartbeat},
+	{"assignment", DROP, NULL, KW_API_ShareGroupDescribe},
 	{"groupState", DROP, NULL, KW_API_ConsumerGroupDescribe},
 };
 
 static const char dropped[] =
-	" abortedTransactions assignmentEpoch assignorName authorizedOperations brokers clientHost "
+	" abortedTransactions acknowledgeErrorMessage "
+	"assignmentEpoch assignorName authorizedOperations brokers clientHost "
 	"clusterAuthorizedOperations clusterId controllerId coordinatorEpoch currentLeader documentation errorMessage "
 	"groupEpoch isrNodes lastTimestamp leaderId nodeEndpoints offlineReplicas recordErrors replicaNodes "
 	"replicationFactor snapshotId targetAssignment throttleTimeMs topicAuthorizedOperations topicId ";
-static const char keys[] = " groupId index memberId name offset partition partitionIndex producerId resourceName "
-			   "resourceType topic transactionalId ";
+static const char keys[] =
+	" firstOffset groupId index memberId name offset partition partitionIndex producerId resourceName "
+	"resourceType topic topicName transactionalId ";
 
 bool cf_is_listed(const char *list, const char *word)
 {
@@ -61,7 +66,8 @@ bool cf_is_listed(const char *list, const char *word)
 
 bool cf_is_error_field(const char *field)
 {
-	return strcmp(field, "errorCode") == 0 || strcmp(field, "partitionErrorCode") == 0;
+	return strcmp(field, "errorCode") == 0 || strcmp(field, "partitionErrorCode") == 0 ||
+	       strcmp(field, "acknowledgeErrorCode") == 0;
 }
 
 bool cf_view_is_ordered(const char *field)

@@ -96,6 +96,9 @@ static bool stays(const struct cf_failure *failure, const struct cf_workflow *ot
 	/* The two group protocols share no code. */
 	if (failure->own == cf_workflow_find("consumer-group-848") && other == cf_workflow_find("consumer-group"))
 		return is_vague(kind);
+	/* Nor do share groups with the other ways to consume. */
+	if (failure->own == cf_workflow_find("share-group") && owns_api(failure))
+		return true;
 	/* The workflow cannot do without this API. */
 	return failure->rating == CF_FAILS && cf_flag(failure->row, "core") && !is_vague(kind) &&
 	       has_name(failure->own->apis, cf_row_api(failure->row));

@@ -93,16 +93,77 @@ static void consume(json_t *partition, json_int_t from, bool committed_only)
 	json_decref(decoded);
 }
 
+static bool is_acquired(json_t *ranges, json_int_t offset)
+{
+	json_t *range;
+	size_t i;
+
+	json_array_foreach (ranges, i, range)
+		if (offset >= cf_integer(range, "firstOffset", 0) && offset <= cf_integer(range, "lastOffset", -1))
+			return true;
+	return false;
+}
+
+void cf_consume_acquired(json_t *partition)
+{
+	json_t *ranges = json_object_get(partition, "acquiredRecords"), *records;
+
+	for (size_t i = json_array_size(ranges); i-- > 1;) {
+		json_t *range = json_array_get(ranges, i), *before = json_array_get(ranges, i - 1);
+		json_int_t first = cf_integer(range, "firstOffset", 0);
+
+		if (first > 0 && first - 1 == cf_integer(before, "lastOffset", -1) &&
+		    cf_integer(range, "deliveryCount", 0) == cf_integer(before, "deliveryCount", 0)) {
+			json_object_set(before, "lastOffset", json_object_get(range, "lastOffset"));
+			json_array_remove(ranges, i);
+		}
+	}
+	consume(partition, 0, false);
+	json_object_del(partition, "nextOffset");
+	json_object_del(partition, "batchCount");
+	records = json_object_get(partition, "records");
+	for (size_t i = json_array_size(records); i-- > 0;) {
+		json_t *record = json_array_get(records, i);
+
+		if (!json_object_get(record, "unreadable") && !is_acquired(ranges, cf_integer(record, "offset", -1)))
+			json_array_remove(records, i);
+	}
+}
+
+/* A broker may list or omit a partition without news, so those are removed. */
+static void consume_shared(json_t *topics)
+{
+	for (size_t i = json_array_size(topics); i-- > 0;) {
+		json_t *partitions = json_object_get(json_array_get(topics, i), "partitions");
+
+		for (size_t k = json_array_size(partitions); k-- > 0;) {
+			json_t *partition = json_array_get(partitions, k);
+
+			cf_consume_acquired(partition);
+			if (!cf_error_code(partition) && !cf_integer(partition, "acknowledgeErrorCode", 0) &&
+			    json_array_size(json_object_get(partition, "acquiredRecords")) == 0)
+				json_array_remove(partitions, k);
+		}
+		if (json_array_size(partitions) == 0)
+			json_array_remove(topics, i);
+	}
+}
+
 void cf_outcome_consume(struct cf_outcome *out)
 {
 	json_t *request = json_object_get(out->evidence, "request"), *body, *topic, *partition;
+	int api = kw_api_key(cf_text(out->evidence, "api"));
 	size_t i, k;
 
-	if (!out->body || kw_api_key(cf_text(out->evidence, "api")) != KW_API_Fetch)
+	if (!out->body || (api != KW_API_Fetch && api != KW_API_ShareFetch))
 		return;
 	body = json_deep_copy(out->body); /* the evidence may share the original */
 	json_decref(out->body);
 	out->body = body;
+	if (api == KW_API_ShareFetch) {
+		consume_shared(json_object_get(body, "responses"));
+		return;
+	}
 	json_array_foreach (json_object_get(body, "responses"), i, topic)
 		json_array_foreach (json_object_get(topic, "partitions"), k, partition)
 			consume(partition, fetch_offset(request, topic, partition),

@@ -18,5 +18,8 @@ bool cf_abort_filter_skips(struct cf_abort_filter *filter, json_t *batch, json_t
 /* In each partition of a Fetch response, replaces the bytes in `records` with the records that a consumer receives, and
  * adds `batchCount` and `nextOffset`, its next position (-1 without progress). Other responses stay as they are. */
 void cf_outcome_consume(struct cf_outcome *out);
+/* The same for one partition of a ShareFetch response: only its acquired `records` remain, and neighbouring
+ * `acquiredRecords` with one delivery count are joined. */
+void cf_consume_acquired(json_t *partition);
 
 #endif

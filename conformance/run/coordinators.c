@@ -72,17 +72,45 @@ static void remove_members(struct cf_link *link, const char *id)
 	json_decref(modern);
 }
 
+/* Returns whether it is a share group. */
+static bool remove_share_members(struct cf_link *link, const char *id)
+{
+	json_t *response = try_call(link, KW_API_ShareGroupDescribe, json_pack("{s:[s]}", "groupIds", id)), *member;
+	bool found = cf_at(response, "groups[0]") && !cf_error_code(cf_at(response, "groups[0]"));
+	size_t i;
+
+	json_array_foreach (cf_at(response, "groups[0].members"), i, member)
+		json_decref(try_call(link, KW_API_ShareGroupHeartbeat,
+				     json_pack("{s:s, s:s, s:i}", "groupId", id, "memberId",
+					       cf_text(member, "memberId"), "memberEpoch", LEAVE_EPOCH)));
+	json_decref(response);
+	return found;
+}
+
+/* Kafka keeps a group's configs when the group is deleted, and before it exists. */
+static void remove_configs(struct cf_link *link, const char *id)
+{
+	json_decref(try_call(
+		link, KW_API_AlterConfigs,
+		json_pack("{s:[{s:i, s:s}]}", "resources", "resourceType", CF_CONFIG_GROUP, "resourceName", id)));
+}
+
 int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
 {
 	struct cf_link *link = cf_run_link(run, "group", id, err);
+	bool has_shares = run->target->can[CF_CAN_SHARE_GROUPS].present, is_share;
 	json_t *response;
 	int code;
 
 	if (!link)
 		return err->code;
-	remove_members(link, id);
+	is_share = has_shares && remove_share_members(link, id);
+	if (!is_share)
+		remove_members(link, id);
 	cf_link_call(link, KW_API_DeleteGroups, CF_LATEST, json_pack("{s:[s]}", "groupsNames", id), &response, err);
 	code = cf_error_code(cf_at(response, "results[0]"));
+	if (is_share || (has_shares && code == KW_ERR_GROUP_ID_NOT_FOUND))
+		remove_configs(link, id);
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
 		run->undo_error = run->undo_error ? run->undo_error : code;
 		kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s%s", id, kw_error_name(code),

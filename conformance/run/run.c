@@ -2,6 +2,15 @@
 
 #include "conformance/run/actors/history.h"
 
+static void add_member_ids(struct cf_run *run)
+{
+	static const char *const names[] = {"uuid1", "uuid2", "uuid3"};
+	char id[CF_UUID_SIZE];
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		cf_run_set(run, names[i], json_string(cf_ids_new_member(&run->ids, id)));
+}
+
 void cf_run_init(struct cf_run *run, const struct cf_target *target, const char *run_name, size_t index)
 {
 	*run = (struct cf_run){
@@ -14,6 +23,7 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 	run->prefix = json_sprintf("%s%s-%zu", target->profile->topicPrefix, run_name, index);
 	run->ids = (struct cf_ids){.given = json_object(), .prefix = json_string_value(run->prefix)};
 	cf_run_set(run, "run", json_incref(run->prefix));
+	add_member_ids(run);
 }
 
 void cf_run_fini(struct cf_run *run)

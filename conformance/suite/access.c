@@ -49,6 +49,15 @@ static const struct cf_access rules[] = {
 	{KW_API_ConsumerGroupDescribe, CF_GROUP, NULL, "Describe", false},
 	{KW_API_DescribeGroups, CF_GROUP, NULL, "Describe", false},
 	{KW_API_DeleteGroups, CF_GROUP, NULL, "Delete", true},
+	{KW_API_ShareGroupHeartbeat, CF_GROUP, NULL, "Read", true},
+	{KW_API_ShareGroupDescribe, CF_GROUP, NULL, "Describe", false},
+	{KW_API_ShareFetch, CF_GROUP, NULL, "Read", true},
+	{KW_API_ShareFetch, CF_TOPIC_ID, NULL, "Read", false},
+	{KW_API_ShareAcknowledge, CF_GROUP, NULL, "Read", true},
+	{KW_API_ShareAcknowledge, CF_TOPIC_ID, NULL, "Read", false},
+	{KW_API_DescribeShareGroupOffsets, CF_GROUP, NULL, "Describe", false},
+	{KW_API_AlterShareGroupOffsets, CF_GROUP, NULL, "Read", true},
+	{KW_API_DeleteShareGroupOffsets, CF_GROUP, NULL, "Delete", true},
 	{KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true},
 	{KW_API_BrokerHeartbeat, CF_CLUSTER, "", "ClusterAction", true},
 };
@@ -199,6 +208,7 @@ static const struct {
 	{"write", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
 	{"read", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
 	{"readAlong", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
+	{"shareJoin", {KW_API_ShareFetch, CF_TOPIC, "topic", "Read", false}},
 	{"trim", {KW_API_DeleteRecords, CF_TOPIC, "topic", "Delete", true}},
 	{"move", {KW_API_AlterPartitionReassignments, CF_TOPIC, "topic", "Describe", true}},
 	{"move", {KW_API_AlterPartitionReassignments, CF_CLUSTER, "", "Alter", false}},
@@ -262,6 +272,15 @@ static bool control_changes_cluster(json_t *args)
 	return control_writes(args) && !starts_with(cf_text(args, "path"), PARTITIONS_ROUTE "${");
 }
 
+static void share_join_access(json_t *args, cf_access_fn *visit, void *arg)
+{
+	const char *group = *cf_text(args, "group") ? cf_text(args, "group") : "$run";
+
+	visit(arg, &(struct cf_access){KW_API_ShareGroupHeartbeat, CF_GROUP, group, "Read", true});
+	if (json_object_get(args, "configs") || cf_flag(args, "shortLock"))
+		visit(arg, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_GROUP, group, "AlterConfigs", true});
+}
+
 static void step_access(const struct cf_step *step, cf_access_fn *visit, void *arg)
 {
 	const char *verb = step->verb->name;
@@ -278,6 +297,8 @@ static void step_access(const struct cf_step *step, cf_access_fn *visit, void *a
 		config_verb_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
 	else if (strcmp(verb, "describe") == 0)
 		config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
+	else if (strcmp(verb, "shareJoin") == 0)
+		share_join_access(args, visit, arg);
 	else if (strcmp(verb, "group") == 0 || strcmp(verb, "commit") == 0)
 		visit(arg,
 		      &(struct cf_access){*verb == 'g' ? KW_API_JoinGroup : KW_API_OffsetCommit, CF_GROUP,

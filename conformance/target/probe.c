@@ -8,6 +8,7 @@
 #include "conformance/base/member.h"
 #include "conformance/target/target.h"
 #include "conformance/base/vars.h"
+#include "conformance/target/probe_features.h"
 #include "lib/client/http.h"
 #include "lib/client/retry.h"
 #include "lib/text/address.h"
@@ -531,26 +532,11 @@ static int probe_logins(struct cf_target *target, struct kt_err *err)
 	return err->code;
 }
 
-/* A supported feature that is not finalized is at level 0. */
-static void add_feature_settings(struct cf_target *target)
-{
-	int min, max, level;
-	json_t *feature;
-	size_t i;
-
-	json_array_foreach(json_object_get(target->apis, "supportedFeatures"), i, feature) {
-		const char *name = cf_text(feature, "name");
-
-		cf_feature(target->apis, name, &min, &max, &level);
-		json_object_set_new(target->settings, name, json_sprintf("%d", level < 0 ? 0 : level));
-	}
-}
-
 static void probe_features(struct cf_target *target)
 {
 	int min, max, elr;
 
-	add_feature_settings(target);
+	cf_add_feature_settings(target);
 	if (target->level < 0)
 		found(target, CF_CAN_FEATURES, false, "ApiVersions lists no finalized metadata.version");
 	else if (!cf_target_lists(target->apis, UPDATE_FEATURES, &min, &max))
@@ -592,6 +578,7 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	probe_topic_configs(target, &link);
 	probe_validators(target);
 	probe_restart(target);
+	cf_probe_share_groups(target);
 	cf_link_close(&link);
 	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */
 	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->can[CF_CAN_CONTROL].present

@@ -7,7 +7,7 @@ diff_broker() { "$build/conformance" diff --b "${bootstrap%%,*}" --seed 1 --jobs
 quick=(--port 0 --set group.initial.rebalance.delay.ms=0)
 
 start "${quick[@]}" --nodes 3 --set offset.metadata.max.bytes=2 --set log.cleanup.policy=compact || exit 1
-for family in configs fetch groups transactions; do
+for family in configs fetch groups share transactions; do
 	expect 0 "$family on three correct brokers with unusual settings" diff_broker --family $family --count 6
 	says '^6 request sequences run \(seed 1, [1-9][0-9]+ steps\), differences found: 0$'
 done
@@ -42,6 +42,7 @@ finds() {
 finds configs configs.numbers-read-only 'rejected valid data'
 finds fetch fetch.delete-all-refused 'rejected valid data'
 finds groups groups.assignment-lost 'lost or changed data'
+finds share share.count-stuck 'returned an unexpected error code or field value'
 finds transactions transactions.init-keeps-epoch 'returned an unexpected error code or field value'
 
 finish

@@ -21,7 +21,7 @@ draw() {
 		| map(select(.listeners | test("broker"))
 			| .name as $name | (.versions | split("-") | map(tonumber)) as $range
 			| select(($optional | index($name) | not) or roll(.key + 100; 5) > 0)
-			| select($ids or .name != "ConsumerGroupHeartbeat")
+			| select($ids or (.name | endswith("GroupHeartbeat") | not))
 			| (if .name == "FindCoordinator" then 1 else $range[0] end) as $min
 			| (if $ids then $range[-1] else $by_name[.name] // $range[-1] end) as $max
 			| ($min + roll(.key; $max - $min + 1)) as $version

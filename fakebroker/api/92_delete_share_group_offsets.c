@@ -28,7 +28,8 @@ enum fb_outcome fb_delete_share_group_offsets(struct fb_request *req)
 
 	response->errorCode = fb_share_open_empty(&call, body->groupId, false, &group);
 	response->errorMessage = kw_str(call.message);
-	if (!response->errorCode &&
+	/* Kafka returns no results for a group that never had a partition. */
+	if (!response->errorCode && group->had_shares &&
 	    FB_RESPONSE_ARRAY(req, response->responses,
 			      kw_DeleteShareGroupOffsetsResponse_DeleteShareGroupOffsetsResponseTopic_struct,
 			      body->topics.n))

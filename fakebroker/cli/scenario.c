@@ -14,7 +14,7 @@
 struct top {
 	struct kt_obj obj;
 	struct kt_arr nodes, configs, topics, transactions, acls, rules, timeline;
-	struct kt_obj config;
+	struct kt_obj config, features;
 };
 
 static void open_top(struct top *top, const struct kt_json *doc, struct kt_err *err)
@@ -30,6 +30,7 @@ static void open_top(struct top *top, const struct kt_json *doc, struct kt_err *
 	kt_obj_array(&top->obj, "rules", &top->rules);
 	kt_obj_array(&top->obj, "timeline", &top->timeline);
 	kt_obj_object(&top->obj, "config", &top->config);
+	kt_obj_object(&top->obj, "features", &top->features);
 }
 
 /* ---- first: how many nodes, which level ---- */
@@ -149,6 +150,19 @@ static void read_nodes(struct top *top, struct fb_cluster *cluster)
 	}
 }
 
+/* Capped at the release's highest level, so that one scenario serves all releases. */
+static void read_features(struct kt_obj *features, struct fb_cluster *cluster)
+{
+	enum { NEWEST_SHARE_VERSION = 2 };
+	int highest = cluster->release->supported[FB_SHARE_VERSION].max, level;
+
+	if (!features->json)
+		return;
+	if (kt_obj_int(features, "share.version", 0, NEWEST_SHARE_VERSION, &level))
+		cluster->levels.v[FB_SHARE_VERSION] = (int16_t)(level < highest ? level : highest);
+	kt_obj_done(features);
+}
+
 int fb_scenario_configure(struct fb_scenario *scenario, struct fb_cluster *cluster, struct kt_err *err)
 {
 	struct top top;
@@ -156,6 +170,7 @@ int fb_scenario_configure(struct fb_scenario *scenario, struct fb_cluster *clust
 	open_top(&top, &scenario->doc, err);
 	fb_configdefs_add_json(cluster->defs, &top.configs);
 	read_static(&top.config, cluster, FB_ALL_NODES);
+	read_features(&top.features, cluster);
 	read_nodes(&top, cluster);
 	return err->code;
 }

@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/config/parse.h"
 #include "fakebroker/group/consumer.h"
 #include "fakebroker/group/share_partition.h"
@@ -55,7 +56,7 @@ int16_t fb_share_open_empty(struct fb_group_call *call, struct kw_str id, bool c
 {
 	int16_t error = fb_share_open(call, id, create, group);
 
-	if (error || fb_group_is_empty(*group))
+	if (error || fb_group_is_empty(*group) || fb_mutant(FB_M_SHARE_ACTIVE_GROUP_ALTERED))
 		return error;
 	return fb_group_reject(call, KW_ERR_NON_EMPTY_GROUP, "The group is not empty.");
 }

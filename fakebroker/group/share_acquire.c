@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/config/parse.h"
 
@@ -46,7 +47,7 @@ static int64_t reset_offset(const struct fb_group_call *call, const struct fb_sh
 	const struct fb_log *log = &share->partition->log;
 	int64_t age_ms, offset = -1;
 
-	if (kw_str_is(strategy, "earliest"))
+	if (kw_str_is(strategy, "earliest") || fb_mutant(FB_M_SHARE_ALWAYS_EARLIEST))
 		return log->logStartOffset;
 	if (fb_parse_by_duration(strategy, &age_ms))
 		offset = fb_log_by_time(log, MAX(call->groups->clock - age_ms, 0)).offset;
@@ -78,10 +79,15 @@ static int64_t free_locks(const struct fb_share_partition *share)
 /* The lowest offset that can be acquired, or FB_SHARE_UNSET while too many records are in flight. */
 static int64_t fetch_offset(struct fb_share_partition *share)
 {
-	for (const struct fb_share_run *run = share->runs; run; run = run->next)
+	bool any_acquired = false;
+
+	for (const struct fb_share_run *run = share->runs; run; run = run->next) {
 		if (run->state == FB_RECORD_AVAILABLE)
 			return run->first;
-	if (free_locks(share) <= 0) /* they may all be aborted, in which case no acknowledgement will come */
+		any_acquired |= run->state == FB_RECORD_ACQUIRED;
+	}
+	/* If all were aborted, no acknowledgement will come to move the start offset. */
+	if (!any_acquired && free_locks(share) <= 0)
 		fb_share_advance(share);
 	return free_locks(share) > 0 ? share->next : FB_SHARE_UNSET;
 }
@@ -90,7 +96,7 @@ static int64_t readable_end(const struct fb_share_partition *share)
 {
 	const struct fb_partition *partition = share->partition;
 
-	if (share->settings.read_committed)
+	if (share->settings.read_committed && !fb_mutant(FB_M_SHARE_OPEN_DELIVERED))
 		return fb_last_stable_offset(&partition->log, &partition->producers);
 	return partition->log.logEndOffset;
 }
@@ -155,7 +161,7 @@ static bool is_aborted_at(struct acquisition *a, int64_t offset, int64_t *last)
 {
 	const struct fb_txns *txns = &a->share->partition->txns;
 
-	if (!a->share->settings.read_committed || txns->n == 0)
+	if (!a->share->settings.read_committed || txns->n == 0 || fb_mutant(FB_M_SHARE_ABORTED_DELIVERED))
 		return false;
 	while (a->cursor->lastOffset < offset)
 		a->cursor++;
@@ -183,6 +189,8 @@ static bool skip_to_log_start(struct fb_share_partition *share)
 {
 	int64_t start = share->partition->log.logStartOffset;
 
+	if (fb_mutant(FB_M_SHARE_DELETED_STALLS))
+		return true;
 	if (!drop_below(share, start))
 		return false;
 	for (const struct fb_share_run *run = share->runs; run && run->first < start; run = run->next)
@@ -344,6 +352,8 @@ int16_t fb_share_acquire(const struct fb_group_call *call, struct fb_share_parti
 	if (damage && damage->error)
 		return damage->error;
 	if (demand->max_records <= 0 || !select_batches(&a, damage ? damage->instead : from))
+		return 0;
+	if (fb_mutant(FB_M_SHARE_COMPACTED_STALLS) && from < a.batches->baseOffset)
 		return 0;
 	if (!drop_below(share, a.batches->baseOffset))
 		return KW_ERR_UNKNOWN_SERVER_ERROR;

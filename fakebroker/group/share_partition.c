@@ -2,6 +2,8 @@
 
 #include <sys/param.h>
 
+#include "fakebroker/base/mutants.h"
+
 /* ---- runs ---- */
 
 static struct fb_groups *groups_of(const struct fb_share_partition *share)
@@ -68,7 +70,9 @@ void fb_share_finish(struct fb_share_run *run)
 
 static void release(struct fb_share_run *run)
 {
-	if (run->deliveries >= run->share->settings.delivery_limit || run->first < run->share->start)
+	bool exhausted = run->deliveries >= run->share->settings.delivery_limit && !fb_mutant(FB_M_SHARE_LIMIT_IGNORED);
+
+	if (exhausted || run->first < run->share->start)
 		fb_share_finish(run);
 	else
 		unlock(run, FB_RECORD_AVAILABLE);
@@ -102,7 +106,10 @@ static void lock_expired(void *arg)
 
 static void start_timer(struct fb_share_run *run)
 {
-	fb_groups_after(groups_of(run->share), &run->lock, run->share->settings.lock_ms, lock_expired, run);
+	int32_t ms = run->share->settings.lock_ms / (fb_mutant(FB_M_SHARE_LOCK_EXPIRES_EARLY) ? 100 : 1);
+
+	if (!fb_mutant(FB_M_SHARE_LOCK_NEVER_EXPIRES))
+		fb_groups_after(groups_of(run->share), &run->lock, ms, lock_expired, run);
 }
 
 void fb_share_lock(struct fb_share_run *run, struct kw_str member)
@@ -137,7 +144,9 @@ void fb_share_release(struct fb_share_partition *share, struct kw_str member)
 
 static enum fb_ack_type type_at(const struct fb_share_ack *ack, int64_t offset)
 {
-	return (enum fb_ack_type)ack->types[ack->ntypes == 1 ? 0 : offset - ack->first];
+	bool uniform = ack->ntypes == 1 || fb_mutant(FB_M_SHARE_FIRST_TYPE_FOR_ALL);
+
+	return (enum fb_ack_type)ack->types[uniform ? 0 : offset - ack->first];
 }
 
 /* The last offset up to which the run's records have the type of its first. */
@@ -183,7 +192,7 @@ static int16_t prepare_run(struct fb_group_call *call, struct fb_share_run *run,
 		return fb_share_split(run, ack->first - 1) ? 0 : KW_ERR_UNKNOWN_SERVER_ERROR;
 	if (run->state != FB_RECORD_ACQUIRED)
 		return reject_unacquired(call);
-	if (!is_held_by(run, member))
+	if (!is_held_by(run, member) && !fb_mutant(FB_M_SHARE_OWNER_UNCHECKED))
 		return fb_group_reject(call, KW_ERR_INVALID_RECORD_STATE, "Member is not the owner of offset");
 	if (type_at(ack, run->first) == FB_ACK_RENEW && !run->share->settings.may_renew)
 		return fb_group_reject(call, KW_ERR_INVALID_RECORD_STATE,
@@ -209,16 +218,26 @@ static int16_t prepare(struct fb_group_call *call, struct fb_share_partition *sh
 	return error;
 }
 
+static bool releases(enum fb_ack_type type)
+{
+	if (type == FB_ACK_RELEASE)
+		return !fb_mutant(FB_M_SHARE_RELEASE_LOST);
+	return fb_mutant(type == FB_ACK_ACCEPT ? FB_M_SHARE_ACCEPT_REDELIVERED : FB_M_SHARE_REJECT_REDELIVERED);
+}
+
 /* True if the delivery has ended. */
 static bool apply(struct fb_share_run *run, enum fb_ack_type type)
 {
-	if (type == FB_ACK_RENEW)
-		start_timer(run);
-	else if (type == FB_ACK_RELEASE)
+	if (type == FB_ACK_RENEW) {
+		if (!fb_mutant(FB_M_SHARE_RENEW_IGNORED))
+			start_timer(run);
+		return false;
+	}
+	if (releases(type))
 		release(run);
 	else
 		fb_share_finish(run);
-	return type != FB_ACK_RENEW;
+	return true;
 }
 
 int16_t fb_share_apply_acks(struct fb_group_call *call, struct fb_share_partition *share, struct kw_str member,
@@ -291,6 +310,7 @@ bool fb_share_initialize(struct fb_group *group, struct fb_partition *partition,
 	if (!share)
 		return false;
 	restart_at(share, start);
+	group->had_shares = true;
 	share->stored.leader_epoch = 0;
 	return true;
 }
@@ -308,6 +328,8 @@ void fb_share_remove(struct fb_group *group, const struct fb_topic *topic)
 
 void fb_share_unload(struct fb_share_partition *share)
 {
+	if (fb_mutant(FB_M_SHARE_MOVE_FORGETS))
+		restart_at(share, 0);
 	if (share->stored.start == FB_SHARE_UNSET)
 		restart_at(share, FB_SHARE_UNSET);
 	for (struct fb_share_run *run = share->runs; run; run = run->next) {

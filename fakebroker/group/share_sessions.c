@@ -1,5 +1,6 @@
 #include "fakebroker/group/share_sessions.h"
 
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/group/share_partition.h"
 
 /* A key is this header, the group id and the member id. */
@@ -91,7 +92,7 @@ int16_t fb_share_session_continue(struct fb_share_session *session, int32_t epoc
 		return KW_ERR_SHARE_SESSION_NOT_FOUND;
 	if (epoch == FB_SHARE_SESSION_CLOSE)
 		return 0;
-	if (epoch != session->epoch)
+	if (epoch != session->epoch && !fb_mutant(FB_M_SHARE_EPOCH_UNCHECKED))
 		return KW_ERR_INVALID_SHARE_SESSION_EPOCH;
 	session->epoch = epoch == INT32_MAX ? 1 : epoch + 1;
 	return 0;
@@ -105,7 +106,8 @@ void fb_share_session_close(struct fb_groups *groups, struct fb_share_session *s
 		const struct fb_partition_id id = {.topic = share->partition->topic->id,
 						   .index = share->partition->index};
 
-		if (share->loaded_by == session->node && fb_set_find(&session->partitions, &id))
+		if (share->loaded_by == session->node && fb_set_find(&session->partitions, &id) &&
+		    !fb_mutant(FB_M_SHARE_CLOSE_KEEPS_LOCKS))
 			fb_share_release(share, session->member_id);
 	}
 	free_session(groups, session);

@@ -64,7 +64,8 @@ struct fb_group {
 	struct fb_member *statics;	      /* by instance id */
 	struct fb_offset *offsets;
 	struct fb_share_partition *shares; /* in place of offsets, in a share group */
-	char common_protocol[32];	   /* one that all classic members are known to support, or "" */
+	bool had_shares;
+	char common_protocol[32]; /* one that all classic members are known to support, or "" */
 
 	/* Classic groups. */
 	enum fb_classic_state state;

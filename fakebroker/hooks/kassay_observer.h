@@ -111,7 +111,7 @@ struct kassay_host {
 enum kassay_direction {
 	KASSAY_NO_RECORDS,            /* neither: the partition of a request that carries no records */
 	KASSAY_PRODUCED,              /* from a client into the broker: Produce */
-	KASSAY_CONSUMED,              /* from the broker to a client: Fetch */
+	KASSAY_CONSUMED,              /* from the broker to a client: Fetch, ShareFetch */
 };
 
 enum {
@@ -181,7 +181,7 @@ struct kassay_exchange {
 	int32_t has_response;         /* 0: acks=0, a connection that is closed instead, or observe_produce() */
 	int16_t error;                /* first error code of the response at any level, 0 if there is none */
 	int32_t error_count;          /* error codes of the response, at all levels, that are not 0 */
-	int32_t partition_count;      /* of Produce and Fetch; 0 for every other API */
+	int32_t partition_count;      /* of Produce, Fetch and ShareFetch; 0 for every other API */
 	/* Partition i of 0..partition_count-1; NULL for any other i. */
 	const struct kassay_partition *(*partition)(const struct kassay_exchange *exchange, int32_t i);
 	/* Added after the first release: check struct_size. Both are NULL unless wants_messages() asked for them;

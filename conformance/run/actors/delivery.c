@@ -37,8 +37,7 @@ static bool is_aborted(const struct cf_entry *entry)
 	return cf_state_of(entry->transaction) == CF_TXN_ABORTED;
 }
 
-/* Whether compaction may have removed an entry. */
-static bool is_obsolete(const struct cf_log *log, size_t index)
+bool cf_log_is_obsolete(const struct cf_log *log, size_t index)
 {
 	json_t *key = json_object_get(log->entries[index].record, "key");
 
@@ -56,7 +55,7 @@ static void skip_to(struct delivery *d, json_int_t offset)
 		const struct cf_entry *entry = &d->log->entries[i];
 
 		if ((d->committed_only && is_aborted(entry)) ||
-		    (cf_flag(d->call->args, "compacted") && is_obsolete(d->log, i)))
+		    (cf_flag(d->call->args, "compacted") && cf_log_is_obsolete(d->log, i)))
 			continue;
 		cf_call_violation(d->call, CF_KIND_LOST,
 				  "the consumer never received the record at offset %lld of partition %s%s",
@@ -71,17 +70,30 @@ static void skip_to(struct delivery *d, json_int_t offset)
 		d->position = offset;
 }
 
-static void report_change(struct delivery *d, json_int_t offset, const struct cf_mismatch *why)
+static void report_change(struct cf_call *call, const char *label, json_int_t offset, const struct cf_mismatch *why)
 {
 	char text[sizeof why->path + sizeof why->text + 400];
 
 	snprintf(text, sizeof text,
 		 "the record at offset %lld of partition %.300s differs from the produced record: %s: %s",
-		 (long long)offset, d->label, why->path, why->text);
+		 (long long)offset, label, why->path, why->text);
 	if (strcmp(why->path, "timestamp") == 0)
-		cf_call_wrong_value(d->call, "timestamp", "%s", text);
+		cf_call_wrong_value(call, "timestamp", "%s", text);
 	else
-		cf_call_violation(d->call, CF_KIND_CHANGED, "%s", text);
+		cf_call_violation(call, CF_KIND_CHANGED, "%s", text);
+}
+
+void cf_delivery_compare(struct cf_call *call, const char *label, const struct cf_entry *entry, json_t *record,
+			 bool broker_time)
+{
+	json_t *expected = json_copy(entry->record);
+	struct cf_mismatch why = {0};
+
+	if (broker_time)
+		json_object_del(expected, "timestamp");
+	if (expected && !cf_match(expected, record, &why))
+		report_change(call, label, entry->offset, &why);
+	json_decref(expected);
 }
 
 static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
@@ -89,8 +101,6 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 	json_int_t offset = cf_integer(record, "offset", -1);
 	size_t index = cf_log_search(d->log, offset);
 	const struct cf_entry *entry = index < d->log->n ? &d->log->entries[index] : NULL;
-	json_t *expected;
-	struct cf_mismatch why = {0};
 
 	if (offset < d->position)
 		return;
@@ -107,12 +117,8 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 				  "a read_committed consumer received offset %lld of partition %s, which is %s",
 				  (long long)offset, d->label,
 				  is_aborted(entry) ? "in an aborted transaction" : "in or after an open transaction");
-	expected = entry ? json_copy(entry->record) : NULL;
-	if (broker_time)
-		json_object_del(expected, "timestamp");
-	if (expected && !cf_match(expected, record, &why))
-		report_change(d, offset, &why);
-	json_decref(expected);
+	if (entry)
+		cf_delivery_compare(d->call, d->label, entry, record, broker_time);
 }
 
 /* records[first] is the first record of the batch. */

@@ -138,6 +138,7 @@ struct cf_actor {
 	struct cf_session *sessions;
 	size_t nsessions, sessions_capacity;
 	struct cf_member member;
+	struct cf_share_member *share; /* NULL unless it is in a share group */
 };
 
 struct cf_call;
@@ -156,6 +157,7 @@ struct cf_history {
 	struct cf_partition *partitions;
 	struct cf_log *logs;
 	struct cf_transaction *transactions;
+	struct cf_share_group *share_groups;
 	struct cf_racer *racer; /* or NULL */
 	bool out_of_memory;	/* the history is incomplete, and the spares stand in for new objects */
 	struct cf_partition spare_partition;

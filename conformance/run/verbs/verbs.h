@@ -30,6 +30,10 @@
 	X(commit, cf_verb_commit, false, "commits a consumer group's offsets")                                   \
 	X(committed, cf_verb_committed, false, "reads a group's offsets with every supported form of OffsetFetch") \
 	X(group, cf_verb_group, false, "adds or removes group members and waits for the rebalance")              \
+	X(shareJoin, cf_verb_share_join, false, "joins a share group and waits for the assignment")              \
+	X(shareFetch, cf_verb_share_fetch, false, "acquires records and checks each delivery")                   \
+	X(shareAck, cf_verb_share_ack, false, "acknowledges the records that a share consumer holds")            \
+	X(shareClose, cf_verb_share_close, false, "closes or kills a share consumer")                            \
 	X(createTopic, cf_verb_create_topic, false, "creates a topic and waits for its leaders")                 \
 	X(growTopic, cf_verb_grow_topic, false, "adds partitions and waits for their leaders")                   \
 	X(deleteTopic, cf_verb_delete_topic, false, "deletes a topic and waits until it is gone")                \

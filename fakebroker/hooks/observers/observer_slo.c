@@ -54,7 +54,7 @@ const struct kassay_option fb_slo_options[] = {
 	{"target.ms", KV_OPTION_TEXT(TARGET_MS), "latency target in milliseconds; a slower request counts as an SLO "
 						 "violation"},
 	{"fetch.wait.ms", KV_OPTION_TEXT(FETCH_WAIT_MS),
-		"milliseconds added to 'target.ms' for Fetch requests, which may wait for data"},
+		"milliseconds added to 'target.ms' for Fetch and ShareFetch requests, which may wait for data"},
 	{"objective.ppm", KV_OPTION_TEXT(OBJECTIVE_PPM),
 		"the SLO: how many requests per million must succeed within the latency target"},
 	{"window.s", KV_OPTION_TEXT(WINDOW_S), "time window over which the error budget burn rate is computed, in "
@@ -131,7 +131,8 @@ int fb_slo_record(void *instance, const struct kassay_exchange *exchange, struct
 	};
 	int64_t ns = exchange->queue_ns + exchange->service_ns;
 	struct slo *self = instance;
-	int64_t wait_ns = strcmp(exchange->api, "Fetch") == 0 ? self->fetch_wait_ns : 0;
+	bool may_wait = strcmp(exchange->api, "Fetch") == 0 || strcmp(exchange->api, "ShareFetch") == 0;
+	int64_t wait_ns = may_wait ? self->fetch_wait_ns : 0;
 	bool bad = ns > self->target_ns + wait_ns || exchange->error_count > 0;
 	int32_t i = 0;
 
