@@ -238,15 +238,25 @@ static json_t *walk_rejection(struct comparison *c, json_t *a, json_t *b)
 	return a_error != b_error && note_error(c, a_error, b_error) ? pattern_of(c, "errorCode", own) : NULL;
 }
 
+/* Whether the target has returned further batches that a consumer may read. That breaks a limit, but harms no data. */
+static bool exceeds_limit(json_t *a, json_t *b)
+{
+	json_int_t expected = cf_integer(a, "nextOffset", -1), got = cf_integer(b, "nextOffset", -1);
+
+	return expected >= 0 && got > expected && got <= cf_integer(a, "lastStableOffset", -1) &&
+	       cf_integer(b, "batchCount", 0) > 1;
+}
+
 static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_record)
 {
 	json_t *pattern = json_object(), *value;
 	bool same_error = cf_integer(a, "errorCode", 0) == cf_integer(b, "errorCode", 0);
+	bool is_excess = exceeds_limit(a, b);
 	const char *name;
 
 	/* The target may return fewer batches than the limits allow, and may have merged batches. */
 	a = up_to_end_of(a, b);
-	b = cf_integer(b, "batchCount", 0) == 1 ? up_to_end_of(b, a) : json_incref(b);
+	b = is_excess || cf_integer(b, "batchCount", 0) == 1 ? up_to_end_of(b, a) : json_incref(b);
 	json_object_foreach (a, name, value)
 		if (same_error && !is_auxiliary(name, a, b))
 			json_object_set_new(
@@ -255,6 +265,8 @@ static json_t *walk_object(struct comparison *c, json_t *a, json_t *b, bool in_r
 	json_object_foreach (b, name, value)
 		if (same_error && !json_object_get(a, name))
 			json_object_set_new(pattern, name, walk(c, name, NULL, value, in_record));
+	if (is_excess && note(c, "limit", "more batches than the size limits allow", CF_DIFFERENT, false))
+		json_object_set(pattern, "nextOffset", json_object_get(a, "nextOffset"));
 	if (!same_error)
 		json_object_set_new(pattern, "errorCode", walk_rejection(c, a, b));
 	json_decref(a);
@@ -292,6 +304,9 @@ static json_t *walk(struct comparison *c, const char *field, json_t *a, json_t *
 	if (cf_is_error_field(field) && is_unverified(c, a) && is_unverified(c, b))
 		return json_pack("{s:i}", "$not", KW_ERR_NONE);
 	if (is_empty_text(field, a, in_record) && is_empty_text(field, b, in_record))
+		return NULL;
+	/* For a duplicate, Kafka returns the producer's timestamp as the append time, which no client needs. */
+	if (strcmp(field, "logAppendTimeMs") == 0 && json_integer_value(a) > 0)
 		return NULL;
 	if (json_equal(a, b))
 		return cf_is_error_field(field) || c->whole ? pattern_of(c, field, a) : NULL;

@@ -34,7 +34,7 @@ static const struct rule {
 	{"partitionLeaderEpoch", LEADER_EPOCH, NULL, ANY_API},
 	{"configSource", SOURCE, NULL, ANY_API},
 	{"timestamp", TIME, NULL, ANY_API},
-	{"logAppendTimeMs", SIGN, NULL, ANY_API},
+	{"logAppendTimeMs", TIME, NULL, ANY_API},
 	{"transactionStartTimeMs", SIGN, NULL, ANY_API},
 	{"heartbeatIntervalMs", SIGN, NULL, ANY_API},
 	{"acquisitionLockTimeoutMs", SIGN, NULL, ANY_API},
@@ -290,6 +290,8 @@ static bool is_incidental(json_t *object, const char *field)
 		return cf_integer(object, "resourceType", 0) == CF_CONFIG_BROKER;
 	if (strcmp(field, "heartbeatIntervalMs") == 0)
 		return cf_integer(object, "memberEpoch", 0) < 0;
+	if (strcmp(field, "leaderEpoch") == 0)
+		return cf_integer(object, "offset", 0) == -1;
 	if (strcmp(field, "protocolData") == 0)
 		return strcmp(state, "Stable") != 0;
 	return strcmp(field, "partitions") == 0 && strcmp(cf_text(object, "topic"), "__consumer_offsets") == 0;
