@@ -12,6 +12,7 @@
 
 #include "conformance/base/member.h"
 #include "conformance/client/child.h"
+#include "conformance/client/versions.h"
 
 /* The first librdkafka whose SCRAM nonce Kafka 3.8.1 and later accept. */
 enum { SCRAM_FIXED = 0x020601ff, TEXT_SIZE = 600 };
@@ -71,7 +72,7 @@ bool cf_app_expired(void)
 }
 
 /* A client that never gets metadata fails the first stage of every application, which says nothing about their
- * workflows. The cause may lie in this release of the library, so the condition names it. */
+ * workflows. If the library is outdated, current applications may well connect, so a condition names its version. */
 static void diagnose_connection(void)
 {
 	char condition[TEXT_SIZE];
@@ -79,7 +80,7 @@ static void diagnose_connection(void)
 	if (!newest_client || rd_kafka_controllerid(newest_client, 0) >= 0 || rd_kafka_clusterid(newest_client, 0))
 		return;
 	snprintf(condition, sizeof condition, "with version %s", rd_kafka_version_str());
-	cf_app_when(condition);
+	cf_app_when(rd_kafka_version() < CF_CURRENT_RDKAFKA ? condition : NULL);
 	cf_app_diagnose(CF_KIND_CANNOT_CONNECT);
 }
 

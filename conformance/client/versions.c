@@ -2,9 +2,6 @@
 
 #include <librdkafka/rdkafka.h>
 
-/* The release that `current` describes. */
-enum { CURRENT_RELEASE = 0x020f00ff };
-
 /* The highest minimum version of a broker that librdkafka 2.0 and 2.15 can work with. For 2.0 this can be below the
  * version that it sends, because it detects features by one exact old version. */
 static const struct limit {
@@ -62,7 +59,7 @@ enum cf_client_fit cf_client_fit(const struct cf_target *target, const struct cf
 				 min, max, limit->current);
 			return CF_BROKER_TOO_NEW;
 		}
-		if (min > limit->old && rd_kafka_version() < CURRENT_RELEASE && fit == CF_CLIENT_FITS) {
+		if (min > limit->old && rd_kafka_version() < CF_CURRENT_RDKAFKA && fit == CF_CLIENT_FITS) {
 			snprintf(why, size,
 				 "librdkafka %s may be too old for this broker, which requires %s v%d or later; "
 				 "use librdkafka 2.15 or later",

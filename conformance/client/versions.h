@@ -5,6 +5,9 @@
 #include "conformance/suite/case.h"
 #include "conformance/target/target.h"
 
+/* The oldest librdkafka that counts as current: 2.15. */
+enum { CF_CURRENT_RDKAFKA = 0x020f00ff };
+
 /* Worst last. */
 enum cf_client_fit { CF_CLIENT_FITS, CF_CLIENT_TOO_OLD, CF_BROKER_TOO_NEW };
 

@@ -325,7 +325,7 @@ static const char *describe_exchange(json_t *view)
 	bool kept = strcmp(cf_text(view, "connection"), "kept") == 0;
 
 	if (strcmp(cf_text(view, "connection"), cf_fate_words[CF_UNASKED]) == 0)
-		return "a response that was not due";
+		return "an unexpected response";
 	if (json_is_true(json_object_get(view, "answered")))
 		return kept ? "a response" : "a response followed by a broken connection";
 	return kept						    ? "no response yet"

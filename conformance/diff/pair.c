@@ -123,7 +123,7 @@ static bool only_looks_denied(const struct exchange *x, int side)
 	int error = cf_first_error(x->out[side].subject);
 
 	if (x->traits.exact)
-		return error == KW_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+		return error != KW_ERR_NONE && error != KW_ERR_TOPIC_AUTHORIZATION_FAILED;
 	return error == KW_ERR_POLICY_VIOLATION && strcmp(x->api, "DeleteRecords") == 0;
 }
 
@@ -406,7 +406,9 @@ static void run_request(struct exchange *x)
 	receive_response(x, CF_A);
 	receive_response(x, CF_B);
 	compare(x);
-	retry(x);
+	/* A second Produce would duplicate the partitions that succeeded. */
+	if (x->reads || !x->traits.exact)
+		retry(x);
 }
 
 /* The verbs of histories check their responses themselves, so only their outcome is compared. */

@@ -60,7 +60,7 @@ struct cf_step_traits {
 	bool needs_cluster;	/* rights on the cluster; without them, later sequences leave such steps out */
 	bool slow;		/* it waits for work in the background, and gets CF_SLOW times the patience */
 	bool barrier;		/* a read that waits for the effect of the step before */
-	bool exact;		/* of struct cf_viewer */
+	bool exact;		/* compare all fields of a rejection, and do not resend a write */
 	bool may_be_unsendable; /* it is left out if it cannot be encoded, or the guard blocks it */
 };
 

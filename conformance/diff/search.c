@@ -236,13 +236,28 @@ static void describe(struct cf_search *search, const struct play *play, const ch
 	pthread_mutex_unlock(&search->lock);
 }
 
-static void investigate(struct cf_search *search, struct cf_actions actions, const char *cause)
+/* What a single Produce has stored does not depend on the length of any wait, so it counts even if it is rare. */
+static bool counts_once(const struct cf_search *search, json_t *difference)
+{
+	json_int_t harm = cf_integer(difference, "harm", CF_DIFFERENT);
+
+	return counts_requests(search) && (harm == CF_LOST_DATA || harm == CF_ACCEPTED_INVALID);
+}
+
+static void investigate(struct cf_search *search, const struct play *first, struct cf_actions actions,
+			const char *cause)
 {
 	struct play *play = NULL;
 
 	for (int i = 0; i < CONFIRMATIONS && !play && !*search->limits.stop; i++)
 		play = reproduce(search, &actions, confirming, cause);
 
+	if (!play && counts_once(search, find_difference(first, cause))) {
+		json_object_set_new(find_difference(first, cause), "origin",
+				    json_string("a sequence that did not show it again, so its case may pass"));
+		describe(search, first, cause);
+		return;
+	}
 	if (!play) {
 		pthread_mutex_lock(&search->lock);
 		json_object_del(search->findings, cause);
@@ -382,7 +397,7 @@ static void *work(void *arg)
 		json_array_foreach (play->seq.pair.differences, i, difference)
 			if (find_difference(play, cf_text(difference, "cause")) == difference &&
 			    claim(search, difference, number))
-				investigate(search, actions, cf_text(difference, "cause"));
+				investigate(search, play, actions, cf_text(difference, "cause"));
 		play_free(play);
 	}
 	return NULL;

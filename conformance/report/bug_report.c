@@ -116,14 +116,16 @@ static void put_description(FILE *out, const struct report *report)
 
 static void put_program(FILE *out, json_t *result, const char *program)
 {
-	json_t *cause;
+	json_t *cause, *java = json_string("Java");
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "causes"), i, cause)
-		if (cf_row_kind(cause) == CF_KIND_CANNOT_CONNECT && cf_rating_find(cf_text(cause, "grade")) == CF_FAILS)
+		if (cf_row_kind(cause) == CF_KIND_CANNOT_CONNECT &&
+		    cf_contains(json_object_get(cause, "clients"), java))
 			fputs("Another bug keeps the newest Java client from connecting to this broker. Until that is\n"
 			      "fixed, use an older client, or the program fails for that reason.\n\n",
 			      out);
+	json_decref(java);
 	fprintf(out,
 		"Save this program as `Repro.java`, and run it with Java 17 or later and the `libs` directory\n"
 		"of Apache Kafka 4.4. It prints `ok` on a correct broker. Use a disposable one, because it\n"

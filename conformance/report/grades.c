@@ -77,7 +77,7 @@ static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
 		rating = CF_UNRATED;
 	json_object_set_new(entry, "grade", rating == CF_UNRATED ? json_null() : json_string(cf_rating_words[rating]));
 	store(entry, &tally);
-	if (rating == CF_UNRATED && obstacle) {
+	if (rating == CF_UNRATED && obstacle && !tally.worst) {
 		json_t *phrase = cf_impact_phrase(obstacle->impact);
 
 		json_object_set_new(
@@ -92,26 +92,26 @@ static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
 static const struct prerequisite {
 	const char *workflow, *api;
 	enum cf_rating rating;
-	int newest; /* 0 if the API must be listed; otherwise the newest version that the client can send */
+	int newest; /* version that the client can send */
 	const char *problem;
 } prerequisites[] = {
-	{"produce", "InitProducerId", CF_FAILS, 0,
+	{"produce", "InitProducerId", CF_FAILS, INT16_MAX,
 	 "without InitProducerId, a producer needs enable.idempotence=false (Java)"},
 	{"consume", "FindCoordinator", CF_FAILS, 2,
 	 "without FindCoordinator v2 or older, a consumer with a group.id gets an error (librdkafka)"},
-	{"topic-admin", "CreatePartitions", CF_LIMITED, 0, "without CreatePartitions, partitions cannot be added"},
-	{"topic-admin", "DeleteRecords", CF_LIMITED, 0, "without DeleteRecords, records cannot be deleted"},
-	{"config-admin", "DescribeClientQuotas", CF_LIMITED, 0,
-	 "without DescribeClientQuotas, quotas cannot be listed"},
-	{"group-admin", "DeleteGroups", CF_LIMITED, 0, "without DeleteGroups, groups cannot be deleted"},
-	{"group-admin", "OffsetDelete", CF_LIMITED, 0, "without OffsetDelete, committed offsets cannot be deleted"},
+	{"topic-admin", "CreatePartitions", CF_LIMITED, INT16_MAX,
+	 "without CreatePartitions, partitions cannot be added"},
+	{"topic-admin", "DeleteRecords", CF_LIMITED, INT16_MAX, "without DeleteRecords, records cannot be deleted"},
+	{"group-admin", "DeleteGroups", CF_LIMITED, INT16_MAX, "without DeleteGroups, groups cannot be deleted"},
+	{"group-admin", "OffsetDelete", CF_LIMITED, INT16_MAX,
+	 "without OffsetDelete, committed offsets cannot be deleted"},
 };
 
 static void check_prerequisite(const struct prerequisite *need, json_t *entry, json_t *result)
 {
 	json_t *range = json_object_get(cf_at(result, "target.apis"), need->api);
 	bool is_listed = range && json_integer_value(json_array_get(range, 1)) >= 0;
-	bool is_met = need->newest ? json_integer_value(json_array_get(range, 0)) <= need->newest : is_listed;
+	bool is_met = is_listed && json_integer_value(json_array_get(range, 0)) <= need->newest;
 	enum cf_rating rating = cf_rating_find(cf_text(entry, "grade"));
 
 	if (is_met || rating <= need->rating || rating == CF_UNRATED ||
@@ -305,7 +305,7 @@ static void add_verdicts(struct headline *headline, json_t *result)
 
 	cf_result_count(result, counts);
 	add_kind(headline, result, CF_KIND_CRASHED, "the broker crashes");
-	add_kind(headline, result, CF_KIND_CANNOT_CONNECT, "some clients cannot connect");
+	add_kind(headline, result, CF_KIND_CANNOT_CONNECT, "some clients cannot connect, so the grades hold only for the others");
 	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
 	add_kind(headline, result, CF_KIND_INVALID_CONFIG, "accepts illegal configs");
 	add_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "workflow fails", "workflows fail");

@@ -78,6 +78,9 @@ static json_t *clients_of(json_t *row, json_t *apis)
 		return json_deep_copy(json_object_get(row, "clients"));
 	if (cf_row_kind(row) == CF_KIND_CANNOT_CONNECT && strcmp(cf_row_api(row), "client") == 0)
 		return json_pack("[s]", "librdkafka");
+	/* This verb tries every version by itself. */
+	if (strcmp(cf_text(cf_row_decisive_step(row), "verb"), "committed") == 0 && usage.is_newest)
+		usage = usage_of(cf_row_decisive_step(row), apis);
 	names = json_array();
 	for (unsigned k = 0; k < NCLIENTS; k++)
 		if (by_kind ? strstr(by_kind, clients[k]) != NULL : !usage.is_newest && (usage.choosers & 1U << k))

@@ -188,10 +188,21 @@ struct cf_judgement cf_decide_case(const struct cf_run *run, struct cf_judgement
 	return j;
 }
 
+/* These fields accompany an offset. A wrong one does not show that the offset or its records are wrong. */
+static bool is_side_field(const struct cf_judgement *j)
+{
+	static const char *const fields[] = {"metadata", "leaderEpoch", "committedLeaderEpoch", "partitionLeaderEpoch"};
+
+	for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+		if (strcmp(j->field, fields[i]) == 0)
+			return cf_kinds[j->consequence].effect == CF_EFFECT_CORRUPTS;
+	return false;
+}
+
 /* A case knows better than a pattern what a wrong value, or a request that got through, means for an application. */
 void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct cf_judgement *j)
 {
-	bool is_vague = j->kind == CF_KIND_WRONG_VALUE || j->kind == CF_KIND_ACCEPTED ||
+	bool is_vague = (j->kind == CF_KIND_WRONG_VALUE && !is_side_field(j)) || j->kind == CF_KIND_ACCEPTED ||
 			j->kind == CF_KIND_INVALID_RECORDS || j->kind == CF_KIND_INVALID_CONFIG ||
 			j->kind == CF_KIND_CHANGED;
 	/* However the first request of a connection fails, the client cannot connect. */

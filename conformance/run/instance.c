@@ -214,7 +214,7 @@ static bool is_side_failure(const struct cf_run *run, const struct cf_step *step
 }
 
 /* A failed cross-check must not hide a failure of the step itself, so the step, which only reads, runs again without.
- * Returns true if it passes; otherwise its result replaces the first. */
+ * Returns true if it passes. A failure replaces the first one. */
 static bool passes_without_cross_check(struct cf_run *run, const struct cf_step *step, json_t *rows,
 				       struct cf_judgement *j)
 {
@@ -224,14 +224,14 @@ static bool passes_without_cross_check(struct cf_run *run, const struct cf_step 
 
 	run->skips_cross_checks = true;
 	again = run_step(run, step, rows);
-	if (again.verdict > CF_PASS_LENIENT) {
+	if (again.verdict == CF_FAIL) {
 		json_array_remove(rows, first);
 		*j = again;
 		return false;
 	}
 	json_array_remove(rows, first + 1);
 	run->obstacles = seen;
-	return true;
+	return again.verdict <= CF_PASS_LENIENT;
 }
 
 /* *transient: the step that decided the verdict met a retriable error or a quota. */
@@ -250,8 +250,13 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 		when = steps->v[i].when ? steps->v[i].when : when;
 		if (when && !*j.when)
 			snprintf(j.when, sizeof j.when, "%s", when);
+		if (whole.verdict == CF_FAIL && j.verdict > CF_FAIL && j.verdict != CF_ERROR) {
+			/* The side failure stands, so its step must remain the decisive one. */
+			json_array_remove(rows, json_array_size(rows) - 1);
+			return whole;
+		}
 		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
-			return whole.verdict == CF_FAIL ? whole : j;
+			return j;
 		if (j.verdict > whole.verdict)
 			*transient = cf_obstacles_may_pass(&run->obstacles);
 		if (j.verdict > CF_PASS_LENIENT) {

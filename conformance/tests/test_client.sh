@@ -49,7 +49,7 @@ expect 1 'a version that no librdkafka has' run --only client.offsets
 says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
 rules "$(rule Metadata '{"close": true}')"
 expect 1 'a client that cannot connect lowers only routing' run --only client.offsets
-says '^  routing +limited .*cannot connect.*with version .*\(librdkafka\)'
+says '^  routing +(limited .*cannot connect.*with version|fails .*cannot connect) .*\(librdkafka\)'
 says '^  committed-offsets +untested '
 lists 1 12
 limit_stages offsets 60000

@@ -13,9 +13,9 @@ b=$bootstrap
 expect 0 'two that are alike' diff_brokers --a "$a" --b "$b" --seed 1 --count 400
 says '^400 requests sent \(seed 1\), differences found: 0'
 curl -s -o "$dir/rule" -X PUT "$control/v1/rules/bent" \
-	-d '{"match": {"api": "Produce", "version": 8}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+	-d '{"match": {"api": "Produce", "version": 8}, "action": {"error": "KAFKA_STORAGE_ERROR"}}'
 expect 1 'one that is bent' diff_brokers --a "$a" --b "$b" --seed 1 --count 60 --out "$dir/out"
-says 'target: UNKNOWN_SERVER_ERROR'
+says 'target: KAFKA_STORAGE_ERROR'
 says '^60 requests sent \(seed 1\), differences found: [0-9]+'
 case=$(find "$dir/out" -name '*.json' | sort | head -1)
 got=$(jq -c '.steps[0].send | [.version.min, (.body.topicData[0].partitionData | length)]' "$case")
@@ -33,9 +33,16 @@ says '^disabled +config.walk  destructive: runs only with --destructive$'
 expect 0 'a case of the suite, in all versions' "$build/conformance" replay \
 	conformance/cases/records/crc.mismatch.json -b "$a"
 says '^pass +records.crc.mismatch@v9$'
+rules '{"match": {"api": "Produce", "fields": {"acks": -1}, "topicPattern": "*", "times": 1},
+	"action": {"ackWithoutApply": true}}'
+expect 1 'a write that is lost only once' diff_brokers --a "$a" --b "$b" --seed 1 --count 10 --jobs 1
+says 'did not show it again'
+rules '{"match": {"api": "Produce"}, "action": {"error": "POLICY_VIOLATION"}}'
+expect 1 'a rejection by policy' diff_brokers --a "$a" --b "$b" --seed 1 --count 3 --max-findings 1
+says 'got POLICY_VIOLATION'
 start --port 0 --mutant records.acks-zero-answered || exit 1
 expect 1 'one that answers acks=0' diff_brokers --a "$a" --b "$bootstrap" --seed 1 --count 60 --max-findings 1
-says 'got a response that was not due$'
+says 'got an unexpected response$'
 start --port 0 --release 3.9 || exit 1
 expect '0 1' 'two releases' diff_brokers --a "$bootstrap" --b "$a" --seed 6 --count 60
 if grep -q 'Produce v1[23]' "$dir/log"; then bad 'a version is sent that only one lists'

@@ -92,6 +92,11 @@ rules '{"match": {"api": "OffsetFetch", "topicPattern": "*"}, "action": {"thrott
 expect 1 'only the listing of all offsets fails' run --only 'offsets.*' --only 'transactions.offsets.*'
 lowered 'committed-offsets limited'
 holds "$result" '.workflows[] | select(.name == "exactly-once") | .grade == "works"'
+rules '{"match": {"api": "OffsetFetch", "version": 7}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}' \
+	'{"match": {"api": "OffsetFetch", "topicPattern": "*"}, "action": {"throttle": 0}}' \
+	'{"match": {"api": "OffsetFetch"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 1 'that bug does not hide a worse one' run --only 'offsets.*'
+holds "$result" '.causes[0] | .grade == "fails" and .clients == ["Sarama"]'
 
 rule OffsetFetch '' '{"set": {"groups.topics.partitions.committedOffset": 0}}'
 expect 1 'an offset that nobody committed' run --only 'offsets.*'
@@ -153,6 +158,11 @@ rule ApiVersions '' '{"set": {"apiKeys": [{"apiKey": 0, "minVersion": 3, "maxVer
 expect 0 'a broker without the versions that clients need' run --only produce.topics --only fetch.consume.tail \
 	--only 'topics.*'
 lowered 'produce fails,consume fails,topic-admin limited'
+
+cp conformance/cases/offsets/member.kip848.json "$KASSAY_DATA/cases/offsets"
+rule OffsetFetch '' '{"set": {"groups.topics.partitions.metadata": ""}}'
+expect 1 'lost metadata is no overwritten offset' run --only offsets.member.kip848
+holds "$result" '.causes[0].grade == "limited"'
 
 # own_case NAME STEP: a case of ordinary use whose one step fails.
 own_case() {

@@ -341,8 +341,7 @@ static void run_until(struct cf_group *group, int64_t until)
 }
 
 /* Clients wait minutes for a JoinGroup response, and some brokers hold every join for long. The first rebalance of a
- * case therefore gets more time, and shows how much the later ones need. Those get no more, or a coordinator that waits
- * for a departed member would pass. */
+ * case therefore gets more time, and shows how much the later ones need. */
 static bool awaits_first_join(const struct cf_group *group)
 {
 	for (size_t i = 0; !group->call->run->history->has_settled && i < group->n; i++)
@@ -352,12 +351,23 @@ static bool awaits_first_join(const struct cf_group *group)
 	return false;
 }
 
+/* A step can take several rounds of joins. After a LeaveGroup it must end well before the departed member's session
+ * does, or a coordinator that ignores the request would pass. */
+static int64_t allow_for_slow_joins(const struct cf_group *group, int64_t deadline)
+{
+	int64_t extended = deadline + JOINS_PER_STEP * group->call->run->history->slow_join_ms;
+
+	if (json_object_get(group->call->args, endings[CF_LEAVES]))
+		extended = MIN(extended, group->call->started_at + SESSION_MS - MIN_SESSION_MS);
+	return MAX(deadline, extended);
+}
+
 /* Runs the members at least until `until`, and then until the group has settled. */
 static void settle(struct cf_group *group, int64_t until, int64_t extra)
 {
 	struct cf_history *history = group->call->run->history;
-	int64_t deadline = cf_call_deadline(group->call) + MAX(until - kc_now_ms(), 0) + extra +
-			   JOINS_PER_STEP * history->slow_join_ms;
+	int64_t deadline =
+		allow_for_slow_joins(group, cf_call_deadline(group->call) + MAX(until - kc_now_ms(), 0) + extra);
 	bool is_extended = false;
 	char why[300];
 

@@ -298,11 +298,9 @@ static void cross_check(const struct reading *reading, json_t *offsets, int olde
 {
 	struct cf_call *call = reading->call;
 
-	for (int version = newest; version >= oldest && cf_call_ok(call); version--) {
-		if (version < newest)
-			compare(reading, offsets, version, false);
-		if (version < WITH_ALL_TOPICS || !cf_call_ok(call))
-			continue;
+	for (int version = newest - 1; version >= oldest && cf_call_ok(call); version--)
+		compare(reading, offsets, version, false);
+	for (int version = newest; version >= MAX(oldest, WITH_ALL_TOPICS) && cf_call_ok(call); version--) {
 		compare(reading, offsets, version, true);
 		if (!cf_call_ok(call))
 			call->out->when = "when all offsets of a group are listed";
