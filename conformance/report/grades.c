@@ -305,7 +305,8 @@ static void add_verdicts(struct headline *headline, json_t *result)
 
 	cf_result_count(result, counts);
 	add_kind(headline, result, CF_KIND_CRASHED, "the broker crashes");
-	add_kind(headline, result, CF_KIND_CANNOT_CONNECT, "some clients cannot connect, so the grades hold only for the others");
+	add_kind(headline, result, CF_KIND_CANNOT_CONNECT,
+		 "some clients cannot connect, so the grades hold only for the others");
 	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
 	add_kind(headline, result, CF_KIND_INVALID_CONFIG, "accepts illegal configs");
 	add_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "workflow fails", "workflows fail");
