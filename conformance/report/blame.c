@@ -96,7 +96,7 @@ static bool stays(const struct cf_failure *failure, const struct cf_workflow *ot
 	/* The two group protocols share no code. */
 	if (failure->own == cf_workflow_find("consumer-group-848") && other == cf_workflow_find("consumer-group"))
 		return is_vague(kind);
-	/* Nor do share groups with the other ways to consume. */
+	/* Share groups have their own APIs and state. */
 	if (failure->own == cf_workflow_find("share-group") && owns_api(failure))
 		return true;
 	/* The workflow cannot do without this API. */

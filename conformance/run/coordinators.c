@@ -88,11 +88,31 @@ static bool remove_share_members(struct cf_link *link, const char *id)
 }
 
 /* Kafka keeps a group's configs when the group is deleted, and before it exists. */
-static void remove_configs(struct cf_link *link, const char *id)
+static void remove_configs(struct cf_link *link, const char *id, struct kt_err *err)
 {
-	json_decref(try_call(
-		link, KW_API_AlterConfigs,
-		json_pack("{s:[{s:i, s:s}]}", "resources", "resourceType", CF_CONFIG_GROUP, "resourceName", id)));
+	enum { GROUP_SOURCE = 8, DELETE = 1 };
+	json_t *described = try_call(link, KW_API_DescribeConfigs,
+				     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_GROUP,
+					       "resourceName", id, "configurationKeys"));
+	json_t *deletions = json_array(), *response = NULL, *config;
+	int code;
+	size_t i;
+
+	json_array_foreach (cf_at(described, "results[0].configs"), i, config)
+		if (cf_integer(config, "configSource", 0) == GROUP_SOURCE)
+			json_array_append_new(deletions, json_pack("{s:s, s:i, s:n}", "name", cf_text(config, "name"),
+								   "configOperation", DELETE, "value"));
+	if (json_array_size(deletions) > 0)
+		cf_link_call(link, KW_API_IncrementalAlterConfigs, CF_LATEST,
+			     json_pack("{s:[{s:i, s:s, s:O}]}", "resources", "resourceType", CF_CONFIG_GROUP,
+				       "resourceName", id, "configs", deletions),
+			     &response, err);
+	code = cf_error_code(cf_at(response, "responses[0]"));
+	if (code)
+		kt_fail(err, KT_EPEER, "the configs of group %s cannot be deleted: %s", id, kw_error_name(code));
+	json_decref(described);
+	json_decref(deletions);
+	json_decref(response);
 }
 
 int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
@@ -110,7 +130,7 @@ int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
 	cf_link_call(link, KW_API_DeleteGroups, CF_LATEST, json_pack("{s:[s]}", "groupsNames", id), &response, err);
 	code = cf_error_code(cf_at(response, "results[0]"));
 	if (is_share || (has_shares && code == KW_ERR_GROUP_ID_NOT_FOUND))
-		remove_configs(link, id);
+		remove_configs(link, id, err);
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
 		run->undo_error = run->undo_error ? run->undo_error : code;
 		kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s%s", id, kw_error_name(code),

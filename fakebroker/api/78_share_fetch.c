@@ -4,7 +4,7 @@
 #include "fakebroker/api/share.h"
 #include "fakebroker/group/share_sessions.h"
 
-enum { BATCH_OPTIMIZED = 0, RECORD_LIMIT = 1 };
+enum { BATCH_OPTIMIZED = 0, RECORD_LIMIT = 1, MAX_SESSION_PARTITIONS = 10000 };
 
 typedef struct kw_ShareFetchRequest_FetchTopic fetch_topic;
 typedef struct kw_ShareFetchRequest_FetchPartition fetch_partition;
@@ -211,10 +211,12 @@ static int16_t begin(struct share_fetch *f)
 		error = enter_session(f, &session);
 	if (error)
 		return error;
+	/* Kafka has no error code of its own for this. */
 	if (body->shareAcquireMode != BATCH_OPTIMIZED && body->shareAcquireMode != RECORD_LIMIT)
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
 	if (body->shareSessionEpoch != FB_SHARE_SESSION_CLOSE && !fb_set_equal(&session->partitions, &f->session) &&
-	    !fb_set_store(&groups->memory, &session->partitions, &f->session)) {
+	    (f->session.n > MAX_SESSION_PARTITIONS ||
+	     !fb_set_store(&groups->memory, &session->partitions, &f->session))) {
 		fb_share_session_close(groups, session);
 		return KW_ERR_SHARE_SESSION_LIMIT_REACHED;
 	}
@@ -370,12 +372,26 @@ static bool read_source(const struct share_fetch *f, const struct source *source
 	return code == 0 && fb_request_keep_take(req, read.frames, read.nframes) == 0;
 }
 
+/* Another connection may close the session while the request waits. Nothing would release what it acquired then. */
+static bool has_lost_session(const struct share_fetch *f)
+{
+	const struct fb_share_request *request = &f->request;
+	bool lost;
+
+	if (f->nsources == 0)
+		return false;
+	fb_groups_lock(request->call.groups);
+	lost = !fb_share_session_find(&request->call, request->group_id, request->member_id);
+	fb_groups_unlock(request->call.groups);
+	return lost;
+}
+
 static bool read_sources(const struct share_fetch *f)
 {
 	const struct kw_ShareFetchRequest *body = f->request.req->body;
 	struct fb_share_demand demand = {
 		.member = body->memberId,
-		.max_records = body->maxRecords,
+		.max_records = has_lost_session(f) ? 0 : body->maxRecords,
 		.max_bytes = f->max_bytes / MAX(f->nsources, 1),
 		.batch_size = body->batchSize,
 		.strict = body->shareAcquireMode == RECORD_LIMIT,

@@ -67,7 +67,8 @@ bool fb_share_has_topic(const struct fb_group *group, const struct fb_topic *top
 bool fb_share_initialize(struct fb_group *group, struct fb_partition *partition, int64_t start);
 /* Removes the state of a topic's partitions or, if topic is NULL, of all. */
 void fb_share_remove(struct fb_group *group, const struct fb_topic *topic);
-/* Forgets what Kafka does not store: the locks, and the delivery attempts that they stand for. */
+/* Forgets what Kafka does not store: the locks, the delivery attempts that they stand for and, if no delivery has ended
+ * yet, the start offset that share.auto.offset.reset gave. */
 void fb_share_unload(struct fb_share_partition *share);
 
 /* Applies well-formed acknowledgements: all, or none if it returns an error. */

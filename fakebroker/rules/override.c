@@ -5,7 +5,6 @@
 
 #include "fakebroker/request/results.h"
 #include "lib/wire/errors.h"
-#include "lib/wire/fields.h"
 
 enum { RECORD_ERRORS_MAX = 1000 };
 
@@ -63,19 +62,12 @@ static const void *proxied_share_fetch_remainder(struct fb_request *req, const s
 
 static const void *share_remainder(struct fb_request *req, const struct fb_rule *rule)
 {
-	const struct kw_struct *st = kw_request(req->api->key)->root;
 	const void *others;
-	void *empty;
 
 	if (req->cluster->proxy && req->api->key == KW_API_ShareFetch)
 		return proxied_share_fetch_remainder(req, rule);
 	others = fb_targets_filter(req, fb_rule_selects, rule, false);
-	if (others)
-		return others;
-	empty = duplicate(req, req->body, st->size);
-	if (empty)
-		*(struct kw_arr *)kw_field_at(kw_field_find(st, "topics"), empty) = (struct kw_arr){0};
-	return empty;
+	return others ? others : fb_targets_none(req);
 }
 
 const void *fb_override_remainder(struct fb_request *req, const struct fb_rule *rule)

@@ -2,7 +2,7 @@
  *
  * Kafka loads a partition, stores acknowledgements and ends a session in the background. The sequences avoid those
  * races: a fetch has minBytes 0, so it waits only for the partition to be ready, and it acquires nothing if its own
- * acknowledgements could change what is available. */
+ * acknowledgements could change what is available or meet deleted records. */
 #include "conformance/diff/families/share.h"
 
 #include <sys/param.h>
@@ -60,14 +60,15 @@ static void end_transaction(struct cf_sequence *seq)
 /* Only within what was delivered. If the log start passes all records in flight, Kafka 4.4 may deliver deleted ones. */
 static void delete_records(struct cf_sequence *seq)
 {
-	const struct cf_drawn_share *share = seq->state;
+	struct cf_drawn_share *share = seq->state;
 	int below = share->acquired_end > 0 ? share->acquired_end : share->log_end + 1;
 
-	if (!share->has_transactions)
-		cf_ask(seq,
-		       cf_to_leader(NULL, KW_API_DeleteRecords, cf_newest(seq, KW_API_DeleteRecords, 0, CF_NEWEST)),
-		       cf_json("{'timeoutMs': 10000, 'topics': [{'name': '$topic', 'partitions': [{'offset': %d}]}]}",
-			       cf_draw(seq, below)));
+	if (share->has_transactions)
+		return;
+	share->has_deletions = true;
+	cf_ask(seq, cf_to_leader(NULL, KW_API_DeleteRecords, cf_newest(seq, KW_API_DeleteRecords, 0, CF_NEWEST)),
+	       cf_json("{'timeoutMs': 10000, 'topics': [{'name': '$topic', 'partitions': [{'offset': %d}]}]}",
+		       cf_draw(seq, below)));
 }
 
 /* ---- acknowledgements ---- */
@@ -213,7 +214,7 @@ static void fetch_as(struct cf_sequence *seq, struct cf_drawn_sharer *member)
 {
 	const struct cf_drawn_share *share = seq->state;
 	int epoch = cf_unusual(seq, 20) ? 0 : member->session_epoch;
-	bool accepts = cf_unusual(seq, 5) && epoch > 0 && !share->few_locks;
+	bool accepts = cf_unusual(seq, 5) && epoch > 0 && !share->few_locks && !share->has_deletions;
 	json_t *acks = accepts ? draw_acks(seq, member, false) : json_array(), *batch;
 	json_t *body = session_body(member, epoch);
 	size_t i;

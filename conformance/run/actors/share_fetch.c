@@ -7,7 +7,7 @@
 #include "conformance/run/verbs/verbs.h"
 
 enum { MAX_TYPES = 16, FIRST_WITH_RENEW = 2, LONGEST_LOCK_MS = 60000 };
-enum { WAIT_MS = 50, STARTING_WAIT_MS = 500, MAX_RECORDS = 500, MAX_BYTES = 52428800 };
+enum { WAIT_MS = 50, MAX_RECORDS = 500, MAX_BYTES = 52428800 };
 
 #define ACK_HELP "\"accept\", \"release\", \"reject\" or \"renew\", or an array of these for the records in turn"
 
@@ -19,7 +19,7 @@ const struct cf_arg cf_args_shareFetch[] = {
 	{"strict", CF_ARG_BOOL, false, "true: no response may exceed maxRecords (KIP-1206)"},
 	{"lockPercent", CF_ARG_INT, false, "keep fetching for this percentage of the lock duration"},
 	{"expired", CF_ARG_BOOL, false, "true: also wait for the records whose locks other members hold"},
-	{"starting", CF_ARG_BOOL, false, "true: records before a partition's first delivery may be missed"},
+	{"starting", CF_ARG_BOOL, false, "true: first produce to each partition until it delivers a record"},
 	{"compacted", CF_ARG_BOOL, false, "true: a record whose key occurs again may be missed"},
 	{0},
 };
@@ -122,10 +122,9 @@ static json_t *fetch_fields(const struct consumer *c, const struct exchange *x)
 	cf_partitions_foreach (x->session->partitions, i, partition)
 		if (!cf_partitions_have(x->partitions, partition))
 			add_partition(forgotten, partition, json_integer(partition->index));
-	return json_pack("{s:i, s:i, s:I, s:I, s:I, s:i, s:o}", "maxWaitMs",
-			 cf_flag(args, "starting") && c->received == 0 ? STARTING_WAIT_MS : WAIT_MS, "minBytes", 1,
-			 "maxBytes", cf_integer(args, "maxBytes", MAX_BYTES), "maxRecords", max_records, "batchSize",
-			 max_records, "shareAcquireMode", cf_flag(args, "strict"), "forgottenTopicsData", forgotten);
+	return json_pack("{s:i, s:i, s:I, s:I, s:I, s:i, s:o}", "maxWaitMs", WAIT_MS, "minBytes", 1, "maxBytes",
+			 cf_integer(args, "maxBytes", MAX_BYTES), "maxRecords", max_records, "batchSize", max_records,
+			 "shareAcquireMode", cf_flag(args, "strict"), "forgottenTopicsData", forgotten);
 }
 
 /* Clients recover from a lost session by opening another, so that alone does not stop them. */
@@ -204,6 +203,8 @@ static void run_exchange(struct consumer *c, struct exchange x)
 		c->member->group->lock_ms = (int)cf_integer(response, "acquisitionLockTimeoutMs", 0);
 	cf_partitions_foreach (x.partitions, i, partition)
 		take_result(c, &x, partition, find_result(response, partition));
+	if (c->received > before && c->member->group->lock_ms == 0)
+		cf_call_wrong_value(call, "acquisitionLockTimeoutMs", "records were acquired without a lock duration");
 	if (cf_flag(call->args, "strict") && c->received - before > cf_integer(call->args, "maxRecords", MAX_RECORDS))
 		cf_call_wrong_value(call, "acquiredRecords",
 				    "a ShareFetch in the mode record_limit acquired %lld records, more than maxRecords",
@@ -306,6 +307,48 @@ static int64_t progress_deadline(const struct consumer *c)
 	return MIN(deadline, kc_now_ms() + MAX(lock_ms * 2 / 3, c->call.run->target->profile->timeout));
 }
 
+static void produce_to(struct cf_call *call, const struct cf_partition *partition)
+{
+	json_t *args = json_pack("{s:s, s:[i]}", "topic", partition->topic, "partitions", partition->index);
+
+	if (cf_verb_write(call->run, args, call->out, call->err) == 0)
+		cf_call_reject(call, cf_error_code(call->out->subject));
+	json_decref(args);
+}
+
+/* A new group starts at the end of the log, at a moment that its members do not learn. Only a delivery shows that this
+ * moment has passed. */
+static void await_start(struct consumer *c, const struct cf_share_ledger *ledger)
+{
+	struct cf_call *call = &c->call;
+	int64_t deadline = cf_call_deadline(call);
+
+	while (cf_call_ok(call) && ledger->n == 0) {
+		produce_to(call, ledger->partition);
+		cf_share_keep_alive(call, c->member->group);
+		fetch_from_each_leader(c);
+		if (ledger->n > 0 || cf_retry_until(deadline))
+			continue;
+		cf_call_reject(call, cf_first_error(call->out->body));
+		cf_call_violation(call, CF_KIND_CONSUMER_STALLS,
+				  "the share group receives no new record of partition %s", ledger->partition->label);
+	}
+}
+
+static void await_starts(struct consumer *c)
+{
+	const struct cf_partitions assigned = c->member->assigned;
+	const struct cf_partition *partition;
+	size_t i;
+
+	cf_partitions_foreach (assigned, i, partition) {
+		const struct cf_share_ledger *ledger = cf_share_ledger_of(&c->call, partition);
+
+		if (ledger)
+			await_start(c, ledger);
+	}
+}
+
 /* The last round must be empty, so that a wrong redelivery has the chance to show. */
 static void fetch(struct consumer *c)
 {
@@ -316,6 +359,10 @@ static void fetch(struct consumer *c)
 		call->started_at + (int64_t)MIN(c->member->group->lock_ms, LONGEST_LOCK_MS) * MIN(percent, 100) / 100;
 	int64_t deadline = 0;
 
+	if (c->renews)
+		kt_fail(call->err, KT_EUSAGE, "only shareAck can renew locks");
+	if (cf_flag(call->args, "starting"))
+		await_starts(c);
 	while (cf_call_ok(call) && c->received < wanted) {
 		json_int_t before = c->received;
 		const struct cf_share_ledger *due;

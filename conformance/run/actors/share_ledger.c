@@ -176,8 +176,6 @@ json_int_t cf_share_due(struct cf_call *call, const struct cf_share_ledger *ledg
 	int limit = call->actor->share->group->delivery_limit;
 	json_int_t due = 0;
 
-	if (ledger->n == 0 && cf_flag(call->args, "starting"))
-		return 0;
 	for (size_t i = log->n; i-- > 0;) {
 		json_int_t offset = log->entries[i].offset;
 		struct cf_share_record record =

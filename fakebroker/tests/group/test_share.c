@@ -81,6 +81,20 @@ static void a_new_leader_knows_only_ended_deliveries(void **state)
 	assert_string_equal(share_fetch(&b, ""), "0-0x2 2-2x1");
 }
 
+static void a_closed_session_acquires_nothing(void **state)
+{
+	struct sharer closer;
+
+	(void)state;
+	begin();
+	share_send_fetch(&b, INT32_MAX, "");
+	closer = (struct sharer){&run, conn, b.id, b.topic_id, .epoch = -1};
+	assert_string_equal(share_fetch(&closer, ""), "");
+	assert_int_equal(produce(&run, conn, "t", THREE_RECORDS), 3);
+	share_receive(&b);
+	assert_string_equal(share_fetch(&a, ""), "3-5x1");
+}
+
 static void a_group_starts_by_duration(void **state)
 {
 	(void)state;
@@ -150,6 +164,7 @@ int main(void)
 		CLUSTER_TEST(locks_and_members_expire_by_the_clock, "log.retention.ms=-1"),
 		CLUSTER_TEST(a_waiting_fetch_is_woken, NULL),
 		CLUSTER_TEST(a_new_leader_knows_only_ended_deliveries, NULL),
+		CLUSTER_TEST(a_closed_session_acquires_nothing, NULL),
 		CLUSTER_TEST(a_group_starts_by_duration, NULL),
 		CLUSTER_TEST(sessions_are_limited, "group.share.max.share.sessions=200"),
 		CLUSTER_TEST(members_are_limited, "group.share.max.size=1"),
