@@ -37,7 +37,7 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 	json_decref(out->subject);
 	out->subject = subject;
 	out->kind = call->kind;
-	snprintf(out->field, sizeof out->field, "%s", call->field ? call->field : "");
+	snprintf(out->field, sizeof out->field, "%s", call->field);
 	out->answered = true;
 	out->elapsed_ms = kc_now_ms() - call->started_at;
 	out->fate = CF_NO_CONNECTION;
@@ -73,7 +73,7 @@ static __attribute__((format(printf, 4, 0))) void fail(struct cf_call *call, enu
 	vsnprintf(text, sizeof text, format, ap);
 	kt_fail(call->err, KT_ECORRUPT, "%s", text);
 	call->kind = kind;
-	call->field = field;
+	snprintf(call->field, sizeof call->field, "%s", field ? field : "");
 }
 
 void cf_call_violation(struct cf_call *call, enum cf_kind kind, const char *format, ...)

@@ -22,7 +22,7 @@ struct cf_call {
 	char message[200];
 	bool is_misled;	   /* the last response came from the wrong broker, with an error that is no redirect */
 	enum cf_kind kind; /* of the violation that ended the step */
-	const char *field;
+	char field[sizeof((struct cf_outcome *)0)->field]; /* a copy, because the name may belong to a response */
 };
 
 bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err);
