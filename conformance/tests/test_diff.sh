@@ -13,9 +13,9 @@ b=$bootstrap
 expect 0 'two that are alike' diff_brokers --a "$a" --b "$b" --seed 1 --count 400
 says '^400 requests sent \(seed 1\), differences found: 0'
 curl -s -o "$dir/rule" -X PUT "$control/v1/rules/bent" \
-	-d '{"match": {"api": "Produce", "version": 8}, "action": {"error": "KAFKA_STORAGE_ERROR"}}'
+	-d '{"match": {"api": "Produce", "version": 8}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
 expect 1 'one that is bent' diff_brokers --a "$a" --b "$b" --seed 1 --count 60 --out "$dir/out"
-says 'target: KAFKA_STORAGE_ERROR'
+says 'target: UNKNOWN_SERVER_ERROR'
 says '^60 requests sent \(seed 1\), differences found: [0-9]+'
 case=$(find "$dir/out" -name '*.json' | sort | head -1)
 got=$(jq -c '.steps[0].send | [.version.min, (.body.topicData[0].partitionData | length)]' "$case")
