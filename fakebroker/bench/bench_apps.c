@@ -13,6 +13,8 @@ enum { PAIRS = 21, GROUPS = 1000, FETCHES = 10000, PRODUCES = 3000, LONG_MS = 50
 
 /* librdkafka's mock keeps the last 5 MiB of a partition. */
 #define MOCK_RETENTION "kit.log.max.bytes=5242880"
+/* Where both sides take the same time, a limit of 1 would fail by chance. */
+#define PARITY_LIMIT 1.1
 
 static char *fakebroker, *performance, *kfake;
 static struct pairs_tally tally;
@@ -233,12 +235,12 @@ int main(int argc, char **argv)
 	performance = argv[2];
 	kfake = argv[3];
 	pairs_head("rdkafka_performance, per record", "fakebroker", "mock", "ns");
-	compare("100 B", produce_time, (char *[]){"100", "2000000", NULL}, 1.0);
+	compare("100 B", produce_time, (char *[]){"100", "2000000", NULL}, PARITY_LIMIT);
 	compare("1 KiB", produce_time, (char *[]){"1024", "500000", NULL}, 1 / 0.7);
-	compare("100 B, equal retention", produce_time, (char *[]){"100", "2000000", MOCK_RETENTION}, 1.0);
-	compare("1 KiB, equal retention", produce_time, (char *[]){"1024", "500000", MOCK_RETENTION}, 1.0);
+	compare("100 B, equal retention", produce_time, (char *[]){"100", "2000000", MOCK_RETENTION}, PARITY_LIMIT);
+	compare("1 KiB, equal retention", produce_time, (char *[]){"1024", "500000", MOCK_RETENTION}, PARITY_LIMIT);
 	pairs_head("Group start", "fakebroker", "kfake", "ms");
-	compare("to the first record", first_record_time, NULL, 1.0);
+	compare("to the first record", first_record_time, NULL, PARITY_LIMIT);
 	pairs_head("Broker CPU per Produce", "crowded", "empty", "ns");
 	compare_crowded();
 	return pairs_end(&tally);

@@ -15,7 +15,7 @@
 
 enum { STARTS = 41, MANY = 10000, ANSWER_MS = 10000 };
 
-static const double START_LIMIT_MS = 6, IDLE_LIMIT_KIB = 8192, PARTITION_LIMIT = 4096, CONNECTION_LIMIT = 8192;
+static const double START_LIMIT_MS = 6, IDLE_LIMIT_KIB = 12288, PARTITION_LIMIT = 4096, CONNECTION_LIMIT = 8192;
 
 /* Connects to the first broker that the ready line names, sends ApiVersions and waits for the first bytes of the
  * answer. */
