@@ -202,7 +202,9 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 
 # ---- tests -----------------------------------------------------------------------------------------------------------
 
-ALL_TESTS := $(SH_TESTS) $(TESTS)
+# Until the runner has recorded durations, it starts the tests in this order.
+LONGEST   := $(foreach name,manual suite python groups loadgen transactions,%/test_$(name).sh)
+ALL_TESTS := $(filter $(LONGEST),$(SH_TESTS)) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
 run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
 	fixtures/scripts/run_tests.py --history $(BUILD)/test-history.json \
 	$(if $(TEST_JOBS),--jobs $(TEST_JOBS)) $(if $(TEST_STALL),--stall $(TEST_STALL))
