@@ -17,6 +17,18 @@ static bool describe_oddities(const struct cf_oddities *oddities, const char *wh
 	return oddities->count > 0;
 }
 
+static bool describe_messages(const struct cf_message_types *messages, char *text, size_t size)
+{
+	if (!messages->other)
+		return false;
+	snprintf(text, size,
+		 "the value at partition %d, offset %lld is the Protobuf message %.80s, but others are %.80s; a "
+		 "consumer that is built for one message fails on the other or misreads it",
+		 (int)messages->partition, (long long)messages->offset, messages->other, messages->first);
+	kt_clean(text);
+	return true;
+}
+
 bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, enum cf_caveat caveat, char *text,
 			size_t size)
 {
@@ -73,6 +85,8 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 		return payloads->has_format[KP_AVRO] + payloads->has_format[KP_PROTOBUF] +
 			       payloads->has_format[KP_JSON] >
 		       1;
+	case CF_MIXED_MESSAGES:
+		return describe_messages(&payloads->messages, text, size);
 	case CF_READER_UNKNOWN:
 		snprintf(text, size,
 			 "the values have several Avro schemas, and each was checked only against its own; give "

@@ -44,7 +44,9 @@ void cf_key_format_sample(struct cf_key_format *format, const struct kp_catalog 
 	if (doubtful ? format->misses >= MISSES_MAX + format->tagged : !plausible || !first)
 		return;
 	verdict = kp_catalog_check(catalog, *format->topic ? format->topic : NULL, key, &result);
-	format->first_valid |= first && verdict == KP_VALID && key->data.n != sizeof(int64_t);
+	/* A long can match a schema by chance, but hardly its subject too. */
+	format->first_valid |= first && verdict == KP_VALID &&
+			       (key->data.n != sizeof(int64_t) || (catalog->registry && *format->topic));
 	if (!doubtful)
 		return;
 	known = verdict == KP_VALID || (tag.id.is_guid && result.type.schema);

@@ -26,6 +26,7 @@ void cf_payloads_begin_topic(struct cf_payloads *payloads)
 	payloads->hazard[0] = '\0';
 	payloads->first_avro = NULL;
 	payloads->has_several_avro = false;
+	payloads->messages = (struct cf_message_types){0};
 	memset(payloads->has_format, 0, sizeof payloads->has_format);
 }
 
@@ -248,6 +249,9 @@ static bool report_odd_format(const struct cf_payloads *payloads, const struct c
 
 	if (!format || !format->ids[is_key].has_rare_format || (is_key && !cf_key_format_has_schemas(format)))
 		return false;
+	/* The reader's schema says which format the consumer reads. */
+	if (!is_key && payloads->checks.catalog->reader)
+		return false;
 	part = cf_payloads_resolve(payloads, record, is_key, &result);
 	/* Glue has one deserializer for all formats. */
 	if (!result.type.schema || result.framing == KP_GLUE)
@@ -342,21 +346,34 @@ static void note_found(struct cf_key_format *format, bool is_key, const struct k
 	format->ids[is_key].has_rare_format |= usual_format(&format->ids[is_key], schema->format) != schema->format;
 }
 
-static void note_avro(struct cf_payloads *payloads, const struct kp_schema *schema)
+/* Notes what differs among the values' schemas, because a consumer is built for only one. */
+static void note_type(struct cf_payloads *payloads, const struct cf_record *record, const struct kp_type *type)
 {
-	if (!schema || !schema->avro)
+	struct cf_message_types *messages = &payloads->messages;
+
+	if (type->schema && type->schema->avro) {
+		payloads->first_avro = payloads->first_avro ? payloads->first_avro : type->schema;
+		payloads->has_several_avro |= payloads->first_avro != type->schema;
+	}
+	if (!type->schema || !type->schema->proto || messages->other)
 		return;
-	payloads->first_avro = payloads->first_avro ? payloads->first_avro : schema;
-	payloads->has_several_avro |= payloads->first_avro != schema;
+	messages->may_differ |= type->schema->proto->nnested > 1;
+	messages->first = messages->first ? messages->first : kp_type_name(type);
+	if (strcmp(messages->first, kp_type_name(type)) != 0) {
+		messages->other = kp_type_name(type);
+		messages->partition = record->origin->partition;
+		messages->offset = record->item->offset;
+	}
 }
 
 static void count(struct cf_payloads *payloads, struct kp_census *census, const struct cf_record *record, bool is_key)
 {
 	struct kp_part part = kv_record_part(&record->view, is_key);
 	struct kp_group *group = kp_census_add(census, &part, record->origin->partition, record->item->offset);
+	bool seeks_message = !is_key && payloads->messages.may_differ && !payloads->messages.other;
 	struct kp_result result;
 
-	if (!group || !payloads->checks.catalog)
+	if (!payloads->checks.catalog || (!group && !seeks_message))
 		return;
 	cf_payloads_resolve(payloads, record, is_key, &result);
 	note_found(cf_key_format_of(&payloads->key_formats, record->origin->topic, false), is_key, &result);
@@ -365,8 +382,8 @@ static void count(struct cf_payloads *payloads, struct kp_census *census, const 
 	if (!is_key && result.type.schema)
 		payloads->has_format[result.type.schema->format] = true;
 	if (!is_key)
-		note_avro(payloads, result.type.schema);
-	if (!group->tagged)
+		note_type(payloads, record, &result.type);
+	if (!group || !group->tagged)
 		return;
 	if (result.unchecked)
 		snprintf(group->schema, sizeof group->schema, "not looked up");
@@ -491,7 +508,7 @@ static void sample_id(const struct sample *sample, const struct cf_record *recor
 	cf_payloads_resolve(sample->walk.payloads, record, is_key, &result);
 	/* A group is often stuck on the first record of a new schema, so only the sample has the old one. */
 	if (!is_key)
-		note_avro(sample->walk.payloads, result.type.schema);
+		note_type(sample->walk.payloads, record, &result.type);
 	if (result.type.schema) {
 		search->found = true;
 		search->resolved++;

@@ -47,6 +47,14 @@ struct cf_oddities {
 
 enum { CF_SUBJECT_ODDITIES, CF_DATA_ODDITIES };
 
+/* The Protobuf messages of a topic's values. The names belong to the catalog. */
+struct cf_message_types {
+	bool may_differ; /* a schema declares several, so a schema id does not tell which */
+	const char *first, *other;
+	int32_t partition; /* of the first value that is `other` */
+	int64_t offset;
+};
+
 /* Zeroed at first. */
 struct cf_payloads {
 	struct cf_checks checks;
@@ -57,6 +65,7 @@ struct cf_payloads {
 	struct cf_oddities oddities[2];	    /* of the subject, and of the data */
 	const struct kp_schema *first_avro; /* of the values */
 	bool has_several_avro;
+	struct cf_message_types messages;
 	bool has_format[KP_FORMATS];
 	char hazard[160]; /* about the first value that only some deserializers read, or empty */
 	struct kw_buf inflated;
@@ -103,6 +112,7 @@ enum cf_caveat {
 	CF_JSON_HAZARD,
 	CF_KEYS_SKIPPED,
 	CF_READER_UNKNOWN,
+	CF_MIXED_MESSAGES,
 	CF_SUBJECTS_SKIPPED,
 	CF_KEYWORDS_SKIPPED,
 	CF_FORMAT_SKIPPED,

@@ -258,6 +258,7 @@ void cf_skips_print(const struct cf_skips *skips)
 	if (json_array_size(skips->commands) > 0)
 		puts("To skip the first range of invalid records in each "
 		     "partition, stop the group's consumers and run:\n"
+		     "  # Deserializers differ, so confirm in the consumers' logs that they fail at these records.\n"
 		     "  # Skipped records may hold recoverable data; first save them with conformance capture.");
 	json_array_foreach (skips->commands, i, entry)
 		print_command(entry, skips->is_doubtful);

@@ -223,12 +223,14 @@ static enum kp_verdict reject_indexes(const struct kp_part *part, const struct f
 			kp_part_name(part), lacking ? "no" : "an invalid", schema, result->payload_at);
 }
 
-/* Kafka Streams appends one or two timestamps to a windowed key, and in changelogs a sequence number. */
+/* Kafka Streams appends one or two timestamps to a windowed key, and in changelogs a sequence number.
+ * A timestamp begins with two zero bytes. */
 static bool ends_with_window(const struct kp_part *part, const struct kp_fault *fault, const struct kp_result *result)
 {
 	size_t left = (size_t)part->data.n - result->payload_at - fault->at;
 
-	return part->is_key && !*fault->path && fault->at > 0 && (left == 8 || left == 12 || left == 16);
+	return part->is_key && !*fault->path && fault->at > 0 && (left == 8 || left == 12 || left == 16) &&
+	       kw_rd16(part->data.p + part->data.n - left) == 0;
 }
 
 static enum kp_verdict reject_payload(const struct kp_part *part, const struct kp_fault *fault,
@@ -241,6 +243,8 @@ static enum kp_verdict reject_payload(const struct kp_part *part, const struct k
 	result->odd_subject = false;
 	/* Without its prefix removed, data that a decoder accepts is read as garbage. */
 	result->cause = misframed && fault->cause == KP_ODD ? KP_UNDECIDED : fault->cause;
+	if (result->cause == KP_UNREADABLE && !result->compressed && ends_with_window(part, fault, result))
+		result->cause = KP_UNDECIDED;
 	if (result->compressed)
 		hint = "; bytes count from the start of the inflated data";
 	else if (fault->cause == KP_UNDECIDED && result->type.schema->transforms_fields)
