@@ -13,7 +13,8 @@ start_cluster() {
 }
 
 start_cluster || exit 1
-more=(--rate 1000 --window 0.06)
+# An API's latency needs four rounds that sent it, and a stall can cut a round short. So these runs have spare rounds.
+more=(--rate 1000 --window 0.06 --rounds 8)
 expect 0 'an observer that is slow on commits and heartbeats' dose shape=group us=2000
 says '^workload mixed: 210 clients, 100 topics, 40 groups'
 says '^  Heartbeat  '
@@ -44,7 +45,7 @@ holds "$result" '.memory.growing == false'
 echo '{"producers": [{"share": 1}], "consumers": [{"members": 2, "topics": 2, "fetch": 0, "heartbeat": 1}],
 	"topics": 2, "other": 10}' >"$dir/other.json"
 expect 0 'every rare API is sent' cost --workload "$dir/other.json" --observer Dose \
-	--option=Dose.{shape=api,every=11,us=1000}
+	--option=Dose.{shape=api,every=11,us=1000} --rounds 12
 holds "$result" '.apis | length == 12 and .JoinGroup.p50.bNs > 1000000'
 
 # One client with a large share completes several cycles, also on a slow machine.
