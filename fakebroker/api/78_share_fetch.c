@@ -3,6 +3,7 @@
 
 #include "fakebroker/api/share.h"
 #include "fakebroker/group/share_sessions.h"
+#include "fakebroker/request/results.h"
 
 enum { BATCH_OPTIMIZED = 0, RECORD_LIMIT = 1, MAX_SESSION_PARTITIONS = 10000 };
 
@@ -133,15 +134,6 @@ bool fb_share_fetch_expand(struct fb_request *req)
 
 /* ---- the session and the acknowledgements ---- */
 
-static bool has_acknowledgements(const struct kw_ShareFetchRequest *body)
-{
-	for (int32_t t = 0; t < body->topics.n; t++)
-		for (int32_t p = 0; p < body->topics.v[t].partitions.n; p++)
-			if (body->topics.v[t].partitions.v[p].acknowledgementBatches.n > 0)
-				return true;
-	return false;
-}
-
 static int16_t enter_session(struct share_fetch *f, struct fb_share_session **session)
 {
 	struct fb_request *req = f->request.req;
@@ -153,7 +145,7 @@ static int16_t enter_session(struct share_fetch *f, struct fb_share_session **se
 		*session = fb_share_session_find(&f->request.call, body->groupId, body->memberId);
 		return fb_share_session_continue(*session, body->shareSessionEpoch);
 	}
-	if (has_acknowledgements(body))
+	if (fb_share_fetch_acknowledges(body))
 		return KW_ERR_INVALID_REQUEST;
 	if (!fb_session_set_share_group(req->session, body->groupId))
 		return KW_ERR_UNKNOWN_SERVER_ERROR;

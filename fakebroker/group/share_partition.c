@@ -55,7 +55,7 @@ bool fb_share_split(struct fb_share_run *run, int64_t last)
 	return true;
 }
 
-static void unlock(struct fb_share_run *run, enum fb_record_state state)
+static void end_lock(struct fb_share_run *run, enum fb_record_state state)
 {
 	fb_timer_cancel(&groups_of(run->share)->timers, &run->lock);
 	run->state = state;
@@ -63,19 +63,19 @@ static void unlock(struct fb_share_run *run, enum fb_record_state state)
 
 void fb_share_finish(struct fb_share_run *run)
 {
-	unlock(run, FB_RECORD_FINISHED);
+	end_lock(run, FB_RECORD_FINISHED);
 	if (run->first >= run->share->start)
 		run->share->finished += run->last - run->first + 1;
 }
 
-static void release(struct fb_share_run *run)
+static void release_run(struct fb_share_run *run)
 {
 	bool exhausted = run->deliveries >= run->share->settings.delivery_limit && !fb_mutant(FB_M_SHARE_LIMIT_IGNORED);
 
 	if (exhausted || run->first < run->share->start)
 		fb_share_finish(run);
 	else
-		unlock(run, FB_RECORD_AVAILABLE);
+		end_lock(run, FB_RECORD_AVAILABLE);
 }
 
 void fb_share_advance(struct fb_share_partition *share)
@@ -100,7 +100,7 @@ static void lock_expired(void *arg)
 {
 	struct fb_share_run *run = arg;
 
-	release(run);
+	release_run(run);
 	store(run->share);
 }
 
@@ -132,7 +132,7 @@ void fb_share_release(struct fb_share_partition *share, struct kw_str member)
 
 	for (struct fb_share_run *run = share->runs; run; run = run->next) {
 		if (is_held_by(run, member)) {
-			release(run);
+			release_run(run);
 			any = true;
 		}
 	}
@@ -234,7 +234,7 @@ static bool apply(struct fb_share_run *run, enum fb_ack_type type)
 		return false;
 	}
 	if (releases(type))
-		release(run);
+		release_run(run);
 	else
 		fb_share_finish(run);
 	return true;
@@ -335,7 +335,7 @@ void fb_share_unload(struct fb_share_partition *share)
 	for (struct fb_share_run *run = share->runs; run; run = run->next) {
 		if (run->state == FB_RECORD_ACQUIRED) {
 			run->deliveries--;
-			release(run);
+			release_run(run);
 		}
 	}
 	fb_share_advance(share);

@@ -98,6 +98,15 @@ static bool descends(const struct builder *b, const struct kw_struct *request, c
 	return !b->outermost && ((const struct kw_arr *)kw_field_at(list->request, entry))->n > 0;
 }
 
+bool fb_share_fetch_acknowledges(const struct kw_ShareFetchRequest *body)
+{
+	for (int32_t t = 0; t < body->topics.n; t++)
+		for (int32_t p = 0; p < body->topics.v[t].partitions.n; p++)
+			if (body->topics.v[t].partitions.v[p].acknowledgementBatches.n > 0)
+				return true;
+	return false;
+}
+
 /* ShareFetch has a second error code, without which the client would take its acknowledgements as applied. */
 static void fail_acknowledgements(const struct kw_ShareFetchRequest_FetchPartition *entry,
 				  struct kw_ShareFetchResponse_PartitionData *result)

@@ -18,5 +18,7 @@ enum fb_outcome fb_results_outcome(struct fb_request *req, int16_t error);
 struct kw_ProduceResponse_PartitionProduceResponse *
 fb_produce_result(const struct fb_request *req, const struct kw_ProduceRequest_TopicProduceData *topic,
 		  int32_t partition);
+/* Whether the request carries acknowledgements, which have results of their own. */
+bool fb_share_fetch_acknowledges(const struct kw_ShareFetchRequest *body);
 
 #endif

@@ -83,11 +83,28 @@ static void read_error(const struct member *m, struct fb_action *out)
 static void read_ack(const struct member *m, struct fb_action *out)
 {
 	static const int writes[] = {
-		KW_API_Produce,		KW_API_OffsetCommit,	 KW_API_TxnOffsetCommit, KW_API_OffsetDelete,
-		KW_API_Heartbeat,	KW_API_LeaveGroup,	 KW_API_DeleteGroups,	 KW_API_AddPartitionsToTxn,
-		KW_API_AddOffsetsToTxn, KW_API_EndTxn,		 KW_API_WriteTxnMarkers, KW_API_CreateTopics,
-		KW_API_DeleteTopics,	KW_API_CreatePartitions, KW_API_AlterConfigs,	 KW_API_IncrementalAlterConfigs,
+		KW_API_Produce,
+		KW_API_OffsetCommit,
+		KW_API_TxnOffsetCommit,
+		KW_API_OffsetDelete,
+		KW_API_Heartbeat,
+		KW_API_LeaveGroup,
+		KW_API_DeleteGroups,
+		KW_API_AddPartitionsToTxn,
+		KW_API_AddOffsetsToTxn,
+		KW_API_EndTxn,
+		KW_API_WriteTxnMarkers,
+		KW_API_CreateTopics,
+		KW_API_DeleteTopics,
+		KW_API_CreatePartitions,
+		KW_API_AlterConfigs,
+		KW_API_IncrementalAlterConfigs,
 		KW_API_UpdateFeatures,
+		KW_API_ShareGroupHeartbeat,
+		KW_API_ShareFetch,
+		KW_API_ShareAcknowledge,
+		KW_API_AlterShareGroupOffsets,
+		KW_API_DeleteShareGroupOffsets,
 	};
 
 	read_flag(m, out);

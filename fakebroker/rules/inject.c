@@ -117,6 +117,14 @@ static enum progress run_error(struct fb_injection *in, const struct fb_action *
 	return NEXT;
 }
 
+/* A ShareFetch without acknowledgements has nothing to lose, and is served. */
+static enum progress run_ack(struct fb_injection *in, const struct fb_action *action)
+{
+	if (in->req->api->key == KW_API_ShareFetch && !fb_share_fetch_acknowledges(in->req->body))
+		return NEXT;
+	return run_error(in, action);
+}
+
 static enum progress run_error_after(struct fb_injection *in, const struct fb_action *action)
 {
 	if (in->req->body && in->outcome != FB_CLOSE) {
@@ -250,7 +258,6 @@ static enum progress run_send(struct fb_injection *in, const struct fb_action *a
 /* ---- the steps ---- */
 
 /* These differ only in their place among the steps, or in their value. */
-#define run_ack run_error
 #define run_events_after run_events
 #define run_delay_response run_delay
 #define run_hold_response run_hold

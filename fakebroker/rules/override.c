@@ -6,7 +6,7 @@
 #include "fakebroker/request/results.h"
 #include "lib/wire/errors.h"
 
-enum { RECORD_ERRORS_MAX = 1000 };
+enum { RECORD_ERRORS_MAX = 1000, DEFAULT_HEARTBEAT_MS = 5000 };
 
 typedef struct kw_ProduceResponse_PartitionProduceResponse produce_result;
 
@@ -34,9 +34,9 @@ static void *duplicate(struct fb_request *req, const void *p, size_t size)
 	return copy && size > 0 ? memcpy(copy, p, size) : copy;
 }
 
-/* An upstream broker must still add the failed partitions to the session. They lose their acknowledgements instead,
- * and nothing is fetched. */
-static const void *proxied_share_fetch_remainder(struct fb_request *req, const struct fb_rule *rule)
+/* A ShareFetch that still adds the selected partitions to the session, but lacks their acknowledgements and fetches
+ * nothing. */
+static const void *idle_share_fetch(struct fb_request *req, const struct fb_rule *rule)
 {
 	struct kw_ShareFetchRequest *copy = duplicate(req, req->body, sizeof *copy);
 
@@ -53,7 +53,7 @@ static const void *proxied_share_fetch_remainder(struct fb_request *req, const s
 			duplicate(req, topic->partitions.v, (size_t)topic->partitions.n * sizeof *topic->partitions.v);
 		for (int32_t p = 0; topic->partitions.v && p < topic->partitions.n; p++) {
 			target.partition = topic->partitions.v[p].partitionIndex;
-			if (fb_rule_selects(req, &target, rule))
+			if (!rule->selectors || fb_rule_selects(req, &target, rule))
 				topic->partitions.v[p].acknowledgementBatches.n = 0;
 		}
 	}
@@ -64,9 +64,9 @@ static const void *share_remainder(struct fb_request *req, const struct fb_rule 
 {
 	const void *others;
 
-	if (req->cluster->proxy && req->api->key == KW_API_ShareFetch)
-		return proxied_share_fetch_remainder(req, rule);
-	others = fb_targets_filter(req, fb_rule_selects, rule, false);
+	if (req->api->key == KW_API_ShareFetch && (req->cluster->proxy || rule->actions[FB_ACT_ack].given))
+		return idle_share_fetch(req, rule);
+	others = rule->selectors ? fb_targets_filter(req, fb_rule_selects, rule, false) : NULL;
 	return others ? others : fb_targets_none(req);
 }
 
@@ -75,7 +75,7 @@ const void *fb_override_remainder(struct fb_request *req, const struct fb_rule *
 	if (req->api->key == KW_API_Metadata)
 		return metadata_remainder(req, rule);
 	if ((req->api->key == KW_API_ShareFetch || req->api->key == KW_API_ShareAcknowledge) &&
-	    (rule->selectors & (FB_ROLE_TOPIC | FB_ROLE_PARTITION)))
+	    ((rule->selectors & (FB_ROLE_TOPIC | FB_ROLE_PARTITION)) || rule->actions[FB_ACT_ack].given))
 		return share_remainder(req, rule);
 	req->immediate = req->api->key == KW_API_Fetch;
 	if (rule->selectors)
@@ -176,6 +176,15 @@ static void detail_produce(struct fb_request *req, const struct fb_rule *rule, c
 	}
 }
 
+/* The member keeps its epoch and its assignment. One that joins gets the first epoch. */
+static void confirm_share_heartbeat(const struct kw_ShareGroupHeartbeatRequest *body,
+				    struct kw_ShareGroupHeartbeatResponse *response)
+{
+	response->memberId = body->memberId;
+	response->memberEpoch = body->memberEpoch == 0 ? 1 : body->memberEpoch;
+	response->heartbeatIntervalMs = DEFAULT_HEARTBEAT_MS;
+}
+
 bool fb_override_results(struct fb_request *req, const struct fb_rule *rule, int16_t error)
 {
 	const void *selected = rule->selectors ? fb_targets_filter(req, fb_rule_selects, rule, true) : req->body;
@@ -193,6 +202,8 @@ bool fb_override_results(struct fb_request *req, const struct fb_rule *rule, int
 		fb_results_add(req, selected, error, NULL);
 	if (key == KW_API_Produce && selected)
 		detail_produce(req, rule, selected);
+	if (key == KW_API_ShareGroupHeartbeat && selected && !error)
+		confirm_share_heartbeat(selected, req->response);
 	fb_request_list_traffic(req);
 	return selected != NULL;
 }

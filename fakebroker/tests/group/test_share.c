@@ -1,5 +1,8 @@
 /* Share groups: what the suite and `conformance diff` cannot reach, such as the clock, failover and limits. */
+#include <poll.h>
+
 #include "fakebroker/group/groups.h"
+#include "fakebroker/net/loop.h"
 #include "fakebroker/tests/support/share.h"
 #include "fakebroker/tests/support/three_brokers.h"
 
@@ -16,6 +19,27 @@ static void begin(void)
 	assert_int_equal(produce(&run, conn, "t", THREE_RECORDS), 0);
 	assert_string_equal(share_fetch(&a, ""), "0-2x1");
 	assert_string_equal(share_fetch(&b, ""), "");
+}
+
+static bool is_any_request_waiting(void)
+{
+	for (int i = 0; i < cluster->server->opts.threads; i++)
+		if (atomic_load(&cluster->server->loops[i].waiting) > 0)
+			return true;
+	return false;
+}
+
+/* Sends a fetch, and returns when it waits for records. The first request shows that an earlier wait is over. */
+static void block(struct sharer *member)
+{
+	int64_t deadline = soon();
+
+	json_decref(talk(&run, member->conn, "ApiVersions", 0, "{}"));
+	share_send_fetch(member, INT32_MAX, "");
+	while (!is_any_request_waiting()) {
+		assert_true(kc_now_ms() < deadline);
+		poll(NULL, 0, 1);
+	}
 }
 
 static void locks_and_members_expire_by_the_clock(void **state)
@@ -43,16 +67,16 @@ static void a_waiting_fetch_is_woken(void **state)
 {
 	(void)state;
 	begin();
-	share_send_fetch(&b, INT32_MAX, "");
+	block(&b);
 	assert_int_equal(share_ack(&a, 0, 0, RELEASE), 0);
 	assert_string_equal(share_receive(&b), "0-0x2");
-	share_send_fetch(&b, INT32_MAX, "");
+	block(&b);
 	assert_int_equal(produce(&run, conn, "t", THREE_RECORDS), 3);
 	assert_string_equal(share_receive(&b), "3-5x1");
-	share_send_fetch(&b, INT32_MAX, "");
+	block(&b);
 	reconnect(&conn, 1);
 	assert_string_equal(share_receive(&b), "1-2x2");
-	share_send_fetch(&b, INT32_MAX, "");
+	block(&b);
 	json_decref(talk(&run, conn, "DeleteTopics", 5, "{'topicNames': ['t'], 'timeoutMs': 9000}"));
 	assert_string_equal(share_receive(&b), "UNKNOWN_TOPIC_ID");
 }
@@ -67,7 +91,7 @@ static void a_new_leader_knows_only_ended_deliveries(void **state)
 	assert_int_equal(share_ack(&a, 1, 1, ACCEPT), 0);
 	share_send_fetch(&b, 0, "");
 	assert_string_equal(share_receive(&b), "0-0x2");
-	share_send_fetch(&b, INT32_MAX, "");
+	block(&b);
 	assert_int_equal(fb_move_leader(cluster, kw_str("t"), 0, 2, NULL), 0);
 	response = hear(&run, other, "ShareFetch", 2);
 	assert_int_equal(num_at(response, "responses.0.partitions.0.currentLeader.leaderId"), 2);
@@ -87,7 +111,7 @@ static void a_closed_session_acquires_nothing(void **state)
 
 	(void)state;
 	begin();
-	share_send_fetch(&b, INT32_MAX, "");
+	block(&b);
 	closer = (struct sharer){&run, conn, b.id, b.topic_id, .epoch = -1};
 	assert_string_equal(share_fetch(&closer, ""), "");
 	assert_int_equal(produce(&run, conn, "t", THREE_RECORDS), 3);

@@ -6,6 +6,7 @@
 #define ACCEPT_FIRST "{'firstOffset': 0, 'lastOffset': 0, 'acknowledgeTypes': [1]}"
 #define FAIL_ONCE(api) \
 	"{'match': {'api': '" api "', 'partition': 0, 'times': 1}, 'action': {'error': 'KAFKA_STORAGE_ERROR'}}"
+#define LOSE(api, match) "{'match': {'api': '" api "', " match "}, 'action': {'ackWithoutApply': true}}"
 
 /* The consumed records that the observers of all nodes have counted. */
 static int64_t observed(struct running *r)
@@ -46,10 +47,45 @@ static struct sharer check_hooks(struct running *r)
 	return member;
 }
 
+/* The member holds offset 0, and can release it only if all three acknowledgements were lost. */
+static void check_lost_acknowledgements(struct running *r, struct sharer *member)
+{
+	rule(r, LOSE("ShareAcknowledge", "'times': 1"));
+	assert_int_equal(share_ack(member, 0, 0, ACCEPT), 0);
+	rule(r, LOSE("ShareAcknowledge", "'times': 1, 'partition': 0"));
+	assert_int_equal(share_ack(member, 0, 0, ACCEPT), 0);
+	rule(r, LOSE("ShareFetch", "'times': 2"));
+	assert_string_equal(share_fetch(member, ACCEPT_FIRST), "");
+	assert_int_equal(share_ack(member, 0, 0, RELEASE), 0);
+	assert_string_equal(share_fetch(member, ""), "0-0x3");
+}
+
+static void check_lost_group_changes(struct running *r)
+{
+	static const char reset[] =
+		"{'groupId': 'g', 'topics': [{'topicName': 't', 'partitions': [{'partitionIndex': 7}]}]}";
+
+	rule(r, LOSE("ShareGroupHeartbeat", "'times': 1"));
+	assert_int_equal(ask_num(r, client, "memberEpoch", "ShareGroupHeartbeat", 1,
+				 "{'groupId': 'g', 'memberId': 'a', 'memberEpoch': -1}"),
+			 -1);
+	assert_int_equal(ask_num(r, client, "errorCode", "AlterShareGroupOffsets", 0, reset), KW_ERR_NON_EMPTY_GROUP);
+	rule(r, LOSE("AlterShareGroupOffsets", "'times': 1"));
+	assert_int_equal(
+		ask_num(r, client, "responses.0.partitions.0.partitionIndex", "AlterShareGroupOffsets", 0, reset), 7);
+	rule(r, LOSE("DeleteShareGroupOffsets", "'times': 1"));
+	assert_int_equal(ask_num(r, client, "responses.0.errorCode", "DeleteShareGroupOffsets", 0,
+				 "{'groupId': 'g', 'topics': [{'topicName': 't'}]}"),
+			 0);
+}
+
 static void hooks_work_in_the_proxy(void **state)
 {
+	struct sharer member = check_hooks(&proxy);
+
 	(void)state;
-	check_hooks(&proxy);
+	check_lost_acknowledgements(&proxy, &member);
+	check_lost_group_changes(&proxy);
 }
 
 static void hooks_and_a_reset_work_in_the_broker(void **state)
@@ -60,6 +96,8 @@ static void hooks_and_a_reset_work_in_the_broker(void **state)
 	kc_free(client);
 	client = dial(&upstream, 1);
 	member = check_hooks(&upstream);
+	check_lost_acknowledgements(&upstream, &member);
+	check_lost_group_changes(&upstream);
 	assert_int_equal(produce(&upstream, client, "t", THREE_RECORDS), 3);
 	rule(&upstream, FAIL_ONCE("ShareFetch"));
 	assert_string_equal(share_fetch(&member, ""), "KAFKA_STORAGE_ERROR");
