@@ -119,24 +119,29 @@ int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
 {
 	struct cf_link *link = cf_run_link(run, "group", id, err);
 	bool has_shares = run->target->can[CF_CAN_SHARE_GROUPS].present, is_share;
+	struct kt_err config_err = {0};
 	json_t *response;
 	int code;
 
 	if (!link)
 		return err->code;
 	is_share = has_shares && remove_share_members(link, id);
-	if (!is_share)
+	if (is_share)
+		remove_configs(link, id, &config_err);
+	else
 		remove_members(link, id);
 	cf_link_call(link, KW_API_DeleteGroups, CF_LATEST, json_pack("{s:[s]}", "groupsNames", id), &response, err);
 	code = cf_error_code(cf_at(response, "results[0]"));
-	if (is_share || (has_shares && code == KW_ERR_GROUP_ID_NOT_FOUND))
-		remove_configs(link, id, err);
+	if (has_shares && !is_share && code == KW_ERR_GROUP_ID_NOT_FOUND)
+		remove_configs(link, id, &config_err);
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
 		run->undo_error = run->undo_error ? run->undo_error : code;
 		kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s%s", id, kw_error_name(code),
 			code == KW_ERR_NON_EMPTY_GROUP ? "; run `conformance cleanup` after its members have timed out"
 						       : "");
 	}
+	if (config_err.code)
+		kt_fail(err, config_err.code, "%s", config_err.text);
 	json_decref(response);
 	return err->code;
 }

@@ -18,6 +18,10 @@ static const struct listing {
 	[CF_LEFT_TOPIC] = {KW_API_Metadata, "{\"topics\": null}", "topics.name"},
 };
 
+/* A group can have configs before it exists and after it is deleted. 32 is the resource type of groups. */
+static const struct listing configured_groups = {KW_API_ListConfigResources, "{\"resourceTypes\": [32]}",
+						 "configResources.resourceName"};
+
 const char *cf_leftover_text(json_t *name, char *buf, size_t size)
 {
 	const char *hex = cf_text(name, "hex");
@@ -86,6 +90,9 @@ json_t *cf_leftovers_find(const struct cf_target *target, enum cf_leftover kind,
 		list(&link, &listings[kind], prefix, found, err);
 		return found;
 	}
+	/* Errors are ignored, because this needs an ACL on the cluster that a run does not need. */
+	if (kind == CF_LEFT_GROUP && target->can[CF_CAN_SHARE_GROUPS].present)
+		list(&link, &configured_groups, prefix, found, &(struct kt_err){0});
 	/* Each broker lists only what it coordinates. */
 	json_array_foreach (json_object_get(target->metadata, "brokers"), i, broker)
 		if (cf_node_address(broker, link.host, &link.port, err) == 0)

@@ -125,11 +125,13 @@ hold() {
 end_held() { kill "-$1" "$held"; rules; wait "$held"; } 2>/dev/null
 
 # A killed run without its journal plays the operator who has set a config.
-hold "$(alter 777)"
+hold "$(alter 777)"',{"alter": {"resource": "group:${run}", "set": {"share.auto.offset.reset": "earliest"}},
+	"expect": {"error": "NONE"}}'
 end_held KILL
 rm -r "$XDG_STATE_HOME"
 expect 0 'cleanup without a journal' cleanup
-says '^leftovers with prefix "kassay-": 2 found, all removed$'
+says '^leftovers with prefix "kassay-": 3 found, all removed$'
+says '^group +kassay-'
 
 hold "$(alter 888)"
 end_held HUP
