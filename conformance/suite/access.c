@@ -277,7 +277,7 @@ static void share_join_access(json_t *args, cf_access_fn *visit, void *arg)
 	const char *group = *cf_text(args, "group") ? cf_text(args, "group") : "$run";
 
 	visit(arg, &(struct cf_access){KW_API_ShareGroupHeartbeat, CF_GROUP, group, "Read", true});
-	if (json_object_get(args, "configs") || cf_flag(args, "shortLock"))
+	if (json_object_get(args, "configs") || cf_flag(args, "shortLock") || cf_flag(args, "shortSession"))
 		visit(arg, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_GROUP, group, "AlterConfigs", true});
 }
 

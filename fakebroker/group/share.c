@@ -176,7 +176,8 @@ static bool update_member(const struct fb_group_call *call, struct fb_member *me
 		return false;
 	member->group->epoch += changed;
 	member->session_ms = fb_group_setting(call, request->groupId, "group.share.session.timeout.ms");
-	fb_consumer_touch(member);
+	if (!fb_mutant(FB_M_SHARE_MEMBER_NEVER_EXPIRES))
+		fb_consumer_touch(member);
 	return fb_member_set_client(member, call) &&
 	       (request->rackId.n < 0 || fb_group_set_str(&call->groups->memory, &member->rack, request->rackId));
 }
@@ -206,7 +207,7 @@ int16_t fb_share_heartbeat(struct fb_group_call *call, const struct kw_ShareGrou
 	}
 	response->memberEpoch = member->epoch;
 	response->heartbeatIntervalMs = fb_group_setting(call, group->id, "group.share.heartbeat.interval.ms");
-	if (reassigned || request->subscribedTopicNames.n >= 0)
+	if (reassigned || (request->subscribedTopicNames.n >= 0 && !fb_mutant(FB_M_SHARE_ASSIGNMENT_SENT_ONCE)))
 		response->assignment = export_assignment(member, call->arena);
 	return 0;
 }

@@ -33,7 +33,9 @@ struct cf_share_ledger {
 struct cf_share_group {
 	char id[CF_ID_SIZE];
 	bool committed_only;
-	int delivery_limit, lock_ms; /* 0 while unknown */
+	bool checks_fields; /* only some cases do, so that one wrong field does not hide all other bugs */
+	int delivery_limit, session_ms, configured_lock_ms; /* 0 if unknown */
+	int lock_ms;					    /* as last reported */
 	int64_t heartbeat_at;
 	struct cf_share_ledger *ledgers;
 	struct cf_share_group *next;
@@ -41,6 +43,7 @@ struct cf_share_group {
 
 struct cf_share_session {
 	int leader, epoch;
+	struct cf_link *link; /* of its last request */
 	struct cf_partitions partitions;
 	struct cf_share_session *next;
 };
@@ -49,6 +52,7 @@ struct cf_share_member {
 	struct cf_share_group *group;
 	const char *id;
 	int epoch;
+	int64_t heartbeat_at;
 	struct cf_partitions subscribed, assigned;
 	struct cf_share_session *sessions;
 };
@@ -61,6 +65,10 @@ struct cf_share_member *cf_share_member_of(struct cf_call *call);
 void cf_share_keep_alive(struct cf_call *call, struct cf_share_group *group);
 /* Removes the step's actor from its group, and waits until the others have its partitions. */
 void cf_share_leave(struct cf_call *call);
+/* Waits until the session of a killed member has expired, and the others have its partitions. */
+void cf_share_await_expiry(struct cf_call *call, struct cf_share_group *group);
+/* Ends the step as inconclusive, so that the case is repeated. */
+void cf_share_too_slow(struct cf_call *call, const char *request);
 
 /* ---- share_ledger.c; the member is the step's actor ---- */
 

@@ -26,12 +26,14 @@ const struct cf_arg cf_args_shareFetch[] = {
 
 const struct cf_arg cf_args_shareAck[] = {
 	{"ack", CF_ARG_ANY, true, ACK_HELP},
+	{"inFetch", CF_ARG_BOOL, false, "true: in a ShareFetch that asks for no records"},
 	{0},
 };
 
 const struct cf_arg cf_args_shareClose[] = {
 	{"ack", CF_ARG_ANY, false, "acknowledge in the last request: " ACK_HELP},
 	{"kill", CF_ARG_BOOL, false, "true: only close the connections"},
+	{"expired", CF_ARG_BOOL, false, "true: after kill, wait until the other members have its partitions"},
 	{0},
 };
 
@@ -42,12 +44,14 @@ struct consumer {
 	size_t ntypes;
 	bool renews, closes;
 	json_int_t received;
+	size_t confirmed; /* the number of partitions whose acknowledgements succeeded */
 };
 
 /* One request of a session. */
 struct exchange {
 	struct cf_share_session *session;
 	int api;
+	bool to_former_leader;
 	struct cf_partitions partitions, acknowledged;
 	int64_t sent_at;
 };
@@ -119,6 +123,8 @@ static json_t *fetch_fields(const struct consumer *c, const struct exchange *x)
 	const struct cf_partition *partition;
 	size_t i;
 
+	if (cf_flag(args, "inFetch"))
+		return json_pack("{s:i, s:o}", "maxBytes", 0, "forgottenTopicsData", forgotten);
 	cf_partitions_foreach (x->session->partitions, i, partition)
 		if (!cf_partitions_have(x->partitions, partition))
 			add_partition(forgotten, partition, json_integer(partition->index));
@@ -157,7 +163,7 @@ static void take_result(struct consumer *c, const struct exchange *x, const stru
 			json_t *result)
 {
 	struct cf_share_ledger *ledger = cf_share_ledger_of(&c->call, partition);
-	int error = cf_error_code(result);
+	int error = cf_error_code(result), ack_error = (int)cf_integer(result, "acknowledgeErrorCode", error);
 
 	if (!ledger)
 		return;
@@ -166,19 +172,78 @@ static void take_result(struct consumer *c, const struct exchange *x, const stru
 			cf_call_wrong_value(&c->call, "responses",
 					    "the response has no result for the acknowledgements of partition %s",
 					    partition->label);
-		cf_share_acknowledged(&c->call, ledger, (int)cf_integer(result, "acknowledgeErrorCode", error),
-				      x->sent_at);
+		cf_share_acknowledged(&c->call, ledger, ack_error, x->sent_at);
+		c->confirmed += !ack_error;
 	}
-	if (x->api != KW_API_ShareFetch || !result || cf_is_transient(error))
+	if (x->api != KW_API_ShareFetch || !result || cf_is_transient(error) || error == KW_ERR_FENCED_LEADER_EPOCH)
 		return;
 	cf_call_reject(&c->call, error);
 	c->received += cf_share_deliver(&c->call, ledger, result, x->sent_at);
 }
 
+static bool has_acquired(json_t *response)
+{
+	json_t *ranges = cf_collect(response, "responses.partitions.acquiredRecords");
+	bool any = json_array_size(ranges) > 0;
+
+	json_decref(ranges);
+	return any;
+}
+
+/* Applications time their renewals by this field. They see it only when a lock starts, and keep the earlier value if a
+ * renewal returns none. */
+static void take_lock_duration(struct consumer *c, json_t *response)
+{
+	static const char field[] = "acquisitionLockTimeoutMs";
+	struct cf_share_group *group = c->member->group;
+	int ms = (int)cf_integer(response, field, 0);
+
+	if (ms > 0)
+		group->lock_ms = ms;
+	if (!group->checks_fields || !(c->renews ? ms > 0 : has_acquired(response)))
+		return;
+	if (ms <= 0)
+		cf_call_wrong_value(&c->call, field, "records were acquired, but %s is %d", field, ms);
+	else if (group->configured_lock_ms > 0 && ms != group->configured_lock_ms)
+		cf_call_wrong_value(&c->call, field, "%s is %d, but the configured lock duration is %d ms", field, ms,
+				    group->configured_lock_ms);
+}
+
+static void check_only_session_partitions(struct cf_call *call, const struct exchange *x, json_t *response)
+{
+	json_t *topic, *result;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(response, "responses"), i, topic) {
+		json_array_foreach (json_object_get(topic, "partitions"), k, result) {
+			const struct cf_partition *partition = cf_partition_of(
+				call->run, NULL, cf_text(topic, "topicId"), cf_integer(result, "partitionIndex", -1));
+
+			if (cf_at(result, "acquiredRecords[0]") && !cf_partitions_have(x->partitions, partition))
+				cf_call_violation(
+					call, CF_KIND_UNREADABLE,
+					"records of partition %s were acquired, but it is not in the share session",
+					partition->label);
+		}
+	}
+}
+
+/* A client with an older ShareFetch also has the older ShareAcknowledge. */
+static struct cf_versions versions_of(const struct consumer *c, int api)
+{
+	const struct cf_instance *instance = c->call.run->instance;
+	struct cf_versions versions = cf_step_versions(c->call.run, api, NULL);
+
+	if (instance && instance->version >= 0 && instance->cas->api == KW_API_ShareFetch)
+		versions.preferred = instance->version;
+	if (cf_flag(c->call.args, "strict") || c->renews)
+		versions.min = FIRST_WITH_RENEW;
+	return versions;
+}
+
 static void run_exchange(struct consumer *c, struct exchange x)
 {
 	struct cf_call *call = &c->call;
-	struct cf_versions versions = cf_step_versions(call->run, x.api, NULL);
 	struct cf_request request = {.port = {.api = x.api}};
 	json_t *body = request_body(c, &x), *response;
 	const struct cf_partition *partition;
@@ -187,24 +252,24 @@ static void run_exchange(struct consumer *c, struct exchange x)
 
 	if (x.api == KW_API_ShareFetch)
 		json_object_update_new(body, fetch_fields(c, &x));
-	if (cf_flag(call->args, "strict") || c->renews)
-		versions.min = FIRST_WITH_RENEW;
-	if (cf_call_ok(call))
-		request.link = cf_run_route(call->run, call->actor->name, cf_leader_of(x.partitions.v[0]), call->err);
+	if (cf_call_ok(call) && !x.to_former_leader)
+		x.session->link =
+			cf_run_route(call->run, call->actor->name, cf_leader_of(x.partitions.v[0]), call->err);
+	request.link = x.session->link;
 	x.sent_at = kc_now_ms();
-	cf_call_send(call, &request, versions, body);
+	cf_call_send(call, &request, versions_of(c, x.api), body);
 	response = cf_call_receive(call, &request);
 	check_session(call, cf_error_code(response));
 	if (!cf_call_ok(call))
 		return;
 	x.session->epoch++;
 	x.session->partitions = x.partitions;
-	if (cf_integer(response, "acquisitionLockTimeoutMs", 0) > 0)
-		c->member->group->lock_ms = (int)cf_integer(response, "acquisitionLockTimeoutMs", 0);
+	take_lock_duration(c, response);
+	check_only_session_partitions(call, &x, response);
 	cf_partitions_foreach (x.partitions, i, partition)
 		take_result(c, &x, partition, find_result(response, partition));
-	if (c->received > before && c->member->group->lock_ms == 0)
-		cf_call_wrong_value(call, "acquisitionLockTimeoutMs", "records were acquired without a lock duration");
+	if (cf_flag(call->args, "inFetch") && c->received > before)
+		cf_call_wrong_value(call, "acquiredRecords", "a ShareFetch with maxRecords 0 acquired records");
 	if (cf_flag(call->args, "strict") && c->received - before > cf_integer(call->args, "maxRecords", MAX_RECORDS))
 		cf_call_wrong_value(call, "acquiredRecords",
 				    "a ShareFetch in the mode record_limit acquired %lld records, more than maxRecords",
@@ -349,6 +414,34 @@ static void await_starts(struct consumer *c)
 	}
 }
 
+/* The Java client ignores Metadata for a partition in a session. It stays with a broker until it gets one of these. */
+static bool ends_leadership(int error)
+{
+	return error == KW_ERR_NOT_LEADER_OR_FOLLOWER || error == KW_ERR_FENCED_LEADER_EPOCH ||
+	       error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
+}
+
+static void leave_former_leader(struct consumer *c, struct cf_share_session *session)
+{
+	const struct exchange x = {.session = session,
+				   .api = KW_API_ShareFetch,
+				   .to_former_leader = true,
+				   .partitions = session->partitions};
+	struct cf_call *call = &c->call;
+	int64_t deadline = cf_call_deadline(call);
+
+	while (cf_call_ok(call)) {
+		cf_share_keep_alive(call, c->member->group);
+		run_exchange(c, x);
+		if (!find_due(c) || ends_leadership(cf_first_error(call->out->body)))
+			return;
+		if (!cf_retry_until(deadline))
+			cf_call_violation(call, CF_KIND_CONSUMER_STALLS,
+					  "the former leader of partition %s returns neither records nor a redirect",
+					  x.partitions.v[0]->label);
+	}
+}
+
 /* The last round must be empty, so that a wrong redelivery has the chance to show. */
 static void fetch(struct consumer *c)
 {
@@ -363,6 +456,9 @@ static void fetch(struct consumer *c)
 		kt_fail(call->err, KT_EUSAGE, "only shareAck can renew locks");
 	if (cf_flag(call->args, "starting"))
 		await_starts(c);
+	for (struct cf_share_session *session = c->member->sessions; session; session = session->next)
+		if (session->partitions.n == 1 && session->partitions.v[0]->leader != session->leader)
+			leave_former_leader(c, session);
 	while (cf_call_ok(call) && c->received < wanted) {
 		json_int_t before = c->received;
 		const struct cf_share_ledger *due;
@@ -387,11 +483,14 @@ static void fetch(struct consumer *c)
 /* A session whose partitions have moved to another leader is left to end with its connection. */
 static void acknowledge(struct consumer *c)
 {
+	int api = cf_flag(c->call.args, "inFetch") ? KW_API_ShareFetch : KW_API_ShareAcknowledge;
+
 	for (struct cf_share_session *session = c->member->sessions; session; session = session->next)
 		if (session->partitions.n > 0 && session->partitions.v[0]->leader == session->leader)
-			run_exchange(c, (struct exchange){.session = session,
-							  .api = KW_API_ShareAcknowledge,
-							  .partitions = session->partitions});
+			run_exchange(c, (struct exchange){
+						.session = session, .api = api, .partitions = session->partitions});
+	if (c->renews && c->confirmed == 0 && cf_call_ok(&c->call))
+		cf_share_too_slow(&c->call, "the renewal of its locks");
 }
 
 static void close_consumer(struct consumer *c)
@@ -407,6 +506,8 @@ static void close_consumer(struct consumer *c)
 		cf_share_leave(call);
 	call->actor->share = NULL;
 	cf_run_disconnect(call->run, call->actor->name);
+	if (cf_flag(call->args, "expired"))
+		cf_share_await_expiry(call, c->member->group);
 }
 
 static int act(void (*action)(struct consumer *c), struct cf_run *run, json_t *args, struct cf_outcome *out,

@@ -5,7 +5,9 @@
 #include "conformance/run/actors/share.h"
 #include "conformance/run/consumed.h"
 
-enum { MAX_OFFSET = 1000000, TIMER_SLACK_MS = 200, LOWEST_LIMIT = 2 };
+enum { MAX_OFFSET = 1000000, TIMER_SLACK_MS = 200 };
+/* The range of delivery count limits that Kafka can be given. */
+enum { LOWEST_LIMIT = 2, HIGHEST_LIMIT = 25 };
 
 void *cf_share_alloc(struct cf_call *call, size_t size)
 {
@@ -93,6 +95,11 @@ static void check_state(struct cf_call *call, const struct cf_share_ledger *ledg
 		cf_call_wrong_value(call, "deliveryCount",
 				    "offset %lld of partition %s was delivered %d times, but the limit is %d", offset,
 				    label, count, limit);
+	else if (limit == 0 && count > HIGHEST_LIMIT)
+		cf_call_wrong_value(
+			call, "deliveryCount",
+			"offset %lld of partition %s was delivered %d times, so the broker seems to have no limit",
+			offset, label, count);
 	else if (offset < ledger->floor)
 		cf_call_wrong_value(call, "acquiredRecords",
 				    "offset %lld of partition %s was delivered, but the group starts at offset %lld",

@@ -1,4 +1,5 @@
 /* shareJoin: an actor joins a share group, and all members send heartbeats until they cover their partitions. */
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -9,14 +10,28 @@
 
 #define LOCK_CONFIG "share.record.lock.duration.ms"
 #define LIMIT_CONFIG "share.delivery.count.limit"
+#define INTERVAL_CONFIG "share.heartbeat.interval.ms"
+#define SESSION_CONFIG "share.session.timeout.ms"
 
-enum { HEARTBEAT_MS = 1000, LEAVE_EPOCH = -1, SHORTEST_LOCK_MS = 2000, KAFKA_MIN_LOCK_MS = 15000 };
+enum { HEARTBEAT_MS = 1000, EXPIRY_POLL_MS = 200, JOIN_EPOCH = 0, LEAVE_EPOCH = -1, SHORTEST_LOCK_MS = 2000 };
+/* The defaults of Kafka's configs, and the lowest lock duration that it can be given. */
+enum {
+	KAFKA_MIN_LOCK_MS = 15000,
+	KAFKA_HEARTBEAT_MS = 5000,
+	KAFKA_MIN_SESSION_MS = 45000,
+	KAFKA_MAX_SESSION_MS = 60000,
+	LOWEST_LOCK_MS = 1000
+};
 
 const struct cf_arg cf_args_shareJoin[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names; a member changes its subscription"},
 	{"group", CF_ARG_STR, false, "group id (default: $run)"},
 	{"configs", CF_ARG_OBJECT, false, "group configs to set first; the case is unsupported if they are rejected"},
 	{"shortLock", CF_ARG_BOOL, false, "true: also set the shortest lock duration that the broker allows"},
+	{"shortSession", CF_ARG_BOOL, false, "true: also set the shortest session timeout that the broker allows"},
+	{"checkFields", CF_ARG_BOOL, false, "true: from now on, check epochs and durations in the group's responses"},
+	{"rejoin", CF_ARG_BOOL, false, "true: forget the epoch and the assignment, as a fenced member does"},
+	{"lossy", CF_ARG_BOOL, false, "true: lose the first response that has another assignment"},
 	{"start", CF_ARG_INT, false, "the offset at which the group must start, or start again, in each partition"},
 	{0},
 };
@@ -28,6 +43,12 @@ struct cf_share_member *cf_share_member_of(struct cf_call *call)
 	return call->actor->share;
 }
 
+void cf_share_too_slow(struct cf_call *call, const char *request)
+{
+	kt_fail(call->err, KT_ETIMEOUT, "the test client itself may have sent %s too late", request);
+	call->run->obstacles.too_slow = true;
+}
+
 /* ---- configs ---- */
 
 static int number(json_t *configs, const char *name, int fallback)
@@ -35,24 +56,49 @@ static int number(json_t *configs, const char *name, int fallback)
 	return *cf_text(configs, name) ? (int)strtol(cf_text(configs, name), NULL, 10) : fallback;
 }
 
-static bool shows_config(struct cf_call *call, struct cf_destination to, const char *name, json_t *value)
+/* False also if the broker does not describe the config. */
+static bool shows_other_value(struct cf_call *call, struct cf_destination to, const char *name, json_t *value)
 {
 	json_t *response =
 		cf_call_ask(call, to, KW_API_DescribeConfigs, CF_ANY_VERSION,
 			    json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", CF_CONFIG_GROUP,
 				      "resourceName", call->actor->share->group->id, "configurationKeys", name));
 	json_t *values = cf_collect(response, "results.configs.value");
-	bool shows = cf_contains(values, value);
+	bool shows = json_array_size(values) > 0 && !cf_contains(values, value);
 
 	json_decref(values);
 	return shows;
 }
 
-/* The leaders apply these configs, so each of them must have seen the change. */
+static struct cf_destination coordinator_of(const struct cf_share_member *member)
+{
+	return (struct cf_destination){.role = CF_TO_GROUP, .name = member->group->id};
+}
+
+/* A copy of the call for requests whose failure does not end the step. */
+static struct cf_call optional_call(const struct cf_call *call, struct kt_err *ignored)
+{
+	struct cf_call copy = *call;
+
+	*ignored = *call->err;
+	copy.err = ignored;
+	return copy;
+}
+
+static void await_config(const struct cf_call *call, struct cf_destination to, const char *name, json_t *value)
+{
+	struct kt_err ignored;
+	struct cf_call optional = optional_call(call, &ignored);
+	int64_t deadline = cf_call_deadline(call);
+
+	while (shows_other_value(&optional, to, name, value) && cf_retry_until(deadline))
+		continue;
+}
+
+/* The coordinator and the leaders apply these configs, so each of them must have seen the change. */
 static void set_config(struct cf_call *call, const char *name, json_t *value)
 {
 	const struct cf_share_member *member = call->actor->share;
-	int64_t deadline = cf_call_deadline(call);
 	const struct cf_partition *partition;
 	size_t i;
 
@@ -64,10 +110,39 @@ static void set_config(struct cf_call *call, const char *name, json_t *value)
 	if (call->error && !cf_is_denial(call->error))
 		kt_fail(call->err, KT_EABSENT, "the broker does not accept the group config %s: %s", name,
 			call->message);
-	cf_partitions_foreach (member->subscribed, i, partition)
-		while (call->run->target->brokers > 1 && !shows_config(call, cf_leader_of(partition), name, value) &&
-		       cf_call_ok(call) && cf_retry_until(deadline))
-			continue;
+	await_config(call, coordinator_of(member), name, value);
+	if (call->run->target->brokers > 1)
+		cf_partitions_foreach (member->subscribed, i, partition)
+			await_config(call, cf_leader_of(partition), name, value);
+}
+
+static void set_duration(struct cf_call *call, const char *name, int ms)
+{
+	json_t *value = json_sprintf("%d", ms);
+
+	set_config(call, name, value);
+	json_decref(value);
+}
+
+/* A Kafka broker describes a new config before it applies it, and a group that starts meanwhile keeps the wrong start
+ * offset. But it handles changes in order, so once it describes a later, harmless one, it has applied the others. */
+static void flush_configs(const struct cf_call *call)
+{
+	int interval = number(call->run->target->settings, "group." INTERVAL_CONFIG, KAFKA_HEARTBEAT_MS);
+	struct kt_err ignored;
+	struct cf_call optional = optional_call(call, &ignored);
+
+	set_duration(&optional, INTERVAL_CONFIG, MIN(interval, KAFKA_MAX_SESSION_MS) + 1);
+}
+
+static void shorten_session(struct cf_call *call, struct cf_share_group *group)
+{
+	json_t *settings = call->run->target->settings;
+	int shortest = number(settings, "group.share.min.session.timeout.ms", KAFKA_MIN_SESSION_MS);
+	int interval = number(settings, "group." INTERVAL_CONFIG, KAFKA_HEARTBEAT_MS);
+
+	group->session_ms = MAX(shortest, MIN(interval, KAFKA_MAX_SESSION_MS) + HEARTBEAT_MS);
+	set_duration(call, SESSION_CONFIG, group->session_ms);
 }
 
 static void configure(struct cf_call *call, struct cf_share_group *group)
@@ -80,10 +155,14 @@ static void configure(struct cf_call *call, struct cf_share_group *group)
 	json_object_foreach (configs, name, value)
 		set_config(call, name, value);
 	if (cf_flag(call->args, "shortLock")) {
-		value = json_sprintf("%d", MAX(shortest, SHORTEST_LOCK_MS));
-		set_config(call, LOCK_CONFIG, value);
-		json_decref(value);
+		group->configured_lock_ms = MAX(shortest, SHORTEST_LOCK_MS);
+		set_duration(call, LOCK_CONFIG, group->configured_lock_ms);
 	}
+	if (cf_flag(call->args, "shortSession"))
+		shorten_session(call, group);
+	if (configs || cf_flag(call->args, "shortLock") || cf_flag(call->args, "shortSession"))
+		flush_configs(call);
+	group->checks_fields |= cf_flag(call->args, "checkFields");
 	group->committed_only |= strcmp(cf_text(configs, "share.isolation.level"), "read_committed") == 0;
 	group->delivery_limit = number(configs, LIMIT_CONFIG, group->delivery_limit);
 }
@@ -95,19 +174,72 @@ static bool is_in(const struct cf_actor *actor, const struct cf_share_group *gro
 	return actor->share && actor->share->group == group;
 }
 
+/* Clients ignore memberId. The Java client's close() waits for a negative epoch. */
+static void check_heartbeat(struct cf_call *call, const struct cf_share_member *member, json_t *response)
+{
+	json_int_t epoch = cf_integer(response, "memberEpoch", 0),
+		   interval = cf_integer(response, "heartbeatIntervalMs", 0);
+	int session_ms = member->group->session_ms;
+	bool leaves = member->epoch == LEAVE_EPOCH;
+
+	if (!leaves && epoch < 0)
+		cf_call_violation(call, CF_KIND_GROUP_STALLS,
+				  "the member epoch is %lld, so the Java client ignores the assignment", epoch);
+	else if (leaves ? epoch >= 0 : epoch < MAX(member->epoch, 1))
+		cf_call_wrong_value(call, "memberEpoch", "a heartbeat with the member epoch %d got the epoch %lld",
+				    member->epoch, epoch);
+	if (leaves)
+		return;
+	if (interval <= 0)
+		cf_call_wrong_value(call, "heartbeatIntervalMs",
+				    "heartbeatIntervalMs is %lld, so clients send heartbeats without a pause",
+				    interval);
+	else if (session_ms > 0 && interval >= session_ms)
+		cf_call_violation(call, CF_KIND_EXPELLED,
+				  "heartbeatIntervalMs is %lld, but a member's session expires after %d ms", interval,
+				  session_ms);
+	else if (session_ms == 0 && interval > KAFKA_MAX_SESSION_MS && !call->run->target->settings_denied)
+		cf_call_wrong_value(call, "heartbeatIntervalMs",
+				    "heartbeatIntervalMs is %lld, so members wait that long for a new assignment",
+				    interval);
+}
+
+/* Members send no heartbeats during the steps of other actors, and an operator may allow only small groups. */
+static void excuse_rejection(struct cf_call *call, const struct cf_share_member *member)
+{
+	const struct cf_history *history = call->run->history;
+	int max_size = number(call->run->target->settings, "group.share.max.size", 1), size = 0;
+	int session_ms = member->group->session_ms > 0 ? member->group->session_ms : KAFKA_MIN_SESSION_MS;
+
+	for (size_t i = 0; i < history->nactors; i++)
+		size += is_in(&history->actors[i], member->group);
+	if (call->error == KW_ERR_GROUP_MAX_SIZE_REACHED && size > max_size)
+		kt_fail(call->err, KT_EABSENT, "the case needs more members than group.share.max.size allows");
+	else if (call->error == KW_ERR_UNKNOWN_MEMBER_ID && member->epoch != JOIN_EPOCH &&
+		 kc_now_ms() >= member->heartbeat_at + session_ms)
+		cf_share_too_slow(call, "a heartbeat");
+}
+
 /* topics is taken, and NULL if the subscription is unchanged. */
 static void heartbeat(struct cf_call *call, struct cf_actor *actor, json_t *topics)
 {
 	struct cf_share_member *member = actor->share;
 	struct cf_actor *caller = call->actor;
+	int64_t sent_at = kc_now_ms();
 	json_t *response, *assignment;
 
 	call->actor = actor;
-	response = cf_call_ask(call, (struct cf_destination){.role = CF_TO_GROUP, .name = member->group->id},
-			       KW_API_ShareGroupHeartbeat, CF_ANY_VERSION,
+	response = cf_call_ask(call, coordinator_of(member), KW_API_ShareGroupHeartbeat, CF_ANY_VERSION,
 			       json_pack("{s:s, s:s, s:i, s:o*}", "groupId", member->group->id, "memberId", member->id,
 					 "memberEpoch", member->epoch, "subscribedTopicNames", topics));
 	call->actor = caller;
+	if (!response) {
+		excuse_rejection(call, member);
+		return;
+	}
+	if (member->group->checks_fields)
+		check_heartbeat(call, member, response);
+	member->heartbeat_at = sent_at;
 	member->epoch = (int)cf_integer(response, "memberEpoch", member->epoch);
 	assignment = cf_at(response, "assignment.topicPartitions");
 	if (assignment)
@@ -118,16 +250,10 @@ static void heartbeat_all(struct cf_call *call, struct cf_share_group *group)
 {
 	struct cf_history *history = call->run->history;
 
-	for (size_t i = 0; i < history->nactors; i++)
+	for (size_t i = 0; i < history->nactors && cf_call_ok(call); i++)
 		if (is_in(&history->actors[i], group))
 			heartbeat(call, &history->actors[i], NULL);
 	group->heartbeat_at = kc_now_ms();
-}
-
-void cf_share_keep_alive(struct cf_call *call, struct cf_share_group *group)
-{
-	if (kc_now_ms() >= group->heartbeat_at + HEARTBEAT_MS)
-		heartbeat_all(call, group);
 }
 
 static bool is_covered(const struct cf_history *history, const struct cf_share_group *group,
@@ -157,10 +283,10 @@ static const char *find_problem(const struct cf_history *history, const struct c
 	return NULL;
 }
 
-static void settle(struct cf_call *call, struct cf_share_group *group)
+static void settle(struct cf_call *call, struct cf_share_group *group, int extra_ms)
 {
 	const struct cf_history *history = call->run->history;
-	int64_t deadline = cf_call_deadline(call);
+	int64_t deadline = cf_call_deadline(call) + extra_ms;
 	const char *problem, *name = "";
 
 	do {
@@ -171,10 +297,24 @@ static void settle(struct cf_call *call, struct cf_share_group *group)
 			if (is_in(&history->actors[i], group))
 				problem = find_problem(history, history->actors[i].share);
 		}
+		if (problem && extra_ms > 0)
+			poll(NULL, 0, EXPIRY_POLL_MS);
 	} while (problem && cf_call_ok(call) && cf_retry_until(deadline));
 	if (problem)
 		cf_call_violation(call, CF_KIND_GROUP_STALLS, "the share group does not settle: member %s %s", name,
 				  problem);
+}
+
+/* A member that lost its partitions would fetch nothing, and so pass every check. */
+void cf_share_keep_alive(struct cf_call *call, struct cf_share_group *group)
+{
+	if (kc_now_ms() >= group->heartbeat_at + HEARTBEAT_MS)
+		settle(call, group, 0);
+}
+
+void cf_share_await_expiry(struct cf_call *call, struct cf_share_group *group)
+{
+	settle(call, group, group->session_ms);
 }
 
 void cf_share_leave(struct cf_call *call)
@@ -184,10 +324,19 @@ void cf_share_leave(struct cf_call *call)
 	call->actor->share->epoch = LEAVE_EPOCH;
 	heartbeat(call, call->actor, NULL);
 	call->actor->share = NULL;
-	settle(call, group);
+	settle(call, group, 0);
 }
 
 /* ---- joining ---- */
+
+/* The settings are those of one broker, and each leader has its own lock duration. */
+static void read_defaults(const struct cf_target *target, struct cf_share_group *group)
+{
+	group->delivery_limit = number(target->settings, "group." LIMIT_CONFIG, 0);
+	group->session_ms = number(target->settings, "group." SESSION_CONFIG, 0);
+	group->configured_lock_ms = target->brokers == 1 ? number(target->settings, "group." LOCK_CONFIG, 0) : 0;
+	group->lock_ms = LOWEST_LOCK_MS;
+}
 
 static struct cf_share_group *find_group(struct cf_call *call)
 {
@@ -201,7 +350,7 @@ static struct cf_share_group *find_group(struct cf_call *call)
 	*at = cf_share_alloc(call, sizeof **at);
 	if (*at) {
 		snprintf((*at)->id, sizeof(*at)->id, "%s", id);
-		(*at)->delivery_limit = number(call->run->target->settings, "group." LIMIT_CONFIG, 0);
+		read_defaults(call->run->target, *at);
 	}
 	return *at;
 }
@@ -233,6 +382,39 @@ static void restart_ledgers(struct cf_call *call, json_int_t start)
 	}
 }
 
+static void subscribe(struct cf_call *call)
+{
+	heartbeat(call, call->actor, cf_collect(call->args, "topic"));
+}
+
+static void rejoin(struct cf_call *call, struct cf_share_member *member)
+{
+	member->epoch = JOIN_EPOCH;
+	member->assigned = CF_NO_PARTITIONS;
+	subscribe(call);
+}
+
+/* After a lost response, a client sends all fields again with its old epoch, and rejoins if that is fenced. */
+static void subscribe_with_loss(struct cf_call *call, struct cf_share_member *member)
+{
+	int64_t deadline = cf_call_deadline(call);
+	struct cf_share_member before;
+
+	do {
+		before = *member;
+		subscribe(call);
+	} while (cf_call_ok(call) && cf_partitions_equal(member->assigned, before.assigned) &&
+		 cf_retry_until(deadline));
+	if (!cf_call_ok(call))
+		return;
+	*member = before;
+	subscribe(call);
+	if (call->error == KW_ERR_FENCED_MEMBER_EPOCH) {
+		call->error = KW_ERR_NONE;
+		rejoin(call, member);
+	}
+}
+
 int cf_verb_share_join(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_share_member *member;
@@ -248,7 +430,12 @@ int cf_verb_share_join(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	if (json_object_get(args, "start"))
 		restart_ledgers(&call, cf_integer(args, "start", 0));
 	configure(&call, member->group);
-	heartbeat(&call, call.actor, cf_collect(args, "topic"));
-	settle(&call, member->group);
+	if (cf_flag(args, "rejoin"))
+		rejoin(&call, member);
+	else if (cf_flag(args, "lossy"))
+		subscribe_with_loss(&call, member);
+	else
+		subscribe(&call);
+	settle(&call, member->group, 0);
 	return cf_call_end(&call, json_pack("{s:s, s:i}", "memberId", member->id, "memberEpoch", member->epoch));
 }
