@@ -2,9 +2,9 @@
 
 #include "fakebroker/access/check.h"
 #include "fakebroker/access/response.h"
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/results.h"
 #include "lib/wire/fields.h"
-#include "fakebroker/base/mutants.h"
 
 static bool is_denied(struct fb_request *req, const struct fb_target *target, const void *need)
 {
@@ -64,8 +64,7 @@ static bool decide(struct fb_request *req)
 
 	if (!access)
 		return false;
-	access->client = fb_client_of(kw_str(req->session->user ? req->session->user : FB_ANONYMOUS),
-				      kw_str(fb_conn_address(req->conn)));
+	access->client = fb_client_of(kw_str(req->session->principal.data), kw_str(fb_conn_address(req->conn)));
 	req->access = access;
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	for (const struct fb_need *need = fb_needs_of(req->api->key); need->kind != FB_NEED_END && req->body; need++) {

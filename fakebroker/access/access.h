@@ -1,7 +1,11 @@
 /* Authorization of requests, by the table in needs.c.
  *
  * Denied targets are removed from the request before its handler runs, and get their results afterwards, as with a
- * rule's "error". A denial therefore has no effect, and cannot depend on whether the resource exists. */
+ * rule's "error". A denial therefore has no effect, and cannot depend on whether the resource exists.
+ *
+ * Fetch, Metadata and DescribeTopicPartitions find topics that the request does not name, and AddPartitionsToTxn fails
+ * as a whole, so these handlers apply their row themselves. group/subscription.c matches regular expressions outside
+ * any request, and asks the authorizer directly. */
 #ifndef KASSAY_FAKEBROKER_ACCESS_ACCESS_H
 #define KASSAY_FAKEBROKER_ACCESS_ACCESS_H
 

@@ -1,9 +1,9 @@
 #include "fakebroker/access/check.h"
 
 #include "fakebroker/access/access.h"
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/config/parse.h"
-#include "fakebroker/base/mutants.h"
 
 #define BIT(operation) (1 << KW_ACL_##operation)
 

@@ -11,10 +11,10 @@ enum { FB_MAX_NEEDS = 3 };
 enum fb_need_kind {
 	FB_NEED_END,
 	FB_NEED_NOTHING,
-	FB_NEED_NAMED,	    /* those of the request's targets; a denied target fails, and the handler never sees it */
-	FB_NEED_SUBSCRIBED, /* all subscribed topics, or the request fails */
-	FB_NEED_SOME,	    /* any one, or the request fails with the cluster's error code */
-	FB_NEED_RESOLVED,   /* topics that only the handler knows, as those of a session: it calls fb_topic_denied() */
+	FB_NEED_NAMED,	      /* those of the request's targets; a denied target fails, and the handler never sees it */
+	FB_NEED_SUBSCRIBED,   /* all subscribed topics, or the request fails */
+	FB_NEED_SOME,	      /* any one, or the request fails with the cluster's error code */
+	FB_NEED_RESOLVED,     /* topics that the handler checks with fb_topic_denied(); see access.h */
 	FB_NEED_AUTO_CREATED, /* topics that the handler would create: it calls fb_creation_denied() */
 	FB_NEED_LISTED,	      /* those in the response's lists, from which the denied ones are removed */
 	FB_NEED_ASSIGNED,     /* all topics that are assigned in a described group, or that group fails */

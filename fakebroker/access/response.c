@@ -1,10 +1,10 @@
 #include "fakebroker/access/response.h"
 
 #include "fakebroker/access/check.h"
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/results.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/fields.h"
-#include "fakebroker/base/mutants.h"
 
 static const struct resource {
 	unsigned roles;

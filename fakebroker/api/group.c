@@ -15,7 +15,7 @@ struct fb_group_call fb_group_call_of(struct fb_request *req)
 		.node = req->node->id,
 		.version = req->version,
 		.client_id = req->header->clientId.n > 0 ? req->header->clientId : kw_str(""),
-		.principal = kw_str(req->session->user ? req->session->user : FB_ANONYMOUS),
+		.principal = kw_str(req->session->principal.data),
 		.address = fb_conn_address(req->conn),
 	};
 }

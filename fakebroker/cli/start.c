@@ -6,7 +6,7 @@
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/upstream.h"
 #include "fakebroker/cli/load.h"
-#include "fakebroker/cluster/acls.h"
+#include "fakebroker/cli/authorizer.h"
 #include "fakebroker/cluster/advertised.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cli/configure.h"
@@ -324,7 +324,7 @@ int fb_bring_up(struct fb_broker_process *process, struct kt_err *err)
 	fb_memory_configure(cluster);
 	if (fb_add_scram_users(cluster, settings, err) < 0 || keep_refused(cluster, err) < 0)
 		return err->code;
-	if (fb_authorizer_attach(cluster, err) < 0 || fb_groups_attach(cluster, err) < 0 ||
+	if (fb_read_authorizer(process, err) < 0 || fb_groups_attach(cluster, err) < 0 ||
 	    fb_cluster_format(cluster, err) < 0)
 		return err->code;
 	if (!cluster->proxy && fb_cluster_join(cluster, err) < 0) {

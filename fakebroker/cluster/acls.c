@@ -23,6 +23,17 @@ static struct kw_str setting(const struct fb_cluster *cluster, const char *name)
 	return kw_str("");
 }
 
+static void warn_unless_default(const struct fb_cluster *cluster, const char *name, const char *usual)
+{
+	struct kw_str value = setting(cluster, name);
+
+	if (value.n > 0 && !kw_str_is(value, usual))
+		fb_log_line(KASSAY_WARN,
+			    "%s is ignored, so ACLs and " FB_SUPER_USERS " must use a client's SASL user name or its "
+			    "certificate's whole subject",
+			    name);
+}
+
 int fb_authorizer_attach(struct fb_cluster *cluster, struct kt_err *err)
 {
 	struct kw_str class = setting(cluster, FB_AUTHORIZER_CLASS), users = setting(cluster, FB_SUPER_USERS);
@@ -37,6 +48,9 @@ int fb_authorizer_attach(struct fb_cluster *cluster, struct kt_err *err)
 					   : "it emulates only " FB_STANDARD_AUTHORIZER);
 		return 0;
 	}
+	warn_unless_default(cluster, "ssl.principal.mapping.rules", "DEFAULT");
+	warn_unless_default(cluster, "principal.builder.class",
+			    "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder");
 	cluster->authorizer = calloc(1, sizeof *cluster->authorizer + (size_t)users.n + 1);
 	if (!cluster->authorizer)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
@@ -157,7 +171,7 @@ int16_t fb_acls_add(struct fb_cluster *cluster, const struct fb_acl *acl, struct
 	memmove(authorizer->acls + at + 1, authorizer->acls + at, (authorizer->nacls - at) * sizeof(struct fb_acl *));
 	authorizer->acls[at] = copy;
 	authorizer->nacls++;
-	cluster->topics_version++;
+	cluster->topics_version++; /* groups match their regular expressions again */
 	fb_write_acl(cluster, copy);
 	return 0;
 }
@@ -177,6 +191,7 @@ void fb_acls_remove(struct fb_cluster *cluster, const struct fb_acl *filter)
 			authorizer->acls[kept++] = acl;
 		}
 	}
+	if (kept < authorizer->nacls)
+		cluster->topics_version++;
 	authorizer->nacls = kept;
-	cluster->topics_version++;
 }

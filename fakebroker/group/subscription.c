@@ -1,6 +1,6 @@
-#include "fakebroker/auth/authorizer.h"
 #include "fakebroker/group/subscription.h"
 
+#include "fakebroker/auth/authorizer.h"
 #include "lib/text/regex.h"
 
 enum { VERSION_BYTES = 2 };

@@ -56,6 +56,22 @@ static void every_api_has_a_row(void **state)
 	assert_int_equal(fb_needs_of(KW_API_Vote)->kind, FB_NEED_END);
 }
 
+/* Otherwise fb_need_met() would find no name, and allow the request. Config resources have no role. */
+static void requests_name_the_resources_of_their_rows(void **state)
+{
+	static const unsigned roles[] = {[KW_ACL_TOPIC] = FB_ROLE_TOPIC | FB_ROLE_TOPIC_ID,
+					 [KW_ACL_GROUP] = FB_ROLE_GROUP,
+					 [KW_ACL_TRANSACTIONAL_ID] = FB_ROLE_TRANSACTION};
+	const struct fb_api *api;
+
+	(void)state;
+	for (size_t i = 0; (api = fb_api_at(i)); i++)
+		for (const struct fb_need *need = fb_needs_of(api->key); need->kind != FB_NEED_END; need++)
+			if (need->kind == FB_NEED_NAMED && need->resource != KW_ACL_CLUSTER && !need->only &&
+			    !(fb_api_roles(api->key) & roles[need->resource]))
+				fail_msg("%s names no %s", kw_api_name(api->key), kw_acl_resources[need->resource]);
+}
+
 static void only_the_allowed_part_is_appended(void **state)
 {
 	(void)state;
@@ -179,6 +195,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_api_has_a_row),
+		cmocka_unit_test(requests_name_the_resources_of_their_rows),
 		cmocka_unit_test(ipv6_hosts),
 		WITH_BROKER(only_the_allowed_part_is_appended),
 		WITH_BROKER(a_fetch_session_loses_a_revoked_topic),

@@ -15,4 +15,18 @@ expect 0 'each request is sent twice' "$build/conformance" run -b "$bootstrap"
 equal 'quotas' "$(grep -c 'WARN .*quotas.*"throttle"' "$err")" 1
 equal 'streams groups' "$(grep -c 'WARN .*group.protocol=classic' "$err")" 1
 equal 'another authorizer' "$(grep -c 'WARN .*com.example.Authorizer is ignored' "$err")" 1
+
+standard=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+printf '%s\n' "$standard" 'ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/' >"$dir/server.properties"
+echo '{"acls": []}' >"$dir/acls.json"
+is_denied() { kcat -b "$bootstrap" -L -t orders | grep 'Topic authorization failed'; }
+start --port 0 --properties "$dir/server.properties" || exit 1
+expect 0 "a real broker's file locks nobody out" "$build/conformance" run -b "$bootstrap" --only 'sanity.*'
+equal 'its authorizer' "$(grep -c 'WARN .*server.properties: authorizer.class.name is ignored' "$err")" 1
+start "$dir/acls.json" --port 0 --properties "$dir/server.properties" || exit 1
+check 'applies with ACLs' is_denied
+start --port 0 --properties "$dir/server.properties" --set "$standard" || exit 1
+check 'and with --set' is_denied
+equal 'an authorizer without ACLs' "$(grep -c 'WARN .*denies everyone except super.users' "$err")" 1
+equal 'mapping rules' "$(grep -c 'WARN .*ssl.principal.mapping.rules is ignored' "$err")" 1
 finish
