@@ -137,7 +137,8 @@ static enum cf_rating rate(json_t *row, bool is_ordinary)
 json_t *cf_row_impact(json_t *row, json_t *apis)
 {
 	const char *by_kind = cf_kinds[cf_row_kind(row)].when, *when = cf_text(row, "when");
-	json_t *unused = *cf_text(row, "workflow") ? find_unused_version(row, apis) : NULL;
+	bool is_intrusion = cf_row_kind(row) == CF_KIND_UNAUTHORIZED; /* an intruder can choose any version */
+	json_t *unused = *cf_text(row, "workflow") && !is_intrusion ? find_unused_version(row, apis) : NULL;
 	char text[TEXT_SIZE];
 	enum cf_rating rating;
 

@@ -152,11 +152,23 @@ static struct cf_judgement judge_outcome(const struct cf_run *run, const struct 
 	return j;
 }
 
+/* An intruder gets the first two errors after it has passed the check. The others meet the owner of the producer,
+ * member, topic or records that the intruder has removed. */
+static bool shows_access(int error)
+{
+	return error == KW_ERR_MEMBER_ID_REQUIRED || error == KW_ERR_CONCURRENT_TRANSACTIONS ||
+	       error == KW_ERR_PRODUCER_FENCED || error == KW_ERR_INVALID_TXN_STATE ||
+	       error == KW_ERR_UNKNOWN_MEMBER_ID || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ||
+	       error == KW_ERR_OFFSET_OUT_OF_RANGE;
+}
+
 struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
 				   const struct kt_err *err)
 {
 	struct cf_judgement j = judge_outcome(run, step, out, err);
 
+	if (j.verdict == CF_FAIL && step->consequence == CF_KIND_UNAUTHORIZED && shows_access(j.error))
+		j.kind = CF_KIND_UNAUTHORIZED;
 	if (j.verdict == CF_FAIL && out->when)
 		snprintf(j.when, sizeof j.when, "%s", out->when);
 	return allow_for_obstacles(run, j);

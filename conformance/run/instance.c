@@ -101,6 +101,30 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	return cf_decide_step(run, step, out, &err);
 }
 
+/* Repeats a step that has passed in ever older versions, until one fails. The worst outcome replaces *out and *j. */
+static void try_older_versions(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out,
+			       struct cf_judgement *j)
+{
+	run->below_version = (int)cf_integer(out->evidence, "version", 0);
+	while (run->below_version > 0 && j->verdict <= CF_PASS_LENIENT) {
+		struct cf_outcome older = {0};
+		struct cf_judgement judged = ask_and_judge(run, step, &older);
+		int version = (int)cf_integer(older.evidence, "version", 0);
+
+		run->below_version = version < run->below_version ? version : 0;
+		if (judged.verdict <= j->verdict) {
+			cf_outcome_fini(&older);
+			continue;
+		}
+		cf_outcome_fini(out);
+		*out = older;
+		*j = judged;
+		if (j->verdict == CF_FAIL)
+			snprintf(j->reason, sizeof j->reason, "%.800s, in version %d", judged.reason, version);
+	}
+	run->below_version = 0;
+}
+
 struct drawn {
 	json_t *vars, *used;
 };
@@ -135,6 +159,8 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 	do {
 		cf_outcome_fini(&out);
 		j = ask_and_judge(run, step, &out);
+		if (step->every_version)
+			try_older_versions(run, step, &out, &j);
 	} while (cf_retry_step(run, step, j.verdict, start));
 	if (j.verdict <= CF_PASS_LENIENT && !run->skipped)
 		capture(run, step, &out, &j);

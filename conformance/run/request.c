@@ -19,6 +19,8 @@ struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *s
 	}
 	versions.min = (int)cf_integer(spec, "min", versions.min);
 	versions.max = (int)cf_integer(spec, "max", versions.max);
+	if (run->below_version)
+		versions.preferred = run->below_version - 1;
 	if (!instance || instance->version < 0 || json_is_string(spec))
 		return versions;
 	if (instance->cas->api == api && instance->version >= versions.min && instance->version <= versions.max)

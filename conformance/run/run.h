@@ -64,6 +64,7 @@ struct cf_run {
 	json_t *vars;                    /* variable -> value */
 	const char *actor;               /* of the step that runs; "" outside steps, and for steps without `as` */
 	const struct cf_step *step;      /* that runs, or NULL */
+	int below_version;               /* that step prefers an API version below this one; 0 = the newest */
 	bool skipped;                    /* that step was drawn, and the state of the history does not allow it */
 	bool misroute;                   /* of the step that runs, until that has happened */
 	const struct cf_link *wrong_link;   /* where that request went, until its response has been read */
@@ -86,6 +87,7 @@ struct cf_run {
 	bool must_restart;               /* the broker is not running with its original configuration */
 	json_t *transactions, *groups;   /* ids that were used */
 	json_t *acls;                    /* that the case may have created (acls.h) */
+	bool acls_in_doubt;              /* a creation may still take effect */
 	json_t *permissions;             /* the accesses that the broker has permitted, as keys */
 	json_t *violations;              /* invariant id -> the first exchange that broke it */
 	const struct cf_watcher *watcher;   /* of all links, or NULL */

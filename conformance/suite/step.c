@@ -282,6 +282,7 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 	read_capture(step, obj);
 	kt_obj_int(obj, "within", 1, 60000, &step->within);
 	kt_obj_bool(obj, "retriable", &step->retriable);
+	kt_obj_bool(obj, "everyVersion", &step->every_version);
 	kt_obj_bool(obj, "minor", &step->minor);
 	kt_obj_str(obj, "when", &step->when);
 	cf_consequence_read(obj, &step->consequence);

@@ -34,6 +34,7 @@ struct cf_step {
 	int within;              /* ms; > 0: try again until it is as expected or the time is up */
 	const char *actor;       /* whose connections and state the step uses; "" = those of the case */
 	bool retriable;          /* an unexpected retriable error repeats the step */
+	bool every_version;      /* it is repeated in each older version of its API */
 	bool minor;              /* a failure is only lenient, and the case goes on */
 	bool misroute;           /* the first request for a leader or coordinator goes to another broker */
 	bool drawn;              /* from `oneOf`: it is skipped if the state of the history does not allow it */
