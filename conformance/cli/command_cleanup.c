@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "conformance/cli/setup.h"
+#include "conformance/run/acls.h"
 #include "conformance/run/journal.h"
 #include "conformance/run/leftovers.h"
-#include "conformance/run/acls.h"
 
 #define PROGRAM "conformance cleanup"
 
@@ -51,6 +51,7 @@ static const struct kt_cli cli = {
 struct cleanup {
 	const struct cf_target *target;
 	size_t found, failed;
+	struct kt_err acls_unlisted; /* no failure, because only runs with --grant-acls create ACLs */
 };
 
 static void print_line(const char *label, const char *text)
@@ -142,10 +143,9 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 
 static void remove_acls(struct cleanup *cleanup)
 {
-	struct kt_err err = {0};
-	json_t *acls = cf_acls_find(cleanup->target, &err), *acl;
+	json_t *acls = cf_acls_find(cleanup->target, &cleanup->acls_unlisted), *acl;
 	struct cf_run run;
-	char text[400];
+	char text[CF_ACL_TEXT_SIZE];
 	size_t i;
 
 	json_array_foreach (acls, i, acl) {
@@ -155,10 +155,6 @@ static void remove_acls(struct cleanup *cleanup)
 		undo(cleanup, &run);
 	}
 	json_decref(acls);
-	if (err.code) {
-		kt_complain(PROGRAM, &err);
-		cleanup->failed++;
-	}
 }
 
 static void print_changes(const struct cf_run *run)
@@ -255,6 +251,9 @@ static int clean(const struct cf_target *target)
 		printf(", %zu could not be cleaned up", cleanup.failed);
 	else if (cleanup.found)
 		printf(", %s", given.dry_run ? "none removed (--dry-run)" : "all removed");
+	if (cleanup.acls_unlisted.code)
+		printf("\nACLs were not checked, so those of a run with --grant-acls may remain: %s",
+		       cleanup.acls_unlisted.text);
 	putchar('\n');
 	return cleanup.failed ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }

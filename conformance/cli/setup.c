@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/run/calibrate.h"
+#include "conformance/run/unprivileged.h"
 #include "conformance/run/run.h"
 #include "conformance/suite/globs.h"
 #include "lib/client/http.h"
@@ -88,6 +89,9 @@ static int choose_grantee(struct cf_profile *profile, const struct cf_target_opt
 		     name ? name : login->user) ||
 	    !strchr(profile->grantee, ':') || strcmp(profile->grantee, KW_ACL_ANY_USER) == 0)
 		return kt_fail(err, KT_EUSAGE, "--unprivileged-principal: must name one principal, such as User:bob");
+	if (cf_is_principal_of(&profile->login, profile->grantee))
+		return kt_fail(err, KT_EUSAGE, "--unprivileged-principal: must name a different user than "
+			       "--command-config");
 	return 0;
 }
 
@@ -177,6 +181,7 @@ void cf_catch_signals(void)
 void cf_setup_begin(struct cf_setup *setup, const char *program)
 {
 	struct kt_err err = {0};
+	const char *obstacle;
 
 	cf_catch_signals();
 	setup->target.journaled = true;
@@ -191,6 +196,9 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 		fprintf(stderr, "%s: warning: topics cannot be deleted, so the topics that this run creates (%s*) will "
 				"remain on the broker\n",
 			program, setup->profile.topicPrefix);
+	obstacle = cf_unprivileged_check(&setup->target);
+	if (obstacle)
+		fprintf(stderr, "%s: warning: %s\n", program, obstacle);
 }
 
 void cf_setup_fini(struct cf_setup *setup)

@@ -239,6 +239,12 @@ json_t *cf_untested(json_t *result)
 	return list;
 }
 
+/* A change that was not reverted has a remark of its own. */
+static bool has_remark(json_t *row, const char *member)
+{
+	return json_object_get(row, member) && !(strcmp(member, "leftBehind") == 0 && cf_flag(row, "unrestored"));
+}
+
 /* Summarizes the rows that have `member` by their number and the first one's `text`. */
 static void add_remark(json_t *remarks, json_t *result, const char *member, const char *text, const char *title)
 {
@@ -246,7 +252,7 @@ static void add_remark(json_t *remarks, json_t *result, const char *member, cons
 	size_t count = 0, i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row)
-		if (json_object_get(row, member) && count++ == 0)
+		if (has_remark(row, member) && count++ == 0)
 			first = row;
 	if (count == 1)
 		json_array_append_new(remarks,

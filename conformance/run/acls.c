@@ -1,11 +1,19 @@
 #include "conformance/run/acls.h"
 
+#include <string.h>
+
 #include "conformance/base/run_name.h"
 #include "conformance/target/resend.h"
-#include "lib/wire/acl.h"
 #include "lib/wire/errors.h"
 
 enum { PROPAGATION_MS = 15000 };
+
+json_t *cf_acl_new(const struct kw_acl_spec *spec, enum kw_acl_operation operation)
+{
+	return json_pack("{s:i, s:s, s:i, s:s, s:s, s:i, s:i}", "resourceType", spec->resource, "resourceName",
+			 spec->name, "resourcePatternType", spec->pattern, "principal", spec->principal, "host",
+			 spec->host, "operation", operation, "permissionType", spec->permission);
+}
 
 static const char *name_of(json_t *acl, const char *field, const char *const *names)
 {
@@ -17,10 +25,13 @@ static const char *name_of(json_t *acl, const char *field, const char *const *na
 
 const char *cf_acl_text(json_t *acl, char *buf, size_t size)
 {
-	snprintf(buf, size, "%s %s %s on %s %s%s", name_of(acl, "permissionType", kw_acl_permissions),
+	bool any_host = strcmp(cf_text(acl, "host"), KW_ACL_WILDCARD) == 0;
+
+	snprintf(buf, size, "%s %s %s on %s %s%s%s%s", name_of(acl, "permissionType", kw_acl_permissions),
 		 cf_text(acl, "principal"), name_of(acl, "operation", kw_acl_operations),
 		 name_of(acl, "resourceType", kw_acl_resources), cf_text(acl, "resourceName"),
-		 cf_integer(acl, "resourcePatternType", 0) == KW_ACL_PREFIXED ? "*" : "");
+		 cf_integer(acl, "resourcePatternType", 0) == KW_ACL_PREFIXED ? " (prefixed)" : "",
+		 any_host ? "" : " from ", any_host ? "" : cf_text(acl, "host"));
 	return buf;
 }
 
@@ -66,7 +77,9 @@ json_t *cf_acls_find(const struct cf_target *target, struct kt_err *err)
 
 	if (why.code && why.code != KT_EABSENT)
 		kt_fail(err, why.code, "DescribeAcls: %s", why.text);
-	if (rejection && rejection != KW_ERR_SECURITY_DISABLED && !cf_is_denial(rejection))
+	else if (rejection == KW_ERR_CLUSTER_AUTHORIZATION_FAILED)
+		kt_fail(err, KT_EPEER, "missing ACL: Describe on Cluster");
+	else if (rejection && rejection != KW_ERR_SECURITY_DISABLED)
 		kt_fail(err, KT_EPEER, "DescribeAcls returned %s", kw_error_name(rejection));
 	json_array_foreach (all, i, acl)
 		if (cf_created_by_run(cf_text(acl, "resourceName"), target->profile->topicPrefix))
@@ -85,11 +98,6 @@ struct change {
 	struct kt_err *err;
 };
 
-static bool has_failed(const struct change *change)
-{
-	return change->rejection || change->err->code;
-}
-
 static bool is_error(int code)
 {
 	return code != KW_ERR_NONE;
@@ -107,79 +115,171 @@ static json_t *without(json_t *acls, json_t *others)
 	return rest;
 }
 
+/* Fails the change with the first error in a list of results. */
+static void check_results(struct change *change, int api, json_t *results)
+{
+	char text[300];
+	json_t *result;
+	size_t i;
+
+	json_array_foreach (results, i, result) {
+		int code = cf_find_error(result, is_error);
+
+		if (!code)
+			continue;
+		change->rejection = code;
+		kt_fail(change->err, KT_EPEER, "%s returned %s", kw_api_name(api),
+			cf_error_code(result) ? cf_error_text(result, text, sizeof text) : kw_error_name(code));
+		return;
+	}
+}
+
+static bool is_network_error(int code)
+{
+	return code == KT_ENET || code == KT_ECLOSED || code == KT_ETIMEOUT;
+}
+
+/* A deletion is idempotent, so without a response it goes to each broker in turn. */
 static void delete_acls(struct change *change, json_t *acls)
 {
-	json_t *filters = json_array(), *response = NULL, *acl;
+	json_t *brokers = json_object_get(change->run->target->metadata, "brokers");
+	json_t *filters = json_array(), *response, *acl;
+	struct cf_link *link = &change->link;
+	int64_t deadline = cf_resend_deadline(link->timeout);
+	struct kt_err why;
 	size_t i;
 
 	json_array_foreach (acls, i, acl)
 		json_array_append_new(filters, filter_for(acl));
-	cf_link_call(&change->link, KW_API_DeleteAcls, CF_LATEST, json_pack("{s:o}", "filters", filters), &response,
-		     change->err);
-	change->rejection = cf_find_error(response, is_error);
+	for (size_t attempt = 1;; attempt++) {
+		kt_err_init(&why);
+		cf_link_call(link, KW_API_DeleteAcls, CF_LATEST, json_pack("{s:O}", "filters", filters), &response,
+			     &why);
+		if (!is_network_error(why.code) || link->stranger || !cf_retry_until(deadline))
+			break;
+		if (json_array_size(brokers) > 1)
+			cf_node_address(json_array_get(brokers, attempt % json_array_size(brokers)), link->host,
+					&link->port, &why);
+	}
+	if (why.code)
+		kt_fail(change->err, why.code, "%s", why.text);
+	check_results(change, KW_API_DeleteAcls, json_object_get(response, "filterResults"));
 	json_decref(response);
+	json_decref(filters);
 }
 
-/* Any other error, like a lost response, leaves open whether the ACL exists. */
-static bool is_refusal(int code)
+/* Waits until one broker lists the ACL, or until it no longer does. */
+static int await_acl(struct cf_link *link, json_t *acl, bool wanted, int64_t deadline, struct kt_err *err)
+{
+	char text[CF_ACL_TEXT_SIZE];
+	struct kt_err why;
+
+	do {
+		json_t *found;
+		int rejection;
+		bool listed;
+
+		kt_err_init(&why);
+		found = describe(link, filter_for(acl), &rejection, &why);
+		listed = json_array_size(found) > 0;
+		json_decref(found);
+		if (rejection)
+			return kt_fail(err, KT_EPEER, "DescribeAcls returned %s", kw_error_name(rejection));
+		if (!why.code && listed == wanted)
+			return 0;
+	} while ((!why.code || is_network_error(why.code)) && cf_retry_until(deadline));
+	if (why.code)
+		return kt_fail(err, why.code, "%s", why.text);
+	return kt_fail(err, KT_ECORRUPT, "DescribeAcls %s ACL: %s",
+		       wanted ? "does not list a created" : "still lists a deleted",
+		       cf_acl_text(acl, text, sizeof text));
+}
+
+/* A creation without a response may take effect later, and a deletion must not overtake it. */
+static void await_late_creation(struct cf_run *run, json_t *acls)
+{
+	struct cf_link link = cf_target_broker(run->target);
+	int64_t deadline = cf_resend_deadline(link.timeout);
+
+	for (size_t i = 0; i < json_array_size(acls) && !run->acls_in_doubt; i++)
+		run->acls_in_doubt =
+			await_acl(&link, json_array_get(acls, i), true, deadline, &(struct kt_err){0}) != 0;
+	cf_link_close(&link);
+}
+
+/* Any other error leaves open whether the ACL exists. */
+static bool is_rejection(int code)
 {
 	return cf_is_denial(code) || code == KW_ERR_SECURITY_DISABLED;
 }
 
 static void create_acls(struct change *change, json_t *acls)
 {
-	json_t *response = NULL, *acl;
+	json_t *response, *results, *acl;
 	size_t i;
 
+	if (cf_link_open(&change->link, change->err))
+		return;
 	cf_link_call(&change->link, KW_API_CreateAcls, CF_LATEST, json_pack("{s:o}", "creations", json_deep_copy(acls)),
 		     &response, change->err);
-	change->rejection = cf_find_error(response, is_error);
+	results = json_object_get(response, "results");
+	check_results(change, KW_API_CreateAcls, results);
 	/* A stranger's attempt tests the broker, whose denial is therefore not trusted. */
 	json_array_foreach (acls, i, acl)
-		if (change->link.stranger ||
-		    !is_refusal(cf_error_code(json_array_get(json_object_get(response, "results"), i))))
+		if (change->link.stranger || !is_rejection(cf_error_code(json_array_get(results, i))))
 			json_array_append(change->run->acls, acl);
+	if (is_network_error(change->err->code) || change->rejection == KW_ERR_REQUEST_TIMED_OUT)
+		await_late_creation(change->run, acls);
 	json_decref(response);
-}
-
-static bool is_listed(struct change *change, struct cf_link *link, json_t *acl)
-{
-	json_t *found = describe(link, filter_for(acl), &change->rejection, change->err);
-	bool listed = json_array_size(found) > 0;
-
-	json_decref(found);
-	return listed;
 }
 
 static void await_broker(struct change *change, struct cf_link *link, json_t *wanted)
 {
 	int64_t deadline = kc_now_ms() + cf_profile_wait(change->run->target->profile, PROPAGATION_MS);
-	char text[400];
 	json_t *acl;
 	size_t i;
 
 	json_array_foreach (change->run->acls, i, acl) {
 		bool stays = cf_contains(wanted, acl);
 
-		while (!has_failed(change) && is_listed(change, link, acl) != stays)
-			if (!cf_retry_until(deadline))
-				kt_fail(change->err, KT_ECORRUPT, "DescribeAcls %s ACL: %s",
-					stays ? "does not list a created" : "still lists a deleted",
-					cf_acl_text(acl, text, sizeof text));
+		if (await_acl(link, acl, stays, deadline, change->err)) {
+			change->run->acls_in_doubt |= stays && change->err->code == KT_ECORRUPT;
+			return;
+		}
 	}
 }
 
+/* A broker that is down serves nobody, and learns of the change when it starts. */
 static void await_brokers(struct change *change, json_t *wanted)
 {
+	json_t *brokers = json_object_get(change->run->target->metadata, "brokers");
 	struct cf_link link = cf_target_broker(change->run->target);
-	json_t *broker;
-	size_t i;
+	bool asked = false;
 
-	json_array_foreach (json_object_get(change->run->target->metadata, "brokers"), i, broker) {
-		if (!has_failed(change) && cf_node_address(broker, link.host, &link.port, change->err) == 0)
+	for (size_t i = 0; i < json_array_size(brokers) && !change->err->code; i++) {
+		struct kt_err down = {0};
+
+		if (cf_node_address(json_array_get(brokers, i), link.host, &link.port, &down) == 0 &&
+		    cf_link_open(&link, &down) == 0) {
 			await_broker(change, &link, wanted);
+			asked = true;
+		}
 		cf_link_close(&link);
 	}
+	if (!asked)
+		kt_fail(change->err, KT_ENET, "no broker can be reached to confirm the change of ACLs");
+}
+
+/* Nothing is created that could not be deleted. Version 0 has no pattern types. */
+static int check_apis(const struct cf_target *target, struct kt_err *err)
+{
+	int min, max;
+
+	for (int api = KW_API_DescribeAcls; api <= KW_API_DeleteAcls; api++)
+		if (!cf_target_lists(target->apis, api, &min, &max) || max < 1)
+			return kt_fail(err, KT_EABSENT, "the broker does not list %s version 1 or later",
+				       kw_api_name(api));
+	return 0;
 }
 
 int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct kt_err *err)
@@ -187,13 +287,15 @@ int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct k
 	struct change change = {.run = run, .link = cf_target_broker(run->target), .err = err};
 	json_t *old = without(run->acls, wanted), *added = without(wanted, run->acls);
 
-	cf_target_act_as(run->target, run->actor, &change.link, err);
-	if (!has_failed(&change) && json_array_size(old))
+	if (check_apis(run->target, err) == 0)
+		cf_target_act_as(run->target, run->actor, &change.link, err);
+	if (!err->code && json_array_size(old))
 		delete_acls(&change, old);
-	if (!has_failed(&change) && json_array_size(added))
+	if (!err->code && json_array_size(added))
 		create_acls(&change, added);
-	await_brokers(&change, wanted);
-	if (!has_failed(&change)) {
+	if (!err->code)
+		await_brokers(&change, wanted);
+	if (!err->code) {
 		json_array_clear(run->acls);
 		json_array_extend(run->acls, wanted);
 	}
@@ -202,4 +304,38 @@ int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct k
 	json_decref(old);
 	json_decref(added);
 	return err->code;
+}
+
+void cf_acls_undo(struct cf_run *run, char *note, size_t size)
+{
+	size_t count = json_array_size(run->acls);
+	char first[CF_ACL_TEXT_SIZE];
+	struct kt_err why = {0};
+	int rejection;
+
+	if (count == 0)
+		return;
+	cf_acl_text(json_array_get(run->acls, 0), first, sizeof first);
+	if ((cf_acls_replace(run, NULL, &rejection, &why) || run->acls_in_doubt) && !*note)
+		snprintf(note, size, "the ACL \"%s\"%s may remain, so run `conformance cleanup` later: %s", first,
+			 count > 1 ? " and others" : "",
+			 why.code ? why.text : "an unconfirmed CreateAcls may still take effect");
+}
+
+void cf_acls_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err)
+{
+	json_t *acls = *target->profile->grantee ? cf_acls_find(target, &(struct kt_err){0}) : NULL, *acl;
+	char note[500] = "";
+	struct cf_run run;
+	size_t i;
+
+	cf_run_init(&run, target, run_name, 0);
+	json_array_foreach (acls, i, acl)
+		if (*run_name && strstr(cf_text(acl, "resourceName"), run_name))
+			json_array_append(run.acls, acl);
+	cf_acls_undo(&run, note, sizeof note);
+	if (*note)
+		kt_fail(err, KT_EPEER, "%s", note);
+	cf_run_fini(&run);
+	json_decref(acls);
 }

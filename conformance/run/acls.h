@@ -6,13 +6,22 @@
 #define KASSAY_CONFORMANCE_ACLS_H
 
 #include "conformance/run/run.h"
+#include "lib/wire/acl.h"
 
-/* Makes `wanted` the run's ACLs, as run->actor, and waits until every broker lists exactly those. Old ones are deleted
- * first. *rejection gets the first error code of the broker, or 0; that is no failure of this function. */
+enum { CF_ACL_TEXT_SIZE = 400 };
+
+/* Makes `wanted` the run's ACLs, as run->actor, and waits until every broker that is up lists exactly those. Old ones
+ * are deleted first. If the change fails with an error code of the broker, *rejection gets it; otherwise 0. */
 int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct kt_err *err);
-/* Returns a new array of the ACLs of all runs with the target's prefix. It is empty if the broker has no authorizer,
- * or if this principal may not list ACLs, and so cannot have created any. */
+/* Deletes the run's ACLs. If one may remain and the note is empty, it gets the ACL and the reason. */
+void cf_acls_undo(struct cf_run *run, char *note, size_t size);
+/* Deletes the ACLs that any case of the named run has left. */
+void cf_acls_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err);
+/* Returns a new array of the ACLs of all runs with the target's prefix. A broker without an authorizer is no error. */
 json_t *cf_acls_find(const struct cf_target *target, struct kt_err *err);
+
+/* Returns a new ACL for one operation; those of the spec are ignored. */
+json_t *cf_acl_new(const struct kw_acl_spec *spec, enum kw_acl_operation operation);
 /* "Allow User:bob Read on Topic NAME". Returns buf. */
 const char *cf_acl_text(json_t *acl, char *buf, size_t size);
 

@@ -4,6 +4,7 @@
 
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/acls.h"
 #include "lib/text/base64.h"
 
 enum { NAME_SIZE = 256, DELETE_TIMEOUT_MS = 10000 };
@@ -130,6 +131,7 @@ int cf_leftovers_sweep(const struct cf_target *target, const char *run_name, str
 	char text[NAME_SIZE];
 	size_t i;
 
+	cf_acls_sweep(target, run_name, err);
 	json_array_foreach (names, i, name)
 		if (!*cf_leftover_text(name, text, sizeof text) || strstr(text, run_name))
 			cf_leftover_delete_topic(target, name, err);

@@ -15,7 +15,7 @@ const char *cf_leftover_text(json_t *name, char *buf, size_t size);
 /* Deletes a topic by its name, which may be invalid. */
 int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struct kt_err *err);
 
-/* Deletes the remaining topics of one run. A broker may create topics that no case asked for: it can ignore
+/* Deletes the remaining ACLs and topics of one run. A broker may create topics that no case asked for: it can ignore
  * validateOnly or allowAutoTopicCreation, or accept an invalid name. */
 int cf_leftovers_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err);
 

@@ -190,17 +190,6 @@ static void restore_static_configs(struct cf_run *run, char *note, size_t size)
 		note_first(note, size, "cannot restore the broker's static configs: %s", err.text);
 }
 
-static void delete_acls(struct cf_run *run, char *note, size_t size)
-{
-	struct kt_err err = {0};
-	char why[100];
-	int rejection;
-
-	if (json_array_size(run->acls) && (cf_acls_replace(run, NULL, &rejection, &err) || rejection))
-		note_first(note, size, "ACLs cannot be deleted: %s",
-			   err.code ? err.text : kw_error_text(rejection, KW_NULL_STR, why, sizeof why));
-}
-
 void cf_run_undo(struct cf_run *run, char *note, size_t size)
 {
 	char own[500] = "";
@@ -210,7 +199,7 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 
 	run->watcher = NULL;
 	restore_static_configs(run, note, size);
-	delete_acls(run, note, size);
+	cf_acls_undo(run, note, size);
 	json_array_foreach(run->brokers, i, item)
 		unregister(run, item, note, size);
 	json_object_foreach(run->configs, resource, item) {

@@ -36,10 +36,19 @@ only_cases sanity authorization/grant.produce.json
 expect 0 'a dry run' run --grant-acls --dry-run
 says '^ACLs for User:bob would be created'
 expect 2 'no grants for everyone' run --grant-acls --unprivileged-principal 'User:*'
+expect 2 'nor for the run itself' run --grant-acls --unprivileged-principal User:admin
 expect 2 'nor without a principal' "$c" run -b "$bootstrap" --grant-acls
 expect '0 4' 'a principal that may not create ACLs' "$c" run -b "$bootstrap" --command-config "$dir/alice" \
 	--unprivileged-config "$dir/bob" --grant-acls
 says 'missing ACL: Alter on Cluster'
+rules '{"match": {"api": "CreateAcls"}, "action": {"error": "POLICY_VIOLATION"}}'
+expect '0 4' 'a policy against ACLs' run --grant-acls
+says 'denied by a broker policy: CreateAcls returned POLICY_VIOLATION'
+rules '{"match": {"api": "CreateAcls"}, "action": {"throttle": 1}}'
+expect 4 'the principal of another user' run --grant-acls --unprivileged-principal User:alice
+says 'an ACL for User:alice has no effect .* --unprivileged-principal'
+check 'who gets only the trial ACLs' control_holds rules/1 '.hits == 1'
+rules
 
 own_case foreign "$(grant Topic kassay-mine)"
 own_case wildcard "$(grant Topic '*')"
@@ -67,16 +76,53 @@ interrupt() {
 interrupt TERM
 equal 'a signal leaves no ACL' "$(acls)" "$others"
 interrupt KILL
+expect 0 'cleanup without the right to list ACLs' "$c" cleanup -b "$bootstrap" --command-config "$dir/alice" --dry-run
+says '^ACLs were not checked.*missing ACL: Describe on Cluster'
+rules '{"match": {"api": "DescribeAcls"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 0 'cleanup with a broken DescribeAcls' cleanup --dry-run
+says '^ACLs were not checked.*UNKNOWN_SERVER_ERROR'
+rules
 expect 0 'cleanup after a kill' cleanup
 says '^ACL +Allow User:bob Read on Topic kassay-'
 equal 'keeps the ACLs of others' "$(acls)" "$others"
 
+# The first CreateAcls and DeleteAcls of a run are for its trial ACLs.
+held() { run --grant-acls --only authorization.own.held; }
 rules '{"match": {"api": "CreateAcls"}, "action": {"loseResponse": true}}'
-run --grant-acls --only authorization.own.held >"$dir/log"
+held >"$dir/log"
 equal 'a lost response leaves no ACL' "$(acls)" "$others"
+rules '{"match": {"api": "DeleteAcls", "nth": 2}, "action": {"close": true}}'
+expect 0 'a lost deletion is repeated' held
+equal 'and leaves no ACL' "$(acls)" "$others"
+
+lookup='{"api": "DescribeAcls", "fields": {"operation": 3}, "times": 1}' # of the case's Read ACL
+rules '{"match": {"api": "CreateAcls", "nth": 2}, "action": {"hold": true}}' \
+	"{\"match\": $lookup, \"action\": {\"throttle\": 1}}"
+held >"$dir/log" &
+runner=$!
+await 'the creation has timed out' control_holds rules/1 '.hits > 0'
+check 'and then takes effect' curl -fsS -X DELETE "$control/v1/rules/2"
+wait "$runner"
+holds "$result" '.cases[].leftBehind == null'
+equal 'a late creation leaves no ACL' "$(acls)" "$others"
+rules '{"match": {"api": "CreateAcls", "nth": 2}, "action": {"close": true}}' \
+	"{\"match\": $lookup, \"action\": {\"error\": \"UNKNOWN_SERVER_ERROR\"}}"
+expect 4 'a creation with an unknown outcome' held
+says 'NOT REVERTED .*CreateAcls may still take effect'
+
+rules '{"match": {"api": "DeleteAcls", "nth": 2}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 4 'an ACL that its case cannot delete' held
+says 'NOT REVERTED .*"Allow User:bob Read on Topic kassay-.*conformance cleanup'
+equal 'is deleted when the run ends' "$(acls)" "$others"
 rules '{"match": {"api": "DeleteAcls"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
-expect 4 'an ACL that cannot be deleted' run --grant-acls --only authorization.own.held
-says 'NOT REVERTED .*ACLs cannot be deleted'
+expect 4 'trial ACLs that cannot be deleted' run --grant-acls --only authorization.grant.produce
+says '"Allow User:bob Describe on Topic kassay-.*conformance cleanup'
+check 'are the last ones' control_holds rules/1 '.hits == 1'
 check 'a reset' curl -fsS -X POST "$control/v1/reset"
 equal "restores the scenario's ACLs" "$(acls)" "$others"
+
+start_secured --nodes 3 || exit 1
+rules '{"match": {"api": "DeleteAcls", "nth": 2}, "action": {"events": [{"stopNode": {"node": 3}}]}}'
+expect 0 'a broker stops during the run' held
+equal 'which leaves no ACL' "$(acls)" ''
 finish

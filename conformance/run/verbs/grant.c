@@ -1,4 +1,4 @@
-/* grant: replaces the ACLs of the case. It is its own guard, also under --cluster-wide. */
+/* grant: replaces the ACLs of the case. Even under --cluster-wide, they must be on its own names. */
 #include <string.h>
 
 #include "conformance/run/acls.h"
@@ -47,14 +47,11 @@ static void add_acls(const struct cf_run *run, struct kt_obj *obj, json_t *acls)
 	if (!has_harmless_principal(run, &spec))
 		kt_obj_fail(obj, "principal", KT_EUSAGE,
 			    "must begin with User:${run}, or be User:* in an ACL that allows only Describe");
+	if (!spec.principal)
+		spec.principal = run->target->profile->grantee;
 	for (int operation = KW_ACL_ALL; kw_acl_operations[operation]; operation++)
 		if (spec.operations & 1U << operation)
-			cf_append_unique(
-				acls,
-				json_pack("{s:i, s:s, s:i, s:s, s:s, s:i, s:i}", "resourceType", spec.resource,
-					  "resourceName", spec.name, "resourcePatternType", spec.pattern, "principal",
-					  spec.principal ? spec.principal : run->target->profile->grantee, "host",
-					  spec.host, "operation", operation, "permissionType", spec.permission));
+			cf_append_unique(acls, cf_acl_new(&spec, (enum kw_acl_operation)operation));
 }
 
 static int read_acls(const struct cf_run *run, json_t *args, json_t *acls, struct kt_err *err)
@@ -69,48 +66,39 @@ static int read_acls(const struct cf_run *run, json_t *args, json_t *acls, struc
 	return err->code;
 }
 
-static void report(struct cf_run *run, int rejection, struct cf_outcome *out, struct kt_err *err)
+/* An error code of the broker is the step's subject, which a case may expect. */
+static void replace(struct cf_run *run, json_t *acls, struct cf_outcome *out, struct kt_err *err)
 {
-	char text[100];
+	struct cf_obstacles *seen = &run->obstacles;
+	bool is_stranger = strcmp(run->actor, CF_UNPRIVILEGED) == 0;
+	struct kt_err why = {0};
+	int rejection;
 
+	if (cf_acls_replace(run, acls, &rejection, &why) && !rejection) {
+		*err = why;
+		return;
+	}
 	if (rejection == KW_ERR_SECURITY_DISABLED)
 		kt_fail(err, KT_EABSENT, "cannot create ACLs, because the broker has no authorizer");
-	if (cf_is_denial(rejection) && strcmp(run->actor, CF_UNPRIVILEGED) != 0)
-		snprintf(run->obstacles.denied, sizeof run->obstacles.denied, "missing ACL: Alter on Cluster");
+	else if (rejection == KW_ERR_CLUSTER_AUTHORIZATION_FAILED && !is_stranger)
+		snprintf(seen->denied, sizeof seen->denied, "missing ACL: Alter on Cluster");
+	else if (cf_is_denial(rejection) && !is_stranger)
+		snprintf(seen->denied, sizeof seen->denied, "denied by a broker policy: %.250s", why.text);
 	out->answered = true;
-	out->subject = json_pack("{s:i}", "errorCode", rejection);
-	if (rejection)
-		json_object_set_new(out->subject, "errorMessage",
-				    json_sprintf("cannot change the ACLs: %s",
-						 kw_error_text(rejection, KW_NULL_STR, text, sizeof text)));
-}
-
-/* Nothing is created that could not be deleted. Version 0 has no pattern types. */
-static int check_target(const struct cf_target *target, struct kt_err *err)
-{
-	char why[500];
-	int min, max;
-
-	if (!cf_target_has(target, cf_capability_name(CF_CAN_GRANT_ACLS), why, sizeof why))
-		return kt_fail(err, KT_EABSENT, "%s", why);
-	for (int api = KW_API_DescribeAcls; api <= KW_API_DeleteAcls; api++)
-		if (!cf_target_lists(target->apis, api, &min, &max) || max < 1)
-			return kt_fail(err, KT_EABSENT, "the broker does not list %s version 1 or later",
-				       kw_api_name(api));
-	return 0;
+	out->subject = json_pack("{s:i, s:s}", "errorCode", rejection, "errorMessage", why.text);
 }
 
 int cf_verb_grant(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
+	char why[500];
 	json_t *acls;
-	int rejection;
 
 	out->fate = CF_NO_CONNECTION;
-	if (check_target(run->target, err))
-		return err->code;
+	if (!cf_target_has(run->target, cf_capability_name(CF_CAN_GRANT_ACLS), why, sizeof why))
+		return kt_fail(err, KT_EABSENT, "%s", why);
 	acls = json_array();
-	if (read_acls(run, args, acls, err) == 0 && cf_acls_replace(run, acls, &rejection, err) == 0)
-		report(run, rejection, out, err);
+	if (read_acls(run, args, acls, err) == 0)
+		replace(run, acls, out, err);
 	if (err->code == KT_ECORRUPT)
 		out->kind = CF_KIND_WRONG_VALUE;
 	json_decref(acls);

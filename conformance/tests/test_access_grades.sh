@@ -1,0 +1,46 @@
+#!/bin/bash
+# The grades of authorization bugs, and of correct brokers with unusual settings.
+# shellcheck disable=SC2119 # the options of a broker are optional
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+. fixtures/tests/secured.sh
+result=$dir/out/result.json
+only_cases sanity authorization/{{topic.produce,acl.revoke,transaction.init}.json,'group.[js]*','grant.consumer-*'}
+# run CASE [OPTION...]
+run() {
+	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --unprivileged-config "$dir/bob" \
+		--out "$dir/out" --only "authorization.$1" "${@:2}"
+}
+# bug MATCH ACTION: for the requests of the unprivileged principal.
+bug() { rules "$(jq -nc "{match: {principal: \"User:bob\", $1}, action: {$2}}")"; }
+
+start_secured || exit 1
+bug 'api: "Produce", version: 7' 'ackWithoutApply: true'
+expect 1 'one old version is not checked' run topic.produce
+says '^  authorization +unsafe'
+says 'got NONE .*, in version 7'
+bug 'api: "ShareAcknowledge"' 'set: {errorCode: 0}'
+expect 1 'a share API is not checked' run group.share-protocol
+says '^  authorization +unsafe'
+bug 'api: "Fetch"' 'error: "TOPIC_AUTHORIZATION_FAILED"'
+expect 1 'Read does not allow Fetch' run acl.revoke --grant-acls
+says '^  authorization +fails .*Fetch fails with TOPIC_AUTHORIZATION_FAILED$'
+
+start_secured --mutant authorization.groups-unchecked --mutant authorization.transactions-unchecked \
+	--set allow.everyone.if.no.acl.found=false || exit 1
+expect 1 'a stranger gets a member id' run group.join
+says '^  authorization +unsafe'
+expect 1 'a stranger fences a producer' run transaction.init
+holds "$result" '.cases[] | select(.verdict == "fail") |
+	.kind == "unauthorized-access" and .steps[-1].api == "InitProducerId"'
+start_secured --mutant authorization.denial-applied || exit 1
+expect 1 'even with a denied request' run transaction.init
+says '^  authorization +unsafe'
+
+start_secured --set allow.everyone.if.no.acl.found=true || exit 1
+expect 4 'a broker that is meant to be open' run '*' --grant-acls
+says 'the broker sets allow.everyone.if.no.acl.found'
+holds "$result" '.counts.fail == 0'
+start_secured --release 3.9 || exit 1
+expect 0 'a broker without the new group protocols' run '*' --grant-acls
+finish
