@@ -210,7 +210,7 @@ void cf_app_group_admin(struct cf_app *app)
 	start_admin();
 	cf_app_stage("consume and commit in a group");
 	cf_app_log_init(&written, app->topic, app->partitions);
-	cf_app_write(admin, &written, app->partitions);
+	cf_app_fill(admin, &written, app->partitions);
 	struct cf_app_cursor cursor = cf_app_cursor(&written, 0);
 	rd_kafka_t *member = cf_app_subscribe(app);
 
@@ -221,7 +221,8 @@ void cf_app_group_admin(struct cf_app *app)
 		cf_app_fail(0, "the list of groups omits a group that has a member");
 	cf_app_stage("describe the group");
 	expect_one_member(app);
-	cf_app_stage("delete the group after its member has left");
+	cf_app_when("after a member leaves");
+	cf_app_stage("delete the empty group");
 	cf_app_check(rd_kafka_consumer_close(member));
 	while ((code = delete_group(app->id)) == RD_KAFKA_RESP_ERR_NON_EMPTY_GROUP && may_retry())
 		continue;

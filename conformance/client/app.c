@@ -15,13 +15,14 @@
 #include "conformance/client/versions.h"
 
 /* The first librdkafka whose SCRAM nonce Kafka 3.8.1 and later accept. */
-enum { SCRAM_FIXED = 0x020601ff, TEXT_SIZE = 600 };
+enum { SCRAM_FIXED = 0x020601ff, TEXT_SIZE = 600, METADATA_MS = 1000 };
 
 static json_t *job;
 static char stage[200];
 static int nstages;
 static rd_kafka_t *newest_client;
 static int64_t deadline;
+static char wrong_offset[TEXT_SIZE]; /* the first that a delivery report had, or "" */
 
 /* Guards the output and `hint`, because librdkafka logs from its own threads. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -34,6 +35,13 @@ static void print_take(json_t *message)
 	putchar('\n');
 	fflush(stdout);
 	json_decref(message);
+}
+
+static void report_take(json_t *message)
+{
+	pthread_mutex_lock(&lock);
+	print_take(message);
+	pthread_mutex_unlock(&lock);
 }
 
 static _Noreturn void end_take(json_t *message)
@@ -54,9 +62,7 @@ void cf_app_stage(const char *format, ...)
 	va_end(ap);
 	nstages++;
 	deadline = kc_now_ms() + cf_integer(job, "stageMs", 0);
-	pthread_mutex_lock(&lock);
-	print_take(json_pack("{s:s}", "stage", stage));
-	pthread_mutex_unlock(&lock);
+	report_take(json_pack("{s:s}", "stage", stage));
 }
 
 int cf_app_left_ms(void)
@@ -75,13 +81,15 @@ bool cf_app_expired(void)
  * workflows. If the library is outdated, current applications may well connect, so a condition names its version. */
 static void diagnose_connection(void)
 {
+	const rd_kafka_metadata_t *metadata;
 	char condition[TEXT_SIZE];
 
-	if (!newest_client || rd_kafka_controllerid(newest_client, 0) >= 0 || rd_kafka_clusterid(newest_client, 0))
+	if (!newest_client || rd_kafka_controllerid(newest_client, 0) >= 0 ||
+	    rd_kafka_metadata(newest_client, 0, NULL, &metadata, METADATA_MS) == RD_KAFKA_RESP_ERR_NO_ERROR)
 		return;
-	snprintf(condition, sizeof condition, "with version %s", rd_kafka_version_str());
+	snprintf(condition, sizeof condition, "with the outdated release %s", rd_kafka_version_str());
 	cf_app_when(rd_kafka_version() < CF_CURRENT_RDKAFKA ? condition : NULL);
-	cf_app_diagnose(CF_KIND_CANNOT_CONNECT);
+	cf_app_diagnose(CF_KIND_CANNOT_CONNECT, NULL);
 }
 
 void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
@@ -105,16 +113,41 @@ void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
 
 void cf_app_when(const char *condition)
 {
-	pthread_mutex_lock(&lock);
-	print_take(json_pack("{s:s?}", "when", condition));
-	pthread_mutex_unlock(&lock);
+	report_take(json_pack("{s:s?}", "when", condition));
 }
 
-void cf_app_diagnose(enum cf_kind kind)
+void cf_app_diagnose(enum cf_kind kind, const char *api)
 {
-	pthread_mutex_lock(&lock);
-	print_take(json_pack("{s:s}", "kind", cf_kinds[kind].code));
-	pthread_mutex_unlock(&lock);
+	report_take(json_pack("{s:s, s:s*}", "kind", cf_kinds[kind].code, "api", api));
+}
+
+void cf_app_blame(const char *workflow)
+{
+	report_take(json_pack("{s:s?}", "workflow", workflow));
+}
+
+void cf_app_note_offset(int number, int64_t reported, int64_t actual)
+{
+	if (reported != actual && !*wrong_offset)
+		snprintf(wrong_offset, sizeof wrong_offset, "record %d was acknowledged at offset %lld instead of %lld",
+			 number, (long long)reported, (long long)actual);
+}
+
+static void check_delivery_reports(void)
+{
+	if (!*wrong_offset)
+		return;
+	cf_app_stage("report the offsets of produced records");
+	cf_app_when(NULL);
+	cf_app_blame("produce");
+	cf_app_diagnose(CF_KIND_WRONG_VALUE, "Produce");
+	report_take(json_pack("{s:s}", "field", "baseOffset"));
+	cf_app_fail(0, "%s", wrong_offset);
+}
+
+void cf_app_abandon(const char *event)
+{
+	end_take(json_pack("{s:s, s:b}", "failure", event, "abandoned", true));
 }
 
 void cf_app_skip(const char *obstacle)
@@ -247,6 +280,7 @@ int cf_child_main(void)
 		if (strcmp(apps[i].name, cf_text(job, "application")) != 0)
 			continue;
 		apps[i].run(&app);
+		check_delivery_reports();
 		end_take(json_pack("{s:i, s:s}", "records", app.verified, "librdkafka", rd_kafka_version_str()));
 	}
 	return EXIT_FAILURE;

@@ -26,12 +26,14 @@ struct cf_app_log {
 	int64_t epoch;			     /* the timestamp of record 0 */
 	int64_t offsets[CF_APP_MAX_RECORDS]; /* from delivery reports; negative if unknown */
 	bool aborted[CF_APP_MAX_RECORDS];
+	int last_reported[CF_APP_MAX_PARTITIONS]; /* the number in each partition's latest delivery report */
 };
 
 /* The progress of one reader, or of a whole group, through a log. */
 struct cf_app_cursor {
 	struct cf_app_log *log;
-	bool uncommitted;		 /* aborted records are expected too */
+	bool uncommitted; /* aborted records are expected too */
+	bool has_start;	  /* the application chose the first offset, instead of resuming at a committed one */
 	int next[CF_APP_MAX_PARTITIONS]; /* the number of each partition's next record */
 };
 
@@ -64,8 +66,15 @@ int cf_app_left_ms(void);
 bool cf_app_expired(void);
 /* code is the error that librdkafka returned, or 0. */
 __attribute__((format(printf, 2, 3))) _Noreturn void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...);
-/* Sets the kind of the failure that follows, if it is more than an error of the client. */
-void cf_app_diagnose(enum cf_kind kind);
+/* Sets the kind of the failure that follows, if it is more than an error of the client. `api` is the one
+ * whose responses show it, or NULL. */
+void cf_app_diagnose(enum cf_kind kind, const char *api);
+/* Names the workflow that is to blame for a failure from now on; NULL for that of the case. */
+void cf_app_blame(const char *workflow);
+/* Notes a wrong offset in a delivery report. Applications run all the same, so it fails only at the end. */
+void cf_app_note_offset(int number, int64_t reported, int64_t actual);
+/* Ends the application without a verdict, because of a legal event that it cannot verify. */
+_Noreturn void cf_app_abandon(const char *event);
 _Noreturn void cf_app_skip(const char *obstacle);
 /* Fail unless the call succeeded. */
 void cf_app_check(rd_kafka_resp_err_t code);
@@ -82,6 +91,8 @@ void cf_app_log_init(struct cf_app_log *log, const char *topic, int partitions);
 int64_t cf_app_timestamp(const struct cf_app_log *log, int number);
 /* Writes the next `count` records and waits for their delivery reports. */
 void cf_app_write(rd_kafka_t *producer, struct cf_app_log *log, int count);
+/* The same in several batches, for a producer without idempotence in an application that is about something else. */
+void cf_app_fill(rd_kafka_t *producer, struct cf_app_log *log, int count);
 void cf_app_on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void *opaque);
 
 /* A cursor before record `first`. */

@@ -87,7 +87,7 @@ void cf_app_group(struct cf_app *app)
 	struct cf_app_cursor cursor = cf_app_cursor(&written, 0);
 
 	cf_app_stage("produce the test records");
-	cf_app_write(producer, &written, ROUND);
+	cf_app_fill(producer, &written, ROUND);
 	cf_app_stage("join a new group");
 	first = cf_app_subscribe(app);
 	await_balance(app, &cursor, first, NULL);
@@ -99,7 +99,7 @@ void cf_app_group(struct cf_app *app)
 	second = cf_app_subscribe(app);
 	await_balance(app, &cursor, first, second);
 	cf_app_stage("consume and commit with two members");
-	cf_app_write(producer, &written, ROUND);
+	cf_app_fill(producer, &written, ROUND);
 	while (cf_app_remaining(&cursor)) {
 		cf_app_verify(app, &cursor, rd_kafka_consumer_poll(first, 1));
 		cf_app_verify(app, &cursor, rd_kafka_consumer_poll(second, 1));
@@ -108,11 +108,12 @@ void cf_app_group(struct cf_app *app)
 	commit(app, &cursor, first);
 	commit(app, &cursor, second);
 
+	cf_app_when("after a member leaves");
 	cf_app_stage("take over the partitions of a member that leaves");
 	cf_app_check(rd_kafka_consumer_close(first));
 	await_balance(app, &cursor, second, NULL);
 	cf_app_stage("resume at the offsets that the other member committed");
-	cf_app_write(producer, &written, ROUND);
+	cf_app_fill(producer, &written, ROUND);
 	cf_app_poll(app, second, &cursor, ROUND);
 	cf_app_stage("leave the group");
 	cf_app_check(rd_kafka_consumer_close(second));
@@ -141,9 +142,12 @@ static void expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int
 	cf_app_check(code);
 	for (int i = 0; i < list->cnt; i++) {
 		const rd_kafka_topic_partition_t *entry = &list->elems[i];
+		int64_t committed = entry->offset < 0 ? -1 : entry->offset;
 
 		cf_app_check(entry->err);
-		cf_app_expect("the committed offset", offset, entry->offset < 0 ? -1 : entry->offset);
+		if (committed != offset)
+			cf_app_diagnose(CF_KIND_COMMITTED_OFFSET, "OffsetFetch");
+		cf_app_expect("the committed offset", offset, committed);
 		if (metadata && (entry->metadata_size != strlen(metadata) ||
 				 memcmp(entry->metadata, metadata, entry->metadata_size) != 0))
 			cf_app_fail(0, "the offset's metadata is missing, or differs from the committed metadata");
@@ -168,7 +172,7 @@ void cf_app_offsets(struct cf_app *app)
 
 	cf_app_stage("produce the test records");
 	cf_app_log_init(&written, app->topic, app->partitions);
-	cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &written, 20 * app->partitions);
+	cf_app_fill(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &written, 20 * app->partitions);
 	cf_app_stage("fetch the offsets of a group that has not committed any");
 	expect_committed(app, consumer, -1, NULL);
 	cf_app_stage("commit offsets without joining the group");

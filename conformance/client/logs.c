@@ -6,7 +6,7 @@ static struct cf_app_log written;
 static void check_offsets(int first, int end)
 {
 	for (int number = first; number < end; number++)
-		cf_app_expect("the offset in a delivery report", number / written.partitions, written.offsets[number]);
+		cf_app_note_offset(number, written.offsets[number], number / written.partitions);
 }
 
 void cf_app_produce(struct cf_app *app)
@@ -21,7 +21,7 @@ void cf_app_produce(struct cf_app *app)
 		int first = written.count;
 
 		if (i > 0)
-			cf_app_when("with compression or acks=0");
+			cf_app_when("with compression, acks=1 or acks=0");
 		cf_app_stage("produce with compression.type=%s and acks=%s", codec, acks);
 		/* Without idempotence, a retry may reorder requests that are in flight together. */
 		cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "compression.type", codec, "acks", acks, "max.in.flight",
@@ -50,8 +50,7 @@ static void fill(const struct cf_app *app, int count)
 {
 	cf_app_stage("produce the test records");
 	cf_app_log_init(&written, app->topic, app->partitions);
-	cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "batch.num.messages", "20", "max.in.flight", "1", NULL), &written,
-		     count);
+	cf_app_fill(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &written, count);
 }
 
 static rd_kafka_t *reader(const char *name, const char *value)
@@ -65,6 +64,8 @@ void cf_app_consume(struct cf_app *app)
 	enum { INSIDE_A_BATCH = 107 };
 
 	fill(app, 600);
+	cf_app_stage("consume with the default limits");
+	cf_app_read(app, reader("auto.offset.reset", "error"), cf_app_cursor(&written, 0), 0);
 	cf_app_when("when a batch is larger than the fetch size limit");
 	cf_app_stage("consume batches that are larger than the fetch size limit");
 	cf_app_read(app, reader("max.partition.fetch.bytes", "4096"), cf_app_cursor(&written, 0), 0);

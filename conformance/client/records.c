@@ -5,7 +5,7 @@
 
 #include "conformance/client/app.h"
 
-enum { LARGE_VALUE = 6000, TIMESTAMP_STEP_MS = 10, KEY_SIZE = 24 };
+enum { LARGE_VALUE = 6000, TIMESTAMP_STEP_MS = 10, KEY_SIZE = 24, BATCH_RECORDS = 20 };
 
 #define HEADER "number"
 
@@ -43,10 +43,14 @@ static size_t make_key(int number, char key[KEY_SIZE])
 void cf_app_on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void *opaque)
 {
 	int64_t *offset = message->_private;
+	int number = (int)(offset - writing->offsets), *last = &writing->last_reported[number % writing->partitions];
 
 	(void)rk;
 	(void)opaque;
 	cf_app_check(message->err);
+	if (number < *last)
+		cf_app_abandon("librdkafka reordered its records when it retried a request");
+	*last = number;
 	*offset = message->offset;
 	writing->unreported--;
 }
@@ -79,6 +83,18 @@ void cf_app_write(rd_kafka_t *producer, struct cf_app_log *log, int count)
 			    log->unreported, count);
 }
 
+/* Even with max.in.flight=1, librdkafka sends a queued request before the retry of an earlier one. Each batch therefore
+ * waits for the acknowledgement of the one before. */
+void cf_app_fill(rd_kafka_t *producer, struct cf_app_log *log, int count)
+{
+	int round = BATCH_RECORDS * log->partitions;
+
+	cf_app_blame("produce");
+	for (; count > 0; count -= round)
+		cf_app_write(producer, log, count < round ? count : round);
+	cf_app_blame(NULL);
+}
+
 /* ---- verifying ---- */
 
 struct cf_app_cursor cf_app_cursor(struct cf_app_log *log, int first)
@@ -108,8 +124,10 @@ int cf_app_remaining(const struct cf_app_cursor *cursor)
 
 void cf_app_check_progress(const struct cf_app_cursor *cursor)
 {
-	if (cf_app_expired())
-		cf_app_fail(0, "%d records did not arrive in time", cf_app_remaining(cursor));
+	if (!cf_app_expired())
+		return;
+	cf_app_diagnose(CF_KIND_CONSUMER_STALLS, "Fetch");
+	cf_app_fail(0, "%d records did not arrive in time", cf_app_remaining(cursor));
 }
 
 static bool equals(const void *actual, size_t actual_size, const char *expected, int size)
@@ -119,8 +137,10 @@ static bool equals(const void *actual, size_t actual_size, const char *expected,
 	return actual_size == (size_t)size && memcmp(actual, expected, actual_size) == 0;
 }
 
-static _Noreturn void fail_unexpected(const struct cf_app_log *log, int expected, const rd_kafka_message_t *message)
+static _Noreturn void fail_unexpected(const struct cf_app_cursor *cursor, int expected,
+				      const rd_kafka_message_t *message)
 {
+	const struct cf_app_log *log = cursor->log;
 	char key[KEY_SIZE];
 
 	for (int number = 0; number < log->count; number++) {
@@ -128,11 +148,14 @@ static _Noreturn void fail_unexpected(const struct cf_app_log *log, int expected
 
 		if (!equals(message->key, message->key_len, key, size))
 			continue;
-		cf_app_diagnose(log->aborted[number] ? CF_KIND_UNCOMMITTED
-				: number < expected  ? CF_KIND_NONE
-						     : CF_KIND_LOST);
-		if (log->aborted[number])
+		if (log->aborted[number]) {
+			cf_app_diagnose(CF_KIND_UNCOMMITTED, NULL);
 			cf_app_fail(0, "the aborted record %d was delivered", number);
+		}
+		if (number > expected)
+			cf_app_diagnose(CF_KIND_LOST, NULL);
+		else if (!cursor->has_start && message->offset == log->offsets[number])
+			cf_app_diagnose(CF_KIND_COMMITTED_OFFSET, "OffsetFetch");
 		if (number < expected)
 			cf_app_fail(0, "record %d was delivered again, or lies before the consumer's start offset",
 				    number);
@@ -141,8 +164,9 @@ static _Noreturn void fail_unexpected(const struct cf_app_log *log, int expected
 	cf_app_fail(0, "the record at offset %lld has a key that was never written", (long long)message->offset);
 }
 
-static void verify_record(const struct cf_app_log *log, int number, const rd_kafka_message_t *message)
+static void verify_record(const struct cf_app_cursor *cursor, int number, const rd_kafka_message_t *message)
 {
+	const struct cf_app_log *log = cursor->log;
 	char key[KEY_SIZE], value[LARGE_VALUE];
 	int key_size = (int)make_key(number, key), size = make_value(number, value);
 	rd_kafka_timestamp_type_t type;
@@ -152,7 +176,7 @@ static void verify_record(const struct cf_app_log *log, int number, const rd_kaf
 	size_t header_size = 0;
 
 	if (number >= log->count || !equals(message->key, message->key_len, key, key_size))
-		fail_unexpected(log, number, message);
+		fail_unexpected(cursor, number, message);
 	if (!equals(message->payload, message->len, value, size))
 		cf_app_fail(0, "record %d was consumed with a value that differs from the produced value", number);
 	if (rd_kafka_message_headers(message, &headers) || rd_kafka_header_cnt(headers) != 1 ||
@@ -161,9 +185,8 @@ static void verify_record(const struct cf_app_log *log, int number, const rd_kaf
 		cf_app_fail(0, "record %d was consumed with headers that differ from the produced headers", number);
 	if (type != RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME)
 		cf_app_expect("the timestamp of a record", cf_app_timestamp(log, number), timestamp);
-	if (log->offsets[number] >= 0 && log->offsets[number] != message->offset)
-		cf_app_fail(0, "record %d was acknowledged at offset %lld, but consumed at offset %lld", number,
-			    (long long)log->offsets[number], (long long)message->offset);
+	if (log->offsets[number] >= 0)
+		cf_app_note_offset(number, log->offsets[number], message->offset);
 }
 
 bool cf_app_coordinator_unready(rd_kafka_resp_err_t code)
@@ -199,7 +222,7 @@ bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_me
 
 		while (*next < log->count && !is_expected(cursor, *next))
 			*next += log->partitions;
-		verify_record(log, *next, message);
+		verify_record(cursor, *next, message);
 		*next += log->partitions;
 		app->verified++;
 	}
@@ -214,6 +237,7 @@ void cf_app_read(struct cf_app *app, rd_kafka_t *consumer, struct cf_app_cursor 
 	rd_kafka_queue_t *queue = rd_kafka_queue_new(consumer);
 	unsigned unfinished = (1U << cursor.log->partitions) - 1;
 
+	cursor.has_start = true;
 	for (int partition = 0; partition < cursor.log->partitions; partition++)
 		if (!topic || rd_kafka_consume_start_queue(topic, partition, offset, queue))
 			cf_app_check(rd_kafka_last_error());

@@ -71,7 +71,7 @@ void cf_app_transactions(struct cf_app *app)
 
 	cf_app_stage("fence the replaced producer");
 	if (!rd_kafka_commit_transaction(producer, cf_app_left_ms())) {
-		cf_app_diagnose(CF_KIND_ZOMBIE_WRITE);
+		cf_app_diagnose(CF_KIND_ZOMBIE_WRITE, NULL);
 		cf_app_fail(0, "the old producer's commit succeeded, but should have been rejected");
 	}
 	cf_app_stage("commit a transaction of the new producer");
@@ -105,7 +105,7 @@ void cf_app_exactly_once(struct cf_app *app)
 	cf_app_log_init(&input, app->topic, 1);
 	cf_app_log_init(&output, output_topic, 1);
 	cf_app_stage("produce the input records");
-	cf_app_write(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &input, 2 * BATCH);
+	cf_app_fill(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &input, 2 * BATCH);
 	cf_app_stage("initialize transactions");
 	rd_kafka_t *producer = transactional_producer(app), *consumer = cf_app_subscribe(app);
 
@@ -116,6 +116,7 @@ void cf_app_exactly_once(struct cf_app *app)
 	copy_batch(app, consumer, producer, BATCH, false);
 	cf_app_check(rd_kafka_consumer_close(consumer));
 
+	cf_app_when("after a consumer is replaced");
 	cf_app_stage("resume after the last committed transaction");
 	consumer = cf_app_subscribe(app);
 	copy_batch(app, consumer, producer, BATCH, true);

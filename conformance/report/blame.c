@@ -3,12 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/report/impact.h"
 #include "conformance/run/workflows.h"
 
 static bool is_client_case(const struct cf_failure *failure)
 {
-	return strcmp(cf_text(cf_row_decisive_step(failure->row), "verb"), "client") == 0;
+	return cf_row_is_client(failure->row);
 }
 
 static bool is_ordinary(const struct cf_failure *failure)
@@ -22,30 +23,37 @@ static bool is_vague(enum cf_kind kind)
 	return kind >= CF_KIND_LOST && !cf_kinds[kind].workflow;
 }
 
-static void describe_symptom(struct cf_failure *failure)
+void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE])
 {
-	json_t *row = failure->row, *requirement = json_array_get(json_object_get(row, "requirements"), 0);
-	enum cf_kind kind = cf_row_kind(row);
-	const char *code = cf_kinds[kind].code, *api = cf_row_api(row), *detail = "";
+	enum cf_kind kind = symptom->kind == CF_KIND_WRONG_ERROR ? CF_KIND_REJECTED : symptom->kind;
+	const char *code = cf_kinds[kind].code, *api = symptom->api, *detail = symptom->subject;
 
 	if (kind == CF_KIND_WRONG_VALUE || kind == CF_KIND_FATAL_VALUE || cf_kinds[kind].field) {
 		code = "value";
-		detail = cf_kinds[kind].field ? cf_kinds[kind].field : cf_text(row, "field");
-	} else if (kind == CF_KIND_WRONG_ERROR) {
-		code = cf_kinds[CF_KIND_REJECTED].code;
-	} else if (kind >= CF_KIND_UNAUTHORIZED && kind < CF_KIND_CLIENT_FAILED) {
+		detail = cf_kinds[kind].field ? cf_kinds[kind].field : symptom->field;
+	} else if (kind >= CF_KIND_INVALID_RECORDS && kind < CF_KIND_CLIENT_FAILED) {
 		api = "";
-	} else if (kind == CF_KIND_TOLERATED) {
-		detail = cf_text(row, "alternative");
-	} else if (kind == CF_KIND_CLIENT_FAILED || kind == CF_KIND_WRONG_CLAIM) {
-		detail = cf_text(row, "id");
-	} else if (cf_kinds[kind].harm == CF_ACCEPTED_INVALID || kind == CF_KIND_ACCEPTED) {
-		/* Each requirement stands for one check that the broker may lack. */
-		detail = json_is_string(requirement) ? json_string_value(requirement) : "";
-		api = kind == CF_KIND_ACCEPTED ? api : "";
 	}
-	snprintf(failure->key, sizeof failure->key, "%s %.60s %.200s %lld", code, api, detail,
-		 kind == CF_KIND_REJECTED || kind == CF_KIND_WRONG_ERROR ? cf_integer(row, "errorCode", 0) : 0);
+	snprintf(key, CF_CAUSE_KEY_SIZE, "%s %.60s %.200s %d", code, api, detail ? detail : "",
+		 kind == CF_KIND_REJECTED ? symptom->error : 0);
+}
+
+static void describe_symptom(struct cf_failure *failure)
+{
+	json_t *row = failure->row;
+	enum cf_kind kind = cf_row_kind(row);
+	struct cf_symptom symptom = {kind, cf_row_api(row), cf_text(row, "field"), (int)cf_integer(row, "errorCode", 0),
+				     NULL};
+
+	if (kind == CF_KIND_TOLERATED)
+		symptom.subject = cf_text(row, "alternative");
+	else if (kind == CF_KIND_WRONG_CLAIM)
+		symptom.subject = cf_text(row, "id");
+	else if (kind == CF_KIND_CLIENT_FAILED)
+		symptom.subject = failure->blamed ? failure->blamed->name : cf_text(row, "id");
+	else if (cf_kinds[kind].harm == CF_ACCEPTED_INVALID || kind == CF_KIND_ACCEPTED)
+		symptom.subject = json_string_value(json_array_get(json_object_get(row, "requirements"), 0));
+	cf_symptom_key(&symptom, failure->key);
 }
 
 static struct cf_failure describe(json_t *row, json_t *apis)
@@ -53,6 +61,8 @@ static struct cf_failure describe(json_t *row, json_t *apis)
 	struct cf_failure failure = {.row = row, .impact = cf_row_impact(row, apis)};
 	const char *always = cf_kinds[cf_row_kind(row)].workflow;
 
+	if (!always && cf_row_is_client(row))
+		always = json_string_value(cf_at(cf_row_decisive_step(row), "got.workflow"));
 	failure.rating = cf_rating_find(cf_text(failure.impact, "grade"));
 	failure.own = cf_row_breaks_workflow(row) ? cf_workflow_find(cf_text(row, "workflow")) : NULL;
 	failure.blamed = failure.own && always ? cf_workflow_find(always) : failure.own;
@@ -104,16 +114,24 @@ static bool stays(const struct cf_failure *failure, const struct cf_workflow *ot
 	       has_name(failure->own->apis, cf_row_api(failure->row));
 }
 
+/* Whether a failure can explain those of other workflows. A vague symptom can only if it occurs in basic use. */
+static bool is_telling(const struct cf_failure *failure)
+{
+	enum cf_kind kind = cf_row_kind(failure->row);
+
+	return is_ordinary(failure) || !is_vague(kind) ||
+	       (kind == CF_KIND_GROUP_STALLS && cf_flag(failure->row, "core"));
+}
+
 static const struct cf_workflow *find_origin(const struct cf_failures *all, const struct cf_failure *failure)
 {
 	const struct cf_failure *best = NULL;
 
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++) {
-		bool is_telling = is_ordinary(other) || !is_vague(cf_row_kind(other->row));
-
 		/* A workflow's worse failure is not explained by a milder one elsewhere. */
-		if (other->blamed && other->blamed == other->own && is_telling && other->rating <= failure->rating &&
-		    !is_client_case(other) && strcmp(other->key, failure->key) == 0 && has_better_claim(other, best))
+		if (other->blamed && other->blamed == other->own && is_telling(other) &&
+		    other->rating <= failure->rating && (!is_client_case(other) || owns_api(other)) &&
+		    strcmp(other->key, failure->key) == 0 && has_better_claim(other, best))
 			best = other;
 	}
 	return best && !stays(failure, best->blamed) ? best->blamed : failure->blamed;
@@ -121,20 +139,36 @@ static const struct cf_workflow *find_origin(const struct cf_failures *all, cons
 
 /* ---- real clients ---- */
 
-/* A client case tells that its application failed, but not why. It joins the worst cause that stopped a case of its
- * workflow, unless it shows something worse. */
+/* A client case tells that its application failed, but seldom why. Unless another case has its symptom, it joins the
+ * worst cause that stopped a case of the workflow to blame. A milder cause does not explain it. */
 static void explain_client(const struct cf_failures *all, struct cf_failure *failure)
 {
 	const struct cf_failure *best = NULL;
 
-	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
-		if (other->own == failure->own && other->blamed && !is_client_case(other) &&
-		    other->rating <= failure->rating && cf_failure_precedes(other, best))
+	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++) {
+		if (!other->blamed || is_client_case(other))
+			continue;
+		if (strcmp(other->key, failure->key) == 0)
+			return;
+		if ((other->own == failure->own || other->own == failure->blamed) && other->rating <= failure->rating &&
+		    cf_failure_precedes(other, best))
 			best = other;
+	}
 	if (best) {
 		failure->blamed = best->blamed;
 		memcpy(failure->key, best->key, sizeof failure->key);
 	}
+}
+
+/* If a cause is as bad under another condition, this failure's condition is not the one that it needs. */
+static bool has_other_condition(const struct cf_failures *all, const struct cf_failure *failure)
+{
+	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
+		if (other->own == failure->blamed && other->rating == failure->rating && !is_client_case(other) &&
+		    !cf_flag(other->impact, "unusedVersion") && strcmp(other->key, failure->key) == 0 &&
+		    strcmp(cf_text(other->impact, "when"), cf_text(failure->impact, "when")) != 0)
+			return true;
+	return false;
 }
 
 struct cf_failures cf_failures_blame(json_t *result)
@@ -160,6 +194,9 @@ struct cf_failures cf_failures_blame(json_t *result)
 	for (i = 0; i < all.n; i++)
 		if (all.v[i].own && is_client_case(&all.v[i]) && cf_row_kind(all.v[i].row) != CF_KIND_CANNOT_CONNECT)
 			explain_client(&all, &all.v[i]);
+	for (i = 0; i < all.n; i++)
+		if (all.v[i].blamed && !is_ordinary(&all.v[i]) && has_other_condition(&all, &all.v[i]))
+			json_object_set_new(all.v[i].impact, "whenVaries", json_true());
 	return all;
 }
 
@@ -169,6 +206,11 @@ void cf_failures_fini(struct cf_failures *failures)
 		json_decref(failures->v[i].impact);
 	free(failures->v);
 	*failures = (struct cf_failures){0};
+}
+
+bool cf_failure_locks_out(const struct cf_failure *failure)
+{
+	return cf_row_kind(failure->row) == CF_KIND_CANNOT_CONNECT && failure->rating == CF_FAILS && failure->blamed;
 }
 
 bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b)

@@ -27,9 +27,21 @@ struct cf_failures {
 	size_t n;
 };
 
+/* What tells the failures of one cause from others, for `run` and `diff` alike. */
+struct cf_symptom {
+	enum cf_kind kind;
+	const char *api, *field;
+	int error;	     /* the unexpected code */
+	const char *subject; /* for kinds that these do not tell apart: the check that the broker lacks, or the case */
+};
+
+void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE]);
+
 /* The rows of a result that failed, whether that was expected or not. Empty without memory. */
 struct cf_failures cf_failures_blame(json_t *result);
 void cf_failures_fini(struct cf_failures *failures);
+/* Whether it keeps a mainstream client with its defaults from connecting, and so from every workflow. */
+bool cf_failure_locks_out(const struct cf_failure *failure);
 /* Whether `a` is the better example: it is worse for applications, or else simpler. `b` may be NULL. */
 bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b);
 

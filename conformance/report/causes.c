@@ -100,6 +100,7 @@ struct cause {
 	json_t *clients; /* of the failures that are as bad as the example */
 	enum cf_section section;
 	enum cf_harm harm;
+	bool is_new; /* the baseline, if there is one, does not know all of its failures */
 	size_t order;
 };
 
@@ -155,6 +156,7 @@ static void add_failure(struct causes *causes, const struct cf_failure *failure)
 	bool is_example = !cause->example.row || cf_failure_precedes(failure, &cause->example);
 
 	add_clients(cause, failure);
+	cause->is_new |= strcmp(cf_text(failure->row, "baseline"), "known") != 0;
 	json_array_insert(cause->cases, is_example ? 0 : json_array_size(cause->cases),
 			  json_object_get(failure->row, "id"));
 	if (is_example) {
@@ -173,6 +175,8 @@ static int worst_first(const void *left, const void *right)
 
 	if (a->section != b->section)
 		return a->section < b->section ? -1 : 1;
+	if (a->is_new != b->is_new)
+		return a->is_new ? -1 : 1;
 	if (a->section == CF_APPLICATIONS && a->example.rating != b->example.rating)
 		return a->example.rating < b->example.rating ? -1 : 1;
 	if (cf_flag(a->example.impact, "unusedVersion") != cf_flag(b->example.impact, "unusedVersion"))
@@ -197,6 +201,16 @@ static json_t *stored_report(json_t *result, const struct cause *cause)
 	return NULL;
 }
 
+static void add_locked_workflows(json_t *result, json_t *names)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		if (json_object_get(entry, "otherClients"))
+			cf_append_unique(names, json_string(cf_text(entry, "name")));
+}
+
 static json_t *cause_json(json_t *result, const struct cause *cause)
 {
 	json_t *row = cause->example.row;
@@ -204,6 +218,10 @@ static json_t *cause_json(json_t *result, const struct cause *cause)
 				 "harm", cf_harm_title(cause->harm), "workflows", cause->workflows, "title",
 				 cf_text(row, "title"), "section", sections[cause->section].word);
 
+	if (*cf_text(row, "baseline"))
+		json_object_set_new(json, "baseline", json_string(cause->is_new ? "new" : "known"));
+	if (cf_failure_locks_out(&cause->example))
+		add_locked_workflows(result, cause->workflows);
 	if (cause->example.impact && cf_row_kind(row)) {
 		json_object_set(json, "kind", json_object_get(row, "kind"));
 		json_object_update(json, cause->example.impact);

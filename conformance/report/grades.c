@@ -5,6 +5,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/report/blame.h"
+#include "conformance/report/gaps.h"
 #include "conformance/report/impact.h"
 #include "conformance/run/workflows.h"
 
@@ -34,16 +35,35 @@ static void store(json_t *entry, const struct tally *tally)
 
 /* ---- workflows ---- */
 
+struct grading {
+	json_t *result;
+	struct cf_failures all;
+	const struct cf_failure *lockout; /* the best example of a client that cannot connect, or NULL */
+	json_t *locked_out;		  /* the names of such clients */
+};
+
+/* Whether an impact applies to a client that can connect. */
+static bool is_met(const struct grading *grading, json_t *impact)
+{
+	json_t *names = json_object_get(impact, "clients");
+
+	for (size_t i = 0; i < json_array_size(names); i++)
+		if (!cf_contains(grading->locked_out, json_array_get(names, i)))
+			return true;
+	return json_array_size(names) == 0;
+}
+
 /* A case that another workflow's bug has stopped counts as inconclusive, and as passed if it ran to its end anyway. */
-static void count_failures(struct tally *tally, const struct cf_workflow *workflow, const struct cf_failures *all,
+static void count_failures(struct tally *tally, const struct cf_workflow *workflow, const struct grading *grading,
 			   const struct cf_failure **obstacle)
 {
+	const struct cf_failures *all = &grading->all;
 	int own = 0, foreign = 0;
 
 	for (const struct cf_failure *failure = all->v; failure < all->v + all->n; failure++) {
 		if (failure->blamed == workflow) {
 			*(failure->own == workflow ? &own : &foreign) += 1;
-			if (cf_failure_precedes(failure, tally->worst))
+			if (is_met(grading, failure->impact) && cf_failure_precedes(failure, tally->worst))
 				tally->worst = failure;
 		} else if (failure->own == workflow && cf_flag(failure->row, "completed")) {
 			count_row(tally, failure->row, false);
@@ -56,7 +76,8 @@ static void count_failures(struct tally *tally, const struct cf_workflow *workfl
 	tally->judged += own ? own : foreign;
 }
 
-static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
+/* For the clients that can connect. */
+static void grade(json_t *entry, const struct grading *grading)
 {
 	const struct cf_workflow *workflow = cf_workflow_find(cf_text(entry, "name"));
 	const struct cf_failure *obstacle = NULL;
@@ -65,15 +86,14 @@ static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
 	json_t *row;
 	size_t i;
 
-	json_array_foreach (json_object_get(result, "cases"), i, row)
+	json_array_foreach (json_object_get(grading->result, "cases"), i, row)
 		if (strcmp(cf_text(row, "workflow"), workflow->name) == 0 && !cf_row_breaks_workflow(row))
 			count_row(&tally, row, false);
-	count_failures(&tally, workflow, all, &obstacle);
+	count_failures(&tally, workflow, grading, &obstacle);
 	rating = tally.worst ? tally.worst->rating : CF_TOLERABLE;
-	/* One failure proves `fails` or `unsafe`. A milder grade also claims that nothing worse happens, which a few
-	 * cases among many inconclusive ones do not show. */
+	/* One failure proves a lower grade, but a few passes among many inconclusive cases do not prove `works`. */
 	if (strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) == 0 ||
-	    (rating >= CF_LIMITED && (tally.judged == 0 || tally.inconclusive > tally.judged)))
+	    (rating == CF_TOLERABLE && (tally.judged == 0 || tally.inconclusive > tally.judged)))
 		rating = CF_UNRATED;
 	json_object_set_new(entry, "grade", rating == CF_UNRATED ? json_null() : json_string(cf_rating_words[rating]));
 	store(entry, &tally);
@@ -88,52 +108,97 @@ static void grade(json_t *entry, json_t *result, const struct cf_failures *all)
 	}
 }
 
-/* No case fails for an API version that the broker does not list, but some clients do not go on without it. */
-static const struct prerequisite {
-	const char *workflow, *api;
-	enum cf_rating rating;
-	int newest; /* version that the client can send */
-	const char *problem;
-} prerequisites[] = {
-	{"produce", "InitProducerId", CF_FAILS, INT16_MAX,
-	 "without InitProducerId, a producer needs enable.idempotence=false (Java)"},
-	{"consume", "FindCoordinator", CF_FAILS, 2,
-	 "without FindCoordinator v2 or older, a consumer with a group.id gets an error (librdkafka)"},
-	{"topic-admin", "CreatePartitions", CF_LIMITED, INT16_MAX,
-	 "without CreatePartitions, partitions cannot be added"},
-	{"topic-admin", "DeleteRecords", CF_LIMITED, INT16_MAX, "without DeleteRecords, records cannot be deleted"},
-	{"group-admin", "DeleteGroups", CF_LIMITED, INT16_MAX, "without DeleteGroups, groups cannot be deleted"},
-	{"group-admin", "OffsetDelete", CF_LIMITED, INT16_MAX,
-	 "without OffsetDelete, committed offsets cannot be deleted"},
-};
-
-static void check_prerequisite(const struct prerequisite *need, json_t *entry, json_t *result)
+static void apply_gaps(json_t *entry, const struct grading *grading)
 {
-	json_t *range = json_object_get(cf_at(result, "target.apis"), need->api);
-	bool is_listed = range && json_integer_value(json_array_get(range, 1)) >= 0;
-	bool is_met = is_listed && json_integer_value(json_array_get(range, 0)) <= need->newest;
-	enum cf_rating rating = cf_rating_find(cf_text(entry, "grade"));
+	json_t *gaps = cf_gaps_of(cf_workflow_find(cf_text(entry, "name")), cf_at(grading->result, "target.apis")),
+	       *gap;
+	size_t i;
 
-	if (is_met || rating <= need->rating || rating == CF_UNRATED ||
-	    strcmp(cf_text(entry, "name"), need->workflow) != 0)
+	json_array_foreach (gaps, i, gap) {
+		enum cf_rating rating = cf_rating_find(cf_text(entry, "grade"));
+
+		if (rating == CF_UNRATED || rating <= cf_rating_find(cf_text(gap, "grade")) || !is_met(grading, gap))
+			continue;
+		json_object_del(entry, "example");
+		json_object_update_new(entry, json_pack("{s:s, s:o, s:s}", "grade", cf_text(gap, "grade"), "problem",
+							cf_impact_phrase(gap), "lacks", cf_text(gap, "lacks")));
+	}
+	json_decref(gaps);
+}
+
+const char *cf_clients_text(json_t *names, char text[CF_CLIENTS_SIZE])
+{
+	json_t *name;
+	size_t i, used = 0;
+
+	snprintf(text, CF_CLIENTS_SIZE, "clients");
+	json_array_foreach (names, i, name) {
+		const char *joint = i + 1 < json_array_size(names) ? ", " : " and ";
+
+		snprintf(text + used, CF_CLIENTS_SIZE - used, "%s%s", i ? joint : "",
+			 json_is_string(name) ? json_string_value(name) : "");
+		used = strlen(text);
+	}
+	return text;
+}
+
+const char *cf_word_for_others(json_t *entry)
+{
+	json_t *others = json_object_get(entry, "otherClients");
+
+	if (!others)
+		return cf_line_of(entry).word;
+	return *cf_text(others, "grade") ? cf_text(others, "grade") : CF_UNTESTED;
+}
+
+/* Connecting is part of every workflow. */
+static void apply_lockout(json_t *entry, const struct grading *grading)
+{
+	const char *problem = cf_text(entry, "problem");
+	char names[CF_CLIENTS_SIZE];
+
+	if (!grading->lockout || cf_integer(entry, "judged", 0) == 0 ||
+	    strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) == 0)
 		return;
-	json_object_del(entry, "example");
-	json_object_update_new(
-		entry, json_pack("{s:s, s:s}", "grade", cf_rating_words[need->rating], "problem", need->problem));
+	json_object_set_new(entry, "otherClients",
+			    json_pack("{s:O, s:O*, s:O*}", "grade", json_object_get(entry, "grade"), "problem",
+				      json_object_get(entry, "problem"), "example", json_object_get(entry, "example")));
+	json_object_set_new(entry, "problem",
+			    json_sprintf("%s cannot connect; for others: %s%s%s",
+					 cf_clients_text(grading->locked_out, names), cf_word_for_others(entry),
+					 *problem ? ": " : "", problem));
+	json_object_set_new(entry, "grade", json_string(cf_rating_words[CF_FAILS]));
+	json_object_set(entry, "example", json_object_get(grading->lockout->row, "id"));
+	json_object_set(entry, "lockedOut", grading->locked_out);
+}
+
+static void note_lockout(struct grading *grading, const struct cf_failure *failure)
+{
+	json_t *name;
+	size_t i;
+
+	if (cf_failure_precedes(failure, grading->lockout))
+		grading->lockout = failure;
+	json_array_foreach (json_object_get(failure->impact, "clients"), i, name)
+		cf_append_unique(grading->locked_out, json_incref(name));
 }
 
 void cf_workflows_grade(json_t *result)
 {
-	struct cf_failures all = cf_failures_blame(result);
+	struct grading grading = {.result = result, .all = cf_failures_blame(result), .locked_out = json_array()};
 	json_t *entry;
 	size_t i;
 
+	for (i = 0; i < grading.all.n; i++)
+		if (cf_failure_locks_out(&grading.all.v[i]))
+			note_lockout(&grading, &grading.all.v[i]);
 	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
-		grade(entry, result, &all);
-		for (size_t k = 0; k < sizeof prerequisites / sizeof *prerequisites; k++)
-			check_prerequisite(&prerequisites[k], entry, result);
+		grade(entry, &grading);
+		apply_gaps(entry, &grading);
+		apply_lockout(entry, &grading);
 	}
-	cf_failures_fini(&all);
+	json_decref(grading.locked_out);
+	cf_failures_fini(&grading.all);
 }
 
 /* Results of earlier releases have only a status. */
@@ -279,8 +344,20 @@ static size_t count_workflows(json_t *result, const char *word)
 	json_t *entry;
 
 	json_array_foreach (json_object_get(result, "workflows"), i, entry)
-		count += strcmp(cf_line_of(entry).word, word) == 0;
+		count += strcmp(cf_word_for_others(entry), word) == 0;
 	return count;
+}
+
+/* Returns a member of the first workflow that has it, or NULL. */
+static json_t *find_member(json_t *result, const char *name)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		if (json_object_get(entry, name))
+			return json_object_get(entry, name);
+	return NULL;
 }
 
 static void add_gates(struct headline *headline, json_t *result)
@@ -302,16 +379,14 @@ static void add_gates(struct headline *headline, json_t *result)
 static void add_verdicts(struct headline *headline, json_t *result)
 {
 	int counts[CF_NVERDICTS], before = headline->clauses;
+	char names[CF_CLIENTS_SIZE];
 
 	cf_result_count(result, counts);
 	add_kind(headline, result, CF_KIND_CRASHED, "the broker crashes");
-	add_kind(headline, result, CF_KIND_CANNOT_CONNECT,
-		 "some clients cannot connect, so the grades hold only for the others");
+	if (find_member(result, "lockedOut"))
+		add(headline, "%s cannot connect", cf_clients_text(find_member(result, "lockedOut"), names));
 	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
 	add_kind(headline, result, CF_KIND_INVALID_CONFIG, "accepts illegal configs");
-	add_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "workflow fails", "workflows fail");
-	add_count(headline, count_workflows(result, cf_rating_words[CF_UNSAFE]), "workflow is unsafe",
-		  "workflows are unsafe");
 	if (headline->clauses == before)
 		add_count(headline, (size_t)counts[CF_FAIL], "case fails", "cases fail");
 	if (counts[CF_FAIL] == 0) {
@@ -323,6 +398,18 @@ static void add_verdicts(struct headline *headline, json_t *result)
 		add_count(headline, (size_t)counts[CF_PASS] + (size_t)counts[CF_PASS_LENIENT], "case passes",
 			  "cases pass");
 	add_count(headline, (size_t)counts[CF_XFAIL], "expected failure", "expected failures");
+	if (counts[CF_FAIL] == 0 && find_member(result, "lacks"))
+		add(headline, "lacks API versions that clients need");
+}
+
+/* Continues the last clause. */
+static void append_count(struct headline *headline, size_t count, const char *one, const char *several)
+{
+	size_t used = strlen(headline->text);
+
+	if (count > 0)
+		snprintf(headline->text + used, sizeof headline->text - used, ", %zu %s", count,
+			 count == 1 ? one : several);
 }
 
 static void add_workflows(struct headline *headline, json_t *result)
@@ -333,15 +420,18 @@ static void add_workflows(struct headline *headline, json_t *result)
 	for (enum cf_rating rating = CF_FAILS; rating < CF_UNRATED; rating++)
 		graded += count_workflows(result, cf_rating_words[rating]);
 	json_array_foreach (json_object_get(result, "workflows"), i, entry)
-		partly += strcmp(cf_text(entry, "grade"), CF_WORKS) == 0 &&
+		partly += strcmp(cf_word_for_others(entry), CF_WORKS) == 0 &&
 			  strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0;
 	if (graded == 0)
 		add(headline, "no workflow was tested");
 	else
-		add(headline, "%zu of %zu workflows work", working, graded);
-	add_count(headline, partly, "of them is only partly tested", "of them are only partly tested");
-	add_count(headline, count_workflows(result, cf_rating_words[CF_LIMITED]), "is limited", "are limited");
-	add_count(headline, count_workflows(result, CF_NOT_OFFERED), "is not offered", "are not offered");
+		add(headline, "%s%zu of %zu workflows work",
+		    find_member(result, "lockedOut") ? "with other clients " : "", working, graded);
+	append_count(headline, partly, "of them only partly tested", "of them only partly tested");
+	append_count(headline, count_workflows(result, cf_rating_words[CF_LIMITED]), "is limited", "are limited");
+	append_count(headline, count_workflows(result, cf_rating_words[CF_UNSAFE]), "is unsafe", "are unsafe");
+	append_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "fails", "fail");
+	add_count(headline, count_workflows(result, CF_NOT_OFFERED), "more is not offered", "more are not offered");
 }
 
 json_t *cf_headline(json_t *result)

@@ -9,8 +9,15 @@
 #define CF_WORKFLOWS_TITLE "Will applications work?"
 
 /* Adds "grade", "passed", "judged" and "inconclusive" to the workflows of a result. A workflow that is lowered also
- * gets "problem", its worst cause in one phrase, and "example", the id of a case. */
+ * gets "problem", its worst cause in one phrase, and "example", the id of a case. If clients cannot connect, it
+ * gets their names as "lockedOut", and "otherClients" has the grade, problem and example for the rest. */
 void cf_workflows_grade(json_t *result);
+/* The grade or status of a workflow for the clients that can connect. */
+const char *cf_word_for_others(json_t *entry);
+
+enum { CF_CLIENTS_SIZE = 200 };
+/* Writes an array of names as "A, B and C". Returns text. */
+const char *cf_clients_text(json_t *names, char text[CF_CLIENTS_SIZE]);
 
 /* One row of the first screen. The strings are borrowed from `entry`, or are constants. */
 struct cf_line {

@@ -57,8 +57,9 @@ static json_t *find_entry(json_t *entries, const char *name)
 
 static void put_cell(FILE *out, const struct column *column, json_t *entry)
 {
-	json_t *example = json_object_get(entry, "example");
+	json_t *example = json_object_get(entry, "example"), *others = json_object_get(entry, "otherClients");
 	struct cf_line line = cf_line_of(entry);
+	char names[CF_CLIENTS_SIZE];
 
 	if (!json_object_get(entry, "grade") && !example)
 		example = json_array_get(json_object_get(entry, "failed"), 0);
@@ -68,6 +69,15 @@ static void put_cell(FILE *out, const struct column *column, json_t *entry)
 	}
 	cf_xml_wrap(out, "<td><div><span class=\"v\" data-status=\"", line.word, "\">");
 	cf_xml_wrap(out, "", line.word, cf_flag(entry, "required") ? ", required</span> " : "</span> ");
+	if (others) {
+		fputs("<small class=\"others\">for ", out);
+		put_link(out, column, example, cf_clients_text(json_object_get(entry, "lockedOut"), names));
+		cf_xml_wrap(out, "&middot; for others:</small> <span class=\"v\" data-status=\"",
+			    cf_word_for_others(entry), "\">");
+		cf_xml_wrap(out, "", cf_word_for_others(entry), "</span> ");
+		example = json_object_get(others, "example");
+		line.remark = cf_text(others, "problem");
+	}
 	cf_xml_wrap(out, "<span class=\"count\">", line.passed, "");
 	if (line.inconclusive)
 		fprintf(out, " <i title=\"inconclusive\">+%lld?</i>", line.inconclusive);
@@ -133,6 +143,8 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 		cf_xml_wrap(out, "", json_string_value(verdict), "</strong>");
 	}
 	json_decref(verdict);
+	if (*cf_text(cause, "baseline"))
+		cf_xml_wrap(out, "(", cf_text(cause, "baseline"), ") ");
 	cf_xml_wrap(out, "", cf_text(cause, "summary"), "<span class=\"why\">");
 	put_case_link(out, column, json_array_get(cases, 0));
 	cf_xml_wrap(out, "", cf_text(cause, "title"), "</span>");
@@ -184,7 +196,7 @@ static void put_baseline(FILE *out, const struct column *column)
 
 static void put_harms(FILE *out, json_t *result)
 {
-	fputs("<div class=\"harms\">", out);
+	fputs("<h3>All failures by impact</h3><div class=\"harms\">", out);
 	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++) {
 		size_t count = cf_harm_count(result, harm);
 
@@ -324,8 +336,8 @@ static void put_target(FILE *out, const struct column *column)
 	put_note(out, cf_text(target, "note"));
 	put_baseline(out, column);
 	put_causes(out, column, CF_APPLICATIONS);
-	fputs("<h3>All failures by impact</h3>", out);
-	put_harms(out, result);
+	if (cf_result_red(result))
+		put_harms(out, result);
 	for (enum cf_section section = CF_VALIDATION; section < CF_NSECTIONS; section++)
 		put_causes(out, column, section);
 	fputs("<div class=\"overview\">", out);

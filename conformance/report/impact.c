@@ -76,7 +76,7 @@ static json_t *clients_of(json_t *row, json_t *apis)
 
 	if (json_is_array(json_object_get(row, "clients")))
 		return json_deep_copy(json_object_get(row, "clients"));
-	if (cf_row_kind(row) == CF_KIND_CANNOT_CONNECT && strcmp(cf_row_api(row), "client") == 0)
+	if (cf_row_is_client(row) && cf_kinds[cf_row_kind(row)].effect == CF_EFFECT_STOPS)
 		return json_pack("[s]", "librdkafka");
 	/* This verb tries every version by itself. */
 	if (strcmp(cf_text(cf_row_decisive_step(row), "verb"), "committed") == 0 && usage.is_newest)
@@ -86,6 +86,22 @@ static json_t *clients_of(json_t *row, json_t *apis)
 		if (by_kind ? strstr(by_kind, clients[k]) != NULL : !usage.is_newest && (usage.choosers & 1U << k))
 			json_array_append_new(names, json_string(clients[k]));
 	return names;
+}
+
+json_t *cf_clients_before(const char *api, json_int_t oldest)
+{
+	json_t *names = json_array();
+
+	for (size_t i = 0; i < sizeof preferences / sizeof *preferences; i++)
+		for (int k = 0; k < NCLIENTS; k++)
+			if (preferences[i].api == kw_api_key(api) && preferences[i].newest[k] < oldest)
+				json_array_append_new(names, json_string(clients[k]));
+	return names;
+}
+
+bool cf_row_is_client(json_t *row)
+{
+	return strcmp(cf_text(cf_row_decisive_step(row), "verb"), "client") == 0;
 }
 
 const char *cf_row_api(json_t *row)
@@ -161,10 +177,11 @@ json_t *cf_row_impact(json_t *row, json_t *apis)
 json_t *cf_impact_phrase(json_t *impact)
 {
 	json_t *names = json_object_get(impact, "clients"), *name;
+	const char *joint = cf_flag(impact, "whenVaries") ? ", for example " : ", ";
 	char text[2 * TEXT_SIZE];
 	size_t i;
 
-	snprintf(text, sizeof text, "%s%s%s", cf_text(impact, "consequence"), *cf_text(impact, "when") ? ", " : "",
+	snprintf(text, sizeof text, "%s%s%s", cf_text(impact, "consequence"), *cf_text(impact, "when") ? joint : "",
 		 cf_text(impact, "when"));
 	json_array_foreach (names, i, name) {
 		size_t used = strlen(text);

@@ -8,9 +8,14 @@
 /* Returns a new object for a row that failed: {"grade", "consequence", "when", "clients"}, and "unusedVersion" if no
  * current client would meet the failure. `apis` are the target's. */
 json_t *cf_row_impact(json_t *row, json_t *apis);
+/* Returns a new array with the clients whose newest version of an API is older than `oldest`. */
+json_t *cf_clients_before(const char *api, json_int_t oldest);
+/* Whether the failing step ran a real client. */
+bool cf_row_is_client(json_t *row);
 /* The API of the failing step, or else its verb. */
 const char *cf_row_api(json_t *row);
-/* Returns those members of an impact or a cause as a new string: "CONSEQUENCE, WHEN (CLIENTS)". */
+/* Returns those members of an impact or a cause as a new string: "CONSEQUENCE, WHEN (CLIENTS)". With
+ * "whenVaries", the condition is given as an example. */
 json_t *cf_impact_phrase(json_t *impact);
 
 #endif

@@ -78,8 +78,8 @@ json_t *cf_coverage_warning(json_t *result)
 		untested += is(workflow, "status", CF_UNTESTED) || is(workflow, "status", CF_NOT_OFFERED);
 	if (2 * untested <= json_array_size(workflows))
 		return NULL;
-	return json_sprintf("%zu of %zu workflows were not tested or are not supported by the broker, so this run "
-			    "does not show that applications work.",
+	return json_sprintf("%zu of %zu workflows were not fully tested or are not supported by the broker, so "
+			    "this run does not show that applications work.",
 			    untested, json_array_size(workflows));
 }
 

@@ -132,6 +132,8 @@ static void print_cause(FILE *out, json_t *cause)
 	json_t *cases = json_object_get(cause, "cases");
 
 	fprintf(out, "%5zu  ", json_array_size(cases));
+	if (*cf_text(cause, "baseline"))
+		put(out, "(", cf_text(cause, "baseline"), ") ");
 	put(out, "", cf_text(cause, "summary"), "\n");
 	print_line_take(out, "       ", cf_cause_verdict(cause));
 	fputs(json_array_size(cases) > 1 ? "       such as " : "       in ", out);
@@ -156,9 +158,11 @@ static void print_section(FILE *out, json_t *result, enum cf_section section, bo
 	json_decref(causes);
 	if (section != CF_VALIDATION)
 		return;
-	fputs("\nAll failures by impact:\n", out);
-	for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
-		print_harm(out, result, harm, color);
+	if (cf_result_red(result)) {
+		fputs("\nAll failures by impact:\n", out);
+		for (enum cf_harm harm = 0; harm < CF_HARM_NONE; harm++)
+			print_harm(out, result, harm, color);
+	}
 	print_table_take(out, "requirements", cf_count_by_origin(result));
 }
 

@@ -160,8 +160,11 @@ static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_e
 		read_defaults(target, topic, err);
 	else if (err->code == KT_ETIMEOUT)
 		cf_append_unique(run.topics, json_string(topic));
-	if (json_array_size(run.topics) > 0 && has_other_partitions(&run, topic))
+	if (json_array_size(run.topics) > 0 && has_other_partitions(&run, topic)) {
 		target->ignores_assignments = true;
+		fputs("conformance: a test topic did not get the requested partitions, so set-up assigns no replicas\n",
+		      stderr);
+	}
 	json_decref(spec);
 	*failed_api = run.setup_api;
 	cf_run_undo(&run, failure, sizeof failure);

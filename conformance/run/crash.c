@@ -1,6 +1,5 @@
 #include "conformance/run/crash.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "conformance/run/redact.h"
@@ -117,7 +116,7 @@ static bool refuses_connections(const struct cf_target *target)
 
 	cf_link_open(&link, &err);
 	cf_link_close(&link);
-	return err.code == KT_ENET && strstr(err.text, strerror(ECONNREFUSED));
+	return link.was_refused;
 }
 
 /* A broker that hangs may still serve others, so restarting it needs --cluster-wide. One that is down does not. */

@@ -1,11 +1,13 @@
 #include "conformance/run/decide.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/run/result.h"
 #include "conformance/suite/access.h"
+#include "conformance/target/resend.h"
 
 struct cf_judgement cf_judgement_of(enum cf_verdict verdict, enum cf_kind kind, const char *reason)
 {
@@ -162,6 +164,15 @@ static bool shows_access(int error)
 	       error == KW_ERR_OFFSET_OUT_OF_RANGE;
 }
 
+/* A broker may close a connection that has been quiet for this long, even while it holds a request. Clients connect
+ * again, but a case cannot tell what became of the request. */
+static bool may_have_idled_out(const struct cf_run *run)
+{
+	long long limit_ms = strtoll(cf_text(run->target->settings, "connections.max.idle.ms"), NULL, 10);
+
+	return limit_ms > 0 && kc_now_ms() - run->started_at >= limit_ms;
+}
+
 struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
 				   const struct kt_err *err)
 {
@@ -169,6 +180,13 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 
 	if (j.verdict == CF_FAIL && step->consequence == CF_KIND_UNAUTHORIZED && shows_access(j.error))
 		j.kind = CF_KIND_UNAUTHORIZED;
+	if (j.verdict == CF_PASS && run->obstacles.tolerated)
+		return cf_judgement_of(CF_PASS_LENIENT, CF_KIND_TOLERATED, run->obstacles.tolerated);
+	if (j.verdict == CF_FAIL && out->was_cut_off && may_have_idled_out(run))
+		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
+				       "the broker closed a connection, and its connections.max.idle.ms is "
+				       "shorter than this case; raise that setting");
+	j.is_side_check = j.verdict == CF_FAIL && out->is_side_check;
 	if (j.verdict == CF_FAIL && out->when)
 		snprintf(j.when, sizeof j.when, "%s", out->when);
 	return allow_for_obstacles(run, j);
@@ -198,6 +216,17 @@ struct cf_judgement cf_decide_case(const struct cf_run *run, struct cf_judgement
 		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, why);
 	}
 	return j;
+}
+
+struct cf_judgement cf_decide_intermittent(struct cf_judgement j)
+{
+	struct cf_judgement open = {.verdict = CF_INCONCLUSIVE, .kind = CF_KIND_NOT_REACHED};
+
+	if (j.verdict != CF_FAIL || !cf_is_transient(j.error))
+		return j;
+	snprintf(open.reason, sizeof open.reason, "the broker returns retriable errors too often for this case: %.900s",
+		 j.reason);
+	return open;
 }
 
 /* These fields accompany an offset. A wrong one does not show that the offset or its records are wrong. */

@@ -14,6 +14,8 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 struct cf_judgement cf_decide_set_up(const struct cf_run *run, const struct kt_err *err);
 /* For a case whose steps, or set-up, have ended with `j`. */
 struct cf_judgement cf_decide_case(const struct cf_run *run, struct cf_judgement j);
+/* For a case whose attempts ended at different steps, so that a retriable error has proved to pass. */
+struct cf_judgement cf_decide_intermittent(struct cf_judgement j);
 /* Adds the kind and the details of any verdict but a pass to a case's row. */
 void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct cf_judgement *j);
 

@@ -95,8 +95,6 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 {
 	struct kt_err err = {0};
 
-	if (run->skips_lookups && step->verb->run == cf_verb_seek)
-		return cf_judgement_of(CF_PASS, CF_KIND_NONE, "step skipped: an earlier lookup has failed");
 	cf_step_ask(run, step, out, &err);
 	return cf_decide_step(run, step, out, &err);
 }
@@ -229,37 +227,6 @@ static void set_variables(struct cf_run *run)
 	json_decref(names);
 }
 
-/* Many cases look up offsets on the side. A wrong lookup changes nothing, so the case can go on to its own subject. */
-static bool is_side_failure(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j)
-{
-	const struct cf_workflow *workflow = run->instance->cas->workflow;
-
-	return step->verb->run == cf_verb_seek &&
-	       (j->kind == CF_KIND_TIME_LOOKUP || j->kind == CF_KIND_OFFSET_LOOKUP) &&
-	       j->verdict == CF_FAIL && workflow && workflow != cf_workflow_find(cf_kinds[j->kind].workflow);
-}
-
-/* A failed cross-check must not hide a failure of the step itself, so the step, which only reads, runs again without.
- * Returns true if it passes. A failure replaces the first one. */
-static bool passes_without_cross_check(struct cf_run *run, const struct cf_step *step, json_t *rows,
-				       struct cf_judgement *j)
-{
-	size_t first = json_array_size(rows) - 1;
-	struct cf_obstacles seen = run->obstacles;
-	struct cf_judgement again;
-
-	run->skips_cross_checks = true;
-	again = run_step(run, step, rows);
-	if (again.verdict == CF_FAIL) {
-		json_array_remove(rows, first);
-		*j = again;
-		return false;
-	}
-	json_array_remove(rows, first + 1);
-	run->obstacles = seen;
-	return again.verdict <= CF_PASS_LENIENT;
-}
-
 /* *transient: the step that decided the verdict met a retriable error or a quota. */
 static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *transient)
 {
@@ -269,8 +236,6 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 
 	for (size_t i = 0; i < steps->n; i++) {
 		struct cf_judgement j = run_step(run, &steps->v[i], rows);
-		bool is_aside = j.verdict == CF_FAIL && run->obstacles.cross_check_failed &&
-				passes_without_cross_check(run, &steps->v[i], rows, &j);
 
 		j.consequence = steps->v[i].consequence ? steps->v[i].consequence : run->instance->cas->consequence;
 		when = steps->v[i].when ? steps->v[i].when : when;
@@ -284,17 +249,17 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
 			return j;
 		if (j.verdict > whole.verdict)
-			*transient = cf_obstacles_may_pass(&run->obstacles);
+			*transient = cf_obstacles_may_pass(&run->obstacles) ||
+				     (j.verdict == CF_FAIL && run->has_resent);
 		if (j.verdict > CF_PASS_LENIENT) {
 			struct cf_judgement failed = j;
 
 			snprintf(failed.reason, sizeof failed.reason, "step %zu %s: %.900s", i + 1,
 				 steps->v[i].verb->name, j.reason);
 			memcpy(failed.alternative, whole.alternative, sizeof failed.alternative);
-			if (is_side_failure(run, &steps->v[i], &j))
-				run->skips_lookups = true;
-			else if (!is_aside)
+			if (!j.is_side_check)
 				return failed;
+			run->skips_side_checks = true;
 			whole = failed;
 		} else if (j.verdict > whole.verdict) {
 			whole = j;
@@ -380,6 +345,8 @@ json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_targ
 	json_t *result = json_pack("{s:s}", "id", instance->id), *rows = json_array();
 	int64_t start = kc_now_ms();
 	struct cf_judgement j;
+	bool is_intermittent = false;
+	size_t reached = 0;
 	char name[64];
 
 	/* Steps are not idempotent, so a retriable error repeats the whole case under new names. */
@@ -393,12 +360,16 @@ json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_targ
 		run.random = seed ^ hash(instance->id);
 		j = run_all(&run, result, rows, &transient);
 		cf_run_fini(&run);
+		is_intermittent = transient && attempt > 1 && (is_intermittent || json_array_size(rows) != reached);
+		reached = json_array_size(rows);
 		if (!transient || !cf_retry_case(instance->cas, target, attempt))
 			break;
 		json_object_set_new(result, "retriedAfter", cf_clean_json(j.reason));
 		json_array_clear(rows);
 		snprintf(name, sizeof name, "%s-retry%d", run_name, attempt);
 	}
+	if (is_intermittent)
+		j = cf_decide_intermittent(j);
 	json_object_set_new(result, "verdict", json_string(cf_verdict_word(j.verdict)));
 	json_object_set_new(result, "reason", cf_clean_json(j.reason));
 	json_object_set_new(result, "alternative", cf_clean_json(j.alternative));

@@ -127,6 +127,7 @@ int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_out
 	case KT_ECLOSED:
 	case KT_ENET:
 	case KT_ETIMEOUT:
+		out->was_cut_off = code != KT_ETIMEOUT;
 		return 0;
 	case KT_ENOMEM:
 		*err = why;

@@ -21,7 +21,7 @@ bool cf_is_redirect(int error, enum cf_role role)
 
 bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
 {
-	return seen->retriable || seen->throttled || seen->too_slow;
+	return seen->retriable || seen->throttled || seen->too_slow || seen->reordered;
 }
 
 /* Followers delay the high watermark, so reads of a replicated topic may have to be repeated. */

@@ -13,7 +13,7 @@
 
 /* Whether this error makes a client look up the leader or coordinator again, rather than ask the same broker. */
 bool cf_is_redirect(int error, enum cf_role role);
-/* Whether a step met a retriable error or a quota, or the kit itself was too slow. */
+/* Whether a step met a retriable error or a quota, or the kit's own client has spoilt it. */
 bool cf_obstacles_may_pass(const struct cf_obstacles *seen);
 
 /* `started_at` is a time of kc_now_ms(). */

@@ -42,7 +42,8 @@ struct cf_obstacles {
 	int retriable;                   /* a retriable error code in the last response, or 0 */
 	bool throttled;                  /* a quota rejected the last request or emptied its response */
 	bool too_slow;                   /* the kit missed a deadline of the protocol */
-	bool cross_check_failed;         /* `committed` has read its offsets, but another way to read them failed */
+	bool reordered;                  /* a real client has reordered its own records */
+	const char *tolerated;           /* what the step has put up with, as clients do; or NULL */
 };
 
 /* Keeps the current request from being sent. */
@@ -95,8 +96,9 @@ struct cf_run {
 	bool unrestored;                 /* undo could not revert a cluster-wide change */
 	int undo_error;                  /* the first error code that undo got, or 0 */
 	int setup_api;                   /* CreateTopics or ListOffsets, if a topic's set-up failed at it; else 0 */
-	bool skips_lookups;              /* a `seek` step has failed in a case about something else */
-	bool skips_cross_checks;         /* of `committed`, because one has failed */
+	bool skips_side_checks;          /* because one has failed */
+	bool has_resent;                 /* a Produce was sent again, which may reorder or duplicate its records */
+	int64_t started_at;              /* of kc_now_ms() */
 	FILE *journal;                   /* see journal.h; NULL until the case changes the cluster */
 	int64_t observed_from;           /* where in the observation channel the case begins, -1 = it does not look */
 	int level;                       /* of metadata.version before the case, -1 = it did not move it */

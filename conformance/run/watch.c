@@ -300,7 +300,6 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 
 	if (link->stranger)
 		return;
-	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
 	run->obstacles.throttled = run->obstacles.retriable == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
 				   (link->request.api == KW_API_Fetch &&
 				    cf_integer(response, "throttleTimeMs", 0) > 0 && !cf_at(response, "responses[0]"));
@@ -317,7 +316,10 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 
 static void on_any_response(void *arg, int api, json_t *response)
 {
-	cf_ids_learn(&((struct cf_run *)arg)->ids, api, response);
+	struct cf_run *run = arg;
+
+	cf_ids_learn(&run->ids, api, response);
+	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
 }
 
 struct cf_watcher cf_watch(struct cf_run *run)

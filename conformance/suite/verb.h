@@ -41,6 +41,8 @@ struct cf_outcome {
 	enum cf_kind kind;    /* of the failure that the verb reports with KT_ECORRUPT, if it knows more than that */
 	char field[100];      /* that is wrong in that case, or "" */
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
+	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
+	bool was_cut_off;     /* the connection ended instead of a response */
 };
 
 /* Frees what it has, and leaves it empty. */

@@ -1,5 +1,6 @@
 #include "conformance/target/link.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <poll.h>
 #include <string.h>
@@ -8,7 +9,6 @@
 #include "conformance/target/trail.h"
 #include "conformance/target/resend.h"
 #include "lib/client/login.h"
-#include "lib/client/retry.h"
 #include "lib/text/base64.h"
 #include "lib/wire/edit.h"
 
@@ -67,7 +67,9 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 		return renew_session(link, err);
 	cf_link_close(link);
 	if (kc_connect(link->host, link->port, CLIENT_ID, deadline, &link->conn, err)) {
-		cf_trail_note_connect_failure(link->host, link->port, err);
+		link->was_refused = errno == ECONNREFUSED;
+		if (link->was_refused)
+			cf_trail_note_refusal(link->host, link->port);
 		return err->code;
 	}
 	kc_use_login(link->conn, link->login);
@@ -414,7 +416,7 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 
 	*response = NULL;
 	while (ported && cf_link_ask(link, kw_api_name(api), port.version, json_incref(ported), response, err) == 0 &&
-	       cf_find_error(*response, kc_is_retriable) && cf_retry_until(deadline))
+	       cf_retry_call(*response, deadline))
 		json_decref(*response);
 	if (*response)
 		cf_port_response(&port, *response);

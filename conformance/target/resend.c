@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <stddef.h>
 
+#include "conformance/base/protocol.h"
 #include "lib/client/client.h"
 #include "lib/client/retry.h"
 #include "lib/wire/errors.h"
@@ -35,4 +36,9 @@ bool cf_retry_until(int64_t deadline)
 bool cf_retry_request(int error, int64_t deadline)
 {
 	return cf_is_transient(error) && cf_retry_until(deadline);
+}
+
+bool cf_retry_call(json_t *response, int64_t deadline)
+{
+	return cf_find_error(response, kc_is_retriable) && cf_retry_until(deadline);
 }

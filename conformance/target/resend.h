@@ -4,6 +4,7 @@
 #ifndef KASSAY_CONFORMANCE_RESEND_H
 #define KASSAY_CONFORMANCE_RESEND_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -16,5 +17,7 @@ int64_t cf_resend_deadline(int timeout_ms);
 bool cf_retry_until(int64_t deadline);
 /* For a request that must not take effect twice. */
 bool cf_retry_request(int error, int64_t deadline);
+/* For the kit's lookups, set-up and undo. They may take effect twice, and an unknown topic is a result. */
+bool cf_retry_call(json_t *response, int64_t deadline);
 
 #endif

@@ -1,6 +1,5 @@
 #include "conformance/target/trail.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "lib/text/base64.h"
@@ -28,10 +27,10 @@ void cf_trail_note_request(const void *frame, size_t size)
 	kw_put(&current->request, frame, size);
 }
 
-void cf_trail_note_connect_failure(const char *host, int port, const struct kt_err *why)
+void cf_trail_note_refusal(const char *host, int port)
 {
 	if (current && port == current->target->port && strcmp(host, current->target->host) == 0)
-		current->refused |= strstr(why->text, strerror(ECONNREFUSED)) != NULL;
+		current->refused = true;
 }
 
 json_t *cf_trail_request(const struct cf_trail *trail)

@@ -20,6 +20,6 @@ json_t *cf_trail_request(const struct cf_trail *trail);
 
 /* For links. They do nothing in a thread without a trail. */
 void cf_trail_note_request(const void *frame, size_t size);
-void cf_trail_note_connect_failure(const char *host, int port, const struct kt_err *why);
+void cf_trail_note_refusal(const char *host, int port);
 
 #endif

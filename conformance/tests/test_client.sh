@@ -29,10 +29,15 @@ says '^fail +client.topic-admin .*add a partition: expected NO_ERROR, got INVALI
 says '^fail +client.config-admin '
 says '^fail +client.group-admin .*omits a group that has a member'
 says '^  transactions +unsafe '
+says '^  committed-offsets +fails .*consumers resume at a wrong offset'
 
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
 expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume
 says ': 3 fail, '
+says '^ +3  Produce: librdkafka failed to report the offsets'
+says '^ +limited \(produce\): Produce returns a wrong value for baseOffset$'
+rules '{"match": {"api": "Produce", "nth": 4}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+expect 0 'a retry is no loss' run --only client.consume
 rules "$(rule Produce '{"error": "TOPIC_AUTHORIZATION_FAILED"}')"
 expect 4 'a missing ACL is no failure' run --only client.produce
 says '^unsupported +client.produce  missing ACL'
@@ -48,8 +53,8 @@ limit_stages offsets 2000
 expect 1 'a version that no librdkafka has' run --only client.offsets
 says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
 rules "$(rule Metadata '{"close": true}')"
-expect 1 'a client that cannot connect lowers only routing' run --only client.offsets
-says '^  routing +(limited .*cannot connect.*with version|fails .*cannot connect) .*\(librdkafka\)'
+expect 1 'a client that cannot connect' run --only client.offsets
+says '^  routing +(limited .*cannot connect.*outdated release|fails .*librdkafka cannot connect)'
 says '^  committed-offsets +untested '
 lists 1 12
 limit_stages offsets 60000

@@ -40,7 +40,7 @@ expect 0 'a good broker' run --require group-admin,routing
 status 'all core cases passed' group-admin works
 status 'a workflow without cases' compaction untested
 says '^  group-admin +works +3/3$'
-says 'of 17 workflows were not tested or are not supported'
+says 'of 17 workflows were not fully tested or are not supported'
 holds "$out/result.json" '.causes == []'
 cp "$out/result.json" "$dir/good.json"
 
@@ -87,6 +87,8 @@ rules "$(rejects ListTransactions)" "$(rejects ListPartitionReassignments)"
 expect 1 'a new failure' run --baseline "$dir/bad.json"
 holds "$out/result.json" '.baseline | .new == ["configs.extra"] and .known == ["configs.quirk"] and
 	(.fixed | length == 2)'
+says '^ +1  \(new\) ListTransactions'
+says '^ +1  \(known\) '
 status 'a case outside the core breaks its workflow' group-admin broken
 expect 0 '--only narrows the comparison' run --baseline "$dir/bad.json" --only configs.quirk
 jq '.interrupted = true | .notRun = ["configs.quirk"] | .cases |= map(select(.id != "configs.quirk"))' "$dir/bad.json" \

@@ -34,10 +34,10 @@ holds "$result" '.causes | length == 1 and (.[0] | .workflows == ["seek"] and .w
 	(.cases[0] | startswith("fetch.seek.versions")) and any(.cases[]; . == "produce.timestamp-types"))'
 holds "$result" '.workflows[] | select(.name == "produce") |
 	.status == "broken" and .grade == "works" and .passed == 3'
-says '^FAIL: 1 workflow fails; 2 of 3 workflows work'
+says '^FAIL: [0-9]+ cases fail; 2 of 3 workflows work.*, 1 fails$'
 says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
-check 'Markdown has the headline' grep -q '^\*\*FAIL: 1 workflow fails' "$dir/out/summary.md"
-check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: 1 workflow fails' "$dir/out/report.html"
+check 'Markdown has the headline' grep -q '^\*\*FAIL: .*, 1 fails' "$dir/out/summary.md"
+check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: .*, 1 fails' "$dir/out/report.html"
 
 for version in '2 limited' '6 fails'; do
 	rule ListOffsets "\"version\": ${version% *}" '{"set": {"topics.partitions.offset": 99}}'
@@ -85,7 +85,7 @@ rules '{"match": {"api": "Produce"}, "action": {"set": {"responses.partitionResp
 	"action": {"error": "INVALID_REQUEST"}}'
 expect 1 'a mild failure among inconclusive cases' run --only 'produce.*'
 holds "$result" '.workflows[] | select(.name == "produce") |
-	[.grade, .passed, .judged, .inconclusive] == [null, 0, 1, 2]'
+	[.grade, .passed, .judged, .inconclusive] == ["limited", 0, 1, 2]'
 
 rules '{"match": {"api": "OffsetFetch", "topicPattern": "*"}, "action": {"throttle": 0}}' \
 	'{"match": {"api": "OffsetFetch"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
@@ -121,14 +121,24 @@ expect 0 'and one case reports it' run --only groups.join.static-at-once
 says '^pass-lenient +groups.join.static-at-once'
 
 rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'
-expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client
-lowered 'routing fails'
+expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client --only produce.topics
+lowered 'produce fails,routing fails'
+says '^FAIL: Java and franz-go cannot connect; with other clients 2 of 2 workflows work'
+says '^  produce +fails +1/1  Java and franz-go cannot connect; for others: works$'
+holds "$result" '[.causes[].workflows] == [["routing", "produce"]]'
+check 'the page has both grades' grep -q 'for others:</small> <span class="v" data-status="works"' \
+	"$dir/out/report.html"
+
+rule Fetch '' '{"set": {"responses.partitions.preferredReadReplica": 0}}'
+expect 1 'a read replica that does not exist' run --only fetch.consume.tail --only produce.topics
+lowered 'consume fails'
 
 rules '{"match": {"api": "Metadata", "fields": {"topics.name": "*-0"}},
 	"action": {"set": {"topics.partitions": []}}}' \
 	'{"match": {"api": "CreateTopics", "fields": {"topics.name": "*-topic", "topics.numPartitions": -1}},
 	"action": {"ackWithoutApply": true}}'
 expect 0 'set-up does without manual assignments if the broker ignores them' run --only fetch.consume.tail
+says 'set-up assigns no replicas'
 
 rule CreateTopics '' '{"close": true}'
 expect 1 'a broker that does not respond to CreateTopics' run --only 'fetch.consume.*'
@@ -158,11 +168,25 @@ rule ApiVersions '' '{"set": {"apiKeys": [{"apiKey": 0, "minVersion": 3, "maxVer
 expect 0 'a broker without the versions that clients need' run --only produce.topics --only fetch.consume.tail \
 	--only 'topics.*'
 lowered 'produce fails,consume fails,topic-admin limited'
+says '^PASS: .*; lacks API versions that clients need; '
+says 'requires FindCoordinator v3, which the client cannot send \(librdkafka\)'
 
 cp conformance/cases/offsets/member.kip848.json "$KASSAY_DATA/cases/offsets"
 rule OffsetFetch '' '{"set": {"groups.topics.partitions.metadata": ""}}'
 expect 1 'lost metadata is no overwritten offset' run --only offsets.member.kip848
 holds "$result" '.causes[0].grade == "limited"'
+
+cp conformance/cases/offsets/store.{wide,deleted-records,pipelined}.json "$KASSAY_DATA/cases/offsets"
+rule OffsetCommit '"partition": 1' '{"ackWithoutApply": true}'
+expect 1 'one cause under two conditions' run --only offsets.store.wide --only offsets.store.deleted-records
+says '^  committed-offsets .*, for example with 40 partitions'
+
+rule OffsetCommit '"every": 7' '{"error": "COORDINATOR_LOAD_IN_PROGRESS"}'
+expect 4 'a retriable error that comes and goes is no failure' run --only offsets.store.pipelined
+cp conformance/cases/produce/{concurrent,idempotent.window}.json "$KASSAY_DATA/cases/produce"
+rule Produce '"every": 7' '{"error": "NOT_LEADER_OR_FOLLOWER"}'
+expect 0 'requests in flight are sent again' run --skip 'sanity.*' --only produce.concurrent \
+	--only produce.idempotent.window@v9
 
 # own_case NAME STEP: a case of ordinary use whose one step fails.
 own_case() {

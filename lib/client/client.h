@@ -24,7 +24,7 @@ int kc_parse_address(const char *list, char *host, size_t size, int *port, struc
 const char *kc_next_address(const char *list);
 
 /* Connects to one of the addresses that the name resolves to, the time left shared among them (looking up the name
- * itself knows no deadline). client_id NULL is Kafka's null. *out is NULL on failure. */
+ * itself knows no deadline). client_id NULL is Kafka's null. On failure *out is NULL, and errno is connect()'s or 0. */
 int kc_connect(const char *host, int port, const char *client_id, int64_t deadline, struct kc_conn **out,
 	       struct kt_err *err);
 void kc_free(struct kc_conn *conn);

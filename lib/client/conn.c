@@ -147,7 +147,7 @@ int kc_connect(const char *host, int port, const char *client_id, int64_t deadli
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV}, *list = NULL;
 	struct kc_conn *conn = new_conn(host, port, client_id);
 	char service[16];
-	int rc;
+	int rc, fault = 0;
 
 	*out = NULL;
 	if (!conn)
@@ -162,12 +162,14 @@ int kc_connect(const char *host, int port, const char *client_id, int64_t deadli
 	if (conn->transport.fd < 0)
 		rc = kt_fail(err, conn->transport.fd == -ETIMEDOUT ? KT_ETIMEOUT : KT_ENET, "cannot connect to %s: %s",
 			     conn->peer, strerror(-conn->transport.fd));
+	fault = rc < 0 ? -conn->transport.fd : 0;
 	freeaddrinfo(list);
 out:
 	if (rc < 0)
 		kc_free(conn);
 	else
 		*out = conn;
+	errno = fault;
 	return rc;
 }
 

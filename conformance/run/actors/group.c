@@ -14,7 +14,9 @@ enum { SESSION_MS = 45000, MIN_SESSION_MS = 6000, INITIAL_DELAY_MS = 3000, REBAL
 /* A shorter session could expire on a busy machine. */
 enum { SHORT_SESSION_MS = 2000, TICK_MS = 5 };
 
-enum { LOSSY_RESPONSES = 3, JOINS_PER_STEP = 3 };
+enum { LOSSY_RESPONSES = 3 };
+/* A cooperative rebalance takes two rounds of joins, and a member that comes late causes a third. */
+enum { JOINS_PER_STEP = 3 };
 
 static const char *const endings[] = {
 	[CF_LEAVES] = "leave", [CF_DIES] = "kill", [CF_SHUTS_DOWN] = "close", [CF_RESTARTS] = "restart", NULL};
@@ -351,14 +353,15 @@ static bool awaits_first_join(const struct cf_group *group)
 	return false;
 }
 
-/* A step can take several rounds of joins. After a LeaveGroup it must end well before the departed member's session
+/* After a LeaveGroup, a step must end well before the departed member's session
  * does, or a coordinator that ignores the request would pass. */
 static int64_t allow_for_slow_joins(const struct cf_group *group, int64_t deadline)
 {
 	int64_t extended = deadline + JOINS_PER_STEP * group->call->run->history->slow_join_ms;
+	int session = MIN(SESSION_MS, setting(group, "group.max.session.timeout.ms", SESSION_MS));
 
 	if (json_object_get(group->call->args, endings[CF_LEAVES]))
-		extended = MIN(extended, group->call->started_at + SESSION_MS - MIN_SESSION_MS);
+		extended = MIN(extended, group->call->started_at + session - MIN_SESSION_MS);
 	return MAX(deadline, extended);
 }
 
@@ -372,6 +375,8 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 	char why[300];
 
 	while (cf_call_ok(group->call)) {
+		if (is_extended && awaits_first_join(group))
+			history->slow_join_ms = kc_now_ms() - group->call->started_at;
 		deadline += tick(group);
 		if (is_settled(group, why, sizeof why)) {
 			if (kc_now_ms() >= until)
@@ -386,7 +391,7 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 		poll(NULL, 0, TICK_MS);
 	}
 	if (is_extended)
-		history->slow_join_ms = kc_now_ms() - group->call->started_at;
+		group->call->run->obstacles.tolerated = "the broker holds JoinGroup much longer than Kafka does";
 	history->has_settled = true;
 }
 

@@ -305,7 +305,19 @@ static void cross_check(const struct reading *reading, json_t *offsets, int olde
 		if (!cf_call_ok(call))
 			call->out->when = "when all offsets of a group are listed";
 	}
-	call->run->obstacles.cross_check_failed = !cf_call_ok(call);
+	call->out->is_side_check = !cf_call_ok(call);
+}
+
+/* A failed cross-check must not hide a failure of the step itself. */
+static bool is_as_expected(const struct cf_run *run, json_t *offsets)
+{
+	struct cf_outcome read = {.answered = true,
+				  .fate = CF_NO_CONNECTION,
+				  .subject = json_pack("{s:O, s:i}", "offsets", offsets, "errorCode", 0)};
+	bool fits = !run->step->nalternatives || cf_judge(run->step, &read, run->vars).verdict <= CF_PASS_LENIENT;
+
+	cf_outcome_fini(&read);
+	return fits;
 }
 
 int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -320,7 +332,7 @@ int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, 
 	reading.partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
 	newest = cf_call_ok(&call) ? version_range(&call, reading.partitions, &oldest) : 0;
 	offsets = run->step->nalternatives ? read_back(&reading, newest, false) : read_history(&reading, newest);
-	if (cf_call_ok(&call) && !run->skips_cross_checks)
+	if (cf_call_ok(&call) && !run->skips_side_checks && is_as_expected(run, offsets))
 		cross_check(&reading, offsets, oldest, newest);
 	return cf_call_end(&call, json_pack("{s:o}", "offsets", offsets));
 }

@@ -119,6 +119,17 @@ static void note_error(struct reader *r, int error)
 		cf_call_reject(r->call, error);
 }
 
+static bool is_broker(const struct reader *r, json_int_t id)
+{
+	json_t *broker;
+	size_t i;
+
+	json_array_foreach (json_object_get(r->call->run->target->metadata, "brokers"), i, broker)
+		if (cf_integer(broker, "nodeId", -1) == id)
+			return true;
+	return false;
+}
+
 /* Returns whether the position moved towards the end of the history. */
 static bool take_partition(struct reader *r, const struct cf_partition *partition, json_t *fetched)
 {
@@ -131,7 +142,12 @@ static bool take_partition(struct reader *r, const struct cf_partition *partitio
 		note_error(r, cf_error_code(fetched));
 		return false;
 	}
-	if (replica != -1 && replica != partition->leader)
+	if (replica >= 0 && replica != partition->leader && !is_broker(r, replica))
+		cf_call_violation(r->call, CF_KIND_READ_REPLICA,
+				  "Fetch named broker %lld, which does not exist, as the preferred read replica "
+				  "of partition %s (-1 means none)",
+				  (long long)replica, partition->label);
+	else if (replica != -1 && replica != partition->leader)
 		cf_call_wrong_value(r->call, "preferredReadReplica",
 				    "Fetch named replica %lld as the preferred read replica of partition %s, although "
 				    "the consumer sent no rack id",

@@ -128,7 +128,15 @@ static void seek_on_leader(struct cf_call *call, struct cf_partitions partitions
 	}
 }
 
+/* Many cases of other workflows look up offsets on the side. */
 int cf_verb_seek(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	return cf_call_each_leader(run, args, seek_on_leader, out, err);
+	const struct cf_workflow *workflow = run->instance ? run->instance->cas->workflow : NULL;
+	bool is_side = workflow && workflow != cf_workflow_find("seek");
+
+	run->skipped = is_side && run->skips_side_checks;
+	if (!run->skipped)
+		cf_call_each_leader(run, args, seek_on_leader, out, err);
+	out->is_side_check = is_side && (out->kind == CF_KIND_TIME_LOOKUP || out->kind == CF_KIND_OFFSET_LOOKUP);
+	return err->code;
 }

@@ -304,14 +304,6 @@ static void flight_fini(struct cf_producer *producer, struct flight *flight)
 	flight->batches = (struct cf_batches){0};
 }
 
-static void land(struct cf_call *call, struct flight *flight)
-{
-	if (!flight->batches.v || !cf_call_ok(call))
-		return;
-	cf_call_reject(call, receive_offsets(call, flight));
-	flight_fini(&call->actor->producer, flight);
-}
-
 static const struct cf_partition *first_unstored(const struct flight *flight)
 {
 	size_t i = 0;
@@ -321,22 +313,53 @@ static const struct cf_partition *first_unstored(const struct flight *flight)
 	return flight->batches.v[i].partition;
 }
 
-/* The first request goes alone, and is retried until the leader and the transaction are ready. */
-static struct cf_link *write_first(struct cf_call *call, struct cf_partitions partitions, struct cf_versions versions)
+/* Sends a request alone, and again after each retriable error. Returns the last connection. */
+static struct cf_link *deliver(struct cf_call *call, struct flight *flight, struct cf_versions versions)
 {
 	int64_t deadline = cf_call_deadline(call);
-	struct flight flight = {0};
 	struct cf_link *link;
 	int error;
 
-	if (!take_off(call, &flight, partitions, 0))
-		return NULL;
 	do {
-		link = cf_run_route(call->run, call->actor->name, cf_leader_of(first_unstored(&flight)), call->err);
-		send_batches(call, &flight, link, versions);
-		error = receive_offsets(call, &flight);
+		link = cf_run_route(call->run, call->actor->name, cf_leader_of(first_unstored(flight)), call->err);
+		send_batches(call, flight, link, versions);
+		error = receive_offsets(call, flight);
 	} while (cf_retry_request(error, deadline));
 	cf_call_reject(call, error);
+	return link;
+}
+
+/* Ends flights[oldest % window]. After a retriable error it does as a producer does: it awaits the later requests,
+ * which may be out of sequence now, and resends all that were rejected in their order. */
+static void land(struct cf_call *call, struct flight *flights, json_int_t window, json_int_t oldest,
+		 struct cf_versions versions)
+{
+	int errors[IN_FLIGHT_MAX] = {0};
+	json_int_t count = 1;
+
+	if (!flights[oldest % window].batches.v || !cf_call_ok(call))
+		return;
+	errors[0] = receive_offsets(call, &flights[oldest % window]);
+	if (cf_is_transient(errors[0])) {
+		call->run->has_resent = true;
+		for (; count < window && flights[(oldest + count) % window].batches.v; count++)
+			errors[count] = receive_offsets(call, &flights[(oldest + count) % window]);
+	} else {
+		cf_call_reject(call, errors[0]);
+	}
+	for (json_int_t i = 0; i < count; i++) {
+		if (errors[i] && cf_call_ok(call))
+			deliver(call, &flights[(oldest + i) % window], versions);
+		flight_fini(&call->actor->producer, &flights[(oldest + i) % window]);
+	}
+}
+
+/* The first request goes alone, until the leader and the transaction are ready. */
+static struct cf_link *write_first(struct cf_call *call, struct cf_partitions partitions, struct cf_versions versions)
+{
+	struct flight flight = {0};
+	struct cf_link *link = take_off(call, &flight, partitions, 0) ? deliver(call, &flight, versions) : NULL;
+
 	flight_fini(&call->actor->producer, &flight);
 	return link;
 }
@@ -364,7 +387,7 @@ static void write_to_leader(struct cf_call *call, struct cf_partitions partition
 		bool drain = nth == count || (link->conn && kc_reauth_due(link->conn));
 
 		for (json_int_t i = 0; i < (drain ? window : 1); i++)
-			land(call, &flights[(nth + i) % window]);
+			land(call, flights, window, nth + i, versions);
 		if (nth == count || !cf_call_ok(call))
 			break;
 		take_off(call, flight, partitions, nth);

@@ -87,6 +87,9 @@ static int judge(struct cf_run *run, json_t *report, const char *mismatch, struc
 
 	if (json_object_get(report, "obstacle"))
 		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
+	run->obstacles.reordered = cf_flag(report, "abandoned");
+	if (run->obstacles.reordered)
+		return kt_fail(err, KT_EPEER, "%s", cf_text(report, "failure"));
 	if (cf_is_denial(code))
 		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
 			 "missing ACL, or denied by a broker policy: librdkafka received %s", kw_error_name(code));
@@ -103,12 +106,14 @@ static int judge(struct cf_run *run, json_t *report, const char *mismatch, struc
 static void describe_failure(struct cf_outcome *out)
 {
 	json_t *stages = json_object_get(out->subject, "stages");
+	const char *field = cf_text(out->subject, "field");
 
 	out->kind = cf_kind_find(cf_text(out->subject, "kind"));
 	out->kind = out->kind ? out->kind : CF_KIND_CLIENT_FAILED;
 	out->when = cf_text(out->subject, "when");
 	snprintf(out->field, sizeof out->field, "%s",
-		 cf_text(json_array_get(stages, json_array_size(stages) - 1), "stage"));
+		 *field ? field : cf_text(json_array_get(stages, json_array_size(stages) - 1), "stage"));
+	json_object_set(out->evidence, "api", json_object_get(out->subject, "api"));
 }
 
 int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
