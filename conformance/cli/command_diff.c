@@ -256,7 +256,14 @@ static int compare_sequences(struct session *session)
 	cf_known_load(&known, session->setups[CF_B].suite.data.dir, &err);
 	if (family == &cf_family_configs)
 		search.generator.topic_configs = cf_fake_list(session->program, "topic-configs", &err);
-	if (search.targets[CF_B]->keeps_topics && !given.count && (sends_sequences() || given.seconds))
+	if (search.targets[CF_B]->keeps_topics && !given.count && !sends_sequences() && given.seconds) {
+		search.limits.count = DEFAULT_COUNT;
+		fprintf(stderr,
+			"conformance diff: the broker under test cannot delete topics, so the run ends after "
+			"%d requests; --count sets another limit\n",
+			DEFAULT_COUNT);
+	}
+	if (search.targets[CF_B]->keeps_topics && !given.count && sends_sequences())
 		kt_fail(&err, KT_EUSAGE,
 			"the comparison was not started: each request sequence creates a topic, and the broker under "
 			"test cannot delete topics; limit the number of sequences with --count");

@@ -5,6 +5,7 @@
 #include "conformance/base/match.h"
 #include "conformance/base/vars.h"
 #include "conformance/diff/view.h"
+#include "conformance/report/blame.h"
 #include "conformance/report/causes.h"
 #include "conformance/report/overview.h"
 #include "conformance/run/actors/call.h"
@@ -45,6 +46,17 @@ static void note_lag(struct comparison *c)
 	json_object_set_new(json_array_get(c->differences, json_array_size(c->differences) - 1), "lags", json_true());
 }
 
+/* Gives the last difference the key by which `conformance run` would merge it. */
+static void note_symptom(struct comparison *c, struct cf_symptom symptom)
+{
+	char key[CF_CAUSE_KEY_SIZE];
+
+	symptom.api = c->api;
+	cf_symptom_key(&symptom, key);
+	json_object_set_new(json_array_get(c->differences, json_array_size(c->differences) - 1), "symptom",
+			    cf_clean_json(key));
+}
+
 static bool is_lag_error(int error)
 {
 	return error == KW_ERR_UNSTABLE_OFFSET_COMMIT || error == KW_ERR_OFFSET_OUT_OF_RANGE ||
@@ -62,6 +74,10 @@ static bool note_error(struct comparison *c, int a, int b)
 			: !b ? CF_ACCEPTED_INVALID
 			     : CF_DIFFERENT,
 			!a || !b || a == KW_ERR_MEMBER_ID_REQUIRED || b == KW_ERR_MEMBER_ID_REQUIRED);
+	if (b)
+		note_symptom(c, (struct cf_symptom){.kind = a ? CF_KIND_WRONG_ERROR : CF_KIND_REJECTED, .error = b});
+	else
+		note_symptom(c, (struct cf_symptom){.kind = CF_KIND_ACCEPTED, .subject = kw_error_name(a)});
 	if (is_lag_error(a) || is_lag_error(b))
 		note_lag(c);
 	return in_focus;
@@ -78,6 +94,7 @@ static bool note_value(struct comparison *c, const char *field, json_t *a, json_
 	in_focus = note(c, field, text, in_record || cf_is_listed(data_fields, field) ? CF_LOST_DATA : CF_DIFFERENT,
 			cf_is_listed(state_fields, field) ||
 				(strcmp(c->api, "ShareFetch") == 0 && strcmp(field, "responses") == 0));
+	note_symptom(c, (struct cf_symptom){.kind = CF_KIND_WRONG_VALUE, .field = field});
 	if (cf_is_listed(" highWatermark lastStableOffset ", field))
 		note_lag(c);
 	return in_focus;

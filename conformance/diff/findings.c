@@ -128,12 +128,14 @@ static bool shows(json_t *finding, json_t *other)
 	return cf_contains(json_object_get(finding, "companions"), json_object_get(other, "cause"));
 }
 
-/* Two shrunk examples have one cause if they need the same topic configs, if each shows both differences in one
- * response, or if the same requests do the same harm. */
+/* Two shrunk examples have one cause if they have the same symptom (blame.h), if they need the same topic configs, if
+ * each shows both differences in one response, or if the same requests do the same harm. */
 static bool is_same_cause(json_t *left, json_t *right)
 {
 	static const char configs[] = "case.topics.topic.configs";
 
+	if (json_equal(json_object_get(left, "symptom"), json_object_get(right, "symptom")))
+		return true;
 	if (json_object_get(left, "companions") && json_equal(cf_at(left, configs), cf_at(right, configs)))
 		return true;
 	if (shows(left, right) && shows(right, left))

@@ -7,6 +7,8 @@
 
 #include "conformance/base/data.h"
 #include "conformance/base/match.h"
+#include "conformance/base/member.h"
+#include "conformance/base/vars.h"
 
 static int read_rows(struct cf_known *known, struct kt_err *err)
 {
@@ -47,6 +49,37 @@ void cf_known_free(struct cf_known *known)
 {
 	free(known->rows);
 	kt_json_fini(&known->doc);
+}
+
+static json_t *partition_outcome(json_t *produced, json_t *fetched, size_t nth, json_t *asked)
+{
+	json_t *result = json_array_get(cf_at(produced, "body.responses[0].partitionResponses"), nth);
+	json_t *stored = cf_at(fetched, "body.responses[0].partitions[0]");
+	json_t *time = json_object_get(result, "logAppendTimeMs");
+	json_t *outcome = json_pack("{s:O, s:s, s:O*, s:O*}", "index", json_object_get(asked, "index"),
+				    "logAppendTime", !time || json_integer_value(time) == -1 ? "none" : "set",
+				    "endOffset", json_object_get(stored, "highWatermark"),
+				    "appended", json_object_get(stored, "appended"));
+
+	json_object_update(outcome, result);
+	return outcome;
+}
+
+json_t *cf_known_outcome(json_t *log, json_t *mutation, const char *side)
+{
+	json_t *views = json_array(), *outcome, *item;
+	size_t i;
+
+	/* The Produce, and then a Fetch for each of its partitions. */
+	json_array_foreach(log, i, item)
+		if (json_object_get(item, "mutation") == mutation)
+			json_array_append(views, json_object_get(item, side));
+	outcome = json_copy(json_array_get(views, 0));
+	json_array_foreach(json_object_get(mutation, "partitions"), i, item)
+		json_array_append_new(cf_array_member(outcome, "partitions"),
+				      partition_outcome(outcome, json_array_get(views, i + 1), i, item));
+	json_decref(views);
+	return outcome;
 }
 
 const struct cf_known_row *cf_known_find(struct cf_known *known, json_t *request, json_t *a, json_t *b)

@@ -12,8 +12,6 @@ const struct cf_diff_topic cf_diff_topics[] = {
 	{0},
 };
 
-const int cf_diff_ntopics = sizeof cf_diff_topics / sizeof *cf_diff_topics - 1;
-
 json_t *cf_diff_configs(const char *kind)
 {
 	char text[256] = "{}";
@@ -81,5 +79,7 @@ json_t *cf_mutation(struct cf_dice *dice, int64_t now_ms, bool old)
 	for (int i = 0; i < n; i++)
 		json_array_append_new(partitions, json_pack("{s:i, s:o}", "index", i, "batches",
 							    old ? cf_old_batches(&make) : some_batches(&make)));
-	return json_pack("{s:i, s:i, s:o}", "version", version, "acks", acks, "partitions", partitions);
+	return json_pack("{s:s, s:i, s:i, s:o}", "topic",
+			 cf_diff_topics[cf_rarely(dice, 2) ? 0 : cf_roll(dice, CF_DIFF_NTOPICS)].kind, "version",
+			 version, "acks", acks, "partitions", partitions);
 }

@@ -1,7 +1,7 @@
 /* Produce requests that are mostly wrong, made by chance: what `conformance diff` sends to two brokers.
  *
  * A mutation is JSON, so that it can be shrunk, printed and written as a case:
- *   {"version": n, "acks": n,
+ *   {"topic": kind, "version": n, "acks": n,
  *    "partitions": [{"index": n, "batches": [...] in the form of lib/wire/batch.h; null for null records}]}
  */
 #ifndef KASSAY_CONFORMANCE_DIFF_MUTATION_H
@@ -26,13 +26,19 @@ enum { CF_DIFF_PARTITIONS = 3 };
 	X(compacted_zstd, "{'cleanup.policy': 'compact,delete', 'compression.type': 'zstd', "                    \
 	  "'min.cleanable.dirty.ratio': '1', 'retention.ms': '-1'}")
 
+enum {
+#define CF_X(kind, configs) CF_DIFF_TOPIC_##kind,
+	CF_DIFF_TOPICS(CF_X)
+#undef CF_X
+	CF_DIFF_NTOPICS
+};
+
 struct cf_diff_topic {
 	const char *kind, *configs;
 };
 
 /* Ends with a NULL kind. */
 extern const struct cf_diff_topic cf_diff_topics[];
-extern const int cf_diff_ntopics;
 
 /* The configuration of a kind as an object; a new reference. */
 json_t *cf_diff_configs(const char *kind);

@@ -45,7 +45,7 @@ struct cf_pair {
 	json_t *topics;	     /* as in a case */
 	json_t *log;	     /* of {"step", "api", "a", "b", "reads", "waits", "barrier"}; a and b are views */
 	json_t *differences; /* as from cf_compare(), each with the index of its "step" in the log */
-	json_t *ids;	     /* of struct cf_viewer */
+	json_t *ids;	     /* the brokers' ids so far, which views replace by variables */
 	json_t *blocked;     /* actor -> {"api", "scope"} of its blocked request */
 	json_t *responses;   /* actor -> the view of the body of a response to a blocked request */
 	enum cf_ending ending;
@@ -54,7 +54,7 @@ struct cf_pair {
 };
 
 struct cf_step_traits {
-	const char *scope;	/* of struct cf_viewer */
+	const char *scope;	/* the group or transactional id within which epochs count */
 	bool may_block;		/* until another actor does something */
 	bool changes;		/* the broker's state, although its API only reads */
 	bool needs_cluster;	/* rights on the cluster; without them, later sequences leave such steps out */

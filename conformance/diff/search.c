@@ -27,13 +27,17 @@ static const struct cf_pace searching = {20, 1500}, shrinking = {20, 150}, confi
 
 static bool counts_requests(const struct cf_search *search)
 {
-	return search->generator.family == &cf_family_malformed;
+	return search->generator.family->counts_requests;
 }
 
-static bool goes_on(const struct cf_diff_limits *limits, int begun, int findings)
+/* The caller has the lock. */
+static bool goes_on(const struct cf_search *search)
 {
-	return begun < limits->count && findings < limits->max_findings && !*limits->stop &&
-	       kc_now_ms() < limits->deadline;
+	const struct cf_diff_limits *limits = &search->limits;
+
+	return search->found < limits->max_findings && !*limits->stop && kc_now_ms() < limits->deadline &&
+	       !search->lost[CF_A] && !search->lost[CF_B] &&
+	       (search->broken_off < GIVE_UP_AFTER || search->broken_off < search->done);
 }
 
 /* Shrinking goes on for a while after the time limit. */
@@ -323,13 +327,18 @@ static void drop_known(struct cf_known *known, const struct cf_pair *pair)
 			json_array_get(pair->log, (size_t)cf_integer(json_array_get(pair->differences, i), "step", 0));
 		json_t *mutation = json_object_get(entry, "mutation");
 
-		if (mutation &&
-		    cf_known_find(known, mutation, json_object_get(entry, "a"), json_object_get(entry, "b")))
+		if (!mutation)
+			continue;
+		json_t *a = cf_known_outcome(pair->log, mutation, "a"), *b = cf_known_outcome(pair->log, mutation, "b");
+
+		if (cf_known_find(known, mutation, a, b))
 			json_array_remove(pair->differences, i);
+		json_decref(a);
+		json_decref(b);
 	}
 }
 
-static void account(struct cf_search *search, struct play *play, int number, const struct cf_actions *actions)
+static void account(struct cf_search *search, struct play *play, int number)
 {
 	const struct cf_pair *pair = &play->seq.pair;
 	bool troubled = pair->ending == CF_BROKE_OFF || pair->ending == CF_DIVERGED, lost[CF_SIDES];
@@ -354,8 +363,8 @@ static void account(struct cf_search *search, struct play *play, int number, con
 	search->done++;
 	search->compared += counts_requests(search) ? play->seq.requests : 1;
 	/* Later sequences make up for the requests that were not sent, unless those might fail in the same way. */
-	if (counts_requests(search) && pair->ending != CF_BROKE_OFF)
-		search->planned -= (int)actions->n - 1 - play->seq.requests;
+	if (pair->ending != CF_BROKE_OFF)
+		search->stream.undrawn += play->seq.tried - play->seq.requests;
 	search->steps += json_array_size(pair->log);
 	show_progress(&search->limits, search->compared, search->found, &search->shown_at);
 	pthread_mutex_unlock(&search->lock);
@@ -363,20 +372,27 @@ static void account(struct cf_search *search, struct play *play, int number, con
 		json_array_clear(pair->differences);
 }
 
-/* Draws the next sequence. Returns its number, or 0. */
+/* Keeps the requests that a difference has cut off, so that a new topic gets them. */
+static void keep_untried(struct cf_actions *actions, const struct cf_sequence *seq)
+{
+	size_t tried = (size_t)seq->tried, left = actions->n - 1 - tried;
+
+	memmove(&actions->v[1], &actions->v[1 + tried], left * sizeof *actions->v);
+	actions->n = tried > 0 && left > 0 && seq->pair.ending != CF_BROKE_OFF ? 1 + left : 0;
+}
+
+/* Draws the next sequence, unless actions are left. Returns its number, or 0. */
 static int take_sequence(struct cf_search *search, struct cf_actions *actions)
 {
 	int number = 0;
 
 	pthread_mutex_lock(&search->lock);
-	if (goes_on(&search->limits, search->planned, search->found) && !search->lost[CF_A] && !search->lost[CF_B] &&
-	    (search->broken_off < GIVE_UP_AFTER || search->broken_off < search->done)) {
+	if (actions->n == 0 && counts_requests(search))
+		*actions = cf_stream_next(&search->stream, &search->generator);
+	else if (actions->n == 0 && search->begun < search->limits.count)
+		*actions = cf_actions_draw(search->limits.seed, (uint64_t)search->begun + 1);
+	if (actions->n > 0 && goes_on(search))
 		number = ++search->begun;
-		*actions = cf_actions_draw(search->limits.seed, (uint64_t)number);
-		if (counts_requests(search))
-			actions->n = MIN(actions->n, (size_t)(search->limits.count - search->planned) + 1);
-		search->planned += counts_requests(search) ? (int)actions->n - 1 : 1;
-	}
 	pthread_mutex_unlock(&search->lock);
 	return number;
 }
@@ -384,7 +400,7 @@ static int take_sequence(struct cf_search *search, struct cf_actions *actions)
 static void *work(void *arg)
 {
 	struct cf_search *search = arg;
-	struct cf_actions actions;
+	struct cf_actions actions = {.n = 0};
 	int number;
 
 	while ((number = take_sequence(search, &actions))) {
@@ -393,11 +409,12 @@ static void *work(void *arg)
 		size_t i;
 
 		cf_sequence_play(&play->seq, &actions);
-		account(search, play, number, &actions);
+		account(search, play, number);
 		json_array_foreach (play->seq.pair.differences, i, difference)
 			if (find_difference(play, cf_text(difference, "cause")) == difference &&
 			    claim(search, difference, number))
 				investigate(search, play, actions, cf_text(difference, "cause"));
+		keep_untried(&actions, &play->seq);
 		play_free(play);
 	}
 	return NULL;
@@ -460,8 +477,8 @@ static int inspect_brokers(struct cf_search *search, struct kt_err *err)
 				"nothing can be compared: the two brokers have no version "
 				"of %s in common",
 				kw_api_name(apis[i]));
-	if (counts_requests(search) && !err->code)
-		cf_malformed_probe(&search->generator, &play->seq.pair);
+	if (search->generator.family->probe && !err->code)
+		search->generator.family->probe(&search->generator, &play->seq.pair);
 	json_decref(seen);
 	json_decref(spec);
 	cf_pair_undo(&play->seq.pair);
@@ -476,6 +493,7 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 
 	pthread_mutex_init(&search->lock, NULL);
 	cf_run_name_new(search->name);
+	search->stream = (struct cf_stream){.dice = {search->limits.seed}, .undrawn = search->limits.count};
 	search->findings = json_object();
 	search->absent = json_array();
 	search->generator.rejected_topics = json_object();

@@ -9,7 +9,7 @@
 
 #include "conformance/base/run_name.h"
 #include "conformance/diff/known.h"
-#include "conformance/diff/sequence.h"
+#include "conformance/diff/stream.h"
 
 /* What ends a run of any family. */
 struct cf_diff_limits {
@@ -40,7 +40,8 @@ struct cf_search {
 	json_t *left_behind; /* and for what could not be deleted */
 	json_t *succeeded;   /* has the APIs that have succeeded on the target */
 	int begun, done, found, broken_off;
-	int planned, compared; /* in the unit of limits.count */
+	struct cf_stream stream; /* of a family that counts requests */
+	int compared;		 /* in the unit of limits.count */
 	size_t steps, plays;
 	int64_t shown_at;
 	bool lost[CF_SIDES]; /* the broker stopped responding */

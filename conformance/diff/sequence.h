@@ -25,6 +25,7 @@ struct cf_actions {
 	size_t n;
 };
 
+struct cf_generator;
 struct cf_sequence;
 
 struct cf_operation {
@@ -39,7 +40,9 @@ struct cf_diff_family {
 	size_t state_size;
 	/* Returns the operations of this sequence, which end with a NULL function. */
 	const struct cf_operation *(*begin)(struct cf_sequence *seq);
-	void (*end)(struct cf_sequence *seq); /* or NULL */
+	void (*end)(struct cf_sequence *seq);				     /* or NULL */
+	void (*probe)(struct cf_generator *generator, struct cf_pair *pair); /* before the first sequence; or NULL */
+	bool counts_requests; /* its actions are single requests from a stream (stream.h) */
 };
 
 extern const struct cf_diff_family cf_family_writes, cf_family_configs, cf_family_fetch, cf_family_groups,
@@ -49,14 +52,13 @@ struct cf_generator {
 	const struct cf_diff_family *family;
 	bool valid_only;
 	json_t *topic_configs;	 /* from `fakebroker --list topic-configs` */
+	int64_t now_ms;		 /* when the run began, so that a repeated request has the same timestamps */
 	bool old_produce;	 /* both brokers serve Produce v0 to v2 */
 	json_t *rejected_topics; /* configs of mutation.h -> why a broker did not create such a topic */
 };
 
-/* This family is counted in requests. Its entries in a pair's log have the "mutation" (mutation.h) that led to them. */
+/* Its entries in a pair's log have the "mutation" (mutation.h) that led to them. */
 extern const struct cf_diff_family cf_family_malformed;
-/* Sets old_produce, and fills rejected_topics. */
-void cf_malformed_probe(struct cf_generator *generator, struct cf_pair *pair);
 
 struct cf_sequence {
 	struct cf_pair pair;
@@ -65,6 +67,7 @@ struct cf_sequence {
 	struct cf_action *action;
 	struct cf_dice dice;
 	int requests;	/* that cf_family_malformed has sent */
+	int tried;	/* those, and the ones that could not be sent */
 	int draws;	/* calls of cf_unusual() in this action */
 	json_t *absent; /* names of the APIs and configs that were left out, because one broker lacks them */
 };

@@ -12,6 +12,7 @@
 #include "conformance/diff/known.h"
 #include "conformance/diff/mutation.h"
 #include "conformance/diff/shrink.h"
+#include "conformance/diff/stream.h"
 #include "lib/wire/batch.h"
 
 static const int64_t NOW_MS = 1700000000000;
@@ -53,13 +54,41 @@ static uint32_t crc_of(uint64_t seed, bool old)
 	return crc;
 }
 
-/* Whoever is told a seed sees the same, whatever compiled it: dice are rolled in an order that C defines. Where a
- * change to the mutations is meant, these numbers change. */
+/* Whoever is told a seed sees the same, whatever compiled it: dice are rolled in an order that C defines. Users
+ * keep seeds, so these numbers must not change. */
 static void a_seed_is_the_same_everywhere(void **state)
 {
 	(void)state;
-	assert_int_equal(crc_of(1, false), 0x3a09761d);
-	assert_int_equal(crc_of(1, true), 0xf4ccfb0d);
+	assert_int_equal(crc_of(1, false), 0x74c6c111);
+	assert_int_equal(crc_of(1, true), 0xaeb1d5e0);
+}
+
+static void sequences_have_the_requests_of_the_seed(void **state)
+{
+	enum { COUNT = 300 };
+	struct cf_stream stream = {.dice = {1}, .undrawn = COUNT};
+	json_t *by_topic = json_object();
+	struct cf_actions actions;
+	struct cf_dice dice = {1};
+	int dealt = 0;
+
+	(void)state;
+	for (int i = 0; i < COUNT; i++) {
+		json_t *mutation = cf_mutation(&dice, NOW_MS, false);
+
+		json_array_append_new(cf_array_member(by_topic, cf_text(mutation, "topic")), mutation);
+	}
+	while ((actions = cf_stream_next(&stream, &(struct cf_generator){.now_ms = NOW_MS})).n > 0)
+		for (size_t i = 1; i < actions.n; i++, dealt++) {
+			json_t *expected = json_object_get(by_topic, cf_diff_topics[actions.v[0].seed].kind);
+			json_t *mutation = cf_mutation(&(struct cf_dice){actions.v[i].seed}, NOW_MS, false);
+
+			assert_true(json_equal(mutation, json_array_get(expected, 0)));
+			json_array_remove(expected, 0);
+			json_decref(mutation);
+		}
+	assert_int_equal(dealt, COUNT);
+	json_decref(by_topic);
 }
 
 static bool can_be_encoded(json_t *mutation)
@@ -78,20 +107,25 @@ static bool can_be_encoded(json_t *mutation)
 	return ok;
 }
 
-/* Nearly all can be sent. */
+/* Nearly all can be sent, most of them are wrong in some way, and every kind of topic has its turn. */
 static void mutations_are_of_use(void **state)
 {
 	struct cf_dice dice = {1};
-	int sendable = 0;
+	int sendable = 0, kinds[16] = {0};
 
 	(void)state;
 	for (int i = 0; i < 1000; i++) {
 		json_t *mutation = cf_mutation(&dice, NOW_MS, false);
 
 		sendable += can_be_encoded(mutation);
+		for (int k = 0; cf_diff_topics[k].kind; k++)
+			kinds[k] += strcmp(json_string_value(json_object_get(mutation, "topic")),
+					   cf_diff_topics[k].kind) == 0;
 		json_decref(mutation);
 	}
 	assert_in_range(sendable, 800, 1000);
+	for (int k = 0; cf_diff_topics[k].kind; k++)
+		assert_true(kinds[k] > 20);
 }
 
 static bool has_magic(json_t *mutation, int64_t magic)
@@ -261,6 +295,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_seed_repeats),
 		cmocka_unit_test(a_seed_is_the_same_everywhere),
+		cmocka_unit_test(sequences_have_the_requests_of_the_seed),
 		cmocka_unit_test(mutations_are_of_use),
 		cmocka_unit_test(old_ones_are_of_use),
 		cmocka_unit_test(every_kind_has_a_configuration),

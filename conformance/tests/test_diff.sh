@@ -17,7 +17,8 @@ curl -s -o "$dir/rule" -X PUT "$control/v1/rules/bent" \
 expect 1 'one that is bent' diff_brokers --a "$a" --b "$b" --seed 1 --count 60 --out "$dir/out"
 says 'target: UNKNOWN_SERVER_ERROR'
 says '^60 requests sent \(seed 1\), differences found: [0-9]+'
-case=$(find "$dir/out" -name '*.json' | sort | head -1)
+says '^  also +Produce: expected [A-Z_]+, got '
+case=$dir/out/diff-1-1.json
 got=$(jq -c '.steps[0].send | [.version.min, (.body.topicData[0].partitionData | length)]' "$case")
 if [ "$got" = '[8,1]' ]; then ok 'the smallest request is written as a case'; else bad "the case has $got"; fi
 says "^  case +$case; reproduce with \`conformance replay $case -b $b\`\$"
@@ -40,6 +41,15 @@ says 'did not show it again'
 rules '{"match": {"api": "Produce"}, "action": {"error": "POLICY_VIOLATION"}}'
 expect 1 'a rejection by policy' diff_brokers --a "$a" --b "$b" --seed 1 --count 3 --max-findings 1
 says 'got POLICY_VIOLATION'
+mkdir "$KASSAY_DATA/diff"
+echo '{"known": [{"id": "mine", "reason": "r", "when": {"request": {"topic": {"$any": true}},
+	"b": {"partitions": {"$contains": [{"errorCode": 44}]}}}}]}' >"$KASSAY_DATA/diff/produce.json"
+expect 0 'a known difference of the user' diff_brokers --a "$a" --b "$b" --seed 1 --count 1
+says ' known \(mine\)'
+start --port 0 || exit 1
+rules '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
+expect '0 4' 'a time limit where topics stay' diff_brokers --a "$a" --b "$bootstrap" --seed 1 --time-limit 1 --jobs 1
+says 'the run ends after 1000 requests'
 start --port 0 --mutant records.acks-zero-answered || exit 1
 expect 1 'one that answers acks=0' diff_brokers --a "$a" --b "$bootstrap" --seed 1 --count 60 --max-findings 1
 says 'got an unexpected response$'

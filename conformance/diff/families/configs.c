@@ -416,5 +416,8 @@ static void end(struct cf_sequence *seq)
 	json_decref(s->favorites);
 }
 
-const struct cf_diff_family cf_family_configs = {
-	"configs", {KW_API_CreateTopics, KW_API_DescribeConfigs}, sizeof(struct state), begin, end};
+const struct cf_diff_family cf_family_configs = {.name = "configs",
+						 .apis = {KW_API_CreateTopics, KW_API_DescribeConfigs},
+						 .state_size = sizeof(struct state),
+						 .begin = begin,
+						 .end = end};

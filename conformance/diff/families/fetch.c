@@ -483,7 +483,13 @@ static void end(struct cf_sequence *seq)
 	json_decref(s->sent);
 }
 
-const struct cf_diff_family cf_family_fetch = {
-	"fetch", {KW_API_Produce, KW_API_Fetch}, sizeof(struct state), begin_fetch, end};
-const struct cf_diff_family cf_family_writes = {
-	"produce", {KW_API_Produce, KW_API_Fetch}, sizeof(struct state), begin_writes, end};
+const struct cf_diff_family cf_family_fetch = {.name = "fetch",
+					       .apis = {KW_API_Produce, KW_API_Fetch},
+					       .state_size = sizeof(struct state),
+					       .begin = begin_fetch,
+					       .end = end};
+const struct cf_diff_family cf_family_writes = {.name = "produce",
+						.apis = {KW_API_Produce, KW_API_Fetch},
+						.state_size = sizeof(struct state),
+						.begin = begin_writes,
+						.end = end};

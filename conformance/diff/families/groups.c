@@ -267,5 +267,8 @@ static void end(struct cf_sequence *seq)
 	}
 }
 
-const struct cf_diff_family cf_family_groups = {
-	"groups", {KW_API_JoinGroup, KW_API_OffsetCommit}, sizeof(struct cf_drawn_group), begin, end};
+const struct cf_diff_family cf_family_groups = {.name = "groups",
+						.apis = {KW_API_JoinGroup, KW_API_OffsetCommit},
+						.state_size = sizeof(struct cf_drawn_group),
+						.begin = begin,
+						.end = end};

@@ -8,6 +8,7 @@
 enum { FIRST_BATCH_PRODUCE = 3, FIRST_BATCH_FETCH = 4, TIMEOUT_MS = 5000, FETCH_BYTES = 4 << 20, NAME_SIZE = 200 };
 
 struct state {
+	const struct cf_diff_topic *topic;
 	json_int_t ends[CF_DIFF_PARTITIONS]; /* of the logs on the reference */
 };
 
@@ -30,8 +31,9 @@ static bool serves_old_produce(struct cf_run *run)
 	return !err.code;
 }
 
-void cf_malformed_probe(struct cf_generator *generator, struct cf_pair *pair)
+static void probe(struct cf_generator *generator, struct cf_pair *pair)
 {
+	generator->now_ms = (int64_t)time(NULL) * 1000;
 	generator->old_produce = serves_old_produce(&pair->runs[CF_A]) && serves_old_produce(&pair->runs[CF_B]);
 	for (const struct cf_diff_topic *topic = cf_diff_topics + 1; topic->kind; topic++) {
 		json_t *spec = topic_spec(topic);
@@ -89,13 +91,17 @@ static void fetch_stored(struct cf_sequence *seq, int partition)
 
 static void produce(struct cf_sequence *seq)
 {
+	const struct state *state = seq->state;
+	struct cf_dice dice = {seq->action->seed};
 	bool old = seq->generator->old_produce;
 	json_t *mutation = seq->action->mutation ? json_deep_copy(seq->action->mutation)
-						 : cf_mutation(&seq->dice, (int64_t)time(NULL) * 1000, old);
+						 : cf_mutation(&dice, seq->generator->now_ms, old);
 	json_t *partitions = json_object_get(mutation, "partitions"), *step;
 	size_t n = seq->pair.setup.one_leader ? json_array_size(partitions) : 1, at = json_array_size(seq->pair.log);
 	struct cf_ask ask = {.actor = "producer", .api = KW_API_Produce, .topic = "$topic"};
 
+	seq->tried++;
+	json_object_set_new(mutation, "topic", json_string(state->topic->kind));
 	ask.version =
 		cf_newest(seq, KW_API_Produce, old ? 0 : FIRST_BATCH_PRODUCE, (int)cf_integer(mutation, "version", 0));
 	if (ask.version < 0)
@@ -117,15 +123,22 @@ static void produce(struct cf_sequence *seq)
 static const struct cf_operation *begin(struct cf_sequence *seq)
 {
 	static const struct cf_operation operations[] = {{produce, 1, true}, {0}};
-	const struct cf_diff_topic *topic = cf_diff_topics;
+	const struct cf_diff_topic *topic = &cf_diff_topics[seq->action->seed];
+	struct state *state = seq->state;
 
-	if (cf_unusual(seq, 2))
-		topic += 1 + cf_draw(seq, cf_diff_ntopics - 1);
-	if (json_object_get(seq->generator->rejected_topics, topic->configs))
+	/* Only shrinking makes cf_unusual() false here. */
+	if (json_object_get(seq->generator->rejected_topics, topic->configs) || !cf_unusual(seq, 1))
 		topic = cf_diff_topics;
+	state->topic = topic;
 	cf_pair_create_topic(&seq->pair, topic_spec(topic), true);
 	return operations;
 }
 
 const struct cf_diff_family cf_family_malformed = {
-	.name = "produce", .apis = {KW_API_Produce, KW_API_Fetch}, .state_size = sizeof(struct state), .begin = begin};
+	.name = "produce",
+	.apis = {KW_API_Produce, KW_API_Fetch},
+	.state_size = sizeof(struct state),
+	.begin = begin,
+	.probe = probe,
+	.counts_requests = true,
+};

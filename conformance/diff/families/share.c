@@ -425,5 +425,8 @@ static void end(struct cf_sequence *seq)
 					cf_ask_step(ask, session_body(&share->members[i], CF_SHARE_CLOSE)));
 }
 
-const struct cf_diff_family cf_family_share = {
-	"share", {KW_API_ShareFetch, KW_API_ShareAcknowledge}, sizeof(struct cf_drawn_share), begin, end};
+const struct cf_diff_family cf_family_share = {.name = "share",
+					       .apis = {KW_API_ShareFetch, KW_API_ShareAcknowledge},
+					       .state_size = sizeof(struct cf_drawn_share),
+					       .begin = begin,
+					       .end = end};

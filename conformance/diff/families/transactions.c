@@ -538,5 +538,8 @@ static void end(struct cf_sequence *seq)
 	}
 }
 
-const struct cf_diff_family cf_family_transactions = {
-	"transactions", {KW_API_Produce, KW_API_EndTxn}, sizeof(struct state), begin, end};
+const struct cf_diff_family cf_family_transactions = {.name = "transactions",
+						      .apis = {KW_API_Produce, KW_API_EndTxn},
+						      .state_size = sizeof(struct state),
+						      .begin = begin,
+						      .end = end};
