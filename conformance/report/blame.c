@@ -120,7 +120,8 @@ static bool is_telling(const struct cf_failure *failure)
 	enum cf_kind kind = cf_row_kind(failure->row);
 
 	return is_ordinary(failure) || !is_vague(kind) ||
-	       (kind == CF_KIND_GROUP_STALLS && cf_flag(failure->row, "core"));
+	       (kind == CF_KIND_GROUP_STALLS && cf_flag(failure->row, "core") &&
+		failure->own == cf_workflow_find("consumer-group"));
 }
 
 static const struct cf_workflow *find_origin(const struct cf_failures *all, const struct cf_failure *failure)

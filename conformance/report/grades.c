@@ -434,6 +434,21 @@ static void add_workflows(struct headline *headline, json_t *result)
 	add_count(headline, count_workflows(result, CF_NOT_OFFERED), "more is not offered", "more are not offered");
 }
 
+/* Grades go by the worst cause, so this tells apart brokers on which most workflows have a problem. */
+static void add_workflow_cases(struct headline *headline, json_t *result)
+{
+	json_int_t passed = 0, judged = 0;
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
+		passed += (int)cf_integer(entry, "passed", 0);
+		judged += (int)cf_integer(entry, "judged", 0);
+	}
+	if (passed < judged)
+		add(headline, "%lld of %lld workflow cases pass", passed, judged);
+}
+
 json_t *cf_headline(json_t *result)
 {
 	json_int_t code = cf_integer(result, "exit", 0);
@@ -452,5 +467,6 @@ json_t *cf_headline(json_t *result)
 	add_verdicts(&headline, result);
 	if (json_object_get(result, "workflows"))
 		add_workflows(&headline, result);
+	add_workflow_cases(&headline, result);
 	return cf_clean_json(headline.text);
 }

@@ -34,7 +34,7 @@ holds "$result" '.causes | length == 1 and (.[0] | .workflows == ["seek"] and .w
 	(.cases[0] | startswith("fetch.seek.versions")) and any(.cases[]; . == "produce.timestamp-types"))'
 holds "$result" '.workflows[] | select(.name == "produce") |
 	.status == "broken" and .grade == "works" and .passed == 3'
-says '^FAIL: [0-9]+ cases fail; 2 of 3 workflows work.*, 1 fails$'
+says '^FAIL: [0-9]+ cases fail; 2 of 3 workflows work.*, 1 fails; [0-9]+ of [0-9]+ workflow cases pass$'
 says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
 check 'Markdown has the headline' grep -q '^\*\*FAIL: .*, 1 fails' "$dir/out/summary.md"
 check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: .*, 1 fails' "$dir/out/report.html"
