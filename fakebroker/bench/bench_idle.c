@@ -16,6 +16,7 @@
 enum { STARTS = 41, MANY = 10000, ANSWER_MS = 10000 };
 
 static const double START_LIMIT_MS = 6, IDLE_LIMIT_KIB = 12288, PARTITION_LIMIT = 4096, CONNECTION_LIMIT = 8192;
+static const double WRITTEN_LIMIT_KIB = 2048;
 
 /* Connects to the first broker that the ready line names, sends ApiVersions and waits for the first bytes of the
  * answer. */
@@ -61,8 +62,8 @@ static double to_first_line(char *const *argv)
 	return from;
 }
 
-/* Bytes that are the process's own. */
-static double private_bytes(pid_t pid)
+/* The sum of the lines of smaps_rollup that begin with `prefix`. */
+static double mapped_bytes(pid_t pid, const char *prefix)
 {
 	char path[64], line[256];
 	double kib = 0;
@@ -73,10 +74,16 @@ static double private_bytes(pid_t pid)
 	if (!f)
 		bench_give_up(path);
 	while (fgets(line, sizeof line, f))
-		if (strncmp(line, "Private_", 8) == 0)
+		if (strncmp(line, prefix, strlen(prefix)) == 0)
 			kib += strtod(strchr(line, ':') + 1, NULL);
 	fclose(f);
 	return kib * 1024;
+}
+
+/* Bytes that are the process's own. */
+static double private_bytes(pid_t pid)
+{
+	return mapped_bytes(pid, "Private_");
 }
 
 /* least: the end of the interval of `is` that noise explains. */
@@ -114,7 +121,7 @@ static void measure_start(struct pairs_tally *tally, char *const *broker, char *
 static double measure_connections(struct pairs_tally *tally, char *const *broker)
 {
 	struct rlimit files = {MANY + 64, MANY + 64};
-	double idle, with;
+	double idle, written_kib, with;
 	struct program program;
 	static int fds[MANY];
 
@@ -124,6 +131,8 @@ static double measure_connections(struct pairs_tally *tally, char *const *broker
 	close(ask(&program));
 	idle = private_bytes(program.pid);
 	say(tally, "private memory, 3 nodes, idle", idle / 1024, idle / 1024, IDLE_LIMIT_KIB, "KiB");
+	written_kib = mapped_bytes(program.pid, "Anonymous:") / 1024;
+	say(tally, "of that, written pages", written_kib, written_kib, WRITTEN_LIMIT_KIB, "KiB");
 	for (int i = 0; i < MANY; i++)
 		fds[i] = ask(&program);
 	with = private_bytes(program.pid);
