@@ -31,6 +31,15 @@ void cf_key_formats_free(struct cf_key_format **formats)
 	}
 }
 
+/* A long can match some schema by chance, but hardly one that is registered for the keys of its topic. */
+static bool has_key_subject(const struct kp_catalog *catalog, const char *topic, const struct kp_part *key)
+{
+	struct kp_catalog registered = {.registry = catalog->registry, .strategy = KP_TOPIC_NAME};
+	struct kp_result result;
+
+	return *topic && kp_catalog_check(&registered, topic, key, &result) == KP_VALID;
+}
+
 void cf_key_format_sample(struct cf_key_format *format, const struct kp_catalog *catalog, const struct kp_part *key)
 {
 	struct kp_tag tag;
@@ -44,9 +53,8 @@ void cf_key_format_sample(struct cf_key_format *format, const struct kp_catalog 
 	if (doubtful ? format->misses >= MISSES_MAX + format->tagged : !plausible || !first)
 		return;
 	verdict = kp_catalog_check(catalog, *format->topic ? format->topic : NULL, key, &result);
-	/* A long can match a schema by chance, but hardly its subject too. */
 	format->first_valid |= first && verdict == KP_VALID &&
-			       (key->data.n != sizeof(int64_t) || (catalog->registry && *format->topic));
+			       (key->data.n != sizeof(int64_t) || has_key_subject(catalog, format->topic, key));
 	if (!doubtful)
 		return;
 	known = verdict == KP_VALID || (tag.id.is_guid && result.type.schema);

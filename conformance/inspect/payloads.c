@@ -347,8 +347,9 @@ static void note_found(struct cf_key_format *format, bool is_key, const struct k
 }
 
 /* Notes what differs among the values' schemas, because a consumer is built for only one. */
-static void note_type(struct cf_payloads *payloads, const struct cf_record *record, const struct kp_type *type)
+static void note_type(struct cf_payloads *payloads, const struct cf_record *record, const struct kp_result *result)
 {
+	const struct kp_type *type = &result->type;
 	struct cf_message_types *messages = &payloads->messages;
 
 	if (type->schema && type->schema->avro) {
@@ -357,7 +358,10 @@ static void note_type(struct cf_payloads *payloads, const struct cf_record *reco
 	}
 	if (!type->schema || !type->schema->proto || messages->other)
 		return;
-	messages->may_differ |= type->schema->proto->nnested > 1;
+	messages->may_differ |= type->schema->proto->nnested > 1 || type->message->nnested > 0;
+	/* An invalid value may not name any message. */
+	if (*result->reason && !result->odd_subject)
+		return;
 	messages->first = messages->first ? messages->first : kp_type_name(type);
 	if (strcmp(messages->first, kp_type_name(type)) != 0) {
 		messages->other = kp_type_name(type);
@@ -382,7 +386,7 @@ static void count(struct cf_payloads *payloads, struct kp_census *census, const 
 	if (!is_key && result.type.schema)
 		payloads->has_format[result.type.schema->format] = true;
 	if (!is_key)
-		note_type(payloads, record, &result.type);
+		note_type(payloads, record, &result);
 	if (!group || !group->tagged)
 		return;
 	if (result.unchecked)
@@ -508,7 +512,7 @@ static void sample_id(const struct sample *sample, const struct cf_record *recor
 	cf_payloads_resolve(sample->walk.payloads, record, is_key, &result);
 	/* A group is often stuck on the first record of a new schema, so only the sample has the old one. */
 	if (!is_key)
-		note_type(sample->walk.payloads, record, &result.type);
+		note_type(sample->walk.payloads, record, &result);
 	if (result.type.schema) {
 		search->found = true;
 		search->resolved++;

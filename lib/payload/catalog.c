@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-enum { MESSAGES_TRIED = 32 };
+enum { MESSAGES_TRIED = 32, TIMESTAMP_BITS = 48 };
 
 /* A part whose schema has been found. */
 struct found {
@@ -224,13 +224,16 @@ static enum kp_verdict reject_indexes(const struct kp_part *part, const struct f
 }
 
 /* Kafka Streams appends one or two timestamps to a windowed key, and in changelogs a sequence number.
- * A timestamp begins with two zero bytes. */
+ * Other trailing bytes are rarely a time in milliseconds. */
 static bool ends_with_window(const struct kp_part *part, const struct kp_fault *fault, const struct kp_result *result)
 {
 	size_t left = (size_t)part->data.n - result->payload_at - fault->at;
+	uint64_t timestamp;
 
-	return part->is_key && !*fault->path && fault->at > 0 && (left == 8 || left == 12 || left == 16) &&
-	       kw_rd16(part->data.p + part->data.n - left) == 0;
+	if (!part->is_key || *fault->path || fault->at == 0 || (left != 8 && left != 12 && left != 16))
+		return false;
+	timestamp = kw_rd64(part->data.p + part->data.n - left);
+	return timestamp > 0 && timestamp >> TIMESTAMP_BITS == 0;
 }
 
 static enum kp_verdict reject_payload(const struct kp_part *part, const struct kp_fault *fault,
