@@ -40,15 +40,27 @@ static size_t make_key(int number, char key[KEY_SIZE])
 
 /* ---- writing ---- */
 
+static bool is_idempotent(rd_kafka_t *producer)
+{
+	char value[sizeof "false"] = "";
+	size_t size = sizeof value;
+
+	rd_kafka_conf_get(rd_kafka_conf(producer), "enable.idempotence", value, &size);
+	return strcmp(value, "true") == 0;
+}
+
 void cf_app_on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void *opaque)
 {
 	int64_t *offset = message->_private;
 	int number = (int)(offset - writing->offsets), *last = &writing->last_reported[number % writing->partitions];
 
-	(void)rk;
 	(void)opaque;
 	cf_app_check(message->err);
-	if (number < *last)
+	if (number < *last && is_idempotent(rk) && message->offset > writing->offsets[*last]) {
+		cf_app_diagnose(CF_KIND_REORDERED, NULL);
+		cf_app_fail(0, "record %d was stored after record %d", number, *last);
+	}
+	if (number < *last && !is_idempotent(rk))
 		cf_app_abandon("librdkafka reordered its records when it retried a request");
 	*last = number;
 	*offset = message->offset;

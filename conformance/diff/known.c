@@ -10,6 +10,20 @@
 #include "conformance/base/member.h"
 #include "conformance/base/vars.h"
 
+static bool mentions_logs(json_t *pattern)
+{
+	bool found = json_object_get(pattern, "appended") || json_object_get(pattern, "endOffset");
+	const char *name;
+	json_t *item;
+	size_t i;
+
+	json_object_foreach(pattern, name, item)
+		found |= mentions_logs(item);
+	json_array_foreach(pattern, i, item)
+		found |= mentions_logs(item);
+	return found;
+}
+
 static int read_rows(struct cf_known *known, struct kt_err *err)
 {
 	struct kt_obj root, obj;
@@ -27,6 +41,7 @@ static int read_rows(struct cf_known *known, struct kt_err *err)
 		kt_obj_str(&obj, "id", &row->id);
 		kt_obj_str(&obj, "reason", &row->reason);
 		row->when = kt_obj_any(&obj, "when");
+		known->needs_logs |= mentions_logs(row->when);
 		if (err->code == KT_OK && cf_pattern_check(row->when, true, err))
 			kt_obj_place(&obj, "when");
 		if (kt_obj_done(&obj))

@@ -320,21 +320,32 @@ static void note_successes(struct cf_search *search, const struct cf_pair *pair)
 			json_object_set_new(search->succeeded, cf_text(entry, "api"), json_true());
 }
 
+static bool is_known(struct cf_known *known, const struct cf_pair *pair, json_t *mutation)
+{
+	json_t *a = cf_known_outcome(pair->log, mutation, "a"), *b = cf_known_outcome(pair->log, mutation, "b");
+	bool found = cf_known_find(known, mutation, a, b) != NULL;
+
+	json_decref(a);
+	json_decref(b);
+	return found;
+}
+
+/* A request counts once, however many differences it has. */
 static void drop_known(struct cf_known *known, const struct cf_pair *pair)
 {
+	json_t *last = NULL;
+	bool drops = false;
+
 	for (size_t i = json_array_size(pair->differences); i-- > 0;) {
 		json_t *entry =
 			json_array_get(pair->log, (size_t)cf_integer(json_array_get(pair->differences, i), "step", 0));
 		json_t *mutation = json_object_get(entry, "mutation");
 
-		if (!mutation)
-			continue;
-		json_t *a = cf_known_outcome(pair->log, mutation, "a"), *b = cf_known_outcome(pair->log, mutation, "b");
-
-		if (cf_known_find(known, mutation, a, b))
+		if (mutation != last)
+			drops = mutation && is_known(known, pair, mutation);
+		last = mutation;
+		if (drops)
 			json_array_remove(pair->differences, i);
-		json_decref(a);
-		json_decref(b);
 	}
 }
 
@@ -494,6 +505,7 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	pthread_mutex_init(&search->lock, NULL);
 	cf_run_name_new(search->name);
 	search->stream = (struct cf_stream){.dice = {search->limits.seed}, .undrawn = search->limits.count};
+	search->generator.always_reads_logs = search->known->needs_logs;
 	search->findings = json_object();
 	search->absent = json_array();
 	search->generator.rejected_topics = json_object();

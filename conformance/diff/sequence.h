@@ -53,6 +53,7 @@ struct cf_generator {
 	bool valid_only;
 	json_t *topic_configs;	 /* from `fakebroker --list topic-configs` */
 	int64_t now_ms;		 /* when the run began, so that a repeated request has the same timestamps */
+	bool always_reads_logs;	 /* also after a Produce on which the brokers disagree */
 	bool old_produce;	 /* both brokers serve Produce v0 to v2 */
 	json_t *rejected_topics; /* configs of mutation.h -> why a broker did not create such a topic */
 };

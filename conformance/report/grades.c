@@ -93,7 +93,7 @@ static void grade(json_t *entry, const struct grading *grading)
 	rating = tally.worst ? tally.worst->rating : CF_TOLERABLE;
 	/* One failure proves a lower grade, but a few passes among many inconclusive cases do not prove `works`. */
 	if (strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) == 0 ||
-	    (rating == CF_TOLERABLE && (tally.judged == 0 || tally.inconclusive > tally.judged)))
+	    (rating == CF_TOLERABLE && (tally.passed == 0 || tally.inconclusive > tally.passed)))
 		rating = CF_UNRATED;
 	json_object_set_new(entry, "grade", rating == CF_UNRATED ? json_null() : json_string(cf_rating_words[rating]));
 	store(entry, &tally);
@@ -437,16 +437,15 @@ static void add_workflows(struct headline *headline, json_t *result)
 /* Grades go by the worst cause, so this tells apart brokers on which most workflows have a problem. */
 static void add_workflow_cases(struct headline *headline, json_t *result)
 {
-	json_int_t passed = 0, judged = 0;
-	json_t *entry;
+	struct tally tally = {0};
+	json_t *row;
 	size_t i;
 
-	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
-		passed += (int)cf_integer(entry, "passed", 0);
-		judged += (int)cf_integer(entry, "judged", 0);
-	}
-	if (passed < judged)
-		add(headline, "%lld of %lld workflow cases pass", passed, judged);
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		if (*cf_text(row, "workflow"))
+			count_row(&tally, row, cf_row_breaks_workflow(row));
+	if (tally.passed < tally.judged)
+		add(headline, "%d of %d workflow cases pass", tally.passed, tally.judged);
 }
 
 json_t *cf_headline(json_t *result)

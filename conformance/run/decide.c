@@ -165,12 +165,12 @@ static bool shows_access(int error)
 }
 
 /* A broker may close a connection that has been quiet for this long, even while it holds a request. Clients connect
- * again, but a case cannot tell what became of the request. */
-static bool may_have_idled_out(const struct cf_run *run)
+ * again, but a case cannot tell what became of the request. The broker's timer may be off by a tenth. */
+static bool may_have_idled_out(const struct cf_run *run, const struct cf_outcome *out)
 {
 	long long limit_ms = strtoll(cf_text(run->target->settings, "connections.max.idle.ms"), NULL, 10);
 
-	return limit_ms > 0 && kc_now_ms() - run->started_at >= limit_ms;
+	return limit_ms > 0 && out->idle_ms >= limit_ms - limit_ms / 10;
 }
 
 struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
@@ -182,10 +182,10 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 		j.kind = CF_KIND_UNAUTHORIZED;
 	if (j.verdict == CF_PASS && run->obstacles.tolerated)
 		return cf_judgement_of(CF_PASS_LENIENT, CF_KIND_TOLERATED, run->obstacles.tolerated);
-	if (j.verdict == CF_FAIL && out->was_cut_off && may_have_idled_out(run))
+	if (j.verdict == CF_FAIL && may_have_idled_out(run, out))
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
-				       "the broker closed a connection, and its connections.max.idle.ms is "
-				       "shorter than this case; raise that setting");
+				       "the broker closed a connection that had been quiet for its "
+				       "connections.max.idle.ms; raise that setting");
 	j.is_side_check = j.verdict == CF_FAIL && out->is_side_check;
 	if (j.verdict == CF_FAIL && out->when)
 		snprintf(j.when, sizeof j.when, "%s", out->when);

@@ -250,7 +250,7 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 			return j;
 		if (j.verdict > whole.verdict)
 			*transient = cf_obstacles_may_pass(&run->obstacles) ||
-				     (j.verdict == CF_FAIL && run->has_resent);
+				     (j.kind == CF_KIND_DUPLICATED && run->may_have_duplicates);
 		if (j.verdict > CF_PASS_LENIENT) {
 			struct cf_judgement failed = j;
 
@@ -332,6 +332,9 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	j = cf_topics_create(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
 	if (j.verdict == CF_UNSUPPORTED && *run->obstacles.denied)
 		json_object_set_new(result, "denied", json_true());
+	if (run->resent_after)
+		json_object_set_new(result, "retriedAfter",
+				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));
 	run_cleanup(run, result);
 	run->watcher = NULL;
 	if (json_object_size(run->violations))

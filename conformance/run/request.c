@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/run/run.h"
@@ -127,7 +128,7 @@ int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_out
 	case KT_ECLOSED:
 	case KT_ENET:
 	case KT_ETIMEOUT:
-		out->was_cut_off = code != KT_ETIMEOUT;
+		out->idle_ms = code == KT_ETIMEOUT ? 0 : MAX(link->quiet_ms, kc_now_ms() - link->sent_at);
 		return 0;
 	case KT_ENOMEM:
 		*err = why;

@@ -18,7 +18,7 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 		.topic_ids = json_object(), .brokers = json_array(), .configs = json_object(),
 		.transactions = json_array(), .groups = json_array(), .violations = json_object(),
 		.static_configs = json_object(), .permissions = json_object(), .observed_from = -1, .level = -1,
-		.acls = json_array(), .started_at = kc_now_ms(),
+		.acls = json_array(),
 	};
 	run->prefix = json_sprintf("%s%s-%zu", target->profile->topicPrefix, run_name, index);
 	run->ids = (struct cf_ids){.given = json_object(), .prefix = json_string_value(run->prefix)};

@@ -97,8 +97,8 @@ struct cf_run {
 	int undo_error;                  /* the first error code that undo got, or 0 */
 	int setup_api;                   /* CreateTopics or ListOffsets, if a topic's set-up failed at it; else 0 */
 	bool skips_side_checks;          /* because one has failed */
-	bool has_resent;                 /* a Produce was sent again, which may reorder or duplicate its records */
-	int64_t started_at;              /* of kc_now_ms() */
+	int resent_after;                /* the last error that made a producer resend requests in flight, or 0 */
+	bool may_have_duplicates;        /* such a producer had no idempotence */
 	FILE *journal;                   /* see journal.h; NULL until the case changes the cluster */
 	int64_t observed_from;           /* where in the observation channel the case begins, -1 = it does not look */
 	int level;                       /* of metadata.version before the case, -1 = it did not move it */

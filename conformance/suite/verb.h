@@ -42,7 +42,7 @@ struct cf_outcome {
 	char field[100];      /* that is wrong in that case, or "" */
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
 	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
-	bool was_cut_off;     /* the connection ended instead of a response */
+	int64_t idle_ms;      /* if the connection ended instead of a response: how long it had been quiet */
 };
 
 /* Frees what it has, and leaves it empty. */

@@ -72,6 +72,7 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 			cf_trail_note_refusal(link->host, link->port);
 		return err->code;
 	}
+	link->sent_at = kc_now_ms();
 	kc_use_login(link->conn, link->login);
 	if (kc_negotiate(link->conn, deadline, err)) {
 		blame(API_VERSIONS, -1, err);
@@ -168,7 +169,8 @@ static int put(struct cf_link *link, const void *p, size_t n, struct kt_err *err
 	wait_out_throttle(link);
 	if (renew_session(link, err) || cf_due_sent(&link->due, p, n, err))
 		return err->code;
-	link->sent_at = kc_now_ms();
+	link->quiet_ms = kc_now_ms() - link->sent_at;
+	link->sent_at += link->quiet_ms;
 	return kc_write(link->conn, p, n, link->sent_at + link->timeout, err);
 }
 

@@ -44,6 +44,7 @@ struct cf_link {
 	struct kw_slice frame;                   /* its bytes without the size field; only during before_send() */
 	int64_t throttled_until;            /* kc_now_ms() before which the broker wants no request (KIP-219) */
 	int64_t sent_at;                    /* kc_now_ms() of the last write */
+	int64_t quiet_ms;                   /* for which nothing had been written before that */
 };
 
 /* Errors: KT_ENET, KT_ECLOSED, KT_ETIMEOUT, KT_ENOMEM as in lib/client; KT_EPEER when the peer refuses ApiVersions or

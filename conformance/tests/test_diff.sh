@@ -43,9 +43,9 @@ expect 1 'a rejection by policy' diff_brokers --a "$a" --b "$b" --seed 1 --count
 says 'got POLICY_VIOLATION'
 mkdir "$KASSAY_DATA/diff"
 echo '{"known": [{"id": "mine", "reason": "r", "when": {"request": {"topic": {"$any": true}},
-	"b": {"partitions": {"$contains": [{"errorCode": 44}]}}}}]}' >"$KASSAY_DATA/diff/produce.json"
-expect 0 'a known difference of the user' diff_brokers --a "$a" --b "$b" --seed 1 --count 1
-says ' known \(mine\)'
+	"b": {"partitions": {"$contains": [{"errorCode": 44, "appended": []}]}}}}]}' >"$KASSAY_DATA/diff/produce.json"
+expect 0 'a known difference of the user' diff_brokers --a "$a" --b "$b" --seed 1 --count 3
+says ' 3 known \(mine\)'
 start --port 0 || exit 1
 rules '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
 expect '0 4' 'a time limit where topics stay' diff_brokers --a "$a" --b "$bootstrap" --seed 1 --time-limit 1 --jobs 1

@@ -34,7 +34,7 @@ holds "$result" '.causes | length == 1 and (.[0] | .workflows == ["seek"] and .w
 	(.cases[0] | startswith("fetch.seek.versions")) and any(.cases[]; . == "produce.timestamp-types"))'
 holds "$result" '.workflows[] | select(.name == "produce") |
 	.status == "broken" and .grade == "works" and .passed == 3'
-says '^FAIL: [0-9]+ cases fail; 2 of 3 workflows work.*, 1 fails; [0-9]+ of [0-9]+ workflow cases pass$'
+says '^FAIL: [0-9]+ cases fail; 2 of 3 workflows work.*, 1 fails; 3 of 15 workflow cases pass$'
 says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
 check 'Markdown has the headline' grep -q '^\*\*FAIL: .*, 1 fails' "$dir/out/summary.md"
 check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: .*, 1 fails' "$dir/out/report.html"
@@ -123,7 +123,7 @@ says '^pass-lenient +groups.join.static-at-once'
 rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'
 expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client --only produce.topics
 lowered 'produce fails,routing fails'
-says '^FAIL: Java and franz-go cannot connect; with other clients 2 of 2 workflows work'
+says '^FAIL: Java and franz-go cannot connect; with other clients 1 of 1 workflows work'
 says '^  produce +fails +1/1  Java and franz-go cannot connect; for others: works$'
 holds "$result" '[.causes[].workflows] == [["routing", "produce"]]'
 check 'the page has both grades' grep -q 'for others:</small> <span class="v" data-status="works"' \
@@ -187,6 +187,16 @@ cp conformance/cases/produce/{concurrent,idempotent.window}.json "$KASSAY_DATA/c
 rule Produce '"every": 7' '{"error": "NOT_LEADER_OR_FOLLOWER"}'
 expect 0 'requests in flight are sent again' run --skip 'sanity.*' --only produce.concurrent \
 	--only produce.idempotent.window@v9
+holds "$result" '.cases[] | select(.family == "produce") | .retriedAfter == "Produce returned NOT_LEADER_OR_FOLLOWER"'
+moved='{"match": {"api": "Produce", "nth": 10}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+rules "$moved" '{"match": {"api": "Produce", "nth": 100}, "action": {"ackWithoutApply": true}}'
+expect 1 'a resend excuses no lost batch' run --only produce.concurrent
+rules "$moved" '{"match": {"api": "Produce", "nth": 11}, "action": {"error": "INVALID_RECORD"}}'
+expect 1 'and no fatal error' run --only produce.idempotent.window@v9
+start --port 0 --mutant records.gap-taken || exit 1
+rules "$moved"
+expect 1 'and no reordering with idempotence' run --only produce.idempotent.window@v9
+holds "$result" '.causes[0].kind == "records-reordered"'
 
 # own_case NAME STEP: a case of ordinary use whose one step fails.
 own_case() {

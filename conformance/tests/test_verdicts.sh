@@ -136,7 +136,7 @@ cat >"$dir/idle.json" <<-'X'
 	 {"as": "p", "write": {"topic": "$topic"}}, {"pause": {"ms": 2500}}, {"as": "p", "write": {"topic": "$topic"}}]}
 X
 expect 0 'an actor reconnects after the broker closed its idle connection' conf replay "$dir/idle.json"
-rules '{"match": {"api": "Produce", "nth": 2}, "action": {"close": true}}'
+rules '{"match": {"api": "Produce"}, "action": {"hold": true}}'
 expect 4 'a request that such a broker cuts off' conf replay "$dir/idle.json"
 says '^inconclusive +x.idle .*connections.max.idle.ms'
 

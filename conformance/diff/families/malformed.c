@@ -80,13 +80,19 @@ static void fetch_stored(struct cf_sequence *seq, int partition)
 					 "'partitionMaxBytes': %d}]}]}",
 					 FETCH_BYTES, partition, (long long)state->ends[partition], FETCH_BYTES));
 	size_t before = json_array_size(seq->pair.differences);
+	bool has_diverged = seq->pair.ending == CF_DIVERGED && seq->generator->always_reads_logs;
 	json_t *response;
 
+	if (has_diverged)
+		seq->pair.ending = CF_RUNNING;
 	cf_add(step, "send", cf_json("{'stored': true}"));
 	response = cf_pair_step(&seq->pair, step, (struct cf_step_traits){.exact = true});
 	state->ends[partition] = cf_integer(cf_at(response, "responses[0].partitions[0]"), "highWatermark", 0);
-	if (json_array_size(seq->pair.differences) > before)
+	if (has_diverged || json_array_size(seq->pair.differences) > before)
 		seq->pair.ending = CF_DIVERGED;
+	/* These follow from the difference that has ended the sequence. */
+	while (has_diverged && json_array_size(seq->pair.differences) > before)
+		json_array_remove(seq->pair.differences, before);
 }
 
 static void produce(struct cf_sequence *seq)

@@ -190,16 +190,17 @@ static void check_stored(struct cf_call *call, const struct cf_partition *partit
 	json_decref(response);
 }
 
-/* Only requests on different connections may overtake each other. */
+/* Only requests on different connections may overtake each other. A resent one may get its original offset. */
 static void acknowledge(struct cf_call *call, struct cf_batch *batch, json_int_t offset)
 {
 	const struct cf_partition *partition = batch->partition;
 	json_t *records = batch->records, *record;
 	struct cf_log *log = cf_log_of(call->run->history, partition);
+	bool may_fill_gap = cf_flag(call->args, "parallel") || call->run->resent_after;
 	size_t at = cf_log_search(log, offset), i;
 
-	if (offset < 0 || (at < log->n && (!cf_flag(call->args, "parallel") ||
-					   cf_log_offset(log, at) < offset + (json_int_t)json_array_size(records)))) {
+	if (offset < 0 || (at < log->n &&
+			   (!may_fill_gap || cf_log_offset(log, at) < offset + (json_int_t)json_array_size(records)))) {
 		if (cf_call_ok(call))
 			check_stored(call, partition, (json_int_t)log->n + (json_int_t)json_array_size(records));
 		cf_call_wrong_value(call, "baseOffset", "Produce to partition %s returned base offset %lld, which %s",
@@ -246,7 +247,7 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 	if (fate == CF_UNASKED)
 		cf_call_violation(call, CF_KIND_WRONG_CONNECTION, "the broker responded to a Produce with acks=0");
 	else if (fate != CF_KEPT)
-		cf_call_violation(call, CF_KIND_NO_RESPONSE,
+		cf_call_violation(call, CF_KIND_WRONG_CONNECTION,
 				  "the connection is not usable after a Produce with acks=0");
 	for (size_t i = 0; i < flight->batches.n; i++) {
 		struct cf_batch *batch = &flight->batches.v[i];
@@ -331,11 +332,24 @@ static struct cf_link *deliver(struct cf_call *call, struct flight *flight, stru
 	return link;
 }
 
+/* For two requests of an idempotent producer to the same partitions. */
+static void check_order(struct cf_call *call, struct cf_batches earlier, struct cf_batches later)
+{
+	for (size_t i = 0; i < earlier.n && i < later.n; i++)
+		if (later.v[i].offset < earlier.v[i].offset)
+			cf_call_violation(call, CF_KIND_REORDERED,
+					  "partition %s stored a batch at offset %lld, before its "
+					  "retried predecessor at %lld",
+					  later.v[i].partition->label, (long long)later.v[i].offset,
+					  (long long)earlier.v[i].offset);
+}
+
 /* Ends flights[oldest % window]. After a retriable error it does as a producer does: it awaits the later requests,
  * which may be out of sequence now, and resends all that were rejected in their order. */
 static void land(struct cf_call *call, struct flight *flights, json_int_t window, json_int_t oldest,
 		 struct cf_versions versions)
 {
+	bool is_idempotent = call->actor->producer.id >= 0;
 	int errors[IN_FLIGHT_MAX] = {0};
 	json_int_t count = 1;
 
@@ -343,17 +357,23 @@ static void land(struct cf_call *call, struct flight *flights, json_int_t window
 		return;
 	errors[0] = receive_offsets(call, &flights[oldest % window]);
 	if (cf_is_transient(errors[0])) {
-		call->run->has_resent = true;
+		call->run->resent_after = errors[0];
+		call->run->may_have_duplicates |= !is_idempotent;
 		for (; count < window && flights[(oldest + count) % window].batches.v; count++)
 			errors[count] = receive_offsets(call, &flights[(oldest + count) % window]);
-	} else {
-		cf_call_reject(call, errors[0]);
 	}
-	for (json_int_t i = 0; i < count; i++) {
-		if (errors[i] && cf_call_ok(call))
+	for (json_int_t i = 0; i < count && cf_call_ok(call); i++) {
+		if (cf_is_transient(errors[i]) ||
+		    (i > 0 && is_idempotent && errors[i] == KW_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER))
 			deliver(call, &flights[(oldest + i) % window], versions);
-		flight_fini(&call->actor->producer, &flights[(oldest + i) % window]);
+		else
+			cf_call_reject(call, errors[i]);
+		if (i > 0 && is_idempotent)
+			check_order(call, flights[(oldest + i - 1) % window].batches,
+				    flights[(oldest + i) % window].batches);
 	}
+	for (json_int_t i = 0; i < count; i++)
+		flight_fini(&call->actor->producer, &flights[(oldest + i) % window]);
 }
 
 /* The first request goes alone, until the leader and the transaction are ready. */
