@@ -87,32 +87,60 @@ static bool remove_share_members(struct cf_link *link, const char *id)
 	return found;
 }
 
-/* Kafka keeps a group's configs when the group is deleted, and before it exists. */
-static void remove_configs(struct cf_link *link, const char *id, struct kt_err *err)
+static void delete_configs(struct cf_link *link, const char *id, json_t *names, struct kt_err *err)
 {
-	enum { GROUP_SOURCE = 8, DELETE = 1 };
-	json_t *described = try_call(link, KW_API_DescribeConfigs,
-				     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_GROUP,
-					       "resourceName", id, "configurationKeys"));
-	json_t *deletions = json_array(), *response = NULL, *config;
+	enum { DELETE = 1 };
+	json_t *deletions = json_array(), *response = NULL, *name;
 	int code;
 	size_t i;
 
-	json_array_foreach (cf_at(described, "results[0].configs"), i, config)
-		if (cf_integer(config, "configSource", 0) == GROUP_SOURCE)
-			json_array_append_new(deletions, json_pack("{s:s, s:i, s:n}", "name", cf_text(config, "name"),
-								   "configOperation", DELETE, "value"));
-	if (json_array_size(deletions) > 0)
-		cf_link_call(link, KW_API_IncrementalAlterConfigs, CF_LATEST,
-			     json_pack("{s:[{s:i, s:s, s:O}]}", "resources", "resourceType", CF_CONFIG_GROUP,
-				       "resourceName", id, "configs", deletions),
-			     &response, err);
+	json_array_foreach (names, i, name)
+		json_array_append_new(deletions,
+				      json_pack("{s:O, s:i, s:n}", "name", name, "configOperation", DELETE, "value"));
+	cf_link_call(link, KW_API_IncrementalAlterConfigs, CF_LATEST,
+		     json_pack("{s:[{s:i, s:s, s:o}]}", "resources", "resourceType", CF_CONFIG_GROUP, "resourceName",
+			       id, "configs", deletions),
+		     &response, err);
 	code = cf_error_code(cf_at(response, "responses[0]"));
 	if (code)
 		kt_fail(err, KT_EPEER, "the configs of group %s cannot be deleted: %s", id, kw_error_name(code));
-	json_decref(described);
-	json_decref(deletions);
 	json_decref(response);
+}
+
+/* For a broker that does not describe group configs. It may not know them either, so errors are ignored. */
+static void delete_usual_configs(struct cf_link *link, const char *id)
+{
+	static const char *const usual[] = {"share.auto.offset.reset",	     "share.delivery.count.limit",
+					    "share.heartbeat.interval.ms",   "share.isolation.level",
+					    "share.record.lock.duration.ms", "share.session.timeout.ms"};
+
+	for (size_t i = 0; i < sizeof usual / sizeof *usual; i++) {
+		json_t *names = json_pack("[s]", usual[i]);
+
+		delete_configs(link, id, names, &(struct kt_err){0});
+		json_decref(names);
+	}
+}
+
+/* Kafka keeps a group's configs when the group is deleted, and before it exists. */
+static void remove_configs(struct cf_link *link, const char *id, struct kt_err *err)
+{
+	enum { GROUP_SOURCE = 8 };
+	json_t *described = try_call(link, KW_API_DescribeConfigs,
+				     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_GROUP,
+					       "resourceName", id, "configurationKeys"));
+	json_t *result = cf_at(described, "results[0]"), *names = json_array(), *config;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "configs"), i, config)
+		if (cf_integer(config, "configSource", 0) == GROUP_SOURCE)
+			json_array_append(names, json_object_get(config, "name"));
+	if (json_array_size(names) > 0)
+		delete_configs(link, id, names, err);
+	else if (!result || (cf_error_code(result) && !cf_is_denial(cf_error_code(result))))
+		delete_usual_configs(link, id);
+	json_decref(described);
+	json_decref(names);
 }
 
 int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)

@@ -12,6 +12,14 @@ rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.resourceType":
 expect 0 'small groups whose configs cannot be described' run --skip share.locks.renew
 says '^unsupported +share.members.change .*group.share.max.size'
 holds "$dir/out/result.json" '.cases[] | select(.id == "share.start.earliest") | .verdict == "pass"'
+expect 0 'the configs are deleted anyway' "$build/conformance" cleanup -b "$bootstrap" --dry-run
+says ': 0 found$'
+
+rules '{"match": {"api": "IncrementalAlterConfigs", "times": 1,
+	"fields": {"resources.configs.name": "share.heartbeat.interval.ms"}},
+	"action": {"error": "POLICY_VIOLATION"}}' \
+	'{"match": {"api": "ShareGroupHeartbeat"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 1 'a denied optional request excuses no failure' run --only share.start.earliest
 
 rules '{"match": {"api": "ShareAcknowledge", "partition": 0},
 	"action": {"delay": 1400, "error": "INVALID_RECORD_STATE"}}'

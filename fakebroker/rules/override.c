@@ -6,7 +6,7 @@
 #include "fakebroker/request/results.h"
 #include "lib/wire/errors.h"
 
-enum { RECORD_ERRORS_MAX = 1000, DEFAULT_HEARTBEAT_MS = 5000 };
+enum { RECORD_ERRORS_MAX = 1000, SHORT_HEARTBEAT_MS = 500 };
 
 typedef struct kw_ProduceResponse_PartitionProduceResponse produce_result;
 
@@ -176,13 +176,14 @@ static void detail_produce(struct fb_request *req, const struct fb_rule *rule, c
 	}
 }
 
-/* The member keeps its epoch and its assignment. One that joins gets the first epoch. */
+/* The member keeps its epoch and its assignment. One that joins gets the first epoch. A proxy does not know the group's
+ * interval, so this one is short enough for any session. */
 static void confirm_share_heartbeat(const struct kw_ShareGroupHeartbeatRequest *body,
 				    struct kw_ShareGroupHeartbeatResponse *response)
 {
 	response->memberId = body->memberId;
 	response->memberEpoch = body->memberEpoch == 0 ? 1 : body->memberEpoch;
-	response->heartbeatIntervalMs = DEFAULT_HEARTBEAT_MS;
+	response->heartbeatIntervalMs = SHORT_HEARTBEAT_MS;
 }
 
 bool fb_override_results(struct fb_request *req, const struct fb_rule *rule, int16_t error)

@@ -68,7 +68,7 @@ void cf_share_leave(struct cf_call *call);
 /* Waits until the session of a killed member has expired, and the others have its partitions. */
 void cf_share_await_expiry(struct cf_call *call, struct cf_share_group *group);
 /* Ends the step as inconclusive, so that the case is repeated. */
-void cf_share_too_slow(struct cf_call *call, const char *request);
+void cf_share_too_slow(struct cf_call *call, const char *reason);
 
 /* ---- share_ledger.c; the member is the step's actor ---- */
 

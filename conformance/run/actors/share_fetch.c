@@ -219,11 +219,12 @@ static void check_only_session_partitions(struct cf_call *call, const struct exc
 			const struct cf_partition *partition = cf_partition_of(
 				call->run, NULL, cf_text(topic, "topicId"), cf_integer(result, "partitionIndex", -1));
 
-			if (cf_at(result, "acquiredRecords[0]") && !cf_partitions_have(x->partitions, partition))
-				cf_call_violation(
-					call, CF_KIND_UNREADABLE,
-					"records of partition %s were acquired, but it is not in the share session",
-					partition->label);
+			if (!cf_at(result, "acquiredRecords[0]") || cf_partitions_have(x->partitions, partition))
+				continue;
+			/* Clients deliver the records of a partition that they once had, and drop those of others. */
+			cf_call_violation(call, partition->leader >= 0 ? CF_KIND_BAD_ASSIGNMENT : CF_KIND_UNREADABLE,
+					  "records of partition %s were acquired outside the share session",
+					  partition->label);
 		}
 	}
 }
@@ -490,7 +491,7 @@ static void acknowledge(struct consumer *c)
 			run_exchange(c, (struct exchange){
 						.session = session, .api = api, .partitions = session->partitions});
 	if (c->renews && c->confirmed == 0 && cf_call_ok(&c->call))
-		cf_share_too_slow(&c->call, "the renewal of its locks");
+		cf_share_too_slow(&c->call, "the member holds no lock to renew");
 }
 
 static void close_consumer(struct consumer *c)

@@ -159,11 +159,23 @@ static void deliver_range(struct cf_call *call, struct cf_share_ledger *ledger, 
 	}
 }
 
+/* Clients walk the ranges and the records together, so they miss the records of a range that comes too late. */
+static void check_order(struct cf_call *call, const struct cf_share_ledger *ledger, json_t *ranges)
+{
+	for (size_t i = 1; i < json_array_size(ranges); i++)
+		if (cf_integer(json_array_get(ranges, i), "firstOffset", 0) <
+		    cf_integer(json_array_get(ranges, i - 1), "firstOffset", 0))
+			cf_call_violation(call, CF_KIND_LOST,
+					  "the acquired ranges of partition %s are not in ascending order",
+					  ledger->partition->label);
+}
+
 json_int_t cf_share_deliver(struct cf_call *call, struct cf_share_ledger *ledger, json_t *fetched, int64_t sent_at)
 {
 	json_t *copy = json_deep_copy(fetched), *received, *item;
 	size_t i, n;
 
+	check_order(call, ledger, json_object_get(fetched, "acquiredRecords"));
 	cf_consume_acquired(copy);
 	received = json_object_get(copy, "records");
 	n = json_array_size(received);

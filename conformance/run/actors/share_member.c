@@ -43,9 +43,9 @@ struct cf_share_member *cf_share_member_of(struct cf_call *call)
 	return call->actor->share;
 }
 
-void cf_share_too_slow(struct cf_call *call, const char *request)
+void cf_share_too_slow(struct cf_call *call, const char *reason)
 {
-	kt_fail(call->err, KT_ETIMEOUT, "the test client itself may have sent %s too late", request);
+	kt_fail(call->err, KT_ETIMEOUT, "%s; the test client itself may have been too late", reason);
 	call->run->obstacles.too_slow = true;
 }
 
@@ -56,18 +56,26 @@ static int number(json_t *configs, const char *name, int fallback)
 	return *cf_text(configs, name) ? (int)strtol(cf_text(configs, name), NULL, 10) : fallback;
 }
 
-/* False also if the broker does not describe the config. */
-static bool shows_other_value(struct cf_call *call, struct cf_destination to, const char *name, json_t *value)
+/* False also if the broker does not describe the config. flush_configs() changes only the source of its config. */
+static bool is_pending(struct cf_call *call, struct cf_destination to, const char *name, json_t *value)
 {
+	enum { STATIC_SOURCE = 4, DEFAULT_SOURCE = 5 };
 	json_t *response =
 		cf_call_ask(call, to, KW_API_DescribeConfigs, CF_ANY_VERSION,
 			    json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", CF_CONFIG_GROUP,
 				      "resourceName", call->actor->share->group->id, "configurationKeys", name));
-	json_t *values = cf_collect(response, "results.configs.value");
-	bool shows = json_array_size(values) > 0 && !cf_contains(values, value);
+	json_t *config;
+	size_t i;
 
-	json_decref(values);
-	return shows;
+	json_array_foreach (cf_at(response, "results[0].configs"), i, config) {
+		json_int_t source = cf_integer(config, "configSource", 0);
+		bool is_inherited = source == STATIC_SOURCE || source == DEFAULT_SOURCE;
+
+		if (strcmp(cf_text(config, "name"), name) == 0)
+			return !json_equal(json_object_get(config, "value"), value) ||
+			       (is_inherited && strcmp(name, INTERVAL_CONFIG) == 0);
+	}
+	return false;
 }
 
 static struct cf_destination coordinator_of(const struct cf_share_member *member)
@@ -75,24 +83,33 @@ static struct cf_destination coordinator_of(const struct cf_share_member *member
 	return (struct cf_destination){.role = CF_TO_GROUP, .name = member->group->id};
 }
 
-/* A copy of the call for requests whose failure does not end the step. */
-static struct cf_call optional_call(const struct cf_call *call, struct kt_err *ignored)
-{
-	struct cf_call copy = *call;
+/* A copy of a call, for requests whose failure must neither end the step nor excuse it. */
+struct optional {
+	struct cf_call call;
+	struct kt_err err;
+	struct cf_obstacles before;
+};
 
-	*ignored = *call->err;
-	copy.err = ignored;
-	return copy;
+static void begin_optional(struct optional *optional, const struct cf_call *call)
+{
+	*optional = (struct optional){*call, *call->err, call->run->obstacles};
+	optional->call.err = &optional->err;
+}
+
+static void end_optional(const struct optional *optional)
+{
+	optional->call.run->obstacles = optional->before;
 }
 
 static void await_config(const struct cf_call *call, struct cf_destination to, const char *name, json_t *value)
 {
-	struct kt_err ignored;
-	struct cf_call optional = optional_call(call, &ignored);
 	int64_t deadline = cf_call_deadline(call);
+	struct optional optional;
 
-	while (shows_other_value(&optional, to, name, value) && cf_retry_until(deadline))
+	begin_optional(&optional, call);
+	while (is_pending(&optional.call, to, name, value) && cf_retry_until(deadline))
 		continue;
+	end_optional(&optional);
 }
 
 /* The coordinator and the leaders apply these configs, so each of them must have seen the change. */
@@ -125,14 +142,17 @@ static void set_duration(struct cf_call *call, const char *name, int ms)
 }
 
 /* A Kafka broker describes a new config before it applies it, and a group that starts meanwhile keeps the wrong start
- * offset. But it handles changes in order, so once it describes a later, harmless one, it has applied the others. */
+ * offset. But it handles changes in order, so once it describes a later, harmless one, it has applied the others.
+ * This works once for each group, and only if the case does not set the heartbeat interval itself. */
 static void flush_configs(const struct cf_call *call)
 {
 	int interval = number(call->run->target->settings, "group." INTERVAL_CONFIG, KAFKA_HEARTBEAT_MS);
-	struct kt_err ignored;
-	struct cf_call optional = optional_call(call, &ignored);
+	struct optional optional;
 
-	set_duration(&optional, INTERVAL_CONFIG, MIN(interval, KAFKA_MAX_SESSION_MS) + 1);
+	begin_optional(&optional, call);
+	set_duration(&optional.call, INTERVAL_CONFIG,
+		     number(json_object_get(call->args, "configs"), INTERVAL_CONFIG, interval));
+	end_optional(&optional);
 }
 
 static void shorten_session(struct cf_call *call, struct cf_share_group *group)
@@ -217,7 +237,7 @@ static void excuse_rejection(struct cf_call *call, const struct cf_share_member 
 		kt_fail(call->err, KT_EABSENT, "the case needs more members than group.share.max.size allows");
 	else if (call->error == KW_ERR_UNKNOWN_MEMBER_ID && member->epoch != JOIN_EPOCH &&
 		 kc_now_ms() >= member->heartbeat_at + session_ms)
-		cf_share_too_slow(call, "a heartbeat");
+		cf_share_too_slow(call, "the session of a member has expired");
 }
 
 /* topics is taken, and NULL if the subscription is unchanged. */
