@@ -142,6 +142,9 @@ enum fb_outcome fb_delete_acls(struct fb_request *req)
 
 	if (!req->cluster->authorizer)
 		return fb_request_fail(req, KW_ERR_SECURITY_DISABLED, no_authorizer);
+	/* Each filter scans all ACLs under the cluster's lock. */
+	if (body->filters.n > FB_MAX_ACLS)
+		return fb_request_fail(req, KW_ERR_POLICY_VIOLATION, "The request has too many filters.");
 	if (!FB_RESPONSE_ARRAY(req, response->filterResults, kw_DeleteAclsResponse_DeleteAclsFilterResult_struct,
 			       body->filters.n))
 		return FB_CLOSE;

@@ -168,6 +168,25 @@ static void acls_are_bounded(void **state)
 	assert_int_equal(create_acl(KW_ACL_ALLOW, KW_ACL_ALL, KW_ACL_TOPIC, "09999"), 0); /* a duplicate */
 }
 
+static void filters_are_bounded(void **state)
+{
+	struct kw_DeleteAclsRequest request = {.filters.n = FB_MAX_ACLS + 1};
+	const struct kw_DeleteAclsResponse *response;
+
+	(void)state;
+	request.filters.v = kw_alloc(&run.arena, (size_t)request.filters.n * sizeof *request.filters.v);
+	for (int i = 0; i < request.filters.n; i++)
+		request.filters.v[i] = (struct kw_DeleteAclsRequest_DeleteAclsFilter){.resourceTypeFilter = KW_ACL_ANY,
+										      .resourceNameFilter = KW_NULL_STR,
+										      .patternTypeFilter = KW_ACL_ANY,
+										      .principalFilter = KW_NULL_STR,
+										      .hostFilter = KW_NULL_STR,
+										      .operation = KW_ACL_ANY,
+										      .permissionType = KW_ACL_ANY};
+	response = call(&run, conn, KW_API_DeleteAcls, 3, &request);
+	assert_int_equal(response->filterResults.v[0].errorCode, KW_ERR_POLICY_VIOLATION);
+}
+
 static bool host_matches(const char *host, const char *address)
 {
 	const struct fb_acl acl = {
@@ -203,6 +222,7 @@ int main(void)
 		WITH_BROKER(a_regex_matches_only_visible_topics),
 		WITH_BROKER(the_controller_checks_too),
 		WITH_BROKER(acls_are_bounded),
+		WITH_BROKER(filters_are_bounded),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
