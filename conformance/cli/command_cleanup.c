@@ -41,7 +41,8 @@ static const struct kt_cli cli = {
 	.examples = "  conformance cleanup --bootstrap-server localhost:9092 --dry-run",
 	.exits =
 		{
-			[KT_EXIT_OK] = "all leftovers were removed, or listed with --dry-run",
+			[KT_EXIT_OK] = "all leftovers were removed, or listed with --dry-run; "
+				       "ACLs that cannot be listed get only a note",
 			[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 			[KT_EXIT_ENGINE] = "the broker cannot be reached",
 			[KT_EXIT_INCOMPLETE] = "some leftovers could not be listed or removed",
@@ -105,14 +106,14 @@ static void remove_one(struct cleanup *cleanup, enum cf_leftover kind, json_t *n
 }
 
 /* A broker may acknowledge a deletion before it has applied it, or without applying it. */
-static void await_removal(struct cleanup *cleanup, json_t *deleted)
+static void await_removal(struct cleanup *cleanup, enum cf_leftover kind, json_t *deleted)
 {
 	int64_t deadline = kc_now_ms() + 2 * (int64_t)cleanup->target->profile->timeout;
 	size_t left, i;
 
 	do {
 		struct kt_err ignored = {0};
-		json_t *names = cf_leftovers_find(cleanup->target, CF_LEFT_TOPIC, &ignored), *name;
+		json_t *names = cf_leftovers_find(cleanup->target, kind, &ignored), *name;
 
 		left = 0;
 		json_array_foreach (names, i, name)
@@ -120,7 +121,8 @@ static void await_removal(struct cleanup *cleanup, json_t *deleted)
 		json_decref(names);
 	} while (left > 0 && kc_now_ms() < deadline && poll(NULL, 0, REMOVAL_POLL_MS) == 0);
 	if (left > 0)
-		printf("  failed:    the broker still lists %zu of the deleted topics\n", left);
+		printf("  failed:    the broker still lists %zu of the deleted %s\n", left,
+		       kind == CF_LEFT_TOPIC ? "topics" : "groups, or their configs");
 	cleanup->failed += left;
 }
 
@@ -132,8 +134,9 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 
 	json_array_foreach (names, i, name)
 		remove_one(cleanup, kind, name);
-	if (kind == CF_LEFT_TOPIC && !given.dry_run && !cleanup->failed && json_array_size(names) > 0)
-		await_removal(cleanup, names);
+	if ((kind == CF_LEFT_TOPIC || kind == CF_LEFT_GROUP) && !given.dry_run && !cleanup->failed &&
+	    json_array_size(names) > 0)
+		await_removal(cleanup, kind, names);
 	json_decref(names);
 	if (err.code) {
 		kt_complain(PROGRAM, &err);

@@ -495,6 +495,7 @@ static int reach_target(struct session *session)
 		cf_setup_imply_cluster_wide(setup, PROGRAM);
 	if (status == 0 && !given.dry_run) {
 		warn_of_leftovers(&setup->target);
+		setup->items = &session->items;
 		cf_setup_begin(setup, PROGRAM);
 	}
 	if (status != KT_EXIT_USAGE && !given.dry_run)

@@ -181,7 +181,7 @@ void cf_catch_signals(void)
 void cf_setup_begin(struct cf_setup *setup, const char *program)
 {
 	struct kt_err err = {0};
-	const char *obstacle;
+	const char *obstacle = NULL;
 
 	cf_catch_signals();
 	setup->target.journaled = true;
@@ -196,7 +196,8 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 		fprintf(stderr, "%s: warning: topics cannot be deleted, so the topics that this run creates (%s*) will "
 				"remain on the broker\n",
 			program, setup->profile.topicPrefix);
-	obstacle = cf_unprivileged_check(&setup->target);
+	if (!setup->items || cf_unprivileged_is_used(setup->items))
+		obstacle = cf_unprivileged_check(&setup->target);
 	if (obstacle)
 		fprintf(stderr, "%s: warning: %s\n", program, obstacle);
 }

@@ -11,6 +11,7 @@ struct cf_setup {
 	struct cf_suite suite;
 	struct cf_profile profile;
 	struct cf_target target;
+	const struct cf_items *items; /* the selected cases, or NULL if they are not known */
 };
 
 /* Options that override the profile. */

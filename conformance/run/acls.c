@@ -67,6 +67,11 @@ static json_t *describe(struct cf_link *link, json_t *filter, int *rejection, st
 	return acls;
 }
 
+static bool is_network_error(int code)
+{
+	return code == KT_ENET || code == KT_ECLOSED || code == KT_ETIMEOUT;
+}
+
 json_t *cf_acls_find(const struct cf_target *target, struct kt_err *err)
 {
 	struct cf_link link = cf_target_broker(target);
@@ -75,6 +80,11 @@ json_t *cf_acls_find(const struct cf_target *target, struct kt_err *err)
 	json_t *all = describe(&link, filter_for(NULL), &rejection, &why), *found = json_array(), *acl;
 	size_t i;
 
+	if (is_network_error(why.code)) {
+		json_decref(all);
+		kt_err_init(&why);
+		all = describe(&link, filter_for(NULL), &rejection, &why);
+	}
 	if (why.code && why.code != KT_EABSENT)
 		kt_fail(err, why.code, "DescribeAcls: %s", why.text);
 	else if (rejection == KW_ERR_CLUSTER_AUTHORIZATION_FAILED)
@@ -132,11 +142,6 @@ static void check_results(struct change *change, int api, json_t *results)
 			cf_error_code(result) ? cf_error_text(result, text, sizeof text) : kw_error_name(code));
 		return;
 	}
-}
-
-static bool is_network_error(int code)
-{
-	return code == KT_ENET || code == KT_ECLOSED || code == KT_ETIMEOUT;
 }
 
 /* A deletion is idempotent, so without a response it goes to each broker in turn. */
@@ -239,14 +244,9 @@ static void await_broker(struct change *change, struct cf_link *link, json_t *wa
 	json_t *acl;
 	size_t i;
 
-	json_array_foreach (change->run->acls, i, acl) {
-		bool stays = cf_contains(wanted, acl);
-
-		if (await_acl(link, acl, stays, deadline, change->err)) {
-			change->run->acls_in_doubt |= stays && change->err->code == KT_ECORRUPT;
+	json_array_foreach (change->run->acls, i, acl)
+		if (await_acl(link, acl, cf_contains(wanted, acl), deadline, change->err))
 			return;
-		}
-	}
 }
 
 /* A broker that is down serves nobody, and learns of the change when it starts. */
@@ -317,7 +317,7 @@ void cf_acls_undo(struct cf_run *run, char *note, size_t size)
 		return;
 	cf_acl_text(json_array_get(run->acls, 0), first, sizeof first);
 	if ((cf_acls_replace(run, NULL, &rejection, &why) || run->acls_in_doubt) && !*note)
-		snprintf(note, size, "the ACL \"%s\"%s may remain, so run `conformance cleanup` later: %s", first,
+		snprintf(note, size, "the ACL \"%s\"%s may remain until `conformance cleanup` succeeds: %s", first,
 			 count > 1 ? " and others" : "",
 			 why.code ? why.text : "an unconfirmed CreateAcls may still take effect");
 }

@@ -154,14 +154,14 @@ static struct cf_judgement judge_outcome(const struct cf_run *run, const struct 
 	return j;
 }
 
-/* An intruder gets the first two errors after it has passed the check. The others meet the owner of the producer,
- * member, topic or records that the intruder has removed. */
-static bool shows_access(int error)
+/* An intruder gets its errors only after it has passed the check. Those of the owner mean that a producer, member,
+ * topic or record is gone which it had used successfully before the intruder's request. */
+static bool shows_access(const struct cf_step *step, int error)
 {
-	return error == KW_ERR_MEMBER_ID_REQUIRED || error == KW_ERR_CONCURRENT_TRANSACTIONS ||
-	       error == KW_ERR_PRODUCER_FENCED || error == KW_ERR_INVALID_TXN_STATE ||
-	       error == KW_ERR_UNKNOWN_MEMBER_ID || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ||
-	       error == KW_ERR_OFFSET_OUT_OF_RANGE;
+	if (strcmp(step->actor, CF_UNPRIVILEGED) == 0)
+		return error == KW_ERR_MEMBER_ID_REQUIRED || error == KW_ERR_CONCURRENT_TRANSACTIONS;
+	return error == KW_ERR_PRODUCER_FENCED || error == KW_ERR_UNKNOWN_MEMBER_ID ||
+	       error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_OFFSET_OUT_OF_RANGE;
 }
 
 /* A broker may close a connection that has been quiet for this long, even while it holds a request. Clients connect
@@ -178,7 +178,7 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 {
 	struct cf_judgement j = judge_outcome(run, step, out, err);
 
-	if (j.verdict == CF_FAIL && step->consequence == CF_KIND_UNAUTHORIZED && shows_access(j.error))
+	if (j.verdict == CF_FAIL && step->consequence == CF_KIND_UNAUTHORIZED && shows_access(step, j.error))
 		j.kind = CF_KIND_UNAUTHORIZED;
 	if (j.verdict == CF_PASS && run->obstacles.tolerated)
 		return cf_judgement_of(CF_PASS_LENIENT, CF_KIND_TOLERATED, run->obstacles.tolerated);

@@ -123,6 +123,26 @@ static void try_older_versions(struct cf_run *run, const struct cf_step *step, s
 	run->below_version = 0;
 }
 
+/* Replaces *out and *j, which hold the previous attempt. Once a request that must be denied has been served, only a
+ * real denial does so: any other error could be the effect of that request. */
+static void attempt_step(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct cf_judgement *j)
+{
+	bool was_served = step->consequence == CF_KIND_UNAUTHORIZED && j->verdict == CF_FAIL && out->answered &&
+			  !j->error;
+	struct cf_outcome next = {0};
+	struct cf_judgement judged = ask_and_judge(run, step, &next);
+
+	if (step->every_version)
+		try_older_versions(run, step, &next, &judged);
+	if (was_served && judged.verdict == CF_PASS_LENIENT) {
+		cf_outcome_fini(&next);
+		return;
+	}
+	cf_outcome_fini(out);
+	*out = next;
+	*j = judged;
+}
+
 struct drawn {
 	json_t *vars, *used;
 };
@@ -150,15 +170,12 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 	int64_t start = kc_now_ms();
 	json_t *row = json_pack("{s:s, s:s}", "verb", step->verb->name, "path", step->path);
 	struct cf_outcome out = {0};
-	struct cf_judgement j;
+	struct cf_judgement j = {.verdict = CF_PASS};
 
 	if (*step->actor)
 		json_object_set_new(row, "as", json_string(step->actor));
 	do {
-		cf_outcome_fini(&out);
-		j = ask_and_judge(run, step, &out);
-		if (step->every_version)
-			try_older_versions(run, step, &out, &j);
+		attempt_step(run, step, &out, &j);
 	} while (cf_retry_step(run, step, j.verdict, start));
 	if (j.verdict <= CF_PASS_LENIENT && !run->skipped)
 		capture(run, step, &out, &j);

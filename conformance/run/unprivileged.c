@@ -10,7 +10,7 @@
 
 #define ALLOW_EVERYONE "allow.everyone.if.no.acl.found"
 
-enum { PROBES = 2 };
+enum { PROBES = 3 };
 
 /* Takes the body. Any other error than a denial, such as NOT_COORDINATOR, comes after the broker's check. */
 static bool is_served(struct cf_link *link, const char *api, json_t *body)
@@ -23,7 +23,7 @@ static bool is_served(struct cf_link *link, const char *api, json_t *body)
 	return served;
 }
 
-/* There are two probes, so that a bug in one API does not decide. */
+/* One probe for each resource type, so that neither a bug in one API nor an ACL on "*" decides. */
 static int count_served(const struct cf_run *run)
 {
 	struct cf_link link = cf_target_broker(run->target);
@@ -34,6 +34,7 @@ static int count_served(const struct cf_run *run)
 		&link, "Metadata",
 		json_pack("{s:[{s:O}], s:b}", "topics", "name", run->prefix, "allowAutoTopicCreation", false));
 	served += is_served(&link, "DescribeGroups", json_pack("{s:[O]}", "groups", run->prefix));
+	served += is_served(&link, "DescribeTransactions", json_pack("{s:[O]}", "transactionalIds", run->prefix));
 	cf_link_close(&link);
 	return served;
 }
@@ -57,12 +58,12 @@ static bool may_allow_everyone(const struct cf_target *target)
 	return may;
 }
 
-static int grant_describe(struct cf_run *run, struct kt_err *err)
+static int grant_describe(struct cf_run *run, const char *principal, struct kt_err *err)
 {
 	struct kw_acl_spec spec = {.resource = KW_ACL_TOPIC,
 				   .name = run->ids.prefix,
 				   .pattern = KW_ACL_LITERAL,
-				   .principal = run->target->profile->grantee,
+				   .principal = principal,
 				   .host = KW_ACL_WILDCARD,
 				   .permission = KW_ACL_ALLOW};
 	json_t *acls = json_pack("[o]", cf_acl_new(&spec, KW_ACL_DESCRIBE));
@@ -70,19 +71,36 @@ static int grant_describe(struct cf_run *run, struct kt_err *err)
 
 	spec.resource = KW_ACL_GROUP;
 	json_array_append_new(acls, cf_acl_new(&spec, KW_ACL_DESCRIBE));
+	spec.resource = KW_ACL_TRANSACTIONAL_ID;
+	json_array_append_new(acls, cf_acl_new(&spec, KW_ACL_DESCRIBE));
 	cf_acls_replace(run, acls, &rejection, err);
 	json_decref(acls);
 	return err->code;
 }
 
-static bool gains_access(const struct cf_run *run, int served_before)
+static bool await_served(const struct cf_run *run, int least, int most)
 {
 	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
 
-	while (count_served(run) <= served_before)
+	for (int served = count_served(run); served < least || served > most; served = count_served(run))
 		if (!cf_retry_until(deadline))
 			return false;
 	return true;
+}
+
+/* If the config is true, an ACL for anyone else closes the resource. */
+static void rule_out_allow_everyone(struct cf_run *run, int served, struct kt_err *err)
+{
+	char nobody[CF_ACL_TEXT_SIZE];
+
+	snprintf(nobody, sizeof nobody, "User:%s", run->ids.prefix);
+	if (!run->target->can[CF_CAN_GRANT_ACLS].present || grant_describe(run, nobody, &(struct kt_err){0}))
+		kt_fail(err, KT_EPEER,
+			"the broker sets " ALLOW_EVERYONE " and serves a principal without ACLs; if the value is "
+			"false, that is unauthorized access. Remove the config, or use --grant-acls to find out");
+	else if (await_served(run, 0, served - 1))
+		kt_fail(err, KT_EPEER,
+			"the broker sets " ALLOW_EVERYONE " to true; to test authorization, set it to false");
 }
 
 bool cf_is_principal_of(const struct kc_login *login, const char *principal)
@@ -101,7 +119,7 @@ static void verify_grantee(struct cf_run *run, int served, struct kt_err *err)
 
 	if (served == PROBES)
 		kt_fail(&obstacle, KT_EPEER, "the broker serves that login without an ACL");
-	else if (grant_describe(run, &obstacle) == 0 && !gains_access(run, served))
+	else if (grant_describe(run, profile->grantee, &obstacle) == 0 && !await_served(run, served + 1, PROBES))
 		kt_fail(err, KT_EPEER,
 			"an ACL for %s has no effect on the login of --unprivileged-config; give its "
 			"principal with --unprivileged-principal, unless the broker ignores ACLs",
@@ -121,21 +139,36 @@ static const char *withdraw(struct cf_ability *ability, const char *reason)
 
 static const char *check(struct cf_target *target, struct cf_run *run)
 {
-	static const char is_open[] = "the broker sets " ALLOW_EVERYONE " and serves a principal without ACLs; to test "
-				      "authorization, set it to false and use a principal that is no super user";
+	struct kt_err is_open = {0}, unverified = {0};
 	int served = count_served(run);
-	struct kt_err err = {0};
 	char left[500] = "";
 
-	if (served == PROBES && may_allow_everyone(target)) {
-		withdraw(&target->can[CF_CAN_GRANT_ACLS], is_open);
-		return withdraw(&target->can[CF_CAN_UNPRIVILEGED], is_open);
+	if (served > 0 && may_allow_everyone(target))
+		rule_out_allow_everyone(run, served, &is_open);
+	if (!is_open.code && target->can[CF_CAN_GRANT_ACLS].present)
+		verify_grantee(run, served, &unverified);
+	/* The sweep after the run does not know this name, so the second attempt is made here. */
+	for (int attempt = 0; attempt < 2 && json_array_size(run->acls); attempt++) {
+		*left = '\0';
+		cf_acls_undo(run, left, sizeof left);
 	}
-	if (!target->can[CF_CAN_GRANT_ACLS].present)
-		return NULL;
-	verify_grantee(run, served, &err);
-	cf_acls_undo(run, left, sizeof left);
-	return *left || err.code ? withdraw(&target->can[CF_CAN_GRANT_ACLS], *left ? left : err.text) : NULL;
+	if (*left || is_open.code)
+		return withdraw(&target->can[CF_CAN_GRANT_ACLS],
+				withdraw(&target->can[CF_CAN_UNPRIVILEGED], *left ? left : is_open.text));
+	return unverified.code ? withdraw(&target->can[CF_CAN_GRANT_ACLS], unverified.text) : NULL;
+}
+
+bool cf_unprivileged_is_used(const struct cf_items *items)
+{
+	for (size_t i = 0; i < items->n; i++) {
+		const struct cf_steps *steps = &items->v[i].instance.cas->steps;
+
+		for (size_t k = 0; !items->v[i].disabled && k < steps->n; k++)
+			if (strcmp(steps->v[k].actor, CF_UNPRIVILEGED) == 0 ||
+			    strcmp(steps->v[k].verb->name, "grant") == 0)
+				return true;
+	}
+	return false;
 }
 
 const char *cf_unprivileged_check(struct cf_target *target)

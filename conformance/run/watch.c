@@ -298,12 +298,12 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 	struct cf_run *run = arg;
 	int denial = find_denial(run, &link->request, response);
 
+	check_limits(run, link->request.body, response);
 	if (link->stranger)
 		return;
 	run->obstacles.throttled = run->obstacles.retriable == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
 				   (link->request.api == KW_API_Fetch &&
 				    cf_integer(response, "throttleTimeMs", 0) > 0 && !cf_at(response, "responses[0]"));
-	check_limits(run, link->request.body, response);
 	if (link->request.api == KW_API_CreateTopics)
 		note_created_topics(run, link->request.body, response);
 	if (proves_permission(link->request.api, response))

@@ -5,7 +5,8 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 . fixtures/tests/secured.sh
 result=$dir/out/result.json
-only_cases sanity authorization/{{topic.produce,acl.revoke,transaction.init}.json,'group.[js]*','grant.consumer-*'}
+only_cases sanity authorization/{{topic.produce,acl.revoke,transaction.{init,end}}.json,'group.[js]*'} \
+	'authorization/grant.consumer-*' produce/pipelined.json
 # run CASE [OPTION...]
 run() {
 	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --unprivileged-config "$dir/bob" \
@@ -25,9 +26,20 @@ says '^  authorization +unsafe'
 bug 'api: "Fetch"' 'error: "TOPIC_AUTHORIZATION_FAILED"'
 expect 1 'Read does not allow Fetch' run acl.revoke --grant-acls
 says '^  authorization +fails .*Fetch fails with TOPIC_AUTHORIZATION_FAILED$'
+rules '{"match": {"api": "EndTxn", "principal": "User:admin"}, "action": {"error": "INVALID_TXN_STATE"}}'
+expect 1 'a broken EndTxn is no intrusion' run transaction.end
+says '^  authorization +limited'
 
-start_secured --mutant authorization.groups-unchecked --mutant authorization.transactions-unchecked \
-	--set allow.everyone.if.no.acl.found=false || exit 1
+start_secured --mutant authorization.topics-unchecked --set allow.everyone.if.no.acl.found=false || exit 1
+expect 4 'a hidden config could explain a bug' run topic.produce
+says 'use --grant-acls to find out'
+# The first Fetch is allowed, and the second is served although it must be denied.
+rules '{"match": {"api": "Fetch", "times": 2}, "action": {"delay": 1}}' \
+	'{"match": {"api": "Fetch"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 1 'which a trial ACL rules out, and a later error does not hide' run acl.revoke --grant-acls
+says '^  authorization +unsafe .*after an ACL is deleted'
+
+start_secured --mutant authorization.groups-unchecked --mutant authorization.transactions-unchecked || exit 1
 expect 1 'a stranger gets a member id' run group.join
 says '^  authorization +unsafe'
 expect 1 'a stranger fences a producer' run transaction.init
@@ -37,10 +49,21 @@ start_secured --mutant authorization.denial-applied || exit 1
 expect 1 'even with a denied request' run transaction.init
 says '^  authorization +unsafe'
 
-start_secured --set allow.everyone.if.no.acl.found=true || exit 1
+jq -n '{acls: [{principal: "User:alice", resourceType: "Topic", resourceName: "*", operations: ["Describe"]}]}' \
+	>"$dir/monitor.json"
+start_secured "$dir/monitor.json" --set allow.everyone.if.no.acl.found=true || exit 1
 expect 4 'a broker that is meant to be open' run '*' --grant-acls
-says 'the broker sets allow.everyone.if.no.acl.found'
+says 'the broker sets allow.everyone.if.no.acl.found to true'
 holds "$result" '.counts.fail == 0'
 start_secured --release 3.9 || exit 1
 expect 0 'a broker without the new group protocols' run '*' --grant-acls
+
+# The rules emulate a session that must be renewed at once.
+start --port 0 || exit 1
+rules '{"match": {"api": "SaslHandshake"}, "action": {"set": {"errorCode": 0}}}' \
+	'{"match": {"api": "SaslAuthenticate"}, "action": {"set": {"errorCode": 0, "sessionLifetimeMs": 1}}}' \
+	'{"match": {"api": "Produce", "nth": 20}, "action": {"close": true}}'
+expect 0 'a session that expires during a write' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --only produce.pipelined
+says 'reran case produce.pipelined.*SASL session expired'
 finish

@@ -81,7 +81,7 @@ says '^ACLs were not checked.*missing ACL: Describe on Cluster'
 rules '{"match": {"api": "DescribeAcls"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
 expect 0 'cleanup with a broken DescribeAcls' cleanup --dry-run
 says '^ACLs were not checked.*UNKNOWN_SERVER_ERROR'
-rules
+rules '{"match": {"api": "DescribeAcls", "times": 1}, "action": {"close": true}}'
 expect 0 'cleanup after a kill' cleanup
 says '^ACL +Allow User:bob Read on Topic kassay-'
 equal 'keeps the ACLs of others' "$(acls)" "$others"
@@ -114,12 +114,24 @@ rules '{"match": {"api": "DeleteAcls", "nth": 2}, "action": {"error": "UNKNOWN_S
 expect 4 'an ACL that its case cannot delete' held
 says 'NOT REVERTED .*"Allow User:bob Read on Topic kassay-.*conformance cleanup'
 equal 'is deleted when the run ends' "$(acls)" "$others"
+rules '{"match": {"api": "DeleteAcls", "times": 1}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 0 'trial ACLs get a second deletion too' held
 rules '{"match": {"api": "DeleteAcls"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 0 'a run without authorization cases needs none' run --grant-acls --only 'sanity.*'
+equal 'so neither leaves an ACL' "$(acls)" "$others"
 expect 4 'trial ACLs that cannot be deleted' run --grant-acls --only authorization.grant.produce
 says '"Allow User:bob Describe on Topic kassay-.*conformance cleanup'
-check 'are the last ones' control_holds rules/1 '.hits == 1'
+check 'are the last ones' control_holds rules/1 '.hits == 2'
 check 'a reset' curl -fsS -X POST "$control/v1/reset"
 equal "restores the scenario's ACLs" "$(acls)" "$others"
+
+own_case configs '{"alter": {"resource": "group:${run}", "set": {"share.auto.offset.reset": "earliest"}},
+	"expect": {"error": "NONE"}}'
+rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.configOperation": 1}},
+	"action": {"ackWithoutApply": true}}'
+run --only authorization.own.configs >"$dir/log"
+expect 4 'cleanup notices group configs that stay' cleanup
+says 'still lists 1 of the deleted groups'
 
 start_secured --nodes 3 || exit 1
 rules '{"match": {"api": "DeleteAcls", "nth": 2}, "action": {"events": [{"stopNode": {"node": 3}}]}}'
