@@ -59,6 +59,7 @@ void cf_app_transactions(struct cf_app *app)
 	cf_app_stage("commit a transaction");
 	begin_and_write(producer);
 	end(producer, true);
+	cf_app_when("when a transaction is aborted");
 	cf_app_stage("abort a transaction");
 	begin_and_write(producer);
 	end(producer, false);
