@@ -210,7 +210,7 @@ struct cf_line cf_line_of(json_t *entry)
 	json_int_t inconclusive = cf_integer(entry, "inconclusive", 0);
 
 	if (!*line.word)
-		line.word = is_broken && json_object_get(entry, "grade") ? CF_UNTESTED : status;
+		line.word = json_object_get(entry, "grade") ? CF_UNTESTED : status;
 	if (*problem && strcmp(status, CF_NOT_OFFERED) != 0)
 		line.remark = problem;
 	else if (is_broken && json_object_get(entry, "grade") && !cf_workflow_unmet(entry))

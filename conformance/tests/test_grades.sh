@@ -26,6 +26,9 @@ expect 0 'a good broker' run
 holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 8 of 8 workflows work")'
 holds "$result" '.workflows[] | select(.name == "compaction") | .grade == null and .judged == 0'
 holds "$result" '.cases[] | has("kind") == (.verdict != "pass")'
+jq '.workflows[0] += {status: "works", grade: null, inconclusive: 54}' "$result" >"$dir/open.json"
+expect 0 'a row without a grade, whose core cases passed' "$c" report "$dir/open.json" --format text
+says '^  produce +untested .*54 inconclusive'
 
 rule ListOffsets '"fields": {"topics.partitions.timestamp": {"min": 0}}' '{"set": {"topics.partitions.offset": -1}}'
 expect 1 'a wrong lookup by timestamp' run --format markdown --only 'produce.*' --only 'fetch.*'
