@@ -41,8 +41,8 @@ static const struct kt_cli cli = {
 	.examples = "  conformance cleanup --bootstrap-server localhost:9092 --dry-run",
 	.exits =
 		{
-			[KT_EXIT_OK] = "all leftovers were removed, or listed with --dry-run; "
-				       "ACLs that cannot be listed get only a note",
+			[KT_EXIT_OK] = ("all leftovers were removed, or listed with --dry-run; "
+					"ACLs that cannot be listed get only a note"),
 			[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 			[KT_EXIT_ENGINE] = "the broker cannot be reached",
 			[KT_EXIT_INCOMPLETE] = "some leftovers could not be listed or removed",
