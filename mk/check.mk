@@ -188,6 +188,7 @@ check-doses-kafka: $(BUILD)/loadgen
 
 check-java-plugins: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-java-plugins.sh
+	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/java-plugins.md
 
 check-upgrade: $(BUILD)/loadgen $(BUILD)/conformance
 	@BUILD=$(BUILD) fixtures/scripts/check/check-upgrade.sh
