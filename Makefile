@@ -223,7 +223,9 @@ check-repeat: all $(if $(filter %.sh,$(repeated)),$(TEST_TOOLS),$(repeated))
 	@$(run_tests) --repeat $(REPEAT) $(or $(repeated),$(error TEST='$(TEST)' names no test; try TEST=test_gates.sh))
 
 # mold is optional. It links the 200 test programs several times as fast as ld.
-$(TESTS): private TEST_LINKER = $(if $(FUZZ),,$(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold))
+# It is looked for once, at the first link, because `deps` may install it.
+MOLD = $(eval MOLD := $$(shell $$(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold))$(MOLD)
+$(TESTS): private TEST_LINKER = $(if $(FUZZ),,$(MOLD))
 
 .PHONY: tests
 tests: $(filter-out $(SKIP_TESTS),$(TESTS)) $(TEST_TOOLS)
