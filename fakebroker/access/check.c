@@ -59,6 +59,9 @@ bool fb_need_met(const struct fb_request *req, const struct fb_need *need, const
 	if (need->kind == FB_NEED_SOME)
 		return fb_authorize_some(req->cluster->authorizer, &req->access->client, need->operation,
 					 need->resource);
+	if (fb_mutant(FB_M_ACL_EXISTENCE_REVEALED) && need->resource == KW_ACL_TOPIC &&
+	    need->operation == KW_ACL_DESCRIBE && name.n >= 0 && !fb_topic_find(req->cluster, name))
+		return true;
 	return name.n < 0 || (need->only && !need->only(target)) ||
 	       fb_client_may(req, need->operation, need->resource, name);
 }

@@ -1,6 +1,7 @@
 #include "fakebroker/group/subscription.h"
 
 #include "fakebroker/auth/authorizer.h"
+#include "fakebroker/base/mutants.h"
 #include "lib/text/regex.h"
 
 enum { VERSION_BYTES = 2 };
@@ -121,8 +122,10 @@ static bool may_describe(const struct fb_member *member, struct kw_str topic)
 	const struct fb_authorizer *authorizer = member->group->groups->cluster->authorizer;
 	struct fb_client client;
 
-	if (!authorizer || member->host.n <= 0)
-		return !authorizer;
+	if (!authorizer || fb_mutant(FB_M_ACL_REGEX_UNCHECKED))
+		return true;
+	if (member->host.n <= 0)
+		return false;
 	/* The host is a slash and the address. */
 	client = fb_client_of(member->principal, (struct kw_str){member->host.s + 1, member->host.n - 1});
 	return fb_authorize(authorizer, &client, KW_ACL_DESCRIBE, KW_ACL_TOPIC, topic);
