@@ -2,7 +2,7 @@
  *
  * Kafka loads a partition, stores acknowledgements and ends a session in the background. The sequences avoid those
  * races: a fetch has minBytes 0, so it waits only for the partition to be ready, and it acquires nothing if its own
- * acknowledgements could change what is available or meet deleted records. */
+ * acknowledgements could change what is available or meet deleted or aborted records. */
 #include "conformance/diff/families/share.h"
 
 #include <sys/param.h>
@@ -47,11 +47,13 @@ static void write_records(struct cf_sequence *seq)
 static void end_transaction(struct cf_sequence *seq)
 {
 	struct cf_drawn_share *share = seq->state;
+	bool aborts;
 
 	if (!share->in_transaction)
 		return;
-	run_verb(seq,
-		 cf_json("{'as': 'transactional', 'end': {'outcome': '%s'}}", cf_draw(seq, 2) ? "abort" : "commit"));
+	aborts = cf_draw(seq, 2);
+	share->has_aborts |= aborts;
+	run_verb(seq, cf_json("{'as': 'transactional', 'end': {'outcome': '%s'}}", aborts ? "abort" : "commit"));
 	await_log(seq);
 	share->in_transaction = false;
 	share->log_end++;
@@ -214,7 +216,8 @@ static void fetch_as(struct cf_sequence *seq, struct cf_drawn_sharer *member)
 {
 	const struct cf_drawn_share *share = seq->state;
 	int epoch = cf_unusual(seq, 20) ? 0 : member->session_epoch;
-	bool accepts = cf_unusual(seq, 5) && epoch > 0 && !share->few_locks && !share->has_deletions;
+	bool would_race = share->few_locks || share->has_deletions || share->has_aborts;
+	bool accepts = cf_unusual(seq, 5) && epoch > 0 && !would_race;
 	json_t *acks = accepts ? draw_acks(seq, member, false) : json_array(), *batch;
 	json_t *body = session_body(member, epoch);
 	size_t i;

@@ -20,7 +20,7 @@ struct cf_drawn_share {
 	struct cf_drawn_sharer members[CF_SHARE_MEMBERS];
 	const struct cf_drawn_sharer *holders[CF_SHARE_OFFSETS]; /* by offset */
 	int log_end, acquired_end;
-	bool few_locks, has_deletions, has_transactions, in_transaction;
+	bool few_locks, has_deletions, has_transactions, has_aborts, in_transaction;
 };
 
 extern const struct cf_operation cf_share_admin_operations[];
