@@ -38,10 +38,13 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, enum cf
 {
 	const struct cf_profile *profile = run->target->profile;
 	int limit_ms = patience_ms(profile, step);
+	/* A denial with another error may still come from the previous ACLs. */
+	bool may_be_stale = verdict == CF_PASS_LENIENT && step->within && step->consequence == CF_KIND_UNAUTHORIZED;
 
 	if (step->retriable && run->obstacles.retriable)
 		limit_ms = MAX(limit_ms, profile->timeout);
-	return (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE) && cf_retry_until(started_at + limit_ms);
+	return (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE || may_be_stale) &&
+	       cf_retry_until(started_at + limit_ms);
 }
 
 bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt)

@@ -23,6 +23,9 @@ says 'got NONE .*, in version 7'
 bug 'api: "ShareAcknowledge"' 'set: {errorCode: 0}'
 expect 1 'a share API is not checked' run group.share-protocol
 says '^  authorization +unsafe'
+# The third heartbeat is the first one after Read on the group is granted.
+bug 'api: "ConsumerGroupHeartbeat", times: 3' 'error: "GROUP_AUTHORIZATION_FAILED"'
+expect 0 'an ACL that is enforced late is no wrong error' run grant.consumer-heartbeat --grant-acls --strict
 bug 'api: "Fetch"' 'error: "TOPIC_AUTHORIZATION_FAILED"'
 expect 1 'Read does not allow Fetch' run acl.revoke --grant-acls
 says '^  authorization +fails .*Fetch fails with TOPIC_AUTHORIZATION_FAILED$'
