@@ -13,6 +13,8 @@ HOST_CC ?= cc
 # Builds run in parallel unless -j is given. `clean` must finish before other goals start.
 JOBS    ?= $(shell nproc)
 MAKEFLAGS += $(if $(filter 0,$(MAKELEVEL)),$(if $(filter clean,$(MAKECMDGOALS)),,-j$(JOBS)))
+# Trying the built-in rules on every source and dependency file would take most of the time of an up-to-date build.
+MAKEFLAGS += --no-builtin-rules
 
 VERSION := 0.3.0
 
@@ -21,7 +23,8 @@ Q       := $(if $(V),,@)
 say      = $(if $(V),,@printf '  %-3s %s\n' $(1) $(2))
 
 WARN    := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes $(if $(WERROR),-Werror)
-CFLAGS  ?= $(if $(COV),-O0,$(if $(SAN),-O1,-O2)) -g
+# -g1 is enough for stack traces, and compiles and links faster than -g.
+CFLAGS  ?= $(if $(COV),-O0,$(if $(SAN),-O1,-O2)) -g1
 # Optimizing these sources would take longer than running them: tests and, under sanitizers, the programs.
 unoptimized = $(findstring /tests/,$(1))$(if $(SAN),$(filter-out lib/%,$(1)))
 # lib/wire/message/shuffle.h; every x86-64 made since 2011 has it. SIMD= builds for older ones.
@@ -202,8 +205,8 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 
 # ---- tests -----------------------------------------------------------------------------------------------------------
 
-# Until the runner has recorded durations, it starts the tests in this order.
-LONGEST   := $(foreach name,manual suite python groups loadgen transactions,%/test_$(name).sh)
+# Until the runner has recorded durations, it starts these tests first.
+LONGEST   := $(foreach name,python suite fakebroker manual cost cost_workload groups loadgen transactions,%/test_$(name).sh)
 ALL_TESTS := $(filter $(LONGEST),$(SH_TESTS)) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
 run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
 	fixtures/scripts/run_tests.py --history $(BUILD)/test-history.json \
