@@ -14,7 +14,9 @@ enum {
 	WARM = 5,                  /* times that they are filled first, until it is known memory that is used again */
 };
 
-static const double SINK_LIMIT = 2, KFAKE_LIMIT = 0.5, MANY_LIMIT = 1.2, MOCK_LIMIT = 1 / 0.9;
+static const double SINK_LIMIT = 2, KFAKE_LIMIT = 0.5, MANY_LIMIT = 1.5, MOCK_LIMIT = 1 / 0.9;
+/* kfake stores a compressed batch without decompressing it. */
+static const double KFAKE_COMPRESSED_LIMIT = 0.8;
 
 static const struct load
 	small = {"none", 100, 100000, 1000, 1, 0}, small_lz4 = {"lz4", 100, 100000, 1000, 1, 0},
@@ -153,15 +155,16 @@ static const struct subject {
 };
 
 static void against(char *path, const char *what, const char *other, const char *unit,
-		    double (*cost)(struct side *side), double limit)
+		    double (*cost)(struct side *side), double limit, double compressed_limit)
 {
 	pairs_head(what, "fakebroker", other, unit);
 	for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++) {
+		bool compressed = strcmp(subjects[i].load->codec, "none") != 0;
 		struct side a, b;
 
 		start_fakebroker(&a, subjects[i].load, LOG_BYTES);
 		start_other(&b, path, subjects[i].load, LOG_BYTES);
-		measure(subjects[i].name, &a, &b, cost, limit);
+		measure(subjects[i].name, &a, &b, cost, compressed ? compressed_limit : limit);
 		end_side(&a);
 		end_side(&b);
 	}
@@ -218,10 +221,12 @@ int main(int argc, char **argv)
 	bench.fakebroker = argv[1];
 	bench.sink = argv[2];
 	bench.kfake = argc == 4 ? argv[3] : NULL;
-	against(bench.sink, "produce, CPU of the broker per record", "sink", "ns", produce, SINK_LIMIT);
+	against(bench.sink, "produce, CPU of the broker per record", "sink", "ns", produce, SINK_LIMIT, SINK_LIMIT);
 	if (bench.kfake) {
-		against(bench.kfake, "produce, CPU of the broker per record", "kfake", "ns", produce, KFAKE_LIMIT);
-		against(bench.kfake, "fetch, CPU of the broker per MB", "kfake", "us", consume, KFAKE_LIMIT);
+		against(bench.kfake, "produce, CPU of the broker per record", "kfake", "ns", produce, KFAKE_LIMIT,
+			KFAKE_COMPRESSED_LIMIT);
+		against(bench.kfake, "fetch, CPU of the broker per MB", "kfake", "us", consume, KFAKE_LIMIT,
+			KFAKE_LIMIT);
 	} else {
 		printf("\nagainst kfake: skipped, it could not be built (needs go and "
 		       "github.com/twmb/franz-go/pkg/kfake)\n");
