@@ -10,8 +10,9 @@ a=$bootstrap control_a=$control
 start --port 0 || exit 1
 b=$bootstrap
 
-expect 0 'two that are alike' diff_brokers --a "$a" --b "$b" --seed 1 --count 400
-says '^400 requests sent \(seed 1\), differences found: 0'
+if thorough; then count=400; else count=100; fi
+expect 0 'two that are alike' diff_brokers --a "$a" --b "$b" --seed 1 --count $count
+says "^$count requests sent \\(seed 1\\), differences found: 0"
 curl -s -o "$dir/rule" -X PUT "$control/v1/rules/bent" \
 	-d '{"match": {"api": "Produce", "version": 8}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
 expect 1 'one that is bent' diff_brokers --a "$a" --b "$b" --seed 1 --count 60 --out "$dir/out"

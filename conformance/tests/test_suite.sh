@@ -7,10 +7,13 @@ cd "$(dirname "$0")/../.." || exit 2
 start fixtures/scenarios/demo.json --set "observer.JournalObserver.file=$dir/observed.jsonl" --port 0 \
 	--set broker.session.timeout.ms=2000 || exit 1
 
-# Random histories repeat the steps of the other cases hundreds of times. The shorter ones stand in for all.
+# Prints the ids of all but the last API version of each case.
+earlier_versions() { "$build/conformance" list --json | jq -r 'map(.id) | group_by(split("@")[0])[][:-1][]'; }
+
+# Random histories repeat the steps of the other cases hundreds of times.
 skip=()
-thorough || skip=(--skip={transactions,groups,fetch}'.*.random*' --skip topics.random)
-"$build/conformance" run -b "${bootstrap%%,*}" --seed 1 --strict --out "$dir/all" "${skip[@]}" |
+thorough || mapfile -t skip < <(echo '*.random*' && earlier_versions)
+"$build/conformance" run -b "${bootstrap%%,*}" --seed 1 --strict --out "$dir/all" "${skip[@]/#/--skip=}" |
 	tee "$dir/output" | sed -n '0~200p' --unbuffered # shows the runner that there is progress
 code=$?
 grep -vE '^(pass|disabled) ' "$dir/output" >"$dir/log"

@@ -30,14 +30,20 @@ draw() {
 		| $scenario[0] + {rules: [{match: {api: "ApiVersions"}, action: {set: {apiKeys: .}}}]}'
 }
 
+# The core cases decide whether a workflow works.
+if ! thorough; then
+	mapfile -t core < <(cd conformance/cases && grep -rl '"core": true')
+	only_cases sanity "${core[@]}"
+fi
+
 for ((seed = ${SEED:-1}; seed < ${SEED:-1} + ${ROUNDS:-1}; seed++)); do
 	draw "$seed" >"$dir/scenario.json"
 	start "$dir/scenario.json" --port 0 || exit 1
 	echo '{"clusterWide": false}' >"$dir/profile.json"
 	# librdkafka cannot use every version.
 	# The suite finds the control API, which compacts a fakebroker's logs, through DescribeConfigs.
-	skip=(--skip 'frames.*' --skip 'client.*')
-	thorough || skip+=(--skip '*.random*')
+	skip=()
+	! thorough || skip=(--skip 'frames.*' --skip 'client.*')
 	is_true "$dir/scenario.json" 'any(.rules[0].action.set.apiKeys[]; .apiKey == 32)' ||
 		skip+=(--skip 'compaction.*')
 	expect 0 "draw $seed: no case fails" "$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" \

@@ -3,6 +3,7 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/tests/support/http.h"
 #include "fakebroker/tests/support/talk.h"
+#include "lib/text/tests/thorough.h"
 
 static struct running run;
 static struct kc_conn *conn;
@@ -331,6 +332,8 @@ static void requests_are_bounded(void **state)
 	};
 
 	(void)state;
+	if (!thorough())
+		skip();
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		const struct kw_CreateTopicsResponse *response = create_many(rows[i].n, rows[i].configured);
 

@@ -8,8 +8,9 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/tests/config/mv_model.h"
 #include "fakebroker/tests/support/talk.h"
+#include "lib/text/tests/thorough.h"
 
-enum { ROUNDS = 12, STEPS = 450 };
+enum { ROUNDS = 12, QUICK_ROUNDS = 4, STEPS = 450 };
 enum { OK = 0, INVALID_CONFIG = 40, INVALID_REQUEST = 42, INVALID_UPDATE = 95, INVALID_REGISTRATION = 119 };
 
 static unsigned seed;
@@ -395,13 +396,14 @@ static void play_round(void)
 static void the_model_predicts_every_answer(void **state)
 {
 	const char *given = getenv("KASSAY_SEED");
+	unsigned rounds = given ? 1 : thorough() ? ROUNDS : QUICK_ROUNDS;
 
 	(void)state;
 	fb_log_level(KASSAY_ERROR);   /* refusals are what this is about */
 	seed = given ? (unsigned)strtoul(given, NULL, 10) : 1;
-	for (int i = 0; i < (given ? 1 : ROUNDS); i++, seed++)
+	for (unsigned i = 0; i < rounds; i++, seed++)
 		play_round();
-	print_message("seeds %u to %u, %d steps each\n", seed - (given ? 1 : ROUNDS), seed - 1, STEPS);
+	print_message("seeds %u to %u, %d steps each\n", seed - rounds, seed - 1, STEPS);
 }
 
 int main(void)
