@@ -46,11 +46,9 @@ holds "$dir/recording" '.notes[0] | test("^symbols.so has no debug information")
 equal 'a profile is returned once' "$(call DELETE profile | jq -c '[.[][]]')" '[]'
 has_no_timer() { ! grep -qs ID "/proc/$pid/timers"; }
 check 'no timer stays' has_no_timer
-if thorough; then
-	call PUT profile -d '{"hook": "observer", "seconds": 1}' >/dev/null
-	kcat -L -m 60 -b "$bootstrap" >/dev/null
-	await 'an abandoned profile stops on an idle broker' has_no_timer
-fi
+call PUT profile -d '{"hook": "observer", "seconds": 1}' >/dev/null
+kcat -L -m 60 -b "$bootstrap" >/dev/null
+await 'an abandoned profile stops on an idle broker' has_no_timer
 
 equal 'an unknown hook' "$(status PUT profile -d '{"hook": "all"}')" 400
 for method in PUT DELETE; do

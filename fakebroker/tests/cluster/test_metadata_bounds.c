@@ -3,7 +3,6 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/tests/support/http.h"
 #include "fakebroker/tests/support/talk.h"
-#include "lib/text/tests/thorough.h"
 #include "lib/wire/set.h"
 
 static const struct fb_settings settings;
@@ -231,8 +230,6 @@ static void answers_are_bounded(void **state)
 	size_t n;
 
 	(void)state;
-	if (!thorough())
-		skip();
 	running_start(&run, &settings);
 	log = &run.process.cluster->metadata;
 	first = log->end;

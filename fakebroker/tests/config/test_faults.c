@@ -5,7 +5,6 @@
 #include "fakebroker/tests/support/talk.h"
 #include "lib/text/file.h"
 #include "lib/wire/errors.h"
-#include "lib/text/tests/thorough.h"
 
 /* What controller.quorum.election.timeout.ms is set to, and half of it: no test takes so long, elect_soon() ends it. */
 enum { CONTROLLER = FB_CONTROLLER_ID, ELECTION_MS = 1500000 };
@@ -404,8 +403,6 @@ static void large_batches_are_refused(void **state)
 	int64_t start = run.process.cluster->metadata.start, end = run.process.cluster->metadata.end;
 
 	(void)state;
-	if (!thorough())
-		skip();
 	alter_much(true, 0, 0);
 	alter_much(false, -1, -1);
 	create_much(true, 0);
@@ -420,8 +417,6 @@ static void large_batches_topple(void **state)
 	int64_t epoch = leader_epoch();
 
 	(void)state;
-	if (!thorough())
-		skip();
 	alter_much(true, 0, 0);
 	create_much(true, 0);
 	assert_int_equal(leader_epoch(), epoch);

@@ -2,7 +2,6 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/request/recorder.h"
 #include "fakebroker/tests/support/control_fixture.h"
-#include "lib/text/tests/thorough.h"
 
 static void produced_records_are_readable(void **state)
 {
@@ -162,14 +161,11 @@ static void without_after_the_last_ones_are_given(void **state)
 static void an_answer_has_its_bounds(void **state)
 {
 	enum { N = 5, SIZE = 5 << 20 };
-	uint8_t *frame;   /* Produce 0, on which the connection is closed */
+	uint8_t *frame = calloc(1, 4 + SIZE);   /* Produce 0, on which the connection is closed */
 	long long after = http_last_request(&run), id = after;
 	json_t *list;
 
 	(void)state;
-	if (!thorough())
-		skip();
-	frame = calloc(1, 4 + SIZE);
 	kw_wr32(frame, SIZE);
 	for (int i = 0; i < N; i++) {
 		struct kc_conn *conn = dial_named(&run, NULL, 1);

@@ -4,7 +4,6 @@
 #include "fakebroker/hooks/refused.h"
 #include "fakebroker/tests/support/http.h"
 #include "fakebroker/tests/support/talk.h"
-#include "lib/text/tests/thorough.h"
 #include "lib/wire/errors.h"
 
 /* ---- the store ---- */
@@ -121,8 +120,6 @@ static void answers_are_bounded(void **state)
 	size_t n;
 
 	(void)state;
-	if (!thorough())
-		skip();
 	refused = fb_refused_new(FB_KEEP_FULL);
 	memset(control, 1, sizeof control);
 	for (int i = 0; i < 240; i++)
