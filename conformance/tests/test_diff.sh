@@ -55,7 +55,7 @@ start --port 0 --mutant records.acks-zero-answered || exit 1
 expect 1 'one that answers acks=0' diff_brokers --a "$a" --b "$bootstrap" --seed 1 --count 60 --max-findings 1
 says 'got an unexpected response$'
 start --port 0 --release 3.9 || exit 1
-expect '0 1' 'two releases' diff_brokers --a "$bootstrap" --b "$a" --seed 6 --count 60
+expect 1 'two releases' diff_brokers --a "$bootstrap" --b "$a" --seed 6 --count 60
 if grep -q 'Produce v1[23]' "$dir/log"; then bad 'a version is sent that only one lists'
 else ok 'versions that both list'; fi
 echo >"$dir/file"

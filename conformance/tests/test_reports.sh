@@ -37,7 +37,7 @@ od -Ax -v -tx1 "$dir/request" | sed 9d >"$dir/text"
 expect 2 'a lost row' inspect "$dir/text"
 echo "${batch:0:200}${batch:201}" >"$dir/text"
 expect 2 'a lost digit' inspect --stored "$dir/text"
-expect '2 4' 'a lost line of hex' inspect <(basenc --base16 -w60 "$dir/request" | sed 3d)
+expect 2 'a lost line of hex' inspect <(basenc --base16 -w60 "$dir/request" | sed 3d)
 expect 0 'an indented literal' inspect <(od -An -v -tx1 "$dir/request" | tr -d '\n' | sed 's/ /\\x/g' | fold -w50 |
 	sed 's/^/    /')
 expect 2 'prose is never judged' inspect --request CONTRIBUTING.md
@@ -70,7 +70,7 @@ expect 1 'with a corrupt batch' inspect "$dir/text"
 expect 1 'where the tool gave up' inspect <(cat $data/dump-log.txt; echo 'CorruptRecordException: Found record size 0')
 expect 1 'too large a length is no cut' inspect <(echo "${batch:0:20}11${batch:22}")
 expect 0 'a retry' inspect <(echo "$batch$batch")
-expect '1 4' 'a second notation' inspect <(base64 "$dir/request"; echo "then: ${batch:0:300}ff${batch:302}")
+expect 1 'a second notation' inspect <(base64 "$dir/request"; echo "then: ${batch:0:300}ff${batch:302}")
 says 'a different text encoding'
 expect 2 'a lost first row' inspect <(od -Ax -tx1 "$dir/request" | sed 1d)
 expect 4 'a cut request that also fits a body' inspect <(echo 000000310015000200000005000772646b61666b61)
@@ -79,7 +79,7 @@ expect 4 'a second batch, cut inside a byte' inspect <(echo "$batch${batch:0:101
 expect 2 'a second batch that lost a digit' inspect <(echo "$batch${batch:0:200}${batch:201}")
 expect 4 'a cut escape before the next log entry' inspect <(sed 's/../\\x&/g; s/$/\\/' <<<"${batch:0:1000}"
 	echo '2024-05-01 10:00:01.000 WARN closed')
-expect '0 2' 'a correlation id like an ApiVersions header' inspect \
+expect 2 'a correlation id like an ApiVersions header' inspect \
 	<(echo 0000001800122a210000000000dac4c4d2b36fda0b0e1cbb48d28500)
 sed 's/valueSize: 4/valueSize: 29/; s/payload: kept/payload: failed\nCorruptRecordException/' \
 	$data/dump-log.txt >"$dir/text"
@@ -228,7 +228,7 @@ expect 1 'a segment that is cut short' replay "$dir/$zero.log"
 says '^1 accepted, 1 rejected, 0 not sent'
 
 echo '{"clusterWide": false}' >"$dir/shared.json"
-topics() { kcat -b "$bootstrap" -L -J | jq -c '[.topics[].topic] | sort'; }
+topics() { kcat -b "$bootstrap" -L -m 60 -J | jq -c '[.topics[].topic] | sort'; }
 echo '0014 0001 00000001 0002 6d65 00000001 0007 70617263656c73 00001388' >"$dir/delete"
 echo '002c 0000 00000001 0002 6d65 00000001 04 0000 00000001 000e 6e756d2e696f2e74687265616473 00 0001 39 00' \
 	>"$dir/alter"

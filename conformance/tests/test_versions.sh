@@ -47,7 +47,7 @@ for ((seed = ${SEED:-1}; seed < ${SEED:-1} + ${ROUNDS:-1}; seed++)); do
 	is_true "$dir/scenario.json" 'any(.rules[0].action.set.apiKeys[]; .apiKey == 32)' ||
 		skip+=(--skip 'compaction.*')
 	expect 0 "draw $seed: no case fails" "$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" \
-		"${skip[@]}" --jobs 16 --out "$dir/out"
+		"${skip[@]}" --seed "$seed" --out "$dir/out"
 	holds "$dir/out/result.json" '.target.apis.Produce | .[0] == .[1]'
 	holds "$dir/out/result.json" '.workflows[] | (.name | test("^auth|^compaction")) or .status != "untested"'
 	holds "$dir/out/result.json" '[.workflows[] | select(.status == "works")] | length >= 7'

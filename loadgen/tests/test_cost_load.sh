@@ -79,7 +79,7 @@ for action in stop start; do
 done
 wait $running
 equal 'a restart ends it' $? 3
-equal 'no temporary topic stays' "$(kcat -L -J -b "$bootstrap" | jq -c '[.topics[].topic]')" '["cost"]'
+equal 'no temporary topic stays' "$(kcat -L -m 60 -J -b "$bootstrap" | jq -c '[.topics[].topic]')" '["cost"]'
 equal 'nor a validator' "$(curl -s "$control/v1/validators" | jq .cost)" null
 
 # The thread catches up every 700 ms, so mostly outside B's windows.

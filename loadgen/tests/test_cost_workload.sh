@@ -27,6 +27,7 @@ says '^fail: the change \(B\) retains [0-9]+ bytes per request'
 holds "$result" '.memory | .growing and (.retained.differenceBytes.at | 5600 < . and . < 8400)'
 more=(--margin 1000%)
 expect '1 4' 'a leak does not pass' dose shape=leak bytes=7000
+holds "$result" .memory.growing
 more=(--max-growth 1000)
 # The leak must exceed what a sanitizer's allocator releases at once.
 expect '1 4' 'a leak outside the heap' dose shape=mmap bytes=400000
@@ -61,7 +62,7 @@ echo '{"a": 1}' >"$dir/good"
 expect 0 'a validator with its payloads' cost --workload mixed --validator JsonSyntax --payload-file "$dir/good"
 expect 3 'the topics of B have the validator' cost --workload mixed --validator JsonSyntax
 says 'Produce: INVALID_RECORD'
-equal 'no topic of a workload stays' "$(kcat -L -b "$bootstrap" | grep -c 'topic "cost-')" 0
+check 'no topic of a workload stays' control_holds status 'all(.topics[].name; startswith("cost-") | not)'
 
 equal 'no group stays' "$(count_groups cost-)" 0
 rules '{"match": {"api": "DeleteGroups", "nth": 1}, "action": {"error": "COORDINATOR_LOAD_IN_PROGRESS"}}' \

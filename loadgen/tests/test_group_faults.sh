@@ -31,7 +31,9 @@ more='maxStall: 1' mutant=groups.assignment-lost fault no-assignment group 'exit
 more='maxStall: 2' fault coordinator-stuck group 'exit: 1, stalledPartitions: 1, unread: 40' \
 	"$(rule JoinGroup null 'error: "COORDINATOR_LOAD_IN_PROGRESS", delay: 50')"
 more='members: 2, maxStall: 3' mutant=groups.rebalance-hidden fault rebalance-hidden group \
-	'exit: 1, stalledRebalances: 1' "$(rule JoinGroup 1 'delay: 1000')"
+	'exit: 1, stalledRebalances: 1' "$(rule JoinGroup 1 'hold: true')"
+await 'the other member has joined' control_holds 'requests?api=SyncGroup' 'length > 0'
+rules
 fault not-authorized group 'exit: 4, unread: 40' "$(rule JoinGroup null 'error: "GROUP_AUTHORIZATION_FAILED"')"
 
 fault copy-dropped copy 'exit: 1, copiesMissing: 10' "$(rule Produce 4 'ackWithoutApply: true' 'topic: "u"')"

@@ -8,7 +8,7 @@ loadgen=$build/loadgen
 # A broker so slow that later requests find no room for 30 s: begun here, looked at last.
 start --port 0 || exit 1
 stall() { curl -fsS -X PUT "$control/v1/rules/$1" -d "{\"match\": {\"api\": \"$1\", \"topic\": \"slow\"},
-	\"action\": {\"delay\": 16000}}" >/dev/null; }
+	\"action\": {\"delay\": 20000}}" >/dev/null; }
 expect 0 'what is to be read slowly' "$loadgen" produce -b "$bootstrap" -t slow --partitions 1 -n 10 -r 1000
 stall Produce
 stall Fetch
@@ -277,8 +277,14 @@ says 'requires SASL authentication; set the login with --command-config'
 mkdir -p "$dir/blocked/produce.hlog"
 expect 2 'a log that cannot be written' produce -t plain -n 1 --out "$dir/blocked"
 says 'cannot write .*produce.hlog: Is a directory'
-expect 4 'stopped by the user' timeout --foreground --preserve-status -s INT 1 "$loadgen" produce -b "$at" -t plain \
-	-r 200 -d 60
+start --port 0 || exit 1
+"$loadgen" produce -b "$bootstrap" -t plain --partitions 1 -r 200 -d 3600 >"$dir/log" 2>&1 &
+running=$!
+pids+=("$running")
+await 'it produces' control_holds 'requests?api=Produce' 'length > 0'
+kill -INT "$running"
+wait "$running"
+equal 'stopped by the user' $? 4
 
 # ---- the slow broker of the beginning --------------------------------------------------------------------------------
 

@@ -37,13 +37,13 @@ login() {
 mkdir "$dir/é" && cp "$dir/ca.crt" "$dir/é"
 expect 0 'UTF-8 in a password and a path' login sasl.username=zoë sasl.password=pässwort€
 expect 0 "Java's escapes" login 'sasl.username=zo\u00eb' 'sasl.password=p\u00e4sswort\u20ac'
-expect '2 3' 'a backslash' login sasl.username=alice 'sasl.password=planted\x'
+expect 3 'a backslash' login sasl.username=alice 'sasl.password=planted\x'
 says 'written with a backslash'
-expect '2 3' 'typographic quotes' login 'sasl.jaas.config=M required username=“alice” password=“x”;'
+expect 3 'typographic quotes' login 'sasl.jaas.config=M required username=“alice” password=“x”;'
 says 'non-ASCII characters'
 expect 2 'a quote in a password' login 'sasl.jaas.config=M required username="a" password="x"planted";'
 equal 'the rest of the password is not echoed' "$(grep -c planted "$dir/log")" 0
-expect '2 3' 'a provider that is not declared' login sasl.username=alice 'sasl.password=${env:PASSWORD}'
+expect 3 'a provider that is not declared' login sasl.username=alice 'sasl.password=${env:PASSWORD}'
 says 'line 5: .* is taken literally'
 expect 2 'a password without "="' login sasl.passwordplanted
 says 'line 4: ignoring'

@@ -273,7 +273,7 @@ for port in "${ports[@]}"; do
 	[ "$lost" = "$one" ] && lost=a won=b winner=$other || lost=b won=a winner=$one
 	equal 'why it ends' "$(cat "$dir/both.$lost.err")" \
 		"fakebroker: cannot listen on 127.0.0.1:$port: Address already in use"
-	until [ -s "$dir/both.$won" ]; do kill -0 "$winner" || break; done
+	await 'the other one is ready' test -s "$dir/both.$won"
 	equal 'the other one serves' "$(answers "127.0.0.1:$port")" 00000007
 	kill "$winner"
 	wait "$winner"
@@ -356,8 +356,8 @@ while read -r wanted until option; do
 	"$fb" --port 0 ${option:+"$option"} "$dir/unread" >"$dir/out" 2>"$dir/err" </dev/null &
 	pid=$!
 	pids+=("$pid")
-	limit=$((SECONDS + 20))
-	until { running "$pid" && "$until" "$pid"; } || ((SECONDS > limit)); do :; done
+	await 'it is running' running "$pid"
+	await "it is $until" "$until" "$pid"
 	kill -TERM "$pid"
 	ended "$pid" 20
 	equal "exit code with ${option:-a scenario} that nobody opens" "$status" "$wanted"
@@ -375,13 +375,13 @@ rm "$dir/err"
 "$fb" --port 0 --record "$dir/unread" >"$dir/out" 2>"$dir/err" &
 pid=$!
 pids+=("$pid")
-timeout 20 bash -c "until grep -qs 'for a reader' '$dir/err'; do :; done" || bad 'no warning in 20 s'
+await 'it warns' grep -qs 'for a reader' "$dir/err"
 check 'a line about the reader that is missing' grep -qF \
 	" WARN --record $dir/unread: waiting for a reader to open this pipe" "$dir/err"
 equal 'nothing is said to be ready' "$(cat "$dir/out")" ''
 cat "$dir/unread" >"$dir/read" &
 reader=$!
-timeout 20 bash -c "until grep -qs ^ready '$dir/out'; do :; done"
+await 'it is ready' grep -qs ^ready "$dir/out"
 stopped TERM 0
 wait "$reader"
 equal 'the file that the reader gets' "$(head -c 4 "$dir/read" | od -An -tx1 | tr -d ' ')" a1b2c3d4

@@ -19,7 +19,7 @@ equal 'another authorizer' "$(grep -c 'WARN .*com.example.Authorizer is ignored'
 standard=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 printf '%s\n' "$standard" 'ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/' >"$dir/server.properties"
 echo '{"acls": []}' >"$dir/acls.json"
-is_denied() { kcat -b "$bootstrap" -L -t orders | grep 'Topic authorization failed'; }
+is_denied() { kcat -b "$bootstrap" -L -m 60 -t orders | grep 'Topic authorization failed'; }
 start --port 0 --properties "$dir/server.properties" || exit 1
 expect 0 "a real broker's file locks nobody out" "$build/conformance" run -b "$bootstrap" --only 'sanity.*'
 equal 'its authorizer' "$(grep -c 'WARN .*server.properties: authorizer.class.name is ignored' "$err")" 1

@@ -3,7 +3,7 @@
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 
-brokers() { kcat -b "$1" -LJ | jq -r '[.brokers | sort_by(.id)[].name] | join(" ")'; }
+brokers() { kcat -b "$1" -LJ -m 60 | jq -r '[.brokers | sort_by(.id)[].name] | join(" ")'; }
 bound() { curl -fsS "$control/v1/status" | jq -r '"127.0.0.1:\(.nodes[0].port)"'; }
 put() { curl -sS --fail-with-body -X PUT "$control/v1/advertised-listeners" -d "$1"; }
 
@@ -82,7 +82,7 @@ says '^controller +no .* of another cluster'
 says '^control +no .* is not the control API of this cluster'
 echo '{"phases": [{"name": "p", "topic": "t", "rate": 1, "duration": 1}],
 	"steps": [{"at": 0, "name": "s", "stopNode": {"node": 1}}]}' >"$dir/stop.json"
-expect '2 3' 'is not told to stop a broker' "$build/loadgen" run "$dir/stop.json" -b "$bootstrap"
+expect 3 'is not told to stop a broker' "$build/loadgen" run "$dir/stop.json" -b "$bootstrap"
 says 'is not the control API of this cluster'
 
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1

@@ -207,7 +207,8 @@ static void backlogs_of_a_stalled_broker_are_limited(void **state)
 
 	(void)state;
 	stop_proxy();
-	start_proxy((struct fb_settings){.upstream_timeout = 500});
+	/* A link fixes its watchdog's interval when it connects, so the timeout cannot be lowered afterwards. */
+	start_proxy((struct fb_settings){.upstream_timeout = 5000});
 	rule(&upstream, "{'match': {'api': 'Produce'}, 'action': {'hold': true}}");
 	encode_megabyte(1, &buf);
 	for (int i = 0; i < CLIENTS; i++) {
@@ -289,16 +290,21 @@ static void a_broker_is_followed_to_another_address(void **state)
 	assert_int_equal(produce(&proxy, client, "t", GOOD), -KW_ERR_NOT_LEADER_OR_FOLLOWER);
 }
 
-static void expect_failover(const char *fault)
+/* The timeout applies only to the connection to the faulty broker. */
+static void expect_failover(const char *fault, int timeout_ms)
 {
+	atomic_int *timeout = &proxy.process.cluster->proxy->opts.timeout_ms;
+	int usual = *timeout;
 	struct kc_conn *conn;
 
+	*timeout = timeout_ms;
 	rule(&upstream, kw_sprintf(&proxy.arena, "{'match': {'node': 1}, 'action': {'%s': true}}", fault));
 	assert_int_equal(kc_connect("127.0.0.1", proxy.process.cluster->nodes[0].port, "test", soon(), &conn, NULL), 0);
 	assert_int_not_equal(kc_negotiate(conn, soon(), NULL), 0);
 	assert_int_not_equal(kc_fate(conn), KC_OPEN);
 	kc_free(conn);
 	assert_false(is_running(0));
+	*timeout = usual;
 	kc_free(dial(&proxy, FB_BOOTSTRAP_ID));
 	assert_true(is_running(0));
 }
@@ -306,14 +312,13 @@ static void expect_failover(const char *fault)
 static void bootstrap_leaves_a_broker_that_only_accepts(void **state)
 {
 	(void)state;
-	expect_failover("close");
+	expect_failover("close", proxy.process.cluster->proxy->opts.timeout_ms);
 }
 
 static void bootstrap_leaves_a_frozen_broker(void **state)
 {
 	(void)state;
-	proxy.process.cluster->proxy->opts.timeout_ms = 1000;
-	expect_failover("hold");
+	expect_failover("hold", 1000);
 }
 
 static void any_broker_id_is_accepted(void **state)
