@@ -35,8 +35,7 @@ cov:
 # Every fuzz target for FUZZ_SECONDS, FUZZ_JOBS of them (as many as there are processors) at a time, by libFuzzer; see docs/development.md.
 CLANG        ?= clang
 FUZZ_SECONDS ?= 10
-FUZZ_OPT     ?= -O1
-FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,undefined CFLAGS='$(FUZZ_OPT) -g'
+FUZZ_BUILD   := CC=$(CLANG) BUILD=build-fuzz FUZZ=1 SAN=fuzzer-no-link,address,undefined CFLAGS='-O1 -g'
 
 .PHONY: fuzz-smoke fuzz-build fuzzers
 fuzz-build:
