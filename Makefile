@@ -208,15 +208,17 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 # Until the runner has recorded durations, it starts these tests first.
 LONGEST   := $(foreach name,python suite fakebroker manual cost cost_workload groups loadgen transactions,%/test_$(name).sh)
 ALL_TESTS := $(filter $(LONGEST),$(SH_TESTS)) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
+# SKIP_TESTS has names and patterns, such as test_gates.sh or lib/%.
+SKIPPED   := $(filter $(SKIP_TESTS) $(addprefix $(OBJ)/,$(SKIP_TESTS)) $(addprefix %/,$(SKIP_TESTS)),$(ALL_TESTS))
 run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
 	fixtures/scripts/run_tests.py --history $(BUILD)/test-history.json \
 	$(if $(TEST_JOBS),--jobs $(TEST_JOBS)) $(if $(TEST_STALL),--stall $(TEST_STALL))
 
 .PHONY: check check-failed
 check check-failed: all tests
-	$(if $(SKIP_TESTS),@echo 'skipping $(SKIP_TESTS)')
-	@$(run_tests) $(ALL_TESTS) $(if $(filter check-failed,$@),--failed) --skip $(filter $(SKIP_TESTS),$(ALL_TESTS)) \
-		--objects $(OBJ) --all-of lib fixtures $(PROGRAMS)
+	$(if $(SKIP_TESTS),@echo 'skipping $(words $(SKIPPED)) tests: $(SKIP_TESTS)')
+	@$(run_tests) $(ALL_TESTS) $(if $(filter check-failed,$@),--failed) --skip $(SKIPPED) \
+		--objects $(OBJ) --all-of $(filter-out build% out/,$(wildcard */))
 
 # TEST is the end of a test's path, such as test_gates.sh or wire/tests/test_batch.
 REPEAT ?= 100
@@ -231,7 +233,7 @@ MOLD = $(eval MOLD := $$(shell $$(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&
 $(TESTS): private TEST_LINKER = $(if $(FUZZ),,$(MOLD))
 
 .PHONY: tests
-tests: $(filter-out $(SKIP_TESTS),$(TESTS)) $(TEST_TOOLS)
+tests: $(filter-out $(SKIPPED),$(TESTS)) $(TEST_TOOLS)
 
 # Sanitizers slow the tests down several times, so fewer run at once and each may take longer.
 SLOW_TESTS = TEST_STALL=600 TEST_JOBS=$${TEST_JOBS:-$$((2 * $$(nproc)))}
