@@ -216,7 +216,7 @@ run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$
 
 .PHONY: check check-failed
 check check-failed: all tests
-	$(if $(SKIP_TESTS),@echo 'skipping $(words $(SKIPPED)) tests: $(SKIP_TESTS)')
+	$(if $(SKIP_TESTS),@echo 'skipping $(words $(SKIPPED)) of $(words $(ALL_TESTS)) tests: $(SKIP_TESTS)')
 	@$(run_tests) $(ALL_TESTS) $(if $(filter check-failed,$@),--failed) --skip $(SKIPPED) \
 		--objects $(OBJ) --all-of $(filter-out build% out/,$(wildcard */))
 
