@@ -95,13 +95,18 @@ expect 1 'the scenario rejects a record' client -P -t t "$dir/tls"
 says 'Broker failed to validate record'
 ends
 
-# The second request is larger than the socket buffers, and the broker does not read it.
-curl -fso /dev/null -X PUT "$upstream_control/v1/rules/r" -d '{"match": {"api": "Produce"}, "action": {"hold": true}}'
+# The broker holds a request, and so does not read the 16 MiB Produce request behind it. The held request is small,
+# because reading a large one would let the kernel grow the receive buffer until the second fits in.
+curl -fso /dev/null -X PUT "$upstream_control/v1/rules/r" \
+	-d '{"match": {"api": "ListGroups"}, "action": {"hold": true}}'
+produce_header='\x01\0\0\x25\0\0\0\x03\0\0\0\x02\0\0' acks_zero='\xff\xff\0\0\0\0\0\0'
+up_to_records='\0\0\0\x01\0\x01t\0\0\0\x01\0\0\0\0\x01\0\0\0'
 proxy "$open"
-"$build/loadgen" produce -b "$bootstrap" -t t -e wire --acks 0 -s 1000000 --batch 20 -n 40 --no-verify &>/dev/null &
-pids+=($!)
-check 'acks=0 data is queued' curl -fs "$control/v1/wait" -d '{"api": "Produce", "count": 2, "timeoutMs": 30000}'
+exec 3<>"/dev/tcp/${bootstrap/://}"
+{ printf %b "$list_groups$produce_header$acks_zero$up_to_records" && head -c 16M /dev/zero; } >&3
+check 'acks=0 data is queued' curl -fs "$control/v1/wait" -d '{"api": "Produce", "timeoutMs": 30000}'
 ends
+exec 3>&-
 check 'its loss is logged' grep -q 'bytes of acks=0 Produce requests were dropped' "$err"
 curl -fso /dev/null -X DELETE "$upstream_control/v1/rules"
 
