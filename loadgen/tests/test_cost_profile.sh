@@ -18,6 +18,13 @@ record() {
 	kcat -L -m 60 -b "$bootstrap"
 	call DELETE profile >"$dir/recording"
 } >"$dir/log"
+# sampled CHECK...: a check that needs samples. ThreadSanitizer can leave a thread's signals blocked after two have
+# nested (https://github.com/google/sanitizers/issues/1855), so under it the sampler is checked only for data races.
+if nm -D "$build/fakebroker" | grep __tsan_init >/dev/null; then
+	sampled() { echo "skipped under ThreadSanitizer: $*"; }
+else
+	sampled() { "$@"; }
+fi
 
 plugin=$build/plugins/doses.so
 strip -o "$dir/stripped.so" "$plugin"
@@ -27,22 +34,22 @@ start --port 0 --control-token t --plugin "$plugin" --plugin "$dir/stripped.so" 
 equal 'libdw is not loaded at the start' "$(grep -c libdw "/proc/$pid/maps")" 0
 
 expect 0 'a validator' cost --validator Dose --option Dose.us=1500 --profile
-says '^  now +doses.c:[0-9]+ '
-holds "$result" '.profile.frames | map(.share) | (add - 1 | fabs) < 1e-6 and . == (sort | reverse)'
+sampled says '^  now +doses.c:[0-9]+ '
+sampled holds "$result" '.profile.frames | map(.share) | (add - 1 | fabs) < 1e-6 and . == (sort | reverse)'
 holds "$result" '.profile.apis | map(.api) == ["Produce"] and .[0].nsPerCall > 1400000'
-check 'the collapsed stacks have static functions' grep -qE 'burn;now.* [0-9]+$' "$dir/out/profile.folded"
+sampled check 'the collapsed stacks have static functions' grep -qE 'burn;now.* [0-9]+$' "$dir/out/profile.folded"
 expect 2 'bursts cannot be profiled' cost --validator Dose --profile --quads 20
 equal 'no earlier profile stays' "$(ls "$dir/out")" ''
 
 record "$plugin" even
-holds "$dir/recording" "any(.stacks[].frames[]; .name == \"burn\" and .own and .line == $line_of_burn)"
+sampled holds "$dir/recording" "any(.stacks[].frames[]; .name == \"burn\" and .own and .line == $line_of_burn)"
 holds "$dir/recording" 'all(.stacks[].frames[]; .name != "fb_profile_observer") and .notes == []'
 holds "$dir/recording" '.apis | map(.api) | contains(["Metadata", "ApiVersions"])'
 record "$dir/stripped.so" even
-holds "$dir/recording" '.notes | length == 1 and (.[0] | test("^stripped.so is stripped"))'
-holds "$dir/recording" '[.stacks[].frames[] | select(.own).name] | unique == ["[stripped.so]"]'
+sampled holds "$dir/recording" '.notes | length == 1 and (.[0] | test("^stripped.so is stripped"))'
+sampled holds "$dir/recording" '[.stacks[].frames[] | select(.own).name] | unique == ["[stripped.so]"]'
 record "$dir/symbols.so" even
-holds "$dir/recording" '.notes[0] | test("^symbols.so has no debug information")'
+sampled holds "$dir/recording" '.notes[0] | test("^symbols.so has no debug information")'
 equal 'a profile is returned once' "$(call DELETE profile | jq -c '[.[][]]')" '[]'
 has_no_timer() { ! grep -qs ID "/proc/$pid/timers"; }
 check 'no timer stays' has_no_timer
