@@ -88,12 +88,13 @@ static void one_that_was_reset_costs_nothing(void **state)
 
 /* ---- idle ---- */
 
-enum { IDLE_MS = 3 * TICK_MS };   /* long enough for what a test does before it */
+enum { IDLE_MS = 3 * TICK_MS };
 
+/* These tests send before they call serve(), so that a slow client is not idle. */
 static int set_up_idle(void **state)
 {
 	fix.max_idle = IDLE_MS;
-	return set_up(state);
+	return set_up_listener(state);
 }
 
 static int tear_down_idle(void **state)
@@ -109,6 +110,7 @@ static void one_on_which_nothing_happens_is_closed(void **state)
 	(void)state;
 	put(part, "\0\0\0\5e", 5);
 	put_frame(answered, "e");
+	serve();
 	get_frame(answered, "e");
 	assert_closed(silent);
 	assert_closed(part);
@@ -124,6 +126,7 @@ static void one_whose_request_waits_is_closed(void **state)
 
 	(void)state;
 	put_frame(fd, "w");
+	serve();
 	assert_closed(fd);
 	assert_int_equal(atomic_load(&fix.handled), 1);
 	assert_int_equal(atomic_load(&fix.drops), 1);
@@ -137,6 +140,7 @@ static void one_whose_request_sleeps_is_not(void **state)
 	(void)state;
 	put_frame(fd, "l1");
 	put_frame(half, "l2");
+	serve();
 	get_frame(fd, "l1");
 	get_frame(half, "l2");
 	assert_closed(fd);
@@ -150,8 +154,9 @@ static void one_whose_client_went_while_it_slept_is_closed(void **state)
 
 	(void)state;
 	put_frame(fd, "l");
-	wait_handled(1);
 	close(fd);
+	serve();
+	wait_handled(1);
 	wait_connections(0);
 	assert_int_equal(atomic_load(&fix.drops), 1);
 	assert_int_equal(atomic_load(&fix.drops_at_end), 0);
@@ -198,7 +203,6 @@ static void the_least_recently_used_come_first(void **state)
 	int ends[N];
 
 	(void)state;
-	fb_server_stop(fix.server);
 	for (int i = 0; i < N; i++)
 		conns[i] = conn_of(loop, &ends[i]);
 	fb_conn_set_max_idle(conns[3], 5 * IDLE_MS);

@@ -108,7 +108,8 @@ static inline void ended(void *arg, struct fb_conn *conn)
 	atomic_fetch_add(&fix.ended, 1);
 }
 
-static inline int set_up(void **state)
+/* Clients can connect and send, but nothing is accepted until serve(). */
+static inline int set_up_listener(void **state)
 {
 	static const struct fb_server_ops ops = {.handle = handle, .again = again, .drop = drop, .began = began,
 						.ended = ended};
@@ -124,7 +125,18 @@ static inline int set_up(void **state)
 	atomic_store(&fix.open, false);
 	assert_int_equal(fb_server_new(&opts, &ops, &fix.server, NULL), 0);
 	assert_int_equal(fb_server_listen(fix.server, "127.0.0.1", 0, NULL, &fix.port, NULL), 0);
+	return 0;
+}
+
+static inline void serve(void)
+{
 	assert_int_equal(fb_server_start(fix.server, NULL), 0);
+}
+
+static inline int set_up(void **state)
+{
+	set_up_listener(state);
+	serve();
 	return 0;
 }
 
