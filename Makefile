@@ -34,6 +34,8 @@ SIMD    ?= $(if $(filter x86_64%,$(shell $(CC) -dumpmachine 2>/dev/null || uname
 KCFLAGS := $(CPPFLAGS) $(SIMD) -std=c11 -D_GNU_SOURCE -DKASSAY_VERSION='"$(VERSION)"' $(WARN) -I. -I$(BUILD)/gen -pthread \
            $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(if $(COV),--coverage)
 KLDFLAGS := -pthread -Wl,--as-needed $(if $(SAN),-fsanitize=$(SAN)) $(if $(COV),--coverage)
+# Relocating UBSan's tables would take a quarter of each program's startup.
+KLDFLAGS += $(if $(findstring undefined,$(SAN)),-no-pie)
 
 PACKAGES := $(shell sed 's/\#.*//' fixtures/packages/debian.txt)
 
