@@ -5,7 +5,7 @@ GO ?= go
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
 	check-grades check-java-plugins check-deserializers check-acls check-faults check-share soak cov \
-	'check-address THOROUGH=1'
+	'check-damage DRAWS=20' 'check-address THOROUGH=1'
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
