@@ -97,11 +97,12 @@ check 'is an error in JUnit' grep -q '^<testsuites .* errors="1"' "$out/junit.xm
 check 'and fails in TAP' grep -q '^not ok .* run.complete' "$out/result.tap"
 
 start --port 0 || exit 1
-rules '{"match": {"api": "Produce"}, "action": {"delay": 200}}'
-mkfifo "$dir/lines"
-"$c" run -b "$bootstrap" "${all[@]}" --only 'records.*' --jobs 1 >"$dir/lines" 2>&1 &
+rules '{"match": {"api": "Produce"}, "action": {"hold": true}}'
+"$c" run -b "$bootstrap" "${all[@]}" --only 'records.*' --jobs 1 >"$dir/log" 2>&1 &
 pids+=($!)
-{ read -r _ && kill -TERM "${pids[-1]}" && cat; } <"$dir/lines" >/dev/null
+await 'a request is held' has_hits 1 1
+kill "${pids[-1]}"
+rules
 wait "${pids[-1]}"
 equal 'an interrupted run' $? 4
 check 'is an error in JUnit' grep -q '<error message="The run was interrupted' "$out/junit.xml"

@@ -43,7 +43,7 @@ equal 'no earlier profile stays' "$(ls "$dir/out")" ''
 
 record "$plugin" even
 sampled holds "$dir/recording" "any(.stacks[].frames[]; .name == \"burn\" and .own and .line == $line_of_burn)"
-holds "$dir/recording" 'all(.stacks[].frames[]; .name != "fb_profile_observer") and .notes == []'
+sampled holds "$dir/recording" 'all(.stacks[].frames[]; .name != "fb_profile_observer") and .notes == []'
 holds "$dir/recording" '.apis | map(.api) | contains(["Metadata", "ApiVersions"])'
 record "$dir/stripped.so" even
 sampled holds "$dir/recording" '.notes | length == 1 and (.[0] | test("^stripped.so is stripped"))'

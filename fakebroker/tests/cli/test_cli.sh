@@ -58,9 +58,7 @@ start --port 0 --set observer.class.name=SlowObserver --set observer.SlowObserve
 hung=$pid
 exec 4<>"/dev/tcp/127.0.0.1/${bootstrap##*:}"
 api_versions >&4
-for ((i = 0; i < 1000; i++)); do   # until the request has been taken
-	get "$control" /v1/status | grep -q '"requests": 1' && break
-done
+await 'the request has been taken' control_holds status 'any(..; .requests? == 1)'
 kill -TERM "$hung"
 hung_err=$err
 

@@ -148,12 +148,12 @@ static void one_whose_request_sleeps_is_not(void **state)
 	assert_int_equal(atomic_load(&fix.drops), 0);
 }
 
-static void one_whose_client_went_while_it_slept_is_closed(void **state)
+static void one_that_sleeps_without_its_client_is_closed(void **state)
 {
 	int fd = dial();
 
 	(void)state;
-	put_frame(fd, "l");
+	put_frame(fd, "h");
 	close(fd);
 	serve();
 	wait_handled(1);
@@ -233,7 +233,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(one_on_which_nothing_happens_is_closed, set_up_idle, tear_down_idle),
 		cmocka_unit_test_setup_teardown(one_whose_request_waits_is_closed, set_up_idle, tear_down_idle),
 		cmocka_unit_test_setup_teardown(one_whose_request_sleeps_is_not, set_up_idle, tear_down_idle),
-		cmocka_unit_test_setup_teardown(one_whose_client_went_while_it_slept_is_closed, set_up_idle,
+		cmocka_unit_test_setup_teardown(one_that_sleeps_without_its_client_is_closed, set_up_idle,
 						tear_down_idle),
 		cmocka_unit_test_setup_teardown(the_least_recently_used_come_first, set_up_idle, tear_down_idle),
 	};

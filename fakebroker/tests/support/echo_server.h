@@ -71,6 +71,10 @@ static inline enum fb_outcome handle(void *arg, struct fb_conn *conn, struct fb_
 		*state = frame;
 		fb_conn_sleep(conn, 5 * TICK_MS);
 		return FB_WAIT;
+	case 'h': /* sleeps for longer than a test waits */
+		*state = frame;
+		fb_conn_sleep(conn, 100 * DEADLINE_MS);
+		return FB_WAIT;
 	default: return echo(conn, frame);
 	}
 }
