@@ -14,6 +14,12 @@ struct lg_run_phase *lg_running_phase(const struct lg_run *run)
 	return NULL;
 }
 
+void lg_await_load_end(const struct lg_run *run, int64_t deadline)
+{
+	for (int64_t now = lg_now(); now < deadline && lg_running_phase(run) && !lg_stopped(); now = lg_now())
+		lg_sleep_until(MIN(now + POLL_INTERVAL, deadline));
+}
+
 bool lg_writes_flow(const struct lg_run *run, int64_t since)
 {
 	struct lg_run_phase *phase = lg_running_phase(run);

@@ -6,6 +6,8 @@
 
 /* The first phase whose load has not ended, or NULL. */
 struct lg_run_phase *lg_running_phase(const struct lg_run *run);
+/* Waits until the last phase's load has ended, the run is stopped or the deadline has passed. */
+void lg_await_load_end(const struct lg_run *run, int64_t deadline);
 /* Whether every partition of the running phase has acknowledged a write that began after `since`. */
 bool lg_writes_flow(const struct lg_run *run, int64_t since);
 /* The end of the last period of unavailability so far, or 0. */

@@ -292,10 +292,14 @@ static void *follow(void *arg)
 	for (int i = 0; i < steps->plan->nsteps; i++) {
 		const struct lg_step *step = &steps->plan->steps[i];
 		struct lg_step_result *result = &steps->results[i];
+		int64_t due = steps->start + (int64_t)(step->at * 1e9);
 
 		if (!cancelled) {
 			lg_sleep_until(lg_now() + (int64_t)(step->after * 1e9));
-			lg_sleep_until(steps->start + (int64_t)(step->at * 1e9));
+			if (step->fault.latest > 0) /* a drawn fault is omitted once the load has ended */
+				lg_await_load_end(steps->run, due);
+			else
+				lg_sleep_until(due);
 		}
 		if (step->fault.latest > 0 && (cancelled || lg_stopped() || !lg_running_phase(steps->run) ||
 					       (double)(lg_now() - steps->start) / 1e9 > step->fault.latest)) {

@@ -43,7 +43,8 @@ launch moves '' 'steps: [({moveReplicas: {replicas: [3, 1]}}, {electLeader: {}},
 	fault("pause"; "leader", "follower") | .after = 0]'
 launch stuck '' 'steps: [fault("pause"; "leader") | .fault.recoveryTimeout = 0.2]' \
 	'{"match": {"api": "Produce", "partition": 1}, "action": {"error": "NOT_ENOUGH_REPLICAS"}}'
-launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 1]"
+# One record cannot show a recovery on both partitions, whenever it is sent.
+launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\")]"
 launch failing '' 'faultCommands: {kill: {start: ["false"], end: note("end")}}, steps: [fault("kill"; "leader")]'
 launch signal '' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
 mkfifo "$dir/release"
@@ -86,8 +87,8 @@ holds "$dir/roles/result.json" '[.steps[].fault.node] | .[0] != .[1] and .[2] > 
 holds "$dir/roles/result.json" '.steps[3].fault.recoverySeconds >= 3 and all(.steps[].fault; .recoverySeconds)'
 says '^ *5 .* kill +leader +[1-3] '
 
-launch none 'records: 1, untilStepsDone: false, duration: 9' \
-	'randomFaults: {every: 3, kinds: ["pause"], targets: ["leader"]}'
+launch none 'records: 1, untilStepsDone: false' \
+	'randomFaults: {every: 1200, kinds: ["pause"], targets: ["leader"]}'
 ends none 4
 says 'no random fault was injected'
 
