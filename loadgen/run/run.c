@@ -154,10 +154,13 @@ void lg_run_doubt(struct lg_run *run, const char *fmt, ...)
 static void verify(struct lg_run *run)
 {
 	const struct lg_plan *plan = run->plan;
-	double at = plan->verify_at;
+	double at = plan->verify_at, elapsed = (double)(lg_now() - run->start) / 1e9;
 
 	if (plan->worker.index > 0 && plan->nsteps > 0)
 		at = MAX(at, plan->steps[plan->nsteps - 1].at + STEP_ALLOWANCE);
+	if (at - elapsed > 1 && !lg_stopped())
+		fprintf(stderr, "loadgen: waiting %.0f s before the final read (%s)\n", at - elapsed,
+			at > plan->verify_at ? "worker 0 may still run steps" : "verifyAt");
 	lg_sleep_until(run->start + (int64_t)(at * 1e9));
 	if (lg_stopped())
 		lg_run_doubt(run, "the run was stopped");

@@ -293,16 +293,17 @@ static void *follow(void *arg)
 		const struct lg_step *step = &steps->plan->steps[i];
 		struct lg_step_result *result = &steps->results[i];
 		int64_t due = steps->start + (int64_t)(step->at * 1e9);
+		bool drawn = step->fault.latest > 0;
 
 		if (!cancelled) {
 			lg_sleep_until(lg_now() + (int64_t)(step->after * 1e9));
-			if (step->fault.latest > 0) /* a drawn fault is omitted once the load has ended */
+			if (drawn) /* a drawn fault is omitted once the load has ended */
 				lg_await_load_end(steps->run, due);
 			else
 				lg_sleep_until(due);
 		}
-		if (step->fault.latest > 0 && (cancelled || lg_stopped() || !lg_running_phase(steps->run) ||
-					       (double)(lg_now() - steps->start) / 1e9 > step->fault.latest)) {
+		if (drawn && (cancelled || lg_stopped() || !lg_running_phase(steps->run) ||
+			      (double)(lg_now() - steps->start) / 1e9 > step->fault.latest)) {
 			result->ok = result->omitted = cancelled = true;
 			continue;
 		}

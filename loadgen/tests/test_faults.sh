@@ -44,7 +44,7 @@ launch moves '' 'steps: [({moveReplicas: {replicas: [3, 1]}}, {electLeader: {}},
 launch stuck '' 'steps: [fault("pause"; "leader") | .fault.recoveryTimeout = 0.2]' \
 	'{"match": {"api": "Produce", "partition": 1}, "action": {"error": "NOT_ENOUGH_REPLICAS"}}'
 # One record cannot show a recovery on both partitions, whenever it is sent.
-launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\")]"
+launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 1]"
 launch failing '' 'faultCommands: {kill: {start: ["false"], end: note("end")}}, steps: [fault("kill"; "leader")]'
 launch signal '' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
 mkfifo "$dir/release"
@@ -78,6 +78,8 @@ says 'cannot start the fault "kill" on node [1-3]: false exited with code 1'
 equal 'a fault whose start failed is ended' "$(<"$dir/failing.calls")" end
 ends late 4
 says 'the load ended before it could show a recovery'
+equal 'a fault that outlasts the load is ended' "$(grep -cs ^end "$dir/late.calls")" \
+	"$(grep -cs ^start "$dir/late.calls")"
 ends stuck 1
 says 'writes to topic t had not resumed on all partitions 0.2 s after'
 ends moves 0
@@ -87,10 +89,16 @@ holds "$dir/roles/result.json" '[.steps[].fault.node] | .[0] != .[1] and .[2] > 
 holds "$dir/roles/result.json" '.steps[3].fault.recoverySeconds >= 3 and all(.steps[].fault; .recoverySeconds)'
 says '^ *5 .* kill +leader +[1-3] '
 
-launch none 'records: 1, untilStepsDone: false' \
+# The first fault is due long after `await` has given up.
+launch none 'records: 2, untilStepsDone: false' \
 	'randomFaults: {every: 1200, kinds: ["pause"], targets: ["leader"]}'
+await 'the run ends with its load' test -s "$dir/none/result.json"
 ends none 4
 says 'no random fault was injected'
+
+"$build/loadgen" run "$dir/none.json" -b "$bootstrap" --worker 1/2 >"$dir/worker.txt" 2>&1 &
+pids+=($!)
+await 'another worker says why it waits' grep -q 'final read (worker 0 may still run steps)' "$dir/worker.txt"
 
 # rejects SCENARIO MESSAGE
 rejects() {
