@@ -41,7 +41,7 @@ static inline enum fb_outcome echo(struct fb_conn *conn, struct fb_frame *frame)
 }
 
 /* First byte: e echo, s silent, c close, w wait until open, t wait for the timer, l for a longer one, b block the loop
- * until open, g use much scratch memory, m look how much there is, h hold the request. */
+ * until open, g use much scratch memory, m look how much there is, h sleep for longer than a test waits. */
 static inline enum fb_outcome handle(void *arg, struct fb_conn *conn, struct fb_frame *frame, void **state)
 {
 	(void)arg;
