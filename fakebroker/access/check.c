@@ -3,7 +3,7 @@
 #include "fakebroker/access/access.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 
 #define BIT(operation) (1 << KW_ACL_##operation)
 

@@ -5,7 +5,7 @@
 #include "fakebroker/api/produce.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cluster/memory.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/log/lax.h"
 #include "fakebroker/log/verdict.h"
 #include "lib/wire/errors.h"

@@ -2,7 +2,7 @@
 #include "fakebroker/access/access.h"
 #include "fakebroker/cluster/on_demand.h"
 #include "fakebroker/config/topicname.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"

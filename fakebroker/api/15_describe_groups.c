@@ -1,7 +1,7 @@
 /* DescribeGroups (15): classic groups only; see ConsumerGroupDescribe for the others. */
 #include "fakebroker/access/access.h"
 #include "fakebroker/api/group.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/group/subscription.h"
 
 enum { FIRST_WITH_NOT_FOUND = 6 };

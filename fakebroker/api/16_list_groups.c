@@ -2,7 +2,7 @@
 #include <strings.h>
 
 #include "fakebroker/api/group.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 
 /* An empty filter matches everything. Case is ignored. */
 static bool matches(const struct kw_str *filter, int32_t n, struct kw_str name)

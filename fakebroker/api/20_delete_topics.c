@@ -1,7 +1,7 @@
 /* DeleteTopics (20): by name, from version 6 on also by id. As ControllerApis.deleteTopics does it, whose answers come
  * in random order; here they have the request's. */
 #include "fakebroker/cluster/metadata_records.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"

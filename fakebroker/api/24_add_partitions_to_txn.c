@@ -3,7 +3,7 @@
 
 #include "fakebroker/access/access.h"
 #include "fakebroker/api/txn.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 

@@ -2,7 +2,7 @@
 #include "fakebroker/api/admin.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/placement.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 
 typedef struct kw_CreatePartitionsRequest_CreatePartitionsTopic topic_request;
 typedef struct kw_CreatePartitionsResponse_CreatePartitionsTopicResult topic_result;

@@ -1,6 +1,6 @@
 /* DeleteGroups (42): deletes groups without members, with their offsets. */
 #include "fakebroker/api/group.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/group/offsets.h"
 
 static int16_t delete_group(const struct fb_group_call *call, struct kw_str id)

@@ -5,7 +5,7 @@
 #include "fakebroker/api/admin.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/quotas.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/cluster/log_line.h"
 
 typedef struct kw_AlterClientQuotasRequest_EntryData alteration;

@@ -1,6 +1,6 @@
 /* ConsumerGroupHeartbeat (68): validates the request's fields; group/ does the rest. */
 #include "fakebroker/api/group.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/group/consumer.h"
 #include "lib/text/regex.h"
 

@@ -1,7 +1,7 @@
 /* ConsumerGroupDescribe (69). */
 #include "fakebroker/access/access.h"
 #include "fakebroker/api/group.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/group/consumer.h"
 
 enum { CLASSIC_MEMBER = 0, CONSUMER_MEMBER = 1 };

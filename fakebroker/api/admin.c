@@ -1,6 +1,6 @@
 #include "fakebroker/api/admin.h"
 
-#include "fakebroker/config/message.h"
+#include "lib/config/message.h"
 
 int16_t fb_admin_reject(struct fb_request *req, struct kw_str *message, int16_t error, const char *format, ...)
 {

@@ -2,7 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_API_ADMIN_H
 #define KASSAY_FAKEBROKER_API_ADMIN_H
 
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 

@@ -1,6 +1,6 @@
 #include "fakebroker/api/group.h"
 
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 
 bool fb_is_blank(struct kw_str s)
 {

@@ -4,7 +4,7 @@
 #ifndef KASSAY_FAKEBROKER_API_GROUPING_H
 #define KASSAY_FAKEBROKER_API_GROUPING_H
 
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 
 struct fb_grouping {
 	struct fb_twins *twins;    /* entries that name the same partition; the first one is answered */

@@ -1,6 +1,6 @@
 #include "fakebroker/api/hash_order.h"
 
-#include "fakebroker/config/java_hash.h"
+#include "lib/config/java_hash.h"
 
 enum { FIRST_SIZE = 16, PRIME = 31 };
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "fakebroker/base/mutants.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 
 enum { IPV4_BITS = 32, IPV6_BITS = 128, MAPPED_IPV4_OFFSET = 12 };
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "lib/text/textfile.h"
 #include "lib/wire/arena.h"
 

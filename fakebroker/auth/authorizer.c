@@ -1,7 +1,7 @@
 #include "fakebroker/auth/authorizer.h"
 
 #include "fakebroker/base/mutants.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 
 /* Kafka decides for a resource of this name before it searches the ACLs for an allowed one. */
 #define PROBED_NAME "hardcode"

@@ -1,7 +1,7 @@
 /* --check: the list of invalid values. */
 #include "fakebroker/cli/check_gather.h"
 
-#include "fakebroker/config/mvrules.h"
+#include "lib/config/mvrules.h"
 #include "fakebroker/cluster/secrets.h"
 #include "lib/text/secret.h"
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "fakebroker/cli/check.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 
 static const char *const layers[] = {
 #define FB_X(sym, name) [sym] = name,

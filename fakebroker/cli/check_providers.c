@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "fakebroker/config/startup_rules.h"
+#include "lib/config/startup_rules.h"
 #include "fakebroker/hooks/options.h"
 
 #define PREFIX "config.providers."

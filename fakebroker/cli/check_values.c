@@ -1,8 +1,8 @@
 /* --check: Kafka's own rules for the values of one node or resource. */
 #include "fakebroker/cli/check_gather.h"
-#include "fakebroker/config/mvrules.h"
-#include "fakebroker/config/startup_rules.h"
-#include "fakebroker/config/twins.h"
+#include "fakebroker/config/mutant_values.h"
+#include "lib/config/startup_rules.h"
+#include "lib/config/twins.h"
 
 /* The static or dynamic values of one resource. */
 struct layer {
@@ -70,7 +70,7 @@ static int check_dynamic(struct gather *g, const struct place *places)
 	for (const struct place *place = places; place; place = place->next) {
 		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
 
-		if (def && !place->hidden && !fb_config_parse_check(def, place->value, g->arena, &why) &&
+		if (def && !place->hidden && !fb_value_check(def, place->value, g->arena, &why) &&
 		    find(&layer, place->name) == place && fb_check_reject(g, place, why) < 0)
 			return KT_ENOMEM;
 	}
@@ -126,7 +126,7 @@ static int check_inherited(struct gather *g, const struct place *place)
 	for (size_t i = 0; i < sizeof scopes / sizeof *scopes; i++) {
 		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, scopes[i], place->name);
 
-		if (def && !fb_mv_check(def, g->check->level, place->value, g->arena, &why))
+		if (def && !fb_level_check(def, g->check->level, place->value, g->arena, &why))
 			return fb_check_reject(g, place, why);
 	}
 	return 0;

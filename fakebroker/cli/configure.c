@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/hooks/paths.h"
 #include "lib/text/number.h"
 #include "lib/text/secret.h"

@@ -3,8 +3,8 @@
 #include <fnmatch.h>
 #include <stdio.h>
 
-#include "fakebroker/config/message.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/message.h"
+#include "lib/config/parse.h"
 #include "lib/text/secret.h"
 
 struct reader {

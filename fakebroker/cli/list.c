@@ -6,7 +6,7 @@
 #include "fakebroker/rules/events.h"
 #include "fakebroker/hooks/plugin.h"
 #include "fakebroker/base/mutants.h"
-#include "fakebroker/config/configdef.h"
+#include "lib/config/configdef.h"
 #include "fakebroker/request/request.h"
 #include "fakebroker/cli/start.h"
 #include "lib/text/table.h"

@@ -6,7 +6,7 @@
 #include "fakebroker/cluster/create_topics.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/transactions.h"
-#include "fakebroker/config/user.h"
+#include "lib/config/user.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/rules/scheduler.h"
 

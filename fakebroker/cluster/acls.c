@@ -5,7 +5,7 @@
 
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cluster/metadata_records.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "lib/text/array.h"
 #include "lib/wire/errors.h"
 

@@ -5,7 +5,7 @@
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/placement.h"
 #include "fakebroker/config/topicname.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 

@@ -2,7 +2,7 @@
 
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/on_demand.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/log/truncate.h"
 

@@ -3,7 +3,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/text/array.h"
 #include "lib/wire/errors.h"

@@ -2,7 +2,7 @@
 
 #include "fakebroker/cluster/create_topics.h"
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/config/topicname.h"
 
 typedef struct kw_CreateTopicsRequest_CreatableTopic creatable;

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cluster/cluster.h"
-#include "fakebroker/config/java_hash.h"
+#include "lib/config/java_hash.h"
 #include "fakebroker/config/topicname.h"
 
 /* How a topic stands to what is looked for: below 0, 0, above 0. */

@@ -3,14 +3,14 @@
  * ControllerConfigurationValidator (controller), Kafka 4.4. */
 #include "fakebroker/config/alter.h"
 
-#include "fakebroker/config/inherited.h"
-#include "fakebroker/config/levels.h"
-#include "fakebroker/config/message.h"
-#include "fakebroker/config/mutant_configs.h"
-#include "fakebroker/config/mvrules.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/twins.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/config/inherited.h"
+#include "fakebroker/config/mutant_configs.h"
+#include "fakebroker/config/mutant_values.h"
+#include "lib/config/levels.h"
+#include "lib/config/message.h"
+#include "lib/config/parse.h"
+#include "lib/config/twins.h"
 #include "lib/wire/errors.h"
 
 enum { MAX_VALUE = 32767 };
@@ -218,7 +218,7 @@ static bool check_mv_rules(struct fb_alter *alter)
 			value = kw_str("0");
 		if (value.n < 0 && !(def->scope == FB_TOPIC && check_topic_fallback(alter, def, &all)))
 			value = behind(alter, def);
-		if (value.n >= 0 && !fb_mv_check(def, alter->facts->level, value, alter->arena, &message))
+		if (value.n >= 0 && !fb_level_check(def, alter->facts->level, value, alter->arena, &message))
 			add_message(alter, &all, message);
 	}
 	def = NULL;
@@ -264,7 +264,7 @@ static void make_good_changes(struct fb_alter *alter)
 								   (enum fb_scope)change->resourceType, change->name);
 		const char *message;
 
-		if (def && change->value.n >= 0 && fb_config_parse_check(def, change->value, alter->arena, &message))
+		if (def && change->value.n >= 0 && fb_value_check(def, change->value, alter->arena, &message))
 			alter->touched[n++] = *change;
 	}
 	alter->ntouched = n;

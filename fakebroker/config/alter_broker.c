@@ -2,11 +2,12 @@
  * Source: ConfigAdminManager, DynamicBrokerConfig, RuntimeLoggerManager, Kafka 4.4. */
 #include <stdlib.h>
 
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/config/alter.h"
 #include "fakebroker/config/effective.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/twins.h"
-#include "fakebroker/base/mutants.h"
+#include "fakebroker/config/mutant_values.h"
+#include "lib/config/parse.h"
+#include "lib/config/twins.h"
 #include "lib/wire/errors.h"
 
 /* ---- BROKER ---- */
@@ -85,7 +86,7 @@ static bool check_listener_values(struct fb_alter *alter, const struct fb_kvs *m
 		const struct fb_configdef *def = fb_configdef_find(alter->configs->defs, FB_BROKER, merged->v[i].name);
 
 		if (def && fb_listener_key(merged->v[i].name).n >= 0 &&
-		    !fb_config_parse_check(def, merged->v[i].value, alter->arena, &message))
+		    !fb_value_check(def, merged->v[i].value, alter->arena, &message))
 			return fb_refuse(alter, KW_ERR_INVALID_REQUEST, "%s", message);
 	}
 	return true;

@@ -1,6 +1,7 @@
 /* Topics with remote storage (KIP-405). Source: LogConfig.validateTopicLogConfigValues of Kafka 4.4; its order. */
 #include "fakebroker/config/alter.h"
-#include "fakebroker/config/parse.h"
+#include "fakebroker/config/mutant_values.h"
+#include "lib/config/parse.h"
 
 enum { UNLIMITED = -1, LIKE_RETENTION = -2, LIKE_LOCAL = -1 };
 
@@ -60,7 +61,7 @@ static bool check_policy(struct fb_alter *alter, const struct fb_kvs *merged)
 	const struct fb_configdef *def = fb_configdef_find(alter->configs->defs, FB_TOPIC, kw_str("cleanup.policy"));
 	size_t n = 0;
 
-	parts = fb_java_split(fb_canonical(def, policy, alter->arena), alter->arena, &n);
+	parts = fb_java_split(fb_value_shown(def, policy, alter->arena), alter->arena, &n);
 	if (!parts)
 		return fb_refuse_memory(alter);
 	if (n == 0 || (n == 1 && (parts[0].n == 0 || kw_str_is(parts[0], "delete"))))
@@ -93,7 +94,7 @@ bool fb_alter_check_remote(struct fb_alter *alter, const struct fb_kvs *merged)
 
 	if (fb_alter_number(alter, merged, "remote.storage.enable"))
 		return check_enabled(alter, merged);
-	if (!fb_config_long(def, fb_kvs_get(alter->existing, kw_str(def->name)), 0) ||
+	if (!fb_value_long(def, fb_kvs_get(alter->existing, kw_str(def->name)), 0) ||
 	    fb_alter_number(alter, merged, "remote.log.delete.on.disable"))
 		return true;
 	return fb_refuse(alter, KW_ERR_INVALID_CONFIG, "It is invalid to disable remote storage without deleting "

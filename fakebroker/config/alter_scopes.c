@@ -2,12 +2,13 @@
  * Source: ControllerConfigurationValidator, LogConfig, GroupConfig, ClientMetricsConfigs, Kafka 4.4. */
 #include <stdlib.h>
 
+#include "fakebroker/base/mutants.h"
 #include "fakebroker/config/alter.h"
 #include "fakebroker/config/mutant_configs.h"
-#include "fakebroker/config/parse.h"
+#include "fakebroker/config/mutant_values.h"
 #include "fakebroker/config/topicname.h"
-#include "fakebroker/config/twins.h"
-#include "fakebroker/base/mutants.h"
+#include "lib/config/parse.h"
+#include "lib/config/twins.h"
 #include "lib/wire/errors.h"
 
 struct kw_str fb_alter_unknown(struct fb_alter *alter, const struct fb_kvs *merged, enum fb_scope scope)
@@ -54,7 +55,7 @@ bool fb_alter_check_values(struct fb_alter *alter, const struct fb_kvs *merged, 
 	for (size_t i = 0; i < n; i++) {
 		struct kw_str value = fb_kvs_get(merged, kw_str(defs[i]->name));
 
-		if (!fb_config_parse_check(defs[i], value, alter->arena, &message))
+		if (!fb_value_check(defs[i], value, alter->arena, &message))
 			return fb_refuse(alter, code, "%s", message);
 	}
 	return true;

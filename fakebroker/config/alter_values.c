@@ -5,10 +5,11 @@
 
 #include <stdlib.h>
 
-#include "fakebroker/config/message.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/twins.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/config/mutant_values.h"
+#include "lib/config/message.h"
+#include "lib/config/parse.h"
+#include "lib/config/twins.h"
 #include "lib/wire/errors.h"
 
 bool fb_refuse(struct fb_alter *alter, int16_t code, const char *fmt, ...)
@@ -44,7 +45,7 @@ int64_t fb_alter_number(struct fb_alter *alter, const struct fb_kvs *merged, con
 	const struct fb_configdef *def = fb_configdef_find(alter->configs->defs, scope, kw_str(name));
 
 	/* An earlier release may not have it. */
-	return def ? fb_config_long(def, fb_alter_value(alter, merged, name), 0) : 0;
+	return def ? fb_value_long(def, fb_alter_value(alter, merged, name), 0) : 0;
 }
 
 struct kw_str *fb_java_split(struct kw_str text, struct kw_arena *arena, size_t *n)

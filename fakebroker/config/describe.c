@@ -1,10 +1,11 @@
 /* DescribeConfigs: entries with their source and synonyms. Source: ConfigHelper, Kafka 4.4. */
 #include <stdio.h>
 
-#include "fakebroker/config/effective.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/topicname.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/config/effective.h"
+#include "fakebroker/config/mutant_values.h"
+#include "fakebroker/config/topicname.h"
+#include "lib/config/parse.h"
 #include "lib/wire/errors.h"
 
 struct describe {
@@ -54,7 +55,7 @@ static int synonyms_of(struct describe *d, const struct fb_configdef *def, struc
 	int more;
 
 	if (d->type != FB_BROKER && own.n >= 0)
-		out[n++] = (struct fb_synonym){def->name, sensitive ? KW_NULL_STR : fb_canonical(def, own, d->arena),
+		out[n++] = (struct fb_synonym){def->name, sensitive ? KW_NULL_STR : fb_value_shown(def, own, d->arena),
 					       d->type == FB_TOPIC ? FB_SRC_TOPIC : d->type == FB_GROUP ?
 					       FB_SRC_GROUP : FB_SRC_CLIENT_METRICS};
 	if (d->type == FB_BROKER)
@@ -109,7 +110,7 @@ static void add_key(struct describe *d, const struct fb_configdef *def, struct k
 		entry.readOnly = !def || def->dynamic == FB_READ_ONLY || !kw_str_is(name, def->name);
 	if (!entry.isSensitive) {
 		entry.value = fb_configs_get(d->configs, d->type, d->resourceName, d->node, key, d->arena, NULL);
-		entry.value = fb_canonical(def, entry.value, d->arena);
+		entry.value = fb_value_shown(def, entry.value, d->arena);
 	} else {
 		entry.value = KW_NULL_STR;
 	}
@@ -185,7 +186,7 @@ static void add_cluster_default(struct describe *d, const struct kw_str *keys, i
 		value = fb_layer(d->configs, d->node, FB_SRC_DYNAMIC_DEFAULT, name, d->arena);
 		if (value.n < 0 || !wanted(name, keys, nkeys))
 			continue;
-		entry.value = entry.isSensitive ? KW_NULL_STR : fb_canonical(def, value, d->arena);
+		entry.value = entry.isSensitive ? KW_NULL_STR : fb_value_shown(def, value, d->arena);
 		if (!synonym) {
 			d->n = KT_ENOMEM;
 			return;

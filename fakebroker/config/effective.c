@@ -2,62 +2,8 @@
 
 #include <stdatomic.h>
 
-#include "fakebroker/config/parse.h"
-
-enum { MINUTE = 60 * 1000, HOUR = 60 * MINUTE };
-
-static const struct {
-	const char *name[FB_MAX_SYNONYMS];
-	int64_t factor[FB_MAX_SYNONYMS];
-} families[] = {
-	{{"log.retention.ms", "log.retention.minutes", "log.retention.hours"}, {1, MINUTE, HOUR}},
-	{{"log.roll.ms", "log.roll.hours"}, {1, HOUR}},
-	{{"log.roll.jitter.ms", "log.roll.jitter.hours"}, {1, HOUR}},
-	{{"log.flush.interval.ms", "log.flush.scheduler.interval.ms"}, {1, 1}},
-};
-
-enum { NFAMILIES = sizeof families / sizeof *families };
-
-/* The scheduler's interval stands in for the flush interval, but not the other way round. */
-static bool member(size_t family, struct kw_str name)
-{
-	for (size_t i = 0; i < FB_MAX_SYNONYMS && families[family].name[i]; i++) {
-		if (kw_str_is(name, families[family].name[i]))
-			return i == 0 || families[family].factor[i] > 1;
-	}
-	return false;
-}
-
-void fb_broker_names(struct kw_str name, struct fb_names *names)
-{
-	struct kw_str base = fb_listener_key(name);
-
-	*names = (struct fb_names){.name = {name, base}, .factor = {1, 1}, .n = base.n < 0 ? 1 : 2};
-	for (size_t f = 0; f < NFAMILIES; f++) {
-		if (!member(f, name))
-			continue;
-		names->n = 0;
-		while (names->n < FB_MAX_SYNONYMS && families[f].name[names->n]) {
-			names->name[names->n] = kw_str(families[f].name[names->n]);
-			names->factor[names->n] = families[f].factor[names->n];
-			names->n++;
-		}
-	}
-}
-
-bool fb_security_key(struct kw_str name)
-{
-	static const char *const keys[] = {
-		"ssl.keystore.type", "ssl.keystore.location", "ssl.keystore.password", "ssl.key.password",
-		"ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.type", "ssl.truststore.location",
-		"ssl.truststore.password", "ssl.truststore.certificates"};
-
-	for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-		if (kw_str_is(name, keys[i]))
-			return true;
-	}
-	return false;
-}
+#include "fakebroker/config/mutant_values.h"
+#include "lib/config/parse.h"
 
 bool fb_dynamic_usable(const struct fb_configdefs *defs, struct kw_str name, struct kw_str value, bool perBroker,
 		       struct kw_arena *arena)
@@ -72,7 +18,7 @@ bool fb_dynamic_usable(const struct fb_configdefs *defs, struct kw_str name, str
 		return false;
 	if (!perBroker && (listener || def->dynamic == FB_PER_BROKER))
 		return false;
-	return fb_config_parse_check(def, value, arena, &message);
+	return fb_value_check(def, value, arena, &message);
 }
 
 struct kw_str fb_layer(const struct fb_configs *configs, int32_t node, enum fb_source layer, struct kw_str name,
@@ -154,7 +100,7 @@ static struct kw_str convert(const struct fb_configs *configs, struct kw_str nam
 			     struct kw_arena *arena)
 {
 	const struct fb_configdef *def = fb_configdef_find(configs->defs, FB_BROKER, name);
-	int64_t number = fb_config_long(def, value, 0);
+	int64_t number = fb_value_long(def, value, 0);
 
 	/* A negative time means without limit, in any unit. */
 	if (__builtin_mul_overflow(number, factor, &number))
@@ -235,7 +181,7 @@ int64_t fb_configs_long(const struct fb_configs *configs, enum fb_scope type, st
 	int64_t number;
 
 	kw_arena_init(&arena, 0);
-	number = fb_config_long(def, fb_configs_get(configs, type, resourceName, node, name, &arena, NULL), fallback);
+	number = fb_value_long(def, fb_configs_get(configs, type, resourceName, node, name, &arena, NULL), fallback);
 	kw_arena_fini(&arena);
 	return number;
 }

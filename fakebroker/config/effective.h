@@ -2,22 +2,9 @@
 #ifndef KASSAY_FAKEBROKER_CONFIG_EFFECTIVE_H
 #define KASSAY_FAKEBROKER_CONFIG_EFFECTIVE_H
 
-#include "fakebroker/config/defs.h"
 #include "fakebroker/config/state.h"
-
-enum { FB_MAX_SYNONYMS = 3 };
-
-/* The names that a broker configuration can be set by, strongest first, and what one unit of each is worth in units of
- * the first. Source: DynamicBrokerConfig.brokerConfigSynonyms. */
-struct fb_names {
-	struct kw_str name[FB_MAX_SYNONYMS];
-	int64_t factor[FB_MAX_SYNONYMS];
-	size_t n;
-};
-void fb_broker_names(struct kw_str name, struct fb_names *names);
-
-/* Can the key only be altered for one listener (listener.name.NAME.KEY)? Source: DYNAMIC_SECURITY_CONFIGS. */
-bool fb_security_key(struct kw_str name);
+#include "lib/config/defs.h"
+#include "lib/config/synonyms.h"
 
 /* Would Kafka use this dynamic BROKER value? (DynamicBrokerConfig.fromPersistentProps leaves the others out.) */
 bool fb_dynamic_usable(const struct fb_configdefs *defs, struct kw_str name, struct kw_str value, bool perBroker,

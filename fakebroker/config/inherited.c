@@ -2,8 +2,8 @@
 
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/config/effective.h"
-#include "fakebroker/config/mvrules.h"
-#include "fakebroker/config/parse.h"
+#include "fakebroker/config/mutant_values.h"
+#include "lib/config/parse.h"
 
 static bool statics_are_known(const struct fb_inheritance *query, const struct fb_broker_view *broker)
 {
@@ -44,7 +44,7 @@ struct fb_inherited fb_inherit(const struct fb_inheritance *query, const struct 
 	found.value = fb_inherited_value(&layers, query->def, query->arena, &origin);
 	found.source = origin.source;
 	if (found.value.n >= 0 && !query->def->sensitive &&
-	    !fb_mv_check(query->def, query->level, found.value, query->arena, &message))
+	    !fb_level_check(query->def, query->level, found.value, query->arena, &message))
 		found.violation = with_origin(query, message, &origin, broker);
 	return found;
 }

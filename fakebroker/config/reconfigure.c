@@ -3,8 +3,9 @@
  * change (DynamicThreadPool, LogCleaner, DynamicLogConfig, DynamicMetricsReporters, ConnectionQuotas), Kafka 4.4. */
 #include "fakebroker/config/alter.h"
 #include "fakebroker/config/effective.h"
-#include "fakebroker/config/message.h"
-#include "fakebroker/config/parse.h"
+#include "fakebroker/config/mutant_values.h"
+#include "lib/config/message.h"
+#include "lib/config/parse.h"
 #include "lib/wire/errors.h"
 
 struct reconfigure {
@@ -32,7 +33,7 @@ static struct kw_str text_of(const struct reconfigure *r, const char *name, bool
 
 static int64_t number_of(const struct reconfigure *r, const char *name, bool after, int64_t fallback)
 {
-	return fb_config_long(fb_configdef_find(r->alter->configs->defs, FB_BROKER, kw_str(name)),
+	return fb_value_long(fb_configdef_find(r->alter->configs->defs, FB_BROKER, kw_str(name)),
 			      text_of(r, name, after), fallback);
 }
 

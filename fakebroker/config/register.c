@@ -1,9 +1,9 @@
 #include "fakebroker/config/register.h"
 
-#include "fakebroker/config/message.h"
+#include "lib/config/message.h"
 #include "fakebroker/config/mutant_configs.h"
-#include "fakebroker/config/mvrules.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/mvrules.h"
+#include "lib/config/parse.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"

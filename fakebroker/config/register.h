@@ -6,7 +6,7 @@
 #ifndef KASSAY_FAKEBROKER_CONFIG_REGISTER_H
 #define KASSAY_FAKEBROKER_CONFIG_REGISTER_H
 
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/config/upgrade.h"
 
 struct fb_listener_view {

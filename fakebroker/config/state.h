@@ -2,7 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_CONFIG_STATE_H
 #define KASSAY_FAKEBROKER_CONFIG_STATE_H
 
-#include "fakebroker/config/kvs.h"
+#include "lib/config/kvs.h"
 #include "fakebroker/config/values.h"
 
 /* The dynamic values of one resource. */

@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
-#include "fakebroker/config/message.h"
+#include "lib/config/message.h"
 #include "fakebroker/config/mutant_configs.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/parse.h"
+#include "lib/config/twins.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/errors.h"
 

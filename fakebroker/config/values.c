@@ -3,9 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "fakebroker/config/defs.h"
-#include "fakebroker/config/parse.h"
+#include "fakebroker/config/mutant_values.h"
 #include "fakebroker/config/state.h"
+#include "lib/config/defs.h"
+#include "lib/config/parse.h"
 
 struct fb_configs *fb_configs_new(const struct fb_configdefs *defs)
 {
@@ -79,7 +80,7 @@ int fb_configs_check_static(const struct fb_configs *configs, struct kw_str name
 
 	kw_arena_init(&arena, 0);
 	/* A class that only the user's broker has is fine in the user's server.properties. */
-	if (def && def->type != FB_CLASS && !fb_config_parse_check(def, value, &arena, &message))
+	if (def && def->type != FB_CLASS && !fb_value_check(def, value, &arena, &message))
 		rc = kt_fail(err, message ? KT_ERANGE : KT_ENOMEM, "%s", message ? message : "out of memory");
 	kw_arena_fini(&arena);
 	return rc;
@@ -127,7 +128,7 @@ static bool reportable(const struct fb_configs *configs, int32_t node, const str
 		return false;   /* the registration has a field for it */
 	if (value.n < 0)
 		return false;
-	return !def->def || !kw_str_eq(fb_canonical(def, value, arena), fb_canonical(def, kw_str(def->def), arena));
+	return !def->def || !kw_str_eq(fb_value_shown(def, value, arena), fb_value_shown(def, kw_str(def->def), arena));
 }
 
 /* Appends the values with a listener's prefix, except those that `other` overrides. */

@@ -10,7 +10,7 @@
 #ifndef KASSAY_FAKEBROKER_CONFIG_VALUES_H
 #define KASSAY_FAKEBROKER_CONFIG_VALUES_H
 
-#include "fakebroker/config/configdef.h"
+#include "lib/config/configdef.h"
 #include "fakebroker/config/faults.h"
 
 struct fb_cluster_view;

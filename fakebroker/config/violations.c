@@ -1,10 +1,10 @@
 /* Which configurations of a cluster are illegal at a metadata.version (KIP-1294). */
-#include "fakebroker/config/defs.h"
-#include "fakebroker/config/inherited.h"
-#include "fakebroker/config/mvrules.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/upgrade.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/config/inherited.h"
+#include "fakebroker/config/mutant_values.h"
+#include "fakebroker/config/upgrade.h"
+#include "lib/config/defs.h"
+#include "lib/config/parse.h"
 
 struct sweep {
 	const struct fb_cluster_view *cluster;
@@ -56,7 +56,7 @@ static void check_any(struct sweep *sweep, const struct fb_configdef *def, struc
 	struct fb_violation violation = {def->scope, resource, layer, NULL, name, value, NULL};
 
 	if (sweep->failed || !def->nmv || value.n < 0 ||
-	    fb_mv_check(def, sweep->level, value, sweep->arena, &violation.message))
+	    fb_level_check(def, sweep->level, value, sweep->arena, &violation.message))
 		return;
 	violation.where = fb_where(def->scope, resource, layer, sweep->arena);
 	sweep->failed = resource.n < 0 || !violation.where || !violation.message || !room(sweep);

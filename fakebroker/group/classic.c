@@ -2,7 +2,7 @@
 #include "fakebroker/group/classic.h"
 
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/group/subscription.h"
 
 static void enter_state(struct fb_group *group, enum fb_classic_state state)

@@ -2,7 +2,7 @@
 #include "fakebroker/group/consumer.h"
 
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/group/assignor.h"
 #include "fakebroker/group/classic.h"
 #include "fakebroker/group/subscription.h"

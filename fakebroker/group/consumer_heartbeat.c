@@ -1,5 +1,5 @@
 /* ConsumerGroupHeartbeat: joining, fencing and leaving. */
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/group/consumer.h"
 #include "fakebroker/group/migration.h"
 #include "fakebroker/group/subscription.h"

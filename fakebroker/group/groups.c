@@ -1,6 +1,6 @@
 #include "fakebroker/group/groups.h"
 
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/config/topicname.h"
 #include "fakebroker/group/classic.h"
 #include "fakebroker/group/offsets.h"

@@ -1,6 +1,6 @@
 #include "fakebroker/group/migration.h"
 
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/group/classic.h"
 #include "fakebroker/group/consumer.h"
 #include "fakebroker/group/subscription.h"

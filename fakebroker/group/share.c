@@ -3,7 +3,7 @@
 #include <sys/param.h>
 
 #include "fakebroker/base/mutants.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/group/consumer.h"
 #include "fakebroker/group/share_partition.h"
 #include "fakebroker/group/subscription.h"

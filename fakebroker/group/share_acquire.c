@@ -4,7 +4,7 @@
 
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 
 enum { MIN_SUSPECT_DELIVERIES = 2, FIRST_RANGES = 8 };
 

@@ -1,6 +1,6 @@
 #include "fakebroker/group/state.h"
 
-#include "fakebroker/config/message.h"
+#include "lib/config/message.h"
 #include "fakebroker/config/topicname.h"
 
 void fb_groups_lock(struct fb_groups *groups)

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 
 enum use { LOAD = 1, READ = 2, WRITE = 4, REQUEST = 8 };
 

@@ -3,7 +3,7 @@
 #include "fakebroker/api/produce.h"
 #include "fakebroker/base/hash.h"
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 #include "fakebroker/proxy/state.h"
 #include "fakebroker/proxy/topics.h"
 #include "fakebroker/request/results.h"

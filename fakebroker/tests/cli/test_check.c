@@ -17,7 +17,7 @@
 
 #include "fakebroker/cli/check.h"
 #include "fakebroker/cluster/log_line.h"
-#include "fakebroker/config/parse.h"
+#include "lib/config/parse.h"
 #include "fakebroker/cli/describe_output.h"
 #include "fakebroker/tests/support/running.h"
 #include "lib/text/file.h"

@@ -8,10 +8,10 @@
 
 #include <cmocka.h>
 
-#include "fakebroker/config/levels.h"
-#include "fakebroker/config/mvrules.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/user.h"
+#include "lib/config/levels.h"
+#include "lib/config/mvrules.h"
+#include "lib/config/parse.h"
+#include "lib/config/user.h"
 
 struct fixture {
 	struct fb_configdefs *defs;
@@ -74,7 +74,7 @@ static void texts_are_of_what_is_acted_on(void **state)
 		const char *name;
 	} texts[] = {
 #define FB_TEXT(scope, name, text) {FB_##scope, name},
-#include "fakebroker/config/texts.def"
+#include "lib/config/texts.def"
 #undef FB_TEXT
 	};
 	struct fixture *f = *state;

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "fakebroker/config/java_hash.h"
+#include "lib/config/java_hash.h"
 
 static const struct {
 	const char *bytes;

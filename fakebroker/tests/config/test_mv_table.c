@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "fakebroker/config/configdef.h"
-#include "fakebroker/config/levels.h"
+#include "lib/config/configdef.h"
+#include "lib/config/levels.h"
 #include "lib/text/file.h"
 
 static const char begin[] = "<!-- mv.def -->\n", end[] = "<!-- end of mv.def -->";
@@ -24,7 +24,7 @@ static const struct row {
 	const char *validator, *source;
 } rows[] = {
 #define FB_RULE(scope, name, level, validator, message, source) {#scope, name, level, validator, source},
-#include "fakebroker/config/mv.def"
+#include "lib/config/mv.def"
 #undef FB_RULE
 };
 

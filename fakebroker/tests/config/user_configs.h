@@ -2,7 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_TESTS_USER_CONFIGS_H
 #define KASSAY_FAKEBROKER_TESTS_USER_CONFIGS_H
 
-#include "fakebroker/config/user.h"
+#include "lib/config/user.h"
 #include "fakebroker/config/values.h"
 
 /* Keys that invite mistakes: one whose bound rises, one whose bound falls, one with a default that becomes illegal, one

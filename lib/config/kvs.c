@@ -1,4 +1,4 @@
-#include "fakebroker/config/kvs.h"
+#include "lib/config/kvs.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* The definitions of an earlier release, made of the newest ones. */
 #include <stdlib.h>
 
-#include "fakebroker/config/defs.h"
+#include "lib/config/defs.h"
 
 enum difference { LATER, WAS, CHECK, UPDATE, HIDE, ALONE };
 
@@ -28,7 +28,7 @@ static const struct {
 	{.difference = HIDE, .release = (release_), .scope = FB_##scope_, .name = (name_)},
 #define FB_ALONE(release_, scope_, name_) \
 	{.difference = ALONE, .release = (release_), .scope = FB_##scope_, .name = (name_)},
-#include "fakebroker/config/earlier.def"
+#include "lib/config/earlier.def"
 #undef FB_LATER
 #undef FB_WAS
 #undef FB_CHECK
@@ -44,7 +44,7 @@ static const struct {
 #define FB_GONE(release_, scope_, name_, type_, importance_, update_, internal_, synonym_, default_, ...) \
 	{.release = (release_), .def = DEF(scope_, FB_FROM_KAFKA, name_, type_, importance_, update_, internal_, \
 					   synonym_, default_, __VA_ARGS__)},
-#include "fakebroker/config/gone.def"
+#include "lib/config/gone.def"
 #undef FB_GONE
 };
 

@@ -1,4 +1,4 @@
-#include "fakebroker/config/levels.h"
+#include "lib/config/levels.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,11 +1,11 @@
-#include "fakebroker/config/configdef.h"
+#include "lib/config/configdef.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#include "fakebroker/config/defs.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/upgrade.h"
+#include "lib/config/defs.h"
+#include "lib/config/parse.h"
+#include "lib/config/features.h"
 #include "lib/text/near.h"
 
 static const struct fb_configdef builtin[] = {
@@ -13,30 +13,30 @@ static const struct fb_configdef builtin[] = {
 	DEF(TOPIC, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, false, synonym, def, __VA_ARGS__),
 #define FB_HIDDEN(name, type, importance, synonym, def, ...) \
 	DEF(TOPIC, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, true, synonym, def, __VA_ARGS__),
-#include "fakebroker/config/topic.def"
+#include "lib/config/topic.def"
 #undef FB_CONFIG
 #undef FB_HIDDEN
 #define FB_CONFIG(name, type, importance, update, def, ...) \
 	DEF(BROKER, FB_FROM_KAFKA, name, type, importance, update, false, NULL, def, __VA_ARGS__),
 #define FB_HIDDEN(name, type, importance, update, def, ...) \
 	DEF(BROKER, FB_FROM_KAFKA, name, type, importance, update, true, NULL, def, __VA_ARGS__),
-#include "fakebroker/config/broker.def"
+#include "lib/config/broker.def"
 #undef FB_CONFIG
 #undef FB_HIDDEN
 #define FB_CONFIG(name, type, importance, synonym, def, ...) \
 	DEF(GROUP, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, false, synonym, def, __VA_ARGS__),
 #define FB_HIDDEN(name, type, importance, synonym, def, ...) \
 	DEF(GROUP, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, true, synonym, def, __VA_ARGS__),
-#include "fakebroker/config/group.def"
+#include "lib/config/group.def"
 #undef FB_CONFIG
 #undef FB_HIDDEN
 #define FB_CONFIG(name, type, importance, synonym, def, ...) \
 	DEF(CLIENT_METRICS, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, false, synonym, def, __VA_ARGS__),
-#include "fakebroker/config/client_metrics.def"
+#include "lib/config/client_metrics.def"
 #undef FB_CONFIG
 #define FB_KIT(scope, name, type, importance, update, synonym, def, ...) \
 	DEF(scope, FB_FROM_KIT, name, type, importance, update, false, synonym, def, __VA_ARGS__),
-#include "fakebroker/config/kit.def"
+#include "lib/config/kit.def"
 #undef FB_KIT
 };
 
@@ -47,7 +47,7 @@ static const struct {
 	struct fb_mv_rule rule;
 } rules[] = {
 #define FB_RULE(scope, name, level, validator, message, source) {FB_##scope, name, {level, validator, message}},
-#include "fakebroker/config/mv.def"
+#include "lib/config/mv.def"
 #undef FB_RULE
 };
 
@@ -56,7 +56,7 @@ static const struct {
 	const char *name, *text;
 } texts[] = {
 #define FB_TEXT(scope, name, text) {FB_##scope, name, text},
-#include "fakebroker/config/texts.def"
+#include "lib/config/texts.def"
 #undef FB_TEXT
 };
 

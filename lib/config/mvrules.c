@@ -1,9 +1,7 @@
-#include "fakebroker/config/mvrules.h"
+#include "lib/config/mvrules.h"
 
-#include "fakebroker/config/levels.h"
-#include "fakebroker/config/mutant_configs.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/base/mutants.h"
+#include "lib/config/levels.h"
+#include "lib/config/parse.h"
 
 const struct fb_mv_rule *fb_mv_rule_at(const struct fb_configdef *def, int16_t level)
 {
@@ -11,7 +9,7 @@ const struct fb_mv_rule *fb_mv_rule_at(const struct fb_configdef *def, int16_t l
 
 	for (size_t i = 0; i < def->nmv && def->mv[i].level <= level; i++)
 		rule = &def->mv[i];
-	return fb_mutated() ? fb_mutant_rule(def, level, rule) : rule;
+	return rule;
 }
 
 /* The text of a rule with the name of the level in place of "{}". */
@@ -39,9 +37,7 @@ bool fb_mv_check(const struct fb_configdef *def, int16_t level, struct kw_str te
 		return false;
 	if (!rule || fb_validate(def, &rule->validator, &value, arena, message))
 		return true;
-	if (fb_mutant(FB_M_MV_LEVEL_UNTOLD))
-		*message = "Value is not legal";
-	else if (rule->message)
+	if (rule->message)
 		*message = fill(rule->message, level, arena);
 	else if (*message)
 		*message = kw_sprintf(arena, "%s (since metadata.version %d)", *message, rule->level);

@@ -1,10 +1,10 @@
-#include "fakebroker/config/user.h"
+#include "lib/config/user.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "fakebroker/config/defs.h"
-#include "fakebroker/config/levels.h"
+#include "lib/config/defs.h"
+#include "lib/config/levels.h"
 
 static const char *const scope_names[] = {"topic", "broker", "group", "clientMetrics", NULL};
 static const enum fb_scope scopes[] = {FB_TOPIC, FB_BROKER, FB_GROUP, FB_CLIENT_METRICS};

@@ -1,6 +1,6 @@
 /* Error messages must fit into a string of the protocol. */
-#ifndef KASSAY_FAKEBROKER_CONFIG_MESSAGE_H
-#define KASSAY_FAKEBROKER_CONFIG_MESSAGE_H
+#ifndef KASSAY_CONFIG_MESSAGE_H
+#define KASSAY_CONFIG_MESSAGE_H
 
 #include <stdarg.h>
 

@@ -1,6 +1,6 @@
 /* The metadata.version levels: their numbers, names, and what they change. Source: MetadataVersion. */
-#ifndef KASSAY_FAKEBROKER_CONFIG_LEVELS_H
-#define KASSAY_FAKEBROKER_CONFIG_LEVELS_H
+#ifndef KASSAY_CONFIG_LEVELS_H
+#define KASSAY_CONFIG_LEVELS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,13 +1,13 @@
 /* Inside the startup rules: access to the values of the node that is being checked. */
-#ifndef KASSAY_FAKEBROKER_CONFIG_STARTUP_NODE_H
-#define KASSAY_FAKEBROKER_CONFIG_STARTUP_NODE_H
+#ifndef KASSAY_CONFIG_STARTUP_NODE_H
+#define KASSAY_CONFIG_STARTUP_NODE_H
 
 #include <ctype.h>
 #include <strings.h>
 
-#include "fakebroker/config/message.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/startup_rules.h"
+#include "lib/config/message.h"
+#include "lib/config/parse.h"
+#include "lib/config/startup_rules.h"
 
 #define ROLES "process.roles"
 #define LISTENERS "listeners"

@@ -1,6 +1,6 @@
 /* A map from names to values, both copied, ordered by name. */
-#ifndef KASSAY_FAKEBROKER_CONFIG_KVS_H
-#define KASSAY_FAKEBROKER_CONFIG_KVS_H
+#ifndef KASSAY_CONFIG_KVS_H
+#define KASSAY_CONFIG_KVS_H
 
 #include "lib/text/err.h"
 #include "lib/wire/types.h"

@@ -1,6 +1,6 @@
 /* Java's String.hashCode(), by which Kafka finds coordinators and goes through its hash maps. */
-#ifndef KASSAY_FAKEBROKER_CONFIG_JAVA_HASH_H
-#define KASSAY_FAKEBROKER_CONFIG_JAVA_HASH_H
+#ifndef KASSAY_CONFIG_JAVA_HASH_H
+#define KASSAY_CONFIG_JAVA_HASH_H
 
 #include "lib/wire/types.h"
 

@@ -4,10 +4,10 @@
  * rule at or below n has none there. A default is checked like any other value. What the controller cannot see (the
  * value of a sensitive configuration) it does not check.
  */
-#ifndef KASSAY_FAKEBROKER_CONFIG_MVRULES_H
-#define KASSAY_FAKEBROKER_CONFIG_MVRULES_H
+#ifndef KASSAY_CONFIG_MVRULES_H
+#define KASSAY_CONFIG_MVRULES_H
 
-#include "fakebroker/config/configdef.h"
+#include "lib/config/configdef.h"
 
 /* The rule that applies at level, or NULL. */
 const struct fb_mv_rule *fb_mv_rule_at(const struct fb_configdef *def, int16_t level);

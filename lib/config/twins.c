@@ -1,9 +1,9 @@
-#include "fakebroker/config/twins.h"
+#include "lib/config/twins.h"
 
 #include <stdlib.h>
 
-#include "fakebroker/config/java_hash.h"
-#include "fakebroker/config/kvs.h"
+#include "lib/config/java_hash.h"
+#include "lib/config/kvs.h"
 
 struct sorted {
 	struct fb_named named;

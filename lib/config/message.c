@@ -1,4 +1,4 @@
-#include "fakebroker/config/message.h"
+#include "lib/config/message.h"
 
 #include <stdio.h>
 

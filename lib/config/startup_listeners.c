@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "fakebroker/config/startup_node.h"
+#include "lib/config/startup_node.h"
 
 struct endpoint {
 	struct kw_str name, host;

@@ -7,8 +7,8 @@
  * Names and values are kw_str slices, as they come from a request; a value with n == -1 is null.
  * Messages are Kafka's own words. They are allocated in the caller's arena and can be as long as the value they quote.
  */
-#ifndef KASSAY_FAKEBROKER_CONFIG_CONFIGDEF_H
-#define KASSAY_FAKEBROKER_CONFIG_CONFIGDEF_H
+#ifndef KASSAY_CONFIG_CONFIGDEF_H
+#define KASSAY_CONFIG_CONFIGDEF_H
 
 #include "lib/text/err.h"
 #include "lib/wire/arena.h"

@@ -2,12 +2,11 @@
 #include <ctype.h>
 #include <stdio.h>
 
-#include "fakebroker/config/defs.h"
-#include "fakebroker/config/levels.h"
-#include "fakebroker/config/message.h"
-#include "fakebroker/config/parse.h"
-#include "fakebroker/config/twins.h"
-#include "fakebroker/base/mutants.h"
+#include "lib/config/defs.h"
+#include "lib/config/levels.h"
+#include "lib/config/message.h"
+#include "lib/config/parse.h"
+#include "lib/config/twins.h"
 
 struct call {
 	const struct fb_configdef *def;
@@ -77,7 +76,7 @@ static bool check_range(const struct call *call)
 
 	if (call->value->null)
 		return refuse(call, KW_NULL_STR, "Value must be non-null");
-	if (below(call) && !fb_mutant(FB_M_RANGE_UNCHECKED))
+	if (below(call))
 		return refuse(call, shown(call), "Value must be at least %s", bound(call, v->lmin, v->dmin));
 	if (above(call))
 		return refuse(call, shown(call), "Value must be no more than %s", bound(call, v->lmax, v->dmax));
@@ -121,7 +120,7 @@ static bool check_oneof(const struct call *call)
 {
 	const char *how = call->validator->kind == FB_V_ONEOF_CASE ? " (case insensitive)" : "";
 
-	if ((!call->value->null && named(call->validator, call->value->s)) || fb_mutant(FB_M_WORDS_UNCHECKED))
+	if (!call->value->null && named(call->validator, call->value->s))
 		return true;
 	return refuse(call, shown(call), "String must be one of%s: %s", how, names(call));
 }
@@ -176,7 +175,7 @@ static bool check_list(const struct call *call)
 
 		if (item.n == 0)
 			return refuse_plain(call, "Configuration '%s' values must not be empty.", name);
-		if (v->kind == FB_V_LISTOF && !named(v, item) && !fb_mutant(FB_M_LIST_UNCHECKED))
+		if (v->kind == FB_V_LISTOF && !named(v, item))
 			return refuse(call, item, "String must be one of: %s", names(call));
 	}
 	return true;

@@ -1,6 +1,6 @@
 /* Which entries of a request name the same thing. */
-#ifndef KASSAY_FAKEBROKER_CONFIG_TWINS_H
-#define KASSAY_FAKEBROKER_CONFIG_TWINS_H
+#ifndef KASSAY_CONFIG_TWINS_H
+#define KASSAY_CONFIG_TWINS_H
 
 #include "lib/wire/arena.h"
 

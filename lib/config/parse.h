@@ -2,10 +2,10 @@
  *
  * Source: ConfigDef.parseType, ConfigDef.convertToString and the validators named below, Kafka 4.4.
  */
-#ifndef KASSAY_FAKEBROKER_CONFIG_PARSE_H
-#define KASSAY_FAKEBROKER_CONFIG_PARSE_H
+#ifndef KASSAY_CONFIG_PARSE_H
+#define KASSAY_CONFIG_PARSE_H
 
-#include "fakebroker/config/configdef.h"
+#include "lib/config/configdef.h"
 
 /* For "%.*s". */
 #define FB_STR(str) (str).n < 0 ? 4 : (int)(str).n, (str).n < 0 ? "null" : (str).n ? (str).s : ""

@@ -1,7 +1,7 @@
 /* The features, and which release supports which of their levels. */
 #include <assert.h>
 
-#include "fakebroker/config/upgrade.h"
+#include "lib/config/features.h"
 
 static const char *const names[FB_NFEATURES] = {
 #define FB_X(sym, name) [sym] = name,
@@ -30,7 +30,7 @@ static const struct fb_release releases[] = {
 	 .supported = {[FB_METADATA_VERSION] = {mv_min, mv_max}, [FB_KRAFT_VERSION] = {0, kraft},                      \
 		       [FB_ELR_VERSION] = {0, elr}, [FB_GROUP_VERSION] = {0, group}, [FB_SHARE_VERSION] = {0, share},  \
 		       [FB_STREAMS_VERSION] = {0, streams}, [FB_TRANSACTION_VERSION] = {0, transaction}}},
-#include "fakebroker/config/releases.def"
+#include "lib/config/releases.def"
 #undef FB_RELEASE
 };
 

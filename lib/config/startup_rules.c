@@ -1,10 +1,10 @@
 /* `make check-properties` compares these rules with Kafka's KafkaConfig.fromProps and LogConfig. */
-#include "fakebroker/config/startup_rules.h"
+#include "lib/config/startup_rules.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "fakebroker/config/startup_node.h"
+#include "lib/config/startup_node.h"
 
 enum { WHOLE_FILE_MIN_CONFIGS = 3, CLEANER_BYTES_PER_THREAD = 1 << 20, LAST_CODEC_ID = 4, LOCAL_LIKE_TOTAL = -2 };
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };

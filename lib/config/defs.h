@@ -1,8 +1,8 @@
 /* The inside of a set of definitions, for the files that build one. */
-#ifndef KASSAY_FAKEBROKER_CONFIG_DEFS_H
-#define KASSAY_FAKEBROKER_CONFIG_DEFS_H
+#ifndef KASSAY_CONFIG_DEFS_H
+#define KASSAY_CONFIG_DEFS_H
 
-#include "fakebroker/config/configdef.h"
+#include "lib/config/configdef.h"
 #include "lib/text/java_pattern.h"
 
 /* The words of the .def files. */

@@ -9,10 +9,10 @@
  *
  * A name that is known takes mvValidators only, and only if it has none. docs/configuration.md tells all members.
  */
-#ifndef KASSAY_FAKEBROKER_CONFIG_USER_H
-#define KASSAY_FAKEBROKER_CONFIG_USER_H
+#ifndef KASSAY_CONFIG_USER_H
+#define KASSAY_CONFIG_USER_H
 
-#include "fakebroker/config/configdef.h"
+#include "lib/config/configdef.h"
 #include "lib/text/json.h"
 
 /* Adds the definitions of the array, before defs is in use. Returns 0 or the code of the array's error, which then

@@ -1,8 +1,8 @@
 /* The rules across several static configs that Kafka applies at startup: listeners, roles and mutual bounds. */
-#ifndef KASSAY_FAKEBROKER_CONFIG_STARTUP_RULES_H
-#define KASSAY_FAKEBROKER_CONFIG_STARTUP_RULES_H
+#ifndef KASSAY_CONFIG_STARTUP_RULES_H
+#define KASSAY_CONFIG_STARTUP_RULES_H
 
-#include "fakebroker/config/configdef.h"
+#include "lib/config/configdef.h"
 #include "lib/text/props.h"
 
 struct fb_startup_config {

@@ -1,4 +1,4 @@
-#include "fakebroker/config/java_hash.h"
+#include "lib/config/java_hash.h"
 
 #include "lib/wire/java_utf8.h"
 

@@ -1,6 +1,4 @@
-#include "fakebroker/config/parse.h"
-
-#include "fakebroker/base/mutants.h"
+#include "lib/config/parse.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -207,8 +205,6 @@ static bool parse_number(const struct fb_configdef *def, struct kw_str text, str
 {
 	switch (def->type) {
 	case FB_INT:
-		if (fb_mutant(FB_M_INT_WIDE))
-			return fb_parse_long(text, INT64_MIN, INT64_MAX, &value->l);
 		return fb_parse_long(text, INT32_MIN, INT32_MAX, &value->l);
 	case FB_SHORT:
 		return fb_parse_long(text, INT16_MIN, INT16_MAX, &value->l);
@@ -237,10 +233,10 @@ bool fb_parse(const struct fb_configdef *def, struct kw_str text, struct kw_aren
 		return true;
 	switch (def->type) {
 	case FB_BOOLEAN:
-		good = parse_boolean(trimmed, value) || fb_mutant(FB_M_BOOLEAN_ANY);
+		good = parse_boolean(trimmed, value);
 		break;
 	case FB_INT: case FB_SHORT: case FB_LONG: case FB_DOUBLE:
-		good = parse_number(def, trimmed, value) || fb_mutant(FB_M_NUMBER_ANY);
+		good = parse_number(def, trimmed, value);
 		if (!good)
 			why = kw_sprintf(arena, "Not a number of type %s", fb_config_type_name(def->type));
 		break;
